@@ -93,7 +93,20 @@ func mayBeTxn(f string) bool { return f == knownFunctions[Read] || f == knownFun
 
 // Expect allocates space for a number of operations, so that they need not be copied
 // together at the end. A wrong guess only costs memory.
-func (b *Builder) Expect(operations int) { b.operations.expect(operations) }
+func (b *Builder) Expect(operations int) { b.operations.reserve(operations) }
+
+// reserve allocates space for a multiple of what was added so far. Growing the tables step
+// by step would take a sixth of the time that reading needs.
+func (b *Builder) reserve(scale float64) {
+	scaled := func(n int) int { return int(scale * float64(n)) }
+	b.Expect(scaled(b.operations.n))
+	if t := b.data.txns; t != nil {
+		t.steps = withCapacity(t.steps, scaled(len(t.steps)))
+		t.starts = withCapacity(t.starts, scaled(len(t.starts)))
+		t.versions = withCapacity(t.versions, scaled(len(t.versions)))
+		t.lists = withCapacity(t.lists, scaled(len(t.lists)))
+	}
+}
 
 // FromEvents builds the history of some events.
 func FromEvents(events []Event) (*History, error) {

@@ -5,27 +5,20 @@ type chunks struct {
 	full [][]Operation
 	last []Operation
 	n    int
-	hint int
 }
 
 const chunkSize = 1 << 15
-
-func (c *chunks) expect(n int) {
-	if c.n == 0 {
-		c.hint = n
-	}
-}
 
 func (c *chunks) add(o Operation) {
 	if len(c.last) == cap(c.last) {
 		if c.last != nil {
 			c.full = append(c.full, c.last)
 		}
-		// The first chunk has the expected size; the others have one fixed size, so that
+		// The first chunk may have any size; the others have one fixed size, so that
 		// at can compute positions.
 		size := chunkSize
 		if c.n == 0 {
-			size = max(c.hint, 16)
+			size = 16
 		}
 		c.last = make([]Operation, 0, size)
 	}
@@ -47,15 +40,31 @@ func (c *chunks) at(i int) *Operation {
 	return &c.last[i%chunkSize]
 }
 
-// join returns all operations in one slice, freeing each chunk once it is copied.
-func (c *chunks) join() []Operation {
-	if len(c.full) == 0 {
-		return c.last
+// reserve moves all operations into one chunk with space for at least n, freeing each
+// chunk once it is copied.
+func (c *chunks) reserve(n int) {
+	if len(c.full) == 0 && n <= cap(c.last) {
+		return
 	}
-	all := make([]Operation, 0, c.n)
+	all := make([]Operation, 0, max(n, c.n))
 	for i, chunk := range c.full {
 		all = append(all, chunk...)
 		c.full[i] = nil
 	}
-	return append(all, c.last...)
+	c.full, c.last = nil, append(all, c.last...)
+}
+
+// join returns all operations in one slice.
+func (c *chunks) join() []Operation {
+	c.reserve(c.n)
+	return c.last
+}
+
+// withCapacity returns s with a capacity of at least n. Unlike slices.Grow, it does not
+// write to the new space, which therefore costs memory only once it is used.
+func withCapacity[E any](s []E, n int) []E {
+	if n <= cap(s) {
+		return s
+	}
+	return append(make([]E, 0, n), s...)
 }

@@ -55,7 +55,16 @@ func ReadHistory(r io.Reader, o ReadOptions) (*History, error) {
 		return nil, nameInput(err, o.Name)
 	}
 	b := &Builder{answered: o.Answered}
-	summary, err := readLines(text, o, anyGoroutine, b.add)
+	reserved := false
+	summary, err := readLines(text, o, anyGoroutine, func(e *Event, line int) error {
+		if !reserved {
+			if scale := text.scale(); scale > 1 {
+				b.reserve(1.1 * scale) // unused space costs no physical memory
+				reserved = true
+			}
+		}
+		return b.add(e, line)
+	})
 	if err == nil && b.written && !b.valued {
 		err = nameInput(&InputError{Message: "expected values, but no event has one, so nothing shows what was written"}, o.Name)
 	}

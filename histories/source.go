@@ -5,6 +5,8 @@ import (
 	"bytes"
 	"errors"
 	"io"
+	"io/fs"
+	"sync/atomic"
 
 	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/zstd"
@@ -19,6 +21,8 @@ type Plaintext struct {
 	fault    error // why there is nothing more to read
 	cut      bool
 	close    func()
+	size     int64        // of the source, or 0 if it is not a file
+	consumed atomic.Int64 // bytes of the source
 }
 
 // headBytes is how much of a text can be inspected before it is read.
@@ -34,6 +38,11 @@ func Decompress(r io.Reader) (*Plaintext, error) {
 		return p, nil
 	}
 	p := &Plaintext{close: func() {}}
+	if file, ok := r.(fs.File); ok {
+		if info, err := file.Stat(); err == nil && info.Mode().IsRegular() {
+			p.size = info.Size()
+		}
+	}
 	p.buffered = bufio.NewReaderSize(&outside{r, p}, headBytes)
 	magic, _ := p.buffered.Peek(4)
 	switch {
@@ -80,6 +89,19 @@ func (p *Plaintext) Cut() bool { return p.cut }
 // Close frees the decoder; it does not close the underlying reader.
 func (p *Plaintext) Close() { p.close() }
 
+// leastSample is much more than decoders read ahead.
+const leastSample = 16 << 20
+
+// scale returns how many times larger a file is than the part that was read, once that part
+// is large enough to predict the rest. Until then, and for pipes, it returns 0.
+func (p *Plaintext) scale() float64 {
+	n := p.consumed.Load()
+	if n < max(leastSample, p.size/16) {
+		return 0
+	}
+	return float64(p.size) / float64(n)
+}
+
 // unsound distinguishes a fault in compressed data from an error in reading it.
 func (p *Plaintext) unsound(want string, err error) error {
 	if p.fault != nil {
@@ -99,6 +121,7 @@ func (o *outside) Read(b []byte) (int, error) {
 		return 0, o.p.fault
 	}
 	n, err := o.r.Read(b)
+	o.p.consumed.Add(int64(n))
 	if err != io.EOF {
 		o.p.fault = err
 	}

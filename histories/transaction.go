@@ -280,9 +280,7 @@ func (t *transactions) head(key int32, spelt uint32) uint32 {
 // append would copy more often.
 func (t *transactions) add(step packedStep) {
 	if len(t.steps) == cap(t.steps) {
-		more := make([]packedStep, len(t.steps), max(64, 2*cap(t.steps)))
-		copy(more, t.steps)
-		t.steps = more
+		t.steps = withCapacity(t.steps, max(64, 2*cap(t.steps)))
 	}
 	t.steps = append(t.steps, step)
 }

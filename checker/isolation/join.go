@@ -51,6 +51,12 @@ func (h *history) writer(key int32, state uint32) int32 {
 	return h.writers[h.keys[key].first+state-1]
 }
 
+// failed reports whether an operation was rolled back. Most take part, and taken is more
+// likely to be in the processor's cache.
+func (h *history) failed(i int32) bool {
+	return !h.taken[i] && h.Operations[i].Outcome == histories.Failed
+}
+
 // steps returns the steps of an operation, as a range. told is false if it is unknown
 // what it read.
 func (h *history) steps(i int32) (from, to uint32, told bool) {
@@ -108,10 +114,12 @@ func join(all *histories.History, b *bounds) (*history, error) {
 	return h, nil
 }
 
-// group sorts the steps by key; ends holds where those of each key end.
+// group sorts the steps by key; ends holds where those of each key end. It also allocates
+// space for the states that they make.
 func (h *history) group() (byKey []place, ends []uint32, err error) {
 	starts := make([]uint32, len(h.keys)+1)
 	h.hold(8 * int64(h.Data.StepCount()))
+	states := 0
 	for i := range h.Operations {
 		h.look()
 		if err := h.accept(int32(i)); err != nil {
@@ -119,11 +127,16 @@ func (h *history) group() (byKey []place, ends []uint32, err error) {
 		}
 		from, to, told := h.steps(int32(i))
 		for s := from; s < to; s++ {
-			if key, changes := h.Data.StepKey(s); changes || told {
+			key, changes := h.Data.StepKey(s)
+			if told || changes {
 				starts[key+1]++
+			}
+			if changes {
+				states++
 			}
 		}
 	}
+	h.writers, h.middle = make([]int32, 0, states), make([]bool, 0, states)
 	for k := range h.keys {
 		starts[k+1] += starts[k]
 	}
@@ -132,7 +145,7 @@ func (h *history) group() (byKey []place, ends []uint32, err error) {
 		from, to, told := h.steps(int32(i))
 		for s := from; s < to; s++ {
 			key, changes := h.Data.StepKey(s)
-			if !changes && !told { // a read without a result has no information
+			if !told && !changes { // a read without a result has no information
 				h.at[s] = silent
 				continue
 			}
@@ -296,7 +309,7 @@ func (l *seen) read(j *joiner) {
 		if known {
 			n = j.elements.look(x)
 		}
-		if n != unwritten && j.Operations[j.appends[n].op].Outcome == histories.Failed {
+		if n != unwritten && j.failed(j.appends[n].op) {
 			l.failed = min(l.failed, uint32(len(l.ends)))
 			rolledBack = true
 		} else {
