@@ -4,46 +4,82 @@ package main
 
 import (
 	"bufio"
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
+	"slices"
+	"syscall"
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// checkEndToEnd writes a history of registers to a file, has the command check
-// it as a user would, and prints how long that took, reading included.
-func checkEndToEnd(operations, keys, clients int) error {
+// checkFiles measures stalemate check from file to verdict. The largest file has 4 GB.
+func checkFiles() error {
 	dir, err := os.MkdirTemp("", "stalemate-bench")
 	if err != nil {
 		return err
 	}
 	defer os.RemoveAll(dir)
-	binary := filepath.Join(dir, "stalemate")
+	binary, file := filepath.Join(dir, "stalemate"), filepath.Join(dir, "history.jsonl")
 	if out, err := exec.Command("go", "build", "-o", binary, "./cmd/stalemate").CombinedOutput(); err != nil {
 		return fmt.Errorf("building the command: %w\n%s", err, out)
 	}
-	file := filepath.Join(dir, "history.jsonl")
-	if err := writeRegisters(file, operations, keys, clients); err != nil {
-		return err
+	const row = "%-36s %10v %8v %8v %8v %10v\n"
+	fmt.Printf(row, "stalemate check, median of 3", "operations", "JSONL MB", "time", "CPU", "memory MB")
+	for _, h := range []struct {
+		name, holds string
+		operations  int
+		write       func(file string, operations int) error
+	}{
+		{"100 registers", "linearizable", 1e6, func(file string, n int) error { return writeRegisters(file, n, 100, 10) }},
+		{"transactions, strict serializable", "strict-serializable", 1e6, txnStore{}.write},
+		{"transactions, one long fork", "read-committed", 1e6, txnStore{fork: 1e4}.write},
+		{"transactions, write skew everywhere", "read-committed", 1e6, txnStore{skew: true}.write},
+		{"transactions, strict serializable", "strict-serializable", 1e7, txnStore{}.write},
+	} {
+		if err := h.write(file, h.operations); err != nil {
+			return err
+		}
+		info, err := os.Stat(file)
+		if err != nil {
+			return err
+		}
+		c, err := measure(binary, "check", file, "--require", h.holds)
+		if err != nil {
+			return fmt.Errorf("%s: %w", h.name, err)
+		}
+		fmt.Printf(row, h.name, h.operations, info.Size()>>20, c.wall.Round(10*time.Millisecond), c.cpu.Round(10*time.Millisecond), c.bytes>>20)
 	}
-	info, err := os.Stat(file)
-	if err != nil {
-		return err
-	}
-	check := exec.Command(binary, "check", file, "--require", "linearizable")
-	start := time.Now()
-	out, err := check.CombinedOutput()
-	if err != nil {
-		return fmt.Errorf("stalemate check: %w\n%s", err, out)
-	}
-	took := time.Since(start)
-	fmt.Printf("stalemate check: %d operations, %d keys, %d MB of JSONL, from file to verdict: %v (%.0f operations/s)\n",
-		operations, keys, info.Size()>>20, took.Round(time.Millisecond), float64(operations)/took.Seconds())
 	return nil
+}
+
+// cost is what a command needed.
+type cost struct {
+	wall, cpu time.Duration
+	bytes     int64
+}
+
+// measure runs a command three times, and returns the cost with the median CPU time.
+func measure(program string, args ...string) (cost, error) {
+	costs := make([]cost, 3)
+	for i := range costs {
+		c, start := exec.Command(program, args...), time.Now()
+		if out, err := c.CombinedOutput(); err != nil {
+			return cost{}, fmt.Errorf("%w\n%s", err, out)
+		}
+		used := c.ProcessState
+		costs[i] = cost{time.Since(start), used.UserTime() + used.SystemTime(), used.SysUsage().(*syscall.Rusage).Maxrss}
+		if runtime.GOOS != "darwin" { // the others count kilobytes
+			costs[i].bytes <<= 10
+		}
+	}
+	slices.SortFunc(costs, func(a, b cost) int { return cmp.Compare(a.cpu, b.cpu) })
+	return costs[1], nil
 }
 
 // writeRegisters records clients of linearizable registers, half of whose

@@ -26,10 +26,7 @@ func bench() error {
 	if err := test.Run(); err != nil {
 		return err
 	}
-	if err := checkEndToEnd(1_000_000, 100, 10); err != nil {
-		return err
-	}
-	if err := checkTransactions(1_000_000); err != nil {
+	if err := checkFiles(); err != nil {
 		return err
 	}
 	table, err := overhead(20_000)

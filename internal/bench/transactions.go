@@ -7,57 +7,13 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"slices"
 	"strconv"
-	"syscall"
-	"time"
 )
 
-// checkTransactions makes the command check transactions of four steps that append to lists
-// and read them, as Jepsen's list-append workload makes them: once as a strict serializable
-// store answers, and once each with a long fork at the beginning and with write skew
-// everywhere.
-func checkTransactions(transactions int) error {
-	dir, err := os.MkdirTemp("", "stalemate-bench")
-	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(dir)
-	binary := filepath.Join(dir, "stalemate")
-	if out, err := exec.Command("go", "build", "-o", binary, "./cmd/stalemate").CombinedOutput(); err != nil {
-		return fmt.Errorf("building the command: %w\n%s", err, out)
-	}
-	for _, s := range []txnStore{{name: "strict serializable"}, {name: "a long fork at 1 %", fork: transactions / 100}, {name: "snapshot isolation", skew: true}} {
-		file := filepath.Join(dir, "history.jsonl")
-		if err := s.write(file, transactions); err != nil {
-			return err
-		}
-		info, err := os.Stat(file)
-		if err != nil {
-			return err
-		}
-		check := exec.Command(binary, "check", file, "--require", "none")
-		start := time.Now()
-		if out, err := check.CombinedOutput(); err != nil {
-			return fmt.Errorf("stalemate check: %w\n%s", err, out)
-		}
-		took := time.Since(start)
-		used := check.ProcessState
-		peak := int64(0)
-		if usage, ok := used.SysUsage().(*syscall.Rusage); ok {
-			peak = usage.Maxrss >> 10
-		}
-		fmt.Printf("stalemate check: %d transactions, %s, %d MB of JSONL, from file to verdict: %v, %v of processors, %d MB of memory\n",
-			transactions, s.name, info.Size()>>20, took.Round(time.Millisecond), (used.UserTime() + used.SystemTime()).Round(10*time.Millisecond), peak)
-	}
-	return nil
-}
-
-// txnStore is what answers the transactions.
+// txnStore answers transactions of four steps on average that append to lists and read
+// them, as in Jepsen's list-append workload. The zero value is strict serializable.
 type txnStore struct {
-	name string
 	// fork is the transaction after which two others see two appends in opposite orders.
 	fork int
 	// skew has transactions read what was there when they began.
