@@ -10,12 +10,11 @@ GET := $(BIN) doctor --get
 # Packages whose tests simulate, and others whose tests mostly compute. All other tests mostly
 # wait for real servers.
 SIMULATED := ./toys ./toys/explore ./toys/kraft/... ./toys/push ./toys/sim
-COMPUTED := ./checker ./checker/isolation ./cmd/stalemate ./internal/... ./reports/html ./toys/scenarios ./workloads/leadership
+COMPUTED := ./cmd/stalemate ./checker ./checker/isolation ./internal/... ./reports/html ./toys/scenarios ./workloads/leadership
 LIVE = $(filter-out $(shell $(GO) list $(SIMULATED) $(COMPUTED)),$(shell $(GO) list ./...))
 
-# Platforms on which the program and its tests must compile, besides this machine: each system
-# and each processor once. A release is built for all combinations.
-PLATFORMS := linux/arm64 darwin/arm64 windows/amd64
+# Platforms on which the program and its tests must compile: those of a release.
+PLATFORMS := linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64 windows/arm64
 
 # How long each fuzz target runs, how many random histories of each model are
 # compared with porcupine, and how often each property is tried.
@@ -59,15 +58,14 @@ test: export STALEMATE_FUZZ_HISTORIES ?= 1000
 test: build
 	$(GET) java,zookeeper,etcd,postgres
 	-$(GET) redis,nats
-	$(MAKE) --no-print-directory -j 4 examples live computed simulated
+	$(MAKE) --no-print-directory -j 4 computed live examples simulated platforms
 
 .PHONY: live
 live:
 	$(GO) test -timeout 20m $(LIVE)
 
 .PHONY: computed
-computed: platforms
-	$(GO) vet ./...
+computed:
 	$(GO) test -parallel 8 -timeout 20m $(COMPUTED)
 
 .PHONY: simulated
@@ -90,9 +88,10 @@ race: build
 	$(GO) test -race -timeout 20m $(LIVE)
 	STALEMATE_FUZZ_HISTORIES=50 $(GO) test -race -short -timeout 30m $(COMPUTED) $(SIMULATED)
 
-# Checks that the program and all tests compile on other platforms.
+# Checks that the program and all tests compile on all platforms.
 .PHONY: platforms
 platforms:
+	$(GO) vet ./...
 	@$(GO) run ./internal/platforms $(PLATFORMS)
 
 # Tests the report in a real browser. make test does so too if there is one.

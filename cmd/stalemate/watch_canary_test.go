@@ -98,12 +98,12 @@ func TestWatchingAClusterByAKeyOfItsOwn(t *testing.T) {
 func TestWatchingBeforeAllNodesAreUp(t *testing.T) {
 	for _, name := range []string{"zookeeper", "etcd", "postgres", "nats"} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			cluster, addresses := launch(t, name)
 			last := len(addresses) - 1
 			if err := cluster.Kill(t.Context(), cluster.Nodes()[last]); err != nil {
 				t.Fatal(err)
 			}
-			t.Setenv("PGUSER", "postgres")
 			w := startWatch(t, name, "--rate=50", "--addr", strings.Join(addresses, ","))
 			w.await("unknown silent " + addresses[last])
 			if err := cluster.Start(t.Context(), cluster.Nodes()[last]); err != nil {

@@ -72,9 +72,9 @@ func startWatch(t *testing.T, args ...string) *watched {
 	t.Helper()
 	dir := t.TempDir()
 	w := &watched{T: t, store: filepath.Join(dir, "store"), told: filepath.Join(dir, "told")}
-	t.Setenv("TOLD", w.told)
 	args = append([]string{"watch"}, args...)
 	w.Cmd = program(t, append(args, "--store", w.store, "--notify", `echo "$STALEMATE_EVENT $STALEMATE_KEY $STALEMATE_FOLDER" >>"$TOLD"`)...)
+	w.Env = append(os.Environ(), "TOLD="+w.told, "PGUSER=postgres")
 	w.Stdout, w.Stderr = &w.out, &w.out
 	if err := w.Start(); err != nil {
 		t.Fatal(err)

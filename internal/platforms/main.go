@@ -5,12 +5,33 @@ package main
 
 import (
 	"fmt"
+	"go/ast"
+	"go/parser"
+	"go/token"
 	"os"
 	"runtime"
 	"strings"
+	"sync"
 
 	"golang.org/x/tools/go/packages"
 )
+
+// Most files are the same on all platforms, and are parsed once.
+var (
+	files  = token.NewFileSet()
+	parsed sync.Map // *ast.File by name
+)
+
+func parse(files *token.FileSet, name string, text []byte) (*ast.File, error) {
+	if f, ok := parsed.Load(name); ok {
+		return f.(*ast.File), nil
+	}
+	f, err := parser.ParseFile(files, name, text, parser.SkipObjectResolution)
+	if err == nil {
+		parsed.Store(name, f)
+	}
+	return f, err
+}
 
 func main() {
 	failed := false
@@ -21,9 +42,11 @@ func main() {
 		}
 		fmt.Println("checking", platform)
 		found, err := packages.Load(&packages.Config{
-			Mode:  packages.LoadSyntax | packages.NeedDeps,
-			Tests: true,
-			Env:   append(os.Environ(), "CGO_ENABLED=0", "GOOS="+goos, "GOARCH="+goarch),
+			Mode:      packages.NeedName | packages.NeedImports | packages.NeedDeps | packages.NeedSyntax | packages.NeedTypes | packages.NeedTypesSizes,
+			Fset:      files,
+			ParseFile: parse,
+			Tests:     true,
+			Env:       append(os.Environ(), "CGO_ENABLED=0", "GOOS="+goos, "GOARCH="+goarch),
 		}, "./...")
 		if err != nil {
 			fmt.Fprintln(os.Stderr, err)
