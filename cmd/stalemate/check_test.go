@@ -20,7 +20,7 @@ import (
 func stalemate(t *testing.T, stdin string, args ...string) (out string, code int) {
 	t.Helper()
 	var b bytes.Buffer
-	root := newRoot()
+	root := newRootFor(args)
 	root.SetArgs(args)
 	root.SetIn(strings.NewReader(stdin))
 	root.SetOut(&b)

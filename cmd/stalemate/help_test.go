@@ -68,3 +68,14 @@ func TestFilled(t *testing.T) {
 		}
 	}
 }
+
+// newRoot returns the whole command tree.
+func newRoot() *cobra.Command { return newRootFor([]string{"run", "watch"}) }
+
+func TestHelpAndCompletionKnowTheSystems(t *testing.T) {
+	for _, line := range []string{"help run", "run --help", "help watch", "__complete run et", "__complete watch et"} {
+		if out, code := stalemate(t, "", strings.Fields(line)...); code != exitHolds || !strings.Contains(out, "etcd") {
+			t.Errorf("%s: exit code %d: %s", line, code, out)
+		}
+	}
+}

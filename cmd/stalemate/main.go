@@ -44,7 +44,7 @@ func main() {
 	// setting it aborts, which a shell reports as 134.
 	debug.SetTraceback("crash")
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
-	err := newRoot().ExecuteContext(ctx)
+	err := newRootFor(os.Args[1:]).ExecuteContext(ctx)
 	stop()
 	os.Exit(exitCode(err))
 }

@@ -1,9 +1,24 @@
 package main
 
-import "github.com/spf13/cobra"
+import (
+	"slices"
 
-// newRoot returns the command tree. Each command has its own file.
-func newRoot() *cobra.Command {
+	"github.com/spf13/cobra"
+
+	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// newRootFor returns the command tree for a command line. Each command has its own file.
+func newRootFor(args []string) *cobra.Command {
+	// The flags of all systems take a tenth of the start-up time, so they are only built
+	// if they may be needed.
+	systemsOf := func(command string) []systems.System {
+		if !slices.Contains(args, command) {
+			return nil
+		}
+		return experiment.Systems()
+	}
 	root := &cobra.Command{
 		Use:   "stalemate",
 		Short: "Test whether the nodes of a cluster agree",
@@ -29,7 +44,7 @@ failed, 254 bad usage or bad input.`,
 			return effective(c.Flags())
 		},
 	}
-	runs := judging(newRun())
+	runs := judging(newRun(systemsOf("run")))
 	retry(runs.Commands()...)
 	root.AddCommand(
 		newInit(),
@@ -38,7 +53,7 @@ failed, 254 bad usage or bad input.`,
 		newReport(),
 		newDiff(),
 		newServe(),
-		newWatch(),
+		newWatch(systemsOf("watch")),
 		newDemo(),
 		newCompare(),
 		newLab(),

@@ -23,7 +23,7 @@ import (
 
 // newRun returns the command that groups the systems that can be run; each is a
 // separate command, since each has its own settings.
-func newRun() *cobra.Command {
+func newRun(all []systems.System) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "run SYSTEM | run FILE.yaml",
 		Short: "Test a system: run clients, inject faults, check what clients saw",
@@ -45,7 +45,7 @@ Interrupt twice to kill everything at once.`,
 			return of
 		}),
 	}
-	for _, s := range experiment.Systems() {
+	for _, s := range all {
 		x := experiment.New(s)
 		c.AddCommand(newRunOf(&x))
 	}

@@ -8,13 +8,14 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/toys/processes"
 )
 
 func runCommand(t *testing.T, args ...string) error {
 	t.Helper()
-	c := newRun()
+	c := newRun(experiment.Systems())
 	c.SilenceUsage, c.SilenceErrors = true, true
 	c.SetOut(t.Output())
 	c.SetErr(t.Output())

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/internal/owntest"
 	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/systems/zookeeper"
@@ -212,7 +213,7 @@ func TestAKilledRunLeavesNoServerAndAHistoryUpToItsLastLine(t *testing.T) {
 func TestARunThroughAllPathsKeepsThePromisesOfWriteAndCheck(t *testing.T) {
 	needZooKeeper(t)
 	store := t.TempDir()
-	c := newRun()
+	c := newRun(experiment.Systems())
 	c.SilenceUsage, c.SilenceErrors = true, true
 	c.SetArgs([]string{"zookeeper", "--store", store, "--tick-time=500ms", "--faults=pause-leader",
 		"--time=5s", "--fault-every=5s", "--keys=2", "--seed=5"})

@@ -13,11 +13,12 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/kafka"
 	"github.com/stalemate-io/stalemate/systems/kafka/watch"
 )
 
-func newWatch() *cobra.Command {
+func newWatch(all []systems.System) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "watch SYSTEM | watch FILE.yaml",
 		Short: "Watch a live cluster: do its nodes agree?",
@@ -32,7 +33,7 @@ must be running already.`,
 		RunE:               withFile(newWatchOfFile),
 	}
 	c.AddCommand(newWatchKafka())
-	c.AddCommand(newWatches()...)
+	c.AddCommand(newWatches(all)...)
 	return c
 }
 

@@ -17,8 +17,8 @@ import (
 )
 
 // newWatches returns a command for each system with registers that somebody else may run.
-func newWatches() (all []*cobra.Command) {
-	for _, s := range experiment.Systems() {
+func newWatches(of []systems.System) (all []*cobra.Command) {
+	for _, s := range of {
 		x, d := experiment.New(s), s.Describe()
 		x.Place, x.Workload = systems.Connected, "register"
 		if slices.Contains(d.Places, x.Place) && slices.ContainsFunc(d.Workloads, func(w systems.Workload) bool { return w.Name == x.Workload }) {
