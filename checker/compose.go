@@ -308,6 +308,10 @@ func (c *check) worst(paths map[string]*Verdict) *Verdict {
 			engines[p.Engine] = true
 		}
 	}
+	if reason := paths[decisive].Reason; out.Verdict == ClassLinearizable &&
+		!slices.ContainsFunc(names, func(name string) bool { return paths[name].Reason != reason }) {
+		out.Reason = reason // it is true of all paths
+	}
 	out.Operations += out.Reads
 	out.Engine = joined(engines)
 	out.StrongestHeld, out.WeakestBroken = edges(out.Levels)

@@ -148,7 +148,7 @@ warning: no two operations overlapped in time, so this verdict says little; reco
 `},
 		{"two paths that hold what they promise", strings.ReplaceAll(fresh, ":a invoke read", ":a/first invoke read") + at(10, "3:a/second", "read", "x nil", "x 2 @2"),
 			checker.Options{Promises: map[string]checker.Level{"first": checker.Linearizable, "second": checker.OrderedLag}}, `
-linearizable: path first: every read saw the newest acknowledged write
+linearizable: every read saw the newest acknowledged write
 linearizable holds, by fast
 4 operations, 2 reads, 0 stale, 0 unknown
 warning: no two operations overlapped in time, so this verdict says little; record several clients at once

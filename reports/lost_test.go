@@ -45,3 +45,16 @@ func TestAPathThatMayContradictOthersIsNamed(t *testing.T) {
 		t.Errorf("%v; want %q:\n%s", err, want, b.String())
 	}
 }
+
+func TestTheHeadlineNamesAllPathsTogetherOnlyIfTheyShowMore(t *testing.T) {
+	broken := func(reason string) *checker.Verdict {
+		return &checker.Verdict{Verdict: checker.ClassDivergent, Promise: checker.OrderedLag, Kept: checker.Violated, Reason: reason}
+	}
+	for reason, named := range map[string]bool{"a fork": false, "a cycle": true} {
+		v := broken("a fork")
+		v.Paths = map[string]*checker.Verdict{"any": broken("a fork"), checker.Together: broken(reason)}
+		if got := verdictSentence(v); !strings.Contains(got, "path any") || strings.Contains(got, "path together") != named {
+			t.Errorf("together they show %s: %s", reason, got)
+		}
+	}
+}

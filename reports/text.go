@@ -202,8 +202,13 @@ func pathsSentence(v *checker.Verdict, reason string) string {
 		}
 		return " and keeps its promises: " + reason
 	case v.Kept == checker.Violated || lost:
-		for _, p := range Paths(v) {
-			if p.Verdict.Kept == checker.Violated {
+		paths := slices.DeleteFunc(Paths(v), func(p PathVerdict) bool { return p.Verdict.Kept != checker.Violated })
+		for _, p := range paths {
+			// What a single path shows, all paths together show as well.
+			repeats := p.Name == checker.Together && slices.ContainsFunc(paths, func(single PathVerdict) bool {
+				return single.Name != p.Name && single.Verdict.Reason == p.Verdict.Reason
+			})
+			if !repeats {
 				broken = append(broken, PromisedPath(p))
 			}
 		}

@@ -72,10 +72,9 @@ const (
 	adviceForStandby = "A standby shows a commit once it has replayed it. With synchronous_commit = remote_apply, this " +
 		"happens before the client gets its answer. Reads of the primary are stale instead, because it shows " +
 		"the commit last."
-	adviceForAny = "Read related data from one server: a primary and its standby may show commits in opposite orders. An" +
-		" old primary answers until it is stopped, so stop it before you promote a standby."
-	adviceTogether = "The primary shows a commit after its wait for the standby, and these waits end in any order. A " +
-		"standby shows commits in the order of the log. Read related data from one server."
+	adviceForAny = "Read related data from one server. A standby shows commits in the order of the log, but the primary " +
+		"shows each when its wait for the standby ends, which may be in another order. In a failover, stop the old " +
+		"primary before you promote a standby."
 	adviceForLost = "Set synchronous_commit = on, so that the standbys have a commit before its client is told, and stop " +
 		"the old primary before a standby is promoted."
 )
@@ -105,7 +104,7 @@ standby is promoted while clients can still reach the old primary.`,
   stalemate run postgres --on connect --addr db1:5432 --tls-ca ca.pem --user alice`,
 		Places: []systems.Place{systems.Processes, systems.Containers, systems.Connected},
 		Workloads: []systems.Workload{
-			{Name: "list-append", Model: "list-append", Paths: s.listPaths(), WritePath: PathPrimary, Together: adviceTogether, Lost: adviceForLost},
+			{Name: "list-append", Model: "list-append", Paths: s.listPaths(), WritePath: PathPrimary, Together: adviceForAny, Lost: adviceForLost},
 			{Name: "register", Model: "versioned-register", Paths: s.paths(), Lost: adviceForLost},
 		},
 		// More operations than it can handle, since the fork only shows if commits overlap.
