@@ -255,8 +255,9 @@ const (
 // may see two changes in opposite orders.
 var paths = []systems.Path{
 	{Name: PathGet, Promise: "ordered-lag", Text: "the server answers from its own memory"},
-	{Name: PathSync, Promise: "linearizable", Text: "a sync, then a get", Advice: "Sync is not a quorum operation: a leader that does not know that it was replaced answers it at once," +
-		" and the next get is stale. Do a write or a version check before the get (paths write and check). A " +
+	{Name: PathSync, Promise: "linearizable", Text: "a sync, then a get", Advice: "Sync is not a quorum operation: " +
+		"a leader answers it at once, even if it was replaced or has not applied the latest commits yet. " +
+		"Do a write or a version check before the get (paths write and check). A " +
 		"quorum orders these, and such reads were never stale."},
 	{Name: PathWrite, Promise: "linearizable", Text: "a write to another znode, then a get"},
 	{Name: PathCheck, Promise: "linearizable", Text: "a multi with one version check, then a get"},
