@@ -23,9 +23,15 @@ for f in json.load(sys.stdin)["findings"]:
     if f["name"] == sys.argv[1]: print("\n".join(f.get("files") or [f.get("where", "")]))' "$1"
 }
 
-# add_libraries PROGRAM... adds the libraries under programs at the paths where they are
-# looked for. Those of packages that were only unpacked lie below $prefix.
+# find_prefix PATH sets $prefix to the folder into which the package of a program was unpacked,
+# and makes its libraries available. For an installed program it stays empty.
 prefix=
+find_prefix() {
+	case $1 in ?*/usr/*) prefix=${1%/usr/*} ;; *) return 0 ;; esac
+	export LD_LIBRARY_PATH="$(echo "$prefix"/usr/lib/*-linux-gnu):$(echo "$prefix"/lib/*-linux-gnu)"
+}
+
+# add_libraries PROGRAM... adds the libraries that programs need, at their usual paths.
 add_libraries() {
 	for library in $(ldd "$@" 2>/dev/null | grep -o '/[^ ]*' | grep -v ':$' | sort -u); do
 		case $library in "$root"*) continue ;; esac
@@ -33,6 +39,16 @@ add_libraries() {
 		mkdir -p "$(dirname "$place")"
 		cp -L "$library" "$place"
 	done
+}
+
+# add_server TITLE NAME PROGRAM adds a server that is one program, with its libraries.
+add_server() {
+	program=$(files "$1")
+	[ -x "$program" ] || fail "$1 is missing: bin/stalemate doctor --get $2"
+	mkdir -p "$root/bin"
+	cp -L "$program" "$root/bin/$3"
+	find_prefix "$program"
+	add_libraries "$program"
 }
 
 # import NAME CHANGE... makes the image, with settings in the words of a Dockerfile.
