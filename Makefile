@@ -119,7 +119,8 @@ test-docker: build
 	STALEMATE_DOCKER=1 $(GO) test -count 1 -timeout 10m ./places/docker
 	STALEMATE_DOCKER=1 $(GO) test -count 1 -p 1 -timeout 10m -run Contained ./systems/zookeeper ./systems/postgres ./systems/etcd ./systems/redis ./systems/nats
 	STALEMATE_DOCKER=1 $(GO) test -count 1 -timeout 10m -run 'Contained|AnImage' ./systems/kafka
-	STALEMATE_DOCKER=1 $(GO) test -count 1 -timeout 10m -run InContainers ./cmd/stalemate ./toys/scenarios
+	STALEMATE_DOCKER=1 $(GO) test -count 1 -timeout 10m -run InContainers ./cmd/stalemate
+	STALEMATE_DOCKER=1 $(GO) test -count 1 -timeout 10m -run ContainersBehave ./toys/scenarios
 
 # The jars of Kafka with ZooKeeper and with KRaft.
 kafka:
@@ -153,12 +154,12 @@ unit:
 .PHONY: scenarios
 scenarios: build
 	$(GET) java,zookeeper
-	STALEMATE_SCENARIOS=1 $(GO) test -timeout 30m -run BothWorlds -v ./toys/scenarios
+	STALEMATE_SCENARIOS=1 $(GO) test -timeout 30m -run ProcessesBehave -v ./toys/scenarios
 
 # The same in containers: eight minutes.
 .PHONY: scenarios-docker
 scenarios-docker: build
-	STALEMATE_SCENARIOS=1 STALEMATE_DOCKER=1 $(GO) test -count 1 -timeout 30m -run BothWorldsAgreeInContainers -v ./toys/scenarios
+	STALEMATE_SCENARIOS=1 STALEMATE_DOCKER=1 $(GO) test -count 1 -timeout 30m -run ContainersBehave -v ./toys/scenarios
 
 # A hundred clusters of processes, started and stopped: about four minutes.
 cycles:

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"reflect"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -341,6 +342,32 @@ func TestDocumentsNameTargetsOfMakeThatThereAre(t *testing.T) {
 			for _, m := range makes.FindAllStringSubmatch(code, -1) {
 				if strings.HasPrefix(code, "make ") && !targets[m[1]] {
 					t.Errorf("%s: %q: the Makefile has no target %s", d.path, code, m[1])
+				}
+			}
+		}
+	}
+}
+
+// go test passes if -run matches nothing, so a renamed test would silently leave its target.
+func TestTargetsOfMakeSelectTestsThatExist(t *testing.T) {
+	text, err := os.ReadFile("../../Makefile")
+	if err != nil {
+		t.Fatal(err)
+	}
+	commands := regexp.MustCompile(`-run '?([\w|]+).*?((?: \./\S+)+)\n`).FindAllStringSubmatch(string(text), -1)
+	if len(commands) == 0 {
+		t.Fatal("found no go test with -run")
+	}
+	for _, command := range commands {
+		for dir := range strings.FieldsSeq(command[2]) {
+			files, _ := filepath.Glob(filepath.Join("../..", dir, "*_test.go"))
+			for name := range strings.SplitSeq(command[1], "|") {
+				test := regexp.MustCompile(`func \w*` + name + `\w*\(t \*testing\.T\)`)
+				if !slices.ContainsFunc(files, func(file string) bool {
+					source, err := os.ReadFile(file)
+					return err == nil && test.Match(source)
+				}) {
+					t.Errorf("-run %s selects no test in %s", name, dir)
 				}
 			}
 		}
