@@ -62,7 +62,9 @@ func TestWatchEndures(t *testing.T) {
 	for _, mode := range []Mode{KRaft, ZooKeeper} {
 		t.Run(string(mode), func(t *testing.T) {
 			e := newEndurance(t, string(mode))
-			c, err := Launch(t.Context(), enduranceOptions(e, mode))
+			o := enduranceOptions(e, mode)
+			o.Java = e.driftingJava(mode)
+			c, err := Launch(t.Context(), o)
 			must(t, err)
 			e.run(c, func() { e.endure(length) })
 		})
@@ -72,6 +74,28 @@ func TestWatchEndures(t *testing.T) {
 
 func enduranceOptions(e *endurance, mode Mode) Options {
 	return Options{Mode: mode, Dir: filepath.Join(e.dir, "nodes"), SessionTimeout: deadAfter, PushTimeout: 3 * time.Second}
+}
+
+// driftingJava returns a java command that gives each node another wrong clock whenever it
+// starts: up to two minutes off, and up to 2 % too fast or too slow. Without libfaketime it
+// returns "", which is the usual command.
+func (e *endurance) driftingJava(mode Mode) string {
+	libraries, _ := filepath.Glob("/usr/lib/*/faketime/libfaketimeMT.so.1") // the pattern is valid
+	if len(libraries) == 0 {
+		e.say("the clocks of the nodes do not drift; install libfaketime for that")
+		return ""
+	}
+	in, err := Find(e.ctx, mode, "", "")
+	must(e.t, err)
+	const script = `#!/bin/sh
+FAKETIME=$(LC_ALL=C awk -v seed=$$ 'BEGIN { srand(seed); printf "%%+d x%%.3f", 240*rand() - 120, 0.98 + 0.04*rand() }')
+export FAKETIME LD_PRELOAD=%q
+exec %q "$@"
+`
+	java := filepath.Join(e.dir, "java")
+	must(e.t, os.WriteFile(java, fmt.Appendf(nil, script, libraries[0], in.Java), 0o755))
+	e.say("the clocks of the nodes are wrong, and drift")
+	return java
 }
 
 // endurance is a cluster that is watched while things are done to it.
