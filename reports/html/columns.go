@@ -65,10 +65,7 @@ func (c *columns) pack(header map[string]any) (string, error) {
 		head = append(head, ' ')
 	}
 	var out bytes.Buffer
-	z, err := gzip.NewWriterLevel(&out, gzip.BestCompression)
-	if err != nil {
-		return "", err
-	}
+	z := gzip.NewWriter(&out) // the best compression takes many times as long, and saves little
 	size := make([]byte, 8)
 	binary.LittleEndian.PutUint32(size, uint32(min(len(head), math.MaxUint32)))
 	for _, part := range [][]byte{size, head, c.body.Bytes()} {
