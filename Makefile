@@ -42,6 +42,7 @@ demo: build
 	$(GET) java,zookeeper,postgres
 	$(BIN) demo
 	$(BIN) compare --seeds 10
+	@printf '\nTo see the runs of the real servers in a browser: %s serve\n' $(BIN)
 
 # Compares all real systems under the same faults: under four minutes with Kafka.
 compare: build
