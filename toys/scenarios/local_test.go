@@ -90,6 +90,9 @@ func holdAgainstSimulator(t *testing.T, containers bool) {
 			if err := l.PlayFor(t.Context(), s, &real); err != nil {
 				t.Errorf("%v\n%s", err, real.String())
 			}
+			if !aVerdict.MatchString(simulated.String()) && name == "a short scenario" {
+				t.Fatalf("found no verdict to compare in:\n%s", simulated.String())
+			}
 			want, got := told(simulated.String()), told(real.String())
 			for i := range got {
 				if strings.HasSuffix(got[i], leftOut) && i < len(want) {
@@ -107,7 +110,7 @@ const leftOut = "left out"
 
 var (
 	anAct    = regexp.MustCompile(`(?m)^-- (.*) --$`)
-	aVerdict = regexp.MustCompile(`(?m)^  verdict over path (.*)$`)
+	aVerdict = regexp.MustCompile(`(?m)^  verdict on path (.*)$`)
 	aCause   = regexp.MustCompile(`Cause: ([^:.]*)`)
 )
 
@@ -120,7 +123,7 @@ func told(story string) (lines []string) {
 			end = acts[i+1][0]
 		}
 		line, text := story[at[2]:at[3]], story[at[1]:end]
-		if strings.Contains(text, "The rest is left out") {
+		if strings.Contains(text, "The rest is skipped") {
 			lines = append(lines, line+" "+leftOut)
 			continue
 		}
@@ -138,15 +141,15 @@ func told(story string) (lines []string) {
 func TestVerdictsInAStory(t *testing.T) {
 	const story = `
 -- push without a-guard --
-  verdict over path broker: divergent (fork, stuck)
+  verdict on path broker: divergent (fork, stuck)
     fork: text. Cause: never
     sent: the push waits.
 -- kraft --
-  (The rest is left out: so it is.)
+  (The rest is skipped: so it is.)
 -- kraft --
-  verdict over path leader: ordered lag
+  verdict on path leader: ordered lag
 
-  verdict over path quorum: linearizable
+  verdict on path quorum: linearizable
 `
 	want := []string{"push without a-guard; broker: divergent (fork, stuck); never sent", "kraft left out", "kraft; leader: ordered lag; quorum: linearizable"}
 	if d := cmp.Diff(want, told(story)); d != "" {
