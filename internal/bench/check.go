@@ -34,15 +34,17 @@ func checkFiles() error {
 	for _, h := range []struct {
 		name, holds string
 		operations  int
-		write       func(file string, operations int) error
+		write       generator
 	}{
-		{"100 registers", "linearizable", 1e6, func(file string, n int) error { return writeRegisters(file, n, 100, 10) }},
+		{"100 registers", "linearizable", 1e6, writeRegisters},
 		{"transactions, strict serializable", "strict-serializable", 1e6, txnStore{}.write},
 		{"transactions, one long fork", "read-committed", 1e6, txnStore{fork: 1e4}.write},
 		{"transactions, write skew everywhere", "read-committed", 1e6, txnStore{skew: true}.write},
 		{"transactions, strict serializable", "strict-serializable", 1e7, txnStore{}.write},
+		{"messages, one in 1,000 lost", "none", 1e6, logStore{lose: 1e3}.write},
+		{"messages, exactly once", "exactly-once", 1e7, logStore{}.write},
 	} {
-		if err := h.write(file, h.operations); err != nil {
+		if err := h.write.toFile(file, h.operations); err != nil {
 			return err
 		}
 		info, err := os.Stat(file)
@@ -56,6 +58,18 @@ func checkFiles() error {
 		fmt.Printf(row, h.name, h.operations, info.Size()>>20, c.wall.Round(10*time.Millisecond), c.cpu.Round(10*time.Millisecond), c.bytes>>20)
 	}
 	return nil
+}
+
+// A generator writes a history of a number of operations.
+type generator func(out *bufio.Writer, operations int) error
+
+func (write generator) toFile(name string, operations int) error {
+	f, err := os.Create(name)
+	if err != nil {
+		return err
+	}
+	out := bufio.NewWriterSize(f, 1<<20)
+	return cmp.Or(write(out, operations), out.Flush(), f.Close())
 }
 
 // cost is what a command needed.
@@ -84,19 +98,10 @@ func measure(program string, args ...string) (cost, error) {
 
 // writeRegisters records clients of linearizable registers, half of whose
 // operations are reads and all of whose writes differ.
-func writeRegisters(file string, operations, keys, clients int) (err error) {
-	f, err := os.Create(file)
-	if err != nil {
-		return err
-	}
-	defer func() {
-		if e := f.Close(); err == nil {
-			err = e
-		}
-	}()
-	buffered := bufio.NewWriterSize(f, 1<<20)
+func writeRegisters(out *bufio.Writer, operations int) error {
+	const keys, clients = 100, 10
 	now := int64(0)
-	recorder := histories.NewRecorderAt(buffered, func() int64 { now += 1000; return now })
+	recorder := histories.NewRecorderAt(out, func() int64 { now += 1000; return now })
 	r := rand.New(rand.NewPCG(1, 1))
 	state := make([]int64, keys)
 	type busy struct {
@@ -134,8 +139,5 @@ func writeRegisters(file string, operations, keys, clients int) (err error) {
 			open--
 		}
 	}
-	if err := recorder.Close(); err != nil {
-		return err
-	}
-	return buffered.Flush()
+	return recorder.Close()
 }

@@ -14,7 +14,7 @@ import (
 // that holds, of as many operations as it says.
 func TestRegistersAreLinearizable(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "history.jsonl")
-	if err := writeRegisters(file, 500, 3, 4); err != nil {
+	if err := generator(writeRegisters).toFile(file, 500); err != nil {
 		t.Fatal(err)
 	}
 	h, err := histories.ReadFile(file, histories.ReadOptions{})

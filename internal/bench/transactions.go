@@ -6,7 +6,6 @@ import (
 	"bufio"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"slices"
 	"strconv"
 )
@@ -69,17 +68,8 @@ func (w *txnWriter) event(client int, kind string, steps []txnStep) {
 	w.out.Write(w.line) // Flush tells of errors
 }
 
-func (s txnStore) write(file string, transactions int) (err error) {
-	f, err := os.Create(file)
-	if err != nil {
-		return err
-	}
-	defer func() {
-		if e := f.Close(); err == nil {
-			err = e
-		}
-	}()
-	w := &txnWriter{out: bufio.NewWriterSize(f, 1<<20), lists: make([][]int, keysAtOnce), given: make([]int, keysAtOnce)}
+func (s txnStore) write(out *bufio.Writer, transactions int) error {
+	w := &txnWriter{out: out, lists: make([][]int, keysAtOnce), given: make([]int, keysAtOnce)}
 	r := rand.New(rand.NewPCG(1, 1))
 	var keys [keysAtOnce]int
 	for n := range keys {
@@ -119,8 +109,8 @@ func (s txnStore) write(file string, transactions int) (err error) {
 		begun++
 		busy++
 	}
-	fmt.Fprintf(w.out, "{\"end\":true,\"events\":%d}\n", w.events)
-	return w.out.Flush()
+	_, err := fmt.Fprintf(out, "{\"end\":true,\"events\":%d}\n", w.events)
+	return err
 }
 
 // commit lets a transaction take effect and says how it ends. With skew it reads what was

@@ -21,7 +21,7 @@ func TestStoresKeepWhatTheyAreNamedFor(t *testing.T) {
 		{txnStore{fork: 500}, checker.ReadCommitted, checker.ClassDivergent},
 	} {
 		file := filepath.Join(t.TempDir(), "history.jsonl")
-		if err := c.store.write(file, 2000); err != nil {
+		if err := generator(c.store.write).toFile(file, 2000); err != nil {
 			t.Fatal(err)
 		}
 		h, err := histories.ReadFile(file, histories.ReadOptions{})
