@@ -40,6 +40,7 @@ type Builder struct {
 	keyIndex   map[Value]int32
 	keyless    bool // no operation so far has a key
 	data       Data
+	parser     jsonParser // for drafts
 
 	clients    clientTable
 	highest    int32 // the highest client number seen
@@ -122,10 +123,10 @@ func FromEvents(events []Event) (*History, error) {
 
 // Add adds the next event. It does not keep e. An error names the event by its position
 // in the history, counted from 0; after an error the Builder must not be used.
-func (b *Builder) Add(e *Event) error { return b.add(e, 0) }
+func (b *Builder) Add(e *Event) error { return b.add(e, 0, &draft{}) }
 
-// add is Add for an event of a known source line, or 0.
-func (b *Builder) add(e *Event, line int) error {
+// add is Add for an event of a known source line, or 0, whose value may be a draft.
+func (b *Builder) add(e *Event, line int, d *draft) error {
 	if b.built {
 		return errBuilt
 	}
@@ -153,9 +154,9 @@ func (b *Builder) add(e *Event, line int) error {
 	client := b.clients.get(e.Process.Client)
 	switch e.Type {
 	case Invoke:
-		return b.invoke(e, client, int32(position), line)
+		return b.invoke(e, d, client, int32(position), line)
 	case OK, Fail, Info:
-		return b.complete(e, client, int32(position), line)
+		return b.complete(e, d, client, int32(position), line)
 	}
 	return b.fail(line, "expected the type to be invoke, ok, fail or info, found %s", e.Type)
 }
@@ -172,7 +173,7 @@ func (b *Builder) addFault(e *Event, line int) error {
 	return nil
 }
 
-func (b *Builder) invoke(e *Event, c *client, position int32, line int) error {
+func (b *Builder) invoke(e *Event, d *draft, c *client, position int32, line int) error {
 	if c.open {
 		return b.fail(line, "process %d invokes %s while its operation invoked at %s is still open; a client does one thing at a time",
 			e.Process.Client, quoteShort(e.F), place(c.line, int(c.invoked)))
@@ -215,6 +216,7 @@ func (b *Builder) invoke(e *Event, c *client, position int32, line int) error {
 	}
 	if o.F.HasSteps() {
 		c.asked = e.Value
+		c.draft.copy(d)
 	} else if err := b.argument(&o, e, line); err != nil {
 		return err
 	}
@@ -283,7 +285,7 @@ func (b *Builder) argument(o *Operation, e *Event, line int) error {
 	return nil
 }
 
-func (b *Builder) complete(e *Event, c *client, position int32, line int) error {
+func (b *Builder) complete(e *Event, d *draft, c *client, position int32, line int) error {
 	if !c.open {
 		if e.Type == Info {
 			b.strays.note(place(line, int(position)))
@@ -305,14 +307,14 @@ func (b *Builder) complete(e *Event, c *client, position int32, line int) error 
 	}
 	c.open = false
 	if o.F.HasSteps() {
-		if err := b.transaction(o, e, c.asked, line); err != nil {
+		if err := b.transaction(o, e, d, c, line); err != nil {
 			return err
 		}
 		c.asked = Nil
 	}
 	switch {
 	case e.Type == Info:
-		c.retired = true
+		c.retired, c.draft = true, draft{}
 	case e.Type == Fail || e.Value == Bool(false) && canRefuse(o.F):
 		o.Outcome, o.Completed, o.Return = Failed, position, e.Time
 	default:
@@ -331,25 +333,39 @@ func (b *Builder) complete(e *Event, c *client, position int32, line int) error 
 
 // transaction stores in the operation what was requested and, if it is ok, what was
 // returned. Both are packed at once, since they are mostly the same.
-func (b *Builder) transaction(o *Operation, e *Event, asked Value, line int) (err error) {
-	isOfLogs, packed := ofLogs(asked), false
-	if e.Value.isDraft() && !isOfLogs {
-		if o.Argument, o.Result, packed = b.data.packAnswered(asked, e.Value); packed {
-			return nil
-		}
+func (b *Builder) transaction(o *Operation, e *Event, answer *draft, c *client, line int) error {
+	var packed bool
+	if o.Argument, o.Result, packed = b.data.packDrafts(&c.draft, answer, e.Type == OK); packed {
+		c.draft.remove()
+		return nil
 	}
-	if e.Value, err = e.Value.settled(line); err != nil {
+	if err := c.draft.settle(&b.parser, c.line, &c.asked); err != nil {
 		return err
 	}
-	switch {
-	case isOfLogs || ofLogs(e.Value):
+	if err := answer.settle(&b.parser, line, &e.Value); err != nil {
+		return err
+	}
+	switch asked := c.asked; {
+	case ofLogs(asked) || ofLogs(e.Value):
 		o.Argument, o.Result = b.data.packMessages(asked, e)
 	case e.Type == OK && !e.Value.IsNil():
-		o.Argument, o.Result, _ = b.data.packAnswered(asked, e.Value)
+		o.Argument, o.Result = b.data.packAnswered(asked, e.Value)
 	default:
 		o.Argument = b.data.packTransaction(asked)
 	}
 	return nil
+}
+
+// settleOpen settles the drafts of the operations that are still open. It returns the
+// error of the first line that has one.
+func (b *Builder) settleOpen() (first error) {
+	line := math.MaxInt
+	b.clients.each(func(c *client) {
+		if err := c.draft.settle(&b.parser, c.line, &c.asked); err != nil && c.line < line {
+			first, line = err, c.line
+		}
+	})
+	return first
 }
 
 // canRefuse reports whether a function may return that it did nothing.
@@ -402,7 +418,7 @@ func (b *Builder) History() (*History, error) {
 	b.clients.each(func(c *client) {
 		if c.open && !c.asked.IsNil() {
 			o := b.operations.at(c.operation)
-			_ = b.transaction(o, &Event{Type: Info}, c.asked, 0) // without an answer, no error
+			_ = b.transaction(o, &Event{Type: Info}, &draft{}, c, 0) // without drafts, no error
 		}
 	})
 	h := &History{

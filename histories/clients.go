@@ -12,6 +12,7 @@ type client struct {
 	invoked   int32
 	version   Version // from the invoke
 	asked     Value   // what a transaction was invoked with, until its outcome is known
+	draft     draft   // if it exists, it stands for asked
 	alias     int32   // which of the new numbers it uses; 0 for its own
 	open      bool
 	retired   bool // an outcome is unknown: the next invoke is a new client's

@@ -52,11 +52,14 @@ func inPlace(v Value) (Datum, bool) {
 		}
 		return falseDatum, true
 	case IntKind:
-		x := Datum(v.num)<<1 | 1
+		x := intDatum(v.num)
 		return x, int64(x)>>1 == v.num
 	}
 	return 0, false
 }
+
+// intDatum returns the Datum of an integer that fits in 63 bits.
+func intDatum(n int64) Datum { return Datum(n)<<1 | 1 }
 
 // Pack returns the Datum for v, adding v to the table if necessary.
 func (d *Data) Pack(v Value) Datum {

@@ -3,80 +3,269 @@ package histories
 import (
 	"bytes"
 	"encoding/binary"
-	"strings"
+	"math/bits"
+	"slices"
 )
 
-// A draft is the result of a transaction as written in its line of JSONL, with spaces for
-// the commas. A history of transactions consists mostly of lists that were read before.
-// Their text is compared with the known lists when the steps are parsed, and examining it
-// before that would cost as much again. Only the Builder receives drafts. If a draft has
-// an unexpected form it is settled: the commas are restored, and the general parser reads
-// it or reports the error.
+// A draft is a line of JSONL whose value, a list of steps, has not been parsed yet.
 //
-// The num of such a Value is its start position in its line.
+// Most of a history of transactions repeats earlier text: an answer repeats its request,
+// and a list that was read repeats the one read before. Comparing text is much cheaper
+// than parsing it. So the Builder keeps the draft of a request until the answer arrives,
+// and then reads both in one pass.
+//
+// That pass accepts only the usual steps, with integers as keys and values. Any other
+// draft is settled: its line is parsed like every other line, with the same errors.
+type draft struct {
+	text     []byte // the line, with a capacity for draftSlack more bytes; empty for no draft
+	from, to int32  // the value in text
+}
 
-// draft reads a list as a draft if it ends its event and has neither spaces nor colons.
-func (s *scanner) draft(in *interner, line []byte) (v Value, ok bool) {
+// draftSlack lets a draft be read eight bytes at a time up to its end.
+const draftSlack = 16
+
+func (d *draft) exists() bool  { return len(d.text) > 0 }
+func (d *draft) remove()       { d.text = d.text[:0] }
+func (d *draft) value() []byte { return d.text[d.from:d.to] }
+
+// draft skips a list that contains no colon, and so no map, and describes it in d.
+func (s *scanner) draft(line []byte, d *draft) bool {
 	end := len(s.rest) - 1
-	if end < 2 || s.rest[0] != '[' || s.rest[end-1] != ']' || s.rest[end] != '}' ||
-		bytes.IndexByte(s.rest, ' ') >= 0 || bytes.IndexByte(s.rest, ':') >= 0 { // of another field
-		return Nil, false
+	if colon := bytes.IndexByte(s.rest, ':'); colon >= 0 { // after the name of the next field
+		end = bytes.LastIndexByte(s.rest[:colon], ',')
 	}
-	from, to := s.rest[:end], in.room(end)[:end]
-	at := 0
-	for ; at+8 <= end; at += 8 {
-		w := binary.LittleEndian.Uint64(from[at:])
-		binary.LittleEndian.PutUint64(to[at:], w^zeros(w^','*ones)>>7*(','^' '))
+	if end < 2 || s.rest[0] != '[' || s.rest[end-1] != ']' || cap(line)-len(line) < draftSlack {
+		return false
 	}
-	for ; at < end; at++ {
-		if to[at] = from[at]; to[at] == ',' {
-			to[at] = ' '
-		}
-	}
-	v = Value{kind: ListKind, num: int64(len(line) - len(s.rest)), text: in.passing(to)}
+	from := len(line) - len(s.rest)
+	*d = draft{line, int32(from), int32(from + end)}
 	s.rest = s.rest[end:]
-	return v, true
+	return true
 }
 
-func (v Value) isDraft() bool { return v.kind == ListKind && v.num > 0 }
-
-// settled returns the value that a draft represents, and any other value unchanged.
-func (v Value) settled(line int) (Value, error) {
-	if !v.isDraft() {
-		return v, nil
-	}
-	p := jsonParser{buf: []byte(strings.ReplaceAll(v.text, " ", ",") + "}"), final: true}
-	settled, err := p.value()
-	if err == nil {
-		_, _, err = p.field(false) // the event's end
-	}
-	if err != nil {
-		return Nil, &InputError{Line: line, Column: int(v.num) + errPos(err) + 1, Message: err.Error()}
-	}
-	return settled, nil
+// copy makes d a copy of another draft, whose text is about to be overwritten.
+func (d *draft) copy(other *draft) {
+	d.text = append(slices.Grow(d.text[:0], len(other.text)+draftSlack), other.text...)
+	d.from, d.to = other.from, other.to
 }
 
-// draftValue reads the most common values in a draft: a non-negative integer, or null.
-func draftValue(text string) (v Value, rest string, ok bool) {
-	if rest, ok = strings.CutPrefix(text, "null"); ok {
-		return Nil, rest, true
+// settle parses the value of a draft into v, and removes the draft. It does nothing if
+// there is no draft.
+func (d *draft) settle(p *jsonParser, line int, v *Value) error {
+	if !d.exists() {
+		return nil
 	}
-	return stepInt(text)
+	s := scanner{d.value(), true}
+	if *v = s.list(p.intern, ',', "null"); !s.ok || len(s.rest) > 0 {
+		var e Event
+		p.buf, p.pos, p.depth, p.final = d.text, 0, 0, true
+		if err := p.eventLine(&e); err != nil {
+			return &InputError{Line: line, Column: errPos(err) + 1, Message: err.Error()}
+		}
+		*v = e.Value
+	}
+	d.remove()
+	return nil
 }
 
-// areInts reports whether text consists of non-negative integers separated by single
-// spaces, each in its shortest form and with at most 18 digits.
-func areInts(text string) bool {
-	digits := 0
-	for i, c := range []byte(text) {
-		switch {
-		case c-'0' <= 9 && digits < 18 && (digits != 1 || text[i-1] != '0'):
-			digits++
-		case c == ' ' && digits > 0:
-			digits = 0
+// packDrafts returns the data for the request and the answer of an operation. ok is false
+// if the drafts must be settled.
+func (d *Data) packDrafts(asked, answer *draft, happened bool) (argument, result Datum, ok bool) {
+	if !asked.exists() || !answer.exists() {
+		return nilDatum, nilDatum, false
+	}
+	t := d.transactions()
+	start := len(t.steps)
+	switch request, text := asked.value(), answer.value(); {
+	case bytes.HasPrefix(request, []byte(`[["send"`)):
+		ok = happened && t.draftSends(request, text)
+	case happened || bytes.Equal(request, text):
+		ok = t.draftSteps(request, text)
+	}
+	if !ok {
+		t.cut(start)
+		return nilDatum, nilDatum, false
+	}
+	if result = t.end(); !happened {
+		return result, nilDatum, true
+	}
+	return result | askedMark, result, true
+}
+
+// draftSteps adds the steps of an answer if it differs from the request only in what was
+// read, and in versions. That proves that the request is valid too.
+func (t *transactions) draftSteps(request, answer []byte) bool {
+	text := answer[:len(answer)+draftSlack]
+	compared := 0 // how much of text was compared with the request
+	for at := 1; ; at += 2 {
+		var kind StepKind
+		switch name := text[at : at+10]; {
+		case string(name[:5]) == `["r",`:
+			kind, at = StepRead, at+5
+		case string(name) == `["append",`:
+			kind, at = StepAppend, at+10
+		case string(name[:5]) == `["w",`:
+			kind, at = StepWrite, at+5
 		default:
 			return false
 		}
+		key, head, start := t.draftKey(kind, text, at)
+		if start == 0 {
+			return false
+		}
+		step := packedStep{head: head}
+		switch {
+		case kind == StepRead && text[start] == '[':
+			step.head |= listBit
+			step.first, step.second, at = t.draftList(key, text, start)
+		case string(text[start:start+4]) == "null":
+			at = start + 4
+		default:
+			var n int64
+			n, at = draftInt(text, start)
+			step = stepOf(head, intDatum(n))
+		}
+		if at == 0 {
+			return false
+		}
+		if kind == StepRead {
+			if !skip(&request, text[compared:start]) || len(request) < 4 || string(request[:4]) != "null" {
+				return false
+			}
+			request, compared = request[4:], at
+		}
+		if text[at] == ',' {
+			version, end := draftInt(text, at+1)
+			if end == 0 || !skip(&request, text[compared:at]) {
+				return false
+			}
+			t.setVersion(uint64(version) + 2)
+			at, compared = end, end
+		}
+		t.add(step)
+		if at+2 >= len(answer) || string(text[at:at+2]) != "]," {
+			return at+2 == len(answer) && text[at] == ']' && bytes.Equal(request, answer[compared:])
+		}
 	}
-	return digits > 0
+}
+
+// draftSends is like draftSteps for messages that were sent: the request ["send",3,57]
+// has the answer ["send",3,[17,57]].
+func (t *transactions) draftSends(request, answer []byte) bool {
+	text := answer[:len(answer)+draftSlack]
+	compared := 0
+	for at := 1; string(text[at:at+8]) == `["send",`; at += 3 {
+		_, head, pair := t.draftKey(StepSend, text, at+8)
+		if pair == 0 || text[pair] != '[' {
+			return false
+		}
+		offset, comma := draftInt(text, pair+1)
+		if comma == 0 || text[comma] != ',' {
+			return false
+		}
+		value, end := draftInt(text, comma+1)
+		if end == 0 || !skip(&request, text[compared:pair]) || !skip(&request, text[comma+1:end]) {
+			return false
+		}
+		t.setVersion(uint64(offset) + 2)
+		t.add(stepOf(head, intDatum(value)))
+		if at, compared = end, end+1; at+3 >= len(answer) || string(text[at:at+3]) != "]]," {
+			return string(answer[at:]) == "]]]" && string(request) == "]]"
+		}
+	}
+	return false
+}
+
+// skip removes a prefix from text, and reports whether it was there.
+func skip(text *[]byte, prefix []byte) (ok bool) {
+	*text, ok = bytes.CutPrefix(*text, prefix)
+	return ok
+}
+
+// The following functions read from a position in a draft. They return the position after
+// what they read, or 0 if they found something else.
+
+// draftInt reads a non-negative integer of at most 18 digits.
+func draftInt(text []byte, at int) (n int64, end int) {
+	n, length := digits(text[at:])
+	for end = at + length; text[end]-'0' <= 9; end++ {
+		n = n*10 + int64(text[end]-'0')
+	}
+	if length == 0 || end-at > 18 || text[at] == '0' && length > 1 {
+		return 0, 0
+	}
+	return n, end
+}
+
+// draftKey reads the key of a step and the comma after it.
+func (t *transactions) draftKey(kind StepKind, text []byte, at int) (key int32, head uint32, end int) {
+	n, end := draftInt(text, at)
+	if end == 0 || text[end] != ',' || t.usual[kind] == 0 {
+		return 0, 0, 0
+	}
+	key, ok := t.key(intDatum(n))
+	if !ok {
+		return 0, 0, 0
+	}
+	return key, t.head(key, t.usual[kind]-1), end + 1
+}
+
+// draftList reads a list of integers. It returns a stored list of the key that begins
+// with them, and the length of their text.
+func (t *transactions) draftList(key int32, text []byte, at int) (list, length uint32, end int) {
+	text = text[at+1:]
+	var newest *stepList
+	n := 0 // how much of text is known to be valid
+	if i := t.newest[key]; i >= 0 && t.lists[i].plain {
+		list, newest = uint32(i), &t.lists[i]
+		n = newest.shared(text)
+		if text[n] == ']' && (n == len(newest.text) || n == 0 || newest.text[n] == ' ') {
+			return list, uint32(n), at + n + 2
+		}
+		if n < len(newest.text) || text[n] != ',' {
+			n = 0
+		}
+	}
+	known := n
+	for text[n] != ']' {
+		if n > 0 {
+			if text[n] != ',' {
+				return 0, 0, 0
+			}
+			n++
+		}
+		if _, n = draftInt(text, n); n == 0 {
+			return 0, 0, 0
+		}
+	}
+	if known > 0 {
+		newest.text = appendSpaced(newest.text, text[known:n])
+	} else {
+		list = t.list(key, string(appendSpaced(make([]byte, 0, 32), text[:n])), true)
+	}
+	return list, uint32(n), at + n + 2
+}
+
+// shared returns how many bytes at the start of a draft's text are those of a plain list,
+// with commas for its spaces.
+func (l *stepList) shared(text []byte) int {
+	l.text = slices.Grow(l.text, 8)
+	for n := 0; ; n += 8 {
+		w := binary.LittleEndian.Uint64(l.text[n : n+8])
+		w |= ^w >> 4 & ones * (',' - ' ') // digits have bit 4, spaces do not
+		if w ^= binary.LittleEndian.Uint64(text[n:]); w != 0 || n+8 > len(l.text) {
+			return min(n+bits.TrailingZeros64(w)/8, len(l.text))
+		}
+	}
+}
+
+// appendSpaced appends text with spaces for its commas.
+func appendSpaced(dst, text []byte) []byte {
+	for _, c := range text {
+		if c == ',' {
+			c = ' '
+		}
+		dst = append(dst, c)
+	}
+	return dst
 }

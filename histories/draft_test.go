@@ -1,8 +1,10 @@
 package histories
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -46,39 +48,122 @@ func drawAnswers(r *rand.Rand) string {
 	return out.String()
 }
 
-// What a transaction returned is read in two ways: by the Builder as a draft, and as any value
-// where others take the events. Both understand the same, and refuse the same in the same words.
+// readBothWays reads a history with drafts and without. Both ways must understand the same,
+// or refuse it in the same words. It reports whether the history was read.
+func readBothWays(t *testing.T, text string) bool {
+	t.Helper()
+	read := func(drafts bool) (all []string, err error) {
+		var b Builder
+		lines := batch{text: slices.Grow([]byte(text), draftSlack), closing: -1}
+		lines.decode(nil, drafts)
+		err = lines.give(func(e *decoded) error { return b.add(&e.Event, e.line, &e.draft) })
+		clear(lines.text) // the Builder may keep none of it
+		if err := cmp.Or(b.settleOpen(), err, lines.err); err != nil {
+			return nil, err
+		}
+		h, err := b.History()
+		if err != nil {
+			return nil, err
+		}
+		for _, o := range h.Operations {
+			all = append(all, fmt.Sprintln(o, h.Data.Unpack(o.Argument), h.Data.Unpack(o.Result)))
+		}
+		return all, nil
+	}
+	got, err := read(true)
+	want, wantErr := read(false)
+	if fmt.Sprint(err) != fmt.Sprint(wantErr) || !slices.Equal(got, want) {
+		t.Fatalf("%s\nwith drafts: %v %v\nwithout:     %v %v", text, got, err, want, wantErr)
+	}
+	return err == nil
+}
+
 func TestDraftsAreReadAsAnyValue(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 1))
-	read, refused := 0, 0
+	read := map[bool]int{}
 	for range 2000 {
-		text := drawAnswers(r)
+		read[readBothWays(t, drawAnswers(r))]++
+	}
+	if read[true] < 200 || read[false] < 200 {
+		t.Errorf("%d histories were read and %d refused: one of the two was hardly tried", read[true], read[false])
+	}
+}
+
+// usualDrafts need not be settled if they follow the operations of afterOthers.
+var usualDrafts = []struct{ request, answer, outcome string }{
+	{`[["append",1,6],["r",1,null]]`, `[["append",1,6],["r",1,[1,20,300,4000,56,6]]]`, "ok"},
+	{`[["r",1,null],["r",1,null]]`, `[["r",1,[1,20,300]],["r",1,[]]]`, "ok"},
+	{`[["r",1,null],["r",0,null]]`, `[["r",1,[1,2]],["r",0,[0,7]]]`, "ok"},
+	{`[["r",2,null],["w",2,999999999999999999]]`, `[["r",2,3,7],["w",2,999999999999999999,8]]`, "ok"},
+	{`[["r",1,null],["append",1,6]]`, `[["r",1,null],["append",1,6]]`, "fail"},
+	{`[["send",3,57],["send",10,8]]`, `[["send",3,[17,57]],["send",10,[0,8]]]`, "ok"},
+}
+
+func afterOthers(request, answer, outcome string) string {
+	return fmt.Sprintf(`{"index":0,"process":0,"type":"invoke","f":"txn","value":null}
+{"index":1,"process":0,"type":"ok","f":"txn","value":[["w",2,3],["append",1,56],["r",1,[1,20,300,4000,56]]]}
+{"index":2,"process":0,"type":"invoke","f":"send","value":[["send",3,1]]}
+{"index":3,"process":0,"type":"ok","f":"send","value":null}
+{"index":4,"process":0,"type":"invoke","f":"txn","value":%s}
+{"index":5,"process":0,"type":"%s","f":"txn","value":%s,"node":"n1"}
+`, request, outcome, answer)
+}
+
+func TestUsualDraftsAreNotSettled(t *testing.T) {
+	for _, c := range usualDrafts {
 		var b Builder
-		_, wantErr := readLines(strings.NewReader(text), ReadOptions{}, callersGoroutine, b.add)
-		h, err := ReadHistory(strings.NewReader(text), ReadOptions{})
-		if fmt.Sprint(err) != fmt.Sprint(wantErr) {
-			t.Fatalf("%s\nwith drafts: %v\nwithout:     %v", text, err, wantErr)
-		}
+		_, err := readLines(strings.NewReader(afterOthers(c.request, c.answer, c.outcome)), ReadOptions{}, anyGoroutine, func(e *decoded) error {
+			err := b.add(&e.Event, e.line, &e.draft)
+			if e.Index >= 4 && !e.draft.exists() {
+				t.Errorf("%v: event %d was parsed the slow way", c, e.Index)
+			}
+			return err
+		})
 		if err != nil {
-			refused++
-			continue
+			t.Error(err)
 		}
-		read++
-		want, err := b.History()
-		if err != nil {
-			t.Fatal(err)
-		}
-		for i := range want.Operations {
-			a, b := h.Operations[i], want.Operations[i]
-			got := [2]Value{h.Data.Unpack(a.Argument), h.Data.Unpack(a.Result)}
-			values := [2]Value{want.Data.Unpack(b.Argument), want.Data.Unpack(b.Result)}
-			a.Argument, a.Result, b.Argument, b.Result = 0, 0, 0, 0
-			if a != b || got != values {
-				t.Fatalf("%s\ntransaction %d with drafts: %+v %v\nwithout: %+v %v", text, i, a, got, b, values)
+	}
+}
+
+// Every byte of the usual drafts is removed, replaced and preceded by another: in the
+// request, in the answer, and in both.
+func TestDamagedDraftsAreReadAsAnyValue(t *testing.T) {
+	for _, c := range usualDrafts {
+		for at := range len(c.answer) {
+			for _, with := range append(strings.Split(`[],:" 09}`, ""), "") {
+				for cut := range 2 {
+					damage := func(s string, at int) string {
+						at = max(0, min(at, len(s)-1))
+						return s[:at] + with + s[at+cut:]
+					}
+					answer, fromEnd := damage(c.answer, at), at+len(c.request)-len(c.answer)
+					readBothWays(t, afterOthers(damage(c.request, at), c.answer, c.outcome))
+					for _, request := range []string{c.request, damage(c.request, at), damage(c.request, fromEnd)} {
+						readBothWays(t, afterOthers(request, answer, c.outcome))
+					}
+				}
 			}
 		}
 	}
-	if read < 200 || refused < 200 {
-		t.Errorf("%d histories were read and %d refused: one of the two was hardly tried", read, refused)
+}
+
+func TestAMistakeInAnOpenRequestIsReported(t *testing.T) {
+	const open = `{"index":0,"process":2,"type":"invoke","f":"txn","value":[["r",1,null],]}
+{"index":1,"process":1,"type":"invoke","f":"txn","value":[["r",1,nul]]}
+`
+	for _, text := range []string{open, open + "{?}\n"} {
+		_, err := ReadHistory(strings.NewReader(text), ReadOptions{Name: "h"})
+		if e, ok := err.(*InputError); !ok || e.File != "h" || e.Line != 1 || e.Column != 72 {
+			t.Errorf("got %v, want an error at h:1:72", err)
+		}
 	}
+}
+
+func FuzzDrafts(f *testing.F) {
+	for _, c := range usualDrafts {
+		f.Add(c.request, c.answer, c.outcome)
+	}
+	f.Fuzz(func(t *testing.T, request, answer, outcome string) {
+		readBothWays(t, afterOthers(request, answer, outcome))
+	})
 }

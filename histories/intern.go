@@ -1,19 +1,13 @@
 package histories
 
-import (
-	"encoding/binary"
-	"strings"
-)
+import "encoding/binary"
 
 // interner returns the same string for equal short texts, so that the few names and keys
 // of a history are not allocated for every event. It is a cache of fixed size: memory
 // stays bounded regardless of the number of different texts.
 type interner struct {
 	slots [1024]string
-	text  []byte          // see room
-	chunk strings.Builder // see passing
-	// drafts is set if the consumer of the events can handle drafts.
-	drafts bool
+	text  []byte // see room
 }
 
 const longestInterned = 64
@@ -38,18 +32,6 @@ func (in *interner) room(n int) []byte {
 		in.text = make([]byte, 2*n)
 	}
 	return in.text
-}
-
-// passing returns a string for short-term use. It shares memory with others, which is
-// freed only when none of them is used any more.
-func (in *interner) passing(b []byte) string {
-	if in.chunk.Cap()-in.chunk.Len() < len(b) {
-		in.chunk = strings.Builder{}
-		in.chunk.Grow(max(len(b), 1<<15))
-	}
-	from := in.chunk.Len()
-	in.chunk.Write(b)
-	return in.chunk.String()[from:]
 }
 
 // internHash combines the length with the first and the last eight bytes, where numbered

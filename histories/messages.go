@@ -88,21 +88,17 @@ func (t *transactions) dropAnswered(start, answered int) {
 
 // message adds a step that concerns a log, given by its number.
 func (t *transactions) message(d *Data, kind StepKind, log int32, offset int64, value Value) bool {
-	spelt := slices.Index(t.spellings, spelling{ofMessages, kind})
-	if spelt < 0 {
-		if spelt = len(t.spellings); spelt == 1<<spellingBits {
+	if t.usual[kind] == 0 {
+		if _, ok := t.addSpelling(ofMessages, kind); !ok {
 			return false
 		}
-		t.spellings = append(t.spellings, spelling{ofMessages, kind})
 	}
-	t.versions = append(t.versions, make([]uint64, len(t.steps)-len(t.versions))...)
-	x := d.Pack(value)
-	t.add(packedStep{t.head(log, uint32(spelt)), uint32(x), uint32(x >> 32)})
 	if offset == UnknownVersion {
-		t.versions = append(t.versions, 0)
+		t.setVersion(0)
 	} else {
-		t.versions = append(t.versions, uint64(offset)+2)
+		t.setVersion(uint64(offset) + 2)
 	}
+	t.add(stepOf(t.head(log, t.usual[kind]-1), d.Pack(value)))
 	return true
 }
 

@@ -1,6 +1,11 @@
 package histories
 
-import "testing"
+import (
+	"fmt"
+	"runtime"
+	"strings"
+	"testing"
+)
 
 // What operations on logs asked and answered comes back, with every message in its step.
 func TestMessagesComeBackAsTheyWere(t *testing.T) {
@@ -40,5 +45,29 @@ func TestMessagesComeBackAsTheyWere(t *testing.T) {
 		if argument, result := h.Data.Unpack(op.Argument).EDN(), h.Data.Unpack(op.Result).EDN(); argument != c.argument || result != c.result {
 			t.Errorf("%s answered by %s: got back %s and %s, want %s and %s", c.asked, c.answered, argument, result, c.argument, c.result)
 		}
+	}
+}
+
+// Messages of any form and length come back from a long poll, at a cost that is linear.
+func TestALongPollOfAnyMessages(t *testing.T) {
+	forms := []string{`"%s"`, `"%s\" ]"`, `"%s\\"`, `:k%s`, `{:a "%sé"}`, `#tag x%s`}
+	var messages []string
+	for i := range 1800 {
+		messages = append(messages, fmt.Sprintf("[%d "+forms[i%len(forms)]+"]", i, strings.Repeat("x", i/len(forms))))
+	}
+	poll, err := ParseEDN("[[:poll {1 [" + strings.Join(messages, " ") + "]}]]")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var d Data
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	_, result := d.packMessages(Nil, &Event{Type: OK, Value: poll})
+	runtime.ReadMemStats(&after)
+	if d.StepCount() != len(messages) || d.Unpack(result) != poll {
+		t.Errorf("%d messages came back, and they differ from the %d that were polled", d.StepCount(), len(messages))
+	}
+	if ratio := int(after.TotalAlloc-before.TotalAlloc) / len(poll.text); ratio > 50 {
+		t.Errorf("allocated %d times the size of the poll", ratio)
 	}
 }

@@ -10,7 +10,9 @@ import (
 // without escapes. Almost every line of almost every history has this form, and reading
 // it this way costs a third. Any other line is left to the general parser, which can also
 // report errors: ok is false, and e is not usable.
-func canonicalEvent(line []byte, in *interner, e *Event) (ok bool) {
+//
+// Unless d is nil, a list of steps is left in d as a draft, and e has an empty list.
+func canonicalEvent(line []byte, in *interner, e *Event, d *draft) (ok bool) {
 	s := scanner{line, true}
 	*e = Event{Index: unknownIndex, Time: UnknownTime}
 	s.literal(`{"index":`)
@@ -20,26 +22,30 @@ func canonicalEvent(line []byte, in *interner, e *Event) (ok bool) {
 	}
 	s.literal(`,"process":`)
 	e.Process.Client = int(s.integer())
-	s.literal(`,"type":`)
-	switch string(s.text()) {
-	case "invoke":
+	switch {
+	case s.has(`,"type":"invoke"`):
 		e.Type = Invoke
-	case "ok":
+	case s.has(`,"type":"ok"`):
 		e.Type = OK
-	case "fail":
+	case s.has(`,"type":"fail"`):
 		e.Type = Fail
-	case "info":
+	case s.has(`,"type":"info"`):
 		e.Type = Info
 	default:
 		return false
 	}
-	s.literal(`,"f":`)
-	switch f := s.text(); string(f) {
-	case "read":
+	switch {
+	case s.has(`,"f":"read"`):
 		e.F = "read"
-	case "write":
+	case s.has(`,"f":"write"`):
 		e.F = "write"
+	case s.has(`,"f":"txn"`):
+		e.F = "txn"
+	case s.has(`,"f":"send"`):
+		e.F = "send"
 	default:
+		s.literal(`,"f":`)
+		f := s.text()
 		s.ok = s.ok && len(f) > 0 && f[0] != ':' // a keyword as text
 		e.F = in.string(f)
 	}
@@ -47,11 +53,9 @@ func canonicalEvent(line []byte, in *interner, e *Event) (ok bool) {
 		e.Key = s.value(in)
 	}
 	s.literal(`,"value":`)
-	isDraft := false
-	if in != nil && in.drafts && e.Type == OK && e.F == "txn" {
-		e.Value, isDraft = s.draft(in, line)
-	}
-	if !isDraft {
+	if d != nil && (e.F == "txn" || e.F == "send") && e.Type != Info && s.draft(line, d) {
+		e.Value = Value{kind: ListKind, text: "[]"}
+	} else {
 		e.Value = s.value(in)
 	}
 	if s.has(`,"node":`) {

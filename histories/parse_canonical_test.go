@@ -85,7 +85,7 @@ func TestShortWaysReadAlike(t *testing.T) {
 	}{
 		{"JSONL as it is written",
 			func(e *Event) []byte { return e.appendLine(nil) },
-			func(line []byte, e *Event) (int, bool) { return len(line), canonicalEvent(line, new(interner), e) },
+			func(line []byte, e *Event) (int, bool) { return len(line), canonicalEvent(line, new(interner), e, nil) },
 			func(line []byte, e *Event) (int, error) {
 				p := jsonParser{buf: line, final: true}
 				err := p.event(e)

@@ -1,6 +1,7 @@
 package histories
 
 import (
+	"bytes"
 	"fmt"
 	"math/big"
 	"slices"
@@ -32,6 +33,10 @@ type jsonParser struct {
 	final  bool
 	depth  int
 	intern *interner
+
+	// Arrays and objects are translated to canonical EDN in out. These buffers are reused.
+	out     []byte
+	entries []jsonEntry // of the objects that are open
 }
 
 func (p *jsonParser) fail(format string, a ...any) error {
@@ -83,10 +88,8 @@ func (p *jsonParser) value() (Value, error) {
 	case '"':
 		b, err := p.text()
 		return Value{kind: StringKind, text: p.intern.string(b)}, err
-	case '{':
-		return p.object()
-	case '[':
-		return p.array()
+	case '{', '[':
+		return p.collection(c)
 	case 't':
 		return Bool(true), p.word("true")
 	case 'f':
@@ -252,76 +255,128 @@ func (p *jsonParser) enter() error {
 	return nil
 }
 
-func (p *jsonParser) array() (Value, error) {
-	if err := p.enter(); err != nil {
+// collection reads the array or object that begins with c.
+func (p *jsonParser) collection(c byte) (Value, error) {
+	p.out, p.entries = p.out[:0], p.entries[:0]
+	switch err := p.translate(); {
+	case err != nil:
 		return Nil, err
+	case c == '[':
+		return Value{kind: ListKind, text: string(p.out)}, nil
+	case p.out[0] == '{':
+		return Value{kind: MapKind, text: string(p.out)}, nil
 	}
-	p.pos++
-	text := []byte{'['}
-	c, more := p.skip()
-	if more && c == ']' {
-		p.pos++
-		p.depth--
-		return Value{kind: ListKind, text: "[]"}, nil
-	}
-	for {
-		v, err := p.value()
-		if err != nil {
-			return Nil, err
-		}
-		text = v.appendEDN(text)
-		c, more := p.skip()
-		switch {
-		case !more:
-			return Nil, p.cut("an array")
-		case c == ']':
-			p.pos++
-			p.depth--
-			return Value{kind: ListKind, text: string(append(text, ']'))}, nil
-		case c != ',':
-			return Nil, p.fail("expected ',' or ']' in an array, found %s", p.found())
-		}
-		p.pos++
-		text = append(text, ' ')
-	}
+	return ParseEDN(string(p.out)) // see ednField
 }
 
-func (p *jsonParser) object() (Value, error) {
-	if err := p.enter(); err != nil {
-		return Nil, err
+// translate reads a value and appends it to out.
+func (p *jsonParser) translate() error {
+	switch c, _ := p.skip(); {
+	case c == '[':
+		return p.array()
+	case c == '{':
+		return p.object()
+	case c-'1' < 9: // most values are short integers, which are the same in EDN
+		rest := p.buf[p.pos:]
+		if _, n := digits(rest); 0 < n && n < len(rest) && !numberByte(rest[n]) {
+			p.out = append(p.out, rest[:n]...)
+			p.pos += n
+			return nil
+		}
 	}
-	start := p.pos
-	var entries []mapEntry
-	var last Value
+	v, err := p.value()
+	p.out = v.appendEDN(p.out)
+	return err
+}
+
+func (p *jsonParser) array() error {
+	if err := p.enter(); err != nil {
+		return err
+	}
+	p.pos++
+	p.out = append(p.out, '[')
+	for c, more := p.skip(); !more || c != ']'; {
+		if err := p.translate(); err != nil {
+			return err
+		}
+		switch c, more = p.skip(); {
+		case !more:
+			return p.cut("an array")
+		case c == ',':
+			p.pos++
+			p.out = append(p.out, ' ')
+		case c != ']':
+			return p.fail("expected ',' or ']' in an array, found %s", p.found())
+		}
+	}
+	p.pos++
+	p.depth--
+	p.out = append(p.out, ']')
+	return nil
+}
+
+// jsonEntry is where a field's name and value begin in jsonParser.out, and where it ends.
+type jsonEntry struct{ name, value, end int }
+
+func (p *jsonParser) object() error {
+	if err := p.enter(); err != nil {
+		return err
+	}
+	start, from, outer := p.pos, len(p.out), len(p.entries)
 	for first := true; ; first = false {
 		name, more, err := p.field(first)
 		if err != nil {
-			return Nil, err
+			return err
 		}
 		if !more {
 			break
 		}
-		key := String(string(name)).EDN()
-		if last, err = p.value(); err != nil {
-			return Nil, err
+		e := jsonEntry{name: len(p.out)}
+		p.out = append(appendQuoted(p.out, string(name)), ' ')
+		e.value = len(p.out)
+		if err := p.translate(); err != nil {
+			return err
 		}
-		entries = append(entries, mapEntry{key, last.EDN()})
+		e.end = len(p.out)
+		p.entries = append(p.entries, e)
 	}
 	p.depth--
-	if len(entries) == 1 && entries[0].key == `"`+ednField+`"` && last.kind == StringKind {
-		v, err := ParseEDN(last.text)
+	entries := p.entries[outer:]
+	p.entries = p.entries[:outer]
+	if len(entries) == 1 && bytes.HasPrefix(p.out[from:], []byte(`"`+ednField+`" "`)) {
+		quoted := jsonParser{buf: p.out, pos: entries[0].value}
+		text, _ := quoted.text() // a canonical string is valid JSON
+		v, err := ParseEDN(string(text))
 		if err != nil {
 			p.pos = start
-			return Nil, p.fail("expected EDN in the field %q: %v", ednField, err)
+			return p.fail("expected EDN in the field %q: %v", ednField, err)
 		}
-		return v, nil
-	}
-	text, repeated := mapText(entries)
-	if repeated {
+		p.out = v.appendEDN(p.out[:from])
+	} else if !p.joinEntries(from, entries) {
 		p.pos = start
-		return Nil, p.fail("expected every field of an object once, found one twice")
+		return p.fail("expected every field of an object once, found one twice")
 	}
-	return Value{kind: MapKind, text: text}, nil
+	return nil
+}
+
+// joinEntries replaces the entries at the end of out by their map, as mapText writes it.
+// It reports whether all names differ.
+func (p *jsonParser) joinEntries(from int, entries []jsonEntry) bool {
+	text := p.out
+	byName := func(a, b jsonEntry) int { return bytes.Compare(text[a.name:a.value], text[b.name:b.value]) }
+	slices.SortFunc(entries, byName)
+	out := append(text, '{')
+	for i, e := range entries {
+		if i > 0 {
+			if byName(entries[i-1], e) == 0 {
+				return false
+			}
+			out = append(out, ", "...)
+		}
+		out = append(out, text[e.name:e.end]...)
+	}
+	p.out = append(append(out[:from], out[len(text):]...), '}')
+	return true
 }
 
 // field reads the name of an object's next field and its colon. For the first field, pos

@@ -1,6 +1,7 @@
 package histories
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -54,17 +55,19 @@ func ReadHistory(r io.Reader, o ReadOptions) (*History, error) {
 	if err != nil {
 		return nil, nameInput(err, o.Name)
 	}
-	b := &Builder{answered: o.Answered}
+	b := &Builder{answered: o.Answered, parser: jsonParser{intern: new(interner)}}
 	reserved := false
-	summary, err := readLines(text, o, anyGoroutine, func(e *Event, line int) error {
+	summary, err := readLines(text, o, anyGoroutine, func(e *decoded) error {
 		if !reserved {
 			if scale := text.scale(); scale > 1 {
 				b.reserve(1.1 * scale) // unused space costs no physical memory
 				reserved = true
 			}
 		}
-		return b.add(e, line)
+		return b.add(&e.Event, e.line, &e.draft)
 	})
+	// A mistake in an open request comes before whatever ended the reading.
+	err = cmp.Or(nameInput(b.settleOpen(), o.Name), err)
 	if err == nil && b.written && !b.valued {
 		err = nameInput(&InputError{Message: "expected values, but no event has one, so nothing shows what was written"}, o.Name)
 	}
@@ -85,7 +88,7 @@ func ReadHistory(r io.Reader, o ReadOptions) (*History, error) {
 // the source, or the position if the source has none. An error from take ends the reading
 // and is returned.
 func ReadEvents(r io.Reader, o ReadOptions, take func(*Event) error) (Summary, error) {
-	return readLines(r, o, callersGoroutine, func(e *Event, _ int) error { return take(e) })
+	return readLines(r, o, callersGoroutine, func(e *decoded) error { return take(&e.Event) })
 }
 
 // goroutine selects where take is called: always for one event after another.
@@ -93,11 +96,12 @@ type goroutine bool
 
 const (
 	callersGoroutine goroutine = false
-	// anyGoroutine avoids moving each event from one processor's cache to another's.
+	// anyGoroutine avoids moving each event from one processor's cache to another's. In this
+	// case take must handle drafts.
 	anyGoroutine goroutine = true
 )
 
-func readLines(r io.Reader, o ReadOptions, where goroutine, take func(e *Event, line int) error) (Summary, error) {
+func readLines(r io.Reader, o ReadOptions, where goroutine, take func(*decoded) error) (Summary, error) {
 	s, err := readSource(r, o, where, take)
 	return s, nameInput(err, o.Name)
 }
@@ -115,7 +119,7 @@ func nameInput(err error, name string) error {
 	return err
 }
 
-func readSource(r io.Reader, o ReadOptions, where goroutine, take func(e *Event, line int) error) (Summary, error) {
+func readSource(r io.Reader, o ReadOptions, where goroutine, take func(*decoded) error) (Summary, error) {
 	src, err := Decompress(r)
 	if err != nil {
 		return Summary{}, err
@@ -129,7 +133,9 @@ func readSource(r io.Reader, o ReadOptions, where goroutine, take func(e *Event,
 	}
 	var order indexOrder
 	var by processes
-	end, err := decode(src, summary.Format, where, func(e *Event, line int) error {
+	var parser jsonParser
+	end, err := decode(src, summary.Format, where, func(d *decoded) error {
+		e, line := &d.Event, d.line
 		if err := order.check(e, line); err != nil {
 			return err
 		}
@@ -137,12 +143,15 @@ func readSource(r io.Reader, o ReadOptions, where goroutine, take func(e *Event,
 			return err
 		}
 		if o.Keyed {
+			if err := d.draft.settle(&parser, line, &e.Value); err != nil {
+				return err
+			}
 			if err := splitKey(e, line); err != nil {
 				return err
 			}
 		}
 		summary.Events++
-		return take(e, line)
+		return take(d)
 	})
 	if err != nil {
 		return summary, err
@@ -162,7 +171,7 @@ func readSource(r io.Reader, o ReadOptions, where goroutine, take func(e *Event,
 }
 
 // decode runs the decoder of a format and passes the events to take in order.
-func decode(src *Plaintext, format Format, where goroutine, take func(e *Event, line int) error) (ending, error) {
+func decode(src *Plaintext, format Format, where goroutine, take func(*decoded) error) (ending, error) {
 	readers := map[Format]func(*window, *stream) (ending, error){JSON: readJSON, EDN: readEDN, Text: readText}
 	switch {
 	case format == JSONL:
@@ -197,10 +206,12 @@ func decode(src *Plaintext, format Format, where goroutine, take func(e *Event, 
 }
 
 // give passes the batch's events to take.
-func (b *batch) give(take func(e *Event, line int) error) error {
+func (b *batch) give(take func(*decoded) error) error {
 	for i := range b.events {
-		if err := take(&b.events[i], b.lines[i]); err != nil {
-			return err
+		e := &b.events[i]
+		if err := take(e); err != nil {
+			// If the line is not valid JSON, that is the mistake to report.
+			return cmp.Or(e.draft.settle(new(jsonParser), e.line, &e.Value), err)
 		}
 	}
 	return nil
@@ -215,12 +226,9 @@ func recycle(free chan<- *batch, b *batch) {
 
 // splitKey splits the value of a client's event as [key value]. A fail or info may carry
 // anything instead; its invoke has the key.
-func splitKey(e *Event, line int) (err error) {
+func splitKey(e *Event, line int) error {
 	if !e.Process.IsClient() {
 		return nil
-	}
-	if e.Value, err = e.Value.settled(line); err != nil {
-		return err
 	}
 	if !e.Key.IsNil() {
 		return &InputError{Line: line, Message: "expected the key in the value [key value] alone, found the field key as well: " + shown(e.Key)}

@@ -12,7 +12,7 @@ import (
 // contain a line end, so the text may be split at any of them. Each worker waits for its
 // batch's turn, and then passes the events to take itself or hands them to the caller's
 // goroutine. A batch is size bytes long, or longer if its line is.
-func decodeJSONL(src io.Reader, size int, where goroutine, take func(e *Event, line int) error) (ending, error) {
+func decodeJSONL(src io.Reader, size int, where goroutine, take func(*decoded) error) (ending, error) {
 	workers := min(runtime.GOMAXPROCS(0), 8)
 	d := &lineDecoder{
 		size:  size,
@@ -132,7 +132,7 @@ func (d *lineDecoder) deliver(b *batch) {
 
 // lineTaker consumes the batches in order and checks the closing line.
 type lineTaker struct {
-	take    func(e *Event, line int) error
+	take    func(*decoded) error
 	events  int
 	closing int // the count in the closing line, or -1
 	cut     bool
@@ -141,7 +141,7 @@ type lineTaker struct {
 
 func (t *lineTaker) batch(b *batch) error {
 	if t.closing >= 0 && len(b.events) > 0 {
-		return &InputError{Line: b.lines[0], Message: "expected nothing after the closing line, found more"}
+		return &InputError{Line: b.events[0].line, Message: "expected nothing after the closing line, found more"}
 	}
 	if err := b.give(t.take); err != nil {
 		return err
@@ -211,7 +211,6 @@ func (b *batch) decode(in *interner, drafts bool) {
 			n = len(text)
 		}
 		p.buf, p.pos, p.depth = text[:n], 0, 0
-		in.drafts = drafts && ended // a line that may be cut off is checked here
 		text = text[min(n+1, len(text)):]
 		c, more := p.skip()
 		if !more {
@@ -221,7 +220,8 @@ func (b *batch) decode(in *interner, drafts bool) {
 			b.err = &InputError{Line: line, Message: "expected nothing after the closing line, found more"}
 			return
 		}
-		if err := b.decodeLine(&p, c, line); err != nil {
+		// A line that may be cut off must be parsed here to find that out.
+		if err := b.decodeLine(&p, c, line, drafts && ended); err != nil {
 			if isCut(err) && !ended {
 				b.err = errCut
 				return
@@ -239,28 +239,27 @@ func (b *batch) decode(in *interner, drafts bool) {
 // errCut marks that the last line is not whole.
 var errCut = fmt.Errorf("cut")
 
-func (b *batch) decodeLine(p *jsonParser, c byte, line int) error {
+func (b *batch) decodeLine(p *jsonParser, c byte, line int, drafts bool) error {
 	if c != '{' {
 		return p.fail("expected an event, an object such as {\"process\":0,\"type\":\"invoke\",…}, found %s", p.found())
 	}
 	if len(b.events) < cap(b.events) {
 		b.events = b.events[:len(b.events)+1]
 	} else {
-		b.events = append(b.events, Event{})
+		b.events = append(b.events, decoded{})
 	}
 	e := &b.events[len(b.events)-1]
+	e.line, e.draft.text = line, nil
+	var d *draft
+	if drafts && p.pos == 0 { // columns are counted from the start of a draft
+		d = &e.draft
+	}
 	text := p.buf[p.pos:]
-	if canonicalEvent(text, p.intern, e) {
-		b.lines = append(b.lines, line)
+	if canonicalEvent(text, p.intern, &e.Event, d) {
 		return nil
 	}
-	err := p.event(e)
-	if err == nil {
-		if _, more := p.skip(); more {
-			err = p.fail("expected the end of the line after the event, found %s", p.found())
-		}
-	}
-	if err != nil {
+	e.draft.text = nil
+	if err := p.eventLine(&e.Event); err != nil {
 		b.events = b.events[:len(b.events)-1]
 		if n, ok := closingLine(text); ok {
 			b.closing = n
@@ -268,7 +267,17 @@ func (b *batch) decodeLine(p *jsonParser, c byte, line int) error {
 		}
 		return err
 	}
-	b.lines = append(b.lines, line)
+	return nil
+}
+
+// eventLine reads an event that must end its line.
+func (p *jsonParser) eventLine(e *Event) error {
+	if err := p.event(e); err != nil {
+		return err
+	}
+	if _, more := p.skip(); more {
+		return p.fail("expected the end of the line after the event, found %s", p.found())
+	}
 	return nil
 }
 

@@ -28,7 +28,8 @@ type taken struct {
 	Key, Value  Value
 }
 
-func (o *outcome) take(e *Event, line int) error {
+func (o *outcome) take(d *decoded) error {
+	e, line := &d.Event, d.line
 	o.Events = append(o.Events, taken{line, e.Index, e.Type, e.Process, e.F, e.Node, e.Key, e.Value})
 	return nil
 }
@@ -106,7 +107,7 @@ func TestReadingEndsWhereTakingFails(t *testing.T) {
 	for _, where := range []goroutine{callersGoroutine, anyGoroutine} {
 		for _, last := range []int{0, 1, 10, 99} {
 			taken := 0
-			_, err := decodeJSONL(bytes.NewReader(text.Bytes()), 300, where, func(*Event, int) error {
+			_, err := decodeJSONL(bytes.NewReader(text.Bytes()), 300, where, func(*decoded) error {
 				if taken == last {
 					return errStopped
 				}

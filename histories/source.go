@@ -203,7 +203,7 @@ func detectMap(text []byte) Format {
 	}
 	line, _, found := bytes.Cut(text, []byte{'\n'})
 	p := jsonParser{buf: line, final: true}
-	if _, err := p.object(); found && isCut(err) {
+	if err := p.object(); found && isCut(err) {
 		return JSON
 	}
 	return JSONL

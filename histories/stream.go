@@ -7,11 +7,17 @@ import (
 	"io"
 )
 
+// decoded is an event as it comes from a decoder.
+type decoded struct {
+	Event
+	line  int   // in the source
+	draft draft // if it exists, it stands for the event's value
+}
+
 // batch is a run of events on their way from a decoder to the consumer. Decoders work
 // ahead in their own goroutines; batches are consumed in the order of the source.
 type batch struct {
-	events []Event
-	lines  []int // the source line of each event
+	events []decoded
 
 	done    chan struct{} // JSONL: closed once the next batch may be taken
 	before  chan struct{} // JSONL: done of the batch before, nil for the first
@@ -62,14 +68,14 @@ func (s *stream) slot(line int) (*Event, error) {
 	}
 	b := s.now
 	b.events = b.events[:len(b.events)+1]
-	b.lines = append(b.lines, line)
-	return &b.events[len(b.events)-1], nil
+	e := &b.events[len(b.events)-1]
+	e.line = line
+	return &e.Event, nil
 }
 
 // drop removes the last slot.
 func (s *stream) drop() {
 	s.now.events = s.now.events[:len(s.now.events)-1]
-	s.now.lines = s.now.lines[:len(s.now.lines)-1]
 }
 
 func (s *stream) flush() error {
@@ -88,10 +94,10 @@ func (s *stream) flush() error {
 func newBatch(free <-chan *batch) *batch {
 	select {
 	case b := <-free:
-		b.events, b.lines, b.err, b.closing = b.events[:0], b.lines[:0], nil, -1
+		b.events, b.err, b.closing = b.events[:0], nil, -1
 		return b
 	default:
-		return &batch{events: make([]Event, 0, batchEvents), closing: -1}
+		return &batch{events: make([]decoded, 0, batchEvents), closing: -1}
 	}
 }
 

@@ -30,15 +30,18 @@ const (
 	StepSend                   // send: a message that was sent to a log
 )
 
-// Step is a read or a change of one key.
+// Step is a read or a change of one key. With more than four fields the compiler would
+// not keep it in registers, and loops over steps would take twice as long.
 type Step struct {
 	Kind StepKind
 	Key  int32 // an index into Data.StepKeys
-	// Value is what was read, written or appended. A StepList has List and Length
-	// instead: it returned the first Length bytes of that list.
-	Value        Datum
-	List, Length uint32
+	// Value is what was read, written or appended. A StepList has a Prefix instead.
+	Value Datum
+	Prefix
 }
+
+// Prefix is the first Length bytes of a list; see Data.StepLists.
+type Prefix struct{ List, Length uint32 }
 
 // Changes reports whether a step writes or appends.
 func (s Step) Changes() bool { return s.Kind >= StepWrite }
@@ -80,6 +83,8 @@ func withKeywords(txn Value) Value {
 // either a Datum or a list and a length.
 type packedStep struct{ head, first, second uint32 }
 
+func stepOf(head uint32, x Datum) packedStep { return packedStep{head, uint32(x), uint32(x >> 32)} }
+
 const (
 	spellingBits = 3
 	listBit      = 1 << spellingBits
@@ -106,6 +111,7 @@ type transactions struct {
 	steps     []packedStep
 	starts    []uint32 // start of each transaction in steps, plus one final entry
 	spellings []spelling
+	usual     [StepSend + 1]uint32 // by kind: the number of its usual spelling in JSON, plus one
 	lists     []stepList
 	versions  []uint64 // by step, as far as any has one: 0 for none, 1 for nil, else the version + 2
 	keys      []Datum
@@ -135,19 +141,16 @@ func (d *Data) packTransaction(v Value) Datum {
 }
 
 // packAnswered returns the data for the request and the answer of a transaction. Nearly
-// always the two differ only in what was read, and are stored once. ok is false if the
-// answer is a draft that must be settled first.
-func (d *Data) packAnswered(asked, answer Value) (argument, result Datum, ok bool) {
+// always the two differ only in what was read, and are stored once.
+func (d *Data) packAnswered(asked, answer Value) (argument, result Datum) {
 	result, same, ok := d.packSteps(answer, asked.text)
 	switch {
 	case ok && same && asked.kind == ListKind:
-		return result | askedMark, result, true
-	case !ok && answer.isDraft():
-		return nilDatum, nilDatum, false
+		return result | askedMark, result
 	case !ok:
 		result = d.Pack(answer)
 	}
-	return d.packTransaction(asked), result, true
+	return d.packTransaction(asked), result
 }
 
 // packSteps returns the Datum for a list of steps; ok is false for any other value. same
@@ -157,10 +160,9 @@ func (d *Data) packSteps(v Value, asked string) (x Datum, same, ok bool) {
 		return nilDatum, false, false
 	}
 	t := d.transactions()
-	q := question{rest: asked}
-	if !t.parse(d, v, &q) {
-		t.steps = t.steps[:t.starts[len(t.starts)-1]]
-		t.versions = t.versions[:min(len(t.versions), len(t.steps))]
+	q, start := question{rest: asked}, len(t.steps)
+	if !t.parse(d, v.text, &q) {
+		t.cut(start)
 		return nilDatum, false, false
 	}
 	return t.end(), !q.differs && q.rest == "", true
@@ -191,21 +193,16 @@ func (d *Data) transactions() *transactions {
 	return d.txns
 }
 
-// parse adds the steps of a transaction, and compares them with the request. From a draft
-// it accepts only what is certainly valid.
-func (t *transactions) parse(d *Data, v Value, asked *question) bool {
-	text, next := v.text, stepValue
-	if v.isDraft() {
-		next = draftValue
-	}
+// parse adds the steps of a transaction, and compares them with the request.
+func (t *transactions) parse(d *Data, text string, asked *question) bool {
 	rest := text[1 : len(text)-1]
 	same := text // text shared with the request, up to the next answer
 	for len(rest) > 0 {
-		spelt, after, ok := t.spelling(rest, v.isDraft())
+		spelt, after, ok := t.spelling(rest)
 		if !ok {
 			return false
 		}
-		key, after, ok := next(after)
+		key, after, ok := stepValue(after)
 		if !ok || len(after) == 0 || after[0] != ' ' {
 			return false
 		}
@@ -220,7 +217,7 @@ func (t *transactions) parse(d *Data, v Value, asked *question) bool {
 			step.head |= listBit
 			step.first, step.second, after = list, uint32(length), answer[length+2:]
 		} else {
-			value, left, ok := next(answer)
+			value, left, ok := stepValue(answer)
 			if !ok {
 				return false
 			}
@@ -229,8 +226,7 @@ func (t *transactions) parse(d *Data, v Value, asked *question) bool {
 				step.head |= listBit
 				step.first, step.second = t.list(number, inner, false), uint32(len(inner))
 			} else {
-				x := d.Pack(value)
-				step.first, step.second = uint32(x), uint32(x>>32)
+				step = stepOf(step.head, d.Pack(value))
 			}
 			after = left
 		}
@@ -240,14 +236,15 @@ func (t *transactions) parse(d *Data, v Value, asked *question) bool {
 			same = text[len(text)-len(after)-1:]
 		}
 		if len(after) > 0 && after[0] == ' ' {
-			v, left, ok := next(after[1:])
+			v, left, ok := stepValue(after[1:])
 			n, isInt := v.AsInt()
 			if !ok || !v.IsNil() && (!isInt || n < 0) {
 				return false
 			}
-			t.versions = append(t.versions, make([]uint64, len(t.steps)+1-len(t.versions))...)
-			if t.versions[len(t.steps)] = 1; isInt {
-				t.versions[len(t.steps)] = uint64(n) + 2
+			if isInt {
+				t.setVersion(uint64(n) + 2)
+			} else {
+				t.setVersion(1)
 			}
 			asked.pass(same[:len(same)-len(after)-1])
 			after = left
@@ -285,17 +282,25 @@ func (t *transactions) add(step packedStep) {
 	t.steps = append(t.steps, step)
 }
 
+// setVersion sets the entry in versions for the step that is added next.
+func (t *transactions) setVersion(entry uint64) {
+	for len(t.versions) < len(t.steps) {
+		t.versions = append(t.versions, 0)
+	}
+	t.versions = append(t.versions, entry)
+}
+
 // spelling reads the name at the beginning of a step, and numbers the ways in which a
-// history writes these names. It adds none for a draft.
-func (t *transactions) spelling(step string, draft bool) (spelt uint32, rest string, ok bool) {
+// history writes these names.
+func (t *transactions) spelling(step string) (spelt uint32, rest string, ok bool) {
 	for i := range t.spellings {
 		name := t.spellings[i].text
 		if n := len(name) + 1; len(step) > n && step[n] == ' ' && step[1:n] == name && step[0] == '[' {
-			return uint32(i), step[n+1:], !draft || name[0] == '"'
+			return uint32(i), step[n+1:], true
 		}
 	}
 	name, rest, ok := strings.Cut(step, " ")
-	if !ok || draft || name == "" || name[0] != '[' {
+	if !ok || name == "" || name[0] != '[' {
 		return 0, "", false
 	}
 	name = name[1:]
@@ -309,11 +314,21 @@ func (t *transactions) spelling(step string, draft bool) (spelt uint32, rest str
 	default:
 		return 0, "", false
 	}
-	if len(t.spellings) == 1<<spellingBits {
-		return 0, "", false
+	spelt, ok = t.addSpelling(strings.Clone(name), kind)
+	return spelt, rest, ok
+}
+
+// addSpelling numbers a new spelling; ok is false if there are too many.
+func (t *transactions) addSpelling(name string, kind StepKind) (spelt uint32, ok bool) {
+	if spelt = uint32(len(t.spellings)); spelt == 1<<spellingBits {
+		return 0, false
 	}
-	t.spellings = append(t.spellings, spelling{strings.Clone(name), kind})
-	return uint32(len(t.spellings) - 1), rest, true
+	t.spellings = append(t.spellings, spelling{name, kind})
+	switch name {
+	case `"r"`, `"w"`, `"append"`, ofMessages:
+		t.usual[kind] = spelt + 1
+	}
+	return spelt, true
 }
 
 // key returns the number of a key. Small integers, which nearly all keys are, need no
@@ -377,6 +392,23 @@ func (t *transactions) front(key int32, text string, isRead bool) (list uint32, 
 	return t.list(key, text, true), length, true
 }
 
+// areInts reports whether text consists of non-negative integers separated by single
+// spaces, each in its shortest form and with at most 18 digits.
+func areInts(text string) bool {
+	digits := 0
+	for i, c := range []byte(text) {
+		switch {
+		case c-'0' <= 9 && digits < 18 && (digits != 1 || text[i-1] != '0'):
+			digits++
+		case c == ' ' && digits > 0:
+			digits = 0
+		default:
+			return false
+		}
+	}
+	return digits > 0
+}
+
 // begins reports whether the list begins with the elements in text.
 func (l *stepList) begins(text string) bool {
 	n := len(text)
@@ -416,9 +448,17 @@ func stepValue(text string) (v Value, rest string, ok bool) {
 			return v, text[end:], true
 		}
 	}
-	p := ednParser{buf: []byte(text), final: true}
-	v, found, err := p.next(']')
-	return v, text[min(p.pos, len(text)):], found && err == nil
+	if end > 1 && text[0] == '"' && strings.IndexAny(text[1:end], `"\`) == end-2 && text[end-1] == '"' {
+		return Value{kind: StringKind, text: strings.Clone(text[1 : end-1])}, text[end:], true
+	}
+	// The parser needs a copy. Copying all that follows, for every value of a long poll,
+	// would take quadratic time.
+	for n := 64; ; n *= 4 {
+		p := ednParser{buf: []byte(text[:min(n, len(text))]), final: n >= len(text)}
+		if v, found, err := p.next(']'); err == nil || p.final {
+			return v, text[min(p.pos, len(text)):], found && err == nil
+		}
+	}
 }
 
 // stepInt reads a non-negative integer with at most 18 digits.
