@@ -202,7 +202,7 @@ lint:
 fuzz: export RAPID_SEED = 0
 fuzz:
 	$(GO) test -timeout 30m $$(grep -rl --include=*_test.go pgregory.net/rapid . | xargs -n 1 dirname | sort -u) -rapid.checks $(RAPID_CHECKS)
-	STALEMATE_FUZZ_HISTORIES=$(FUZZ_HISTORIES) $(GO) test -timeout 2h ./checker
+	STALEMATE_FUZZ_HISTORIES=$(FUZZ_HISTORIES) $(GO) test -timeout 2h ./checker/...
 	@for package in $$($(GO) list ./...); do \
 	  for target in $$($(GO) test -list '^Fuzz' $$package | grep '^Fuzz'); do \
 	    echo "$$package $$target"; \

@@ -71,6 +71,7 @@ var transactionKinds = []kindRow{
 	{Kind(isolation.DuplicateElements), "A list contains an element twice", "A transaction read a list that contains one element twice.", ReadUncommitted, true, false},
 	{Kind(isolation.VersionConflict), "The versions contradict each other", "The versions that transactions were told contradict each other.", ReadUncommitted, true, false},
 	{Kind(isolation.IncompatibleOrder), "Lists that contradict each other", "Two transactions read lists of one key of which neither begins with the other.", ReadUncommitted, true, false},
+	{Kind(isolation.MisorderedAppends), "A transaction's appends are out of order", "A list has a later append of a transaction without the earlier one before it.", ReadUncommitted, true, false},
 	{Kind(isolation.WriteCycle), "Transactions wrote in opposite orders", "Transactions overwrote each other in a circle.", ReadUncommitted, true, false},
 	{Kind(isolation.AbortedRead), "A failed transaction was read", "A transaction read what a failed one had written.", ReadCommitted, true, false},
 	{Kind(isolation.IntermediateRead), "A transaction read an intermediate state of another", "A transaction read a value that another one changed again before it committed.", ReadCommitted, true, false},

@@ -16,14 +16,12 @@ import (
 // verdict with the same classes, levels and anomalies as for single objects.
 
 // chooseTransactions finds out from the steps of a history's transactions what they
-// change. If none changes anything, it looks for lists or versions that were read.
-func chooseTransactions(h *histories.History) (m Model) {
+// change. If none changes anything, it looks at what was read.
+func chooseTransactions(h *histories.History) Model {
 	if h.Data.StepCount() == 0 {
 		return Model{}
 	}
-	if h.Data.HasStepVersions() {
-		m = RWRegister
-	}
+	m := RWRegister
 	for i := range h.Operations {
 		op := &h.Operations[i]
 		for _, x := range []histories.Datum{op.Argument, op.Result} {

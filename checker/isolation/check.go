@@ -1,6 +1,7 @@
 package isolation
 
 import (
+	"errors"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/histories"
@@ -59,6 +60,9 @@ func (r *Result) finish(b *bounds) {
 	}
 }
 
+// errUnsorted reports a bug. Only a replayed order proves strict serializability.
+var errUnsorted = errors.New("internal error: found neither an order of the transactions nor a violation; please report this history")
+
 // result answers every level for a history after join.
 func (h *history) result(r *Result) error {
 	var sorted []int32
@@ -85,6 +89,9 @@ func (h *history) result(r *Result) error {
 			r.Stale, r.Measured = h.stale(), true
 		}
 	})
+	if r.Levels[StrictSerializable] == Holds {
+		return errUnsorted
+	}
 	j.explain()
 	return nil
 }

@@ -172,7 +172,7 @@ func (t *teller) aborted(reader, key int32) int32 {
 }
 
 func (t *teller) finding(f finding) Anomaly {
-	key := t.key(f.key)
+	key := strings.ReplaceAll(t.key(f.key), "%", "%%") // it becomes part of a format
 	switch f.kind {
 	case Garbage:
 		if f.op == nobody {
@@ -183,6 +183,8 @@ func (t *teller) finding(f finding) Anomaly {
 		return t.tell(f.kind, "%s read a list of "+key+" that contains one element twice", t.reader(f.key, f.state), nobody)
 	case IncompatibleOrder:
 		return t.tell(f.kind, "%s and %s read lists of "+key+" of which neither begins with the other, though a list only grows", f.op, t.reader(f.key, t.keys[f.key].read))
+	case MisorderedAppends:
+		return t.tell(f.kind, "%s appended two elements to "+key+", and %s read a list that has the second without the first before it", f.op, t.reader(f.key, f.state))
 	case AbortedRead:
 		if f.other == nobody {
 			f.other = t.aborted(f.op, f.key)
@@ -216,7 +218,7 @@ func (t *teller) tell(kind Kind, text string, a, b int32) Anomaly {
 	slices.Sort(ops)
 	ops = slices.Compact(ops)
 	name := func(i int32) string { return fmt.Sprintf("T%d", slices.Index(ops, i)+1) }
-	if strings.Count(text, "%") == 1 && a != nobody {
+	if strings.Count(strings.ReplaceAll(text, "%%", ""), "%") == 1 && a != nobody {
 		return Anomaly{Kind: kind, Ops: ops, Text: fmt.Sprintf(text, name(a))}
 	}
 	return Anomaly{Kind: kind, Ops: ops, Text: fmt.Sprintf(text, name(a), name(b))}

@@ -8,6 +8,7 @@ const (
 	Garbage           Kind = "garbage"
 	DuplicateElements Kind = "duplicate-elements"
 	IncompatibleOrder Kind = "incompatible-order"
+	MisorderedAppends Kind = "misordered-appends"
 	AbortedRead       Kind = "G1a"
 	IntermediateRead  Kind = "G1b"
 	FutureRead        Kind = "future-read"
@@ -21,7 +22,8 @@ const (
 
 // excludes maps each anomaly to the weakest level that it violates.
 var excludes = map[Kind]Level{
-	Garbage: ReadUncommitted, DuplicateElements: ReadUncommitted, IncompatibleOrder: ReadUncommitted, VersionConflict: ReadUncommitted,
+	Garbage: ReadUncommitted, DuplicateElements: ReadUncommitted, IncompatibleOrder: ReadUncommitted,
+	MisorderedAppends: ReadUncommitted, VersionConflict: ReadUncommitted,
 	AbortedRead: ReadCommitted, IntermediateRead: ReadCommitted, FutureRead: ReadCommitted, DirtyUpdate: ReadCommitted,
 	Internal: ReadAtomic, FracturedRead: ReadAtomic,
 	LostUpdate: SnapshotIsolation, Overlap: SnapshotIsolation,
@@ -63,7 +65,7 @@ type glance struct {
 	base    uint32 // what it read first, without its own appends
 	written uint32 // how many appends came after the last read
 	first   uint32 // the state of the first of them
-	newest  uint32 // the state of the last of them
+	newest  uint32 // the state of its last append
 	row     bool   // whether they made consecutive states
 }
 
@@ -95,6 +97,9 @@ func (h *history) judgeAppend(i, key int32, state uint32, g *glance) {
 	k := &h.keys[key]
 	if g.read && state <= g.highest {
 		h.found.add(finding{FutureRead, i, key, state, nobody})
+	}
+	if state < g.newest { // states that were never read come last, in the order of the steps
+		h.found.add(finding{MisorderedAppends, i, key, state, nobody})
 	}
 	if g.written == 0 {
 		g.first, g.row = state, true

@@ -341,6 +341,39 @@ func weakStore(r *rand.Rand) []*txn {
 	return txns
 }
 
+// scramble damages what transactions read, in ways that no plausible store would: it
+// drops an element or exchanges two, in one list or in all.
+func scramble(r *rand.Rand, txns []*txn) []*txn {
+	var reads []*step
+	appended := map[int][]int{}
+	for _, t := range txns {
+		for i := range t.steps {
+			if s := &t.steps[i]; s.element == 0 {
+				reads = append(reads, s)
+			} else {
+				appended[s.key] = append(appended[s.key], s.element)
+			}
+		}
+	}
+	for len(reads) > 0 && r.IntN(3) == 0 {
+		damaged := reads[r.IntN(len(reads)):][:1]
+		elements := append([]int{0}, appended[damaged[0].key]...)
+		a, b := elements[r.IntN(len(elements))], elements[r.IntN(len(elements))]
+		if r.IntN(3) > 0 {
+			damaged = reads
+		}
+		for _, s := range damaged {
+			for i, e := range s.list {
+				if e == a || e == b {
+					s.list[i] = a + b - e
+				}
+			}
+			s.list = slices.DeleteFunc(s.list, func(e int) bool { return e == 0 })
+		}
+	}
+	return txns
+}
+
 // record makes a history of transactions.
 func record(t testing.TB, txns []*txn, value func(*txn, histories.Type) histories.Value) *histories.History {
 	t.Helper()
@@ -422,7 +455,7 @@ func TestLevelsOfRegistersAgreeWithEveryOrder(t *testing.T) {
 	r := rand.New(rand.NewPCG(18, 3))
 	counts := map[string]int{}
 	for range tries(t) {
-		txns := weakStore(r)
+		txns := scramble(r, weakStore(r))
 		got, err := isolation.CheckRegisters(record(t, txns, registerValue), nil)
 		if err != nil {
 			t.Fatalf("%v\n%s", err, show(txns))
@@ -493,7 +526,7 @@ func TestLevelsAgreeWithEveryOrder(t *testing.T) {
 	r := rand.New(rand.NewPCG(18, 1))
 	counts := map[string]int{}
 	for range tries(t) {
-		txns := weakStore(r)
+		txns := scramble(r, weakStore(r))
 		got, err := isolation.Check(record(t, txns, value), nil)
 		if err != nil {
 			t.Fatalf("%v\n%s", err, show(txns))

@@ -211,7 +211,7 @@ func TestVersionedRegistersAgreeWithEveryOrder(t *testing.T) {
 	r := rand.New(rand.NewPCG(18, 8))
 	counts := map[string]int{}
 	for range tries(t) {
-		txns := weakStore(r)
+		txns := scramble(r, weakStore(r))
 		v := tellVersions(r, txns)
 		got, err := isolation.CheckRegisters(record(t, txns, v.value), nil)
 		if err != nil {

@@ -30,6 +30,21 @@ const (
 {"process":2,"type":"ok","f":"txn","value":[["r","x",[1]],["r","y",[]]]}
 {"process":3,"type":"ok","f":"txn","value":[["r","x",[]],["r","y",[1]]]}
 `
+	// The stale read of y once hid the order of x.
+	misordered = `
+{"process":0,"type":"invoke","f":"txn","value":[["append","y",1]]}
+{"process":0,"type":"ok","f":"txn","value":[["append","y",1]]}
+{"process":1,"type":"invoke","f":"txn","value":[["r","y",null]]}
+{"process":1,"type":"ok","f":"txn","value":[["r","y",[]]]}
+{"process":0,"type":"invoke","f":"txn","value":[["append","x",1],["append","x",2],["append","x",3]]}
+{"process":0,"type":"ok","f":"txn","value":[["append","x",1],["append","x",2],["append","x",3]]}
+{"process":1,"type":"invoke","f":"txn","value":[["r","x",null]]}
+{"process":1,"type":"ok","f":"txn","value":[["r","x",[2,1,3]]]}
+`
+	onlyReads = `
+{"process":0,"type":"invoke","f":"txn","value":[["r","x",null]]}
+{"process":0,"type":"ok","f":"txn","value":[["r","x",1]]}
+`
 	twice = `
 {"process":0,"type":"invoke","f":"txn","value":[["append","x",1]]}
 {"process":0,"type":"ok","f":"txn","value":[["append","x",1]]}
@@ -59,6 +74,9 @@ func TestCheckJudgesTransactions(t *testing.T) {
 		{strings.NewReplacer("append", "w", "[1]", "1", "[]", "null").Replace(writeSkew), []string{"--require", "serializable"}, exitViolated, []string{"serializable is broken: write skew"}},
 		{strings.NewReplacer("append", "w", "[1,1]", "1").Replace(twice), nil, exitHolds, []string{"model registers"}},
 		{strings.NewReplacer("append", "w", "[1,1]", "1").Replace(twice), []string{"--model", "rw-register"}, exitUsage, []string{"found 1 written to x by the transactions"}},
+		{misordered, []string{"--require", "serializable"}, exitViolated, []string{"divergent", "read-uncommitted is broken", "misordered-appends"}},
+		{onlyReads, nil, exitViolated, []string{"divergent", "model rw-register"}},
+		{onlyReads, []string{"--initial", `{"x" 1}`}, exitHolds, []string{"model registers"}},
 		{twice, nil, exitUsage, []string{"found 1 appended to x by the transactions at event 0 and at event 2"}},
 		{strings.ReplaceAll(longFork, "append", "add"), []string{"--model", "list-append"}, exitUsage, []string{"expected a list of steps [:append key element]"}},
 	} {
