@@ -77,7 +77,7 @@ func returnedRead(h *histories.History, op *histories.Operation) bool {
 	}
 	from, to, _ := h.Data.Steps(op.Result)
 	for s := from; s < to; s++ {
-		if h.Data.Step(s).Kind < histories.StepWrite {
+		if _, changes := h.Data.StepKey(s); !changes {
 			return true
 		}
 	}

@@ -194,6 +194,7 @@ type joiner struct {
 	*history
 	elements table
 	appends  []place // by number of an element
+	reads    []place // of the key
 	unread   []place // the appends to all keys that were never read
 	lists    []seen  // of the key, by id, the highest first
 	longest  int     // of lists
@@ -218,18 +219,17 @@ const unwritten = -1
 func (j *joiner) key(key int32, steps []place) error {
 	k := &j.keys[key]
 	k.first, k.updater = uint32(len(j.writers)), nobody
-	j.elements.reset(len(steps))
-	j.appends = j.appends[:0]
+	j.split(steps)
+	j.elements.reset(len(j.appends))
+	for n, p := range j.appends {
+		if element := j.Data.Step(p.step).Value; j.elements.number(element) < n {
+			return j.twice(key, element, steps)
+		}
+		j.at[p.step] = nowhere
+	}
 	j.findLists(key)
-	for _, p := range steps {
-		switch step := j.Data.Step(p.step); step.Kind {
-		case histories.StepAppend:
-			if j.elements.number(step.Value) < len(j.appends) {
-				return j.twice(key, step.Value, steps)
-			}
-			j.appends = append(j.appends, p)
-			j.at[p.step] = nowhere
-		case histories.StepList:
+	for _, p := range j.reads {
+		if step := j.Data.Step(p.step); step.Kind == histories.StepList {
 			l := j.list(step.List)
 			l.length = max(l.length, step.Length)
 		}
@@ -238,14 +238,13 @@ func (j *joiner) key(key int32, steps []place) error {
 	if len(j.lists) > 0 {
 		j.order(key, &j.lists[j.longest])
 	}
-	last := place{op: nobody} // the append before
-	for _, p := range steps {
+	for _, p := range j.reads {
 		j.look()
-		step := j.Data.Step(p.step)
-		if step.Kind != histories.StepAppend {
-			j.at[p.step] = j.state(key, p, step)
-			continue
-		}
+		j.at[p.step] = j.state(key, p, j.Data.Step(p.step))
+	}
+	last := place{op: nobody} // the append before
+	for _, p := range j.appends {
+		j.look()
 		if j.at[p.step] == nowhere {
 			// Space for it after those that were read; addUnread knows which transactions
 			// take part.
@@ -258,6 +257,18 @@ func (j *joiner) key(key int32, steps []place) error {
 		last = p
 	}
 	return nil
+}
+
+// split divides the steps of a key into appends and reads.
+func (j *joiner) split(steps []place) {
+	j.appends, j.reads = j.appends[:0], j.reads[:0]
+	for _, p := range steps {
+		if _, changes := j.Data.StepKey(p.step); changes {
+			j.appends = append(j.appends, p)
+		} else {
+			j.reads = append(j.reads, p)
+		}
+	}
 }
 
 // findLists finds the lists of a key. The history may be a part of one whose other

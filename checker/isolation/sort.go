@@ -46,7 +46,8 @@ type status struct {
 
 const unmade = 1 << 31
 
-// stamp records which state of a key a transaction read, without its own appends.
+// stamp records which state of a key a transaction read, or nowhere if it changed the key
+// first.
 type stamp struct {
 	op    int32 // plus one
 	state uint32
@@ -114,27 +115,28 @@ func (s *sorter) prepare() {
 	for i := range s.Operations {
 		s.look()
 		i := int32(i)
-		from, to, told := s.steps(i)
-		for n := from; n < to && told && s.taken[i]; n++ {
-			if key, state, ok := s.external(i, n); ok && seen[key].op != i+1 {
-				seen[key] = stamp{i + 1, state}
-				number := s.number(key, state)
-				s.states[number].readers++
-				s.wants = append(s.wants, want{number, anyReaders})
-			}
-		}
+		from, to, _ := s.steps(i)
 		for n := from; n < to && s.taken[i]; n++ {
 			key, changes := s.Data.StepKey(n)
+			state, first := s.at[n], &seen[key]
 			if !changes {
+				// judge has checked that further reads follow from the steps before them.
+				if first.op != i+1 && state < silent {
+					*first = stamp{i + 1, state}
+					number := s.number(key, state)
+					s.states[number].readers++
+					s.wants = append(s.wants, want{number, anyReaders})
+				}
 				continue
 			}
-			before := s.before(key, s.at[n])
-			readers := uint32(0)
-			if at := &seen[key]; at.op == i+1 && at.state == before {
-				readers = 1 // itself
-			}
-			if s.follows(i, key, before) {
+			before, readers := s.before(key, state), uint32(0)
+			switch {
+			case first.op != i+1:
+				*first = stamp{i + 1, nowhere}
+			case s.follows(i, key, before):
 				readers = math.MaxUint32
+			case first.state == before:
+				readers = 1 // itself
 			}
 			s.wants = append(s.wants, want{s.number(key, before), readers})
 		}
