@@ -1,10 +1,6 @@
 package logs
 
-import (
-	"slices"
-
-	"github.com/stalemate-io/stalemate/histories"
-)
+import "github.com/stalemate-io/stalemate/histories"
 
 // client is the position of a client in the logs.
 type client struct {
@@ -107,14 +103,14 @@ func (c *client) keep(h *histories.History, op *histories.Operation, numbers map
 
 // judgePolls compares a message that a client polled with the one that it polled before.
 func (h *history) judgePolls(before, at Message, inside bool) {
-	a, b := h.place[before.Step], h.place[at.Step]
+	a, b := h.at(before.Step).place, h.at(at.Step).place
 	again, skip := NonmonotonicPoll, PollSkip
 	if inside {
 		again, skip = IntNonmonotonicPoll, IntPollSkip
 	}
 	switch {
 	case a == nowhere || b == nowhere:
-		if h.number[before.Step] == h.number[at.Step] {
+		if h.at(before.Step).number == h.at(at.Step).number {
 			h.add(again, before, at)
 		}
 	case b <= a:
@@ -128,16 +124,18 @@ func (h *history) judgePolls(before, at Message, inside bool) {
 			h.add(skip)
 			return
 		}
-		missed := slices.IndexFunc(l.steps, func(m Message) bool {
-			return h.isDue(m) && a < h.place[m.Step] && h.place[m.Step] < b
-		})
-		h.add(skip, before, at, l.steps[missed])
+		for _, missed := range h.in(l) {
+			if h.isDue(missed) && a < missed.place && missed.place < b {
+				h.add(skip, before, at, missed.Message)
+				return
+			}
+		}
 	}
 }
 
 // judgeSends compares a message that a client sent with the one that it sent before.
 func (h *history) judgeSends(before, at Message, inside bool) {
-	a, b := h.sentTo(before), h.sentTo(at)
+	a, b := h.sentTo(h.at(before.Step)), h.sentTo(h.at(at.Step))
 	if !h.committed[at.Op] || a == nowhere || b == nowhere || b > a {
 		return
 	}
@@ -150,9 +148,9 @@ func (h *history) judgeSends(before, at Message, inside bool) {
 
 // sentTo returns the place of a message that was sent. If the sender did not learn the
 // place, a client that polled the message may have.
-func (h *history) sentTo(at Message) uint32 {
-	if m := &h.messages[h.number[at.Step]]; h.place[at.Step] == nowhere && m.first == m.last {
+func (h *history) sentTo(at *sighting) uint32 {
+	if m := &h.messages[at.number]; at.place == nowhere && m.first == m.last {
 		return m.first
 	}
-	return h.place[at.Step]
+	return at.place
 }

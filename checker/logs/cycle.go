@@ -9,6 +9,9 @@ import (
 // that none of them can have been committed first. It goes from each to those whose
 // messages it polled.
 func (h *history) findCycle() {
+	if !h.mixed {
+		return // every operation on a cycle both sent and polled
+	}
 	type visit struct {
 		op       int32
 		next, to uint32 // the steps that are left
@@ -50,8 +53,8 @@ func (h *history) sender(reader int32, step uint32) int32 {
 	if h.Data.Step(step).Kind != histories.StepPoll {
 		return nobody
 	}
-	if i := h.messages[h.number[step]].sender.Op; i != nobody && i != reader && h.committed[i] {
-		return i
+	if sent := h.send(h.at(step).number); sent != nil && sent.Op != reader && h.committed[sent.Op] {
+		return sent.Op
 	}
 	return nobody
 }

@@ -2,7 +2,7 @@ package logs
 
 import (
 	"fmt"
-	"slices"
+	"iter"
 
 	"github.com/stalemate-io/stalemate/histories"
 )
@@ -12,37 +12,54 @@ import (
 type history struct {
 	*histories.History
 	Result
-	logs     []log
-	messages []message // those of each log together
-	number   []int32   // by step: the message concerned
-	place    []uint32  // by step: the place of that message in its log, or nowhere
+	logs      []log
+	messages  []message  // those of each log together
+	sightings []sighting // those of each log together, in the order of the history
+	byStep    []int32    // the number of each step's sighting
 	// committed holds which operations took effect: those that happened, and those of
 	// unknown outcome of which a message was polled.
 	committed []bool
+	// mixed is set if some operation both sent and polled.
+	mixed bool
 	// failed holds the first attempt to send a message that failed and was sent again.
-	failed map[int32]Message
+	failed map[int32]*sighting
 }
 
 // log is what is known about one log. Its places are the offsets at which a message was
-// seen, numbered without gaps: transactions use offsets that no client sees.
+// seen, in order; see places.
 type log struct {
-	steps  []Message // that concern it, in the order of the history
-	first  int32     // of its messages
-	places []spot
+	from, to   int32 // its sightings
+	first, end int32 // its messages
+	places     []spot
+}
+
+// sighting is a step that sent or polled a message. It repeats what the checks need of
+// the step and its operation: those of one log are scattered over the history, and
+// looking them up again would take most of the time.
+type sighting struct {
+	Message
+	number  int32  // of the message
+	place   uint32 // of the message in its log, or nowhere
+	when    int32  // the position at which a send was invoked, or a poll completed
+	outcome histories.Outcome
+	isPoll  bool
+	// acknowledged is set if the operation returned the message. For a batch, which is
+	// not a transaction, only the messages with a returned offset count.
+	acknowledged bool
 }
 
 // spot is a place in a log.
 type spot struct {
-	polled, sent int32  // how many steps of the log precede the first that shows it, or nobody
+	polled, sent int32  // the first sighting there, or nobody
 	due          uint32 // how many places up to this one have a committed message
 }
 
 // message is what is known about one message.
 type message struct {
-	sender      Message // whose Op is nobody if none is known
-	first, last uint32  // the places where it was seen, or nowhere
-	polled      bool    // by any operation
-	read        int32   // when the first operation that polled it and happened ended, or histories.Open
+	sent        int32  // the sighting, or nobody if no sender is known
+	first, last uint32 // the places where it was seen, or nowhere
+	polled      bool   // by any operation
+	read        int32  // when the first operation that polled it and happened ended, or histories.Open
 }
 
 const (
@@ -60,95 +77,136 @@ func (h *history) steps(i int32) (from, to uint32) {
 	return from, to
 }
 
+// at returns the sighting of a step that sent or polled.
+func (h *history) at(step uint32) *sighting { return &h.sightings[h.byStep[step]] }
+
+// in yields the sightings of a log with their numbers.
+func (h *history) in(l *log) iter.Seq2[int32, *sighting] {
+	return func(yield func(int32, *sighting) bool) {
+		for i := l.from; i < l.to && yield(i, &h.sightings[i]); i++ {
+		}
+	}
+}
+
+// send returns the step that sent a message, or nil if none is known.
+func (h *history) send(number int32) *sighting {
+	if i := h.messages[number].sent; i != nobody {
+		return &h.sightings[i]
+	}
+	return nil
+}
+
 // join finds out for every message who sent it, who polled it, and its place.
 func join(of *histories.History) (*history, error) {
 	h := &history{
 		History: of, Result: Result{Counts: make(map[Kind]int)},
-		logs: make([]log, len(of.Data.StepKeys())), number: make([]int32, of.Data.StepCount()),
-		place: make([]uint32, of.Data.StepCount()), committed: make([]bool, len(of.Operations)),
-		failed: make(map[int32]Message),
+		logs: make([]log, len(of.Data.StepKeys())), byStep: make([]int32, of.Data.StepCount()),
+		committed: make([]bool, len(of.Operations)), failed: make(map[int32]*sighting),
 	}
 	h.group()
-	h.messages = make([]message, 0, len(h.number)/2) // most are sent and polled once
-	known := numbers{small: make([]int32, len(h.number))}
+	known := numbers{small: make([]int32, len(h.sightings))}
 	for key := range h.logs {
 		if err := h.identify(&h.logs[key], &known); err != nil {
 			return nil, err
 		}
 	}
-	for i := range h.messages {
-		if m := &h.messages[i]; m.sender.Op != nobody && h.Operations[m.sender.Op].Outcome == histories.Unknown && (m.read != histories.Open || h.isAcknowledged(m.sender)) {
-			h.committed[m.sender.Op] = true
+	for n, m := range h.messages {
+		if sent := h.send(int32(n)); sent != nil && sent.outcome == histories.Unknown && (m.read != histories.Open || sent.acknowledged) {
+			h.committed[sent.Op] = true
 		}
 	}
+	var p places
 	for key := range h.logs {
-		h.order(&h.logs[key])
+		h.order(&h.logs[key], &p)
 	}
 	return h, nil
 }
 
-// group assigns to each log the steps that concern it.
+// group makes the sightings of all logs.
 func (h *history) group() {
-	counts := make([]int, len(h.logs))
-	each := func(visit func(key int32, m Message)) {
-		for i := range h.Operations {
-			from, to := h.steps(int32(i))
-			for s := from; s < to; s++ {
-				if step := h.Data.Step(s); step.Kind != histories.StepMoved {
-					visit(step.Key, Message{int32(i), s})
-				}
-			}
+	// A history may be a part of another, and use only some of these steps.
+	counts, sends := make([]int32, len(h.logs)), 0
+	for s := range uint32(len(h.byStep)) {
+		key, changes := h.Data.StepKey(s)
+		if counts[key]++; changes {
+			sends++
 		}
 	}
-	each(func(key int32, _ Message) { counts[key]++ })
-	for key := range h.logs {
-		h.logs[key].steps = make([]Message, 0, counts[key])
+	total := int32(0)
+	for key, n := range counts {
+		h.logs[key] = log{from: total, to: total}
+		total += n
 	}
-	each(func(key int32, m Message) { h.logs[key].steps = append(h.logs[key].steps, m) })
+	h.sightings, h.messages = make([]sighting, total), make([]message, 0, sends)
 	for i := range h.Operations {
-		h.committed[i] = h.Operations[i].Outcome == histories.Happened
+		op := &h.Operations[i]
+		h.committed[i] = op.Outcome == histories.Happened
+		sent, polled := false, false
+		for s, to := h.steps(int32(i)); s < to; s++ {
+			step := h.Data.Step(s)
+			if step.Kind == histories.StepMoved {
+				continue
+			}
+			l := &h.logs[step.Key]
+			h.byStep[s] = l.to
+			at := &h.sightings[l.to]
+			l.to++
+			at.Message, at.when, at.outcome, at.acknowledged = Message{int32(i), s}, op.Invoked, op.Outcome, h.committed[i]
+			if step.Kind == histories.StepPoll {
+				at.isPoll, at.when = true, op.Completed
+			}
+			if op.F == histories.Batch && op.Outcome == histories.Unknown {
+				_, at.acknowledged = h.Data.StepVersion(s).Get()
+			}
+			sent, polled = sent || !at.isPoll, polled || at.isPoll
+		}
+		h.mixed = h.mixed || sent && polled
 	}
 }
 
 // identify numbers the messages of a log.
 func (h *history) identify(l *log, known *numbers) error {
 	l.first = int32(len(h.messages))
-	known.first, known.others = l.first, make(map[histories.Datum]*int32)
-	for _, at := range l.steps {
-		step := h.Data.Step(at.Step)
-		number := known.of(step.Value)
+	known.first, known.others, known.values = l.first, make(map[histories.Datum]*int32), known.values[:0]
+	// In a loop of their own, the processor waits for many of these values at once.
+	for _, at := range h.in(l) {
+		known.values = append(known.values, h.Data.Step(at.Step).Value)
+	}
+	for i, at := range h.in(l) {
+		number := known.of(known.values[i-l.from])
 		if *number == 0 {
 			*number = int32(len(h.messages)) + 1
-			h.messages = append(h.messages, message{sender: Message{Op: nobody}, first: nowhere, last: nowhere, read: histories.Open})
+			h.messages = append(h.messages, message{sent: nobody, first: nowhere, last: nowhere, read: histories.Open})
 		}
-		n := *number - 1
-		h.number[at.Step] = n
-		m, outcome := &h.messages[n], h.Operations[at.Op].Outcome
-		switch {
-		case step.Kind == histories.StepPoll:
+		at.number = *number - 1
+		switch m, before := &h.messages[at.number], h.send(at.number); {
+		case at.isPoll:
 			m.polled = true
-			if outcome == histories.Happened {
-				m.read = min(m.read, h.Operations[at.Op].Completed)
+			if at.outcome == histories.Happened {
+				m.read = min(m.read, at.when)
 			}
-		case m.sender.Op == nobody:
-			m.sender = at
-		case h.Operations[m.sender.Op].Outcome == histories.Failed:
-			if _, known := h.failed[n]; !known {
-				h.failed[n] = m.sender
+		case before == nil:
+			m.sent = i
+		case before.outcome == histories.Failed:
+			if h.failed[at.number] == nil {
+				h.failed[at.number] = before
 			}
-			m.sender = at
-		case outcome != histories.Failed:
+			m.sent = i
+		case at.outcome != histories.Failed:
+			step := h.Data.Step(at.Step)
 			return fmt.Errorf("event %d: expected every message to be sent to a log once, found %v sent to %v again; event %d sent it before",
-				h.Operations[at.Op].Invoked, h.Data.Unpack(step.Value), h.Data.Unpack(h.Data.StepKeys()[step.Key]), h.Operations[m.sender.Op].Invoked)
+				at.when, h.Data.Unpack(step.Value), h.Data.Unpack(h.Data.StepKeys()[step.Key]), before.when)
 		}
 	}
+	l.end = int32(len(h.messages))
 	return nil
 }
 
 // numbers finds the numbers of messages by their values. Small integers, which nearly all values
 // are, need no hashing.
 type numbers struct {
-	first  int32 // of the current log
+	first  int32             // of the current log
+	values []histories.Datum // of its sightings
 	small  []int32
 	others map[histories.Datum]*int32
 }
@@ -167,56 +225,40 @@ func (n *numbers) of(value histories.Datum) *int32 {
 	return n.others[value]
 }
 
-// tells returns the offset of a message according to a step. For a polled message the
-// offset is valid whatever became of the operation: a consumer only receives what is
-// there.
-func (h *history) tells(at Message) (offset int64, ok bool) {
-	offset, ok = h.Data.StepVersion(at.Step).Get()
-	return offset, ok && (h.committed[at.Op] || h.Data.Step(at.Step).Kind == histories.StepPoll)
-}
-
 // order sorts the messages of a log by their offsets.
-func (h *history) order(l *log) {
-	offsets := make([]int64, 0, len(l.steps))
-	for _, at := range l.steps {
-		if offset, ok := h.tells(at); ok {
-			offsets = append(offsets, offset)
+func (h *history) order(l *log, p *places) {
+	p.offsets = p.offsets[:0]
+	for _, at := range h.in(l) {
+		// For a polled message the offset is valid whatever became of the operation: a
+		// consumer only receives what is there.
+		offset, ok := h.Data.StepVersion(at.Step).Get()
+		if !ok || !h.committed[at.Op] && !at.isPoll {
+			offset = histories.UnknownVersion
 		}
+		p.offsets = append(p.offsets, offset)
 	}
-	slices.Sort(offsets)
-	offsets = slices.Compact(offsets)
-	l.places = make([]spot, len(offsets))
+	l.places = make([]spot, p.number())
 	for i := range l.places {
 		l.places[i] = spot{polled: nobody, sent: nobody}
 	}
-	place := uint32(0) // mostly the next message is at the next place
-	for i, at := range l.steps {
-		h.place[at.Step] = nowhere
-		offset, ok := h.tells(at)
-		if !ok {
+	for i, at := range h.in(l) {
+		if at.place = p.of(p.offsets[i-l.from]); at.place == nowhere {
 			continue
 		}
-		if place++; int(place) >= len(offsets) || offsets[place] != offset {
-			n, _ := slices.BinarySearch(offsets, offset)
-			place = uint32(n)
+		m, there := &h.messages[at.number], &l.places[at.place]
+		if m.first == nowhere {
+			m.last = at.place
 		}
-		h.place[at.Step] = place
-		m := &h.messages[h.number[at.Step]]
-		if m.first == nowhere || place < m.first {
-			m.first = place
+		m.first, m.last = min(m.first, at.place), max(m.last, at.place)
+		first := &there.sent
+		if at.isPoll {
+			first = &there.polled
 		}
-		if m.last == nowhere || place > m.last {
-			m.last = place
-		}
-		first := &l.places[place].sent
-		if h.Data.Step(at.Step).Kind == histories.StepPoll {
-			first = &l.places[place].polled
-		}
-		if *first == nobody || !h.isSure(l.steps[*first]) && h.isSure(at) {
-			*first = int32(i)
+		if *first == nobody || !h.isSure(&h.sightings[*first]) && h.isSure(at) {
+			*first = i
 		}
 		if h.isDue(at) {
-			l.places[place].due = 1
+			there.due = 1
 		}
 	}
 	for i := 1; i < len(l.places); i++ {
@@ -227,25 +269,11 @@ func (h *history) order(l *log) {
 // isSure reports whether a step proves that a message was there: it was polled or
 // acknowledged. A message of a transaction of unknown outcome should be there if another
 // one of it was polled.
-func (h *history) isSure(at Message) bool {
-	return h.isAcknowledged(at) || h.messages[h.number[at.Step]].polled
-}
-
-// isAcknowledged reports whether an operation that sent or polled a message returned it.
-// For a batch, which is not a transaction, only the messages with a returned offset
-// count.
-func (h *history) isAcknowledged(at Message) bool {
-	op := &h.Operations[at.Op]
-	if op.F == histories.Batch && op.Outcome == histories.Unknown {
-		_, told := h.Data.StepVersion(at.Step).Get()
-		return told
-	}
-	return op.Outcome == histories.Happened
-}
+func (h *history) isSure(at *sighting) bool { return at.acknowledged || h.messages[at.number].polled }
 
 // isDue reports whether a step concerns a message that must be delivered to any client
 // that polls from before it. A failed one is skipped.
-func (h *history) isDue(at Message) bool {
-	sender := h.messages[h.number[at.Step]].sender.Op
-	return h.place[at.Step] != nowhere && h.isSure(at) && (sender == nobody || h.committed[sender])
+func (h *history) isDue(at *sighting) bool {
+	sent := h.send(at.number)
+	return at.place != nowhere && h.isSure(at) && (sent == nil || h.committed[sent.Op])
 }

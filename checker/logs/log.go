@@ -8,28 +8,25 @@ import (
 )
 
 // judgeLog checks what one log shows by itself, regardless of who polled it.
-func (h *history) judgeLog(key int32) {
-	l := &h.logs[key]
+func (h *history) judgeLog(l *log) {
 	h.judgeOffsets(l)
-	end := int32(len(h.messages))
-	if int(key)+1 < len(h.logs) {
-		end = h.logs[key+1].first
-	}
-	read := uint32(0)             // how many places precede the end of what was read
-	newest := Message{Op: nobody} // a poll of the read message that was sent last
-	for _, at := range l.steps {
-		if h.isRead(at) {
-			read = max(read, h.place[at.Step]+1)
+	read := uint32(0)    // how many places precede the end of what was read
+	var newest *sighting // a poll of the read message that was sent last
+	for _, at := range h.in(l) {
+		if at.isRead() {
+			read = max(read, at.place+1)
 			if h.sentAt(newest) < h.sentAt(at) {
 				newest = at
 			}
 		}
 	}
-	for n := l.first; n < end; n++ {
+	for n := l.first; n < l.end; n++ {
 		h.judgeMessage(l, n, read, newest)
 	}
-	for _, at := range l.steps {
-		h.judgePoll(at)
+	for _, at := range h.in(l) {
+		if at.isPoll {
+			h.judgePoll(at)
+		}
 	}
 }
 
@@ -37,24 +34,27 @@ func (h *history) judgeLog(key int32) {
 // polled; it is less serious if one was only acknowledged, or not even that.
 func (h *history) judgeOffsets(l *log) {
 	found := make(map[uint32]Anomaly)
-	for _, at := range l.steps {
-		place := h.place[at.Step]
+	for _, at := range h.in(l) {
+		place := at.place
 		if place == nowhere {
 			continue
 		}
 		first, kind := l.places[place].polled, OffsetReused
-		if h.Data.Step(at.Step).Kind == histories.StepPoll {
+		if at.isPoll {
 			kind = InconsistentOffsets
 		} else if first == nobody {
 			first = l.places[place].sent
 		}
-		other := l.steps[first]
-		messages := []Message{other, at}
+		other := &h.sightings[first]
+		if other.number == at.number {
+			continue
+		}
+		messages := []Message{other.Message, at.Message}
 		if !h.isSure(at) {
-			kind, messages = PartialWrite, []Message{at, other}
+			kind, messages = PartialWrite, []Message{at.Message, other.Message}
 		}
 		worst := []Kind{"", PartialWrite, OffsetReused, InconsistentOffsets}
-		if h.number[other.Step] != h.number[at.Step] && slices.Index(worst, kind) > slices.Index(worst, found[place].Kind) {
+		if slices.Index(worst, kind) > slices.Index(worst, found[place].Kind) {
 			found[place] = Anomaly{kind, messages}
 		}
 	}
@@ -65,24 +65,19 @@ func (h *history) judgeOffsets(l *log) {
 
 // sentAt returns the position at which sending a message first began, or nobody if no
 // sender is known.
-func (h *history) sentAt(at Message) int32 {
-	if at.Op == nobody {
+func (h *history) sentAt(at *sighting) int32 {
+	if at == nil || h.send(at.number) == nil {
 		return nobody
 	}
-	n := h.number[at.Step]
-	sender := h.messages[n].sender
-	if first, again := h.failed[n]; again {
-		sender = first
+	if first := h.failed[at.number]; first != nil {
+		return first.when
 	}
-	if sender.Op == nobody {
-		return nobody
-	}
-	return h.Operations[sender.Op].Invoked
+	return h.send(at.number).when
 }
 
 // storedAt returns a position at which a committed message was certainly in its log: it was
 // acknowledged, or another message of its transaction was polled.
-func (h *history) storedAt(sent Message) int32 {
+func (h *history) storedAt(sent *sighting) int32 {
 	op := &h.Operations[sent.Op]
 	if op.Outcome == histories.Happened || op.F == histories.Batch {
 		return op.Completed
@@ -90,7 +85,7 @@ func (h *history) storedAt(sent Message) int32 {
 	stored := histories.Open
 	for s, to := h.steps(sent.Op); s < to; s++ {
 		if h.Data.Step(s).Kind == histories.StepSend {
-			stored = min(stored, h.messages[h.number[s]].read)
+			stored = min(stored, h.messages[h.at(s).number].read)
 		}
 	}
 	return stored
@@ -98,8 +93,8 @@ func (h *history) storedAt(sent Message) int32 {
 
 // judgeMessage checks whether a message was lost or duplicated. It comes before those that
 // were sent after it was stored.
-func (h *history) judgeMessage(l *log, n int32, read uint32, newest Message) {
-	m := &h.messages[n]
+func (h *history) judgeMessage(l *log, n int32, read uint32, newest *sighting) {
+	m, sent := &h.messages[n], h.send(n)
 	if m.polled {
 		h.Polled++
 	}
@@ -108,30 +103,29 @@ func (h *history) judgeMessage(l *log, n int32, read uint32, newest Message) {
 	} else if m.first != m.last {
 		h.add(Duplicate)
 	}
-	if m.sender.Op == nobody || !h.committed[m.sender.Op] {
+	if sent == nil || !h.committed[sent.Op] {
 		return
 	}
-	acknowledged := h.isAcknowledged(m.sender)
-	if acknowledged {
+	if sent.acknowledged {
 		h.Sent++
 	}
 	kind := LostWrite
-	if !acknowledged {
+	if !sent.acknowledged {
 		kind = PartialWrite
 	}
 	switch {
 	case m.read != histories.Open:
 	case !m.polled && m.last < read:
 		if h.Counts[kind] < shown {
-			h.add(kind, m.sender, h.readPast(l, m.last))
+			h.add(kind, sent.Message, h.readPast(l, m.last))
 		} else {
 			h.add(kind)
 		}
-	case !m.polled && h.storedAt(m.sender) < h.sentAt(newest):
-		h.add(kind, m.sender, newest)
-	case acknowledged:
-		h.add(Unseen, m.sender)
-	case !m.polled && h.Operations[m.sender.Op].F != histories.Batch:
+	case !m.polled && h.storedAt(sent) < h.sentAt(newest):
+		h.add(kind, sent.Message, newest.Message)
+	case sent.acknowledged:
+		h.add(Unseen, sent.Message)
+	case !m.polled && h.Operations[sent.Op].F != histories.Batch:
 		h.Half++
 	}
 }
@@ -140,57 +134,55 @@ func (h *history) judgeMessage(l *log, n int32, read uint32, newest Message) {
 // known.
 func (h *history) both(l *log, n int32) []Message {
 	m := &h.messages[n]
-	found := []Message{{Op: nobody}, {Op: nobody}}
-	for _, at := range l.steps {
+	var best [2]*sighting
+	for _, at := range h.in(l) {
 		for i, place := range []uint32{m.first, m.last} {
-			isBetter := found[i].Op == nobody || h.Data.Step(found[i].Step).Kind == histories.StepSend && h.Data.Step(at.Step).Kind == histories.StepPoll
-			if h.number[at.Step] == n && isBetter && h.place[at.Step] == place {
-				found[i] = at
+			if at.number == n && at.place == place && (best[i] == nil || !best[i].isPoll && at.isPoll) {
+				best[i] = at
 			}
 		}
 	}
-	if m.sender.Op != nobody && !slices.Contains(found, m.sender) {
-		found = append(found, m.sender)
+	found := []Message{best[0].Message, best[1].Message}
+	if sent := h.send(n); sent != nil && !slices.Contains(found, sent.Message) {
+		found = append(found, sent.Message)
 	}
 	return found
 }
 
 // isRead reports whether a step polled a message of a known offset in an operation that happened.
-func (h *history) isRead(at Message) bool {
-	return h.place[at.Step] != nowhere && h.Data.Step(at.Step).Kind == histories.StepPoll && h.Operations[at.Op].Outcome == histories.Happened
+func (at *sighting) isRead() bool {
+	return at.place != nowhere && at.isPoll && at.outcome == histories.Happened
 }
 
-// readPast returns a poll that returned the first message read at or after a place.
+// readPast returns a poll that returned the first message read at or after a place. There
+// must be one.
 func (h *history) readPast(l *log, place uint32) Message {
-	best := Message{Op: nobody}
-	for _, at := range l.steps {
-		if p := h.place[at.Step]; h.isRead(at) && p >= place && (best.Op == nobody || p < h.place[best.Step]) {
+	var best *sighting
+	for _, at := range h.in(l) {
+		if at.isRead() && at.place >= place && (best == nil || at.place < best.place) {
 			best = at
 		}
 	}
-	return best
+	return best.Message
 }
 
 // judgePoll checks whose message was polled.
-func (h *history) judgePoll(at Message) {
-	if h.Data.Step(at.Step).Kind != histories.StepPoll {
-		return
-	}
-	if h.place[at.Step] == nowhere {
+func (h *history) judgePoll(at *sighting) {
+	if at.place == nowhere {
 		h.Unplaced++
 	}
-	reader, sender := &h.Operations[at.Op], h.messages[h.number[at.Step]].sender
-	if first, again := h.failed[h.number[at.Step]]; again && reader.Completed < h.Operations[sender.Op].Invoked {
-		sender = first
+	sent := h.send(at.number)
+	if first := h.failed[at.number]; first != nil && at.when < sent.when {
+		sent = first
 	}
 	switch {
-	case sender.Op == nobody:
-		h.add(Unsent, at)
-	case sender.Op == at.Op:
-		h.add(PrecommittedRead, at)
-	case reader.Completed < h.Operations[sender.Op].Invoked:
-		h.add(Unsent, at, sender)
-	case h.Operations[sender.Op].Outcome == histories.Failed:
-		h.add(AbortedRead, sender, at)
+	case sent == nil:
+		h.add(Unsent, at.Message)
+	case sent.Op == at.Op:
+		h.add(PrecommittedRead, at.Message)
+	case at.when < sent.when:
+		h.add(Unsent, at.Message, sent.Message)
+	case sent.outcome == histories.Failed:
+		h.add(AbortedRead, sent.Message, at.Message)
 	}
 }

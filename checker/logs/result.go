@@ -73,7 +73,7 @@ func Check(of *histories.History) (*Result, error) {
 		return nil, err
 	}
 	for key := range h.logs {
-		h.judgeLog(int32(key))
+		h.judgeLog(&h.logs[key])
 	}
 	h.followClients()
 	h.findCycle()
