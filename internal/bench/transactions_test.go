@@ -12,16 +12,18 @@ import (
 
 func TestStoresKeepWhatTheyAreNamedFor(t *testing.T) {
 	for _, c := range []struct {
-		store txnStore
+		store generator
 		holds checker.Level
 		class checker.Class
 	}{
-		{txnStore{}, checker.StrictSerializable, checker.ClassLinearizable},
-		{txnStore{skew: true}, "strong-snapshot-isolation", checker.ClassOrderedLag},
-		{txnStore{fork: 500}, checker.ReadCommitted, checker.ClassDivergent},
+		{txnStore{}.write, checker.StrictSerializable, checker.ClassLinearizable},
+		{txnStore{skew: true}.write, "strong-snapshot-isolation", checker.ClassOrderedLag},
+		{txnStore{fork: 500}.write, checker.ReadCommitted, checker.ClassDivergent},
+		{logStore{}.write, "exactly-once", checker.ClassOrderedLag},
+		{logStore{lose: 100}.write, "at-most-once", checker.ClassOrderedLag},
 	} {
 		file := filepath.Join(t.TempDir(), "history.jsonl")
-		if err := generator(c.store.write).toFile(file, 2000); err != nil {
+		if err := c.store.toFile(file, 2000); err != nil {
 			t.Fatal(err)
 		}
 		h, err := histories.ReadFile(file, histories.ReadOptions{})
@@ -32,8 +34,8 @@ func TestStoresKeepWhatTheyAreNamedFor(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if v.Levels[c.holds] != checker.Holds || v.Verdict != c.class {
-			t.Errorf("%+v: %s, %s: %s", c.store, v.Verdict, v.Reason, v.StrongestHeld)
+		if v.Levels[c.holds] != checker.Holds || v.Verdict != c.class || c.holds == "at-most-once" && v.AnomalyCounts["lost-write"] == 0 {
+			t.Errorf("store for %s: %s, %s: %s", c.holds, v.Verdict, v.Reason, v.StrongestHeld)
 		}
 	}
 }

@@ -35,7 +35,7 @@ var defaults = []string{
 	"checker/stale.go", "checker/session.go", "checker/set.go", "checker/compose.go", "checker/lost.go",
 	"checker/isolation/join.go", "checker/isolation/finding.go", "checker/isolation/sort.go", "checker/isolation/graph.go", "checker/isolation/stale.go",
 	"checker/isolation/cycle.go", "checker/isolation/unread.go", "checker/isolation/registers.go",
-	"checker/logs/join.go", "checker/logs/log.go", "checker/logs/client.go", "checker/logs/cycle.go", "checker/message_queue.go",
+	"checker/logs/join.go", "checker/logs/places.go", "checker/logs/log.go", "checker/logs/client.go", "checker/logs/cycle.go", "checker/message_queue.go",
 }
 
 // search is what to try, and how.
