@@ -40,8 +40,10 @@ func checkFiles() error {
 		{"transactions, strict serializable", "strict-serializable", 1e6, txnStore{}.write},
 		{"transactions, one long fork", "read-committed", 1e6, txnStore{fork: 1e4}.write},
 		{"transactions, write skew everywhere", "read-committed", 1e6, txnStore{skew: true}.write},
-		{"transactions, strict serializable", "strict-serializable", 1e7, txnStore{}.write},
 		{"messages, one in 1,000 lost", "at-most-once", 1e6, logStore{lose: 1e3}.write},
+		// The large ones come last: on Linux a command's peak memory is at least that of its
+		// parent, which grows while it writes them.
+		{"transactions, strict serializable", "strict-serializable", 1e7, txnStore{}.write},
 		{"messages, exactly once", "exactly-once", 1e7, logStore{}.write},
 	} {
 		if err := h.write.toFile(file, h.operations); err != nil {
