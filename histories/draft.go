@@ -14,7 +14,7 @@ import (
 // than parsing it. So the Builder keeps the draft of a request until the answer arrives,
 // and then reads both in one pass.
 //
-// That pass accepts only the usual steps, with integers as keys and values. Any other
+// That pass accepts only the usual steps, whose values are integers. Any other
 // draft is settled: its line is parsed like every other line, with the same errors.
 type draft struct {
 	text     []byte // the line, with a capacity for draftSlack more bytes; empty for no draft
@@ -78,9 +78,9 @@ func (d *Data) packDrafts(asked, answer *draft, happened bool) (argument, result
 	start := len(t.steps)
 	switch request, text := asked.value(), answer.value(); {
 	case bytes.HasPrefix(request, []byte(`[["send"`)):
-		ok = happened && t.draftSends(request, text)
+		ok = happened && t.draftSends(d, request, text)
 	case happened || bytes.Equal(request, text):
-		ok = t.draftSteps(request, text)
+		ok = t.draftSteps(d, request, text)
 	}
 	if !ok {
 		t.cut(start)
@@ -94,7 +94,7 @@ func (d *Data) packDrafts(asked, answer *draft, happened bool) (argument, result
 
 // draftSteps adds the steps of an answer if it differs from the request only in what was
 // read, and in versions. That proves that the request is valid too.
-func (t *transactions) draftSteps(request, answer []byte) bool {
+func (t *transactions) draftSteps(d *Data, request, answer []byte) bool {
 	text := answer[:len(answer)+draftSlack]
 	compared := 0 // how much of text was compared with the request
 	for at := 1; ; at += 2 {
@@ -109,7 +109,7 @@ func (t *transactions) draftSteps(request, answer []byte) bool {
 		default:
 			return false
 		}
-		key, head, start := t.draftKey(kind, text, at)
+		key, head, start := t.draftKey(d, kind, text, at)
 		if start == 0 {
 			return false
 		}
@@ -151,11 +151,11 @@ func (t *transactions) draftSteps(request, answer []byte) bool {
 
 // draftSends is like draftSteps for messages that were sent: the request ["send",3,57]
 // has the answer ["send",3,[17,57]].
-func (t *transactions) draftSends(request, answer []byte) bool {
+func (t *transactions) draftSends(d *Data, request, answer []byte) bool {
 	text := answer[:len(answer)+draftSlack]
 	compared := 0
 	for at := 1; string(text[at:at+8]) == `["send",`; at += 3 {
-		_, head, pair := t.draftKey(StepSend, text, at+8)
+		_, head, pair := t.draftKey(d, StepSend, text, at+8)
 		if pair == 0 || text[pair] != '[' {
 			return false
 		}
@@ -198,16 +198,39 @@ func draftInt(text []byte, at int) (n int64, end int) {
 }
 
 // draftKey reads the key of a step and the comma after it.
-func (t *transactions) draftKey(kind StepKind, text []byte, at int) (key int32, head uint32, end int) {
-	n, end := draftInt(text, at)
-	if end == 0 || text[end] != ',' || t.usual[kind] == 0 {
-		return 0, 0, 0
+func (t *transactions) draftKey(d *Data, kind StepKind, text []byte, at int) (key int32, head uint32, end int) {
+	ok := false
+	if text[at] == '"' && kind != StepSend { // the name of a log needs LogKey
+		s := scanner{text[at:], true}
+		if name := s.text(); s.ok && len(s.rest) > draftSlack {
+			key, ok = t.namedKey(d, name)
+			end = at + len(name) + 2
+		}
+	} else if n, after := draftInt(text, at); after > 0 && text[after] == ',' {
+		key, ok = t.key(intDatum(n))
+		end = after
 	}
-	key, ok := t.key(intDatum(n))
-	if !ok {
+	if !ok || text[end] != ',' || t.usual[kind] == 0 {
 		return 0, 0, 0
 	}
 	return key, t.head(key, t.usual[kind]-1), end + 1
+}
+
+// namedKey returns the number of a key that is a string. Few keys are in use at one time,
+// so a small cache has most of them.
+func (t *transactions) namedKey(d *Data, name []byte) (key int32, ok bool) {
+	recent := &t.recent[internHash(name)%uint64(len(t.recent))]
+	if !recent.ok || recent.name != string(name) {
+		recent.name = string(name)
+		recent.key, recent.ok = t.key(d.Pack(String(recent.name)))
+	}
+	return recent.key, recent.ok
+}
+
+type recentKey struct {
+	name string
+	key  int32
+	ok   bool
 }
 
 // draftList reads a list of integers. It returns a stored list of the key that begins

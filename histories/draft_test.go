@@ -94,6 +94,7 @@ var usualDrafts = []struct{ request, answer, outcome string }{
 	{`[["append",1,6],["r",1,null]]`, `[["append",1,6],["r",1,[1,20,300,4000,56,6]]]`, "ok"},
 	{`[["r",1,null],["r",1,null]]`, `[["r",1,[1,20,300]],["r",1,[]]]`, "ok"},
 	{`[["r",1,null],["r",0,null]]`, `[["r",1,[1,2]],["r",0,[0,7]]]`, "ok"},
+	{`[["append","k1",6],["r","",null],["r","k1",null]]`, `[["append","k1",6],["r","",[]],["r","k1",[6]]]`, "ok"},
 	{`[["r",2,null],["w",2,999999999999999999]]`, `[["r",2,3,7],["w",2,999999999999999999,8]]`, "ok"},
 	{`[["r",1,null],["append",1,6]]`, `[["r",1,null],["append",1,6]]`, "fail"},
 	{`[["send",3,57],["send",10,8]]`, `[["send",3,[17,57]],["send",10,[0,8]]]`, "ok"},
@@ -144,6 +145,17 @@ func TestDamagedDraftsAreReadAsAnyValue(t *testing.T) {
 				}
 			}
 		}
+	}
+}
+
+func TestDraftsWithMoreKeysThanAreCached(t *testing.T) {
+	var steps []string
+	for i := range 2000 {
+		steps = append(steps, fmt.Sprintf(`["append","k%d",%d]`, i%1000, i))
+	}
+	txn := "[" + strings.Join(steps, ",") + "]"
+	if !readBothWays(t, afterOthers(txn, txn, "ok")) {
+		t.Error("the history was refused")
 	}
 }
 

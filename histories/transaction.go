@@ -31,7 +31,7 @@ const (
 )
 
 // Step is a read or a change of one key. With more than four fields the compiler would
-// not keep it in registers, and loops over steps would take twice as long.
+// not keep it in registers, and loops over steps would be slower.
 type Step struct {
 	Kind StepKind
 	Key  int32 // an index into Data.StepKeys
@@ -118,6 +118,7 @@ type transactions struct {
 	newest    []int32 // by key: its newest list, or -1
 	small     []int32 // the number of each key that is a small integer, plus one
 	others    map[Datum]int32
+	recent    [256]recentKey // see namedKey
 }
 
 // A Datum that is a transaction ends in 1100. The bit above is set if it represents the
