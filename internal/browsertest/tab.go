@@ -166,10 +166,11 @@ func Eval[T any](tab *Tab, expression string) T {
 	return do(tab, chromedp.Evaluate[T](expression, chromedp.EvalAwaitPromise))
 }
 
-// Await waits until an expression is true, on whatever page is open by then.
+// Await waits until an expression is true, on whatever page is open by then. It may throw
+// meanwhile, as when it needs an element that is not loaded yet.
 func (tab *Tab) Await(expression string) {
 	tab.t.Helper()
-	look := chromedp.Evaluate[bool](`new Promise((done) => setTimeout(() => done(Boolean(`+expression+`)), 10))`, chromedp.EvalAwaitPromise)
+	look := chromedp.Evaluate[bool](`new Promise((done) => setTimeout(done, 10)).then(() => Boolean(`+expression+`)).catch(() => false)`, chromedp.EvalAwaitPromise)
 	ctx, cancel := context.WithTimeout(tab.ctx, patience)
 	defer cancel()
 	for ctx.Err() == nil {
