@@ -42,7 +42,18 @@ func TestAPartOfAHistoryIsJudgedByItself(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if !maps.Equal(got.Levels, want.Levels) || got.Lag != want.Lag || !maps.Equal(got.Counts, want.Counts) || len(got.Stale) != len(want.Stale) {
+		// Cycles are examples: several may be equally short.
+		for _, a := range slices.Concat(got.Anomalies, want.Anomalies) {
+			if a.Cycle != nil {
+				delete(got.Counts, a.Kind)
+				delete(want.Counts, a.Kind)
+			}
+		}
+		// Of two incompatible lists of equal length, either may be taken as the order. The
+		// further findings depend on that choice, but the levels do not.
+		incompatible := got.Counts[isolation.IncompatibleOrder] > 0 && want.Counts[isolation.IncompatibleOrder] > 0
+		sameFindings := maps.Equal(got.Counts, want.Counts) && len(got.Stale) == len(want.Stale)
+		if !maps.Equal(got.Levels, want.Levels) || got.Lag != want.Lag || !sameFindings && !incompatible {
 			t.Fatalf("the part is %v, %v, alone it is %v, %v:\n%s", got.Levels, got.Counts, want.Levels, want.Counts, show(rest))
 		}
 		if !maps.Equal(got.Levels, whole.Levels) {
