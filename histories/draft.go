@@ -129,10 +129,10 @@ func (t *transactions) draftSteps(d *Data, request, answer []byte) bool {
 			return false
 		}
 		if kind == StepRead {
-			if !skip(&request, text[compared:start]) || len(request) < 4 || string(request[:4]) != "null" {
+			if !skip(&request, text[compared:start]) || !skip(&request, []byte("null")) {
 				return false
 			}
-			request, compared = request[4:], at
+			compared = at
 		}
 		if text[at] == ',' {
 			version, end := draftInt(text, at+1)
@@ -206,7 +206,7 @@ func (t *transactions) draftKey(d *Data, kind StepKind, text []byte, at int) (ke
 			key, ok = t.namedKey(d, name)
 			end = at + len(name) + 2
 		}
-	} else if n, after := draftInt(text, at); after > 0 && text[after] == ',' {
+	} else if n, after := draftInt(text, at); after > 0 && text[after] == ',' { // do not number the 1 of 1.5
 		key, ok = t.key(intDatum(n))
 		end = after
 	}

@@ -600,13 +600,13 @@ func (d *Data) EachOfList(list uint32, visit func(element Datum, known bool, len
 		if end < pos {
 			end = len(text)
 		}
-		n, ok := Datum(0), end-pos < 18
+		n, ok := int64(0), end-pos < 18
 		for _, c := range text[pos:end] {
 			ok = ok && c-'0' <= 9
-			n = n*10 + Datum(c-'0')
+			n = n*10 + int64(c-'0')
 		}
 		if ok {
-			visit(n<<1|1, true, uint32(end))
+			visit(intDatum(n), true, uint32(end))
 		} else {
 			p := ednParser{buf: text, pos: pos, final: true}
 			v, _, _ := p.next(']') // the text is canonical

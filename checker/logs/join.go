@@ -168,7 +168,7 @@ func (h *history) group() {
 func (h *history) identify(l *log, known *numbers) error {
 	l.first = int32(len(h.messages))
 	known.first, known.others, known.values = l.first, make(map[histories.Datum]*int32), known.values[:0]
-	// In a loop of their own, the processor waits for many of these values at once.
+	// Load the values first: in a short loop their cache misses overlap.
 	for _, at := range h.in(l) {
 		known.values = append(known.values, h.Data.Step(at.Step).Value)
 	}

@@ -7,8 +7,8 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// places maps the offsets of one log to small numbers in the same order. A place may stay
-// empty, which means nothing: transactions use offsets that no client sees.
+// places maps the offsets of one log to small numbers in the same order. An empty place
+// is normal: transactions use offsets that no client sees.
 //
 // Offsets are mostly close together, and then a place is the distance from the lowest.
 // Otherwise they are sorted.

@@ -12,7 +12,7 @@ import (
 // workload. Every message is sent on its own, which gives the longest history. The zero
 // value delivers every message once and in order.
 type logStore struct {
-	// lose has one in this many acknowledged messages never delivered.
+	// If lose is not 0, one in this many acknowledged messages is never delivered.
 	lose int
 }
 
