@@ -12,8 +12,8 @@ import (
 )
 
 // addCauses adds to a run's anomalies the causes that only the traces of its nodes
-// show, if there are such traces. Without them the verdict is just as good, and
-// says why it names no causes.
+// show, if there are such traces. Without them the verdict is just as good: it
+// has the causes that were stored with the run, or says why it names none.
 func addCauses(ctx context.Context, run *runs.Run, v *checker.Verdict) {
 	found := len(v.Anomalies)
 	for _, path := range v.Paths {
@@ -26,7 +26,10 @@ func addCauses(ctx context.Context, run *runs.Run, v *checker.Verdict) {
 	if run.Info.Deployment == string(systems.Simulator) {
 		explain = explainSimulated
 	}
-	if err := explain(ctx, run, v); err != nil {
+	err := explain(ctx, run, v)
+	if inherited := inheritCauses(run, v); err != nil && inherited {
+		v.Warnings = append(v.Warnings, "the causes of anomalies are those of the stored verdict: "+err.Error())
+	} else if err != nil {
 		v.Warnings = append(v.Warnings, "the causes of anomalies are unknown: "+err.Error())
 	}
 }

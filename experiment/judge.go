@@ -51,8 +51,8 @@ func Judge(ctx context.Context, run *runs.Run, o checker.Options) (*checker.Verd
 	}
 	addCauses(ctx, run, v)
 	v.Advice = advice(&run.Info, v)
-	if finished {
-		v.Warnings = append(v.Warnings, "the run ended before its history was complete; the rest was recovered from the disks of the nodes")
+	if finished || wasRecovered(run) {
+		v.Warnings = append(v.Warnings, recovered)
 	}
 	own := o.Model == checker.Model{} && o.Promise == "" && o.MaxStaleness == 0 && o.Default.IsNil() && (o.Engine == "" || o.Engine == checker.EngineAuto)
 	if !own || ctx.Err() != nil {
@@ -128,6 +128,9 @@ func Options(info *runs.Info, o checker.Options) (checker.Options, error) {
 // keep writes a run's verdict into its folder.
 func keep(run *runs.Run, v *checker.Verdict) error {
 	text, err := VerdictJSON(v)
+	if err == nil {
+		err = saveCauses(run, v)
+	}
 	if err == nil {
 		err = run.WriteFile(runs.VerdictFile, text)
 	}

@@ -1,7 +1,6 @@
 package experiment
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +10,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/repeat"
 	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/toys"
@@ -81,19 +81,29 @@ func explainSimulated(ctx context.Context, run *runs.Run, v *checker.Verdict) er
 	if err != nil {
 		return err
 	}
-	var again bytes.Buffer
-	if err := histories.WriteEvents(&again, o.Events); err != nil {
-		return err
-	}
-	recorded, err := os.ReadFile(run.Path(runs.HistoryFile))
+	recorded, err := digestOf(run)
 	if err != nil {
 		return err
 	}
-	if !bytes.Equal(again.Bytes(), recorded) {
+	same, err := repeat.Matches(o.Events, recorded)
+	if err != nil {
+		return err
+	}
+	if !same {
 		return errors.New("the simulator cannot repeat the run exactly: another version of stalemate made it")
 	}
 	t.Explain(v, o)
 	return nil
+}
+
+// digestOf returns the digest of a run's history.
+func digestOf(run *runs.Run) (string, error) {
+	file, err := os.Open(run.Path(runs.HistoryFile))
+	if err != nil {
+		return "", err
+	}
+	defer file.Close()
+	return repeat.ReadDigest(file)
 }
 
 // Repeat returns the experiment that a run.json describes. Settings of an earlier

@@ -13,12 +13,18 @@ import (
 )
 
 // TestOldRunsAreRead tries every command that reads a run on the runs of
-// testdata/store, which older versions of stalemate left there. They are never made
+// testdata/store and testdata/stored, which older versions left there. They are never made
 // again: a new form of run.json or verdict.json gets runs of its own beside them.
 func TestOldRunsAreRead(t *testing.T) {
 	store := t.TempDir()
 	if err := os.CopyFS(store, os.DirFS("testdata/store")); err != nil {
 		t.Fatal(err)
+	}
+	for _, info := range stored(t, "*/run.json") {
+		run := filepath.Dir(info)
+		if err := os.CopyFS(filepath.Join(store, filepath.Base(run), filepath.Base(filepath.Dir(run))), os.DirFS(run)); err != nil {
+			t.Fatal(err)
+		}
 	}
 	folders, err := filepath.Glob(filepath.Join(store, "*", "*"))
 	if err != nil || len(folders) < 2 {
@@ -32,7 +38,7 @@ func TestOldRunsAreRead(t *testing.T) {
 			t.Fatal(err)
 		}
 		t.Run(id, func(t *testing.T) {
-			old := readVerdict(t, run)
+			old, before := readVerdict(t, run), copyOfRun(t, run)
 			if !bytes.Contains(list, []byte(id)) {
 				t.Errorf("serve does not list it: %s", list)
 			}
@@ -45,13 +51,19 @@ func TestOldRunsAreRead(t *testing.T) {
 			if out, code := stalemate(t, "", "report", run, "-o", "-"); code != exitHolds || !strings.HasPrefix(out, "<!doctype html>") {
 				t.Errorf("report: exit code %d, %.300s", code, out)
 			}
-			if out, code := stalemate(t, "", "check", run); code != exitHolds {
+			for format := range reportFormats {
+				if out, code := stalemate(t, "", "report", run, "--format", format, "-o", "-"); code != exitHolds || out == "" {
+					t.Errorf("report as %s: exit code %d, %.300s", format, code, out)
+				}
+			}
+			if out, code := stalemate(t, "", "check", run); code != answerCode(old.Answer()) || strings.Contains(out, "the causes of anomalies") {
 				t.Errorf("check: exit code %d, %s", code, out)
 			}
 			if diff := cmp.Diff(essence(old), essence(readVerdict(t, run))); diff != "" {
 				t.Errorf("check judges it otherwise (-then +now):\n%s", diff)
 			}
-			if out, code := stalemate(t, "", "diff", filepath.Join("testdata", "store", id, "verdict.json"), run); code != exitHolds || out != "the same\n" {
+			nothingIsLost(t, before, run)
+			if out, code := stalemate(t, "", "diff", filepath.Join(before, "verdict.json"), run); code != exitHolds || out != "the same\n" {
 				t.Errorf("diff: exit code %d, %s", code, out)
 			}
 		})

@@ -81,6 +81,9 @@ func TestASimulatedRunKeepsItsVerdict(t *testing.T) {
 			if err := os.WriteFile(filepath.Join(run, "run.json"), []byte(other), 0o600); err != nil {
 				t.Fatal(err)
 			}
+			if err := os.Remove(filepath.Join(run, "verdict.json")); err != nil {
+				t.Fatal(err)
+			}
 			if out, _ := runLine(t, "check", run); !strings.Contains(out, "the causes of anomalies are unknown") {
 				t.Errorf("a run that cannot be repeated is judged without a warning:\n%s", out)
 			}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/repeat"
 	"github.com/stalemate-io/stalemate/toys"
 	"github.com/stalemate-io/stalemate/toys/sim"
 	"github.com/stalemate-io/stalemate/workloads/leadership"
@@ -60,7 +61,7 @@ func (c *Case) Replay(ctx context.Context) (*Outcome, *Difference, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	digest, err := o.Digest()
+	same, err := repeat.Matches(o.Events, c.Digest)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -75,10 +76,10 @@ func (c *Case) Replay(ctx context.Context) (*Outcome, *Difference, error) {
 			d.Unexpected = append(d.Unexpected, f)
 		}
 	}
-	if digest != c.Digest {
-		d.Digest = digest
+	if !same {
+		d.Digest, err = o.Digest()
 	}
-	return o, d, nil
+	return o, d, err
 }
 
 // String returns the case as text, which ParseCase parses. Blank lines and lines that begin

@@ -1,10 +1,7 @@
 package explore
 
 import (
-	"bytes"
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"slices"
@@ -12,6 +9,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/repeat"
 	"github.com/stalemate-io/stalemate/systems/protocol"
 	"github.com/stalemate-io/stalemate/toys"
 	"github.com/stalemate-io/stalemate/toys/node"
@@ -154,21 +152,5 @@ func (p *Plan) judge(ctx context.Context, events []histories.Event) (*checker.Ve
 	return v, err
 }
 
-// Digest returns the SHA-256 of the history as JSONL.
-func (o *Outcome) Digest() (string, error) {
-	var b bytes.Buffer
-	w, err := histories.NewWriter(&b, histories.JSONL)
-	if err != nil {
-		return "", err
-	}
-	for i := range o.Events {
-		if err := w.Write(&o.Events[i]); err != nil {
-			return "", err
-		}
-	}
-	if err := w.Close(); err != nil {
-		return "", err
-	}
-	sum := sha256.Sum256(b.Bytes())
-	return hex.EncodeToString(sum[:]), nil
-}
+// Digest returns the SHA-256 of the events of clients and of the nemesis, as JSONL.
+func (o *Outcome) Digest() (string, error) { return repeat.Digest(o.Events) }

@@ -1,0 +1,223 @@
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/runs"
+)
+
+// stored returns the files of all releases that match a pattern. testdata/stored has a folder
+// for each release, with files as that release wrote them. They are never made again.
+func stored(t *testing.T, pattern string) []string {
+	t.Helper()
+	names, err := filepath.Glob(filepath.Join("testdata/stored/*", pattern))
+	if err != nil || len(names) == 0 {
+		t.Fatalf("no stored files %s: %v", pattern, err)
+	}
+	return names
+}
+
+func copyOfRun(t *testing.T, run string) string {
+	t.Helper()
+	dir := t.TempDir()
+	if err := os.CopyFS(dir, os.DirFS(run)); err != nil {
+		t.Fatal(err)
+	}
+	return dir
+}
+
+func fileIn(t *testing.T, dir, name string) string {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join(dir, name))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
+
+func replaceInFile(t *testing.T, dir, name, was, is string) {
+	t.Helper()
+	text := fileIn(t, dir, name)
+	if !strings.Contains(text, was) {
+		t.Fatalf("%s has no %s", name, was)
+	}
+	if err := os.WriteFile(filepath.Join(dir, name), []byte(strings.ReplaceAll(text, was, is)), 0o600); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// causesByProof returns the causes in a verdict without their details, whose words may change.
+func causesByProof(path string, v *checker.Verdict) map[string]string {
+	causes := map[string]string{}
+	for _, a := range v.Anomalies {
+		proof := path + " " + string(a.Kind)
+		for _, w := range a.Witness {
+			proof += fmt.Sprint(" ", w.Index)
+		}
+		if a.Cause != "" {
+			causes[proof], _, _ = strings.Cut(a.Cause, ":")
+		}
+	}
+	for name, p := range v.Paths {
+		maps.Copy(causes, causesByProof(name, p))
+	}
+	return causes
+}
+
+// jsonFields returns the path of every field in a text. The elements of a list share theirs.
+func jsonFields(path string, text []byte) map[string]bool {
+	fields := map[string]bool{path: true}
+	var object map[string]json.RawMessage
+	var list []json.RawMessage
+	if json.Unmarshal(text, &object) == nil {
+		for name, value := range object {
+			maps.Copy(fields, jsonFields(path+"."+name, value))
+		}
+	} else if json.Unmarshal(text, &list) == nil {
+		for _, value := range list {
+			maps.Copy(fields, jsonFields(path, value))
+		}
+	}
+	return fields
+}
+
+// nothingIsLost compares the folder of a run before and after check.
+func nothingIsLost(t *testing.T, before, after string) {
+	t.Helper()
+	files, err := os.ReadDir(before)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, f := range files {
+		if name := f.Name(); !f.IsDir() && name != runs.VerdictFile && fileIn(t, before, name) != fileIn(t, after, name) {
+			t.Errorf("%s has changed", name)
+		}
+	}
+	fields := jsonFields("", []byte(fileIn(t, after, runs.VerdictFile)))
+	for field := range jsonFields("", []byte(fileIn(t, before, runs.VerdictFile))) {
+		if !fields[field] {
+			t.Errorf("verdict.json has lost %s", field)
+		}
+	}
+	causes := causesByProof("", readVerdict(t, after))
+	for proof, cause := range causesByProof("", readVerdict(t, before)) {
+		if causes[proof] != cause {
+			t.Errorf("the cause of %s was %q, and is %q", proof, cause, causes[proof])
+		}
+	}
+}
+
+func TestStoredCausesOutliveTheSimulator(t *testing.T) {
+	for _, old := range stored(t, "push") {
+		run := copyOfRun(t, old)
+		want := causesByProof("", readVerdict(t, old))
+		if len(want) == 0 {
+			t.Fatal(old, "has no causes")
+		}
+		replaceInFile(t, run, runs.InfoFile, `"seed": 7`, `"seed": 8`) // as if the system had changed
+		for range 2 {
+			if out, _ := stalemate(t, "", "check", run); !strings.Contains(out, "those of the stored verdict") {
+				t.Errorf("%s: check does not say where the causes are from:\n%s", old, out)
+			}
+			if diff := cmp.Diff(want, causesByProof("", readVerdict(t, run))); diff != "" {
+				t.Errorf("%s (-then +now):\n%s", old, diff)
+			}
+		}
+
+		replaceInFile(t, run, runs.VerdictFile, `"index": `, `"index": 9`) // as if the checker chose other proofs
+		former := fileIn(t, run, runs.VerdictFile)
+		for range 2 {
+			stalemate(t, "", "check", run)
+			if got := causesByProof("", readVerdict(t, run)); len(got) > 0 {
+				t.Errorf("%s: causes of other anomalies were taken: %v", old, got)
+			}
+			if fileIn(t, run, "verdict.former.json") != former {
+				t.Errorf("%s: the verdict with the causes was not kept", old)
+			}
+		}
+	}
+}
+
+func TestStoredRunsStayMarkedAsRecovered(t *testing.T) {
+	const warning = "the run ended before its history was complete; the rest was recovered from the disks of the nodes"
+	run := copyOfRun(t, stored(t, "kraft")[0])
+	replaceInFile(t, run, runs.VerdictFile, `"warnings": []`, `"warnings": ["`+warning+`"]`)
+	if out, _ := stalemate(t, "", "check", run, "--json"); strings.Count(out, warning) != 1 {
+		t.Errorf("expected the warning once, found\n%s", out)
+	}
+}
+
+func TestStoredCasesReplayExactly(t *testing.T) {
+	for _, name := range append(stored(t, "explore/*.txt"), stored(t, "cases/*.txt")...) {
+		if out, code := stalemate(t, "", "replay", name, "--exact"); code != exitHolds {
+			t.Errorf("%s: exit code %d: %s", name, code, out)
+		}
+	}
+}
+
+func TestStoredSearchesAreMerged(t *testing.T) {
+	for _, dir := range stored(t, "explore") {
+		to := t.TempDir()
+		if out, code := stalemate(t, "", "merge", dir, "--out", to); code != exitViolated {
+			t.Fatalf("%s: exit code %d: %s", dir, code, out)
+		}
+		files, err := os.ReadDir(dir)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, f := range files {
+			if diff := cmp.Diff(fileIn(t, dir, f.Name()), fileIn(t, to, f.Name())); diff != "" {
+				t.Errorf("%s of %s (-stored +merged):\n%s", f.Name(), dir, diff)
+			}
+		}
+	}
+}
+
+func TestStoredPoliciesAreApplied(t *testing.T) {
+	for release, broken := range map[string]string{
+		"b33a7ff": `get: p99 staleness at most 1s\s+\S+:5\s+BROKEN`,
+		"148db75": `sync: linearizable\s+\S+:9\s+BROKEN`,
+	} {
+		name := filepath.Join("testdata/stored", release, "stalemate.yaml")
+		// What is allowed must not depend on the day of the test.
+		text := regexp.MustCompile(`expires: \d+`).ReplaceAllString(fileIn(t, "", name), "expires: 2999")
+		run := copyOfRun(t, "testdata/stored/b33a7ff/zookeeper")
+		file := filepath.Join(run, "stalemate.yaml")
+		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if out, code := stalemate(t, "", "check", run, "--policy", file); code != exitViolated || !regexp.MustCompile(broken).MatchString(out) {
+			t.Errorf("%s: exit code %d: %s", name, code, out)
+		}
+	}
+}
+
+func TestStoredExperimentsAreRead(t *testing.T) {
+	for _, name := range stored(t, "experiments/*.yaml") {
+		x, err := experiment.ReadFile(name)
+		if err == nil {
+			err = x.Check()
+		}
+		if err != nil {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
+func TestTheCaseInTheManualReplaysExactly(t *testing.T) {
+	example := regexp.MustCompile(`(?s)    about .*?    history \w+`).FindString(fileIn(t, "../../docs", "explore.md"))
+	if out, code := stalemate(t, example, "lab", "replay", "-", "--exact"); code != exitHolds {
+		t.Errorf("exit code %d: %s", code, out)
+	}
+}
