@@ -167,7 +167,9 @@ func (c *Canary) create(ctx context.Context, w *canaryWriter) error {
 		if o.Type == histories.OK {
 			return nil
 		}
-		failed = errors.Join(failed, o.Err)
+		if failed == nil || o.Err != nil && !strings.Contains(failed.Error(), o.Err.Error()) {
+			failed = errors.Join(failed, o.Err)
+		}
 	}
 	if denied := (*systems.DeniedError)(nil); errors.As(failed, &denied) || c.plan.ofFile() || ctx.Err() != nil {
 		return fmt.Errorf("creating a key: %w", failed)

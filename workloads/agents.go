@@ -55,5 +55,10 @@ func each(agents []Agent, do func(*Agent) error) error {
 		wait.Go(func() { errs[i] = do(&agents[i]) })
 	}
 	wait.Wait()
+	for _, err := range errs {
+		if errors.As(err, new(*systems.DeniedError)) {
+			return err // the other clients would only repeat it
+		}
+	}
 	return errors.Join(errs...)
 }

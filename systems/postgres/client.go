@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"sync/atomic"
 
 	"github.com/jackc/pgx/v5/pgconn"
@@ -67,11 +68,6 @@ func (c *connection) open(ctx context.Context) (*pgconn.PgConn, error) {
 	}
 	_ = c.Close()
 	config := to.config.Copy()
-	// A standby supports no stronger isolation level than this.
-	config.RuntimeParams["default_transaction_isolation"] = "repeatable read"
-	if to.leads {
-		config.RuntimeParams["default_transaction_isolation"] = "serializable"
-	}
 	config.OnNotice = func(_ *pgconn.PgConn, n *pgconn.Notice) {
 		if n.Code == standbyCanceled {
 			c.canceled.Store(true)
@@ -84,6 +80,33 @@ func (c *connection) open(ctx context.Context) (*pgconn.PgConn, error) {
 	}
 	c.conn, c.at = conn, to
 	return conn, nil
+}
+
+// transact does statements as one transaction on the open connection, and returns the result of
+// each. The isolation level is set for the transaction alone: a pooler refuses it as a startup
+// parameter, and would pass a setting of the session on to other clients.
+func (c *connection) transact(ctx context.Context, statements ...string) ([]*pgconn.Result, error) {
+	level := "repeatable read" // a standby supports no stronger one
+	if c.at.leads {
+		level = "serializable"
+	}
+	results, err := c.conn.Exec(ctx, "set transaction isolation level "+level+";"+strings.Join(statements, ";")).ReadAll()
+	if err != nil {
+		return nil, err
+	}
+	if len(results) != 1+len(statements) {
+		return nil, fmt.Errorf("expected %d results, found %d", 1+len(statements), len(results))
+	}
+	return results[1:], nil
+}
+
+// do is transact for one statement.
+func (c *connection) do(ctx context.Context, statement string) (rows, error) {
+	results, err := c.transact(ctx, statement)
+	if err != nil {
+		return nil, err
+	}
+	return results[0].Rows, nil
 }
 
 // Close ends the connection.

@@ -2,7 +2,6 @@ package postgres
 
 import (
 	"context"
-	"os"
 	"testing"
 	"time"
 
@@ -13,32 +12,15 @@ import (
 // Somebody else promotes the standby, and makes the old primary a standby, while clients are
 // connected. They find the new primary by themselves.
 func TestClientsFindThePrimaryAfterAFailover(t *testing.T) {
-	if testing.Short() {
-		t.Skip("-short: starts real servers")
-	}
-	if _, err := Find(t.Context(), ""); err != nil {
-		t.Skip(err)
-	}
+	theirs, s := existingServers(t)
 	must := func(err error) {
 		t.Helper()
 		if err != nil {
 			t.Fatal(err)
 		}
 	}
-	temp, err := os.MkdirTemp("", "postgres-test-") // other users have to reach it
-	must(err)
-	defer os.RemoveAll(temp)
-	must(os.Chmod(temp, 0o755))
-	t.Setenv("TMPDIR", temp)
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
-	theirs, err := Launch(ctx, Options{Standbys: 1, Commit: CommitOn, Silence: 10 * time.Second, Dir: t.TempDir()})
-	must(err)
-	defer theirs.Close()
-	s := NewSystem()
-	s.Addresses = []string{theirs.ClientAddr("p1"), theirs.ClientAddr("p2")}
-	s.Access.User = "postgres"
-	t.Setenv("PGDATABASE", "postgres")
 	running, err := s.Start(ctx, systems.Connected, "")
 	must(err)
 	keys := running.(systems.Registering).Registers("test", "")

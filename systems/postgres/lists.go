@@ -28,7 +28,9 @@ func (d *directory) Lists(run string) systems.Keys {
 // Open returns a client that prefers node, once it is connected.
 func (l *lists) Open(ctx context.Context, node, path string) (systems.Client, error) {
 	l.create.Do(func() {
-		_, l.failed = l.tell(ctx, l.primaryNow(), "create schema "+l.schema, "create table "+l.schema+".lists (k text primary key, elements text)")
+		ctx, cancel := context.WithTimeout(ctx, askTimeout)
+		defer cancel()
+		l.failed = l.createTables(ctx, node, "lists (k text primary key, elements text)")
 	})
 	if l.failed != nil {
 		return nil, l.failed
@@ -57,8 +59,7 @@ func (t *transactor) Invoke(ctx context.Context, op systems.Op) systems.Outcome 
 	if !ok {
 		return systems.Outcome{Type: histories.Fail, Err: fmt.Errorf("expected a transaction, found %s of %s", op.F, op.Value)}
 	}
-	conn, err := t.open(ctx)
-	if err != nil {
+	if _, err := t.open(ctx); err != nil {
 		return systems.Outcome{Type: histories.Fail, Err: err}
 	}
 	var statements []string
@@ -71,7 +72,7 @@ func (t *transactor) Invoke(ctx context.Context, op systems.Op) systems.Outcome 
 			statements = append(statements, fmt.Sprintf("select elements from %s.lists where k = %s", t.schema, key))
 		}
 	}
-	results, err := conn.Exec(ctx, strings.Join(statements, ";")).ReadAll()
+	results, err := t.transact(ctx, statements...)
 	o := t.outcome(err)
 	if o.Type == histories.Info && t.path != "" {
 		o.Type = histories.Fail // it changed nothing
@@ -84,7 +85,7 @@ func (t *transactor) Invoke(ctx context.Context, op systems.Op) systems.Outcome 
 			continue
 		}
 		if steps[i].Value, err = list(results[i].Rows); err != nil {
-			return systems.Outcome{Type: histories.Fail, Err: err}
+			return systems.Outcome{Type: histories.Info, Err: err} // its appends are committed
 		}
 	}
 	o.Value = histories.Transaction(steps...)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+	"sync/atomic"
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
@@ -26,6 +27,8 @@ type keys struct {
 	// committed selects a number, a value, a version and a key of each write.
 	committed string
 	log       *histories.Log // set once it was read
+	logErr    error          // why it could not be read
+	created   atomic.Bool    // the schema may exist
 }
 
 func newKeys(d *directory, run, committed string) *keys {
@@ -79,16 +82,16 @@ func (k *keys) Remove(ctx context.Context) error {
 	if primary, err := k.Leader(ctx); err == nil { // there may be a new one that nobody reported
 		k.lead(primary)
 	}
-	if err := k.read(ctx); err != nil {
-		return err
+	if k.created.Load() {
+		k.logErr = k.read(ctx)
 	}
-	_, err := k.tell(ctx, k.primaryNow(), "drop schema "+k.schema+" cascade")
+	_, err := k.tell(ctx, k.primaryNow(), "drop schema if exists "+k.schema+" cascade")
 	return err
 }
 
 // Close reads what was committed, unless that was already done.
 func (k *keys) Close() error {
-	if k.log != nil {
+	if k.log != nil || k.logErr != nil || !k.created.Load() {
 		return nil
 	}
 	return k.read(context.Background())
@@ -111,21 +114,21 @@ func (d *directory) Registers(run, _ string) systems.Registers {
 
 // Create creates a register with its first value.
 func (r *registers) Create(ctx context.Context, node, key string, value histories.Value) systems.Outcome {
-	c := &connection{directory: r.directory, node: node}
-	defer c.Close()
-	conn, err := c.open(ctx)
+	err := r.createTables(ctx, node, "registers (k text primary key, v bigint, version bigint)", "log (n bigserial, k text, v bigint, version bigint)")
 	if err != nil {
 		return systems.Outcome{Type: histories.Fail, Err: err}
 	}
-	results, err := conn.Exec(ctx, fmt.Sprintf(`create schema if not exists %[1]s;
-		create table if not exists %[1]s.registers (k text primary key, v bigint, version bigint);
-		create table if not exists %[1]s.log (n bigserial, k text, v bigint, version bigint);
-		with new as (insert into %[1]s.registers as r values (%[2]s, %[3]v, 0)
+	c := &connection{directory: r.directory, node: node}
+	defer c.Close()
+	if _, err := c.open(ctx); err != nil {
+		return systems.Outcome{Type: histories.Fail, Err: err}
+	}
+	done, err := c.do(ctx, fmt.Sprintf(`with new as (insert into %[1]s.registers as r values (%[2]s, %[3]v, 0)
 			on conflict (k) do update set v = excluded.v, version = r.version + 1 returning k, v, version)
-		insert into %[1]s.log (k, v, version) select k, v, version from new returning version`, r.schema, quoted(key), value)).ReadAll()
-	o := c.outcome(c.at.permission(err))
+		insert into %[1]s.log (k, v, version) select k, v, version from new returning version`, r.schema, quoted(key), value))
+	o := c.outcome(err)
 	if err == nil {
-		version, _ := rows(results[len(results)-1].Rows).number(0, 0)
+		version, _ := done.number(0, 0)
 		o.Version = histories.At(version)
 	}
 	return o
@@ -179,11 +182,10 @@ func (c *client) Invoke(ctx context.Context, op systems.Op) systems.Outcome {
 }
 
 func (c *client) read(ctx context.Context, key string) systems.Outcome {
-	conn, err := c.open(ctx)
-	if err != nil {
+	if _, err := c.open(ctx); err != nil {
 		return systems.Outcome{Type: histories.Fail, Err: err}
 	}
-	seen, err := query(ctx, conn, "select v, version from "+c.schema+".registers where k = $1", key)
+	seen, err := c.do(ctx, "select v, version from "+c.schema+".registers where k = "+quoted(key))
 	o := c.outcome(err)
 	if o.Type != histories.OK {
 		return o
@@ -201,22 +203,21 @@ func (c *client) read(ctx context.Context, key string) systems.Outcome {
 }
 
 func (c *client) write(ctx context.Context, op systems.Op) systems.Outcome {
-	conn, err := c.open(ctx)
-	if err != nil {
+	if _, err := c.open(ctx); err != nil {
 		return systems.Outcome{Type: histories.Fail, Err: err}
 	}
-	condition, parameters := "", []string{op.Key, op.Value.String()}
+	condition := "k = " + quoted(op.Key)
 	switch {
 	case op.F == "cas":
-		condition, parameters = " and v = $3", append(parameters, op.Expected.String())
+		condition += " and v = " + quoted(op.Expected.String())
 	case op.Conditional:
-		condition, parameters = " and version = $3", append(parameters, strconv.FormatInt(op.ExpectedVersion, 10))
+		condition += " and version = " + strconv.FormatInt(op.ExpectedVersion, 10)
 	}
-	write := "update " + c.schema + ".registers set v = $2, version = version + 1 where k = $1" + condition + " returning version, k, v"
+	write := "update " + c.schema + ".registers set v = " + quoted(op.Value.String()) + ", version = version + 1 where " + condition + " returning version, k, v"
 	if !c.forget {
 		write = "with new as (" + write + ") insert into " + c.schema + ".log (k, v, version) select k, v, version from new returning version"
 	}
-	done, err := query(ctx, conn, write, parameters...)
+	done, err := c.do(ctx, write)
 	o := c.outcome(err)
 	switch {
 	case err == nil && len(done) == 0:

@@ -244,7 +244,7 @@ func connect(ctx context.Context, addresses []string, settings *systems.Access) 
 func (f *foreign) Versions() map[string]string { return map[string]string{"postgres": f.runs} }
 
 // Log returns what was committed when the keys of the run were closed.
-func (d *directory) Log(string) (*histories.Log, error) { return d.keys.log, nil }
+func (d *directory) Log(string) (*histories.Log, error) { return d.keys.log, d.keys.logErr }
 
 var (
 	_ systems.Registering = (*Cluster)(nil)
