@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"os/exec"
 	"runtime"
 	"slices"
@@ -50,6 +51,7 @@ func newDoctor() *cobra.Command {
 	for _, s := range software {
 		names = append(names, s.Name)
 	}
+	names = append(names, "kafka", string(kafka.ZooKeeper), string(kafka.KRaft))
 	c := &cobra.Command{
 		Use:   "doctor",
 		Short: "Check whether this machine has the software to test real servers",
@@ -64,7 +66,11 @@ With --get, doctor gets the listed software if it is missing, and exits with 0
 if all of it is then available. On Debian, Ubuntu and similar systems, it
 unpacks the distribution's packages into a folder of yours: this installs
 nothing, starts no service and does not need root. With Homebrew, it installs
-packages. On other systems, it prints what to do.`,
+packages. On other systems, it prints what to do.
+
+Kafka's jars are downloaded with Maven: kafka gets both kafka-zk and kafka-kraft,
+with the Java and ZooKeeper that they need. KAFKA_ZK_VERSION and
+KAFKA_KRAFT_VERSION choose other versions.`,
 		Example: `  stalemate doctor
   stalemate doctor --get java,zookeeper
   ZOOKEEPER_HOME=~/apache-zookeeper-3.9.3-bin stalemate doctor
@@ -122,24 +128,60 @@ func diagnose(ctx context.Context) diagnosis {
 // getSoftware installs the named software that is missing.
 func getSoftware(ctx context.Context, w io.Writer, wanted, names []string) error {
 	for _, name := range wanted {
-		i := slices.Index(names, name)
-		if i < 0 {
+		if !slices.Contains(names, name) {
 			return fmt.Errorf("--get %s: expected %s", name, systems.Either(names))
 		}
-		s := software[i]
-		if s.find(ctx).Found {
-			continue
-		}
-		err := s.Get(ctx, func(text string) { fmt.Fprintln(w, text) })
-		if f := s.find(ctx); err == nil && !f.Found {
-			err = fmt.Errorf("%s was installed but cannot be used: %s", s.Title, f.Note)
-		}
-		if err != nil {
-			return &exitError{exitFailed, err}
-		}
+	}
+	if err := getNamed(ctx, func(text string) { fmt.Fprintln(w, text) }, wanted...); err != nil {
+		return &exitError{exitFailed, err}
 	}
 	fmt.Fprintf(w, "Ready to use: %s\n", strings.Join(wanted, ", "))
 	return nil
+}
+
+// getNamed gets software by its names, which are known.
+func getNamed(ctx context.Context, say func(string), names ...string) (err error) {
+	for _, name := range names {
+		switch i := slices.IndexFunc(software, func(s gettable) bool { return s.Name == name }); {
+		case i >= 0:
+			err = software[i].ensure(ctx, say)
+		case name == "kafka":
+			err = getNamed(ctx, say, string(kafka.ZooKeeper), string(kafka.KRaft))
+		default:
+			err = getKafka(ctx, say, kafka.Mode(name))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// ensure gets the software if it is missing.
+func (s gettable) ensure(ctx context.Context, say func(string)) error {
+	if s.find(ctx).Found {
+		return nil
+	}
+	err := s.Get(ctx, say)
+	if f := s.find(ctx); err == nil && !f.Found {
+		err = fmt.Errorf("%s was installed but cannot be used: %s", s.Title, f.Note)
+	}
+	return err
+}
+
+// getKafka gets all that a run of Kafka in that mode needs.
+func getKafka(ctx context.Context, say func(string), mode kafka.Mode) error {
+	needs := []string{zookeeper.Java.Name}
+	if mode == kafka.ZooKeeper {
+		needs = append(needs, zookeeper.Jars.Name)
+	}
+	if err := getNamed(ctx, say, needs...); err != nil {
+		return err
+	}
+	if home := os.Getenv("KAFKA_HOME"); home != "" && !findKafka(ctx, mode).Found {
+		say(fmt.Sprintf("KAFKA_HOME=%s has no Kafka for %s: unset it to use the downloaded one", home, mode))
+	}
+	return kafka.Get(ctx, mode, say)
 }
 
 func findJava(ctx context.Context) finding {
@@ -207,10 +249,15 @@ func findDocker(ctx context.Context) finding {
 		return f
 	}
 	defer engine.Close()
-	f.Found, f.Version, f.Where, f.Get = true, engine.Version(), engine.Host(), ""
+	f.Version, f.Where = engine.Version(), engine.Host()
+	if err := engine.CheckProgram(ctx); err != nil {
+		f.Note, f.Get = fmt.Sprintf("%s answers, but %v", f.Version, err), "set "+docker.ProgramVariable
+		return f
+	}
+	f.Found, f.Get = true, ""
 	if image, err := zookeeper.ChooseImage(ctx, engine); err == nil {
 		if has, err := engine.HasImage(ctx, image); err == nil && !has {
-			f.Note = fmt.Sprintf("run zookeeper --on docker will pull %s; make images builds one without a registry", image)
+			f.Note = fmt.Sprintf("run zookeeper --on docker will pull %s, unless --zookeeper-image names another", image)
 		}
 	}
 	return f

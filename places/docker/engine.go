@@ -42,12 +42,13 @@ func (e *AbsentError) Error() string {
 // Unwrap returns the reason.
 func (e *AbsentError) Unwrap() error { return e.Err }
 
-// Connect finds the engine that DOCKER_HOST and related variables name, or that of
-// this machine. The error is an *AbsentError if there is none that can be used.
+// Connect finds the engine that DOCKER_HOST and related variables name, else that of
+// the current Docker context, else that of this machine.
+// The error is an *AbsentError if there is none that can be used.
 func Connect(ctx context.Context) (*Engine, error) {
-	api, err := client.New(client.FromEnv)
+	api, err := newClient()
 	if err != nil {
-		return nil, fmt.Errorf("the settings of the Docker engine (DOCKER_HOST, DOCKER_CERT_PATH, …): %w", err)
+		return nil, fmt.Errorf("the settings of the Docker engine (DOCKER_HOST, DOCKER_CONTEXT, …): %w", err)
 	}
 	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
 	defer cancel()
@@ -108,5 +109,5 @@ func Find(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return e.Close()
+	return errors.Join(e.CheckProgram(ctx), e.Close())
 }

@@ -64,6 +64,7 @@ func (h *Host) start(ctx context.Context) error {
 	}
 	labels := s.labels()
 	labels[hostLabel] = h.node
+	sysctls, endpoint := unfiltered(api.ClientVersion())
 	made, err := api.ContainerCreate(ctx, client.ContainerCreateOptions{
 		Name: s.name + "-" + h.node + "-host",
 		Config: &container.Config{
@@ -77,9 +78,9 @@ func (h *Host) start(ctx context.Context) error {
 			NetworkMode:  container.NetworkMode(s.name),
 			PortBindings: network.PortMap{exposed: {{HostIP: loopback}}},
 			CapDrop:      []string{"ALL"}, CapAdd: []string{"NET_ADMIN", "KILL"},
-			// ServeRoutes has to turn off reverse path filters, under /proc/sys.
-			ReadonlyPaths: []string{},
+			Sysctls: sysctls,
 		},
+		NetworkingConfig: &network.NetworkingConfig{EndpointsConfig: map[string]*network.EndpointSettings{s.name: endpoint}},
 	})
 	if err != nil {
 		return err

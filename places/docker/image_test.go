@@ -2,19 +2,74 @@ package docker
 
 import (
 	"os"
+	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
+
+	"github.com/moby/moby/client"
 )
 
-func TestAProgramThatNeedsMoreThanAKernelDoesNotFit(t *testing.T) {
-	if err := fits([]byte("#!/bin/sh\n"), "amd64"); err == nil || !strings.Contains(err.Error(), "not a Linux program") {
-		t.Errorf("a script: %v", err)
+func TestProgramsThatContainersCannotRun(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("the test needs a Linux program")
 	}
-	shell, err := os.ReadFile("/bin/sh")
+	other := "arm64"
+	if runtime.GOARCH == other {
+		other = "amd64"
+	}
+	for program, want := range map[string]string{
+		"image_test.go": "not a Linux program", "/bin/sh": "the engine for " + other, "missing": "no such file",
+	} {
+		t.Setenv(ProgramVariable, program)
+		err := (&Engine{arch: other}).CheckProgram(t.Context())
+		if err == nil || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), "GOARCH="+other) {
+			t.Errorf("%s: %v: want %q, and how to build one", program, err, want)
+		}
+	}
+}
+
+// dynamicShell makes the machine's shell stand in for a dynamic build of this program.
+func dynamicShell(t *testing.T) {
+	t.Helper()
+	if loader, err := loaderOf("/bin/sh", runtime.GOARCH); loader == "" {
+		t.Skip("/bin/sh is not a dynamic Linux program: ", err)
+	}
+	t.Setenv(ProgramVariable, "/bin/sh")
+}
+
+func TestADynamicProgramBringsItsLibraries(t *testing.T) {
+	dynamicShell(t)
+	files, err := (&Engine{arch: runtime.GOARCH}).ownFiles(t.Context())
 	if err != nil {
-		t.Skip(err)
+		t.Fatal(err)
 	}
-	if err := fits(shell, "amd64"); err == nil {
-		t.Error("a shell that needs libraries fits")
+	var loader, libc bool
+	for name, file := range files {
+		loader = loader || name == file && strings.HasPrefix(filepath.Base(name), "ld")
+		libc = libc || strings.HasPrefix(name, libraryDir+"/libc.")
+		if _, err := os.Stat(file); err != nil {
+			t.Error(err)
+		}
+	}
+	if !loader || !libc {
+		t.Errorf("%v: want the loader and the C library", files)
+	}
+}
+
+func TestADynamicProgramRunsInItsImageAsAnyUser(t *testing.T) {
+	e := need(t)
+	dynamicShell(t)
+	s, err := e.Open(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.Close()
+	defer e.api.ImageRemove(t.Context(), s.OwnImage(), client.ImageRemoveOptions{})
+	out, err := s.Run(t.Context(), Command{
+		Image: s.OwnImage(), Args: []string{"-c", "echo $((6*7))"}, User: "4321:4321", Folders: map[string]string{DataDir: t.TempDir()},
+	})
+	if err != nil || string(out) != "42\n" {
+		t.Errorf("printed %q, %v", out, err)
 	}
 }

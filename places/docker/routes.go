@@ -22,7 +22,7 @@ const (
 // ServeRoutes changes routes in the network namespace of this process, as requested by its
 // input, until that ends. Each line is a request,
 //
-//	open            get ready
+//	open            check that a cut leaves the opposite direction intact
 //	cut ADDRESS     drop everything that goes to an IPv4 address
 //	heal ADDRESS    stop dropping it; no error if it was not dropped
 //	stop            send SIGSTOP to every other process of this container
@@ -62,7 +62,7 @@ func serveRoute(request string) error {
 	if rest == "" {
 		switch word {
 		case openRoutes:
-			return acceptFromAll()
+			return checkFilters()
 		case stopNode, resumeNode:
 			return signalNode(word == stopNode)
 		}

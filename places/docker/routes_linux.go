@@ -2,6 +2,7 @@ package docker
 
 import (
 	"errors"
+	"fmt"
 	"net"
 	"net/netip"
 	"os"
@@ -12,24 +13,25 @@ import (
 	"github.com/vishvananda/netlink"
 )
 
-// acceptFromAll turns the reverse path filters off. A filter drops packets from
-// addresses to which this namespace has no route, and so would also cut the opposite
-// direction of a link.
-func acceptFromAll() error {
-	filters, err := filepath.Glob("/proc/sys/net/ipv4/conf/*/rp_filter")
+// checkFilters returns an error if a reverse path filter is on: see unfiltered.
+func checkFilters() error {
+	interfaces, err := net.Interfaces()
 	if err != nil {
 		return err
 	}
-	for _, filter := range filters {
-		now, err := os.ReadFile(filter)
-		if err != nil {
+	names := []string{"all"}
+	for _, i := range interfaces {
+		if i.Flags&(net.FlagUp|net.FlagLoopback) == net.FlagUp {
+			names = append(names, i.Name)
+		}
+	}
+	for _, name := range names {
+		now, err := os.ReadFile(filepath.Join("/proc/sys/net/ipv4/conf", name, "rp_filter"))
+		if err != nil && !errors.Is(err, os.ErrNotExist) {
 			return err
 		}
-		if strings.TrimSpace(string(now)) == "0" {
-			continue
-		}
-		if err := os.WriteFile(filter, []byte("0\n"), 0); err != nil {
-			return err
+		if err == nil && strings.TrimSpace(string(now)) != "0" {
+			return fmt.Errorf("the engine did not set net.ipv4.conf.%s.rp_filter to 0, so every cut would go both ways; use --on local", name)
 		}
 	}
 	return nil

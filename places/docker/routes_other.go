@@ -7,7 +7,7 @@ import (
 	"net/netip"
 )
 
-func acceptFromAll() error         { return errors.ErrUnsupported }
+func checkFilters() error          { return errors.ErrUnsupported }
 func signalNode(bool) error        { return errors.ErrUnsupported }
 func blackhole(netip.Addr) error   { return errors.ErrUnsupported }
 func unblackhole(netip.Addr) error { return errors.ErrUnsupported }

@@ -100,15 +100,23 @@ func (s Software) download(ctx context.Context, dir string, options []string) er
 }
 
 // relink makes links to absolute paths point to the files that were unpacked with
-// them.
+// them, and relative links to files that were not unpacked point to the installed ones.
 func relink(root string) error {
 	return filepath.WalkDir(root, func(path string, e fs.DirEntry, err error) error {
 		if err != nil || e.Type()&fs.ModeSymlink == 0 {
 			return err
 		}
 		to, err := os.Readlink(path)
-		if err != nil || !filepath.IsAbs(to) {
+		if err != nil {
 			return err
+		}
+		if !filepath.IsAbs(to) {
+			unpacked := filepath.Join(filepath.Dir(path), to)
+			installed := strings.TrimPrefix(unpacked, root)
+			if _, err := os.Lstat(unpacked); err == nil || !exists(installed) {
+				return nil
+			}
+			return errors.Join(os.Remove(path), os.Symlink(installed, path))
 		}
 		if _, err := os.Lstat(filepath.Join(root, to)); err != nil {
 			return nil // it points to something that is installed

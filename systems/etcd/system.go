@@ -88,7 +88,7 @@ func (s *System) Settings() []systems.Setting {
 		{Name: "members", To: &s.members, Usage: "number of members: 1, 3 or 5", Places: ours},
 		{Name: "election-timeout", To: &s.election, Usage: "time without a heartbeat after which members elect a new leader", Places: ours},
 		{Name: "etcd", To: &s.program, Usage: "the etcd program to run (default: the one in PATH, else the one from doctor --get etcd)", Places: []systems.Place{systems.Processes}, Unsaid: true},
-		{Name: "etcd-image", To: &s.image, Usage: "image of the members (with --on docker; default: " + LocalImage + " from make images, else " + OfficialImage + ")", Places: []systems.Place{systems.Containers}, Unsaid: true},
+		{Name: "etcd-image", To: &s.image, Usage: "image of the members (with --on docker; default: " + LocalImage + " if the engine has it, else " + OfficialImage + ")", Places: []systems.Place{systems.Containers}, Unsaid: true},
 		{Name: "addr", To: &s.foreign, Usage: "client addresses of the members, host:port,… (with --on connect)", Places: []systems.Place{systems.Connected}},
 	}, s.access.Settings()...)
 }

@@ -11,7 +11,7 @@ import (
 // OfficialImage names the official image that has the mode, LocalImage the one that
 // "make kafka-images" builds if no registry can be reached.
 func (m Mode) OfficialImage() string {
-	return map[Mode]string{ZooKeeper: "apache/kafka:3.9.2", KRaft: "apache/kafka:4.3.1"}[m]
+	return "apache/kafka:" + releases[m].version
 }
 
 // LocalImage names the mode's image that is built on this machine.
@@ -32,7 +32,7 @@ const containedLibs = "/opt/kafka/libs"
 func (c *Cluster) findImage(ctx context.Context) (err error) {
 	mode := c.options.Mode
 	if c.options.Image, err = c.place.Image(ctx, c.options.Image, mode.ChooseImage); err != nil {
-		return fmt.Errorf("%w; make kafka-images builds %s without a registry, --image names another", err, mode.LocalImage())
+		return fmt.Errorf("%w; --image names another, and --on local needs none", err)
 	}
 	c.installation = Installation{Java: "java", Libs: containedLibs}
 	out, err := c.place.Run(ctx, c.installation.command(c.options.Image, []string{"kafka.Kafka", "--version"}), "")

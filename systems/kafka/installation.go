@@ -28,12 +28,12 @@ func (in Installation) command(image string, arguments []string) places.Command 
 // missing returns the error that this machine lacks what a mode needs.
 func missing(mode Mode, looked string) error {
 	return &packages.MissingError{
-		What: "Kafka's jars for " + string(mode), Looked: looked, Get: "make kafka, or set KAFKA_HOME to an unpacked release",
+		What: "Kafka's jars for " + string(mode), Looked: looked, Get: "stalemate doctor --get kafka, or set KAFKA_HOME to an unpacked release",
 	}
 }
 
 // Find finds the jars of a Kafka that supports the mode: in home, else in KAFKA_HOME,
-// else in the cache that "make kafka" fills.
+// else in the cache that Get fills.
 func Find(ctx context.Context, mode Mode, home, java string) (Installation, error) {
 	var in Installation
 	found, err := zookeeper.FindJava(ctx, java)

@@ -70,8 +70,8 @@ leads, without the cache of a client library. What the cluster committed is read
 Proxies cut the links between processes. This needs Linux, but not root; on other systems,
 nodes are only killed and paused. Between containers, routes cut the links.
 
-Kafka's jars come from "make kafka" or KAFKA_HOME. With --on docker they come
-from the image; "make kafka-images" builds one if no registry is available.
+Kafka's jars come from "stalemate doctor --get kafka" or KAFKA_HOME. With
+--on docker they come from the image.
 
 To test an existing cluster, use "stalemate run kafka".`,
 		Example: strings.ReplaceAll(`  # Test whether brokers agree on who leads.
@@ -92,11 +92,11 @@ To test an existing cluster, use "stalemate run kafka".`,
 // Settings lists what can be set.
 func (k *System) Settings() []systems.Setting {
 	all := []systems.Setting{
-		{Name: "image", To: &k.Image, Usage: "image of Kafka (with --on docker; default: the one built by make kafka-images, else " + k.Mode.OfficialImage() + ")", Places: []systems.Place{systems.Containers}},
+		{Name: "image", To: &k.Image, Usage: "image of Kafka (with --on docker; default: " + k.Mode.LocalImage() + " if the engine has it, else " + k.Mode.OfficialImage() + ")", Places: []systems.Place{systems.Containers}},
 		{Name: "brokers", To: &k.Brokers, Usage: "brokers"},
 		{Name: "partitions", To: &k.Partitions, Usage: "partitions"},
 		{Name: "session-timeout", To: &k.SessionTimeout, Usage: "time without a heartbeat after which a broker is considered dead"},
-		{Name: "kafka-home", To: &k.Home, Usage: "folder of an unpacked Kafka release (default: KAFKA_HOME, else the one from make kafka)", Places: []systems.Place{systems.Processes}, Instead: "image"},
+		{Name: "kafka-home", To: &k.Home, Usage: "folder of an unpacked Kafka release (default: KAFKA_HOME, else the one from doctor --get kafka)", Places: []systems.Place{systems.Processes}, Instead: "image"},
 	}
 	if k.Mode == ZooKeeper {
 		all = append(all, zookeeper.ImageSetting(&k.StoreImage),

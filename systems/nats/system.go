@@ -105,7 +105,7 @@ func (s *System) Settings() []systems.Setting {
 		{Name: "servers", To: &s.servers, Usage: "number of servers, each with a replica: 1, 3 or 5", Places: ours},
 		{Name: "direct-reads", To: &s.direct, Of: []string{"on", "off"}, Usage: "who answers default reads: any replica (on) or only the leader (off)"},
 		{Name: "nats-server", To: &s.program, Usage: "the nats-server program to run (default: the one in PATH, else the one from doctor --get nats)", Places: ours[:1], Unsaid: true},
-		{Name: "nats-image", To: &s.image, Usage: "image of the servers (with --on docker; default: " + LocalImage + " from make images, else " + OfficialImage + ")", Places: ours[1:], Unsaid: true},
+		{Name: "nats-image", To: &s.image, Usage: "image of the servers (with --on docker; default: " + LocalImage + " if the engine has it, else " + OfficialImage + ")", Places: ours[1:], Unsaid: true},
 		{Name: "addr", To: &s.foreign, Usage: "client addresses of the servers, host:port,… (with --on connect)", Places: []systems.Place{systems.Connected}},
 		{Name: "creds", To: &s.creds, Usage: "credentials file of the user, with a JWT and its key (default: that in NATS_CREDS)", Places: []systems.Place{systems.Connected}},
 	}, s.access.Settings()...)

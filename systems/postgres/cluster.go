@@ -115,6 +115,12 @@ func (c *Cluster) launch(ctx context.Context) (err error) {
 	if err := os.Chown(c.data, uid, gid); err != nil {
 		return err
 	}
+	if c.place.Contained() {
+		user := fmt.Sprintf("postgres:x:%d:%d::/:/bin/sh\n", uid, gid)
+		if err := c.write(filepath.Join(c.data, passwdFile), user); err != nil {
+			return err
+		}
+	}
 	var names []string
 	for i := range 1 + c.options.Standbys {
 		names = append(names, "p"+strconv.Itoa(i+1))

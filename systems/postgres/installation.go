@@ -91,13 +91,16 @@ func (in *Installation) ask(ctx context.Context) error {
 	return nil
 }
 
+// passwdFile is the list of users for containers, in the folder of the databases.
+const passwdFile = "passwd"
+
 // command returns the command that runs one of the programs on databases in a folder. A
 // container has the folder at the same path, and knows the name of its user, which initdb
 // needs.
 func (in Installation) command(folder, name string, args ...string) places.Command {
 	c := places.Command{Path: filepath.Join(in.Bin, name), Args: args, Env: in.env, NotRoot: true, Image: in.image}
 	if in.image != "" {
-		c.Folders = map[string]string{folder: folder, "/etc/passwd": "/etc/passwd"}
+		c.Folders = map[string]string{folder: folder, "/etc/passwd": filepath.Join(folder, passwdFile)}
 	}
 	return c
 }

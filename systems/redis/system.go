@@ -113,7 +113,7 @@ func (s *System) Settings() []systems.Setting {
 		{Name: "wait", To: &s.wait, Usage: "number of replicas that must have a write before its client considers it done (WAIT); 0 for none"},
 		{Name: "min-replicas-to-write", To: &s.needed, Usage: "number of replicas that must be connected for the master to accept writes; 0 for none", Places: ours},
 		{Name: "redis-server", To: &s.program, Usage: "the redis-server program to run (default: the one in PATH, else the one from doctor --get redis)", Places: ours[:1], Unsaid: true},
-		{Name: "redis-image", To: &s.image, Usage: "image of the servers (with --on docker; default: " + LocalImage + " from make images, else " + OfficialImage + ")", Places: ours[1:], Unsaid: true},
+		{Name: "redis-image", To: &s.image, Usage: "image of the servers (with --on docker; default: " + LocalImage + " if the engine has it, else " + OfficialImage + ")", Places: ours[1:], Unsaid: true},
 		{Name: "addr", To: &s.foreign, Usage: "addresses of the master and its replicas, or of their Sentinels, host:port,… (with --on connect)", Places: []systems.Place{systems.Connected}},
 	}, s.access.Settings()...)
 }

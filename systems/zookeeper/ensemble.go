@@ -70,7 +70,7 @@ func LaunchIn(ctx context.Context, place *places.Place, o Options, image string)
 	if place.Contained() {
 		image, err = place.Image(ctx, image, ChooseImage)
 		if err != nil {
-			err = fmt.Errorf("%w; make images builds %s without a registry, --zookeeper-image names another", err, LocalImage)
+			err = fmt.Errorf("%w; --zookeeper-image names another, and --on local needs none", err)
 		}
 	} else {
 		in, err = Find(ctx, o.Home, o.Java)

@@ -90,7 +90,7 @@ func (s *System) Settings() []systems.Setting {
 func ImageSetting(to *string) systems.Setting {
 	return systems.Setting{
 		Name: "zookeeper-image", To: to, Places: []systems.Place{systems.Containers},
-		Usage: "image of ZooKeeper's servers (with --on docker; default: the one built by make images, else " + OfficialImage + ")",
+		Usage: "image of ZooKeeper's servers (with --on docker; default: " + LocalImage + " if the engine has it, else " + OfficialImage + ")",
 	}
 }
 

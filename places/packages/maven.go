@@ -1,0 +1,111 @@
+package packages
+
+import (
+	"bytes"
+	"context"
+	"encoding/binary"
+	"encoding/pem"
+	"encoding/xml"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+)
+
+var maven = Software{
+	Name: "maven", Title: "Maven",
+	Packages:  map[string]string{apt: "maven", "dnf": "maven", "apk": "maven", brew: "maven"},
+	Otherwise: "install it (https://maven.apache.org)",
+}
+
+// Artifact names a jar in Maven's repositories.
+type Artifact struct {
+	Group   string `xml:"groupId"`
+	Name    string `xml:"artifactId"`
+	Version string `xml:"version"`
+}
+
+// GetJars downloads jars, and those that they need, into a folder. It runs Maven with the given
+// java command, so the user's mirrors and proxies apply, and gets Maven first if it is missing.
+func GetJars(ctx context.Context, java, folder string, jars []Artifact, say func(string)) (err error) {
+	mvn, err := findMaven()
+	if err != nil {
+		if err := maven.Get(ctx, say); err != nil {
+			return err
+		}
+		if mvn, err = findMaven(); err != nil {
+			return err
+		}
+	}
+	work, err := os.MkdirTemp("", "stalemate-maven-")
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, os.RemoveAll(work)) }()
+	pom, err := xml.Marshal(struct {
+		XMLName xml.Name `xml:"project"`
+		Model   string   `xml:"modelVersion"`
+		Artifact
+		Jars []Artifact `xml:"dependencies>dependency"`
+	}{Model: "4.0.0", Artifact: Artifact{"stalemate", "jars", "1"}, Jars: jars})
+	if err != nil {
+		return err
+	}
+	if err := os.WriteFile(filepath.Join(work, "pom.xml"), pom, 0o644); err != nil {
+		return err
+	}
+	cmd := exec.CommandContext(ctx, mvn, "-q", "-B", "dependency:copy-dependencies", "-DincludeScope=runtime", "-DoutputDirectory="+folder)
+	cmd.Dir = work
+	cmd.Env = append(os.Environ(), "PATH="+filepath.Dir(java)+string(os.PathListSeparator)+os.Getenv("PATH"))
+	if trustsNobody(java) {
+		authorities, err := os.ReadFile("/etc/ssl/certs/ca-certificates.crt")
+		if err != nil {
+			return fmt.Errorf("downloads need the package ca-certificates: %w", err)
+		}
+		if err := os.WriteFile(filepath.Join(work, "cacerts"), keyStore(authorities), 0o644); err != nil {
+			return err
+		}
+		cmd.Env = append(cmd.Env, "MAVEN_OPTS=-Djavax.net.ssl.trustStore=cacerts "+os.Getenv("MAVEN_OPTS"))
+	}
+	if out, err := cmd.CombinedOutput(); err != nil {
+		cause, _, _ := bytes.Cut(out, []byte("-> [Help")) // the rest is about Maven's own flags
+		return fmt.Errorf("%s: %w: %s", mvn, err, bytes.TrimSpace(cause))
+	}
+	return nil
+}
+
+// findMaven returns the command in PATH, else the one that was unpacked.
+func findMaven() (string, error) {
+	path, err := exec.LookPath("mvn")
+	if unpacked := filepath.Join(maven.folder(), "usr/share/maven/bin/mvn"); err != nil && exists(unpacked) {
+		return unpacked, nil
+	}
+	return path, err
+}
+
+// trustsNobody reports whether a Java lacks its list of certificate authorities. Debian writes
+// that when it installs the package, so one that was unpacked only has a link to nothing.
+func trustsNobody(java string) bool {
+	list := filepath.Join(filepath.Dir(java), "..", "lib", "security", "cacerts")
+	_, err := os.Readlink(list)
+	return err == nil && !exists(list)
+}
+
+// keyStore converts certificates from PEM to Java's format JKS. It leaves out the final
+// checksum, which Java only reads if it is given a password.
+func keyStore(certificates []byte) []byte {
+	const magic, version, trusted = "\xfe\xed\xfe\xed", 2, 2
+	order := binary.BigEndian
+	text := func(b []byte, s string) []byte { return append(order.AppendUint16(b, uint16(len(s))), s...) }
+	var entries []byte
+	count := 0
+	for block, rest := pem.Decode(certificates); block != nil; block, rest = pem.Decode(rest) {
+		count++
+		entries = text(order.AppendUint32(entries, trusted), strconv.Itoa(count)) // kind and alias
+		entries = text(order.AppendUint64(entries, 0), "X.509")                   // date and format
+		entries = append(order.AppendUint32(entries, uint32(len(block.Bytes))), block.Bytes...)
+	}
+	return append(order.AppendUint32(order.AppendUint32([]byte(magic), version), uint32(count)), entries...)
+}
