@@ -44,7 +44,7 @@ var _ systems.Client = (*client)(nil)
 func (c *cluster) conn(node, path, model string) (conn, error) {
 	switch {
 	case c.http != nil:
-		return c.http.open(c.address(node)), nil
+		return secretsOf(string(c.text)).guard(c.http.open(c.address(node))), nil
 	case c.client == redisClient:
 		return &redis{address: c.address(node), model: model}, nil
 	}
@@ -53,10 +53,10 @@ func (c *cluster) conn(node, path, model string) (conn, error) {
 		return nil, err
 	}
 	in, err := c.folder()
-	return &program{command: local.Command{
+	return secretsOf(string(c.text)).guard(&program{command: local.Command{
 		Path: shell, Args: []string{"-c", command}, Dir: in, Log: filepath.Join(c.dir, node, "clients.log"),
 		Env: append(os.Environ(), "PYTHONUNBUFFERED=1"), // otherwise Python buffers answers
-	}}, err
+	}}), err
 }
 
 var (

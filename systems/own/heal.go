@@ -156,7 +156,7 @@ func run(ctx context.Context, folder, command, log string) (string, error) {
 	case ctx.Err() != nil:
 		return "", fmt.Errorf("%s: %w", command, context.Cause(ctx))
 	case err != nil:
-		err = fmt.Errorf("%s: %w: %s", command, err, strings.TrimSpace(local.Tail(log, 1)))
+		err = fmt.Errorf("%s: %w: %s", command, err, secretsOf(command).hide(strings.TrimSpace(local.Tail(log, 1))))
 	}
 	return out.String(), err
 }

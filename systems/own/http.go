@@ -166,19 +166,21 @@ func (c *caller) request(ctx context.Context, op operation) (*http.Request, erro
 		return nil, fmt.Errorf("the client of the file has no request for %s, such as %[1]s: PUT /kv/${key}", op.F)
 	}
 	values := requestValues(op)
-	text, err := fillAll(text, values)
-	if err != nil {
-		return nil, err
-	}
 	part := request.FindStringSubmatch(text)
-	body := part[3]
-	if body == "" && part[1] != http.MethodGet {
-		body = values["value"]
+	method, target, body := part[1], "http://"+c.address+part[2], part[3]
+	if body == "" && method != http.MethodGet {
+		body = "${value}"
 	}
-	c.asked = strings.TrimSpace(part[1] + " http://" + c.address + part[2] + " " + body)
-	r, err := http.NewRequestWithContext(ctx, part[1], "http://"+c.address+part[2], strings.NewReader(body))
-	if err != nil {
+	var err error
+	if c.asked, err = fill(method+" "+target+" "+body, values); err != nil {
 		return nil, err
+	}
+	c.asked = strings.TrimSpace(c.asked)
+	target, _ = fillAll(target, values) // fill knew all names
+	body, _ = fillAll(body, values)
+	r, err := http.NewRequestWithContext(ctx, method, target, strings.NewReader(body))
+	if err != nil { // which quotes the URL
+		return nil, fmt.Errorf("%s: expected a valid URL; does a variable contain a line break or a lone %%?", c.asked)
 	}
 	for name, value := range c.headers {
 		if value, err = fillAll(value, values); err != nil {
@@ -195,7 +197,8 @@ func (c *caller) answer(op operation, r *http.Response, body []byte) (a answer) 
 	switch {
 	case r.StatusCode == http.StatusNotFound && (op.F == "read" || op.F == "poll"):
 		return answer{Type: "ok"}
-	case r.StatusCode >= 500 || r.StatusCode == http.StatusRequestTimeout:
+	case r.StatusCode >= 500 || r.StatusCode == http.StatusRequestTimeout,
+		r.StatusCode == http.StatusFound || r.StatusCode == http.StatusSeeOther: // these may point to the result
 		return answer{Type: "info", Error: histories.String(c.answered)}
 	case r.StatusCode >= 300:
 		return answer{Type: "fail", Error: histories.String(c.answered)}

@@ -3,6 +3,7 @@ package own
 import (
 	"context"
 	"errors"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -21,6 +22,12 @@ const swap = `if redis.call('GET', KEYS[1]) == ARGV[1] then redis.call('SET', KE
 // transact does the steps of a transaction: it appends if there is an element, and otherwise
 // reads.
 const transact = `local lists = {} for i, key in ipairs(KEYS) do if ARGV[i] == '' then lists[i] = redis.call('LRANGE', key, 0, -1) else redis.call('RPUSH', key, ARGV[i]) lists[i] = {} end end return lists`
+
+// redisRefusals begin the errors that a server returns before it changes anything. Any other may
+// come from the middle of a script, or from a proxy that stopped waiting.
+var redisRefusals = []string{
+	"READONLY", "NOREPLICAS", "LOADING", "MASTERDOWN", "MISCONF", "OOM", "BUSY", "NOAUTH", "NOPERM", "MOVED", "ASK", "CLUSTERDOWN", "CROSSSLOT", "TRYAGAIN",
+}
 
 // redis is such a client, with its own connection.
 type redis struct {
@@ -104,7 +111,11 @@ func (c *redis) ask(ctx context.Context, op operation) (a answer, err error) {
 	switch {
 	case errors.As(err, &refused):
 		c.answered = string(refused)
-		return answer{Type: "fail", Error: histories.String(string(refused))}, nil
+		a = answer{Type: "info", Error: histories.String(string(refused))}
+		if code, _, _ := strings.Cut(string(refused), " "); slices.Contains(redisRefusals, code) {
+			a.Type = "fail"
+		}
+		return a, nil
 	case err != nil:
 		_ = c.Close()
 		return answer{Type: "info", Error: histories.String(err.Error())}, nil
