@@ -29,6 +29,7 @@ func Check(h *histories.History, o Options) (*Verdict, error) {
 func CheckContext(ctx context.Context, h *histories.History, o Options) (*Verdict, error) {
 	v, err := checkOnce(ctx, h, o)
 	if err == nil {
+		gatherEpisodes(h, v)
 		v.Warnings = append(v.Warnings, hints(ctx, h, o, v)...)
 	}
 	return v, err

@@ -39,6 +39,7 @@ func (j *judgement) verdict(promise Level) *Verdict {
 	if failed := safely(func() { j.explain(v) }); failed != "" {
 		v.Warnings = append(v.Warnings, "some anomalies are not shown: "+failed)
 	}
+	j.setEpisodes(v, j.stale.stale, j.contradictoryReads())
 	j.warn(v)
 	v.Reason = j.sentence(v)
 	return v
@@ -281,7 +282,8 @@ func (c *check) worst(paths map[string]*Verdict) *Verdict {
 	decisive := ""
 	for _, name := range names {
 		p := paths[name]
-		if rankOf[p.Verdict] > rankOf[out.Verdict] || decisive == "" {
+		if rankOf[p.Verdict] > rankOf[out.Verdict] || decisive == "" ||
+			p.Verdict == ClassOrderedLag && out.Verdict == p.Verdict && p.StalenessMS.Max > paths[decisive].StalenessMS.Max {
 			out.Verdict, out.Reason, decisive = p.Verdict, "path "+name+": "+p.Reason, name
 		}
 		if answerRank[p.Kept] > answerRank[out.Kept] || out.Promise == "" {
@@ -304,6 +306,7 @@ func (c *check) worst(paths map[string]*Verdict) *Verdict {
 		out.Measured = out.Measured && p.Measured
 		out.StalenessMS.widen(p.StalenessMS)
 		out.VersionsBehind.widen(p.VersionsBehind)
+		out.ConfirmedBy = cmp.Or(out.ConfirmedBy, p.ConfirmedBy)
 		if p.Engine != "" {
 			engines[p.Engine] = true
 		}
@@ -311,6 +314,11 @@ func (c *check) worst(paths map[string]*Verdict) *Verdict {
 	if reason := paths[decisive].Reason; out.Verdict == ClassLinearizable &&
 		!slices.ContainsFunc(names, func(name string) bool { return paths[name].Reason != reason }) {
 		out.Reason = reason // it is true of all paths
+	}
+	if slices.ContainsFunc(names, func(name string) bool {
+		return paths[name].Levels[Linearizable] == Violated && paths[name].ConfirmedBy == ""
+	}) {
+		out.ConfirmedBy = ""
 	}
 	out.Operations += out.Reads
 	out.Engine = joined(engines)

@@ -17,18 +17,15 @@ func convergence(h *histories.History, faults []fault, stale []staleRead) []Conv
 	var out []Convergence
 	for k := range faults {
 		f := &faults[k]
-		if f.stop == histories.Open || f.to == histories.UnknownTime {
+		if f.Stop == histories.Open || f.To == histories.UnknownTime {
 			continue
 		}
-		until := int32(histories.Open)
-		if k+1 < len(faults) {
-			until = faults[k+1].start
-		}
-		c := Convergence{Fault: f.String(), HealedMS: ms(f.to)}
+		until := nextStart(faults, f.Stop)
+		c := Convergence{Fault: f.String(), HealedMS: ms(f.To)}
 		for i := range stale {
 			op := &h.Operations[stale[i].op]
-			if op.Invoked > f.stop && op.Invoked < until && op.Call != histories.UnknownTime {
-				c.ConvergedMS = max(c.ConvergedMS, ms(op.Call-f.to))
+			if op.Invoked > f.Stop && op.Invoked < until && op.Call != histories.UnknownTime {
+				c.ConvergedMS = max(c.ConvergedMS, ms(op.Call-f.To))
 			}
 		}
 		out = append(out, c)

@@ -2,122 +2,110 @@ package checker
 
 import (
 	"fmt"
+	"sort"
 	"strings"
 
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// fault is one fault in the system, from the first event that reports its start to the
-// last one that reports its end. The nemesis records these events as start-NAME and
-// stop-NAME, each once before and once after it acted, or in older histories just as
-// start and stop.
-type fault struct {
-	name    string
-	targets []string
-	from    int64 // nanoseconds; histories.UnknownTime if the history has no times
-	to      int64 // histories.OpenTime if it was never stopped
-	// start and stop are positions in the history; stop is histories.Open if the fault
-	// was never stopped.
-	start, stop int32
+// Fault is a fault as a verdict names it.
+type Fault struct {
+	Name    string   `json:"name"`
+	Targets []string `json:"targets,omitempty"`
+	// FromMS and ToMS are absent if the history has no times, ToMS also if the fault never
+	// ended.
+	FromMS *float64 `json:"from_ms,omitempty"`
+	ToMS   *float64 `json:"to_ms,omitempty"`
 }
 
-// findFaults pairs the start and stop events of the nemesis.
-func findFaults(h *histories.History) []fault {
-	var faults []fault
-	for i := range h.Faults {
-		e := &h.Faults[i]
-		switch name, isStop, ok := faultName(e.F); {
-		case !ok:
-		case isStop:
-			for k := range faults {
-				// The second stop event of a pair extends the end, unless the same fault
-				// has started again since.
-				if f := &faults[k]; f.name == name && !startedAgain(faults[k+1:], name) {
-					f.to, f.stop = e.Time, int32(e.Index)
-				}
-			}
-		default:
-			if k := openFault(faults, name); k >= 0 {
-				faults[k].note(e)
-				continue
-			}
-			f := fault{name: name, from: e.Time, to: histories.OpenTime, start: int32(e.Index), stop: histories.Open}
-			f.note(e)
-			faults = append(faults, f)
-		}
+// fault is one fault in the system.
+type fault struct{ histories.FaultSpan }
+
+// findFaults returns the faults of a history, in the order in which they began.
+func findFaults(h *histories.History) (faults []fault) {
+	for _, s := range histories.FaultSpans(h.Faults) {
+		faults = append(faults, fault{s})
 	}
 	return faults
 }
 
-// faultName splits start-NAME or stop-NAME.
-func faultName(f string) (name string, stop, ok bool) {
-	for _, prefix := range []string{"start", "stop"} {
-		if rest, found := strings.CutPrefix(f, prefix); found && (rest == "" || rest[0] == '-') {
-			if rest = strings.TrimPrefix(rest, "-"); rest == "" {
-				rest = "fault"
-			}
-			return rest, prefix == "stop", true
-		}
-	}
-	return "", false, false
-}
-
-func openFault(faults []fault, name string) int {
-	for k := len(faults) - 1; k >= 0; k-- {
-		if faults[k].name == name && faults[k].stop == histories.Open {
-			return k
-		}
-	}
-	return -1
-}
-
-func startedAgain(later []fault, name string) bool {
-	for k := range later {
-		if later[k].name == name {
-			return true
-		}
-	}
-	return false
-}
-
-// note adds the targets of an event that names them.
-func (f *fault) note(e *histories.Event) {
-	elements, ok := e.Value.Elements()
-	if !ok || len(f.targets) > 0 {
-		return
-	}
-	for _, v := range elements {
-		if s, ok := v.AsString(); ok {
-			f.targets = append(f.targets, s)
-		}
-	}
-}
+func (f *fault) public() *Fault { return &Fault{f.Name, f.Targets, knownMS(f.From), knownMS(f.To)} }
 
 // String describes the fault: pause-leader zk3, 8.000 s - 11.500 s.
 func (f *fault) String() string {
-	s := strings.Join(append([]string{f.name}, f.targets...), " ")
+	s := strings.Join(append([]string{f.Name}, f.Targets...), " ")
 	switch {
-	case f.from == histories.UnknownTime:
+	case f.From == histories.UnknownTime:
 		return s
-	case f.to == histories.OpenTime:
-		return fmt.Sprintf("%s, from %s on", s, seconds(f.from))
-	case seconds(f.from) == seconds(f.to):
-		return s + ", " + seconds(f.from)
+	case f.To == histories.OpenTime:
+		return fmt.Sprintf("%s, from %s on", s, seconds(f.From))
+	case seconds(f.From) == seconds(f.To):
+		return s + ", " + seconds(f.From)
 	}
-	return fmt.Sprintf("%s, %s - %s", s, seconds(f.from), seconds(f.to))
+	return fmt.Sprintf("%s, %s - %s", s, seconds(f.From), seconds(f.To))
+}
+
+const wasKilled = "was killed"
+
+// verb says what happened to a target, if the fault takes it out of the cluster.
+func (f *fault) verb() string {
+	switch {
+	case strings.Contains(f.Name, "kill"):
+		return wasKilled
+	case strings.Contains(f.Name, "pause"):
+		return "was paused"
+	case strings.Contains(f.Name, "isolate"), strings.HasSuffix(f.Name, "-cut"), f.Name == "halves":
+		return "was cut off"
+	}
+	return ""
+}
+
+// overlaps reports whether the fault was in force at some time between two positions.
+func (f *fault) overlaps(from, to int32) bool { return f.Start < to && f.Stop > from }
+
+// gravest returns the first fault that fits, preferably one that takes its targets out of the
+// cluster, or nil.
+func gravest(faults []fault, fits func(*fault) bool) (found *fault) {
+	for i := range faults {
+		if f := &faults[i]; fits(f) && f.NoEffect == "" && (found == nil || found.verb() == "" && f.verb() != "") {
+			found = f
+		}
+	}
+	return found
+}
+
+// byTarget lists the faults that hit each node.
+func byTarget(faults []fault) map[string][]fault {
+	hits := map[string][]fault{}
+	for _, f := range faults {
+		for _, node := range f.Targets {
+			hits[node] = append(hits[node], f)
+		}
+	}
+	return hits
+}
+
+// nextStart returns where the first fault after a position begins, or histories.Open.
+func nextStart(faults []fault, after int32) int32 {
+	if k := sort.Search(len(faults), func(k int) bool { return faults[k].Start > after }); k < len(faults) {
+		return faults[k].Start
+	}
+	return histories.Open
 }
 
 // active returns the fault during which an event happened, else the last one that had
 // ended before it, else nil.
 func active(faults []fault, position int32) (f *fault, during bool) {
 	for k := range faults {
-		if faults[k].start > position {
+		if faults[k].Start > position {
 			break
 		}
-		if faults[k].stop >= position {
+		if faults[k].Stop >= position {
 			return &faults[k], true
 		}
-		f = &faults[k]
+		if f == nil || faults[k].Stop > f.Stop {
+			f = &faults[k]
+		}
 	}
 	return f, false
 }

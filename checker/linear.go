@@ -182,10 +182,10 @@ type keyOutcome struct {
 func joined(engines map[Engine]bool) Engine {
 	var names []string
 	for e := range engines {
-		names = append(names, string(e))
+		names = append(names, strings.Split(string(e), "+")...)
 	}
 	slices.Sort(names)
-	return Engine(strings.Join(names, "+"))
+	return Engine(strings.Join(slices.Compact(names), "+"))
 }
 
 // summarize combines the answers for the keys into one.

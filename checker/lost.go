@@ -137,6 +137,7 @@ func besidesLost(ctx context.Context, seen *Verdict, h *histories.History, lost 
 	}
 	if len(v.Paths) == 0 {
 		path := *v
+		path.Episodes, path.MoreEpisodes, path.Leaders = nil, 0, nil
 		v.Paths, v.Anomalies, v.AnomalyCounts = map[string]*Verdict{onlyPath(h): &path}, []Anomaly{}, map[Kind]int{}
 	}
 	v.Warnings = append(v.Warnings, "lost writes count as failed: a read that returned one returned a value that was never committed")

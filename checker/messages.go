@@ -217,18 +217,17 @@ func (x *messenger) meanwhile(a, b logs.Message) string {
 	}
 	text := ""
 	log := x.h.Data.Unpack(x.h.Data.StepKeys()[x.h.Data.Step(a.Step).Key])
-	for i := range x.h.Faults {
-		e := &x.h.Faults[i]
-		switch at := int32(e.Index); {
-		case e.F != "leads" || histories.LogKey(e.Key) != log || at > to:
+	for _, t := range histories.Terms(x.h.Faults) {
+		switch at := t.Began.Position; {
+		case t.Key.IsNil() || histories.LogKey(t.Key) != log || at > to:
 		case at < from:
-			text = fmt.Sprintf("; %s led log %s", e.Node, short(log))
+			text = fmt.Sprintf("; %s led log %s", t.Node, short(log))
 		default:
-			text += fmt.Sprintf(", %s from %s on", e.Node, seconds(e.Time))
+			text += fmt.Sprintf(", %s from %s on", t.Node, seconds(t.Began.Latest))
 		}
 	}
 	for i := range x.faults {
-		if f := &x.faults[i]; f.start < to && f.stop > from {
+		if f := &x.faults[i]; f.overlaps(from, to) {
 			return text + "; fault meanwhile: " + f.String()
 		}
 	}

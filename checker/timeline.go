@@ -86,7 +86,7 @@ func NewTimeline(h *histories.History, o Options) (*Timeline, error) {
 		t.Seen[i] = Sighting{Place: NoPlace, Missed: NoPlace, Lag: -1}
 	}
 	for _, f := range findFaults(h) {
-		t.Faults = append(t.Faults, FaultWindow{f.name, f.targets, f.from, f.to, f.start, f.stop, f.String()})
+		t.Faults = append(t.Faults, FaultWindow{f.Name, f.Targets, f.From, f.To, f.Start, f.Stop, f.String()})
 	}
 	if !s.model.isRegister() {
 		return t, nil

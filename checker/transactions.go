@@ -203,7 +203,11 @@ func (c *check) judgeTransactions(ctx context.Context, promise Level) (*Verdict,
 	}
 	v.Levels[Linearizable], v.Levels[OrderedLag] = v.Levels[StrictSerializable], Answer(found.Lag)
 	x := &explainer{h: c.h, faults: c.faults}
+	var contradictory []int32
 	for _, a := range found.Anomalies {
+		if Kind(a.Kind).Divergent() {
+			contradictory = append(contradictory, lastRead(c.h, a.Ops)...)
+		}
 		told := Anomaly{Kind: Kind(a.Kind), Text: a.Text, Witness: x.witness(a.Ops...)}
 		for _, l := range a.Cycle {
 			told.Cycle = append(told.Cycle, Link(l))
@@ -217,13 +221,16 @@ func (c *check) judgeTransactions(ctx context.Context, promise Level) (*Verdict,
 	for kind, n := range found.Counts {
 		v.AnomalyCounts[Kind(kind)] = n
 	}
+	var stale []staleRead
 	if found.Measured {
-		c.measureTransactions(x, v, found.Stale)
+		stale = c.measureTransactions(x, v, found.Stale)
 	} else if c.spec.model == modelRWRegister && v.Levels[OrderedLag] != Violated {
 		for _, s := range c.neverSettled(c.sights) {
 			c.addStuck(x, v, s)
+			contradictory = append(contradictory, s.Op)
 		}
 	}
+	c.setEpisodes(v, stale, contradictory)
 	slices.SortStableFunc(v.Anomalies, func(a, b Anomaly) int { return a.Kind.Graver(b.Kind) })
 	v.StrongestHeld, v.WeakestBroken = edges(v.Levels)
 	v.Verdict, v.Kept = classOf(v.Levels), v.Levels[v.Promise]
@@ -245,9 +252,8 @@ func (c *check) searchRegisters(ctx context.Context) linearResult {
 	return linearizable(ctx, newView(c.h, everyPath), s, c.searchOptions())
 }
 
-// measureTransactions adds how stale the reads were.
-func (c *check) measureTransactions(x *explainer, v *Verdict, found []isolation.Stale) {
-	var stale []staleRead
+// measureTransactions adds how stale the reads were, and returns the stale ones.
+func (c *check) measureTransactions(x *explainer, v *Verdict, found []isolation.Stale) (stale []staleRead) {
 	for _, s := range found {
 		stale = append(stale, staleRead{op: s.Op, missed: s.Missed, lag: lag(c.h, s.Missed, s.Op), behind: s.Behind})
 		if c.h.Operations[s.Op].Invoked > finalReads(c.h) {
@@ -258,6 +264,7 @@ func (c *check) measureTransactions(x *explainer, v *Verdict, found []isolation.
 	v.Measured, v.StaleReads, v.Nodes = true, len(stale), byNode(&all, stale)
 	v.measure(stale)
 	v.Convergence = convergence(c.h, c.faults, stale)
+	return stale
 }
 
 // addStuck adds a read that was stale after all faults were healed and the system had

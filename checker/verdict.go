@@ -72,6 +72,14 @@ type Verdict struct {
 	Keys        []Share       `json:"keys,omitempty"`
 	Convergence []Convergence `json:"convergence,omitempty"`
 	Elements    *Elements     `json:"elements,omitempty"`
+	// Episodes says when which node served stale or contradictory reads, the worst first, and
+	// MoreEpisodes how many milder ones are left out. Leaders says who led when, if the
+	// history records it. The verdicts in Paths have none of these.
+	Episodes     []Episode `json:"episodes,omitzero"`
+	MoreEpisodes int       `json:"more_episodes,omitempty"`
+	Leaders      []Term    `json:"leaders,omitempty"`
+	// Tested is set in the verdict of a run.
+	Tested *Tested `json:"tested,omitempty"`
 	// Engine is what decided linearizability, ConfirmedBy what confirmed every witness of
 	// a violation.
 	Engine      Engine `json:"engine"`

@@ -35,6 +35,7 @@ type Recorder struct {
 	clients int
 	closed  bool
 	line    []byte
+	observe func(Event)
 	err     error
 }
 
@@ -110,6 +111,17 @@ func (r *Recorder) record(e *Event) {
 		}
 	}
 	r.events++
+	if r.observe != nil {
+		r.observe(*e)
+	}
+}
+
+// Observe makes the recorder call f with each event that it records from now on; nil ends that.
+// f is called for one event at a time. It must be quick and must not use the recorder.
+func (r *Recorder) Observe(f func(Event)) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.observe = f
 }
 
 func (r *Recorder) write() error {

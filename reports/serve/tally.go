@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/stalemate-io/stalemate/histories"
 )
 
 // tally counts what a growing history contains so far. It is an estimate and not a
@@ -25,7 +27,7 @@ type tally struct {
 	pending map[string]asked
 	newest  map[string]int64 // version by key
 	seconds []second
-	faults  []fault
+	faults  []histories.Event
 }
 
 // kindTally counts the operations of one function and read path.
@@ -89,6 +91,7 @@ type liveLine struct {
 	Path    string          `json:"path"`
 	Version *int64          `json:"version"`
 	Error   any             `json:"error"`
+	What    histories.Value `json:"what"`
 	End     bool            `json:"end"`
 }
 
@@ -210,22 +213,25 @@ func (t *tally) second(ns int64) *second {
 	return &t.seconds[min(i, len(t.seconds)-1)]
 }
 
-// nemesis records the faults: a start begins one, and the last of its stops ends it.
+// nemesis keeps an event that may start or stop a fault.
 func (t *tally) nemesis(e *liveLine) {
-	at := float64(e.Time) / float64(time.Second)
-	if name, ok := strings.CutPrefix(e.F, "start-"); ok {
-		if n := len(t.faults); n == 0 || t.faults[n-1].Name != name || t.faults[n-1].To != nil {
-			t.faults = append(t.faults, fault{Name: name, From: at})
+	event := histories.Event{Index: t.Events, Time: e.Time, F: e.F, Extra: []histories.Field{{Name: "what", Value: e.What}}}
+	_ = event.Value.UnmarshalJSON(e.Value) // without a value, the fault has no targets
+	event.Error, _ = e.Error.(string)
+	t.faults = append(t.faults, event)
+}
+
+// spans returns the faults so far.
+func (t *tally) spans() []fault {
+	all := []fault{}
+	for _, s := range histories.FaultSpans(t.faults) {
+		f := fault{Name: s.Name, From: time.Duration(s.From).Seconds()}
+		if to := time.Duration(s.To).Seconds(); s.Stop != histories.Open {
+			f.To = &to
 		}
+		all = append(all, f)
 	}
-	if name, ok := strings.CutPrefix(e.F, "stop-"); ok {
-		for i := len(t.faults) - 1; i >= 0; i-- {
-			if t.faults[i].Name == name {
-				t.faults[i].To = &at
-				break
-			}
-		}
-	}
+	return all
 }
 
 // snapshot is the tally in the form that is sent.
@@ -242,7 +248,7 @@ type snapshot struct {
 
 func (t *tally) snapshot() snapshot {
 	// Empty lists must be lists in JSON, and not null.
-	s := snapshot{tally: t, Kinds: []*kindTally{}, Nodes: []*nodeTally{}, Faults: append([]fault{}, t.faults...)}
+	s := snapshot{tally: t, Kinds: []*kindTally{}, Nodes: []*nodeTally{}, Faults: t.spans()}
 	s.Seconds = append([]second{}, t.seconds[max(len(t.seconds)-lastSeconds, 0):]...)
 	s.Kinds = slices.AppendSeq(s.Kinds, maps.Values(t.kinds))
 	slices.SortFunc(s.Kinds, func(a, b *kindTally) int { return cmp.Or(cmp.Compare(a.F, b.F), cmp.Compare(a.Path, b.Path)) })

@@ -139,10 +139,7 @@ func (b *breaker) onMessage(s *strike) {
 		if seen++; seen < s.Nth {
 			return links.Fate{}
 		}
-		names := []string{string(e.From), string(e.To)}
-		for _, moment := range []string{"start-", "start-", "stop-", "stop-"} {
-			s.note(moment, names, nil)
-		}
+		s.recorded(string(e.From), string(e.To)).Instant(b.note)
 		switch s.Kind {
 		case "lose-message":
 			b.enter(sim.Entry{Kind: sim.Lost, Node: e.From, To: e.To, Message: e.Message, Why: s.String()})
@@ -244,18 +241,15 @@ type strike struct {
 	over           atomic.Bool // the fault has ended
 }
 
-// note records one of the events that package nemesis documents.
-func (s *strike) note(moment string, names []string, err error) {
-	s.by.note(nemesis.Disruption{Targets: names, What: s.String()}.Event(moment+s.Kind, err))
+// recorded returns the fault as the history records it.
+func (s *strike) recorded(targets ...string) histories.Fault {
+	return histories.Fault{Name: s.Kind, Targets: targets, What: s.String()}
 }
 
 // begin begins the fault, and ends it after its time.
 func (s *strike) begin() {
-	b, d := s.by, s.how()
-	s.note("start-", s.targets, nil)
-	err := d.Begin(b.ctx)
-	s.note("start-", s.targets, err)
-	b.failed(err)
+	b, d, f := s.by, s.how(), s.recorded(s.targets...)
+	b.failed(f.Begin(b.note, func() error { return d.Begin(b.ctx) }))
 	b.wait.Go(func() {
 		if s.For > 0 {
 			select {
@@ -268,11 +262,10 @@ func (s *strike) begin() {
 		if b.ctx.Err() != nil && s.Kind == "kill-node" {
 			return // the cluster is being closed, so the node need not return
 		}
-		s.note("stop-", s.targets, nil)
-		s.over.Store(true)
-		err := d.End(context.WithoutCancel(b.ctx))
-		s.note("stop-", s.targets, err)
-		b.failed(err)
+		b.failed(f.End(b.note, func() error {
+			s.over.Store(true)
+			return d.End(context.WithoutCancel(b.ctx))
+		}))
 	})
 }
 

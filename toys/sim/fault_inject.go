@@ -12,8 +12,7 @@ import (
 
 // active is a fault that has begun and not ended.
 type active struct {
-	fault *Fault
-	nodes []node.ID
+	fault histories.Fault
 	undo  func()
 }
 
@@ -27,7 +26,7 @@ func (w *World) Role(name string, who func() []node.ID) {
 }
 
 // Schedule schedules faults, and a call of Heal unless heal is 0. Each fault is recorded in
-// the history with nemesis events, as documented in package nemesis.
+// the history as a histories.Fault.
 func (w *World) Schedule(faults []Fault, heal time.Duration) error {
 	for i := range faults {
 		f := faults[i]
@@ -131,10 +130,11 @@ func (w *World) inject(f *Fault, hosts []*host) {
 		nodes[i] = h.id
 	}
 	k := kindNamed(f.Kind)
-	w.nemesis("start-"+f.Kind, nodes, f.String())
-	undo := k.inject(w, f, hosts)
-	w.nemesis("start-"+f.Kind, nodes, f.String())
-	a := &active{f, nodes, undo}
+	a := &active{fault: recorded(f, nodes)}
+	_ = a.fault.Begin(w.Record, func() error {
+		a.undo = k.inject(w, f, hosts)
+		return nil
+	})
 	if k.Instant {
 		w.end(a)
 		return
@@ -151,12 +151,12 @@ func (w *World) inject(f *Fault, hosts []*host) {
 }
 
 func (w *World) end(a *active) {
-	what := a.fault.String()
-	w.nemesis("stop-"+a.fault.Kind, a.nodes, what)
-	if a.undo != nil {
-		a.undo()
-	}
-	w.nemesis("stop-"+a.fault.Kind, a.nodes, what)
+	_ = a.fault.End(w.Record, func() error {
+		if a.undo != nil {
+			a.undo()
+		}
+		return nil
+	})
 }
 
 // Heal ends all faults, and prevents new ones from beginning. It resumes all nodes that are
@@ -180,19 +180,13 @@ func (w *World) Heal() {
 // Healed reports whether Heal was called.
 func (w *World) Healed() bool { return w.healed }
 
-// nemesis records a nemesis event.
-func (w *World) nemesis(f string, nodes []node.ID, what string) {
-	names := make([]histories.Value, len(nodes))
-	for i, id := range nodes {
-		names[i] = histories.String(string(id))
+// recorded returns a fault as the history records it.
+func recorded(f *Fault, nodes []node.ID) histories.Fault {
+	r := histories.Fault{Name: f.Kind, What: f.String()}
+	for _, id := range nodes {
+		r.Targets = append(r.Targets, string(id))
 	}
-	w.Record(histories.Event{
-		Process: histories.Nemesis,
-		Type:    histories.Info,
-		F:       f,
-		Value:   histories.List(names...),
-		Extra:   []histories.Field{{Name: "what", Value: histories.String(what)}},
-	})
+	return r
 }
 
 // armMessage waits for the message that a fault affects.
@@ -215,10 +209,7 @@ func (w *World) armMessage(f *Fault) {
 		case "double-message":
 			fate.Copies++
 		}
-		nodes := []node.ID{e.From, e.To}
-		for _, moment := range []string{"start-", "start-", "stop-", "stop-"} {
-			w.nemesis(moment+f.Kind, nodes, f.String())
-		}
+		recorded(f, []node.ID{e.From, e.To}).Instant(w.Record)
 		w.at(w.now, remove)
 	})
 }

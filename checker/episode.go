@@ -1,0 +1,264 @@
+package checker
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// EpisodeKind says why the reads of an episode were wrong.
+type EpisodeKind string
+
+// The kinds of episodes.
+const (
+	// EpisodeDeposedLeader is a leader that still answers after another has taken over.
+	EpisodeDeposedLeader EpisodeKind = "deposed-leader"
+	// EpisodeContradiction is any other node whose answers no single order explains.
+	EpisodeContradiction EpisodeKind = "contradiction"
+	// EpisodeFormerLeader is a broker that names a partition's former leader.
+	EpisodeFormerLeader EpisodeKind = "former-leader"
+	// EpisodeLag is any other node that is behind.
+	EpisodeLag EpisodeKind = "lag"
+)
+
+// Episode is a period in which one node served stale or contradictory reads over one path.
+// Episodes explain a verdict and never change it.
+type Episode struct {
+	Node string      `json:"node"`
+	Path string      `json:"path"`
+	Kind EpisodeKind `json:"kind"`
+	// DeposedLeader is true if Kind is EpisodeDeposedLeader.
+	DeposedLeader bool `json:"deposed_leader"`
+	// A read may count both as stale and as contradictory.
+	StaleReads         int `json:"stale_reads"`
+	ContradictoryReads int `json:"contradictory_reads"`
+	// FromMS is when the first of the reads was invoked and ToMS when the last one returned,
+	// and StalenessMS how old the oldest answer was. They are absent without times.
+	FromMS         *float64 `json:"from_ms,omitempty"`
+	ToMS           *float64 `json:"to_ms,omitempty"`
+	StalenessMS    *float64 `json:"staleness_ms,omitempty"`
+	VersionsBehind int      `json:"versions_behind"`
+	// FirstEvent and LastEvent are FromMS and ToMS as positions in the history.
+	FirstEvent int `json:"first_event"`
+	LastEvent  int `json:"last_event"`
+	// Fault is the fault that hit the node then, or else any that was in force, or nil.
+	Fault *Fault `json:"fault"`
+	// Successor is who had taken over from a deposed leader.
+	Successor *Term `json:"successor,omitempty"`
+	// Text tells the episode in a few sentences.
+	Text string `json:"text"`
+}
+
+const (
+	// episodeGap is for how long a node must not be seen behind for its episode to end.
+	episodeGap = int64(time.Second)
+	// maxEpisodes is how many episodes a verdict lists for one path.
+	maxEpisodes = 200
+)
+
+// wrongRead is a read that is stale, contradictory or both.
+type wrongRead struct {
+	staleRead            // if it is not stale, missed is the read itself
+	stale, contradictory bool
+}
+
+// wrongReads merges stale and contradictory reads, in order of invocation. A read that is still
+// stale after the system has settled is both.
+func wrongReads(h *histories.History, stale []staleRead, contradictory []int32) []wrongRead {
+	all, final := make([]wrongRead, 0, len(stale)+len(contradictory)), finalReads(h)
+	for _, s := range stale {
+		all = append(all, wrongRead{s, true, h.Operations[s.op].Invoked > final})
+	}
+	for _, op := range contradictory {
+		all = append(all, wrongRead{staleRead{op: op, missed: op, lag: -1}, false, true})
+	}
+	slices.SortFunc(all, func(a, b wrongRead) int {
+		return cmp.Or(cmp.Compare(a.op, b.op), trueFirst(a.stale, b.stale), cmp.Compare(b.lag, a.lag))
+	})
+	merged := all[:0]
+	for _, r := range all {
+		if n := len(merged) - 1; n >= 0 && merged[n].op == r.op {
+			merged[n].contradictory = merged[n].contradictory || r.contradictory
+		} else {
+			merged = append(merged, r)
+		}
+	}
+	return merged
+}
+
+// lastRead returns the last of the operations of a contradiction that returned a read: the one
+// that counts as contradictory. It returns none if there are only writes.
+func lastRead(h *histories.History, ops []int32) []int32 {
+	last := noOp
+	for _, i := range ops {
+		if op := &h.Operations[i]; op.Outcome == histories.Happened && (op.F == histories.Read || returnedRead(h, op)) {
+			last = max(last, i)
+		}
+	}
+	if last == noOp {
+		return nil
+	}
+	return []int32{last}
+}
+
+// contradictoryReads returns the reads that contradict one order of a register's writes.
+func (j *judgement) contradictoryReads() (reads []int32) {
+	if j.order == nil {
+		return nil
+	}
+	for i := range j.order.flaws {
+		reads = append(reads, lastRead(j.h, j.order.flaws[i].ops)...)
+	}
+	for _, s := range j.stuck {
+		reads = append(reads, s.op)
+	}
+	return reads
+}
+
+// period is an episode while its reads are collected.
+type period struct {
+	Episode
+	from, to, lag int64
+	outdated      int32  // the position from which the node was behind
+	reign         *reign // that it had lost
+	hit           *fault // that targets the node
+	former        bool   // it named a former leader
+}
+
+// setEpisodes sets the episodes of a verdict on one path.
+func (c *check) setEpisodes(v *Verdict, stale []staleRead, contradictory []int32) {
+	failed := safely(func() {
+		periods := c.periods(wrongReads(c.h, stale, contradictory))
+		v.MoreEpisodes = max(0, len(periods)-maxEpisodes)
+		for _, p := range periods[:len(periods)-v.MoreEpisodes] {
+			v.Episodes = append(v.Episodes, p.explained(c.faults))
+		}
+	})
+	if failed != "" {
+		v.Warnings = append(v.Warnings, "some episodes are not shown: "+failed)
+	}
+}
+
+// periods groups reads, and returns the worst group first.
+func (c *check) periods(reads []wrongRead) []*period {
+	type source struct {
+		node, path int16
+		deposed    bool
+	}
+	h, reigns, hits := c.h, findReigns(c.h, c.faults), byTarget(c.faults)
+	leadership := c.options.Model == Leadership
+	open, periods := map[source]*period{}, []*period{}
+	for _, r := range reads {
+		read, missed := &h.Operations[r.op], &h.Operations[r.missed]
+		node, path, outdated := h.Nodes[read.Node], h.Paths[read.Path], min(missed.Completed, read.Invoked)
+		// A controller that is also a broker answers on these paths as a broker.
+		asBroker := leadership && (path == "broker" || path == "role")
+		var lost *reign
+		if len(reigns) > 0 && !asBroker {
+			lost = reigns.deposed(h, read, missed)
+		}
+		hit := gravest(hits[node], func(f *fault) bool { return f.overlaps(outdated, read.Completed) })
+		from := source{read.Node, read.Path, lost != nil}
+		p := open[from]
+		if p == nil || !p.continuedBy(min(missed.Return, read.Call), outdated, lost, hit) {
+			p = &period{
+				Episode: Episode{Node: node, Path: path, FirstEvent: int(read.Invoked)},
+				from:    read.Call, to: read.Return, lag: -1, outdated: outdated, reign: lost, hit: hit,
+			}
+			open[from], periods = p, append(periods, p)
+		}
+		p.add(r, read)
+		p.former = p.former || leadership && r.stale && namedLeader(h, read) != namedLeader(h, missed)
+	}
+	for _, p := range periods {
+		p.classify()
+	}
+	slices.SortStableFunc(periods, func(a, b *period) int { return worseEpisode(&a.Episode, &b.Episode) })
+	return periods
+}
+
+// continuedBy reports whether a read belongs to the period. The read's answer has been outdated
+// since a time and position, and lost and hit are as in a period.
+func (p *period) continuedBy(since int64, outdated int32, lost *reign, hit *fault) bool {
+	switch {
+	case lost != nil && lost.Key.IsNil():
+		return lost == p.reign
+	case hit != p.hit:
+		return hit != nil && p.hit != nil && int(outdated) < p.LastEvent // it never caught up in between
+	}
+	return hit != nil || since <= p.to+episodeGap
+}
+
+func (p *period) add(r wrongRead, read *histories.Operation) {
+	if r.stale {
+		p.StaleReads++
+	}
+	if r.contradictory {
+		p.ContradictoryReads++
+	}
+	p.to, p.LastEvent = max(p.to, read.Return), max(p.LastEvent, int(read.Completed))
+	p.lag, p.VersionsBehind = max(p.lag, r.lag), max(p.VersionsBehind, int(r.behind))
+}
+
+// classify sets what episodes are ranked by.
+func (p *period) classify() {
+	p.FromMS, p.ToMS, p.StalenessMS = knownMS(p.from), knownMS(p.to), knownMS(p.lag)
+	switch {
+	case p.reign != nil:
+		p.Kind, p.DeposedLeader = EpisodeDeposedLeader, true
+	case p.ContradictoryReads > 0:
+		p.Kind = EpisodeContradiction
+	case p.former:
+		p.Kind = EpisodeFormerLeader
+	default:
+		p.Kind = EpisodeLag
+	}
+}
+
+// worseEpisode orders episodes: contradictions, then deposed leaders, then the oldest answers.
+func worseEpisode(a, b *Episode) int {
+	var none float64
+	return cmp.Or(
+		trueFirst(a.ContradictoryReads > 0, b.ContradictoryReads > 0), trueFirst(a.DeposedLeader, b.DeposedLeader),
+		cmp.Compare(*cmp.Or(b.StalenessMS, &none), *cmp.Or(a.StalenessMS, &none)), cmp.Compare(b.StaleReads, a.StaleReads))
+}
+
+func trueFirst(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case a:
+		return -1
+	}
+	return 1
+}
+
+// gatherEpisodes moves the episodes of a verdict's paths to the verdict, and adds who led. All
+// paths together count only if they show something that no single path does.
+func gatherEpisodes(h *histories.History, v *Verdict) {
+	v.Leaders = clusterTerms(h)
+	if v.Episodes == nil {
+		v.Episodes = []Episode{}
+	}
+	var together []Episode
+	for _, name := range slices.Sorted(maps.Keys(v.Paths)) {
+		p := v.Paths[name]
+		if name == Together {
+			together = p.Episodes
+		} else {
+			v.Episodes, v.MoreEpisodes = append(v.Episodes, p.Episodes...), v.MoreEpisodes+p.MoreEpisodes
+		}
+		p.Episodes, p.MoreEpisodes = nil, 0
+	}
+	contradicts := func(e Episode) bool { return e.ContradictoryReads > 0 }
+	none, agree := len(v.Episodes) == 0, !slices.ContainsFunc(v.Episodes, contradicts)
+	for _, e := range together {
+		if e.Path = Together; none || agree && contradicts(e) {
+			v.Episodes = append(v.Episodes, e)
+		}
+	}
+	slices.SortStableFunc(v.Episodes, func(a, b Episode) int { return worseEpisode(&a, &b) })
+}

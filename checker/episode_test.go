@@ -1,0 +1,110 @@
+package checker
+
+import (
+	"encoding/json"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// storyOf builds a history from steps such as "4.8 start-kill a", "5 write b 2" and "6 leads b".
+// Each begins with its second. Operations take no time, and "refused" is a write that fails.
+func storyOf(t *testing.T, steps string) *histories.History {
+	t.Helper()
+	var events []histories.Event
+	for step := range strings.SplitSeq(steps, "; ") {
+		w := strings.Fields(step)
+		second, _ := strconv.ParseFloat(w[0], 64)
+		e := histories.Event{Time: int64(second * 1e9), F: w[1], Node: w[2], Type: histories.Invoke}
+		if len(w) == 3 {
+			e.Process, e.Type, e.Value = histories.Nemesis, histories.Info, histories.List(histories.String(e.Node))
+			events = append(events, e)
+			continue
+		}
+		end := histories.OK
+		if e.F == "refused" {
+			e.F, end = "write", histories.Fail
+		}
+		e.Process.Client = len(events)
+		answer := e
+		answer.Type, answer.Value = end, histories.String(w[3])
+		if e.F == "write" {
+			e.Value = answer.Value
+		}
+		events = append(events, e, answer)
+	}
+	h, err := histories.FromEvents(events)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return h
+}
+
+func TestEpisodesTellWhoWasStaleWhen(t *testing.T) {
+	const begun = "1 leads a; 2 write a x; "
+	for _, test := range []struct{ name, steps, kinds, worst string }{
+		{"fresh reads", begun + "3 read b x", "", ""},
+		{
+			"a deposed leader, who then lags as a follower",
+			begun + "4 start-isolate a; 6 leads b; 7 write b y; 8 read a x; 10 read a x; 11 stop-isolate a; 12 resigns a; 12 read a x",
+			"deposed-leader lag", "a was cut off at 4.0 s. b took over at 6.0 s. From 8.0 s to 10.0 s a still answered as leader: 2 stale reads, up to 3.0 s old.",
+		},
+		{
+			"a leader that is not seen to resign",
+			begun + "4 start-pause a; 6 leads b; 7 write b y; 8 stop-pause a; 9 read a x; 10 read a y; 20 write b z; 25 read a y",
+			"deposed-leader lag", "a was paused at 4.0 s. b took over at 6.0 s. At 9.0 s a still answered: 1 stale read, 2.0 s old.",
+		},
+		{
+			"a killed leader returns as a follower",
+			begun + "4 start-kill a; 6 leads b; 7 write b y; 8 stop-kill a; 9 read a x",
+			"lag", "a was killed at 4.0 s. At 9.0 s a was behind: 1 stale read, 2.0 s old.",
+		},
+		{"a leader that still leads", begun + "3 write b y; 4 read a x; 6 leads b", "lag", "At 4.0 s a was behind: 1 stale read, 1.0 s old."},
+		{
+			"two periods without leaders", "2 write a x; 3 write a y; 4 read b x; 8 read b x; 20 write a z; 21 read b y",
+			"lag lag", "From 4.0 s to 8.0 s b was behind: 2 stale reads, up to 5.0 s old.",
+		},
+		{
+			"a node that goes back", "2 write a x; 3 write a y; 4 read b y; 5 read b x; 9 read c x", "contradiction lag",
+			"At 5.0 s b gave answers that no single order explains: 1 contradictory read and 1 stale read, 2.0 s old.",
+		},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			v, err := Check(storyOf(t, test.steps), Options{})
+			if err != nil {
+				t.Fatal(err)
+			}
+			var kinds []string
+			for _, e := range v.Episodes {
+				kinds = append(kinds, string(e.Kind))
+			}
+			if strings.Join(kinds, " ") != test.kinds || test.worst != "" && v.Episodes[0].Text != test.worst {
+				t.Errorf("got %+v\nwant %s: %s", v.Episodes, test.kinds, test.worst)
+			}
+		})
+	}
+}
+
+func TestWhatAHistoryTested(t *testing.T) {
+	got, err := json.Marshal(NewTested(storyOf(t, "1 leads a; 2 write a x; 2 read a x; 3 start-kill a; 4 refused b y; 4 read b x; 5 leads b; "+
+		"6 write b z; 7 stop-kill a; 7 read b z; 8 write b u; 9 start-kill c; 10 refused b v; 11 stop-kill c; 15 refused b w; 15 read b u")))
+	want := `{"writes":{"ok":3,"failed":3,"unknown":0},"reads":{"ok":4,"failed":0,"unknown":0},"faults":[` +
+		`{"name":"kill","targets":["a"],"from_ms":3000,"to_ms":7000,"took_effect":true,"aimed_at_leader":false,"leader_changed":true,"writes_unavailable_ms":4000,"reads_unavailable_ms":3000},` +
+		`{"name":"kill","targets":["c"],"from_ms":9000,"to_ms":11000,"took_effect":true,"aimed_at_leader":false,"leader_changed":false,"writes_unavailable_ms":7000,"reads_unavailable_ms":8000}],` +
+		`"stalled":{"from_ms":8000,"to_ms":15000,"attempts":2,"healthy_ms":5000}}`
+	if err != nil || string(got) != want {
+		t.Errorf("got  %s, %v\nwant %s", got, err, want)
+	}
+}
+
+func TestAStaleReadAfterOverlappingFaultsFollowsTheLastHeal(t *testing.T) {
+	v, err := Check(storyOf(t, "1 write n x; 2 start-a n; 3 start-b n; 4 stop-b n; 5 stop-a n; 8 write n y; 9 read m x"), Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !strings.Contains(v.Anomalies[0].Text, "after the fault a n") || v.Convergence[0].ConvergedMS != 4000 || v.Convergence[1].ConvergedMS != 5000 {
+		t.Errorf("%s\n%+v", v.Anomalies[0].Text, v.Convergence)
+	}
+}

@@ -1,0 +1,127 @@
+package checker
+
+import (
+	"slices"
+	"sort"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// Term is the time in which one node led. Its times are milliseconds since the start of the
+// run, and absent if the history has none.
+type Term struct {
+	Node string `json:"node"`
+	// Epoch is the system's number for the term, if it has one.
+	Epoch *int64 `json:"epoch,omitempty"`
+	// The node took over between EarliestMS and FromMS.
+	EarliestMS *float64 `json:"earliest_ms,omitempty"`
+	FromMS     *float64 `json:"from_ms,omitempty"`
+	// ResignedMS is when the node was seen to have given up its role. That may be long after
+	// its successor took over.
+	ResignedMS *float64 `json:"resigned_ms,omitempty"`
+}
+
+func newTerm(t *histories.Term) Term {
+	out := Term{Node: t.Node, EarliestMS: knownMS(t.Began.Earliest), FromMS: knownMS(t.Began.Latest)}
+	if epoch, known := t.Epoch.Get(); known {
+		out.Epoch = &epoch
+	}
+	if t.Resigned != nil {
+		out.ResignedMS = knownMS(t.Resigned.Latest)
+	}
+	return out
+}
+
+// knownMS converts a time to milliseconds; nil if there is no such time.
+func knownMS(ns int64) *float64 {
+	if ns == histories.UnknownTime || ns == histories.OpenTime {
+		return nil
+	}
+	at := ms(ns)
+	return &at
+}
+
+// clusterTerms returns who led the whole cluster.
+func clusterTerms(h *histories.History) (terms []Term) {
+	for _, t := range histories.Terms(h.Faults) {
+		if t.Key.IsNil() {
+			terms = append(terms, newTerm(&t))
+		}
+	}
+	return terms
+}
+
+// reign is a term, and how it ended.
+type reign struct {
+	*histories.Term
+	successor *histories.Term // nil if no other node followed
+	fault     *fault          // the one that hit the node when the successor took over, if any
+}
+
+// office is a node as the leader of a key, or with Nil of the cluster.
+type office struct {
+	node string
+	key  histories.Value
+}
+
+// reigns lists the terms of each office, in order.
+type reigns map[office][]*reign
+
+func findReigns(h *histories.History, faults []fault) reigns {
+	all, last := reigns{}, map[histories.Value]*reign{}
+	for _, t := range histories.Terms(h.Faults) {
+		if r := last[t.Key]; r != nil && r.Node != t.Node {
+			r.successor = &t
+			r.fault = gravest(faults, func(f *fault) bool {
+				return slices.Contains(f.Targets, r.Node) && f.Start < t.Began.Position && f.Stop > r.Began.Position &&
+					f.To >= t.Began.Earliest-episodeGap
+			})
+		}
+		last[t.Key] = &reign{Term: &t}
+		all[office{t.Node, t.Key}] = append(all[office{t.Node, t.Key}], last[t.Key])
+	}
+	return all
+}
+
+// deposed returns the term that a node had lost when it answered a read, if it still acted on
+// it, and otherwise nil. missed is the operation that outdated the answer.
+func (all reigns) deposed(h *histories.History, read, missed *histories.Operation) *reign {
+	held := all[office{h.Nodes[read.Node], h.Keys[read.Key]}]
+	if held == nil {
+		held = all[office{h.Nodes[read.Node], histories.Nil}]
+	}
+	n := sort.Search(len(held), func(i int) bool { return held[i].Began.Position > read.Invoked })
+	if n == 0 || held[n-1].successor == nil {
+		return nil
+	}
+	r := held[n-1]
+	takeover := r.successor.Began
+	killed := r.fault != nil && r.fault.verb() == wasKilled
+	acting := false
+	switch {
+	case read.Completed < takeover.Position && read.Return <= takeover.Earliest: // it still led
+	case r.Resigned != nil:
+		// A node that was killed is a leader afterwards only if it said so.
+		acting = read.Invoked < r.Resigned.Position && (!killed || r.Resigned.Earliest >= takeover.Earliest)
+	case !r.Key.IsNil():
+		acting = true // only its leader answers for a key
+	case r.fault != nil:
+		// It is not known when it resigned. It is deposed for as long as it lacks what
+		// happened while it was away, and a follower after that.
+		acting = !killed && missed.Completed < r.fault.Stop
+	default:
+		acting = missed.Return <= takeover.Latest+episodeGap
+	}
+	if !acting {
+		return nil
+	}
+	return r
+}
+
+// namedLeader returns the leader in a value of the model Leadership: b2 for "b2/5".
+func namedLeader(h *histories.History, op *histories.Operation) string {
+	value, _ := h.Data.Unpack(wroteOrSaw(op)).AsString()
+	leader, _, _ := strings.Cut(value, "/")
+	return leader
+}

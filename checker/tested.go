@@ -1,0 +1,155 @@
+package checker
+
+import (
+	"slices"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// Tested says what a history put to the test, and so what a pass is worth.
+type Tested struct {
+	// Writes are the operations that change something, Reads the others.
+	Writes Outcomes      `json:"writes"`
+	Reads  Outcomes      `json:"reads"`
+	Faults []TestedFault `json:"faults"`
+	// Stalled is set if the last writes all failed or have an unknown outcome.
+	Stalled *Stall `json:"stalled,omitempty"`
+}
+
+// Outcomes counts operations.
+type Outcomes struct {
+	OK      int `json:"ok"`
+	Failed  int `json:"failed"`
+	Unknown int `json:"unknown"`
+}
+
+// TestedFault is a fault and what it did to the system.
+type TestedFault struct {
+	Fault
+	// TookEffect is false if the fault is known to have changed nothing, and Why says why.
+	TookEffect bool   `json:"took_effect"`
+	Why        string `json:"why,omitempty"`
+	// AimedAtLeader is true if it was meant to depose the leader.
+	AimedAtLeader bool `json:"aimed_at_leader"`
+	// LeaderChanged reports whether another node took over before the fault had ended and the
+	// next one had begun. It is nil if the history names no leaders.
+	LeaderChanged *bool `json:"leader_changed,omitempty"`
+	// WritesUnavailableMS and ReadsUnavailableMS are the longest times without a successful
+	// operation, on any node, that overlap the fault.
+	WritesUnavailableMS float64 `json:"writes_unavailable_ms"`
+	ReadsUnavailableMS  float64 `json:"reads_unavailable_ms"`
+}
+
+// Stall is the time from the last successful write to the last attempt.
+type Stall struct {
+	FromMS   float64 `json:"from_ms"`
+	ToMS     float64 `json:"to_ms"`
+	Attempts int     `json:"attempts"`
+	// HealthyMS is for how much of that time no fault was in force.
+	HealthyMS float64 `json:"healthy_ms"`
+}
+
+// NewTested returns what a history tested.
+func NewTested(h *histories.History) *Tested {
+	var writes, reads service
+	for i := range h.Operations {
+		if op := &h.Operations[i]; changesState(h, op) {
+			writes.add(op)
+		} else {
+			reads.add(op)
+		}
+	}
+	slices.Sort(writes.successes)
+	slices.Sort(reads.successes)
+	faults := findFaults(h)
+	terms := slices.DeleteFunc(histories.Terms(h.Faults), func(t histories.Term) bool { return !t.Key.IsNil() })
+	t := &Tested{Writes: writes.Outcomes, Reads: reads.Outcomes, Faults: []TestedFault{}, Stalled: writes.stall(faults)}
+	for i := range faults {
+		f := &faults[i]
+		t.Faults = append(t.Faults, TestedFault{
+			Fault: *f.public(), TookEffect: f.NoEffect == "", Why: f.NoEffect, AimedAtLeader: f.Deposes,
+			LeaderChanged:       leaderChanged(terms, f.Start, nextStart(faults, f.Stop)),
+			WritesUnavailableMS: ms(writes.unavailable(f)), ReadsUnavailableMS: ms(reads.unavailable(f)),
+		})
+	}
+	return t
+}
+
+func changesState(h *histories.History, op *histories.Operation) bool {
+	switch op.F {
+	case histories.Write, histories.CAS, histories.Add, histories.Enqueue, histories.Push, histories.Send, histories.Acquire, histories.Release:
+		return true
+	}
+	return op.F.HasSteps() && op.F != histories.Poll && !onlyReads(h, op)
+}
+
+func leaderChanged(terms []histories.Term, from, to int32) *bool {
+	if len(terms) == 0 {
+		return nil
+	}
+	changed := false
+	for i := 1; i < len(terms); i++ {
+		at := terms[i].Began.Position
+		changed = changed || from < at && at < to && terms[i].Node != terms[i-1].Node
+	}
+	return &changed
+}
+
+// service is what became of the reads, or of the writes.
+type service struct {
+	Outcomes
+	successes   []int64 // when they returned
+	failures    []int64 // when they were invoked
+	first, last int64   // when clients began and ceased to ask
+}
+
+func (s *service) add(op *histories.Operation) {
+	if s.Outcomes == (Outcomes{}) {
+		s.first = op.Call
+	}
+	s.last = max(s.last, op.Call)
+	switch op.Outcome {
+	case histories.Happened:
+		s.OK++
+		s.successes = append(s.successes, op.Return)
+		return
+	case histories.Failed:
+		s.Failed++
+	default:
+		s.Unknown++
+	}
+	s.failures = append(s.failures, op.Call)
+}
+
+// unavailable returns the longest time without a success that overlaps a fault.
+func (s *service) unavailable(f *fault) (longest int64) {
+	i, _ := slices.BinarySearch(s.successes, f.From)
+	since := s.first
+	if i > 0 {
+		since = s.successes[i-1]
+	}
+	for _, at := range s.successes[i:] {
+		if longest, since = max(longest, at-since), at; at >= f.To {
+			return longest
+		}
+	}
+	return max(longest, s.last-since)
+}
+
+// stall returns the time after the last success, if clients went on trying.
+func (s *service) stall(faults []fault) *Stall {
+	since := s.first
+	if n := len(s.successes); n > 0 {
+		since = s.successes[n-1]
+	}
+	before, _ := slices.BinarySearch(s.failures, since)
+	if before == len(s.failures) || since == histories.UnknownTime {
+		return nil
+	}
+	healthy, at := int64(0), since
+	for i := range faults {
+		healthy += max(0, min(faults[i].From, s.last)-at)
+		at = max(at, min(faults[i].To, s.last))
+	}
+	return &Stall{FromMS: ms(since), ToMS: ms(s.last), Attempts: len(s.failures) - before, HealthyMS: ms(healthy + s.last - at)}
+}

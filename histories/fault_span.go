@@ -1,0 +1,137 @@
+package histories
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+)
+
+// FaultSpan is a fault from the first event that reports its start to the last one that
+// reports its end. It was certainly not in force outside its span.
+type FaultSpan struct {
+	Fault
+	// From and To are times, UnknownTime if the history has none. To is OpenTime if the
+	// fault never ended.
+	From, To int64
+	// Start and Stop are positions. Stop is Open if the fault never ended.
+	Start, Stop int32
+}
+
+// FaultSpans pairs the events that start and stop faults, such as those of History.Faults,
+// and returns the faults in the order in which they began. Besides the events that Fault
+// describes, it reads Jepsen's: start and stop, kill and start, pause and resume, and
+// bump-clock or strobe-clock and reset-clock. Each may be recorded once or twice.
+func FaultSpans(events []Event) []FaultSpan {
+	// "start" begins a fault in Jepsen's simple tests, and restarts nodes in the others.
+	var stops, named bool
+	for i := range events {
+		name, _ := faultMoment(events[i].F)
+		stops, named = stops || events[i].F == "stop", named || name != "" && name != unnamedFault
+	}
+	p := spanPairing{live: map[string][]*liveSpan{}}
+	for i := range events {
+		e := &events[i]
+		name, ends := faultMoment(e.F)
+		if e.F == "start" && (named && !stops || len(p.live["kill"]) > 0) {
+			name, ends = "kill", true
+		}
+		switch {
+		case name == "":
+		case ends:
+			p.stop(faultOf(name, e), e)
+		default:
+			p.start(faultOf(name, e), e)
+		}
+	}
+	spans := make([]FaultSpan, len(p.all))
+	for i, s := range p.all {
+		spans[i] = s.FaultSpan
+	}
+	return spans
+}
+
+const unnamedFault = "fault"
+
+// faultMoment returns the fault that a function begins or ends; "" if it does neither.
+func faultMoment(f string) (name string, ends bool) {
+	switch f {
+	case "start", "stop":
+		return unnamedFault, f == "stop"
+	case "kill", "restart", "recover":
+		return "kill", f != "kill"
+	case "pause", "resume":
+		return "pause", f == "resume"
+	case "bump-clock", "strobe-clock", "reset-clock":
+		return "clock", f == "reset-clock"
+	}
+	if verb, name, _ := strings.Cut(f, "-"); verb == "start" || verb == "stop" {
+		return name, verb == "stop"
+	}
+	return "", false
+}
+
+type spanPairing struct {
+	all  []*liveSpan
+	live map[string][]*liveSpan // by name: those that further events may belong to
+}
+
+type liveSpan struct {
+	FaultSpan
+	starts, stops int      // events so far
+	healed        []string // targets
+}
+
+// describedBy reports whether nothing in an event's fault contradicts the span.
+func (s *liveSpan) describedBy(f Fault) bool {
+	return (s.What == "" || f.What == "" || s.What == f.What) &&
+		(len(s.Targets) == 0 || len(f.Targets) == 0 || len(s.Targets) == len(f.Targets) && s.within(f.Targets))
+}
+
+// within reports whether all targets are among the nodes.
+func (s *liveSpan) within(nodes []string) bool {
+	return !slices.ContainsFunc(s.Targets, func(t string) bool { return !slices.Contains(nodes, t) })
+}
+
+func (p *spanPairing) start(f Fault, e *Event) {
+	// If a fault begins again, its earlier end was recorded only once.
+	live := slices.DeleteFunc(p.live[f.Name], func(s *liveSpan) bool { return s.stops > 0 && s.describedBy(f) })
+	i := slices.IndexFunc(live, func(s *liveSpan) bool {
+		return s.describedBy(f) && (s.starts == 1 || f.What == "" && len(s.Targets) == 0)
+	})
+	if i < 0 {
+		s := &liveSpan{FaultSpan: FaultSpan{Fault: f, From: e.Time, To: OpenTime, Start: int32(e.Index), Stop: Open}}
+		i, live, p.all = len(live), append(live, s), append(p.all, s)
+	}
+	s := live[i]
+	if s.starts++; len(s.Targets) == 0 {
+		s.Targets = f.Targets
+	}
+	s.NoEffect = cmp.Or(s.NoEffect, e.Error)
+	if e.Error != "" && f.What != "" && len(f.Targets) == 0 { // there was no target, and nothing to heal
+		s.To, s.Stop = e.Time, int32(e.Index)
+		live = slices.Delete(live, i, i+1)
+	}
+	p.live[f.Name] = live
+}
+
+func (p *spanPairing) stop(f Fault, e *Event) {
+	for _, s := range endedBy(f, p.live[f.Name]) {
+		s.To, s.Stop, s.NoEffect = e.Time, int32(e.Index), cmp.Or(s.NoEffect, f.NoEffect)
+		s.stops++
+	}
+	p.live[f.Name] = slices.DeleteFunc(p.live[f.Name], func(s *liveSpan) bool { return s.stops >= min(s.starts, 2) })
+}
+
+// endedBy returns the spans that an event ends. An event that describes its fault ends only
+// that one. Any other heals the nodes that it names, or all if it names none.
+func endedBy(f Fault, live []*liveSpan) (ended []*liveSpan) {
+	if i := slices.IndexFunc(live, func(s *liveSpan) bool { return f.What != "" && s.describedBy(f) }); i >= 0 {
+		return live[i : i+1]
+	}
+	for _, s := range live {
+		if s.healed = append(s.healed, f.Targets...); len(f.Targets) == 0 || s.within(s.healed) {
+			ended = append(ended, s)
+		}
+	}
+	return ended
+}

@@ -1,0 +1,84 @@
+package histories
+
+// Cluster is the process under which changes of the leader are recorded.
+var Cluster = Process{Name: "cluster"}
+
+// Term is the time in which one node led. A history records it as an event "leads" and, if
+// the node was seen to give up its role, an event "resigns". That may come after the
+// successor's "leads": in between, two nodes took themselves for the leader.
+type Term struct {
+	Node string
+	// Key is the key or log that it led; Nil if it led the cluster.
+	Key Value
+	// Epoch is the system's number for the term, if it has one.
+	Epoch Version
+	// Began is when it took over. Resigned is when it gave up its role; nil if that is not
+	// recorded.
+	Began    Moment
+	Resigned *Moment
+}
+
+// Moment is when something happened that was noticed only later.
+type Moment struct {
+	// Earliest and Latest are bounds on its time; UnknownTime if the history has no times.
+	Earliest, Latest int64
+	// Position is that of the event that reports it.
+	Position int32
+}
+
+const (
+	fLeads        = "leads"
+	fResigns      = "resigns"
+	fieldEpoch    = "epoch"
+	fieldEarliest = "earliest"
+)
+
+// Leads returns the event that says that a node has become the leader, at some time from
+// earliest on. With UnknownTime, it did so at the time of the event.
+func Leads(node string, epoch Version, earliest int64) Event {
+	e := termEvent(fLeads, node, earliest)
+	if n, known := epoch.Get(); known {
+		e.Extra = append(e.Extra, Field{fieldEpoch, Int(n)})
+	}
+	return e
+}
+
+// Resigns returns the event that says that a node no longer takes itself for the leader.
+// earliest is as in Leads.
+func Resigns(node string, earliest int64) Event { return termEvent(fResigns, node, earliest) }
+
+func termEvent(f, node string, earliest int64) Event {
+	e := Event{Process: Cluster, Type: Info, F: f, Node: node}
+	if earliest != UnknownTime {
+		e.Extra = []Field{{fieldEarliest, Int(earliest)}}
+	}
+	return e
+}
+
+// Terms returns the terms that events such as those of History.Faults record, in the order
+// in which they began.
+func Terms(events []Event) (terms []Term) {
+	type role struct {
+		node string
+		key  Value
+	}
+	last := map[role]int{}
+	for i := range events {
+		e := &events[i]
+		at := Moment{e.Time, e.Time, int32(e.Index)}
+		if earliest, ok := e.extraField(fieldEarliest).AsInt(); ok {
+			at.Earliest = min(max(earliest, 0), e.Time)
+		}
+		switch n, led := last[role{e.Node, e.Key}]; {
+		case e.F == fLeads && e.Node != "":
+			t := Term{Node: e.Node, Key: e.Key, Began: at}
+			if epoch, ok := e.extraField(fieldEpoch).AsInt(); ok {
+				t.Epoch = At(epoch)
+			}
+			last[role{e.Node, e.Key}], terms = len(terms), append(terms, t)
+		case e.F == fResigns && led && terms[n].Resigned == nil:
+			terms[n].Resigned = &at
+		}
+	}
+	return terms
+}
