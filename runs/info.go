@@ -1,18 +1,17 @@
 package runs
 
 import (
-	"encoding/json"
-	"fmt"
 	"os"
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/runfolder"
 )
 
 // Version is the version of run.json that this package writes. In histories of version 1
 // the answer to a write has what was written, whatever was requested. Readers reject
 // later versions.
-const Version = 2
+const Version = runfolder.Version
 
 // Info is the content of run.json: everything that determined how a run went and how its
 // history is to be judged, so that the folder alone is enough to judge it again.
@@ -85,11 +84,8 @@ func readInfo(path string) (Info, error) {
 // for the file.
 func ParseInfo(text []byte, name string) (Info, error) {
 	var info Info
-	if err := json.Unmarshal(text, &info); err != nil {
-		return info, &histories.InputError{File: name, Message: "expected the JSON of a run: " + err.Error()}
-	}
-	if info.Version < 1 || info.Version > Version {
-		return info, &histories.InputError{File: name, Message: fmt.Sprintf("expected version 1 to %d, found %d; a later stalemate may read it", Version, info.Version)}
+	if err := runfolder.ParseInfo(text, &info, &info.Version); err != nil {
+		return info, &histories.InputError{File: name, Message: err.Error()}
 	}
 	return info, nil
 }

@@ -12,12 +12,12 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"syscall"
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/runfolder"
 )
 
 // The files of a run's folder.
@@ -28,9 +28,6 @@ const (
 	// LogFile has what the system itself recorded, if that is known.
 	LogFile = "log.jsonl"
 )
-
-// runTime is the name of a run's folder: its start in UTC, to the millisecond.
-const runTime = "20060102T150405.000Z"
 
 // Run is a run's folder, <store>/<name>/<start>, which contains run.json, history.jsonl,
 // verdict.json, reports and the logs of the nodes. The links <store>/latest and
@@ -44,19 +41,8 @@ type Run struct {
 // writes run.json, and points the links "latest" to it. It sets Version and Outcome of
 // info, and Started if that is zero.
 func Create(store string, info Info) (*Run, error) {
-	if info.Name == "" || info.Name == "latest" || info.Name != filepath.Base(info.Name) || strings.HasPrefix(info.Name, ".") {
-		return nil, fmt.Errorf("expected a run's name that can be a folder's and is not %q, found %q", "latest", info.Name)
-	}
-	if info.Started.IsZero() {
-		info.Started = time.Now()
-	}
-	info.Started = info.Started.UTC().Round(0)
-	info.Outcome = Running
-	parent := filepath.Join(store, info.Name)
-	if err := os.MkdirAll(parent, 0o777); err != nil {
-		return nil, err
-	}
-	dir, err := makeRunDir(parent, info.Started)
+	info.Started, info.Outcome = runfolder.Start(info.Started), Running
+	dir, err := runfolder.Create(store, info.Name, info.Started)
 	if err != nil {
 		return nil, err
 	}
@@ -64,48 +50,7 @@ func Create(store string, info Info) (*Run, error) {
 	if err := r.SetInfo(info); err != nil {
 		return nil, err
 	}
-	base := filepath.Base(dir)
-	if err := link(base, filepath.Join(parent, "latest")); err != nil {
-		return nil, err
-	}
-	return r, link(filepath.Join(info.Name, base), filepath.Join(store, "latest"))
-}
-
-// makeRunDir creates the folder for a start time; if two runs start within one
-// millisecond, the later one gets the next free name.
-func makeRunDir(parent string, start time.Time) (string, error) {
-	for range 1000 {
-		dir := filepath.Join(parent, start.Format(runTime))
-		err := os.Mkdir(dir, 0o777)
-		if !errors.Is(err, fs.ErrExist) {
-			return dir, err
-		}
-		start = start.Add(time.Millisecond)
-	}
-	return "", fmt.Errorf("%s: expected a free name for the run's folder, found runs at every millisecond", parent)
-}
-
-// link points a symbolic link to a target atomically, so that readers see the old one or
-// the new one. An existing file that is not a link is left alone.
-func link(target, path string) error {
-	if info, err := os.Lstat(path); err == nil && info.Mode()&fs.ModeSymlink == 0 {
-		return fmt.Errorf("%s: expected a link to the newest run, found something else; move it away", path)
-	}
-	if runtime.GOOS == "windows" {
-		// Creating links requires a privilege there, and a link to a folder cannot be
-		// replaced atomically. If that fails, the run continues without the link.
-		_ = os.Remove(path)
-		_ = os.Symlink(target, path)
-		return nil
-	}
-	next := fmt.Sprintf("%s.%d.tmp", path, os.Getpid())
-	if err := os.Remove(next); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-	if err := os.Symlink(target, next); err != nil {
-		return err
-	}
-	return os.Rename(next, path)
+	return r, runfolder.MarkLatest(dir)
 }
 
 // Open opens the folder of a run, or a link to one (store/latest).
@@ -192,36 +137,11 @@ func (r *Run) Log() (log *histories.Log, err error) {
 // WriteFile writes a file of the run atomically: readers see the old content or the new,
 // and after a crash one of the two is complete.
 func (r *Run) WriteFile(name string, content []byte) error {
-	return r.WriteWith(name, func(w io.Writer) error {
-		_, err := w.Write(content)
-		return err
-	})
+	return runfolder.WriteFile(r.Dir, name, content)
 }
 
 // WriteWith is like WriteFile but for content that is too large to keep in memory. If
 // write returns an error the old file stays.
-func (r *Run) WriteWith(name string, write func(io.Writer) error) (err error) {
-	f, err := os.CreateTemp(r.Dir, name+".*.tmp")
-	if err != nil {
-		return err
-	}
-	defer func() {
-		if err != nil {
-			err = errors.Join(err, os.Remove(f.Name()))
-		}
-	}()
-	err = write(f)
-	if err == nil {
-		err = f.Chmod(0o666 &^ umask)
-	}
-	if err == nil {
-		err = f.Sync()
-	}
-	if err = errors.Join(err, f.Close()); err != nil {
-		return err
-	}
-	return os.Rename(f.Name(), r.Path(name))
+func (r *Run) WriteWith(name string, write func(io.Writer) error) error {
+	return runfolder.WriteWith(r.Dir, name, write)
 }
-
-// umask removes the usual permissions from new files; CreateTemp makes them private.
-const umask = 0o022

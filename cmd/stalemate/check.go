@@ -203,9 +203,12 @@ func (f *checkFlags) one(in *inputs, name string, o checker.Options, read histor
 		if err != nil {
 			return checked{name: name, err: err}
 		}
-		for _, flag := range []string{"format", "keyed", "log"} {
+		if f.log != "" {
+			return checked{name: name, err: errors.New("--log applies to a history in a file; the folder of a run already contains this setting")}
+		}
+		for _, flag := range []string{"format", "keyed"} {
 			if in.c.Flags().Changed(flag) {
-				return checked{name: name, err: fmt.Errorf("--%s applies to a history in a file; the folder of a run already contains this setting", flag)}
+				warnIgnored(in.c, flag, name+" is a run, whose history is JSONL and names its keys")
 			}
 		}
 		if f.initial == firstRead {

@@ -136,19 +136,27 @@ func effective(set *pflag.FlagSet) (err error) {
 				}
 			}
 		}
-		beside := missing(set, f)
-		if err != nil || beside == "" {
-			return
-		}
-		name, _, _ := strings.Cut(strings.TrimPrefix(beside, "--"), " ")
-		err = fmt.Errorf("--%s works only with %s, not with --%s %s", f.Name, beside, name, set.Lookup(name).Value)
-		for _, instead := range f.Annotations[insteadThere] {
-			if missing(set, set.Lookup(instead)) == "" {
-				err = fmt.Errorf("%w; use --%s instead", err, instead)
-			}
+		if why := ineffective(set, f); err == nil && why != "" {
+			err = fmt.Errorf("--%s %s", f.Name, why)
 		}
 	})
 	return err
+}
+
+// ineffective returns why a flag has no effect, or "" if it has one.
+func ineffective(set *pflag.FlagSet, f *pflag.Flag) string {
+	beside := missing(set, f)
+	if beside == "" {
+		return ""
+	}
+	name, _, _ := strings.Cut(strings.TrimPrefix(beside, "--"), " ")
+	why := fmt.Sprintf("works only with %s, not with --%s %s", beside, name, set.Lookup(name).Value)
+	for _, instead := range f.Annotations[insteadThere] {
+		if missing(set, set.Lookup(instead)) == "" {
+			why += "; use --" + instead + " instead"
+		}
+	}
+	return why
 }
 
 // missing returns the flags that a flag needs and that are not set.

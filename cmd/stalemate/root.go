@@ -41,6 +41,7 @@ failed, 254 bad usage or bad input.`,
 			if c.Name() == cobra.ShellCompRequestCmd {
 				complete(c.Root())
 			}
+			tolerate(c)
 			return effective(c.Flags())
 		},
 	}

@@ -1,0 +1,47 @@
+package main
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+)
+
+// tolerated lists, by command, the flags that a release accepted where they have no effect.
+// Scripts may still pass them, so they get a warning. All others are refused there.
+var tolerated = map[string]string{
+	"run push":        "faults fault-for fault-every trouble brokers controllers guards-off guards-on",
+	"run kraft":       "faults fault-for fault-every trouble brokers controllers guards-off guards-on",
+	"run zookeeper":   "faults fault-for fault-every delay servers tick-time sync-limit",
+	"run kafka-zk":    "fault-for fault-every",
+	"run kafka-kraft": "fault-for fault-every",
+	"compare":         "faults trouble store load settle workers",
+}
+
+// tolerate warns of the tolerated flags that have no effect, and keeps effective from
+// refusing them.
+func tolerate(c *cobra.Command) {
+	set := c.Flags()
+	names := strings.Fields(tolerated[strings.TrimPrefix(c.CommandPath(), c.Root().Name()+" ")])
+	var ignored []*pflag.Flag
+	set.Visit(func(f *pflag.Flag) {
+		// No release accepted faults for a cluster that somebody else runs.
+		if !slices.Contains(names, f.Name) || f.Name == "faults" && isSet(set, "--faults") && isSet(set, "--on connect") {
+			return
+		}
+		if why := ineffective(set, f); why != "" {
+			warnIgnored(c, f.Name, "it "+why)
+			ignored = append(ignored, f)
+		}
+	})
+	for _, f := range ignored { // only now, or a warning could suggest one of them
+		delete(f.Annotations, besideOthers)
+	}
+}
+
+// warnIgnored says that a flag has no effect.
+func warnIgnored(c *cobra.Command, flag, why string) {
+	_ = complain(c.ErrOrStderr(), fmt.Sprintf("warning: --%s has no effect: %s", flag, why))
+}

@@ -1,0 +1,136 @@
+// Package runfolder creates the folders of runs and writes files in them, for package runs and
+// for the deprecated names of package histories. It imports nothing from this module.
+package runfolder
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"time"
+)
+
+// Version is the newest version of run.json.
+const Version = 2
+
+// ParseInfo parses run.json into info. version points to its field for the version.
+func ParseInfo[Info any](text []byte, info *Info, version *int) error {
+	if err := json.Unmarshal(text, info); err != nil {
+		return fmt.Errorf("expected the JSON of a run: %w", err)
+	}
+	if *version < 1 || *version > Version {
+		return fmt.Errorf("expected version 1 to %d, found %d; a later stalemate may read it", Version, *version)
+	}
+	return nil
+}
+
+// runTime is the name of a run's folder: its start in UTC, to the millisecond.
+const runTime = "20060102T150405.000Z"
+
+// Start returns the start of a run as it is stored. The zero time means now.
+func Start(t time.Time) time.Time {
+	if t.IsZero() {
+		t = time.Now()
+	}
+	return t.UTC().Round(0)
+}
+
+// Create creates and returns the folder <store>/<name>/<start>.
+func Create(store, name string, start time.Time) (string, error) {
+	if name == "" || name == "latest" || name != filepath.Base(name) || strings.HasPrefix(name, ".") {
+		return "", fmt.Errorf("expected a run's name that can be a folder's and is not %q, found %q", "latest", name)
+	}
+	parent := filepath.Join(store, name)
+	if err := os.MkdirAll(parent, 0o777); err != nil {
+		return "", err
+	}
+	return makeRunDir(parent, start)
+}
+
+// MarkLatest points the links "latest" to a folder that Create returned.
+func MarkLatest(dir string) error {
+	parent, base := filepath.Dir(dir), filepath.Base(dir)
+	if err := link(base, filepath.Join(parent, "latest")); err != nil {
+		return err
+	}
+	return link(filepath.Join(filepath.Base(parent), base), filepath.Join(filepath.Dir(parent), "latest"))
+}
+
+// makeRunDir creates the folder for a start time; if two runs start within one
+// millisecond, the later one gets the next free name.
+func makeRunDir(parent string, start time.Time) (string, error) {
+	for range 1000 {
+		dir := filepath.Join(parent, start.Format(runTime))
+		err := os.Mkdir(dir, 0o777)
+		if !errors.Is(err, fs.ErrExist) {
+			return dir, err
+		}
+		start = start.Add(time.Millisecond)
+	}
+	return "", fmt.Errorf("%s: expected a free name for the run's folder, found runs at every millisecond", parent)
+}
+
+// link points a symbolic link to a target atomically, so that readers see the old one or
+// the new one. An existing file that is not a link is left alone.
+func link(target, path string) error {
+	if info, err := os.Lstat(path); err == nil && info.Mode()&fs.ModeSymlink == 0 {
+		return fmt.Errorf("%s: expected a link to the newest run, found something else; move it away", path)
+	}
+	if runtime.GOOS == "windows" {
+		// Creating links requires a privilege there, and a link to a folder cannot be
+		// replaced atomically. If that fails, the run continues without the link.
+		_ = os.Remove(path)
+		_ = os.Symlink(target, path)
+		return nil
+	}
+	next := fmt.Sprintf("%s.%d.tmp", path, os.Getpid())
+	if err := os.Remove(next); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	if err := os.Symlink(target, next); err != nil {
+		return err
+	}
+	return os.Rename(next, path)
+}
+
+// WriteFile writes a file of the run atomically: readers see the old content or the new,
+// and after a crash one of the two is complete.
+func WriteFile(dir, name string, content []byte) error {
+	return WriteWith(dir, name, func(w io.Writer) error {
+		_, err := w.Write(content)
+		return err
+	})
+}
+
+// WriteWith is like WriteFile but for content that is too large to keep in memory. If
+// write returns an error the old file stays.
+func WriteWith(dir, name string, write func(io.Writer) error) (err error) {
+	f, err := os.CreateTemp(dir, name+".*.tmp")
+	if err != nil {
+		return err
+	}
+	defer func() {
+		if err != nil {
+			err = errors.Join(err, os.Remove(f.Name()))
+		}
+	}()
+	err = write(f)
+	if err == nil {
+		err = f.Chmod(0o666 &^ umask)
+	}
+	if err == nil {
+		err = f.Sync()
+	}
+	if err = errors.Join(err, f.Close()); err != nil {
+		return err
+	}
+	return os.Rename(f.Name(), filepath.Join(dir, name))
+}
+
+// umask removes the usual permissions from new files; CreateTemp makes them private.
+const umask = 0o022
