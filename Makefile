@@ -124,8 +124,8 @@ test-docker: build
 	STALEMATE_DOCKER=1 $(GO) test -count 1 -timeout 10m -run ContainersBehave ./toys/scenarios
 
 # The jars of Kafka with ZooKeeper and with KRaft.
-kafka:
-	scripts/ensure-kafka
+kafka: build
+	$(GET) kafka
 
 # The atlas, in docs/atlas.md, docs/kafka.md and README.md: what each way to read and each
 # setting shows under faults. It takes hundreds of runs of half a minute each. docs/atlas.jsonl

@@ -6,7 +6,7 @@ inputs:
     description: Command and arguments, such as "run experiment.yaml" or "check histories/*.edn". Arguments are separated by spaces; patterns like *.edn are expanded.
     required: true
   version:
-    description: Release to download, such as v1.2.3 or latest. By default, the action builds stalemate from its own source.
+    description: Leave it empty, and the action builds stalemate from its own source. A tag, or latest, downloads an archive of make release from the server that the environment variable STALEMATE_RELEASES names; there is no public one.
     default: ""
   reports:
     description: Folder for junit.xml, report.sarif and summary.md.
@@ -53,7 +53,7 @@ runs:
         if [ -n "$VERSION" ]; then
           "$SOURCE/scripts/fetch-release" "$VERSION" "$BIN"
         else
-          go build -C "$SOURCE" -o "$BIN/stalemate" ./cmd/stalemate
+          CGO_ENABLED=0 go build -C "$SOURCE" -o "$BIN/stalemate" ./cmd/stalemate
         fi
     - name: Run stalemate
       id: stalemate

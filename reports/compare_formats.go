@@ -48,6 +48,9 @@ func CompareJUnit(w io.Writer, c *Comparison) error {
 		}
 		add(answeredCase(r.Trouble, fmt.Sprintf("%s %s: %s", r.System, r.Path, r.promise()), answer, "", "promise broken", said))
 	}
+	for _, missing := range c.missingCases() {
+		add(missing)
+	}
 	return writeJUnit(w, "stalemate compare", suites)
 }
 
@@ -88,7 +91,16 @@ func CompareMarkdown(w io.Writer, c *Comparison) error {
 	if ruling != nil {
 		answer = "policy " + inline(ruling.Policy) + ": " + answerWord(ruling.Answer)
 	}
+	switch {
+	case len(c.Failed) > 0 && len(rows) == 0:
+		answer = "ERROR, every run failed"
+	case len(c.Failed) > 0:
+		answer = fmt.Sprintf("ERROR, %d of the runs failed; in the others, %s", len(c.Failed), answer)
+	}
 	m.part("## stalemate compare: " + answer + "\n\n")
+	for _, line := range c.missing() {
+		m.part(inline(line) + "\n\n")
+	}
 	if ruling != nil {
 		m.table(ruling.table())
 		for i := range ruling.Answers {

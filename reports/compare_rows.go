@@ -16,6 +16,9 @@ type Comparison struct {
 	// Invariants lists the runs in which a system broke one of its own invariants.
 	Invariants []string `json:"broken_invariants,omitempty"`
 	Simulated  float64  `json:"simulated_seconds"`
+	// Failed lists the runs that ended with an error, Skipped the systems that could not run.
+	Failed  []CompareMissing `json:"failed_runs,omitempty"`
+	Skipped []CompareMissing `json:"skipped_systems,omitempty"`
 	// Ruling is the result for a policy, nil if there is none.
 	Ruling *CompareRuling `json:"policy,omitempty"`
 }

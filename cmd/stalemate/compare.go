@@ -4,11 +4,13 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/stalemate-io/stalemate/reports"
+	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/toys"
 	"github.com/stalemate-io/stalemate/toys/processes"
 )
@@ -41,9 +43,15 @@ The lines below a row count the runs with each kind of anomaly. The simulator gi
 same table for the same arguments on any machine. Columns that do not fit into 80 columns,
 or into a wider terminal, are left out; --json has them all.
 
---on local starts real processes on this machine: zookeeper, push, kraft, and Kafka in both
-modes if its jars are installed. --on docker uses containers. Every run is kept in the
-store.
+--on local runs real servers as processes, and --on docker in containers, one system after
+the other. Each gets its default workload, and each of --faults once, in an order that the
+seed chooses. Every run is kept in the store. Without --systems, these are compared:
+
+  ` + strings.Join(comparedSystems(systems.Processes), ", ") + `
+
+Of these, --on local skips what is not installed. --on docker pulls missing images, but
+Kafka's only if --systems names it. If a run fails, the others go on, and the table and
+the reports show the error.
 
 With a policy (--policy, or stalemate.yaml in the working directory), every run must meet
 it. Exit codes: 0 every run met the policy or there is none, 1 a run violated it, 2 a run
@@ -100,7 +108,7 @@ is undecided, 3 a run failed, 254 bad usage or policy.`,
 	f.IntVar(&s.Seeds, "seeds", 20, "runs of each system under each kind of trouble (default: 20 simulated, 1 real)")
 	f.Uint64Var(&s.First, "first-seed", 1, "first seed")
 	f.StringSliceVar(&only, "trouble", nil, "kinds of trouble to run (default: all): "+familyNames())
-	f.StringSliceVar(&s.Systems, "systems", s.Systems, "systems to compare: push, kraft and, with --on local or docker, zookeeper, kafka-zk and kafka-kraft (default: all that can run)")
+	f.StringSliceVar(&s.Systems, "systems", s.Systems, "systems to compare: push and kraft or, with --on local or docker, any of those above (default: all that can run)")
 	f.DurationVar(&s.Load, "load", 20*time.Second, "simulated time under load and faults, per run")
 	f.DurationVar(&s.Settle, "settle", 12*time.Second, "simulated time to settle before the final reads")
 	f.IntVar(&s.Workers, "workers", 0, "parallel runs; 0 means one for each core")

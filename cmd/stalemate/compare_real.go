@@ -46,12 +46,13 @@ type realComparison struct {
 	faults  string
 	store   string
 
-	asked  *compared
-	report *progress
+	asked   *compared
+	report  *progress
+	skipped []reports.CompareMissing
 }
 
 func (l *realComparison) bind(f *pflag.FlagSet) {
-	f.StringVar(&l.faults, "faults", comparedFaults, "faults to inject into real nodes, one after the other: "+strings.Join(nemesis.Names(), ", ")+"; slow-link is not available with docker")
+	f.StringVar(&l.faults, "faults", comparedFaults, "faults to inject into real nodes, one after the other: "+strings.Join(nemesis.Names(), ", ")+"; --on docker cannot slow links, and leaves slow-link out of the default")
 	f.StringVar(&l.store, "store", "store", "folder in which real runs are kept")
 	onlyWith(f, "--on local or --on docker", "trouble", "faults")
 	onlyWith(f, "--on local or --on docker", "", "store")
@@ -72,11 +73,7 @@ func (l *realComparison) run(c *cobra.Command, asJSON bool) error {
 		return err
 	}
 	began := time.Now()
-	result := &reports.Comparison{Seeds: l.seeds, First: uint64(l.first)}
-	if result.Rows, err = l.survey(c.Context(), all); err != nil {
-		return &exitError{exitFailed, err}
-	}
-	result.Ruling = l.asked.ruling(result.Rows)
+	result := l.survey(c.Context(), all)
 	if err := l.print(c.OutOrStdout(), result, time.Since(began), asJSON); err != nil {
 		return &exitError{exitFailed, err}
 	}
@@ -100,58 +97,94 @@ func (l *realComparison) experiments(ctx context.Context) (all []experiment.Expe
 		x.Name, x.Store, x.Place = "compare-"+s.Describe().Name, l.store, systems.Place(l.on)
 		x.Faults, x.FaultFor, x.Healthy, x.FaultEvery = l.faults, comparedFor, comparedHealthy, comparedFor+2*comparedHealthy
 		x.Load, x.Settle = time.Duration(len(faults))*x.FaultEvery, comparedSettle
-		err = errors.Join(err, x.Check())
-		all = append(all, x)
+		switch refused := x.Check(); {
+		case refused == nil:
+			all = append(all, x)
+		case len(l.systems) == 0:
+			l.skip(s.Describe().Name, refused)
+		default:
+			err = errors.Join(err, fmt.Errorf("%s: %w", s.Describe().Name, refused))
+		}
+	}
+	if err == nil && len(all) == 0 {
+		err = fmt.Errorf("no system can run --on %s here", l.on)
 	}
 	return all, err
 }
 
-// chosen returns the systems that were named, or all for which nothing is missing here.
-func (l *realComparison) chosen(ctx context.Context) (chosen []systems.System, err error) {
-	var names []string
+// skip records why a system that the user did not name is left out.
+func (l *realComparison) skip(system string, why error) {
+	if errors.Is(why, systems.ErrToFetch) {
+		why = errors.New("the engine does not have its image, which is pulled only if --systems names the system")
+	}
+	l.report.say("skipping %s: %v", system, why)
+	l.skipped = append(l.skipped, reports.CompareMissing{System: system, Error: why.Error()})
+}
+
+// comparedSystems lists the systems that stalemate can start in a place.
+func comparedSystems(p systems.Place) (names []string) {
 	for _, s := range experiment.Systems() {
-		name := s.Describe().Name
-		names = append(names, name)
-		if slices.Contains(l.systems, name) {
-			chosen = append(chosen, s)
-		} else if len(l.systems) == 0 && slices.Contains(s.Describe().Places, systems.Place(l.on)) {
-			if err := s.Find(ctx, systems.Place(l.on)); err != nil {
-				l.report.say("skipping %s: %v", name, err)
-				continue
-			}
-			chosen = append(chosen, s)
+		if d := s.Describe(); slices.Contains(d.Places, p) {
+			names = append(names, d.Name)
 		}
 	}
+	return names
+}
+
+// chosen returns the systems that were named, or all for which nothing is missing here.
+func (l *realComparison) chosen(ctx context.Context) (chosen []systems.System, err error) {
+	names := comparedSystems(systems.Place(l.on))
 	for _, name := range l.systems {
 		if !slices.Contains(names, name) {
 			return nil, fmt.Errorf("no system %q --on %s: expected %s", name, l.on, strings.Join(names, ", "))
 		}
 	}
-	if len(chosen) == 0 {
-		return nil, fmt.Errorf("no system can run --on %s here", l.on)
+	for _, name := range names {
+		s := experiment.Named(name)
+		if len(l.systems) == 0 {
+			if err := s.Find(ctx, systems.Place(l.on)); err != nil {
+				l.skip(name, err)
+				continue
+			}
+		} else if !slices.Contains(l.systems, name) {
+			continue
+		}
+		chosen = append(chosen, s)
 	}
 	return chosen, nil
 }
 
-// survey runs every system with every seed, and returns a row for each read path.
-func (l *realComparison) survey(ctx context.Context, all []experiment.Experiment) ([]reports.CompareRow, error) {
+// survey runs every system with every seed. It goes on after a run that fails, and returns
+// what it has if it is interrupted.
+func (l *realComparison) survey(ctx context.Context, all []experiment.Experiment) *reports.Comparison {
+	result := &reports.Comparison{Seeds: l.seeds, First: uint64(l.first), Skipped: l.skipped}
 	rows := make([][]reports.CompareRow, len(all))
-	for seed := l.first; seed < l.first+int64(l.seeds); seed++ {
-		for i, x := range all {
-			x.Seed = seed
-			r, err := conduct(ctx, l.report, x)
-			if err == nil {
-				err = ctx.Err()
-			}
-			d := x.System.Describe()
-			if err != nil {
-				return nil, fmt.Errorf("%s, seed %d: %w", d.Name, seed, err)
-			}
-			l.asked.add(l.faults, d.Name, uint64(seed), r.Verdict)
-			rows[i] = l.add(rows[i], d, r, seed)
+	for n := range l.seeds * len(all) {
+		i := n % len(all)
+		x, d := all[i], all[i].System.Describe()
+		x.Seed = l.first + int64(n/len(all))
+		r, err := conduct(ctx, l.report, x)
+		interrupted := ctx.Err() != nil
+		if interrupted {
+			err = errors.New("interrupted; no further run was started")
+		}
+		if err == nil {
+			l.asked.add(l.faults, d.Name, uint64(x.Seed), r.Verdict)
+			rows[i] = l.add(rows[i], d, r, x.Seed)
+			continue
+		}
+		l.report.say("%s failed: %v", d.Name, err)
+		result.Failed = append(result.Failed, reports.CompareMissing{System: d.Name, Seed: new(uint64(x.Seed)), Error: err.Error()})
+		if interrupted {
+			break
 		}
 	}
-	return slices.Concat(rows...), nil
+	result.Rows = slices.Concat(rows...)
+	result.Ruling = l.asked.ruling(result.Rows)
+	if r := result.Ruling; r != nil && r.Answer == checker.Holds && len(result.Failed) > 0 {
+		r.Answer, r.Notes = checker.Undecided, append(r.Notes, "runs that failed could not be judged")
+	}
+	return result
 }
 
 // add adds a run to the rows of its system.
@@ -199,6 +232,9 @@ func (l *realComparison) print(w io.Writer, r *reports.Comparison, took time.Dur
 		rows[i].Trouble = strings.ReplaceAll(l.faults, ",", ", ") + ": each for " + comparedFor.String() + ", at the same times for all"
 	}
 	if err := reports.Compare(w, rows, textStyle(w)); err != nil {
+		return err
+	}
+	if err := reports.CompareErrors(w, r, textStyle(w)); err != nil {
 		return err
 	}
 	times := "one run"

@@ -41,5 +41,8 @@ func finishComparison(c *cobra.Command, r *reports.Comparison, asJSON bool) erro
 	if r.Ruling != nil {
 		code = answerCode(r.Ruling.Answer)
 	}
+	if len(r.Failed) > 0 && code != exitViolated {
+		code = exitFailed
+	}
 	return comparisonFormats.finish(c, r, code)
 }

@@ -124,7 +124,7 @@ func (s *System) Settings() []systems.Setting {
 			Usage: "what a commit waits for: the standbys' disks (on), until standbys show it to readers (remote_apply), or only the primary (local)"},
 		{Name: "standbys", To: &s.Standbys, Usage: "standbys: 1 or 2", Places: ours},
 		{Name: "postgres-bin", To: &s.Bin, Usage: "folder of PostgreSQL's programs (default: POSTGRES_BIN, else where packages install them)", Places: ours[:1]},
-		{Name: "postgres-image", To: &s.Image, Usage: "image of the servers (with --on docker; default: " + LocalImage + " from make images, else " + OfficialImage + ")", Places: ours[1:], Unsaid: true},
+		{Name: "postgres-image", To: &s.Image, Usage: "image of the servers (with --on docker; default: " + LocalImage + " if the engine has it, else " + OfficialImage + ")", Places: ours[1:], Unsaid: true},
 	}, s.Access.Settings()...)
 }
 

@@ -1,0 +1,55 @@
+package reports
+
+import (
+	"fmt"
+	"io"
+)
+
+// CompareMissing is what a comparison has no result for, and why.
+type CompareMissing struct {
+	System string `json:"system"`
+	// Seed is that of a run that failed; nil for a system that was skipped.
+	Seed  *uint64 `json:"seed,omitempty"`
+	Error string  `json:"error"`
+}
+
+func (m CompareMissing) name() string {
+	if m.Seed == nil {
+		return m.System
+	}
+	return fmt.Sprintf("%s, seed %d", m.System, *m.Seed)
+}
+
+// missing returns a sentence for each run that failed and each system that was skipped.
+func (c *Comparison) missing() (lines []string) {
+	for _, m := range c.Failed {
+		lines = append(lines, "ERROR "+m.name()+": "+m.Error)
+	}
+	for _, m := range c.Skipped {
+		lines = append(lines, "skipped "+m.name()+": "+m.Error)
+	}
+	return lines
+}
+
+// missingCases returns the same as test cases.
+func (c *Comparison) missingCases() (cases []junitCase) {
+	const suite = "without a result"
+	for _, m := range c.Failed {
+		cases = append(cases, junitCase{Class: suite, Name: clean(m.name()), Error: &junitResult{Type: "failed", Message: clean(m.Error)}})
+	}
+	for _, m := range c.Skipped {
+		cases = append(cases, junitCase{Class: suite, Name: clean(m.name()), Skipped: &junitResult{Message: clean(m.Error)}})
+	}
+	return cases
+}
+
+// CompareErrors writes which runs of a comparison failed, and which systems were skipped.
+func CompareErrors(w io.Writer, c *Comparison, o TextOptions) error {
+	p := newPrinter(o)
+	for _, line := range c.missing() {
+		p.WriteByte('\n')
+		p.wrap("", 2, line)
+	}
+	_, err := io.WriteString(w, p.String())
+	return err
+}
