@@ -199,6 +199,16 @@ lint:
 	@if $(GO) list -deps ./checker/... ./histories/... ./nemesis ./places/... ./policy ./reports/... ./runs ./systems/... ./workloads/... | grep /toys; then \
 	echo "these toys are needed outside of toys: see docs/architecture.md"; exit 1; fi
 
+# Fails on an incompatible change of the Go API, on a removed command or flag, and on what gofmt
+# and staticcheck find in files added since 148db75. It reuses what make test has compiled.
+.PHONY: compat
+compat: export CGO_ENABLED = 0
+compat: export GOGC = 200
+compat:
+	$(GO) run ./internal/cmd/compat api
+	$(GO) test -run ReleasedCommandsAndFlags ./cmd/stalemate
+	$(GO) run ./internal/cmd/compat lint $(GO) run $(STATICCHECK)
+
 fuzz: export RAPID_SEED = 0
 fuzz:
 	$(GO) test -timeout 30m $$(grep -rl --include=*_test.go pgregory.net/rapid . | xargs -n 1 dirname | sort -u) -rapid.checks $(RAPID_CHECKS)
@@ -248,4 +258,4 @@ clean:
 
 help:
 	@sed -n '1,3s/^# //p' Makefile
-	@echo "make build, atlas, compare, test-long, race, test-examples, platforms, scenarios, scenarios-docker, unit, test-browser, images, kafka-images, test-docker, kafka, test-kafka, cycles, cycles-docker, endurance, endurance-watch, bench, lint, fuzz, mutants, guards, release, release-check, clean"
+	@echo "make build, atlas, compare, test-long, race, test-examples, platforms, scenarios, scenarios-docker, unit, test-browser, images, kafka-images, test-docker, kafka, test-kafka, cycles, cycles-docker, endurance, endurance-watch, bench, lint, compat, fuzz, mutants, guards, release, release-check, clean"

@@ -1,0 +1,70 @@
+package main
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"testing/fstest"
+)
+
+func module(t *testing.T, files map[string]string) string {
+	t.Helper()
+	tree := fstest.MapFS{"go.mod": {Data: []byte("module example.com/m\ngo 1.26\n")}}
+	for name, text := range files {
+		tree[name] = &fstest.MapFile{Data: []byte(text)}
+	}
+	dir := t.TempDir()
+	if err := os.CopyFS(dir, tree); err != nil {
+		t.Fatal(err)
+	}
+	return dir
+}
+
+func TestIncompatibleChangesAreFound(t *testing.T) {
+	then := module(t, map[string]string{
+		"a/a.go":          "package a; func Gone() {}; func Typed(int) {}; type I interface{ L() }; type S struct{ n int }; type T struct{ f func() }; const Version = 1",
+		"b/b.go":          "package b",
+		"internal/c/c.go": "package c",
+		"accepted.txt":    "# A comment.\nsince v1: ./a.Version: value changed from 1 to 2\n",
+	})
+	if _, err := incompatible(then, then); err == nil {
+		t.Error("no error without a description")
+	}
+	if err := record(then, filepath.Join(then, "v1"+apiSuffix)); err != nil {
+		t.Fatal(err)
+	}
+	now := module(t, map[string]string{
+		"a/a.go": "package a; func Added() {}; func Typed(bool) {}; type I interface{ L(); M() }; type S struct{ s []int }; type T struct{ f func() }; const Version = 2",
+	})
+	want := []string{
+		"since v1: ./a.Gone: removed",
+		"since v1: ./a.I.M: added",
+		"since v1: ./a.S: old is comparable, new is not",
+		"since v1: ./a.Typed: changed from func(int) to func(bool)",
+		"since v1: package example.com/m/b: removed",
+	}
+	if got, err := incompatible(now, then); err != nil || !slices.Equal(got, want) {
+		t.Errorf("got %q, %v, want %q", got, err, want)
+	}
+}
+
+func TestOnlyAddedFilesAreLinted(t *testing.T) {
+	dir := module(t, map[string]string{"a/old.go": "package  a", "a/new_test.go": "package  a", "a/fine.go": "package a\n", "files.txt": "a old\n"})
+	got, err := lint(dir, filepath.Join(dir, "files.txt"), []string{filepath.Join(dir, "missing")})
+	if err == nil {
+		t.Error("no error without staticcheck")
+	}
+	if want := []string{"a/new_test.go: gofmt would change it"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+	for finding, want := range map[string]int{"a/old.go U1000": 0, "a/new_test.go U1000": 1, "a/old.go compile": 1} {
+		file, code, _ := strings.Cut(finding, " ")
+		out := fmt.Appendf(nil, `{"code":%q,"location":{"file":%q,"line":1}}`, code, filepath.Join(dir, file))
+		if got, err := findingsIn(dir, []string{"a/new_test.go"}, out); err != nil || len(got) != want {
+			t.Errorf("%s: got %q, %v, want %d", finding, got, err, want)
+		}
+	}
+}

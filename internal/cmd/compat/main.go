@@ -1,0 +1,54 @@
+// Command compat guards what was released. Run it in the root of the module:
+//
+//	compat api                          fail on incompatible changes of the Go API
+//	compat lint STATICCHECK...          run gofmt and this command on the files that are new
+//	compat record RELEASE DIR [PKG...]  describe the Go API of the source in DIR
+//
+// It reads only the descriptions in the folder released, so it needs no Git history.
+package main
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+)
+
+const released = "internal/cmd/compat/released"
+
+func main() {
+	problems, err := run(os.Args[1:])
+	for _, p := range problems {
+		fmt.Println(p)
+	}
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "compat:", err)
+	}
+	if err != nil || len(problems) > 0 {
+		os.Exit(1)
+	}
+}
+
+func run(args []string) (problems []string, err error) {
+	switch {
+	case len(args) == 1 && args[0] == "api":
+		return incompatible(".", released)
+	case len(args) > 1 && args[0] == "lint":
+		return lint(".", filepath.Join(released, "files.txt"), args[1:])
+	case len(args) > 2 && args[0] == "record":
+		return nil, record(args[2], filepath.Join(released, args[1]+apiSuffix), args[3:]...)
+	}
+	return nil, errors.New("expected api, lint STATICCHECK... or record RELEASE DIR [PKG...]")
+}
+
+// readLines returns the lines of a file that are neither blank nor comments.
+func readLines(name string) (lines []string, err error) {
+	text, err := os.ReadFile(name)
+	for line := range strings.Lines(string(text)) {
+		if line = strings.TrimSpace(line); line != "" && line[0] != '#' {
+			lines = append(lines, line)
+		}
+	}
+	return lines, err
+}
