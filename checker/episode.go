@@ -35,7 +35,7 @@ type Episode struct {
 	// A read may count both as stale and as contradictory.
 	StaleReads         int `json:"stale_reads"`
 	ContradictoryReads int `json:"contradictory_reads"`
-	// FromMS is when the first of the reads was invoked and ToMS when the last one returned,
+	// FromMS and ToMS are when the first and the last of the reads returned,
 	// and StalenessMS how old the oldest answer was. They are absent without times.
 	FromMS         *float64 `json:"from_ms,omitempty"`
 	ToMS           *float64 `json:"to_ms,omitempty"`
@@ -165,8 +165,8 @@ func (c *check) periods(reads []wrongRead) []*period {
 		p := open[from]
 		if p == nil || !p.continuedBy(min(missed.Return, read.Call), outdated, lost, hit) {
 			p = &period{
-				Episode: Episode{Node: node, Path: path, FirstEvent: int(read.Invoked)},
-				from:    read.Call, to: read.Return, lag: -1, outdated: outdated, reign: lost, hit: hit,
+				Episode: Episode{Node: node, Path: path, FirstEvent: int(read.Completed)},
+				from:    read.Return, to: read.Return, lag: -1, outdated: outdated, reign: lost, hit: hit,
 			}
 			open[from], periods = p, append(periods, p)
 		}
@@ -199,6 +199,7 @@ func (p *period) add(r wrongRead, read *histories.Operation) {
 	if r.contradictory {
 		p.ContradictoryReads++
 	}
+	p.from, p.FirstEvent = min(p.from, read.Return), min(p.FirstEvent, int(read.Completed))
 	p.to, p.LastEvent = max(p.to, read.Return), max(p.LastEvent, int(read.Completed))
 	p.lag, p.VersionsBehind = max(p.lag, r.lag), max(p.VersionsBehind, int(r.behind))
 }

@@ -82,7 +82,11 @@ func beginData(ctx context.Context, r *recording) (work, error) {
 	if err != nil {
 		return nil, err
 	}
-	c.working, c.last = data.NewClients, data.NewFinalClients
+	leaders := &partitionLeaders{note: r.rec.Note, now: r.now, last: map[histories.Value]produced{}}
+	c.working = func(o leadership.Options, record func() leadership.Recording) ([]protocol.Client, error) {
+		return data.NewClients(o, func() leadership.Recording { return &producer{Recording: record(), leaders: leaders} })
+	}
+	c.last = data.NewFinalClients
 	return producing{c}, nil
 }
 

@@ -83,7 +83,9 @@ func unsettle(v *checker.Verdict, why string) {
 	}
 	v.StrongestHeld = []checker.Level{}
 	if v.Kept == checker.Holds {
-		v.Kept, v.Verdict, v.Reason = checker.Undecided, checker.ClassUndecided, why
+		if v.Kept, v.Reason = checker.Undecided, why; v.Verdict != checker.ClassDivergent { // a divergence stays proven
+			v.Verdict = checker.ClassUndecided
+		}
 	}
 	for _, path := range v.Paths {
 		unsettle(path, why)

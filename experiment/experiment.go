@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/toys"
@@ -48,6 +49,13 @@ type Experiment struct {
 	Store, Name string
 	// CheckTimeout limits the check that follows; 0 means the checker's default.
 	CheckTimeout time.Duration
+	// Engine decides linearizability in that check; empty means auto.
+	Engine checker.Engine
+
+	// DeposeWithin makes a fault that is aimed at the leader last until a successor has
+	// acknowledged writes, but no longer than this. If it is 0, it has a default unless
+	// FaultFor is set.
+	DeposeWithin time.Duration
 }
 
 // noTrouble is the Trouble of a simulated run in which nothing breaks.
@@ -127,7 +135,9 @@ func (x *Experiment) faultSettings(d systems.Description) []systems.Setting {
 		{Name: "fault-every", To: &x.FaultEvery, Places: ours, Beside: "faults", Unsaid: true,
 			Usage: "interval between faults (default: twice the time of a fault and of recovery)"},
 		{Name: "fault-for", To: &x.FaultFor, Places: ours, Beside: "faults", Unsaid: true,
-			Usage: "how long a fault lasts (default: longer than the timeouts of the nodes, usually " + d.Usual.FaultFor.String() + ")"},
+			Usage: "how long a fault lasts (default: usually " + d.Usual.FaultFor.String() + ", and for the leader until a successor has acknowledged writes)"},
+		{Name: "depose-within", To: &x.DeposeWithin, Places: ours, Beside: "faults", Unsaid: true,
+			Usage: "how long a fault aimed at the leader waits at most for a successor (default: " + deposeLimit(d.Usual).String() + ", or not at all with --fault-for)"},
 		{Name: "delay", To: &x.Delay, Places: ours, Beside: "faults", Usage: "delay of a slow link"},
 	}
 	if !slices.Contains(d.Places, systems.Simulator) {

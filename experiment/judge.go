@@ -76,8 +76,9 @@ func JudgeHistory(ctx context.Context, info *runs.Info, h *histories.History, lo
 	if info.Deployment == string(systems.Connected) && info.Model == "leadership" {
 		v.Warnings = append(v.Warnings, connectAbout)
 	}
-	v.Warnings = append(v.Warnings, info.Warnings...)
-	for _, why := range doubts(info, h) {
+	v.Tested = checker.NewTested(h)
+	v.Warnings = append(append(v.Warnings, info.Warnings...), undeposed(v.Tested)...)
+	for _, why := range append(doubts(info, h), untested(info, v.Tested)...) {
 		v.Warnings = append(v.Warnings, why)
 		unsettle(v, why)
 	}

@@ -15,7 +15,7 @@ type observed struct {
 	counts func() workloads.Counts
 
 	mu     sync.Mutex
-	struck map[string]bool // kinds of faults
+	events []histories.Event // of the nemesis
 	// Operations and time while nothing was broken: the effect of a fault on the
 	// rate is what the experiment measures.
 	since time.Time // zero while something is broken
@@ -25,17 +25,14 @@ type observed struct {
 }
 
 func newObserved(counts func() workloads.Counts) *observed {
-	return &observed{counts: counts, struck: map[string]bool{}, since: time.Now(), first: counts()}
+	return &observed{counts: counts, since: time.Now(), first: counts()}
 }
 
-// event records an event of the nemesis. A fault that could not begin has an error,
-// and ends the run.
+// event records an event of the nemesis.
 func (o *observed) event(e histories.Event) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if name, ok := strings.CutPrefix(e.F, "start-"); ok && e.Error == "" {
-		o.struck[name] = true
-	}
+	o.events = append(o.events, e)
 }
 
 // fault records that something is broken, or with "" that it is healed.
@@ -70,9 +67,10 @@ const (
 func (o *observed) missed(p *plan) (missed []string) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
+	struck := histories.FaultSpans(o.events)
 	for asked := range strings.SplitSeq(p.Faults, ",") {
-		if asked = strings.TrimSpace(asked); asked != "" && asked != "none" && !o.did(asked) {
-			missed = append(missed, fmt.Sprintf("the fault %s was never injected: in %v there was time for only %d; use a longer --time", asked, p.Load, len(p.windows)))
+		if asked = strings.TrimSpace(asked); asked != "" && asked != "none" && !did(struck, asked) {
+			missed = append(missed, fmt.Sprintf("the fault %s was never injected: in %v there was time for only %d; use a longer --time", asked, p.Load, len(struck)))
 		}
 	}
 	c := o.counts()
@@ -91,9 +89,9 @@ func (o *observed) missed(p *plan) (missed []string) {
 
 // did reports whether a fault with this name, or of a kind that begins with it, was in
 // force.
-func (o *observed) did(asked string) bool {
-	for name := range o.struck {
-		if name == asked || strings.HasPrefix(name, asked+"-") {
+func did(struck []histories.FaultSpan, asked string) bool {
+	for _, f := range struck {
+		if f.Name == asked || strings.HasPrefix(f.Name, asked+"-") {
 			return true
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/nemesis"
@@ -40,7 +41,7 @@ func (x Experiment) Check() error {
 func (x Experiment) plan() (*plan, error) {
 	p := &plan{Experiment: x}
 	for _, check := range []func() error{
-		p.findOffer, p.checkTimes, func() error { return p.System.Check(p.Place) },
+		p.findOffer, p.checkTimes, p.checkEngine, func() error { return p.System.Check(p.Place) },
 		func() error { return workloadNamed(p.Workload).check(p) }, p.checkStop, p.schedule,
 	} {
 		if err := check(); err != nil {
@@ -83,6 +84,18 @@ func (p *plan) checkTimes() error {
 	return nil
 }
 
+// checkEngine refuses an engine that could not check the run.
+func (p *plan) checkEngine() error {
+	engines := checker.Engines()
+	if m, _ := checker.ParseModel(p.offer.Model); m == checker.ListAppend || m == checker.Log || m == checker.MessageQueue {
+		engines = []checker.Engine{checker.EngineAuto, checker.EngineFast}
+	}
+	if p.Engine != "" && !slices.Contains(engines, p.Engine) {
+		return fmt.Errorf("--engine %s: expected %s for the workload %s", p.Engine, systems.Either(engines), p.Workload)
+	}
+	return nil
+}
+
 // checkStop refuses to wait for a violation if there is no promise to break.
 func (p *plan) checkStop() error {
 	if p.StopOnViolation && !slices.ContainsFunc(p.paths, func(path systems.Path) bool { return path.Promise != string(checker.None) }) {
@@ -104,6 +117,12 @@ func (p *plan) schedule() error {
 		return p.findTrouble()
 	}
 	usual := p.System.Describe().Usual
+	if p.DeposeWithin < 0 {
+		return fmt.Errorf("--depose-within %v: expected a positive duration", p.DeposeWithin)
+	}
+	if p.FaultFor == 0 {
+		p.DeposeWithin = cmp.Or(p.DeposeWithin, deposeLimit(usual))
+	}
 	p.FaultFor, p.Healthy = cmp.Or(p.FaultFor, usual.FaultFor), cmp.Or(p.Healthy, usual.Healthy)
 	p.FaultEvery = cmp.Or(p.FaultEvery, max(2*p.FaultFor, p.FaultFor+2*p.Healthy))
 	faults, err := p.faults()
@@ -114,6 +133,27 @@ func (p *plan) schedule() error {
 	p.windows, err = s.Windows(faults, workloads.Rand(uint64(p.Seed), "fault times"))
 	return err
 }
+
+// FitLoad lengthens Load until each requested fault has room once, if the system takes long to
+// replace its leader.
+func (x *Experiment) FitLoad() {
+	p, err := x.plan()
+	takeover := x.System.Describe().Usual.Takeover
+	if err != nil || takeover == 0 || p.DeposeWithin == 0 {
+		return
+	}
+	faults, _ := p.faults() // the plan has checked them
+	var need time.Duration
+	for _, f := range faults {
+		if need += p.FaultEvery; strings.HasSuffix(f.Name(), "-leader") {
+			need += takeover - p.FaultFor
+		}
+	}
+	x.Load = max(x.Load, need)
+}
+
+// deposeLimit returns the default of DeposeWithin.
+func deposeLimit(usual systems.Usual) time.Duration { return max(20*time.Second, 2*usual.FaultFor) }
 
 // faults returns the faults that are asked for. A word that stands for several means
 // those that are possible in the place.

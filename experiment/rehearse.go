@@ -24,6 +24,9 @@ func (x Experiment) Rehearse(ctx context.Context, nodes []string, w io.Writer) e
 			d.What = window.Fault.Name() + ": " + err.Error()
 		}
 		fmt.Fprintf(w, "%v to %v: %s\n", window.Start.Round(1e6), window.End.Round(1e6), d.What)
+		if d.Deposes && p.DeposeWithin > 0 {
+			fmt.Fprintf(w, "  and until a successor has acknowledged writes, for at most %v\n", p.DeposeWithin)
+		}
 		for _, command := range d.Commands {
 			fmt.Fprintf(w, "  %s\n", command)
 		}

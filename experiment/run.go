@@ -82,7 +82,10 @@ func Run(ctx context.Context, x Experiment, w Watch) (r Result, err error) {
 	if err = errors.Join(err, r.Run.End(outcome, err)); err != nil {
 		return r, fmt.Errorf("%w\n(partial results are in %s)", err, r.Run.Dir)
 	}
-	r.Verdict, err = Judge(ctx, r.Run, checker.Options{Timeout: p.CheckTimeout})
+	r.Verdict, err = Judge(ctx, r.Run, checker.Options{Timeout: p.CheckTimeout, Engine: p.Engine})
+	if err == nil && ctx.Err() == nil && p.Engine != "" && p.Engine != checker.EngineAuto {
+		err = keep(r.Run, r.Verdict) // Judge takes it for a second opinion
+	}
 	return r, err
 }
 
@@ -200,6 +203,7 @@ func (r *recording) load(ctx context.Context, w work) (missed []string, err erro
 	seen := newObserved(w.Counts)
 	n := &nemesis.Nemesis{
 		Cluster: r.running, Windows: r.windows, Healthy: r.Healthy, Rand: workloads.Rand(uint64(r.Seed), "fault targets"),
+		Succession: r.succession(),
 		Note: func(e histories.Event) {
 			seen.event(e)
 			r.rec.Note(e)
@@ -216,6 +220,7 @@ func (r *recording) load(ctx context.Context, w work) (missed []string, err erro
 		broken error
 		done   = make(chan struct{})
 	)
+	wait.Go(func() { r.followLeaders(breaking) })
 	wait.Go(func() { broken = n.Run(breaking) })
 	wait.Go(func() { r.follow(done, w, cancel) })
 	start := time.Now()

@@ -49,6 +49,11 @@ type Disruption struct {
 	Commands []string
 	// Healing is how long End may take, 0 for the usual limit.
 	Healing time.Duration
+	// Deposes is true if the first target is the leader, and is meant to lose that role.
+	Deposes bool
+	// NoEffect, if not nil, is called before End. It says why the disruption has changed
+	// nothing, or returns "".
+	NoEffect func() string
 }
 
 // ErrLeftBroken is returned by End if nothing else may be disrupted afterwards.

@@ -21,7 +21,9 @@ func aimed(verb string, available func(systems.Shape) error, strike func(c syste
 			if err != nil {
 				return Disruption{}, err
 			}
-			return strike(c, node, "leader "+node), nil
+			d := strike(c, node, "leader "+node)
+			d.Deposes = verb != "lose-peers" // which leaves the leader its role
+			return d, nil
 		}},
 		{verb + "-node", available, func(_ context.Context, c systems.Cluster, rng *rand.Rand) (Disruption, error) {
 			node := anyNode(c, rng)

@@ -34,16 +34,36 @@ func onLinks(c systems.Cluster, links []link, targets []string, what string, do 
 		}
 		return errors.Join(errs...)
 	}
+	var before int64
 	return Disruption{
 		Targets: targets,
 		What:    what,
+		NoEffect: func() string {
+			if n, known := held(c, links); known && n == before {
+				return "no traffic used the links"
+			}
+			return ""
+		},
 		Begin: func(context.Context) error {
+			before, _ = held(c, links)
 			return each(func(l link) error { return do(c.Links(), l.from, l.to) })
 		},
 		End: func(context.Context) error {
 			return each(func(l link) error { return c.Links().Heal(l.from, l.to) })
 		},
 	}
+}
+
+// held returns how often links have held something back, if they count that.
+func held(c systems.Cluster, links []link) (n int64, known bool) {
+	counting, known := c.Links().(interface{ Held(from, to string) int64 })
+	if !known {
+		return 0, false
+	}
+	for _, l := range links {
+		n += counting.Held(l.from, l.to)
+	}
+	return n, true
 }
 
 // Between returns a disruption of the links from some nodes to others, and back if both

@@ -30,6 +30,8 @@ type Nemesis struct {
 	Note func(histories.Event)
 	// Watch, if not nil, is called with what is in force; "" if nothing is.
 	Watch func(what string)
+	// Succession, if not nil, prolongs the faults that are aimed at the leader.
+	Succession *Succession
 }
 
 // Run carries out the windows, counted from now, and returns once everything is healed.
@@ -49,7 +51,11 @@ func (n *Nemesis) Run(ctx context.Context) error {
 		if !sleepUntil(ctx, due) {
 			break
 		}
-		if err := n.disrupt(ctx, w); err != nil {
+		err := n.disrupt(ctx, start, w)
+		if errors.Is(err, errNoTime) {
+			continue
+		}
+		if err != nil {
 			errs = append(errs, fmt.Errorf("%s: %w", w.Fault.Name(), err))
 			if errors.Is(err, ErrLeftBroken) {
 				break
@@ -60,28 +66,40 @@ func (n *Nemesis) Run(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// disrupt carries out one window.
-func (n *Nemesis) disrupt(ctx context.Context, w Window) error {
+// errNoTime reports a fault that was left out, because it could not have deposed the leader in time.
+var errNoTime = errors.New("no time is left")
+
+// disrupt carries out one window, which is counted from start.
+func (n *Nemesis) disrupt(ctx context.Context, start time.Time, w Window) error {
 	d, err := w.Fault.Plan(ctx, n.Cluster, n.Rand)
 	if err != nil {
 		if ctx.Err() != nil {
 			return nil // cancelled while looking for a target: nothing was done
 		}
-		n.note("start-"+w.Fault.Name(), Disruption{What: "no target found"}, err)
+		n.Note(Disruption{What: "no target found"}.Event("start-"+w.Fault.Name(), err))
 		return err
 	}
-	n.note("start-"+w.Fault.Name(), d, nil)
-	n.watch(d.What)
-	begun := d.Begin(ctx)
-	n.note("start-"+w.Fault.Name(), d, begun)
-	if begun == nil {
-		sleepUntil(ctx, time.Now().Add(w.End-w.Start))
+	prolonged := d.Deposes && n.Succession != nil && len(d.Targets) > 0
+	if prolonged && !n.Succession.fits(w.Fault.Name(), start) {
+		return errNoTime
 	}
-	n.note("stop-"+w.Fault.Name(), d, nil)
+	f := d.recorded(w.Fault.Name())
+	begun := f.Begin(n.Note, func() error {
+		n.watch(d.What)
+		return d.Begin(ctx)
+	})
+	if end := time.Now().Add(w.End - w.Start); begun == nil {
+		if prolonged {
+			n.Succession.await(ctx, start, f.Name, d.Targets[0])
+		}
+		sleepUntil(ctx, end)
+		if d.NoEffect != nil {
+			f.NoEffect = d.NoEffect()
+		}
+	}
 	healing, cancel := context.WithTimeout(context.WithoutCancel(ctx), cmp.Or(d.Healing, healTime))
 	defer cancel()
-	ended := d.End(healing)
-	n.note("stop-"+w.Fault.Name(), d, ended)
+	ended := f.End(n.Note, func() error { return d.End(healing) })
 	if ended == nil {
 		n.watch("")
 	}
@@ -94,27 +112,13 @@ func (n *Nemesis) watch(what string) {
 	}
 }
 
-// note records one of the events that the package's documentation describes.
-func (n *Nemesis) note(f string, d Disruption, err error) { n.Note(d.Event(f, err)) }
+// recorded returns the disruption as a history records it.
+func (d Disruption) recorded(name string) histories.Fault {
+	return histories.Fault{Name: name, Targets: d.Targets, What: d.What, Deposes: d.Deposes}
+}
 
 // Event returns the event that records one moment of a disruption in a history.
-func (d Disruption) Event(f string, err error) histories.Event {
-	targets := make([]histories.Value, len(d.Targets))
-	for i, t := range d.Targets {
-		targets[i] = histories.String(t)
-	}
-	e := histories.Event{
-		Process: histories.Nemesis,
-		Type:    histories.Info,
-		F:       f,
-		Value:   histories.List(targets...),
-		Extra:   []histories.Field{{Name: "what", Value: histories.String(d.What)}},
-	}
-	if err != nil {
-		e.Error = err.Error()
-	}
-	return e
-}
+func (d Disruption) Event(f string, err error) histories.Event { return d.recorded("").Event(f, err) }
 
 // sleepUntil waits for t and reports whether it came before ctx was done.
 func sleepUntil(ctx context.Context, t time.Time) bool {

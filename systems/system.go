@@ -100,4 +100,6 @@ type Usual struct {
 	FaultFor, Healthy time.Duration
 	// AnySeed makes each experiment draw its own seed.
 	AnySeed bool
+	// Takeover is how long it takes to replace a leader, if that is much longer than FaultFor.
+	Takeover time.Duration
 }

@@ -84,7 +84,7 @@ cluster committed is known only from its answers to clients.`,
 			}),
 		Usual: systems.Usual{
 			Clients: 20, Load: 20 * time.Second, Settle: 12 * time.Second,
-			Faults: "kill,pause,cut", FaultFor: 2 * time.Second, Healthy: time.Second,
+			Faults: "kill,pause,cut", FaultFor: 2 * time.Second, Healthy: time.Second, Takeover: 2 * t.Cluster.WithDefaults().SessionTimeout,
 		},
 	}
 }

@@ -68,6 +68,7 @@ func (t Trial) Run(ctx context.Context) (*Outcome, error) {
 	if err != nil {
 		return nil, err
 	}
+	k.recordControllers()
 	heal := t.Warmup + t.Load
 	o := &Outcome{Simulated: heal + t.Settle + 2*time.Second}
 	if err := t.addClients(k, heal); err != nil {
@@ -87,6 +88,8 @@ func (t Trial) Run(ctx context.Context) (*Outcome, error) {
 	if o.Events = k.History(); t.Workload != Data {
 		// Only clients write values, but the system itself also changes leaders.
 		o.Events = leadership.Merge(o.Events, o.Truth)
+	} else {
+		o.Events = withPartitionLeaders(o.Events, o.Truth)
 	}
 	if o.Verdict, err = judge(ctx, o.Events, t.Options()); err != nil {
 		return nil, fmt.Errorf("%s, seed %d: %w", t.System, t.Seed, err)

@@ -24,8 +24,8 @@ type progress struct {
 	current string // the fault in force
 	open    int    // number of lines to overwrite; the last has no line end yet
 
-	// When the last line about the load was written, and how many operations were
-	// complete then.
+	// When the last line about the load was written, and how many operations had
+	// succeeded then.
 	last      time.Duration
 	completed int64
 }
@@ -83,10 +83,13 @@ func (p *progress) load(elapsed, length time.Duration, c workloads.Counts) {
 	if !p.terminal && elapsed-p.last < plainEvery*time.Second-time.Second/2 {
 		return
 	}
-	rate := float64(c.Completed()-p.completed) / (elapsed - p.last).Seconds()
-	p.last, p.completed = elapsed, c.Completed()
+	rate := float64(c.OK-p.completed) / (elapsed - p.last).Seconds()
+	p.last, p.completed = elapsed, c.OK
 	var b strings.Builder
 	fmt.Fprintf(&b, "%3.0fs of %.0fs  %4.0f ops/s", elapsed.Seconds(), length.Seconds(), rate)
+	if n := c.Failed + c.Unknown; n > 0 {
+		fmt.Fprintf(&b, "  %d unsuccessful", n)
+	}
 	if c.Paths != nil {
 		fmt.Fprintf(&b, "  %d stale or contradictory reads", c.Stale())
 	}

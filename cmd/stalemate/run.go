@@ -152,6 +152,9 @@ func newRunOf(x *experiment.Experiment) *cobra.Command {
 		Use: d.Name, Short: d.About, Long: cmp.Or(d.Long, d.About+".") + readPaths(d.Workloads[0].Paths, x.Keys), Example: d.Example,
 		Args: arguments(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error {
+			if !c.Flags().Changed("time") {
+				x.FitLoad()
+			}
 			r, err := conduct(c.Context(), newProgress(c.ErrOrStderr()), *x)
 			return announce(c, r, err, asJSON)
 		},
@@ -161,6 +164,7 @@ func newRunOf(x *experiment.Experiment) *cobra.Command {
 	f.StringVar(&x.Store, "store", x.Store, "folder in which runs are kept")
 	f.StringVar(&x.Name, "name", "", "name of the run and its folder in the store (default: made from the system and its settings)")
 	f.DurationVar(&x.CheckTimeout, "timeout", 0, "time limit of the check after the run (default 5m)")
+	f.StringVar((*string)(&x.Engine), "engine", "auto", "search engine for linearizability: auto, fast, windowed or porcupine")
 	f.BoolVar(&asJSON, "json", false, "print the verdict as JSON")
 	return c
 }

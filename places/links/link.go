@@ -18,7 +18,8 @@ func (c *condition) whole() bool { return !c.cut && c.delay == 0 }
 
 // link is one direction between two nodes, shared by all their connections.
 type link struct {
-	now atomic.Pointer[condition]
+	now  atomic.Pointer[condition]
+	held atomic.Int64 // see Mesh.Held
 
 	mu sync.Mutex // held while it changes
 }

@@ -156,6 +156,14 @@ func (m *Mesh) Heal(from, to string) error {
 	return m.change(from, to, func(c *condition) { c.cut, c.delay = false, 0 })
 }
 
+// Held returns how often from has sent something to to while their link was cut or slow.
+func (m *Mesh) Held(from, to string) int64 {
+	if l, err := m.link(from, to); err == nil {
+		return l.held.Load()
+	}
+	return 0
+}
+
 func (m *Mesh) change(from, to string, f func(*condition)) error {
 	l, err := m.link(from, to)
 	if err != nil {

@@ -118,6 +118,9 @@ func (s *stream) forward(b []byte) bool {
 // push queues c for the writer, and waits for room. It returns false if the mesh was
 // closed.
 func (s *stream) push(c chunk) bool {
+	if len(c.bytes) > 0 && !s.link.condition().whole() {
+		s.link.held.Add(1)
+	}
 	for {
 		if s.isGone() && !c.last {
 			return true // no one is left to receive it

@@ -268,36 +268,6 @@ func (c *Cluster) awaitAnswer(ctx context.Context, id protocol.ID) error {
 
 // Leader returns the node that is the active controller.
 func (c *Cluster) Leader(ctx context.Context) (string, error) {
-	ctx, cancel := context.WithTimeout(ctx, 2*askTimeout)
-	defer cancel()
-	if c.options.Mode == ZooKeeper {
-		var last error
-		for _, id := range c.options.BrokerIDs() {
-			if c.Members[string(id)].Asleep() != nil {
-				continue
-			}
-			a, err := c.knows(ctx, id)
-			if err == nil && controllerOf(a) != "" {
-				return controllerOf(a), nil
-			}
-			last = err
-		}
-		return "", fmt.Errorf("no broker names a controller: %w", last)
-	}
-	q := kmsg.NewPtrDescribeQuorumRequest()
-	t := kmsg.NewDescribeQuorumRequestTopic()
-	t.Topic, t.Partitions = "__cluster_metadata", []kmsg.DescribeQuorumRequestTopicPartition{{Partition: 0}}
-	q.Topics = append(q.Topics, t)
-	r, err := c.request(ctx, q)
-	if err != nil {
-		return "", err
-	}
-	for _, t := range r.(*kmsg.DescribeQuorumResponse).Topics {
-		for _, p := range t.Partitions {
-			if p.ErrorCode == 0 && p.LeaderID > 3000 {
-				return fmt.Sprintf("c%d", p.LeaderID-3000), nil
-			}
-		}
-	}
-	return "", errors.New("no quorum names a leader")
+	leader, _, err := c.Reign(ctx)
+	return leader, err
 }

@@ -23,7 +23,9 @@ func (k *System) OwnFaults() []nemesis.Fault {
 		usual, _ := nemesis.Parse(f.usual, nemesis.Settings{})
 		available := func(s systems.Shape) error { return usual[0].Available(s) }
 		all = append(all, nemesis.New(f.name, available, func(ctx context.Context, c systems.Cluster, rng *rand.Rand) (nemesis.Disruption, error) {
-			return usual[0].Plan(ctx, busiest{c.(*Cluster)}, rng)
+			d, err := usual[0].Plan(ctx, busiest{c.(*Cluster)}, rng)
+			d.Deposes = false // the controller stays
+			return d, err
 		}))
 	}
 	return append(all, nemesis.New("broker-behind", func(s systems.Shape) error {

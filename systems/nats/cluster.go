@@ -199,13 +199,26 @@ func (c *cluster) Leader(ctx context.Context) (string, error) {
 	if c.keys == nil {
 		return "", errors.New("the bucket does not exist yet, so it has no leader")
 	}
-	errs := []error{errors.New("no server knows the leader of the bucket")}
-	for _, name := range c.Nodes() {
-		leader, err := c.keys.leader(ctx, name)
-		if err == nil && leader != "" {
-			return leader, nil
+	type answer struct {
+		leader string
+		err    error
+	}
+	nodes := c.Nodes()
+	answers := make(chan answer, len(nodes))
+	for _, name := range nodes {
+		go func() {
+			leader, err := c.keys.leader(ctx, name)
+			answers <- answer{leader, err}
+		}()
+	}
+	// A leader that is cut off names itself for a while, so a majority has to agree.
+	votes, errs := map[string]int{}, []error{errors.New("no majority of servers knows the leader of the bucket")}
+	for range nodes {
+		a := <-answers
+		if votes[a.leader]++; a.leader != "" && votes[a.leader] > len(nodes)/2 {
+			return a.leader, nil
 		}
-		errs = append(errs, err)
+		errs = append(errs, a.err)
 	}
 	return "", errors.Join(errs...)
 }

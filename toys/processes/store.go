@@ -9,7 +9,6 @@ import (
 	"github.com/stalemate-io/stalemate/systems/clock"
 	"github.com/stalemate-io/stalemate/systems/zookeeper"
 	"github.com/stalemate-io/stalemate/toys/node"
-	"github.com/stalemate-io/stalemate/toys/push"
 )
 
 // storeIn returns the folder of the ensemble of a cluster in dir.
@@ -43,13 +42,9 @@ func (c *Cluster) Active() (node.ID, error) {
 	if err != nil {
 		return "", err
 	}
-	elected := push.TraceElected
-	if c.store == nil {
-		elected = "active"
-	}
 	active, epoch := node.ID(""), int32(-1)
 	for i := range trace {
-		if e := &trace[i]; e.What == elected && e.Epoch >= epoch {
+		if e := &trace[i]; isElection(e) && e.Epoch >= epoch {
 			active, epoch = e.Node, e.Epoch
 		}
 	}

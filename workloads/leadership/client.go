@@ -192,6 +192,9 @@ func (c *client) drawMove(p protocol.Partition) Op {
 	return op
 }
 
+// Accepted is the error recorded for a request that succeeded without naming its result.
+const Accepted = "accepted; the changes it led to are the system's"
+
 func (c *client) move(op Op, then func()) {
 	target := op.Brokers[0]
 	var request protocol.Message = &protocol.ElectLeadersRequest{Partition: op.Partition, Target: target}
@@ -211,7 +214,7 @@ func (c *client) move(op Op, then func()) {
 		case a.Error == protocol.None && (op.Do == Reassign || a.LeaderEpoch < 0):
 			// Its answer may report any of the several changes that it causes or, like
 			// Kafka's own, none of them. The truth contains each of them.
-			c.Fail("accepted; the changes it led to are the system's")
+			c.Fail(Accepted)
 		case a.Error == protocol.None:
 			c.OK(histories.Event{Value: Value(a.Leader, a.LeaderEpoch), Version: histories.At(int64(a.LeaderEpoch))})
 		case a.Error == protocol.RequestTimedOut:

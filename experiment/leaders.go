@@ -1,0 +1,138 @@
+package experiment
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/systems/clock"
+)
+
+// How often each node is asked whether it leads, how often a cluster is asked for its leader,
+// and how often either is asked if somebody else runs it.
+const (
+	claimEvery   = 100 * time.Millisecond
+	reignEvery   = 200 * time.Millisecond
+	foreignEvery = time.Second
+	askLimit     = 2 * time.Second
+)
+
+// leaders turns the answers of a cluster into events that say who led when.
+type leaders struct {
+	note func(histories.Event)
+	now  func() int64 // the history's time
+
+	mu      sync.Mutex
+	leader  string
+	epoch   int64
+	leading map[string]bool // the nodes that have not resigned
+}
+
+// followLeaders records who leads until ctx is over. It decides nothing, so errors only leave
+// gaps.
+func (r *recording) followLeaders(ctx context.Context) {
+	if r.System.Shape(r.Place).Leaderless {
+		return
+	}
+	l := &leaders{note: r.rec.Note, now: r.now, leading: map[string]bool{}}
+	var least time.Duration
+	if r.Place == systems.Connected {
+		least = foreignEvery
+	}
+	c, ok := r.running.(systems.Claiming)
+	if !ok {
+		poll(ctx, max(reignEvery, least), l.clusterAsker(r.running))
+		return
+	}
+	var wait sync.WaitGroup
+	for _, node := range r.running.Nodes() {
+		wait.Go(func() { poll(ctx, max(claimEvery, least), l.nodeAsker(c, node)) })
+	}
+	wait.Wait()
+}
+
+// now returns the time of the history.
+func (r *recording) now() int64 { return int64(clock.Now() - r.start.Mono) }
+
+// poll calls ask until ctx is over, or until asking is of no use.
+func poll(ctx context.Context, every time.Duration, ask func(context.Context) error) {
+	ticker := time.NewTicker(every)
+	defer ticker.Stop()
+	for ctx.Err() == nil {
+		limited, cancel := context.WithTimeout(ctx, askLimit)
+		err := ask(limited)
+		cancel()
+		if denied := new(*systems.DeniedError); errors.Is(err, errors.ErrUnsupported) || errors.As(err, denied) {
+			return
+		}
+		select {
+		case <-ticker.C:
+		case <-ctx.Done():
+		}
+	}
+}
+
+// nodeAsker returns a function that asks a node once whether it leads. A change happened after
+// the last question to which the node gave its old answer.
+func (l *leaders) nodeAsker(c systems.Claiming, node string) func(context.Context) error {
+	var unchanged int64
+	return func(ctx context.Context) error {
+		asked := l.now()
+		epoch, leads, err := c.Claim(ctx, node)
+		switch {
+		case err != nil:
+			return err
+		case leads:
+			l.leads(node, histories.At(epoch), unchanged)
+		default:
+			l.follows(node, unchanged)
+		}
+		unchanged = asked
+		return nil
+	}
+}
+
+// clusterAsker is like nodeAsker for a cluster that only names its leader.
+func (l *leaders) clusterAsker(c systems.Cluster) func(context.Context) error {
+	var unchanged int64
+	return func(ctx context.Context) error {
+		asked := l.now()
+		node, epoch, err := reign(ctx, c)
+		if err == nil {
+			l.leads(node, epoch, unchanged)
+			unchanged = asked
+		}
+		return err
+	}
+}
+
+func reign(ctx context.Context, c systems.Cluster) (string, histories.Version, error) {
+	if r, ok := c.(systems.Reigning); ok {
+		node, epoch, err := r.Reign(ctx)
+		return node, histories.At(epoch), err
+	}
+	node, err := c.Leader(ctx)
+	return node, histories.Version{}, err
+}
+
+// leads records a new term. The claim of a deposed leader is none: its epoch is old.
+func (l *leaders) leads(node string, epoch histories.Version, earliest int64) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if n, known := epoch.Get(); l.leader == "" || known && n > l.epoch || !known && node != l.leader {
+		l.leader, l.epoch, l.leading[node] = node, n, true
+		l.note(histories.Leads(node, epoch, earliest))
+	}
+}
+
+func (l *leaders) follows(node string, earliest int64) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.leading[node] {
+		delete(l.leading, node)
+		l.note(histories.Resigns(node, earliest))
+	}
+}

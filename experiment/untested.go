@@ -1,0 +1,62 @@
+package experiment
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/runs"
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// Writes have not resumed if at least stalledAttempts failed in a row at the end, and no fault
+// was in force for recoveryMS of that time, or for shortRecoveryMS if they failed for most of the
+// run. Less than that may be an ordinary recovery that the end of the run cut short.
+const (
+	stalledAttempts = 3
+	recoveryMS      = 5000
+	shortRecoveryMS = 2000
+)
+
+// untested returns the reasons why a run could not have shown what it was asked to test, each with
+// its remedy.
+func untested(info *runs.Info, t *checker.Tested) (why []string) {
+	if s := t.Stalled; s != nil && s.Attempts >= stalledAttempts && (s.HealthyMS >= recoveryMS || s.HealthyMS >= shortRecoveryMS && s.FromMS < s.ToMS/2) {
+		why = append(why, fmt.Sprintf("writes never resumed: none of %d succeeded from %.1f s to %.1f s, although no fault was in force for %.1f s of that time; "+
+			"let writers reach every node that may lead, or look in the nodes' logs for why they did not recover", s.Attempts, s.FromMS/1000, s.ToMS/1000, s.HealthyMS/1000))
+	}
+	setting := "faults"
+	if info.Deployment == string(systems.Simulator) {
+		setting = "trouble"
+	}
+	switch asked := info.Settings[setting]; {
+	case asked == "" || asked == "none" || slices.ContainsFunc(t.Faults, func(f checker.TestedFault) bool { return f.TookEffect }):
+	case len(t.Faults) > 0:
+		why = append(why, "no fault took effect: "+t.Faults[0].Why+"; choose other faults, or make the nodes reach each other only at the addresses that stalemate gives them")
+	case info.Outcome == runs.Finished:
+		why = append(why, fmt.Sprintf("no fault was injected, although --%s %s was requested; use a longer --time", setting, asked))
+	case info.Outcome != runs.Broken:
+		why = append(why, "the run was stopped before its first fault; let it run for longer")
+	}
+	return why
+}
+
+// undeposed returns a warning if faults were aimed at the leader and none of them deposed it.
+func undeposed(t *checker.Tested) []string {
+	var aimed []string
+	for _, f := range t.Faults {
+		switch {
+		case !f.AimedAtLeader || !f.TookEffect || f.LeaderChanged == nil:
+		case *f.LeaderChanged:
+			return nil
+		case !slices.Contains(aimed, f.Name):
+			aimed = append(aimed, f.Name)
+		}
+	}
+	if len(aimed) == 0 {
+		return nil
+	}
+	return []string{"the leader never changed under " + strings.Join(aimed, " and ") +
+		", so no deposed leader was tested; if the system elects leaders, use a longer --fault-for or --time"}
+}

@@ -1,0 +1,58 @@
+package experiment
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/runs"
+	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/toys"
+)
+
+func TestRunsThatTestedNothing(t *testing.T) {
+	effective, idle := checker.TestedFault{TookEffect: true}, checker.TestedFault{Why: "no traffic"}
+	kept := checker.TestedFault{TookEffect: true, AimedAtLeader: true, LeaderChanged: new(bool)}
+	for _, test := range []struct {
+		name, want string
+		faults     []checker.TestedFault
+		stall      checker.Stall
+	}{
+		{"one fault is enough", "", []checker.TestedFault{idle, effective}, checker.Stall{}},
+		{"no fault", "no fault was injected", nil, checker.Stall{}},
+		{"no effect", "no fault took effect", []checker.TestedFault{idle}, checker.Stall{}},
+		{"no election", "the leader never changed", []checker.TestedFault{kept}, checker.Stall{}},
+		{"a recovery that the end cut short", "", []checker.TestedFault{effective}, checker.Stall{FromMS: 23e3, ToMS: 30e3, HealthyMS: 3e3, Attempts: 99}},
+		{"two failures at a low rate", "", []checker.TestedFault{effective}, checker.Stall{FromMS: 1e3, ToMS: 30e3, HealthyMS: 25e3, Attempts: 2}},
+		{"no recovery", "writes never resumed", []checker.TestedFault{effective}, checker.Stall{FromMS: 20e3, ToMS: 30e3, HealthyMS: 6e3, Attempts: 99}},
+		{"no recovery in a short run", "writes never resumed", []checker.TestedFault{effective}, checker.Stall{FromMS: 2e3, ToMS: 9e3, HealthyMS: 3e3, Attempts: 99}},
+	} {
+		tested := &checker.Tested{Faults: test.faults, Stalled: &test.stall}
+		info := &runs.Info{Outcome: runs.Finished, Settings: map[string]string{"faults": "kill"}}
+		got := strings.Join(append(untested(info, tested), undeposed(tested)...), "; ")
+		if !strings.HasPrefix(got, test.want) || test.want == "" && got != "" {
+			t.Errorf("%s: got %q, want %q", test.name, got, test.want)
+		}
+	}
+}
+
+func TestTroubleThatNeverHappensIsUndecided(t *testing.T) {
+	x := New(toys.NewKraft())
+	x.Store, x.Trouble, x.Seed, x.Load, x.Engine = t.TempDir(), "cut-off-leader", 7, 4*time.Second, checker.EnginePorcupine
+	r, err := Run(t.Context(), x, Watch{})
+	must(t, err)
+	if v := r.Verdict; v.Answer() != checker.Undecided || !strings.Contains(v.Reason, "no fault was injected") || v.Engine != x.Engine {
+		t.Errorf("%s by %s: %s", v.Answer(), v.Engine, v.Reason)
+	}
+}
+
+func TestTheDefaultTimeHasRoomForEachElection(t *testing.T) {
+	for faults, want := range map[string]time.Duration{"none": 20, "pause-leader": 20, "pause-leader,isolate-leader": 28} {
+		x := New(toys.NewPush())
+		x.Place, x.Faults = systems.Processes, faults
+		if x.FitLoad(); x.Load != want*time.Second {
+			t.Errorf("%s: got %v, want %d s", faults, x.Load, want)
+		}
+	}
+}

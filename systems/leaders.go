@@ -1,0 +1,25 @@
+package systems
+
+import "context"
+
+// A run records who led when. It uses the first of Claiming, Reigning and Cluster.Leader that
+// the cluster has.
+
+// Claiming is a Cluster in which each node can be asked whether it leads. This shows for how
+// long a deposed leader keeps its role.
+type Claiming interface {
+	// Claim reports whether a node takes itself for the leader, and in which epoch. It returns
+	// errors.ErrUnsupported for a node that can never lead.
+	Claim(ctx context.Context, node string) (epoch int64, leads bool, err error)
+}
+
+// Reigning is a Cluster that can name its leader together with the leader's epoch.
+type Reigning interface {
+	Reign(ctx context.Context) (leader string, epoch int64, err error)
+}
+
+// Electing is a Cluster that says whether it replaces a failed leader by itself. Any other
+// cluster of several nodes is assumed to do so.
+type Electing interface {
+	Elects() bool
+}
