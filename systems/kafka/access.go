@@ -4,15 +4,10 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net"
-	"net/http"
-	"net/url"
 	"os"
-	"regexp"
 	"strings"
 	"time"
 
@@ -23,6 +18,8 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/oauth"
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
+	"golang.org/x/oauth2"
+	"golang.org/x/oauth2/clientcredentials"
 
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/protocol"
@@ -45,36 +42,18 @@ func ReadAccess(file string, settings []string) (*Access, error) {
 		if err != nil {
 			return nil, err
 		}
-		s.read(string(text))
+		if err := s.read(text); err != nil {
+			return nil, fmt.Errorf("%s: %w", file, err)
+		}
 	}
 	for _, setting := range settings {
 		name, value, is := strings.Cut(setting, "=")
 		if !is {
-			return nil, fmt.Errorf("setting %q: expected key=value", setting)
+			return nil, fmt.Errorf("setting %q: expected key=value", shown(setting))
 		}
 		s[strings.TrimSpace(name)] = strings.TrimSpace(value)
 	}
 	return s.access()
-}
-
-// clientSettings are the settings of a Kafka client by name.
-type clientSettings map[string]string
-
-var (
-	continued = regexp.MustCompile(`\\\r?\n[ \t\f]*`)
-	property  = regexp.MustCompile(`^((?:[^\\=:\s]|\\.)+)\s*[=:\s]?\s*(.*)$`)
-	escaped   = regexp.MustCompile(`\\(.)`)
-	option    = regexp.MustCompile(`(\w+)\s*=\s*(?:"((?:[^"\\]|\\.)*)"|([^\s;"]+))`)
-)
-
-// read parses a Java properties file.
-func (s clientSettings) read(text string) {
-	for line := range strings.Lines(continued.ReplaceAllString(text, "")) {
-		line = strings.TrimSpace(line)
-		if m := property.FindStringSubmatch(line); m != nil && line[0] != '#' && line[0] != '!' {
-			s[escaped.ReplaceAllString(m[1], "$1")] = escaped.ReplaceAllString(m[2], "$1")
-		}
-	}
 }
 
 // first returns the value of the first name that has one.
@@ -91,7 +70,7 @@ func (s clientSettings) access() (a *Access, err error) {
 	switch protocol {
 	case "PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL":
 	default:
-		return nil, fmt.Errorf("security.protocol=%s: expected PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL", protocol)
+		return nil, fmt.Errorf("security.protocol=%s: expected PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL", shown(protocol))
 	}
 	if strings.HasSuffix(protocol, "SSL") {
 		if a.tls, err = s.tls(); err != nil {
@@ -109,9 +88,12 @@ func (s clientSettings) access() (a *Access, err error) {
 // pem returns certificates or keys that are set as text, or are in a file.
 func (s clientSettings) pem(what string, texts, files []string) ([]byte, error) {
 	if text := s.first(texts...); text != "" {
-		return []byte(text), nil
+		return inLines(text), nil
 	}
 	if file := s.first(files...); file != "" {
+		if strings.Contains(file, "-----BEGIN") {
+			return nil, fmt.Errorf("%s: expected the name of a file; PEM text belongs in %s", systems.Either(files), systems.Either(texts))
+		}
 		return systems.ReadPEM(file, what == "key")
 	}
 	return nil, nil
@@ -144,14 +126,14 @@ func (s clientSettings) tls() (*tls.Config, error) {
 
 // login returns the mechanism and credentials to log in with.
 func (s clientSettings) login() (sasl.Mechanism, error) {
-	jaas := map[string]string{}
-	for _, m := range option.FindAllStringSubmatch(s["sasl.jaas.config"], -1) {
-		jaas[m[1]] = cmp.Or(escaped.ReplaceAllString(m[2], "$1"), m[3])
+	jaas, err := s.jaas()
+	if err != nil {
+		return nil, err
 	}
 	user, password := cmp.Or(s["sasl.username"], jaas["username"]), cmp.Or(s["sasl.password"], jaas["password"])
 	name := strings.ToUpper(cmp.Or(s.first("sasl.mechanism", "sasl.mechanisms"), "GSSAPI")) // Kafka's default
 	if name != "OAUTHBEARER" && name != "GSSAPI" && user == "" {
-		return nil, fmt.Errorf("sasl.mechanism=%s: expected a user in sasl.jaas.config or sasl.username", name)
+		return nil, fmt.Errorf("sasl.mechanism=%s: expected a user in sasl.jaas.config or sasl.username", shown(name))
 	}
 	switch name {
 	case "PLAIN":
@@ -161,48 +143,19 @@ func (s clientSettings) login() (sasl.Mechanism, error) {
 	case "SCRAM-SHA-512":
 		return scram.Auth{User: user, Pass: password}.AsSha512Mechanism(), nil
 	case "OAUTHBEARER":
-		t := tokens{
-			endpoint: s["sasl.oauthbearer.token.endpoint.url"],
-			id:       cmp.Or(s.first("sasl.oauthbearer.client.credentials.client.id", "sasl.oauthbearer.client.id"), jaas["clientId"]),
-			secret:   cmp.Or(s.first("sasl.oauthbearer.client.credentials.client.secret", "sasl.oauthbearer.client.secret"), jaas["clientSecret"]),
-			scope:    cmp.Or(s["sasl.oauthbearer.scope"], jaas["scope"]),
-		}
-		if t.endpoint == "" || t.id == "" {
+		t := &tokens{Config: clientcredentials.Config{
+			TokenURL:     s["sasl.oauthbearer.token.endpoint.url"],
+			ClientID:     cmp.Or(s.first("sasl.oauthbearer.client.credentials.client.id", "sasl.oauthbearer.client.id"), jaas["clientId"]),
+			ClientSecret: cmp.Or(s.first("sasl.oauthbearer.client.credentials.client.secret", "sasl.oauthbearer.client.secret"), jaas["clientSecret"]),
+			Scopes:       strings.Fields(cmp.Or(s["sasl.oauthbearer.scope"], jaas["scope"])),
+			AuthStyle:    oauth2.AuthStyleInHeader,
+		}}
+		if t.TokenURL == "" || t.ClientID == "" {
 			return nil, errors.New("sasl.mechanism=OAUTHBEARER: expected sasl.oauthbearer.token.endpoint.url, and a client's id and secret")
 		}
 		return oauth.Oauth(t.get), nil
 	}
-	return nil, fmt.Errorf("sasl.mechanism=%s is not supported: expected PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER", name)
-}
-
-// tokens is where a client gets tokens with its own credentials (RFC 6749, section
-// 4.4).
-type tokens struct{ endpoint, id, secret, scope string }
-
-func (t tokens) get(ctx context.Context) (a oauth.Auth, err error) {
-	form := url.Values{"grant_type": {"client_credentials"}}
-	if t.scope != "" {
-		form.Set("scope", t.scope)
-	}
-	q, err := http.NewRequestWithContext(ctx, http.MethodPost, t.endpoint, strings.NewReader(form.Encode()))
-	if err != nil {
-		return a, err
-	}
-	q.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-	q.SetBasicAuth(url.QueryEscape(t.id), url.QueryEscape(t.secret))
-	r, err := http.DefaultClient.Do(q)
-	if err != nil {
-		return a, err
-	}
-	defer func() { err = errors.Join(err, r.Body.Close()) }()
-	var answer struct {
-		Token string `json:"access_token"`
-	}
-	if r.StatusCode != http.StatusOK {
-		return a, fmt.Errorf("%s returned no token: %s", t.endpoint, r.Status)
-	}
-	err = json.NewDecoder(io.LimitReader(r.Body, 1<<20)).Decode(&answer)
-	return oauth.Auth{Token: answer.Token}, err
+	return nil, fmt.Errorf("sasl.mechanism=%s is not supported: expected PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER", shown(name))
 }
 
 // options returns the same for Kafka's usual clients.

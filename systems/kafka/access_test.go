@@ -27,7 +27,7 @@ import (
 
 func TestAFileOfJavasPropertiesIsRead(t *testing.T) {
 	s := clientSettings{}
-	s.read(`# a comment
+	must(t, s.read([]byte(`# a comment
 ! another = one
 security.protocol=SASL_SSL
 sasl.mechanism : PLAIN
@@ -37,7 +37,7 @@ sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule require
     password="a\\"b=c";
 empty=
 path=C:\\pem
-`)
+`)))
 	want := clientSettings{
 		"security.protocol": "SASL_SSL", "sasl.mechanism": "PLAIN", "ssl.truststore.type": "PEM", "empty": "", "path": `C:\pem`,
 		"sasl.jaas.config": `org.apache.kafka.common.security.plain.PlainLoginModule required username="alice" password="a\"b=c";`,

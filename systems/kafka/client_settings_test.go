@@ -1,0 +1,93 @@
+package kafka
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/stalemate-io/stalemate/internal/accesstest"
+)
+
+func TestTLSIsNeverOverlooked(t *testing.T) {
+	for _, text := range []string{
+		"# in C:\\certs\\\nsecurity.protocol=SSL", "! a\\\r\nsecurity.protocol=SSL\r\n", "a=b\rsecurity.protocol=SSL\r", "a=C:\\\\\nsecurity.protocol=SSL",
+		"\ufeffsecurity.protocol=SSL", "security.\\\n  protocol \\\r\n = SSL \t", "\\\nsecurity.protocol:\\u0053SL\\", "a=b\\\n\nsecurity.protocol SSL",
+		"\xff\xfe" + strings.Join(strings.Split("security.protocol=SSL", ""), "\x00") + "\x00",
+	} {
+		if a, err := ReadAccess(accesstest.File(t, text), nil); err != nil || a.tls == nil {
+			t.Errorf("%q: no TLS, %v", text, err)
+		}
+	}
+}
+
+func TestPasswordsAreReadAsJavaReadsThem(t *testing.T) {
+	for written, want := range map[string]string{
+		`'a "b";'`: `a "b";`, `"gr\u00fcn"`: "grün", "\"gr\xfcn\"": "grün", `"grün"`: "grÃ¼n", `"\ud83d\uDE00"`: "😀", `"a\tb\\tc\\101\\\\"`: "a\tb\tcA\\",
+		`"${HOME}"`: "${HOME}", `word`: "word", `"a" /* password="b" */`: "a", `"//a" x='password="b"'`: "//a", `""`: "",
+	} {
+		s := clientSettings{}
+		must(t, s.read([]byte("sasl.jaas.config=a.Module required \\\r\n username='u' password="+written+";")))
+		if got, err := s.jaas(); err != nil || got["password"] != want || got["username"] != "u" {
+			t.Errorf("%s: %q, %v; want %q", written, got, err, want)
+		}
+	}
+}
+
+func TestPEMWithinAFile(t *testing.T) {
+	certificate, key := certified(t, "alice")
+	for _, between := range []string{" \\\n  ", "\\\r\n", `\n`, "\\n\\\n", " "} {
+		in := func(pem string) string { return strings.ReplaceAll(strings.TrimSpace(pem), "\n", between) + "\n" }
+		a, err := ReadAccess(accesstest.File(t, "security.protocol=SSL\nssl.truststore.certificates="+in(certificate)+
+			"ssl.keystore.certificate.chain="+in(certificate+certificate)+"ssl.keystore.key="+in(key)), nil)
+		if err != nil || len(a.tls.Certificates[0].Certificate) != 2 {
+			t.Errorf("with %q between lines: %v", between, err)
+		}
+	}
+}
+
+func TestErrorsShowNoPassword(t *testing.T) {
+	for text, want := range map[string]string{
+		"security.protocol=SASL_SSL\\\nsasl.password=hunter":                              "line 1 ends in",
+		"a=b\nssl.ca.location=C:\\\nsecurity.protocol=SSL":                                "line 2 ends in",
+		"security.protocol=SASL_SSL sasl.password=hunter":                                 "expected PLAINTEXT",
+		"security.protocol=SASL_SSL\nsasl.mechanism=PLAIN password=hunter":                "expected a user",
+		"security.protocol=SASL_SSL\nsasl.jaas.config=M required password=\"a\"hunter\";": "option 2",
+		"security.protocol=SSL\nssl.key.location=-----BEGIN hunter":                       "name of a file",
+		"sasl.password\n=hunter":                                                          "line 2",
+		"sasl.password=\\uhunter":                                                         "line 1",
+		"\u00a0security.protocol=SSL":                                                     "invisible",
+	} {
+		_, err := ReadAccess(accesstest.File(t, text), nil)
+		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(strings.ToLower(err.Error()), "hunter") {
+			t.Errorf("%q: %v, want %q", text, err, want)
+		}
+	}
+	if _, err := ReadAccess("", []string{"sasl.password:hunter"}); err == nil || strings.Contains(err.Error(), "hunter") {
+		t.Error(err)
+	}
+}
+
+func TestConnectionsShareAToken(t *testing.T) {
+	var asked atomic.Int32
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		if asked.Add(1) == 1 {
+			http.Error(w, "hunter is wrong", http.StatusUnauthorized)
+			return
+		}
+		fmt.Fprint(w, `{"access_token": "abc", "expires_in": 86400}`)
+	}))
+	defer server.Close()
+	a, err := ReadAccess("", []string{"security.protocol=SASL_PLAINTEXT", "sasl.mechanism=OAUTHBEARER", "sasl.oauthbearer.client.id=a", "sasl.oauthbearer.token.endpoint.url=" + server.URL})
+	must(t, err)
+	for i := range 4 {
+		if _, _, err := a.login.Authenticate(t.Context(), ""); (err != nil) != (i == 0) || strings.Contains(fmt.Sprint(err), "hunter") {
+			t.Errorf("login %d: %v", i, err)
+		}
+	}
+	if asked.Load() != 2 {
+		t.Errorf("%d requests for tokens, want 2", asked.Load())
+	}
+}

@@ -1,0 +1,59 @@
+package kafka
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"sync"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/sasl/oauth"
+	"golang.org/x/oauth2"
+	"golang.org/x/oauth2/clientcredentials"
+)
+
+// tokens gets tokens with a client's own credentials. All connections share one for the first half
+// of its life, since a broker may close a connection when its token ends.
+type tokens struct {
+	clientcredentials.Config
+
+	mu    sync.Mutex
+	token string
+	until time.Time
+}
+
+func (t *tokens) get(ctx context.Context) (oauth.Auth, error) {
+	t.mu.Lock()
+	token, until := t.token, t.until
+	t.mu.Unlock()
+	if time.Now().Before(until) {
+		return oauth.Auth{Token: token}, nil
+	}
+	got, err := t.Token(context.WithValue(ctx, oauth2.HTTPClient, &http.Client{Transport: alwaysJSON{}}))
+	// The answer and the URL may contain secrets.
+	if refused := (*oauth2.RetrieveError)(nil); errors.As(err, &refused) {
+		err = errors.New(refused.Response.Status)
+	} else if whole := (*url.Error)(nil); errors.As(err, &whole) {
+		err = whole.Err
+	}
+	if err != nil {
+		return oauth.Auth{}, fmt.Errorf("sasl.oauthbearer.token.endpoint.url returned no token: %w", err)
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.token, t.until = got.AccessToken, time.Now().Add(max(0, time.Until(got.Expiry))/2)
+	return oauth.Auth{Token: t.token}, nil
+}
+
+// alwaysJSON has every answer read as JSON. Package oauth2 takes text/plain for a form.
+type alwaysJSON struct{}
+
+func (alwaysJSON) RoundTrip(q *http.Request) (*http.Response, error) {
+	r, err := http.DefaultTransport.RoundTrip(q)
+	if err == nil {
+		r.Header.Set("Content-Type", "application/json")
+	}
+	return r, err
+}
