@@ -52,7 +52,11 @@ type (
 		Serializable bool   `json:"serializable,omitempty"`
 	}
 	rangeResponse struct {
-		Pairs []keyValue `json:"kvs"`
+		Header header     `json:"header"`
+		Pairs  []keyValue `json:"kvs"`
+	}
+	deleteResponse struct {
+		Deleted int64 `json:"deleted,string"`
 	}
 	putRequest struct {
 		Key   []byte `json:"key"`
@@ -84,9 +88,11 @@ type (
 	}
 	watchResponse struct {
 		Result struct {
-			Canceled bool   `json:"canceled"`
-			Reason   string `json:"cancel_reason"`
-			Events   []struct {
+			Canceled  bool   `json:"canceled"`
+			Reason    string `json:"cancel_reason"`
+			Created   bool   `json:"created"`
+			Compacted int64  `json:"compact_revision,string"`
+			Events    []struct {
 				Pair keyValue `json:"kv"`
 			} `json:"events"`
 		} `json:"result"`
@@ -103,6 +109,9 @@ type (
 		Version string `json:"version"`
 		Leader  uint64 `json:"leader,string"`
 		Term    uint64 `json:"raftTerm,string"`
+		Size    int64  `json:"dbSize,string"`
+		Used    int64  `json:"dbSizeInUse,string"`
+		Quota   int64  `json:"dbSizeQuota,string"`
 	}
 )
 
@@ -118,12 +127,16 @@ const (
 )
 
 // refusals are the gRPC codes with which a member refuses a request: InvalidArgument,
-// ResourceExhausted, FailedPrecondition and OutOfRange, and those for clients.
-var refusals = []int{3, 8, 9, 11, permissionDenied, unauthenticated}
+// FailedPrecondition and OutOfRange, and those for clients. ResourceExhausted is not among them:
+// a member applies the write that exceeds its quota, and then answers with that code.
+var refusals = []int{3, 9, 11, permissionDenied, unauthenticated}
 
-// errToken reports that a member does not know the token of a login: it has expired, or the
-// member was restarted.
-var errToken = errors.New("etcdserver: invalid auth token")
+// errToken reports that a member does not accept the token of a login: it has expired, the member
+// was restarted, or users or roles have changed since. oldTokens are the messages for that.
+var (
+	errToken  = errors.New("etcdserver: invalid auth token")
+	oldTokens = []string{errToken.Error(), "etcdserver: revision of auth store is old", "auth: revision in header is old"}
+)
 
 // noUser is the message with which a member refuses clients that did not log in, and badLogin
 // that for a wrong user or password.
@@ -183,16 +196,37 @@ func (m *member) send(ctx context.Context, what string, request any) (*http.Resp
 	}
 }
 
+func (m *member) url(path string) string {
+	if m.access != nil && m.access.TLS != nil {
+		return "https://" + m.address + "/" + path
+	}
+	return "http://" + m.address + "/" + path
+}
+
+// get returns a page that needs no login.
+func (m *member) get(ctx context.Context, path string) ([]byte, error) {
+	r, err := http.NewRequestWithContext(ctx, http.MethodGet, m.url(path), nil)
+	if err != nil {
+		return nil, err
+	}
+	response, err := m.client.Do(r)
+	if err != nil {
+		return nil, err
+	}
+	defer response.Body.Close()
+	page, err := io.ReadAll(response.Body)
+	if err != nil || response.StatusCode != http.StatusOK {
+		return nil, errors.Join(err, fmt.Errorf("%s answered %s to /%s", m.name, response.Status, path))
+	}
+	return page, nil
+}
+
 func (m *member) post(ctx context.Context, what string, request any) (*http.Response, error) {
 	text, err := json.Marshal(request)
 	if err != nil {
 		return nil, refusedError{err}
 	}
-	scheme := "http://"
-	if m.access != nil && m.access.TLS != nil {
-		scheme = "https://"
-	}
-	r, err := http.NewRequestWithContext(ctx, http.MethodPost, scheme+m.address+"/v3/"+what, bytes.NewReader(text))
+	r, err := http.NewRequestWithContext(ctx, http.MethodPost, m.url("v3/"+what), bytes.NewReader(text))
 	if err != nil {
 		return nil, refusedError{err}
 	}
@@ -241,7 +275,7 @@ func (m *member) post(ctx context.Context, what string, request any) (*http.Resp
 	err = errors.New(refusal.Message)
 	switch {
 	case m.access == nil:
-	case refusal.Message == errToken.Error():
+	case slices.Contains(oldTokens, refusal.Message):
 		err = errToken
 	case refusal.Message == noUser, refusal.Message == badLogin:
 		err = &systems.DeniedError{Err: err, Advice: m.access.Login()}
@@ -267,14 +301,38 @@ func writeType(err error) histories.Type {
 	return histories.Info
 }
 
-// status asks a member for its status.
+// revision returns the newest revision that a member has. It needs no leader.
+func (m *member) revision(ctx context.Context) (int64, error) {
+	var answer rangeResponse
+	err := m.call(ctx, "kv/range", rangeRequest{Key: []byte("stalemate-"), Serializable: true}, &answer)
+	return answer.Header.Revision, err
+}
+
+// version returns a member's version.
+func (m *member) version(ctx context.Context) string {
+	var told struct {
+		Version string `json:"etcdserver"`
+	}
+	if page, err := m.get(ctx, "version"); err != nil || json.Unmarshal(page, &told) != nil {
+		return "unknown" // a proxy may pass on only the API
+	}
+	return told.Version
+}
+
+// status asks a member for its status. Some versions, such as 3.6.5, tell only root.
 func (m *member) status(ctx context.Context) (s statusResponse, err error) {
 	return s, m.call(ctx, "maintenance/status", struct{}{}, &s)
 }
 
+// The reasons for which a member ends a watch.
+var (
+	errCompacted = errors.New("the changes that a watch needs were compacted")
+	errCanceled  = errors.New("the watch was refused")
+)
+
 // watch calls do for each change of the keys from key to end, starting at a revision,
-// until do returns false or the stream ends.
-func (m *member) watch(ctx context.Context, key, end []byte, from int64, do func(keyValue) bool) error {
+// until do returns false or the stream ends. It calls begun when the member has accepted the watch.
+func (m *member) watch(ctx context.Context, key, end []byte, from int64, begun func(), do func(keyValue) bool) error {
 	response, err := m.send(ctx, "watch", watchRequest{watchCreate{key, end, from}})
 	if err != nil {
 		return err
@@ -285,8 +343,14 @@ func (m *member) watch(ctx context.Context, key, end []byte, from int64, do func
 		if err := stream.Decode(&next); err != nil {
 			return err
 		}
-		if next.Result.Canceled {
-			return fmt.Errorf("%s ended the watch: %s", m.name, next.Result.Reason)
+		switch r := next.Result; {
+		case r.Compacted > 0:
+			return fmt.Errorf("%w: it was at revision %d, and %s has none before %d", errCompacted, from, m.name, r.Compacted)
+		case r.Canceled:
+			m.token = "" // some versions call an old token a missing permission
+			return fmt.Errorf("%w by %s: %s", errCanceled, m.name, r.Reason)
+		case r.Created:
+			begun()
 		}
 		for _, e := range next.Result.Events {
 			if !do(e.Pair) {

@@ -110,14 +110,13 @@ func (c *cluster) answers(ctx context.Context, name string) error {
 	defer cancel()
 	m := newMember(name, c.ClientAddr(name), c.access)
 	defer m.close()
-	status, err := m.status(ctx)
-	if err != nil {
+	if _, err := m.revision(ctx); err != nil {
 		return fmt.Errorf("%s: %w", name, err)
 	}
 	if c.versions == nil {
 		c.versions = map[string]string{}
 	}
-	c.versions["etcd"] = status.Version
+	c.versions["etcd"] = m.version(ctx)
 	return nil
 }
 
@@ -192,7 +191,21 @@ func (c *cluster) Registers(run, _ string) systems.Registers {
 }
 
 func (c *cluster) registers(run string) *registers {
-	return &registers{names: c.Nodes(), address: c.ClientAddr, access: c.access, prefix: "stalemate-" + run + "/", caches: map[string]*cache{}}
+	r := &registers{names: c.Nodes(), address: c.ClientAddr, access: c.access, prefix: "stalemate-" + run + "/", caches: map[string]*cache{}}
+	if _, foreign := c.Hosts.(systems.Foreign); foreign {
+		r.space = &space{left: blindWrites}
+	}
+	return r
+}
+
+// DataOf implements systems.Tidy.
+func (c *cluster) DataOf(run string) string {
+	return "the keys with the prefix " + c.registers(run).prefix
+}
+
+// RemoveData implements systems.Tidy.
+func (c *cluster) RemoveData(ctx context.Context, run string) (bool, error) {
+	return c.registers(run).remove(ctx)
 }
 
 // Log returns what the members reported at the end of the run.

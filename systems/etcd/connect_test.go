@@ -43,21 +43,7 @@ func TestForeignMembersWithTLSAndUsers(t *testing.T) {
 	}
 	m := newMember("admin", at[0], access)
 	defer m.close()
-	type some = map[string]any
-	for _, order := range []struct {
-		what string
-		some
-	}{
-		{"auth/user/add", some{"name": "root", "password": "secret"}}, {"auth/user/grant", some{"user": "root", "role": "root"}},
-		{"auth/user/add", some{"name": "alice", "password": "secret"}}, {"auth/user/add", some{"name": "bob", "password": "secret"}},
-		{"auth/role/add", some{"name": "test"}}, {"auth/user/grant", some{"user": "alice", "role": "test"}},
-		{"auth/role/grant", some{"name": "test", "perm": some{"permType": "READWRITE", "key": []byte("stalemate-"), "range_end": []byte("stalemate.")}}},
-		{"auth/enable", some{}},
-	} {
-		if err := m.call(t.Context(), order.what, order.some, &some{}); err != nil {
-			t.Fatalf("%s: %v", order.what, err)
-		}
-	}
+	addUsers(t, m)
 	if err := accesstest.Use(t, as("alice", "secret"), pathLinearizable, pathSerializable, pathWatch); err != nil {
 		t.Error(err)
 	}
@@ -88,5 +74,26 @@ func TestForeignMembersWithTLSAndUsers(t *testing.T) {
 	}
 	if err != nil || client.token == first {
 		t.Errorf("the token %s became %s: %v", first, client.token, err)
+	}
+}
+
+type some = map[string]any
+
+// addUsers adds root, alice with the role from docs/existing.md, and bob without one.
+func addUsers(t *testing.T, m *member) {
+	t.Helper()
+	for _, order := range []struct {
+		what string
+		some
+	}{
+		{"auth/user/add", some{"name": "root", "password": "secret"}}, {"auth/user/grant", some{"user": "root", "role": "root"}},
+		{"auth/user/add", some{"name": "alice", "password": "secret"}}, {"auth/user/add", some{"name": "bob", "password": "secret"}},
+		{"auth/role/add", some{"name": "test"}}, {"auth/user/grant", some{"user": "alice", "role": "test"}},
+		{"auth/role/grant", some{"name": "test", "perm": some{"permType": "READWRITE", "key": []byte("stalemate-"), "range_end": []byte("stalemate.")}}},
+		{"auth/enable", some{}},
+	} {
+		if err := m.call(t.Context(), order.what, order.some, &some{}); err != nil {
+			t.Fatalf("%s: %v", order.what, err)
+		}
 	}
 }

@@ -28,7 +28,8 @@ func TestWhatAnAnswerMeans(t *testing.T) {
 	}{
 		{"success", 200, `{"header":{"member_id":"7","revision":"12"},"succeeded":true,"kvs":[{"key":"aw==","value":"NQ==","mod_revision":"9"}]}`, histories.OK, histories.OK},
 		{"a condition that is not met, and no such key", 200, `{"header":{"revision":"12"}}`, histories.Fail, histories.Fail},
-		{"a refusal", 429, `{"error":"etcdserver: mvcc: database space exceeded","code":8,"message":"etcdserver: mvcc: database space exceeded"}`, histories.Fail, histories.Fail},
+		{"a refusal", 400, `{"code":3,"message":"etcdserver: request is too large"}`, histories.Fail, histories.Fail},
+		{"no space, which may be noticed after the write", 429, `{"error":"etcdserver: mvcc: database space exceeded","code":8,"message":"etcdserver: mvcc: database space exceeded"}`, histories.Info, histories.Fail},
 		{"a timeout in the cluster", 503, `{"code":14,"message":"etcdserver: request timed out, possibly due to previous leader failure"}`, histories.Info, histories.Fail},
 		{"an answer that is no JSON", 200, `<html>`, histories.Info, histories.Fail},
 		{"an error of a proxy", 502, `Bad Gateway`, histories.Info, histories.Fail},

@@ -18,7 +18,10 @@ var _ systems.Messaging = (*cluster)(nil)
 // watch polls messages. The offsets are revisions. There are count keys.
 func (c *cluster) Logs(ctx context.Context, run string, count int) (systems.Logs, error) {
 	l := &changes{c.registers(run), int64(count)}
-	return l, l.begin(ctx, l.names[0])
+	if err := l.begin(ctx, l.names[0]); err != nil {
+		return l, err
+	}
+	return l, l.reserve()
 }
 
 type changes struct {
@@ -78,7 +81,7 @@ func (l *changes) follow(node string) *follower {
 		f.wrong = errors.Join(f.wrong, err, notOurs)
 		// The same number for another key counts as another message.
 		f.news = append(f.news, systems.Message{Value: n - n%l.keys + key, Offset: histories.At(p.ModRevision)})
-	})
+	}, nil)
 	return f
 }
 
@@ -92,6 +95,9 @@ func (f *follower) Do(ctx context.Context, _ bool, _ []systems.Message) (d syste
 		f.mu.Lock()
 		d.Polled, f.news, d.Err = f.news, nil, f.wrong
 		f.mu.Unlock()
+	}
+	if len(d.Polled) == 0 && d.Err == nil {
+		d.Err = f.refusal()
 	}
 	d.Type = histories.OK
 	if d.Err != nil {

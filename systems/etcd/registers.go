@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"sync"
 	"time"
@@ -44,6 +45,8 @@ type registers struct {
 	access  *systems.Credentials
 	prefix  string
 	keep    func(*histories.Log, error) // receives what was written, at the end
+	space   *space                      // nil for members that we started
+	remarks sync.Map                    // the first error of each kind
 
 	mu     sync.Mutex
 	first  int64 // no key of the run is older than this revision
@@ -51,6 +54,17 @@ type registers struct {
 }
 
 func (r *registers) Nodes() []string { return r.names }
+
+func (r *registers) remark(kind string, err error) { r.remarks.LoadOrStore(kind, err) }
+
+// Remarks implements systems.Remarking.
+func (r *registers) Remarks() (all []string) {
+	for _, err := range r.remarks.Range {
+		all = append(all, fmt.Sprint(err))
+	}
+	slices.Sort(all)
+	return all
+}
 
 func (r *registers) member(name string) *member { return newMember(name, r.address(name), r.access) }
 
@@ -72,8 +86,8 @@ func (r *registers) begin(ctx context.Context, node string) error {
 	}
 	m := r.member(node)
 	defer m.close()
-	status, err := m.status(ctx)
-	r.first = status.Header.Revision
+	var err error
+	r.first, err = m.revision(ctx)
 	return err
 }
 
@@ -121,7 +135,7 @@ func (r *registers) Open(ctx context.Context, node, path string) (systems.Client
 		return &watcher{registers: r, cache: r.caches[node]}, nil
 	}
 	c := r.client(node, path)
-	if _, err := c.members[0].status(ctx); err != nil {
+	if _, err := c.members[0].revision(ctx); err != nil {
 		return nil, errors.Join(err, c.Close())
 	}
 	return c, nil
@@ -129,11 +143,18 @@ func (r *registers) Open(ctx context.Context, node, path string) (systems.Client
 
 // Remove deletes the run's keys.
 func (r *registers) Remove(ctx context.Context) error {
-	return systems.OnAny(ctx, r.names, func(ctx context.Context, name string) error {
+	_, err := r.remove(ctx)
+	return err
+}
+
+func (r *registers) remove(ctx context.Context) (found bool, err error) {
+	var answer deleteResponse
+	err = systems.OnAny(ctx, r.names, func(ctx context.Context, name string) error {
 		m := r.member(name)
 		defer m.close()
-		return m.call(ctx, "kv/deleterange", rangeRequest{Key: r.key(""), End: r.end()}, &struct{}{})
+		return m.call(ctx, "kv/deleterange", rangeRequest{Key: r.key(""), End: r.end()}, &answer)
 	})
+	return answer.Deleted > 0, err
 }
 
 // Close ends the watches, and records what was written.
@@ -172,7 +193,7 @@ func (r *registers) written() (*histories.Log, error) {
 		return log, nil
 	}
 	var broken error
-	err := m.watch(ctx, r.key(""), r.end(), r.first, func(p keyValue) bool {
+	err := m.watch(ctx, r.key(""), r.end(), r.first, func() {}, func(p keyValue) bool {
 		var n int64
 		n, broken = p.number()
 		log.Writes = append(log.Writes, histories.LogWrite{
@@ -247,6 +268,9 @@ func (p keyValue) number() (int64, error) {
 // write puts a value; a conditional write only succeeds if no other client wrote
 // since Prepare.
 func (c *client) write(ctx context.Context, m *member, op systems.Op) systems.Outcome {
+	if err := c.reserve(); err != nil {
+		return systems.Outcome{Type: histories.Fail, Err: err}
+	}
 	request := txnRequest{Success: []operation{{&putRequest{c.key(op.Key), []byte(op.Value.String())}}}}
 	if op.Conditional {
 		request.Compare = []compare{{c.key(op.Key), "MOD", op.ExpectedVersion}}
