@@ -20,9 +20,9 @@ type Plaintext struct {
 	buffered *bufio.Reader
 	fault    error // why there is nothing more to read
 	cut      bool
-	close    func()
-	size     int64        // of the source, or 0 if it is not a file
-	consumed atomic.Int64 // bytes of the source
+	decoder  *zstd.Decoder // nil for other sources
+	size     int64         // of the source, or 0 if it is not a file
+	consumed atomic.Int64  // bytes of the source
 }
 
 // headBytes is how much of a text can be inspected before it is read.
@@ -37,7 +37,7 @@ func Decompress(r io.Reader) (*Plaintext, error) {
 	if p, ok := r.(*Plaintext); ok {
 		return p, nil
 	}
-	p := &Plaintext{close: func() {}}
+	p := &Plaintext{}
 	if file, ok := r.(fs.File); ok {
 		if info, err := file.Stat(); err == nil && info.Mode().IsRegular() {
 			p.size = info.Size()
@@ -57,7 +57,7 @@ func Decompress(r io.Reader) (*Plaintext, error) {
 		if err != nil {
 			return nil, p.unsound("a Zstandard file", err)
 		}
-		p.close = z.Close
+		p.decoder = z
 		p.buffered = bufio.NewReaderSize(&inside{z, p}, headBytes)
 	}
 	switch mark, _ := p.buffered.Peek(3); {
@@ -87,7 +87,11 @@ func (p *Plaintext) Read(b []byte) (int, error) { return p.buffered.Read(b) }
 func (p *Plaintext) Cut() bool { return p.cut }
 
 // Close frees the decoder; it does not close the underlying reader.
-func (p *Plaintext) Close() { p.close() }
+func (p *Plaintext) Close() {
+	if p.decoder != nil {
+		p.decoder.Close()
+	}
+}
 
 // leastSample is much more than decoders read ahead.
 const leastSample = 16 << 20

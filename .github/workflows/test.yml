@@ -18,7 +18,7 @@ jobs:
         with:
           go-version: 1.26.x
       - run: make lint
-      - run: make test
+      - run: .ci/run
   race:
     runs-on: ubuntu-latest
     timeout-minutes: 90
