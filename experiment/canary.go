@@ -43,7 +43,6 @@ const (
 	canaryKey = "canary"
 	// canaryWrites is the fraction of a canary's operations that write.
 	canaryWrites = 0.2
-	removeTime   = 10 * time.Second
 )
 
 // CanaryOptions are the settings of a canary that an experiment does not have.
@@ -108,6 +107,9 @@ func (x Experiment) Canary(ctx context.Context, o CanaryOptions, say func(string
 	c.keys = system.Registers(name, p.offer.Model)
 	if k, ok := c.keys.(systems.Recorded); ok {
 		k.Forget()
+	}
+	if k, ok := c.keys.(systems.Growing); ok {
+		say(k.Growth(p.Rate * canaryWrites))
 	}
 	c.Nodes = c.keys.Nodes()
 	promises := systems.Promises(p.paths, 1)
@@ -185,11 +187,11 @@ func (c *Canary) Run(ctx context.Context, stop <-chan struct{}) { c.load.Run(ctx
 func (c *Canary) Close() error {
 	errs := []error{workloads.Disconnect(c.agents)}
 	if c.tried {
-		ctx, cancel := context.WithTimeout(context.Background(), removeTime)
-		defer cancel()
-		if err := c.keys.Remove(ctx); err != nil {
-			errs = append(errs, fmt.Errorf("the keys with %s in their names could not be removed: %w", c.name, err))
+		err := removeKeys(c.running, c.keys, c.name, removeTime, c.created.Load())
+		if _, tidy := c.running.(systems.Tidy); tidy && err != nil {
+			err = fmt.Errorf("%w; try again with the same login: stalemate clean %s %s --addr %s", err, c.plan.System.Describe().Name, c.name, c.plan.effective()["addr"])
 		}
+		errs = append(errs, err)
 	}
 	if c.keys != nil {
 		errs = append(errs, c.keys.Close())

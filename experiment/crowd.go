@@ -56,7 +56,14 @@ func newCrowd(ctx context.Context, r *recording, moving bool) (*crowd, error) {
 	if err := keepBeginning(r.run, r.start); err != nil {
 		return nil, err
 	}
-	t, err := brokers.Topic(ctx, keysName(r.run), r.Keys, moving)
+	name, err := r.announce()
+	if err != nil {
+		return nil, err
+	}
+	t, err := brokers.Topic(ctx, name, r.Keys, moving)
+	if err != nil {
+		err = errors.Join(err, r.remove(nil, false))
+	}
 	return &crowd{recording: r, brokers: brokers, options: leadership.Options{
 		Brokers: t.Brokers, Controllers: t.Controllers, Partitions: t.Partitions, Paths: t.Paths, Clients: r.Clients, Think: r.Think,
 	}}, err
@@ -138,8 +145,7 @@ func (c *crowd) Final(ctx context.Context, _ bool) error {
 
 // Close only removes what was created: clients end with the phase that they work in.
 func (c *crowd) Close() error {
-	c.remove(c.brokers)
-	return nil
+	return c.remove(c.brokers, true)
 }
 
 // Committed merges what the system committed into what the clients saw.

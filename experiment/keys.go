@@ -113,7 +113,11 @@ func beginRegisters(_ context.Context, r *recording) (work, error) {
 	if !ok {
 		return nil, errors.New("the system has no registers")
 	}
-	of := system.Registers(keysName(r.run), r.offer.Model)
+	name, err := r.announce()
+	if err != nil {
+		return nil, err
+	}
+	of := system.Registers(name, r.offer.Model)
 	w, err := register.New(of, r.rec, r.registerOptions())
 	return &onKeys{w, r, of}, err
 }
@@ -123,7 +127,11 @@ func beginTransactions(_ context.Context, r *recording) (work, error) {
 	if !ok {
 		return nil, errors.New("the system has no transactions")
 	}
-	of := system.Lists(keysName(r.run))
+	name, err := r.announce()
+	if err != nil {
+		return nil, err
+	}
+	of := system.Lists(name)
 	w, err := listappend.New(of, r.rec, r.keyOptions(txnWriteShare))
 	return &onKeys{w, r, of}, err
 }
@@ -152,19 +160,7 @@ func (k *onKeys) Final(ctx context.Context, settled bool) error {
 
 func (k *onKeys) Close() error {
 	err := k.clients.Close()
-	k.remove(k.keys)
-	return errors.Join(err, k.keys.Close())
-}
-
-// remove removes what the run has created in a cluster that outlives it.
-func (r *recording) remove(created any) {
-	if c, ok := created.(interface{ Remove(context.Context) error }); ok && r.Place == systems.Connected {
-		ctx, cancel := context.WithTimeout(context.Background(), r.Timeout)
-		defer cancel()
-		if left := c.Remove(ctx); left != nil {
-			r.watch.say("could not remove the data of the run: %v", left)
-		}
-	}
+	return errors.Join(err, k.remove(k.keys, k.Counts().OK > 0), k.keys.Close())
 }
 
 // Committed keeps the system's own log with the run, if it is available. Without it

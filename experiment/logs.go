@@ -39,9 +39,13 @@ func beginLogs(ctx context.Context, r *recording) (work, error) {
 	if !ok {
 		return nil, errors.New("the system has no logs")
 	}
-	logs, err := system.Logs(ctx, keysName(r.run), r.Keys)
+	name, err := r.announce()
 	if err != nil {
 		return nil, err
+	}
+	logs, err := system.Logs(ctx, name, r.Keys)
+	if err != nil {
+		return nil, errors.Join(err, r.remove(nil, false))
 	}
 	o := messages.Options{
 		Clients: r.Clients, Rate: float64(r.Clients) / r.Think.Seconds(), Seed: uint64(r.Seed), Timeout: r.Timeout, Settle: r.plan.Settle,

@@ -48,10 +48,11 @@ type workload struct {
 // recording is a run whose history has begun.
 type recording struct {
 	*plan
-	running systems.Running
-	run     *runs.Run
-	rec     *histories.Recorder
-	start   clock.Moment
+	leftover *os.File // see announce
+	running  systems.Running
+	run      *runs.Run
+	rec      *histories.Recorder
+	start    clock.Moment
 }
 
 // workloadList lists the workloads. It is a function because they refer to code

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/places/docker"
 	"github.com/stalemate-io/stalemate/systems/own"
 )
@@ -21,12 +22,18 @@ func newClean() *cobra.Command {
 		Short: "Clean up after runs that were killed",
 		Long: `clean cleans up after runs that were killed. It runs the heal commands
 of their experiment files for faults that are still active, and removes their containers and
-networks.
+networks. It also removes the data that runs have left in existing clusters;
+passwords come from the same files and variables as for the run.
 
 Runs that are still in progress are skipped unless --all is given. Only
 containers, networks and images with stalemate's label are removed.`,
 		Args: arguments(0, 0),
-		RunE: func(c *cobra.Command, _ []string) error {
+		RunE: func(c *cobra.Command, _ []string) (failed error) {
+			defer func() { // last, since a cluster that is gone must not hold up the rest
+				if err := experiment.Clean(c.Context(), store, c.OutOrStdout()); err != nil {
+					failed = &exitError{exitFailed, errors.Join(failed, err)}
+				}
+			}()
 			err := own.Clean(store, c.OutOrStdout())
 			if err == nil {
 				err = clean(c.Context(), c.OutOrStdout(), all, images)
@@ -44,6 +51,7 @@ containers, networks and images with stalemate's label are removed.`,
 	c.Flags().StringVar(&store, "store", "store", "folder in which runs are kept")
 	c.Flags().BoolVar(&all, "all", false, "also clean up runs that are still in progress")
 	c.Flags().BoolVar(&images, "images", false, "also remove the images that contain stalemate")
+	c.AddCommand(newCleansOfData()...)
 	return c
 }
 
@@ -76,7 +84,7 @@ func clean(ctx context.Context, w io.Writer, all, images bool) error {
 		}
 		fmt.Fprintf(w, "removed %d images\n", n)
 	} else if removed == 0 {
-		fmt.Fprintln(w, "Nothing to remove.")
+		fmt.Fprintln(w, "No containers to remove.")
 	}
 	return nil
 }

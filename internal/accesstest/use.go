@@ -66,7 +66,20 @@ func Use(t *testing.T, s systems.System, paths ...string) (err error) {
 			return err
 		}
 	}
-	return errors.Join(writer.Close(), keys.Remove(ctx))
+	// What a killed run has left is removed by its name, and nothing with a longer one.
+	killed := running.(systems.Registering).Registers("tes", "register")
+	if err := errors.Join(killed.Create(ctx, node, "k", histories.Int(0)).Err, killed.Close()); err != nil {
+		return err
+	}
+	tidy := running.(systems.Tidy)
+	remove := func(run string, want bool) error {
+		if found, err := tidy.RemoveData(ctx, run); err != nil || found != want {
+			return fmt.Errorf("removing %s: found %v, want %v: %v", tidy.DataOf(run), found, want, err)
+		}
+		return nil
+	}
+	return errors.Join(remove("tes", true), remove("tes", false), writer.Prepare(ctx, &systems.Op{F: "write", Key: "k", Conditional: true}),
+		writer.Close(), keys.Remove(ctx), remove("test", false))
 }
 
 // Refuse fails the test unless a cluster refuses clients quickly, with an error that contains

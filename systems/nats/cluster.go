@@ -238,7 +238,7 @@ func (c *cluster) Versions() map[string]string { return c.versions }
 
 // Registers returns the keys of a run.
 func (c *cluster) Registers(run, _ string) systems.Registers {
-	c.keys = &registers{cluster: c, bucket: "stalemate-" + run, kept: 10_000_000}
+	c.keys = &registers{cluster: c, bucket: bucketPrefix + run, kept: 10_000_000}
 	return c.keys
 }
 

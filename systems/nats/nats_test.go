@@ -24,6 +24,7 @@ func TestWhatAnErrorMeansForAWrite(t *testing.T) {
 		{nats.ErrReconnectBufExceeded, histories.Fail},
 		{context.DeadlineExceeded, histories.Info},
 		{jetstream.ErrNoStreamResponse, histories.Info},
+		{nats.ErrConnectionClosed, histories.Info},
 		{nats.ErrDisconnected, histories.Info},
 		{errors.New("anything else"), histories.Info},
 	} {

@@ -156,15 +156,36 @@ func (r *registers) bind(ctx context.Context, js jetstream.JetStream) (kv jetstr
 
 // Remove reads what the bucket holds, and deletes it.
 func (r *registers) Remove(ctx context.Context) error {
-	r.log, r.logErr = r.read(ctx)
-	return systems.OnAny(ctx, r.Nodes(), func(ctx context.Context, node string) error {
-		conn, js, err := r.dial(node)
+	reading, cancel := ctx, func() {}
+	if end, ok := ctx.Deadline(); ok { // leave time to delete
+		reading, cancel = context.WithTimeout(ctx, time.Until(end)*3/4)
+	}
+	defer cancel()
+	r.log, r.logErr = r.read(reading)
+	_, err := r.RemoveData(ctx, strings.TrimPrefix(r.bucket, bucketPrefix))
+	return err
+}
+
+const bucketPrefix = "stalemate-"
+
+// DataOf implements systems.Tidy.
+func (c *cluster) DataOf(run string) string { return "the bucket " + bucketPrefix + run }
+
+// RemoveData implements systems.Tidy.
+func (c *cluster) RemoveData(ctx context.Context, run string) (found bool, err error) {
+	err = systems.OnAny(ctx, c.Nodes(), func(ctx context.Context, node string) error {
+		conn, js, err := c.dial(node)
 		if err != nil {
 			return err
 		}
 		defer conn.Close()
-		return js.DeleteKeyValue(ctx, r.bucket)
+		err = js.DeleteKeyValue(ctx, bucketPrefix+run)
+		if found = err == nil; errors.Is(err, jetstream.ErrBucketNotFound) {
+			return nil
+		}
+		return err
 	})
+	return found, err
 }
 
 // Close ends the watches, and reads what the bucket holds, unless that was already
@@ -173,7 +194,7 @@ func (r *registers) Close() error {
 	for _, c := range r.caches.Take() {
 		c.close()
 	}
-	if r.made && r.log == nil {
+	if r.made && r.log == nil && r.logErr == nil {
 		ctx, cancel := context.WithTimeout(context.Background(), launchTimeout)
 		defer cancel()
 		r.log, r.logErr = r.read(ctx)
@@ -313,9 +334,10 @@ func (c *client) write(ctx context.Context, op systems.Op) systems.Outcome {
 }
 
 // writeType returns whether a write that failed may have happened. It did not if another
-// client wrote before it, or if nothing was sent.
+// client wrote before it, or if nothing was sent. A closed connection also ends the wait for an
+// answer, so it tells nothing.
 func writeType(err error) histories.Type {
-	for _, never := range []error{jetstream.ErrKeyRevisionMismatch, jetstream.ErrKeyExists, nats.ErrReconnectBufExceeded, nats.ErrConnectionClosed} {
+	for _, never := range []error{jetstream.ErrKeyRevisionMismatch, jetstream.ErrKeyExists, nats.ErrReconnectBufExceeded} {
 		if errors.Is(err, never) {
 			return histories.Fail
 		}

@@ -32,7 +32,7 @@ type keys struct {
 }
 
 func newKeys(d *directory, run, committed string) *keys {
-	schema := "stalemate_" + run
+	schema := schemaPrefix + run
 	d.keys = &keys{directory: d, schema: schema, committed: fmt.Sprintf(committed, schema)}
 	return d.keys
 }
@@ -85,7 +85,7 @@ func (k *keys) Remove(ctx context.Context) error {
 	if k.created.Load() {
 		k.logErr = k.read(ctx)
 	}
-	_, err := k.tell(ctx, k.primaryNow(), "drop schema if exists "+k.schema+" cascade")
+	_, err := k.drop(ctx, k.primaryNow(), k.schema)
 	return err
 }
 

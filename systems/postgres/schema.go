@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -8,6 +9,8 @@ import (
 
 	"github.com/stalemate-io/stalemate/systems"
 )
+
+const schemaPrefix = "stalemate_"
 
 // createTables creates the run's schema, and the tables that it does not have yet, unless they would be
 // published. A subscriber stops for good at the first change of a table that it does not have, and
@@ -52,4 +55,27 @@ func (k *keys) unpublished(ctx context.Context, conn *pgconn.PgConn) error {
 			"and its subscribers would stop at a table that they do not have", found[0][0], found[0][1]),
 		Advice: fmt.Sprintf("use another database on the same servers: CREATE DATABASE stalemate OWNER %s, then set PGDATABASE=stalemate", found[0][2]),
 	}
+}
+
+// DataOf implements systems.Tidy.
+func (d *directory) DataOf(run string) string {
+	config := d.servers[0].config
+	return "the schema " + schemaPrefix + run + " of the database " + cmp.Or(config.Database, config.User)
+}
+
+// RemoveData implements systems.Tidy.
+func (d *directory) RemoveData(ctx context.Context, run string) (bool, error) {
+	primary, err := d.Leader(ctx)
+	if err != nil {
+		return false, err
+	}
+	return d.drop(ctx, primary, schemaPrefix+run)
+}
+
+func (d *directory) drop(ctx context.Context, primary, schema string) (found bool, err error) {
+	n, err := d.ask(ctx, primary, "select count(*) from pg_namespace where nspname = lower("+quoted(schema)+")")
+	if err == nil && n > 0 {
+		_, err = d.tell(ctx, primary, "drop schema "+schema+" cascade")
+	}
+	return n > 0, err
 }

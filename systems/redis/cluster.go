@@ -139,8 +139,18 @@ func (c *cluster) awaitAll(ctx context.Context) error {
 	for _, s := range c.sentinels {
 		_, _ = c.ask(ctx, s, "SENTINEL", "DEBUG", "info-period", "500", "publish-period", "250", "ask-period", "250")
 	}
-	c.Servers.Versions["redis"], err = c.info(ctx, c.ClientAddr(c.names[0]), "server", "redis_version")
-	return err
+	return c.noteVersion(ctx, c.ClientAddr(c.names[0]), c.Servers.Versions)
+}
+
+// noteVersion adds a server's version to versions. Valkey also names the Redis that it replaces.
+func (d *directory) noteVersion(ctx context.Context, address string, versions map[string]string) (err error) {
+	if versions["redis"], err = d.info(ctx, address, "server", "redis_version"); err != nil {
+		return err
+	}
+	if version, err := d.info(ctx, address, "server", "valkey_version"); err == nil {
+		versions["valkey"] = version
+	}
+	return nil
 }
 
 // Start restarts a killed server on its data and returns once it serves.
@@ -186,9 +196,8 @@ func (s *System) connect(ctx context.Context) (systems.Running, error) {
 		return nil, fmt.Errorf("--wait %d: expected 0 to %d, the number of replicas", s.wait, len(f.names)-1)
 	}
 	return f, systems.OnAny(ctx, f.names, func(ctx context.Context, name string) error {
-		version, err := f.info(ctx, name, "server", "redis_version")
-		f.versions = map[string]string{"redis": version}
-		return err
+		f.versions = map[string]string{}
+		return f.noteVersion(ctx, name, f.versions)
 	})
 }
 

@@ -33,7 +33,7 @@ type registers struct {
 // Registers returns the registers of one run.
 func (d *directory) Registers(run, _ string) systems.Registers {
 	ctx, stop := context.WithCancel(context.Background())
-	r := &registers{directory: d, prefix: "stalemate-" + run + ":", stop: stop, done: make(chan struct{})}
+	r := &registers{directory: d, prefix: prefixOf(run), stop: stop, done: make(chan struct{})}
 	d.log, d.logErr = nil, nil
 	r.masters = d.look(ctx)
 	go r.keepLooking(ctx)
@@ -119,14 +119,46 @@ func (r *registers) Remove(ctx context.Context) error {
 	if err == nil {
 		_, err = r.ask(ctx, r.address(master), "DEL", append(r.keys, r.prefix+"log")...)
 	}
-	return errors.Join(r.logErr, err)
+	return err
+}
+
+func prefixOf(run string) string { return "stalemate-" + run + ":" }
+
+// DataOf implements systems.Tidy.
+func (d *directory) DataOf(run string) string { return "the keys with the prefix " + prefixOf(run) }
+
+// RemoveData implements systems.Tidy.
+func (d *directory) RemoveData(ctx context.Context, run string) (found bool, err error) {
+	master, err := d.Leader(ctx)
+	if err != nil {
+		return false, err
+	}
+	conn, err := d.dial(ctx, d.address(master))
+	if err != nil {
+		return false, err
+	}
+	defer conn.Close()
+	for cursor := "0"; ; {
+		var keys []string
+		page, err := redis.Values(redis.DoContext(conn, ctx, "SCAN", cursor, "MATCH", prefixOf(run)+"*", "COUNT", 1000))
+		if err == nil {
+			_, err = redis.Scan(page, &cursor, &keys)
+		}
+		if err == nil && len(keys) > 0 {
+			found = true
+			_, err = redis.DoContext(conn, ctx, "DEL", redis.Args{}.AddFlat(keys)...)
+		}
+		if err != nil || cursor == "0" {
+			return found, d.explain(err)
+		}
+	}
 }
 
 // Close reads what was written, unless that was already done.
 func (r *registers) Close() error {
 	r.stop()
 	<-r.done
-	if r.log == nil {
+	if r.log == nil && r.logErr == nil { // after Remove the list is empty, as if all writes were lost
 		ctx, cancel := context.WithTimeout(context.Background(), launchTimeout)
 		defer cancel()
 		r.read(ctx)

@@ -1,0 +1,43 @@
+package main
+
+import (
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// reaching are the names of the settings that say how to reach an existing cluster.
+var reaching = []string{"addr", "user", "password-file", "tls", "tls-ca", "tls-cert", "tls-key", "creds", "command-config", "property"}
+
+// newCleansOfData returns a command for each system in whose existing clusters data can remain.
+func newCleansOfData() (all []*cobra.Command) {
+	for _, s := range experiment.Systems() {
+		x := experiment.New(s)
+		settings := slices.DeleteFunc(x.CanarySettings(), func(s systems.Setting) bool { return !slices.Contains(reaching, s.Name) })
+		if len(settings) == 0 {
+			continue
+		}
+		c := &cobra.Command{
+			Use:   s.Describe().Name + " NAME --addr HOST:PORT,…",
+			Short: "Remove the data of one run or watch from an existing cluster",
+			Long: `Remove the data of one run or watch from an existing cluster.
+
+NAME is the name that a watch prints at its start, or the name of the data in
+the cluster, which begins with "stalemate". The data is removed even if its run
+or watch is still in progress.`,
+			Args: arguments(1, 1),
+			RunE: func(c *cobra.Command, args []string) error {
+				if err := experiment.RemoveData(c.Context(), s, args[0], c.OutOrStdout()); err != nil {
+					return &exitError{failureCode(err), err}
+				}
+				return nil
+			},
+		}
+		bindSettings(c.Flags(), nil, settings)
+		all = append(all, c)
+	}
+	return all
+}

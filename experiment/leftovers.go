@@ -1,0 +1,226 @@
+package experiment
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/stalemate-io/stalemate/places/local"
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// leftover is what a run creates in a cluster that somebody else runs. From before it is created
+// until it is removed, it is recorded in a file of the run's folder, which the run has locked.
+type leftover struct {
+	System   string              `json:"system"`
+	Settings map[string][]string `json:"settings"`
+	Name     string              `json:"name"`
+	Data     string              `json:"data"` // see systems.Tidy
+}
+
+const leftoverFile = "to-remove.json"
+
+// readAndRemoveTime is how long a run has to read back all that it wrote and to remove it, and
+// removeTime how long removing alone is tried.
+const (
+	readAndRemoveTime = time.Minute
+	removeTime        = 10 * time.Second
+)
+
+// removable is keys, logs or brokers that can remove what they have created.
+type removable interface{ Remove(context.Context) error }
+
+// announce returns the name of the run's keys, after it has recorded them as a leftover.
+func (r *recording) announce() (name string, err error) {
+	name = keysName(r.run)
+	tidy, ok := r.running.(systems.Tidy)
+	if !ok || r.Place != systems.Connected {
+		return name, nil
+	}
+	l := leftover{System: r.System.Describe().Name, Settings: map[string][]string{}, Name: name, Data: tidy.DataOf(name)}
+	for _, s := range r.System.Settings() {
+		if repeated, ok := s.To.(*systems.Repeated); ok {
+			l.Settings[s.Name] = *repeated
+		} else if s.String() != "" && (s.Places == nil || slices.Contains(s.Places, r.Place)) {
+			l.Settings[s.Name] = []string{s.String()}
+		}
+	}
+	f, err := os.Create(r.run.Path(leftoverFile))
+	if err != nil {
+		return "", err
+	}
+	if _, err = local.Lock(f); err == nil {
+		err = json.NewEncoder(f).Encode(l)
+	}
+	if err != nil {
+		return "", errors.Join(err, f.Close())
+	}
+	r.leftover = f
+	return name, nil
+}
+
+// remove removes what the run has created in a cluster that outlives it, and adds to the run's
+// warnings what remains, and the remarks of created. used reports whether an operation succeeded.
+func (r *recording) remove(created io.Closer, used bool) (err error) {
+	var warnings []string
+	if c, ok := created.(systems.Remarking); ok {
+		warnings = c.Remarks()
+	}
+	var left error
+	if c, ok := created.(removable); ok && r.Place == systems.Connected || r.leftover != nil {
+		left = removeKeys(r.running, c, keysName(r.run), readAndRemoveTime, used)
+	}
+	if r.leftover != nil {
+		if err = r.leftover.Close(); left == nil {
+			err = errors.Join(err, os.Remove(r.leftover.Name()))
+		} else {
+			left = fmt.Errorf("%w; try again with: stalemate clean --store %s", left, r.Store)
+		}
+	}
+	if left != nil {
+		r.watch.say("%v", left) // there may be no verdict
+		warnings = append(warnings, left.Error())
+	}
+	if len(warnings) == 0 {
+		return err
+	}
+	info := r.run.Info
+	info.Warnings = slices.Concat(info.Warnings, warnings)
+	return errors.Join(err, r.run.SetInfo(info))
+}
+
+// removeKeys lets keys remove themselves. If that fails, or keys is nil, it removes them by their
+// name. The error names what remains.
+func removeKeys(from systems.Running, keys removable, name string, patience time.Duration, used bool) (err error) {
+	if keys != nil {
+		ctx, cancel := context.WithTimeout(context.Background(), patience)
+		defer cancel()
+		if err = keys.Remove(ctx); err == nil {
+			return nil
+		}
+	}
+	data := "the keys with " + name + " in their names"
+	if tidy, ok := from.(systems.Tidy); ok {
+		ctx, cancel := context.WithTimeout(context.Background(), removeTime)
+		defer cancel()
+		data = tidy.DataOf(name)
+		_ = systems.Await(ctx, from, "", func() error { // the system's own error says more
+			_, failed := tidy.RemoveData(ctx, name)
+			if failed == nil || err == nil || ctx.Err() == nil {
+				err = failed
+			}
+			return failed
+		})
+	}
+	if err == nil || !used && errors.As(err, new(*systems.DeniedError)) { // nor could they be created
+		return nil
+	}
+	return fmt.Errorf("%s could not be removed: %s", data, strings.ReplaceAll(err.Error(), "\n", "; "))
+}
+
+// Clean removes what the runs in a store have left in clusters that somebody else runs, and
+// reports to w what it does. It skips runs that are in progress.
+func Clean(ctx context.Context, store string, w io.Writer) error {
+	files, err := fs.Glob(os.DirFS(store), "*/*/"+leftoverFile)
+	for _, name := range files {
+		name = filepath.Join(store, name)
+		if dir, failed := os.Lstat(filepath.Dir(name)); failed != nil || !dir.IsDir() {
+			continue // a link to another of them
+		}
+		if failed := cleanRun(ctx, name, w); failed != nil {
+			err = errors.Join(err, fmt.Errorf("%s: %w\nif that cluster no longer exists, delete this file", name, failed))
+		}
+	}
+	return err
+}
+
+func cleanRun(ctx context.Context, file string, w io.Writer) error {
+	f, err := os.OpenFile(file, os.O_RDWR, 0)
+	if errors.Is(err, fs.ErrNotExist) { // its run has just ended
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	var l leftover
+	if err := json.NewDecoder(f).Decode(&l); errors.Is(err, io.EOF) { // nothing was created yet
+		return nil
+	} else if err != nil {
+		return err
+	}
+	if free, err := local.Lock(f); err != nil {
+		return err
+	} else if !free {
+		fmt.Fprintf(w, "%s is still in progress: skipped\n", filepath.Dir(file))
+		return nil
+	}
+	s := Named(l.System)
+	if s == nil {
+		return fmt.Errorf("no system %q", l.System)
+	}
+	for _, setting := range s.Settings() {
+		for _, text := range l.Settings[setting.Name] {
+			if err := setting.Set(text); err != nil {
+				return fmt.Errorf("%s: %w", setting.Name, err)
+			}
+		}
+	}
+	if err := l.remove(ctx, s, w); err != nil {
+		return err
+	}
+	return errors.Join(f.Close(), os.Remove(file))
+}
+
+// RemoveData removes the data of one run or watch from the existing cluster that the settings of s
+// describe, and reports to w what it does. The name is that of the data, with or without its prefix.
+func RemoveData(ctx context.Context, s systems.System, name string, w io.Writer) error {
+	return leftover{Name: name}.remove(ctx, s, w)
+}
+
+// dataName matches the names that runs and watches give their data. They contain a time.
+var dataName = regexp.MustCompile(`^/?(?:stalemate[-_])?((?:` + canaryKey + `)?[0-9a-z]{12,13})[/:]?$`)
+
+func (l leftover) remove(ctx context.Context, s systems.System, w io.Writer) (err error) {
+	name := dataName.FindStringSubmatch(l.Name)
+	if name == nil {
+		return &RefusedError{fmt.Errorf("%q: expected a name such as stalemate-dno2peiv1xxe or canarydno2peiv1xxe", l.Name)}
+	}
+	if err := s.Check(systems.Connected); err != nil {
+		return &RefusedError{err}
+	}
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Minute) // Redis has to look at all keys
+	defer cancel()
+	running, err := s.Start(ctx, systems.Connected, "")
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, running.Close()) }()
+	tidy, ok := running.(systems.Tidy)
+	if !ok {
+		return fmt.Errorf("%s cannot remove data", s.Describe().Name)
+	}
+	data := tidy.DataOf(name[1])
+	if l.Data != "" && l.Data != data {
+		return fmt.Errorf("the run left %q, not %q: set the environment variables that it had", l.Data, data)
+	}
+	found, err := tidy.RemoveData(ctx, name[1])
+	switch {
+	case err != nil:
+		return fmt.Errorf("%s could not be removed: %w", data, err)
+	case found:
+		fmt.Fprintf(w, "%s: removed %s\n", s.Describe().Name, data)
+	default:
+		fmt.Fprintf(w, "%s: did not find %s\n", s.Describe().Name, data)
+	}
+	return nil
+}
