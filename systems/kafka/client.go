@@ -180,11 +180,14 @@ func (c *Cluster) createTopic(ctx context.Context) error {
 	return systems.Await(ctx, c, "every broker to know the leaders", func() error { return c.eachBroker(ctx, c.knowsLeaders) })
 }
 
-// topicSettings returns the settings of the topic that are not Kafka's defaults.
+// topicSettings returns the settings of the topic that are given.
 func (o *Options) topicSettings() (all []kmsg.CreateTopicsRequestTopicConfig) {
 	for name, value := range map[string]string{
-		"min.insync.replicas": fmt.Sprint(o.MinInSync), "unclean.leader.election.enable": o.UncleanElection,
+		minInSync: fmt.Sprint(o.MinInSync), uncleanElection: o.UncleanElection,
 	} {
+		if value == "" || value == "0" {
+			continue
+		}
 		s := kmsg.NewCreateTopicsRequestTopicConfig()
 		s.Name, s.Value = name, &value
 		all = append(all, s)

@@ -1,6 +1,7 @@
 package kafka
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -26,18 +27,26 @@ type Existing struct {
 	bootstrap     []string
 	commandConfig string
 	properties    systems.Repeated
+	unclean       string // in the cluster that was connected to last
 }
 
 var _ systems.System = (*Existing)(nil)
 
-// NewExisting returns a system with the settings of NewKRaft for topic and clients.
-func NewExisting() *Existing { return &Existing{Options: NewKRaft().Options} }
+// NewExisting returns a system with the settings of NewKRaft for clients. The topic has those of
+// the cluster, unless MinInSync or UncleanElection is set.
+func NewExisting() *Existing {
+	k := &Existing{Options: NewKRaft().Options}
+	k.MinInSync, k.UncleanElection = 0, ""
+	return k
+}
 
 // ownPrefix begins the names of everything that is created in a cluster of somebody else.
 const ownPrefix = "stalemate-"
 
 // Describe returns the system's description.
 func (k *Existing) Describe() systems.Description {
+	inForce := k.Options
+	inForce.UncleanElection = cmp.Or(k.UncleanElection, k.unclean)
 	return systems.Description{
 		Name: "kafka", About: "Test an existing Kafka cluster for lost and repeated messages",
 		Long: `Test an existing Kafka cluster for lost and repeated messages.
@@ -62,7 +71,7 @@ you have, use "stalemate watch kafka".`,
   # Test how soon all brokers know a new leader.
   stalemate run kafka --addr broker1:9092 --workload leadership`,
 		Places:    []systems.Place{systems.Connected},
-		Workloads: append([]systems.Workload{k.Options.messaging()}, k.Mode.brokerWorkloads()...),
+		Workloads: append([]systems.Workload{inForce.messaging()}, k.Mode.brokerWorkloads()...),
 		Usual: systems.Usual{
 			Clients: 15, Think: 50 * time.Millisecond, Load: 30 * time.Second, Settle: 35 * time.Second, Faults: "none", AnySeed: true,
 		},
@@ -71,11 +80,17 @@ you have, use "stalemate watch kafka".`,
 
 // Settings lists what can be set.
 func (k *Existing) Settings() []systems.Setting {
+	messages := k.messageSettings()
+	for i := range messages {
+		if s := &messages[i]; s.To == &k.MinInSync || s.To == &k.UncleanElection {
+			s.Usage, s.Unsaid = s.Usage+" (default: that of the cluster)", true
+		}
+	}
 	return append([]systems.Setting{
 		{Name: "addr", To: &k.bootstrap, Usage: "host:port of one or more brokers, separated by commas; they name the others"},
 		{Name: "command-config", To: &k.commandConfig, Usage: "file with the client's settings, as for Kafka's own tools"},
 		{Name: "property", Short: "X", To: &k.properties, Usage: "setting of the client as key=value, as for kcat; repeatable; secrets belong into the file"},
-	}, k.messageSettings()...)
+	}, messages...)
 }
 
 // Bear does nothing: the cluster has its own settings.
@@ -94,7 +109,7 @@ func (k *Existing) Check(systems.Place) error {
 	}
 	for _, p := range k.properties {
 		if name, _, _ := strings.Cut(p, "="); secret.MatchString(name) {
-			return fmt.Errorf("-X %s: put this setting into the file of --command-config, because other users can see flags, and run.json contains them", name)
+			return fmt.Errorf("-X %s: put this setting into the file of --command-config, because other users can see flags, and run.json contains them", shown(name))
 		}
 	}
 	return k.Options.Check()
@@ -122,6 +137,7 @@ type existing struct {
 	versions map[string]string
 	roles    bool      // the brokers support requests for the path role
 	topic    *ownTopic // the one from Topic
+	unclean  string    // see askUnclean
 }
 
 var (
@@ -151,6 +167,7 @@ func (k *Existing) Start(ctx context.Context, _ systems.Place, _ string) (system
 	if o, err = o.withDefaults(); err != nil {
 		return nil, errors.Join(err, w.Close())
 	}
+	o.MinInSync, o.UncleanElection = k.MinInSync, k.UncleanElection // without defaults
 	e := &existing{options: o, access: access, at: map[protocol.ID]string{}, versions: map[string]string{}, roles: true}
 	for _, id := range slices.Sorted(maps.Keys(w.brokers)) {
 		b := w.brokers[id]
@@ -179,6 +196,8 @@ func (k *Existing) Start(ctx context.Context, _ systems.Place, _ string) (system
 	if len(e.at) == 0 {
 		return nil, fmt.Errorf("%s knows no broker that is up: expected at least one", strings.Join(k.bootstrap, ", "))
 	}
+	e.unclean = e.askUnclean(ctx)
+	k.unclean = e.unclean
 	return e, nil
 }
 
@@ -213,9 +232,10 @@ func denied(err error) error {
 // ownTopic is a topic that is removed at the end.
 type ownTopic struct {
 	*logs
-	cluster *existing
-	id      [16]byte // zero if the brokers have none
-	groups  []string // of its consumers
+	cluster   *existing
+	id        [16]byte // zero if the brokers have none
+	groups    []string // of its consumers
+	minInSync string   // see askMinInSync
 }
 
 // newTopic creates the topic of a run. It is removed again unless ready returns nil.
@@ -227,10 +247,12 @@ func (e *existing) newTopic(ctx context.Context, run string, partitions int, rea
 		topic: name, prefix: name + "-", count: partitions, at: e.at, access: e.access, settings: e.options.Messages,
 		brokers: slices.Sorted(maps.Keys(e.at)),
 	})}
-	if err := t.create(ctx); err != nil {
+	made, err := e.createTopic(ctx, name, partitions, false)
+	if err != nil {
 		return nil, errors.Join(fmt.Errorf("creating the topic %s: %w", name, err), t.Close())
 	}
-	err := systems.Await(ctx, e, "the topic's leaders", func() error {
+	t.id = made.TopicID
+	err = systems.Await(ctx, e, "the topic's leaders", func() error {
 		leaders, err := t.Leaders(ctx)
 		if err == nil && slices.Contains(leaders, "") {
 			err = errors.New("some partitions have none")
@@ -238,6 +260,7 @@ func (e *existing) newTopic(ctx context.Context, run string, partitions int, rea
 		return err
 	})
 	if err == nil {
+		t.minInSync = t.askMinInSync(ctx)
 		err = ready(ctx, t)
 	}
 	if err != nil {
@@ -294,37 +317,33 @@ func (e *existing) Remove(ctx context.Context) error {
 // replicas lists replicas of a partition, starting with the leader.
 func (t *ownTopic) replicas(leader int32) (all []int32) {
 	first := slices.Index(t.brokers, protocol.Broker(leader))
-	for i := range t.copies() {
+	for i := range t.cluster.copies() {
 		all = append(all, t.brokers[(first+i)%len(t.brokers)].Number())
 	}
 	return all
 }
 
 // copies returns how many replicas each partition has.
-func (t *ownTopic) copies() int { return min(t.cluster.options.Replicas, len(t.brokers)) }
+func (e *existing) copies() int { return min(e.options.Replicas, len(e.at)) }
 
-// create creates the topic.
-func (t *ownTopic) create(ctx context.Context) error {
+// createTopic creates a topic, or only asks what it would be like.
+func (e *existing) createTopic(ctx context.Context, name string, partitions int, onlyAsk bool) (made kmsg.CreateTopicsResponseTopic, err error) {
 	q := kmsg.NewPtrCreateTopicsRequest()
-	q.TimeoutMillis = 10_000
+	q.TimeoutMillis, q.ValidateOnly = 10_000, onlyAsk
 	of := kmsg.NewCreateTopicsRequestTopic()
-	of.Topic, of.NumPartitions, of.ReplicationFactor = t.topic, int32(t.count), int16(t.copies())
-	of.Configs = t.cluster.options.topicSettings()
+	of.Topic, of.NumPartitions, of.ReplicationFactor = name, int32(partitions), int16(e.copies())
+	of.Configs = e.options.topicSettings()
 	q.Topics = append(q.Topics, of)
-	r, err := t.cluster.request(ctx, q)
+	r, err := e.request(ctx, q)
 	if err != nil {
-		return err
+		return made, err
 	}
-	for _, made := range r.(*kmsg.CreateTopicsResponse).Topics {
-		if err := kerr.ErrorForCode(made.ErrorCode); err != nil {
-			if made.ErrorMessage != nil {
-				err = fmt.Errorf("%w: %s", err, *made.ErrorMessage)
-			}
-			return denied(err)
+	for _, made = range r.(*kmsg.CreateTopicsResponse).Topics {
+		if err = kerr.ErrorForCode(made.ErrorCode); err != nil && made.ErrorMessage != nil {
+			err = fmt.Errorf("%w: %s", err, *made.ErrorMessage)
 		}
-		t.id = made.TopicID
 	}
-	return nil
+	return made, denied(err)
 }
 
 // mayMove returns an error if the user may not move leaders. It asks for an election that is not
@@ -349,22 +368,53 @@ func (t *ownTopic) mayMove(ctx context.Context) error {
 // itself.
 func (t *ownTopic) Remove(ctx context.Context) error {
 	t.closing.Wait()
+	_, err := t.cluster.remove(ctx, t.topic, t.groups)
+	return err
+}
+
+// DataOf implements systems.Tidy.
+func (e *existing) DataOf(run string) string {
+	return "the topic " + ownPrefix + run + " with its groups"
+}
+
+// RemoveData implements systems.Tidy. It lists the groups, since asking for one by name makes
+// Kafka create its topic for groups.
+func (e *existing) RemoveData(ctx context.Context, run string) (bool, error) {
+	var groups []string
+	r, unlisted := e.request(ctx, kmsg.NewPtrListGroupsRequest())
+	if unlisted == nil {
+		unlisted = kerr.ErrorForCode(r.(*kmsg.ListGroupsResponse).ErrorCode)
+		for _, g := range r.(*kmsg.ListGroupsResponse).Groups {
+			if strings.HasPrefix(g.Group, ownPrefix+run+"-") {
+				groups = append(groups, g.Group)
+			}
+		}
+	}
+	found, err := e.remove(ctx, ownPrefix+run, groups)
+	if errors.Is(err, kerr.NonEmptyGroup) {
+		err = fmt.Errorf("%w Kafka drops the clients of a killed run after %v", err, aliveTimeout)
+	}
+	return found, errors.Join(err, unlisted)
+}
+
+// remove deletes a topic and groups, and reports whether any of them existed.
+func (e *existing) remove(ctx context.Context, name string, groupNames []string) (bool, error) {
 	topics := kmsg.NewPtrDeleteTopicsRequest()
 	topics.TimeoutMillis = 10_000
 	topic := kmsg.NewDeleteTopicsRequestTopic()
-	topic.Topic = &t.topic
-	topics.Topics, topics.TopicNames = append(topics.Topics, topic), append(topics.TopicNames, t.topic)
+	topic.Topic = &name
+	topics.Topics, topics.TopicNames = append(topics.Topics, topic), append(topics.TopicNames, name)
 	var codes []int16
-	r, err := t.cluster.request(ctx, topics)
+	r, err := e.request(ctx, topics)
 	if err == nil {
 		for _, t := range r.(*kmsg.DeleteTopicsResponse).Topics {
 			codes = append(codes, t.ErrorCode)
 		}
 	}
-	if t.groups != nil { // without any, Kafka may not have its topic for them yet
+	if groupNames != nil { // without any, Kafka may not have its topic for them yet
 		groups := kmsg.NewPtrDeleteGroupsRequest()
-		groups.Groups = t.groups
-		r, failed := t.cluster.request(ctx, groups)
+		groups.Groups = groupNames
+		r, failed := e.request(ctx, groups)
 		if failed == nil {
 			for _, g := range r.(*kmsg.DeleteGroupsResponse).Groups {
 				codes = append(codes, g.ErrorCode)
@@ -377,5 +427,5 @@ func (t *ownTopic) Remove(ctx context.Context) error {
 			err = errors.Join(err, denied(e))
 		}
 	}
-	return err
+	return slices.Contains(codes, 0), err
 }

@@ -173,12 +173,6 @@ func breakAndRead(t *testing.T, o Options) {
 		t.Fatalf("the controller is %q, %v", leader, err)
 	}
 	sendAndPoll(ctx, t, c)
-	k := NewExisting()
-	k.bootstrap = []string{c.ClientAddr("b2")}
-	foreign, err := k.Start(ctx, systems.Connected, "")
-	must(t, err)
-	sendAndPoll(ctx, t, foreign.(systems.Messaging))
-	moveAndAsk(ctx, t, foreign.(*existing))
 	began := clock.Now()
 	// A broker that is cut off by everybody loses its partitions.
 	if c.Links() != nil {

@@ -245,7 +245,7 @@ func (l *logs) Open(ctx context.Context, node string, role systems.Role) (system
 		return m, err
 	}
 	m.name = l.takeName()
-	m.session, err = kgo.NewGroupTransactSession(append(options, kgo.TransactionalID(m.name), kgo.TransactionTimeout(openTransaction))...)
+	m.session, err = kgo.NewGroupTransactSession(append(options, kgo.WithLogger(&m.abort), kgo.TransactionalID(m.name), kgo.TransactionTimeout(openTransaction))...)
 	if err != nil {
 		return nil, err
 	}
@@ -276,6 +276,7 @@ type messenger struct {
 	name    string                    // in its transactions
 	acks    bool                      // whether the leader answers
 	wrote   atomic.Int32              // the broker to which messages were sent last
+	abort   abortLog
 
 	mu    sync.Mutex
 	moved []int
@@ -341,15 +342,31 @@ func (m *messenger) Do(ctx context.Context, poll bool, send []systems.Message) (
 	return d
 }
 
+// abortLog notes that a session has chosen to abort, which only its log tells. End also reports
+// "not committed" after a commit that the coordinator did not confirm, and may have done.
+type abortLog struct{ chosen atomic.Bool }
+
+func (*abortLog) Level() kgo.LogLevel { return kgo.LogLevelInfo }
+
+func (a *abortLog) Log(_ kgo.LogLevel, _ string, pairs ...any) {
+	for i := 0; i+1 < len(pairs); i += 2 {
+		if pairs[i] == "will_try_commit" {
+			a.chosen.Store(pairs[i+1] == false)
+		}
+	}
+}
+
 // end ends a transaction, and commits it if all messages were sent.
 func (m *messenger) end(ctx context.Context, d systems.Delivery) systems.Delivery {
 	type result struct {
 		committed bool
 		err       error
 	}
+	m.abort.chosen.Store(false)
+	commit := d.Type == histories.OK
 	ended := make(chan result, 1)
 	go func() {
-		committed, err := m.session.End(ctx, kgo.TransactionEndTry(d.Type == histories.OK))
+		committed, err := m.session.End(ctx, kgo.TransactionEndTry(commit))
 		ended <- result{committed, err}
 	}()
 	var committed bool
@@ -365,6 +382,8 @@ func (m *messenger) end(ctx context.Context, d systems.Delivery) systems.Deliver
 		d.Type, d.Err = histories.Info, fmt.Errorf("ending the transaction: %w", err)
 	case committed:
 		d.Type = histories.OK
+	case commit && !m.abort.chosen.Load():
+		d.Type, d.Err = histories.Info, errors.New("the coordinator did not confirm the commit")
 	default:
 		d.Type = histories.Fail
 		if d.Err == nil {

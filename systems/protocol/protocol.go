@@ -83,8 +83,19 @@ const (
 )
 
 // Unknown tells the codes that say nothing of whether a value was appended: the leader may have
-// lost its office with the value in its log.
-func (c Code) Unknown() bool { return c == RequestTimedOut || c == NotLeaderOrFollower }
+// lost its office with the value in its log, or have too few replicas after it appended. That is
+// every error except those that a broker returns before it appends.
+func (c Code) Unknown() bool {
+	switch c {
+	case None, LeaderNotAvailable, FencedLeaderEpoch, UnknownLeaderEpoch, NotEnoughReplicas, UnsupportedVersion, InvalidTopic,
+		"TOPIC_AUTHORIZATION_FAILED", "MESSAGE_TOO_LARGE", "INVALID_RECORD", UnknownTopicOrPartition:
+		return false
+	case OffsetOutOfRange, NotController, StaleControllerEpoch, StaleBrokerEpoch, EligibleLeadersNotAvail, ElectionNotNeeded,
+		InvalidUpdateVersion, OffsetNotAvailable, TopicAlreadyExists: // answers to other requests
+		return false
+	}
+	return true
+}
 
 // ReadPath says how a node is to answer a question about leadership.
 type ReadPath string

@@ -1,0 +1,66 @@
+package kafka
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// The settings of a topic that decide what it may lose. In an existing cluster, the topic inherits
+// those that are not given.
+const (
+	minInSync       = "min.insync.replicas"
+	uncleanElection = "unclean.leader.election.enable"
+)
+
+// askUnclean returns whether a new topic would have unclean elections; empty if the cluster does
+// not tell. It asks the controller, which decides that, and creates nothing.
+func (e *existing) askUnclean(ctx context.Context) string {
+	made, _ := e.createTopic(ctx, ownPrefix+"any", 1, true) // the real creation reports errors
+	for _, c := range made.Configs {
+		if c.Name == uncleanElection && c.Value != nil {
+			return *c.Value
+		}
+	}
+	return e.options.UncleanElection
+}
+
+// askMinInSync returns the topic's min.insync.replicas; empty if the cluster does not tell. It asks
+// a broker, since brokers enforce it and may have another default than the controller.
+func (t *ownTopic) askMinInSync(ctx context.Context) (value string) {
+	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
+	defer cancel()
+	q := kmsg.NewPtrDescribeConfigsRequest()
+	q.Resources = []kmsg.DescribeConfigsRequestResource{{ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: t.topic, ConfigNames: []string{minInSync}}}
+	_ = systems.Await(ctx, t.cluster, "a broker to know the topic", func() error {
+		r, err := t.cluster.request(ctx, q)
+		if err != nil {
+			return err
+		}
+		for _, of := range r.(*kmsg.DescribeConfigsResponse).Resources {
+			err = denied(kerr.ErrorForCode(of.ErrorCode))
+			for _, c := range of.Configs {
+				if c.Name == minInSync && c.Value != nil {
+					value = *c.Value
+				}
+			}
+		}
+		return err
+	})
+	return value
+}
+
+// Remarks reports the settings in force.
+func (t *ownTopic) Remarks() []string {
+	from, o := map[bool]string{true: "from the cluster", false: "from a flag"}, &t.cluster.options
+	return []string{fmt.Sprintf("the verdict is about a topic with replication factor %d, %s=%s (%s) and %s=%s (%s)", t.cluster.copies(),
+		minInSync, cmp.Or(t.minInSync, "unknown"), from[o.MinInSync == 0], uncleanElection, cmp.Or(t.cluster.unclean, "unknown"), from[o.UncleanElection == ""])}
+}
+
+// Remarks reports the same for the topic that Topic created.
+func (e *existing) Remarks() []string { return e.topic.Remarks() }
