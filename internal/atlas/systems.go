@@ -42,9 +42,9 @@ var systems = []system{
 		settings: []string{""}, length: "20s",
 		claims: []claim{
 			{"get", "one order for all, which a server may be behind", "https://zookeeper.apache.org/doc/current/zookeeperProgrammers.html#ch_zkGuarantees"},
-			{"sync", "the newest value, where sync comes before the read", "https://zookeeper.apache.org/doc/current/zookeeperProgrammers.html#ch_zkGuarantees"},
-			{"write", "not mentioned; a write has to be agreed on", ""},
-			{"check", "not mentioned; as for a write", ""},
+			{"sync", "may be stale; the newest value is a common assumption", "https://zookeeper.apache.org/doc/current/zookeeperInternals.html"},
+			{"write", "the newest value", "https://zookeeper.apache.org/doc/current/zookeeperInternals.html"},
+			{"check", "not mentioned; assumed to be like a write", ""},
 			{"watch", "a change is announced before it can be read", "https://zookeeper.apache.org/doc/current/zookeeperProgrammers.html#sc_WatchGuarantees"},
 			{writes, "kept", "https://zookeeper.apache.org/doc/current/zookeeperProgrammers.html#ch_zkGuarantees"},
 		},
@@ -66,8 +66,8 @@ var systems = []system{
 		settings: []string{"", "--synchronous-commit remote_apply", "--synchronous-commit local"},
 		claims: []claim{
 			{"primary", "the newest value", "https://www.postgresql.org/docs/current/transaction-iso.html"},
-			{"standby", "behind, but for remote_apply", "https://www.postgresql.org/docs/current/warm-standby.html"},
-			{"any", "not mentioned", ""},
+			{"standby", "behind; with remote_apply it shows every acknowledged commit", "https://www.postgresql.org/docs/current/warm-standby.html"},
+			{"any", "not mentioned; one order is a common assumption", ""},
 			{writes, "kept where a standby confirms them; with local the last ones may be lost", "https://www.postgresql.org/docs/current/runtime-config-wal.html"},
 		},
 	},
@@ -75,7 +75,7 @@ var systems = []system{
 		title: "Redis", name: "redis", software: "redis",
 		length: "20s", settings: []string{"", "--wait 1", "--min-replicas-to-write 1"},
 		claims: []claim{
-			{"master", "eventually consistent", "https://redis.io/docs/latest/operate/oss_and_stack/management/sentinel/"},
+			{"master", "eventually consistent; the newest value is a common assumption", "https://redis.io/docs/latest/operate/oss_and_stack/management/sentinel/"},
 			{"replica", "behind; replication does not wait", "https://redis.io/docs/latest/operate/oss_and_stack/management/replication/"},
 			{"any", "the same", "https://redis.io/docs/latest/operate/oss_and_stack/management/replication/"},
 			{writes, "may be lost at a failover; WAIT makes that less likely", "https://redis.io/docs/latest/commands/wait/"},
@@ -85,8 +85,8 @@ var systems = []system{
 		title: "NATS", name: "nats", software: "nats",
 		length: "35s", settings: []string{"", "--direct-reads off"},
 		claims: []claim{
-			{"get", "no older value after a newer one", "https://docs.nats.io/nats-concepts/jetstream"},
-			{"leader", "nothing but that writes are linearizable", "https://docs.nats.io/nats-concepts/jetstream"},
+			{"get", "no older value after a newer one", "https://docs.nats.io/nats-concepts/jetstream/key-value-store"},
+			{"leader", "more consistent than get; the newest value is a common assumption", "https://docs.nats.io/nats-concepts/jetstream/key-value-store"},
 			{"watch", "every change, in order", "https://docs.nats.io/nats-concepts/jetstream/key-value-store"},
 			{writes, "kept", "https://docs.nats.io/nats-concepts/jetstream"},
 		},

@@ -55,7 +55,7 @@ const (
 // paths describes the promise of each way to read.
 var paths = []systems.Path{
 	{Name: pathGet, Promise: "monotonic-reads", Text: "the default: any copy answers", Advice: adviceForGet},
-	{Name: pathLeader, Promise: "linearizable", Text: "the leader of the bucket's stream answers", Advice: adviceForLeader},
+	{Name: pathLeader, Promise: "linearizable", Text: "the leader of the bucket's stream answers (assumed)", Advice: adviceForLeader},
 	{Name: pathWatch, Promise: "ordered-lag", Text: "a cache in the client, updated by a watch", Cached: true},
 }
 
@@ -63,7 +63,8 @@ const (
 	adviceForGet = "Each read may go to a different replica, which may be further behind. Turn off direct reads in the " +
 		"settings of the bucket's stream (--direct-reads off), or remember the highest revision and refuse " +
 		"older ones."
-	adviceForLeader = "A leader that is cut off answers until it notices. Write with the revision that was read (Update), " +
+	adviceForLeader = "That the leader has the newest value is a common assumption, and not documented. " +
+		"A leader that is cut off answers until it notices. Write with the revision that was read (Update), " +
 		"so that writes based on an old value are refused."
 )
 

@@ -118,3 +118,12 @@ func TestForeignServersBehindPgBouncer(t *testing.T) {
 		t.Errorf("those of other clients are %s: %v", level, err)
 	}
 }
+
+func TestTwoStandbysAreNotLinearizable(t *testing.T) {
+	for standbys, want := range map[int]string{1: "linearizable", 2: "ordered-lag"} {
+		s := &System{Options: Options{Standbys: standbys, Commit: CommitRemoteApply}}
+		if got := systems.Promises(s.paths(), 1)[PathStandby]; got != want {
+			t.Errorf("%d standbys promise %s, want %s", standbys, got, want)
+		}
+	}
+}

@@ -43,18 +43,18 @@ const (
 	PathAny     = "any"
 )
 
-// paths describes the promise of each way to read: what the documentation says, and for any,
-// what users expect who spread reads over all servers. With remote_apply the standbys show a
-// commit before its client gets the answer.
+// paths describes the promise of each way to read: what the documentation says, or else what users
+// assume. With remote_apply the standbys show a commit before its client gets the answer, but not
+// at the same moment: one may still lack what another has shown.
 func (s *System) paths() []systems.Path {
 	standby := "ordered-lag"
-	if s.Commit == CommitRemoteApply {
+	if s.Commit == CommitRemoteApply && s.Standbys == 1 {
 		standby = "linearizable"
 	}
 	return []systems.Path{
 		{Name: PathPrimary, Promise: "linearizable", Text: "the primary, also after a failover", Advice: adviceForPrimary},
 		{Name: PathStandby, Promise: standby, Text: "a standby", Advice: adviceForStandby},
-		{Name: PathAny, Promise: "ordered-lag", Text: "one server, which may be an old primary", Advice: adviceForAny, Cached: true},
+		{Name: PathAny, Promise: "ordered-lag", Text: "one server, even an old primary (assumed)", Advice: adviceForAny, Cached: true},
 	}
 }
 
@@ -71,8 +71,9 @@ const (
 		"primary shows commits at once; with on, only after the standbys have them."
 	adviceForStandby = "A standby shows a commit once it has replayed it. With synchronous_commit = remote_apply, this " +
 		"happens before the client gets its answer. Reads of the primary are stale instead, because it shows " +
-		"the commit last."
-	adviceForAny = "Read related data from one server. A standby shows commits in the order of the log, but the primary " +
+		"the commit last. That a single such standby is linearizable is an assumption: the documentation promises less."
+	adviceForAny = "That all servers show one order is a common assumption, and not documented. " +
+		"Read related data from one server. A standby shows commits in the order of the log, but the primary " +
 		"shows each when its wait for the standby ends, which may be in another order. In a failover, stop the old " +
 		"primary before you promote a standby."
 	adviceForLost = "Set synchronous_commit = on, so that the standbys have a commit before its client is told, and stop " +

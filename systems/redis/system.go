@@ -39,7 +39,7 @@ var Software = packages.Software{
 	Packages:  map[string]string{"apt-get": "redis-server", "dnf": "redis", "apk": "redis", "brew": "redis"},
 	Otherwise: "put redis-server into PATH; redis.io has it",
 	Program:   "redis-server",
-	Version:   regexp.MustCompile(`Redis server v=(\S+)`),
+	Version:   regexp.MustCompile(`(?i)server v=(\S+)`),
 }
 
 // OfficialImage is what containers run from, unless make images has built LocalImage.
@@ -59,16 +59,18 @@ const (
 // a cluster with Sentinels eventually consistent. These promises are what users of each way
 // expect.
 var paths = []systems.Path{
-	{Name: pathMaster, Promise: "linearizable", Text: "the master, or an old one that still accepts writes", Advice: adviceForMaster},
-	{Name: pathReplica, Promise: "ordered-lag", Text: "one replica", Advice: adviceForReplica},
-	{Name: pathAny, Promise: "ordered-lag", Text: "all servers in turn", Advice: adviceForReplica},
+	{Name: pathMaster, Promise: "linearizable", Text: "the master, even a replaced one (assumed)", Advice: adviceForMaster},
+	{Name: pathReplica, Promise: "ordered-lag", Text: "one replica (assumed)", Advice: adviceForReplica},
+	{Name: pathAny, Promise: "ordered-lag", Text: "all servers in turn (assumed)", Advice: adviceForReplica},
 }
 
 const (
-	adviceForMaster = "An old master answers until it learns that there is a new one. No setting of Redis stops its reads; " +
+	adviceForMaster = "That the master has the newest value is a common assumption, which the documentation denies. " +
+		"An old master answers until it learns that there is a new one. No setting of Redis stops its reads; " +
 		"min-replicas-to-write only stops its writes after a while. Keep data that must be correct in a store" +
 		" with a quorum."
-	adviceForReplica = "A replica shows the writes of its master, even if they are lost later. Read related data from one " +
+	adviceForReplica = "That replicas only lag is a common assumption, which the documentation denies. " +
+		"A replica shows the writes of its master, even if they are lost later. Read related data from one " +
 		"server."
 	adviceForLost = "Send WAIT after each write (--wait 1), and treat unconfirmed writes as unknown. " +
 		"min-replicas-to-write alone only shortens the time in which writes are lost."

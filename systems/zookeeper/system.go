@@ -255,12 +255,13 @@ const (
 // may see two changes in opposite orders.
 var paths = []systems.Path{
 	{Name: PathGet, Promise: "ordered-lag", Text: "the server answers from its own memory"},
-	{Name: PathSync, Promise: "linearizable", Text: "a sync, then a get", Advice: "Sync is not a quorum operation: " +
+	{Name: PathSync, Promise: "linearizable", Text: "a sync, then a get (assumed)", Advice: "That sync gives the newest value " +
+		"is a common assumption, which ZooKeeper's documentation denies. Sync is not a quorum operation: " +
 		"a leader answers it at once, even if it was replaced or has not applied the latest commits yet. " +
 		"Do a write or a version check before the get (paths write and check). A " +
 		"quorum orders these, and such reads were never stale."},
 	{Name: PathWrite, Promise: "linearizable", Text: "a write to another znode, then a get"},
-	{Name: PathCheck, Promise: "linearizable", Text: "a multi with one version check, then a get"},
+	{Name: PathCheck, Promise: "linearizable", Text: "a multi with a version check, then a get (assumed)"},
 	{Name: PathWatch, Promise: "ordered-lag", Across: "monotonic-reads", Text: "a cache in the client, updated by watches", Cached: true},
 }
 
