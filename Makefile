@@ -138,6 +138,11 @@ atlas: build kafka
 	GOBIN=$(CURDIR)/bin/servers CGO_ENABLED=0 $(GO) install $(NATS)
 	PATH=$(CURDIR)/bin/servers:$$PATH $(GO) run ./internal/atlas $(ATLAS)
 
+# The oldest and newest version of each server. It needs micromamba and Maven. ONLY=etcd does a part.
+.PHONY: test-versions
+test-versions: build
+	scripts/test-versions $(ONLY)
+
 test-kafka: kafka
 	STALEMATE_KAFKA=1 $(GO) test -race -timeout 20m ./systems/kafka
 
@@ -258,4 +263,4 @@ clean:
 
 help:
 	@sed -n '1,3s/^# //p' Makefile
-	@echo "make build, atlas, compare, test-long, race, test-examples, platforms, scenarios, scenarios-docker, unit, test-browser, images, kafka-images, test-docker, kafka, test-kafka, cycles, cycles-docker, endurance, endurance-watch, bench, lint, compat, fuzz, mutants, guards, release, release-check, clean"
+	@echo "make build, atlas, compare, test-long, race, test-examples, platforms, scenarios, scenarios-docker, unit, test-browser, images, kafka-images, test-docker, kafka, test-kafka, test-versions, cycles, cycles-docker, endurance, endurance-watch, bench, lint, compat, fuzz, mutants, guards, release, release-check, clean"

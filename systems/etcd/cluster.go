@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
@@ -18,6 +19,7 @@ type cluster struct {
 	systems.Hosts
 	access   *systems.Credentials // nil for members that we started
 	versions map[string]string
+	tokens   sync.Map // of Claim, by node: each login costs a member a slow hash
 	// What was written in the latest run on a cluster that we started.
 	log    *histories.Log
 	logErr error
@@ -139,26 +141,22 @@ func (c *cluster) serves(ctx context.Context, name string) error {
 // several do: a leader that is cut off does not notice for a while that it was replaced.
 func (c *cluster) Leader(ctx context.Context) (string, error) {
 	type answer struct {
-		name string
-		statusResponse
+		name  string
+		term  int64
+		leads bool
 	}
 	answers := make(chan answer)
 	for _, name := range c.Nodes() {
 		go func() {
-			m := newMember(name, c.ClientAddr(name), c.access)
-			defer m.close()
 			ctx, cancel := context.WithTimeout(ctx, time.Second)
 			defer cancel()
-			status, err := m.status(ctx)
-			if err != nil {
-				status = statusResponse{}
-			}
-			answers <- answer{name, status}
+			term, leads, err := c.Claim(ctx, name)
+			answers <- answer{name, term, leads && err == nil}
 		}()
 	}
 	var best answer
 	for range c.Nodes() {
-		if a := <-answers; a.Leader != 0 && a.Leader == a.Header.MemberID && a.Term > best.Term {
+		if a := <-answers; a.leads && a.term > best.term {
 			best = a
 		}
 	}
