@@ -1,4 +1,4 @@
-# make demo   get what is needed, run the experiments, print their tables
+# make demo   get what is needed, show when stale-leader reads occur
 # make test   get what is needed, run the tests
 # The other targets get nothing.
 
@@ -39,10 +39,8 @@ $(BIN):
 	CGO_ENABLED=0 $(GO) build -o $@ ./cmd/stalemate
 
 demo: build
-	$(GET) java,zookeeper,postgres
+	$(GET) java,zookeeper
 	$(BIN) demo
-	$(BIN) compare --seeds 10
-	@printf '\nTo see the runs of the real servers in a browser: %s serve\n' $(BIN)
 
 # Compares all real systems under the same faults: under four minutes with Kafka.
 compare: build

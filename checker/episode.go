@@ -122,9 +122,8 @@ func (j *judgement) contradictoryReads() (reads []int32) {
 type period struct {
 	Episode
 	from, to, lag int64
-	outdated      int32  // the position from which the node was behind
 	reign         *reign // that it had lost
-	hit           *fault // that targets the node
+	fault         *fault // as in Episode
 	former        bool   // it named a former leader
 }
 
@@ -134,7 +133,7 @@ func (c *check) setEpisodes(v *Verdict, stale []staleRead, contradictory []int32
 		periods := c.periods(wrongReads(c.h, stale, contradictory))
 		v.MoreEpisodes = max(0, len(periods)-maxEpisodes)
 		for _, p := range periods[:len(periods)-v.MoreEpisodes] {
-			v.Episodes = append(v.Episodes, p.explained(c.faults))
+			v.Episodes = append(v.Episodes, p.explained())
 		}
 	})
 	if failed != "" {
@@ -160,13 +159,17 @@ func (c *check) periods(reads []wrongRead) []*period {
 		if len(reigns) > 0 && !asBroker {
 			lost = reigns.deposed(h, read, missed)
 		}
-		hit := gravest(hits[node], func(f *fault) bool { return f.overlaps(outdated, read.Completed) })
+		meanwhile := func(f *fault) bool { return f.overlaps(outdated, read.Completed) }
+		cause := gravest(hits[node], meanwhile)
+		if cause == nil {
+			cause = gravest(c.faults, meanwhile)
+		}
 		from := source{read.Node, read.Path, lost != nil}
 		p := open[from]
-		if p == nil || !p.continuedBy(min(missed.Return, read.Call), outdated, lost, hit) {
+		if p == nil || !p.continuedBy(min(missed.Return, read.Call), outdated, lost, cause) {
 			p = &period{
 				Episode: Episode{Node: node, Path: path, FirstEvent: int(read.Completed)},
-				from:    read.Return, to: read.Return, lag: -1, outdated: outdated, reign: lost, hit: hit,
+				from:    read.Return, to: read.Return, lag: -1, reign: lost, fault: cause,
 			}
 			open[from], periods = p, append(periods, p)
 		}
@@ -181,15 +184,17 @@ func (c *check) periods(reads []wrongRead) []*period {
 }
 
 // continuedBy reports whether a read belongs to the period. The read's answer has been outdated
-// since a time and position, and lost and hit are as in a period.
-func (p *period) continuedBy(since int64, outdated int32, lost *reign, hit *fault) bool {
+// since a time and position, and lost and f are as in a period.
+func (p *period) continuedBy(since int64, outdated int32, lost *reign, f *fault) bool {
+	hits := func(f *fault) bool { return f != nil && slices.Contains(f.Targets, p.Node) }
 	switch {
 	case lost != nil && lost.Key.IsNil():
 		return lost == p.reign
-	case hit != p.hit:
-		return hit != nil && p.hit != nil && int(outdated) < p.LastEvent // it never caught up in between
+	case f != p.fault:
+		// One fault has followed another before the node caught up.
+		return f != nil && p.fault != nil && hits(f) == hits(p.fault) && int(outdated) < p.LastEvent
 	}
-	return hit != nil || since <= p.to+episodeGap
+	return hits(f) || since <= p.to+episodeGap
 }
 
 func (p *period) add(r wrongRead, read *histories.Operation) {

@@ -10,14 +10,11 @@ import (
 )
 
 // explained returns the episode with its fault, its successor and its text.
-func (p *period) explained(faults []fault) Episode {
+func (p *period) explained() Episode {
 	var story []string
-	f, who := p.hit, cmp.Or(p.Node, "the system")
+	f, who := p.fault, cmp.Or(p.Node, "the system")
 	if p.reign != nil {
 		f = cmp.Or(p.reign.fault, f)
-	}
-	if f == nil {
-		f = gravest(faults, func(f *fault) bool { return f.overlaps(p.outdated, int32(p.LastEvent)) })
 	}
 	if f != nil {
 		p.Fault = f.public()
@@ -90,7 +87,7 @@ func momentText(ns int64, position int32) string {
 	switch {
 	case ns == histories.UnknownTime:
 		return fmt.Sprintf("event %d", position)
-	case ns < 1e9:
+	case ns < 1e8:
 		return seconds(ns)
 	}
 	return fmt.Sprintf("%.1f s", float64(ns)/1e9)

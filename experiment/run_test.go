@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -119,9 +120,9 @@ func TestWhatWasAskedForAndDidNotHappenIsSaid(t *testing.T) {
 
 // "kill" stands for every fault that begins with it: one of them is enough.
 func TestAFamilyOfFaultsHappenedWithOneOfThem(t *testing.T) {
-	o := observed{struck: map[string]bool{"kill-node": true}}
+	struck := []histories.FaultSpan{{Fault: histories.Fault{Name: "kill-node"}}}
 	for asked, want := range map[string]bool{"kill": true, "kill-node": true, "kill-leader": false, "pause": false} {
-		if o.did(asked) != want {
+		if did(struck, asked) != want {
 			t.Errorf("%s: %v", asked, !want)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"os"
 	"slices"
 	"strings"
 
@@ -13,31 +14,38 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/runs"
+	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/zookeeper"
 )
 
 func newDemo() *cobra.Command {
 	var (
-		store string
-		seed  int64
+		store, on string
+		seed      int64
 	)
 	c := &cobra.Command{
-		Use:   "demo",
-		Short: "Show stale and contradictory reads on ZooKeeper and PostgreSQL",
-		Long: `demo runs four experiments with real servers on this machine: a ZooKeeper
-follower with a slow link to its leader, a healthy PostgreSQL whose standby
-shows commits in a different order than the primary, a ZooKeeper leader that is
-paused and resumed, and one that is cut off from its followers. Each tests
-several read paths at once and prints a table.
+		Use:   "demo [SCENE...]",
+		Short: "Show when stale-leader reads occur in ZooKeeper, push and kraft",
+		Long: `demo cuts off the leader of a real ZooKeeper, of a controller that pushes
+metadata to brokers, and of a KRaft log. It ends with a table: who served stale
+reads, from when to when, and which read path avoids them. That is the scene
+stale-leaders, which takes about a minute. The others are:
+
+  slow-follower   a ZooKeeper follower with a slow link to its leader
+  paused-leader   a ZooKeeper leader that is paused and resumed
+  cut-off-leader  a ZooKeeper leader that is cut off, with a short tick
+  postgres        a healthy standby that shows commits in another order
 
 Each experiment is saved as a run in the store. You can check it again:
-stalemate check store/demo-paused-leader/latest`,
-		Args: arguments(0, 0),
-		RunE: func(c *cobra.Command, _ []string) error {
-			d := demo{c: c, store: store, seed: seed, report: newProgress(c.ErrOrStderr())}
-			return d.run(c.Context())
+stalemate check store/demo-zookeeper/latest`,
+		ValidArgs: sceneNames(),
+		Args:      cobra.ArbitraryArgs,
+		RunE: func(c *cobra.Command, names []string) error {
+			d := demo{c: c, store: store, seed: seed, place: systems.Place(on), report: newProgress(c.ErrOrStderr())}
+			return d.run(c.Context(), names)
 		},
 	}
+	c.Flags().StringVar(&on, "on", "local", "where to run: local (processes on this machine) or docker (containers)")
 	c.Flags().StringVar(&store, "store", "store", "folder in which runs are kept")
 	c.Flags().Int64Var(&seed, "seed", 1, "seed for operations, keys, and the times and targets of faults")
 	return c
@@ -48,27 +56,48 @@ type demo struct {
 	c      *cobra.Command
 	store  string
 	seed   int64
+	place  systems.Place
 	report *progress
 
 	missing []string
 }
 
-// run plays all scenes. It fails if they did not show what they should.
-func (d *demo) run(ctx context.Context) error {
-	for i, s := range scenes() {
-		if err := d.play(ctx, i+1, s); err != nil {
-			return &exitError{exitFailed, fmt.Errorf("scene %q: %w", s.title, err)}
+// sceneNames lists the names of scenes, and then the default one.
+func sceneNames() (names []string) {
+	for _, s := range scenes() {
+		names = append(names, strings.TrimPrefix(s.name, "demo-"))
+	}
+	return append(names, leadersScene)
+}
+
+// run plays the named scenes. It fails if they did not show what they should.
+func (d *demo) run(ctx context.Context, names []string) error {
+	if d.place != systems.Processes && d.place != systems.Containers {
+		return &exitError{exitUsage, fmt.Errorf("--on %s: expected local or docker", d.place)}
+	}
+	for _, name := range names {
+		if !slices.Contains(sceneNames(), name) {
+			return &exitError{exitUsage, fmt.Errorf("no scene %q: expected %s", name, systems.Either(sceneNames()))}
+		}
+	}
+	if len(names) == 0 {
+		names = []string{leadersScene}
+	}
+	for i, name := range names {
+		var err error
+		if name == leadersScene {
+			err = d.playLeaders(ctx)
+		} else {
+			err = d.play(ctx, i+1, scenes()[slices.Index(sceneNames(), name)])
+		}
+		if err != nil {
+			return &exitError{exitFailed, fmt.Errorf("scene %s: %w", name, err)}
 		}
 	}
 	if len(d.missing) > 0 {
 		return &exitError{exitViolated, errors.New("the demo did not show what it should: " + strings.Join(d.missing, "; "))}
 	}
-	for _, path := range zookeeper.Paths() {
-		if path.Advice != "" {
-			d.print("\n%s", reports.Wrap(path.Advice, textStyle(d.c.OutOrStdout())))
-		}
-	}
-	look := "stalemate serve"
+	look := reports.ShellWord(os.Args[0]) + " serve"
 	if d.store != "store" {
 		look += " --store " + reports.ShellWord(d.store)
 	}
@@ -110,7 +139,7 @@ func (d *demo) play(ctx context.Context, number int, s scene) error {
 // record runs one round of a scene and judges it.
 func (d *demo) record(ctx context.Context, s scene, round int) (*runs.Run, *checker.Verdict, error) {
 	x := s.experiment()
-	x.Store, x.Seed = d.store, d.seed+int64(round)-1
+	x.Place, x.Store, x.Seed = d.place, d.store, d.seed+int64(round)-1
 	r, err := conduct(ctx, d.report, x)
 	return r.Run, r.Verdict, err
 }

@@ -182,6 +182,7 @@ func (s *System) connect(ctx context.Context) (systems.Running, error) {
 // ensemble has the methods that all ensembles share, whoever runs them.
 type ensemble interface {
 	systems.Cluster
+	systems.Claiming
 	ClientAddr(node string) string
 	Version() string
 }

@@ -1,0 +1,186 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/reports"
+	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/systems/zookeeper"
+	"github.com/stalemate-io/stalemate/toys"
+)
+
+// leadersScene is the scene that the demo plays by default.
+const leadersScene = "stale-leaders"
+
+// act is one run of that scene.
+type act struct {
+	experiment.Experiment
+	title string
+	// paths are those in the table. A deposed leader must serve stale reads on the path
+	// deposed, and the path fresh must be linearizable. Either may be empty.
+	paths          []string
+	deposed, fresh string
+
+	verdict *checker.Verdict
+}
+
+// actRounds is how often an act is tried: a leader may step down before its successor writes.
+const actRounds = 3
+
+// acts returns the runs of the scene: three real systems under one fault, and the two control
+// planes under one that only the simulator repeats at will.
+func acts(place systems.Place) []*act {
+	cutOff := func(s systems.System, load time.Duration) experiment.Experiment {
+		x := experiment.New(s)
+		x.Name, x.Place, x.Load = "demo-"+s.Describe().Name, place, load
+		// A period without any slack makes the fault begin after Healthy, and there is no time
+		// for a second one.
+		x.Faults, x.Healthy, x.FaultFor, x.FaultEvery, x.DeposeWithin = "isolate-leader", 2*time.Second, 6*time.Second, 10*time.Second, load
+		return x
+	}
+	toy := func(s *toys.System) experiment.Experiment {
+		s.Cluster.Brokers, s.Cluster.Partitions = 3, 2
+		s.Bear(3 * time.Second)
+		x := cutOff(s, 13*time.Second)
+		x.Think, x.Settle = 50*time.Millisecond, 3*time.Second
+		return x
+	}
+	late := func(s *toys.System) experiment.Experiment {
+		x := experiment.New(s)
+		x.Name, x.Trouble = "demo-"+s.Describe().Name+"-late", "reordered-push"
+		return x
+	}
+	// A leader looks for its followers once per tick, so a long tick keeps it unaware for longer.
+	ensemble := zookeeper.NewSystem()
+	ensemble.TickTime, ensemble.SyncLimit = 3*time.Second, 1
+	zk, reads := cutOff(ensemble, 12*time.Second), []string{zookeeper.PathGet, zookeeper.PathSync, zookeeper.PathCheck}
+	zk.Keys, zk.Rate, zk.Read = 1, 200, strings.Join(reads, ",")
+	return []*act{
+		{Experiment: zk, title: "ZooKeeper", paths: reads, deposed: zookeeper.PathSync, fresh: zookeeper.PathCheck},
+		{Experiment: toy(toys.NewPush()), title: "push", paths: []string{"leader", "broker"}, deposed: "leader"},
+		{Experiment: toy(toys.NewKraft()), title: "kraft", paths: []string{"leader", "broker", "quorum"}, fresh: "quorum"},
+		{Experiment: late(toys.NewPush()), title: "push*", paths: []string{"broker"}},
+		{Experiment: late(toys.NewKraft()), title: "kraft*", paths: []string{"broker"}, fresh: "quorum"},
+	}
+}
+
+// playLeaders shows when deposed leaders serve stale reads.
+func (d *demo) playLeaders(ctx context.Context) error {
+	style, all := textStyle(d.c.OutOrStdout()), acts(d.place)
+	d.print("%s", reports.Wrap("Three systems meet the same fault: their leader is cut off from the other nodes, but not from clients. "+
+		"ZooKeeper is the real one. push is a controller that keeps metadata in ZooKeeper and pushes it to brokers, as Kafka's did. "+
+		"kraft keeps it in one replicated log, as Kafka does now.", style))
+	d.print("\n")
+	for _, a := range all {
+		if err := d.perform(ctx, a); err != nil {
+			return fmt.Errorf("%s: %w", a.title, err)
+		}
+		if a.Place != systems.Simulator {
+			d.print("\n%s\n", reports.Wrap(a.story(), style))
+		}
+	}
+	d.print("\n%s\n%s", actTable(all), reports.Wrap(moral(all), style))
+	return nil
+}
+
+// perform runs an act until a deposed leader has shown up. A stale read on the fresh path is
+// never tried away.
+func (d *demo) perform(ctx context.Context, a *act) error {
+	for round := range actRounds {
+		a.Store, a.Seed = d.store, d.seed+int64(round)
+		r, err := conduct(ctx, d.report, a.Experiment)
+		if err != nil {
+			return err
+		}
+		if ctx.Err() != nil {
+			return errors.New("interrupted")
+		}
+		a.verdict = r.Verdict
+		if p := a.verdict.Paths[a.fresh]; a.fresh != "" && (p == nil || p.Verdict != checker.ClassLinearizable) {
+			d.missing = append(d.missing, fmt.Sprintf("%s: path %s was not shown to be linearizable; see %s", a.title, a.fresh, r.Run.Dir))
+		}
+		if a.deposed == "" || a.deposedEpisode() != nil {
+			return nil
+		}
+		d.report.say("in this run, no deposed leader served a stale read on path %s", a.deposed)
+	}
+	d.missing = append(d.missing, a.title+": no stale read by a deposed leader")
+	return nil
+}
+
+// worstEpisode returns the first of the act's episodes that fits, or nil.
+func (a *act) worstEpisode(fits func(checker.Episode) bool) *checker.Episode {
+	if i := slices.IndexFunc(a.verdict.Episodes, fits); i >= 0 {
+		return &a.verdict.Episodes[i]
+	}
+	return nil
+}
+
+func (a *act) deposedEpisode() *checker.Episode {
+	return a.worstEpisode(func(e checker.Episode) bool { return e.DeposedLeader && (a.deposed == "" || e.Path == a.deposed) })
+}
+
+// story tells what the deposed leader did.
+func (a *act) story() string {
+	e := a.deposedEpisode()
+	if e == nil {
+		return a.title + ": no deposed leader served a stale read."
+	}
+	text := a.title + ": " + e.Text
+	if p := a.verdict.Paths[e.Path]; p != nil && p.ConfirmedBy != "" {
+		text += fmt.Sprintf(" %s confirms that these reads are not linearizable.", p.ConfirmedBy)
+	}
+	return text
+}
+
+// actTable returns the worst episode of each read path.
+func actTable(all []*act) string {
+	t := reports.NewTable("system", "path", "verdict", "stale on", "from s", "to s", "reads", "oldest ms")
+	for _, a := range all {
+		title := a.title
+		for _, path := range a.paths {
+			row := []string{title, path, "no reads", "-"}
+			if p := a.verdict.Paths[path]; p != nil {
+				row[2] = reports.ClassWord(p.Verdict)
+			}
+			if e := a.worstEpisode(func(e checker.Episode) bool { return e.Path == path }); e != nil {
+				if row[3] = e.Node; e.DeposedLeader {
+					row[3] += ", deposed"
+				}
+				row = append(row, reports.Seconds(e.FromMS), reports.Seconds(e.ToMS), strconv.Itoa(e.StaleReads), reports.Oldest(e))
+			}
+			t.Row(row...)
+			title = ""
+		}
+	}
+	return t.String() + "Each row has the worst episode of its path. * Simulated: messages arrive late.\n"
+}
+
+// moral says which paths avoided stale reads, and which systems diverged.
+func moral(all []*act) string {
+	var fresh, diverged []string
+	for _, a := range all {
+		if p := a.verdict.Paths[a.fresh]; p != nil && p.Verdict == checker.ClassLinearizable && a.Place != systems.Simulator {
+			fresh = append(fresh, a.title+"'s "+a.fresh)
+		}
+		if name := a.System.Describe().Name; a.verdict.Verdict == checker.ClassDivergent && !slices.Contains(diverged, name) {
+			diverged = append(diverged, name)
+		}
+	}
+	text := ""
+	if len(fresh) > 0 {
+		text = "Reads that ask a majority were never stale: " + strings.Join(fresh, " and ") + ". "
+	}
+	if slices.Equal(diverged, []string{"push"}) {
+		text += "Only push diverged: one ordered log removes divergence, not lag."
+	}
+	return text
+}

@@ -1,0 +1,119 @@
+package reports
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/checker"
+)
+
+// Episodes returns the episodes of a verdict in the order in which reports show them. Those on
+// paths that broke their promise come first, and the worst of each path and kind comes before
+// any second one.
+func Episodes(v *checker.Verdict) []checker.Episode {
+	answer := func(e checker.Episode) int { return gravity(cmp.Or(v.Paths[e.Path], v).Kept) }
+	all := slices.SortedStableFunc(slices.Values(v.Episodes), func(a, b checker.Episode) int { return answer(a) - answer(b) })
+	var first, rest []checker.Episode
+	for _, e := range all {
+		if slices.ContainsFunc(first, func(f checker.Episode) bool { return f.Path == e.Path && f.Kind == e.Kind }) {
+			rest = append(rest, e)
+		} else {
+			first = append(first, e)
+		}
+	}
+	return append(first, rest...)
+}
+
+// worstEpisode returns the text of the worst episode on a path, or with "" on any. It is empty
+// if there is none.
+func worstEpisode(v *checker.Verdict, path string) string {
+	for _, e := range Episodes(v) {
+		if path == "" || e.Path == path {
+			return e.Text
+		}
+	}
+	return ""
+}
+
+// Seconds formats a time of a verdict to a tenth of a second.
+func Seconds(ms *float64) string {
+	if ms == nil {
+		return "-"
+	}
+	return strconv.FormatFloat(*ms/1000, 'f', 1, 64)
+}
+
+// Oldest formats the staleness of an episode in milliseconds.
+func Oldest(e *checker.Episode) string {
+	if e.StalenessMS == nil {
+		return "-"
+	}
+	return Number(*e.StalenessMS)
+}
+
+// shownEpisodes is how many episodes a table has, unless all are asked for.
+const shownEpisodes = 5
+
+// episodeTable returns the worst episodes and a caption. The table is empty unless there are
+// several.
+func episodeTable(v *checker.Verdict, limit int) (caption string, t *Table) {
+	all := Episodes(v)
+	t = NewTable("node", "path", "kind", "from s", "to s", "stale", "oldest ms", "fault")
+	if len(all) < 2 {
+		return "", t
+	}
+	for _, e := range all[:min(limit, len(all))] {
+		t.Row(cmp.Or(e.Node, "(unknown)"), e.Path, strings.ReplaceAll(string(e.Kind), "-", " "), Seconds(e.FromMS), Seconds(e.ToMS),
+			strconv.Itoa(e.StaleReads), Oldest(&e), cmp.Or(e.Fault, &checker.Fault{}).Name)
+	}
+	caption = "when reads were stale"
+	if n := len(all) + v.MoreEpisodes; n > t.Len() {
+		caption += fmt.Sprintf(" (%d of %d episodes)", t.Len(), n)
+	}
+	return caption, t
+}
+
+func (p *printer) episodes(v *checker.Verdict) {
+	limit := shownEpisodes
+	if p.Verbose {
+		limit = len(v.Episodes)
+	}
+	if caption, t := episodeTable(v, limit); t.Len() > 0 {
+		t.fit(p.Width, "fault")
+		p.WriteString("\n" + caption + "\n" + t.String())
+	}
+}
+
+// maxTerms is how many leaders a report names.
+const maxTerms = 8
+
+// Leaders says who led when, and how exact the times are. It is empty if that is not recorded.
+func Leaders(v *checker.Verdict) string {
+	var terms []string
+	doubt := 0.0
+	for i, t := range v.Leaders[:min(len(v.Leaders), maxTerms)] {
+		text := t.Node
+		if t.Epoch != nil {
+			text += fmt.Sprintf(" (epoch %d)", *t.Epoch)
+		}
+		if i > 0 && t.FromMS != nil && t.EarliestMS != nil {
+			text += " from " + Seconds(t.FromMS) + " s"
+			doubt = max(doubt, *t.FromMS-*t.EarliestMS)
+		}
+		terms = append(terms, text)
+	}
+	text := strings.Join(terms, ", ")
+	switch n := len(v.Leaders); {
+	case n == 1:
+		text += "; the leader never changed"
+	case n > maxTerms:
+		text += fmt.Sprintf(" and %d more", n-maxTerms)
+	}
+	if doubt > 0 {
+		text += "; noticed at most " + Number(doubt) + " ms late"
+	}
+	return text
+}

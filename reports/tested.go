@@ -1,0 +1,60 @@
+package reports
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/checker"
+)
+
+// Tested says in a line what a run tested.
+func Tested(t *checker.Tested) string {
+	outcomes := func(o checker.Outcomes) string {
+		return fmt.Sprintf("%d ok, %d failed, %d unknown", o.OK, o.Failed, o.Unknown)
+	}
+	faults, effective := "no faults", 0
+	for _, f := range t.Faults {
+		if f.TookEffect {
+			effective++
+		}
+	}
+	if len(t.Faults) > 0 {
+		faults = fmt.Sprintf("%d of %s took effect", effective, counted(len(t.Faults), "fault"))
+	}
+	return "writes: " + outcomes(t.Writes) + "; reads: " + outcomes(t.Reads) + "; " + faults
+}
+
+// faultCaption explains a FaultTable.
+const faultCaption = "what each fault did, and for how many seconds no write or read succeeded"
+
+// FaultTable returns a table of what the first faults of a run did.
+func FaultTable(tested *checker.Tested, limit int) *Table {
+	t := NewTable("fault", "from s", "to s", "effect", "leader", "no write", "no read")
+	for i, f := range tested.Faults {
+		if i == limit {
+			t.Row(fmt.Sprintf("and %d more", len(tested.Faults)-i))
+			break
+		}
+		effect, leader := "none", "unknown"
+		if f.TookEffect {
+			effect = "yes"
+		}
+		if f.LeaderChanged != nil {
+			leader = map[bool]string{true: "changed", false: "same"}[*f.LeaderChanged]
+		}
+		t.Row(f.Name+prefixed(" ", strings.Join(f.Targets, " ")), Seconds(f.FromMS), Seconds(f.ToMS), effect, leader,
+			Seconds(&f.WritesUnavailableMS), Seconds(&f.ReadsUnavailableMS))
+	}
+	return t
+}
+
+func (p *printer) faults(v *checker.Verdict) {
+	if v.Tested == nil || len(v.Tested.Faults) == 0 {
+		return
+	}
+	limit := maxFaults
+	if p.Verbose {
+		limit = len(v.Tested.Faults)
+	}
+	p.WriteString("\n" + faultCaption + "\n" + FaultTable(v.Tested, limit).String())
+}
