@@ -97,6 +97,8 @@ type Shape struct {
 	Foreign bool
 	// Leaderless is a cluster whose leader cannot be found out.
 	Leaderless bool
+	// WhyUnbreakable says why links cannot be cut, and what to change, if the system knows.
+	WhyUnbreakable string
 }
 
 // LinkFaults is the kind of faults that links between nodes can have.

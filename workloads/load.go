@@ -118,13 +118,13 @@ func (s *Sender) Send(ctx context.Context, op systems.Op, marks ...histories.Fie
 	acked := s.load.Tally.acked(op.Key)
 	pending := s.recorded.Invoke(event)
 	outcome := s.client.Invoke(ctx, op)
-	done := histories.Event{Type: outcome.Type, Extra: append(event.Extra, outcome.Extra...)}
+	done := histories.Event{Type: outcome.Type, Node: outcome.Node, Extra: append(event.Extra, outcome.Extra...)}
 	// Only lists of steps have no key; the answer repeats them with what they read.
 	if reads || op.Key == "" {
 		done.Value = outcome.Value
 	}
 	if outcome.Type == histories.OK {
-		done.Version, done.Node = outcome.Version, outcome.Node
+		done.Version = outcome.Version
 	}
 	if outcome.Err != nil {
 		done.Error = outcome.Err.Error()

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -37,6 +38,10 @@ type client struct {
 	node, path string
 	address    string // where conn reaches the node
 	moves      int    // how many times that changed
+
+	// With a scout, node is home or the leader.
+	scout *scout
+	home  string
 }
 
 var _ systems.Client = (*client)(nil)
@@ -71,8 +76,9 @@ const beginPause = 200 * time.Millisecond
 
 // begin does a first operation that is not recorded: a read of a register, or a write of
 // another register if path is empty. This shows whether the node serves, and whether the
-// client understands its input.
-func (c *client) begin(ctx context.Context) error {
+// client understands its input. If refusals has room, it is told when the node answers
+// with an error.
+func (c *client) begin(ctx context.Context, refusals chan<- struct{}) error {
 	patience, cancel := context.WithTimeout(ctx, beginTime)
 	defer cancel()
 	op, start := c.first(), time.Now()
@@ -97,7 +103,14 @@ func (c *client) begin(ctx context.Context) error {
 		case errors.As(err, &ended) && time.Since(start) < crashTime && !ended.missing(),
 			ended == nil && errors.As(err, new(unsentError)), err == nil && a.Type != "ok":
 			refused = out.Err
+			if err == nil {
+				select {
+				case refusals <- struct{}{}:
+				default:
+				}
+			}
 			time.Sleep(beginPause)
+			c.Identity()
 			continue
 		default:
 			err = out.Err
@@ -137,6 +150,7 @@ func (e *endedError) missing() bool {
 
 // Prepare reads the value that a cas is to replace.
 func (c *client) Prepare(ctx context.Context, op *systems.Op) error {
+	c.Identity()
 	read := operation{F: "read", Key: c.of.prefix + op.Key}
 	a, err := c.ask(ctx, read)
 	seen := c.of.outcome(read, a, err)
@@ -156,6 +170,9 @@ func (c *client) Invoke(ctx context.Context, op systems.Op) systems.Outcome {
 	}
 	a, err := c.ask(ctx, asked)
 	o := c.of.outcome(asked, a, err)
+	if c.scout != nil {
+		o.Node = cmp.Or(o.Node, c.node)
+	}
 	switch {
 	case err == nil && a.Type == "ok" && o.Err != nil:
 		c.of.wrong.CompareAndSwap(nil, &o.Err)
@@ -167,12 +184,16 @@ func (c *client) Invoke(ctx context.Context, op systems.Op) systems.Outcome {
 
 // Identity changes when the program is restarted. It restarts the program if the node's
 // address has changed, as a container's published port does when the container is
-// restarted.
+// restarted, and if the client has to follow the leader to another node.
 func (c *client) Identity() string {
-	if now := c.of.address(c.node); now != c.address {
-		if way, err := c.of.conn(c.node, c.path, c.of.model); err == nil {
+	node := c.node
+	if c.scout != nil {
+		node = c.scout.guide(c.home)
+	}
+	if now := c.of.address(node); now != c.address || node != c.node {
+		if way, err := c.of.conn(node, c.path, c.of.model); err == nil {
 			_ = c.conn.Close()
-			c.conn, c.address = way, now
+			c.conn, c.node, c.address = way, node, now
 			c.moves++
 		}
 	}
@@ -295,11 +316,14 @@ type registers struct {
 	key    string                // one that was created
 	first  *client               // creates them
 	wrong  atomic.Pointer[error] // the first answer that does not fit its request
+
+	surveying sync.Mutex
+	scouts    map[string]scouting // by read path; "" for writes
 }
 
 // Registers returns the registers of a run.
 func (c *cluster) Registers(run, model string) systems.Registers {
-	return &registers{cluster: c, words: wordsOf(model), prefix: "s" + run + "-"}
+	return &registers{cluster: c, words: wordsOf(model), prefix: "s" + run + "-", scouts: map[string]scouting{}}
 }
 
 // Create creates a register by writing to it.
@@ -313,7 +337,7 @@ func (r *registers) Create(ctx context.Context, node, key string, value historie
 
 // begin opens the first client that writes.
 func (r *registers) begin(ctx context.Context, node string) error {
-	if r.first != nil && r.first.node == node {
+	if r.first != nil && r.first.home == node {
 		return nil
 	}
 	c, err := r.open(ctx, node, "")
@@ -337,13 +361,25 @@ func (r *registers) Open(ctx context.Context, node, path string) (systems.Client
 	return c, nil
 }
 
-func (r *registers) open(ctx context.Context, node, path string) (*client, error) {
+// newClient returns a client that is not connected yet.
+func (r *registers) newClient(node, path string) (*client, error) {
 	way, err := r.conn(node, path, r.model)
+	return &client{conn: way, of: r, node: node, home: node, path: path, address: r.address(node)}, err
+}
+
+func (r *registers) open(ctx context.Context, node, path string) (*client, error) {
+	c, err := r.newClient(node, path)
 	if err != nil {
 		return nil, err
 	}
-	c := &client{conn: way, of: r, node: node, path: path, address: r.address(node)}
-	if err := c.begin(ctx); err != nil {
+	if c.scout, err = r.scoutOf(ctx, path); err != nil {
+		return nil, err
+	}
+	if c.scout != nil {
+		c.scout.join(node)
+		c.Identity()
+	}
+	if err := c.begin(ctx, nil); err != nil {
 		return nil, errors.Join(err, c.Close())
 	}
 	return c, nil
@@ -357,6 +393,7 @@ func (r *registers) Remove(context.Context) error {
 // Close ends the client that created the registers. It fails if a client gave an answer that
 // does not fit its request: what was read is then missing in the history, and could be wrong.
 func (r *registers) Close() (err error) {
+	r.stopScouts()
 	if wrong := r.wrong.Load(); wrong != nil {
 		err = *wrong
 	}

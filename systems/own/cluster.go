@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
@@ -36,11 +37,15 @@ type cluster struct {
 	open *wound // what is broken by a command, nil for nothing
 
 	project *project // nil unless the nodes are services of Compose
+
+	peerPorts  map[string]string     // the placeholders of the first process, for setup
+	writeScout atomic.Pointer[scout] // nil unless only the leader accepts writes
 }
 
 var _ systems.Registering = (*cluster)(nil)
 
-// Start starts the nodes, and returns once they listen. The first operation of each
+// Start starts the nodes, and returns once they are set up and ready.
+// The first operation of each
 // client shows whether they serve.
 func (s *System) Start(ctx context.Context, _ systems.Place, dir string) (_ systems.Running, err error) {
 	c := &cluster{file: &s.file, Group: new(places.Group)}
@@ -52,26 +57,36 @@ func (s *System) Start(ctx context.Context, _ systems.Place, dir string) (_ syst
 			err = errors.Join(err, c.Close())
 		}
 	}()
-	if err := c.keepFile(); err != nil || s.foreign {
+	err = c.keepFile()
+	switch {
+	case err != nil || s.foreign:
+	case s.composeFile != "":
+		c.project = &project{cluster: c, routers: map[string]*router{}, cuts: map[[2]string][]string{}}
+		err = c.project.start(ctx)
+	default:
+		err = c.startProcesses(ctx)
+	}
+	if err != nil {
 		return c, err
 	}
-	if s.composeFile != "" {
-		c.project = &project{cluster: c, routers: map[string]*router{}, cuts: map[[2]string][]string{}}
-		return c, c.project.start(ctx)
-	}
+	return c, c.setUp(ctx)
+}
+
+// startProcesses starts the nodes as processes, and returns once they listen.
+func (c *cluster) startProcesses(ctx context.Context) (err error) {
 	c.Group, err = places.Here().Group(ctx, places.Layout{
-		Dir: c.dir, Names: s.names(), Ports: make([]int, len(s.ports)), Log: "server.log", OneAddress: local.TellsDiallers,
+		Dir: c.dir, Names: c.names(), Ports: make([]int, len(c.ports)), Log: "server.log", OneAddress: local.TellsDiallers,
 	})
 	if err != nil {
-		return nil, err
+		return err
 	}
 	if err := c.install(ctx); err != nil {
-		return nil, err
+		return err
 	}
 	if err := c.StartAll(); err != nil {
-		return nil, err
+		return err
 	}
-	return c, systems.Each(c.Members, func(n *places.Node) error { return c.listens(ctx, n) })
+	return systems.Each(c.Members, func(n *places.Node) error { return c.listens(ctx, n) })
 }
 
 // keepFile copies the file to the files of the nodes, with its placeholders, so that the
@@ -167,7 +182,11 @@ func (c *cluster) install(ctx context.Context) error {
 			}
 			return shared[key]
 		}
-		command, err := fill(n.command, c.nodeValues(n.name, c.Members[n.name].Dir, port))
+		values := c.nodeValues(n.name, c.Members[n.name].Dir, port)
+		if c.peerPorts == nil {
+			c.peerPorts = values
+		}
+		command, err := fill(n.command, values)
 		if err := errors.Join(failed, err); err != nil {
 			return err
 		}
@@ -197,31 +216,40 @@ func (c *cluster) listens(ctx context.Context, n *places.Node) error {
 	})
 }
 
-// Start restarts a node and returns once it listens.
-func (c *cluster) Start(ctx context.Context, node string) error {
+// Start restarts a node and returns once it listens and is ready.
+func (c *cluster) Start(ctx context.Context, node string) (err error) {
 	if c.project != nil {
-		return errors.Join(c.healNow(), c.project.look(ctx))
+		err = errors.Join(c.healNow(), c.project.look(ctx))
+	} else if err = c.Group.Start(ctx, node); err == nil {
+		err = c.listens(ctx, c.Members[node])
 	}
-	if err := c.Group.Start(ctx, node); err != nil {
+	if err != nil {
 		return err
 	}
-	return c.listens(ctx, c.Members[node])
+	return c.awaitReady(ctx, node)
 }
 
-// Leader returns the node that the file names, or that the file's command prints.
+// Elects reports whether Leader can ever return another node.
+func (c *cluster) Elects() bool { return !c.leaderless() && !slices.Contains(c.Nodes(), c.leader) }
+
+// Leader returns the node that the file names, else the one that last began to accept writes if
+// not all do, else the one that the file's command prints.
 func (c *cluster) Leader(ctx context.Context) (string, error) {
 	if slices.Contains(c.Nodes(), c.leader) {
 		return c.leader, nil
 	}
-	command, err := fill(c.leader, c.clientValues("", "", c.address))
-	if err != nil {
-		return "", err
+	if s := c.writeScout.Load(); s != nil {
+		switch node, all := s.newest(); {
+		case node == "":
+			return "", errors.New("no node accepts writes")
+		case !all || c.leader == "":
+			return node, nil
+		}
 	}
-	in, err := c.folder()
-	if err != nil {
-		return "", err
+	if c.leader == "" {
+		return "", errors.New("the leader is not known")
 	}
-	out, err := run(ctx, in, command, c.log())
+	out, err := c.execute(ctx, c.leader, c.clientValues("", "", c.address), commandTime)
 	if err != nil {
 		return "", fmt.Errorf("leader: %w", err)
 	}

@@ -97,7 +97,7 @@ func (f *file) checkFaults() error {
 				return f.fail(own.line, "fault %s: %v", own.name, err)
 			}
 		}
-		if own.ofLeader() && f.leader == "" {
+		if own.ofLeader() && f.leaderless() {
 			return f.fail(own.line, "fault %s: ${leader} needs the setting leader", own.name)
 		}
 	}

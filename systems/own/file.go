@@ -23,18 +23,20 @@ type file struct {
 	text []byte
 	line map[string]int // of each key
 
-	name        string
-	nodes       []node
-	foreign     bool      // the nodes run elsewhere
-	composeFile string    // the Compose file whose services the nodes are
-	ports       []string  // names of the ports of each process
-	client      string    // the command of a client, or redisClient
-	http        *requests // instead of a client
-	reads       []systems.Path
-	writes      []string // nodes
-	leader      string   // a node, or a command that prints one
-	faults      []fault
-	given       []Given
+	name         string
+	nodes        []node
+	foreign      bool      // the nodes run elsewhere
+	composeFile  string    // the Compose file whose services the nodes are
+	ports        []string  // names of the ports of each process
+	client       string    // the command of a client, or redisClient
+	http         *requests // instead of a client
+	reads        []systems.Path
+	writes       []string // nodes
+	leader       string   // a node, or a command that prints one
+	leaderWrites bool     // writes: leader
+	setup, ready string   // commands
+	faults       []fault
+	given        []Given
 }
 
 // node is a node of the file and its command.
@@ -113,6 +115,10 @@ var keys = map[string]func(*file, *yaml.Node) error{
 		})
 	},
 	"writes": func(f *file, n *yaml.Node) error { return f.words(n, "the name of a node", &f.writes) },
+	"setup":  func(f *file, n *yaml.Node) error { return f.scalar(n, "a command that sets up the cluster", &f.setup) },
+	"ready": func(f *file, n *yaml.Node) error {
+		return f.scalar(n, "a command that succeeds once a node is ready", &f.ready)
+	},
 	"leader": func(f *file, n *yaml.Node) error {
 		return f.scalar(n, "a node, or a command that prints one", &f.leader)
 	},
@@ -152,6 +158,9 @@ func parse(path string, text []byte) (*file, error) {
 		f.given = append(f.given, g)
 		return err
 	})
+	if slices.Equal(f.writes, []string{"leader"}) && !slices.Contains(f.names(), "leader") {
+		f.writes, f.leaderWrites = nil, true
+	}
 	return f, err
 }
 

@@ -13,6 +13,7 @@ var otherWords = map[string]string{
 	"duration": "time", "time-limit": "time", "vus": "clients", "concurrency": "clients", "driver": "client",
 	"nemesis": "faults", "command": "processes", "commands": "processes", "nodes": "processes",
 	"service": "services", "port": "ports", "read": "reads", "write": "writes", "timeout": "op-timeout",
+	"init": "setup", "bootstrap": "setup", "healthcheck": "ready", "readiness": "ready",
 }
 
 // Unknown returns the error about a key that is neither one of the system nor one of the

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/places/docker"
+	"github.com/stalemate-io/stalemate/places/local"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -126,11 +127,17 @@ func (s *System) Check(systems.Place) error {
 			return s.fail(n.line, "command of %s: %v", n.name, err)
 		}
 	}
-	if _, err := fill(s.client, s.clientValues("", "", func(string) string { return "" })); err != nil {
-		return s.fail(s.line["client"], "%v", err)
+	nowhere := func(string) string { return "" }
+	for _, c := range [][2]string{{"client", s.client}, {"leader", s.leader}, {"ready", s.ready}} {
+		if _, err := fill(c[1], s.clientValues("", "", nowhere)); err != nil {
+			return s.fail(s.line[c[0]], "%v", err)
+		}
 	}
-	if _, err := fill(s.leader, s.clientValues("", "", func(string) string { return "" })); err != nil {
-		return s.fail(s.line["leader"], "%v", err)
+	if _, err := fill(s.setup, s.setupValues(nowhere, nil)); err != nil {
+		return s.fail(s.line["setup"], "%v", err)
+	}
+	if s.setup != "" && s.line["addresses"] > 0 {
+		return s.fail(s.line["setup"], "setup is for nodes that stalemate starts, and those of addresses are running already")
 	}
 	return nil
 }
@@ -167,19 +174,32 @@ func (s *System) Find(ctx context.Context, _ systems.Place) error {
 // Shape returns the shape of the cluster. Its links can be broken if a node is told
 // how to reach another one.
 func (s *System) Shape(systems.Place) systems.Shape {
-	shape := systems.Shape{Nodes: len(s.nodes), Foreign: s.foreign, Leaderless: s.leader == ""}
+	shape := systems.Shape{Nodes: len(s.nodes), Foreign: s.foreign, Leaderless: s.leaderless()}
 	if s.composeFile != "" {
 		shape.Links = systems.OnlyCut
 	}
-	for _, n := range s.nodes {
-		for _, h := range hole.FindAllString(n.command, -1) {
-			if strings.Contains(h, ".") {
-				shape.Links = systems.CutAndSlowed
-			}
-		}
+	switch {
+	case s.composeFile != "":
+	case namesPeer(s.setup) && !local.TellsDiallers:
+		shape.WhyUnbreakable = "setup gives each node one address for all its peers, and only Linux shows which of them connects; put the addresses into the commands of the nodes, or use compose"
+	case namesPeer(s.setup) || slices.ContainsFunc(s.nodes, func(n node) bool { return namesPeer(n.command) }):
+		shape.Links = systems.CutAndSlowed
+	case len(s.nodes) > 1:
+		shape.WhyUnbreakable = fmt.Sprintf("stalemate cuts links at proxies, and nothing in %s tells a node to use one. In the commands of the nodes or in setup, write 127.0.0.1:${%s.%s} for the address of %[2]s, and 127.0.0.1:${self.%[3]s} in a command for the address that its node advertises",
+			s.path, s.nodes[1].name, s.ports[len(s.ports)-1])
+	default:
+		shape.WhyUnbreakable = "a single node has none; add nodes, or use kill-node or pause-node"
 	}
 	return shape
 }
+
+// namesPeer reports whether a command has the port of a proxy, such as ${n2.port}.
+func namesPeer(command string) bool {
+	return slices.ContainsFunc(hole.FindAllString(command, -1), func(h string) bool { return strings.Contains(h, ".") })
+}
+
+// leaderless reports whether the file gives no way to find the leader.
+func (f *file) leaderless() bool { return f.leader == "" && !f.leaderWrites }
 
 // names lists the names of the nodes.
 func (f *file) names() (names []string) {

@@ -1,0 +1,222 @@
+package own
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// scout finds out which nodes serve something that only a leader serves: writes, or the reads
+// of one path. It tries each node again and again, with operations that are not recorded.
+// Asking a node who leads would not do: during a fault that node may be wrong, or silent.
+type scout struct {
+	nodes []string
+	stop  func()
+
+	mu      sync.Mutex
+	serving []string        // in the order in which they began to; a node that is silent stays
+	homes   map[string]bool // of the clients that follow this scout
+}
+
+const (
+	// scoutPause is the pause between two tries at a node. It is leisurely at the leader, for
+	// which a try is work, and at nodes that somebody else runs.
+	scoutPause     = 100 * time.Millisecond
+	leisurelyPause = 500 * time.Millisecond
+	// scoutTime limits one try.
+	scoutTime = 5 * time.Second
+	// aloneTime is how long one node has to serve alone at the start to be taken for a leader.
+	aloneTime = time.Second
+)
+
+// saw records whether a node served.
+func (s *scout) saw(node string, served bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	switch i := slices.Index(s.serving, node); {
+	case served && i < 0:
+		s.serving = append(s.serving, node)
+	case !served && i >= 0:
+		s.serving = slices.Delete(s.serving, i, i+1)
+	}
+}
+
+// newest returns the node that began to serve last, "" if none serves, and whether all do.
+func (s *scout) newest() (node string, all bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if n := len(s.serving); n > 0 {
+		return s.serving[n-1], n == len(s.nodes)
+	}
+	return "", false
+}
+
+// guide returns the node that a client is to use: its home until that refuses, so that a
+// deposed leader keeps some clients, and otherwise the newest leader. If all clients have the
+// same home they do not stay, or the successor would have none.
+func (s *scout) guide(home string) string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if len(s.serving) == 0 || len(s.homes) > 1 && slices.Contains(s.serving, home) {
+		return home
+	}
+	return s.serving[len(s.serving)-1]
+}
+
+// join registers a client that belongs to a node.
+func (s *scout) join(home string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.homes[home] = true
+}
+
+// watch tries the node of a client until ctx is over.
+func (s *scout) watch(ctx context.Context, c *client) {
+	for op := c.first(); ctx.Err() == nil; {
+		c.Identity()
+		try, cancel := context.WithTimeout(ctx, scoutTime)
+		a, err := c.ask(try, op)
+		if try.Err() == nil {
+			s.saw(c.node, c.of.outcome(op, a, err).Type == histories.OK)
+		}
+		cancel()
+		pause := scoutPause
+		if leader, _ := s.newest(); leader == c.node || c.of.foreign || err != nil {
+			pause = leisurelyPause
+		}
+		select {
+		case <-time.After(pause):
+		case <-ctx.Done():
+		}
+	}
+}
+
+// scouting is the result of a survey. It has no scout if several nodes serve.
+type scouting struct {
+	scout *scout
+	err   error
+}
+
+// scoutOf returns the scout for a read path, or for writes if path is empty; nil if clients
+// stay at their nodes. Reads can only be the leader's if writes are.
+func (r *registers) scoutOf(ctx context.Context, path string) (*scout, error) {
+	nodes := r.names()
+	if path != "" {
+		if s, err := r.scoutOf(ctx, ""); s == nil {
+			return nil, err
+		}
+	} else if len(r.writes) > 0 {
+		nodes = slices.Compact(slices.Sorted(slices.Values(r.writes)))
+	}
+	if len(nodes) == 1 && !r.leaderWrites {
+		return nil, nil
+	}
+	r.surveying.Lock()
+	defer r.surveying.Unlock()
+	found, known := r.scouts[path]
+	if known {
+		return found.scout, found.err
+	}
+	found.scout, found.err = r.survey(ctx, nodes, path)
+	if path == "" && r.leaderWrites && found == (scouting{}) {
+		found.err = r.fail(r.line["writes"], "expected that one node accepts writes and the others refuse them. If they pass writes on, remove this line, and set leader to a command that prints the leader")
+	}
+	if found.err == nil || ctx.Err() == nil {
+		r.scouts[path] = found
+	}
+	if path == "" {
+		r.writeScout.Store(found.scout)
+	}
+	return found.scout, found.err
+}
+
+// survey tries all nodes, and starts a scout if only one serves.
+func (r *registers) survey(ctx context.Context, nodes []string, path string) (*scout, error) {
+	clients := make([]*client, len(nodes))
+	for i, node := range nodes {
+		var err error
+		if clients[i], err = r.newClient(node, path); err != nil {
+			return nil, err
+		}
+	}
+	leader, err := onlyServer(ctx, clients)
+	if leader == "" {
+		for _, c := range clients {
+			err = errors.Join(err, c.Close())
+		}
+		return nil, err
+	}
+	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	var wait sync.WaitGroup
+	s := &scout{nodes: nodes, serving: []string{leader}, homes: map[string]bool{}, stop: func() { cancel(); wait.Wait() }}
+	for _, c := range clients {
+		wait.Go(func() {
+			defer c.Close()
+			s.watch(ctx, c)
+		})
+	}
+	return s, nil
+}
+
+// onlyServer returns the node that serves its client while others refuse theirs; "" if a second
+// one serves, or the others do not answer. It fails if no node serves.
+func onlyServer(ctx context.Context, clients []*client) (leader string, err error) {
+	type result struct {
+		node string
+		err  error
+	}
+	results, refusals := make(chan result, len(clients)), make(chan struct{}, 1)
+	ctx, cancel := context.WithCancel(ctx)
+	var wait sync.WaitGroup
+	defer wait.Wait()
+	defer cancel()
+	for _, c := range clients {
+		wait.Go(func() { results <- result{c.node, c.begin(ctx, refusals)} })
+	}
+	var since time.Time
+	var silence <-chan time.Time
+	for open := len(clients); open > 0; {
+		select {
+		case r := <-results:
+			open--
+			switch {
+			case r.err != nil:
+				err = cmp.Or(err, r.err)
+			case leader != "":
+				return "", nil
+			case len(clients) == 1:
+				return r.node, nil
+			default:
+				leader, since, silence = r.node, time.Now(), time.After(aloneTime+crashTime)
+			}
+		case <-refusals:
+			if leader != "" && time.Since(since) > aloneTime {
+				return leader, nil
+			}
+		case <-silence:
+			return "", nil
+		}
+	}
+	if leader != "" {
+		return "", context.Cause(ctx) // each client reports its own trouble when it is opened
+	}
+	return "", fmt.Errorf("no node serves: %w", err)
+}
+
+// stopScouts ends all scouts.
+func (r *registers) stopScouts() {
+	r.surveying.Lock()
+	defer r.surveying.Unlock()
+	for _, found := range r.scouts {
+		if found.scout != nil {
+			r.writeScout.CompareAndSwap(found.scout, nil)
+			found.scout.stop()
+		}
+	}
+}

@@ -1,0 +1,77 @@
+package own
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// setupTime limits the command setup, readyTime one try of the command ready.
+const (
+	setupTime = 5 * time.Minute
+	readyTime = 10 * time.Second
+)
+
+// setUp runs the file's setup if this run started the nodes, and waits until all are ready.
+func (c *cluster) setUp(ctx context.Context) error {
+	if started := !c.foreign && (c.project == nil || c.project.ours != nil); started && c.setup != "" {
+		if _, err := c.execute(ctx, c.setup, c.setupValues(c.address, c.peerPorts), setupTime); err != nil {
+			return fmt.Errorf("%s:%d: setup: %w", c.path, c.line["setup"], err)
+		}
+	}
+	for _, node := range c.names() {
+		if err := c.awaitReady(ctx, node); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// setupValues returns the placeholders of setup: where clients reach each node and, for
+// processes, the ports at which the other nodes do.
+func (f *file) setupValues(address func(node string) string, peerPorts map[string]string) map[string]string {
+	values := map[string]string{"stalemate": thisProgram()}
+	for _, node := range f.names() {
+		values[node] = address(node)
+		for _, port := range f.ports {
+			if f.composeFile == "" {
+				values[node+"."+port] = peerPorts[node+"."+port]
+			}
+		}
+	}
+	return values
+}
+
+// awaitReady repeats the file's command ready for a node until it succeeds.
+func (c *cluster) awaitReady(ctx context.Context, node string) error {
+	if c.ready == "" {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, startTime)
+	defer cancel()
+	var last error
+	return systems.Await(ctx, c, fmt.Sprintf("%s to be ready (%s:%d)", node, c.path, c.line["ready"]), func() error {
+		_, err := c.execute(ctx, c.ready, c.clientValues(node, "", c.address), readyTime)
+		if err == nil || last == nil || ctx.Err() == nil { // a try that was cut short explains nothing
+			last = err
+		}
+		return last
+	})
+}
+
+// execute runs a command of the file, and returns its output.
+func (c *cluster) execute(ctx context.Context, command string, values map[string]string, limit time.Duration) (string, error) {
+	command, err := fill(command, values)
+	if err != nil {
+		return "", err
+	}
+	in, err := c.folder()
+	if err != nil {
+		return "", err
+	}
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	return run(ctx, in, command, c.log())
+}
