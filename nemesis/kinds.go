@@ -1,6 +1,7 @@
 package nemesis
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -183,7 +184,8 @@ func leaderNeeded(also func(systems.Shape) error) func(systems.Shape) error {
 func linksNeeded(nodes int) func(systems.Shape) error {
 	return func(s systems.Shape) error {
 		if s.Links == systems.Unbreakable && !s.Foreign {
-			return errors.New("links cannot be cut in this deployment")
+			return errors.New("links cannot be cut in this deployment: " + cmp.Or(s.WhyUnbreakable,
+				"each node has one address for all its peers, and only Linux shows which of them connects; use --on docker, or faults that kill or pause"))
 		}
 		return nodesNeeded(nodes)(s)
 	}

@@ -30,7 +30,7 @@ func (k *System) OwnFaults() []nemesis.Fault {
 	}
 	return append(all, nemesis.New("broker-behind", func(s systems.Shape) error {
 		if s.Links == systems.Unbreakable {
-			return errors.New("links cannot be cut in this deployment")
+			return errors.New("links cannot be cut in this deployment: only Linux shows which broker connects to another; use --on docker")
 		}
 		return nil
 	}, behind))

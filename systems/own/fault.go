@@ -147,7 +147,7 @@ func (own fault) plan(ctx context.Context, c systems.Cluster, rng *rand.Rand) (d
 	}
 	d = nemesis.Disruption{
 		Targets: []string{node}, What: own.name + " hits " + node, Commands: []string{begin, heal},
-		Healing: healTries*own.timeout + time.Minute,
+		Healing: healTries*own.timeout + time.Minute, Deposes: own.ofLeader(),
 	}
 	d.Begin = func(ctx context.Context) error {
 		return c.(*cluster).wound(ctx, begin, wound{Command: heal, Timeout: own.timeout})
