@@ -118,8 +118,9 @@ func (c *crowd) Counts() workloads.Counts {
 func (c *crowd) Setup(context.Context) error { return nil }
 
 func (c *crowd) Load(ctx context.Context, length time.Duration) error {
-	c.options.Until = length
-	clients, err := c.working(c.options, c.record)
+	o := c.options
+	o.Until, o.Timeout = length, min(c.Timeout, time.Second)
+	clients, err := c.working(o, c.record)
 	if err != nil {
 		return err
 	}

@@ -24,7 +24,7 @@ const (
 func untested(info *runs.Info, t *checker.Tested) (why []string) {
 	if s := t.Stalled; s != nil && s.Attempts >= stalledAttempts && (s.HealthyMS >= recoveryMS || s.HealthyMS >= shortRecoveryMS && s.FromMS < s.ToMS/2) {
 		why = append(why, fmt.Sprintf("writes never resumed: none of %d succeeded from %.1f s to %.1f s, although no fault was in force for %.1f s of that time; "+
-			"let writers reach every node that may lead, or look in the nodes' logs for why they did not recover", s.Attempts, s.FromMS/1000, s.ToMS/1000, s.HealthyMS/1000))
+			"let writers follow the leader (in a file, writes: leader), or look in the nodes' logs for why they did not recover", s.Attempts, s.FromMS/1000, s.ToMS/1000, s.HealthyMS/1000))
 	}
 	setting := "faults"
 	if info.Deployment == string(systems.Simulator) {

@@ -38,19 +38,17 @@ const actRounds = 3
 // acts returns the runs of the scene: three real systems under one fault, and the two control
 // planes under one that only the simulator repeats at will.
 func acts(place systems.Place) []*act {
-	cutOff := func(s systems.System, load time.Duration) experiment.Experiment {
+	cutOff := func(s systems.System, after, lasts, load time.Duration) experiment.Experiment {
 		x := experiment.New(s)
 		x.Name, x.Place, x.Load = "demo-"+s.Describe().Name, place, load
-		// A period without any slack makes the fault begin after Healthy, and there is no time
-		// for a second one.
-		x.Faults, x.Healthy, x.FaultFor, x.FaultEvery, x.DeposeWithin = "isolate-leader", 2*time.Second, 6*time.Second, 10*time.Second, load
+		x.Faults, x.Healthy, x.FaultFor, x.DeposeWithin = "isolate-leader", after, lasts, load
 		return x
 	}
 	toy := func(s *toys.System) experiment.Experiment {
 		s.Cluster.Brokers, s.Cluster.Partitions = 3, 2
 		s.Bear(3 * time.Second)
-		x := cutOff(s, 13*time.Second)
-		x.Think, x.Settle = 50*time.Millisecond, 3*time.Second
+		x := cutOff(s, 2*time.Second, 6*time.Second, 11*time.Second)
+		x.Think, x.Timeout, x.Settle = 50*time.Millisecond, 250*time.Millisecond, 3*time.Second
 		return x
 	}
 	late := func(s *toys.System) experiment.Experiment {
@@ -58,10 +56,12 @@ func acts(place systems.Place) []*act {
 		x.Name, x.Trouble = "demo-"+s.Describe().Name+"-late", "reordered-push"
 		return x
 	}
-	// A leader looks for its followers once per tick, so a long tick keeps it unaware for longer.
+	// A leader counts its followers once per tick. If it is cut off just after that, it outlives
+	// them by almost a tick.
+	const tick = 4 * time.Second
 	ensemble := zookeeper.NewSystem()
-	ensemble.TickTime, ensemble.SyncLimit = 3*time.Second, 1
-	zk, reads := cutOff(ensemble, 12*time.Second), []string{zookeeper.PathGet, zookeeper.PathSync, zookeeper.PathCheck}
+	ensemble.TickTime, ensemble.SyncLimit = tick, 1
+	zk, reads := cutOff(ensemble, tick, 2*tick, 4*tick), []string{zookeeper.PathGet, zookeeper.PathSync, zookeeper.PathCheck}
 	zk.Keys, zk.Rate, zk.Read = 1, 200, strings.Join(reads, ",")
 	return []*act{
 		{Experiment: zk, title: "ZooKeeper", paths: reads, deposed: zookeeper.PathSync, fresh: zookeeper.PathCheck},
@@ -94,8 +94,13 @@ func (d *demo) playLeaders(ctx context.Context) error {
 // perform runs an act until a deposed leader has shown up. A stale read on the fresh path is
 // never tried away.
 func (d *demo) perform(ctx context.Context, a *act) error {
+	after := a.Healthy
 	for round := range actRounds {
 		a.Store, a.Seed = d.store, d.seed+int64(round)
+		// In a period without slack, the fault begins after exactly Healthy. Each round tries an
+		// earlier moment.
+		a.Healthy = after - after*time.Duration(round)/actRounds
+		a.FaultEvery = a.FaultFor + 2*a.Healthy
 		r, err := conduct(ctx, d.report, a.Experiment)
 		if err != nil {
 			return err
@@ -136,7 +141,7 @@ func (a *act) story() string {
 	}
 	text := a.title + ": " + e.Text
 	if p := a.verdict.Paths[e.Path]; p != nil && p.ConfirmedBy != "" {
-		text += fmt.Sprintf(" %s confirms that these reads are not linearizable.", p.ConfirmedBy)
+		text += fmt.Sprintf(" %s confirms that the path is not linearizable.", p.ConfirmedBy)
 	}
 	return text
 }
@@ -147,7 +152,7 @@ func actTable(all []*act) string {
 	for _, a := range all {
 		title := a.title
 		for _, path := range a.paths {
-			row := []string{title, path, "no reads", "-"}
+			row := []string{title, path, "no reads", "no node", "-", "-", "-", "-"}
 			if p := a.verdict.Paths[path]; p != nil {
 				row[2] = reports.ClassWord(p.Verdict)
 			}
@@ -155,7 +160,7 @@ func actTable(all []*act) string {
 				if row[3] = e.Node; e.DeposedLeader {
 					row[3] += ", deposed"
 				}
-				row = append(row, reports.Seconds(e.FromMS), reports.Seconds(e.ToMS), strconv.Itoa(e.StaleReads), reports.Oldest(e))
+				row = append(row[:4], reports.Seconds(e.FromMS), reports.Seconds(e.ToMS), strconv.Itoa(e.StaleReads), reports.Oldest(e))
 			}
 			t.Row(row...)
 			title = ""
