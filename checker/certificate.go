@@ -158,7 +158,7 @@ func (r *plainRegister) take(op *histories.Operation) error {
 		left = op.Result
 	}
 	// A write of the current value may change nothing.
-	if left != r.value {
+	if left != r.value || op.F == histories.CAS {
 		r.least++
 	}
 	if !r.counts {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"sync"
@@ -48,20 +47,53 @@ func checkOnce(ctx context.Context, h *histories.History, o Options) (*Verdict, 
 	}
 	if s.model.family() != ofObjects {
 		v, err := c.transactions(ctx)
-		if err == nil || s.model != modelRWRegister || o.Model != (Model{}) || h.Data.HasStepVersions() || errors.Is(err, ErrNothingChecked) {
+		if err == nil {
+			return c.finish(v)
+		}
+		if s.model != modelRWRegister || o.Model != (Model{}) || h.Data.HasStepVersions() || errors.Is(err, ErrNothingChecked) {
 			return v, err
 		}
 		// If a value was written twice, a search has to find out which write each read
 		// saw.
 		o.Model = Registers
-		if v, _ := checkOnce(ctx, h, o); v != nil {
-			return v, nil
+		if v, err := checkOnce(ctx, h, o); v != nil || errors.Is(err, ErrNothingChecked) {
+			return v, err
 		}
 		return nil, err
 	}
 	if err := checkable(h, &s, o.Model != Model{}); err != nil {
 		return nil, err
 	}
+	if s.is(AckQueue) {
+		c.h = without(h, repeatedAcks(h, &s))
+	}
+	v, err := c.objects(ctx)
+	if err == nil && v.Levels[Linearizable] != Violated {
+		err = c.unearned()
+	}
+	if err != nil {
+		return nil, err
+	}
+	return c.finish(v)
+}
+
+// finish completes the verdict of any model.
+func (c *check) finish(v *Verdict) (*Verdict, error) {
+	if err := c.unused(v); err != nil {
+		return nil, err
+	}
+	if len(v.Paths) == 0 {
+		v.ReadPaths = c.answeredPaths()
+	}
+	return v, nil
+}
+
+// objects judges each read path of a history of objects, and all of them together.
+func (c *check) objects(ctx context.Context) (*Verdict, error) {
+	if len(c.options.Paths) > 0 {
+		return c.only(c.selected(), false).path(ctx, everyPath, c.promiseOfAll())
+	}
+	h := c.h
 	paths := readPaths(h)
 	if len(paths) < 2 {
 		promise := c.promiseOfAll()
@@ -100,61 +132,6 @@ func pathName(path string) string {
 	return path
 }
 
-// checkable returns an error if no operation that could be checked returned, if nothing
-// could contradict anything, or if the model does not fit the history.
-func checkable(h *histories.History, s *spec, named bool) error {
-	if _, err := newProgram(h, nil, s, 0); err != nil {
-		return err // the model cannot have this initial value
-	}
-	some, changes, found := false, false, false
-	acts := s.actions(h)
-	for i := range h.Operations {
-		op := &h.Operations[i]
-		if op.Outcome == histories.Failed {
-			continue
-		}
-		act := acts[op.F]
-		if act == noAction {
-			return &unsupportedError{s.model, functionName(h, op.F)}
-		}
-		if s.own != nil {
-			if err := s.own.refuse(h, op); err != nil {
-				return err
-			}
-		}
-		changes = changes || act != actRead
-		if op.Outcome == histories.Happened && !skipsRead(s, op, act) {
-			some = true
-			found = found || act == actRead && op.Result != s.start(op.Key)
-		}
-	}
-	if !some {
-		return ErrNothingChecked
-	}
-	if found && !changes && !named {
-		return fmt.Errorf("%w: only reads, and no write to compare them with; if nothing was written, set --model", ErrNothingChecked)
-	}
-	if !observes(h) {
-		return fmt.Errorf("%w: only writes, and no read, compare-and-set or version that could contradict them", ErrNothingChecked)
-	}
-	return nil
-}
-
-// observes reports whether a completed operation reveals anything about the state that it
-// met. Acknowledged writes alone agree with any order.
-func observes(h *histories.History) bool {
-	return slices.ContainsFunc(h.Operations, func(op histories.Operation) bool {
-		if op.Outcome != histories.Happened {
-			return false
-		}
-		switch op.F {
-		case histories.Write, histories.Add, histories.Enqueue, histories.Push:
-			return op.Version != histories.UnknownVersion
-		}
-		return true
-	})
-}
-
 // check is one history being judged.
 type check struct {
 	h       *histories.History
@@ -163,6 +140,8 @@ type check struct {
 	faults  []fault
 	// versions reports whether the system returned any.
 	versions bool
+	// partial is set if the reads of some paths are left out of transactions.
+	partial bool
 }
 
 // promise returns the level that reads over a path must satisfy.
@@ -180,6 +159,18 @@ func (c *check) promise(path string) Level {
 func (c *check) path(ctx context.Context, path int16, promise Level) (*Verdict, error) {
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(c.options.Timeout, defaultTimeout)) // for all searches together
 	defer cancel()
+	if len(c.options.Allowed) > 0 {
+		return c.apart(ctx, path, promise)
+	}
+	j, err := c.judge(ctx, path)
+	if err != nil {
+		return nil, err
+	}
+	return j.verdict(promise), nil
+}
+
+// judge runs all checks on one read path.
+func (c *check) judge(ctx context.Context, path int16) (*judgement, error) {
 	v := newView(c.h, path)
 	j := &judgement{check: c, view: &v, answers: map[Level]Answer{None: Holds}}
 	var order sync.WaitGroup
@@ -196,9 +187,9 @@ func (c *check) path(ctx context.Context, path int16, promise Level) (*Verdict, 
 	if c.spec.model.isRegister() {
 		j.judgeRegister(ctx)
 	} else {
-		j.judgeObject()
+		j.judgeObject(ctx)
 	}
-	return j.verdict(promise), nil
+	return j, nil
 }
 
 // searched returns the specification for the linearizability search. A versioned register
@@ -225,6 +216,7 @@ type judgement struct {
 	stale     staleness
 	sessions  sessionResult
 	set       *setResult
+	flaws     []objectFlaw
 	stuck     []staleRead
 	tooStale  []staleRead
 	boundOpen string // why it is not known whether a read was too stale
@@ -319,31 +311,6 @@ func (c *check) withVersions() spec {
 // searchOptions returns the limits of a search.
 func (c *check) searchOptions() linearOptions {
 	return linearOptions{Engine: c.options.Engine, Timeout: c.options.Timeout, Memory: int64(c.options.MemoryMB) << 20}
-}
-
-// judgeObject judges models without an order of writes: they are linearizable or not, and
-// for sets the fate of each element is reported.
-func (j *judgement) judgeObject() {
-	if j.spec.model == modelSet {
-		s := accountSet(j.view)
-		j.set = &s
-	}
-	j.reason = j.linear.Reason
-	for _, l := range objectLevels {
-		if j.answers[l] == "" {
-			j.answers[l] = Undecided
-		}
-	}
-	if j.linear.Answer == Violated {
-		j.reason = fmt.Sprintf("not linearizable; whether reads of the %s were only old is not decided", j.spec.model)
-		switch reads := slices.Contains(j.spec.actions(j.h)[:], actRead); {
-		case reads:
-			j.answers[OrderedLag] = j.lagOfObjects()
-		case j.spec.own == nil:
-			j.answers[OrderedLag] = Violated // all operations are updates, so none may be old
-		}
-	}
-	closeAnswers(j.answers)
 }
 
 // findStuck finds the stale reads after all faults were healed and the system had

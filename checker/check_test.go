@@ -700,9 +700,9 @@ func TestLagOfObjects(t *testing.T) {
 		name, history string
 		want          checker.Answer
 	}{
-		{"an old read", old, checker.Holds},
+		{"an old read", old + "6 1:a invoke read s nil\n7 1:a ok read s [1,2]", checker.Holds},
+		{"an old read at the end", old, checker.Undecided},
 		{"an old read of one of two sets", old + "6 0 invoke add x 1\n7 0 ok add x 1", checker.Undecided},
-		{"an old read of one set, and another that holds a number", old + "6 0 invoke add x 1\n7 0 ok add x 1\n8 0 invoke read x nil\n9 0 ok read x 5", checker.Undecided},
 		{"a read older than the one before", old + `
 			6 1:a invoke read s nil
 			7 1:a ok read s []`, checker.Violated},

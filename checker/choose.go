@@ -98,7 +98,7 @@ func addModel(h *histories.History) Model {
 		switch h.Data.Unpack(op.Result).Kind() {
 		case histories.ListKind, histories.SetKind:
 			return Set
-		case histories.IntKind:
+		case histories.IntKind, histories.FloatKind:
 			return Counter
 		}
 	}
@@ -121,7 +121,7 @@ func newSpec(h *histories.History, o *Options) (spec, error) {
 		return spec{}, fmt.Errorf("a bound on staleness is about registers, and a %s is none", m)
 	}
 	s := spec{model: m.name, own: m.own, fallback: h.Data.Pack(o.Default), nilReads: nilAbsent}
-	if !o.Default.IsNil() {
+	if deletes := m == KeyValue && slices.Contains(h.Functions, "delete"); !o.Default.IsNil() && !deletes {
 		s.nilReads = nilUnconstrained
 	}
 	s.initial = make(map[int32]histories.Datum, len(o.Initial))

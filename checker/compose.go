@@ -21,9 +21,9 @@ func (j *judgement) verdict(promise Level) *Verdict {
 	j.count(v)
 	v.StrongestHeld, v.WeakestBroken = edges(j.answers)
 	v.Verdict = classOf(j.answers)
-	v.Kept = j.answers[promise]
+	v.Kept, v.MayHide = j.answers[promise], j.mayHide()
 	if j.options.MaxStaleness > 0 {
-		v.Kept = j.bounded(v.Kept)
+		v.Kept, v.BoundUndecided = j.bounded(v.Kept), j.bounded(Holds) == Undecided
 	}
 	v.measure(j.stale.stale)
 	if most, _ := summary(j.stale.most); most != v.StalenessMS {
@@ -148,6 +148,7 @@ func (j *judgement) explain(v *Verdict) {
 		worst = worstByNode(j.h, j.stale.stale)
 		show(KindStale, len(j.stale.stale), len(worst), func(i int) Anomaly { return x.stale(&worst[i], KindStale) })
 	}
+	j.explainObjects(v)
 	failures := j.linear.Failures
 	atHand := len(failures)
 	if len(v.Anomalies) > 0 {

@@ -79,10 +79,10 @@ linearizable holds, by fast
 warning: the history has no write, so nothing could be stale
 warning: no two operations overlapped in time, so this verdict says little; record several clients at once
 `},
-		{"writes alone", at(0, "1", "write", "x 1", "x 1 @1"), checker.Options{}, `
+		{"writes alone", at(0, "1", "write", "x 1", "x 1 @1") + at(10, "1", "write", "x 2", "x 2 @2"), checker.Options{}, `
 linearizable: one order of all operations agrees with real time and with what each returned
 linearizable holds, by fast
-1 operations, 0 reads, 0 stale, 0 unknown
+2 operations, 0 reads, 0 stale, 0 unknown
 warning: no two operations overlapped in time, so this verdict says little; record several clients at once
 `},
 		{"the search finds no order, and nothing more is known", at(0, "1", "write", "x 1", "x 1") + at(2, "1", "read", "x nil", "x 2"), checker.Options{Model: checker.KeyValue}, `

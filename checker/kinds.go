@@ -21,6 +21,7 @@ const (
 	KindRegress         Kind = "regress"
 	KindStuck           Kind = "stuck"
 	KindLost            Kind = "lost"
+	KindLostCommit      Kind = "lost-commit"
 	KindLogLost         Kind = "log-lost"
 	KindLogFailed       Kind = "log-failed"
 	KindLogVersion      Kind = "log-version"
@@ -68,7 +69,8 @@ var kinds = slices.Concat([]kindRow{
 // two levels and neither implies the other, the table has a level that both imply.
 var transactionKinds = []kindRow{
 	{Kind(isolation.Garbage), "A transaction read a value that was never written", "A transaction read a value that no transaction had written.", ReadUncommitted, true, false},
-	{Kind(isolation.DuplicateElements), "A list contains an element twice", "A transaction read a list that contains one element twice.", ReadUncommitted, true, false},
+	{KindLostCommit, "A committed write is gone", "After the system had settled, no node returned what a transaction had written.", ReadUncommitted, true, false},
+	{Kind(isolation.DuplicateElements), "A list contains an element twice", "A read returned a list or set that contains one element twice.", ReadUncommitted, true, false},
 	{Kind(isolation.VersionConflict), "The versions contradict each other", "The versions that transactions were told contradict each other.", ReadUncommitted, true, false},
 	{Kind(isolation.IncompatibleOrder), "Lists that contradict each other", "Two transactions read lists of one key of which neither begins with the other.", ReadUncommitted, true, false},
 	{Kind(isolation.MisorderedAppends), "A transaction's appends are out of order", "A list has a later append of a transaction without the earlier one before it.", ReadUncommitted, true, false},
@@ -106,6 +108,7 @@ var logKinds = []kindRow{
 	{Kind(logs.ReadCycle), "Transactions polled from each other", "Transactions polled messages of each other in a circle, so that some were not committed yet.", ExactlyOnce, false, false},
 	{Kind(logs.NonmonotonicSend), "A client's messages are in the wrong order", "A client sent a message after another, and it stands before it.", ExactlyOnce, false, false},
 	{Kind(logs.IntNonmonotonicSend), "Messages of one operation are in the wrong order", "One operation sent a message after another, and it stands before it.", ExactlyOnce, false, false},
+	{Kind(logs.ReorderedSend), "A message stands before one that was acknowledged earlier", "A message was sent after that of another client had been acknowledged, and it stands before it.", ExactlyOnce, false, false},
 	{KindOvertaken, "A message was overtaken", "A message was taken from a queue after one that had been put in later.", "", false, false},
 	{Kind(logs.Unseen), "An acknowledged message that nobody got", "A message was acknowledged, and the history ends before it was delivered to anybody.", "", false, false},
 }

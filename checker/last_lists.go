@@ -1,6 +1,8 @@
 package checker
 
 import (
+	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/histories"
@@ -11,51 +13,90 @@ import (
 // lists. Nothing overwrites an element, so an appended element that is in none of them is
 // lost.
 //
-// It returns nil if that is not certain: the history does not record when the system had
-// settled, a node that took part did not return every list after that, two nodes returned
-// different lists, or a client was still appending.
+// Elements about which these lists say nothing are in the log as uncertain: some node did
+// not return their list, or they may have been appended after it did. LastLists returns nil
+// if the history does not record when the system had settled, or if no list was returned by
+// every node after that.
 func LastLists(h *histories.History) *histories.Log {
 	final := finalReads(h)
-	if final == histories.Open || !settled(h) {
+	if final == histories.Open || chooseTransactions(h) != ListAppend {
 		return nil
 	}
-	last, nodes := map[int32]*lastList{}, map[int16]bool{}
-	for i := range h.Operations {
-		op := &h.Operations[i]
-		if op.Outcome == histories.Failed {
-			continue
-		}
-		if op.Node != 0 || op.Outcome == histories.Happened { // a node that is not known never answered
-			nodes[op.Node] = true
-		}
-		if op.F != histories.Txn || op.Outcome == histories.Happened && op.Invoked > final && !readLast(h, op, last) {
-			return nil
+	last := lastReads(h)
+	if len(last) == 0 {
+		return nil
+	}
+	log, keys := &histories.Log{Complete: true}, h.Data.StepKeys()
+	type entry struct {
+		key   int32
+		value histories.Value
+	}
+	logged, late := map[entry]bool{}, map[entry]bool{}
+	add := func(e entry, uncertain bool) {
+		if !logged[e] {
+			logged[e] = true
+			log.Writes = append(log.Writes, histories.LogWrite{Order: int64(len(log.Writes)), Key: h.Data.Unpack(keys[e.key]), Value: e.value, Uncertain: uncertain})
 		}
 	}
 	for i := range h.Operations {
 		op := &h.Operations[i]
-		from, to, _ := h.Data.Steps(op.Argument)
-		for n := from; n < to && op.Outcome != histories.Failed; n++ {
+		from, _, answered := h.Data.Steps(op.Result)
+		if !answered || op.Completed < final {
+			continue
+		}
+		steps, _ := h.Data.Unpack(op.Result).Elements()
+		for n, step := range steps {
+			if s := h.Data.Step(from + uint32(n)); s.Kind == histories.StepList {
+				parts, _ := step.Elements()
+				parts[2].EachElement(func(element histories.Value) {
+					if op.Invoked > final {
+						add(entry{s.Key, element}, false)
+					} else {
+						late[entry{s.Key, element}] = true
+					}
+				})
+			}
+		}
+	}
+	for i := range h.Operations {
+		op := &h.Operations[i]
+		for n, to := stepsOf(h, op); n < to && op.Outcome != histories.Failed; n++ {
 			s := h.Data.Step(n)
-			if !s.Changes() {
-				continue
-			}
-			late := op.Outcome == histories.Happened && op.Completed > final
-			if list := last[s.Key]; late || s.Kind != histories.StepAppend || list == nil || len(list.nodes) < len(nodes) {
-				return nil
+			e := entry{s.Key, h.Data.Unpack(s.Value)}
+			if s.Changes() && (last[s.Key] == nil || op.Completed > final && (op.Outcome == histories.Happened || late[e])) {
+				add(e, true)
 			}
 		}
-	}
-	log := &histories.Log{Complete: true}
-	for key, x := range h.Data.StepKeys() {
-		if last[int32(key)] == nil {
-			continue
-		}
-		last[int32(key)].value.EachElement(func(element histories.Value) {
-			log.Writes = append(log.Writes, histories.LogWrite{Order: int64(len(log.Writes)), Key: h.Data.Unpack(x), Value: element})
-		})
 	}
 	return log
+}
+
+// lastReads returns, by key, the transactions that read it after the system had settled.
+// It has only the keys that every node returned then.
+func lastReads(h *histories.History) map[int32][]int32 {
+	if !settled(h) {
+		return nil
+	}
+	final, last, nodes := finalReads(h), map[int32][]int32{}, map[int16]bool{}
+	for i := range h.Operations {
+		op := &h.Operations[i]
+		if op.Outcome == histories.Happened || op.Outcome == histories.Unknown && op.Node != 0 { // a node that is not known never answered
+			nodes[op.Node] = true
+		}
+		for n, to, _ := h.Data.Steps(op.Result); n < to && op.Invoked > final; n++ {
+			if key, changes := h.Data.StepKey(n); !changes {
+				last[key] = append(last[key], int32(i))
+			}
+		}
+	}
+	maps.DeleteFunc(last, func(_ int32, reads []int32) bool {
+		answered := map[int16]bool{}
+		for _, i := range reads {
+			answered[h.Operations[i].Node] = true
+		}
+		return len(answered) < len(nodes)
+	})
+	return last
 }
 
 // settled reports whether the nodes returned the same lists before the final reads.
@@ -65,37 +106,31 @@ func settled(h *histories.History) bool {
 	})
 }
 
-// lastList is a list as it was at the end.
-type lastList struct {
-	value histories.Value
-	nodes map[int16]bool // that returned it
-}
-
-// readLast records the lists that a transaction read. It returns false if the transaction
-// changed something, or read a different list than another one did.
-func readLast(h *histories.History, op *histories.Operation, last map[int32]*lastList) bool {
-	from, to, _ := h.Data.Steps(op.Result)
-	if from == to {
-		return true
+// addLostCommits adds the registers of which every node returned an old value after the
+// system had settled. The newer value is lost, which no isolation level allows.
+func (c *check) addLostCommits(x *explainer, v *Verdict) {
+	last, missed := lastReads(c.h), map[[2]int32]int32{}
+	for _, s := range c.neverSettled(c.sights) {
+		if s.Behind > 0 {
+			missed[[2]int32{s.Key, s.Op}] = s.Missed
+		}
 	}
-	steps, _ := h.Data.Unpack(op.Result).Elements()
-	for n, step := range steps {
-		key, changes := h.Data.StepKey(from + uint32(n))
-		if changes {
-			return false
+	for _, key := range sortedKeys(last) {
+		if slices.ContainsFunc(last[key], func(i int32) bool { _, old := missed[[2]int32{key, i}]; return !old }) {
+			continue
 		}
-		parts, _ := step.Elements()
-		list := parts[2] // a version may follow
-		if list.IsNil() {
-			list = histories.List()
+		for l := range v.Levels {
+			if l != None {
+				v.Levels[l] = Violated
+			}
 		}
-		if last[key] == nil {
-			last[key] = &lastList{list, map[int16]bool{}}
+		if v.AnomalyCounts[KindLostCommit]++; v.AnomalyCounts[KindLostCommit] <= maxAnomalies {
+			read, name := last[key][0], short(c.h.Data.Unpack(c.h.Data.StepKeys()[key]))
+			write := missed[[2]int32{key, read}]
+			v.Anomalies = append(v.Anomalies, Anomaly{
+				Kind: KindLostCommit, Key: name, Witness: x.witness(write, read),
+				Text: fmt.Sprintf("%s, and after the system had settled every node returned an older value of %s: %s", x.text(write), name, x.text(read)),
+			})
 		}
-		if last[key].value != list {
-			return false
-		}
-		last[key].nodes[op.Node] = true
 	}
-	return true
 }

@@ -106,6 +106,12 @@ func TestTheLastListsTellWhatIsLost(t *testing.T) {
 		}) {
 			odd = "" // it never took part
 		}
+		switch odd { // neither brings back an element that no node returned
+		case "somebody appends":
+			odd, acknowledged = "", acknowledged+1
+		case "a node differs":
+			odd = ""
+		}
 		if odd != "" {
 			if changed := acknowledged > 0 || len(now) > 0; log != nil && changed {
 				t.Fatalf("%s, and yet the log is %+v", odd, log)

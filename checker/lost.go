@@ -56,11 +56,7 @@ func (x *holding) holds(op *histories.Operation) (writes, held bool) {
 	case histories.Write, histories.CAS:
 		return true, x.held[keyedDatum{op.Key, written(op)}]
 	case histories.Txn:
-		from, to, answered := x.h.Data.Steps(op.Result)
-		if !answered {
-			from, to, _ = x.h.Data.Steps(op.Argument)
-		}
-		for n := from; n < to; n++ {
+		for n, to := stepsOf(x.h, op); n < to; n++ {
 			if s := x.h.Data.Step(n); s.Changes() {
 				writes, held = true, held || x.held[keyedDatum{int32(len(x.h.Keys)) + s.Key, s.Value}]
 			}
@@ -69,8 +65,19 @@ func (x *holding) holds(op *histories.Operation) (writes, held bool) {
 	return writes, held
 }
 
-// findLost returns the acknowledged writes and transactions of which a complete log
-// contains nothing, and how many were acknowledged.
+// lacks reports whether an element that a transaction appended is missing from the log.
+// Unlike a value of a register, it cannot have been replaced before the commit.
+func (x *holding) lacks(op *histories.Operation) bool {
+	for n, to := stepsOf(x.h, op); n < to; n++ {
+		if s := x.h.Data.Step(n); s.Kind == histories.StepAppend && !x.held[keyedDatum{int32(len(x.h.Keys)) + s.Key, s.Value}] {
+			return true
+		}
+	}
+	return false
+}
+
+// findLost returns the acknowledged writes and transactions that a complete log does not
+// contain, or only in part, and how many were acknowledged.
 func findLost(h *histories.History, log *histories.Log) (lost []int32, acknowledged int) {
 	h = h.Fork()
 	x := newHolding(h, log)
@@ -81,7 +88,7 @@ func findLost(h *histories.History, log *histories.Log) (lost []int32, acknowled
 		}
 		if writes, held := x.holds(op); writes {
 			acknowledged++
-			if !held {
+			if !held || x.lacks(op) {
 				lost = append(lost, int32(i))
 			}
 		}
@@ -118,7 +125,7 @@ func (r *resolution) lose(writes []int32) {
 	r.History = without(r.History, writes)
 	for _, i := range writes {
 		if op := &r.History.Operations[i]; op.F == histories.Txn {
-			r.flaw(KindLogLost, "the system acknowledged the transaction, but its own log does not contain it", op.Key, i)
+			r.flaw(KindLogLost, "the system acknowledged the transaction, but its own log does not contain all of it", op.Key, i)
 		}
 	}
 }
@@ -138,6 +145,7 @@ func besidesLost(ctx context.Context, seen *Verdict, h *histories.History, lost 
 	if len(v.Paths) == 0 {
 		path := *v
 		path.Episodes, path.MoreEpisodes, path.Leaders = nil, 0, nil
+		v.ReadPaths = nil
 		v.Paths, v.Anomalies, v.AnomalyCounts = map[string]*Verdict{onlyPath(h): &path}, []Anomaly{}, map[Kind]int{}
 	}
 	v.Warnings = append(v.Warnings, "lost writes count as failed: a read that returned one returned a value that was never committed")

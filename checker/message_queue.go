@@ -86,7 +86,7 @@ func (c *check) followQueues(v *Verdict) (*account, error) {
 			v.Operations++
 			if op.Outcome == histories.Unknown {
 				v.Unknown++
-			} else if name != "enqueue" {
+			} else if name != "enqueue" && name != "ack" {
 				v.Reads++
 			}
 		}
@@ -167,18 +167,20 @@ func (q *queue) settle(x *explainer, a *account) {
 			continue
 		}
 		a.polled++
-		first, again := m.taken[0], slices.Index(from, noOp)
+		first, again := m.taken[0], slices.Index(from[1:], noOp)+1
 		failed := slices.IndexFunc(from, func(i int32) bool { return i != noOp && h.Operations[i].Outcome == histories.Failed })
 		switch {
 		case len(m.puts) == 0:
 			tell(Kind(logs.Unsent), "%s, which nobody had put in", first)
-		case again == 0:
+		case from[0] == noOp:
 			tell(Kind(logs.Unsent), "%s, and only later %s", first, m.puts[0])
-		case again > 0:
+		}
+		if again > 0 {
 			tell(Kind(logs.Duplicate), "%s, and again %s", first, m.taken[again])
-		case failed >= 0:
+		}
+		if failed >= 0 {
 			tell(Kind(logs.AbortedRead), "%s, and yet there was a %s", from[failed], m.taken[failed])
-		case len(m.taken) == 1 && len(m.puts) == 1:
+		} else if len(m.taken) == 1 && len(m.puts) == 1 && from[0] != noOp {
 			passed = append(passed, transit{m.puts[0], first})
 		}
 	}

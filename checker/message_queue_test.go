@@ -268,7 +268,13 @@ func TestMessageQueuesAgainstTheirDefinition(t *testing.T) {
 		} else if err != nil {
 			t.Fatal(err)
 		}
+		delivered := slices.ContainsFunc(h.Operations, func(op histories.Operation) bool {
+			return op.Result != nilDatum && h.Data.Unpack(op.Result) != histories.List()
+		})
 		for l, a := range want {
+			if a == Holds && l != None && !delivered {
+				a = Undecided
+			}
 			if v.Levels[l] != a {
 				t.Fatalf("%s %s, want %s; found %v in\n%s", l, v.Levels[l], a, v.AnomalyCounts, show(h))
 			}

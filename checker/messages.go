@@ -54,8 +54,14 @@ func (c *check) judgeMessages(promise Level) (*Verdict, error) {
 	}
 	v.Anomalies, v.AnomalyCounts = append([]Anomaly{}, found.anomalies...), found.counts
 	slices.SortStableFunc(v.Anomalies, func(a, b Anomaly) int { return a.Kind.Graver(b.Kind) })
+	if found.polled == 0 && !slices.ContainsFunc(v.Anomalies, func(a Anomaly) bool { return a.Kind.Breaks(ExactlyOnce) }) {
+		return nil, fmt.Errorf("%w: no message was delivered, so there is nothing to compare; have consumers read up to the end", ErrNothingChecked)
+	}
+	v.Anomalies = slices.DeleteFunc(v.Anomalies, func(a Anomaly) bool { return c.allows(a.Kind) })
 	open := ""
 	switch unseen := found.counts[Kind(logs.Unseen)]; {
+	case found.polled == 0:
+		open = "no message was delivered"
 	case found.unplaced > 0:
 		open = were(found.unplaced, "message") + " polled without an offset"
 	case unseen > 0:
@@ -69,14 +75,14 @@ func (c *check) judgeMessages(promise Level) (*Verdict, error) {
 		case l == None:
 		case slices.ContainsFunc(v.Anomalies, breaks):
 			v.Levels[l] = Violated
-		case found.unplaced > 0, found.counts[Kind(logs.Unseen)] > 0 && l.Implies(AtLeastOnce), found.half > 0 && l.Implies(ExactlyOnce): // undelivered: may be lost
+		case found.polled == 0, found.unplaced > 0, found.counts[Kind(logs.Unseen)] > 0 && l.Implies(AtLeastOnce), found.half > 0 && l.Implies(ExactlyOnce): // undelivered: may be lost
 			v.Levels[l] = Undecided
 		default:
 			v.Levels[l] = Holds
 		}
 	}
 	v.StrongestHeld, v.WeakestBroken = edges(v.Levels)
-	v.Kept = v.Levels[v.Promise]
+	v.Kept, v.MayHide = v.Levels[v.Promise], open != "" && len(v.WeakestBroken) > 0
 	v.Verdict = map[Answer]Class{Holds: ClassOrderedLag, Violated: ClassDivergent, Undecided: ClassUndecided}[v.Levels[OrderedLag]]
 	v.Reason = messageSentence(v, open, found.sent)
 	return v, nil
@@ -194,6 +200,11 @@ func (x *messenger) anomaly(found *logs.Anomaly) Anomaly {
 		}
 	case logs.PollSkip, logs.IntPollSkip:
 		a.Text = fmt.Sprintf("%s polled %s and next %s, and was never given what stands between: %s", x.client(m[0].Op), x.what(m[0]), x.what(m[1]), x.sight(m[2]))
+		if m[0] == m[1] {
+			a.Text = fmt.Sprintf("%s went to the beginning of the log and polled %s, and was never given what stands before it: %s", x.client(m[0].Op), x.what(m[0]), x.sight(m[2]))
+		}
+	case logs.ReorderedSend:
+		a.Text = fmt.Sprintf("%s, and only after that %s, yet %s stands before %s", first, second, x.what(m[3]), x.what(m[2]))
 	case logs.NonmonotonicPoll, logs.IntNonmonotonicPoll:
 		a.Text = fmt.Sprintf("%s polled %s and after it %s again", x.client(m[0].Op), x.what(m[0]), x.what(m[1]))
 	case logs.AbortedRead:

@@ -174,8 +174,8 @@ func TestLogsRefuseWhatTheyCannotJudge(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if v, err := Check(empty, Options{}); err != nil || v.Answer() != Undecided {
-		t.Errorf("polls that returned nothing: got %+v, %v; want undecided", v, err)
+	if v, err := Check(empty, Options{}); !errors.Is(err, ErrNothingChecked) {
+		t.Errorf("polls that returned nothing: got %+v, %v", v, err)
 	}
 }
 

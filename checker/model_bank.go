@@ -6,19 +6,27 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-var bank = Definition[histories.Value]{
+// accounts holds the balances. Until they are known, it holds how much each has changed.
+type accounts struct {
+	ledger histories.Value
+	known  bool
+}
+
+func (a accounts) String() string { return a.ledger.String() }
+
+var bank = Definition[accounts]{
 	Name: "bank",
 	// A read is not listed in Reads, since it may set the balances.
 	Updates: []string{"read", "transfer"},
-	Start: func(v histories.Value) (histories.Value, error) {
+	Start: func(v histories.Value) (accounts, error) {
 		all, ok := balances(v)
 		switch {
 		case v.IsNil():
-			return v, nil
+			return accounts{}, nil
 		case !ok:
-			return v, fmt.Errorf("expected a map of accounts and balances, found %v", v)
+			return accounts{}, fmt.Errorf("expected a map of accounts and balances, found %v", v)
 		}
-		return ledger(all), nil
+		return accounts{ledger(all), true}, nil
 	},
 	Refuse: func(op Op) error {
 		if _, ok := newTransfer(op.Input); op.F == "transfer" && !ok {
@@ -29,23 +37,27 @@ var bank = Definition[histories.Value]{
 		}
 		return nil
 	},
-	Step: func(held histories.Value, op Op) (histories.Value, bool) {
+	Step: func(held accounts, op Op) (accounts, bool) {
 		if op.F == "read" {
-			if !op.Known || held == op.Output {
+			if !op.Known || held == (accounts{op.Output, true}) {
 				return held, true
 			}
 			all, _ := balances(op.Output)
-			found := ledger(all)
-			return found, held == found || held.IsNil() && !overdrawn(all)
+			found := accounts{ledger(all), true}
+			if held.known || overdrawn(all) {
+				return found, held == found
+			}
+			changes, _ := balances(held.ledger)
+			for account, change := range changes {
+				all[account] -= change
+			}
+			return found, !overdrawn(all) // at the start
 		}
-		all, known := balances(held)
-		if !known {
-			return held, true
-		}
+		all, _ := balances(held.ledger)
 		t, _ := newTransfer(op.Input)
 		all[t.from] -= t.amount
 		all[t.to] += t.amount
-		return ledger(all), !overdrawn(all)
+		return accounts{ledger(all), held.known}, !held.known || !overdrawn(all)
 	},
 }
 
@@ -68,6 +80,13 @@ func balances(v histories.Value) (all map[histories.Value]int64, ok bool) {
 		all[histories.LogKey(p.Key)], ok = n, ok && isInt
 	}
 	return all, ok
+}
+
+func total(all map[histories.Value]int64) (sum int64) {
+	for _, balance := range all {
+		sum += balance
+	}
+	return sum
 }
 
 func overdrawn(all map[histories.Value]int64) bool {

@@ -3,6 +3,7 @@ package checker
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/histories"
@@ -28,7 +29,7 @@ var (
 	// Bank is a set of accounts between which money is moved: a transfer {:from a :to b
 	// :amount n}, and a read of all balances, as in Jepsen's bank workload. So the total
 	// never changes. An account cannot go below 0. If no initial balances are given, the
-	// first read sets them.
+	// first read and the transfers before it show them.
 	Bank = NewModel(bank)
 )
 
@@ -147,7 +148,10 @@ var fencedLockModel = Definition[fencedLock]{
 	Name:    "fenced-lock",
 	Updates: []string{"acquire", "release"},
 	Start: func(v histories.Value) (fencedLock, error) {
-		if n, ok := v.AsInt(); ok || v.IsNil() {
+		if v.IsNil() {
+			return fencedLock{last: math.MinInt64}, nil
+		}
+		if n, ok := v.AsInt(); ok {
 			return fencedLock{last: n}, nil
 		}
 		return fencedLock{}, fmt.Errorf("expected the last token that was given, found %v", v)
@@ -182,6 +186,12 @@ type fencedLock struct {
 var ackQueueModel = Definition[ackQueue]{
 	Name:    "ack-queue",
 	Updates: []string{"enqueue", "dequeue", "ack"},
+	Start: func(v histories.Value) (q ackQueue, err error) {
+		if !v.IsNil() && !v.EachElement(func(message histories.Value) { q, _ = q.count(message, 1, 0) }) {
+			err = fmt.Errorf("expected a list of messages, found %v", v)
+		}
+		return q, err
+	},
 	Step: func(q ackQueue, op Op) (ackQueue, bool) {
 		switch {
 		case op.F == "enqueue":
@@ -204,6 +214,36 @@ var ackQueueModel = Definition[ackQueue]{
 		_, again := q.count(op.Output, 0, -1)
 		return q, again
 	},
+}
+
+// repeatedAcks returns the acks that change nothing: a message that was enqueued once and
+// delivered several times may be acknowledged once for each delivery. The first ack to
+// complete stands for all.
+func repeatedAcks(h *histories.History, s *spec) (repeated []int32) {
+	copies, deliveries := map[keyedDatum]int{}, map[keyedDatum]int{}
+	for key := range int32(len(h.Keys)) {
+		h.Data.Unpack(s.start(key)).EachElement(func(v histories.Value) { copies[keyedDatum{key, h.Data.Pack(v)}]++ })
+	}
+	acks := map[keyedDatum][]int32{}
+	for i := range h.Operations {
+		op := &h.Operations[i]
+		switch message := (keyedDatum{op.Key, op.Argument}); {
+		case op.F == histories.Enqueue && op.Outcome != histories.Failed:
+			copies[message]++
+		case op.Outcome != histories.Happened:
+		case op.F == histories.Dequeue:
+			deliveries[keyedDatum{op.Key, op.Result}]++
+		default:
+			acks[message] = append(acks[message], int32(i))
+		}
+	}
+	for message, all := range acks {
+		if copies[message] == 1 && len(all) <= deliveries[message] {
+			slices.SortFunc(all, func(a, b int32) int { return cmp.Compare(h.Operations[a].Completed, h.Operations[b].Completed) })
+			repeated = append(repeated, all[1:]...)
+		}
+	}
+	return repeated
 }
 
 // ackQueue counts the messages not delivered yet, and for each value both these and the

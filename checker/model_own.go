@@ -47,8 +47,11 @@ type ownModel interface {
 	machine(h *histories.History, initial histories.Datum, calls []call) (machine, error)
 	object(h *histories.History, initial histories.Datum) (object, error)
 	actions(h *histories.History) *actionTable
+	starts() bool
 	refuse(h *histories.History, op *histories.Operation) error
 }
+
+func (d *Definition[S]) starts() bool { return d.Start != nil }
 
 func (d *Definition[S]) refuse(h *histories.History, op *histories.Operation) error {
 	if d.Refuse == nil {

@@ -24,6 +24,9 @@ type object struct {
 // delivered marks a message that was delivered and not acknowledged.
 const delivered = 10
 
+// again marks a further delivery, which may be acknowledged too.
+const again = 20
+
 var objects = []object{
 	{checker.AckQueue, []string{"enqueue", "dequeue", "dequeue", "ack"}, func(q []int, f string, value int, known bool) (after [][]int) {
 		has := func(x int) bool { return slices.Contains(q, x) }
@@ -36,10 +39,14 @@ var objects = []object{
 			return [][]int{slices.Sorted(slices.Values(append(slices.Clone(q), value)))}
 		case f == "ack" && has(value+delivered):
 			return [][]int{replaced(value + delivered)}
+		case f == "ack" && has(value+again):
+			return [][]int{replaced(value + again)}
 		case f == "ack":
 			return nil
-		case known && value == 0 && (len(q) == 0 || q[0] > delivered), known && value > 0 && has(value+delivered):
+		case known && value == 0 && (len(q) == 0 || q[0] > delivered):
 			after = append(after, q)
+		case known && value > 0 && has(value+delivered):
+			after = append(after, replaced(value+delivered, value+delivered, value+again))
 		}
 		for _, x := range q {
 			if x < delivered && (!known || x == value) {

@@ -85,16 +85,17 @@ func (m *versionedMachine) step(state uint64, c *call) (uint64, bool) {
 		if at.value != c.arg {
 			return state, !c.known
 		}
-		return m.told(state, m.changed(at, c.res), c.version)
+		return m.told(state, m.changed(at, c.res, true), c.version)
 	default: // actWrite
-		return m.told(state, m.changed(at, c.arg), c.version)
+		return m.told(state, m.changed(at, c.arg, false), c.version)
 	}
 }
 
 // changed returns the state after a write of value. Writing the value that is already
-// there may have changed nothing, as when a system recognizes a repeated request.
-func (m *versionedMachine) changed(at versioned, value uint64) versioned {
-	if value != at.value {
+// there may have changed nothing, as when a system recognizes a repeated request. A
+// compare-and-set that succeeds is always a change.
+func (m *versionedMachine) changed(at versioned, value uint64, cas bool) versioned {
+	if cas || value != at.value {
 		at.low++
 	}
 	switch {

@@ -26,6 +26,14 @@ type Options struct {
 	Promises map[string]Level
 	// MaxStaleness, if positive, is a limit on the staleness of every read.
 	MaxStaleness time.Duration
+	// Paths, if not empty, names read paths whose reads are checked as one history against
+	// Promise. The reads of other paths are left out.
+	Paths []string
+	// Allowed, if not empty, lists kinds of anomalies that are left out. Verdict.Kept then
+	// says whether the promise holds apart from them; the rest of the verdict is only good
+	// for the other anomalies that it shows.
+	Allowed []Kind
+
 	// Engine selects how linearizability is decided.
 	Engine Engine
 	// Timeout and MemoryMB limit the search for a linearization; zero means five minutes
@@ -33,5 +41,6 @@ type Options struct {
 	Timeout  time.Duration
 	MemoryMB int
 
-	lost []int32 // writes that count as failed because they were lost, in order
+	logged bool    // the system's own log may contradict the history
+	lost   []int32 // writes that count as failed because they were lost, in order
 }

@@ -34,6 +34,7 @@ type orderSearch struct {
 	left   int      // known calls not placed yet
 	failed map[string]bool
 	steps  int
+	final  int32 // reads invoked after this position must not be old
 }
 
 // observedReads are the reads of one observer. All those before next are placed.
@@ -47,7 +48,7 @@ type observedReads struct {
 func newOrderSearch(m machine, calls []call, of func(*call) observer) *orderSearch {
 	s := &orderSearch{
 		machine: m, calls: calls, returns: byCompletion(calls), unknown: map[uint64][]int32{},
-		placed: make([]uint64, len(calls)/64+1), failed: map[string]bool{},
+		placed: make([]uint64, len(calls)/64+1), failed: map[string]bool{}, final: histories.Open,
 	}
 	s.left = len(s.returns)
 	switch m.(type) {
@@ -98,8 +99,10 @@ func (s *orderSearch) from(state uint64, over, next int, unseen bool) bool {
 		return false
 	}
 	mark := len(s.order)
-	if s.takeReads(state) {
-		unseen = false
+	for s.takeReads(state) {
+		if unseen = false; s.final == histories.Open {
+			break // only final reads wait for those of other observers
+		}
 	}
 	if s.left == 0 {
 		return true
@@ -159,13 +162,23 @@ func (s *orderSearch) ready(o *observedReads) []int32 {
 		if s.isPlaced(i) {
 			continue
 		}
-		if s.calls[i].invoked > until {
+		if at := s.calls[i].invoked; at > until || at > s.final && s.waits(at) {
 			break
 		}
 		until = min(until, s.calls[i].completed)
 		out = append(out, i)
 	}
 	return out
+}
+
+// waits reports whether a call that completed before a position is not placed yet.
+func (s *orderSearch) waits(position int32) bool {
+	for _, i := range slices.Backward(s.returns) {
+		if s.calls[i].completed < position && !s.isPlaced(i) {
+			return true
+		}
+	}
+	return false
 }
 
 // candidates returns the calls that can come next and may change the state: reads that
@@ -268,8 +281,8 @@ const (
 )
 
 // lagOfObjects reports whether reads of objects other than registers were merely old.
-// Across objects it can only show that they were not.
-func (j *judgement) lagOfObjects() Answer {
+// Across objects it can only show that they were not. Reads after final must not be old.
+func (j *judgement) lagOfObjects(final int32) Answer {
 	answer := Holds
 	for key, ops := range j.view.keys {
 		p, err := compile(j.h, ops, &j.spec, int32(key))
@@ -278,6 +291,7 @@ func (j *judgement) lagOfObjects() Answer {
 			continue
 		}
 		s := newOrderSearch(p.machine, p.calls, func(c *call) observer { return observerOf(j.h, &j.h.Operations[c.op]) })
+		s.final = final
 		switch s.run(orderSteps) {
 		case Violated:
 			return Violated

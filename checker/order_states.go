@@ -354,10 +354,10 @@ func (reg *keyOrder) sortStates(h *histories.History) {
 	reg.states = slices.CompactFunc(reg.states, func(a, b state) bool { return a.version == b.version })
 }
 
-// swaps reports whether an operation is a compare-and-set that changes the value, so that
+// swaps reports whether an operation is a compare-and-set. Each is a change, so
 // no two of them can have made the same version.
 func swaps(h *histories.History, i int32) bool {
-	return i != noOp && h.Operations[i].F == histories.CAS && !isNoop(&h.Operations[i])
+	return i != noOp && h.Operations[i].F == histories.CAS
 }
 
 // find returns the state with a version, other than the initial one; hint is where to

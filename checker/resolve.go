@@ -43,13 +43,17 @@ func (r *resolution) changed() bool { return r.Happened+r.Never > 0 }
 func resolve(h *histories.History, log *histories.Log) *resolution {
 	h = h.Fork()
 	x, all := newLogIndex(h, log), newHolding(h, log)
+	certain := all
+	if uncertain := func(w histories.LogWrite) bool { return w.Uncertain }; h.Data.StepCount() > 0 && slices.ContainsFunc(log.Writes, uncertain) {
+		certain = newHolding(h, &histories.Log{Writes: slices.DeleteFunc(slices.Clone(log.Writes), uncertain)})
+	}
 	r := &resolution{History: h}
 	operations := slices.Clone(h.Operations)
 	for i := range operations {
 		op := &operations[i]
 		switch {
 		case op.F == histories.Txn && op.Outcome == histories.Unknown:
-			x.transaction(r, op, all)
+			x.transaction(r, op, all, certain)
 		case op.F == histories.Read:
 			x.read(r, int32(i))
 		case op.F != histories.Write && op.F != histories.CAS:
@@ -157,12 +161,13 @@ func (x *logIndex) resolve(r *resolution, op *histories.Operation) {
 
 // transaction settles a transaction of unknown outcome that writes. What it read stays
 // unknown, and the reads of its writes limit when it happened.
-func (x *logIndex) transaction(r *resolution, op *histories.Operation, all *holding) {
+func (x *logIndex) transaction(r *resolution, op *histories.Operation, all, certain *holding) {
+	_, happened := certain.holds(op)
 	switch writes, held := all.holds(op); {
 	case !writes:
-	case held:
+	case happened:
 		r.Happened++
-	case x.log.Complete:
+	case !held && x.log.Complete:
 		op.Outcome = histories.Failed
 		r.Never++
 	default:

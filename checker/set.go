@@ -32,7 +32,8 @@ type element struct {
 // setResult combines the results of all keys.
 type setResult struct {
 	Elements
-	lost []element
+	lost      []element
+	repeating []int32 // reads that returned an element twice
 }
 
 // accountSet follows the elements of every key of a view whose model is a set. Its cost
@@ -41,16 +42,16 @@ func accountSet(v *view) setResult {
 	var out setResult
 	var latencies []float64
 	for _, list := range v.keys {
-		for _, e := range elementsOf(v.history, list) {
+		for _, e := range out.elementsOf(v.history, list) {
 			out.classify(v.history, e, &latencies)
 		}
 	}
-	out.StableMS = spread(latencies)
+	out.StableMS, out.repeating = spread(latencies), slices.Compact(out.repeating)
 	return out
 }
 
 // elementsOf follows every element of one key through the reads.
-func elementsOf(h *histories.History, list []int32) []element {
+func (s *setResult) elementsOf(h *histories.History, list []int32) []element {
 	var adds, reads []int32
 	var added []histories.Datum
 	for _, i := range list {
@@ -85,6 +86,9 @@ func elementsOf(h *histories.History, list []int32) []element {
 	for _, i := range reads {
 		h.Data.Unpack(h.Operations[i].Result).EachElement(func(v histories.Value) {
 			e := at(index.number(v))
+			if e.lastPresent == i {
+				s.repeating = append(s.repeating, i)
+			}
 			e.lastPresent = i
 			know(e, i)
 		})

@@ -32,8 +32,9 @@ func (c *check) together(ctx context.Context, paths []int16, alone map[string]*V
 		if err != nil {
 			return nil, err
 		}
-		for _, l := range []Level{Linearizable, OrderedLag} {
+		for _, l := range []Level{Linearizable, OrderedLag, v.Promise} {
 			if v.Levels[l] != Holds && !slices.ContainsFunc(group, func(p int16) bool { return alone[pathName(c.h.Paths[p])].Levels[l] != Holds }) {
+				v.ReadPaths = c.pathNames(group)
 				return v, nil
 			}
 		}
@@ -53,4 +54,48 @@ func (c *check) only(paths []int16, all bool) *check {
 	o.MaxStaleness = 0
 	part.h, part.options = &h, &o
 	return &part
+}
+
+// selected returns the paths that Options.Paths names.
+func (c *check) selected() (paths []int16) {
+	for p, name := range c.h.Paths {
+		if slices.Contains(c.options.Paths, pathName(name)) {
+			paths = append(paths, int16(p))
+		}
+	}
+	return paths
+}
+
+// answeredPaths returns the names of the paths over which results arrived; nil if none of
+// them has a name.
+func (c *check) answeredPaths() []string {
+	if len(c.options.Paths) > 0 || len(c.h.Paths) < 2 {
+		return c.options.Paths
+	}
+	paths := readPaths(c.h)
+	if len(paths) == 0 {
+		for i := range c.h.Operations {
+			op := &c.h.Operations[i]
+			if op.Outcome != histories.Happened || slices.Contains(paths, op.Path) {
+				continue
+			}
+			writes := slices.Contains([]string{"write", "add", "enqueue", "push", "ack", "release", "assign", "subscribe", "crash"}, functionName(c.h, op.F))
+			if !op.F.HasSteps() && !writes || returnedRead(c.h, op) && (op.Path != 0 || onlyReads(c.h, op)) {
+				paths = append(paths, op.Path)
+			}
+		}
+	}
+	if slices.Equal(paths, []int16{0}) {
+		return nil
+	}
+	return c.pathNames(paths)
+}
+
+// pathNames returns the sorted names of paths.
+func (c *check) pathNames(paths []int16) (names []string) {
+	for _, p := range paths {
+		names = append(names, pathName(c.h.Paths[p]))
+	}
+	slices.Sort(names)
+	return names
 }

@@ -66,6 +66,12 @@ func (c *check) transactions(ctx context.Context) (*Verdict, error) {
 			return nil, &unsupportedError{c.spec.model, name}
 		}
 	}
+	if err := sharedSteps(c.h); err != nil {
+		return nil, err
+	}
+	if len(c.options.Paths) > 0 {
+		return c.over(c.selected()).judgeWhole(ctx, c.promiseOfAll())
+	}
 	return c.transactionPaths(ctx)
 }
 
@@ -101,21 +107,8 @@ func (c *check) transactionPaths(ctx context.Context) (*Verdict, error) {
 	}
 	all, promises := map[string]*Verdict{}, []Level{}
 	for _, p := range paths {
-		part, h := *c, *c.h
-		h.Operations = nil
-		for i := range c.h.Operations {
-			op := c.h.Operations[i]
-			if op.Path != p && onlyReads(c.h, &op) {
-				continue
-			}
-			if op.Path != p && c.h.Paths[op.Path] != "" {
-				forgetReads(c.h, &op)
-			}
-			h.Operations = append(h.Operations, op)
-		}
-		part.h = &h
 		promises = append(promises, c.promise(c.h.Paths[p]))
-		v, err := part.judgeWhole(ctx, promises[len(promises)-1])
+		v, err := c.over([]int16{p}).judgeWhole(ctx, promises[len(promises)-1])
 		if err != nil {
 			return nil, err
 		}
@@ -125,10 +118,29 @@ func (c *check) transactionPaths(ctx context.Context) (*Verdict, error) {
 	if err != nil {
 		return nil, err
 	}
-	all[Together] = whole
+	all[Together], whole.ReadPaths = whole, c.pathNames(paths)
 	v := c.worst(all)
 	v.Operations, v.Reads, v.StaleReads = whole.Operations, whole.Reads, whole.StaleReads
 	return v, nil
+}
+
+// over returns a check of the history without what was read over other paths.
+func (c *check) over(paths []int16) *check {
+	part, h := *c, *c.h
+	h.Operations = nil
+	for _, op := range c.h.Operations {
+		other := op.F.HasSteps() && !slices.Contains(paths, op.Path)
+		if other && onlyReads(c.h, &op) {
+			part.partial = true
+			continue
+		}
+		if other && c.h.Paths[op.Path] != "" {
+			forgetReads(c.h, &op)
+		}
+		h.Operations = append(h.Operations, op)
+	}
+	part.h = &h
+	return &part
 }
 
 // onlyReads reports whether a transaction reads without changing anything.
@@ -179,9 +191,10 @@ func (c *check) judgeTransactions(ctx context.Context, promise Level) (*Verdict,
 	if err := c.countTransactions(v); err != nil {
 		return nil, err
 	}
-	judge := isolation.Check
+	apart := c.apartFrom(promise)
+	judge := apart.Check
 	if c.spec.model == modelRWRegister {
-		judge = isolation.CheckRegisters
+		judge = apart.CheckRegisters
 	}
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(c.options.Timeout, defaultTimeout))
 	defer cancel()
@@ -191,7 +204,7 @@ func (c *check) judgeTransactions(ctx context.Context, promise Level) (*Verdict,
 		return nil, err
 	}
 	var searched linearResult
-	if c.spec.model == modelRWRegister && found.Levels[isolation.StrictSerializable] == isolation.Undecided {
+	if c.spec.model == modelRWRegister && found.Levels[isolation.StrictSerializable] == isolation.Undecided && len(apart.Allowed) == 0 {
 		searched = c.searchRegisters(ctx)
 		if searched.Answer == Holds && c.h.Data.HasStepVersions() {
 			searched.Answer = Undecided // the search uses only values
@@ -230,6 +243,13 @@ func (c *check) judgeTransactions(ctx context.Context, promise Level) (*Verdict,
 			contradictory = append(contradictory, s.Op)
 		}
 	}
+	if c.spec.model == modelRWRegister && !c.partial && v.Levels[OrderedLag] == Violated && !c.allows(KindLostCommit) {
+		c.addLostCommits(x, v)
+	}
+	if v.AnomalyCounts[KindStuck] > 0 && v.Levels[promise] == Holds {
+		v.Warnings = append(v.Warnings, "a final read missed a write; that counts as lost only if every node returned the key at the end, and none had the write")
+	}
+	v.MayHide = len(v.Anomalies) > 0
 	c.setEpisodes(v, stale, contradictory)
 	slices.SortStableFunc(v.Anomalies, func(a, b Anomaly) int { return a.Kind.Graver(b.Kind) })
 	v.StrongestHeld, v.WeakestBroken = edges(v.Levels)
@@ -270,6 +290,9 @@ func (c *check) measureTransactions(x *explainer, v *Verdict, found []isolation.
 // addStuck adds a read that was stale after all faults were healed and the system had
 // settled. As for single objects, its observer has diverged.
 func (c *check) addStuck(x *explainer, v *Verdict, s isolation.Stale) {
+	if c.allows(KindStuck) {
+		return
+	}
 	for l := range v.Levels {
 		if l.Implies(OrderedLag) {
 			v.Levels[l] = Violated
@@ -309,7 +332,7 @@ func isolationSentence(v *Verdict, undecided string) string {
 	if v.Verdict == ClassLinearizable {
 		return "one order of all transactions agrees with real time and with what each read"
 	}
-	if len(v.Anomalies) == 0 {
+	if len(v.Anomalies) == 0 || len(v.WeakestBroken) == 0 {
 		return undecided
 	}
 	broken := slices.Clone(v.WeakestBroken)

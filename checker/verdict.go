@@ -88,6 +88,11 @@ type Verdict struct {
 	Anomalies     []Anomaly    `json:"anomalies"`
 	AnomalyCounts map[Kind]int `json:"anomaly_counts,omitempty"`
 	Warnings      []string     `json:"warnings"`
+	// MayHide is set if the anomalies that were found may hide other kinds; see
+	// Options.Allowed.
+	MayHide bool `json:"may_hide,omitempty"`
+	// BoundUndecided is set if it is not known whether Options.MaxStaleness was kept.
+	BoundUndecided bool `json:"bound_undecided,omitempty"`
 	// Advice suggests what to do about broken promises, written by people who know the
 	// system. The checks add none.
 	Advice []string `json:"advice,omitempty"`
@@ -98,6 +103,9 @@ type Verdict struct {
 	// Paths holds a verdict for each read path, if the history has several. The verdict
 	// above is then the worst of them.
 	Paths map[string]*Verdict `json:"paths,omitempty"`
+	// ReadPaths names the paths whose reads this verdict judges as one history, unless that is
+	// the one path under which it stands in Paths, or the reads have no paths.
+	ReadPaths []string `json:"read_paths,omitempty"`
 	// Within compares the paths of each node that answered over several.
 	Within []Within `json:"within,omitempty"`
 }

@@ -47,11 +47,43 @@ func (v *Verdict) Answer() Answer {
 	return v.Kept
 }
 
+// Decided returns the verdict whose class, reason and Kept agree with Answer. It equals v
+// unless the system's own log decides. Use it for headlines.
+func (v *Verdict) Decided() *Verdict {
+	w, d := v.WithLog, *v
+	d.Kept = v.Answer()
+	lost := v.Lost != nil && v.Lost.Writes > 0
+	switch {
+	case w == nil, v.Kept == Violated && (lost || v.breaksLevel()):
+	case d.Kept == Violated && len(w.Anomalies) > 0:
+		d.Verdict, d.Paths, d.Levels = ClassDivergent, nil, map[Level]Answer{v.Promise: Violated}
+		if d.Reason = "the system's own log contradicts what clients were told"; lost {
+			d.Reason = v.Lost.String()
+		}
+	case d.Kept != v.Kept && w.Judgement != nil:
+		j := w.Judgement
+		d.Verdict, d.Promise, d.Levels, d.Paths = j.Verdict, j.Promise, j.Levels, j.Paths
+		d.Reason = "with the system's own log: " + j.Reason
+	}
+	return &d
+}
+
+// breaksLevel reports whether some path broke the level that it promised.
+func (v *Verdict) breaksLevel() bool {
+	for _, p := range v.Paths {
+		if p.breaksLevel() {
+			return true
+		}
+	}
+	return len(v.Paths) == 0 && v.Kept == Violated && v.Levels[v.Promise] == Violated
+}
+
 // CheckWithLog is like CheckContext, but judges the history a second time with the
 // outcomes found in the system's own log, by the rules in docs/histories.md. The verdict
 // returned is the one without the log; its WithLog holds the other. For both, reads are
 // judged by the writes that were not lost.
 func CheckWithLog(ctx context.Context, h *histories.History, log *histories.Log, o Options) (*Verdict, error) {
+	o.logged = true
 	v, err := CheckContext(ctx, h, o)
 	if err != nil {
 		return nil, err

@@ -54,7 +54,7 @@ func Judge(ctx context.Context, run *runs.Run, o checker.Options) (*checker.Verd
 	if finished || wasRecovered(run) {
 		v.Warnings = append(v.Warnings, recovered)
 	}
-	own := o.Model == checker.Model{} && o.Promise == "" && o.MaxStaleness == 0 && o.Default.IsNil() && (o.Engine == "" || o.Engine == checker.EngineAuto)
+	own := o.Model == checker.Model{} && len(o.Paths)+len(o.Allowed) == 0 && o.Promise == "" && o.MaxStaleness == 0 && o.Default.IsNil() && (o.Engine == "" || o.Engine == checker.EngineAuto)
 	if !own || ctx.Err() != nil {
 		return v, nil
 	}
@@ -69,9 +69,13 @@ func JudgeHistory(ctx context.Context, info *runs.Info, h *histories.History, lo
 	if err != nil {
 		return nil, err
 	}
+	h, dropped := withoutVersions(h, o.Model)
 	v, err := Check(ctx, h, log, o)
 	if err != nil {
 		return nil, err
+	}
+	if dropped {
+		v.Warnings = append(v.Warnings, "the client returned versions, which the model "+v.Model+" does not check")
 	}
 	if info.Deployment == string(systems.Connected) && info.Model == "leadership" {
 		v.Warnings = append(v.Warnings, connectAbout)
@@ -83,6 +87,21 @@ func JudgeHistory(ctx context.Context, info *runs.Info, h *histories.History, lo
 		unsettle(v, why)
 	}
 	return v, nil
+}
+
+// withoutVersions removes the versions that a model would refuse, and reports whether there
+// were any. One client may serve all workloads, and return versions in each.
+func withoutVersions(h *histories.History, m checker.Model) (*histories.History, bool) {
+	registers := []checker.Model{{}, checker.Register, checker.CASRegister, checker.VersionedRegister, checker.Leadership}
+	if slices.Contains(registers, m) || !slices.ContainsFunc(h.Operations, func(op histories.Operation) bool { return op.Version != histories.UnknownVersion }) {
+		return h, false
+	}
+	plain := *h
+	plain.Operations = slices.Clone(h.Operations)
+	for i := range plain.Operations {
+		plain.Operations[i].Version = histories.UnknownVersion
+	}
+	return &plain, true
 }
 
 // noLog says what is used instead of a log.

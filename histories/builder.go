@@ -165,8 +165,8 @@ func (b *Builder) addFault(e *Event, line int) error {
 	if e.Type < Invoke || e.Type > Info {
 		return b.fail(line, "expected the type to be invoke, ok, fail or info, found %s", e.Type)
 	}
-	if e.Process != Nemesis && slices.Contains(knownFunctions, e.F) {
-		return b.fail(line, "expected a client's process to be a number, found the name %s, which would leave its %s out", quoteShort(e.Process.Name), e.F)
+	if isOperation(e) {
+		return b.fail(line, namedClient, quoteShort(e.Process.Name), e.F)
 	}
 	b.faults = append(b.faults, *e)
 	b.faults[len(b.faults)-1].Index = b.events - 1
@@ -271,6 +271,7 @@ func (b *Builder) place(o *Operation, e *Event, line int) error {
 
 func (b *Builder) argument(o *Operation, e *Event, line int) error {
 	if e.seeks() {
+		o.Argument = b.data.packSeek(e.Value)
 		return nil
 	}
 	if o.F != CAS {
@@ -345,13 +346,19 @@ func (b *Builder) transaction(o *Operation, e *Event, answer *draft, c *client, 
 	if err := answer.settle(&b.parser, line, &e.Value); err != nil {
 		return err
 	}
+	fits := true
 	switch asked := c.asked; {
 	case ofLogs(asked) || ofLogs(e.Value):
-		o.Argument, o.Result = b.data.packMessages(asked, e)
+		o.Argument, o.Result, fits = b.data.packMessages(asked, e)
 	case e.Type == OK && !e.Value.IsNil():
 		o.Argument, o.Result = b.data.packAnswered(asked, e.Value)
+		fits = b.data.answers(o.Argument, o.Result)
 	default:
 		o.Argument = b.data.packTransaction(asked)
+	}
+	if !fits && !b.answered {
+		return b.fail(line, "expected the answer to repeat the steps %s that were invoked at %s, with their results, found %s",
+			shown(c.asked), place(c.line, int(c.invoked)), shown(e.Value))
 	}
 	return nil
 }
@@ -397,6 +404,13 @@ func (b *Builder) result(o *Operation, e *Event, line int) error {
 	case Txn, Send, Poll, Batch: // see transaction
 	default:
 		o.Result = b.data.Pack(e.Value)
+		switch {
+		case o.F < knownFuncs:
+		case e.seeks() && b.data.Sought(o).IsNil():
+			o.Argument = b.data.packSeek(b.data.Unpack(o.Argument))
+		case o.Argument == nilDatum && slices.Contains(writesValue, b.functions.list[o.F]):
+			o.Argument = o.Result
+		}
 	}
 	return nil
 }
@@ -444,6 +458,9 @@ func (b *Builder) History() (*History, error) {
 				*p = b.highest - *p
 			}
 		}
+	}
+	if err := namedOperation(h); err != nil {
+		return nil, err
 	}
 	h.Warnings = b.warnings()
 	*b = Builder{built: true}

@@ -27,33 +27,36 @@ func ofLogs(v Value) bool {
 }
 
 // packMessages returns the data for the request and the answer of an operation. A message
-// in the request that is missing in the answer was sent too, at an unknown offset.
-func (d *Data) packMessages(asked Value, e *Event) (argument, result Datum) {
+// in the request that is missing in the answer was sent too, at an unknown offset. fits is
+// false if the answer sends a message that the request does not.
+func (d *Data) packMessages(asked Value, e *Event) (argument, result Datum, fits bool) {
 	t := d.transactions()
 	start := len(t.steps)
-	if !ofLogs(e.Value) || !t.parseMessages(d, e.Value.text, true) {
+	if !ofLogs(e.Value) || !t.parseMessages(d, e.Value.text, e.Value != asked) {
 		t.cut(start)
 		if e.Type == OK && !e.Value.IsNil() {
-			return d.Pack(asked), d.Pack(e.Value) // not a list of steps
+			return d.Pack(asked), d.Pack(e.Value), true // not a list of steps
 		}
 		if !ofLogs(asked) || !t.parseMessages(d, asked.text, false) {
 			t.cut(start)
-			return d.Pack(asked), nilDatum
+			return d.Pack(asked), nilDatum, true
 		}
-		return t.end() | askedMark, nilDatum
+		return t.end() | askedMark, nilDatum, true
 	}
 	answered := len(t.steps)
 	if !ofLogs(asked) || !t.parseMessages(d, asked.text, false) {
 		t.cut(answered)
 	}
+	requested := t.sends(answered)
 	t.dropAnswered(start, answered)
+	fits = !ofLogs(asked) || t.sends(start) <= requested
 	for _, f := range e.Extra {
 		if f.Name == "rebalance-log" {
 			t.moved(d, f.Value)
 		}
 	}
 	x := t.end()
-	return x | askedMark, x
+	return x | askedMark, x, fits
 }
 
 // cut removes the steps from a number on.
@@ -140,6 +143,18 @@ func (e *Event) seeks() bool {
 	return slices.Contains(e.Extra, Field{"seek-to-beginning?", Bool(true)})
 }
 
+// packSeek returns the Argument of an assign that reads logs from their beginnings.
+func (d *Data) packSeek(logs Value) Datum { return d.Pack(Map(Pair{Keyword("seek"), logs})) }
+
+// Sought returns the logs that a client reads from their beginnings after an assign, or Nil
+// if it did not seek.
+func (d *Data) Sought(assign *Operation) Value {
+	if pairs, _ := d.Unpack(assign.Argument).Pairs(); len(pairs) == 1 && pairs[0].Key == Keyword("seek") {
+		return pairs[0].Value
+	}
+	return Nil
+}
+
 // parseMessages adds the messages of canonical text. In an answer a sent value comes
 // after its offset.
 func (t *transactions) parseMessages(d *Data, text string, answer bool) bool {
@@ -192,7 +207,7 @@ func placed(text string) (offset int64, value Value, rest string, ok bool) {
 		return UnknownVersion, Nil, text, false
 	}
 	place, rest, ok := stepValue(text[1:])
-	n, told := place.AsInt()
+	n, told := integer(place)
 	if !ok || !told && !place.IsNil() || len(rest) < 2 || rest[0] != ' ' {
 		return UnknownVersion, Nil, text, false
 	}

@@ -62,7 +62,7 @@ func TestALongPollOfAnyMessages(t *testing.T) {
 	var d Data
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
-	_, result := d.packMessages(Nil, &Event{Type: OK, Value: poll})
+	_, result, _ := d.packMessages(Nil, &Event{Type: OK, Value: poll})
 	runtime.ReadMemStats(&after)
 	if d.StepCount() != len(messages) || d.Unpack(result) != poll {
 		t.Errorf("%d messages came back, and they differ from the %d that were polled", d.StepCount(), len(messages))

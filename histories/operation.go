@@ -29,7 +29,7 @@ type Operation struct {
 	Call, Return int64
 	// Argument is what was requested: the value written, added or enqueued, or the
 	// expected value of a compare-and-set. Nil for a read. For an assign or subscribe it
-	// is the logs in which the client continues at its previous position.
+	// is the logs in which the client continues at its previous position; but see Data.Sought.
 	Argument Datum
 	// Result is what was returned: the value read or dequeued. For a compare-and-set it
 	// is the new value.

@@ -79,17 +79,20 @@ func (a *Allowance) covers(kind checker.Kind, system, path string) bool {
 	return a.Kind == kind && (a.System == Every || a.System == system) && (a.Path == Every || a.Path == path)
 }
 
-// requirement returns the requirement for a read path: the entry for this system and
-// path, else for every path of this system, else the same two for every system.
-func (p *Policy) requirement(system, path string) (Requirement, bool) {
+// requirement returns the entry of this system for the first of some paths that has one,
+// else that of every system, else the zero Requirement.
+func (p *Policy) requirement(system string, paths ...string) Requirement {
+	if p == nil {
+		return Requirement{}
+	}
 	for _, s := range []string{system, Every} {
-		for _, q := range []string{path, Every} {
+		for _, q := range paths {
 			if r, ok := p.Require[s][q]; ok {
-				return r, true
+				return r
 			}
 		}
 	}
-	return Requirement{}, false
+	return Requirement{}
 }
 
 // allowable lists every kind that can be allowed: those of histories and those of

@@ -90,25 +90,32 @@ func (r *Ruling) Applied(v *checker.Verdict) *checker.Verdict {
 		}
 		whole.WithLog = &log
 	}
-	whole.Paths = maps.Clone(v.Paths)
-	for _, path := range paths(v) {
-		asked := &whole
-		if len(v.Paths) > 0 {
-			copied := *v.Paths[path]
-			asked = &copied
-			asked.Kept = checker.Holds
-			whole.Paths[path] = asked
+	paths := map[string]*checker.Verdict{}
+	for i := range r.Findings {
+		f := &r.Findings[i]
+		asked := paths[f.Path]
+		if f.Level != "" && (asked == nil || Worse(f.Counts(), asked.Kept)) {
+			found := *cmp.Or(f.Verdict, of(v, f.Path), v)
+			found.Promise, found.Kept, found.Reason = f.Level, f.Counts(), f.Why
+			paths[f.Path] = &found
+		} else if asked != nil && Worse(f.Counts(), asked.Kept) {
+			asked.Kept = f.Counts()
 		}
-		for i := range r.Findings {
-			f := &r.Findings[i]
-			if f.Path != path {
-				continue
+	}
+	if only := paths[""]; only != nil && len(paths) == 1 {
+		whole.Promise, whole.Verdict, whole.Reason, whole.Levels = only.Promise, only.Verdict, only.Reason, only.Levels
+		whole.StrongestHeld, whole.WeakestBroken = only.StrongestHeld, only.WeakestBroken
+		whole.Anomalies, whole.AnomalyCounts = only.Anomalies, only.AnomalyCounts
+	} else {
+		whole.Paths = paths
+	}
+	for _, name := range slices.Sorted(maps.Keys(whole.Paths)) {
+		if p := whole.Paths[name]; p.Kept == r.Answer && p.Kept != checker.Holds {
+			if p.Verdict == checker.ClassDivergent || whole.Verdict == checker.ClassLinearizable {
+				whole.Verdict = p.Verdict
 			}
-			if f.Level != "" {
-				asked.Promise = f.Level
-			}
-			if Worse(f.Counts(), asked.Kept) {
-				asked.Kept = f.Counts()
+			if p.Kept == checker.Undecided || whole.Verdict != v.Verdict {
+				whole.Reason = "path " + name + ": " + p.Reason
 			}
 		}
 	}
@@ -118,14 +125,20 @@ func (r *Ruling) Applied(v *checker.Verdict) *checker.Verdict {
 // Judge checks a verdict on a system against a policy. For a read path that the policy
 // does not name, the promise that it was checked against applies; if p is nil, this is
 // true for the whole verdict. now decides which allowances have expired.
+//
+// What the verdict alone cannot answer is undecided; JudgeWith decides more.
 func (p *Policy) Judge(v *checker.Verdict, system string, now time.Time) *Ruling {
-	j := &judge{policy: p, system: system, now: now, ruling: &Ruling{Answer: checker.Holds, Findings: []Finding{}}}
+	return p.JudgeWith(v, system, now, nil)
+}
+
+// JudgeWith is like Judge, but has the history checked again where the verdict does not
+// answer what the policy asks.
+func (p *Policy) JudgeWith(v *checker.Verdict, system string, now time.Time, recheck Recheck) *Ruling {
+	j := &judge{policy: p, recheck: recheck, system: system, now: now, ruling: &Ruling{Answer: checker.Holds, Findings: []Finding{}}}
 	if p != nil {
 		j.ruling.Policy = p.Name
 	}
-	for _, path := range paths(v) {
-		j.path(path, v)
-	}
+	j.parts(v)
 	if v.WithLog != nil {
 		j.log(v)
 	}
@@ -149,11 +162,13 @@ func (r *Ruling) settle() {
 
 // missing reports requirements for read paths that the history does not have.
 func (j *judge) missing(v *checker.Verdict) {
-	have := paths(v)
-	for _, path := range slices.Sorted(maps.Keys(j.policy.Require[j.system])) {
-		if path != Every && !slices.Contains(have, path) {
-			j.ruling.Notes = append(j.ruling.Notes, fmt.Sprintf("%s:%d: there were no reads on the path %s, so its requirement was not checked",
-				j.policy.Name, j.policy.Require[j.system][path].Line, path))
+	have := slices.Concat(paths(v), pathsIn(j.judged), []string{Every, checker.Together})
+	for _, system := range slices.Compact([]string{j.system, Every}) {
+		for _, path := range slices.Sorted(maps.Keys(j.policy.Require[system])) {
+			if !slices.Contains(have, path) {
+				j.ruling.Notes = append(j.ruling.Notes, fmt.Sprintf("%s:%d: there were no reads on the path %s, so its requirement was not checked",
+					j.policy.Name, j.policy.Require[system][path].Line, path))
+			}
 		}
 	}
 }
@@ -182,25 +197,24 @@ func of(v *checker.Verdict, path string) *checker.Verdict {
 }
 
 type judge struct {
-	policy *Policy
-	system string
-	now    time.Time
-	ruling *Ruling
+	policy  *Policy
+	system  string
+	now     time.Time
+	ruling  *Ruling
+	recheck Recheck
+	judged  []*part
 }
 
-// path judges one read path: as the clients saw it and, if the system's own log has more
-// information, as completed by the log. Neither may hide what the other shows; what is
+// part judges the reads of a part: as the clients saw them and, if the system's own log has
+// more information, as completed by the log. Neither may hide what the other shows; what is
 // undecided without the log may be decided with it.
-func (j *judge) path(path string, v *checker.Verdict) {
-	findings := j.asked(path, of(v, path))
-	if v.WithLog != nil && v.WithLog.Judgement != nil {
-		if with := of(v.WithLog.Judgement, path); with != nil {
-			findings = completed(findings, j.asked(path, with))
-		}
+func (j *judge) part(p *part) {
+	findings := j.asked(p, p.seen)
+	if p.logged != nil {
+		findings = completed(findings, j.asked(p, p.logged))
 	}
-	for i := range findings {
-		j.excuse(&findings[i])
-	}
+	p.answer, p.excused = findings[0].Counts(), findings[0].Excused != ""
+	j.judged = append(j.judged, p)
 	j.ruling.Findings = append(j.ruling.Findings, findings...)
 }
 
@@ -210,14 +224,15 @@ func completed(seen, logged []Finding) []Finding {
 		return slices.IndexFunc(all, func(g Finding) bool { return g.Asked == f.Asked })
 	}
 	// A limit without a finding was kept.
-	seen = slices.DeleteFunc(seen, func(f Finding) bool { return f.Answer == checker.Undecided && same(logged, f) < 0 })
+	seen = slices.DeleteFunc(seen, func(f Finding) bool { return f.Level == "" && f.Answer == checker.Undecided && same(logged, f) < 0 })
 	for _, f := range logged {
 		f.Why = "with the system's own log: " + f.Why
 		switch n := same(seen, f); {
 		case n < 0 && f.Answer == checker.Violated:
 			seen = append(seen, f)
 		case n < 0:
-		case f.Answer == checker.Violated && seen[n].Answer != checker.Violated, f.Answer == checker.Holds && seen[n].Answer == checker.Undecided:
+		case f.Counts() == checker.Violated && seen[n].Counts() != checker.Violated, f.Counts() == checker.Holds && seen[n].Answer == checker.Undecided,
+			len(f.Kinds) > 0 && seen[n].Counts() == checker.Holds && (seen[n].Excused == "" || f.Excused == ""):
 			seen[n] = f
 		}
 	}
@@ -226,29 +241,16 @@ func completed(seen, logged []Finding) []Finding {
 
 // asked returns the findings on one path's verdict. A limit that is not in the policy has
 // one only if it was not kept.
-func (j *judge) asked(path string, v *checker.Verdict) []Finding {
-	var out []Finding
-	var r Requirement
-	named := false
+func (j *judge) asked(p *part, v *checker.Verdict) []Finding {
+	path, from := p.name, "promise"
 	if j.policy != nil {
-		r, named = j.policy.requirement(j.system, path)
+		from = fmt.Sprintf("%s:%d", j.policy.Name, p.required.Line)
 	}
-	from := "promise"
-	if named {
-		from = fmt.Sprintf("%s:%d", j.policy.Name, r.Line)
+	out := []Finding{onLevel(path, cmp.Or(p.required.Level, v.Promise), from, v)}
+	if p.required.Level == "" || p.required.Line == 0 {
+		out[0].From = "promise"
 	}
-	level := r.Level
-	if level == "" {
-		level = v.Promise
-		if named {
-			from = "promise"
-		}
-	}
-	out = append(out, onLevel(path, level, from, v))
-	if named {
-		from = fmt.Sprintf("%s:%d", j.policy.Name, r.Line)
-		out = append(out, bounds(path, from, r, v)...)
-	}
+	out = append(out, bounds(path, from, p.required, v)...)
 	// A limit from the command line or the run is not in the verdict, only the fact that
 	// it was broken.
 	if n := v.AnomalyCounts[checker.KindTooStale]; n > 0 {
@@ -256,11 +258,15 @@ func (j *judge) asked(path string, v *checker.Verdict) []Finding {
 			Path: path, Asked: "the bound on staleness", From: "promise", Answer: checker.Violated, Verdict: v,
 			Why: fmt.Sprintf("%s staler than allowed, by as much as %s", reads(n), ms(v.StalenessMS.Max)), Kinds: []checker.Kind{checker.KindTooStale},
 		})
-	} else if v.Kept == checker.Undecided && v.Levels[v.Promise] == checker.Holds {
+	} else if v.BoundUndecided || v.Kept == checker.Undecided && v.Levels[v.Promise] == checker.Holds {
 		out = append(out, Finding{
 			Path: path, Asked: "the bound on staleness", From: "promise", Answer: checker.Undecided, Verdict: v,
 			Why: "staleness could not be measured of every read",
 		})
+	}
+	j.excuseLevel(&out[0], p)
+	for i := range out[1:] {
+		j.excuse(&out[1+i], p.allowedAs...)
 	}
 	return out
 }
@@ -326,46 +332,6 @@ func (j *judge) log(v *checker.Verdict) {
 	}
 	j.excuse(&f)
 	j.ruling.Findings = append(j.ruling.Findings, f)
-}
-
-// excuse looks for allowances for every kind that caused a violation.
-func (j *judge) excuse(f *Finding) {
-	if j.policy == nil || f.Answer != checker.Violated || len(f.Kinds) == 0 {
-		return
-	}
-	var reasons []string
-	excused := true
-	for _, kind := range f.Kinds {
-		a := j.allowed(kind, f.Path)
-		if a == nil {
-			excused = false
-			continue
-		}
-		reasons = append(reasons, fmt.Sprintf("%s is allowed until %s: %s", kind, a.Expires.Format(time.DateOnly), a.Reason))
-	}
-	if excused {
-		f.Excused = strings.Join(reasons, "; ")
-	}
-}
-
-// allowed returns the allowance for a kind of anomaly that lasts longest, and adds a note
-// if all of them have expired.
-func (j *judge) allowed(kind checker.Kind, path string) *Allowance {
-	var last *Allowance
-	for i := range j.policy.Allow {
-		a := &j.policy.Allow[i]
-		if a.covers(kind, j.system, path) && (last == nil || cmp.Compare(a.Expires.Unix(), last.Expires.Unix()) > 0) {
-			last = a
-		}
-	}
-	if last != nil && last.Expired(j.now) {
-		note := fmt.Sprintf("%s:%d: %s was allowed until %s (%s), and no longer is", j.policy.Name, last.Line, kind, last.Expires.Format(time.DateOnly), last.Reason)
-		if !slices.Contains(j.ruling.Notes, note) {
-			j.ruling.Notes = append(j.ruling.Notes, note)
-		}
-		return nil
-	}
-	return last
 }
 
 // Names joins the names of some kinds.

@@ -87,7 +87,8 @@ func (m *markdown) overview(all []Judged) {
 			m.part(fmt.Sprintf("| %s | **ERROR** | | %s |\n", inline(j.Name), inline(j.Err.Error())))
 			continue
 		}
-		m.part(fmt.Sprintf("| %s | %s | %s | %s |\n", inline(j.Name), strong(j.result()), inline(ClassWord(j.Verdict.Verdict)), inline(j.Verdict.Reason)))
+		v := j.Ruling.Applied(j.Verdict).Decided()
+		m.part(fmt.Sprintf("| %s | %s | %s | %s |\n", inline(j.Name), strong(j.result()), inline(ClassWord(v.Verdict)), inline(v.Reason)))
 	}
 	m.part("\n")
 }
@@ -100,7 +101,7 @@ func (m *markdown) judged(j *Judged) {
 		return
 	}
 	v := j.Ruling.Applied(j.Verdict)
-	sentence := verdictSentence(v)
+	sentence := verdictSentence(v.Decided())
 	m.part(inline("It "+verb(sentence)+" "+sentence+".") + "\n\n")
 	m.paths(v)
 	m.requests(j.Ruling)

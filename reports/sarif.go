@@ -154,7 +154,7 @@ func (s *sarifMaker) add(j *Judged) {
 		s.notify("error", j.Name+": "+j.Err.Error())
 		return
 	}
-	paths := Paths(j.Verdict)
+	paths := Paths(j.Ruling.Applied(j.Verdict))
 	if j.Verdict.WithLog != nil && differs(j.Verdict) {
 		paths = append(paths, Paths(j.Verdict.WithLog.Judgement)...)
 	}

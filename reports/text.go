@@ -44,6 +44,7 @@ func Wrap(text string, o TextOptions) string {
 // counts.
 func Line(w io.Writer, name string, v *checker.Verdict, answer checker.Answer, o TextOptions) error {
 	p := newPrinter(o)
+	v = v.Decided()
 	_, err := fmt.Fprintf(w, "%s  %s: %s: %s\n", p.result(answer), clean(name), p.class(v.Verdict), clean(v.Reason))
 	return err
 }
@@ -108,6 +109,7 @@ func wordColor(word string) string {
 // headline writes the result, and the verdict in one sentence. Colours are added after the
 // lines were broken, since they take no space.
 func (p *printer) headline(name string, v *checker.Verdict) {
+	v = v.Decided()
 	result := Result(v.Answer())
 	line := newPrinter(p.TextOptions)
 	sentence := verdictSentence(v)
@@ -132,6 +134,12 @@ func verb(text string) string {
 // verdictSentence returns what the history is and whether that is what was promised.
 func verdictSentence(v *checker.Verdict) string {
 	class, reason := ClassWord(v.Verdict), strings.TrimSuffix(v.Reason, ".")
+	if v.Verdict == checker.ClassUndecided && v.Kept != checker.Undecided && v.Levels[checker.Linearizable] == checker.Violated {
+		class, reason = "not linearizable", strings.TrimPrefix(reason, "not linearizable; ")
+	}
+	if Excused(v) {
+		return class + ", with only anomalies that the policy allows: " + reason
+	}
 	if len(v.Paths) > 0 {
 		// A read path that may contradict others, such as a client's cache, does not make the
 		// system divergent.
@@ -160,7 +168,11 @@ func verdictSentence(v *checker.Verdict) string {
 // Ending returns the result and the promises that it is based on, for the end of a
 // long text.
 func Ending(v *checker.Verdict, o TextOptions) string {
+	v = v.Decided()
 	answer, reason := v.Answer(), "every promise was kept"
+	if Excused(v) {
+		reason += ", apart from what the policy allows"
+	}
 	if NothingPromised(v) {
 		reason = "nothing was promised"
 	}
@@ -182,6 +194,13 @@ func Ending(v *checker.Verdict, o TextOptions) string {
 	return strings.TrimSuffix(p.result(answer)+strings.TrimPrefix(p.String(), result), "\n")
 }
 
+// Excused reports whether a verdict to which a policy was applied passes only because the
+// policy allows its anomalies.
+func Excused(v *checker.Verdict) bool {
+	broken := func(x PathVerdict) bool { return x.Verdict.Levels[x.Verdict.Promise] == checker.Violated }
+	return v.Answer() == checker.Holds && (slices.ContainsFunc(Paths(v), broken) || v.WithLog != nil && len(v.WithLog.Anomalies) > 0)
+}
+
 // NothingPromised reports whether no read path promises anything.
 func NothingPromised(v *checker.Verdict) bool {
 	return !slices.ContainsFunc(Paths(v), func(x PathVerdict) bool { return x.Verdict.Promise != checker.None })
@@ -201,7 +220,7 @@ func pathsSentence(v *checker.Verdict, reason string) string {
 			return ", and promised nothing: " + reason
 		}
 		return " and keeps its promises: " + reason
-	case v.Kept == checker.Violated || lost:
+	case v.Kept == checker.Violated || lost && v.Kept == checker.Holds:
 		paths := slices.DeleteFunc(Paths(v), func(p PathVerdict) bool { return p.Verdict.Kept != checker.Violated })
 		for _, p := range paths {
 			// What a single path shows, all paths together show as well.

@@ -27,6 +27,8 @@ type Survey struct {
 	// Judged, if not nil, is called with the complete verdict of each run, in no particular
 	// order. It is never called concurrently.
 	Judged func(family, system string, seed uint64, v *checker.Verdict)
+	// Recorded is like Judged, but is given the history too.
+	Recorded func(family, system string, seed uint64, o *Outcome)
 	// Progress, if not nil, is called after each run. It is never called concurrently.
 	Progress             func(done, of int)
 	Warmup, Load, Settle time.Duration
@@ -38,6 +40,7 @@ type task struct {
 }
 
 type finding struct {
+	outcome *Outcome
 	task
 	verdict   *checker.Verdict
 	broken    error
@@ -93,7 +96,7 @@ func (s Survey) one(ctx context.Context, t task) finding {
 	if err != nil {
 		return finding{task: t, err: err}
 	}
-	return finding{task: t, verdict: o.Verdict, broken: o.Broken, offsets: leadership.OffsetsBehind(o.Events, o.Truth), simulated: o.Simulated}
+	return finding{task: t, outcome: o, verdict: o.Verdict, broken: o.Broken, offsets: leadership.OffsetsBehind(o.Events, o.Truth), simulated: o.Simulated}
 }
 
 // counts returns only the parts of a verdict that rows need. The anomalies of thousands of
@@ -121,7 +124,10 @@ func (s Survey) gather(ctx context.Context, found <-chan finding, cancel func())
 			if s.Judged != nil {
 				s.Judged(s.Families[f.family].Name, s.Systems[f.system], f.seed, f.verdict)
 			}
-			f.verdict = counts(f.verdict)
+			if s.Recorded != nil {
+				s.Recorded(s.Families[f.family].Name, s.Systems[f.system], f.seed, f.outcome)
+			}
+			f.verdict, f.outcome = counts(f.verdict), nil
 		}
 		all = append(all, f)
 		if s.Progress != nil {

@@ -10,6 +10,7 @@ type Stop func(held int64) string
 // what is requested, not measured, and every search that may be long also has a limit of
 // steps, so that the same history gets the same answer on every machine.
 type bounds struct {
+	leave  Apart // what the check leaves out
 	stop   Stop
 	held   int64
 	looks  uint32

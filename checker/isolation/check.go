@@ -29,16 +29,7 @@ type Result struct {
 // error names an operation that is not such a transaction, or an element that was
 // appended twice.
 func Check(of *histories.History, stop Stop) (r *Result, err error) {
-	r, b := newResult(), &bounds{stop: stop}
-	b.within(func() {
-		var h *history
-		if h, err = join(of, b); err == nil {
-			h.judge()
-			err = h.result(r)
-		}
-	})
-	r.finish(b)
-	return r, err
+	return Apart{}.Check(of, stop)
 }
 
 func newResult() *Result {
@@ -78,10 +69,12 @@ func (h *history) result(r *Result) error {
 		}
 	}
 	j := &judgement{Result: r, graph: &graph{history: h}, circles: make(map[Level][]Cycle)}
+	h.dropAllowed()
 	j.findings()
 	h.within(func() {
 		j.graph = h.connect(sorted)
 		j.cycles = j.components(every(), nil)
+		j.cutAllowed()
 		j.levels()
 		j.lag()
 		j.moreCircles()
@@ -89,7 +82,7 @@ func (h *history) result(r *Result) error {
 			r.Stale, r.Measured = h.stale(), true
 		}
 	})
-	if r.Levels[StrictSerializable] == Holds {
+	if r.Levels[StrictSerializable] == Holds && len(h.leave.Allowed) == 0 {
 		return errUnsorted
 	}
 	j.explain()
@@ -195,7 +188,7 @@ func (j *judgement) level(l Level, r *rule) Answer {
 	if j.isPartial() {
 		return Undecided
 	}
-	if r[ww].to == snapshot && r[rw].from == snapshot {
+	if r[ww].to == snapshot && r[rw].from == snapshot && !j.leave.allows(Overlap) {
 		a := j.apart(r, c)
 		if a == Undecided {
 			j.Reason = "the last elements of some keys were never read, so their order is not known; read every key once at the end"

@@ -268,6 +268,9 @@ func (t *teller) cycle(kind Kind, c Cycle) Anomaly {
 		all = append(all, fmt.Sprintf("and %d more", len(c)-most))
 	}
 	a.Text = strings.Join(all, "; ") + ": each must come before the next, and the last before the first, which is impossible"
+	if kind == ReadSkew && t.lostUpdate(c) >= 0 {
+		a.Text += "; this is a lost update"
+	}
 	return a
 }
 

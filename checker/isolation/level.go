@@ -48,6 +48,7 @@ const (
 	observed             // the same observer made it earlier, and it had completed
 	late                 // it read a state that was replaced, by real time, by what the other wrote
 	older                // both wrote a key, and a reader of both read the other's write
+	removed              // see Apart; no rule uses it
 	edges
 )
 

@@ -65,10 +65,7 @@ func (h *history) isPartial() bool { return h.registers != nil && h.registers.pa
 // does for lists. The error names an operation that is not such a transaction, or a value
 // that was written twice.
 func CheckRegisters(of *histories.History, stop Stop) (r *Result, err error) {
-	r, b := newResult(), &bounds{stop: stop}
-	b.within(func() { err = r.ofRegisters(of, b) })
-	r.finish(b)
-	return r, err
+	return Apart{}.CheckRegisters(of, stop)
 }
 
 func (r *Result) ofRegisters(of *histories.History, b *bounds) error {

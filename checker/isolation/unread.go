@@ -117,6 +117,9 @@ const mostLooks = 100_000_000
 // transaction that read a part of it has to have read all of it, as far as it read those
 // keys.
 func (j *judgement) readAtomic() Answer {
+	if j.leave.allows(FracturedRead) {
+		return Holds
+	}
 	seen := make([]stamp, len(j.keys))
 	looks := 0
 	for n, i := range j.rest {
@@ -158,6 +161,9 @@ func (j *judgement) readAtomic() Answer {
 // missed finds a key of which a transaction read a state older than the one that writer
 // made.
 func (j *judgement) missed(writer, i int32, seen []stamp) (finding, bool) {
+	if writer == nobody {
+		return finding{}, false
+	}
 	from, to, _ := j.steps(writer)
 	for s := from; s < to; s++ {
 		key, changes := j.Data.StepKey(s)

@@ -8,6 +8,8 @@ type client struct {
 	// subscribed is set while the system chooses which logs the client reads. Others may
 	// have read them in the meantime, so it need not continue where it was.
 	subscribed bool
+	// rewound holds the logs that the client reads from their beginnings.
+	rewound map[int32]bool
 }
 
 // position is the last message of a log that a client polled or sent.
@@ -74,6 +76,9 @@ func (h *history) followClients() {
 			if p == nil {
 				p = &position{Message{Op: nobody}, Message{Op: nobody}}
 				of[step.Key] = p
+				if first := (Message{int32(i), s}); step.Kind == histories.StepPoll && c.rewound[step.Key] && !c.subscribed && !lost[step.Key] {
+					h.judgeGap(PollSkip, 0, first, first)
+				}
 			}
 			at := Message{int32(i), s}
 			before, inside := p.step(at, h.committed)
@@ -90,15 +95,22 @@ func (h *history) followClients() {
 
 // keep drops the client's positions in the logs that it does not continue to read.
 func (c *client) keep(h *histories.History, op *histories.Operation, numbers map[histories.Datum]int32) {
-	still := make(map[int32]*position)
-	h.Data.Unpack(op.Argument).EachElement(func(key histories.Value) {
-		if x, known := h.Data.Find(histories.LogKey(key)); known {
-			if n, known := numbers[x]; known && c.polls[n] != nil {
-				still[n] = c.polls[n]
+	each := func(logs histories.Value, visit func(int32)) {
+		logs.EachElement(func(key histories.Value) {
+			if x, known := h.Data.Find(histories.LogKey(key)); known {
+				if n, known := numbers[x]; known {
+					visit(n)
+				}
 			}
-		}
-	})
-	c.polls = still
+		})
+	}
+	still, rewound := make(map[int32]*position), make(map[int32]bool)
+	if sought := h.Data.Sought(op); sought.IsNil() {
+		each(h.Data.Unpack(op.Argument), func(n int32) { still[n], rewound[n] = c.polls[n], c.rewound[n] })
+	} else {
+		each(sought, func(n int32) { rewound[n] = true })
+	}
+	c.polls, c.rewound = still, rewound
 }
 
 // judgePolls compares a message that a client polled with the one that it polled before.
@@ -116,19 +128,28 @@ func (h *history) judgePolls(before, at Message, inside bool) {
 	case b <= a:
 		h.add(again, before, at)
 	default:
-		l := &h.logs[h.Data.Step(at.Step).Key]
-		if l.places[b-1].due == l.places[a].due {
+		h.judgeGap(skip, a+1, before, at)
+	}
+}
+
+// judgeGap looks for a message that was due between a place and a message that was polled.
+func (h *history) judgeGap(skip Kind, from uint32, before, at Message) {
+	to := h.at(at.Step).place
+	if to == nowhere || to == from {
+		return
+	}
+	l := &h.logs[h.Data.Step(at.Step).Key]
+	if due := l.places[to-1].due; due == 0 || from > 0 && due == l.places[from-1].due {
+		return
+	}
+	if h.Counts[skip] >= shown {
+		h.add(skip)
+		return
+	}
+	for _, missed := range h.in(l) {
+		if h.isDue(missed) && from <= missed.place && missed.place < to {
+			h.add(skip, before, at, missed.Message)
 			return
-		}
-		if h.Counts[skip] >= shown {
-			h.add(skip)
-			return
-		}
-		for _, missed := range h.in(l) {
-			if h.isDue(missed) && a < missed.place && missed.place < b {
-				h.add(skip, before, at, missed.Message)
-				return
-			}
 		}
 	}
 }

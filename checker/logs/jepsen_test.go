@@ -160,7 +160,7 @@ func TestCasesOfJepsen(t *testing.T) {
 1 invoke send [[:send :x :b]]
 1 info send [[:send :x :b]]
 2 invoke poll [[:poll]]
-2 ok poll [[:poll {:x [[2 :b] [3 :c]]}]]`, map[Kind]int{LostWrite: 1}},
+2 ok poll [[:poll {:x [[2 :b] [3 :c]]}]]`, map[Kind]int{LostWrite: 1, ReorderedSend: 1}},
 		{"back inside", `0 invoke send [[:send :x :a] [:send :x :b] [:send :x :c]]
 0 info send [[:send :x :a] [:send :x :b] [:send :x :c]]
 1 invoke poll [[:poll]]

@@ -10,6 +10,7 @@ import (
 // judgeLog checks what one log shows by itself, regardless of who polled it.
 func (h *history) judgeLog(l *log) {
 	h.judgeOffsets(l)
+	h.judgeRealTime(l)
 	read := uint32(0)    // how many places precede the end of what was read
 	var newest *sighting // a poll of the read message that was sent last
 	for _, at := range h.in(l) {

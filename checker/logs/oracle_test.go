@@ -115,6 +115,24 @@ func oracle(deeds []deed) map[Kind]int {
 			counts[Duplicate]++
 		}
 	}
+	// Of the messages that were polled at one offset, the first counts.
+	senderAt, taken := map[pair]*deed{}, map[pair]bool{}
+	each(func(_ int, _ *deed, s seen) {
+		if at, m := (pair{s.log, s.offset}), (pair{s.log, s.value}); s.polled && s.offset >= 0 && !taken[at] {
+			taken[at] = true
+			if by, known := sender[m]; known && committed(by) && len(offsets[m]) == 1 {
+				senderAt[at] = &deeds[by]
+			}
+		}
+	})
+	for a, early := range senderAt {
+		for b, late := range senderAt {
+			if a.log == b.log && b.n < a.n && early.outcome == "ok" && early.completed < late.invoked && early.client != late.client {
+				counts[ReorderedSend]++
+				break
+			}
+		}
+	}
 	// stored is when all messages of a transaction were certainly there.
 	stored := func(i int) int {
 		d := &deeds[i]
@@ -438,7 +456,7 @@ func TestAnomaliesAreThoseOfTheirDefinitions(t *testing.T) {
 			t.Fatalf("%d sent, %d polled, %d without offset; want %d, %d, %d in\n%s", found.Sent, found.Polled, found.Unplaced, sent, polled, unplaced, show(deeds))
 		}
 	}
-	if len(total) != 16 {
+	if len(total) != 17 {
 		t.Errorf("some kinds never came: %v", total)
 	}
 	t.Log(total)
@@ -504,6 +522,8 @@ func proves(h *histories.History, a Anomaly) bool {
 		}
 	}
 	switch a.Kind {
+	case ReorderedSend:
+		return m[0].op.Precedes(m[1].op) && m[2].step.Value == m[0].step.Value && m[3].step.Value == m[1].step.Value && m[3].offset < m[2].offset
 	case InconsistentOffsets:
 		return isPoll(0) && isPoll(1) && !same() && m[0].offset == m[1].offset
 	case OffsetReused:

@@ -23,6 +23,7 @@ const (
 	ReadCycle           Kind = "read-cycle"
 	NonmonotonicSend    Kind = "nonmonotonic-send"
 	IntNonmonotonicSend Kind = "int-nonmonotonic-send"
+	ReorderedSend       Kind = "reordered-send"
 	Unseen              Kind = "unseen"
 )
 
@@ -35,7 +36,7 @@ type Message struct {
 // Anomaly is one violation, with the messages that prove it. For lost and unseen messages
 // the first is the send, and the second the poll that read past it; for polls that
 // skipped a message the third is the one that was skipped, and for duplicates the send,
-// if one is known.
+// if one is known. If the first poll after a seek skipped one, it is listed twice.
 type Anomaly struct {
 	Kind     Kind
 	Messages []Message

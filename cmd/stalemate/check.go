@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"os"
 	"runtime/debug"
+	"slices"
 	"strings"
 	"time"
 
@@ -104,6 +105,7 @@ type checked struct {
 	// the verdict.
 	run     *runs.Run
 	history func() (*histories.History, error)
+	log     *histories.Log
 	options checker.Options
 	ruling  *policy.Ruling
 }
@@ -132,13 +134,13 @@ func (f *checkFlags) check(c *cobra.Command, args []string) error {
 			return &exitError{worse(code, exitUndecided), fmt.Errorf("interrupted before %s was checked", name)}
 		}
 		r := f.one(in, name, o, read)
-		if len(args) > 1 {
-			r.history = nil // a report of several does not need it
-		}
 		if r.err == nil {
-			if r.ruling, r.err = rule(c, r.verdict, r.system()); r.err != nil {
+			if r.ruling, r.err = rule(c, &r); r.err != nil {
 				return r.err
 			}
+		}
+		if len(args) > 1 {
+			r.history, r.log = nil, nil // a report of several does not need them
 		}
 		code = worse(code, r.code())
 		if err := f.print(c, r, len(args) > 1, style); err != nil {
@@ -211,8 +213,8 @@ func (f *checkFlags) one(in *inputs, name string, o checker.Options, read histor
 				warnIgnored(in.c, flag, name+" is a run, whose history is JSONL and names its keys")
 			}
 		}
-		if f.initial == firstRead {
-			return checked{name: name, err: errors.New("--initial first-read applies to a history in a file; the folder of a run already has the initial values")}
+		if f.initial == firstRead || !o.Default.IsNil() && len(run.Info.Initial) > 0 {
+			return checked{name: name, err: errors.New("--initial " + f.initial + " applies to a history in a file; the folder of a run already has the initial values")}
 		}
 		v, err := checkRun(ctx, run, o)
 		if v == nil {
@@ -245,10 +247,13 @@ func (f *checkFlags) one(in *inputs, name string, o checker.Options, read histor
 		return checked{name: name, err: err}
 	}
 	if f.initial == firstRead {
+		if !slices.ContainsFunc(h.Operations, func(op histories.Operation) bool { return op.F == histories.Read || op.F == histories.CAS }) {
+			return checked{name: name, err: errors.New("--initial first-read needs operations called read or cas, and the history has none")}
+		}
 		o.Initial = checker.FirstValues(h)
 	}
 	v, err := experiment.Check(ctx, h, log, o)
-	return checked{name: name, verdict: v, err: err, options: o, history: func() (*histories.History, error) { return h, nil }}
+	return checked{name: name, verdict: v, err: err, options: o, log: log, history: func() (*histories.History, error) { return h, nil }}
 }
 
 // isFolder reports whether name is a folder, as a run is, and not a file.
@@ -350,7 +355,7 @@ func (f *checkFlags) printVerdict(c *cobra.Command, r checked, several bool, sty
 		}
 		return err
 	case several:
-		return reports.Line(out, r.name, r.verdict, r.answer(), style)
+		return reports.Line(out, r.name, r.ruling.Applied(r.verdict), r.answer(), style)
 	}
 	return r.text(out, style)
 }

@@ -9,6 +9,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/toys"
@@ -89,7 +91,10 @@ is undecided, 3 a run failed, 254 bad usage or policy.`,
 			if err != nil {
 				return err
 			}
-			s.Judged = asked.add
+			s.Recorded = func(family, system string, seed uint64, o *toys.Outcome) {
+				r := checked{options: checker.Options{Model: checker.Leadership}, history: func() (*histories.History, error) { return histories.FromEvents(o.Events) }}
+				asked.add(family, system, seed, o.Verdict, r.recheck(cmd.Context()))
+			}
 			start := time.Now()
 			r, err := s.Run(cmd.Context())
 			if err != nil {

@@ -31,11 +31,11 @@ func newCompared(c *cobra.Command) (*compared, error) {
 }
 
 // add judges one run. The order of runs does not matter.
-func (c *compared) add(trouble, system string, seed uint64, v *checker.Verdict) {
+func (c *compared) add(trouble, system string, seed uint64, v *checker.Verdict, recheck policy.Recheck) {
 	if c.policy == nil {
 		return
 	}
-	ruling := c.policy.Judge(v, system, now())
+	ruling := c.policy.JudgeWith(v, system, now(), recheck)
 	for _, note := range ruling.Notes {
 		c.notes[note] = true
 	}

@@ -169,7 +169,7 @@ func (l *realComparison) survey(ctx context.Context, all []experiment.Experiment
 			err = errors.New("interrupted; no further run was started")
 		}
 		if err == nil {
-			l.asked.add(l.faults, d.Name, uint64(x.Seed), r.Verdict)
+			l.asked.add(l.faults, d.Name, uint64(x.Seed), r.Verdict, experiment.Recheck(ctx, r.Run, checker.Options{}))
 			rows[i] = l.add(rows[i], d, r, x.Seed)
 			continue
 		}

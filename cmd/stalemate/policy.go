@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -9,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/policy"
 )
 
@@ -65,7 +67,7 @@ func policyOf(c *cobra.Command) (*policy.Policy, error) {
 }
 
 // rule compares a verdict with the policy of the command, or with its own promises.
-func rule(c *cobra.Command, v *checker.Verdict, system string) (*policy.Ruling, error) {
+func rule(c *cobra.Command, r *checked) (*policy.Ruling, error) {
 	p, err := policyOf(c)
 	if err != nil {
 		return nil, err
@@ -73,7 +75,23 @@ func rule(c *cobra.Command, v *checker.Verdict, system string) (*policy.Ruling, 
 	if f := c.Flags().Lookup("require"); p != nil && f != nil && f.Changed {
 		p = p.WithoutLevels() // the command line wins over files
 	}
-	return p.Judge(v, system, now()), nil
+	return p.JudgeWith(r.verdict, r.system(), now(), r.recheck(c.Context())), nil
+}
+
+// recheck returns what checks the history again for a policy.
+func (r *checked) recheck(ctx context.Context) policy.Recheck {
+	if r.run != nil {
+		return experiment.Recheck(ctx, r.run, r.options)
+	}
+	return func(paths []string, level checker.Level, allowed []checker.Kind) (*checker.Verdict, error) {
+		h, err := r.history()
+		if err != nil {
+			return nil, err
+		}
+		o := r.options
+		o.Paths, o.Promise, o.Allowed = paths, level, allowed
+		return experiment.Check(ctx, h, r.log, o)
+	}
 }
 
 // retry makes commands repeat a run that itself failed, as often as the policy says.

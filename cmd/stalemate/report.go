@@ -200,7 +200,7 @@ func (f *checkFlags) reportedHistory(c *cobra.Command, name string) (*reported, 
 	}
 	r := f.one(in, name, o, read)
 	if r.err == nil {
-		r.ruling, r.err = rule(c, r.verdict, "")
+		r.ruling, r.err = rule(c, &r)
 	}
 	if r.err != nil {
 		return nil, &exitError{r.code(), errors.New(named(r.name, r.err))}

@@ -114,7 +114,8 @@ func failedReports(c *cobra.Command, name string, why error) error {
 
 // reportedRun prepares a run with its verdict for every report.
 func reportedRun(c *cobra.Command, run *runs.Run, r checked) (*reported, error) {
-	ruling, err := rule(c, r.verdict, run.Info.System)
+	r.run = run
+	ruling, err := rule(c, &r)
 	if err != nil {
 		return nil, err
 	}

@@ -35,7 +35,8 @@ type Question struct {
 // behave: a read returns the value that stands, a compare-and-set meets what it
 // expected. Versions rise: each change makes the version larger, and whoever was
 // told a version wrote or saw the value that has it. A write of the value that
-// already stands may have changed nothing, as the answer to a retry says.
+// already stands may have changed nothing, as the answer to a retry says; a
+// compare-and-set is always a change.
 // Operations of unknown outcome may be left out.
 func Holds(h *histories.History, q Question) bool {
 	s := search{h: h, lag: q.Lag, maxLag: q.MaxLag, counted: q.Counted, failed: map[string]bool{}}
@@ -165,7 +166,7 @@ func (s *search) after(r register, op *histories.Operation) []register {
 		changed.most = r.most + 1
 	}
 	out := changed.tell(told)
-	if value == r.value {
+	if value == r.value && op.F != histories.CAS {
 		out = append(out, r.tell(told)...)
 	}
 	return out

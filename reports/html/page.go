@@ -69,7 +69,7 @@ func newPage(in Input, line *checker.Timeline, limit int) (*pageView, error) {
 	v := in.Verdict
 	c := newClock(in.History)
 	p := &pageView{
-		Title: in.Name, Class: string(v.Verdict), Word: word(v.Verdict),
+		Title: in.Name, Class: string(v.Decided().Verdict), Word: word(v.Decided().Verdict),
 		Anomalies: newAnomalies(in, line, c), Warnings: slices.Concat(v.Warnings, in.History.Warnings),
 		Advice: v.Advice, Faults: len(line.Faults), Timed: c.timed, Replay: replay(in.Info),
 		Pictureless: slices.ContainsFunc([]checker.Model{checker.ListAppend, checker.RWRegister, checker.Log, checker.MessageQueue},
@@ -137,13 +137,13 @@ func word(c checker.Class) string {
 // promise, the sentence is about that.
 func (p *pageView) sentence(in Input) {
 	v := in.Verdict
-	p.Sentence = upper(v.Reason)
+	p.Sentence = upper(v.Decided().Reason)
 	p.PromiseKept, p.Result = string(v.Answer()), reports.Result(v.Answer())
 	worst := pathsOf(v)[0]
 	if worst.Verdict.Kept == checker.Violated && worst.Name != "" {
 		p.Sentence = upper(reports.PromisedPath(worst))
 	}
-	if v.Lost != nil && v.Lost.Writes > 0 {
+	if v.Lost != nil && v.Lost.Writes > 0 && p.Sentence != v.Lost.String() {
 		p.Sentence = v.Lost.String() + ". " + upper(strings.TrimPrefix(p.Sentence, v.Lost.String()+"; "))
 	}
 	var broken, open []string
@@ -166,6 +166,8 @@ func (p *pageView) sentence(in Input) {
 		p.Promise = "Not decided: " + strings.Join(open, ", ") + "."
 	case len(open) > 0:
 		p.Promise = "Every promise was kept, as the system's own log shows; see below."
+	case reports.Excused(v):
+		p.Promise = "Every promise was kept, apart from what the policy allows."
 	case reports.NothingPromised(v):
 		p.Promise = "Nothing was promised, so nothing was broken."
 	default:

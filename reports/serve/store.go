@@ -148,7 +148,7 @@ func summarize(v *checker.Verdict) *summary {
 		return nil
 	}
 	return &summary{
-		Class: v.Verdict, Fate: fateOf(v), Operations: v.Operations, Reads: v.Reads, StaleReads: v.StaleReads,
+		Class: v.Decided().Verdict, Fate: fateOf(v), Operations: v.Operations, Reads: v.Reads, StaleReads: v.StaleReads,
 		Measured: v.Measured, StalenessMS: v.StalenessMS.Max, VersionsBehind: v.VersionsBehind.Max,
 	}
 }

@@ -1,0 +1,122 @@
+package checker
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker/isolation"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// A check stops looking once a level is violated, so one anomaly can hide another. To show
+// that a promise holds apart from Options.Allowed, the allowed anomalies are taken out and
+// the rest is checked. This file does so for objects; see isolation.Apart for transactions.
+
+// allows reports whether a kind of anomaly is left out.
+func (c *check) allows(kind Kind) bool { return slices.Contains(c.options.Allowed, kind) }
+
+// apartFrom returns the same question for transactions.
+func (c *check) apartFrom(promise Level) isolation.Apart {
+	a := isolation.Apart{Level: isolation.Level(promise)}
+	switch promise {
+	case Linearizable:
+		a.Level = isolation.StrictSerializable
+	case OrderedLag:
+		a.Level = ""
+	}
+	for _, k := range c.options.Allowed {
+		a.Allowed = append(a.Allowed, isolation.Kind(k))
+	}
+	return a
+}
+
+// mayHide reports whether the anomalies of a verdict may hide other kinds. Stale reads and
+// broken sessions hide nothing, and queues and locks have only one kind.
+func (j *judgement) mayHide() bool {
+	return j.answers[Linearizable] == Violated && j.answers[OrderedLag] != Holds && (j.hasReads() || j.spec.is(Bank))
+}
+
+// mostRounds limits how often anomalies are taken out to find those behind them.
+const mostRounds = 200
+
+// apart is path for a history of objects without its allowed anomalies.
+func (c *check) apart(ctx context.Context, path int16, promise Level) (*Verdict, error) {
+	rest := *c
+	rest.h = without(c.h, nil)
+	if c.spec.model.isRegister() {
+		v := newView(rest.h, path)
+		for n := 0; n < mostRounds && ctx.Err() == nil && rest.forget(oneOrder(&v, &c.spec).flaws); n++ {
+		}
+	} else if c.spec.model == modelSet && c.allows(KindLost) {
+		v := newView(rest.h, path)
+		rest.forgetElements(accountSet(&v).lost)
+	}
+	j, err := rest.judge(ctx, path)
+	if err != nil {
+		return nil, err
+	}
+	v := j.verdict(promise)
+	v.Kept = Holds
+	switch {
+	case slices.ContainsFunc(Kinds(), func(k Kind) bool { return v.AnomalyCounts[k] > 0 && k.Breaks(promise) && !c.allows(k) }):
+		v.Kept = Violated
+	case !promise.Implies(OrderedLag) || !j.mayHide():
+		if j.answers[promise] == Undecided {
+			v.Kept = Undecided
+		}
+	case j.order == nil:
+		v.Kept = j.answers[OrderedLag]
+	case j.order.Answer != Holds && (j.order.Reason != "" || j.order.flaws[0].key != noState): // a fork across keys is looked for last
+		v.Kept, v.Reason = Undecided, cmp.Or(j.order.Reason, "the allowed anomalies leave no order of the writes")
+	}
+	return v, nil
+}
+
+// forget drops the result of one operation of each allowed flaw, a read if it has one. It
+// reports whether there was any, and none that is not allowed.
+func (c *check) forget(flaws []flaw) (some bool) {
+	for _, f := range flaws {
+		if f.kind == KindConflict && c.options.Model == Leadership {
+			f.kind = KindDualLeader
+		}
+		if !c.allows(f.kind) || f.key == noState {
+			return false
+		}
+	}
+	for _, f := range flaws {
+		var last *histories.Operation
+		for _, i := range f.ops {
+			if i == noOp {
+				continue
+			}
+			if op := &c.h.Operations[i]; op.F == histories.Read || op.Outcome == histories.Happened && (last == nil || last.F != histories.Read) {
+				last = op
+			}
+		}
+		if last != nil && last.Outcome == histories.Happened {
+			last.Outcome, last.Completed, last.Return, last.Version = histories.Unknown, histories.Open, histories.OpenTime, histories.UnknownVersion
+			some = true
+		}
+	}
+	return some
+}
+
+// forgetElements removes elements from sets, as if they had never been added.
+func (c *check) forgetElements(lost []element) {
+	h, gone := c.h, map[keyedDatum]bool{}
+	for _, e := range lost {
+		if e.add != noOp {
+			gone[keyedDatum{h.Operations[e.add].Key, h.Operations[e.add].Argument}] = true
+		}
+	}
+	for i := range h.Operations {
+		op := &h.Operations[i]
+		if op.F == histories.Add && gone[keyedDatum{op.Key, op.Argument}] {
+			op.Outcome = histories.Failed
+		}
+		if all, ok := h.Data.Unpack(op.Result).Elements(); ok {
+			op.Result = h.Data.Pack(histories.List(slices.DeleteFunc(all, func(v histories.Value) bool { return gone[keyedDatum{op.Key, h.Data.Pack(v)}] })...))
+		}
+	}
+}

@@ -1,0 +1,214 @@
+package checker
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// Every model keeps one contract. What a history and the options say takes effect or is
+// refused, and a history in which nothing could have contradicted the model does not pass.
+
+// checkable returns an error if no operation that could be checked returned, or if the
+// model does not fit the history.
+func checkable(h *histories.History, s *spec, named bool) error {
+	for _, key := range append(sortedKeys(s.initial), 0) {
+		if _, err := newProgram(h, nil, s, key); err != nil {
+			return err // the model cannot have this initial value
+		}
+	}
+	some, changes, found := false, false, false
+	acts, typed := s.actions(h), !s.model.isRegister()
+	for i := range h.Operations {
+		op := &h.Operations[i]
+		if op.Outcome == histories.Failed {
+			continue
+		}
+		act := acts[op.F]
+		if act == noAction {
+			return &unsupportedError{s.model, functionName(h, op.F)}
+		}
+		if typed {
+			if err := s.refuse(h, int32(i), act); err != nil {
+				return err
+			}
+		}
+		changes = changes || act != actRead
+		if op.Outcome == histories.Happened && !skipsRead(s, op, act) {
+			some = true
+			found = found || act == actRead && op.Result != s.start(op.Key)
+		}
+	}
+	if !some {
+		return ErrNothingChecked
+	}
+	if found && !changes && !named {
+		return fmt.Errorf("%w: only reads, and no write to compare them with; if nothing was written, set --model", ErrNothingChecked)
+	}
+	return nil
+}
+
+// refuse returns an error for an operation whose value has the wrong type.
+func (s *spec) refuse(h *histories.History, i int32, act action) error {
+	op := &h.Operations[i]
+	if s.own != nil {
+		return s.own.refuse(h, op)
+	}
+	x := op.Argument
+	if act == actRead || act == actDequeue {
+		if x = op.Result; x == nilDatum {
+			return nil
+		}
+	}
+	switch v := h.Data.Unpack(x); {
+	case (s.model == modelCounter || s.model == modelPriorityQueue) && v.Kind() != histories.IntKind:
+		return malformed(h, i, "expected an integer, found %.60s", v.EDN())
+	case s.model == modelSet && act == actRead && v.Kind() != histories.ListKind && v.Kind() != histories.SetKind:
+		return malformed(h, i, "expected a list or set of elements, found %.60s", v.EDN())
+	}
+	return nil
+}
+
+// is reports whether this is the specification of a model.
+func (s *spec) is(m Model) bool { return m == Model{s.model, s.own} }
+
+// evidence is how much an operation reveals about the state that it met.
+type evidence uint8
+
+const (
+	noEvidence   evidence = iota
+	halfEvidence          // it can be compared only with another such operation on its key
+	fullEvidence
+)
+
+// evidence returns what an operation that happened reveals.
+func (c *check) evidence(op *histories.Operation, act action) evidence {
+	h, s := c.h, &c.spec
+	reveals, alone := true, true
+	switch {
+	case skipsRead(s, op, act):
+		reveals = false
+	case op.F == histories.Write, op.F == histories.Add, op.F == histories.Enqueue, op.F == histories.Push:
+		reveals, alone = s.model.isRegister() && op.Version != histories.UnknownVersion, c.options.logged
+	case s.is(Mutex):
+		alone = false
+	case s.is(FencedLock):
+		reveals, alone = op.F == histories.Acquire || op.Argument != nilDatum, s.start(op.Key) != nilDatum
+	case s.is(Bank):
+		reveals, alone = op.F == histories.Read && h.Data.Unpack(op.Result) != histories.Map(), s.start(op.Key) != nilDatum
+	case s.is(KeyValue):
+		reveals = op.F == histories.Read || op.F == histories.CAS
+	case s.is(Registers):
+		reveals = returnedRead(h, op)
+	}
+	switch {
+	case !reveals:
+		return noEvidence
+	case !alone:
+		return halfEvidence
+	}
+	return fullEvidence
+}
+
+// unearned returns ErrNothingChecked if a history of objects has no results to compare.
+func (c *check) unearned() error {
+	s := &c.spec
+	acts, sums := s.actions(c.h), make([]evidence, len(c.h.Keys))
+	for i := range c.h.Operations {
+		if op := &c.h.Operations[i]; op.Outcome == histories.Happened {
+			if sums[op.Key] += c.evidence(op, acts[op.F]); sums[op.Key] >= fullEvidence {
+				return nil
+			}
+		}
+	}
+	why := "only writes, and no read, compare-and-set or version that could contradict them"
+	switch {
+	case s.is(Mutex):
+		why = "no two operations on one lock succeeded"
+	case s.is(FencedLock):
+		why = "no two tokens of one lock to compare; set --initial to the last token before the history"
+	case s.is(Bank):
+		why = "no two reads of the balances to compare; read them before the first transfer too, or set --initial"
+	}
+	return fmt.Errorf("%w: %s", ErrNothingChecked, why)
+}
+
+// unused returns an error for input that the model would ignore. If that is documented, it
+// adds a warning to the verdict instead.
+func (c *check) unused(v *Verdict) error {
+	s := &c.spec
+	switch {
+	case !c.versions || s.model.isRegister():
+	case slices.ContainsFunc(Models(), s.is):
+		i := slices.IndexFunc(c.h.Operations, func(op histories.Operation) bool { return op.Version != histories.UnknownVersion })
+		return malformed(c.h, int32(i), "expected no field version, which the model %s cannot check, found %d; remove it", s.model, c.h.Operations[i].Version)
+	default:
+		v.Warnings = append(v.Warnings, fmt.Sprintf("the model %s does not check versions", s.model))
+	}
+	if s.own != nil && !s.own.starts() && (s.fallback != nilDatum || len(s.initial) > 0) {
+		v.Warnings = append(v.Warnings, fmt.Sprintf("the model %s has no Start, so it does not use the initial value", s.model))
+	}
+	if s.model == modelListAppend && c.h.Data.HasStepVersions() {
+		v.Warnings = append(v.Warnings, "the versions in steps are not checked: lists show the order of their appends themselves")
+	}
+	if s.is(Mutex) && c.options.Model == (Model{}) && v.Levels[Linearizable] != Violated {
+		return fallingTokens(c.h)
+	}
+	return nil
+}
+
+// fallingTokens returns an error if it matters whether a lock is a mutex or a fenced lock:
+// its acquires return different integers, and these do not increase.
+func fallingTokens(h *histories.History) error {
+	last := make([]*histories.Operation, len(h.Keys))
+	falls, differ := noOp, false
+	for i := range h.Operations {
+		op := &h.Operations[i]
+		token, ok := h.Data.Unpack(op.Result).AsInt()
+		if op.F != histories.Acquire || !ok || op.Result == op.Argument {
+			continue
+		}
+		if before := last[op.Key]; before != nil {
+			older, _ := h.Data.Unpack(before.Result).AsInt()
+			if differ = differ || older != token; falls == noOp && token <= older && before.Precedes(op) {
+				falls = int32(i)
+			}
+		}
+		last[op.Key] = op
+	}
+	if !differ || falls == noOp {
+		return nil
+	}
+	return malformed(h, falls, "returned a number that is not above the one before; set --model fenced-lock if these are tokens, or else --model mutex")
+}
+
+// sharedSteps returns an error if operations with different keys have steps on the same
+// key. These would be separate objects, but transactions and logs are checked as one.
+func sharedSteps(h *histories.History) error {
+	if len(h.Keys) < 2 {
+		return nil
+	}
+	owners := make([]*histories.Operation, len(h.Data.StepKeys()))
+	for i := range h.Operations {
+		op := &h.Operations[i]
+		for n, to := stepsOf(h, op); n < to; n++ {
+			key, _ := h.Data.StepKey(n)
+			if other := owners[key]; other != nil && other.Key != op.Key {
+				return malformed(h, int32(i), "expected all steps on %s to have the same field key, found %s and %s; make that field a part of the keys in the steps, or remove it",
+					short(h.Data.Unpack(h.Data.StepKeys()[key])), short(h.Keys[other.Key]), short(h.Keys[op.Key]))
+			}
+			owners[key] = op
+		}
+	}
+	return nil
+}
+
+// stepsOf returns the steps of an operation: those of its answer, if it has one.
+func stepsOf(h *histories.History, op *histories.Operation) (from, to uint32) {
+	from, to, answered := h.Data.Steps(op.Result)
+	if !answered {
+		from, to, _ = h.Data.Steps(op.Argument)
+	}
+	return from, to
+}

@@ -1,0 +1,39 @@
+package logs
+
+import "github.com/stalemate-io/stalemate/histories"
+
+// judgeRealTime looks for messages that stand behind one that was sent after they had been
+// acknowledged. It leaves out what has another name: two messages of one client, and
+// messages that were lost or duplicated.
+func (h *history) judgeRealTime(l *log) {
+	type begun struct {
+		poll        *sighting
+		at, process int32
+	}
+	// The message so far that was sent last, and the last of any other client.
+	latest, second := begun{at: nobody}, begun{at: nobody}
+	for _, there := range l.places {
+		if there.polled == nobody {
+			continue
+		}
+		poll := &h.sightings[there.polled]
+		m, sent := &h.messages[poll.number], h.send(poll.number)
+		if sent == nil || m.first != m.last || !h.committed[sent.Op] {
+			continue
+		}
+		op := &h.Operations[sent.Op]
+		other := latest
+		if other.process == op.Process {
+			other = second
+		}
+		if op.Outcome == histories.Happened && op.Completed < other.at {
+			h.add(ReorderedSend, sent.Message, h.send(other.poll.number).Message, poll.Message, other.poll.Message)
+		}
+		switch this := (begun{poll, h.sentAt(poll), op.Process}); {
+		case this.at > latest.at:
+			latest, second = this, other
+		case this.at > second.at && this.process != latest.process:
+			second = this
+		}
+	}
+}

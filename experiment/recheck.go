@@ -1,0 +1,29 @@
+package experiment
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"sync"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/runs"
+)
+
+// Recheck returns a policy.Recheck for a run that was judged with some options.
+func Recheck(ctx context.Context, run *runs.Run, o checker.Options) func([]string, checker.Level, []checker.Kind) (*checker.Verdict, error) {
+	history, ownLog := sync.OnceValues(run.History), sync.OnceValues(run.Log)
+	return func(paths []string, level checker.Level, allowed []checker.Kind) (*checker.Verdict, error) {
+		h, err := history()
+		if err != nil {
+			return nil, err
+		}
+		log, err := ownLog()
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return nil, err
+		}
+		o := o
+		o.Paths, o.Promise, o.Allowed = paths, level, allowed
+		return JudgeHistory(ctx, &run.Info, h, log, o)
+	}
+}

@@ -1,0 +1,143 @@
+package policy
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/checker/isolation"
+)
+
+var errNoHistory = errors.New("that takes the history, and only its verdict is at hand")
+
+// excuse looks for allowances for every kind that caused a violation, under any of some
+// path names.
+func (j *judge) excuse(f *Finding, names ...string) {
+	if f.Answer == checker.Violated {
+		f.Excused = j.reasons(f.Kinds, append(slices.Clip(names), f.Path))
+	}
+}
+
+// reasons returns why some kinds are allowed; nothing unless all of them are.
+func (j *judge) reasons(kinds []checker.Kind, names []string) string {
+	var reasons []string
+	for _, kind := range kinds {
+		switch a := j.allowance(kind, names); {
+		case a == nil:
+		case a.Expired(j.now):
+			note := fmt.Sprintf("%s:%d: %s was allowed until %s (%s), and no longer is", j.policy.Name, a.Line, kind, a.Expires.Format(time.DateOnly), a.Reason)
+			if !slices.Contains(j.ruling.Notes, note) {
+				j.ruling.Notes = append(j.ruling.Notes, note)
+			}
+		default:
+			reasons = append(reasons, fmt.Sprintf("%s is allowed until %s: %s", kind, a.Expires.Format(time.DateOnly), a.Reason))
+		}
+	}
+	if len(reasons) < len(kinds) {
+		return ""
+	}
+	return strings.Join(reasons, "; ")
+}
+
+// allowance returns the allowance for a kind of anomaly that lasts longest, or nil.
+func (j *judge) allowance(kind checker.Kind, names []string) (last *Allowance) {
+	if j.policy == nil {
+		return nil
+	}
+	for i := range j.policy.Allow {
+		a := &j.policy.Allow[i]
+		covers := func(path string) bool { return a.covers(kind, j.system, path) }
+		if slices.ContainsFunc(names, covers) && (last == nil || a.Expires.After(last.Expires)) {
+			last = a
+		}
+	}
+	return last
+}
+
+// allowedKinds lists the kinds that are allowed today.
+func (j *judge) allowedKinds(names []string) []checker.Kind {
+	return slices.DeleteFunc(checker.Kinds(), func(k checker.Kind) bool {
+		a := j.allowance(k, names)
+		return a == nil || a.Expired(j.now)
+	})
+}
+
+// specialCases lists, for kinds of cycles, the narrower kinds that such a cycle may also be.
+var specialCases = map[checker.Kind][]checker.Kind{
+	checker.Kind(isolation.ReadSkew):  {checker.Kind(isolation.LostUpdate), checker.Kind(isolation.FracturedRead)},
+	checker.Kind(isolation.WriteSkew): {checker.Kind(isolation.LostUpdate)},
+}
+
+// excuseLevel excuses the violation of a level only if the level is shown to hold apart
+// from what is allowed. Otherwise it stays violated, or becomes undecided.
+func (j *judge) excuseLevel(f *Finding, p *part) {
+	if f.Answer != checker.Violated {
+		return
+	}
+	v, allowed := f.Verdict, j.allowedKinds(p.allowedAs)
+	allows := func(k checker.Kind) bool { return slices.Contains(allowed, k) }
+	var kinds []checker.Kind
+	for _, k := range f.Kinds {
+		if n := slices.IndexFunc(specialCases[k], allows); n >= 0 && !allows(k) && v.MayHide && j.recheck != nil {
+			k = specialCases[k][n]
+		}
+		if !slices.Contains(kinds, k) {
+			kinds = append(kinds, k)
+		}
+	}
+	reasons := j.reasons(kinds, p.allowedAs)
+	if kinds = slices.DeleteFunc(kinds, func(k checker.Kind) bool { return !allows(k) }); len(kinds) == 0 {
+		return
+	}
+	rest, answer, why := v, checker.Holds, ""
+	if reasons == "" {
+		answer = checker.Violated
+	} else if v.MayHide {
+		if found, err := j.again(p.paths, f.Level, allowed); err != nil {
+			answer, why = checker.Undecided, err.Error()
+		} else {
+			if rest = found.seen; v == p.logged {
+				rest = cmp.Or(found.logged, rest)
+			}
+			answer, why = rest.Kept, rest.Reason
+		}
+	}
+	if doubt := doubt(rest, f.Level, allows); answer == checker.Holds && doubt != "" {
+		answer, why = checker.Undecided, doubt
+	}
+	told := *v
+	switch others := slices.DeleteFunc(Breaking(f.Level, rest), allows); {
+	case answer == checker.Holds:
+		f.Excused = reasons
+		return
+	case answer != checker.Violated:
+		why = "whether the level holds apart from that is not decided: " + why
+	case len(others) > 0:
+		f.Kinds, why = others, "not "+Names(others, ", ")
+		told.Anomalies = slices.DeleteFunc(slices.Clone(rest.Anomalies), func(a checker.Anomaly) bool { return !slices.Contains(others, a.Kind) })
+		told.AnomalyCounts = maps.Clone(v.AnomalyCounts)
+		for _, k := range others {
+			told.AnomalyCounts[k] = rest.AnomalyCounts[k]
+		}
+	}
+	told.Reason = "the policy allows " + Names(kinds, ", ") + ", but " + why
+	f.Answer, f.Why, f.Verdict = answer, told.Reason, &told
+}
+
+// doubt returns why a verdict with only allowed anomalies does not rule out others.
+func doubt(v *checker.Verdict, level checker.Level, allows func(checker.Kind) bool) string {
+	if v.Levels[checker.None] == checker.Undecided {
+		return "the run did not go as it should; see the warnings"
+	}
+	for _, l := range []checker.Level{checker.MonotonicReads, checker.ReadYourWrites} {
+		if v.Levels[l] == checker.Undecided && v.Levels[checker.OrderedLag] == checker.Holds && level.Implies(l) && !allows(checker.Kind(l)) {
+			return string(l) + " may be broken too"
+		}
+	}
+	return ""
+}
