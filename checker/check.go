@@ -31,6 +31,7 @@ func CheckContext(ctx context.Context, h *histories.History, o Options) (*Verdic
 		gatherEpisodes(h, v)
 		v.Warnings = append(v.Warnings, hints(ctx, h, o, v)...)
 	}
+	v.setHolds()
 	return v, err
 }
 

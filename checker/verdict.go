@@ -108,6 +108,10 @@ type Verdict struct {
 	ReadPaths []string `json:"read_paths,omitempty"`
 	// Within compares the paths of each node that answered over several.
 	Within []Within `json:"within,omitempty"`
+	// Holds is a copy of Kept.
+	//
+	// Deprecated: Use Kept, or Answer, which also considers the system's own log.
+	Holds Answer `json:"-"`
 }
 
 // Spread summarizes a distribution over the stale reads, by nearest rank.

@@ -32,6 +32,10 @@ type WithLog struct {
 	// Judgement is the whole verdict on the history as completed by the log; nil if the
 	// log revealed no outcome, so that the verdict stays the same.
 	Judgement *Verdict `json:"judgement,omitempty"`
+	// Holds is a copy of Kept.
+	//
+	// Deprecated: Use Kept.
+	Holds Answer `json:"-"`
 }
 
 // Answer reports whether the promise held, considering everything known: it is violated
@@ -116,6 +120,7 @@ func CheckWithLog(ctx context.Context, h *histories.History, log *histories.Log,
 		}
 	}
 	v.WithLog.contradict(h, r)
+	v.setHolds()
 	return v, nil
 }
 

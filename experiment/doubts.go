@@ -1,5 +1,7 @@
 package experiment
 
+//lint:file-ignore SA1019 Holds has to follow Kept.
+
 import (
 	"fmt"
 	"slices"
@@ -87,6 +89,7 @@ func unsettle(v *checker.Verdict, why string) {
 			v.Verdict = checker.ClassUndecided
 		}
 	}
+	v.Holds = v.Kept
 	for _, path := range v.Paths {
 		unsettle(path, why)
 	}
@@ -96,6 +99,7 @@ func unsettle(v *checker.Verdict, why string) {
 	if v.WithLog.Kept == checker.Holds {
 		v.WithLog.Kept, v.WithLog.Verdict, v.WithLog.Reason = checker.Undecided, checker.ClassUndecided, why
 	}
+	v.WithLog.Holds = v.WithLog.Kept
 	if v.WithLog.Judgement != nil {
 		unsettle(v.WithLog.Judgement, why)
 	}

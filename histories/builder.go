@@ -398,7 +398,10 @@ func (b *Builder) result(o *Operation, e *Event, line int) error {
 		case e.Value.IsNil():
 		case o.Argument == nilDatum || b.answered:
 			o.Argument = b.data.Pack(e.Value)
-		case !b.tells(e.Value, o.Argument):
+		case b.tells(e.Value, o.Argument):
+		case o.F == Write && b.formerMove(o.Argument, e.Value):
+			o.Argument = b.data.Pack(e.Value)
+		default:
 			b.answers.note(place(line, b.events-1))
 		}
 	case Txn, Send, Poll, Batch: // see transaction

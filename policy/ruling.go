@@ -1,5 +1,7 @@
 package policy
 
+//lint:file-ignore SA1019 Holds has to follow Kept.
+
 import (
 	"cmp"
 	"fmt"
@@ -88,6 +90,7 @@ func (r *Ruling) Applied(v *checker.Verdict) *checker.Verdict {
 		if log.Judgement != nil {
 			log.Judgement = r.Applied(log.Judgement)
 		}
+		log.Holds = log.Kept
 		whole.WithLog = &log
 	}
 	paths := map[string]*checker.Verdict{}
@@ -119,6 +122,10 @@ func (r *Ruling) Applied(v *checker.Verdict) *checker.Verdict {
 			}
 		}
 	}
+	for _, p := range paths {
+		p.Holds = p.Kept
+	}
+	whole.Holds = whole.Kept
 	return &whole
 }
 

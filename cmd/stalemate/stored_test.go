@@ -221,3 +221,17 @@ func TestTheCaseInTheManualReplaysExactly(t *testing.T) {
 		t.Errorf("exit code %d: %s", code, out)
 	}
 }
+
+func TestStoredHistoriesAreReadWithoutTheirRuns(t *testing.T) {
+	for _, name := range stored(t, "*/history.jsonl") {
+		want := readVerdict(t, filepath.Dir(name))
+		out, _ := stalemate(t, "", "check", name, "--json", "--model", want.Model)
+		got, err := checker.ParseVerdict([]byte(out), name)
+		if err != nil {
+			t.Fatal(err, out)
+		}
+		if got.Verdict != want.Verdict || got.StaleReads != want.StaleReads || !maps.Equal(got.AnomalyCounts, want.AnomalyCounts) {
+			t.Errorf("%s was %s with %v, and is %s with %v", name, want.Verdict, want.AnomalyCounts, got.Verdict, got.AnomalyCounts)
+		}
+	}
+}
