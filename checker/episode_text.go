@@ -34,7 +34,7 @@ func (p *period) explained() Episode {
 		if p.reign.Resigned != nil || !next.Key.IsNil() {
 			did += " as leader"
 		}
-		story = append(story, takeoverText(next))
+		story = append(story, takeoverText(next, p.from))
 	case EpisodeContradiction:
 		did = "gave answers that no single order explains"
 	case EpisodeFormerLeader:
@@ -44,17 +44,17 @@ func (p *period) explained() Episode {
 	return p.Episode
 }
 
-// takeoverText says when a term began. It gives both bounds unless they are close.
-func takeoverText(t *histories.Term) string {
+// takeoverText says when a term began. It gives both bounds unless they are close, and then a time
+// between them that is not after the first stale read.
+func takeoverText(t *histories.Term, stale int64) string {
 	text := t.Node + " took over"
 	if !t.Key.IsNil() {
 		text += " " + short(t.Key)
 	}
-	latest := momentText(t.Began.Latest, t.Began.Position)
 	if t.Began.Latest-t.Began.Earliest > episodeGap/4 {
-		return text + " between " + momentText(t.Began.Earliest, 0) + " and " + latest + "."
+		return text + " between " + momentText(t.Began.Earliest, 0) + " and " + momentText(t.Began.Latest, 0) + "."
 	}
-	return text + " at " + latest + "."
+	return text + " at " + momentText(min(t.Began.Latest, stale), t.Began.Position) + "."
 }
 
 func (p *period) counts() string {

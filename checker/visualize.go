@@ -53,7 +53,8 @@ func Visualize(h *histories.History, o Options, operations []int32) ([]byte, err
 	if err := porcupine.Visualize(d.model(), info, &out); err != nil {
 		return nil, err
 	}
-	return out.Bytes(), nil
+	// The legend is too narrow for its link in most fonts.
+	return bytes.Replace(out.Bytes(), []byte("</style>"), []byte("#legend svg { overflow: visible; margin-right: 60px; }\n</style>"), 1), nil
 }
 
 // withWriters adds the first write of each value that one of the operations

@@ -71,7 +71,7 @@ func episodeTable(v *checker.Verdict, limit int) (caption string, t *Table) {
 	}
 	caption = "when reads were stale"
 	if n := len(all) + v.MoreEpisodes; n > t.Len() {
-		caption += fmt.Sprintf(" (%d of %d episodes)", t.Len(), n)
+		caption += fmt.Sprintf(" (%d of %d periods)", t.Len(), n)
 	}
 	return caption, t
 }

@@ -51,6 +51,11 @@ func (j *Judged) result() string {
 	return Result(j.Ruling.Answer)
 }
 
+// passesDivergent is PassesDivergent under the policy.
+func (j *Judged) passesDivergent() bool {
+	return j.Err == nil && PassesDivergent(j.Ruling.Applied(j.Verdict))
+}
+
 // anomaliesOf returns the anomalies that prove a finding: a few of each kind that it
 // is based on. Kinds that every worse kind implies are only included if there is no
 // worse one.
@@ -89,6 +94,10 @@ func proofOf(f *policy.Finding) []checker.Anomaly {
 // next.
 func findingText(j *Judged, f *policy.Finding) string {
 	p := newPrinter(TextOptions{Width: 100})
+	if text := worstEpisode(j.Verdict, f.Path); text != "" {
+		p.wrap("", 0, text)
+		p.WriteByte('\n')
+	}
 	p.wrap("", 0, fmt.Sprintf("%s: %s, required by %s, is %s: %s.", j.Name, requestName(f.Path, f.Asked), from(f), answerWord(f.Answer), f.Why))
 	for _, a := range proofOf(f) {
 		p.anomaly(PathVerdict{f.Path, withLogCounts(f.Verdict)}, &a)

@@ -130,7 +130,7 @@ func junitOf(j *Judged) junitSuite {
 	}
 	v := j.Verdict
 	s.Properties = properties([]junitProperty{
-		{"history", j.Name}, {"verdict", string(v.Verdict)}, {"answer", string(j.Ruling.Answer)}, {"system", j.System}, {"model", v.Model}, {"engine", string(v.Engine)},
+		{"episode", worstEpisode(j.Ruling.Applied(v), "")}, {"history", j.Name}, {"verdict", string(v.Verdict)}, {"answer", string(j.Ruling.Answer)}, {"system", j.System}, {"model", v.Model}, {"engine", string(v.Engine)},
 		{"policy", j.Ruling.Policy}, {"operations", fmt.Sprint(v.Operations)}, {"reads", fmt.Sprint(v.Reads)}, {"stale_reads", fmt.Sprint(v.StaleReads)},
 	})
 	for i := range j.Ruling.Findings {
@@ -142,7 +142,7 @@ func junitOf(j *Judged) junitSuite {
 			}
 		}
 	}
-	s.Out = strings.Join(slices.Concat(j.Ruling.Notes, v.Warnings), "\n")
+	s.Out = strings.Join(slices.Concat(lead(j.Ruling.Applied(v)), j.Ruling.Notes, v.Warnings), "\n")
 	return s
 }
 

@@ -3,6 +3,7 @@ package reports
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -23,7 +24,7 @@ func Markdown(w io.Writer, all []Judged) error {
 		m.overview(all)
 	}
 	for i := range all {
-		if len(all) == 1 || all[i].answer() != checker.Holds {
+		if len(all) == 1 || all[i].answer() != checker.Holds || all[i].passesDivergent() {
 			m.judged(&all[i])
 		}
 	}
@@ -95,20 +96,28 @@ func (m *markdown) overview(all []Judged) {
 
 // judged is the section of one history.
 func (m *markdown) judged(j *Judged) {
-	m.part(fmt.Sprintf("## %s: %s\n\n", j.result(), inline(j.Name)))
+	result := j.result()
+	if j.passesDivergent() {
+		result += ", but divergent"
+	}
+	m.part(fmt.Sprintf("## %s: %s\n\n", result, inline(j.Name)))
 	if j.Err != nil {
 		m.part(inline(j.Err.Error()) + "\n\n")
 		return
 	}
 	v := j.Ruling.Applied(j.Verdict)
+	if text := worstEpisode(v, ""); text != "" {
+		m.part("**" + inline(text) + "**\n\n")
+	}
 	sentence := verdictSentence(v.Decided())
 	m.part(inline("It "+verb(sentence)+" "+sentence+".") + "\n\n")
 	m.paths(v)
+	m.events(v)
 	m.requests(j.Ruling)
 	if w := j.Verdict.WithLog; w != nil {
 		m.part("With the system's own log: " + inline(ClassWord(w.Verdict)+"; "+Settled(w)) + ".\n\n")
 	}
-	m.anomalies(j.Ruling)
+	m.anomalies(v, j.Ruling)
 	var seen []string
 	for _, path := range Paths(j.Verdict) {
 		seen = append(seen, path.Verdict.Warnings...)
@@ -132,6 +141,24 @@ func (m *markdown) paths(v *checker.Verdict) {
 	m.table(PathTable(v))
 	if len(v.Paths) == 0 && v.StaleReads > 0 && len(v.Nodes) > 1 {
 		m.table(nodeTable(v))
+	}
+}
+
+// events writes the episodes, the leaders and what was tested.
+func (m *markdown) events(v *checker.Verdict) {
+	line := func(label, text string) {
+		if text != "" {
+			m.part(label + inline(text) + ".\n\n")
+		}
+	}
+	caption, episodes := episodeTable(v, shownEpisodes)
+	line("Episodes: ", caption)
+	m.table(episodes)
+	line("Leaders: ", Leaders(v))
+	line("Linearizability: ", Confirmed(v))
+	if v.Tested != nil {
+		line("Tested ", Tested(v.Tested))
+		m.table(FaultTable(v.Tested, maxFaults))
 	}
 }
 
@@ -173,14 +200,20 @@ func (m *markdown) requests(r *policy.Ruling) {
 	}
 }
 
-// anomalies writes those because of which requests were not met, the worst first.
-func (m *markdown) anomalies(r *policy.Ruling) {
+// anomalies writes those because of which requests were not met, and those that prove a
+// divergence, the worst first.
+func (m *markdown) anomalies(v *checker.Verdict, r *policy.Ruling) {
 	var all []told
 	for i := range r.Findings {
 		f := &r.Findings[i]
 		proof := proofOf(f)
 		for n := range proof {
 			all = append(all, told{PathVerdict{f.Path, withLogCounts(f.Verdict)}, f.Counts(), &proof[n]})
+		}
+	}
+	for _, d := range divergences(v) {
+		if !slices.ContainsFunc(all, func(t told) bool { return proofID(t.anomaly) == proofID(d.anomaly) }) {
+			all = append(all, d)
 		}
 	}
 	worstFirst(all)

@@ -17,11 +17,7 @@ func PathTable(v *checker.Verdict) *Table {
 		if x.Reads == 0 || path.Name == "" && !x.Measured {
 			continue
 		}
-		name := path.Name
-		if name == "" {
-			name = "all"
-		}
-		cells := []string{name, string(x.Promise), answerWord(x.Kept), ClassWord(x.Verdict)}
+		cells := []string{PathName(path, "all"), string(x.Promise), answerWord(x.Kept), ClassWord(x.Verdict)}
 		t.Row(append(cells, staleness(x, x.Measured, x.StaleReads, x.Reads, x.StalenessMS, x.VersionsBehind)...)...)
 	}
 	return t

@@ -78,9 +78,13 @@ func (p *printer) wrap(prefix string, indent int, text string) {
 func (p *printer) wrapAfter(prefix, further, text string) {
 	p.WriteString(prefix)
 	column := utf8.RuneCountInString(prefix)
-	for n, word := range strings.Fields(text) {
-		size := utf8.RuneCountInString(word)
-		if n > 0 && column+1+size > p.Width {
+	words := strings.Fields(text)
+	for n, word := range words {
+		size, unit := utf8.RuneCountInString(word), 0
+		if n+1 < len(words) && strings.TrimRight(words[n+1], ".,;:") == "s" { // it stays with its number
+			unit = 1 + len(words[n+1])
+		}
+		if n > 0 && column+1+size+unit > p.Width {
 			p.WriteString("\n" + further)
 			column = utf8.RuneCountInString(further)
 		} else if n > 0 {

@@ -31,6 +31,9 @@ func (t *Table) Row(cells ...string) {
 	t.rows = append(t.rows, row)
 }
 
+// Rows returns the heads, and then the rows.
+func (t *Table) Rows() [][]string { return t.rows }
+
 // Len returns the number of rows below the heads.
 func (t *Table) Len() int { return len(t.rows) - 1 }
 

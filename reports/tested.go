@@ -24,12 +24,9 @@ func Tested(t *checker.Tested) string {
 	return "writes: " + outcomes(t.Writes) + "; reads: " + outcomes(t.Reads) + "; " + faults
 }
 
-// faultCaption explains a FaultTable.
-const faultCaption = "what each fault did, and for how many seconds no write or read succeeded"
-
 // FaultTable returns a table of what the first faults of a run did.
 func FaultTable(tested *checker.Tested, limit int) *Table {
-	t := NewTable("fault", "from s", "to s", "effect", "leader", "no write", "no read")
+	t := NewTable("fault", "from s", "to s", "effect", "leader", "no write s", "no read s")
 	for i, f := range tested.Faults {
 		if i == limit {
 			t.Row(fmt.Sprintf("and %d more", len(tested.Faults)-i))
@@ -56,5 +53,7 @@ func (p *printer) faults(v *checker.Verdict) {
 	if p.Verbose {
 		limit = len(v.Tested.Faults)
 	}
-	p.WriteString("\n" + faultCaption + "\n" + FaultTable(v.Tested, limit).String())
+	t := FaultTable(v.Tested, limit)
+	t.fit(p.Width, "to s")
+	p.WriteString("\nwhat each fault did, and for how long no write or read succeeded\n" + t.String())
 }

@@ -1,6 +1,7 @@
 package reports
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"maps"
@@ -10,15 +11,21 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 )
 
-// Text writes a verdict as text: first the result in one sentence, then the numbers
-// of each read path, then the anomalies with the operations that prove them, then
+// Text writes a verdict as text: first the result in one sentence and the worst episode,
+// then the numbers of each read path, then the anomalies with the operations that prove them, then
 // everything else. name is what was judged.
 func Text(w io.Writer, name string, v *checker.Verdict, o TextOptions) error {
 	p := newPrinter(o)
 	p.headline(name, v)
+	if text := worstEpisode(v, ""); text != "" {
+		p.WriteByte('\n')
+		p.wrap("", 0, text)
+	}
 	p.summary(v)
 	p.withLog(v)
 	p.numbers(v)
+	p.episodes(v)
+	p.faults(v)
 	p.within(v)
 	p.convergence(v)
 	p.elements(v)
@@ -45,7 +52,7 @@ func Wrap(text string, o TextOptions) string {
 func Line(w io.Writer, name string, v *checker.Verdict, answer checker.Answer, o TextOptions) error {
 	p := newPrinter(o)
 	v = v.Decided()
-	_, err := fmt.Fprintf(w, "%s  %s: %s: %s\n", p.result(answer), clean(name), p.class(v.Verdict), clean(v.Reason))
+	_, err := fmt.Fprintf(w, "%s  %s: %s: %s\n", p.outcome(answer, v), clean(name), p.class(v.Verdict), clean(v.Reason))
 	return err
 }
 
@@ -84,6 +91,14 @@ func ClassWord(c checker.Class) string {
 	return string(c)
 }
 
+// outcome is like result, but a pass with a divergence is not green.
+func (p *printer) outcome(a checker.Answer, v *checker.Verdict) string {
+	if a == checker.Holds && v.Verdict == checker.ClassDivergent {
+		return p.paint(yellow, Result(a))
+	}
+	return p.result(a)
+}
+
 func (p *printer) result(a checker.Answer) string {
 	return p.paint(wordColor(Result(a)), Result(a))
 }
@@ -114,7 +129,7 @@ func (p *printer) headline(name string, v *checker.Verdict) {
 	line := newPrinter(p.TextOptions)
 	sentence := verdictSentence(v)
 	line.wrap("", 0, fmt.Sprintf("%s: %s %s %s.", result, clean(name), verb(sentence), sentence))
-	text := p.result(v.Answer()) + strings.TrimPrefix(line.String(), result)
+	text := p.outcome(v.Answer(), v) + strings.TrimPrefix(line.String(), result)
 	word := ClassWord(v.Verdict)
 	if before := " " + verb(word) + " "; strings.Contains(text, before+word) {
 		at := strings.Index(text, before+word) + len(before)
@@ -176,6 +191,9 @@ func Ending(v *checker.Verdict, o TextOptions) string {
 	if NothingPromised(v) {
 		reason = "nothing was promised"
 	}
+	if PassesDivergent(v) {
+		reason += ", but the history is DIVERGENT"
+	}
 	if answer != checker.Holds {
 		var names []string
 		for _, path := range Paths(v) {
@@ -191,7 +209,7 @@ func Ending(v *checker.Verdict, o TextOptions) string {
 	p := newPrinter(o)
 	result := Result(answer)
 	p.wrap(result+strings.Repeat(" ", max(2, len("report  ")-len(result))), len("report  "), reason)
-	return strings.TrimSuffix(p.result(answer)+strings.TrimPrefix(p.String(), result), "\n")
+	return strings.TrimSuffix(p.outcome(answer, v)+strings.TrimPrefix(p.String(), result), "\n")
 }
 
 // Excused reports whether a verdict to which a policy was applied passes only because the
@@ -278,16 +296,18 @@ func (p *printer) summary(v *checker.Verdict) {
 	p.item("strongest held", levelNames(v.StrongestHeld))
 	p.item("weakest broken", levelNames(v.WeakestBroken))
 	p.item("checked", fmt.Sprintf("%d operations, %d of them reads, %d of unknown outcome", v.Operations, v.Reads, v.Unknown))
+	if v.Tested != nil {
+		p.item("tested", Tested(v.Tested))
+	}
+	if len(v.Leaders) > 0 {
+		p.item("leaders", Leaders(v))
+	}
 	if v.Lost != nil {
 		p.item("lost writes", fmt.Sprintf("%d of %d acknowledged", v.Lost.Writes, v.Lost.Acknowledged))
 	}
 	p.item("model", v.Model)
 	if v.Engine != "" {
-		engine := string(v.Engine)
-		if v.ConfirmedBy != "" {
-			engine += ", violations confirmed by " + string(v.ConfirmedBy)
-		}
-		p.item("engine", engine)
+		p.item("engine", string(v.Engine)+prefixed(", ", Confirmed(v)))
 	}
 }
 
@@ -313,6 +333,15 @@ func levelNames(levels []checker.Level) string {
 type PathVerdict struct {
 	Name    string
 	Verdict *checker.Verdict
+}
+
+// PathName returns the name of a path, also if it is the only one. If its reads have no name in
+// common, it returns unnamed.
+func PathName(p PathVerdict, unnamed string) string {
+	if p.Name == "" && len(p.Verdict.ReadPaths) == 1 {
+		return p.Verdict.ReadPaths[0]
+	}
+	return cmp.Or(p.Name, unnamed)
 }
 
 // Paths returns the verdicts of the paths by name, or the whole verdict alone.

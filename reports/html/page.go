@@ -23,6 +23,11 @@ type pageView struct {
 	Word, Sentence  string
 	Promise         string
 	Advice          []string
+	Episodes        []episode
+	Leaders, Tested string
+	FaultRows       [][]string // the heads first
+	Confirmed       string
+	PassesDivergent bool
 	PromiseKept     string // holds, violated or undecided
 	Log             string // what the system's own log adds
 	Facts           []fact
@@ -74,6 +79,10 @@ func newPage(in Input, line *checker.Timeline, limit int) (*pageView, error) {
 		Advice: v.Advice, Faults: len(line.Faults), Timed: c.timed, Replay: replay(in.Info),
 		Pictureless: slices.ContainsFunc([]checker.Model{checker.ListAppend, checker.RWRegister, checker.Log, checker.MessageQueue},
 			func(m checker.Model) bool { return m.String() == v.Model }),
+	}
+	p.Episodes, p.Leaders, p.Confirmed, p.PassesDivergent = newEpisodes(v, c), reports.Leaders(v), reports.Confirmed(v), reports.PassesDivergent(v)
+	if v.Tested != nil {
+		p.Tested, p.FaultRows = reports.Tested(v.Tested), reports.FaultTable(v.Tested, maxListed).Rows()
 	}
 	p.Causes = byCause(p.Anomalies)
 	for _, a := range p.Anomalies {
@@ -257,7 +266,7 @@ func (p *pageView) tables(v *checker.Verdict) {
 	paths := pathsOf(v)
 	for _, x := range paths {
 		r := pathRow{
-			Name: cmp.Or(x.Name, "all reads"), Promise: string(x.Verdict.Promise), Held: held(x.Verdict),
+			Name: reports.PathName(x, "all reads"), Promise: string(x.Verdict.Promise), Held: held(x.Verdict),
 			Verdict: word(x.Verdict.Verdict), Class: string(x.Verdict.Verdict), Stale: fmt.Sprintf("%d/%d", x.Verdict.StaleReads, x.Verdict.Reads),
 		}
 		if x.Verdict.StaleReads > 0 {

@@ -80,7 +80,7 @@ func (p *picture) pack(anomalies []*anomaly) (string, error) {
 	header := map[string]any{
 		"timed": p.timed, "end": p.end, "total": len(h.Operations), "count": len(p.chosen),
 		"functions": h.Functions, "nodes": h.Nodes, "paths": h.Paths, "keys": keyTexts(h),
-		"values": p.texts, "faults": p.faults(), "anomalies": p.anomalies(anomalies),
+		"values": p.texts, "faults": p.faults(), "terms": p.terms(), "anomalies": p.anomalies(anomalies),
 		"leaders": leaders(p.texts), "pathOrder": pathOrder(p.in.Verdict), "broken": p.broken(),
 		"drawingHead": pages.head, "drawingTail": pages.tail, "drawings": pages.middles,
 	}

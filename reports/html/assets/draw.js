@@ -2,7 +2,7 @@
 // each node. What is narrower than a pixel is merged, the gravest on top, so that
 // a frame costs as much as the picture is wide and not as the run is long.
 
-const AXIS = 24, FAULTS = 20, GAP = 9;
+const AXIS = 24, FAULTS = 20, TERMS = 24, GAP = 9;
 // Room at the right for the marks of what ended with the run.
 const EDGE = 9;
 // Colours of leaders (Okabe and Ito), on a thin strip under each answer.
@@ -24,7 +24,7 @@ function layout(scene) {
   scene.gutter = scene.width < 560 ? 66 : 108;
   scene.breadth = scene.width - scene.gutter - EDGE;
   scene.rowHeight = single ? 34 : Math.max(6, Math.min(12, Math.floor(84 / Math.max(1, scene.lanes.keys.length))));
-  scene.top = AXIS + (scene.data.faults.length ? FAULTS : 0);
+  scene.top = AXIS + (scene.data.faults.length ? FAULTS : 0) + (scene.data.terms.length ? TERMS : 0);
   let y = scene.top + 4;
   const height = scene.rowHeight * scene.lanes.keys.length;
   scene.truthY = y;
@@ -57,6 +57,7 @@ function draw(scene) {
   for (const lane of scene.lanes.lanes) {
     lane.rows.forEach((row, n) => drawRow(scene, row, lane.y + n * scene.rowHeight));
   }
+  drawTerms(scene);
   for (const lane of scene.lanes.lanes) {
     lane.rows.forEach((row, n) => drawMarks(scene, row, lane.y + n * scene.rowHeight));
   }
@@ -91,6 +92,24 @@ function drawAxis(scene) {
     ctx.fillStyle = colors.soft;
     if (x + 4 + ctx.measureText(text).width <= scene.width) ctx.fillText(text, x + 4, AXIS / 2);
   }
+}
+
+// drawTerms draws who led when, a line at each election, and for how long a deposed
+// leader still claimed to lead.
+function drawTerms(scene) {
+  const { ctx, data, colors } = scene, y = scene.top - TERMS;
+  ctx.font = '11px ' + colors.sans;
+  ctx.textAlign = 'left';
+  data.terms.forEach((t, n) => {
+    const from = scene.x(t.from), to = scene.x(t.to), at = Math.max(from, scene.gutter) + 5;
+    ctx.fillStyle = colors.fault;
+    ctx.fillRect(from, y, to - from, 16);
+    ctx.fillStyle = colors.lag;
+    if (t.resigned > t.to) ctx.fillRect(to, y + 16, scene.x(t.resigned) - to, 4);
+    ctx.fillStyle = colors.ink;
+    if (at + ctx.measureText(t.text).width < to) ctx.fillText(t.text, at, y + 9);
+    for (let dash = y; n > 0 && dash < scene.height; dash += 7) ctx.fillRect(from, dash, 1, 4);
+  });
 }
 
 // drawFaults shades when some fault was active, once however many there were, and
@@ -297,6 +316,7 @@ function drawNames(scene) {
   const half = scene.rowHeight * scene.lanes.keys.length / 2;
   name(scene.gutter < 90 ? 'truth' : 'true order', scene.truthY + half, '600');
   for (const lane of scene.lanes.lanes) name(lane.name, lane.y + half, '400');
+  if (data.terms.length) name('leader', scene.top - TERMS + 9, '400');
   if (data.faults.length) {
     ctx.font = '11px ' + colors.sans;
     ctx.fillStyle = colors.soft;

@@ -22,6 +22,8 @@ async function start() {
   };
   // Where all reads share one path, the verdict does not name it.
   if (data.pathOrder.length > 1) scene.filter.path = data.paths.indexOf(data.pathOrder[0]);
+  const worst = document.querySelector('.episode .when');
+  if (data.pathOrder.length > 1 && worst) scene.filter.path = Number(worst.dataset.path);
   fillFilters(scene);
   legend(scene);
 
@@ -62,6 +64,15 @@ async function start() {
       view.show(a.from - margin, a.to + margin);
       byID('picture').scrollIntoView({ block: 'start' });
       canvas.focus({ preventScroll: true });
+    });
+  }
+  for (const button of document.querySelectorAll('button.when')) {
+    button.hidden = false;
+    button.addEventListener('click', () => {
+      scene.selected = null;
+      pick({ path: data.pathOrder.length > 1 ? Number(button.dataset.path) : -1, key: -1, node: -1, client: -1 });
+      view.show(Number(button.dataset.from), Number(button.dataset.to));
+      byID('picture').scrollIntoView({ block: 'start' });
     });
   }
   for (const button of document.querySelectorAll('button.porcupine')) {
