@@ -122,8 +122,9 @@ func (j *judgement) contradictoryReads() (reads []int32) {
 type period struct {
 	Episode
 	from, to, lag int64
+	outdated      int32  // the position from which the node was behind
 	reign         *reign // that it had lost
-	fault         *fault // as in Episode
+	fault         *fault // as in Episode, if it lasted for some time
 	former        bool   // it named a former leader
 }
 
@@ -133,7 +134,7 @@ func (c *check) setEpisodes(v *Verdict, stale []staleRead, contradictory []int32
 		periods := c.periods(wrongReads(c.h, stale, contradictory))
 		v.MoreEpisodes = max(0, len(periods)-maxEpisodes)
 		for _, p := range periods[:len(periods)-v.MoreEpisodes] {
-			v.Episodes = append(v.Episodes, p.explained())
+			v.Episodes = append(v.Episodes, p.explained(c.faults))
 		}
 	})
 	if failed != "" {
@@ -144,8 +145,8 @@ func (c *check) setEpisodes(v *Verdict, stale []staleRead, contradictory []int32
 // periods groups reads, and returns the worst group first.
 func (c *check) periods(reads []wrongRead) []*period {
 	type source struct {
-		node, path int16
-		deposed    bool
+		node, path    int16
+		deposed, calm bool
 	}
 	h, reigns, hits := c.h, findReigns(c.h, c.faults), byTarget(c.faults)
 	leadership := c.options.Model == Leadership
@@ -159,17 +160,17 @@ func (c *check) periods(reads []wrongRead) []*period {
 		if len(reigns) > 0 && !asBroker {
 			lost = reigns.deposed(h, read, missed)
 		}
-		meanwhile := func(f *fault) bool { return f.overlaps(outdated, read.Completed) }
+		meanwhile := func(f *fault) bool { return f.overlaps(outdated, read.Completed) && f.lasts() }
 		cause := gravest(hits[node], meanwhile)
 		if cause == nil {
 			cause = gravest(c.faults, meanwhile)
 		}
-		from := source{read.Node, read.Path, lost != nil}
+		from := source{read.Node, read.Path, lost != nil, lost == nil && cause == nil}
 		p := open[from]
 		if p == nil || !p.continuedBy(min(missed.Return, read.Call), outdated, lost, cause) {
 			p = &period{
 				Episode: Episode{Node: node, Path: path, FirstEvent: int(read.Completed)},
-				from:    read.Return, to: read.Return, lag: -1, reign: lost, fault: cause,
+				from:    read.Return, to: read.Return, lag: -1, outdated: outdated, reign: lost, fault: cause,
 			}
 			open[from], periods = p, append(periods, p)
 		}

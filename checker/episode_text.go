@@ -10,11 +10,16 @@ import (
 )
 
 // explained returns the episode with its fault, its successor and its text.
-func (p *period) explained() Episode {
+func (p *period) explained(faults []fault) Episode {
 	var story []string
 	f, who := p.fault, cmp.Or(p.Node, "the system")
 	if p.reign != nil {
 		f = cmp.Or(p.reign.fault, f)
+	}
+	if f == nil { // such as a lost message
+		f = gravest(faults, func(f *fault) bool {
+			return slices.Contains(f.Targets, p.Node) && f.overlaps(p.outdated, int32(p.LastEvent))
+		})
 	}
 	if f != nil {
 		p.Fault = f.public()
@@ -88,7 +93,7 @@ func momentText(ns int64, position int32) string {
 	case ns == histories.UnknownTime:
 		return fmt.Sprintf("event %d", position)
 	case ns < 1e8:
-		return seconds(ns)
+		return milliseconds(ns)
 	}
 	return fmt.Sprintf("%.1f s", float64(ns)/1e9)
 }

@@ -63,6 +63,9 @@ func (f *fault) verb() string {
 // overlaps reports whether the fault was in force at some time between two positions.
 func (f *fault) overlaps(from, to int32) bool { return f.Start < to && f.Stop > from }
 
+// lasts reports whether the fault took time, unlike the loss of one message.
+func (f *fault) lasts() bool { return f.From == histories.UnknownTime || f.To-f.From >= 1e6 }
+
 // gravest returns the first fault that fits, preferably one that takes its targets out of the
 // cluster, or nil.
 func gravest(faults []fault, fits func(*fault) bool) (found *fault) {

@@ -17,7 +17,7 @@ import (
 
 // SARIF writes SARIF 2.1.0 (OASIS), which code scanning reads: each anomaly is a
 // result at the line of the history with the last operation of its proof. What
-// violates a request is an error, what is only worth knowing a note, what the policy
+// violates a request is an error, any other divergence a warning, the rest a note, what the policy
 // allows is suppressed with its reason, and what is undecided is an open result.
 // version is stalemate's.
 func SARIF(w io.Writer, all []Judged, version string) error {
@@ -54,6 +54,7 @@ const projectURI = "https://github.com/stalemate-io/stalemate"
 const (
 	ruleRequest   = "broken-request"
 	ruleUndecided = "undecided"
+	ruleEpisode   = "episode"
 )
 
 // The objects of the format that we write (SARIF 2.1.0, section 3).
@@ -140,6 +141,7 @@ func sarifRules() []sarifRule {
 	}
 	rule(ruleRequest, "A requirement was not met.")
 	rule(ruleUndecided, "The history does not show whether a requirement was met.")
+	rule(ruleEpisode, "A node served stale or contradictory reads for some time.")
 	return out
 }
 
@@ -154,7 +156,9 @@ func (s *sarifMaker) add(j *Judged) {
 		s.notify("error", j.Name+": "+j.Err.Error())
 		return
 	}
-	paths := Paths(j.Ruling.Applied(j.Verdict))
+	v := j.Ruling.Applied(j.Verdict)
+	s.episode(j, v)
+	paths := Paths(v)
 	if j.Verdict.WithLog != nil && differs(j.Verdict) {
 		paths = append(paths, Paths(j.Verdict.WithLog.Judgement)...)
 	}
@@ -171,6 +175,23 @@ func (s *sarifMaker) add(j *Judged) {
 	for i := range j.Ruling.Findings {
 		s.finding(j, &j.Ruling.Findings[i])
 	}
+}
+
+// episode adds the worst episode as a note: the anomalies decide what is an error.
+func (s *sarifMaker) episode(j *Judged, v *checker.Verdict) {
+	all := Episodes(v)
+	if len(all) == 0 {
+		return
+	}
+	text := all[0].Text
+	if confirmed := Confirmed(v); confirmed != "" {
+		text += " Linearizability: " + confirmed + "."
+	}
+	r := sarifResult{Level: "note", Message: sarifText{clean(text)}}
+	if at := j.location(all[0].FirstEvent); at != nil {
+		r.Locations = []sarifLocation{*at}
+	}
+	s.result(ruleEpisode, r, j.System, all[0].Path, ruleEpisode)
 }
 
 // notify adds a notification about the judging itself.
@@ -192,6 +213,8 @@ func (s *sarifMaker) anomaly(j *Judged, path string, a *checker.Anomaly) {
 		r.Level = "error"
 	} else if excuse := j.Ruling.Excuses(path, a.Kind); excuse != "" {
 		r.Suppressions = []sarifSuppression{{"external", clean(excuse)}}
+	} else if a.Kind.Divergent() {
+		r.Level = "warning"
 	}
 	var logical []sarifLogical
 	for _, l := range []sarifLogical{{path, "read path"}, {a.Key, "key"}, {a.Node, "node"}} {
