@@ -1,7 +1,6 @@
 package checker
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 
@@ -104,33 +103,4 @@ func settled(h *histories.History) bool {
 	return !slices.ContainsFunc(h.Faults, func(e histories.Event) bool {
 		return e.F == "final-reads" && slices.Contains(e.Extra, histories.Field{Name: "settled", Value: histories.Bool(false)})
 	})
-}
-
-// addLostCommits adds the registers of which every node returned an old value after the
-// system had settled. The newer value is lost, which no isolation level allows.
-func (c *check) addLostCommits(x *explainer, v *Verdict) {
-	last, missed := lastReads(c.h), map[[2]int32]int32{}
-	for _, s := range c.neverSettled(c.sights) {
-		if s.Behind > 0 {
-			missed[[2]int32{s.Key, s.Op}] = s.Missed
-		}
-	}
-	for _, key := range sortedKeys(last) {
-		if slices.ContainsFunc(last[key], func(i int32) bool { _, old := missed[[2]int32{key, i}]; return !old }) {
-			continue
-		}
-		for l := range v.Levels {
-			if l != None {
-				v.Levels[l] = Violated
-			}
-		}
-		if v.AnomalyCounts[KindLostCommit]++; v.AnomalyCounts[KindLostCommit] <= maxAnomalies {
-			read, name := last[key][0], short(c.h.Data.Unpack(c.h.Data.StepKeys()[key]))
-			write := missed[[2]int32{key, read}]
-			v.Anomalies = append(v.Anomalies, Anomaly{
-				Kind: KindLostCommit, Key: name, Witness: x.witness(write, read),
-				Text: fmt.Sprintf("%s, and after the system had settled every node returned an older value of %s: %s", x.text(write), name, x.text(read)),
-			})
-		}
-	}
 }

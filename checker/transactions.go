@@ -243,8 +243,12 @@ func (c *check) judgeTransactions(ctx context.Context, promise Level) (*Verdict,
 			contradictory = append(contradictory, s.Op)
 		}
 	}
-	if c.spec.model == modelRWRegister && !c.partial && v.Levels[OrderedLag] == Violated && !c.allows(KindLostCommit) {
+	switch {
+	case c.partial || c.allows(KindLostCommit) || v.Levels[Linearizable] == Holds:
+	case c.spec.model == modelRWRegister:
 		c.addLostCommits(x, v)
+	case v.Unknown > 0:
+		c.addLostAppends(x, v)
 	}
 	if v.AnomalyCounts[KindStuck] > 0 && v.Levels[promise] == Holds {
 		v.Warnings = append(v.Warnings, "a final read missed a write; that counts as lost only if every node returned the key at the end, and none had the write")

@@ -19,7 +19,8 @@ func TestAComparisonIsHeldAgainstAPolicy(t *testing.T) {
 		{"a policy of the working directory can be left aside", lag, []string{"--policy", "none"}, exitHolds, "diverge"},
 		{"what is asked and held", "require: {kraft: {quorum: linearizable}}\n", nil, exitHolds, "none violated of 1"},
 		{"a budget of staleness counts", "require: {kraft: {broker: {max-staleness: 1ms}}}\n", nil, exitViolated, "staleness at most 1ms"},
-		{"what is allowed is no violation", lag + allowed("regress", "stuck", "stale"), nil, exitHolds, "1 allowed of 1"},
+		{"what is allowed is no violation", lag + allowed("regress", "stuck", "fork"), nil, exitHolds, "1 allowed of 1"},
+		{"it hides no other kind", lag + allowed("regress", "stuck"), nil, exitViolated, "not fork"},
 		{"a kind that is not allowed still is one", lag + allowed("regress"), nil, exitViolated, "1 violated of 1"},
 		{"a policy is read before anything runs", "nonsense: 1\n", nil, exitUsage, "stalemate.yaml:2"},
 	} {

@@ -1,0 +1,220 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/stalemate-io/stalemate/checker"
+)
+
+// deeds returns the EDN of operations of one process. Semicolons separate them, and each is
+// "f|request|answer". more are further fields.
+func deeds(process, outcome, more, operations string) string {
+	var b strings.Builder
+	for op := range strings.SplitSeq(operations, ";") {
+		parts := strings.Split(op, "|")
+		const event = "{:process %s :type :%s :f :%s :value %s %s}\n"
+		fmt.Fprintf(&b, event, process, "invoke", parts[0], parts[1], more)
+		if outcome == "ok" {
+			parts[1] = parts[len(parts)-1]
+		}
+		fmt.Fprintf(&b, event, process, outcome, parts[0], parts[1], more)
+	}
+	return b.String()
+}
+
+const finalReadsEvent = "{:process :nemesis :type :info :f :final-reads}\n"
+
+// checkBuilt checks a history with the built program, under a policy unless that is empty.
+// The headline must agree with the exit code.
+func checkBuilt(t *testing.T, history, policy string, flags ...string) (out string, code int) {
+	t.Helper()
+	c := program(t, append([]string{"check", "-"}, flags...)...)
+	c.Stdin = strings.NewReader(history)
+	if policy != "" {
+		if err := os.WriteFile(filepath.Join(c.Dir, "stalemate.yaml"), []byte("version: 1\n"+policy), 0o666); err != nil {
+			t.Fatal(err)
+		}
+	}
+	out, said, code := outcome(t, c)
+	headlineAgrees(t, out, code)
+	return out + said, code
+}
+
+func headlineAgrees(t *testing.T, out string, code int) {
+	t.Helper()
+	headline, _, _ := strings.Cut(out, "\n\n")
+	headline = strings.Join(strings.Fields(headline), " ")
+	result, _, _ := strings.Cut(headline, ":")
+	never := map[int][]string{
+		exitHolds:     {"and breaks", "is undecided"},
+		exitViolated:  {"and keeps", "is linearizable", "is undecided and", "only anomalies"},
+		exitUndecided: {"and keeps", "and breaks", "only anomalies"},
+	}[code]
+	if result != map[int]string{exitHolds: "PASS", exitViolated: "FAIL", exitUndecided: "UNDECIDED"}[code] ||
+		slices.ContainsFunc(never, func(s string) bool { return strings.Contains(headline, s) }) {
+		t.Errorf("exit code %d with the headline %q", code, headline)
+	}
+}
+
+// modelTerms are the operations from which the contract of a model is tested.
+type modelTerms struct {
+	write      string
+	fresh, old string // results that show the write, and that miss it
+	initial    string // the state after the write
+	// changed is the write with an answer that names another value, and a result that fits only
+	// that answer.
+	changed string
+	// mistyped is a result of the wrong type; empty if results may have any type.
+	mistyped string
+	// weak is the weakest level that a lost write breaks, if that is not ordered lag.
+	weak checker.Level
+}
+
+func termsOfModels() map[checker.Model]modelTerms {
+	register := modelTerms{write: "write|1;write|2", fresh: "read|nil|2", old: "read|nil|1", initial: "2", changed: "write|1|3;read|nil|3"}
+	queue := modelTerms{write: "enqueue|1", fresh: "dequeue|nil|1", old: "dequeue|nil", initial: "[1]", changed: "enqueue|1|3;dequeue|nil|3"}
+	registers := modelTerms{
+		write: "txn|[[:w 0 1] [:w 1 1]]", fresh: "txn|[[:r 0 nil]]|[[:r 0 1]]", old: "txn|[[:r 0 nil]]|[[:r 0 1]];txn|[[:r 1 nil]]", initial: "{0 1, 1 1}",
+		changed: "txn|[[:w 0 1]]|[[:w 0 3]];txn|[[:r 0 nil]]|[[:r 0 3]]", mistyped: "txn|[[:r 0 nil]]|1", weak: checker.Linearizable,
+	}
+	cas, priority, messages, rw := register, queue, queue, registers
+	cas.mistyped, priority.mistyped, messages.mistyped = "cas|[2 3]|0", `dequeue|nil|"1"`, "drain|nil|1"
+	messages.weak, rw.weak = checker.AtLeastOnce, checker.ReadUncommitted
+	return map[checker.Model]modelTerms{
+		checker.Register: register, checker.Leadership: register, checker.CASRegister: cas, checker.VersionedRegister: cas, checker.KeyValue: cas,
+		checker.Queue: queue, checker.UnorderedQueue: queue, checker.Stack: queue, checker.AckQueue: queue,
+		checker.PriorityQueue: priority, checker.MessageQueue: messages, checker.Registers: registers, checker.RWRegister: rw,
+		checker.Mutex: {write: "acquire|nil", fresh: "release|nil;acquire|nil", old: "acquire|nil", initial: "true", changed: "acquire|1|2;acquire|1"},
+		checker.FencedLock: {
+			write: "acquire|nil|5", fresh: "release|5;acquire|nil|6", old: "acquire|nil|4", initial: "5",
+			changed: "acquire|nil|5;release|4|5", mistyped: `acquire|nil|"6"`,
+		},
+		checker.Counter: {write: "add|1", fresh: "read|nil|1", old: "read|nil|0", initial: "1", changed: "add|1|3;read|nil|3", mistyped: `read|nil|"1"`},
+		checker.Set:     {write: "add|1", fresh: "read|nil|[1]", old: "read|nil|[]", initial: "[1]", changed: "add|1|3;read|nil|[3]", mistyped: "read|nil|1"},
+		checker.Bank: {
+			write: "read|nil|{0 5, 1 5};transfer|{:from 0 :to 1 :amount 1}", fresh: "read|nil|{0 4, 1 6}", old: "read|nil|{0 5, 1 5}", initial: "{0 4, 1 6}",
+			changed: "read|nil|{0 5, 1 5};transfer|{:from 0 :to 1 :amount 1}|{:from 0 :to 1 :amount 3};read|nil|{0 2, 1 8}", mistyped: "read|nil|10",
+		},
+		checker.ListAppend: {
+			write: "txn|[[:append 0 1] [:append 1 1]]", fresh: "txn|[[:r 0 nil]]|[[:r 0 [1]]]", old: "txn|[[:r 0 nil]]|[[:r 0 [1]]];txn|[[:r 1 nil]]", initial: "[1]",
+			changed: "txn|[[:append 0 1]]|[[:append 0 3]];txn|[[:r 0 nil]]|[[:r 0 [3]]]", mistyped: "txn|[[:r 0 nil]]|[[:r 0 1]]", weak: checker.ReadUncommitted,
+		},
+		checker.Log: {
+			write: "send|[[:send 0 1] [:send 0 2]]|[[:send 0 [0 1]] [:send 0 [1 2]]]", fresh: "poll|[[:poll]]|[[:poll {0 [[0 1] [1 2]]}]]",
+			old: "poll|[[:poll]]|[[:poll {0 [[1 2]]}]]", initial: "[1 2]", mistyped: "poll|[[:poll]]|[[:poll 1]]", weak: checker.AtLeastOnce,
+			changed: "send|[[:send 0 1]]|[[:send 0 [0 3]]];poll|[[:poll]]|[[:poll {0 [[0 3]]}]]",
+		},
+	}
+}
+
+func TestEveryModelKeepsTheContract(t *testing.T) {
+	for _, m := range checker.Models() {
+		t.Run(m.String(), func(t *testing.T) {
+			x, ok := termsOfModels()[m]
+			if !ok {
+				t.Fatal("add the model to termsOfModels")
+			}
+			expect := func(rule, history, policy, flag string, codes ...int) {
+				t.Helper()
+				out, code := checkBuilt(t, history, policy, "--model", m.String(), cmp.Or(flag, "--format=edn"))
+				if !slices.Contains(codes, code) {
+					t.Errorf("%s: exit code %d, want one of %v, for\n%s%s", rule, code, codes, history, out)
+				}
+			}
+			write, fresh, old := deeds("0", "ok", "", x.write), deeds("1", "ok", "", x.fresh), deeds("1", "ok", "", x.old)
+			weak, strong := "--require="+string(cmp.Or(x.weak, checker.OrderedLag)), checker.Linearizable
+			if m.Ask(strong) != nil {
+				strong = checker.ExactlyOnce
+			}
+			expect("an honest history passes", write+finalReadsEvent+fresh, "", "", exitHolds)
+			expect("a missed write fails", write+old, "", "", exitViolated)
+			for _, flag := range []string{"", weak, "--require=none"} {
+				expect("writes alone test nothing", write, "", flag, exitFailed)
+				expect("nor do reads without results", write+deeds("1", "fail", "", x.fresh)+deeds("2", "info", "", x.fresh), "", flag, exitFailed)
+			}
+			expect("final reads count", write+finalReadsEvent+old, "", weak, exitViolated)
+			expect("a key is its own object", deeds("0", "ok", ":key :a", x.write)+deeds("1", "ok", ":key :b", x.fresh), "", "", exitViolated, exitUsage, exitFailed)
+			expect("one key changes nothing", deeds("0", "ok", ":key :a", x.write)+deeds("1", "ok", ":key :a", x.fresh), "", "", exitHolds)
+			expect("versions count", deeds("0", "ok", ":version 5", x.write)+deeds("1", "ok", ":version 3", x.fresh), "", "", exitViolated, exitUsage)
+			expect("the initial value is there", fresh, "", "--initial="+x.initial, exitHolds, exitUsage)
+			expect("and cannot be missed", old, "", "--initial="+x.initial, exitViolated, exitUsage)
+			for _, name := range []string{":final", ":nemesis"} {
+				expect("a named process is refused", write+fresh+deeds(name, "ok", "", x.old), "", "", exitUsage)
+			}
+			if x.mistyped != "" {
+				expect("a wrong type is bad input", write+fresh+deeds("1", "ok", "", x.mistyped), "", "", exitUsage)
+			}
+			expect("an answer does not change the request", deeds("0", "ok", "", x.changed), "", "", exitViolated, exitUsage)
+			onPath := deeds("0", "ok", `:path "p"`, x.write) + deeds("1", "ok", `:path "p"`, x.old)
+			expect("a policy may ask more of the only path", onPath, fmt.Sprintf("require: {'*': {p: %s, '*': none}}", strong), "", exitViolated)
+			expect("or less", onPath, "require: {'*': {p: none}}", "", exitHolds)
+		})
+	}
+}
+
+func TestExitCodesOfRecordedCases(t *testing.T) {
+	const folder = "testdata/exit-codes"
+	cases, err := os.ReadFile(filepath.Join(folder, "cases.tsv"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, line := range strings.Split(strings.TrimSpace(string(cases)), "\n")[1:] {
+		row := strings.Split(line, "\t")
+		t.Run(row[0], func(t *testing.T) {
+			c := program(t, append([]string{"check", row[0]}, strings.Fields(row[1])...)...)
+			c.Dir = folder
+			out, said, code := outcome(t, c)
+			if strconv.Itoa(code) != row[2] {
+				t.Errorf("exit code %d, want %s:\n%s%s", code, row[2], out, said)
+			}
+			headlineAgrees(t, out, code)
+		})
+	}
+}
+
+func TestWhatFinalReadsShow(t *testing.T) {
+	ok := func(process, operations string) string { return deeds(process, "ok", "", operations) }
+	halves := deeds("0", "info", "", "txn|[[:append 0 1] [:append 1 1]]")
+	first, second := ok("1", "txn|[[:r 0 nil]]|[[:r 0 [1]]]"), ok("2", "txn|[[:r 1 nil]]")
+	for _, c := range []struct {
+		rule, history, level string
+		code                 int
+	}{
+		{"a counter may lag before them", ok("0", "add|1") + ok("1", "read|nil|0") + finalReadsEvent + ok("1", "read|nil|1"), "ordered-lag", exitHolds},
+		{"a set too", ok("0", "add|1") + ok("1", "read|nil|[]") + finalReadsEvent + ok("1", "read|nil|[1]"), "ordered-lag", exitHolds},
+		{"without them a missing element may be late", ok("0", "add|1") + ok("1", "read|nil|[]"), "ordered-lag", exitUndecided},
+		{"an unknown add that was read must stay", deeds("0", "info", "", "add|1") + ok("1", "read|nil|1") + finalReadsEvent + ok("2", "read|nil|0"), "ordered-lag", exitViolated},
+		{"so must all of such a transaction", halves + first + finalReadsEvent + first + second, "serializable", exitViolated},
+		{"but it may commit between them", halves + finalReadsEvent + second + first, "serializable", exitHolds},
+	} {
+		if out, code := checkBuilt(t, c.history, "", "--require", c.level); code != c.code {
+			t.Errorf("%s: exit code %d, want %d:\n%s", c.rule, code, c.code, out)
+		}
+	}
+}
+
+func TestTheHeadlineFollowsTheLog(t *testing.T) {
+	log := filepath.Join(t.TempDir(), "log.jsonl")
+	if err := os.WriteFile(log, []byte(`{"order":1,"key":"k","value":1}`+"\n"+`{"end":true,"writes":1,"complete":true}`+"\n"), 0o666); err != nil {
+		t.Fatal(err)
+	}
+	const key = `:key "k"`
+	for _, history := range []string{
+		deeds("0", "ok", key, "write|2;write|1;read|nil|1"),
+		deeds("0", "fail", key, "write|1") + deeds("0", "ok", key, "read|nil"),
+		deeds("0", "ok", key, "write|1") + deeds("1", "info", key, "write|2") + deeds("0", "ok", key, "read|nil|2"),
+	} {
+		for _, policy := range []string{"", "require: {'*': {'*': ordered-lag}}"} {
+			if out, code := checkBuilt(t, history, policy, "--log", log); code != exitViolated {
+				t.Errorf("exit code %d:\n%s", code, out)
+			}
+		}
+	}
+}
