@@ -58,7 +58,7 @@ func (v *Verdict) Decided() *Verdict {
 	d.Kept = v.Answer()
 	lost := v.Lost != nil && v.Lost.Writes > 0
 	switch {
-	case w == nil, v.Kept == Violated && (lost || v.breaksLevel()):
+	case w == nil, v.Kept == Violated && (lost && v.Verdict == ClassDivergent || v.breaksLevel()):
 	case d.Kept == Violated && len(w.Anomalies) > 0:
 		d.Verdict, d.Paths, d.Levels = ClassDivergent, nil, map[Level]Answer{v.Promise: Violated}
 		if d.Reason = "the system's own log contradicts what clients were told"; lost {

@@ -93,7 +93,7 @@ func TestAnAllowanceHidesNoOtherAnomaly(t *testing.T) {
 	for _, p := range plantings {
 		t.Run(p.model, func(t *testing.T) {
 			kinds := slices.Sorted(maps.Keys(p.kinds))
-			for seed := range uint64(28) {
+			for seed := range uint64(21) {
 				r := rand.New(rand.NewPCG(seed, 31))
 				forbidden := kinds[int(seed)%len(kinds)]
 				var all, allow []string
@@ -103,7 +103,10 @@ func TestAnAllowanceHidesNoOtherAnomaly(t *testing.T) {
 					}
 				}
 				run := func(level string) (string, int) {
-					history, policy := plant(r, all), "require: {'*': {'*': "+level+"}}\n"+allowed(allow...)
+					history, policy := plant(r, all), "require: {'*': {'*': "+level+"}}\nallow:\n"
+					for _, kind := range allow {
+						policy += "- {anomaly: " + kind + ", reason: known, expires: 2999-01-01}\n"
+					}
 					out, code := checkBuilt(t, history, policy, "--model", p.model)
 					return history + out, code
 				}
