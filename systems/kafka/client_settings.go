@@ -26,7 +26,7 @@ var (
 	escapes = regexp.MustCompile(`\\u((?i)d[89ab][0-9a-f]{2})\\u((?i)d[c-f][0-9a-f]{2})|\\.`)
 	// ownLine matches what can only be meant as the beginning of a line.
 	ownLine   = regexp.MustCompile(`^(security\.protocol|sasl\.[a-z.]+|ssl\.[a-z.]+)\s*[=:]`)
-	firstWord = regexp.MustCompile(`^[\w.-]*`)
+	firstWord = regexp.MustCompile(`^["']?[\w.-]*`)
 )
 
 // shown returns the first word of a text.

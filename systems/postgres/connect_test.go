@@ -60,7 +60,7 @@ func TestForeignServersWithTLSAndUsers(t *testing.T) {
 	write("server.key", string(key), 0o600) // PostgreSQL refuses keys that others may read
 	write("pg_hba.conf", "local all all trust\nhostssl all all 127.0.0.1/32 scram-sha-256 clientcert=verify-ca\n", 0o600)
 	server := in.command(dir, "postgres", "-D", data, "-p", accesstest.Port(at), "-c", "listen_addresses=127.0.0.1", "-c", "unix_socket_directories="+dir,
-		"-c", "ssl=on", "-c", "ssl_cert_file="+c.Server, "-c", "ssl_key_file=server.key", "-c", "ssl_ca_file="+c.CA, "-c", "dynamic_shared_memory_type=mmap")
+		"-c", "password_encryption=scram-sha-256", "-c", "ssl=on", "-c", "ssl_cert_file="+c.Server, "-c", "ssl_key_file=server.key", "-c", "ssl_ca_file="+c.CA, "-c", "dynamic_shared_memory_type=mmap")
 	accesstest.Start(t, at, local.Command{Path: server.Path, Args: server.Args, Env: server.Env, NotRoot: true, Dir: data})
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()

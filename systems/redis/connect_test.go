@@ -64,7 +64,7 @@ func TestForeignServersBehindSentinels(t *testing.T) {
 		accesstest.Start(t, address, local.Command{Path: program.Path, Env: program.Env(), Dir: t.TempDir(), Args: append(args, "--port", accesstest.Port(address), "--bind", "127.0.0.1")})
 	}
 	start(at[0], "--save", "", "--requirepass", "secret", "--masterauth", "secret")
-	start(at[1], "--save", "", "--requirepass", "secret", "--masterauth", "secret", "--replicaof", "127.0.0.1 "+accesstest.Port(at[0]))
+	start(at[1], "--save", "", "--requirepass", "secret", "--masterauth", "secret", "--replicaof", "127.0.0.1", accesstest.Port(at[0]))
 	start(at[2], accesstest.File(t, "sentinel monitor any 127.0.0.1 "+accesstest.Port(at[0])+` 1
 sentinel auth-pass any secret
 sentinel down-after-milliseconds any 1000
