@@ -98,7 +98,7 @@ func TestSARIFOfHostileLogs(t *testing.T) {
 	}
 	seen := map[string]bool{}
 	levels := map[string]string{}
-	for _, r := range run.Results {
+	for _, r := range slices.Concat(run.Results, run.Properties.Allowed) {
 		levels[r.Rule] = r.Level
 		if (len(r.Suppressions) > 0) != (r.Rule == "fork") || (r.Kind == "open") != (r.Rule == "differ") {
 			t.Errorf("%s is suppressed %v and of kind %q", r.Rule, r.Suppressions, r.Kind)

@@ -11,7 +11,7 @@ import (
 
 // ForensicsSARIF writes what Kafka's logs show as SARIF 2.1.0: each finding is a
 // result at the last of the lines that show it, with all of them as related
-// locations. Divergences are errors, or suppressed if they are allowed; answers that
+// locations. Divergences are errors, or set aside if they are allowed; answers that
 // differ in no known order are open results; what is no fault is a note.
 func ForensicsSARIF(w io.Writer, j *JudgedLogs, version string) error {
 	s := newSARIF(forensicsRules(), version)
@@ -32,12 +32,12 @@ func ForensicsSARIF(w io.Writer, j *JudgedLogs, version string) error {
 }
 
 func forensicsRules() []sarifRule {
-	const about = projectURI + "/blob/main/docs/forensics.md#what-it-says"
+	const page = "forensics.md#what-it-says"
 	var out []sarifRule
 	for _, k := range forensics.Kinds() {
-		out = append(out, sarifRule{string(k), sarifText{logKindWords[k]}, about})
+		out = append(out, newSARIFRule(string(k), logKindWords[k], "The related locations are the lines of the logs that show it.", page))
 	}
-	return append(out, sarifRule{ruleUndecided, sarifText{"The logs do not show whether nodes disagreed."}, about})
+	return append(out, newSARIFRule(ruleUndecided, "The logs do not show whether nodes disagreed.", "Check the logs of all nodes together.", page))
 }
 
 func (s *sarifMaker) forensic(j *JudgedLogs, f forensics.Finding) {

@@ -8,6 +8,7 @@ import (
 	"io"
 	"net/url"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -18,7 +19,7 @@ import (
 // SARIF writes SARIF 2.1.0 (OASIS), which code scanning reads: each anomaly is a
 // result at the line of the history with the last operation of its proof. What
 // violates a request is an error, any other divergence a warning, the rest a note, what the policy
-// allows is suppressed with its reason, and what is undecided is an open result.
+// allows is set aside with its reason, and what is undecided is an open result.
 // version is stalemate's.
 func SARIF(w io.Writer, all []Judged, version string) error {
 	s := newSARIF(sarifRules(), version)
@@ -68,6 +69,10 @@ type (
 		Tool        sarifTool         `json:"tool"`
 		Invocations []sarifInvocation `json:"invocations"`
 		Results     []sarifResult     `json:"results"`
+		// Suppressed results are not among the others, since GitHub would make alerts of them.
+		Properties struct {
+			Allowed []sarifResult `json:"allowed"`
+		} `json:"properties,omitzero"`
 	}
 	sarifTool struct {
 		Driver sarifDriver `json:"driver"`
@@ -81,7 +86,9 @@ type (
 	sarifRule struct {
 		ID    string    `json:"id"`
 		Short sarifText `json:"shortDescription"`
-		Help  string    `json:"helpUri"`
+		Full  sarifText `json:"fullDescription"`
+		Help  sarifText `json:"help"`
+		URI   string    `json:"helpUri"`
 	}
 	sarifText struct {
 		Text string `json:"text"`
@@ -131,18 +138,22 @@ type (
 	}
 )
 
+// newSARIFRule returns a rule with all the texts that GitHub requires. page is one of the docs.
+func newSARIFRule(id, about, help, page string) sarifRule {
+	return sarifRule{id, sarifText{about}, sarifText{about}, sarifText{help}, projectURI + "/blob/main/docs/" + page}
+}
+
 func sarifRules() []sarifRule {
+	const page = "verdict.md#anomalies"
 	var out []sarifRule
-	rule := func(id, about string) {
-		out = append(out, sarifRule{id, sarifText{about}, projectURI + "/blob/main/docs/verdict.md#anomalies"})
-	}
 	for _, kind := range checker.Kinds() {
-		rule(string(kind), kind.Text())
+		out = append(out, newSARIFRule(string(kind), kind.Text(),
+			"The related locations are the operations that prove it. stalemate check --verbose explains them, and stalemate.yaml can allow known anomalies.", page))
 	}
-	rule(ruleRequest, "A requirement was not met.")
-	rule(ruleUndecided, "The history does not show whether a requirement was met.")
-	rule(ruleEpisode, "A node served stale or contradictory reads for some time.")
-	return out
+	return append(out,
+		newSARIFRule(ruleRequest, "A requirement was not met.", "The message names the requirement, where it is set, and what was found instead.", page),
+		newSARIFRule(ruleUndecided, "The history does not show whether a requirement was met.", "The message says what is missing. This is no pass.", page),
+		newSARIFRule(ruleEpisode, "A node served stale or contradictory reads for some time.", "The message says which node and when. The run's report.html draws it.", page))
 }
 
 type sarifMaker struct {
@@ -263,11 +274,30 @@ func (s *sarifMaker) finding(j *Judged, f *policy.Finding) {
 func (s *sarifMaker) result(rule string, r sarifResult, identity ...string) {
 	r.Rule = rule
 	r.RuleIndex = slices.IndexFunc(s.run.Tool.Driver.Rules, func(x sarifRule) bool { return x.ID == rule })
+	r.Fingerprints = map[string]string{"stalemate/v1": s.fingerprint(identity...)}
+	if len(r.Locations) > 0 {
+		// GitHub knows an alert by its rule, its file and this hash. Which key and node show a fault
+		// differs from run to run, so the hash has only the system and the path.
+		at := &r.Locations[0].Physical.Artifact
+		at.URI = runFolder.ReplaceAllString(at.URI, "${1}latest/")
+		r.Fingerprints["primaryLocationLineHash"] = s.fingerprint(append([]string{at.URI, rule}, identity[:min(2, len(identity))]...)...)[:16] + ":1"
+	}
+	if r.Suppressions != nil {
+		s.run.Properties.Allowed = append(s.run.Properties.Allowed, r)
+		return
+	}
+	s.run.Results = append(s.run.Results, r)
+}
+
+// runFolder matches the folder of a run in a URI, ours or Jepsen's. It is named after a time.
+var runFolder = regexp.MustCompile(`(^|/)\d{8}T\d{6}\.\d{3}[^/]*/`)
+
+// fingerprint returns a hash of an identity and of how often it has occurred.
+func (s *sarifMaker) fingerprint(identity ...string) string {
 	id := strings.Join(identity, "\x00")
 	sum := sha256.Sum256(fmt.Appendf(nil, "%s\x00%d", id, s.seen[id]))
 	s.seen[id]++
-	r.Fingerprints = map[string]string{"stalemate/v1": hex.EncodeToString(sum[:])}
-	s.run.Results = append(s.run.Results, r)
+	return hex.EncodeToString(sum[:])
 }
 
 // location returns the location of an event in a history, or of the whole history if
