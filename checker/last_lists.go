@@ -26,43 +26,22 @@ func LastLists(h *histories.History) *histories.Log {
 		return nil
 	}
 	log, keys := &histories.Log{Complete: true}, h.Data.StepKeys()
-	type entry struct {
-		key   int32
-		value histories.Value
+	add := func(e keyedDatum, uncertain bool) {
+		log.Writes = append(log.Writes, histories.LogWrite{
+			Order: int64(len(log.Writes)), Key: h.Data.Unpack(keys[e.key]), Value: h.Data.Unpack(e.value), Uncertain: uncertain,
+		})
 	}
-	logged, late := map[entry]bool{}, map[entry]bool{}
-	add := func(e entry, uncertain bool) {
-		if !logged[e] {
-			logged[e] = true
-			log.Writes = append(log.Writes, histories.LogWrite{Order: int64(len(log.Writes)), Key: h.Data.Unpack(keys[e.key]), Value: e.value, Uncertain: uncertain})
-		}
-	}
-	for i := range h.Operations {
-		op := &h.Operations[i]
-		from, _, answered := h.Data.Steps(op.Result)
-		if !answered || op.Completed < final {
-			continue
-		}
-		steps, _ := h.Data.Unpack(op.Result).Elements()
-		for n, step := range steps {
-			if s := h.Data.Step(from + uint32(n)); s.Kind == histories.StepList {
-				parts, _ := step.Elements()
-				parts[2].EachElement(func(element histories.Value) {
-					if op.Invoked > final {
-						add(entry{s.Key, element}, false)
-					} else {
-						late[entry{s.Key, element}] = true
-					}
-				})
-			}
-		}
+	logged, inOrder := elementsRead(h, func(op *histories.Operation) bool { return op.Invoked > final })
+	late, _ := elementsRead(h, func(op *histories.Operation) bool { return op.Invoked < final && op.Completed > final })
+	for _, e := range inOrder {
+		add(e, false)
 	}
 	for i := range h.Operations {
 		op := &h.Operations[i]
 		for n, to := stepsOf(h, op); n < to && op.Outcome != histories.Failed; n++ {
 			s := h.Data.Step(n)
-			e := entry{s.Key, h.Data.Unpack(s.Value)}
-			if s.Changes() && (last[s.Key] == nil || op.Completed > final && (op.Outcome == histories.Happened || late[e])) {
+			e := keyedDatum{s.Key, s.Value}
+			if s.Changes() && (last[s.Key] == nil || op.Completed > final && (op.Outcome == histories.Happened || late[e])) && !logged[e] {
 				add(e, true)
 			}
 		}

@@ -32,8 +32,8 @@ func (c *check) addLostAppends(x *explainer, v *Verdict) {
 	if len(last) == 0 {
 		return
 	}
-	early := elementsRead(h, func(op *histories.Operation) bool { return op.Completed < final })
-	late := elementsRead(h, func(op *histories.Operation) bool { return op.Invoked > final })
+	early, _ := elementsRead(h, func(op *histories.Operation) bool { return op.Completed < final })
+	late, _ := elementsRead(h, func(op *histories.Operation) bool { return op.Invoked > final })
 	for i := range h.Operations {
 		op, seen, gone := &h.Operations[i], false, int32(-1)
 		for n, to := stepsOf(h, op); n < to && op.Outcome == histories.Unknown; n++ {
@@ -54,7 +54,7 @@ func (c *check) addLostAppends(x *explainer, v *Verdict) {
 }
 
 // elementsRead returns the elements of lists that some transactions read.
-func elementsRead(h *histories.History, counts func(*histories.Operation) bool) map[keyedDatum]bool {
+func elementsRead(h *histories.History, counts func(*histories.Operation) bool) (read map[keyedDatum]bool, inOrder []keyedDatum) {
 	longest := map[uint32]histories.Step{}
 	for i := range h.Operations {
 		op := &h.Operations[i]
@@ -64,15 +64,16 @@ func elementsRead(h *histories.History, counts func(*histories.Operation) bool) 
 			}
 		}
 	}
-	read := map[keyedDatum]bool{}
-	for list, s := range longest {
+	read = map[keyedDatum]bool{}
+	for _, list := range sortedKeys(longest) {
+		s := longest[list]
 		h.Data.EachOfList(list, func(element histories.Datum, known bool, length uint32) {
-			if known && length <= s.Length {
-				read[keyedDatum{s.Key, element}] = true
+			if e := (keyedDatum{s.Key, element}); known && length <= s.Length && !read[e] {
+				read[e], inOrder = true, append(inOrder, e)
 			}
 		})
 	}
-	return read
+	return read, inOrder
 }
 
 // addLostCommit adds a write to a key that no final read returned.

@@ -149,8 +149,10 @@ func verb(text string) string {
 // verdictSentence returns what the history is and whether that is what was promised.
 func verdictSentence(v *checker.Verdict) string {
 	class, reason := ClassWord(v.Verdict), strings.TrimSuffix(v.Reason, ".")
-	if v.Verdict == checker.ClassUndecided && v.Kept != checker.Undecided && v.Levels[checker.Linearizable] == checker.Violated {
-		class, reason = "not linearizable", strings.TrimPrefix(reason, "not linearizable; ")
+	if v.Verdict == checker.ClassUndecided && v.Kept != checker.Undecided {
+		if class = "not classified"; v.Levels[checker.Linearizable] == checker.Violated {
+			class, reason = "not linearizable", strings.TrimPrefix(reason, "not linearizable; ")
+		}
 	}
 	if Excused(v) {
 		return class + ", with only anomalies that the policy allows: " + reason
