@@ -1,7 +1,6 @@
 package checker
 
 import (
-	"encoding/json"
 	"errors"
 
 	"github.com/stalemate-io/stalemate/histories"
@@ -29,14 +28,6 @@ type Resolution struct {
 func Resolve(h *histories.History, log *histories.Log) *Resolution {
 	r := resolve(h, log)
 	return &Resolution{r.History, r.Happened, r.Never, r.Open}
-}
-
-// UnmarshalJSON decodes a verdict as usual, and fills in its deprecated fields.
-func (v *Verdict) UnmarshalJSON(text []byte) error {
-	type verdict Verdict // without this method
-	err := json.Unmarshal(text, (*verdict)(v))
-	v.setHolds()
-	return err
 }
 
 // setHolds copies Kept to Holds in all parts of a verdict, which may be nil.

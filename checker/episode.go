@@ -175,6 +175,7 @@ func (c *check) periods(reads []wrongRead) []*period {
 			open[from], periods = p, append(periods, p)
 		}
 		p.add(r, read)
+		p.outdated = min(p.outdated, outdated)
 		p.former = p.former || leadership && r.stale && namedLeader(h, read) != namedLeader(h, missed)
 	}
 	for _, p := range periods {

@@ -184,5 +184,6 @@ func ParseVerdict(text []byte, name string) (*Verdict, error) {
 	if v.Format > Format {
 		return nil, fmt.Errorf("%s: expected a verdict of format %d or lower, found %d", name, Format, v.Format)
 	}
+	v.setHolds()
 	return v, nil
 }

@@ -23,7 +23,7 @@ func fakeExperiment(t *testing.T, f *fake) Experiment {
 
 func TestAnExperimentLeavesARunThatSaysAllAboutIt(t *testing.T) {
 	x := fakeExperiment(t, &fake{latency: time.Millisecond})
-	x.Faults, x.Rate = "kill-leader", 2000
+	x.Faults, x.Rate = "kill-node", 2000
 	r, err := Run(t.Context(), x, Watch{})
 	must(t, err)
 	i := r.Run.Info
@@ -31,16 +31,18 @@ func TestAnExperimentLeavesARunThatSaysAllAboutIt(t *testing.T) {
 		t.Errorf("%s, %s, warnings %q", r.Verdict.Verdict, r.Verdict.Answer(), r.Verdict.Warnings)
 	}
 	if i.System != "fake" || i.Deployment != "local" || i.Outcome != runs.Finished || i.Versions["fake"] != "1" ||
-		i.Settings["faults"] != "kill-leader" || i.Settings["fault-for"] != "50ms" || i.Promises["get"] != "linearizable" {
+		i.Settings["faults"] != "kill-node" || i.Settings["fault-for"] != "50ms" || i.Promises["get"] != "linearizable" {
 		t.Errorf("run.json: %+v", i)
 	}
 	h, err := r.Run.History()
 	must(t, err)
 	var faults []string
 	for _, f := range h.Faults {
-		faults = append(faults, f.F)
+		if f.Process == histories.Nemesis {
+			faults = append(faults, f.F)
+		}
 	}
-	const once = "start-kill-leader start-kill-leader stop-kill-leader stop-kill-leader "
+	const once = "start-kill-node start-kill-node stop-kill-node stop-kill-node "
 	if got := strings.Join(faults, " "); got != once+once+once+"final-reads" && got != once+once+"final-reads" {
 		t.Errorf("faults: %s", got)
 	}

@@ -66,8 +66,8 @@ func TestTheWorstAnomaliesComeFirst(t *testing.T) {
 	if err := Markdown(&summary, []Judged{{Name: "x", Verdict: v, Ruling: (*policy.Policy)(nil).Judge(v, "", time.Now())}}); err != nil {
 		t.Fatal(err)
 	}
-	// What promises nothing is no request that was broken.
-	want = headings("c conflict", "c regress", "c stuck", "a monotonic-reads")
+	// Of a path that promises nothing, only a divergence is shown.
+	want = headings("c conflict", "c regress", "c stuck", "b fork", "a monotonic-reads")
 	if got := heads(summary.String(), `<summary>([abc]: .*)</summary>`); !slices.Equal(got, want) {
 		t.Errorf("the summary has %v, want %v", got, want)
 	}

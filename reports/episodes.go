@@ -69,9 +69,9 @@ func episodeTable(v *checker.Verdict, limit int) (caption string, t *Table) {
 		t.Row(cmp.Or(e.Node, "(unknown)"), e.Path, strings.ReplaceAll(string(e.Kind), "-", " "), Seconds(e.FromMS), Seconds(e.ToMS),
 			strconv.Itoa(e.StaleReads), Oldest(&e), cmp.Or(e.Fault, &checker.Fault{}).Name)
 	}
-	caption = "when reads were stale"
+	caption = "episodes of stale reads"
 	if n := len(all) + v.MoreEpisodes; n > t.Len() {
-		caption += fmt.Sprintf(" (%d of %d periods)", t.Len(), n)
+		caption += fmt.Sprintf(" (%d of %d)", t.Len(), n)
 	}
 	return caption, t
 }

@@ -152,7 +152,7 @@ func (m *markdown) events(v *checker.Verdict) {
 		}
 	}
 	caption, episodes := episodeTable(v, shownEpisodes)
-	line("Episodes: ", caption)
+	line("The ", caption)
 	m.table(episodes)
 	line("Leaders: ", Leaders(v))
 	line("Linearizability: ", Confirmed(v))

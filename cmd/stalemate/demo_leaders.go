@@ -62,7 +62,7 @@ func acts(place systems.Place) []*act {
 	ensemble := zookeeper.NewSystem()
 	ensemble.TickTime, ensemble.SyncLimit = tick, 1
 	zk, reads := cutOff(ensemble, tick, 2*tick, 4*tick), []string{zookeeper.PathGet, zookeeper.PathSync, zookeeper.PathCheck}
-	zk.Keys, zk.Rate, zk.Read = 1, 200, strings.Join(reads, ",")
+	zk.Keys, zk.Rate, zk.Read = 1, 100, strings.Join(reads, ",")
 	return []*act{
 		{Experiment: zk, title: "ZooKeeper", paths: reads, deposed: zookeeper.PathSync, fresh: zookeeper.PathCheck},
 		{Experiment: toy(toys.NewPush()), title: "push", paths: []string{"leader", "broker"}, deposed: "leader"},

@@ -15,15 +15,12 @@ import (
 // that are not run, with the reason.
 var notRun = map[string]map[string]string{
 	"README.md": {
-		"stalemate doctor --get java,zookeeper,postgres": "gets packages",
-		"stalemate demo": "needs ZooKeeper and PostgreSQL, and a minute",
-		"git clone https://github.com/stalemate-io/stalemate && cd stalemate && make build": "needs the network",
-		"tar -xzf stalemate_linux_amd64.tar.gz stalemate":                                   "make release-check runs it",
-		"sudo dpkg -i stalemate_linux_amd64.deb":                                            "make release-check runs it",
-		"sudo rpm -i stalemate_linux_amd64.rpm":                                             "make release-check runs it",
-		"go install github.com/stalemate-io/stalemate/cmd/stalemate@latest":                 "needs the network",
-		`docker run --rm -v "$PWD:/work" ghcr.io/stalemate-io/stalemate check history.edn`:  "needs the network",
-		"stalemate run experiment.yaml":                                                     "takes half a minute; TestWhatInitWritesRunsAtOnce tries the file",
+		"make demo":                  "needs ZooKeeper, and a minute",
+		"make test":                  "runs this test",
+		"go install ./cmd/stalemate": "the test builds the program itself",
+		"stalemate run zookeeper --on docker --faults pause-leader": "needs a container engine",
+		"stalemate check examples/stale-leader.jsonl":               "TestEveryReportTellsTheEpisodeBeforeItsProof runs it",
+		"stalemate run experiment.yaml":                             "takes half a minute; TestWhatInitWritesRunsAtOnce tries the file",
 	},
 	"docs/tutorial.md": {
 		"make build":                 "the test builds the program itself",

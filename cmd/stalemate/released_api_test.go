@@ -3,7 +3,6 @@ package main
 //lint:file-ignore SA1019 These are programs written for b33a7ff.
 
 import (
-	"encoding/json"
 	"errors"
 	"math/big"
 	"path/filepath"
@@ -57,16 +56,16 @@ func holdsIsKept(t *testing.T, what string, v *checker.Verdict) {
 func TestReleasedFieldHoldsFollowsKept(t *testing.T) {
 	for _, info := range stored(t, "*/run.json") {
 		dir := filepath.Dir(info)
-		var decoded checker.Verdict
-		if err := json.Unmarshal([]byte(fileIn(t, dir, runs.VerdictFile)), &decoded); err != nil {
+		decoded, err := checker.ParseVerdict([]byte(fileIn(t, dir, runs.VerdictFile)), dir)
+		if err != nil {
 			t.Fatal(err)
 		}
-		holdsIsKept(t, dir+" decoded", &decoded)
+		holdsIsKept(t, dir+" decoded", decoded)
 		ruling := policy.Ruling{Policy: "stalemate.yaml", Answer: checker.Undecided}
 		for path := range decoded.Paths {
 			ruling.Findings = append(ruling.Findings, policy.Finding{Path: path, Level: checker.OrderedLag, Answer: checker.Undecided})
 		}
-		holdsIsKept(t, dir+" under a policy", ruling.Applied(&decoded))
+		holdsIsKept(t, dir+" under a policy", ruling.Applied(decoded))
 
 		run, err := runs.Open(copyOfRun(t, dir))
 		if err != nil {

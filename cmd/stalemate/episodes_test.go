@@ -1,0 +1,68 @@
+package main
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+func TestEveryReportTellsTheEpisodeBeforeItsProof(t *testing.T) {
+	const (
+		file    = "../../examples/stale-leader.jsonl"
+		episode = "n1 was cut off at 2.0 s. n2 took over at 4.0 s. From 5.0 s to 6.0 s n1 still answered as leader: 2 stale reads on path leader, up to 1.5 s old."
+	)
+	commands := [][]string{{"check", file}}
+	for _, format := range []string{"html", "markdown", "junit", "sarif"} {
+		commands = append(commands, []string{"report", file, "--format", format, "-o", "-"})
+	}
+	for _, args := range commands {
+		out, _ := stalemate(t, "", args...)
+		out = strings.Join(strings.Fields(out), " ")
+		if at := strings.Index(out, episode); at < 0 || at > strings.Index(out, "though 2 had been acknowledged") {
+			t.Errorf("%v does not begin with the episode: %.2000s", args, out)
+		}
+		if !strings.Contains(out, "violations on path leader confirmed by porcupine") {
+			t.Errorf("%v does not name porcupine", args)
+		}
+	}
+}
+
+func TestADivergenceThatPassesComesWithItsProof(t *testing.T) {
+	store := t.TempDir()
+	out, code := stalemate(t, "", "run", "push", "--trouble", "reordered-push", "--seed", "7", "--partitions", "3", "--time", "14s", "--store", store)
+	if code != exitHolds || !strings.Contains(out, "but the history is DIVERGENT") {
+		t.Fatalf("exit code %d: %s", code, out)
+	}
+	for format, mark := range map[string]string{"html": "PASS, but divergent", "markdown": "PASS, but divergent", "junit": "contradictory read", "sarif": `"warning"`} {
+		out, _ := stalemate(t, "", "report", filepath.Join(store, "latest"), "--format", format, "-o", "-")
+		if !strings.Contains(out, mark) || !strings.Contains(out, "went back: read of") {
+			t.Errorf("%s lacks %s or the proof", format, mark)
+		}
+	}
+}
+
+func TestTheDemoSaysOnlyWhatItSaw(t *testing.T) {
+	all := acts(systems.Processes)
+	from, to := 9900.0, 11900.0
+	for _, a := range all {
+		if err := a.Check(); err != nil {
+			t.Error(err)
+		}
+		a.verdict = &checker.Verdict{}
+	}
+	if got := moral(all) + all[0].story(); got != "ZooKeeper: no deposed leader served a stale read." {
+		t.Errorf("without results: %s", got)
+	}
+	all[0].verdict = seen(map[string]int{"sync": 3})
+	all[0].verdict.Episodes = []checker.Episode{{Node: "zk3", Path: "sync", DeposedLeader: true, StaleReads: 3, FromMS: &from, ToMS: &to}}
+	all[3].verdict.Verdict = checker.ClassDivergent
+	got := strings.Join(strings.Fields(actTable(all)+moral(all)), " ")
+	for _, want := range []string{"sync ordered lag zk3, deposed 9.9 11.9 3", "never stale: ZooKeeper's check. Only push diverged"} {
+		if !strings.Contains(got, want) {
+			t.Errorf("no %q in %s", want, got)
+		}
+	}
+}
