@@ -20,7 +20,8 @@ func (m CompareMissing) name() string {
 	return fmt.Sprintf("%s, seed %d", m.System, *m.Seed)
 }
 
-// missing returns a sentence for each run that failed and each system that was skipped.
+// missing returns a sentence for each run that failed and each system that was skipped,
+// and the notes.
 func (c *Comparison) missing() (lines []string) {
 	for _, m := range c.Failed {
 		lines = append(lines, "ERROR "+m.name()+": "+m.Error)
@@ -28,7 +29,7 @@ func (c *Comparison) missing() (lines []string) {
 	for _, m := range c.Skipped {
 		lines = append(lines, "skipped "+m.name()+": "+m.Error)
 	}
-	return lines
+	return append(lines, c.Notes...)
 }
 
 // missingCases returns the same as test cases.
@@ -43,7 +44,7 @@ func (c *Comparison) missingCases() (cases []junitCase) {
 	return cases
 }
 
-// CompareErrors writes which runs of a comparison failed, and which systems were skipped.
+// CompareErrors writes which runs of a comparison failed, which systems were skipped, and the notes.
 func CompareErrors(w io.Writer, c *Comparison, o TextOptions) error {
 	p := newPrinter(o)
 	for _, line := range c.missing() {

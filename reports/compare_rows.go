@@ -19,6 +19,8 @@ type Comparison struct {
 	// Failed lists the runs that ended with an error, Skipped the systems that could not run.
 	Failed  []CompareMissing `json:"failed_runs,omitempty"`
 	Skipped []CompareMissing `json:"skipped_systems,omitempty"`
+	// Notes name the faults that a run did not get, or that had no effect.
+	Notes []string `json:"notes,omitempty"`
 	// Ruling is the result for a policy, nil if there is none.
 	Ruling *CompareRuling `json:"policy,omitempty"`
 }

@@ -37,7 +37,7 @@ const (
 )
 
 // realComparison runs systems as processes or in containers, one after the other,
-// under the same faults at the same times.
+// under the same schedule of faults.
 type realComparison struct {
 	on      string
 	systems []string // empty for all that can run here
@@ -171,6 +171,9 @@ func (l *realComparison) survey(ctx context.Context, all []experiment.Experiment
 		if err == nil {
 			l.asked.add(l.faults, d.Name, uint64(x.Seed), r.Verdict, experiment.Recheck(ctx, r.Run, checker.Options{}))
 			rows[i] = l.add(rows[i], d, r, x.Seed)
+			for _, gap := range l.gaps(r.Verdict.Tested) {
+				result.Notes = append(result.Notes, fmt.Sprintf("%s, seed %d: %s", d.Name, x.Seed, gap))
+			}
 			continue
 		}
 		l.report.say("%s failed: %v", d.Name, err)
@@ -185,6 +188,23 @@ func (l *realComparison) survey(ctx context.Context, all []experiment.Experiment
 		r.Answer, r.Notes = checker.Undecided, append(r.Notes, "runs that failed could not be judged")
 	}
 	return result
+}
+
+// gaps says where a run fell short of the faults in the table's header.
+func (l *realComparison) gaps(tested *checker.Tested) (gaps []string) {
+	if tested == nil {
+		return nil
+	}
+	faults, _ := nemesis.Parse(l.faults, nemesis.Settings{}) // experiments has checked them
+	for _, f := range faults {
+		switch i := slices.IndexFunc(tested.Faults, func(t checker.TestedFault) bool { return t.Name == f.Name() }); {
+		case i < 0:
+			gaps = append(gaps, f.Name()+" was not injected before the run ended")
+		case !tested.Faults[i].TookEffect:
+			gaps = append(gaps, f.Name()+" had no effect: "+tested.Faults[i].Why)
+		}
+	}
+	return gaps
 }
 
 // add adds a run to the rows of its system.
@@ -229,7 +249,7 @@ func (l *realComparison) print(w io.Writer, r *reports.Comparison, took time.Dur
 	}
 	rows := slices.Clone(r.Rows)
 	for i := range rows {
-		rows[i].Trouble = strings.ReplaceAll(l.faults, ",", ", ") + ": each for " + comparedFor.String() + ", at the same times for all"
+		rows[i].Trouble = strings.ReplaceAll(l.faults, ",", ", ") + ": each for " + comparedFor.String() + ", in one order for all"
 	}
 	if err := reports.Compare(w, rows, textStyle(w)); err != nil {
 		return err

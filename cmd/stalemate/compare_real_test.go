@@ -60,7 +60,7 @@ func TestTheTableOfALocalComparison(t *testing.T) {
 	if err := l.print(&b, &reports.Comparison{Seeds: 2, First: 7, Rows: rows}, 100*time.Second, false); err != nil {
 		t.Fatal(err)
 	}
-	const want = `pause-leader, slow-link: each for 4.5s, at the same times for all
+	const want = `pause-leader, slow-link: each for 4.5s, in one order for all
   system  path    promise       linear  lag  diverge  stale  worst ms  never
   kraft   broker  ordered lag        0    2        0  5.0%        310      0
   kraft   quorum  linearizable       1    1        0  0.5%         40      0
