@@ -83,6 +83,7 @@ func (c *check) finish(v *Verdict) (*Verdict, error) {
 	if err := c.unused(v); err != nil {
 		return nil, err
 	}
+	c.nameRolledBack(v)
 	if len(v.Paths) == 0 {
 		v.ReadPaths = c.answeredPaths()
 	}

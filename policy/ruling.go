@@ -84,6 +84,9 @@ func (r *Ruling) Applied(v *checker.Verdict) *checker.Verdict {
 	}
 	whole := *v
 	whole.Kept = r.Answer
+	if v.WithLog == nil && r.Answer != checker.Violated {
+		whole.Lost = nil // without a log it only explains a broken promise
+	}
 	if v.WithLog != nil {
 		log := *v.WithLog
 		log.Kept = r.Answer

@@ -1,0 +1,218 @@
+package checker
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"sort"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// nameRolledBack counts the acknowledged writes that were rolled back, if no log
+// tells. It only explains a promise that is broken anyway.
+func (c *check) nameRolledBack(v *Verdict) {
+	var lost Lost
+	switch m := c.spec.model; {
+	case c.options.logged || v.Kept != Violated || v.Verdict == ClassOrderedLag:
+	case m == modelSet || m == modelCounter:
+		lost = lostAdds(c.h, &c.spec)
+	case m.isRegister() && m != modelLeadership:
+		if r := findRolledBack(c.h, &c.spec); len(r.lost) > 0 {
+			lost, v.Warnings = Lost{len(r.lost), r.acknowledged}, append(v.Warnings, r.example())
+		}
+	}
+	if lost.Writes > 0 {
+		v.Lost, v.Reason = &lost, lost.String()+"; "+v.Reason
+	}
+}
+
+// example describes the first lost write.
+func (r *rollbacks) example() string {
+	first := histories.Open
+	for write := range r.lost {
+		first = min(first, write)
+	}
+	h := r.h
+	write, read := &h.Operations[first], &h.Operations[r.lost[first]]
+	return fmt.Sprintf(
+		"the first lost write is that of %s, acknowledged in event %d; the read in event %d shows that it was rolled back to %s. More may be lost: without the system's own log, a write that was overwritten leaves no trace",
+		h.Data.Unpack(written(write)), write.Completed, read.Completed, h.Data.Unpack(read.Result))
+}
+
+// rollbacks finds writes to registers that were rolled back. An old value alone may be lag, or a cache.
+// It is a rollback if the newer value never comes back, and
+//
+//   - every node returns an older value after the system has settled, or
+//   - every node does so after a fault, and the node that acknowledged the write went back, or
+//   - a later leader does so, although it has already returned a later write of its own.
+type rollbacks struct {
+	h            *histories.History
+	values       map[keyedDatum]*valueFate
+	writes       [][]int32 // the acknowledged ones, by key
+	reads        []int32   // of values whose write is known
+	acknowledged int
+	lost         map[int32]int32 // for each write, a read that shows its loss
+}
+
+// valueFate is what became of one value of a register. Its numbers are positions.
+type valueFate struct {
+	write *histories.Operation // nil for the initial value
+	began int32
+	known int32 // by when it had certainly taken effect
+	// seen is the last read of it, spread the last one at another node than the write's.
+	seen, spread int32
+}
+
+// vantage is a node as one read path shows it.
+type vantage struct{ node, path int16 }
+
+func findRolledBack(h *histories.History, s *spec) *rollbacks {
+	r := &rollbacks{h: h, values: map[keyedDatum]*valueFate{}, writes: make([][]int32, len(h.Keys)), lost: map[int32]int32{}}
+	if len(h.Faults) == 0 {
+		return r
+	}
+	for key := range int32(len(h.Keys)) {
+		r.values[keyedDatum{key, s.start(key)}] = &valueFate{began: -1, known: -1}
+	}
+	repeats := make([]bool, len(h.Keys))
+	for i := range h.Operations {
+		op := &h.Operations[i]
+		if !writes(op) || op.Outcome == histories.Failed {
+			continue
+		}
+		at := keyedDatum{op.Key, written(op)}
+		repeats[op.Key] = repeats[op.Key] || r.values[at] != nil
+		r.values[at] = &valueFate{write: op, began: op.Invoked, known: op.Completed}
+		if op.Outcome == histories.Happened {
+			r.acknowledged++
+			r.writes[op.Key] = append(r.writes[op.Key], int32(i))
+		}
+	}
+	for i := range h.Operations {
+		op := &h.Operations[i]
+		if op.F != histories.Read || op.Outcome != histories.Happened || repeats[op.Key] || skipsRead(s, op, actRead) {
+			continue
+		}
+		if f := r.fateOf(int32(i)); f != nil {
+			r.reads = append(r.reads, int32(i))
+			f.known, f.seen = min(f.known, max(f.began, op.Completed)), op.Invoked
+			if f.write != nil && f.write.Node != op.Node {
+				f.spread = op.Invoked
+			}
+		}
+	}
+	r.atSuccessors()
+	r.everywhere()
+	r.atTheEnd()
+	return r
+}
+
+// fateOf returns the fate of the value that an operation wrote or read.
+func (r *rollbacks) fateOf(i int32) *valueFate {
+	op := &r.h.Operations[i]
+	return r.values[keyedDatum{op.Key, wroteOrSaw(op)}]
+}
+
+// lose records the writes that are certainly newer than what a read returned, and were
+// acknowledged before a position. It goes backwards, and stops at one that survived, which may
+// have overwritten the earlier ones.
+func (r *rollbacks) lose(read, before int32, survived func(*valueFate) bool) {
+	all, known := r.writes[r.h.Operations[read].Key], r.fateOf(read).known
+	n := sort.Search(len(all), func(i int) bool { return r.h.Operations[all[i]].Invoked > before })
+	for _, write := range slices.Backward(all[:n]) {
+		f := r.fateOf(write)
+		if _, done := r.lost[write]; done || f.began < known || survived(f) {
+			return
+		}
+		if f.write.Completed < before {
+			r.lost[write] = read
+		}
+	}
+}
+
+// atSuccessors finds the writes of a leader that the next one does not have.
+func (r *rollbacks) atSuccessors() {
+	terms := slices.DeleteFunc(histories.Terms(r.h.Faults), func(t histories.Term) bool { return !t.Key.IsNil() })
+	now, proofs := 0, map[vantage]int32{} // reads of the leader's own latest write
+	for _, i := range r.reads {
+		op, f := &r.h.Operations[i], r.fateOf(i)
+		for ; now+1 < len(terms) && terms[now+1].Began.Position < op.Invoked; now++ {
+			clear(proofs)
+		}
+		if now == 0 || r.h.Nodes[op.Node] != terms[now].Node || terms[now-1].Node == terms[now].Node {
+			continue
+		}
+		at := vantage{op.Node, op.Path}
+		proof, some := proofs[at]
+		if some && r.h.Operations[proof].Precedes(op) {
+			r.lose(i, r.fateOf(proof).began, func(f *valueFate) bool {
+				return r.h.Nodes[f.write.Node] != terms[now-1].Node || f.spread > op.Invoked
+			})
+		}
+		if f.write != nil && f.write.Node == op.Node && (!some || f.began > r.fateOf(proof).began) {
+			proofs[at] = i
+		}
+	}
+}
+
+// everywhere finds the writes that their node has taken back after a fault, and no other has.
+func (r *rollbacks) everywhere() {
+	type register struct {
+		last map[vantage]int32 // reads
+		back int32             // the position at which a node last went back; 0 if none did
+	}
+	faults, registers := histories.FaultSpans(r.h.Faults), make([]register, len(r.h.Keys))
+	for _, i := range r.reads {
+		op := &r.h.Operations[i]
+		reg, at := &registers[op.Key], vantage{op.Node, op.Path}
+		if reg.last == nil {
+			reg.last = map[vantage]int32{}
+		}
+		if last, some := reg.last[at]; some && r.h.Operations[last].Precedes(op) {
+			had := r.fateOf(last)
+			if r.fateOf(i).known < had.began && had.write.Node == op.Node &&
+				slices.ContainsFunc(faults, func(f histories.FaultSpan) bool { return f.Start < op.Completed && had.began < f.Stop }) {
+				reg.back = op.Invoked
+			}
+		}
+		reg.last[at] = i
+		if reg.back == 0 {
+			continue
+		}
+		newest, all := i, true
+		for _, read := range reg.last {
+			newest, all = r.newer(newest, read), all && r.h.Operations[read].Invoked >= reg.back
+		}
+		if all {
+			r.lose(newest, reg.back, func(f *valueFate) bool { return f.seen > op.Invoked })
+		}
+	}
+}
+
+// newer returns the one of two reads whose value may be the newer.
+func (r *rollbacks) newer(a, b int32) int32 {
+	if cmp.Or(cmp.Compare(r.fateOf(a).known, r.fateOf(b).known), cmp.Compare(b, a)) > 0 {
+		return a
+	}
+	return b
+}
+
+// atTheEnd finds the writes that are newer than all final reads of a system that has settled.
+func (r *rollbacks) atTheEnd() {
+	if !settled(r.h) {
+		return
+	}
+	final, newest := finalReads(r.h), map[int32]int32{}
+	for _, i := range r.reads {
+		if op := &r.h.Operations[i]; op.Invoked > final {
+			if other, some := newest[op.Key]; some {
+				i = r.newer(i, other)
+			}
+			newest[op.Key] = i
+		}
+	}
+	for _, read := range newest {
+		r.lose(read, final, func(*valueFate) bool { return false })
+	}
+}

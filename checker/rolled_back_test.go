@@ -1,0 +1,132 @@
+package checker
+
+import (
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"strings"
+	"testing"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// failoverHistory returns the history of steps such as "write a x 1", "read b x 1", "leads b",
+// "start-cut" and "final-reads", which happen one after the other.
+func failoverHistory(t *testing.T, steps []string) *histories.History {
+	t.Helper()
+	var b strings.Builder
+	for i, step := range steps {
+		switch w := strings.Fields(step); len(w) {
+		case 1:
+			fmt.Fprintf(&b, `{"process":"nemesis","type":"info","f":%q}`+"\n", w[0])
+		case 2:
+			fmt.Fprintf(&b, `{"process":"cluster","type":"info","f":%q,"node":%q}`+"\n", w[0], w[1])
+		default:
+			const event = `{"process":%d,"type":%q,"f":%q,"node":%q,"key":%q,"value":%s}` + "\n"
+			fmt.Fprintf(&b, event, i, "invoke", w[0], w[1], w[2], map[string]string{"read": "null", "write": w[3], "add": w[3]}[w[0]])
+			fmt.Fprintf(&b, event, i, "ok", w[0], w[1], w[2], w[3])
+		}
+	}
+	h, err := histories.ReadHistory(strings.NewReader(b.String()), histories.ReadOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return h
+}
+
+func TestWritesThatWereRolledBackAreCalledLost(t *testing.T) {
+	const start = "leads a, write a x 1, read b x 1, start-cut, write a x 2, write a x 3, read a x 3, "
+	for _, test := range []struct {
+		rule, steps string
+		lost        int
+	}{
+		{"all nodes end without them", "stop-cut, final-reads, read a x 1, read b x 1", 2},
+		{"one node is stuck", "stop-cut, final-reads, read a x 3, read b x 1", 0},
+		{"the node takes them back", "stop-cut, read a x 1, read b x 1, write a x 4, read a x 4", 2},
+		{"the node replays its log", "stop-cut, read a x 1, read b x 1, read a x 3", 0},
+		{"another node has one", "stop-cut, read a x 1, read b x 2", 1},
+		{"the successor goes on without them", "leads b, write b y 5, read b y 5, read b x 1, read a x 3", 2},
+		{"the successor may lag", "leads b, write b y 5, read b x 1", 0},
+		{"the successor gets them later", "leads b, write b y 5, read b y 5, read b x 1, read b x 3", 0},
+		{"the old value was written again", "write a x 1, read b x 9, stop-cut, final-reads, read a x 1, read b x 1", 0},
+	} {
+		v, err := Check(failoverHistory(t, strings.Split(start+test.steps, ",")), Options{Model: Register})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if (v.Lost != nil) != (test.lost > 0) || v.Lost != nil && (v.Lost.Writes != test.lost || !strings.HasPrefix(v.Reason, v.Lost.String())) {
+			t.Errorf("%s: %v, want %d: %s", test.rule, v.Lost, test.lost, v.Reason)
+		}
+	}
+}
+
+func TestAddsThatWereRolledBackAreCalledLost(t *testing.T) {
+	for _, test := range []struct {
+		model Model
+		a, b  string // the final reads
+		lost  int
+	}{
+		{Set, "[1]", "[1]", 2}, {Set, "[1,2]", "[1,3]", 0}, {Set, "[1,2,3]", "[1,2,3]", 0},
+		{Counter, "1", "1", 2}, {Counter, "3", "3", 1}, {Counter, "6", "1", 0},
+	} {
+		h := failoverHistory(t, []string{"add a x 1", "add a x 2", "add a x 3", "final-reads", "read a x " + test.a, "read b x " + test.b})
+		v, err := Check(h, Options{Model: test.model})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if (v.Lost != nil) != (test.lost > 0) || v.Lost != nil && *v.Lost != (Lost{test.lost, 3}) {
+			t.Errorf("%+v: %v: %s", test, v.Lost, v.Reason)
+		}
+	}
+}
+
+// The oracle is a pair of nodes with asynchronous replication, which knows what it discards.
+func TestOnlyWritesThatWereDiscardedAreCalledLost(t *testing.T) {
+	found := 0
+	for seed := range uint64(300) {
+		rng := rand.New(rand.NewPCG(seed, 0))
+		steps, discarded := []string{"leads n0", "write n0 k0 1", "write n0 k1 2"}, map[int64]bool{}
+		state := [2]map[int]int{{0: 1, 1: 2}, {0: 1, 1: 2}}
+		var unsent []int
+		leader, split := 0, false
+		replicate := func() {
+			if split {
+				steps = append(steps, "stop-cut")
+			}
+			state[1-leader], unsent, split = maps.Clone(state[leader]), nil, false
+		}
+		for value := 3; value < 100; value++ {
+			switch node, key, p := rng.IntN(2), rng.IntN(2), rng.IntN(20); {
+			case p == 0 && !split:
+				for _, v := range unsent {
+					discarded[int64(v)] = true
+				}
+				leader, split = 1-leader, true
+				steps = append(steps, "start-cut", fmt.Sprint("leads n", leader))
+			case p == 1:
+				replicate()
+			case p < 8 && (node == leader || split):
+				state[node][key], unsent, discarded[int64(value)] = value, append(unsent, value), node != leader
+				steps = append(steps, fmt.Sprintf("write n%d k%d %d", node, key, value))
+			default:
+				steps = append(steps, fmt.Sprintf("read n%d k%d %d", node, key, state[node][key]))
+			}
+		}
+		replicate()
+		steps = append(steps, "final-reads", fmt.Sprint("read n0 k0 ", state[0][0]), fmt.Sprint("read n1 k0 ", state[1][0]))
+		h := failoverHistory(t, steps)
+		s, err := newSpec(h, &Options{Model: Register})
+		if err != nil {
+			t.Fatal(err)
+		}
+		for write := range findRolledBack(h, &s).lost {
+			found++
+			if value, _ := h.Data.Unpack(h.Operations[write].Argument).AsInt(); !discarded[value] {
+				t.Fatalf("seed %d: %d was kept: %s", seed, value, strings.Join(steps, ", "))
+			}
+		}
+	}
+	if found < 100 {
+		t.Errorf("only %d lost writes were found", found)
+	}
+}
