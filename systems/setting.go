@@ -15,7 +15,7 @@ type Setting struct {
 	// Short is a letter that stands for the name on the command line, if there is one.
 	Short string
 	// To points to the variable to set: a bool, int, int64, float64, string, time.Duration,
-	// []string, whose text is separated by commas, or Repeated.
+	// []string, whose text is separated by commas, Repeated or Overrides.
 	To any
 	// Of are the only accepted words; nil for any. Such are examples, which shells offer.
 	Of, Such []string
@@ -64,6 +64,8 @@ func (s Setting) String() string {
 		return strings.Join(*to, ",")
 	case *Repeated:
 		return strings.Join(*to, " ")
+	case *Overrides:
+		return string(*to)
 	case *string:
 		return *to
 	case *Place:
@@ -95,6 +97,8 @@ func (s Setting) Set(text string) (err error) {
 		}
 	case *Repeated:
 		*to = append(*to, text)
+	case *Overrides:
+		err = to.add(text)
 	case *string:
 		*to = text
 	case *Place:

@@ -82,6 +82,9 @@ func (s *System) install(ctx context.Context, g *places.Group, command places.Co
 			"--heartbeat-interval=" + strconv.FormatInt((s.election/10).Milliseconds(), 10),
 			"--election-timeout=" + strconv.FormatInt(s.election.Milliseconds(), 10),
 		}
+		for key, value := range s.set.All() {
+			own.Args = append(own.Args, "--"+key+"="+value)
+		}
 		if err := n.Install(ctx, nil, own); err != nil {
 			return err
 		}

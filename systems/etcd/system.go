@@ -21,6 +21,7 @@ type System struct {
 	image    string   // for containers
 	foreign  []string // addresses of a cluster that somebody else runs
 	access   systems.Access
+	set      systems.Overrides
 }
 
 var _ systems.System = (*System)(nil)
@@ -90,6 +91,7 @@ func (s *System) Settings() []systems.Setting {
 		{Name: "etcd", To: &s.program, Usage: "the etcd program to run (default: the one in PATH, else the one from doctor --get etcd)", Places: []systems.Place{systems.Processes}, Unsaid: true},
 		{Name: "etcd-image", To: &s.image, Usage: "image of the members (with --on docker; default: " + LocalImage + " if the engine has it, else " + OfficialImage + ")", Places: []systems.Place{systems.Containers}, Unsaid: true},
 		{Name: "addr", To: &s.foreign, Usage: "client addresses of the members, host:port,… (with --on connect)", Places: []systems.Place{systems.Connected}},
+		s.set.Setting("a flag of etcd, such as snapshot-count=100"),
 	}, s.access.Settings()...)
 }
 
@@ -106,7 +108,8 @@ func (s *System) Check(p systems.Place) error {
 	case s.election < 100*time.Millisecond || s.election > 50*time.Second:
 		return fmt.Errorf("--election-timeout %v: expected between 100ms and 50s", s.election)
 	}
-	return nil
+	return s.set.Check(map[string]string{"election-timeout": "election-timeout"},
+		"name", "data-dir", "wal-dir", "config-file", "listen-*-urls", "*advertise-*", "initial-cluster", "initial-cluster-state")
 }
 
 // Find looks for etcd, or for a Docker engine.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/protocol"
 )
 
@@ -59,6 +60,8 @@ type Options struct {
 	// no effect then.
 	Containers        bool
 	Image, StoreImage string
+	// Set is added to the properties of brokers and controllers.
+	Set systems.Overrides
 }
 
 // Paths lists the read paths of a broker. They are the two places where it keeps who
@@ -113,8 +116,13 @@ func (o Options) withDefaults() (Options, error) {
 // Check returns what is wrong with the options, except for the folder.
 func (o Options) Check() error {
 	o.Dir = "."
-	_, err := o.withDefaults()
-	return err
+	if _, err := o.withDefaults(); err != nil {
+		return err
+	}
+	return o.Set.Check(map[string]string{
+		"min.insync.replicas": "min-insync-replicas", "unclean.leader.election.enable": "unclean-leader-election-enable",
+		"broker.session.timeout.ms": "session-timeout", "zookeeper.session.timeout.ms": "session-timeout",
+	}, "*listeners", "log.dir", "log.dirs", "metadata.log.dir", "node.id", "broker.id", "process.roles", "controller.quorum.voters", "zookeeper.connect")
 }
 
 // BrokerIDs names the brokers b1, b2, …

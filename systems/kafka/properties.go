@@ -61,12 +61,12 @@ func brokerProperties(o Options, p place, store []string) string {
 	if o.Mode == ZooKeeper {
 		fmt.Fprintf(&b, "broker.id=%d\nzookeeper.connect=%s\nzookeeper.session.timeout.ms=%d\nzookeeper.connection.timeout.ms=30000\nrequest.timeout.ms=%d\n",
 			p.number, strings.Join(store, ","), session, o.PushTimeout.Milliseconds())
-		return b.String()
+		return b.String() + o.Set.Lines("=")
 	}
 	fmt.Fprintf(&b, "process.roles=broker\nnode.id=%d\ncontroller.listener.names=CONTROLLER\n", p.number)
 	fmt.Fprintf(&b, "broker.session.timeout.ms=%d\nbroker.heartbeat.interval.ms=%d\n", session, session/4)
 	b.WriteString(quorum(o, store))
-	return b.String()
+	return b.String() + o.Set.Lines("=")
 }
 
 // controllerProperties returns the configuration of a controller of the quorum.
@@ -80,7 +80,7 @@ func controllerProperties(o Options, p place, voters []string) string {
 	b.WriteString("controller.listener.names=CONTROLLER\n")
 	fmt.Fprintf(&b, "broker.session.timeout.ms=%d\n", o.SessionTimeout.Milliseconds())
 	b.WriteString(quorum(o, voters))
-	return b.String()
+	return b.String() + o.Set.Lines("=")
 }
 
 func quorum(o Options, voters []string) string {

@@ -97,6 +97,7 @@ func (k *System) Settings() []systems.Setting {
 		{Name: "partitions", To: &k.Partitions, Usage: "partitions"},
 		{Name: "session-timeout", To: &k.SessionTimeout, Usage: "time without a heartbeat after which a broker is considered dead"},
 		{Name: "kafka-home", To: &k.Home, Usage: "folder of an unpacked Kafka release (default: KAFKA_HOME, else the one from doctor --get kafka)", Places: []systems.Place{systems.Processes}, Instead: "image"},
+		k.Set.Setting("a key of server.properties, such as log.flush.interval.messages=1"),
 	}
 	if k.Mode == ZooKeeper {
 		all = append(all, zookeeper.ImageSetting(&k.StoreImage),

@@ -5,7 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -54,7 +56,7 @@ func (s *System) launch(ctx context.Context, p systems.Place, dir string) (c *cl
 	}
 	layout := places.Layout{Dir: dir, Names: names, Ports: []int{4222, 6222}, Log: "server.log", OneAddress: true}
 	err = places.Launch(ctx, p, s.executable(), layout, func(g *places.Group, command places.Command) error {
-		return install(ctx, g, command)
+		return s.install(ctx, g, command)
 	}, func(servers *places.Servers) error {
 		c = &cluster{Hosts: servers, direct: s.direct == "on", versions: servers.Versions}
 		return c.awaitAll(ctx)
@@ -62,7 +64,7 @@ func (s *System) launch(ctx context.Context, p systems.Place, dir string) (c *cl
 	return c, err
 }
 
-func install(ctx context.Context, g *places.Group, command places.Command) error {
+func (s *System) install(ctx context.Context, g *places.Group, command places.Command) error {
 	reached, err := g.Addresses(routePort)
 	if err != nil {
 		return err
@@ -73,14 +75,12 @@ func install(ctx context.Context, g *places.Group, command places.Command) error
 	}
 	for _, name := range g.Nodes() {
 		n := g.Members[name]
-		settings := fmt.Sprintf(`server_name: %s
-listen: "%s"
-jetstream { store_dir: "%s" }
-`, name, n.Listen(clientPort), n.Home+"/data")
+		settings := fmt.Sprintf("server_name=%s\nlisten=%q\njetstream.store_dir=%q\n", name, n.Listen(clientPort), n.Home+"/data")
 		if len(routes) > 1 {
-			settings += fmt.Sprintf("cluster { name: stalemate, listen: \"%s\", advertise: \"%s\", no_advertise: true, routes: [%s] }\n",
+			settings += fmt.Sprintf("cluster.name=stalemate\ncluster.listen=%q\ncluster.advertise=%q\ncluster.no_advertise=true\ncluster.routes=[%s]\n",
 				n.Listen(routePort), reached[name], strings.Join(routes, ", "))
 		}
+		settings = inBlocks(systems.Overrides(settings) + s.set)
 		own := command
 		own.Args = []string{"-c", n.Home + "/nats.conf"}
 		if err := n.Install(ctx, map[string]string{"nats.conf": settings}, own); err != nil {
@@ -88,6 +88,23 @@ jetstream { store_dir: "%s" }
 		}
 	}
 	return nil
+}
+
+// inBlocks returns a configuration in which a key such as cluster.name is in its block. A second
+// block of the same name would replace the first.
+func inBlocks(settings systems.Overrides) (text string) {
+	blocks := map[string]systems.Overrides{}
+	for key, value := range settings.All() {
+		if block, inner, ok := strings.Cut(key, "."); ok {
+			blocks[block] += systems.Overrides(inner + "=" + value + "\n")
+		} else {
+			text += key + ": " + value + "\n"
+		}
+	}
+	for _, block := range slices.Sorted(maps.Keys(blocks)) {
+		text += block + " {\n" + inBlocks(blocks[block]) + "}\n"
+	}
+	return text
 }
 
 // dial connects to one server and stays there. Otherwise a client would learn of the other

@@ -20,6 +20,7 @@ type System struct {
 	image   string   // for containers
 	foreign []string // addresses of servers that somebody else runs
 	access  systems.Access
+	set     systems.Overrides
 	creds   string // a file
 }
 
@@ -109,6 +110,7 @@ func (s *System) Settings() []systems.Setting {
 		{Name: "nats-image", To: &s.image, Usage: "image of the servers (with --on docker; default: " + LocalImage + " if the engine has it, else " + OfficialImage + ")", Places: ours[1:], Unsaid: true},
 		{Name: "addr", To: &s.foreign, Usage: "client addresses of the servers, host:port,… (with --on connect)", Places: []systems.Place{systems.Connected}},
 		{Name: "creds", To: &s.creds, Usage: "credentials file of the user, with a JWT and its key (default: that in NATS_CREDS)", Places: []systems.Place{systems.Connected}},
+		s.set.Setting("an option of the server's configuration, such as jetstream.sync_interval=always"),
 	}, s.access.Settings()...)
 }
 
@@ -123,7 +125,7 @@ func (s *System) Check(p systems.Place) error {
 	case s.servers != 1 && s.servers != 3 && s.servers != 5:
 		return fmt.Errorf("--servers %d: expected 1, 3 or 5", s.servers)
 	}
-	return nil
+	return s.set.Check(nil, "server_name", "listen", "host", "port", "jetstream", "jetstream.store_dir", "cluster", "cluster.listen", "cluster.advertise", "cluster.routes")
 }
 
 // Find looks for nats-server, or for a Docker engine.

@@ -35,6 +35,8 @@ type Options struct {
 	Image     string
 	// Dir is the folder for the servers' logs.
 	Dir string
+	// Set is added to postgresql.conf.
+	Set systems.Overrides
 }
 
 // The values of Options.Commit. With the first the standbys have the commit on disk, with
@@ -213,6 +215,10 @@ func (c *Cluster) command(name string) places.Command {
 // be synced to disk. Everything else that matters has PostgreSQL's defaults.
 func (c *Cluster) configuration() string {
 	host, _, _ := net.SplitHostPort(c.Members[c.Group.Nodes()[0]].Listen(0))
+	var set string
+	for key, value := range c.options.Set.All() {
+		set += key + " = " + quoted(value) + "\n"
+	}
 	return fmt.Sprintf(`listen_addresses = '%[3]s'
 unix_socket_directories = ''
 max_connections = 200
@@ -225,7 +231,7 @@ wal_retrieve_retry_interval = 200ms
 wal_sender_timeout = %[1]dms
 wal_receiver_timeout = %[1]dms
 synchronous_commit = %[2]s
-`, c.options.Silence.Milliseconds(), c.options.Commit, host)
+`, c.options.Silence.Milliseconds(), c.options.Commit, host) + set
 }
 
 // admission accepts everyone who can reach a server: this machine, and the other containers

@@ -126,6 +126,7 @@ func (s *System) Settings() []systems.Setting {
 		{Name: "standbys", To: &s.Standbys, Usage: "standbys: 1 or 2", Places: ours},
 		{Name: "postgres-bin", To: &s.Bin, Usage: "folder of PostgreSQL's programs (default: POSTGRES_BIN, else where packages install them)", Places: ours[:1]},
 		{Name: "postgres-image", To: &s.Image, Usage: "image of the servers (with --on docker; default: " + LocalImage + " if the engine has it, else " + OfficialImage + ")", Places: ours[1:], Unsaid: true},
+		s.Set.Setting("a parameter of postgresql.conf, such as fsync=on"),
 	}, s.Access.Settings()...)
 }
 
@@ -140,7 +141,8 @@ func (s *System) Check(p systems.Place) error {
 	if s.Standbys != 1 && s.Standbys != 2 {
 		return fmt.Errorf("--standbys %d: expected 1 or 2", s.Standbys)
 	}
-	return nil
+	return s.Set.Check(map[string]string{"synchronous_commit": "synchronous-commit", "synchronous_standby_names": "standbys"},
+		"port", "listen_addresses", "data_directory", "primary_conninfo")
 }
 
 // Find looks for PostgreSQL's programs, or for a Docker engine.

@@ -98,7 +98,7 @@ repl-ping-replica-period 1
 repl-timeout %d
 min-replicas-to-write %d
 min-replicas-max-lag %d
-`, host(at), port(at), 5*seconds, s.needed, seconds)
+`, host(at), port(at), 5*seconds, s.needed, seconds) + s.set.Lines(" ")
 			if at != first {
 				settings += "replicaof " + master + "\n"
 			}

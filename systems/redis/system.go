@@ -23,6 +23,7 @@ type System struct {
 	image    string   // for containers
 	foreign  []string // addresses of servers that somebody else runs
 	access   systems.Access
+	set      systems.Overrides
 }
 
 var _ systems.System = (*System)(nil)
@@ -117,6 +118,7 @@ func (s *System) Settings() []systems.Setting {
 		{Name: "redis-server", To: &s.program, Usage: "the redis-server program to run (default: the one in PATH, else the one from doctor --get redis)", Places: ours[:1], Unsaid: true},
 		{Name: "redis-image", To: &s.image, Usage: "image of the servers (with --on docker; default: " + LocalImage + " if the engine has it, else " + OfficialImage + ")", Places: ours[1:], Unsaid: true},
 		{Name: "addr", To: &s.foreign, Usage: "addresses of the master and its replicas, or of their Sentinels, host:port,… (with --on connect)", Places: []systems.Place{systems.Connected}},
+		s.set.Setting("a directive of redis.conf, such as appendfsync=always"),
 	}, s.access.Settings()...)
 }
 
@@ -140,7 +142,8 @@ func (s *System) Check(p systems.Place) error {
 	case s.needed < 0 || s.needed > replicas:
 		return fmt.Errorf("--min-replicas-to-write %d: expected 0 to %d, the number of replicas", s.needed, replicas)
 	}
-	return nil
+	return s.set.Check(map[string]string{"min-replicas-to-write": "min-replicas-to-write"},
+		"port", "bind", "dir", "logfile", "daemonize", "replicaof", "slaveof", "replica-announce-*")
 }
 
 // Find looks for redis-server, or for a Docker engine.

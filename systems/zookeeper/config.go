@@ -69,7 +69,7 @@ func configuration(o Options, dataDir, client string, peers []string) string {
 			line(fmt.Sprintf("server.%d", i+1), p)
 		}
 	}
-	return b.String()
+	return b.String() + o.Set.Lines("=")
 }
 
 // Releases up to 3.7 log through log4j and later ones through logback. Both look for

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"github.com/stalemate-io/stalemate/systems"
 )
 
 // Options describes the ensemble to launch. The zero value of every field but Dir
@@ -29,6 +31,9 @@ type Options struct {
 	Home string
 	// Java is the java command; by default that of JAVA_HOME, then that in PATH.
 	Java string
+	// Set is added to zoo.cfg. A key that ZooKeeper does not know there becomes the Java property
+	// zookeeper.KEY.
+	Set systems.Overrides
 }
 
 // The defaults of Options.
@@ -63,7 +68,8 @@ func (o Options) withDefaults() (Options, error) {
 	case o.HeapMB < 32:
 		return o, fmt.Errorf("a heap of %d MiB: expected 32 or more", o.HeapMB)
 	}
-	return o, nil
+	return o, o.Set.Check(map[string]string{"ticktime": "tick-time", "synclimit": "sync-limit"},
+		"datadir", "datalogdir", "clientport*", "server.*", "dynamicconfigfile")
 }
 
 func setDefault[T comparable](field *T, value T) {

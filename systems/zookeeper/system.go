@@ -24,6 +24,8 @@ type System struct {
 	// below which clients work.
 	Addresses []string
 	Access    systems.Access
+
+	release string // as in releaseHome; it takes precedence over Home
 }
 
 var _ systems.System = (*System)(nil)
@@ -77,11 +79,13 @@ Three servers run as processes on this machine or in containers.
 func (s *System) Settings() []systems.Setting {
 	ours := []systems.Place{systems.Processes, systems.Containers}
 	return append([]systems.Setting{
+		{Name: "zookeeper", To: &s.release, Usage: "the ZooKeeper to run: a version such as 3.9.4, which Maven downloads once, or the folder of a release (default: ZOOKEEPER_HOME, else the installed one)", Places: ours[:1], Instead: "zookeeper-image"},
 		ImageSetting(&s.Image),
 		{Name: "addr", To: &s.Addresses, Usage: "client addresses of the servers, host:port,…[/path] (with --on connect)", Places: []systems.Place{systems.Connected}},
 		{Name: "servers", To: &s.Servers, Usage: "number of servers: 1, 3 or 5", Places: ours},
 		{Name: "tick-time", To: &s.TickTime, Usage: "ZooKeeper's tickTime", Places: ours},
 		{Name: "sync-limit", To: &s.SyncLimit, Usage: "ZooKeeper's syncLimit, in ticks", Places: ours},
+		s.Set.Setting("a key of zoo.cfg, such as snapCount=100"),
 	}, s.Access.Settings()...)
 }
 
@@ -129,7 +133,7 @@ func (s *System) addresses() (all systems.Foreign, path string) {
 func (s *System) Find(ctx context.Context, p systems.Place) error {
 	switch p {
 	case systems.Processes:
-		_, err := Find(ctx, s.Home, s.Java)
+		_, err := s.findRelease(ctx, s.release)
 		return err
 	case systems.Containers:
 		return docker.Find(ctx)
@@ -155,6 +159,12 @@ func (s *System) Start(ctx context.Context, p systems.Place, dir string) (system
 			return nil, err
 		}
 		return &running{ensemble: c, died: c.Died, dataDirs: c.DataDirs, from: map[string]string{"docker": c.Engine(), "image": c.Image()}}, nil
+	}
+	if s.release != "" {
+		var err error
+		if o.Home, err = releaseHome(ctx, s.release, s.Java); err != nil {
+			return nil, err
+		}
 	}
 	e, err := Launch(ctx, o)
 	if err != nil {
