@@ -40,6 +40,11 @@ type Command struct {
 	// At names the node whose network Place.Run uses for a container. By default the
 	// container has no network.
 	At string
+	// Data is the folder that disk faults affect, as the node sees it. By default that is
+	// all of the node's folder but its log.
+	Data string
+	// OwnClock is for a program that follows ClockVariable, and so needs no libfaketime.
+	OwnClock bool
 }
 
 // contained returns the command in the form for a container.
@@ -101,6 +106,8 @@ type Node struct {
 	place *Place
 	host  *docker.Host // for a container
 	ports []int
+
+	machine *machine // nil unless it was installed WithHardware
 }
 
 // Install writes the node's folder, with files by their paths in it, and prepares the
@@ -109,6 +116,36 @@ func (n *Node) Install(ctx context.Context, files map[string]string, c Command) 
 	if err := errors.Join(os.RemoveAll(n.Dir), os.MkdirAll(n.Dir, 0o755)); err != nil {
 		return err
 	}
+	if err := n.write(files); err != nil {
+		return err
+	}
+	if err := n.equip(HardwareOf(ctx), files, c); err != nil {
+		return err
+	}
+	if n.host == nil {
+		process, err := n.machine.process(local.Command{Path: c.Path, Args: c.Args, Env: c.Env, Dir: cmp.Or(c.Dir, n.Dir), Log: n.Log, NotRoot: c.NotRoot})
+		n.member = &local.Member{Name: n.Name, Command: process}
+		return err
+	}
+	if c.Image == "" {
+		c.Image = n.place.space.OwnImage()
+	}
+	contained, err := c.contained(n.Dir, n.Log)
+	if err == nil {
+		contained, err = n.machine.container(ctx, contained)
+	}
+	if err != nil {
+		return err
+	}
+	m, err := n.host.Member(ctx, contained)
+	if err == nil {
+		n.member = m
+	}
+	return err
+}
+
+// write writes files by their paths in the node's folder.
+func (n *Node) write(files map[string]string) error {
 	for _, name := range slices.Sorted(maps.Keys(files)) {
 		path := filepath.Join(n.Dir, name)
 		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
@@ -122,22 +159,7 @@ func (n *Node) Install(ctx context.Context, files map[string]string, c Command) 
 			return err
 		}
 	}
-	if n.host == nil {
-		n.member = &local.Member{Name: n.Name, Command: local.Command{Path: c.Path, Args: c.Args, Env: c.Env, Dir: cmp.Or(c.Dir, n.Dir), Log: n.Log, NotRoot: c.NotRoot}}
-		return nil
-	}
-	if c.Image == "" {
-		c.Image = n.place.space.OwnImage()
-	}
-	contained, err := c.contained(n.Dir, n.Log)
-	if err != nil {
-		return err
-	}
-	m, err := n.host.Member(ctx, contained)
-	if err == nil {
-		n.member = m
-	}
-	return err
+	return nil
 }
 
 // Listen returns the host:port at which the node has to listen, for one of its ports.

@@ -52,7 +52,7 @@ func (c *Command) config(s *Space) *container.Config {
 
 func (c *Command) mounts() (all []mount.Mount) {
 	for path, folder := range c.Folders {
-		all = append(all, mount.Mount{Type: mount.TypeBind, Source: folder, Target: path})
+		all = append(all, mount.Mount{Type: mount.TypeBind, Source: folder, Target: path, ReadOnly: strings.HasPrefix(path, ownRoot+"/")})
 	}
 	return all
 }

@@ -36,6 +36,11 @@ type Command struct {
 	// In and Out, if set, are the standard input and output instead. The caller has to
 	// close them.
 	In, Out *os.File
+	// Inherit, if set, is a file or folder that the process has open as descriptor 3.
+	Inherit string
+	// Litter are files that the process leaves if it is killed, and that are removed when it
+	// has ended. Each path is followed by the process's id.
+	Litter []string
 }
 
 // Process is a running command, the leader of a new process group: signals go to the
@@ -81,6 +86,14 @@ func Start(c Command) (*Process, error) {
 	if c.Out != nil {
 		cmd.Stdout = c.Out
 	}
+	if c.Inherit != "" {
+		f, err := os.Open(c.Inherit)
+		if err != nil {
+			return nil, fmt.Errorf("start %s: %w", c.Path, err)
+		}
+		defer f.Close()
+		cmd.ExtraFiles = []*os.File{f}
+	}
 	cmd.SysProcAttr = groupLeader()
 	if c.NotRoot {
 		if err := AsNobody(cmd); err != nil {
@@ -90,7 +103,7 @@ func Start(c Command) (*Process, error) {
 
 	p := &Process{cmd: cmd, log: c.Log, done: make(chan struct{})}
 	started := make(chan error)
-	go p.supervise(started)
+	go p.supervise(started, c.Litter)
 	if err := <-started; err != nil {
 		return nil, fmt.Errorf("start %s: %w", c.Path, err)
 	}
@@ -98,8 +111,8 @@ func Start(c Command) (*Process, error) {
 }
 
 // supervise starts the process, waits for its end and reaps it.
-func (p *Process) supervise(started chan<- error) {
-	g, err := newGuard()
+func (p *Process) supervise(started chan<- error, litter []string) {
+	g, err := newGuard(litter...)
 	if err != nil {
 		started <- err
 		return
@@ -117,6 +130,9 @@ func (p *Process) supervise(started chan<- error) {
 	}
 	started <- nil
 	p.reap()
+	for _, path := range litter {
+		_ = os.Remove(fmt.Sprint(path, p.Pid()))
+	}
 	close(p.done)
 }
 

@@ -12,16 +12,21 @@ import (
 // watchdog is a shell script that kills a process group when this program dies. It reads
 // the group's id from a pipe whose other end only this program has, and then waits for
 // the end of the pipe. The leader's children in other groups are killed too. They would
-// end by themselves without their leader, but not while they are paused.
+// end by themselves without their leader, but not while they are paused. Its arguments are
+// Command.Litter.
 const watchdog = `read -r leader || exit 0
 read -r _
 all=-$leader
+find_children() {
 for stat in /proc/[0-9]*/stat; do
 	{ read -r line <"$stat"; } 2>/dev/null || continue
 	set -- ${line##*) } # state parent group …
 	if [ "$2" = "$leader" ] && [ "$3" != "$leader" ]; then all="$all ${line%% *}"; fi
 done
-kill -9 $all`
+}
+find_children
+kill -9 $all
+for path; do rm -f "$path$leader"; done`
 
 // guard is a running watchdog.
 type guard struct {
@@ -31,13 +36,13 @@ type guard struct {
 
 // newGuard starts a watchdog, before there is any process that could outlive this
 // program.
-func newGuard() (*guard, error) {
+func newGuard(litter ...string) (*guard, error) {
 	r, w, err := os.Pipe()
 	if err != nil {
 		return nil, fmt.Errorf("watchdog: %w", err)
 	}
 	defer r.Close()
-	cmd := exec.Command("/bin/sh", "-c", watchdog)
+	cmd := exec.Command("/bin/sh", append([]string{"-c", watchdog, "sh"}, litter...)...)
 	cmd.Stdin = r
 	// In its own group it survives both a kill of the guarded group and an interrupt
 	// typed at the terminal.

@@ -47,6 +47,7 @@ func (c *Cluster) install(ctx context.Context) (err error) {
 		}
 		command := places.Command{
 			Path: c.options.Program, Args: append(slices.Clone(c.options.Args), role, "--config", filepath.Join(n.Home, configFile)),
+			Data: config.Disk, OwnClock: true,
 		}
 		if err := n.Install(ctx, map[string]string{configFile: text}, command); err != nil {
 			return err

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/toys/node"
 	"github.com/stalemate-io/stalemate/toys/store"
 	"github.com/stalemate-io/stalemate/toys/tcp"
@@ -41,7 +42,7 @@ func Run(ctx context.Context, c NodeConfig) (err error) {
 	}
 	config := tcp.Config{
 		Self: c.Self, New: r.new, Protocol: wire.New(wire.Cluster{ID: "stalemate", Addresses: c.Advertised, Quorum: c.Cluster.System == "kraft"}),
-		Peers: c.Peers, Listener: l, Dir: c.Disk, Store: c.store(),
+		Peers: c.Peers, Listener: l, Dir: c.Disk, Store: c.store(), Clock: os.Getenv(places.ClockVariable),
 	}
 	if c.Trace != "" {
 		trace, err := openTrace(c.Trace)

@@ -35,6 +35,9 @@ type Config struct {
 	Trace io.Writer
 	// MaxFrame is the maximum size of a received frame, in bytes. Default 16 MiB.
 	MaxFrame int
+	// Clock, if set, is a file that says how wrong the node's clock is; see
+	// places.ClockVariable. The trace keeps the real time.
+	Clock string
 }
 
 // Node is a running node.
@@ -110,7 +113,7 @@ func (n *Node) boot() {
 	}
 	name := fnv.New64a()
 	_, _ = io.WriteString(name, string(n.config.Self))
-	n.machine = n.config.New(&env{n: n, rand: rand.New(rand.NewPCG(seed, name.Sum64()))})
+	n.machine = n.config.New(&env{n: n, skew: skew{file: n.config.Clock, rate: 1}, rand: rand.New(rand.NewPCG(seed, name.Sum64()))})
 	n.machine.Start()
 }
 

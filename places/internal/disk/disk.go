@@ -1,0 +1,291 @@
+//go:build linux && (amd64 || arm64)
+
+package disk
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// Disk is the disk of one node. What is not synced outlasts the node's processes, as it does in a
+// kernel. The methods may be called from any goroutine; systems.Machine describes most of them.
+type Disk struct {
+	config Config
+	erred  atomic.Bool
+
+	mu        sync.Mutex
+	listeners map[*listener]bool
+	log       undoLog
+	// through are the files with writes that include a sync. We do not see such a write end,
+	// so nothing in these files is undone.
+	through map[inode]bool
+	faults  map[*fault]bool
+	watches map[*watch]bool
+	waiting []*call // until a fault or a watch ends
+	used    bool
+	blind   error // why a call could not be inspected
+}
+
+type fault struct {
+	systems.DiskFault
+	hits int
+}
+
+// watch is a call of AwaitSync.
+type watch struct {
+	pattern string
+	left    int
+	holds   *call
+	reached chan struct{}
+}
+
+// New returns a healthy disk.
+func New(c Config) *Disk {
+	return &Disk{
+		config: c, listeners: map[*listener]bool{}, log: undoLog{files: map[inode]*dirty{}},
+		through: map[inode]bool{}, faults: map[*fault]bool{}, watches: map[*watch]bool{},
+	}
+}
+
+// Start calls start, which has to start a command made with Wrap, and returns once that is on
+// the disk, or died returns an error.
+func (d *Disk) Start(start, died func() error) error {
+	l, err := listen(d.config, start, died)
+	if err != nil {
+		return err
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.listeners[l] = true
+	d.erred.Store(false)
+	go d.serve(l)
+	return nil
+}
+
+func (d *Disk) serve(l *listener) {
+	for r, ok := l.next(); ok; r, ok = l.next() {
+		d.receive(&call{request: r, signature: signatures[r.number], from: l})
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if delete(d.listeners, l); len(d.listeners) == 0 {
+		clear(d.through)
+	}
+	l.close()
+}
+
+func (d *Disk) receive(c *call) {
+	err := c.inspect()
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	switch {
+	case err != nil:
+		// A call on a closed descriptor does nothing. Any other may be a sync.
+		if !errors.Is(err, unix.ENOENT) && c.from.waits(c.id) {
+			d.blind = fmt.Errorf("the node's writes cannot be followed: %w", err)
+		}
+		c.from.answer(c.id, 0)
+	case c.all || d.has(c.path):
+		d.used = d.used || !c.all
+		d.count(c)
+		d.decide(c)
+	default:
+		d.noteSync(c) // the file may have another name on the disk
+		c.from.answer(c.id, 0)
+	}
+}
+
+// has reports whether a file or folder is on the disk.
+func (d *Disk) has(file string) bool {
+	return file != "" && file != d.config.Log && slices.ContainsFunc(d.config.Folders, func(folder string) bool {
+		rest, ok := strings.CutPrefix(file, folder)
+		return ok && (rest == "" || rest[0] == '/')
+	})
+}
+
+// count shows a new call to the watches.
+func (d *Disk) count(c *call) {
+	for w := range d.watches {
+		if match, _ := path.Match(w.pattern, path.Base(c.path)); match && c.durable {
+			if w.left--; w.left == 0 {
+				w.holds = c
+				close(w.reached)
+			}
+		}
+	}
+}
+
+// decide answers a call on the disk, or arranges to be called again. mu must be held.
+func (d *Disk) decide(c *call) {
+	if !c.from.waits(c.id) {
+		return
+	}
+	var (
+		wait  bool
+		delay time.Duration
+		errno unix.Errno
+	)
+	for w := range d.watches {
+		wait = wait || w.holds == c
+	}
+	for f := range d.faults {
+		switch {
+		case f.Off, f.Stalled && c.durable:
+			wait = true
+		case f.Full && !c.sync:
+			errno = unix.ENOSPC
+		case f.Failing && c.durable && c.number != unix.SYS_SYNC: // which cannot report an error
+			errno = unix.EIO
+		case f.Delay > 0 && c.durable && !c.delayed:
+			delay += f.Delay
+		default:
+			continue
+		}
+		f.hits++
+	}
+	switch {
+	case wait:
+		d.waiting = append(d.waiting, c)
+	case delay > 0:
+		c.delayed = true
+		time.AfterFunc(delay, func() {
+			d.mu.Lock()
+			defer d.mu.Unlock()
+			d.decide(c)
+		})
+	case errno != 0:
+		d.erred.Store(true)
+		c.from.answer(c.id, errno)
+	default:
+		d.noteSync(c)
+		if !c.durable && !d.through[c.inode] && d.log.save(c) != nil && c.from.waits(c.id) {
+			d.log.forget(c.inode)
+		}
+		c.from.answer(c.id, 0)
+	}
+}
+
+// noteSync forgets what a call is about to make durable.
+func (d *Disk) noteSync(c *call) {
+	switch {
+	case c.all:
+		d.log.forgetAll()
+	case c.durable:
+		if d.log.forget(c.inode); !c.sync {
+			d.through[c.inode] = true
+		}
+	}
+}
+
+// ending returns a function that removes a fault or a watch, and decides the waiting calls again.
+func (d *Disk) ending(remove func()) func() {
+	return func() {
+		d.mu.Lock()
+		defer d.mu.Unlock()
+		remove()
+		waiting := d.waiting
+		d.waiting = nil
+		for _, c := range waiting {
+			d.decide(c)
+		}
+	}
+}
+
+// Break puts a fault in force.
+func (d *Disk) Break(how systems.DiskFault) (hits func() int, heal func()) {
+	f := &fault{DiskFault: how}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.faults[f] = true
+	return func() int {
+		d.mu.Lock()
+		defer d.mu.Unlock()
+		return f.hits
+	}, d.ending(func() { delete(d.faults, f) })
+}
+
+// Erred reports whether a fault has made a call fail since the last start.
+func (d *Disk) Erred() bool { return d.erred.Load() }
+
+// Used reports whether a file on the disk was ever written or synced.
+func (d *Disk) Used() bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.used
+}
+
+// AwaitSync waits for a sync and holds it.
+func (d *Disk) AwaitSync(ctx context.Context, pattern string, n int) (release func(), err error) {
+	if _, err := path.Match(pattern, ""); err != nil || n < 1 {
+		return nil, fmt.Errorf("sync %d of %q: expected a positive number and a pattern such as *.wal", n, pattern)
+	}
+	w := &watch{pattern: pattern, left: n, reached: make(chan struct{})}
+	d.mu.Lock()
+	d.watches[w] = true
+	d.mu.Unlock()
+	release = d.ending(func() { delete(d.watches, w) })
+	select {
+	case <-w.reached:
+		return release, nil
+	case <-ctx.Done():
+		release()
+		return nil, context.Cause(ctx)
+	}
+}
+
+// Flush makes all writes so far count as synced.
+func (d *Disk) Flush() {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.log.forgetAll()
+}
+
+// DropUnsynced waits until all processes on the disk have ended, and undoes what they did not sync.
+func (d *Disk) DropUnsynced(ctx context.Context) error {
+	if err := d.awaitEnd(ctx); err != nil {
+		return err
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.blind != nil {
+		return d.blind
+	}
+	return d.log.undo()
+}
+
+func (d *Disk) awaitEnd(ctx context.Context) error {
+	d.mu.Lock()
+	listeners := maps.Clone(d.listeners)
+	d.mu.Unlock()
+	for l := range listeners {
+		select {
+		case <-l.done:
+		case <-ctx.Done():
+			return fmt.Errorf("a process of the node still runs: %w", context.Cause(ctx))
+		}
+	}
+	return nil
+}
+
+// Close releases the disk. Processes that are still on it can no longer write.
+func (d *Disk) Close() {
+	d.mu.Lock()
+	for l := range d.listeners {
+		l.interrupt()
+	}
+	d.mu.Unlock()
+	_ = d.awaitEnd(context.Background())
+	d.Flush()
+}

@@ -1,0 +1,246 @@
+//go:build linux && (amd64 || arm64)
+
+package disk
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+func check(err error) {
+	if err != nil {
+		panic(err)
+	}
+}
+
+func must[T any](v T, err error) T {
+	check(err)
+	return v
+}
+
+// TestMain is also the program on the disk.
+func TestMain(m *testing.M) {
+	switch append(os.Args, "")[1] {
+	case "random":
+		for w := range writers {
+			go writeAtRandom(must(strconv.Atoi(os.Args[2])), w)
+		}
+		select {}
+	case "steps":
+		doSteps(strings.Fields(os.Args[2]))
+		unix.Exit(0)
+	}
+	m.Run()
+}
+
+// doSteps works on the file f, and prints the errors.
+func doSteps(steps []string) {
+	open := func(name string, flags int) int { return must(unix.Open(name, unix.O_RDWR|unix.O_CREAT|flags, 0o644)) }
+	fd := open("f", 0)
+	for _, step := range steps {
+		var err error
+		switch verb, arg, _ := strings.Cut(step, "="); verb {
+		case "open":
+			fd = open(arg, 0)
+		case "reopen":
+			fd = open("f", map[string]int{"append": unix.O_APPEND, "empty": unix.O_TRUNC, "sync": unix.O_DSYNC}[arg])
+		case "write":
+			_, err = unix.Write(fd, []byte(arg))
+		case "writev":
+			_, err = unix.Writev(fd, bytes.Split([]byte(arg), nil))
+		case "pages":
+			_, err = unix.Write(fd, bytes.Repeat([]byte("x"), pageSize*must(strconv.Atoi(arg))))
+		case "sync":
+			err = unix.Fsync(fd)
+		case "size":
+			err = unix.Ftruncate(fd, must(strconv.ParseInt(arg, 10, 64)))
+		case "allocate":
+			err = unix.Fallocate(fd, 0, 0, 100)
+		case "rename":
+			err = unix.Rename(arg, "f")
+		case "await":
+			for unix.Access(arg, 0) != nil {
+				time.Sleep(time.Millisecond)
+			}
+		default:
+			panic(step)
+		}
+		if err != nil {
+			fmt.Printf("%s: %v;", step, err)
+		}
+	}
+}
+
+type bench struct {
+	*Disk
+	t   *testing.T
+	dir string
+}
+
+func newBench(t *testing.T) *bench {
+	if err := Find(t.Context()); err != nil {
+		t.Skip(err)
+	}
+	control := must(filepath.EvalSymlinks(t.TempDir()))
+	dir := filepath.Join(control, "data")
+	check(os.Mkdir(dir, 0o755))
+	b := &bench{New(Config{Control: control, Owner: -1, Folders: []string{dir}, Log: dir + "/log"}), t, dir}
+	t.Cleanup(b.Close)
+	return b
+}
+
+func (b *bench) start(args ...string) (*exec.Cmd, io.Reader) {
+	self := must(os.Executable())
+	cmd := exec.CommandContext(b.t.Context(), self, append(append(Wrap(".."), self), args...)...)
+	cmd.Dir, cmd.Stderr = b.dir, os.Stderr
+	out := must(cmd.StdoutPipe())
+	check(b.Start(cmd.Start, func() error { return nil }))
+	return cmd, out
+}
+
+func (b *bench) run(steps string) string {
+	cmd, out := b.start("steps", steps)
+	text := must(io.ReadAll(out))
+	check(cmd.Wait())
+	return string(text)
+}
+
+func (b *bench) read(name string) string {
+	data, _ := os.ReadFile(filepath.Join(b.dir, name))
+	return string(data)
+}
+
+// cut checks the content of a file after a power loss.
+func (b *bench) cut(name, want string) {
+	b.t.Helper()
+	check(b.DropUnsynced(b.t.Context()))
+	if got := b.read(name); got != want {
+		b.t.Errorf("%s has %.40q, want %.40q", name, got, want)
+	}
+}
+
+func until(cond func() bool) {
+	for !cond() {
+		time.Sleep(time.Millisecond)
+	}
+}
+
+func TestWhatAPowerLossLeaves(t *testing.T) {
+	for _, c := range []struct{ steps, file, want string }{ // a semicolon begins another process
+		{"write=a", "f", ""},
+		{"write=a sync write=b", "f", "a"},
+		{"write=abc sync reopen write=x writev=yzzz", "f", "abc"},
+		{"pages=3 sync reopen writev=yz", "f", strings.Repeat("x", 3*pageSize)},
+		{"write=a sync reopen=append write=b", "f", "a"},
+		{"write=a sync allocate", "f", "a"},
+		{"write=abc sync write=d size=2", "f", "ab"},
+		{"write=abc sync reopen write=d reopen=empty write=wxyz", "f", ""},
+		{"write=a reopen=sync write=bc", "f", "bc"},
+		{"open=g write=a sync write=b rename=g", "f", "a"},
+		{"write=a open=g write=b sync rename=g", "f", "b"},
+		{"write=a open=g sync", "f", ""},
+		{"write=a; sync", "f", "a"},
+		{"write=a; reopen=append write=b", "f", ""},
+		{"open=log write=a", "log", "a"},
+		{"open=../data2 write=a", "../data2", "a"},
+	} {
+		t.Run(c.steps, func(t *testing.T) {
+			b := newBench(t)
+			for steps := range strings.SplitSeq(c.steps, ";") {
+				b.run(steps)
+			}
+			b.cut(c.file, c.want)
+		})
+	}
+}
+
+func TestErrors(t *testing.T) {
+	for want, f := range map[string]systems.DiskFault{
+		"sync: input/output error;": {Failing: true}, "write=a: no space left on device;": {Full: true},
+	} {
+		b := newBench(t)
+		hits, heal := b.Break(f)
+		if got := b.run("write=a sync open=log write=b sync"); got != want || hits() != 1 || !b.Erred() {
+			t.Errorf("%+v: %q in %d hits, want %q", f, got, hits(), want)
+		}
+		b.cut("f", "")
+		heal()
+		b.run("write=c sync")
+		b.cut("f", "c")
+	}
+}
+
+func TestSlowSyncs(t *testing.T) {
+	b, began := newBench(t), time.Now()
+	hits, _ := b.Break(systems.DiskFault{Delay: 50 * time.Millisecond})
+	if b.run("write=a sync write=b sync"); hits() != 2 || time.Since(began) < 100*time.Millisecond {
+		t.Errorf("%d syncs were delayed, in %v", hits(), time.Since(began))
+	}
+	b.cut("f", "ab")
+}
+
+func TestAStalledSyncCountsOnlyIfItEnds(t *testing.T) {
+	for _, want := range []string{"", "a"} {
+		b := newBench(t)
+		hits, heal := b.Break(systems.DiskFault{Stalled: true})
+		cmd, _ := b.start("steps", "write=a sync")
+		until(func() bool { return hits() > 0 })
+		if want == "" {
+			check(cmd.Process.Kill())
+			_ = cmd.Wait()
+		}
+		heal()
+		_ = cmd.Wait()
+		b.cut("f", want)
+	}
+}
+
+func TestPowerLossAtASync(t *testing.T) {
+	b := newBench(t)
+	cmd, _ := b.start("steps", "await=go sync open=1.wal write=a sync write=b sync write=c sync")
+	go func() {
+		until(func() bool { b.mu.Lock(); defer b.mu.Unlock(); return len(b.watches) > 0 })
+		check(os.WriteFile(b.dir+"/go", nil, 0o644))
+	}()
+	release := must(b.AwaitSync(t.Context(), "*.wal", 2))
+	check(cmd.Process.Kill())
+	_ = cmd.Wait()
+	release()
+	b.cut("1.wal", "a")
+}
+
+func TestLimitsWriteTheOldestFileBack(t *testing.T) {
+	var files string
+	for i := range maxFiles {
+		files += fmt.Sprintf(" open=%d write=b", i)
+	}
+	for _, more := range []string{files, fmt.Sprintf(" open=g size=%d pages=%d open=0 write=b", 2*maxPages*pageSize, maxPages+1)} {
+		b := newBench(t)
+		b.run("write=a" + more)
+		check(b.awaitEnd(t.Context()))
+		if len(b.log.files) > maxFiles || b.log.pages > maxPages {
+			t.Errorf("the log has %d files and %d pages", len(b.log.files), b.log.pages)
+		}
+		b.cut("f", "a")
+		b.cut("0", "")
+	}
+	b := newBench(t)
+	b.run("write=a")
+	check(b.awaitEnd(t.Context()))
+	for _, d := range b.log.files {
+		d.since = d.since.Add(-maxAge)
+	}
+	b.cut("f", "a")
+}

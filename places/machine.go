@@ -1,0 +1,195 @@
+package places
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/places/docker"
+	"github.com/stalemate-io/stalemate/places/internal/disk"
+	"github.com/stalemate-io/stalemate/places/local"
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// A node reaches its disk and its clock through one folder.
+const (
+	controlDir       = ".machine"           // in the node's folder
+	controlInherited = "/proc/self/fd/3"    // for a process, whose user may not be allowed the path
+	controlMounted   = "/stalemate-machine" // for a container
+)
+
+// machine is the disk and the clock of a node. A nil machine changes no command.
+type machine struct {
+	node  *Node
+	has   systems.Hardware
+	files map[string]string // that the node was installed with
+	data  string            // see Command.Data
+	disk  *disk.Disk        // nil without systems.Disks
+	clock nodeClock
+}
+
+var _ systems.Machines = (*Group)(nil)
+
+// Machine returns the disk and clock of a node that was installed WithHardware, or nil.
+func (g *Group) Machine(node string) systems.Machine {
+	if n := g.Members[node]; n != nil && n.machine != nil {
+		return n.machine
+	}
+	return nil
+}
+
+// equip gives a node a new machine. One that had a machine keeps its kind of hardware.
+func (n *Node) equip(has systems.Hardware, files map[string]string, c Command) error {
+	if n.machine != nil {
+		has |= n.machine.has
+		n.machine.close()
+	}
+	if has == 0 {
+		return nil
+	}
+	m := &machine{node: n, has: has, files: files, data: cmp.Or(c.Data, n.Home)}
+	m.clock.own, m.clock.file = c.OwnClock, filepath.Join(m.control(), clockFile)
+	n.machine = m
+	if err := errors.Join(os.MkdirAll(m.control(), 0o755), os.Chmod(m.control(), 0o755), m.clock.write()); err != nil || has&systems.Disks == 0 {
+		return err
+	}
+	config := disk.Config{Control: m.control(), Owner: -1, Folders: []string{m.data}}
+	var err error
+	if c.NotRoot {
+		config.Owner, _, err = local.Nobody()
+	}
+	if n.host == nil {
+		config.Folders[0], config.Log = resolved(m.data), resolved(n.Log)
+	} else if c.Data == "" && len(c.Folders) > 0 {
+		config.Folders = slices.Collect(maps.Keys(c.Folders))
+	}
+	m.disk = disk.New(config)
+	return err
+}
+
+// resolved returns the path that the kernel will report for a file, which need not exist yet.
+func resolved(path string) string {
+	path, _ = filepath.Abs(path)
+	if dir, err := filepath.EvalSymlinks(filepath.Dir(path)); err == nil {
+		return filepath.Join(dir, filepath.Base(path))
+	}
+	return path
+}
+
+func (m *machine) control() string { return filepath.Join(m.node.Dir, controlDir) }
+
+// process returns a command that runs c on the machine.
+func (m *machine) process(c local.Command) (_ local.Command, err error) {
+	if m == nil {
+		return c, nil
+	}
+	c.Inherit = m.control()
+	if m.has&systems.Clocks != 0 {
+		c, err = m.clock.process(c)
+	}
+	if m.disk != nil {
+		c.Path, c.Args = "/proc/self/exe", slices.Concat(disk.Wrap(controlInherited), []string{c.Path}, c.Args)
+	}
+	return c, err
+}
+
+// container does the same for a container.
+func (m *machine) container(ctx context.Context, c docker.Command) (docker.Command, error) {
+	if m == nil {
+		return c, nil
+	}
+	c.Folders[controlMounted] = m.control()
+	if m.has&systems.Clocks != 0 && m.clock.own {
+		c.Env = append(slices.Clone(c.Env), ClockVariable+"="+controlMounted+"/"+clockFile)
+	}
+	if m.disk == nil {
+		return c, nil
+	}
+	return m.node.place.space.Engine().Through(ctx, disk.Wrap(controlMounted), c)
+}
+
+func (m *machine) hasDisk() bool { return m != nil && m.disk != nil }
+
+func (m *machine) close() {
+	if m.hasDisk() {
+		m.disk.Close()
+	}
+}
+
+// Start runs the node's command. It fails if the node is running.
+func (n *Node) Start() error {
+	if n.machine.hasDisk() {
+		return n.machine.disk.Start(n.member.Start, n.member.Died)
+	}
+	return n.member.Start()
+}
+
+// Died returns how the node ended by itself, as a *DiedError, or nil if it did not.
+func (n *Node) Died() error {
+	err := n.member.Died()
+	if err != nil && n.machine.hasDisk() && n.machine.disk.Erred() {
+		return nil
+	}
+	return err
+}
+
+// Close kills the node, even if it is paused. It is safe to call twice.
+func (n *Node) Close() error {
+	defer n.machine.close()
+	return n.member.Close()
+}
+
+var errNoDisk = errors.New("the node was started without a disk that can fail")
+
+func (m *machine) Running() bool  { return m.node.Asleep() != ErrStopped }
+func (m *machine) DiskUsed() bool { return m.hasDisk() && m.disk.Used() }
+
+func (m *machine) BreakDisk(f systems.DiskFault) (hits func() int, heal func(), err error) {
+	if !m.hasDisk() {
+		return nil, nil, errNoDisk
+	}
+	hits, heal = m.disk.Break(f)
+	return hits, heal, nil
+}
+
+func (m *machine) AwaitSync(ctx context.Context, pattern string, n int) (func(), error) {
+	if !m.hasDisk() {
+		return nil, errNoDisk
+	}
+	return m.disk.AwaitSync(ctx, pattern, n)
+}
+
+func (m *machine) Flush() {
+	if m.hasDisk() {
+		m.disk.Flush()
+	}
+}
+
+func (m *machine) DropUnsynced(ctx context.Context) error {
+	if !m.hasDisk() {
+		return errNoDisk
+	}
+	return m.disk.DropUnsynced(ctx)
+}
+
+func (m *machine) Wipe() error {
+	part, inside := strings.CutPrefix(m.data, m.node.Home)
+	if !inside || m.Running() {
+		return fmt.Errorf("%s cannot be wiped: it runs, or has its data outside of its folder", m.node.Name)
+	}
+	m.Flush()
+	dir := filepath.Join(m.node.Dir, part)
+	entries, err := os.ReadDir(dir)
+	for _, e := range entries {
+		if path := filepath.Join(dir, e.Name()); path != m.node.Log && path != m.control() {
+			err = errors.Join(err, os.RemoveAll(path))
+		}
+	}
+	return errors.Join(err, m.node.write(m.files))
+}

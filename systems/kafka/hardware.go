@@ -1,0 +1,9 @@
+package kafka
+
+import (
+	"github.com/stalemate-io/stalemate/places"
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// Lacks implements systems.Equipped.
+func (s *System) Lacks(p systems.Place, h systems.Hardware) error { return places.Lacks(p, h) }

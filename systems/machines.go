@@ -1,0 +1,74 @@
+package systems
+
+import (
+	"context"
+	"time"
+)
+
+// Hardware is a set of things that can be done to the machine of a node.
+type Hardware uint
+
+// The members of the set.
+const (
+	Disks       Hardware = 1 << iota // faults of the disk, and power loss
+	EmptyDisks                       // Machine.Wipe
+	ClockAhead                       // a positive offset of the clock
+	ClockBehind                      // a negative one
+	ClockRates                       // a rate other than 1
+
+	Clocks = ClockAhead | ClockBehind | ClockRates
+)
+
+// Equipped is a System whose clusters are Machines.
+type Equipped interface {
+	// Lacks returns why one member of the set cannot be had in a place, or nil if it can.
+	// It looks only at the settings.
+	Lacks(Place, Hardware) error
+}
+
+// Machines is a Cluster whose nodes each have a disk and a clock of their own. The nodes must
+// have been started with them: see places.WithHardware.
+type Machines interface {
+	// Machine returns nil for a node that has none.
+	Machine(node string) Machine
+}
+
+// MachineOf returns the machine of a node in a Cluster or in Hosts, or nil.
+func MachineOf(c interface{ Nodes() []string }, node string) Machine {
+	if m, ok := c.(Machines); ok {
+		return m.Machine(node)
+	}
+	return nil
+}
+
+// Machine is the disk and the clock of one node.
+type Machine interface {
+	// Running reports whether the node's program runs or is paused.
+	Running() bool
+	// DiskUsed reports whether the node has ever written to the disk.
+	DiskUsed() bool
+	// BreakDisk puts a fault in force until heal is called. Faults may overlap. hits returns
+	// how many of the node's calls it has affected. A node that ends after an
+	// injected error does not count as having died: the caller has to start it again.
+	BreakDisk(DiskFault) (hits func() int, heal func(), err error)
+	// AwaitSync waits for the n-th sync from now of a file whose name matches a pattern of
+	// path.Match. That sync waits until release is called.
+	AwaitSync(ctx context.Context, pattern string, n int) (release func(), err error)
+	// Flush makes all that the node has written count as synced.
+	Flush()
+	// DropUnsynced undoes the writes that were not synced. The node must not be running.
+	DropUnsynced(context.Context) error
+	// Wipe leaves only the files that the node was installed with. It must not be running.
+	Wipe() error
+	// SkewClock adds an offset to the clock and multiplies its rate, until heal is called.
+	SkewClock(offset time.Duration, rate float64) (heal func() error, err error)
+}
+
+// DiskFault is what is wrong with a disk.
+type DiskFault struct {
+	Delay   time.Duration // of each sync
+	Stalled bool          // syncs wait
+	Failing bool          // syncs fail with EIO
+	Full    bool          // writes fail with ENOSPC
+	Off     bool          // writes and syncs wait
+}
