@@ -14,6 +14,21 @@ type Tested struct {
 	Faults []TestedFault `json:"faults"`
 	// Stalled is set if the last writes all failed or have an unknown outcome.
 	Stalled *Stall `json:"stalled,omitempty"`
+	// Activity counts elections, and the events that the servers log, such as snapshots.
+	Activity     map[string]int `json:"activity,omitempty"`
+	NotRestarted []NotRestarted `json:"not_restarted,omitempty"`
+}
+
+// NotRestarted is a node that did not come back after a fault.
+type NotRestarted struct {
+	Node  string `json:"node"`
+	Fault string `json:"fault"`
+	Why   string `json:"why"`
+	Log   string `json:"log,omitempty"` // its last lines
+}
+
+func (n NotRestarted) String() string {
+	return n.Node + " did not restart after " + n.Fault + ": " + n.Why
 }
 
 // Outcomes counts operations.

@@ -69,7 +69,7 @@ func (x *Experiment) CanarySettings() (some []systems.Setting) {
 // Canary connects to the system of an experiment, and creates the register. Some nodes may not
 // answer yet. say is told what the canary will do, before it does anything.
 func (x Experiment) Canary(ctx context.Context, o CanaryOptions, say func(string)) (c *Canary, err error) {
-	x.Clients, x.Keys, x.Faults = 1, 1, ""
+	x.Clients, x.Keys, x.Faults, x.Schedule = 1, 1, "", ""
 	p, err := x.plan()
 	if err != nil {
 		return nil, err

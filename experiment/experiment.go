@@ -56,6 +56,12 @@ type Experiment struct {
 	// acknowledged writes, but no longer than this. If it is 0, it has a default unless
 	// FaultFor is set.
 	DeposeWithin time.Duration
+	// FaultsAtOnce is how many faults overlap in each period; 0 means 1.
+	FaultsAtOnce int
+	// Schedule is a file with faults, as in nemesis.ParseScript. It takes the place of Faults.
+	Schedule string
+
+	untilPlayed bool // Load is only a limit: clients stop soon after the schedule has ended
 }
 
 // noTrouble is the Trouble of a simulated run in which nothing breaks.
@@ -68,7 +74,7 @@ func New(s systems.System) Experiment {
 		System: s, Place: d.Places[0], Workload: d.Workloads[0].Name,
 		Clients: d.Usual.Clients, Load: d.Usual.Load, Settle: d.Usual.Settle, Think: cmp.Or(d.Usual.Think, 100*time.Millisecond),
 		Read: "all", Rate: cmp.Or(d.Usual.Rate, 400), Keys: cmp.Or(d.Usual.Keys, 5), Timeout: cmp.Or(d.Usual.Timeout, 5*time.Second),
-		Faults: d.Usual.Faults, Delay: nemesis.DefaultDelay, Trouble: "storm", Seed: 1, Store: "store",
+		Faults: d.Usual.Faults, FaultsAtOnce: 1, Delay: nemesis.DefaultDelay, Trouble: "storm", Seed: 1, Store: "store",
 	}
 	if d.Usual.AnySeed {
 		x.Seed = int64(rand.Uint32())
@@ -120,15 +126,16 @@ func (x *Experiment) faultSettings(d systems.Description) []systems.Setting {
 		return nil // the nodes always belong to somebody else
 	}
 	var names []string
-	for _, f := range nemesis.All(nemesis.Settings{Own: own}) {
+	var faults []nemesis.Fault
+	for _, f := range nemesis.Catalog(nemesis.Settings{Own: own}) {
 		if slices.ContainsFunc(d.Places, func(p systems.Place) bool { return f.Available(x.System.Shape(p)) == nil }) {
-			names = append(names, f.Name())
+			faults, names = append(faults, f), append(names, f.Name())
 		}
 	}
 	usage := "faults to inject; this system supports none"
 	if len(names) > 0 {
-		usage = "faults to inject: " + strings.Join(names, ", ") +
-			", separated by commas, or none; kill selects all faults that start with kill-, and so on"
+		usage = "faults to inject: " + nemesis.Summary(faults) +
+			", separated by commas, or none; kill selects kill-leader and kill-node, and so on"
 	}
 	all := []systems.Setting{
 		{Name: "faults", To: &x.Faults, Places: ours, Usage: usage, Such: names},
@@ -139,6 +146,10 @@ func (x *Experiment) faultSettings(d systems.Description) []systems.Setting {
 		{Name: "depose-within", To: &x.DeposeWithin, Places: ours, Beside: "faults", Unsaid: true,
 			Usage: "how long a fault aimed at the leader waits at most for a successor (default: " + deposeLimit(d.Usual).String() + ", or not at all with --fault-for)"},
 		{Name: "delay", To: &x.Delay, Places: ours, Beside: "faults", Usage: "delay of a slow link"},
+		{Name: "fault-rest", To: &x.Healthy, Places: ours, Beside: "faults", Unsaid: true,
+			Usage: "how long the cluster is left alone before and after each fault (default: usually " + d.Usual.Healthy.String() + ")"},
+		{Name: "faults-at-once", To: &x.FaultsAtOnce, Places: ours, Beside: "faults", Usage: "how many faults overlap"},
+		{Name: "schedule", To: &x.Schedule, Places: ours, Usage: "`file` with the faults to inject and their times, such as the " + ScheduleFile + " of a run"},
 	}
 	if !slices.Contains(d.Places, systems.Simulator) {
 		return all

@@ -2,6 +2,7 @@ package experiment
 
 import (
 	"fmt"
+	"path/filepath"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/systems"
@@ -32,6 +33,9 @@ func ReadFile(path string) (x Experiment, err error) {
 		if err := settings[i].Set(g.Value); err != nil {
 			return x, s.Wrong(g, settings[i])
 		}
+	}
+	if x.Schedule != "" && !filepath.IsAbs(x.Schedule) {
+		x.Schedule = filepath.Join(filepath.Dir(path), x.Schedule)
 	}
 	return x, nil
 }

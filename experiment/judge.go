@@ -82,8 +82,10 @@ func JudgeHistory(ctx context.Context, info *runs.Info, h *histories.History, lo
 	}
 	v.Tested = checker.NewTested(h)
 	v.Warnings = append(append(v.Warnings, info.Warnings...), undeposed(v.Tested)...)
-	for _, why := range append(doubts(info, h), untested(info, v.Tested)...) {
-		v.Warnings = append(v.Warnings, why)
+	for _, why := range slices.Concat(addServers(v.Tested, info), doubts(info, h), untested(info, v.Tested)) {
+		if !slices.Contains(v.Warnings, why) {
+			v.Warnings = append(v.Warnings, why)
+		}
 		unsettle(v, why)
 	}
 	return v, nil

@@ -37,7 +37,11 @@ func (r *recording) followLeaders(ctx context.Context) {
 	if r.System.Shape(r.Place).Leaderless {
 		return
 	}
-	l := &leaders{note: r.rec.Note, now: r.now, leading: map[string]bool{}}
+	note := func(e histories.Event) {
+		r.rec.Note(e)
+		r.elections.Observe(e)
+	}
+	l := &leaders{note: note, now: r.now, leading: map[string]bool{}}
 	var least time.Duration
 	if r.Place == systems.Connected {
 		least = foreignEvery

@@ -27,12 +27,13 @@ type plan struct {
 	offer   systems.Workload
 	paths   []systems.Path
 	windows []nemesis.Window
-	trouble *toys.Family // in the simulator; nil for none
+	script  nemesis.Script // if not nil, it takes the place of windows
+	trouble *toys.Family   // in the simulator; nil for none
 	watch   Watch
 }
 
 // Check returns what prevents an experiment from being done, as a RefusedError. It
-// looks at nothing but the experiment.
+// looks at nothing but the experiment and its schedule.
 func (x Experiment) Check() error {
 	_, err := x.plan()
 	return err
@@ -110,7 +111,7 @@ func (p *plan) schedule() error {
 	switch p.Place {
 	case systems.Connected:
 		if p.ownFaults() == nil {
-			p.Faults = "" // nodes that somebody else runs are not broken
+			p.Faults, p.Schedule = "", "" // nodes that somebody else runs are not broken
 			return nil
 		}
 	case systems.Simulator:
@@ -120,23 +121,36 @@ func (p *plan) schedule() error {
 	if p.DeposeWithin < 0 {
 		return fmt.Errorf("--depose-within %v: expected a positive duration", p.DeposeWithin)
 	}
+	if p.Healthy < 0 {
+		return fmt.Errorf("--fault-rest %v: expected a positive duration", p.Healthy)
+	}
 	if p.FaultFor == 0 {
 		p.DeposeWithin = cmp.Or(p.DeposeWithin, deposeLimit(usual))
 	}
 	p.FaultFor, p.Healthy = cmp.Or(p.FaultFor, usual.FaultFor), cmp.Or(p.Healthy, usual.Healthy)
 	p.FaultEvery = cmp.Or(p.FaultEvery, max(2*p.FaultFor, p.FaultFor+2*p.Healthy))
+	if p.Schedule != "" {
+		return p.readSchedule()
+	}
 	faults, err := p.faults()
 	if err != nil {
 		return err
 	}
 	s := nemesis.Schedule{Total: p.Load, Every: p.FaultEvery, For: p.FaultFor, Healthy: p.Healthy}
 	p.windows, err = s.Windows(faults, workloads.Rand(uint64(p.Seed), "fault times"))
-	return err
+	if err != nil {
+		return err
+	}
+	return p.overlap(faults)
 }
 
 // FitLoad lengthens Load until each requested fault has room once, if the system takes long to
-// replace its leader.
+// replace its leader. A run with a schedule lasts as long as that needs.
 func (x *Experiment) FitLoad() {
+	if x.Schedule != "" {
+		x.fitSchedule()
+		return
+	}
 	p, err := x.plan()
 	takeover := x.System.Describe().Usual.Takeover
 	if err != nil || takeover == 0 || p.DeposeWithin == 0 {
@@ -158,16 +172,16 @@ func deposeLimit(usual systems.Usual) time.Duration { return max(20*time.Second,
 // faults returns the faults that are asked for. A word that stands for several means
 // those that are possible in the place.
 func (p *plan) faults() (all []nemesis.Fault, err error) {
-	shape := p.System.Shape(p.Place)
+	settings := p.nemesisSettings()
 	for word := range strings.SplitSeq(p.Faults, ",") {
-		some, err := nemesis.Parse(word, nemesis.Settings{Delay: p.Delay, Hold: p.FaultFor, Own: p.ownFaults(), Shape: &shape})
+		some, err := nemesis.Parse(word, settings)
 		if err != nil {
 			return nil, fmt.Errorf("--faults: %w", err)
 		}
 		var refused error
 		before := len(all)
 		for _, f := range some {
-			if err := f.Available(shape); err == nil {
+			if err := f.Available(*settings.Shape); err == nil {
 				all = append(all, f)
 			} else if refused == nil {
 				refused = fmt.Errorf("--faults %s --on %s: %w", f.Name(), p.Place, err)

@@ -16,8 +16,18 @@ func (x Experiment) Rehearse(ctx context.Context, nodes []string, w io.Writer) e
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(w, "seed %d, %d faults in %v\n", p.Seed, len(p.windows), p.Load)
 	rng := workloads.Rand(uint64(p.Seed), "fault targets")
+	if p.script != nil {
+		for _, step := range p.script {
+			fmt.Fprintln(w, step)
+			d, _ := step.Fault().Plan(ctx, planned{nodes: nodes}, rng) // without a target it runs no commands
+			for _, command := range d.Commands {
+				fmt.Fprintf(w, "  %s\n", command)
+			}
+		}
+		return p.script.CheckNodes(nodes)
+	}
+	fmt.Fprintf(w, "seed %d, %d faults in %v\n", p.Seed, len(p.windows), p.Load)
 	for _, window := range p.windows {
 		d, err := window.Fault.Plan(ctx, planned{nodes: nodes}, rng)
 		if err != nil {

@@ -114,7 +114,11 @@ func (p *plan) record(ctx context.Context, result *Result) (err error) {
 	if p.watch.Started != nil {
 		p.watch.Started(running)
 	}
-	defer func() { err = errors.Join(err, running.Close()) }()
+	r := &recording{plan: p, running: running, run: run}
+	defer func() { err = errors.Join(err, running.Close(), r.readServerLogs()) }()
+	if err := p.script.CheckNodes(running.Nodes()); err != nil {
+		return err
+	}
 	info := run.Info
 	maps.Copy(info.Versions, running.Versions())
 	// A cluster that somebody else runs reports some of its settings, and these decide what it promises.
@@ -133,7 +137,7 @@ func (p *plan) record(ctx context.Context, result *Result) (err error) {
 	defer func() { err = errors.Join(err, file.Close()) }()
 	start := clock.ThisMoment()
 	rec := histories.NewRecorderAt(file, func() int64 { return int64(clock.Now() - start.Mono) })
-	r := &recording{plan: p, running: running, run: run, rec: rec, start: start}
+	r.rec, r.start = rec, start
 	w, err := kind.begin(ctx, r)
 	if err == nil {
 		err = errors.Join(r.phases(ctx, w), w.Close())
@@ -157,6 +161,10 @@ func (r *recording) phases(ctx context.Context, w work) error {
 	}
 	before := w.Counts().OK
 	missed, err := r.load(ctx, w)
+	if r.notRestarted != nil { // final reads would only show that it is missing
+		r.watch.say("%s did not restart; the history ends here", r.notRestarted[0].Node)
+		return err
+	}
 	// A node that ended by itself is often why the rest failed.
 	if err := errors.Join(r.running.Died(), err); err != nil {
 		return err
@@ -201,9 +209,11 @@ func (r *recording) load(ctx context.Context, w work) (missed []string, err erro
 	breaking, heal := context.WithCancel(ctx)
 	defer heal()
 	seen := newObserved(w.Counts)
+	schedule := &played{r: r}
 	n := &nemesis.Nemesis{
 		Cluster: r.running, Windows: r.windows, Healthy: r.Healthy, Rand: workloads.Rand(uint64(r.Seed), "fault targets"),
-		Succession: r.succession(),
+		Succession: r.succession(), Script: r.script, Elections: &r.elections, Log: r.logOf, Played: schedule.add,
+		Missed: func(why string) { missed = append(missed, unplayed+why) },
 		Note: func(e histories.Event) {
 			seen.event(e)
 			r.rec.Note(e)
@@ -221,7 +231,19 @@ func (r *recording) load(ctx context.Context, w work) (missed []string, err erro
 		done   = make(chan struct{})
 	)
 	wait.Go(func() { r.followLeaders(breaking) })
-	wait.Go(func() { broken = n.Run(breaking) })
+	wait.Go(func() {
+		broken = n.Run(breaking)
+		if r.notRestarted = notRestarted(broken, r.running.Died()); r.notRestarted != nil {
+			broken = nil
+			cancel(nil)
+		} else if r.untilPlayed {
+			select {
+			case <-time.After(2 * r.Healthy):
+				cancel(nil)
+			case <-done:
+			}
+		}
+	})
 	wait.Go(func() { r.follow(done, w, cancel) })
 	start := time.Now()
 	if r.StopOnViolation {
@@ -235,10 +257,10 @@ func (r *recording) load(ctx context.Context, w work) (missed []string, err erro
 	if broken != nil {
 		err = errors.Join(err, fmt.Errorf("injecting faults: %w", broken))
 	}
-	if missed = seen.missed(r.plan); errors.Is(context.Cause(ctx), errStopped) {
+	if missed = append(missed, seen.missed(r.plan)...); errors.Is(context.Cause(ctx), errStopped) {
 		missed = []string{r.stopped(time.Since(start))}
 	}
-	return missed, errors.Join(err, r.rec.Err())
+	return missed, errors.Join(err, schedule.close(), r.rec.Err())
 }
 
 // follow reports the progress of the load once a second, and cancels the load if the

@@ -26,7 +26,15 @@ func untested(info *runs.Info, t *checker.Tested) (why []string) {
 		why = append(why, fmt.Sprintf("writes never resumed: none of %d succeeded from %.1f s to %.1f s, although no fault was in force for %.1f s of that time; "+
 			"let writers follow the leader (in a file, writes: leader), or look in the nodes' logs for why they did not recover", s.Attempts, s.FromMS/1000, s.ToMS/1000, s.HealthyMS/1000))
 	}
+	for _, w := range info.Warnings {
+		if strings.HasPrefix(w, unplayed) {
+			why = append(why, w)
+		}
+	}
 	setting := "faults"
+	if info.Settings["schedule"] != "" {
+		setting = "schedule"
+	}
 	if info.Deployment == string(systems.Simulator) {
 		setting = "trouble"
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/clock"
@@ -53,6 +54,9 @@ type recording struct {
 	run      *runs.Run
 	rec      *histories.Recorder
 	start    clock.Moment
+
+	elections    nemesis.Elections
+	notRestarted []runs.NotRestarted
 }
 
 // workloadList lists the workloads. It is a function because they refer to code

@@ -16,12 +16,19 @@ import (
 type Fault struct {
 	name      string
 	available func(systems.Shape) error
-	plan      func(context.Context, systems.Cluster, *rand.Rand) (Disruption, error)
+	plan      func(context.Context, systems.Cluster, aim) (Disruption, error)
+	action    action
+	// takes returns how many of a cluster's nodes a script may name; it is nil for none.
+	takes func(nodes int) (least, most int)
 }
 
-// New returns a fault that only some systems have; see Settings.Own.
+// New returns a fault that only some systems have; see Settings.Own. It never overlaps with
+// another.
 func New(name string, available func(systems.Shape) error, plan func(context.Context, systems.Cluster, *rand.Rand) (Disruption, error)) Fault {
-	return Fault{name, available, plan}
+	return Fault{
+		name: name, available: available, action: action{alone: true},
+		plan: func(ctx context.Context, c systems.Cluster, a aim) (Disruption, error) { return plan(ctx, c, a.rng) },
+	}
 }
 
 // Name returns the fault's name on the command line and in histories.
@@ -33,7 +40,43 @@ func (f Fault) Available(s systems.Shape) error { return f.available(s) }
 
 // Plan chooses targets. It queries the cluster as needed and changes nothing.
 func (f Fault) Plan(ctx context.Context, c systems.Cluster, rng *rand.Rand) (Disruption, error) {
-	return f.plan(ctx, c, rng)
+	return f.plan(ctx, c, aim{rng: rng, amount: f.action.amount, leader: func(ctx context.Context) (string, error) { return leader(ctx, c) }})
+}
+
+// Action returns the fault's name without its target; "" for a system's own fault.
+func (f Fault) Action() string { return f.action.name }
+
+// target returns the name of the fault's target, if it has one.
+func (f Fault) target() string {
+	if name, ok := strings.CutPrefix(f.name, f.action.name+"-"); ok {
+		return name
+	}
+	return ""
+}
+
+func (f Fault) further() bool {
+	return slices.ContainsFunc(furtherTargets, func(t target) bool { return t.name == f.target() })
+}
+
+// checkCount returns an error unless a script may name so many of a cluster's nodes.
+func (f Fault) checkCount(named, nodes int) error {
+	if named == 0 {
+		return nil
+	}
+	if f.takes == nil {
+		return errors.New("expected no nodes after it, since it chooses them itself")
+	}
+	least, most := f.takes(nodes)
+	if f.action.alone && f.target() != "" {
+		most = 1
+	}
+	switch {
+	case named < least:
+		return fmt.Errorf("it names too few nodes: expected at least %d, found %d", least, named)
+	case named > most:
+		return fmt.Errorf("it names too many nodes: expected at most %d, found %d", most, named)
+	}
+	return nil
 }
 
 // Disruption is a fault with its targets chosen.
@@ -54,6 +97,9 @@ type Disruption struct {
 	// NoEffect, if not nil, is called before End. It says why the disruption has changed
 	// nothing, or returns "".
 	NoEffect func() string
+
+	links  *brokenLinks // if it breaks nothing else
+	amount string       // if it was chosen at random
 }
 
 // ErrLeftBroken is returned by End if nothing else may be disrupted afterwards.
@@ -70,6 +116,10 @@ type Settings struct {
 	// Shape, if not nil, is that of the cluster: errors then suggest only faults that it
 	// can have.
 	Shape *systems.Shape
+	// Signs are the events in the nodes' logs that a script can wait for, unless LateLogs says
+	// that logs can only be read after the run.
+	Signs    systems.Signs
+	LateLogs bool
 }
 
 // DefaultDelay is the delay of a slow link: far above a healthy round trip, far below the
@@ -79,72 +129,3 @@ const DefaultDelay = 100 * time.Millisecond
 // DefaultHold is how long a push is delayed: longer than its sender is likely to wait for
 // the answer.
 const DefaultHold = 10 * time.Second
-
-// All lists the faults, in the order in which they are documented.
-func All(s Settings) []Fault {
-	if s.Delay <= 0 {
-		s.Delay = DefaultDelay
-	}
-	if s.Hold <= 0 {
-		s.Hold = DefaultHold
-	}
-	return slices.Concat(
-		aimed("isolate", linksNeeded(2), isolate),
-		aimed("lose-store", serversNeeded, loseStore),
-		aimed("lose-peers", serversNeeded, losePeers),
-		aimed("pause", nodesNeeded(1), pause),
-		aimed("kill", nodesNeeded(1), kill),
-		[]Fault{
-			{"cut-one-way", linksNeeded(2), cutOneWay},
-			{"halves", linksNeeded(2), halves},
-			{"bridge", linksNeeded(3), bridge},
-			{"slow-link", leaderNeeded(delaysNeeded), slowLink(s.Delay)},
-			{"late-push", pushesNeeded, latePush(s.Hold)},
-		},
-		s.Own,
-	)
-}
-
-// possible returns the faults that a cluster can have, or all of them if its shape is not
-// known.
-func possible(all []Fault, shape *systems.Shape) []Fault {
-	if shape == nil {
-		return all
-	}
-	return slices.DeleteFunc(all, func(f Fault) bool { return f.Available(*shape) != nil })
-}
-
-// Names lists the faults' names.
-func Names() []string { return names(All(Settings{})) }
-
-func names(faults []Fault) (names []string) {
-	for _, f := range faults {
-		names = append(names, f.Name())
-	}
-	return names
-}
-
-// Parse converts a comma-separated list of names into faults. An empty list and "none"
-// mean no fault; the first word of a name selects all faults that begin with it, so
-// "kill" means kill-leader and kill-node.
-func Parse(list string, s Settings) ([]Fault, error) {
-	if list = strings.TrimSpace(list); list == "" || list == "none" {
-		return nil, nil
-	}
-	all := All(s)
-	var faults []Fault
-	for name := range strings.SplitSeq(list, ",") {
-		name = strings.TrimSpace(name)
-		before := len(faults)
-		for _, f := range all {
-			if f.Name() == name || strings.HasPrefix(f.Name(), name+"-") {
-				faults = append(faults, f)
-			}
-		}
-		if len(faults) == before {
-			return nil, fmt.Errorf("no fault %q: expected %s, separated by commas, or none",
-				name, strings.Join(names(possible(all, s.Shape)), ", "))
-		}
-	}
-	return faults, nil
-}

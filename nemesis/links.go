@@ -23,17 +23,44 @@ func between(a, b []string) []link {
 	return links
 }
 
-// onLinks returns a disruption that does the same to several links.
-func onLinks(c systems.Cluster, links []link, targets []string, what string, do func(l systems.Links, from, to string) error) Disruption {
-	each := func(do func(link) error) error {
-		var errs []error
-		for _, l := range links {
-			if err := do(l); err != nil {
-				errs = append(errs, fmt.Errorf("link %s to %s: %w", l.from, l.to, err))
+// brokenLinks are links and what is done to them.
+type brokenLinks struct {
+	links []link
+	do    func(l systems.Links, from, to string) error
+	slows bool // rather than cuts
+}
+
+func (b *brokenLinks) each(do func(link) error) error {
+	var errs []error
+	for _, l := range b.links {
+		if err := do(l); err != nil {
+			errs = append(errs, fmt.Errorf("link %s to %s: %w", l.from, l.to, err))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// healBeside heals the links as far as other disruptions, which stay in force, allow.
+func (b *brokenLinks) healBeside(links systems.Links, others []Disruption) error {
+	return b.each(func(l link) error {
+		var slow *brokenLinks
+		for _, other := range others {
+			if o := other.links; o != nil && slices.Contains(o.links, l) {
+				if slow = o; !o.slows {
+					return nil
+				}
 			}
 		}
-		return errors.Join(errs...)
-	}
+		if err := links.Heal(l.from, l.to); err != nil || slow == nil {
+			return err
+		}
+		return slow.do(links, l.from, l.to)
+	})
+}
+
+// onLinks returns a disruption that does the same to several links.
+func onLinks(c systems.Cluster, links []link, targets []string, what string, do func(l systems.Links, from, to string) error) Disruption {
+	broken := &brokenLinks{links: links, do: do}
 	var before int64
 	return Disruption{
 		Targets: targets,
@@ -46,11 +73,10 @@ func onLinks(c systems.Cluster, links []link, targets []string, what string, do 
 		},
 		Begin: func(context.Context) error {
 			before, _ = held(c, links)
-			return each(func(l link) error { return do(c.Links(), l.from, l.to) })
+			return broken.each(func(l link) error { return do(c.Links(), l.from, l.to) })
 		},
-		End: func(context.Context) error {
-			return each(func(l link) error { return c.Links().Heal(l.from, l.to) })
-		},
+		End:   func(context.Context) error { return broken.healBeside(c.Links(), nil) },
+		links: broken,
 	}
 }
 

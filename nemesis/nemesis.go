@@ -1,10 +1,8 @@
 package nemesis
 
 import (
-	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"math/rand/v2"
 	"time"
 
@@ -12,11 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// healTime limits how long undoing a disruption may take, even after the run was
-// cancelled. Restarting a killed server takes longest.
-const healTime = 30 * time.Second
-
-// Nemesis carries out windows on a cluster.
+// Nemesis carries out windows or a script on a cluster.
 type Nemesis struct {
 	Cluster systems.Cluster
 	// Windows are in order of time. They must not overlap.
@@ -30,85 +24,65 @@ type Nemesis struct {
 	Note func(histories.Event)
 	// Watch, if not nil, is called with what is in force; "" if nothing is.
 	Watch func(what string)
-	// Succession, if not nil, prolongs the faults that are aimed at the leader.
+	// Succession, if not nil, prolongs the windows that are aimed at the leader.
 	Succession *Succession
+
+	// Script, if not nil, is carried out instead of Windows, without Healthy and Succession. Note
+	// is then called from several goroutines.
+	Script Script
+	// Elections and Log, which returns the path of a node's log, are where events are noticed.
+	// Either may be nil.
+	Elections *Elections
+	Log       func(node string) string
+	// Played, if not nil, is called when a fault ends, with the step that repeats it. Missed, if
+	// not nil, is told about each line of a script that was not carried out.
+	Played func(Step)
+	Missed func(why string)
 }
 
-// Run carries out the windows, counted from now, and returns once everything is healed.
+// Run carries out the faults, counted from now, and returns once everything is healed.
 // When ctx is done, it heals at once. The error lists the faults that could not be
 // started or undone; the others are still carried out, unless one was left broken.
 func (n *Nemesis) Run(ctx context.Context) error {
-	var (
-		start = time.Now()
-		free  time.Time // when the next fault may begin
-		errs  []error
-	)
-	for _, w := range n.Windows {
-		due := start.Add(w.Start)
-		if due.Before(free) {
-			due = free
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	p := &player{Nemesis: n, start: time.Now(), stop: stop}
+	if n.Script != nil {
+		p.playScript(ctx)
+	} else {
+		p.playWindows(ctx)
+	}
+	return errors.Join(p.errs...)
+}
+
+func (p *player) playWindows(ctx context.Context) {
+	var free time.Time // when the next fault may begin
+	for _, w := range p.Windows {
+		if !sleepUntil(ctx, p.start.Add(w.Start)) || !sleepUntil(ctx, free) {
+			return
 		}
-		if !sleepUntil(ctx, due) {
-			break
-		}
-		err := n.disrupt(ctx, start, w)
-		if errors.Is(err, errNoTime) {
-			continue
-		}
-		if err != nil {
-			errs = append(errs, fmt.Errorf("%s: %w", w.Fault.Name(), err))
-			if errors.Is(err, ErrLeftBroken) {
-				break
+		name := w.Fault.name
+		f, err := p.plan(ctx, w.step(), "")
+		switch {
+		case errors.Is(err, errRunEnded):
+			return
+		case err != nil:
+			p.Note(Disruption{What: "no target found"}.Event("start-"+name, err))
+			p.fail(name, err)
+		default:
+			prolonged := f.Deposes && p.Succession != nil && len(f.Targets) > 0
+			if prolonged && !p.Succession.fits(name, p.start) {
+				continue
 			}
+			if p.inject(ctx, f); !f.failed {
+				if prolonged {
+					p.Succession.await(ctx, p.start, name, f.Targets[0])
+				}
+				sleepUntil(ctx, f.begun.Add(w.End-w.Start))
+			}
+			p.end(ctx, f)()
 		}
-		free = time.Now().Add(n.Healthy)
-	}
-	return errors.Join(errs...)
-}
-
-// errNoTime reports a fault that was left out, because it could not have deposed the leader in time.
-var errNoTime = errors.New("no time is left")
-
-// disrupt carries out one window, which is counted from start.
-func (n *Nemesis) disrupt(ctx context.Context, start time.Time, w Window) error {
-	d, err := w.Fault.Plan(ctx, n.Cluster, n.Rand)
-	if err != nil {
-		if ctx.Err() != nil {
-			return nil // cancelled while looking for a target: nothing was done
-		}
-		n.Note(Disruption{What: "no target found"}.Event("start-"+w.Fault.Name(), err))
-		return err
-	}
-	prolonged := d.Deposes && n.Succession != nil && len(d.Targets) > 0
-	if prolonged && !n.Succession.fits(w.Fault.Name(), start) {
-		return errNoTime
-	}
-	f := d.recorded(w.Fault.Name())
-	begun := f.Begin(n.Note, func() error {
-		n.watch(d.What)
-		return d.Begin(ctx)
-	})
-	if end := time.Now().Add(w.End - w.Start); begun == nil {
-		if prolonged {
-			n.Succession.await(ctx, start, f.Name, d.Targets[0])
-		}
-		sleepUntil(ctx, end)
-		if d.NoEffect != nil {
-			f.NoEffect = d.NoEffect()
-		}
-	}
-	healing, cancel := context.WithTimeout(context.WithoutCancel(ctx), cmp.Or(d.Healing, healTime))
-	defer cancel()
-	ended := f.End(n.Note, func() error { return d.End(healing) })
-	if ended == nil {
-		n.watch("")
-	}
-	return errors.Join(begun, ended)
-}
-
-func (n *Nemesis) watch(what string) {
-	if n.Watch != nil {
-		n.Watch(what)
+		free = time.Now().Add(p.Healthy)
 	}
 }
 

@@ -159,6 +159,9 @@ func (m *markdown) events(v *checker.Verdict) {
 	if v.Tested != nil {
 		line("Tested ", Tested(v.Tested))
 		m.table(FaultTable(v.Tested, maxFaults))
+		for _, n := range v.Tested.NotRestarted {
+			m.fold(n.String(), logCaption(n), n.Log+"\n")
+		}
 	}
 }
 

@@ -2,6 +2,8 @@ package reports
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
@@ -21,7 +23,11 @@ func Tested(t *checker.Tested) string {
 	if len(t.Faults) > 0 {
 		faults = fmt.Sprintf("%d of %s took effect", effective, counted(len(t.Faults), "fault"))
 	}
-	return "writes: " + outcomes(t.Writes) + "; reads: " + outcomes(t.Reads) + "; " + faults
+	var activity []string
+	for _, event := range slices.Sorted(maps.Keys(t.Activity)) {
+		activity = append(activity, counted(t.Activity[event], strings.ReplaceAll(event, "-", " ")))
+	}
+	return "writes: " + outcomes(t.Writes) + "; reads: " + outcomes(t.Reads) + "; " + faults + prefixed("; ", strings.Join(activity, ", "))
 }
 
 // FaultTable returns a table of what the first faults of a run did.
@@ -56,4 +62,19 @@ func (p *printer) faults(v *checker.Verdict) {
 	t := FaultTable(v.Tested, limit)
 	t.fit(p.Width, "to s")
 	p.WriteString("\nwhat each fault did, and for how long no write or read succeeded\n" + t.String())
+	for _, n := range v.Tested.NotRestarted {
+		p.WriteByte('\n')
+		p.wrap("", 0, n.String()+". "+logCaption(n))
+		for line := range strings.Lines(n.Log) {
+			p.WriteString("  " + clean(strings.TrimSpace(line)) + "\n")
+		}
+	}
+}
+
+// logCaption returns the sentence above the log of a node that did not restart.
+func logCaption(n checker.NotRestarted) string {
+	if n.Log == "" {
+		return "It left no log."
+	}
+	return "The end of its log:"
 }

@@ -48,6 +48,17 @@ type Info struct {
 	// Warnings describe requests that were not fulfilled, such as a rate that was not
 	// reached.
 	Warnings []string `json:"warnings,omitempty"`
+	// Activity counts elections, and the events that the servers log, such as snapshots.
+	Activity     map[string]int `json:"activity,omitempty"`
+	NotRestarted []NotRestarted `json:"not_restarted,omitempty"`
+}
+
+// NotRestarted is a node that did not come back after a fault.
+type NotRestarted struct {
+	Node  string `json:"node"`
+	Fault string `json:"fault"`
+	Why   string `json:"why"`
+	Log   string `json:"log,omitempty"` // its last lines
 }
 
 // ReadOptions returns the options for reading the run's history.

@@ -99,6 +99,8 @@ type Shape struct {
 	Leaderless bool
 	// WhyUnbreakable says why links cannot be cut, and what to change, if the system knows.
 	WhyUnbreakable string
+	// OneFault is a cluster in which only one fault, at one node, can be in force at a time.
+	OneFault bool
 }
 
 // LinkFaults is the kind of faults that links between nodes can have.

@@ -97,6 +97,12 @@ func newRunOfFile(x experiment.Experiment) *cobra.Command {
 	f.BoolVar(&yes, "yes", false, "inject faults into nodes that stalemate did not start, without asking")
 	run := c.RunE
 	c.RunE = func(c *cobra.Command, args []string) error {
+		if f.Changed("faults") {
+			x.Schedule = "" // of the file
+		}
+		if x.Schedule != "" && !f.Changed("time") {
+			x.FitLoad()
+		}
 		switch {
 		case try:
 			if err := of.Try(c.Context(), x.Place, x.Workload, c.OutOrStdout()); err != nil {
@@ -109,7 +115,7 @@ func newRunOfFile(x experiment.Experiment) *cobra.Command {
 			}
 			return nil
 		}
-		if x.Place == systems.Connected && !slices.Contains([]string{"", "none"}, x.Faults) && !yes {
+		if x.Place == systems.Connected && (x.Schedule != "" || !slices.Contains([]string{"", "none"}, x.Faults)) && !yes {
 			err := x.Rehearse(c.Context(), of.Nodes(), io.Discard) // do not confirm the impossible
 			if err == nil {
 				err = confirm(c, x.System.Describe().Name)
@@ -161,6 +167,11 @@ func newRunOf(x *experiment.Experiment) *cobra.Command {
 	}
 	f := c.Flags()
 	bindSettings(f, d.Places, x.Settings())
+	if f.Lookup("schedule") != nil {
+		for _, random := range []string{"faults", "fault-every", "fault-for", "fault-rest", "faults-at-once", "depose-within"} {
+			c.MarkFlagsMutuallyExclusive("schedule", random)
+		}
+	}
 	f.StringVar(&x.Store, "store", x.Store, "folder in which runs are kept")
 	f.StringVar(&x.Name, "name", "", "name of the run and its folder in the store (default: made from the system and its settings)")
 	f.DurationVar(&x.CheckTimeout, "timeout", 0, "time limit of the check after the run (default 5m)")

@@ -121,7 +121,9 @@ func (c *cluster) answers(ctx context.Context, name string) error {
 	if c.versions == nil {
 		c.versions = map[string]string{}
 	}
-	c.versions["etcd"] = m.version(ctx)
+	if _, known := c.versions["etcd"]; !known { // later, members may start at once
+		c.versions["etcd"] = m.version(ctx)
+	}
 	return nil
 }
 

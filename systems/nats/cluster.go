@@ -206,7 +206,9 @@ func (c *cluster) serves(ctx context.Context, node string) error {
 		return err
 	}
 	defer conn.Close()
-	c.versions["nats"] = conn.ConnectedServerVersion()
+	if _, known := c.versions["nats"]; !known { // later, servers may start at once
+		c.versions["nats"] = conn.ConnectedServerVersion()
+	}
 	_, err = js.AccountInfo(ctx)
 	return c.explain(err)
 }

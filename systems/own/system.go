@@ -176,7 +176,7 @@ func (s *System) Find(ctx context.Context, _ systems.Place) error {
 func (s *System) Shape(systems.Place) systems.Shape {
 	shape := systems.Shape{Nodes: len(s.nodes), Foreign: s.foreign, Leaderless: s.leaderless()}
 	if s.composeFile != "" {
-		shape.Links = systems.OnlyCut
+		shape.Links, shape.OneFault = systems.OnlyCut, true
 	}
 	switch {
 	case s.composeFile != "":

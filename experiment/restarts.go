@@ -1,0 +1,67 @@
+package experiment
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/nemesis"
+	"github.com/stalemate-io/stalemate/places"
+	"github.com/stalemate-io/stalemate/runs"
+)
+
+// notRestarted returns the nodes that did not come back after a fault. broken is the error of the
+// nemesis, and died that of the cluster. It returns nil unless these nodes explain both.
+func notRestarted(broken, died error) (found []runs.NotRestarted) {
+	var silent []runs.NotRestarted
+	for _, err := range joined(broken) {
+		failed, ok := errors.AsType[*nemesis.RestartError](err)
+		if !ok {
+			return nil
+		}
+		for _, node := range failed.Nodes {
+			silent = append(silent, runs.NotRestarted{Node: node, Fault: failed.Fault, Why: fmt.Sprintf("it did not serve within %v", failed.Waited.Round(time.Second))})
+		}
+	}
+	if died == nil {
+		return silent
+	}
+	for _, err := range joined(died) {
+		dead, ok := errors.AsType[*places.DiedError](err)
+		i := slices.IndexFunc(silent, func(n runs.NotRestarted) bool { return ok && n.Node == dead.Node })
+		if i < 0 || errors.Is(err, places.ErrPortTaken) {
+			return nil
+		}
+		silent[i].Why = fmt.Sprintf("it ended by itself (%v)", cmp.Or(dead.Exit, errors.New("exit status 0")))
+		found = append(found, silent[i])
+	}
+	return found
+}
+
+// joined is the inverse of errors.Join.
+func joined(err error) (all []error) {
+	if several, ok := err.(interface{ Unwrap() []error }); ok {
+		for _, e := range several.Unwrap() {
+			all = append(all, joined(e)...)
+		}
+	} else if err != nil {
+		all = []error{err}
+	}
+	return all
+}
+
+// addServers adds what a run knows about its servers to what it tested, and returns the findings
+// that keep it from passing.
+func addServers(t *checker.Tested, info *runs.Info) (why []string) {
+	if len(info.Activity) > 0 {
+		t.Activity = info.Activity
+	}
+	for _, n := range info.NotRestarted {
+		t.NotRestarted = append(t.NotRestarted, checker.NotRestarted(n))
+		why = append(why, checker.NotRestarted(n).String())
+	}
+	return why
+}

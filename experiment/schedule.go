@@ -1,0 +1,94 @@
+package experiment
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"time"
+
+	"github.com/stalemate-io/stalemate/nemesis"
+	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/workloads"
+)
+
+// ScheduleFile is the file in a run's folder with the faults that were injected, in the form of
+// Experiment.Schedule.
+const ScheduleFile = "schedule.txt"
+
+const (
+	// scheduleSlack is how late a schedule may become if no length of the run is given.
+	scheduleSlack = time.Minute
+	// mostAtOnce limits FaultsAtOnce.
+	mostAtOnce = 10
+	// unplayed begins the warning about a line of a schedule.
+	unplayed = "the schedule was not carried out in full: "
+)
+
+// nemesisSettings returns what the faults of the experiment depend on.
+func (p *plan) nemesisSettings() nemesis.Settings {
+	shape := p.System.Shape(p.Place)
+	return nemesis.Settings{
+		Delay: p.Delay, Hold: p.FaultFor, Own: p.ownFaults(), Shape: &shape,
+		Signs: p.signs(), LateLogs: p.Place != systems.Processes || shape.OneFault,
+	}
+}
+
+func (p *plan) readSchedule() error {
+	text, err := os.ReadFile(p.Schedule)
+	if err != nil {
+		return fmt.Errorf("--schedule: %w", err)
+	}
+	p.Faults, p.DeposeWithin = "none", 0
+	if p.script, err = nemesis.ParseScript(text, p.Schedule, p.nemesisSettings()); err == nil && p.script.Length() >= p.Load {
+		err = fmt.Errorf("a run of %v is too short for %s: expected more than %v", p.Load, p.Schedule, p.script.Length())
+	}
+	return err
+}
+
+// fitSchedule makes a run of the default length last as long as its schedule needs.
+func (x *Experiment) fitSchedule() {
+	endless := *x
+	endless.Load = 1 << 62
+	if p, err := endless.plan(); err == nil && p.script != nil && x.Load == x.System.Describe().Usual.Load {
+		x.Load, x.untilPlayed = (p.script.Length() + 2*p.Healthy + scheduleSlack).Round(time.Second), true
+	}
+}
+
+// overlap adds faults to each window, if several are to be in force at once.
+func (p *plan) overlap(faults []nemesis.Fault) (err error) {
+	switch {
+	case p.FaultsAtOnce < 0 || p.FaultsAtOnce > mostAtOnce:
+		err = fmt.Errorf("expected 1 to %d", mostAtOnce)
+	case p.FaultsAtOnce > 1:
+		p.DeposeWithin = 0
+		p.script, err = nemesis.Overlapping(p.windows, faults, p.FaultsAtOnce-1, p.System.Shape(p.Place), workloads.Rand(uint64(p.Seed), "overlapping faults"))
+	}
+	if err != nil {
+		return fmt.Errorf("--faults-at-once %d: %w", p.FaultsAtOnce, err)
+	}
+	return nil
+}
+
+// played is the schedule that a run carries out. Its file grows with each fault that ends, so
+// that a killed run has one too.
+type played struct {
+	r     *recording
+	steps nemesis.Script
+	file  *os.File
+}
+
+// add ignores errors, since close writes everything again.
+func (p *played) add(step nemesis.Step) {
+	if p.steps = append(p.steps, step); p.file == nil {
+		p.file, _ = os.Create(p.r.run.Path(ScheduleFile))
+	}
+	_, _ = p.file.WriteString(nemesis.Script{step}.String())
+}
+
+// close puts the file in order of time.
+func (p *played) close() error {
+	if p.steps == nil {
+		return nil
+	}
+	return errors.Join(p.file.Close(), p.r.run.WriteFile(ScheduleFile, []byte("# The faults of this run. --schedule plays them again.\n"+p.steps.String())))
+}

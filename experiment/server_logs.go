@@ -1,0 +1,77 @@
+package experiment
+
+import (
+	"bufio"
+	"os"
+	"path/filepath"
+	"regexp"
+
+	"github.com/stalemate-io/stalemate/places/local"
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// logLines is how much of its log is kept of a node that did not restart: enough for the line
+// above a stack trace.
+const logLines = 30
+
+func (p *plan) signs() systems.Signs {
+	if s, ok := p.System.(systems.Logging); ok && p.Place != systems.Connected {
+		return s.Signs()
+	}
+	return nil
+}
+
+// logOf returns the path of a node's output.
+func (r *recording) logOf(node string) string {
+	if c, ok := r.running.(interface{ Log(node string) string }); ok {
+		return c.Log(node)
+	}
+	return filepath.Join(r.run.Path(NodesDir), node, "server.log")
+}
+
+// readServerLogs adds to run.json what the nodes did. They must have ended, or containers have no
+// logs yet.
+func (r *recording) readServerLogs() error {
+	info := r.run.Info
+	info.Activity = map[string]int{}
+	if terms := len(r.elections.Leaders()); terms > 0 {
+		info.Activity["election"] = terms - 1
+	}
+	signs := map[string]*regexp.Regexp{}
+	for event, sign := range r.signs() {
+		if re, err := regexp.Compile(sign); err == nil && event != systems.CatchUp { // which every start has
+			signs[event] = re
+		}
+	}
+	for _, node := range r.running.Nodes() {
+		countLines(r.logOf(node), signs, info.Activity)
+	}
+	for _, down := range r.notRestarted {
+		down.Log = local.Tail(r.logOf(down.Node), logLines)
+		info.NotRestarted = append(info.NotRestarted, down)
+	}
+	return r.run.SetInfo(info)
+}
+
+// countLines adds to counts the lines of a file that match each sign. A missing or empty log shows
+// nothing, not even that there were none.
+func countLines(path string, signs map[string]*regexp.Regexp, counts map[string]int) {
+	f, err := os.Open(path)
+	if err != nil {
+		return
+	}
+	defer f.Close()
+	for lines := bufio.NewReaderSize(f, 64<<10); len(signs) > 0; {
+		line, _, err := lines.ReadLine()
+		if err != nil {
+			return
+		}
+		for event, sign := range signs {
+			n := counts[event]
+			if sign.Match(line) {
+				n++
+			}
+			counts[event] = n
+		}
+	}
+}

@@ -1,0 +1,82 @@
+package nemesis
+
+import (
+	"context"
+	"errors"
+	"math/rand/v2"
+	"strings"
+	"sync"
+
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// action is what a fault does to its nodes. With a target it is a Fault.
+type action struct {
+	name      string
+	available func(systems.Shape) error
+	// deposes is true if it costs a leader its role, and stops if its nodes do not run meanwhile.
+	deposes, stops bool
+	// alone is true if it hits one node, and nothing else may be broken meanwhile.
+	alone bool
+	// amount is the default of its argument. checkAmount is nil if it has none.
+	amount      string
+	checkAmount func(string) error
+	strike      func(systems.Cluster, hit) Disruption
+}
+
+// hit is what an action is applied to.
+type hit struct {
+	nodes  []string
+	who    string // the nodes, as the subject of a sentence
+	amount string
+	rng    *rand.Rand
+}
+
+// is returns the sentence that the nodes are in some state.
+func (h hit) is(state string) string {
+	if len(h.nodes) > 1 {
+		return h.who + " are " + state
+	}
+	return h.who + " is " + state
+}
+
+// at returns a fault for each of the targets.
+func (a action) at(targets []target) (faults []Fault) {
+	for _, t := range targets {
+		if a.alone && t.several {
+			continue
+		}
+		f := Fault{name: a.name + "-" + t.name, action: a, takes: t.takes, available: t.needs(a.available)}
+		f.plan = func(ctx context.Context, c systems.Cluster, aim aim) (Disruption, error) {
+			nodes, err := t.nodes(ctx, c, aim)
+			if err != nil {
+				return Disruption{}, err
+			}
+			d := a.strike(c, hit{nodes, t.title + listed(nodes), aim.amount, aim.rng})
+			d.Deposes = a.deposes && t.name == theLeader
+			return d, nil
+		}
+		faults = append(faults, f)
+	}
+	return faults
+}
+
+// listed returns "a, b and c".
+func listed(nodes []string) string {
+	last := len(nodes) - 1
+	if last == 0 {
+		return nodes[0]
+	}
+	return strings.Join(nodes[:last], ", ") + " and " + nodes[last]
+}
+
+// each calls do for all nodes at once.
+func each(nodes []string, do func(node string) error) error {
+	errs := make([]error, len(nodes))
+	var wait sync.WaitGroup
+	for i, node := range nodes {
+		wait.Go(func() { errs[i] = do(node) })
+	}
+	wait.Wait()
+	return errors.Join(errs...)
+}

@@ -1,0 +1,98 @@
+package nemesis
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// actions lists the actions beyond the basic ones.
+func actions() []action { return nil }
+
+// triggers lists the events that a cluster itself reports.
+func triggers() []trigger { return nil }
+
+func basicActions() []action { return slices.Concat(networkActions(), processActions()) }
+
+// All lists the basic faults, which hit one node or split the network, and the system's own.
+// Catalog has the others too.
+func All(s Settings) (faults []Fault) {
+	if s.Delay <= 0 {
+		s.Delay = DefaultDelay
+	}
+	if s.Hold <= 0 {
+		s.Hold = DefaultHold
+	}
+	for _, a := range basicActions() {
+		faults = append(faults, a.at(usualTargets)...)
+	}
+	return slices.Concat(faults, networkFaults(s), s.Own)
+}
+
+// Catalog lists every fault. One of the system's own hides another of the same name.
+func Catalog(s Settings) []Fault {
+	faults := All(s)
+	taken := names(faults)
+	for _, a := range slices.Concat(basicActions(), actions()) {
+		faults = append(faults, where(a.at(slices.Concat(usualTargets, furtherTargets)), func(f Fault) bool { return !slices.Contains(taken, f.name) })...)
+	}
+	return faults
+}
+
+// Names lists the names of the basic faults.
+func Names() []string { return names(All(Settings{})) }
+
+func names(faults []Fault) (names []string) {
+	for _, f := range faults {
+		names = append(names, f.Name())
+	}
+	return names
+}
+
+func where(faults []Fault, keep func(Fault) bool) []Fault {
+	return slices.DeleteFunc(faults, func(f Fault) bool { return !keep(f) })
+}
+
+// Summary lists faults for people, with the further targets named only once.
+func Summary(faults []Fault) string {
+	var plain, further []string
+	for _, f := range faults {
+		if suffix := "-" + f.target(); !f.further() {
+			plain = append(plain, f.name)
+		} else if !slices.Contains(further, suffix) {
+			further = append(further, suffix)
+		}
+	}
+	if len(further) == 0 {
+		return strings.Join(plain, ", ")
+	}
+	return strings.Join(plain, ", ") + " (instead of -node also " + strings.Join(further, ", ") + ")"
+}
+
+// possible names the faults that the cluster can have, or all if its shape is not known.
+func (s Settings) possible() string {
+	return Summary(where(Catalog(s), func(f Fault) bool { return s.Shape == nil || f.Available(*s.Shape) == nil }))
+}
+
+// Parse converts a comma-separated list of names into faults. An empty list and "none"
+// mean no fault. The first words of a name select the faults that begin with them, so
+// "kill" means kill-leader and kill-node. Other targets than these two need the whole name.
+func Parse(list string, s Settings) ([]Fault, error) {
+	if list = strings.TrimSpace(list); list == "" || list == "none" {
+		return nil, nil
+	}
+	var faults []Fault
+	for name := range strings.SplitSeq(list, ",") {
+		name = strings.TrimSpace(name)
+		meant := func(f Fault) bool { return f.name == name || strings.HasPrefix(f.name, name+"-") && !f.further() }
+		some := where(All(s), meant)
+		if len(some) == 0 {
+			some = where(Catalog(s), meant)
+		}
+		if len(some) == 0 {
+			return nil, fmt.Errorf("no fault %q: expected %s, separated by commas, or none", name, s.possible())
+		}
+		faults = append(faults, some...)
+	}
+	return faults, nil
+}

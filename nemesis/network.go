@@ -1,0 +1,180 @@
+package nemesis
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+func networkActions() []action {
+	return []action{
+		{name: "isolate", available: linksNeeded(2), deposes: true, strike: isolate},
+		{name: "lose-store", available: serversNeeded, deposes: true, strike: loseStore},
+		{name: "lose-peers", available: serversNeeded, strike: losePeers},
+	}
+}
+
+// networkFaults returns the faults that choose links rather than nodes.
+func networkFaults(s Settings) []Fault {
+	faults := []Fault{
+		{name: "cut-one-way", available: linksNeeded(2), plan: cutOneWay, takes: oneNode, action: action{checkAmount: checkDirection}},
+		{name: "halves", available: linksNeeded(2), plan: halves, takes: func(n int) (int, int) { return 1, n / 2 }},
+		{name: "bridge", available: linksNeeded(3), plan: bridge, takes: func(n int) (int, int) { return n - 1, n - 1 }},
+		{name: "slow-link", available: leaderNeeded(delaysNeeded), plan: slowLink, takes: oneNode, action: action{amount: s.Delay.String(), checkAmount: checkLateness}},
+		{name: "late-push", available: pushesNeeded, plan: latePush, takes: oneNode, action: action{amount: s.Hold.String(), checkAmount: checkLateness}},
+	}
+	for i := range faults {
+		faults[i].action.name = faults[i].name
+	}
+	return faults
+}
+
+// directions are the amounts of cut-one-way.
+var directions = []string{"in", "out"}
+
+func checkDirection(word string) error {
+	if !slices.Contains(directions, word) {
+		return errors.New("expected " + systems.Either(directions))
+	}
+	return nil
+}
+
+func checkLateness(word string) error {
+	if d, err := time.ParseDuration(word); err != nil || d <= 0 {
+		return errors.New("expected a time such as 200ms")
+	}
+	return nil
+}
+
+// isolate disconnects each node from all others and from the servers that they depend on,
+// in both directions. Clients can still reach it, and a leader continues to answer them
+// until it notices.
+func isolate(c systems.Cluster, h hit) Disruption {
+	return cutOff(c, h, slices.Concat(c.Nodes(), dependencies(c)), "cut off from all other nodes, but not from clients")
+}
+
+// loseStore and losePeers disconnect one node from one half of what isolate disconnects
+// it from. With loseStore a leader loses its role, but can still reach everyone; with
+// losePeers it keeps its role, but no other node hears from it.
+func loseStore(c systems.Cluster, h hit) Disruption {
+	return cutOff(c, h, dependencies(c), "cut off from the servers that the nodes depend on, not from other nodes")
+}
+
+func losePeers(c systems.Cluster, h hit) Disruption {
+	return cutOff(c, h, c.Nodes(), "cut off from all other nodes, not from the servers they depend on")
+}
+
+func cutOff(c systems.Cluster, h hit, from []string, state string) Disruption {
+	var links []link
+	for _, node := range h.nodes {
+		from = without(from, node)
+		links = append(links, between([]string{node}, from)...)
+	}
+	return onLinks(c, links, h.nodes, h.is(state), systems.Links.Cut)
+}
+
+// cutOneWay makes one node unable to receive or unable to send: all its links are cut in
+// one direction, and work in the other.
+func cutOneWay(_ context.Context, c systems.Cluster, a aim) (Disruption, error) {
+	chosen := a.one(c.Nodes())
+	if len(chosen) == 0 {
+		return Disruption{}, errNoTarget
+	}
+	if a.amount == "" {
+		a.amount = directions[a.rng.IntN(2)]
+	}
+	node, deaf := chosen[0], a.amount == directions[0]
+	what := node + " is heard by no other node, but hears them"
+	if deaf {
+		what = node + " hears no other node, but is heard"
+	}
+	var links []link
+	for _, other := range append(others(c, node), dependencies(c)...) {
+		if deaf {
+			links = append(links, link{other, node})
+		} else {
+			links = append(links, link{node, other})
+		}
+	}
+	d := onLinks(c, links, chosen, what, systems.Links.Cut)
+	d.amount = a.amount
+	return d, nil
+}
+
+// halves splits the nodes into a majority and a minority that cannot reach each other.
+// The servers that the nodes depend on are on the majority's side. The minority is the
+// target.
+func halves(_ context.Context, c systems.Cluster, a aim) (Disruption, error) {
+	nodes := shuffled(c.Nodes(), a.rng)
+	minority, majority := nodes[:len(nodes)/2], nodes[len(nodes)/2:]
+	if a.nodes != nil {
+		minority, majority = a.nodes, without(nodes, a.nodes...)
+	}
+	what := strings.Join(minority, " and ") + " and the majority do not reach each other"
+	return onLinks(c, between(minority, append(majority, dependencies(c)...)), minority, what, systems.Links.Cut), nil
+}
+
+// bridge splits the nodes into two sides that are connected only through one node, which
+// both sides can reach. Both sides are the target.
+func bridge(_ context.Context, c systems.Cluster, a aim) (Disruption, error) {
+	nodes := shuffled(c.Nodes(), a.rng)
+	middle, rest := nodes[0], nodes[1:]
+	if a.nodes != nil {
+		middle, rest = without(nodes, a.nodes...)[0], a.nodes
+	}
+	left, right := rest[:len(rest)/2], rest[len(rest)/2:]
+	what := strings.Join(left, " and ") + " and " + strings.Join(right, " and ") +
+		" do not reach each other; " + middle + " reaches both"
+	return onLinks(c, between(left, right), rest, what, systems.Links.Cut), nil
+}
+
+// slowLink delays what the leader sends to one follower. Nothing breaks and no node
+// notices; the follower is merely late. The follower is the target.
+func slowLink(ctx context.Context, c systems.Cluster, a aim) (Disruption, error) {
+	from, to, delay, err := a.fromLeader(ctx, c.Nodes())
+	if err != nil {
+		return Disruption{}, err
+	}
+	what := fmt.Sprintf("what leader %s sends to %s takes %v longer", from, to, delay)
+	d := onLinks(c, []link{{from, to}}, []string{to}, what, func(l systems.Links, from, to string) error { return l.Delay(from, to, delay) })
+	d.links.slows = true
+	return d, nil
+}
+
+// latePush delays one push of the leader to another node. After the leader has timed out
+// waiting for the answer, it sends the push again, followed by its later decisions; the
+// first copy arrives last.
+func latePush(ctx context.Context, c systems.Cluster, a aim) (Disruption, error) {
+	p, ok := c.(systems.Pushing)
+	if !ok {
+		return Disruption{}, pushesNeeded(systems.Shape{})
+	}
+	from, to, hold, err := a.fromLeader(ctx, p.Pushed())
+	if err != nil {
+		return Disruption{}, err
+	}
+	return Disruption{
+		Targets: []string{to},
+		What:    fmt.Sprintf("the next push of %s to %s arrives %v late", from, to, hold),
+		Begin:   func(context.Context) error { return p.HoldPush(to, hold) },
+		End:     func(context.Context) error { return p.HoldPush(to, 0) },
+	}, nil
+}
+
+// fromLeader chooses the link from the leader to one of the nodes, and how late it is to be.
+func (a aim) fromLeader(ctx context.Context, nodes []string) (from, to string, late time.Duration, err error) {
+	if from, err = a.leader(ctx); err != nil {
+		return "", "", 0, err
+	}
+	chosen := a.one(without(nodes, from))
+	if len(chosen) == 0 {
+		return "", "", 0, errNoTarget
+	}
+	late, err = time.ParseDuration(a.amount)
+	return from, chosen[0], late, err
+}

@@ -1,0 +1,120 @@
+package nemesis
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+)
+
+// moment is the beginning or the end of a step.
+type moment struct {
+	at   time.Duration
+	step int
+	ends bool
+}
+
+// moments returns the moments that have a time, in order. At one time, ends come first.
+func (s Script) moments() (all []moment) {
+	for i, step := range s { // which are in order, so that a stable sort is enough
+		if all = append(all, moment{step.at, i, false}); step.on == nil && step.length > 0 {
+			all = append(all, moment{step.at + step.length, i, true})
+		}
+	}
+	slices.SortStableFunc(all, func(a, b moment) int { return cmp.Compare(a.at, b.at) })
+	return all
+}
+
+// playScript keeps the order of the script's moments on a machine of any speed: if a fault begins
+// late, everything after it is as late.
+func (p *player) playScript(ctx context.Context) {
+	var (
+		wait   sync.WaitGroup
+		origin = p.start
+		open   = map[int]*injected{}
+	)
+	for _, m := range p.Script.moments() {
+		step, due := p.Script[m.step], sleepUntil(ctx, origin.Add(m.at))
+		switch {
+		case m.ends:
+			if f := open[m.step]; f != nil {
+				delete(open, m.step)
+				if !due {
+					p.miss(step, errors.New("the run ended while it was in force"))
+				}
+				wait.Go(p.end(ctx, f))
+			}
+		case step.on != nil:
+			step.at = time.Since(p.start)
+			wait.Go(func() { p.playOnCue(ctx, step) })
+		default:
+			for p.recovering(step) && sleepUntil(ctx, time.Now().Add(leaderPoll)) {
+			}
+			f, err := p.begin(ctx, step, "")
+			if origin = time.Now().Add(-m.at); err != nil {
+				p.miss(step, err)
+			} else {
+				open[m.step] = f
+			}
+		}
+	}
+	for _, f := range open {
+		<-ctx.Done()
+		wait.Go(p.end(ctx, f))
+	}
+	wait.Wait()
+}
+
+// playOnCue carries out a step that waits for an event. It delays no other step.
+func (p *player) playOnCue(ctx context.Context, step Step) {
+	node, release, err := p.await(ctx, step.on)
+	var f *injected
+	if err == nil {
+		f, err = p.begin(ctx, step, node)
+	} else if ctx.Err() != nil {
+		err = errors.New("its event did not occur")
+	}
+	if release != nil {
+		release()
+	}
+	if err != nil {
+		p.miss(step, err)
+		return
+	}
+	sleepUntil(ctx, time.Now().Add(cmp.Or(step.length, longestTime)))
+	p.end(ctx, f)()
+}
+
+// recovering reports whether a step has to wait for a fault that is being healed. It does not wait
+// for nodes that the faults in force may keep from serving.
+func (p *player) recovering(step Step) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	var healing []string
+	broken := map[string]bool{}
+	for _, f := range p.live {
+		if !f.ended.IsZero() {
+			if f.step.fault.action.alone || step.fault.action.alone {
+				return true
+			}
+			healing = append(healing, f.Targets...)
+			continue
+		}
+		for _, node := range f.Targets {
+			broken[node] = true
+		}
+	}
+	return 2*len(broken) < len(p.Cluster.Nodes()) && slices.ContainsFunc(healing, func(node string) bool { return !broken[node] })
+}
+
+// miss reports a step of a file that was not carried out as it is written.
+func (p *player) miss(step Step, why error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.Missed != nil && step.place != "" {
+		p.Missed(fmt.Sprintf("%s: %s: %v", step.place, step.fault.name, why))
+	}
+}

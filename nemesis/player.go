@@ -1,0 +1,217 @@
+package nemesis
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// healTime limits how long undoing a disruption may take for each of its nodes, even after the
+// run was cancelled. Restarting a killed server takes longest.
+const healTime = 30 * time.Second
+
+// spawnTime is after how long a node that is being restarted is taken to run.
+const spawnTime = 2 * time.Second
+
+// player begins and ends the faults of one Run, and keeps those that overlap from undoing each
+// other.
+type player struct {
+	*Nemesis
+	start time.Time
+	stop  context.CancelFunc
+
+	beginning sync.Mutex // held while a fault chooses its targets and begins
+
+	mu   sync.Mutex
+	live []*injected // not healed yet
+	errs []error
+}
+
+// injected is a fault that has begun.
+type injected struct {
+	Disruption
+	step   Step // as it is carried out
+	record histories.Fault
+	failed bool      // to begin
+	begun  time.Time // when Begin returned
+	ended  time.Time // when healing began; guarded by mu, like disturbed
+	// disturbed is true if another fault was in force while it was being healed.
+	disturbed bool
+}
+
+var errRunEnded = errors.New("the run ended before it")
+
+// begin begins a step of a script. event is the node at which its cue occurred, if it has one.
+func (p *player) begin(ctx context.Context, step Step, event string) (*injected, error) {
+	p.beginning.Lock()
+	defer p.beginning.Unlock()
+	f, err := p.plan(ctx, step, event)
+	if err == nil {
+		if p.inject(ctx, f); f.failed {
+			p.stop()
+		}
+	}
+	return f, err
+}
+
+// plan chooses the targets of a step.
+func (p *player) plan(ctx context.Context, step Step, event string) (_ *injected, err error) {
+	defer func() {
+		if ctx.Err() != nil {
+			err = errRunEnded
+		}
+	}()
+	a := aim{rng: p.Rand, amount: cmp.Or(step.amount, step.fault.action.amount), event: event}
+	var overlaps bool
+	if a.spared, overlaps, err = p.spared(step.fault.action, event); err != nil || ctx.Err() != nil {
+		return nil, err
+	}
+	leads := p.Elections.last()
+	a.leader = func(ctx context.Context) (_ string, err error) {
+		// An event cannot wait for an answer, and a broken cluster may have none.
+		if leads == "" || event == "" && (!overlaps || step.fault.target() == theLeader) {
+			leads, err = leader(ctx, p.Cluster)
+		}
+		return leads, err
+	}
+	nodes := p.Cluster.Nodes()
+	if a.nodes, err = resolve(ctx, nodes, step.nodes, a.leader); err == nil {
+		err = step.fault.checkCount(len(a.nodes), len(nodes))
+	}
+	if err != nil {
+		return nil, err
+	}
+	d, err := step.fault.plan(ctx, p.Cluster, a)
+	if err != nil {
+		return nil, err
+	}
+	if step.amount = cmp.Or(d.amount, a.amount); step.on == nil {
+		if step.at = time.Since(p.start); step.fault.takes != nil {
+			step.nodes = roles(nodes, d.Targets, leads)
+		}
+	}
+	step.what = d.What
+	return &injected{Disruption: d, step: step, record: d.recorded(step.fault.name)}, nil
+}
+
+// knownLeader returns the last leader, even if it leads no more.
+func (p *player) knownLeader(ctx context.Context) (string, error) {
+	if node := p.Elections.last(); node != "" {
+		return node, nil
+	}
+	return leader(ctx, p.Cluster)
+}
+
+// spared returns the nodes that an action cannot hit now: those that it has hit already, and if it
+// stops nodes, those that do not run.
+func (p *player) spared(a action, event string) (nodes []string, overlaps bool, err error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, f := range p.live {
+		other := f.step.fault.action
+		if a.alone || other.alone {
+			return nil, true, fmt.Errorf("it cannot begin while %s is in force", f.record.Name)
+		}
+		back := !f.ended.IsZero() && (slices.Contains(f.Targets, event) || time.Since(f.ended) >= spawnTime)
+		if !back && (a.name == other.name || a.stops && other.stops) {
+			nodes = append(nodes, f.Targets...)
+		}
+	}
+	return nodes, len(p.live) > 0, nil
+}
+
+func (p *player) inject(ctx context.Context, f *injected) {
+	err := f.record.Begin(p.Note, func() error {
+		p.mu.Lock()
+		for _, other := range p.live {
+			other.disturbed = true
+		}
+		p.live = append(p.live, f)
+		p.watch()
+		p.mu.Unlock()
+		return f.Begin(ctx)
+	})
+	f.begun, f.failed = time.Now(), err != nil
+	p.fail(f.record.Name, err)
+}
+
+// end ends a fault, and returns the function that heals it.
+func (p *player) end(ctx context.Context, f *injected) (heal func()) {
+	if f.NoEffect != nil && !f.failed {
+		f.record.NoEffect = f.NoEffect()
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	f.ended = time.Now()
+	f.disturbed = len(p.inForce()) > 0
+	if f.step.length = max(1, f.ended.Sub(f.begun)); p.Played != nil && !f.failed {
+		p.Played(f.step)
+	}
+	return func() {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cmp.Or(f.Healing, healTime*time.Duration(max(1, len(f.Targets)))))
+		defer cancel()
+		err := f.record.End(p.Note, func() error { return p.undo(ctx, f) })
+		p.fail(f.record.Name, err)
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		if p.live = slices.DeleteFunc(p.live, func(other *injected) bool { return other == f }); err == nil {
+			p.watch()
+		}
+	}
+}
+
+func (p *player) undo(ctx context.Context, f *injected) error {
+	if f.links != nil && !f.step.fault.action.alone {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		return f.links.healBeside(p.Cluster.Links(), p.inForce())
+	}
+	err := f.End(ctx)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if down, ok := errors.AsType[*RestartError](err); ok {
+		if down.Fault = f.record.Name; !down.Exited && f.disturbed {
+			return nil // it runs, and other faults may be why it does not serve
+		}
+	}
+	return err
+}
+
+// inForce and watch must be called with mu held.
+func (p *player) inForce() (all []Disruption) {
+	for _, f := range p.live {
+		if f.ended.IsZero() {
+			all = append(all, f.Disruption)
+		}
+	}
+	return all
+}
+
+func (p *player) watch() {
+	var what []string
+	for _, f := range p.live {
+		what = append(what, f.What)
+	}
+	if p.Watch != nil {
+		p.Watch(strings.Join(what, "; "))
+	}
+}
+
+// fail keeps the error of a fault, unless it is nil.
+func (p *player) fail(fault string, err error) {
+	if err == nil {
+		return
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.errs = append(p.errs, fmt.Errorf("%s: %w", fault, err)); errors.Is(err, ErrLeftBroken) {
+		p.stop()
+	}
+}

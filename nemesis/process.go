@@ -1,0 +1,90 @@
+package nemesis
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+func processActions() []action {
+	return []action{
+		{name: "pause", available: nodesNeeded(1), deposes: true, stops: true, strike: pause},
+		{name: "kill", available: nodesNeeded(1), deposes: true, stops: true, strike: kill},
+	}
+}
+
+// kill stops nodes without warning and later restarts them with the data on their disks.
+func kill(c systems.Cluster, h hit) Disruption {
+	return Disruption{
+		Targets: h.nodes,
+		What:    h.is("killed, to be started again"),
+		Begin:   h.onEach(c, systems.Cluster.Kill),
+		End:     func(ctx context.Context) error { return restart(ctx, c, h.nodes) },
+	}
+}
+
+// pause suspends nodes and later resumes them, as if nothing had happened in between,
+// like a long garbage collection or a suspended virtual machine. The others only notice
+// if it lasts longer than their timeouts.
+func pause(c systems.Cluster, h hit) Disruption {
+	return Disruption{Targets: h.nodes, What: h.is("paused"), Begin: h.onEach(c, systems.Cluster.Pause), End: h.onEach(c, systems.Cluster.Resume)}
+}
+
+func (h hit) onEach(c systems.Cluster, do func(systems.Cluster, context.Context, string) error) func(context.Context) error {
+	return func(ctx context.Context) error {
+		return each(h.nodes, func(node string) error { return do(c, ctx, node) })
+	}
+}
+
+// RestartError reports nodes that were started after a fault and did not serve. It is an
+// ErrLeftBroken.
+type RestartError struct {
+	Fault string
+	Nodes []string
+	// Exited is true if a node has ended by itself; the others may only lack a quorum.
+	// Otherwise they did not serve within Waited.
+	Exited bool
+	Waited time.Duration
+	Err    error
+}
+
+func (e *RestartError) Error() string {
+	return listed(e.Nodes) + " did not restart: " + e.Err.Error()
+}
+
+func (e *RestartError) Unwrap() []error { return []error{e.Err, ErrLeftBroken} }
+
+// restart starts nodes and waits until they serve. They start at once, since each may need the
+// others for a quorum.
+func restart(ctx context.Context, c systems.Cluster, nodes []string) error {
+	ctx, giveUp := context.WithCancel(ctx)
+	defer giveUp()
+	var (
+		mu     sync.Mutex
+		failed RestartError
+		begun  = time.Now()
+	)
+	failed.Err = each(nodes, func(node string) error {
+		err := c.Start(ctx, node)
+		if err != nil {
+			mu.Lock()
+			defer mu.Unlock()
+			if r, ok := c.(interface{ Died() error }); ok && r.Died() != nil {
+				failed.Exited = true
+				giveUp()
+			}
+			failed.Nodes = append(failed.Nodes, node)
+		}
+		return err
+	})
+	if !failed.Exited && !errors.Is(failed.Err, context.DeadlineExceeded) {
+		return failed.Err // nil, or no doing of the nodes
+	}
+	slices.Sort(failed.Nodes)
+	failed.Waited = time.Since(begun)
+	return &failed
+}

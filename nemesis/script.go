@@ -1,0 +1,133 @@
+package nemesis
+
+import (
+	"cmp"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// Script is a schedule as data. Its faults may overlap, name their targets and wait for events.
+// ParseScript reads one.
+type Script []Step
+
+// Step is one fault of a script.
+type Step struct {
+	fault Fault
+	// at is when it begins, or begins to wait for on. If length is 0, it lasts until the end.
+	at, length time.Duration
+	amount     string
+	nodes      []string // names and roles; if there are none, the fault chooses
+	on         *cue
+	place      string // file and line
+	what       string // it did, if it was carried out
+}
+
+// String returns the step as a line of a script.
+func (s Step) String() string {
+	words := []string{"at", s.at.Round(time.Millisecond).String()}
+	if s.length > 0 {
+		words = append(words, "for", max(time.Millisecond, s.length.Round(time.Millisecond)).String())
+	}
+	if words = append(words, s.fault.name); s.amount != "" {
+		words = append(words, s.amount)
+	}
+	if words = append(words, s.nodes...); s.on != nil {
+		words = append(words, "on", s.on.node, s.on.what, s.on.key, fmt.Sprint("#", s.on.nth))
+	}
+	return strings.Join(words, " ")
+}
+
+// String returns the text of the script, in order of time.
+func (s Script) String() string {
+	var b strings.Builder
+	s = slices.Clone(s)
+	s.sort()
+	for _, step := range s {
+		if step.what == "" {
+			fmt.Fprintln(&b, step)
+		} else {
+			fmt.Fprintf(&b, "%-44v # %s\n", step, step.what)
+		}
+	}
+	return b.String()
+}
+
+// Fault returns the step's fault.
+func (s Step) Fault() Fault { return s.fault }
+
+// Event returns the kind of event that the step waits for, or "".
+func (s Step) Event() string {
+	if s.on == nil {
+		return ""
+	}
+	return s.on.what
+}
+
+// Length returns when the last fault ends, if none is late.
+func (s Script) Length() (length time.Duration) {
+	for _, step := range s {
+		length = max(length, step.at+step.length)
+	}
+	return length
+}
+
+// CheckNodes returns an error if the script names a node that is not among these.
+func (s Script) CheckNodes(nodes []string) error {
+	for _, step := range s {
+		words := step.nodes
+		if step.on != nil && step.on.node != anything {
+			words = append(slices.Clip(words), step.on.node)
+		}
+		for _, word := range words {
+			if rank, ok := rankOf(word); !slices.Contains(nodes, word) && (!ok || rank >= len(nodes)) {
+				return fmt.Errorf("%s: no node %q: expected %s, leader or follower-N", step.place, word, strings.Join(nodes, ", "))
+			}
+		}
+	}
+	return nil
+}
+
+// checkOverlaps refuses a fault that has to be alone and is not. The steps are in order of time.
+func (s Script) checkOverlaps() error {
+	for i, first := range s {
+		for _, next := range s[i+1:] {
+			if first.on != nil || first.length > 0 && next.at >= first.at+first.length {
+				break
+			}
+			if next.on == nil && (first.fault.action.alone || next.fault.action.alone) {
+				return fmt.Errorf("%s: %s cannot begin while %s is in force", next.place, next.fault.name, first.fault.name)
+			}
+		}
+	}
+	return nil
+}
+
+// Overlapping returns a script with the windows, and with more faults within each: they begin in
+// its first half and end in its second.
+func Overlapping(windows []Window, faults []Fault, more int, shape systems.Shape, rng *rand.Rand) (s Script, err error) {
+	for _, f := range faults {
+		if f.action.alone || shape.OneFault {
+			return nil, fmt.Errorf("%s cannot overlap with other faults", f.name)
+		}
+	}
+	for _, w := range windows {
+		s = append(s, w.step())
+		half := func() time.Duration { return time.Duration(rng.Int64N(int64(w.End-w.Start+1) / 2)) }
+		for range more {
+			s = append(s, Window{faults[rng.IntN(len(faults))], w.Start + half(), w.End - half()}.step())
+		}
+	}
+	s.sort()
+	return s, nil
+}
+
+func (s Script) sort() {
+	slices.SortStableFunc(s, func(a, b Step) int { return cmp.Compare(a.at, b.at) })
+}
+
+func (w Window) step() Step { return Step{fault: w.Fault, at: w.Start, length: w.End - w.Start} }

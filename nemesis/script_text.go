@@ -1,0 +1,195 @@
+package nemesis
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
+
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// anything stands for any node or key of an event.
+const anything = "*"
+
+// longestTime keeps sums of times far from overflowing.
+const longestTime = 10000 * time.Hour
+
+var (
+	lineEnd = regexp.MustCompile(`\r\n?|\n`)
+	comment = regexp.MustCompile(`^\s*#.*|\s#(\D.*|$)`)
+)
+
+// ParseScript reads a script. Errors begin with name and the line. Each line is a fault, in the
+// notation of the simulator:
+//
+//	at TIME [for TIME] FAULT [AMOUNT] [NODE...] [on NODE EVENT [KEY] [#N]]  # comment
+//
+// A node is a name, leader or follower-N, and after "on" also *.
+func ParseScript(text []byte, name string, s Settings) (script Script, err error) {
+	if text, _, err = transform.Bytes(unicode.BOMOverride(transform.Nop), text); err != nil {
+		return nil, fmt.Errorf("%s: %w", name, err)
+	}
+	catalog := Catalog(s)
+	for i, line := range lineEnd.Split(string(text), -1) {
+		w := words(strings.Fields(comment.ReplaceAllString(line, "")))
+		if len(w) == 0 {
+			continue
+		}
+		step, err := s.parseStep(w, catalog)
+		if step.place = fmt.Sprintf("%s:%d", name, i+1); err != nil {
+			return nil, fmt.Errorf("%s: %w", step.place, err)
+		}
+		script = append(script, step)
+	}
+	if len(script) == 0 {
+		return nil, fmt.Errorf("%s: expected lines such as \"at 3s for 5s kill-leader\", found none", name)
+	}
+	script.sort()
+	return script, script.checkOverlaps()
+}
+
+// words are the rest of a line.
+type words []string
+
+func (w words) peek() string {
+	if len(w) == 0 {
+		return ""
+	}
+	return w[0]
+}
+
+func (w *words) next() (word string) {
+	if word = w.peek(); word != "" {
+		*w = (*w)[1:]
+	}
+	return word
+}
+
+// time reads a word and the time after it.
+func (w *words) time(least time.Duration) (time.Duration, error) {
+	after, word := w.next(), w.next()
+	d, err := time.ParseDuration(word)
+	if err != nil || d < least || d > longestTime {
+		return 0, fmt.Errorf("expected a time such as 3s or 500ms after %q, found %.40q", after, word)
+	}
+	return d, nil
+}
+
+func (s Settings) parseStep(w words, catalog []Fault) (step Step, err error) {
+	if w.peek() != "at" {
+		return step, fmt.Errorf("expected a line such as \"at 3s for 5s kill-leader\", found %.40q", w.peek())
+	}
+	if step.at, err = w.time(0); err == nil && w.peek() == "for" {
+		step.length, err = w.time(time.Millisecond)
+	}
+	if err != nil {
+		return step, err
+	}
+	name := w.next()
+	i := slices.IndexFunc(catalog, func(f Fault) bool { return f.name == name })
+	if i < 0 {
+		return step, fmt.Errorf("no fault %.40q: expected %s", name, s.possible())
+	}
+	step.fault = catalog[i]
+	if check := step.fault.action.checkAmount; check != nil && len(w) > 0 {
+		if err := check(w.peek()); err == nil {
+			step.amount = w.next()
+		} else if strings.ContainsAny(w.peek()[:1], "+-.0123456789") {
+			return step, fmt.Errorf("%s %.40s: %w", name, w.peek(), err)
+		}
+	}
+	for len(w) > 0 && w.peek() != "on" {
+		if w.peek() == "for" {
+			return step, errors.New(`expected "for" before the fault, as in "at 3s for 5s kill-leader"`)
+		}
+		step.nodes = append(step.nodes, w.next())
+	}
+	if w.next() == "on" {
+		if step.on, err = s.parseCue(w); err != nil {
+			return step, err
+		}
+	}
+	if s.Shape != nil {
+		step.fault.action.alone = step.fault.action.alone || s.Shape.OneFault
+		if err := step.fits(*s.Shape); err != nil {
+			return step, fmt.Errorf("%s: %w", name, err)
+		}
+	}
+	return step, nil
+}
+
+// fits returns why the step is not possible in a cluster.
+func (s Step) fits(shape systems.Shape) error {
+	if err := s.fault.Available(shape); err != nil {
+		return err
+	}
+	for i, word := range s.nodes {
+		switch rank, isRole := rankOf(word); {
+		case slices.Contains(s.nodes[:i], word):
+			return fmt.Errorf("%.40s is named twice", word)
+		case isRole && shape.Leaderless:
+			return fmt.Errorf("the leader is not known; use the name of a node instead of %s", word)
+		case isRole && rank >= shape.Nodes:
+			return fmt.Errorf("%s needs at least %d nodes, the cluster has %d", word, rank+1, shape.Nodes)
+		}
+	}
+	return s.fault.checkCount(len(s.nodes), shape.Nodes)
+}
+
+func (s Settings) parseCue(w words) (_ *cue, err error) {
+	on := &cue{node: w.next(), what: w.next(), key: anything, nth: 1}
+	if len(w) > 0 && w.peek()[0] != '#' {
+		on.key = w.next()
+	}
+	if count, ok := strings.CutPrefix(w.peek(), "#"); ok {
+		on.nth, err = strconv.Atoi(count)
+		w.next()
+	}
+	if on.what == "" || err != nil || on.nth < 1 || len(w) > 0 {
+		return nil, errors.New(`expected "on NODE EVENT [KEY] [#N]", such as "on * election #2"`)
+	}
+	if err := s.findEvent(on); err != nil {
+		return nil, fmt.Errorf("event %.40q: %w", on.what, err)
+	}
+	return on, nil
+}
+
+// findEvent finds out how the event of a cue is noticed.
+func (s Settings) findEvent(on *cue) (err error) {
+	known := append([]string{anElection, aLogLine}, slices.Sorted(maps.Keys(s.Signs))...)
+	for _, t := range triggers() {
+		if known = append(known, t.name); t.name == on.what {
+			if on.trigger = t; s.Shape != nil {
+				err = t.available(*s.Shape)
+			}
+			return err
+		}
+	}
+	switch {
+	case !slices.Contains(known, on.what):
+		return fmt.Errorf("expected %s", systems.Either(known))
+	case on.what == aLogLine && on.key == anything:
+		return errors.New("expected a regular expression without spaces after it")
+	case on.what != aLogLine && on.key != anything:
+		return fmt.Errorf("expected #N or nothing after it, found %.40q", on.key)
+	case on.what == anElection:
+		if s.Shape != nil && s.Shape.Leaderless {
+			return errors.New("the leader is not known")
+		}
+	case s.LateLogs:
+		return errors.New("only the logs of processes are read during a run; use --on local")
+	case on.what == aLogLine:
+		on.sign, err = regexp.Compile(on.key)
+	default:
+		on.sign, err = regexp.Compile(s.Signs[on.what])
+	}
+	return err
+}

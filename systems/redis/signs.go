@@ -1,0 +1,12 @@
+package redis
+
+import "github.com/stalemate-io/stalemate/systems"
+
+// Signs implements systems.Logging.
+func (*System) Signs() systems.Signs {
+	return systems.Signs{
+		systems.Snapshot:         "Background (AOF rewrite|saving) terminated with success",
+		systems.SnapshotTransfer: "Full resync from",
+		systems.CatchUp:          "REPLICA sync started",
+	}
+}

@@ -1,0 +1,19 @@
+package systems
+
+// Signs are regular expressions for the lines in which servers log what they do, by the name of
+// the event. Runs count these events, and faults can wait for them.
+type Signs map[string]string
+
+// The events that servers log, each at the server that is named here.
+const (
+	Snapshot         = "snapshot"          // it writes its state to disk
+	SnapshotTransfer = "snapshot-transfer" // it receives the state of another
+	Truncation       = "truncation"        // it drops the end of its log, which the leader lacks
+	Compaction       = "compaction"        // it drops the beginning of its log
+	CatchUp          = "catch-up"          // it has found a leader, and asks for what it missed
+)
+
+// Logging is a System that knows the logs of its servers.
+type Logging interface {
+	Signs() Signs
+}

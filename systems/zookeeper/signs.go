@@ -1,0 +1,13 @@
+package zookeeper
+
+import "github.com/stalemate-io/stalemate/systems"
+
+// Signs implements systems.Logging. Snapshots of the empty tree do not count.
+func (*System) Signs() systems.Signs {
+	return systems.Signs{
+		systems.Snapshot:         "Snapshotting: 0x[1-9a-f]",
+		systems.SnapshotTransfer: "Getting a snapshot from leader",
+		systems.Truncation:       "Truncating log to get in sync",
+		systems.CatchUp:          "Getting a (diff|snapshot) from|Truncating log to get in sync",
+	}
+}
