@@ -13,20 +13,64 @@ import (
 // Judge judges the facts of some files. The facts of one file must be in its order; files
 // may be in any order. If nothing can be judged, the error is ErrNothing.
 func Judge(facts []kafkalogs.Fact, files []kafkalogs.Reading) (*Report, error) {
-	a := &analysis{
-		report: Report{Counts: map[Kind]int{}, Compared: map[Kind]int{}}, seen: map[string]map[int32]*kafkalogs.Fact{},
-		observers: map[string]*observer{}, anew: map[string]bool{},
+	if len(facts) == 0 {
+		return &newAnalysis(files).report, ErrNothing
 	}
+	facts = inOrder(distinct(facts))
+	sorted, moved := byClock(facts)
+	a := newAnalysis(files)
+	if len(moved) == 0 {
+		return a.judge(sorted), nil
+	}
+	a.note("times fall in %s, so each node's lines were sorted by its own clock", some(moved))
+	if r := a.judge(sorted); r.Verdict == Divergent {
+		if other := newAnalysis(files).judge(facts); other.Verdict != Divergent {
+			other.Verdict, other.Because = Undecided, fmt.Sprintf("times fall in %s, and only the order of the times shows a divergence (%s); unless a clock was set back, sort the lines",
+				some(moved), r.Findings[0].Text)
+			return other, nil
+		}
+	}
+	return &a.report, nil
+}
+
+// newAnalysis begins a report with what is known of the files.
+func newAnalysis(files []kafkalogs.Reading) *analysis {
+	a := &analysis{report: Report{Counts: map[Kind]int{}, Compared: map[Kind]int{}}}
+	notes := map[string][]string{}
 	for _, f := range files {
 		a.report.Files = append(a.report.Files, File{f.File, f.Lines, f.Facts, f.Others, f.Cut})
 		if f.Cut {
 			a.warn("%s is compressed and ends too early: what it held after line %d is missing", f.File, f.Lines)
 		}
+		if f.Unread > 0 {
+			a.unread = append(a.unread, fmt.Sprintf("%s:%d", f.File, f.Unread))
+		}
+		note := "read as " + f.Layout
+		if f.Skipped != "" || f.Facts == 0 && f.Lines > 0 {
+			note = "skipped, as " + cmp.Or(f.Skipped, "no line is about leadership")
+		} else if f.Layout == "" {
+			continue
+		}
+		notes[note] = append(notes[note], f.File)
 	}
-	if len(facts) == 0 {
-		return &a.report, ErrNothing
+	for _, note := range slices.Sorted(maps.Keys(notes)) {
+		a.note("%s: %s", note, some(notes[note]))
 	}
-	facts = inOrder(distinct(facts))
+	return a
+}
+
+// judge judges facts in the given order.
+func (a *analysis) judge(facts []kafkalogs.Fact) *Report {
+	for _, part := range a.clusters(facts) {
+		a.cluster(part)
+	}
+	return a.finish()
+}
+
+// cluster judges the facts of one cluster.
+func (a *analysis) cluster(facts []kafkalogs.Fact) {
+	a.seen, a.observers, a.names, a.anew = map[string]map[int32]*kafkalogs.Fact{}, map[string]*observer{}, nil, map[string]bool{}
+	a.byTopicID(facts)
 	a.recreated(facts)
 	for i := range facts {
 		a.look(&facts[i])
@@ -37,7 +81,7 @@ func Judge(facts []kafkalogs.Fact, files []kafkalogs.Reading) (*Report, error) {
 	a.shown(facts)
 	a.lost(facts)
 	a.behind()
-	return a.finish(), nil
+	a.summarize()
 }
 
 // analysis is the state of a judgement.
@@ -52,6 +96,7 @@ type analysis struct {
 	// do not show what is newer.
 	anew     map[string]bool
 	findings []Finding
+	unread   []string // places of lines that were not understood
 }
 
 // observer is a node's cache, roles or decisions: its state of each partition, change by
@@ -81,8 +126,8 @@ func distinct(facts []kafkalogs.Fact) []kafkalogs.Fact {
 		node, leader, epoch   int32
 		time, text, partition string
 	}
-	last := map[string]int{}   // line of each file
-	first := map[line]string{} // the file that had it
+	last := map[string]int{} // line of each file
+	had := map[line]bool{}
 	return slices.DeleteFunc(slices.Clone(facts), func(f kafkalogs.Fact) bool {
 		if f.Line <= last[f.File] {
 			return true
@@ -92,10 +137,9 @@ func distinct(facts []kafkalogs.Fact) []kafkalogs.Fact {
 			return false // other nodes may write the same
 		}
 		l := line{f.Node, f.State.Leader, f.State.LeaderEpoch, f.Time, f.Text, f.Partition}
-		if first[l] == "" {
-			first[l] = f.File
-		}
-		return first[l] != f.File
+		again := had[l]
+		had[l] = true
+		return again
 	})
 }
 
@@ -126,10 +170,15 @@ func (a *analysis) recreated(facts []kafkalogs.Fact) {
 		node      int32
 		partition string
 	}
-	had := map[key]bool{}
+	had, served := map[key]bool{}, map[key]bool{}
 	for i := range facts {
 		f := &facts[i]
 		switch k := (key{f.Node, f.Partition}); {
+		case f.Kind == kafkalogs.Role && f.State.Leader != kafkalogs.LeaderDuringDelete:
+			if f.New && served[k] && f.TopicID == "" {
+				a.anew[f.Partition] = true
+			}
+			served[k] = served[k] || f.State.LeaderEpoch > 0
 		case f.Kind == kafkalogs.Dropped, f.State.Leader == kafkalogs.LeaderDuringDelete,
 			had[k] && (f.Kind == kafkalogs.Created || f.New):
 			a.anew[f.Partition] = true
@@ -394,8 +443,12 @@ func (a *analysis) warn(format string, args ...any) {
 	a.report.Warnings = append(a.report.Warnings, fmt.Sprintf(format, args...))
 }
 
-// finish sorts the findings and returns the report with its verdict.
-func (a *analysis) finish() *Report {
+func (a *analysis) note(format string, args ...any) {
+	a.report.Input = append(a.report.Input, fmt.Sprintf(format, args...))
+}
+
+// summarize adds the observers of a cluster to the report, and what was not judged.
+func (a *analysis) summarize() {
 	r := &a.report
 	if n := len(a.anew); n > 0 {
 		a.warn("not judged, since deleted or created anew, so that epochs do not tell what is newer: %s", some(slices.Sorted(maps.Keys(a.anew))))
@@ -405,8 +458,18 @@ func (a *analysis) finish() *Report {
 		if len(o.changes) == 0 {
 			continue
 		}
+		if i := slices.IndexFunc(r.Observers, func(o Observer) bool { return o.Name == name }); i >= 0 {
+			r.Observers[i].Partitions += len(o.state)
+			r.Observers[i].Changes += len(o.changes)
+			continue
+		}
 		r.Observers = append(r.Observers, Observer{name, len(o.state), len(o.changes)})
 	}
+}
+
+// finish sorts the findings and returns the report with its verdict.
+func (a *analysis) finish() *Report {
+	r := &a.report
 	r.Verdict = OneOrder
 	for _, k := range kinds {
 		for _, f := range a.findings {
@@ -421,6 +484,8 @@ func (a *analysis) finish() *Report {
 	switch {
 	case r.Divergences() > 0:
 		r.Verdict = Divergent
+	case len(a.unread) > 0:
+		r.Verdict, r.Because = Undecided, "lines about leadership are damaged or in an unknown layout, and may hide a divergence; correct or remove them: "+some(a.unread)
 	case r.compared() == 0:
 		r.Verdict, r.Because = Undecided, "no two lines tell of the same thing, so nothing could be compared"
 	case r.Counts[Differ] > 0:

@@ -41,7 +41,7 @@ func (a *analysis) comparable() {
 		}
 	}
 	if observers > 1 && len(partitions) > 1 {
-		a.report.Compared[Fork] = changes
+		a.report.Compared[Fork] += changes
 	}
 }
 

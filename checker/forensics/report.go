@@ -42,6 +42,8 @@ type Report struct {
 	Observers []Observer `json:"observers"`
 	// Files describes the result for each file.
 	Files []File `json:"files"`
+	// Input says what was detected about the files.
+	Input []string `json:"input,omitempty"`
 	// Warnings are the limits of this judgement.
 	Warnings []string `json:"warnings,omitempty"`
 }

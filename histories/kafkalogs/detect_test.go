@@ -17,7 +17,7 @@ func TestDetect(t *testing.T) {
 		"{:index 0, :type :invoke, :f :read, :process 0}":                                           false,
 		"INFO  jepsen.util - 0\t:invoke\t:read\tnil":                                                false,
 		"": false,
-		strings.Repeat("nothing\n", headLines) + "[2019-06-01 10:00:00,101] INFO x (state.change.logger)": false,
+		strings.Repeat("nothing\n", 300) + "[2019-06-01 10:00:00,101] INFO x (state.change.logger)": true,
 		strings.Repeat("x", longest+1): false,
 	} {
 		if got := Detect([]byte(text)); got != want {

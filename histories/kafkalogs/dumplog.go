@@ -29,7 +29,7 @@ type record struct {
 
 // batch records the epoch of the batch that a line begins.
 func (m *metadataLog) batch(text string) bool {
-	if !strings.HasPrefix(text, "baseOffset: ") {
+	if !strings.Contains(text, "baseOffset: ") {
 		return false
 	}
 	m.epoch = Unknown
@@ -43,7 +43,7 @@ func (m *metadataLog) batch(text string) bool {
 // entry reads the fact in a record's line. known reports whether it is a record, told
 // whether it concerns leadership.
 func (m *metadataLog) entry(text string, f *Fact) (known, told bool) {
-	rest, ok := strings.CutPrefix(strings.TrimSpace(text), "| offset: ")
+	_, rest, ok := strings.Cut(text, "| offset: ")
 	if !ok {
 		return false, false
 	}
@@ -97,7 +97,7 @@ func (m *metadataLog) entry(text string, f *Fact) (known, told bool) {
 		if m.states == nil {
 			m.topics, m.states = map[string]string{}, map[string]State{}
 		}
-		m.states[f.Partition] = st
+		m.states[f.Partition], f.TopicID = st, d.TopicID
 		f.Kind, f.State, f.Offset, f.ControllerEpoch = Decided, st, offset, m.epoch
 		return true, true
 	}

@@ -88,7 +88,7 @@ type Fact struct {
 	File string
 	Line int
 	Text string
-	// Time is the line's time as written, empty if there is none; in a metadata log it is
+	// Time is the line's time in Kafka's default layout, empty if there is none; in a metadata log it is
 	// that of the record, in ms since 1970. Do not compare the clocks of different
 	// machines.
 	Time string
@@ -104,7 +104,10 @@ type Fact struct {
 	// Partition is topic-number, empty if the fact is not about one.
 	Partition string
 	State     State
-	// New is set if a decision is the first for a new partition.
+	// TopicID tells a topic from an earlier one of the same name; empty if the line has none.
+	TopicID string
+	// New is set if a decision is the first for a new partition, or a role is in leader epoch
+	// 0 and the broker knows of none before.
 	New bool
 	// To are the brokers that something is sent to.
 	To []int32

@@ -177,6 +177,10 @@ func said(message string, f *Fact) bool {
 		}
 		blank := *f
 		if r.fact(s, v, f) {
+			if f.Kind == Role {
+				f.TopicID = topicID(rest)
+				f.New = f.State.LeaderEpoch == 0 && (strings.Contains(rest, "poch was -1") || strings.Contains(rest, "poch was: -1"))
+			}
 			return true
 		}
 		*f = blank

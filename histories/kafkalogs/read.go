@@ -23,6 +23,12 @@ type Reading struct {
 	Others []Other
 	// Cut is set if a compressed file was incomplete.
 	Cut bool
+	// Layout describes the lines about leadership, unless they have Kafka's default layout.
+	Layout string
+	// Unread is the first line that seems to be about leadership but was not understood, or 0.
+	Unread int
+	// Skipped is the reason why the file was not read at all, if a caller left it out.
+	Skipped string
 }
 
 // Other is a kind of line without information about leadership.
@@ -105,6 +111,8 @@ type reader struct {
 	each   func(*Fact)
 	lines  int
 	facts  int
+	layout string
+	unread int
 	others map[string]*Other
 	log    metadataLog
 	znodes znodes
@@ -117,9 +125,11 @@ func (r *reader) line(text string) {
 		Offset: -1, State: unknownState(),
 	}
 	kind := ""
-	if l, ok := splitLine(text); ok {
+	text = plain(text)
+	if l, layout, ok := anyLayout(text); ok {
 		f.Time = l.time
 		if said(l.message, &f) {
+			r.layout = cmp.Or(r.layout, layout)
 			r.tell(f, text)
 			return
 		}
@@ -145,6 +155,9 @@ func (r *reader) line(text string) {
 		default:
 			kind = general(trimmed)
 		}
+	}
+	if r.unread == 0 && telling(text) {
+		r.unread = r.lines
 	}
 	r.other(kind)
 }
@@ -175,7 +188,7 @@ func (r *reader) other(kind string) {
 }
 
 func (r *reader) reading(cut bool) *Reading {
-	out := &Reading{File: r.name, Lines: r.lines, Facts: r.facts, Cut: cut}
+	out := &Reading{File: r.name, Lines: r.lines, Facts: r.facts, Cut: cut, Layout: r.layout, Unread: r.unread}
 	for _, o := range r.others {
 		out.Others = append(out.Others, *o)
 	}

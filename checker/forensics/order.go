@@ -1,0 +1,178 @@
+package forensics
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/stalemate-io/stalemate/histories/kafkalogs"
+)
+
+// jitter is how far the times of a log may fall because threads race for the file.
+const jitter = time.Second
+
+// clock returns the time of a line of a log.
+func clock(f *kafkalogs.Fact) (time.Time, bool) {
+	t, err := time.Parse(time.DateTime, f.Time)
+	return t, err == nil
+}
+
+// timed is a fact, by its index, with the time by which it is sorted.
+type timed struct {
+	fact int
+	at   time.Time
+}
+
+// byClock puts the lines of each node in the order of its own clock. The facts of each file
+// must be together. It also returns the files whose lines were not in that order.
+func byClock(facts []kafkalogs.Fact) (sorted []kafkalogs.Fact, moved []string) {
+	nodes := map[int32][]timed{}
+	for i := range facts {
+		if t, ok := clock(&facts[i]); ok {
+			nodes[facts[i].Node] = append(nodes[facts[i].Node], timed{i, t})
+		}
+	}
+	sorted = slices.Clone(facts)
+	for _, lines := range nodes {
+		places := slices.Clone(lines)
+		for from, to := 0, 0; from < len(lines); from = to {
+			file := facts[lines[from].fact].File
+			for to < len(lines) && facts[lines[to].fact].File == file {
+				to++
+			}
+			if straighten(lines[from:to]) {
+				moved = append(moved, file)
+			}
+		}
+		slices.SortStableFunc(lines, func(a, b timed) int { return a.at.Compare(b.at) })
+		for i, l := range lines {
+			sorted[places[i].fact] = facts[l.fact]
+		}
+	}
+	slices.Sort(moved)
+	return sorted, slices.Compact(moved)
+}
+
+// straighten prepares one node's lines in one file for sorting: it reverses an export that
+// has the newest line first, and evens out jitter. It reports whether their order changes.
+func straighten(lines []timed) (moved bool) {
+	steps := map[int]int{}
+	for i := 1; i < len(lines); i++ {
+		steps[lines[i].at.Compare(lines[i-1].at)]++
+	}
+	if moved = steps[-1] > 10*steps[1]; moved {
+		slices.Reverse(lines)
+	}
+	first := lines[0].at
+	for i := 1; i < len(lines); i++ {
+		switch fall := lines[i-1].at.Sub(lines[i].at); {
+		case fall <= 0:
+		case fall < jitter && !lines[i].at.Before(first):
+			lines[i].at = lines[i-1].at
+		default:
+			moved, first = true, lines[i].at
+		}
+	}
+	return moved
+}
+
+// rebirths returns the facts that show a cluster whose epochs started over: a node is elected
+// in an older epoch than it was before, or is the first controller after it knew a later one.
+// A deposed controller does neither.
+func rebirths(facts []kafkalogs.Fact) (found []*kafkalogs.Fact) {
+	type past struct{ knew, led, elected int32 }
+	nodes := map[int32]past{}
+	for i := range facts {
+		f := &facts[i]
+		if _, ok := clock(f); !ok || f.Node == kafkalogs.Unknown || f.ControllerEpoch < 1 {
+			continue
+		}
+		p, epoch, elected := nodes[f.Node], f.ControllerEpoch, f.Kind == kafkalogs.Elected
+		leads := elected || f.Kind == kafkalogs.Decided || f.Kind == kafkalogs.SentRole || f.Kind == kafkalogs.SentCache
+		if elected && (epoch < p.elected || epoch == 1 && p.knew > 1) || leads && epoch == 1 && p.led > 1 {
+			found, p = append(found, f), past{}
+		}
+		if p.knew = max(p.knew, epoch); leads {
+			p.led = max(p.led, epoch)
+		}
+		if elected {
+			p.elected = epoch
+		}
+		nodes[f.Node] = p
+	}
+	return found
+}
+
+// clusters splits the facts where a cluster was created again. Facts without times, such as
+// dumps, belong to the last cluster.
+func (a *analysis) clusters(facts []kafkalogs.Fact) (parts [][]kafkalogs.Fact) {
+	for {
+		found := rebirths(facts)
+		if len(found) == 0 {
+			return append(parts, facts)
+		}
+		first := slices.MinFunc(found, func(a, b *kafkalogs.Fact) int { return cmp.Compare(a.Time, b.Time) })
+		from := restart(facts, first)
+		var old, rest []kafkalogs.Fact
+		for _, f := range facts {
+			if t, ok := clock(&f); ok && t.Before(from) {
+				old = append(old, f)
+			} else {
+				rest = append(rest, f)
+			}
+		}
+		if len(old) == 0 {
+			return append(parts, facts)
+		}
+		a.note("controller epochs start over at %s:%d, so the lines before and after %s are judged as two clusters; if nobody created the cluster again, it lost its metadata",
+			first.File, first.Line, from.Format(time.DateTime))
+		parts, facts = append(parts, old), rest
+	}
+}
+
+// restart returns when the cluster of a fact began: after the longest silence in the seconds
+// before it, since other nodes' clocks may be behind.
+func restart(facts []kafkalogs.Fact, first *kafkalogs.Fact) time.Time {
+	const skew = 10 * time.Second
+	from, _ := clock(first)
+	times, earliest := []time.Time{from}, from.Add(-skew)
+	for i := range facts {
+		if t, ok := clock(&facts[i]); ok && t.Before(from) {
+			if times = append(times, t); facts[i].ControllerEpoch > first.ControllerEpoch && t.After(earliest) {
+				earliest = t // still the old cluster
+			}
+		}
+	}
+	slices.SortFunc(times, time.Time.Compare)
+	var longest time.Duration
+	for i := len(times) - 1; i > 0 && times[i].After(earliest); i-- {
+		if gap := times[i].Sub(times[i-1]); gap > longest {
+			longest, from = gap, times[i]
+		}
+	}
+	return from
+}
+
+// byTopicID gives each life of a partition its own name, if it had several topic ids. Lines
+// that name no id cannot be assigned to a life.
+func (a *analysis) byTopicID(facts []kafkalogs.Fact) {
+	first, several := map[string]string{}, map[string]bool{}
+	var names []string
+	for _, f := range facts {
+		if first[f.Partition] = cmp.Or(first[f.Partition], f.TopicID); f.TopicID != "" && f.TopicID != first[f.Partition] && !several[f.Partition] {
+			several[f.Partition], names = true, append(names, f.Partition)
+		}
+	}
+	for i := range facts {
+		switch f := &facts[i]; {
+		case !several[f.Partition]:
+		case f.TopicID == "":
+			a.anew[f.Partition] = true
+		default:
+			f.Partition += " (topic id " + f.TopicID + ")"
+		}
+	}
+	if len(names) > 0 {
+		a.note("created again, and judged for each topic id: %s", some(names))
+	}
+}

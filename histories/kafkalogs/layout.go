@@ -1,0 +1,158 @@
+package kafkalogs
+
+import (
+	"cmp"
+	"encoding/json"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+)
+
+// Collectors wrap Kafka's lines in prefixes, colours and JSON, and operators change log4j's
+// pattern. The message stays the same, so it is looked for anywhere in a line.
+
+// timeLayout is how Kafka writes times by default.
+const timeLayout = "2006-01-02 15:04:05,000"
+
+func pattern(text string) func() *regexp.Regexp {
+	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(text) })
+}
+
+var (
+	colours = pattern(`(\x1b|#033)\[[0-9;]*[A-Za-z]`) // syslog writes the escape in octal
+	dates   = pattern(`(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d:\d\d(?:[.,]\d+)?)(Z|[+-]\d\d:?\d\d)?`)
+	levels  = pattern(`\b(TRACE|DEBUG|INFO|WARN|ERROR|FATAL)\b\]?`)
+)
+
+// speakers are the beginnings of messages about leadership.
+var speakers = []string{"[Broker id=", "[Controller ", "[Partition ", "[RaftManager ", "[QuorumController "}
+
+// plain removes colours, the byte order mark of an appended file, and space around a line.
+func plain(s string) string {
+	if strings.Contains(s, "\x1b") || strings.Contains(s, "#033") {
+		s = colours().ReplaceAllString(s, "")
+	}
+	return strings.TrimSpace(strings.TrimPrefix(s, "\ufeff"))
+}
+
+// anyLayout parses a plain line of a log. layout describes it, unless it is Kafka's default.
+func anyLayout(s string) (l line, layout string, ok bool) {
+	if l, ok = splitLine(s); ok && l.logger != "" && len(l.time) == len(timeLayout) && l.time[10] == ' ' && speakerAt(l.message) <= 0 {
+		return l, "", true
+	}
+	if wrapped, ok := jsonLine(s); ok {
+		return wrapped, "JSON", true
+	}
+	other, found := patternLine(s)
+	if !found || other == l {
+		return l, "", ok
+	}
+	return other, "lines with a prefix or another pattern than Kafka's own", true
+}
+
+// speakerAt returns where the first speaker is named, or -1.
+func speakerAt(s string) int {
+	for i := range len(s) {
+		if s[i] == '[' && slices.ContainsFunc(speakers, func(name string) bool { return strings.HasPrefix(s[i:], name) }) {
+			return i
+		}
+	}
+	return -1
+}
+
+// longestPrefix is how far into a line its time and level are looked for.
+const longestPrefix = 400
+
+// patternLine parses a line that names a speaker, or has a time and a level.
+func patternLine(s string) (l line, ok bool) {
+	at := speakerAt(s)
+	ok = at >= 0
+	if level := levels().FindStringSubmatchIndex(s[:min(len(s), longestPrefix)]); level != nil {
+		if l.level = s[level[2]:level[3]]; !ok {
+			at = level[1]
+		}
+	}
+	if at < 0 {
+		return l, false
+	}
+	l.time, l.message = lastTime(s[:min(at, longestPrefix)]), strings.TrimSpace(s[at:])
+	if i := strings.LastIndex(l.message, " ("); i >= 0 {
+		if logger, _, closed := strings.Cut(l.message[i+2:], ")"); closed && strings.Contains(logger, ".") && !strings.Contains(logger, " ") {
+			l.logger, l.message = logger, l.message[:i]
+		}
+	}
+	return l, ok || l.time != ""
+}
+
+// lastTime returns the last time in a text: a collector puts its own before Kafka's.
+func lastTime(s string) string {
+	all := dates().FindAllStringSubmatch(s, -1)
+	if all == nil {
+		return ""
+	}
+	m := all[len(all)-1]
+	t, err := time.Parse("2006-01-02 15:04:05Z0700", m[1]+" "+m[2]+cmp.Or(strings.ReplaceAll(m[3], ":", ""), "Z"))
+	if err != nil {
+		return ""
+	}
+	return t.UTC().Format(timeLayout)
+}
+
+// jsonLine parses the JSON of log4j, Logstash, ECS, Docker, journald and Loki. Its message
+// may be a whole line in another layout.
+func jsonLine(s string) (l line, ok bool) {
+	var fields map[string]json.RawMessage
+	s = strings.TrimSuffix(s, ",")
+	if i := strings.IndexByte(s, '{'); i < 0 || !strings.HasSuffix(s, "}") || json.Unmarshal([]byte(s[i:]), &fields) != nil {
+		return l, false
+	}
+	text := func(names ...string) (found string) {
+		for _, name := range names {
+			if raw := fields[name]; raw != nil && json.Unmarshal(raw, &found) == nil {
+				break
+			}
+		}
+		return found
+	}
+	message := plain(text("message", "MESSAGE", "msg", "log", "line", "textPayload"))
+	if l, _, ok = anyLayout(message); !ok {
+		l = line{message: message}
+	}
+	l.logger = cmp.Or(l.logger, text("logger_name", "loggerName", "logger", "log.logger"))
+	l.time = cmp.Or(l.time, lastTime(text("@timestamp", "timestamp", "time", "ts")), unixTime(fields))
+	return l, message != ""
+}
+
+// unixTime returns a time that is given as a number.
+func unixTime(fields map[string]json.RawMessage) string {
+	var instant struct{ EpochSecond, NanoOfSecond int64 }
+	if json.Unmarshal(fields["instant"], &instant) == nil {
+		return time.Unix(instant.EpochSecond, instant.NanoOfSecond).UTC().Format(timeLayout)
+	}
+	for _, name := range []string{"timeMillis", "timestamp"} {
+		if ms, err := strconv.ParseInt(string(fields[name]), 10, 64); err == nil {
+			return time.UnixMilli(ms).UTC().Format(timeLayout)
+		}
+	}
+	return ""
+}
+
+// telling reports whether a line has the words of a message that could show a divergence.
+func telling(s string) bool {
+	return slices.ContainsFunc([]string{
+		"starts at leader epoch", "starts at Leader Epoch", "ached leader info", "as the controller. Epoch", "the active controller at epoch",
+	}, func(words string) bool { return strings.Contains(s, words) })
+}
+
+// topicID returns the topic id in a message, if there is one.
+func topicID(message string) string {
+	_, id, _ := strings.Cut(message, " with topic id ")
+	id, _, _ = strings.Cut(id, " ")
+	if i := strings.IndexAny(id, "(["); i >= 0 { // Some(id), Optional[id]
+		return strings.TrimRight(id[i+1:], ")]")
+	}
+	return ""
+}
