@@ -3,8 +3,23 @@ package histories
 // Elements returns the elements of a list, in order, or of a set, in their canonical
 // order; ok is false for any other kind.
 func (v Value) Elements() (elements []Value, ok bool) {
+	if len(v.text) > 1<<20 { // growing the slice would take several times its size
+		n := 0
+		v.EachElement(func(Value) { n++ })
+		elements = make([]Value, 0, n)
+	}
 	ok = v.EachElement(func(e Value) { elements = append(elements, e) })
 	return elements, ok
+}
+
+// leading returns the first elements, at most n.
+func (v Value) leading(n int) (elements []Value) {
+	v.EachElement(func(e Value) {
+		if len(elements) < n {
+			elements = append(elements, e)
+		}
+	})
+	return elements
 }
 
 // EachElement calls visit for every element that Elements would return, without

@@ -17,6 +17,7 @@ const unknownIndex = -1
 type fields struct {
 	event *Event
 	seen  fieldSet
+	raw   bool // every field is an additional one
 }
 
 type fieldSet uint16
@@ -52,6 +53,9 @@ func newFields(e *Event) fields {
 // set sets one field. The error describes what was expected.
 func (f *fields) set(name []byte, v Value) error {
 	e := f.event
+	if f.raw {
+		return f.extra(name, v)
+	}
 	switch string(name) {
 	case "index":
 		n, ok := integer(v)
@@ -114,6 +118,15 @@ func (f *fields) set(name []byte, v Value) error {
 			e.Extra = append(e.Extra, Field{"error", v})
 		}
 		return f.once(seenError, name)
+	}
+	return f.extra(name, v)
+}
+
+// extra keeps an additional field.
+func (f *fields) extra(name []byte, v Value) error {
+	e := f.event
+	if len(e.Extra) >= mostFields {
+		return fmt.Errorf("expected an event with at most %d additional fields, found more", mostFields)
 	}
 	if e.hasExtra(string(name)) {
 		return fmt.Errorf("expected every field once, found %s twice", quoteShort(string(name)))
@@ -198,6 +211,9 @@ var unknownProcess = Process{Client: -1}
 
 // done returns an error for missing fields.
 func (f *fields) done() error {
+	if f.raw {
+		return nil
+	}
 	if len(f.event.Extra) > 0 {
 		if err := f.misspelt(); err != nil {
 			return err

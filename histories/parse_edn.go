@@ -47,6 +47,7 @@ type ednParser struct {
 	buf    []byte
 	pos    int
 	final  bool
+	raw    bool // see fields
 	depth  int
 	intern *interner
 	name   []byte // the current field of the event
@@ -175,6 +176,10 @@ func (p *ednParser) value(c byte) (Value, error) {
 		return Value{kind: KeywordKind, text: p.intern.string(token[1:])}, nil
 	}
 	if c >= '0' && c <= '9' || (c == '-' || c == '+') && len(token) > 1 && token[1] >= '0' && token[1] <= '9' {
+		if len(token) > longestNumber && len(bytes.TrimSuffix(token, []byte("N"))) > longestNumber {
+			p.pos -= len(token)
+			return Nil, p.fail(longNumber, longestNumber)
+		}
 		v, ok := ednNumber(token)
 		if !ok {
 			p.pos -= len(token)
@@ -379,7 +384,7 @@ func (p *ednParser) set() (Value, error) {
 		return Nil, err
 	}
 	p.pos += 2
-	var elements []Value
+	var texts []string
 	for {
 		v, found, err := p.next('}')
 		if err != nil {
@@ -387,9 +392,9 @@ func (p *ednParser) set() (Value, error) {
 		}
 		if !found {
 			p.depth--
-			return Set(elements...), nil
+			return setOf(texts), nil
 		}
-		elements = append(elements, v)
+		texts = append(texts, v.EDN())
 	}
 }
 

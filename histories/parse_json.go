@@ -31,6 +31,7 @@ type jsonParser struct {
 	buf    []byte
 	pos    int
 	final  bool
+	raw    bool // see fields
 	depth  int
 	intern *interner
 
@@ -193,6 +194,9 @@ func (p *jsonParser) number() (Value, error) {
 	for i < len(p.buf) && numberByte(p.buf[i]) {
 		float = true
 		i++
+	}
+	if i-start > longestNumber {
+		return Nil, p.fail(longNumber, longestNumber)
 	}
 	if i == len(p.buf) && !p.final {
 		return Nil, p.cut("a number")

@@ -16,8 +16,7 @@ type ReadOptions struct {
 	// the name.
 	Format Format
 	// Keyed reads the value of every client's operation as [key value], as Jepsen's
-	// independent workloads write it. This cannot be detected: a compare-and-set looks
-	// the same.
+	// independent workloads write it. A compare-and-set may also be [key expected new].
 	Keyed bool
 	// Name is the name of the source, for errors.
 	Name string
@@ -51,6 +50,12 @@ func ReadFile(path string, o ReadOptions) (*History, error) {
 // An error about the content is an *InputError. If the source is cut off, ReadHistory
 // returns what is before the cut, with Whole unset and a warning.
 func ReadHistory(r io.Reader, o ReadOptions) (*History, error) {
+	return ReadHistoryFunc(r, o, nil)
+}
+
+// ReadHistoryFunc is like ReadHistory, but calls extra for each event with additional fields,
+// which a History does not keep. The calls come in order, from any goroutine.
+func ReadHistoryFunc(r io.Reader, o ReadOptions, extra func(e *Event, position, line int)) (*History, error) {
 	text, err := Decompress(r)
 	if err != nil {
 		return nil, nameInput(err, o.Name)
@@ -63,6 +68,9 @@ func ReadHistory(r io.Reader, o ReadOptions) (*History, error) {
 				b.reserve(1.1 * scale) // unused space costs no physical memory
 				reserved = true
 			}
+		}
+		if len(e.Extra) > 0 && extra != nil {
+			extra(&e.Event, b.events, e.line)
 		}
 		return b.add(&e.Event, e.line, &e.draft)
 	})
@@ -159,10 +167,7 @@ func readSource(r io.Reader, o ReadOptions, where goroutine, take func(*decoded)
 	if by.none {
 		end.warnings = append(end.warnings, "no event names a process; all are taken for those of one client")
 	}
-	if src.cut {
-		end.whole = false
-		end.warnings = append(end.warnings, "the compressed file is cut off; everything before the cut was read")
-	}
+	end.of(src)
 	summary.Whole, summary.Warnings = end.whole, end.warnings
 	if summary.Events == 0 {
 		return summary, &InputError{Message: fmt.Sprintf("expected a history, found no event (read as %s)", summary.Format)}
@@ -172,11 +177,16 @@ func readSource(r io.Reader, o ReadOptions, where goroutine, take func(*decoded)
 
 // decode runs the decoder of a format and passes the events to take in order.
 func decode(src *Plaintext, format Format, where goroutine, take func(*decoded) error) (ending, error) {
-	readers := map[Format]func(*window, *stream) (ending, error){JSON: readJSON, EDN: readEDN, Text: readText}
-	switch {
-	case format == JSONL:
+	if format == JSONL {
 		return decodeJSONL(src, batchBytes, where, take)
-	case readers[format] == nil:
+	}
+	return decodeStream(newWindow(src), format, take)
+}
+
+// decodeStream is decode with one decoder, which reads its source in one pass.
+func decodeStream(w *window, format Format, take func(*decoded) error) (ending, error) {
+	readers := map[Format]func(*window, *stream) (ending, error){JSONL: readJSON, JSON: readJSON, EDN: readEDN, Text: readText}
+	if readers[format] == nil {
 		return ending{}, fmt.Errorf("expected a format to read, found %s", format)
 	}
 	quit := make(chan struct{})
@@ -189,7 +199,7 @@ func decode(src *Plaintext, format Format, where goroutine, take func(*decoded) 
 	decoder.Go(func() {
 		defer close(order)
 		s := &stream{out: order, free: free, quit: quit}
-		end, endErr = readers[format](newWindow(src), s)
+		end, endErr = readers[format](w, s)
 		if endErr != errStopped {
 			if err := s.flush(); err != nil {
 				endErr = err
@@ -234,7 +244,12 @@ func splitKey(e *Event, line int) error {
 		return &InputError{Line: line, Message: "expected the key in the value [key value] alone, found the field key as well: " + shown(e.Key)}
 	}
 	key, value, ok := e.Value.AsPair()
-	if !ok && (e.Type == Fail || e.Type == Info) {
+	if !ok && e.F == knownFunctions[CAS] {
+		if flat := e.Value.leading(4); len(flat) == 3 {
+			key, value, ok = flat[0], List(flat[1:]...), true
+		}
+	}
+	if !ok && (e.Type == Fail || e.Type == Info || e.Type == OK && e.F == knownFunctions[CAS] && e.Value.kind == BoolKind) {
 		return nil
 	}
 	if !ok {

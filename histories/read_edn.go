@@ -4,7 +4,7 @@ import "fmt"
 
 // readEDN reads maps one after another, or inside vectors and lists.
 func readEDN(w *window, s *stream) (ending, error) {
-	p := ednParser{intern: new(interner)}
+	p := ednParser{intern: new(interner), raw: w.raw}
 	closers := []byte{}
 	end := ending{whole: false}
 	wrapped := false
@@ -85,7 +85,7 @@ func readEDNEvent(w *window, s *stream, p *ednParser, c byte) error {
 	if err != nil {
 		return err
 	}
-	if n, ok := plainEDN(p.buf[p.pos:], p.intern, e); ok {
+	if n, ok := plainEDN(p.buf[p.pos:], p.intern, e); ok && !p.raw {
 		p.pos += n
 		return nil
 	}
@@ -101,6 +101,7 @@ func (p *ednParser) event(e *Event) error {
 	start := p.pos
 	p.pos++
 	f := newFields(e)
+	f.raw = p.raw
 	for {
 		key, found, err := p.next('}')
 		if err != nil {

@@ -4,6 +4,7 @@ package histories
 func (p *jsonParser) event(e *Event) error {
 	start := p.pos
 	f := newFields(e)
+	f.raw = p.raw
 	for first := true; ; first = false {
 		name, more, err := p.field(first)
 		if err != nil {
@@ -33,7 +34,7 @@ func (p *jsonParser) event(e *Event) error {
 // readJSON reads one array of objects, or objects one after another, over any
 // number of lines.
 func readJSON(w *window, s *stream) (ending, error) {
-	p := jsonParser{intern: new(interner)}
+	p := jsonParser{intern: new(interner), raw: w.raw}
 	var end ending
 	const (
 		before = iota // nothing read yet

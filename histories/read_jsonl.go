@@ -174,7 +174,7 @@ func (t *lineTaker) ending() (end ending, err error) {
 // fillLines reads until the text has a line end and is long enough; last is
 // true at the end of the source.
 func fillLines(r io.Reader, b *batch, size int) (last bool, err error) {
-	size = max(size, 2*len(b.text))
+	size = max(size, min(2*len(b.text), longestEvent+1))
 	for {
 		if cap(b.text) < size {
 			b.text = append(make([]byte, 0, size), b.text...)
@@ -195,7 +195,7 @@ func fillLines(r io.Reader, b *batch, size int) (last bool, err error) {
 		if len(b.text) > longestEvent {
 			return false, tooLong(b.base + 1)
 		}
-		size *= 2
+		size = min(2*size, longestEvent+1)
 	}
 }
 

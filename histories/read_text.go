@@ -144,11 +144,16 @@ func textRest(e *Event, rest []byte, in *interner) error {
 		return p.fail("expected a function after the type, found the end of the line")
 	}
 	e.F = functionName(f)
+	start := p.pos
 	if e.Value, found, err = p.next(0); err != nil {
 		return err
 	}
 	if !found {
 		return p.fail("expected a value after the function, such as nil, found the end of the line")
+	}
+	if n := unquoted(e, rest[start:], p.pos-start); n > 0 {
+		p.pos += n
+		e.Value = String(string(bytes.TrimSpace(rest[start:p.pos])))
 	}
 	// An error may be any text; if it is a single EDN value, it is read as that.
 	column := bytes.TrimSpace(p.buf[p.pos:])
@@ -164,4 +169,19 @@ func textRest(e *Event, rest []byte, in *interner) error {
 	}
 	fields := fields{event: e}
 	return fields.set([]byte("error"), v)
+}
+
+// unquoted returns how many more bytes belong to a value of which the first n were read.
+// Jepsen prints strings without quotes, so a value ends only at a tab. Where spaces separate
+// the columns, what follows may be an error instead, but hardly that of an invoke or ok.
+func unquoted(e *Event, columns []byte, n int) int {
+	more, _, _ := bytes.Cut(columns[n:], []byte{'\t'})
+	words := bytes.TrimSpace(more)
+	if len(words) == 0 || !e.Process.IsClient() || e.Type != Invoke && e.Type != OK {
+		return 0
+	}
+	if columns[0] != '\t' && e.Value.kind != SymbolKind && (e.Value.kind != IntKind && e.Value.kind != FloatKind || bytes.ContainsAny(words[:1], `:[{";`)) {
+		return 0
+	}
+	return len(more)
 }

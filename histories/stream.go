@@ -45,6 +45,14 @@ type ending struct {
 	warnings []string
 }
 
+// of adds how the compressed data ended.
+func (end *ending) of(src *Plaintext) {
+	if src.cut {
+		end.whole = false
+		end.warnings = append(end.warnings, "the compressed file is cut off; everything before the cut was read")
+	}
+}
+
 // errStopped ends a decoder whose events are no longer needed.
 var errStopped = errors.New("stopped")
 
@@ -106,6 +114,22 @@ func newBatch(free <-chan *batch) *batch {
 // all memory.
 const longestEvent = 64 << 20
 
+// longestNumber is the most characters of a number, and mostFields the most additional fields
+// of an event. Both take a time that grows with the square of their size.
+const (
+	longestNumber = 10_000
+	mostFields    = 1000
+	longNumber    = "expected a number of at most %d characters, found a longer one"
+)
+
+// grown returns the next size of a buffer. The largest holds the longest event and a line end.
+func grown(size int) int {
+	if size >= longestEvent/16 {
+		return longestEvent + 1 // at once, so that a long event is not parsed again and again
+	}
+	return 2 * size
+}
+
 func tooLong(line int) error {
 	return &InputError{Line: line, Message: fmt.Sprintf("expected an event of at most %d MB, found a longer one", longestEvent>>20)}
 }
@@ -119,6 +143,7 @@ type window struct {
 	line int // the line of pos, from 1
 	col  int // the bytes of that line before pos
 	eof  bool
+	raw  bool // see fields
 }
 
 func newWindow(r io.Reader) *window {
@@ -134,8 +159,8 @@ func (w *window) more() error {
 	if len(w.buf) > longestEvent {
 		return tooLong(w.line)
 	}
-	if cap(w.buf) < 2*len(w.buf) || cap(w.buf) == len(w.buf) {
-		w.buf = append(make([]byte, 0, 2*cap(w.buf)), w.buf...)
+	if cap(w.buf) <= longestEvent && (cap(w.buf) < 2*len(w.buf) || cap(w.buf) == len(w.buf)) {
+		w.buf = append(make([]byte, 0, grown(cap(w.buf))), w.buf...)
 	}
 	for tries := 0; len(w.buf) < cap(w.buf); tries++ {
 		n, err := w.r.Read(w.buf[len(w.buf):cap(w.buf)])

@@ -48,17 +48,18 @@ func (s Step) Changes() bool { return s.Kind >= StepWrite }
 
 // isSteps reports whether a value is a list of steps.
 func isSteps(v Value) bool {
-	steps, ok := v.Elements()
-	for _, step := range steps {
-		parts, _ := step.Elements()
-		if len(parts) < 3 || len(parts) > 4 || step.kind != ListKind {
-			return false
+	some, all := false, true
+	v.EachElement(func(step Value) {
+		if some, all = true, all && step.kind == ListKind; !all {
+			return
 		}
-		if name, _ := parts[0].Name(); name != "r" && name != "w" && name != "append" {
-			return false
+		parts := step.leading(5)
+		if all = len(parts) == 3 || len(parts) == 4; all {
+			name, _ := parts[0].Name()
+			all = name == "r" || name == "w" || name == "append"
 		}
-	}
-	return ok && len(steps) > 0
+	})
+	return some && all
 }
 
 // withKeywords returns a transaction whose steps are named by keywords, as in Jepsen's

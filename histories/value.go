@@ -127,6 +127,11 @@ func Set(elements ...Value) Value {
 	for i, e := range elements {
 		texts[i] = e.EDN()
 	}
+	return setOf(texts)
+}
+
+// setOf returns the set of elements that are given as canonical EDN.
+func setOf(texts []string) Value {
 	slices.Sort(texts)
 	texts = slices.Compact(texts)
 	return Value{kind: SetKind, text: "#{" + strings.Join(texts, " ") + "}"}
@@ -230,7 +235,7 @@ func (v Value) AsPair() (first, second Value, ok bool) {
 	if first, second, ok = intPair(v.text); ok {
 		return first, second, true
 	}
-	e, _ := v.Elements()
+	e := v.leading(3)
 	if len(e) != 2 {
 		return Nil, Nil, false
 	}

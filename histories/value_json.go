@@ -27,8 +27,7 @@ func (v Value) appendJSON(dst []byte) []byte {
 	case StringKind:
 		return appendQuoted(dst, v.text)
 	case ListKind:
-		elements, _ := v.Elements()
-		return appendJSONArray(dst, elements, Value.appendJSON)
+		return appendJSONArray(dst, v, Value.appendJSON)
 	case MapKind:
 		pairs, _ := v.Pairs()
 		if !jsonNames(pairs) {
@@ -59,14 +58,15 @@ func jsonNames(pairs []Pair) bool {
 	return true
 }
 
-func appendJSONArray(dst []byte, elements []Value, each func(Value, []byte) []byte) []byte {
+func appendJSONArray(dst []byte, list Value, each func(Value, []byte) []byte) []byte {
 	dst = append(dst, '[')
-	for i, e := range elements {
-		if i > 0 {
+	start := len(dst)
+	list.EachElement(func(e Value) {
+		if len(dst) > start {
 			dst = append(dst, ',')
 		}
 		dst = each(e, dst)
-	}
+	})
 	return append(dst, ']')
 }
 
@@ -89,8 +89,7 @@ func (v Value) appendPlainJSON(dst []byte) []byte {
 			return appendQuoted(dst, v.EDN())
 		}
 	case ListKind, SetKind:
-		elements, _ := v.Elements()
-		return appendJSONArray(dst, elements, Value.appendPlainJSON)
+		return appendJSONArray(dst, v, Value.appendPlainJSON)
 	case MapKind:
 		pairs, _ := v.Pairs()
 		dst = append(dst, '{')
