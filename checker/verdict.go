@@ -88,6 +88,8 @@ type Verdict struct {
 	Anomalies     []Anomaly    `json:"anomalies"`
 	AnomalyCounts map[Kind]int `json:"anomaly_counts,omitempty"`
 	Warnings      []string     `json:"warnings"`
+	// Input says what was detected about the files of the history. The checks add nothing.
+	Input []string `json:"input,omitempty"`
 	// MayHide is set if the anomalies that were found may hide other kinds; see
 	// Options.Allowed.
 	MayHide bool `json:"may_hide,omitempty"`

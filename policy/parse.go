@@ -11,6 +11,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/yamltabs"
 )
 
 // Error is a fault in a policy file.
@@ -95,6 +96,10 @@ func (p *parser) policy(text []byte) (*Policy, error) {
 
 // root returns the single mapping that makes up a file.
 func (p *parser) root(text []byte) (*yaml.Node, error) {
+	text, err := yamltabs.Expand(text)
+	if err != nil {
+		return nil, p.syntax(err)
+	}
 	d := yaml.NewDecoder(strings.NewReader(string(text)))
 	var document, more yaml.Node
 	if err := d.Decode(&document); err != nil {

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/inert"
 )
 
 // PassesDivergent reports whether a verdict passes although nodes contradicted each other,
@@ -49,7 +50,7 @@ func lead(v *checker.Verdict) []string {
 	for _, t := range divergences(v) {
 		p.anomaly(t.path, t.anomaly)
 	}
-	parts := []string{clean(worstEpisode(v, "")), p.String(), clean(Confirmed(v))}
+	parts := []string{inert.Line(worstEpisode(v, "")), p.String(), clean(Confirmed(v))}
 	if v.Tested != nil {
 		parts = append(parts, Tested(v.Tested))
 	}

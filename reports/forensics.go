@@ -16,6 +16,7 @@ import (
 func Forensics(w io.Writer, r *forensics.Report, o TextOptions) error {
 	p := newPrinter(o)
 	p.forensicsHead(r)
+	p.input(r.Input)
 	if t := heard(r); t.Len() > 0 {
 		p.WriteString("\n" + t.String())
 	}
@@ -129,4 +130,14 @@ func counted(n int, thing string) string {
 		return "1 " + thing
 	}
 	return fmt.Sprintf("%d %ss", n, thing)
+}
+
+// input writes what was detected about the input.
+func (p *printer) input(notes []string) {
+	if len(notes) > 0 {
+		p.WriteByte('\n')
+	}
+	for _, note := range notes {
+		p.wrap("input: ", len("input: "), note)
+	}
 }

@@ -15,7 +15,7 @@ import (
 // are an error. Skipped are: what is allowed, what is no fault, and checks that had
 // nothing to compare, so that these do not count as passed.
 func ForensicsJUnit(w io.Writer, j *JudgedLogs) error {
-	s := junitSuite{Name: logsTitle, Properties: j.properties(), Out: clean(strings.Join(slices.Concat(j.Ruling.Notes, j.Report.Warnings), "; "))}
+	s := junitSuite{Name: logsTitle, Properties: j.properties(), Out: clean(strings.Join(slices.Concat(j.Report.Input, j.Ruling.Notes, j.Report.Warnings), "; "))}
 	for _, k := range forensics.Kinds() {
 		s.add(j.junitCase(k))
 	}

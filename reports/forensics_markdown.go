@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker/forensics"
+	"github.com/stalemate-io/stalemate/internal/inert"
 )
 
 // ForensicsMarkdown writes what Kafka's logs show as a job summary: the verdict, a
@@ -16,6 +17,7 @@ func ForensicsMarkdown(w io.Writer, j *JudgedLogs) error {
 	m.part(fmt.Sprintf("## %s: %s\n\n", Result(j.Ruling.Answer), inline(logsTitle)))
 	word, why := logsVerdict(j.Report)
 	m.part(inline(word+": "+why+".") + "\n\n")
+	m.input(j.Report.Input)
 	checks := NewTable("finding", "", "found", "comparisons", "what it is")
 	for _, k := range forensics.Kinds() {
 		checks.Row(string(k), j.word(k), fmt.Sprint(j.Report.Counts[k]), comparisons(j.Report, k), logKindWords[k])
@@ -58,7 +60,14 @@ func comparisons(r *forensics.Report, k forensics.Kind) string {
 func quotes(f forensics.Finding) string {
 	var b strings.Builder
 	for _, q := range f.Lines {
-		fmt.Fprintf(&b, "%s\n", clean(fmt.Sprintf("%s:%d: %s", q.File, q.Line, q.Text)))
+		fmt.Fprintf(&b, "%s\n", inert.Line(fmt.Sprintf("%s:%d: %s", q.File, q.Line, q.Text)))
 	}
 	return b.String()
+}
+
+// input writes what was detected about the input.
+func (m *markdown) input(notes []string) {
+	for _, note := range notes {
+		m.part("> input: " + inline(note) + "\n\n")
+	}
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/checker/forensics"
+	"github.com/stalemate-io/stalemate/internal/inert"
 	"github.com/stalemate-io/stalemate/policy"
 )
 
@@ -20,7 +21,7 @@ func ForensicsSARIF(w io.Writer, j *JudgedLogs, version string) error {
 	}
 	for _, f := range j.Ruling.Findings {
 		if f.Asked == policy.OneOrder {
-			s.result(ruleUndecided, sarifResult{Kind: "open", Level: "none", Message: sarifText{clean(f.Why + ".")}}, f.Asked)
+			s.result(ruleUndecided, sarifResult{Kind: "open", Level: "none", Message: sarifText{inert.SARIF(f.Why + ".")}}, f.Asked)
 		}
 	}
 	for _, k := range forensics.Kinds() {
@@ -41,11 +42,11 @@ func forensicsRules() []sarifRule {
 }
 
 func (s *sarifMaker) forensic(j *JudgedLogs, f forensics.Finding) {
-	r := sarifResult{Level: "note", Message: sarifText{clean(f.Text + ".")}}
+	r := sarifResult{Level: "note", Message: sarifText{inert.SARIF(f.Text + ".")}}
 	if judged := j.judged(f.Kind); judged != nil {
 		switch {
 		case judged.Excused != "":
-			r.Suppressions = []sarifSuppression{{"external", clean(judged.Excused)}}
+			r.Suppressions = []sarifSuppression{{"external", inert.SARIF(judged.Excused)}}
 		case judged.Answer == checker.Undecided:
 			r.Kind, r.Level = "open", "none"
 		default:
@@ -59,7 +60,7 @@ func (s *sarifMaker) forensic(j *JudgedLogs, f forensics.Finding) {
 		r.Related = append(r.Related, sarifLocation{
 			ID:       i + 1,
 			Physical: sarifPhysical{Artifact: sarifArtifact{fileURI(q.File)}, Region: &sarifRegion{q.Line}},
-			Message:  &sarifText{clean(q.Text)},
+			Message:  &sarifText{inert.SARIF(q.Text)},
 		})
 	}
 	if n := len(r.Related); n > 0 {

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/inert"
 	"github.com/stalemate-io/stalemate/policy"
 )
 
@@ -142,7 +143,7 @@ func junitOf(j *Judged) junitSuite {
 			}
 		}
 	}
-	s.Out = strings.Join(slices.Concat(lead(j.Ruling.Applied(v)), j.Ruling.Notes, v.Warnings), "\n")
+	s.Out = inert.Lines(strings.Join(slices.Concat(lead(j.Ruling.Applied(v)), v.Input, j.Ruling.Notes, v.Warnings), "\n"))
 	return s
 }
 

@@ -111,6 +111,7 @@ func (m *markdown) judged(j *Judged) {
 	}
 	sentence := verdictSentence(v.Decided())
 	m.part(inline("It "+verb(sentence)+" "+sentence+".") + "\n\n")
+	m.input(j.Verdict.Input)
 	m.paths(v)
 	m.events(v)
 	m.requests(j.Ruling)
@@ -270,7 +271,7 @@ func inline(s string) string {
 	for n, r := range s {
 		switch {
 		case strings.ContainsRune("\\`*_{}[]<>#|~@&$!^=\"'", r), r == ':' && strings.HasPrefix(s[n:], "://"),
-			r == '.' && strings.HasSuffix(strings.ToLower(s[:n]), "www"), n == 0 && len(s) > 1 && strings.ContainsRune("+-", r):
+			r == '.' && strings.HasSuffix(strings.ToLower(s[:n]), "www"), n == 0 && len(s) > 1 && strings.ContainsRune("+-:", r):
 			fmt.Fprintf(&b, "&#%d;", r)
 		default:
 			b.WriteRune(r)

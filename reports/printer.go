@@ -2,8 +2,9 @@ package reports
 
 import (
 	"strings"
-	"unicode"
 	"unicode/utf8"
+
+	"github.com/stalemate-io/stalemate/internal/inert"
 )
 
 // TextOptions controls how a verdict looks on a terminal.
@@ -58,14 +59,7 @@ func (p *printer) paint(color, s string) string {
 
 // clean removes what would move the cursor or change the terminal: values and names
 // come from histories that anyone may have written.
-func clean(s string) string {
-	return strings.Map(func(r rune) rune {
-		if unicode.IsControl(r) {
-			return '?'
-		}
-		return r
-	}, s)
-}
+func clean(s string) string { return inert.Text(s) }
 
 // wrap writes text after a prefix, breaking lines between words; all lines after the
 // first are indented.
@@ -80,6 +74,7 @@ func (p *printer) wrapAfter(prefix, further, text string) {
 	column := utf8.RuneCountInString(prefix)
 	words := strings.Fields(text)
 	for n, word := range words {
+		word = inert.Line(word) // any word may come to begin a line
 		size, unit := utf8.RuneCountInString(word), 0
 		if n+1 < len(words) && strings.TrimRight(words[n+1], ".,;:") == "s" { // it stays with its number
 			unit = 1 + len(words[n+1])
@@ -91,7 +86,7 @@ func (p *printer) wrapAfter(prefix, further, text string) {
 			p.WriteByte(' ')
 			column++
 		}
-		p.WriteString(clean(word))
+		p.WriteString(word)
 		column += size
 	}
 	p.WriteByte('\n')

@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/inert"
 	"github.com/stalemate-io/stalemate/policy"
 )
 
@@ -198,7 +199,7 @@ func (s *sarifMaker) episode(j *Judged, v *checker.Verdict) {
 	if confirmed := Confirmed(v); confirmed != "" {
 		text += " Linearizability: " + confirmed + "."
 	}
-	r := sarifResult{Level: "note", Message: sarifText{clean(text)}}
+	r := sarifResult{Level: "note", Message: sarifText{inert.SARIF(text)}}
 	if at := j.location(all[0].FirstEvent); at != nil {
 		r.Locations = []sarifLocation{*at}
 	}
@@ -208,7 +209,7 @@ func (s *sarifMaker) episode(j *Judged, v *checker.Verdict) {
 // notify adds a notification about the judging itself.
 func (s *sarifMaker) notify(level, text string) {
 	i := &s.run.Invocations[0]
-	i.Notifications = append(i.Notifications, sarifNotification{level, sarifText{clean(text)}})
+	i.Notifications = append(i.Notifications, sarifNotification{level, sarifText{inert.SARIF(text)}})
 }
 
 func (s *sarifMaker) anomaly(j *Judged, path string, a *checker.Anomaly) {
@@ -219,11 +220,11 @@ func (s *sarifMaker) anomaly(j *Judged, path string, a *checker.Anomaly) {
 	if a.Cause != "" {
 		text += " Cause: " + a.Cause + "."
 	}
-	r := sarifResult{Level: "note", Message: sarifText{clean(text)}}
+	r := sarifResult{Level: "note", Message: sarifText{inert.SARIF(text)}}
 	if j.Ruling.Breaks(path, a.Kind) {
 		r.Level = "error"
 	} else if excuse := j.Ruling.Excuses(path, a.Kind); excuse != "" {
-		r.Suppressions = []sarifSuppression{{"external", clean(excuse)}}
+		r.Suppressions = []sarifSuppression{{"external", inert.SARIF(excuse)}}
 	} else if a.Kind.Divergent() {
 		r.Level = "warning"
 	}
@@ -242,7 +243,7 @@ func (s *sarifMaker) anomaly(j *Judged, path string, a *checker.Anomaly) {
 		r.Locations = []sarifLocation{*at}
 		for i := range a.Witness {
 			op := j.location(a.Witness[i].Index)
-			op.ID, op.Message = i+1, &sarifText{clean(a.Witness[i].Text)}
+			op.ID, op.Message = i+1, &sarifText{inert.SARIF(a.Witness[i].Text)}
 			r.Related = append(r.Related, *op)
 		}
 	}
@@ -252,7 +253,7 @@ func (s *sarifMaker) anomaly(j *Judged, path string, a *checker.Anomaly) {
 // finding adds what no anomaly shows: that a request is undecided, or violated with
 // only numbers to prove it.
 func (s *sarifMaker) finding(j *Judged, f *policy.Finding) {
-	r := sarifResult{Message: sarifText{clean(fmt.Sprintf("%s, required by %s, is %s: %s.", requestName(f.Path, f.Asked), from(f), answerWord(f.Answer), f.Why))}}
+	r := sarifResult{Message: sarifText{inert.SARIF(fmt.Sprintf("%s, required by %s, is %s: %s.", requestName(f.Path, f.Asked), from(f), answerWord(f.Answer), f.Why))}}
 	if at := j.location(-1); at != nil {
 		r.Locations = []sarifLocation{*at}
 	}
@@ -263,7 +264,7 @@ func (s *sarifMaker) finding(j *Judged, f *policy.Finding) {
 	case f.Answer == checker.Violated && len(anomaliesOf(f)) == 0:
 		r.Level = "error"
 		if f.Excused != "" {
-			r.Level, r.Suppressions = "note", []sarifSuppression{{"external", clean(f.Excused)}}
+			r.Level, r.Suppressions = "note", []sarifSuppression{{"external", inert.SARIF(f.Excused)}}
 		}
 		s.result(ruleRequest, r, j.System, f.Path, f.Asked)
 	}

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/stalemate-io/stalemate/internal/inert"
 )
 
 // Table formats rows in columns that are as wide as their widest cell, two spaces
@@ -26,7 +28,7 @@ func NewTable(heads ...string) *Table { return &Table{rows: [][]string{heads}} }
 func (t *Table) Row(cells ...string) {
 	row := make([]string, len(t.rows[0]))
 	for c := range min(len(cells), len(row)) {
-		row[c] = clean(cells[c])
+		row[c] = inert.Line(cells[c])
 	}
 	t.rows = append(t.rows, row)
 }

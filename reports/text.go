@@ -17,6 +17,7 @@ import (
 func Text(w io.Writer, name string, v *checker.Verdict, o TextOptions) error {
 	p := newPrinter(o)
 	p.headline(name, v)
+	p.input(v.Input)
 	if text := worstEpisode(v, ""); text != "" {
 		p.WriteByte('\n')
 		p.wrap("", 0, text)
@@ -52,7 +53,11 @@ func Wrap(text string, o TextOptions) string {
 func Line(w io.Writer, name string, v *checker.Verdict, answer checker.Answer, o TextOptions) error {
 	p := newPrinter(o)
 	v = v.Decided()
-	_, err := fmt.Fprintf(w, "%s  %s: %s: %s\n", p.outcome(answer, v), clean(name), p.class(v.Verdict), clean(v.Reason))
+	fmt.Fprintf(p, "%s  %s: %s: %s\n", p.outcome(answer, v), clean(name), p.class(v.Verdict), clean(v.Reason))
+	for _, note := range v.Input {
+		p.wrap("      input: ", len("      input: "), note)
+	}
+	_, err := io.WriteString(w, p.String())
 	return err
 }
 

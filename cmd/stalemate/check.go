@@ -20,6 +20,8 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/formats"
+	"github.com/stalemate-io/stalemate/internal/inert"
 	"github.com/stalemate-io/stalemate/policy"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/runs"
@@ -29,9 +31,12 @@ import (
 type checkFlags struct {
 	model, initial, format, require, engine string
 	log                                     string
-	keyed, json, verbose                    bool
+	merge, json, verbose                    bool
 	maxStaleness, timeout                   time.Duration
 	memory                                  int
+	read                                    readFlags
+	// merged are the files that --merge makes one history.
+	merged []string
 	// asked are the flags about the history and what is required of it.
 	asked *pflag.FlagSet
 }
@@ -43,8 +48,9 @@ func newCheck() *cobra.Command {
 		Short: "Check recorded histories and runs for consistency",
 		Long: `check tests recorded histories and runs for consistency.
 
-A history is a JSONL or JSON file, or a file from Jepsen: history.edn,
-history.txt or its log. It can be compressed with gzip or Zstandard; "-" reads
+A history is JSONL, JSON or CSV with events or whole operations, or comes from
+Jepsen or Maelstrom: history.edn, history.txt, the log or the store folder. See
+docs/formats.md. It can be compressed with gzip or Zstandard; "-" reads
 standard input. A run is given by its folder, which contains the model and the
 promises to check. check updates its verdict.json.
 
@@ -63,6 +69,7 @@ input, 2 undecided, 3 nothing could be checked, 0 every promise was kept.`,
 		Example: `  stalemate check store/latest
   stalemate check history.edn --model cas-register --initial 0
   stalemate check history.jsonl --require ordered-lag --max-staleness 500ms
+  stalemate check client-*.jsonl --merge --clock-error 5ms
   stalemate check store/*/latest --json
   stalemate check broker-*/state-change.log controller.log`,
 		Args: arguments(1, -1),
@@ -71,13 +78,15 @@ input, 2 undecided, 3 nothing could be checked, 0 every promise was kept.`,
 	flags := c.Flags()
 	f.bind(flags)
 	flags.StringVar(&f.format, "format", "auto", "format of the histories: "+historyFormats+" or kafka-logs")
+	f.asked.BoolVar(&f.merge, "merge", false, "merge the files, such as one per client, into one history by time")
+	flags.AddFlagSet(f.asked)
 	flags.BoolVarP(&f.verbose, "verbose", "v", false, "show every anomaly in the verdict")
 	flags.BoolVar(&f.json, "json", false, "print verdict.json instead of text")
 	return c
 }
 
 // historyFormats are the formats that histories may have.
-const historyFormats = "auto, jsonl, json, edn, text"
+const historyFormats = "auto, jsonl, json, edn, text, csv"
 
 // bind adds the flags that describe a history and what is required of it.
 func (f *checkFlags) bind(command *pflag.FlagSet) {
@@ -85,7 +94,7 @@ func (f *checkFlags) bind(command *pflag.FlagSet) {
 	flags.StringVar(&f.model, "model", "", "data model of the history: "+strings.Trim(fmt.Sprint(checker.Models()), "[]")+" (default: detected)")
 	flags.StringVar(&f.initial, "initial", "nil", "initial value of every key, as EDN; "+firstRead+" takes the first value read before any write")
 	flags.StringVar(&f.log, "log", "", "the system's own log of writes, as JSONL (not for runs, which include it)")
-	flags.BoolVar(&f.keyed, "keyed", false, "read each value as a pair [key value]")
+	f.read.bind(flags)
 	flags.StringVar(&f.require, "require", "", "consistency level to require, such as ordered-lag or serializable; see docs/verdict.md (default: linearizable, or the promises of the run)")
 	flags.DurationVar(&f.maxStaleness, "max-staleness", 0, "maximum staleness of a read, such as 500ms")
 	flags.StringVar(&f.engine, "engine", "auto", "search engine for linearizability: auto, fast, windowed or porcupine")
@@ -108,12 +117,16 @@ type checked struct {
 	log     *histories.Log
 	options checker.Options
 	ruling  *policy.Ruling
+	direct  bool // see formats.Result
 }
 
 func (f *checkFlags) check(c *cobra.Command, args []string) error {
 	in := &inputs{c: c}
 	if f.logs(in, args) {
 		return f.checkLogs(in, args)
+	}
+	if f.merge {
+		f.merged, args = args, args[:1]
 	}
 	o, read, err := f.options(len(args) > 1)
 	if err != nil {
@@ -161,13 +174,15 @@ func (f *checkFlags) check(c *cobra.Command, args []string) error {
 }
 
 // options converts the flags to the checker's options.
-func (f *checkFlags) options(several bool) (checker.Options, histories.ReadOptions, error) {
+func (f *checkFlags) options(several bool) (checker.Options, formats.Options, error) {
 	o := checker.Options{
 		MaxStaleness: f.maxStaleness,
 		Engine:       checker.Engine(f.engine), Timeout: f.timeout, MemoryMB: f.memory,
 	}
-	var read histories.ReadOptions
-	var err error
+	read, err := f.read.options(f.format)
+	if err != nil {
+		return o, read, err
+	}
 	if o.Model, err = checker.ParseModel(f.model); err != nil {
 		return o, read, fmt.Errorf("--model: %w", err)
 	}
@@ -187,9 +202,10 @@ func (f *checkFlags) options(several bool) (checker.Options, histories.ReadOptio
 	if f.log != "" && several {
 		return o, read, errors.New("--log applies to one history, found several")
 	}
-	read.Keyed = f.keyed
-	if read.Format, err = histories.ParseFormat(f.format); err != nil {
-		return o, read, fmt.Errorf("--format: %w", err)
+	if f.merge && read.Order == formats.ByFile {
+		return o, read, errors.New("--merge orders by time, and cannot be used with --order file")
+	} else if f.merge {
+		read.Order = formats.ByTime
 	}
 	return o, read, nil
 }
@@ -198,9 +214,9 @@ func (f *checkFlags) options(several bool) (checker.Options, histories.ReadOptio
 const firstRead = "first-read"
 
 // one checks a history or a run.
-func (f *checkFlags) one(in *inputs, name string, o checker.Options, read histories.ReadOptions) checked {
+func (f *checkFlags) one(in *inputs, name string, o checker.Options, read formats.Options) checked {
 	ctx := in.c.Context()
-	if isFolder(name) {
+	if name = historyIn(name); isFolder(name) && !f.merge {
 		run, err := runs.Open(name)
 		if err != nil {
 			return checked{name: name, err: err}
@@ -212,6 +228,9 @@ func (f *checkFlags) one(in *inputs, name string, o checker.Options, read histor
 			if in.c.Flags().Changed(flag) {
 				warnIgnored(in.c, flag, name+" is a run, whose history is JSONL and names its keys")
 			}
+		}
+		if read.Unit != 0 || read.Order != "" || read.ClockError != 0 || len(read.Fields)+len(read.Functions) > 0 {
+			return checked{name: name, err: errors.New("--time-unit, --order, --clock-error, --field and --function apply to a history in a file, not to a run")}
 		}
 		if f.initial == firstRead || !o.Default.IsNil() && len(run.Info.Initial) > 0 {
 			return checked{name: name, err: errors.New("--initial " + f.initial + " applies to a history in a file; the folder of a run already has the initial values")}
@@ -233,19 +252,19 @@ func (f *checkFlags) one(in *inputs, name string, o checker.Options, read histor
 			return checked{name: f.log, err: err}
 		}
 	}
-	text, err := in.take(name)
+	files := []string{name}
 	if name == "-" {
 		name = reports.StandardInput
 	}
+	if len(f.merged) > 1 {
+		files, name = f.merged, fmt.Sprintf("%s with %d more", name, len(f.merged)-1)
+	}
+	read.Timed = o.MaxStaleness > 0 || boundsStaleness(in.c)
+	got, err := in.history(files, read)
 	if err != nil {
 		return checked{name: name, err: err}
 	}
-	defer text.Close()
-	read.Name = name
-	h, err := histories.ReadHistory(text.Plaintext, read)
-	if err != nil {
-		return checked{name: name, err: err}
-	}
+	h := got.History
 	if f.initial == firstRead {
 		if !slices.ContainsFunc(h.Operations, func(op histories.Operation) bool { return op.F == histories.Read || op.F == histories.CAS }) {
 			return checked{name: name, err: errors.New("--initial first-read needs operations called read or cas, and the history has none")}
@@ -253,7 +272,10 @@ func (f *checkFlags) one(in *inputs, name string, o checker.Options, read histor
 		o.Initial = checker.FirstValues(h)
 	}
 	v, err := experiment.Check(ctx, h, log, o)
-	return checked{name: name, verdict: v, err: err, options: o, log: log, history: func() (*histories.History, error) { return h, nil }}
+	if err == nil {
+		v.Input = got.Notes
+	}
+	return checked{name: name, direct: got.Direct, verdict: v, err: err, options: o, log: log, history: func() (*histories.History, error) { return h, nil }}
 }
 
 // isFolder reports whether name is a folder, as a run is, and not a file.
@@ -348,7 +370,7 @@ func (f *checkFlags) printVerdict(c *cobra.Command, r checked, several bool, sty
 	case f.json:
 		text, err := experiment.VerdictJSON(r.verdict)
 		if err == nil {
-			_, err = out.Write(text)
+			_, err = out.Write(inert.JSON(text))
 		}
 		if err == nil && r.ruling != nil && r.ruling.Policy != "" {
 			err = reports.Policy(c.ErrOrStderr(), r.ruling, reports.TextOptions{})
@@ -416,7 +438,7 @@ func textStyle(out io.Writer) reports.TextOptions {
 
 // complain writes an error. On a terminal it breaks long lines between words.
 func complain(w io.Writer, text string) error {
-	lines := strings.Split("stalemate: "+text, "\n")
+	lines := strings.Split(inert.Lines("stalemate: "+text), "\n")
 	if o := textStyle(w); o.Width > 0 {
 		for i, line := range lines {
 			lines[i] = strings.TrimSuffix(reports.Wrap(line, o), "\n")

@@ -1,11 +1,13 @@
 package main
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
 	"slices"
+	"unicode/utf8"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -13,6 +15,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/forensics"
 	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/histories/kafkalogs"
+	"github.com/stalemate-io/stalemate/internal/formats"
 	"github.com/stalemate-io/stalemate/reports"
 )
 
@@ -31,22 +34,21 @@ var logReports = reportWriters[*reports.JudgedLogs]{
 }
 
 // logs reports whether the arguments are Kafka's logs: because the format says so, or
-// because all of them begin like logs. Quiet nodes may have empty ones.
+// because one begins like a log and none is a history.
 func (f *checkFlags) logs(in *inputs, args []string) bool {
 	if f.format != "auto" {
 		return f.format == kafkaLogs
 	}
-	args = slices.DeleteFunc(slices.Clone(args), in.isEmpty)
-	return len(args) > 0 && !slices.ContainsFunc(args, func(name string) bool { return !in.isLog(name) })
+	return slices.ContainsFunc(args, in.isLog) && !slices.ContainsFunc(args, in.isHistory)
 }
 
-// isEmpty reports whether an input can be read and has no content.
-func (all *inputs) isEmpty(name string) bool {
+// isHistory reports whether an input is a run or begins like a history.
+func (all *inputs) isHistory(name string) bool {
 	if isFolder(name) {
-		return false
+		return isRun(name) || formats.InStore(name) != ""
 	}
 	in, err := all.look(name)
-	return err == nil && len(in.Head()) == 0
+	return err == nil && formats.IsHistory(in.Head())
 }
 
 // isLog reports whether an input begins like a log of Kafka. It returns false for an
@@ -114,11 +116,17 @@ func judgeLogs(in *inputs, names []string) (*forensics.Report, error) {
 }
 
 func readLog(in *inputs, name string, keep func(*kafkalogs.Fact)) (*kafkalogs.Reading, error) {
+	if isFolder(name) {
+		return &kafkalogs.Reading{File: name, Skipped: "it is a folder"}, nil
+	}
 	text, err := in.take(name)
 	if err != nil {
 		return nil, err
 	}
 	defer text.Close()
+	if head := text.Head(); bytes.IndexByte(head, 0) >= 0 && !utf8.Valid(head) && !kafkalogs.Detect(head) {
+		return &kafkalogs.Reading{File: text.name, Skipped: "it is no text"}, nil
+	}
 	return kafkalogs.Read(text.Plaintext, text.name, keep)
 }
 

@@ -47,7 +47,10 @@ func (f *checkFlags) reported(r checked) *reported {
 	told.Judged = reports.Judged{Name: r.name, Again: f.again(r.name), Verdict: r.verdict, Ruling: r.ruling, Err: r.err}
 	if r.name != reports.StandardInput {
 		told.Source = r.name
-		told.Lines = f.lines(r.name)
+		told.Lines = r.direct && f.lines(r.name)
+	}
+	if len(f.merged) > 1 {
+		told.Source, told.Again = f.merged[0], f.again(f.merged...)
 	}
 	return told
 }

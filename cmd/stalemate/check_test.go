@@ -222,7 +222,7 @@ func TestWhatCountsInAHistory(t *testing.T) {
 		"keys that were not asked for": {
 			`{:process 0 :type :invoke :f :write :value [1 10]}{:process 0 :type :ok :f :write :value [1 10]}
 {:process 0 :type :invoke :f :write :value [2 20]}{:process 0 :type :ok :f :write :value [2 20]}
-{:process 1 :type :invoke :f :read :value [1 nil]}{:process 1 :type :ok :f :read :value [1 10]}`, "", exitViolated, "try --keyed"},
+{:process 1 :type :invoke :f :read :value [1 nil]}{:process 1 :type :ok :f :read :value [1 10]}`, "--keyed=false", exitViolated, "try --keyed"},
 	} {
 		out, code := stalemate(t, test.history, append([]string{"check", "-"}, strings.Fields(test.args)...)...)
 		if code != test.code || !strings.Contains(strings.Join(strings.Fields(out), " "), test.want) {

@@ -10,11 +10,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/formats"
 )
 
 func newConvert() *cobra.Command {
 	var to, from, out string
-	var keyed bool
+	var read readFlags
 	c := &cobra.Command{
 		Use:   "convert HISTORY",
 		Short: "Convert a history to another format",
@@ -32,37 +33,37 @@ sets, and only strings as keys. EDN writes the steps of transactions as Elle doe
 			if err != nil || target == histories.Auto || target == histories.Text {
 				return &exitError{exitUsage, fmt.Errorf("--to %s: expected jsonl, edn or json", to)}
 			}
-			source, err := histories.ParseFormat(from)
+			o, err := read.options(from)
 			if err != nil {
-				return &exitError{exitUsage, fmt.Errorf("--format: %w", err)}
+				return &exitError{exitUsage, err}
 			}
-			o := histories.ReadOptions{Format: source, Keyed: keyed}
-			return convert(c, args[0], o, out, target)
+			o.Keyed = &read.keyed // other tools expect the pairs
+			return convert(c, historyIn(args[0]), o, out, target)
 		},
 	}
 	c.Flags().StringVar(&to, "to", "jsonl", "format to write: jsonl, edn or json")
-	c.Flags().StringVar(&from, "format", "auto", "format to read: auto, jsonl, json, edn or text")
+	c.Flags().StringVar(&from, "format", "auto", "format to read: "+historyFormats)
 	c.Flags().StringVarP(&out, "output", "o", "", "file to write (default: standard output)")
-	c.Flags().BoolVar(&keyed, "keyed", false, "read each value as a pair [key value]")
+	read.bind(c.Flags())
+	c.Flags().Lookup("keyed").Usage = "read each value as a pair [key value]"
 	return c
 }
 
-func convert(c *cobra.Command, path string, o histories.ReadOptions, out string, to histories.Format) (err error) {
+func convert(c *cobra.Command, path string, o formats.Options, out string, to histories.Format) (err error) {
 	in, err := open(c, path)
 	if err != nil {
 		return err
 	}
 	defer in.Close()
-	o.Name = in.name
 	if out == "" {
-		return convertTo(c, in.Plaintext, o, c.OutOrStdout(), to)
+		return convertTo(c, in, o, c.OutOrStdout(), to)
 	}
 	// The file is written completely or not at all, and may be the one that is read.
 	f, err := os.CreateTemp(filepath.Dir(out), filepath.Base(out)+".*.tmp")
 	if err != nil {
 		return &exitError{exitUsage, fmt.Errorf("%s: %w", out, errors.Unwrap(err))} // without the name of the temporary file
 	}
-	err = convertTo(c, in.Plaintext, o, f, to)
+	err = convertTo(c, in, o, f, to)
 	if err == nil {
 		err = f.Chmod(0o644)
 	}
@@ -75,24 +76,28 @@ func convert(c *cobra.Command, path string, o histories.ReadOptions, out string,
 	return err
 }
 
-func convertTo(c *cobra.Command, in io.Reader, o histories.ReadOptions, out io.Writer, to histories.Format) error {
+func convertTo(c *cobra.Command, in *input, o formats.Options, out io.Writer, to histories.Format) error {
 	w, err := histories.NewWriter(out, to)
 	if err != nil {
 		return &exitError{exitUsage, err}
 	}
-	summary, err := histories.ReadEvents(in, o, w.Write)
-	if err != nil {
-		var bad *histories.InputError
-		if errors.As(err, &bad) || errors.Is(err, errInterrupted) {
-			return err
+	notes, warnings, err := formats.Events(o, formats.Source{Name: in.name, Text: in.Plaintext}, func(e *histories.Event) error {
+		if err := w.Write(e); err != nil {
+			return &exitError{exitFailed, err}
 		}
-		return &exitError{exitFailed, err}
+		return nil
+	})
+	if err != nil {
+		return err
 	}
 	if err := w.Close(); err != nil {
 		return &exitError{exitFailed, err}
 	}
-	for _, warning := range summary.Warnings {
-		fmt.Fprintf(c.ErrOrStderr(), "stalemate: %s: warning: %s\n", o.Name, warning)
+	for _, note := range notes {
+		_ = complain(c.ErrOrStderr(), in.name+": "+note)
+	}
+	for _, warning := range warnings {
+		_ = complain(c.ErrOrStderr(), in.name+": warning: "+warning)
 	}
 	return nil
 }

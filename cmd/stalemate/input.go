@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 
 	"github.com/spf13/cobra"
@@ -48,6 +49,8 @@ func open(c *cobra.Command, name string) (*input, error) {
 		case !info.Mode().IsRegular():
 			pipe := patient(c.Context(), file)
 			r, in.files = pipe, append(in.files, pipe)
+		default:
+			r = interruptible{file, c.Context()}
 		}
 	}
 	text, err := histories.Decompress(r)
@@ -74,6 +77,19 @@ func openFile(ctx context.Context, name string) (*os.File, error) {
 	case <-ctx.Done():
 		return nil, fmt.Errorf("%s: %w", name, errInterrupted)
 	}
+}
+
+// interruptible is a file whose reading ends when ctx is done.
+type interruptible struct {
+	fs.File
+	ctx context.Context
+}
+
+func (f interruptible) Read(b []byte) (int, error) {
+	if f.ctx.Err() != nil {
+		return 0, errInterrupted
+	}
+	return f.File.Read(b)
 }
 
 // patient returns a reader for r whose reads wait no longer than ctx. This is for

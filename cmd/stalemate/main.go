@@ -11,6 +11,8 @@ import (
 	"os/signal"
 	"runtime/debug"
 	"syscall"
+
+	"github.com/stalemate-io/stalemate/internal/inert"
 )
 
 // The exit codes. The first three are Jepsen's. 255 is avoided because ssh uses
@@ -69,9 +71,11 @@ func exitCode(err error) int {
 
 // printJSON writes a value as indented JSON, for --json.
 func printJSON(w io.Writer, v any) error {
-	e := json.NewEncoder(w)
-	e.SetIndent("", "  ")
-	return e.Encode(v)
+	text, err := json.MarshalIndent(v, "", "  ")
+	if err == nil {
+		_, err = w.Write(append(inert.JSON(text), '\n'))
+	}
+	return err
 }
 
 // collectLess makes garbage collection less frequent while many short runs are

@@ -66,6 +66,18 @@ func policyOf(c *cobra.Command) (*policy.Policy, error) {
 	return p.policy, err
 }
 
+// boundsStaleness reports whether the command's policy limits the staleness of any history.
+func boundsStaleness(c *cobra.Command) bool {
+	if p, _ := policyOf(c); p != nil {
+		for _, r := range p.Require["*"] {
+			if r.MaxStaleness > 0 || r.P99Staleness > 0 {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // rule compares a verdict with the policy of the command, or with its own promises.
 func rule(c *cobra.Command, r *checked) (*policy.Ruling, error) {
 	p, err := policyOf(c)

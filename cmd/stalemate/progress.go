@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/term"
 
+	"github.com/stalemate-io/stalemate/internal/inert"
 	"github.com/stalemate-io/stalemate/workloads"
 )
 
@@ -55,7 +56,7 @@ func (p *progress) say(format string, a ...any) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.endLine()
-	fmt.Fprintf(p.w, format+"\n", a...)
+	fmt.Fprintln(p.w, inert.Lines(fmt.Sprintf(format, a...)))
 }
 
 // fault records what is in force, "" for nothing. Where lines are plain and rare,
@@ -70,7 +71,7 @@ func (p *progress) fault(what string) {
 	if what == "" {
 		what = "healed"
 	}
-	fmt.Fprintln(p.w, what)
+	fmt.Fprintln(p.w, inert.Lines(what))
 }
 
 // load writes the progress of the load; it is called once a second.
@@ -123,6 +124,7 @@ func (p *progress) end() {
 
 // put writes text, over the last line if possible; the lock must be held.
 func (p *progress) put(text string) {
+	text = inert.Lines(text)
 	if !p.terminal {
 		fmt.Fprintln(p.w, text)
 		return
@@ -155,7 +157,7 @@ func (p *progress) above(line string) {
 	if p.terminal {
 		p.clear()
 	}
-	fmt.Fprintln(p.w, line)
+	fmt.Fprintln(p.w, inert.Lines(line))
 }
 
 // endLine makes the lines to overwrite permanent; the lock must be held.

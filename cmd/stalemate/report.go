@@ -18,6 +18,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/inert"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/reports/html"
 	"github.com/stalemate-io/stalemate/runs"
@@ -149,7 +150,7 @@ func (f *checkFlags) reportOf(c *cobra.Command, name string, formats []string, o
 		return &exitError{exitUsage, fmt.Errorf("-o takes only one --format, found %d", len(formats))}
 	}
 	of := f.reportedHistory
-	if isFolder(name) {
+	if isFolder(historyIn(name)) {
 		of = f.reportedFolder
 	}
 	r, err := of(c, name)
@@ -226,7 +227,7 @@ func (r *reported) writeTo(c *cobra.Command, f reportFormat, out string) error {
 			err = os.WriteFile(file, text, 0o666)
 		}
 		if err == nil {
-			_, err = fmt.Fprintln(c.OutOrStdout(), file)
+			_, err = fmt.Fprintln(c.OutOrStdout(), inert.Line(file))
 		}
 	default:
 		err = os.WriteFile(out, text, 0o666)

@@ -146,7 +146,7 @@ func confirm(c *cobra.Command, name string) error {
 
 // isExperiment reports whether a name is that of a file, and not of a system.
 func isExperiment(name string) bool {
-	return slices.Contains([]string{".yaml", ".yml"}, filepath.Ext(name))
+	return slices.Contains([]string{".yaml", ".yml"}, strings.ToLower(filepath.Ext(name)))
 }
 
 // newRunOf returns the command that runs one system. Its flags only change the

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+
+	"github.com/stalemate-io/stalemate/internal/inert"
 )
 
 // watching is what all watches have in common: how they end and where they report.
@@ -128,7 +130,7 @@ func conclude(c *cobra.Command, holds string, wrong, open []string) error {
 		code, result, why = exitUndecided, "UNDECIDED", open
 	}
 	for _, text := range why {
-		fmt.Fprintf(c.OutOrStdout(), "%s: %s\n", result, text)
+		fmt.Fprintf(c.OutOrStdout(), "%s: %s\n", result, inert.Lines(text))
 	}
 	if code != exitHolds {
 		return &exitError{code: code}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/inert"
 	"github.com/stalemate-io/stalemate/runs"
 )
 
@@ -58,6 +59,6 @@ func write(w io.Writer, in Input, limit int) error {
 	if err := pageTemplate().Execute(&out, p); err != nil {
 		return err
 	}
-	_, err = w.Write(out.Bytes())
+	_, err = w.Write(inert.HTML(out.Bytes()))
 	return err
 }

@@ -15,6 +15,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/stalemate-io/stalemate/internal/inert"
 )
 
 // Options are the settings of a Server.
@@ -158,7 +160,7 @@ func show(w http.ResponseWriter, name string, data any) error {
 		return err
 	}
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
-	_, err := w.Write([]byte(out.String()))
+	_, err := w.Write(inert.HTML([]byte(out.String())))
 	return err
 }
 

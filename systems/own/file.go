@@ -14,6 +14,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/yamltabs"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -142,11 +143,15 @@ func parse(path string, text []byte) (*file, error) {
 	if len(text) > maxFile {
 		return nil, f.fail(0, "expected at most %d bytes, found %d", maxFile, len(text))
 	}
+	text, err := yamltabs.Expand(text)
+	if err != nil {
+		return nil, f.syntax(err)
+	}
 	var document yaml.Node
 	if err := yaml.NewDecoder(bytes.NewReader(text)).Decode(&document); err != nil {
 		return nil, f.syntax(err)
 	}
-	err := f.entries(document.Content[0], func(key, value *yaml.Node) error {
+	err = f.entries(document.Content[0], func(key, value *yaml.Node) error {
 		f.line[key.Value] = key.Line
 		if read, ok := keys[key.Value]; ok {
 			return read(f, value)

@@ -1,0 +1,118 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/pflag"
+
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/formats"
+	"github.com/stalemate-io/stalemate/runs"
+)
+
+// readFlags say how a history is spelt, where that cannot be detected.
+type readFlags struct {
+	keyed             bool
+	unit, order       string
+	clockError        time.Duration
+	fields, functions pairsValue
+	set               *pflag.FlagSet
+}
+
+func (f *readFlags) bind(command *pflag.FlagSet) {
+	f.set = pflag.NewFlagSet("spelling", pflag.ContinueOnError)
+	f.set.BoolVar(&f.keyed, "keyed", false, "read each value as a pair [key value] (default: detected)")
+	f.set.StringVar(&f.unit, "time-unit", "auto", "unit of the times: auto, ns, us, ms or s")
+	f.set.StringVar(&f.order, "order", "", "what orders the events: file or time (default: the file, unless times contradict it)")
+	f.set.DurationVar(&f.clockError, "clock-error", 0, "order by time, and count operations at most this far apart as concurrent")
+	f.set.Var(&f.fields, "field", "fields with unusual names, such as call=t0,output=reply.data; see docs/formats.md")
+	f.set.Var(&f.functions, "function", "functions with unusual names, such as 0=get,1=put")
+	command.AddFlagSet(f.set)
+}
+
+func (f *readFlags) options(format string) (o formats.Options, err error) {
+	o = formats.Options{CSV: format == "csv", Order: formats.Order(f.order), ClockError: f.clockError, Fields: f.fields.byName(), Functions: f.functions.byName()}
+	if f.set.Changed("keyed") {
+		o.Keyed = &f.keyed
+	}
+	if o.Format, err = histories.ParseFormat(format); err != nil && !o.CSV {
+		return o, fmt.Errorf("--format: expected one of the formats %s, found %q", historyFormats, format)
+	}
+	if o.Unit, err = formats.ParseUnit(f.unit); err != nil {
+		return o, fmt.Errorf("--time-unit: %w", err)
+	}
+	switch {
+	case !slices.Contains([]formats.Order{"", formats.ByFile, formats.ByTime}, o.Order):
+		err = fmt.Errorf("--order: expected file or time, found %q", f.order)
+	case o.ClockError < 0 || o.ClockError > 24*time.Hour:
+		err = fmt.Errorf("--clock-error: expected 0 to 24h, found %v", o.ClockError)
+	case o.ClockError > 0 && o.Order == formats.ByFile:
+		err = errors.New("--clock-error orders by time, and cannot be used with --order file")
+	}
+	return o, err
+}
+
+// pairsValue is a flag of the form a=b,c=d that may be repeated. Unlike pflag's own, it prints
+// what can be typed again.
+type pairsValue []string
+
+func (p *pairsValue) String() string { return strings.Join(*p, ",") }
+func (p *pairsValue) Type() string   { return "pairs" }
+
+func (p *pairsValue) Set(text string) error {
+	for pair := range strings.SplitSeq(text, ",") {
+		if name, value, _ := strings.Cut(pair, "="); name == "" || value == "" {
+			return fmt.Errorf("expected two names with = between them, found %q", pair)
+		}
+		*p = append(*p, strings.TrimSpace(pair))
+	}
+	return nil
+}
+
+func (p *pairsValue) byName() map[string]string {
+	all := map[string]string{}
+	for _, pair := range *p {
+		name, value, _ := strings.Cut(pair, "=")
+		all[name] = value
+	}
+	return all
+}
+
+// isRun reports whether name is the folder of one of our runs.
+func isRun(name string) bool {
+	_, err := os.Stat(filepath.Join(name, runs.InfoFile))
+	return err == nil
+}
+
+// historyIn returns the history in a folder of Jepsen or Maelstrom, and any other name as it is.
+func historyIn(name string) string {
+	if isFolder(name) && !isRun(name) {
+		if file := formats.InStore(name); file != "" {
+			return file
+		}
+	}
+	return name
+}
+
+// history reads one history from one or more inputs.
+func (all *inputs) history(names []string, o formats.Options) (formats.Result, error) {
+	var sources []formats.Source
+	for i, name := range names {
+		if slices.Contains(names[:i], name) {
+			return formats.Result{}, fmt.Errorf("expected each file once, found %s twice", name)
+		}
+		text, err := all.take(name)
+		if err != nil {
+			return formats.Result{}, err
+		}
+		defer text.Close()
+		sources = append(sources, formats.Source{Name: text.name, Text: text.Plaintext})
+	}
+	return formats.Read(o, sources...)
+}

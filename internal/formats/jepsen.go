@@ -1,0 +1,160 @@
+package formats
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// InStore returns the history in a folder of Jepsen or Maelstrom, or "". For a whole store,
+// or the folder of one test, it is that of the latest run.
+func InStore(folder string) string {
+	run := folder
+	if info, err := os.Stat(filepath.Join(folder, "latest")); err == nil && info.IsDir() {
+		run = filepath.Join(folder, "latest")
+	} else if newest := newestRun(folder, 2); newest != "" { // archives lose the link
+		run = newest
+	}
+	for _, name := range []string{"history.edn", "history.edn.gz", "history.edn.zst", "history.txt", "history.txt.gz"} {
+		for _, dir := range []string{folder, run} {
+			if info, err := os.Stat(filepath.Join(dir, name)); err == nil && !info.IsDir() {
+				return filepath.Join(dir, name)
+			}
+		}
+	}
+	return ""
+}
+
+// newestRun returns the folder with the latest time as its name, at most depth levels down.
+func newestRun(folder string, depth int) (newest string) {
+	entries, _ := os.ReadDir(folder)
+	for _, e := range entries {
+		path := filepath.Join(folder, e.Name())
+		switch dated, _ := filepath.Match("2[0-9][0-9][0-9]????T*", e.Name()); {
+		case !e.IsDir() || !dated && depth == 1:
+			continue
+		case !dated:
+			path = newestRun(path, depth-1)
+		}
+		if filepath.Base(path) > filepath.Base(newest) {
+			newest = path
+		}
+	}
+	return newest
+}
+
+// looksKeyed reports whether all values are [key value]. A register may hold pairs, so the
+// proof is a read that is invoked with [key nil], or a cas of [key [old new]] or [key old new].
+func looksKeyed(items []item) (proof bool) {
+	for i := range items {
+		e := items[i].Event
+		if !e.Process.IsClient() || e.Type > histories.OK || e.Value.Kind() == histories.BoolKind {
+			continue
+		}
+		if e.SplitKey() != nil || e.Key.Kind() == histories.ListKind {
+			return false
+		}
+		_, _, pair := e.Value.AsPair()
+		if e.F == "cas" && !pair && e.Type == histories.Invoke {
+			return false
+		}
+		proof = proof || e.Type == histories.Invoke && (e.F == "cas" || e.F == "read" && e.Value.IsNil() || e.F == "txn" && isSteps(e.Value))
+	}
+	return proof
+}
+
+// splitKeys moves the keys out of the values, if they are there.
+func (r *reading) splitKeys(items []item) error {
+	if r.Keyed == nil && looksKeyed(items) {
+		r.note("values are [key value]; if not, set --keyed=false")
+	} else if r.Keyed == nil || !*r.Keyed {
+		return nil
+	}
+	r.keyed = true
+	for i := range items {
+		if err := items[i].SplitKey(); err != nil {
+			return items[i].placed(err)
+		}
+	}
+	return nil
+}
+
+// request returns the steps of a transaction without what they read; Nil for other values.
+func request(v histories.Value) histories.Value {
+	var steps []histories.Value
+	ok := true
+	v.EachElement(func(step histories.Value) {
+		if !ok {
+			return
+		}
+		parts, _ := step.Elements()
+		if ok = len(parts) >= 3 && slices.Contains([]string{"r", "w", "append", "read", "write"}, word(parts[0])); ok {
+			if word(parts[0])[0] == 'r' {
+				parts[2] = histories.Nil
+			}
+			steps = append(steps, histories.List(parts[:3]...))
+		}
+	})
+	if !ok || steps == nil {
+		return histories.Nil
+	}
+	return histories.List(steps...)
+}
+
+func isSteps(v histories.Value) bool { return !request(v).IsNil() }
+
+// addInvokes completes a history of transactions that has only completions, as Elle allows.
+func (r *reading) addInvokes(items []item) []item {
+	if slices.ContainsFunc(items, func(it item) bool {
+		return it.Process.IsClient() && (it.Type == histories.Invoke || !isSteps(it.Value) && it.Value != histories.List())
+	}) {
+		return items
+	}
+	var all []item
+	for _, it := range items {
+		if it.Process.IsClient() {
+			r.change("there are only completions, so each transaction counts as running alone, in the order of the file; levels with real time, such as the default, rest on that")
+			call := it
+			call.Type, call.Index, call.Error, call.Extra = histories.Invoke, -1, "", nil
+			if asked := request(it.Value); !asked.IsNil() {
+				call.Value = asked
+			}
+			all = append(all, call)
+		}
+		all = append(all, it)
+	}
+	return all
+}
+
+// markFinal adds the event final-reads before the reads with :final? true that end a history.
+// It shares the position of the event before them, so that no event is renumbered.
+func (r *reading) markFinal(h *histories.History) {
+	const name = "final-reads"
+	final := r.extras.final
+	if len(final) == 0 || slices.ContainsFunc(h.Faults, func(e histories.Event) bool { return e.F == name }) {
+		return
+	}
+	var first *histories.Operation
+	marked, last := 0, 0
+	for i := range h.Operations {
+		if op := &h.Operations[i]; final[op.Invoked] || final[op.Completed] {
+			if marked, last = marked+1, last+1; last == 1 {
+				first = op
+			}
+		} else if op.Outcome == histories.Happened && answers(h.Functions[op.F]) {
+			last = 0
+		}
+	}
+	if marked > last {
+		r.note("reads with :final? that count as ordinary ones, since ordinary reads follow them: %d", marked-last)
+	}
+	if last == 0 {
+		return
+	}
+	r.note("the last reads have :final?, so they must show the final state")
+	e := histories.Event{Index: int(first.Invoked) - 1, Time: first.Call, Process: histories.Nemesis, Type: histories.Info, F: name}
+	at, _ := slices.BinarySearchFunc(h.Faults, e.Index+1, func(f histories.Event, index int) int { return f.Index - index })
+	h.Faults = slices.Insert(h.Faults, at, e)
+}

@@ -1,0 +1,82 @@
+// Package inert keeps users' text from being taken for anything else by a terminal, a CI
+// runner or a viewer of reports. There is one function for each kind of output.
+package inert
+
+import (
+	"bytes"
+	"fmt"
+	"strings"
+	"unicode"
+)
+
+// reorders reports whether a character changes the direction of text or breaks its line.
+func reorders(r rune) bool {
+	return r > unicode.MaxLatin1 && (unicode.Is(unicode.Bidi_Control, r) || r == '\u2028' || r == '\u2029')
+}
+
+// Runners of GitHub and Azure obey these anywhere in a line.
+var commands = strings.NewReplacer("##[", `##\[`, "##vso[", `##vso\[`)
+
+// Text returns text for any place within a line.
+func Text(s string) string {
+	s = strings.Map(func(r rune) rune {
+		if unicode.IsControl(r) || reorders(r) {
+			return '?'
+		}
+		return r
+	}, s)
+	if strings.Contains(s, "##") {
+		return commands.Replace(s)
+	}
+	return s
+}
+
+// Line is Text for the start of a line, where GitHub's runner obeys ::, even after spaces.
+func Line(s string) string {
+	if s = Text(s); strings.HasPrefix(strings.TrimSpace(s), "::") {
+		return strings.Replace(s, "::", `\::`, 1)
+	}
+	return s
+}
+
+// Lines is Line for each line of a text.
+func Lines(s string) string {
+	lines := strings.Split(strings.ReplaceAll(s, "\t", "    "), "\n")
+	for i, line := range lines {
+		lines[i] = Line(strings.TrimSuffix(line, "\r"))
+	}
+	return strings.Join(lines, "\n")
+}
+
+var links = strings.NewReplacer("](", "] (", "://", "[:]//", "www.", "www[.]", "< ", "< ", "<", "‹")
+
+// SARIF returns the text of a message, in which viewers would follow links.
+func SARIF(s string) string { return links.Replace(Text(s)) }
+
+// HTML returns a page without the characters that reorder text, which html/template keeps.
+func HTML(page []byte) []byte {
+	return replace(page, reorders, func(rune) string { return "?" })
+}
+
+// JSON returns the same JSON with escapes for what encoding/json keeps.
+func JSON(text []byte) []byte {
+	if bytes.Contains(text, []byte("##")) {
+		text = bytes.ReplaceAll(text, []byte("##"), []byte(`\u0023\u0023`))
+	}
+	return replace(text, func(r rune) bool { return reorders(r) || r > '~' && unicode.IsControl(r) }, func(r rune) string { return fmt.Sprintf(`\u%04x`, r) })
+}
+
+func replace(text []byte, harmful func(rune) bool, by func(rune) string) []byte {
+	if !bytes.ContainsFunc(text, harmful) {
+		return text
+	}
+	var out bytes.Buffer
+	for _, r := range string(text) {
+		if harmful(r) {
+			out.WriteString(by(r))
+		} else {
+			out.WriteRune(r)
+		}
+	}
+	return out.Bytes()
+}

@@ -1,0 +1,57 @@
+// Package yamltabs reads YAML that is indented with tabs, which the standard forbids.
+package yamltabs
+
+import (
+	"bytes"
+	"fmt"
+
+	"go.yaml.in/yaml/v3"
+)
+
+// Expand replaces the tabs in the indentation of an otherwise invalid text by spaces. It
+// returns an error, in the form of the YAML parser's, if the width of a tab matters.
+func Expand(text []byte) ([]byte, error) {
+	result, first := expand(text, 2)
+	if first == 0 || meaning(text) != nil {
+		return text, nil
+	}
+	meant := meaning(result)
+	if meant != nil && !bytes.Contains(text, []byte("\n ")) {
+		return result, nil // there are only tabs
+	}
+	for _, width := range []int{4, 8} {
+		wider, _ := expand(text, width)
+		switch m := meaning(wider); {
+		case m == nil:
+		case meant == nil:
+			result, meant = wider, m
+		case !bytes.Equal(m, meant):
+			return nil, fmt.Errorf("yaml: line %d: tabs and spaces are mixed, and the width of a tab changes the meaning; indent with spaces", first)
+		}
+	}
+	return result, nil
+}
+
+// expand also returns the first line that it changed, or 0.
+func expand(text []byte, width int) (out []byte, first int) {
+	n := 0
+	for line := range bytes.Lines(text) {
+		rest := bytes.TrimLeft(line, " \t")
+		indent := line[:len(line)-len(rest)]
+		if n++; first == 0 && bytes.ContainsRune(indent, '\t') {
+			first = n
+		}
+		out = append(append(out, bytes.ReplaceAll(indent, []byte{'\t'}, bytes.Repeat([]byte{' '}, width))...), rest...)
+	}
+	return out, first
+}
+
+// meaning returns a text with uniform indentation, or nil if it is invalid.
+func meaning(text []byte) []byte {
+	var document yaml.Node
+	if yaml.Unmarshal(text, &document) != nil {
+		return nil
+	}
+	out, _ := yaml.Marshal(&document)
+	return out
+}
