@@ -43,7 +43,7 @@ func (x Experiment) plan() (*plan, error) {
 	p := &plan{Experiment: x}
 	for _, check := range []func() error{
 		p.findOffer, p.checkTimes, p.checkEngine, func() error { return p.System.Check(p.Place) },
-		func() error { return workloadNamed(p.Workload).check(p) }, p.checkStop, p.schedule,
+		func() error { return workloadNamed(p.Workload).check(p) }, p.checkStop, p.schedule, p.checkUpgrade,
 	} {
 		if err := check(); err != nil {
 			return nil, &RefusedError{err}

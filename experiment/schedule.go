@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/stalemate-io/stalemate/nemesis"
@@ -67,6 +68,17 @@ func (p *plan) overlap(faults []nemesis.Fault) (err error) {
 		return fmt.Errorf("--faults-at-once %d: %w", p.FaultsAtOnce, err)
 	}
 	return nil
+}
+
+// checkUpgrade refuses a second version that would never run.
+func (p *plan) checkUpgrade() error {
+	const action = "upgrade"
+	if !p.System.Shape(p.Place).Upgradable ||
+		slices.ContainsFunc(p.windows, func(w nemesis.Window) bool { return w.Fault.Action() == action }) ||
+		slices.ContainsFunc(p.script, func(s nemesis.Step) bool { return s.Fault().Action() == action }) {
+		return nil
+	}
+	return errors.New("--upgrade-to needs a fault that upgrades, such as --faults rolling-upgrade, and enough --time for it")
 }
 
 // played is the schedule that a run carries out. Its file grows with each fault that ends, so

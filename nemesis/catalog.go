@@ -31,12 +31,13 @@ func All(s Settings) (faults []Fault) {
 
 // Catalog lists every fault. One of the system's own hides another of the same name.
 func Catalog(s Settings) []Fault {
+	var more []Fault
+	for _, a := range slices.Concat(basicActions(), actions(), memberActions()) {
+		more = append(more, a.at(slices.Concat(usualTargets, furtherTargets))...)
+	}
 	faults := All(s)
 	taken := names(faults)
-	for _, a := range slices.Concat(basicActions(), actions()) {
-		faults = append(faults, where(a.at(slices.Concat(usualTargets, furtherTargets)), func(f Fault) bool { return !slices.Contains(taken, f.name) })...)
-	}
-	return faults
+	return append(faults, where(append(more, rollingUpgrade()), func(f Fault) bool { return !slices.Contains(taken, f.name) })...)
 }
 
 // Names lists the names of the basic faults.

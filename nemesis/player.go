@@ -176,10 +176,8 @@ func (p *player) undo(ctx context.Context, f *injected) error {
 	err := f.End(ctx)
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if down, ok := errors.AsType[*RestartError](err); ok {
-		if down.Fault = f.record.Name; !down.Exited && f.disturbed {
-			return nil // it runs, and other faults may be why it does not serve
-		}
+	if down, ok := errors.AsType[*RestartError](err); ok && !down.Exited && f.disturbed {
+		return nil // it runs, and other faults may be why it does not serve
 	}
 	return err
 }
@@ -211,6 +209,9 @@ func (p *player) fail(fault string, err error) {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	if down, ok := errors.AsType[*RestartError](err); ok {
+		down.Fault = fault
+	}
 	if p.errs = append(p.errs, fmt.Errorf("%s: %w", fault, err)); errors.Is(err, ErrLeftBroken) {
 		p.stop()
 	}

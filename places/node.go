@@ -103,9 +103,10 @@ type Node struct {
 	Home string // the path of that folder as the node sees it
 	Log  string // the file with its output
 
-	place *Place
-	host  *docker.Host // for a container
-	ports []int
+	place   *Place
+	host    *docker.Host // for a container
+	ports   []int
+	command Command
 
 	machine *machine // nil unless it was installed WithHardware
 }
@@ -122,18 +123,12 @@ func (n *Node) Install(ctx context.Context, files map[string]string, c Command) 
 	if err := n.equip(HardwareOf(ctx), files, c); err != nil {
 		return err
 	}
-	if n.host == nil {
-		process, err := n.machine.process(local.Command{Path: c.Path, Args: c.Args, Env: c.Env, Dir: cmp.Or(c.Dir, n.Dir), Log: n.Log, NotRoot: c.NotRoot})
+	if n.command = c; n.host == nil {
+		process, err := n.process()
 		n.member = &local.Member{Name: n.Name, Command: process}
 		return err
 	}
-	if c.Image == "" {
-		c.Image = n.place.space.OwnImage()
-	}
-	contained, err := c.contained(n.Dir, n.Log)
-	if err == nil {
-		contained, err = n.machine.container(ctx, contained)
-	}
+	contained, err := n.container(ctx)
 	if err != nil {
 		return err
 	}
@@ -142,6 +137,24 @@ func (n *Node) Install(ctx context.Context, files map[string]string, c Command) 
 		n.member = m
 	}
 	return err
+}
+
+// process and container return the node's command in the form for each.
+func (n *Node) process() (local.Command, error) {
+	c := n.command
+	return n.machine.process(local.Command{Path: c.Path, Args: c.Args, Env: c.Env, Dir: cmp.Or(c.Dir, n.Dir), Log: n.Log, NotRoot: c.NotRoot})
+}
+
+func (n *Node) container(ctx context.Context) (docker.Command, error) {
+	c := n.command
+	if c.Image == "" {
+		c.Image = n.place.space.OwnImage()
+	}
+	contained, err := c.contained(n.Dir, n.Log)
+	if err != nil {
+		return contained, err
+	}
+	return n.machine.container(ctx, contained)
 }
 
 // write writes files by their paths in the node's folder.

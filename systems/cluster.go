@@ -101,6 +101,8 @@ type Shape struct {
 	WhyUnbreakable string
 	// OneFault is a cluster in which only one fault, at one node, can be in force at a time.
 	OneFault bool
+	// Reconfigurable and Upgradable say that Reconfiguring and Upgrading can be used.
+	Reconfigurable, Upgradable bool
 }
 
 // LinkFaults is the kind of faults that links between nodes can have.

@@ -60,9 +60,10 @@ func (c *Command) mounts() (all []mount.Mount) {
 // Member is one node of a cluster: a container in the network namespace of its host.
 // It keeps its files when it is killed. Its methods may be called from any goroutine.
 type Member struct {
-	host    *Host
-	command Command
-	id      string
+	host     *Host
+	command  Command
+	id       string
+	replaced bool // so the log has the output of an earlier container
 
 	mu     sync.Mutex
 	exit   *exit // from the last start, unless the node was ended on purpose; otherwise nil
@@ -82,9 +83,34 @@ type exit struct {
 
 // Member creates the container of a host's node without starting it.
 func (h *Host) Member(ctx context.Context, c Command) (*Member, error) {
+	m := &Member{host: h}
+	if err := m.create(ctx, c); err != nil {
+		return nil, err
+	}
+	h.space.mu.Lock()
+	defer h.space.mu.Unlock()
+	h.space.members = append(h.space.members, m)
+	return m, nil
+}
+
+// Replace gives a node that does not run a new container. Its folders and its log stay.
+func (m *Member) Replace(ctx context.Context, c Command) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if err := m.collect(ctx); err != nil {
+		return err
+	}
+	m.replaced = true
+	if _, err := m.host.space.engine.api.ContainerRemove(ctx, m.id, client.ContainerRemoveOptions{RemoveVolumes: true}); err != nil {
+		return fmt.Errorf("the container of %s: %w", m.host.node, err)
+	}
+	return m.create(ctx, c)
+}
+
+func (m *Member) create(ctx context.Context, c Command) error {
 	ctx, cancel := context.WithTimeout(ctx, actTimeout)
 	defer cancel()
-	m := &Member{host: h, command: c}
+	h := m.host
 	s, api := h.space, h.space.engine.api
 	place := &container.HostConfig{
 		NetworkMode: container.NetworkMode("container:" + h.id),
@@ -97,13 +123,10 @@ func (h *Host) Member(ctx context.Context, c Command) (*Member, error) {
 	}
 	made, err := api.ContainerCreate(ctx, client.ContainerCreateOptions{Name: s.name + "-" + h.node, Config: c.config(s), HostConfig: place})
 	if err != nil {
-		return nil, fmt.Errorf("the container of %s: %w", h.node, err)
+		return fmt.Errorf("the container of %s: %w", h.node, err)
 	}
-	m.id = made.ID
-	s.mu.Lock()
-	s.members = append(s.members, m)
-	s.mu.Unlock()
-	return m, nil
+	m.id, m.command = made.ID, c
+	return nil
 }
 
 // Start starts the container. It fails if it is already running.
@@ -260,7 +283,11 @@ func (m *Member) logs(ctx context.Context, w io.Writer, tail string) error {
 
 // collect writes the node's output to its log file.
 func (m *Member) collect(ctx context.Context) (err error) {
-	f, err := os.Create(m.command.Log)
+	mode := os.O_TRUNC
+	if m.replaced {
+		mode = os.O_APPEND
+	}
+	f, err := os.OpenFile(m.command.Log, os.O_WRONLY|os.O_CREATE|mode, 0o666)
 	if err != nil {
 		return err
 	}

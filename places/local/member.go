@@ -41,6 +41,13 @@ func (m *Member) Start() error {
 	return nil
 }
 
+// Replace sets the command of later starts.
+func (m *Member) Replace(c Command) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.Command = c
+}
+
 // alive must be called with mu held.
 func (m *Member) alive() bool {
 	if m.process == nil {

@@ -23,6 +23,10 @@ type cluster struct {
 	// What was written in the latest run on a cluster that we started.
 	log    *histories.Log
 	logErr error
+	// What is needed to change such a cluster.
+	servers *places.Servers
+	peers   map[string]string // the host:port at which the others reach each member
+	upgrade places.Command
 }
 
 var _ systems.Registering = (*cluster)(nil)
@@ -53,20 +57,25 @@ func (s *System) launch(ctx context.Context, p systems.Place, dir string) (c *cl
 		names = append(names, "e"+strconv.Itoa(i+1))
 	}
 	layout := places.Layout{Dir: dir, Names: names, Ports: []int{2379, 2380}, Log: "server.log", OneAddress: true}
-	err = places.Launch(ctx, p, s.executable(), layout, func(g *places.Group, command places.Command) error {
-		return s.install(ctx, g, command)
-	}, func(servers *places.Servers) error {
-		c = &cluster{Hosts: servers, versions: servers.Versions}
+	var peers map[string]string
+	err = places.Launch(ctx, p, s.executable(), layout, func(g *places.Group, command places.Command) (err error) {
+		if peers, err = g.Addresses(peerPort); err != nil {
+			return err
+		}
+		return s.install(ctx, g, peers, command)
+	}, func(servers *places.Servers) (err error) {
+		c = &cluster{Hosts: servers, versions: servers.Versions, servers: servers, peers: peers}
+		if s.upgradeTo != "" {
+			if c.upgrade, err = servers.Command(ctx, s.upgraded()); err != nil {
+				return err
+			}
+		}
 		return c.awaitAll(ctx)
 	})
 	return c, err
 }
 
-func (s *System) install(ctx context.Context, g *places.Group, command places.Command) error {
-	reached, err := g.Addresses(peerPort)
-	if err != nil {
-		return err
-	}
+func (s *System) install(ctx context.Context, g *places.Group, reached map[string]string, command places.Command) error {
 	var peers []string
 	for _, name := range g.Nodes() {
 		peers = append(peers, name+"=http://"+reached[name])

@@ -22,6 +22,8 @@ type System struct {
 	foreign  []string // addresses of a cluster that somebody else runs
 	access   systems.Access
 	set      systems.Overrides
+
+	upgradeTo string // a program or an image
 }
 
 var _ systems.System = (*System)(nil)
@@ -91,6 +93,7 @@ func (s *System) Settings() []systems.Setting {
 		{Name: "etcd", To: &s.program, Usage: "the etcd program to run (default: the one in PATH, else the one from doctor --get etcd)", Places: []systems.Place{systems.Processes}, Unsaid: true},
 		{Name: "etcd-image", To: &s.image, Usage: "image of the members (with --on docker; default: " + LocalImage + " if the engine has it, else " + OfficialImage + ")", Places: []systems.Place{systems.Containers}, Unsaid: true},
 		{Name: "addr", To: &s.foreign, Usage: "client addresses of the members, host:port,… (with --on connect)", Places: []systems.Place{systems.Connected}},
+		systems.UpgradeSetting(&s.upgradeTo, "another etcd program"),
 		s.set.Setting("a flag of etcd, such as snapshot-count=100"),
 	}, s.access.Settings()...)
 }
@@ -114,12 +117,17 @@ func (s *System) Check(p systems.Place) error {
 
 // Find looks for etcd, or for a Docker engine.
 func (s *System) Find(ctx context.Context, p systems.Place) error {
+	if s.upgradeTo != "" {
+		if err := places.Find(ctx, p, s.upgraded()); err != nil {
+			return fmt.Errorf("--upgrade-to: %w", err)
+		}
+	}
 	return places.Find(ctx, p, s.executable())
 }
 
 // Shape returns the shape of the cluster.
 func (s *System) Shape(p systems.Place) systems.Shape {
-	return systems.Shape{Nodes: s.members, Links: places.LinkFaults(p, true)}
+	return systems.Shape{Nodes: s.members, Links: places.LinkFaults(p, true), Reconfigurable: p != systems.Connected, Upgradable: s.upgradeTo != ""}
 }
 
 // Start starts the members, or connects to existing ones.

@@ -64,6 +64,9 @@ func configuration(o Options, dataDir, client string, peers []string) string {
 	line("4lw.commands.whitelist", "*")
 	// Otherwise each server runs a web server, all of them on port 8080.
 	line("admin.enableServer", false)
+	if o.reconfigurable() {
+		line("skipACL", "yes") // or only a superuser may change the members
+	}
 	if len(peers) > 1 {
 		for i, p := range peers {
 			line(fmt.Sprintf("server.%d", i+1), p)

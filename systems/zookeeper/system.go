@@ -25,7 +25,8 @@ type System struct {
 	Addresses []string
 	Access    systems.Access
 
-	release string // as in releaseHome; it takes precedence over Home
+	release   string // as in releaseHome; it takes precedence over Home
+	upgradeTo string // a release or an image
 }
 
 var _ systems.System = (*System)(nil)
@@ -85,6 +86,7 @@ func (s *System) Settings() []systems.Setting {
 		{Name: "servers", To: &s.Servers, Usage: "number of servers: 1, 3 or 5", Places: ours},
 		{Name: "tick-time", To: &s.TickTime, Usage: "ZooKeeper's tickTime", Places: ours},
 		{Name: "sync-limit", To: &s.SyncLimit, Usage: "ZooKeeper's syncLimit, in ticks", Places: ours},
+		systems.UpgradeSetting(&s.upgradeTo, "a version or folder as in --zookeeper"),
 		s.Set.Setting("a key of zoo.cfg, such as snapCount=100"),
 	}, s.Access.Settings()...)
 }
@@ -134,6 +136,9 @@ func (s *System) Find(ctx context.Context, p systems.Place) error {
 	switch p {
 	case systems.Processes:
 		_, err := s.findRelease(ctx, s.release)
+		if err == nil && s.upgradeTo != "" {
+			_, err = s.findRelease(ctx, s.upgradeTo)
+		}
 		return err
 	case systems.Containers:
 		return docker.Find(ctx)
@@ -143,7 +148,11 @@ func (s *System) Find(ctx context.Context, p systems.Place) error {
 
 // Shape returns the shape of the ensemble.
 func (s *System) Shape(p systems.Place) systems.Shape {
-	return systems.Shape{Nodes: s.Servers, Links: places.LinkFaults(p, false)}
+	shape := systems.Shape{Nodes: s.Servers, Links: places.LinkFaults(p, false), Reconfigurable: s.reconfigurable(), Upgradable: s.upgradeTo != ""}
+	if shape.Reconfigurable && p == systems.Processes {
+		shape.Links, shape.WhyUnbreakable = systems.Unbreakable, "with reconfigEnabled, servers tell each other their addresses and bypass the proxies; use --on docker"
+	}
+	return shape
 }
 
 // Start launches an ensemble, or connects to one.
@@ -158,7 +167,7 @@ func (s *System) Start(ctx context.Context, p systems.Place, dir string) (system
 		if err != nil {
 			return nil, err
 		}
-		return &running{ensemble: c, died: c.Died, dataDirs: c.DataDirs, from: map[string]string{"docker": c.Engine(), "image": c.Image()}}, nil
+		return s.changeable(ctx, c.Ensemble, map[string]string{"docker": c.Engine(), "image": c.Image()})
 	}
 	if s.release != "" {
 		var err error
@@ -170,7 +179,7 @@ func (s *System) Start(ctx context.Context, p systems.Place, dir string) (system
 	if err != nil {
 		return nil, err
 	}
-	return &running{ensemble: e, died: e.Died, dataDirs: e.DataDirs}, nil
+	return s.changeable(ctx, e, nil)
 }
 
 func (s *System) connect(ctx context.Context) (systems.Running, error) {
@@ -204,6 +213,8 @@ type running struct {
 	died     func() error
 	dataDirs func() []string
 	from     map[string]string
+	// The ensemble, and a copy that has the commands of the version to upgrade to.
+	ours, upgraded *Ensemble
 	// For servers that somebody else runs.
 	access *systems.Credentials
 	path   string

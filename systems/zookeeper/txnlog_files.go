@@ -44,11 +44,21 @@ func txnLogFiles(dataDir string) ([]string, error) {
 
 // readServerLog calls take with every transaction in a server's logs, in order. Like
 // the server itself it continues with the next file after one that was not written
-// completely.
+// completely. The logs of servers that it has replaced come first.
 func readServerLog(dataDir string, take func(txn) error) error {
 	files, err := txnLogFiles(dataDir)
 	if err != nil {
 		return err
+	}
+	beside, _ := os.ReadDir(filepath.Dir(dataDir))
+	for _, e := range beside {
+		if strings.HasPrefix(e.Name(), formerPrefix) {
+			former, err := txnLogFiles(filepath.Join(filepath.Dir(dataDir), e.Name()))
+			if err != nil {
+				return err
+			}
+			files = append(former, files...)
+		}
 	}
 	for _, path := range files {
 		if err := readTxnLogFile(path, take); err != nil {

@@ -1,0 +1,123 @@
+package nemesis
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+const (
+	// changeTime limits a change of the members. It is finished even if the run is cancelled.
+	changeTime = time.Minute
+	// mixedTime is how long a rolling upgrade rests between two nodes.
+	mixedTime = time.Second
+)
+
+func memberActions() []action {
+	return []action{
+		{name: "remove", available: membersNeeded, deposes: true, alone: true, strike: remove},
+		{name: "replace", available: membersNeeded, deposes: true, alone: true, strike: replace},
+		{name: "upgrade", available: upgradeNeeded, deposes: true, stops: true, strike: upgrade},
+	}
+}
+
+func membersNeeded(s systems.Shape) error {
+	if !s.Reconfigurable {
+		return errors.New("members can be changed only in etcd, and in ZooKeeper with --set reconfigEnabled=true")
+	}
+	return nodesNeeded(3)(s)
+}
+
+func upgradeNeeded(s systems.Shape) error {
+	if !s.Upgradable {
+		return errors.New("it needs --upgrade-to, which etcd and ZooKeeper have")
+	}
+	return nil
+}
+
+// change calls a method that only some clusters have, and lets it finish.
+func change[C any](ctx context.Context, c systems.Cluster, do func(C, context.Context, string) error, node string) error {
+	able, ok := c.(C)
+	if !ok {
+		return errors.ErrUnsupported
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), changeTime)
+	defer cancel()
+	if err := do(able, ctx, node); err != nil {
+		return errors.Join(err, ErrLeftBroken)
+	}
+	return nil
+}
+
+// remove takes a running node out of the configuration, while clients go on using it.
+func remove(c systems.Cluster, h hit) Disruption {
+	return Disruption{
+		Targets: h.nodes,
+		What:    h.is("removed from the cluster, to be added again"),
+		Begin:   func(ctx context.Context) error { return change(ctx, c, systems.Reconfiguring.RemoveMember, h.nodes[0]) },
+		End:     func(ctx context.Context) error { return change(ctx, c, systems.Reconfiguring.AddMember, h.nodes[0]) },
+	}
+}
+
+// replace does what an operator does about a lost machine.
+func replace(c systems.Cluster, h hit) Disruption {
+	d := remove(c, h)
+	removal := d.Begin
+	d.What = h.is("killed and removed, to be replaced by an empty member")
+	d.Begin = func(ctx context.Context) error {
+		if err := c.Kill(ctx, h.nodes[0]); err != nil {
+			return err
+		}
+		return removal(ctx)
+	}
+	return d
+}
+
+func upgrade(c systems.Cluster, h hit) Disruption {
+	d := kill(c, h)
+	d.What = h.is("shut down, to be started in the other version")
+	d.Begin = func(ctx context.Context) error {
+		return each(h.nodes, func(node string) error { return change(ctx, c, systems.Upgrading.Upgrade, node) })
+	}
+	return d
+}
+
+// rollingUpgrade upgrades one node after another, the leader last.
+func rollingUpgrade() Fault {
+	plan := func(ctx context.Context, c systems.Cluster, a aim) (Disruption, error) {
+		last, err := a.leader(ctx)
+		nodes, done := append(others(c, last), last), 0
+		return Disruption{
+			Targets: nodes,
+			What:    hit{nodes: nodes, who: listed(nodes)}.is("restarted in turn, in the other version"),
+			Begin: func(ctx context.Context) error {
+				for ; done < len(nodes) && (done == 0 || sleepUntil(ctx, time.Now().Add(mixedTime))); done++ {
+					if err := upgradeAtOnce(ctx, c, nodes[done]); err != nil {
+						return err
+					}
+				}
+				return nil
+			},
+			End: func(context.Context) error { return nil },
+			NoEffect: func() string {
+				if done < len(nodes) {
+					return fmt.Sprintf("the run ended after %d of %d nodes were upgraded", done, len(nodes))
+				}
+				return ""
+			},
+		}, err
+	}
+	return Fault{name: "rolling-upgrade", available: upgradeNeeded, plan: plan, action: action{name: "upgrade", alone: true}}
+}
+
+func upgradeAtOnce(ctx context.Context, c systems.Cluster, node string) error {
+	if err := change(ctx, c, systems.Upgrading.Upgrade, node); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), healTime)
+	defer cancel()
+	return restart(ctx, c, []string{node})
+}

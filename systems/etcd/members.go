@@ -1,0 +1,106 @@
+package etcd
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/places"
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+var (
+	_ systems.Reconfiguring = (*cluster)(nil)
+	_ systems.Upgrading     = (*cluster)(nil)
+)
+
+// peer is a member in the configuration, and a request to add or remove one.
+type peer struct {
+	ID   uint64   `json:"ID,string,omitempty"`
+	URLs []string `json:"peerURLs,omitempty"`
+}
+
+// RemoveMember implements systems.Reconfiguring.
+func (c *cluster) RemoveMember(ctx context.Context, node string) error {
+	if c.servers == nil {
+		return errors.ErrUnsupported
+	}
+	return c.configure(ctx, node, false)
+}
+
+// AddMember implements systems.Reconfiguring. etcd never takes a removed member back, so the node
+// always returns as a new one.
+func (c *cluster) AddMember(ctx context.Context, node string) error {
+	if err := c.RemoveMember(ctx, node); err != nil { // a member must not lose its data
+		return err
+	}
+	const joining = "--initial-cluster-state=existing"
+	n := c.servers.Members[node]
+	err := n.Change(ctx, func(command *places.Command) {
+		if !slices.Contains(command.Args, joining) {
+			command.Args = append(command.Args, joining)
+		}
+	})
+	if err != nil {
+		return err
+	}
+	if err := os.RemoveAll(filepath.Join(n.Dir, "data")); err != nil {
+		return err
+	}
+	if err := c.configure(ctx, node, true); err != nil {
+		return err
+	}
+	return c.Start(ctx, node)
+}
+
+// configure returns once every other member knows that a node belongs to the cluster, or does not.
+// etcd refuses changes until its members have been connected for five seconds.
+func (c *cluster) configure(ctx context.Context, node string, belongs bool) error {
+	url := "http://" + c.peers[node]
+	for _, name := range c.Nodes() {
+		if name == node {
+			continue
+		}
+		m := newMember(name, c.ClientAddr(name), nil)
+		err := systems.Await(ctx, c.servers.Members[name], "the membership of "+node+" to change", func() error { return m.configure(ctx, url, belongs) })
+		if m.close(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (m *member) configure(ctx context.Context, url string, belongs bool) error {
+	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
+	defer cancel()
+	var list struct {
+		Members []peer `json:"members"`
+	}
+	if err := m.call(ctx, "cluster/member/list", struct{}{}, &list); err != nil {
+		return err
+	}
+	switch i := slices.IndexFunc(list.Members, func(p peer) bool { return slices.Contains(p.URLs, url) }); {
+	case belongs && i < 0:
+		return m.call(ctx, "cluster/member/add", peer{URLs: []string{url}}, &list)
+	case !belongs && i >= 0:
+		return m.call(ctx, "cluster/member/remove", peer{ID: list.Members[i].ID}, &list)
+	}
+	return nil
+}
+
+// Upgrade implements systems.Upgrading.
+func (c *cluster) Upgrade(ctx context.Context, node string) error {
+	if c.upgrade.Path == "" {
+		return errors.ErrUnsupported
+	}
+	return c.servers.Members[node].Change(ctx, func(command *places.Command) {
+		command.Path, command.Env, command.Image = c.upgrade.Path, c.upgrade.Env, c.upgrade.Image
+	})
+}
+
+// upgraded returns the program that members run after an upgrade.
+func (s *System) upgraded() places.Program {
+	return places.Program{Software: Software, Path: s.upgradeTo, Setting: "upgrade-to", Image: s.upgradeTo}
+}
