@@ -128,7 +128,7 @@ func (x *Experiment) faultSettings(d systems.Description) []systems.Setting {
 	var names []string
 	var faults []nemesis.Fault
 	for _, f := range nemesis.Catalog(nemesis.Settings{Own: own}) {
-		if slices.ContainsFunc(d.Places, func(p systems.Place) bool { return f.Available(x.System.Shape(p)) == nil }) {
+		if slices.ContainsFunc(d.Places, func(p systems.Place) bool { return f.Available(systems.ShapeIn(x.System, p)) == nil }) {
 			faults, names = append(faults, f), append(names, f.Name())
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/nemesis"
+	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/clock"
@@ -65,6 +66,9 @@ func Run(ctx context.Context, x Experiment, w Watch) (r Result, err error) {
 	if err := p.System.Find(ctx, p.Place); err != nil && !errors.Is(err, systems.ErrToFetch) {
 		return r, err // no run is created if something that it needs is missing
 	}
+	if err := p.findHardware(ctx); err != nil {
+		return r, err
+	}
 	if r.Run, err = runs.Create(p.Store, p.info()); err != nil {
 		return r, err
 	}
@@ -107,7 +111,7 @@ func (p *plan) record(ctx context.Context, result *Result) (err error) {
 		begun = "connecting to"
 	}
 	p.watch.say("%s %s", begun, p.System.Describe().Name)
-	running, err := p.System.Start(ctx, p.Place, run.Path(NodesDir))
+	running, err := p.System.Start(places.WithHardware(ctx, p.hardware()), p.Place, run.Path(NodesDir))
 	if err != nil {
 		return err
 	}
@@ -159,6 +163,7 @@ func (r *recording) phases(ctx context.Context, w work) error {
 	if err := w.Setup(ctx); err != nil {
 		return errors.Join(r.running.Died(), err)
 	}
+	systems.FlushDisks(r.running, r.running.Nodes())
 	before := w.Counts().OK
 	missed, err := r.load(ctx, w)
 	if r.notRestarted != nil { // final reads would only show that it is missing

@@ -14,6 +14,7 @@ import (
 type action struct {
 	name      string
 	available func(systems.Shape) error
+	hardware  systems.Hardware // that nodes must be started with
 	// deposes is true if it costs a leader its role, and stops if its nodes do not run meanwhile.
 	deposes, stops bool
 	// alone is true if it hits one node, and nothing else may be broken meanwhile.

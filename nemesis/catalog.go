@@ -7,10 +7,10 @@ import (
 )
 
 // actions lists the actions beyond the basic ones.
-func actions() []action { return nil }
+func actions() []action { return slices.Concat(diskActions(), clockActions()) }
 
 // triggers lists the events that a cluster itself reports.
-func triggers() []trigger { return nil }
+func triggers() []trigger { return diskTriggers() }
 
 func basicActions() []action { return slices.Concat(networkActions(), processActions()) }
 

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/places/local"
+	"github.com/stalemate-io/stalemate/places/packages"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -26,7 +27,14 @@ const faketimeVariable = "STALEMATE_LIBFAKETIME"
 
 const clockFile = "clock"
 
-// FindFaketime returns the library that changes the wall clock of a process.
+// Faketime is the library that changes the wall clock of a process.
+var Faketime = packages.Software{
+	Name: "libfaketime", Title: "libfaketime",
+	Packages:  map[string]string{"apt-get": "libfaketime", "dnf": "libfaketime", "apk": "libfaketime"},
+	Otherwise: "on Linux, build github.com/wolfcw/libfaketime and set " + faketimeVariable + " to libfaketimeMT.so.1",
+}
+
+// FindFaketime returns the library's file.
 func FindFaketime() (string, error) {
 	if runtime.GOOS != "linux" {
 		return "", errors.New("clock faults of real servers need Linux, and this is " + runtime.GOOS)
@@ -37,12 +45,12 @@ func FindFaketime() (string, error) {
 		}
 		return filepath.Abs(path)
 	}
-	for _, dir := range []string{"/usr/lib/*64*", "/usr/lib64", "/usr/lib", "/usr/local/lib"} {
-		if found, _ := filepath.Glob(dir + "/faketime/libfaketimeMT.so.1"); len(found) > 0 {
-			return found[0], nil
+	for _, dir := range []string{"usr/lib/*64*", "usr/lib64", "usr/lib", "usr/local/lib"} {
+		if found := Faketime.Files(dir + "/faketime/libfaketimeMT.so.1"); len(found) > 0 {
+			return found[0].Path, nil
 		}
 	}
-	return "", fmt.Errorf("clock faults of real servers need libfaketimeMT.so.1: install the package libfaketime, or set %s to the file", faketimeVariable)
+	return "", &packages.MissingError{What: "libfaketime for clock faults", Looked: "in /usr/lib and " + faketimeVariable, Get: Faketime.Advice()}
 }
 
 // nodeClock is a file that tells a node, or libfaketime in it, how wrong its clock is.
@@ -69,6 +77,9 @@ func (k *nodeClock) process(c local.Command) (local.Command, error) {
 		file = controlInherited + "/" + clockFile
 	}
 	library, err := FindFaketime()
+	if linksJemalloc(c.Path) {
+		library += " libc.so.6" // for its malloc: jemalloc and libfaketime each need the other to start
+	}
 	c.Env = slices.DeleteFunc(c.Env, func(v string) bool { return strings.HasPrefix(v, "FAKETIME") })
 	c.Env = append(c.Env, "LD_PRELOAD="+strings.TrimSpace(library+" "+os.Getenv("LD_PRELOAD")),
 		"FAKETIME_TIMESTAMP_FILE="+file, "FAKETIME_CACHE_DURATION=1", "NO_FAKE_STAT=1",
@@ -76,6 +87,17 @@ func (k *nodeClock) process(c local.Command) (local.Command, error) {
 		"FAKETIME_DONT_FAKE_MONOTONIC=1", "FAKETIME_FORCE_MONOTONIC_FIX=0")
 	c.Litter = []string{"/dev/shm/faketime_shm_", "/dev/shm/sem.faketime_sem_"}
 	return c, err
+}
+
+// linksJemalloc reports whether a program loads both jemalloc and glibc, as Debian's Redis does.
+func linksJemalloc(program string) bool {
+	f, err := elf.Open(program)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	libraries, _ := f.ImportedLibraries()
+	return slices.Contains(libraries, "libjemalloc.so.2") && slices.Contains(libraries, "libc.so.6")
 }
 
 // write replaces the file in one step.

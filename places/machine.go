@@ -147,7 +147,6 @@ func (n *Node) Close() error {
 
 var errNoDisk = errors.New("the node was started without a disk that can fail")
 
-func (m *machine) Running() bool  { return m.node.Asleep() != ErrStopped }
 func (m *machine) DiskUsed() bool { return m.hasDisk() && m.disk.Used() }
 
 func (m *machine) BreakDisk(f systems.DiskFault) (hits func() int, heal func(), err error) {
@@ -180,7 +179,7 @@ func (m *machine) DropUnsynced(ctx context.Context) error {
 
 func (m *machine) Wipe() error {
 	part, inside := strings.CutPrefix(m.data, m.node.Home)
-	if !inside || m.Running() {
+	if !inside || m.node.Asleep() != ErrStopped {
 		return fmt.Errorf("%s cannot be wiped: it runs, or has its data outside of its folder", m.node.Name)
 	}
 	m.Flush()

@@ -70,7 +70,7 @@ func TestANodeThatEndsOnAnInjectedErrorHasNotDied(t *testing.T) {
 	n, m := scripted(t, systems.Disks, "echo a >f")
 	_, heal, err := m.BreakDisk(systems.DiskFault{Full: true})
 	for _, died := range []bool{false, true} {
-		for noError(t, err, n.Start()); m.Running(); {
+		for noError(t, err, n.Start()); n.Asleep() == nil; {
 			time.Sleep(time.Millisecond)
 		}
 		if heal(); (n.Died() != nil) != died {

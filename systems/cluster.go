@@ -99,6 +99,8 @@ type Shape struct {
 	Leaderless bool
 	// WhyUnbreakable says why links cannot be cut, and what to change, if the system knows.
 	WhyUnbreakable string
+	// Equipment is set by ShapeIn.
+	Equipment Equipment
 	// OneFault is a cluster in which only one fault, at one node, can be in force at a time.
 	OneFault bool
 	// Reconfigurable and Upgradable say that Reconfiguring and Upgrading can be used.

@@ -2,6 +2,7 @@ package systems
 
 import (
 	"context"
+	"errors"
 	"time"
 )
 
@@ -26,6 +27,29 @@ type Equipped interface {
 	Lacks(Place, Hardware) error
 }
 
+// Equipment is the hardware of a system in a place. The zero value has none.
+type Equipment struct {
+	system Equipped
+	place  Place
+}
+
+// Lacks is like Equipped.Lacks.
+func (e Equipment) Lacks(h Hardware) error {
+	if e.system == nil {
+		return errors.New("the nodes have no disks and clocks of their own")
+	}
+	return e.system.Lacks(e.place, h)
+}
+
+// ShapeIn returns the shape of a system in a place, with its equipment.
+func ShapeIn(s System, p Place) Shape {
+	shape := s.Shape(p)
+	if e, ok := s.(Equipped); ok {
+		shape.Equipment = Equipment{e, p}
+	}
+	return shape
+}
+
 // Machines is a Cluster whose nodes each have a disk and a clock of their own. The nodes must
 // have been started with them: see places.WithHardware.
 type Machines interface {
@@ -41,10 +65,18 @@ func MachineOf(c interface{ Nodes() []string }, node string) Machine {
 	return nil
 }
 
+// FlushDisks makes all that some nodes have written count as synced. Servers do not expect to
+// lose power right after their first start: ZooKeeper never syncs its first snapshot.
+func FlushDisks(c Cluster, nodes []string) {
+	for _, node := range nodes {
+		if m := MachineOf(c, node); m != nil {
+			m.Flush()
+		}
+	}
+}
+
 // Machine is the disk and the clock of one node.
 type Machine interface {
-	// Running reports whether the node's program runs or is paused.
-	Running() bool
 	// DiskUsed reports whether the node has ever written to the disk.
 	DiskUsed() bool
 	// BreakDisk puts a fault in force until heal is called. Faults may overlap. hits returns

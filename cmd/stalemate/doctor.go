@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/places/docker"
 	"github.com/stalemate-io/stalemate/places/packages"
 	"github.com/stalemate-io/stalemate/systems"
@@ -111,7 +112,7 @@ type gettable struct {
 // software is what doctor can install.
 var software = []gettable{
 	{zookeeper.Java, findJava}, {zookeeper.Jars, findZooKeeper}, {postgres.Server, findPostgres},
-	aProgram(etcd.Software), aProgram(redis.Software), aProgram(nats.Software),
+	aProgram(etcd.Software), aProgram(redis.Software), aProgram(nats.Software), {places.Faketime, findFaketime},
 }
 
 func diagnose(ctx context.Context) diagnosis {
@@ -121,7 +122,8 @@ func diagnose(ctx context.Context) diagnosis {
 		d.LocalZooKeeper = d.LocalZooKeeper && (f.Found || !f.Required)
 		d.Findings = append(d.Findings, f)
 	}
-	d.Findings = append(d.Findings, findKafka(ctx, kafka.ZooKeeper), findKafka(ctx, kafka.KRaft), findDocker(ctx), findGo(ctx), findKcat(ctx))
+	engine := findDocker(ctx)
+	d.Findings = append(d.Findings, findKafka(ctx, kafka.ZooKeeper), findKafka(ctx, kafka.KRaft), engine, findGo(ctx), findKcat(ctx), findDiskFaults(ctx, engine))
 	return d
 }
 

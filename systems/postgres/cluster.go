@@ -176,7 +176,7 @@ func (c *Cluster) install(ctx context.Context, names []string) error {
 	if _, err := c.place.Run(ctx, initdb, c.data); err != nil {
 		return fmt.Errorf("initdb: %w", err)
 	}
-	for file, text := range map[string]string{"postgresql.conf": c.configuration(), "pg_hba.conf": admission} {
+	for file, text := range map[string]string{"postgresql.conf": c.configuration(places.HardwareOf(ctx)&systems.Disks != 0), "pg_hba.conf": admission} {
 		if err := c.write(filepath.Join(first, file), text); err != nil {
 			return err
 		}
@@ -206,14 +206,14 @@ func (c *Cluster) folder(name string) string { return filepath.Join(c.data, name
 func (c *Cluster) command(name string) places.Command {
 	_, port, _ := net.SplitHostPort(c.Members[name].Listen(0))
 	command := c.installation.command(c.data, "postgres", "-D", c.folder(name), "-p", port)
-	command.Dir = c.folder(name)
+	command.Dir, command.Data = c.folder(name), c.folder(name)
 	return command
 }
 
 // configuration returns the configuration of every server. The timeouts are short, so that
-// faults need not be long. Servers are killed but the machine is not, so nothing needs to
-// be synced to disk. Everything else that matters has PostgreSQL's defaults.
-func (c *Cluster) configuration() string {
+// faults need not be long. Only runs with disk faults need fsync: a kill loses nothing that
+// was written. Everything else that matters has PostgreSQL's defaults.
+func (c *Cluster) configuration(fsync bool) string {
 	host, _, _ := net.SplitHostPort(c.Members[c.Group.Nodes()[0]].Listen(0))
 	var set string
 	for key, value := range c.options.Set.All() {
@@ -225,13 +225,13 @@ max_connections = 200
 shared_buffers = 64MB
 dynamic_shared_memory_type = mmap
 jit = off
-fsync = off
+fsync = %[4]t
 wal_keep_size = 256MB
 wal_retrieve_retry_interval = 200ms
 wal_sender_timeout = %[1]dms
 wal_receiver_timeout = %[1]dms
 synchronous_commit = %[2]s
-`, c.options.Silence.Milliseconds(), c.options.Commit, host) + set
+`, c.options.Silence.Milliseconds(), c.options.Commit, host, fsync) + set
 }
 
 // admission accepts everyone who can reach a server: this machine, and the other containers

@@ -1,0 +1,30 @@
+package main
+
+import (
+	"context"
+
+	"github.com/stalemate-io/stalemate/places"
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// findDiskFaults tries the filter that disk faults need. engine is what findDocker found.
+func findDiskFaults(ctx context.Context, engine finding) finding {
+	f := finding{Name: "disk faults"}
+	if err := places.FindDisks(ctx, systems.Processes); err != nil {
+		return whyMissing(f, err)
+	}
+	f.Found, f.Where = true, "for processes"
+	if !engine.Found {
+		return f
+	}
+	err := places.FindDisks(ctx, systems.Containers)
+	if err == nil {
+		f.Where += " and containers"
+	}
+	return whyMissing(f, err)
+}
+
+func findFaketime(context.Context) finding {
+	library, err := places.FindFaketime()
+	return whyMissing(finding{Name: places.Faketime.Name, Found: err == nil, Where: library}, err)
+}
