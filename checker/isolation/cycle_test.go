@@ -18,7 +18,7 @@ func drawGraph(r *rand.Rand) *graph {
 	for range r.IntN(16) {
 		from, to := r.Int32N(g.nodes), r.Int32N(g.nodes)
 		if from < txns || to < txns || from < to {
-			g.add(from, to, edge(r.IntN(int(edges))))
+			g.add(from, to, edge(r.IntN(int(removed))))
 		}
 	}
 	return g
