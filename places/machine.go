@@ -30,6 +30,7 @@ type machine struct {
 	has   systems.Hardware
 	files map[string]string // that the node was installed with
 	data  string            // see Command.Data
+	dir   string            // the same on this machine; empty if it is not in the node's folder
 	disk  *disk.Disk        // nil without systems.Disks
 	clock nodeClock
 }
@@ -55,6 +56,9 @@ func (n *Node) equip(has systems.Hardware, files map[string]string, c Command) e
 	}
 	m := &machine{node: n, has: has, files: files, data: cmp.Or(c.Data, n.Home)}
 	m.clock.own, m.clock.file = c.OwnClock, filepath.Join(m.control(), clockFile)
+	if part, inside := strings.CutPrefix(m.data, n.Home); inside {
+		m.dir = filepath.Join(n.Dir, cmp.Or(c.Folders[m.data], part))
+	}
 	n.machine = m
 	if err := errors.Join(os.MkdirAll(m.control(), 0o755), os.Chmod(m.control(), 0o755), m.clock.write()); err != nil || has&systems.Disks == 0 {
 		return err
@@ -177,18 +181,27 @@ func (m *machine) DropUnsynced(ctx context.Context) error {
 	return m.disk.DropUnsynced(ctx)
 }
 
+// FormerPrefix begins the names of the folders, in a node's folder, with the data that the node has
+// lost. They are kept since they show what was committed.
+const FormerPrefix = "former-"
+
 func (m *machine) Wipe() error {
-	part, inside := strings.CutPrefix(m.data, m.node.Home)
-	if !inside || m.node.Asleep() != ErrStopped {
+	if m.dir == "" || m.node.Asleep() != ErrStopped {
 		return fmt.Errorf("%s cannot be wiped: it runs, or has its data outside of its folder", m.node.Name)
 	}
 	m.Flush()
-	dir := filepath.Join(m.node.Dir, part)
-	entries, err := os.ReadDir(dir)
+	entries, err := os.ReadDir(m.dir)
+	if err != nil {
+		return err
+	}
+	former, err := os.MkdirTemp(m.node.Dir, FormerPrefix)
+	if err != nil {
+		return err
+	}
 	for _, e := range entries {
-		if path := filepath.Join(dir, e.Name()); path != m.node.Log && path != m.control() {
-			err = errors.Join(err, os.RemoveAll(path))
+		if path := filepath.Join(m.dir, e.Name()); path != m.node.Log && path != m.control() && !strings.HasPrefix(e.Name(), FormerPrefix) {
+			err = errors.Join(err, os.Rename(path, filepath.Join(former, e.Name())))
 		}
 	}
-	return errors.Join(err, m.node.write(m.files))
+	return errors.Join(err, os.Chmod(former, 0o755), m.node.write(m.files))
 }

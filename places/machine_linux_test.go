@@ -64,6 +64,9 @@ func TestPowerLossAndWipeSpareTheLogAndTheInstalledFiles(t *testing.T) {
 	has("[a 1 written]")
 	noError(t, m.Wipe())
 	has("[ 1 written]")
+	if kept, _ := filepath.Glob(n.Dir + "/former-*/data/f"); len(kept) != 1 {
+		t.Errorf("the lost file is kept as %v", kept)
+	}
 }
 
 func TestANodeThatEndsOnAnInjectedErrorHasNotDied(t *testing.T) {

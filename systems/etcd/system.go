@@ -74,7 +74,7 @@ Three members run as processes on this machine or in containers.
   stalemate run etcd --on connect --addr etcd1:2379 --tls-ca ca.pem --user alice`,
 		Places: []systems.Place{systems.Processes, systems.Containers, systems.Connected},
 		Workloads: []systems.Workload{
-			{Name: "register", Model: "cas-register", Paths: slices.Clone(paths)},
+			{Name: "register", Model: "cas-register", Paths: slices.Clone(paths), Lost: adviceForLost},
 			{Name: "log", Model: "log", Paths: slices.Clone(events)},
 		},
 		Usual: systems.Usual{

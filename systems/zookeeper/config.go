@@ -36,9 +36,10 @@ func (e *Ensemble) command(n *places.Node) places.Command {
 	if e.place.Contained() {
 		return places.Command{
 			Image: e.image, Env: imageEnvironment(e.options), Folders: map[string]string{imageConf: confDir, imageData: dataDir},
+			Data: imageData,
 		}
 	}
-	return places.Command{Path: e.installation.Java, Args: javaArguments(e.options, e.installation, filepath.Join(n.Home, confDir))}
+	return places.Command{Path: e.installation.Java, Args: javaArguments(e.options, e.installation, filepath.Join(n.Home, confDir)), Data: filepath.Join(n.Home, dataDir)}
 }
 
 // configuration returns the text of a server's zoo.cfg. The server accepts clients at

@@ -68,7 +68,7 @@ Three servers run as processes on this machine or in containers.
   # Repeat a run with the same operations, keys, fault times and targets.
   stalemate run zookeeper --faults kill-leader --seed 42`,
 		Places:    []systems.Place{systems.Processes, systems.Containers, systems.Connected},
-		Workloads: []systems.Workload{{Name: "register", Model: "versioned-register", Paths: Paths()}},
+		Workloads: []systems.Workload{{Name: "register", Model: "versioned-register", Paths: Paths(), Lost: adviceForLost}},
 		Usual: systems.Usual{
 			Clients: 1, Load: 30 * time.Second, Settle: 30 * time.Second, Faults: "none", AnySeed: true,
 			FaultFor: time.Duration(s.SyncLimit)*s.TickTime + time.Second, Healthy: s.TickTime + 500*time.Millisecond,
