@@ -141,6 +141,12 @@ atlas: build kafka
 test-versions: build
 	scripts/test-versions $(ONLY)
 
+# Published bugs, on the version that has each and on the one that fixed it.
+.PHONY: test-bugs
+test-bugs: build
+	$(GET) java
+	scripts/test-bugs
+
 test-kafka: kafka
 	STALEMATE_KAFKA=1 $(GO) test -race -timeout 20m ./systems/kafka
 
@@ -261,4 +267,4 @@ clean:
 
 help:
 	@sed -n '1,3s/^# //p' Makefile
-	@echo "make build, atlas, compare, test-long, race, test-examples, platforms, scenarios, scenarios-docker, unit, test-browser, images, kafka-images, test-docker, kafka, test-kafka, test-versions, cycles, cycles-docker, endurance, endurance-watch, bench, lint, compat, fuzz, mutants, guards, release, release-check, clean"
+	@echo "make build, atlas, compare, test-long, race, test-examples, platforms, scenarios, scenarios-docker, unit, test-browser, images, kafka-images, test-docker, kafka, test-kafka, test-versions, test-bugs, cycles, cycles-docker, endurance, endurance-watch, bench, lint, compat, fuzz, mutants, guards, release, release-check, clean"

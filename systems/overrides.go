@@ -41,6 +41,16 @@ func (o Overrides) All() iter.Seq2[string, string] {
 	}
 }
 
+// Value returns the last value of a key, or "".
+func (o Overrides) Value(key string) (last string) {
+	for k, value := range o.All() {
+		if k == key {
+			last = strings.TrimSpace(value)
+		}
+	}
+	return last
+}
+
 // Lines returns the overrides as the end of a configuration file, with a separator between each
 // key and its value.
 func (o Overrides) Lines(separator string) string {

@@ -26,6 +26,7 @@ type pageView struct {
 	Episodes        []episode
 	Leaders, Tested string
 	FaultRows       [][]string // the heads first
+	NotRestarted    []checker.NotRestarted
 	Confirmed       string
 	PassesDivergent bool
 	PromiseKept     string // holds, violated or undecided
@@ -83,6 +84,7 @@ func newPage(in Input, line *checker.Timeline, limit int) (*pageView, error) {
 	p.Episodes, p.Leaders, p.Confirmed, p.PassesDivergent = newEpisodes(v, c), reports.Leaders(v), reports.Confirmed(v), reports.PassesDivergent(v)
 	if v.Tested != nil {
 		p.Tested, p.FaultRows = reports.Tested(v.Tested), reports.FaultTable(v.Tested, maxListed).Rows()
+		p.NotRestarted = v.Tested.NotRestarted
 	}
 	p.Causes = byCause(p.Anomalies)
 	for _, a := range p.Anomalies {

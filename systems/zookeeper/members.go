@@ -29,13 +29,8 @@ const reconfigTimeout = 5 * time.Second
 
 // reconfigurable reports whether members can change. The leader then hands its own list of addresses
 // to all servers, so there can be no proxies between them.
-func (o Options) reconfigurable() (enabled bool) {
-	for key, value := range o.Set.All() {
-		if key == "reconfigEnabled" {
-			enabled = strings.EqualFold(strings.TrimSpace(value), "true")
-		}
-	}
-	return enabled
+func (o Options) reconfigurable() bool {
+	return strings.EqualFold(o.Set.Value("reconfigEnabled"), "true")
 }
 
 // Links returns the links between the servers, nil if none can be broken.
@@ -118,6 +113,9 @@ func (r *running) Upgrade(ctx context.Context, node string) error {
 // changeable returns an ensemble that we launched, with what its upgrades need.
 func (s *System) changeable(ctx context.Context, e *Ensemble, from map[string]string) (_ systems.Running, err error) {
 	r := &running{ensemble: e, ours: e, died: e.Died, dataDirs: e.DataDirs, from: from}
+	if hours, _ := strconv.Atoi(s.Set.Value("autopurge.purgeInterval")); hours > 0 {
+		r.dataDirs = nil // every start purges logs, whose writes would seem lost
+	}
 	if s.upgradeTo == "" {
 		return r, nil
 	}

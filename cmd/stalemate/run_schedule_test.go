@@ -1,0 +1,107 @@
+package main
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/systems/etcd"
+)
+
+func TestAScheduleForNodesElsewhereNeedsConsent(t *testing.T) {
+	t.Parallel()
+	dir := elsewhere(t, "time: 5s", "time: 5s\nschedule: s.txt")
+	write(t, dir, "s.txt", "at 0s for 100ms flood\n")
+	if _, said, code := outcome(t, in(t, dir, "run", "staging.yaml")); code != exitUsage || !strings.Contains(said, "--yes") {
+		t.Errorf("exit code %d, %s", code, said)
+	}
+	if out, _, _ := outcome(t, program(t, "run", filepath.Join(dir, "staging.yaml"), "--dry-run")); !strings.Contains(out, "flood\n  echo db > broken") {
+		t.Errorf("--dry-run from another folder: %s", out)
+	}
+	if _, said, code := outcome(t, in(t, dir, "run", "staging.yaml", "--faults=none", "--time=1s")); code != exitHolds || exists(dir, "healed") {
+		t.Errorf("with --faults none: exit code %d, %s", code, said)
+	}
+}
+
+// restarting returns a folder with an experiment whose node runs a command when it is restarted.
+func restarting(t *testing.T, command, schedule string) string {
+	c := program(t)
+	write(t, c.Dir, "node.sh", fmt.Sprintf("if [ -e started ]; then %s; fi\ntouch started\nexec %q lab store --port $1\n", command, c.Path))
+	write(t, c.Dir, "x.yaml", `processes: {db: "sh node.sh ${port}"}
+client: {read: "GET /${key}", write: "PUT /${key}"}
+reads: {get: linearizable}
+rate: 20
+schedule: s.txt
+`)
+	write(t, c.Dir, "s.txt", schedule)
+	return c.Dir
+}
+
+func TestANodeThatDoesNotRestartIsAFinding(t *testing.T) {
+	t.Parallel()
+	dir := restarting(t, "echo the journal is torn; exit 7", "at 500ms for 10ms kill-all\n")
+	for _, args := range [][]string{{"run", "x.yaml"}, {"check", "store/latest"}} {
+		out, said, code := outcome(t, in(t, dir, args...))
+		const want = "db did not restart after kill-all: it ended by itself (exit status 7). The end of its log:"
+		if code != exitUndecided || !strings.Contains(strings.Join(strings.Fields(out), " "), want) || !strings.Contains(out, "  the journal is torn\n") {
+			t.Errorf("%v: exit code %d\n%s%s", args, code, out, said)
+		}
+	}
+	if page, err := os.ReadFile(filepath.Join(dir, "store/latest/report.html")); err != nil || !strings.Contains(string(page), "the journal is torn</pre>") {
+		t.Errorf("the page lacks the log: %v", err)
+	}
+}
+
+func TestAScheduleThatWasNotCarriedOutIsNoPass(t *testing.T) {
+	t.Parallel()
+	dir := restarting(t, "true", "at 0s for 10ms pause-node\nat 0s for 10ms pause-node on db log never\n")
+	out, said, code := outcome(t, in(t, dir, "run", "x.yaml", "--time=2s"))
+	if code != exitUndecided || !strings.Contains(strings.Join(strings.Fields(out), " "), "s.txt:2: pause-node: its event did not occur") {
+		t.Errorf("exit code %d\n%s%s", code, out, said)
+	}
+}
+
+func TestRealMembersChange(t *testing.T) {
+	t.Parallel()
+	for system, flags := range map[string]string{
+		"etcd":      "--set=snapshot-count=10 --read=linearizable --election-timeout=500ms",
+		"zookeeper": "--set=snapCount=10 --set=reconfigEnabled=true --read=get --tick-time=1s",
+	} {
+		t.Run(system, func(t *testing.T) {
+			t.Parallel()
+			dir, last := t.TempDir(), "pause-node"
+			if system == "zookeeper" {
+				needZooKeeper(t)
+			} else if found, _, err := etcd.Software.Find(t.Context(), ""); err != nil || testing.Short() {
+				t.Skip("needs etcd, and is left out with -short: ", err)
+			} else {
+				other := filepath.Join(dir, "other")
+				if err := os.WriteFile(other, fmt.Appendf(nil, "#!/bin/sh\necho the other version\nexec %q \"$@\"\n", found.Path), 0o755); err != nil {
+					t.Fatal(err)
+				}
+				flags, last = flags+" --upgrade-to="+other, "upgrade-all"
+			}
+			write(t, dir, "s.txt", "at 1s for 500ms replace-follower follower-2\nat 2s for 10ms "+last) // never the first node
+			out, said, code := outcome(t, in(t, dir, strings.Fields("run "+system+" --rate=40 --json --schedule=s.txt "+flags)...))
+			v, err := checker.ParseVerdict([]byte(out), "output")
+			if err != nil || code != exitHolds || v.WithLog == nil || len(v.Tested.Faults) != 2 || v.Tested.Activity["snapshot"] == 0 {
+				t.Fatalf("exit code %d, %v\n%s%s", code, err, out, said)
+			}
+			want := map[string]string{"schedule.txt": `\nat \S+ for \S+ replace-follower follower-2 `}
+			if system == "etcd" {
+				want["nodes/e1/server.log"] = "(?s)removed member.*added member.*the other version"
+			} else {
+				want["nodes/zk1/conf/zoo.cfg"] = `dynamic\.[0-9a-f]*[1-9a-f][0-9a-f]{0,7}\n` // a later configuration than the first
+			}
+			for file, pattern := range want {
+				if text, err := os.ReadFile(filepath.Join(dir, "store/latest", file)); err != nil || !regexp.MustCompile(pattern).Match(text) {
+					t.Errorf("%s does not match %s: %v\n%s", file, pattern, err, text)
+				}
+			}
+		})
+	}
+}
