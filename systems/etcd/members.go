@@ -46,12 +46,14 @@ func (c *cluster) AddMember(ctx context.Context, node string) error {
 	if err != nil {
 		return err
 	}
+	systems.FlushDisks(c, []string{node})
 	if err := os.RemoveAll(filepath.Join(n.Dir, "data")); err != nil {
 		return err
 	}
 	if err := c.configure(ctx, node, true); err != nil {
 		return err
 	}
+	defer systems.FlushDisks(c, []string{node})
 	return c.Start(ctx, node)
 }
 

@@ -76,6 +76,7 @@ func (r *running) AddMember(ctx context.Context, node string) error {
 
 // startEmpty starts a server without its data. They are kept, since they show what was committed.
 func (e *Ensemble) startEmpty(ctx context.Context, n *places.Node) error {
+	systems.FlushDisks(e, []string{n.Name})
 	former, err := os.MkdirTemp(n.Dir, formerPrefix)
 	if err == nil {
 		err = errors.Join(os.Chmod(former, 0o755), os.Rename(filepath.Join(n.Dir, dataDir, "version-2"), filepath.Join(former, "version-2")))
@@ -83,6 +84,7 @@ func (e *Ensemble) startEmpty(ctx context.Context, n *places.Node) error {
 	if err != nil {
 		return err
 	}
+	defer systems.FlushDisks(e, []string{n.Name})
 	return e.Start(ctx, n.Name)
 }
 
