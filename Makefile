@@ -56,7 +56,7 @@ test: export GOGC = 400
 test: export STALEMATE_FUZZ_HISTORIES ?= 1000
 test: build
 	$(GET) java,zookeeper,etcd,postgres
-	-$(GET) redis,nats
+	-$(GET) redis,nats,libfaketime
 	$(MAKE) --no-print-directory -j 4 computed live examples simulated platforms
 
 .PHONY: live

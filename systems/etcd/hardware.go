@@ -13,7 +13,7 @@ func (s *System) Lacks(p systems.Place, h systems.Hardware) error {
 		return places.ErrOwnTime
 	}
 	if h == systems.EmptyDisks {
-		return errors.New("a member of etcd that has lost its data refuses to start: it has to be removed and added again")
+		return errors.New("a member of etcd that has lost its data refuses to start: use replace")
 	}
 	return places.Lacks(p, h)
 }

@@ -22,7 +22,7 @@ var (
 
 // formerPrefix begins the names of folders, beside a server's data folder, with the data of the
 // servers that it has replaced.
-const formerPrefix = "former-"
+const formerPrefix = places.FormerPrefix
 
 // reconfigTimeout limits one attempt to change the members.
 const reconfigTimeout = 5 * time.Second
