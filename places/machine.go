@@ -108,7 +108,7 @@ func (m *machine) container(ctx context.Context, c docker.Command) (docker.Comma
 	if m == nil {
 		return c, nil
 	}
-	c.Folders[controlMounted] = m.control()
+	c.Folders[controlMounted] = resolved(m.control())
 	if m.has&systems.Clocks != 0 && m.clock.own {
 		c.Env = append(slices.Clone(c.Env), ClockVariable+"="+controlMounted+"/"+clockFile)
 	}
