@@ -20,6 +20,9 @@ const healTime = 30 * time.Second
 // spawnTime is after how long a node that is being restarted is taken to run.
 const spawnTime = 2 * time.Second
 
+// briefWait is how long a leader is looked for during other faults, which last that much longer.
+const briefWait = time.Second
+
 // player begins and ends the faults of one Run, and keeps those that overlap from undoing each
 // other.
 type player struct {
@@ -77,6 +80,11 @@ func (p *player) plan(ctx context.Context, step Step, event string) (_ *injected
 	a.leader = func(ctx context.Context) (_ string, err error) {
 		// An event cannot wait for an answer, and a broken cluster may have none.
 		if leads == "" || event == "" && (!overlaps || step.fault.target() == theLeader) {
+			if overlaps {
+				var cancel context.CancelFunc
+				ctx, cancel = context.WithTimeout(ctx, briefWait)
+				defer cancel()
+			}
 			leads, err = leader(ctx, p.Cluster)
 		}
 		return leads, err

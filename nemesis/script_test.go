@@ -157,6 +157,34 @@ func TestScripts(t *testing.T) {
 	}
 }
 
+func TestLookingForALeaderHardlyProlongsOtherFaults(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := &strict{fake: newFake(3)}
+		c.leader = ""
+		p := perform(t, c, 1, "", "at 0s for 2s kill-majority\nat 1s for 1s pause-leader")
+		if p.healed(t, c); p.played[0].length > 3*time.Second || len(p.missed) != 1 {
+			t.Errorf("played %v, missed %q", p.played, p.missed)
+		}
+	})
+}
+
+func TestOverlappingFaultsShareTheMiddleOfTheirWindow(t *testing.T) {
+	f, rng := fault(t, "kill-node"), rand.New(rand.NewPCG(1, 2))
+	windows := []Window{{f, 2 * time.Second, 4 * time.Second}}
+	script, err := Overlapping(windows, []Fault{f}, 99, systems.Shape{}, rng)
+	if err != nil || len(script) != 100 {
+		t.Fatal(len(script), err)
+	}
+	for _, s := range script {
+		if end := s.at + s.length; s.at < 2*time.Second || s.at >= 3*time.Second || end <= 3*time.Second || end > 4*time.Second {
+			t.Error(s)
+		}
+	}
+	if _, err := Overlapping(windows, []Fault{f, fault(t, "remove-node")}, 1, systems.Shape{}, rng); err == nil {
+		t.Error("members may change during another fault")
+	}
+}
+
 func TestSharesOfTheNodes(t *testing.T) {
 	for name, want := range map[string][]int{"kill-minority": {1, 1, 2}, "kill-majority": {2, 3, 3}, "kill-all": {3, 4, 5}, "kill-follower": {1, 1, 1}} {
 		for seed := range uint64(30) {
