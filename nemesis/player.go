@@ -159,7 +159,7 @@ func (p *player) end(ctx context.Context, f *injected) (heal func()) {
 	defer p.mu.Unlock()
 	f.ended = time.Now()
 	f.disturbed = len(p.inForce()) > 0
-	if f.step.length = max(1, f.ended.Sub(f.begun)); p.Played != nil && !f.failed {
+	if f.step.length = max(1, f.ended.Sub(f.begun)); p.Played != nil {
 		p.Played(f.step)
 	}
 	return func() {

@@ -276,8 +276,9 @@ func TestANodeThatDoesNotRestartEndsTheScript(t *testing.T) {
 	for _, first := range []string{"kill-node n1", "rolling-upgrade"} {
 		for _, c := range []*strict{{fake: newFake(3), dies: errors.New("panic")}, {fake: newFake(3), startup: time.Hour}} {
 			synctest.Test(t, func(t *testing.T) {
-				down, ok := errors.AsType[*RestartError](<-perform(t, c, 1, "", "at 0s for 1s "+first+"\nat 2s for 1s kill-node n2").done)
-				if !ok || down.Fault != strings.Fields(first)[0] || fmt.Sprint(down.Nodes) != "[n1]" || down.Exited != (c.dies != nil) || c.broke != 1 {
+				p := perform(t, c, 1, "", "at 0s for 1s "+first+"\nat 2s for 1s kill-node n2")
+				down, ok := errors.AsType[*RestartError](<-p.done)
+				if !ok || len(p.played) != 1 || down.Fault != strings.Fields(first)[0] || fmt.Sprint(down.Nodes) != "[n1]" || down.Exited != (c.dies != nil) || c.broke != 1 {
 					t.Errorf("%#v after %d faults", down, c.broke)
 				}
 			})
