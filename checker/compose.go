@@ -12,6 +12,10 @@ import (
 
 // verdict combines the results of the checks.
 func (j *judgement) verdict(promise Level) *Verdict {
+	reason := ""
+	if promise == Eventual {
+		reason = j.judgeEventual()
+	}
 	v := &Verdict{
 		Format: Format, Promise: promise, Model: j.modelName(),
 		Levels: j.answers, Engine: j.linear.Engine, ConfirmedBy: j.linear.ConfirmedBy,
@@ -41,7 +45,7 @@ func (j *judgement) verdict(promise Level) *Verdict {
 	}
 	j.setEpisodes(v, j.stale.stale, j.contradictoryReads())
 	j.warn(v)
-	v.Reason = j.sentence(v)
+	v.Reason = cmp.Or(reason, j.sentence(v))
 	return v
 }
 

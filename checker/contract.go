@@ -23,6 +23,7 @@ func checkable(h *histories.History, s *spec, named bool) error {
 	for i := range h.Operations {
 		op := &h.Operations[i]
 		if op.Outcome == histories.Failed {
+			changes = changes || acts[op.F] != actRead && acts[op.F] != noAction // it must not be read
 			continue
 		}
 		act := acts[op.F]
@@ -93,6 +94,8 @@ func (c *check) evidence(op *histories.Operation, act action) evidence {
 		reveals, alone = s.model.isRegister() && op.Version != histories.UnknownVersion, c.options.logged
 	case s.is(Mutex):
 		alone = false
+	case s.is(UniqueIDs):
+		alone = s.start(op.Key) != nilDatum
 	case s.is(FencedLock):
 		reveals, alone = op.F == histories.Acquire || op.Argument != nilDatum, s.start(op.Key) != nilDatum
 	case s.is(Bank):
@@ -126,6 +129,8 @@ func (c *check) unearned() error {
 	switch {
 	case s.is(Mutex):
 		why = "no two operations on one lock succeeded"
+	case s.is(UniqueIDs):
+		why = "no two ids to compare"
 	case s.is(FencedLock):
 		why = "no two tokens of one lock to compare; set --initial to the last token before the history"
 	case s.is(Bank):

@@ -80,6 +80,9 @@ func (x *explainer) value(op *histories.Operation) histories.Value {
 			return v(op.Result)
 		}
 	}
+	if functionName(x.h, op.F) == generate {
+		return v(op.Result)
+	}
 	return v(op.Argument)
 }
 

@@ -19,6 +19,8 @@ func hints(ctx context.Context, h *histories.History, o Options, v *Verdict) []s
 	}
 	if hint := otherInitial(ctx, h, o, v); hint != "" {
 		out = append(out, hint)
+	} else if hint := initialZero(ctx, h, o, v); hint != "" {
+		out = append(out, hint)
 	}
 	if hint := otherQueue(ctx, h, o, v); hint != "" {
 		out = append(out, hint)
@@ -87,6 +89,37 @@ func otherInitial(ctx context.Context, h *histories.History, o Options, v *Verdi
 		return fmt.Sprintf("values were read that were never written, perhaps left by an earlier run: if the keys held them at first, the verdict is %s; try --initial first-read", class)
 	}
 	return ""
+}
+
+// initialZero suggests the initial value of many of Jepsen's tests, which clients write too.
+func initialZero(ctx context.Context, h *histories.History, o Options, v *Verdict) string {
+	if m := model(v.Model); v.Levels[Linearizable] != Violated || !o.Default.IsNil() || len(o.Initial) > 0 || !m.isRegister() && m != KeyValue.name {
+		return ""
+	}
+	o.Default = histories.Int(0)
+	zero, _ := h.Data.Find(o.Default)
+	// A long history is checked again only if 0 was seen before a write of it was acknowledged.
+	const long = 100_000
+	known, seen := slices.Repeat([]int32{histories.Open}, len(h.Keys)), false
+	for i := 0; i < len(h.Operations) && !seen; i++ {
+		op := &h.Operations[i]
+		saw := op.F == histories.Read && op.Result == zero || op.F == histories.CAS && op.Argument == zero && op.Outcome != histories.Failed
+		seen = saw && (op.Invoked < known[op.Key] || len(h.Operations) < long)
+		if op.F == histories.Write && op.Argument == zero && op.Outcome == histories.Happened {
+			known[op.Key] = min(known[op.Key], op.Completed)
+		}
+	}
+	// A read of nil shows that there was no 0 at first, and would only be ignored.
+	if !seen || slices.ContainsFunc(h.Operations, func(op histories.Operation) bool {
+		return op.F == histories.Read && op.Outcome == histories.Happened && op.Result == nilDatum
+	}) && !isPhantom(v) {
+		return ""
+	}
+	again, err := checkOnce(ctx, h, o)
+	if err != nil || (again.Verdict == ClassUndecided || rankOf[again.Verdict] >= rankOf[v.Verdict]) && answerRank[again.Kept] >= answerRank[v.Kept] {
+		return ""
+	}
+	return fmt.Sprintf("if every key held 0 at first, the verdict is %s; try --initial 0", again.Verdict)
 }
 
 // isPhantom reports whether a verdict rests on a value that no client wrote.

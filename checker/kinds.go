@@ -20,6 +20,7 @@ const (
 	KindFork            Kind = "fork"
 	KindRegress         Kind = "regress"
 	KindStuck           Kind = "stuck"
+	KindUnconverged     Kind = "unconverged"
 	KindLost            Kind = "lost"
 	KindLostCommit      Kind = "lost-commit"
 	KindLogLost         Kind = "log-lost"
@@ -50,6 +51,7 @@ var kinds = slices.Concat([]kindRow{
 	{KindFork, "Nodes or clients saw writes in contradictory orders", "No single order of the writes explains what nodes or clients saw.", OrderedLag, true, false},
 	{KindRegress, "A node or client went back to an older value", "A node or client returned an older value after a newer one.", OrderedLag, true, false},
 	{KindStuck, "A read was stale long after all faults had ended", "A read was still stale after all faults had ended and the system had time to settle.", OrderedLag, true, false},
+	{KindUnconverged, "The final reads did not converge", "After the system had settled, reads differed or did not fit the changes.", Eventual, true, false},
 	{KindLost, "An acknowledged element is gone", "An element of a set was there and is gone.", OrderedLag, false, false},
 	{KindLogLost, "Acknowledged or read, but missing from the system's log", "A write was acknowledged, or a value read, that is not in the system's own log.", "", false, true},
 	{KindLogFailed, "Failed, but in the system's log", "A write failed, but is in the system's own log.", "", false, true},

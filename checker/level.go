@@ -27,6 +27,10 @@ const (
 	ReadYourWrites    Level = "read-your-writes"
 	MonotonicWrites   Level = "monotonic-writes"
 	WritesFollowReads Level = "writes-follow-reads"
+	// Eventual: the final reads of each register, counter or set agree on a state that its
+	// changes explain. It needs such reads, so no other level implies it, and it is checked only
+	// if it is the promise.
+	Eventual Level = "eventual"
 	// None requires nothing; only malformed histories fail it.
 	None Level = "none"
 )
@@ -100,6 +104,11 @@ func (f family) levels() []Level {
 // may be about something else.
 func (m Model) Ask(l Level) error {
 	about := m.name.family()
+	if l == Eventual && m.name.converges() {
+		return nil
+	} else if l == Eventual {
+		return fmt.Errorf("%s is about registers, counters and sets; the levels of the model %s are %s", l, m, names(about.levels()))
+	}
 	if slices.Contains(about.levels(), l) || about == ofTransactions && slices.Contains([]Level{Linearizable, OrderedLag, None}, l) {
 		return nil
 	}
@@ -114,7 +123,7 @@ func (m Model) Ask(l Level) error {
 // Levels lists every level: those of objects, strongest first, then those of transactions
 // and of messages.
 func Levels() []Level {
-	return slices.Concat(objectLevels, ofTransactions.levels(), []Level{ExactlyOnce, AtLeastOnce, AtMostOnce})
+	return slices.Concat(objectLevels, []Level{Eventual}, ofTransactions.levels(), []Level{ExactlyOnce, AtLeastOnce, AtMostOnce})
 }
 
 // implied maps each level to those that directly follow from it. Ordered lag does not
@@ -124,6 +133,7 @@ func Levels() []Level {
 var implied = map[Level][]Level{
 	Linearizable:      {OrderedLag, MonotonicReads, ReadYourWrites, StrictSerializable},
 	OrderedLag:        {MonotonicWrites, WritesFollowReads, PrefixConsistent},
+	Eventual:          {None},
 	MonotonicReads:    {None},
 	ReadYourWrites:    {None},
 	MonotonicWrites:   {None},

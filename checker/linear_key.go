@@ -33,7 +33,12 @@ func (k *keyCheck) run() keyOutcome {
 	if k.ctx.Err() != nil {
 		return keyOutcome{keyResult: keyResult{answer: Undecided, reason: stopped(k.ctx.Err())}}
 	}
-	if k.engine == EngineAuto || k.engine == EngineFast {
+	if rules := k.engine == EngineAuto || k.engine == EngineFast; rules && k.spec.is(UniqueIDs) {
+		all := len(k.ops)
+		if k.ops = k.repeatedID(); k.ops == nil {
+			return keyOutcome{keyResult: keyResult{answer: Holds, engine: EngineFast}, operations: all}
+		}
+	} else if rules {
 		if out, done := k.fast(); done {
 			return out
 		}
@@ -77,6 +82,9 @@ func (k *keyCheck) run() keyOutcome {
 	}
 	if out.answer != Violated {
 		return out
+	}
+	if k.spec.is(UniqueIDs) {
+		out.kind = "an id was handed out twice"
 	}
 	out.fails = p.calls
 	k.show(&out, &p)

@@ -39,7 +39,7 @@ func Models() []Model {
 	return []Model{
 		Register, CASRegister, VersionedRegister, Leadership, Mutex, Counter, Set,
 		Queue, UnorderedQueue, PriorityQueue, Stack,
-		KeyValue, Registers, FencedLock, AckQueue, Bank, ListAppend, RWRegister, Log, MessageQueue,
+		KeyValue, Registers, FencedLock, AckQueue, Bank, ListAppend, RWRegister, Log, MessageQueue, UniqueIDs,
 	}
 }
 

@@ -27,7 +27,7 @@ func (j *judgement) judgeObject(ctx context.Context) {
 			j.answers[OrderedLag] = j.lagOfObjects(histories.Open)
 			j.judgeFinalReads(ctx)
 			j.judgeGrowth()
-		case j.spec.own == nil || j.spec.is(FencedLock) || j.spec.is(AckQueue):
+		case j.spec.own == nil || j.spec.is(FencedLock) || j.spec.is(AckQueue) || j.spec.is(UniqueIDs):
 			j.answers[OrderedLag] = Violated // all operations are updates, so none may be old
 		}
 	}
@@ -73,6 +73,47 @@ func (j *judgement) explainObjects(v *Verdict) {
 			})
 		}
 	}
+}
+
+// showNoOrder records a few reads that no order of the changes explains, however old they
+// are. The witness against linearizability may show mere lag.
+func (j *judgement) showNoOrder(calls []call, search func([]call) *orderSearch) {
+	const mostShown = 20
+	var reads []int32
+	for i := range calls {
+		if calls[i].isRead() {
+			reads = append(reads, calls[i].op)
+		}
+	}
+	steps := proofSteps
+	for size := len(reads) / 2; size >= 1; size /= 2 {
+		for from := 0; from < len(reads) && steps > 0; from += size {
+			to := min(from+size, len(reads))
+			rest := slices.DeleteFunc(slices.Clone(calls), func(c call) bool { return c.isRead() && reads[from] <= c.op && c.op <= reads[to-1] })
+			s, most := search(rest), min(steps, orderSteps/10)
+			if s.run(most) == Violated {
+				calls, reads, from = rest, slices.Delete(reads, from, to), from-size
+			}
+			steps -= most - s.steps + len(rest)
+		}
+	}
+	if len(reads) == 0 || len(reads) > mostShown {
+		return
+	}
+	var changes []int32
+	for _, c := range calls {
+		if !c.isRead() && slices.ContainsFunc(reads, func(i int32) bool { return !j.h.Operations[i].Precedes(&j.h.Operations[c.op]) }) {
+			changes = append(changes, c.op)
+		}
+	}
+	kind, why := KindFork, "no order of the "+plural(len(changes), "change")+" so far explains these reads, however old they are, up to"
+	if len(reads) == 1 {
+		kind, why = KindPhantom, "no order of the changes so far passes through this state"
+	}
+	if len(changes) > mostShown {
+		changes = nil
+	}
+	j.flaw(kind, why, append(changes, reads...)...)
 }
 
 // judgeFinalReads checks that the reads after the system had settled are not old. The

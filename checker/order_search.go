@@ -290,10 +290,16 @@ func (j *judgement) lagOfObjects(final int32) Answer {
 			answer = Undecided
 			continue
 		}
-		s := newOrderSearch(p.machine, p.calls, func(c *call) observer { return observerOf(j.h, &j.h.Operations[c.op]) })
+		search := func(calls []call) *orderSearch {
+			return newOrderSearch(p.machine, calls, func(c *call) observer { return observerOf(j.h, &j.h.Operations[c.op]) })
+		}
+		s := search(p.calls)
 		s.final = final
 		switch s.run(orderSteps) {
 		case Violated:
+			if final == histories.Open && j.spec.model != modelSet { // sets account for their elements
+				j.showNoOrder(p.calls, search)
+			}
 			return Violated
 		case Undecided:
 			answer = Undecided

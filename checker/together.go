@@ -15,8 +15,8 @@ const Together = "together"
 // it breaks a level that each of these paths keeps, else nil. Paths that promise less do
 // not hide a contradiction between those that promise more.
 func (c *check) together(ctx context.Context, paths []int16, alone map[string]*Verdict) (*Verdict, error) {
-	judged := 0
-	for _, promise := range []Level{Linearizable, OrderedLag, None} {
+	var judged []int16
+	for _, promise := range []Level{Linearizable, OrderedLag, Eventual, None} {
 		var group []int16
 		var promises []Level
 		for _, p := range paths {
@@ -24,10 +24,10 @@ func (c *check) together(ctx context.Context, paths []int16, alone map[string]*V
 				group, promises = append(group, p), append(promises, l)
 			}
 		}
-		if len(group) < 2 || len(group) == judged {
+		if len(group) < 2 || slices.Equal(group, judged) {
 			continue
 		}
-		judged = len(group)
+		judged = group
 		v, err := c.only(group, len(group) == len(paths)).path(ctx, everyPath, c.common(promises))
 		if err != nil {
 			return nil, err

@@ -262,13 +262,30 @@ func (c *check) judgeTransactions(ctx context.Context, promise Level) (*Verdict,
 	return v, nil
 }
 
-// mostSearched is the largest number of transactions for which an order is searched.
-const mostSearched = 200
+// worthSearching reports whether transactions are few, or have few keys and hardly overlap.
+func worthSearching(h *histories.History) bool {
+	const few, mostOpen, mostCells = 200, 4, 50_000
+	if len(h.Operations) <= few {
+		return true
+	}
+	if len(h.Operations)*len(h.Data.StepKeys()) > mostCells { // each state has all keys
+		return false
+	}
+	var open []int32
+	for i := range h.Operations {
+		op := &h.Operations[i]
+		open = append(slices.DeleteFunc(open, func(end int32) bool { return end < op.Invoked }), op.Completed)
+		if len(open) > mostOpen {
+			return false
+		}
+	}
+	return true
+}
 
 // searchRegisters tries to find one order of the transactions of a short history, as the
 // model registers does.
 func (c *check) searchRegisters(ctx context.Context) linearResult {
-	if len(c.h.Operations) > mostSearched {
+	if !worthSearching(c.h) {
 		return linearResult{Answer: Undecided}
 	}
 	s := c.spec

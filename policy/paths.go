@@ -155,7 +155,7 @@ func common(members []*part) Requirement {
 	}
 	r := Requirement{Level: checker.None, Line: members[n].required.Line}
 	for _, l := range checker.Levels() {
-		if members[n].seen.Levels[l] != "" && l.Implies(r.Level) && !slices.ContainsFunc(members, func(p *part) bool { return !p.level().Implies(l) }) {
+		if (members[n].seen.Levels[l] != "" || l == checker.Eventual) && l.Implies(r.Level) && !slices.ContainsFunc(members, func(p *part) bool { return !p.level().Implies(l) }) {
 			r.Level = l
 		}
 	}

@@ -257,6 +257,13 @@ func (j *judge) asked(p *part, v *checker.Verdict) []Finding {
 		from = fmt.Sprintf("%s:%d", j.policy.Name, p.required.Line)
 	}
 	out := []Finding{onLevel(path, cmp.Or(p.required.Level, v.Promise), from, v)}
+	if p.required.Level == checker.Eventual && v.Levels[checker.Eventual] == "" { // it is checked only on request
+		if found, err := j.again(p.paths, checker.Eventual, nil); err != nil {
+			out[0].Why = err.Error()
+		} else {
+			out[0] = onLevel(path, checker.Eventual, from, found.seen)
+		}
+	}
 	if p.required.Level == "" || p.required.Line == 0 {
 		out[0].From = "promise"
 	}

@@ -96,6 +96,10 @@ func termsOfModels() map[checker.Model]modelTerms {
 			write: "acquire|nil|5", fresh: "release|5;acquire|nil|6", old: "acquire|nil|4", initial: "5",
 			changed: "acquire|nil|5;release|4|5", mistyped: `acquire|nil|"6"`,
 		},
+		checker.UniqueIDs: {
+			write: "generate|nil|1", fresh: "generate|nil|2", old: "generate|nil|1", initial: "[1]",
+			changed: "generate|1|3;generate|nil|3", mistyped: "generate|nil",
+		},
 		checker.Counter: {write: "add|1", fresh: "read|nil|1", old: "read|nil|0", initial: "1", changed: "add|1|3;read|nil|3", mistyped: `read|nil|"1"`},
 		checker.Set:     {write: "add|1", fresh: "read|nil|[1]", old: "read|nil|[]", initial: "[1]", changed: "add|1|3;read|nil|[3]", mistyped: "read|nil|1"},
 		checker.Bank: {
@@ -140,6 +144,17 @@ func TestEveryModelKeepsTheContract(t *testing.T) {
 				expect("nor do reads without results", write+deeds("1", "fail", "", x.fresh)+deeds("2", "info", "", x.fresh), "", flag, exitFailed)
 			}
 			expect("final reads count", write+finalReadsEvent+old, "", weak, exitViolated)
+			if eventual := "--require=eventual"; m.Ask(checker.Eventual) != nil {
+				expect("convergence is refused", write+finalReadsEvent+fresh, "", eventual, exitUsage)
+			} else {
+				expect("convergence needs reads", write, "", eventual, exitFailed)
+				for flag, policy := range map[string]string{eventual: "", "": "require: {'*': {'*': eventual}}"} {
+					expect("earlier reads may go back", write+fresh+old+finalReadsEvent+fresh, policy, flag, exitHolds)
+					expect("final ones must agree", write+finalReadsEvent+fresh+old, policy, flag, exitViolated)
+					expect("on all paths", write+finalReadsEvent+fresh+deeds("2", "ok", `:path "p"`, x.old), policy, flag, exitViolated)
+					expect("and exist", write+fresh+finalReadsEvent, policy, flag, exitUndecided)
+				}
+			}
 			expect("a key is its own object", deeds("0", "ok", ":key :a", x.write)+deeds("1", "ok", ":key :b", x.fresh), "", "", exitViolated, exitUsage, exitFailed)
 			expect("one key changes nothing", deeds("0", "ok", ":key :a", x.write)+deeds("1", "ok", ":key :a", x.fresh), "", "", exitHolds)
 			expect("versions count", deeds("0", "ok", ":version 5", x.write)+deeds("1", "ok", ":version 3", x.fresh), "", "", exitViolated, exitUsage)

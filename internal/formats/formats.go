@@ -268,6 +268,7 @@ func (r *reading) convert(file string, records []record) ([]item, error) {
 		return nil, err
 	}
 	r.takeResults(items)
+	r.countSteps(items)
 	return items, nil
 }
 

@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/stalemate-io/stalemate/histories"
 )
@@ -126,6 +127,26 @@ func (r *reading) addInvokes(items []item) []item {
 		all = append(all, it)
 	}
 	return all
+}
+
+var signs = map[string]int64{"inc": 1, "incr": 1, "increment": 1, "dec": -1, "decr": -1, "decrement": -1}
+
+// countSteps turns the increments and decrements of a counter into additions.
+func (r *reading) countSteps(items []item) {
+	for i := range items {
+		it := &items[i]
+		sign := signs[strings.ToLower(it.F)]
+		if sign == 0 || !it.Process.IsClient() {
+			continue
+		}
+		r.change("%s is read as add, of %d if it is invoked without an amount", it.F, sign)
+		it.F = "add"
+		if n, ok := it.Value.AsInt(); ok {
+			it.Value = histories.Int(sign * n)
+		} else if it.Type == histories.Invoke && it.Value.IsNil() {
+			it.Value = histories.Int(sign)
+		}
+	}
 }
 
 // markFinal adds the event final-reads before the reads with :final? true that end a history.

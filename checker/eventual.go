@@ -1,0 +1,202 @@
+package checker
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// converges reports whether the model can be checked against Eventual.
+func (m model) converges() bool {
+	return m == "" || m.isRegister() || m == modelLeadership || m == modelCounter || m == modelSet
+}
+
+// judgeEventual checks that the final reads of each key agree on a state that its changes
+// explain, and returns the reason for the answer. If the history does not say which reads are
+// final, the last ones can show convergence, but not its absence.
+func (j *judgement) judgeEventual() string {
+	marked, doubt, broken := finalReads(j.h) != histories.Open, "", ""
+	for key, ops := range j.view.keys {
+		reads, changes, missing := j.lastOf(ops)
+		answer, why, proof := j.agree(int32(key), reads, changes)
+		switch {
+		case answer == Violated && marked:
+			j.flaw(KindUnconverged, why, proof...)
+			broken = cmp.Or(broken, why+onKey(j.h, int32(key)))
+		case doubt == "" && (answer != Holds || missing != ""):
+			doubt = cmp.Or(why, missing) + onKey(j.h, int32(key))
+		}
+	}
+	switch {
+	case broken != "":
+		j.answers[Eventual], j.answers[OrderedLag], j.answers[Linearizable] = Violated, Violated, Violated
+		return broken
+	case doubt == "":
+		j.answers[Eventual] = Holds
+		return "the final reads agree, whatever earlier ones returned"
+	case !marked:
+		doubt += "; wait until the system has settled, record the event final-reads, and read from every node"
+	}
+	j.answers[Eventual] = Undecided
+	return doubt
+}
+
+// lastOf returns the final reads of a key, the changes that may have happened, and whose final
+// read is missing.
+func (j *judgement) lastOf(ops []int32) (reads, changes []int32, missing string) {
+	h, from, quiet := j.h, finalReads(j.h), int32(-1)
+	last := map[observer]int32{} // read, or noOp if one is due
+	for _, i := range ops {
+		op := &h.Operations[i]
+		who := observerOf(h, op)
+		switch {
+		case op.F == histories.Read && op.Outcome == histories.Happened && !skipsRead(&j.spec, op, actRead):
+			if op.Invoked > from {
+				reads = append(reads, i)
+			}
+			if op.Node > 0 || from == histories.Open || op.Invoked > from { // clients may leave
+				last[who] = i
+			}
+		case op.F == histories.Read:
+			if _, ok := last[who]; !ok && op.Invoked > from {
+				last[who] = noOp
+			}
+		case op.Outcome == histories.Happened:
+			changes, quiet = append(changes, i), max(quiet, op.Completed)
+		case op.Outcome == histories.Unknown:
+			changes = append(changes, i)
+		}
+		if op.Outcome == histories.Unknown && op.Node == 0 && from == histories.Open {
+			delete(last, who) // the client goes on under another number
+		}
+	}
+	for _, i := range slices.Sorted(maps.Values(last)) {
+		switch {
+		case i == noOp:
+			missing = "a final read got no answer"
+		case h.Operations[i].Invoked < quiet || from != histories.Open && h.Operations[i].Invoked <= from:
+			missing = "not every node or client was read at the end"
+		case from == histories.Open:
+			reads = append(reads, i)
+		}
+	}
+	if len(reads) == 0 && len(changes)+len(last) > 0 {
+		missing = "there is no final read"
+	}
+	return reads, changes, missing
+}
+
+// agree compares the final reads of a key with its changes and with each other.
+func (j *judgement) agree(key int32, reads, changes []int32) (answer Answer, why string, proof []int32) {
+	if len(reads) == 0 {
+		return Holds, "", nil
+	}
+	h := j.h
+	var sure, open []histories.Value
+	for _, i := range changes {
+		op := &h.Operations[i]
+		value := op.Argument
+		if op.F == histories.CAS {
+			value = op.Result
+		}
+		if op.Precedes(&h.Operations[reads[0]]) {
+			sure = append(sure, h.Data.Unpack(value))
+		} else {
+			open = append(open, h.Data.Unpack(value))
+		}
+	}
+	end := map[model]func(histories.Value, []histories.Value, []histories.Value) endState{modelCounter: endOfCounter, modelSet: endOfSet}[j.spec.model]
+	if end == nil {
+		end = endOfRegister
+	}
+	examine := end(h.Data.Unpack(j.spec.start(key)), sure, open)
+	if examine == nil {
+		return Undecided, "additions of unknown outcome allow too many sums", nil
+	}
+	states, settled := map[histories.Value]bool{}, noOp
+	for _, i := range reads {
+		state, wrong := examine(h.Data.Unpack(h.Operations[i].Result))
+		if wrong != "" {
+			return Violated, "a final read " + wrong, []int32{i}
+		}
+		if j.spec.model.isRegister() && !states[state] && !slices.Contains(open, state) {
+			if settled != noOp {
+				return Violated, "the final reads differ", []int32{settled, i}
+			}
+			settled = i
+		}
+		states[state] = true
+	}
+	if len(states) > 1 {
+		return Undecided, "the final reads differ, but only by changes that may still have been under way", nil
+	}
+	return Holds, "", nil
+}
+
+// endState returns the state that a final read shows, or what is wrong with it. It is made
+// from the initial value, the changes that were acknowledged in time, and the open ones.
+type endState func(read histories.Value) (state histories.Value, wrong string)
+
+// Any write may win, as under "last write wins" with clocks that differ.
+func endOfRegister(initial histories.Value, sure, open []histories.Value) endState {
+	return func(read histories.Value) (histories.Value, string) {
+		if slices.Contains(sure, read) || slices.Contains(open, read) || read == initial && len(sure) == 0 {
+			return read, ""
+		}
+		return read, "returned none of the written values"
+	}
+}
+
+func endOfSet(initial histories.Value, sure, open []histories.Value) endState {
+	initial.EachElement(func(v histories.Value) { sure = append(sure, v) })
+	added := map[histories.Value]bool{}
+	for _, v := range slices.Concat(sure, open) {
+		added[v] = true
+	}
+	return func(read histories.Value) (state histories.Value, wrong string) {
+		has := map[histories.Value]bool{}
+		read.EachElement(func(v histories.Value) {
+			if has[v] = true; !added[v] && wrong == "" {
+				wrong = "has the element " + short(v) + ", which was not added"
+			}
+		})
+		if n := slices.IndexFunc(sure, func(v histories.Value) bool { return !has[v] }); n >= 0 {
+			wrong = "lacks the element " + short(sure[n])
+		}
+		return histories.Set(slices.Collect(maps.Keys(has))...), wrong
+	}
+}
+
+// endOfCounter returns nil if the open additions have too many sums.
+func endOfCounter(initial histories.Value, sure, open []histories.Value) endState {
+	const mostSums, mostSteps = 1 << 20, 1 << 26
+	number := func(v histories.Value) int64 { n, _ := v.AsInt(); return n }
+	sum := number(initial)
+	for _, v := range sure {
+		sum += number(v)
+	}
+	sums, possible, steps := []int64{sum}, map[int64]bool{sum: true}, 0
+	for _, v := range open {
+		if steps += len(sums); steps > mostSteps || len(sums) > mostSums {
+			return nil
+		}
+		for _, s := range sums {
+			if s += number(v); !possible[s] {
+				sums, possible[s] = append(sums, s), true
+			}
+		}
+	}
+	return func(read histories.Value) (histories.Value, string) {
+		if possible[number(read)] {
+			return histories.Int(number(read)), ""
+		}
+		wrong := fmt.Sprintf("returned %d, but the acknowledged additions make %d", number(read), sum)
+		if len(open) > 0 {
+			wrong += ", and no choice of the others makes up the difference"
+		}
+		return read, wrong
+	}
+}

@@ -1,0 +1,69 @@
+package checker
+
+import (
+	"math/rand/v2"
+	"testing"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// The oracle applies every subset of the additions of unknown outcome.
+func TestEventualAgainstEverySubset(t *testing.T) {
+	seen := map[Answer]int{}
+	for seed := range uint64(600) {
+		random := rand.New(rand.NewPCG(seed, 0))
+		m, marked := []Model{Counter, Set}[seed%2], seed%3 > 0
+		var events []histories.Event
+		do := func(client int, f string, outcome histories.Type, asked, told histories.Value) {
+			p := histories.Process{Client: client}
+			events = append(events, histories.Event{Process: p, Type: histories.Invoke, F: f, Value: asked}, histories.Event{Process: p, Type: outcome, F: f, Value: told})
+		}
+		var amounts [4]int64
+		masks := map[histories.Type]int{}
+		for i := range amounts {
+			outcome := histories.OK + histories.Type(random.IntN(3))
+			amounts[i], masks[outcome] = random.Int64N(9)-4, masks[outcome]|1<<i
+			do(2+i, "add", outcome, histories.Int(amounts[i]), histories.Nil)
+		}
+		state := func(mask int) histories.Value {
+			var sum int64
+			var all []histories.Value
+			for i, n := range amounts {
+				if mask>>i&1 == 1 {
+					sum, all = sum+n, append(all, histories.Int(n))
+				}
+			}
+			return map[Model]histories.Value{Counter: histories.Int(sum), Set: histories.Set(all...)}[m]
+		}
+		legal := map[histories.Value]bool{}
+		for mask := range 16 {
+			legal[state(masks[histories.OK]|mask&masks[histories.Info])] = true
+		}
+		do(0, "read", histories.OK, histories.Nil, state(random.IntN(16)))
+		if marked {
+			events = append(events, histories.Event{Process: histories.Nemesis, Type: histories.Info, F: "final-reads"})
+		}
+		var last [2]histories.Value
+		for i := range last {
+			last[i] = state(masks[histories.OK] ^ 1<<random.IntN(8))
+			do(i, "read", histories.OK, histories.Nil, last[i])
+		}
+		want := Undecided
+		if both := legal[last[0]] && legal[last[1]]; both && last[0] == last[1] {
+			want = Holds
+		} else if !both && marked {
+			want = Violated
+		}
+		h, err := histories.FromEvents(events)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if v, err := Check(h, Options{Model: m, Promise: Eventual}); err != nil || v.Kept != want {
+			t.Fatalf("seed %d: want %s, got %+v, %v", seed, want, v, err)
+		}
+		seen[want]++
+	}
+	if len(seen) < 3 {
+		t.Errorf("only %v", seen)
+	}
+}

@@ -1,0 +1,59 @@
+package checker
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// UniqueIDs hands out ids: each generate returns one that no other returned. The initial value
+// lists the ids that are already taken.
+var UniqueIDs = NewModel(Definition[histories.Value]{
+	Name:    "unique-ids",
+	Updates: []string{generate},
+	Start: func(v histories.Value) (histories.Value, error) {
+		taken, ok := v.Elements()
+		if !ok && !v.IsNil() {
+			return v, fmt.Errorf("expected a list of ids, found %v", v)
+		}
+		return histories.Set(taken...), nil
+	},
+	Refuse: func(op Op) error {
+		if op.Known && op.Output.IsNil() {
+			return errors.New("expected an id, found none")
+		}
+		return nil
+	},
+	Step: func(state histories.Value, op Op) (histories.Value, bool) {
+		taken, _ := state.Elements()
+		return histories.Set(append(taken, op.Output)...), op.Known && !slices.Contains(taken, op.Output)
+	},
+})
+
+const generate = "generate"
+
+// repeatedID returns the operations that show the first id that was handed out again, or nil.
+// Order does not matter for ids, so only these need a search.
+func (k *keyCheck) repeatedID() []int32 {
+	first := map[histories.Datum]int32{}
+	k.h.Data.Unpack(k.spec.start(k.key)).EachElement(func(v histories.Value) {
+		if id, ok := k.h.Data.Find(v); ok {
+			first[id] = noOp
+		}
+	})
+	for _, i := range k.ops {
+		op := &k.h.Operations[i]
+		switch other, again := first[op.Result]; {
+		case op.Outcome != histories.Happened:
+		case !again:
+			first[op.Result] = i
+		case other == noOp:
+			return []int32{i}
+		default:
+			return []int32{other, i}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,179 @@
+// Package fromporcupine gives stalemate's verdict and reports for a model and operations that
+// were written for porcupine.
+package fromporcupine
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/anishathalye/porcupine"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/formats"
+	"github.com/stalemate-io/stalemate/reports"
+	"github.com/stalemate-io/stalemate/reports/html"
+)
+
+// Options are all optional.
+type Options struct {
+	// ReadOnly reports whether an operation changes nothing. Without it, a history that is not
+	// linearizable cannot be told to have ordered lag or to be divergent.
+	ReadOnly func(porcupine.Operation) bool
+	// Promise and Timeout are as in checker.Options.
+	Promise checker.Level
+	Timeout time.Duration
+	// Page receives the report as HTML.
+	Page io.Writer
+}
+
+// Result is a verdict with its report.
+type Result struct {
+	Verdict *checker.Verdict
+	// Text is what the command check would print.
+	Text string
+}
+
+// Check judges operations as porcupine.CheckOperations does. Each part of the model's
+// Partition becomes a key. Reports show times as nanoseconds.
+func Check(ctx context.Context, m porcupine.Model, operations []porcupine.Operation, o Options) (*Result, error) {
+	if m.Init == nil || m.Step == nil && m.StepContext == nil {
+		return nil, errors.New("expected a model with Init and Step")
+	}
+	a := &adapter{model: m, operations: map[histories.Value]porcupine.Operation{}, alike: map[any][]*state{}}
+	h, err := formats.FromIntervals(a.intervals(operations, o.ReadOnly))
+	if err != nil {
+		return nil, err
+	}
+	first := a.intern(m.Init())
+	steps := context.WithoutCancel(ctx) // a step that gives up would count as a violation
+	d := checker.Definition[*state]{
+		Name: "porcupine model", Updates: []string{"do"},
+		Start: func(histories.Value) (*state, error) { return first, nil },
+		Step:  func(s *state, op checker.Op) (*state, bool) { return a.step(steps, s, a.operations[op.Input]) },
+	}
+	if o.ReadOnly != nil {
+		d.Reads = []string{"read"}
+	}
+	options := checker.Options{Model: checker.NewModel(d), Promise: o.Promise, Timeout: o.Timeout}
+	v, err := checker.CheckContext(ctx, h, options)
+	if err != nil {
+		return nil, err
+	}
+	const name = "the history"
+	var text strings.Builder
+	if err = reports.Text(&text, name, v, reports.TextOptions{}); err == nil && o.Page != nil {
+		err = html.Write(o.Page, html.Input{Name: name, History: h, Verdict: v, Options: options})
+	}
+	return &Result{v, text.String()}, err
+}
+
+// adapter runs a porcupine model. Histories hold only descriptions of its operations, and
+// equal states share one pointer.
+type adapter struct {
+	model      porcupine.Model
+	operations map[histories.Value]porcupine.Operation
+	mu         sync.Mutex
+	alike      map[any][]*state
+}
+
+type state struct {
+	value any
+	model *porcupine.Model
+}
+
+func (s *state) String() string {
+	if s.model.DescribeState != nil {
+		return s.model.DescribeState(s.value)
+	}
+	return fmt.Sprint(s.value)
+}
+
+// intern returns the pointer for a state. If equal states print differently and the model has
+// no Hash, they get several, which costs only time.
+func (a *adapter) intern(value any) *state {
+	s, key := &state{value, &a.model}, value
+	switch {
+	case a.model.Equal == nil:
+	case a.model.Hash != nil:
+		key = a.model.Hash(value)
+	default:
+		key = s.String()
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	for _, other := range a.alike[key] {
+		if a.model.Equal == nil || a.model.Equal(other.value, value) {
+			return other
+		}
+	}
+	a.alike[key] = append(a.alike[key], s)
+	return s
+}
+
+func (a *adapter) step(ctx context.Context, s *state, op porcupine.Operation) (_ *state, ok bool) {
+	var next any
+	if a.model.StepContext != nil {
+		ok, next = a.model.StepContext(ctx, s.value, op.Input, op.Output)
+	} else {
+		ok, next = a.model.Step(s.value, op.Input, op.Output)
+	}
+	if !ok {
+		return s, false
+	}
+	return a.intern(next), true
+}
+
+// describe returns a value that stands for one operation.
+func (a *adapter) describe(op porcupine.Operation) histories.Value {
+	text := fmt.Sprintf("%v -> %v", op.Input, op.Output)
+	if a.model.DescribeOperation != nil {
+		text = a.model.DescribeOperation(op.Input, op.Output)
+	}
+	for {
+		v := histories.String(text)
+		if _, taken := a.operations[v]; !taken {
+			a.operations[v] = op
+			return v
+		}
+		text += fmt.Sprintf(" #%d", len(a.operations))
+	}
+}
+
+// intervals returns the events of the operations, with times from 0.
+func (a *adapter) intervals(operations []porcupine.Operation, readOnly func(porcupine.Operation) bool) (all []formats.Interval) {
+	first, last := int64(math.MaxInt64), int64(math.MinInt64)
+	for _, op := range operations {
+		if first, last = min(first, op.Call), max(last, op.Call); op.Return != math.MaxInt64 { // it never returned
+			last = max(last, op.Return)
+		}
+	}
+	parts := [][]porcupine.Operation{operations}
+	if a.model.Partition != nil {
+		parts = slices.DeleteFunc(a.model.Partition(operations), func(part []porcupine.Operation) bool { return len(part) == 0 })
+		slices.SortStableFunc(parts, func(a, b []porcupine.Operation) int { return cmp.Compare(a[0].Call, b[0].Call) })
+	}
+	for key, part := range parts {
+		for _, op := range part {
+			call := histories.Event{Time: op.Call - first, Process: histories.Process{Client: max(op.ClientId, -1)}, Type: histories.Invoke, F: "do", Value: a.describe(op)}
+			if len(parts) > 1 {
+				call.Key = histories.Int(int64(key))
+			}
+			done := call
+			done.Time, done.Type, done.Value = min(op.Return, last)-first, histories.OK, histories.Nil
+			if readOnly != nil && readOnly(op) {
+				call.F, done.F, done.Value = "read", "read", call.Value
+			}
+			all = append(all, formats.Interval{Call: call, Return: done})
+		}
+	}
+	return all
+}

@@ -1,0 +1,81 @@
+package fromporcupine
+
+import (
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/anishathalye/porcupine"
+
+	"github.com/stalemate-io/stalemate/checker"
+)
+
+// request appends a number to a list, or reads its last one if that is 0.
+type request struct{ key, number int }
+
+var lists = porcupine.Model{
+	Partition: func(all []porcupine.Operation) [][]porcupine.Operation {
+		parts := make([][]porcupine.Operation, 2)
+		for _, op := range all {
+			key := op.Input.(request).key
+			parts[key] = append(parts[key], op)
+		}
+		return parts
+	},
+	Init: func() any { return []int{0} },
+	Step: func(state, input, output any) (bool, any) {
+		list := state.([]int)
+		if n := input.(request).number; n > 0 {
+			return true, append(slices.Clip(list), n)
+		}
+		return output == list[len(list)-1], list
+	},
+	Equal:             func(a, b any) bool { return slices.Equal(a.([]int), b.([]int)) },
+	DescribeOperation: func(input, _ any) string { return fmt.Sprintf("ask(%d)", input.(request).number) },
+}
+
+func reads(op porcupine.Operation) bool { return op.Input.(request).number == 0 }
+
+func TestAgreesWithPorcupine(t *testing.T) {
+	seen := map[bool]int{}
+	for seed := range uint64(500) {
+		random := rand.New(rand.NewPCG(seed, 0))
+		ops := make([]porcupine.Operation, 1+random.IntN(9))
+		for i := range ops {
+			call := random.Int64N(10) - 3
+			ops[i] = porcupine.Operation{ClientId: random.IntN(3), Input: request{random.IntN(2), random.IntN(3)}, Output: random.IntN(3), Call: call, Return: call + random.Int64N(4)}
+			if random.IntN(8) == 0 {
+				ops[i].Return = math.MaxInt64
+			}
+		}
+		want := porcupine.CheckOperations(lists, ops)
+		seen[want]++
+		for _, o := range []Options{{}, {ReadOnly: reads}} {
+			got, err := Check(t.Context(), lists, ops, o)
+			if err != nil || got.Verdict.Kept != map[bool]checker.Answer{true: checker.Holds, false: checker.Violated}[want] {
+				t.Fatalf("seed %d: porcupine says %v, got %v, %v", seed, want, got, err)
+			}
+		}
+	}
+	if min(seen[true], seen[false]) < 50 {
+		t.Errorf("answers: %v", seen)
+	}
+}
+
+func TestAStaleReadIsReported(t *testing.T) {
+	var page strings.Builder
+	got, err := Check(t.Context(), lists, []porcupine.Operation{
+		{ClientId: 0, Input: request{0, 7}, Call: 0, Return: 1e6},
+		{ClientId: 1, Input: request{0, 0}, Output: 0, Call: 2e6, Return: 3e6},
+	}, Options{ReadOnly: reads, Page: &page})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Log(got.Text)
+	if got.Verdict.Verdict != checker.ClassOrderedLag || !strings.Contains(got.Text, "ask(7)") || !strings.Contains(page.String(), "ask(7)") {
+		t.Errorf("%s, or a report lacks the write", got.Verdict.Verdict)
+	}
+}
