@@ -86,10 +86,10 @@ var registers = Definition[histories.Value]{
 	Refuse: func(op Op) error {
 		steps, ok := txnSteps(op)
 		if slices.ContainsFunc(steps, func(s txnStep) bool { return s.versioned }) {
-			return fmt.Errorf("expected no versions, which the model rw-register knows, found %v and the answer %v", op.Input, op.Output)
+			return fmt.Errorf("expected no versions, which the model rw-register knows, found %.200v and the answer %.200v", op.Input, op.Output)
 		}
 		if !ok {
-			return fmt.Errorf("expected a list of reads [:r key value] and writes [:w key value], found %v and the answer %v", op.Input, op.Output)
+			return fmt.Errorf("expected a list of reads [:r key value] and writes [:w key value], found %.200v and the answer %.200v", op.Input, op.Output)
 		}
 		return nil
 	},

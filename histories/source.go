@@ -69,7 +69,23 @@ func Decompress(r io.Reader) (*Plaintext, error) {
 		text := unicode.UTF16(unicode.LittleEndian, unicode.ExpectBOM).NewDecoder().Reader(p.buffered)
 		p.buffered = bufio.NewReaderSize(text, headBytes)
 	}
+	if head := p.Head(); bytes.IndexByte(head, '\n') < 0 && bytes.Count(head, []byte{'\r'}) > 1 {
+		p.buffered = bufio.NewReaderSize(returns{p.buffered}, headBytes)
+	}
 	return p, nil
+}
+
+// returns reads a text whose lines end with a carriage return alone, as Excel's for the Mac do.
+type returns struct{ io.Reader }
+
+func (r returns) Read(b []byte) (int, error) {
+	n, err := r.Reader.Read(b)
+	for i, c := range b[:n] {
+		if c == '\r' {
+			b[i] = '\n'
+		}
+	}
+	return n, err
 }
 
 // Head returns the first 64 KB of the unread text, or all of it if it is shorter. An

@@ -11,6 +11,9 @@ import (
 // jitter is how far the times of a log may fall because threads race for the file.
 const jitter = time.Second
 
+// skew is how far the clocks of nodes are assumed to differ when a cluster begins.
+const skew = 10 * time.Second
+
 // clock returns the time of a line of a log.
 func clock(f *kafkalogs.Fact) (time.Time, bool) {
 	t, err := time.Parse(time.DateTime, f.Time)
@@ -77,20 +80,27 @@ func straighten(lines []timed) (moved bool) {
 }
 
 // rebirths returns the facts that show a cluster whose epochs started over: a node is elected
-// in an older epoch than it was before, or is the first controller after it knew a later one.
+// in an older epoch than it was before, or becomes the first controller after it knew another.
 // A deposed controller does neither.
 func rebirths(facts []kafkalogs.Fact) (found []*kafkalogs.Fact) {
-	type past struct{ knew, led, elected int32 }
+	type past struct {
+		knew, led, elected int32
+		since              time.Time
+	}
 	nodes := map[int32]past{}
 	for i := range facts {
 		f := &facts[i]
-		if _, ok := clock(f); !ok || f.Node == kafkalogs.Unknown || f.ControllerEpoch < 1 {
+		at, ok := clock(f)
+		if !ok || f.Node == kafkalogs.Unknown {
 			continue
 		}
 		p, epoch, elected := nodes[f.Node], f.ControllerEpoch, f.Kind == kafkalogs.Elected
+		if p.since.IsZero() {
+			p.since = at
+		}
 		leads := elected || f.Kind == kafkalogs.Decided || f.Kind == kafkalogs.SentRole || f.Kind == kafkalogs.SentCache
-		if elected && (epoch < p.elected || epoch == 1 && p.knew > 1) || leads && epoch == 1 && p.led > 1 {
-			found, p = append(found, f), past{}
+		if elected && (epoch < p.elected || epoch == 1 && (p.knew > 1 || at.Sub(p.since) > skew)) || leads && epoch == 1 && p.led > 1 {
+			found, p = append(found, f), past{since: at}
 		}
 		if p.knew = max(p.knew, epoch); leads {
 			p.led = max(p.led, epoch)
@@ -133,7 +143,6 @@ func (a *analysis) clusters(facts []kafkalogs.Fact) (parts [][]kafkalogs.Fact) {
 // restart returns when the cluster of a fact began: after the longest silence in the seconds
 // before it, since other nodes' clocks may be behind.
 func restart(facts []kafkalogs.Fact, first *kafkalogs.Fact) time.Time {
-	const skew = 10 * time.Second
 	from, _ := clock(first)
 	times, earliest := []time.Time{from}, from.Add(-skew)
 	for i := range facts {

@@ -44,7 +44,7 @@ func TestEveryLayoutAndOrderGivesOneVerdict(t *testing.T) {
 			rotated, reversed := slices.Collect(slices.Chunk(l.lines, 2)), slices.Clone(l.lines)
 			random.Shuffle(len(rotated), func(i, j int) { rotated[i], rotated[j] = rotated[j], rotated[i] })
 			slices.Reverse(reversed)
-			for _, lines := range [][]string{l.lines, reversed, slices.Concat(rotated...), slices.Concat(l.lines, l.lines)} {
+			for _, lines := range [][]string{l.lines, reversed, slices.Concat(rotated...), slices.Concat(l.lines, l.lines), {strings.Join(l.lines, "\r")}} {
 				if r := judge(t, &log{"f", lines}); r.Verdict != want || r.Counts[Regress] > 0 {
 					t.Errorf("%s %v, want %s, for\n%s", r.Verdict, r.Counts, want, strings.Join(lines, "\n"))
 				}
@@ -68,6 +68,7 @@ func TestWhatStartsOver(t *testing.T) {
 		{"topic without ids", Undecided, []string{leads(1, 1, ""), leads(1, 0, "")}},
 		{"cluster", OneOrder, slices.Concat(old, []string{elected(2, 1), leads(1, 1, "")})},
 		{"conflict in the old cluster", Divergent, slices.Concat(old, []string{leads(2, 5, ""), elected(2, 1)})},
+		{"cluster that never failed over", OneOrder, []string{elected(1, 1), leads(2, 1, ""), leads(2, 2, ""), elected(2, 1), leads(1, 1, "")}},
 		{"same cluster", Divergent, slices.Concat(old, []string{elected(2, 3), leads(1, 1, "")})},
 		{"damaged line", Undecided, slices.Concat(old, []string{leads(2, 5, "")[5:]})},
 	} {

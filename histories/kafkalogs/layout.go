@@ -35,7 +35,7 @@ func plain(s string) string {
 	if strings.Contains(s, "\x1b") || strings.Contains(s, "#033") {
 		s = colours().ReplaceAllString(s, "")
 	}
-	return strings.TrimSpace(strings.TrimPrefix(s, "\ufeff"))
+	return strings.TrimSpace(strings.TrimPrefix(strings.ReplaceAll(s, "\u00a0", " "), "\ufeff"))
 }
 
 // anyLayout parses a plain line of a log. layout describes it, unless it is Kafka's default.
@@ -80,7 +80,7 @@ func patternLine(s string) (l line, ok bool) {
 	}
 	l.time, l.message = lastTime(s[:min(at, longestPrefix)]), strings.TrimSpace(s[at:])
 	if i := strings.LastIndex(l.message, " ("); i >= 0 {
-		if logger, _, closed := strings.Cut(l.message[i+2:], ")"); closed && strings.Contains(logger, ".") && !strings.Contains(logger, " ") {
+		if logger, rest, closed := strings.Cut(l.message[i+2:], ")"); closed && telling(rest) == 0 && strings.Contains(logger, ".") && !strings.Contains(logger, " ") {
 			l.logger, l.message = logger, l.message[:i]
 		}
 	}
@@ -140,11 +140,14 @@ func unixTime(fields map[string]json.RawMessage) string {
 	return ""
 }
 
-// telling reports whether a line has the words of a message that could show a divergence.
-func telling(s string) bool {
-	return slices.ContainsFunc([]string{
+// telling counts the messages in a line that could show a divergence, by their words alone.
+func telling(s string) (n int) {
+	for _, words := range []string{
 		"starts at leader epoch", "starts at Leader Epoch", "ached leader info", "as the controller. Epoch", "the active controller at epoch",
-	}, func(words string) bool { return strings.Contains(s, words) })
+	} {
+		n += strings.Count(s, words)
+	}
+	return n
 }
 
 // topicID returns the topic id in a message, if there is one.

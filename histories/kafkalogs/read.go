@@ -130,6 +130,9 @@ func (r *reader) line(text string) {
 		f.Time = l.time
 		if said(l.message, &f) {
 			r.layout = cmp.Or(r.layout, layout)
+			if r.unread == 0 && layout != "" && telling(l.message) > 1 {
+				r.unread = r.lines
+			}
 			r.tell(f, text)
 			return
 		}
@@ -156,7 +159,7 @@ func (r *reader) line(text string) {
 			kind = general(trimmed)
 		}
 	}
-	if r.unread == 0 && telling(text) {
+	if r.unread == 0 && telling(text) > 0 {
 		r.unread = r.lines
 	}
 	r.other(kind)

@@ -53,6 +53,7 @@ func (r *reading) event(it *item, l *layout, rec record) (err error) {
 	if it.at, err = parseStamp(rec.get(l.of["time"]), l.units["time"]); err != nil {
 		return err
 	}
+	r.changed = r.changed || it.at.date || it.at.part != 0
 	it.at.known = it.at.known && it.at.whole != histories.UnknownTime
 	fields, returns := make([]histories.Field, 0, len(rec.fields)), false
 	for _, f := range rec.fields {

@@ -249,6 +249,7 @@ func TestWhatIsAmbiguousNamesItsFlag(t *testing.T) {
 		write + strings.Repeat(then(30, 30, ":value 1"), 1000) + then(30, 40, ":result 2"): "--field output=result",
 		"op,value,call,return\n1,5,0,1\n":                                                  "f0:2: expected the name of a function",
 		"op,value,call,return\nput,5,1.7E+12,1.7E+12\n":                                    "all its digits",
+		"op,value,call,return\nput,5,45659.41,45659.42\n":                                  "--time-unit",
 		"op,value,call,return\nput,5,3\n":                                                  "f0:2: expected 4 columns",
 		"op,value,got,call,return\nget,,5,0,1\n":                                           "--field output=NAME",
 		`{"op":"get","output":{"x":1},"call":0,"return":1}`:                                "--field output=NAME",

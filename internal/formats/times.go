@@ -141,6 +141,9 @@ func (r *reading) setTimes(items []item) error {
 			return items[from].fail("expected times of the same kind as in %s; set --time-unit", items[0].file)
 		}
 		r.unitKnown = found
+		if a, b := items[from].at, items[to-1].at; r.Unit == 0 && a.unit == 0 && unit == time.Second && a.whole > 40_000 && a.whole < 55_000 && b.whole-a.whole <= 1 {
+			return items[from].fail("the times may be a spreadsheet's days since 1900; save them as ISO 8601, or set --time-unit s if they are seconds")
+		}
 		for i := from; i < to; i++ {
 			it, fits := &items[i], true
 			switch {
