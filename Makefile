@@ -200,7 +200,7 @@ bench: build
 	$(GO) run ./internal/bench
 
 lint:
-	@unformatted=$$(gofmt -l cmd checker experiment histories internal nemesis places policy reports runs systems toys workloads); \
+	@unformatted=$$(gofmt -l cmd checker experiment fromporcupine histories internal nemesis places policy reports runs systems toys workloads); \
 	if [ -n "$$unformatted" ]; then echo "gofmt would change:"; echo "$$unformatted"; exit 1; fi
 	$(GO) vet ./...
 	$(GO) run $(STATICCHECK) ./...

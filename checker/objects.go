@@ -97,7 +97,10 @@ func (j *judgement) showNoOrder(calls []call, search func([]call) *orderSearch) 
 			steps -= most - s.steps + len(rest)
 		}
 	}
-	if len(reads) == 0 || len(reads) > mostShown {
+	shown := slices.ContainsFunc(j.linear.Failures, func(f linearFailure) bool {
+		return !slices.ContainsFunc(reads, func(i int32) bool { return !slices.Contains(f.Witness, i) })
+	})
+	if shown || len(reads) == 0 || len(reads) > mostShown {
 		return
 	}
 	var changes []int32

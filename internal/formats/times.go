@@ -186,7 +186,7 @@ func (r *reading) checkUnit(h *histories.History) error {
 	case len(took) == 0 || took[len(took)/2] >= quick:
 	case r.Timed:
 		return fmt.Errorf("the unit of the times is not known, and a bound on staleness needs it: in nanoseconds, a typical operation took %d; set --time-unit to ns, us, ms or s", took[len(took)/2])
-	default:
+	case !r.indexed:
 		r.note("times are read as nanoseconds, though a typical operation then took only %d; if not, set --time-unit", took[len(took)/2])
 	}
 	return nil

@@ -55,7 +55,7 @@ func TestMistakesInAFileAreNamedWithTheirLine(t *testing.T) {
 		{"no nodes", aClient + aRead, "redis.yaml: expected processes"},
 		{"no client", aNode + aRead, "redis.yaml: expected client"},
 		{"no reads", aNode + aClient, "redis.yaml: expected reads"},
-		{"a promise that is none", aNode + aClient + "reads: {get: eventual}\n", `redis.yaml:4: no promise "eventual": expected linearizable, ordered-lag, `},
+		{"a promise that is none", aNode + aClient + "reads: {get: someday}\n", `redis.yaml:4: no promise "someday": expected linearizable, ordered-lag, `},
 		{"a key that is there twice", aNode + aRead + aRead, "redis.yaml:4: reads is there twice"},
 		{"a node that is called like something else", "processes: {port: x}\n", "redis.yaml:1: port cannot be the name of a node"},
 		{"a node whose name is no folder's", "processes: {a/b: x}\n", `redis.yaml:1: expected the name of a node of letters, digits, - and _, found "a/b"`},
