@@ -21,7 +21,7 @@ func TestEveryReportTellsTheEpisodeBeforeItsProof(t *testing.T) {
 	for _, args := range commands {
 		out, _ := stalemate(t, "", args...)
 		out = strings.Join(strings.Fields(out), " ")
-		if at := strings.Index(out, episode); at < 0 || at > strings.Index(out, "though 2 had been acknowledged") {
+		if at := strings.Index(out, episode); at < 0 || at > strings.Index(out, "returned 1 by client 1") {
 			t.Errorf("%v does not begin with the episode: %.2000s", args, out)
 		}
 		if !strings.Contains(out, "violations on path leader confirmed by porcupine") {

@@ -84,7 +84,9 @@ func runForReal(t *testing.T, system, on string) {
 	}
 	var faults []string
 	for _, f := range h.Faults {
-		faults = append(faults, f.F)
+		if f.Process == histories.Nemesis {
+			faults = append(faults, f.F)
+		}
 	}
 	if got := strings.Join(faults, " "); !strings.HasPrefix(got, "start-kill-leader ") || !strings.HasSuffix(got, " final-reads") {
 		t.Errorf("faults: %s", got)
