@@ -242,11 +242,8 @@ func (r *recording) load(ctx context.Context, w work) (missed []string, err erro
 			broken = nil
 			cancel(nil)
 		} else if r.untilPlayed {
-			select {
-			case <-time.After(2 * r.Healthy):
-				cancel(nil)
-			case <-done:
-			}
+			awaitService(breaking, w.Counts, r.Healthy)
+			cancel(nil)
 		}
 	})
 	wait.Go(func() { r.follow(done, w, cancel) })

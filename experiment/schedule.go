@@ -1,6 +1,7 @@
 package experiment
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -52,6 +53,22 @@ func (x *Experiment) fitSchedule() {
 	endless.Load = 1 << 62
 	if p, err := endless.plan(); err == nil && p.script != nil && x.Load == x.System.Describe().Usual.Load {
 		x.Load, x.untilPlayed = (p.script.Length() + 2*p.Healthy + scheduleSlack).Round(time.Second), true
+	}
+}
+
+// awaitService returns once operations have succeeded in two periods, or ctx is over. Nodes may
+// answer long before they are of use to clients.
+func awaitService(ctx context.Context, counts func() workloads.Counts, period time.Duration) {
+	for served := 0; served < 2; {
+		before := counts().OK
+		select {
+		case <-time.After(period):
+		case <-ctx.Done():
+			return
+		}
+		if counts().OK > before {
+			served++
+		}
 	}
 }
 
