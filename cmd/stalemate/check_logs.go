@@ -124,8 +124,10 @@ func readLog(in *inputs, name string, keep func(*kafkalogs.Fact)) (*kafkalogs.Re
 		return nil, err
 	}
 	defer text.Close()
-	if head := text.Head(); bytes.IndexByte(head, 0) >= 0 && !utf8.Valid(head) && !kafkalogs.Detect(head) {
-		return &kafkalogs.Reading{File: text.name, Skipped: "it is no text"}, nil
+	head := text.Head()
+	binary, endless := bytes.IndexByte(head, 0) >= 0 && !utf8.Valid(head), len(head) >= 1<<16 && bytes.IndexByte(head, '\n') < 0 && head[0] != 0
+	if (binary || endless) && !kafkalogs.Detect(head) {
+		return &kafkalogs.Reading{File: text.name, Skipped: "it is no text of lines"}, nil
 	}
 	return kafkalogs.Read(text.Plaintext, text.name, keep)
 }

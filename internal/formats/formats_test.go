@@ -236,16 +236,29 @@ func TestOutcomesOfOperations(t *testing.T) {
 	}
 }
 
+func TestResultsOfDifferentShapes(t *testing.T) {
+	got, err := read(Options{}, `{"op":"get","call":1,"return":2,"output":{"result":{"a":1}}}{"op":"get","call":3,"return":4,"output":7}`)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i, want := range []string{`{"a" 1}`, "7"} {
+		if v := got.History.Data.Unpack(got.History.Operations[i].Result); v.EDN() != want {
+			t.Errorf("got %v, want %s", v, want)
+		}
+	}
+}
+
 func TestWhatIsAmbiguousNamesItsFlag(t *testing.T) {
 	const write = "{:process 0 :type :invoke :f :write :value 1 :time 10}\n{:process 0 :type :ok :f :write :value 1 :time 20}\n"
 	then := func(call, done int, result string) string {
 		return fmt.Sprintf("{:process 1 :type :invoke :f :read :time %d}\n{:process 1 :type :ok :f :read :time %d %s}\n", call, done, result)
 	}
 	for text, want := range map[string]string{
-		write + then(1, 5, ":value 1"):   "--order time",
-		write + then(15, 25, ":value 1"): "--order time",
-		write + then(30, 40, ":value 1"): "--time-unit",
-		write + then(30, 40, ":got 1"):   "--field output=got",
+		write + then(1, 5, ":value 1"):                                                     "--order time",
+		strings.ReplaceAll(write+then(1, 5, ":value 1"), "process 1", "process 0"):         "--order time",
+		write + then(15, 25, ":value 1"):                                                   "--order time",
+		write + then(30, 40, ":value 1"):                                                   "--time-unit",
+		write + then(30, 40, ":got 1"):                                                     "--field output=got",
 		write + strings.Repeat(then(30, 30, ":value 1"), 1000) + then(30, 40, ":result 2"): "--field output=result",
 		"op,value,call,return\n1,5,0,1\n":                                                  "f0:2: expected the name of a function",
 		"op,value,call,return\nput,5,1.7E+12,1.7E+12\n":                                    "all its digits",

@@ -192,6 +192,8 @@ func (r *reading) eventLayout(l *layout, names []string, records []record) {
 	}
 	if renamed := l.renamed(); renamed != "" {
 		r.change("fields: %s", renamed)
+		used := append(slices.Collect(maps.Values(l.of)), r.find("output", names))
+		r.ignore(slices.DeleteFunc(slices.Clone(names), func(name string) bool { return slices.Contains(used, name) }))
 	}
 }
 
@@ -240,10 +242,14 @@ func (r *reading) operationLayout(l *layout, names []string, records []record) e
 		return fmt.Errorf("expected a field with the result, found %s; name it with --field output=NAME", some(ignored))
 	}
 	r.note("%s", strings.TrimSuffix("one record per operation, with "+l.renamed(), ", with "))
-	if len(ignored) > 0 {
-		r.note("ignored fields: %s; --field gives one a role", some(ignored))
-	}
+	r.ignore(ignored)
 	return nil
+}
+
+func (r *reading) ignore(names []string) {
+	if len(names) > 0 {
+		r.note("ignored fields: %s; --field gives one a role", some(names))
+	}
 }
 
 // renamed describes the fields that are not called after their role.

@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/stalemate-io/stalemate/histories"
 )
@@ -29,8 +30,12 @@ func (r *reading) operation(items []item, call item, l *layout, rec record) (_ [
 		return nil, fmt.Errorf("expected the name of a function in %s, found %q; name the codes with --function, such as --function 0=get,1=put", l.of["f"], call.F)
 	}
 	done, output := call, get("output")
-	if output.Kind() == histories.MapKind && r.Fields["output"] == "" && l.of["output"] == r.find("output", []string{l.of["output"]}) {
-		output = histories.Nil // it has only the outcome
+	if outer, _, inner := strings.Cut(l.of["output"], "."); r.Fields["output"] == "" {
+		if whole := rec.get(outer); whole.Kind() != histories.MapKind {
+			output = cmp.Or(output, whole)
+		} else if !inner {
+			output = histories.Nil // it has only the outcome
+		}
 	}
 	switch {
 	case call.F == "cas":

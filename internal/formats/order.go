@@ -46,7 +46,7 @@ func (r *reading) checkOrder(h *histories.History) error {
 			ended[op.Completed] = op
 			sequential = sequential && (i+1 == len(h.Operations) || op.Precedes(&h.Operations[i+1]))
 		}
-		if reversed == "" && latest != nil && op.Return < latest.Call && op.Process != latest.Process {
+		if reversed == "" && latest != nil && op.Return < latest.Call {
 			reversed = fmt.Sprintf("the operation at event %d ended %v before the one at event %d began", op.Invoked, time.Duration(latest.Call-op.Return), latest.Invoked)
 		}
 		if overlap == "" && before != nil && op.Call < before.Return && op.Process != before.Process {
