@@ -143,12 +143,10 @@ func (c *check) unearned() error {
 // adds a warning to the verdict instead.
 func (c *check) unused(v *Verdict) error {
 	s := &c.spec
-	switch {
-	case !c.versions || s.model.isRegister():
-	case slices.ContainsFunc(Models(), s.is):
-		i := slices.IndexFunc(c.h.Operations, func(op histories.Operation) bool { return op.Version != histories.UnknownVersion })
-		return malformed(c.h, int32(i), "expected no field version, which the model %s cannot check, found %d; remove it", s.model, c.h.Operations[i].Version)
-	default:
+	if c.versions && !s.model.isRegister() {
+		if i := c.oddVersion(); i != noOp && v.Levels[Linearizable] != Violated && slices.ContainsFunc(Models(), s.is) {
+			return malformed(c.h, i, "expected no field version, which the model %s cannot check, found %d, which is not newer than an earlier one; remove it", s.model, c.h.Operations[i].Version)
+		}
 		v.Warnings = append(v.Warnings, fmt.Sprintf("the model %s does not check versions", s.model))
 	}
 	if s.own != nil && !s.own.starts() && (s.fallback != nilDatum || len(s.initial) > 0) {
@@ -161,6 +159,26 @@ func (c *check) unused(v *Verdict) error {
 		return fallingTokens(c.h)
 	}
 	return nil
+}
+
+// oddVersion returns an operation whose version may show a violation, or noOp: one that is lower
+// than that of an earlier change of its key, or the same for another change.
+func (c *check) oddVersion() int32 {
+	newest := make([]*histories.Operation, len(c.h.Keys))
+	for i := range c.h.Operations {
+		op := &c.h.Operations[i]
+		if op.Version == histories.UnknownVersion {
+			continue
+		}
+		last, changes := newest[op.Key], changesState(c.h, op)
+		if last != nil && (last.Precedes(op) && op.Version < last.Version || changes && op.Version == last.Version) {
+			return int32(i)
+		}
+		if op.F != histories.Read && (last == nil || op.Version > last.Version) {
+			newest[op.Key] = op
+		}
+	}
+	return noOp
 }
 
 // fallingTokens returns an error if it matters whether a lock is a mutex or a fenced lock:

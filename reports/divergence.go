@@ -36,6 +36,9 @@ func Confirmed(v *checker.Verdict) string {
 	if len(names) == 0 {
 		return ""
 	}
+	if len(Paths(v)) == 1 && names[0] == "all" { // the reads have no path
+		names = nil
+	}
 	where := " on path "
 	if len(names) > 1 {
 		where = " on paths "

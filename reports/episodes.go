@@ -38,10 +38,13 @@ func worstEpisode(v *checker.Verdict, path string) string {
 	return ""
 }
 
-// Seconds formats a time of a verdict to a tenth of a second.
+// Seconds formats a time of a verdict to a tenth of a second, or a shorter one to the millisecond.
 func Seconds(ms *float64) string {
 	if ms == nil {
 		return "-"
+	}
+	if *ms < 100 {
+		return strconv.FormatFloat(*ms/1000, 'f', 3, 64)
 	}
 	return strconv.FormatFloat(*ms/1000, 'f', 1, 64)
 }

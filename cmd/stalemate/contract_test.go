@@ -158,6 +158,7 @@ func TestEveryModelKeepsTheContract(t *testing.T) {
 			expect("a key is its own object", deeds("0", "ok", ":key :a", x.write)+deeds("1", "ok", ":key :b", x.fresh), "", "", exitViolated, exitUsage, exitFailed)
 			expect("one key changes nothing", deeds("0", "ok", ":key :a", x.write)+deeds("1", "ok", ":key :a", x.fresh), "", "", exitHolds)
 			expect("versions count", deeds("0", "ok", ":version 5", x.write)+deeds("1", "ok", ":version 3", x.fresh), "", "", exitViolated, exitUsage)
+			expect("a version that contradicts nothing is no obstacle", strings.Replace(write, ":type :ok", ":type :ok :version 1", 1)+fresh, "", "", exitHolds)
 			expect("the initial value is there", fresh, "", "--initial="+x.initial, exitHolds, exitUsage)
 			expect("and cannot be missed", old, "", "--initial="+x.initial, exitViolated, exitUsage)
 			for _, name := range []string{":final", ":nemesis"} {

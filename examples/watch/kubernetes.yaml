@@ -46,7 +46,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: watch
-          image: ghcr.io/stalemate-io/stalemate:latest # better: the version that you tested
+          image: registry.example.com/stalemate:latest # build it with the Dockerfile, and push it to your registry
           args:
             - watch
             - kafka

@@ -14,7 +14,7 @@ type objects struct {
 	mu       sync.Mutex
 	elements map[string][]int64 // a register and a counter have one
 	late     map[string][]int64 // messages that come after the next one
-	ops      int
+	ops      map[string]int     // by function, so that the bug shows in any mix of them
 }
 
 // operation is one as clients are told it, and answer it.
@@ -34,7 +34,7 @@ func serveObjects(port string) error {
 	if err != nil {
 		return err
 	}
-	o := &objects{elements: map[string][]int64{}, late: map[string][]int64{}}
+	o := &objects{ops: map[string]int{}, elements: map[string][]int64{}, late: map[string][]int64{}}
 	for {
 		conn, err := l.Accept()
 		if err != nil {
@@ -70,9 +70,9 @@ func carry(address string) error {
 func (o *objects) do(op operation) operation {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.ops++
+	o.ops[op.F]++
 	has, bug := o.elements[op.Key], ""
-	if o.ops%20 == 0 {
+	if o.ops[op.F]%10 == 0 {
 		bug = os.Getenv("BUG")
 	}
 	number, _ := op.Value.(float64)
