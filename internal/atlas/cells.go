@@ -58,10 +58,10 @@ func sections(done tallies) (all []section) {
 	return all
 }
 
-// all sums up every run of a system with some settings.
-func (s system) all(done tallies, settings ...string) (sum tally) {
+// all sums up every run of a system with some faults and settings.
+func (s system) all(done tallies, faults []string, settings ...string) (sum tally) {
 	for _, one := range settings {
-		for _, fault := range s.columns() {
+		for _, fault := range faults {
 			sum = sum.plus(done.of(s.trial(one, fault)))
 		}
 	}
@@ -70,7 +70,7 @@ func (s system) all(done tallies, settings ...string) (sum tally) {
 
 // heading names a system and the versions that ran.
 func (s system) heading(done tallies) string {
-	return strings.TrimSpace(s.title + " " + strings.Join(s.all(done, s.settings...).Versions, ", "))
+	return strings.TrimSpace(s.title + " " + strings.Join(s.all(done, s.columns(), s.settings...).Versions, ", "))
 }
 
 // seen tells what runs showed of a claim, and how bad that is.

@@ -40,12 +40,12 @@ func readTables(done tallies) string {
 }
 
 // summary has a line for each system with its usual settings: which ways to read were never
-// stale, which were only behind, and which contradicted each other, under any fault or none.
+// stale, which were only behind, and which contradicted each other, without power loss.
 func summary(done tallies) string {
 	var b strings.Builder
 	b.WriteString("\n| system | always the newest value | sometimes behind | contradictory | acknowledged writes lost |\n|---|---|---|---|---|\n")
 	for _, s := range systems {
-		runs := s.all(done, s.settings[0])
+		runs := s.all(done, s.summarized(), s.settings[0])
 		paths, writesLost := map[checker.Class][]string{}, ""
 		for _, c := range s.claims {
 			class, text := c.seen(runs)

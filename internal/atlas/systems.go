@@ -112,7 +112,10 @@ var systems = []system{
 // struck are the faults that every system has to bear.
 var struck = []string{"none", "isolate-leader", "pause-leader", "kill-leader"}
 
-func (s system) columns() []string { return slices.Concat(struck, s.faults) }
+// summarized leaves out power loss, which several systems do not claim to survive.
+func (s system) summarized() []string { return slices.Concat(struck, s.faults) }
+
+func (s system) columns() []string { return append(s.summarized(), "power-loss-all") }
 
 func (s system) trial(settings, fault string) trial {
 	return trial{strings.TrimSpace(s.name + " " + settings), fault, s.length, s.software}
