@@ -101,6 +101,8 @@ func understood(words []string, whole bool) error {
 		switch c.Name() {
 		case "run":
 			c, rest = ofAFile(), rest[1:]
+		case "hunt":
+			c, rest = judging(newHuntOf(experiment.New(new(own.System)), rest[0])), rest[1:]
 		case "watch":
 			c, rest = newWatchOfFile(experiment.New(new(own.System))), rest[1:]
 		}

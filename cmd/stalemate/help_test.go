@@ -70,7 +70,7 @@ func TestFilled(t *testing.T) {
 }
 
 // newRoot returns the whole command tree.
-func newRoot() *cobra.Command { return newRootFor([]string{"run", "watch"}) }
+func newRoot() *cobra.Command { return newRootFor([]string{"run", "hunt", "watch"}) }
 
 func TestHelpAndCompletionKnowTheSystems(t *testing.T) {
 	for _, line := range []string{"help run", "run --help", "help watch", "__complete run et", "__complete watch et"} {

@@ -50,6 +50,7 @@ failed, 254 bad usage or bad input.`,
 	root.AddCommand(
 		newInit(),
 		runs,
+		newHunt(systemsOf("hunt")),
 		judging(newCheck()),
 		newReport(),
 		newDiff(),

@@ -158,6 +158,9 @@ func newRunOf(x *experiment.Experiment) *cobra.Command {
 		Use: d.Name, Short: d.About, Long: cmp.Or(d.Long, d.About+".") + readPaths(d.Workloads[0].Paths, x.Keys), Example: d.Example,
 		Args: arguments(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error {
+			if err := useVersion(c, x); err != nil {
+				return err
+			}
 			if !c.Flags().Changed("time") {
 				x.FitLoad()
 			}
@@ -167,6 +170,7 @@ func newRunOf(x *experiment.Experiment) *cobra.Command {
 	}
 	f := c.Flags()
 	bindSettings(f, d.Places, x.Settings())
+	offerVersions(c, d.Name)
 	if f.Lookup("schedule") != nil {
 		for _, random := range []string{"faults", "fault-every", "fault-for", "fault-rest", "faults-at-once", "depose-within"} {
 			c.MarkFlagsMutuallyExclusive("schedule", random)

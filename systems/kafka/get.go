@@ -32,30 +32,41 @@ func Get(ctx context.Context, mode Mode, say func(string)) error {
 	if !releaseVersion.MatchString(version) || !has(version, mode) {
 		return fmt.Errorf("%s=%s: expected a version for %s, such as %s", release.variable, version, mode, release.version)
 	}
+	if _, err := GetVersion(ctx, mode, version, say); err != nil {
+		return fmt.Errorf("%w\n%s chooses another version, and KAFKA_HOME an unpacked release", err, release.variable)
+	}
+	return nil
+}
+
+// GetVersion is like Get for a given version, and returns its folder.
+func GetVersion(ctx context.Context, mode Mode, version string, say func(string)) (string, error) {
+	if !releaseVersion.MatchString(version) || !has(version, mode) {
+		return "", fmt.Errorf("expected a version for %s, such as %s", mode, releases[mode].version)
+	}
 	cache, err := os.UserCacheDir()
 	if err != nil {
-		return err
+		return "", err
 	}
 	folder := filepath.Join(cache, "stalemate", "kafka-"+version)
 	libs, complete := filepath.Join(folder, "libs"), filepath.Join(folder, "complete")
 	if _, err := os.Stat(complete); err == nil && versionIn(libs) == version {
-		return nil
+		return folder, nil
 	}
 	java, err := zookeeper.FindJava(ctx, "")
 	if err != nil {
-		return err
+		return "", err
 	}
 	if err := os.RemoveAll(folder); err != nil { // an interrupted download may have left half a jar
-		return err
+		return "", err
 	}
 	say(fmt.Sprintf("downloading Kafka %s into %s", version, folder))
 	err = packages.GetJars(ctx, java.Java, libs, []packages.Artifact{
 		{Group: "org.apache.kafka", Name: "kafka_2.13", Version: version},
 		{Group: "org.apache.kafka", Name: "kafka-tools", Version: version},
-		release.logging,
+		releases[mode].logging,
 	}, say)
 	if err != nil {
-		return fmt.Errorf("getting Kafka %s: %w\n%s chooses another version, and KAFKA_HOME an unpacked release", version, err, release.variable)
+		return "", fmt.Errorf("getting Kafka %s: %w", version, err)
 	}
-	return os.WriteFile(complete, nil, 0o644)
+	return folder, os.WriteFile(complete, nil, 0o644)
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/ddmin"
 	"github.com/stalemate-io/stalemate/toys/node"
 	"github.com/stalemate-io/stalemate/toys/sim"
 	"github.com/stalemate-io/stalemate/workloads/leadership"
@@ -171,14 +172,14 @@ func anomalies(v *checker.Verdict) []checker.Anomaly {
 }
 
 func (s *shrinker) faults() {
-	ddmin(s.best.Faults, func(some []sim.Fault) bool {
+	ddmin.Reduce(s.best.Faults, func(some []sim.Fault) bool {
 		return s.change(func(p *Plan) { p.Faults = some })
 	})
 	s.simpler()
 }
 
 func (s *shrinker) operations() {
-	ddmin(s.best.Ops, func(some []leadership.Op) bool {
+	ddmin.Reduce(s.best.Ops, func(some []leadership.Op) bool {
 		return s.change(func(p *Plan) { p.Ops = some })
 	})
 }
@@ -193,12 +194,12 @@ func (s *shrinker) simpler() {
 			fault(func(f *sim.Fault) { f.Effect, f.On = 0, nil })
 		}
 		if f := s.best.Faults[i]; len(f.Nodes) > 1 {
-			ddmin(f.Nodes, func(some []node.ID) bool {
+			ddmin.Reduce(f.Nodes, func(some []node.ID) bool {
 				return len(some) > 0 && fault(func(f *sim.Fault) { f.Nodes = some })
 			})
 		}
 		if f := s.best.Faults[i]; len(f.Peers) > 1 {
-			ddmin(f.Peers, func(some []node.ID) bool {
+			ddmin.Reduce(f.Peers, func(some []node.ID) bool {
 				return len(some) > 0 && fault(func(f *sim.Fault) { f.Peers = some })
 			})
 		}

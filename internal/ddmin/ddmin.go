@@ -1,11 +1,12 @@
-package explore
+// Package ddmin shrinks the lists that make a test fail.
+package ddmin
 
-// ddmin returns a part of items that still passes the test, and of which no single item can
+// Reduce returns a part of items that still passes the test, and of which no single item can
 // be removed. It uses delta debugging (Zeller & Hildebrandt, Simplifying and Isolating
 // Failure-Inducing Input, 2002), which first tries to remove many items at once, and then
 // fewer. After a successful removal, it continues from there instead of starting again,
 // which takes far fewer tests of long lists. The items must pass the test as they are.
-func ddmin[T any](items []T, test func([]T) bool) []T {
+func Reduce[T any](items []T, test func([]T) bool) []T {
 	if len(items) == 0 || test(nil) {
 		return nil
 	}

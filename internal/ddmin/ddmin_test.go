@@ -1,4 +1,4 @@
-package explore
+package ddmin
 
 import (
 	"slices"
@@ -27,7 +27,7 @@ func TestDDMinIsMinimal(t *testing.T) {
 			}
 			return has(a) || has(b)
 		}
-		got := ddmin(items, test)
+		got := Reduce(items, test)
 		if !test(got) {
 			t.Fatalf("%v does not pass", got)
 		}

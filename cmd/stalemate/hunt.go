@@ -1,0 +1,218 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/hunt"
+	"github.com/stalemate-io/stalemate/reports"
+	"github.com/stalemate-io/stalemate/runs"
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+const huntAbout = `hunt runs short trials, each on a new cluster with random faults and settings. Then it
+shrinks each finding to the faults that it needs, repeats it, and writes a bug report.
+A setting that you give is not varied.
+
+A hunt is saved after each trial, and the same command resumes it.`
+
+func newHunt(all []systems.System) *cobra.Command {
+	c := &cobra.Command{
+		Use:                "hunt SYSTEM | hunt FILE.yaml",
+		Short:              "Search a system for bugs with random trials, and shrink them",
+		Long:               huntAbout,
+		Example:            "  stalemate hunt etcd --for 10m\n  stalemate hunt zookeeper --server-version 3.9.3 --shard 0/4",
+		DisableFlagParsing: true,
+		RunE: func(c *cobra.Command, args []string) error {
+			return withFile(func(x experiment.Experiment) *cobra.Command { return newHuntOf(x, args[0]) })(c, args)
+		},
+	}
+	for _, s := range all {
+		if d := s.Describe(); slices.ContainsFunc(d.Places, huntable) {
+			c.AddCommand(newHuntOf(experiment.New(s), d.Name))
+		}
+	}
+	c.AddCommand(newHuntMerge())
+	return judging(c)
+}
+
+func huntable(p systems.Place) bool { return p == systems.Processes || p == systems.Containers }
+
+// newHuntOf returns the command that hunts a target: the name or the file of x.
+func newHuntOf(x experiment.Experiment, target string) *cobra.Command {
+	d := x.System.Describe()
+	h := hunt.Hunt{Subject: hunt.Subject{Target: target}}
+	c := &cobra.Command{Use: d.Name, Short: d.About, Long: huntAbout, Args: arguments(0, 0)}
+	if isExperiment(target) {
+		c.Use = "FILE.yaml"
+	}
+	if x.Place == systems.Simulator {
+		x.Place = systems.Processes
+	}
+	settings := slices.DeleteFunc(x.Settings(), func(s systems.Setting) bool {
+		return s.Beside == "faults" || s.Places != nil && !slices.ContainsFunc(s.Places, huntable) ||
+			slices.Contains([]string{"faults", "schedule", "time", "seed", "stop-on-violation"}, s.Name)
+	})
+	f := c.Flags()
+	bindSettings(f, d.Places, settings)
+	offerVersions(c, target)
+	f.Lookup("on").Usage = "where to run: local (processes on this machine) or docker (containers)"
+	f.DurationVar(&h.For, "for", 10*time.Minute, "how long to search; shrinking and repeating come after it")
+	f.DurationVar(&h.ShrinkFor, "shrink-for", 5*time.Minute, "how long to shrink each finding")
+	f.IntVar(&h.Repeat, "repeat", 10, "how often to play each shrunk finding")
+	f.StringVar(&h.Faults, "faults", "", "faults to draw from, as for run (default: all that servers should survive)")
+	f.Int64Var(&h.Seed, "seed", 0, "seed for the trials (default: any)")
+	f.StringVar(&h.Dir, "out", "", "`folder` of the hunt (default: in hunts, named after the system, version and shard)")
+	shard := f.String("shard", "0/1", "part of the trials to run, as i/n with i from 0 to n-1")
+	asJSON := f.Bool("json", false, "print the result as JSON")
+	h.New = func() (experiment.Experiment, error) {
+		if isExperiment(target) {
+			return experiment.ReadFile(target)
+		}
+		fresh := experiment.New(experiment.Named(target))
+		fresh.Place = x.Place
+		err := useVersion(c, &fresh)
+		return fresh, err
+	}
+	c.RunE = func(c *cobra.Command, _ []string) (err error) {
+		switch {
+		case !huntable(x.Place):
+			return fmt.Errorf("hunt starts a cluster for each trial: expected --on local or docker, found %s; run tests an existing cluster, and lab explore searches the simulator", x.Place)
+		case h.For <= 0:
+			return fmt.Errorf("--for %v: expected a positive duration", h.For)
+		case h.ShrinkFor < 0 || h.Repeat < 0:
+			return errors.New("--shrink-for and --repeat: expected 0 or more")
+		}
+		if h.Shard, h.Shards, err = parseShard(*shard); err != nil {
+			return err
+		}
+		if h.Policy, err = policyOf(c); err != nil {
+			return err
+		}
+		if err := useVersion(c, &x); err != nil {
+			return err
+		}
+		for _, s := range settings {
+			if f.Changed(s.Name) || s.Name == "on" && x.Place != d.Places[0] {
+				for value := range strings.SplitSeq(s.String(), "\n") { // --set has a line for each
+					h.Flags = append(h.Flags, hunt.Flag{Name: s.Name, Value: value})
+				}
+			}
+		}
+		name := d.Name
+		if version, _ := f.GetString(serverVersion); version != "" {
+			h.Flags = append(h.Flags, hunt.Flag{Name: serverVersion, Value: version})
+			name += "-" + version
+		}
+		if h.Shards > 1 {
+			name += fmt.Sprintf("-%d-of-%d", h.Shard, h.Shards)
+		}
+		h.Dir = cmp.Or(h.Dir, filepath.Join("hunts", name))
+		report := newProgress(c.ErrOrStderr())
+		guard := newGuard(report)
+		defer guard.release()
+		h.Say, h.Started = report.say, guard.holdsOnly
+		s, err := h.Run(c.Context())
+		return announceHunt(c, s, err, s != nil && s.Finished, *asJSON)
+	}
+	return c
+}
+
+// holdsOnly is like holds, and forgets what was held before.
+func (g *guard) holdsOnly(c io.Closer) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.held = []io.Closer{c}
+}
+
+func newHuntMerge() *cobra.Command {
+	c := &cobra.Command{Use: "merge FOLDER...", Short: "Join the shards of a hunt", Args: arguments(1, -1)}
+	out := c.Flags().String("out", filepath.Join("hunts", "merged"), "new `folder` for the result")
+	asJSON := c.Flags().Bool("json", false, "print the result as JSON")
+	c.RunE = func(c *cobra.Command, dirs []string) error {
+		if _, err := policyOf(c); err != nil {
+			return err
+		}
+		s, err := hunt.Merge(*out, dirs)
+		return announceHunt(c, s, err, s != nil && s.Finished && len(s.Shards) == s.Of, *asJSON)
+	}
+	return c
+}
+
+// announceHunt prints the result of a hunt and writes the requested reports. The error has the
+// exit code. A hunt that is not whole does not pass.
+func announceHunt(c *cobra.Command, s *hunt.State, failed error, whole, asJSON bool) error {
+	if s == nil {
+		err := &exitError{failureCode(failed), failed}
+		return errors.Join(err, reportFailure(c, err))
+	}
+	c.SetContext(context.WithoutCancel(c.Context()))
+	code := exitHolds
+	var all []*reported // the worst first
+	for _, dir := range s.Decisive() {
+		told, err := judgeKept(c, dir)
+		if err != nil {
+			failed = errors.Join(failed, err)
+		} else if next := worse(code, answerCode(told.Ruling.Answer)); next != code {
+			code, all = next, slices.Insert(all, 0, told)
+		} else {
+			all = append(all, told)
+		}
+	}
+	if failed == nil && all == nil {
+		failed = errors.New("no trial has a result")
+	}
+	if failed != nil {
+		code = worse(code, exitFailed)
+	} else if !whole {
+		code = worse(code, exitUndecided)
+	}
+	if failed != nil || !whole {
+		all = append(all, &reported{Judged: reports.Judged{Name: c.CommandPath(), Err: cmp.Or(failed, errors.New("a part of the hunt is missing"))}})
+	}
+	var err error
+	if out := c.OutOrStdout(); asJSON {
+		err = printJSON(out, s)
+	} else {
+		result := map[int]checker.Answer{exitHolds: checker.Holds, exitViolated: checker.Violated}[code]
+		_, err = fmt.Fprintf(out, "%s: %s", reports.Result(cmp.Or(result, checker.Undecided)), s.Summary(textStyle(out)))
+	}
+	for _, t := range reportsOf(c) {
+		format, some := reportFormats[t.format], all
+		if !format.several {
+			some = all[:1]
+		}
+		err = errors.Join(err, t.save(format.of(some)))
+	}
+	if err != nil {
+		code = worse(code, exitFailed)
+	}
+	if code == exitHolds {
+		return nil
+	}
+	return &exitError{code, errors.Join(failed, err)}
+}
+
+// judgeKept checks a run that a hunt has kept, with today's policy.
+func judgeKept(c *cobra.Command, dir string) (*reported, error) {
+	run, err := runs.Open(dir)
+	if err != nil {
+		return nil, err
+	}
+	v, err := experiment.Judge(c.Context(), run, checker.Options{})
+	if err != nil {
+		return nil, err
+	}
+	return reportedRun(c, run, checked{name: dir, verdict: v})
+}

@@ -1,0 +1,198 @@
+package hunt
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/nemesis"
+	"github.com/stalemate-io/stalemate/places"
+	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/workloads"
+)
+
+// choices lists for each system a flag and the values that trials draw from; "-" leaves the flag
+// out. None of them may weaken what the system promises.
+var choices = map[string][]string{
+	"zookeeper":   {"servers 3 5", "tick-time 500ms", "sync-limit 2", "rate 100 200", "keys 3 20 100", "op-timeout 2s", "set - snapCount=100", "set - - commitLogCount=20"},
+	"etcd":        {"members 1 3 3 3 5", "election-timeout 300ms 500ms", "rate 400 2000", "clients 1 4", "keys 3 20 100", "op-timeout 2s", "set - snapshot-count=20 snapshot-count=200"},
+	"nats":        {"servers 3 5", "keys 3 20 100"},
+	"redis":       {"keys 3 20 100"},
+	"postgres":    {"keys 3 20"},
+	"kafka-kraft": {"set - metadata.log.max.record.bytes.between.snapshots=4096"},
+	"kraft":       {"controllers 3 5"},
+}
+
+// onRequest begins the names of faults that are drawn only if the user names them: they break what
+// servers may assume, or need further flags.
+var onRequest = []string{"wipe-disk", "clock-", "remove", "replace", "upgrade", "rolling-upgrade"}
+
+const (
+	faultsPerTrial = 12
+	mostWithin     = 4 // faults during another one
+)
+
+func pick[T any](rng *rand.Rand, from []T) T { return from[rng.IntN(len(from))] }
+
+// draw returns the nth trial of the seed.
+func (h *Hunt) draw(ctx context.Context, seed int64, n int) (t Trial, err error) {
+	rng := workloads.Rand(uint64(seed), fmt.Sprint("trial ", n))
+	for range 100 { // a cluster may be too small for the faults
+		t.Flags = []Flag{{"seed", fmt.Sprint(rng.Uint32())}}
+		for _, choice := range choices[h.Target] {
+			w := strings.Fields(choice)
+			if f := (Flag{w[0], pick(rng, w[1:])}); f.Value != "-" && !h.given(f) {
+				t.Flags = append(t.Flags, f)
+			}
+		}
+		x, err := h.experiment(t.Flags)
+		if err == nil {
+			err = x.Check()
+		}
+		if err != nil {
+			return t, err
+		}
+		h.findDisks.Do(func() { h.disks = places.FindDisks(ctx, x.Place) == nil })
+		d := drawer{disks: h.disks, rng: rng, unit: x.System.Describe().Usual.FaultFor / pick(rng, []time.Duration{1, 1, 2, 4})}
+		if err := d.findFaults(x, h.Faults); err != nil {
+			return t, err
+		}
+		if len(d.families) > 0 {
+			t.Faults = d.schedule()
+			return t, nil
+		}
+	}
+	return t, errors.New("none of the faults is possible in this cluster; the help of run lists those that are")
+}
+
+// given reports whether the user has decided what a flag would set.
+func (h *Hunt) given(f Flag) bool {
+	key, _, _ := strings.Cut(f.Value, "=")
+	return slices.ContainsFunc(h.Flags, func(g Flag) bool {
+		return g.Name == f.Name && (f.Name != "set" || strings.HasPrefix(g.Value, key+"="))
+	})
+}
+
+// drawer draws a schedule.
+type drawer struct {
+	rng      *rand.Rand
+	unit     time.Duration // enough for an election, or in hasty trials a part of that
+	settings nemesis.Settings
+	disks    bool
+	families [][]nemesis.Fault // each has one action, with its targets
+}
+
+// findFaults finds the faults that are possible, among those in the list if there is one.
+func (d *drawer) findFaults(x experiment.Experiment, list string) (err error) {
+	shape := systems.ShapeIn(x.System, x.Place)
+	d.settings = nemesis.Settings{Shape: &shape, LateLogs: x.Place != systems.Processes}
+	if s, ok := x.System.(interface{ OwnFaults() []nemesis.Fault }); ok {
+		d.settings.Own = s.OwnFaults()
+	}
+	if s, ok := x.System.(systems.Logging); ok {
+		d.settings.Signs = s.Signs()
+	}
+	faults := slices.DeleteFunc(nemesis.Catalog(d.settings), func(f nemesis.Fault) bool {
+		return !d.disks && nemesis.HardwareFor([]string{f.Action()}) != 0 ||
+			slices.ContainsFunc(onRequest, func(name string) bool { return strings.HasPrefix(f.Name(), name) })
+	})
+	if list != "" {
+		if faults, err = nemesis.Parse(list, d.settings); err != nil {
+			return fmt.Errorf("--faults: %w", err)
+		}
+	}
+	for _, f := range faults {
+		if f.Available(shape) != nil {
+			continue
+		}
+		i := slices.IndexFunc(d.families, func(family []nemesis.Fault) bool { return family[0].Action() == f.Action() })
+		if i < 0 {
+			i, d.families = len(d.families), append(d.families, nil)
+		}
+		d.families[i] = append(d.families[i], f)
+	}
+	return nil
+}
+
+// pool returns the families of one trial. There are only a few, so that their faults meet each
+// other often. Recovery has the most states, so the first usually restarts nodes.
+func (d *drawer) pool() (pool [][]nemesis.Fault) {
+	for range 1 + d.rng.IntN(3) {
+		pool = append(pool, pick(d.rng, d.families))
+	}
+	first := pick(d.rng, []string{"kill", "kill", "power-loss", "any"})
+	if i := slices.IndexFunc(d.families, func(f []nemesis.Fault) bool { return f[0].Action() == first }); i >= 0 {
+		pool[0] = d.families[i]
+	}
+	return pool
+}
+
+// time returns a time between two multiples of the unit.
+func (d *drawer) time(from, to float64) time.Duration {
+	const step = 10 * time.Millisecond
+	return max(step, time.Duration((from+d.rng.Float64()*(to-from))*float64(d.unit)).Round(step))
+}
+
+// alone reports whether a fault cannot overlap with others.
+func (d *drawer) alone(f nemesis.Fault) bool {
+	_, err := nemesis.Overlapping(nil, []nemesis.Fault{f}, 0, *d.settings.Shape, d.rng)
+	return err != nil
+}
+
+// wide reports whether a fault leaves too few nodes for another one to matter.
+func wide(f nemesis.Fault) bool {
+	return strings.HasSuffix(f.Name(), "-all") || strings.HasSuffix(f.Name(), "-majority")
+}
+
+// schedule draws bursts: a fault, and others in a row while it lasts.
+func (d *drawer) schedule() (faults []Fault) {
+	pool := d.pool()
+	mayWait := !slices.ContainsFunc(slices.Concat(pool...), d.alone)
+	for len(faults) < faultsPerTrial && end(faults) < time.Minute {
+		outer := pick(d.rng, pick(d.rng, pool))
+		burst := []Fault{{end(faults) + d.time(0.2, 0.6), d.time(0.05, 1.2), outer.Name()}}
+		at := burst[0].At
+		for range d.rng.IntN(mostWithin + 1) {
+			f := pick(d.rng, pick(d.rng, pool))
+			if d.alone(outer) || d.alone(f) || wide(outer) || wide(f) || d.settings.Shape.Nodes == 1 {
+				continue
+			}
+			inner := Fault{at + d.time(0.1, 0.6), d.time(0.05, 1), f.Name()}
+			at = inner.At + inner.For
+			burst[0].For = max(inner.At+d.time(0.05, 1.2)-burst[0].At, burst[0].For)
+			burst = append(burst, inner)
+		}
+		if len(faults) < faultsPerTrial/2 && mayWait && d.rng.IntN(3) == 0 {
+			burst = slices.Insert(burst, 1, d.triggered(burst[0], pick(d.rng, pick(d.rng, pool)))...)
+		}
+		faults = append(faults, burst...)
+	}
+	return faults
+}
+
+// triggered returns f at an event that is likely to follow the cause, or nothing. A trial waits
+// long for an event that does not occur.
+func (d *drawer) triggered(cause Fault, f nemesis.Fault) []Fault {
+	var events []string
+	if d.disks && nemesis.HardwareFor([]string{f.Action()})&systems.Disks != 0 {
+		events = append(events, fmt.Sprint("fsync * #", 1+d.rng.IntN(10)))
+	}
+	if strings.HasPrefix(cause.What, "kill-") || strings.HasPrefix(cause.What, "power-loss-") {
+		if events = append(events, systems.CatchUp); strings.HasSuffix(cause.What, "-leader") && d.settings.Shape.Nodes > 1 {
+			events = append(events, "election")
+		}
+	}
+	if events == nil {
+		return nil
+	}
+	t := Trial{Faults: []Fault{{cause.At, d.time(0.05, 0.6), f.Name() + " on * " + pick(d.rng, events)}}}
+	if _, err := nemesis.ParseScript([]byte(t.schedule()), "", d.settings); err != nil {
+		return nil // the system does not show the event
+	}
+	return t.Faults
+}

@@ -1,0 +1,234 @@
+package hunt
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/policy"
+	"github.com/stalemate-io/stalemate/reports"
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+func init() {
+	writeFile = func(dir, name string, text []byte) error { return os.WriteFile(filepath.Join(dir, name), text, 0o666) }
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func huntOf(system string) *Hunt {
+	return &Hunt{Subject: Subject{Target: system}, New: func() (experiment.Experiment, error) {
+		x := experiment.New(experiment.Named(system))
+		x.Place = systems.Processes
+		return x, nil
+	}}
+}
+
+// fake returns a hunt of five trials, each of which takes a minute and shows what bug returns.
+func fake(dir string, bug func(Trial) []Symptom) *Hunt {
+	h := huntOf("zookeeper")
+	h.Dir, h.Faults, h.Seed, h.Shards, h.For, h.ShrinkFor, h.Repeat = dir, "kill,pause", 1, 1, 5*time.Minute, 5*time.Hour, 4
+	var clock time.Time
+	h.Say, h.now = func(string, ...any) {}, func() time.Time { return clock }
+	h.play = func(_ context.Context, t Trial) (o outcome, err error) {
+		clock = clock.Add(time.Minute)
+		o = outcome{result: passed, symptoms: bug(t), played: playedFaults(t.schedule()), evidence: func(Symptom) (string, time.Duration) { return "the proof", 0 }}
+		scratch := filepath.Join(dir, scratchDir)
+		if err = os.MkdirAll(scratch, 0o777); err == nil {
+			o.dir, err = os.MkdirTemp(scratch, "")
+		}
+		if err != nil {
+			return o, err
+		}
+		return o, os.MkdirAll(filepath.Join(o.dir, "nodes/n1/data"), 0o777)
+	}
+	return h
+}
+
+// planted always has stale reads, and diverges if the leader is killed and later a node is paused.
+func planted(t Trial) []Symptom {
+	all := []Symptom{{What: "not linearizable", Paths: []string{"sync"}, Known: true}}
+	if _, after, _ := strings.Cut(t.schedule(), "kill-leader\n"); strings.Contains(after, "pause-node\n") {
+		all = append(all, Symptom{What: divergence, Paths: []string{"sync"}})
+	}
+	return all
+}
+
+func checkPlanted(t *testing.T, s *State, trials int) {
+	t.Helper()
+	if len(s.Findings) != 2 || s.Covered.Trials.sum() != trials || !s.Finished {
+		t.Fatal(s.Summary(reports.TextOptions{}))
+	}
+	known, f := s.Findings[0], s.Findings[1]
+	if known.Seen != trials || known.Repeats != 0 || !f.Minimal || len(f.Trial.Faults) != 2 || strings.Contains(words(f.Trial.Flags), "--set") {
+		t.Error(s.Summary(reports.TextOptions{}))
+	}
+	report, err := os.ReadFile(filepath.Join(s.dir, "findings/divergence-on-sync/report.md"))
+	must(t, err)
+	for _, want := range []string{"4 of 4 repeats", "kill-leader\n", "pause-node\n", "stalemate run zookeeper --seed=", "the proof"} {
+		if !strings.Contains(string(report), want) {
+			t.Errorf("no %q in\n%s", want, report)
+		}
+	}
+	kept, _ := filepath.Glob(s.runDir("*"))
+	data, _ := filepath.Glob(s.runDir("*/nodes/*/*"))
+	if !slices.Equal(kept, slices.Sorted(slices.Values(s.Decisive()))) || data != nil {
+		t.Errorf("kept %v and %v, expected %v", kept, data, s.Decisive())
+	}
+}
+
+func TestResumesWhereverItWasKilled(t *testing.T) {
+	// What is on disk when a trial begins is what kill -9 would leave.
+	dir, trials := t.TempDir(), 0
+	var copies []string
+	s, err := fake(dir, func(trial Trial) []Symptom {
+		if trials++; trials%9 == 3 {
+			copies = append(copies, t.TempDir())
+			must(t, os.CopyFS(copies[len(copies)-1], os.DirFS(dir)))
+		}
+		return planted(trial)
+	}).Run(t.Context())
+	must(t, err)
+	checkPlanted(t, s, 5)
+	for _, left := range copies {
+		s, err = fake(left, planted).Run(t.Context())
+		must(t, err)
+		checkPlanted(t, s, 5)
+	}
+	s, err = fake(dir, planted).Run(t.Context()) // a finished hunt searches on
+	must(t, err)
+	checkPlanted(t, s, 10)
+}
+
+func TestShrinksAndCountsWhatFailsOnlySometimes(t *testing.T) {
+	played := counts{}
+	h := fake(t.TempDir(), func(trial Trial) []Symptom {
+		key := words(trial.Flags) + trial.schedule()
+		if played[key]++; len(trial.Faults) == 0 || len(played) > 1 && played[key]%2 == 1 {
+			return nil
+		}
+		return []Symptom{{What: lostWrites}}
+	})
+	h.For = time.Minute
+	s, err := h.Run(t.Context())
+	must(t, err)
+	if f := s.Findings[0]; len(f.Trial.Faults) != 1 || f.Failures != 2 || f.Repeats != 4 {
+		t.Error(f.standing())
+	}
+}
+
+func TestInterruptKeepsOnlyWhatIsProven(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	s, err := fake(t.TempDir(), func(Trial) []Symptom {
+		cancel()
+		return []Symptom{{What: lostWrites}, {What: noRecovery}}
+	}).Run(ctx)
+	must(t, err)
+	if s.Finished || len(s.Findings) != 1 || s.Findings[0].What != lostWrites || s.Findings[0].Minimal {
+		t.Error(s.Summary(reports.TextOptions{}))
+	}
+}
+
+func TestShardsDivideTheTrialsAndMerge(t *testing.T) {
+	dirs, seeds := []string{t.TempDir(), t.TempDir()}, counts{}
+	for i, dir := range dirs {
+		h := fake(dir, func(trial Trial) []Symptom { seeds[trial.Flags[0].Value]++; return planted(trial) })
+		h.Shard, h.Shards = i, 2
+		_, err := h.Run(t.Context())
+		must(t, err)
+	}
+	if len(seeds) != 10 {
+		t.Errorf("%d different trials, expected 10", len(seeds))
+	}
+	s, err := Merge(t.TempDir(), dirs)
+	must(t, err)
+	checkPlanted(t, s, 10)
+
+	refused := func(_ *State, err error) {
+		t.Helper()
+		if _, ok := errors.AsType[*experiment.RefusedError](err); !ok {
+			t.Errorf("expected a refusal, found %v", err)
+		}
+	}
+	refused(Merge(t.TempDir(), []string{dirs[0], dirs[0]}))
+	refused(Merge(dirs[0], dirs))
+	refused(fake(dirs[0], planted).Run(t.Context()))
+	refused(fake(filepath.Dir(dirs[0]), planted).Run(t.Context()))
+	const head = `{"format":1,"shards":[0],"of":1,`
+	for _, text := range []string{"", "null", `{"format":2}`, `{"format":1}`, head + `"findings":[null]}`, head + `"samples":{"passed":"../x"}}`} {
+		must(t, os.WriteFile(filepath.Join(dirs[0], stateFile), []byte(text), 0o666))
+		refused(Read(dirs[0]))
+	}
+}
+
+func TestEverySystemAcceptsItsTrials(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "schedule.txt")
+	for _, system := range experiment.Systems() {
+		d := system.Describe()
+		if !slices.Contains(d.Places, systems.Processes) {
+			continue
+		}
+		h := huntOf(d.Name)
+		for n := range 25 {
+			trial, err := h.draw(t.Context(), 1, n)
+			must(t, err)
+			if again, _ := h.draw(t.Context(), 1, n); !reflect.DeepEqual(again, trial) {
+				t.Fatalf("%s: the seed does not decide trial %d", d.Name, n)
+			}
+			x, err := h.experiment(trial.Flags)
+			must(t, errors.Join(err, os.WriteFile(file, []byte(trial.schedule()), 0o666)))
+			x.Schedule = file
+			if x.FitLoad(); x.Check() != nil {
+				t.Fatalf("%s: %v\n%s", d.Name, x.Check(), trial.schedule())
+			}
+			for _, f := range trial.Flags {
+				if _, ok := setting(&x, f.Name); !ok {
+					t.Fatalf("%s has no flag %v", d.Name, f)
+				}
+			}
+		}
+	}
+}
+
+func TestSymptoms(t *testing.T) {
+	broken := func(path string, class checker.Class, kinds ...checker.Kind) policy.Finding {
+		return policy.Finding{Path: path, Asked: "linearizable", Level: checker.Linearizable, Answer: checker.Violated, Kinds: kinds, Verdict: &checker.Verdict{Verdict: class}}
+	}
+	stale, fork, lost := broken("sync", checker.ClassOrderedLag), broken("get", checker.ClassDivergent), broken("", "", checker.KindLogLost)
+	excused := lost
+	excused.Excused = "by design"
+	for want, findings := range map[string][]policy.Finding{
+		"[]":            {excused},
+		"[lost writes]": {fork, lost},
+		"[divergence on get not linearizable on sync]":         {stale, fork, excused},
+		"[not linearizable on sync not linearizable on write]": {stale, broken("write", checker.ClassOrderedLag)},
+	} {
+		if got := fmt.Sprint(symptoms("zookeeper", &checker.Verdict{}, &policy.Ruling{Findings: findings}, false)); got != want {
+			t.Errorf("found %s, expected %s", got, want)
+		}
+	}
+}
+
+func TestReportsShowTheLogOfTheMoment(t *testing.T) {
+	const file = "nodes/n1/server.log"
+	l := serverLogs{run: t.TempDir(), marks: []logMark{{time.Second, file, 4}, {2 * time.Second, file, 8}}}
+	must(t, errors.Join(os.MkdirAll(filepath.Join(l.run, "nodes/n1"), 0o777), os.WriteFile(filepath.Join(l.run, file), []byte("one\n```\nlate\n"), 0o666)))
+	if got := l.around(1500 * time.Millisecond); !strings.HasSuffix(got, "up to 2.0 s\n\n````text\none\n```\n````\n") {
+		t.Error(got)
+	}
+}

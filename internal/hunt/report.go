@@ -1,0 +1,119 @@
+package hunt
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/inert"
+	"github.com/stalemate-io/stalemate/reports"
+)
+
+func count(n int, thing string) string {
+	if n != 1 {
+		thing += "s"
+	}
+	return fmt.Sprint(n, " ", thing)
+}
+
+func (c counts) String() string {
+	var all []string
+	for _, name := range slices.Sorted(maps.Keys(c)) {
+		all = append(all, fmt.Sprintf("%s (%d)", name, c[name]))
+	}
+	return cmp.Or(strings.Join(all, ", "), "none")
+}
+
+// pairs lists versions or settings, except those that the schedule replaces.
+func pairs(m map[string]string) (text string) {
+	for _, key := range slices.Sorted(maps.Keys(m)) {
+		if m[key] != "" && !strings.HasPrefix(key, "fault") && !slices.Contains([]string{"schedule", "time", "depose-within"}, key) {
+			text += key + ": " + strings.ReplaceAll(m[key], "\n", " ") + "\n"
+		}
+	}
+	return text
+}
+
+// section returns a heading and a block of code that no text can leave.
+func section(title, text string) string {
+	fence := "```"
+	for strings.Contains(text, fence) {
+		fence += "`"
+	}
+	return fmt.Sprintf("\n## %s\n\n%stext\n%s\n%s\n", inert.Text(title), fence, inert.Lines(strings.TrimRight(text, "\n")), fence)
+}
+
+// command returns the command that plays a finding whose schedule is in dir.
+func (s *State) command(f *Finding, dir string) string {
+	faults := Flag{"schedule", filepath.Join(dir, experiment.ScheduleFile)}
+	if len(f.Trial.Faults) == 0 {
+		faults = Flag{"faults", "none"}
+	}
+	return "stalemate run " + reports.ShellWord(s.Subject.Target) + words(slices.Concat(f.Trial.Flags, s.Subject.Flags, f.Length, []Flag{faults}))
+}
+
+// standing says how far a finding was shrunk, and how often it repeats.
+func (f *Finding) standing() string {
+	text := fmt.Sprintf("Seen in %s, first after %v. ", count(f.Seen, "trial"), f.After.Round(time.Second))
+	if f.Known {
+		return text + "This is known behaviour, so it was not shrunk."
+	}
+	if text += fmt.Sprintf("The schedule keeps %d of %s", len(f.Trial.Faults), count(f.Drawn, "fault")); !f.Minimal {
+		text += " (shrinking did not finish)"
+	}
+	if f.Repeats == 0 {
+		return text + ", and was not repeated."
+	}
+	return text + fmt.Sprintf(", and failed in %d of %s.", f.Failures, count(f.Repeats, "repeat"))
+}
+
+// report returns a finding as Markdown, for the system's bug tracker.
+func (s *State) report(f *Finding) string {
+	title := strings.ReplaceAll(inert.Text(s.Subject.Target+": "+f.String()), "`", "'")
+	return "# `" + title + "`\n\nFound by stalemate, which runs clients against a cluster, injects faults and checks what the clients saw.\n" +
+		f.standing() + "\n" + section("Command", s.command(f, "")) +
+		section("Faults, as "+experiment.ScheduleFile, cmp.Or(f.Trial.schedule(), "none")) + f.Evidence
+}
+
+// Summary returns the findings and what was covered, for a terminal.
+func (s *State) Summary(style reports.TextOptions) string {
+	var b strings.Builder
+	say := func(format string, a ...any) {
+		fmt.Fprintln(&b, strings.TrimRight(reports.Wrap(fmt.Sprintf(format, a...), style), "\n"))
+	}
+	c := s.Covered
+	fmt.Fprintf(&b, "%s in %s of %s, in %v\n", count(len(s.Findings), "finding"), count(c.Trials.sum(), "trial"), s.Subject.Target, c.Time.Round(time.Second))
+	for _, f := range s.Findings {
+		fmt.Fprintf(&b, "\n%v\n", f.Symptom)
+		say("%s", f.standing())
+		if !f.Known {
+			for line := range strings.Lines(f.Trial.schedule()) {
+				b.WriteString("    " + line)
+			}
+		}
+		dir := s.findingDir(f)
+		fmt.Fprintf(&b, "  report  %s\n  run     %s\n  play    %s\n", filepath.Join(dir, reportFile), s.runDir(f.Run), s.command(f, dir))
+	}
+	b.WriteString("\n")
+	say("Trials: %v; %s checked.", c.Trials, count(c.Operations, "operation"))
+	say("Faults that took effect, %.0f a minute: %v.", float64(c.Faults.sum())/max(c.Time, time.Second).Minutes(), c.Faults)
+	say("Events: %v.", c.Events)
+	say("Settings drawn: %v.", c.Settings)
+	for _, result := range []string{undecided, failed} {
+		if run := s.Samples[result]; run != "" {
+			fmt.Fprintf(&b, "Last trial, %s: %s\n", result, s.runDir(run))
+		}
+	}
+	if len(s.Shards) < s.Of {
+		say("Of %d shards, this covers only %v.", s.Of, s.Shards)
+	}
+	if !s.Finished {
+		say("The hunt did not finish. The command that began it resumes it.")
+	}
+	return inert.Lines(b.String())
+}

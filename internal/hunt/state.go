@@ -1,0 +1,159 @@
+package hunt
+
+import (
+	"cmp"
+	"maps"
+	"regexp"
+	"slices"
+	"time"
+)
+
+// format is the version of hunt.json.
+const format = 1
+
+// Subject is what is hunted. Only hunts of the same subject resume and merge.
+type Subject struct {
+	Target string `json:"target"` // a system's name or an experiment file
+	Flags  []Flag `json:"flags"`  // that the user gave
+	Faults string `json:"faults"` // to draw from, if not all
+}
+
+func (s Subject) String() string {
+	if s.Faults == "" {
+		return s.Target + words(s.Flags)
+	}
+	return s.Target + words(s.Flags) + words([]Flag{{"faults", s.Faults}})
+}
+
+// State is the content of hunt.json.
+type State struct {
+	Format  int     `json:"format"`
+	Subject Subject `json:"subject"`
+	Seed    int64   `json:"seed"`
+	Shards  []int   `json:"shards"`
+	Of      int     `json:"of"`
+	// Spent is how long it has searched since it last finished.
+	Spent    time.Duration `json:"spent_ns"`
+	Finished bool          `json:"finished"`
+	Covered  Coverage      `json:"covered"`
+	Findings []*Finding    `json:"findings,omitempty"`
+	// Samples names the last run of each result other than a finding.
+	Samples map[string]string `json:"samples,omitempty"`
+
+	dir string
+}
+
+// Finding is a symptom and the smallest trial that has shown it.
+type Finding struct {
+	Symptom
+	// Seen counts the trials of the search that showed it. The first ended After so long, and had
+	// Drawn faults.
+	Seen  int           `json:"seen"`
+	After time.Duration `json:"after_ns"`
+	Drawn int           `json:"drawn"`
+
+	Trial    Trial         `json:"trial"`
+	Length   []Flag        `json:"length,omitempty"`
+	Run      string        `json:"run"`
+	Evidence string        `json:"evidence"`
+	Moment   time.Duration `json:"moment_ns"` // of the first anomaly in the run, if known
+
+	Shrinking time.Duration `json:"shrinking_ns"`
+	Minimal   bool          `json:"minimal"`
+	Repeats   int           `json:"repeats"`
+	Failures  int           `json:"failures"`
+}
+
+// show makes a trial the finding's example.
+func (f *Finding) show(t Trial, o outcome) {
+	f.Trial, f.Length, f.Run, f.Repeats, f.Failures = t, o.length, o.name(), 0, 0
+	f.Evidence, f.Moment = o.evidence(f.Symptom)
+}
+
+var notInName = regexp.MustCompile(`[^\pL\pN]+`)
+
+func (f *Finding) name() string { return notInName.ReplaceAllString(f.String(), "-") }
+
+// unseen returns the symptom without the paths that findings have.
+func (s *State) unseen(symptom Symptom) Symptom {
+	symptom.Paths = slices.DeleteFunc(slices.Clone(symptom.Paths), func(path string) bool {
+		return slices.ContainsFunc(s.Findings, func(f *Finding) bool { return f.What == symptom.What && slices.Contains(f.Paths, path) })
+	})
+	return symptom
+}
+
+// finding returns the finding that a symptom repeats, or nil if any of it is new.
+func (s *State) finding(symptom Symptom) *Finding {
+	i := slices.IndexFunc(s.Findings, func(f *Finding) bool { return f.like(symptom) })
+	if i < 0 || len(s.unseen(symptom).Paths) > 0 {
+		return nil
+	}
+	return s.Findings[i]
+}
+
+func (s *State) sample(result, run string) {
+	if s.Samples == nil {
+		s.Samples = map[string]string{}
+	}
+	s.Samples[result] = run
+}
+
+// runs names the runs that are kept.
+func (s *State) runs() []string {
+	names := slices.Collect(maps.Values(s.Samples))
+	for _, f := range s.Findings {
+		names = append(names, f.Run)
+	}
+	return names
+}
+
+// Decisive returns the folders of the runs that stand for the hunt in reports and in its exit
+// code: those of the findings, or else one of the best result.
+func (s *State) Decisive() (dirs []string) {
+	for _, f := range s.Findings {
+		if dir := s.runDir(f.Run); !slices.Contains(dirs, dir) {
+			dirs = append(dirs, dir)
+		}
+	}
+	if best := cmp.Or(s.Samples[passed], s.Samples[partly], s.Samples[undecided]); dirs == nil && best != "" {
+		return []string{s.runDir(best)}
+	}
+	return dirs
+}
+
+// Coverage sums up the trials of a search.
+type Coverage struct {
+	Time       time.Duration `json:"time_ns"`
+	Operations int           `json:"operations"`
+	Trials     counts        `json:"trials"` // by result
+	Faults     counts        `json:"faults"` // that took effect
+	Events     counts        `json:"events"`
+	Settings   counts        `json:"settings"`
+}
+
+func (c *Coverage) add(o Coverage) {
+	c.Time += o.Time
+	c.Operations += o.Operations
+	c.Trials.add(o.Trials)
+	c.Faults.add(o.Faults)
+	c.Events.add(o.Events)
+	c.Settings.add(o.Settings)
+}
+
+type counts map[string]int
+
+func (c *counts) add(o counts) {
+	if *c == nil {
+		*c = counts{}
+	}
+	for name, n := range o {
+		(*c)[name] += n
+	}
+}
+
+func (c counts) sum() (sum int) {
+	for _, n := range c {
+		sum += n
+	}
+	return sum
+}

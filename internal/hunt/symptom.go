@@ -1,0 +1,89 @@
+package hunt
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/policy"
+)
+
+// Symptom is what tells one finding from another.
+type Symptom struct {
+	What  string   `json:"what"`
+	Paths []string `json:"paths,omitempty"`
+	// Known is true for behaviour that the system's makers know of.
+	Known bool `json:"known,omitempty"`
+}
+
+const (
+	lostWrites   = "lost writes"
+	divergence   = "divergence"
+	notRestarted = "a node does not restart"
+	exited       = "a node exits"
+	noRecovery   = "no recovery"
+)
+
+// knownStale names the read path of a system that is taken for linearizable, and is known not to be.
+var knownStale = map[string]string{"zookeeper": "sync"}
+
+func (s Symptom) String() string {
+	if len(s.Paths) == 0 {
+		return s.What
+	}
+	return s.What + " on " + strings.Join(s.Paths, ", ")
+}
+
+// like reports whether a run with one symptom repeats a run with the other.
+func (s Symptom) like(o Symptom) bool {
+	return s.What == o.What && (len(s.Paths)+len(o.Paths) == 0 || slices.ContainsFunc(s.Paths, func(p string) bool { return slices.Contains(o.Paths, p) }))
+}
+
+// symptoms returns what is wrong with a run, the worst first.
+func symptoms(system string, v *checker.Verdict, r *policy.Ruling, died bool) (all []Symptom) {
+	for _, f := range r.Findings {
+		if f.Counts() != checker.Violated {
+			continue
+		}
+		if slices.Contains(f.Kinds, checker.KindLost) || slices.Contains(f.Kinds, checker.KindLogLost) {
+			all = []Symptom{{What: lostWrites}} // which explains the rest
+			break
+		}
+		s := Symptom{What: "not " + f.Asked}
+		if f.Level != "" && f.Verdict != nil && f.Verdict.Verdict == checker.ClassDivergent {
+			s.What = divergence
+		} else if f.Level == checker.Linearizable && f.Path != "" {
+			s.Known = knownStale[system] == f.Path
+		}
+		i := slices.IndexFunc(all, func(o Symptom) bool { return o.What == s.What && o.Known == s.Known })
+		if i < 0 {
+			if i = len(all); s.What == divergence {
+				i = 0
+			}
+			all = slices.Insert(all, i, s)
+		}
+		if f.Path != "" {
+			all[i].Paths = append(all[i].Paths, f.Path)
+		}
+	}
+	if all == nil && r.Answer == checker.Violated {
+		all = []Symptom{{What: "a broken promise"}}
+	}
+	switch {
+	case v.Tested != nil && len(v.Tested.NotRestarted) > 0:
+		all = append(all, Symptom{What: notRestarted})
+	case died:
+		all = append(all, Symptom{What: exited})
+	case !slices.ContainsFunc(all, func(s Symptom) bool { return s.What == lostWrites || s.What == divergence }) &&
+		slices.ContainsFunc(v.Warnings, func(w string) bool {
+			return strings.HasPrefix(w, "writes never resumed") || strings.HasPrefix(w, "the system had not settled")
+		}):
+		all = append(all, Symptom{What: noRecovery})
+	}
+	return all
+}
+
+// unproven reports whether the symptom breaks no promise, so that its run is only undecided.
+func (s Symptom) unproven() bool {
+	return s.What == notRestarted || s.What == exited || s.What == noRecovery
+}
