@@ -61,6 +61,10 @@ func TestEpisodesTellWhoWasStaleWhen(t *testing.T) {
 			begun + "4 start-kill a; 6 leads b; 7 write b y; 8 stop-kill a; 9 read a x",
 			"lag", "a was killed at 4.0 s. At 9.0 s a was behind: 1 stale read, 2.0 s old.",
 		},
+		{
+			"so does one that lost power", begun + "4 start-power-loss a; 6 leads b; 7 write b y; 8 stop-power-loss a; 9 read a x",
+			"lag", "a lost power at 4.0 s. At 9.0 s a was behind: 1 stale read, 2.0 s old.",
+		},
 		{"a leader that still leads", begun + "3 write b y; 4 read a x; 6 leads b", "lag", "At 4.0 s a was behind: 1 stale read, 1.0 s old."},
 		{
 			"two periods without leaders", "2 write a x; 3 write a y; 4 read b x; 8 read b x; 20 write a z; 21 read b y",

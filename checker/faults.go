@@ -2,6 +2,7 @@ package checker
 
 import (
 	"fmt"
+	"slices"
 	"sort"
 	"strings"
 
@@ -45,13 +46,18 @@ func (f *fault) String() string {
 	return fmt.Sprintf("%s, %s - %s", s, seconds(f.From), seconds(f.To))
 }
 
-const wasKilled = "was killed"
+// kills reports whether the fault ends the processes of its targets.
+func (f *fault) kills() bool {
+	return slices.ContainsFunc([]string{"kill", "power-loss", "wipe-disk", "replace", "upgrade"}, func(action string) bool { return strings.Contains(f.Name, action) })
+}
 
 // verb says what happened to a target, if the fault takes it out of the cluster.
 func (f *fault) verb() string {
 	switch {
 	case strings.Contains(f.Name, "kill"):
-		return wasKilled
+		return "was killed"
+	case strings.HasPrefix(f.Name, "power-loss"):
+		return "lost power"
 	case strings.Contains(f.Name, "pause"):
 		return "was paused"
 	case strings.Contains(f.Name, "isolate"), strings.HasSuffix(f.Name, "-cut"), f.Name == "halves":

@@ -97,7 +97,7 @@ func (all reigns) deposed(h *histories.History, read, missed *histories.Operatio
 	}
 	r := held[n-1]
 	takeover := r.successor.Began
-	killed := r.fault != nil && r.fault.verb() == wasKilled
+	killed := r.fault != nil && r.fault.kills()
 	acting := false
 	switch {
 	case read.Completed < takeover.Position && read.Return <= takeover.Earliest: // it still led

@@ -35,7 +35,9 @@ func haveTheirShape(t *testing.T, p systems.Place) {
 			running, err := s.Start(t.Context(), p, t.TempDir())
 			must(t, err)
 			defer running.Close()
-			if got, want := systems.ShapeOf(running), s.Shape(p); got != want {
+			got, want := systems.ShapeOf(running), s.Shape(p)
+			got.Reconfigurable = want.Reconfigurable // it depends on settings, which a cluster does not show
+			if got != want {
 				t.Errorf("it runs with %+v, and says %+v", got, want)
 			}
 			must(t, running.Died())

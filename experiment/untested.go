@@ -41,7 +41,7 @@ func untested(info *runs.Info, t *checker.Tested) (why []string) {
 	switch asked := info.Settings[setting]; {
 	case asked == "" || asked == "none" || slices.ContainsFunc(t.Faults, func(f checker.TestedFault) bool { return f.TookEffect }):
 	case len(t.Faults) > 0:
-		why = append(why, "no fault took effect: "+t.Faults[0].Why+"; choose other faults, or make the nodes reach each other only at the addresses that stalemate gives them")
+		why = append(why, "no fault took effect: "+t.Faults[0].Why+"; choose other faults, or make the nodes use only the addresses and folders that stalemate gives them")
 	case info.Outcome == runs.Finished:
 		why = append(why, fmt.Sprintf("no fault was injected, although --%s %s was requested; use a longer --time", setting, asked))
 	case info.Outcome != runs.Broken:

@@ -126,8 +126,14 @@ func (m *machine) close() {
 	}
 }
 
+// equipped is a node's process or container, with its machine.
+type equipped struct {
+	member
+	machine *machine // nil unless it was installed WithHardware
+}
+
 // Start runs the node's command. It fails if the node is running.
-func (n *Node) Start() error {
+func (n equipped) Start() error {
 	if n.machine.hasDisk() {
 		return n.machine.disk.Start(n.member.Start, n.member.Died)
 	}
@@ -135,7 +141,7 @@ func (n *Node) Start() error {
 }
 
 // Died returns how the node ended by itself, as a *DiedError, or nil if it did not.
-func (n *Node) Died() error {
+func (n equipped) Died() error {
 	err := n.member.Died()
 	if err != nil && n.machine.hasDisk() && n.machine.disk.Erred() {
 		return nil
@@ -144,7 +150,7 @@ func (n *Node) Died() error {
 }
 
 // Close kills the node, even if it is paused. It is safe to call twice.
-func (n *Node) Close() error {
+func (n equipped) Close() error {
 	defer n.machine.close()
 	return n.member.Close()
 }

@@ -97,7 +97,7 @@ type DiedError = local.DiedError
 // Node is one node: it has its addresses from the start, and once it is installed, it
 // can be started, killed and paused.
 type Node struct {
-	member
+	equipped
 	Name string
 	Dir  string // its folder on this machine
 	Home string // the path of that folder as the node sees it
@@ -107,8 +107,6 @@ type Node struct {
 	host    *docker.Host // for a container
 	ports   []int
 	command Command
-
-	machine *machine // nil unless it was installed WithHardware
 }
 
 // Install writes the node's folder, with files by their paths in it, and prepares the

@@ -34,7 +34,7 @@ func (o Options) reconfigurable() bool {
 }
 
 // Links returns the links between the servers, nil if none can be broken.
-func (e *Ensemble) Links() systems.Links {
+func (e Ensemble) Links() systems.Links {
 	if e.Proxied() && e.options.reconfigurable() {
 		return nil
 	}
