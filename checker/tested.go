@@ -66,7 +66,7 @@ type Stall struct {
 
 // NewTested returns what a history tested.
 func NewTested(h *histories.History) *Tested {
-	var writes, reads service
+	writes, reads := service{end: histories.Open}, service{end: finalReads(h)}
 	for i := range h.Operations {
 		if op := &h.Operations[i]; changesState(h, op) {
 			writes.add(op)
@@ -116,24 +116,30 @@ type service struct {
 	successes   []int64 // when they returned
 	failures    []int64 // when they were invoked
 	first, last int64   // when clients began and ceased to ask
+	end         int32   // the position after which operations are only counted, since clients paused before it
 }
 
 func (s *service) add(op *histories.Operation) {
 	if s.Outcomes == (Outcomes{}) {
 		s.first = op.Call
 	}
-	s.last = max(s.last, op.Call)
 	switch op.Outcome {
 	case histories.Happened:
 		s.OK++
-		s.successes = append(s.successes, op.Return)
-		return
 	case histories.Failed:
 		s.Failed++
 	default:
 		s.Unknown++
 	}
-	s.failures = append(s.failures, op.Call)
+	if op.Invoked > s.end {
+		return
+	}
+	s.last = max(s.last, op.Call)
+	if op.Outcome == histories.Happened {
+		s.successes = append(s.successes, op.Return)
+	} else {
+		s.failures = append(s.failures, op.Call)
+	}
 }
 
 // unavailable returns the longest time without a success that overlaps a fault.

@@ -5,9 +5,9 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"strconv"
-
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/stalemate-io/stalemate/systems/zookeeper"
 )
@@ -19,22 +19,23 @@ func (c *Cluster) Reign(ctx context.Context) (leader string, epoch int64, err er
 	if c.options.Mode == ZooKeeper {
 		return c.registeredController(ctx)
 	}
-	q := kmsg.NewPtrDescribeQuorumRequest()
-	t := kmsg.NewDescribeQuorumRequestTopic()
-	t.Topic, t.Partitions = "__cluster_metadata", []kmsg.DescribeQuorumRequestTopicPartition{{Partition: 0}}
-	q.Topics = append(q.Topics, t)
-	r, err := c.request(ctx, q)
-	if err != nil {
-		return "", 0, err
-	}
-	for _, t := range r.(*kmsg.DescribeQuorumResponse).Topics {
-		for _, p := range t.Partitions {
-			if p.ErrorCode == 0 && p.LeaderID > 3000 {
-				return fmt.Sprintf("c%d", p.LeaderID-3000), int64(p.LeaderEpoch), nil
-			}
+	return c.electedController()
+}
+
+// electedController reads what the nodes have stored of the last election. A request to a
+// broker would not do: it is passed on to the old leader, and holds up those of clients.
+func (c *Cluster) electedController() (leader string, epoch int64, err error) {
+	for _, id := range c.ids {
+		var state struct{ LeaderID, LeaderEpoch int64 }
+		text, err := os.ReadFile(filepath.Join(c.Members[string(id)].Dir, "data", "__cluster_metadata-0", "quorum-state"))
+		if err == nil && json.Unmarshal(text, &state) == nil && state.LeaderID > 3000 && state.LeaderEpoch > epoch {
+			leader, epoch = fmt.Sprint("c", state.LeaderID-3000), state.LeaderEpoch
 		}
 	}
-	return "", 0, errors.New("no quorum names a leader")
+	if m := c.Members[leader]; m == nil || m.Asleep() != nil {
+		return "", 0, errors.New("no quorum names a leader that runs")
+	}
+	return leader, epoch, nil
 }
 
 // registeredController asks ZooKeeper, because a broker that is cut off goes on naming the

@@ -7,6 +7,7 @@ import (
 	"go/build"
 	"go/format"
 	"io/fs"
+	"maps"
 	"os"
 	"os/exec"
 	"path"
@@ -50,7 +51,7 @@ func lint(dir, list string, staticcheck []string) (problems []string, err error)
 	if err != nil {
 		return nil, err
 	}
-	var folders []string
+	folders := map[string][]string{} // by the folder of their module
 	for _, name := range files {
 		text, err := os.ReadFile(filepath.Join(dir, name))
 		if err != nil {
@@ -66,22 +67,28 @@ func lint(dir, list string, staticcheck []string) (problems []string, err error)
 		if err != nil {
 			return nil, err
 		}
-		if built && !strings.Contains(folder+"/", "/testdata/") && !slices.Contains(folders, folder) {
-			folders = append(folders, folder)
+		module, pattern := dir, folder
+		if _, err := os.Stat(filepath.Join(dir, folder, "go.mod")); err == nil { // such as an example
+			module, pattern = filepath.Join(dir, folder), "."
+		}
+		if built && !strings.Contains(folder+"/", "/testdata/") && !slices.Contains(folders[module], pattern) {
+			folders[module] = append(folders[module], pattern)
 		}
 	}
-	if len(folders) == 0 {
-		return problems, nil
+	for _, module := range slices.Sorted(maps.Keys(folders)) {
+		c := exec.Command(staticcheck[0], slices.Concat(staticcheck[1:], []string{"-f", "json", "-tests"}, folders[module])...)
+		var said bytes.Buffer
+		c.Dir, c.Stderr = module, &said
+		out, err := c.Output()
+		if err != nil && len(out) == 0 { // it also fails if it finds something
+			return problems, fmt.Errorf("staticcheck: %w: %s", err, &said)
+		}
+		found, err := findingsIn(dir, files, out)
+		if problems = append(problems, found...); err != nil {
+			return problems, err
+		}
 	}
-	c := exec.Command(staticcheck[0], slices.Concat(staticcheck[1:], []string{"-f", "json", "-tests"}, folders)...)
-	var said bytes.Buffer
-	c.Dir, c.Stderr = dir, &said
-	out, err := c.Output()
-	if err != nil && len(out) == 0 { // it also fails if it finds something
-		return problems, fmt.Errorf("staticcheck: %w: %s", err, &said)
-	}
-	found, err := findingsIn(dir, files, out)
-	return append(problems, found...), err
+	return problems, nil
 }
 
 // findingsIn returns the findings of staticcheck that are about some files below dir, or that
