@@ -160,11 +160,7 @@ func (c *check) periods(reads []wrongRead) []*period {
 		if len(reigns) > 0 && !asBroker {
 			lost = reigns.deposed(h, read, missed)
 		}
-		meanwhile := func(f *fault) bool { return f.overlaps(outdated, read.Completed) && f.lasts() }
-		cause := gravest(hits[node], meanwhile)
-		if cause == nil {
-			cause = gravest(c.faults, meanwhile)
-		}
+		cause := cmp.Or(lasting(hits[node], outdated, read.Completed), lasting(c.faults, outdated, read.Completed))
 		from := source{read.Node, read.Path, lost != nil, lost == nil && cause == nil}
 		p := open[from]
 		if p == nil || !p.continuedBy(min(missed.Return, read.Call), outdated, lost, cause) {

@@ -20,12 +20,17 @@ type Fault struct {
 }
 
 // fault is one fault in the system.
-type fault struct{ histories.FaultSpan }
+type fault struct {
+	histories.FaultSpan
+	reach int32 // the last Stop of this fault and those before it
+}
 
 // findFaults returns the faults of a history, in the order in which they began.
 func findFaults(h *histories.History) (faults []fault) {
+	var reach int32
 	for _, s := range histories.FaultSpans(h.Faults) {
-		faults = append(faults, fault{s})
+		reach = max(reach, s.Stop)
+		faults = append(faults, fault{s, reach})
 	}
 	return faults
 }
@@ -81,6 +86,13 @@ func gravest(faults []fault, fits func(*fault) bool) (found *fault) {
 		}
 	}
 	return found
+}
+
+// lasting returns the gravest fault that took time and was in force between two positions, or nil.
+func lasting(faults []fault, from, to int32) *fault {
+	faults = faults[sort.Search(len(faults), func(k int) bool { return faults[k].reach > from }):]
+	faults = faults[:sort.Search(len(faults), func(k int) bool { return faults[k].Start >= to })]
+	return gravest(faults, func(f *fault) bool { return f.overlaps(from, to) && f.lasts() })
 }
 
 // byTarget lists the faults that hit each node.
