@@ -70,6 +70,7 @@ func newHuntOf(x experiment.Experiment, target string) *cobra.Command {
 	f.Lookup("on").Usage = "where to run: local (processes on this machine) or docker (containers)"
 	f.DurationVar(&h.For, "for", 10*time.Minute, "how long to search; shrinking and repeating come after it")
 	f.DurationVar(&h.ShrinkFor, "shrink-for", 5*time.Minute, "how long to shrink each finding")
+	limitChecks(c, &h.CheckTimeout)
 	f.IntVar(&h.Repeat, "repeat", 10, "how often to play each shrunk finding")
 	f.StringVar(&h.Faults, "faults", "", "faults to draw from, as for run (default: all that servers should survive)")
 	f.Int64Var(&h.Seed, "seed", 0, "seed for the trials (default: any)")
@@ -91,8 +92,8 @@ func newHuntOf(x experiment.Experiment, target string) *cobra.Command {
 			return fmt.Errorf("hunt starts a cluster for each trial: expected --on local or docker, found %s; run tests an existing cluster, and lab explore searches the simulator", x.Place)
 		case h.For <= 0:
 			return fmt.Errorf("--for %v: expected a positive duration", h.For)
-		case h.ShrinkFor < 0 || h.Repeat < 0:
-			return errors.New("--shrink-for and --repeat: expected 0 or more")
+		case h.ShrinkFor < 0 || h.Repeat < 0 || h.CheckTimeout < 0:
+			return errors.New("--shrink-for, --repeat and --timeout: expected 0 or more")
 		}
 		if h.Shard, h.Shards, err = parseShard(*shard); err != nil {
 			return err
@@ -129,6 +130,11 @@ func newHuntOf(x experiment.Experiment, target string) *cobra.Command {
 	return c
 }
 
+// limitChecks adds --timeout. With the default of run, one hard history could take a whole hunt.
+func limitChecks(c *cobra.Command, to *time.Duration) {
+	c.Flags().DurationVar(to, "timeout", 5*time.Second, "time limit for checking each read path of a trial")
+}
+
 // holdsOnly is like holds, and forgets what was held before.
 func (g *guard) holdsOnly(c io.Closer) {
 	g.mu.Lock()
@@ -140,6 +146,7 @@ func newHuntMerge() *cobra.Command {
 	c := &cobra.Command{Use: "merge FOLDER...", Short: "Join the shards of a hunt", Args: arguments(1, -1)}
 	out := c.Flags().String("out", filepath.Join("hunts", "merged"), "new `folder` for the result")
 	asJSON := c.Flags().Bool("json", false, "print the result as JSON")
+	limitChecks(c, new(time.Duration))
 	c.RunE = func(c *cobra.Command, dirs []string) error {
 		if _, err := policyOf(c); err != nil {
 			return err
@@ -210,9 +217,11 @@ func judgeKept(c *cobra.Command, dir string) (*reported, error) {
 	if err != nil {
 		return nil, err
 	}
-	v, err := experiment.Judge(c.Context(), run, checker.Options{})
+	var options checker.Options
+	options.Timeout, _ = c.Flags().GetDuration("timeout")
+	v, err := experiment.Judge(c.Context(), run, options)
 	if err != nil {
 		return nil, err
 	}
-	return reportedRun(c, run, checked{name: dir, verdict: v})
+	return reportedRun(c, run, checked{name: dir, verdict: v, options: options})
 }

@@ -31,6 +31,7 @@ type Hunt struct {
 	// Repeat times.
 	For, ShrinkFor time.Duration
 	Repeat         int
+	CheckTimeout   time.Duration // of each trial
 	Say            func(format string, a ...any)
 	Started        func(cluster io.Closer)
 

@@ -45,7 +45,7 @@ func (h *Hunt) run(ctx context.Context, t Trial) (o outcome, err error) {
 	if err != nil {
 		return o, err
 	}
-	x.Store = filepath.Join(h.Dir, scratchDir)
+	x.Store, x.CheckTimeout = filepath.Join(h.Dir, scratchDir), h.CheckTimeout
 	if err := errors.Join(h.clearScratch(), os.MkdirAll(x.Store, 0o777)); err != nil {
 		return o, err
 	}
@@ -71,15 +71,15 @@ func (h *Hunt) run(ctx context.Context, t Trial) (o outcome, err error) {
 	}
 	ctx = context.WithoutCancel(ctx)
 	o.dir, logs.run = r.Run.Dir, r.Run.Dir
-	v := r.Verdict
+	v, options := r.Verdict, checker.Options{Timeout: h.CheckTimeout}
 	if failure != nil {
 		o.result = failed
 		o.why, _, _ = strings.Cut(failure.Error(), "\n")
-		if v, err = experiment.Judge(ctx, r.Run, checker.Options{}); err != nil {
+		if v, err = experiment.Judge(ctx, r.Run, options); err != nil {
 			return o, nil // nothing was recorded
 		}
 	}
-	ruling := h.Policy.JudgeWith(v, r.Run.Info.System, time.Now(), experiment.Recheck(ctx, r.Run, checker.Options{}))
+	ruling := h.Policy.JudgeWith(v, r.Run.Info.System, time.Now(), experiment.Recheck(ctx, r.Run, options))
 	_, died := errors.AsType[*places.DiedError](failure)
 	o.symptoms = symptoms(h.Target, v, ruling, died && !errors.Is(failure, places.ErrPortTaken))
 	switch {
