@@ -116,7 +116,7 @@ func (h *Hunt) search(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		h.Say("%v of %v, trial %d: %s,%s", s.Spent.Round(time.Second), h.For, n, count(len(t.Faults), "fault"), words(t.Flags[1:]))
+		h.Say("%v of %v, trial %d: %s%s", s.Spent.Round(time.Second), h.For, n, count(len(t.Faults), "fault"), words(t.Flags[1:]))
 		o, err := h.play(ctx, t)
 		if ctx.Err() != nil { // only what is proven counts
 			o.symptoms = slices.DeleteFunc(o.symptoms, Symptom.unproven)
@@ -146,7 +146,8 @@ func (h *Hunt) search(ctx context.Context) error {
 func (h *Hunt) note(t Trial, o outcome) error {
 	s := h.state
 	if len(o.symptoms) == 0 {
-		h.Say("  %s", strings.TrimSuffix(o.result+": "+o.why, ": "))
+		why, _, _ := strings.Cut(o.why, "; the end of ") // a log
+		h.Say("  %s", strings.TrimSuffix(o.result+": "+why, ": "))
 		s.sample(o.result, o.name())
 	}
 	t.Faults = o.played

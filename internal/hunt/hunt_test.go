@@ -20,7 +20,10 @@ import (
 )
 
 func init() {
-	writeFile = func(dir, name string, text []byte) error { return os.WriteFile(filepath.Join(dir, name), text, 0o666) }
+	writeFile = func(dir, name string, text []byte) error {
+		_ = os.Remove(filepath.Join(dir, name)) // overwriting waits for the disk
+		return os.WriteFile(filepath.Join(dir, name), text, 0o666)
+	}
 }
 
 func must(t *testing.T, err error) {
@@ -177,7 +180,7 @@ func TestShardsDivideTheTrialsAndMerge(t *testing.T) {
 }
 
 func TestEverySystemAcceptsItsTrials(t *testing.T) {
-	file := filepath.Join(t.TempDir(), "schedule.txt")
+	dir := t.TempDir()
 	for _, system := range experiment.Systems() {
 		d := system.Describe()
 		if !slices.Contains(d.Places, systems.Processes) {
@@ -190,6 +193,7 @@ func TestEverySystemAcceptsItsTrials(t *testing.T) {
 			if again, _ := h.draw(t.Context(), 1, n); !reflect.DeepEqual(again, trial) {
 				t.Fatalf("%s: the seed does not decide trial %d", d.Name, n)
 			}
+			file := filepath.Join(dir, fmt.Sprint(d.Name, n))
 			x, err := h.experiment(trial.Flags)
 			must(t, errors.Join(err, os.WriteFile(file, []byte(trial.schedule()), 0o666)))
 			x.Schedule = file

@@ -74,7 +74,7 @@ func (h *Hunt) run(ctx context.Context, t Trial) (o outcome, err error) {
 	v, options := r.Verdict, checker.Options{Timeout: h.CheckTimeout}
 	if failure != nil {
 		o.result = failed
-		o.why, _, _ = strings.Cut(failure.Error(), "\n")
+		o.why, _, _ = strings.Cut(failure.Error(), "\n(partial results") // which are about to move
 		if v, err = experiment.Judge(ctx, r.Run, options); err != nil {
 			return o, nil // nothing was recorded
 		}
