@@ -91,7 +91,7 @@ race: build
 .PHONY: platforms
 platforms:
 	$(GO) vet ./...
-	@$(GO) run ./internal/platforms $(PLATFORMS)
+	@$(GO) run ./internal/cmd/platforms $(PLATFORMS)
 
 # Tests the report in a real browser. make test does so too if there is one.
 test-browser:
@@ -134,18 +134,19 @@ NATS := github.com/nats-io/nats-server/v2@v2.15.3
 atlas: build kafka
 	$(GET) java,zookeeper,postgres,etcd,redis
 	GOBIN=$(CURDIR)/bin/servers CGO_ENABLED=0 $(GO) install $(NATS)
-	PATH=$(CURDIR)/bin/servers:$$PATH $(GO) run ./internal/atlas $(ATLAS)
+	PATH=$(CURDIR)/bin/servers:$$PATH $(GO) run ./internal/cmd/atlas $(ATLAS)
 
 # The oldest and newest version of each server. It needs micromamba and Maven. ONLY=etcd does a part.
 .PHONY: test-versions
 test-versions: build
 	scripts/test-versions $(ONLY)
 
-# Published bugs, on the version that has each and on the one that fixed it.
-.PHONY: test-bugs
-test-bugs: build
+# docs/track-record.md: published bugs, on a version that has each and on one that fixed it.
+# RECORD="-only etcd" does a part.
+.PHONY: track-record
+track-record: build
 	$(GET) java
-	scripts/test-bugs
+	$(GO) run ./internal/cmd/trackrecord $(RECORD)
 
 test-kafka: kafka
 	STALEMATE_KAFKA=1 $(GO) test -race -timeout 20m ./systems/kafka
@@ -197,7 +198,7 @@ endurance-watch: kafka
 	STALEMATE_WATCH_ENDURANCE=$(TIME) STALEMATE_SEED=$(SEED) STALEMATE_ENDURANCE_STORE=$(CURDIR)/store $(GO) test -count=1 -timeout 24h -run 'TestWatchEndures/$(KAFKA)' -v ./systems/kafka
 
 bench: build
-	$(GO) run ./internal/bench
+	$(GO) run ./internal/cmd/bench
 
 lint:
 	@unformatted=$$(gofmt -l cmd checker experiment fromporcupine histories internal nemesis places policy reports runs systems toys workloads); \
@@ -230,7 +231,7 @@ fuzz:
 	done
 
 mutants:
-	$(GO) run ./internal/mutants
+	$(GO) run ./internal/cmd/mutants
 
 # Shows what each protection of push and kraft prevents. SEEDS=10000 runs everything.
 SEEDS ?= 10
@@ -267,4 +268,4 @@ clean:
 
 help:
 	@sed -n '1,3s/^# //p' Makefile
-	@echo "make build, atlas, compare, test-long, race, test-examples, platforms, scenarios, scenarios-docker, unit, test-browser, images, kafka-images, test-docker, kafka, test-kafka, test-versions, test-bugs, cycles, cycles-docker, endurance, endurance-watch, bench, lint, compat, fuzz, mutants, guards, release, release-check, clean"
+	@echo "make build, atlas, compare, test-long, race, test-examples, platforms, scenarios, scenarios-docker, unit, test-browser, images, kafka-images, test-docker, kafka, test-kafka, test-versions, track-record, cycles, cycles-docker, endurance, endurance-watch, bench, lint, compat, fuzz, mutants, guards, release, release-check, clean"

@@ -1,7 +1,7 @@
 // Command atlas runs real systems under faults, with the settings that matter, and writes what
 // was seen into the tables of the docs, and into docs/atlas.html.
 //
-//	go run ./internal/atlas [-runs 5] [-store store/atlas] [-at-once 3] [-for 50m] [-only redis]
+//	go run ./internal/cmd/atlas [-runs 5] [-store store/atlas] [-at-once 3] [-for 50m] [-only redis]
 //
 // What the runs showed is kept in docs/atlas.jsonl, a line for each cell. Runs that are counted there
 // are not done again, so that it goes on where it was stopped, on any machine; with -anew they are.

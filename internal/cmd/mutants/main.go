@@ -5,7 +5,7 @@
 // binary (through -overlay, so that nothing on disk changes), which an
 // environment variable tells the one to make.
 //
-//	go run ./internal/mutants [-only regexp] [-run regexp] [-v] [-timeout 10s] [-equivalent file] [checker/zone.go ...]
+//	go run ./internal/cmd/mutants [-only regexp] [-run regexp] [-v] [-timeout 10s] [-equivalent file] [checker/zone.go ...]
 //
 // Two mutants are tried at a time, first with few random histories and, where
 // they survive, with more.
@@ -53,7 +53,7 @@ func main() {
 	only := flag.String("only", "", "regular expression of the mutants to try, by name: to see whether a new test catches one")
 	flag.StringVar(&s.run, "run", ".", "tests to run, as for go test -run")
 	flag.DurationVar(&s.timeout, "timeout", 10*time.Second, "least time for the tests of one mutant, longer where the tests on the unchanged source are slow; one that hangs is caught")
-	list := flag.String("equivalent", "internal/mutants/equivalent.txt", "file of mutants known to be equivalent")
+	list := flag.String("equivalent", "internal/cmd/mutants/equivalent.txt", "file of mutants known to be equivalent")
 	flag.BoolVar(&s.verbose, "v", false, "name every mutant, not the survivors alone")
 	flag.Parse()
 	files := flag.Args()

@@ -9,7 +9,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 )
 
-const root = "../.."
+const root = "../../.."
 
 func TestTheDocumentsShowTheResults(t *testing.T) {
 	done, err := readTallies(filepath.Join(root, results))
@@ -29,7 +29,7 @@ func TestTheDocumentsShowTheResults(t *testing.T) {
 	}
 	for file, want := range texts {
 		if got, err := os.ReadFile(filepath.Join(root, file)); err != nil || string(got) != want {
-			t.Errorf("%s does not show the results (%v): run go run ./internal/atlas -runs 0", file, err)
+			t.Errorf("%s does not show the results (%v): run go run ./internal/cmd/atlas -runs 0", file, err)
 		}
 	}
 }
