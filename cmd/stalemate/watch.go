@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/notify"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/kafka"
 	"github.com/stalemate-io/stalemate/systems/kafka/watch"
@@ -143,16 +144,16 @@ func (f *watchFlags) watch(c *cobra.Command) error {
 }
 
 // noticeOf returns what a user's command is told about an alarm.
-func noticeOf(cluster string, a watch.Alarm) notice {
-	x := notice{Event: beginsAlarm, Key: a.Key, System: "kafka", Cluster: cluster, Text: a.Text, Proof: a.Proof, Time: time.Now()}
+func noticeOf(cluster string, a watch.Alarm) notify.Notice {
+	x := notify.Notice{Event: notify.Alarm, Key: a.Key, System: "kafka", Cluster: cluster, Text: a.Text, Proof: a.Proof, Time: time.Now()}
 	if len(a.Findings) > 0 {
 		x.Details = a.Findings
 	}
 	switch {
 	case a.Over:
-		x.Event = isResolved
+		x.Event = notify.Resolved
 	case len(a.Findings) == 0:
-		x.Event = stateUnknown
+		x.Event = notify.Unknown
 	}
 	return x
 }

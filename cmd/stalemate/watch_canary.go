@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/notify"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/own"
 	"github.com/stalemate-io/stalemate/workloads/canary"
@@ -139,13 +140,13 @@ func (f *watching) canary(c *cobra.Command, x experiment.Experiment, maxStalenes
 }
 
 // noticeOfCanary returns what a user's command is told about a change.
-func noticeOfCanary(system string, change canary.Change) notice {
-	x := notice{Event: beginsAlarm, Key: change.Key, System: system, Text: strings.TrimPrefix(change.Text, "ALARM: "), Time: time.Now()}
+func noticeOfCanary(system string, change canary.Change) notify.Notice {
+	x := notify.Notice{Event: notify.Alarm, Key: change.Key, System: system, Text: strings.TrimPrefix(change.Text, "ALARM: "), Time: time.Now()}
 	switch {
 	case change.Over:
-		x.Event = isResolved
+		x.Event = notify.Resolved
 	case change.Unknown:
-		x.Event = stateUnknown
+		x.Event = notify.Unknown
 	}
 	return x
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/stalemate-io/stalemate/internal/inert"
+	"github.com/stalemate-io/stalemate/internal/notify"
 )
 
 // watching is what all watches have in common: how they end and where they report.
@@ -27,19 +28,19 @@ type watching struct {
 
 // step is what a watch shows after each round.
 type step struct {
-	at      time.Time // set by follow
-	lines   []string  // what has changed
-	notices []notice  // of alarms that began or ended
-	ready   bool      // --once can answer now
+	at      time.Time       // set by follow
+	lines   []string        // what has changed
+	notices []notify.Notice // of alarms that began or ended
+	ready   bool            // --once can answer now
 	screen  func(lasted time.Duration) string
 	metrics func(io.Writer) error
 }
 
 // tell adds a notice, and says where its alarm is recorded, if it is in one of the folders.
-func (s *step) tell(n notice, folders map[string]string) {
+func (s *step) tell(n notify.Notice, folders map[string]string) {
 	n.Folder = folders[n.Key]
 	line := "this alarm is recorded in " + n.Folder
-	if n.Folder != "" && n.Event == beginsAlarm && !slices.Contains(s.lines, line) {
+	if n.Folder != "" && n.Event == notify.Alarm && !slices.Contains(s.lines, line) {
 		s.lines = append(s.lines, line)
 	}
 	s.notices = append(s.notices, n)
@@ -52,7 +53,7 @@ const onceAtMost = 15 * time.Second
 func (f *watching) bind(c *cobra.Command) {
 	fs := c.Flags()
 	fs.StringVar(&f.listen, "listen", "", "address at which to serve metrics for Prometheus, such as :9404")
-	notifyFlag(fs, &f.notify)
+	fs.StringVar(&f.notify, "notify", "", "shell command to run when an alarm begins or ends, or the state is unknown; see docs/watch.md")
 	fs.StringVar(&f.store, "store", "", "folder in which the minutes around each alarm are kept as runs (default: they are not kept)")
 	fs.BoolVar(&f.once, "once", false, "check now and exit")
 	fs.DurationVar(&f.length, "for", 0, "watch for this long, then exit with a verdict")
@@ -86,7 +87,7 @@ func (f *watching) follow(c *cobra.Command, run func(ctx context.Context, next f
 	}
 	out, began := newProgress(c.OutOrStdout()), time.Now()
 	say := func(line string) { out.above(time.Now().Format(time.TimeOnly) + " " + line) }
-	notifier, err := newNotifier(f.notify, say)
+	notifier, err := notify.New(f.notify, say)
 	if err != nil {
 		return &exitError{exitUsage, err}
 	}
@@ -101,7 +102,7 @@ func (f *watching) follow(c *cobra.Command, run func(ctx context.Context, next f
 			say(line)
 		}
 		for _, n := range s.notices {
-			notifier.send(n)
+			notifier.Send(n)
 		}
 		if out.terminal {
 			out.write("%s", s.screen(lasted))
@@ -109,7 +110,7 @@ func (f *watching) follow(c *cobra.Command, run func(ctx context.Context, next f
 		return f.length > 0 && lasted >= f.length
 	})
 	out.end()
-	notifier.close()
+	notifier.Close()
 	if f.ends() && latest.Load() == nil {
 		return &exitError{exitUndecided, errors.New("interrupted before there was a verdict")}
 	}

@@ -1,4 +1,4 @@
-package main
+package notify
 
 import (
 	"encoding/json"
@@ -10,18 +10,18 @@ import (
 )
 
 // notified runs a command for notices, and returns what the notifier complained about.
-func notified(t *testing.T, command string, timeout time.Duration, all ...notice) string {
+func notified(t *testing.T, command string, timeout time.Duration, all ...Notice) string {
 	t.Helper()
 	complaints := make(chan string, len(all))
-	n, err := newNotifier(command, func(text string) { complaints <- text })
+	n, err := New(command, func(text string) { complaints <- text })
 	if err != nil {
 		t.Skip(err)
 	}
 	n.timeout = timeout
 	for _, x := range all {
-		n.send(x)
+		n.Send(x)
 	}
-	n.close()
+	n.Close()
 	close(complaints)
 	said := ""
 	for text := range complaints {
@@ -33,9 +33,9 @@ func notified(t *testing.T, command string, timeout time.Duration, all ...notice
 func TestACommandIsToldWhatChanged(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "told")
 	t.Setenv("TO", file)
-	first := notice{Event: beginsAlarm, Key: "k", System: "kafka", Cluster: "c", Text: `it's "behind"`, Proof: "p; $(false)", Time: time.Unix(0, 0).UTC(), Details: []int{1}}
+	first := Notice{Event: Alarm, Key: "k", System: "kafka", Cluster: "c", Text: `it's "behind"`, Proof: "p; $(false)", Time: time.Unix(0, 0).UTC(), Details: []int{1}}
 	said := notified(t, `{ echo "$STALEMATE_EVENT $STALEMATE_KEY $STALEMATE_SYSTEM $STALEMATE_CLUSTER $STALEMATE_TEXT $STALEMATE_PROOF $STALEMATE_TIME"; cat; } >>"$TO"`,
-		time.Minute, first, notice{Event: isResolved, Key: "k"})
+		time.Minute, first, Notice{Event: Resolved, Key: "k"})
 	text, err := os.ReadFile(file)
 	if err != nil || said != "" {
 		t.Fatal(err, said)
@@ -44,8 +44,8 @@ func TestACommandIsToldWhatChanged(t *testing.T) {
 	if want := `alarm k kafka c it's "behind" p; $(false) 1970-01-01T00:00:00Z`; len(lines) != 5 || lines[0] != want || !strings.HasPrefix(lines[2], "resolved k ") {
 		t.Fatalf("told:\n%s\nwant first: %s", text, want)
 	}
-	var got notice
-	if err := json.Unmarshal([]byte(lines[1]), &got); err != nil || got.Text != first.Text || got.Proof != first.Proof || got.Event != beginsAlarm || !got.Time.Equal(first.Time) {
+	var got Notice
+	if err := json.Unmarshal([]byte(lines[1]), &got); err != nil || got.Text != first.Text || got.Proof != first.Proof || got.Event != Alarm || !got.Time.Equal(first.Time) {
 		t.Errorf("%+v, %v", got, err)
 	}
 }
@@ -56,7 +56,7 @@ func TestCommandsThatFailAreReported(t *testing.T) {
 		{"exec sleep 1000", `--notify failed for "x": the command took too long and was killed`},
 		{"yes", `--notify failed for "x": the command took too long and was killed: y`},
 	} {
-		if said := notified(t, test.command, 200*time.Millisecond, notice{Text: "x"}); said != test.want+"\n" {
+		if said := notified(t, test.command, 200*time.Millisecond, Notice{Text: "x"}); said != test.want+"\n" {
 			t.Errorf("%s: %.2000s", test.command, said)
 		}
 	}
@@ -65,7 +65,7 @@ func TestCommandsThatFailAreReported(t *testing.T) {
 func TestNoCommandOutlivesItsWatch(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "alive")
 	t.Setenv("TO", file)
-	said := notified(t, `(while :; do date +%N >"$TO"; sleep 0.01; done) & sleep 1000`, 500*time.Millisecond, notice{Text: "x"}, notice{Text: "y"})
+	said := notified(t, `(while :; do date +%N >"$TO"; sleep 0.01; done) & sleep 1000`, 500*time.Millisecond, Notice{Text: "x"}, Notice{Text: "y"})
 	if !strings.Contains(said, `"x": `) || !strings.Contains(said, `"y": there was no time left`) {
 		t.Errorf("said: %s", said)
 	}

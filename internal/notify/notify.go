@@ -1,4 +1,5 @@
-package main
+// Package notify runs a user's command when the state of a watched cluster changes.
+package notify
 
 import (
 	"context"
@@ -10,15 +11,13 @@ import (
 	"strings"
 	"time"
 
-	"github.com/spf13/pflag"
-
 	"github.com/stalemate-io/stalemate/places/local"
 )
 
-// notice tells a user's command that something changed. The command receives the fields as
+// Notice tells a user's command that something changed. The command receives the fields as
 // environment variables, such as STALEMATE_EVENT, and all of it as JSON on standard input.
-type notice struct {
-	Event notable `json:"event"`
+type Notice struct {
+	Event Event `json:"event"`
 	// Key is the same for an alarm and its end.
 	Key string `json:"key"`
 	// System is what is watched, such as kafka, and Cluster which one.
@@ -35,42 +34,39 @@ type notice struct {
 	Details any `json:"details,omitempty"`
 }
 
-// notable is an event that a user wants to know about.
-type notable string
+// Event is what a user wants to know about.
+type Event string
 
+// The events.
 const (
-	beginsAlarm  notable = "alarm"
-	stateUnknown notable = "unknown"  // nobody can tell the state
-	isResolved   notable = "resolved" // ends an alarm, and a time in which the state was unknown
+	Alarm    Event = "alarm"
+	Unknown  Event = "unknown"  // nobody can tell the state
+	Resolved Event = "resolved" // ends an alarm, and a time in which the state was unknown
 )
 
 const (
 	shell = "/bin/sh"
-	// notifyTimeout limits how long one command may run, and how long close waits for all.
-	notifyTimeout = 10 * time.Second
+	// timeout limits how long one command may run, and how long Close waits for all.
+	timeout = 10 * time.Second
 	// mostNotices is how many notices may wait for earlier ones.
 	mostNotices = 100
 )
 
 var errSlow = errors.New("the command took too long and was killed")
 
-// notifier runs a command for each notice, one after the other, while the watch continues. A
+// Notifier runs a command for each notice, one after the other, while the watch continues. A
 // nil notifier does nothing.
-type notifier struct {
+type Notifier struct {
 	command  string
 	timeout  time.Duration
 	complain func(text string) // called when a command fails, from another goroutine
-	queue    chan notice
+	queue    chan Notice
 	stop     context.CancelCauseFunc
 	done     chan struct{}
 }
 
-func notifyFlag(fs *pflag.FlagSet, to *string) {
-	fs.StringVar(to, "notify", "", "shell command to run when an alarm begins or ends, or the state is unknown; see docs/watch.md")
-}
-
-// newNotifier returns a notifier that the caller has to close; nil if the command is empty.
-func newNotifier(command string, complain func(text string)) (*notifier, error) {
+// New returns a notifier that the caller has to close; nil if the command is empty.
+func New(command string, complain func(text string)) (*Notifier, error) {
 	if command == "" {
 		return nil, nil
 	}
@@ -79,13 +75,13 @@ func newNotifier(command string, complain func(text string)) (*notifier, error) 
 	}
 	// It must outlive an interrupt for a moment, to send what is waiting.
 	ctx, stop := context.WithCancelCause(context.Background())
-	n := &notifier{command, notifyTimeout, complain, make(chan notice, mostNotices), stop, make(chan struct{})}
+	n := &Notifier{command, timeout, complain, make(chan Notice, mostNotices), stop, make(chan struct{})}
 	go n.work(ctx)
 	return n, nil
 }
 
-// send runs the command soon. It never waits.
-func (n *notifier) send(x notice) {
+// Send runs the command soon. It never waits.
+func (n *Notifier) Send(x Notice) {
 	if n == nil {
 		return
 	}
@@ -96,8 +92,8 @@ func (n *notifier) send(x notice) {
 	}
 }
 
-// close waits until all commands have ended, or kills them after a while.
-func (n *notifier) close() {
+// Close waits until all commands have ended, or kills them after a while.
+func (n *Notifier) Close() {
 	if n == nil {
 		return
 	}
@@ -107,7 +103,7 @@ func (n *notifier) close() {
 	n.stop(nil)
 }
 
-func (n *notifier) work(ctx context.Context) {
+func (n *Notifier) work(ctx context.Context) {
 	defer close(n.done)
 	for x := range n.queue {
 		if err := n.run(ctx, x); err != nil {
@@ -116,11 +112,11 @@ func (n *notifier) work(ctx context.Context) {
 	}
 }
 
-func (n *notifier) failed(x notice, err error) {
+func (n *Notifier) failed(x Notice, err error) {
 	n.complain(fmt.Sprintf("--notify failed for %q: %v", x.Text, err))
 }
 
-func (n *notifier) run(ctx context.Context, x notice) error {
+func (n *Notifier) run(ctx context.Context, x Notice) error {
 	if ctx.Err() != nil {
 		return errors.New("there was no time left")
 	}
@@ -147,7 +143,7 @@ func (n *notifier) run(ctx context.Context, x notice) error {
 	return err
 }
 
-func (x *notice) environment() []string {
+func (x *Notice) environment() []string {
 	return []string{
 		"STALEMATE_EVENT=" + string(x.Event), "STALEMATE_KEY=" + x.Key, "STALEMATE_SYSTEM=" + x.System,
 		"STALEMATE_CLUSTER=" + x.Cluster, "STALEMATE_TEXT=" + x.Text, "STALEMATE_PROOF=" + x.Proof,
