@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/checker/cycle"
 	"github.com/stalemate-io/stalemate/histories/kafkalogs"
+	"github.com/stalemate-io/stalemate/internal/cycle"
 )
 
 // forks looks for changes that no single order explains.
@@ -147,59 +147,14 @@ func (a *analysis) graph() *orders {
 	return g
 }
 
-// components returns the strongly connected components of more than one node (Tarjan
-// 1972), without recursion.
+// components returns the strongly connected components of more than one node.
 func (g *orders) components() [][]int32 {
-	n := len(g.nodes)
-	index, low, onStack := make([]int32, n), make([]int32, n), make([]bool, n)
-	type frame struct {
-		node int32
-		edge int
-	}
-	var stack []int32
-	var out [][]int32
-	count := int32(0)
-	for root := range n {
-		if index[root] != 0 {
-			continue
+	return cycle.FindComponents(len(g.nodes), nil, func(n int32, at uint32) (int32, uint32) {
+		if int(at) == len(g.next[n]) {
+			return cycle.End, at
 		}
-		work := []frame{{node: int32(root)}}
-		for len(work) > 0 {
-			f := &work[len(work)-1]
-			v := f.node
-			if f.edge == 0 && index[v] == 0 {
-				count++
-				index[v], low[v], onStack[v] = count, count, true
-				stack = append(stack, v)
-			}
-			if f.edge < len(g.next[v]) {
-				w := g.next[v][f.edge]
-				f.edge++
-				if index[w] == 0 {
-					work = append(work, frame{node: w})
-				} else if onStack[w] {
-					low[v] = min(low[v], index[w])
-				}
-				continue
-			}
-			if work = work[:len(work)-1]; len(work) > 0 {
-				up := work[len(work)-1].node
-				low[up] = min(low[up], low[v])
-			}
-			if low[v] != index[v] {
-				continue
-			}
-			i := slices.Index(stack, v)
-			if len(stack)-i > 1 {
-				out = append(out, slices.Clone(stack[i:]))
-			}
-			for _, w := range stack[i:] {
-				onStack[w] = false
-			}
-			stack = stack[:i]
-		}
-	}
-	return out
+		return g.next[n][at], at + 1
+	}).Cycles
 }
 
 // starts limits from how many nodes of a component a shortest cycle is searched.

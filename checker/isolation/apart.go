@@ -77,7 +77,7 @@ func (j *judgement) cutAllowed() {
 		// Most cycles are short. Once they are cut the parts are small, and a search that
 		// finds nothing is cheap.
 		for steps := 64; ; {
-			if b.components = j.components(b.rule, j.cycles); len(b.cycles) == 0 {
+			if b.components = j.components(b.rule, j.cycles); len(b.Cycles) == 0 {
 				break
 			}
 			if cut, starved := b.cutWithin(steps); !cut && (!starved || steps > mostSteps) {
@@ -92,7 +92,7 @@ func (j *judgement) cutAllowed() {
 // cutWithin cuts the allowed cycles that searches of some steps find. It reports whether
 // there was one, and whether a search ran out of steps.
 func (b *breadth) cutWithin(steps int) (cut, starved bool) {
-	for _, part := range b.cycles {
+	for _, part := range b.Cycles {
 		wasted := 0
 		for _, p := range part {
 			for p.node() < int32(len(b.rest)) && wasted < mostSteps+512*len(part) {

@@ -181,7 +181,7 @@ func ruleOf(l Level) *rule {
 // level reports whether the graph has no cycle under a rule.
 func (j *judgement) level(l Level, r *rule) Answer {
 	c := j.components(r, j.cycles)
-	if len(c.cycles) > 0 {
+	if len(c.Cycles) > 0 {
 		j.circles[l] = j.shortest(r, c)
 		return Violated
 	}
@@ -204,7 +204,7 @@ func (j *judgement) lag() {
 		return
 	}
 	switch c := j.components(&lag, j.cycles); {
-	case len(c.cycles) > 0:
+	case len(c.Cycles) > 0:
 		j.circles[ofLag] = j.shortest(&lag, c)
 		j.Lag = Violated
 	case j.isPartial():

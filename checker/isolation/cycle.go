@@ -3,6 +3,8 @@ package isolation
 import (
 	"cmp"
 	"slices"
+
+	"github.com/stalemate-io/stalemate/internal/cycle"
 )
 
 // A point is a node and one of its two sides: snapshot or commit. Helpers have only one
@@ -14,7 +16,7 @@ func (p point) node() int32          { return int32(p) / 2 }
 func (p point) side() int8           { return int8(p & 1) }
 
 // noPoint marks the end of the points that follow another.
-const noPoint point = -1
+const noPoint point = cycle.End
 
 // next returns a point that follows p under a rule, and where to continue for the one
 // after it. The search begins with n = 0.
@@ -42,119 +44,16 @@ func (g *graph) next(r *rule, p point, n uint32) (point, uint32) {
 }
 
 // components are the parts of a graph in which every point leads to every other, under
-// some rule. A part with a single point is on no cycle.
-type components struct {
-	of     []int32 // by point: its part. Later parts have larger numbers; 0 means not examined
-	cycles [][]point
-}
+// some rule.
+type components = cycle.Components[point]
 
-// visit is a point on the path of a search, and where to continue with its successors.
-type visit struct {
-	at   point
-	next uint32
-	low  bool // whether it leads back to a point before it
-}
-
-// components finds the parts by D. J. Pearce: A space-efficient algorithm for finding
-// strongly connected components, IPL 116(1), 2016. If within is not nil, only its cycles
-// are examined.
+// components finds the parts. If within is not nil, only its cycles are examined.
 func (g *graph) components(r *rule, within *components) *components {
 	g.need(8 * int64(g.nodes))
-	c := &components{of: make([]int32, 2*g.nodes)}
-	s := tarjan{graph: g, rule: r, within: within, components: c, part: 2*g.nodes + 1}
-	if within == nil {
-		for p := range 2 * g.nodes {
-			s.explore(point(p))
-		}
-		return c
-	}
-	for _, cycle := range within.cycles {
-		for _, p := range cycle {
-			s.explore(p)
-		}
-	}
-	return c
-}
-
-// tarjan is the search for components. A point has the number of the step at which it was
-// reached, or the lowest that it leads back to, until its part is known.
-type tarjan struct {
-	*graph
-	*components
-	rule    *rule
-	within  *components
-	reached int32
-	part    int32 // the number of the last part
-	way     []visit
-	waiting []point // for their part
-}
-
-func (t *tarjan) explore(first point) {
-	if t.of[first] != 0 {
-		return
-	}
-	t.reach(first)
-	for len(t.way) > 0 {
-		t.look()
-		v := &t.way[len(t.way)-1]
-		var q point
-		switch q, v.next = t.next(t.rule, v.at, v.next); {
-		case q == noPoint:
-			t.leave()
-		case t.within != nil && t.within.of[v.at] != t.within.of[q]:
-		case t.of[q] == 0:
-			t.reach(q)
-		default:
-			t.back(v, q)
-		}
-	}
-}
-
-func (t *tarjan) reach(p point) {
-	t.reached++
-	t.of[p] = t.reached
-	t.way = append(t.way, visit{at: p})
-}
-
-// back records that a point leads to q. The numbers of parts are above all others.
-func (t *tarjan) back(v *visit, q point) {
-	if t.of[q] < t.of[v.at] {
-		t.of[v.at], v.low = t.of[q], true
-	}
-}
-
-func (t *tarjan) leave() {
-	v := t.way[len(t.way)-1]
-	t.way = t.way[:len(t.way)-1]
-	if v.low {
-		t.waiting = append(t.waiting, v.at)
-	} else {
-		t.close(v.at)
-	}
-	if len(t.way) > 0 {
-		t.back(&t.way[len(t.way)-1], v.at)
-	}
-}
-
-// close completes the part whose first point reached was p.
-func (t *tarjan) close(p point) {
-	from := len(t.waiting)
-	for from > 0 && t.of[t.waiting[from-1]] >= t.of[p] {
-		from--
-	}
-	t.part--
-	t.reached--
-	t.of[p] = t.part
-	if from == len(t.waiting) {
-		return
-	}
-	cycle := append([]point{p}, t.waiting[from:]...)
-	for _, q := range t.waiting[from:] {
-		t.of[q] = t.part
-		t.reached--
-	}
-	t.waiting = t.waiting[:from]
-	t.cycles = append(t.cycles, cycle)
+	return cycle.FindComponents(2*int(g.nodes), within, func(p point, n uint32) (point, uint32) {
+		g.look()
+		return g.next(r, p, n)
+	})
 }
 
 // Cycle is a few transactions, each of which has to come before the next, and the last
@@ -176,7 +75,7 @@ const (
 // shortest returns short cycles from different parts, at most kept.
 func (g *graph) shortest(r *rule, c *components) (found []Cycle) {
 	b := breadth{graph: g, rule: r, components: c, from: make([]point, 2*g.nodes), steps: mostSteps}
-	parts := slices.Clone(c.cycles)
+	parts := slices.Clone(c.Cycles)
 	slices.SortStableFunc(parts, func(a, b []point) int { return cmp.Compare(len(a), len(b)) })
 	for _, part := range parts[:min(len(parts), kept)] {
 		var best Cycle
@@ -239,7 +138,7 @@ func (b *breadth) cycle(start point) Cycle {
 					b.from[start] = p + 1
 					return b.trace(start)
 				}
-				if b.of[p] != b.of[q] || b.from[q] != 0 {
+				if b.Of[p] != b.Of[q] || b.from[q] != 0 {
 					continue
 				}
 				b.from[q] = p + 1

@@ -80,12 +80,12 @@ func TestCyclesAreTheShortestOfTheirParts(t *testing.T) {
 		var want []int
 		for p := range far {
 			for q := range far {
-				if p != q && (c.of[p] == c.of[q]) != (far[p][q] < unreached && far[q][p] < unreached) {
-					t.Fatalf("%v: points %d and %d are of the parts %d and %d", links, p, q, c.of[p], c.of[q])
+				if p != q && (c.Of[p] == c.Of[q]) != (far[p][q] < unreached && far[q][p] < unreached) {
+					t.Fatalf("%v: points %d and %d are of the parts %d and %d", links, p, q, c.Of[p], c.Of[q])
 				}
 			}
 		}
-		for _, part := range c.cycles {
+		for _, part := range c.Cycles {
 			shortest := unreached
 			for _, p := range part {
 				shortest = min(shortest, far[p][p])

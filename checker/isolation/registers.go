@@ -132,12 +132,12 @@ func (h *history) orders() (all [][]int32) {
 	g := h.connect(nil)
 	for _, r := range []*rule{serial.strong(), &serial, &lag, &prefix} {
 		c := g.components(r, nil)
-		if len(c.cycles) > 0 {
+		if len(c.Cycles) > 0 {
 			continue
 		}
 		order := make([]int32, len(h.Operations))
 		for n, i := range g.rest {
-			order[i] = c.of[at(int32(n), commit)]
+			order[i] = c.Of[at(int32(n), commit)]
 		}
 		all = append(all, order)
 	}

@@ -11,11 +11,11 @@ import (
 // under the rule r, which has no cycle.
 func (j *judgement) apart(r *rule, c *components) Answer {
 	pairs, chain := j.overlapping(c)
-	if len(chain) == 0 || len(j.with(chain).components(r, j.cycles).cycles) == 0 {
+	if len(chain) == 0 || len(j.with(chain).components(r, j.cycles).Cycles) == 0 {
 		return Holds
 	}
 	size := 0
-	for _, part := range j.cycles.cycles {
+	for _, part := range j.cycles.Cycles {
 		size += len(part)
 	}
 	o := ordering{judgement: j, rule: r, tries: mostTries / (size + int(j.nodes))}
@@ -44,13 +44,13 @@ func (j *judgement) overlapping(c *components) (pairs []pair, chain []link) {
 		k := &j.keys[key]
 		var nodes []int32
 		for s := k.read + 1; s <= k.last; s++ {
-			if n := j.node[j.writer(int32(key), s)]; n != nobody && j.cycles.of[at(n, commit)] != 0 && !slices.Contains(nodes[max(0, len(nodes)-1):], n) {
+			if n := j.node[j.writer(int32(key), s)]; n != nobody && j.cycles.Of[at(n, commit)] != 0 && !slices.Contains(nodes[max(0, len(nodes)-1):], n) {
 				nodes = append(nodes, n)
 			}
 		}
-		part := func(n int32) int32 { return j.cycles.of[at(n, commit)] }
+		part := func(n int32) int32 { return j.cycles.Of[at(n, commit)] }
 		slices.SortFunc(nodes, func(a, b int32) int {
-			return cmp.Or(cmp.Compare(part(a), part(b)), cmp.Compare(c.of[at(a, commit)], c.of[at(b, commit)]))
+			return cmp.Or(cmp.Compare(part(a), part(b)), cmp.Compare(c.Of[at(a, commit)], c.Of[at(b, commit)]))
 		})
 		for i, b := range nodes {
 			for n := i - 1; n >= 0 && part(nodes[n]) == part(b) && len(pairs) < mostPairs; n-- {
@@ -80,7 +80,7 @@ type ordering struct {
 
 // from reports whether the pairs can be ordered in addition to the edges chosen before.
 func (o *ordering) from(pairs []pair, chosen []link) bool {
-	if o.tries--; o.tries < 0 || len(o.with(chosen).components(o.rule, o.cycles).cycles) > 0 {
+	if o.tries--; o.tries < 0 || len(o.with(chosen).components(o.rule, o.cycles).Cycles) > 0 {
 		return false
 	}
 	if len(pairs) == 0 {
@@ -126,7 +126,7 @@ func (j *judgement) readAtomic() Answer {
 		j.look()
 		// A transaction that missed a part of one that it depends on is on a cycle.
 		from, to, told := j.steps(i)
-		if !told || j.cycles.of[at(int32(n), snapshot)] != j.cycles.of[at(int32(n), commit)] {
+		if !told || j.cycles.Of[at(int32(n), snapshot)] != j.cycles.Of[at(int32(n), commit)] {
 			continue
 		}
 		for s := from; s < to; s++ {

@@ -1,8 +1,8 @@
 package logs
 
 import (
-	"github.com/stalemate-io/stalemate/checker/cycle"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/cycle"
 )
 
 // findCycle looks for transactions that polled messages from each other in a cycle, so
@@ -12,39 +12,16 @@ func (h *history) findCycle() {
 	if !h.mixed {
 		return // every operation on a cycle both sent and polled
 	}
-	type visit struct {
-		op       int32
-		next, to uint32 // the steps that are left
-	}
-	const entered, left = 1, 2
-	state := make([]uint8, len(h.Operations))
-	var path []visit
-	enter := func(i int32) {
-		state[i] = entered
-		from, to := h.steps(i)
-		path = append(path, visit{i, from, to})
-	}
-	for i := range h.Operations {
-		if state[i] == 0 && h.committed[i] {
-			enter(int32(i))
-		}
-		for len(path) > 0 {
-			v := &path[len(path)-1]
-			if v.next == v.to {
-				state[v.op] = left
-				path = path[:len(path)-1]
-				continue
-			}
-			v.next++
-			switch sender := h.sender(v.op, v.next-1); {
-			case sender == nobody || state[sender] == left:
-			case state[sender] == 0:
-				enter(sender)
-			default:
-				h.tellCycle(sender)
-				return
+	c := cycle.FindComponents(len(h.Operations), nil, func(i int32, at uint32) (int32, uint32) {
+		for from, to := h.steps(i); from+at < to && h.committed[i]; at++ {
+			if sender := h.sender(i, from+at); sender != nobody {
+				return sender, at + 1
 			}
 		}
+		return cycle.End, at
+	})
+	if len(c.Cycles) > 0 {
+		h.tellCycle(c.Cycles[0][0])
 	}
 }
 

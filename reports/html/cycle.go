@@ -2,8 +2,8 @@ package html
 
 import (
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/checker/cycle"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/cycle"
 )
 
 // arrow means that one operation of a witness comes before another, and why. Its ends

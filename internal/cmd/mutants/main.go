@@ -31,7 +31,7 @@ var defaults = []string{
 	"checker/rule_passage.go", "checker/rule_stack.go", "checker/rule_lost.go", "checker/rule_moments.go",
 	"checker/rule_set.go", "checker/rule_set_proof.go", "checker/rule_stages.go", "checker/rule_counter.go", "checker/element_index.go", "checker/certificate.go", "checker/certificate_queue.go",
 	"checker/beam.go", "checker/trail.go", "checker/open_calls.go", "checker/refute.go", "checker/order_versions.go", "checker/order_search.go",
-	"checker/order_key.go", "checker/order_states.go", "checker/order_relation.go", "checker/order_graph.go", "checker/order_cycle.go", "checker/cycle/cycle.go",
+	"checker/order_key.go", "checker/order_states.go", "checker/order_relation.go", "checker/order_graph.go", "checker/order_cycle.go", "internal/cycle/shortest.go", "internal/cycle/components.go",
 	"checker/stale.go", "checker/session.go", "checker/set.go", "checker/compose.go", "checker/lost.go",
 	"checker/isolation/join.go", "checker/isolation/finding.go", "checker/isolation/sort.go", "checker/isolation/graph.go", "checker/isolation/stale.go",
 	"checker/isolation/cycle.go", "checker/isolation/unread.go", "checker/isolation/registers.go",
