@@ -12,6 +12,7 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/systems/internal/launch"
 )
 
 // cluster is a running cluster.
@@ -37,28 +38,16 @@ const (
 	peerPort
 )
 
-// launchTimeout limits a launch, and a restart whose context has no deadline.
-const launchTimeout = time.Minute
-
 // connect returns a cluster that somebody else runs, if one of its members answers.
 func connect(ctx context.Context, addresses []string, access *systems.Credentials) (systems.Running, error) {
 	c := &cluster{Hosts: systems.Foreign(addresses), access: access}
 	return c, systems.AwaitAny(ctx, addresses, c.answers)
 }
 
-// executable returns the program that members run.
-func (s *System) executable() places.Program {
-	return places.Program{Software: Software, Path: s.program, Setting: "etcd-image", Image: s.image, Images: [2]string{LocalImage, OfficialImage}}
-}
-
 func (s *System) launch(ctx context.Context, p systems.Place, dir string) (c *cluster, err error) {
-	var names []string
-	for i := range s.members {
-		names = append(names, "e"+strconv.Itoa(i+1))
-	}
-	layout := places.Layout{Dir: dir, Names: names, Ports: []int{2379, 2380}, Log: "server.log", OneAddress: true}
+	layout := places.Layout{Dir: dir, Names: launch.Names("e", s.members), Ports: []int{2379, 2380}, Log: "server.log", OneAddress: true}
 	var peers map[string]string
-	err = places.Launch(ctx, p, s.executable(), layout, func(g *places.Group, command places.Command) (err error) {
+	err = places.Launch(ctx, p, s.program, layout, func(g *places.Group, command places.Command) (err error) {
 		if peers, err = g.Addresses(peerPort); err != nil {
 			return err
 		}
@@ -103,15 +92,8 @@ func (s *System) install(ctx context.Context, g *places.Group, reached map[strin
 
 // awaitAll waits until all members serve and agree on a leader.
 func (c *cluster) awaitAll(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, launchTimeout)
-	defer cancel()
-	return systems.Await(ctx, c, "all members to serve", func() error {
-		for _, name := range c.Nodes() {
-			if err := c.serves(ctx, name); err != nil {
-				return err
-			}
-		}
-		return nil
+	return launch.Await(ctx, c.Hosts, "all members to serve", func(ctx context.Context) error {
+		return launch.All(ctx, c.Nodes(), c.serves)
 	})
 }
 
@@ -182,12 +164,7 @@ func (c *cluster) Leader(ctx context.Context) (string, error) {
 
 // Start restarts a killed member on its data and returns once it serves.
 func (c *cluster) Start(ctx context.Context, node string) error {
-	if err := c.Hosts.Start(ctx, node); err != nil {
-		return err
-	}
-	ctx, cancel := context.WithTimeout(ctx, launchTimeout)
-	defer cancel()
-	return systems.Await(ctx, c, node+" to serve", func() error { return c.serves(ctx, node) })
+	return launch.Restart(ctx, c.Hosts, node, c.serves)
 }
 
 // Versions returns the versions of what the cluster runs from.

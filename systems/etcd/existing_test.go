@@ -11,6 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/accesstest"
 	"github.com/stalemate-io/stalemate/places/local"
 	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/systems/internal/launch"
 )
 
 func succeed(t *testing.T, err error) {
@@ -44,7 +45,7 @@ func existingMember(t *testing.T, flags ...string) (*cluster, *member) {
 
 func eventually(t *testing.T, what string, cond func() error) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), launchTimeout)
+	ctx, cancel := context.WithTimeout(t.Context(), launch.Timeout)
 	defer cancel()
 	succeed(t, systems.Await(ctx, systems.Foreign{}, what, cond))
 }

@@ -11,14 +11,14 @@ import (
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/places/packages"
 	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/systems/internal/launch"
 )
 
 // System is a cluster of etcd members with its settings.
 type System struct {
 	members  int
 	election time.Duration
-	program  string   // for processes
-	image    string   // for containers
+	program  places.Program
 	foreign  []string // addresses of a cluster that somebody else runs
 	access   systems.Access
 	set      systems.Overrides
@@ -30,7 +30,10 @@ var _ systems.System = (*System)(nil)
 
 // NewSystem returns a cluster with etcd's own timeouts.
 func NewSystem() *System {
-	return &System{members: 3, election: time.Second, access: systems.Access{PasswordIn: "ETCDCTL_PASSWORD"}}
+	return &System{
+		members: 3, election: time.Second, access: systems.Access{PasswordIn: "ETCDCTL_PASSWORD"},
+		program: places.Program{Software: Software, Setting: "etcd-image", Images: [2]string{LocalImage, OfficialImage}},
+	}
 }
 
 // Software is what members run from when they are processes.
@@ -90,8 +93,8 @@ func (s *System) Settings() []systems.Setting {
 	return append([]systems.Setting{
 		{Name: "members", To: &s.members, Usage: "number of members: 1, 3 or 5", Places: ours},
 		{Name: "election-timeout", To: &s.election, Usage: "time without a heartbeat after which members elect a new leader", Places: ours},
-		{Name: "etcd", To: &s.program, Usage: "the etcd program to run (default: the one in PATH, else the one from doctor --get etcd)", Places: []systems.Place{systems.Processes}, Unsaid: true},
-		{Name: "etcd-image", To: &s.image, Usage: "image of the members (with --on docker; default: " + LocalImage + " if the engine has it, else " + OfficialImage + ")", Places: []systems.Place{systems.Containers}, Unsaid: true},
+		launch.ProgramSetting(&s.program),
+		launch.ImageSetting(&s.program, "members"),
 		{Name: "addr", To: &s.foreign, Usage: "client addresses of the members, host:port,… (with --on connect)", Places: []systems.Place{systems.Connected}},
 		systems.UpgradeSetting(&s.upgradeTo, "another etcd program"),
 		s.set.Setting("a flag of etcd, such as snapshot-count=100"),
@@ -122,7 +125,7 @@ func (s *System) Find(ctx context.Context, p systems.Place) error {
 			return fmt.Errorf("--upgrade-to: %w", err)
 		}
 	}
-	return places.Find(ctx, p, s.executable())
+	return places.Find(ctx, p, s.program)
 }
 
 // Shape returns the shape of the cluster.

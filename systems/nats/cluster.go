@@ -8,7 +8,6 @@ import (
 	"maps"
 	"os"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -19,10 +18,8 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/systems/internal/launch"
 )
-
-// launchTimeout limits a launch, and a restart.
-const launchTimeout = time.Minute
 
 // cluster is a running cluster of servers.
 type cluster struct {
@@ -44,18 +41,9 @@ const (
 	routePort
 )
 
-// executable returns the program that servers run.
-func (s *System) executable() places.Program {
-	return places.Program{Software: Software, Path: s.program, Setting: "nats-image", Image: s.image, Images: [2]string{LocalImage, OfficialImage}}
-}
-
 func (s *System) launch(ctx context.Context, p systems.Place, dir string) (c *cluster, err error) {
-	var names []string
-	for i := range s.servers {
-		names = append(names, "n"+strconv.Itoa(i+1))
-	}
-	layout := places.Layout{Dir: dir, Names: names, Ports: []int{4222, 6222}, Log: "server.log", OneAddress: true}
-	err = places.Launch(ctx, p, s.executable(), layout, func(g *places.Group, command places.Command) error {
+	layout := places.Layout{Dir: dir, Names: launch.Names("n", s.servers), Ports: []int{4222, 6222}, Log: "server.log", OneAddress: true}
+	err = places.Launch(ctx, p, s.program, layout, func(g *places.Group, command places.Command) error {
 		return s.install(ctx, g, command)
 	}, func(servers *places.Servers) error {
 		c = &cluster{Hosts: servers, direct: s.direct == "on", versions: servers.Versions}
@@ -169,13 +157,9 @@ func (c *cluster) explain(err error) error {
 
 // awaitAll waits until a bucket can be created with a copy on every server.
 func (c *cluster) awaitAll(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, launchTimeout)
-	defer cancel()
-	return systems.Await(ctx, c, "all servers to serve", func() error {
-		for _, name := range c.Nodes() {
-			if err := c.serves(ctx, name); err != nil {
-				return err
-			}
+	return launch.Await(ctx, c.Hosts, "all servers to serve", func(ctx context.Context) error {
+		if err := launch.All(ctx, c.Nodes(), c.serves); err != nil {
+			return err
 		}
 		return c.tryBucket(ctx)
 	})
@@ -244,12 +228,7 @@ func (c *cluster) Leader(ctx context.Context) (string, error) {
 
 // Start restarts a killed server on its data and returns once it serves.
 func (c *cluster) Start(ctx context.Context, node string) error {
-	if err := c.Hosts.Start(ctx, node); err != nil {
-		return err
-	}
-	ctx, cancel := context.WithTimeout(ctx, launchTimeout)
-	defer cancel()
-	return systems.Await(ctx, c, node+" to serve", func() error { return c.serves(ctx, node) })
+	return launch.Restart(ctx, c.Hosts, node, c.serves)
 }
 
 // Versions returns the versions of what the servers run from.

@@ -15,6 +15,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/systems/internal/launch"
 )
 
 // registers are the keys of one run, in a bucket of their own.
@@ -195,7 +196,7 @@ func (r *registers) Close() error {
 		c.close()
 	}
 	if r.made && r.log == nil && r.logErr == nil {
-		ctx, cancel := context.WithTimeout(context.Background(), launchTimeout)
+		ctx, cancel := context.WithTimeout(context.Background(), launch.Timeout)
 		defer cancel()
 		r.log, r.logErr = r.read(ctx)
 	}

@@ -10,14 +10,14 @@ import (
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/places/packages"
 	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/systems/internal/launch"
 )
 
 // System is NATS with its settings.
 type System struct {
 	servers int
-	direct  string   // on or off
-	program string   // for processes
-	image   string   // for containers
+	direct  string // on or off
+	program places.Program
 	foreign []string // addresses of servers that somebody else runs
 	access  systems.Access
 	set     systems.Overrides
@@ -28,7 +28,10 @@ var _ systems.System = (*System)(nil)
 
 // NewSystem returns three servers, and a bucket with NATS's default settings.
 func NewSystem() *System {
-	return &System{servers: 3, direct: "on", access: systems.Access{UserIn: "NATS_USER", PasswordIn: "NATS_PASSWORD"}}
+	return &System{
+		servers: 3, direct: "on", access: systems.Access{UserIn: "NATS_USER", PasswordIn: "NATS_PASSWORD"},
+		program: places.Program{Software: Software, Setting: "nats-image", Images: [2]string{LocalImage, OfficialImage}},
+	}
 }
 
 // Software is what servers run from when they are processes.
@@ -106,8 +109,8 @@ func (s *System) Settings() []systems.Setting {
 	return append([]systems.Setting{
 		{Name: "servers", To: &s.servers, Usage: "number of servers, each with a replica: 1, 3 or 5", Places: ours},
 		{Name: "direct-reads", To: &s.direct, Of: []string{"on", "off"}, Usage: "who answers default reads: any replica (on) or only the leader (off)"},
-		{Name: "nats-server", To: &s.program, Usage: "the nats-server program to run (default: the one in PATH, else the one from doctor --get nats)", Places: ours[:1], Unsaid: true},
-		{Name: "nats-image", To: &s.image, Usage: "image of the servers (with --on docker; default: " + LocalImage + " if the engine has it, else " + OfficialImage + ")", Places: ours[1:], Unsaid: true},
+		launch.ProgramSetting(&s.program),
+		launch.ImageSetting(&s.program, "servers"),
 		{Name: "addr", To: &s.foreign, Usage: "client addresses of the servers, host:port,… (with --on connect)", Places: []systems.Place{systems.Connected}},
 		{Name: "creds", To: &s.creds, Usage: "credentials file of the user, with a JWT and its key (default: that in NATS_CREDS)", Places: []systems.Place{systems.Connected}},
 		s.set.Setting("an option of the server's configuration, such as jetstream.sync_interval=always"),
@@ -130,7 +133,7 @@ func (s *System) Check(p systems.Place) error {
 
 // Find looks for nats-server, or for a Docker engine.
 func (s *System) Find(ctx context.Context, p systems.Place) error {
-	return places.Find(ctx, p, s.executable())
+	return places.Find(ctx, p, s.program)
 }
 
 // Shape returns the shape of the cluster.

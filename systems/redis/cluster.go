@@ -6,23 +6,19 @@ import (
 	"fmt"
 	"net"
 	"slices"
-	"strconv"
 	"strings"
-	"time"
 
 	"github.com/gomodule/redigo/redis"
 
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/systems/internal/launch"
 )
 
 // sentinels is the number of Sentinels. Two have to agree that the master does not
 // answer.
 const sentinels = 3
-
-// launchTimeout limits a launch, and a restart.
-const launchTimeout = time.Minute
 
 // cluster is a master with its replicas and Sentinels.
 type cluster struct {
@@ -36,21 +32,10 @@ var (
 	_ systems.Dependent   = (*cluster)(nil)
 )
 
-// executable returns the program that servers and Sentinels run.
-func (s *System) executable() places.Program {
-	return places.Program{Software: Software, Path: s.program, Setting: "redis-image", Image: s.image, Images: [2]string{LocalImage, OfficialImage}}
-}
-
 func (s *System) launch(ctx context.Context, p systems.Place, dir string) (c *cluster, err error) {
-	var servers, watchers []string
-	for i := range 1 + s.replicas {
-		servers = append(servers, "r"+strconv.Itoa(i+1))
-	}
-	for i := range sentinels {
-		watchers = append(watchers, "s"+strconv.Itoa(i+1))
-	}
+	servers, watchers := launch.Names("r", 1+s.replicas), launch.Names("s", sentinels)
 	layout := places.Layout{Dir: dir, Names: slices.Concat(servers, watchers), Ports: []int{6379}, Log: "server.log", OneAddress: true}
-	err = places.Launch(ctx, p, s.executable(), layout, func(g *places.Group, command places.Command) error {
+	err = places.Launch(ctx, p, s.program, layout, func(g *places.Group, command places.Command) error {
 		c = &cluster{watchers: watchers, directory: &directory{names: servers, address: g.ClientAddr, wait: s.wait, announced: map[string]string{}}}
 		return s.install(ctx, g, c, command)
 	}, func(running *places.Servers) error {
@@ -117,7 +102,7 @@ func port(address string) string { _, p, _ := net.SplitHostPort(address); return
 // the replicas. It makes Sentinels check more often than the default 10 s, if their version
 // can.
 func (c *cluster) awaitAll(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, launchTimeout)
+	ctx, cancel := context.WithTimeout(ctx, launch.Timeout)
 	defer cancel()
 	err := systems.Await(ctx, c, "all replicas to follow the master, and Sentinels to know them", func() error {
 		for _, name := range c.names[1:] {
@@ -155,12 +140,7 @@ func (d *directory) noteVersion(ctx context.Context, address string, versions ma
 
 // Start restarts a killed server on its data and returns once it serves.
 func (c *cluster) Start(ctx context.Context, node string) error {
-	if err := c.Group.Start(ctx, node); err != nil {
-		return err
-	}
-	ctx, cancel := context.WithTimeout(ctx, launchTimeout)
-	defer cancel()
-	return systems.Await(ctx, c, node+" to serve", func() error {
+	return launch.Restart(ctx, c.Servers, node, func(ctx context.Context, node string) error {
 		_, err := c.ask(ctx, c.Group.ClientAddr(node), "PING")
 		return err
 	})

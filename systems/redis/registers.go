@@ -14,6 +14,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/systems/internal/launch"
 )
 
 // registers are the keys of one run. Each is a hash of a value and its version, since Redis has
@@ -159,7 +160,7 @@ func (r *registers) Close() error {
 	r.stop()
 	<-r.done
 	if r.log == nil && r.logErr == nil { // after Remove the list is empty, as if all writes were lost
-		ctx, cancel := context.WithTimeout(context.Background(), launchTimeout)
+		ctx, cancel := context.WithTimeout(context.Background(), launch.Timeout)
 		defer cancel()
 		r.read(ctx)
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/places/packages"
 	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/systems/internal/launch"
 )
 
 // System is Redis with its settings.
@@ -19,8 +20,7 @@ type System struct {
 	wait     int // number of replicas that must have a write before it is acknowledged
 	needed   int // number of replicas that a master needs to accept writes
 	silence  time.Duration
-	program  string   // for processes
-	image    string   // for containers
+	program  places.Program
 	foreign  []string // addresses of servers that somebody else runs
 	access   systems.Access
 	set      systems.Overrides
@@ -31,7 +31,10 @@ var _ systems.System = (*System)(nil)
 // NewSystem returns a master with two replicas and Redis' default settings for data
 // loss.
 func NewSystem() *System {
-	return &System{replicas: 2, silence: time.Second, access: systems.Access{PasswordIn: "REDISCLI_AUTH"}}
+	return &System{
+		replicas: 2, silence: time.Second, access: systems.Access{PasswordIn: "REDISCLI_AUTH"},
+		program: places.Program{Software: Software, Setting: "redis-image", Images: [2]string{LocalImage, OfficialImage}},
+	}
 }
 
 // Software is what servers and Sentinels run from when they are processes.
@@ -115,8 +118,8 @@ func (s *System) Settings() []systems.Setting {
 		{Name: "replicas", To: &s.replicas, Usage: "replicas of the master, 1 to 4", Places: ours},
 		{Name: "wait", To: &s.wait, Usage: "number of replicas that must have a write before its client considers it done (WAIT); 0 for none"},
 		{Name: "min-replicas-to-write", To: &s.needed, Usage: "number of replicas that must be connected for the master to accept writes; 0 for none", Places: ours},
-		{Name: "redis-server", To: &s.program, Usage: "the redis-server program to run (default: the one in PATH, else the one from doctor --get redis)", Places: ours[:1], Unsaid: true},
-		{Name: "redis-image", To: &s.image, Usage: "image of the servers (with --on docker; default: " + LocalImage + " if the engine has it, else " + OfficialImage + ")", Places: ours[1:], Unsaid: true},
+		launch.ProgramSetting(&s.program),
+		launch.ImageSetting(&s.program, "servers"),
 		{Name: "addr", To: &s.foreign, Usage: "addresses of the master and its replicas, or of their Sentinels, host:port,… (with --on connect)", Places: []systems.Place{systems.Connected}},
 		s.set.Setting("a directive of redis.conf, such as appendfsync=always"),
 	}, s.access.Settings()...)
@@ -148,7 +151,7 @@ func (s *System) Check(p systems.Place) error {
 
 // Find looks for redis-server, or for a Docker engine.
 func (s *System) Find(ctx context.Context, p systems.Place) error {
-	return places.Find(ctx, p, s.executable())
+	return places.Find(ctx, p, s.program)
 }
 
 // Shape returns the shape of the cluster: the servers depend on the Sentinels.
