@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -62,6 +63,9 @@ func missingCommand(c *cobra.Command, what string) error {
 func unknown(c *cobra.Command, kind, name string) error {
 	c.SuggestionsMinimumDistance = 2
 	if like := c.SuggestionsFor(name); len(like) > 0 {
+		if meant := name[:max(0, len(name)-1)]; slices.Contains(like, meant) {
+			like = []string{meant} // one letter too many is the likeliest slip
+		}
 		return fmt.Errorf("no %s %q; did you mean %s?", kind, name, strings.Join(like, " or "))
 	}
 	return fmt.Errorf("no %s %q; see %s --help", kind, name, c.CommandPath())
