@@ -45,6 +45,7 @@ type (
 		Key         []byte `json:"key"`
 		Value       []byte `json:"value"`
 		ModRevision int64  `json:"mod_revision,string"`
+		deleted     bool   // by the change that a watch reports
 	}
 	rangeRequest struct {
 		Key          []byte `json:"key"`
@@ -56,7 +57,12 @@ type (
 		Pairs  []keyValue `json:"kvs"`
 	}
 	deleteResponse struct {
-		Deleted int64 `json:"deleted,string"`
+		Header  header `json:"header"`
+		Deleted int64  `json:"deleted,string"`
+	}
+	compactRequest struct {
+		Revision int64 `json:"revision,string"`
+		Physical bool  `json:"physical"`
 	}
 	putRequest struct {
 		Key   []byte `json:"key"`
@@ -93,6 +99,7 @@ type (
 			Created   bool   `json:"created"`
 			Compacted int64  `json:"compact_revision,string"`
 			Events    []struct {
+				Type string   `json:"type"`
 				Pair keyValue `json:"kv"`
 			} `json:"events"`
 		} `json:"result"`
@@ -330,6 +337,14 @@ var (
 	errCanceled  = errors.New("the watch was refused")
 )
 
+// compactedError is errCompacted with the oldest revision that is left.
+type compactedError struct {
+	error
+	oldest int64
+}
+
+func (e compactedError) Unwrap() error { return e.error }
+
 // watch calls do for each change of the keys from key to end, starting at a revision,
 // until do returns false or the stream ends. It calls begun when the member has accepted the watch.
 func (m *member) watch(ctx context.Context, key, end []byte, from int64, begun func(), do func(keyValue) bool) error {
@@ -345,7 +360,7 @@ func (m *member) watch(ctx context.Context, key, end []byte, from int64, begun f
 		}
 		switch r := next.Result; {
 		case r.Compacted > 0:
-			return fmt.Errorf("%w: it was at revision %d, and %s has none before %d", errCompacted, from, m.name, r.Compacted)
+			return compactedError{fmt.Errorf("%w: it was at revision %d, and %s has none before %d", errCompacted, from, m.name, r.Compacted), r.Compacted}
 		case r.Canceled:
 			m.token = "" // some versions call an old token a missing permission
 			return fmt.Errorf("%w by %s: %s", errCanceled, m.name, r.Reason)
@@ -353,7 +368,7 @@ func (m *member) watch(ctx context.Context, key, end []byte, from int64, begun f
 			begun()
 		}
 		for _, e := range next.Result.Events {
-			if !do(e.Pair) {
+			if e.Pair.deleted = e.Type == "DELETE"; !do(e.Pair) {
 				return nil
 			}
 		}

@@ -28,6 +28,7 @@ type cluster struct {
 	servers *places.Servers
 	peers   map[string]string // the host:port at which the others reach each member
 	upgrade places.Command
+	compact bool // by the clients of the workload log
 }
 
 var _ systems.Registering = (*cluster)(nil)
@@ -53,7 +54,7 @@ func (s *System) launch(ctx context.Context, p systems.Place, dir string) (c *cl
 		}
 		return s.install(ctx, g, peers, command)
 	}, func(servers *places.Servers) (err error) {
-		c = &cluster{Hosts: servers, versions: servers.Versions, servers: servers, peers: peers}
+		c = &cluster{Hosts: servers, versions: servers.Versions, servers: servers, peers: peers, compact: s.compact}
 		if s.upgradeTo != "" {
 			if c.upgrade, err = servers.Command(ctx, s.upgraded()); err != nil {
 				return err

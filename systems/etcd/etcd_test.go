@@ -95,7 +95,7 @@ func TestAWatchGoesOnWhereItEnded(t *testing.T) {
 	}))
 	defer server.Close()
 	r := &registers{names: []string{"e1"}, address: func(string) string { return strings.TrimPrefix(server.URL, "http://") }, prefix: "p/", first: 7}
-	client, err := (&changes{r, 5}).Open(t.Context(), "e1", systems.Reader)
+	client, err := (&changes{registers: r, keys: 5}).Open(t.Context(), "e1", systems.Reader)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -107,7 +107,10 @@ func TestAWatchGoesOnWhereItEnded(t *testing.T) {
 			t.Fatal(d.Err)
 		}
 		for _, m := range d.Polled {
-			value := next - next%5 + 3 // since it is told as a change of key 3
+			value := next
+			if next/2%5 != 3 {
+				value = -next // it is told as a change of key 3, to which nobody sent it
+			}
 			if want := (systems.Message{Value: value, Offset: histories.At(next)}); m != want {
 				t.Fatalf("told %v, want %v", m, want)
 			}

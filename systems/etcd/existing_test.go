@@ -95,7 +95,7 @@ func TestForeignWatchesAfterCompaction(t *testing.T) {
 	succeed(t, r.Create(t.Context(), operator.name, "0", histories.Int(3)).Err)
 	awaitCached(t, cache, 3)
 
-	f := (&changes{r, 1}).follow(operator.name)
+	f := (&changes{registers: r, keys: 1}).follow(operator.name)
 	defer f.Close()
 	<-f.ended
 	if d := f.Do(t.Context(), true, nil); d.Type != histories.Fail || !errors.Is(d.Err, errCompacted) || len(r.Remarks()) != 1 {

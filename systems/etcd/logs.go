@@ -5,8 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+	"strings"
 	"sync"
-	"time"
+	"sync/atomic"
 
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/systems"
@@ -14,10 +15,10 @@ import (
 
 var _ systems.Messaging = (*cluster)(nil)
 
-// Logs returns one log, whose messages are all changes of keys: a write sends a message, and a
-// watch polls messages. The offsets are revisions. There are count keys.
+// Logs returns one log, whose messages are all changes of keys: a write or a delete sends a
+// message, and a watch polls messages. The offsets are revisions. There are count lasting keys.
 func (c *cluster) Logs(ctx context.Context, run string, count int) (systems.Logs, error) {
-	l := &changes{c.registers(run), int64(count)}
+	l := &changes{registers: c.registers(run), keys: int64(count), compact: c.compact}
 	if err := l.begin(ctx, l.names[0]); err != nil {
 		return l, err
 	}
@@ -26,7 +27,11 @@ func (c *cluster) Logs(ctx context.Context, run string, count int) (systems.Logs
 
 type changes struct {
 	*registers
-	keys int64
+	keys    int64
+	compact bool
+	// deletes has, for each key that a client asked to delete, the message that this stands for.
+	deletes   sync.Map
+	followers atomic.Int64
 }
 
 func (l *changes) Count() int { return 1 }
@@ -35,7 +40,7 @@ func (l *changes) Count() int { return 1 }
 func (l *changes) Open(_ context.Context, node string, role systems.Role) (systems.Messenger, error) {
 	switch role {
 	case systems.Sender:
-		w := &writer{client: l.client(node, ""), keys: l.keys}
+		w := &writer{client: l.client(node, ""), changes: l}
 		w.Send = w.send
 		return w, nil
 	case systems.Reader:
@@ -44,70 +49,69 @@ func (l *changes) Open(_ context.Context, node string, role systems.Role) (syste
 	return nil, fmt.Errorf("no %s: %w", role, errors.ErrUnsupported)
 }
 
-// writer writes each message to the key whose number is the remainder of the message.
+// lasting returns the number of the key to which an odd message is written.
+func (l *changes) lasting(message int64) int64 { return message / 2 % l.keys }
+
+// passing begins the names of keys that are written once, and then deleted.
+const passing = "passing-"
+
+// writer writes an odd message to a lasting key. Even messages in turn create a key of their own,
+// and delete it.
 type writer struct {
 	systems.InTurn
 	*client
-	keys int64
+	changes *changes
+	created string // the key to delete next
 }
 
-func (w *writer) send(ctx context.Context, m systems.Message) systems.Outcome {
-	o := w.Invoke(ctx, systems.Op{F: "write", Key: strconv.FormatInt(m.Value%w.keys, 10), Value: histories.Int(m.Value)})
+func (w *writer) send(ctx context.Context, m systems.Message) (o systems.Outcome) {
+	write := systems.Op{F: "write", Value: histories.Int(m.Value)}
+	switch {
+	case m.Value%2 != 0:
+		write.Key = strconv.FormatInt(w.changes.lasting(m.Value), 10)
+		o = w.Invoke(ctx, write)
+	case w.created == "":
+		write.Key = passing + strconv.FormatInt(m.Value, 10)
+		if o = w.Invoke(ctx, write); o.Type == histories.OK {
+			w.created = write.Key
+		}
+	default:
+		w.changes.deletes.Store(w.created, m.Value)
+		o, w.created = w.delete(ctx, w.created), ""
+	}
 	o.Node = w.members[0].name
 	return o
 }
 
-// follower is a client that wants to receive every change.
-type follower struct {
-	*subscription
-	polls int
-
-	mu    sync.Mutex
-	news  []systems.Message
-	wrong error // a change that cannot be understood
+func (w *writer) delete(ctx context.Context, key string) systems.Outcome {
+	if err := w.reserve(); err != nil {
+		return systems.Outcome{Type: histories.Fail, Err: err}
+	}
+	var done deleteResponse
+	err := w.members[0].call(ctx, "kv/deleterange", rangeRequest{Key: w.key(key)}, &done)
+	if err == nil && done.Deleted == 0 {
+		err = refusedError{fmt.Errorf("the key %s, whose write was acknowledged, does not exist", key)}
+	}
+	if err != nil {
+		return systems.Outcome{Type: writeType(err), Err: err}
+	}
+	return systems.Outcome{Type: histories.OK, Version: histories.At(done.Header.Revision)}
 }
 
-// pollsInARow is how often a follower polls before it interrupts its watch: a watch that is
-// never interrupted would not show whether it can be resumed.
-const pollsInARow = 20
-
-func (l *changes) follow(node string) *follower {
-	f := &follower{}
-	f.subscription = l.subscribe(node, func(p keyValue) {
-		n, err := p.number()
-		key, notOurs := strconv.ParseInt(string(p.Key[len(l.prefix):]), 10, 64)
-		f.mu.Lock()
-		defer f.mu.Unlock()
-		f.wrong = errors.Join(f.wrong, err, notOurs)
-		// The same number for another key counts as another message.
-		f.news = append(f.news, systems.Message{Value: n - n%l.keys + key, Offset: histories.At(p.ModRevision)})
-	}, nil)
-	return f
-}
-
-// Do returns the changes since the last call, once there are some.
-func (f *follower) Do(ctx context.Context, _ bool, _ []systems.Message) (d systems.Delivery) {
-	if f.polls++; f.polls%pollsInARow == 0 {
-		f.resume()
+// message returns the message that a change stands for. A change that no client asked for, such as
+// a number under another key, stands for one that was never sent.
+func (l *changes) message(p keyValue) (systems.Message, error) {
+	m := systems.Message{Value: -p.ModRevision, Offset: histories.At(p.ModRevision)}
+	name := strings.TrimPrefix(string(p.Key), l.prefix)
+	if p.deleted {
+		if n, asked := l.deletes.Load(name); asked {
+			m.Value = n.(int64)
+		}
+		return m, nil
 	}
-	d.Node = f.member.name
-	for end := time.Now().Add(systems.PollFor); len(d.Polled) == 0 && d.Err == nil && time.Now().Before(end); time.Sleep(time.Millisecond) {
-		f.mu.Lock()
-		d.Polled, f.news, d.Err = f.news, nil, f.wrong
-		f.mu.Unlock()
+	n, err := p.number()
+	if name == strconv.FormatInt(l.lasting(n), 10) || name == passing+strconv.FormatInt(n, 10) {
+		m.Value = n
 	}
-	if len(d.Polled) == 0 && d.Err == nil {
-		d.Err = f.refusal()
-	}
-	d.Type = histories.OK
-	if d.Err != nil {
-		d.Type = histories.Fail
-	}
-	return d
-}
-
-// Close ends the watch.
-func (f *follower) Close() error {
-	f.close()
-	return nil
+	return m, err
 }

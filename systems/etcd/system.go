@@ -22,6 +22,7 @@ type System struct {
 	foreign  []string // addresses of a cluster that somebody else runs
 	access   systems.Access
 	set      systems.Overrides
+	compact  bool
 
 	upgradeTo string // a program or an image
 }
@@ -67,8 +68,8 @@ Three members run as processes on this machine or in containers.
   # Compare all read paths under three kinds of faults.
   stalemate run etcd --read all --faults isolate-leader,pause-leader,kill-leader
 
-  # Test whether watches report every change once and in order.
-  stalemate run etcd --workload log --faults isolate-leader,pause-leader,kill-leader
+  # Test whether watches report every write and delete once and in order.
+  stalemate run etcd --workload log --compact --faults isolate-leader,pause-leader,kill-leader
 
   # Test an existing cluster, without faults.
   stalemate run etcd --on connect --addr etcd1:2379,etcd2:2379,etcd3:2379
@@ -96,6 +97,7 @@ func (s *System) Settings() []systems.Setting {
 		launch.ProgramSetting(&s.program),
 		launch.ImageSetting(&s.program, "members"),
 		{Name: "addr", To: &s.foreign, Usage: "client addresses of the members, host:port,… (with --on connect)", Places: []systems.Place{systems.Connected}},
+		{Name: "compact", To: &s.compact, Usage: "have watching clients compact the revisions that they have seen (with --workload log)", Places: ours, Beside: "workload log"},
 		systems.UpgradeSetting(&s.upgradeTo, "another etcd program"),
 		s.set.Setting("a flag of etcd, such as snapshot-count=100"),
 	}, s.access.Settings()...)

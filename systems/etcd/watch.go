@@ -25,9 +25,19 @@ type subscription struct {
 // watchAgain is the pause before a watch that ended is opened again.
 const watchAgain = 50 * time.Millisecond
 
-// subscribe calls do for each change of the registers. If changes were compacted before they were
-// reported, it calls reload with all registers and goes on from there; without reload it ends.
-func (r *registers) subscribe(node string, do func(keyValue), reload func([]keyValue)) *subscription {
+// listener is what a subscription calls. Only change is required.
+type listener struct {
+	change func(keyValue)
+	// If changes were compacted before they were reported, the subscription goes on after it has
+	// called reload with all registers, or else skip. Without either it ends.
+	reload func([]keyValue)
+	skip   func()
+	// away is called after resume, before the watch is opened again at the revision next.
+	away func(ctx context.Context, m *member, next int64)
+}
+
+// subscribe tells l of each change of the registers.
+func (r *registers) subscribe(node string, l listener) *subscription {
 	ctx, stop := context.WithCancel(context.Background())
 	s := &subscription{member: r.member(node), stop: stop, ended: make(chan struct{}), leave: stop}
 	go func() {
@@ -39,22 +49,26 @@ func (r *registers) subscribe(node string, do func(keyValue), reload func([]keyV
 			s.mu.Unlock()
 			err := s.member.watch(one, r.key(""), r.end(), next, func() { s.refuse(nil) }, func(p keyValue) bool {
 				next = p.ModRevision + 1
-				do(p)
+				l.change(p)
 				return true
 			})
+			left := one.Err() != nil
 			leave()
 			pause := watchAgain
-			switch {
-			case errors.Is(err, errCompacted):
+			switch gone, compacted := errors.AsType[compactedError](err); {
+			case compacted && l.skip != nil:
+				l.skip()
+				next, pause = max(next, gone.oldest), 0
+			case compacted:
 				s.refuse(err)
-				if reload == nil {
+				if l.reload == nil {
 					r.remark("compacted", fmt.Errorf("%w; run again between two compactions", err))
 					return
 				}
 				var all rangeResponse
 				if s.member.call(ctx, "kv/range", rangeRequest{Key: r.key(""), End: r.end(), Serializable: true}, &all) == nil {
 					r.remark("compacted", fmt.Errorf("%w; its cache was loaded again", err))
-					reload(all.Pairs)
+					l.reload(all.Pairs)
 					next = all.Header.Revision + 1
 				}
 			case errors.Is(err, errCanceled), errors.As(err, new(*systems.DeniedError)):
@@ -62,6 +76,8 @@ func (r *registers) subscribe(node string, do func(keyValue), reload func([]keyV
 					pause = time.Second
 				}
 				s.refuse(err)
+			case left && l.away != nil:
+				l.away(ctx, s.member, next)
 			}
 			select {
 			case <-ctx.Done():
@@ -108,7 +124,7 @@ type cache struct {
 
 func (r *registers) openCache(node string) *cache {
 	c := &cache{pairs: map[string]keyValue{}}
-	c.subscription = r.subscribe(node, func(p keyValue) { c.store([]keyValue{p}) }, c.store)
+	c.subscription = r.subscribe(node, listener{change: func(p keyValue) { c.store([]keyValue{p}) }, reload: c.store})
 	return c
 }
 
