@@ -17,10 +17,12 @@ import (
 )
 
 // choices lists for each system a flag and the values that trials draw from; "-" leaves the flag
-// out. None of them may weaken what the system promises.
+// out. A system with a workload has those of that workload. None of them may weaken what the system
+// promises.
 var choices = map[string][]string{
 	"zookeeper":   {"servers 3 5", "tick-time 500ms", "sync-limit 2", "rate 100 200", "keys 10 30 100", "op-timeout 2s", "set - snapCount=100", "set - - commitLogCount=20"},
-	"etcd":        {"members 1 3 3 3 5", "election-timeout 300ms 500ms", "rate 400 2000", "clients 1 4", "keys 3 20 100", "op-timeout 2s", "set - snapshot-count=20 snapshot-count=200"},
+	"etcd":        {"workload - log", "members 1 3 3 3 5", "election-timeout 300ms 500ms", "rate 400 2000", "clients 1 4", "keys 3 20 100", "op-timeout 2s", "set - snapshot-count=20 snapshot-count=200"},
+	"etcd log":    {"compact - true true"},
 	"nats":        {"servers 3 5", "keys 3 20 100"},
 	"redis":       {"keys 3 20 100"},
 	"postgres":    {"keys 3 20"},
@@ -35,6 +37,7 @@ var onRequest = []string{"wipe-disk", "clock-", "remove", "replace", "upgrade", 
 const (
 	faultsPerTrial = 12
 	mostWithin     = 4 // faults during another one
+	mostSyncs      = 4 // of a node that recovers, before it is hit again
 )
 
 func pick[T any](rng *rand.Rand, from []T) T { return from[rng.IntN(len(from))] }
@@ -44,10 +47,10 @@ func (h *Hunt) draw(ctx context.Context, seed int64, n int) (t Trial, err error)
 	rng := workloads.Rand(uint64(seed), fmt.Sprint("trial ", n))
 	for range 100 { // a cluster may be too small for the faults
 		t.Flags = []Flag{{"seed", fmt.Sprint(rng.Uint32())}}
-		for _, choice := range choices[h.Target] {
-			w := strings.Fields(choice)
-			if f := (Flag{w[0], pick(rng, w[1:])}); f.Value != "-" && !h.given(f) {
-				t.Flags = append(t.Flags, f)
+		t.Flags = append(t.Flags, h.choose(rng, h.Target)...)
+		for _, f := range slices.Concat(t.Flags, h.Flags) {
+			if f.Name == "workload" {
+				t.Flags = append(t.Flags, h.choose(rng, h.Target+" "+f.Value)...)
 			}
 		}
 		x, err := h.experiment(t.Flags)
@@ -70,11 +73,22 @@ func (h *Hunt) draw(ctx context.Context, seed int64, n int) (t Trial, err error)
 	return t, errors.New("none of the faults is possible in this cluster; the help of run lists those that are")
 }
 
-// given reports whether the user has decided what a flag would set.
+// choose draws the flags of an entry in choices.
+func (h *Hunt) choose(rng *rand.Rand, entry string) (flags []Flag) {
+	for _, choice := range choices[entry] {
+		w := strings.Fields(choice)
+		if f := (Flag{w[0], pick(rng, w[1:])}); f.Value != "-" && !h.given(f) {
+			flags = append(flags, f)
+		}
+	}
+	return flags
+}
+
+// given reports whether the user has decided what a flag would set. Read paths belong to a workload.
 func (h *Hunt) given(f Flag) bool {
 	key, _, _ := strings.Cut(f.Value, "=")
 	return slices.ContainsFunc(h.Flags, func(g Flag) bool {
-		return g.Name == f.Name && (f.Name != "set" || strings.HasPrefix(g.Value, key+"="))
+		return g.Name == f.Name && (f.Name != "set" || strings.HasPrefix(g.Value, key+"=")) || g.Name == "read" && f.Name == "workload"
 	})
 }
 
@@ -167,12 +181,44 @@ func (d *drawer) schedule() (faults []Fault) {
 			burst[0].For = max(inner.At+d.time(0.05, 1.2)-burst[0].At, burst[0].For)
 			burst = append(burst, inner)
 		}
+		if mayWait && d.rng.IntN(2) == 0 {
+			burst = d.relapse(burst)
+		}
 		if len(faults) < faultsPerTrial/2 && mayWait && d.rng.IntN(3) == 0 {
 			burst = slices.Insert(burst, 1, d.triggered(burst[0], pick(d.rng, pick(d.rng, pool)))...)
 		}
 		faults = append(faults, burst...)
 	}
 	return faults
+}
+
+// restarts reports whether a fault ends with its nodes starting again.
+func restarts(fault string) bool {
+	return strings.HasPrefix(fault, "kill-") || strings.HasPrefix(fault, "power-loss-")
+}
+
+// relapse makes the first fault of a burst, if it restarts any one follower, hit that node again at
+// one of its first syncs afterwards. Recovery changes several files, and must survive a crash between
+// any two of them.
+func (d *drawer) relapse(burst []Fault) []Fault {
+	first := &burst[0]
+	action, ok := strings.CutSuffix(strings.Replace(first.What, "-follower", "-node", 1), "-node")
+	if !ok || !d.disks || !restarts(first.What) || d.settings.Shape.Nodes == 1 {
+		return burst
+	}
+	node := fmt.Sprint("follower-", 1+d.rng.IntN(d.settings.Shape.Nodes-1))
+	again := Fault{first.At + first.For, d.time(0.05, 0.6), fmt.Sprintf("%s-node on %s fsync * #%d", action, node, 1+d.rng.IntN(mostSyncs))}
+	if !d.accepts(again) {
+		return burst
+	}
+	first.What = action + "-node " + node
+	return append(burst, again)
+}
+
+// accepts reports whether the system shows the event for which a fault waits.
+func (d *drawer) accepts(f Fault) bool {
+	_, err := nemesis.ParseScript([]byte(Trial{Faults: []Fault{f}}.schedule()), "", d.settings)
+	return err == nil
 }
 
 // triggered returns f at an event that is likely to follow the cause, or nothing. A trial waits
@@ -182,7 +228,7 @@ func (d *drawer) triggered(cause Fault, f nemesis.Fault) []Fault {
 	if d.disks && nemesis.HardwareFor([]string{f.Action()})&systems.Disks != 0 {
 		events = append(events, fmt.Sprint("fsync * #", 1+d.rng.IntN(10)))
 	}
-	if strings.HasPrefix(cause.What, "kill-") || strings.HasPrefix(cause.What, "power-loss-") {
+	if restarts(cause.What) {
 		if events = append(events, systems.CatchUp); strings.HasSuffix(cause.What, "-leader") && d.settings.Shape.Nodes > 1 {
 			events = append(events, "election")
 		}
@@ -190,9 +236,8 @@ func (d *drawer) triggered(cause Fault, f nemesis.Fault) []Fault {
 	if events == nil {
 		return nil
 	}
-	t := Trial{Faults: []Fault{{cause.At, d.time(0.05, 0.6), f.Name() + " on * " + pick(d.rng, events)}}}
-	if _, err := nemesis.ParseScript([]byte(t.schedule()), "", d.settings); err != nil {
-		return nil // the system does not show the event
+	if t := (Fault{cause.At, d.time(0.05, 0.6), f.Name() + " on * " + pick(d.rng, events)}); d.accepts(t) {
+		return []Fault{t}
 	}
-	return t.Faults
+	return nil
 }

@@ -4,9 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"reflect"
+	"regexp"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -17,6 +20,7 @@ import (
 	"github.com/stalemate-io/stalemate/policy"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/workloads"
 )
 
 func init() {
@@ -222,8 +226,59 @@ func TestSymptoms(t *testing.T) {
 		"[divergence on get not linearizable on sync]":         {stale, fork, excused},
 		"[not linearizable on sync not linearizable on write]": {stale, broken("write", checker.ClassOrderedLag)},
 	} {
-		if got := fmt.Sprint(symptoms("zookeeper", &checker.Verdict{}, &policy.Ruling{Findings: findings}, false)); got != want {
+		if got := fmt.Sprint(Symptoms("zookeeper", &checker.Verdict{}, &policy.Ruling{Findings: findings}, false)); got != want {
 			t.Errorf("found %s, expected %s", got, want)
+		}
+	}
+}
+
+func TestSymptomsOfLogsAreTheirAnomalies(t *testing.T) {
+	for _, kind := range []checker.Kind{"poll-skip", "nonmonotonic-poll"} {
+		r := &policy.Ruling{Findings: []policy.Finding{{Asked: "exactly-once", Answer: checker.Violated, Kinds: []checker.Kind{kind}}}}
+		if got := Symptoms("etcd", &checker.Verdict{Model: "log"}, r, false); len(got) != 1 || got[0].What != string(kind) {
+			t.Errorf("found %v, expected %s", got, kind)
+		}
+	}
+}
+
+func TestWorkloadsAreDrawnUnlessFlagsDecide(t *testing.T) {
+	for given, want := range map[Flag]string{
+		{"keys", "3"}:            "[--compact=true --workload=log]",
+		{"workload", "log"}:      "[--compact=true]",
+		{"workload", "register"}: "[]",
+		{"read", "any"}:          "[]",
+	} {
+		h, drawn := huntOf("etcd"), map[string]bool{}
+		h.Flags = []Flag{given}
+		for n := range 20 {
+			trial, err := h.draw(t.Context(), 1, n)
+			must(t, err)
+			for _, f := range trial.Flags {
+				if f.Name == "workload" || f.Name == "compact" {
+					drawn[f.String()] = true
+				}
+			}
+		}
+		if got := fmt.Sprint(slices.Sorted(maps.Keys(drawn))); got != want {
+			t.Errorf("with %v: drew %s, expected %s", given, got, want)
+		}
+	}
+}
+
+func TestARestartedFollowerIsHitAgainWhileItRecovers(t *testing.T) {
+	d := drawer{rng: workloads.Rand(1, ""), unit: time.Second, disks: true}
+	must(t, d.findFaults(experiment.New(experiment.Named("zookeeper")), ""))
+	if runtime.GOOS != "linux" {
+		t.Skip("syncs are seen on Linux only")
+	}
+	got := Trial{Faults: d.relapse([]Fault{{time.Second, 2 * time.Second, "kill-follower"}})}.schedule()
+	m := regexp.MustCompile(`^at 1s for 2s kill-node (follower-[12])\nat 3s for \S+ kill-node on (\S+) fsync \* #[1-4]\n$`).FindStringSubmatch(got)
+	if m == nil || m[1] != m[2] {
+		t.Errorf("drew\n%s", got)
+	}
+	for _, what := range []string{"pause-node", "kill-all", "kill-leader"} {
+		if got := d.relapse([]Fault{{What: what}}); len(got) != 1 || got[0].What != what {
+			t.Errorf("%s became %v", what, got)
 		}
 	}
 }

@@ -81,7 +81,7 @@ func (h *Hunt) run(ctx context.Context, t Trial) (o outcome, err error) {
 	}
 	ruling := h.Policy.JudgeWith(v, r.Run.Info.System, time.Now(), experiment.Recheck(ctx, r.Run, options))
 	_, died := errors.AsType[*places.DiedError](failure)
-	o.symptoms = symptoms(h.Target, v, ruling, died && !errors.Is(failure, places.ErrPortTaken))
+	o.symptoms = Symptoms(h.Target, v, ruling, died && !errors.Is(failure, places.ErrPortTaken))
 	switch {
 	case o.symptoms != nil:
 		o.result = found

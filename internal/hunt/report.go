@@ -48,13 +48,22 @@ func section(title, text string) string {
 	return fmt.Sprintf("\n## %s\n\n%stext\n%s\n%s\n", inert.Text(title), fence, inert.Lines(strings.TrimRight(text, "\n")), fence)
 }
 
-// command returns the command that plays a finding whose schedule is in dir.
-func (s *State) command(f *Finding, dir string) string {
+// Replay returns the flags of run that play a finding, and the folder of the run that showed it.
+func (s *State) Replay(f *Finding) (flags []Flag, run string) {
+	return s.flags(f, s.findingDir(f)), s.runDir(f.Run)
+}
+
+// flags returns the flags that play a finding whose schedule is in dir.
+func (s *State) flags(f *Finding, dir string) []Flag {
 	faults := Flag{"schedule", filepath.Join(dir, experiment.ScheduleFile)}
 	if len(f.Trial.Faults) == 0 {
 		faults = Flag{"faults", "none"}
 	}
-	return "stalemate run " + reports.ShellWord(s.Subject.Target) + words(slices.Concat(f.Trial.Flags, s.Subject.Flags, f.Length, []Flag{faults}))
+	return slices.Concat(f.Trial.Flags, s.Subject.Flags, f.Length, []Flag{faults})
+}
+
+func (s *State) command(f *Finding, dir string) string {
+	return "stalemate run " + reports.ShellWord(s.Subject.Target) + words(s.flags(f, dir))
 }
 
 // standing says how far a finding was shrunk, and how often it repeats.

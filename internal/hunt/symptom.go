@@ -39,8 +39,8 @@ func (s Symptom) like(o Symptom) bool {
 	return s.What == o.What && (len(s.Paths)+len(o.Paths) == 0 || slices.ContainsFunc(s.Paths, func(p string) bool { return slices.Contains(o.Paths, p) }))
 }
 
-// symptoms returns what is wrong with a run, the worst first.
-func symptoms(system string, v *checker.Verdict, r *policy.Ruling, died bool) (all []Symptom) {
+// Symptoms returns what is wrong with a run, the worst first.
+func Symptoms(system string, v *checker.Verdict, r *policy.Ruling, died bool) (all []Symptom) {
 	for _, f := range r.Findings {
 		if f.Counts() != checker.Violated {
 			continue
@@ -50,7 +50,9 @@ func symptoms(system string, v *checker.Verdict, r *policy.Ruling, died bool) (a
 			break
 		}
 		s := Symptom{What: "not " + f.Asked}
-		if f.Level != "" && f.Verdict != nil && f.Verdict.Verdict == checker.ClassDivergent {
+		if v.Model == checker.Log.String() && len(f.Kinds) > 0 {
+			s.What = string(f.Kinds[0]) // a message that is missing and one that comes again have different causes
+		} else if f.Level != "" && f.Verdict != nil && f.Verdict.Verdict == checker.ClassDivergent {
 			s.What = divergence
 		} else if f.Level == checker.Linearizable && f.Path != "" {
 			s.Known = knownStale[system] == f.Path
