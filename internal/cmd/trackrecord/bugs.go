@@ -1,0 +1,80 @@
+package main
+
+import "regexp"
+
+// bug is a published bug. The hunt sees none of this but the system and the affected version.
+type bug struct {
+	id, source, effect      string
+	system, affected, fixed string
+	symptom                 *regexp.Regexp // see judge
+	schedule                string         // in examples/schedules, if there is one
+	flags                   string         // of run, for a bug that needs no fault
+	hunted                  bool
+	lacks                   string // what a miss lacks
+}
+
+func (b bug) scheduleFile() string { return "examples/schedules/" + b.schedule + ".txt" }
+func (b bug) scheduleName() string { return b.id + " schedule" }
+func (b bug) huntName() string     { return b.id + " hunt" }
+
+const (
+	zookeeperPulls   = "https://github.com/apache/zookeeper/pull/"
+	zookeeperCommits = "https://github.com/apache/zookeeper/commit/"
+	etcdIssues       = "https://github.com/etcd-io/etcd/issues/"
+)
+
+var bugs = []bug{
+	{
+		id: "ZOOKEEPER-4925", source: zookeeperPulls + "2254", effect: "a server misses committed writes",
+		system: "zookeeper", affected: "3.9.3", fixed: "3.9.4", schedule: "zookeeper-4925", hunted: true,
+		symptom: anomaly("fork", "regress", "stuck"),
+	},
+	{
+		id: "ZOOKEEPER-4785", source: zookeeperPulls + "2111", effect: "acknowledged writes are lost",
+		system: "zookeeper", affected: "3.9.1", fixed: "3.9.2", schedule: "zookeeper-4785",
+		symptom: anomaly("log-lost"),
+	},
+	{
+		id: "ZOOKEEPER-2332", source: zookeeperCommits + "52f7af54c", effect: "a server does not start with an empty log",
+		system: "zookeeper", affected: "3.9.2", fixed: "3.9.3", schedule: "zookeeper-2332", hunted: true,
+		symptom: regexp.MustCompile(`(?s)EOFException.*FileHeader\.deserialize`),
+	},
+	{
+		id: "ZOOKEEPER-4269", source: zookeeperPulls + "1668", effect: "a server does not start after it got a snapshot",
+		system: "zookeeper", affected: "3.6.2", fixed: "3.6.3", schedule: "zookeeper-4269",
+		symptom: regexp.MustCompile(`is older than the last zxid`),
+	},
+	{
+		id: "KIP-966", source: "https://kafka.apache.org/41/operations/eligible-leader-replicas", effect: "committed messages are lost",
+		system: "kafka-kraft", affected: "4.0.0", fixed: "4.1.0", schedule: "kafka-kip-966",
+		symptom: anomaly("lost-write", "inconsistent-offsets"),
+	},
+	{
+		id: "etcd-14370", source: etcdIssues + "14370", effect: "a single member loses acknowledged writes",
+		system: "etcd", affected: "3.5.4", fixed: "3.5.5", schedule: "etcd-14370", hunted: true,
+		symptom: anomaly("log-lost"),
+	},
+	{
+		id: "etcd-15271", source: etcdIssues + "15271", effect: "a watch goes back in time",
+		system: "etcd", affected: "3.5.7", fixed: "3.5.8", schedule: "etcd-15271",
+		symptom: anomaly("nonmonotonic-poll", "int-nonmonotonic-poll"),
+	},
+	{
+		id: "etcd-18089", source: etcdIssues + "18089", effect: "a watch misses a delete after a compaction",
+		system: "etcd", affected: "3.5.15", fixed: "3.5.16", flags: "--workload log --compact --members 1 --time 15s", hunted: true,
+		symptom: anomaly("poll-skip"),
+	},
+	{
+		id: "NATS-4320", source: "https://github.com/nats-io/nats-server/pull/4319", effect: "two conditional writes both succeed",
+		system: "nats", affected: "2.9.20", fixed: "2.9.21", flags: "--read leader --keys 1 --clients 2 --time 10s",
+		symptom: regexp.MustCompile(`succeeded on another value`),
+	},
+}
+
+// server is a system in a version, or one of our own.
+type server struct{ system, version string }
+
+func (s server) name() string { return s.system + " survey" }
+
+// surveys are the current versions, on which no bug is expected.
+var surveys = []server{{"zookeeper", "3.9.5"}, {"etcd", "3.7.4"}, {"kraft", ""}}
