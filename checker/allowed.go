@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/isolation"
 	"github.com/stalemate-io/stalemate/histories"
 )
@@ -34,7 +35,7 @@ func (c *check) apartFrom(promise Level) isolation.Apart {
 // mayHide reports whether the anomalies of a verdict may hide other kinds. Stale reads and
 // broken sessions hide nothing, and queues and locks have only one kind.
 func (j *judgement) mayHide() bool {
-	return j.answers[Linearizable] == Violated && j.answers[OrderedLag] != Holds && (j.hasReads() || j.spec.is(Bank))
+	return j.answers[Linearizable] == Violated && j.answers[OrderedLag] != Holds && (j.hasReads() || j.spec.Is(model.Bank))
 }
 
 // mostRounds limits how often anomalies are taken out to find those behind them.
@@ -44,11 +45,11 @@ const mostRounds = 200
 func (c *check) apart(ctx context.Context, path int16, promise Level) (*Verdict, error) {
 	rest := *c
 	rest.h = without(c.h, nil)
-	if c.spec.model.isRegister() {
+	if c.spec.Model.IsRegister() {
 		v := newView(rest.h, path)
 		for n := 0; n < mostRounds && ctx.Err() == nil && rest.forget(oneOrder(&v, &c.spec).flaws); n++ {
 		}
-	} else if c.spec.model == modelSet && c.allows(KindLost) {
+	} else if c.spec.Model == model.Set && c.allows(KindLost) {
 		v := newView(rest.h, path)
 		rest.forgetElements(accountSet(&v).lost)
 	}

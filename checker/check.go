@@ -8,6 +8,8 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/stalemate-io/stalemate/checker/internal/linear"
+	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -46,12 +48,12 @@ func checkOnce(ctx context.Context, h *histories.History, o Options) (*Verdict, 
 	if err := c.askable(); err != nil {
 		return nil, err
 	}
-	if s.model.family() != ofObjects {
+	if familyOf(s.Model) != ofObjects {
 		v, err := c.transactions(ctx)
 		if err == nil {
 			return c.finish(v)
 		}
-		if s.model != modelRWRegister || o.Model != (Model{}) || h.Data.HasStepVersions() || errors.Is(err, ErrNothingChecked) {
+		if s.Model != model.RWRegister || o.Model != (Model{}) || h.Data.HasStepVersions() || errors.Is(err, ErrNothingChecked) {
 			return v, err
 		}
 		// If a value was written twice, a search has to find out which write each read
@@ -65,8 +67,8 @@ func checkOnce(ctx context.Context, h *histories.History, o Options) (*Verdict, 
 	if err := checkable(h, &s, o.Model != Model{}); err != nil {
 		return nil, err
 	}
-	if s.is(AckQueue) {
-		c.h = without(h, repeatedAcks(h, &s))
+	if s.Is(model.AckQueue) {
+		c.h = without(h, model.RepeatedAcks(h, &s))
 	}
 	v, err := c.objects(ctx)
 	if err == nil && v.Levels[Linearizable] != Violated {
@@ -137,7 +139,7 @@ func pathName(path string) string {
 // check is one history being judged.
 type check struct {
 	h       *histories.History
-	spec    spec
+	spec    model.Spec
 	options *Options
 	faults  []fault
 	// versions reports whether the system returned any.
@@ -151,7 +153,7 @@ func (c *check) promise(path string) Level {
 	if l, ok := c.options.Promises[path]; ok && l != "" {
 		return l
 	}
-	if c.options.Promise == "" && c.spec.model.family() == ofMessages {
+	if c.options.Promise == "" && familyOf(c.spec.Model) == ofMessages {
 		return ExactlyOnce
 	}
 	return cmp.Or(c.options.Promise, Linearizable)
@@ -159,7 +161,7 @@ func (c *check) promise(path string) Level {
 
 // path judges the reads of one read path.
 func (c *check) path(ctx context.Context, path int16, promise Level) (*Verdict, error) {
-	ctx, cancel := context.WithTimeout(ctx, cmp.Or(c.options.Timeout, defaultTimeout)) // for all searches together
+	ctx, cancel := context.WithTimeout(ctx, cmp.Or(c.options.Timeout, linear.DefaultTimeout)) // for all searches together
 	defer cancel()
 	if len(c.options.Allowed) > 0 {
 		return c.apart(ctx, path, promise)
@@ -176,17 +178,17 @@ func (c *check) judge(ctx context.Context, path int16) (*judgement, error) {
 	v := newView(c.h, path)
 	j := &judgement{check: c, view: &v, answers: map[Level]Answer{None: Holds}}
 	var order sync.WaitGroup
-	if c.spec.model.isRegister() && c.versions {
+	if c.spec.Model.IsRegister() && c.versions {
 		// The order of versions is needed whatever the search finds, so both run at once.
 		order.Go(j.findOrder)
 	}
-	j.linear = linearizable(ctx, v, c.searched(), c.searchOptions())
+	j.linear = linear.Check(ctx, c.h, v.keys, c.searched(), c.searchOptions())
 	order.Wait()
 	if j.linear.Err != nil {
 		return nil, j.linear.Err
 	}
-	j.answers[Linearizable] = j.linear.Answer
-	if c.spec.model.isRegister() {
+	j.answers[Linearizable] = Answer(j.linear.Answer)
+	if c.spec.Model.IsRegister() {
 		j.judgeRegister(ctx)
 	} else {
 		j.judgeObject(ctx)
@@ -198,10 +200,10 @@ func (c *check) judge(ctx context.Context, path int16) (*judgement, error) {
 // is searched by its values alone, where the fast engine may apply; the order check then
 // verifies that reads and writes agree with their versions, and the versions with real
 // time. An engine that was requested by name gets the whole model.
-func (c *check) searched() spec {
+func (c *check) searched() model.Spec {
 	s := c.spec
-	if s.model == modelVersionedRegister && (c.options.Engine == "" || c.options.Engine == EngineAuto) {
-		s.model = modelCASRegister
+	if s.Model == model.VersionedRegister && (c.options.Engine == "" || c.options.Engine == EngineAuto) {
+		s.Model = model.CASRegister
 	}
 	return s
 }
@@ -210,7 +212,7 @@ func (c *check) searched() spec {
 type judgement struct {
 	*check
 	view    *view
-	linear  linearResult
+	linear  linear.Result
 	answers map[Level]Answer
 	reason  string // why something is undecided
 
@@ -228,7 +230,7 @@ type judgement struct {
 // every weaker level and has no stale read, so these checks are skipped, unless there are
 // versions, which must agree too.
 func (j *judgement) judgeRegister(ctx context.Context) {
-	if j.linear.Answer == Holds && !j.versions {
+	if j.linear.Answer == linear.Holds && !j.versions {
 		for _, l := range objectLevels {
 			j.answers[l] = Holds
 		}
@@ -245,7 +247,7 @@ func (j *judgement) judgeRegister(ctx context.Context) {
 	j.findStuck()
 	j.findTooStale()
 	j.byVersions(ctx)
-	if j.linear.Answer == Undecided {
+	if j.linear.Answer == linear.Undecided {
 		j.reason = j.linear.Reason
 	}
 	if j.order.Answer == Undecided {
@@ -266,53 +268,53 @@ func (j *judgement) findOrder() {
 // breaks no rule and leaves no read stale. If some versions are missing, a search looks
 // for an order that agrees with values and versions.
 func (j *judgement) byVersions(ctx context.Context) {
-	keys := j.linear.outcomes
-	open := view{history: j.h, path: j.view.path, keys: make([][]int32, len(keys))}
+	keys := j.linear.Outcomes
+	open := make([][]int32, len(keys))
 	some := false
 	for key, reg := range j.order.registers {
-		if reg == nil || !reg.told || keys[key].answer == Violated {
+		if reg == nil || !reg.told || keys[key].Answer() == linear.Violated {
 			continue
 		}
 		switch {
-		case !reg.exact(j.spec.model):
-			open.keys[key], some = j.view.keys[key], true
+		case !reg.exact(j.spec.Model):
+			open[key], some = j.view.keys[key], true
 		case len(reg.flaws) > 0 || len(reg.stale) > 0:
 			j.answers[Linearizable] = Violated
-		case keys[key].answer == Undecided:
-			keys[key].keyResult = keyResult{answer: Holds, engine: EngineVersions}
+		case keys[key].Answer() == linear.Undecided:
+			keys[key].HoldsBy(linear.EngineVersions)
 		}
 	}
 	if some {
 		o := j.searchOptions()
-		if o.Engine == EngineFast {
-			o.Engine = EngineAuto // zones do not use versions
+		if o.Engine == linear.EngineFast {
+			o.Engine = linear.EngineAuto // zones do not use versions
 		}
-		found := linearizable(ctx, open, j.withVersions(), o).outcomes
+		found := linear.Check(ctx, j.h, open, j.withVersions(), o).Outcomes
 		for key := range keys {
-			if open.keys[key] != nil {
+			if open[key] != nil {
 				keys[key] = found[key]
 			}
 		}
 	}
-	j.linear = summarize(keys)
+	j.linear = linear.Summarize(keys)
 	if j.answers[Linearizable] != Violated {
-		j.answers[Linearizable] = j.linear.Answer
+		j.answers[Linearizable] = Answer(j.linear.Answer)
 	}
 }
 
 // withVersions returns the specification of a register that is searched by both versions
 // and values.
-func (c *check) withVersions() spec {
+func (c *check) withVersions() model.Spec {
 	s := c.spec
-	if s.model != modelVersionedRegister {
-		s.model = modelRisingRegister
+	if s.Model != model.VersionedRegister {
+		s.Model = model.RisingRegister
 	}
 	return s
 }
 
 // searchOptions returns the limits of a search.
-func (c *check) searchOptions() linearOptions {
-	return linearOptions{Engine: c.options.Engine, Timeout: c.options.Timeout, Memory: int64(c.options.MemoryMB) << 20}
+func (c *check) searchOptions() linear.Options {
+	return linear.Options{Engine: linear.Engine(c.options.Engine), Timeout: c.options.Timeout, Memory: int64(c.options.MemoryMB) << 20}
 }
 
 // findStuck finds the stale reads after all faults were healed and the system had

@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -65,9 +66,9 @@ func chooseOwn(h *histories.History, used []bool) (Model, error) {
 		if m.own == nil {
 			continue
 		}
-		acts, all := m.own.actions(h), true
+		acts, all := m.own.Actions(h), true
 		for _, name := range functions {
-			has := acts[slices.Index(h.Functions, name)] != noAction
+			has := acts[slices.Index(h.Functions, name)] != model.NoAction
 			known[name] = known[name] || has
 			all = all && has
 		}
@@ -85,7 +86,7 @@ func chooseOwn(h *histories.History, used []bool) (Model, error) {
 
 // modelled reports whether any model has the function.
 func modelled(f histories.Func) bool {
-	return slices.ContainsFunc(models(), func(m model) bool { return actions[m][f] != noAction })
+	return slices.ContainsFunc(model.WithMachines(), func(m model.Name) bool { return model.Actions[m][f] != model.NoAction })
 }
 
 // addModel distinguishes a counter from a set: reads of a set return a collection.
@@ -105,29 +106,23 @@ func addModel(h *histories.History) Model {
 	return Set
 }
 
-// isRegister reports whether a model's reads return one written value, so that there is
-// an order of writes to check.
-func (m model) isRegister() bool {
-	return m == modelRegister || m == modelCASRegister || m == modelVersionedRegister
-}
-
 // newSpec returns the specification that the options request.
-func newSpec(h *histories.History, o *Options) (spec, error) {
+func newSpec(h *histories.History, o *Options) (model.Spec, error) {
 	m, err := chooseModel(h, o.Model)
 	if err != nil {
-		return spec{}, err
+		return model.Spec{}, err
 	}
-	if o.MaxStaleness > 0 && !m.name.isRegister() {
-		return spec{}, fmt.Errorf("a bound on staleness is about registers, and a %s is none", m)
+	if o.MaxStaleness > 0 && !m.name.IsRegister() {
+		return model.Spec{}, fmt.Errorf("a bound on staleness is about registers, and a %s is none", m)
 	}
-	s := spec{model: m.name, own: m.own, fallback: h.Data.Pack(o.Default), nilReads: nilAbsent}
+	s := model.Spec{Model: m.name, Own: m.own, Fallback: h.Data.Pack(o.Default), NilReads: model.NilAbsent}
 	if deletes := m == KeyValue && slices.Contains(h.Functions, "delete"); !o.Default.IsNil() && !deletes {
-		s.nilReads = nilUnconstrained
+		s.NilReads = model.NilUnconstrained
 	}
-	s.initial = make(map[int32]histories.Datum, len(o.Initial))
+	s.Initial = make(map[int32]histories.Datum, len(o.Initial))
 	for k, key := range h.Keys {
 		if v, ok := o.Initial[key]; ok {
-			s.initial[int32(k)] = h.Data.Pack(v)
+			s.Initial[int32(k)] = h.Data.Pack(v)
 		}
 	}
 	return s, nil

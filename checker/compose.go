@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stalemate-io/stalemate/checker/internal/linear"
+	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -18,7 +20,7 @@ func (j *judgement) verdict(promise Level) *Verdict {
 	}
 	v := &Verdict{
 		Format: Format, Promise: promise, Model: j.modelName(),
-		Levels: j.answers, Engine: j.linear.Engine, ConfirmedBy: j.linear.ConfirmedBy,
+		Levels: j.answers, Engine: Engine(j.linear.Engine), ConfirmedBy: Engine(j.linear.ConfirmedBy),
 		Measured: j.stale.measured, StaleReads: len(j.stale.stale),
 		Anomalies: []Anomaly{}, AnomalyCounts: map[Kind]int{}, Warnings: []string{},
 	}
@@ -62,7 +64,7 @@ func safely(do func()) (failed string) {
 }
 
 // modelName returns the name of the model as requested.
-func (c *check) modelName() string { return cmp.Or(c.options.Model.String(), string(c.spec.model)) }
+func (c *check) modelName() string { return cmp.Or(c.options.Model.String(), string(c.spec.Model)) }
 
 // count fills in how much was checked.
 func (j *judgement) count(v *Verdict) {
@@ -215,7 +217,7 @@ func (j *judgement) openOrder() string {
 func (j *judgement) sentence(v *Verdict) string {
 	switch v.Verdict {
 	case ClassLinearizable:
-		if !j.spec.model.isRegister() || v.Reads == 0 {
+		if !j.spec.Model.IsRegister() || v.Reads == 0 {
 			return "one order of all operations agrees with real time and with what each returned"
 		}
 		return "every read saw the newest acknowledged write"
@@ -223,7 +225,7 @@ func (j *judgement) sentence(v *Verdict) string {
 		return lagSentence(v)
 	case ClassDivergent:
 		reason := "no single order explains what was observed"
-		if why := j.divergence(v); why != violationOrder {
+		if why := j.divergence(v); why != model.ViolationOrder {
 			reason += ": " + why
 		}
 		return reason
@@ -283,7 +285,7 @@ func (c *check) worst(paths map[string]*Verdict) *Verdict {
 		Levels: map[Level]Answer{}, Anomalies: []Anomaly{}, AnomalyCounts: map[Kind]int{},
 		Warnings: append([]string{}, c.h.Warnings...), Paths: paths, Within: within(c.h),
 	}
-	engines := map[Engine]bool{}
+	engines := map[linear.Engine]bool{}
 	decisive := ""
 	for _, name := range names {
 		p := paths[name]
@@ -313,7 +315,7 @@ func (c *check) worst(paths map[string]*Verdict) *Verdict {
 		out.VersionsBehind.widen(p.VersionsBehind)
 		out.ConfirmedBy = cmp.Or(out.ConfirmedBy, p.ConfirmedBy)
 		if p.Engine != "" {
-			engines[p.Engine] = true
+			engines[linear.Engine(p.Engine)] = true
 		}
 	}
 	if reason := paths[decisive].Reason; out.Verdict == ClassLinearizable &&
@@ -326,7 +328,7 @@ func (c *check) worst(paths map[string]*Verdict) *Verdict {
 		out.ConfirmedBy = ""
 	}
 	out.Operations += out.Reads
-	out.Engine = joined(engines)
+	out.Engine = Engine(linear.Joined(engines))
 	out.StrongestHeld, out.WeakestBroken = edges(out.Levels)
 	return out
 }

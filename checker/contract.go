@@ -2,8 +2,8 @@ package checker
 
 import (
 	"fmt"
-	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -12,33 +12,33 @@ import (
 
 // checkable returns an error if no operation that could be checked returned, or if the
 // model does not fit the history.
-func checkable(h *histories.History, s *spec, named bool) error {
-	for _, key := range append(sortedKeys(s.initial), 0) {
-		if _, err := newProgram(h, nil, s, key); err != nil {
+func checkable(h *histories.History, s *model.Spec, named bool) error {
+	for _, key := range append(sortedKeys(s.Initial), 0) {
+		if _, err := model.NewProgram(h, nil, s, key); err != nil {
 			return err // the model cannot have this initial value
 		}
 	}
 	some, changes, found := false, false, false
-	acts, typed := s.actions(h), !s.model.isRegister()
+	acts, typed := s.Actions(h), !s.Model.IsRegister()
 	for i := range h.Operations {
 		op := &h.Operations[i]
 		if op.Outcome == histories.Failed {
-			changes = changes || acts[op.F] != actRead && acts[op.F] != noAction // it must not be read
+			changes = changes || acts[op.F] != model.ActRead && acts[op.F] != model.NoAction // it must not be read
 			continue
 		}
 		act := acts[op.F]
-		if act == noAction {
-			return &unsupportedError{s.model, functionName(h, op.F)}
+		if act == model.NoAction {
+			return &model.UnsupportedError{Model: s.Model, Function: model.FunctionName(h, op.F)}
 		}
 		if typed {
-			if err := s.refuse(h, int32(i), act); err != nil {
+			if err := s.Refuse(h, int32(i), act); err != nil {
 				return err
 			}
 		}
-		changes = changes || act != actRead
-		if op.Outcome == histories.Happened && !skipsRead(s, op, act) {
+		changes = changes || act != model.ActRead
+		if op.Outcome == histories.Happened && !model.SkipsRead(s, op, act) {
 			some = true
-			found = found || act == actRead && op.Result != s.start(op.Key)
+			found = found || act == model.ActRead && op.Result != s.Start(op.Key)
 		}
 	}
 	if !some {
@@ -50,30 +50,6 @@ func checkable(h *histories.History, s *spec, named bool) error {
 	return nil
 }
 
-// refuse returns an error for an operation whose value has the wrong type.
-func (s *spec) refuse(h *histories.History, i int32, act action) error {
-	op := &h.Operations[i]
-	if s.own != nil {
-		return s.own.refuse(h, op)
-	}
-	x := op.Argument
-	if act == actRead || act == actDequeue {
-		if x = op.Result; x == nilDatum {
-			return nil
-		}
-	}
-	switch v := h.Data.Unpack(x); {
-	case (s.model == modelCounter || s.model == modelPriorityQueue) && v.Kind() != histories.IntKind:
-		return malformed(h, i, "expected an integer, found %.60s", v.EDN())
-	case s.model == modelSet && act == actRead && v.Kind() != histories.ListKind && v.Kind() != histories.SetKind:
-		return malformed(h, i, "expected a list or set of elements, found %.60s", v.EDN())
-	}
-	return nil
-}
-
-// is reports whether this is the specification of a model.
-func (s *spec) is(m Model) bool { return m == Model{s.model, s.own} }
-
 // evidence is how much an operation reveals about the state that it met.
 type evidence uint8
 
@@ -84,25 +60,25 @@ const (
 )
 
 // evidence returns what an operation that happened reveals.
-func (c *check) evidence(op *histories.Operation, act action) evidence {
+func (c *check) evidence(op *histories.Operation, act model.Action) evidence {
 	h, s := c.h, &c.spec
 	reveals, alone := true, true
 	switch {
-	case skipsRead(s, op, act):
+	case model.SkipsRead(s, op, act):
 		reveals = false
 	case op.F == histories.Write, op.F == histories.Add, op.F == histories.Enqueue, op.F == histories.Push:
-		reveals, alone = s.model.isRegister() && op.Version != histories.UnknownVersion, c.options.logged
-	case s.is(Mutex):
+		reveals, alone = s.Model.IsRegister() && op.Version != histories.UnknownVersion, c.options.logged
+	case s.Is(model.Mutex):
 		alone = false
-	case s.is(UniqueIDs):
-		alone = s.start(op.Key) != nilDatum
-	case s.is(FencedLock):
-		reveals, alone = op.F == histories.Acquire || op.Argument != nilDatum, s.start(op.Key) != nilDatum
-	case s.is(Bank):
-		reveals, alone = op.F == histories.Read && h.Data.Unpack(op.Result) != histories.Map(), s.start(op.Key) != nilDatum
-	case s.is(KeyValue):
+	case s.Is(model.UniqueIDs):
+		alone = s.Start(op.Key) != nilDatum
+	case s.Is(model.FencedLock):
+		reveals, alone = op.F == histories.Acquire || op.Argument != nilDatum, s.Start(op.Key) != nilDatum
+	case s.Is(model.Bank):
+		reveals, alone = op.F == histories.Read && h.Data.Unpack(op.Result) != histories.Map(), s.Start(op.Key) != nilDatum
+	case s.Is(model.KeyValue):
 		reveals = op.F == histories.Read || op.F == histories.CAS
-	case s.is(Registers):
+	case s.Is(model.Registers):
 		reveals = returnedRead(h, op)
 	}
 	switch {
@@ -117,7 +93,7 @@ func (c *check) evidence(op *histories.Operation, act action) evidence {
 // unearned returns ErrNothingChecked if a history of objects has no results to compare.
 func (c *check) unearned() error {
 	s := &c.spec
-	acts, sums := s.actions(c.h), make([]evidence, len(c.h.Keys))
+	acts, sums := s.Actions(c.h), make([]evidence, len(c.h.Keys))
 	for i := range c.h.Operations {
 		if op := &c.h.Operations[i]; op.Outcome == histories.Happened {
 			if sums[op.Key] += c.evidence(op, acts[op.F]); sums[op.Key] >= fullEvidence {
@@ -127,13 +103,13 @@ func (c *check) unearned() error {
 	}
 	why := "only writes, and no read, compare-and-set or version that could contradict them"
 	switch {
-	case s.is(Mutex):
+	case s.Is(model.Mutex):
 		why = "no two operations on one lock succeeded"
-	case s.is(UniqueIDs):
+	case s.Is(model.UniqueIDs):
 		why = "no two ids to compare"
-	case s.is(FencedLock):
+	case s.Is(model.FencedLock):
 		why = "no two tokens of one lock to compare; set --initial to the last token before the history"
-	case s.is(Bank):
+	case s.Is(model.Bank):
 		why = "no two reads of the balances to compare; read them before the first transfer too, or set --initial"
 	}
 	return fmt.Errorf("%w: %s", ErrNothingChecked, why)
@@ -143,19 +119,19 @@ func (c *check) unearned() error {
 // adds a warning to the verdict instead.
 func (c *check) unused(v *Verdict) error {
 	s := &c.spec
-	if c.versions && !s.model.isRegister() {
-		if i := c.oddVersion(); i != noOp && v.Levels[Linearizable] != Violated && slices.ContainsFunc(Models(), s.is) {
-			return malformed(c.h, i, "expected no field version, which the model %s cannot check, found %d, which is not newer than an earlier one; remove it", s.model, c.h.Operations[i].Version)
+	if c.versions && !s.Model.IsRegister() {
+		if i := c.oddVersion(); i != noOp && v.Levels[Linearizable] != Violated && s.Is(s.Model) {
+			return model.Malformed(c.h, i, "expected no field version, which the model %s cannot check, found %d, which is not newer than an earlier one; remove it", s.Model, c.h.Operations[i].Version)
 		}
-		v.Warnings = append(v.Warnings, fmt.Sprintf("the model %s does not check versions", s.model))
+		v.Warnings = append(v.Warnings, fmt.Sprintf("the model %s does not check versions", s.Model))
 	}
-	if s.own != nil && !s.own.starts() && (s.fallback != nilDatum || len(s.initial) > 0) {
-		v.Warnings = append(v.Warnings, fmt.Sprintf("the model %s has no Start, so it does not use the initial value", s.model))
+	if s.Own != nil && !s.Own.Starts() && (s.Fallback != nilDatum || len(s.Initial) > 0) {
+		v.Warnings = append(v.Warnings, fmt.Sprintf("the model %s has no Start, so it does not use the initial value", s.Model))
 	}
-	if s.model == modelListAppend && c.h.Data.HasStepVersions() {
+	if s.Model == model.ListAppend && c.h.Data.HasStepVersions() {
 		v.Warnings = append(v.Warnings, "the versions in steps are not checked: lists show the order of their appends themselves")
 	}
-	if s.is(Mutex) && c.options.Model == (Model{}) && v.Levels[Linearizable] != Violated {
+	if s.Is(model.Mutex) && c.options.Model == (Model{}) && v.Levels[Linearizable] != Violated {
 		return fallingTokens(c.h)
 	}
 	return nil
@@ -203,7 +179,7 @@ func fallingTokens(h *histories.History) error {
 	if !differ || falls == noOp {
 		return nil
 	}
-	return malformed(h, falls, "returned a number that is not above the one before; set --model fenced-lock if these are tokens, or else --model mutex")
+	return model.Malformed(h, falls, "returned a number that is not above the one before; set --model fenced-lock if these are tokens, or else --model mutex")
 }
 
 // sharedSteps returns an error if operations with different keys have steps on the same
@@ -218,7 +194,7 @@ func sharedSteps(h *histories.History) error {
 		for n, to := stepsOf(h, op); n < to; n++ {
 			key, _ := h.Data.StepKey(n)
 			if other := owners[key]; other != nil && other.Key != op.Key {
-				return malformed(h, int32(i), "expected all steps on %s to have the same field key, found %s and %s; make that field a part of the keys in the steps, or remove it",
+				return model.Malformed(h, int32(i), "expected all steps on %s to have the same field key, found %s and %s; make that field a part of the keys in the steps, or remove it",
 					short(h.Data.Unpack(h.Data.StepKeys()[key])), short(h.Keys[other.Key]), short(h.Keys[op.Key]))
 			}
 			owners[key] = op

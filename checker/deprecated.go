@@ -3,6 +3,7 @@ package checker
 import (
 	"errors"
 
+	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -10,7 +11,7 @@ import (
 // contradict each other.
 //
 // Deprecated: No function returns it. Test [Verdict.Answer] for [Undecided].
-var ErrEnginesDisagree = errors.New(enginesDisagree)
+var ErrEnginesDisagree = errors.New(linear.EnginesDisagree)
 
 // Resolution is what a system's own log says about the writes of a history.
 //

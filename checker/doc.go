@@ -9,4 +9,29 @@
 // Check runs all checks and combines their results in one Verdict; each file holds one
 // check. An answer is never a guess: what could not be decided is Undecided, with a
 // reason, and a history in which nothing could be checked is an error.
+//
+// # For those who change it
+//
+// Check examines each read path separately, and then the reads of all paths as one history
+// (together.go). A view holds all operations that change something and the reads of one path.
+//
+//   - Linearizability: package internal/linear has the engines, and internal/model the models
+//     with their exact rules. choose.go selects the model, contract.go refuses what it cannot
+//     check, and objects.go finds the weaker levels of objects other than registers.
+//   - One order (order*.go): a graph of the order of writes to each key, the order of reads by
+//     each observer, reads-from, read-before-next-write, and real time among writes. The
+//     shortest cycle explains a divergence. Versions give the order of a key's writes. If some
+//     are missing, order_relation.go collects the order that is certain, and order_versions.go
+//     places the other writes. If values repeat, order_search.go searches for an order.
+//   - Staleness (stale.go), sessions (session.go), elements of sets (set.go), and convergence
+//     after each heal (converge.go).
+//   - Transactions (transactions.go) are checked by package isolation, messages in logs
+//     (messages.go) by package logs, and messages in queues by message_queue.go.
+//   - resolve.go settles unknown outcomes with the system's own log, and with_log.go gives the
+//     verdicts with and without it. lost.go counts acknowledged writes that the log lacks.
+//     Without a log, last_lists.go and rolled_back.go use the final reads.
+//   - episode.go groups stale and contradictory reads, and leaders.go decides which came from a
+//     deposed leader.
+//   - compose.go builds the verdict, explain.go puts it into words, and hints.go suggests what to
+//     try first. kinds.go describes the kinds of anomalies; a new kind is one row.
 package checker

@@ -6,12 +6,13 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
 // converges reports whether the model can be checked against Eventual.
-func (m model) converges() bool {
-	return m == "" || m.isRegister() || m == modelLeadership || m == modelCounter || m == modelSet
+func converges(m model.Name) bool {
+	return m == "" || m.IsRegister() || m == model.Leadership || m == model.Counter || m == model.Set
 }
 
 // judgeEventual checks that the final reads of each key agree on a state that its changes
@@ -53,7 +54,7 @@ func (j *judgement) lastOf(ops []int32) (reads, changes []int32, missing string)
 		op := &h.Operations[i]
 		who := observerOf(h, op)
 		switch {
-		case op.F == histories.Read && op.Outcome == histories.Happened && !skipsRead(&j.spec, op, actRead):
+		case op.F == histories.Read && op.Outcome == histories.Happened && !model.SkipsRead(&j.spec, op, model.ActRead):
 			if op.Invoked > from {
 				reads = append(reads, i)
 			}
@@ -108,11 +109,11 @@ func (j *judgement) agree(key int32, reads, changes []int32) (answer Answer, why
 			open = append(open, h.Data.Unpack(value))
 		}
 	}
-	end := map[model]func(histories.Value, []histories.Value, []histories.Value) endState{modelCounter: endOfCounter, modelSet: endOfSet}[j.spec.model]
+	end := map[model.Name]func(histories.Value, []histories.Value, []histories.Value) endState{model.Counter: endOfCounter, model.Set: endOfSet}[j.spec.Model]
 	if end == nil {
 		end = endOfRegister
 	}
-	examine := end(h.Data.Unpack(j.spec.start(key)), sure, open)
+	examine := end(h.Data.Unpack(j.spec.Start(key)), sure, open)
 	if examine == nil {
 		return Undecided, "additions of unknown outcome allow too many sums", nil
 	}
@@ -122,7 +123,7 @@ func (j *judgement) agree(key int32, reads, changes []int32) (answer Answer, why
 		if wrong != "" {
 			return Violated, "a final read " + wrong, []int32{i}
 		}
-		if j.spec.model.isRegister() && !states[state] && !slices.Contains(open, state) {
+		if j.spec.Model.IsRegister() && !states[state] && !slices.Contains(open, state) {
 			if settled != noOp {
 				return Violated, "the final reads differ", []int32{settled, i}
 			}

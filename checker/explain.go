@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stalemate-io/stalemate/checker/internal/linear"
+	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -34,7 +36,7 @@ func (x *explainer) witness(ops ...int32) []Witness {
 func (x *explainer) one(i int32) Witness {
 	op := &x.h.Operations[i]
 	w := x.frame(op)
-	w.F, w.Key, w.Value, w.Text = functionName(x.h, op.F), x.key(op.Key), x.value(op), x.text(i)
+	w.F, w.Key, w.Value, w.Text = model.FunctionName(x.h, op.F), x.key(op.Key), x.value(op), x.text(i)
 	if op.Version != histories.UnknownVersion {
 		v := op.Version
 		w.Version = &v
@@ -80,7 +82,7 @@ func (x *explainer) value(op *histories.Operation) histories.Value {
 			return v(op.Result)
 		}
 	}
-	if functionName(x.h, op.F) == generate {
+	if model.FunctionName(x.h, op.F) == model.Generate {
 		return v(op.Result)
 	}
 	return v(op.Argument)
@@ -139,18 +141,18 @@ func (x *explainer) deed(op *histories.Operation) string {
 		return "compare-and-set from " + show(op.Argument) + " to " + show(op.Result) + prefixed(" on ", to)
 	case histories.Dequeue, histories.Pop:
 		if op.Outcome == histories.Happened && op.Result == nilDatum {
-			return functionName(x.h, op.F) + prefixed(" from ", to) + " that found nothing"
+			return model.FunctionName(x.h, op.F) + prefixed(" from ", to) + " that found nothing"
 		}
-		return functionName(x.h, op.F) + prefixed(" from ", to) + " of " + show(op.Result)
+		return model.FunctionName(x.h, op.F) + prefixed(" from ", to) + " of " + show(op.Result)
 	case histories.Acquire, histories.Release:
-		return functionName(x.h, op.F) + prefixed(" of ", to)
+		return model.FunctionName(x.h, op.F) + prefixed(" of ", to)
 	case histories.Txn:
 		return "transaction " + short(x.value(op))
 	}
 	if op.Argument == nilDatum && op.Result != nilDatum {
-		return functionName(x.h, op.F) + prefixed(" of ", to) + " that returned " + show(op.Result)
+		return model.FunctionName(x.h, op.F) + prefixed(" of ", to) + " that returned " + show(op.Result)
 	}
-	return functionName(x.h, op.F) + " of " + show(op.Argument) + prefixed(" to ", to)
+	return model.FunctionName(x.h, op.F) + " of " + show(op.Argument) + prefixed(" to ", to)
 }
 
 // key describes a key; empty if the history has only one object.
@@ -367,7 +369,7 @@ func (x *explainer) list(head string, ops []int32) string {
 }
 
 // linear describes a failure of the linearizability check.
-func (x *explainer) linear(f *linearFailure) Anomaly {
+func (x *explainer) linear(f *linear.Failure) Anomaly {
 	a := Anomaly{Kind: KindNotLinearizable, Key: x.key(f.Key), Witness: x.witness(slices.Clone(f.Witness)...)}
 	for n := range a.Witness {
 		if slices.Contains(f.Loose, f.Witness[n]) {
@@ -379,7 +381,7 @@ func (x *explainer) linear(f *linearFailure) Anomaly {
 		with = "real time, their versions and their results"
 	}
 	a.Text = fmt.Sprintf("no order of these %d operations agrees with %s", len(f.Witness), with)
-	if f.Kind != violationOrder {
+	if f.Kind != model.ViolationOrder {
 		a.Text = f.Kind + ": " + a.Text
 	}
 	if len(f.Witness) == 1 {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -32,7 +33,7 @@ func hints(ctx context.Context, h *histories.History, o Options, v *Verdict) []s
 // not given: it may keep no order, or else its messages can be checked for loss and
 // duplicates.
 func otherQueue(ctx context.Context, h *histories.History, o Options, v *Verdict) string {
-	if o.Model != (Model{}) || v.Model != string(modelQueue) || v.Verdict != ClassDivergent {
+	if o.Model != (Model{}) || v.Model != string(model.Queue) || v.Verdict != ClassDivergent {
 		return ""
 	}
 	o.Model = UnorderedQueue
@@ -93,7 +94,7 @@ func otherInitial(ctx context.Context, h *histories.History, o Options, v *Verdi
 
 // initialZero suggests the initial value of many of Jepsen's tests, which clients write too.
 func initialZero(ctx context.Context, h *histories.History, o Options, v *Verdict) string {
-	if m := model(v.Model); v.Levels[Linearizable] != Violated || !o.Default.IsNil() || len(o.Initial) > 0 || !m.isRegister() && m != KeyValue.name {
+	if m := model.Name(v.Model); v.Levels[Linearizable] != Violated || !o.Default.IsNil() || len(o.Initial) > 0 || !m.IsRegister() && m != KeyValue.name {
 		return ""
 	}
 	o.Default = histories.Int(0)
@@ -191,7 +192,7 @@ func distinct(found map[histories.Value]histories.Value) []histories.Value {
 // lateWrite reports reads that are explained only by a write of unknown outcome that took
 // effect late: after other writes that began later had been acknowledged.
 func (j *judgement) lateWrite() string {
-	if !j.spec.model.isRegister() || j.answers[Linearizable] != Holds {
+	if !j.spec.Model.IsRegister() || j.answers[Linearizable] != Holds {
 		return ""
 	}
 	unknown := make(map[keyedDatum]int32)
@@ -237,9 +238,11 @@ func (j *judgement) lateWrite() string {
 // filter rules out most values that were not added.
 type filter [1 << 10]uint64
 
-func (f *filter) add(d histories.Datum) { f[mix(uint64(d))>>54] |= 1 << (mix(uint64(d)) & 63) }
+func (f *filter) add(d histories.Datum) {
+	f[model.Mix(uint64(d))>>54] |= 1 << (model.Mix(uint64(d)) & 63)
+}
 func (f *filter) has(d histories.Datum) bool {
-	return f[mix(uint64(d))>>54]>>(mix(uint64(d))&63)&1 == 1
+	return f[model.Mix(uint64(d))>>54]>>(model.Mix(uint64(d))&63)&1 == 1
 }
 
 // lateAfter is how many sequential writes must have been acknowledged since a write of

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/isolation"
 )
 
@@ -75,11 +76,11 @@ const (
 	ofMessages     family = "messages"
 )
 
-func (m model) family() family {
+func familyOf(m model.Name) family {
 	switch m {
-	case modelListAppend, modelRWRegister:
+	case model.ListAppend, model.RWRegister:
 		return ofTransactions
-	case modelLog, modelMessageQueue:
+	case model.Log, model.MessageQueue:
 		return ofMessages
 	}
 	return ofObjects
@@ -103,8 +104,8 @@ func (f family) levels() []Level {
 // Ask returns an error if histories of the model cannot be checked against a level, which
 // may be about something else.
 func (m Model) Ask(l Level) error {
-	about := m.name.family()
-	if l == Eventual && m.name.converges() {
+	about := familyOf(m.name)
+	if l == Eventual && converges(m.name) {
 		return nil
 	} else if l == Eventual {
 		return fmt.Errorf("%s is about registers, counters and sets; the levels of the model %s are %s", l, m, names(about.levels()))

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/logs"
 	"github.com/stalemate-io/stalemate/histories"
 )
@@ -78,7 +79,7 @@ func (c *check) followQueues(v *Verdict) (*account, error) {
 	queues := make([]queue, len(c.h.Keys))
 	for i := range c.h.Operations {
 		op := &c.h.Operations[i]
-		q, name := &queues[op.Key], functionName(c.h, op.F)
+		q, name := &queues[op.Key], model.FunctionName(c.h, op.F)
 		if q.messages == nil {
 			q.messages, q.drained = make(map[histories.Datum]*queued), histories.Open
 		}

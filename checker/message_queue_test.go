@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/logs"
 	"github.com/stalemate-io/stalemate/histories"
 )
@@ -102,7 +103,7 @@ func queueLevels(h *histories.History) map[Level]Answer {
 	var puts, empty, unknown []histories.Operation
 	var taken []delivery
 	for _, op := range h.Operations {
-		v, drain := h.Data.Unpack(op.Result), functionName(h, op.F) == "drain"
+		v, drain := h.Data.Unpack(op.Result), model.FunctionName(h, op.F) == "drain"
 		switch {
 		case op.F == histories.Enqueue:
 			puts = append(puts, op)
@@ -134,7 +135,7 @@ func queueLevels(h *histories.History) map[Level]Answer {
 			return true
 		}
 		for i := range unknown {
-			isDrain := functionName(h, unknown[i].F) == "drain"
+			isDrain := model.FunctionName(h, unknown[i].F) == "drain"
 			if used[i] && !isDrain || !fits(unknown[i].Invoked) {
 				continue
 			}
@@ -204,7 +205,7 @@ func overtakenByDefinition(h *histories.History) (n int) {
 		return all[v]
 	}
 	for _, op := range h.Operations {
-		v, f := h.Data.Unpack(op.Result), functionName(h, op.F)
+		v, f := h.Data.Unpack(op.Result), model.FunctionName(h, op.F)
 		taken := []histories.Value{v}
 		if f == "drain" {
 			taken, _ = v.Elements()

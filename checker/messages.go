@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/logs"
 	"github.com/stalemate-io/stalemate/histories"
 )
@@ -14,11 +15,11 @@ import (
 
 // functionsOf lists the operations of clients, for the models whose histories are judged
 // as a whole.
-var functionsOf = map[model][]string{
-	modelListAppend:   {"txn"},
-	modelRWRegister:   {"txn"},
-	modelLog:          {"send", "batch", "poll", "txn", "assign", "subscribe", "crash", "debug-topic-partitions"},
-	modelMessageQueue: {"enqueue", "dequeue", "drain", "ack"},
+var functionsOf = map[model.Name][]string{
+	model.ListAppend:   {"txn"},
+	model.RWRegister:   {"txn"},
+	model.Log:          {"send", "batch", "poll", "txn", "assign", "subscribe", "crash", "debug-topic-partitions"},
+	model.MessageQueue: {"enqueue", "dequeue", "drain", "ack"},
 }
 
 // account records what became of the messages of a history.
@@ -42,7 +43,7 @@ func (c *check) judgeMessages(promise Level) (*Verdict, error) {
 		Levels: map[Level]Answer{None: Holds}, Warnings: append([]string{}, c.h.Warnings...),
 	}
 	follow := c.followLogs
-	if c.spec.model == modelMessageQueue {
+	if c.spec.Model == model.MessageQueue {
 		follow = c.followQueues
 	}
 	found, err := follow(v)
@@ -90,7 +91,7 @@ func (c *check) judgeMessages(promise Level) (*Verdict, error) {
 
 // sends reports whether an operation sends messages, or tried to.
 func (c *check) sends(op histories.Operation) bool {
-	return op.F == histories.Send || op.F == histories.Batch || functionName(c.h, op.F) == "enqueue" || op.F == histories.Txn && !onlyReads(c.h, &op)
+	return op.F == histories.Send || op.F == histories.Batch || model.FunctionName(c.h, op.F) == "enqueue" || op.F == histories.Txn && !onlyReads(c.h, &op)
 }
 
 // messageSentence describes in one sentence what became of the messages: what breaks the

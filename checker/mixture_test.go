@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/reference"
 )
@@ -126,14 +127,14 @@ func TestABoundOnStalenessNeedsTimes(t *testing.T) {
 // Every engine gives the same answer, also where versions count the changes.
 func TestEveryEngineAgreesOnEveryMixture(t *testing.T) {
 	eachMixture(t, 43, func(seed int, events []histories.Event, _ *histories.Log) {
-		for _, m := range []model{modelCASRegister, modelVersionedRegister} {
+		for _, m := range []model.Name{model.CASRegister, model.VersionedRegister} {
 			for _, engine := range []Engine{EngineAuto, EngineWindowed, EnginePorcupine} {
 				v, h := judgedEvents(t, events, Options{Model: Model{name: m}, Engine: engine})
 				if v == nil {
 					return
 				}
 				for p, v := range byPath(h, v) {
-					want := reference.Holds(h, reference.Question{Path: p, Counted: m == modelVersionedRegister})
+					want := reference.Holds(h, reference.Question{Path: p, Counted: m == model.VersionedRegister})
 					if want != (v.Levels[Linearizable] == Holds) || v.Levels[Linearizable] == Undecided {
 						t.Fatalf("seed %d, path %d: %s by engine %s is %s (%s), trying every order says %v:\n%s", seed, p, m, engine, v.Levels[Linearizable], v.Reason, want, show(h))
 					}
@@ -152,7 +153,7 @@ func TestEnginesAgreeOnLongMixtures(t *testing.T) {
 		m := reference.RandomMixture(r)
 		m.Keys, m.Paths, m.Operations, m.Wrong, m.Unknown = 1, 1, 12+r.IntN(20), m.Wrong/8, m.Unknown/5
 		events, _ := m.Events(r)
-		for _, of := range []model{modelCASRegister, modelVersionedRegister} {
+		for _, of := range []model.Name{model.CASRegister, model.VersionedRegister} {
 			var first *Verdict
 			for _, engine := range []Engine{EngineAuto, EnginePorcupine} {
 				v, h := judgedEvents(t, events, Options{Model: Model{name: of}, Engine: engine, MemoryMB: 32})

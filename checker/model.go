@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -11,28 +12,56 @@ import (
 // history is a separate object. The zero Model means the one that the functions in the
 // history suggest. To define your own model, see NewModel.
 type Model struct {
-	name model
-	own  ownModel // nil for built-in models
+	name model.Name
+	own  model.Own // nil for built-in models
 }
 
 // The built-in models.
 var (
-	Register          = Model{name: modelRegister}
-	CASRegister       = Model{name: modelCASRegister}
-	VersionedRegister = Model{name: modelVersionedRegister}
-	Leadership        = Model{name: modelLeadership}
-	Mutex             = Model{name: modelMutex}
-	Counter           = Model{name: modelCounter}
-	Set               = Model{name: modelSet}
-	Queue             = Model{name: modelQueue}
-	UnorderedQueue    = Model{name: modelUnorderedQueue}
-	PriorityQueue     = Model{name: modelPriorityQueue}
-	Stack             = Model{name: modelStack}
-	ListAppend        = Model{name: modelListAppend}
-	RWRegister        = Model{name: modelRWRegister}
-	Log               = Model{name: modelLog}
-	MessageQueue      = Model{name: modelMessageQueue}
+	Register          = Model{name: model.Register}
+	CASRegister       = Model{name: model.CASRegister}
+	VersionedRegister = Model{name: model.VersionedRegister}
+	Leadership        = Model{name: model.Leadership}
+	Mutex             = Model{name: model.Mutex}
+	Counter           = Model{name: model.Counter}
+	Set               = Model{name: model.Set}
+	Queue             = Model{name: model.Queue}
+	UnorderedQueue    = Model{name: model.UnorderedQueue}
+	PriorityQueue     = Model{name: model.PriorityQueue}
+	Stack             = Model{name: model.Stack}
+	ListAppend        = Model{name: model.ListAppend}
+	RWRegister        = Model{name: model.RWRegister}
+	Log               = Model{name: model.Log}
+	MessageQueue      = Model{name: model.MessageQueue}
 )
+
+// The built-in models that are written as a Definition, as your own are.
+var (
+	// KeyValue is the value of a key that can be read, written, deleted and appended to:
+	// strings to strings, and elements to lists. A cas works as on a register.
+	KeyValue = defined(model.KeyValue)
+	// Registers is all keys of a store together. An operation is a txn: a list of reads
+	// [:r key value] and writes [:w key value] that take effect at one moment.
+	Registers = defined(model.Registers)
+	// FencedLock is a lock that its holder can lose, as when a lease expires. Each acquire
+	// returns a token, an integer greater than all before, so that a store can reject
+	// earlier holders of the lock. To check whether two clients ever held it at once, use
+	// Mutex.
+	FencedLock = defined(model.FencedLock)
+	// AckQueue is a queue that removes a message once it is acknowledged. Until then it
+	// may deliver the message again. The order of messages does not matter.
+	AckQueue = defined(model.AckQueue)
+	// Bank is a set of accounts between which money is moved: a transfer {:from a :to b
+	// :amount n}, and a read of all balances, as in Jepsen's bank workload. So the total
+	// never changes. An account cannot go below 0. If no initial balances are given, the
+	// first read and the transfers before it show them.
+	Bank = defined(model.Bank)
+	// UniqueIDs hands out ids: each generate returns one that no other returned. The initial
+	// value lists the ids that are already taken.
+	UniqueIDs = defined(model.UniqueIDs)
+)
+
+func defined(name model.Name) Model { return Model{name, model.Library[name]} }
 
 // Models lists the built-in models.
 func Models() []Model {
@@ -54,120 +83,44 @@ func ParseModel(name string) (Model, error) {
 
 func (m Model) String() string { return string(m.name) }
 
-// model is the name of a model, which verdicts and the command line use.
-type model string
+// Definition defines an object: what its operations do when they come one at a time. S is
+// its state; two states are the same if they are ==.
+type Definition[S comparable] struct {
+	// Name is the name of the model in verdicts.
+	Name string
+	// Reads are the functions that change nothing, Updates all others. A history with any
+	// other function is rejected.
+	Reads, Updates []string
+	// Start returns the state before the first operation, given the initial value that
+	// was requested. If Start is nil, that is always the zero S.
+	Start func(initial histories.Value) (S, error)
+	// Refuse returns an error for an operation that the model does not have although it
+	// has the function. It may be nil.
+	Refuse func(op Op) error
+	// Step returns the state after an operation, and false if the operation cannot have
+	// returned what it did. If the result is unknown, ok reports whether it can have
+	// changed anything. Step must depend on nothing but its arguments.
+	Step func(state S, op Op) (next S, ok bool)
+}
 
-const (
-	// modelRegister holds one value: read, write.
-	modelRegister model = "register"
-	// modelCASRegister is a register that also has compare-and-set; it accepts everything
-	// that modelRegister accepts.
-	modelCASRegister model = "cas-register"
-	// modelVersionedRegister is a cas-register that counts its changes: an ok write or
-	// cas returns the version it made, one more than the version before, and a read
-	// returns value and version of the same state. For an operation without a version
-	// only the value is checked, and the first version returned sets the start of the
-	// count.
-	modelVersionedRegister model = "versioned-register"
-	// modelRisingRegister is a cas-register whose versions rise with each change by any
-	// amount. It is used to search a register with versions, and cannot be requested by
-	// name.
-	modelRisingRegister model = "register with rising versions"
-	// modelMutex is held or free: acquire, release. Who holds it is not part
-	// of the model, as in Knossos.
-	modelMutex model = "mutex"
-	// modelCounter is a sum: add, read.
-	modelCounter model = "counter"
-	// modelSet only grows: add, and a read that returns all elements.
-	modelSet model = "set"
-	// modelQueue is first in, first out: enqueue, dequeue. An ok dequeue of
-	// nil found the queue empty.
-	modelQueue model = "queue"
-	// modelUnorderedQueue is a queue whose dequeues return any of its elements.
-	modelUnorderedQueue model = "unordered-queue"
-	// modelPriorityQueue holds integers, and a dequeue returns the smallest.
-	modelPriorityQueue model = "priority-queue"
-	// modelStack is last in, first out. Its functions may also be called push and pop.
-	modelStack model = "stack"
-)
+// Op is an operation as a Definition sees it.
+type Op struct {
+	// F is the function, Input what it was invoked with, and Output what it returned. The
+	// input of a cas is the pair of the expected and the new value.
+	F             string
+	Input, Output histories.Value
+	// Known is false if it is unknown whether the operation happened. Output is Nil then.
+	Known bool
+}
 
-// modelLeadership is a register whose keys are partitions or similar and whose values are
-// their leaders: it is checked like modelRegister, but one version with two values is
-// reported as two leaders.
-const modelLeadership model = "leadership"
-
-// The objects of transactions: see transactions.go.
-const (
-	// modelListAppend is lists to which transactions append.
-	modelListAppend model = "list-append"
-	// modelRWRegister is registers that transactions write; no value is written to a key
-	// twice.
-	modelRWRegister model = "rw-register"
-)
-
-// How often messages are delivered: see messages.go.
-const (
-	// modelLog is logs that clients send messages to and poll them from.
-	modelLog model = "log"
-	// modelMessageQueue is queues that deliver each message to one consumer, in any
-	// order.
-	modelMessageQueue model = "message-queue"
-)
-
-// models lists the specifications that have their own machines and rules.
-func models() []model {
-	var names []model
-	for _, m := range Models() {
-		if m != Leadership && m.name.family() == ofObjects && m.own == nil {
-			names = append(names, m.name)
-		}
+// NewModel returns a model with the given definition.
+func NewModel[S comparable](d Definition[S]) Model {
+	own := &model.Definition[S]{
+		Name: d.Name, Reads: d.Reads, Updates: d.Updates, Start: d.Start,
+		Step: func(state S, op model.Op) (S, bool) { return d.Step(state, Op(op)) },
 	}
-	return names
-}
-
-// isQueue reports whether elements are put into an object and taken out one by one. Such
-// models differ in which element a dequeue takes.
-func (m model) isQueue() bool {
-	acts := actions[m]
-	return acts != nil && acts[histories.Enqueue] != noAction
-}
-
-// nilReads defines the meaning of an ok read that returned nil.
-type nilReads uint8
-
-const (
-	// nilUnconstrained: the client learned nothing, as in Knossos. Such a
-	// read constrains no order and is left out.
-	nilUnconstrained nilReads = iota
-	// nilAbsent: there was no value, as for a znode that does not exist.
-	nilAbsent
-)
-
-// spec is the specification that the operations of a history are checked against.
-type spec struct {
-	model model
-	own   ownModel // nil for built-in models
-	// initial holds the value of each key before its first operation, by index into
-	// History.Keys; other keys start with fallback. Nil means: absent for registers, free
-	// for a mutex, 0 for a counter, empty for a set, a queue or a stack. True starts a
-	// mutex as held.
-	initial  map[int32]histories.Datum
-	fallback histories.Datum
-	nilReads nilReads
-}
-
-// actions returns what each function of a history does.
-func (s *spec) actions(h *histories.History) *actionTable {
-	if s.own != nil {
-		return s.own.actions(h)
+	if d.Refuse != nil {
+		own.Refuse = func(op model.Op) error { return d.Refuse(Op(op)) }
 	}
-	return actions[s.model]
-}
-
-// start returns the initial value of a key.
-func (s *spec) start(key int32) histories.Datum {
-	if d, ok := s.initial[key]; ok {
-		return d
-	}
-	return s.fallback
+	return Model{name: model.Name(d.Name), own: own}
 }

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/linear"
+	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/isolation"
 	"github.com/stalemate-io/stalemate/histories"
 )
@@ -20,21 +22,21 @@ func (j *judgement) judgeObject(ctx context.Context) {
 			j.answers[l] = Undecided
 		}
 	}
-	if j.linear.Answer == Violated {
-		j.reason = fmt.Sprintf("not linearizable; whether reads of the %s were only old is not decided", j.spec.model)
+	if j.linear.Answer == linear.Violated {
+		j.reason = fmt.Sprintf("not linearizable; whether reads of the %s were only old is not decided", j.spec.Model)
 		switch {
 		case j.hasReads():
 			j.answers[OrderedLag] = j.lagOfObjects(histories.Open)
 			j.judgeFinalReads(ctx)
 			j.judgeGrowth()
-		case j.spec.own == nil || j.spec.is(FencedLock) || j.spec.is(AckQueue) || j.spec.is(UniqueIDs):
+		case j.spec.Own == nil || j.spec.Is(model.FencedLock) || j.spec.Is(model.AckQueue) || j.spec.Is(model.UniqueIDs):
 			j.answers[OrderedLag] = Violated // all operations are updates, so none may be old
 		}
 	}
 	switch {
-	case j.spec.model == modelSet:
+	case j.spec.Model == model.Set:
 		j.judgeElements()
-	case j.spec.is(Bank) && j.linear.Answer != Holds:
+	case j.spec.Is(model.Bank) && j.linear.Answer != linear.Holds:
 		j.judgeTotals()
 		j.judgeFinalReads(ctx)
 	}
@@ -42,7 +44,7 @@ func (j *judgement) judgeObject(ctx context.Context) {
 }
 
 // hasReads reports whether the model has operations that change nothing.
-func (c *check) hasReads() bool { return slices.Contains(c.spec.actions(c.h)[:], actRead) }
+func (c *check) hasReads() bool { return slices.Contains(c.spec.Actions(c.h)[:], model.ActRead) }
 
 // objectFlaw is an anomaly of such an object. The last of its operations shows it.
 type objectFlaw struct {
@@ -77,19 +79,19 @@ func (j *judgement) explainObjects(v *Verdict) {
 
 // showNoOrder records a few reads that no order of the changes explains, however old they
 // are. The witness against linearizability may show mere lag.
-func (j *judgement) showNoOrder(calls []call, search func([]call) *orderSearch) {
+func (j *judgement) showNoOrder(calls []model.Call, search func([]model.Call) *orderSearch) {
 	const mostShown = 20
 	var reads []int32
 	for i := range calls {
-		if calls[i].isRead() {
-			reads = append(reads, calls[i].op)
+		if calls[i].IsRead() {
+			reads = append(reads, calls[i].Op)
 		}
 	}
 	steps := proofSteps
 	for size := len(reads) / 2; size >= 1; size /= 2 {
 		for from := 0; from < len(reads) && steps > 0; from += size {
 			to := min(from+size, len(reads))
-			rest := slices.DeleteFunc(slices.Clone(calls), func(c call) bool { return c.isRead() && reads[from] <= c.op && c.op <= reads[to-1] })
+			rest := slices.DeleteFunc(slices.Clone(calls), func(c model.Call) bool { return c.IsRead() && reads[from] <= c.Op && c.Op <= reads[to-1] })
 			s, most := search(rest), min(steps, orderSteps/10)
 			if s.run(most) == Violated {
 				calls, reads, from = rest, slices.Delete(reads, from, to), from-size
@@ -97,7 +99,7 @@ func (j *judgement) showNoOrder(calls []call, search func([]call) *orderSearch) 
 			steps -= most - s.steps + len(rest)
 		}
 	}
-	shown := slices.ContainsFunc(j.linear.Failures, func(f linearFailure) bool {
+	shown := slices.ContainsFunc(j.linear.Failures, func(f linear.Failure) bool {
 		return !slices.ContainsFunc(reads, func(i int32) bool { return !slices.Contains(f.Witness, i) })
 	})
 	if shown || len(reads) == 0 || len(reads) > mostShown {
@@ -105,8 +107,8 @@ func (j *judgement) showNoOrder(calls []call, search func([]call) *orderSearch) 
 	}
 	var changes []int32
 	for _, c := range calls {
-		if !c.isRead() && slices.ContainsFunc(reads, func(i int32) bool { return !j.h.Operations[i].Precedes(&j.h.Operations[c.op]) }) {
-			changes = append(changes, c.op)
+		if !c.IsRead() && slices.ContainsFunc(reads, func(i int32) bool { return !j.h.Operations[i].Precedes(&j.h.Operations[c.Op]) }) {
+			changes = append(changes, c.Op)
 		}
 	}
 	kind, why := KindFork, "no order of the "+plural(len(changes), "change")+" so far explains these reads, however old they are, up to"
@@ -126,17 +128,17 @@ func (j *judgement) judgeFinalReads(ctx context.Context) {
 	if final == histories.Open || j.answers[OrderedLag] == Violated || j.allows(KindStuck) {
 		return
 	}
-	acts := j.spec.actions(j.h)
-	reads := func(i int32) bool { f := j.h.Operations[i].F; return f == histories.Read || acts[f] == actRead }
-	fresh := view{history: j.h, path: j.view.path, keys: make([][]int32, len(j.view.keys))}
+	acts := j.spec.Actions(j.h)
+	reads := func(i int32) bool { f := j.h.Operations[i].F; return f == histories.Read || acts[f] == model.ActRead }
+	fresh := make([][]int32, len(j.view.keys))
 	for key, ops := range j.view.keys {
 		change := slices.IndexFunc(ops, func(i int32) bool { return !reads(i) })
-		fresh.keys[key] = slices.DeleteFunc(slices.Clone(ops), func(i int32) bool {
+		fresh[key] = slices.DeleteFunc(slices.Clone(ops), func(i int32) bool {
 			op := &j.h.Operations[i] // a read before every change cannot be old either
 			return reads(i) && op.Invoked < final && change >= 0 && !op.Precedes(&j.h.Operations[ops[change]])
 		})
 	}
-	for _, f := range linearizable(ctx, fresh, j.spec, j.searchOptions()).Failures {
+	for _, f := range linear.Check(ctx, j.h, fresh, j.spec, j.searchOptions()).Failures {
 		j.answers[OrderedLag] = Violated
 		if n := slices.IndexFunc(f.Witness, func(i int32) bool { return reads(i) && j.h.Operations[i].Invoked > final }); n >= 0 {
 			j.flaw(KindStuck, "after the system had settled, a read did not return the newest state", append(f.Witness, f.Witness[n])...)
@@ -173,13 +175,13 @@ func (j *judgement) judgeElements() {
 // and counters without negative additions. The sum of a counter does not show whose
 // additions it has, so there only violations are certain.
 func (j *judgement) judgeGrowth() {
-	switch j.spec.model {
-	case modelSet:
+	switch j.spec.Model {
+	case model.Set:
 		j.answers[MonotonicReads], j.answers[ReadYourWrites] = Holds, Holds
 		for _, ops := range j.view.keys {
 			j.sessionsOfSet(ops)
 		}
-	case modelCounter:
+	case model.Counter:
 		for key, ops := range j.view.keys {
 			j.sessionsOfCounter(int32(key), ops)
 		}
@@ -188,9 +190,9 @@ func (j *judgement) judgeGrowth() {
 
 // byClient groups the operations that happened and returned something by their clients.
 func (j *judgement) byClient(ops []int32) (clients [][]int32) {
-	all, acts := map[int32][]int32{}, j.spec.actions(j.h)
+	all, acts := map[int32][]int32{}, j.spec.Actions(j.h)
 	for _, i := range ops {
-		if op := &j.h.Operations[i]; op.Outcome == histories.Happened && !skipsRead(&j.spec, op, acts[op.F]) {
+		if op := &j.h.Operations[i]; op.Outcome == histories.Happened && !model.SkipsRead(&j.spec, op, acts[op.F]) {
 			all[op.Process] = append(all[op.Process], i)
 		}
 	}
@@ -207,7 +209,7 @@ func (j *judgement) sessionsOfSet(ops []int32) {
 			added = append(added, op.Argument)
 		}
 	}
-	index, _ := newElementIndex(j.h, added)
+	index, _ := model.NewElementIndex(j.h, added)
 	seenBy := slices.Repeat([]int32{noOp}, len(added)) // by element: the last read that returned it
 	for _, session := range j.byClient(ops) {
 		var adds []int32
@@ -221,7 +223,7 @@ func (j *judgement) sessionsOfSet(ops []int32) {
 			missing := size
 			size = 0
 			j.h.Data.Unpack(op.Result).EachElement(func(v histories.Value) {
-				n := index.number(v)
+				n := index.Number(v)
 				for int(n) >= len(seenBy) {
 					seenBy = append(seenBy, noOp)
 				}
@@ -235,7 +237,7 @@ func (j *judgement) sessionsOfSet(ops []int32) {
 			if missing > 0 {
 				j.flaw(Kind(MonotonicReads), "a client missed an element that it had read before", before, i)
 			}
-			if n := slices.IndexFunc(adds, func(a int32) bool { return seenBy[index.added.find(j.h.Operations[a].Argument)] != i }); n >= 0 {
+			if n := slices.IndexFunc(adds, func(a int32) bool { return seenBy[index.Added.Find(j.h.Operations[a].Argument)] != i }); n >= 0 {
 				j.flaw(Kind(ReadYourWrites), "a client missed an element that it had added", adds[n], i)
 			}
 			before = i
@@ -249,7 +251,7 @@ func (j *judgement) sessionsOfCounter(key int32, ops []int32) {
 		return
 	}
 	for _, session := range j.byClient(ops) {
-		read, add, own := noOp, noOp, number(j.spec.start(key))
+		read, add, own := noOp, noOp, number(j.spec.Start(key))
 		for _, i := range session {
 			op := &j.h.Operations[i]
 			if op.F == histories.Add {
@@ -270,20 +272,20 @@ func (j *judgement) sessionsOfCounter(key int32, ops []int32) {
 // judgeTotals finds reads of balances that a bank never had, however old they are.
 func (j *judgement) judgeTotals() {
 	for key, ops := range j.view.keys {
-		first, known := balances(j.h.Data.Unpack(j.spec.start(int32(key))))
+		first, known := model.Balances(j.h.Data.Unpack(j.spec.Start(int32(key))))
 		var proof []int32
 		for _, i := range ops {
 			op := &j.h.Operations[i]
 			if op.F != histories.Read || op.Outcome != histories.Happened {
 				continue
 			}
-			switch all, _ := balances(j.h.Data.Unpack(op.Result)); {
-			case overdrawn(all):
+			switch all, _ := model.Balances(j.h.Data.Unpack(op.Result)); {
+			case model.Overdrawn(all):
 				j.flaw(KindPhantom, "a balance is negative", i)
 			case !known:
 				first, known, proof = all, true, []int32{i}
-			case total(all) != total(first):
-				j.flaw(KindPhantom, fmt.Sprintf("the balances add up to %d, and at first to %d", total(all), total(first)), append(slices.Clip(proof), i)...)
+			case model.Total(all) != model.Total(first):
+				j.flaw(KindPhantom, fmt.Sprintf("the balances add up to %d, and at first to %d", model.Total(all), model.Total(first)), append(slices.Clip(proof), i)...)
 			}
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -23,7 +24,7 @@ type orderResult struct {
 // oneOrder reports whether one order of all writes explains what every observer saw; see
 // graph for what that means. On one key that key's rules alone decide it; across keys the
 // graph does.
-func oneOrder(v *view, s *spec) *orderResult {
+func oneOrder(v *view, s *model.Spec) *orderResult {
 	r := newResolver(v, s)
 	res := &orderResult{Answer: Holds, resolver: r, registers: make([]*keyOrder, len(v.keys))}
 	v.eachKey(func(key int32) {

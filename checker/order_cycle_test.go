@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -21,7 +22,7 @@ func TestAForkIsProvedByAShortestCycle(t *testing.T) {
 		for range fuzzHistories(t) {
 			h := gen.make(r)
 			v := newView(h, everyPath)
-			res := oneOrder(&v, &spec{model: modelCASRegister, nilReads: nilAbsent})
+			res := oneOrder(&v, &model.Spec{Model: model.CASRegister, NilReads: model.NilAbsent})
 			for _, f := range res.flaws {
 				if f.kind != KindFork {
 					continue

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -298,7 +299,7 @@ func TestOneOrderAgreesWithEveryOrder(t *testing.T) {
 			for range count {
 				h := c.gen.make(r)
 				v := newView(h, everyPath)
-				got := oneOrder(&v, &spec{model: modelCASRegister, nilReads: nilAbsent})
+				got := oneOrder(&v, &model.Spec{Model: model.CASRegister, NilReads: model.NilAbsent})
 				answers[got.Answer]++
 				if got.Answer == Undecided {
 					continue
@@ -340,7 +341,7 @@ func TestOneOrderWithWritesThatTellNoVersionAgreesWithEveryOrder(t *testing.T) {
 				}
 			}
 			v := newView(h, everyPath)
-			got := oneOrder(&v, &spec{model: modelCASRegister, nilReads: nilAbsent})
+			got := oneOrder(&v, &model.Spec{Model: model.CASRegister, NilReads: model.NilAbsent})
 			answers[got.Answer]++
 			byVersion, without := true, false
 			for k, reg := range got.registers {
@@ -395,7 +396,7 @@ func TestOneOrderWithoutSomeVersionsAgreesWithEveryOrder(t *testing.T) {
 				}
 			}
 			v := newView(h, everyPath)
-			got := oneOrder(&v, &spec{model: modelCASRegister, nilReads: nilAbsent})
+			got := oneOrder(&v, &model.Spec{Model: model.CASRegister, NilReads: model.NilAbsent})
 			answers[got.Answer]++
 			for _, reg := range got.registers {
 				if reg != nil && reg.unplaced != "" && got.Answer == Violated {
@@ -430,7 +431,7 @@ func TestRulesAloneDecideWritesOfDifferentValues(t *testing.T) {
 			}
 		}
 		v := newView(h, everyPath)
-		reg := oneOrder(&v, &spec{model: modelRegister, nilReads: nilAbsent}).registers[0].byRules()
+		reg := oneOrder(&v, &model.Spec{Model: model.Register, NilReads: model.NilAbsent}).registers[0].byRules()
 		if reg.relation == nil {
 			continue // versions give the whole order
 		}
@@ -465,7 +466,7 @@ func TestGraphOfFreshKeysSorts(t *testing.T) {
 		for range fuzzHistories(t) {
 			h := gen.make(r)
 			v := newView(h, everyPath)
-			res := oneOrder(&v, &spec{model: modelCASRegister, nilReads: nilAbsent})
+			res := oneOrder(&v, &model.Spec{Model: model.CASRegister, NilReads: model.NilAbsent})
 			if len(res.flaws) > 0 || res.Reason != "" || !allFresh(res.registers) {
 				continue
 			}

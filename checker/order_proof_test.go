@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -29,7 +30,7 @@ func TestAFlawIsProvedByItsOperations(t *testing.T) {
 				}
 			}
 			v := newView(h, everyPath)
-			res := oneOrder(&v, &spec{model: modelCASRegister, nilReads: nilAbsent})
+			res := oneOrder(&v, &model.Spec{Model: model.CASRegister, NilReads: model.NilAbsent})
 			x := &explainer{h: h, resolver: res.resolver, registers: res.registers}
 			for _, f := range res.flaws {
 				proved[f.kind]++

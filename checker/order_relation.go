@@ -66,7 +66,7 @@ func (r *resolver) byRelation(reg *keyOrder) {
 // written twice, since it is then unknown which write was seen.
 func (r *resolver) statesByValue(reg *keyOrder) (expected map[int32]int32, ok bool) {
 	ops := r.v.history.Operations
-	reg.states = []state{{r.spec.start(reg.key), histories.UnknownVersion, noOp}}
+	reg.states = []state{{r.spec.Start(reg.key), histories.UnknownVersion, noOp}}
 	values := r.writtenValues(reg)
 	// Writes of a value that was written twice have a separate state each, and a read of
 	// it must return its version.

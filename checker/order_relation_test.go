@@ -4,50 +4,15 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-)
 
-// timed makes events, for resolveLines, of operations that each tell from when to
-// when they were pending, as in "write 1 0-3; 7: read 1 1-2; cas [1,2] 4-": the
-// read is client 7's, each of the others has a client of its own, and nobody knows
-// the outcome of the compare-and-set.
-func timed(t *testing.T, operations string) string {
-	t.Helper()
-	lines := map[int]string{}
-	for n, op := range strings.Split(operations, "; ") {
-		client := 100 + n
-		if of, rest, ok := strings.Cut(op, ": "); ok {
-			fmt.Sscan(of, &client)
-			op = rest
-		}
-		at := strings.LastIndex(op, " ")
-		from, to := 0, -1
-		fmt.Sscanf(op[at:], "%d-%d", &from, &to)
-		op, version, _ := strings.Cut(op[:at], " @")
-		f, value, _ := strings.Cut(op, " ")
-		asked := value
-		if f == "read" {
-			asked = "nil"
-		}
-		lines[from] = fmt.Sprintf("%d invoke %s %s\n", client, f, asked)
-		if to >= 0 {
-			lines[to] = fmt.Sprintf("%d ok %s %s %s\n", client, f, value, version)
-		}
-	}
-	var events strings.Builder
-	for at := range len(lines) {
-		if lines[at] == "" {
-			t.Fatalf("%s: expected an event at %d", operations, at)
-		}
-		events.WriteString(lines[at])
-	}
-	return events.String()
-}
+	"github.com/stalemate-io/stalemate/checker/internal/model"
+)
 
 // related finds the order of the only key by values.
 func related(t *testing.T, operations string) *keyOrder {
 	t.Helper()
 	v := newView(resolveLines(t, timed(t, operations)), everyPath)
-	reg := oneOrder(&v, &spec{model: modelCASRegister, nilReads: nilAbsent}).registers[0].byRules()
+	reg := oneOrder(&v, &model.Spec{Model: model.CASRegister, NilReads: model.NilAbsent}).registers[0].byRules()
 	if reg.undecided == "" && reg.relation == nil {
 		t.Fatalf("%s: expected an order by values", operations)
 	}

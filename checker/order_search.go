@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -19,11 +20,11 @@ import (
 // An update can be next if no operation completed before it began that is not placed yet.
 // One of unknown outcome may be left out, and matters only if its value is seen next.
 type orderSearch struct {
-	machine machine
+	machine model.Machine
 	// register is set if an update leaves a value that does not depend on earlier ones,
 	// so that an update whose value is never seen can be left out.
 	register bool
-	calls    []call // in order of invocation
+	calls    []model.Call // in order of invocation
 	returns  []int32
 	updates  []int32            // the known ones
 	unknown  map[uint64][]int32 // of unknown outcome, by the value they leave; 0 if not a register
@@ -45,20 +46,20 @@ type observedReads struct {
 
 // newOrderSearch prepares a search. calls must not contain calls that are excluded from
 // the history.
-func newOrderSearch(m machine, calls []call, of func(*call) observer) *orderSearch {
+func newOrderSearch(m model.Machine, calls []model.Call, of func(*model.Call) observer) *orderSearch {
 	s := &orderSearch{
-		machine: m, calls: calls, returns: byCompletion(calls), unknown: map[uint64][]int32{},
+		machine: m, calls: calls, returns: model.ByCompletion(calls), unknown: map[uint64][]int32{},
 		placed: make([]uint64, len(calls)/64+1), failed: map[string]bool{}, final: histories.Open,
 	}
 	s.left = len(s.returns)
 	switch m.(type) {
-	case registerMachine, *versionedMachine:
+	case model.RegisterMachine, *model.VersionedMachine:
 		s.register = true
 	}
 	number := map[observer]int{}
 	for i := range calls {
 		switch c := &calls[i]; {
-		case c.isRead():
+		case c.IsRead():
 			id := of(c)
 			n, ok := number[id]
 			if !ok {
@@ -67,10 +68,10 @@ func newOrderSearch(m machine, calls []call, of func(*call) observer) *orderSear
 				s.reads = append(s.reads, observedReads{})
 			}
 			s.reads[n].list = append(s.reads[n].list, int32(i))
-		case c.known:
+		case c.Known:
 			s.updates = append(s.updates, int32(i))
 		default:
-			s.unknown[c.left()] = append(s.unknown[c.left()], int32(i))
+			s.unknown[c.Left()] = append(s.unknown[c.Left()], int32(i))
 		}
 	}
 	return s
@@ -83,7 +84,7 @@ func (s *orderSearch) run(steps int) Answer {
 	switch {
 	case len(s.calls) > orderOps:
 		return Undecided
-	case s.from(s.machine.start(), 0, 0, false):
+	case s.from(s.machine.Start(), 0, 0, false):
 		return Holds
 	case s.steps < 0:
 		return Undecided
@@ -115,15 +116,15 @@ func (s *orderSearch) from(state uint64, over, next int, unseen bool) bool {
 	}
 	key := s.key(state)
 	if !s.failed[key] {
-		for _, i := range s.candidates(s.calls[s.returns[over]].completed, next) {
+		for _, i := range s.candidates(s.calls[s.returns[over]].Completed, next) {
 			c := &s.calls[i]
-			after, ok := s.machine.step(state, c)
-			if !ok || !c.known && after == state || unseen && c.action == actWrite {
+			after, ok := s.machine.Step(state, c)
+			if !ok || !c.Known && after == state || unseen && c.Action == model.ActWrite {
 				continue
 			}
 			here := len(s.order)
 			s.place(i)
-			if s.from(after, over, next, !c.known && s.register) {
+			if s.from(after, over, next, !c.Known && s.register) {
 				return true
 			}
 			s.undo(here)
@@ -141,7 +142,7 @@ func (s *orderSearch) takeReads(state uint64) (some bool) {
 		for changed := true; changed; {
 			changed = false
 			for _, i := range s.ready(&s.reads[n]) {
-				if after, ok := s.machine.step(state, &s.calls[i]); ok && after == state {
+				if after, ok := s.machine.Step(state, &s.calls[i]); ok && after == state {
 					s.place(i)
 					changed, some = true, true
 				}
@@ -162,10 +163,10 @@ func (s *orderSearch) ready(o *observedReads) []int32 {
 		if s.isPlaced(i) {
 			continue
 		}
-		if at := s.calls[i].invoked; at > until || at > s.final && s.waits(at) {
+		if at := s.calls[i].Invoked; at > until || at > s.final && s.waits(at) {
 			break
 		}
-		until = min(until, s.calls[i].completed)
+		until = min(until, s.calls[i].Completed)
 		out = append(out, i)
 	}
 	return out
@@ -174,7 +175,7 @@ func (s *orderSearch) ready(o *observedReads) []int32 {
 // waits reports whether a call that completed before a position is not placed yet.
 func (s *orderSearch) waits(position int32) bool {
 	for _, i := range slices.Backward(s.returns) {
-		if s.calls[i].completed < position && !s.isPlaced(i) {
+		if s.calls[i].Completed < position && !s.isPlaced(i) {
 			return true
 		}
 	}
@@ -197,36 +198,36 @@ func (s *orderSearch) candidates(until int32, next int) []int32 {
 	}
 	for n := range s.reads {
 		for _, i := range s.ready(&s.reads[n]) {
-			want(s.calls[i].res)
-			if s.calls[i].version != histories.UnknownVersion {
+			want(s.calls[i].Res)
+			if s.calls[i].Version != histories.UnknownVersion {
 				first = append(first, i)
 			}
 		}
 	}
 	for _, i := range s.updates[next:] {
-		if s.calls[i].invoked > until {
+		if s.calls[i].Invoked > until {
 			break
 		}
 		if !s.isPlaced(i) {
 			updates = append(updates, i)
-			if s.calls[i].action == actCAS {
-				want(s.calls[i].arg)
+			if s.calls[i].Action == model.ActCAS {
+				want(s.calls[i].Arg)
 			}
 		}
 	}
-	slices.SortStableFunc(updates, func(a, b int32) int { return int(s.calls[a].completed) - int(s.calls[b].completed) })
+	slices.SortStableFunc(updates, func(a, b int32) int { return int(s.calls[a].Completed) - int(s.calls[b].Completed) })
 	for n := 0; n < len(wanted); n++ {
-		met := map[callShape]bool{} // of equal calls, only the first invoked is tried
+		met := map[model.Shape]bool{} // of equal calls, only the first invoked is tried
 		for _, i := range s.unknown[wanted[n]] {
 			c := &s.calls[i]
-			shape := callShape{c.action, c.arg, c.res}
-			if c.invoked > until || s.isPlaced(i) || met[shape] {
+			shape := c.Shape()
+			if c.Invoked > until || s.isPlaced(i) || met[shape] {
 				continue
 			}
 			met[shape] = true
 			last = append(last, i)
-			if c.action == actCAS {
-				want(c.arg)
+			if c.Action == model.ActCAS {
+				want(c.Arg)
 			}
 		}
 	}
@@ -238,7 +239,7 @@ func (s *orderSearch) isPlaced(i int32) bool { return s.placed[i/64]>>(i%64)&1 =
 func (s *orderSearch) place(i int32) {
 	s.placed[i/64] |= 1 << (i % 64)
 	s.order = append(s.order, i)
-	if s.calls[i].known {
+	if s.calls[i].Known {
 		s.left--
 	}
 }
@@ -250,7 +251,7 @@ func (s *orderSearch) undo(mark int) {
 	}
 	for _, i := range s.order[mark:] {
 		s.placed[i/64] &^= 1 << (i % 64)
-		if s.calls[i].known {
+		if s.calls[i].Known {
 			s.left++
 		}
 	}
@@ -285,20 +286,20 @@ const (
 func (j *judgement) lagOfObjects(final int32) Answer {
 	answer := Holds
 	for key, ops := range j.view.keys {
-		p, err := compile(j.h, ops, &j.spec, int32(key))
+		p, err := model.Compile(j.h, ops, &j.spec, int32(key))
 		if err != nil {
 			answer = Undecided
 			continue
 		}
-		search := func(calls []call) *orderSearch {
-			return newOrderSearch(p.machine, calls, func(c *call) observer { return observerOf(j.h, &j.h.Operations[c.op]) })
+		search := func(calls []model.Call) *orderSearch {
+			return newOrderSearch(p.Machine, calls, func(c *model.Call) observer { return observerOf(j.h, &j.h.Operations[c.Op]) })
 		}
-		s := search(p.calls)
+		s := search(p.Calls)
 		s.final = final
 		switch s.run(orderSteps) {
 		case Violated:
-			if final == histories.Open && j.spec.model != modelSet { // sets account for their elements
-				j.showNoOrder(p.calls, search)
+			if final == histories.Open && j.spec.Model != model.Set { // sets account for their elements
+				j.showNoOrder(p.Calls, search)
 			}
 			return Violated
 		case Undecided:
@@ -328,7 +329,7 @@ func (r *resolver) search(reg *keyOrder) *keyOrder {
 		found.undecided = "no order of the writes agrees with what was observed" + onKey(r.v.history, reg.key)
 		var proof []int32
 		for _, c := range r.smallProof(reg, calls) {
-			proof = append(proof, c.op)
+			proof = append(proof, c.Op)
 		}
 		found.flaw(KindConflict, "no order of these operations agrees with what each observer saw", proof...)
 		r.unsee(reg.key)
@@ -347,37 +348,37 @@ func (reg *keyOrder) byRules() *keyOrder {
 }
 
 // callsOf prepares the operations of a key for a model.
-func (r *resolver) callsOf(reg *keyOrder) []call {
-	var calls []call
+func (r *resolver) callsOf(reg *keyOrder) []model.Call {
+	var calls []model.Call
 	for _, i := range r.v.keys[reg.key] {
 		op := &r.v.history.Operations[i]
 		if writes(op) || r.isSeen(op) {
-			calls = append(calls, newCall(op, i, actions[modelRisingRegister][op.F]))
+			calls = append(calls, model.NewCall(op, i, model.Actions[model.RisingRegister][op.F]))
 		}
 	}
 	return calls
 }
 
-func (r *resolver) orderSearch(reg *keyOrder, calls []call) *orderSearch {
-	initial := uint64(r.spec.start(reg.key))
-	var m machine = registerMachine{initial}
+func (r *resolver) orderSearch(reg *keyOrder, calls []model.Call) *orderSearch {
+	initial := uint64(r.spec.Start(reg.key))
+	var m model.Machine = model.RegisterMachine{Initial: initial}
 	if reg.told {
-		m = newVersionedMachine(initial, false)
+		m = model.NewVersionedMachine(initial, false)
 	}
 	h := r.v.history
-	return newOrderSearch(m, calls, func(c *call) observer { return observerOf(h, &h.Operations[c.op]) })
+	return newOrderSearch(m, calls, func(c *model.Call) observer { return observerOf(h, &h.Operations[c.Op]) })
 }
 
 // adoptFound uses the order that a search found as the order of the key's states. It is
 // one of several possible ones.
 func (r *resolver) adoptFound(reg *keyOrder, s *orderSearch) {
-	reg.states = []state{{r.spec.start(reg.key), histories.UnknownVersion, noOp}}
+	reg.states = []state{{r.spec.Start(reg.key), histories.UnknownVersion, noOp}}
 	for _, n := range s.order {
 		c := &s.calls[n]
-		if !c.isRead() {
-			reg.states = append(reg.states, state{histories.Datum(c.left()), c.version, c.op})
+		if !c.IsRead() {
+			reg.states = append(reg.states, state{histories.Datum(c.Left()), c.Version, c.Op})
 		}
-		r.seen[c.op] = int32(len(reg.states) - 1)
+		r.seen[c.Op] = int32(len(reg.states) - 1)
 	}
 	reg.relation = &relation{states: len(reg.states), nodes: len(reg.states)}
 	r.relateInitial(reg, reg.relation)
@@ -394,11 +395,11 @@ func (r *resolver) unsee(key int32) {
 
 // smallProof returns as few operations as still are a violation: it forgets the others,
 // first in halves, quarters and so on.
-func (r *resolver) smallProof(reg *keyOrder, calls []call) []call {
+func (r *resolver) smallProof(reg *keyOrder, calls []model.Call) []model.Call {
 	steps := proofSteps
 	for size := len(calls) / 2; size >= 1; size /= 2 {
 		for from := 0; from < len(calls) && steps > 0; {
-			rest, forgot := forgetRange(calls, from, min(from+size, len(calls)), noOp)
+			rest, forgot := model.ForgetRange(calls, from, min(from+size, len(calls)), noOp)
 			from += size
 			if !forgot {
 				continue
@@ -411,6 +412,5 @@ func (r *resolver) smallProof(reg *keyOrder, calls []call) []call {
 			steps -= most - s.steps
 		}
 	}
-	m := minimizer{p: &program{machine: r.orderSearch(reg, nil).machine}}
-	return m.sweep(calls)
+	return model.Sweep(r.orderSearch(reg, nil).machine, calls)
 }

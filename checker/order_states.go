@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -18,8 +19,6 @@ type state struct {
 	// initial value, and for values that were read but not written by any client.
 	op int32
 }
-
-const noOp int32 = -1
 
 // noState is the state of an operation that has none: it failed, or is unknown and was
 // never seen, or its result is not informative.
@@ -81,14 +80,14 @@ type flaw struct {
 // resolver builds the orders of the keys of a view.
 type resolver struct {
 	v    *view
-	spec *spec
+	spec *model.Spec
 	// seen holds the state that each operation wrote or saw, by index into
 	// History.Operations; different keys write to different elements. It is noState for
 	// operations outside the view.
 	seen []int32
 }
 
-func newResolver(v *view, s *spec) *resolver {
+func newResolver(v *view, s *model.Spec) *resolver {
 	r := &resolver{v: v, spec: s, seen: make([]int32, len(v.history.Operations))}
 	for i := range r.seen {
 		r.seen[i] = noState
@@ -171,16 +170,16 @@ func written(op *histories.Operation) histories.Datum {
 
 // isSeen reports whether an operation is a read with an informative result.
 func (r *resolver) isSeen(op *histories.Operation) bool {
-	return op.F == histories.Read && !skipsRead(r.spec, op, actRead)
+	return op.F == histories.Read && !model.SkipsRead(r.spec, op, model.ActRead)
 }
 
 // exact reports whether versions give the one order that the states can have, and
 // the place of every operation in it.
-func (reg *keyOrder) exact(m model) bool {
+func (reg *keyOrder) exact(m model.Name) bool {
 	if reg.relation != nil || reg.undecided != "" || reg.unplaced != "" || reg.doubt != "" {
 		return false
 	}
-	for s := 1; s < len(reg.states) && m == modelVersionedRegister; s++ {
+	for s := 1; s < len(reg.states) && m == model.VersionedRegister; s++ {
 		before := reg.states[s-1].version
 		if before != histories.UnknownVersion && reg.states[s].version != before+1 {
 			return false // what made the versions between?
@@ -212,7 +211,7 @@ func (r *resolver) versioned(key int32) (some, ordered bool) {
 	if !some || len(without) == 0 {
 		return some, some
 	}
-	if _, ok := without[r.spec.start(key)]; ok {
+	if _, ok := without[r.spec.Start(key)]; ok {
 		return true, false
 	}
 	told := make(map[histories.Datum]bool)
@@ -247,7 +246,7 @@ func (r *resolver) byVersion(reg *keyOrder) {
 	ops := r.v.history.Operations
 	list := r.v.keys[reg.key]
 	reg.states = make([]state, 1, len(list)/2+1)
-	reg.states[0] = state{r.spec.start(reg.key), histories.UnknownVersion, noOp}
+	reg.states[0] = state{r.spec.Start(reg.key), histories.UnknownVersion, noOp}
 	for _, i := range list {
 		if op := &ops[i]; acknowledged(op) && !reg.retries[i] {
 			reg.states = append(reg.states, state{written(op), op.Version, i})

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -13,7 +14,7 @@ import (
 func ordered(t *testing.T, history string) string {
 	t.Helper()
 	v := newView(resolveLines(t, history), everyPath)
-	reg := oneOrder(&v, &spec{model: modelCASRegister, nilReads: nilAbsent}).registers[0].byRules()
+	reg := oneOrder(&v, &model.Spec{Model: model.CASRegister, NilReads: model.NilAbsent}).registers[0].byRules()
 	said := "by version"
 	if reg.relation != nil || reg.undecided != "" {
 		said = "by value"
@@ -161,7 +162,7 @@ func TestVersionsAreExactWhereNothingIsOpen(t *testing.T) {
 		{keyOrder{unplaced: "which"}, false, false},
 		{keyOrder{doubt: "which"}, false, false},
 	} {
-		if rising, counted := c.order.exact(modelCASRegister), c.order.exact(modelVersionedRegister); rising != c.rising || counted != c.counted {
+		if rising, counted := c.order.exact(model.CASRegister), c.order.exact(model.VersionedRegister); rising != c.rising || counted != c.counted {
 			t.Errorf("%+v is exact: %v, where versions count changes %v; want %v and %v", c.order, rising, counted, c.rising, c.counted)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -105,7 +106,7 @@ func (rel *relation) statesOf(nodes []int32) []int32 {
 
 // roomFor reports whether an order leaves every state its own version.
 func (reg *keyOrder) roomFor(order []int32) bool {
-	least := beforeVersions
+	least := model.BeforeVersions
 	for _, s := range order {
 		if version := reg.states[s].version; version != histories.UnknownVersion {
 			if version < least {
@@ -137,7 +138,7 @@ func (rel *relation) room(states []state, nodes []int32) room {
 		}
 	}
 	for n := range r.low { // more than enough for all states on either side
-		r.low[n], r.high[n] = max(first-int64(len(states)), beforeVersions), last+int64(len(states))
+		r.low[n], r.high[n] = max(first-int64(len(states)), model.BeforeVersions), last+int64(len(states))
 		if n < len(states) && states[n].version != histories.UnknownVersion {
 			r.low[n], r.high[n] = states[n].version, states[n].version
 		}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -20,41 +19,6 @@ func logged(complete bool, values ...int64) *histories.Log {
 		log.Writes = append(log.Writes, histories.LogWrite{Order: int64(n) + 100, Value: histories.Int(v), Version: histories.At(int64(n))})
 	}
 	return log
-}
-
-// resolveLines reads a history of one register from lines "process type f value [version]".
-func resolveLines(t testing.TB, text string) *histories.History {
-	t.Helper()
-	var b histories.Builder
-	for line := range strings.Lines(strings.TrimSpace(text)) {
-		var (
-			e             histories.Event
-			kind, f, v, w string
-		)
-		if n, err := fmt.Sscan(line, &e.Process.Client, &kind, &f, &v, &w); n < 4 {
-			t.Fatalf("%q: %v", line, err)
-		}
-		e.F, e.Time = f, histories.UnknownTime
-		e.Type = map[string]histories.Type{"invoke": histories.Invoke, "ok": histories.OK, "fail": histories.Fail, "info": histories.Info}[kind]
-		value, err := histories.ParseEDN(v)
-		if err != nil {
-			t.Fatal(err)
-		}
-		e.Value = value
-		if w != "" {
-			var n int64
-			fmt.Sscan(w, &n)
-			e.Version = histories.At(n)
-		}
-		if err := b.Add(&e); err != nil {
-			t.Fatal(err)
-		}
-	}
-	h, err := b.History()
-	if err != nil {
-		t.Fatal(err)
-	}
-	return h
 }
 
 func TestResolve(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sort"
 
+	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -13,11 +14,11 @@ import (
 // tells. It only explains a promise that is broken anyway.
 func (c *check) nameRolledBack(v *Verdict) {
 	var lost Lost
-	switch m := c.spec.model; {
+	switch m := c.spec.Model; {
 	case c.options.logged || v.Kept != Violated || v.Verdict == ClassOrderedLag:
-	case m == modelSet || m == modelCounter:
+	case m == model.Set || m == model.Counter:
 		lost = lostAdds(c.h, &c.spec)
-	case m.isRegister() && m != modelLeadership:
+	case m.IsRegister() && m != model.Leadership:
 		if r := findRolledBack(c.h, &c.spec); len(r.lost) > 0 {
 			lost, v.Warnings = Lost{len(r.lost), r.acknowledged}, append(v.Warnings, r.example())
 		}
@@ -67,13 +68,13 @@ type valueFate struct {
 // vantage is a node as one read path shows it.
 type vantage struct{ node, path int16 }
 
-func findRolledBack(h *histories.History, s *spec) *rollbacks {
+func findRolledBack(h *histories.History, s *model.Spec) *rollbacks {
 	r := &rollbacks{h: h, values: map[keyedDatum]*valueFate{}, writes: make([][]int32, len(h.Keys)), lost: map[int32]int32{}}
 	if len(h.Faults) == 0 {
 		return r
 	}
 	for key := range int32(len(h.Keys)) {
-		r.values[keyedDatum{key, s.start(key)}] = &valueFate{began: -1, known: -1}
+		r.values[keyedDatum{key, s.Start(key)}] = &valueFate{began: -1, known: -1}
 	}
 	repeats := make([]bool, len(h.Keys))
 	for i := range h.Operations {
@@ -91,7 +92,7 @@ func findRolledBack(h *histories.History, s *spec) *rollbacks {
 	}
 	for i := range h.Operations {
 		op := &h.Operations[i]
-		if op.F != histories.Read || op.Outcome != histories.Happened || repeats[op.Key] || skipsRead(s, op, actRead) {
+		if op.F != histories.Read || op.Outcome != histories.Happened || repeats[op.Key] || model.SkipsRead(s, op, model.ActRead) {
 			continue
 		}
 		if f := r.fateOf(int32(i)); f != nil {

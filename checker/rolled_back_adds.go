@@ -1,10 +1,13 @@
 package checker
 
-import "github.com/stalemate-io/stalemate/histories"
+import (
+	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/histories"
+)
 
 // lostAdds counts the acknowledged adds to sets or counters that no final read of a settled
 // system includes. For counters it is the smallest number that explains what is missing.
-func lostAdds(h *histories.History, s *spec) (lost Lost) {
+func lostAdds(h *histories.History, s *model.Spec) (lost Lost) {
 	final := finalReads(h)
 	if final == histories.Open || !settled(h) {
 		return lost
@@ -21,11 +24,11 @@ func lostAdds(h *histories.History, s *spec) (lost Lost) {
 		case op.F != histories.Read:
 			added := h.Data.Unpack(op.Argument)
 			n, _ := added.AsInt()
-			o.shrinks = o.shrinks || op.F != histories.Add || s.model == modelCounter && n < 0
+			o.shrinks = o.shrinks || op.F != histories.Add || s.Model == model.Counter && n < 0
 			if op.Completed < final {
 				o.adds = append(o.adds, added)
 			}
-		case op.Outcome == histories.Happened && op.Invoked > final && !skipsRead(s, op, actRead):
+		case op.Outcome == histories.Happened && op.Invoked > final && !model.SkipsRead(s, op, model.ActRead):
 			o.finals = append(o.finals, h.Data.Unpack(op.Result))
 		}
 	}
@@ -33,10 +36,10 @@ func lostAdds(h *histories.History, s *spec) (lost Lost) {
 		lost.Acknowledged += len(o.adds)
 		switch {
 		case o.shrinks || len(o.finals) == 0:
-		case s.model == modelSet:
+		case s.Model == model.Set:
 			lost.Writes += missingElements(o.adds, o.finals)
 		default:
-			lost.Writes += missingAmounts(h.Data.Unpack(s.start(int32(key))), o.adds, o.finals)
+			lost.Writes += missingAmounts(h.Data.Unpack(s.Start(int32(key))), o.adds, o.finals)
 		}
 	}
 	return lost

@@ -3,6 +3,7 @@ package checker
 import (
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -63,7 +64,7 @@ func (s *setResult) elementsOf(h *histories.History, list []int32) []element {
 			reads = append(reads, i)
 		}
 	}
-	index, _ := newElementIndex(h, added)
+	index, _ := model.NewElementIndex(h, added)
 	var elements []element
 	at := func(n int32) *element {
 		for int(n) >= len(elements) {
@@ -77,7 +78,7 @@ func (s *setResult) elementsOf(h *histories.History, list []int32) []element {
 		}
 	}
 	for _, i := range adds {
-		e := at(index.added.find(h.Operations[i].Argument))
+		e := at(index.Added.Find(h.Operations[i].Argument))
 		e.add = i
 		if h.Operations[i].Outcome == histories.Happened {
 			know(e, i)
@@ -85,7 +86,7 @@ func (s *setResult) elementsOf(h *histories.History, list []int32) []element {
 	}
 	for _, i := range reads {
 		h.Data.Unpack(h.Operations[i].Result).EachElement(func(v histories.Value) {
-			e := at(index.number(v))
+			e := at(index.Number(v))
 			if e.lastPresent == i {
 				s.repeating = append(s.repeating, i)
 			}
@@ -100,7 +101,7 @@ func (s *setResult) elementsOf(h *histories.History, list []int32) []element {
 
 // markAbsent finds the latest read that missed each element, going back from the latest
 // read until every element was missed once.
-func markAbsent(h *histories.History, elements []element, reads []int32, index *elementIndex) {
+func markAbsent(h *histories.History, elements []element, reads []int32, index *model.ElementIndex) {
 	left := make([]int32, len(elements))
 	present := make([]int32, len(elements)) // the last read that contained each
 	for n := range left {
@@ -110,7 +111,7 @@ func markAbsent(h *histories.History, elements []element, reads []int32, index *
 		if len(left) == 0 {
 			return
 		}
-		h.Data.Unpack(h.Operations[i].Result).EachElement(func(v histories.Value) { present[index.find(v)] = i })
+		h.Data.Unpack(h.Operations[i].Result).EachElement(func(v histories.Value) { present[index.Find(v)] = i })
 		kept := left[:0]
 		for _, n := range left {
 			if present[n] == i {

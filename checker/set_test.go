@@ -5,6 +5,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/checker/internal/modeltest"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -62,11 +64,11 @@ func TestElementsAreCountedByTheirDefinition(t *testing.T) {
 	var sum Elements
 	for seed := range 5 * fuzzHistories(t) {
 		r := rand.New(rand.NewPCG(uint64(seed), 61))
-		h, ops, _ := objectHistory(r, modelSet, 1+r.IntN(5), 2+r.IntN(14), r.IntN(6))
+		h, ops, _ := modeltest.ObjectHistory(r, model.Set, 1+r.IntN(5), 2+r.IntN(14), r.IntN(6))
 		got := accountSet(&view{history: h, keys: [][]int32{ops}}).Elements
 		got.StableMS = Spread{}
 		if want := accountPlainly(h); got != want {
-			logOperations(t, h)
+			modeltest.LogOperations(t, h)
 			t.Fatalf("seed %d: %+v, expected %+v", seed, got, want)
 		}
 		sum.Stable, sum.Lost, sum.NeverRead, sum.Stale = sum.Stable+got.Stable, sum.Lost+got.Lost, sum.NeverRead+got.NeverRead, sum.Stale+got.Stale

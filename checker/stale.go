@@ -230,7 +230,7 @@ func (c *check) neverSettled(each func(yield func(sight) bool)) (stuck []isolati
 			fates[s.at] = f
 		}
 		if s.writes {
-			f.repeated, f.writer = f.writer != noOp || s.at.value == c.spec.start(s.at.key), s.op
+			f.repeated, f.writer = f.writer != noOp || s.at.value == c.spec.Start(s.at.key), s.op
 		}
 		if op := &h.Operations[s.op]; op.Completed < final && (f.known == noOp || op.Completed < h.Operations[f.known].Completed) {
 			f.known = s.op

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -186,7 +187,7 @@ func TestStalenessWithoutVersionsAgreesWithEveryOrder(t *testing.T) {
 		gen := lagHistory{3, 2, 1, 8, false, n%3 == 2, false, 5 * (n % 2)}
 		h := gen.make(r)
 		v := newView(h, everyPath)
-		res := oneOrder(&v, &spec{model: modelCASRegister, nilReads: nilAbsent})
+		res := oneOrder(&v, &model.Spec{Model: model.CASRegister, NilReads: model.NilAbsent})
 		if res.Answer != Holds {
 			continue
 		}
@@ -271,7 +272,7 @@ func TestStalenessIsCertainWhereNoOrderFits(t *testing.T) {
 		for range fuzzHistories(t) / 2 {
 			h := gen.make(r)
 			v := newView(h, everyPath)
-			res := oneOrder(&v, &spec{model: modelCASRegister, nilReads: nilAbsent})
+			res := oneOrder(&v, &model.Spec{Model: model.CASRegister, NilReads: model.NilAbsent})
 			if reg := res.registers[0].byRules(); reg.undecided == "" || reg.relation == nil {
 				continue
 			}
@@ -350,7 +351,7 @@ func TestStalenessIsBoundedWhereTheOrderIsOpen(t *testing.T) {
 	}
 	v := newView(h, everyPath)
 	var behind []int
-	s := measureStaleness(oneOrder(&v, &spec{model: modelRegister, nilReads: nilAbsent}))
+	s := measureStaleness(oneOrder(&v, &model.Spec{Model: model.Register, NilReads: model.NilAbsent}))
 	for _, r := range s.stale {
 		behind = append(behind, int(r.behind))
 		if r.lag != -1 {

@@ -1,6 +1,7 @@
 package checker
 
 import (
+	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -88,7 +89,7 @@ func NewTimeline(h *histories.History, o Options) (*Timeline, error) {
 	for _, f := range findFaults(h) {
 		t.Faults = append(t.Faults, FaultWindow{f.Name, f.Targets, f.From, f.To, f.Start, f.Stop, f.String()})
 	}
-	if !s.model.isRegister() {
+	if !s.Model.IsRegister() {
 		return t, nil
 	}
 	t.place(h, &s)
@@ -104,7 +105,7 @@ func NewTimeline(h *histories.History, o Options) (*Timeline, error) {
 
 // place numbers the states as seen by all paths together, so that a number means the same
 // state on every path.
-func (t *Timeline) place(h *histories.History, s *spec) {
+func (t *Timeline) place(h *histories.History, s *model.Spec) {
 	v := newView(h, everyPath)
 	r := newResolver(&v, s)
 	v.eachKey(func(key int32) {
@@ -126,7 +127,7 @@ func (t *Timeline) place(h *histories.History, s *spec) {
 
 // measure records what the reads of one path missed and contradict, as in the verdict on
 // that path.
-func (t *Timeline) measure(h *histories.History, s *spec, path int16) {
+func (t *Timeline) measure(h *histories.History, s *model.Spec, path int16) {
 	v := newView(h, path)
 	order := oneOrder(&v, s)
 	for _, f := range order.flaws {

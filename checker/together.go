@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -79,7 +80,7 @@ func (c *check) answeredPaths() []string {
 			if op.Outcome != histories.Happened || slices.Contains(paths, op.Path) {
 				continue
 			}
-			writes := slices.Contains([]string{"write", "add", "enqueue", "push", "ack", "release", "assign", "subscribe", "crash"}, functionName(c.h, op.F))
+			writes := slices.Contains([]string{"write", "add", "enqueue", "push", "ack", "release", "assign", "subscribe", "crash"}, model.FunctionName(c.h, op.F))
 			if !op.F.HasSteps() && !writes || returnedRead(c.h, op) && (op.Path != 0 || onlyReads(c.h, op)) {
 				paths = append(paths, op.Path)
 			}

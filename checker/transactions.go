@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stalemate-io/stalemate/checker/internal/linear"
+	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/isolation"
 	"github.com/stalemate-io/stalemate/histories"
 )
@@ -45,9 +47,9 @@ func chooseTransactions(h *histories.History) Model {
 
 // askable returns an error for a promise that does not apply to the model.
 func (c *check) askable() error {
-	err := Model{name: model(c.modelName())}.Ask(c.promise(""))
+	err := Model{name: model.Name(c.modelName())}.Ask(c.promise(""))
 	for _, path := range slices.Sorted(maps.Keys(c.options.Promises)) {
-		err = cmp.Or(err, Model{name: model(c.modelName())}.Ask(c.options.Promises[path]))
+		err = cmp.Or(err, Model{name: model.Name(c.modelName())}.Ask(c.options.Promises[path]))
 	}
 	return err
 }
@@ -58,12 +60,12 @@ func (c *check) transactions(ctx context.Context) (*Verdict, error) {
 		return nil, fmt.Errorf("model %s: expected no initial value, as every key begins empty, found %v", c.modelName(), c.options.Default)
 	}
 	if e := c.options.Engine; e != "" && e != EngineAuto && e != EngineFast {
-		return nil, fmt.Errorf("the engine %s does not know %s; expected %s or %s", e, c.spec.model.family(), EngineAuto, EngineFast)
+		return nil, fmt.Errorf("the engine %s does not know %s; expected %s or %s", e, familyOf(c.spec.Model), EngineAuto, EngineFast)
 	}
-	functions := functionsOf[c.spec.model]
+	functions := functionsOf[c.spec.Model]
 	for i := range c.h.Operations {
-		if name := functionName(c.h, c.h.Operations[i].F); !slices.Contains(functions, name) {
-			return nil, &unsupportedError{c.spec.model, name}
+		if name := model.FunctionName(c.h, c.h.Operations[i].F); !slices.Contains(functions, name) {
+			return nil, &model.UnsupportedError{Model: c.spec.Model, Function: name}
 		}
 	}
 	if err := sharedSteps(c.h); err != nil {
@@ -77,7 +79,7 @@ func (c *check) transactions(ctx context.Context) (*Verdict, error) {
 
 // judgeWhole judges all operations of the history as one.
 func (c *check) judgeWhole(ctx context.Context, promise Level) (*Verdict, error) {
-	if c.spec.model.family() == ofMessages {
+	if familyOf(c.spec.Model) == ofMessages {
 		return c.judgeMessages(promise)
 	}
 	return c.judgeTransactions(ctx, promise)
@@ -96,7 +98,7 @@ func (c *check) transactionPaths(ctx context.Context) (*Verdict, error) {
 	}
 	paths := slices.Sorted(maps.Keys(byPath))
 	differs := func(p int16) bool { return c.promise(c.h.Paths[p]) != c.promise(c.h.Paths[paths[0]]) }
-	if c.spec.model.family() == ofMessages && !slices.ContainsFunc(paths, differs) {
+	if familyOf(c.spec.Model) == ofMessages && !slices.ContainsFunc(paths, differs) {
 		paths = paths[:min(1, len(paths))] // a message that came over another path is not lost
 	}
 	switch len(paths) {
@@ -173,7 +175,7 @@ func (c *check) common(promises []Level) Level {
 		return promises[0]
 	}
 	strongest := None
-	for _, l := range c.spec.model.family().levels() {
+	for _, l := range familyOf(c.spec.Model).levels() {
 		if l.Implies(strongest) && !slices.ContainsFunc(promises, func(p Level) bool { return !p.Implies(l) }) {
 			strongest = l
 		}
@@ -193,21 +195,20 @@ func (c *check) judgeTransactions(ctx context.Context, promise Level) (*Verdict,
 	}
 	apart := c.apartFrom(promise)
 	judge := apart.Check
-	if c.spec.model == modelRWRegister {
+	if c.spec.Model == model.RWRegister {
 		judge = apart.CheckRegisters
 	}
-	ctx, cancel := context.WithTimeout(ctx, cmp.Or(c.options.Timeout, defaultTimeout))
+	ctx, cancel := context.WithTimeout(ctx, cmp.Or(c.options.Timeout, linear.DefaultTimeout))
 	defer cancel()
-	bounds := budget{memory: c.searchOptions().withDefaults().Memory}
-	found, err := judge(c.h, func(held int64) string { return bounds.exceeded(ctx, held) })
+	found, err := judge(c.h, func(held int64) string { return c.searchOptions().Exceeded(ctx, held) })
 	if err != nil {
 		return nil, err
 	}
-	var searched linearResult
-	if c.spec.model == modelRWRegister && found.Levels[isolation.StrictSerializable] == isolation.Undecided && len(apart.Allowed) == 0 {
+	var searched linear.Result
+	if c.spec.Model == model.RWRegister && found.Levels[isolation.StrictSerializable] == isolation.Undecided && len(apart.Allowed) == 0 {
 		searched = c.searchRegisters(ctx)
-		if searched.Answer == Holds && c.h.Data.HasStepVersions() {
-			searched.Answer = Undecided // the search uses only values
+		if searched.Answer == linear.Holds && c.h.Data.HasStepVersions() {
+			searched.Answer = linear.Undecided // the search uses only values
 		}
 		found.Decide(isolation.Answer(searched.Answer))
 	}
@@ -237,7 +238,7 @@ func (c *check) judgeTransactions(ctx context.Context, promise Level) (*Verdict,
 	var stale []staleRead
 	if found.Measured {
 		stale = c.measureTransactions(x, v, found.Stale)
-	} else if c.spec.model == modelRWRegister && v.Levels[OrderedLag] != Violated {
+	} else if c.spec.Model == model.RWRegister && v.Levels[OrderedLag] != Violated {
 		for _, s := range c.neverSettled(c.sights) {
 			c.addStuck(x, v, s)
 			contradictory = append(contradictory, s.Op)
@@ -245,7 +246,7 @@ func (c *check) judgeTransactions(ctx context.Context, promise Level) (*Verdict,
 	}
 	switch {
 	case c.partial || c.allows(KindLostCommit) || v.Levels[Linearizable] == Holds:
-	case c.spec.model == modelRWRegister:
+	case c.spec.Model == model.RWRegister:
 		c.addLostCommits(x, v)
 	case v.Unknown > 0:
 		c.addLostAppends(x, v)
@@ -284,13 +285,13 @@ func worthSearching(h *histories.History) bool {
 
 // searchRegisters tries to find one order of the transactions of a short history, as the
 // model registers does.
-func (c *check) searchRegisters(ctx context.Context) linearResult {
+func (c *check) searchRegisters(ctx context.Context) linear.Result {
 	if !worthSearching(c.h) {
-		return linearResult{Answer: Undecided}
+		return linear.Result{Answer: linear.Undecided}
 	}
 	s := c.spec
-	s.model, s.own = Registers.name, Registers.own
-	return linearizable(ctx, newView(c.h, everyPath), s, c.searchOptions())
+	s.Model, s.Own = Registers.name, Registers.own
+	return linear.Check(ctx, c.h, newView(c.h, everyPath).keys, s, c.searchOptions())
 }
 
 // measureTransactions adds how stale the reads were, and returns the stale ones.

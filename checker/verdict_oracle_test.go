@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -103,7 +104,7 @@ func TestStalenessAgreesWithItsDefinition(t *testing.T) {
 			return
 		}
 		v := newView(h, everyPath)
-		res := oneOrder(&v, &spec{model: modelCASRegister, nilReads: nilAbsent})
+		res := oneOrder(&v, &model.Spec{Model: model.CASRegister, NilReads: model.NilAbsent})
 		if res.Answer != Holds {
 			return
 		}
@@ -189,7 +190,7 @@ func TestSessionsAgreeWithTheirDefinition(t *testing.T) {
 			return
 		}
 		v := newView(h, everyPath)
-		res := oneOrder(&v, &spec{model: modelCASRegister, nilReads: nilAbsent})
+		res := oneOrder(&v, &model.Spec{Model: model.CASRegister, NilReads: model.NilAbsent})
 		for _, reg := range res.registers {
 			if reg != nil && (reg.undecided != "" || len(reg.flaws) > 0) {
 				return
@@ -263,7 +264,7 @@ func TestSessionsWithoutVersionsAgreeWithEveryOrder(t *testing.T) {
 	for range fuzzHistories(t) {
 		h := gen.make(r)
 		v := newView(h, everyPath)
-		res := oneOrder(&v, &spec{model: modelCASRegister, nilReads: nilAbsent})
+		res := oneOrder(&v, &model.Spec{Model: model.CASRegister, NilReads: model.NilAbsent})
 		if res.Answer != Holds {
 			continue
 		}
@@ -295,7 +296,7 @@ func TestStaleWithoutVersionsIsCertain(t *testing.T) {
 	for range fuzzHistories(t) {
 		h := gen.make(r)
 		v := newView(h, everyPath)
-		res := oneOrder(&v, &spec{model: modelCASRegister, nilReads: nilAbsent})
+		res := oneOrder(&v, &model.Spec{Model: model.CASRegister, NilReads: model.NilAbsent})
 		if res.Answer != Holds {
 			continue
 		}

@@ -5,7 +5,13 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/histories"
+)
+
+const (
+	noOp     = model.NoOp
+	nilDatum = model.NilDatum
 )
 
 // view is a history seen through one read path: every operation that changes something,

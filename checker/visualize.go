@@ -10,6 +10,7 @@ import (
 
 	"github.com/anishathalye/porcupine"
 
+	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -33,12 +34,12 @@ func Visualize(h *histories.History, o Options, operations []int32) ([]byte, err
 	if err != nil {
 		return nil, err
 	}
-	if s.model.family() != ofObjects {
-		return nil, fmt.Errorf("porcupine cannot draw the model %s", s.model)
+	if familyOf(s.Model) != ofObjects {
+		return nil, fmt.Errorf("porcupine cannot draw the model %s", s.Model)
 	}
-	if s.model == modelVersionedRegister {
+	if s.Model == model.VersionedRegister {
 		// A few operations skip versions, which the versioned model does not allow.
-		s.model = modelCASRegister
+		s.Model = model.CASRegister
 	}
 	operations = withWriters(h, operations)
 	if len(operations) > maxVisualized {
@@ -93,14 +94,14 @@ func withWriters(h *histories.History, operations []int32) []int32 {
 // drawing is the input for porcupine's drawing.
 type drawing struct {
 	h        *histories.History
-	machines map[int32]machine
+	machines map[int32]model.Machine
 	history  []porcupine.Operation
 }
 
 // drawn is one call with the machine of its key, since porcupine's model is one
 // for all keys.
 type drawn struct {
-	call
+	model.Call
 	key int32
 }
 
@@ -110,30 +111,30 @@ type drawnState struct {
 	begun bool
 }
 
-func newDrawing(h *histories.History, s *spec, operations []int32) (*drawing, error) {
-	d := &drawing{h: h, machines: make(map[int32]machine)}
+func newDrawing(h *histories.History, s *model.Spec, operations []int32) (*drawing, error) {
+	d := &drawing{h: h, machines: make(map[int32]model.Machine)}
 	byKey := make(map[int32][]int32)
 	for _, i := range operations {
 		byKey[h.Operations[i].Key] = append(byKey[h.Operations[i].Key], i)
 	}
 	for _, key := range sortedKeys(byKey) {
-		p, err := compile(h, byKey[key], s, key)
+		p, err := model.Compile(h, byKey[key], s, key)
 		if err != nil {
 			return nil, err
 		}
-		d.machines[key] = p.machine
-		for _, c := range p.calls {
-			if _, register := p.machine.(registerMachine); register && c.action == actCAS {
+		d.machines[key] = p.Machine
+		for _, c := range p.Calls {
+			if _, register := p.Machine.(model.RegisterMachine); register && c.Action == model.ActCAS {
 				// The write of the expected value may not be included. Treating this as a
 				// write only allows more orders.
-				c.action, c.arg = actWrite, c.res
+				c.Action, c.Arg = model.ActWrite, c.Res
 			}
-			end := int64(c.completed)
-			if c.completed == histories.Open {
+			end := int64(c.Completed)
+			if c.Completed == histories.Open {
 				end = math.MaxInt64
 			}
 			d.history = append(d.history, porcupine.Operation{
-				ClientId: int(h.Operations[c.op].Process), Input: &drawn{c, key}, Call: int64(c.invoked), Return: end,
+				ClientId: int(h.Operations[c.Op].Process), Input: &drawn{c, key}, Call: int64(c.Invoked), Return: end,
 			})
 		}
 	}
@@ -158,16 +159,16 @@ func (d *drawing) model() porcupine.Model {
 			c, at := input.(*drawn), state.(drawnState)
 			m := d.machines[c.key]
 			if !at.begun {
-				at.state = m.start()
+				at.state = m.Start()
 			}
-			next, ok := m.step(at.state, &c.call)
+			next, ok := m.Step(at.state, &c.Call)
 			return ok, drawnState{next, true}
 		},
 		DescribeOperation: func(input, _ any) string {
 			x := explainer{h: d.h}
 			c := input.(*drawn)
-			text := x.deed(&d.h.Operations[c.op])
-			if !c.known {
+			text := x.deed(&d.h.Operations[c.Op])
+			if !c.Known {
 				text += ", outcome unknown"
 			}
 			return plain(text)
@@ -183,10 +184,10 @@ func (d *drawing) describe(s drawnState) string {
 		return "initial"
 	}
 	for _, m := range d.machines {
-		if own, ok := m.(interface{ describe(uint64) string }); ok && len(d.machines) == 1 {
-			return plain(own.describe(s.state))
+		if own, ok := m.(interface{ Describe(uint64) string }); ok && len(d.machines) == 1 {
+			return plain(own.Describe(s.state))
 		}
-		if _, ok := m.(registerMachine); !ok {
+		if _, ok := m.(model.RegisterMachine); !ok {
 			return fmt.Sprintf("state %d", s.state)
 		}
 	}

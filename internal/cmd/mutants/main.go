@@ -5,7 +5,7 @@
 // binary (through -overlay, so that nothing on disk changes), which an
 // environment variable tells the one to make.
 //
-//	go run ./internal/cmd/mutants [-only regexp] [-run regexp] [-v] [-timeout 10s] [-equivalent file] [checker/zone.go ...]
+//	go run ./internal/cmd/mutants [-only regexp] [-run regexp] [-v] [-timeout 10s] [-equivalent file] [checker/internal/model/register_zone.go ...]
 //
 // Two mutants are tried at a time, first with few random histories and, where
 // they survive, with more.
@@ -26,11 +26,17 @@ import (
 
 // defaults are the files whose rules decide a verdict.
 var defaults = []string{
-	"checker/zone.go", "checker/zone_chain.go", "checker/zone_run.go", "checker/zone_order.go", "checker/value_index.go", "checker/windowed.go",
-	"checker/rule.go", "checker/rule_queue.go", "checker/rule_queue_sweep.go", "checker/rule_queue_order.go", "checker/rule_queue_repeated.go", "checker/rule_queue_proof.go",
-	"checker/rule_passage.go", "checker/rule_stack.go", "checker/rule_lost.go", "checker/rule_moments.go",
-	"checker/rule_set.go", "checker/rule_set_proof.go", "checker/rule_stages.go", "checker/rule_counter.go", "checker/element_index.go", "checker/certificate.go", "checker/certificate_queue.go",
-	"checker/beam.go", "checker/trail.go", "checker/open_calls.go", "checker/refute.go", "checker/order_versions.go", "checker/order_search.go",
+	"checker/internal/model/register_zone.go", "checker/internal/model/register_zone_chain.go", "checker/internal/model/register_zone_run.go",
+	"checker/internal/model/register_zone_order.go", "checker/internal/model/value_index.go", "checker/internal/model/rule.go",
+	"checker/internal/model/queue_rule.go", "checker/internal/model/queue_sweep.go", "checker/internal/model/queue_order.go",
+	"checker/internal/model/queue_repeated.go", "checker/internal/model/queue_proof.go", "checker/internal/model/queue_passage.go",
+	"checker/internal/model/queue_stack.go", "checker/internal/model/queue_lost.go", "checker/internal/model/queue_moments.go",
+	"checker/internal/model/set_rule.go", "checker/internal/model/set_proof.go", "checker/internal/model/rule_stages.go",
+	"checker/internal/model/counter_rule.go", "checker/internal/model/set_index.go", "checker/internal/model/certificate.go",
+	"checker/internal/model/certificate_queue.go", "checker/internal/model/forget.go",
+	"checker/internal/linear/key.go", "checker/internal/linear/windowed.go", "checker/internal/linear/beam.go", "checker/internal/linear/trail.go",
+	"checker/internal/linear/open_calls.go", "checker/internal/linear/refute.go",
+	"checker/order_versions.go", "checker/order_search.go",
 	"checker/order_key.go", "checker/order_states.go", "checker/order_relation.go", "checker/order_graph.go", "checker/order_cycle.go", "internal/cycle/shortest.go", "internal/cycle/components.go",
 	"checker/stale.go", "checker/session.go", "checker/set.go", "checker/compose.go", "checker/lost.go",
 	"checker/isolation/join.go", "checker/isolation/finding.go", "checker/isolation/sort.go", "checker/isolation/graph.go", "checker/isolation/stale.go",

@@ -34,12 +34,12 @@ func (s *search) mutateFile(file string) (row, error) {
 	if err != nil {
 		return r, err
 	}
-	binary, err := source.build(file, s.dir)
+	binaries, err := source.build(file, s.dir)
 	if err != nil {
 		return r, err
 	}
 	began := time.Now()
-	if try(binary, file, s.run, 0, 10*s.timeout) != survived {
+	if try(binaries, s.run, 0, 10*s.timeout) != survived {
 		return r, fmt.Errorf("%s: the tests do not pass on the unchanged source; make them pass first", file)
 	}
 	// On a slow machine the tests of what is right take long too.
@@ -58,7 +58,7 @@ func (s *search) mutateFile(file string) (row, error) {
 	for range 2 {
 		workers.Go(func() {
 			for i := int(next.Add(1)) - 1; i < len(chosen); i = int(next.Add(1)) - 1 {
-				results[i] = try(binary, file, s.run, chosen[i]+1, timeout)
+				results[i] = try(binaries, s.run, chosen[i]+1, timeout)
 				fmt.Fprintf(os.Stderr, "\r%s: %d of %d ", file, done.Add(1), len(chosen))
 			}
 		})
@@ -89,11 +89,17 @@ func (s *search) mutateFile(file string) (row, error) {
 	return r, nil
 }
 
-// build compiles the tests of a file's package with all mutants of the file.
-func (s *source) build(file, dir string) (binary string, err error) {
+// testedIn names the packages whose rules are also tested by another package.
+var testedIn = map[string][]string{"checker/internal/model": {"checker/internal/linear"}}
+
+// testBinary is the compiled tests of the package in a folder.
+type testBinary struct{ file, folder string }
+
+// build compiles the tests of a file with all its mutants.
+func (s *source) build(file, dir string) (binaries []testBinary, err error) {
 	original, err := filepath.Abs(file)
 	if err != nil {
-		return "", err
+		return nil, err
 	}
 	choose := fmt.Sprintf("package %s\n\nimport (\n\t\"os\"\n\t\"strconv\"\n)\n\nvar %s, _ = strconv.Atoi(os.Getenv(%q))\n",
 		s.tree.Name.Name, chooser, environment)
@@ -103,19 +109,23 @@ func (s *source) build(file, dir string) (binary string, err error) {
 		filepath.Join(filepath.Dir(original), "mutant_number.go"): chosen,
 	}})
 	if err != nil {
-		return "", err
+		return nil, err
 	}
 	for name, text := range map[string]string{changed: s.all(), chosen: choose, overlay: string(replace)} {
 		if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
-			return "", err
+			return nil, err
 		}
 	}
-	binary = filepath.Join(dir, "mutants.test")
-	build := exec.Command("go", "test", "-vet=off", "-ldflags=-s -w", "-overlay", overlay, "-c", "-o", binary, "./"+filepath.Dir(file))
-	if out, err := build.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("%s: %w: %s", file, err, out)
+	own := filepath.ToSlash(filepath.Dir(file))
+	for n, folder := range append([]string{own}, testedIn[own]...) {
+		binary := filepath.Join(dir, fmt.Sprintf("mutants%d.test", n))
+		build := exec.Command("go", "test", "-vet=off", "-ldflags=-s -w", "-overlay", overlay, "-c", "-o", binary, "./"+folder)
+		if out, err := build.CombinedOutput(); err != nil {
+			return nil, fmt.Errorf("%s: %w: %s", file, err, out)
+		}
+		binaries = append(binaries, testBinary{binary, folder})
 	}
-	return binary, nil
+	return binaries, nil
 }
 
 // environment is the variable that chooses a mutant by its number.
@@ -126,13 +136,15 @@ const environment = "STALEMATE_MUTANT"
 const recorded = "Corpus"
 
 // try runs the tests on one mutant.
-func try(binary, file, run string, number int, timeout time.Duration) string {
+func try(binaries []testBinary, run string, number int, timeout time.Duration) string {
 	for _, histories := range []string{"20", "200", "1500"} {
-		test := exec.Command(binary, "-test.run", run, "-test.skip", recorded, "-test.failfast", "-test.short", "-test.timeout", timeout.String())
-		test.Dir = filepath.Dir(file)
-		test.Env = append(os.Environ(), "STALEMATE_FUZZ_HISTORIES="+histories, "RAPID_SEED=1", "RAPID_NOFAILFILE=true", environment+"="+strconv.Itoa(number))
-		if err := test.Run(); err != nil {
-			return caught
+		for _, binary := range binaries {
+			test := exec.Command(binary.file, "-test.run", run, "-test.skip", recorded, "-test.failfast", "-test.short", "-test.timeout", timeout.String())
+			test.Dir = binary.folder
+			test.Env = append(os.Environ(), "STALEMATE_FUZZ_HISTORIES="+histories, "RAPID_SEED=1", "RAPID_NOFAILFILE=true", environment+"="+strconv.Itoa(number))
+			if err := test.Run(); err != nil {
+				return caught
+			}
 		}
 	}
 	return survived

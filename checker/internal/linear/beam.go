@@ -1,0 +1,201 @@
+package linear
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math"
+	"math/bits"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker/internal/model"
+)
+
+// The search of windowed.go can keep every configuration that the past allows, but with
+// many clients and unknown outcomes there are too many, and finding an order needs only
+// one. So a beam of a few is kept, selected after each completion. What survives is a
+// real order, whatever was left out.
+//
+// If nothing survives but something was left out, the search goes back to a point before
+// the trouble and uses a wider beam until it is past it. If it fails again, it goes back
+// further with a still wider beam. A history is violated if nothing survives and nothing
+// was left out, or if refute.go proves it.
+
+const (
+	beamWidth = 16
+	// everything is the width at which nothing is left out.
+	everything = 0
+	// pointEvery is how many completions lie between the points to return to.
+	pointEvery = 16
+)
+
+// beam controls how much the search keeps.
+type beam struct {
+	base  int // width if there is no trouble
+	width int
+	// trouble is the last completion at which nothing was left, and level how often the
+	// search went back because of it.
+	trouble, level int
+	points         []point
+}
+
+// point is a moment to return to, with its lists of open calls.
+type point struct {
+	moment
+	lists [][]int32
+}
+
+// expansions returns how many configurations may be expanded for one completion.
+func (b *beam) expansions() int {
+	if b.width == everything {
+		return math.MaxInt
+	}
+	return 8 * b.width
+}
+
+// chain returns how many open compare-and-sets may lead to a value that a call needs.
+func (b *beam) chain() int {
+	switch b.width {
+	case everything:
+		return math.MaxInt
+	case b.base:
+		return 0
+	}
+	return 1 + b.level
+}
+
+// windowedKey searches one key.
+func windowedKey(ctx context.Context, p *model.Program, b *budget) keyResult {
+	return newWindow(p, b, allReductions, beamWidth).run(ctx)
+}
+
+// run walks through the history.
+func (w *window) run(ctx context.Context) keyResult {
+	for w.completions < len(w.returns) {
+		if w.completions%pointEvery == 0 {
+			if why := w.exceeded(ctx); why != "" {
+				return w.stop(why)
+			}
+			w.rest()
+		}
+		if w.completions > w.beam.trouble+pointEvery {
+			w.beam.width = w.beam.base
+		}
+		if r := w.advance(ctx); r.answer != "" {
+			return r
+		}
+		if len(w.now) > 0 {
+			continue
+		}
+		if !w.cut {
+			return keyResult{answer: Violated, failedAt: w.p.Calls[w.returns[w.completions-1]].Completed}
+		}
+		if at, refuted := w.mend(ctx); refuted {
+			return keyResult{answer: Violated, failedAt: at}
+		}
+	}
+	return keyResult{answer: Holds}
+}
+
+// stop ends a search without an answer, and reports how far it got.
+func (w *window) stop(why string) keyResult {
+	return keyResult{answer: Undecided, reason: fmt.Sprintf("%s, at operation %d of %d", why, w.completions+1, len(w.returns))}
+}
+
+// choose keeps as many configurations as the beam is wide: the best of each state in
+// turn, since a missing state is the likeliest reason to fail.
+func (w *window) choose(all []configuration) []configuration {
+	if w.beam.width == everything || len(all) <= w.beam.width {
+		return all
+	}
+	w.cut = true
+	type ranked struct {
+		configuration
+		rank, cost int
+	}
+	list := make([]ranked, len(all))
+	for i, c := range all {
+		list[i] = ranked{configuration: c, cost: w.cost(&c)}
+	}
+	slices.SortStableFunc(list, func(a, b ranked) int {
+		return cmp.Or(cmp.Compare(a.state, b.state), cmp.Compare(a.cost, b.cost))
+	})
+	for i := 1; i < len(list); i++ {
+		if list[i].state == list[i-1].state {
+			list[i].rank = list[i-1].rank + 1
+		}
+	}
+	slices.SortStableFunc(list, func(a, b ranked) int {
+		return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(a.cost, b.cost))
+	})
+	all = all[:w.beam.width]
+	for i := range all {
+		all[i] = list[i].configuration
+	}
+	return all
+}
+
+// cost returns how much a configuration has used up that it may need later: mainly open
+// calls, which cost more the fewer are left, and writes that could still be hidden.
+// Completed reads and compare-and-sets need nothing more.
+func (w *window) cost(c *configuration) int {
+	cost := 4*bits.OnesCount64(c.done&w.blind) - 4*bits.OnesCount64(c.done&^w.blind) - 2*bits.OnesCount64(c.free)
+	for _, class := range w.open.lists.lists[c.open] {
+		cost += 8 + 32/int(1+w.supply[class])
+	}
+	return cost
+}
+
+// rest records a point to return to.
+func (w *window) rest() {
+	w.rebase()
+	w.open.left = slices.DeleteFunc(w.open.left, func(class int32) bool { return w.supply[class] == 0 })
+	if w.beam.base == everything {
+		return
+	}
+	p := point{w.moment, w.open.lists.lists}
+	p.now, p.supply = slices.Clone(w.now), slices.Clone(w.supply)
+	w.beam.points = append(w.beam.points, p)
+	w.beam.thin()
+}
+
+// thin drops points, so that older ones are further apart.
+func (b *beam) thin() {
+	last := b.points[len(b.points)-1].completions
+	for i := len(b.points) - 2; i > 0; i-- {
+		before, after := b.points[i-1].completions, b.points[i+1].completions
+		if 4*(after-before) <= last-after {
+			b.points = slices.Delete(b.points, i, i+1)
+		}
+	}
+}
+
+// mend goes back to a point before the trouble, with a wider beam. If that was not enough
+// before, it first checks whether anything can get through at all.
+func (w *window) mend(ctx context.Context) (failedAt int32, refuted bool) {
+	b := &w.beam
+	if w.completions > b.trouble+2*pointEvery {
+		b.level = 0
+	} else {
+		b.level++
+	}
+	b.trouble = max(b.trouble, w.completions)
+	back, width := 2*pointEvery, 4*b.base
+	for range min(b.level, 20) {
+		back, width = 3*back, 2*width
+	}
+	for len(b.points) > 1 && b.points[len(b.points)-1].completions > w.completions-back {
+		b.points = b.points[:len(b.points)-1]
+	}
+	from := b.points[len(b.points)-1]
+	if b.level > 0 {
+		if failedAt, refuted = w.refute(ctx, &from); refuted {
+			return failedAt, true
+		}
+	}
+	b.points = b.points[:len(b.points)-1] // rest records it again, and renumbers the lists
+	w.moment, w.open.lists.lists = from.moment, from.lists
+	w.count()
+	b.width = width
+	return 0, false
+}

@@ -1,0 +1,81 @@
+package linear
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/stalemate-io/stalemate/checker/internal/model"
+)
+
+// budget limits the searches on one key. Steps and memory are the same on every machine,
+// so that the verdict is too; the clock matters only for the time limit, which is in the
+// context.
+type budget struct {
+	memory int64 // bytes
+	steps  int64 // for all searches together; 0 means no limit
+	taken  int64 // steps so far
+	full   bool  // a search needed more memory
+}
+
+// The limits of the searches on one key.
+const (
+	// The windowed search may take this many steps, plus some for each call, since a long
+	// history needs them even if nothing goes wrong. Two million take about a second.
+	windowedSteps     = 50_000_000
+	windowedCallSteps = 500
+	// porcupineSteps limits porcupine; if it was requested by name, only the time limit
+	// applies.
+	porcupineSteps = 100_000_000
+	// witnessSteps limits the reduction of a witness, and separately its confirmation.
+	// About a second is enough for nearly all.
+	witnessSteps = 2_000_000
+)
+
+// exceeded returns the reason to stop, or "" while a search that uses this many bytes may
+// continue.
+func (b *budget) exceeded(ctx context.Context, held int64) string {
+	if held > b.memory {
+		b.full = true
+		return fmt.Sprintf("the search needs more than its %d MB of memory", b.memory>>20)
+	}
+	if b.spent() {
+		return fmt.Sprintf("the search gave up after %d million steps", b.steps/1e6)
+	}
+	if err := ctx.Err(); err != nil {
+		return stopped(err)
+	}
+	return ""
+}
+
+// exhausted reports whether a search needed more than its budget.
+func (b *budget) exhausted() bool { return b.full || b.spent() }
+
+// spent reports whether no steps are left.
+func (b *budget) spent() bool { return b.steps > 0 && b.taken > b.steps }
+
+// stopped explains why a context ended.
+func stopped(err error) string {
+	if errors.Is(err, context.DeadlineExceeded) {
+		return "the search ran out of time"
+	}
+	return "the search was cancelled"
+}
+
+// keyResult is the answer of one engine for one key.
+type keyResult struct {
+	answer Answer
+	reason string // why Undecided
+	engine Engine
+	// fails holds the operations in which a violation was found. They are a violation
+	// without the rest of the history; see witness.go. kind names it if the engine knows.
+	fails []model.Call
+	kind  string
+	// failedAt is the completion that the windowed search could not get past in any way.
+	failedAt int32
+	// starved is set if the search needs more steps or memory than it was given.
+	starved bool
+	// crowded is set if more calls were pending at once than the windowed search has
+	// slots for.
+	crowded bool
+}

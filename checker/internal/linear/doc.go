@@ -1,0 +1,22 @@
+// Package linear decides whether operations are linearizable. The operations of each key and a
+// model go into [Check]. For each key there comes out an order that has been verified, a
+// witness, or the reason for giving up.
+//
+// key.go chooses among the engines:
+//
+//   - The exact rules of package model are fastest.
+//   - windowed.go is a just-in-time search that keeps only the pending operations (Lowe 2017).
+//     It follows a few of the possible states at a time (beam.go). If all of them fail, it goes
+//     back and follows more, unless refute.go proves that none can succeed. open_calls.go
+//     handles unknown outcomes, and trail.go turns the way that it found into an order.
+//   - porcupine.go is the reference.
+//
+// A violation is reduced to a minimal witness (witness.go), which porcupine must confirm. If
+// there is none, model.Certify verifies the order. For sets only the tests do this, because it
+// takes longer than the rule.
+//
+// Searches are limited by steps and memory (budget.go). Only the time limit uses the clock, so
+// the answer is the same on every machine.
+//
+// The rules of package model are tested here, against the searches.
+package linear

@@ -1,0 +1,209 @@
+package linear
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// keyCheck decides one key: it selects the engine, and builds a witness for a violation.
+type keyCheck struct {
+	ctx    context.Context
+	h      *histories.History
+	ops    []int32
+	spec   *model.Spec
+	key    int32
+	engine Engine
+	memory int64 // that searches may use
+	share  int64 // by which the limits are divided
+	zones  *model.Zones
+}
+
+// allow returns a budget of the given steps, with this key's share of the memory.
+func (k *keyCheck) allow(steps int64) *budget {
+	return &budget{memory: k.memory / k.share, steps: steps}
+}
+
+// run decides the key. With engine auto it tries zones first, if they support the model,
+// then the windowed search if written values repeat, and porcupine if too many calls are
+// pending at once for that.
+func (k *keyCheck) run() keyOutcome {
+	if k.ctx.Err() != nil {
+		return keyOutcome{keyResult: keyResult{answer: Undecided, reason: stopped(k.ctx.Err())}}
+	}
+	if rules := k.engine == EngineAuto || k.engine == EngineFast; rules && k.spec.Is(model.UniqueIDs) {
+		all := len(k.ops)
+		if k.ops = model.RepeatedID(k.h, k.ops, k.spec.Start(k.key)); k.ops == nil {
+			return keyOutcome{keyResult: keyResult{answer: Holds, engine: EngineFast}, operations: all}
+		}
+	} else if rules {
+		if out, done := k.fast(); done {
+			return out
+		}
+	}
+	p, err := model.Compile(k.h, k.ops, k.spec, k.key)
+	if err != nil {
+		return k.refused(err)
+	}
+	out := keyOutcome{operations: len(p.Calls)}
+	second := k.engine == EnginePorcupine
+	if !second {
+		b := k.allow(windowedSteps / k.share)
+		b.steps += windowedCallSteps * int64(len(p.Calls))
+		search := newWindow(&p, b, allReductions, beamWidth)
+		out.keyResult = search.run(k.ctx)
+		out.engine, out.starved = EngineWindowed, b.exhausted()
+		if out.answer == Holds {
+			if err := confirm(EngineWindowed, k.h, k.ops, k.spec, k.key, search.certificate()); err != nil {
+				return k.refused(err)
+			}
+		}
+		second = k.engine == EngineAuto && out.crowded
+	}
+	if second {
+		b := k.allow(porcupineSteps / k.share)
+		if k.engine == EnginePorcupine && k.share == 1 {
+			b.steps = 0 // limited by time only
+		}
+		out.keyResult = porcupineKey(k.ctx, &p, b)
+		out.engine, out.starved = EnginePorcupine, b.exhausted()
+		if out.answer == Violated && k.engine == EnginePorcupine {
+			// porcupine does not report where it failed; the windowed search does, unless
+			// too many calls were pending for it.
+			found := windowedKey(k.ctx, &p, k.allow(windowedSteps/k.share))
+			if found.answer == Holds {
+				out.answer, out.reason = Undecided, EnginesDisagree
+				return out
+			}
+			out.failedAt = found.failedAt // 0, so no cut, if it is undecided
+		}
+	}
+	if out.answer != Violated {
+		return out
+	}
+	if k.spec.Is(model.UniqueIDs) {
+		out.kind = "an id was handed out twice"
+	}
+	out.fails = p.Calls
+	k.show(&out, &p)
+	return out
+}
+
+// show builds the proof of a violation. The verdict does not depend on it: a bug there
+// does not cost the answer.
+func (k *keyCheck) show(out *keyOutcome, p *model.Program) {
+	out.failure.Key, out.failure.Kind, out.failure.Anchor = k.key, cmp.Or(out.kind, model.ViolationOrder), noAnchor
+	defer func() { _ = recover() }()
+	k.prove(out, p)
+}
+
+// fast tries the zones, or the rule of the model; done is false if they do not apply and
+// another engine may be tried.
+func (k *keyCheck) fast() (out keyOutcome, done bool) {
+	out.engine = EngineFast
+	if !model.ZoneApplies(k.spec.Model) {
+		return k.rule()
+	}
+	violation, err := k.zones.Check(k.h, k.ops, k.spec, k.key)
+	var notUnique *model.NotUniqueError
+	if errors.As(err, &notUnique) && k.engine == EngineAuto {
+		return out, false
+	}
+	if err == nil && violation == nil {
+		err = confirm(EngineFast, k.h, k.ops, k.spec, k.key, k.zones.Order())
+	}
+	if err != nil {
+		return k.refused(err), true
+	}
+	out.operations = k.zones.Counted
+	if violation == nil {
+		out.answer = Holds
+		return out, true
+	}
+	out.answer = Violated
+	out.kind = violation.Kind
+	p := model.Program{Machine: model.RegisterMachine{Initial: uint64(k.spec.Start(k.key))}}
+	out.fails = k.evidence(violation, &p)
+	k.show(&out, &p)
+	return out, true
+}
+
+// evidence returns the operations of a violation that zones found, reduced to as few as
+// still are a violation. Treating a compare-and-set as a write allows more orders, which
+// can be too many; then it is kept as it is.
+func (k *keyCheck) evidence(v *model.ZoneViolation, p *model.Program) []model.Call {
+	m := minimizer{ctx: context.WithoutCancel(k.ctx), p: p, budget: k.allow(witnessSteps)}
+	for {
+		calls := k.zones.Calls(v)
+		if len(v.AsWrite) == 0 || m.illegal(calls) {
+			return calls
+		}
+		v.AsWrite = nil
+	}
+}
+
+// refused returns the outcome for a key that could not be checked.
+func (k *keyCheck) refused(err error) keyOutcome {
+	return keyOutcome{keyResult: keyResult{answer: Undecided, reason: err.Error()}}
+}
+
+// rule applies the rule of the model; done is false if it cannot decide this key, and
+// another engine may be tried.
+func (k *keyCheck) rule() (out keyOutcome, done bool) {
+	calls, err := model.CompileCalls(k.h, k.ops, k.spec)
+	if err != nil {
+		return k.refused(err), true
+	}
+	r, err := model.Rule(k.h, calls, k.spec.Model, k.spec.Start(k.key))
+	var beyond model.BeyondError
+	if errors.As(err, &beyond) && k.engine == EngineAuto {
+		return out, false
+	}
+	if err != nil {
+		return k.refused(err), true
+	}
+	return k.conclude(&r, len(calls)), true
+}
+
+// conclude turns the result of a rule into the answer for a key.
+func (k *keyCheck) conclude(r *model.Ruling, operations int) keyOutcome {
+	out := keyOutcome{operations: operations}
+	out.engine, out.answer = EngineFast, Holds
+	if r.Kind != "" {
+		out.answer, out.kind, out.failure.Part = Violated, r.Kind, &r.Part
+		k.proveRuling(&out, r)
+		return out
+	}
+	if k.spec.Model == model.Set {
+		return out // checking the order of a set would take longer than everything else
+	}
+	if err := confirm(EngineFast, k.h, k.ops, k.spec, k.key, r.Order); err != nil {
+		return k.refused(err)
+	}
+	return out
+}
+
+// proveRuling builds the witness of a violation.
+func (k *keyCheck) proveRuling(out *keyOutcome, r *model.Ruling) {
+	p := r.Program(k.h, k.spec.Model)
+	out.fails = p.Calls
+	k.show(out, &p)
+	if f := &out.failure; r.Anchor != model.NoOp {
+		f.Anchor, f.Witness = r.Anchor, append([]int32{r.Anchor}, f.Witness...)
+		slices.Sort(f.Witness)
+	}
+}
+
+// confirm checks the order by which an engine proves that a key is linearizable. An error
+// means a bug in the engine.
+func confirm(engine Engine, h *histories.History, ops []int32, s *model.Spec, key int32, order []int32) error {
+	if err := model.Certify(h, ops, s, key, order); err != nil {
+		return fmt.Errorf("internal error: the engine %s has no proof that a %s is linearizable; please report this history: %w", engine, s.Model, err)
+	}
+	return nil
+}

@@ -1,0 +1,259 @@
+package linear
+
+import (
+	"context"
+	"fmt"
+	"runtime"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// Engine is a method of deciding linearizability.
+type Engine string
+
+// The engines. The zero Engine is EngineAuto. A verdict also names EngineVersions.
+const (
+	EngineAuto      Engine = "auto"      // the fastest one that applies to each key
+	EngineFast      Engine = "fast"      // exact rules of package model
+	EngineWindowed  Engine = "windowed"  // just-in-time search; see windowed.go
+	EnginePorcupine Engine = "porcupine" // Wing-Gong-Lowe search by porcupine
+	EngineVersions  Engine = "versions"  // no search: versions give the one possible order
+)
+
+// engines lists the engines that can be requested.
+func engines() []Engine { return []Engine{EngineAuto, EngineFast, EngineWindowed, EnginePorcupine} }
+
+// EnginesDisagree is the reason for an undecided key if two engines contradict each
+// other, which is a bug in one of them.
+const EnginesDisagree = "internal error: two linearizability engines disagree; please report this history"
+
+// Options limits the check and selects its engine. The zero value selects
+// automatically and uses the default limits.
+type Options struct {
+	Engine Engine
+	// Timeout limits the whole check, Memory the bytes that the search may use in
+	// addition to the history, for all keys together. Zero means DefaultTimeout and
+	// defaultMemory.
+	Timeout time.Duration
+	Memory  int64
+	// Workers is how many keys are checked in parallel; zero means one per processor.
+	Workers int
+}
+
+const (
+	DefaultTimeout = 5 * time.Minute
+	defaultMemory  = 2 << 30
+)
+
+// Result is the answer for all keys together: Violated if some key is, else
+// Undecided if some key is, else Holds. A violation always wins, since it is a proof,
+// which unchecked keys cannot refute.
+type Result struct {
+	Answer Answer
+	// Reason explains in one sentence why the answer is Undecided.
+	Reason string
+	// Engine names the engine that decided; if several did (one per key), their names
+	// joined by "+".
+	Engine Engine
+	// ConfirmedBy is "porcupine" if porcupine also found every witness not linearizable.
+	ConfirmedBy Engine
+	// Keys, Operations count what was checked. Operations excludes those that constrain
+	// nothing: failed operations and unknown reads.
+	Keys, Operations int
+	// Failures holds one entry for each key that is not linearizable, ordered by key.
+	Failures []Failure
+	// Err is set if the answer must not be used at all.
+	Err error
+	// Outcomes are the answers for each key, summarized by the fields above.
+	Outcomes []keyOutcome
+}
+
+// Failure is the proof that one key is not linearizable.
+type Failure struct {
+	Key int32
+	// Kind describes the violation in a few words: "stale read", "read of a failed
+	// write", "value that was never written", …
+	Kind string
+	// Witness holds the operations of the proof as indexes into History.Operations, in
+	// order of invocation; witness.go explains what it proves and in which sense it is
+	// minimal.
+	Witness []int32
+	// Loose is the part of Witness of which the proof uses only the invocation: the rest
+	// contradicts itself whenever these took effect, or if they never did. In order of
+	// invocation.
+	Loose []int32
+	// Part, if not nil, limits the proof to a part of the history: see rule.go.
+	Part *model.Part
+	// AsWrite lists the compare-and-sets in Witness of which the proof uses the value
+	// they left, but not the one they expected.
+	AsWrite []int32
+	// Anchor, if not -1, is the first operation that the proof needs: a write in Witness.
+	// Everything that completed before it is left out, since the write overwrote its
+	// effects.
+	Anchor int32
+	// Versions is set if the operations may fit by their values, but not by their
+	// versions as well.
+	Versions bool
+	// Minimal is false if the budget ran out before the witness was minimal, or if a
+	// minimal one would have too many loose operations to follow.
+	Minimal bool
+}
+
+// Check checks whether the operations of each key can be put in one order that
+// agrees with real time and with spec (Herlihy & Wing 1990). byKey holds them in order of
+// invocation, as indexes into h.Operations. Keys are distributed over a fixed number of workers.
+func Check(ctx context.Context, h *histories.History, byKey [][]int32, spec model.Spec, o Options) Result {
+	o = o.withDefaults()
+	if err := o.validate(); err != nil {
+		return Result{Answer: Undecided, Reason: err.Error(), Err: err}
+	}
+	ctx, cancel := context.WithTimeout(ctx, o.Timeout)
+	defer cancel()
+	outcomes := make([]keyOutcome, len(byKey))
+	var keys []int // to check
+	for key := range byKey {
+		if len(byKey[key]) > 0 {
+			keys = append(keys, key)
+		}
+	}
+	// All keys first get a small share of the steps and of the memory. Those that need
+	// more get more, fewer at a time, unless a violation was found: then there is nothing
+	// to gain. The shares are the same on every machine, so that the verdict is too.
+	for share := 64; share >= 1 && len(keys) > 0; share /= 4 {
+		var next atomic.Int64
+		var workers sync.WaitGroup
+		for range min(o.Workers, len(keys), share) {
+			workers.Go(func() {
+				var zones model.Zones
+				for n := next.Add(1) - 1; n < int64(len(keys)); n = next.Add(1) - 1 {
+					key := keys[n]
+					k := keyCheck{ctx, h, byKey[key], &spec, int32(key), o.Engine, o.Memory, int64(share), &zones}
+					outcomes[key] = k.run()
+				}
+			})
+		}
+		workers.Wait()
+		if ctx.Err() != nil || slices.ContainsFunc(keys, func(key int) bool { return outcomes[key].answer == Violated }) {
+			break
+		}
+		keys = slices.DeleteFunc(keys, func(key int) bool { return !outcomes[key].starved })
+	}
+	return Summarize(outcomes)
+}
+
+func (o Options) withDefaults() Options {
+	if o.Engine == "" {
+		o.Engine = EngineAuto
+	}
+	if o.Timeout <= 0 {
+		o.Timeout = DefaultTimeout
+	}
+	if o.Memory <= 0 {
+		o.Memory = defaultMemory
+	}
+	if o.Workers <= 0 {
+		o.Workers = runtime.GOMAXPROCS(0)
+	}
+	return o
+}
+
+// Exceeded returns the reason why a check that uses this many bytes has to stop, or "".
+func (o Options) Exceeded(ctx context.Context, held int64) string {
+	b := budget{memory: o.withDefaults().Memory}
+	return b.exceeded(ctx, held)
+}
+
+// validate returns an error for options that no engine supports.
+func (o Options) validate() error {
+	if !slices.Contains(engines(), o.Engine) {
+		return fmt.Errorf("unknown engine %q; expected one of %s, %s, %s, %s", o.Engine, EngineAuto, EngineFast, EngineWindowed, EnginePorcupine)
+	}
+	return nil
+}
+
+// keyOutcome is the answer for one key; its engine is empty for a key that has
+// no operations.
+type keyOutcome struct {
+	keyResult
+	failure    Failure
+	confirmed  bool
+	operations int
+	err        error
+}
+
+// Answer returns whether the key is linearizable.
+func (k *keyOutcome) Answer() Answer { return k.answer }
+
+// HoldsBy records that a check outside this package has shown the key to be linearizable.
+func (k *keyOutcome) HoldsBy(e Engine) { k.keyResult = keyResult{answer: Holds, engine: e} }
+
+// Joined returns the names of several engines as one.
+func Joined(engines map[Engine]bool) Engine {
+	var names []string
+	for e := range engines {
+		names = append(names, strings.Split(string(e), "+")...)
+	}
+	slices.Sort(names)
+	return Engine(strings.Join(slices.Compact(names), "+"))
+}
+
+// Summarize combines the answers for the keys into one.
+func Summarize(keys []keyOutcome) Result {
+	r := Result{Answer: Holds, Outcomes: keys}
+	engines := map[Engine]bool{}
+	confirmed := true
+	for i := range keys {
+		k := &keys[i]
+		if k.answer == "" {
+			continue
+		}
+		r.Keys++
+		r.Operations += k.operations
+		if k.engine != "" {
+			engines[k.engine] = true
+		}
+		if k.err != nil && r.Err == nil {
+			r.Err = k.err
+		}
+		switch k.answer {
+		case Violated:
+			r.Answer = Violated
+			r.Failures = append(r.Failures, k.failure)
+			confirmed = confirmed && k.confirmed
+		case Undecided:
+			if r.Reason == "" {
+				r.Reason = k.reason
+			}
+			if r.Answer == Holds {
+				r.Answer = Undecided
+			}
+		}
+	}
+	r.Engine = Joined(engines)
+	if r.Err != nil {
+		r.Answer, r.Reason, r.Failures = Undecided, r.Err.Error(), nil
+	}
+	if r.Answer == Violated {
+		r.Reason = ""
+		if confirmed {
+			r.ConfirmedBy = EnginePorcupine
+		}
+	}
+	return r
+}
+
+// Answer is the result of one check.
+type Answer string
+
+// The answers. There is no default: a check that did not run has no answer.
+const (
+	Holds     Answer = "holds"
+	Violated  Answer = "violated"
+	Undecided Answer = "undecided"
+)

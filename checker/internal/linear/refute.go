@@ -1,0 +1,95 @@
+package linear
+
+import (
+	"context"
+	"math/bits"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker/internal/model"
+)
+
+// A failed narrow search proves nothing by itself: what it left out could have continued.
+// This file proves that nothing can. It starts at a point before the trouble with
+// configurations that are at least as good as any real one: each value that some call
+// will need, pending reads done, pending writes free, each choice of the pending
+// compare-and-sets done, and open calls that are never used up. If these die out too, and
+// none was left out, the history is violated, whatever came before. The proof holds only
+// for registers, where a state is a value.
+
+const (
+	refuteWidth = 1024
+	refuteSteps = 100_000 // doubled each time that the search goes back further
+	refuteCAS   = 8       // more pending compare-and-sets have too many choices
+)
+
+// refute reports whether nothing gets from a point past the trouble, and the completion
+// that shows it.
+func (w *window) refute(ctx context.Context, from *point) (failedAt int32, refuted bool) {
+	cas := from.pending &^ (from.reads | from.blind)
+	if _, register := w.p.Machine.(model.RegisterMachine); !register || bits.OnesCount64(cas) > refuteCAS {
+		return 0, false
+	}
+	until := min(w.beam.trouble+2*pointEvery, len(w.returns))
+	r := *w
+	r.moment = from.moment
+	r.beam = beam{width: refuteWidth, level: refuteWidth}
+	r.next, r.queue, r.met = nil, nil, map[configuration]struct{}{}
+	r.cut = false
+	r.open.endless = true
+	r.open.lists.init()
+	r.supply, r.open.left = r.open.begun(from), nil // the search keeps its own
+	r.count()
+	r.now = nil
+	for _, value := range w.needed(from, until) {
+		for done := cas; ; done = (done - 1) & cas {
+			r.now = append(r.now, configuration{state: value, done: from.reads | done, free: from.blind})
+			if done == 0 {
+				break
+			}
+		}
+	}
+	for most := w.budget.taken + refuteSteps<<min(w.beam.level, 20); r.completions < until && w.budget.taken < most && !r.cut; {
+		if r.advance(ctx).answer != "" {
+			break
+		}
+		if len(r.now) == 0 && !r.cut {
+			failedAt, refuted = w.p.Calls[w.returns[r.completions-1]].Completed, true
+			break
+		}
+	}
+	return failedAt, refuted
+}
+
+// begun returns one call for each class with any call invoked before a point. The supply
+// at that point would be wrong: it lacks what the kept configurations had used, but
+// others may not have used it.
+func (o *openCalls) begun(from *point) []uint32 {
+	supply := make([]uint32, len(o.classes))
+	for n := range o.classes {
+		if int(o.classes[n].first) < from.invocations {
+			supply[n] = 1
+		}
+	}
+	return supply
+}
+
+// needed lists the values that some call has to find between a point and a completion,
+// plus one that none needs, which represents all others.
+func (w *window) needed(from *point, until int) []uint64 {
+	var needs openCalls
+	for left := from.pending &^ from.blind; left != 0; left &= left - 1 {
+		needs.want(&w.p.Calls[from.slots[bits.TrailingZeros64(left)]])
+	}
+	for n := range w.open.classes {
+		needs.want(&w.p.Calls[w.open.classes[n].first])
+	}
+	end := w.p.Calls[w.returns[until-1]].Completed
+	for i := from.invocations; i < len(w.p.Calls) && w.p.Calls[i].Invoked < end; i++ {
+		needs.want(&w.p.Calls[i])
+	}
+	other := uint64(0)
+	for slices.Contains(needs.wanted, other) {
+		other++
+	}
+	return append(needs.wanted, other)
+}

@@ -1,0 +1,288 @@
+package linear
+
+import (
+	"context"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// A witness is a proof of a violation that people can follow: a few operations that
+// contradict each other.
+//
+// Leaving operations out of a history can make it illegal (a read whose write was left
+// out), so a witness is found not by leaving out but by forgetting: the outcome of a
+// forgotten operation becomes unknown. A forgotten read constrains nothing, a forgotten
+// update may take effect at any time after its invocation or never. Forgetting can only
+// make more orders legal: what is illegal after it was illegal before. So a witness
+// proves that the whole history is illegal, and it is minimal in that forgetting any of
+// its operations makes it linearizable. Its loose operations are updates that were
+// forgotten but whose values are still needed to explain the rest.
+//
+// Two more weakenings keep the witnesses of long histories readable. A successful cas may
+// count as a write of its new value (see ZoneViolation.AsWrite). And in a long history of
+// a register the witness may begin with an anchor: a write that is not forgotten.
+// Everything that completed before it is left out, since it was overwritten: see
+// anchored.
+
+// prove builds the witness of a violation and has porcupine confirm it.
+func (k *keyCheck) prove(out *keyOutcome, p *model.Program) {
+	// The verdict is already certain; its proof ignores the time limit, so that a check
+	// which found a violation at the last moment can still show it.
+	ctx := context.WithoutCancel(k.ctx)
+	m := minimizer{ctx: ctx, p: p, budget: k.allow(witnessSteps), anchor: noAnchor}
+	calls := m.cut(out.fails, out.failedAt)
+	out.failure.Anchor = noAnchor
+	if len(calls) > unanchored {
+		if cut, anchor := m.anchored(calls); anchor != noAnchor {
+			calls, m.anchor, out.failure.Anchor = cut, anchor, anchor
+		}
+	}
+	whole := calls
+	calls, minimal := m.forget(whole)
+	if m.loose(calls) > model.MaxLoose {
+		m.limited = true
+		calls, _ = m.forget(whole)
+		minimal = false
+	}
+	out.failure.Key, out.failure.Kind, out.failure.Minimal = k.key, out.kind, minimal
+	_, out.failure.Versions = p.Machine.(*model.VersionedMachine)
+	for i := range calls {
+		out.failure.Witness = append(out.failure.Witness, calls[i].Op)
+		if !calls[i].Known {
+			out.failure.Loose = append(out.failure.Loose, calls[i].Op)
+		}
+		if calls[i].Action == model.ActWrite && k.h.Operations[calls[i].Op].F == histories.CAS {
+			out.failure.AsWrite = append(out.failure.AsWrite, calls[i].Op)
+		}
+	}
+	if out.kind == "" || out.kind == model.ViolationOrder {
+		out.failure.Kind = nameViolation(calls)
+	}
+	out.fails = nil
+	q := model.Program{Calls: m.settle(calls), Machine: p.Machine, Pure: p.Pure}
+	switch porcupineKey(ctx, &q, k.allow(witnessSteps)).answer {
+	case Violated:
+		out.confirmed = true
+	case Holds:
+		// One of the engines is wrong, and so may be everything that it reported for the
+		// key.
+		out.answer, out.reason = Undecided, EnginesDisagree
+	}
+}
+
+// minimizer reduces a violation to few operations.
+type minimizer struct {
+	ctx    context.Context
+	p      *model.Program
+	budget *budget
+	anchor int32 // operation that must not be forgotten, or noAnchor
+	// limited restricts the loose operations to MaxLoose.
+	limited bool
+	// doubtful is set if the search could not decide whether calls fit an order.
+	doubtful bool
+}
+
+// illegal reports whether calls certainly fit no legal order.
+func (m *minimizer) illegal(calls []model.Call) bool {
+	q := model.Program{Calls: calls, Machine: m.p.Machine, Pure: m.p.Pure}
+	width := beamWidth
+	if _, register := m.p.Machine.(model.RegisterMachine); !register {
+		width = everything // nothing else proves a violation
+	}
+	answer := newWindow(&q, m.budget, allReductions, width).run(m.ctx).answer
+	m.doubtful = m.doubtful || answer == Undecided
+	return answer == Violated
+}
+
+// cut leaves out what was invoked after the search failed at a completion, and
+// forgets what completed after it. The search knew what pending operations
+// would later return, so the cut may have to come after those as well.
+func (m *minimizer) cut(calls []model.Call, end int32) []model.Call {
+	if end <= 0 {
+		return calls
+	}
+	for range 4 {
+		var trial []model.Call
+		later := end
+		for _, c := range calls {
+			if c.Invoked > end {
+				break
+			}
+			if c.Completed > end && c.Known {
+				later = max(later, c.Completed)
+				if c.IsRead() {
+					continue
+				}
+				c.Forget()
+			}
+			trial = append(trial, c)
+		}
+		if m.illegal(trial) {
+			return trial
+		}
+		end = later
+	}
+	return calls
+}
+
+// noAnchor is the anchor of a witness that has none.
+const noAnchor int32 = -1
+
+// unanchored is how many operations a violation may have before an anchor is
+// looked for.
+const unanchored = 48
+
+// anchors is how many operations are tried as the anchor, latest first.
+const anchors = 128
+
+// anchored looks for the latest write after which the rest is illegal by itself, in
+// registers. What took effect before a write does not matter after it. So operations that
+// completed before the write began are left out, and those that overlap it are forgotten,
+// as they may have taken effect before or after it: reads among them could return values
+// that are left out. It returns noAnchor if there is no such write among the last few.
+func (m *minimizer) anchored(calls []model.Call) ([]model.Call, int32) {
+	if _, register := m.p.Machine.(model.RegisterMachine); !register {
+		return nil, noAnchor
+	}
+	order := model.ByCompletion(calls)
+	for n := len(order) - 1; n >= 0 && n >= len(order)-anchors; n-- {
+		a := &calls[order[n]]
+		if a.Action == model.ActRead {
+			continue
+		}
+		if cut := after(calls, a); m.illegal(cut) {
+			return cut, a.Op
+		}
+	}
+	return nil, noAnchor
+}
+
+// after returns what remains of a history once it is known that a took effect.
+func after(calls []model.Call, a *model.Call) []model.Call {
+	var out []model.Call
+	for _, c := range calls {
+		switch {
+		case c.Op == a.Op:
+			if c.Action == model.ActCAS {
+				c.Action, c.Arg = model.ActWrite, c.Res
+			}
+		case c.Completed < a.Invoked:
+			continue
+		case c.Invoked < a.Completed:
+			if c.IsRead() {
+				continue
+			}
+			c.Forget()
+		}
+		out = append(out, c)
+	}
+	return out
+}
+
+// forget forgets operations until forgetting any one more makes the rest linearizable:
+// first in halves, quarters and so on, then one by one. It reports whether it finished
+// within its steps, with no doubt about the last round.
+func (m *minimizer) forget(calls []model.Call) ([]model.Call, bool) {
+	m.doubtful = false
+	calls = model.Sweep(m.p.Machine, calls)
+	for size := len(calls) / 2; size >= 1; size = (size + 1) / 2 {
+		changed := false
+		m.doubtful = false
+		for from := 0; from < len(calls); {
+			if m.budget.spent() {
+				return calls, false
+			}
+			trial, forgot := model.ForgetRange(calls, from, min(from+size, len(calls)), m.anchor)
+			if m.limited {
+				trial = model.Sweep(m.p.Machine, trial)
+			}
+			if forgot && (!m.limited || m.loose(trial) <= model.MaxLoose) && m.illegal(trial) {
+				// A forgotten read is removed, so the next range begins earlier by as
+				// many.
+				from += size - (len(calls) - len(trial))
+				calls, changed = trial, true
+			} else {
+				from += size
+			}
+		}
+		if size == 1 && !changed {
+			break
+		}
+		if size == 1 {
+			size = 2 // again one by one, until nothing changes
+		}
+	}
+	return model.Sweep(m.p.Machine, calls), !m.doubtful && !m.budget.spent()
+}
+
+// settle marks the loose cas of a register that must have happened: those whose value was
+// returned or expected by a call that happened, and which nothing else could have left.
+// They may still take effect at any time, so this changes no answer, but it saves the
+// search the orders in which they do not.
+func (m *minimizer) settle(calls []model.Call) []model.Call {
+	machine, register := m.p.Machine.(model.RegisterMachine)
+	if !register {
+		return calls
+	}
+	writers := map[uint64]int{machine.Initial: 1}
+	for i := range calls {
+		if calls[i].Action != model.ActRead {
+			writers[calls[i].Left()]++
+		}
+	}
+	calls = slices.Clone(calls)
+	seen := map[uint64]bool{}
+	see := func(c *model.Call) {
+		switch {
+		case c.Known && c.Action == model.ActRead:
+			seen[c.Res] = true
+		case c.Known && c.Action == model.ActCAS:
+			seen[c.Arg] = true
+		}
+	}
+	for i := range calls {
+		see(&calls[i])
+	}
+	for changed := true; changed; {
+		changed = false
+		for i := len(calls) - 1; i >= 0; i-- { // a cas mostly comes before the next of its chain
+			c := &calls[i]
+			if !c.Known && c.Action == model.ActCAS && c.Arg != c.Res && seen[c.Res] && writers[c.Res] == 1 {
+				c.Known, changed = true, true
+				see(c)
+			}
+		}
+	}
+	return calls
+}
+
+// loose counts the calls that may or may not have happened.
+func (m *minimizer) loose(calls []model.Call) int {
+	n := 0
+	for _, c := range m.settle(calls) {
+		if !c.Known {
+			n++
+		}
+	}
+	return n
+}
+
+// nameViolation describes in a few words what a witness shows.
+func nameViolation(calls []model.Call) string {
+	for i := len(calls) - 1; i >= 0; i-- {
+		read := &calls[i]
+		if !read.Known || read.Action != model.ActRead {
+			continue
+		}
+		for j := range calls {
+			// An operation that completed before the read began left another value.
+			c := &calls[j]
+			if c.Known && c.Completed < read.Invoked && c.Left() != read.Res {
+				return model.ViolationStale
+			}
+		}
+	}
+	return model.ViolationOrder
+}

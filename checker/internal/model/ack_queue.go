@@ -1,0 +1,121 @@
+package model
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+var ackQueueModel = Definition[ackQueue]{
+	Name:    "ack-queue",
+	Updates: []string{"enqueue", "dequeue", "ack"},
+	Start: func(v histories.Value) (q ackQueue, err error) {
+		if !v.IsNil() && !v.EachElement(func(message histories.Value) { q, _ = q.count(message, 1, 0) }) {
+			err = fmt.Errorf("expected a list of messages, found %v", v)
+		}
+		return q, err
+	},
+	Step: func(q ackQueue, op Op) (ackQueue, bool) {
+		switch {
+		case op.F == "enqueue":
+			return q.count(op.Input, 1, 0)
+		case op.F == "ack":
+			if next, ok := q.count(op.Input, 0, -1); ok || q.lost == 0 {
+				return next, ok
+			}
+			q.lost--
+			return q.count(op.Input, -1, 0) // a client received it whose answer is unknown
+		case !op.Known:
+			q.lost++
+			return q, true
+		case op.Output.IsNil():
+			return q.deliver(), q.fresh <= q.lost
+		}
+		if next, ok := q.count(op.Output, -1, 1); ok {
+			return next, true
+		}
+		_, again := q.count(op.Output, 0, -1)
+		return q, again
+	},
+}
+
+// RepeatedAcks returns the acks that change nothing: a message that was enqueued once and
+// delivered several times may be acknowledged once for each delivery. The first ack to
+// complete stands for all.
+func RepeatedAcks(h *histories.History, s *Spec) (repeated []int32) {
+	type message struct {
+		key   int32
+		value histories.Datum
+	}
+	copies, deliveries := map[message]int{}, map[message]int{}
+	for key := range int32(len(h.Keys)) {
+		h.Data.Unpack(s.Start(key)).EachElement(func(v histories.Value) { copies[message{key, h.Data.Pack(v)}]++ })
+	}
+	acks := map[message][]int32{}
+	for i := range h.Operations {
+		op := &h.Operations[i]
+		switch m := (message{op.Key, op.Argument}); {
+		case op.F == histories.Enqueue && op.Outcome != histories.Failed:
+			copies[m]++
+		case op.Outcome != histories.Happened:
+		case op.F == histories.Dequeue:
+			deliveries[message{op.Key, op.Result}]++
+		default:
+			acks[m] = append(acks[m], int32(i))
+		}
+	}
+	for m, all := range acks {
+		if copies[m] == 1 && len(all) <= deliveries[m] {
+			slices.SortFunc(all, func(a, b int32) int { return cmp.Compare(h.Operations[a].Completed, h.Operations[b].Completed) })
+			repeated = append(repeated, all[1:]...)
+		}
+	}
+	return repeated
+}
+
+// ackQueue counts the messages not delivered yet, and for each value both these and the
+// ones delivered but not acknowledged. Of the undelivered ones, up to lost may have been
+// delivered to clients that never received them.
+type ackQueue struct {
+	messages    histories.Value // a map of lists of two numbers
+	fresh, lost int64
+}
+
+// deliver counts all messages as delivered, to clients that never received them.
+func (q ackQueue) deliver() ackQueue {
+	if q.fresh == 0 {
+		return q
+	}
+	pairs, _ := q.messages.Pairs()
+	for i := range pairs {
+		first, second, _ := pairs[i].Value.AsPair()
+		a, _ := first.AsInt()
+		b, _ := second.AsInt()
+		pairs[i].Value = histories.List(histories.Int(0), histories.Int(a+b))
+	}
+	return ackQueue{histories.Map(pairs...), 0, q.lost - q.fresh}
+}
+
+// count adds to the numbers of a value, unless one would fall below 0.
+func (q ackQueue) count(message histories.Value, fresh, delivered int64) (ackQueue, bool) {
+	pairs, _ := q.messages.Pairs()
+	at := slices.IndexFunc(pairs, func(p histories.Pair) bool { return p.Key == message })
+	if at < 0 {
+		at = len(pairs)
+		pairs = append(pairs, histories.Pair{Key: message, Value: histories.List(histories.Int(0), histories.Int(0))})
+	}
+	first, second, _ := pairs[at].Value.AsPair()
+	a, _ := first.AsInt()
+	b, _ := second.AsInt()
+	if a, b = a+fresh, b+delivered; a < 0 || b < 0 {
+		return q, false
+	}
+	if pairs[at].Value = histories.List(histories.Int(a), histories.Int(b)); a+b == 0 {
+		pairs = slices.Delete(pairs, at, at+1)
+	}
+	q.messages = histories.Map(pairs...)
+	q.fresh += fresh
+	return q, true
+}

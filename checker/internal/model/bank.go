@@ -1,0 +1,119 @@
+package model
+
+import (
+	"fmt"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// accounts holds the balances. Until they are known, it holds how much each has changed.
+type accounts struct {
+	ledger histories.Value
+	known  bool
+}
+
+func (a accounts) String() string { return a.ledger.String() }
+
+var bank = Definition[accounts]{
+	Name: "bank",
+	// A read is not listed in Reads, since it may set the balances.
+	Updates: []string{"read", "transfer"},
+	Start: func(v histories.Value) (accounts, error) {
+		all, ok := Balances(v)
+		switch {
+		case v.IsNil():
+			return accounts{}, nil
+		case !ok:
+			return accounts{}, fmt.Errorf("expected a map of accounts and balances, found %v", v)
+		}
+		return accounts{ledger(all), true}, nil
+	},
+	Refuse: func(op Op) error {
+		if _, ok := newTransfer(op.Input); op.F == "transfer" && !ok {
+			return fmt.Errorf("expected a transfer {:from a :to b :amount n}, found %v", op.Input)
+		}
+		if _, ok := Balances(op.Output); op.F == "read" && op.Known && !ok {
+			return fmt.Errorf("expected a read to return a map of accounts and balances, found %v", op.Output)
+		}
+		return nil
+	},
+	Step: func(held accounts, op Op) (accounts, bool) {
+		if op.F == "read" {
+			if !op.Known || held == (accounts{op.Output, true}) {
+				return held, true
+			}
+			all, _ := Balances(op.Output)
+			found := accounts{ledger(all), true}
+			if held.known || Overdrawn(all) {
+				return found, held == found
+			}
+			changes, _ := Balances(held.ledger)
+			for account, change := range changes {
+				all[account] -= change
+			}
+			return found, !Overdrawn(all) // at the start
+		}
+		all, _ := Balances(held.ledger)
+		t, _ := newTransfer(op.Input)
+		all[t.from] -= t.amount
+		all[t.to] += t.amount
+		return accounts{ledger(all), held.known}, !held.known || !Overdrawn(all)
+	},
+}
+
+// ledger is the reverse of balances.
+func ledger(all map[histories.Value]int64) histories.Value {
+	var pairs []histories.Pair
+	for account, balance := range all {
+		pairs = append(pairs, histories.Pair{Key: account, Value: histories.Int(balance)})
+	}
+	return histories.Map(pairs...)
+}
+
+// Balances returns the entries of a map of accounts. In JSON the keys of a map are strings,
+// while a transfer may name the same accounts by numbers.
+func Balances(v histories.Value) (all map[histories.Value]int64, ok bool) {
+	pairs, ok := v.Pairs()
+	all = make(map[histories.Value]int64, len(pairs))
+	for _, p := range pairs {
+		n, isInt := p.Value.AsInt()
+		all[histories.LogKey(p.Key)], ok = n, ok && isInt
+	}
+	return all, ok
+}
+
+func Total(all map[histories.Value]int64) (sum int64) {
+	for _, balance := range all {
+		sum += balance
+	}
+	return sum
+}
+
+func Overdrawn(all map[histories.Value]int64) bool {
+	for _, balance := range all {
+		if balance < 0 {
+			return true
+		}
+	}
+	return false
+}
+
+type transfer struct {
+	from, to histories.Value
+	amount   int64
+}
+
+func newTransfer(v histories.Value) (t transfer, ok bool) {
+	pairs, _ := v.Pairs()
+	for _, p := range pairs {
+		switch name, _ := p.Key.Name(); name {
+		case "from":
+			t.from = histories.LogKey(p.Value)
+		case "to":
+			t.to = histories.LogKey(p.Value)
+		case "amount":
+			t.amount, ok = p.Value.AsInt()
+		}
+	}
+	return t, ok && !t.from.IsNil() && !t.to.IsNil()
+}

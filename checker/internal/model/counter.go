@@ -1,0 +1,59 @@
+package model
+
+import (
+	"fmt"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// counterMachine is a sum. Its state is the sum as a two's complement word.
+type counterMachine struct{ initial uint64 }
+
+// newCounterMachine turns the packed integers of the calls into words.
+func newCounterMachine(h *histories.History, initial histories.Datum, calls []Call) (counterMachine, error) {
+	var m counterMachine
+	if initial != NilDatum {
+		n, err := integer(h, initial)
+		if err != nil {
+			return m, fmt.Errorf("initial value of a counter: %w", err)
+		}
+		m.initial = n
+	}
+	for i := range calls {
+		c := &calls[i]
+		word := &c.Arg
+		if c.Action == ActRead {
+			word = &c.Res
+			if histories.Datum(*word) == NilDatum {
+				*word = 0 // an absent counter: nothing was added yet
+				continue
+			}
+		}
+		n, err := integer(h, histories.Datum(*word))
+		if err != nil {
+			return m, Malformed(h, c.Op, "%w", err)
+		}
+		*word = n
+	}
+	return m, nil
+}
+
+func (m counterMachine) Start() uint64 { return m.initial }
+func (m counterMachine) Bytes() int64  { return 0 }
+
+func (m counterMachine) Step(state uint64, c *Call) (uint64, bool) {
+	if c.Action == ActRead {
+		return state, state == c.Res
+	}
+	return state + c.Arg, true
+}
+
+// integer unpacks an integer.
+func integer(h *histories.History, d histories.Datum) (uint64, error) {
+	v := h.Data.Unpack(d)
+	n, ok := v.AsInt()
+	if !ok {
+		return 0, fmt.Errorf("expected an integer, found %v", v)
+	}
+	return uint64(n), nil
+}

@@ -1,0 +1,18 @@
+// Package model says what objects do when operations come one at a time, and decides their
+// histories by exact rules where there are any. Package linear searches the rest.
+//
+// A [Spec] names a model and the initial values. [Compile] turns the operations of one key into
+// a [Program]: calls, and a [Machine] that runs them. [Rule] and [Zones] decide without a
+// search. [Certify] replays an order on a plain object that shares nothing with the rules.
+//
+// The files of a model begin with its name:
+//
+//   - register: the machines, and in register_zone*.go the rule for unique values (Gibbons &
+//     Korach 1997)
+//   - queue: queues of all kinds, and stacks; the rule needs unique elements
+//   - set, counter, mutex
+//   - ack_queue, bank, fenced_lock, ids, key_value, registers: written as a [Definition], as
+//     the models of users are (own.go)
+//
+// To add a model, write a Definition, and list it in spec.go and in checker.Models.
+package model

@@ -1,0 +1,48 @@
+package model
+
+import (
+	"cmp"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+var keyValue = Definition[stored]{
+	Name:  "key-value",
+	Reads: []string{"read"}, Updates: []string{"write", "cas", "append", "delete"},
+	Start: func(v histories.Value) (stored, error) { return stored{value: v}, nil },
+	Step: func(s stored, op Op) (stored, bool) {
+		switch op.F {
+		case "read":
+			return s, s.is(op.Output)
+		case "cas":
+			expected, replacement, _ := op.Input.AsPair()
+			return stored{value: replacement}, s.is(expected)
+		case "append":
+			return s.with(op.Input), true
+		case "delete":
+			return stored{}, true
+		}
+		return stored{value: op.Input}, true
+	},
+}
+
+// stored is the value of a key. Strings that were appended where there was nothing may be
+// one string or a list of them, depending on the store: then other is that list.
+type stored struct{ value, other histories.Value }
+
+func (s stored) is(v histories.Value) bool { return v == s.value || v == s.other && !v.IsNil() }
+
+// with returns a value with another one added at its end.
+func (s stored) with(more histories.Value) stored {
+	tail, text := more.AsString()
+	head, ofText := s.value.AsString()
+	if !text || !ofText && !s.value.IsNil() {
+		elements, _ := cmp.Or(s.other, s.value).Elements()
+		return stored{value: histories.List(append(elements, more)...)}
+	}
+	next := stored{value: histories.String(head + tail)}
+	if elements, _ := s.other.Elements(); s.value.IsNil() || len(elements) > 0 {
+		next.other = histories.List(append(elements, more)...)
+	}
+	return next
+}

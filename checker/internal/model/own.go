@@ -1,0 +1,191 @@
+package model
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// Definition is checker.Definition, which documents the fields.
+type Definition[S comparable] struct {
+	Name           string
+	Reads, Updates []string
+	Start          func(initial histories.Value) (S, error)
+	Refuse         func(op Op) error
+	Step           func(state S, op Op) (next S, ok bool)
+}
+
+// Op is checker.Op, which documents the fields.
+type Op struct {
+	F             string
+	Input, Output histories.Value
+	Known         bool
+}
+
+// Own is a Definition with any type of state.
+type Own interface {
+	machine(h *histories.History, initial histories.Datum, calls []Call) (Machine, error)
+	object(h *histories.History, initial histories.Datum) (object, error)
+	Actions(h *histories.History) *actionTable
+	Starts() bool
+	refuse(h *histories.History, op *histories.Operation) error
+}
+
+func (d *Definition[S]) Starts() bool { return d.Start != nil }
+
+func (d *Definition[S]) refuse(h *histories.History, op *histories.Operation) error {
+	if d.Refuse == nil {
+		return nil
+	}
+	if err := d.Refuse(newOp(h, op, op.Outcome == histories.Happened)); err != nil {
+		return fmt.Errorf("%s at event %d: %w", FunctionName(h, op.F), op.Invoked, err)
+	}
+	return nil
+}
+
+// Actions numbers the functions of a history that the definition has.
+func (d *Definition[S]) Actions(h *histories.History) *actionTable {
+	acts := new(actionTable)
+	for f, name := range h.Functions {
+		switch {
+		case slices.Contains(d.Reads, name):
+			acts[f] = ActRead
+		case slices.Contains(d.Updates, name):
+			acts[f] = actOwn + Action(f)
+		}
+	}
+	return acts
+}
+
+func (d *Definition[S]) start(h *histories.History, initial histories.Datum) (state S, err error) {
+	if d.Start == nil {
+		return state, nil
+	}
+	if state, err = d.Start(h.Data.Unpack(initial)); err != nil {
+		err = fmt.Errorf("initial value of model %s: %w", d.Name, err)
+	}
+	return state, err
+}
+
+// step is Step with the guarantees that the searches rely on: reads change nothing, and
+// an operation of unknown outcome fits everywhere, as it may not have happened.
+func (d *Definition[S]) step(state S, op Op, a Action) (S, bool) {
+	next, ok := d.Step(state, op)
+	if !ok || a == ActRead {
+		return state, ok || !op.Known
+	}
+	return next, true
+}
+
+// newOp converts an operation to the form that a Definition uses.
+func newOp(h *histories.History, op *histories.Operation, known bool) Op {
+	o := Op{F: FunctionName(h, op.F), Input: h.Data.Unpack(op.Argument), Known: known}
+	switch {
+	case op.F == histories.CAS:
+		o.Input = histories.List(o.Input, h.Data.Unpack(op.Result))
+	case known:
+		o.Output = h.Data.Unpack(op.Result)
+	}
+	return o
+}
+
+// ownMachine numbers the states of a definition. It caches each step, since a search
+// repeats the same ones many times.
+type ownMachine[S comparable] struct {
+	d      *Definition[S]
+	ops    []Op // by the arg of a call
+	states []S
+	number map[S]uint64
+	steps  map[ownStep]uint64 // the state after a step, or refused
+}
+
+type ownStep struct {
+	state, op uint64
+	known     bool
+}
+
+const refused = ^uint64(0)
+
+func (d *Definition[S]) machine(h *histories.History, initial histories.Datum, calls []Call) (Machine, error) {
+	first, err := d.start(h, initial)
+	if err != nil {
+		return nil, err
+	}
+	m := &ownMachine[S]{d: d, states: []S{first}, number: map[S]uint64{first: 0}, steps: map[ownStep]uint64{}}
+	numbers := map[Op]uint64{}
+	for i := range calls {
+		c := &calls[i]
+		op := newOp(h, &h.Operations[c.Op], c.Known)
+		n, ok := numbers[op]
+		if !ok {
+			n = uint64(len(m.ops))
+			numbers[op] = n
+			m.ops = append(m.ops, op)
+		}
+		c.Arg, c.Res = n, 0
+	}
+	return m, nil
+}
+
+// The first state has number 0.
+func (m *ownMachine[S]) Start() uint64 { return 0 }
+func (m *ownMachine[S]) Bytes() int64  { return int64(len(m.states)*128 + len(m.steps)*64) }
+
+func (m *ownMachine[S]) Describe(state uint64) string { return fmt.Sprint(m.states[state]) }
+
+func (m *ownMachine[S]) Step(state uint64, c *Call) (uint64, bool) {
+	at := ownStep{state, c.Arg, c.Known}
+	after, ok := m.steps[at]
+	if !ok {
+		after = m.take(at, c.Action)
+		m.steps[at] = after
+	}
+	if after == refused {
+		return state, false
+	}
+	return after, true
+}
+
+func (m *ownMachine[S]) take(at ownStep, a Action) uint64 {
+	op := m.ops[at.op]
+	if !at.known {
+		op.Known, op.Output = false, histories.Nil
+	}
+	next, ok := m.d.step(m.states[at.state], op, a)
+	if !ok {
+		return refused
+	}
+	n, ok := m.number[next]
+	if !ok {
+		n = uint64(len(m.states))
+		m.number[next] = n
+		m.states = append(m.states, next)
+	}
+	return n
+}
+
+// ownObject replays operations for a certificate.
+type ownObject[S comparable] struct {
+	d     *Definition[S]
+	h     *histories.History
+	acts  *actionTable
+	state S
+}
+
+func (d *Definition[S]) object(h *histories.History, initial histories.Datum) (object, error) {
+	first, err := d.start(h, initial)
+	if err != nil {
+		return nil, err
+	}
+	return &ownObject[S]{d, h, d.Actions(h), first}, nil
+}
+
+func (o *ownObject[S]) take(op *histories.Operation) error {
+	next, ok := o.d.step(o.state, newOp(o.h, op, op.Outcome == histories.Happened), o.acts[op.F])
+	if !ok {
+		return fmt.Errorf("cannot have returned %v in state %v", o.h.Data.Unpack(op.Result), o.state)
+	}
+	o.state = next
+	return nil
+}

@@ -1,0 +1,83 @@
+package model
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// giveLost assigns lost elements to unknown dequeues: those that had to be gone first to
+// the dequeues that began first.
+func (q *queueRule) giveLost() {
+	lost := q.deadlines()
+	slices.SortFunc(lost, func(a, b *lifetime) int {
+		return cmp.Or(cmp.Compare(a.deadline, b.deadline), cmp.Compare(a.enterBy, b.enterBy))
+	})
+	for n, i := range q.takers[:min(len(q.takers), len(lost))] {
+		lost[n].dequeue = i
+		lost[n].leaveFrom = max(lost[n].enterFrom, q.calls[i].Invoked)
+	}
+}
+
+// deadlines finds when each lost element had to be gone, as far as the known dequeues
+// show it: before the end of each dequeue that began when the element was in, and that
+// requires it to be out.
+func (q *queueRule) deadlines() (lost []*lifetime) {
+	m := momentsOf(q.calls)
+	ends := newSoonest(len(m))
+	for _, i := range q.empty {
+		ends.add(i, q.calls[i].Completed)
+	}
+	var others []*lifetime
+	for n := range q.elements {
+		if e := &q.elements[n]; e.lost() {
+			lost = append(lost, e)
+		} else if q.model != UnorderedQueue {
+			others = append(others, e)
+		}
+	}
+	// An element of a stack has to be gone before those that entered before it, one of a
+	// priority queue before larger ones.
+	over := func(e *lifetime) int64 { return int64(e.enterFrom) }
+	under := func(e *lifetime) int64 { return int64(e.enterBy) }
+	if q.model == PriorityQueue {
+		over = func(e *lifetime) int64 { return -q.size(e) }
+		under = over
+	}
+	slices.SortFunc(lost, func(a, b *lifetime) int { return cmp.Compare(over(a), over(b)) })
+	slices.SortFunc(others, func(a, b *lifetime) int { return cmp.Compare(under(a), under(b)) })
+	for _, e := range lost {
+		for ; len(others) > 0 && under(others[0]) < over(e); others = others[1:] {
+			ends.add(m.moment(others[0].leaveFrom), others[0].leaveBy)
+		}
+		e.deadline = ends.from(m.moment(e.enterBy))
+	}
+	return lost
+}
+
+// soonest finds the earliest end among calls that began at a moment or later. It is a
+// Fenwick tree.
+type soonest []int32
+
+func newSoonest(moments int) soonest {
+	s := make(soonest, moments+2)
+	for i := range s {
+		s[i] = histories.Open
+	}
+	return s
+}
+
+func (s soonest) add(began, end int32) {
+	for i := began + 1; i > 0; i &= i - 1 {
+		s[i] = min(s[i], end)
+	}
+}
+
+func (s soonest) from(moment int32) int32 {
+	end := histories.Open
+	for i := moment + 1; int(i) < len(s); i += i & -i {
+		end = min(end, s[i])
+	}
+	return end
+}

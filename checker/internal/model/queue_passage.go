@@ -1,0 +1,211 @@
+package model
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// These rules are for unordered queues, priority queues and stacks whose elements are all
+// different. They take O(n log n) time.
+//
+// An element is certainly in the queue from the end of its enqueue to the beginning of
+// its dequeue. In each kind of queue an operation needs a moment, while it runs, at which
+// certain elements can be out:
+//
+//   - a dequeue that found nothing: all elements;
+//   - a dequeue of a priority queue: the elements that are smaller;
+//   - push and pop of an element that lies below all others of a stack while it is
+//     there: all others (after Lee and Mathur, arXiv 2410.04581). The elements above it
+//     are then a stack by themselves.
+//
+// So elements are put aside one after another: in a priority queue the largest remaining
+// one, in a stack one that can lie below all remaining ones. There is an order iff this
+// can be done with all of them. An element enters as late as possible and leaves as early
+// as possible. Then no element put aside later is in at a moment when it has to be out.
+//
+// Unknown dequeues may have taken lost elements: see giveLost. For an unordered queue
+// this finds an order whenever there is one. In the others it matters which element is
+// taken, and when. There, if an order is found, one exists; and none exists if none is
+// found even when every lost element may be gone as soon as the first unknown dequeue has
+// begun. The cases in between are left to a search.
+
+// passage is the working memory of these rules.
+type passage struct {
+	*queueRule
+	moments
+	inside *counts // elements that are certainly in, except those put aside
+	aside  []int32 // elements, in the order in which they were put aside
+	found  []int32 // by dequeue that found nothing, the moment when it did
+	enters []int32 // by element
+	leaves []int32 // by element, or noPlace if it stays
+}
+
+func (q *queueRule) newPassage(m moments) *passage {
+	p := &passage{queueRule: q, moments: m, inside: newCounts(len(m))}
+	p.enters, p.leaves = make([]int32, len(q.elements)), make([]int32, len(q.elements))
+	for n := range q.elements {
+		p.count(&q.elements[n], 1)
+	}
+	return p
+}
+
+// count adds to the moments at which an element is certainly in.
+func (p *passage) count(e *lifetime, change int32) (from, to int32) {
+	from, to = p.moment(e.enterBy), p.moment(e.leaveFrom)
+	p.inside.add(from, to, change)
+	return from, to
+}
+
+// through looks for an order, even if unknown dequeues may have taken elements.
+func (q *queueRule) through() (Ruling, error) {
+	if len(q.takers) > 0 {
+		q.giveLost()
+	}
+	order, violation := q.pass()
+	if violation != nil && len(q.takers) > 0 && q.model != UnorderedQueue {
+		for n := range q.elements {
+			if e := &q.elements[n]; e.lost() {
+				e.dequeue, e.leaveFrom = noCall, max(e.enterFrom, q.calls[q.takers[0]].Invoked)
+			}
+		}
+		if _, violation = q.pass(); violation == nil {
+			return Ruling{}, BeyondError("the fast engine could not tell what the dequeues of unknown outcome took")
+		}
+	}
+	if violation != nil {
+		return violation(), nil
+	}
+	return Ruling{Order: order}, nil
+}
+
+// pass returns an order or, if there is none, the proof of that.
+func (q *queueRule) pass() (order []int32, violation func() Ruling) {
+	p := q.newPassage(momentsOf(q.calls))
+	for _, i := range q.empty {
+		at := p.inside.first(i, p.moment(q.calls[i].Completed), 0)
+		if at == noPlace {
+			return nil, func() Ruling { return q.notEmpty(i) }
+		}
+		p.found = append(p.found, at)
+	}
+	if q.model == Stack {
+		if stuck := p.nested(); len(stuck) > 0 {
+			return nil, func() Ruling { return q.crossed(stuck) }
+		}
+	} else if early := p.sorted(); early != nil {
+		return nil, func() Ruling { return q.notSmallest(early) }
+	}
+	return p.order(), nil
+}
+
+// sorted puts the elements of a priority queue aside, the largest first. Those of an
+// unordered queue are all alike. It returns an element that could not leave, if there is
+// one.
+func (p *passage) sorted() *lifetime {
+	size := make([]int64, len(p.elements))
+	for n := range p.elements {
+		if p.aside = append(p.aside, int32(n)); p.model == PriorityQueue {
+			size[n] = p.size(&p.elements[n])
+		}
+	}
+	// Elements taken by unknown dequeues come first, and so leave last: the others are
+	// gone by then, and it does not matter which of the rest such a dequeue takes.
+	slices.SortFunc(p.aside, func(a, b int32) int {
+		return cmp.Or(cmp.Compare(size[b], size[a]), cmp.Compare(p.elements[b].leaveBy, p.elements[a].leaveBy))
+	})
+	alike := 0
+	for _, n := range p.aside {
+		for ; alike < len(p.aside) && size[p.aside[alike]] == size[n]; alike++ {
+			p.count(&p.elements[p.aside[alike]], -1)
+		}
+		if !p.place(n) {
+			return &p.elements[n]
+		}
+	}
+	return nil
+}
+
+// size returns the sort key of an element in a priority queue.
+func (q *queueRule) size(e *lifetime) int64 {
+	v := q.h.Data.Unpack(histories.Datum(q.calls[e.enqueue].Arg))
+	if q.calls[e.enqueue].Op == NoOp {
+		v = q.first[e.enqueue]
+	}
+	n, _ := v.AsInt()
+	return n
+}
+
+// place finds the moments at which an element enters and leaves; ok is false if it did
+// leave but could not have. A lost element that cannot leave stays: whatever was put
+// aside earlier had left before it entered, or else it could have left then.
+func (p *passage) place(n int32) (ok bool) {
+	e := &p.elements[n]
+	enter, leave := p.moment(e.enterBy)-1, noPlace
+	if p.model == Stack {
+		enter = p.inside.last(p.moment(e.enterFrom), enter+1, 0)
+	}
+	switch {
+	case e.dequeue == noCall:
+	case e.lost() && p.model == UnorderedQueue: // the dequeue can wait until the queue is found empty
+		if at, _ := slices.BinarySearch(p.found, p.moment(e.leaveFrom)); at < len(p.found) {
+			leave = p.found[at]
+		}
+	default:
+		leave = p.inside.first(p.moment(e.leaveFrom), p.moment(e.leaveBy), 0)
+	}
+	if leave != noPlace {
+		enter = min(enter, leave)
+	}
+	p.enters[n], p.leaves[n] = enter, leave
+	return leave != noPlace || e.lost()
+}
+
+// order returns the order in which everything took effect.
+func (p *passage) order() []int32 {
+	var words []uint64 // moments, and places in steps
+	var steps []int32  // elements; negative for dequeues that found nothing
+	add := func(at, step int32) {
+		words = append(words, uint64(at)<<32|uint64(len(words)))
+		steps = append(steps, step)
+	}
+	// At one moment elements leave first, in reverse order of being put aside; then the
+	// queue is found empty; and then elements enter that stay, in the order of being put
+	// aside.
+	for _, n := range slices.Backward(p.aside) {
+		if p.leaves[n] != noPlace {
+			add(p.leaves[n], n)
+		}
+	}
+	for n, at := range p.found {
+		add(at, int32(^n))
+	}
+	for _, n := range p.aside {
+		if p.enters[n] != p.leaves[n] {
+			add(p.enters[n], n)
+		}
+	}
+	words, _ = sortByHigh(words, nil)
+
+	order := make([]int32, 0, len(p.calls))
+	take := func(i int32) {
+		if op := p.calls[i].Op; op != NoOp {
+			order = append(order, op)
+		}
+	}
+	for _, word := range words {
+		at, n := int32(word>>32), steps[uint32(word)]
+		if n < 0 {
+			take(p.empty[^n])
+			continue
+		}
+		if at == p.enters[n] {
+			take(p.elements[n].enqueue)
+		}
+		if at == p.leaves[n] {
+			take(p.elements[n].dequeue)
+		}
+	}
+	return order
+}

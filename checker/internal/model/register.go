@@ -1,0 +1,121 @@
+package model
+
+import (
+	"math"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// RegisterMachine is a register with or without compare-and-set. Its state is
+// the value.
+type RegisterMachine struct{ Initial uint64 }
+
+func (m RegisterMachine) Start() uint64 { return m.Initial }
+func (m RegisterMachine) Bytes() int64  { return 0 }
+
+func (m RegisterMachine) Step(state uint64, c *Call) (uint64, bool) {
+	switch c.Action {
+	case ActRead:
+		return state, state == c.Res
+	case ActWrite:
+		return c.Arg, true
+	default: // ActCAS
+		if state == c.Arg {
+			return c.Res, true
+		}
+		return state, !c.Known
+	}
+}
+
+// VersionedMachine is a register with or without compare-and-set whose versions rise with
+// each change. Its states are numbers of values with the versions that they may have: a
+// change that returned no version leaves it open until some operation returns it.
+type VersionedMachine struct {
+	// counted is set if each change raises the version by exactly one, rather than by any
+	// amount.
+	counted bool
+	states  []versioned
+	index   map[versioned]uint64
+}
+
+// versioned is a value and the range of versions that it may have.
+type versioned struct {
+	value     uint64
+	low, high int64
+}
+
+// The ends of an open range. Versions count from 0, which is the version of the first
+// change if there was no value before.
+const (
+	BeforeVersions int64 = -1
+	anyHigh        int64 = math.MaxInt64
+)
+
+// NewVersionedMachine starts with a value whose version is not known yet.
+func NewVersionedMachine(initial uint64, counted bool) *VersionedMachine {
+	m := &VersionedMachine{counted: counted, index: map[versioned]uint64{}}
+	m.number(versioned{initial, BeforeVersions, anyHigh})
+	return m
+}
+
+func (m *VersionedMachine) Start() uint64 { return 0 }
+func (m *VersionedMachine) Bytes() int64  { return int64(len(m.states)) * 80 }
+
+func (m *VersionedMachine) number(s versioned) uint64 {
+	n, ok := m.index[s]
+	if !ok {
+		n = uint64(len(m.states))
+		m.states = append(m.states, s)
+		m.index[s] = n
+	}
+	return n
+}
+
+// Step returns the state after a call. A read that returns a version also changes the
+// state, if the version was open.
+func (m *VersionedMachine) Step(state uint64, c *Call) (uint64, bool) {
+	at := m.states[state]
+	switch c.Action {
+	case ActRead:
+		if at.value != c.Res {
+			return state, false
+		}
+		return m.told(state, at, c.Version)
+	case ActCAS:
+		if at.value != c.Arg {
+			return state, !c.Known
+		}
+		return m.told(state, m.changed(at, c.Res, true), c.Version)
+	default: // ActWrite
+		return m.told(state, m.changed(at, c.Arg, false), c.Version)
+	}
+}
+
+// changed returns the state after a write of value. Writing the value that is already
+// there may have changed nothing, as when a system recognizes a repeated request. A
+// compare-and-set that succeeds is always a change.
+func (m *VersionedMachine) changed(at versioned, value uint64, cas bool) versioned {
+	if cas || value != at.value {
+		at.low++
+	}
+	switch {
+	case !m.counted:
+		at.high = anyHigh
+	case at.high != anyHigh:
+		at.high++
+	}
+	at.value = value
+	return at
+}
+
+// told returns the state next with the version that was returned, if any; ok is false if
+// it cannot have that version.
+func (m *VersionedMachine) told(state uint64, next versioned, version int64) (uint64, bool) {
+	if version != histories.UnknownVersion {
+		if version < next.low || version > next.high {
+			return state, false
+		}
+		next.low, next.high = version, version
+	}
+	return m.number(next), true
+}

@@ -1,0 +1,93 @@
+package model
+
+import (
+	"slices"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// Kinds of violation that have their own name.
+const (
+	violationPhantom    = "value that was never written"
+	violationFailed     = "value of a failed write"
+	violationFuture     = "value read before it was written"
+	violationLostUpdate = "two compare-and-sets of one value"
+	violationRing       = "compare-and-sets that expect each other's value"
+	ViolationStale      = "stale read"
+	ViolationOrder      = "the operations fit no single order"
+)
+
+// phantom describes a value that has no cluster.
+func (z *Zones) phantom(f histories.Func, value histories.Datum) string {
+	for _, i := range z.ops {
+		op := &z.h.Operations[i]
+		if op.Outcome == histories.Failed && op.F != histories.Read && valueLeft(op) == value {
+			return violationFailed
+		}
+	}
+	return violationPhantom
+}
+
+// counts reports whether an operation that happened has a cluster, and so ends
+// where it says it does.
+func (z *Zones) counts(i int32) bool {
+	op := &z.h.Operations[i]
+	if op.Outcome == histories.Failed {
+		return false
+	}
+	_, returned := z.returned(op)
+	return returned || op.F != histories.Read && !isNoop(op)
+}
+
+// clusterOf returns the cluster of an operation that happened.
+func (z *Zones) clusterOf(op *histories.Operation) int32 {
+	if value, ok := z.returned(op); ok {
+		return z.values.Find(value)
+	}
+	return z.values.Find(valueLeft(op))
+}
+
+// withReader returns the update that made a cluster and, if its outcome is unknown, the
+// operations that show that it happened.
+func (z *Zones) withReader(n int32) []int32 {
+	var ops []int32
+	visited := map[int32]bool{n: true}
+	for todo := []int32{n}; len(todo) > 0; todo = todo[1:] {
+		n, source := todo[0], z.clusters[todo[0]].source
+		ops = append(ops, source)
+		if z.h.Operations[source].Outcome == histories.Happened {
+			continue
+		}
+		value := z.written[n]
+		reader := slices.IndexFunc(z.ops, func(i int32) bool {
+			got, ok := z.returned(&z.h.Operations[i])
+			return ok && got == value
+		})
+		if reader >= 0 {
+			ops = append(ops, z.ops[reader])
+			continue
+		}
+		for m := range z.clusters {
+			if m := int32(m); z.isCAS(m) && z.happened(m) && z.expected(m) == n && !visited[m] {
+				visited[m] = true
+				todo = append(todo, m)
+			}
+		}
+	}
+	return ops
+}
+
+// Calls prepares a violation's operations for a model.
+func (z *Zones) Calls(v *ZoneViolation) []Call {
+	slices.Sort(v.ops)
+	v.ops = slices.Compact(v.ops)
+	calls := make([]Call, 0, len(v.ops))
+	for _, i := range v.ops {
+		c := NewCall(&z.h.Operations[i], i, Actions[z.spec.Model][z.h.Operations[i].F])
+		if c.Action == ActCAS && slices.Contains(v.AsWrite, i) {
+			c.Action, c.Arg = ActWrite, c.Res
+		}
+		calls = append(calls, c)
+	}
+	return calls
+}

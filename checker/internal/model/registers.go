@@ -1,0 +1,78 @@
+package model
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+var registers = Definition[histories.Value]{
+	Name:    "registers",
+	Updates: []string{"txn"},
+	Start: func(v histories.Value) (histories.Value, error) {
+		if _, ok := v.Pairs(); !ok && !v.IsNil() {
+			return v, fmt.Errorf("expected a map of keys and values, found %v", v)
+		}
+		return v, nil
+	},
+	Refuse: func(op Op) error {
+		steps, ok := txnSteps(op)
+		if slices.ContainsFunc(steps, func(s txnStep) bool { return s.versioned }) {
+			return fmt.Errorf("expected no versions, which the model rw-register knows, found %.200v and the answer %.200v", op.Input, op.Output)
+		}
+		if !ok {
+			return fmt.Errorf("expected a list of reads [:r key value] and writes [:w key value], found %.200v and the answer %.200v", op.Input, op.Output)
+		}
+		return nil
+	},
+	Step: func(store histories.Value, op Op) (histories.Value, bool) {
+		held := map[histories.Value]histories.Value{}
+		pairs, _ := store.Pairs()
+		for _, p := range pairs {
+			held[p.Key] = p.Value
+		}
+		steps, _ := txnSteps(op)
+		for _, s := range steps {
+			if s.write {
+				held[s.key] = s.value
+			} else if op.Known && !op.Output.IsNil() && held[s.key] != s.value {
+				return store, false
+			}
+		}
+		pairs = pairs[:0]
+		for k, v := range held {
+			if !v.IsNil() {
+				pairs = append(pairs, histories.Pair{Key: k, Value: v})
+			}
+		}
+		return histories.Map(pairs...), true
+	},
+}
+
+// txnStep is a read or write of a txn.
+type txnStep struct {
+	write, versioned bool
+	key, value       histories.Value
+}
+
+// txnSteps returns the steps of a txn: those of its result, if it returned one.
+func txnSteps(op Op) (steps []txnStep, ok bool) {
+	list := op.Output
+	if list.IsNil() {
+		list = op.Input
+	}
+	all, ok := list.Elements()
+	for _, v := range all {
+		step, _ := v.Elements()
+		if len(step) != 3 && len(step) != 4 {
+			return nil, false
+		}
+		name, _ := step[0].Name()
+		if !slices.Contains([]string{"r", "read", "w", "write"}, name) {
+			return nil, false
+		}
+		steps = append(steps, txnStep{name[0] == 'w', len(step) == 4, step[1], step[2]})
+	}
+	return steps, ok
+}

@@ -1,0 +1,105 @@
+package model
+
+import (
+	"math/bits"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// valueIndex finds the place of a value in a list. Recorders assign values in rising
+// order, so the written values of a key are usually a dense range with a common stride;
+// they then index an array directly, and values close in time are close in memory.
+// Otherwise it is an open-addressed hash table.
+type valueIndex struct {
+	values []histories.Datum
+	table  []int32 // place of a value, or noPlace
+	dense  bool
+	// dense: slot = (value - low) >> stride
+	low, span uint64
+	stride    int
+	// hashed: slot = mix(value) & mask, then the next free
+	mask uint64
+}
+
+const noPlace int32 = -1
+
+// maxSparse is how many slots a dense table may have for each value.
+const maxSparse = 4
+
+// build indexes a list, which must not change afterwards. For equal values the first one
+// is found; repeated is the place of a later one, or noPlace if there is none.
+func (x *valueIndex) build(values []histories.Datum) (repeated int32) {
+	x.values = values
+	// The first value is often nil, the initial value of a key, far from all others. It
+	// must not widen their range, and is handled separately.
+	rest := values[min(1, len(values)):]
+	low, high, differ := ^uint64(0), uint64(0), uint64(0)
+	for _, v := range rest {
+		low, high, differ = min(low, uint64(v)), max(high, uint64(v)), differ|uint64(v^rest[0])
+	}
+	x.stride = min(bits.TrailingZeros64(differ), 63)
+	x.low, x.span = low, (high-low)>>x.stride
+	x.dense = x.span < uint64(maxSparse*len(values)+64)
+	size := x.span + 1
+	if !x.dense {
+		size = uint64(1) << bits.Len(uint(2*len(values)))
+		x.mask = size - 1
+	}
+	if uint64(cap(x.table)) < size {
+		x.table = make([]int32, size)
+	}
+	x.table = x.table[:size]
+	for i := range x.table {
+		x.table[i] = noPlace
+	}
+	repeated = noPlace
+	for i := 1; i < len(values); i++ {
+		v := values[i]
+		slot := x.slot(v)
+		if x.table[slot] != noPlace || v == values[0] {
+			repeated = int32(i)
+			continue
+		}
+		x.table[slot] = int32(i)
+	}
+	return repeated
+}
+
+// slot returns where a value is or would be; if the index is dense, the value must be in
+// range.
+func (x *valueIndex) slot(v histories.Datum) uint64 {
+	if x.dense {
+		return (uint64(v) - x.low) >> x.stride
+	}
+	slot := Mix(uint64(v)) & x.mask
+	for x.table[slot] != noPlace && x.values[x.table[slot]] != v {
+		slot = (slot + 1) & x.mask
+	}
+	return slot
+}
+
+// Find returns the first place of a value, or noPlace.
+func (x *valueIndex) Find(v histories.Datum) int32 {
+	if len(x.values) == 0 {
+		return noPlace
+	}
+	if v == x.values[0] {
+		return 0
+	}
+	if x.dense {
+		off := uint64(v) - x.low
+		if off>>x.stride > x.span || off&(1<<x.stride-1) != 0 {
+			return noPlace
+		}
+	}
+	return x.table[x.slot(v)]
+}
+
+// Mix spreads the bits of a word (the finalizer of MurmurHash3).
+func Mix(x uint64) uint64 {
+	x ^= x >> 33
+	x *= 0xff51afd7ed558ccd
+	x ^= x >> 33
+	x *= 0xc4ceb9fe1a85ec53
+	return x ^ x>>33
+}

@@ -1,0 +1,226 @@
+package modeltest
+
+import (
+	"math/rand/v2"
+	"os"
+	"slices"
+	"strconv"
+	"testing"
+
+	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// Histories is how many random histories of each kind a test looks at:
+// STALEMATE_FUZZ_HISTORIES, or a few seconds' worth.
+func Histories(t *testing.T) int {
+	if s := os.Getenv("STALEMATE_FUZZ_HISTORIES"); s != "" {
+		n, err := strconv.Atoi(s)
+		if err != nil {
+			t.Fatalf("STALEMATE_FUZZ_HISTORIES: %v", err)
+		}
+		return n
+	}
+	return 2000
+}
+
+// RandomHistory plays a model with clients whose operations take effect at a
+// random instant of their interval, or with an unknown outcome at any later
+// time or never, and then, every other time, changes what one operation
+// returned. So about half are legal by construction.
+func RandomHistory(r *rand.Rand, m model.Name, clients, operations, values int) (*histories.History, []int32) {
+	h := &histories.History{Functions: []string{"read", "write", "cas", "acquire", "release", "add", "enqueue", "dequeue", "txn"}}
+	type pending struct {
+		op      int
+		applied bool
+	}
+	var open []*pending
+	busy := make([]*pending, clients)
+	state := newToy(m)
+	position, fresh := int32(0), int64(0)
+	value := func() histories.Datum {
+		if values == 0 {
+			fresh++
+			return h.Data.Pack(histories.Int(fresh))
+		}
+		return h.Data.Pack(histories.Int(int64(1 + r.IntN(values))))
+	}
+	for len(h.Operations) < operations || slices.ContainsFunc(busy, func(p *pending) bool { return p != nil }) {
+		for _, p := range open {
+			if !p.applied && r.IntN(4) == 0 {
+				p.applied = true
+				state.apply(h, &h.Operations[p.op])
+			}
+		}
+		c := r.IntN(clients)
+		p := busy[c]
+		switch {
+		case p == nil && len(h.Operations) < operations:
+			op := state.invent(r, value)
+			op.Invoked, op.Completed, op.Version = position, histories.Open, histories.UnknownVersion
+			h.Operations = append(h.Operations, op)
+			busy[c] = &pending{op: len(h.Operations) - 1}
+			open = append(open, busy[c])
+		case p != nil && r.IntN(9) == 0 && h.Operations[p.op].F != histories.Read:
+			busy[c] = nil // unknown; it stays in open and may yet take effect
+		case p != nil && p.applied:
+			op := &h.Operations[p.op]
+			op.Completed = position
+			if op.Outcome == histories.Unknown {
+				op.Outcome = histories.Happened
+			}
+			busy[c] = nil
+			open = slices.DeleteFunc(open, func(q *pending) bool { return q == p })
+		default:
+			continue
+		}
+		position++
+	}
+	for i := range h.Operations {
+		if op := &h.Operations[i]; op.Completed == histories.Open {
+			op.Outcome = histories.Unknown
+			op.Version = histories.UnknownVersion
+			if op.F == histories.Read || op.F == histories.Dequeue {
+				op.Result = model.NilDatum
+			}
+		}
+	}
+	if r.IntN(2) == 0 {
+		corrupt(r, h)
+	}
+	ops := make([]int32, len(h.Operations))
+	for i := range ops {
+		ops[i] = int32(i)
+	}
+	return h, ops
+}
+
+// corrupt gives one known operation the result of another of its kind, or
+// shifts what it was told.
+func corrupt(r *rand.Rand, h *histories.History) {
+	for range 8 {
+		a, b := &h.Operations[r.IntN(len(h.Operations))], &h.Operations[r.IntN(len(h.Operations))]
+		if a.Outcome != histories.Happened || b.Outcome == histories.Failed {
+			continue
+		}
+		switch {
+		case a.F == histories.Read && b.F == histories.Read && a.Result != b.Result && b.Outcome == histories.Happened:
+			a.Result, a.Version = b.Result, b.Version
+			return
+		case a.F == histories.Read && b.F == histories.Write:
+			a.Result = b.Argument
+			return
+		case a.F == histories.CAS && b.F != histories.Read && b.F != histories.CAS:
+			a.Argument = b.Argument
+			return
+		case a.F == histories.Dequeue && b.F == histories.Enqueue:
+			a.Result = b.Argument
+			return
+		case (a.F == histories.Acquire || a.F == histories.Release) && r.IntN(3) == 0:
+			a.F = histories.Acquire + histories.Release - a.F
+			return
+		case a.Version != histories.UnknownVersion:
+			a.Version++
+			return
+		}
+	}
+}
+
+// toy is an implementation of a model, written apart from the machines.
+type toy struct {
+	model   model.Name
+	value   histories.Datum
+	version int64
+	held    bool
+	list    []histories.Value
+}
+
+func newToy(m model.Name) *toy { return &toy{model: m} }
+
+func (t *toy) invent(r *rand.Rand, value func() histories.Datum) histories.Operation {
+	switch t.model {
+	case model.Mutex:
+		return histories.Operation{F: []histories.Func{histories.Acquire, histories.Release}[r.IntN(2)]}
+	case model.Counter, model.Set:
+		if r.IntN(2) == 0 {
+			return histories.Operation{F: histories.Read}
+		}
+		return histories.Operation{F: histories.Add, Argument: value()}
+	case model.Queue, model.UnorderedQueue, model.PriorityQueue, model.Stack:
+		if r.IntN(2) == 0 {
+			return histories.Operation{F: histories.Dequeue}
+		}
+		return histories.Operation{F: histories.Enqueue, Argument: value()}
+	}
+	switch n := r.IntN(6); {
+	case n < 3:
+		return histories.Operation{F: histories.Read}
+	case n == 3 && t.model != model.Register:
+		return histories.Operation{F: histories.CAS, Argument: t.value, Result: value()}
+	}
+	return histories.Operation{F: histories.Write, Argument: value()}
+}
+
+// apply lets an operation take effect now; a refused one fails.
+func (t *toy) apply(h *histories.History, op *histories.Operation) {
+	refuse := func(refused bool) bool {
+		if refused {
+			op.Outcome = histories.Failed
+		}
+		return refused
+	}
+	switch op.F {
+	case histories.Write:
+		t.value = op.Argument
+		t.bump(op)
+	case histories.CAS:
+		if !refuse(t.value != op.Argument) {
+			t.value = op.Result
+			t.bump(op)
+		}
+	case histories.Acquire:
+		if !refuse(t.held) {
+			t.held = true
+		}
+	case histories.Release:
+		if !refuse(!t.held) {
+			t.held = false
+		}
+	case histories.Add:
+		v := h.Data.Unpack(op.Argument)
+		if t.model == model.Counter {
+			n, _ := v.AsInt()
+			t.version += n
+		} else if !slices.Contains(t.list, v) {
+			t.list = append(t.list, v)
+		}
+	case histories.Enqueue:
+		t.list = append(t.list, h.Data.Unpack(op.Argument))
+	case histories.Dequeue:
+		op.Result = model.NilDatum
+		if len(t.list) > 0 {
+			at := dequeued(t.model, t.list, int(op.Invoked))
+			op.Result = h.Data.Pack(t.list[at])
+			t.list = slices.Delete(t.list, at, at+1)
+		}
+	case histories.Read:
+		switch t.model {
+		case model.Counter:
+			op.Result = h.Data.Pack(histories.Int(t.version))
+		case model.Set:
+			op.Result = h.Data.Pack(histories.List(t.list...))
+		default:
+			op.Result = t.value
+			if t.model == model.VersionedRegister {
+				op.Version = t.version
+			}
+		}
+	}
+}
+
+func (t *toy) bump(op *histories.Operation) {
+	t.version++
+	if t.model == model.VersionedRegister {
+		op.Version = t.version
+	}
+}
