@@ -204,14 +204,6 @@ func (c *check) judgeTransactions(ctx context.Context, promise Level) (*Verdict,
 	if err != nil {
 		return nil, err
 	}
-	var searched linear.Result
-	if c.spec.Model == model.RWRegister && found.Levels[isolation.StrictSerializable] == isolation.Undecided && len(apart.Allowed) == 0 {
-		searched = c.searchRegisters(ctx)
-		if searched.Answer == linear.Holds && c.h.Data.HasStepVersions() {
-			searched.Answer = linear.Undecided // the search uses only values
-		}
-		found.Decide(isolation.Answer(searched.Answer))
-	}
 	for l, a := range found.Levels {
 		v.Levels[Level(l)] = Answer(a)
 	}
@@ -227,10 +219,6 @@ func (c *check) judgeTransactions(ctx context.Context, promise Level) (*Verdict,
 			told.Cycle = append(told.Cycle, Link(l))
 		}
 		v.Anomalies = append(v.Anomalies, told)
-	}
-	for i := range searched.Failures {
-		v.Anomalies = append(v.Anomalies, x.linear(&searched.Failures[i]))
-		v.AnomalyCounts[KindNotLinearizable]++
 	}
 	for kind, n := range found.Counts {
 		v.AnomalyCounts[Kind(kind)] = n
@@ -261,37 +249,6 @@ func (c *check) judgeTransactions(ctx context.Context, promise Level) (*Verdict,
 	v.Verdict, v.Kept = classOf(v.Levels), v.Levels[v.Promise]
 	v.Reason = isolationSentence(v, found.Reason)
 	return v, nil
-}
-
-// worthSearching reports whether transactions are few, or have few keys and hardly overlap.
-func worthSearching(h *histories.History) bool {
-	const few, mostOpen, mostCells = 200, 4, 50_000
-	if len(h.Operations) <= few {
-		return true
-	}
-	if len(h.Operations)*len(h.Data.StepKeys()) > mostCells { // each state has all keys
-		return false
-	}
-	var open []int32
-	for i := range h.Operations {
-		op := &h.Operations[i]
-		open = append(slices.DeleteFunc(open, func(end int32) bool { return end < op.Invoked }), op.Completed)
-		if len(open) > mostOpen {
-			return false
-		}
-	}
-	return true
-}
-
-// searchRegisters tries to find one order of the transactions of a short history, as the
-// model registers does.
-func (c *check) searchRegisters(ctx context.Context) linear.Result {
-	if !worthSearching(c.h) {
-		return linear.Result{Answer: linear.Undecided}
-	}
-	s := c.spec
-	s.Model, s.Own = Registers.name, Registers.own
-	return linear.Check(ctx, c.h, newView(c.h, everyPath).keys, s, c.searchOptions())
 }
 
 // measureTransactions adds how stale the reads were, and returns the stale ones.

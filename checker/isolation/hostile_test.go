@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stalemate-io/stalemate/checker/isolation"
 	"github.com/stalemate-io/stalemate/histories"
@@ -57,13 +56,11 @@ func TestHostileHistoriesTakeLinearTime(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		start := time.Now()
-		r, err := isolation.Check(h, nil)
+		r, looks, err := isolation.CountLooks(h)
 		if err != nil {
 			t.Fatal(err)
 		}
-		took := time.Since(start)
-		t.Logf("%s: %v, %v", c.name, took.Round(time.Millisecond), r.Counts)
+		t.Logf("%s: %d looks, %v", c.name, looks, r.Counts)
 		if r.Counts[c.kind] == 0 {
 			t.Errorf("%s: no %s among %v", c.name, c.kind, r.Counts)
 		}
@@ -72,8 +69,8 @@ func TestHostileHistoriesTakeLinearTime(t *testing.T) {
 				t.Errorf("%s: %s is told with %d transactions", c.name, a.Kind, len(a.Ops))
 			}
 		}
-		if took > 20*time.Second {
-			t.Errorf("%s: took %v", c.name, took)
+		if looks > many*many/20 {
+			t.Errorf("%s: %d looks at %d transactions", c.name, looks, many)
 		}
 	}
 }

@@ -481,8 +481,8 @@ func TestLevelsOfRegistersAgreeWithEveryOrder(t *testing.T) {
 	for _, name := range slices.Sorted(mapKeys(counts)) {
 		t.Log(name, counts[name])
 	}
-	if n := tries(t); n >= 1000 && counts["strict-serializable undecided"] > n/80 {
-		t.Errorf("strict-serializable is undecided in %d of %d histories", counts["strict-serializable undecided"], n)
+	if n := counts["strict-serializable undecided"]; n > 0 {
+		t.Errorf("strict-serializable is undecided in %d histories", n)
 	}
 }
 

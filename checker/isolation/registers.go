@@ -15,8 +15,9 @@ import (
 // Without versions, or if some are missing, little is known of that order: only that the
 // initial value came first, that a transaction which read a value and wrote another
 // replaced it, what the existing versions show, and what compareWrites and real time add.
-// Anything that contradicts this is a violation. To show that a level holds, a few
-// possible orders of the writes are tried. If neither succeeds, the level is undecided:
+// Anything that contradicts this is a violation. Strict serializability is then decided by
+// a search (serial.go), which real time keeps short. To show that another level holds, a
+// few possible orders of the writes are tried. If none succeeds, the level is undecided:
 // deciding it is NP-complete (C. H. Papadimitriou: The serializability of concurrent
 // database updates, J. ACM 26(4), 1979).
 
@@ -85,11 +86,21 @@ func (r *Result) ofRegisters(of *histories.History, b *bounds) error {
 	if err != nil {
 		return err
 	}
+	clean := len(certain.found.some) == 0
 	if err := certain.result(r); err != nil {
 		return err
 	}
 	r.Reason = "the order in which some keys were written is not known; record the version of each write, or append to lists instead"
 	r.improve(tried)
+	if clean && r.Levels[StrictSerializable] == Undecided {
+		order, witness := certain.serialize()
+		if order != nil {
+			return r.verify(of, b, order)
+		}
+		if witness != nil && len(b.leave.Allowed) == 0 {
+			r.addNoOrder(certain, witness)
+		}
+	}
 	for _, order := range certain.orders() {
 		h, err := joinRegisters(of, b, false, order)
 		if err != nil {
@@ -101,6 +112,22 @@ func (r *Result) ofRegisters(of *histories.History, b *bounds) error {
 		r.improve(tried)
 	}
 	return nil
+}
+
+// verify replays an order that a search found. Only that makes the levels hold.
+func (r *Result) verify(of *histories.History, b *bounds, order []int32) error {
+	h, err := joinRegisters(of, b, false, order)
+	if err != nil {
+		return err
+	}
+	tried, err := h.tried()
+	if err == nil && b.reason == "" && tried.Levels[StrictSerializable] != Holds {
+		err = errReplay
+	}
+	if tried.Levels[StrictSerializable] == Holds {
+		*r = *tried
+	}
+	return err
 }
 
 // tried judges a history as if its keys had been written in the order of their states. If
@@ -200,6 +227,7 @@ func (h *history) compareWrites() {
 					if looks++; step.Changes() && h.Data.Step(r.step).Key == step.Key && r.op != seen.op {
 						n := h.number(step.Key, h.at[w])
 						if !slices.Contains(h.registers.replaced[n], r.op) {
+							h.held += entryBytes
 							h.registers.replaced[n] = append(h.registers.replaced[n], r.op)
 							h.registers.older = append(h.registers.older, olderWrite{seen.op, r.op})
 						}
@@ -223,9 +251,28 @@ type registerJoiner struct {
 // readOf is a step that read what another one wrote.
 type readOf struct{ step, write uint32 }
 
+// What the join needs, in bytes: for each write of the key that it works on, and for each
+// entry of updaters and replaced.
+const (
+	writeBytes = 192
+	entryBytes = 64
+)
+
+// prepare makes room for the writes among the steps of a key.
+func (j *registerJoiner) prepare(steps []place) {
+	writes := 0
+	for _, p := range steps {
+		if _, changes := j.Data.StepKey(p.step); changes {
+			writes++
+		}
+	}
+	j.need(writeBytes*int64(writes) + 8*int64(cap(j.reads)))
+	j.values.reset(writes / 4) // at most half full
+	j.writes, j.versions = slices.Grow(j.writes[:0], writes), slices.Grow(j.versions[:0], writes)
+}
+
 func (j *registerJoiner) read(key int32, steps []place) error {
-	j.values.reset(len(steps))
-	j.writes = j.writes[:0]
+	j.prepare(steps)
 	for _, p := range steps {
 		step := j.Data.Step(p.step)
 		if !step.Changes() {
@@ -269,8 +316,7 @@ func (j *registerJoiner) read(key int32, steps []place) error {
 func (j *registerJoiner) numberStates(key int32, steps []place) {
 	k := &j.keys[key]
 	k.first, k.updater = uint32(len(j.writers)), nobody
-	j.values.reset(len(steps))
-	j.writes, j.versions = j.writes[:0], j.versions[:0]
+	j.prepare(steps)
 	var known []int32 // by number of a value: when it became known
 	for _, p := range steps {
 		if step := j.Data.Step(p.step); step.Changes() && j.taken[p.op] {
@@ -408,6 +454,7 @@ func (j *registerJoiner) followVersions(key int32, initial place, order []int) {
 			j.found.add(finding{VersionConflict, before.op, key, 0, by.op})
 		}
 		if j.registers.partial {
+			j.held += entryBytes
 			state := j.number(key, j.at[before.step])
 			j.registers.replaced[state] = append(j.registers.replaced[state], by.op)
 			j.registers.next = append(j.registers.next, olderWrite{before.op, by.op})
@@ -470,6 +517,7 @@ func (h *history) update(i, key int32, state uint32) {
 		h.found.add(finding{LostUpdate, i, key, state, all[n][0]})
 	}
 	if len(all[n]) < 2 { // further ones add no relevant cycle
+		h.held += entryBytes
 		all[n] = append(all[n], i)
 	}
 }

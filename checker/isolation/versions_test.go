@@ -205,8 +205,8 @@ func seesSome(order []*txn, at int, fits func(*txn) bool) bool {
 	return false
 }
 
-// With the versions of all writes every level has an exact answer. With some, no answer is
-// wrong.
+// With the versions of all writes every level has an exact answer. With some, strict
+// serializability has, and no answer is wrong.
 func TestVersionedRegistersAgreeWithEveryOrder(t *testing.T) {
 	r := rand.New(rand.NewPCG(18, 8))
 	counts := map[string]int{}
@@ -223,7 +223,7 @@ func TestVersionedRegistersAgreeWithEveryOrder(t *testing.T) {
 				want = isolation.Holds
 			}
 			counts[fmt.Sprintf("%s %s, all versions %v", name, got, v.all)]++
-			if got != want && (v.all || got != isolation.Undecided) {
+			if got != want && (v.all || name == string(isolation.StrictSerializable) || got != isolation.Undecided) {
 				t.Fatalf("%s: %s, but %s by every order; all versions are told: %v\n%s", name, got, want, v.all, showVersions(txns, v))
 			}
 		}

@@ -1,0 +1,27 @@
+package isolation
+
+import "github.com/stalemate-io/stalemate/histories"
+
+// CountLooks is Check, and also returns its work in calls of look.
+func CountLooks(of *histories.History) (*Result, int, error) {
+	b := &bounds{}
+	h, err := join(of, b)
+	if err != nil {
+		return nil, 0, err
+	}
+	h.judge()
+	r := newResult()
+	err = h.result(r)
+	return r, int(b.looks), err
+}
+
+// Serialize runs the search alone, without the checks that decide most histories before it.
+// ok is false if single transactions already show a violation.
+func Serialize(of *histories.History) (positions, witness []int32, ok bool) {
+	h, err := joinRegisters(of, &bounds{}, true, nil)
+	if err != nil || len(h.found.some) > 0 {
+		return nil, nil, false
+	}
+	positions, witness = h.serialize()
+	return positions, witness, true
+}

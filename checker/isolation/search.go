@@ -1,0 +1,268 @@
+package isolation
+
+import (
+	"encoding/binary"
+	"slices"
+)
+
+// search looks for a strict serial order of transactions on registers. It places one
+// transaction after another, and goes back if none can be next. One is ready if
+//
+//   - all that completed before it began are placed,
+//   - the writers of what it read are placed,
+//   - no other that is not placed has read a value that it replaces.
+//
+// Each value is written once, so the set of placed transactions determines every value
+// that is still to be read, whatever their order (R. Biswas, C. Enea: On the complexity of
+// checking transactional consistency, OOPSLA 2019). A set that failed is not tried again.
+// With c transactions at a time there are at most 2^c sets for each transaction; options
+// and traps leave few of them.
+type search struct {
+	*bounds
+	*problem
+	placed   []bool
+	unread   []int32 // by value: how many of its readers are not placed
+	order    []int32
+	replaced []int32 // the values that the writes of order replaced
+	begun    int32   // how many transactions real time allows to be placed
+	pending  []int32 // those of them that are not placed, ascending
+	furthest int32   // the most that had begun
+	choices  []choice
+	tried    int // how many options of the present set failed
+	failed   map[string]bool
+	kept     int64 // bytes in failed
+	steps    int
+
+	marks []uint32 // by transaction: the last walk that reached it
+	mark  uint32
+	queue []int32
+	ready []int32
+	name  []byte
+}
+
+// choice is a set with several options, to which the search may return.
+type choice struct{ placed, begun, tried int32 }
+
+func newSearch(b *bounds, p *problem) *search {
+	s := &search{
+		bounds: b, problem: p, failed: make(map[string]bool), unread: make([]int32, len(p.readers)),
+		placed: make([]bool, len(p.txns)), marks: make([]uint32, len(p.txns)), order: make([]int32, 0, len(p.txns)),
+	}
+	for v, readers := range p.readers {
+		s.unread[v] = int32(len(readers))
+	}
+	return s
+}
+
+// run reports whether there is an order. It pauses with Undecided after patience steps
+// without getting further, or after most steps in all, and can be called again then.
+func (s *search) run(patience, most int) Answer {
+	for since := s.steps; len(s.order) < len(s.txns); {
+		if s.steps-since > patience || s.steps > most {
+			return Undecided
+		}
+		s.look()
+		first := s.begin()
+		if s.begun > s.furthest {
+			s.furthest, since = s.begun, s.steps
+		}
+		if !s.advance(s.options(first)) && !s.back() {
+			return Violated
+		}
+	}
+	return Holds
+}
+
+// begin adds to pending what real time allows, and returns the pending transaction that is
+// due first. All that have not begun wait for this one.
+func (s *search) begin() (first int32) {
+	first = nobody
+	s.steps += len(s.pending)
+	for n := 0; ; n++ {
+		if n == len(s.pending) {
+			if int(s.begun) == len(s.txns) || first != nobody && s.txns[s.begun].invoked > s.txns[first].due {
+				return first
+			}
+			s.pending = append(s.pending, s.begun)
+			s.begun++
+		}
+		if t := s.pending[n]; first == nobody || s.txns[t].due < s.txns[first].due {
+			first = t
+		}
+	}
+}
+
+// options returns ready transactions, one of which can be next if any can.
+//
+// It collects a stubborn set (A. Valmari: Stubborn sets for reduced state space
+// generation, 1989), beginning with first. For a member that is not ready it adds one that
+// the member waits for, and for a ready one its rivals. In any order that succeeds, the
+// earliest member is thus ready now. It can be moved to the front, since nothing before it
+// replaces a value that is read from it.
+func (s *search) options(first int32) []int32 {
+	s.ready = s.ready[:0]
+	s.walk(first)
+	for n := 0; n < len(s.queue); n++ {
+		t, waits := s.queue[n], false
+		for other := range s.awaited(t) {
+			if waits = true; other < s.begun {
+				s.visit(other)
+			}
+			break
+		}
+		if waits {
+			continue
+		}
+		if !slices.ContainsFunc(s.txns[t].writes, write.contested) {
+			return append(s.ready[:0], t)
+		}
+		s.ready = append(s.ready, t)
+		for _, other := range s.pending {
+			if s.rival(other, t) {
+				s.visit(other)
+			}
+		}
+	}
+	return s.ready
+}
+
+// walk starts a breadth-first walk, and visit adds to its queue.
+func (s *search) walk(from int32) {
+	s.mark++
+	s.queue = s.queue[:0]
+	s.visit(from)
+}
+
+func (s *search) visit(t int32) {
+	if s.marks[t] != s.mark {
+		s.marks[t], s.queue = s.mark, append(s.queue, t)
+	}
+}
+
+// awaited yields the transactions that have to be placed before t, apart from real time.
+func (s *search) awaited(t int32) func(yield func(int32) bool) {
+	return func(yield func(int32) bool) {
+		x := &s.txns[t]
+		s.steps += len(x.after) + len(x.writes)
+		for _, other := range x.after {
+			if !s.placed[other] && !yield(other) {
+				return
+			}
+		}
+		for _, w := range x.writes {
+			v := s.current[w.key]
+			// Readers are placed roughly in order, so those that are left are near the end.
+			for n, left := len(s.readers[v])-1, s.unread[v]; left > 0; n-- {
+				s.steps++
+				if other := s.readers[v][n]; !s.placed[other] {
+					if left--; other != t && !yield(other) {
+						return
+					}
+				}
+			}
+		}
+	}
+}
+
+// rival reports whether other writes a key for which it matters that t comes first.
+func (s *search) rival(other, t int32) bool {
+	mine, theirs := s.txns[t].writes, s.txns[other].writes
+	for len(mine) > 0 && len(theirs) > 0 {
+		s.steps++
+		switch {
+		case mine[0].key == theirs[0].key && mine[0].contested():
+			return true
+		case mine[0].key <= theirs[0].key:
+			mine = mine[1:]
+		default:
+			theirs = theirs[1:]
+		}
+	}
+	return false
+}
+
+// advance places the next option that was not tried, and reports whether to go on from
+// there.
+func (s *search) advance(options []int32) bool {
+	if len(options) > 1 {
+		if s.tried == len(options) {
+			s.failed[string(s.set())] = true
+			s.kept += int64(len(s.name)) + failedBytes
+			s.need(s.kept)
+		}
+		if len(s.failed) > 0 && s.failed[string(s.set())] {
+			return false
+		}
+		s.choices = append(s.choices, choice{int32(len(s.order)), s.begun, int32(s.tried + 1)})
+	}
+	if len(options) == 0 {
+		return false
+	}
+	t := options[s.tried]
+	s.tried = 0
+	s.place(t)
+	return !slices.ContainsFunc(s.pending, func(other int32) bool { return s.rival(other, t) && s.trapped(other) })
+}
+
+// failedBytes is what a map needs for an entry while it grows.
+const failedBytes = 80
+
+// set names the set of placed transactions.
+func (s *search) set() []byte {
+	s.name = binary.AppendUvarint(s.name[:0], uint64(s.begun))
+	for _, t := range s.pending {
+		s.name = binary.AppendUvarint(s.name, uint64(s.begun-t))
+	}
+	return s.name
+}
+
+// trapped reports whether a transaction waits, through any others, for itself or for one
+// that begins too late.
+func (s *search) trapped(t int32) bool {
+	s.walk(t)
+	for n := 0; n < len(s.queue); n++ {
+		for other := range s.awaited(s.queue[n]) {
+			if other == t || s.txns[other].invoked > s.txns[t].due {
+				return true
+			}
+			s.visit(other)
+		}
+	}
+	return false
+}
+
+func (s *search) place(t int32) {
+	n := slices.Index(s.pending, t)
+	s.pending = slices.Delete(s.pending, n, n+1)
+	s.placed[t], s.order = true, append(s.order, t)
+	for _, v := range s.txns[t].reads {
+		s.unread[v]--
+	}
+	for _, w := range s.txns[t].writes {
+		s.replaced = append(s.replaced, s.current[w.key])
+		s.current[w.key] = w.value
+	}
+}
+
+// back returns to the last choice, and reports whether there is one.
+func (s *search) back() bool {
+	if len(s.choices) == 0 {
+		return false
+	}
+	c := s.choices[len(s.choices)-1]
+	s.choices = s.choices[:len(s.choices)-1]
+	for _, t := range slices.Backward(s.order[c.placed:]) {
+		for _, w := range slices.Backward(s.txns[t].writes) {
+			last := len(s.replaced) - 1
+			s.current[w.key], s.replaced = s.replaced[last], s.replaced[:last]
+		}
+		for _, v := range s.txns[t].reads {
+			s.unread[v]++
+		}
+		s.placed[t], s.pending = false, append(s.pending, t)
+	}
+	s.pending = slices.DeleteFunc(s.pending, func(t int32) bool { return t >= c.begun })
+	slices.Sort(s.pending)
+	s.order, s.begun, s.tried = s.order[:c.placed], c.begun, int(c.tried)
+	return true
+}

@@ -1,0 +1,151 @@
+package isolation
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/internal/ddmin"
+)
+
+// noOrder is the anomaly of transactions for which a search found that no order exists.
+const noOrder Kind = "not-linearizable"
+
+// The limits of the search, in steps. A hundred million take about a second.
+const (
+	// Without getting further, the search first takes this many before it looks for a
+	// violation nearby.
+	firstPatience = 1 << 16
+	// It gives up when all its parts together have taken this many, plus some for each
+	// transaction.
+	searchSteps         = 200_000_000
+	stepsPerTransaction = 2_000
+	// witnessSteps limits the reduction of a witness.
+	witnessSteps = 50_000_000
+)
+
+// serializer decides whether a partial history without findings is strict serializable.
+type serializer struct {
+	*history
+	versions []olderWrite // by the later writer
+	left     int          // steps
+}
+
+// serialize returns the position of each operation in a strict serial order, which the
+// caller has to verify, or else a few operations that have no such order. If it gives up,
+// both are nil.
+func (h *history) serialize() (positions, witness []int32) {
+	z := serializer{history: h, versions: slices.Clone(h.registers.next), left: searchSteps + stepsPerTransaction*len(h.Operations)}
+	slices.SortStableFunc(z.versions, func(a, b olderWrite) int { return cmp.Compare(a.by, b.by) })
+	var ops []int32
+	for i, taken := range h.taken {
+		if taken {
+			ops = append(ops, int32(i))
+		}
+	}
+	h.within(func() {
+		s := z.search(ops)
+		for patience := firstPatience; z.left > 0 && witness == nil; patience *= 2 {
+			answer := z.run(s, patience)
+			if answer == Holds {
+				positions = make([]int32, len(h.Operations))
+				for n, t := range s.order {
+					positions[ops[t]] = int32(n)
+				}
+				return
+			}
+			// To fail, a search has to try everything before the violation too. A part fails sooner.
+			h.held += s.kept
+			witness = z.near(ops, int(s.furthest), patience)
+			h.held -= s.kept
+			if witness == nil && answer == Violated {
+				witness = ops
+			}
+		}
+	})
+	if witness != nil {
+		z.left = witnessSteps
+		h.within(func() {
+			witness = ddmin.Reduce(witness, func(part []int32) bool { return z.try(part, witnessSteps/16) == Violated })
+		})
+	}
+	return positions, witness
+}
+
+func (z *serializer) search(ops []int32) *search {
+	p := z.problemOf(ops)
+	p.addVersions(ops, z.versions)
+	z.left -= 32 * len(ops)
+	return newSearch(z.bounds, p)
+}
+
+// run is search.run within the steps that are left.
+func (z *serializer) run(s *search, patience int) Answer {
+	before := s.steps
+	answer := s.run(patience, before+z.left)
+	z.left -= s.steps - before
+	return answer
+}
+
+// try searches a part of the history.
+func (z *serializer) try(ops []int32, patience int) Answer {
+	if z.left <= 0 {
+		return Undecided
+	}
+	defer func(before int64) { z.held = before }(z.held)
+	return z.run(z.search(ops), patience)
+}
+
+// near returns a part of ops around an index that has no order, or nil.
+func (z *serializer) near(ops []int32, at, patience int) []int32 {
+	for width := 8; width < len(ops); width *= 2 {
+		part := z.spanning(ops, ops[max(0, at-width):min(len(ops), at+width)])
+		switch z.try(part, patience) {
+		case Violated:
+			return part
+		case Undecided:
+			return nil
+		}
+	}
+	return nil
+}
+
+// spanning returns a window of ops with those whose reads may span it: the readers in and
+// after it of what was written in and before it, and the writers of that.
+func (z *serializer) spanning(ops, window []int32) []int32 {
+	part, last := slices.Clone(window), window[len(window)-1]
+	written := make([]bool, len(z.keys))
+	for _, i := range window {
+		for s, to, _ := z.steps(i); s < to; s++ {
+			key, changes := z.Data.StepKey(s)
+			written[key] = written[key] || changes
+		}
+	}
+	first, _ := slices.BinarySearch(ops, window[0])
+	z.left -= len(ops) - first
+	for _, i := range ops[first:] {
+		z.look()
+		for s, to, _ := z.steps(i); s < to; s++ {
+			switch key, state, ok := z.external(i, s); {
+			case !ok || !written[key]:
+			case state == 0:
+				part = append(part, i)
+			case z.writer(key, state) <= last:
+				part = append(part, i, z.writer(key, state))
+			}
+		}
+	}
+	slices.Sort(part)
+	return slices.Compact(part)
+}
+
+// addNoOrder records that some transactions have no strict serial order.
+func (r *Result) addNoOrder(h *history, ops []int32) {
+	text := fmt.Sprintf("no order of these %d transactions agrees with real time and with what they read, even without the values that others wrote", len(ops))
+	if len(h.registers.next) > 0 {
+		text += ", if versions give the order of writes"
+	}
+	r.settle(StrictSerializable, Violated)
+	r.Anomalies = append(r.Anomalies, Anomaly{Kind: noOrder, Ops: ops, Text: text})
+	r.Counts[noOrder]++
+}
