@@ -2,10 +2,10 @@ package checker
 
 import (
 	"cmp"
-	"math"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/cycle"
 )
 
 // cycle returns a short cycle among the operations that could not be sorted (there must
@@ -14,20 +14,19 @@ import (
 // chain of states of one key and every chain in time counts as a single step.
 func (g *graph) cycle() []int32 {
 	s := newCycleSearch(g)
-	var best []int32
-	limit := math.MaxInt
+	search := cycle.NewSearch(len(g.sorted), s.unreached, func(i int32) int32 { return i })
 	for _, start := range s.starts() {
-		if c := s.through(start, limit); c != nil {
-			best, limit = c, len(c)
-		}
+		clear(s.low)
+		search.Through(start)
 	}
-	return best
+	last := len(search.Best) - 1 // the last edge ends where the first begins
+	return append(search.Best[last:], search.Best[:last]...)
 }
 
 // maxCycleStarts is the number of operations from which the search starts.
 const maxCycleStarts = 16
 
-// cycleSearch is a breadth-first search over the operations that could not be sorted.
+// cycleSearch gives a breadth-first search the operations that could not be sorted.
 // Followers of an operation are suffixes of lists (the later states of a key, the later
 // reads of an observer, the writes invoked later), so each list is visited only once: a
 // search takes linear time even though the number of edges is not linear.
@@ -37,9 +36,8 @@ type cycleSearch struct {
 	byKey     map[int32][]int32    // in order of state, a write before its reads
 	byWatcher map[observer][]int32 // reads in order of invocation
 	byTime    []int32              // writes in order of invocation
-	parent    []int32              // by operation
-	depth     []int32              // by operation; 0 where not reached
 	low       map[suffix]int       // how much of each list has not been reached
+	found     []int32              // reused by unreached
 }
 
 // suffix identifies a list of followers.
@@ -58,7 +56,7 @@ func newCycleSearch(g *graph) *cycleSearch {
 	h := g.r.v.history
 	s := &cycleSearch{
 		g: g, byKey: map[int32][]int32{}, byWatcher: map[observer][]int32{},
-		parent: make([]int32, len(h.Operations)), depth: make([]int32, len(h.Operations)),
+		low: map[suffix]int{},
 	}
 	for k := range g.registers {
 		for _, i := range g.r.v.keys[k] {
@@ -177,44 +175,17 @@ func (g *graph) waitsFor(n node) node {
 // stuck returns the operation that a walker waits for.
 func (w *walker) stuck() int32 { return ^w.events[w.at] }
 
-// through returns a shortest cycle through an operation that lies on one, or nil if it is
-// not shorter than limit.
-func (s *cycleSearch) through(start int32, limit int) []int32 {
-	s.low = map[suffix]int{}
-	clear(s.depth)
-	s.depth[start] = 1
-	for queue := []int32{start}; len(queue) > 0; queue = queue[1:] {
-		i := queue[0]
-		if int(s.depth[i]) >= limit {
-			return nil
+// unreached returns the followers of an operation, without the ends of lists that this
+// search has already visited.
+func (s *cycleSearch) unreached(i int32) []int32 {
+	s.found = s.found[:0]
+	s.followers(i, func(name suffix, list []int32, at int) {
+		end, ok := s.low[name]
+		if !ok {
+			end = len(list)
 		}
-		closed := false
-		s.followers(i, func(name suffix, list []int32, at int) {
-			end, ok := s.low[name]
-			if !ok {
-				end = len(list)
-			}
-			for j := at; j < end && !closed; j++ {
-				n := list[j]
-				if n == start {
-					closed = true
-				} else if s.depth[n] == 0 {
-					s.depth[n] = s.depth[i] + 1
-					s.parent[n] = i
-					queue = append(queue, n)
-				}
-			}
-			s.low[name] = min(end, at)
-		})
-		if closed {
-			path := []int32{i}
-			for i != start {
-				i = s.parent[i]
-				path = append(path, i)
-			}
-			slices.Reverse(path)
-			return path
-		}
-	}
-	return nil
+		s.low[name] = min(end, at)
+		s.found = append(s.found, list[min(end, at):end]...)
+	})
+	return s.found
 }

@@ -6,8 +6,8 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker/cycle"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/cycle"
 )
 
 // relation is what is certain about the order of a key's states if the system gave no

@@ -40,7 +40,7 @@ var defaults = []string{
 	"checker/order_key.go", "checker/order_states.go", "checker/order_relation.go", "checker/order_graph.go", "checker/order_cycle.go", "internal/cycle/shortest.go", "internal/cycle/components.go",
 	"checker/stale.go", "checker/session.go", "checker/set.go", "checker/compose.go", "checker/lost.go",
 	"checker/isolation/join.go", "checker/isolation/finding.go", "checker/isolation/sort.go", "checker/isolation/graph.go", "checker/isolation/stale.go",
-	"checker/isolation/cycle.go", "checker/isolation/unread.go", "checker/isolation/registers.go",
+	"checker/isolation/cycle.go", "checker/isolation/unread.go", "checker/isolation/registers.go", "checker/isolation/problem.go", "checker/isolation/search.go",
 	"checker/logs/join.go", "checker/logs/places.go", "checker/logs/log.go", "checker/logs/client.go", "checker/logs/cycle.go", "checker/message_queue.go",
 }
 
