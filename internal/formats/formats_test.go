@@ -263,6 +263,7 @@ func TestWhatIsAmbiguousNamesItsFlag(t *testing.T) {
 		"op,value,call,return\n1,5,0,1\n":                                                  "f0:2: expected the name of a function",
 		"op,value,call,return\nput,5,1.7E+12,1.7E+12\n":                                    "all its digits",
 		"op,value,call,return\nput,5,45659.41,45659.42\n":                                  "--time-unit",
+		"op;value;call_ms;return_ms\nput;5;20;990\nget;5;1.500;1.510\n":                    "f0:3: the point in the time 1.500 may separate thousands",
 		"op,value,call,return\nput,5,3\n":                                                  "f0:2: expected 4 columns",
 		"op,value,got,call,return\nget,,5,0,1\n":                                           "--field output=NAME",
 		`{"op":"get","output":{"x":1},"call":0,"return":1}`:                                "--field output=NAME",
@@ -273,6 +274,17 @@ func TestWhatIsAmbiguousNamesItsFlag(t *testing.T) {
 	} {
 		if _, err := read(Options{Timed: true}, text); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%.200s: got %v, want %s", text, err, want)
+		}
+	}
+}
+
+func TestPointsThatBeginFractions(t *testing.T) {
+	for times, o := range map[string]Options{
+		"0.500;1.000": {}, "0;1.000": {}, "1;1.25": {}, "1.000;1.250": {}, "1;1.250": {Unit: time.Second},
+	} {
+		got, err := read(o, "op;value;call;return\nput;5;"+times+"\nget;5;2.000;2.500\n")
+		if err != nil || got.History.Operations[1].Return != int64(2500*time.Millisecond) {
+			t.Errorf("%s: %v, %v", times, got.History, err)
 		}
 	}
 }

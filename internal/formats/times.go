@@ -35,6 +35,7 @@ type stamp struct {
 	whole       int64
 	part, unit  int32 // unit is in nanoseconds, 0 if the file does not say it
 	known, date bool
+	grouped     bool // written like 1.500, where the point may separate thousands
 }
 
 var dateLayouts = []string{
@@ -64,7 +65,9 @@ func parseStamp(v histories.Value, unit time.Duration) (stamp, error) {
 		if whole[0] == '-' {
 			billionths = -billionths
 		}
-		return stamp{whole: n, part: int32(billionths), unit: int32(unit), known: true}, nil
+		_, isFloat := v.AsFloat()
+		grouped := !isFloat && len(part) == 3 && 0 < n && n < 1000
+		return stamp{whole: n, part: int32(billionths), unit: int32(unit), known: true, grouped: grouped}, nil
 	}
 	date, _, _ := strings.Cut(text, " m=") // Go adds its monotonic clock
 	if len(date) > 10 && date[10] == 'T' {
@@ -72,7 +75,7 @@ func parseStamp(v histories.Value, unit time.Duration) (stamp, error) {
 	}
 	for _, layout := range dateLayouts {
 		if t, err := time.Parse(layout, date); err == nil {
-			return stamp{t.Unix(), int32(t.Nanosecond()), int32(time.Second), !t.IsZero(), true}, nil
+			return stamp{whole: t.Unix(), part: int32(t.Nanosecond()), unit: int32(time.Second), known: !t.IsZero(), date: true}, nil
 		}
 	}
 	return stamp{}, fmt.Errorf("expected a time: a number with all its digits and no separators, or ISO 8601 such as 2025-01-02T10:00:00.5Z, found %.40q", text)
@@ -129,6 +132,27 @@ func (r *reading) unitOf(items []item) (unit time.Duration, found bool) {
 	return time.Nanosecond, unit != 0
 }
 
+// groupedTime returns an item whose time may have a point between thousands, or nil. The order
+// depends on this if the other times are whole numbers below 1000, as in 20, 990, 1.500.
+func groupedTime(items []item) *item {
+	var grouped *item
+	plain := false
+	for i := range items {
+		switch at := items[i].at; {
+		case at.grouped:
+			grouped = cmp.Or(grouped, &items[i])
+		case at.part != 0 || at.whole >= 1000:
+			return nil
+		default:
+			plain = plain || at.whole > 0
+		}
+	}
+	if !plain {
+		return nil
+	}
+	return grouped
+}
+
 // setTimes converts all times to nanoseconds. Dates count from the first event.
 func (r *reading) setTimes(items []item) error {
 	first := int64(math.MaxInt64)
@@ -143,6 +167,9 @@ func (r *reading) setTimes(items []item) error {
 		r.unitKnown = found
 		if a, b := items[from].at, items[to-1].at; r.Unit == 0 && a.unit == 0 && unit == time.Second && a.whole > 40_000 && a.whole < 55_000 && b.whole-a.whole <= 1 {
 			return items[from].fail("the times may be a spreadsheet's days since 1900; save them as ISO 8601, or set --time-unit s if they are seconds")
+		}
+		if it := groupedTime(items[from:to]); it != nil && r.Unit == 0 {
+			return it.fail("the point in the time %d.%03d may separate thousands; save the times without separators, or set --time-unit if it begins a fraction", it.at.whole, it.at.part/1e6)
 		}
 		for i := from; i < to; i++ {
 			it, fits := &items[i], true
