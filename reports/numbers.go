@@ -17,10 +17,22 @@ func PathTable(v *checker.Verdict) *Table {
 		if x.Reads == 0 || path.Name == "" && !x.Measured {
 			continue
 		}
-		cells := []string{PathName(path, "all"), string(x.Promise), answerWord(x.Kept), ClassWord(x.Verdict)}
+		cells := []string{PathName(path, "all"), string(x.Promise), keptWord(x), ClassWord(x.Verdict)}
 		t.Row(append(cells, staleness(x, x.Measured, x.StaleReads, x.Reads, x.StalenessMS, x.VersionsBehind)...)...)
 	}
 	return t
+}
+
+// keptWord says what became of a path's promise.
+func keptWord(v *checker.Verdict) string {
+	switch {
+	case v.Kept != checker.Holds:
+	case v.Promise == checker.None:
+		return "-"
+	case v.Levels[v.Promise] == checker.Violated:
+		return "allowed"
+	}
+	return answerWord(v.Kept)
 }
 
 // nodeTable returns the same numbers for each node.

@@ -18,3 +18,13 @@ func TestStalenessWithoutTimesIsUnknown(t *testing.T) {
 		t.Errorf("%s; want a lag of 0", row())
 	}
 }
+
+func TestOnlyAPromiseThatHeldIsCalledHeld(t *testing.T) {
+	levels := map[checker.Level]checker.Answer{checker.Linearizable: checker.Violated, checker.OrderedLag: checker.Holds}
+	for promise, want := range map[checker.Level]string{checker.None: "-", checker.Linearizable: "allowed", checker.OrderedLag: "held"} {
+		v := &checker.Verdict{Promise: promise, Kept: checker.Holds, Levels: levels, Verdict: checker.ClassOrderedLag, Reads: 1, Measured: true}
+		if table := strings.Join(strings.Fields(PathTable(v).String()), " "); !strings.Contains(table, string(promise)+" "+want+" ordered lag") {
+			t.Errorf("want %s for %s: %s", want, promise, table)
+		}
+	}
+}

@@ -302,7 +302,7 @@ func (p *printer) summary(v *checker.Verdict) {
 	p.WriteByte('\n')
 	p.item("strongest held", levelNames(v.StrongestHeld))
 	p.item("weakest broken", levelNames(v.WeakestBroken))
-	p.item("checked", fmt.Sprintf("%d operations, %d of them reads, %d of unknown outcome", v.Operations, v.Reads, v.Unknown))
+	p.item("checked", fmt.Sprintf("%s, %d of them reads, %d of unknown outcome", counted(v.Operations, "operation"), v.Reads, v.Unknown))
 	if v.Tested != nil {
 		p.item("tested", Tested(v.Tested))
 	}

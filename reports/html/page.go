@@ -315,6 +315,9 @@ func held(v *checker.Verdict) string {
 	}
 	switch v.Kept {
 	case checker.Holds:
+		if v.Levels[v.Promise] == checker.Violated {
+			return "allowed"
+		}
 		return "kept"
 	case checker.Violated:
 		return "broken"
