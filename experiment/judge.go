@@ -81,7 +81,7 @@ func JudgeHistory(ctx context.Context, info *runs.Info, h *histories.History, lo
 		v.Warnings = append(v.Warnings, connectAbout)
 	}
 	v.Tested = checker.NewTested(h)
-	v.Warnings = append(append(v.Warnings, info.Warnings...), undeposed(v.Tested)...)
+	v.Warnings = append(v.Warnings, slices.Concat(info.Warnings, undeposed(v.Tested), unrecovered(v.Tested))...)
 	for _, why := range slices.Concat(addServers(v.Tested, info), doubts(info, h), untested(info, v.Tested)) {
 		if !slices.Contains(v.Warnings, why) {
 			v.Warnings = append(v.Warnings, why)

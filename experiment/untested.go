@@ -19,10 +19,25 @@ const (
 	shortRecoveryMS = 2000
 )
 
+func neverResumed(s *checker.Stall) bool {
+	return s.Attempts >= stalledAttempts && (s.HealthyMS >= recoveryMS || s.HealthyMS >= shortRecoveryMS && s.FromMS < s.ToMS/2)
+}
+
+// unrecovered returns a warning if writes were failing at the end, but not for long enough to say
+// that they never resumed.
+func unrecovered(t *checker.Tested) []string {
+	s := t.Stalled
+	if s == nil || s.Attempts < stalledAttempts || s.HealthyMS < shortRecoveryMS || neverResumed(s) {
+		return nil
+	}
+	return []string{fmt.Sprintf("none of the last %d writes succeeded, from %.1f s to %.1f s, so the run does not show that the system recovers; use a longer --time or --fault-rest",
+		s.Attempts, s.FromMS/1000, s.ToMS/1000)}
+}
+
 // untested returns the reasons why a run could not have shown what it was asked to test, each with
 // its remedy.
 func untested(info *runs.Info, t *checker.Tested) (why []string) {
-	if s := t.Stalled; s != nil && s.Attempts >= stalledAttempts && (s.HealthyMS >= recoveryMS || s.HealthyMS >= shortRecoveryMS && s.FromMS < s.ToMS/2) {
+	if s := t.Stalled; s != nil && neverResumed(s) {
 		why = append(why, fmt.Sprintf("writes never resumed: none of %d succeeded from %.1f s to %.1f s, although no fault was in force for %.1f s of that time; "+
 			"let writers follow the leader (in a file, writes: leader), or look in the nodes' logs for why they did not recover", s.Attempts, s.FromMS/1000, s.ToMS/1000, s.HealthyMS/1000))
 	}

@@ -1,6 +1,7 @@
 package experiment
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -23,14 +24,15 @@ func TestRunsThatTestedNothing(t *testing.T) {
 		{"no fault", "no fault was injected", nil, checker.Stall{}},
 		{"no effect", "no fault took effect", []checker.TestedFault{idle}, checker.Stall{}},
 		{"no election", "the leader never changed", []checker.TestedFault{kept}, checker.Stall{}},
-		{"a recovery that the end cut short", "", []checker.TestedFault{effective}, checker.Stall{FromMS: 23e3, ToMS: 30e3, HealthyMS: 3e3, Attempts: 99}},
+		{"an election at the end", "", []checker.TestedFault{effective}, checker.Stall{FromMS: 25e3, ToMS: 30e3, HealthyMS: 1e3, Attempts: 99}},
+		{"a recovery that the end cut short", "none of the last 99 writes", []checker.TestedFault{effective}, checker.Stall{FromMS: 23e3, ToMS: 30e3, HealthyMS: 3e3, Attempts: 99}},
 		{"two failures at a low rate", "", []checker.TestedFault{effective}, checker.Stall{FromMS: 1e3, ToMS: 30e3, HealthyMS: 25e3, Attempts: 2}},
 		{"no recovery", "writes never resumed", []checker.TestedFault{effective}, checker.Stall{FromMS: 20e3, ToMS: 30e3, HealthyMS: 6e3, Attempts: 99}},
 		{"no recovery in a short run", "writes never resumed", []checker.TestedFault{effective}, checker.Stall{FromMS: 2e3, ToMS: 9e3, HealthyMS: 3e3, Attempts: 99}},
 	} {
 		tested := &checker.Tested{Faults: test.faults, Stalled: &test.stall}
 		info := &runs.Info{Outcome: runs.Finished, Settings: map[string]string{"faults": "kill"}}
-		got := strings.Join(append(untested(info, tested), undeposed(tested)...), "; ")
+		got := strings.Join(slices.Concat(untested(info, tested), undeposed(tested), unrecovered(tested)), "; ")
 		if !strings.HasPrefix(got, test.want) || test.want == "" && got != "" {
 			t.Errorf("%s: got %q, want %q", test.name, got, test.want)
 		}
