@@ -55,10 +55,15 @@ func each(agents []Agent, do func(*Agent) error) error {
 		wait.Go(func() { errs[i] = do(&agents[i]) })
 	}
 	wait.Wait()
+	var distinct []error
+	said := map[string]bool{}
 	for _, err := range errs {
 		if errors.As(err, new(*systems.DeniedError)) {
 			return err // the other clients would only repeat it
 		}
+		if err != nil && !said[err.Error()] {
+			distinct, said[err.Error()] = append(distinct, err), true
+		}
 	}
-	return errors.Join(errs...)
+	return errors.Join(distinct...)
 }

@@ -97,7 +97,7 @@ func (d *directory) primaryNow() string {
 // errNoStandby reports a read that needs a standby while there is none, and errNoPrimary an
 // operation that needs the primary.
 var (
-	errNoStandby = errors.New("no server is a standby now")
+	errNoStandby = errors.New("no server is a standby now; if there is only a primary, use --read primary")
 	errNoPrimary = errors.New("no server is the primary now")
 )
 
