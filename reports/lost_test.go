@@ -58,3 +58,17 @@ func TestTheHeadlineNamesAllPathsTogetherOnlyIfTheyShowMore(t *testing.T) {
 		}
 	}
 }
+
+func TestTheHeadlineGivesEachReasonOnce(t *testing.T) {
+	broken := func(reason string) *checker.Verdict {
+		return &checker.Verdict{Verdict: checker.ClassDivergent, Promise: checker.OrderedLag, Kept: checker.Violated, Reason: reason,
+			Levels: map[checker.Level]checker.Answer{checker.OrderedLag: checker.Violated}}
+	}
+	v := broken("a fork")
+	v.Paths = map[string]*checker.Verdict{"a": broken("a fork"), "b": broken("a cycle"), "c": broken("a fork")}
+	want := "divergent and breaks a promise: path a promised ordered-lag, path c promised ordered-lag, but each is divergent: a fork; " +
+		"path b promised ordered-lag but is divergent: a cycle"
+	if got := verdictSentence(v); got != want {
+		t.Errorf("got %s", got)
+	}
+}

@@ -247,14 +247,24 @@ func pathsSentence(v *checker.Verdict, reason string) string {
 		return " and keeps its promises: " + reason
 	case v.Kept == checker.Violated || lost && v.Kept == checker.Holds:
 		paths := slices.DeleteFunc(Paths(v), func(p PathVerdict) bool { return p.Verdict.Kept != checker.Violated })
+		var findings []string
+		promised := map[string][]string{}
 		for _, p := range paths {
 			// What a single path shows, all paths together show as well.
 			repeats := p.Name == checker.Together && slices.ContainsFunc(paths, func(single PathVerdict) bool {
 				return single.Name != p.Name && single.Verdict.Reason == p.Verdict.Reason
 			})
 			if !repeats {
-				broken = append(broken, PromisedPath(p))
+				findings = append(findings, finding(p.Verdict))
+				promised[finding(p.Verdict)] = append(promised[finding(p.Verdict)], Promised(p))
 			}
+		}
+		for _, found := range unique(findings) {
+			but := " but "
+			if len(promised[found]) > 1 {
+				but = ", but each "
+			}
+			broken = append(broken, strings.Join(promised[found], ", ")+but+found)
 		}
 		return " and breaks a promise: " + strings.Join(broken, "; ")
 	}
@@ -263,17 +273,20 @@ func pathsSentence(v *checker.Verdict, reason string) string {
 
 // PromisedPath returns what a path promised, and what it is.
 func PromisedPath(p PathVerdict) string {
-	v := p.Verdict
+	if p.Verdict.Kept == checker.Violated {
+		return Promised(p) + " but " + finding(p.Verdict)
+	}
+	return Promised(p) + " and " + finding(p.Verdict)
+}
+
+// finding returns what a path is and why, beginning with the verb.
+func finding(v *checker.Verdict) string {
 	class := ClassWord(v.Verdict)
 	found := verb(class) + " " + class
 	if v.Kept == checker.Violated && v.Levels[v.Promise] != checker.Violated {
 		found = "is staler than allowed"
 	}
-	and := "and"
-	if v.Kept == checker.Violated {
-		and = "but"
-	}
-	return fmt.Sprintf("%s %s %s: %s", Promised(p), and, found, strings.TrimSuffix(v.Reason, "."))
+	return found + ": " + strings.TrimSuffix(v.Reason, ".")
 }
 
 // Promised returns what a path promised: path get promised linearizable.
