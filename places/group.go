@@ -43,7 +43,7 @@ type Group struct {
 	place *Place
 	names []string
 	mesh  *links.Mesh  // nil if there are no proxies
-	held  *local.Ports // until the nodes are started
+	held  *local.Ports // of processes
 	who   func(net.Conn) (string, error)
 	// started is set when every node is installed. Until then every dialler is unknown.
 	started atomic.Bool
@@ -182,7 +182,7 @@ func LinkFaults(p systems.Place, oneAddress bool) systems.LinkFaults {
 // StartAll starts every node for the first time, in order.
 func (g *Group) StartAll() error {
 	if g.held != nil {
-		g.held.Release()
+		g.held.HandOver()
 	}
 	g.started.Store(true)
 	for _, name := range g.names {

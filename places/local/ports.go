@@ -1,9 +1,12 @@
 package local
 
 import (
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"net"
+	"runtime"
+	"syscall"
 )
 
 // Ports are chosen below the range from which kernels take the source ports of
@@ -18,10 +21,28 @@ const (
 type Ports struct {
 	Numbers   []int
 	listeners []net.Listener
+	claims    []net.PacketConn
+}
+
+// claim marks a port as taken for every stalemate on this machine, also while nothing listens
+// at it. The mark is an abstract socket, which only Linux has and which ends with the process.
+// claim fails only if the port is marked already.
+func (p *Ports) claim(port int) error {
+	if runtime.GOOS != "linux" {
+		return nil
+	}
+	mark, err := net.ListenPacket("unixgram", fmt.Sprintf("@stalemate-port-%d", port))
+	if errors.Is(err, syscall.EADDRINUSE) {
+		return err
+	}
+	if err == nil {
+		p.claims = append(p.claims, mark)
+	}
+	return nil
 }
 
 // ReservePorts finds n free ports and reserves them. No program can bind them until
-// Release.
+// HandOver or Release.
 func ReservePorts(n int) (*Ports, error) {
 	p := &Ports{}
 	span := lastPort - firstPort + 1
@@ -38,6 +59,11 @@ func ReservePorts(n int) (*Ports, error) {
 			last = err
 			continue
 		}
+		if err := p.claim(port); err != nil {
+			last = err
+			l.Close()
+			continue
+		}
 		p.listeners = append(p.listeners, l)
 		p.Numbers = append(p.Numbers, port)
 	}
@@ -45,8 +71,18 @@ func ReservePorts(n int) (*Ports, error) {
 	return nil, fmt.Errorf("no %d free TCP ports between %d and %d: %w", n, firstPort, lastPort, last)
 }
 
-// Release frees the ports for the programs that are to bind them.
+// Release frees the ports for all programs.
 func (p *Ports) Release() {
+	p.HandOver()
+	for _, mark := range p.claims {
+		mark.Close()
+	}
+	p.claims = nil
+}
+
+// HandOver frees the ports for the programs that are to bind them. On Linux, no ReservePorts of
+// any process returns them until Release, so a node that is down keeps its ports.
+func (p *Ports) HandOver() {
 	for _, l := range p.listeners {
 		l.Close()
 	}
