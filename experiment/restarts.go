@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
@@ -51,6 +52,26 @@ func joined(err error) (all []error) {
 		all = []error{err}
 	}
 	return all
+}
+
+// oneLog is an error that shows the log of a dead node once, however many parts of a run met it.
+type oneLog struct{ error }
+
+func (e oneLog) Unwrap() error { return e.error }
+
+func (e oneLog) Error() string {
+	text := e.error.Error()
+	for _, err := range joined(e.error) {
+		dead, ok := errors.AsType[*places.DiedError](err)
+		if !ok {
+			continue
+		}
+		if before, after, found := strings.Cut(text, dead.Error()); found {
+			after = strings.ReplaceAll(after, "\n"+dead.Error(), "")
+			text = before + dead.Error() + strings.ReplaceAll(after, dead.Error(), "node "+dead.Node+" ended by itself")
+		}
+	}
+	return text
 }
 
 // addServers adds what a run knows about its servers to what it tested, and returns the findings

@@ -84,7 +84,7 @@ func Run(ctx context.Context, x Experiment, w Watch) (r Result, err error) {
 		ctx = context.WithoutCancel(ctx) // what was recorded is judged
 	}
 	if err = errors.Join(err, r.Run.End(outcome, err)); err != nil {
-		return r, fmt.Errorf("%w\n(partial results are in %s)", err, r.Run.Dir)
+		return r, fmt.Errorf("%w\n(partial results are in %s)", oneLog{err}, r.Run.Dir)
 	}
 	r.Verdict, err = Judge(ctx, r.Run, checker.Options{Timeout: p.CheckTimeout, Engine: p.Engine})
 	if err == nil && ctx.Err() == nil && p.Engine != "" && p.Engine != checker.EngineAuto {
