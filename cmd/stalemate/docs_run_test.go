@@ -21,6 +21,7 @@ var notRun = map[string]map[string]string{
 		"stalemate run zookeeper --on docker --faults pause-leader": "needs a container engine",
 		"stalemate check examples/stale-leader.jsonl":               "TestEveryReportTellsTheEpisodeBeforeItsProof runs it",
 		"stalemate run experiment.yaml":                             "takes half a minute; TestWhatInitWritesRunsAtOnce tries the file",
+		"stalemate hunt etcd --server-version 3.5.15 --for 5m":      "builds etcd, and takes five minutes",
 	},
 	"docs/tutorial.md": {
 		"make build":                 "the test builds the program itself",
