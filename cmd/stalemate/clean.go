@@ -11,6 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/places/docker"
 	"github.com/stalemate-io/stalemate/systems/own"
+	"github.com/stalemate-io/stalemate/systems/postgres"
 )
 
 // newClean returns the command that removes what killed runs left on a Docker engine.
@@ -21,9 +22,10 @@ func newClean() *cobra.Command {
 		Use:   "clean",
 		Short: "Clean up after runs that were killed",
 		Long: `clean cleans up after runs that were killed. It runs the heal commands
-of their experiment files for faults that are still active, and removes their containers and
-networks. It also removes the data that runs have left in existing clusters;
-passwords come from the same files and variables as for the run.
+of their experiment files for faults that are still active, and removes their
+containers, networks and temporary PostgreSQL databases. It also removes the
+data that runs have left in existing clusters; passwords come from the same
+files and variables as for the run.
 
 Runs that are still in progress are skipped unless --all is given. Only
 containers, networks and images with stalemate's label are removed.`,
@@ -34,6 +36,9 @@ containers, networks and images with stalemate's label are removed.`,
 					failed = &exitError{exitFailed, errors.Join(failed, err)}
 				}
 			}()
+			for _, folder := range postgres.RemoveLeftovers() {
+				fmt.Fprintf(c.OutOrStdout(), "removed the databases in %s\n", folder)
+			}
 			err := own.Clean(store, c.OutOrStdout())
 			if err == nil {
 				err = clean(c.Context(), c.OutOrStdout(), all, images)

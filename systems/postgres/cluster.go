@@ -68,7 +68,7 @@ var _ systems.Cluster = (*Cluster)(nil)
 // Launch starts the servers, and returns once the standbys follow the primary. If it
 // fails, nothing is left running.
 func Launch(ctx context.Context, o Options) (*Cluster, error) {
-	removeLeftovers()
+	RemoveLeftovers()
 	var c *Cluster
 	err := places.Retry(func() error {
 		place, err := places.Open(ctx, o.Contained)
@@ -155,8 +155,8 @@ func (c *Cluster) launch(ctx context.Context) (err error) {
 // created it follows.
 const dataPrefix = "stalemate-postgres-"
 
-// removeLeftovers removes the databases of programs that were killed.
-func removeLeftovers() {
+// RemoveLeftovers removes the databases of programs that were killed, and returns their folders.
+func RemoveLeftovers() (removed []string) {
 	folders, _ := filepath.Glob(filepath.Join(os.TempDir(), dataPrefix+"*"))
 	for _, f := range folders {
 		var pid int
@@ -164,9 +164,12 @@ func removeLeftovers() {
 			continue
 		}
 		if p, err := os.FindProcess(pid); err != nil || errors.Is(p.Signal(syscall.Signal(0)), os.ErrProcessDone) {
-			_ = os.RemoveAll(f) // folders of other users stay
+			if os.RemoveAll(f) == nil { // folders of other users stay
+				removed = append(removed, f)
+			}
 		}
 	}
+	return removed
 }
 
 // install creates one database and gives every server a copy of it.
