@@ -31,6 +31,9 @@ func chooseModel(h *histories.History, asked Model) (Model, error) {
 	if n := slices.Index(h.Functions, "drain"); n >= 0 && used[n] {
 		return MessageQueue, nil
 	}
+	if n := slices.Index(h.Functions, "create"); n >= 0 && used[n] {
+		return Coordination, nil
+	}
 	for f := range h.Functions {
 		if used[histories.Func(f)] && !modelled(histories.Func(f)) {
 			return chooseOwn(h, used[:])

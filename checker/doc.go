@@ -26,7 +26,8 @@
 //   - Staleness (stale.go), sessions (session.go), elements of sets (set.go), and convergence
 //     after each heal (converge.go).
 //   - Transactions (transactions.go) are checked by package isolation, messages in logs
-//     (messages.go) by package logs, and messages in queues by message_queue.go.
+//     (messages.go) by package logs, and messages in queues by message_queue.go. Nodes, sessions,
+//     watches and elections (coordination.go) are checked by package internal/coordination.
 //   - resolve.go settles unknown outcomes with the system's own log, and with_log.go gives the
 //     verdicts with and without it. lost.go counts acknowledged writes that the log lacks.
 //     Without a log, last_lists.go and rolled_back.go use the final reads.

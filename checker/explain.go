@@ -20,6 +20,8 @@ type explainer struct {
 	resolver  *resolver
 	registers []*keyOrder
 	gone      []int32 // lost writes, see Options
+	// describe, if it is set, says what an operation did, in place of deed.
+	describe func(int32) string
 }
 
 // witness describes the operations of a proof, in order of invocation.
@@ -93,7 +95,11 @@ func (x *explainer) value(op *histories.Operation) histories.Value {
 func (x *explainer) text(i int32) string {
 	op := &x.h.Operations[i]
 	var b strings.Builder
-	b.WriteString(x.deed(op))
+	if x.describe != nil {
+		b.WriteString(x.describe(i))
+	} else {
+		b.WriteString(x.deed(op))
+	}
 	fmt.Fprintf(&b, " by client %d", op.Process)
 	if op.Node > 0 {
 		fmt.Fprintf(&b, " through %s", x.h.Nodes[op.Node])

@@ -74,6 +74,7 @@ const (
 	ofObjects      family = "single objects"
 	ofTransactions family = "transactions"
 	ofMessages     family = "messages"
+	ofCoordination family = "coordination"
 )
 
 func familyOf(m model.Name) family {
@@ -82,6 +83,8 @@ func familyOf(m model.Name) family {
 		return ofTransactions
 	case model.Log, model.MessageQueue:
 		return ofMessages
+	case model.Coordination:
+		return ofCoordination
 	}
 	return ofObjects
 }
@@ -91,6 +94,8 @@ func (f family) levels() []Level {
 	switch f {
 	case ofObjects:
 		return objectLevels
+	case ofCoordination:
+		return []Level{Linearizable, OrderedLag, None}
 	case ofMessages:
 		return []Level{ExactlyOnce, AtLeastOnce, AtMostOnce, OrderedLag, None}
 	}

@@ -20,6 +20,7 @@ var functionsOf = map[model.Name][]string{
 	model.RWRegister:   {"txn"},
 	model.Log:          {"send", "batch", "poll", "txn", "assign", "subscribe", "crash", "debug-topic-partitions"},
 	model.MessageQueue: {"enqueue", "dequeue", "drain", "ack"},
+	model.Coordination: {"create", "delete", "elect", "read", "close"},
 }
 
 // account records what became of the messages of a history.

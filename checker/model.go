@@ -33,6 +33,7 @@ var (
 	RWRegister        = Model{name: model.RWRegister}
 	Log               = Model{name: model.Log}
 	MessageQueue      = Model{name: model.MessageQueue}
+	Coordination      = Model{name: model.Coordination}
 )
 
 // The built-in models that are written as a Definition, as your own are.
@@ -68,7 +69,7 @@ func Models() []Model {
 	return []Model{
 		Register, CASRegister, VersionedRegister, Leadership, Mutex, Counter, Set,
 		Queue, UnorderedQueue, PriorityQueue, Stack,
-		KeyValue, Registers, FencedLock, AckQueue, Bank, ListAppend, RWRegister, Log, MessageQueue, UniqueIDs,
+		KeyValue, Registers, FencedLock, AckQueue, Bank, ListAppend, RWRegister, Log, MessageQueue, UniqueIDs, Coordination,
 	}
 }
 

@@ -3,6 +3,7 @@ package checker
 import (
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -70,7 +71,7 @@ func NewTested(h *histories.History) *Tested {
 	for i := range h.Operations {
 		if op := &h.Operations[i]; changesState(h, op) {
 			writes.add(op)
-		} else {
+		} else if model.FunctionName(h, op.F) != "close" { // which needs no server
 			reads.add(op)
 		}
 	}
@@ -93,6 +94,9 @@ func NewTested(h *histories.History) *Tested {
 func changesState(h *histories.History, op *histories.Operation) bool {
 	switch op.F {
 	case histories.Write, histories.CAS, histories.Add, histories.Enqueue, histories.Push, histories.Send, histories.Acquire, histories.Release:
+		return true
+	}
+	if name := model.FunctionName(h, op.F); name == "create" || name == "delete" || name == "elect" {
 		return true
 	}
 	return op.F.HasSteps() && op.F != histories.Poll && !onlyReads(h, op)

@@ -82,6 +82,9 @@ func (c *check) judgeWhole(ctx context.Context, promise Level) (*Verdict, error)
 	if familyOf(c.spec.Model) == ofMessages {
 		return c.judgeMessages(promise)
 	}
+	if c.spec.Model == model.Coordination {
+		return c.judgeCoordination(promise)
+	}
 	return c.judgeTransactions(ctx, promise)
 }
 

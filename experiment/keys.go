@@ -32,7 +32,7 @@ func keySettings(x *Experiment) []systems.Setting {
 		{Name: "read", To: &x.Read, Usage: "read paths to test, separated by commas, or all: " + pathTexts(x.System.Describe().Workloads[0].Paths)},
 		{Name: "rate", To: &x.Rate, Usage: "operations per second of all clients together"},
 		{Name: "clients", To: &x.Clients, Usage: "writers for each node, and readers for each node and path"},
-		{Name: "keys", To: &x.Keys, Usage: "number of registers or logs, or of lists that transactions use at a time"},
+		{Name: "keys", To: &x.Keys, Usage: "number of registers, folders or logs, or of lists that transactions use at a time"},
 		{Name: "op-timeout", To: &x.Timeout, Usage: "how long a client waits for an answer"},
 	}
 }
@@ -85,7 +85,7 @@ func checkKeys(p *plan) (err error) {
 			return fmt.Errorf("the promise of the read path %s: %w", path.Name, err)
 		}
 	}
-	if model == checker.ListAppend || model == checker.Log {
+	if model == checker.ListAppend || model == checker.Log || model == checker.Coordination {
 		return p.keyOptions(txnWriteShare).Check()
 	}
 	return p.registerOptions().Check()

@@ -62,5 +62,5 @@ func acknowledgesWrite(e *histories.Event) bool {
 	if steps, ok := e.Value.AsTransaction(); ok && e.F == "txn" {
 		return slices.ContainsFunc(steps, histories.TxnStep.Changes)
 	}
-	return slices.Contains([]string{"write", "cas", "add", "enqueue", "send"}, e.F)
+	return slices.Contains([]string{"write", "cas", "add", "enqueue", "send", "create", "delete"}, e.F)
 }

@@ -69,6 +69,7 @@ func workloadList() []workload {
 		keyed("counter", "add to counters and read them", beginRegisters),
 		keyed("queue", "enqueue and dequeue elements", beginRegisters),
 		keyed("list-append", "append to lists and read them in transactions", beginTransactions),
+		keyed("coordination", "use ephemeral nodes, watches and an election", beginCoordination),
 		{"log", "send messages to logs, poll them", logSettings, checkLogs, (*runs.Run).CreateHistory, beginLogs},
 		{"leadership", "move leaders, ask who leads", brokerSettings, checkBrokers, createClients, beginLeadership},
 		{"data", "produce, fetch", brokerSettings, checkBrokers, (*runs.Run).CreateHistory, beginData},

@@ -23,6 +23,8 @@ type Load struct {
 	// called from many goroutines and must never return a value twice.
 	Values func(systems.Op) histories.Value
 	Tally  *Tally
+	// Answered records the Value of every outcome, also for operations that write.
+	Answered bool
 }
 
 // Run sends operations until stop is closed, waits for those in progress, and returns. If
@@ -120,7 +122,7 @@ func (s *Sender) Send(ctx context.Context, op systems.Op, marks ...histories.Fie
 	outcome := s.client.Invoke(ctx, op)
 	done := histories.Event{Type: outcome.Type, Node: outcome.Node, Extra: append(event.Extra, outcome.Extra...)}
 	// Only lists of steps have no key; the answer repeats them with what they read.
-	if reads || op.Key == "" {
+	if reads || op.Key == "" || s.load.Answered {
 		done.Value = outcome.Value
 	}
 	if outcome.Type == histories.OK {

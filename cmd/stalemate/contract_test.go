@@ -110,6 +110,10 @@ func termsOfModels() map[checker.Model]modelTerms {
 			write: "txn|[[:append 0 1] [:append 1 1]]", fresh: "txn|[[:r 0 nil]]|[[:r 0 [1]]]", old: "txn|[[:r 0 nil]]|[[:r 0 [1]]];txn|[[:r 1 nil]]", initial: "[1]",
 			changed: "txn|[[:append 0 1]]|[[:append 0 3]];txn|[[:r 0 nil]]|[[:r 0 [3]]]", mistyped: "txn|[[:r 0 nil]]|[[:r 0 1]]", weak: checker.ReadUncommitted,
 		},
+		checker.Coordination: {
+			write: "create|{:name :a}|{:zxid 1}", fresh: "read|nil|{:zxid 1 :children [:a]}", old: "read|nil|{:zxid 0 :children []}", initial: "[:a]",
+			changed: "create|{:name :a}|{:name :b :zxid 1};read|nil|{:zxid 1 :children [:b]}", mistyped: "read|nil|{:zxid 1 :children 1}",
+		},
 		checker.Log: {
 			write: "send|[[:send 0 1] [:send 0 2]]|[[:send 0 [0 1]] [:send 0 [1 2]]]", fresh: "poll|[[:poll]]|[[:poll {0 [[0 1] [1 2]]}]]",
 			old: "poll|[[:poll]]|[[:poll {0 [[1 2]]}]]", initial: "[1 2]", mistyped: "poll|[[:poll]]|[[:poll 1]]", weak: checker.AtLeastOnce,

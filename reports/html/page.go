@@ -78,7 +78,7 @@ func newPage(in Input, line *checker.Timeline, limit int) (*pageView, error) {
 		Title: in.Name, Class: string(v.Decided().Verdict), Word: word(v.Decided().Verdict),
 		Anomalies: newAnomalies(in, line, c), Warnings: slices.Concat(v.Input, v.Warnings, in.History.Warnings),
 		Advice: v.Advice, Faults: len(line.Faults), Timed: c.timed, Replay: replay(in.Info),
-		Pictureless: slices.ContainsFunc([]checker.Model{checker.ListAppend, checker.RWRegister, checker.Log, checker.MessageQueue},
+		Pictureless: slices.ContainsFunc([]checker.Model{checker.ListAppend, checker.RWRegister, checker.Log, checker.MessageQueue, checker.Coordination},
 			func(m checker.Model) bool { return m.String() == v.Model }),
 	}
 	p.Episodes, p.Leaders, p.Confirmed, p.PassesDivergent = newEpisodes(v, c), reports.Leaders(v), reports.Confirmed(v), reports.PassesDivergent(v)

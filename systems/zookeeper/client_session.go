@@ -31,6 +31,8 @@ type Session struct {
 	access *systems.Credentials
 	hosts  *hosts
 	done   <-chan zk.Event // closed once the library's loop has ended
+	// wrap, if it is set, stands between the library and each socket.
+	wrap func(net.Conn) net.Conn
 
 	mu     sync.Mutex
 	socket net.Conn
@@ -47,7 +49,19 @@ type Session struct {
 // running yet. access may be nil. events is called for every event, from the library's own
 // goroutines: it must not block.
 func OpenSession(addresses []string, access *systems.Credentials, timeout time.Duration, events func(zk.Event)) (*Session, error) {
-	s := &Session{access: access, hosts: newHosts(addresses...), first: make(chan struct{}), denied: make(chan struct{})}
+	s := newSession(addresses, access)
+	if err := s.connect(timeout, events); err != nil {
+		return nil, err
+	}
+	return s, nil
+}
+
+func newSession(addresses []string, access *systems.Credentials) *Session {
+	return &Session{access: access, hosts: newHosts(addresses...), first: make(chan struct{}), denied: make(chan struct{})}
+}
+
+func (s *Session) connect(timeout time.Duration, events func(zk.Event)) error {
+	addresses := s.hosts.addresses
 	observe := func(e zk.Event) {
 		if e.State == zk.StateHasSession {
 			s.once.Do(func() { close(s.first) })
@@ -66,10 +80,10 @@ func OpenSession(addresses []string, access *systems.Credentials, timeout time.D
 		zk.WithMaxConnBufferSize(packetSize),
 	)
 	if err != nil {
-		return nil, fmt.Errorf("session with %s: %w", strings.Join(addresses, ", "), err)
+		return fmt.Errorf("session with %s: %w", strings.Join(addresses, ", "), err)
 	}
 	s.Conn, s.done = conn, done
-	return s, nil
+	return nil
 }
 
 // dial opens the next socket and closes the previous one, which the library leaves
@@ -94,7 +108,9 @@ func (s *Session) dial(network, address string, timeout time.Duration) (net.Conn
 	if s.socket != nil {
 		_ = s.socket.Close()
 	}
-	s.socket = socket
+	if s.socket = socket; s.wrap != nil {
+		return s.wrap(socket), nil
+	}
 	return socket, nil
 }
 
@@ -181,8 +197,15 @@ func (s *Session) Abandon() {
 // drop closes the socket and prevents new ones.
 func (s *Session) drop() {
 	s.mu.Lock()
-	defer s.mu.Unlock()
 	s.closed = true
+	s.mu.Unlock()
+	s.disconnect()
+}
+
+// disconnect closes the socket.
+func (s *Session) disconnect() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	if s.socket != nil {
 		_ = s.socket.Close()
 	}

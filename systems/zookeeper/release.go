@@ -10,7 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/places/packages"
 )
 
-var releaseVersion = regexp.MustCompile(`^\d+\.\d+\.\d+$`)
+var releaseVersion = regexp.MustCompile(`^\d+\.\d+\.\d+(-alpha|-beta)?$`)
 
 // releaseHome returns the folder of a release, which is given as a folder or as a version. A
 // version is downloaded into the cache, unless it is there.

@@ -56,6 +56,9 @@ Three servers run as processes on this machine or in containers.
   # Compare all read paths under two kinds of faults, with a short tick time.
   stalemate run zookeeper --read all --faults isolate-leader,slow-link --tick-time 1s
 
+  # Test ephemeral nodes, watches and leader election.
+  stalemate run zookeeper --workload coordination --faults kill,isolate-leader
+
   # Run each server in a container, on a separate network for this run.
   stalemate run zookeeper --on docker --faults kill,pause,isolate-leader
 
@@ -68,7 +71,7 @@ Three servers run as processes on this machine or in containers.
   # Repeat a run with the same operations, keys, fault times and targets.
   stalemate run zookeeper --faults kill-leader --seed 42`,
 		Places:    []systems.Place{systems.Processes, systems.Containers, systems.Connected},
-		Workloads: []systems.Workload{{Name: "register", Model: "versioned-register", Paths: Paths(), Lost: adviceForLost}},
+		Workloads: []systems.Workload{{Name: "register", Model: "versioned-register", Paths: Paths(), Lost: adviceForLost}, coordination()},
 		Usual: systems.Usual{
 			Clients: 1, Load: 30 * time.Second, Settle: 30 * time.Second, Faults: "none", AnySeed: true,
 			FaultFor: time.Duration(s.SyncLimit)*s.TickTime + time.Second, Healthy: s.TickTime + 500*time.Millisecond,
@@ -240,7 +243,9 @@ func (r *running) Versions() map[string]string {
 	return versions
 }
 
-func (r *running) Registers(run, _ string) systems.Registers {
+func (r *running) Registers(run, _ string) systems.Registers { return r.registers(run) }
+
+func (r *running) registers(run string) *Registers {
 	var servers []Server
 	for _, node := range r.Nodes() {
 		servers = append(servers, Server{Name: node, Address: r.ClientAddr(node)})

@@ -78,6 +78,9 @@ const (
 	MessageQueue Name = "message-queue"
 )
 
+// Coordination is folders of nodes, with sessions, watches and an election.
+const Coordination Name = "coordination"
+
 // IsQueue reports whether elements are put into an object and taken out one by one. Such
 // models differ in which element a dequeue takes.
 func (m Name) IsQueue() bool {

@@ -1,0 +1,101 @@
+package checker
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/checker/internal/coordination"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// Package coordination checks nodes, sessions, watches and elections. This file turns its findings
+// into a verdict.
+
+// judgeCoordination is judgeWhole for a coordination service.
+func (c *check) judgeCoordination(promise Level) (*Verdict, error) {
+	if paths := readPaths(c.h); len(paths) > 1 {
+		return nil, fmt.Errorf("model %s: expected one read path, found %d", c.modelName(), len(paths))
+	}
+	found, err := coordination.Check(c.h, finalReads(c.h))
+	if err != nil {
+		return nil, err
+	}
+	v := &Verdict{
+		Format: Format, Promise: promise, Model: c.modelName(), Engine: EngineFast,
+		Levels:    map[Level]Answer{None: Holds, OrderedLag: Holds, Linearizable: Holds},
+		Anomalies: []Anomaly{}, AnomalyCounts: map[Kind]int{}, Warnings: append([]string{}, c.h.Warnings...),
+	}
+	all := newView(c.h, everyPath)
+	(&judgement{view: &all}).count(v)
+	if len(found.Anomalies) == 0 && (v.Reads == 0 || found.Changes == 0) {
+		return nil, fmt.Errorf("%w: %s acknowledged and %s answered, so there is nothing to compare", ErrNothingChecked, were(found.Changes, "change"), plural(v.Reads, "read"))
+	}
+	x := &explainer{h: c.h, faults: c.faults}
+	x.describe = func(i int32) string { return found.Describe(i, x.key(c.h.Operations[i].Key)) }
+	open := ""
+	if len(found.Unread) > 0 {
+		open = "the final " + x.text(found.Unread[0]) + ", was not repeated with success"
+		v.Levels[OrderedLag], v.Levels[Linearizable] = Undecided, Undecided
+	}
+	var contradictory []int32
+	for _, a := range found.Anomalies {
+		kind := Kind(a.Kind)
+		if c.allows(kind) {
+			continue
+		}
+		if kind.Divergent() {
+			contradictory = append(contradictory, lastRead(c.h, a.Ops[len(a.Ops)-1:])...)
+		}
+		if v.AnomalyCounts[kind]++; v.AnomalyCounts[kind] <= maxAnomalies {
+			v.Anomalies = append(v.Anomalies, x.coordination(a))
+		}
+		for l := range v.Levels {
+			if kind.Breaks(l) {
+				v.Levels[l] = Violated
+			}
+		}
+	}
+	var stale []staleRead
+	for _, s := range found.Stale {
+		stale = append(stale, staleRead{op: s.Read, missed: s.Missed, lag: lag(c.h, s.Missed, s.Read), behind: s.Behind})
+	}
+	v.Measured, v.StaleReads = true, len(stale)
+	v.measure(stale)
+	v.Nodes, v.Keys = byNode(&all, stale), byKey(&all, stale)
+	c.setEpisodes(v, stale, contradictory)
+	slices.SortStableFunc(v.Anomalies, func(a, b Anomaly) int { return a.Kind.Graver(b.Kind) })
+	v.StrongestHeld, v.WeakestBroken = edges(v.Levels)
+	v.Verdict, v.Kept = classOf(v.Levels), v.Levels[promise]
+	if v.Verdict == ClassDivergent {
+		v.Reason = messageSentence(v, open, 0)
+	} else {
+		v.Reason = cmp.Or(open, fmt.Sprintf("one order explains %s, %s, the ends of %s and %s that fired",
+			plural(found.Changes, "change"), plural(found.Elections, "election"), plural(found.Ended, "session"), watches(found.Watches)))
+	}
+	if finalReads(c.h) == histories.Open {
+		v.Warnings = append(v.Warnings, "without final reads, an ephemeral node that never goes is found only if other answers show that its session has ended")
+	}
+	return v, nil
+}
+
+func watches(n int) string {
+	if n == 1 {
+		return "1 watch"
+	}
+	return fmt.Sprint(n, " watches")
+}
+
+func (x *explainer) coordination(found coordination.Anomaly) Anomaly {
+	last := found.Ops[len(found.Ops)-1]
+	var steps []string
+	for _, i := range found.Ops {
+		steps = append(steps, x.text(i))
+	}
+	op := &x.h.Operations[last]
+	return Anomaly{
+		Kind: Kind(found.Kind), Key: x.key(op.Key), Node: x.h.Nodes[op.Node],
+		Text: found.Why + ": " + strings.Join(steps, "; ") + x.during(last), Witness: x.witness(found.Ops...),
+	}
+}

@@ -1,0 +1,116 @@
+package coordination
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// Kind is the kind of an anomaly, as named in verdicts.
+type Kind string
+
+// The kinds of anomalies.
+const (
+	Conflict    Kind = "conflict"
+	DualLeader  Kind = "dual-leader"
+	Phantom     Kind = "phantom"
+	Regress     Kind = "regress"
+	Stuck       Kind = "stuck"
+	Lost        Kind = "lost"
+	Stale       Kind = "stale"
+	TwoLeaders  Kind = "two-leaders"
+	Unfenced    Kind = "unfenced"
+	Orphan      Kind = "orphan"
+	Undeleted   Kind = "undeleted"
+	MissedWatch Kind = "missed-watch"
+)
+
+// Anomaly is one violation.
+type Anomaly struct {
+	Kind Kind
+	// Why says what is wrong with Ops, the indexes of the operations that prove it. The last
+	// one shows the anomaly.
+	Why string
+	Ops []int32
+}
+
+// StaleRead is a read that missed Behind changes, of which the operation Missed showed one first.
+type StaleRead struct{ Read, Missed, Behind int32 }
+
+// Result is what Check found.
+type Result struct {
+	Anomalies []Anomaly
+	Stale     []StaleRead
+	// Unread lists final reads that failed, and were not repeated with success.
+	Unread []int32
+	// What was tested: acknowledged changes, sessions whose nodes were seen to go, elections
+	// that were won, and watches that were due.
+	Changes, Ended, Elections, Watches int
+
+	ops []*op
+}
+
+// Describe says what an operation did. key is the name of its key.
+func (r *Result) Describe(i int32, key string) string { return r.ops[i].describe(key) }
+
+// check is one history being checked.
+type check struct {
+	Result
+	final    int32
+	early    bool  // closed sessions may not have expired by then
+	answered order // all answers that have a zxid
+	sessions map[string]*session
+}
+
+// Check checks a history that has only the functions of this package. Reads that begin after the
+// event at the position final are final: the system has settled, and closed sessions have had time
+// to expire, unless the event's field expired is false.
+func Check(h *histories.History, final int32) (*Result, error) {
+	c := &check{final: final, sessions: map[string]*session{}}
+	c.early = slices.ContainsFunc(h.Faults, func(e histories.Event) bool {
+		return e.Index == int(final) && slices.Contains(e.Extra, histories.Field{Name: "expired", Value: histories.Bool(false)})
+	})
+	byKey := make([][]*op, len(h.Keys))
+	var election *op
+	for i := range h.Operations {
+		o, err := decode(h, int32(i))
+		if err != nil {
+			return nil, err
+		}
+		if o.f == Elect {
+			if election = cmp.Or(election, o); election.Key != o.Key || election.name != o.name {
+				return nil, fmt.Errorf("event %d: expected one election, with the key and name of event %d", o.Invoked, election.Invoked)
+			}
+		}
+		c.ops, byKey[o.Key] = append(c.ops, o), append(byKey[o.Key], o)
+	}
+	c.answered = newOrder(c.ops)
+	c.checkChanges()
+	c.findSessions()
+	orders := make([]order, len(byKey))
+	for key, ops := range byKey {
+		orders[key] = newOrder(ops)
+		c.compareReads(orders[key])
+		if err := c.followNodes(ops, orders[key]); err != nil {
+			return nil, err
+		}
+	}
+	if election != nil {
+		c.checkElection(election.name, byKey[election.Key], orders[election.Key])
+	}
+	c.findOrphans()
+	c.followReads(orders)
+	return &c.Result, nil
+}
+
+func (c *check) report(kind Kind, why string, ops ...*op) {
+	a := Anomaly{Kind: kind, Why: why}
+	for _, o := range ops {
+		if o != nil && !slices.Contains(a.Ops, o.index) {
+			a.Ops = append(a.Ops, o.index)
+		}
+	}
+	c.Anomalies = append(c.Anomalies, a)
+}

@@ -1,0 +1,139 @@
+package coordination
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// node is what a history says about one name in a folder.
+type node struct {
+	name   string
+	create *op
+	// deleted is the first acknowledged delete, and attempt the first of unknown outcome.
+	deleted, attempt *op
+	// first and last are the answers with the lowest and highest zxid that show the node to
+	// exist. missing is the first read after first that lacks it.
+	first, last, missing *op
+	// final is the first final read that has it.
+	final *op
+}
+
+// existsAt reports whether the node was seen at the zxid or later.
+func (n *node) existsAt(zxid int64) bool {
+	return n.last != nil && (n.last.zxid > zxid || n.last.zxid == zxid && n.last.f != Delete)
+}
+
+// followNodes follows each node of a folder from its creation to its end.
+func (c *check) followNodes(ops []*op, folder order) error {
+	nodes := map[string]*node{}
+	named := func(name string) *node {
+		if nodes[name] == nil {
+			nodes[name] = &node{name: name}
+		}
+		return nodes[name]
+	}
+	var elect *op
+	for _, o := range ops {
+		switch {
+		case o.f == Elect:
+			elect = o
+		case o.f == Delete && o.Outcome == histories.Unknown:
+			named(o.name).attempt = cmp.Or(named(o.name).attempt, o)
+		case o.f != Create:
+		case named(o.name).create == nil || nodes[o.name].create.Outcome == histories.Failed:
+			nodes[o.name].create = o
+		case o.Outcome != histories.Failed:
+			return fmt.Errorf("event %d: expected each name to be created once, found %s again", o.Invoked, o.name)
+		}
+	}
+	present := map[*node]bool{}
+	see := func(name string, o *op) *node {
+		n := named(name)
+		if n.first == nil {
+			n.first, present[n] = o, true
+		}
+		if n.last = o; o.f == Read && o.Invoked > c.final {
+			n.final = cmp.Or(n.final, o)
+		}
+		return n
+	}
+	for _, o := range folder.ops {
+		switch o.f {
+		case Create:
+			see(o.name, o)
+		case Delete:
+			n := see(o.name, o)
+			n.deleted = cmp.Or(n.deleted, o)
+			delete(present, n)
+		case Read:
+			for _, name := range o.children {
+				see(name, o)
+			}
+			for n := range present {
+				if n.last != o {
+					n.missing = o
+					delete(present, n)
+				}
+			}
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(nodes)) {
+		switch n := nodes[name]; {
+		case elect != nil && name == elect.name:
+			if o := cmp.Or(n.create, n.deleted, n.attempt); o != nil {
+				return fmt.Errorf("event %d: expected only elections to use the name %s", o.Invoked, name)
+			}
+		case n.first != nil && c.checkBeginning(n):
+			c.checkEnd(n)
+		}
+	}
+	return nil
+}
+
+// checkBeginning reports whether a node that was seen had been created by then.
+func (c *check) checkBeginning(n *node) bool {
+	switch {
+	case n.create == nil:
+		c.report(Phantom, n.name+" exists, but nobody created it", n.first)
+	case n.create.Outcome == histories.Failed:
+		c.report(Phantom, n.name+" exists, but its creation failed", n.create, n.first)
+	case n.create.happened() && n.first != n.create:
+		c.report(Phantom, n.name+" exists before the zxid of its creation", n.create, n.first)
+	case !n.create.happened() && c.before(n.create, n.first) != nil:
+		c.report(Phantom, n.name+" exists at a zxid that had been reached before its creation was requested", c.before(n.create, n.first), n.create, n.first)
+	default:
+		return true
+	}
+	return false
+}
+
+// checkEnd checks that a node is gone if it was deleted, and only then or with its session.
+func (c *check) checkEnd(n *node) {
+	owner := &session{}
+	if n.create.ephemeral {
+		owner = c.session(n.create.session)
+		owner.nodes = append(owner.nodes, n)
+	}
+	if n.deleted != nil && n.existsAt(n.deleted.zxid) {
+		c.report(Undeleted, n.name+" exists after it was deleted", n.deleted, n.last)
+	}
+	switch {
+	case n.missing == nil:
+	case n.deleted == nil && n.attempt != nil && c.before(n.attempt, n.missing) == nil:
+		if n.existsAt(n.missing.zxid) {
+			c.report(Undeleted, n.name+" exists after a read had found it deleted", n.attempt, n.missing, n.last)
+		}
+	case n.deleted != nil:
+		c.report(Lost, n.name+" is missing before it was deleted", n.first, n.deleted, n.missing)
+	case !n.create.ephemeral:
+		c.report(Lost, n.name+" is missing, and nobody had deleted it", n.first, n.missing)
+	case owner.aliveAt(n.missing.zxid):
+		c.report(Lost, n.name+" is missing while its session is alive, and nobody had deleted it", n.first, owner.alive, n.missing)
+	default:
+		owner.endedBy(n.name, n.first, n.missing)
+	}
+}

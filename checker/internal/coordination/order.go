@@ -1,0 +1,135 @@
+package coordination
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"sort"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// order holds answers by zxid. A change comes before the reads that have its zxid.
+type order struct {
+	ops []*op
+	// zxids are the different zxids. first[n] is the answer that arrived first among those
+	// with zxids[n] or higher: by then, all changes up to zxids[n] had happened.
+	zxids []int64
+	first []*op
+}
+
+func newOrder(all []*op) (r order) {
+	for _, o := range all {
+		if o.happened() && o.f != Close {
+			r.ops = append(r.ops, o)
+		}
+	}
+	slices.SortStableFunc(r.ops, func(a, b *op) int {
+		if a.zxid != b.zxid || (a.f == Read) == (b.f == Read) {
+			return cmp.Compare(a.zxid, b.zxid)
+		}
+		if a.f == Read {
+			return 1
+		}
+		return -1
+	})
+	var first *op
+	for n, o := range slices.Backward(r.ops) {
+		if first == nil || o.Completed < first.Completed {
+			first = o
+		}
+		if n == 0 || r.ops[n-1].zxid != o.zxid {
+			r.zxids, r.first = append(r.zxids, o.zxid), append(r.first, first)
+		}
+	}
+	slices.Reverse(r.zxids)
+	slices.Reverse(r.first)
+	return r
+}
+
+// from returns the index of the first of zxids that is not below zxid.
+func (r *order) from(zxid int64) int {
+	n, _ := slices.BinarySearch(r.zxids, zxid)
+	return n
+}
+
+// at returns the first answer whose zxid is not below zxid, or nil.
+func (r *order) at(zxid int64) *op {
+	if n := sort.Search(len(r.ops), func(n int) bool { return r.ops[n].zxid >= zxid }); n < len(r.ops) {
+		return r.ops[n]
+	}
+	return nil
+}
+
+// before returns an answer that had reached the zxid of seen before the change was requested, or nil
+// if there is none and seen may include the change.
+func (c *check) before(change, seen *op) *op {
+	if first := c.answered.first[c.answered.from(seen.zxid)]; first.Precedes(change.Operation) {
+		return first
+	}
+	return nil
+}
+
+// checkChanges checks that the zxids of changes differ and agree with real time.
+func (c *check) checkChanges() {
+	var last *op
+	for _, o := range c.answered.ops {
+		if o.f == Read {
+			continue
+		}
+		c.Changes++
+		if last != nil && last.zxid == o.zxid {
+			c.report(Conflict, "two changes have one zxid", last, o)
+		} else if earlier := c.before(o, o); earlier != nil {
+			c.report(Conflict, "a change has a zxid that had been reached before it was requested", earlier, o)
+		}
+		last = o
+	}
+}
+
+// compareReads checks that the reads of a folder with the same zxid returned the same.
+func (c *check) compareReads(folder order) {
+	var first, detailed *op
+	var reported int64 = -1
+	for _, o := range folder.ops {
+		if o.f != Read || o.zxid == reported {
+			continue
+		}
+		if first == nil || first.zxid != o.zxid {
+			first, detailed = o, nil
+		}
+		other, why := first, differentChildren(first, o)
+		if why == "" && o.stats != nil {
+			detailed = cmp.Or(detailed, o)
+			other, why = detailed, differentStats(detailed.stats, o.stats)
+		}
+		if why != "" {
+			c.report(Conflict, "two reads of one zxid differ: "+why, other, o)
+			reported = o.zxid
+		}
+	}
+}
+
+func differentChildren(a, b *op) string {
+	for _, name := range slices.Concat(a.children, b.children) {
+		switch {
+		case !a.lists(name):
+			return "only the second has " + name
+		case !b.lists(name):
+			return "only the first has " + name
+		}
+	}
+	return ""
+}
+
+func differentStats(a, b []histories.Pair) string {
+	for n := range min(len(a), len(b)) {
+		if a[n] != b[n] {
+			return fmt.Sprintf("the first has %v as %v, the second %v as %v", a[n].Key, a[n].Value, b[n].Key, b[n].Value)
+		}
+	}
+	if len(a) != len(b) {
+		return "they describe different nodes"
+	}
+	return ""
+}

@@ -1,0 +1,69 @@
+package coordination
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+)
+
+// session is what a history says about one session.
+type session struct {
+	alive  *op // its acknowledged change with the highest zxid
+	closed *op
+	nodes  []*node // the ephemeral ones
+	// ended is the answer with the lowest zxid that shows its end: its node gone, which
+	// had is the first to show, no longer exists.
+	gone       string
+	had, ended *op
+}
+
+func (c *check) session(id string) *session {
+	if c.sessions[id] == nil {
+		c.sessions[id] = &session{}
+	}
+	return c.sessions[id]
+}
+
+func (s *session) aliveAt(zxid int64) bool { return s.alive != nil && s.alive.zxid >= zxid }
+
+func (s *session) endedBy(gone string, had, ended *op) {
+	if s.ended == nil || ended.zxid < s.ended.zxid {
+		s.gone, s.had, s.ended = gone, had, ended
+	}
+}
+
+// expired reports whether the session must be over when a final read begins.
+func (c *check) expired(s *session) bool {
+	return !c.early && s.closed != nil && s.closed.Completed < c.final
+}
+
+func (c *check) findSessions() {
+	for _, o := range c.answered.ops {
+		if o.f != Read {
+			c.session(o.session).alive = o
+		}
+	}
+	for _, o := range c.ops {
+		if o.f == Close && o.happened() {
+			c.session(o.session).closed = o
+		}
+	}
+}
+
+// findOrphans finds ephemeral nodes that outlive their sessions.
+func (c *check) findOrphans() {
+	for _, id := range slices.Sorted(maps.Keys(c.sessions)) {
+		s := c.sessions[id]
+		if s.ended != nil {
+			c.Ended++
+		}
+		for _, n := range s.nodes {
+			switch {
+			case n.final != nil && c.expired(s):
+				c.report(Orphan, n.name+" exists after its session was closed and the system had settled", n.create, s.closed, n.final)
+			case s.ended != nil && n.existsAt(s.ended.zxid):
+				c.report(Orphan, fmt.Sprintf("%s exists after its session had ended, as the absence of %s shows", n.name, s.gone), n.create, s.had, s.ended, n.last)
+			}
+		}
+	}
+}

@@ -1,0 +1,89 @@
+package zookeeper
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/go-zookeeper/zk"
+
+	"github.com/stalemate-io/stalemate/internal/coordination/tree"
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// coordination describes the workload on trees. A run leaves sessions to expire, so it is not for
+// ensembles that somebody else runs.
+func coordination() systems.Workload {
+	return systems.Workload{
+		Name: "coordination", Model: "coordination", Places: []systems.Place{systems.Processes, systems.Containers},
+		Paths: []systems.Path{{Name: PathGet, Promise: "ordered-lag", Text: "the server lists children from its own memory, and sets a watch"}},
+	}
+}
+
+// znodes is the tree of one run. It shares its root with the run's registers.
+type znodes struct {
+	registers *Registers
+	options   Options
+	ending    sync.WaitGroup
+}
+
+var _ tree.System = (*running)(nil)
+
+func (r *running) Tree(run string) tree.Tree {
+	return &znodes{registers: r.registers(run), options: r.ours.options}
+}
+
+func (z *znodes) Nodes() []string { return z.registers.Nodes() }
+
+// memberTimeout lets some sessions outlast an election, and others expire during a fault.
+func (z *znodes) memberTimeout() time.Duration {
+	return time.Duration(z.options.SyncLimit+1) * z.options.TickTime
+}
+
+// Expiry adds a tick for a follower to report the session's last request, and one for rounding.
+func (z *znodes) Expiry() time.Duration {
+	least, _ := time.ParseDuration(z.options.Set.Value("minSessionTimeout") + "ms")
+	return max(z.memberTimeout(), least) + 2*z.options.TickTime
+}
+
+func (z *znodes) Create(ctx context.Context, folders []string) error {
+	r := z.registers
+	ctx, cancel := context.WithTimeout(ctx, launchTimeout)
+	defer cancel()
+	err := systems.OnAny(ctx, r.servers, func(ctx context.Context, server Server) error {
+		return r.once(ctx, server, func(_ context.Context, s *Session) error {
+			err := r.createRoot(s)
+			for i := 0; i < len(folders) && err == nil; i++ {
+				if _, err = s.Create(r.znode(folders[i]), nil, 0, r.acl); errors.Is(err, zk.ErrNodeExists) {
+					err = nil // an earlier attempt created it
+				}
+			}
+			return err
+		})
+	})
+	if err != nil {
+		return fmt.Errorf("creating the znodes below %s: %w", r.root, err)
+	}
+	return nil
+}
+
+func (z *znodes) Open(server string, role tree.Role) (tree.Session, error) {
+	all := z.registers.servers
+	home := slices.IndexFunc(all, func(s Server) bool { return s.Name == server })
+	servers, timeout := slices.Concat(all[home:], all[:home]), DefaultSession
+	switch role {
+	case tree.Member:
+		timeout = z.memberTimeout()
+	case tree.Auditor:
+		servers = servers[:1]
+	}
+	return z.open(servers, timeout)
+}
+
+func (z *znodes) Close() error {
+	z.ending.Wait()
+	return nil
+}

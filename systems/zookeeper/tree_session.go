@@ -1,0 +1,242 @@
+package zookeeper
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/go-zookeeper/zk"
+
+	"github.com/stalemate-io/stalemate/internal/coordination/tree"
+)
+
+// treeSession is a session that the library cannot replace by a new one when it expires.
+type treeSession struct {
+	session *Session
+	z       *znodes
+	servers []Server
+	id      string
+	watches map[string]childWatch // by folder
+
+	expired atomic.Bool
+	latest  atomic.Pointer[stay]
+	// lapses counts the connections that did not begin by setting the watches again. The library
+	// lets other requests overtake that one, and their answers may then come before a notification.
+	lapses atomic.Int64
+}
+
+// stay is the time of a session with one server.
+type stay struct {
+	server string
+	since  time.Time
+}
+
+type childWatch struct {
+	fired  <-chan zk.Event
+	lapses int64 // when it was set
+}
+
+var errNotConnected = fmt.Errorf("%w: the session is not connected", tree.ErrRefused)
+
+func (z *znodes) open(servers []Server, timeout time.Duration) (tree.Session, error) {
+	t := &treeSession{z: z, servers: servers, watches: map[string]childWatch{}}
+	t.latest.Store(&stay{server: servers[0].Name})
+	var addresses []string
+	for _, s := range servers {
+		addresses = append(addresses, s.Address)
+	}
+	t.session = newSession(addresses, nil)
+	var patience time.Duration
+	if len(servers) > 1 {
+		patience = max(z.options.TickTime, time.Second)
+	}
+	t.session.wrap = func(c net.Conn) net.Conn { return &treeSocket{Conn: c, lapses: &t.lapses, patience: patience} }
+	if err := t.session.connect(timeout, t.observe); err != nil {
+		return nil, err
+	}
+	return t, nil
+}
+
+func (t *treeSession) observe(e zk.Event) {
+	switch {
+	case e.Type != zk.EventSession:
+	case e.State == zk.StateExpired:
+		t.session.Abandon()
+		t.expired.Store(true)
+	case e.State == zk.StateHasSession:
+		i := slices.IndexFunc(t.servers, func(s Server) bool { return s.Address == e.Server })
+		t.latest.Store(&stay{t.servers[i].Name, time.Now()})
+	}
+}
+
+// treeSocket is a connection of a treeSession.
+type treeSocket struct {
+	net.Conn
+	packets  int // the library writes one at a time, and the first is the handshake
+	lapses   *atomic.Int64
+	patience time.Duration // with the handshake; 0 for the library's own
+}
+
+// SetReadDeadline shortens the first deadline. The library would wait for a paused server's
+// handshake for many times the session's timeout, and so all clients would gather there.
+func (c *treeSocket) SetReadDeadline(t time.Time) error {
+	if c.patience > 0 {
+		t, c.patience = time.Now().Add(c.patience), 0
+	}
+	return c.Conn.SetReadDeadline(t)
+}
+
+// Write counts a lapse unless the first request sets watches.
+func (c *treeSocket) Write(packet []byte) (int, error) {
+	const opcodeAt, setWatches = 8, 101
+	if c.packets++; c.packets == 2 && binary.BigEndian.Uint32(packet[opcodeAt:]) != setWatches {
+		c.lapses.Add(1)
+	}
+	return c.Conn.Write(packet)
+}
+
+func (t *treeSession) connected() bool { return t.session.State() == zk.StateHasSession }
+
+func (t *treeSession) Await(ctx context.Context) (id string, expired bool) {
+	for !t.connected() && !t.expired.Load() && ctx.Err() == nil {
+		time.Sleep(reconnectPause / 5)
+	}
+	if n := t.session.SessionID(); n != 0 {
+		t.id = fmt.Sprintf("%#x", uint64(n))
+	}
+	return t.id, t.expired.Load()
+}
+
+func (t *treeSession) Server() string { return t.latest.Load().server }
+
+func (t *treeSession) Uptime() time.Duration {
+	if since := t.latest.Load().since; t.connected() && !since.IsZero() {
+		return time.Since(since)
+	}
+	return 0
+}
+
+// Change sends a multi, as Kafka does. Only setData returns a zxid, so each multi has one.
+func (t *treeSession) Change(ctx context.Context, c tree.Change) (zxid, epoch int64, err error) {
+	if !t.connected() || ctx.Err() != nil {
+		return 0, 0, errNotConnected
+	}
+	r := t.z.registers
+	create := &zk.CreateRequest{Path: r.znode(c.Folder + "/" + c.Name), Acl: r.acl}
+	if c.Ephemeral {
+		create.Flags = zk.FlagEphemeral
+	}
+	set := &zk.SetDataRequest{Path: create.Path, Data: []byte(c.Name), Version: -1}
+	steps := []any{create, set}
+	switch {
+	case c.Elect:
+		set.Path, set.Data = r.znode(c.Folder), []byte(t.id) // its version is the epoch
+	case c.Delete:
+		steps = []any{set, &zk.DeleteRequest{Path: create.Path, Version: -1}}
+	}
+	if c.Epoch > 0 {
+		steps = slices.Insert(steps, 0, any(&zk.CheckVersionRequest{Path: r.znode(tree.Election), Version: int32(c.Epoch)}))
+	}
+	answers, err := await(ctx, func(context.Context) ([]zk.MultiResponse, error) { return t.session.Multi(steps...) })
+	switch {
+	case errors.Is(err, zk.ErrBadVersion):
+		return 0, 0, fmt.Errorf("%w: %w", tree.ErrRefused, tree.ErrFenced)
+	case Refused(err):
+		return 0, 0, fmt.Errorf("%w: %w", tree.ErrRefused, err)
+	case err != nil:
+		return 0, 0, err
+	}
+	for _, a := range answers {
+		if a.Stat != nil {
+			return a.Stat.Mzxid, int64(a.Stat.Version), nil
+		}
+	}
+	return 0, 0, errors.New("the answer has no result of setData")
+}
+
+func (t *treeSession) Read(ctx context.Context, folder string) (tree.Listing, error) {
+	if !t.connected() || ctx.Err() != nil {
+		return tree.Listing{}, errNotConnected
+	}
+	type answer struct {
+		tree.Listing
+		watch childWatch
+	}
+	a, err := await(ctx, func(context.Context) (a answer, err error) {
+		var stat *zk.Stat
+		if a.Children, stat, a.watch.fired, err = t.session.ChildrenW(t.z.registers.znode(folder)); err == nil {
+			a.Zxid = stat.Pzxid
+		}
+		return a, err
+	})
+	if err != nil && !errors.Is(err, zk.ErrNoNode) {
+		return tree.Listing{}, err
+	}
+	a.watch.lapses = t.lapses.Load()
+	last := t.watches[folder]
+	a.Watched, a.Notified = last.fired != nil && last.lapses == a.watch.lapses, len(last.fired) > 0
+	t.watches[folder] = a.watch
+	return a.Listing, nil
+}
+
+func (t *treeSession) Inspect(ctx context.Context, folder string) (tree.Listing, error) {
+	if !t.connected() || ctx.Err() != nil {
+		return tree.Listing{}, errNotConnected
+	}
+	path := t.z.registers.znode(folder)
+	return await(ctx, func(ctx context.Context) (l tree.Listing, err error) {
+		if _, err := t.session.Sync(path); err != nil {
+			return l, err
+		}
+		children, before, err := t.session.Children(path)
+		if errors.Is(err, zk.ErrNoNode) {
+			return l, nil
+		} else if err != nil {
+			return l, err
+		}
+		l = tree.Listing{Zxid: before.Pzxid, Children: children, Stats: map[string]string{}}
+		for _, name := range children {
+			if l.Stats[name], _, err = t.describe(path + "/" + name); err != nil || ctx.Err() != nil {
+				return l, errors.Join(err, ctx.Err())
+			}
+		}
+		var after *zk.Stat
+		if l.Stats["."], after, err = t.describe(path); err == nil && *after != *before {
+			err = errors.New("the znode changed while its children were read")
+		}
+		return l, err
+	})
+}
+
+// describe returns the data and the stat of a znode as text.
+func (t *treeSession) describe(path string) (string, *zk.Stat, error) {
+	data, s, err := t.session.Get(path)
+	if errors.Is(err, zk.ErrNoNode) {
+		return "missing", &zk.Stat{}, nil
+	} else if err != nil {
+		return "", nil, err
+	}
+	return fmt.Sprintf("data=%s czxid=%#x mzxid=%#x pzxid=%#x ctime=%d mtime=%d version=%d cversion=%d aversion=%d owner=%#x",
+		data, s.Czxid, s.Mzxid, s.Pzxid, s.Ctime, s.Mtime, s.Version, s.Cversion, s.Aversion, uint64(s.EphemeralOwner)), s, nil
+}
+
+// Move waits for the library to notice, so that no request is queued before the one that sets the
+// watches again.
+func (t *treeSession) Move() {
+	t.session.disconnect()
+	for n := 0; n < 20 && t.connected(); n++ {
+		time.Sleep(time.Millisecond)
+	}
+}
+
+func (t *treeSession) End(orderly bool) {
+	if !orderly {
+		t.session.Abandon()
+	}
+	t.z.ending.Go(func() { _ = t.session.Close() })
+}
