@@ -232,6 +232,15 @@ func TestSymptoms(t *testing.T) {
 	}
 }
 
+func TestASlowRestartIsNotAFailedOne(t *testing.T) {
+	for why, want := range map[string]string{"it did not serve within 30s": noRecovery, "it ended by itself (exit status 1)": notRestarted} {
+		v := &checker.Verdict{Tested: &checker.Tested{NotRestarted: []checker.NotRestarted{{Why: why}}}}
+		if got := Symptoms("etcd", v, &policy.Ruling{}, false); len(got) != 1 || got[0].What != want {
+			t.Errorf("%s: found %v, expected %s", why, got, want)
+		}
+	}
+}
+
 func TestSymptomsOfLogsAreTheirAnomalies(t *testing.T) {
 	for _, kind := range []checker.Kind{"poll-skip", "nonmonotonic-poll"} {
 		r := &policy.Ruling{Findings: []policy.Finding{{Asked: "exactly-once", Answer: checker.Violated, Kinds: []checker.Kind{kind}}}}

@@ -71,9 +71,15 @@ func Symptoms(system string, v *checker.Verdict, r *policy.Ruling, died bool) (a
 	if all == nil && r.Answer == checker.Violated {
 		all = []Symptom{{What: "a broken promise"}}
 	}
+	var down []checker.NotRestarted
+	if v.Tested != nil {
+		down = v.Tested.NotRestarted
+	}
 	switch {
-	case v.Tested != nil && len(v.Tested.NotRestarted) > 0:
+	case slices.ContainsFunc(down, func(n checker.NotRestarted) bool { return !strings.HasPrefix(n.Why, "it did not serve") }):
 		all = append(all, Symptom{What: notRestarted})
+	case len(down) > 0: // a slow machine can cause this, and must not hide a node that cannot start
+		all = append(all, Symptom{What: noRecovery})
 	case died:
 		all = append(all, Symptom{What: exited})
 	case !slices.ContainsFunc(all, func(s Symptom) bool { return s.What == lostWrites || s.What == divergence }) &&

@@ -52,7 +52,7 @@ var bugs = []bug{
 	{
 		id: "etcd-14370", source: etcdIssues + "14370", effect: "a single member loses acknowledged writes",
 		system: "etcd", affected: "3.5.4", fixed: "3.5.5", schedule: "etcd-14370", hunted: true,
-		symptom: anomaly("log-lost"),
+		symptom: anomaly("log-lost", "inconsistent-offsets", "offset-reused"),
 	},
 	{
 		id: "etcd-15271", source: etcdIssues + "15271", effect: "a watch goes back in time",
@@ -66,7 +66,7 @@ var bugs = []bug{
 	},
 	{
 		id: "NATS-4320", source: "https://github.com/nats-io/nats-server/pull/4319", effect: "two conditional writes both succeed",
-		system: "nats", affected: "2.9.20", fixed: "2.9.21", flags: "--read leader --keys 1 --clients 2 --time 10s",
+		system: "nats", affected: "2.9.20", fixed: "2.9.21", flags: "--read leader --keys 1 --clients 2 --time 10s", hunted: true,
 		symptom: regexp.MustCompile(`succeeded on another value`),
 	},
 }

@@ -37,7 +37,9 @@ func (b bug) judge(run string) (shown, onlyKnown bool, err error) {
 	ruling := promises.Judge(&v, b.system, time.Now())
 	var wrong strings.Builder
 	if v.Tested != nil {
-		fmt.Fprintln(&wrong, v.Tested.NotRestarted)
+		for _, node := range v.Tested.NotRestarted {
+			fmt.Fprintln(&wrong, node.Log)
+		}
 	}
 	for _, f := range ruling.Findings {
 		if f.Answer != checker.Violated {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -55,6 +56,19 @@ func TestABugIsFoundOnlyIfTheFixedVersionPasses(t *testing.T) {
 		table := bugTable(results{name: {Attempt: name, Seen: true, Searched: time.Minute, Affected: c.affected, Fixed: c.fixed}})
 		if strings.Contains(table, "**found**") != c.found || strings.Contains(table, "found 1 of these") != c.found {
 			t.Errorf("%+v:\n%s", c, table)
+		}
+	}
+}
+
+func TestASymptomMayBeInTheLogOfANode(t *testing.T) {
+	dir := t.TempDir()
+	verdict := `{"tested": {"not_restarted": [{"why": "it ended by itself", "log": "java.io.EOFException"}]}}`
+	if err := os.WriteFile(filepath.Join(dir, "verdict.json"), []byte(verdict), 0o666); err != nil {
+		t.Fatal(err)
+	}
+	for symptom, want := range map[string]bool{"EOFException": true, "last zxid": false} {
+		if shown, _, err := (bug{symptom: regexp.MustCompile(symptom)}).judge(dir); shown != want || err != nil {
+			t.Errorf("%s: got %v, %v", symptom, shown, err)
 		}
 	}
 }
