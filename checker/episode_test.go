@@ -57,6 +57,11 @@ func TestEpisodesTellWhoWasStaleWhen(t *testing.T) {
 			"deposed-leader lag", "a was paused at 4.0 s. b took over at 6.0 s. At 9.0 s a still answered: 1 stale read, 2.0 s old.",
 		},
 		{
+			"a removed leader does not answer as one",
+			begun + "4 start-remove a; 6 leads b; 7 write b y; 9 read a x; 10 stop-remove a",
+			"lag", "The fault remove hit a at 4.0 s. At 9.0 s a was behind: 1 stale read, 2.0 s old.",
+		},
+		{
 			"a killed leader returns as a follower",
 			begun + "4 start-kill a; 6 leads b; 7 write b y; 8 stop-kill a; 9 read a x",
 			"lag", "a was killed at 4.0 s. At 9.0 s a was behind: 1 stale read, 2.0 s old.",

@@ -51,9 +51,9 @@ func (f *fault) String() string {
 	return fmt.Sprintf("%s, %s - %s", s, seconds(f.From), seconds(f.To))
 }
 
-// kills reports whether the fault ends the processes of its targets.
+// kills reports whether the fault ends the processes of its targets, or their membership.
 func (f *fault) kills() bool {
-	return slices.ContainsFunc([]string{"kill", "power-loss", "wipe-disk", "replace", "upgrade"}, func(action string) bool { return strings.Contains(f.Name, action) })
+	return slices.ContainsFunc([]string{"kill", "power-loss", "wipe-disk", "remove", "replace", "upgrade"}, func(action string) bool { return strings.Contains(f.Name, action) })
 }
 
 // verb says what happened to a target, if the fault takes it out of the cluster.

@@ -61,12 +61,14 @@ func (v *Verdict) Decided() *Verdict {
 	case w == nil, v.Kept == Violated && (lost && v.Verdict == ClassDivergent || v.breaksLevel()):
 	case d.Kept == Violated && len(w.Anomalies) > 0:
 		d.Verdict, d.Paths, d.Levels = ClassDivergent, nil, map[Level]Answer{v.Promise: Violated}
+		d.StrongestHeld, d.WeakestBroken = edges(d.Levels)
 		if d.Reason = "the system's own log contradicts what clients were told"; lost {
 			d.Reason = v.Lost.String()
 		}
 	case d.Kept != v.Kept && w.Judgement != nil:
 		j := w.Judgement
 		d.Verdict, d.Promise, d.Levels, d.Paths = j.Verdict, j.Promise, j.Levels, j.Paths
+		d.StrongestHeld, d.WeakestBroken = j.StrongestHeld, j.WeakestBroken
 		d.Reason = "with the system's own log: " + j.Reason
 	}
 	return &d

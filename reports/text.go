@@ -313,8 +313,9 @@ func worstPath(v *checker.Verdict) *PathVerdict {
 // summary writes what the sentence leaves out.
 func (p *printer) summary(v *checker.Verdict) {
 	p.WriteByte('\n')
-	p.item("strongest held", levelNames(v.StrongestHeld))
-	p.item("weakest broken", levelNames(v.WeakestBroken))
+	decided := v.Decided()
+	p.item("strongest held", levelNames(decided.StrongestHeld))
+	p.item("weakest broken", levelNames(decided.WeakestBroken))
 	p.item("checked", fmt.Sprintf("%s, %d of them reads, %d of unknown outcome", counted(v.Operations, "operation"), v.Reads, v.Unknown))
 	if v.Tested != nil {
 		p.item("tested", Tested(v.Tested))

@@ -82,7 +82,7 @@ func (r *registers) route(node, path string, asked int) (string, error) {
 				return name, nil
 			}
 		}
-		return "", errors.New("no server is a replica now")
+		return "", errors.New("no server is a replica now; without replicas, use --read master")
 	}
 	if slices.Contains(r.masters.believing, node) {
 		return node, nil
