@@ -26,7 +26,9 @@ func (j *judgement) judgeObject(ctx context.Context) {
 		j.reason = fmt.Sprintf("not linearizable; whether reads of the %s were only old is not decided", j.spec.Model)
 		switch {
 		case j.hasReads():
-			j.answers[OrderedLag] = j.lagOfObjects(histories.Open)
+			if j.answers[OrderedLag] = Violated; !j.judgeInvented() {
+				j.answers[OrderedLag] = j.lagOfObjects(histories.Open)
+			}
 			j.judgeFinalReads(ctx)
 			j.judgeGrowth()
 		case j.spec.Own == nil || j.spec.Is(model.FencedLock) || j.spec.Is(model.AckQueue) || j.spec.Is(model.UniqueIDs):
@@ -42,6 +44,21 @@ func (j *judgement) judgeObject(ctx context.Context) {
 	}
 	closeAnswers(j.answers)
 }
+
+// judgeInvented records the reads that the rules of the model found to be more than old, and
+// reports whether there are any.
+func (j *judgement) judgeInvented() (some bool) {
+	for _, f := range j.linear.Failures {
+		for _, read := range f.Never {
+			if some = true; len(f.Witness) == 1 {
+				j.flaw(KindPhantom, noSuchState, read)
+			}
+		}
+	}
+	return some
+}
+
+const noSuchState = "no order of the changes so far passes through this state"
 
 // hasReads reports whether the model has operations that change nothing.
 func (c *check) hasReads() bool { return slices.Contains(c.spec.Actions(c.h)[:], model.ActRead) }
@@ -113,7 +130,7 @@ func (j *judgement) showNoOrder(calls []model.Call, search func([]model.Call) *o
 	}
 	kind, why := KindFork, "no order of the "+plural(len(changes), "change")+" so far explains these reads, however old they are, up to"
 	if len(reads) == 1 {
-		kind, why = KindPhantom, "no order of the changes so far passes through this state"
+		kind, why = KindPhantom, noSuchState
 	}
 	if len(changes) > mostShown {
 		changes = nil

@@ -1,9 +1,11 @@
 package checker
 
 import (
+	"cmp"
 	"encoding/binary"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/histories"
 )
@@ -34,7 +36,9 @@ type orderSearch struct {
 	order  []int32  // of the calls that are placed
 	left   int      // known calls not placed yet
 	failed map[string]bool
+	held   int // bytes of failed
 	steps  int
+	memory int64 // that the states of the machine may use; 0 means no limit
 	final  int32 // reads invoked after this position must not be old
 }
 
@@ -96,7 +100,8 @@ func (s *orderSearch) run(steps int) Answer {
 // returns before over, and of updates before next, are placed. If unseen is set, the
 // state was left by an update of unknown outcome, and must still be seen by some call.
 func (s *orderSearch) from(state uint64, over, next int, unseen bool) bool {
-	if s.steps--; s.steps < 0 {
+	if s.steps--; s.steps < 0 || s.memory > 0 && s.machine.Bytes() > s.memory {
+		s.steps = -1
 		return false
 	}
 	mark := len(s.order)
@@ -128,6 +133,9 @@ func (s *orderSearch) from(state uint64, over, next int, unseen bool) bool {
 				return true
 			}
 			s.undo(here)
+		}
+		if s.held += len(key) + 48; s.held > orderMemo {
+			s.failed, s.held = map[string]bool{}, 0 // it only saves steps
 		}
 		s.failed[key] = true
 	}
@@ -265,20 +273,23 @@ func (s *orderSearch) undo(mark int) {
 // not include whether the state must still be seen: what can follow without seeing it can
 // also follow if the update that left it is left out.
 func (s *orderSearch) key(state uint64) string {
-	b := make([]byte, 0, 8*len(s.placed)+8)
-	b = binary.LittleEndian.AppendUint64(b, state)
-	for _, w := range s.placed {
-		b = binary.LittleEndian.AppendUint64(b, w)
+	b, before := binary.LittleEndian.AppendUint64(make([]byte, 0, 256), state), uint64(0)
+	for n, w := range s.placed {
+		if w != before { // most words are full or empty
+			b, before = binary.LittleEndian.AppendUint64(binary.AppendUvarint(b, uint64(n)), w), w
+		}
 	}
 	return string(b)
 }
 
 // orderSteps limits the states of the search for one order, proofSteps the reduction of
 // the proof of a violation, and orderOps the operations of a key that is searched.
+// orderMemo limits the bytes of the positions that it remembers.
 const (
 	orderSteps = 100_000
 	proofSteps = 400_000
 	orderOps   = 20_000
+	orderMemo  = 16 << 20
 )
 
 // lagOfObjects reports whether reads of objects other than registers were merely old.
@@ -292,7 +303,9 @@ func (j *judgement) lagOfObjects(final int32) Answer {
 			continue
 		}
 		search := func(calls []model.Call) *orderSearch {
-			return newOrderSearch(p.Machine, calls, func(c *model.Call) observer { return observerOf(j.h, &j.h.Operations[c.Op]) })
+			s := newOrderSearch(p.Machine, calls, func(c *model.Call) observer { return observerOf(j.h, &j.h.Operations[c.Op]) })
+			s.memory = cmp.Or(j.searchOptions().Memory, linear.DefaultMemory)
+			return s
 		}
 		s := search(p.Calls)
 		s.final = final

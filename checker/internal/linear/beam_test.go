@@ -48,7 +48,7 @@ func TestOracleEachWidth(t *testing.T) {
 					t.Fatal(err)
 				}
 				search := func(width int) Answer {
-					w := newWindow(&p, &budget{memory: defaultMemory}, allReductions, width)
+					w := newWindow(&p, &budget{memory: DefaultMemory}, allReductions, width)
 					return certified(t, h, ops, &s, w)
 				}
 				want := search(everything)
@@ -195,7 +195,7 @@ func TestOracleRefuted(t *testing.T) {
 			illegal++
 		}
 		for _, width := range []int{1, 2, beamWidth} {
-			w := newWindow(&p, &budget{memory: defaultMemory}, allReductions, width)
+			w := newWindow(&p, &budget{memory: DefaultMemory}, allReductions, width)
 			if got := w.run(context.Background()); got.answer != want {
 				t.Fatalf("seed %d: %v (%s) with width %d, want %v", seed, got.answer, got.reason, width, want)
 			}
@@ -221,7 +221,7 @@ func TestRefuteLeavesOpenCallsToWhatWasLeftOut(t *testing.T) {
 		{"write 1 0-; " + rest, false},
 		{"write 3 0-; " + rest, true},
 	} {
-		w := newWindow(timedProgram(t, model.Register, c.history), &budget{memory: defaultMemory}, allReductions, beamWidth)
+		w := newWindow(timedProgram(t, model.Register, c.history), &budget{memory: DefaultMemory}, allReductions, beamWidth)
 		for range 2 {
 			w.advance(context.Background())
 		}
@@ -252,7 +252,7 @@ func TestCrowdsAreDecided(t *testing.T) {
 					if err != nil {
 						t.Fatal(err)
 					}
-					w := newWindow(&p, &budget{memory: defaultMemory}, allReductions, beamWidth)
+					w := newWindow(&p, &budget{memory: DefaultMemory}, allReductions, beamWidth)
 					if got := certified(t, h, ops, &s, w); got != Holds {
 						t.Error(got)
 					}

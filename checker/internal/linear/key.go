@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/histories"
@@ -22,6 +23,10 @@ type keyCheck struct {
 	memory int64 // that searches may use
 	share  int64 // by which the limits are divided
 	zones  *model.Zones
+	// original, if not nil, is the key from which this one was rewritten, and source holds the
+	// index that each operation has there.
+	original *keyCheck
+	source   []int32
 }
 
 // allow returns a budget of the given steps, with this key's share of the memory.
@@ -41,7 +46,11 @@ func (k *keyCheck) run() keyOutcome {
 		if k.ops = model.RepeatedID(k.h, k.ops, k.spec.Start(k.key)); k.ops == nil {
 			return keyOutcome{keyResult: keyResult{answer: Holds, engine: EngineFast}, operations: all}
 		}
-	} else if rules {
+	} else if k.engine == EngineAuto && k.spec.Is(model.KeyValue) {
+		if out, done := k.asRegister(); done {
+			return out
+		}
+	} else if rules && k.share == firstShare { // what they leave open stays open
 		if out, done := k.fast(); done {
 			return out
 		}
@@ -59,7 +68,7 @@ func (k *keyCheck) run() keyOutcome {
 		out.keyResult = search.run(k.ctx)
 		out.engine, out.starved = EngineWindowed, b.exhausted()
 		if out.answer == Holds {
-			if err := confirm(EngineWindowed, k.h, k.ops, k.spec, k.key, search.certificate()); err != nil {
+			if err := k.confirm(EngineWindowed, search.certificate()); err != nil {
 				return k.refused(err)
 			}
 		}
@@ -115,7 +124,7 @@ func (k *keyCheck) fast() (out keyOutcome, done bool) {
 		return out, false
 	}
 	if err == nil && violation == nil {
-		err = confirm(EngineFast, k.h, k.ops, k.spec, k.key, k.zones.Order())
+		err = k.confirm(EngineFast, k.zones.Order())
 	}
 	if err != nil {
 		return k.refused(err), true
@@ -159,7 +168,7 @@ func (k *keyCheck) rule() (out keyOutcome, done bool) {
 	if err != nil {
 		return k.refused(err), true
 	}
-	r, err := model.Rule(k.h, calls, k.spec.Model, k.spec.Start(k.key))
+	r, err := model.Rule(k.ctx, k.h, calls, k.spec, k.key)
 	var beyond model.BeyondError
 	if errors.As(err, &beyond) && k.engine == EngineAuto {
 		return out, false
@@ -182,7 +191,7 @@ func (k *keyCheck) conclude(r *model.Ruling, operations int) keyOutcome {
 	if k.spec.Model == model.Set {
 		return out // checking the order of a set would take longer than everything else
 	}
-	if err := confirm(EngineFast, k.h, k.ops, k.spec, k.key, r.Order); err != nil {
+	if err := k.confirm(EngineFast, r.Order); err != nil {
 		return k.refused(err)
 	}
 	return out
@@ -190,9 +199,17 @@ func (k *keyCheck) conclude(r *model.Ruling, operations int) keyOutcome {
 
 // proveRuling builds the witness of a violation.
 func (k *keyCheck) proveRuling(out *keyOutcome, r *model.Ruling) {
-	p := r.Program(k.h, k.spec.Model)
-	out.fails = p.Calls
-	k.show(out, &p)
+	if r.Final != nil {
+		out.failure.Key, out.failure.Kind, out.failure.Anchor, out.failure.Final = k.key, r.Kind, noAnchor, true
+		if r.Never != model.NoOp {
+			out.failure.Never = []int32{r.Never}
+		}
+		k.present(out, r.Final, r.Final.Calls)
+	} else {
+		p := r.Program(k.h, k.spec.Model)
+		out.fails = p.Calls
+		k.show(out, &p)
+	}
 	if f := &out.failure; r.Anchor != model.NoOp {
 		f.Anchor, f.Witness = r.Anchor, append([]int32{r.Anchor}, f.Witness...)
 		slices.Sort(f.Witness)
@@ -201,9 +218,56 @@ func (k *keyCheck) proveRuling(out *keyOutcome, r *model.Ruling) {
 
 // confirm checks the order by which an engine proves that a key is linearizable. An error
 // means a bug in the engine.
-func confirm(engine Engine, h *histories.History, ops []int32, s *model.Spec, key int32, order []int32) error {
-	if err := model.Certify(h, ops, s, key, order); err != nil {
-		return fmt.Errorf("internal error: the engine %s has no proof that a %s is linearizable; please report this history: %w", engine, s.Model, err)
+func (k *keyCheck) confirm(engine Engine, order []int32) error {
+	if k.original != nil {
+		return k.original.confirm(engine, translated(order, k.source))
+	}
+	if err := model.Certify(k.h, k.ops, k.spec, k.key, order); err != nil {
+		return fmt.Errorf("internal error: the engine %s has no proof that a %s is linearizable; please report this history: %w", engine, k.spec.Model, err)
 	}
 	return nil
+}
+
+// asRegister decides a key of the model key-value as a register; done is false if it cannot be
+// rewritten.
+func (k *keyCheck) asRegister() (out keyOutcome, done bool) {
+	calls, err := model.CompileCalls(k.h, k.ops, k.spec)
+	if err != nil {
+		return k.refused(err), true
+	}
+	r, ruling, err := model.AsRegister(k.h, calls, k.spec, k.key)
+	if err != nil {
+		return out, false
+	}
+	if r == nil {
+		return k.conclude(&ruling, len(calls)), true
+	}
+	register := *k
+	register.h, register.spec, register.original, register.source = r.History, &r.Spec, k, r.Source
+	register.ops = make([]int32, len(calls))
+	for i := range register.ops {
+		register.ops[i] = int32(i)
+	}
+	out = register.run()
+	f := &out.failure
+	seen := slices.DeleteFunc(translated(f.Witness, r.Seen), func(i int32) bool { return i == model.NoOp })
+	if len(seen) > 0 && strings.Contains(f.Kind, "compare-and-set") {
+		f.Kind = model.ViolationOrder
+	}
+	f.Witness = slices.Compact(slices.Sorted(slices.Values(append(translated(f.Witness, r.Source), seen...))))
+	f.Loose = slices.DeleteFunc(translated(f.Loose, r.Source), func(i int32) bool { return slices.Contains(seen, i) })
+	f.AsWrite = translated(f.AsWrite, r.Source)
+	if out.answer == Violated && f.Anchor != noAnchor {
+		f.Anchor = r.Source[f.Anchor]
+	}
+	return out, true
+}
+
+// translated looks up each index in a table.
+func translated(indexes, table []int32) []int32 {
+	out := make([]int32, len(indexes))
+	for n, i := range indexes {
+		out[n] = table[i]
+	}
+	return out
 }

@@ -39,7 +39,7 @@ type Options struct {
 	Engine Engine
 	// Timeout limits the whole check, Memory the bytes that the search may use in
 	// addition to the history, for all keys together. Zero means DefaultTimeout and
-	// defaultMemory.
+	// DefaultMemory.
 	Timeout time.Duration
 	Memory  int64
 	// Workers is how many keys are checked in parallel; zero means one per processor.
@@ -48,7 +48,8 @@ type Options struct {
 
 const (
 	DefaultTimeout = 5 * time.Minute
-	defaultMemory  = 2 << 30
+	DefaultMemory  = 2 << 30
+	firstShare     = 64 // see Check
 )
 
 // Result is the answer for all keys together: Violated if some key is, else
@@ -100,6 +101,11 @@ type Failure struct {
 	// Versions is set if the operations may fit by their values, but not by their
 	// versions as well.
 	Versions bool
+	// Never holds an operation of Witness that saw a state which no order of the updates passes
+	// through, if a rule found one.
+	Never []int32
+	// Final is set if a rule gave the witness as it is. It is small, but need not be minimal.
+	Final bool
 	// Minimal is false if the budget ran out before the witness was minimal, or if a
 	// minimal one would have too many loose operations to follow.
 	Minimal bool
@@ -125,7 +131,7 @@ func Check(ctx context.Context, h *histories.History, byKey [][]int32, spec mode
 	// All keys first get a small share of the steps and of the memory. Those that need
 	// more get more, fewer at a time, unless a violation was found: then there is nothing
 	// to gain. The shares are the same on every machine, so that the verdict is too.
-	for share := 64; share >= 1 && len(keys) > 0; share /= 4 {
+	for share := firstShare; share >= 1 && len(keys) > 0; share /= 4 {
 		var next atomic.Int64
 		var workers sync.WaitGroup
 		for range min(o.Workers, len(keys), share) {
@@ -133,7 +139,10 @@ func Check(ctx context.Context, h *histories.History, byKey [][]int32, spec mode
 				var zones model.Zones
 				for n := next.Add(1) - 1; n < int64(len(keys)); n = next.Add(1) - 1 {
 					key := keys[n]
-					k := keyCheck{ctx, h, byKey[key], &spec, int32(key), o.Engine, o.Memory, int64(share), &zones}
+					k := keyCheck{
+						ctx: ctx, h: h, ops: byKey[key], spec: &spec, key: int32(key),
+						engine: o.Engine, memory: o.Memory, share: int64(share), zones: &zones,
+					}
 					outcomes[key] = k.run()
 				}
 			})
@@ -155,7 +164,7 @@ func (o Options) withDefaults() Options {
 		o.Timeout = DefaultTimeout
 	}
 	if o.Memory <= 0 {
-		o.Memory = defaultMemory
+		o.Memory = DefaultMemory
 	}
 	if o.Workers <= 0 {
 		o.Workers = runtime.GOMAXPROCS(0)

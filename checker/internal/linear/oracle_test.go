@@ -96,7 +96,7 @@ func agree(t *testing.T, h *histories.History, ops []int32, s model.Spec) Answer
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := porcupineKey(context.Background(), &p, &budget{memory: defaultMemory}).answer
+	want := porcupineKey(context.Background(), &p, &budget{memory: DefaultMemory}).answer
 	if len(p.Calls) <= 7 {
 		if everyOrder(&p) != (want == Holds) {
 			t.Errorf("all orders: %v, porcupine: %v", everyOrder(&p), want)
@@ -206,7 +206,7 @@ func checkMinimal(t *testing.T, h *histories.History, s model.Spec, engine Engin
 		m := minimizer{p: &p}
 		loose := m.loose(p.Calls)
 		p.Calls = m.settle(p.Calls)
-		answer := porcupineKey(context.Background(), &p, &budget{memory: defaultMemory}).answer
+		answer := porcupineKey(context.Background(), &p, &budget{memory: DefaultMemory}).answer
 		if len(p.Calls) <= 7 && everyOrder(&p) != (answer == Holds) {
 			t.Errorf("%s: all orders and porcupine disagree on witness %+v", engine, f)
 		}
@@ -217,7 +217,7 @@ func checkMinimal(t *testing.T, h *histories.History, s model.Spec, engine Engin
 	}
 	for n := range all {
 		op := &proof.Operations[n]
-		if op.Outcome == histories.Unknown || f.Witness[n] == f.Anchor {
+		if op.Outcome == histories.Unknown || f.Witness[n] == f.Anchor || f.Final {
 			continue
 		}
 		op.Outcome = histories.Unknown

@@ -82,7 +82,7 @@ func ruleAgrees(t *testing.T, h *histories.History, ops []int32, s model.Spec, n
 	if err != nil {
 		t.Fatal(err)
 	}
-	r, err := model.Rule(h, calls, s.Model, s.Fallback)
+	r, err := model.Rule(context.Background(), h, calls, &s, 0)
 	n.all++
 	var beyond model.BeyondError
 	switch {

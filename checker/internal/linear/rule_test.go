@@ -230,7 +230,6 @@ func TestTheFastEngineSaysWhatItCannotDo(t *testing.T) {
 		want             string
 	}{
 		{model.Mutex, "nil", "acquire nil 0-1", "the fast engine does not know the model mutex; use engine auto"},
-		{model.Counter, "nil", "add 1 0-1; add 2 2-3; read 3 4-5", "the same amount to be added"},
 		{model.Counter, "nil", "add 4611686018427387904 0-1; read 1 2-3", "sums that fit into 63 bits"},
 		{model.Counter, "nil", "add -9223372036854775808 0-1; read 1 2-3", "sums that fit into 63 bits"},
 		{model.Queue, "1", "dequeue 1 0-1", "initial value of a queue: expected a list or set of elements, found 1"},

@@ -31,7 +31,7 @@ func TestTheSearchTakesFewSteps(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		b := budget{memory: defaultMemory}
+		b := budget{memory: DefaultMemory}
 		want := Holds
 		if c.spoiled > 0 {
 			want = Violated

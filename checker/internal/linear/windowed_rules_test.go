@@ -101,10 +101,10 @@ func TestTheWindowedSearchStopsWhenTold(t *testing.T) {
 		context               context.Context
 		budget                budget
 	}{
-		{"at the first completion, though it takes no search", "read nil 0-1", "the search was cancelled, at operation 1 of 1", cancelled, budget{memory: defaultMemory}},
+		{"at the first completion, though it takes no search", "read nil 0-1", "the search was cancelled, at operation 1 of 1", cancelled, budget{memory: DefaultMemory}},
 		{"before the first step", "write 1 0-1", "the search needs more than its 0 MB of memory, at operation 1 of 1", context.Background(), budget{memory: 1}},
 		{"after its steps", atOnce(each(2*pointEvery, func(i int) string { return fmt.Sprint("write ", i) })...),
-			"the search gave up after 0 million steps, at operation 17 of 32", context.Background(), budget{memory: defaultMemory, steps: 10}},
+			"the search gave up after 0 million steps, at operation 17 of 32", context.Background(), budget{memory: DefaultMemory, steps: 10}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			got := windowedKey(c.context, timedProgram(t, model.Register, c.history), &c.budget)
@@ -118,7 +118,7 @@ func TestTheWindowedSearchStopsWhenTold(t *testing.T) {
 // A single completion can take more than all the steps there are.
 func TestTheWindowedSearchStopsBetweenCompletions(t *testing.T) {
 	p := timedProgram(t, model.Counter, atOnce(append([]string{"read 1000"}, each(24, func(i int) string { return fmt.Sprint("add ", i) })...)...))
-	got := newWindow(p, &budget{memory: defaultMemory, steps: 100_000}, allReductions, everything).run(context.Background())
+	got := newWindow(p, &budget{memory: DefaultMemory, steps: 100_000}, allReductions, everything).run(context.Background())
 	if got.answer != Undecided || got.reason != "the search gave up after 0 million steps, at operation 1 of 25" {
 		t.Errorf("%v (%s)", got.answer, got.reason)
 	}

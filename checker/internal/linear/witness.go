@@ -48,6 +48,15 @@ func (k *keyCheck) prove(out *keyOutcome, p *model.Program) {
 	}
 	out.failure.Key, out.failure.Kind, out.failure.Minimal = k.key, out.kind, minimal
 	_, out.failure.Versions = p.Machine.(*model.VersionedMachine)
+	if out.kind == "" || out.kind == model.ViolationOrder {
+		out.failure.Kind = nameViolation(calls)
+	}
+	out.fails = nil
+	k.present(out, &model.Program{Calls: m.settle(calls), Machine: p.Machine, Pure: p.Pure}, calls)
+}
+
+// present makes calls the witness, and has porcupine confirm their program if it has a machine.
+func (k *keyCheck) present(out *keyOutcome, p *model.Program, calls []model.Call) {
 	for i := range calls {
 		out.failure.Witness = append(out.failure.Witness, calls[i].Op)
 		if !calls[i].Known {
@@ -57,12 +66,10 @@ func (k *keyCheck) prove(out *keyOutcome, p *model.Program) {
 			out.failure.AsWrite = append(out.failure.AsWrite, calls[i].Op)
 		}
 	}
-	if out.kind == "" || out.kind == model.ViolationOrder {
-		out.failure.Kind = nameViolation(calls)
+	if p.Machine == nil {
+		return
 	}
-	out.fails = nil
-	q := model.Program{Calls: m.settle(calls), Machine: p.Machine, Pure: p.Pure}
-	switch porcupineKey(ctx, &q, k.allow(witnessSteps)).answer {
+	switch porcupineKey(context.WithoutCancel(k.ctx), p, k.allow(witnessSteps)).answer {
 	case Violated:
 		out.confirmed = true
 	case Holds:

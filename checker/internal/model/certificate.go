@@ -81,11 +81,17 @@ type object interface {
 
 // newObject returns the object of a key before its first operation.
 func newObject(h *histories.History, s *Spec, key int32) (object, error) {
-	if s.Own != nil {
-		return s.Own.object(h, s.Start(key))
-	}
 	initial := h.Data.Unpack(s.Start(key))
 	elements, isCollection := initial.Elements()
+	switch {
+	case s.Is(AckQueue):
+		return newPlainAckQueue(&h.Data, elements), nil
+	case s.Is(Bank):
+		all, known := Balances(initial)
+		return &plainBank{&h.Data, all, known}, nil
+	case s.Own != nil:
+		return s.Own.object(h, s.Start(key))
+	}
 	switch s.Model {
 	case Register, CASRegister:
 		return &plainRegister{data: &h.Data, value: s.Start(key)}, nil

@@ -1,6 +1,7 @@
 package model
 
 import (
+	"context"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/histories"
@@ -35,14 +36,15 @@ type counterRule struct {
 }
 
 // ruleCounter decides the calls of one counter, or returns why it cannot.
-func ruleCounter(h *histories.History, initial histories.Datum, calls []Call) (Ruling, error) {
-	machine, err := newCounterMachine(h, initial, calls)
+func ruleCounter(ctx context.Context, o *subject) (Ruling, error) {
+	calls := o.calls
+	machine, err := newCounterMachine(o.h, o.initial, calls)
 	if err != nil {
 		return Ruling{}, err
 	}
 	c := counterRule{calls: calls, initial: machine.initial, stages: make([]stage, len(calls))}
-	if err := c.findStep(); err != nil {
-		return Ruling{}, err
+	if !c.findStep() {
+		return ruleSums(ctx, o, int64(c.initial))
 	}
 	for i := range calls {
 		if calls[i].Action != ActRead {
@@ -68,25 +70,24 @@ func ruleCounter(h *histories.History, initial histories.Datum, calls []Call) (R
 	return Ruling{Order: order}, nil
 }
 
-// findStep finds the amount of every addition; additions of nothing do not count.
-func (c *counterRule) findStep() error {
+// findStep finds the amount of every addition; additions of nothing do not count. It
+// reports false if the amounts differ, or are too large.
+func (c *counterRule) findStep() bool {
 	additions := int64(0)
 	for i := range c.calls {
 		if !c.adds(i) {
 			continue
 		}
 		if additions++; additions > 1 && c.calls[i].Arg != c.step {
-			return BeyondError("the fast engine needs the same amount to be added to a counter every time")
+			return false
 		}
 		c.step = c.calls[i].Arg
 	}
 	if additions == 0 {
 		c.step = 1
 	}
-	if step, most := int64(c.step), 1<<62/(additions+1); step < -most || step > most {
-		return BeyondError("the fast engine needs sums that fit into 63 bits")
-	}
-	return nil
+	step, most := int64(c.step), 1<<62/(additions+1)
+	return -most <= step && step <= most
 }
 
 // adds reports whether a call changes the counter.

@@ -10,9 +10,12 @@
 //   - register: the machines, and in register_zone*.go the rule for unique values (Gibbons &
 //     Korach 1997)
 //   - queue: queues of all kinds, and stacks; the rule needs unique elements
-//   - set, counter, mutex
-//   - ack_queue, bank, fenced_lock, ids, key_value, registers: written as a [Definition], as
-//     the models of users are (own.go)
+//   - set, mutex
+//   - counter and bank, which share the search from read to read in sum_*.go
+//   - key_value, whose rule rewrites a key as a register
+//   - ack_queue, fenced_lock, ids, registers
+//
+// Those from bank on are written as a [Definition], as the models of users are (own.go).
 //
 // To add a model, write a Definition, and list it in spec.go and in checker.Models.
 package model

@@ -2,6 +2,7 @@ package model
 
 import (
 	"fmt"
+	"reflect"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/histories"
@@ -98,6 +99,7 @@ type ownMachine[S comparable] struct {
 	states []S
 	number map[S]uint64
 	steps  map[ownStep]uint64 // the state after a step, or refused
+	held   int64              // bytes of the states
 }
 
 type ownStep struct {
@@ -130,7 +132,7 @@ func (d *Definition[S]) machine(h *histories.History, initial histories.Datum, c
 
 // The first state has number 0.
 func (m *ownMachine[S]) Start() uint64 { return 0 }
-func (m *ownMachine[S]) Bytes() int64  { return int64(len(m.states)*128 + len(m.steps)*64) }
+func (m *ownMachine[S]) Bytes() int64  { return m.held + int64(len(m.steps)*64) }
 
 func (m *ownMachine[S]) Describe(state uint64) string { return fmt.Sprint(m.states[state]) }
 
@@ -161,6 +163,27 @@ func (m *ownMachine[S]) take(at ownStep, a Action) uint64 {
 		n = uint64(len(m.states))
 		m.number[next] = n
 		m.states = append(m.states, next)
+		state := reflect.ValueOf(&m.states[n]).Elem()
+		m.held += 64 + 3*int64(state.Type().Size()) + textBytes(state)
+	}
+	return n
+}
+
+// textBytes returns the memory that the strings in a state take, with those in its values.
+func textBytes(v reflect.Value) (n int64) {
+	switch v.Kind() {
+	case reflect.String:
+		return int64(v.Len()) * 9 / 8 // allocations are rounded up
+	case reflect.Interface:
+		return textBytes(v.Elem())
+	case reflect.Struct:
+		for i := range v.NumField() {
+			n += textBytes(v.Field(i))
+		}
+	case reflect.Array:
+		for i := range v.Len() {
+			n += textBytes(v.Index(i))
+		}
 	}
 	return n
 }

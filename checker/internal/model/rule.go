@@ -1,15 +1,16 @@
 package model
 
 import (
+	"cmp"
+	"context"
 	"fmt"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// Queues, sets and counters have exact rules that decide most of their histories in about
-// the time it takes to read them: see queue_rule.go, set_rule.go and counter_rule.go. A
-// rule examines the calls of one key, before any machine is built for a search.
+// Most models have rules that decide most of their histories in about the time it takes to
+// read them: see *_rule.go. A rule examines the calls of one key, before any machine is built for a search.
 
 // Ruling is the result of a rule for a key: an order that proves that the key is
 // linearizable, for certify, or the kind of a violation and a few operations that prove
@@ -19,7 +20,13 @@ type Ruling struct {
 	Kind   string
 	Proof  []int32
 	Part   Part
-	Anchor int32 // see Failure
+	Anchor int32 // see linear.Failure
+	// Final replaces Proof if the proof must not be reduced any further. Its machine is nil if
+	// it has only a part of the operations that a search would need to confirm it.
+	Final *Program
+	// Never is an operation in Final that saw a state which no order of the updates passes
+	// through, however old, or NoOp.
+	Never int32
 }
 
 // Part is the part of a queue, a set or a counter that a proof is about. It keeps proofs
@@ -40,7 +47,7 @@ type BeyondError string
 func (e BeyondError) Error() string { return string(e) + "; use engine auto" }
 
 // Rule applies the rule of a model to the calls of one key.
-func Rule(h *histories.History, calls []Call, m Name, initial histories.Datum) (Ruling, error) {
+func Rule(ctx context.Context, h *histories.History, calls []Call, s *Spec, key int32) (Ruling, error) {
 	// A call that is known to have happened but never returned ends after all others, so
 	// that only unknown ones have no end.
 	for i := range calls {
@@ -48,16 +55,61 @@ func Rule(h *histories.History, calls []Call, m Name, initial histories.Datum) (
 			c.Completed--
 		}
 	}
-	switch m {
-	case Queue, UnorderedQueue, PriorityQueue, Stack:
-		return ruleQueue(h, m, initial, calls)
-	case Set:
-		return ruleSet(h, initial, calls)
-	case Counter:
-		return ruleCounter(h, initial, calls)
+	o := &subject{h, calls, s, s.Start(key)}
+	switch {
+	case s.Is(FencedLock):
+		return ruleFencedLock(o)
+	case s.Is(AckQueue):
+		return ruleAckQueue(o)
+	case s.Is(Bank):
+		return ruleBank(ctx, o)
+	case s.Is(Set):
+		return ruleSet(h, o.initial, calls)
+	case s.Is(Counter):
+		return ruleCounter(ctx, o)
+	case s.Own == nil && s.Model.IsQueue():
+		return ruleQueue(h, s.Model, o.initial, calls)
 	}
-	return Ruling{}, BeyondError(fmt.Sprintf("the fast engine does not know the model %s", m))
+	return Ruling{}, BeyondError(fmt.Sprintf("the fast engine does not know the model %s", s.Model))
 }
+
+// subject is the key that a rule examines.
+type subject struct {
+	h       *histories.History
+	calls   []Call
+	spec    *Spec
+	initial histories.Datum
+}
+
+// mostShown is how many operations a final proof may have.
+const mostShown = 24
+
+// final returns a violation with a proof that has no machine yet. Of too many calls it keeps
+// the last.
+func final(kind string, calls []Call) Ruling {
+	var kept []Call
+	for _, c := range slices.Backward(calls) {
+		if len(kept) < mostShown && !slices.Contains(kept, c) {
+			kept = append(kept, c)
+		}
+	}
+	slices.SortFunc(kept, byInvocation)
+	return Ruling{Kind: kind, Final: &Program{Calls: kept}, Anchor: NoOp, Never: NoOp}
+}
+
+// violated returns the violation that some calls form by themselves.
+func (o *subject) violated(kind string, calls ...Call) Ruling {
+	r := final(kind, calls)
+	if !slices.ContainsFunc(calls, func(c Call) bool { return !slices.Contains(r.Final.Calls, c) }) {
+		s := Spec{Model: o.spec.Model, Own: o.spec.Own, Fallback: o.initial}
+		if p, err := NewProgram(o.h, r.Final.Calls, &s, 0); err == nil {
+			r.Final = &p
+		}
+	}
+	return r
+}
+
+func byInvocation(a, b Call) int { return cmp.Compare(a.Invoked, b.Invoked) }
 
 // initialElements lists the initial elements of a set or queue.
 func initialElements(h *histories.History, initial histories.Datum, m Name) ([]histories.Value, error) {

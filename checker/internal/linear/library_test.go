@@ -1,0 +1,137 @@
+package linear
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/checker/internal/modeltest"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+var played = []model.Name{model.Bank, model.Counter, model.FencedLock, model.AckQueue, model.KeyValue}
+
+// play returns the history of a game, and its specification. The balances of half of the banks
+// are not known at first.
+func play(t *testing.T, g modeltest.Game, r *rand.Rand) (*histories.History, model.Spec) {
+	if g.Values == 0 && (g.Model == model.Bank || g.Model == model.Counter) {
+		g.Values = 5
+	}
+	h, initial := g.Play(t, r)
+	s := model.Spec{Model: g.Model, Own: model.Library[g.Model], NilReads: model.NilAbsent}
+	if r.IntN(2) == 0 {
+		s.Fallback = h.Data.Pack(initial)
+	}
+	return h, s
+}
+
+// playShort also gives some of the other objects an initial value, which may not fit.
+func playShort(t *testing.T, m model.Name, seed, clients int) (*histories.History, model.Spec) {
+	r := rand.New(rand.NewPCG(uint64(seed), 71))
+	h, s := play(t, modeltest.Game{
+		Model: m, Clients: 1 + r.IntN(clients), Operations: 2 + r.IntN(12), Unknown: []float64{0, 0.1, 0.3}[r.IntN(3)],
+		Values: []int{0, 0, 2}[r.IntN(3)], Variant: r.IntN(2) == 0, Wrong: r.IntN(3),
+	}, r)
+	initial := map[model.Name]histories.Value{
+		model.Counter: histories.Int(1), model.FencedLock: histories.Int(1),
+		model.AckQueue: histories.List(histories.Int(2)), model.KeyValue: histories.String("x1"),
+	}
+	if v, ok := initial[m]; ok && r.IntN(6) == 0 {
+		s.Fallback = h.Data.Pack(v)
+	}
+	return h, s
+}
+
+func TestOracleRulesOfTheLibrary(t *testing.T) {
+	for _, m := range played {
+		t.Run(string(m), func(t *testing.T) {
+			t.Parallel()
+			n, ruled, kinds := 5*modeltest.Histories(t), map[Answer]int{}, map[string]int{}
+			for seed := range n {
+				h, s := playShort(t, m, seed, 5)
+				p, err := model.Compile(h, oneKey(h)[0], &s, 0)
+				if err != nil {
+					t.Fatal(err)
+				}
+				want := porcupineKey(context.Background(), &p, &budget{memory: DefaultMemory}).answer
+				got := Check(context.Background(), h, oneKey(h), s, Options{})
+				if got.Answer != want {
+					modeltest.LogOperations(t, h)
+					t.Fatalf("seed %d, from %v: %s by %s (%s) %+v, porcupine: %s", seed, h.Data.Unpack(s.Fallback), got.Answer, got.Engine, got.Reason, got.Failures, want)
+				}
+				if got.Engine == EngineFast {
+					ruled[got.Answer]++
+				}
+				for _, f := range got.Failures {
+					kinds[f.Kind]++
+					if len(f.Witness) == 0 || !slices.IsSorted(f.Witness) || got.ConfirmedBy == "" && !strings.Contains(f.Kind, "two places") {
+						modeltest.LogOperations(t, h)
+						t.Fatalf("seed %d: witness %+v, confirmed by %q", seed, f, got.ConfirmedBy)
+					}
+				}
+			}
+			t.Log(ruled, kinds)
+			if n >= 500 && (ruled[Holds] < n/5 || ruled[Violated] < n/25) {
+				t.Errorf("of %d histories the rules decided %v, which says little", n, ruled)
+			}
+		})
+	}
+}
+
+// The plain objects that check certificates accept the same orders as the definitions.
+func TestOraclePlainObjectsOfTheLibrary(t *testing.T) {
+	for _, m := range []model.Name{model.Bank, model.AckQueue} {
+		for seed := range 2 * modeltest.Histories(t) {
+			h, s := playShort(t, m, seed, 3)
+			p, err := model.Compile(h, oneKey(h)[0], &s, 0)
+			if err != nil {
+				t.Fatal(err)
+			}
+			var order []int32
+			state, legal := p.Machine.Start(), true
+			for _, c := range p.Calls {
+				next, ok := p.Machine.Step(state, &c)
+				order, state, legal = append(order, c.Op), next, legal && ok
+			}
+			if err := model.Certify(h, oneKey(h)[0], &s, 0, order); legal != (err == nil) {
+				modeltest.LogOperations(t, h)
+				t.Fatalf("%s, seed %d: the definition says %v, the plain object %v", m, seed, legal, err)
+			}
+		}
+	}
+}
+
+// Long histories of many clients are decided within the limits on steps, and with few operations
+// as the proof.
+func TestLongHistoriesOfTheLibrary(t *testing.T) {
+	for _, m := range played {
+		for _, wrong := range []int{0, 3} {
+			t.Run(fmt.Sprint(m, ", ", wrong, " wrong"), func(t *testing.T) {
+				t.Parallel()
+				violated := 0
+				for seed := range 8 {
+					r := rand.New(rand.NewPCG(uint64(seed), 73))
+					h, s := play(t, modeltest.Game{
+						Model: m, Clients: []int{3, 10, 20}[seed%3], Operations: 1500, Unknown: float64(seed%2) / 100, Wrong: wrong,
+					}, r)
+					got := Check(context.Background(), h, oneKey(h), s, Options{Memory: 64 << 20})
+					if got.Answer == Undecided || wrong == 0 && got.Answer != Holds {
+						t.Errorf("seed %d: %s: %s", seed, got.Answer, got.Reason)
+					}
+					for _, f := range got.Failures {
+						if violated++; len(f.Witness) > 25 {
+							t.Errorf("seed %d: the witness of %q has %d operations", seed, f.Kind, len(f.Witness))
+						}
+					}
+				}
+				if wrong > 0 && violated < 3 {
+					t.Errorf("%d violations say little", violated)
+				}
+			})
+		}
+	}
+}

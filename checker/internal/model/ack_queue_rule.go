@@ -1,0 +1,294 @@
+package model
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// This rule is for queues with acknowledgements in which no message is enqueued twice.
+//
+// Each message has to be enqueued, then delivered, then acknowledged. Messages affect each other
+// only through dequeues that found nothing: at such a moment none may be waiting. So each is
+// enqueued as late and delivered as early as possible, and an empty dequeue needs a moment
+// between these waits.
+//
+// A dequeue of unknown outcome can end one wait, or explain one ack without a delivery. An empty
+// dequeue then takes the moment at which the fewest messages wait. That is not always the best
+// choice, so if there are too few such dequeues, only the waits that span a whole empty dequeue
+// prove a violation.
+
+// The kinds of violations of such a queue.
+const (
+	violationUnsent      = "message that had not been enqueued"
+	violationAckedTwice  = "message acknowledged more often than it was delivered"
+	violationAfterAck    = "message delivered after its ack"
+	violationUndelivered = "ack of a message that had not been delivered"
+	violationWaiting     = "dequeue found nothing while a message was waiting"
+)
+
+// delivery holds the calls about one message. Call n begins at moment n.
+type delivery struct {
+	copies         int
+	enqueue        int32 // noCall if the message was there from the start
+	dequeues, acks []int32
+	// It waits after the moment enter, the last one of the call proof, and before leave.
+	enter, leave, proof int32
+}
+
+// need is a message that a dequeue of unknown outcome must have taken by the end of a call.
+type need struct {
+	message *delivery
+	by      int32 // the call
+	moment  int32
+}
+
+// ackRule is the working memory of the rule.
+type ackRule struct {
+	*subject
+	moments       moments
+	messages      []*delivery
+	empty, takers []int32 // dequeues that found nothing, and those of unknown outcome
+}
+
+// ruleAckQueue decides the calls of one queue in O(n log n) time, or returns why it cannot.
+func ruleAckQueue(o *subject) (Ruling, error) {
+	q := ackRule{subject: o, moments: momentsOf(o.calls)}
+	q.gather()
+	repeated := false
+	for _, m := range q.messages {
+		if m.copies > 1 {
+			repeated = true
+		} else if r := q.follow(m); r.Kind != "" {
+			return r, nil
+		}
+	}
+	if repeated {
+		return Ruling{}, BeyondError("the fast engine needs each message to be enqueued only once")
+	}
+	slices.SortStableFunc(q.messages, func(a, b *delivery) int { return cmp.Compare(a.enter, b.enter) })
+	slices.SortStableFunc(q.empty, func(a, b int32) int { return cmp.Compare(q.last(a), q.last(b)) })
+	at, needs := q.placeEmpty()
+	short := q.unmet(needs)
+	if short == nil {
+		return Ruling{Order: q.order(at)}, nil
+	}
+	if first := short[0]; len(short) == 1 && q.isEmpty(first.by) && (len(q.takers) == 0 || q.takers[0] > q.last(first.by)) {
+		return q.violated(violationWaiting, q.spanning(first.by)...), nil
+	}
+	if short = q.unmet(q.certainNeeds()); short == nil {
+		return Ruling{}, BeyondError("the fast engine cannot tell what the dequeues of unknown outcome took")
+	}
+	var proof []Call
+	for n, need := range short {
+		if proof = append(q.shows(proof, need.message), q.calls[need.by]); n < len(short)-1 {
+			proof = append(proof, q.calls[q.takers[n]])
+		}
+	}
+	if q.isEmpty(short[len(short)-1].by) {
+		return q.violated(violationWaiting, proof...), nil
+	}
+	return q.violated(violationUndelivered, proof...), nil
+}
+
+// last returns the last moment of a call.
+func (q *ackRule) last(i int32) int32 { return q.moments.moment(q.calls[i].Completed) - 1 }
+
+func (q *ackRule) isEmpty(i int32) bool {
+	op := &q.h.Operations[q.calls[i].Op]
+	return op.F == histories.Dequeue && op.Result == NilDatum
+}
+
+// gather sorts the calls by message. An ack of unknown outcome never helps, and is left out.
+func (q *ackRule) gather() {
+	index := map[histories.Value]*delivery{}
+	about := func(v histories.Value) *delivery {
+		m := index[v]
+		if m == nil {
+			m = &delivery{enqueue: noCall}
+			index[v], q.messages = m, append(q.messages, m)
+		}
+		return m
+	}
+	q.h.Data.Unpack(q.initial).EachElement(func(v histories.Value) { about(v).copies++ })
+	for n, c := range q.calls {
+		switch i, op := int32(n), &q.h.Operations[c.Op]; {
+		case op.F == histories.Enqueue:
+			m := about(q.h.Data.Unpack(op.Argument))
+			m.copies, m.enqueue = m.copies+1, i
+		case op.F != histories.Dequeue:
+			if c.Known {
+				m := about(q.h.Data.Unpack(op.Argument))
+				m.acks = append(m.acks, i)
+			}
+		case !c.Known:
+			q.takers = append(q.takers, i)
+		case q.isEmpty(i):
+			q.empty = append(q.empty, i)
+		default:
+			m := about(q.h.Data.Unpack(op.Result))
+			m.dequeues = append(m.dequeues, i)
+		}
+	}
+}
+
+// follow checks the calls about one message against each other, and finds when it waits.
+func (q *ackRule) follow(m *delivery) Ruling {
+	end := int32(len(q.calls))
+	m.enter, m.leave, m.proof = end, end, noCall
+	if m.enqueue != noCall && q.calls[m.enqueue].Known {
+		m.enter, m.proof = q.last(m.enqueue), m.enqueue
+	}
+	for _, i := range slices.Concat(m.dequeues, m.acks) {
+		if m.copies == 0 {
+			return q.violated(violationUnsent, q.calls[i])
+		}
+		if last := q.last(i); last < m.enqueue {
+			return q.violated(violationUnsent, q.calls[i], q.calls[m.enqueue])
+		} else if last < m.enter {
+			m.enter, m.proof = last, i
+		}
+	}
+	if m.enqueue == noCall {
+		m.enter, m.proof = -1, noCall
+	}
+	if len(m.dequeues) > 0 {
+		m.leave = m.dequeues[0]
+	}
+	if len(m.acks) > 1 {
+		proof := q.shows(nil, m)
+		for _, i := range slices.Concat(m.dequeues, m.acks) {
+			proof = append(proof, q.calls[i])
+		}
+		return q.violated(violationAckedTwice, proof...)
+	}
+	if n := len(m.dequeues); n > 0 && len(m.acks) > 0 && m.dequeues[n-1] > q.last(m.acks[0]) {
+		return q.violated(violationAfterAck, append(q.shows(nil, m), q.calls[m.acks[0]], q.calls[m.dequeues[n-1]])...)
+	}
+	return Ruling{}
+}
+
+// shows adds the calls that show when a message waited.
+func (q *ackRule) shows(proof []Call, m *delivery) []Call {
+	for _, i := range []int32{m.enqueue, m.proof, m.leave} {
+		if i != noCall && int(i) < len(q.calls) {
+			proof = append(proof, q.calls[i])
+		}
+	}
+	return proof
+}
+
+// placeEmpty chooses a moment for each empty dequeue, and returns what that needs.
+func (q *ackRule) placeEmpty() (at []int32, needs []need) {
+	waiting := newCounts(len(q.calls))
+	for _, m := range q.messages {
+		if m.enter < m.leave {
+			waiting.add(m.enter+1, m.leave, 1)
+		}
+	}
+	moment, next := noPlace, 0
+	for _, e := range q.empty {
+		for most := int32(0); moment < e; most++ {
+			moment = waiting.last(e, q.last(e)+1, most)
+		}
+		at = append(at, moment)
+		for ; next < len(q.messages) && q.messages[next].enter < moment; next++ {
+			if m := q.messages[next]; moment < m.leave {
+				waiting.add(m.enter+1, m.leave, -1)
+				needs = append(needs, q.sooner(need{m, e, moment}))
+			}
+		}
+	}
+	for _, m := range q.messages[next:] {
+		if n := q.sooner(need{m, noCall, histories.Open}); n.by != noCall {
+			needs = append(needs, n)
+		}
+	}
+	return at, needs
+}
+
+// certainNeeds returns what every order needs.
+func (q *ackRule) certainNeeds() (needs []need) {
+	next := 0 // the first empty dequeue to end, of those that begin after a message entered
+	for _, m := range q.messages {
+		for next < len(q.empty) && q.empty[next] <= m.enter {
+			next++
+		}
+		n := need{m, noCall, histories.Open}
+		if next < len(q.empty) && q.last(q.empty[next]) < m.leave {
+			n.by, n.moment = q.empty[next], q.last(q.empty[next])
+		}
+		if n = q.sooner(n); n.by != noCall {
+			needs = append(needs, n)
+		}
+	}
+	return needs
+}
+
+// sooner returns the need of an ack without a delivery instead, if that comes first.
+func (q *ackRule) sooner(n need) need {
+	if m := n.message; len(m.dequeues) == 0 && len(m.acks) > 0 && q.last(m.acks[0]) < n.moment {
+		return need{m, m.acks[0], q.last(m.acks[0])}
+	}
+	return n
+}
+
+// unmet returns the needs up to the first for which no dequeue of unknown outcome is left, or nil.
+func (q *ackRule) unmet(needs []need) []need {
+	slices.SortStableFunc(needs, func(a, b need) int { return cmp.Compare(a.moment, b.moment) })
+	for n := range needs {
+		if n == len(q.takers) || q.takers[n] > needs[n].moment {
+			return needs[:n+1]
+		}
+	}
+	return nil
+}
+
+// spanning returns an empty dequeue and the fewest messages whose waits span it.
+func (q *ackRule) spanning(e int32) (proof []Call) {
+	longest, next := q.messages[0], 0
+	for moment := e; moment <= q.last(e); moment = longest.leave {
+		for ; next < len(q.messages) && q.messages[next].enter < moment; next++ {
+			if q.messages[next].leave > longest.leave {
+				longest = q.messages[next]
+			}
+		}
+		proof = q.shows(proof, longest)
+	}
+	return append(proof, q.calls[e])
+}
+
+// order sorts the calls by their moments, given those of the empty dequeues.
+func (q *ackRule) order(at []int32) []int32 {
+	const taker, delivered, empty, enqueued, deliveredAtOnce, acked = 0, 1, 2, 3, 4, 5 // within a moment
+	words := make([]uint64, 0, len(q.calls))
+	put := func(i, moment int32, turn uint64) { words = append(words, uint64(moment)<<34|turn<<31|uint64(i)) }
+	for _, i := range q.takers {
+		put(i, i, taker)
+	}
+	for n, i := range q.empty {
+		put(i, at[n], empty)
+	}
+	for _, m := range q.messages {
+		if m.proof != noCall {
+			put(m.enqueue, m.enter, enqueued)
+		}
+		for _, i := range m.dequeues {
+			if i > m.enter {
+				put(i, i, delivered)
+			} else {
+				put(i, m.enter, deliveredAtOnce)
+			}
+		}
+		for _, i := range m.acks {
+			put(i, q.last(i), acked)
+		}
+	}
+	slices.Sort(words)
+	order := make([]int32, len(words))
+	for n, word := range words {
+		order[n] = q.calls[word&(1<<31-1)].Op
+	}
+	return order
+}

@@ -1,0 +1,84 @@
+package model
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// ruleSums is for counters to which different amounts are added. It checks each read against the
+// additions that had begun, and then looks for an order: see sum_search.go. The calls are those
+// of a counterMachine that starts with initial.
+func ruleSums(ctx context.Context, o *subject, initial int64) (Ruling, error) {
+	s := newSums(o)
+	s.size, s.start, s.rising = 2, []int64{initial, -initial}, true
+	var reads []int32
+	// By number of calls: the sums of their positive and of their negative amounts.
+	up, down := make([]int64, len(o.calls)+1), make([]int64, len(o.calls)+1)
+	divisor := int64(0)
+	for i, c := range o.calls {
+		n := int64(c.Arg)
+		if c.IsRead() {
+			n, s.seen[i], reads = 0, []int64{int64(c.Res), -int64(c.Res)}, append(reads, int32(i))
+		}
+		if !s.small(n) || !s.small(initial) {
+			return Ruling{}, tooLarge
+		}
+		s.changes[i], s.rising = newChange(1, 0, n), s.rising && n >= 0
+		up[i+1], down[i+1] = up[i]+max(n, 0), down[i]+min(n, 0)
+		for rest := s.changes[i].amount; rest != 0; {
+			divisor, rest = rest, divisor%rest
+		}
+	}
+	begun := momentsOf(o.calls)
+	for _, i := range reads {
+		c := o.calls[i]
+		n, value := begun.moment(c.Completed), int64(c.Res)
+		kind := violationNoSum
+		if value > initial+up[n] {
+			kind = violationTooMuch
+		} else if value >= initial+down[n] && (value-initial)%max(divisor, 1) == 0 {
+			continue
+		}
+		r := final(kind, []Call{c})
+		r.Final.Machine, r.Part.Initial, r.Never = counterMachine{uint64(initial)}, histories.Int(initial), c.Op
+		return r, nil
+	}
+	if !s.rising {
+		return s.decide(ctx)
+	}
+
+	s.spare = make([]int64, len(o.calls))
+	sum, ends := initial, ByCompletion(o.calls)
+	for _, i := range reads {
+		for ; o.calls[ends[0]].Completed < o.calls[i].Invoked; ends = ends[1:] {
+			sum += s.changes[ends[0]].amount
+		}
+		if s.spare[i] = s.seen[i][0] - sum; s.spare[i] < 0 {
+			return s.behind(i), nil
+		}
+	}
+	slices.SortStableFunc(reads, func(a, b int32) int { return cmp.Compare(s.seen[a][0], s.seen[b][0]) })
+	for n := len(reads) - 2; n >= 0; n-- {
+		s.spare[reads[n]] = min(s.spare[reads[n]], s.spare[reads[n+1]])
+	}
+	return s.decide(ctx)
+}
+
+// behind returns the violation of a read that returned less than the additions that completed
+// before it began. An earlier read mostly gives a shorter proof than the start.
+func (s *sums) behind(read int32) Ruling {
+	if r := s.refute([]int32{read}, 0); r.Kind != "" {
+		return r
+	}
+	var all []int32
+	for i := range read {
+		if s.changes[i].amount > 0 {
+			all = append(all, i)
+		}
+	}
+	b := s.between(noCall, read, all)
+	return s.outOfRange(&b, 0)
+}

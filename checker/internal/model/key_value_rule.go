@@ -1,0 +1,263 @@
+package model
+
+import (
+	"encoding/binary"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// The value of a key tells how it was made: by a write, and then by some appends. If there is
+// only one way to make each value that was seen, and only one append for each of its parts, the
+// key is a register. An append that was seen is a compare-and-set from the value before it to the
+// value with it. An append that was not seen is a write of a value that nobody reads.
+
+const violationAppendedTwice = "one append was seen in two places"
+
+// Rewritten is the history of a key as that of a register with compare-and-set. One is
+// linearizable iff the other is.
+type Rewritten struct {
+	History *histories.History // has only the operations of the key
+	Spec    Spec
+	// Source holds the index of each of them in the original history, and Seen that of an
+	// operation that shows where an append took effect, or NoOp.
+	Source, Seen []int32
+}
+
+// spelling finds the ways to make values. Lists are spelled as texts too.
+type spelling struct {
+	*subject
+	lists    bool
+	elements map[histories.Value]uint32
+	numbers  map[histories.Value]histories.Datum // the register's value for each written one
+
+	written, appended lexicon
+	starts            []histories.Datum // by entry of written
+	appends           []int32           // by entry of appended: the call
+}
+
+// lexicon holds texts, each with the numbers of its entries.
+type lexicon struct {
+	entries map[string][]int32
+	lengths []int
+	size    int32
+}
+
+func (l *lexicon) add(text string) {
+	if l.entries == nil {
+		l.entries = map[string][]int32{}
+	}
+	if n, ok := slices.BinarySearch(l.lengths, len(text)); !ok {
+		l.lengths = slices.Insert(l.lengths, n, len(text))
+	}
+	l.entries[text] = append(l.entries[text], l.size)
+	l.size++
+}
+
+// prefixes calls found for each text with which another one begins.
+func (l *lexicon) prefixes(text string, found func(length int, entries []int32)) {
+	for _, n := range l.lengths {
+		if n > len(text) {
+			return
+		}
+		if entries := l.entries[text[:n]]; entries != nil {
+			found(n, entries)
+		}
+	}
+}
+
+// AsRegister rewrites the calls of one key of the model KeyValue. If a value cannot have been
+// made, it returns a violation instead, and if that is ambiguous, a BeyondError.
+func AsRegister(h *histories.History, calls []Call, s *Spec, key int32) (*Rewritten, Ruling, error) {
+	sp := spelling{subject: &subject{h, calls, s, s.Start(key)}}
+	ambiguous := BeyondError("the fast engine needs only one way to make each value")
+	if !sp.gather() {
+		return nil, Ruling{}, ambiguous
+	}
+	r := &Rewritten{
+		History: &histories.History{Functions: h.Functions, Operations: make([]histories.Operation, len(calls))},
+		Spec:    Spec{Model: CASRegister, Fallback: sp.numbers[h.Data.Unpack(sp.initial)], NilReads: NilAbsent},
+		Source:  make([]int32, len(calls)), Seen: slices.Repeat([]int32{NoOp}, len(calls)),
+	}
+	ops := r.History.Operations
+	for i, c := range calls {
+		op := h.Operations[c.Op]
+		switch FunctionName(h, op.F) {
+		case "read":
+		case "cas":
+			op.Result = sp.numbers[h.Data.Unpack(op.Result)]
+		case "append":
+			op.F, op.Argument = histories.Write, numbered(len(sp.numbers)+i)
+		default:
+			op.F, op.Argument = histories.Write, sp.numbers[sp.leaves(&op)]
+		}
+		op.Version = histories.UnknownVersion
+		ops[i], r.Source[i] = op, c.Op
+	}
+
+	var err error
+	made := map[histories.Datum]histories.Datum{}
+	for _, known := range []bool{true, false} { // an unknown cas shows nothing about the appends
+		for i, c := range calls {
+			saw, sees := seenBy(&h.Operations[c.Op])
+			if !sees || c.Known != known {
+				continue
+			}
+			value, ok := made[saw]
+			if !ok {
+				ways, start, appends := sp.spell(h.Data.Unpack(saw))
+				switch value = start; {
+				case ways == 0 && known:
+					v := sp.violated(violationPhantom, c)
+					v.Never = c.Op
+					return nil, v, nil
+				case ways == 0:
+					value = numbered(len(sp.numbers) + len(calls))
+				case ways > 1:
+					err = ambiguous
+				}
+				for _, a := range appends {
+					switch op := &ops[a]; {
+					case op.F == histories.CAS && op.Argument == value:
+					case !known:
+						return nil, Ruling{}, ambiguous
+					case op.F == histories.CAS:
+						other := slices.IndexFunc(calls, func(c Call) bool { return c.Op == r.Seen[a] })
+						v := sp.violated(violationAppendedTwice, calls[a], calls[other], c)
+						v.Final.Machine, v.Never = nil, c.Op // without the other parts, any read is illegal
+						return nil, v, nil
+					default:
+						op.F, op.Argument, op.Result, r.Seen[a] = histories.CAS, value, op.Argument, c.Op
+					}
+					value = ops[a].Result
+				}
+				made[saw] = value
+			}
+			if ops[i].F == histories.Read {
+				ops[i].Result = value
+			} else {
+				ops[i].Argument = value
+			}
+		}
+	}
+	return r, Ruling{}, err
+}
+
+// numbered returns a value of the register: an integer, which needs no table.
+func numbered(n int) histories.Datum {
+	var none histories.Data
+	return none.Pack(histories.Int(int64(n)))
+}
+
+// seenBy returns the value that a read or a cas needs.
+func seenBy(op *histories.Operation) (value histories.Datum, sees bool) {
+	if op.F == histories.CAS {
+		return op.Argument, true
+	}
+	return op.Result, op.F == histories.Read
+}
+
+// leaves returns the value after a write, a cas or a delete.
+func (sp *spelling) leaves(op *histories.Operation) histories.Value {
+	if op.F == histories.Write || op.F == histories.CAS {
+		return sp.h.Data.Unpack(valueLeft(op))
+	}
+	return histories.Nil
+}
+
+// gather collects what was written and appended. It reports false if appends meet both strings
+// and lists, or other values, or add nothing.
+func (sp *spelling) gather() bool {
+	sp.elements = map[histories.Value]uint32{}
+	sp.numbers = map[histories.Value]histories.Datum{sp.h.Data.Unpack(sp.initial): numbered(0)}
+	texts := false
+	for i, c := range sp.calls {
+		op := &sp.h.Operations[c.Op]
+		if saw, sees := seenBy(op); sees {
+			kind := sp.h.Data.Unpack(saw).Kind()
+			texts, sp.lists = texts || kind == histories.StringKind, sp.lists || kind == histories.ListKind
+		}
+		if FunctionName(sp.h, op.F) == "append" {
+			sp.appends = append(sp.appends, int32(i))
+			sp.lists = sp.lists || sp.h.Data.Unpack(op.Argument).Kind() != histories.StringKind
+		} else if v := sp.leaves(op); op.F != histories.Read && sp.numbers[v] == NilDatum {
+			sp.numbers[v] = numbered(len(sp.numbers))
+		}
+	}
+	if len(sp.appends) == 0 {
+		return true
+	}
+	for v := range sp.numbers {
+		text, ok := sp.text(v)
+		if !ok && !v.IsNil() {
+			return false
+		}
+		sp.written.add(text)
+		sp.starts = append(sp.starts, sp.numbers[v])
+	}
+	for _, i := range sp.appends {
+		v := sp.h.Data.Unpack(histories.Datum(sp.calls[i].Arg))
+		text, _ := v.AsString()
+		if sp.lists {
+			text = string(sp.element(nil, v))
+		}
+		if text == "" {
+			return false
+		}
+		sp.appended.add(text)
+	}
+	return !texts || !sp.lists
+}
+
+// text spells a value that appends can make.
+func (sp *spelling) text(v histories.Value) (string, bool) {
+	if !sp.lists {
+		return v.AsString()
+	}
+	var text []byte
+	ok := v.Kind() == histories.ListKind && v.EachElement(func(e histories.Value) { text = sp.element(text, e) })
+	return string(text), ok
+}
+
+func (sp *spelling) element(text []byte, v histories.Value) []byte {
+	n, ok := sp.elements[v]
+	if !ok {
+		n = uint32(len(sp.elements))
+		sp.elements[v] = n
+	}
+	return binary.BigEndian.AppendUint32(text, n)
+}
+
+// spell counts the ways to make a value, up to 2. If there is one, it returns the written value
+// and the appends.
+func (sp *spelling) spell(v histories.Value) (ways int, start histories.Datum, appends []int32) {
+	text, ok := sp.text(v)
+	if !ok || text == "" || len(sp.appends) == 0 {
+		if start = sp.numbers[v]; start == NilDatum {
+			return 0, start, nil
+		}
+		return 1, start, nil
+	}
+	type way struct {
+		count       int
+		from, entry int32 // from is -1 if the entry was written
+	}
+	to := make([]way, len(text)+1) // by the length of a prefix
+	sp.written.prefixes(text, func(n int, entries []int32) { to[n] = way{min(len(entries), 2), -1, entries[0]} })
+	for at := range len(text) {
+		if to[at].count > 0 {
+			sp.appended.prefixes(text[at:], func(n int, entries []int32) {
+				to[at+n] = way{min(to[at+n].count+to[at].count*len(entries), 2), int32(at), entries[0]}
+			})
+		}
+	}
+	w := to[len(text)]
+	if w.count != 1 {
+		return w.count, NilDatum, nil
+	}
+	for ; w.from >= 0; w = to[w.from] {
+		appends = append(appends, sp.appends[w.entry])
+	}
+	slices.Reverse(appends)
+	return 1, sp.starts[w.entry], appends
+}

@@ -1,0 +1,295 @@
+package model
+
+import (
+	"slices"
+)
+
+// A move to a read has all updates that completed before the read began. The others are chosen
+// one at a time: if an account is short, one of the updates that pay into it must be among them.
+// Choosing an update also takes those that completed before it began.
+
+// unknownCost is the cost of an update of unknown outcome in a move. Others cost 1.
+const unknownCost = 3
+
+// class holds equal updates of unknown outcome. The first invoked are used first.
+type class struct {
+	calls  []int32
+	used   int
+	barred bool
+}
+
+// The marks of waiting calls while a move is built.
+const (
+	undecided uint8 = iota
+	taken
+	barred
+)
+
+// mover is the working memory for listing moves.
+type mover struct {
+	classes []class
+	classOf map[int32]int
+	paying  [][]int // classes, by 2*account for those that pay into it, and +1 out of it
+	gone    []bool  // by call: it is on the way
+
+	from        *stand
+	read        int32
+	missing     []int64 // by account
+	marks       []uint8 // by place in waiting
+	chosen      []int32 // updates of unknown outcome
+	unknown     int64   // their amounts, with those before
+	least, most int     // the costs of the moves to list
+	until       int     // the last step
+	more        bool    // there may be moves that cost more
+	// anyMove is set to ask only whether some set of the waiting updates fits, in any order.
+	anyMove, fits bool
+	ways          []int   // like paying: how many waiting updates do so
+	amounts       []int64 // and how much
+}
+
+func (s *sumSearch) prepare() {
+	s.gone, s.classOf = make([]bool, len(s.calls)), map[int32]int{}
+	s.paying, s.ways, s.amounts = make([][]int, 2*s.size), make([]int, 2*s.size), make([]int64, 2*s.size)
+	numbers := map[change]int{}
+	for i, c := range s.changes {
+		if s.calls[i].Known || c.amount == 0 {
+			continue
+		}
+		n, ok := numbers[c]
+		if !ok {
+			n = len(s.classes)
+			numbers[c], s.classes = n, append(s.classes, class{})
+			s.paying[2*c.to], s.paying[2*c.from+1] = append(s.paying[2*c.to], n), append(s.paying[2*c.from+1], n)
+		}
+		s.classes[n].calls, s.classOf[int32(i)] = append(s.classes[n].calls, int32(i)), n
+	}
+}
+
+// list adds the moves of the next higher costs to a stand.
+func (s *sumSearch) list(t *stand) {
+	began := s.steps
+	s.from, s.least, s.most = t, t.cost, t.cost+t.cost/3
+	s.more, s.until = false, s.steps+s.effort()
+	lowest := noCall
+	for _, i := range t.waiting {
+		if s.rising && s.seen[i] != nil && (lowest == noCall || s.seen[i][0] < s.seen[lowest][0]) {
+			lowest = i
+		}
+	}
+	for _, i := range t.waiting {
+		if s.seen[i] == nil || s.rising && i != lowest {
+			continue
+		}
+		if t.at == nil {
+			t.moves = append(t.moves, move{[]int32{i}, t.waiting[:s.over(0, i)]})
+			continue
+		}
+		s.aim(t, i)
+		due := s.over(0, i)
+		s.force(0, due, 1)
+		s.extend(due, 0)
+		if len(t.moves) > 0 && len(t.moves[0].calls) == 1 && t.early < s.calls[t.waiting[0]].Invoked {
+			s.more = false // a read that fits as it is loses nothing
+			break
+		}
+	}
+	t.cost, t.steps, t.exhausted = s.most+1, t.steps+s.steps-began, !s.more
+}
+
+// aim begins a move to a read.
+func (s *sumSearch) aim(t *stand, read int32) {
+	s.from, s.read, s.unknown = t, read, t.unknown
+	s.missing = append(s.missing[:0], s.seen[read]...)
+	for n := range s.missing {
+		s.missing[n] -= t.at[n]
+	}
+	s.marks = append(s.marks[:0], make([]uint8, len(t.waiting))...)
+}
+
+// over returns how many waiting calls completed before a call began, and at least due.
+func (s *sumSearch) over(due int, i int32) int {
+	for w := s.from.waiting; !s.anyMove && due < len(w) && s.calls[w[due]].Completed < s.calls[i].Invoked; {
+		due++
+	}
+	return due
+}
+
+// mayBeEarly reports whether an update can have come before the first read.
+func (s *sumSearch) mayBeEarly(i int32) bool { return s.calls[i].Invoked < s.from.early }
+
+// force takes a range of the waiting updates, or gives them back if sign is -1. It leaves alone
+// those that were chosen, and returns how many others there are.
+func (s *sumSearch) force(from, to int, sign int64) (count int) {
+	for n := from; n < to; n++ {
+		if i := s.from.waiting[n]; s.marks[n] != taken && !s.mayBeEarly(i) {
+			s.changes[i].apply(s.missing, -sign)
+			count++
+		}
+	}
+	return count
+}
+
+// open reports whether a waiting call is an update that can still be chosen.
+func (s *sumSearch) open(n, due int) bool {
+	i := s.from.waiting[n]
+	return s.marks[n] == undecided && s.changes[i].amount > 0 && (n >= due || s.mayBeEarly(i))
+}
+
+// extend lists the moves that have the first due waiting updates and the chosen ones.
+func (s *sumSearch) extend(due, cost int) {
+	if s.steps++; s.steps > s.until || cost > s.most || s.fits {
+		s.more = true
+		return
+	}
+	var short, over int
+	for _, amount := range s.missing {
+		if amount > 0 {
+			short++
+		} else if amount < 0 {
+			over++
+		}
+	}
+	side := -1 // any
+	switch {
+	case short == 0:
+		if cost >= s.least {
+			s.record(due)
+		}
+		// Updates that cancel out can wait until after the read, unless that overdraws an account.
+		if !s.floor || s.level == 0 || s.anyMove {
+			return
+		}
+	case cost+max(short, over) > s.most:
+		s.more = true
+		return
+	default:
+		if side = s.narrowest(due, cost); side < 0 {
+			return
+		}
+	}
+
+	var tried []int
+	for n, i := range s.from.waiting {
+		if c := s.changes[i]; s.open(n, due) && (side < 0 || side == 2*c.to || side == 2*c.from+1) {
+			s.marks[n] = taken
+			s.choose(i, due, cost+1)
+			s.marks[n], tried = barred, append(tried, n)
+		}
+	}
+	known := len(tried)
+	if side >= 0 {
+		for _, n := range s.paying[side] {
+			if c := &s.classes[n]; s.usable(c) {
+				i := c.calls[c.used]
+				c.used, s.chosen, s.unknown = c.used+1, append(s.chosen, i), s.unknown+s.changes[i].amount
+				s.choose(i, due, cost+unknownCost)
+				c.used, s.chosen, s.unknown = c.used-1, s.chosen[:len(s.chosen)-1], s.unknown-s.changes[i].amount
+				c.barred, tried = true, append(tried, n)
+			}
+		}
+	}
+	for _, n := range tried[:known] {
+		s.marks[n] = undecided
+	}
+	for _, n := range tried[known:] {
+		s.classes[n].barred = false
+	}
+}
+
+// usable reports whether the next update of a class can be in the move.
+func (s *sumSearch) usable(c *class) bool {
+	if c.barred || c.used == len(c.calls) {
+		return false
+	}
+	i := c.calls[c.used]
+	return s.calls[i].Invoked < s.from.limit && (!s.rising || s.anyMove || s.unknown+s.changes[i].amount <= s.spare[s.read])
+}
+
+// narrowest returns the side of an account, as in paying, that needs an update and has the fewest
+// to choose from. It returns -1 if some account cannot be balanced.
+func (s *sumSearch) narrowest(due, cost int) int {
+	clear(s.ways)
+	clear(s.amounts)
+	s.steps += (len(s.from.waiting) + s.size) / 64
+	for n, i := range s.from.waiting {
+		if c := s.changes[i]; s.open(n, due) {
+			for _, side := range [2]int{2 * c.to, 2*c.from + 1} {
+				s.ways[side]++
+				s.amounts[side] += c.amount
+			}
+		}
+	}
+	best := -1
+	for account, amount := range s.missing {
+		side := 2 * account
+		if amount == 0 {
+			continue
+		} else if amount < 0 {
+			side, amount = side+1, -amount
+		}
+		if s.amounts[side] < amount {
+			if !slices.ContainsFunc(s.paying[side], func(n int) bool { return s.usable(&s.classes[n]) }) {
+				return -1
+			}
+			if cost+unknownCost > s.most {
+				s.more = true
+				return -1
+			}
+		}
+		if best < 0 || s.ways[side] < s.ways[best] {
+			best = side
+		}
+	}
+	return best
+}
+
+// choose goes on with an update, unless it needs one that is barred. It also skips an update if
+// an equal one that completes sooner is barred: the moves with that one are at least as good.
+func (s *sumSearch) choose(i int32, due, cost int) {
+	then := s.over(due, i)
+	for n, other := range s.from.waiting {
+		if s.marks[n] != barred || s.mayBeEarly(other) {
+			continue
+		}
+		if n < then || s.changes[other] == s.changes[i] && s.calls[other].Completed <= s.calls[i].Completed && s.over(then, other) == then {
+			return
+		}
+	}
+	s.changes[i].apply(s.missing, -1)
+	s.extend(then, cost+s.force(due, then, 1))
+	s.force(due, then, -1)
+	s.changes[i].apply(s.missing, 1)
+}
+
+// record adds the move that has been built, if its updates have an order. A move is left out if
+// it passes the read of an earlier one.
+func (s *sumSearch) record(due int) {
+	t := s.from
+	if s.fits = s.anyMove; s.fits {
+		return
+	}
+	m := move{calls: append(make([]int32, 0, due+len(s.chosen)+4), s.chosen...)}
+	early := t.early
+	for n, i := range t.waiting {
+		if s.marks[n] == taken || n < due && !s.mayBeEarly(i) {
+			m.calls, early = append(m.calls, i), min(early, s.calls[i].Completed)
+		} else if n < due {
+			m.before = append(m.before, i)
+		}
+	}
+	if slices.ContainsFunc(m.before, func(i int32) bool { return s.calls[i].Invoked > early }) {
+		return
+	}
+	slices.Sort(m.calls)
+	for _, other := range t.moves {
+		s.steps++
+		last := len(other.calls) - 1
+		lacks := func(i int32) bool { _, has := slices.BinarySearch(m.calls, i); return !has }
+		if other.calls[last] != s.read && len(other.before) == 0 && !slices.ContainsFunc(other.calls[:last], lacks) {
+			return
+		}
+	}
+	if order, found := s.arrange(t.at, m.calls, true); found {
+		t.moves = append(t.moves, move{append(order, s.read), m.before})
+	}
+}

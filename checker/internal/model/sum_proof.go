@@ -1,0 +1,232 @@
+package model
+
+import (
+	"math"
+	"slices"
+)
+
+// If one read completed before another began, their difference is made of all updates that lie
+// between them, and of some of those that overlap them or have an unknown outcome. If no such set
+// exists, the two reads prove a violation, whatever the rest of the history is.
+
+// The kinds of violations that two reads prove.
+const (
+	violationMissed    = "update missing from a read"
+	violationUnbacked  = "read of more than the updates give"
+	violationNoChanges = "no set of the updates leads from one state to the next"
+)
+
+// sumAnchors is how many earlier reads a suspect is compared with.
+const sumAnchors = 64
+
+// between holds the updates that can come after one read, the anchor, and before another.
+type between struct {
+	anchor, read      int32 // anchor is noCall for the start
+	from              []int64
+	certain, possible []int32
+}
+
+// suspects returns the reads at which the search may be stuck.
+func (s *sumSearch) suspects(t *stand) (reads []int32) {
+	for _, i := range t.waiting {
+		if s.seen[i] != nil {
+			reads = append(reads, i)
+		}
+	}
+	if s.rising && len(reads) > 0 { // and the last read that leaves as little to spare
+		least := s.spare[reads[0]]
+		for _, i := range reads {
+			least = min(least, s.spare[i])
+		}
+		for i := int32(len(s.calls) - 1); i >= 0; i-- {
+			if s.seen[i] != nil && s.spare[i] == least {
+				return append(reads, i)
+			}
+		}
+	}
+	return reads
+}
+
+// refute compares reads with those before them: first each account by itself, then all together.
+func (s *sums) refute(reads []int32, steps int) Ruling {
+	var pairs []between
+	for _, read := range reads[:min(len(reads), sumAnchors)] {
+		pairs = append(pairs, s.pairs(read)...)
+	}
+	slices.SortStableFunc(pairs, func(a, b between) int { return len(a.certain) + len(a.possible) - len(b.certain) - len(b.possible) })
+	for _, b := range pairs {
+		for account := range s.size {
+			if r := s.outOfRange(&b, account); r.Kind != "" {
+				return r
+			}
+		}
+	}
+	p := sumSearch{sums: s}
+	p.prepare()
+	p.anyMove, p.most = true, math.MaxInt
+	for _, b := range pairs {
+		if p.steps >= steps {
+			break
+		}
+		t := stand{at: slices.Clone(b.from), limit: s.calls[b.read].Completed, early: -1}
+		for _, i := range b.certain {
+			s.changes[i].apply(t.at, 1)
+		}
+		t.waiting = slices.DeleteFunc(slices.Clone(b.possible), func(i int32) bool { return !s.calls[i].Known })
+		p.aim(&t, b.read)
+		p.fits, p.until = false, p.steps+steps/16
+		if p.extend(0, 0); !p.fits && p.steps <= p.until {
+			o := *s.subject
+			if b.anchor != noCall {
+				o.initial = s.h.Operations[s.calls[b.anchor].Op].Result
+			}
+			return s.anchored(o.violated(violationNoChanges, s.proof(&b)...), &b)
+		}
+	}
+	return Ruling{}
+}
+
+// pairs returns a read with each of the last reads before it, and with the start.
+func (s *sums) pairs(read int32) (pairs []between) {
+	r := &s.calls[read]
+	var anchors []int32
+	for i := read - 1; i >= 0 && len(anchors) < sumAnchors; i-- {
+		if s.seen[i] != nil && s.calls[i].Completed < r.Invoked {
+			anchors = append(anchors, i)
+		}
+	}
+	first := int32(-1) // the updates that completed before it are before all anchors
+	if s.start != nil && len(anchors) < sumAnchors {
+		anchors = append(anchors, noCall)
+	} else if len(anchors) > 0 {
+		first = s.calls[anchors[len(anchors)-1]].Invoked
+	}
+	var near []int32
+	for i := 0; i < len(s.calls) && s.calls[i].Invoked < r.Completed; i++ {
+		if s.calls[i].Completed > first && s.changes[i].amount > 0 {
+			near = append(near, int32(i))
+		}
+	}
+	for _, anchor := range anchors {
+		pairs = append(pairs, s.between(anchor, read, near))
+	}
+	return pairs
+}
+
+// between sorts some updates that began before the end of a read.
+func (s *sums) between(anchor, read int32, updates []int32) between {
+	b, a := between{anchor: anchor, read: read, from: s.start}, Call{Invoked: -1, Completed: -1}
+	if anchor != noCall {
+		b.from, a = s.seen[anchor], s.calls[anchor]
+	}
+	for _, i := range updates {
+		if c := &s.calls[i]; c.Invoked > a.Completed && c.Completed < s.calls[read].Invoked {
+			b.certain = append(b.certain, i)
+		} else if c.Completed > a.Invoked {
+			b.possible = append(b.possible, i)
+		}
+	}
+	return b
+}
+
+// outOfRange returns a violation if a read shows less in an account than it must have, or more
+// than it can have. Its proof treats the account as a counter, and has only the updates that
+// matter.
+func (s *sums) outOfRange(b *between, account int) Ruling {
+	for _, sign := range []int64{1, -1} {
+		adds := func(i int32) int64 {
+			switch c := s.changes[i]; account {
+			case c.to:
+				return sign * c.amount
+			case c.from:
+				return -sign * c.amount
+			}
+			return 0
+		}
+		lacks := sign * (b.from[account] - s.seen[b.read][account])
+		for _, i := range b.certain {
+			lacks += adds(i)
+		}
+		for _, i := range b.possible {
+			lacks += min(adds(i), 0)
+		}
+		if lacks <= 0 {
+			continue
+		}
+		part, kind := *b, violationUnbacked
+		part.possible = slices.DeleteFunc(slices.Clone(b.possible), func(i int32) bool { return adds(i) >= 0 })
+		part.certain = nil
+		for _, i := range b.certain {
+			switch n := adds(i); {
+			case 0 <= n && n < lacks:
+				lacks -= n
+			case n > 0:
+				kind = violationMissed
+				fallthrough
+			default:
+				part.certain = append(part.certain, i)
+			}
+		}
+		if s.rising && sign == 1 && kind != violationMissed {
+			kind = violationBack
+		}
+		proof := s.proof(&part)
+		for n, i := range slices.Concat(part.certain, part.possible) {
+			proof[n].Action, proof[n].Arg = actAdd, uint64(sign*adds(i))
+		}
+		last := &proof[len(proof)-1]
+		last.Action, last.Res = ActRead, uint64(s.seen[b.read][account])
+		r := final(kind, proof)
+		if len(r.Final.Calls) == len(proof) {
+			r.Final.Machine, r.Final.Pure = counterMachine{uint64(b.from[account])}, true
+		}
+		return s.anchored(r, b)
+	}
+	return Ruling{}
+}
+
+// proof returns the certain updates, the possible ones without their outcomes, and the read.
+func (s *sums) proof(b *between) (calls []Call) {
+	for n, i := range slices.Concat(b.certain, b.possible, []int32{b.read}) {
+		c := s.calls[i]
+		op := &s.h.Operations[c.Op]
+		if c.Arg, c.Res = uint64(op.Argument), uint64(op.Result); n >= len(b.certain) && i != b.read {
+			c.Forget()
+		}
+		calls = append(calls, c)
+	}
+	return calls
+}
+
+// anchored makes a proof begin with the earlier read.
+func (s *sums) anchored(r Ruling, b *between) Ruling {
+	if r.Part.Initial = s.h.Data.Unpack(s.initial); b.anchor != noCall {
+		r.Anchor = s.calls[b.anchor].Op
+		r.Part.Initial = s.h.Data.Unpack(s.h.Operations[r.Anchor].Result)
+	}
+	return r
+}
+
+// small reports whether sums of a number for each call cannot overflow.
+func (s *sums) small(n int64) bool {
+	most := math.MaxInt64 / int64(len(s.calls)+4)
+	return -most < n && n < most
+}
+
+const tooLarge BeyondError = "the fast engine needs sums that fit into 63 bits"
+
+// newSums returns the history of an object, still without changes and balances.
+func newSums(o *subject) *sums {
+	return &sums{subject: o, changes: make([]change, len(o.calls)), seen: make([][]int64, len(o.calls))}
+}
+
+// newChange returns the change that moves an amount, which may be negative.
+func newChange(from, to int, amount int64) change {
+	switch {
+	case from == to:
+		return change{}
+	case amount < 0:
+		return change{to, from, -amount}
+	}
+	return change{from, to, amount}
+}

@@ -1,0 +1,292 @@
+package model
+
+import (
+	"cmp"
+	"context"
+	"math"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// A bank is a list of sums, and a counter is a bank of two accounts that may be overdrawn. Their
+// updates commute, and each read shows the whole state. So an order is a way from read to read,
+// and each move is a set of updates that makes up the difference (sum_moves.go).
+//
+// This search goes depth first, and tries the moves with the fewest updates first. The next read
+// is mostly one or two updates away, however many are pending. If it is stuck, it goes back and
+// tries harder, unless two reads prove a violation (sum_proof.go). It skips moves that are
+// unlikely to help, so its failure proves nothing.
+
+// change is what an update does. Its amount is not negative.
+type change struct {
+	from, to int
+	amount   int64
+}
+
+// sums is the history of a bank or a counter.
+type sums struct {
+	*subject
+	changes []change  // by call
+	seen    [][]int64 // by call: the balances that a read returned, else nil
+	start   []int64   // nil if they are not known
+	size    int       // the number of accounts
+	floor   bool      // no balance may be negative
+	// rising is set if every update goes to the first account. Then spare holds, by read, how
+	// much the updates of unknown outcome can have added before it.
+	rising bool
+	spare  []int64
+}
+
+// The limits of the search, in steps. Each level multiplies them by 4.
+const (
+	sumEffort   = 2000 // for the moves from one stand
+	sumPatience = 32   // times that, without getting further
+	sumBack     = 16   // reads that it may go back
+	sumLevels   = 4
+	// sumCallSteps limits the whole search, for each call.
+	sumCallSteps = 5000
+)
+
+// stand is a place on the way: just after a read.
+type stand struct {
+	at      []int64 // nil before the first read, if the start is not known
+	waiting []int32 // the known calls that can come next, in order of completion
+	next    int     // the calls from here on begin after limit
+	limit   int32   // the first completion of a waiting read
+	// Updates that began before early can also have come before the first read, if the start is
+	// not known.
+	early   int32
+	unknown int64  // the amounts of the updates of unknown outcome so far
+	hash    uint64 // of the calls so far
+
+	moves       []move
+	tried, cost int // moves, and the cost up to which they were listed
+	steps       int
+	exhausted   bool
+}
+
+// move leads to a read.
+type move struct {
+	calls  []int32 // in order, with the read at the end
+	before []int32 // updates that are put before the first read
+}
+
+// sumSearch is the working memory of the search.
+type sumSearch struct {
+	*sums
+	mover
+	way    []stand
+	failed map[uint64]bool
+	level  int
+	steps  int
+}
+
+// decide returns an order or a violation, or why it found neither.
+func (o *sums) decide(ctx context.Context) (Ruling, error) {
+	s := &sumSearch{sums: o, failed: map[uint64]bool{}}
+	s.prepare()
+	root := stand{at: o.start, early: -1}
+	s.admit(&root)
+	s.way = append(s.way, root)
+	furthest, depth, trouble, since := root, 1, 0, 0
+	for turn := 0; turn%64 != 0 || ctx.Err() == nil; turn++ {
+		if order, found := s.advance(); found {
+			return Ruling{Order: order}, nil
+		}
+		if len(s.way) > depth {
+			furthest, depth, since = s.way[len(s.way)-1], len(s.way), s.steps
+			if depth > trouble+sumBack {
+				s.level = 0
+			}
+			if len(s.failed) > sumEffort {
+				clear(s.failed)
+			}
+		}
+		patience := sumPatience * s.effort()
+		if len(s.way) > 0 && len(s.way) >= depth-s.back() && s.steps-since < patience {
+			continue
+		}
+		if s.level > 0 {
+			if r := s.refute(s.suspects(&furthest), patience); r.Kind != "" {
+				return r, nil
+			}
+		}
+		if s.level+1 == sumLevels || s.steps > 4*sumPatience*sumEffort<<(2*sumLevels)+sumCallSteps*len(o.calls) {
+			break
+		}
+		for len(s.way) > max(depth-s.back(), 1) {
+			s.retreat()
+		}
+		if len(s.way) == 0 {
+			s.way = append(s.way, root)
+		}
+		top := &s.way[len(s.way)-1]
+		top.moves, top.tried, top.cost, top.steps, top.exhausted = nil, 0, 0, 0, false
+		s.level, trouble, since = s.level+1, depth, s.steps
+		clear(s.failed)
+	}
+	return Ruling{}, BeyondError("the fast engine found neither an order of the updates nor two reads that contradict them")
+}
+
+func (s *sumSearch) effort() int { return sumEffort << (2 * s.level) }
+func (s *sumSearch) back() int   { return sumBack << (2 * s.level) }
+
+// advance makes one move, or takes one back.
+func (s *sumSearch) advance() (order []int32, found bool) {
+	s.steps++
+	top := &s.way[len(s.way)-1]
+	if top.limit == histories.Open {
+		if order, found = s.finish(top); found {
+			return order, true
+		}
+		top.exhausted = true
+	}
+	for top.tried == len(top.moves) && !top.exhausted && top.steps < s.effort() {
+		s.list(top)
+	}
+	if top.tried == len(top.moves) {
+		s.failed[top.hash] = true
+		s.retreat()
+		return nil, false
+	}
+	m := &top.moves[top.tried]
+	top.tried++
+	read := m.calls[len(m.calls)-1]
+	to := stand{at: s.seen[read], next: top.next, early: top.early, unknown: top.unknown, hash: top.hash}
+	if top.at == nil {
+		to.early = top.limit
+	}
+	for _, i := range m.before {
+		s.gone[i], to.hash = true, to.hash+Mix(uint64(i)+1<<32)
+	}
+	for _, i := range m.calls {
+		s.gone[i], to.hash, to.early = true, to.hash+Mix(uint64(i)+1), min(to.early, s.calls[i].Completed)
+		if !s.calls[i].Known {
+			s.classes[s.classOf[i]].used++
+			to.unknown += s.changes[i].amount
+		}
+	}
+	to.waiting = slices.DeleteFunc(slices.Clone(top.waiting), func(i int32) bool { return s.gone[i] })
+	s.admit(&to)
+	if s.way = append(s.way, to); s.failed[to.hash] {
+		s.retreat()
+	}
+	return nil, false
+}
+
+// retreat takes back the last move.
+func (s *sumSearch) retreat() {
+	if s.way = s.way[:len(s.way)-1]; len(s.way) == 0 {
+		return
+	}
+	top := &s.way[len(s.way)-1]
+	m := &top.moves[top.tried-1]
+	for _, i := range m.before {
+		s.gone[i] = false
+	}
+	for _, i := range m.calls {
+		if s.gone[i] = false; !s.calls[i].Known {
+			s.classes[s.classOf[i]].used--
+		}
+	}
+}
+
+// admit adds the calls that begin before any waiting read has completed.
+func (s *sumSearch) admit(t *stand) {
+	t.limit = histories.Open
+	if n := slices.IndexFunc(t.waiting, func(i int32) bool { return s.seen[i] != nil }); n >= 0 {
+		t.limit = s.calls[t.waiting[n]].Completed
+	}
+	for ; t.next < len(s.calls) && s.calls[t.next].Invoked < t.limit; t.next++ {
+		if c := &s.calls[t.next]; c.Known {
+			if t.waiting = append(t.waiting, int32(t.next)); s.seen[t.next] != nil {
+				t.limit = min(t.limit, c.Completed)
+			}
+		}
+	}
+	slices.SortFunc(t.waiting, func(a, b int32) int { return cmp.Compare(s.calls[a].Completed, s.calls[b].Completed) })
+	s.steps += len(t.waiting) / 8
+}
+
+// finish adds the updates after the last read, and returns the whole order.
+func (s *sumSearch) finish(last *stand) (order []int32, found bool) {
+	rest := slices.Clone(last.waiting)
+	for _, class := range s.classes {
+		rest = append(rest, class.calls[class.used:]...)
+	}
+	s.steps += len(s.calls) / 8
+	if rest, found = s.arrange(last.at, rest, false); !found {
+		return nil, false
+	}
+	var before []int32
+	for n := range len(s.way) - 1 {
+		m := &s.way[n].moves[s.way[n].tried-1]
+		before, order = append(before, m.before...), append(order, m.calls...)
+	}
+	if len(before) > 0 {
+		start := slices.Clone(s.way[1].at)
+		for _, i := range before {
+			s.changes[i].apply(start, -1)
+		}
+		if slices.Min(start) < 0 {
+			return nil, false
+		}
+	}
+	slices.Sort(before)
+	order = slices.Concat(before, order, rest)
+	for n, i := range order {
+		order[n] = s.calls[i].Op
+	}
+	return order, true
+}
+
+// apply makes a change, or reverts it if sign is -1.
+func (c change) apply(balances []int64, sign int64) {
+	balances[c.from] -= sign * c.amount
+	balances[c.to] += sign * c.amount
+}
+
+// arrange puts updates into an order that agrees with real time and overdraws nothing. Those of
+// unknown outcome may be left out unless all is set. It takes the first to complete, or else one
+// that pays into the account which that one lacks.
+func (s *sumSearch) arrange(from []int64, updates []int32, all bool) (order []int32, found bool) {
+	slices.Sort(updates)
+	if !s.floor || from == nil {
+		return updates, true
+	}
+	at := slices.Clone(from)
+	var ready []int32
+	for {
+		first, end := noCall, histories.Open
+		for n := 0; n < len(ready) || len(updates) > 0 && s.calls[updates[0]].Invoked < end; n++ {
+			if n == len(ready) {
+				ready, updates = append(ready, updates[0]), updates[1:]
+			}
+			if c := &s.calls[ready[n]]; c.Completed < end || all && first == noCall {
+				first, end = ready[n], c.Completed
+			}
+		}
+		if first == noCall {
+			return order, true
+		}
+		s.steps += len(ready) / 8
+		best, rank := 0, math.MaxInt
+		for n, i := range ready {
+			c, r := s.changes[i], 2
+			if i == first {
+				r = 0
+			} else if c.to == s.changes[first].from {
+				r = 1
+			}
+			if at[c.from] >= c.amount && r < rank {
+				best, rank = n, r
+			}
+		}
+		if rank == math.MaxInt {
+			return nil, false
+		}
+		s.changes[ready[best]].apply(at, 1)
+		order, ready = append(order, ready[best]), slices.Delete(ready, best, best+1)
+	}
+}

@@ -1,0 +1,276 @@
+package modeltest
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// Game describes a random history of a bank, a counter, a fenced lock, a queue with
+// acknowledgements, or a key with appends.
+type Game struct {
+	Model               model.Name
+	Clients, Operations int
+	// Unknown is the share of unknown outcomes. Such an operation takes effect at once, later or
+	// never.
+	Unknown float64
+	// Values is how many different ones there are; 0 means that none repeats. For banks and
+	// counters it is the largest amount.
+	Values int
+	// Variant lets a counter subtract, a key hold lists, and a bank have few accounts and little
+	// money.
+	Variant bool
+	// Wrong is how many results are replaced by earlier or later ones, or are invented.
+	Wrong int
+}
+
+// game is the state of the object, written apart from the models.
+type game struct {
+	Game
+	r        *rand.Rand
+	count    int
+	balances []int64
+	sum      int64 // or the last token
+	text     *string
+	list     []histories.Value // the elements of a key, or the waiting messages
+	taken    []histories.Value // delivered messages
+}
+
+// Play returns a history, and the value that its object had at first.
+func (g Game) Play(t testing.TB, r *rand.Rand) (*histories.History, histories.Value) {
+	t.Helper()
+	o, initial := game{Game: g, r: r}, histories.Nil
+	if g.Model == model.Bank {
+		if o.balances = slices.Repeat([]int64{100}, 8); g.Variant {
+			o.balances = []int64{3, 0, 2}
+		}
+		initial = o.ledger()
+	}
+	var events, late []*histories.Event
+	pending, applied := make([]*histories.Event, g.Clients), make([]bool, g.Clients)
+	for begun, busy := 0, 0; begun < g.Operations || busy > 0; {
+		if len(late) > 0 && r.IntN(4) == 0 {
+			o.apply(late[0])
+			late = late[1:]
+		}
+		switch c := r.IntN(g.Clients); {
+		case pending[c] == nil && begun < g.Operations:
+			e := histories.Event{Type: histories.Invoke, Process: histories.Process{Client: begun}, Time: histories.UnknownTime}
+			e.F, e.Value = o.ask()
+			answer := e
+			events, pending[c], applied[c] = append(events, &e), &answer, false
+			begun, busy = begun+1, busy+1
+		case pending[c] == nil:
+		case applied[c]:
+			events, pending[c], busy = append(events, pending[c]), nil, busy-1
+		case r.Float64() < g.Unknown:
+			if e := *pending[c]; r.IntN(3) > 0 {
+				late = append(late, &e)
+			}
+			pending[c].Type, applied[c] = histories.Info, true
+		default:
+			o.apply(pending[c])
+			applied[c] = true
+		}
+	}
+	o.spoil(events)
+	var b histories.Builder
+	for _, e := range events {
+		if err := b.Add(e); err != nil {
+			t.Fatal(err)
+		}
+	}
+	h, err := b.History()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return h, initial
+}
+
+func (o *game) fresh() int {
+	if o.count++; o.Values > 0 {
+		return 1 + o.r.IntN(o.Values)
+	}
+	return o.count
+}
+
+func (o *game) ask() (f string, v histories.Value) {
+	number := func(n int) histories.Value { return histories.Int(int64(n)) }
+	n := o.r.IntN(12)
+	switch o.Model {
+	case model.FencedLock:
+		if n < 7 {
+			return "acquire", v
+		} else if n < 11 {
+			v = histories.Int(o.sum + int64(o.r.IntN(3)/2))
+		}
+		return "release", v
+	case model.AckQueue:
+		if n < 3 {
+			return "enqueue", number(o.fresh())
+		} else if n < 6 && len(o.taken) > 0 {
+			return "ack", o.taken[o.r.IntN(len(o.taken))]
+		}
+		return "dequeue", v
+	}
+	if n < 6 {
+		return "read", v
+	}
+	switch o.Model {
+	case model.Bank:
+		field := func(name string, n int) histories.Pair {
+			return histories.Pair{Key: histories.Keyword(name), Value: number(n)}
+		}
+		return "transfer", histories.Map(field("from", o.r.IntN(len(o.balances))), field("to", o.r.IntN(len(o.balances))), field("amount", o.fresh()))
+	case model.Counter:
+		if o.Variant && n < 8 {
+			return "add", number(-o.fresh())
+		}
+		return "add", number(o.fresh())
+	}
+	switch {
+	case n == 6:
+		return "delete", v
+	case n == 7:
+		return "write", o.whole()
+	case n == 8:
+		return "cas", histories.List(o.value(), o.whole())
+	case o.Variant:
+		return "append", number(o.fresh())
+	}
+	return "append", histories.String(fmt.Sprint("x", o.fresh()))
+}
+
+// whole returns a value to write to a key.
+func (o *game) whole() histories.Value {
+	if o.Variant {
+		return histories.List(histories.Int(int64(o.fresh())))
+	}
+	return histories.String(fmt.Sprint(o.fresh()))
+}
+
+func (o *game) value() histories.Value {
+	switch {
+	case o.text != nil:
+		return histories.String(*o.text)
+	case o.list != nil:
+		return histories.List(o.list...)
+	}
+	return histories.Nil
+}
+
+func (o *game) set(v histories.Value) {
+	o.text = nil
+	if o.list, _ = v.Elements(); !o.Variant && !v.IsNil() {
+		text, _ := v.AsString()
+		o.text = &text
+	}
+}
+
+func (o *game) ledger() histories.Value {
+	var pairs []histories.Pair
+	for n, balance := range o.balances {
+		pairs = append(pairs, histories.Pair{Key: histories.Int(int64(n)), Value: histories.Int(balance)})
+	}
+	return histories.Map(pairs...)
+}
+
+// apply lets an operation take effect, and makes the event its answer.
+func (o *game) apply(e *histories.Event) {
+	n, named := e.Value.AsInt()
+	ok := true
+	switch e.F {
+	case "acquire":
+		o.sum += 1 + int64(o.r.IntN(2))
+		e.Value = histories.Int(o.sum)
+	case "release":
+		ok = !named || n == o.sum && n > 0
+	case "enqueue":
+		o.list = append(o.list, e.Value)
+	case "dequeue":
+		if len(o.taken) > 0 && o.r.IntN(4) == 0 {
+			e.Value = o.taken[o.r.IntN(len(o.taken))]
+		} else if len(o.list) > 0 {
+			at := o.r.IntN(len(o.list))
+			e.Value = o.list[at]
+			o.list, o.taken = slices.Delete(o.list, at, at+1), append(o.taken, e.Value)
+		}
+	case "ack":
+		at := slices.Index(o.taken, e.Value)
+		if ok = at >= 0; ok {
+			o.taken = slices.Delete(o.taken, at, at+1)
+		}
+	case "transfer":
+		fields := map[string]int64{}
+		pairs, _ := e.Value.Pairs()
+		for _, p := range pairs {
+			name, _ := p.Key.Name()
+			fields[name], _ = p.Value.AsInt()
+		}
+		if ok = o.balances[fields["from"]] >= fields["amount"]; ok {
+			o.balances[fields["from"]] -= fields["amount"]
+			o.balances[fields["to"]] += fields["amount"]
+		}
+	case "add":
+		o.sum += n
+	case "write", "delete":
+		o.set(e.Value)
+	case "cas":
+		expected, replacement, _ := e.Value.AsPair()
+		if ok = expected == o.value(); ok {
+			o.set(replacement)
+		}
+	case "append":
+		if tail, text := e.Value.AsString(); text {
+			head, _ := o.value().AsString()
+			o.set(histories.String(head + tail))
+		} else {
+			o.list = append(o.list, e.Value)
+		}
+	case "read":
+		if e.Value = o.value(); o.Model == model.Bank {
+			e.Value = o.ledger()
+		} else if o.Model == model.Counter {
+			e.Value = histories.Int(o.sum)
+		}
+	}
+	if e.Type = histories.OK; !ok {
+		e.Type = histories.Fail
+	}
+}
+
+// spoil makes some results wrong, or likely so.
+func (o *game) spoil(events []*histories.Event) {
+	var answers, failed []*histories.Event
+	for _, e := range events {
+		if e.Type == histories.OK && slices.Contains([]string{"read", "acquire", "dequeue"}, e.F) {
+			answers = append(answers, e)
+		} else if e.Type == histories.Fail {
+			failed = append(failed, e)
+		}
+	}
+	for n := 0; n < o.Wrong && len(answers) > 0; n++ {
+		at := o.r.IntN(len(answers))
+		e := answers[at]
+		number, isNumber := e.Value.AsInt()
+		text, isText := e.Value.AsString()
+		switch how := o.r.IntN(6); {
+		case how == 0 && len(failed) > 0:
+			failed[o.r.IntN(len(failed))].Type = histories.OK
+		case how == 1 && isNumber:
+			e.Value = histories.Int(number + int64(o.r.IntN(5)-2))
+		case how == 1 && isText:
+			e.Value = histories.String(fmt.Sprint(text, "x", 1+o.r.IntN(o.count)))
+		case how == 1 && o.Model == model.Bank:
+			o.balances[o.r.IntN(len(o.balances))] += int64(o.r.IntN(3) - 1)
+			e.Value = o.ledger()
+		default:
+			reach := 2 * o.Clients
+			e.Value = answers[min(max(at+o.r.IntN(2*reach+1)-reach, 0), len(answers)-1)].Value
+		}
+	}
+}

@@ -1,0 +1,67 @@
+package checker
+
+import (
+	"errors"
+	"math/rand/v2"
+	"testing"
+
+	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/checker/internal/modeltest"
+)
+
+// What the rules say about the weaker levels is what the searches say.
+func TestRulesOfTheLibraryGiveTheLevelsOfTheSearches(t *testing.T) {
+	for _, m := range []Model{Counter, KeyValue} {
+		phantoms := 0
+		for seed := range fuzzHistories(t) {
+			r := rand.New(rand.NewPCG(uint64(seed), 79))
+			g := modeltest.Game{Model: m.name, Clients: 1 + r.IntN(4), Operations: 3 + r.IntN(9), Unknown: 0.1, Variant: r.IntN(2) == 0, Wrong: 2}
+			if m == Counter {
+				g.Values = 4
+			}
+			h, _ := g.Play(t, r)
+			got, err := Check(h, Options{Model: m})
+			if errors.Is(err, ErrNothingChecked) {
+				continue
+			} else if err != nil {
+				t.Fatal(err)
+			}
+			want, err := Check(h, Options{Model: m, Engine: EngineWindowed})
+			if err != nil {
+				t.Fatal(err)
+			}
+			for level, answer := range want.Levels {
+				if answer != Undecided && got.Levels[level] != answer {
+					modeltest.LogOperations(t, h)
+					t.Fatalf("%s, seed %d: %s is %s, and by the searches %s", m, seed, level, got.Levels[level], answer)
+				}
+			}
+			phantoms += got.AnomalyCounts[KindPhantom]
+		}
+		if fuzzHistories(t) >= 200 && phantoms == 0 {
+			t.Errorf("%s: no read was invented, so the agreement says little", m)
+		}
+	}
+}
+
+// A search stops at its limit on memory, however large the states of a model are.
+func TestMemoryCountsTheTextOfStates(t *testing.T) {
+	h, _ := modeltest.Game{Model: model.Counter, Clients: 1, Operations: 400, Values: 1}.Play(t, rand.New(rand.NewPCG(1, 1)))
+	made := 0
+	growing := NewModel(Definition[[1]struct{ text any }]{
+		Name: "growing", Reads: []string{"read"}, Updates: []string{"add"},
+		Step: func(s [1]struct{ text any }, op Op) ([1]struct{ text any }, bool) {
+			if text, _ := s[0].text.(string); op.F == "add" {
+				s[0].text, made = text+string(make([]byte, 1024)), max(made, len(text)/1024+1)
+			}
+			return s, true
+		},
+	})
+	v, err := Check(h, Options{Model: growing, MemoryMB: 1})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if held := made * (made + 1) / 2 << 10; v.Kept != Undecided || held > 2<<20 {
+		t.Errorf("%s (%s) with %d bytes of states; want undecided within about 1 MB", v.Kept, v.Reason, held)
+	}
+}
