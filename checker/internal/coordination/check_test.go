@@ -1,0 +1,125 @@
+package coordination
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// checkLines checks operations that follow each other. Each is "f key|request|answer", where the answer
+// may be "fail" or "info". The line "final" begins the final reads.
+func checkLines(t *testing.T, lines ...string) (*Result, error) {
+	t.Helper()
+	var b strings.Builder
+	final := histories.Open
+	for process, line := range lines {
+		if line == "final" {
+			final = int32(2 * process)
+			b.WriteString("{:process :nemesis :type :info :f :final-reads}\n")
+			continue
+		}
+		parts := strings.Split(line, "|")
+		f, key, _ := strings.Cut(parts[0], " ")
+		outcome := "ok"
+		if parts[2] == "fail" || parts[2] == "info" {
+			outcome, parts[2] = parts[2], parts[1]
+		}
+		const event = "{:process %d :type :%s :f :%s :key :%s :value {%s}}\n"
+		fmt.Fprintf(&b, event+event, process, "invoke", f, key, parts[1], process, outcome, f, key, parts[2])
+	}
+	h, err := histories.ReadHistory(strings.NewReader(b.String()), histories.ReadOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return Check(h, final)
+}
+
+func read(key string, zxid int, children string) string {
+	return fmt.Sprintf("read %s||:zxid %d :children [%s]", key, zxid, children)
+}
+
+func TestRules(t *testing.T) {
+	const (
+		create    = "create k|:name :a|:zxid 1"
+		ephemeral = "create k|:name :a :ephemeral true :session :s|:zxid 1"
+		sibling   = "create j|:name :b :ephemeral true :session :s|:zxid 2"
+		closed    = "close s|:session :s|"
+		elected   = "elect e|:name :l :session :s|:zxid 1 :epoch 1"
+		successor = "elect e|:name :l :session :t|:zxid 5 :epoch 2"
+		watch     = "read k||:zxid 0 :session :w"
+	)
+	for _, c := range []struct {
+		rule  string
+		want  []Kind
+		lines []string
+	}{
+		{"an unknown create may take effect late", nil, []string{"create k|:name :a|info", read("k", 0, ""), read("k", 1, ":a")}},
+		{"but not before it was requested", []Kind{Phantom}, []string{read("j", 1, ""), "create k|:name :a|info", read("k", 1, ":a")}},
+		{"nor may a node come from nowhere", []Kind{Phantom}, []string{read("k", 1, ":a")}},
+		{"or exist before its zxid", []Kind{Phantom}, []string{read("k", 0, ":a"), create}},
+		{"a failed create may be repeated", nil, []string{"create k|:name :a|fail", create, read("k", 1, ":a")}},
+		{"an unknown delete explains an absence", nil, []string{create, "delete k|:name :a|info", read("k", 1, ":a"), read("k", 2, "")}},
+		{"unless it was requested later", []Kind{Lost}, []string{create, read("k", 2, ""), "delete k|:name :a|info"}},
+		{"or failed", []Kind{Lost}, []string{create, "delete k|:name :a|fail", read("k", 2, "")}},
+		{"a node does not return", []Kind{Undeleted}, []string{create, "delete k|:name :a|info", read("k", 2, ""), read("k", 3, ":a")}},
+		{"is deleted only once", []Kind{Undeleted}, []string{create, "delete k|:name :a|:zxid 2", "delete k|:name :a|:zxid 3"}},
+		{"and exists until then", []Kind{Lost}, []string{create, read("k", 2, ""), "delete k|:name :a|:zxid 3"}},
+		{"zxids follow real time", []Kind{Conflict}, []string{read("j", 2, ""), create}},
+		{"a session may end at any time", nil, []string{ephemeral, read("k", 2, "")}},
+		{"but makes no change afterwards", []Kind{Lost}, []string{ephemeral, sibling, read("k", 2, "")}},
+		{"a server that lags may still show its nodes", nil, []string{ephemeral, sibling, read("k", 3, ""), read("j", 2, ":b")}},
+		{"one that has seen its end may not", []Kind{Orphan}, []string{ephemeral, sibling, read("k", 3, ""), read("j", 3, ":b")}},
+		{"a closed session needs time to expire", nil, []string{ephemeral, closed, read("k", 1, ":a")}},
+		{"until the final reads", []Kind{Orphan}, []string{ephemeral, closed, "final", read("k", 1, ":a")}},
+		{"an open one keeps its nodes", nil, []string{ephemeral, "final", read("k", 1, ":a")}},
+		{"a leader may believe that it still leads", nil, []string{elected, successor, "create k|:name :a :session :u :epoch 1|fail"}},
+		{"but its session is over", []Kind{TwoLeaders}, []string{elected, successor, "create k|:name :a :session :s|:zxid 6"}},
+		{"with its nodes", []Kind{Orphan}, []string{elected, sibling, successor, read("j", 5, ":b")}},
+		{"and so is its epoch", []Kind{Unfenced}, []string{elected, successor, "create k|:name :a :session :u :epoch 1|:zxid 6"}},
+		{"a living leader keeps its node", []Kind{Lost}, []string{elected, read("e", 1, "")}},
+		{"an unknown election may have been won", nil, []string{elected, closed, "elect e|:name :l :session :t|info", "final", read("e", 3, ":l")}},
+		{"a watch need not fire without a change", nil, []string{watch, watch + " :notified false"}},
+		{"it fires before a change is seen", []Kind{MissedWatch}, []string{watch, "read k||:zxid 2 :session :w :notified false"}},
+		{"a session sees all folders move forward", []Kind{Regress, Stale}, []string{create, "read j||:zxid 2 :session :w", watch}},
+		{"another may lag", []Kind{Stale}, []string{create, "read j||:zxid 2 :session :v", watch}},
+	} {
+		r, err := checkLines(t, c.lines...)
+		if err != nil {
+			t.Fatalf("%s: %v", c.rule, err)
+		}
+		var found []Kind
+		for _, a := range r.Anomalies {
+			found = append(found, a.Kind)
+		}
+		if !slices.Equal(found, c.want) {
+			t.Errorf("%s: found %+v, want %v", c.rule, r.Anomalies, c.want)
+		}
+	}
+}
+
+func TestFinalReadsThatFailed(t *testing.T) {
+	r, err := checkLines(t, "read i||fail", "final", "read j||fail", "read k||fail", read("j", 0, ""))
+	if err != nil || !slices.Equal(r.Unread, []int32{2}) {
+		t.Errorf("found %+v, %v; want only the read of k", r, err)
+	}
+}
+
+func TestHistoriesThatAreRefused(t *testing.T) {
+	for want, lines := range map[string][]string{
+		"created once":     {"create k|:name :a|info", "create k|:name :a|:zxid 1"},
+		"one election":     {"elect e|:name :l :session :s|fail", "elect f|:name :l :session :s|fail"},
+		"only elections":   {"elect e|:name :l :session :s|fail", "delete e|:name :l|info"},
+		"field session":    {"create k|:name :a :ephemeral true|:zxid 1"},
+		"field zxid":       {"read k||:children []"},
+		"an epoch from 1":  {"elect e|:name :l :session :s|:zxid 1"},
+		"only the fields":  {"create k|:name :a :ephemral true|:zxid 1"},
+		"zxid cannot be -": {read("k", -1, "")},
+	} {
+		if _, err := checkLines(t, lines...); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: %v, want %q", lines, err, want)
+		}
+	}
+}
