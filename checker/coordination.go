@@ -71,7 +71,7 @@ func (c *check) judgeCoordination(promise Level) (*Verdict, error) {
 	if v.Verdict == ClassDivergent {
 		v.Reason = messageSentence(v, open, 0)
 	} else {
-		v.Reason = cmp.Or(open, fmt.Sprintf("one order explains %s, %s, the ends of %s and %s that fired",
+		v.Reason = cmp.Or(open, fmt.Sprintf("one order explains %s, %s among clients, the ends of %s and %s that fired",
 			plural(found.Changes, "change"), plural(found.Elections, "election"), plural(found.Ended, "session"), watches(found.Watches)))
 	}
 	if finalReads(c.h) == histories.Open {
