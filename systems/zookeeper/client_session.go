@@ -31,8 +31,8 @@ type Session struct {
 	access *systems.Credentials
 	hosts  *hosts
 	done   <-chan zk.Event // closed once the library's loop has ended
-	// wrap, if it is set, stands between the library and each socket.
-	wrap func(net.Conn) net.Conn
+	// wrapper, if it is set, stands between the library and each socket.
+	wrapper interface{ wrap(net.Conn) net.Conn }
 
 	mu     sync.Mutex
 	socket net.Conn
@@ -108,8 +108,8 @@ func (s *Session) dial(network, address string, timeout time.Duration) (net.Conn
 	if s.socket != nil {
 		_ = s.socket.Close()
 	}
-	if s.socket = socket; s.wrap != nil {
-		return s.wrap(socket), nil
+	if s.socket = socket; s.wrapper != nil {
+		return s.wrapper.wrap(socket), nil
 	}
 	return socket, nil
 }

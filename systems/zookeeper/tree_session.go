@@ -51,11 +51,7 @@ func (z *znodes) open(servers []Server, timeout time.Duration) (tree.Session, er
 		addresses = append(addresses, s.Address)
 	}
 	t.session = newSession(addresses, nil)
-	var patience time.Duration
-	if len(servers) > 1 {
-		patience = max(z.options.TickTime, time.Second)
-	}
-	t.session.wrap = func(c net.Conn) net.Conn { return &treeSocket{Conn: c, lapses: &t.lapses, patience: patience} }
+	t.session.wrapper = t
 	if err := t.session.connect(timeout, t.observe); err != nil {
 		return nil, err
 	}
@@ -80,6 +76,14 @@ type treeSocket struct {
 	packets  int // the library writes one at a time, and the first is the handshake
 	lapses   *atomic.Int64
 	patience time.Duration // with the handshake; 0 for the library's own
+}
+
+func (t *treeSession) wrap(c net.Conn) net.Conn {
+	socket := &treeSocket{Conn: c, lapses: &t.lapses}
+	if len(t.servers) > 1 {
+		socket.patience = max(t.z.options.TickTime, time.Second)
+	}
+	return socket
 }
 
 // SetReadDeadline shortens the first deadline. The library would wait for a paused server's
