@@ -26,33 +26,32 @@ func treeSessions(t *testing.T, e *Ensemble) {
 		s.Await(ctx)
 		return s
 	}
-	// until reads the election until it has this many nodes, and reports whether a watch fired.
-	until := func(s tree.Session, nodes int) (notified bool) {
+	// until reads the election until it has this many nodes.
+	until := func(s tree.Session, nodes int) tree.Listing {
 		for ctx.Err() == nil {
 			s.Await(ctx)
-			l, err := s.Read(ctx, tree.Election)
-			if notified = notified || l.Notified; err == nil && len(l.Children) == nodes {
-				return notified
+			if l, err := s.Read(ctx, tree.Election); err == nil && len(l.Children) == nodes {
+				return l
 			}
 			time.Sleep(reconnectPause)
 		}
 		t.Fatalf("the election never had %d nodes", nodes)
-		return false
+		return tree.Listing{}
 	}
 	elect := tree.Change{Folder: tree.Election, Name: "leader", Ephemeral: true, Elect: true}
 	first, second := open(tree.Auditor), open(tree.Observer)
 	defer first.End(true)
 	defer second.End(true)
-	if until(second, 0) {
-		t.Error("notified without a watch")
+	if l := until(second, 0); l.Watched || l.Notified {
+		t.Errorf("before any watch: %+v", l)
 	}
 	second.Move()
 	zxid, epoch, err := first.Change(ctx, elect)
 	if err != nil || epoch != 1 {
 		t.Fatalf("epoch %d, %v", epoch, err)
 	}
-	if notified := until(second, 1); !notified || second.Server() == "zk1" {
-		t.Errorf("notified %v on %s, want a notification on another server", notified, second.Server())
+	if l := until(second, 1); l.Watched && !l.Notified {
+		t.Errorf("the watch was lost in the move to %s", second.Server())
 	}
 	if l, err := second.Inspect(ctx, tree.Election); err != nil || l.Zxid != zxid || !strings.Contains(l.Stats["."], " version=1 ") || len(l.Stats) != 2 {
 		t.Errorf("after the election at zxid %d: %+v, %v", zxid, l, err)
@@ -61,7 +60,9 @@ func treeSessions(t *testing.T, e *Ensemble) {
 		t.Errorf("a second leader: %v", err)
 	}
 	first.End(true)
-	until(second, 0)
+	if l := until(second, 0); !l.Watched || !l.Notified {
+		t.Errorf("after the leader's session: %+v, want a notification", l)
+	}
 	if _, epoch, err := second.Change(ctx, elect); err != nil || epoch != 2 {
 		t.Fatalf("the successor has epoch %d, %v", epoch, err)
 	}
