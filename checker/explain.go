@@ -387,6 +387,9 @@ func (x *explainer) linear(f *linear.Failure) Anomaly {
 		with = "real time, their versions and their results"
 	}
 	a.Text = fmt.Sprintf("no order of these %d operations agrees with %s", len(f.Witness), with)
+	if f.Omitted > 0 {
+		a.Text = fmt.Sprintf("no order of these %d operations and %d others agrees with %s", len(f.Witness), f.Omitted, with)
+	}
 	if f.Kind != model.ViolationOrder {
 		a.Text = f.Kind + ": " + a.Text
 	}

@@ -49,10 +49,8 @@ func (j *judgement) judgeObject(ctx context.Context) {
 // reports whether there are any.
 func (j *judgement) judgeInvented() (some bool) {
 	for _, f := range j.linear.Failures {
-		for _, read := range f.Never {
-			if some = true; len(f.Witness) == 1 {
-				j.flaw(KindPhantom, noSuchState, read)
-			}
+		if some = some || f.Invented; f.Invented && f.Final && len(f.Witness) == 1 {
+			j.flaw(KindPhantom, noSuchState, f.Witness[0])
 		}
 	}
 	return some
@@ -119,7 +117,11 @@ func (j *judgement) showNoOrder(calls []model.Call, search func([]model.Call) *o
 	shown := slices.ContainsFunc(j.linear.Failures, func(f linear.Failure) bool {
 		return !slices.ContainsFunc(reads, func(i int32) bool { return !slices.Contains(f.Witness, i) })
 	})
-	if shown || len(reads) == 0 || len(reads) > mostShown {
+	if shown || len(reads) == 0 {
+		return
+	}
+	if len(reads) > mostShown {
+		j.flaw(KindFork, fmt.Sprintf("no order of the changes explains %d reads together, however old they are; these are the last of them, up to", len(reads)), reads[len(reads)-mostShown:]...)
 		return
 	}
 	var changes []int32

@@ -31,6 +31,7 @@ type orderSearch struct {
 	updates  []int32            // the known ones
 	unknown  map[uint64][]int32 // of unknown outcome, by the value they leave; 0 if not a register
 	reads    []observedReads
+	spots    []readSpot // by call, for reads
 
 	placed []uint64 // a set of calls
 	order  []int32  // of the calls that are placed
@@ -48,6 +49,9 @@ type observedReads struct {
 	next int
 }
 
+// readSpot is the number of the observer of a read, and its place in that list.
+type readSpot struct{ observer, at int }
+
 // newOrderSearch prepares a search. calls must not contain calls that are excluded from
 // the history.
 func newOrderSearch(m model.Machine, calls []model.Call, of func(*model.Call) observer) *orderSearch {
@@ -55,7 +59,7 @@ func newOrderSearch(m model.Machine, calls []model.Call, of func(*model.Call) ob
 		machine: m, calls: calls, returns: model.ByCompletion(calls), unknown: map[uint64][]int32{},
 		placed: make([]uint64, len(calls)/64+1), failed: map[string]bool{}, final: histories.Open,
 	}
-	s.left = len(s.returns)
+	s.left, s.spots = len(s.returns), make([]readSpot, len(calls))
 	switch m.(type) {
 	case model.RegisterMachine, *model.VersionedMachine:
 		s.register = true
@@ -71,6 +75,7 @@ func newOrderSearch(m model.Machine, calls []model.Call, of func(*model.Call) ob
 				number[id] = n
 				s.reads = append(s.reads, observedReads{})
 			}
+			s.spots[i] = readSpot{n, len(s.reads[n].list)}
 			s.reads[n].list = append(s.reads[n].list, int32(i))
 		case c.Known:
 			s.updates = append(s.updates, int32(i))
@@ -254,19 +259,16 @@ func (s *orderSearch) place(i int32) {
 
 // undo reverts what was placed since a mark.
 func (s *orderSearch) undo(mark int) {
-	if mark == len(s.order) {
-		return
-	}
 	for _, i := range s.order[mark:] {
 		s.placed[i/64] &^= 1 << (i % 64)
 		if s.calls[i].Known {
 			s.left++
 		}
+		if spot := s.spots[i]; s.calls[i].IsRead() {
+			s.reads[spot.observer].next = min(s.reads[spot.observer].next, spot.at)
+		}
 	}
 	s.order = s.order[:mark]
-	for n := range s.reads {
-		s.reads[n].next = 0
-	}
 }
 
 // key identifies a position of the search: what remains depends on nothing else. It does

@@ -124,7 +124,7 @@ func newDrawing(h *histories.History, s *model.Spec, operations []int32) (*drawi
 		}
 		d.machines[key] = p.Machine
 		for _, c := range p.Calls {
-			if _, register := p.Machine.(model.RegisterMachine); register && c.Action == model.ActCAS {
+			if _, register := p.Machine.(model.RegisterMachine); register && h.Operations[c.Op].F == histories.CAS {
 				// The write of the expected value may not be included. Treating this as a
 				// write only allows more orders.
 				c.Action, c.Arg = model.ActWrite, c.Res

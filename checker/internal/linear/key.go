@@ -199,11 +199,9 @@ func (k *keyCheck) conclude(r *model.Ruling, operations int) keyOutcome {
 
 // proveRuling builds the witness of a violation.
 func (k *keyCheck) proveRuling(out *keyOutcome, r *model.Ruling) {
-	if r.Final != nil {
+	if out.failure.Invented = r.Invented; r.Final != nil {
 		out.failure.Key, out.failure.Kind, out.failure.Anchor, out.failure.Final = k.key, r.Kind, noAnchor, true
-		if r.Never != model.NoOp {
-			out.failure.Never = []int32{r.Never}
-		}
+		out.failure.Omitted = r.Omitted
 		k.present(out, r.Final, r.Final.Calls)
 	} else {
 		p := r.Program(k.h, k.spec.Model)

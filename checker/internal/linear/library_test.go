@@ -34,7 +34,7 @@ func playShort(t *testing.T, m model.Name, seed, clients int) (*histories.Histor
 	r := rand.New(rand.NewPCG(uint64(seed), 71))
 	h, s := play(t, modeltest.Game{
 		Model: m, Clients: 1 + r.IntN(clients), Operations: 2 + r.IntN(12), Unknown: []float64{0, 0.1, 0.3}[r.IntN(3)],
-		Values: []int{0, 0, 2}[r.IntN(3)], Variant: r.IntN(2) == 0, Wrong: r.IntN(3),
+		Values: []int{0, 0, 2}[r.IntN(3)], Variant: r.IntN(2) == 0, Wrong: r.IntN(3), Lose: float64(r.IntN(3)/2) / 4,
 	}, r)
 	initial := map[model.Name]histories.Value{
 		model.Counter: histories.Int(1), model.FencedLock: histories.Int(1),
@@ -46,18 +46,47 @@ func playShort(t *testing.T, m model.Name, seed, clients int) (*histories.Histor
 	return h, s
 }
 
-func TestOracleRulesOfTheLibrary(t *testing.T) {
+// byDefinition returns what porcupine says with nothing but the definition of a model.
+func byDefinition(t *testing.T, h *histories.History, s model.Spec) Answer {
+	if s.Own != nil {
+		s.Model = "definition"
+	}
+	p, err := model.Compile(h, oneKey(h)[0], &s, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return porcupineKey(context.Background(), &p, &budget{memory: DefaultMemory, steps: 200_000}).answer
+}
+
+// The proofs of two reads look only so far back, which short histories do not reach.
+func TestOracleRulesOnLongerHistories(t *testing.T) {
 	for _, m := range played {
+		t.Run(string(m), func(t *testing.T) {
+			t.Parallel()
+			answers := map[Answer]int{}
+			for seed := range modeltest.Histories(t) / 40 {
+				r := rand.New(rand.NewPCG(uint64(seed), 83))
+				h, s := play(t, modeltest.Game{Model: m, Clients: 2 + r.IntN(3), Operations: 250, Unknown: 0.005, Variant: r.IntN(2) == 0, Wrong: r.IntN(2), Lose: 0.002}, r)
+				want, got := byDefinition(t, h, s), Check(context.Background(), h, oneKey(h), s, Options{})
+				if answers[want]++; want != Undecided && got.Answer != want {
+					t.Fatalf("seed %d: %s by %s (%s) %+v, porcupine: %s", seed, got.Answer, got.Engine, got.Reason, got.Failures, want)
+				}
+			}
+			if modeltest.Histories(t) >= 1000 && (answers[Holds] == 0 || answers[Violated] == 0) {
+				t.Errorf("%v: too few of one kind", answers)
+			}
+		})
+	}
+}
+
+func TestOracleRulesOfTheLibrary(t *testing.T) {
+	for _, m := range append(played, model.Registers) {
 		t.Run(string(m), func(t *testing.T) {
 			t.Parallel()
 			n, ruled, kinds := 5*modeltest.Histories(t), map[Answer]int{}, map[string]int{}
 			for seed := range n {
 				h, s := playShort(t, m, seed, 5)
-				p, err := model.Compile(h, oneKey(h)[0], &s, 0)
-				if err != nil {
-					t.Fatal(err)
-				}
-				want := porcupineKey(context.Background(), &p, &budget{memory: DefaultMemory}).answer
+				want := byDefinition(t, h, s)
 				got := Check(context.Background(), h, oneKey(h), s, Options{})
 				if got.Answer != want {
 					modeltest.LogOperations(t, h)
@@ -75,7 +104,7 @@ func TestOracleRulesOfTheLibrary(t *testing.T) {
 				}
 			}
 			t.Log(ruled, kinds)
-			if n >= 500 && (ruled[Holds] < n/5 || ruled[Violated] < n/25) {
+			if n >= 500 && (ruled[Holds] < n/5 && m != model.Registers || ruled[Violated] < n/25) {
 				t.Errorf("of %d histories the rules decided %v, which says little", n, ruled)
 			}
 		})

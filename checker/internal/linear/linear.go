@@ -101,11 +101,13 @@ type Failure struct {
 	// Versions is set if the operations may fit by their values, but not by their
 	// versions as well.
 	Versions bool
-	// Never holds an operation of Witness that saw a state which no order of the updates passes
-	// through, if a rule found one.
-	Never []int32
+	// Invented is set if a rule found that the reads in Witness are more than old: no order of
+	// the updates passes through what they saw.
+	Invented bool
 	// Final is set if a rule gave the witness as it is. It is small, but need not be minimal.
 	Final bool
+	// Omitted counts the operations that such a proof needs besides those in Witness.
+	Omitted int
 	// Minimal is false if the budget ran out before the witness was minimal, or if a
 	// minimal one would have too many loose operations to follow.
 	Minimal bool

@@ -170,3 +170,20 @@ func valueLeft(op *histories.Operation) histories.Datum {
 	}
 	return op.Argument
 }
+
+// Equal writes of unknown outcome do not fill a witness.
+func TestAWitnessHasFewEqualLooseWrites(t *testing.T) {
+	var moves []move
+	for n := range int32(40) {
+		moves = append(moves, move{histories.Write, 1, 0, n, never, histories.Unknown})
+	}
+	moves = append(moves, move{histories.Write, 2, 0, 40, 41, histories.Happened})
+	for n, value := range []int{2, 1, 2} {
+		moves = append(moves, move{histories.Read, 0, value, int32(42 + 2*n), int32(43 + 2*n), histories.Happened})
+	}
+	h, ops := register(moves...)
+	r := Check(context.Background(), h, [][]int32{ops}, model.Spec{Model: model.Register, NilReads: model.NilAbsent}, Options{})
+	if r.Answer != Violated || r.ConfirmedBy != EnginePorcupine || len(r.Failures[0].Witness) > model.MaxLoose+4 {
+		t.Errorf("%s, confirmed by %q: %+v", r.Answer, r.ConfirmedBy, r.Failures)
+	}
+}

@@ -52,10 +52,10 @@ func ruleCounter(ctx context.Context, o *subject) (Ruling, error) {
 		}
 		sum, step := int64(calls[i].Res-c.initial), int64(c.step)
 		if sum%step != 0 || sum/step < 0 {
-			return c.violated(violationNoSum, c.initial, int32(i)), nil
+			return c.invented(violationNoSum, int32(i)), nil
 		}
 		if sum/step > int64(len(calls)) {
-			return c.violated(violationTooMuch, c.initial, int32(i)), nil
+			return c.invented(violationTooMuch, int32(i)), nil
 		}
 		c.reads = append(c.reads, uint64(sum/step)<<32|uint64(i))
 	}
@@ -124,7 +124,7 @@ func (c *counterRule) place() Ruling {
 			}
 		}
 		if placed < int(word>>32) {
-			return c.violated(violationTooMuch, c.initial, first[n])
+			return c.invented(violationTooMuch, first[n])
 		}
 		c.stages[uint32(word)] = stage{level: int32(2*n + 1)}
 	}
@@ -190,5 +190,12 @@ func (c *counterRule) violated(kind string, initial uint64, calls ...int32) Ruli
 	for _, i := range calls {
 		r.Proof = append(r.Proof, c.calls[i].Op)
 	}
+	return r
+}
+
+// invented returns the violation of a read that the additions begun so far cannot explain.
+func (c *counterRule) invented(kind string, read int32) Ruling {
+	r := c.violated(kind, c.initial, read)
+	r.Invented = true
 	return r
 }

@@ -43,7 +43,7 @@ func ruleSums(ctx context.Context, o *subject, initial int64) (Ruling, error) {
 			continue
 		}
 		r := final(kind, []Call{c})
-		r.Final.Machine, r.Part.Initial, r.Never = counterMachine{uint64(initial)}, histories.Int(initial), c.Op
+		r.Final.Machine, r.Part.Initial, r.Invented = counterMachine{uint64(initial)}, histories.Int(initial), true
 		return r, nil
 	}
 	if !s.rising {
@@ -57,7 +57,7 @@ func ruleSums(ctx context.Context, o *subject, initial int64) (Ruling, error) {
 			sum += s.changes[ends[0]].amount
 		}
 		if s.spare[i] = s.seen[i][0] - sum; s.spare[i] < 0 {
-			return s.behind(i), nil
+			return s.refute([]int32{i}, 0), nil
 		}
 	}
 	slices.SortStableFunc(reads, func(a, b int32) int { return cmp.Compare(s.seen[a][0], s.seen[b][0]) })
@@ -65,20 +65,4 @@ func ruleSums(ctx context.Context, o *subject, initial int64) (Ruling, error) {
 		s.spare[reads[n]] = min(s.spare[reads[n]], s.spare[reads[n+1]])
 	}
 	return s.decide(ctx)
-}
-
-// behind returns the violation of a read that returned less than the additions that completed
-// before it began. An earlier read mostly gives a shorter proof than the start.
-func (s *sums) behind(read int32) Ruling {
-	if r := s.refute([]int32{read}, 0); r.Kind != "" {
-		return r
-	}
-	var all []int32
-	for i := range read {
-		if s.changes[i].amount > 0 {
-			all = append(all, i)
-		}
-	}
-	b := s.between(noCall, read, all)
-	return s.outOfRange(&b, 0)
 }

@@ -34,6 +34,9 @@ func Sweep(m Machine, calls []Call) []Call {
 		q := Program{Calls: calls, Machine: m}
 		useful := q.Observable()
 		kept := slices.DeleteFunc(slices.Clone(calls), func(c Call) bool { return !c.Known && !useful(&c) })
+		if _, register := m.(RegisterMachine); register {
+			kept = withoutSpare(kept)
+		}
 		if len(kept) == len(calls) {
 			return calls
 		}
@@ -81,4 +84,28 @@ func (p *Program) Observable() func(*Call) bool {
 		}
 		return seen[c.Arg]
 	}
+}
+
+// withoutSpare keeps only MaxLoose forgotten writes of a value, or as many as calls need that
+// value. The first invoked can do all that the others can.
+func withoutSpare(calls []Call) []Call {
+	needs, writes := map[uint64]int{}, map[uint64]int{}
+	for _, c := range calls {
+		switch c.Action {
+		case ActRead:
+			needs[c.Res]++
+		case ActCAS:
+			needs[c.Arg]++
+		}
+	}
+	kept := calls[:0]
+	for _, c := range calls {
+		if !c.Known && c.Action == ActWrite {
+			if writes[c.Arg]++; writes[c.Arg] > max(needs[c.Arg], MaxLoose) {
+				continue
+			}
+		}
+		kept = append(kept, c)
+	}
+	return kept
 }

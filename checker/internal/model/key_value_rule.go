@@ -109,7 +109,7 @@ func AsRegister(h *histories.History, calls []Call, s *Spec, key int32) (*Rewrit
 				switch value = start; {
 				case ways == 0 && known:
 					v := sp.violated(violationPhantom, c)
-					v.Never = c.Op
+					v.Invented = true
 					return nil, v, nil
 				case ways == 0:
 					value = numbered(len(sp.numbers) + len(calls))
@@ -124,7 +124,7 @@ func AsRegister(h *histories.History, calls []Call, s *Spec, key int32) (*Rewrit
 					case op.F == histories.CAS:
 						other := slices.IndexFunc(calls, func(c Call) bool { return c.Op == r.Seen[a] })
 						v := sp.violated(violationAppendedTwice, calls[a], calls[other], c)
-						v.Final.Machine, v.Never = nil, c.Op // without the other parts, any read is illegal
+						v.Final.Machine, v.Invented = nil, true // without the other parts, any read is illegal
 						return nil, v, nil
 					default:
 						op.F, op.Argument, op.Result, r.Seen[a] = histories.CAS, value, op.Argument, c.Op

@@ -145,9 +145,6 @@ func NewCall(op *histories.Operation, i int32, act Action) Call {
 		Action: act, Known: true,
 		Arg: uint64(op.Argument), Res: uint64(op.Result), Version: op.Version,
 	}
-	if act == actAcquire || act == actRelease {
-		c.Arg, c.Res = 0, 0 // the holder of a mutex is not part of the model
-	}
 	if op.Outcome != histories.Happened {
 		c.Forget()
 	}
@@ -193,6 +190,11 @@ func FunctionName(h *histories.History, f histories.Func) string {
 func NewProgram(h *histories.History, calls []Call, spec *Spec, key int32) (Program, error) {
 	initial := spec.Start(key)
 	p := Program{Calls: calls}
+	if spec.Is(Registers) {
+		m, err := newRegistersMachine(h, initial, calls)
+		p.Machine = m
+		return p, err
+	}
 	if spec.Own != nil {
 		m, err := spec.Own.machine(h, initial, calls)
 		p.Machine = m
@@ -205,7 +207,7 @@ func NewProgram(h *histories.History, calls []Call, spec *Spec, key int32) (Prog
 	case VersionedRegister, RisingRegister:
 		p.Machine = NewVersionedMachine(uint64(initial), spec.Model == VersionedRegister)
 	case Mutex:
-		p.Machine, err = newMutexMachine(h, initial)
+		p.Machine, err = newMutexMachine(h, initial, calls)
 	case Counter:
 		p.Machine, err = newCounterMachine(h, initial, calls)
 		p.Pure = true

@@ -23,10 +23,11 @@ type Ruling struct {
 	Anchor int32 // see linear.Failure
 	// Final replaces Proof if the proof must not be reduced any further. Its machine is nil if
 	// it has only a part of the operations that a search would need to confirm it.
-	Final *Program
-	// Never is an operation in Final that saw a state which no order of the updates passes
-	// through, however old, or NoOp.
-	Never int32
+	Final   *Program
+	Omitted int // operations of that proof that are not shown
+	// Invented is set if no order of the updates passes through what the proof's reads saw,
+	// however old they are.
+	Invented bool
 }
 
 // Part is the part of a queue, a set or a counter that a proof is about. It keeps proofs
@@ -63,6 +64,8 @@ func Rule(ctx context.Context, h *histories.History, calls []Call, s *Spec, key 
 		return ruleAckQueue(o)
 	case s.Is(Bank):
 		return ruleBank(ctx, o)
+	case s.Is(Registers):
+		return ruleRegisters(o)
 	case s.Is(Set):
 		return ruleSet(h, o.initial, calls)
 	case s.Is(Counter):
@@ -81,26 +84,29 @@ type subject struct {
 	initial histories.Datum
 }
 
-// mostShown is how many operations a final proof may have.
-const mostShown = 24
+// A final proof of more than mostShown operations shows only its last few.
+const mostShown, lastShown = 24, 6
 
-// final returns a violation with a proof that has no machine yet. Of too many calls it keeps
-// the last.
+// final returns a violation with a proof that has no machine yet. The last of the calls is
+// always shown.
 func final(kind string, calls []Call) Ruling {
-	var kept []Call
-	for _, c := range slices.Backward(calls) {
-		if len(kept) < mostShown && !slices.Contains(kept, c) {
-			kept = append(kept, c)
+	last := calls[len(calls)-1]
+	calls = slices.Compact(slices.SortedFunc(slices.Values(calls), byInvocation))
+	r := Ruling{Kind: kind, Anchor: NoOp}
+	if len(calls) > mostShown {
+		r.Omitted = len(calls) - lastShown
+		if !slices.Contains(calls[r.Omitted:], last) {
+			calls[r.Omitted] = last
 		}
 	}
-	slices.SortFunc(kept, byInvocation)
-	return Ruling{Kind: kind, Final: &Program{Calls: kept}, Anchor: NoOp, Never: NoOp}
+	r.Final = &Program{Calls: calls[r.Omitted:]}
+	return r
 }
 
 // violated returns the violation that some calls form by themselves.
 func (o *subject) violated(kind string, calls ...Call) Ruling {
 	r := final(kind, calls)
-	if !slices.ContainsFunc(calls, func(c Call) bool { return !slices.Contains(r.Final.Calls, c) }) {
+	if r.Omitted == 0 {
 		s := Spec{Model: o.spec.Model, Own: o.spec.Own, Fallback: o.initial}
 		if p, err := NewProgram(o.h, r.Final.Calls, &s, 0); err == nil {
 			r.Final = &p

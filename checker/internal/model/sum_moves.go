@@ -262,7 +262,7 @@ func (s *sumSearch) choose(i int32, due, cost int) {
 }
 
 // record adds the move that has been built, if its updates have an order. A move is left out if
-// it passes the read of an earlier one.
+// it passes the read of an earlier one, which is as good unless accounts run empty.
 func (s *sumSearch) record(due int) {
 	t := s.from
 	if s.fits = s.anyMove; s.fits {
@@ -285,7 +285,7 @@ func (s *sumSearch) record(due int) {
 		s.steps++
 		last := len(other.calls) - 1
 		lacks := func(i int32) bool { _, has := slices.BinarySearch(m.calls, i); return !has }
-		if other.calls[last] != s.read && len(other.before) == 0 && !slices.ContainsFunc(other.calls[:last], lacks) {
+		if (!s.floor || s.level < 2) && other.calls[last] != s.read && len(other.before) == 0 && !slices.ContainsFunc(other.calls[:last], lacks) {
 			return
 		}
 	}

@@ -1,6 +1,7 @@
 package model
 
 import (
+	"fmt"
 	"math"
 	"slices"
 )
@@ -101,16 +102,47 @@ func (s *sums) pairs(read int32) (pairs []between) {
 	} else if len(anchors) > 0 {
 		first = s.calls[anchors[len(anchors)-1]].Invoked
 	}
-	var near []int32
-	for i := 0; i < len(s.calls) && s.calls[i].Invoked < r.Completed; i++ {
-		if s.calls[i].Completed > first && s.changes[i].amount > 0 {
-			near = append(near, int32(i))
-		}
-	}
+	near := s.updates(read, first)
 	for _, anchor := range anchors {
 		pairs = append(pairs, s.between(anchor, read, near))
 	}
+	if s.rising {
+		if anchor, found := s.ahead(read); found {
+			pairs = append(pairs, s.between(anchor, read, s.updates(read, -1)))
+		}
+	}
 	return pairs
+}
+
+// updates returns those that complete after a position and begin before the end of a read.
+func (s *sums) updates(read, after int32) (all []int32) {
+	for i := 0; i < len(s.calls) && s.calls[i].Invoked < s.calls[read].Completed; i++ {
+		if s.calls[i].Completed > after && s.changes[i].amount > 0 {
+			all = append(all, int32(i))
+		}
+	}
+	return all
+}
+
+// ahead returns the last read, or else the start, that with the additions since then makes more
+// than a read of a rising counter returned.
+func (s *sums) ahead(read int32) (anchor int32, found bool) {
+	since := make([]int64, read+1) // by call: the additions from it on that the read must have
+	for i := read - 1; i >= 0; i-- {
+		if since[i] = since[i+1]; s.calls[i].Completed > s.calls[read].Invoked {
+			continue
+		}
+		if since[i] += s.changes[i].amount; s.seen[i] != nil {
+			next := i
+			for s.calls[next].Invoked < s.calls[i].Completed {
+				next++
+			}
+			if s.seen[i][0]+since[next] > s.seen[read][0] {
+				return i, true
+			}
+		}
+	}
+	return noCall, s.start[0]+since[0] > s.seen[read][0]
 }
 
 // between sorts some updates that began before the end of a read.
@@ -153,7 +185,7 @@ func (s *sums) outOfRange(b *between, account int) Ruling {
 		if lacks <= 0 {
 			continue
 		}
-		part, kind := *b, violationUnbacked
+		part, kind, nearest := *b, violationUnbacked, s.seen[b.read][account]+sign*lacks
 		part.possible = slices.DeleteFunc(slices.Clone(b.possible), func(i int32) bool { return adds(i) >= 0 })
 		part.certain = nil
 		for _, i := range b.certain {
@@ -177,8 +209,10 @@ func (s *sums) outOfRange(b *between, account int) Ruling {
 		last := &proof[len(proof)-1]
 		last.Action, last.Res = ActRead, uint64(s.seen[b.read][account])
 		r := final(kind, proof)
-		if len(r.Final.Calls) == len(proof) {
+		if r.Omitted == 0 {
 			r.Final.Machine, r.Final.Pure = counterMachine{uint64(b.from[account])}, true
+		} else {
+			r.Kind += fmt.Sprintf(" (a sum went from %d to %d, and the updates lead no closer than %d)", b.from[account], s.seen[b.read][account], nearest)
 		}
 		return s.anchored(r, b)
 	}

@@ -3,7 +3,6 @@ package model
 import (
 	"cmp"
 	"context"
-	"math"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/histories"
@@ -245,48 +244,4 @@ func (s *sumSearch) finish(last *stand) (order []int32, found bool) {
 func (c change) apply(balances []int64, sign int64) {
 	balances[c.from] -= sign * c.amount
 	balances[c.to] += sign * c.amount
-}
-
-// arrange puts updates into an order that agrees with real time and overdraws nothing. Those of
-// unknown outcome may be left out unless all is set. It takes the first to complete, or else one
-// that pays into the account which that one lacks.
-func (s *sumSearch) arrange(from []int64, updates []int32, all bool) (order []int32, found bool) {
-	slices.Sort(updates)
-	if !s.floor || from == nil {
-		return updates, true
-	}
-	at := slices.Clone(from)
-	var ready []int32
-	for {
-		first, end := noCall, histories.Open
-		for n := 0; n < len(ready) || len(updates) > 0 && s.calls[updates[0]].Invoked < end; n++ {
-			if n == len(ready) {
-				ready, updates = append(ready, updates[0]), updates[1:]
-			}
-			if c := &s.calls[ready[n]]; c.Completed < end || all && first == noCall {
-				first, end = ready[n], c.Completed
-			}
-		}
-		if first == noCall {
-			return order, true
-		}
-		s.steps += len(ready) / 8
-		best, rank := 0, math.MaxInt
-		for n, i := range ready {
-			c, r := s.changes[i], 2
-			if i == first {
-				r = 0
-			} else if c.to == s.changes[first].from {
-				r = 1
-			}
-			if at[c.from] >= c.amount && r < rank {
-				best, rank = n, r
-			}
-		}
-		if rank == math.MaxInt {
-			return nil, false
-		}
-		s.changes[ready[best]].apply(at, 1)
-		order, ready = append(order, ready[best]), slices.Delete(ready, best, best+1)
-	}
 }

@@ -11,7 +11,7 @@ import (
 )
 
 // Game describes a random history of a bank, a counter, a fenced lock, a queue with
-// acknowledgements, or a key with appends.
+// acknowledgements, a key with appends, or registers with transactions.
 type Game struct {
 	Model               model.Name
 	Clients, Operations int
@@ -26,6 +26,8 @@ type Game struct {
 	Variant bool
 	// Wrong is how many results are replaced by earlier or later ones, or are invented.
 	Wrong int
+	// Lose is the share of updates that are acknowledged and have no effect.
+	Lose float64
 }
 
 // game is the state of the object, written apart from the models.
@@ -36,8 +38,9 @@ type game struct {
 	balances []int64
 	sum      int64 // or the last token
 	text     *string
-	list     []histories.Value // the elements of a key, or the waiting messages
-	taken    []histories.Value // delivered messages
+	list     []histories.Value  // the elements of a key, or the waiting messages
+	taken    []histories.Value  // delivered messages
+	cells    [2]histories.Value // the registers
 }
 
 // Play returns a history, and the value that its object had at first.
@@ -109,6 +112,16 @@ func (o *game) ask() (f string, v histories.Value) {
 			v = histories.Int(o.sum + int64(o.r.IntN(3)/2))
 		}
 		return "release", v
+	case model.Registers:
+		var steps []histories.Value
+		for range 1 + n%3 {
+			if key := number(o.r.IntN(len(o.cells))); o.r.IntN(2) == 0 {
+				steps = append(steps, histories.List(histories.Keyword("r"), key, v))
+			} else {
+				steps = append(steps, histories.List(histories.Keyword("w"), key, number(o.fresh())))
+			}
+		}
+		return "txn", histories.List(steps...)
 	case model.AckQueue:
 		if n < 3 {
 			return "enqueue", number(o.fresh())
@@ -181,6 +194,10 @@ func (o *game) ledger() histories.Value {
 
 // apply lets an operation take effect, and makes the event its answer.
 func (o *game) apply(e *histories.Event) {
+	if o.Lose > 0 && slices.Contains([]string{"add", "transfer", "enqueue", "append"}, e.F) && o.r.Float64() < o.Lose {
+		e.Type = histories.OK
+		return
+	}
 	n, named := e.Value.AsInt()
 	ok := true
 	switch e.F {
@@ -215,6 +232,13 @@ func (o *game) apply(e *histories.Event) {
 			o.balances[fields["from"]] -= fields["amount"]
 			o.balances[fields["to"]] += fields["amount"]
 		}
+	case "txn":
+		e.Value = eachStep(e.Value, func(reads bool, key int64, v *histories.Value) {
+			if reads {
+				*v = o.cells[key]
+			}
+			o.cells[key] = *v
+		})
 	case "add":
 		o.sum += n
 	case "write", "delete":
@@ -243,11 +267,23 @@ func (o *game) apply(e *histories.Event) {
 	}
 }
 
+// eachStep returns a transaction with the values that visit leaves in its steps.
+func eachStep(txn histories.Value, visit func(reads bool, key int64, v *histories.Value)) histories.Value {
+	steps, _ := txn.Elements()
+	for n := range steps {
+		step, _ := steps[n].Elements()
+		key, _ := step[1].AsInt()
+		visit(step[0] == histories.Keyword("r"), key, &step[2])
+		steps[n] = histories.List(step...)
+	}
+	return histories.List(steps...)
+}
+
 // spoil makes some results wrong, or likely so.
 func (o *game) spoil(events []*histories.Event) {
 	var answers, failed []*histories.Event
 	for _, e := range events {
-		if e.Type == histories.OK && slices.Contains([]string{"read", "acquire", "dequeue"}, e.F) {
+		if e.Type == histories.OK && slices.Contains([]string{"read", "acquire", "dequeue", "txn"}, e.F) {
 			answers = append(answers, e)
 		} else if e.Type == histories.Fail {
 			failed = append(failed, e)
@@ -259,6 +295,12 @@ func (o *game) spoil(events []*histories.Event) {
 		number, isNumber := e.Value.AsInt()
 		text, isText := e.Value.AsString()
 		switch how := o.r.IntN(6); {
+		case e.F == "txn":
+			e.Value = eachStep(e.Value, func(reads bool, _ int64, v *histories.Value) {
+				if reads && how < 4 {
+					*v = histories.Int(int64(1 + o.r.IntN(o.count+1)))
+				}
+			})
 		case how == 0 && len(failed) > 0:
 			failed[o.r.IntN(len(failed))].Type = histories.OK
 		case how == 1 && isNumber:
