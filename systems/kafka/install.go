@@ -3,6 +3,7 @@ package kafka
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -51,10 +52,18 @@ func (c *Cluster) install(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
+	bootstrap, err := c.format(ctx, store)
+	if err != nil {
+		return err
+	}
 	for _, id := range c.ids {
 		p := c.at[id]
+		files := c.files(id, p, store)
+		if id[0] == 'c' {
+			maps.Copy(files, bootstrap)
+		}
 		command := c.installation.command(c.options.Image, javaArguments(c.options, c.installation, p))
-		if err := c.Members[string(id)].Install(ctx, c.files(id, p, store), command); err != nil {
+		if err := c.Members[string(id)].Install(ctx, files, command); err != nil {
 			return err
 		}
 	}

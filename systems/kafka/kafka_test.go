@@ -172,6 +172,12 @@ func breakAndRead(t *testing.T, o Options) {
 	if err != nil || !slices.Contains(c.Nodes(), leader) {
 		t.Fatalf("the controller is %q, %v", leader, err)
 	}
+	if o.Mode == KRaft && !o.Containers {
+		log, err := os.ReadFile(filepath.Join(o.Dir, leader, "server.log"))
+		if err != nil || !strings.Contains(string(log), "setting feature transaction.version to 2") {
+			t.Errorf("the cluster lacks the default features of its version (%v)", err)
+		}
+	}
 	sendAndPoll(ctx, t, c)
 	began := clock.Now()
 	// A broker that is cut off by everybody loses its partitions.

@@ -135,8 +135,8 @@ func (r Remains) dump(ctx context.Context, id protocol.ID, place *places.Place) 
 		return nil, fmt.Errorf("no metadata log of %s (%s in %s)", id, files, dir)
 	}
 	slices.Sort(names)
-	out, err := place.Run(ctx, r.Installation.command(r.Options.Image, []string{"-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1",
-		"org.apache.kafka.tools.DumpLogSegments", "--cluster-metadata-decoder", "--files", strings.Join(names, ",")}), dir)
+	out, err := place.Run(ctx, r.Installation.tool(r.Options.Image,
+		"org.apache.kafka.tools.DumpLogSegments", "--cluster-metadata-decoder", "--files", strings.Join(names, ",")), dir)
 	if err != nil {
 		return nil, fmt.Errorf("metadata log of %s: kafka-dump-log: %w", id, err)
 	}

@@ -1,0 +1,50 @@
+package kafka
+
+import (
+	"context"
+	"fmt"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+
+	"github.com/stalemate-io/stalemate/places"
+)
+
+// format returns the files, by their paths in a controller's folder, with which Kafka's storage
+// tool begins a metadata log. They turn on the features that a new cluster of this version has,
+// such as eligible leader replicas. Without them, Kafka starts with all features off.
+func (c *Cluster) format(ctx context.Context, voters []string) (map[string]string, error) {
+	if c.options.Mode != KRaft {
+		return nil, nil
+	}
+	dir := filepath.Join(c.options.Dir, "format")
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(dir)
+	p := c.at[c.options.ControllerIDs()[0]]
+	p.home = "."
+	if err := os.WriteFile(filepath.Join(dir, propertiesFile), []byte(controllerProperties(c.options, p, voters)), 0o600); err != nil {
+		return nil, err
+	}
+	tool := c.installation.tool(c.options.Image, "kafka.tools.StorageTool", "format", "--cluster-id="+c.id, "--config", propertiesFile)
+	if _, err := c.place.Run(ctx, tool, dir); err != nil {
+		return nil, fmt.Errorf("kafka-storage format: %w", err)
+	}
+	files := map[string]string{}
+	err := fs.WalkDir(os.DirFS(dir), "data", func(name string, _ fs.DirEntry, err error) error {
+		if err != nil || path.Ext(name) != ".checkpoint" {
+			return err
+		}
+		content, err := os.ReadFile(filepath.Join(dir, name))
+		files[name] = string(content)
+		return err
+	})
+	return files, err
+}
+
+// tool returns the command that runs one of Kafka's tools: its class, and its arguments.
+func (in Installation) tool(image string, args ...string) places.Command {
+	return in.command(image, append([]string{"-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"}, args...))
+}
