@@ -20,7 +20,7 @@ import (
 // out. A system with a workload has those of that workload. None of them may weaken what the system
 // promises.
 var choices = map[string][]string{
-	"zookeeper":   {"servers 3 5", "tick-time 500ms", "sync-limit 2", "rate 100 200", "keys 10 30 100", "op-timeout 2s", "set - snapCount=100", "set - - commitLogCount=20"},
+	"zookeeper":   {"workload - - - coordination", "servers 3 5", "tick-time 500ms", "sync-limit 2", "rate 100 200", "keys 10 30 100", "op-timeout 2s", "set - snapCount=100", "set - - commitLogCount=20"},
 	"etcd":        {"workload - log", "members 1 3 3 3 5", "election-timeout 300ms 500ms", "rate 400 2000", "clients 1 4", "keys 3 20 100", "op-timeout 2s", "set - snapshot-count=20 snapshot-count=200"},
 	"etcd log":    {"compact - true true"},
 	"nats":        {"servers 3 5", "keys 3 20 100"},

@@ -24,6 +24,9 @@ const (
 	noRecovery   = "no recovery"
 )
 
+// byKind lists the models in which anomalies of different kinds have different causes.
+var byKind = []string{"log", "coordination"}
+
 // knownStale names the read path of a system that is taken for linearizable, and is known not to be.
 var knownStale = map[string]string{"zookeeper": "sync"}
 
@@ -50,8 +53,8 @@ func Symptoms(system string, v *checker.Verdict, r *policy.Ruling, died bool) (a
 			break
 		}
 		s := Symptom{What: "not " + f.Asked}
-		if v.Model == checker.Log.String() && len(f.Kinds) > 0 {
-			s.What = string(f.Kinds[0]) // a message that is missing and one that comes again have different causes
+		if slices.Contains(byKind, v.Model) && len(f.Kinds) > 0 {
+			s.What = string(f.Kinds[0])
 		} else if f.Level != "" && f.Verdict != nil && f.Verdict.Verdict == checker.ClassDivergent {
 			s.What = divergence
 		} else if f.Level == checker.Linearizable && f.Path != "" {

@@ -68,11 +68,11 @@ func scheduleFlags(root string, b bug) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	start := fmt.Sprintf("stalemate run %s --server-version %s ", b.system, b.affected)
+	start, version := "stalemate run "+b.system+" ", "--server-version "+b.affected+" "
 	_, command, _ := strings.Cut(strings.ReplaceAll(string(text), "\\\n#", ""), start)
 	command, _, _ = strings.Cut(command, "\n")
-	if !strings.HasSuffix(command, "--schedule "+b.scheduleFile()) {
-		return nil, fmt.Errorf("%s: expected a comment with the command %q", b.scheduleFile(), start+"… --schedule "+b.scheduleFile())
+	if !strings.Contains(command, version) || !strings.HasSuffix(command, "--schedule "+b.scheduleFile()) {
+		return nil, fmt.Errorf("%s: expected a comment with the command %q", b.scheduleFile(), start+version+"… --schedule "+b.scheduleFile())
 	}
 	return strings.Fields(command), nil
 }

@@ -45,6 +45,16 @@ var bugs = []bug{
 		symptom: regexp.MustCompile(`is older than the last zxid`),
 	},
 	{
+		id: "ZOOKEEPER-2355", source: zookeeperPulls + "112", effect: "an ephemeral node outlives its session",
+		system: "zookeeper", affected: "3.4.10", fixed: "3.4.11", schedule: "zookeeper-2355",
+		symptom: anomaly("orphan"),
+	},
+	{
+		id: "ZOOKEEPER-2845", source: zookeeperPulls + "453", effect: "a server keeps changes that were never committed",
+		system: "zookeeper", affected: "3.4.11", fixed: "3.4.12", schedule: "zookeeper-2845",
+		symptom: anomaly("conflict"),
+	},
+	{
 		id: "KIP-966", source: "https://kafka.apache.org/41/operations/eligible-leader-replicas", effect: "committed messages are lost",
 		system: "kafka-kraft", affected: "4.0.0", fixed: "4.1.0", schedule: "kafka-kip-966",
 		symptom: anomaly("lost-write", "inconsistent-offsets"),
