@@ -13,7 +13,7 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-var played = []model.Name{model.Bank, model.Counter, model.FencedLock, model.AckQueue, model.KeyValue}
+var played = []model.Name{model.Bank, model.Counter, model.FencedLock, model.AckQueue, model.KeyValue, model.Registers}
 
 // play returns the history of a game, and its specification. The balances of half of the banks
 // are not known at first.
@@ -80,7 +80,7 @@ func TestOracleRulesOnLongerHistories(t *testing.T) {
 }
 
 func TestOracleRulesOfTheLibrary(t *testing.T) {
-	for _, m := range append(played, model.Registers) {
+	for _, m := range played {
 		t.Run(string(m), func(t *testing.T) {
 			t.Parallel()
 			n, ruled, kinds := 5*modeltest.Histories(t), map[Answer]int{}, map[string]int{}
@@ -137,7 +137,7 @@ func TestOraclePlainObjectsOfTheLibrary(t *testing.T) {
 // Long histories of many clients are decided within the limits on steps, and with few operations
 // as the proof.
 func TestLongHistoriesOfTheLibrary(t *testing.T) {
-	for _, m := range played {
+	for _, m := range slices.DeleteFunc(slices.Clone(played), func(m model.Name) bool { return m == model.Registers }) {
 		for _, wrong := range []int{0, 3} {
 			t.Run(fmt.Sprint(m, ", ", wrong, " wrong"), func(t *testing.T) {
 				t.Parallel()

@@ -48,6 +48,9 @@ import (
 // updates in effect, one that has used no more open calls, taken no fewer
 // reads and has every write at least as free can do all that the other can.
 //
+// In transactions on registers, a value that cannot be written again is not overwritten
+// while a call that read it has yet to take effect.
+//
 // For counters and sets, updates commute and are never refused. So while no read is
 // pending, their order cannot be observed: only x takes effect, and the others at their
 // own completions.
@@ -108,13 +111,16 @@ type window struct {
 	beam    beam
 	budget  *budget
 
+	starves func(state uint64, c *model.Call, calls []int32) []int32 // may be nil
+	starved []int32
+
 	next, queue []configuration
 	met         map[configuration]struct{} // see isNew
 }
 
 func newWindow(p *model.Program, b *budget, use reductions, width int) *window {
 	w := &window{
-		p: p, use: use, budget: b,
+		p: p, use: use, budget: b, starves: p.Starves(),
 		returns: model.ByCompletion(p.Calls),
 		beam:    beam{base: width, width: width, trouble: -2 * pointEvery},
 		met:     map[configuration]struct{}{},
@@ -300,6 +306,9 @@ func (w *window) expand(c configuration, x uint64) {
 			continue
 		}
 		call := w.call(slot)
+		if w.starves != nil && w.tooSoon(&c, w.slots[slot]) {
+			continue
+		}
 		state, ok := w.p.Machine.Step(c.state, call)
 		if !ok {
 			continue
@@ -318,7 +327,7 @@ func (w *window) expand(c configuration, x uint64) {
 	}
 	for _, n := range w.open.awaited {
 		class := &w.open.classes[n]
-		if !w.canUse(&c, n) {
+		if !w.canUse(&c, n) || w.starves != nil && w.tooSoon(&c, class.first) {
 			continue
 		}
 		state, ok := w.p.Machine.Step(c.state, &w.p.Calls[class.first])
@@ -333,6 +342,17 @@ func (w *window) expand(c configuration, x uint64) {
 		}
 		w.reach(after, class.first, x, class.blind)
 	}
+}
+
+// tooSoon reports whether a call would overwrite for good what another has yet to read.
+func (w *window) tooSoon(c *configuration, call int32) bool {
+	w.starved = w.starves(c.state, &w.p.Calls[call], w.starved[:0])
+	for left := w.pending &^ c.done; left != 0; left &= left - 1 {
+		if other := w.slots[bits.TrailingZeros64(left)]; other != call && slices.Contains(w.starved, other) {
+			return true
+		}
+	}
+	return slices.ContainsFunc(w.starved, func(other int32) bool { return int(other) >= w.invocations })
 }
 
 // reach records a configuration that a call led to on the way to x. If that call was a

@@ -2,6 +2,8 @@ package model
 
 import (
 	"encoding/binary"
+	"maps"
+	"math"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/histories"
@@ -60,6 +62,7 @@ func newRegistersMachine(h *histories.History, initial histories.Datum, calls []
 			c.Action = ActRead
 		}
 	}
+	m.mergeUnread()
 	m.next = make([]byte, 4*len(keys))
 	pairs, _ := first.Pairs()
 	for _, p := range pairs {
@@ -69,6 +72,25 @@ func newRegistersMachine(h *histories.History, initial histories.Datum, calls []
 	}
 	m.number()
 	return m, nil
+}
+
+// mergeUnread makes all written values equal that nobody reads.
+func (m *registersMachine) mergeUnread() {
+	read := map[cellStep]bool{}
+	for _, txn := range m.txns {
+		for _, s := range txn {
+			if !s.write {
+				read[s] = true
+			}
+		}
+	}
+	for _, txn := range m.txns {
+		for n, s := range txn {
+			if s.write && !read[cellStep{at: s.at, value: s.value}] {
+				txn[n].value = math.MaxUint32
+			}
+		}
+	}
 }
 
 // number returns the number of the state in next.
@@ -100,31 +122,40 @@ func (m *registersMachine) Step(state uint64, c *Call) (uint64, bool) {
 	return m.number(), true
 }
 
-// ruleRegisters finds a read of a value that nobody wrote. All else needs a search.
-func ruleRegisters(o *subject) (Ruling, error) {
-	calls := slices.Clone(o.calls)
-	m, err := newRegistersMachine(o.h, o.initial, calls)
-	if err != nil {
-		return Ruling{}, err
-	}
-	written := map[cellStep]bool{}
-	for at := 0; at < len(m.next); at += 4 {
-		written[cellStep{at: at, value: binary.BigEndian.Uint32(m.next[at:])}] = true
-	}
-	begun := 0
-	for _, i := range ByCompletion(calls) {
-		for ; begun < len(calls) && calls[begun].Invoked < calls[i].Completed; begun++ {
-			for _, s := range m.txns[calls[begun].Arg] {
-				if s.write {
-					written[cellStep{at: s.at, value: s.value}] = true
-				}
-			}
-		}
-		if slices.ContainsFunc(m.txns[calls[i].Arg], func(s cellStep) bool { return !s.write && !written[s] }) {
-			return o.violated(violationUnwritten, o.calls[i]), nil
-		}
-	}
-	return Ruling{}, BeyondError("the fast engine finds only reads of registers that nobody wrote")
+// cell returns the value at a place in a state.
+func (m *registersMachine) cell(state uint64, at int) cellStep {
+	return cellStep{at: at, value: binary.BigEndian.Uint32([]byte(m.states[state][at : at+4]))}
 }
 
-const violationUnwritten = "value that had not been written"
+// Starves returns a function that lists the calls, by number, which read a value that a call
+// overwrites in a state, if nothing can write that value again. They must come before it. The
+// function is nil for all models but Registers.
+func (p *Program) Starves() func(state uint64, c *Call, calls []int32) []int32 {
+	m, ok := p.Machine.(*registersMachine)
+	if !ok {
+		return nil
+	}
+	readers, sources := map[cellStep][]int32{}, map[cellStep]int{}
+	for at := 0; at < len(m.next); at += 4 {
+		sources[m.cell(0, at)]++
+	}
+	for i, c := range p.Calls {
+		txn := m.txns[c.Arg]
+		for n, s := range txn {
+			if s.write {
+				sources[cellStep{at: s.at, value: s.value}]++
+			} else if c.Known && !slices.ContainsFunc(txn[:n], func(own cellStep) bool { return own.write && own.at == s.at }) {
+				readers[s] = append(readers[s], int32(i))
+			}
+		}
+	}
+	maps.DeleteFunc(readers, func(s cellStep, _ []int32) bool { return sources[s] > 1 })
+	return func(state uint64, c *Call, calls []int32) []int32 {
+		for _, s := range m.txns[c.Arg] {
+			if s.write {
+				calls = append(calls, readers[m.cell(state, s.at)]...)
+			}
+		}
+		return calls
+	}
+}

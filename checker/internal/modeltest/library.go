@@ -38,15 +38,15 @@ type game struct {
 	balances []int64
 	sum      int64 // or the last token
 	text     *string
-	list     []histories.Value  // the elements of a key, or the waiting messages
-	taken    []histories.Value  // delivered messages
-	cells    [2]histories.Value // the registers
+	list     []histories.Value    // the elements of a key, or the waiting messages
+	taken    []histories.Value    // delivered messages
+	cells    [2][]histories.Value // all values that each register has had
 }
 
 // Play returns a history, and the value that its object had at first.
 func (g Game) Play(t testing.TB, r *rand.Rand) (*histories.History, histories.Value) {
 	t.Helper()
-	o, initial := game{Game: g, r: r}, histories.Nil
+	o, initial := game{Game: g, r: r, cells: [2][]histories.Value{{histories.Nil}, {histories.Nil}}}, histories.Nil
 	if g.Model == model.Bank {
 		if o.balances = slices.Repeat([]int64{100}, 8); g.Variant {
 			o.balances = []int64{3, 0, 2}
@@ -234,10 +234,11 @@ func (o *game) apply(e *histories.Event) {
 		}
 	case "txn":
 		e.Value = eachStep(e.Value, func(reads bool, key int64, v *histories.Value) {
-			if reads {
-				*v = o.cells[key]
+			if all := o.cells[key]; reads {
+				*v = all[len(all)-1]
+			} else {
+				o.cells[key] = append(all, *v)
 			}
-			o.cells[key] = *v
 		})
 	case "add":
 		o.sum += n
@@ -296,9 +297,9 @@ func (o *game) spoil(events []*histories.Event) {
 		text, isText := e.Value.AsString()
 		switch how := o.r.IntN(6); {
 		case e.F == "txn":
-			e.Value = eachStep(e.Value, func(reads bool, _ int64, v *histories.Value) {
-				if reads && how < 4 {
-					*v = histories.Int(int64(1 + o.r.IntN(o.count+1)))
+			e.Value = eachStep(e.Value, func(reads bool, key int64, v *histories.Value) {
+				if all := o.cells[key]; reads && how < 5 {
+					*v = all[min(max(slices.Index(all, *v)+o.r.IntN(4)-2, 0), len(all)-1)]
 				}
 			})
 		case how == 0 && len(failed) > 0:
