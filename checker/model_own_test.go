@@ -166,3 +166,11 @@ func inOrder(t *testing.T, text string) *histories.History {
 	}
 	return h
 }
+
+func TestADrawingOfRegistersShowsTheirValues(t *testing.T) {
+	h := inOrder(t, `txn [[:w :x 41]]; txn [[:r :x nil]] [[:r :x 41]]`)
+	page, err := checker.Visualize(h, checker.Options{Model: checker.Registers}, []int32{0, 1})
+	if err != nil || !strings.Contains(string(page), "{:x 41}") {
+		t.Errorf("the drawing lacks the state {:x 41}: %v", err)
+	}
+}

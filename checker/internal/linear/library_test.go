@@ -164,3 +164,24 @@ func TestLongHistoriesOfTheLibrary(t *testing.T) {
 		}
 	}
 }
+
+// If appends repeat, a key needs the search. Its witness begins with a write or a delete.
+func TestWitnessesOfKeysWithRepeatedAppends(t *testing.T) {
+	anchored := 0
+	for seed := range 12 {
+		r := rand.New(rand.NewPCG(uint64(seed), 89))
+		h, s := play(t, modeltest.Game{Model: model.KeyValue, Clients: 3, Operations: 600, Values: 3, Wrong: 1}, r)
+		got := Check(context.Background(), h, oneKey(h), s, Options{})
+		for _, f := range got.Failures {
+			if f.Anchor != noAnchor {
+				anchored++
+			}
+			if len(f.Witness) > unanchored || got.ConfirmedBy != EnginePorcupine {
+				t.Errorf("seed %d: the witness has %d operations, and is confirmed by %q", seed, len(f.Witness), got.ConfirmedBy)
+			}
+		}
+	}
+	if anchored < 3 {
+		t.Errorf("%d witnesses with an anchor say little", anchored)
+	}
+}

@@ -145,18 +145,18 @@ const unanchored = 48
 const anchors = 128
 
 // anchored looks for the latest write after which the rest is illegal by itself, in
-// registers. What took effect before a write does not matter after it. So operations that
+// registers and keys. What took effect before a write does not matter after it. So operations that
 // completed before the write began are left out, and those that overlap it are forgotten,
 // as they may have taken effect before or after it: reads among them could return values
 // that are left out. It returns noAnchor if there is no such write among the last few.
 func (m *minimizer) anchored(calls []model.Call) ([]model.Call, int32) {
-	if _, register := m.p.Machine.(model.RegisterMachine); !register {
+	if _, register := m.p.Machine.(model.RegisterMachine); !register && m.p.Resets == nil {
 		return nil, noAnchor
 	}
 	order := model.ByCompletion(calls)
 	for n := len(order) - 1; n >= 0 && n >= len(order)-anchors; n-- {
 		a := &calls[order[n]]
-		if a.Action == model.ActRead {
+		if a.Action == model.ActRead || m.p.Resets != nil && !m.p.Resets(a) {
 			continue
 		}
 		if cut := after(calls, a); m.illegal(cut) {

@@ -55,6 +55,9 @@ type Program struct {
 	Machine Machine
 	// Pure marks models whose updates all commute and never fail: counters and sets.
 	Pure bool
+	// Resets, if not nil, reports whether a call leaves a state that does not depend on the one
+	// before. Registers do not need it.
+	Resets func(*Call) bool
 }
 
 // IsRead reports whether a call changes no value; it may return the version of the one
@@ -190,6 +193,12 @@ func FunctionName(h *histories.History, f histories.Func) string {
 func NewProgram(h *histories.History, calls []Call, spec *Spec, key int32) (Program, error) {
 	initial := spec.Start(key)
 	p := Program{Calls: calls}
+	if spec.Is(KeyValue) {
+		p.Resets = func(c *Call) bool {
+			f := FunctionName(h, h.Operations[c.Op].F)
+			return f == "write" || f == "delete"
+		}
+	}
 	if spec.Is(Registers) {
 		m, err := newRegistersMachine(h, initial, calls)
 		p.Machine = m

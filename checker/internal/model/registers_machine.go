@@ -16,6 +16,8 @@ type registersMachine struct {
 	states []string
 	index  map[string]uint64
 	next   []byte
+
+	keys, values numbering[histories.Value]
 }
 
 // cellStep is a read or write of the value at a place in a state.
@@ -62,6 +64,7 @@ func newRegistersMachine(h *histories.History, initial histories.Datum, calls []
 			c.Action = ActRead
 		}
 	}
+	m.keys, m.values = keys, values
 	m.mergeUnread()
 	m.next = make([]byte, 4*len(keys))
 	pairs, _ := first.Pairs()
@@ -120,6 +123,19 @@ func (m *registersMachine) Step(state uint64, c *Call) (uint64, bool) {
 		return state, true
 	}
 	return m.number(), true
+}
+
+// Describe returns a state as text, without the values that nobody reads.
+func (m *registersMachine) Describe(state uint64) string {
+	var pairs []histories.Pair
+	for key, at := range m.keys {
+		for value, n := range m.values {
+			if !value.IsNil() && m.cell(state, 4*int(at)).value == n {
+				pairs = append(pairs, histories.Pair{Key: key, Value: value})
+			}
+		}
+	}
+	return histories.Map(pairs...).String()
 }
 
 // cell returns the value at a place in a state.

@@ -13,7 +13,7 @@ import (
 // read them: see *_rule.go. A rule examines the calls of one key, before any machine is built for a search.
 
 // Ruling is the result of a rule for a key: an order that proves that the key is
-// linearizable, for certify, or the kind of a violation and a few operations that prove
+// linearizable, for Certify, or the kind of a violation and a few operations that prove
 // it.
 type Ruling struct {
 	Order  []int32
