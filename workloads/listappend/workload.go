@@ -92,14 +92,14 @@ func (w *Workload) Settle(ctx context.Context) error { return w.options.AwaitAgr
 
 // agree queries every node once and returns the difference.
 func (w *Workload) agree(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, w.options.Timeout)
-	defer cancel()
 	reads := w.lists.reads(max(0, w.lists.count-2*w.options.Keys))
 	seen := map[histories.Value]histories.Value{} // the answer of the first node, by list
 	first := w.finals[0]
 	for _, f := range w.finals {
 		for _, txn := range reads {
+			ctx, cancel := context.WithTimeout(ctx, w.options.Timeout)
 			o := f.Client.Invoke(ctx, systems.Op{F: "txn", Value: txn, Path: f.Path})
+			cancel()
 			if o.Type != histories.OK {
 				return fmt.Errorf("%s on %s: %w", f.Path, f.Node, o.Err)
 			}

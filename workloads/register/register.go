@@ -190,8 +190,6 @@ func (w *Workload) agree(ctx context.Context) error {
 	if w.kind.consumes {
 		return w.drain(ctx)
 	}
-	ctx, cancel := context.WithTimeout(ctx, w.options.Timeout)
-	defer cancel()
 	seen := make([]map[string]state, len(w.finals))
 	errs := make([]error, len(w.finals))
 	var wait sync.WaitGroup
@@ -199,7 +197,9 @@ func (w *Workload) agree(ctx context.Context) error {
 		wait.Go(func() {
 			seen[i] = map[string]state{}
 			for k := range w.options.Keys {
+				ctx, cancel := context.WithTimeout(ctx, w.options.Timeout)
 				o := f.Client.Invoke(ctx, systems.Op{F: w.kind.read, Key: workloads.KeyName(k), Path: f.Path})
+				cancel()
 				if o.Type != histories.OK {
 					errs[i] = fmt.Errorf("%s of %s on %s: %w", f.Path, workloads.KeyName(k), f.Node, o.Err)
 					return
