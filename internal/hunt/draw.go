@@ -143,7 +143,24 @@ func (d *drawer) pool() (pool [][]nemesis.Fault) {
 	if i := slices.IndexFunc(d.families, func(f []nemesis.Fault) bool { return f[0].Action() == first }); i >= 0 {
 		pool[0] = d.families[i]
 	}
+	if d.rng.IntN(3) > 0 {
+		for i, family := range pool {
+			pool[i] = byRole(family)
+		}
+	}
 	return pool
+}
+
+// byRole returns the faults of a family that hit the leader or one follower, if it has both. They
+// cause the most elections, and let clients go on writing while they overlap.
+func byRole(family []nemesis.Fault) []nemesis.Fault {
+	some := slices.DeleteFunc(slices.Clone(family), func(f nemesis.Fault) bool {
+		return !strings.HasSuffix(f.Name(), "-leader") && !strings.HasSuffix(f.Name(), "-follower")
+	})
+	if len(some) < 2 {
+		return family
+	}
+	return some
 }
 
 // time returns a time between two multiples of the unit.

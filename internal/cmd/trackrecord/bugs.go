@@ -76,7 +76,7 @@ var bugs = []bug{
 	},
 	{
 		id: "NATS-4320", source: "https://github.com/nats-io/nats-server/pull/4319", effect: "two conditional writes both succeed",
-		system: "nats", affected: "2.9.20", fixed: "2.9.21", flags: "--read leader --keys 1 --clients 2 --time 10s", hunted: true,
+		system: "nats", affected: "2.9.20", fixed: "2.9.21", flags: "--read leader --keys 1 --clients 2 --time 10s",
 		symptom: regexp.MustCompile(`succeeded on another value`),
 	},
 }
