@@ -101,6 +101,7 @@ func (b *Builder) Expect(operations int) { b.operations.reserve(operations) }
 func (b *Builder) reserve(scale float64) {
 	scaled := func(n int) int { return int(scale * float64(n)) }
 	b.Expect(scaled(b.operations.n))
+	b.data.values = withCapacity(b.data.values, scaled(len(b.data.values)))
 	if t := b.data.txns; t != nil {
 		t.steps = withCapacity(t.steps, scaled(len(t.steps)))
 		t.starts = withCapacity(t.starts, scaled(len(t.starts)))

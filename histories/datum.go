@@ -22,7 +22,7 @@ const (
 // alone.
 type Data struct {
 	values []Value
-	index  map[Value]Datum
+	index  valueTable
 	base   *Data // see Fork
 	txns   *transactions
 }
@@ -32,10 +32,13 @@ type Data struct {
 func (d *Data) Fork() Data { return Data{values: slices.Clip(d.values), base: d, txns: d.txns} }
 
 // place looks up a value in the table.
-func (d *Data) place(v Value) (Datum, bool) {
+func (d *Data) place(v Value, hash uint32) (Datum, bool) {
 	for ; d != nil; d = d.base {
-		if x, ok := d.index[v]; ok {
-			return x, true
+		if d.index.used == 0 {
+			continue
+		}
+		if n := d.index.find(d.values, v, hash).number; n != 0 {
+			return Datum(n-1)<<2 | 2, true
 		}
 	}
 	return 0, false
@@ -66,16 +69,23 @@ func (d *Data) Pack(v Value) Datum {
 	if x, ok := inPlace(v); ok {
 		return x
 	}
-	if x, ok := d.place(v); ok {
+	hash := hashOf(v)
+	if x, ok := d.place(v, hash); ok {
 		return x
 	}
-	x := Datum(len(d.values))<<2 | 2
-	if d.index == nil {
-		d.index = make(map[Value]Datum)
-	}
+	d.index.used++
+	d.index.reserve(d.index.used)
 	d.values = append(d.values, v)
-	d.index[v] = x
-	return x
+	*d.index.find(d.values, v, hash) = valueSlot{hash, uint32(len(d.values))}
+	return Datum(len(d.values)-1)<<2 | 2
+}
+
+// packString is Pack for a string. If it is short, it is allocated only if it is new.
+func (d *Data) packString(text []byte) Datum {
+	if x, ok := d.Find(String(string(text))); ok {
+		return x
+	}
+	return d.Pack(String(string(text)))
 }
 
 // Find returns the Datum for v without adding it; ok is false if the history does not
@@ -84,7 +94,7 @@ func (d *Data) Find(v Value) (x Datum, ok bool) {
 	if x, ok = inPlace(v); ok {
 		return x, true
 	}
-	return d.place(v)
+	return d.place(v, hashOf(v))
 }
 
 // Unpack returns the Value of a Datum. For a Datum of another history it returns Nil or a

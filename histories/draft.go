@@ -14,7 +14,7 @@ import (
 // than parsing it. So the Builder keeps the draft of a request until the answer arrives,
 // and then reads both in one pass.
 //
-// That pass accepts only the usual steps, whose values are integers. Any other
+// That pass accepts only the usual steps, whose values are integers or strings. Any other
 // draft is settled: its line is parsed like every other line, with the same errors.
 type draft struct {
 	text     []byte // the line, with a capacity for draftSlack more bytes; empty for no draft
@@ -76,7 +76,7 @@ func (d *Data) packDrafts(asked, answer *draft, happened bool) (argument, result
 	}
 	t := d.transactions()
 	start := len(t.steps)
-	switch request, text := asked.value(), answer.value(); {
+	switch request, text := tighten(&t.tight[0], asked.value()), tighten(&t.tight[1], answer.value()); {
 	case bytes.HasPrefix(request, []byte(`[["send"`)):
 		ok = happened && t.draftSends(d, request, text)
 	case happened || bytes.Equal(request, text):
@@ -90,6 +90,39 @@ func (d *Data) packDrafts(asked, answer *draft, happened bool) (argument, result
 		return result, nilDatum, true
 	}
 	return result | askedMark, result, true
+}
+
+// tighten returns the value of a draft without the space after each comma, up to the first
+// escape. If the first step has no such space, it returns the value as it is.
+func tighten(buffer *[]byte, value []byte) []byte {
+	in := value[:len(value)+draftSlack]
+	if in[6] != ' ' && in[9] != ' ' && in[11] != ' ' { // after [["r", [["send", or [["append",
+		return value
+	}
+	*buffer = slices.Grow((*buffer)[:0], len(in))
+	out, n := (*buffer)[:len(in)], 0
+	for at, quoted := 0, uint64(0); ; {
+		if at >= len(value) {
+			return out[:n-(at-len(value))]
+		}
+		w, next := binary.LittleEndian.Uint64(in[at:]), binary.LittleEndian.Uint64(in[at+1:])
+		if zeros(w^'\\'*ones) != 0 {
+			return append(out[:n], value[at:]...)
+		}
+		inside := (zeros(w^'"'*ones)>>7 + quoted) * ones << 7 // high bits: after an odd number of quotes
+		gaps := zeros((w^','*ones)|(next^' '*ones)) &^ inside
+		if left := len(value) - at; left < 8 {
+			gaps &= 1<<(8*left) - 1
+		}
+		// The spaces are shifted out from the top. One after the last byte is skipped.
+		taken, kept := 8+int(gaps>>63), 8
+		for gaps <<= 8; gaps != 0; kept-- {
+			below := uint64(1)<<((bits.Len64(gaps)-8)&63) - 1
+			w, gaps = w&below|w>>8&^below, gaps&below
+		}
+		binary.LittleEndian.PutUint64(out[n:], w)
+		at, n, quoted = at+taken, n+kept, inside>>63
+	}
 }
 
 // draftSteps adds the steps of an answer if it differs from the request only in what was
@@ -120,6 +153,10 @@ func (t *transactions) draftSteps(d *Data, request, answer []byte) bool {
 			step.first, step.second, at = t.draftList(key, text, start)
 		case string(text[start:start+4]) == "null":
 			at = start + 4
+		case text[start] == '"':
+			var x Datum
+			x, at = d.draftString(text, start)
+			step = stepOf(head, x)
 		default:
 			var n int64
 			n, at = draftInt(text, start)
@@ -163,12 +200,16 @@ func (t *transactions) draftSends(d *Data, request, answer []byte) bool {
 		if comma == 0 || text[comma] != ',' {
 			return false
 		}
-		value, end := draftInt(text, comma+1)
+		n, end := draftInt(text, comma+1)
+		value := intDatum(n)
+		if end == 0 {
+			value, end = d.draftString(text, comma+1)
+		}
 		if end == 0 || !skip(&request, text[compared:pair]) || !skip(&request, text[comma+1:end]) {
 			return false
 		}
 		t.setVersion(uint64(offset) + 2)
-		t.add(stepOf(head, intDatum(value)))
+		t.add(stepOf(head, value))
 		if at, compared = end, end+1; at+3 >= len(answer) || string(text[at:at+3]) != "]]," {
 			return string(answer[at:]) == "]]]" && string(request) == "]]"
 		}
@@ -195,6 +236,29 @@ func draftInt(text []byte, at int) (n int64, end int) {
 		return 0, 0
 	}
 	return n, end
+}
+
+// draftString reads a string without escapes.
+func (d *Data) draftString(text []byte, at int) (x Datum, end int) {
+	s := scanner{text[at:], true}
+	if content := s.text(); s.ok && len(s.rest) > draftSlack {
+		return d.packString(content), at + len(content) + 2
+	}
+	return nilDatum, 0
+}
+
+// wordEnd reads a string without escapes, spaces and commas. In a list of these, the
+// separators can be found without parsing.
+func wordEnd(text []byte, at int) (end int) {
+	for end = at + 1; end < len(text)-draftSlack; end++ {
+		switch c := text[end]; {
+		case c == '"':
+			return end + 1
+		case c <= ' ' || c >= 0x7f || c == ',' || c == '\\':
+			return 0
+		}
+	}
+	return 0
 }
 
 // draftKey reads the key of a step and the comma after it.
@@ -233,7 +297,7 @@ type recentKey struct {
 	ok   bool
 }
 
-// draftList reads a list of integers. It returns a stored list of the key that begins
+// draftList reads a list of integers and words. It returns a stored list of the key that begins
 // with them, and the length of their text.
 func (t *transactions) draftList(key int32, text []byte, at int) (list, length uint32, end int) {
 	text = text[at+1:]
@@ -257,7 +321,12 @@ func (t *transactions) draftList(key int32, text []byte, at int) (list, length u
 			}
 			n++
 		}
-		if _, n = draftInt(text, n); n == 0 {
+		if text[n] == '"' {
+			n = wordEnd(text, n)
+		} else {
+			_, n = draftInt(text, n)
+		}
+		if n == 0 {
 			return 0, 0, 0
 		}
 	}
@@ -275,7 +344,7 @@ func (l *stepList) shared(text []byte) int {
 	l.text = slices.Grow(l.text, 8)
 	for n := 0; ; n += 8 {
 		w := binary.LittleEndian.Uint64(l.text[n : n+8])
-		w |= ^w >> 4 & ones * (',' - ' ') // digits have bit 4, spaces do not
+		w |= ^(w&^highs + (0x7f-' ')*ones) >> 7 & ones * (',' - ' ') // all other bytes are above a space
 		if w ^= binary.LittleEndian.Uint64(text[n:]); w != 0 || n+8 > len(l.text) {
 			return min(n+bits.TrailingZeros64(w)/8, len(l.text))
 		}

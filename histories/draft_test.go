@@ -15,11 +15,13 @@ func drawAnswers(r *rand.Rand) string {
 	pick := func(of ...string) string { return of[r.IntN(len(of))] }
 	var out strings.Builder
 	var list []string
-	event := 0
+	event, spaced := 0, r.IntN(2) == 0
 	write := func(kind, value string) {
 		behind := pick("", "", "", "", "", `,"node":"a,b"`, `,"x":[1]`, `,"version":3`, " ")
 		line := fmt.Sprintf(`{"index":%d,"time":%d,"process":%d,"type":"%s","f":"txn","value":%s%s}`, event, event, event/2, kind, value, behind)
-		event++
+		if event++; spaced {
+			line = strings.NewReplacer(`":`, `": `, ",", ", ").Replace(line)
+		}
 		if r.IntN(60) == 0 {
 			at := r.IntN(len(line))
 			line = line[:at] + pick(`"`, "[", "]", ",", " ", "0", "1", "\t", "-", "n", "") + line[at+r.IntN(2):]
@@ -32,7 +34,7 @@ func drawAnswers(r *rand.Rand) string {
 			key := pick("1", "2", "2", `"k"`, `"a,b"`, "[1,2]", "-3", "null")
 			switch r.IntN(4) {
 			case 0:
-				element := pick("5", "0", "17", "123456789012345678", "1234567890123456789", `"x"`, `"x,y"`, "null", "[1,[2]]", "1.5", "true")
+				element := pick("5", "0", "17", "123456789012345678", "1234567890123456789", `"x"`, `"x,y"`, `"x, y"`, `"x]"`, `"x\", "`, `"long-and-plain"`, "null", "[1,[2]]", "1.5", "true")
 				list = append(list, element)
 				step := fmt.Sprintf(`[%s,%s,%s%s]`, pick(`"append"`, `"append"`, `"w"`, `"send"`), key, element, pick("", "", "", ",7", ",null"))
 				ask, answer = append(ask, step), append(answer, step)
@@ -66,7 +68,9 @@ func readBothWays(t *testing.T, text string) bool {
 			return nil, err
 		}
 		for _, o := range h.Operations {
-			all = append(all, fmt.Sprintln(o, h.Data.Unpack(o.Argument), h.Data.Unpack(o.Result)))
+			argument, result := h.Data.Unpack(o.Argument), h.Data.Unpack(o.Result)
+			o.Argument, o.Result = o.Argument&3, o.Result&3 // values may be numbered in another order
+			all = append(all, fmt.Sprintln(o, argument, result))
 		}
 		return all, nil
 	}
@@ -97,6 +101,9 @@ var usualDrafts = []struct{ request, answer, outcome string }{
 	{`[["append","k1",6],["r","",null],["r","k1",null]]`, `[["append","k1",6],["r","",[]],["r","k1",[6]]]`, "ok"},
 	{`[["r",2,null],["w",2,999999999999999999]]`, `[["r",2,3,7],["w",2,999999999999999999,8]]`, "ok"},
 	{`[["r",1,null],["append",1,6]]`, `[["r",1,null],["append",1,6]]`, "fail"},
+	{`[["append", 1, "a"], ["r", 1, null]]`, `[["append", 1, "a"], ["r", 1, [1, 20, 300, 4000, 56, "a", "b]", ""]]]`, "ok"},
+	{`[["w", "a, b", "c, d"], ["r", 2, null]]`, `[["w", "a, b", "c, d", 7], ["r", 2, "v"]]`, "ok"},
+	{`[["send", 3, "m"]]`, `[["send", 3, [17, "m"]]]`, "ok"},
 	{`[["send",3,57],["send",10,8]]`, `[["send",3,[17,57]],["send",10,[0,8]]]`, "ok"},
 }
 

@@ -1,7 +1,9 @@
 package histories
 
 import (
+	"encoding/json"
 	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -85,6 +87,21 @@ func TestShortWaysReadAlike(t *testing.T) {
 	}{
 		{"JSONL as it is written",
 			func(e *Event) []byte { return e.appendLine(nil) },
+			func(line []byte, e *Event) (int, bool) { return len(line), canonicalEvent(line, new(interner), e, nil) },
+			func(line []byte, e *Event) (int, error) {
+				p := jsonParser{buf: line, final: true}
+				err := p.event(e)
+				return p.pos, err
+			}},
+		{"JSONL with spaces, in another order",
+			func(e *Event) []byte {
+				var fields map[string]json.RawMessage
+				if err := json.Unmarshal(e.appendLine(nil), &fields); err != nil {
+					t.Fatal(err)
+				}
+				sorted, _ := json.Marshal(fields)
+				return []byte(strings.NewReplacer(`":`, `": `, ",", ", ").Replace(string(sorted)))
+			},
 			func(line []byte, e *Event) (int, bool) { return len(line), canonicalEvent(line, new(interner), e, nil) },
 			func(line []byte, e *Event) (int, error) {
 				p := jsonParser{buf: line, final: true}

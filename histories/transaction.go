@@ -104,7 +104,7 @@ type spelling struct {
 type stepList struct {
 	text   []byte // the elements as EDN, without brackets
 	before int32  // another list of the same key, or -1
-	plain  bool   // see areInts
+	plain  bool   // its elements are as for areInts, or words: see wordEnd
 }
 
 // transactions is the table that holds the data of transactions.
@@ -120,6 +120,7 @@ type transactions struct {
 	small     []int32 // the number of each key that is a small integer, plus one
 	others    map[Datum]int32
 	recent    [256]recentKey // see namedKey
+	tight     [2][]byte      // buffers of tighten
 }
 
 // A Datum that is a transaction ends in 1100. The bit above is set if it represents the
@@ -608,6 +609,9 @@ func (d *Data) EachOfList(list uint32, visit func(element Datum, known bool, len
 		}
 		if ok {
 			visit(intDatum(n), true, uint32(end))
+		} else if d.txns.lists[list].plain && text[pos] == '"' {
+			x, known := d.Find(String(string(text[pos+1 : end-1])))
+			visit(x, known, uint32(end))
 		} else {
 			p := ednParser{buf: text, pos: pos, final: true}
 			v, _, _ := p.next(']') // the text is canonical
