@@ -197,8 +197,9 @@ SEED ?= 1
 endurance-watch: kafka
 	STALEMATE_WATCH_ENDURANCE=$(TIME) STALEMATE_SEED=$(SEED) STALEMATE_ENDURANCE_STORE=$(CURDIR)/store $(GO) test -count=1 -timeout 24h -run 'TestWatchEndures/$(KAFKA)' -v ./systems/kafka
 
-bench: build
-	$(GO) run ./internal/cmd/bench
+# The tables of docs/performance.md. BENCH="-only 'model bank'" measures some rows.
+bench:
+	CGO_ENABLED=0 $(GO) run ./internal/cmd/bench $(BENCH)
 
 lint:
 	@unformatted=$$(gofmt -l cmd checker experiment fromporcupine histories internal nemesis places policy reports runs systems toys workloads); \

@@ -1,35 +1,56 @@
 //go:build unix
 
-// Command bench prints how fast the linearizability engines are beside
-// porcupine, on the same histories, how fast the command checks a file, and what
-// the tool itself adds to an operation on a live system.
-// The engines are not exported, so it runs the package's own table.
+// Command bench prints the tables of docs/performance.md: how fast each model is checked
+// beside porcupine, how fast the command checks a file, and what the tool itself adds to an
+// operation on a live system.
+//
+//	go run ./internal/cmd/bench [-only regexp] [-operations 10000] [-limit 10s]
+//
+// A row is named by its table (model, file or overhead) and its first column, as in
+// -only 'model bank|file .*spaces'.
 package main
 
 import (
+	"flag"
 	"fmt"
+	"io"
 	"os"
-	"os/exec"
+	"regexp"
+	"time"
 )
 
+// bench is what to measure.
+type bench struct {
+	out        io.Writer
+	only       *regexp.Regexp
+	operations int
+	limit      time.Duration
+}
+
 func main() {
-	if err := bench(); err != nil {
+	b := bench{out: os.Stdout, only: regexp.MustCompile("")}
+	flag.Func("only", "regular expression of the rows to measure", func(text string) (err error) {
+		b.only, err = regexp.Compile(text)
+		return err
+	})
+	flag.IntVar(&b.operations, "operations", 10_000, "length of the history of each model")
+	flag.DurationVar(&b.limit, "limit", 10*time.Second, "time after which porcupine is stopped")
+	flag.Parse()
+	if err := b.run(); err != nil {
 		fmt.Fprintln(os.Stderr, "bench:", err)
 		os.Exit(1)
 	}
 }
 
-func bench() error {
-	test := exec.Command("go", "test", "./checker", "-run", "TestBenchTable", "-count", "1", "-v", "-timeout", "10m")
-	test.Env = append(os.Environ(), "STALEMATE_BENCH=1")
-	test.Stdout, test.Stderr = os.Stdout, os.Stderr
-	if err := test.Run(); err != nil {
+func (b *bench) run() error {
+	// On Linux a command's peak memory is at least that of its parent, so files come first.
+	if err := b.checkFiles(); err != nil {
 		return err
 	}
-	if err := checkFiles(); err != nil {
+	if err := b.checkModels(); err != nil || !b.only.MatchString("overhead") {
 		return err
 	}
 	table, err := overhead(20_000)
-	fmt.Print(table)
+	fmt.Fprint(b.out, "\n", table)
 	return err
 }

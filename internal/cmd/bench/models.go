@@ -1,0 +1,186 @@
+//go:build unix
+
+package main
+
+import (
+	"bufio"
+	"bytes"
+	"cmp"
+	"fmt"
+	"io"
+	"runtime"
+	"syscall"
+	"time"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// modelRow is a history that is checked in memory.
+type modelRow struct {
+	store
+	operations int
+}
+
+// modelRows returns an honest and a broken row for every model, and some harder ones.
+func modelRows(operations int) (rows []modelRow) {
+	var stores []store
+	for _, m := range checker.Models() {
+		stores = append(stores, store{model: m, clients: 10})
+	}
+	stores = append(stores,
+		store{model: checker.CASRegister, clients: 5, values: 5},
+		store{model: checker.CASRegister, clients: 20, values: 5, unknown: 5},
+		store{model: checker.Counter, clients: 10, values: 5, unknown: 1},
+		store{model: checker.RWRegister, clients: 2},
+	)
+	for _, s := range stores {
+		for _, s.broken = range []bool{false, true} {
+			rows = append(rows, modelRow{s, operations})
+		}
+	}
+	return rows
+}
+
+func (r modelRow) name() string {
+	name := r.model.String() + map[bool]string{false: ", honest", true: ", broken"}[r.broken]
+	if r.clients != 10 {
+		name += fmt.Sprintf(", %d clients", r.clients)
+	}
+	if r.values > 0 {
+		name += fmt.Sprintf(", %d values", r.values)
+	}
+	if r.unknown > 0 {
+		name += fmt.Sprintf(", %d%% unknown", r.unknown)
+	}
+	return name
+}
+
+func (r modelRow) history() (*histories.History, error) {
+	write, late := generator(r.write), 0
+	if r.broken {
+		late = r.operations * 9 / 10
+	}
+	switch r.model {
+	case checker.ListAppend:
+		write = txnStore{fork: late}.write
+	case checker.Log:
+		write = logStore{lose: late}.write
+	}
+	var text bytes.Buffer
+	out := bufio.NewWriter(&text)
+	if err := cmp.Or(write(out, r.operations), out.Flush()); err != nil {
+		return nil, err
+	}
+	return histories.ReadHistory(&text, histories.ReadOptions{})
+}
+
+// A judge answers whether a history keeps the promise of its model.
+type judge func(*histories.History) (checker.Answer, error)
+
+func checkWith(o checker.Options) judge {
+	return func(h *histories.History) (checker.Answer, error) {
+		v, err := checker.Check(h, o)
+		if err != nil {
+			return checker.Undecided, err
+		}
+		return v.Kept, nil
+	}
+}
+
+// judges returns our own check and porcupine's, which is nil if the model asks for something
+// other than a linearization.
+func (r modelRow) judges(limit time.Duration) (ours, porcupine judge) {
+	o := checker.Options{Model: r.model}
+	if r.model == checker.Bank {
+		o.Default = new(object).balances(0)
+	}
+	ours = checkWith(o)
+	switch o.Engine, o.Timeout = checker.EnginePorcupine, limit; r.model {
+	case checker.Log, checker.MessageQueue:
+		return ours, nil
+	case checker.ListAppend:
+		return ours, porcupineOnLists(limit)
+	case checker.RWRegister:
+		o.Model = checker.Registers
+	}
+	return ours, checkWith(o)
+}
+
+// timed returns the answer of a judge and its CPU time. It is an error if the answer is wrong.
+// A short check is repeated, and the least time counts.
+func (r modelRow) timed(j judge, h *histories.History) (answer checker.Answer, least time.Duration, err error) {
+	for n := 0; n < 5 && least < 200*time.Millisecond; n++ {
+		runtime.GC()
+		before := cpuTime()
+		answer, err = j(h)
+		if took := cpuTime() - before; n == 0 || took < least {
+			least = took
+		}
+		if err == nil && answer != checker.Undecided && r.broken != (answer == checker.Violated) {
+			err = fmt.Errorf("the answer is %q", answer)
+		}
+		if err != nil {
+			return answer, 0, fmt.Errorf("%s: %w", r.name(), err)
+		}
+	}
+	return answer, least, nil
+}
+
+func cpuTime() time.Duration {
+	var used syscall.Rusage
+	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &used) // it fails only for wrong arguments
+	return time.Duration(used.Utime.Nano() + used.Stime.Nano())
+}
+
+// checkModels prints the CPU time of each model beside porcupine's.
+func (b *bench) checkModels() error {
+	t := table{out: b.out, format: "%-58s %10v %10v %12v %9v\n", head: []any{"model, CPU time in memory", "operations", "stalemate", "porcupine", "x faster"}}
+	for _, r := range modelRows(b.operations) {
+		if !b.only.MatchString("model " + r.name()) {
+			continue
+		}
+		h, err := r.history()
+		if err != nil {
+			return fmt.Errorf("%s: %w", r.name(), err)
+		}
+		ours, porcupine := r.judges(b.limit)
+		answer, took, err := r.timed(ours, h)
+		if err != nil {
+			return err
+		}
+		own, theirs, ratio := milliseconds(took), "-", "-"
+		if porcupine != nil {
+			decided, reference, err := r.timed(porcupine, h)
+			if err != nil {
+				return fmt.Errorf("porcupine on %w", err)
+			}
+			theirs, ratio = milliseconds(reference), fmt.Sprintf("%.1f", float64(reference)/float64(took))
+			if decided == checker.Undecided {
+				theirs, ratio = "gave up", ">"+ratio
+			}
+		}
+		if answer == checker.Undecided {
+			own, ratio = "gave up", "-"
+		}
+		t.row(r.name(), r.operations, own, theirs, ratio)
+	}
+	return nil
+}
+
+func milliseconds(d time.Duration) string { return fmt.Sprintf("%.1f ms", d.Seconds()*1000) }
+
+// table prints rows as they come, and its head before the first.
+type table struct {
+	out    io.Writer
+	format string
+	head   []any
+}
+
+func (t *table) row(cells ...any) {
+	if t.head != nil {
+		fmt.Fprintf(t.out, "\n"+t.format, t.head...)
+		t.head = nil
+	}
+	fmt.Fprintf(t.out, t.format, cells...)
+}

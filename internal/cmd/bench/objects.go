@@ -1,0 +1,296 @@
+//go:build unix
+
+package main
+
+import (
+	"bufio"
+	"math/rand/v2"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// store has objects of one model. Each operation takes effect at some moment while it is open.
+type store struct {
+	model   checker.Model
+	clients int
+	keys    int  // 0 for a single object
+	values  int  // how many different ones registers hold; 0 if none repeats
+	unknown int  // percent of the outcomes
+	broken  bool // one result near the end is wrong
+}
+
+func (s store) write(out *bufio.Writer, operations int) error {
+	now := int64(0)
+	recorder := histories.NewRecorderAt(out, func() int64 { now += 1000; return now })
+	p := play{store: s, r: rand.New(rand.NewPCG(1, 1)), objects: make([]object, max(1, s.keys))}
+	clients := make([]client, s.clients)
+	for i := range clients {
+		clients[i].Client = recorder.Client()
+	}
+	for open := 0; p.begun < operations || open > 0; {
+		switch c := &clients[p.r.IntN(s.clients)]; {
+		case c.pending == nil && p.begun < operations:
+			p.begun, open = p.begun+1, open+1
+			p.wrong = p.wrong || s.broken && p.begun == operations*9/10
+			c.key, c.event = p.r.IntN(len(p.objects)), histories.Event{}
+			if s.keys > 0 {
+				c.event.Key = number(c.key)
+			}
+			c.event.F, c.event.Value = p.ask(c)
+			c.pending = c.Invoke(c.event)
+		case c.pending == nil:
+		case c.event.Type == 0:
+			c.event.Type = histories.OK
+			if unknown := p.r.IntN(100) < s.unknown; unknown && p.r.IntN(2) == 0 {
+				c.event.Type = histories.Info
+			} else if p.apply(c, &p.objects[c.key]); unknown {
+				c.event.Type = histories.Info
+			}
+		default:
+			c.finish()
+			open--
+		}
+	}
+	return recorder.Close()
+}
+
+// client has at most one operation open.
+type client struct {
+	*histories.Client
+	pending *histories.Pending
+	key     int
+	event   histories.Event // the request, and the answer once it has a type
+	holds   histories.Value // a lock, or a message to acknowledge
+}
+
+func (c *client) finish() {
+	switch c.event.Type {
+	case histories.OK:
+		c.pending.OK(c.event)
+	case histories.Fail:
+		c.pending.Fail(nil)
+	default:
+		c.pending.Info(nil)
+	}
+	c.pending = nil
+}
+
+// object is the state of any model.
+type object struct {
+	value    histories.Value
+	count    int // a version, a sum or a token
+	elements []histories.Value
+	cells    [8]int // the registers of transactions, or what accounts have gained
+}
+
+// play is a store at work.
+type play struct {
+	store
+	r       *rand.Rand
+	objects []object
+	begun   int
+	written int
+	wrong   bool // the next result that can be wrong is
+}
+
+func number(n int) histories.Value { return histories.Int(int64(n)) }
+
+func integer(v histories.Value) int { n, _ := v.AsInt(); return int(n) }
+
+func (p *play) is(models ...checker.Model) bool { return slices.Contains(models, p.model) }
+
+// lies reports whether to give the wrong result now.
+func (p *play) lies() (wrong bool) {
+	wrong, p.wrong = p.wrong, false
+	return wrong
+}
+
+func (p *play) fresh() histories.Value {
+	if p.written++; p.values > 0 {
+		return number(1 + p.r.IntN(p.values))
+	}
+	return number(p.written * 0x9e3779b1 & (1<<31 - 1)) // in no order
+}
+
+func (p *play) ask(c *client) (f string, v histories.Value) {
+	reads, cells := p.r.IntN(2) == 0, len(object{}.cells)
+	switch {
+	case p.is(checker.UniqueIDs):
+		return "generate", v
+	case p.is(checker.Mutex, checker.FencedLock) && c.holds.IsNil():
+		return "acquire", v
+	case p.is(checker.Mutex, checker.FencedLock):
+		return "release", v
+	case p.is(checker.AckQueue) && !c.holds.IsNil():
+		return "ack", c.holds
+	case p.is(checker.Queue, checker.UnorderedQueue, checker.PriorityQueue, checker.Stack, checker.AckQueue, checker.MessageQueue):
+		if reads {
+			return "dequeue", v
+		}
+		return "enqueue", p.fresh()
+	case p.is(checker.Registers, checker.RWRegister):
+		steps := make([]histories.Value, 1+p.r.IntN(4))
+		for i := range steps {
+			if steps[i] = histories.List(histories.String("r"), number(p.r.IntN(cells)), v); p.r.IntN(2) == 0 {
+				steps[i] = histories.List(histories.String("w"), number(p.r.IntN(cells)), p.fresh())
+			}
+		}
+		return "txn", histories.List(steps...)
+	case p.is(checker.Set) && p.r.IntN(50) > 0: // reads are long
+		return "add", p.fresh()
+	case reads || p.is(checker.Set):
+		return "read", v
+	case p.is(checker.Counter):
+		return "add", number(1 + p.r.IntN(max(1, p.values)))
+	case p.is(checker.Bank):
+		from := p.r.IntN(cells)
+		return "transfer", mapOf(histories.String("from"), number(from), histories.String("to"), number((from+1+p.r.IntN(cells-1))%cells), histories.String("amount"), number(1+p.r.IntN(5)))
+	case p.is(checker.KeyValue) && p.r.IntN(3) > 0:
+		return "append", histories.String(p.fresh().String() + ";")
+	case p.is(checker.KeyValue):
+		return "write", histories.String(p.fresh().String() + ";")
+	case p.is(checker.CASRegister) && p.r.IntN(2) == 0:
+		return "cas", histories.List(p.objects[c.key].value, p.fresh())
+	}
+	return "write", p.fresh()
+}
+
+// mapOf returns the map of keys and values that alternate.
+func mapOf(all ...histories.Value) histories.Value {
+	var pairs []histories.Pair
+	for pair := range slices.Chunk(all, 2) {
+		pairs = append(pairs, histories.Pair{Key: pair[0], Value: pair[1]})
+	}
+	return histories.Map(pairs...)
+}
+
+// opening is what each account has at first.
+const opening = 1_000_000
+
+func (o *object) balances(extra int) histories.Value {
+	var all []histories.Value
+	for account, gained := range o.cells {
+		all, extra = append(all, number(account), number(opening+gained+extra)), 0
+	}
+	return mapOf(all...)
+}
+
+// apply turns a client's request into its answer.
+func (p *play) apply(c *client, o *object) {
+	e := &c.event
+	parts, _ := e.Value.Elements()
+	switch e.F {
+	case "read":
+		e.Value = p.read(o)
+	case "write":
+		o.value, o.count = e.Value, o.count+1
+	case "cas":
+		if o.value != parts[0] {
+			e.Type = histories.Fail
+		} else {
+			o.value = parts[1]
+		}
+	case "append":
+		before, _ := o.value.AsString()
+		more, _ := e.Value.AsString()
+		o.value = histories.String(before + more)
+	case "add", "enqueue":
+		o.count, o.elements = o.count+integer(e.Value), append(o.elements, e.Value)
+	case "dequeue":
+		e.Value = p.dequeue(o)
+		c.holds = e.Value
+	case "ack":
+		c.holds = histories.Nil
+	case "release":
+		o.value, c.holds = histories.Nil, histories.Nil
+	case "acquire":
+		p.acquire(c, o)
+	case "generate":
+		e.Value = p.token(o)
+	case "transfer":
+		pairs, _ := e.Value.Pairs() // amount, from, to
+		o.cells[integer(pairs[1].Value)] -= integer(pairs[0].Value)
+		o.cells[integer(pairs[2].Value)] += integer(pairs[0].Value)
+	case "txn":
+		e.Value = p.transact(o, parts)
+	}
+	if p.is(checker.VersionedRegister, checker.Leadership) {
+		e.Version = histories.At(int64(o.count))
+	}
+}
+
+func (p *play) read(o *object) histories.Value {
+	switch wrong := p.lies(); {
+	case p.is(checker.Bank) && wrong:
+		return o.balances(1)
+	case p.is(checker.Bank):
+		return o.balances(0)
+	case p.is(checker.Set) && wrong:
+		return histories.List(o.elements[1:]...)
+	case p.is(checker.Set):
+		return histories.List(o.elements...)
+	case p.is(checker.Counter) && wrong:
+		return number(o.count / 2)
+	case p.is(checker.Counter):
+		return number(o.count)
+	case wrong:
+		return histories.Nil
+	}
+	return o.value
+}
+
+func (p *play) dequeue(o *object) histories.Value {
+	if !o.value.IsNil() && p.lies() {
+		return o.value // the first one again
+	}
+	if len(o.elements) == 0 {
+		return histories.Nil
+	}
+	at := 0
+	switch {
+	case p.is(checker.Stack):
+		at = len(o.elements) - 1
+	case p.is(checker.PriorityQueue):
+		at = slices.Index(o.elements, slices.MinFunc(o.elements, func(a, b histories.Value) int { return integer(a) - integer(b) }))
+	case !p.is(checker.Queue):
+		at = p.r.IntN(len(o.elements))
+	}
+	v := o.elements[at]
+	if o.elements = slices.Delete(o.elements, at, at+1); o.value.IsNil() {
+		o.value = v
+	}
+	return v
+}
+
+func (p *play) acquire(c *client, o *object) {
+	switch {
+	case o.value.IsNil():
+		o.value, c.holds = histories.Bool(true), histories.Bool(true)
+		if p.is(checker.FencedLock) {
+			c.event.Value = p.token(o)
+		}
+	case p.is(checker.FencedLock) || !p.lies():
+		c.event.Type = histories.Fail
+	}
+}
+
+func (p *play) token(o *object) histories.Value {
+	if o.count++; p.lies() {
+		return number(1)
+	}
+	return number(o.count)
+}
+
+func (p *play) transact(o *object, steps []histories.Value) histories.Value {
+	for i, step := range steps {
+		parts, _ := step.Elements()
+		if cell := &o.cells[integer(parts[1])]; !parts[2].IsNil() {
+			*cell = integer(parts[2])
+		} else if *cell != 0 && (i > 0 || !p.lies()) {
+			steps[i] = histories.List(parts[0], parts[1], number(*cell))
+		}
+	}
+	return histories.List(steps...)
+}
