@@ -5,149 +5,73 @@ import (
 	"math/bits"
 )
 
-// canonicalEvent reads a line of JSONL in the form in which a Recorder and most libraries
-// write it: the usual fields, at most one space after a colon or comma, small integers,
-// texts without escapes. Almost every line of almost every history has this form, and
-// reading it this way costs a third. Any other line is left to the general parser, which
-// can also report errors: ok is false, and e is not usable.
+// canonicalEvent reads a line of JSONL that has exactly the form in which a Recorder
+// writes it: the fields in its order, no space between them, small integers, texts
+// without escapes. Reading it this way costs a third. Any other line is left to usualEvent
+// or the general parser, which can also report errors: ok is false, and e is not usable.
 //
 // Unless d is nil, a list of steps is left in d as a draft, and e has an empty list.
 func canonicalEvent(line []byte, in *interner, e *Event, d *draft) (ok bool) {
 	s := scanner{line, true}
 	*e = Event{Index: unknownIndex, Time: UnknownTime}
-	s.literal("{")
-	// A pass reads the fields that follow in the order of a Recorder.
-	for left, seen := 0, fieldSet(0); s.ok && len(s.rest) != left; {
-		left = len(s.rest)
-		found := fieldSet(0)
-		if s.has(`"index":`) {
-			e.Index, found = int(s.integerField()), found|seenIndex
-		}
-		if s.has(`"time":`) {
-			e.Time, found = s.integerField(), found|seenTime
-		}
-		if s.has(`"process":`) {
-			e.Process.Client, found = int(s.integerField()), found|seenProcess
-		}
-		switch { // the most frequent in one step
-		case s.has(`"type":"invoke",`):
-			e.Type, found = Invoke, found|seenType
-		case s.has(`"type":"ok",`):
-			e.Type, found = OK, found|seenType
-		case s.has(`"type":`):
-			e.Type, found = s.spaced().eventType(), found|seenType
-			s.endField()
-		}
-		switch {
-		case s.has(`"f":"read",`):
-			e.F, found = "read", found|seenF
-		case s.has(`"f":"write",`):
-			e.F, found = "write", found|seenF
-		case s.has(`"f":"txn",`):
-			e.F, found = "txn", found|seenF
-		case s.has(`"f":"send",`):
-			e.F, found = "send", found|seenF
-		case s.has(`"f":`):
-			f := s.spaced().text()
-			s.ok = s.ok && len(f) > 0 && f[0] != ':' // a keyword as text
-			e.F, found = in.string(f), found|seenF
-			s.endField()
-		}
-		if s.has(`"key":`) {
-			e.Key, found = s.spaced().value(in), found|seenKey
-			s.endField()
-		}
-		if s.has(`"value":`) {
-			s.spaced()
-			if found |= seenValue; d != nil && (e.F == "txn" || e.F == "send") && e.Type != Info && (seen|found)&seenType != 0 && s.draft(line, d) {
-				e.Value = Value{kind: ListKind, text: "[]"}
-			} else {
-				e.Value = s.value(in)
-			}
-			s.endField()
-		}
-		if s.has(`"node":`) {
-			e.Node, found = in.string(s.spaced().text()), found|seenNode
-			s.endField()
-		}
-		if s.has(`"path":`) {
-			e.Path, found = in.string(s.spaced().text()), found|seenPath
-			s.endField()
-		}
-		if s.has(`"version":`) {
-			e.Version, found = At(s.integerField()), found|seenVersion
-		}
-		s.ok, seen = s.ok && seen&found == 0, seen|found
-		if len(s.rest) == 1 {
-			const needed = seenProcess | seenType
-			return s.ok && s.rest[0] == '}' && seen&needed == needed && !endsInComma(line[:len(line)-1])
-		}
+	s.literal(`{"index":`)
+	if e.Index = int(s.integer()); !s.ok {
+		return false
 	}
-	return false
-}
-
-// spaced skips a space if it is next.
-func (s *scanner) spaced() *scanner {
-	if len(s.rest) > 0 && s.rest[0] == ' ' {
-		s.rest = s.rest[1:]
+	if s.has(`,"time":`) {
+		e.Time = s.integer()
 	}
-	return s
-}
-
-// endField skips the comma after a field, which may be missing only at the end of the line.
-func (s *scanner) endField() {
-	switch r := s.rest; {
-	case len(r) < 2:
-	case r[0] != ',':
-		s.ok = false
-	case r[1] == ' ':
-		s.rest = r[2:]
+	s.literal(`,"process":`)
+	e.Process.Client = int(s.integer())
+	switch {
+	case s.has(`,"type":"invoke"`):
+		e.Type = Invoke
+	case s.has(`,"type":"ok"`):
+		e.Type = OK
+	case s.has(`,"type":"fail"`):
+		e.Type = Fail
+	case s.has(`,"type":"info"`):
+		e.Type = Info
 	default:
-		s.rest = r[1:]
-	}
-}
-
-// integerField is spaced, integer and endField in one. Most fields are integers.
-func (s *scanner) integerField() int64 {
-	r := s.rest
-	if len(r) > 0 && r[0] == ' ' {
-		r = r[1:]
-	}
-	n, i := digits(r)
-	for ; i < len(r) && r[i]-'0' <= 9; i++ {
-		n = n*10 + int64(r[i]-'0')
+		return false
 	}
 	switch {
-	case i == 0 || i > 18 || r[0] == '0' && i > 1:
-		s.ok = false
-	case i+1 >= len(r):
-	case r[i] != ',':
-		s.ok = false
-	case r[i+1] == ' ':
-		i += 2
+	case s.has(`,"f":"read"`):
+		e.F = "read"
+	case s.has(`,"f":"write"`):
+		e.F = "write"
+	case s.has(`,"f":"txn"`):
+		e.F = "txn"
+	case s.has(`,"f":"send"`):
+		e.F = "send"
 	default:
-		i++
+		s.literal(`,"f":`)
+		f := s.text()
+		s.ok = s.ok && len(f) > 0 && f[0] != ':' // a keyword as text
+		e.F = in.string(f)
 	}
-	s.rest = r[i:]
-	return n
+	if s.has(`,"key":`) {
+		e.Key = s.value(in)
+	}
+	s.literal(`,"value":`)
+	if d != nil && mayBeDraft(e) && s.draft(line, d) {
+		e.Value = Value{kind: ListKind, text: "[]"}
+	} else {
+		e.Value = s.value(in)
+	}
+	if s.has(`,"node":`) {
+		e.Node = in.string(s.text())
+	}
+	if s.has(`,"path":`) {
+		e.Path = in.string(s.text())
+	}
+	if s.has(`,"version":`) {
+		e.Version = At(s.integer())
+	}
+	return s.ok && len(s.rest) == 1 && s.rest[0] == '}'
 }
 
-// endsInComma reports whether a comma is the last thing in a text of at least two bytes,
-// but for a space. No value ends in either.
-func endsInComma(text []byte) bool { c := text[len(text)-1]; return c == ',' || c == ' ' }
-
-func (s *scanner) eventType() Type {
-	switch {
-	case s.has(`"invoke"`):
-		return Invoke
-	case s.has(`"ok"`):
-		return OK
-	case s.has(`"fail"`):
-		return Fail
-	}
-	s.literal(`"info"`)
-	return Info
-}
+func mayBeDraft(e *Event) bool { return (e.F == "txn" || e.F == "send") && e.Type != Info }
 
 // scanner reads a line from its front; ok becomes false, and stays so, at the first thing
 // that is not as expected.

@@ -259,6 +259,10 @@ func (b *batch) decodeLine(p *jsonParser, c byte, line int, drafts bool) error {
 		return nil
 	}
 	e.draft.text = nil
+	if usualEvent(text, p.intern, &e.Event, d) {
+		return nil
+	}
+	e.draft.text = nil
 	if err := p.eventLine(&e.Event); err != nil {
 		b.events = b.events[:len(b.events)-1]
 		if n, ok := closingLine(text); ok {
