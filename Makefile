@@ -4,6 +4,9 @@
 
 GO ?= go
 BIN := bin/stalemate
+GOTEST = $(GO) test
+# The tests that make test skipped, which it lists at its end.
+SKIPPED := bin/skipped.txt
 # Gets the missing software of real servers.
 GET := $(BIN) doctor --get
 
@@ -57,19 +60,22 @@ test: export STALEMATE_FUZZ_HISTORIES ?= 1000
 test: build
 	$(GET) java,zookeeper,etcd,postgres
 	-$(GET) redis,nats,libfaketime
-	$(MAKE) --no-print-directory -j 4 computed live examples simulated platforms
+	$(GO) build -o bin/gotest ./internal/cmd/gotest
+	@rm -f $(SKIPPED)
+	$(MAKE) --no-print-directory -j 4 computed live examples simulated platforms GOTEST="bin/gotest $(SKIPPED) $(GO) test"; \
+	status=$$?; bin/gotest $(SKIPPED); exit $$status
 
 .PHONY: live
 live:
-	$(GO) test -timeout 20m $(LIVE)
+	$(GOTEST) -timeout 20m $(LIVE)
 
 .PHONY: computed
 computed:
-	$(GO) test -parallel 8 -timeout 20m $(COMPUTED)
+	$(GOTEST) -parallel 8 -timeout 20m $(COMPUTED)
 
 .PHONY: simulated
 simulated:
-	$(GO) test -short -timeout 20m $(SIMULATED)
+	$(GOTEST) -short -timeout 20m $(SIMULATED)
 
 # The examples whose tools are installed. They mostly wait.
 .PHONY: examples
