@@ -11,4 +11,26 @@
 // Judge judges the folder of a run again, also of one that was killed. The systems are
 // listed once, in systems.go: a further one is a package that has a systems.System, and
 // a line there.
+//
+// # For those who change it
+//
+// With --stop-on-violation, stop.go checks the history from time to time while it is recorded.
+// It ignores violations that may still turn out to be delays. For the workload leadership it
+// uses the changes that clients saw, because what the system committed is only read at the end.
+//
+// While clients work, leaders.go asks who leads and records each change. succession.go watches
+// the history for the new leader's first write, which ends a fault aimed at the old one.
+//
+// A run reports when it did not do what was requested. If a node exits by itself, the run
+// fails. If a run failed, never settled or tested nothing (untested.go), "holds" becomes
+// "undecided". A missed request rate and a fault that never happened are warnings in run.json
+// and in the verdict.
+//
+// leftovers.go notes what a run creates in a cluster that somebody else runs, so that clean can
+// remove it after a kill.
+//
+// canary.go watches a live system with the clients that runs use. evidence.go keeps the runs of
+// all watches. evidence_canary.go writes the operations around an alarm as the history of a
+// run, and evidence_kafka.go the answers of Kafka's brokers, as if clients had asked each who
+// leads. The rest of the program treats these like runs on a cluster that somebody else runs.
 package experiment

@@ -15,4 +15,23 @@
 //
 // The package reads and writes histories in several formats (see Format), and records the
 // operations of a live system (see Recorder). Package checker judges them.
+//
+// # For those who change it
+//
+//   - Operations are small and contain no pointers: names and values are indexes into the
+//     history's tables. So many millions of them cost the garbage collector nothing. A Datum is
+//     a value in eight bytes, and == on data compares values.
+//   - Lists are stored once. Transactions read the same lists again and again, so
+//     transaction.go stores the longest list of each key, and for each read only its length. In
+//     JSONL, lists are compared with the stored ones, and requests with their answers, without
+//     decoding them first (draft.go). messages.go stores a message as one step of a
+//     transaction.
+//   - Readers of all formats feed one Builder, which pairs events as they arrive and rejects
+//     malformed input with its line number. A line of JSONL goes to parse_canonical.go,
+//     parse_usual.go and parse_json.go, until one takes it. Tests compare the first two with
+//     the last.
+//   - A Recorder writes each event with one system call before the client continues, so a
+//     killed run loses at most its last line. A closing line marks the file as complete.
+//   - Faults and leaders are events too. Everything writes them through Fault and Leads, and
+//     reads them through FaultSpans and Terms.
 package histories

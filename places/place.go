@@ -1,10 +1,3 @@
-// Package places runs the nodes of a system: each is a process on this machine, or a
-// container on a Docker engine. A system says what its nodes run, which files they
-// need and at how many ports they listen. It receives their addresses, and nodes that
-// can be killed, paused, cut off from each other and started again in the same way
-// wherever they run.
-//
-// Nothing that a place starts outlives the program.
 package places
 
 import (

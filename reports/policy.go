@@ -1,6 +1,3 @@
-// Package reports turns verdicts into readable reports. It judges nothing: everything
-// it writes is in the verdict, so a report can be created again from verdict.json
-// alone.
 package reports
 
 import (

@@ -1,6 +1,3 @@
-// Package runs stores runs in folders: what was tested and how (run.json), what the
-// clients saw (history.jsonl), what the system itself recorded (log.jsonl) and the result
-// (verdict.json). The folder alone is enough to judge a run again.
 package runs
 
 import (

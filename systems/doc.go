@@ -4,4 +4,14 @@
 // names, directed links between them, and the faults that a deployment can inject into
 // both. Each system has a folder of its own; protocol is what clients ask systems with
 // brokers.
+//
+// A System describes its settings, the places where it runs, its client operations, the promise
+// of each read path, what to do if a promise is broken, and the faults that are possible in
+// each place. It also starts the system. The running system has the methods that its workload
+// needs: Registering for registers, Transacting for transactions, Messaging for logs of
+// messages, Brokers for leaders and data.
+//
+// With --on connect, a system uses a cluster that somebody else runs. foreign.go has the
+// methods of such clusters, and access.go the settings for TLS and logins, which all systems
+// share.
 package systems

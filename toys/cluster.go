@@ -1,5 +1,3 @@
-// Package toys provides two small control planes, push and kraft, as systems under test. It
-// runs them in a simulated cluster with faults and clients, and checks the history.
 package toys
 
 import (

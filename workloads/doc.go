@@ -12,4 +12,8 @@
 // and therefore what is shed.
 //
 // A workload defines what the operations are; each has its own package.
+//
+// Packages leadership and data make one request at a time through protocol.Env, so the same
+// code works in the simulator and on real clusters. Packages register and listappend have
+// clients on every node, and share the code here that opens, settles and ends a run.
 package workloads

@@ -16,4 +16,10 @@
 // P. Alvaro: Elle, VLDB 2020. Treating the snapshot and the commit of a transaction as
 // two points follows the description of snapshot isolation in A. Cerone, A. Gotsman:
 // Analysing snapshot isolation, PODC 2016.
+//
+// Registers do not show the order of their writes (registers.go). Unless versions give it,
+// search.go looks for a strict serial order, which is replayed like any other.
+//
+// bounds.go stops a check that is cancelled or needs too much memory; results up to that point
+// remain valid.
 package isolation

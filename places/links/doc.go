@@ -19,4 +19,7 @@
 // up. And the acknowledgements of TCP itself are not cut with the link that they
 // would use: bytes going the other way arrive, as they should, and their sender's
 // buffer drains, which only the sender's kernel would notice.
+//
+// If a server's configuration has one address for all peers, the proxy asks the kernel who is
+// connecting.
 package links

@@ -1,7 +1,3 @@
-// Package packages finds the third-party programs that servers run from. They are
-// installed on this machine, or in packages of its distribution that Get has unpacked
-// into a folder of ours. Unpacking installs nothing, starts no service and does not need
-// root.
 package packages
 
 import (

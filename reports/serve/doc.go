@@ -8,4 +8,6 @@
 // report.html, which runs its own, is in a sandbox without an origin. Requests whose
 // Host is not one of the server's own are refused, so a foreign page whose name was
 // rebound to 127.0.0.1 (DNS rebinding) sees nothing.
+//
+// For a run in progress it only counts the lines of the growing history, and gives no verdict.
 package serve

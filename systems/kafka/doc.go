@@ -12,4 +12,13 @@
 //
 // Each broker is asked directly, without a client library that has a cache of its
 // own.
+//
+// requests.go has the requests, package codec the record batches, logs.go ordinary clients that
+// send and poll messages, and faults.go the faults that hit a broker because it leads
+// partitions. existing.go is a system of its own, because its settings are those of Kafka's
+// tools.
+//
+// For a watch, access.go logs in, and watcher.go sends the same requests to every broker. On
+// large clusters, turns.go chooses a part of the topics for each round. All brokers are asked
+// about the same part, so the rounds still order the answers.
 package kafka

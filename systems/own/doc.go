@@ -10,4 +10,10 @@
 // Read turns such a file into a systems.System, which the rest of this module treats
 // like any other. A client program receives one operation per line as JSON, and sends it
 // back with its type changed (program.go).
+//
+// file.go reads the file and leaves the settings of the experiment to experiment.ReadFile.
+// http.go and redis.go are built-in clients. compose.go uses the services of a Compose project
+// as nodes. follow.go finds a leader that alone accepts writes. heal.go makes sure that faults
+// injected by the file's commands are healed: until then, the command that heals a fault is
+// kept in the run's folder.
 package own

@@ -9,4 +9,6 @@
 // A server's own view of its state is read with the four letter word srvr, over a new
 // connection and with a deadline: a paused server accepts connections and never
 // answers.
+//
+// Each client has one session, which is pinned to its server.
 package zookeeper

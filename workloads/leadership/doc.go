@@ -24,4 +24,10 @@
 // After everything is healed and has had time to settle, the nemesis event "final-reads"
 // is recorded and every broker is asked for every partition once more, over each path of
 // brokers. A stale answer then is not lag: the broker is stuck.
+//
+// # Clocks
+//
+// Kafka's logs contain wall-clock times. Package systems/clock records what the clock showed
+// during a run, and a change is never placed after a response that reports it. A wrong clock
+// therefore changes lags, but not whether there is one order.
 package leadership

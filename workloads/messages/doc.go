@@ -9,4 +9,7 @@
 // After everything is healed each log gets one more message. Every reader reads up to it,
 // which reveals any that is stuck, and a new one reads everything from the first message
 // on. So whatever was not polled by then is lost, and not merely unread.
+//
+// A system without groups or transactions has only senders and readers. For etcd, the log is
+// the list of all changes to its keys, which clients poll through watches.
 package messages
