@@ -3,9 +3,9 @@
 package main
 
 import (
+	"context"
 	"maps"
 	"strings"
-	"time"
 
 	"github.com/anishathalye/porcupine"
 
@@ -32,19 +32,27 @@ func (before lists) step(steps []histories.Value) (bool, lists) {
 
 // porcupineOnLists checks the transactions of a txnStore, all of which commit. The checker
 // has no model of lists that it could give to porcupine.
-func porcupineOnLists(limit time.Duration) judge {
-	model := porcupine.Model{
+func porcupineOnLists(ctx context.Context, h *histories.History) (checker.Answer, error) {
+	var ops []porcupine.Operation
+	for _, op := range h.Operations {
+		steps, _ := h.Data.Unpack(op.Result).Elements()
+		ops = append(ops, porcupine.Operation{Input: steps, Call: int64(op.Invoked), Return: int64(op.Completed)})
+	}
+	holds := porcupine.CheckOperations(porcupine.Model{
 		Init:  func() any { return lists{} },
 		Equal: func(a, b any) bool { return maps.Equal(a.(lists), b.(lists)) },
-		Step:  func(state, steps, _ any) (bool, any) { return state.(lists).step(steps.([]histories.Value)) },
+		Step: func(state, steps, _ any) (bool, any) {
+			if ctx.Err() != nil {
+				return false, state // every step fails, so the search ends soon
+			}
+			return state.(lists).step(steps.([]histories.Value))
+		},
+	}, ops)
+	switch {
+	case holds:
+		return checker.Holds, nil
+	case ctx.Err() != nil:
+		return checker.Undecided, nil
 	}
-	answers := map[porcupine.CheckResult]checker.Answer{porcupine.Ok: checker.Holds, porcupine.Illegal: checker.Violated, porcupine.Unknown: checker.Undecided}
-	return func(h *histories.History) (checker.Answer, error) {
-		var ops []porcupine.Operation
-		for _, op := range h.Operations {
-			steps, _ := h.Data.Unpack(op.Result).Elements()
-			ops = append(ops, porcupine.Operation{Input: steps, Call: int64(op.Invoked), Return: int64(op.Completed)})
-		}
-		return answers[porcupine.CheckOperationsTimeout(model, ops, limit)], nil
-	}
+	return checker.Violated, nil
 }

@@ -4,7 +4,7 @@
 // beside porcupine, how fast the command checks a file, and what the tool itself adds to an
 // operation on a live system.
 //
-//	go run ./internal/cmd/bench [-only regexp] [-operations 10000] [-limit 10s]
+//	go run ./internal/cmd/bench [-only regexp] [-operations 10000] [-limit 5s]
 //
 // A row is named by its table (model, file or overhead) and its first column, as in
 // -only 'model bank|file .*spaces'.
@@ -34,7 +34,7 @@ func main() {
 		return err
 	})
 	flag.IntVar(&b.operations, "operations", 10_000, "length of the history of each model")
-	flag.DurationVar(&b.limit, "limit", 10*time.Second, "time after which porcupine is stopped")
+	flag.DurationVar(&b.limit, "limit", 5*time.Second, "CPU time after which porcupine is stopped, if that is twice our own")
 	flag.Parse()
 	if err := b.run(); err != nil {
 		fmt.Fprintln(os.Stderr, "bench:", err)

@@ -6,6 +6,7 @@ import (
 	"bufio"
 	"bytes"
 	"cmp"
+	"context"
 	"fmt"
 	"io"
 	"runtime"
@@ -76,11 +77,14 @@ func (r modelRow) history() (*histories.History, error) {
 }
 
 // A judge answers whether a history keeps the promise of its model.
-type judge func(*histories.History) (checker.Answer, error)
+type judge func(context.Context, *histories.History) (checker.Answer, error)
 
 func checkWith(o checker.Options) judge {
-	return func(h *histories.History) (checker.Answer, error) {
-		v, err := checker.Check(h, o)
+	return func(ctx context.Context, h *histories.History) (checker.Answer, error) {
+		v, err := checker.CheckContext(ctx, h, o)
+		if ctx.Err() != nil {
+			return checker.Undecided, nil
+		}
 		if err != nil {
 			return checker.Undecided, err
 		}
@@ -90,17 +94,17 @@ func checkWith(o checker.Options) judge {
 
 // judges returns our own check and porcupine's, which is nil if the model asks for something
 // other than a linearization.
-func (r modelRow) judges(limit time.Duration) (ours, porcupine judge) {
+func (r modelRow) judges() (ours, porcupine judge) {
 	o := checker.Options{Model: r.model}
 	if r.model == checker.Bank {
 		o.Default = new(object).balances(0)
 	}
 	ours = checkWith(o)
-	switch o.Engine, o.Timeout = checker.EnginePorcupine, limit; r.model {
-	case checker.Log, checker.MessageQueue:
+	switch o.Engine = checker.EnginePorcupine; r.model {
+	case checker.Log, checker.MessageQueue, checker.Coordination:
 		return ours, nil
 	case checker.ListAppend:
-		return ours, porcupineOnLists(limit)
+		return ours, porcupineOnLists
 	case checker.RWRegister:
 		o.Model = checker.Registers
 	}
@@ -109,11 +113,13 @@ func (r modelRow) judges(limit time.Duration) (ours, porcupine judge) {
 
 // timed returns the answer of a judge and its CPU time. It is an error if the answer is wrong.
 // A short check is repeated, and the least time counts.
-func (r modelRow) timed(j judge, h *histories.History) (answer checker.Answer, least time.Duration, err error) {
+func (r modelRow) timed(j judge, h *histories.History, limit time.Duration) (answer checker.Answer, least time.Duration, err error) {
 	for n := 0; n < 5 && least < 200*time.Millisecond; n++ {
 		runtime.GC()
 		before := cpuTime()
-		answer, err = j(h)
+		ctx, cancel := untilCPU(before + limit)
+		answer, err = j(ctx, h)
+		cancel()
 		if took := cpuTime() - before; n == 0 || took < least {
 			least = took
 		}
@@ -125,6 +131,19 @@ func (r modelRow) timed(j judge, h *histories.History) (answer checker.Answer, l
 		}
 	}
 	return answer, least, nil
+}
+
+// untilCPU returns a context that ends when this process has used some CPU time. Unlike a
+// timeout, that does not depend on what else the machine does.
+func untilCPU(end time.Duration) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancel(context.Background())
+	go func() {
+		defer cancel()
+		for ctx.Err() == nil && cpuTime() < end {
+			time.Sleep(20 * time.Millisecond)
+		}
+	}()
+	return ctx, cancel
 }
 
 func cpuTime() time.Duration {
@@ -144,24 +163,24 @@ func (b *bench) checkModels() error {
 		if err != nil {
 			return fmt.Errorf("%s: %w", r.name(), err)
 		}
-		ours, porcupine := r.judges(b.limit)
-		answer, took, err := r.timed(ours, h)
+		ours, porcupine := r.judges()
+		answer, took, err := r.timed(ours, h, time.Minute)
 		if err != nil {
 			return err
 		}
 		own, theirs, ratio := milliseconds(took), "-", "-"
 		if porcupine != nil {
-			decided, reference, err := r.timed(porcupine, h)
+			decided, reference, err := r.timed(porcupine, h, max(b.limit, 2*took))
 			if err != nil {
 				return fmt.Errorf("porcupine on %w", err)
 			}
 			theirs, ratio = milliseconds(reference), fmt.Sprintf("%.1f", float64(reference)/float64(took))
 			if decided == checker.Undecided {
-				theirs, ratio = "gave up", ">"+ratio
+				theirs, ratio = "stopped", ">"+ratio
 			}
 		}
 		if answer == checker.Undecided {
-			own, ratio = "gave up", "-"
+			own, ratio = "undecided", "-"
 		}
 		t.row(r.name(), r.operations, own, theirs, ratio)
 	}

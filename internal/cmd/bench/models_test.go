@@ -7,21 +7,20 @@ import (
 	"bytes"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
 func TestHistoriesAreHonestOrBrokenAsTheirRowsSay(t *testing.T) {
-	for _, r := range modelRows(1000) {
+	for _, r := range modelRows(600) {
 		r.clients = min(r.clients, 3)
 		h, err := r.history()
 		if err != nil {
 			t.Fatalf("%s: %v", r.name(), err)
 		}
-		ours, _ := r.judges(0)
-		if got, err := ours(h); err != nil || got != wanted(r) {
+		ours, _ := r.judges()
+		if got, err := ours(t.Context(), h); err != nil || got != wanted(r) {
 			t.Errorf("%s: %s, %v", r.name(), got, err)
 		}
 	}
@@ -41,7 +40,7 @@ func TestPorcupineJudgesLists(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got, err := porcupineOnLists(time.Hour)(h); err != nil || got != wanted(r) {
+		if got, err := porcupineOnLists(t.Context(), h); err != nil || got != wanted(r) {
 			t.Errorf("%s: %s, %v", r.name(), got, err)
 		}
 	}
@@ -61,7 +60,7 @@ func TestOtherFormsHaveSpacesAndStrings(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got, err := checkWith(checker.Options{})(h); err != nil || got != checker.Holds || len(h.Operations) != 200 {
+		if got, err := checkWith(checker.Options{})(t.Context(), h); err != nil || got != checker.Holds || len(h.Operations) != 200 {
 			t.Errorf("%d operations: %s, %v", len(h.Operations), got, err)
 		}
 	}

@@ -53,6 +53,9 @@ func (s store) write(out *bufio.Writer, operations int) error {
 			open--
 		}
 	}
+	if s.model == checker.MessageQueue { // else nobody can tell whether the rest is lost
+		clients[0].Invoke(histories.Event{F: "drain"}).OK(histories.Event{Value: histories.List(p.objects[0].elements...)})
+	}
 	return recorder.Close()
 }
 
@@ -140,7 +143,9 @@ func (p *play) ask(c *client) (f string, v histories.Value) {
 		return "txn", histories.List(steps...)
 	case p.is(checker.Set) && p.r.IntN(50) > 0: // reads are long
 		return "add", p.fresh()
-	case reads || p.is(checker.Set):
+	case p.is(checker.Coordination) && p.r.IntN(50) > 0:
+		return "create", mapOf(histories.String("name"), histories.String("n"+p.fresh().String()))
+	case reads || p.is(checker.Set, checker.Coordination):
 		return "read", v
 	case p.is(checker.Counter):
 		return "add", number(1 + p.r.IntN(max(1, p.values)))
@@ -198,6 +203,10 @@ func (p *play) apply(c *client, o *object) {
 		o.value = histories.String(before + more)
 	case "add", "enqueue":
 		o.count, o.elements = o.count+integer(e.Value), append(o.elements, e.Value)
+	case "create":
+		pairs, _ := e.Value.Pairs()
+		o.elements = append(o.elements, pairs[0].Value)
+		e.Value = mapOf(histories.String("zxid"), number(len(o.elements)))
 	case "dequeue":
 		e.Value = p.dequeue(o)
 		c.holds = e.Value
@@ -222,15 +231,19 @@ func (p *play) apply(c *client, o *object) {
 }
 
 func (p *play) read(o *object) histories.Value {
-	switch wrong := p.lies(); {
+	wrong, elements := p.lies(), o.elements
+	if wrong && len(elements) > 0 {
+		elements = elements[1:]
+	}
+	switch {
 	case p.is(checker.Bank) && wrong:
 		return o.balances(1)
 	case p.is(checker.Bank):
 		return o.balances(0)
-	case p.is(checker.Set) && wrong:
-		return histories.List(o.elements[1:]...)
 	case p.is(checker.Set):
-		return histories.List(o.elements...)
+		return histories.List(elements...)
+	case p.is(checker.Coordination):
+		return mapOf(histories.String("zxid"), number(len(o.elements)), histories.String("children"), histories.List(elements...))
 	case p.is(checker.Counter) && wrong:
 		return number(o.count / 2)
 	case p.is(checker.Counter):
