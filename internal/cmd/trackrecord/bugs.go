@@ -32,6 +32,7 @@ var bugs = []bug{
 	{
 		id: "ZOOKEEPER-4785", source: zookeeperPulls + "2111", effect: "acknowledged writes are lost",
 		system: "zookeeper", affected: "3.9.1", fixed: "3.9.2", schedule: "zookeeper-4785",
+		lacks:   "Hunts do not draw two faults that wait for one event.",
 		symptom: anomaly("log-lost"),
 	},
 	{
@@ -55,8 +56,14 @@ var bugs = []bug{
 		symptom: anomaly("conflict"),
 	},
 	{
+		id: "ZOOKEEPER-3145", source: zookeeperCommits + "42ea26b75", effect: "a watch is missed",
+		system: "zookeeper", affected: "3.5.9", fixed: "3.6.0", symptom: anomaly("missed-watch", "conflict"),
+		lacks: "A fault that holds a snapshot between a parent and its children. Random partitions with forced snapshots did not show it.",
+	},
+	{
 		id: "KIP-966", source: "https://kafka.apache.org/41/operations/eligible-leader-replicas", effect: "committed messages are lost",
 		system: "kafka-kraft", affected: "4.0.0", fixed: "4.1.0", schedule: "kafka-kip-966",
+		lacks:   "Hunts of Kafka send no messages without `--workload log`.",
 		symptom: anomaly("lost-write", "inconsistent-offsets"),
 	},
 	{
@@ -67,6 +74,7 @@ var bugs = []bug{
 	{
 		id: "etcd-15271", source: etcdIssues + "15271", effect: "a watch goes back in time",
 		system: "etcd", affected: "3.5.7", fixed: "3.5.8", schedule: "etcd-15271",
+		lacks:   "A member gets a snapshot only when it is 5,000 writes behind. The faults of a hunt are too short for that.",
 		symptom: anomaly("nonmonotonic-poll", "int-nonmonotonic-poll"),
 	},
 	{
@@ -78,6 +86,7 @@ var bugs = []bug{
 		id: "NATS-4320", source: "https://github.com/nats-io/nats-server/pull/4319", effect: "two conditional writes both succeed",
 		system: "nats", affected: "2.9.20", fixed: "2.9.21", flags: "--read leader --keys 1 --clients 2 --time 10s",
 		symptom: regexp.MustCompile(`succeeded on another value`),
+		lacks:   "A hunt also reads over `get`, which breaks its promise even in 2.15.3. So its trials cannot tell the fixed version apart.",
 	},
 }
 
