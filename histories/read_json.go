@@ -44,7 +44,7 @@ func readJSON(w *window, s *stream) (ending, error) {
 		comma         // inside the array, after a comma
 		closed        // after the array
 	)
-	state := before
+	state, events, closing := before, 0, -1
 	for {
 		p.buf, p.pos, p.final, p.depth = w.buf, w.pos, w.eof, 0
 		c, more := p.skip()
@@ -59,7 +59,9 @@ func readJSON(w *window, s *stream) (ending, error) {
 			if state == opened || state == item || state == comma {
 				end.warnings = append(end.warnings, "the text ends before the ']' that closes the history; everything before was read")
 			}
-			end.whole = state == closed
+			if end.whole = state == closed; closing >= 0 && closing != events {
+				end.warnings, end.whole = append(end.warnings, miscounted(closing, events)), false
+			}
 			return end, nil
 		}
 		next := state
@@ -82,15 +84,24 @@ func readJSON(w *window, s *stream) (ending, error) {
 			err = p.fail("expected the end after the array, found %s", p.found())
 		case state == item:
 			err = p.fail("expected ',' or ']' after an event, found %s", p.found())
+		case closing >= 0:
+			err = p.fail("expected nothing after the closing line, found more")
 		case c != '{':
 			err = p.fail("expected an event, an object such as {\"process\":0,\"type\":\"invoke\",…}, found %s", p.found())
 		default:
-			line, _ := w.lineAt(p.pos)
+			start := p.pos
+			line, _ := w.lineAt(start)
 			var e *Event
-			if e, err = s.slot(line); err == nil {
-				if err = p.event(e); err != nil {
-					s.drop()
-				}
+			if e, err = s.slot(line); err != nil {
+				break
+			}
+			if err = p.event(e); err == nil {
+				events++
+				break
+			}
+			s.drop()
+			if n, ok := closingLine(p.buf[start:min(p.pos, len(p.buf))]); ok { // JSONL that became an array
+				closing, err = n, nil
 			}
 		}
 		switch {

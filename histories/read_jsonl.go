@@ -164,7 +164,7 @@ func (t *lineTaker) ending() (end ending, err error) {
 	case t.closing < 0:
 		end.warnings = append(end.warnings, "there is no closing line, so the history may be cut off; everything found was read")
 	case t.closing != t.events:
-		end.warnings = append(end.warnings, fmt.Sprintf("the closing line says %d events, but there are %d; some are missing or extra", t.closing, t.events))
+		end.warnings = append(end.warnings, miscounted(t.closing, t.events))
 	default:
 		end.whole = true
 	}
@@ -283,6 +283,10 @@ func (p *jsonParser) eventLine(e *Event) error {
 		return p.fail("expected the end of the line after the event, found %s", p.found())
 	}
 	return nil
+}
+
+func miscounted(closing, events int) string {
+	return fmt.Sprintf("the closing line says %d events, but there are %d; some are missing or extra", closing, events)
 }
 
 // closingLine parses what appendClosing writes, with its keys in any order.
