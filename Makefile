@@ -13,7 +13,7 @@ GET := $(BIN) doctor --get
 # Packages whose tests simulate, and others whose tests mostly compute. All other tests mostly
 # wait for real servers.
 SIMULATED := ./toys ./toys/explore ./toys/kraft/... ./toys/push ./toys/sim
-COMPUTED := ./cmd/stalemate ./checker ./checker/isolation ./internal/... ./reports/html ./toys/scenarios ./workloads/leadership
+COMPUTED := ./cmd/stalemate ./checker ./checker/internal/... ./checker/isolation ./internal/... ./reports/html ./toys/scenarios ./workloads/leadership
 LIVE = $(filter-out $(shell $(GO) list $(SIMULATED) $(COMPUTED)),$(shell $(GO) list ./...))
 
 # Platforms on which the program and its tests must compile: those of a release.
