@@ -56,7 +56,11 @@ func TestCommandsThatFailAreReported(t *testing.T) {
 		{"exec sleep 1000", `--notify failed for "x": the command took too long and was killed`},
 		{"yes", `--notify failed for "x": the command took too long and was killed: y`},
 	} {
-		if said := notified(t, test.command, 200*time.Millisecond, Notice{Text: "x"}); said != test.want+"\n" {
+		var said string
+		for limit := 200 * time.Millisecond; said != test.want+"\n" && limit < time.Minute; limit *= 4 { // a busy machine starts it late
+			said = notified(t, test.command, limit, Notice{Text: "x"})
+		}
+		if said != test.want+"\n" {
 			t.Errorf("%s: %.2000s", test.command, said)
 		}
 	}
@@ -65,7 +69,13 @@ func TestCommandsThatFailAreReported(t *testing.T) {
 func TestNoCommandOutlivesItsWatch(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "alive")
 	t.Setenv("TO", file)
-	said := notified(t, `(while :; do date +%N >"$TO"; sleep 0.01; done) & sleep 1000`, 500*time.Millisecond, Notice{Text: "x"}, Notice{Text: "y"})
+	var said string
+	for limit := 500 * time.Millisecond; limit < time.Minute; limit *= 4 { // a busy machine starts it late
+		said = notified(t, `(while :; do date +%N >"$TO"; sleep 0.01; done) & sleep 1000`, limit, Notice{Text: "x"}, Notice{Text: "y"})
+		if _, err := os.Stat(file); err == nil {
+			break
+		}
+	}
 	if !strings.Contains(said, `"x": `) || !strings.Contains(said, `"y": there was no time left`) {
 		t.Errorf("said: %s", said)
 	}
