@@ -119,12 +119,16 @@ func (c *cluster) answers(ctx context.Context, name string) error {
 	return nil
 }
 
+// serveTimeout limits a request that needs a leader. A busy member that takes longer for each would
+// never count as restarted.
+const serveTimeout = 5 * time.Second
+
 // serves sends a member a request that needs a leader.
 func (c *cluster) serves(ctx context.Context, name string) error {
 	if err := c.answers(ctx, name); err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	ctx, cancel := context.WithTimeout(ctx, serveTimeout)
 	defer cancel()
 	m := newMember(name, c.ClientAddr(name), c.access)
 	defer m.close()
