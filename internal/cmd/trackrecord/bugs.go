@@ -36,9 +36,10 @@ var bugs = []bug{
 		symptom: anomaly("log-lost"),
 	},
 	{
-		id: "ZOOKEEPER-2332", source: zookeeperCommits + "52f7af54c", effect: "a server does not start with an empty log",
+		id: "ZOOKEEPER-2332", source: zookeeperPulls + "2141", effect: "a server does not start with an empty log",
 		system: "zookeeper", affected: "3.9.2", fixed: "3.9.3", schedule: "zookeeper-2332", hunted: true,
 		symptom: regexp.MustCompile(`(?s)EOFException.*FileHeader\.deserialize`),
+		lacks:   "A repeat. The hunt saw it under a full disk, and the same faults did not empty a log again.",
 	},
 	{
 		id: "ZOOKEEPER-4269", source: zookeeperPulls + "1668", effect: "a server does not start after it got a snapshot",
