@@ -16,6 +16,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/stalemate-io/stalemate/internal/cmd/internal/generated"
 )
 
 // tables are what is written, each between two comments of a file.
@@ -28,9 +30,6 @@ var tables = []struct {
 	{"README.md", nil, summary},
 	{"docs/kafka.md", messagesTrials(), messagesTable},
 }
-
-// The comments around a table.
-const begin, end = "<!-- make atlas writes what follows -->\n", "\n<!-- make atlas wrote this -->"
 
 // results is the file that keeps the tallies.
 const results = "docs/atlas.jsonl"
@@ -89,12 +88,9 @@ func documents(done tallies, root string) (map[string]string, error) {
 		if err != nil {
 			return nil, err
 		}
-		before, rest, ok1 := strings.Cut(string(page), begin)
-		_, after, ok2 := strings.Cut(rest, end)
-		if !ok1 || !ok2 {
-			return nil, fmt.Errorf("%s: expected the comments %q and %q", t.file, begin, end)
+		if texts[t.file], err = generated.Replace(string(page), "atlas", t.text(done)); err != nil {
+			return nil, fmt.Errorf("%s: %w", t.file, err)
 		}
-		texts[t.file] = before + begin + t.text(done) + end + after
 	}
 	text, err := page(done)
 	texts["docs/atlas.html"] = text

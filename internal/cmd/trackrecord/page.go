@@ -5,19 +5,17 @@ import (
 	"fmt"
 	"strings"
 	"time"
-)
 
-// The comments around the tables.
-const begin, end = "<!-- make track-record writes what follows -->\n", "\n<!-- make track-record wrote this -->"
+	"github.com/stalemate-io/stalemate/internal/cmd/internal/generated"
+)
 
 // page returns the page with new tables.
 func page(old string, all results) (string, error) {
-	before, rest, ok1 := strings.Cut(old, begin)
-	_, after, ok2 := strings.Cut(rest, end)
-	if !ok1 || !ok2 {
-		return "", fmt.Errorf("%s: expected the comments %q and %q", pageFile, begin, end)
+	text, err := generated.Replace(old, "track-record", bugTable(all)+missTable(all)+surveyTable(all))
+	if err != nil {
+		return "", fmt.Errorf("%s: %w", pageFile, err)
 	}
-	return before + begin + bugTable(all) + missTable(all) + surveyTable(all) + end + after, nil
+	return text, nil
 }
 
 func bugTable(all results) string {
