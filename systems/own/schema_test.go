@@ -137,7 +137,7 @@ func TestTheSchemaAgreesWithTheParser(t *testing.T) {
 		"processes: {a/b: x}\n" + aClient + aRead:                                                     false,
 		"processes: {}\n" + aClient + aRead:                                                           false,
 		"processes: [a]\n" + aClient + aRead:                                                          false,
-		aNode + aClient + "reads: {get: someday}\n":                                                  false,
+		aNode + aClient + "reads: {get: someday}\n":                                                   false,
 		aNode + aClient + "reads: linearizable\n":                                                     false,
 		aNode + "client: ''\n" + aRead:                                                                false,
 		whole + "name: a b\n":                                                                         false,
