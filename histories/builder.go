@@ -421,8 +421,7 @@ func (b *Builder) result(o *Operation, e *Event, line int) error {
 
 // tells reports whether an answer repeats what was invoked.
 func (b *Builder) tells(answer Value, invoked Datum) bool {
-	x, ok := b.data.Find(answer)
-	return ok && x == invoked
+	return b.data.Unpack(invoked) == answer
 }
 
 // History returns the history of the events added. Operations still open have an unknown

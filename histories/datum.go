@@ -80,12 +80,18 @@ func (d *Data) Pack(v Value) Datum {
 	return Datum(len(d.values)-1)<<2 | 2
 }
 
-// packString is Pack for a string. If it is short, it is allocated only if it is new.
-func (d *Data) packString(text []byte) Datum {
-	if x, ok := d.Find(String(string(text))); ok {
+// packASCII is Pack for a string of ASCII, which is allocated only if it is new or long.
+func (d *Data) packASCII(text []byte) Datum {
+	if x, ok := d.findASCII(text); ok {
 		return x
 	}
-	return d.Pack(String(string(text)))
+	return d.Pack(Value{kind: StringKind, text: string(text)})
+}
+
+// findASCII is Find for a string of ASCII.
+func (d *Data) findASCII(text []byte) (x Datum, ok bool) {
+	v := Value{kind: StringKind, text: string(text)}
+	return d.place(v, hashOf(v))
 }
 
 // Find returns the Datum for v without adding it; ok is false if the history does not

@@ -76,7 +76,7 @@ func (d *Data) packDrafts(asked, answer *draft, happened bool) (argument, result
 	}
 	t := d.transactions()
 	start := len(t.steps)
-	switch request, text := tighten(&t.tight[0], asked.value()), tighten(&t.tight[1], answer.value()); {
+	switch request, text := asked.value(), answer.value(); {
 	case bytes.HasPrefix(request, []byte(`[["send"`)):
 		ok = happened && t.draftSends(d, request, text)
 	case happened || bytes.Equal(request, text):
@@ -92,45 +92,12 @@ func (d *Data) packDrafts(asked, answer *draft, happened bool) (argument, result
 	return result | askedMark, result, true
 }
 
-// tighten returns the value of a draft without the space after each comma, up to the first
-// escape. If the first step has no such space, it returns the value as it is.
-func tighten(buffer *[]byte, value []byte) []byte {
-	in := value[:len(value)+draftSlack]
-	if in[6] != ' ' && in[9] != ' ' && in[11] != ' ' { // after [["r", [["send", or [["append",
-		return value
-	}
-	*buffer = slices.Grow((*buffer)[:0], len(in))
-	out, n := (*buffer)[:len(in)], 0
-	for at, quoted := 0, uint64(0); ; {
-		if at >= len(value) {
-			return out[:n-(at-len(value))]
-		}
-		w, next := binary.LittleEndian.Uint64(in[at:]), binary.LittleEndian.Uint64(in[at+1:])
-		if zeros(w^'\\'*ones) != 0 {
-			return append(out[:n], value[at:]...)
-		}
-		inside := (zeros(w^'"'*ones)>>7 + quoted) * ones << 7 // high bits: after an odd number of quotes
-		gaps := zeros((w^','*ones)|(next^' '*ones)) &^ inside
-		if left := len(value) - at; left < 8 {
-			gaps &= 1<<(8*left) - 1
-		}
-		// The spaces are shifted out from the top. One after the last byte is skipped.
-		taken, kept := 8+int(gaps>>63), 8
-		for gaps <<= 8; gaps != 0; kept-- {
-			below := uint64(1)<<((bits.Len64(gaps)-8)&63) - 1
-			w, gaps = w&below|w>>8&^below, gaps&below
-		}
-		binary.LittleEndian.PutUint64(out[n:], w)
-		at, n, quoted = at+taken, n+kept, inside>>63
-	}
-}
-
 // draftSteps adds the steps of an answer if it differs from the request only in what was
 // read, and in versions. That proves that the request is valid too.
 func (t *transactions) draftSteps(d *Data, request, answer []byte) bool {
 	text := answer[:len(answer)+draftSlack]
 	compared := 0 // how much of text was compared with the request
-	for at := 1; ; at += 2 {
+	for at := 1; ; at = spaced(text, at+2) {
 		var kind StepKind
 		switch name := text[at : at+10]; {
 		case string(name[:5]) == `["r",`:
@@ -172,7 +139,7 @@ func (t *transactions) draftSteps(d *Data, request, answer []byte) bool {
 			compared = at
 		}
 		if text[at] == ',' {
-			version, end := draftInt(text, at+1)
+			version, end := draftInt(text, spaced(text, at+1))
 			if end == 0 || !skip(&request, text[compared:at]) {
 				return false
 			}
@@ -191,7 +158,7 @@ func (t *transactions) draftSteps(d *Data, request, answer []byte) bool {
 func (t *transactions) draftSends(d *Data, request, answer []byte) bool {
 	text := answer[:len(answer)+draftSlack]
 	compared := 0
-	for at := 1; string(text[at:at+8]) == `["send",`; at += 3 {
+	for at := 1; string(text[at:at+8]) == `["send",`; at = spaced(text, at+3) {
 		_, head, pair := t.draftKey(d, StepSend, text, at+8)
 		if pair == 0 || text[pair] != '[' {
 			return false
@@ -200,12 +167,13 @@ func (t *transactions) draftSends(d *Data, request, answer []byte) bool {
 		if comma == 0 || text[comma] != ',' {
 			return false
 		}
-		n, end := draftInt(text, comma+1)
+		start := spaced(text, comma+1)
+		n, end := draftInt(text, start)
 		value := intDatum(n)
 		if end == 0 {
-			value, end = d.draftString(text, comma+1)
+			value, end = d.draftString(text, start)
 		}
-		if end == 0 || !skip(&request, text[compared:pair]) || !skip(&request, text[comma+1:end]) {
+		if end == 0 || !skip(&request, text[compared:pair]) || !skip(&request, text[start:end]) {
 			return false
 		}
 		t.setVersion(uint64(offset) + 2)
@@ -221,6 +189,14 @@ func (t *transactions) draftSends(d *Data, request, answer []byte) bool {
 func skip(text *[]byte, prefix []byte) (ok bool) {
 	*text, ok = bytes.CutPrefix(*text, prefix)
 	return ok
+}
+
+// spaced returns the position after the space that may follow a comma.
+func spaced(text []byte, at int) int {
+	if text[at] == ' ' {
+		return at + 1
+	}
+	return at
 }
 
 // The following functions read from a position in a draft. They return the position after
@@ -242,7 +218,7 @@ func draftInt(text []byte, at int) (n int64, end int) {
 func (d *Data) draftString(text []byte, at int) (x Datum, end int) {
 	s := scanner{text[at:], true}
 	if content := s.text(); s.ok && len(s.rest) > draftSlack {
-		return d.packString(content), at + len(content) + 2
+		return d.packASCII(content), at + len(content) + 2
 	}
 	return nilDatum, 0
 }
@@ -264,7 +240,7 @@ func wordEnd(text []byte, at int) (end int) {
 // draftKey reads the key of a step and the comma after it.
 func (t *transactions) draftKey(d *Data, kind StepKind, text []byte, at int) (key int32, head uint32, end int) {
 	ok := false
-	if text[at] == '"' && kind != StepSend { // the name of a log needs LogKey
+	if at = spaced(text, at); text[at] == '"' && kind != StepSend { // the name of a log needs LogKey
 		s := scanner{text[at:], true}
 		if name := s.text(); s.ok && len(s.rest) > draftSlack {
 			key, ok = t.namedKey(d, name)
@@ -277,7 +253,7 @@ func (t *transactions) draftKey(d *Data, kind StepKind, text []byte, at int) (ke
 	if !ok || text[end] != ',' || t.usual[kind] == 0 {
 		return 0, 0, 0
 	}
-	return key, t.head(key, t.usual[kind]-1), end + 1
+	return key, t.head(key, t.usual[kind]-1), spaced(text, end+1)
 }
 
 // namedKey returns the number of a key that is a string. Few keys are in use at one time,
@@ -298,18 +274,19 @@ type recentKey struct {
 }
 
 // draftList reads a list of integers and words. It returns a stored list of the key that begins
-// with them, and the length of their text.
+// with them, and the length of their text there.
 func (t *transactions) draftList(key int32, text []byte, at int) (list, length uint32, end int) {
 	text = text[at+1:]
 	var newest *stepList
 	n := 0 // how much of text is known to be valid
 	if i := t.newest[key]; i >= 0 && t.lists[i].plain {
 		list, newest = uint32(i), &t.lists[i]
-		n = newest.shared(text)
-		if text[n] == ']' && (n == len(newest.text) || n == 0 || newest.text[n] == ' ') {
-			return list, uint32(n), at + n + 2
+		var same int
+		same, n = t.lastRead[list%uint32(len(t.lastRead))].shared(list, newest, text)
+		if text[n] == ']' && (same == len(newest.text) || same == 0 || newest.text[same] == ' ') {
+			return list, uint32(same), at + n + 2
 		}
-		if n < len(newest.text) || text[n] != ',' {
+		if same < len(newest.text) || text[n] != ',' {
 			n = 0
 		}
 	}
@@ -319,7 +296,7 @@ func (t *transactions) draftList(key int32, text []byte, at int) (list, length u
 			if text[n] != ',' {
 				return 0, 0, 0
 			}
-			n++
+			n = spaced(text, n+1)
 		}
 		if text[n] == '"' {
 			n = wordEnd(text, n)
@@ -331,33 +308,64 @@ func (t *transactions) draftList(key int32, text []byte, at int) (list, length u
 		}
 	}
 	if known > 0 {
-		newest.text = appendSpaced(newest.text, text[known:n])
-	} else {
-		list = t.list(key, string(appendSpaced(make([]byte, 0, 32), text[:n])), true)
+		newest.text = appendElements(newest.text, text[known:n])
+		return list, uint32(len(newest.text)), at + n + 2
 	}
-	return list, uint32(n), at + n + 2
+	elements := appendElements(make([]byte, 0, 32), text[:n])
+	return t.list(key, string(elements), true), uint32(len(elements)), at + n + 2
 }
 
-// shared returns how many bytes at the start of a draft's text are those of a plain list,
-// with commas for its spaces.
-func (l *stepList) shared(text []byte) int {
+// lastRead is the beginning of a stored list as a draft spelt it. The next read mostly begins with
+// the same bytes, which are then compared all at once.
+type lastRead struct {
+	list   uint32
+	length int // in the stored list
+	text   []byte
+}
+
+// shared is stepList.shared for the list with a number, from the start.
+func (r *lastRead) shared(list uint32, l *stepList, text []byte) (ofList, ofText int) {
+	if r.list != list || !bytes.HasPrefix(text, r.text) {
+		r.list, r.length, r.text = list, 0, r.text[:0]
+	}
+	r.length, ofText = l.shared(r.length, text, len(r.text))
+	r.text = append(r.text, text[len(r.text):ofText]...)
+	return r.length, ofText
+}
+
+// shared returns up to where a plain list and a draft's text are the same, given that they are up
+// to ofList and ofText. For each space of the list, the draft has a comma and perhaps a space.
+func (l *stepList) shared(ofList int, text []byte, ofText int) (int, int) {
 	l.text = slices.Grow(l.text, 8)
-	for n := 0; ; n += 8 {
-		w := binary.LittleEndian.Uint64(l.text[n : n+8])
+	for list := l.text; ; {
+		w := binary.LittleEndian.Uint64(list[ofList : ofList+8])
 		w |= ^(w&^highs + (0x7f-' ')*ones) >> 7 & ones * (',' - ' ') // all other bytes are above a space
-		if w ^= binary.LittleEndian.Uint64(text[n:]); w != 0 || n+8 > len(l.text) {
-			return min(n+bits.TrailingZeros64(w)/8, len(l.text))
+		if w ^= binary.LittleEndian.Uint64(text[ofText:]); w == 0 && ofList+8 <= len(list) {
+			ofList, ofText = ofList+8, ofText+8
+			continue
 		}
+		n := bits.TrailingZeros64(w) / 8
+		if left := len(list) - ofList; n >= left {
+			return len(list), ofText + left
+		}
+		if ofList, ofText = ofList+n, ofText+n; text[ofText] != ' ' || ofText == 0 || text[ofText-1] != ',' {
+			return ofList, ofText
+		}
+		ofText++
 	}
 }
 
-// appendSpaced appends text with spaces for its commas.
-func appendSpaced(dst, text []byte) []byte {
+// appendElements appends integers and words of a draft, with a space between them.
+func appendElements(dst, text []byte) []byte {
+	dst = slices.Grow(dst, len(text))
 	for _, c := range text {
-		if c == ',' {
-			c = ' '
+		switch c {
+		case ',':
+			dst = append(dst, ' ')
+		case ' ':
+		default:
+			dst = append(dst, c)
 		}
-		dst = append(dst, c)
 	}
 	return dst
 }

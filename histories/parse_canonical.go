@@ -35,21 +35,8 @@ func canonicalEvent(line []byte, in *interner, e *Event, d *draft) (ok bool) {
 	default:
 		return false
 	}
-	switch {
-	case s.has(`,"f":"read"`):
-		e.F = "read"
-	case s.has(`,"f":"write"`):
-		e.F = "write"
-	case s.has(`,"f":"txn"`):
-		e.F = "txn"
-	case s.has(`,"f":"send"`):
-		e.F = "send"
-	default:
-		s.literal(`,"f":`)
-		f := s.text()
-		s.ok = s.ok && len(f) > 0 && f[0] != ':' // a keyword as text
-		e.F = in.string(f)
-	}
+	s.literal(`,"f":`)
+	e.F = s.function(in)
 	if s.has(`,"key":`) {
 		e.Key = s.value(in)
 	}
@@ -69,6 +56,23 @@ func canonicalEvent(line []byte, in *interner, e *Event, d *draft) (ok bool) {
 		e.Version = At(s.integer())
 	}
 	return s.ok && len(s.rest) == 1 && s.rest[0] == '}'
+}
+
+// function reads the name of a function.
+func (s *scanner) function(in *interner) string {
+	switch {
+	case s.has(`"read"`):
+		return "read"
+	case s.has(`"write"`):
+		return "write"
+	case s.has(`"txn"`):
+		return "txn"
+	case s.has(`"send"`):
+		return "send"
+	}
+	f := s.text()
+	s.ok = s.ok && len(f) > 0 && f[0] != ':' // a keyword as text
+	return in.string(f)
 }
 
 func mayBeDraft(e *Event) bool { return (e.F == "txn" || e.F == "send") && e.Type != Info }

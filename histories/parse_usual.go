@@ -6,38 +6,37 @@ func usualEvent(line []byte, in *interner, e *Event, d *draft) (ok bool) {
 	s := scanner{line, true}
 	*e = Event{Index: unknownIndex, Time: UnknownTime}
 	s.literal("{")
-	for seen := fieldSet(0); s.ok && len(s.rest) > 2; s.spaced() {
+	for seen := fieldSet(0); s.ok && len(s.rest) > 2; {
 		var field fieldSet
 		switch c := s.rest[1]; {
-		case c == 'i' && s.has(`"index":`):
-			field, e.Index = seenIndex, int(s.spaced().integer())
-		case c == 't' && s.has(`"time":`):
-			field, e.Time = seenTime, s.spaced().integer()
-		case c == 't' && s.has(`"type":`):
-			field, e.Type = seenType, s.spaced().eventType()
-		case c == 'p' && s.has(`"process":`):
-			field, e.Process.Client = seenProcess, int(s.spaced().integer())
-		case c == 'f' && s.has(`"f":`):
-			field, e.F = seenF, in.string(s.spaced().text())
-			s.ok = s.ok && e.F != "" && e.F[0] != ':' // a keyword as text
-		case c == 'v' && s.has(`"value":`):
+		case c == 'i' && s.hasSpaced(`"index":`):
+			field, e.Index = seenIndex, int(s.integer())
+		case c == 't' && s.hasSpaced(`"time":`):
+			field, e.Time = seenTime, s.integer()
+		case c == 't' && s.hasSpaced(`"type":`):
+			field, e.Type = seenType, s.eventType()
+		case c == 'p' && s.hasSpaced(`"process":`):
+			field, e.Process.Client = seenProcess, int(s.integer())
+		case c == 'f' && s.hasSpaced(`"f":`):
+			field, e.F = seenF, s.function(in)
+		case c == 'v' && s.hasSpaced(`"value":`):
 			field, e.Value = seenValue, Value{kind: ListKind, text: "[]"}
-			if s.spaced(); d == nil || seen&seenType == 0 || !mayBeDraft(e) || !s.draft(line, d) {
+			if d == nil || seen&seenType == 0 || !mayBeDraft(e) || !s.draft(line, d) {
 				e.Value = s.value(in)
 			}
-		case s.has(`"key":`):
-			field, e.Key = seenKey, s.spaced().value(in)
-		case s.has(`"node":`):
-			field, e.Node = seenNode, in.string(s.spaced().text())
-		case s.has(`"path":`):
-			field, e.Path = seenPath, in.string(s.spaced().text())
-		case s.has(`"version":`):
-			field, e.Version = seenVersion, At(s.spaced().integer())
+		case s.hasSpaced(`"key":`):
+			field, e.Key = seenKey, s.value(in)
+		case s.hasSpaced(`"node":`):
+			field, e.Node = seenNode, in.string(s.text())
+		case s.hasSpaced(`"path":`):
+			field, e.Path = seenPath, in.string(s.text())
+		case s.hasSpaced(`"version":`):
+			field, e.Version = seenVersion, At(s.integer())
 		default:
 			return false
 		}
 		s.ok, seen = s.ok && seen&field == 0, seen|field
-		if !s.has(",") {
+		if !s.hasSpaced(",") {
 			const needed = seenProcess | seenType
 			return s.ok && seen&needed == needed && (string(s.rest) == "}" || string(s.rest) == "}\r")
 		}
@@ -45,12 +44,17 @@ func usualEvent(line []byte, in *interner, e *Event, d *draft) (ok bool) {
 	return false
 }
 
-// spaced skips a space if it is next.
-func (s *scanner) spaced() *scanner {
-	if len(s.rest) > 0 && s.rest[0] == ' ' {
-		s.rest = s.rest[1:]
+// hasSpaced skips the given text if it is next, and a space after it. Something must follow.
+func (s *scanner) hasSpaced(text string) bool {
+	n := len(text)
+	if len(s.rest) <= n || string(s.rest[:n]) != text {
+		return false
 	}
-	return s
+	if s.rest[n] == ' ' {
+		n++
+	}
+	s.rest = s.rest[n:]
+	return true
 }
 
 func (s *scanner) eventType() Type {

@@ -203,6 +203,7 @@ func fillLines(r io.Reader, b *batch, size int) (last bool, err error) {
 func (b *batch) decode(in *interner, drafts bool) {
 	p := jsonParser{final: true, intern: in}
 	line := b.base
+	b.foreign = false
 	for text := b.text; len(text) > 0; {
 		line++
 		n := bytes.IndexByte(text, '\n')
@@ -255,11 +256,11 @@ func (b *batch) decodeLine(p *jsonParser, c byte, line int, drafts bool) error {
 		d = &e.draft
 	}
 	text := p.buf[p.pos:]
-	if canonicalEvent(text, p.intern, &e.Event, d) {
+	if !b.foreign && canonicalEvent(text, p.intern, &e.Event, d) {
 		return nil
 	}
 	e.draft.text = nil
-	if usualEvent(text, p.intern, &e.Event, d) {
+	if b.foreign = usualEvent(text, p.intern, &e.Event, d); b.foreign {
 		return nil
 	}
 	e.draft.text = nil

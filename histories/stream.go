@@ -24,6 +24,7 @@ type batch struct {
 	text    []byte        // JSONL: the lines to decode
 	base    int           // JSONL: how many lines are before text
 	closing int           // JSONL: the count in the closing line, or -1
+	foreign bool          // JSONL: the lines are not as a Recorder writes them
 	err     error         // the error that follows the events, if any
 }
 

@@ -120,7 +120,7 @@ type transactions struct {
 	small     []int32 // the number of each key that is a small integer, plus one
 	others    map[Datum]int32
 	recent    [256]recentKey // see namedKey
-	tight     [2][]byte      // buffers of tighten
+	lastRead  [64]lastRead   // by the number of a list, modulo their number
 }
 
 // A Datum that is a transaction ends in 1100. The bit above is set if it represents the
@@ -610,7 +610,7 @@ func (d *Data) EachOfList(list uint32, visit func(element Datum, known bool, len
 		if ok {
 			visit(intDatum(n), true, uint32(end))
 		} else if d.txns.lists[list].plain && text[pos] == '"' {
-			x, known := d.Find(String(string(text[pos+1 : end-1])))
+			x, known := d.findASCII(text[pos+1 : end-1])
 			visit(x, known, uint32(end))
 		} else {
 			p := ednParser{buf: text, pos: pos, final: true}
