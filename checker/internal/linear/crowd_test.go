@@ -40,7 +40,14 @@ func TestMoreAtOnceThanTheWindowedSearchHoldsIsForPorcupine(t *testing.T) {
 	const nobody = -1
 	decide := func(stolen int, engine Engine) Result {
 		h, ops := queueAtLock(windowSlots+6, stolen)
-		return Check(context.Background(), h, [][]int32{ops}, model.Spec{Model: model.Mutex}, Options{Engine: engine})
+		for i := range h.Operations { // as a register, for which there is no rule
+			op := &h.Operations[i]
+			if op.Result = h.Data.Pack(histories.Int(1)); op.F == histories.Release {
+				op.Argument, op.Result = op.Result, op.Argument
+			}
+			op.F = histories.CAS
+		}
+		return Check(context.Background(), h, [][]int32{ops}, model.Spec{Model: model.CASRegister}, Options{Engine: engine})
 	}
 	if r := decide(nobody, EngineWindowed); r.Answer != Undecided || !strings.Contains(r.Reason, "engine porcupine") {
 		t.Errorf("windowed: %v %q", r.Answer, r.Reason)

@@ -229,7 +229,7 @@ func TestTheFastEngineSaysWhatItCannotDo(t *testing.T) {
 		initial, history string
 		want             string
 	}{
-		{model.Mutex, "nil", "acquire nil 0-1", "the fast engine does not know the model mutex; use engine auto"},
+		{model.Mutex, "3", "acquire nil 0-1", "initial value of a mutex: expected true where it is held, or false, found 3"},
 		{model.Counter, "nil", "add 4611686018427387904 0-1; read 1 2-3", "sums that fit into 63 bits"},
 		{model.Counter, "nil", "add -9223372036854775808 0-1; read 1 2-3", "sums that fit into 63 bits"},
 		{model.Queue, "1", "dequeue 1 0-1", "initial value of a queue: expected a list or set of elements, found 1"},

@@ -10,7 +10,7 @@
 //   - register: the machines, and in register_zone*.go the rule for unique values (Gibbons &
 //     Korach 1997)
 //   - queue: queues of all kinds, and stacks; the rule needs unique elements
-//   - set, and mutex, which is searched as a register
+//   - set, mutex
 //   - counter and bank, which share the search from read to read in sum_*.go
 //   - key_value, whose rule rewrites a key as a register
 //   - ack_queue, fenced_lock, ids, registers

@@ -66,6 +66,8 @@ func Rule(ctx context.Context, h *histories.History, calls []Call, s *Spec, key 
 		return ruleBank(ctx, o)
 	case s.Is(Registers):
 		return ruleRegisters(o)
+	case s.Is(Mutex):
+		return ruleMutex(o)
 	case s.Is(Set):
 		return ruleSet(h, o.initial, calls)
 	case s.Is(Counter):
@@ -133,7 +135,7 @@ func initialElements(h *histories.History, initial histories.Datum, m Name) ([]h
 // Program returns the operations of a proof, with a machine for its part of the object.
 func (r *Ruling) Program(h *histories.History, name Name) Program {
 	slices.Sort(r.Proof)
-	p := Program{Pure: !name.IsQueue()}
+	p := Program{Pure: name == Set || name == Counter}
 	for _, i := range slices.Compact(r.Proof) {
 		op := &h.Operations[i]
 		p.Calls = append(p.Calls, NewCall(op, i, Actions[name][op.F]))
@@ -142,6 +144,8 @@ func (r *Ruling) Program(h *histories.History, name Name) Program {
 	switch name {
 	case Set:
 		p.Machine, _ = newSetMachine(h, initial, p.Calls, r.Part.Elements...)
+	case Mutex:
+		p.Machine, _ = newMutexMachine(h, h.Data.Pack(r.Part.Initial), p.Calls)
 	case Counter:
 		m, _ := newCounterMachine(h, NilDatum, p.Calls)
 		sum, _ := r.Part.Initial.AsInt()

@@ -1,0 +1,88 @@
+package linear
+
+import (
+	"context"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/checker/internal/modeltest"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+func TestWitnessesOfAMutex(t *testing.T) {
+	inTurn := func(first string, times int, last string) string {
+		return modeltest.InTime(first + strings.Repeat("; release nil; acquire nil", times) + last)
+	}
+	for _, c := range []struct {
+		name, history, kind string
+		held                bool
+		witness             []int32
+		omitted             int
+	}{
+		{"held at first", "acquire nil 0-1", "acquired while it was held", true, []int32{0}, 0},
+		{"free at first", "release nil 0-1", "released while it was free", false, []int32{0}, 0},
+		{"two holders, late", inTurn("acquire nil", 500, "; acquire nil"), "acquired while it was held", false, []int32{1000, 1001}, 0},
+		{"two releases, late", inTurn("acquire nil", 500, "; release nil; release nil"), "released while it was free", false, []int32{1001, 1002}, 0},
+		{
+			"an unknown release is used twice",
+			inTurn("acquire nil; lost release nil; acquire nil", 50, "; acquire nil"),
+			"acquired while it was held (53 acquires completed, and only 51 releases can have come among them)", false, []int32{98, 99, 100, 101, 102, 103}, 98,
+		},
+		{
+			"a pending acquire is needed before it completes",
+			"acquire nil 0-1; release nil 2-; acquire nil 3-4; acquire nil 5-20; release nil 6-7; release nil 8-9; acquire nil 10-11; acquire nil 12-13",
+			model.ViolationOrder, false, nil, 0,
+		},
+	} {
+		h := modeltest.Lines(t, modeltest.Timed(t, c.history))
+		r := Check(context.Background(), h, oneKey(h), model.Spec{Model: model.Mutex, Fallback: h.Data.Pack(histories.Bool(c.held))}, Options{})
+		if r.Answer != Violated || (r.ConfirmedBy == EnginePorcupine) != (c.omitted == 0) {
+			t.Fatalf("%s: %v %s, confirmed by %q", c.name, r.Answer, r.Reason, r.ConfirmedBy)
+		}
+		if f := r.Failures[0]; f.Kind != c.kind || c.witness != nil && !slices.Equal(f.Witness, c.witness) || f.Omitted != c.omitted {
+			t.Errorf("%s: %s: %v and %d others", c.name, f.Kind, f.Witness, f.Omitted)
+		}
+	}
+}
+
+func TestAMutexWithThousandsOfWaiters(t *testing.T) {
+	for stolen, want := range map[int]Answer{-1: Holds, 4000: Violated} {
+		h, ops := queueAtLock(5000, stolen)
+		r := Check(context.Background(), h, [][]int32{ops}, model.Spec{Model: model.Mutex}, Options{})
+		if r.Answer != want || r.Engine != EngineFast || want == Violated && len(r.Failures[0].Witness) > 24 {
+			t.Errorf("stolen by %d: %v %s by %s, %+v", stolen, r.Answer, r.Reason, r.Engine, r.Failures)
+		}
+	}
+}
+
+// Acquires and releases at random times have more kinds of trouble than a lock with one fault.
+func TestTheRuleOfAMutexAgreesWithTheSearch(t *testing.T) {
+	answers := map[Answer]int{}
+	for seed := range modeltest.Histories(t) * 4 {
+		r := rand.New(rand.NewPCG(uint64(seed), 36))
+		moves, positions := make([]move, 2+r.IntN(30)), r.Perm(64)
+		for i := range moves {
+			m := move{f: histories.Acquire + histories.Func(i%2), outcome: histories.Happened}
+			at := 3*i + r.IntN(8)
+			m.invoked, m.completed = int32(64*at+positions[2*i]), int32(64*(at+1+r.IntN(1+r.IntN(9)))+positions[2*i+1])
+			if r.IntN(15) == 0 {
+				m.outcome, m.completed = histories.Unknown, never
+			}
+			moves[i] = m
+		}
+		slices.SortFunc(moves, func(a, b move) int { return int(a.invoked - b.invoked) })
+		h, ops := register(moves...)
+		s := model.Spec{Model: model.Mutex, Fallback: h.Data.Pack(histories.Bool(r.IntN(8) == 0))}
+		got := Check(context.Background(), h, [][]int32{ops}, s, Options{Engine: EngineFast})
+		if want := Check(context.Background(), h, [][]int32{ops}, s, Options{Engine: EngineWindowed}); got.Answer != want.Answer {
+			t.Fatalf("seed %d: the rule says %v %s, the search %v", seed, got.Answer, got.Reason, want.Answer)
+		}
+		answers[got.Answer]++
+	}
+	if 5*min(answers[Holds], answers[Violated]) < max(answers[Holds], answers[Violated]) {
+		t.Errorf("one answer was hardly tried: %v", answers)
+	}
+}
