@@ -51,7 +51,7 @@ func (c *check) apart(ctx context.Context, path int16, promise Level) (*Verdict,
 		}
 	} else if c.spec.Model == model.Set && c.allows(KindLost) {
 		v := newView(rest.h, path)
-		rest.forgetElements(accountSet(&v).lost)
+		rest.forgetElements(accountSet(&v, &c.spec).lost)
 	}
 	j, err := rest.judge(ctx, path)
 	if err != nil {

@@ -17,7 +17,8 @@
 //
 //   - Linearizability: package internal/linear has the engines, and internal/model the models
 //     with their exact rules. choose.go selects the model, contract.go refuses what it cannot
-//     check, and objects.go finds the weaker levels of objects other than registers.
+//     check, and objects.go finds the weaker levels of objects other than registers:
+//     by a rule for those that only grow (growing*.go), else by a search (objects_lag.go).
 //   - One order (order*.go): a graph of the order of writes to each key, the order of reads by
 //     each observer, reads-from, read-before-next-write, and real time among writes. The
 //     shortest cycle explains a divergence. Versions give the order of a key's writes. If some

@@ -1,11 +1,9 @@
 package checker
 
 import (
-	"cmp"
 	"encoding/binary"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/histories"
 )
@@ -40,6 +38,7 @@ type orderSearch struct {
 	held   int // bytes of failed
 	steps  int
 	memory int64 // that the states of the machine may use; 0 means no limit
+	stuck  int   // the last place in returns up to which everything was placed
 	final  int32 // reads invoked after this position must not be old
 }
 
@@ -121,6 +120,7 @@ func (s *orderSearch) from(state uint64, over, next int, unseen bool) bool {
 	for s.isPlaced(s.returns[over]) {
 		over++
 	}
+	s.stuck = max(s.stuck, over)
 	for next < len(s.updates) && s.isPlaced(s.updates[next]) {
 		next++
 	}
@@ -293,39 +293,6 @@ const (
 	orderOps   = 20_000
 	orderMemo  = 16 << 20
 )
-
-// lagOfObjects reports whether reads of objects other than registers were merely old.
-// Across objects it can only show that they were not. Reads after final must not be old.
-func (j *judgement) lagOfObjects(final int32) Answer {
-	answer := Holds
-	for key, ops := range j.view.keys {
-		p, err := model.Compile(j.h, ops, &j.spec, int32(key))
-		if err != nil {
-			answer = Undecided
-			continue
-		}
-		search := func(calls []model.Call) *orderSearch {
-			s := newOrderSearch(p.Machine, calls, func(c *model.Call) observer { return observerOf(j.h, &j.h.Operations[c.Op]) })
-			s.memory = cmp.Or(j.searchOptions().Memory, linear.DefaultMemory)
-			return s
-		}
-		s := search(p.Calls)
-		s.final = final
-		switch s.run(orderSteps) {
-		case Violated:
-			if final == histories.Open && j.spec.Model != model.Set { // sets account for their elements
-				j.showNoOrder(p.Calls, search)
-			}
-			return Violated
-		case Undecided:
-			answer = Undecided
-		}
-	}
-	if j.linear.Keys > 1 {
-		return Undecided
-	}
-	return answer
-}
 
 // search looks for an order of a key if the rules left something open. It returns what is
 // known afterwards.

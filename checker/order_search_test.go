@@ -13,7 +13,7 @@ import (
 
 // everyLaggingOrder is the definition of ordered lag: it tries all orders in which an
 // update comes after what was over before it began, and a read after what its observer
-// had read by then. Operations of unknown outcome may be left out.
+// had read by then; a final read is like an update. Operations of unknown outcome may be left out.
 func everyLaggingOrder(h *histories.History, p *model.Program) bool {
 	taken := make([]bool, len(p.Calls))
 	waits := func(c *model.Call) bool {
@@ -22,7 +22,7 @@ func everyLaggingOrder(h *histories.History, p *model.Program) bool {
 			if taken[i] || !before.Known || before.Completed >= c.Invoked {
 				continue
 			}
-			if !c.IsRead() || before.IsRead() && observerOf(h, &h.Operations[before.Op]) == observerOf(h, &h.Operations[c.Op]) {
+			if !c.IsRead() || c.Invoked > finalReads(h) || before.IsRead() && observerOf(h, &h.Operations[before.Op]) == observerOf(h, &h.Operations[c.Op]) {
 				return true
 			}
 		}

@@ -39,11 +39,11 @@ type setResult struct {
 
 // accountSet follows the elements of every key of a view whose model is a set. Its cost
 // is linear in its input: each read lists its elements.
-func accountSet(v *view) setResult {
+func accountSet(v *view, spec *model.Spec) setResult {
 	var out setResult
 	var latencies []float64
 	for _, list := range v.keys {
-		for _, e := range out.elementsOf(v.history, list) {
+		for _, e := range out.elementsOf(v.history, spec, list) {
 			out.classify(v.history, e, &latencies)
 		}
 	}
@@ -52,7 +52,7 @@ func accountSet(v *view) setResult {
 }
 
 // elementsOf follows every element of one key through the reads.
-func (s *setResult) elementsOf(h *histories.History, list []int32) []element {
+func (s *setResult) elementsOf(h *histories.History, spec *model.Spec, list []int32) []element {
 	var adds, reads []int32
 	var added []histories.Datum
 	for _, i := range list {
@@ -60,7 +60,7 @@ func (s *setResult) elementsOf(h *histories.History, list []int32) []element {
 		case op.F == histories.Add && op.Outcome != histories.Failed:
 			adds = append(adds, i)
 			added = append(added, op.Argument)
-		case op.F == histories.Read && op.Outcome == histories.Happened:
+		case op.F == histories.Read && !model.SkipsRead(spec, op, model.ActRead):
 			reads = append(reads, i)
 		}
 	}

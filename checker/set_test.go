@@ -65,7 +65,7 @@ func TestElementsAreCountedByTheirDefinition(t *testing.T) {
 	for seed := range 5 * fuzzHistories(t) {
 		r := rand.New(rand.NewPCG(uint64(seed), 61))
 		h, ops, _ := modeltest.ObjectHistory(r, model.Set, 1+r.IntN(5), 2+r.IntN(14), r.IntN(6))
-		got := accountSet(&view{history: h, keys: [][]int32{ops}}).Elements
+		got := accountSet(&view{history: h, keys: [][]int32{ops}}, &model.Spec{NilReads: model.NilAbsent}).Elements
 		got.StableMS = Spread{}
 		if want := accountPlainly(h); got != want {
 			modeltest.LogOperations(t, h)

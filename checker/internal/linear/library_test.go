@@ -185,3 +185,32 @@ func TestWitnessesOfKeysWithRepeatedAppends(t *testing.T) {
 		t.Errorf("%d witnesses with an anchor say little", anchored)
 	}
 }
+
+// Any transaction can be an anchor: what follows it in an honest history has an order.
+func TestWitnessesOfTransactionsOnRegisters(t *testing.T) {
+	var sizes []int
+	for seed := range 24 {
+		r := rand.New(rand.NewPCG(uint64(seed), 97))
+		h, s := play(t, modeltest.Game{Model: model.Registers, Clients: 4, Operations: 300, Values: 2 + seed%2, Unknown: float64(seed%3) / 300, Lose: float64(min(seed/2, 1)) / 100}, r)
+		got := Check(context.Background(), h, oneKey(h), s, Options{})
+		for _, f := range got.Failures {
+			if sizes = append(sizes, len(f.Witness)); len(f.Witness) > unanchored || got.ConfirmedBy != EnginePorcupine {
+				t.Errorf("seed %d: the witness has %d operations, and is confirmed by %q", seed, len(f.Witness), got.ConfirmedBy)
+			}
+		}
+		if got.Answer == Holds && seed < 2 {
+			p, err := model.Compile(h, oneKey(h)[0], &s, 0)
+			if err != nil {
+				t.Fatal(err)
+			}
+			m := minimizer{ctx: context.Background(), p: p.FromAnywhere(), budget: &budget{memory: DefaultMemory}}
+			if _, anchor := m.anchored(p.Calls); anchor != noAnchor {
+				t.Errorf("seed %d: what follows operation %d of a linearizable history is illegal", seed, anchor)
+			}
+		}
+	}
+	// With two values, those that overlap an anchor can explain too much, so one may stay longer.
+	if slices.Sort(sizes); len(sizes) < 8 || sizes[len(sizes)-2] > 12 {
+		t.Errorf("the witnesses have %v operations", sizes)
+	}
+}

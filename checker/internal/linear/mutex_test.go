@@ -33,7 +33,7 @@ func TestWitnessesOfAMutex(t *testing.T) {
 		},
 		{
 			"a pending acquire is needed before it completes",
-			"acquire nil 0-1; release nil 2-; acquire nil 3-4; acquire nil 5-20; release nil 6-7; release nil 8-9; acquire nil 10-11; acquire nil 12-13",
+			"acquire nil 0-1; release nil 2-; acquire nil 3-4; acquire nil 5-14; release nil 6-7; release nil 8-9; acquire nil 10-11; acquire nil 12-13",
 			model.ViolationOrder, false, nil, 0,
 		},
 	} {

@@ -1,6 +1,7 @@
 package linear
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -24,7 +25,8 @@ import (
 // count as a write of its new value (see ZoneViolation.AsWrite). And in a long history of
 // a register the witness may begin with an anchor: a write that is not forgotten.
 // Everything that completed before it is left out, since it was overwritten: see
-// anchored.
+// anchored. Among transactions on registers any one can be the anchor, if the rest is illegal
+// whatever the keys held before it.
 
 // prove builds the witness of a violation and has porcupine confirm it.
 func (k *keyCheck) prove(out *keyOutcome, p *model.Program) {
@@ -34,8 +36,11 @@ func (k *keyCheck) prove(out *keyOutcome, p *model.Program) {
 	m := minimizer{ctx: ctx, p: p, budget: k.allow(witnessSteps), anchor: noAnchor}
 	calls := m.cut(out.fails, out.failedAt)
 	out.failure.Anchor = noAnchor
-	if len(calls) > unanchored {
-		if cut, anchor := m.anchored(calls); anchor != noAnchor {
+	if open := p.FromAnywhere(); len(calls) > unanchored || open != nil && len(calls) > model.MaxLoose {
+		late := m
+		late.p = cmp.Or(open, p)
+		if cut, anchor := late.anchored(calls); anchor != noAnchor {
+			m, p = late, late.p
 			calls, m.anchor, out.failure.Anchor = cut, anchor, anchor
 		}
 	}

@@ -48,7 +48,8 @@ func Sweep(m Machine, calls []Call) []Call {
 // an update whose value was never returned, and never expected by a cas, can be left out
 // of every legal order, so an open one may be forgotten. In a queue the same is true of
 // an enqueue whose element no known dequeue returned: the elements behind it were never
-// reached, or else some unknown dequeue took it, which can be left out as well.
+// reached, or else some unknown dequeue took it, which can be left out as well. A
+// transaction on registers can be left out if none of its writes was read.
 func (p *Program) Observable() func(*Call) bool {
 	versions := false
 	switch m := p.Machine.(type) {
@@ -58,6 +59,8 @@ func (p *Program) Observable() func(*Call) bool {
 			return func(*Call) bool { return true }
 		}
 		versions = true
+	case *registersMachine:
+		return m.seenBy(p.Calls)
 	case *queueMachine:
 		taken := map[uint64]bool{}
 		for i := range p.Calls {

@@ -27,6 +27,12 @@ type cellStep struct {
 	value uint32
 }
 
+// Two numbers stand for more than one value.
+const (
+	unreadValue = math.MaxUint32     // those that nobody reads
+	anyValue    = math.MaxUint32 - 1 // fits every read
+)
+
 // numbering gives values the numbers from 0.
 type numbering[T comparable] map[T]uint32
 
@@ -90,7 +96,7 @@ func (m *registersMachine) mergeUnread() {
 	for _, txn := range m.txns {
 		for n, s := range txn {
 			if s.write && !read[cellStep{at: s.at, value: s.value}] {
-				txn[n].value = math.MaxUint32
+				txn[n].value = unreadValue
 			}
 		}
 	}
@@ -115,7 +121,7 @@ func (m *registersMachine) Step(state uint64, c *Call) (uint64, bool) {
 	for _, s := range m.txns[c.Arg] {
 		if s.write {
 			binary.BigEndian.PutUint32(m.next[s.at:], s.value)
-		} else if c.Known && binary.BigEndian.Uint32(m.next[s.at:]) != s.value {
+		} else if held := binary.BigEndian.Uint32(m.next[s.at:]); c.Known && held != s.value && held != anyValue {
 			return state, false
 		}
 	}
@@ -141,6 +147,37 @@ func (m *registersMachine) Describe(state uint64) string {
 // cell returns the value at a place in a state.
 func (m *registersMachine) cell(state uint64, at int) cellStep {
 	return cellStep{at: at, value: binary.BigEndian.Uint32([]byte(m.states[state][at : at+4]))}
+}
+
+// seenBy returns a function that reports whether a call writes a value that one of the calls read.
+func (m *registersMachine) seenBy(calls []Call) func(*Call) bool {
+	read := map[cellStep]bool{}
+	for i := range calls {
+		for _, s := range m.txns[calls[i].Arg] {
+			if !s.write && calls[i].Known {
+				read[cellStep{true, s.at, s.value}] = true
+			}
+		}
+	}
+	return func(c *Call) bool {
+		return slices.ContainsFunc(m.txns[c.Arg], func(s cellStep) bool { return read[s] })
+	}
+}
+
+// FromAnywhere returns the program with a machine that starts in a state which fits every read, or
+// nil for all models but Registers.
+func (p *Program) FromAnywhere() *Program {
+	m, ok := p.Machine.(*registersMachine)
+	if !ok {
+		return nil
+	}
+	open := *m
+	open.states, open.index = nil, map[string]uint64{}
+	for at := 0; at < len(open.next); at += 4 {
+		binary.BigEndian.PutUint32(open.next[at:], anyValue)
+	}
+	open.number()
+	return &Program{Calls: p.Calls, Machine: &open, Resets: func(*Call) bool { return true }}
 }
 
 // Starves returns a function that lists the calls, by number, which read a value that a call

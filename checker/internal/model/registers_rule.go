@@ -41,7 +41,9 @@ func ruleRegisters(o *subject) (Ruling, error) {
 			}
 			w, some := writer[s]
 			if !some {
-				return o.violated(violationUnwritten, o.calls[i]), nil
+				r := o.violated(violationUnwritten, o.calls[i])
+				r.Invented = true
+				return r, nil
 			}
 			n := sort.Search(len(writes), func(n int) bool { return calls[writes[n]].Completed > calls[i].Invoked })
 			if n > 0 && (w == noCall || calls[w].Completed < calls[writes[n-1]].Invoked) {

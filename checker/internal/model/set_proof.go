@@ -10,6 +10,7 @@ import (
 const (
 	violationNotAdded = "element that was never added"
 	violationMissing  = "element missing from a read"
+	violationSkipped  = "element missing from a read that has a later one"
 	violationNotYet   = "element read before it was added"
 	violationCrossed  = "two reads that each miss an element of the other"
 )
@@ -17,7 +18,7 @@ const (
 // violated returns the violation formed by some calls alone, with only some of the
 // elements considered.
 func (s *setRule) violated(kind string, elements []histories.Value, calls ...int32) Ruling {
-	r := Ruling{Kind: kind, Anchor: NoOp}
+	r := Ruling{Kind: kind, Anchor: NoOp, Invented: kind == violationNotAdded || kind == violationNotYet}
 	var initial []histories.Value
 	for _, i := range calls {
 		if i != noCall {
@@ -87,7 +88,7 @@ func (s *setRule) late(over, began int32) Ruling {
 	}
 	// Two adds: some read contains the element of the second but not that of the first.
 	read := s.reads[slices.IndexFunc(s.reads, func(i int32) bool { return s.place[i] == s.members[s.place[began]].smallest })]
-	return s.violated(violationMissing, []histories.Value{s.value(s.place[over]), s.value(s.place[began])}, over, began, read)
+	return s.violated(violationSkipped, []histories.Value{s.value(s.place[over]), s.value(s.place[began])}, over, began, read)
 }
 
 // difference returns an element that one read contains and another does not.

@@ -236,7 +236,7 @@ func (o *game) apply(e *histories.Event) {
 		e.Value = eachStep(e.Value, func(reads bool, key int64, v *histories.Value) {
 			if all := o.cells[key]; reads {
 				*v = all[len(all)-1]
-			} else {
+			} else if o.Lose == 0 || o.r.Float64() >= o.Lose {
 				o.cells[key] = append(all, *v)
 			}
 		})

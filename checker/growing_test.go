@@ -1,0 +1,153 @@
+package checker
+
+import (
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/checker/internal/modeltest"
+	"github.com/stalemate-io/stalemate/checker/isolation"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// hasLaggingOrder tries every order of the changes and some of the reads of a history.
+func hasLaggingOrder(t *testing.T, h *histories.History, s *model.Spec, reads func(i int32) bool) bool {
+	t.Helper()
+	var ops []int32
+	for i := range int32(len(h.Operations)) {
+		if h.Operations[i].F != histories.Read || reads(i) {
+			ops = append(ops, i)
+		}
+	}
+	p, err := model.Compile(h, ops, s, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return everyLaggingOrder(h, &p)
+}
+
+// shows reports whether the witness of an anomaly has an operation.
+func shows(h *histories.History, a Anomaly, i int32) bool {
+	return slices.ContainsFunc(a.Witness, func(w Witness) bool { return w.Index == int(h.Operations[i].Invoked) })
+}
+
+// The class of a set or counter is that of the definition, and the reads of some witness prove it.
+func TestLagOfSetsAndCountersAgreesWithEveryOrder(t *testing.T) {
+	for _, m := range []Model{Set, Counter} {
+		for _, values := range []int{0, 3} {
+			t.Run(fmt.Sprintf("%s, %d values", m, values), func(t *testing.T) {
+				t.Parallel()
+				classes := map[Class]int{}
+				for seed := range 3 * fuzzHistories(t) {
+					r := rand.New(rand.NewPCG(uint64(seed), 36))
+					h, _, s := modeltest.ObjectHistory(r, m.name, 1+r.IntN(4), 3+r.IntN(6), values)
+					h.Keys, h.Nodes, h.Paths = []histories.Value{histories.Nil}, []string{"", "a", "b"}, []string{""}
+					for i := range h.Operations {
+						h.Operations[i].Node, h.Operations[i].Process = int16(r.IntN(3)), int32(i)
+					}
+					if r.IntN(4) == 0 { // no operation begins at a completion
+						h.Faults = []histories.Event{{F: "final-reads", Index: int(h.Operations[r.IntN(len(h.Operations))].Completed)}}
+					}
+					o := Options{Model: m, Default: h.Data.Unpack(s.Fallback)}
+					v, err := Check(h, o)
+					if errors.Is(err, ErrNothingChecked) || err == nil && v.AnomalyCounts[Kind(isolation.DuplicateElements)] > 0 {
+						continue
+					} else if err != nil {
+						t.Fatalf("seed %d: %v", seed, err)
+					}
+					classes[v.Verdict]++
+					if s, err = newSpec(h, &o); err != nil { // which says what a read of nil means
+						t.Fatal(err)
+					}
+					holds := hasLaggingOrder(t, h, &s, func(int32) bool { return true })
+					switch got := v.Levels[OrderedLag]; {
+					case holds && got == Undecided && v.Elements != nil && v.Elements.Lost > 0: // lost, or only late
+					case holds != (got == Holds) || got == Undecided && v.Elements == nil:
+						t.Fatalf("seed %d: ordered lag is %s (%s), by definition %v:\n%s", seed, got, v.Reason, holds, show(h))
+					case got == Violated && !slices.ContainsFunc(v.Anomalies, func(a Anomaly) bool {
+						return !hasLaggingOrder(t, h, &s, func(i int32) bool { return shows(h, a, i) })
+					}) && h.Faults == nil:
+						t.Fatalf("seed %d: no witness shows more than lag: %+v\n%s", seed, v.Anomalies, show(h))
+					}
+				}
+				if fuzzHistories(t) >= 1000 && min(classes[ClassOrderedLag], classes[ClassDivergent]) < 20 {
+					t.Errorf("%v: too few of one kind", classes)
+				}
+			})
+		}
+	}
+}
+
+// What is left of a counter around a read has an order if the whole has one.
+func TestThePartAroundAReadKeepsItsOrder(t *testing.T) {
+	for seed := range 20 {
+		r := rand.New(rand.NewPCG(uint64(seed), 37))
+		h, _ := modeltest.Game{Model: model.Counter, Clients: 1 + r.IntN(5), Operations: 300, Values: 5, Unknown: float64(seed%2) / 50}.Play(t, r)
+		p, err := model.Compile(h, newView(h, everyPath).keys[0], &model.Spec{Model: model.Counter, NilReads: model.NilAbsent}, 0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, c := range p.Calls {
+			if !c.IsRead() {
+				continue
+			}
+			near := around(p.Calls, 0, c)
+			if got := newOrderSearch(p.Machine, near, func(*model.Call) observer { return 0 }).run(orderSteps); got == Violated || len(near) > 150 {
+				t.Fatalf("seed %d, operation %d: %s with %d calls", seed, c.Op, got, len(near))
+			}
+		}
+	}
+}
+
+func TestLongCountersWithLostAdditionsHaveSmallProofs(t *testing.T) {
+	divergent := 0
+	for seed := range 10 {
+		r := rand.New(rand.NewPCG(uint64(seed), 38))
+		h, _ := modeltest.Game{Model: model.Counter, Clients: 2 + seed%5, Operations: 2000, Values: 9, Lose: 0.003}.Play(t, r)
+		v, err := Check(h, Options{Model: Counter})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if v.Verdict != ClassDivergent {
+			continue
+		}
+		if divergent++; len(v.Anomalies[0].Witness) > 8 {
+			t.Errorf("seed %d: %d operations: %s", seed, len(v.Anomalies[0].Witness), v.Anomalies[0].Text)
+		}
+	}
+	if divergent < 8 {
+		t.Errorf("%d of 10 are divergent", divergent)
+	}
+}
+
+// The search for one order gives up at this length.
+func TestLagOfLongSetsAndCountersIsDecided(t *testing.T) {
+	for _, m := range []Model{Set, Counter} {
+		h, ops, _ := modeltest.BusyObject(m.name, 10, orderOps+1000, 40, 1)
+		h.Keys, h.Nodes, h.Paths = []histories.Value{histories.Nil}, []string{"", "slow", "fast"}, []string{""}
+		reads := slices.DeleteFunc(ops, func(i int32) bool {
+			return h.Operations[i].F != histories.Read || h.Operations[i].Outcome != histories.Happened
+		})
+		old := &h.Operations[reads[len(reads)/2]]
+		old.Result = h.Operations[reads[0]].Result
+		for node, want := range map[int16]Class{1: ClassOrderedLag, 2: ClassDivergent} {
+			for _, i := range reads {
+				h.Operations[i].Node = 2
+			}
+			old.Node = node
+			if v, err := Check(h, Options{Model: m}); err != nil || v.Verdict != want {
+				t.Errorf("%s, an old read through %s: %v, %+v", m, h.Nodes[node], err, v)
+			}
+		}
+	}
+}
+
+func TestAValueThatNoTransactionWroteIsDivergent(t *testing.T) {
+	v, err := Check(resolveLines(t, timed(t, "txn [[\"w\",1,5]] 0-1; txn [[\"r\",1,6]] 2-3")), Options{Model: Registers})
+	if err != nil || v.Verdict != ClassDivergent || v.AnomalyCounts[KindPhantom] != 1 {
+		t.Errorf("%v, %+v", err, v)
+	}
+}

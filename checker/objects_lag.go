@@ -1,0 +1,116 @@
+package checker
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker/internal/linear"
+	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// lagOfObjects reports whether reads of objects other than registers were merely old.
+// Across objects it can only show that they were not. Reads after final must not be old.
+func (j *judgement) lagOfObjects(ctx context.Context, final int32) Answer {
+	answers := j.lagOfGrowing(ctx, final)
+	if slices.Contains(answers, Violated) {
+		return Violated
+	}
+	for key := range answers {
+		if answers[key] == "" {
+			answers[key] = j.searchLag(int32(key), final)
+		}
+		if answers[key] == Violated {
+			return Violated
+		}
+	}
+	if j.linear.Keys > 1 || slices.Contains(answers, Undecided) {
+		return Undecided
+	}
+	return Holds
+}
+
+// searchLag is lagOfObjects for one key of any model.
+func (j *judgement) searchLag(key, final int32) Answer {
+	p, err := model.Compile(j.h, j.view.keys[key], &j.spec, key)
+	if err != nil {
+		return Undecided
+	}
+	search := func(calls []model.Call) *orderSearch {
+		s := newOrderSearch(p.Machine, calls, func(c *model.Call) observer { return observerOf(j.h, &j.h.Operations[c.Op]) })
+		s.memory = cmp.Or(j.searchOptions().Memory, linear.DefaultMemory)
+		return s
+	}
+	s := search(p.Calls)
+	s.final = final
+	answer := s.run(orderSteps)
+	if answer == Holds || final != histories.Open || len(s.returns) == 0 {
+		return answer
+	}
+	calls := p.Calls
+	if stuck := calls[s.returns[s.stuck]]; j.spec.Model == model.Counter && j.grows(key, j.view.keys[key]) && stuck.IsRead() {
+		if near := around(calls, p.Machine.Start(), stuck); search(near).run(orderSteps) == Violated {
+			calls, answer = near, Violated
+		}
+	}
+	if answer == Violated {
+		j.showNoOrder(key, fewReads(calls, search))
+	}
+	return answer
+}
+
+// fewReads returns a few of the reads among calls that have no order, which still have none.
+func fewReads(calls []model.Call, search func([]model.Call) *orderSearch) (reads []int32) {
+	for i := range calls {
+		if calls[i].IsRead() {
+			reads = append(reads, calls[i].Op)
+		}
+	}
+	steps := proofSteps
+	for size := len(reads) / 2; size >= 1; size /= 2 {
+		for from := 0; from < len(reads) && steps > 0; from += size {
+			to := min(from+size, len(reads))
+			rest := slices.DeleteFunc(slices.Clone(calls), func(c model.Call) bool { return c.IsRead() && reads[from] <= c.Op && c.Op <= reads[to-1] })
+			s, most := search(rest), min(steps, orderSteps/10)
+			if s.run(most) == Violated {
+				calls, reads, from = rest, slices.Delete(reads, from, to), from-size
+			}
+			steps -= most - s.steps + len(rest)
+		}
+	}
+	return reads
+}
+
+// showNoOrder records reads of a key that no order of the changes explains, however old they
+// are. The witness against linearizability may show mere lag.
+func (j *judgement) showNoOrder(key int32, reads []int32) {
+	const mostShown = 20
+	shown := slices.ContainsFunc(j.linear.Failures, func(f linear.Failure) bool {
+		return !slices.ContainsFunc(reads, func(i int32) bool { return !slices.Contains(f.Witness, i) })
+	})
+	if shown || len(reads) == 0 {
+		return
+	}
+	if len(reads) > mostShown {
+		j.flaw(KindFork, fmt.Sprintf("no order of the changes explains %d reads together, however old they are; these are the last of them, up to", len(reads)), reads[len(reads)-mostShown:]...)
+		return
+	}
+	var changes []int32
+	acts := j.spec.Actions(j.h)
+	for _, c := range j.view.keys[key] {
+		op := &j.h.Operations[c]
+		if op.Outcome != histories.Failed && acts[op.F] != model.ActRead && slices.ContainsFunc(reads, func(i int32) bool { return !j.h.Operations[i].Precedes(op) }) {
+			changes = append(changes, c)
+		}
+	}
+	kind, why := KindFork, "no order of the "+plural(len(changes), "change")+" so far explains these reads, however old they are, up to"
+	if len(reads) == 1 {
+		kind, why = KindPhantom, noSuchState
+	}
+	if len(changes) > mostShown {
+		changes = nil
+	}
+	j.flaw(kind, why, append(changes, reads...)...)
+}
