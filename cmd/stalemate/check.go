@@ -271,6 +271,7 @@ func (f *checkFlags) one(in *inputs, name string, o checker.Options, read format
 		}
 		o.Initial = checker.FirstValues(h)
 	}
+	defer limitMemory(o)()
 	v, err := experiment.Check(ctx, h, log, o)
 	if err == nil {
 		v.Input = got.Notes
@@ -287,6 +288,7 @@ func isFolder(name string) bool {
 // checkRun judges a run again, see experiment.Judge. The error has the exit code if
 // the run is not complete.
 func checkRun(ctx context.Context, run *runs.Run, o checker.Options) (*checker.Verdict, error) {
+	defer limitMemory(o)()
 	v, err := experiment.Judge(ctx, run, o)
 	var unfinished *experiment.UnfinishedError
 	if errors.As(err, &unfinished) {

@@ -33,9 +33,9 @@ const (
 )
 
 // exceeded returns the reason to stop, or "" while a search that uses this many bytes may
-// continue.
+// continue. A quarter of the memory is left for garbage and for tables while they grow.
 func (b *budget) exceeded(ctx context.Context, held int64) string {
-	if held > b.memory {
+	if held > b.memory-b.memory/4 {
 		b.full = true
 		return fmt.Sprintf("the search needs more than its %d MB of memory", b.memory>>20)
 	}

@@ -32,7 +32,7 @@ func porcupineKey(ctx context.Context, p *model.Program, b *budget) keyResult {
 			history[i].Return = math.MaxInt64
 		}
 	}
-	g := guard{ctx: ctx, budget: b, machine: p.Machine, entry: int64(len(history)/8 + 96)}
+	g := guard{ctx: ctx, budget: b, machine: p.Machine, entry: int64(len(history)/7 + 128)}
 	ok := porcupine.CheckOperations(porcupine.Model{
 		Init: func() any { return p.Machine.Start() },
 		Step: func(state, input, _ any) (bool, any) {

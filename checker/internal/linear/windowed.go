@@ -116,6 +116,7 @@ type window struct {
 
 	next, queue []configuration
 	met         map[configuration]struct{} // see isNew
+	mostMet     int                        // a table that is cleared keeps its size
 }
 
 func newWindow(p *model.Program, b *budget, use reductions, width int) *window {
@@ -275,7 +276,13 @@ func (w *window) search(ctx context.Context, x uint64) (why string) {
 
 // exceeded returns the reason to stop, or "" while the search may continue.
 func (w *window) exceeded(ctx context.Context) string {
-	held := int64(len(w.met)+cap(w.next)+cap(w.now)+cap(w.queue))*64 + w.p.Machine.Bytes() + w.open.bytes()
+	const listed, inTable = 40 + 16, 88 // bytes of a configuration with its step, and in a table that has just grown
+	kept := cap(w.next) + cap(w.now) + cap(w.queue)
+	for i := range w.beam.points {
+		kept += len(w.beam.points[i].now)
+	}
+	w.mostMet = max(w.mostMet, len(w.met))
+	held := int64(kept)*listed + int64(w.mostMet)*inTable + w.p.Machine.Bytes() + w.open.bytes()
 	return w.budget.exceeded(ctx, held)
 }
 

@@ -1,6 +1,7 @@
 package model
 
 import (
+	"encoding/binary"
 	"fmt"
 	"slices"
 
@@ -11,7 +12,8 @@ import (
 // of elements; equal sequences have one number.
 type queueMachine struct {
 	model    Name
-	queues   [][]uint64
+	queues   []string // four bytes for each element
+	buffer   []byte
 	index    map[string]uint64
 	priority []int64 // by element; priority queues only
 	held     int64   // bytes
@@ -32,9 +34,8 @@ func newQueueMachine(h *histories.History, kind Name, initial []histories.Value,
 		}
 		return n
 	}
-	var first []uint64
 	for _, x := range initial {
-		first = m.enter(first, number(x))
+		m.enter(number(x))
 	}
 	for i := range calls {
 		c := &calls[i]
@@ -45,66 +46,70 @@ func newQueueMachine(h *histories.History, kind Name, initial []histories.Value,
 			c.Res = number(h.Data.Unpack(histories.Datum(c.Res)))
 		}
 	}
-	m.number(first)
+	m.number()
 	return m
 }
 
 func (m *queueMachine) Start() uint64 { return 0 }
 func (m *queueMachine) Bytes() int64  { return m.held }
 
-func (m *queueMachine) number(queue []uint64) uint64 {
-	key := make([]byte, 0, 8*len(queue))
-	for _, x := range queue {
-		key = append(key, byte(x), byte(x>>8), byte(x>>16), byte(x>>24),
-			byte(x>>32), byte(x>>40), byte(x>>48), byte(x>>56))
-	}
-	n, ok := m.index[string(key)]
+// number returns the state for the elements in buffer.
+func (m *queueMachine) number() uint64 {
+	n, ok := m.index[string(m.buffer)]
 	if !ok {
 		n = uint64(len(m.queues))
-		m.queues = append(m.queues, queue)
-		m.index[string(key)] = n
-		m.held += int64(64 + 16*len(queue))
+		m.queues = append(m.queues, string(m.buffer))
+		m.index[m.queues[n]] = n
+		m.held += int64(80 + len(m.buffer)*9/8)
 	}
 	return n
 }
 
-// enter returns the queue with one more element. A priority queue is kept sorted, all
-// others in order of arrival.
-func (m *queueMachine) enter(queue []uint64, x uint64) []uint64 {
-	at := len(queue)
-	for m.model == PriorityQueue && at > 0 && m.priority[queue[at-1]] > m.priority[x] {
-		at--
-	}
-	return slices.Insert(slices.Clip(queue), at, x)
+// element returns the element that begins at a place in buffer.
+func (m *queueMachine) element(at int) uint64 {
+	return uint64(binary.LittleEndian.Uint32(m.buffer[at:]))
 }
 
-// next returns the index of the element that a dequeue takes from a queue that is not
-// empty, or -1 if it returned one that is not there. Which element an unknown dequeue
-// takes from an unordered queue does not matter: it can always wait until everything that
-// is left has to go.
-func (m *queueMachine) next(queue []uint64, c *Call) int {
-	switch {
-	case m.model == Stack:
-		return len(queue) - 1
-	case m.model == UnorderedQueue && c.Known:
-		return slices.Index(queue, c.Res)
+// enter adds an element to buffer. A priority queue is kept sorted, all others in order of
+// arrival.
+func (m *queueMachine) enter(x uint64) {
+	at := len(m.buffer)
+	for m.model == PriorityQueue && at > 0 && m.priority[m.element(at-4)] > m.priority[x] {
+		at -= 4
 	}
-	return 0
+	m.buffer = slices.Insert(m.buffer, at, 0, 0, 0, 0)
+	binary.LittleEndian.PutUint32(m.buffer[at:], uint32(x))
+}
+
+// next returns the place in buffer of the element that a dequeue takes from a queue that is not
+// empty. Which element an unknown dequeue takes from an unordered queue does not matter: it can
+// always wait until everything that is left has to go.
+func (m *queueMachine) next(c *Call) (at int) {
+	last := len(m.buffer) - 4
+	if m.model == Stack {
+		return last
+	}
+	for m.model == UnorderedQueue && c.Known && at < last && m.element(at) != c.Res {
+		at += 4
+	}
+	return at
 }
 
 func (m *queueMachine) Step(state uint64, c *Call) (uint64, bool) {
-	queue := m.queues[state]
+	m.buffer = append(m.buffer[:0], m.queues[state]...)
 	if c.Action == actEnqueue {
-		return m.number(m.enter(queue, c.Arg)), true
+		m.enter(c.Arg)
+		return m.number(), true
 	}
-	if len(queue) == 0 { // here an unknown dequeue does nothing
+	if len(m.buffer) == 0 { // here an unknown dequeue does nothing
 		return state, !c.Known || c.Res == 0
 	}
-	at := m.next(queue, c)
-	if at < 0 || c.Known && queue[at] != c.Res {
+	at := m.next(c)
+	if c.Known && m.element(at) != c.Res {
 		return state, false
 	}
-	return m.number(slices.Concat(queue[:at], queue[at+1:])), true
+	m.buffer = slices.Delete(m.buffer, at, at+4)
+	return m.number(), true
 }
 
 // queueElements lists the initial elements of a queue. It rejects elements that a
