@@ -180,7 +180,7 @@ type earlyHistory struct {
 // earlyEvent is the invocation or the completion of an operation of the real history.
 type earlyEvent struct {
 	position, op int32
-	moved, ends  bool // a moved one comes just after the position
+	ends         bool
 }
 
 // add adds the operations of a key. A read of a set begins before everything. For a counter that
@@ -200,7 +200,7 @@ func (e *earlyHistory) add(j *judgement, key int32, ops []int32, final int32) {
 		if j.isRead(op) && op.Invoked < final {
 			added := j.number(op.Result) - j.number(j.spec.Start(key))
 			if n := sort.Search(len(sums)-1, func(n int) bool { return sums[n] >= added }); begun[n] < op.Invoked {
-				start.position, start.moved = begun[n], true
+				start.position = begun[n] // it stays behind that addition, as the sort is stable
 			}
 		}
 		if e.events = append(e.events, start); op.Completed != histories.Open {
@@ -211,7 +211,7 @@ func (e *earlyHistory) add(j *judgement, key int32, ops []int32, final int32) {
 
 // history returns the history, and its operations by key.
 func (e *earlyHistory) history(of *histories.History) (*histories.History, [][]int32) {
-	slices.SortStableFunc(e.events, func(a, b earlyEvent) int { return cmp.Compare(a.rank(), b.rank()) })
+	slices.SortStableFunc(e.events, func(a, b earlyEvent) int { return cmp.Compare(a.position, b.position) })
 	h, keys, index := *of, make([][]int32, len(of.Keys)), make([]int32, len(of.Operations))
 	h.Operations = nil
 	for position, event := range e.events {
@@ -224,13 +224,6 @@ func (e *earlyHistory) history(of *histories.History) (*histories.History, [][]i
 		h.Operations, e.source, keys[op.Key] = append(h.Operations, op), append(e.source, event.op), append(keys[op.Key], index[event.op])
 	}
 	return &h, keys
-}
-
-func (e earlyEvent) rank() int64 {
-	if e.moved {
-		return 2*int64(e.position) + 1
-	}
-	return 2 * int64(e.position)
 }
 
 // original returns a failure of this history with the operations of the real one.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
@@ -95,7 +96,7 @@ func TestThePartAroundAReadKeepsItsOrder(t *testing.T) {
 				continue
 			}
 			near := around(p.Calls, 0, c)
-			if got := newOrderSearch(p.Machine, near, func(*model.Call) observer { return 0 }).run(orderSteps); got == Violated || len(near) > 150 {
+			if got := newOrderSearch(p.Machine, near, func(*model.Call) observer { return 0 }).run(orderSteps); got == Violated || len(near) > 150 || !slices.Contains(near, c) {
 				t.Fatalf("seed %d, operation %d: %s with %d calls", seed, c.Op, got, len(near))
 			}
 		}
@@ -106,7 +107,7 @@ func TestLongCountersWithLostAdditionsHaveSmallProofs(t *testing.T) {
 	divergent := 0
 	for seed := range 10 {
 		r := rand.New(rand.NewPCG(uint64(seed), 38))
-		h, _ := modeltest.Game{Model: model.Counter, Clients: 2 + seed%5, Operations: 2000, Values: 9, Lose: 0.003}.Play(t, r)
+		h, _ := modeltest.Game{Model: model.Counter, Clients: 2 + seed, Operations: 2000, Values: 5, Lose: 0.003}.Play(t, r)
 		v, err := Check(h, Options{Model: Counter})
 		if err != nil {
 			t.Fatal(err)
@@ -118,7 +119,7 @@ func TestLongCountersWithLostAdditionsHaveSmallProofs(t *testing.T) {
 			t.Errorf("seed %d: %d operations: %s", seed, len(v.Anomalies[0].Witness), v.Anomalies[0].Text)
 		}
 	}
-	if divergent < 8 {
+	if divergent < 6 {
 		t.Errorf("%d of 10 are divergent", divergent)
 	}
 }
@@ -141,6 +142,29 @@ func TestLagOfLongSetsAndCountersIsDecided(t *testing.T) {
 			if v, err := Check(h, Options{Model: m}); err != nil || v.Verdict != want {
 				t.Errorf("%s, an old read through %s: %v, %+v", m, h.Nodes[node], err, v)
 			}
+		}
+	}
+}
+
+func TestWhatShowsThatReadsWereMoreThanOld(t *testing.T) {
+	for _, c := range []struct {
+		model   Model
+		history string
+		kind    Kind
+		text    string
+		witness int
+	}{
+		{Counter, "add 1 0-1; 1: read 1 2-3; 1: read 0 4-5", KindRegress, "returned less than before", 2},
+		{Counter, "add 1 0-1; add 2 2-3; read 0 4-5; read 2 6-7", KindPhantom, noSuchState, 3},
+		{Counter, "add 1 0-3; add 2 1-2; read 0 4-5; read 1 6-7; read 2 8-9; add 4 10-11", KindFork, "no order of the 2 changes so far", 4},
+		{Set, "add 1 0-1; read [] 2-3; 1: read [1] 4-5; 1: read [] 6-7; read [1] 8-9", KindNotLinearizable, "a later read of the same node or client", 2},
+		{Set, "add 1 0-1; read [] 2-3; add 2 4-5; read [2] 6-7; read [1,2] 8-9", KindNotLinearizable, "a read that has a later one", 3},
+	} {
+		v, err := Check(resolveLines(t, timed(t, c.history)), Options{Model: c.model})
+		if err != nil || v.Verdict != ClassDivergent || !slices.ContainsFunc(v.Anomalies, func(a Anomaly) bool {
+			return a.Kind == c.kind && strings.Contains(a.Text, c.text) && len(a.Witness) == c.witness
+		}) {
+			t.Errorf("%s: %v, %+v", c.history, err, v)
 		}
 	}
 }

@@ -30,6 +30,7 @@ type orderSearch struct {
 	unknown  map[uint64][]int32 // of unknown outcome, by the value they leave; 0 if not a register
 	reads    []observedReads
 	spots    []readSpot // by call, for reads
+	waiting  []int32    // see ready
 
 	placed []uint64 // a set of calls
 	order  []int32  // of the calls that are placed
@@ -166,11 +167,12 @@ func (s *orderSearch) takeReads(state uint64) (some bool) {
 }
 
 // ready returns the reads of an observer that do not have to wait for its earlier reads.
+// They are valid until the next call.
 func (s *orderSearch) ready(o *observedReads) []int32 {
 	for o.next < len(o.list) && s.isPlaced(o.list[o.next]) {
 		o.next++
 	}
-	var out []int32
+	out := s.waiting[:0]
 	until := histories.Open
 	for _, i := range o.list[o.next:] {
 		if s.isPlaced(i) {
@@ -182,6 +184,7 @@ func (s *orderSearch) ready(o *observedReads) []int32 {
 		until = min(until, s.calls[i].Completed)
 		out = append(out, i)
 	}
+	s.waiting = out
 	return out
 }
 
@@ -202,7 +205,7 @@ func (s *orderSearch) candidates(until int32, next int) []int32 {
 	var first, updates, last []int32
 	var wanted []uint64
 	want := func(v uint64) {
-		if !slices.Contains(wanted, v) {
+		if len(s.unknown[v]) > 0 && !slices.Contains(wanted, v) {
 			wanted = append(wanted, v)
 		}
 	}

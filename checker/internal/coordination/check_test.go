@@ -16,9 +16,9 @@ func checkLines(t *testing.T, lines ...string) (*Result, error) {
 	var b strings.Builder
 	final := histories.Open
 	for process, line := range lines {
-		if line == "final" {
+		if fields, ok := strings.CutPrefix(line, "final"); ok {
 			final = int32(2 * process)
-			b.WriteString("{:process :nemesis :type :info :f :final-reads}\n")
+			fmt.Fprintf(&b, "{:process :nemesis :type :info :f :final-reads%s}\n", fields)
 			continue
 		}
 		parts := strings.Split(line, "|")
@@ -40,6 +40,8 @@ func checkLines(t *testing.T, lines ...string) (*Result, error) {
 func read(key string, zxid int, children string) string {
 	return fmt.Sprintf("read %s||:zxid %d :children [%s]", key, zxid, children)
 }
+
+func stats(of string) string { return "read k||:zxid 0 :stats " + of }
 
 func TestRules(t *testing.T) {
 	const (
@@ -74,6 +76,8 @@ func TestRules(t *testing.T) {
 		{"one that has seen its end may not", []Kind{Orphan}, []string{ephemeral, sibling, read("k", 3, ""), read("j", 3, ":b")}},
 		{"a closed session needs time to expire", nil, []string{ephemeral, closed, read("k", 1, ":a")}},
 		{"until the final reads", []Kind{Orphan}, []string{ephemeral, closed, "final", read("k", 1, ":a")}},
+		{"unless they come too early for that", nil, []string{ephemeral, closed, "final :expired false", read("k", 1, ":a")}},
+		{"its earliest end counts", []Kind{Orphan}, []string{ephemeral, sibling, read("k", 3, ""), read("j", 3, ":b"), read("j", 4, "")}},
 		{"an open one keeps its nodes", nil, []string{ephemeral, "final", read("k", 1, ":a")}},
 		{"a leader may believe that it still leads", nil, []string{elected, successor, "create k|:name :a :session :u :epoch 1|fail"}},
 		{"but its session is over", []Kind{TwoLeaders}, []string{elected, successor, "create k|:name :a :session :s|:zxid 6"}},
@@ -84,6 +88,19 @@ func TestRules(t *testing.T) {
 		{"a watch need not fire without a change", nil, []string{watch, watch + " :notified false"}},
 		{"it fires before a change is seen", []Kind{MissedWatch}, []string{watch, "read k||:zxid 2 :session :w :notified false"}},
 		{"a session sees all folders move forward", []Kind{Regress, Stale}, []string{create, "read j||:zxid 2 :session :w", watch}},
+		{"it remembers its highest zxid", []Kind{Regress, Stale}, []string{"read i||:zxid 0 :session :w", create, "read j||:zxid 1 :session :w", watch}},
+		{"also that of its own change", []Kind{Regress, Stale}, []string{"create k|:name :a :session :w|:zxid 1", watch}},
+		{"a read that failed shows nothing", nil, []string{create, "read k||fail"}},
+		{"a change ends no watch", []Kind{MissedWatch}, []string{watch, "create k|:name :a :session :w|:zxid 1", "read k||:zxid 1 :children [:a] :session :w :notified false"}},
+		{"a final read may not lag", []Kind{Stuck}, []string{create, "final", read("k", 0, "")}},
+		{"two reads of one zxid have the same nodes", []Kind{Conflict, Lost}, []string{create, read("k", 1, ":a"), read("k", 1, ""), read("k", 1, "")}},
+		{"and the same stats", []Kind{Conflict}, []string{read("k", 0, ""), stats("{:a 1}"), stats("{:a 1}"), stats("{:a 2}")}},
+		{"of the same nodes", []Kind{Conflict}, []string{stats("{:a 1}"), stats("{:a 1 :b 1}")}},
+		{"if they have any", nil, []string{stats("{:a 1}"), read("k", 0, ""), stats("{:a 1}")}},
+		{"an epoch has one leader", []Kind{DualLeader}, []string{elected, "elect e|:name :l :session :t|:zxid 5 :epoch 1"}},
+		{"whose changes are accepted", nil, []string{elected, "create k|:name :a :session :s :epoch 1|:zxid 2"}},
+		{"nobody leads after all have left", []Kind{Orphan}, []string{elected, "elect e|:name :l :session :t|fail", closed, "final", read("e", 1, ":l")}},
+		{"but before the final reads somebody may", nil, []string{elected, closed, read("e", 1, ":l"), "final", read("e", 2, "")}},
 		{"another may lag", []Kind{Stale}, []string{create, "read j||:zxid 2 :session :v", watch}},
 	} {
 		r, err := checkLines(t, c.lines...)
@@ -97,6 +114,21 @@ func TestRules(t *testing.T) {
 		if !slices.Equal(found, c.want) {
 			t.Errorf("%s: found %+v, want %v", c.rule, r.Anomalies, c.want)
 		}
+	}
+}
+
+func TestWhatAResultCountsAndProves(t *testing.T) {
+	r, err := checkLines(t, "create k|:name :a :ephemeral true :session :s|:zxid 1", "create j|:name :b :ephemeral true :session :s|:zxid 2",
+		"create i|:name :c :session :t|:zxid 3", "create i|:name :d :session :u|:zxid 4", read("k", 5, ""), read("j", 5, ":b"))
+	if err != nil || r.Ended != 1 || r.Changes != 4 || len(r.Anomalies) != 1 || !slices.Equal(r.Anomalies[0].Ops, []int32{1, 0, 4, 5}) {
+		t.Errorf("found %+v, %v", r, err)
+	}
+}
+
+func TestTwoChangesWithOneZxidAreNamed(t *testing.T) {
+	r, err := checkLines(t, "create k|:name :a|:zxid 1", "create j|:name :b|:zxid 1")
+	if err != nil || len(r.Anomalies) != 1 || r.Anomalies[0].Why != "two changes have one zxid" {
+		t.Errorf("found %+v, %v", r, err)
 	}
 }
 

@@ -111,6 +111,9 @@ func (c *check) compareReads(folder order) {
 }
 
 func differentChildren(a, b *op) string {
+	if slices.Equal(a.children, b.children) {
+		return ""
+	}
 	for _, name := range slices.Concat(a.children, b.children) {
 		switch {
 		case !a.lists(name):

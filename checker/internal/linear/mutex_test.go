@@ -48,6 +48,21 @@ func TestWitnessesOfAMutex(t *testing.T) {
 	}
 }
 
+// The system's log can show that calls happened which never returned. They all end together.
+func TestAMutexWithCallsThatNeverReturned(t *testing.T) {
+	h, ops := register(
+		move{f: histories.Release, invoked: 0, completed: never, outcome: histories.Happened},
+		move{f: histories.Release, invoked: 1, completed: never, outcome: histories.Happened},
+		move{f: histories.Acquire, invoked: 2, completed: never, outcome: histories.Happened},
+		move{f: histories.Acquire, invoked: 3, completed: never, outcome: histories.Happened},
+	)
+	for n, want := range map[int]Answer{3: Violated, 4: Holds} {
+		if r := Check(context.Background(), h, [][]int32{ops[:n]}, model.Spec{Model: model.Mutex}, Options{}); r.Answer != want {
+			t.Errorf("%d calls: %v %s", n, r.Answer, r.Reason)
+		}
+	}
+}
+
 func TestAMutexWithThousandsOfWaiters(t *testing.T) {
 	for stolen, want := range map[int]Answer{-1: Holds, 4000: Violated} {
 		h, ops := queueAtLock(5000, stolen)
