@@ -85,6 +85,8 @@ func TestReaderAccepts(t *testing.T) {
 		{rule: "JSON lines with a closing line in another order", text: jsonl + "\n" + `{ "events":2, "end": true}`, want: oneWrite, whole: true},
 		{rule: "JSON lines as an array", text: "[" + strings.ReplaceAll(strings.TrimSpace(jsonl+closingTwo), "\n", ",\n") + "]", want: oneWrite, whole: true},
 		{rule: "JSON lines as an array that lacks one", text: "[" + strings.ReplaceAll(jsonl, "\n", ",\n") + `,{"end":true,"events":3}]`, want: oneWrite, warning: "says 3 events, but there are 2"},
+		{rule: "JSON lines with a count that a tool rewrote", text: jsonl + "\n" + `{"end":true,"events":2.0}`, want: oneWrite, whole: true},
+		{rule: "JSON lines with a count as text", text: jsonl + "\n" + `{"end":true,"events":"2"}`, want: oneWrite, whole: true},
 		{rule: "JSON lines without a closing line", text: jsonl + "\n", want: oneWrite, warning: "no closing line"},
 		{rule: "JSON lines with a closing line that counts more", text: jsonl + "\n" + `{"end":true,"events":3}`, want: oneWrite, warning: "says 3 events, but there are 2"},
 		{rule: "history.txt", text: "0\t:invoke\t:write\t1\n:nemesis\t:info\t:start\tnil\n0\t:ok\t:write\t1\n", want: oneWrite, faults: 1},

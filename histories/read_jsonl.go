@@ -300,6 +300,6 @@ func closingLine(line []byte) (events int, ok bool) {
 	if pairs[0].Key == String("events") {
 		pairs[0], pairs[1] = pairs[1], pairs[0]
 	}
-	n, ok := pairs[1].Value.AsInt()
+	n, ok := integer(pairs[1].Value)
 	return int(n), ok && n >= 0 && pairs[0] == (Pair{String("end"), Bool(true)}) && pairs[1].Key == String("events")
 }
