@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"slices"
+	"strings"
 	"syscall"
 	"time"
 
@@ -58,24 +59,61 @@ func (b *bench) checkFiles() error {
 		return err
 	}
 	defer os.RemoveAll(dir)
-	binary, file := filepath.Join(dir, "stalemate"), filepath.Join(dir, "history.jsonl")
+	binary := filepath.Join(dir, "stalemate")
 	if out, err := exec.Command("go", "build", "-o", binary, "./cmd/stalemate").CombinedOutput(); err != nil {
 		return fmt.Errorf("building the command: %w\n%s", err, out)
 	}
-	t := table{out: b.out, format: "%-58s %10v %8v %8v %8v %10v\n", head: []any{"file, stalemate check, median of 3", "operations", "JSONL MB", "time", "CPU", "memory MB"}}
-	for _, h := range rows {
-		if err := h.write.toFile(file, h.operations); err != nil {
+	t := table{out: b.out, format: "%-58s %10v %8v %8v %8v %10v %9v\n", head: []any{"file, stalemate check, median", "operations", "JSONL MB", "time", "CPU", "memory MB", "x compact"}}
+	for len(rows) > 0 {
+		n := 1 // the names of other forms begin with that of the compact one
+		for n < len(rows) && strings.HasPrefix(rows[n].name, rows[0].name+", ") {
+			n++
+		}
+		if err := checkTogether(&t, binary, dir, rows[:n]); err != nil {
 			return err
 		}
-		info, err := os.Stat(file)
+		rows = rows[n:]
+	}
+	return nil
+}
+
+// checkTogether measures a history and its other forms. They take turns, so that a machine whose
+// speed changes does not change their ratios.
+func checkTogether(t *table, binary, dir string, rows []fileRow) error {
+	file := func(n int) string { return filepath.Join(dir, fmt.Sprintf("history%d.jsonl", n)) }
+	for n, h := range rows {
+		defer os.Remove(file(n))
+		if err := h.write.toFile(file(n), h.operations); err != nil {
+			return err
+		}
+	}
+	rounds := 3
+	if len(rows) > 1 {
+		rounds = 9
+	}
+	costs, ratios := make([][]cost, len(rows)), make([][]float64, len(rows))
+	for round := range rounds {
+		for n, h := range rows {
+			c, err := measure(binary, "check", file(n), "--require", h.holds)
+			if err != nil {
+				return fmt.Errorf("%s: %w", h.name, err)
+			}
+			costs[n] = append(costs[n], c)
+			ratios[n] = append(ratios[n], float64(c.cpu)/float64(costs[0][round].cpu))
+		}
+	}
+	for n, h := range rows {
+		info, err := os.Stat(file(n))
 		if err != nil {
 			return err
 		}
-		c, err := measure(binary, "check", file, "--require", h.holds)
-		if err != nil {
-			return fmt.Errorf("%s: %w", h.name, err)
+		slices.SortFunc(costs[n], func(a, b cost) int { return cmp.Compare(a.cpu, b.cpu) })
+		slices.Sort(ratios[n])
+		c, ratio := costs[n][rounds/2], ""
+		if n > 0 {
+			ratio = fmt.Sprintf("%.2f", ratios[n][rounds/2])
 		}
-		t.row(h.name, h.operations, info.Size()>>20, c.wall.Round(10*time.Millisecond), c.cpu.Round(10*time.Millisecond), c.bytes>>20)
+		t.row(h.name, h.operations, info.Size()>>20, c.wall.Round(10*time.Millisecond), c.cpu.Round(10*time.Millisecond), c.bytes>>20, ratio)
 	}
 	return nil
 }
@@ -98,20 +136,16 @@ type cost struct {
 	bytes     int64
 }
 
-// measure runs a command three times, and returns the cost with the median CPU time.
+// measure runs a command.
 func measure(program string, args ...string) (cost, error) {
-	costs := make([]cost, 3)
-	for i := range costs {
-		c, start := exec.Command(program, args...), time.Now()
-		if out, err := c.CombinedOutput(); err != nil {
-			return cost{}, fmt.Errorf("%w\n%s", err, out)
-		}
-		used := c.ProcessState
-		costs[i] = cost{time.Since(start), used.UserTime() + used.SystemTime(), used.SysUsage().(*syscall.Rusage).Maxrss}
-		if runtime.GOOS != "darwin" { // the others count kilobytes
-			costs[i].bytes <<= 10
-		}
+	c, start := exec.Command(program, args...), time.Now()
+	if out, err := c.CombinedOutput(); err != nil {
+		return cost{}, fmt.Errorf("%w\n%s", err, out)
 	}
-	slices.SortFunc(costs, func(a, b cost) int { return cmp.Compare(a.cpu, b.cpu) })
-	return costs[1], nil
+	used := c.ProcessState
+	needed := cost{time.Since(start), used.UserTime() + used.SystemTime(), used.SysUsage().(*syscall.Rusage).Maxrss}
+	if runtime.GOOS != "darwin" { // the others count kilobytes
+		needed.bytes <<= 10
+	}
+	return needed, nil
 }
