@@ -26,6 +26,8 @@ type NotRestarted struct {
 	Fault string `json:"fault"`
 	Why   string `json:"why"`
 	Log   string `json:"log,omitempty"` // its last lines
+	// Ended is set if its process ended by itself. Otherwise it may only have been slow.
+	Ended bool `json:"ended,omitempty"`
 }
 
 func (n NotRestarted) String() string {

@@ -37,6 +37,7 @@ func notRestarted(broken, died error) (found []runs.NotRestarted) {
 			return nil
 		}
 		silent[i].Why = fmt.Sprintf("it ended by itself (%v)", cmp.Or(dead.Exit, errors.New("exit status 0")))
+		silent[i].Ended = true
 		found = append(found, silent[i])
 	}
 	return found

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/places"
 )
 
@@ -13,5 +14,15 @@ func TestTheLogOfADeadNodeIsShownOnce(t *testing.T) {
 	err := oneLog{errors.Join(dead, fmt.Errorf("injecting faults: %w", dead), dead)}
 	if want := dead.Error() + "\ninjecting faults: node e3 ended by itself"; err.Error() != want || !errors.Is(err, places.ErrPortTaken) {
 		t.Errorf("got %v", err)
+	}
+}
+
+func TestOnlyANodeThatDiedHasEnded(t *testing.T) {
+	broken := fmt.Errorf("healing: %w", &nemesis.RestartError{Fault: "kill-all", Nodes: []string{"e1", "e2"}})
+	if slow := notRestarted(broken, nil); len(slow) != 2 || slow[0].Ended || slow[1].Ended {
+		t.Errorf("without a death: %+v", slow)
+	}
+	if dead := notRestarted(broken, &places.DiedError{Node: "e2"}); len(dead) != 1 || dead[0].Node != "e2" || !dead[0].Ended {
+		t.Errorf("with one: %+v", dead)
 	}
 }

@@ -59,6 +59,8 @@ type NotRestarted struct {
 	Fault string `json:"fault"`
 	Why   string `json:"why"`
 	Log   string `json:"log,omitempty"` // its last lines
+	// Ended is set if its process ended by itself. Otherwise it may only have been slow.
+	Ended bool `json:"ended,omitempty"`
 }
 
 // ReadOptions returns the options for reading the run's history.

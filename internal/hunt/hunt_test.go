@@ -233,10 +233,10 @@ func TestSymptoms(t *testing.T) {
 }
 
 func TestASlowRestartIsNotAFailedOne(t *testing.T) {
-	for why, want := range map[string]string{"it did not serve within 30s": noRecovery, "it ended by itself (exit status 1)": notRestarted} {
-		v := &checker.Verdict{Tested: &checker.Tested{NotRestarted: []checker.NotRestarted{{Why: why}}}}
+	for ended, want := range map[bool]string{false: noRecovery, true: notRestarted} {
+		v := &checker.Verdict{Tested: &checker.Tested{NotRestarted: []checker.NotRestarted{{Ended: ended}}}}
 		if got := Symptoms("etcd", v, &policy.Ruling{}, false); len(got) != 1 || got[0].What != want {
-			t.Errorf("%s: found %v, expected %s", why, got, want)
+			t.Errorf("ended %v: found %v, expected %s", ended, got, want)
 		}
 	}
 }

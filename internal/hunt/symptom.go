@@ -79,7 +79,7 @@ func Symptoms(system string, v *checker.Verdict, r *policy.Ruling, died bool) (a
 		down = v.Tested.NotRestarted
 	}
 	switch {
-	case slices.ContainsFunc(down, func(n checker.NotRestarted) bool { return !strings.HasPrefix(n.Why, "it did not serve") }):
+	case slices.ContainsFunc(down, func(n checker.NotRestarted) bool { return n.Ended }):
 		all = append(all, Symptom{What: notRestarted})
 	case len(down) > 0: // a slow machine can cause this, and must not hide a node that cannot start
 		all = append(all, Symptom{What: noRecovery})
