@@ -1,6 +1,7 @@
 package checker
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -14,6 +15,8 @@ import (
 type Model struct {
 	name model.Name
 	own  model.Own // nil for built-in models
+	// called is the name of a user's model if a built-in one has it too.
+	called string
 }
 
 // The built-in models.
@@ -62,7 +65,7 @@ var (
 	UniqueIDs = defined(model.UniqueIDs)
 )
 
-func defined(name model.Name) Model { return Model{name, model.Library[name]} }
+func defined(name model.Name) Model { return Model{name: name, own: model.Library[name]} }
 
 // Models lists the built-in models.
 func Models() []Model {
@@ -82,7 +85,7 @@ func ParseModel(name string) (Model, error) {
 	return Model{}, fmt.Errorf("unknown model %q; expected one of %s", name, names(Models()))
 }
 
-func (m Model) String() string { return string(m.name) }
+func (m Model) String() string { return cmp.Or(m.called, string(m.name)) }
 
 // Definition defines an object: what its operations do when they come one at a time. S is
 // its state; two states are the same if they are ==.
@@ -122,6 +125,9 @@ func NewModel[S comparable](d Definition[S]) Model {
 	}
 	if d.Refuse != nil {
 		own.Refuse = func(op model.Op) error { return d.Refuse(Op(op)) }
+	}
+	if taken, _ := ParseModel(d.Name); taken != (Model{}) { // checks are chosen by name
+		return Model{name: model.Name("own " + d.Name), own: own, called: d.Name}
 	}
 	return Model{name: model.Name(d.Name), own: own}
 }

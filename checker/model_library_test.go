@@ -65,3 +65,25 @@ func TestMemoryCountsTheTextOfStates(t *testing.T) {
 		t.Errorf("%s (%s) with %d bytes of states; want undecided within about 1 MB", v.Kept, v.Reason, held)
 	}
 }
+
+// A user's model gets none of the checks of a built-in model with its name.
+func TestTheNameOfAUsersModelChangesNothing(t *testing.T) {
+	halving := func(name string) Model {
+		return NewModel(Definition[int64]{Name: name, Reads: []string{"read"}, Updates: []string{"add"}, Step: func(n int64, op Op) (int64, bool) {
+			if op.F == "read" {
+				return n, op.Output == histories.Int(n)
+			}
+			added, _ := op.Input.AsInt()
+			return n/2 + added, true
+		}})
+	}
+	const start = "add 8 0-1; 1: read 8 2-3; add 1 4-5; 1: read 5 6-7; "
+	for history, want := range map[string]Class{start + "read 5 8-9": ClassLinearizable, start + "read 8 8-9": ClassOrderedLag, start + "read 9 8-9": ClassDivergent} {
+		for _, m := range Models() {
+			v, err := Check(resolveLines(t, timed(t, history)), Options{Model: halving(m.String())})
+			if err != nil || v.Verdict != want || v.Model != m.String() || v.Levels[MonotonicReads] == Violated {
+				t.Errorf("called %s, %s: %v, %+v", m, history, err, v)
+			}
+		}
+	}
+}

@@ -47,9 +47,10 @@ func chooseTransactions(h *histories.History) Model {
 
 // askable returns an error for a promise that does not apply to the model.
 func (c *check) askable() error {
-	err := Model{name: model.Name(c.modelName())}.Ask(c.promise(""))
+	m := cmp.Or(c.options.Model, Model{name: c.spec.Model})
+	err := m.Ask(c.promise(""))
 	for _, path := range slices.Sorted(maps.Keys(c.options.Promises)) {
-		err = cmp.Or(err, Model{name: model.Name(c.modelName())}.Ask(c.options.Promises[path]))
+		err = cmp.Or(err, m.Ask(c.options.Promises[path]))
 	}
 	return err
 }
