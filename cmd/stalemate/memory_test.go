@@ -1,3 +1,5 @@
+//go:build linux
+
 package main
 
 import (
@@ -5,7 +7,6 @@ import (
 	"fmt"
 	"os"
 	"regexp"
-	"runtime"
 	"strconv"
 	"strings"
 	"testing"
@@ -26,9 +27,6 @@ func crowd(update func(n int) string, last string) []byte {
 }
 
 func TestTheProcessKeepsToItsMemory(t *testing.T) {
-	if runtime.GOOS != "linux" {
-		t.Skip("only Linux shows the memory of a process in /proc")
-	}
 	const limit, own = 32, 16 // MB; the second is for the program and the history
 	enqueue := func(n int) string { return fmt.Sprintf(":f :enqueue :value %d", n) }
 	appends := func(n int) string { return fmt.Sprintf(`:f :append :value "%d"`, n) }
