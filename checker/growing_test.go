@@ -174,4 +174,8 @@ func TestAValueThatNoTransactionWroteIsDivergent(t *testing.T) {
 	if err != nil || v.Verdict != ClassDivergent || v.AnomalyCounts[KindPhantom] != 1 {
 		t.Errorf("%v, %+v", err, v)
 	}
+	v, err = Check(resolveLines(t, timed(t, `txn [["r",1,7],["w",2,5]] 0-2; txn [["r",2,5],["r",3,0]] 1-3`)), Options{Model: Registers})
+	if err != nil || !slices.ContainsFunc(v.Warnings, func(w string) bool { return strings.HasSuffix(w, "try --initial '{1 7, 3 0}'") }) {
+		t.Errorf("with values from before: %v, %q", err, v.Warnings)
+	}
 }

@@ -63,7 +63,6 @@ func otherInitial(ctx context.Context, h *histories.History, o Options, v *Verdi
 	if v.Verdict != ClassDivergent && v.Verdict != ClassOrderedLag || !isPhantom(v) {
 		return ""
 	}
-	found := FirstValues(h)
 	better := func(o Options) (Class, bool) {
 		again, err := checkOnce(ctx, h, o)
 		if err != nil || rankOf[again.Verdict] >= rankOf[v.Verdict] {
@@ -71,6 +70,14 @@ func otherInitial(ctx context.Context, h *histories.History, o Options, v *Verdi
 		}
 		return again.Verdict, true
 	}
+	if v.Model == string(model.Registers) && o.Default.IsNil() {
+		o.Default = firstOfSteps(h)
+		if class, ok := better(o); ok {
+			return fmt.Sprintf("values were read that were never written: if the keys held them at first, the verdict is %s; try --initial '%s'", class, o.Default.EDN())
+		}
+		return ""
+	}
+	found := FirstValues(h)
 	if values := distinct(found); len(values) == 1 {
 		o := o
 		o.Default = values[0]
@@ -90,6 +97,24 @@ func otherInitial(ctx context.Context, h *histories.History, o Options, v *Verdi
 		return fmt.Sprintf("values were read that were never written, perhaps left by an earlier run: if the keys held them at first, the verdict is %s; try --initial first-read", class)
 	}
 	return ""
+}
+
+// firstOfSteps returns a map of the keys that transactions read before any wrote them, and what
+// they read.
+func firstOfSteps(h *histories.History) histories.Value {
+	var pairs []histories.Pair
+	met := make([]bool, len(h.Data.StepKeys()))
+	for i := range h.Operations {
+		from, to, _ := h.Data.Steps(h.Operations[i].Result) // only those that happened have one
+		for n := from; n < to; n++ {
+			step := h.Data.Step(n)
+			if !met[step.Key] && step.Kind == histories.StepRead && step.Value != nilDatum {
+				pairs = append(pairs, histories.Pair{Key: h.Data.Unpack(h.Data.StepKeys()[step.Key]), Value: h.Data.Unpack(step.Value)})
+			}
+			met[step.Key] = true
+		}
+	}
+	return histories.Map(pairs...)
 }
 
 // initialZero suggests the initial value of many of Jepsen's tests, which clients write too.
