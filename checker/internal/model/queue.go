@@ -11,18 +11,15 @@ import (
 // queueMachine is a queue of any kind, or a stack. A state is the number of a sequence
 // of elements; equal sequences have one number.
 type queueMachine struct {
-	model    Name
-	queues   []string // four bytes for each element
-	buffer   []byte
-	index    map[string]uint64
-	priority []int64 // by element; priority queues only
-	held     int64   // bytes
+	model      Name
+	stateTexts         // with four bytes for each element
+	priority   []int64 // by element; priority queues only
 }
 
 // newQueueMachine numbers the elements that the queue starts with and those of the
 // calls from 1; 0 is the nil of a dequeue that found nothing.
 func newQueueMachine(h *histories.History, kind Name, initial []histories.Value, calls []Call) *queueMachine {
-	m := &queueMachine{model: kind, index: map[string]uint64{}, priority: make([]int64, 1)}
+	m := &queueMachine{model: kind, priority: make([]int64, 1)}
 	element := map[histories.Value]uint64{}
 	number := func(v histories.Value) uint64 {
 		n, ok := element[v]
@@ -51,41 +48,29 @@ func newQueueMachine(h *histories.History, kind Name, initial []histories.Value,
 }
 
 func (m *queueMachine) Start() uint64 { return 0 }
-func (m *queueMachine) Bytes() int64  { return m.held }
+func (m *queueMachine) Bytes() int64  { return int64(len(m.states))*80 + m.size*9/8 }
 
-// number returns the state for the elements in buffer.
-func (m *queueMachine) number() uint64 {
-	n, ok := m.index[string(m.buffer)]
-	if !ok {
-		n = uint64(len(m.queues))
-		m.queues = append(m.queues, string(m.buffer))
-		m.index[m.queues[n]] = n
-		m.held += int64(80 + len(m.buffer)*9/8)
-	}
-	return n
-}
-
-// element returns the element that begins at a place in buffer.
+// element returns the element that begins at a place in next.
 func (m *queueMachine) element(at int) uint64 {
-	return uint64(binary.LittleEndian.Uint32(m.buffer[at:]))
+	return uint64(binary.LittleEndian.Uint32(m.next[at:]))
 }
 
-// enter adds an element to buffer. A priority queue is kept sorted, all others in order of
+// enter adds an element to next. A priority queue is kept sorted, all others in order of
 // arrival.
 func (m *queueMachine) enter(x uint64) {
-	at := len(m.buffer)
+	at := len(m.next)
 	for m.model == PriorityQueue && at > 0 && m.priority[m.element(at-4)] > m.priority[x] {
 		at -= 4
 	}
-	m.buffer = slices.Insert(m.buffer, at, 0, 0, 0, 0)
-	binary.LittleEndian.PutUint32(m.buffer[at:], uint32(x))
+	m.next = slices.Insert(m.next, at, 0, 0, 0, 0)
+	binary.LittleEndian.PutUint32(m.next[at:], uint32(x))
 }
 
-// next returns the place in buffer of the element that a dequeue takes from a queue that is not
+// taken returns the place in next of the element that a dequeue takes from a queue that is not
 // empty. Which element an unknown dequeue takes from an unordered queue does not matter: it can
 // always wait until everything that is left has to go.
-func (m *queueMachine) next(c *Call) (at int) {
-	last := len(m.buffer) - 4
+func (m *queueMachine) taken(c *Call) (at int) {
+	last := len(m.next) - 4
 	if m.model == Stack {
 		return last
 	}
@@ -96,19 +81,19 @@ func (m *queueMachine) next(c *Call) (at int) {
 }
 
 func (m *queueMachine) Step(state uint64, c *Call) (uint64, bool) {
-	m.buffer = append(m.buffer[:0], m.queues[state]...)
+	m.next = append(m.next[:0], m.states[state]...)
 	if c.Action == actEnqueue {
 		m.enter(c.Arg)
 		return m.number(), true
 	}
-	if len(m.buffer) == 0 { // here an unknown dequeue does nothing
+	if len(m.next) == 0 { // here an unknown dequeue does nothing
 		return state, !c.Known || c.Res == 0
 	}
-	at := m.next(c)
+	at := m.taken(c)
 	if c.Known && m.element(at) != c.Res {
 		return state, false
 	}
-	m.buffer = slices.Delete(m.buffer, at, at+4)
+	m.next = slices.Delete(m.next, at, at+4)
 	return m.number(), true
 }
 

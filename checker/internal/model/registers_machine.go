@@ -12,10 +12,8 @@ import (
 // registersMachine does what the definition of Registers does, without parsing values at each
 // step. A state is the number of a text that has four bytes for the value of each key.
 type registersMachine struct {
-	txns   [][]cellStep // by the arg of a call
-	states []string
-	index  map[string]uint64
-	next   []byte
+	txns [][]cellStep // by the arg of a call
+	stateTexts
 
 	keys, values numbering[histories.Value]
 }
@@ -51,7 +49,7 @@ func newRegistersMachine(h *histories.History, initial histories.Datum, calls []
 	if err != nil {
 		return nil, err
 	}
-	m := &registersMachine{index: map[string]uint64{}}
+	m := &registersMachine{}
 	keys, values, txns := numbering[histories.Value]{}, numbering[histories.Value]{histories.Nil: 0}, numbering[Op]{}
 	for i := range calls {
 		c := &calls[i]
@@ -102,19 +100,8 @@ func (m *registersMachine) mergeUnread() {
 	}
 }
 
-// number returns the number of the state in next.
-func (m *registersMachine) number() uint64 {
-	n, ok := m.index[string(m.next)]
-	if !ok {
-		n = uint64(len(m.states))
-		m.states = append(m.states, string(m.next))
-		m.index[m.states[n]] = n
-	}
-	return n
-}
-
 func (m *registersMachine) Start() uint64 { return 0 }
-func (m *registersMachine) Bytes() int64  { return int64(len(m.states)) * int64(96+len(m.next)) }
+func (m *registersMachine) Bytes() int64  { return int64(len(m.states))*96 + m.size }
 
 func (m *registersMachine) Step(state uint64, c *Call) (uint64, bool) {
 	copy(m.next, m.states[state])
@@ -172,7 +159,7 @@ func (p *Program) FromAnywhere() *Program {
 		return nil
 	}
 	open := *m
-	open.states, open.index = nil, map[string]uint64{}
+	open.stateTexts = stateTexts{next: make([]byte, len(m.next))}
 	for at := 0; at < len(open.next); at += 4 {
 		binary.BigEndian.PutUint32(open.next[at:], anyValue)
 	}
