@@ -1,7 +1,6 @@
 package checker
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -38,9 +37,10 @@ func (j *judgement) searchLag(key, final int32) Answer {
 	if err != nil {
 		return Undecided
 	}
+	limits := j.searchOptions()
 	search := func(calls []model.Call) *orderSearch {
 		s := newOrderSearch(p.Machine, calls, func(c *model.Call) observer { return observerOf(j.h, &j.h.Operations[c.Op]) })
-		s.memory = cmp.Or(j.searchOptions().Memory, linear.DefaultMemory)
+		s.full = func(held int64) bool { return limits.Exceeded(context.Background(), held) != "" }
 		return s
 	}
 	s := search(p.Calls)

@@ -38,9 +38,9 @@ type orderSearch struct {
 	failed map[string]bool
 	held   int // bytes of failed
 	steps  int
-	memory int64 // that the states of the machine may use; 0 means no limit
-	stuck  int   // the last place in returns up to which everything was placed
-	final  int32 // reads invoked after this position must not be old
+	full   func(held int64) bool // reports whether that is too much memory; may be nil
+	stuck  int                   // the last place in returns up to which everything was placed
+	final  int32                 // reads invoked after this position must not be old
 }
 
 // observedReads are the reads of one observer. All those before next are placed.
@@ -105,7 +105,7 @@ func (s *orderSearch) run(steps int) Answer {
 // returns before over, and of updates before next, are placed. If unseen is set, the
 // state was left by an update of unknown outcome, and must still be seen by some call.
 func (s *orderSearch) from(state uint64, over, next int, unseen bool) bool {
-	if s.steps--; s.steps < 0 || s.memory > 0 && s.machine.Bytes() > s.memory {
+	if s.steps--; s.steps < 0 || s.full != nil && s.full(s.machine.Bytes()+int64(s.held)) {
 		s.steps = -1
 		return false
 	}
