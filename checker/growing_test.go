@@ -158,7 +158,7 @@ func TestWhatShowsThatReadsWereMoreThanOld(t *testing.T) {
 		{Counter, "add 1 0-1; add 2 2-3; read 0 4-5; read 2 6-7", KindPhantom, noSuchState, 3},
 		{Counter, "add 1 0-3; add 2 1-2; read 0 4-5; read 1 6-7; read 2 8-9; add 4 10-11", KindFork, "no order of the 2 changes so far", 4},
 		{Set, "add 1 0-1; read [] 2-3; 1: read [1] 4-5; 1: read [] 6-7; read [1] 8-9", KindNotLinearizable, "a later read of the same node or client", 2},
-		{Set, "add 1 0-1; read [] 2-3; add 2 4-5; read [2] 6-7; read [1,2] 8-9", KindNotLinearizable, "a read that has a later one", 3},
+		{Set, "add 1 0-1; read [] 2-3; add 2 4-5; read [2] 6-7; read [1,2] 8-9", KindNotLinearizable, "a read that has a later element", 3},
 	} {
 		v, err := Check(resolveLines(t, timed(t, c.history)), Options{Model: c.model})
 		if err != nil || v.Verdict != ClassDivergent || !slices.ContainsFunc(v.Anomalies, func(a Anomaly) bool {

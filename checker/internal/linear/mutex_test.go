@@ -22,14 +22,14 @@ func TestWitnessesOfAMutex(t *testing.T) {
 		witness             []int32
 		omitted             int
 	}{
-		{"held at first", "acquire nil 0-1", "acquired while it was held", true, []int32{0}, 0},
-		{"free at first", "release nil 0-1", "released while it was free", false, []int32{0}, 0},
-		{"two holders, late", inTurn("acquire nil", 500, "; acquire nil"), "acquired while it was held", false, []int32{1000, 1001}, 0},
-		{"two releases, late", inTurn("acquire nil", 500, "; release nil; release nil"), "released while it was free", false, []int32{1001, 1002}, 0},
+		{"held at first", "acquire nil 0-1", "lock acquired while it was held", true, []int32{0}, 0},
+		{"free at first", "release nil 0-1", "lock released while it was free", false, []int32{0}, 0},
+		{"two holders, late", inTurn("acquire nil", 500, "; acquire nil"), "lock acquired while it was held", false, []int32{1000, 1001}, 0},
+		{"two releases, late", inTurn("acquire nil", 500, "; release nil; release nil"), "lock released while it was free", false, []int32{1001, 1002}, 0},
 		{
 			"an unknown release is used twice",
 			inTurn("acquire nil; lost release nil; acquire nil", 50, "; acquire nil"),
-			"acquired while it was held (53 acquires completed, and only 51 releases can have come among them)", false, []int32{98, 99, 100, 101, 102, 103}, 98,
+			"lock acquired while it was held (53 acquires completed, and only 51 releases can have come among them)", false, []int32{98, 99, 100, 101, 102, 103}, 98,
 		},
 		{
 			"a pending acquire is needed before it completes",

@@ -91,7 +91,7 @@ func TestRulesNameTheirViolations(t *testing.T) {
 		{"there at first, and added again", model.Set, "[1,1]", "read [1] 0-1; add 1 2-3; read [1] 4-5", "", nil},
 		{"read before it was added", model.Set, "nil", "read [1] 0-1; add 1 2-3", "element read before it was added", []int32{0, 1}},
 		{"read before it was added again", model.Set, "nil", "add 1 0-; read [1] 1-2; add 1 3-4; read [1] 5-6", "", nil},
-		{"added later, and read without what was added earlier", model.Set, "nil", "read [2] 0-5; add 1 1-2; add 2 3-4", "element missing from a read that has a later one", []int32{0, 1, 2}},
+		{"added later, and read without what was added earlier", model.Set, "nil", "read [2] 0-5; add 1 1-2; add 2 3-4", "element missing from a read that has a later element", []int32{0, 1, 2}},
 		{"added together, and read without each other", model.Set, "nil", "add 1 0-4; add 2 1-5; read [1] 2-6; read [2] 3-7", "two reads that each miss an element of the other", []int32{0, 1, 2, 3}},
 		{"added together after another, and read without each other", model.Set, "nil", "add 3 0-1; add 1 2-6; add 2 3-7; read [3,1] 4-8; read [3,2] 5-9", "two reads that each miss an element of the other", []int32{1, 2, 3, 4}},
 		{"an unknown add need not have happened", model.Set, "nil", "add 1 0-; add 2 1-2; read [2] 3-4", "", nil},

@@ -17,8 +17,8 @@ import (
 
 // The kinds of violations of a mutex.
 const (
-	violationHeld = "acquired while it was held"
-	violationFree = "released while it was free"
+	violationHeld = "lock acquired while it was held"
+	violationFree = "lock released while it was free"
 )
 
 // ruleMutex decides the calls of one mutex.

@@ -10,7 +10,7 @@ import (
 const (
 	violationNotAdded = "element that was never added"
 	violationMissing  = "element missing from a read"
-	violationSkipped  = "element missing from a read that has a later one"
+	violationSkipped  = "element missing from a read that has a later element"
 	violationNotYet   = "element read before it was added"
 	violationCrossed  = "two reads that each miss an element of the other"
 )
