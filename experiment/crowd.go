@@ -45,6 +45,7 @@ type crowd struct {
 	working func(leadership.Options, func() leadership.Recording) ([]protocol.Client, error)
 	last    func(leadership.Options, func() leadership.Recording) []protocol.Client
 
+	callers             []protocol.Caller // of the spare clients
 	ok, failed, unknown atomic.Int64
 }
 
@@ -75,6 +76,7 @@ func beginLeadership(ctx context.Context, r *recording) (work, error) {
 		return nil, err
 	}
 	c.working, c.last = leadership.NewClients, leadership.NewFinalClients
+	c.addSpares()
 	return c, nil
 }
 
@@ -97,17 +99,24 @@ func beginData(ctx context.Context, r *recording) (work, error) {
 	return producing{c}, nil
 }
 
-func (c *crowd) record() leadership.Recording {
-	return leadership.Record(c.rec.Client(), func(end histories.Type) {
-		switch end {
-		case histories.OK:
-			c.ok.Add(1)
-		case histories.Fail:
-			c.failed.Add(1)
-		default:
-			c.unknown.Add(1)
-		}
-	})
+func (c *crowd) record() leadership.Recording { return leadership.Record(c.rec.Client(), c.count) }
+
+func (c *crowd) count(end histories.Type) {
+	switch end {
+	case histories.OK:
+		c.ok.Add(1)
+	case histories.Fail:
+		c.failed.Add(1)
+	default:
+		c.unknown.Add(1)
+	}
+}
+
+// loadOptions returns the options of the clients that work during the load.
+func (c *crowd) loadOptions() leadership.Options {
+	o := c.options
+	o.Timeout = min(c.Timeout, time.Second)
+	return o
 }
 
 func (c *crowd) Counts() workloads.Counts {
@@ -118,8 +127,8 @@ func (c *crowd) Counts() workloads.Counts {
 func (c *crowd) Setup(context.Context) error { return nil }
 
 func (c *crowd) Load(ctx context.Context, length time.Duration) error {
-	o := c.options
-	o.Until, o.Timeout = length, min(c.Timeout, time.Second)
+	o := c.loadOptions()
+	o.Until = length
 	clients, err := c.working(o, c.record)
 	if err != nil {
 		return err
@@ -144,9 +153,13 @@ func (c *crowd) Final(ctx context.Context, _ bool) error {
 	return c.visit(ctx, c.last(c.options, c.record))
 }
 
-// Close only removes what was created: clients end with the phase that they work in.
-func (c *crowd) Close() error {
-	return c.remove(c.brokers, true)
+// Close ends the spare clients and removes what was created. The other clients end with the phase
+// that they work in.
+func (c *crowd) Close() (err error) {
+	for _, caller := range c.callers {
+		err = errors.Join(err, caller.Close())
+	}
+	return errors.Join(err, c.remove(c.brokers, true))
 }
 
 // Committed merges what the system committed into what the clients saw.
@@ -183,10 +196,12 @@ func (c *crowd) visit(ctx context.Context, clients []protocol.Client) error {
 	errs := make([]error, len(clients))
 	var wait sync.WaitGroup
 	for i, client := range clients {
-		v := &visitor{ctx: ctx, id: client.ID, caller: c.brokers.Client(client.ID), rand: workloads.Rand(uint64(c.Seed), string(client.ID))}
+		v := c.visitor(client.ID)
+		v.ctx = ctx
 		wait.Go(func() {
 			client.Start(v)
-			errs[i] = v.run()
+			v.run()
+			errs[i] = v.caller.Close()
 		})
 	}
 	wait.Wait()
@@ -203,13 +218,16 @@ type visitor struct {
 	next   func() // nil when there is nothing more to do
 }
 
-func (v *visitor) run() error {
+func (c *crowd) visitor(id protocol.ID) *visitor {
+	return &visitor{id: id, caller: c.brokers.Client(id), rand: workloads.Rand(uint64(c.Seed), string(id))}
+}
+
+func (v *visitor) run() {
 	for v.next != nil && v.ctx.Err() == nil {
 		step := v.next
 		v.next = nil
 		step()
 	}
-	return v.caller.Close()
 }
 
 func (v *visitor) Self() protocol.ID  { return v.id }

@@ -60,6 +60,9 @@ type Experiment struct {
 	FaultsAtOnce int
 	// Schedule is a file with faults, as in nemesis.ParseScript. It takes the place of Faults.
 	Schedule string
+	// SpareClients is how many more clients of each kind wait at each node, to send operations
+	// while the leader changes.
+	SpareClients int
 
 	untilPlayed bool // Load is only a limit: clients stop soon after the schedule has ended
 }
@@ -74,7 +77,7 @@ func New(s systems.System) Experiment {
 		System: s, Place: d.Places[0], Workload: d.Workloads[0].Name,
 		Clients: d.Usual.Clients, Load: d.Usual.Load, Settle: d.Usual.Settle, Think: cmp.Or(d.Usual.Think, 100*time.Millisecond),
 		Read: "all", Rate: cmp.Or(d.Usual.Rate, 400), Keys: cmp.Or(d.Usual.Keys, 5), Timeout: cmp.Or(d.Usual.Timeout, 5*time.Second),
-		Faults: d.Usual.Faults, FaultsAtOnce: 1, Delay: nemesis.DefaultDelay, Trouble: "storm", Seed: 1, Store: "store",
+		Faults: d.Usual.Faults, FaultsAtOnce: 1, SpareClients: 3, Delay: nemesis.DefaultDelay, Trouble: "storm", Seed: 1, Store: "store",
 	}
 	if d.Usual.AnySeed {
 		x.Seed = int64(rand.Uint32())
@@ -140,15 +143,17 @@ func (x *Experiment) faultSettings(d systems.Description) []systems.Setting {
 	all := []systems.Setting{
 		{Name: "faults", To: &x.Faults, Places: ours, Usage: usage, Such: names},
 		{Name: "fault-every", To: &x.FaultEvery, Places: ours, Beside: "faults", Unsaid: true,
-			Usage: "interval between faults (default: twice the time of a fault and of recovery)"},
+			Usage: "interval between faults (default: as soon as the cluster has recovered from a failover, else twice the time of a fault and of recovery)"},
 		{Name: "fault-for", To: &x.FaultFor, Places: ours, Beside: "faults", Unsaid: true,
-			Usage: "how long a fault lasts (default: usually " + d.Usual.FaultFor.String() + ", and for the leader until a successor has acknowledged writes)"},
+			Usage: "how long a fault lasts (default: for the leader until a successor has acknowledged writes, else at most " + d.Usual.FaultFor.String() + ")"},
 		{Name: "depose-within", To: &x.DeposeWithin, Places: ours, Beside: "faults", Unsaid: true,
 			Usage: "how long a fault aimed at the leader waits at most for a successor (default: " + deposeLimit(d.Usual).String() + ", or not at all with --fault-for)"},
 		{Name: "delay", To: &x.Delay, Places: ours, Beside: "faults", Usage: "delay of a slow link"},
 		{Name: "fault-rest", To: &x.Healthy, Places: ours, Beside: "faults", Unsaid: true,
-			Usage: "how long the cluster is left alone before and after each fault (default: usually " + d.Usual.Healthy.String() + ")"},
+			Usage: "how long the cluster is left alone before and after each fault (default: " + d.Usual.Healthy.String() + ", or less if its failovers are quick)"},
 		{Name: "faults-at-once", To: &x.FaultsAtOnce, Places: ours, Beside: "faults", Usage: "how many faults overlap"},
+		{Name: "spare-clients", To: &x.SpareClients, Places: ours,
+			Usage: "more writers for each node, and readers for each node and path, that work only while the leader changes"},
 		{Name: "schedule", To: &x.Schedule, Places: ours, Usage: "`file` with the faults to inject and their times, such as the " + ScheduleFile + " of a run"},
 	}
 	if !slices.Contains(d.Places, systems.Simulator) {

@@ -143,7 +143,10 @@ func keysName(run *runs.Run) string {
 
 func (k *onKeys) Setup(ctx context.Context) error {
 	k.watch.say("connecting clients")
-	return k.clients.Setup(ctx)
+	if err := k.clients.Setup(ctx); err != nil {
+		return err
+	}
+	return k.openSpares(ctx)
 }
 
 func (k *onKeys) Load(ctx context.Context, length time.Duration) error {

@@ -18,6 +18,8 @@ const (
 	reignEvery   = 200 * time.Millisecond
 	foreignEvery = time.Second
 	askLimit     = 2 * time.Second
+	// electionEvery replaces these while a new leader is expected.
+	electionEvery = 15 * time.Millisecond
 )
 
 // leaders turns the answers of a cluster into events that say who led when.
@@ -48,12 +50,12 @@ func (r *recording) followLeaders(ctx context.Context) {
 	}
 	c, ok := r.running.(systems.Claiming)
 	if !ok {
-		poll(ctx, max(reignEvery, least), l.clusterAsker(r.running))
+		r.poll(ctx, max(reignEvery, least), l.clusterAsker(r.running))
 		return
 	}
 	var wait sync.WaitGroup
 	for _, node := range r.running.Nodes() {
-		wait.Go(func() { poll(ctx, max(claimEvery, least), l.nodeAsker(c, node)) })
+		wait.Go(func() { r.poll(ctx, max(claimEvery, least), l.nodeAsker(c, node)) })
 	}
 	wait.Wait()
 }
@@ -62,19 +64,34 @@ func (r *recording) followLeaders(ctx context.Context) {
 func (r *recording) now() int64 { return int64(clock.Now() - r.start.Mono) }
 
 // poll calls ask until ctx is over, or until asking is of no use.
-func poll(ctx context.Context, every time.Duration, ask func(context.Context) error) {
-	ticker := time.NewTicker(every)
-	defer ticker.Stop()
+func (r *recording) poll(ctx context.Context, every time.Duration, ask func(context.Context) error) {
 	for ctx.Err() == nil {
+		asked := time.Now()
 		limited, cancel := context.WithTimeout(ctx, askLimit)
 		err := ask(limited)
 		cancel()
 		if denied := new(*systems.DeniedError); errors.Is(err, errors.ErrUnsupported) || errors.As(err, denied) {
 			return
 		}
+		// A question may be a command that keeps a processor busy.
+		r.awaitTurn(ctx, asked, every, min(every, max(electionEvery, 2*time.Since(asked))))
+	}
+}
+
+// awaitTurn waits until usual has passed since a time, or hurried if a new leader is expected.
+func (r *recording) awaitTurn(ctx context.Context, since time.Time, usual, hurried time.Duration) {
+	for {
+		pause := usual
+		electing, changed := r.failovers.Electing()
+		if electing {
+			pause = hurried
+		}
 		select {
-		case <-ticker.C:
+		case <-changed:
+		case <-time.After(pause - time.Since(since)):
+			return
 		case <-ctx.Done():
+			return
 		}
 	}
 }

@@ -40,24 +40,3 @@ func TestTermsAreBoundedByTheAnswersAroundThem(t *testing.T) {
 		t.Errorf("got  %+v\nwant %+v", got, want)
 	}
 }
-
-func TestALeaderIsReplacedByItsSuccessorsFirstWrite(t *testing.T) {
-	s := &succession{asked: map[histories.Process]bool{}}
-	op := func(kind histories.Type, f, node string) histories.Event {
-		return histories.Event{Type: kind, F: f, Node: node}
-	}
-	for i, e := range []histories.Event{
-		histories.Leads("a", histories.At(1), 0), op(histories.Invoke, "write", "b"),
-		histories.Leads("b", histories.At(2), 0), op(histories.OK, "write", "b"), // it may have been committed by a
-		op(histories.Invoke, "read", "b"), op(histories.OK, "read", "b"),
-		op(histories.Invoke, "write", "a"), op(histories.OK, "write", "a"),
-		op(histories.Invoke, "write", "b"), op(histories.Fail, "write", "b"), op(histories.Invoke, "write", "b"),
-	} {
-		if s.observe(e); s.replaced("a") {
-			t.Fatalf("replaced by event %d", i)
-		}
-	}
-	if s.observe(op(histories.OK, "write", "b")); !s.replaced("a") || s.replaced("b") {
-		t.Error("want a replaced, and b not")
-	}
-}

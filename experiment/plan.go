@@ -29,6 +29,7 @@ type plan struct {
 	windows []nemesis.Window
 	script  nemesis.Script // if not nil, it takes the place of windows
 	trouble *toys.Family   // in the simulator; nil for none
+	pace    *nemesis.Pace  // if not nil, it takes the place of windows where leaders are elected
 	watch   Watch
 }
 
@@ -124,6 +125,10 @@ func (p *plan) schedule() error {
 	if p.Healthy < 0 {
 		return fmt.Errorf("--fault-rest %v: expected a positive duration", p.Healthy)
 	}
+	if p.SpareClients < 0 || p.SpareClients > mostSpares {
+		return fmt.Errorf("--spare-clients %d: expected 0 to %d", p.SpareClients, mostSpares)
+	}
+	given := p.Experiment
 	if p.FaultFor == 0 {
 		p.DeposeWithin = cmp.Or(p.DeposeWithin, deposeLimit(usual))
 	}
@@ -141,6 +146,7 @@ func (p *plan) schedule() error {
 	if err != nil {
 		return err
 	}
+	p.keepPace(&given, faults)
 	return p.overlap(faults)
 }
 

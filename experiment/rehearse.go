@@ -28,6 +28,9 @@ func (x Experiment) Rehearse(ctx context.Context, nodes []string, w io.Writer) e
 		return p.script.CheckNodes(nodes)
 	}
 	fmt.Fprintf(w, "seed %d, %d faults in %v\n", p.Seed, len(p.windows), p.Load)
+	if p.pace != nil {
+		fmt.Fprintln(w, "These times are estimates: if the cluster replaces its leader quickly, faults are shorter and more frequent.")
+	}
 	for _, window := range p.windows {
 		d, err := window.Fault.Plan(ctx, planned{nodes: nodes}, rng)
 		if err != nil {

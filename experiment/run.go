@@ -13,6 +13,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/failover"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/runs"
@@ -97,7 +98,7 @@ func Run(ctx context.Context, x Experiment, w Watch) (r Result, err error) {
 func (p *plan) info() runs.Info {
 	return runs.Info{
 		Name: p.name(), System: p.System.Describe().Name, Deployment: string(p.Place),
-		Settings: p.effective(), Seed: p.Seed, Model: p.offer.Model, Promises: systems.Promises(p.offer.Paths, p.Keys),
+		Settings: p.settings(), Seed: p.Seed, Model: p.offer.Model, Promises: systems.Promises(p.offer.Paths, p.Keys),
 		Versions: map[string]string{"stalemate": Version(), "go": runtime.Version()},
 		Command:  append([]string(nil), os.Args...),
 	}
@@ -129,7 +130,7 @@ func (p *plan) record(ctx context.Context, result *Result) (err error) {
 	if err := errors.Join(p.findOffer(), workloadNamed(p.Workload).check(p), p.checkStop()); err != nil {
 		return err
 	}
-	info.Settings, info.Promises = p.effective(), systems.Promises(p.offer.Paths, p.Keys)
+	info.Settings, info.Promises = p.settings(), systems.Promises(p.offer.Paths, p.Keys)
 	if err := run.SetInfo(info); err != nil {
 		return err
 	}
@@ -215,6 +216,8 @@ func (r *recording) load(ctx context.Context, w work) (missed []string, err erro
 	defer heal()
 	seen := newObserved(w.Counts)
 	schedule := &played{r: r}
+	r.failovers = failover.NewWatch(r.Timeout)
+	r.rec.Observe(r.failovers.Observe)
 	n := &nemesis.Nemesis{
 		Cluster: r.running, Windows: r.windows, Healthy: r.Healthy, Rand: workloads.Rand(uint64(r.Seed), "fault targets"),
 		Succession: r.succession(), Script: r.script, Elections: &r.elections, Log: r.logOf, Played: schedule.add,
@@ -236,6 +239,8 @@ func (r *recording) load(ctx context.Context, w work) (missed []string, err erro
 		done   = make(chan struct{})
 	)
 	wait.Go(func() { r.followLeaders(breaking) })
+	wait.Go(func() { r.failovers.Follow(breaking) })
+	wait.Go(func() { r.failovers.Aim(ctx, breaking.Done(), r.spares.clients, r.spares.probe) })
 	wait.Go(func() {
 		broken = n.Run(breaking)
 		if r.notRestarted = notRestarted(broken, r.running.Died()); r.notRestarted != nil {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/failover"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/systems"
@@ -55,6 +56,8 @@ type recording struct {
 	rec      *histories.Recorder
 	start    clock.Moment
 
+	failovers    *failover.Watch
+	spares       spares
 	elections    nemesis.Elections
 	notRestarted []runs.NotRestarted
 }

@@ -47,14 +47,14 @@ func (a action) at(targets []target) (faults []Fault) {
 		if a.alone && t.several {
 			continue
 		}
-		f := Fault{name: a.name + "-" + t.name, action: a, takes: t.takes, available: t.needs(a.available)}
+		f := Fault{name: a.name + "-" + t.name, action: a, deposes: a.deposes && t.name == theLeader, takes: t.takes, available: t.needs(a.available)}
 		f.plan = func(ctx context.Context, c systems.Cluster, aim aim) (Disruption, error) {
 			nodes, err := t.nodes(ctx, c, aim)
 			if err != nil {
 				return Disruption{}, err
 			}
 			d := a.strike(c, hit{nodes, t.title + listed(nodes), aim.amount, aim.rng})
-			d.Deposes = a.deposes && t.name == theLeader
+			d.Deposes = f.deposes
 			return d, nil
 		}
 		faults = append(faults, f)

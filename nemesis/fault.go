@@ -18,6 +18,7 @@ type Fault struct {
 	available func(systems.Shape) error
 	plan      func(context.Context, systems.Cluster, aim) (Disruption, error)
 	action    action
+	deposes   bool
 	// takes returns how many of a cluster's nodes a script may name; it is nil for none.
 	takes func(nodes int) (least, most int)
 }
@@ -45,6 +46,9 @@ func (f Fault) Plan(ctx context.Context, c systems.Cluster, rng *rand.Rand) (Dis
 
 // Action returns the fault's name without its target; "" for a system's own fault.
 func (f Fault) Action() string { return f.action.name }
+
+// Deposes reports whether the fault hits the leader, and is meant to cost it that role.
+func (f Fault) Deposes() bool { return f.deposes }
 
 // target returns the name of the fault's target, if it has one.
 func (f Fault) target() string {

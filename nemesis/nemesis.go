@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
@@ -56,8 +57,15 @@ func (n *Nemesis) Run(ctx context.Context) error {
 }
 
 func (p *player) playWindows(ctx context.Context) {
-	var free time.Time // when the next fault may begin
-	for _, w := range p.Windows {
+	var (
+		free    time.Time // when the next fault may begin
+		pace    *Pace
+		windows = slices.Values(p.Windows)
+	)
+	if p.Succession != nil && p.Succession.Pace != nil {
+		pace, windows = p.Succession.Pace, p.paced(ctx)
+	}
+	for w := range windows {
 		if !sleepUntil(ctx, p.start.Add(w.Start)) || !sleepUntil(ctx, free) {
 			return
 		}
@@ -74,15 +82,21 @@ func (p *player) playWindows(ctx context.Context) {
 			if prolonged && !p.Succession.fits(name, p.start) {
 				continue
 			}
+			if prolonged && pace != nil {
+				pace.awaitWrite(ctx, p.Rand)
+			}
 			if p.inject(ctx, f); !f.failed {
+				end := f.begun.Add(w.End - w.Start)
 				if prolonged {
-					p.Succession.await(ctx, p.start, name, f.Targets[0])
+					end = p.Succession.await(ctx, p.start, f, end)
 				}
-				sleepUntil(ctx, f.begun.Add(w.End-w.Start))
+				sleepUntil(ctx, end)
 			}
 			p.end(ctx, f)()
 		}
-		free = time.Now().Add(p.Healthy)
+		if pace == nil {
+			free = time.Now().Add(p.Healthy)
+		}
 	}
 }
 

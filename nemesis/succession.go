@@ -13,6 +13,9 @@ type Succession struct {
 	// Limit is how long such a fault lasts at most, and End the time, counted like a window's,
 	// beyond which none is prolonged.
 	Limit, End time.Duration
+	// Pace, if not nil, takes the place of the windows. A fault then ends soon after the leader is
+	// replaced.
+	Pace *Pace
 
 	needed map[string]time.Duration // by the last fault of each name that deposed a leader
 }
@@ -27,19 +30,31 @@ func (s *Succession) fits(fault string, start time.Time) bool {
 	return s.needed[fault] == 0 || time.Since(start)+s.needed[fault] <= s.End
 }
 
-// await returns when a fault that has just hit the leader may end.
-func (s *Succession) await(ctx context.Context, start time.Time, fault, leader string) {
-	begun := time.Now()
-	ctx, cancel := context.WithTimeout(ctx, min(s.Limit, s.End-time.Since(start)))
+// successionPoll is how often a fault looks whether it has deposed the leader.
+const successionPoll = 10 * time.Millisecond
+
+// await waits until a fault that has just hit the leader has deposed it, and returns when the fault
+// may end. planned is the end of its window.
+func (s *Succession) await(ctx context.Context, start time.Time, f *injected, planned time.Time) time.Time {
+	limited, cancel := context.WithTimeout(ctx, min(s.Limit, s.End-time.Since(start)))
 	defer cancel()
-	for !s.Replaced(leader) {
-		if !sleepUntil(ctx, time.Now().Add(leaderPoll)) {
-			return
+	name := f.record.Name
+	for !s.Replaced(f.Targets[0]) {
+		if !sleepUntil(limited, time.Now().Add(successionPoll)) {
+			if s.Pace != nil && s.needed[name] > 0 {
+				return time.Now() // its window was only an estimate
+			}
+			return planned
 		}
 	}
 	if s.needed == nil {
 		s.needed = map[string]time.Duration{}
 	}
-	s.needed[fault] = time.Since(begun)
-	sleepUntil(ctx, time.Now().Add(overlap))
+	s.needed[name] = max(1, time.Since(f.begun))
+	if s.Pace != nil {
+		sleepUntil(limited, time.Now().Add(pacedOverlap(s.needed[name])))
+		return time.Now()
+	}
+	sleepUntil(limited, time.Now().Add(overlap))
+	return planned
 }

@@ -23,3 +23,12 @@ type Reigning interface {
 type Electing interface {
 	Elects() bool
 }
+
+// Routed is Keys whose clients may leave their node to follow the leader.
+type Routed interface {
+	// OpenAt is like Keys.Open for a client that stays at its node, even if that refuses it.
+	OpenAt(ctx context.Context, node, path string) (Client, error)
+	// Accepts reports whether a node accepts writes now, without changing a key of the workload.
+	// It is called often during an election, also before the last call has returned.
+	Accepts(ctx context.Context, node string) bool
+}

@@ -26,8 +26,20 @@ type Agent struct {
 	Next func(*rand.Rand) systems.Op
 }
 
+// Opener returns a client of node for reads along path, or for writes if path is empty.
+type Opener = func(ctx context.Context, node, path string) (systems.Client, error)
+
+// Connect opens the clients of agents in parallel, and gives each its Sender.
+func (l *Load) Connect(ctx context.Context, open Opener, agents []Agent) error {
+	err := Connect(ctx, open, agents)
+	for i, a := range agents {
+		agents[i].Sender = l.Sender(a.Client, a.Node)
+	}
+	return err
+}
+
 // Connect opens the clients of agents in parallel.
-func Connect(ctx context.Context, open func(ctx context.Context, node, path string) (systems.Client, error), agents []Agent) error {
+func Connect(ctx context.Context, open Opener, agents []Agent) error {
 	return each(agents, func(a *Agent) error {
 		client, err := open(ctx, a.Node, a.Path)
 		if err != nil {

@@ -50,6 +50,7 @@ func (l *Load) drive(ctx context.Context, stop <-chan struct{}, start time.Time,
 		rng    = Rand(l.Seed, "operations "+a.Name)
 		sender = a.Sender
 		timer  = time.NewTimer(0)
+		wary   time.Duration
 	)
 	defer timer.Stop()
 	if sender == nil {
@@ -77,10 +78,29 @@ func (l *Load) drive(ctx context.Context, stop <-chan struct{}, start time.Time,
 		case <-ctx.Done():
 			return
 		case <-timer.C:
-			sender.Send(ctx, op)
+		}
+		sent := time.Now()
+		if o := sender.Send(ctx, op); o.Type != histories.Info || time.Since(sent) >= l.Timeout {
+			wary = 0
+			continue
+		}
+		wary = min(max(2*wary, leastWary), mostWary)
+		timer.Reset(wary - time.Since(sent))
+		select {
+		case <-stop:
+		case <-ctx.Done():
+		case <-timer.C:
 		}
 	}
 }
+
+// A server without a leader may answer every write at once with an error that leaves its outcome
+// open, and each such write makes the check slower. So a client leaves leastWary from such a write
+// to its next one, and twice as much each time, up to mostWary.
+const (
+	leastWary = 40 * time.Millisecond
+	mostWary  = 500 * time.Millisecond
+)
 
 // Sender sends operations through one client, one at a time, and records them.
 func (l *Load) Sender(client systems.Client, node string) *Sender {

@@ -25,7 +25,9 @@ func groupLeader() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setpgid: t
 // for them before the leader may have ended, and again when the leader can no longer start
 // any.
 func signalGroup(leader int, s signal) (outside []int, err error) {
-	outside = family(leader)
+	if s != signalStop { // which ends nothing, and is to come at the moment that was chosen for it
+		outside = family(leader)
+	}
 	err = syscall.Kill(-leader, s)
 	outside = append(outside, family(leader)...)
 	for _, pid := range outside {

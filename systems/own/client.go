@@ -39,9 +39,10 @@ type client struct {
 	address    string // where conn reaches the node
 	moves      int    // how many times that changed
 
-	// With a scout, node is home or the leader.
+	// With a scout, node is home or the leader, unless the client stays at home.
 	scout *scout
 	home  string
+	stays bool
 }
 
 var _ systems.Client = (*client)(nil)
@@ -172,6 +173,9 @@ func (c *client) Invoke(ctx context.Context, op systems.Op) systems.Outcome {
 	o := c.of.outcome(asked, a, err)
 	if c.scout != nil {
 		o.Node = cmp.Or(o.Node, c.node)
+		if c.path != "" && ctx.Err() == nil { // a write may fail for other reasons than the node's role
+			c.scout.saw(c.node, o.Type == histories.OK)
+		}
 	}
 	switch {
 	case err == nil && a.Type == "ok" && o.Err != nil:
@@ -187,7 +191,7 @@ func (c *client) Invoke(ctx context.Context, op systems.Op) systems.Outcome {
 // restarted, and if the client has to follow the leader to another node.
 func (c *client) Identity() string {
 	node := c.node
-	if c.scout != nil {
+	if c.scout != nil && !c.stays {
 		node = c.scout.guide(c.home)
 	}
 	if now := c.of.address(node); now != c.address || node != c.node {
@@ -319,6 +323,8 @@ type registers struct {
 
 	surveying sync.Mutex
 	scouts    map[string]scouting // by read path; "" for writes
+
+	probes systems.PerNode[chan *client] // the clients of Accepts that are not in use
 }
 
 // Registers returns the registers of a run.
@@ -394,8 +400,9 @@ func (r *registers) Remove(context.Context) error {
 // does not fit its request: what was read is then missing in the history, and could be wrong.
 func (r *registers) Close() (err error) {
 	r.stopScouts()
+	err = r.closeProbes()
 	if wrong := r.wrong.Load(); wrong != nil {
-		err = *wrong
+		err = errors.Join(*wrong, err)
 	}
 	if r.first == nil {
 		return err

@@ -47,6 +47,14 @@ func (s *scout) saw(node string, served bool) {
 	}
 }
 
+// elect records that a node served while a new leader was expected. It is the newest one then, even
+// if it has been silent since an earlier term.
+func (s *scout) elect(node string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.serving = append(slices.DeleteFunc(s.serving, func(n string) bool { return n == node }), node)
+}
+
 // newest returns the node that began to serve last, "" if none serves, and whether all do.
 func (s *scout) newest() (node string, all bool) {
 	s.mu.Lock()

@@ -59,7 +59,9 @@ func (s *System) Connect(addresses []string) error {
 }
 
 // RunsPrograms reports whether clients are programs, which may take a while to start.
-func (s *System) RunsPrograms() bool { return s.http == nil && s.client != redisClient }
+func (s *System) RunsPrograms() bool { return s.runsPrograms() }
+
+func (f *file) runsPrograms() bool { return f.http == nil && f.client != redisClient }
 
 // Given lists what the file sets that is not about the system.
 func (s *System) Given() []Given { return s.given }

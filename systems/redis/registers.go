@@ -205,6 +205,7 @@ func (r *registers) read(ctx context.Context) {
 type client struct {
 	*registers
 	node, path string
+	stays      bool // it uses no other server
 	asked      int
 	to         string // the server that it is connected to
 	conn       redis.Conn
@@ -215,6 +216,9 @@ var _ systems.Client = (*client)(nil)
 // connect returns a connection to the server that the client uses now.
 func (c *client) connect(ctx context.Context) (redis.Conn, string, error) {
 	to, err := c.route(c.node, c.path, c.asked)
+	if c.stays {
+		to, err = c.node, nil
+	}
 	if err != nil {
 		return nil, "", err
 	}

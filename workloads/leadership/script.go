@@ -21,6 +21,11 @@ func NewScript(ops []Op, options Options, record func() Recording) ([]protocol.C
 	return Script(ops, func(int) Performer { return newClient(o, record()) })
 }
 
+// NewPerformer returns a client that executes the operations that it is given.
+func NewPerformer(options Options, record Recording) Performer {
+	return newClient(options.WithDefaults(movers), record)
+}
+
 // Performer executes the operations of one client, one at a time.
 type Performer interface {
 	// Boot is called once, before the first operation.

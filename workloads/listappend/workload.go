@@ -31,7 +31,7 @@ type Workload struct {
 	tally   workloads.Tally
 	lists   *lists
 
-	agents, finals []workloads.Agent
+	agents, finals, spares []workloads.Agent
 }
 
 // New returns a workload that records into rec.
@@ -50,36 +50,54 @@ func (w *Workload) Counts() workloads.Counts { return w.tally.Counts() }
 // Setup opens every client. Lists come into existence with the first append.
 func (w *Workload) Setup(ctx context.Context) error {
 	o, nodes := w.options, w.system.Nodes()
-	w.agents = o.WritingAgents(max(len(nodes), fewestWriters)*o.Clients, o.WritingNodes(nodes), func(int) func(*rand.Rand) systems.Op {
-		return func(rng *rand.Rand) systems.Op {
-			op := draw(rng, o.Keys)
-			op.Path = o.WritePath
-			return op
-		}
-	})
-	w.agents = append(w.agents, o.ReadingAgents(nodes, func(path string) func(*rand.Rand) systems.Op {
-		return func(*rand.Rand) systems.Op { return snapshot(o.Keys, path) }
-	})...)
+	w.agents = o.WritingAgents(max(len(nodes), fewestWriters)*o.Clients, o.WritingNodes(nodes), w.nextWrite)
+	w.agents = append(w.agents, o.ReadingAgents(nodes, w.nextRead)...)
 	load := len(w.agents)
 	for _, node := range nodes {
 		for _, path := range o.Paths {
 			w.agents = append(w.agents, workloads.Agent{Node: node, Path: path})
 		}
 	}
-	err := workloads.Connect(ctx, w.open, w.agents[:1]) // a problem of all clients is reported once
+	open := w.counting(w.system.Open)
+	err := workloads.Connect(ctx, open, w.agents[:1]) // a problem of all clients is reported once
 	if err == nil {
-		err = workloads.Connect(ctx, w.open, w.agents[1:])
+		err = workloads.Connect(ctx, open, w.agents[1:])
 	}
 	w.agents, w.finals = w.agents[:load], w.agents[load:]
 	return err
 }
 
-func (w *Workload) open(ctx context.Context, node, path string) (systems.Client, error) {
-	c, err := w.system.Open(ctx, node, path)
-	if err != nil {
-		return nil, err
+func (w *Workload) nextWrite(int) func(*rand.Rand) systems.Op {
+	return func(rng *rand.Rand) systems.Op {
+		op := draw(rng, w.options.Keys)
+		op.Path = w.options.WritePath
+		return op
 	}
-	return client{c, w.lists}, nil
+}
+
+func (w *Workload) nextRead(path string) func(*rand.Rand) systems.Op {
+	return func(*rand.Rand) systems.Op { return snapshot(w.options.Keys, path) }
+}
+
+// Spares opens count more clients of each kind at each node, after Setup. They are not part of the
+// load: the caller sends their operations. Close closes them.
+func (w *Workload) Spares(ctx context.Context, count int, paths []string, open workloads.Opener) ([]workloads.Agent, error) {
+	o, nodes := w.options, w.system.Nodes()
+	o.Clients, o.Paths = count, paths
+	writing := o.WritingNodes(nodes)
+	w.spares = append(o.WritingAgents(count*len(writing), writing, w.nextWrite), o.ReadingAgents(nodes, w.nextRead)...)
+	return w.spares, w.load.Connect(ctx, w.counting(open), w.spares)
+}
+
+// counting returns an Opener whose clients replace the lists that are full.
+func (w *Workload) counting(open workloads.Opener) workloads.Opener {
+	return func(ctx context.Context, node, path string) (systems.Client, error) {
+		c, err := open(ctx, node, path)
+		if err != nil {
+			return nil, err
+		}
+		return client{c, w.lists}, nil
+	}
 }
 
 // Load sends transactions until stop is closed. When ctx is done it abandons those in
@@ -144,5 +162,5 @@ func (w *Workload) Final(ctx context.Context, settled bool) {
 
 // Close closes every client.
 func (w *Workload) Close() error {
-	return errors.Join(workloads.Disconnect(w.agents), workloads.Disconnect(w.finals))
+	return errors.Join(workloads.Disconnect(w.agents), workloads.Disconnect(w.finals), workloads.Disconnect(w.spares))
 }

@@ -37,11 +37,13 @@ type Workload struct {
 	value   atomic.Int64
 
 	versions bool // the system returns them
+	keys     int  // that were created
 
 	agents []workloads.Agent
 	// finals read each node at the end. They are open from the start, so that settling
 	// requires nothing that only a healthy system can do, such as opening a session.
 	finals []workloads.Agent
+	spares []workloads.Agent
 }
 
 // New returns a workload that records into rec.
@@ -67,7 +69,7 @@ func (w *Workload) Counts() workloads.Counts { return w.tally.Counts() }
 // Setup creates the registers, opens every client, and reads until all nodes agree. It
 // fails if the system cannot do that while nothing is broken.
 func (w *Workload) Setup(ctx context.Context) error {
-	if err := w.create(ctx); err != nil {
+	if err := w.create(ctx, w.options.Keys); err != nil {
 		return err
 	}
 	if err := w.open(ctx); err != nil {
@@ -83,19 +85,20 @@ func (w *Workload) Setup(ctx context.Context) error {
 // serve requests.
 const createTime = 2 * time.Minute
 
-// create creates the registers and records that as the first writes, by a client that
+// create creates count more registers and records that as the first writes, by a client that
 // does nothing else. A creation whose outcome is unknown ends the run: the initial values
 // of the registers must be known.
-func (w *Workload) create(ctx context.Context) error {
+func (w *Workload) create(ctx context.Context, count int) error {
 	patient := w.load
 	patient.Timeout = max(createTime, w.load.Timeout)
 	node := w.writingNodes()[0]
 	creator := patient.Sender(creating{w.system, node}, node)
-	for i := range w.options.Keys {
-		o := creator.Send(ctx, systems.Op{F: w.kind.write, Key: workloads.KeyName(i)})
+	for range count {
+		o := creator.Send(ctx, systems.Op{F: w.kind.write, Key: workloads.KeyName(w.keys)})
 		if o.Type != histories.OK {
-			return fmt.Errorf("creating register %s: %w", workloads.KeyName(i), o.Err)
+			return fmt.Errorf("creating register %s: %w", workloads.KeyName(w.keys), o.Err)
 		}
+		w.keys++
 		_, w.versions = o.Version.Get()
 	}
 	return nil
@@ -196,7 +199,7 @@ func (w *Workload) agree(ctx context.Context) error {
 	for i, f := range w.finals {
 		wait.Go(func() {
 			seen[i] = map[string]state{}
-			for k := range w.options.Keys {
+			for k := range w.keys {
 				ctx, cancel := context.WithTimeout(ctx, w.options.Timeout)
 				o := f.Client.Invoke(ctx, systems.Op{F: w.kind.read, Key: workloads.KeyName(k), Path: f.Path})
 				cancel()
@@ -213,7 +216,7 @@ func (w *Workload) agree(ctx context.Context) error {
 		return err
 	}
 	for i, f := range w.finals[1:] {
-		for k := range w.options.Keys {
+		for k := range w.keys {
 			key, first := workloads.KeyName(k), w.finals[0]
 			if a, b := seen[0][key], seen[i+1][key]; a != b {
 				return fmt.Errorf("%s of %s is at %v on %s, %s at %v on %s",
@@ -228,7 +231,7 @@ func (w *Workload) agree(ctx context.Context) error {
 func (w *Workload) drain(ctx context.Context) error {
 	f := w.finals[0]
 	sender := w.load.Sender(f.Client, f.Node)
-	for k := range w.options.Keys {
+	for k := range w.keys {
 		for {
 			o := sender.Send(ctx, systems.Op{F: w.kind.read, Key: workloads.KeyName(k), Path: f.Path})
 			if o.Type != histories.OK {
@@ -250,7 +253,7 @@ func (w *Workload) Final(ctx context.Context, settled bool) {
 	for _, f := range w.finals {
 		wait.Go(func() {
 			sender := w.load.Sender(f.Client, f.Node)
-			for k := range w.options.Keys {
+			for k := range w.keys {
 				sender.Send(ctx, systems.Op{F: w.kind.read, Key: workloads.KeyName(k), Path: f.Path}, workloads.Final)
 			}
 		})
@@ -260,7 +263,7 @@ func (w *Workload) Final(ctx context.Context, settled bool) {
 
 // Close closes every client.
 func (w *Workload) Close() error {
-	return errors.Join(workloads.Disconnect(w.agents), workloads.Disconnect(w.finals))
+	return errors.Join(workloads.Disconnect(w.agents), workloads.Disconnect(w.finals), workloads.Disconnect(w.spares))
 }
 
 // creating is a client whose writes create registers.

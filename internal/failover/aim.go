@@ -1,0 +1,252 @@
+package failover
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// Client is a spare client that stays at one node.
+type Client struct {
+	Node string
+	// Path is the read path of a reader, and empty for a writer.
+	Path string
+	// Do sends one operation and records it. A reader reads key. A writer writes another key if it
+	// can, so that it does not hide the loss of that one. key may be empty.
+	Do func(ctx context.Context, key string) histories.Type
+}
+
+// Probe reports whether a node accepts writes, and records nothing. It is called again before it
+// has returned, and has to limit what it has in flight.
+type Probe func(ctx context.Context, node string) bool
+
+const (
+	// A node that refuses reads is asked after a pause of one part in candidateParts of the time
+	// that the election has taken, but at least after shortestPause. That hits a window of a
+	// millisecond after a quick election, and takes a few thousand reads in a slow one.
+	candidateParts = 500
+	shortestPause  = 300 * time.Microsecond
+	// An old leader is asked after one part in leaderParts of the time since it was replaced.
+	leaderParts = 20
+	// easyPause is the pause between reads at a node that answers them anyway, and between two
+	// probes. longestPause limits all pauses between reads.
+	easyPause    = 20 * time.Millisecond
+	longestPause = 100 * time.Millisecond
+	// hedge is how long a write may be unanswered before the next spare writer tries. After a
+	// write that did not succeed, its client pauses for retryPause, and then twice as long each time.
+	hedge        = 20 * time.Millisecond
+	retryPause   = 5 * time.Millisecond
+	longestRetry = time.Second
+	// Spare writers stand in for the others if no write succeeded for reliefGaps times their mean
+	// distance.
+	reliefGaps = 2
+
+	idle = time.Duration(1<<63 - 1)
+)
+
+// aim is the spare clients of a run. The lock of the Watch guards it.
+type aim struct {
+	*Watch
+	writers map[string]int // by node
+	tried   time.Time      // when the last spare write was sent
+}
+
+// spare is a Client at work.
+type spare struct {
+	Client
+	// rank is its number among the clients of the same node and path, and of is how many they are.
+	rank int
+	of   *int
+
+	done    time.Time // when its last operation ended
+	took    time.Duration
+	outcome histories.Type
+	heirs   int // of the Watch, when sent and failed were reset
+	sent    int
+	failed  int // in a row
+}
+
+// Aim drives the clients until stop is closed, and waits for the operations in flight. If ctx is
+// over before that, they are abandoned. probe may be nil.
+func (w *Watch) Aim(ctx context.Context, stop <-chan struct{}, clients []Client, probe Probe) {
+	a := &aim{Watch: w, writers: map[string]int{}}
+	alike, spares := map[[2]string]*int{}, make([]spare, len(clients))
+	for i, c := range clients {
+		at := [2]string{c.Node, c.Path}
+		if alike[at] == nil {
+			alike[at] = new(int)
+		}
+		spares[i] = spare{Client: c, rank: *alike[at], of: alike[at]}
+		if *alike[at]++; c.Path == "" {
+			a.writers[c.Node]++
+		}
+	}
+	var wait sync.WaitGroup
+	for i := range spares {
+		wait.Go(func() { a.drive(ctx, stop, &spares[i]) })
+	}
+	if probe != nil {
+		a.probe(ctx, stop, probe)
+	}
+	wait.Wait()
+}
+
+// drive sends the operations of one client.
+func (a *aim) drive(ctx context.Context, stop <-chan struct{}, s *spare) {
+	for {
+		key, pause, changed := a.next(s)
+		if !await(ctx, stop, changed, pause) {
+			return
+		}
+		if pause > 0 {
+			continue
+		}
+		begun := time.Now()
+		s.outcome = s.Do(ctx, key)
+		s.done, s.took = time.Now(), time.Since(begun)
+		if s.sent, s.failed = s.sent+1, s.failed+1; s.outcome == histories.OK {
+			s.failed = 0
+		}
+	}
+}
+
+// await waits for a pause or a change. It reports false if the clients are to stop.
+func await(ctx context.Context, stop, changed <-chan struct{}, pause time.Duration) bool {
+	if pause > 0 {
+		timer := time.NewTimer(pause)
+		defer timer.Stop()
+		select {
+		case <-timer.C:
+		case <-changed:
+		case <-stop:
+		case <-ctx.Done():
+		}
+	}
+	select {
+	case <-stop:
+		return false
+	default:
+		return ctx.Err() == nil
+	}
+}
+
+// next returns the key of a client's next operation, or for how long it has none unless the
+// channel is closed.
+func (a *aim) next(s *spare) (key string, pause time.Duration, changed <-chan struct{}) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	now := time.Now()
+	if s.heirs != a.heirs {
+		s.heirs, s.sent, s.failed = a.heirs, 0, 0
+	}
+	if s.Path != "" {
+		key, pause = a.nextRead(s, now)
+		if s.outcome != histories.OK && s.took > easyPause && pause > 0 {
+			pause = max(pause, min(s.took, longestPause)) // such as a program that has to be restarted
+		}
+		if pause != idle && pause > 0 {
+			pause -= now.Sub(s.done)
+		}
+		return key, pause, a.changed.next()
+	}
+	if pause = a.nextWrite(s, now); pause <= 0 {
+		a.tried = now
+	}
+	return a.inheritance().pick(0), pause, a.changed.next()
+}
+
+// inheritance returns the keys that a new leader must have from its predecessor.
+func (a *aim) inheritance() recent {
+	var last *departure
+	for _, d := range a.leaving {
+		if last == nil || d.began.After(last.began) {
+			last = d
+		}
+	}
+	if last == nil || a.vacant && !last.replaced.IsZero() {
+		return a.keys
+	}
+	return last.own
+}
+
+// nextRead returns what a reader reads next, and how long after its last read.
+func (a *aim) nextRead(s *spare, now time.Time) (key string, pause time.Duration) {
+	if d := a.leaving[s.Node]; d != nil && !d.replaced.IsZero() {
+		if s.done.Before(d.replaced) {
+			return d.missed.pick(s.rank), 0
+		}
+		return d.missed.pick(s.sent + s.rank), within(now.Sub(d.replaced)/leaderParts, time.Millisecond, longestPause) * time.Duration(*s.of)
+	}
+	if slices.Contains(a.hit, s.Node) {
+		return "", idle
+	}
+	keys, last := a.inheritance(), s.rank == *s.of-1
+	switch {
+	case s.Node == a.heir && last && s.sent < 2*len(keys)-1 && a.heirs > 1:
+		// The first reader may be waiting for an answer from before the election.
+		return keys.pick(s.sent), 0
+	case a.vacant && s.rank == 0 && (s.outcome == histories.OK || a.leaderServes(now)):
+		return keys.pick(s.sent), easyPause
+	case a.vacant && s.rank == 0:
+		return keys.pick(s.sent), within(now.Sub(a.since)/candidateParts, shortestPause, easyPause)
+	case s.Node == a.heir && last && len(a.leaving) > 0:
+		return a.keys.pick(s.sent), easyPause // the ordinary readers may all wait for the old leader
+	case s.Node == a.leader && a.led && !a.vacant && s.done.Before(a.elected):
+		return a.keys.pick(s.rank), 0 // this opens the connection, which a paused node would not accept
+	}
+	return "", idle
+}
+
+// leaderServes reports whether writes succeed although the leader is under a fault.
+func (a *aim) leaderServes(now time.Time) bool { return a.acked.After(a.since) && !a.stalled(now) }
+
+// nextWrite returns how long a writer waits.
+func (a *aim) nextWrite(s *spare, now time.Time) time.Duration {
+	// If clients cannot write at the heir, the other nodes pass writes on to it.
+	reaches := s.Node == a.heir || a.writers[a.heir] == 0 && a.leaving[s.Node] == nil
+	if !reaches || a.heir == "" || slices.Contains(a.hit, a.heir) || slices.Contains(a.hit, s.Node) || !a.alerted(now) && len(a.leaving) == 0 {
+		return idle
+	}
+	var retry time.Duration
+	if s.failed > 0 {
+		retry = min(retryPause<<min(s.failed-1, 16), longestRetry) - now.Sub(s.done)
+	}
+	if !a.served || !a.led && a.heir == a.leader {
+		if a.tried.Before(a.inherited) || !s.done.Before(a.tried) {
+			return retry
+		}
+		return max(retry, hedge-now.Sub(a.tried))
+	}
+	return max(retry, max(hedge, reliefGaps*a.gap())-min(now.Sub(a.acked), now.Sub(a.tried)))
+}
+
+// probe tries the nodes that could be elected, until one accepts writes.
+func (a *aim) probe(ctx context.Context, stop <-chan struct{}, probe Probe) {
+	var wait sync.WaitGroup
+	defer wait.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	for {
+		a.mu.Lock()
+		pause, changed := idle, a.changed.next()
+		for node := range a.writers {
+			if a.vacant && !slices.Contains(a.hit, node) {
+				pause, changed = easyPause, nil
+				wait.Go(func() {
+					if probe(ctx, node) {
+						a.accepts(node)
+					}
+				})
+			}
+		}
+		a.mu.Unlock()
+		if !await(ctx, stop, changed, pause) {
+			return
+		}
+	}
+}
+
+func within(d, least, most time.Duration) time.Duration { return min(max(d, least), most) }

@@ -1,0 +1,20 @@
+// Package failover follows the changes of a cluster's leader while a history is recorded, and
+// sends operations at the moments in which a leader can serve stale reads.
+//
+// Ordinary clients miss these moments. They last milliseconds, and by then most clients are
+// waiting for the node that failed. So a run keeps spare clients at each node, which are idle
+// until a fault hits the leader:
+//
+//   - While no write succeeds, each node that could be elected is asked again and again for the
+//     keys that were written last. A new leader may answer before it has applied them.
+//   - The successor gets a write as soon as it is noticed, and more while the ordinary writers
+//     are still waiting.
+//   - From then on the old leader is asked for the keys that its successor has changed. If it is
+//     paused, these reads wait on its open connections until it wakes.
+//
+// A spare client does one operation at a time, so their number bounds the operations in flight.
+// All their operations are recorded like any other. Nothing here decides a verdict: a wrong guess
+// about the leader only wastes operations.
+//
+// watch.go derives the state of the cluster from the events, and aim.go drives the clients.
+package failover

@@ -1,0 +1,117 @@
+package nemesis
+
+import (
+	"context"
+	"iter"
+	"math/rand/v2"
+	"time"
+)
+
+// Pace makes faults follow each other as quickly as the cluster allows. It measures how long each
+// kind of fault takes to depose the leader, and derives the length of faults and rests from that.
+type Pace struct {
+	// Faults are injected in random order. Each is used once before any is used again.
+	Faults []Fault
+	// For is the length of a fault whose effect has not been measured, and Rest the pause after it.
+	// A derived length is at most For, and a derived pause at most Nemesis.Healthy.
+	For, Rest time.Duration
+	// FixedRest makes every pause as long as Rest.
+	FixedRest bool
+	// Steady returns for how long the same leader has acknowledged writes without a break.
+	Steady func() time.Duration
+	// Write returns a channel that is closed when the next write is acknowledged, or else sent.
+	Write func(acknowledged bool) <-chan struct{}
+}
+
+const (
+	shortestOverlap = 100 * time.Millisecond
+	shortestRest    = 250 * time.Millisecond
+	// A fault at another node than the leader lasts for this many failovers, so that the node is
+	// given up and falls behind.
+	failoversAtNode = 4
+	// writeWait is how long a fault waits for a write, and replicationTime about how long a leader
+	// on this machine takes to pass one on.
+	writeWait       = 200 * time.Millisecond
+	replicationTime = time.Millisecond
+)
+
+// pacedOverlap is overlap for a cluster whose failover took so long.
+func pacedOverlap(failover time.Duration) time.Duration {
+	return min(max(failover/2, shortestOverlap), overlap)
+}
+
+// failover returns how long the action of a fault last took to depose the leader; 0 if that is not
+// known.
+func (s *Succession) failover(f Fault) time.Duration {
+	for _, other := range s.Pace.Faults {
+		if other.deposes && other.action.name == f.action.name {
+			return s.needed[other.name]
+		}
+	}
+	return 0
+}
+
+// length returns how long a fault is expected to last.
+func (s *Succession) length(f Fault) time.Duration {
+	switch failover := s.failover(f); {
+	case failover == 0:
+		return s.Pace.For
+	case f.deposes:
+		return failover + pacedOverlap(failover)
+	default:
+		return min(failoversAtNode*max(failover, shortestRest), s.Pace.For)
+	}
+}
+
+// paced yields each window when it is due, for as long as faults end before Succession.End.
+func (p *player) paced(ctx context.Context) iter.Seq[Window] {
+	s := p.Succession
+	return func(yield func(Window) bool) {
+		start := p.Healthy
+		for first, some := true, true; some; {
+			some = false
+			for _, i := range p.Rand.Perm(len(s.Pace.Faults)) {
+				f := s.Pace.Faults[i]
+				if !first && start+s.length(f) > s.End {
+					continue
+				}
+				if !yield(Window{f, start, start + s.length(f)}) || !p.rest(ctx, f) {
+					return
+				}
+				first, some, start = false, true, time.Since(p.start)
+			}
+		}
+	}
+}
+
+// rest leaves the cluster alone after a fault, and reports whether the run goes on. A node that
+// returns may cause another election, so the rest counts from when the leader is steady.
+func (p *player) rest(ctx context.Context, after Fault) bool {
+	s, healed := p.Succession, time.Now()
+	rest := s.Pace.Rest
+	if failover := s.failover(after); failover > 0 && !s.Pace.FixedRest {
+		// Chance keeps the faults from meeting the cluster's timers in the same phase each time.
+		rest = min(p.Healthy, max(failover, shortestRest)+time.Duration(p.Rand.Int64N(int64(failover/2)+1)))
+	}
+	for time.Since(healed) < rest || s.Pace.Steady() < rest && time.Since(healed) < s.Pace.Rest {
+		if !sleepUntil(ctx, time.Now().Add(successionPoll)) {
+			return false
+		}
+	}
+	return true
+}
+
+// awaitWrite returns at one of two moments at which the loss of the leader leaves work undone. Just
+// after a write was acknowledged, the followers do not know that it is committed. Shortly after one
+// was sent, their answers are on the way to the leader.
+func (p *Pace) awaitWrite(ctx context.Context, rng *rand.Rand) {
+	acknowledged, delay := rng.IntN(2) == 0, time.Duration(rng.Int64N(int64(replicationTime)))
+	select {
+	case <-p.Write(acknowledged):
+	case <-time.After(writeWait):
+	case <-ctx.Done():
+	}
+	if !acknowledged {
+		sleepUntil(ctx, time.Now().Add(delay))
+	}
+}

@@ -1,0 +1,91 @@
+package own
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+var _ systems.Routed = (*registers)(nil)
+
+const (
+	// A node that passes a write on to a leader that has failed may never answer it, so a probe is
+	// given up after probeTime, and a node has up to mostProbes in flight. A program cannot give
+	// up an operation, so one is enough for it.
+	probeTime  = 150 * time.Millisecond
+	mostProbes = 8
+)
+
+// OpenAt implements systems.Routed. The first operation starts the client's program; what the node
+// answers does not matter.
+func (r *registers) OpenAt(ctx context.Context, node, path string) (systems.Client, error) {
+	c, err := r.newClient(node, path)
+	if err != nil {
+		return nil, err
+	}
+	if c.scout, err = r.scoutOf(ctx, path); err != nil {
+		return nil, err
+	}
+	c.stays = true
+	first, cancel := context.WithTimeout(ctx, beginTime)
+	defer cancel()
+	_, _ = c.ask(first, c.first())
+	if ctx.Err() != nil {
+		return nil, errors.Join(context.Cause(ctx), c.Close())
+	}
+	return c, nil
+}
+
+// Accepts implements systems.Routed with a write that is not recorded.
+func (r *registers) Accepts(ctx context.Context, node string) bool {
+	idle, err := r.probes.Get(node, func() (chan *client, error) { return r.newProbes(node) })
+	if err != nil {
+		return false
+	}
+	var c *client
+	select {
+	case c = <-idle:
+		defer func() { idle <- c }()
+	default:
+		return false
+	}
+	ctx, cancel := context.WithTimeout(ctx, probeTime)
+	defer cancel()
+	c.Identity()
+	op := c.first()
+	a, err := c.ask(ctx, op)
+	accepted := r.outcome(op, a, err).Type == histories.OK
+	if s := r.writeScout.Load(); s != nil && accepted {
+		s.elect(node)
+	}
+	return accepted
+}
+
+func (r *registers) newProbes(node string) (chan *client, error) {
+	count := mostProbes
+	if r.runsPrograms() {
+		count = 1
+	}
+	idle := make(chan *client, count)
+	for range count {
+		c, err := r.newClient(node, "")
+		if err != nil {
+			return nil, err
+		}
+		idle <- c
+	}
+	return idle, nil
+}
+
+// closeProbes ends the clients of Accepts, of which none may be in use.
+func (r *registers) closeProbes() (err error) {
+	for _, idle := range r.probes.Take() {
+		for range len(idle) {
+			err = errors.Join(err, (<-idle).Close())
+		}
+	}
+	return err
+}

@@ -1,0 +1,39 @@
+package register
+
+import (
+	"context"
+	"math/rand/v2"
+
+	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/workloads"
+)
+
+// Spares opens count more clients of each kind at each node, after Setup. They are not part of the
+// load: the caller sends their operations. Close closes them.
+//
+// Their writes are unconditional, so that they need no read first. If each register has one writer,
+// each spare writer gets a register of its own. A queue has no spare readers, since they would
+// empty it.
+func (w *Workload) Spares(ctx context.Context, count int, paths []string, open workloads.Opener) ([]workloads.Agent, error) {
+	o, writing := w.options.Options, w.writingNodes()
+	o.Clients, o.Paths = count, paths
+	alone := w.options.OneWriter && !w.versions
+	if alone {
+		if err := w.create(ctx, count*len(writing)); err != nil {
+			return nil, err
+		}
+	}
+	w.spares = o.WritingAgents(count*len(writing), writing, func(i int) func(*rand.Rand) systems.Op {
+		return func(rng *rand.Rand) systems.Op {
+			key := o.Keys + i
+			if !alone {
+				key = rng.IntN(o.Keys)
+			}
+			return systems.Op{F: w.kind.write, Key: workloads.KeyName(key)}
+		}
+	})
+	if !w.kind.consumes {
+		w.spares = append(w.spares, o.ReadingAgents(w.readingNodes(), w.options.nextRead)...)
+	}
+	return w.spares, w.load.Connect(ctx, open, w.spares)
+}
