@@ -21,6 +21,8 @@ const (
 	stallGaps     = 8
 	shortestStall = 50 * time.Millisecond
 	usualGap      = 50 * time.Millisecond
+	// lullWait is for how long Write looks for a write that is the only operation in flight.
+	lullWait = 100 * time.Millisecond
 	// recentKeys is how many keys are remembered as written last.
 	recentKeys = 3
 )
@@ -33,7 +35,8 @@ type Watch struct {
 	mu      sync.Mutex
 	changed signal // when clients may have something else to do
 	writing signal // of each write that is sent
-	written signal // of each one that is acknowledged
+	written signal // of those that are acknowledged; see Write
+	awaited time.Time
 
 	faults []histories.Event // since none was in force
 	hit    []string          // the targets of those in force
@@ -197,7 +200,9 @@ func (w *Watch) acknowledge(e *histories.Event, sent, now time.Time) {
 	if w.acked, w.keys = now, w.keys.with(key); !w.alerted(now) {
 		w.writes++
 	}
-	w.written.fire()
+	if len(w.sent) == 0 || now.Sub(w.awaited) > lullWait {
+		w.written.fire()
+	}
 	w.led = w.led || !sent.Before(w.elected) && (e.Node == "" || e.Node != w.former)
 	w.served = w.served || !sent.Before(w.inherited) && (e.Node == "" || e.Node == w.heir || w.leaving[e.Node] == nil)
 	news := false
@@ -302,11 +307,14 @@ func (w *Watch) Steady() time.Duration {
 	return min(time.Since(w.since), time.Since(w.elected))
 }
 
-// Write returns a channel that is closed when the next write is acknowledged, or else sent.
+// Write returns a channel that is closed when the next write is sent, or else acknowledged. It
+// prefers an acknowledgement with no other operation in flight, since the leader's messages for that
+// operation would tell the followers that the write is committed.
 func (w *Watch) Write(acknowledged bool) <-chan struct{} {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if acknowledged {
+		w.awaited = time.Now()
 		return w.written.next()
 	}
 	return w.writing.next()
