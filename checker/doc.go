@@ -36,4 +36,37 @@
 //     deposed leader.
 //   - compose.go builds the verdict, explain.go puts it into words, and hints.go suggests what to
 //     try first. kinds.go describes the kinds of anomalies; a new kind is one row.
+//
+// # Staleness without versions
+//
+// The history may leave the order of some writes open, or contradict every order. Then a write
+// counts as missed if it was invoked after the returned value was known, so the numbers are lower
+// bounds. A read is not measured if it has no version and its value was written more than once. A
+// limit on staleness holds if one order of the writes keeps it.
+//
+// # Lost writes
+//
+// With the system's own log, reads are checked as if the lost writes had failed. A transaction is
+// lost if all of its writes are missing, or any element that it appended.
+//
+// [Check] uses no log. For lists, [LastLists] makes one from the final reads, for [CheckWithLog].
+// For registers with unique values, a write counts as rolled back if it never comes back, and
+//
+//   - all final reads return an older value, after the system has settled; or
+//   - the node that acknowledged it goes back after a fault, and all others return an older
+//     value too; or
+//   - the next leader returns an older value, after it has returned a later write of its own.
+//
+// That count changes no verdict. An element of a set that is missing after the event final-reads
+// violates ordered lag. If it is missing in the last read of a history without that event, it may
+// only be late, and ordered lag is undecided.
+//
+// # Episodes and witnesses
+//
+// Of the reads that prove a contradiction, an episode counts the last one as contradictory. For
+// transactions, only the proofs in the verdict count.
+//
+// The witness of a divergent set or counter holds however old its reads are. That of a key-value
+// also has the reads that show where its appends took effect. A witness that is cut to its last
+// six operations is not confirmed by porcupine.
 package checker

@@ -12,4 +12,16 @@
 // Nothing is allowed implicitly: an allowance without a reason or an end date is an
 // error, an expired one excuses nothing, and a violation is excused only if every kind of
 // anomaly that may have caused it is allowed.
+//
+// One anomaly can hide another. So [Policy.JudgeWith] checks the history again without what is
+// allowed. It leaves out
+//
+//   - of registers, the result of one operation of each allowed anomaly, a read if it has one;
+//   - of sets, the lost elements;
+//   - of transactions, one dependency of each allowed cycle, a missed write if it has one;
+//   - of messages, the allowed anomalies. A message that nobody received still leaves the
+//     result undecided.
+//
+// [Policy.Judge] has only the verdict, and answers undecided where that is not enough. Paths of a
+// log with the same requirement and allowances are checked as one.
 package policy

@@ -9,4 +9,22 @@
 //
 // The rules are those of Jepsen's workload for Kafka and similar systems. They assume
 // that consumers begin with the first message, and that no message is removed from a log.
+//
+// # Rules for what is not known
+//
+//   - Read paths with the same promise are checked as one history. So a message that arrived
+//     over another path is not lost.
+//   - A message is before all messages that were sent after it was acknowledged, even if its
+//     offset is unknown.
+//   - If a transaction has an unknown outcome and one of its messages was polled, all of them
+//     are in their logs from then on. If one was never polled and nobody read past it,
+//     exactly-once is undecided.
+//   - After an assign with seek-to-beginning?, a consumer must receive the first message of
+//     each log.
+//   - If a poll does not return offsets, all levels that are not violated are undecided.
+//   - After a subscribe, the system moves logs between consumers. The messages that a consumer
+//     polls are then compared only within one operation, and not for logs that were moved
+//     during it.
+//   - Kafka does not isolate transactions from each other, so their messages may be mixed in
+//     any order.
 package logs

@@ -16,4 +16,12 @@
 // Everything has the label of its run. A host ends when the connection to the process
 // that created it does, and its node ends with it. So what a killed run left behind
 // can be distinguished from a run in progress: see Engine.Leftovers.
+//
+// Reverse path filters would drop the packets of the direction that still works. So the engine is
+// asked to turn them off in the run's namespaces, and a run fails if one is still on. Unlike with
+// an unplugged cable, a new connection over a cut link fails at once, with EINVAL.
+//
+// The label is io.stalemate.run. The image of the hosts is imported once for each build. It
+// contains the running binary and, if that is linked dynamically, this machine's loader and C
+// library.
 package docker

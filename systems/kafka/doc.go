@@ -21,4 +21,18 @@
 // For a watch, access.go logs in, and watcher.go sends the same requests to every broker. On
 // large clusters, turns.go chooses a part of the topics for each round. All brokers are asked
 // about the same part, so the rounds still order the answers.
+//
+// # Reading who leads
+//
+// The path role uses the error of a Fetch with leader epoch 0 (KIP-320, KIP-951). Kafka reads leader
+// and epoch without a lock, so an answer counts only if it is the same twice in a row. In the first
+// epoch of a partition the broker does not reject the request, so there is no answer.
+//
+// With the metadata log, answers on the path broker also have a metadata offset. It comes from
+// ApiVersions, which is requested before and after. If the two offsets differ, the answer has none.
+//
+// To change a leader, AlterPartitionReassignments makes the chosen broker the preferred one, and
+// ElectLeaders elects it. Committed changes are read after all nodes have stopped. Of the metadata
+// log, which kafka-dump-log decodes, only records on a majority of controllers count. Kafka's storage
+// tool formats that log, so the default features of a new cluster are on.
 package kafka

@@ -16,4 +16,9 @@
 // as nodes. follow.go finds a leader that alone accepts writes. heal.go makes sure that faults
 // injected by the file's commands are healed: until then, the command that heals a fault is
 // kept in the run's folder.
+//
+// For the Redis client, an error means fail if Redis returns it before it changes anything, such as
+// READONLY. Other errors mean info. In the workload list-append, at least four clients write
+// concurrently, and append in every transaction. In the workload log, each client that polls reads
+// all logs from their first message.
 package own

@@ -11,4 +11,19 @@
 // answers.
 //
 // Each client has one session, which is pinned to its server.
+//
+// # The workload coordination
+//
+// Members create and delete persistent and ephemeral nodes, and stand for election. After about 30
+// operations a member closes its session, or in one case of four leaves it to expire. The session
+// timeout is one tick more than syncLimit. Observers list folders and watch their children, and move
+// their session to the next server after about 50 reads. Both also move when their server fails. At
+// the end, an auditor reads the whole tree of each server.
+//
+// An election is one multi that creates an ephemeral node and raises the epoch, which is the version
+// of the election's folder. The winner adds a check of that version to its changes. It does so in its
+// later sessions too, until ZooKeeper refuses.
+//
+// A watch is not judged if, after a reconnection, the client library sent another request before it
+// set the watch again. A session that expires too early while it changes nothing is not noticed.
 package zookeeper

@@ -1,6 +1,6 @@
 // Package coordination checks histories of a coordination service such as ZooKeeper: nodes that
 // are created and deleted, sessions that take their ephemeral nodes with them, watches, and an
-// election with fencing. docs/zookeeper.md describes the operations.
+// election with fencing.
 //
 // Each key is a folder, and no name is created in it twice. Every acknowledged change returns its
 // zxid, its place in the one order of all changes. Every read returns the zxid of the folder's
@@ -9,4 +9,23 @@
 // Only answers are evidence. A session may end at any time, and its client may learn that late or
 // wrongly, from a leader that was deposed. So a session is known to be alive at the zxid of each of
 // its changes, and to have ended once one of its nodes is gone that nobody deleted.
+//
+// # The history
+//
+// A folder is a parent znode. The name of the election is the only one that may be created in it
+// again. Fields in brackets are optional.
+//
+//	function  value of the request               value of the answer
+//	create    name, [session, ephemeral, epoch]  zxid
+//	delete    name, [session, epoch]             zxid
+//	elect     name, session                      zxid, epoch
+//	read                                         zxid, [children, session, notified, stats]
+//	close     session, which is not used again
+//
+// The field notified says whether the watch of the session's previous read of that folder has
+// fired. The field stats maps names to anything that servers must agree on. If the event
+// final-reads has "expired": false, no leader has lasted long enough to expire the closed
+// sessions, and their nodes may remain.
+//
+// The levels are linearizable, ordered-lag and none. A proof has at most four operations.
 package coordination

@@ -10,6 +10,9 @@
 // still saved. This never drops a synced write: such a write ended before its sync began, so
 // whatever was saved after that contains it. Forgetting is always safe, since a kernel may write
 // a file back at any time. It is the answer to every doubt, and to every limit.
+//
+// Unsynced writes stay unsynced when the program is killed. A failed sync drops no pages. Syncs by
+// other programs are not seen. A signal handler without SA_RESTART can make a write return EINTR.
 package disk
 
 // wrapFlag, as the first argument, makes any program that imports this package the wrapper.
