@@ -131,8 +131,8 @@ test-docker: build
 kafka: build
 	$(GET) kafka
 
-# The atlas, in docs/atlas.md, docs/kafka.md and README.md: what each way to read and each
-# setting shows under faults. It takes hundreds of runs of half a minute each. docs/atlas.jsonl
+# The atlas, in docs/results: what each way to read and each
+# setting shows under faults. It takes hundreds of runs of half a minute each. docs/results/atlas.jsonl
 # keeps their results, and only missing runs are done. ATLAS="-only redis -for 50m" does a part.
 # Distributions have an old NATS, whose conditional writes are broken.
 NATS := github.com/nats-io/nats-server/v2@v2.15.3
@@ -147,7 +147,7 @@ atlas: build kafka
 test-versions: build
 	scripts/test-versions $(ONLY)
 
-# docs/track-record.md: published bugs, on a version that has each and on one that fixed it.
+# docs/results/track-record.md: published bugs, on a version that has each and on one that fixed it.
 # RECORD="-only etcd" does a part.
 .PHONY: track-record
 track-record: build
@@ -203,7 +203,7 @@ SEED ?= 1
 endurance-watch: kafka
 	STALEMATE_WATCH_ENDURANCE=$(TIME) STALEMATE_SEED=$(SEED) STALEMATE_ENDURANCE_STORE=$(CURDIR)/store $(GO) test -count=1 -timeout 24h -run 'TestWatchEndures/$(KAFKA)' -v ./systems/kafka
 
-# The tables of docs/performance.md. BENCH="-only 'model bank'" measures some rows.
+# The tables of docs/results/performance.md. BENCH="-only 'model bank'" measures some rows.
 bench:
 	CGO_ENABLED=0 $(GO) run ./internal/cmd/bench $(BENCH)
 

@@ -28,7 +28,7 @@ const StandardInput = "standard input"
 const logsTitle = "Kafka's logs"
 
 // logKindWords describes what happened for each kind of finding in Kafka's logs; see
-// docs/forensics.md for more.
+// docs/production.md for more.
 var logKindWords = map[forensics.Kind]string{
 	forensics.Conflict: "Two leaders have the same leader epoch, two controllers the same controller epoch, or two records the same offset in the metadata log.",
 	forensics.Zombie:   "A node obeyed a controller with an older epoch after one with a newer epoch.",

@@ -33,7 +33,7 @@ func ForensicsSARIF(w io.Writer, j *JudgedLogs, version string) error {
 }
 
 func forensicsRules() []sarifRule {
-	const page = "forensics.md#what-it-says"
+	const page = "production.md#what-the-logs-show"
 	var out []sarifRule
 	for _, k := range forensics.Kinds() {
 		out = append(out, newSARIFRule(string(k), logKindWords[k], "The related locations are the lines of the logs that show it.", page))

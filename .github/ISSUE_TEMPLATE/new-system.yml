@@ -6,7 +6,7 @@ body:
     attributes:
       value: |
         You may not have to wait: an experiment file tests any system whose nodes can be started by a command.
-        See [test your own cluster](https://github.com/stalemate-io/stalemate/blob/main/docs/own-cluster.md).
+        See [test your own cluster](https://github.com/stalemate-io/stalemate/blob/main/docs/own-system.md).
   - type: input
     id: system
     attributes:

@@ -19,13 +19,13 @@ jobs:
       - run: |
           {
             echo '```diff'
-            git diff --unified=0 -- README.md docs
+            git diff --unified=0 -- docs/results
             echo '```'
           } >> "$GITHUB_STEP_SUMMARY"
       - uses: actions/upload-artifact@v4
         with:
           name: atlas
           path: |
-            README.md
-            docs/atlas.*
-            docs/kafka.md
+            docs/results/README.md
+            docs/results/atlas.*
+            docs/results/kafka.md

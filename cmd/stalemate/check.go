@@ -50,7 +50,7 @@ func newCheck() *cobra.Command {
 
 A history is JSONL, JSON or CSV with events or whole operations, or comes from
 Jepsen or Maelstrom: history.edn, history.txt, the log or the store folder. See
-docs/formats.md. It can be compressed with gzip or Zstandard; "-" reads
+docs/check-a-history.md. It can be compressed with gzip or Zstandard; "-" reads
 standard input. A run is given by its folder, which contains the model and the
 promises to check. check updates its verdict.json.
 
@@ -59,7 +59,7 @@ state-change.log, controller.log, server.log, partition states from ZooKeeper,
 and the output of kafka-dump-log --cluster-metadata-decoder and kafka-topics
 --describe. Pass the files of all nodes together. The result lists the
 partitions and epochs on which nodes disagreed, and updates that never arrived.
-See docs/forensics.md.
+See docs/production.md.
 
 For several histories, check prints one line each, then the details of those that
 failed.

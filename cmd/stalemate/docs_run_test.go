@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"errors"
 	"flag"
 	"os"
 	"os/exec"
@@ -18,23 +19,33 @@ var notRun = map[string]map[string]string{
 		"make demo":                  "needs ZooKeeper, and a minute",
 		"make test":                  "runs this test",
 		"go install ./cmd/stalemate": "the test builds the program itself",
-		"stalemate run zookeeper --on docker --faults pause-leader": "needs a container engine",
-		"stalemate check examples/stale-leader.jsonl":               "TestEveryReportTellsTheEpisodeBeforeItsProof runs it",
-		"stalemate run experiment.yaml":                             "takes half a minute; TestWhatInitWritesRunsAtOnce tries the file",
-		"stalemate hunt etcd --server-version 3.5.15 --for 5m":      "builds etcd, and takes five minutes",
 	},
 	"docs/tutorial.md": {
-		"make build":                 "the test builds the program itself",
-		"export PATH=$PWD/bin:$PATH": "the test sets PATH itself",
-		"stalemate serve":            "runs until it is stopped",
+		"make build":                            "the test builds the program itself",
+		"export PATH=$PWD/bin:$PATH":            "the test sets PATH itself",
+		"stalemate doctor --get java,zookeeper": "make test runs it",
+		"stalemate serve":                       "runs until it is stopped",
+		"go build -C examples/raft":             "make test-examples runs it",
+	},
+	"docs/own-system.md": {
+		"stalemate run experiment.yaml": "takes half a minute; TestWhatInitWritesRunsAtOnce tries the file",
+	},
+	"docs/check-a-history.md": {},
+	"docs/ci.md":              {},
+	"toys/tutorial.md": {
+		"stalemate serve": "runs until it is stopped",
 	},
 }
 
 // kept holds a run in testdata for commands that print something else each time. The document
 // shows what is printed for this run.
 var kept = map[string]string{
-	"stalemate run zookeeper --read get,sync,check --faults pause-leader --time 10s --fault-for 4s --tick-time 1s --keys 2 --rate 100 --seed 1": "testdata/tutorial/zookeeper/20261221T042223.269Z",
+	"stalemate run zookeeper --read get,sync,check --faults pause-leader --time 15s --tick-time 1s --keys 2 --rate 100 --seed 1": "testdata/tutorial/zookeeper/20261226T015235.603Z",
+	"stalemate run examples/raft/raft.yaml --read local --faults isolate-leader --time 15s --rate 100 --keys 2":                  "testdata/tutorial/raft/20261226T015317.319Z",
 }
+
+// printsCode ends a command whose exit code a document shows.
+const printsCode = `; echo "exit code $?"`
 
 // codeBlock matches a fenced block with a language, which is skipped, or an indented block: the
 // commands. A fenced block without a language right after them is what the last one prints.
@@ -59,7 +70,13 @@ func TestDocumentsShowWhatIsPrinted(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
+			if _, err := exec.LookPath("python3"); err != nil && bytes.Contains(text, []byte("stalemate init python")) {
+				t.Skip("the client in this document needs Python: ", err)
+			}
 			dir, ran, skipped := t.TempDir(), 0, map[string]bool{}
+			if err := os.CopyFS(filepath.Join(dir, "examples"), os.DirFS("../../examples")); err != nil {
+				t.Fatal(err)
+			}
 			changed := replaceOutputs(string(text), func(command, shown string) string {
 				command, _, _ = strings.Cut(command, " #")
 				command = strings.TrimSpace(command)
@@ -67,12 +84,8 @@ func TestDocumentsShowWhatIsPrinted(t *testing.T) {
 					skipped[command] = true
 					return shown
 				}
-				if run := kept[command]; run != "" {
-					again := filepath.Join("store", filepath.Base(filepath.Dir(run)), filepath.Base(run))
-					if err := os.CopyFS(filepath.Join(dir, again), os.DirFS(run)); err != nil {
-						t.Fatal(err)
-					}
-					command = "stalemate check " + again
+				if plain := strings.TrimSuffix(command, printsCode); kept[plain] != "" {
+					command = "stalemate check " + storeAgain(t, dir, kept[plain]) + command[len(plain):]
 				}
 				ran++
 				var stdout, stderr bytes.Buffer
@@ -105,6 +118,20 @@ func TestDocumentsShowWhatIsPrinted(t *testing.T) {
 			}
 		})
 	}
+}
+
+// storeAgain copies a kept run into the store below dir, as its latest, and returns its path there.
+func storeAgain(t *testing.T, dir, run string) string {
+	t.Helper()
+	name := filepath.Join(filepath.Base(filepath.Dir(run)), filepath.Base(run))
+	if err := os.CopyFS(filepath.Join(dir, "store", name), os.DirFS(run)); err != nil {
+		t.Fatal(err)
+	}
+	latest := filepath.Join(dir, "store", "latest")
+	if err := errors.Join(os.RemoveAll(latest), os.Symlink(name, latest)); err != nil {
+		t.Fatal(err)
+	}
+	return filepath.Join("store", name)
 }
 
 // rewrite is the flag of package datadriven.

@@ -28,16 +28,14 @@ type document struct {
 
 var codeSpan = regexp.MustCompile("`([^`\n]+(?:\n[^`\n]+)?)`")
 
-// documents reads all that people are told: README.md and its neighbours, and docs/*.md.
+// documents reads all that people are told: the Markdown files of the repository.
 func documents(t *testing.T) []*document {
 	t.Helper()
-	first, _ := filepath.Glob("../../*.md")
-	paths, err := filepath.Glob("../../docs/*.md")
-	if err != nil || len(paths) == 0 || len(first) == 0 {
-		t.Fatal("expected documents, found none: ", err)
-	}
 	var all []*document
-	for _, path := range append(paths, first...) {
+	for _, path := range sourceFiles(t) {
+		if filepath.Ext(path) != ".md" || strings.Contains(path, "/testdata/") {
+			continue
+		}
 		text, err := os.ReadFile(path)
 		if err != nil {
 			t.Fatal(err)
@@ -68,7 +66,7 @@ var wordOfShell = regexp.MustCompile(`"[^"]*"|'[^']*'|[^\s"']+`)
 // commandIn returns the words after "stalemate" of a line that is a command of
 // it, without what belongs to the shell.
 func commandIn(line string) (words []string, is bool) {
-	line = strings.TrimPrefix(line, "$ ")
+	line = strings.TrimSuffix(strings.TrimPrefix(line, "$ "), printsCode)
 	for _, prefix := range []string{"stalemate ", "bin/stalemate "} {
 		if rest, ok := strings.CutPrefix(line, prefix); ok {
 			for _, w := range wordOfShell.FindAllString(rest, -1) {
@@ -238,12 +236,7 @@ func slug(heading string) string {
 
 func TestLinksInDocumentsLeadSomewhere(t *testing.T) {
 	all := documents(t)
-	anchors := map[string]bool{}
-	for _, d := range all {
-		for _, m := range heading.FindAllStringSubmatch(d.text, -1) {
-			anchors[d.path+"#"+slug(m[1])] = true
-		}
-	}
+	anchors := anchorsOf(all)
 	links := 0
 	for _, d := range all {
 		for _, m := range link.FindAllStringSubmatch(d.text, -1) {

@@ -31,7 +31,7 @@ func (f *readFlags) bind(command *pflag.FlagSet) {
 	f.set.StringVar(&f.unit, "time-unit", "auto", "unit of the times: auto, ns, us, ms or s")
 	f.set.StringVar(&f.order, "order", "", "what orders the events: file or time (default: the file, unless times contradict it)")
 	f.set.DurationVar(&f.clockError, "clock-error", 0, "order by time, and count operations at most this far apart as concurrent")
-	f.set.Var(&f.fields, "field", "fields with unusual names, such as call=t0,output=reply.data; see docs/formats.md")
+	f.set.Var(&f.fields, "field", "fields with unusual names, such as call=t0,output=reply.data; see docs/check-a-history.md")
 	f.set.Var(&f.functions, "function", "functions with unusual names, such as 0=get,1=put")
 	command.AddFlagSet(f.set)
 }

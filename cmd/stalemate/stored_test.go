@@ -216,7 +216,7 @@ func TestStoredExperimentsAreRead(t *testing.T) {
 }
 
 func TestTheCaseInTheManualReplaysExactly(t *testing.T) {
-	example := regexp.MustCompile(`(?s)    about .*?    history \w+`).FindString(fileIn(t, "../../docs", "explore.md"))
+	example := regexp.MustCompile(`(?s)    about .*?    history \w+`).FindString(fileIn(t, "../../toys", "explore.md"))
 	if out, code := stalemate(t, example, "lab", "replay", "-", "--exact"); code != exitHolds {
 		t.Errorf("exit code %d: %s", code, out)
 	}

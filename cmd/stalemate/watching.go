@@ -53,7 +53,7 @@ const onceAtMost = 15 * time.Second
 func (f *watching) bind(c *cobra.Command) {
 	fs := c.Flags()
 	fs.StringVar(&f.listen, "listen", "", "address at which to serve metrics for Prometheus, such as :9404")
-	fs.StringVar(&f.notify, "notify", "", "shell command to run when an alarm begins or ends, or the state is unknown; see docs/watch.md")
+	fs.StringVar(&f.notify, "notify", "", "shell command to run when an alarm begins or ends, or the state is unknown; see docs/production.md")
 	fs.StringVar(&f.store, "store", "", "folder in which the minutes around each alarm are kept as runs (default: they are not kept)")
 	fs.BoolVar(&f.once, "once", false, "check now and exit")
 	fs.DurationVar(&f.length, "for", 0, "watch for this long, then exit with a verdict")

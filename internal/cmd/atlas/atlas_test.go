@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"strings"
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
@@ -16,18 +17,14 @@ func TestTheDocumentsShowTheResults(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, table := range tables {
-		for _, trial := range table.trials {
-			if len(done.of(trial).Seeds) == 0 {
-				t.Errorf("no results for %s", trial.command())
-			}
-		}
-	}
 	texts, err := documents(done, root)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for file, want := range texts {
+		if strings.Contains(want, notRun) {
+			t.Errorf("%s has cells without results", file)
+		}
 		if got, err := os.ReadFile(filepath.Join(root, file)); err != nil || string(got) != want {
 			t.Errorf("%s does not show the results (%v): run go run ./internal/cmd/atlas -runs 0", file, err)
 		}

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"fmt"
 	"strings"
 
@@ -80,38 +79,19 @@ func (c claim) seen(runs tally) (checker.Class, string) {
 		case runs.Acknowledged == 0:
 			return "", notRun
 		case runs.Lost > 0:
-			return checker.ClassDivergent, fmt.Sprintf("%s of %s lost", grouped(runs.Lost), grouped(runs.Acknowledged))
+			return checker.ClassDivergent, "some lost"
 		}
-		return checker.ClassLinearizable, "none of " + grouped(runs.Acknowledged) + " lost"
+		return checker.ClassLinearizable, "none lost"
 	}
 	path, ok := runs.Paths[c.Path]
 	if !ok {
 		return "", notRun
 	}
-	text := fmt.Sprintf("%s %d/%d; %s of %s stale", word(path.Class), path.Runs, len(runs.Seeds), grouped(path.Stale), grouped(path.Reads))
-	if path.Stale > 0 {
-		text += ", " + duration(path.LagMS)
-	}
+	text := fmt.Sprintf("%s %d/%d", word(path.Class), path.Runs, len(runs.Seeds))
 	if path.Back > 0 {
-		text += fmt.Sprintf("; %s back", grouped(path.Back))
+		text += "; goes back"
 	}
 	return path.Class, text
 }
 
 func word(c checker.Class) string { return strings.ReplaceAll(string(c), "-", " ") }
-
-func duration(ms float64) string {
-	if ms < 100 {
-		return fmt.Sprintf("%.0f ms", max(1, ms))
-	}
-	return fmt.Sprintf("%.1f s", ms/1000)
-}
-
-// grouped writes a number with commas.
-func grouped(n int) string {
-	text := fmt.Sprint(n)
-	for i := len(text) - 3; i > 0; i -= 3 {
-		text = text[:i] + "," + text[i:]
-	}
-	return cmp.Or(text, "0")
-}

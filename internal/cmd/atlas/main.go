@@ -1,9 +1,9 @@
 // Command atlas runs real systems under faults, with the settings that matter, and writes what
-// was seen into the tables of the docs, and into docs/atlas.html.
+// was seen into the tables of the docs, and into docs/results/atlas.html.
 //
 //	go run ./internal/cmd/atlas [-runs 5] [-store store/atlas] [-at-once 3] [-for 50m] [-only redis]
 //
-// What the runs showed is kept in docs/atlas.jsonl, a line for each cell. Runs that are counted there
+// What the runs showed is kept in docs/results/atlas.jsonl, a line for each cell. Runs that are counted there
 // are not done again, so that it goes on where it was stopped, on any machine; with -anew they are.
 // Every cell gets its first run before any gets its second.
 package main
@@ -26,13 +26,13 @@ var tables = []struct {
 	trials []trial
 	text   func(tallies) string
 }{
-	{"docs/atlas.md", readTrials(), readTables},
-	{"README.md", nil, summary},
-	{"docs/kafka.md", messagesTrials(), messagesTable},
+	{"docs/results/atlas.md", readTrials(), readTables},
+	{"docs/results/README.md", nil, summary},
+	{"docs/results/kafka.md", messagesTrials(), messagesTable},
 }
 
 // results is the file that keeps the tallies.
-const results = "docs/atlas.jsonl"
+const results = "docs/results/atlas.jsonl"
 
 func main() {
 	r := runner{}
@@ -93,6 +93,6 @@ func documents(done tallies, root string) (map[string]string, error) {
 		}
 	}
 	text, err := page(done)
-	texts["docs/atlas.html"] = text
+	texts["docs/results/atlas.html"] = text
 	return texts, err
 }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
@@ -43,11 +44,14 @@ var harms = []struct {
 	{"unknown", []checker.Kind{"unsent"}},
 }
 
-// messagesTable tells of each cell in how many of its runs something went wrong, and how often at
-// most.
+// messagesTable tells of each cell in how many of its runs something went wrong. A generation
+// without any runs has no table.
 func messagesTable(done tallies) string {
 	var b strings.Builder
 	for _, g := range generations {
+		if !sentMessages(done, g) {
+			continue
+		}
 		fmt.Fprintf(&b, "\n| %s |", g)
 		for _, f := range failures {
 			fmt.Fprintf(&b, " `%s` |", f.name)
@@ -64,12 +68,19 @@ func messagesTable(done tallies) string {
 	return b.String()
 }
 
+// sentMessages reports whether any cell of a generation has a run.
+func sentMessages(done tallies, generation string) bool {
+	return slices.ContainsFunc(messagesTrials(), func(t trial) bool {
+		return strings.HasPrefix(t.what, generation+" ") && len(done.of(t).Seeds) > 0
+	})
+}
+
 // harmed tells what happened to messages in runs.
 func harmed(runs tally) string {
 	var parts []string
 	for _, h := range harms {
 		if harm, ok := runs.Harms[h.name]; ok {
-			parts = append(parts, fmt.Sprintf("%s %d/%d (%d)", h.name, harm.Runs, len(runs.Seeds), harm.Most))
+			parts = append(parts, fmt.Sprintf("%s %d/%d", h.name, harm.Runs, len(runs.Seeds)))
 		}
 	}
 	switch {

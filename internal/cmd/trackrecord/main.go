@@ -1,9 +1,9 @@
 // Command trackrecord tries stalemate on published bugs, and writes the tables of
-// docs/track-record.md.
+// docs/results/track-record.md.
 //
 //	go run ./internal/cmd/trackrecord [-only 'etcd.* hunt'] [-anew] [-runs 5] [-hunt-for 15m]
 //
-// Results are kept in docs/track-record.jsonl. An attempt that has one is not made again, unless
+// Results are kept in docs/results/track-record.jsonl. An attempt that has one is not made again, unless
 // -anew is given.
 package main
 
@@ -20,8 +20,8 @@ import (
 )
 
 const (
-	resultsFile = "docs/track-record.jsonl"
-	pageFile    = "docs/track-record.md"
+	resultsFile = "docs/results/track-record.jsonl"
+	pageFile    = "docs/results/track-record.md"
 )
 
 func main() {

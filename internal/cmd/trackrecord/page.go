@@ -39,16 +39,19 @@ func bugTable(all results) string {
 func (t tally) shown() string { return fmt.Sprintf("%d of %d", t.Shown, t.Runs) }
 
 func huntCell(r result) string {
-	after := r.Searched.Round(time.Second)
+	after := ""
+	if r.Searched > 0 {
+		after = fmt.Sprintf(" after %v", r.Searched.Round(time.Second))
+	}
 	switch {
 	case r.Attempt == "":
 		return "not run"
 	case !r.Seen:
-		return fmt.Sprintf("missed in %v, %d trials", after, r.Trials)
+		return fmt.Sprintf("missed%s, in %d trials", after, r.Trials)
 	case r.attributed():
-		return fmt.Sprintf("**found** after %v; repeats %s", after, r.Affected.shown())
+		return fmt.Sprintf("**found**%s; repeats %s", after, r.Affected.shown())
 	}
-	return fmt.Sprintf("symptom after %v, not attributed; repeats %s", after, r.Affected.shown())
+	return fmt.Sprintf("symptom%s, not attributed; repeats %s", after, r.Affected.shown())
 }
 
 func scheduleCell(b bug, r result) string {
@@ -64,7 +67,7 @@ func scheduleCell(b bug, r result) string {
 	if b.schedule == "" {
 		return fmt.Sprintf("%s without faults: %s with `%s`", word, r.Affected.shown(), b.flags)
 	}
-	return fmt.Sprintf("%s: [%s](../%s)", word, r.Affected.shown(), b.scheduleFile())
+	return fmt.Sprintf("%s: [%s](../../%s)", word, r.Affected.shown(), b.scheduleFile())
 }
 
 func fixedCell(b bug, written, hunted result) string {
@@ -91,12 +94,15 @@ func missTable(all results) string {
 }
 
 func surveyTable(all results) string {
-	text := "\n## Current versions\n\n| hunt | time | trials | faults a minute | findings |\n|---|---|---:|---:|---|\n"
+	text := ""
 	for _, s := range surveys {
 		if r, ok := all[s.name()]; ok {
 			text += fmt.Sprintf("| %s | %v | %d | %.0f | %s |\n", strings.TrimSpace(s.system+" "+s.version), r.Searched.Round(time.Second), r.Trials,
 				float64(r.Faults)/r.Searched.Minutes(), cmp.Or(strings.Join(r.Findings, "; "), "none"))
 		}
 	}
-	return text
+	if text == "" {
+		return ""
+	}
+	return "\n## Current versions\n\n| hunt | time | trials | faults a minute | findings |\n|---|---|---:|---:|---|\n" + text
 }

@@ -5,7 +5,7 @@
 #   stalemate run experiment.yaml --try    do one write, and read it on every node
 #   stalemate run experiment.yaml          run the experiment
 #
-# docs/own-cluster.md describes all keys.
+# docs/own-system.md describes all keys.
 
 name: example
 
@@ -36,7 +36,7 @@ reads:
   get: ordered-lag
 
 # What clients do: register (write and read), cas, set, counter, queue, list-append (transactions)
-# or log (send and poll messages). docs/clients.md describes the requests of each.
+# or log (send and poll messages). docs/own-system.md describes the requests of each.
 workload: register
 
 # The faults to inject: kill, pause, isolate, halves, bridge, cut-one-way, slow-link or none.
