@@ -40,6 +40,27 @@ func (w *Watch) say(format string, a ...any) {
 	}
 }
 
+// stillEvery is how often a slow step says that it goes on.
+const stillEvery = 5 * time.Second
+
+// during says what is being done, and repeats that until done is called.
+func (w *Watch) during(what string) (done func()) {
+	w.say("%s", what)
+	var wait sync.WaitGroup
+	ended := make(chan struct{})
+	wait.Go(func() {
+		for elapsed := stillEvery; ; elapsed += stillEvery {
+			select {
+			case <-time.After(stillEvery):
+				w.say("still %s (%v)", what, elapsed)
+			case <-ended:
+				return
+			}
+		}
+	})
+	return func() { close(ended); wait.Wait() }
+}
+
 // Result is the result of an experiment.
 type Result struct {
 	Run     *runs.Run
@@ -111,8 +132,9 @@ func (p *plan) record(ctx context.Context, result *Result) (err error) {
 	if p.Place == systems.Connected {
 		begun = "connecting to"
 	}
-	p.watch.say("%s %s", begun, p.System.Describe().Name)
+	started := p.watch.during(begun + " " + p.System.Describe().Name)
 	running, err := p.System.Start(places.WithHardware(ctx, p.hardware()), p.Place, run.Path(NodesDir))
+	started()
 	if err != nil {
 		return err
 	}

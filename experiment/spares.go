@@ -56,7 +56,10 @@ func (k *onKeys) openSpares(ctx context.Context) error {
 	}
 	open := keys.Open
 	if routed, ok := keys.(systems.Routed); ok {
-		open, k.spares.probe = routed.OpenAt, routed.Accepts
+		open = routed.OpenAt
+	}
+	if probing, ok := keys.(systems.Probing); ok {
+		k.spares.probe = probing.Accepts
 	}
 	agents, err := w.Spares(ctx, k.SpareClients, paths, open)
 	if err != nil {

@@ -28,6 +28,10 @@ type Electing interface {
 type Routed interface {
 	// OpenAt is like Keys.Open for a client that stays at its node, even if that refuses it.
 	OpenAt(ctx context.Context, node, path string) (Client, error)
+}
+
+// Probing is Keys that notice a new leader sooner than their cluster names it.
+type Probing interface {
 	// Accepts reports whether a node accepts writes now, without changing a key of the workload.
 	// It is called often during an election, also before the last call has returned.
 	Accepts(ctx context.Context, node string) bool

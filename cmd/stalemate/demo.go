@@ -31,6 +31,7 @@ metadata to brokers, and of a KRaft log. It ends with a table: who served stale
 reads, from when to when, and which read path avoids them. That is the scene
 stale-leaders, which takes about a minute. The others are:
 
+  kafka           real Kafka in both modes, when metadata reaches a broker late
   slow-follower   a ZooKeeper follower with a slow link to its leader
   paused-leader   a ZooKeeper leader that is paused and resumed
   cut-off-leader  a ZooKeeper leader that is cut off, with a short tick
@@ -38,6 +39,11 @@ stale-leaders, which takes about a minute. The others are:
 
 Each experiment is saved as a run in the store. You can check it again:
 stalemate check store/demo-zookeeper/latest`,
+		Example: `  stalemate demo
+
+  # With ZooKeeper a broker goes back to an old leader. With KRaft it only lags.
+  stalemate doctor --get kafka
+  stalemate demo kafka`,
 		ValidArgs: sceneNames(),
 		Args:      cobra.ArbitraryArgs,
 		RunE: func(c *cobra.Command, names []string) error {
@@ -67,7 +73,7 @@ func sceneNames() (names []string) {
 	for _, s := range scenes() {
 		names = append(names, strings.TrimPrefix(s.name, "demo-"))
 	}
-	return append(names, leadersScene)
+	return append(names, kafkaScene, leadersScene)
 }
 
 // run plays the named scenes. It fails if they did not show what they should.
@@ -79,15 +85,21 @@ func (d *demo) run(ctx context.Context, names []string) error {
 		if !slices.Contains(sceneNames(), name) {
 			return &exitError{exitUsage, fmt.Errorf("no scene %q: expected %s", name, systems.Either(sceneNames()))}
 		}
+		if name == kafkaScene && d.place != systems.Processes {
+			return &exitError{exitUsage, errors.New("the scene kafka delays messages, which works only with --on local")}
+		}
 	}
 	if len(names) == 0 {
 		names = []string{leadersScene}
 	}
 	for i, name := range names {
 		var err error
-		if name == leadersScene {
+		switch name {
+		case leadersScene:
 			err = d.playLeaders(ctx)
-		} else {
+		case kafkaScene:
+			err = d.playKafka(ctx)
+		default:
 			err = d.play(ctx, i+1, scenes()[slices.Index(sceneNames(), name)])
 		}
 		if err != nil {

@@ -25,9 +25,10 @@ type act struct {
 	experiment.Experiment
 	title string
 	// paths are those in the table. A deposed leader must serve stale reads on the path
-	// deposed, and the path fresh must be linearizable. Either may be empty.
-	paths          []string
-	deposed, fresh string
+	// deposed, the path fresh must be linearizable, and a node must go back to an older value on
+	// the path regresses. Each may be empty.
+	paths                     []string
+	deposed, fresh, regresses string
 
 	verdict *checker.Verdict
 }
@@ -87,14 +88,14 @@ func (d *demo) playLeaders(ctx context.Context) error {
 			d.print("\n%s\n", reports.Wrap(a.story(), style))
 		}
 	}
-	d.print("\n%s\n%s", actTable(all), reports.Wrap(moral(all), style))
+	d.print("\n%s\n%s", actTable(all, " * Simulated: messages arrive late."), reports.Wrap(moral(all), style))
 	return nil
 }
 
-// perform runs an act until a deposed leader has shown up. A stale read on the fresh path is
+// perform runs an act until it has shown what it should. A stale read on the fresh path is
 // never tried away.
 func (d *demo) perform(ctx context.Context, a *act) error {
-	after := a.Healthy
+	after, lacks := a.Healthy, ""
 	for round := range actRounds {
 		a.Store, a.Seed = d.store, d.seed+int64(round)
 		// In a period without slack, the fault begins after exactly Healthy. Each round tries an
@@ -112,13 +113,24 @@ func (d *demo) perform(ctx context.Context, a *act) error {
 		if p := a.verdict.Paths[a.fresh]; a.fresh != "" && (p == nil || p.Verdict != checker.ClassLinearizable) {
 			d.missing = append(d.missing, fmt.Sprintf("%s: path %s was not shown to be linearizable; see %s", a.title, a.fresh, r.Run.Dir))
 		}
-		if a.deposed == "" || a.deposedEpisode() != nil {
+		if lacks = a.lacks(); lacks == "" {
 			return nil
 		}
-		d.report.say("in this run, no deposed leader served a stale read on path %s", a.deposed)
+		d.report.say("in this run, %s", lacks)
 	}
-	d.missing = append(d.missing, a.title+": no stale read by a deposed leader")
+	d.missing = append(d.missing, a.title+": "+lacks)
 	return nil
+}
+
+// lacks returns what the act's run should have shown and did not, or "".
+func (a *act) lacks() string {
+	switch {
+	case a.deposed != "" && a.deposedEpisode() == nil:
+		return "no deposed leader served a stale read on path " + a.deposed
+	case a.regresses != "" && a.regress() == nil:
+		return "no node went back to an older value on path " + a.regresses
+	}
+	return ""
 }
 
 // worstEpisode returns the first of the act's episodes that fits, or nil.
@@ -147,7 +159,7 @@ func (a *act) story() string {
 }
 
 // actTable returns the worst episode of each read path.
-func actTable(all []*act) string {
+func actTable(all []*act, footnote string) string {
 	t := reports.NewTable("system", "path", "verdict", "stale on", "from s", "to s", "reads", "oldest ms")
 	for _, a := range all {
 		title := a.title
@@ -166,7 +178,7 @@ func actTable(all []*act) string {
 			title = ""
 		}
 	}
-	return t.String() + "Each row has the worst episode of its path. * Simulated: messages arrive late.\n"
+	return t.String() + "Each row has the worst episode of its path." + footnote + "\n"
 }
 
 // moral says which paths avoided stale reads, and which systems diverged.

@@ -36,9 +36,10 @@ const (
 	easyPause    = 20 * time.Millisecond
 	longestPause = 100 * time.Millisecond
 	// hedge is how long a write may be unanswered before the next spare writer tries. After a
-	// write that did not succeed, its client pauses for retryPause, and then twice as long each time.
+	// write that failed, its client pauses for retryPause, and after one of unknown outcome for hedge.
+	// The pause doubles each time.
 	hedge        = 20 * time.Millisecond
-	retryPause   = 5 * time.Millisecond
+	retryPause   = time.Millisecond
 	longestRetry = time.Second
 	// Spare writers stand in for the others if no write succeeded for reliefGaps times their mean
 	// distance.
@@ -212,7 +213,10 @@ func (a *aim) nextWrite(s *spare, now time.Time) time.Duration {
 	}
 	var retry time.Duration
 	if s.failed > 0 {
-		retry = min(retryPause<<min(s.failed-1, 16), longestRetry) - now.Sub(s.done)
+		if retry = retryPause; s.outcome != histories.Fail {
+			retry = hedge
+		}
+		retry = min(retry<<min(s.failed-1, 16), longestRetry) - now.Sub(s.done)
 	}
 	if !a.served || !a.led && a.heir == a.leader {
 		if a.tried.Before(a.inherited) || !s.done.Before(a.tried) {

@@ -17,7 +17,7 @@ import (
 // System is real Kafka, in one of its modes, as a system under test.
 type System struct {
 	Options
-	about, others, truth string
+	about, others, truth, example string
 }
 
 var _ systems.System = (*System)(nil)
@@ -45,6 +45,10 @@ func NewZooKeeper() *System {
 	return newSystem(System{
 		Options: Options{Mode: ZooKeeper}, about: "Run real Apache Kafka with its metadata in ZooKeeper",
 		others: "servers of ZooKeeper", truth: "ZooKeeper's\ntransaction logs",
+		example: `
+
+  # Show a divergence: a push that arrives late sets a broker back to an old leader.
+  stalemate run kafka-zk --faults late-push --push-timeout 3s`,
 	})
 }
 
@@ -78,7 +82,7 @@ To test an existing cluster, use "stalemate run kafka".`,
   stalemate run NAME
 
   # Test whether messages are lost if only the leader acknowledges them.
-  stalemate run NAME --workload log --acks 1 --faults broker-cut`, "NAME", string(k.Mode)),
+  stalemate run NAME --workload log --acks 1 --faults broker-cut`, "NAME", string(k.Mode)) + k.example,
 		Places:    []systems.Place{systems.Processes, systems.Containers},
 		Workloads: append(k.Mode.brokerWorkloads(), k.Options.messaging()),
 		Usual: systems.Usual{

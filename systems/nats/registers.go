@@ -27,6 +27,7 @@ type registers struct {
 	mu     sync.Mutex
 	made   bool
 	caches systems.PerNode[*cache]
+	probes systems.PerNode[jetstream.JetStream] // the connections of Accepts
 
 	// What the bucket held at the end.
 	log    *histories.Log
@@ -194,6 +195,9 @@ func (c *cluster) RemoveData(ctx context.Context, run string) (found bool, err e
 func (r *registers) Close() error {
 	for _, c := range r.caches.Take() {
 		c.close()
+	}
+	for _, js := range r.probes.Take() {
+		js.Conn().Close()
 	}
 	if r.made && r.log == nil && r.logErr == nil {
 		ctx, cancel := context.WithTimeout(context.Background(), launch.Timeout)

@@ -9,7 +9,10 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-var _ systems.Routed = (*registers)(nil)
+var (
+	_ systems.Routed  = (*registers)(nil)
+	_ systems.Probing = (*registers)(nil)
+)
 
 const (
 	// A node that passes a write on to a leader that has failed may never answer it, so a probe is
@@ -39,7 +42,7 @@ func (r *registers) OpenAt(ctx context.Context, node, path string) (systems.Clie
 	return c, nil
 }
 
-// Accepts implements systems.Routed with a write that is not recorded.
+// Accepts implements systems.Probing with a write that is not recorded.
 func (r *registers) Accepts(ctx context.Context, node string) bool {
 	idle, err := r.probes.Get(node, func() (chan *client, error) { return r.newProbes(node) })
 	if err != nil {

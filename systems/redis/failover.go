@@ -6,7 +6,10 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-var _ systems.Routed = (*registers)(nil)
+var (
+	_ systems.Routed  = (*registers)(nil)
+	_ systems.Probing = (*registers)(nil)
+)
 
 // OpenAt implements systems.Routed. Only clients of the master stay: the other paths are defined by
 // where they lead.
@@ -17,7 +20,7 @@ func (r *registers) OpenAt(ctx context.Context, node, path string) (systems.Clie
 	return &client{registers: r, node: node, path: path, stays: true}, nil
 }
 
-// Accepts implements systems.Routed. A replica is a master from its promotion on, which is before
+// Accepts implements systems.Probing. A replica is a master from its promotion on, which is before
 // the Sentinels name it.
 func (r *registers) Accepts(ctx context.Context, node string) bool {
 	ctx, cancel := context.WithTimeout(ctx, lookEvery)

@@ -1,0 +1,30 @@
+package nats
+
+import (
+	"context"
+	"time"
+
+	"github.com/nats-io/nats.go/jetstream"
+
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+var _ systems.Probing = (*registers)(nil)
+
+// probeTime is how long Accepts waits. A request that meets no leader is never answered.
+const probeTime = 150 * time.Millisecond
+
+// Accepts implements systems.Probing. Every server passes writes on once it reaches a leader.
+func (r *registers) Accepts(ctx context.Context, node string) bool {
+	js, err := r.probes.Get(node, func() (jetstream.JetStream, error) {
+		_, js, err := r.dial(node)
+		return js, err
+	})
+	if err != nil {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(ctx, probeTime)
+	defer cancel()
+	stream, err := js.Stream(ctx, r.stream())
+	return err == nil && stream.CachedInfo().Cluster != nil && stream.CachedInfo().Cluster.Leader != ""
+}
