@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -20,9 +21,9 @@ func TestOldRunsAreRead(t *testing.T) {
 	if err := os.CopyFS(store, os.DirFS("testdata/store")); err != nil {
 		t.Fatal(err)
 	}
-	for _, info := range stored(t, "*/run.json") {
+	for i, info := range append(stored(t, "*/run.json"), stored(t, "hunt/runs/*/run.json")...) {
 		run := filepath.Dir(info)
-		if err := os.CopyFS(filepath.Join(store, filepath.Base(run), filepath.Base(filepath.Dir(run))), os.DirFS(run)); err != nil {
+		if err := os.CopyFS(filepath.Join(store, filepath.Base(run), fmt.Sprint(filepath.Base(filepath.Dir(run)), "-", i)), os.DirFS(run)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -63,7 +64,11 @@ func TestOldRunsAreRead(t *testing.T) {
 				t.Errorf("check judges it otherwise (-then +now):\n%s", diff)
 			}
 			nothingIsLost(t, before, run)
-			if out, code := stalemate(t, "", "diff", filepath.Join(before, "verdict.json"), run); code != exitHolds || out != "the same\n" {
+			want, wantCode := "the same\n", exitHolds
+			if old.Answer() == checker.Undecided { // which is not known to be the same, even as itself
+				want, wantCode = stalemate(t, "", "diff", before, before)
+			}
+			if out, code := stalemate(t, "", "diff", filepath.Join(before, "verdict.json"), run); code != wantCode || out != want {
 				t.Errorf("diff: exit code %d, %s", code, out)
 			}
 		})

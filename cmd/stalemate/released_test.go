@@ -46,6 +46,8 @@ func TestReleasedCommandsAndFlagsExist(t *testing.T) {
 		switch c.Name() {
 		case "run":
 			c.AddCommand(newRunOfFile(x))
+		case "hunt":
+			c.AddCommand(newHuntOf(x, "etcd.yaml"))
 		case "watch":
 			c.AddCommand(newWatchOfFile(x))
 		}

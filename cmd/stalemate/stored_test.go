@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -14,18 +15,21 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/runs"
 )
 
 // stored returns the files of all releases that match a pattern. testdata/stored has a folder
-// for each release, with files as that release wrote them. They are never made again.
+// for each release, with files as that release wrote them. They are never made again. The corpus
+// adds larger ones if it is there.
 func stored(t *testing.T, pattern string) []string {
 	t.Helper()
 	names, err := filepath.Glob(filepath.Join("testdata/stored/*", pattern))
 	if err != nil || len(names) == 0 {
 		t.Fatalf("no stored files %s: %v", pattern, err)
 	}
-	return names
+	more, _ := filepath.Glob(filepath.Join("../../../shared/corpus/stored/49b386f", pattern))
+	return append(names, more...)
 }
 
 func copyOfRun(t *testing.T, run string) string {
@@ -211,6 +215,31 @@ func TestStoredExperimentsAreRead(t *testing.T) {
 		}
 		if err != nil {
 			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
+func TestStoredSchedulesAreRead(t *testing.T) {
+	for _, name := range slices.Concat(stored(t, "schedules/*.txt"), stored(t, "*/schedule.txt"), stored(t, "hunt/runs/*/schedule.txt")) {
+		text := fileIn(t, "", name)
+		script, err := nemesis.ParseScript([]byte(text), name, nemesis.Settings{})
+		if want := len(regexp.MustCompile(`(?m)^at `).FindAllString(text, -1)); err != nil || len(script) != want {
+			t.Errorf("%s: expected %d faults, found %d: %v", name, want, len(script), err)
+		}
+	}
+}
+
+func TestStoredHuntsAreMerged(t *testing.T) {
+	for _, old := range stored(t, "hunt") {
+		to := t.TempDir()
+		if out, code := stalemate(t, "", "hunt", "merge", copyOfRun(t, old), "--out", to); code != exitHolds {
+			t.Fatalf("%s: exit code %d: %s", old, code, out)
+		}
+		fields := jsonFields("", []byte(fileIn(t, to, "hunt.json")))
+		for field := range jsonFields("", []byte(fileIn(t, old, "hunt.json"))) {
+			if !fields[field] {
+				t.Errorf("%s: hunt.json has lost %s", old, field)
+			}
 		}
 	}
 }
