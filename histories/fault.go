@@ -73,7 +73,7 @@ func (f Fault) Event(function string, err error) Event {
 }
 
 // faultOf is the inverse of Fault.Event. It also reads the targets that Jepsen records as a
-// map from nodes to results.
+// map from nodes to results. Nodes may be numbers, and a single one may be the event's node.
 func faultOf(name string, e *Event) Fault {
 	f := Fault{Name: name, Deposes: e.extraField(fieldDeposes) == Bool(true)}
 	f.What, _ = e.extraField(fieldWhat).AsString()
@@ -88,10 +88,16 @@ func faultOf(name string, e *Event) Fault {
 	for _, v := range nodes {
 		node, ok := v.AsString()
 		if !ok {
+			node, ok = numberAsName(v)
+		}
+		if !ok {
 			f.Targets = nil // not a list of nodes
 			break
 		}
 		f.Targets = append(f.Targets, node)
+	}
+	if len(f.Targets) == 0 && e.Node != "" {
+		f.Targets = []string{e.Node}
 	}
 	return f
 }

@@ -70,3 +70,22 @@ func TestOverlappingFaultsAreReadAsWritten(t *testing.T) {
 		}
 	}
 }
+
+func TestTheTargetsOfAFaultMayBeNumbers(t *testing.T) {
+	for _, text := range []string{
+		`{"process":"nemesis","type":"info","f":"start-cut","value":[7]}`,
+		`{"process":"nemesis","type":"info","f":"start-cut","node":7}`,
+		`{"process":"nemesis","type":"info","f":"kill","value":{"7":"killed"}}`,
+		`{:process :nemesis, :type :info, :f :start-cut, :value [7N]}`,
+		`{:process :nemesis, :type :info, :f :start-cut, :value #{7}}`,
+		`{:process :nemesis, :type :info, :f :kill, :value {7 :killed}}`,
+	} {
+		h, err := ReadHistory(strings.NewReader(text+"\n"), ReadOptions{})
+		if err != nil {
+			t.Fatal(text, err)
+		}
+		if spans := FaultSpans(h.Faults); len(spans) != 1 || strings.Join(spans[0].Targets, " ") != "7" {
+			t.Errorf("%s: %+v", text, spans)
+		}
+	}
+}

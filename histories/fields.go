@@ -172,17 +172,26 @@ func nanoseconds(v Value) (n int64, ok bool) {
 // name sets a field that is a name. Node 7 and node "7" are the same.
 func (f *fields) name(to *string, field fieldSet, name []byte, v Value) error {
 	text, ok := v.Name()
-	if n, isInteger := integer(v); isInteger {
-		text, ok = strconv.FormatInt(n, 10), true
-	} else if v.kind == NumberKind { // unsigned 64-bit numbers are common
-		text = strings.TrimSuffix(v.text, "N")
-		ok = isDecimalInt(text)
+	if !ok {
+		text, ok = numberAsName(v)
 	}
 	if !ok && !v.IsNil() {
 		return expected(string(name), "a name or a number", v)
 	}
 	*to = text
 	return f.once(field, name)
+}
+
+// numberAsName returns the name of a node or path that is given as a whole number.
+func numberAsName(v Value) (name string, ok bool) {
+	if n, isInteger := integer(v); isInteger {
+		return strconv.FormatInt(n, 10), true
+	}
+	if v.kind == NumberKind { // unsigned 64-bit numbers are common
+		name = strings.TrimSuffix(v.text, "N")
+		return name, isDecimalInt(name)
+	}
+	return "", false
 }
 
 func (f *fields) process(v Value) error {
