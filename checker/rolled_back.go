@@ -41,11 +41,14 @@ func (r *rollbacks) example() string {
 		h.Data.Unpack(written(write)), write.Completed, read.Completed, h.Data.Unpack(read.Result))
 }
 
-// rollbacks finds writes to registers that were rolled back. An old value alone may be lag, or a cache.
-// It is a rollback if the newer value never comes back, and
+// rollbacks finds writes to registers that were rolled back. An old value alone may be lag, a cache,
+// or a node that has yet to replay its log. That the newer value never comes back proves nothing
+// either, since it may have been overwritten. It is a rollback if it never comes back, and
 //
 //   - every node returns an older value after the system has settled, or
-//   - every node does so after a fault, and the node that acknowledged the write went back, or
+//   - every node does so after a fault, the node that acknowledged the write went back, and the
+//     system went on without the write: a node has already returned a later write, or a
+//     compare-and-set has succeeded on the older value, or
 //   - a later leader does so, although it has already returned a later write of its own.
 type rollbacks struct {
 	h            *histories.History
@@ -53,7 +56,8 @@ type rollbacks struct {
 	writes       [][]int32 // the acknowledged ones, by key
 	reads        []int32   // of values whose write is known
 	acknowledged int
-	lost         map[int32]int32 // for each write, a read that shows its loss
+	lost         map[int32]int32      // for each write, a read that shows its loss
+	upsets       [][]histories.Moment // by node
 }
 
 // valueFate is what became of one value of a register. Its numbers are positions.
@@ -63,6 +67,7 @@ type valueFate struct {
 	known int32 // by when it had certainly taken effect
 	// seen is the last read of it, spread the last one at another node than the write's.
 	seen, spread int32
+	swapped      int32 // when the last compare-and-set that succeeded on it began
 }
 
 // vantage is a node as one read path shows it.
@@ -92,6 +97,11 @@ func findRolledBack(h *histories.History, s *model.Spec) *rollbacks {
 	}
 	for i := range h.Operations {
 		op := &h.Operations[i]
+		if op.F == histories.CAS && op.Outcome == histories.Happened {
+			if f := r.values[keyedDatum{op.Key, op.Argument}]; f != nil {
+				f.swapped = op.Invoked
+			}
+		}
 		if op.F != histories.Read || op.Outcome != histories.Happened || repeats[op.Key] || model.SkipsRead(s, op, model.ActRead) {
 			continue
 		}
@@ -103,10 +113,66 @@ func findRolledBack(h *histories.History, s *model.Spec) *rollbacks {
 			}
 		}
 	}
+	r.findUpsets()
 	r.atSuccessors()
 	r.everywhere()
 	r.atTheEnd()
 	return r
+}
+
+// findUpsets lists for each node the moments at which it may have lost its memory, or begun to
+// answer for another leader. Earliest is the earliest time of a moment and of all later ones.
+func (r *rollbacks) findUpsets() {
+	faults, terms := findFaults(r.h), histories.Terms(r.h.Faults)
+	for _, node := range r.h.Nodes {
+		var all []histories.Moment
+		for _, t := range terms {
+			all = append(all, t.Began)
+		}
+		for _, f := range faults {
+			if !f.mayHit(node) {
+				continue
+			}
+			end := histories.Moment{Earliest: f.To, Position: f.Stop}
+			if f.kills() && f.hits(node) {
+				end.Earliest = f.From
+			}
+			all = append(all, histories.Moment{Earliest: f.From, Position: f.Start}, end)
+		}
+		slices.SortFunc(all, func(a, b histories.Moment) int { return cmp.Compare(a.Position, b.Position) })
+		for i := len(all) - 2; i >= 0; i-- {
+			all[i].Earliest = min(all[i].Earliest, all[i+1].Earliest)
+		}
+		r.upsets = append(r.upsets, all)
+	}
+}
+
+// steady reports whether nothing upset a node between two of its reads, so that at the second it
+// still had what it showed at the first.
+func (r *rollbacks) steady(first int32, second *histories.Operation) bool {
+	all, from := r.upsets[second.Node], r.h.Operations[first].Invoked
+	n := sort.Search(len(all), func(i int) bool { return all[i].Position > from })
+	return second.Node != 0 && (n == len(all) || all[n].Position > second.Completed && all[n].Earliest >= second.Return)
+}
+
+// progress holds, for each vantage, the read that returned the latest write since its node was last
+// upset. A node applies writes in order, so it is past all that were acknowledged before that one.
+type progress map[vantage]int32
+
+// passed returns the position before which a node had applied all writes when it answered a read, or
+// 0 if nothing shows that. It then notes the read as progress if counts is set.
+func (r *rollbacks) passed(p progress, read int32, counts bool) (position int32) {
+	op := &r.h.Operations[read]
+	at := vantage{op.Node, op.Path}
+	proof, some := p[at]
+	some = some && r.steady(proof, op)
+	if some && r.h.Operations[proof].Precedes(op) {
+		position = max(0, r.fateOf(proof).began)
+	}
+	if counts && (!some || r.fateOf(read).began > r.fateOf(proof).began) {
+		p[at] = read
+	}
+	return position
 }
 
 // fateOf returns the fate of the value that an operation wrote or read.
@@ -135,7 +201,7 @@ func (r *rollbacks) lose(read, before int32, survived func(*valueFate) bool) {
 // atSuccessors finds the writes of a leader that the next one does not have.
 func (r *rollbacks) atSuccessors() {
 	terms := slices.DeleteFunc(histories.Terms(r.h.Faults), func(t histories.Term) bool { return !t.Key.IsNil() })
-	now, proofs := 0, map[vantage]int32{} // reads of the leader's own latest write
+	now, proofs := 0, progress{} // reads of the leader's own latest write
 	for _, i := range r.reads {
 		op, f := &r.h.Operations[i], r.fateOf(i)
 		for ; now+1 < len(terms) && terms[now+1].Began.Position < op.Invoked; now++ {
@@ -144,15 +210,10 @@ func (r *rollbacks) atSuccessors() {
 		if now == 0 || r.h.Nodes[op.Node] != terms[now].Node || terms[now-1].Node == terms[now].Node {
 			continue
 		}
-		at := vantage{op.Node, op.Path}
-		proof, some := proofs[at]
-		if some && r.h.Operations[proof].Precedes(op) {
-			r.lose(i, r.fateOf(proof).began, func(f *valueFate) bool {
+		if passed := r.passed(proofs, i, f.write != nil && f.write.Node == op.Node); passed > 0 {
+			r.lose(i, passed, func(f *valueFate) bool {
 				return r.h.Nodes[f.write.Node] != terms[now-1].Node || f.spread > op.Invoked
 			})
-		}
-		if f.write != nil && f.write.Node == op.Node && (!some || f.began > r.fateOf(proof).began) {
-			proofs[at] = i
 		}
 	}
 }
@@ -160,15 +221,17 @@ func (r *rollbacks) atSuccessors() {
 // everywhere finds the writes that their node has taken back after a fault, and no other has.
 func (r *rollbacks) everywhere() {
 	type register struct {
-		last map[vantage]int32 // reads
-		back int32             // the position at which a node last went back; 0 if none did
+		last   map[vantage]int32 // reads
+		back   int32             // the position at which a node last went back; 0 if none did
+		passed map[vantage]int32 // of the last reads
 	}
 	faults, registers := histories.FaultSpans(r.h.Faults), make([]register, len(r.h.Keys))
+	proofs := progress{}
 	for _, i := range r.reads {
 		op := &r.h.Operations[i]
 		reg, at := &registers[op.Key], vantage{op.Node, op.Path}
 		if reg.last == nil {
-			reg.last = map[vantage]int32{}
+			reg.last, reg.passed = map[vantage]int32{}, map[vantage]int32{}
 		}
 		if last, some := reg.last[at]; some && r.h.Operations[last].Precedes(op) {
 			had := r.fateOf(last)
@@ -177,16 +240,17 @@ func (r *rollbacks) everywhere() {
 				reg.back = op.Invoked
 			}
 		}
-		reg.last[at] = i
+		reg.last[at], reg.passed[at] = i, r.passed(proofs, i, true)
 		if reg.back == 0 {
 			continue
 		}
-		newest, all := i, true
-		for _, read := range reg.last {
+		newest, all, passed := i, true, int32(0)
+		for at, read := range reg.last {
+			passed = max(passed, reg.passed[at])
 			newest, all = r.newer(newest, read), all && r.h.Operations[read].Invoked >= reg.back
 		}
 		if all {
-			r.lose(newest, reg.back, func(f *valueFate) bool { return f.seen > op.Invoked })
+			r.lose(newest, min(reg.back, max(passed, r.fateOf(newest).swapped)), func(f *valueFate) bool { return f.seen > op.Invoked })
 		}
 	}
 }

@@ -23,7 +23,7 @@ func failoverHistory(t *testing.T, steps []string) *histories.History {
 			fmt.Fprintf(&b, `{"process":"cluster","type":"info","f":%q,"node":%q}`+"\n", w[0], w[1])
 		default:
 			const event = `{"process":%d,"type":%q,"f":%q,"node":%q,"key":%q,"value":%s}` + "\n"
-			fmt.Fprintf(&b, event, i, "invoke", w[0], w[1], w[2], map[string]string{"read": "null", "write": w[3], "add": w[3]}[w[0]])
+			fmt.Fprintf(&b, event, i, "invoke", w[0], w[1], w[2], map[string]string{"read": "null", "write": w[3], "add": w[3], "cas": w[3]}[w[0]])
 			fmt.Fprintf(&b, event, i, "ok", w[0], w[1], w[2], w[3])
 		}
 	}
@@ -42,15 +42,19 @@ func TestWritesThatWereRolledBackAreCalledLost(t *testing.T) {
 	}{
 		{"all nodes end without them", "stop-cut, final-reads, read a x 1, read b x 1", 2},
 		{"one node is stuck", "stop-cut, final-reads, read a x 3, read b x 1", 0},
-		{"the node takes them back", "stop-cut, read a x 1, read b x 1, write a x 4, read a x 4", 2},
+		{"the node goes on without them", "stop-cut, write a y 5, read a y 5, read a x 1, read b x 1, write a x 4, read a x 4", 2},
+		{"the node builds on the old value", "stop-cut, read a x 1, read b x 1, cas a x [1,4], read a x 4", 2},
+		{"the node replays its log, and they are overwritten", "stop-cut, read a x 1, read b x 1, write a x 4, read a x 4", 0},
+		{"the node restarts again", "stop-cut, write a y 5, read a y 5, start-kill, stop-kill, read a x 1, read b x 1, write a x 4", 0},
 		{"the node replays its log", "stop-cut, read a x 1, read b x 1, read a x 3", 0},
-		{"another node has one", "stop-cut, read a x 1, read b x 2", 1},
+		{"another node has one", "stop-cut, write a y 5, read a y 5, read a x 1, read b x 2", 1},
 		{"the successor goes on without them", "leads b, write b y 5, read b y 5, read b x 1, read a x 3", 2},
 		{"the successor may lag", "leads b, write b y 5, read b x 1", 0},
+		{"the successor restarts", "leads b, write b y 5, read b y 5, start-kill, stop-kill, read b x 1, write b x 4", 0},
 		{"the successor gets them later", "leads b, write b y 5, read b y 5, read b x 1, read b x 3", 0},
 		{"the old value was written again", "write a x 1, read b x 9, stop-cut, final-reads, read a x 1, read b x 1", 0},
 	} {
-		v, err := Check(failoverHistory(t, strings.Split(start+test.steps, ",")), Options{Model: Register})
+		v, err := Check(failoverHistory(t, strings.Split(start+test.steps, ", ")), Options{Model: CASRegister})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -128,5 +132,62 @@ func TestOnlyWritesThatWereDiscardedAreCalledLost(t *testing.T) {
 	}
 	if found < 100 {
 		t.Errorf("only %d lost writes were found", found)
+	}
+}
+
+// The oracle is a cluster that loses nothing. But a node that has restarted or been elected answers
+// from an old part of its log for a moment, and a deposed leader from the part that it has.
+func TestEarlyReadsOfANewLeaderLoseNothing(t *testing.T) {
+	violated := 0
+	for seed := range uint64(300) {
+		rng := rand.New(rand.NewPCG(seed, 1))
+		steps, log := []string{"leads n0"}, []int{} // the key of each write, whose value is its index
+		var applied [3]int
+		read := func(node int) {
+			key, value := rng.IntN(3), "null"
+			for i, k := range log[:applied[node]] {
+				if k == key {
+					value = fmt.Sprint(i)
+				}
+			}
+			steps = append(steps, fmt.Sprintf("read n%d k%d %s", node, key, value))
+		}
+		leader, old := 0, 0
+		for range 150 {
+			switch p := rng.IntN(20); {
+			case p < 2:
+				old, leader = leader, rng.IntN(3)
+				steps = append(steps, "start-kill", "stop-kill")
+				applied[leader] = rng.IntN(len(log)+1) * rng.IntN(2)
+				for range rng.IntN(6) {
+					read(leader)
+				}
+				if leader != old {
+					steps = append(steps, fmt.Sprint("leads n", leader)) // noticed late
+				}
+				read(leader)
+				applied[leader] = len(log)
+			case p < 10:
+				log = append(log, rng.IntN(3))
+				steps, applied[leader] = append(steps, fmt.Sprintf("write n%d k%d %d", leader, log[len(log)-1], len(log)-1)), len(log)
+			case p < 12:
+				read(old)
+			default:
+				read(leader)
+			}
+		}
+		v, err := Check(failoverHistory(t, steps), Options{Model: Register})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if v.Lost != nil {
+			t.Fatalf("seed %d: %v: %s", seed, v.Lost, strings.Join(steps, ", "))
+		}
+		if v.Verdict == ClassDivergent {
+			violated++
+		}
+	}
+	if violated < 100 {
+		t.Errorf("only %d histories were searched for lost writes", violated)
 	}
 }
