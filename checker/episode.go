@@ -44,7 +44,8 @@ type Episode struct {
 	// FirstEvent and LastEvent are FromMS and ToMS as positions in the history.
 	FirstEvent int `json:"first_event"`
 	LastEvent  int `json:"last_event"`
-	// Fault is the fault that hit the node then, or else any that was in force, or nil.
+	// Fault is the likeliest cause, or nil: a fault that hit the node, or else any that was in
+	// force. It began before the first of the reads returned.
 	Fault *Fault `json:"fault"`
 	// Successor is who had taken over from a deposed leader.
 	Successor *Term `json:"successor,omitempty"`
@@ -122,7 +123,8 @@ func (j *judgement) contradictoryReads() (reads []int32) {
 type period struct {
 	Episode
 	from, to, lag int64
-	outdated      int32  // the position from which the node was behind
+	since         int64  // the time from which the node was behind
+	outdated      int32  // the same as a position
 	reign         *reign // that it had lost
 	fault         *fault // as in Episode, if it lasted for some time
 	former        bool   // it named a former leader
@@ -148,7 +150,7 @@ func (c *check) periods(reads []wrongRead) []*period {
 		node, path    int16
 		deposed, calm bool
 	}
-	h, reigns, hits := c.h, findReigns(c.h, c.faults), byTarget(c.faults)
+	h, reigns := c.h, byOffice(findReigns(c.h, c.faults))
 	leadership := c.options.Model == Leadership
 	open, periods := map[source]*period{}, []*period{}
 	for _, r := range reads {
@@ -160,18 +162,18 @@ func (c *check) periods(reads []wrongRead) []*period {
 		if len(reigns) > 0 && !asBroker {
 			lost = reigns.deposed(h, read, missed)
 		}
-		cause := cmp.Or(lasting(hits[node], outdated, read.Completed), lasting(c.faults, outdated, read.Completed))
+		cause := lasting(c.faults, node, outdated, read.Completed)
 		from := source{read.Node, read.Path, lost != nil, lost == nil && cause == nil}
-		p := open[from]
-		if p == nil || !p.continuedBy(min(missed.Return, read.Call), outdated, lost, cause) {
+		p, since := open[from], min(missed.Return, read.Call)
+		if p == nil || !p.continuedBy(since, outdated, lost, cause) {
 			p = &period{
 				Episode: Episode{Node: node, Path: path, FirstEvent: int(read.Completed)},
-				from:    read.Return, to: read.Return, lag: -1, outdated: outdated, reign: lost, fault: cause,
+				from:    read.Return, to: read.Return, lag: -1, since: since, outdated: outdated, reign: lost, fault: cause,
 			}
 			open[from], periods = p, append(periods, p)
 		}
 		p.add(r, read)
-		p.outdated = min(p.outdated, outdated)
+		p.since, p.outdated = min(p.since, since), min(p.outdated, outdated)
 		p.former = p.former || leadership && r.stale && namedLeader(h, read) != namedLeader(h, missed)
 	}
 	for _, p := range periods {
@@ -184,7 +186,7 @@ func (c *check) periods(reads []wrongRead) []*period {
 // continuedBy reports whether a read belongs to the period. The read's answer has been outdated
 // since a time and position, and lost and f are as in a period.
 func (p *period) continuedBy(since int64, outdated int32, lost *reign, f *fault) bool {
-	hits := func(f *fault) bool { return f != nil && slices.Contains(f.Targets, p.Node) }
+	hits := func(f *fault) bool { return f != nil && f.hits(p.Node) }
 	switch {
 	case lost != nil && lost.Key.IsNil():
 		return lost == p.reign

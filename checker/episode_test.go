@@ -70,6 +70,21 @@ func TestEpisodesTellWhoWasStaleWhen(t *testing.T) {
 			"so does one that lost power", begun + "4 start-power-loss a; 6 leads b; 7 write b y; 8 stop-power-loss a; 9 read a x",
 			"lag", "a lost power at 4.0 s. At 9.0 s a was behind: 1 stale read, 2.0 s old.",
 		},
+		{
+			"a fault that had healed is not blamed for lag",
+			"2 write a x; 2.9 start-pause b; 3 write a y; 3.1 stop-pause b; 3.2 start-slow b; 3.5 start-pause c; 4 read b x",
+			"lag", "The fault slow hit b at 3.2 s. At 4.0 s b was behind: 1 stale read, 1.0 s old.",
+		},
+		{
+			"nor is one that came and went meanwhile",
+			"2 write a x; 2.5 start-slow b; 3 write a y; 3.1 start-pause b; 3.2 stop-pause b; 4 read b x",
+			"lag", "The fault slow hit b at 2.5 s. At 4.0 s b was behind: 1 stale read, 1.0 s old.",
+		},
+		{
+			"a message that is delayed later is no cause",
+			"2 write a x; 3 write a y; 3 start-delay b; 3 stop-delay b; 4 read b x; 4.2 start-drop b; 4.2 stop-drop b; 4.5 read b x",
+			"lag", "The fault delay hit b at 3.0 s. From 4.0 s to 4.5 s b was behind: 2 stale reads, up to 1.5 s old.",
+		},
 		{"a leader that still leads", begun + "3 write b y; 4 read a x; 6 leads b", "lag", "At 4.0 s a was behind: 1 stale read, 1.0 s old."},
 		{
 			"two periods without leaders", "2 write a x; 3 write a y; 4 read b x; 8 read b x; 20 write a z; 21 read b y",
@@ -102,6 +117,7 @@ func TestWhatAHistoryTested(t *testing.T) {
 	want := `{"writes":{"ok":3,"failed":3,"unknown":0},"reads":{"ok":4,"failed":0,"unknown":0},"faults":[` +
 		`{"name":"kill","targets":["a"],"from_ms":3000,"to_ms":7000,"took_effect":true,"aimed_at_leader":false,"leader_changed":true,"writes_unavailable_ms":4000,"reads_unavailable_ms":3000},` +
 		`{"name":"kill","targets":["c"],"from_ms":9000,"to_ms":11000,"took_effect":true,"aimed_at_leader":false,"leader_changed":false,"writes_unavailable_ms":7000,"reads_unavailable_ms":8000}],` +
+		`"leader_changes":[{"old":"a","new":"b","at_ms":5000,"first_write_event":12,"first_write_ms":6000,"reads":0,"answered":0}],` +
 		`"stalled":{"from_ms":8000,"to_ms":15000,"attempts":2,"healthy_ms":5000}}`
 	if err != nil || string(got) != want {
 		t.Errorf("got  %s, %v\nwant %s", got, err, want)

@@ -12,15 +12,7 @@ import (
 // explained returns the episode with its fault, its successor and its text.
 func (p *period) explained(faults []fault) Episode {
 	var story []string
-	f, who := p.fault, cmp.Or(p.Node, "the system")
-	if p.reign != nil {
-		f = cmp.Or(p.reign.fault, f)
-	}
-	if f == nil { // such as a lost message
-		f = gravest(faults, func(f *fault) bool {
-			return slices.Contains(f.Targets, p.Node) && f.overlaps(p.outdated, int32(p.LastEvent))
-		})
-	}
+	f, who := p.cause(faults), cmp.Or(p.Node, "the system")
 	if f != nil {
 		p.Fault = f.public()
 		story = append(story, f.told(p.Node))
@@ -33,13 +25,19 @@ func (p *period) explained(faults []fault) Episode {
 	did := "was behind"
 	switch p.Kind {
 	case EpisodeDeposedLeader:
-		next := p.reign.successor
-		term := newTerm(next)
+		// The takeover may have been noticed late. It came after its cause, and before the reads.
+		next := *p.reign.successor
+		next.Began.Latest, next.Began.Position = min(next.Began.Latest, p.from), min(next.Began.Position, int32(p.FirstEvent))
+		if f != nil {
+			next.Began.Earliest = max(next.Began.Earliest, f.From)
+		}
+		next.Began.Earliest = min(next.Began.Earliest, next.Began.Latest)
+		term := newTerm(&next)
 		p.Successor, did = &term, "still answered"
 		if p.reign.Resigned != nil || !next.Key.IsNil() {
 			did += " as leader"
 		}
-		story = append(story, takeoverText(next, p.from))
+		story = append(story, takeoverText(&next))
 	case EpisodeContradiction:
 		did = "gave answers that no single order explains"
 	case EpisodeFormerLeader:
@@ -49,9 +47,22 @@ func (p *period) explained(faults []fault) Episode {
 	return p.Episode
 }
 
-// takeoverText says when a term began. It gives both bounds unless they are close, and then a time
-// between them that is not after the first stale read.
-func takeoverText(t *histories.Term, stale int64) string {
+// cause returns the fault to blame for a period, or nil. It began before the first of the reads
+// returned, and for a deposed leader before the takeover.
+func (p *period) cause(faults []fault) *fault {
+	first := int32(p.FirstEvent)
+	if r := p.reign; r != nil {
+		first = min(first, r.successor.Began.Position)
+		return cmp.Or(r.deposedBy(faults, first), lasting(faults, p.Node, min(p.outdated, first), first))
+	}
+	// A fault that takes no time, such as a delayed message, has its effect afterwards.
+	return cmp.Or(lasting(faults, p.Node, p.outdated, first), blamed(faults, p.Node, p.outdated, func(f *fault) bool {
+		return f.hits(p.Node) && !f.lasts() && f.Start < first && f.To >= p.since-moment
+	}))
+}
+
+// takeoverText says when a term began. It gives both bounds unless they are close.
+func takeoverText(t *histories.Term) string {
 	text := t.Node + " took over"
 	if !t.Key.IsNil() {
 		text += " " + short(t.Key)
@@ -59,7 +70,7 @@ func takeoverText(t *histories.Term, stale int64) string {
 	if t.Began.Latest-t.Began.Earliest > episodeGap/4 {
 		return text + " between " + momentText(t.Began.Earliest, 0) + " and " + momentText(t.Began.Latest, 0) + "."
 	}
-	return text + " at " + momentText(min(t.Began.Latest, stale), t.Began.Position) + "."
+	return text + " at " + momentText(t.Began.Latest, t.Began.Position) + "."
 }
 
 func (p *period) counts() string {

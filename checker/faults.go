@@ -1,6 +1,7 @@
 package checker
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"sort"
@@ -77,33 +78,40 @@ func (f *fault) overlaps(from, to int32) bool { return f.Start < to && f.Stop > 
 // lasts reports whether the fault took time, unlike the loss of one message.
 func (f *fault) lasts() bool { return f.From == histories.UnknownTime || f.To-f.From >= 1e6 }
 
-// gravest returns the first fault that fits, preferably one that takes its targets out of the
-// cluster, or nil.
-func gravest(faults []fault, fits func(*fault) bool) (found *fault) {
+// hits reports whether a node is among the targets.
+func (f *fault) hits(node string) bool { return slices.Contains(f.Targets, node) }
+
+// mayHit reports whether the fault hit a node, or does not say which nodes it hit.
+func (f *fault) mayHit(node string) bool { return len(f.Targets) == 0 || f.hits(node) }
+
+// blamed returns the likeliest cause, among the faults that fit, of what happened to a node
+// from a position on; nil if none fits.
+func blamed(faults []fault, node string, since int32, fits func(*fault) bool) (found *fault) {
 	for i := range faults {
-		if f := &faults[i]; fits(f) && f.NoEffect == "" && (found == nil || found.verb() == "" && f.verb() != "") {
+		f := &faults[i]
+		if f.NoEffect != "" || !fits(f) {
+			continue
+		}
+		if found == nil || cmp.Or(
+			trueFirst(f.mayHit(node), found.mayHit(node)),
+			trueFirst(f.lasts(), found.lasts()),
+			trueFirst(found.Stop < f.Start, false), // one that had healed gives way
+			trueFirst(f.overlaps(since, since), found.overlaps(since, since)),
+			trueFirst(f.hits(node), found.hits(node)),
+			trueFirst(f.verb() != "", found.verb() != ""),
+		) < 0 {
 			found = f
 		}
 	}
 	return found
 }
 
-// lasting returns the gravest fault that took time and was in force between two positions, or nil.
-func lasting(faults []fault, from, to int32) *fault {
+// lasting returns the fault to blame if a node was behind between two positions, or nil. It took
+// time, and was in force then.
+func lasting(faults []fault, node string, from, to int32) *fault {
 	faults = faults[sort.Search(len(faults), func(k int) bool { return faults[k].reach > from }):]
 	faults = faults[:sort.Search(len(faults), func(k int) bool { return faults[k].Start >= to })]
-	return gravest(faults, func(f *fault) bool { return f.overlaps(from, to) && f.lasts() })
-}
-
-// byTarget lists the faults that hit each node.
-func byTarget(faults []fault) map[string][]fault {
-	hits := map[string][]fault{}
-	for _, f := range faults {
-		for _, node := range f.Targets {
-			hits[node] = append(hits[node], f)
-		}
-	}
-	return hits
+	return blamed(faults, node, from, func(f *fault) bool { return f.overlaps(from, to) && f.lasts() })
 }
 
 // nextStart returns where the first fault after a position begins, or histories.Open.

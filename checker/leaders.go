@@ -1,7 +1,6 @@
 package checker
 
 import (
-	"slices"
 	"sort"
 	"strings"
 
@@ -56,7 +55,7 @@ func clusterTerms(h *histories.History) (terms []Term) {
 type reign struct {
 	*histories.Term
 	successor *histories.Term // nil if no other node followed
-	fault     *fault          // the one that hit the node when the successor took over, if any
+	fault     *fault          // the one that deposed it, if any
 }
 
 // office is a node as the leader of a key, or with Nil of the cluster.
@@ -68,21 +67,39 @@ type office struct {
 // reigns lists the terms of each office, in order.
 type reigns map[office][]*reign
 
-func findReigns(h *histories.History, faults []fault) reigns {
-	all, last := reigns{}, map[histories.Value]*reign{}
+// findReigns returns all terms, in the order in which they began.
+func findReigns(h *histories.History, faults []fault) (all []*reign) {
+	last := map[histories.Value]*reign{}
 	for _, t := range histories.Terms(h.Faults) {
 		if r := last[t.Key]; r != nil && r.Node != t.Node {
 			r.successor = &t
-			r.fault = gravest(faults, func(f *fault) bool {
-				return slices.Contains(f.Targets, r.Node) && f.Start < t.Began.Position && f.Stop > r.Began.Position &&
-					f.To >= t.Began.Earliest-episodeGap
-			})
+			r.fault = r.deposedBy(faults, t.Began.Position)
 		}
 		last[t.Key] = &reign{Term: &t}
-		all[office{t.Node, t.Key}] = append(all[office{t.Node, t.Key}], last[t.Key])
+		all = append(all, last[t.Key])
 	}
 	return all
 }
+
+func byOffice(list []*reign) reigns {
+	all := reigns{}
+	for _, r := range list {
+		at := office{r.Node, r.Key}
+		all[at] = append(all[at], r)
+	}
+	return all
+}
+
+// deposedBy returns the fault that ended a reign, among those that began before a position; nil if
+// none can have.
+func (r *reign) deposedBy(faults []fault, before int32) *fault {
+	return blamed(faults, r.Node, before, func(f *fault) bool {
+		return f.mayHit(r.Node) && f.overlaps(r.Began.Position, before) && f.To >= r.successor.Began.Earliest-episodeGap
+	})
+}
+
+// killed reports whether the reign ended with the node's process.
+func (r *reign) killed() bool { return r.fault != nil && r.fault.hits(r.Node) && r.fault.kills() }
 
 // deposed returns the term that a node had lost when it answered a read, if it still acted on
 // it, and otherwise nil. missed is the operation that outdated the answer.
@@ -97,10 +114,11 @@ func (all reigns) deposed(h *histories.History, read, missed *histories.Operatio
 	}
 	r := held[n-1]
 	takeover := r.successor.Began
-	killed := r.fault != nil && r.fault.kills()
+	killed := r.killed()
 	acting := false
 	switch {
 	case read.Completed < takeover.Position && read.Return <= takeover.Earliest: // it still led
+	case r.fault != nil && read.Completed < r.fault.Start && r.fault.hits(r.Node) && missed.Node == read.Node: // likewise
 	case r.Resigned != nil:
 		// A node that was killed is a leader afterwards only if it said so.
 		acting = read.Invoked < r.Resigned.Position && (!killed || r.Resigned.Earliest >= takeover.Earliest)

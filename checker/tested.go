@@ -13,6 +13,8 @@ type Tested struct {
 	Writes Outcomes      `json:"writes"`
 	Reads  Outcomes      `json:"reads"`
 	Faults []TestedFault `json:"faults"`
+	// LeaderChanges is nil if the history names no leader, and empty if the leader never changed.
+	LeaderChanges []LeaderChange `json:"leader_changes,omitzero"`
 	// Stalled is set if the last writes all failed or have an unknown outcome.
 	Stalled *Stall `json:"stalled,omitempty"`
 	// Activity counts elections, and the events that the servers log, such as snapshots.
@@ -73,7 +75,7 @@ func NewTested(h *histories.History) *Tested {
 	for i := range h.Operations {
 		if op := &h.Operations[i]; changesState(h, op) {
 			writes.add(op)
-		} else if model.FunctionName(h, op.F) != "close" { // which needs no server
+		} else if asks(h, op) {
 			reads.add(op)
 		}
 	}
@@ -82,6 +84,7 @@ func NewTested(h *histories.History) *Tested {
 	faults := findFaults(h)
 	terms := slices.DeleteFunc(histories.Terms(h.Faults), func(t histories.Term) bool { return !t.Key.IsNil() })
 	t := &Tested{Writes: writes.Outcomes, Reads: reads.Outcomes, Faults: []TestedFault{}, Stalled: writes.stall(faults)}
+	t.LeaderChanges = leaderChanges(h, faults)
 	for i := range faults {
 		f := &faults[i]
 		t.Faults = append(t.Faults, TestedFault{
@@ -91,6 +94,11 @@ func NewTested(h *histories.History) *Tested {
 		})
 	}
 	return t
+}
+
+// asks reports whether an operation needs a server.
+func asks(h *histories.History, op *histories.Operation) bool {
+	return model.FunctionName(h, op.F) != "close"
 }
 
 func changesState(h *histories.History, op *histories.Operation) bool {

@@ -1,0 +1,243 @@
+package checker
+
+import (
+	"cmp"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+func TestReadsAtAnOldLeaderCountWhileTheQuestionIsOpen(t *testing.T) {
+	const begun = "1 leads a; 2 write a x; "
+	for _, test := range []struct{ name, steps, want string }{
+		{"no leader", "2 write a x; 3 read a x", "nil"},
+		{"no change", begun + "3 leads a; 4 read a x", ""},
+		{"cut off", begun + "3 start-isolate a; 4 leads b; 4.5 read a x; 5 write b y; 6 read a x; 6 read b y; 7 stop-isolate a; 7.05 read a y; 8 read a y", "a>b 2/2"},
+		{"no write", begun + "3 start-isolate a; 4 leads b; 5 refused b y; 5 write a z; 6 read a z", "a>b 0/0"},
+		{"through a follower", begun + "3 start-isolate a; 4 leads b; 5 write c y; 6 read a x", "a>b 1/1"},
+		{"until it resigns", begun + "4 leads b; 5 write b y; 9 read a x; 10 resigns a; 11 read a y", "a>b 1/1"},
+		{"never seen to resign", begun + "4 leads b; 4.01 write b y; 4.05 read a x; 9 read a y", "a>b 1/1"},
+		{"killed", begun + "3 start-kill a; 4 leads b; 5 write b y; 7 stop-kill a; 7.01 read a y", "a>b 0/0"},
+		{"killed later", begun + "3 start-isolate a; 4 leads b; 5 write b y; 6 read a x; 7 start-kill a; 8 stop-kill a; 9 read a x", "a>b 1/1"},
+		{"back as leader", begun + "3 start-kill a; 4 leads b; 5 write b y; 7 stop-kill a; 8 read a x; 9 resigns a", "a>b 1/1"},
+		{"elected again", begun + "3 start-isolate a; 4 leads b; 5 write b y; 6 read a x; 7 leads a; 8 write a z; 9 read a z", "a>b 1/1, b>a 0/0"},
+		{"the write of a later leader", begun + "3 start-isolate a; 4 leads b; 5 leads c; 6 write c y; 6 read a x", "a>b 0/0, b>c 0/0"},
+	} {
+		changes := NewTested(storyOf(t, test.steps)).LeaderChanges
+		var got []string
+		for _, c := range changes {
+			got = append(got, fmt.Sprintf("%s>%s %d/%d", c.Old, c.New, c.Answered, c.Reads))
+		}
+		if changes == nil {
+			got = []string{"nil"}
+		}
+		if strings.Join(got, ", ") != test.want {
+			t.Errorf("%s: got %s, want %s", test.name, got, test.want)
+		}
+	}
+}
+
+func TestTheLeaderOfAKeyIsAskedOnlyForThatKey(t *testing.T) {
+	h := failoverHistory(t, []string{"leads a", "start-cut", "leads b", "write b y 1", "read a x null", "write b x 1", "read a y 1", "read a x null"})
+	h.Faults[0].Key, h.Faults[2].Key = histories.String("x"), histories.String("x")
+	if c := NewTested(h).LeaderChanges; len(c) != 1 || c[0].Key != "x" || c[0].Reads != 1 || c[0].FirstWriteMS != nil {
+		t.Errorf("got %+v", c)
+	}
+}
+
+// scriptedCluster plays failovers of three nodes, and knows what happened in them. Times are
+// milliseconds.
+type scriptedCluster struct {
+	*rand.Rand
+	numbered bool
+	events   []histories.Event
+	value    int64
+	want     []scriptedFailover
+}
+
+type scriptedFailover struct {
+	old, fault           string
+	from, firstWrite     int64
+	reads, answered      int
+	staleFrom, staleUpTo int64
+}
+
+func (s *scriptedCluster) name(node int) string {
+	return map[bool]string{false: "n"}[s.numbered] + strconv.Itoa(node)
+}
+
+func (s *scriptedCluster) add(at int64, e histories.Event) {
+	e.Time = at * 1e6
+	s.events = append(s.events, e)
+}
+
+func (s *scriptedCluster) fault(name string, node int, from, to int64) {
+	target := histories.String(s.name(node))
+	if s.numbered {
+		target = histories.Int(int64(node))
+	}
+	e := histories.Event{Process: histories.Nemesis, Type: histories.Info, F: "start-" + name, Value: histories.List(target)}
+	s.add(from, e)
+	e.F = "stop-" + name
+	s.add(to, e)
+}
+
+func (s *scriptedCluster) do(f string, node int, from, to int64, end histories.Type, value int64) {
+	e := histories.Event{Process: histories.Process{Client: len(s.events)}, Type: histories.Invoke, F: f, Node: s.name(node), Value: histories.Int(value)}
+	s.add(from, e)
+	e.Type = end
+	s.add(to, e)
+}
+
+func (s *scriptedCluster) write(node int, at int64) {
+	s.value++
+	s.do("write", node, at-1, at, histories.OK, s.value)
+}
+
+// failover deposes a leader between at and two seconds later, and returns its successor.
+func (s *scriptedCluster) failover(old int, at int64, resigns bool) int {
+	kinds := []string{"isolate", "pause", "slow-link", "cut-one-way", "kill"}
+	next := (old + 1 + s.IntN(2)) % 3
+	f := scriptedFailover{old: s.name(old), fault: kinds[s.IntN(len(kinds))], from: at + 600}
+	elected, healed := f.from+150+s.Int64N(200), at+1500
+	f.firstWrite = elected + 5 + s.Int64N(50)
+	noticed := elected + s.Int64N(300)
+	for from := at + s.Int64N(400); from < f.from-60 && s.IntN(4) > 0; from += 60 + s.Int64N(200) {
+		s.fault(kinds[s.IntN(len(kinds))], s.IntN(3), from, from+50) // too short to do harm
+	}
+	s.write(s.IntN(3), f.from-2)
+	s.fault(f.fault, old, f.from, healed)
+	if s.IntN(2) == 0 { // after the takeover, and perhaps before that is noticed
+		s.fault("pause", 3-old-next, f.firstWrite+20, f.firstWrite+70)
+	}
+	s.add(noticed, histories.Leads(s.name(next), histories.Version{}, (elected-s.Int64N(500))*1e6))
+	had := s.value
+	s.write(next, f.firstWrite)
+	s.write(next, f.firstWrite+100)
+	if resigns {
+		s.add(healed+50, histories.Resigns(s.name(old), f.from*1e6))
+	}
+	for call := f.from + 10; call < healed-10; call += 7 + s.Int64N(100) {
+		end, ret := []histories.Type{histories.OK, histories.Fail, histories.Info}[s.IntN(3)], call+2
+		switch f.fault {
+		case "kill":
+			end = histories.Fail
+		case "pause":
+			ret = healed + 1
+		}
+		s.do("read", old, call, ret, end, had)
+		if call >= f.firstWrite && f.fault != "kill" {
+			if f.reads++; end == histories.OK {
+				f.answered, f.staleFrom, f.staleUpTo = f.answered+1, cmp.Or(f.staleFrom, ret), ret
+			}
+		}
+	}
+	s.do("read", next, healed-5, healed-4, histories.OK, s.value)
+	s.do("read", old, healed+200, healed+201, histories.OK, s.value) // as a follower
+	s.want = append(s.want, f)
+	return next
+}
+
+func newScriptedCluster(t *testing.T, seed uint64) (*scriptedCluster, *histories.History) {
+	t.Helper()
+	s := &scriptedCluster{Rand: rand.New(rand.NewPCG(seed, 0)), numbered: seed%2 == 0}
+	s.add(0, histories.Leads(s.name(0), histories.Version{}, histories.UnknownTime))
+	leader := 0
+	for n := range int64(4) {
+		leader = s.failover(leader, 10+2000*n, seed%4 < 2)
+	}
+	slices.SortStableFunc(s.events, func(a, b histories.Event) int { return cmp.Compare(a.Time, b.Time) })
+	h, err := histories.FromEvents(s.events)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s, h
+}
+
+func TestLeaderChangesAgreeWithAScriptedCluster(t *testing.T) {
+	for seed := range uint64(500) {
+		s, h := newScriptedCluster(t, seed)
+		changes := NewTested(h).LeaderChanges
+		if len(changes) != len(s.want) {
+			t.Fatalf("seed %d: %+v", seed, changes)
+		}
+		for i, f := range s.want {
+			if c := changes[i]; c.Old != f.old || c.Reads != f.reads || c.Answered != f.answered || c.FirstWriteMS == nil || *c.FirstWriteMS != float64(f.firstWrite) {
+				t.Fatalf("seed %d: got %+v, want %+v", seed, c, f)
+			}
+		}
+	}
+}
+
+func TestEpisodesBlameTheFaultThatCausedThem(t *testing.T) {
+	for seed := range uint64(500) {
+		s, h := newScriptedCluster(t, seed)
+		v, err := Check(h, Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		want := slices.DeleteFunc(s.want, func(f scriptedFailover) bool { return f.answered == 0 })
+		if len(v.Episodes) != len(want) {
+			t.Fatalf("seed %d: got %+v, want %+v", seed, v.Episodes, want)
+		}
+		slices.SortFunc(v.Episodes, func(a, b Episode) int { return a.FirstEvent - b.FirstEvent })
+		for i, f := range want {
+			e := v.Episodes[i]
+			if !e.DeposedLeader || e.Node != f.old || e.Fault == nil || e.Fault.Name != f.fault || *e.Fault.FromMS != float64(f.from) ||
+				*e.FromMS != float64(f.staleFrom) || *e.ToMS != float64(f.staleUpTo) {
+				t.Fatalf("seed %d: got %s, want %+v", seed, e.Text, f)
+			}
+			if !slices.IsSorted([]float64{*e.Fault.FromMS, *e.Successor.EarliestMS, *e.Successor.FromMS, *e.FromMS}) {
+				t.Fatalf("seed %d: a cause comes after its effect: %s", seed, e.Text)
+			}
+		}
+	}
+}
+
+// Faults of all kinds hit any node at any time, and a follower is behind now and then.
+func TestNoCauseIsDatedAfterItsEffect(t *testing.T) {
+	blamed := 0
+	for seed := range uint64(500) {
+		s := &scriptedCluster{Rand: rand.New(rand.NewPCG(seed, 1)), numbered: seed%2 == 0}
+		for n := range int64(8) {
+			from := s.Int64N(5000)
+			s.fault(fmt.Sprint([]string{"pause", "kill", "delay"}[s.IntN(3)], n), s.IntN(3), from, from+s.Int64N(2)*s.Int64N(1500))
+		}
+		for at := int64(10); at < 5000; at += 100 {
+			if s.IntN(10) == 0 {
+				s.add(at, histories.Leads(s.name(s.IntN(3)), histories.Version{}, max(0, at-s.Int64N(900))*1e6))
+			}
+			s.write(s.IntN(3), at+2)
+			s.do("read", s.IntN(3), at+10, at+11+s.Int64N(300), histories.OK, max(1, s.value-s.Int64N(2)))
+		}
+		slices.SortStableFunc(s.events, func(a, b histories.Event) int { return cmp.Compare(a.Time, b.Time) })
+		h, err := histories.FromEvents(s.events)
+		if err != nil {
+			t.Fatal(err)
+		}
+		v, err := Check(h, Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, e := range v.Episodes {
+			var times []float64
+			if e.Fault != nil {
+				times, blamed = append(times, *e.Fault.FromMS), blamed+1
+			}
+			if e.Successor != nil {
+				times = append(times, *e.Successor.EarliestMS, *e.Successor.FromMS)
+			}
+			if !slices.IsSorted(append(times, *e.FromMS)) {
+				t.Fatalf("seed %d: %s", seed, e.Text)
+			}
+		}
+	}
+	if blamed < 500 {
+		t.Errorf("only %d episodes had a fault", blamed)
+	}
+}
