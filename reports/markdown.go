@@ -89,7 +89,7 @@ func (m *markdown) overview(all []Judged) {
 			continue
 		}
 		v := j.Ruling.Applied(j.Verdict).Decided()
-		m.part(fmt.Sprintf("| %s | %s | %s | %s |\n", inline(j.Name), strong(j.result()), inline(ClassWord(v.Verdict)), inline(v.Reason)))
+		m.part(fmt.Sprintf("| %s | %s | %s | %s |\n", inline(j.Name), strong(j.result()), inline(ClassWord(v.Verdict)), inline(reasonOf(v))))
 	}
 	m.part("\n")
 }
@@ -110,7 +110,7 @@ func (m *markdown) judged(j *Judged) {
 		m.part("**" + inline(text) + "**\n\n")
 	}
 	sentence := verdictSentence(v.Decided())
-	m.part(inline("It "+verb(sentence)+" "+sentence+".") + "\n\n")
+	m.part(inline("It "+verb(sentence)+" "+sentence+"."+prefixed(" ", Untested(v))) + "\n\n")
 	m.input(j.Verdict.Input)
 	m.paths(v)
 	m.events(v)
@@ -159,6 +159,10 @@ func (m *markdown) events(v *checker.Verdict) {
 	line("Linearizability: ", Confirmed(v))
 	if v.Tested != nil {
 		line("Tested ", Tested(v.Tested))
+		if len(v.Tested.LeaderChanges) > 0 {
+			line("The ", leaderCaption)
+			m.table(LeaderTable(v.Tested, maxFaults))
+		}
 		m.table(FaultTable(v.Tested, maxFaults))
 		for _, n := range v.Tested.NotRestarted {
 			m.fold(n.String(), logCaption(n), n.Log+"\n")

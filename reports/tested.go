@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
@@ -27,7 +28,72 @@ func Tested(t *checker.Tested) string {
 	for _, event := range slices.Sorted(maps.Keys(t.Activity)) {
 		activity = append(activity, counted(t.Activity[event], strings.ReplaceAll(event, "-", " ")))
 	}
-	return "writes: " + outcomes(t.Writes) + "; reads: " + outcomes(t.Reads) + "; " + faults + prefixed("; ", strings.Join(activity, ", "))
+	return "writes: " + outcomes(t.Writes) + "; reads: " + outcomes(t.Reads) + "; " + faults + prefixed("; ", strings.Join(activity, ", ")) +
+		prefixed("; ", oldLeaders(t))
+}
+
+// oldLeaders says how often old leaders were asked. It is empty if the history names no leader.
+func oldLeaders(t *checker.Tested) string {
+	switch reads, answered := t.OldLeaderReads(); {
+	case t.LeaderChanges == nil:
+		return ""
+	case len(t.LeaderChanges) == 0:
+		return "no change of leader"
+	default:
+		return fmt.Sprintf("%s of leader, with %s at the old leader, %d answered", counted(len(t.LeaderChanges), "change"), counted(reads, "read"), answered)
+	}
+}
+
+// Untested returns a sentence for the headline if a run of a system with a leader could not have
+// shown a stale-leader read. Otherwise it is empty.
+func Untested(v *checker.Verdict) string {
+	if v.Tested == nil || v.Tested.LeaderChanges == nil || HadDeposedLeader(v) {
+		return ""
+	}
+	why := "no read reached an old leader after its successor's first write"
+	if reads, _ := v.Tested.OldLeaderReads(); reads > 0 {
+		return ""
+	} else if len(v.Tested.LeaderChanges) == 0 {
+		why = "the leader never changed"
+	}
+	return "Stale-leader reads were not tested: " + why + "."
+}
+
+// HadDeposedLeader reports whether a deposed leader served stale or contradictory reads.
+func HadDeposedLeader(v *checker.Verdict) bool {
+	return slices.ContainsFunc(v.Episodes, func(e checker.Episode) bool { return e.DeposedLeader })
+}
+
+// leaderCaption is the sentence above a LeaderTable.
+const leaderCaption = "reads that reached the old leader after its successor's first write"
+
+// LeaderTable returns a table of the first changes of leader in a run.
+func LeaderTable(tested *checker.Tested, limit int) *Table {
+	t := NewTable("old leader", "new", "at s", "first write s", "reads", "answered")
+	for i, c := range tested.LeaderChanges {
+		if i == limit {
+			t.Row(fmt.Sprintf("and %d more", len(tested.LeaderChanges)-i))
+			break
+		}
+		t.Row(c.Old+prefixed(" of ", c.Key), c.New, Seconds(c.AtMS), Seconds(c.FirstWriteMS), strconv.Itoa(c.Reads), strconv.Itoa(c.Answered))
+	}
+	return t
+}
+
+// shownChanges is how many changes of leader a table has, unless all are asked for.
+const shownChanges = 5
+
+func (p *printer) leaderChanges(v *checker.Verdict) {
+	if v.Tested == nil || len(v.Tested.LeaderChanges) == 0 {
+		return
+	}
+	limit := shownChanges
+	if p.Verbose {
+		limit = len(v.Tested.LeaderChanges)
+	}
+	t := LeaderTable(v.Tested, limit)
+	t.fit(p.Width, "at s")
+	p.WriteString("\n" + leaderCaption + "\n" + t.String())
 }
 
 // FaultTable returns a table of what the first faults of a run did.

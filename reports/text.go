@@ -26,6 +26,7 @@ func Text(w io.Writer, name string, v *checker.Verdict, o TextOptions) error {
 	p.withLog(v)
 	p.numbers(v)
 	p.episodes(v)
+	p.leaderChanges(v)
 	p.faults(v)
 	p.within(v)
 	p.convergence(v)
@@ -53,13 +54,16 @@ func Wrap(text string, o TextOptions) string {
 func Line(w io.Writer, name string, v *checker.Verdict, answer checker.Answer, o TextOptions) error {
 	p := newPrinter(o)
 	v = v.Decided()
-	fmt.Fprintf(p, "%s  %s: %s: %s\n", p.outcome(answer, v), clean(name), p.class(v.Verdict), clean(v.Reason))
+	fmt.Fprintf(p, "%s  %s: %s: %s\n", p.outcome(answer, v), clean(name), p.class(v.Verdict), clean(reasonOf(v)))
 	for _, note := range v.Input {
 		p.wrap("      input: ", len("      input: "), note)
 	}
 	_, err := io.WriteString(w, p.String())
 	return err
 }
+
+// reasonOf returns the reason of a verdict for a list, and what was not tested.
+func reasonOf(v *checker.Verdict) string { return v.Reason + prefixed(". ", Untested(v)) }
 
 // mark returns in one word whether a promise held.
 func (p *printer) mark(a checker.Answer) string {
@@ -133,7 +137,7 @@ func (p *printer) headline(name string, v *checker.Verdict) {
 	result := Result(v.Answer())
 	line := newPrinter(p.TextOptions)
 	sentence := verdictSentence(v)
-	line.wrap("", 0, fmt.Sprintf("%s: %s %s %s.", result, clean(name), verb(sentence), sentence))
+	line.wrap("", 0, fmt.Sprintf("%s: %s %s %s.%s", result, clean(name), verb(sentence), sentence, prefixed(" ", Untested(v))))
 	text := p.outcome(v.Answer(), v) + strings.TrimPrefix(line.String(), result)
 	word := ClassWord(v.Verdict)
 	if before := " " + verb(word) + " "; strings.Contains(text, before+word) {
@@ -200,6 +204,9 @@ func Ending(v *checker.Verdict, o TextOptions) string {
 	}
 	if PassesDivergent(v) {
 		reason += ", but the history is DIVERGENT"
+	}
+	if Untested(v) != "" {
+		reason += "; stale-leader reads were not tested"
 	}
 	if answer != checker.Holds {
 		var names []string

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/runs"
 )
 
@@ -48,6 +49,12 @@ type summary struct {
 	Measured          bool
 	StalenessMS       float64
 	VersionsBehind    float64
+	// Deposed names the leaders that served stale or contradictory reads after they were deposed.
+	Deposed []string
+	// Untested is set if the run could not have shown such a read.
+	Untested bool
+	// Asked counts the reads that reached old leaders.
+	Asked int
 }
 
 func newStore(root *os.Root) *store { return &store{root: root, known: map[string]*entry{}} }
@@ -147,7 +154,16 @@ func summarize(v *checker.Verdict) *summary {
 	if v == nil {
 		return nil
 	}
+	var deposed []string
+	for _, e := range v.Episodes {
+		if e.DeposedLeader {
+			deposed = append(deposed, e.Node)
+		}
+	}
+	slices.Sort(deposed)
+	asked, _ := cmp.Or(v.Tested, &checker.Tested{}).OldLeaderReads()
 	return &summary{
+		Deposed: slices.Compact(deposed), Untested: reports.Untested(v) != "", Asked: asked,
 		Class: v.Decided().Verdict, Fate: fateOf(v), Operations: v.Operations, Reads: v.Reads, StaleReads: v.StaleReads,
 		Measured: v.Measured, StalenessMS: v.StalenessMS.Max, VersionsBehind: v.VersionsBehind.Max,
 	}

@@ -24,7 +24,7 @@ var errFrom = errors.New("expected from to be the number of a run, from 0")
 // functions are the functions for the templates.
 var functions = template.FuncMap{
 	"address": address, "word": reports.ClassWord, "fate": fateOf, "ms": ms, "bytes": size, "when": when, "took": took, "file": fileAddress,
-	"count": count, "versions": versions,
+	"count": count, "versions": versions, "untested": reports.Untested, "episodes": reports.Episodes,
 }
 
 // address returns the path of a run's page.
