@@ -240,6 +240,13 @@ func (j *judgement) judgeRegister(ctx context.Context) {
 	if j.order == nil {
 		j.findOrder()
 	}
+	found := false
+	for _, f := range j.linear.Failures {
+		found = j.order.measureByValue(f.Key) || found
+	}
+	if found {
+		j.stale = measureStaleness(j.order)
+	}
 	j.answers[OrderedLag] = j.order.Answer
 	for l, a := range j.sessions.answers {
 		j.answers[l] = a

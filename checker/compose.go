@@ -32,6 +32,7 @@ func (j *judgement) verdict(promise Level) *Verdict {
 		v.Kept, v.BoundUndecided = j.bounded(v.Kept), j.bounded(Holds) == Undecided
 	}
 	v.measure(j.stale.stale)
+	v.LowerBounds = v.StaleReads > 0 && !(j.stale.exact && j.stale.measured)
 	if most, _ := summary(j.stale.most); most != v.StalenessMS {
 		v.StalenessMostMS = &most
 	}
@@ -231,17 +232,34 @@ func (j *judgement) sentence(v *Verdict) string {
 		return reason
 	}
 	reason := cmp.Or(j.reason, "what was observed does not decide it")
+	if j.unclassified() {
+		told := cmp.Or(staleClause(v), "not linearizable") + "; whether that is lag or divergence is not decided"
+		if v.Kept == Undecided { // the promise depends on it
+			return told + ": " + reason
+		}
+		v.Warnings = append(v.Warnings, reason)
+		return told
+	}
 	if j.answers[OrderedLag] == Holds {
 		return "one order explains all reads, and whether it is linearizable too is not decided: " + reason
 	}
 	return reason
 }
 
+// unclassified reports whether registers are not linearizable, and may either lag or diverge.
+func (j *judgement) unclassified() bool {
+	return j.spec.Model.IsRegister() && j.answers[Linearizable] == Violated && j.answers[OrderedLag] == Undecided
+}
+
 // lagSentence describes how stale the reads were.
 func lagSentence(v *Verdict) string {
 	lag := ""
 	if v.StalenessMS.Max > 0 {
-		lag = fmt.Sprintf(" by at most %s and %s", milliseconds(int64(v.StalenessMS.Max*1e6)), plural(int(v.VersionsBehind.Max), "version"))
+		bound := " by at most"
+		if v.LowerBounds {
+			bound = ", the worst by at least"
+		}
+		lag = fmt.Sprintf("%s %s and %s", bound, milliseconds(int64(v.StalenessMS.Max*1e6)), plural(int(v.VersionsBehind.Max), "version"))
 	}
 	if v.StaleReads == 0 {
 		return "not linearizable, but one order explains all reads"
@@ -310,6 +328,7 @@ func (c *check) worst(paths map[string]*Verdict) *Verdict {
 		}
 		out.Unknown = max(out.Unknown, p.Unknown)
 		out.Operations = max(out.Operations, p.Operations-p.Reads)
+		out.LowerBounds = out.LowerBounds || p.LowerBounds
 		out.Measured = out.Measured && p.Measured
 		out.StalenessMS.widen(p.StalenessMS)
 		out.VersionsBehind.widen(p.VersionsBehind)
@@ -317,6 +336,11 @@ func (c *check) worst(paths map[string]*Verdict) *Verdict {
 		if p.Engine != "" {
 			engines[linear.Engine(p.Engine)] = true
 		}
+	}
+	// What is proven comes before what is not decided.
+	violated := func(name string) bool { return paths[name].Levels[Linearizable] == Violated }
+	if i := slices.IndexFunc(names, violated); i >= 0 && out.Verdict == ClassUndecided && !violated(decisive) {
+		out.Reason = "path " + names[i] + ": " + paths[names[i]].Reason + "; " + out.Reason
 	}
 	if reason := paths[decisive].Reason; out.Verdict == ClassLinearizable &&
 		!slices.ContainsFunc(names, func(name string) bool { return paths[name].Reason != reason }) {

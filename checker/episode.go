@@ -41,6 +41,8 @@ type Episode struct {
 	ToMS           *float64 `json:"to_ms,omitempty"`
 	StalenessMS    *float64 `json:"staleness_ms,omitempty"`
 	VersionsBehind int      `json:"versions_behind"`
+	// LowerBounds is as in Verdict.
+	LowerBounds bool `json:"lower_bounds,omitempty"`
 	// FirstEvent and LastEvent are FromMS and ToMS as positions in the history.
 	FirstEvent int `json:"first_event"`
 	LastEvent  int `json:"last_event"`
@@ -123,11 +125,12 @@ func (j *judgement) contradictoryReads() (reads []int32) {
 type period struct {
 	Episode
 	from, to, lag int64
-	since         int64  // the time from which the node was behind
-	outdated      int32  // the same as a position
-	reign         *reign // that it had lost
-	fault         *fault // as in Episode, if it lasted for some time
-	former        bool   // it named a former leader
+	since         int64            // the time from which the node was behind
+	outdated      int32            // the same as a position
+	reign         *reign           // that it had lost
+	takeover      histories.Moment // that ended the reign
+	fault         *fault           // as in Episode, if it lasted for some time
+	former        bool             // it named a former leader
 }
 
 // setEpisodes sets the episodes of a verdict on one path.
@@ -136,6 +139,7 @@ func (c *check) setEpisodes(v *Verdict, stale []staleRead, contradictory []int32
 		periods := c.periods(wrongReads(c.h, stale, contradictory))
 		v.MoreEpisodes = max(0, len(periods)-maxEpisodes)
 		for _, p := range periods[:len(periods)-v.MoreEpisodes] {
+			p.LowerBounds = v.LowerBounds && p.StaleReads > 0
 			v.Episodes = append(v.Episodes, p.explained(c.faults))
 		}
 	})
@@ -171,6 +175,16 @@ func (c *check) periods(reads []wrongRead) []*period {
 				from:    read.Return, to: read.Return, lag: -1, since: since, outdated: outdated, reign: lost, fault: cause,
 			}
 			open[from], periods = p, append(periods, p)
+			if lost != nil {
+				p.takeover = lost.successor.Began
+			}
+		}
+		if lost != nil {
+			// A takeover is noticed late. It came before the stale read, and before the successor's write.
+			p.tookOverBefore(read)
+			if h.Nodes[missed.Node] == lost.successor.Node && changesState(h, missed) && lost.over(h, missed) {
+				p.tookOverBefore(missed)
+			}
 		}
 		p.add(r, read)
 		p.since, p.outdated = min(p.since, since), min(p.outdated, outdated)
@@ -195,6 +209,10 @@ func (p *period) continuedBy(since int64, outdated int32, lost *reign, f *fault)
 		return f != nil && p.fault != nil && hits(f) == hits(p.fault) && int(outdated) < p.LastEvent
 	}
 	return hits(f) || since <= p.to+episodeGap
+}
+
+func (p *period) tookOverBefore(op *histories.Operation) {
+	p.takeover.Latest, p.takeover.Position = min(p.takeover.Latest, op.Return), min(p.takeover.Position, op.Completed)
 }
 
 func (p *period) add(r wrongRead, read *histories.Operation) {

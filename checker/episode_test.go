@@ -92,7 +92,7 @@ func TestEpisodesTellWhoWasStaleWhen(t *testing.T) {
 		},
 		{
 			"a node that goes back", "2 write a x; 3 write a y; 4 read b y; 5 read b x; 9 read c x", "contradiction lag",
-			"At 5.0 s b gave answers that no single order explains: 1 contradictory read and 1 stale read, 2.0 s old.",
+			"At 5.0 s b gave answers that no single order explains: 1 contradictory read and 1 stale read, at least 2000 ms old.",
 		},
 	} {
 		t.Run(test.name, func(t *testing.T) {

@@ -3,6 +3,7 @@ package checker
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 
@@ -12,23 +13,16 @@ import (
 // explained returns the episode with its fault, its successor and its text.
 func (p *period) explained(faults []fault) Episode {
 	var story []string
-	f, who := p.cause(faults), cmp.Or(p.Node, "the system")
+	f, who := p.cause(faults), called(p.Node)
 	if f != nil {
 		p.Fault = f.public()
 		story = append(story, f.told(p.Node))
 	}
-	from, to := momentText(p.from, int32(p.FirstEvent)), momentText(p.to, int32(p.LastEvent))
-	when := "From " + from + " to " + to
-	if from == to {
-		when = "At " + from
-	}
 	did := "was behind"
 	switch p.Kind {
 	case EpisodeDeposedLeader:
-		// The takeover may have been noticed late. It came after its cause, and before the reads.
 		next := *p.reign.successor
-		next.Began.Latest, next.Began.Position = min(next.Began.Latest, p.from), min(next.Began.Position, int32(p.FirstEvent))
-		if f != nil {
+		if next.Began = p.takeover; f != nil { // it came after its cause
 			next.Began.Earliest = max(next.Began.Earliest, f.From)
 		}
 		next.Began.Earliest = min(next.Began.Earliest, next.Began.Latest)
@@ -43,7 +37,7 @@ func (p *period) explained(faults []fault) Episode {
 	case EpisodeFormerLeader:
 		did = "named former leaders"
 	}
-	p.Text = strings.Join(append(story, fmt.Sprintf("%s %s %s: %s.", when, who, did, p.counts())), " ")
+	p.Text = strings.Join(append(story, fmt.Sprintf("%s %s %s: %s.", capital(p.when()), who, did, p.counts())), " ")
 	return p.Episode
 }
 
@@ -52,7 +46,7 @@ func (p *period) explained(faults []fault) Episode {
 func (p *period) cause(faults []fault) *fault {
 	first := int32(p.FirstEvent)
 	if r := p.reign; r != nil {
-		first = min(first, r.successor.Began.Position)
+		first = p.takeover.Position
 		return cmp.Or(r.deposedBy(faults, first), lasting(faults, p.Node, min(p.outdated, first), first))
 	}
 	// A fault that takes no time, such as a delayed message, has its effect afterwards.
@@ -63,7 +57,7 @@ func (p *period) cause(faults []fault) *fault {
 
 // takeoverText says when a term began. It gives both bounds unless they are close.
 func takeoverText(t *histories.Term) string {
-	text := t.Node + " took over"
+	text := subject(t.Node) + " took over"
 	if !t.Key.IsNil() {
 		text += " " + short(t.Key)
 	}
@@ -85,18 +79,84 @@ func (p *period) counts() string {
 	if p.Path != "" {
 		text += " on path " + p.Path
 	}
-	age := milliseconds(p.lag)
-	if p.lag >= 1e9 {
-		age = momentText(p.lag, 0)
+	return text + p.age()
+}
+
+// age says in a clause how old the answers were. It is empty if that is not known.
+func (e *Episode) age() string {
+	if e.StalenessMS == nil || *e.StalenessMS == 0 {
+		return ""
+	}
+	lag := int64(math.Round(*e.StalenessMS * 1e6))
+	age := milliseconds(lag)
+	if lag >= 1e9 && !e.LowerBounds { // a bound must not be rounded up
+		age = momentText(lag, 0)
 	}
 	switch {
-	case p.lag <= 0:
-		return text
-	case p.StaleReads == 1:
-		return text + ", " + age + " old"
+	case e.LowerBounds && e.StaleReads == 1:
+		return ", at least " + age + " old"
+	case e.LowerBounds:
+		return ", the oldest at least " + age + " old"
+	case e.StaleReads == 1:
+		return ", " + age + " old"
 	}
-	return text + ", up to " + age + " old"
+	return ", up to " + age + " old"
 }
+
+// staleClause tells the worst episode of a verdict that has stale reads, and how many others there
+// are. It is empty if there is none.
+func staleClause(v *Verdict) string {
+	i := slices.IndexFunc(v.Episodes, func(e Episode) bool { return e.StaleReads > 0 })
+	if i < 0 {
+		return ""
+	}
+	e := &v.Episodes[i]
+	text := called(e.Node)
+	if e.DeposedLeader {
+		text += ", a deposed leader,"
+	}
+	text += " served " + plural(e.StaleReads, "stale read") + " " + e.when() + e.age()
+	if more := v.StaleReads - e.StaleReads; more > 0 {
+		text += fmt.Sprintf(", and other episodes have %d more", more)
+	}
+	return text
+}
+
+// when says from when to when an episode lasted.
+func (e *Episode) when() string {
+	at := func(ms *float64, position int) string {
+		if ms == nil {
+			return momentText(histories.UnknownTime, int32(position))
+		}
+		return momentText(int64(math.Round(*ms*1e6)), 0)
+	}
+	from, to := at(e.FromMS, e.FirstEvent), at(e.ToMS, e.LastEvent)
+	if from == to {
+		return "at " + from
+	}
+	return "from " + from + " to " + to
+}
+
+// called returns how a sentence names a node. A bare number would read as a count.
+func called(node string) string {
+	switch {
+	case node == "":
+		return "the system"
+	case strings.Trim(node, "0123456789") == "":
+		return "node " + node
+	}
+	return node
+}
+
+// subject is called at the beginning of a sentence. A name keeps its spelling.
+func subject(node string) string {
+	if name := called(node); name != node {
+		return capital(name)
+	}
+	return node
+}
+
+func capital(s string) string { return strings.ToUpper(s[:1]) + s[1:] }
 
 // momentText formats a time to a tenth of a second, or the position if there is no time.
 func momentText(ns int64, position int32) string {
@@ -114,9 +174,9 @@ func (f *fault) told(node string) string {
 	at := momentText(f.From, f.Start)
 	switch verb := f.verb(); {
 	case verb != "" && slices.Contains(f.Targets, node):
-		return fmt.Sprintf("%s %s at %s.", node, verb, at)
+		return fmt.Sprintf("%s %s at %s.", subject(node), verb, at)
 	case verb != "" && len(f.Targets) == 1:
-		return fmt.Sprintf("%s %s at %s.", f.Targets[0], verb, at)
+		return fmt.Sprintf("%s %s at %s.", subject(f.Targets[0]), verb, at)
 	case len(f.Targets) > 0:
 		return fmt.Sprintf("The fault %s hit %s at %s.", f.Name, strings.Join(f.Targets, " and "), at)
 	case f.Name == "fault":

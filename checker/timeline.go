@@ -140,6 +140,9 @@ func (t *Timeline) measure(h *histories.History, s *model.Spec, path int16) {
 		}
 		t.Broken[last] = f.kind
 	}
+	for key := range v.keys {
+		order.measureByValue(int32(key))
+	}
 	for _, r := range measureStaleness(order).stale {
 		t.Seen[r.op].Missed, t.Seen[r.op].Lag, t.Seen[r.op].Behind = r.missed, r.lag, r.behind
 	}

@@ -63,6 +63,9 @@ type Verdict struct {
 	VersionsBehind Spread `json:"versions_behind"`
 	// Untimed counts the stale reads whose staleness is unknown, as they have no times.
 	Untimed int `json:"untimed,omitempty"`
+	// LowerBounds is set if there are stale reads, and the real numbers may be higher because the
+	// order of some writes is not known.
+	LowerBounds bool `json:"lower_bounds,omitempty"`
 	// StalenessMostMS is set if StalenessMS has only lower bounds, as the order of some
 	// writes is open: it is the staleness in the order that was found.
 	StalenessMostMS *Spread `json:"staleness_most_ms,omitempty"`

@@ -57,7 +57,7 @@ func CompareJUnit(w io.Writer, c *Comparison) error {
 // rowText returns everything about a row, for readers who see nothing else.
 func rowText(r CompareRow) string {
 	return fmt.Sprintf("Under %s, the path %s of %s promised %s. Of %d runs %d were linearizable, %d ordered lag, %d divergent, %d undecided; "+
-		"%s of the reads were stale, by at most %.0f ms and %.0f versions; in %d runs a node stayed wrong. Runs with anomalies: %s.",
+		"%s of the reads were stale, the worst by %.0f ms and %.0f versions; in %d runs a node stayed wrong. Runs with anomalies: %s.",
 		r.Trouble, r.Path, r.System, r.promise(), r.Runs, r.Linearizable, r.OrderedLag, r.Divergent, r.Undecided,
 		r.stale(), r.LagWorstMS, r.BehindMax, r.NeverConverged, anomalyRuns(r))
 }

@@ -76,6 +76,9 @@ func episodeTable(v *checker.Verdict, limit int) (caption string, t *Table) {
 	if n := len(all) + v.MoreEpisodes; n > t.Len() {
 		caption += fmt.Sprintf(" (%d of %d)", t.Len(), n)
 	}
+	if v.LowerBounds {
+		caption += ", with lower bounds on their age"
+	}
 	return caption, t
 }
 

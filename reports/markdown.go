@@ -89,7 +89,7 @@ func (m *markdown) overview(all []Judged) {
 			continue
 		}
 		v := j.Ruling.Applied(j.Verdict).Decided()
-		m.part(fmt.Sprintf("| %s | %s | %s | %s |\n", inline(j.Name), strong(j.result()), inline(ClassWord(v.Verdict)), inline(reasonOf(v))))
+		m.part(fmt.Sprintf("| %s | %s | %s | %s |\n", inline(j.Name), strong(j.result()), inline(VerdictWord(v)), inline(listedReason(v))))
 	}
 	m.part("\n")
 }

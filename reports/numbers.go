@@ -14,10 +14,10 @@ func PathTable(v *checker.Verdict) *Table {
 	t := NewTable("path", "promise", "", "verdict", "stale/reads", "p50 ms", "p99", "max", "versions")
 	for _, path := range Paths(v) {
 		x := path.Verdict
-		if x.Reads == 0 || path.Name == "" && !x.Measured {
+		if x.Reads == 0 || path.Name == "" && !x.Measured && x.StaleReads == 0 {
 			continue
 		}
-		cells := []string{PathName(path, "all"), string(x.Promise), keptWord(x), ClassWord(x.Verdict)}
+		cells := []string{PathName(path, "all"), string(x.Promise), keptWord(x), VerdictWord(x)}
 		t.Row(append(cells, staleness(x, x.Measured, x.StaleReads, x.Reads, x.StalenessMS, x.VersionsBehind)...)...)
 	}
 	return t
@@ -50,7 +50,7 @@ func nodeTable(v *checker.Verdict) *Table {
 
 // staleness returns the cells that PathTable and nodeTable share.
 func staleness(v *checker.Verdict, measured bool, stale, reads int, lag, behind checker.Spread) []string {
-	if !measured {
+	if !measured && stale == 0 {
 		return []string{fmt.Sprintf("?/%d", reads), "?", "?", "?", "?"}
 	}
 	cells := []string{fmt.Sprintf("%d/%d", stale, reads)}
@@ -95,6 +95,9 @@ func (p *printer) numbers(v *checker.Verdict) {
 			t.Color = wordColor
 		}
 		p.WriteString("\n" + t.String())
+	}
+	if v.LowerBounds {
+		p.WriteString("(lower bounds, as the order of some writes is not known)\n")
 	}
 	if v.Paths[checker.Together] != nil {
 		p.WriteString("(together: the reads of all paths, judged as one history)\n")

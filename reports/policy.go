@@ -23,7 +23,7 @@ func Policy(w io.Writer, r *policy.Ruling, o TextOptions) error {
 		}
 		found := f.Why
 		if f.Level != "" {
-			found = ClassWord(f.Verdict.Verdict)
+			found = VerdictWord(f.Verdict)
 		}
 		t.Row(requestName(f.Path, f.Asked), from(f), word, found)
 	}

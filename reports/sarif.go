@@ -170,6 +170,9 @@ func (s *sarifMaker) add(j *Judged) {
 	}
 	v := j.Ruling.Applied(j.Verdict)
 	s.episode(j, v)
+	if text := Untested(v); text != "" {
+		s.notify("note", j.Name+": "+text)
+	}
 	paths := Paths(v)
 	if j.Verdict.WithLog != nil && differs(j.Verdict) {
 		paths = append(paths, Paths(j.Verdict.WithLog.Judgement)...)

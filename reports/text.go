@@ -54,7 +54,7 @@ func Wrap(text string, o TextOptions) string {
 func Line(w io.Writer, name string, v *checker.Verdict, answer checker.Answer, o TextOptions) error {
 	p := newPrinter(o)
 	v = v.Decided()
-	fmt.Fprintf(p, "%s  %s: %s: %s\n", p.outcome(answer, v), clean(name), p.class(v.Verdict), clean(reasonOf(v)))
+	fmt.Fprintf(p, "%s  %s: %s: %s\n", p.outcome(answer, v), clean(name), p.class(v), clean(listedReason(v)))
 	for _, note := range v.Input {
 		p.wrap("      input: ", len("      input: "), note)
 	}
@@ -62,8 +62,8 @@ func Line(w io.Writer, name string, v *checker.Verdict, answer checker.Answer, o
 	return err
 }
 
-// reasonOf returns the reason of a verdict for a list, and what was not tested.
-func reasonOf(v *checker.Verdict) string { return v.Reason + prefixed(". ", Untested(v)) }
+// listedReason returns the reason of a verdict for a list, and what was not tested.
+func listedReason(v *checker.Verdict) string { return Reason(v) + prefixed(". ", Untested(v)) }
 
 // mark returns in one word whether a promise held.
 func (p *printer) mark(a checker.Answer) string {
@@ -100,6 +100,26 @@ func ClassWord(c checker.Class) string {
 	return string(c)
 }
 
+// VerdictWord is ClassWord for a verdict. A violation is not called undecided only because it
+// may be either lag or divergence.
+func VerdictWord(v *checker.Verdict) string {
+	if v.Verdict == checker.ClassUndecided && v.Kept != checker.Undecided && v.Levels[checker.Linearizable] == checker.Violated {
+		return notLinearizable
+	}
+	return ClassWord(v.Verdict)
+}
+
+const notLinearizable = "not linearizable"
+
+// Reason returns the reason of a verdict as it follows VerdictWord.
+func Reason(v *checker.Verdict) string {
+	text := strings.TrimSuffix(v.Reason, ".")
+	if VerdictWord(v) == notLinearizable {
+		return strings.TrimPrefix(text, notLinearizable+"; ")
+	}
+	return text
+}
+
 // outcome is like result, but a pass with a divergence is not green.
 func (p *printer) outcome(a checker.Answer, v *checker.Verdict) string {
 	if a == checker.Holds && v.Verdict == checker.ClassDivergent {
@@ -112,8 +132,8 @@ func (p *printer) result(a checker.Answer) string {
 	return p.paint(wordColor(Result(a)), Result(a))
 }
 
-func (p *printer) class(c checker.Class) string {
-	word := ClassWord(c)
+func (p *printer) class(v *checker.Verdict) string {
+	word := VerdictWord(v)
 	return p.paint(wordColor(word), word)
 }
 
@@ -124,7 +144,7 @@ func wordColor(word string) string {
 		return green
 	case "FAIL", "BROKEN", ClassWord(checker.ClassDivergent):
 		return red
-	case "UNDECIDED", "undecided", ClassWord(checker.ClassOrderedLag):
+	case "UNDECIDED", "undecided", notLinearizable, ClassWord(checker.ClassOrderedLag):
 		return yellow
 	}
 	return ""
@@ -139,10 +159,10 @@ func (p *printer) headline(name string, v *checker.Verdict) {
 	sentence := verdictSentence(v)
 	line.wrap("", 0, fmt.Sprintf("%s: %s %s %s.%s", result, clean(name), verb(sentence), sentence, prefixed(" ", Untested(v))))
 	text := p.outcome(v.Answer(), v) + strings.TrimPrefix(line.String(), result)
-	word := ClassWord(v.Verdict)
+	word := VerdictWord(v)
 	if before := " " + verb(word) + " "; strings.Contains(text, before+word) {
 		at := strings.Index(text, before+word) + len(before)
-		text = text[:at] + p.class(v.Verdict) + text[at+len(word):]
+		text = text[:at] + p.class(v) + text[at+len(word):]
 	}
 	p.WriteString(text)
 }
@@ -157,11 +177,9 @@ func verb(text string) string {
 
 // verdictSentence returns what the history is and whether that is what was promised.
 func verdictSentence(v *checker.Verdict) string {
-	class, reason := ClassWord(v.Verdict), strings.TrimSuffix(v.Reason, ".")
-	if v.Verdict == checker.ClassUndecided && v.Kept != checker.Undecided {
-		if class = "not classified"; v.Levels[checker.Linearizable] == checker.Violated {
-			class, reason = "not linearizable", strings.TrimPrefix(reason, "not linearizable; ")
-		}
+	class, reason := VerdictWord(v), Reason(v)
+	if v.Verdict == checker.ClassUndecided && v.Kept != checker.Undecided && v.Levels[checker.Linearizable] != checker.Violated {
+		class = "not classified"
 	}
 	if Excused(v) {
 		return class + ", with only anomalies that the policy allows: " + reason
@@ -288,12 +306,12 @@ func PromisedPath(p PathVerdict) string {
 
 // finding returns what a path is and why, beginning with the verb.
 func finding(v *checker.Verdict) string {
-	class := ClassWord(v.Verdict)
+	class := VerdictWord(v)
 	found := verb(class) + " " + class
 	if v.Kept == checker.Violated && v.Levels[v.Promise] != checker.Violated {
 		found = "is staler than allowed"
 	}
-	return found + ": " + strings.TrimSuffix(v.Reason, ".")
+	return found + ": " + Reason(v)
 }
 
 // Promised returns what a path promised: path get promised linearizable.

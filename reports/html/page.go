@@ -77,7 +77,7 @@ func newPage(in Input, line *checker.Timeline, limit int) (*pageView, error) {
 	v := in.Verdict
 	c := newClock(in.History)
 	p := &pageView{
-		Title: in.Name, Class: string(v.Decided().Verdict), Word: word(v.Decided().Verdict),
+		Title: in.Name, Class: string(v.Decided().Verdict), Word: verdictWord(v.Decided()),
 		Anomalies: newAnomalies(in, line, c), Warnings: slices.Concat(v.Input, v.Warnings, in.History.Warnings),
 		Advice: v.Advice, Faults: len(line.Faults), Timed: c.timed, Replay: replay(in.Info),
 		Pictureless: slices.ContainsFunc([]checker.Model{checker.ListAppend, checker.RWRegister, checker.Log, checker.MessageQueue, checker.Coordination},
@@ -135,23 +135,16 @@ func (p *pageView) policy() template.HTMLAttr {
 	return template.HTMLAttr(`content="default-src 'none'; style-src 'unsafe-inline'; img-src data:; script-src ` + strings.Join(slices.Compact(hashes), " ") + `"`)
 }
 
-func word(c checker.Class) string {
-	switch c {
-	case checker.ClassLinearizable:
-		return "Linearizable"
-	case checker.ClassOrderedLag:
-		return "Ordered lag"
-	case checker.ClassDivergent:
-		return "Divergent"
-	}
-	return "Undecided"
+func verdictWord(v *checker.Verdict) string {
+	text := reports.VerdictWord(v)
+	return strings.ToUpper(text[:1]) + text[1:]
 }
 
 // sentence sets the verdict, and whether the promises were kept. If a path broke its
 // promise, the sentence is about that.
 func (p *pageView) sentence(in Input) {
 	v := in.Verdict
-	p.Sentence = upper(v.Decided().Reason)
+	p.Sentence = upper(reports.Reason(v.Decided()))
 	p.PromiseKept, p.Result = string(v.Answer()), reports.Result(v.Answer())
 	worst := pathsOf(v)[0]
 	if worst.Verdict.Kept == checker.Violated && worst.Name != "" {
@@ -197,7 +190,7 @@ func (p *pageView) sentence(in Input) {
 
 // sentenceWords are the first words of the checker's sentences. A sentence that
 // begins with the name of something is left unchanged.
-var sentenceWords = []string{"a", "an", "every", "no", "one", "not", "nothing", "of", "path", "read", "write", "compare-and-set", "stale", "the", "two", "value", "lost"}
+var sentenceWords = []string{"a", "an", "every", "no", "one", "not", "nothing", "of", "path", "read", "write", "compare-and-set", "stale", "the", "two", "value", "lost", "node", "whether"}
 
 // upper capitalizes the first letter of a sentence.
 func upper(s string) string {
@@ -219,7 +212,7 @@ func logText(w *checker.WithLog) string {
 	if n := len(w.AnomalyCounts); n > 0 {
 		text += "It contradicts the clients. "
 	}
-	text += "According to the log, the history is " + strings.ToLower(word(w.Verdict))
+	text += "According to the log, the history is " + reports.ClassWord(w.Verdict)
 	if w.Reason != "" {
 		text += ": " + w.Reason
 	}
@@ -247,7 +240,11 @@ func (p *pageView) facts(v *checker.Verdict, line *checker.Timeline) {
 		p.Facts = append(p.Facts, fact{strconv.Itoa(v.Lost.Writes), plural(v.Lost.Writes, "lost write")})
 	}
 	if v.StaleReads > 0 {
-		p.Facts = append(p.Facts, fact{reports.Lag(v, worst) + " ms", "worst lag"}, fact{reports.Number(behind), plural(int(behind), "version") + " behind"})
+		atLeast := ""
+		if v.LowerBounds {
+			atLeast = "≥ "
+		}
+		p.Facts = append(p.Facts, fact{atLeast + reports.Lag(v, worst) + " ms", "worst lag"}, fact{atLeast + reports.Number(behind), plural(int(behind), "version") + " behind"})
 	}
 	if contradictions > 0 {
 		p.Facts = append(p.Facts, fact{strconv.Itoa(contradictions), plural(contradictions, "contradiction")})
@@ -272,7 +269,7 @@ func (p *pageView) tables(v *checker.Verdict) {
 	for _, x := range paths {
 		r := pathRow{
 			Name: reports.PathName(x, "all reads"), Promise: string(x.Verdict.Promise), Held: held(x.Verdict),
-			Verdict: word(x.Verdict.Verdict), Class: string(x.Verdict.Verdict), Stale: fmt.Sprintf("%d/%d", x.Verdict.StaleReads, x.Verdict.Reads),
+			Verdict: verdictWord(x.Verdict), Class: string(x.Verdict.Verdict), Stale: fmt.Sprintf("%d/%d", x.Verdict.StaleReads, x.Verdict.Reads),
 		}
 		if x.Verdict.StaleReads > 0 {
 			s := x.Verdict.StalenessMS

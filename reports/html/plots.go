@@ -71,7 +71,7 @@ func (d *plots) lagOverTime(worst []float64) *plot {
 	x, y := p.overTime(d.clock), p.linear(max(top, 0.001)*1.05)
 	d.bands(p, x)
 	p.bars("worst stale read", "lag", worst, y)
-	p.Summary = fmt.Sprintf("the worst stale read in each part of the run; %s ms at most", number(round(top)))
+	p.Summary = fmt.Sprintf("the worst stale read in each part of the run; the worst of all has %s ms", number(round(top)))
 	return p
 }
 
@@ -115,7 +115,7 @@ func distribution(lags []float64) *plot {
 		}
 		p.Notes = append(p.Notes, n)
 	}
-	p.Summary = fmt.Sprintf("%d stale %s; half of them by at most %s ms", len(lags), plural(len(lags), "read"), number(round(quantile(lags, 0.5))))
+	p.Summary = fmt.Sprintf("%d stale %s; the median is %s ms", len(lags), plural(len(lags), "read"), number(round(quantile(lags, 0.5))))
 	return p
 }
 

@@ -27,3 +27,14 @@ func TestThePageCountsTheSystemsOwnLog(t *testing.T) {
 		}
 	}
 }
+
+func TestTheHeadlineOfAViolationOfNoClass(t *testing.T) {
+	v := &checker.Verdict{
+		Verdict: checker.ClassUndecided, Kept: checker.Violated, Levels: map[checker.Level]checker.Answer{checker.Linearizable: checker.Violated},
+		Reason: "n1 served 1 stale read",
+	}
+	p := &pageView{Word: verdictWord(v)}
+	if p.sentence(Input{Verdict: v}); p.Word != "Not linearizable" || p.Sentence != v.Reason {
+		t.Errorf("%s. %s", p.Word, p.Sentence)
+	}
+}

@@ -77,13 +77,13 @@ func (v *compareView) sentence() string {
 	case a == nil || b == nil:
 		return "One of the runs was not checked yet."
 	case a.Verdict == b.Verdict && fateOf(a) == fateOf(b):
-		return fmt.Sprintf("Both runs are judged %s, and in both %s.", reports.ClassWord(a.Verdict), fateOf(a).Clause())
+		return fmt.Sprintf("Both runs are judged %s, and in both %s.", reports.VerdictWord(a), fateOf(a).Clause())
 	case a.Verdict == b.Verdict:
-		return fmt.Sprintf("Both runs are judged %s; on the left %s, on the right %s.", reports.ClassWord(a.Verdict), fateOf(a).Clause(), fateOf(b).Clause())
+		return fmt.Sprintf("Both runs are judged %s; on the left %s, on the right %s.", reports.VerdictWord(a), fateOf(a).Clause(), fateOf(b).Clause())
 	case rank[b.Verdict] > rank[a.Verdict]:
-		return fmt.Sprintf("The left run is judged %s, the right run %s, which is worse.", reports.ClassWord(a.Verdict), reports.ClassWord(b.Verdict))
+		return fmt.Sprintf("The left run is judged %s, the right run %s, which is worse.", reports.VerdictWord(a), reports.VerdictWord(b))
 	}
-	return fmt.Sprintf("The left run is judged %s, the right run %s, which is better.", reports.ClassWord(a.Verdict), reports.ClassWord(b.Verdict))
+	return fmt.Sprintf("The left run is judged %s, the right run %s, which is better.", reports.VerdictWord(a), reports.VerdictWord(b))
 }
 
 func (v *compareView) pairPaths() {

@@ -75,7 +75,7 @@ func (e *entry) class() string {
 	if e.Verdict == nil {
 		return notJudged
 	}
-	return string(e.Verdict.Class)
+	return string(e.Verdict.Badge.Class)
 }
 
 // page returns the address of the list starting at a run, with the same filter.

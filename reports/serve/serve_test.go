@@ -1,6 +1,7 @@
 package serve
 
 import (
+	"encoding/json"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/runs"
 )
 
@@ -283,4 +285,27 @@ func TestAVerdictOfALaterVersionIsRefused(t *testing.T) {
 	}
 	_, body, _ := serveStore(t, store).get("/")
 	inOrder(t, body, "unreadable", "expected a verdict of format 1 or lower, found 99")
+}
+
+func TestTheListShowsWhichRunsHadADeposedLeader(t *testing.T) {
+	store := t.TempDir()
+	for minute, v := range []checker.Verdict{
+		{Tested: &checker.Tested{LeaderChanges: []checker.LeaderChange{}}},
+		{Tested: &checker.Tested{LeaderChanges: []checker.LeaderChange{{Reads: 7}}}},
+		{
+			Verdict: checker.ClassUndecided, Kept: checker.Violated, Levels: map[checker.Level]checker.Answer{checker.Linearizable: checker.Violated},
+			Episodes: []checker.Episode{{Node: "n3", DeposedLeader: true}, {Node: "n2"}, {Node: "n1", DeposedLeader: true}, {Node: "n3", DeposedLeader: true}},
+		},
+	} {
+		v.Format = checker.Format
+		text, err := json.Marshal(v)
+		if err == nil {
+			err = aRun(t, store, "raft", "raft", minute, len(lines), true).WriteFile(runs.VerdictFile, text)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	_, page, _ := serveStore(t, store).get("/")
+	inOrder(t, page, "deposed leader", "not linearizable", "stale on n1, n3<", "none stale in 7 reads", "not tested")
 }

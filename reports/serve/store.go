@@ -42,11 +42,12 @@ type entry struct {
 
 // summary is the part of a verdict that the list shows.
 type summary struct {
-	Class             checker.Class
+	Badge             badge
 	Fate              fate
 	Operations        int
 	Reads, StaleReads int
 	Measured          bool
+	LowerBounds       bool
 	StalenessMS       float64
 	VersionsBehind    float64
 	// Deposed names the leaders that served stale or contradictory reads after they were deposed.
@@ -164,8 +165,8 @@ func summarize(v *checker.Verdict) *summary {
 	asked, _ := cmp.Or(v.Tested, &checker.Tested{}).OldLeaderReads()
 	return &summary{
 		Deposed: slices.Compact(deposed), Untested: reports.Untested(v) != "", Asked: asked,
-		Class: v.Decided().Verdict, Fate: fateOf(v), Operations: v.Operations, Reads: v.Reads, StaleReads: v.StaleReads,
-		Measured: v.Measured, StalenessMS: v.StalenessMS.Max, VersionsBehind: v.VersionsBehind.Max,
+		Badge: badgeOf(v.Decided()), Fate: fateOf(v), Operations: v.Operations, Reads: v.Reads, StaleReads: v.StaleReads,
+		Measured: v.Measured, LowerBounds: v.LowerBounds, StalenessMS: v.StalenessMS.Max, VersionsBehind: v.VersionsBehind.Max,
 	}
 }
 

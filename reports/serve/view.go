@@ -23,9 +23,17 @@ var errFrom = errors.New("expected from to be the number of a run, from 0")
 
 // functions are the functions for the templates.
 var functions = template.FuncMap{
-	"address": address, "word": reports.ClassWord, "fate": fateOf, "ms": ms, "bytes": size, "when": when, "took": took, "file": fileAddress,
+	"address": address, "badge": badgeOf, "reason": reports.Reason, "fate": fateOf, "ms": ms, "bytes": size, "when": when, "took": took, "file": fileAddress,
 	"count": count, "versions": versions, "untested": reports.Untested, "episodes": reports.Episodes,
 }
+
+// badge is the word for a verdict, and the class that gives it its colour.
+type badge struct {
+	Class checker.Class
+	Word  string
+}
+
+func badgeOf(v *checker.Verdict) badge { return badge{v.Verdict, reports.VerdictWord(v)} }
 
 // address returns the path of a run's page.
 func address(id string) string {
@@ -104,7 +112,7 @@ type pathRow struct {
 	Name    string
 	Promise checker.Level
 	Fate    fate
-	Class   checker.Class
+	Badge   badge
 	Stale   string
 	P99     string
 	Max     string
@@ -121,7 +129,7 @@ func pathRows(v *checker.Verdict) []pathRow {
 
 func newPathRow(name string, v *checker.Verdict) pathRow {
 	r := pathRow{
-		Name: cmp.Or(name, "all reads"), Promise: v.Promise, Fate: newFate(v.Promise != checker.None, v.Kept), Class: v.Verdict,
+		Name: cmp.Or(name, "all reads"), Promise: v.Promise, Fate: newFate(v.Promise != checker.None, v.Kept), Badge: badgeOf(v),
 		Stale: fmt.Sprintf("%s / %s", count(v.StaleReads), count(v.Reads)),
 	}
 	if !v.Measured && v.StaleReads == 0 {

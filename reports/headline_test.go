@@ -1,0 +1,106 @@
+package reports
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/policy"
+)
+
+// judgedSteps judges a run of steps that are 100 ms apart: "leads a", "start-isolate a", or an event
+// of a client, such as "1 ok read a x 5 get" with its node, key, value and path.
+func judgedSteps(t *testing.T, steps string) *checker.Verdict {
+	t.Helper()
+	var b strings.Builder
+	for i, step := range strings.Split(steps, "; ") {
+		if w := append(strings.Fields(step), ""); len(w) == 3 {
+			fmt.Fprintf(&b, `{"time":%d,"process":"nemesis","type":"info","f":%q,"node":%q}`+"\n", i*1e8, w[0], w[1])
+		} else {
+			fmt.Fprintf(&b, `{"time":%d,"process":%s,"type":%q,"f":%q,"node":%q,"key":%q,"value":%s,"path":%q}`+"\n", i*1e8, w[0], w[1], w[2], w[3], w[4], w[5], w[6])
+		}
+	}
+	h, err := histories.ReadHistory(strings.NewReader(b.String()), histories.ReadOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	v, err := checker.Check(h, checker.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	v.Tested = checker.NewTested(h)
+	return v
+}
+
+// everyReport returns the reports of a verdict by their names, each in one line.
+func everyReport(t *testing.T, v *checker.Verdict) map[string]string {
+	t.Helper()
+	one := []Judged{{Name: "run", Verdict: v, Ruling: (*policy.Policy)(nil).Judge(v, "", time.Time{})}}
+	all := map[string]string{}
+	for name, write := range map[string]func(*strings.Builder) error{
+		"text":     func(b *strings.Builder) error { return Text(b, "run", v, TextOptions{}) },
+		"line":     func(b *strings.Builder) error { return Line(b, "run", v, v.Answer(), TextOptions{}) },
+		"markdown": func(b *strings.Builder) error { return Markdown(b, one) },
+		"overview": func(b *strings.Builder) error { return Markdown(b, append(one, one...)) },
+		"junit":    func(b *strings.Builder) error { return JUnit(b, one) },
+		"sarif":    func(b *strings.Builder) error { return SARIF(b, one, "test") },
+	} {
+		var b strings.Builder
+		if err := write(&b); err != nil {
+			t.Fatal(err)
+		}
+		all[name] = strings.Join(strings.Fields(b.String()), " ")
+	}
+	return all
+}
+
+func TestAViolationOfNoClassBeginsWithItsStaleRead(t *testing.T) {
+	// Nothing shows the order of the two writes to x.
+	const steps = "leads a; 1 invoke write a x 1; 2 invoke write a x 2; 1 ok write a x 1; 2 ok write a x 2; 1 invoke write a y 3; 1 ok write a y 3; " +
+		"start-isolate a; leads b; 1 invoke write b y 4; 1 ok write b y 4; 3 invoke read a y null get; 3 ok read a y 3 get; " +
+		"3 invoke read a x null get; 3 ok read a x 1 get"
+	const want = "a, a deposed leader, served 1 stale read at 1.2 s, at least 100 ms old; whether that is lag or divergence is not decided"
+	for _, more := range []string{"", "; 4 invoke read b y null sync; 4 ok read b y 4 sync"} {
+		v := judgedSteps(t, steps+more)
+		if v.Verdict != checker.ClassUndecided || !strings.HasSuffix(v.Reason, want) {
+			t.Fatalf("%s: %s", v.Verdict, v.Reason)
+		}
+		for name, text := range everyReport(t, v) {
+			before, _, found := strings.Cut(text, "1 stale read")
+			if !found || !strings.Contains(text, "at least 100 ms old") || strings.Contains(text, "at most") ||
+				name != "sarif" && name != "junit" && strings.Contains(before, "decided") {
+				t.Errorf("%s: %s", name, text)
+			}
+		}
+	}
+}
+
+func TestReportsSayIfStaleLeaderReadsWereNotTested(t *testing.T) {
+	const (
+		used     = "1 invoke write a x 1; 1 ok write a x 1; 2 invoke read a x null; 2 ok read a x 1"
+		replaced = "leads a; " + used + "; start-isolate a; leads b; 1 invoke write b x 2; 1 ok write b x 2"
+	)
+	for steps, want := range map[string]string{
+		used:               "",
+		"leads a; " + used: "Stale-leader reads were not tested: the leader never changed.",
+		replaced:           "Stale-leader reads were not tested: no read reached an old leader",
+		replaced + "; 2 invoke read a x null; 2 fail read a x null": "",
+	} {
+		v := judgedSteps(t, steps)
+		all := everyReport(t, v)
+		for name, text := range all {
+			if v.Answer() != checker.Holds || !strings.Contains(text, want) || want == "" && strings.Contains(text, "not tested") {
+				t.Errorf("%s of %s: %s", name, steps, text)
+			}
+		}
+		if got := Ending(v, TextOptions{}); strings.Contains(got, "stale-leader reads were not tested") != (want != "") {
+			t.Errorf("%s: %s", steps, got)
+		}
+		if reads, _ := v.Tested.OldLeaderReads(); reads > 0 && !strings.Contains(all["text"], "1 change of leader, with 1 read at the old leader, 0 answered") {
+			t.Errorf("%s: %s", steps, all["text"])
+		}
+	}
+}
