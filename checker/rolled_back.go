@@ -49,12 +49,14 @@ func (r *rollbacks) example() string {
 //   - every node does so after a fault, the node that acknowledged the write went back, and the
 //     system went on without the write: a node has already returned a later write, or a
 //     compare-and-set has succeeded on the older value, or
-//   - a later leader does so, although it has already returned a later write of its own.
+//   - a later leader does so, which has never returned a newer value, although it has already
+//     returned a later write of its own.
 type rollbacks struct {
 	h            *histories.History
 	values       map[keyedDatum]*valueFate
-	writes       [][]int32 // the acknowledged ones, by key
-	reads        []int32   // of values whose write is known
+	writes       [][]int32    // the acknowledged ones, by key
+	reads        []int32      // of values whose write is known
+	fates        []*valueFate // of these reads and of the writes, by index into History.Operations
 	acknowledged int
 	lost         map[int32]int32      // for each write, a read that shows its loss
 	upsets       [][]histories.Moment // by node
@@ -82,6 +84,7 @@ func findRolledBack(h *histories.History, s *model.Spec) *rollbacks {
 		r.values[keyedDatum{key, s.Start(key)}] = &valueFate{began: -1, known: -1}
 	}
 	repeats := make([]bool, len(h.Keys))
+	r.fates = make([]*valueFate, len(h.Operations))
 	for i := range h.Operations {
 		op := &h.Operations[i]
 		if !writes(op) || op.Outcome == histories.Failed {
@@ -89,7 +92,8 @@ func findRolledBack(h *histories.History, s *model.Spec) *rollbacks {
 		}
 		at := keyedDatum{op.Key, written(op)}
 		repeats[op.Key] = repeats[op.Key] || r.values[at] != nil
-		r.values[at] = &valueFate{write: op, began: op.Invoked, known: op.Completed}
+		r.fates[i] = &valueFate{write: op, began: op.Invoked, known: op.Completed}
+		r.values[at] = r.fates[i]
 		if op.Outcome == histories.Happened {
 			r.acknowledged++
 			r.writes[op.Key] = append(r.writes[op.Key], int32(i))
@@ -105,8 +109,8 @@ func findRolledBack(h *histories.History, s *model.Spec) *rollbacks {
 		if op.F != histories.Read || op.Outcome != histories.Happened || repeats[op.Key] || model.SkipsRead(s, op, model.ActRead) {
 			continue
 		}
-		if f := r.fateOf(int32(i)); f != nil {
-			r.reads = append(r.reads, int32(i))
+		if f := r.values[keyedDatum{op.Key, op.Result}]; f != nil {
+			r.reads, r.fates[i] = append(r.reads, int32(i)), f
 			f.known, f.seen = min(f.known, max(f.began, op.Completed)), op.Invoked
 			if f.write != nil && f.write.Node != op.Node {
 				f.spread = op.Invoked
@@ -176,10 +180,7 @@ func (r *rollbacks) passed(p progress, read int32, counts bool) (position int32)
 }
 
 // fateOf returns the fate of the value that an operation wrote or read.
-func (r *rollbacks) fateOf(i int32) *valueFate {
-	op := &r.h.Operations[i]
-	return r.values[keyedDatum{op.Key, wroteOrSaw(op)}]
-}
+func (r *rollbacks) fateOf(i int32) *valueFate { return r.fates[i] }
 
 // lose records the writes that are certainly newer than what a read returned, and were
 // acknowledged before a position. It goes backwards, and stops at one that survived, which may
@@ -202,15 +203,25 @@ func (r *rollbacks) lose(read, before int32, survived func(*valueFate) bool) {
 func (r *rollbacks) atSuccessors() {
 	terms := slices.DeleteFunc(histories.Terms(r.h.Faults), func(t histories.Term) bool { return !t.Key.IsNil() })
 	now, proofs := 0, progress{} // reads of the leader's own latest write
+	type register struct {
+		vantage
+		key int32
+	}
+	shown := map[register]int32{} // when the newest write began that was returned
 	for _, i := range r.reads {
 		op, f := &r.h.Operations[i], r.fateOf(i)
+		at := register{vantage{op.Node, op.Path}, op.Key}
+		newest := shown[at]
+		if f.began > newest {
+			shown[at] = f.began
+		}
 		for ; now+1 < len(terms) && terms[now+1].Began.Position < op.Invoked; now++ {
 			clear(proofs)
 		}
 		if now == 0 || r.h.Nodes[op.Node] != terms[now].Node || terms[now-1].Node == terms[now].Node {
 			continue
 		}
-		if passed := r.passed(proofs, i, f.write != nil && f.write.Node == op.Node); passed > 0 {
+		if passed := r.passed(proofs, i, f.write != nil && f.write.Node == op.Node); passed > 0 && (newest == 0 || newest <= f.known) {
 			r.lose(i, passed, func(f *valueFate) bool {
 				return r.h.Nodes[f.write.Node] != terms[now-1].Node || f.spread > op.Invoked
 			})

@@ -50,6 +50,7 @@ func TestWritesThatWereRolledBackAreCalledLost(t *testing.T) {
 		{"another node has one", "stop-cut, write a y 5, read a y 5, read a x 1, read b x 2", 1},
 		{"the successor goes on without them", "leads b, write b y 5, read b y 5, read b x 1, read a x 3", 2},
 		{"the successor may lag", "leads b, write b y 5, read b x 1", 0},
+		{"the successor has had them", "read b x 3, leads b, write b y 5, read b y 5, read b x 1, write b x 4", 0},
 		{"the successor restarts", "leads b, write b y 5, read b y 5, start-kill, stop-kill, read b x 1, write b x 4", 0},
 		{"the successor gets them later", "leads b, write b y 5, read b y 5, read b x 1, read b x 3", 0},
 		{"the old value was written again", "write a x 1, read b x 9, stop-cut, final-reads, read a x 1, read b x 1", 0},
