@@ -154,8 +154,15 @@ track-record: build
 	$(GET) java
 	$(GO) run ./internal/cmd/trackrecord $(RECORD)
 
+# docs/results/detection.md: how often the default settings catch a stale leader. About an hour.
+.PHONY: detection
+detection: build
+	$(GET) java,zookeeper,etcd
+	$(GO) run ./internal/cmd/detection
+
 test-kafka: kafka
 	STALEMATE_KAFKA=1 $(GO) test -race -timeout 20m ./systems/kafka
+	STALEMATE_KAFKA=1 $(GO) test -count 1 -run KafkaOnRealServers ./cmd/stalemate
 
 # Runs the examples of experiment files, and installs what they need. make test runs those
 # whose tools are installed.
@@ -275,4 +282,4 @@ clean:
 
 help:
 	@sed -n '1,3s/^# //p' Makefile
-	@echo "make build, atlas, compare, test-long, race, test-examples, platforms, scenarios, scenarios-docker, unit, test-browser, images, kafka-images, test-docker, kafka, test-kafka, test-versions, track-record, cycles, cycles-docker, endurance, endurance-watch, bench, lint, compat, fuzz, mutants, guards, release, release-check, clean"
+	@echo "make build, atlas, compare, test-long, race, test-examples, platforms, scenarios, scenarios-docker, unit, test-browser, images, kafka-images, test-docker, kafka, test-kafka, test-versions, track-record, detection, cycles, cycles-docker, endurance, endurance-watch, bench, lint, compat, fuzz, mutants, guards, release, release-check, clean"

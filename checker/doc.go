@@ -41,8 +41,8 @@
 //
 // The history may leave the order of some writes open, or contradict every order. Then a write
 // counts as missed if it was invoked after the returned value was known, so the numbers are lower
-// bounds. A read is not measured if it has no version and its value was written more than once. A
-// limit on staleness holds if one order of the writes keeps it.
+// bounds. A read of a value that was written more than once is stale if a newer value was known than
+// each write that it may have seen. A limit on staleness holds if one order of the writes keeps it.
 //
 // # Lost writes
 //
@@ -50,12 +50,7 @@
 // lost if all of its writes are missing, or any element that it appended.
 //
 // [Check] uses no log. For lists, [LastLists] makes one from the final reads, for [CheckWithLog].
-// For registers with unique values, a write counts as rolled back if it never comes back, and
-//
-//   - all final reads return an older value, after the system has settled; or
-//   - the node that acknowledged it goes back after a fault, and all others return an older
-//     value too; or
-//   - the next leader returns an older value, after it has returned a later write of its own.
+// For registers with unique values, rolled_back.go lists what proves that a write was rolled back.
 //
 // That count changes no verdict. An element of a set that is missing after the event final-reads
 // violates ordered lag. If it is missing in the last read of a history without that event, it may

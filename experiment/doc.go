@@ -18,8 +18,9 @@
 // It ignores violations that may still turn out to be delays. For the workload leadership it
 // uses the changes that clients saw, because what the system committed is only read at the end.
 //
-// While clients work, leaders.go asks who leads and records each change. succession.go watches
-// the history for the new leader's first write, which ends a fault aimed at the old one.
+// While clients work, leaders.go asks who leads and records each change. Package failover
+// watches the history for the new leader's first write. That ends a fault aimed at the old one
+// (succession.go), and tells the spare clients (spares.go) what to send.
 //
 // A run reports when it did not do what was requested. If a node exits by itself, the run
 // fails. If a run failed, never settled or tested nothing (untested.go), "holds" becomes

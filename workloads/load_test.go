@@ -284,6 +284,31 @@ func TestWhatABusyClientMissesIsCountedAndChangesNoLaterOperation(t *testing.T) 
 	}
 }
 
+func TestOnlyQuickUnknownOutcomesSlowAClientDown(t *testing.T) {
+	for name, test := range map[string]struct {
+		outcome     histories.Type
+		takes       time.Duration
+		least, most int
+	}{
+		"unknown at once": {histories.Info, 0, 20, 25},
+		"refused":         {histories.Fail, 0, 900, 1100},
+		"timed out":       {histories.Info, 30 * time.Millisecond, 200, 333},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			l, _ := newLoad(100)
+			l.Timeout = 30 * time.Millisecond
+			client := &played{invoke: func(context.Context, systems.Op) systems.Outcome {
+				time.Sleep(test.takes)
+				return systems.Outcome{Type: test.outcome}
+			}}
+			drive(t, l, 10*time.Second, client)
+			if n := len(client.asked); n < test.least || n > test.most {
+				t.Errorf("%s: %d operations in 10 s, want %d to %d", name, n, test.least, test.most)
+			}
+		})
+	}
+}
+
 func TestWhenTheRunIsCalledOffNothingIsWaitedFor(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, events := newLoad(1000)

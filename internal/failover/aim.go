@@ -67,7 +67,8 @@ type spare struct {
 	outcome histories.Type
 	heirs   int // of the Watch, when sent and failed were reset
 	sent    int
-	failed  int // in a row
+	// failed and succeeded count its last operations that did so in a row.
+	failed, succeeded int
 }
 
 // Aim drives the clients until stop is closed, and waits for the operations in flight. If ctx is
@@ -108,8 +109,10 @@ func (a *aim) drive(ctx context.Context, stop <-chan struct{}, s *spare) {
 		begun := time.Now()
 		s.outcome = s.Do(ctx, key)
 		s.done, s.took = time.Now(), time.Since(begun)
-		if s.sent, s.failed = s.sent+1, s.failed+1; s.outcome == histories.OK {
-			s.failed = 0
+		if s.sent++; s.outcome == histories.OK {
+			s.failed, s.succeeded = 0, s.succeeded+1
+		} else {
+			s.failed, s.succeeded = s.failed+1, 0
 		}
 	}
 }
@@ -186,16 +189,18 @@ func (a *aim) nextRead(s *spare, now time.Time) (key string, pause time.Duration
 	}
 	keys, last := a.inheritance(), s.rank == *s.of-1
 	switch {
-	case s.Node == a.heir && last && s.sent < 2*len(keys)-1 && a.heirs > 1:
+	case s.Node == a.heir && last && s.sent < keys.round() && a.heirs > 1:
 		// The first reader may be waiting for an answer from before the election.
 		return keys.pick(s.sent), 0
-	case a.vacant && s.rank == 0 && (s.outcome == histories.OK || a.leaderServes(now)):
+	case a.vacant && s.rank == 0 && s.succeeded > 0 && s.succeeded < keys.round():
+		return keys.pick(s.sent), 0 // it may just have won
+	case a.vacant && s.rank == 0 && (s.succeeded > 0 || a.leaderServes(now)):
 		return keys.pick(s.sent), easyPause
 	case a.vacant && s.rank == 0:
 		return keys.pick(s.sent), within(now.Sub(a.since)/candidateParts, shortestPause, easyPause)
 	case s.Node == a.heir && last && len(a.leaving) > 0:
 		return a.keys.pick(s.sent), easyPause // the ordinary readers may all wait for the old leader
-	case s.Node == a.leader && a.led && !a.vacant && s.done.Before(a.elected):
+	case s.Node == a.leader && a.led && !a.vacant && (s.done.Before(a.elected) || s.done.Before(a.since)):
 		return a.keys.pick(s.rank), 0 // this opens the connection, which a paused node would not accept
 	}
 	return "", idle

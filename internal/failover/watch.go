@@ -95,6 +95,9 @@ func (r recent) pick(n int) string {
 	return r[1+n/2%(len(r)-1)]
 }
 
+// round returns how many reads in a row include every key.
+func (r recent) round() int { return 2 * len(r) }
+
 // NewWatch returns a Watch for clients that wait for an answer for at most timeout.
 func NewWatch(timeout time.Duration) *Watch {
 	now := time.Now()
@@ -203,9 +206,9 @@ func (w *Watch) acknowledge(e *histories.Event, sent, now time.Time) {
 	if len(w.sent) == 0 || now.Sub(w.awaited) > lullWait {
 		w.written.fire()
 	}
-	w.led = w.led || !sent.Before(w.elected) && (e.Node == "" || e.Node != w.former)
+	news := !w.led && !sent.Before(w.elected) && (e.Node == "" || e.Node != w.former)
+	w.led = w.led || news
 	w.served = w.served || !sent.Before(w.inherited) && (e.Node == "" || e.Node == w.heir || w.leaving[e.Node] == nil)
-	news := false
 	for node, d := range w.leaving {
 		switch {
 		case e.Node != node && !sent.Before(d.began):

@@ -13,9 +13,9 @@
 //
 // file.go reads the file and leaves the settings of the experiment to experiment.ReadFile.
 // http.go and redis.go are built-in clients. compose.go uses the services of a Compose project
-// as nodes. follow.go finds a leader that alone accepts writes. heal.go makes sure that faults
-// injected by the file's commands are healed: until then, the command that heals a fault is
-// kept in the run's folder.
+// as nodes. follow.go finds a leader that alone accepts writes, and probe.go notices a new leader at
+// once. heal.go makes sure that faults injected by the file's commands are healed: until then,
+// the command that heals a fault is kept in the run's folder.
 //
 // For the Redis client, an error means fail if Redis returns it before it changes anything, such as
 // READONLY. Other errors mean info. In the workload list-append, at least four clients write

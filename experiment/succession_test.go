@@ -1,0 +1,35 @@
+package experiment
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stalemate-io/stalemate/systems/etcd"
+)
+
+func TestGivenTimesKeepTheirMeaning(t *testing.T) {
+	for _, test := range []struct {
+		name        string
+		set         func(*Experiment)
+		paced       bool
+		lasts, rest string // in run.json
+	}{
+		{"nothing", func(*Experiment) {}, true, "0s", "0s"},
+		{"a rest", func(x *Experiment) { x.Healthy = time.Second }, true, "0s", "1s"},
+		{"a length", func(x *Experiment) { x.FaultFor = time.Second }, false, "1s", "1.5s"},
+		{"a period", func(x *Experiment) { x.FaultEvery = 10 * time.Second }, false, "3s", "1.5s"},
+		{"overlap", func(x *Experiment) { x.FaultsAtOnce = 2 }, false, "3s", "1.5s"},
+		{"no fault at the leader", func(x *Experiment) { x.Faults = "pause-node" }, false, "3s", "1.5s"},
+	} {
+		x := New(etcd.NewSystem())
+		x.Faults = "pause-leader,kill-node"
+		test.set(&x)
+		p, err := x.plan()
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := p.settings(); p.pace != nil != test.paced || got["fault-for"] != test.lasts || got["fault-rest"] != test.rest {
+			t.Errorf("%s given: pace %v, settings %v", test.name, p.pace, got)
+		}
+	}
+}

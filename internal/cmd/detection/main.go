@@ -1,0 +1,166 @@
+// Command detection measures how often a run with default settings catches a stale leader, and
+// writes the table of docs/results/detection.md.
+//
+//	go run ./internal/cmd/detection [-planted DIR]
+package main
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+	"os/exec"
+	"os/signal"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/cmd/internal/generated"
+)
+
+const pageFile = "docs/results/detection.md"
+
+// subject is a system that is run several times.
+type subject struct {
+	name string
+	args []string
+	bug  string // of the planted store
+	// paths get a row each.
+	paths []string
+	runs  int
+	// atOnce is how many runs share the machine. It is 1 where a rate of detection is measured.
+	atOnce int
+}
+
+func subjects(built string) []subject {
+	planted := func(name, bug string, runs, atOnce int) subject {
+		return subject{name, []string{filepath.Join(built, "planted", "zoo.yaml")}, bug, []string{"get"}, runs, atOnce}
+	}
+	return []subject{
+		planted("planted store, `lease-read`", "lease-read", 10, 1),
+		planted("planted store, `early-read`", "early-read", 10, 1),
+		planted("planted store, `stale-round`", "stale-round", 10, 1),
+		{"examples/raft", []string{filepath.Join(built, "raft", "raft.yaml")}, "", []string{"local", "state", "verified"}, 20, 1},
+		planted("planted store, no bug", "", 20, 2),
+		{"etcd", []string{"etcd"}, "", []string{"linearizable"}, 20, 2},
+		{"ZooKeeper", []string{"zookeeper"}, "", []string{"sync", "write"}, 20, 2},
+		{"kraft", []string{"kraft", "--on", "local"}, "", []string{"quorum"}, 20, 2},
+	}
+}
+
+func main() {
+	planted := flag.String("planted", "../shared/corpus/planted", "folder with the source of the planted store")
+	flag.Parse()
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	err := update(ctx, *planted)
+	if stop(); err != nil {
+		fmt.Fprintln(os.Stderr, "detection:", err)
+		os.Exit(1)
+	}
+}
+
+func update(ctx context.Context, planted string) error {
+	built, err := os.MkdirTemp("", "stalemate-detection-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(built)
+	for name, source := range map[string]string{"planted": planted, "raft": "examples/raft"} {
+		if err := build(ctx, source, filepath.Join(built, name)); err != nil {
+			return fmt.Errorf("building %s: %w", source, err)
+		}
+	}
+	table := "| system | path | runs | fail | pass | stale reads | failovers | reads at the old leader |\n|---|---|--:|--:|--:|--:|--:|--:|\n"
+	for _, s := range subjects(built) {
+		verdicts, err := s.measure(ctx)
+		if err != nil {
+			return fmt.Errorf("%s: %w", s.name, err)
+		}
+		for _, path := range s.paths {
+			row := row(s.name, path, verdicts)
+			fmt.Print(row)
+			table += row
+		}
+	}
+	page, err := os.ReadFile(pageFile)
+	if err != nil {
+		return err
+	}
+	text, err := generated.Replace(string(page), "detection", "\n"+table)
+	if err != nil {
+		return fmt.Errorf("%s: %w", pageFile, err)
+	}
+	return os.WriteFile(pageFile, []byte(text), 0o666)
+}
+
+// build compiles a copy of a Go module.
+func build(ctx context.Context, source, dir string) error {
+	if err := os.CopyFS(dir, os.DirFS(source)); err != nil {
+		return err
+	}
+	c := exec.CommandContext(ctx, "go", "build", "-buildvcs=false")
+	c.Dir, c.Stderr = dir, os.Stderr
+	return c.Run()
+}
+
+func (s subject) measure(ctx context.Context) ([]*checker.Verdict, error) {
+	verdicts, errs := make([]*checker.Verdict, s.runs), make([]error, s.runs)
+	var wait sync.WaitGroup
+	for first := range s.atOnce {
+		wait.Go(func() {
+			for i := first; i < s.runs; i += s.atOnce {
+				verdicts[i], errs[i] = s.run(ctx, i+1)
+			}
+		})
+	}
+	wait.Wait()
+	return verdicts, errors.Join(errs...)
+}
+
+func (s subject) run(ctx context.Context, seed int) (*checker.Verdict, error) {
+	c := exec.CommandContext(ctx, "bin/stalemate", slices.Concat([]string{"run"}, s.args, []string{
+		"--faults", "isolate-leader,pause-leader", "--time", "30s",
+		"--seed", fmt.Sprint(seed), "--json", "--store", filepath.Join("store", "detection", s.bug),
+	})...)
+	var said strings.Builder
+	c.Env, c.Stderr = append(os.Environ(), "BUG="+s.bug), &said
+	out, err := c.Output()
+	if len(out) == 0 { // an exit code alone only repeats the verdict
+		return nil, fmt.Errorf("seed %d: %w\n%s", seed, err, said.String())
+	}
+	return checker.ParseVerdict(out, s.name)
+}
+
+// row counts the runs. One fails only if an episode names the node that was stale.
+func row(name, path string, verdicts []*checker.Verdict) string {
+	var fail, pass int
+	var stale, failovers, asked []int
+	for _, v := range verdicts {
+		of := v
+		if len(v.Paths) > 0 {
+			of = v.Paths[path]
+		}
+		switch {
+		case of == nil:
+			continue
+		case of.Answer() == checker.Holds:
+			pass++
+		case of.Answer() == checker.Violated && slices.ContainsFunc(v.Episodes, func(e checker.Episode) bool { return e.Path == path && e.Node != "" }):
+			fail++
+		}
+		reads, _ := v.Tested.OldLeaderReads()
+		stale, failovers, asked = append(stale, of.StaleReads), append(failovers, len(v.Tested.LeaderChanges)), append(asked, reads)
+	}
+	return fmt.Sprintf("| %s | `%s` | %d | %d | %d | %d | %d | %d |\n", name, path, len(verdicts), fail, pass, median(stale), median(failovers), median(asked))
+}
+
+func median(numbers []int) int {
+	if len(numbers) == 0 {
+		return 0
+	}
+	return slices.Sorted(slices.Values(numbers))[len(numbers)/2]
+}
