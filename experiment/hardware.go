@@ -15,6 +15,11 @@ func (p *plan) hardware() systems.Hardware {
 	for _, w := range p.windows {
 		used = append(used, w.Fault.Action())
 	}
+	if p.pace != nil { // it may have time for more than the windows
+		for _, f := range p.pace.Faults {
+			used = append(used, f.Action())
+		}
+	}
 	for _, step := range p.script {
 		used = append(used, step.Fault().Action(), step.Event())
 	}

@@ -22,6 +22,8 @@ type observed struct {
 	first workloads.Counts
 	calm  time.Duration
 	done  int64
+	// recovery ends the time after a heal in which clients may still be held up.
+	recovery *time.Timer
 }
 
 func newObserved(counts func() workloads.Counts) *observed {
@@ -40,14 +42,27 @@ func (o *observed) fault(what string) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	now := o.counts()
+	if o.recovery != nil {
+		o.recovery.Stop()
+		o.recovery = nil
+	}
 	if !o.since.IsZero() {
 		o.calm += time.Since(o.since)
 		o.done += now.Completed() - o.first.Completed()
 		o.since = time.Time{}
 	}
-	if what == "" {
-		o.since, o.first = time.Now(), now
+	if what != "" {
+		return
 	}
+	var recovery *time.Timer
+	recovery = time.AfterFunc(recoveryTime, func() {
+		o.mu.Lock()
+		defer o.mu.Unlock()
+		if o.recovery == recovery {
+			o.since, o.first = time.Now(), o.counts()
+		}
+	})
+	o.recovery = recovery
 }
 
 // end records the end of the load.
@@ -58,6 +73,8 @@ const (
 	// missed, and enoughCalm how long nothing must be broken for that to be judged.
 	enoughRate = 0.8
 	enoughCalm = 2 * time.Second
+	// recoveryTime is for how long after a heal the rate is not judged.
+	recoveryTime = time.Second
 	// manyUnsent is the fraction of operations that could not be sent from which on
 	// it is reported.
 	manyUnsent = 0.05

@@ -1,9 +1,11 @@
 package experiment
 
 import (
+	"runtime"
 	"testing"
 	"time"
 
+	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/etcd"
 )
 
@@ -30,6 +32,20 @@ func TestGivenTimesKeepTheirMeaning(t *testing.T) {
 		}
 		if got := p.settings(); p.pace != nil != test.paced || got["fault-for"] != test.lasts || got["fault-rest"] != test.rest {
 			t.Errorf("%s given: pace %v, settings %v", test.name, p.pace, got)
+		}
+	}
+}
+
+func TestNodesAreEquippedForEveryFaultThatThePaceMayReach(t *testing.T) {
+	for seed := range int64(10) {
+		x := New(etcd.NewSystem())
+		x.Faults, x.Load, x.Seed = "kill-leader,power-loss-node", 6*time.Second, seed // room for one window
+		p, err := x.plan()
+		if err != nil && runtime.GOOS != "linux" {
+			t.Skip(err)
+		}
+		if err != nil || p.hardware()&systems.Disks == 0 {
+			t.Errorf("seed %d: the nodes get no disks of their own: %v", seed, err)
 		}
 	}
 }

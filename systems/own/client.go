@@ -324,7 +324,8 @@ type registers struct {
 	surveying sync.Mutex
 	scouts    map[string]scouting // by read path; "" for writes
 
-	probes systems.PerNode[chan *client] // the clients of Accepts that are not in use
+	probes  systems.PerNode[chan *client] // the clients of Accepts that are not in use
+	startup time.Duration                 // how long a client takes to start and do a write
 }
 
 // Registers returns the registers of a run.
@@ -346,10 +347,15 @@ func (r *registers) begin(ctx context.Context, node string) error {
 	if r.first != nil && r.first.home == node {
 		return nil
 	}
+	if _, err := r.scoutOf(ctx, ""); err != nil {
+		return err
+	}
+	begun := time.Now()
 	c, err := r.open(ctx, node, "")
 	if err != nil {
 		return err
 	}
+	r.startup = min(time.Since(begun), scoutTime)
 	if r.first != nil {
 		err = r.first.Close()
 	}

@@ -16,8 +16,8 @@ var (
 
 const (
 	// A node that passes a write on to a leader that has failed may never answer it, so a probe is
-	// given up after probeTime, and a node has up to mostProbes in flight. A program cannot give
-	// up an operation, so one is enough for it.
+	// given up after probeTime, and a node has up to mostProbes in flight. A program has to be
+	// restarted for that, so there is only one for each node.
 	probeTime  = 150 * time.Millisecond
 	mostProbes = 8
 )
@@ -55,11 +55,14 @@ func (r *registers) Accepts(ctx context.Context, node string) bool {
 	default:
 		return false
 	}
-	ctx, cancel := context.WithTimeout(ctx, probeTime)
+	ctx, cancel := context.WithTimeout(ctx, probeTime+r.startup)
 	defer cancel()
 	c.Identity()
 	op := c.first()
 	a, err := c.ask(ctx, op)
+	if errors.Is(err, errSilent) {
+		_ = c.Close() // the next operation starts it again
+	}
 	accepted := r.outcome(op, a, err).Type == histories.OK
 	if s := r.writeScout.Load(); s != nil && accepted {
 		s.elect(node)

@@ -145,9 +145,11 @@ func (p *program) end() error {
 		return nil
 	}
 	p.in.Close()
-	select {
-	case <-p.process.Done():
-	case <-time.After(endTime):
+	if p.late.IsZero() || len(p.answers) > 0 { // otherwise it is busy, and does not notice
+		select {
+		case <-p.process.Done():
+		case <-time.After(endTime):
+		}
 	}
 	err := p.process.Close()
 	p.out.Close()         // a process that left the program's group may keep it open
