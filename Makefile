@@ -154,7 +154,7 @@ track-record: build
 	$(GET) java
 	$(GO) run ./internal/cmd/trackrecord $(RECORD)
 
-# docs/results/detection.md: how often the default settings catch a stale leader. About an hour.
+# docs/results/detection.md: how often the default settings catch a stale leader. About 35 minutes.
 .PHONY: detection
 detection: build
 	$(GET) java,zookeeper,etcd

@@ -131,6 +131,7 @@ type period struct {
 	takeover      histories.Moment // that ended the reign
 	fault         *fault           // as in Episode, if it lasted for some time
 	former        bool             // it named a former leader
+	elected       bool             // the node took over when the period began
 }
 
 // setEpisodes sets the episodes of a verdict on one path.
@@ -177,6 +178,8 @@ func (c *check) periods(reads []wrongRead) []*period {
 			open[from], periods = p, append(periods, p)
 			if lost != nil {
 				p.takeover = lost.successor.Began
+			} else if !asBroker {
+				p.elected = reigns.tookOverAt(node, read.Return)
 			}
 		}
 		if lost != nil {

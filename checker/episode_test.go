@@ -57,6 +57,16 @@ func TestEpisodesTellWhoWasStaleWhen(t *testing.T) {
 			"deposed-leader lag", "a was paused at 4.0 s. b took over at 6.0 s. At 9.0 s a still answered: 1 stale read, 2.0 s old.",
 		},
 		{
+			"a new leader that answers before it has applied its log",
+			begun + "3 write a y; 4 start-isolate a; 6 leads b; 6.01 read b x; 6.02 read b y; 8 stop-isolate a",
+			"lag", "a was cut off at 4.0 s. At 6.0 s b was behind: 1 stale read, 3.0 s old. It had just been elected.",
+		},
+		{
+			"a follower that was behind long before it led",
+			begun + "3 write a y; 4 start-isolate a; 5 read b x; 6 leads b; 8 stop-isolate a",
+			"lag", "a was cut off at 4.0 s. At 5.0 s b was behind: 1 stale read, 2.0 s old.",
+		},
+		{
 			"a removed leader does not answer as one",
 			begun + "4 start-remove a; 6 leads b; 7 write b y; 9 read a x; 10 stop-remove a",
 			"lag", "The fault remove hit a at 4.0 s. At 9.0 s a was behind: 1 stale read, 2.0 s old.",

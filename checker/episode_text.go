@@ -37,7 +37,11 @@ func (p *period) explained(faults []fault) Episode {
 	case EpisodeFormerLeader:
 		did = "named former leaders"
 	}
-	p.Text = strings.Join(append(story, fmt.Sprintf("%s %s %s: %s.", capital(p.when()), who, did, p.counts())), " ")
+	story = append(story, fmt.Sprintf("%s %s %s: %s.", capital(p.when()), who, did, p.counts()))
+	if p.elected {
+		story = append(story, "It had just been elected.")
+	}
+	p.Text = strings.Join(story, " ")
 	return p.Episode
 }
 

@@ -56,6 +56,7 @@ type reign struct {
 	*histories.Term
 	successor *histories.Term // nil if no other node followed
 	fault     *fault          // the one that deposed it, if any
+	succeeds  bool            // another node led before
 }
 
 // office is a node as the leader of a key, or with Nil of the cluster.
@@ -71,11 +72,13 @@ type reigns map[office][]*reign
 func findReigns(h *histories.History, faults []fault) (all []*reign) {
 	last := map[histories.Value]*reign{}
 	for _, t := range histories.Terms(h.Faults) {
-		if r := last[t.Key]; r != nil && r.Node != t.Node {
+		r := last[t.Key]
+		succeeds := r != nil && r.Node != t.Node
+		if succeeds {
 			r.successor = &t
 			r.fault = r.deposedBy(faults, t.Began.Position)
 		}
-		last[t.Key] = &reign{Term: &t}
+		last[t.Key] = &reign{Term: &t, succeeds: succeeds}
 		all = append(all, last[t.Key])
 	}
 	return all
@@ -88,6 +91,13 @@ func byOffice(list []*reign) reigns {
 		all[at] = append(all[at], r)
 	}
 	return all
+}
+
+// tookOverAt reports whether a node replaced the leader of the cluster within a moment of a time.
+func (all reigns) tookOverAt(node string, at int64) bool {
+	held := all[office{node, histories.Nil}]
+	n := sort.Search(len(held), func(i int) bool { return held[i].Began.Latest >= at-moment })
+	return at != histories.UnknownTime && n < len(held) && held[n].succeeds && held[n].Began.Earliest <= at && held[n].Began.Latest <= at+moment
 }
 
 // deposedBy returns the fault that ended a reign, among those that began before a position; nil if

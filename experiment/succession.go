@@ -39,7 +39,7 @@ func (r *recording) succession() *nemesis.Succession {
 		return nil
 	}
 	if r.pace != nil {
-		r.pace.Steady, r.pace.Write = r.failovers.Steady, r.failovers.Write
+		r.pace.Steady, r.pace.AwaitWrite = r.failovers.Steady, r.failovers.AwaitWrite
 	}
 	return &nemesis.Succession{Replaced: r.failovers.Replaced, Limit: r.DeposeWithin, End: r.Load - r.Healthy, Pace: r.pace}
 }

@@ -83,7 +83,7 @@ func (p *player) playWindows(ctx context.Context) {
 				continue
 			}
 			if prolonged && pace != nil {
-				pace.awaitWrite(ctx, p.Rand)
+				pace.awaitWrite(ctx, w.Fault, p.Rand)
 			}
 			if p.inject(ctx, f); !f.failed {
 				end := f.begun.Add(w.End - w.Start)

@@ -19,8 +19,9 @@ type Pace struct {
 	FixedRest bool
 	// Steady returns for how long the same leader has acknowledged writes without a break.
 	Steady func() time.Duration
-	// Write returns a channel that is closed when the next write is acknowledged, or else sent.
-	Write func(acknowledged bool) <-chan struct{}
+	// AwaitWrite returns when the next write has taken a part of the usual time, or with 1 when it is
+	// acknowledged.
+	AwaitWrite func(ctx context.Context, part float64)
 }
 
 const (
@@ -29,10 +30,8 @@ const (
 	// A fault at another node than the leader lasts for this many failovers, so that the node is
 	// given up and falls behind.
 	failoversAtNode = 4
-	// writeWait is how long a fault waits for a write, and replicationTime about how long a leader
-	// on this machine takes to pass one on.
-	writeWait       = 200 * time.Millisecond
-	replicationTime = time.Millisecond
+	// writeWait is how long a fault waits for a write.
+	writeWait = 200 * time.Millisecond
 )
 
 // pacedOverlap is overlap for a cluster whose failover took so long.
@@ -102,16 +101,18 @@ func (p *player) rest(ctx context.Context, after Fault) bool {
 }
 
 // awaitWrite returns at one of two moments at which the loss of the leader leaves work undone. Just
-// after a write was acknowledged, the followers do not know that it is committed. Shortly after one
-// was sent, their answers are on the way to the leader.
-func (p *Pace) awaitWrite(ctx context.Context, rng *rand.Rand) {
-	acknowledged, delay := rng.IntN(2) == 0, time.Duration(rng.Int64N(int64(replicationTime)))
-	select {
-	case <-p.Write(acknowledged):
-	case <-time.After(writeWait):
-	case <-ctx.Done():
+// after a write was acknowledged, the followers do not know that it is committed. Before that, their
+// answers are on the way to the leader. The second moment suits a partition best, which keeps these
+// answers back until it heals.
+func (p *Pace) awaitWrite(ctx context.Context, f Fault, rng *rand.Rand) {
+	ctx, cancel := context.WithTimeout(ctx, writeWait)
+	defer cancel()
+	part, odds := 1.0, 0.75
+	if f.action.stops {
+		odds = 1 - odds
 	}
-	if !acknowledged {
-		sleepUntil(ctx, time.Now().Add(delay))
+	if rng.Float64() < odds {
+		part = 0.5 + 0.4*rng.Float64()
 	}
+	p.AwaitWrite(ctx, part)
 }

@@ -1,6 +1,7 @@
 package nemesis
 
 import (
+	"context"
 	"math/rand/v2"
 	"testing"
 	"testing/synctest"
@@ -19,11 +20,7 @@ func pacedRun(t *testing.T, pace Pace, failover, unsteady time.Duration, faults 
 			pace.Faults = append(pace.Faults, fault(t, name))
 		}
 		pace.Steady = func() time.Duration { return max(0, time.Since(last)-unsteady) }
-		pace.Write = func(bool) <-chan struct{} {
-			now := make(chan struct{})
-			close(now)
-			return now
-		}
+		pace.AwaitWrite = func(context.Context, float64) {}
 		n := &Nemesis{
 			Cluster: newFake(3), Healthy: 2 * time.Second, Rand: rand.New(rand.NewPCG(1, 2)),
 			Note: func(e histories.Event) {

@@ -16,5 +16,6 @@
 // All their operations are recorded like any other. Nothing here decides a verdict: a wrong guess
 // about the leader only wastes operations.
 //
-// watch.go derives the state of the cluster from the events, and aim.go drives the clients.
+// watch.go derives the state of the cluster from the events, aim.go drives the clients, and
+// timing.go finds the moment for a fault.
 package failover

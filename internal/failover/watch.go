@@ -21,8 +21,6 @@ const (
 	stallGaps     = 8
 	shortestStall = 50 * time.Millisecond
 	usualGap      = 50 * time.Millisecond
-	// lullWait is for how long Write looks for a write that is the only operation in flight.
-	lullWait = 100 * time.Millisecond
 	// recentKeys is how many keys are remembered as written last.
 	recentKeys = 3
 )
@@ -34,9 +32,7 @@ type Watch struct {
 
 	mu      sync.Mutex
 	changed signal // when clients may have something else to do
-	writing signal // of each write that is sent
-	written signal // of those that are acknowledged; see Write
-	awaited time.Time
+	timing  timing
 
 	faults []histories.Event // since none was in force
 	hit    []string          // the targets of those in force
@@ -121,7 +117,7 @@ func (w *Watch) Observe(e histories.Event) {
 		w.disrupt(e, now)
 	case e.Type == histories.Invoke:
 		if w.sent[e.Process] = now; writes(&e) {
-			w.writing.fire()
+			w.timing.writing.fire()
 		}
 	default:
 		sent := w.sent[e.Process]
@@ -203,9 +199,7 @@ func (w *Watch) acknowledge(e *histories.Event, sent, now time.Time) {
 	if w.acked, w.keys = now, w.keys.with(key); !w.alerted(now) {
 		w.writes++
 	}
-	if len(w.sent) == 0 || now.Sub(w.awaited) > lullWait {
-		w.written.fire()
-	}
+	w.timing.acknowledge(sent, now, len(w.sent))
 	news := !w.led && !sent.Before(w.elected) && (e.Node == "" || e.Node != w.former)
 	w.led = w.led || news
 	w.served = w.served || !sent.Before(w.inherited) && (e.Node == "" || e.Node == w.heir || w.leaving[e.Node] == nil)
@@ -308,19 +302,6 @@ func (w *Watch) Steady() time.Duration {
 		return 0
 	}
 	return min(time.Since(w.since), time.Since(w.elected))
-}
-
-// Write returns a channel that is closed when the next write is sent, or else acknowledged. It
-// prefers an acknowledgement with no other operation in flight, since the leader's messages for that
-// operation would tell the followers that the write is committed.
-func (w *Watch) Write(acknowledged bool) <-chan struct{} {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if acknowledged {
-		w.awaited = time.Now()
-		return w.written.next()
-	}
-	return w.writing.next()
 }
 
 // signal wakes all who wait for something to happen again. Its owner's lock guards it.

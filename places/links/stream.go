@@ -199,7 +199,7 @@ func (s *stream) pass(c chunk) bool {
 			}
 			continue
 		}
-		if wait := time.Until(c.arrived.Add(cond.delay)); wait > 0 {
+		if wait := time.Until(cond.due(c.arrived)); wait > 0 {
 			if !s.awaitFor(cond, wait) {
 				return false
 			}

@@ -32,7 +32,7 @@ type subject struct {
 	// paths get a row each.
 	paths []string
 	runs  int
-	// atOnce is how many runs share the machine. It is 1 where a rate of detection is measured.
+	// atOnce is how many runs share the machine.
 	atOnce int
 }
 
@@ -44,11 +44,11 @@ func subjects(built string) []subject {
 		planted("planted store, `lease-read`", "lease-read", 10, 1),
 		planted("planted store, `early-read`", "early-read", 10, 1),
 		planted("planted store, `stale-round`", "stale-round", 10, 1),
-		{"examples/raft", []string{filepath.Join(built, "raft", "raft.yaml")}, "", []string{"local", "state", "verified"}, 20, 1},
-		planted("planted store, no bug", "", 20, 2),
-		{"etcd", []string{"etcd"}, "", []string{"linearizable"}, 20, 2},
-		{"ZooKeeper", []string{"zookeeper"}, "", []string{"sync", "write"}, 20, 2},
-		{"kraft", []string{"kraft", "--on", "local"}, "", []string{"quorum"}, 20, 2},
+		{"examples/raft", []string{filepath.Join(built, "raft", "raft.yaml")}, "", []string{"local", "state", "verified"}, 20, 2},
+		planted("planted store, no bug", "", 20, 4),
+		{"etcd", []string{"etcd"}, "", []string{"linearizable"}, 20, 4},
+		{"ZooKeeper", []string{"zookeeper"}, "", []string{"sync", "write"}, 20, 4},
+		{"kraft", []string{"kraft", "--on", "local"}, "", []string{"quorum"}, 20, 4},
 	}
 }
 

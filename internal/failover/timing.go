@@ -1,0 +1,66 @@
+package failover
+
+import (
+	"context"
+	"runtime"
+	"slices"
+	"time"
+)
+
+const (
+	// lullWait is for how long AwaitWrite looks for a write that is the only operation in flight.
+	lullWait = 100 * time.Millisecond
+	// timedWrites is how many writes the usual time of a write is taken from.
+	timedWrites = 31
+	// timerError is how late a timer may fire.
+	timerError = 2 * time.Millisecond
+)
+
+// timing is what a Watch knows of the course of writes.
+type timing struct {
+	writing, written signal
+	awaited          time.Time       // since when written is waited for
+	took             []time.Duration // the last acknowledged writes
+}
+
+// acknowledge takes a write that ended while so many other operations were in flight.
+func (t *timing) acknowledge(sent, now time.Time, others int) {
+	t.took = append(t.took[max(0, len(t.took)+1-timedWrites):], now.Sub(sent))
+	if others == 0 || now.Sub(t.awaited) > lullWait {
+		t.written.fire()
+	}
+}
+
+// usual returns the median time of a write.
+func (t *timing) usual() time.Duration {
+	if len(t.took) == 0 {
+		return 0
+	}
+	return slices.Sorted(slices.Values(t.took))[len(t.took)/2]
+}
+
+// AwaitWrite returns when the next write has taken a part of the usual time, or when ctx is over.
+//
+// If part is 1, it returns when a write is acknowledged. It then prefers one with no other operation
+// in flight, since the leader's messages for that would tell the followers that the write is
+// committed.
+func (w *Watch) AwaitWrite(ctx context.Context, part float64) {
+	w.mu.Lock()
+	next, delay := w.timing.writing.next(), time.Duration(part*float64(w.timing.usual()))
+	if part == 1 {
+		next, delay, w.timing.awaited = w.timing.written.next(), 0, time.Now()
+	}
+	w.mu.Unlock()
+	select {
+	case <-next:
+	case <-ctx.Done():
+		return
+	}
+	// A write on one machine may take less time than a timer is late.
+	at := time.Now().Add(delay)
+	if await(ctx, nil, nil, delay-timerError) {
+		for time.Now().Before(at) {
+			runtime.Gosched()
+		}
+	}
+}
