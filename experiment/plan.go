@@ -150,6 +150,9 @@ func (p *plan) schedule() error {
 	return p.overlap(faults)
 }
 
+// hasFaults reports whether anything is to be broken.
+func (p *plan) hasFaults() bool { return len(p.windows)+len(p.script) > 0 }
+
 // FitLoad lengthens Load until each requested fault has room once, if the system takes long to
 // replace its leader. A run with a schedule lasts as long as that needs.
 func (x *Experiment) FitLoad() {

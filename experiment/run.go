@@ -239,7 +239,9 @@ func (r *recording) load(ctx context.Context, w work) (missed []string, err erro
 	seen := newObserved(w.Counts)
 	schedule := &played{r: r}
 	r.failovers = failover.NewWatch(r.Timeout)
-	r.rec.Observe(r.failovers.Observe)
+	if r.hasFaults() { // it works on every event, under the recorder's lock
+		r.rec.Observe(r.failovers.Observe)
+	}
 	n := &nemesis.Nemesis{
 		Cluster: r.running, Windows: r.windows, Healthy: r.Healthy, Rand: workloads.Rand(uint64(r.Seed), "fault targets"),
 		Succession: r.succession(), Script: r.script, Elections: &r.elections, Log: r.logOf, Played: schedule.add,

@@ -29,7 +29,7 @@ type spares struct {
 
 // needsSpares reports whether a fault may make the leader change.
 func (r *recording) needsSpares() bool {
-	return r.SpareClients > 0 && len(r.windows)+len(r.script) > 0 && len(r.running.Nodes()) > 1 && !r.System.Shape(r.Place).Leaderless
+	return r.SpareClients > 0 && r.hasFaults() && len(r.running.Nodes()) > 1 && !r.System.Shape(r.Place).Leaderless
 }
 
 // sparing is a workload on keys that has spare clients.

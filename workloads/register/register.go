@@ -128,11 +128,14 @@ func (w *Workload) readingNodes() []string {
 	return w.system.Nodes()
 }
 
+// oneWriter reports whether each register has a single writer.
+func (w *Workload) oneWriter() bool { return w.options.OneWriter && !w.versions }
+
 // writers lists the clients that write, not connected yet.
 func (w *Workload) writers() []workloads.Agent {
 	o := w.options
 	count := len(w.system.Nodes()) * o.Clients
-	alone := o.OneWriter && !w.versions
+	alone := w.oneWriter()
 	if alone {
 		count = min(count, o.Keys)
 	}

@@ -17,7 +17,7 @@ import (
 func (w *Workload) Spares(ctx context.Context, count int, paths []string, open workloads.Opener) ([]workloads.Agent, error) {
 	o, writing := w.options.Options, w.writingNodes()
 	o.Clients, o.Paths = count, paths
-	alone := w.options.OneWriter && !w.versions
+	alone := w.oneWriter()
 	if alone {
 		if err := w.create(ctx, count*len(writing)); err != nil {
 			return nil, err
