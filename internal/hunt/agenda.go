@@ -60,23 +60,23 @@ func (d *drawer) findFaults(x experiment.Experiment, shape systems.Shape, list s
 	return nil
 }
 
-// schedule draws a number of moves. It ends when writes succeed again.
-func (d *drawer) schedule(moves int) (lines []Fault) {
+// schedule draws moves up to a size. It ends when writes succeed again.
+func (d *drawer) schedule(limit size) (lines []Fault) {
 	uncovered := d.uncovered()
 	var kinds []func() []Fault
-	if len(uncovered) < moves {
-		d.choosePool()
-		kinds = d.kindsOfMoves()
-	}
 	crashes := wanted(d.possible, crashesMost)
-	for n := range moves {
+	for n, last := 0, limit.moves == 0; !last; n++ {
+		if n == len(uncovered) {
+			d.choosePool()
+			kinds = d.kindsOfMoves()
+		}
 		var move []Fault
-		switch {
-		case n == moves-1 && len(d.spared) > 0 && d.rng.IntN(3) > 0:
+		switch last = limit.full(n, lines); {
+		case last && len(d.spared) > 0 && d.rng.IntN(3) > 0:
 			move = d.lastStanding()
 		case n < len(uncovered):
 			move = d.cover(uncovered[n])
-		case n == moves-1 && len(crashes) > 0 && d.rng.IntN(3) == 0: // shows what the trial has left on the disks
+		case last && len(crashes) > 0 && d.rng.IntN(3) == 0: // shows what the trial has left on the disks
 			move = d.single(d.weighted(crashes))
 		default:
 			move = d.newest(pick(d.rng, kinds))

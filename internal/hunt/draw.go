@@ -16,9 +16,9 @@ import (
 
 func pick[T any](rng *rand.Rand, from []T) T { return from[rng.IntN(len(from))] }
 
-// draw returns the nth trial of the seed, with a number of moves. It depends on what the hunt has
+// draw returns the nth trial of the seed, with a size. It depends on what the hunt has
 // tried and measured so far. Unless anyLoad is set, the load is one that the system is known to take.
-func (h *Hunt) draw(ctx context.Context, seed int64, n, moves int, anyLoad bool) (t Trial, err error) {
+func (h *Hunt) draw(ctx context.Context, seed int64, n int, limit size, anyLoad bool) (t Trial, err error) {
 	rng := workloads.Rand(uint64(seed), fmt.Sprint("trial ", n))
 	described := describe(h.Target)
 	if x, err := h.experiment(nil); err == nil && described.Name != "" { // the user's flags may rule choices out
@@ -66,7 +66,7 @@ func (h *Hunt) draw(ctx context.Context, seed int64, n, moves int, anyLoad bool)
 			d.sparePower(workloadOf(x).Unsynced)
 		}
 		if len(d.possible) > 0 {
-			t.Faults = d.schedule(moves)
+			t.Faults = d.schedule(limit)
 			return t, nil
 		}
 	}

@@ -68,7 +68,7 @@ func (h *Hunt) Run(ctx context.Context) (*State, error) {
 		h.play, h.now = h.run, time.Now
 	}
 	h.tried, h.useful, h.spoilt = counts{}, counts{}, counts{}
-	if _, err := h.draw(ctx, h.Seed, 0, 0, false); err != nil {
+	if _, err := h.draw(ctx, h.Seed, 0, size{}, false); err != nil {
 		return nil, refuse("%w", err)
 	}
 	lock, err := claim(h.Dir)

@@ -190,9 +190,9 @@ func TestEverySystemAcceptsItsTrials(t *testing.T) {
 		}
 		h, twin := huntOf(d.Name), huntOf(d.Name)
 		for n := range 12 {
-			trial, err := h.draw(t.Context(), 1, n, firstMoves, true)
+			trial, err := h.draw(t.Context(), 1, n, size{moves: firstMoves}, true)
 			must(t, err)
-			if again, _ := twin.draw(t.Context(), 1, n, firstMoves, true); !reflect.DeepEqual(again, trial) {
+			if again, _ := twin.draw(t.Context(), 1, n, size{moves: firstMoves}, true); !reflect.DeepEqual(again, trial) {
 				t.Fatalf("%s: the seed does not decide trial %d", d.Name, n)
 			}
 			file := filepath.Join(dir, fmt.Sprint(d.Name, n))
@@ -261,7 +261,7 @@ func TestWorkloadsAreDrawnUnlessFlagsDecide(t *testing.T) {
 		h, drawn := huntOf("etcd"), map[string]bool{}
 		h.Flags = []Flag{given}
 		for n := range 20 {
-			trial, err := h.draw(t.Context(), 1, n, firstMoves, true)
+			trial, err := h.draw(t.Context(), 1, n, size{moves: firstMoves}, true)
 			must(t, err)
 			for _, f := range trial.Flags {
 				if f.Name == "workload" || f.Name == "compact" {

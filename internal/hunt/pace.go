@@ -21,8 +21,10 @@ const (
 type pace struct {
 	// failovers are fractions of Usual.FaultFor, which follows the timeouts that a trial draws.
 	failovers []float64
-	// moves and overheads are in seconds. The overhead of a trial is its time without faults.
-	moves, overheads []float64
+	// stretches say how many times as long as it was written a schedule took. Awaits and restarts add to it.
+	stretches []float64
+	// overheads are the seconds that a trial took without faults.
+	overheads []float64
 }
 
 func remember(all []float64, more ...float64) []float64 {
@@ -33,21 +35,32 @@ func remember(all []float64, more ...float64) []float64 {
 func median(all []float64) float64 { return slices.Sorted(slices.Values(all))[len(all)/2] }
 
 // learn takes the measurements of a trial.
-func (p *pace) learn(o outcome, moves int, took time.Duration) {
+func (p *pace) learn(t Trial, o outcome, took time.Duration) {
 	if p.failovers = remember(p.failovers, o.failovers...); o.faulty > 0 {
-		p.moves = remember(p.moves, o.faulty.Seconds()/float64(moves))
+		p.stretches = remember(p.stretches, o.faulty.Seconds()/max(step, end(t.Faults)).Seconds())
 		p.overheads = remember(p.overheads, (took - o.faulty).Seconds())
 	}
 }
 
-// movesOfTrial returns how many moves the next trial should have, if so much time is left.
-func (p *pace) movesOfTrial(left time.Duration) int {
-	if p.moves == nil {
-		return firstMoves
+// A size limits a schedule. Moves differ too much for their number alone to say how long they take.
+type size struct {
+	moves  int
+	length time.Duration // as written; 0 for any
+}
+
+// full reports whether a schedule with so many moves has room for only one more.
+func (s size) full(moves int, lines []Fault) bool {
+	return moves+1 >= s.moves || s.length > 0 && moves+1 >= fewestMoves && end(lines)+end(lines)/time.Duration(moves) >= s.length
+}
+
+// sizeOfTrial returns the size of the next trial, if so much time is left.
+func (p *pace) sizeOfTrial(left time.Duration) size {
+	if p.stretches == nil {
+		return size{moves: firstMoves}
 	}
 	length := min(max(worthStarting*median(p.overheads), shortestFaults.Seconds()), longestFaults.Seconds())
 	length = min(length, left.Seconds()-median(p.overheads))
-	return min(max(int(length/median(p.moves)), fewestMoves), mostMoves)
+	return size{mostMoves, max(step, time.Duration(length/median(p.stretches)*float64(time.Second)))}
 }
 
 // failover returns how long a system with these defaults is expected to have no writes after it has

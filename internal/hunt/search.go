@@ -14,8 +14,8 @@ import (
 // job is a trial of the search.
 type job struct {
 	Trial
-	number, moves int
-	crowded       bool // others ran beside it
+	number  int
+	crowded bool // others ran beside it
 	// doubted is set if it repeats a trial that did not recover. It runs alone, and waits longer.
 	doubted bool
 
@@ -96,9 +96,9 @@ func (r *searcher) begin(ctx context.Context) error {
 	}
 	for len(r.doubted) == 0 && s.Spent < r.For && len(r.running) < r.throttle.limit && (len(r.running) == 0 || !r.running[0].doubted) {
 		s.Begun = max(s.Begun, s.Covered.Trials.sum())
-		j := &job{number: s.Begun*r.Shards + r.Shard, moves: r.pace.movesOfTrial(r.For - s.Spent)}
+		j := &job{number: s.Begun*r.Shards + r.Shard}
 		var err error
-		if j.Trial, err = r.draw(ctx, s.Seed, j.number, j.moves, s.Begun > 0 && r.failures == 0); err != nil {
+		if j.Trial, err = r.draw(ctx, s.Seed, j.number, r.pace.sizeOfTrial(r.For-s.Spent), s.Begun > 0 && r.failures == 0); err != nil {
 			return err
 		}
 		s.Begun++
@@ -133,13 +133,13 @@ func (r *searcher) end(ctx context.Context, j *job) error {
 	}
 	s := r.state
 	if stuck := (Symptom{What: noRecovery}); !j.doubted && s.finding(stuck) == nil && slices.ContainsFunc(j.symptoms, stuck.like) {
-		r.doubted = append(r.doubted, &job{Trial: Trial{Flags: j.Flags, Faults: j.Faults}, number: j.number, moves: j.moves, doubted: true})
+		r.doubted = append(r.doubted, &job{Trial: Trial{Flags: j.Flags, Faults: j.Faults}, number: j.number, doubted: true})
 		if j.symptoms = slices.DeleteFunc(j.symptoms, stuck.like); len(j.symptoms) == 0 {
 			j.result, j.why = undecided, "it did not recover in time"
 		}
 	}
 	if !j.doubted {
-		r.pace.learn(j.outcome, j.moves, j.took)
+		r.pace.learn(j.Trial, j.outcome, j.took)
 	}
 	j.covered.Trials, j.covered.Settings = counts{j.result: 1}, counts{}
 	for _, f := range j.Flags[1:] {

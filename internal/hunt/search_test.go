@@ -35,7 +35,7 @@ func faultsOf(t *testing.T, lines []Fault) (faults []nemesis.Fault) {
 
 func TestEachFamilyHitsTheLeaderAndAllNodesFirst(t *testing.T) {
 	h := huntOf("zookeeper")
-	trial, err := h.draw(t.Context(), 1, 0, firstMoves, false)
+	trial, err := h.draw(t.Context(), 1, 0, size{moves: firstMoves}, false)
 	must(t, err)
 	hit := map[string]bool{}
 	for _, f := range faultsOf(t, trial.Faults) {
@@ -53,7 +53,7 @@ func TestEachFamilyHitsTheLeaderAndAllNodesFirst(t *testing.T) {
 	const trials = 14
 	var deposing int
 	for n := 1; n <= trials; n++ {
-		trial, err := h.draw(t.Context(), 1, n, mostMoves, true)
+		trial, err := h.draw(t.Context(), 1, n, size{moves: mostMoves}, true)
 		must(t, err)
 		for _, f := range faultsOf(t, trial.Faults) {
 			if f.Deposes() && !f.Traits().Any(histories.Kills) {
@@ -74,7 +74,7 @@ func TestTheLoadVariesUnlessSomebodyHasSetIt(t *testing.T) {
 	h.Flags, h.spoilt = []Flag{{"op-timeout", "1s"}}, counts{"--keys=30": mostSpoilt}
 	drawn := map[string]bool{}
 	for n := range 40 {
-		trial, err := h.draw(t.Context(), 1, n, 1, true)
+		trial, err := h.draw(t.Context(), 1, n, size{moves: 1}, true)
 		must(t, err)
 		drawn[words(trial.Flags[1:])] = true
 	}

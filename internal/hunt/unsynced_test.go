@@ -11,7 +11,7 @@ func TestATrialOfKafkaCutsThePowerOfOneBrokerAtMost(t *testing.T) {
 	h, sends, seen := huntOf("kafka-kraft"), 0, false
 	h.findDisks.Do(func() { h.disks = true })
 	for n := range 60 {
-		trial, err := h.draw(t.Context(), 1, n, 12, true)
+		trial, err := h.draw(t.Context(), 1, n, size{moves: 12}, true)
 		must(t, err)
 		flags, text := words(trial.Flags), trial.schedule()
 		if !strings.Contains(flags, "--workload=log") {
@@ -32,7 +32,7 @@ func TestTheUserDecidesOnKafkasPowerLossesAndSize(t *testing.T) {
 	h := huntOf("kafka-kraft")
 	h.findDisks.Do(func() { h.disks = true })
 	h.Flags, h.Faults = []Flag{{"workload", "log"}, {"brokers", "1"}}, "power-loss-all,kill"
-	trial, err := h.draw(t.Context(), 1, 0, firstMoves, false)
+	trial, err := h.draw(t.Context(), 1, 0, size{moves: firstMoves}, false)
 	must(t, err)
 	if flags, text := words(trial.Flags), trial.schedule(); strings.Contains(flags, "min-insync") || !strings.Contains(text, "power-loss-all") {
 		t.Errorf("drew%s\n%s", flags, text)
@@ -40,11 +40,11 @@ func TestTheUserDecidesOnKafkasPowerLossesAndSize(t *testing.T) {
 }
 
 func TestKafkaOfAnImpossibleSizeIsRefused(t *testing.T) {
-	for _, size := range []string{"-1", "50000000"} {
+	for _, n := range []string{"-1", "50000000"} {
 		h := huntOf("kafka-kraft")
-		h.Flags = []Flag{{"brokers", size}}
-		if _, err := h.draw(t.Context(), 1, 0, firstMoves, false); err == nil || !strings.Contains(err.Error(), "expected 1 to 9") {
-			t.Errorf("%s brokers: got %v", size, err)
+		h.Flags = []Flag{{"brokers", n}}
+		if _, err := h.draw(t.Context(), 1, 0, size{moves: firstMoves}, false); err == nil || !strings.Contains(err.Error(), "expected 1 to 9") {
+			t.Errorf("%s brokers: got %v", n, err)
 		}
 	}
 }
