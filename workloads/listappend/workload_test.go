@@ -60,8 +60,10 @@ func (c *connection) Close() error {
 	return nil
 }
 
-func (c *connection) Invoke(_ context.Context, op systems.Op) systems.Outcome {
-	time.Sleep(time.Millisecond)
+func (c *connection) Invoke(ctx context.Context, op systems.Op) systems.Outcome {
+	if time.Sleep(time.Millisecond); ctx.Err() != nil {
+		return systems.Outcome{Type: histories.Fail, Err: ctx.Err()}
+	}
 	defer time.Sleep(time.Millisecond)
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -176,6 +178,17 @@ func TestAStandbyIsLateOrHasAnotherOrder(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestAShortTimeoutDoesNotFailTheFinalReads(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		o := options()
+		o.Timeout = time.Microsecond
+		h := run(t, &store{delay: func(int) time.Duration { return 0 }}, o)
+		if last := h.Operations[len(h.Operations)-1]; last.Outcome != histories.Happened {
+			t.Errorf("the last read is %v", last.Outcome)
+		}
+	})
 }
 
 func TestTheTransactionsAreAsTheyAreSaidToBe(t *testing.T) {

@@ -176,10 +176,6 @@ func (w *Workload) Load(ctx context.Context, stop <-chan struct{}) {
 	w.load.Run(ctx, stop, w.agents)
 }
 
-// leastFinalTimeout is how long the reads of Settle and Final wait at least. A timeout that is meant
-// to make clients give up during faults must not keep a run from its end.
-const leastFinalTimeout = time.Second
-
 // Settle reads every register on every node until all return the same version, or the
 // same value if there are no versions. If the time is up, it returns the remaining
 // difference.
@@ -249,7 +245,7 @@ func (w *Workload) agree(ctx context.Context) error {
 
 // readFinal reads a register without recording that.
 func (w *Workload) readFinal(ctx context.Context, f workloads.Agent, k int) systems.Outcome {
-	ctx, cancel := context.WithTimeout(ctx, max(w.options.Timeout, leastFinalTimeout))
+	ctx, cancel := context.WithTimeout(ctx, w.options.FinalTimeout())
 	defer cancel()
 	return f.Client.Invoke(ctx, systems.Op{F: w.kind.read, Key: workloads.KeyName(k), Path: f.Path})
 }
@@ -277,7 +273,7 @@ func (w *Workload) drain(ctx context.Context) error {
 func (w *Workload) Final(ctx context.Context, settled bool) {
 	w.load.Recorder.Note(workloads.FinalReads(settled))
 	patient := w.load
-	patient.Timeout = max(w.load.Timeout, leastFinalTimeout)
+	patient.Timeout = w.options.FinalTimeout()
 	var wait sync.WaitGroup
 	for _, f := range w.finals {
 		wait.Go(func() {
