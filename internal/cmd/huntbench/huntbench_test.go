@@ -17,11 +17,13 @@ func TestOnlyNewFailuresCount(t *testing.T) {
 		known      = `{"what": "not linearizable", "paths": ["sync"], "known": true, "after_ns": 1}`
 		noRecovery = `{"what": "no recovery", "after_ns": 2}`
 		crash      = `{"what": "a node exits", "after_ns": 3}`
+		confirmed  = `{"what": "a node exits", "line": "Found null in /d/currentEpoch.tmp", "after_ns": 1}`
 		lost       = `{"what": "lost writes", "after_ns": 4}`
 	)
 	for findings, want := range map[string]try{
 		"":                                    {},
 		known:                                 {},
+		confirmed:                             {},
 		noRecovery:                            {NoRecovery: true},
 		lost + "," + crash:                    {Symptom: "a node exits", After: 3},
 		known + "," + noRecovery + "," + lost: {Symptom: "lost writes", After: 4, NoRecovery: true},
@@ -32,7 +34,7 @@ func TestOnlyNewFailuresCount(t *testing.T) {
 			t.Fatal(err)
 		}
 		want.Searched, want.Trials, want.Faults = 9, 3, 7
-		if got := (try{}).with(&state); got != want {
+		if got := (try{}).with(&state, subject{confirmed: zookeeperBugs}); got != want {
 			t.Errorf("%s: got %+v, want %+v", findings, got, want)
 		}
 	}

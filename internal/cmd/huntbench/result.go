@@ -30,8 +30,8 @@ type try struct {
 	NoRecovery bool `json:"no_recovery,omitempty"`
 }
 
-// with returns the try with what a hunt has found and covered.
-func (t try) with(s *hunt.State) try {
+// with returns the try with what a hunt of a subject has found and covered.
+func (t try) with(s *hunt.State, of subject) try {
 	t.Searched = s.Covered.Time
 	for _, n := range s.Covered.Trials {
 		t.Trials += n
@@ -41,7 +41,7 @@ func (t try) with(s *hunt.State) try {
 	}
 	for _, f := range s.Findings {
 		switch {
-		case f.Known:
+		case f.Known, of.confirmed != nil && of.confirmed.MatchString(f.Symptom.String()):
 		case f.NoRecovery():
 			t.NoRecovery = true
 		case t.Symptom == "" || f.After < t.After:

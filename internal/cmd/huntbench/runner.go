@@ -74,11 +74,11 @@ func (r *runner) try(ctx context.Context, s subject, seed int, limit time.Durati
 	}
 	// stopFlag also ends a hunt at a finding that does not count. That hunt is resumed.
 	for left, findings := limit, 0; ; {
-		state, err := r.hunt(ctx, s.bug, dir, slices.Concat(args, []string{"--time", left.String()}))
+		state, err := r.hunt(ctx, s, dir, slices.Concat(args, []string{"--time", left.String()}))
 		if err != nil {
 			return t, err
 		}
-		got := t.with(state)
+		got := t.with(state, s)
 		if got.Trials == 0 {
 			return t, fmt.Errorf("no trial has a result: see %s", dir)
 		}
@@ -94,7 +94,7 @@ func (r *runner) try(ctx context.Context, s subject, seed int, limit time.Durati
 
 // hunt runs the program once, with its hunt and its output in dir. It interrupts a program that
 // does not stop by itself at a finding.
-func (r *runner) hunt(ctx context.Context, bug planted.Bug, dir string, args []string) (*hunt.State, error) {
+func (r *runner) hunt(ctx context.Context, s subject, dir string, args []string) (*hunt.State, error) {
 	output, err := os.OpenFile(filepath.Join(dir, "output.txt"), os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o644)
 	if err != nil {
 		return nil, err
@@ -105,14 +105,14 @@ func (r *runner) hunt(ctx context.Context, bug planted.Bug, dir string, args []s
 	defer stop()
 	go func() {
 		for ; !r.stops && ctx.Err() == nil; time.Sleep(time.Second) {
-			if state, err := hunt.Read(out); err == nil && (try{}).with(state).Symptom != "" {
+			if state, err := hunt.Read(out); err == nil && (try{}).with(state, s).Symptom != "" {
 				stop()
 			}
 		}
 	}()
 	c := exec.CommandContext(ctx, r.program, append(args, "--out", out)...)
 	c.Cancel = func() error { return c.Process.Signal(os.Interrupt) } // so that it cleans up
-	c.Env, c.Stdout, c.Stderr = append(os.Environ(), bug.Env()), output, output
+	c.Env, c.Stdout, c.Stderr = append(os.Environ(), s.bug.Env()), output, output
 	err = c.Run()
 	if code := c.ProcessState.ExitCode(); ctx.Err() == nil && (code < 0 || code > 2) { // 0 to 2 are verdicts
 		return nil, fmt.Errorf("%w: see %s", err, output.Name())

@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"regexp"
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
@@ -34,12 +35,17 @@ type subject struct {
 	system []string
 	bug    planted.Bug
 	policy string // the text of a policy file, if the system's own promises are not enough
+	// confirmed matches the symptoms of real bugs in a correct subject, which are no false alarms.
+	confirmed *regexp.Regexp
 	// obstacle says why the subject cannot be hunted, if so.
 	obstacle string
 }
 
 // id names the subject in the results and for -only.
 func (s subject) id() string { return s.group.name + "/" + s.name }
+
+// zookeeperBugs matches the fatal lines of the two bugs that have reports in docs/results.
+var zookeeperBugs = regexp.MustCompile(`Committed proposal cached out of order|Found null in .*currentEpoch\.tmp`)
 
 func subjects() []subject {
 	var all []subject
@@ -57,9 +63,9 @@ func subjects() []subject {
 	}
 	return append(all,
 		subject{group: correct, name: "planted"},
-		// Distributions have an etcd with published bugs, which a hunt finds.
+		// Distributions have versions with published bugs, which a hunt finds.
 		subject{group: correct, name: "etcd", system: []string{"etcd", "--server-version", "3.7.4"}},
-		subject{group: correct, name: "zookeeper", system: []string{"zookeeper"}},
+		subject{group: correct, name: "zookeeper", system: []string{"zookeeper", "--server-version", "3.9.5"}, confirmed: zookeeperBugs},
 	)
 }
 
