@@ -138,7 +138,7 @@ func (p *plan) patience(usual time.Duration) time.Duration {
 // begin creates the register, and the clients. These connect with their first operation.
 func (c *Canary) begin(ctx context.Context, o workloads.Options) error {
 	c.load = workloads.Load{
-		Recorder: histories.NewRecorder(io.Discard), Rate: o.Rate, Seed: o.Seed, Timeout: o.Timeout, Tally: &c.tally,
+		Recorder: histories.NewRecorder(io.Discard), Rate: o.Rate, Seed: o.Seed, Timeout: o.Timeout, Tally: &c.tally, Eager: true,
 		Values: func(systems.Op) histories.Value { return histories.Nil }, // see canaryWriter
 	}
 	c.agents = o.ReadingAgents(c.Nodes, func(path string) func(*rand.Rand) systems.Op {

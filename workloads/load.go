@@ -25,6 +25,9 @@ type Load struct {
 	Tally  *Tally
 	// Answered records the Value of every outcome, also for operations that write.
 	Answered bool
+	// Eager makes each agent send one operation at the start. At a low rate, some agents might
+	// otherwise wait for longer than a short run lasts.
+	Eager bool
 }
 
 // Run sends operations until stop is closed, waits for those in progress, and returns. If
@@ -55,6 +58,9 @@ func (l *Load) drive(ctx context.Context, stop <-chan struct{}, start time.Time,
 	defer timer.Stop()
 	if sender == nil {
 		sender = l.Sender(a.Client, a.Node)
+	}
+	if l.Eager {
+		sender.Send(ctx, a.Next(rng))
 	}
 	for {
 		at, op := start.Add(due.next()), a.Next(rng)

@@ -246,6 +246,18 @@ func TestTheRateIsKept(t *testing.T) {
 	})
 }
 
+func TestEagerAgentsAreAllHeardInAShortRun(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l, _ := newLoad(0.001)
+		l.Eager = true
+		a, b := &played{invoke: prompt}, &played{invoke: prompt}
+		drive(t, l, time.Second, a, b)
+		if len(a.asked) != 1 || len(b.asked) != 1 {
+			t.Errorf("they sent %d and %d operations", len(a.asked), len(b.asked))
+		}
+	})
+}
+
 func TestWhatABusyClientMissesIsCountedAndChangesNoLaterOperation(t *testing.T) {
 	var quick, slow *played
 	run := func(invoke func(context.Context, systems.Op) systems.Outcome) (p *played, c Counts) {
