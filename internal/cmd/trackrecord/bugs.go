@@ -7,6 +7,7 @@ type bug struct {
 	id, source, effect      string
 	system, affected, fixed string
 	symptom                 *regexp.Regexp // see judge
+	unless                  *regexp.Regexp // what the bug cannot cause, so that a run with it shows another bug
 	schedule                string         // in examples/schedules, if there is one
 	flags                   string         // of run, for a bug that needs no fault
 	apart                   string         // flags for the replays of a finding, which keep another bug out of them
@@ -33,6 +34,7 @@ var bugs = []bug{
 		id: "ZOOKEEPER-4785", source: zookeeperPulls + "2111", effect: "acknowledged writes are lost",
 		system: "zookeeper", affected: "3.9.1", fixed: "3.9.2", schedule: "zookeeper-4785",
 		symptom: anomaly("log-lost"),
+		lacks:   "A follower must lose power between saving its epoch and its log, and the other servers with the writes must be down in its next election. The hunt found two other divergences and two crashes.",
 	},
 	{
 		id: "ZOOKEEPER-2332", source: zookeeperPulls + "2141", effect: "a server does not start with an empty log",
@@ -49,6 +51,7 @@ var bugs = []bug{
 		id: "ZOOKEEPER-2355", source: zookeeperPulls + "112", effect: "an ephemeral node outlives its session",
 		system: "zookeeper", affected: "3.4.10", fixed: "3.4.11", schedule: "zookeeper-2355",
 		symptom: anomaly("orphan"),
+		lacks:   "A version without ZOOKEEPER-2845. Nearly every trial diverged, and a hunt keeps only the first run with each symptom.",
 	},
 	{
 		id: "ZOOKEEPER-2845", source: zookeeperPulls + "453", effect: "a server keeps changes that were never committed",
@@ -58,7 +61,8 @@ var bugs = []bug{
 	{
 		id: "ZOOKEEPER-3145", source: zookeeperCommits + "42ea26b75", effect: "a watch is missed",
 		system: "zookeeper", affected: "3.5.9", fixed: "3.6.0", symptom: anomaly("missed-watch", "conflict"),
-		lacks: "A fault that holds a snapshot between a parent and its children. Random partitions with forced snapshots did not show it.",
+		unless: anomaly("lost", "orphan", "phantom", "undeleted"), // it changes a parent's pzxid, but no children
+		lacks:  "A fault that holds a snapshot between a parent and its children. Other bugs of 3.5.9 made many trials diverge, with different children on different servers, which this bug cannot cause.",
 	},
 	{
 		id: "KIP-966", source: "https://kafka.apache.org/41/operations/eligible-leader-replicas", effect: "committed messages are lost",
@@ -73,7 +77,7 @@ var bugs = []bug{
 	{
 		id: "etcd-15271", source: etcdIssues + "15271", effect: "a watch goes back in time",
 		system: "etcd", affected: "3.5.7", fixed: "3.5.8", schedule: "etcd-15271",
-		lacks:   "A member gets a snapshot only when it is 5,000 writes behind. Few faults of a hunt are long enough for that.",
+		lacks:   "A schedule that repeats it. The member of a watch must get a snapshot, and the 94 trials had only eight snapshot transfers.",
 		symptom: anomaly("nonmonotonic-poll", "int-nonmonotonic-poll"),
 	},
 	{

@@ -55,5 +55,6 @@ func (b bug) judge(run string) (shown, onlyKnown bool, err error) {
 		}
 	}
 	news := slices.DeleteFunc(hunt.Symptoms(b.system, &v, ruling, false), func(s hunt.Symptom) bool { return s.Known })
-	return len(news) > 0 && b.symptom.MatchString(wrong.String()), len(news) == 0, nil
+	other := b.unless != nil && b.unless.MatchString(wrong.String())
+	return len(news) > 0 && !other && b.symptom.MatchString(wrong.String()), len(news) == 0, nil
 }

@@ -73,6 +73,19 @@ func TestASymptomMayBeInTheLogOfANode(t *testing.T) {
 	}
 }
 
+func TestASymptomDoesNotCountBesideWhatTheBugCannotCause(t *testing.T) {
+	b, dir := bug{symptom: anomaly("conflict"), unless: anomaly("orphan")}, t.TempDir()
+	for kinds, want := range map[string]bool{`"conflict": 1`: true, `"conflict": 1, "orphan": 1`: false} {
+		verdict := `{"verdict": "divergent", "promise": "ordered-lag", "holds": "violated", "levels": {"ordered-lag": "violated"}, "anomaly_counts": {` + kinds + `}}`
+		if err := os.WriteFile(filepath.Join(dir, "verdict.json"), []byte(verdict), 0o666); err != nil {
+			t.Fatal(err)
+		}
+		if shown, _, err := b.judge(dir); shown != want || err != nil {
+			t.Errorf("%s: got %v, %v", kinds, shown, err)
+		}
+	}
+}
+
 func TestOnlyBrokenPromisesShowASymptom(t *testing.T) {
 	const (
 		held  = `{"verdict": "linearizable", "promise": "ordered-lag", "holds": "holds", "levels": {"ordered-lag": "holds"}}`
