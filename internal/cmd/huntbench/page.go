@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -70,6 +71,9 @@ func median(tries []try) (time.Duration, bool) {
 	return 0, false
 }
 
+// logTime matches the time in a line of the planted store's log, which differs in each try.
+var logTime = regexp.MustCompile(`\d{4}/\d\d/\d\d [\d:.]+ `)
+
 func row(s subject, tries []try) string {
 	if s.obstacle != "" {
 		return fmt.Sprintf("| `%s` | not run: %s | | | | | |\n", s.name, s.obstacle)
@@ -83,7 +87,7 @@ func row(s subject, tries []try) string {
 	for _, t := range tries {
 		seeds = append(seeds, fmt.Sprintf("%d: %s", t.Seed, outcome(s, t)))
 		if t.Symptom != "" {
-			symptoms = append(symptoms, strings.NewReplacer("|", `\|`, "\n", " ").Replace(t.Symptom))
+			symptoms = append(symptoms, strings.NewReplacer("|", `\|`, "\n", " ").Replace(logTime.ReplaceAllString(t.Symptom, "")))
 		}
 		if t.found() {
 			found++
