@@ -25,8 +25,8 @@ type Load struct {
 	Tally  *Tally
 	// Answered records the Value of every outcome, also for operations that write.
 	Answered bool
-	// Eager makes each agent send one operation at the start. At a low rate, some agents might
-	// otherwise wait for longer than a short run lasts.
+	// Eager makes each agent send one operation at the start, and another a second later if that
+	// fails. At a low rate, some agents might otherwise wait for longer than a short run lasts.
 	Eager bool
 }
 
@@ -59,8 +59,13 @@ func (l *Load) drive(ctx context.Context, stop <-chan struct{}, start time.Time,
 	if sender == nil {
 		sender = l.Sender(a.Client, a.Node)
 	}
-	if l.Eager {
-		sender.Send(ctx, a.Next(rng))
+	if l.Eager && sender.Send(ctx, a.Next(rng)).Type == histories.Fail { // a cache may still be empty
+		select {
+		case <-stop:
+		case <-ctx.Done():
+		case <-time.After(time.Second):
+			sender.Send(ctx, a.Next(rng))
+		}
 	}
 	for {
 		at, op := start.Add(due.next()), a.Next(rng)

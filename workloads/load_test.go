@@ -250,9 +250,10 @@ func TestEagerAgentsAreAllHeardInAShortRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, _ := newLoad(0.001)
 		l.Eager = true
-		a, b := &played{invoke: prompt}, &played{invoke: prompt}
-		drive(t, l, time.Second, a, b)
-		if len(a.asked) != 1 || len(b.asked) != 1 {
+		refuse := func(context.Context, systems.Op) systems.Outcome { return systems.Outcome{Type: histories.Fail} }
+		a, b := &played{invoke: prompt}, &played{invoke: refuse}
+		drive(t, l, 3*time.Second, a, b)
+		if len(a.asked) != 1 || len(b.asked) != 2 {
 			t.Errorf("they sent %d and %d operations", len(a.asked), len(b.asked))
 		}
 	})

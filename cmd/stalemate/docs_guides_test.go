@@ -55,7 +55,7 @@ var guideScenes = map[string]map[string]guideScene{
 		"stalemate clean nats canarydno2peiv1xxe --addr nats1:4222":                      {killedWatch, "", `removed`},
 
 		"stalemate watch kafka --addr broker1:9092":                                                                {brokers, "--time 3s", passes},
-		"stalemate watch etcd --addr etcd1:2379,etcd2:2379,etcd3:2379":                                             {guideCluster("etcd", "etcd%d:2379"), "--time 10s", passes},
+		"stalemate watch etcd --addr etcd1:2379,etcd2:2379,etcd3:2379":                                             {guideCluster("etcd", "etcd%d:2379"), "--time 3s", passes},
 		"stalemate watch experiment.yaml --addr redis1:6379,redis2:6379":                                           {guideCluster("redis", "redis%d:6379"), "--time 3s", passes},
 		"stalemate watch kafka --addr broker1:9092 --notify 'curl -fsS --json @- https://hooks.example.com/kafka'": {brokers, "--time 3s", passes},
 
