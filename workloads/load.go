@@ -25,8 +25,8 @@ type Load struct {
 	Tally  *Tally
 	// Answered records the Value of every outcome, also for operations that write.
 	Answered bool
-	// Eager makes each agent send one operation at the start, and another a second later if that
-	// fails. At a low rate, some agents might otherwise wait for longer than a short run lasts.
+	// Eager makes each agent send one operation at the start. At a low rate, some agents might
+	// otherwise wait for longer than a short run lasts.
 	Eager bool
 }
 
@@ -45,6 +45,16 @@ func (l *Load) Run(ctx context.Context, stop <-chan struct{}, agents []Agent) {
 		wait.Go(func() { l.drive(ctx, stop, start, a, due) })
 	}
 	wait.Wait()
+	l.Tally.over.Store(true)
+}
+
+// Patience returns how long to wait for an operation. That is Timeout, but at least a second once
+// Run has returned: a Timeout that makes clients give up during faults must not fail the last reads.
+func (l *Load) Patience() time.Duration {
+	if l.Tally.over.Load() {
+		return max(l.Timeout, time.Second)
+	}
+	return l.Timeout
 }
 
 // drive sends one agent's operations.
@@ -59,13 +69,8 @@ func (l *Load) drive(ctx context.Context, stop <-chan struct{}, start time.Time,
 	if sender == nil {
 		sender = l.Sender(a.Client, a.Node)
 	}
-	if l.Eager && sender.Send(ctx, a.Next(rng)).Type == histories.Fail { // a cache may still be empty
-		select {
-		case <-stop:
-		case <-ctx.Done():
-		case <-time.After(time.Second):
-			sender.Send(ctx, a.Next(rng))
-		}
+	if l.Eager {
+		sender.Send(ctx, a.Next(rng))
 	}
 	for {
 		at, op := start.Add(due.next()), a.Next(rng)
@@ -131,7 +136,7 @@ type Sender struct {
 // Send executes op and records it. Marks are added to both of its events. An op that
 // could not be prepared was never sent, and is not recorded.
 func (s *Sender) Send(ctx context.Context, op systems.Op, marks ...histories.Field) systems.Outcome {
-	ctx, cancel := context.WithTimeout(ctx, s.load.Timeout)
+	ctx, cancel := context.WithTimeout(ctx, s.load.Patience())
 	defer cancel()
 	if op.Conditional {
 		if err := s.client.Prepare(ctx, &op); err != nil {

@@ -253,8 +253,31 @@ func TestEagerAgentsAreAllHeardInAShortRun(t *testing.T) {
 		refuse := func(context.Context, systems.Op) systems.Outcome { return systems.Outcome{Type: histories.Fail} }
 		a, b := &played{invoke: prompt}, &played{invoke: refuse}
 		drive(t, l, 3*time.Second, a, b)
-		if len(a.asked) != 1 || len(b.asked) != 2 {
+		if len(a.asked) != 1 || len(b.asked) != 1 {
 			t.Errorf("they sent %d and %d operations", len(a.asked), len(b.asked))
+		}
+	})
+}
+
+func TestOperationsAfterTheLoadGetASecond(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l, _ := newLoad(10)
+		l.Timeout = 100 * time.Millisecond
+		slow := &played{invoke: func(ctx context.Context, _ systems.Op) systems.Outcome {
+			select {
+			case <-ctx.Done():
+				return systems.Outcome{Type: histories.Fail, Err: ctx.Err()}
+			case <-time.After(900 * time.Millisecond):
+				return ok(1)
+			}
+		}}
+		sender, read := l.Sender(slow, "n1"), systems.Op{F: "read", Key: "k"}
+		if o := sender.Send(t.Context(), read); o.Type != histories.Fail {
+			t.Errorf("before the end of the load: %v", o)
+		}
+		drive(t, l, time.Second, &played{invoke: prompt})
+		if o := sender.Send(t.Context(), read); o.Type != histories.OK {
+			t.Errorf("after the load: %v", o)
 		}
 	})
 }

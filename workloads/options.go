@@ -121,10 +121,6 @@ func (o Options) AwaitAgreement(ctx context.Context, agree func(context.Context)
 	}
 }
 
-// FinalTimeout returns how long to wait for a read at the end of a run. It is at least a second,
-// because a Timeout that is meant to make clients give up during faults must not fail those reads.
-func (o Options) FinalTimeout() time.Duration { return max(o.Timeout, time.Second) }
-
 // Final marks the operations after FinalReads.
 var Final = histories.Field{Name: "final", Value: histories.Bool(true)}
 

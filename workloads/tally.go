@@ -18,6 +18,7 @@ import (
 // the recorded history.
 type Tally struct {
 	ok, failed, unknown, shed, unsent atomic.Int64
+	over                              atomic.Bool // the load has ended
 
 	mu     sync.Mutex
 	newest map[string]int64 // version

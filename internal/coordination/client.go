@@ -226,7 +226,7 @@ func (c *client) read(ctx context.Context, folder string) systems.Outcome {
 
 // peek lists a folder without recording it.
 func (c *client) peek(ctx context.Context, folder string) (tree.Listing, error) {
-	ctx, cancel := context.WithTimeout(ctx, c.w.options.FinalTimeout())
+	ctx, cancel := context.WithTimeout(ctx, c.w.load.Patience())
 	defer cancel()
 	if _, err := c.await(ctx); err != nil {
 		return tree.Listing{}, err

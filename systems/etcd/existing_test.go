@@ -53,7 +53,7 @@ func eventually(t *testing.T, what string, cond func() error) {
 func awaitCached(t *testing.T, c *cache, want int64) {
 	t.Helper()
 	eventually(t, fmt.Sprint("the cache to hold ", want), func() error {
-		if o := c.read("stalemate-test/0"); o.Value != histories.Int(want) {
+		if o := c.read(t.Context(), "stalemate-test/0"); o.Value != histories.Int(want) {
 			return fmt.Errorf("%v, %v", o.Value, o.Err)
 		}
 		return nil

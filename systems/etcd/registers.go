@@ -310,11 +310,11 @@ func (reader) Prepare(context.Context, *systems.Op) error { return nil }
 func (reader) Identity() string                           { return "" }
 
 // Invoke returns what the cache holds.
-func (w *watcher) Invoke(_ context.Context, op systems.Op) systems.Outcome {
+func (w *watcher) Invoke(ctx context.Context, op systems.Op) systems.Outcome {
 	if op.F != "read" {
 		return systems.Outcome{Type: histories.Fail, Err: fmt.Errorf("a cache supports read, not %q", op.F)}
 	}
-	return w.cache.read(string(w.registers.key(op.Key)))
+	return w.cache.read(ctx, string(w.registers.key(op.Key)))
 }
 
 // Close does nothing, since others use the cache too.

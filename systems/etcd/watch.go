@@ -118,12 +118,13 @@ func (s *subscription) close() {
 // connected or not, unless the member refuses the watch: its age would then not be the member's.
 type cache struct {
 	*subscription
-	mu    sync.Mutex
-	pairs map[string]keyValue
+	mu     sync.Mutex
+	pairs  map[string]keyValue
+	filled chan struct{} // closed when it holds a register
 }
 
 func (r *registers) openCache(node string) *cache {
-	c := &cache{pairs: map[string]keyValue{}}
+	c := &cache{pairs: map[string]keyValue{}, filled: make(chan struct{})}
 	c.subscription = r.subscribe(node, listener{change: func(p keyValue) { c.store([]keyValue{p}) }, reload: c.store})
 	return c
 }
@@ -131,6 +132,9 @@ func (r *registers) openCache(node string) *cache {
 func (c *cache) store(pairs []keyValue) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if len(c.pairs) == 0 && len(pairs) > 0 {
+		close(c.filled)
+	}
 	for _, p := range pairs {
 		c.pairs[string(p.Key)] = p
 	}
@@ -138,7 +142,14 @@ func (c *cache) store(pairs []keyValue) {
 
 var errNotCached = errors.New("the cache does not hold the register yet")
 
-func (c *cache) read(key string) systems.Outcome {
+// read returns a register. A new cache has nothing to answer from, so it waits for its first change.
+func (c *cache) read(ctx context.Context, key string) systems.Outcome {
+	if c.refusal() == nil {
+		select {
+		case <-c.filled:
+		case <-ctx.Done():
+		}
+	}
 	if err := c.refusal(); err != nil {
 		return reading(nil, err)
 	}

@@ -115,7 +115,7 @@ func (w *Workload) agree(ctx context.Context) error {
 	first := w.finals[0]
 	for _, f := range w.finals {
 		for _, txn := range reads {
-			ctx, cancel := context.WithTimeout(ctx, w.options.FinalTimeout())
+			ctx, cancel := context.WithTimeout(ctx, w.load.Patience())
 			o := f.Client.Invoke(ctx, systems.Op{F: "txn", Value: txn, Path: f.Path})
 			cancel()
 			if o.Type != histories.OK {
@@ -148,12 +148,10 @@ func size(list histories.Value) string {
 // settled reports whether Settle succeeded.
 func (w *Workload) Final(ctx context.Context, settled bool) {
 	w.load.Recorder.Note(workloads.FinalReads(settled))
-	patient := w.load
-	patient.Timeout = w.options.FinalTimeout()
 	var wait sync.WaitGroup
 	for _, f := range w.finals {
 		wait.Go(func() {
-			sender := patient.Sender(f.Client, f.Node)
+			sender := w.load.Sender(f.Client, f.Node)
 			for _, txn := range w.lists.reads(0) {
 				sender.Send(ctx, systems.Op{F: "txn", Value: txn, Path: f.Path}, workloads.Final)
 			}

@@ -245,7 +245,7 @@ func (w *Workload) agree(ctx context.Context) error {
 
 // readFinal reads a register without recording that.
 func (w *Workload) readFinal(ctx context.Context, f workloads.Agent, k int) systems.Outcome {
-	ctx, cancel := context.WithTimeout(ctx, w.options.FinalTimeout())
+	ctx, cancel := context.WithTimeout(ctx, w.load.Patience())
 	defer cancel()
 	return f.Client.Invoke(ctx, systems.Op{F: w.kind.read, Key: workloads.KeyName(k), Path: f.Path})
 }
@@ -272,12 +272,10 @@ func (w *Workload) drain(ctx context.Context) error {
 // operations. settled reports whether Settle succeeded.
 func (w *Workload) Final(ctx context.Context, settled bool) {
 	w.load.Recorder.Note(workloads.FinalReads(settled))
-	patient := w.load
-	patient.Timeout = w.options.FinalTimeout()
 	var wait sync.WaitGroup
 	for _, f := range w.finals {
 		wait.Go(func() {
-			sender := patient.Sender(f.Client, f.Node)
+			sender := w.load.Sender(f.Client, f.Node)
 			for k := range w.keys {
 				sender.Send(ctx, systems.Op{F: w.kind.read, Key: workloads.KeyName(k), Path: f.Path}, workloads.Final)
 			}
