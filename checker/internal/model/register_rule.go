@@ -106,7 +106,7 @@ func (s *versionStage) complete(before uint64, spare *spares) (after uint64) {
 			break
 		}
 		var ok bool
-		if c, ok = spare.take(spare.leaving, value, s.deadline); !ok {
+		if c, ok = spare.takeFor(spare.leaving, value, s.deadline); !ok {
 			break
 		}
 		needed = append(needed, c)
@@ -119,41 +119,35 @@ func (s *versionStage) complete(before uint64, spare *spares) (after uint64) {
 // spares are the changes of unknown outcome. Each list is in order of invocation.
 type spares struct {
 	leaving, expecting map[uint64][]Call // by value
-	writes             map[uint64][]Call // lone or expected
-	used               map[int32]bool
+	// A write is expected if a compare-and-set of unknown outcome can follow it, and otherwise lone.
+	expected, lone []Call
+	used           map[int32]bool
 }
 
-// A write is expected if a compare-and-set of unknown outcome can follow it.
-const (
-	lone uint64 = iota
-	expected
-)
-
 func newSpares(calls []Call) *spares {
-	s := &spares{map[uint64][]Call{}, map[uint64][]Call{}, map[uint64][]Call{}, map[int32]bool{}}
+	s := &spares{leaving: map[uint64][]Call{}, expecting: map[uint64][]Call{}, used: map[int32]bool{}}
 	for _, c := range calls {
 		if s.leaving[c.leaves()] = append(s.leaving[c.leaves()], c); c.Action == ActCAS {
 			s.expecting[c.Arg] = append(s.expecting[c.Arg], c)
 		}
 	}
 	for _, c := range calls {
-		if c.Action != ActWrite {
-			continue
+		switch {
+		case c.Action != ActWrite:
+		case len(s.expecting[c.Arg]) > 0:
+			s.expected = append(s.expected, c)
+		default:
+			s.lone = append(s.lone, c)
 		}
-		kind := lone
-		if len(s.expecting[c.Arg]) > 0 {
-			kind = expected
-		}
-		s.writes[kind] = append(s.writes[kind], c)
 	}
 	return s
 }
 
 // take uses up the first call of a list, if it began before the deadline.
-func (s *spares) take(lists map[uint64][]Call, key uint64, deadline int32) (Call, bool) {
-	for len(lists[key]) > 0 && lists[key][0].Invoked < deadline {
-		c := lists[key][0]
-		if lists[key] = lists[key][1:]; !s.used[c.Op] {
+func (s *spares) take(list *[]Call, deadline int32) (Call, bool) {
+	for len(*list) > 0 && (*list)[0].Invoked < deadline {
+		c := (*list)[0]
+		if *list = (*list)[1:]; !s.used[c.Op] {
 			s.used[c.Op] = true
 			return c, true
 		}
@@ -161,19 +155,27 @@ func (s *spares) take(lists map[uint64][]Call, key uint64, deadline int32) (Call
 	return Call{}, false
 }
 
+// takeFor is take for the list of a value.
+func (s *spares) takeFor(lists map[uint64][]Call, value uint64, deadline int32) (Call, bool) {
+	list := lists[value]
+	c, ok := s.take(&list, deadline)
+	lists[value] = list
+	return c, ok
+}
+
 // fill returns up to n changes that can follow a value. It prefers compare-and-sets, which have no
 // other place, and writes that make room for them.
 func (s *spares) fill(value uint64, n int64, deadline int32) (changes []Call) {
 	for ; n > 0; n-- {
-		c, ok := s.take(s.expecting, value, deadline)
+		c, ok := s.takeFor(s.expecting, value, deadline)
 		if !ok && n > 1 {
-			c, ok = s.take(s.writes, expected, deadline)
+			c, ok = s.take(&s.expected, deadline)
 		}
 		if !ok {
-			c, ok = s.take(s.writes, lone, deadline)
+			c, ok = s.take(&s.lone, deadline)
 		}
 		if !ok {
-			c, ok = s.take(s.writes, expected, deadline)
+			c, ok = s.take(&s.expected, deadline)
 		}
 		if !ok {
 			break
