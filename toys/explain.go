@@ -23,7 +23,15 @@ const (
 	CauseRejected   = "rejected by a fence"
 	CauseIgnored    = "answered NONE but not applied"
 	CauseLag        = "lag only"
+	// CauseSuperseded is CauseOutOfOrder, if the late push came from an earlier controller than the one that overtook it.
+	CauseSuperseded = CauseOutOfOrder + ", from a deposed controller"
 )
+
+// CauseOf returns the cause of an anomaly without its details.
+func CauseOf(a *checker.Anomaly) string {
+	cause, _, _ := strings.Cut(a.Cause, ":")
+	return cause
+}
 
 // Explain sets the causes of a verdict's anomalies. It takes the stale read that proves an
 // anomaly, finds the newest change that the node should have known, and follows the way of
@@ -62,8 +70,8 @@ func explainRead(system string, at node.ID, key string, told int32, missed proto
 	if strings.HasPrefix(string(at), "c") {
 		return CauseLag + ": " + string(at) + " answered from memory and did not know its successor"
 	}
-	var lost, sent, applied bool
-	var sender, newest, writer node.ID
+	var lost, sent bool
+	var sender, newest, writer, appliedFrom node.ID
 	dropped, refused := "", ""
 	pushes := map[uint64]bool{} // those that contain the change
 	for i := range trace {
@@ -88,9 +96,13 @@ func explainRead(system string, at node.ID, key string, told int32, missed proto
 			writer = e.Node
 		case t.What == "push-applied" && e.Node == at && t.Key == key && t.Why == "UpdateMetadata":
 			if t.Epoch >= missed.Epoch {
-				applied = true
-			} else if applied && t.Epoch == told {
-				return CauseOutOfOrder + ": " + string(at) + " applied " + leadership.Text(t.Leader, t.Epoch) + " from " +
+				appliedFrom = t.Peer
+			} else if appliedFrom != "" && t.Epoch == told {
+				cause := CauseOutOfOrder
+				if t.Peer != appliedFrom {
+					cause = CauseSuperseded
+				}
+				return cause + ": " + string(at) + " applied " + leadership.Text(t.Leader, t.Epoch) + " from " +
 					string(t.Peer) + " after epoch " + strconv.Itoa(int(missed.Epoch)) + ", because the push arrived late"
 			}
 		case t.What == "push-refused" && e.Node == at && e.At >= missed.At && (t.Key == key || t.Key == "") && strings.HasPrefix(t.Why, "UpdateMetadata"):

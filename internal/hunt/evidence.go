@@ -14,6 +14,7 @@ import (
 	"github.com/stalemate-io/stalemate/policy"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/runs"
+	"github.com/stalemate-io/stalemate/toys"
 )
 
 // proof describes a run and its verdict.
@@ -39,7 +40,7 @@ func moment(s Symptom, r *policy.Ruling) (first time.Duration) {
 					last = max(last, duration(*w.ReturnMS))
 				}
 			}
-			if slices.Contains(f.Kinds, a.Kind) && last > 0 && (first == 0 || last < first) {
+			if slices.Contains(f.Kinds, a.Kind) && (s.Cause == "" || s.Cause == toys.CauseOf(&a)) && last > 0 && (first == 0 || last < first) {
 				first = last
 			}
 		}

@@ -81,14 +81,16 @@ func (f *Finding) name() string { return notInName.ReplaceAllString(f.label(), "
 // unseen returns the symptom without the paths that findings have.
 func (s *State) unseen(symptom Symptom) Symptom {
 	symptom.Paths = slices.DeleteFunc(slices.Clone(symptom.Paths), func(path string) bool {
-		return slices.ContainsFunc(s.Findings, func(f *Finding) bool { return f.What == symptom.What && slices.Contains(f.Paths, path) })
+		return slices.ContainsFunc(s.Findings, func(f *Finding) bool {
+			return f.What == symptom.What && f.Cause == symptom.Cause && slices.Contains(f.Paths, path)
+		})
 	})
 	return symptom
 }
 
 // finding returns the finding that a symptom repeats, or nil if any of it is new.
 func (s *State) finding(symptom Symptom) *Finding {
-	i := slices.IndexFunc(s.Findings, func(f *Finding) bool { return f.like(symptom) })
+	i := slices.IndexFunc(s.Findings, func(f *Finding) bool { return f.like(symptom) && f.Cause == symptom.Cause })
 	if i < 0 || len(s.unseen(symptom).Paths) > 0 {
 		return nil
 	}

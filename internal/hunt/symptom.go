@@ -10,12 +10,15 @@ import (
 	"github.com/stalemate-io/stalemate/internal/crash"
 	"github.com/stalemate-io/stalemate/policy"
 	"github.com/stalemate-io/stalemate/reports"
+	"github.com/stalemate-io/stalemate/toys"
 )
 
 // Symptom is what tells one finding from another.
 type Symptom struct {
 	What  string   `json:"what"`
 	Paths []string `json:"paths,omitempty"`
+	// Cause is why nodes diverged, if the system can tell. Earlier releases did not store it.
+	Cause string `json:"cause,omitempty"`
 	// Known is true for behaviour that the system's makers know of.
 	Known bool `json:"known,omitempty"`
 	// Line is the fatal line of a crash, and Gist what tells it from other lines. Earlier releases
@@ -47,6 +50,9 @@ func knownStale(system, path string) bool {
 	return false
 }
 
+// Diverged reports whether no single order explains what clients saw.
+func (s Symptom) Diverged() bool { return s.What == divergence }
+
 // Crash reports whether a server ended by itself.
 func (s Symptom) Crash() bool { return s.What == notRestarted || s.What == exited }
 
@@ -67,21 +73,26 @@ func (s Symptom) String() string {
 	if s.Line != "" {
 		return s.What + ": " + s.Line
 	}
-	if len(s.Paths) == 0 {
-		return s.What
+	text := s.What
+	if len(s.Paths) > 0 {
+		text += " on " + strings.Join(s.Paths, ", ")
 	}
-	return s.What + " on " + strings.Join(s.Paths, ", ")
+	if s.Cause != "" {
+		text += ": " + s.Cause
+	}
+	return text
 }
 
 // NoRecovery reports whether the cluster only failed to recover in time.
 func (s Symptom) NoRecovery() bool { return s.What == noRecovery }
 
-// like reports whether a run with one symptom repeats a run with the other.
+// like reports whether a run with the symptom o repeats a run with s. If s has no cause, any will do.
 func (s Symptom) like(o Symptom) bool {
 	if s.Line != "" && o.Line != "" {
 		return s.Gist == o.Gist
 	}
-	return s.What == o.What && (len(s.Paths)+len(o.Paths) == 0 || slices.ContainsFunc(s.Paths, func(p string) bool { return slices.Contains(o.Paths, p) }))
+	return s.What == o.What && (s.Cause == "" || s.Cause == o.Cause) &&
+		(len(s.Paths)+len(o.Paths) == 0 || slices.ContainsFunc(s.Paths, func(p string) bool { return slices.Contains(o.Paths, p) }))
 }
 
 // Symptoms returns what is wrong with a run, the worst first.
@@ -94,26 +105,19 @@ func Symptoms(system string, v *checker.Verdict, r *policy.Ruling, died bool) (a
 			all = []Symptom{{What: lostWrites}} // which explains the rest
 			break
 		}
-		s := Symptom{What: "not " + f.Asked}
+		s, causes := Symptom{What: "not " + f.Asked}, []string{""}
 		if f.Level == "" { // such as a limit
 			s.What = "violated: " + f.Asked
 		}
 		if slices.Contains(byKind, v.Model) && len(f.Kinds) > 0 {
 			s.What = string(f.Kinds[0])
 		} else if f.Level != "" && f.Verdict != nil && f.Verdict.Verdict == checker.ClassDivergent {
-			s.What = divergence
+			s.What, causes = divergence, causesOf(f.Verdict)
 		} else if f.Level == checker.Linearizable && f.Path != "" {
 			s.Known = knownStale(system, f.Path)
 		}
-		i := slices.IndexFunc(all, func(o Symptom) bool { return o.What == s.What && o.Known == s.Known })
-		if i < 0 {
-			if i = len(all); s.What == divergence {
-				i = 0
-			}
-			all = slices.Insert(all, i, s)
-		}
-		if f.Path != "" {
-			all[i].Paths = append(all[i].Paths, f.Path)
+		for _, s.Cause = range causes {
+			all = withSymptom(all, s, f.Path)
 		}
 	}
 	if all == nil && r.Answer == checker.Violated {
@@ -135,6 +139,36 @@ func Symptoms(system string, v *checker.Verdict, r *policy.Ruling, died bool) (a
 		all = append(all, Symptom{What: noRecovery})
 	}
 	return all
+}
+
+// withSymptom adds a symptom on a path, which may be empty. A divergence comes first.
+func withSymptom(all []Symptom, s Symptom, path string) []Symptom {
+	i := slices.IndexFunc(all, func(o Symptom) bool { return o.What == s.What && o.Known == s.Known && o.Cause == s.Cause })
+	if i < 0 {
+		if i = len(all); s.What == divergence {
+			i = 0
+		}
+		all = slices.Insert(all, i, s)
+	}
+	if path != "" {
+		all[i].Paths = append(all[i].Paths, path)
+	}
+	return all
+}
+
+// causesOf returns the different causes of a divergence, or an empty one if none is known. Lag alone
+// makes no nodes diverge, so it explains only one side of the proof.
+func causesOf(v *checker.Verdict) (causes []string) {
+	for i := range v.Anomalies {
+		a := &v.Anomalies[i]
+		if cause := toys.CauseOf(a); a.Kind.Breaks(checker.OrderedLag) && !slices.Contains(causes, cause) && cause != "" && cause != toys.CauseLag {
+			causes = append(causes, cause)
+		}
+	}
+	if causes == nil {
+		return []string{""}
+	}
+	return causes
 }
 
 // crashes returns a symptom for each different crash of a run.

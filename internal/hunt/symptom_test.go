@@ -7,6 +7,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/policy"
+	"github.com/stalemate-io/stalemate/toys"
 )
 
 func crashSymptoms(all ...checker.Crash) []Symptom {
@@ -35,6 +36,45 @@ func TestCrashesAreFindingsByTheirLine(t *testing.T) {
 	}
 	if len(found) != 3 || len(names) != 3 || found[0].String() != "a node exits: panic: west lacks entry 7 of /a/wal" {
 		t.Errorf("found %v in the folders %v", found, names)
+	}
+}
+
+// diverged returns the symptoms of a run whose path broker has a fork with each of the causes.
+func diverged(causes ...string) []Symptom {
+	v := &checker.Verdict{Verdict: checker.ClassDivergent, Anomalies: []checker.Anomaly{{Kind: checker.KindStale, Cause: toys.CauseIgnored}}}
+	for _, cause := range causes {
+		v.Anomalies = append(v.Anomalies, checker.Anomaly{Kind: checker.KindFork, Cause: cause})
+	}
+	broken := policy.Finding{Path: "broker", Level: checker.OrderedLag, Answer: checker.Violated, Verdict: v}
+	return Symptoms("push", v, &policy.Ruling{Findings: []policy.Finding{broken}}, false)
+}
+
+func TestADivergenceDoesNotHideOneWithAnotherCause(t *testing.T) {
+	s := &State{}
+	for _, c := range []struct {
+		causes []string
+		news   string
+	}{
+		{[]string{toys.CauseLag + ": on its way"}, "divergence on broker"},
+		{[]string{"lost: to b1", "lost: to b2"}, "divergence on broker: lost"},
+		{[]string{"lost: to b3", "never sent: to b1", ""}, "divergence on broker: never sent"},
+		{[]string{"never sent: to b2"}, ""},
+		{[]string{""}, ""},
+	} {
+		news := ""
+		for _, symptom := range diverged(c.causes...) {
+			if s.finding(symptom) == nil {
+				s.Findings = append(s.Findings, &Finding{Symptom: s.unseen(symptom)})
+				news += s.Findings[len(s.Findings)-1].String()
+			}
+		}
+		if news != c.news {
+			t.Errorf("%q: found %q, want %q", c.causes, news, c.news)
+		}
+	}
+	stored, lost, unsent := s.Findings[0], s.Findings[1], s.Findings[2]
+	if lost.like(unsent.Symptom) || lost.like(stored.Symptom) || !stored.like(lost.Symptom) {
+		t.Error("shrinking must keep the cause of a finding, if it has one")
 	}
 }
 

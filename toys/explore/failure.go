@@ -89,14 +89,21 @@ func (p *Plan) failuresOver(path string, v *checker.Verdict) []Failure {
 			continue
 		}
 		if a.Kind.Breaks(v.Promise) {
-			cause, _, _ := strings.Cut(a.Cause, ":")
-			out = append(out, Failure{path, string(a.Kind), cause})
+			out = append(out, Failure{path, string(a.Kind), causeOf(a)})
 		}
 	}
 	if len(out) == 0 && !apart {
 		out = append(out, Failure{Path: path, Kind: "not " + string(v.Promise)})
 	}
 	return out
+}
+
+// causeOf returns the cause of an anomaly as a case names it. Cases have one name for all late pushes.
+func causeOf(a *checker.Anomaly) string {
+	if cause := toys.CauseOf(a); cause != toys.CauseSuperseded {
+		return cause
+	}
+	return toys.CauseOutOfOrder
 }
 
 // acrossKeys reports whether the witness of an anomaly contains several keys. Such

@@ -3,7 +3,6 @@ package explore
 import (
 	"context"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
@@ -115,8 +114,7 @@ func (s *shrinker) witnessed(o *Outcome) {
 	keys := map[string]bool{}
 	var proof []checker.Witness
 	for _, a := range anomalies(o.Verdict) {
-		cause, _, _ := strings.Cut(a.Cause, ":")
-		if string(a.Kind) != s.failure.Kind || cause != s.failure.Cause {
+		if string(a.Kind) != s.failure.Kind || causeOf(&a) != s.failure.Cause {
 			continue
 		}
 		proof = append(proof, a.Witness...)

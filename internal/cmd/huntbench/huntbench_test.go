@@ -34,7 +34,7 @@ func TestOnlyNewFailuresCount(t *testing.T) {
 			t.Fatal(err)
 		}
 		want.Searched, want.Trials, want.Faults = 9, 3, 7
-		if got := (try{}).with(&state, subject{confirmed: zookeeperBugs}); got != want {
+		if got := (try{}).with(&state, subject{excused: zookeeperBug}); got != want {
 			t.Errorf("%s: got %+v, want %+v", findings, got, want)
 		}
 	}

@@ -41,7 +41,7 @@ func (t try) with(s *hunt.State, of subject) try {
 	}
 	for _, f := range s.Findings {
 		switch {
-		case f.Known, of.confirmed != nil && of.confirmed.MatchString(f.Symptom.String()):
+		case f.Known, of.excused != nil && of.excused(f.Symptom):
 		case f.NoRecovery():
 			t.NoRecovery = true
 		case t.Symptom == "" || f.After < t.After:

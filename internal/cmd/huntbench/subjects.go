@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/hunt"
 	"github.com/stalemate-io/stalemate/internal/planted"
 	"github.com/stalemate-io/stalemate/toys"
 )
@@ -35,8 +36,9 @@ type subject struct {
 	system []string
 	bug    planted.Bug
 	policy string // the text of a policy file, if the system's own promises are not enough
-	// confirmed matches the symptoms of real bugs in a correct subject, which are no false alarms.
-	confirmed *regexp.Regexp
+	// excused reports whether a symptom is that of a real bug other than the one that is hunted.
+	// It is neither a find nor a false alarm.
+	excused func(hunt.Symptom) bool
 	// obstacle says why the subject cannot be hunted, if so.
 	obstacle string
 }
@@ -46,6 +48,14 @@ func (s subject) id() string { return s.group.name + "/" + s.name }
 
 // zookeeperBugs matches the fatal lines of the two bugs that have reports in docs/results.
 var zookeeperBugs = regexp.MustCompile(`Committed proposal cached out of order|Found null in .*currentEpoch\.tmp`)
+
+func zookeeperBug(s hunt.Symptom) bool { return zookeeperBugs.MatchString(s.Line) }
+
+// lateRetry reports whether a divergence of push may come from a push that arrived after its own retry,
+// which no guard prevents.
+func lateRetry(s hunt.Symptom) bool {
+	return s.Diverged() && (s.Cause == "" || s.Cause == toys.CauseOutOfOrder)
+}
 
 func subjects() []subject {
 	var all []subject
@@ -65,7 +75,9 @@ func subjects() []subject {
 		subject{group: correct, name: "planted"},
 		// Distributions have versions with published bugs, which a hunt finds.
 		subject{group: correct, name: "etcd", system: []string{"etcd", "--server-version", "3.7.4"}},
-		subject{group: correct, name: "zookeeper", system: []string{"zookeeper", "--server-version", "3.9.5"}, confirmed: zookeeperBugs},
+		subject{group: correct, name: "zookeeper", system: []string{"zookeeper", "--server-version", "3.9.5"}, excused: zookeeperBug},
+		subject{group: correct, name: "push", system: []string{"push", "--on", "local"}, policy: requiring("push", "broker", checker.OrderedLag), excused: lateRetry},
+		subject{group: correct, name: "kraft", system: []string{"kraft", "--on", "local"}},
 	)
 }
 
@@ -76,14 +88,21 @@ func toy(g toys.VisibleGuard) subject {
 	switch {
 	case g.Workload != toys.Data:
 		s.system = append(s.system, "--workload", g.Workload)
-		// Most paths promise nothing, so the level that the guard protects is required.
-		s.policy = fmt.Sprintf("version: 1\nrequire:\n  %s:\n    %s: %s\n", g.System, g.Path, g.Broken)
+		s.policy = requiring(g.System, g.Path, g.Broken)
 	case g.Broken == checker.Linearizable:
 		s.obstacle = "its workload runs only in the simulator"
 	default:
 		s.system = append(s.system, "--workload", "log")
 	}
+	if g.System == "push" {
+		s.excused = lateRetry
+	}
 	return s
+}
+
+// requiring returns a policy that requires a level on a path. Most paths of the toys promise nothing.
+func requiring(system, path string, level checker.Level) string {
+	return fmt.Sprintf("version: 1\nrequire:\n  %s:\n    %s: %s\n", system, path, level)
 }
 
 // A plan says which tries are wanted.
