@@ -36,7 +36,7 @@ type System struct {
 var _ systems.System = (*System)(nil)
 
 func newSystem(system, about string, store bool) *System {
-	return &System{Cluster: processes.Settings{System: system, Controllers: 3, Brokers: 5, Partitions: 12}, Acks: "all", about: about, store: store}
+	return &System{Cluster: processes.Settings{System: system, Controllers: 3, Brokers: 5, Partitions: 12}.WithDefaults(), Acks: "all", about: about, store: store}
 }
 
 // NewPush returns the control plane that works like Kafka's with ZooKeeper.
@@ -55,9 +55,9 @@ func (t *System) Describe() systems.Description {
 	if t.Acks == "1" {
 		delivery = checker.AtMostOnce
 	}
-	var choices []systems.Choice
+	choices := []systems.Choice{systems.OneOf("session-timeout", "1.5s", "2s")}
 	if t.Cluster.System == "kraft" {
-		choices = []systems.Choice{systems.OneOf("controllers", "3", "5")}
+		choices = append(choices, systems.OneOf("controllers", "3", "5"))
 	}
 	return systems.Description{
 		Name: t.Cluster.System, About: t.about,
@@ -103,6 +103,8 @@ func (t *System) Settings() []systems.Setting {
 		{Name: "controllers", Group: systems.GroupCluster, To: &t.Cluster.Controllers, Usage: "number of controllers", Places: ours},
 		{Name: "brokers", Flag: "size", Group: systems.GroupCluster, Usual: true, To: &t.Cluster.Brokers, Usage: "number of brokers", Places: ours},
 		{Name: "partitions", Group: systems.GroupCluster, To: &t.Cluster.Partitions, Usage: "number of partitions of the topic"},
+		{Name: "session-timeout", Group: systems.GroupCluster, To: &t.Cluster.SessionTimeout, Places: []systems.Place{systems.Processes, systems.Containers},
+			Usage: "time without a heartbeat after which a node is considered dead"},
 		{Name: "guards-off", Group: systems.GroupCluster, To: &t.Cluster.Off, Usage: `protections to switch off; see "stalemate lab guards"`, Places: ours},
 		{Name: "guards-on", Group: systems.GroupCluster, To: &t.Cluster.On, Usage: "optional protections to switch on", Places: ours},
 	}
@@ -121,6 +123,9 @@ func (t *System) Bear(silence time.Duration) { t.Cluster.SessionTimeout = silenc
 
 // Check returns what is wrong with the settings.
 func (t *System) Check(p systems.Place) error {
+	if session := t.Cluster.WithDefaults().SessionTimeout; session < time.Second && p != systems.Simulator {
+		return fmt.Errorf("--session-timeout %v: expected 1s or more", session)
+	}
 	if p != systems.Connected {
 		return t.Cluster.Check()
 	}
