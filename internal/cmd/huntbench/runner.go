@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"crypto/sha256"
 	"fmt"
@@ -16,12 +15,9 @@ import (
 	"github.com/stalemate-io/stalemate/internal/planted"
 )
 
-const stopFlag = "--stop-on-violation"
-
 // runner hunts as a user would.
 type runner struct {
 	program, sum string
-	stops        bool   // the program has stopFlag
 	zoo          string // the experiment file of the planted store
 	store        string
 }
@@ -38,11 +34,6 @@ func newRunner(ctx context.Context, program, store, scratch string) (*runner, er
 	if err := os.WriteFile(r.program, content, 0o755); err != nil {
 		return nil, err
 	}
-	help, err := exec.CommandContext(ctx, r.program, "hunt", "etcd", "--help").Output()
-	if err != nil {
-		return nil, fmt.Errorf("%s hunt etcd --help: %w", program, err)
-	}
-	r.stops = bytes.Contains(help, []byte(stopFlag))
 	r.zoo, err = planted.Build(ctx, store)
 	return r, err
 }
@@ -68,34 +59,20 @@ func (r *runner) try(ctx context.Context, s subject, seed int, limit time.Durati
 	if target == nil {
 		target = []string{r.zoo}
 	}
-	args := slices.Concat([]string{"hunt"}, target, []string{"--seed", strconv.Itoa(seed), "--shrink-for", "0", "--repeat", "0", "--policy", policy})
-	if r.stops {
-		args = append(args, stopFlag)
+	args := slices.Concat([]string{"hunt"}, target, []string{"--seed", strconv.Itoa(seed), "--shrink-for", "0", "--repeat", "0", "--policy", policy, "--time", limit.String()})
+	state, err := r.hunt(ctx, s, dir, args)
+	if err != nil {
+		return t, err
 	}
-	// stopFlag also ends a hunt at a finding that does not count. That hunt is resumed.
-	for left, findings := limit, 0; ; {
-		state, err := r.hunt(ctx, s, dir, slices.Concat(args, []string{"--time", left.String()}))
-		if err != nil {
-			return t, err
-		}
-		got := t.with(state, s)
-		if got.Trials == 0 {
-			return t, fmt.Errorf("no trial has a result: see %s", dir)
-		}
-		if got.Symptom != "" || got.Searched >= limit || len(state.Findings) == findings {
-			return got, nil
-		}
-		left, findings = limit-got.Searched, len(state.Findings)
-		if !state.Finished {
-			left += state.Spent // which an unfinished hunt takes off its --time
-		}
+	if t = t.with(state, s); t.Trials == 0 {
+		return t, fmt.Errorf("no trial has a result: see %s", dir)
 	}
+	return t, nil
 }
 
-// hunt runs the program once, with its hunt and its output in dir. It interrupts a program that
-// does not stop by itself at a finding.
+// hunt runs the program, with its hunt and its output in dir. It interrupts it at the first finding that counts.
 func (r *runner) hunt(ctx context.Context, s subject, dir string, args []string) (*hunt.State, error) {
-	output, err := os.OpenFile(filepath.Join(dir, "output.txt"), os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o644)
+	output, err := os.Create(filepath.Join(dir, "output.txt"))
 	if err != nil {
 		return nil, err
 	}
@@ -104,7 +81,7 @@ func (r *runner) hunt(ctx context.Context, s subject, dir string, args []string)
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	go func() {
-		for ; !r.stops && ctx.Err() == nil; time.Sleep(time.Second) {
+		for ; ctx.Err() == nil; time.Sleep(time.Second) {
 			if state, err := hunt.Read(out); err == nil && (try{}).with(state, s).Symptom != "" {
 				stop()
 			}
