@@ -73,7 +73,7 @@ func JudgeHistory(ctx context.Context, info *runs.Info, h *histories.History, lo
 	h, dropped := withoutVersions(h, o.Model)
 	v, err := Check(ctx, h, log, o)
 	if err != nil {
-		return nil, err
+		return nil, afterCrashes(info, err)
 	}
 	if dropped {
 		v.Warn(checker.CodeVersionsUnused, "the client returned versions, which the model "+v.Model+" does not check")

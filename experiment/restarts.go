@@ -11,6 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/places"
+	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/runs"
 )
 
@@ -111,6 +112,18 @@ func (e oneLog) Error() string {
 		}
 	}
 	return text
+}
+
+// afterCrashes puts a run's crashes before the error of a history that has nothing to check, since
+// they are the likely reason.
+func afterCrashes(info *runs.Info, err error) error {
+	if !errors.Is(err, checker.ErrNothingChecked) {
+		return err
+	}
+	for _, c := range slices.Backward(info.Crashes) {
+		err = fmt.Errorf("%s: %s\n%w", reports.Crashed, strings.TrimSuffix(checker.Crash(c).String()+": "+c.Line, ": "), err)
+	}
+	return err
 }
 
 // addServers adds what a run knows about its servers to what it tested, and returns the findings

@@ -63,6 +63,21 @@ exec %q lab store --port $1
 	}
 }
 
+func TestACrashIsNamedIfItLeavesNothingToCheck(t *testing.T) {
+	t.Parallel()
+	dir := withSchedule(t, "at 0s for 10ms kill-all\n")
+	write(t, dir, "node.sh", fmt.Sprintf(`if [ -e started ]; then echo the journal is torn; exit 7; fi
+touch started
+exec %q lab store --port $1
+`, program(t).Path))
+	for _, args := range []string{"run x.yaml --time 1m --rate 0.001 --spare-clients 0", "check store/latest"} {
+		out, said, code := outcome(t, in(t, dir, strings.Fields(args)...))
+		if text := strings.Join(strings.Fields(out+said), " "); code != exitFailed || !strings.Contains(text, "CRASHED: db did not restart after kill-all (exit status 7): the journal is torn") {
+			t.Errorf("%s: exit code %d\n%s%s", args, code, out, said)
+		}
+	}
+}
+
 func TestANodeThatCrashesUnderLoadIsNamedInEveryReport(t *testing.T) {
 	t.Parallel()
 	dir := withSchedule(t, "")
