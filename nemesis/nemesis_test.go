@@ -136,7 +136,7 @@ func TestAFaultWithoutATargetIsNotedAndTheNextTried(t *testing.T) {
 			{fault(t, "pause-leader"), 0, time.Second},
 			{fault(t, "pause-node"), 2 * time.Second, 3 * time.Second},
 		})
-		if err == nil || !strings.Contains(err.Error(), "no leader to target") {
+		if !errors.Is(err, ErrNoLeader) {
 			t.Errorf("got %v", err)
 		}
 		if len(events) != 5 || events[0].F != "start-pause-leader" || events[0].Error == "" {

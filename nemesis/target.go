@@ -30,6 +30,9 @@ type aim struct {
 
 var errNoTarget = errors.New("no node is left that it could hit")
 
+// ErrNoLeader is why a fault that is aimed at the leader is skipped during a long election.
+var ErrNoLeader = errors.New("there was no leader to target")
+
 // Target names the nodes that a fault is aimed at.
 type Target string
 
@@ -155,7 +158,7 @@ func leader(ctx context.Context, c systems.Cluster) (string, error) {
 		select {
 		case <-time.After(leaderPoll):
 		case <-ctx.Done():
-			return "", fmt.Errorf("no leader to target: %w", err)
+			return "", fmt.Errorf("%w: %w", ErrNoLeader, err)
 		}
 	}
 }

@@ -63,8 +63,8 @@ func (p *pace) sizeOfTrial(left time.Duration) size {
 	return size{mostMoves, max(step, time.Duration(length/median(p.stretches)*float64(time.Second)))}
 }
 
-// failover returns how long a system with these defaults is expected to have no writes after it has
-// lost its leader.
+// failover returns how long a system with these defaults is expected to have no leader or no writes
+// after it has lost its leader.
 func (p *pace) failover(usual systems.Usual) time.Duration {
 	share := 0.25
 	if p.failovers != nil {
@@ -84,7 +84,7 @@ func (p *pace) setTimes(d *drawer, usual systems.Usual) {
 
 // measure returns the failovers of a run, as pace keeps them, and the time from its first fault to the
 // end of its last. Faults that overlap with others say nothing about a failover.
-func measure(faults []checker.TestedFault, usual systems.Usual) (failovers []float64, faulty time.Duration) {
+func measure(faults []checker.TestedFault, leaders []checker.Term, usual systems.Usual) (failovers []float64, faulty time.Duration) {
 	var last float64
 	for i, f := range faults {
 		if f.FromMS == nil || f.ToMS == nil {
@@ -92,11 +92,22 @@ func measure(faults []checker.TestedFault, usual systems.Usual) (failovers []flo
 		}
 		alone := *f.FromMS >= last && (i+1 == len(faults) || faults[i+1].FromMS != nil && *faults[i+1].FromMS >= *f.ToMS)
 		if last = max(last, *f.ToMS); alone && f.AimedAtLeader && f.LeaderChanged != nil && *f.LeaderChanged && usual.FaultFor > 0 {
-			failovers = append(failovers, duration(f.WritesUnavailableMS).Seconds()/usual.FaultFor.Seconds())
+			failovers = append(failovers, duration(max(f.WritesUnavailableMS, leaderless(*f.FromMS, leaders))).Seconds()/usual.FaultFor.Seconds())
 		}
 	}
 	if last > 0 && faults[0].FromMS != nil {
 		faulty = duration(last - *faults[0].FromMS)
 	}
 	return failovers, faulty
+}
+
+// leaderless returns for how many milliseconds after a moment no new leader had taken over. Writes
+// may succeed meanwhile: Kafka's brokers take messages without a controller.
+func leaderless(fromMS float64, leaders []checker.Term) float64 {
+	for _, t := range leaders {
+		if t.FromMS != nil && *t.FromMS > fromMS {
+			return *t.FromMS - fromMS
+		}
+	}
+	return 0
 }

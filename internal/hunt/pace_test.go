@@ -3,6 +3,9 @@ package hunt
 import (
 	"testing"
 	"time"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/systems"
 )
 
 // The moves that cover faults are much shorter than those that follow them.
@@ -26,5 +29,17 @@ func TestTrialsKeepTheirLengthWhenMovesGetLonger(t *testing.T) {
 	}
 	if got := h.pace.sizeOfTrial(overhead + 10*time.Second).length; got != 10*time.Second/stretch {
 		t.Errorf("with 10s left for faults, their schedule is %v long", got)
+	}
+}
+
+func TestAFailoverLastsUntilThereAreALeaderAndWrites(t *testing.T) {
+	leaders := []checker.Term{{FromMS: new(0.0)}, {FromMS: new(2500.0)}, {FromMS: new(9000.0)}}
+	for withoutWrites, want := range map[float64]float64{20: 0.75, 1800: 0.9} {
+		f := checker.TestedFault{AimedAtLeader: true, LeaderChanged: new(true), WritesUnavailableMS: withoutWrites}
+		f.FromMS, f.ToMS = new(1000.0), new(3000.0)
+		got, _ := measure([]checker.TestedFault{f}, leaders, systems.Usual{FaultFor: 2 * time.Second})
+		if len(got) != 1 || got[0] != want {
+			t.Errorf("with no writes for %v ms: %v of a fault, want %v", withoutWrites, got, want)
+		}
 	}
 }

@@ -88,7 +88,7 @@ func (h *Hunt) run(ctx context.Context, t Trial, patient bool) (o outcome, err e
 	release, leftOut := func() {}, counts{}
 	r, failure := experiment.Run(ctx, x, experiment.Watch{
 		Started: func(c io.Closer) { logs.start, release = time.Now(), h.Hold(c) },
-		Skipped: func(_ nemesis.Step, why error) { leftOut[why.Error()]++ },
+		Skipped: func(_ nemesis.Step, why error) { leftOut[reason(why)]++ },
 		Load:    func(time.Duration, time.Duration, workloads.Counts) { logs.mark() },
 	})
 	if release(); r.Run == nil {
@@ -120,7 +120,7 @@ func (h *Hunt) run(ctx context.Context, t Trial, patient bool) (o outcome, err e
 	schedule, _ := os.ReadFile(r.Run.Path(experiment.ScheduleFile)) // a run without faults has none
 	o.played = t.playedFaults(schedule, settingsOf(x))
 	o.covered = Coverage{Operations: v.Operations, Events: v.Tested.Activity, Faults: counts{}, LeftOut: leftOut}
-	o.failovers, o.faulty = measure(v.Tested.Faults, usual)
+	o.failovers, o.faulty = measure(v.Tested.Faults, v.Leaders, usual)
 	catalog := nemesis.Catalog(settingsOf(x))
 	for _, f := range v.Tested.Faults {
 		name, k := f.Name, Kind{Idle: 1, Why: f.Why}
@@ -138,6 +138,14 @@ func (h *Hunt) run(ctx context.Context, t Trial, patient bool) (o outcome, err e
 		return proof(r.Run, v, ruling) + logs.around(healed(at, v.Tested.Faults)), at, suspects(o.played, v.Tested.Faults, at, settingsOf(x))
 	}
 	return o, nil
+}
+
+// reason returns why a fault was left out, without what each node answered, so that reasons can be counted.
+func reason(why error) string {
+	if errors.Is(why, nemesis.ErrNoLeader) {
+		why = nemesis.ErrNoLeader
+	}
+	return why.Error()
 }
 
 // clearScratch removes all trials, which must have ended.
