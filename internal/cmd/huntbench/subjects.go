@@ -46,8 +46,8 @@ type subject struct {
 // id names the subject in the results and for -only.
 func (s subject) id() string { return s.group.name + "/" + s.name }
 
-// zookeeperBugs matches the fatal lines of the two bugs that have reports in docs/results.
-var zookeeperBugs = regexp.MustCompile(`Committed proposal cached out of order|Found null in .*currentEpoch\.tmp`)
+// zookeeperBugs matches the fatal lines of the bugs that the reports in docs/results describe.
+var zookeeperBugs = regexp.MustCompile(`Committed proposal cached out of order|Found null in .*currentEpoch\.tmp|The current epoch, .* is older than the last zxid`)
 
 func zookeeperBug(s hunt.Symptom) bool { return zookeeperBugs.MatchString(s.Line) }
 
@@ -78,6 +78,7 @@ func subjects() []subject {
 		subject{group: correct, name: "zookeeper", system: []string{"zookeeper", "--server-version", "3.9.5"}, excused: zookeeperBug},
 		subject{group: correct, name: "push", system: []string{"push", "--on", "local"}, policy: requiring("push", "broker", checker.OrderedLag), excused: lateRetry},
 		subject{group: correct, name: "kraft", system: []string{"kraft", "--on", "local"}},
+		subject{group: correct, name: "kraft-log", system: []string{"kraft", "--on", "local", "--workload", "log", "--guards-on", "data-flush"}},
 	)
 }
 
