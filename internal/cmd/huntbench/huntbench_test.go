@@ -17,7 +17,7 @@ func TestOnlyNewFailuresCount(t *testing.T) {
 		known      = `{"what": "not linearizable", "paths": ["sync"], "known": true, "after_ns": 1}`
 		noRecovery = `{"what": "no recovery", "after_ns": 2}`
 		crash      = `{"what": "a node exits", "after_ns": 3}`
-		confirmed  = `{"what": "a node exits", "line": "Found null in /d/currentEpoch.tmp", "after_ns": 1}`
+		confirmed  = `{"what": "a node exits", "line": "The current epoch, 5, is older than the last zxid, 7", "after_ns": 1}`
 		lost       = `{"what": "lost writes", "after_ns": 4}`
 	)
 	for findings, want := range map[string]try{
@@ -34,7 +34,7 @@ func TestOnlyNewFailuresCount(t *testing.T) {
 			t.Fatal(err)
 		}
 		want.Searched, want.Trials, want.Faults = 9, 3, 7
-		if got := (try{}).with(&state, subject{excused: zookeeperBug}); got != want {
+		if got := (try{}).with(&state, subject{excused: zookeeper2354}); got != want {
 			t.Errorf("%s: got %+v, want %+v", findings, got, want)
 		}
 	}

@@ -2,12 +2,14 @@ package main
 
 import (
 	"fmt"
-	"regexp"
+	"strings"
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/hunt"
 	"github.com/stalemate-io/stalemate/internal/planted"
+	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/toys"
 )
 
@@ -46,10 +48,22 @@ type subject struct {
 // id names the subject in the results and for -only.
 func (s subject) id() string { return s.group.name + "/" + s.name }
 
-// zookeeperBugs matches the fatal lines of the bugs that the reports in docs/results describe.
-var zookeeperBugs = regexp.MustCompile(`Committed proposal cached out of order|Found null in .*currentEpoch\.tmp|The current epoch, .* is older than the last zxid`)
+// zookeeper2354 reports whether a crash is ZOOKEEPER-2354, which a kill can cause in 3.9.5.
+func zookeeper2354(s hunt.Symptom) bool {
+	return strings.Contains(s.Line, "is older than the last zxid")
+}
 
-func zookeeperBug(s hunt.Symptom) bool { return zookeeperBugs.MatchString(s.Line) }
+// withoutPowerLoss returns the faults that a hunt draws by default, except power losses. ZooKeeper 3.9.5
+// does not survive those: see the reports in docs/results.
+func withoutPowerLoss() string {
+	var names []string
+	for _, f := range nemesis.Catalog(nemesis.Settings{}) {
+		if !f.OnRequest() && !f.Traits().Any(histories.CutsPower) {
+			names = append(names, f.Name())
+		}
+	}
+	return strings.Join(names, ",")
+}
 
 // lateRetry reports whether a divergence of push may come from a push that arrived after its own retry,
 // which no guard prevents.
@@ -75,7 +89,7 @@ func subjects() []subject {
 		subject{group: correct, name: "planted"},
 		// Distributions have versions with published bugs, which a hunt finds.
 		subject{group: correct, name: "etcd", system: []string{"etcd", "--server-version", "3.7.4"}},
-		subject{group: correct, name: "zookeeper", system: []string{"zookeeper", "--server-version", "3.9.5"}, excused: zookeeperBug},
+		subject{group: correct, name: "zookeeper", system: []string{"zookeeper", "--server-version", "3.9.5", "--faults", withoutPowerLoss()}, excused: zookeeper2354},
 		subject{group: correct, name: "push", system: []string{"push", "--on", "local"}, policy: requiring("push", "broker", checker.OrderedLag), excused: lateRetry},
 		subject{group: correct, name: "kraft", system: []string{"kraft", "--on", "local"}},
 		subject{group: correct, name: "kraft-log", system: []string{"kraft", "--on", "local", "--workload", "log", "--guards-on", "data-flush"}},
