@@ -123,8 +123,8 @@ func (t *System) Bear(silence time.Duration) { t.Cluster.SessionTimeout = silenc
 
 // Check returns what is wrong with the settings.
 func (t *System) Check(p systems.Place) error {
-	if session := t.Cluster.WithDefaults().SessionTimeout; session < time.Second && p != systems.Simulator {
-		return fmt.Errorf("--session-timeout %v: expected 1s or more", session)
+	if t.Cluster.SessionTimeout < 0 {
+		return fmt.Errorf("--session-timeout %v: expected a positive duration", t.Cluster.SessionTimeout)
 	}
 	if p != systems.Connected {
 		return t.Cluster.Check()
