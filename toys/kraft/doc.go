@@ -60,6 +60,7 @@
 //	broker-epoch              an in-sync replica that lacks committed records, after a restart
 //	self-fencing (extra)      a broker that is cut off from the controllers continues to serve
 //	data-flush (extra)        acknowledged records of partitions lost when all in-sync replicas crash
+//	tie-break (extra)         two voters split the vote, which delays a failover
 //
 // # What is traced
 //

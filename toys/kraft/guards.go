@@ -8,7 +8,7 @@ import (
 )
 
 // Guards are the safety rules, each of which can be switched off. In Kafka all are on
-// except SelfFencing and DataFlush, which Kafka does not have.
+// except SelfFencing, DataFlush and TieBreak, which Kafka does not have.
 type Guards struct {
 	// The rules of the metadata log; package raft describes them.
 	PreVote, CheckQuorum, VoteDurability, FsyncBeforeAck, Truncation, OwnEpochCommit, QuorumConfirm bool
@@ -27,6 +27,9 @@ type Guards struct {
 	// DataFlush makes brokers write a partition's records to disk before they count as
 	// replicated. Kafka relies on replication instead.
 	DataFlush bool
+	// TieBreak keeps two voters that lose their leader at the same moment from splitting the
+	// vote. Kafka holds another election instead.
+	TieBreak bool
 }
 
 // AllGuards returns guards with all rules on that Kafka has.
@@ -57,6 +60,7 @@ var guards = []guard{
 var extras = []guard{
 	{"self-fencing", func(g *Guards) *bool { return &g.SelfFencing }},
 	{"data-flush", func(g *Guards) *bool { return &g.DataFlush }},
+	{"tie-break", func(g *Guards) *bool { return &g.TieBreak }},
 }
 
 // GuardNames lists the guards that are on unless switched off.
@@ -91,6 +95,6 @@ func (g Guards) raft() raft.Guards {
 	return raft.Guards{
 		PreVote: g.PreVote, CheckQuorum: g.CheckQuorum, VoteDurability: g.VoteDurability,
 		FsyncBeforeAck: g.FsyncBeforeAck, Truncation: g.Truncation, OwnEpochCommit: g.OwnEpochCommit,
-		QuorumConfirm: g.QuorumConfirm,
+		QuorumConfirm: g.QuorumConfirm, TieBreak: g.TieBreak,
 	}
 }

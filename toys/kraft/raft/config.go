@@ -66,9 +66,12 @@ type Guards struct {
 	// QuorumConfirm makes a leader answer a quorum read only after a majority has confirmed
 	// that it still leads.
 	QuorumConfirm bool
+	// TieBreak lets only one of two prospectives become a candidate, so that they do not split
+	// the vote. It needs PreVote. Kafka does not have it.
+	TieBreak bool
 }
 
-// AllGuards returns guards with all rules on.
+// AllGuards returns guards with all rules on that Kafka has.
 func AllGuards() Guards {
 	return Guards{
 		PreVote: true, CheckQuorum: true, VoteDurability: true, FsyncBeforeAck: true,

@@ -106,6 +106,10 @@ func (r *Replica) onVote(m *VoteRequest, reply func(node.Message)) {
 	granted := r.logUpToDate(m)
 	if m.PreVote {
 		granted = granted && r.wouldVote()
+		if r.precedes(m) {
+			granted = false
+			r.askAgain(m.Candidate)
+		}
 	} else if granted = granted && r.mayVote(m.Candidate); granted {
 		r.vote(m.Candidate)
 	}
