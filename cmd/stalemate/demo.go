@@ -36,6 +36,7 @@ reads, for how long, and which way to read avoids them.
 The other scenes are:
 
   kafka           real Kafka in both modes, when metadata reaches a broker late
+  kraft           only the part of stale-leaders about kraft; needs no server
   slow-follower   a ZooKeeper follower with a slow link to its leader
   paused-leader   a ZooKeeper leader that is paused and resumed
   cut-off-leader  a ZooKeeper leader that is cut off, with a short tick
@@ -78,7 +79,7 @@ func sceneNames() (names []string) {
 	for _, s := range scenes() {
 		names = append(names, strings.TrimPrefix(s.name, "demo-"))
 	}
-	return append(names, kafkaScene, leadersScene)
+	return append(names, kafkaScene, kraftScene, leadersScene)
 }
 
 // run plays the named scenes. It fails if they did not show what they should.
@@ -102,6 +103,8 @@ func (d *demo) run(ctx context.Context, names []string) error {
 		switch name {
 		case leadersScene:
 			err = d.playLeaders(ctx)
+		case kraftScene:
+			err = d.playKraft(ctx)
 		case kafkaScene:
 			err = d.playKafka(ctx)
 		default:

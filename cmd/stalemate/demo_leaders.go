@@ -20,6 +20,9 @@ import (
 // leadersScene is the scene that the demo plays by default.
 const leadersScene = "stale-leaders"
 
+// kraftScene is the part of that scene in which the leader of the toy kraft is cut off.
+const kraftScene = "kraft"
+
 // act is one run of that scene.
 type act struct {
 	experiment.Experiment
@@ -29,6 +32,8 @@ type act struct {
 	// the path regresses. Each may be empty.
 	paths                     []string
 	deposed, fresh, regresses string
+	// certain is true if what the act shows does not depend on luck, so that it gets only one round.
+	certain bool
 
 	verdict *checker.Verdict
 }
@@ -57,6 +62,9 @@ func acts(place systems.Place) []*act {
 		x.Name, x.Trouble = "demo-"+s.Describe().Name+"-late", "reordered-push"
 		return x
 	}
+	// After a split vote, the leader would resign before it has a successor.
+	kraft := toys.NewKraft()
+	kraft.Cluster.On = []string{"tie-break"}
 	// A leader counts its followers once per tick. If it is cut off just after that, it outlives
 	// them by almost a tick.
 	const tick = 4 * time.Second
@@ -67,7 +75,7 @@ func acts(place systems.Place) []*act {
 	return []*act{
 		{Experiment: zk, title: "ZooKeeper", paths: reads, deposed: zookeeper.PathSync, fresh: zookeeper.PathCheck},
 		{Experiment: toy(toys.NewPush()), title: "push", paths: []string{"leader", "broker"}, deposed: "leader"},
-		{Experiment: toy(toys.NewKraft()), title: "kraft", paths: []string{"leader", "broker", "quorum"}, fresh: "quorum"},
+		{Experiment: toy(kraft), title: kraftScene, paths: []string{"leader", "broker", "quorum"}, deposed: "leader", fresh: "quorum", certain: true},
 		{Experiment: late(toys.NewPush()), title: "push*", paths: []string{"broker"}},
 		{Experiment: late(toys.NewKraft()), title: "kraft*", paths: []string{"broker"}, fresh: "quorum"},
 	}
@@ -89,6 +97,17 @@ func (d *demo) playLeaders(ctx context.Context) error {
 		}
 	}
 	d.print("\n%s\n%s", actTable(all, " * Simulated: messages arrive late."), reports.Wrap(moral(all), style))
+	return nil
+}
+
+// playKraft plays only the act of kraft, which needs no server.
+func (d *demo) playKraft(ctx context.Context) error {
+	all := acts(d.place)
+	a := all[slices.IndexFunc(all, func(a *act) bool { return a.title == kraftScene })]
+	if err := d.perform(ctx, a); err != nil {
+		return err
+	}
+	d.print("\n%s\n%s", reports.Wrap(a.story(), textStyle(d.c.OutOrStdout())), actTable([]*act{a}, ""))
 	return nil
 }
 
@@ -117,6 +136,9 @@ func (d *demo) perform(ctx context.Context, a *act) error {
 			return nil
 		}
 		d.report.say("in this run, %s", lacks)
+		if a.certain {
+			break
+		}
 	}
 	d.missing = append(d.missing, a.title+": "+lacks)
 	return nil
