@@ -150,6 +150,13 @@ func (r *Recorder) misuse(format string, a ...any) {
 	}
 }
 
+// Now returns the time that an event would get if it were recorded now.
+func (r *Recorder) Now() int64 {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.now()
+}
+
 // Events returns the number of events recorded so far.
 func (r *Recorder) Events() int {
 	r.mu.Lock()

@@ -24,6 +24,8 @@ type action struct {
 	alone bool
 	// onRequest is true if it breaks what servers may assume, or needs further settings.
 	onRequest bool
+	// besideStore is true if it separates a node from the store, or from all but the store.
+	besideStore bool
 	// amount is the default of its argument. checkAmount is nil if it has none.
 	amount      string
 	checkAmount func(string) error
@@ -73,17 +75,23 @@ func (h hit) is(state string) string {
 // at returns a fault for each of the targets.
 func (a action) at(targets []target) (faults []Fault) {
 	for _, t := range targets {
-		if a.alone && t.several {
+		if (a.alone && t.several) || (a.besideStore && t.role == systems.Store) {
 			continue
 		}
-		f := Fault{name: a.name + "-" + string(t.name), action: a, target: t.name, deposes: a.deposes && t.name == AtLeader, takes: t.takes, available: t.needs(a.available)}
+		f := Fault{
+			name: a.name + "-" + string(t.name), action: a, target: t.name, role: t.role, plain: t.plain,
+			deposes: a.deposes && t.deposes(), takes: t.takes, available: t.needs(a.available),
+		}
 		f.plan = func(ctx context.Context, c systems.Cluster, aim aim) (Disruption, error) {
-			nodes, err := t.nodes(ctx, c, aim)
+			nodes, who, err := t.nodes(ctx, c, aim)
 			if err != nil {
 				return Disruption{}, err
 			}
-			d := a.strike(c, hit{nodes, t.title + listed(nodes), aim.amount, aim.rng})
+			d := a.strike(c, hit{nodes, who, aim.amount, aim.rng})
 			d.Deposes = f.deposes
+			if a.deposes && t.role == systems.Store && t.plain == AtLeader {
+				d.replaced = storeReplaced(c, nodes[0])
+			}
 			return d, nil
 		}
 		faults = append(faults, f)

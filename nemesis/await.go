@@ -26,7 +26,8 @@ const (
 	Writing State = "pending-write"
 	// Elected is when the next leader is noticed.
 	Elected State = "election"
-	// FailedOver is when a successor of the present leader has acknowledged a write.
+	// FailedOver is when a successor of the present leader has acknowledged a write. After a fault at
+	// the leader of a key, it is about that leader.
 	FailedOver State = "failover"
 )
 
@@ -93,7 +94,7 @@ func (p *player) awaitState(ctx context.Context, step Step) {
 		_, _ = p.Elections.await(ctx, p.Cluster.Nodes(), 1)
 	case p.Writes == nil:
 	case step.awaits == FailedOver:
-		for old := p.Elections.last(); !p.Writes.Replaced(old) && sleepUntil(ctx, time.Now().Add(eventPoll)); {
+		for old := p.deposing(); !p.Writes.Replaced(old) && sleepUntil(ctx, time.Now().Add(eventPoll)); {
 		}
 	default:
 		if p.Writes.AwaitWrite(ctx, 1); step.awaits == Writing {
@@ -102,4 +103,21 @@ func (p *player) awaitState(ctx context.Context, step Step) {
 			p.Writes.AwaitWrite(ctx, writingPart)
 		}
 	}
+}
+
+// deposing returns the leader whose failover a script awaits. That is the cluster's, unless the latest
+// fault at a leader that is in force hit the leader of a key.
+func (p *player) deposing() string {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, f := range slices.Backward(p.live) {
+		if !f.Deposes || !f.ended.IsZero() {
+			continue
+		}
+		if f.step.fault.target == AtKeyLeader || f.DeposesKeys {
+			return f.Targets[0]
+		}
+		break
+	}
+	return p.Elections.last()
 }

@@ -32,8 +32,9 @@ func All(s Settings) (faults []Fault) {
 // Catalog lists every fault. One of the system's own hides another of the same name.
 func Catalog(s Settings) []Fault {
 	var more []Fault
+	targets := slices.Concat(usualTargets, furtherTargets, []target{keyLeaderTarget}, roleTargets())
 	for _, a := range slices.Concat(basicActions(), actions(), memberActions(), connectionActions()) {
-		more = append(more, a.at(slices.Concat(usualTargets, furtherTargets))...)
+		more = append(more, a.at(targets)...)
 	}
 	faults := All(s)
 	taken := names(faults)
@@ -70,22 +71,32 @@ func Summary(faults []Fault) string {
 	return strings.Join(plain, ", ") + " (instead of -node also " + strings.Join(further, ", ") + ")"
 }
 
-// possible names the faults that the cluster can have, or all if its shape is not known.
+// possible names the faults that the cluster can have. If its shape is not known, it names those that
+// need no roles and no keys with leaders.
 func (s Settings) possible() string {
-	return Summary(where(Catalog(s), func(f Fault) bool { return s.Shape == nil || f.Available(*s.Shape) == nil }))
+	return Summary(where(Catalog(s), func(f Fault) bool {
+		if s.Shape == nil {
+			return f.role == "" && f.target != AtKeyLeader
+		}
+		return f.Available(*s.Shape) == nil
+	}))
 }
 
 // Parse converts a comma-separated list of names into faults. An empty list and "none"
 // mean no fault. The first words of a name select the faults that begin with them, so
 // "kill" means kill-leader and kill-node, unless it is the whole name of a fault. Other targets than
 // these two need the whole name.
+//
+// If keys have leaders of their own, "kill-leader" means kill-key-leader too. That name may be followed
+// by a space and a key.
 func Parse(list string, s Settings) ([]Fault, error) {
 	if list = strings.TrimSpace(list); list == "" || list == "none" {
 		return nil, nil
 	}
 	var faults []Fault
 	for name := range strings.SplitSeq(list, ",") {
-		name = strings.TrimSpace(name)
+		name, key, _ := strings.Cut(strings.TrimSpace(name), " ")
+		key = strings.TrimSpace(key)
 		meant := func(f Fault) bool { return f.name == name || strings.HasPrefix(f.name, name+"-") && !f.further() }
 		some := where(All(s), meant)
 		if len(some) == 0 {
@@ -97,7 +108,11 @@ func Parse(list string, s Settings) ([]Fault, error) {
 		if len(some) == 0 {
 			return nil, fmt.Errorf("no fault %q: expected %s, separated by commas, or none", name, s.possible())
 		}
-		faults = append(faults, some...)
+		if key != "" && (some[0].target != AtKeyLeader || len(strings.Fields(key)) > 1) {
+			return nil, fmt.Errorf("%.40q after %s: expected a comma between faults; only the target %s is followed by a key", key, name, AtKeyLeader)
+		}
+		some[0].key = key
+		faults = append(faults, s.withKeyLeaders(some)...)
 	}
 	return faults, nil
 }

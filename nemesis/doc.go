@@ -7,6 +7,10 @@
 //
 // Each disruption is recorded in the history as a histories.Fault, with the traits of its fault.
 //
+// A target is a leader, or a number of nodes. A leader leads the cluster or a key, and a fault that
+// is to depose one lasts until all that it led has a successor. If nodes have roles, a target can
+// stay within one, and minorities and majorities are taken within each.
+//
 // # The pace of faults
 //
 // With a Pace, the failovers of a cluster set the times of random faults:

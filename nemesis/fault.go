@@ -1,6 +1,7 @@
 package nemesis
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -21,7 +22,11 @@ type Fault struct {
 	target    Target
 	deposes   bool
 	// takes returns how many of a cluster's nodes a script may name; it is nil for none.
-	takes func(nodes int) (least, most int)
+	takes func(systems.Shape) (least, most int)
+	// role and plain are those of the target. key is the key whose leader it hits, if one was named.
+	role  systems.NodeRole
+	plain Target
+	key   string
 }
 
 // New returns a fault that only some systems have; see Settings.Own. It never overlaps with
@@ -48,11 +53,17 @@ func (f Fault) Plan(ctx context.Context, c systems.Cluster, rng *rand.Rand) (Dis
 // Action returns the fault's name without its target; "" for a system's own fault.
 func (f Fault) Action() string { return f.action.name }
 
-// Deposes reports whether the fault hits the leader, and is meant to cost it that role.
+// Deposes reports whether the fault hits a leader, and is meant to cost it that role.
 func (f Fault) Deposes() bool { return f.deposes }
 
 // Target returns what the fault is aimed at; "" if it chooses nodes or links in a way of its own.
 func (f Fault) Target() Target { return f.target }
+
+// Role returns the role within which the fault chooses its nodes, or "".
+func (f Fault) Role() systems.NodeRole { return f.role }
+
+// PlainTarget returns the target without its role: AtAll for both kill-all and kill-broker-all.
+func (f Fault) PlainTarget() Target { return cmp.Or(f.plain, f.target) }
 
 // Family returns the part of a system that the fault breaks.
 func (f Fault) Family() Family { return f.action.family }
@@ -77,18 +88,18 @@ func (f Fault) Alone() bool { return f.action.alone }
 func (f Fault) OnRequest() bool { return f.action.onRequest }
 
 func (f Fault) further() bool {
-	return slices.ContainsFunc(furtherTargets, func(t target) bool { return t.name == f.target })
+	return f.role != "" || f.target == AtKeyLeader || slices.ContainsFunc(furtherTargets, func(t target) bool { return t.name == f.target })
 }
 
 // checkCount returns an error unless a script may name so many of a cluster's nodes.
-func (f Fault) checkCount(named, nodes int) error {
+func (f Fault) checkCount(named int, shape systems.Shape) error {
 	if named == 0 {
 		return nil
 	}
 	if f.takes == nil {
 		return errors.New("expected no nodes after it, since it chooses them itself")
 	}
-	least, most := f.takes(nodes)
+	least, most := f.takes(shape)
 	if f.action.alone && f.target != "" {
 		most = 1
 	}
@@ -114,8 +125,10 @@ type Disruption struct {
 	Commands []string
 	// Healing is how long End may take, 0 for the usual limit.
 	Healing time.Duration
-	// Deposes is true if the first target is the leader, and is meant to lose that role.
+	// Deposes is true if the first target is a leader, and is meant to lose all that it leads.
 	Deposes bool
+	// DeposesKeys stands for Deposes if a target is known to lead a key: see Nemesis.KeyLeaders.
+	DeposesKeys bool
 	// NoEffect, if not nil, is called before End. It says why the disruption has changed
 	// nothing, or returns "".
 	NoEffect func() string
@@ -124,6 +137,7 @@ type Disruption struct {
 	losses   func() []histories.DiskLoss // if it is a power loss; called after Begin
 	restarts func() []string             // the nodes that End starts again, if it may start any
 	amount   string                      // if it was chosen at random
+	replaced func(context.Context) bool  // takes the place of Succession.Replaced for the store's leader
 }
 
 // ErrLeftBroken is returned by End if nothing else may be disrupted afterwards.

@@ -1,6 +1,10 @@
 package nemesis
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/stalemate-io/stalemate/systems"
+)
 
 // Entry is a line in a list of faults for people.
 type Entry struct {
@@ -59,9 +63,19 @@ var targetDescriptions = map[Target]string{
 	AtAll:      "all nodes",
 }
 
+var roleDescriptions = map[systems.NodeRole]string{
+	systems.Controller: "a node that can lead the cluster",
+	systems.Broker:     "a node that serves partitions",
+	systems.Store:      "a server of the cluster's ZooKeeper",
+}
+
 // Index returns an entry for each action among the faults, and for each fault without a target.
+// It leaves out the targets that RoleIndex lists.
 func Index(faults []Fault) (entries []Entry) {
 	for _, f := range faults {
+		if f.role != "" || f.target == AtKeyLeader {
+			continue
+		}
 		if f.target == "" || f.Family() == Own {
 			entries = append(entries, Entry{Name: f.name, About: descriptions[f.name]})
 			continue
@@ -75,10 +89,30 @@ func Index(faults []Fault) (entries []Entry) {
 	return entries
 }
 
-// TargetIndex returns an entry for each target.
+// TargetIndex returns an entry for each target that needs no roles.
 func TargetIndex() (entries []Entry) {
 	for _, t := range slices.Concat(usualTargets, furtherTargets) {
 		entries = append(entries, Entry{Name: string(t.name), About: targetDescriptions[t.name]})
+	}
+	return entries
+}
+
+// RoleIndex returns an entry for each role that the faults are aimed at, with the further targets
+// within that role. Its last entry is for the leader of a key, if one of the faults is aimed at that.
+func RoleIndex(faults []Fault) (entries []Entry) {
+	for _, role := range systems.NodeRoles() {
+		var targets []string
+		for _, f := range faults {
+			if f.role == role && !slices.Contains(targets, string(f.target)) {
+				targets = append(targets, string(f.target))
+			}
+		}
+		if targets != nil {
+			entries = append(entries, Entry{Name: string(role), About: roleDescriptions[role], Targets: without(targets, string(role))})
+		}
+	}
+	if slices.ContainsFunc(faults, func(f Fault) bool { return f.target == AtKeyLeader }) {
+		entries = append(entries, Entry{Name: string(AtKeyLeader), About: "the leader of the key that follows after a space, or else the node that leads most keys"})
 	}
 	return entries
 }

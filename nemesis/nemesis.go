@@ -27,6 +27,8 @@ type Nemesis struct {
 	Watch func(what string)
 	// Succession, if not nil, prolongs the windows that are aimed at the leader.
 	Succession *Succession
+	// KeyLeaders, if not nil, returns the leader of each key that has one of its own.
+	KeyLeaders func() map[string]string
 
 	// Script, if not nil, is carried out instead of Windows, without Healthy and Succession. Note
 	// is then called from several goroutines.
@@ -82,7 +84,7 @@ func (p *player) playWindows(ctx context.Context) {
 			p.Note(Disruption{What: "no target found"}.recorded(w.Fault).Event("start-"+name, err))
 			p.fail(name, err)
 		default:
-			prolonged := f.Deposes && p.Succession != nil && len(f.Targets) > 0
+			prolonged := (f.Deposes || f.replaced != nil) && p.Succession != nil && len(f.Targets) > 0
 			if prolonged && !p.Succession.fits(name, p.start) {
 				continue
 			}

@@ -15,8 +15,8 @@ import (
 func networkActions() []action {
 	return Network.of(
 		action{name: "isolate", traits: histories.Cuts, available: linksNeeded(2), deposes: true, strike: isolate},
-		action{name: "lose-store", available: serversNeeded, deposes: true, strike: loseStore},
-		action{name: "lose-peers", traits: histories.Cuts, available: serversNeeded, strike: losePeers},
+		action{name: "lose-store", available: serversNeeded, deposes: true, besideStore: true, strike: loseStore},
+		action{name: "lose-peers", traits: histories.Cuts, available: serversNeeded, besideStore: true, strike: losePeers},
 	)
 }
 
@@ -24,8 +24,8 @@ func networkActions() []action {
 func networkFaults(s Settings) []Fault {
 	faults := []Fault{
 		{name: "cut-one-way", available: linksNeeded(2), plan: cutOneWay, takes: oneNode, action: action{checkAmount: checkDirection}},
-		{name: "halves", available: linksNeeded(2), plan: halves, takes: func(n int) (int, int) { return 1, n / 2 }, action: action{traits: histories.Cuts}},
-		{name: "bridge", available: linksNeeded(3), plan: bridge, takes: func(n int) (int, int) { return n - 1, n - 1 }},
+		{name: "halves", available: linksNeeded(2), plan: halves, takes: func(s systems.Shape) (int, int) { return 1, s.Nodes / 2 }, action: action{traits: histories.Cuts}},
+		{name: "bridge", available: linksNeeded(3), plan: bridge, takes: func(s systems.Shape) (int, int) { return s.Nodes - 1, s.Nodes - 1 }},
 		{name: "slow-link", available: leaderNeeded(delaysNeeded), plan: slowLink, takes: oneNode, action: action{amount: s.Delay.String(), checkAmount: checkLateness}},
 		{name: "late-push", available: pushesNeeded, plan: latePush, takes: oneNode, action: action{amount: s.Hold.String(), checkAmount: checkLateness}},
 	}
@@ -113,15 +113,19 @@ func cutOneWay(_ context.Context, c systems.Cluster, a aim) (Disruption, error) 
 	return d, nil
 }
 
-// halves splits the nodes into a majority and a minority that cannot reach each other.
-// The servers that the nodes depend on are on the majority's side. The minority is the
+// halves splits the nodes of each role into a majority and a minority that cannot reach each
+// other. The servers that the nodes depend on are on the majority's side. The minority is the
 // target.
 func halves(_ context.Context, c systems.Cluster, a aim) (Disruption, error) {
 	nodes := shuffled(c.Nodes(), a.rng)
-	minority, majority := nodes[:len(nodes)/2], nodes[len(nodes)/2:]
-	if a.nodes != nil {
-		minority, majority = a.nodes, without(nodes, a.nodes...)
+	minority := a.nodes
+	if minority == nil {
+		minority = quota{size: func(n int) int { return n / 2 }}.take(nodes, roleGroups(c))
 	}
+	if minority == nil { // each role has one node
+		minority = nodes[:len(nodes)/2]
+	}
+	majority := without(nodes, minority...)
 	what := strings.Join(minority, " and ") + " and the majority do not reach each other"
 	return onLinks(c, between(minority, append(majority, dependencies(c)...)), minority, what, systems.Links.Cut), nil
 }

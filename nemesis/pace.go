@@ -41,15 +41,18 @@ func pacedOverlap(failover time.Duration) time.Duration {
 	return min(max(failover/2, shortestOverlap), overlap)
 }
 
-// failover returns how long the action of a fault last took to depose the leader; 0 if that is not
-// known.
-func (s *Succession) failover(f Fault) time.Duration {
+// failover returns how long a fault last took to depose its leader; 0 if that is not known. For a fault
+// at another node it is the longest time that the same action took at any leader.
+func (s *Succession) failover(f Fault) (longest time.Duration) {
+	if f.deposes {
+		return s.needed[f.name]
+	}
 	for _, other := range s.Pace.Faults {
-		if other.deposes && other.action.name == f.action.name && (f.action.name != "" || other.name == f.name) {
-			return s.needed[other.name]
+		if other.deposes && f.action.name != "" && other.action.name == f.action.name {
+			longest = max(longest, s.needed[other.name])
 		}
 	}
-	return 0
+	return longest
 }
 
 // length returns how long a fault is expected to last.
@@ -71,7 +74,7 @@ func (p *player) paced(ctx context.Context) iter.Seq[Window] {
 		start := p.Healthy
 		for first, some := true, true; some; {
 			some = false
-			for _, i := range p.Rand.Perm(len(s.Pace.Faults)) {
+			for _, i := range turns(s.Pace.Faults, p.Rand) {
 				f := s.Pace.Faults[i]
 				if !first && start+s.length(f) > s.End {
 					continue

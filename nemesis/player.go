@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/systems"
 )
 
 // healTime limits how long undoing a disruption may take for each of its nodes, even after the
@@ -76,7 +77,7 @@ func (p *player) plan(ctx context.Context, step Step, event string) (_ *injected
 		}
 	}()
 	asked := time.Now()
-	a := aim{rng: p.Rand, amount: cmp.Or(step.amount, step.fault.action.amount), event: event}
+	a := aim{rng: p.Rand, amount: cmp.Or(step.amount, step.fault.action.amount), event: event, keyLeaders: p.KeyLeaders, key: step.fault.key}
 	var overlaps bool
 	if a.spared, overlaps, err = p.spared(step.fault.action, event); err != nil || ctx.Err() != nil {
 		return nil, err
@@ -84,7 +85,7 @@ func (p *player) plan(ctx context.Context, step Step, event string) (_ *injected
 	leads := p.Elections.last()
 	a.leader = func(ctx context.Context) (_ string, err error) {
 		// An event cannot wait for an answer, and a broken cluster may have none.
-		if leads == "" || event == "" && (!overlaps || step.fault.target == AtLeader) {
+		if leads == "" || event == "" && (!overlaps || step.fault.PlainTarget() == AtLeader) {
 			if overlaps {
 				var cancel context.CancelFunc
 				ctx, cancel = context.WithTimeout(ctx, briefWait)
@@ -94,9 +95,8 @@ func (p *player) plan(ctx context.Context, step Step, event string) (_ *injected
 		}
 		return leads, err
 	}
-	nodes := p.Cluster.Nodes()
-	if a.nodes, err = resolve(ctx, nodes, step.nodes, a.leader); err == nil {
-		err = step.fault.checkCount(len(a.nodes), len(nodes))
+	if a.nodes, err = resolve(ctx, p.Cluster, step.nodes, a.leader); err == nil {
+		err = cmp.Or(step.fault.checkCount(len(a.nodes), systems.ShapeOf(p.Cluster)), step.fault.checkNamed(p.Cluster, a.nodes))
 	}
 	if err != nil {
 		return nil, err
@@ -106,9 +106,10 @@ func (p *player) plan(ctx context.Context, step Step, event string) (_ *injected
 		return nil, err
 	}
 	if step.amount = cmp.Or(d.amount, a.amount); step.on == nil && step.fault.takes != nil {
-		step.nodes = roles(nodes, d.Targets, leads)
+		step.nodes = roles(p.Cluster.Nodes(), d.Targets, leads)
 	}
 	step.what = d.What
+	d.Deposes = d.Deposes || (d.DeposesKeys && p.leadsKey(d.Targets))
 	return &injected{Disruption: d, step: step, record: d.recorded(step.fault), planning: time.Since(asked)}, nil
 }
 

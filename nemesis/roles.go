@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/stalemate-io/stalemate/systems"
 )
 
 // A script names nodes by role: leader, and follower-1, follower-2 and so on for the others, in
@@ -29,10 +31,11 @@ func ranked(all []string, leader string) []string {
 }
 
 // resolve returns the nodes that have some names or roles, each once.
-func resolve(ctx context.Context, all, words []string, leader func(context.Context) (string, error)) (nodes []string, err error) {
+func resolve(ctx context.Context, c systems.Cluster, words []string, leader func(context.Context) (string, error)) (nodes []string, err error) {
+	all := c.Nodes()
 	var leads string
 	for _, node := range words {
-		if !slices.Contains(all, node) {
+		if !slices.Contains(systems.Breakable(c), node) {
 			rank, isRole := rankOf(node)
 			if !isRole || rank >= len(all) {
 				return nil, fmt.Errorf("no node %q", node)
@@ -51,14 +54,15 @@ func resolve(ctx context.Context, all, words []string, leader func(context.Conte
 	return nodes, nil
 }
 
-// roles is the inverse of resolve. If the leader is not known, nodes keep their names.
+// roles is the inverse of resolve. If the leader is not known, nodes keep their names. So do the
+// servers of a store.
 func roles(all, nodes []string, leader string) (words []string) {
 	for _, node := range nodes {
 		role := theLeader
 		if node != leader {
 			role = followerPrefix + strconv.Itoa(slices.Index(ranked(all, leader), node))
 		}
-		if leader == "" || slices.Contains(all, role) {
+		if leader == "" || slices.Contains(all, role) || !slices.Contains(all, node) {
 			role = node
 		}
 		words = append(words, role)

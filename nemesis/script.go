@@ -47,6 +47,9 @@ func (s Step) What() string {
 	if s.amount != "" {
 		words = append(words, s.amount)
 	}
+	if s.fault.key != "" {
+		words = append(words, s.fault.key)
+	}
 	if words = append(words, s.nodes...); s.on != nil {
 		words = append(words, "on", s.on.node, s.on.what, s.on.key, fmt.Sprint("#", s.on.nth))
 		if s.on.within > 0 {

@@ -36,7 +36,8 @@ var (
 //	at TIME [for TIME] FAULT [AMOUNT] [NODE...] [on NODE EVENT [KEY] [#N] [within TIME]]  # comment
 //	at TIME [for TIME] await STATE
 //
-// A node is a name, leader or follower-N, and after "on" also *.
+// A node is a name, leader or follower-N, and after "on" also *. A fault at the leader of a key takes
+// a key instead of nodes.
 func ParseScript(text []byte, name string, s Settings) (Script, error) {
 	script, err := ParseSteps(text, name, s)
 	switch {
@@ -118,7 +119,7 @@ func (s Settings) parseStep(w words, catalog []Fault) (step Step, err error) {
 	if check := step.fault.action.checkAmount; check != nil && len(w) > 0 {
 		if err := check(w.peek()); err == nil {
 			step.amount = w.next()
-		} else if strings.ContainsAny(w.peek()[:1], "+-.0123456789") {
+		} else if strings.ContainsAny(w.peek()[:1], "+-.0123456789") && step.fault.target != AtKeyLeader {
 			return step, fmt.Errorf("%s %.40s: %w", name, w.peek(), err)
 		}
 	}
@@ -127,6 +128,13 @@ func (s Settings) parseStep(w words, catalog []Fault) (step Step, err error) {
 			return step, errors.New(`expected "for" before the fault, as in "at 3s for 5s kill-leader"`)
 		}
 		step.nodes = append(step.nodes, w.next())
+	}
+	if step.fault.target == AtKeyLeader && len(step.nodes) > 0 {
+		if len(step.nodes) > 1 {
+			return step, fmt.Errorf("%s: expected at most one key after it, found %.40q", name, strings.Join(step.nodes, " "))
+		}
+		step.fault.key = step.nodes[0]
+		step.nodes = nil
 	}
 	if w.next() == "on" {
 		if step.on, err = s.parseCue(w); err != nil {
@@ -157,7 +165,7 @@ func (s Step) fits(shape systems.Shape) error {
 			return fmt.Errorf("%s needs at least %d nodes, the cluster has %d", word, rank+1, shape.Nodes)
 		}
 	}
-	return s.fault.checkCount(len(s.nodes), shape.Nodes)
+	return s.fault.checkCount(len(s.nodes), shape)
 }
 
 func (s Settings) parseCue(w words) (_ *cue, err error) {

@@ -8,7 +8,7 @@ import (
 // Succession makes a fault that is aimed at the leader outlast its window until the leader is
 // replaced. Later faults begin later.
 type Succession struct {
-	// Replaced reports whether a successor of a leader has acknowledged a write.
+	// Replaced reports whether all that a node led has a successor that has acknowledged a write.
 	Replaced func(leader string) bool
 	// Limit is how long such a fault lasts at most, and End the time, counted like a window's,
 	// beyond which none is prolonged.
@@ -39,7 +39,11 @@ func (s *Succession) await(ctx context.Context, start time.Time, f *injected, pl
 	limited, cancel := context.WithTimeout(ctx, min(s.Limit, s.End-time.Since(start)))
 	defer cancel()
 	name := f.record.Name
-	for !s.Replaced(f.Targets[0]) {
+	replaced := f.replaced
+	if replaced == nil {
+		replaced = func(context.Context) bool { return s.Replaced(f.Targets[0]) }
+	}
+	for !replaced(limited) {
 		if !sleepUntil(limited, time.Now().Add(successionPoll)) {
 			if s.Pace != nil && s.needed[name] > 0 {
 				return time.Now() // its window was only an estimate

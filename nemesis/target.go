@@ -26,6 +26,10 @@ type aim struct {
 	nodes  []string // that a script names
 	event  string   // the node at which the fault's cue occurred
 	spared []string // because of other faults
+
+	keyLeaders func() map[string]string // nil if keys have no leaders
+	key        string                   // that the fault names
+	groups     [][]string               // within which shares of the nodes are taken
 }
 
 var errNoTarget = errors.New("no node is left that it could hit")
@@ -44,6 +48,8 @@ const (
 	AtMinority Target = "minority"
 	AtMajority Target = "majority"
 	AtAll      Target = "all"
+	// AtKeyLeader is the leader of a key, such as a partition of Kafka.
+	AtKeyLeader Target = "key-leader"
 )
 
 // target is a way to choose nodes.
@@ -51,16 +57,20 @@ type target struct {
 	name    Target
 	title   string
 	several bool
-	least   int // nodes in the cluster
-	takes   func(nodes int) (least, most int)
+	least   int // nodes in the cluster, or in the role
+	takes   func(systems.Shape) (least, most int)
 	choose  func(a aim, all []string, leader string) []string
+	// role is set if only the nodes with that role are chosen from. plain is then the target that
+	// chooses in the same way from all nodes.
+	role  systems.NodeRole
+	plain Target
 }
 
 // An action's name alone stands for the usual targets.
 var (
 	usualTargets = []target{
 		{name: AtLeader, title: "leader ", choose: func(_ aim, _ []string, leader string) []string { return []string{leader} }},
-		{name: AtNode, takes: func(n int) (int, int) { return 1, n }, choose: func(a aim, all []string, _ string) []string {
+		{name: AtNode, takes: func(s systems.Shape) (int, int) { return 1, s.Nodes + s.Roles.Stores }, choose: func(a aim, all []string, _ string) []string {
 			if a.nodes != nil {
 				return a.nodes
 			}
@@ -69,18 +79,18 @@ var (
 	}
 	furtherTargets = []target{
 		{name: AtFollower, title: "follower ", least: 2, takes: oneNode, choose: func(a aim, all []string, leader string) []string { return a.one(without(all, leader)) }},
-		share(AtMinority, 3, func(n int) int { return (n - 1) / 2 }),
-		share(AtMajority, 1, func(n int) int { return n/2 + 1 }),
+		share(AtMinority, 3, quota{size: func(n int) int { return (n - 1) / 2 }}),
+		share(AtMajority, 1, quota{size: func(n int) int { return n/2 + 1 }, atLeast: true}),
 		{name: AtAll, several: true, choose: func(_ aim, all []string, _ string) []string { return all }},
 	}
 )
 
-func oneNode(int) (least, most int) { return 1, 1 }
+func oneNode(systems.Shape) (least, most int) { return 1, 1 }
 
-// share returns the target that is some number of the nodes, among them that of the event.
-func share(name Target, least int, size func(nodes int) int) target {
+// share returns the target that is some number of the nodes of each role, among them that of the event.
+func share(name Target, least int, q quota) target {
 	return target{
-		name: name, several: true, least: least, takes: func(n int) (int, int) { return 1, size(n) },
+		name: name, several: true, least: least, takes: func(s systems.Shape) (int, int) { return 1, q.most(s) },
 		choose: func(a aim, all []string, _ string) []string {
 			if a.nodes != nil {
 				return a.nodes
@@ -89,7 +99,7 @@ func share(name Target, least int, size func(nodes int) int) target {
 			if i := slices.Index(free, a.event); i > 0 {
 				free[0], free[i] = free[i], free[0]
 			}
-			return slices.Sorted(slices.Values(free[:min(len(free), size(len(all)))]))
+			return slices.Sorted(slices.Values(q.take(free, a.groups)))
 		},
 	}
 }
@@ -110,17 +120,37 @@ func (a aim) one(nodes []string) []string {
 // byRole reports whether the target depends on who leads.
 func (t target) byRole() bool { return t.title != "" }
 
-func (t target) nodes(ctx context.Context, c systems.Cluster, a aim) (nodes []string, err error) {
+// deposes reports whether the target is a leader whose changes a run follows.
+func (t target) deposes() bool {
+	return t.name == AtLeader || t.name == AtKeyLeader || (t.role == systems.Controller && t.plain == AtLeader)
+}
+
+// nodes chooses the nodes. who names them as the subject of a sentence.
+func (t target) nodes(ctx context.Context, c systems.Cluster, a aim) (nodes []string, who string, err error) {
+	if t.name == AtKeyLeader {
+		node, who, err := a.keyLeader(ctx)
+		return []string{node}, who, err
+	}
+	all := c.Nodes()
+	a.groups = roleGroups(c)
+	if t.role != "" {
+		all = systems.NodesOf(c, t.role)
+		a.groups = [][]string{all}
+	}
 	var leads string
-	if t.byRole() {
-		if leads, err = a.leader(ctx); err != nil {
-			return nil, err
-		}
+	switch {
+	case t.byRole() && t.role == systems.Store:
+		leads, err = storeLeader(ctx, c)
+	case t.byRole():
+		leads, err = a.leader(ctx)
 	}
-	if nodes = without(t.choose(a, c.Nodes(), leads), a.spared...); len(nodes) == 0 {
-		return nil, errNoTarget
+	if err != nil {
+		return nil, "", err
 	}
-	return nodes, nil
+	if nodes = without(t.choose(a, all, leads), a.spared...); len(nodes) == 0 {
+		return nil, "", errNoTarget
+	}
+	return nodes, t.title + listed(nodes), nil
 }
 
 // needs adds the target's requirements to those of an action.
@@ -132,8 +162,13 @@ func (t target) needs(available func(systems.Shape) error) func(systems.Shape) e
 		if err := available(s); err != nil {
 			return err
 		}
-		if t.several && s.OneFault {
+		switch {
+		case t.several && s.OneFault:
 			return errors.New("only one node of this cluster can be broken at a time")
+		case t.name == AtKeyLeader:
+			return keyLeadersNeeded(s)
+		case t.role != "":
+			return roleNeeded(s, t.role, t.least)
 		}
 		return nodesNeeded(t.least)(s)
 	}
@@ -148,10 +183,15 @@ func shuffled(nodes []string, rng *rand.Rand) []string {
 
 // leader asks for the leader, repeatedly during an election.
 func leader(ctx context.Context, c systems.Cluster) (string, error) {
+	return awaitLeader(ctx, c.Leader)
+}
+
+// awaitLeader calls ask until it names a leader.
+func awaitLeader(ctx context.Context, ask func(context.Context) (string, error)) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, leaderWait)
 	defer cancel()
 	for {
-		name, err := c.Leader(ctx)
+		name, err := ask(ctx)
 		if err == nil {
 			return name, nil
 		}

@@ -46,7 +46,7 @@ type cue struct {
 func (p *player) await(ctx context.Context, on *cue) (node string, release func(), err error) {
 	nodes := p.Cluster.Nodes()
 	if on.node != anything {
-		if nodes, err = resolve(ctx, nodes, []string{on.node}, p.knownLeader); err != nil {
+		if nodes, err = resolve(ctx, p.Cluster, []string{on.node}, p.knownLeader); err != nil {
 			return "", nil, err
 		}
 	}

@@ -155,6 +155,15 @@ type Dependent interface {
 	Dependencies() []string
 }
 
+// Specialized is a Cluster whose nodes have roles.
+type Specialized interface {
+	// NodesOf lists the nodes that have a role, always in the same order. Those of Store are the
+	// Dependencies, and the methods of Cluster must then accept their names too.
+	NodesOf(NodeRole) []string
+	// StoreLeader is like Cluster.Leader for the nodes of Store.
+	StoreLeader(context.Context) (string, error)
+}
+
 // Pushing is a Cluster in which one node pushes its decisions to the others, and in
 // which one such push can be held back.
 type Pushing interface {
@@ -276,6 +285,14 @@ type Probing interface {
 	// Accepts reports whether a node accepts writes now, without changing a key of the workload.
 	// It is called often during an election, also before the last call has returned.
 	Accepts(ctx context.Context, node string) bool
+}
+
+// CatchingUp is Brokers that can compare what their nodes know with what was committed. Nodes that
+// agree with each other may otherwise all be behind.
+type CatchingUp interface {
+	// CaughtUp returns nil if every broker knows all that was committed before the call, and
+	// otherwise what one of them lacks.
+	CaughtUp(context.Context) error
 }
 
 // Led is Logs whose leaders can be found out.

@@ -1,12 +1,18 @@
 package systems
 
-import "github.com/stalemate-io/stalemate/systems/protocol"
+import (
+	"context"
+
+	"github.com/stalemate-io/stalemate/systems/protocol"
+)
 
 // Topic is the topic of a cluster, and the nodes to ask about it.
 type Topic struct {
 	Brokers, Controllers []protocol.ID
 	Partitions           []protocol.Partition
 	Paths                []protocol.ReadPath
+	// Leaders, if not nil, is like Led.Leaders for the partitions.
+	Leaders func(context.Context) ([]string, error)
 }
 
 // BrokerWorkloads returns the workloads of a system with these read paths, each with a

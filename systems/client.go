@@ -42,6 +42,8 @@ type Outcome struct {
 	Extra []histories.Field
 	// Err says why the outcome is not OK.
 	Err error
+	// Conflict is set if a conditional write failed because another client had written first.
+	Conflict bool
 }
 
 // Client is one client's connection to one node of a system. It does one thing at a

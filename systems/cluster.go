@@ -83,6 +83,10 @@ type Shape struct {
 	OneFault bool
 	// Reconfigurable and Upgradable say that Reconfiguring and Upgrading can be used.
 	Reconfigurable, Upgradable bool
+	// Roles is zero unless the cluster is Specialized.
+	Roles RoleSizes
+	// KeyLeaders says that clients work on keys with leaders of their own: see Workload.KeyLeaders.
+	KeyLeaders bool
 }
 
 // LinkFaults is the kind of faults that links between nodes can have.
@@ -97,7 +101,7 @@ const (
 
 // ShapeOf returns the shape of a running cluster.
 func ShapeOf(c Cluster) Shape {
-	s := Shape{Nodes: len(c.Nodes())}
+	s := Shape{Nodes: len(c.Nodes()), Roles: roleSizesOf(c)}
 	if d, ok := c.(Dependent); ok {
 		s.Servers = len(d.Dependencies())
 	}

@@ -104,6 +104,12 @@ type Workload struct {
 	// Unsynced are the nodes that acknowledge writes before they sync them, and rely on each other's
 	// copies. A trial of a hunt cuts the power of only one of them.
 	Unsynced []string
+	// KeyLeaders is set if each key has a leader of its own, which the run can follow: see Led and
+	// Topic.Leaders.
+	KeyLeaders bool
+	// Extends names a workload whose clients this one has too. If this one is the default, the runs
+	// of both are kept in one folder.
+	Extends string
 }
 
 // Usual is the default experiment on a system. Zero fields are left to the workload.
@@ -123,4 +129,7 @@ type Usual struct {
 	AnySeed bool
 	// Takeover is how long it takes to replace a leader, if that is much longer than FaultFor.
 	Takeover time.Duration
+	// Session is the silence after which a node is given up, if that depends on the settings. A fault
+	// outlasts it, if the run is long enough for that.
+	Session time.Duration
 }

@@ -18,6 +18,7 @@ import (
 // the recorded history.
 type Tally struct {
 	ok, failed, unknown, shed, unsent atomic.Int64
+	conflicts                         atomic.Int64
 	over                              atomic.Bool // the load has ended
 
 	mu     sync.Mutex
@@ -36,6 +37,10 @@ type Counts struct {
 	// Shed counts operations that were due while their client was busy, and
 	// Unsent those that could not be prepared. Neither is in the history.
 	Shed, Unsent int64
+	// Accepted counts those of OK that asked for a change of leader, and were answered without its
+	// result. Conflicts counts those of Failed that lost to another client's write, and Needless
+	// those that asked for what was so already.
+	Accepted, Conflicts, Needless int64
 	// Paths counts the reads of each path; nil if none had a version.
 	Paths map[string]Reads
 }
@@ -65,6 +70,8 @@ func (t *Tally) Counts() Counts {
 		Shed:    t.shed.Load(),
 		Unsent:  t.unsent.Load(),
 		Paths:   maps.Clone(t.paths),
+
+		Conflicts: t.conflicts.Load(),
 	}
 	return c
 }
@@ -86,6 +93,9 @@ func (t *Tally) count(op systems.Op, o systems.Outcome, acked int64) {
 		t.ok.Add(1)
 	case histories.Fail:
 		t.failed.Add(1)
+		if o.Conflict {
+			t.conflicts.Add(1)
+		}
 		return
 	default:
 		t.unknown.Add(1)

@@ -14,6 +14,8 @@ type Client struct {
 	Node string
 	// Path is the read path of a reader, and empty for a writer.
 	Path string
+	// Key is the key whose leader it follows. If it is empty, it follows the leader of the cluster.
+	Key string
 	// Do sends one operation and records it. A reader reads key. A writer writes another key if it
 	// can, so that it does not hide the loss of that one. key may be empty.
 	Do func(ctx context.Context, key string) histories.Type
@@ -48,9 +50,9 @@ const (
 	idle = time.Duration(1<<63 - 1)
 )
 
-// aim is the spare clients of a run. The lock of the Watch guards it.
+// aim is the spare clients that follow one leadership. The lock of the Watch guards it.
 type aim struct {
-	*Watch
+	*scope
 	writers map[string]int // by node
 	tried   time.Time      // when the last spare write was sent
 }
@@ -65,7 +67,7 @@ type spare struct {
 	done    time.Time // when its last operation ended
 	took    time.Duration
 	outcome histories.Type
-	heirs   int // of the Watch, when sent and failed were reset
+	heirs   int // of the scope, when sent and failed were reset
 	sent    int
 	// failed and succeeded count its last operations that did so in a row.
 	failed, succeeded int
@@ -74,26 +76,42 @@ type spare struct {
 // Aim drives the clients until stop is closed, and waits for the operations in flight. If ctx is
 // over before that, they are abandoned. probe may be nil.
 func (w *Watch) Aim(ctx context.Context, stop <-chan struct{}, clients []Client, probe Probe) {
-	a := &aim{Watch: w, writers: map[string]int{}}
-	alike, spares := map[[2]string]*int{}, make([]spare, len(clients))
+	aims := w.aims(clients)
+	type kind struct{ key, node, path string }
+	alike := map[kind]*int{}
+	spares := make([]spare, len(clients))
 	for i, c := range clients {
-		at := [2]string{c.Node, c.Path}
+		at := kind{c.Key, c.Node, c.Path}
 		if alike[at] == nil {
 			alike[at] = new(int)
 		}
 		spares[i] = spare{Client: c, rank: *alike[at], of: alike[at]}
-		if *alike[at]++; c.Path == "" {
-			a.writers[c.Node]++
-		}
+		*alike[at]++
 	}
 	var wait sync.WaitGroup
 	for i := range spares {
-		wait.Go(func() { a.drive(ctx, stop, &spares[i]) })
+		wait.Go(func() { aims[spares[i].Key].drive(ctx, stop, &spares[i]) })
 	}
-	if probe != nil {
+	if a := aims[wholeCluster]; a != nil && probe != nil {
 		a.probe(ctx, stop, probe)
 	}
 	wait.Wait()
+}
+
+// aims returns an aim for each key that clients follow.
+func (w *Watch) aims(clients []Client) map[string]*aim {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	aims := map[string]*aim{}
+	for _, c := range clients {
+		if aims[c.Key] == nil {
+			aims[c.Key] = &aim{scope: w.scope(c.Key), writers: map[string]int{}}
+		}
+		if c.Path == "" {
+			aims[c.Key].writers[c.Node]++
+		}
+	}
+	return aims
 }
 
 // drive sends the operations of one client.

@@ -1,5 +1,9 @@
-// Package failover follows the changes of a cluster's leader while a history is recorded, and
-// sends operations at the moments in which a leader can serve stale reads.
+// Package failover follows the changes of leaders while a history is recorded, and sends operations at
+// the moments in which a leader can serve stale reads.
+//
+// A leader leads something, its scope: the cluster, or a key such as a partition of Kafka. Each
+// scope has its own failovers and its own spare clients. A write belongs to the scope of its key if
+// there is one, and otherwise to the cluster. Most systems have no other scope than that.
 //
 // Ordinary clients miss these moments. They last milliseconds, and by then most clients are
 // waiting for the node that failed. So a run keeps spare clients at each node, which are idle
@@ -19,6 +23,6 @@
 // Spare clients slow down as a failover drags on. Any writer pauses for up to half a second after a
 // server answers that the outcome is unknown, because such writes make the check slower.
 //
-// watch.go derives the state of the cluster from the events, aim.go drives the clients, and
-// timing.go finds the moment for a fault.
+// watch.go hands the events to the scopes, scope.go follows one leadership, aim.go drives the
+// clients, and timing.go finds the moment for a fault.
 package failover

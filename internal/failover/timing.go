@@ -69,7 +69,8 @@ func (w *Watch) AwaitWrite(ctx context.Context, part float64) {
 // when ctx is over. It returns at once if that election was not seen.
 func (w *Watch) AwaitTick(ctx context.Context, tick time.Duration) {
 	w.mu.Lock()
-	elected, seen := w.elected, w.former != ""
+	cluster := w.scopes[wholeCluster]
+	elected, seen := cluster.elected, cluster.former != ""
 	w.mu.Unlock()
 	if seen && tick > 0 {
 		const margin = 20 // parts of a tick, by one of which the leader's timer may be late

@@ -278,7 +278,7 @@ func (c *client) write(ctx context.Context, m *member, op systems.Op) systems.Ou
 	var done txnResponse
 	err := m.call(ctx, "kv/txn", request, &done)
 	if err == nil && !done.Succeeded {
-		err = refusedError{errors.New("another client wrote first")}
+		return systems.Outcome{Type: histories.Fail, Err: errors.New("another client wrote first"), Conflict: true}
 	}
 	if err != nil {
 		return systems.Outcome{Type: writeType(err), Err: err}

@@ -333,7 +333,8 @@ func (c *client) write(ctx context.Context, op systems.Op) systems.Outcome {
 		revision, err = c.kv.Put(ctx, op.Key, []byte(op.Value.String()))
 	}
 	if err != nil {
-		return systems.Outcome{Type: writeType(err), Err: err}
+		conflict := errors.Is(err, jetstream.ErrKeyRevisionMismatch) || errors.Is(err, jetstream.ErrKeyExists)
+		return systems.Outcome{Type: writeType(err), Err: err, Conflict: conflict}
 	}
 	return systems.Outcome{Type: histories.OK, Version: histories.At(int64(revision))}
 }

@@ -224,6 +224,7 @@ func (w words) outcome(op operation, a answer, err error) systems.Outcome {
 		case "cas":
 			if a.Value == histories.Bool(false) { // as in a history
 				o.Type = histories.Fail
+				o.Conflict = true
 			}
 		case "txn":
 			if o.Value, o.Err = answered(op.Value, a.Value); o.Err != nil {

@@ -221,7 +221,7 @@ func (c *client) write(ctx context.Context, op systems.Op) systems.Outcome {
 	o := c.outcome(err)
 	switch {
 	case err == nil && len(done) == 0:
-		return systems.Outcome{Type: histories.Fail, Err: errElse}
+		return systems.Outcome{Type: histories.Fail, Err: errElse, Conflict: op.Conditional}
 	case err == nil:
 		version, _ := done.number(0, 0)
 		o.Version = histories.At(version)

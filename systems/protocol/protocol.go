@@ -84,11 +84,12 @@ const (
 
 // Unknown tells the codes that say nothing of whether a value was appended: the leader may have
 // lost its office with the value in its log, or have too few replicas after it appended. That is
-// every error except those that a broker returns before it appends.
+// every error except those that a broker returns only before it appends. UnknownTopicOrPartition
+// also ends a write that waits for replicas, if the broker loses the partition meanwhile.
 func (c Code) Unknown() bool {
 	switch c {
 	case None, LeaderNotAvailable, FencedLeaderEpoch, UnknownLeaderEpoch, NotEnoughReplicas, UnsupportedVersion, InvalidTopic,
-		"TOPIC_AUTHORIZATION_FAILED", "MESSAGE_TOO_LARGE", "INVALID_RECORD", UnknownTopicOrPartition:
+		"TOPIC_AUTHORIZATION_FAILED", "MESSAGE_TOO_LARGE", "INVALID_RECORD":
 		return false
 	case OffsetOutOfRange, NotController, StaleControllerEpoch, StaleBrokerEpoch, EligibleLeadersNotAvail, ElectionNotNeeded,
 		InvalidUpdateVersion, OffsetNotAvailable, TopicAlreadyExists: // answers to other requests

@@ -304,7 +304,7 @@ func (c *client) write(ctx context.Context, op systems.Op) systems.Outcome {
 	case err != nil:
 		return systems.Outcome{Type: writeType(err), Node: node, Err: err}
 	case version == 0:
-		return systems.Outcome{Type: histories.Fail, Node: node, Err: errors.New("another client wrote first")}
+		return systems.Outcome{Type: histories.Fail, Node: node, Err: errors.New("another client wrote first"), Conflict: true}
 	}
 	o := systems.Outcome{Type: histories.OK, Version: histories.At(version), Node: node}
 	if c.wait > 0 {

@@ -70,7 +70,7 @@ func (c *client) Invoke(ctx context.Context, op systems.Op) systems.Outcome {
 			return c.session.Set(c.registers.znode(op.Key), encode(op.Value), version)
 		})
 		if err != nil {
-			return systems.Outcome{Type: writeType(err), Err: err}
+			return systems.Outcome{Type: writeType(err), Err: err, Conflict: errors.Is(err, zk.ErrBadVersion)}
 		}
 		return systems.Outcome{Type: histories.OK, Version: histories.At(int64(stat.Version))}
 	}

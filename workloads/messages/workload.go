@@ -99,7 +99,6 @@ func (w *Workload) Setup(ctx context.Context) error {
 		a.Sender = w.load.Sender(c, "")
 		a.Next = func(rng *rand.Rand) systems.Op { return c.next(rng, w.number) }
 	}
-	w.unfollow = w.followLeaders()
 	if err := w.Settle(ctx); err != nil {
 		return fmt.Errorf("before any fault: %w", err)
 	}
@@ -111,7 +110,12 @@ func (w *Workload) number() int64 { return w.value.Add(1) }
 
 // Load sends operations until stop is closed. When ctx is done it abandons those in
 // progress.
-func (w *Workload) Load(ctx context.Context, stop <-chan struct{}) { w.load.Run(ctx, stop, w.agents) }
+func (w *Workload) Load(ctx context.Context, stop <-chan struct{}) {
+	if w.unfollow == nil {
+		w.unfollow = w.followLeaders()
+	}
+	w.load.Run(ctx, stop, w.agents)
+}
 
 // Settle sends every log a last message and has every reader read up to it. If the time
 // is up, it returns which log did not accept its message, or which reader did not get it.

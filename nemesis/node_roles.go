@@ -1,0 +1,160 @@
+package nemesis
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// roleTargets returns the targets that stay within one role. The name of the role alone is any one
+// of its nodes, as in kill-broker. The others put it before a plain target, as in kill-store-leader.
+func roleTargets() (all []target) {
+	for _, role := range systems.NodeRoles() {
+		for _, t := range slices.Concat(usualTargets, furtherTargets) {
+			if role != systems.Broker || !t.byRole() { // brokers lead keys, not each other
+				all = append(all, t.within(role))
+			}
+		}
+	}
+	return all
+}
+
+// within returns the target that chooses in the same way, among the nodes of a role.
+func (t target) within(role systems.NodeRole) target {
+	plain := t
+	t.role = role
+	t.plain = plain.name
+	t.name = Target(role)
+	if plain.name != AtNode {
+		t.name += "-" + plain.name
+	}
+	if role == systems.Store && plain.byRole() {
+		t.title = "the store's " + plain.title
+		t.takes = nil // its servers have no names such as follower-1, and may have changed places
+	}
+	if t.takes != nil {
+		t.takes = func(s systems.Shape) (least, most int) { return plain.takes(systems.Shape{Nodes: s.Roles.Of(role)}) }
+	}
+	return t
+}
+
+// roleNeeded returns an error unless at least one node, and at least least, have a role.
+func roleNeeded(s systems.Shape, role systems.NodeRole, least int) error {
+	switch have := s.Roles.Of(role); {
+	case have == 0:
+		return fmt.Errorf("no node has the role %s", role)
+	case have < least:
+		return fmt.Errorf("needs at least %d nodes with the role %s, the cluster has %d", least, role, have)
+	}
+	return nil
+}
+
+// storeLeader asks for the leader of a cluster's store, repeatedly during an election.
+func storeLeader(ctx context.Context, c systems.Cluster) (string, error) {
+	s, ok := c.(systems.Specialized)
+	if !ok {
+		return "", errNoTarget
+	}
+	return awaitLeader(ctx, s.StoreLeader)
+}
+
+// storeReplaced returns a function that reports whether another server than old leads the store.
+func storeReplaced(c systems.Cluster, old string) func(context.Context) bool {
+	return func(ctx context.Context) bool {
+		leader, err := storeLeader(ctx, c)
+		return err == nil && leader != old
+	}
+}
+
+// roleGroups returns the nodes of each role, or all nodes as one group if they have no roles. A node
+// may be in several groups. The store is not among the nodes.
+func roleGroups(c systems.Cluster) (groups [][]string) {
+	rest := c.Nodes()
+	for _, role := range []systems.NodeRole{systems.Controller, systems.Broker} {
+		if nodes := systems.NodesOf(c, role); len(nodes) > 0 {
+			groups = append(groups, nodes)
+			rest = without(rest, nodes...)
+		}
+	}
+	if len(rest) > 0 {
+		groups = append(groups, rest)
+	}
+	return groups
+}
+
+// A quota says how many nodes of each group are taken.
+type quota struct {
+	size func(nodes int) int
+	// atLeast says what to do with a node that is in two groups, of which one has its share already.
+	// It is taken for a majority, which every group has to lose, and not for a minority.
+	atLeast bool
+}
+
+// take returns the first of the candidates that fill the quota.
+func (q quota) take(candidates []string, groups [][]string) (taken []string) {
+	for _, node := range candidates {
+		var open, full bool
+		for _, group := range groups {
+			if !slices.Contains(group, node) {
+				continue
+			}
+			if len(group)-len(without(group, taken...)) < q.size(len(group)) {
+				open = true
+			} else {
+				full = true
+			}
+		}
+		if open && (q.atLeast || !full) {
+			taken = append(taken, node)
+		}
+	}
+	return taken
+}
+
+// most returns how many nodes take returns at most. The majorities of three controllers and of four
+// brokers are five nodes together, one more than a majority of seven.
+func (q quota) most(s systems.Shape) int {
+	most := q.size(s.Nodes)
+	if q.atLeast && s.Roles.Controllers > 0 && s.Roles.Brokers > 0 {
+		most = max(most, min(s.Nodes, q.size(s.Roles.Controllers)+q.size(s.Roles.Brokers)))
+	}
+	return most
+}
+
+// nameable returns the nodes that a script may name for the fault.
+func (f Fault) nameable(c systems.Cluster) []string {
+	switch {
+	case f.role != "":
+		return systems.NodesOf(c, f.role)
+	case f.target == AtNode:
+		return systems.Breakable(c)
+	}
+	return c.Nodes()
+}
+
+// checkNamed returns an error if the fault cannot hit one of some nodes.
+func (f Fault) checkNamed(c systems.Cluster, nodes []string) error {
+	can := f.nameable(c)
+	if wrong := without(nodes, can...); len(wrong) > 0 && len(can) > 0 {
+		return fmt.Errorf("it cannot hit %s: expected %s", wrong[0], systems.Either(can))
+	}
+	return nil
+}
+
+// CheckCluster returns an error if the script names a node that a cluster does not have, or that
+// lacks the role that its fault is aimed at.
+func (s Script) CheckCluster(c systems.Cluster) error {
+	all := systems.Breakable(c)
+	if err := s.CheckNodes(all); err != nil {
+		return err
+	}
+	for _, step := range s {
+		named := slices.DeleteFunc(slices.Clone(step.nodes), func(word string) bool { return !slices.Contains(all, word) })
+		if err := step.fault.checkNamed(c, named); err != nil {
+			return fmt.Errorf("%s: %s: %w", step.place, step.fault.name, err)
+		}
+	}
+	return nil
+}
