@@ -28,8 +28,16 @@ func stored(t *testing.T, pattern string) []string {
 	if err != nil || len(names) == 0 {
 		t.Fatalf("no stored files %s: %v", pattern, err)
 	}
-	more, _ := filepath.Glob(filepath.Join("../../../shared/corpus/stored/49b386f", pattern))
-	return append(names, more...)
+	return append(names, storedInCorpus(pattern)...)
+}
+
+// storedInCorpus returns the files of the corpus that match a pattern, if it is there.
+func storedInCorpus(pattern string) (names []string) {
+	for _, release := range []string{"49b386f", "986379e"} {
+		more, _ := filepath.Glob(filepath.Join("../../../shared/corpus/stored", release, pattern))
+		names = append(names, more...)
+	}
+	return names
 }
 
 func copyOfRun(t *testing.T, run string) string {
@@ -109,6 +117,10 @@ func nothingIsLost(t *testing.T, before, after string) {
 		}
 	}
 	fields := jsonFields("", []byte(fileIn(t, after, runs.VerdictFile)))
+	// This note is about one search for causes, and each check searches again.
+	if notes := readVerdict(t, before).Notes; len(notes) == 1 && notes[0].Code == checker.CodeCausesUnchecked {
+		maps.Copy(fields, map[string]bool{".notes": true, ".notes.code": true, ".notes.text": true})
+	}
 	for field := range jsonFields("", []byte(fileIn(t, before, runs.VerdictFile))) {
 		if !fields[field] {
 			t.Errorf("verdict.json has lost %s", field)
@@ -210,8 +222,39 @@ func TestStoredPoliciesAreApplied(t *testing.T) {
 	}
 }
 
+func TestStoredPoliciesAreReadAndHoldForTheirRuns(t *testing.T) {
+	for _, name := range stored(t, "stalemate.yaml") {
+		if out, code := stalemate(t, "", "policy", "check", name); code != exitHolds {
+			t.Errorf("%s: exit code %d: %s", name, code, out)
+		}
+	}
+	for _, name := range storedInCorpus("stalemate.yaml") {
+		run := copyOfRun(t, filepath.Join(filepath.Dir(name), "kraft"))
+		if out, code := stalemate(t, "", "check", run, "--policy", name); code != exitHolds || !strings.Contains(out, "quorum: linearizable") {
+			t.Errorf("%s: exit code %d: %s", name, code, out)
+		}
+	}
+}
+
+func TestStoredMappingsGiveTheSameVerdict(t *testing.T) {
+	for _, dir := range stored(t, "mapping") {
+		want := readVerdict(t, dir)
+		out, code := stalemate(t, "", "check", filepath.Join(dir, "ops.jsonl"), "--mapping", filepath.Join(dir, "mapping.yaml"), "--json")
+		got, err := checker.ParseVerdict([]byte(out), dir)
+		if err != nil || code != answerCode(want.Answer()) {
+			t.Fatalf("%s: exit code %d, %v: %s", dir, code, err, out)
+		}
+		if diff := cmp.Diff(essence(want), essence(got)); diff != "" {
+			t.Errorf("%s (-then +now):\n%s", dir, diff)
+		}
+		if !maps.Equal(got.AnomalyCounts, want.AnomalyCounts) {
+			t.Errorf("%s had %v, and has %v", dir, want.AnomalyCounts, got.AnomalyCounts)
+		}
+	}
+}
+
 func TestStoredExperimentsAreRead(t *testing.T) {
-	for _, name := range stored(t, "experiments/*.yaml") {
+	for _, name := range append(stored(t, "experiments/*.yaml"), storedInCorpus("experiment/*.yaml")...) {
 		x, err := experiment.ReadFile(name)
 		if err == nil {
 			err = x.Check()
@@ -223,7 +266,7 @@ func TestStoredExperimentsAreRead(t *testing.T) {
 }
 
 func TestStoredSchedulesAreRead(t *testing.T) {
-	for _, name := range slices.Concat(stored(t, "schedules/*.txt"), stored(t, "*/schedule.txt"), stored(t, "hunt/runs/*/schedule.txt")) {
+	for _, name := range slices.Concat(stored(t, "schedules/*.txt"), stored(t, "*/schedule.txt"), stored(t, "hunt/runs/*/schedule.txt"), storedInCorpus("await.txt")) {
 		text := fileIn(t, "", name)
 		script, err := nemesis.ParseScript([]byte(text), name, nemesis.Settings{})
 		if want := len(regexp.MustCompile(`(?m)^at `).FindAllString(text, -1)); err != nil || len(script) != want {
@@ -239,6 +282,7 @@ func TestStoredHuntsAreMerged(t *testing.T) {
 			t.Fatalf("%s: exit code %d: %s", old, code, out)
 		}
 		fields := jsonFields("", []byte(fileIn(t, to, "hunt.json")))
+		fields[".begun"] = true // it says where one shard resumes, and stays in that shard's file
 		for field := range jsonFields("", []byte(fileIn(t, old, "hunt.json"))) {
 			if !fields[field] {
 				t.Errorf("%s: hunt.json has lost %s", old, field)
