@@ -129,6 +129,8 @@ type checked struct {
 	direct   bool      // see formats.Result
 	files    []string  // of the history
 	folder   string    // see folders.History
+	// doubts are those of the verdict that no check of the history can find.
+	doubts []checker.Note
 }
 
 func (f *checkFlags) check(c *cobra.Command, args []string) error {
@@ -163,7 +165,7 @@ func (f *checkFlags) check(c *cobra.Command, args []string) error {
 		r := f.one(in, s, o, read)
 		hint.add(&r, s.searched)
 		if r.err == nil {
-			if r.ruling, r.err = rule(c, &r); r.err != nil {
+			if r.ruling, r.err = hint.rule(c, &r, s.searched); r.err != nil {
 				return r.err
 			}
 		}
@@ -327,6 +329,12 @@ func checkRun(ctx context.Context, run *runs.Run, o checker.Options) (*checker.V
 		err = &exitError{exitFailed, err}
 	}
 	return v, err
+}
+
+// doubt adds a doubt from outside the history to the verdict, and keeps it for later checks.
+func (r *checked) doubt(code checker.Code, text string) {
+	r.doubts = append(r.doubts, checker.Note{Code: code, Text: text})
+	r.verdict.Doubt(code, text)
 }
 
 // code returns the exit code for one history.

@@ -64,9 +64,9 @@ func (f *checkFlags) logs(in *inputs, args []string) bool {
 	})
 }
 
-// judgeFoundLogs judges the logs that the arguments stand for.
-func (f *checkFlags) judgeFoundLogs(in *inputs, args []string) (*forensics.Report, error) {
-	var files, accounts, doubts []string
+// judgeFoundLogs judges the logs that the arguments stand for. The doubts say what was not read.
+func (f *checkFlags) judgeFoundLogs(in *inputs, args []string) (report *forensics.Report, doubts []string, err error) {
+	var files, accounts []string
 	for _, name := range args {
 		found := f.found[name]
 		if found == nil {
@@ -78,17 +78,17 @@ func (f *checkFlags) judgeFoundLogs(in *inputs, args []string) (*forensics.Repor
 			doubts = append(doubts, doubt)
 		}
 	}
-	report, err := judgeLogs(in, files)
+	report, err = judgeLogs(in, files)
 	if exit, ok := errors.AsType[*exitError](err); ok && len(accounts) > 0 {
-		return nil, &exitError{exit.code, fmt.Errorf("%w\n%s", exit.err, strings.Join(accounts, "\n"))}
+		return nil, nil, &exitError{exit.code, fmt.Errorf("%w\n%s", exit.err, strings.Join(accounts, "\n"))}
 	} else if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	report.Input = append(accounts, report.Input...)
 	for _, doubt := range doubts {
 		report.Doubt(doubt)
 	}
-	return report, nil
+	return report, doubts, nil
 }
 
 // subjects returns the histories and runs that the arguments stand for.
@@ -203,7 +203,7 @@ func (s *subject) amend(r *checked) {
 	}
 	v.Input = slices.Concat(s.accounts, v.Input)
 	for _, doubt := range s.doubts {
-		v.Doubt(checker.CodeFilesUnread, doubt)
+		r.doubt(checker.CodeFilesUnread, doubt)
 	}
 	if s.searched || len(s.Files) != 1 || s.Name == "-" || r.options.Promise != "" || v.Answer() == checker.Holds {
 		return

@@ -41,8 +41,8 @@ func (c *compared) add(trouble, system string, seed uint64, v *checker.Verdict, 
 	}
 	for i := range ruling.Findings {
 		f := &ruling.Findings[i]
-		if f.Level == checker.None {
-			continue // nothing is required of it
+		if f.Level == checker.None && f.Answer != checker.Undecided {
+			continue // nothing is required of it, except a run that is not in doubt
 		}
 		at := request{trouble, system, f.Path, f.Asked, f.From}
 		a := c.asked[at]

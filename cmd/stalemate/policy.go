@@ -96,8 +96,24 @@ func rule(c *cobra.Command, r *checked) (*policy.Ruling, error) {
 	return p.JudgeWith(r.verdict, r.system(), now(), r.recheck(ctx)), nil
 }
 
-// recheck returns what checks the history again for a policy.
+// recheck returns what checks the history again for a policy. Each of its verdicts has the doubts
+// from outside the history, so that none passes where the first could not.
 func (r *checked) recheck(ctx context.Context) policy.Recheck {
+	check := r.recheckHistory(ctx)
+	return func(paths []string, level checker.Level, allowed []checker.Kind) (*checker.Verdict, error) {
+		v, err := check(paths, level, allowed)
+		if err != nil {
+			return nil, err
+		}
+		for _, doubt := range r.doubts {
+			v.Doubt(doubt.Code, doubt.Text)
+		}
+		return v, nil
+	}
+}
+
+// recheckHistory returns what checks the history or the run alone.
+func (r *checked) recheckHistory(ctx context.Context) policy.Recheck {
 	if r.run != nil {
 		return experiment.Recheck(ctx, r.run, r.options)
 	}
