@@ -1,0 +1,63 @@
+// Package scale says how much of their work the random tests do. STALEMATE_SCALE is a percentage:
+// 100 by default, less in make test, and more in make fuzz. Seeds are fixed, so a test gives the
+// same result each time at one scale.
+package scale
+
+import (
+	"os"
+	"strconv"
+	"testing"
+)
+
+// Variable is the name of the setting in the environment.
+const Variable = "STALEMATE_SCALE"
+
+// full is the percentage at which tests do all of their work.
+const full = 100
+
+// leastForFloors is the smallest percentage at which every kind of case must still arise.
+const leastForFloors = 10
+
+func percent(t testing.TB) int {
+	t.Helper()
+	text := os.Getenv(Variable)
+	if text == "" {
+		return full
+	}
+	n, err := strconv.Atoi(text)
+	if err != nil || n < 1 {
+		t.Fatalf("%s is %q: expected a percentage, such as 10", Variable, text)
+	}
+	return n
+}
+
+// Count returns how many cases a test tries, given how many it tries in full. It is at least one.
+func Count(t testing.TB, inFull int) int {
+	t.Helper()
+	return max(1, inFull*percent(t)/full)
+}
+
+// Floor returns how many cases of one kind must arise for a test to show anything, given how many
+// must in full. It is at least one, except at scales so small that no kind is sure to arise.
+func Floor(t testing.TB, inFull int) int {
+	t.Helper()
+	if percent(t) < leastForFloors {
+		return 0
+	}
+	return min(inFull, Count(t, inFull))
+}
+
+// Full reports whether tests do all of their work.
+func Full(t testing.TB) bool {
+	t.Helper()
+	return percent(t) >= full
+}
+
+// Long skips a test unless tests do all of their work. It is for slow tests that have no count to
+// reduce.
+func Long(t testing.TB) {
+	t.Helper()
+	if !Full(t) {
+		t.Skip("takes long; make test-long runs it")
+	}
+}
