@@ -5,7 +5,8 @@
 GO ?= go
 BIN := bin/stalemate
 GOTEST = $(GO) test
-# The tests that make test skipped, which it lists at its end.
+# The tests that make test skipped: one a line, and grouped by what they need.
+SKIPS := bin/skipped.tsv
 SKIPPED := bin/skipped.txt
 # Gets the missing software of real servers.
 GET := $(BIN) doctor --get
@@ -19,10 +20,10 @@ LIVE = $(filter-out $(shell $(GO) list $(SIMULATED) $(COMPUTED)),$(shell $(GO) l
 # Platforms on which the program and its tests must compile: those of a release.
 PLATFORMS := linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64 windows/arm64
 
-# How long each fuzz target runs, how many random histories of each model are
-# compared with porcupine, and how often each property is tried.
+# How long each fuzz target runs, how many of their cases the checker's random tests try, in percent,
+# and how often each property is tried.
 FUZZTIME ?= 30s
-FUZZ_HISTORIES ?= 100000
+FUZZ_SCALE ?= 2000
 RAPID_CHECKS ?= 1000
 
 # Property tests use a fixed seed, so they give the same result everywhere. make fuzz uses
@@ -50,20 +51,34 @@ compare: build
 	$(GET) java,zookeeper
 	$(BIN) compare --on local
 
-# Under five minutes: tests that wait run beside tests that compute, there are few simulations and
-# random histories, and only make race uses the race detector. Without cgo, the tests reuse the
-# packages compiled for the program. Less garbage collection saves a fifth of the time. Tests of
-# Redis and NATS are skipped on distributions without them.
-test: export CGO_ENABLED = 0
-test: export GOGC = 400
-test: export STALEMATE_FUZZ_HISTORIES ?= 1000
-test: build
+# Under four minutes on two cores: random tests try a tenth of their cases, the slowest tests are left
+# to make test-long, and tests that wait run beside tests that compute. Tests of Redis and NATS are
+# skipped on distributions without them.
+test: export STALEMATE_SCALE ?= 10
+test: servers
+	$(GO) build -o bin/gotest ./internal/cmd/gotest
+	@rm -f $(SKIPS)
+	@$(MAKE) --no-print-directory -j 3 computed live simulated GOTEST="bin/gotest $(SKIPS) $(GO) test -vet=off"; \
+	status=$$?; bin/gotest $(SKIPS) >$(SKIPPED); \
+	echo "Skipped $$(grep -c . $(SKIPS)) tests, most random cases, the examples and other platforms: make test-long runs them, except what needs more (see $(SKIPPED))."; \
+	exit $$status
+
+# All that make test leaves out for its time.
+.PHONY: test-long
+test-long: export STALEMATE_SCALE ?= 100
+test-long: servers
+	$(GO) test -timeout 30m ./...
+	$(MAKE) --no-print-directory examples platforms
+
+# Without cgo, tests reuse the packages compiled for the program. Less garbage collection saves a
+# fifth of the time.
+test test-long examples platforms: export CGO_ENABLED = 0
+test test-long examples platforms: export GOGC = 400
+
+.PHONY: servers
+servers: build
 	$(GET) java,zookeeper,etcd,postgres
 	-$(GET) redis,nats,libfaketime
-	$(GO) build -o bin/gotest ./internal/cmd/gotest
-	@rm -f $(SKIPPED)
-	$(MAKE) --no-print-directory -j 4 computed live examples simulated platforms GOTEST="bin/gotest $(SKIPPED) $(GO) test"; \
-	status=$$?; bin/gotest $(SKIPPED); exit $$status
 
 .PHONY: live
 live:
@@ -82,16 +97,11 @@ simulated:
 examples: build
 	scripts/test-examples
 
-# The simulations in full, and all random histories.
-.PHONY: test-long
-test-long: build
-	$(GO) test -timeout 20m $(SIMULATED) ./checker/...
-
 # All tests with the race detector, which needs a C compiler. Tests that compute are shortened.
 .PHONY: race
 race: build
 	$(GO) test -race -timeout 20m $(LIVE)
-	STALEMATE_FUZZ_HISTORIES=50 $(GO) test -race -short -timeout 30m $(COMPUTED) $(SIMULATED)
+	STALEMATE_SCALE=5 $(GO) test -race -short -timeout 30m $(COMPUTED) $(SIMULATED)
 
 # Checks that the program and all tests compile on all platforms.
 .PHONY: platforms
@@ -181,7 +191,7 @@ test-kafka: kafka
 	STALEMATE_KAFKA=1 $(GO) test -race -timeout 20m ./systems/kafka
 	STALEMATE_KAFKA=1 $(GO) test -count 1 -run KafkaOnRealServers ./cmd/stalemate
 
-# Runs the examples of experiment files, and installs what they need. make test runs those
+# Runs the examples of experiment files, and installs what they need. make examples runs those
 # whose tools are installed.
 .PHONY: test-examples
 test-examples: build
@@ -189,7 +199,7 @@ test-examples: build
 
 # All tests that need no server.
 unit:
-	$(GO) test -short -timeout 5m ./...
+	STALEMATE_SCALE=10 $(GO) test -short -timeout 5m ./...
 
 # Runs every scenario with processes and compares it with the simulator: about eight minutes.
 .PHONY: scenarios
@@ -254,7 +264,7 @@ compat:
 fuzz: export RAPID_SEED = 0
 fuzz:
 	$(GO) test -timeout 30m $$(grep -rl --include=*_test.go pgregory.net/rapid . | xargs -n 1 dirname | sort -u) -rapid.checks $(RAPID_CHECKS)
-	STALEMATE_FUZZ_HISTORIES=$(FUZZ_HISTORIES) $(GO) test -timeout 2h ./checker/...
+	STALEMATE_SCALE=$(FUZZ_SCALE) $(GO) test -timeout 2h ./checker/...
 	@for package in $$($(GO) list ./...); do \
 	  for target in $$($(GO) test -list '^Fuzz' $$package | grep '^Fuzz'); do \
 	    echo "$$package $$target"; \
@@ -303,4 +313,4 @@ clean:
 
 help:
 	@sed -n '1,3s/^# //p' Makefile
-	@echo "make build, atlas, compare, test-long, race, test-examples, platforms, scenarios, scenarios-docker, unit, test-browser, images, kafka-images, test-containers, test-docker, kafka, test-kafka, test-versions, track-record, detection, hunt-bench, cycles, cycles-docker, endurance, endurance-watch, bench, lint, compat, fuzz, mutants, guards, release, release-check, clean"
+	@echo "make build, atlas, compare, test-long, race, examples, test-examples, platforms, scenarios, scenarios-docker, unit, test-browser, images, kafka-images, test-containers, test-docker, kafka, test-kafka, test-versions, track-record, detection, hunt-bench, cycles, cycles-docker, endurance, endurance-watch, bench, lint, compat, fuzz, mutants, guards, release, release-check, clean"

@@ -14,6 +14,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/scale"
 )
 
 // corpusRow is one history that others recorded and judged.
@@ -97,6 +98,7 @@ func TestModelsHaveTheirNames(t *testing.T) {
 }
 
 func TestCorpusGetsItsKnownVerdicts(t *testing.T) {
+	scale.Long(t)
 	root, rows := corpus(t)
 	type count struct{ files, agreed int }
 	var all count

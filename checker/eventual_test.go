@@ -7,12 +7,13 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/scale"
 )
 
 // The oracle applies every subset of the additions of unknown outcome.
 func TestEventualAgainstEverySubset(t *testing.T) {
 	seen := map[Answer]int{}
-	for seed := range uint64(600) {
+	for seed := range uint64(scale.Count(t, 600)) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		m, marked := []Model{Counter, Set}[seed%2], seed%3 > 0
 		var events []histories.Event

@@ -14,6 +14,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/isolation"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/scale"
 )
 
 // hasLaggingOrder tries every order of the changes and some of the reads of a history.
@@ -76,7 +77,7 @@ func TestLagOfSetsAndCountersAgreesWithEveryOrder(t *testing.T) {
 						t.Fatalf("seed %d: no witness shows more than lag: %+v\n%s", seed, v.Anomalies, modeltest.Show(h))
 					}
 				}
-				if fuzzHistories(t) >= 1000 && min(classes[ClassOrderedLag], classes[ClassDivergent]) < 20 {
+				if min(classes[ClassOrderedLag], classes[ClassDivergent]) < scale.Floor(t, 20) {
 					t.Errorf("%v: too few of one kind", classes)
 				}
 			})
@@ -107,7 +108,7 @@ func TestThePartAroundAReadKeepsItsOrder(t *testing.T) {
 
 func TestLongCountersWithLostAdditionsHaveSmallProofs(t *testing.T) {
 	divergent := 0
-	for seed := range 10 {
+	for seed := range min(10, scale.Count(t, 10)) {
 		r := rand.New(rand.NewPCG(uint64(seed), 38))
 		h, _ := modeltest.Game{Model: model.Counter, Clients: 2 + seed, Operations: 2000, Values: 5, Lose: 0.003}.Play(t, r)
 		v, err := Check(h, Options{Model: Counter})
@@ -121,8 +122,8 @@ func TestLongCountersWithLostAdditionsHaveSmallProofs(t *testing.T) {
 			t.Errorf("seed %d: %d operations: %s", seed, len(v.Anomalies[0].Witness), v.Anomalies[0].Text)
 		}
 	}
-	if divergent < 6 {
-		t.Errorf("%d of 10 are divergent", divergent)
+	if divergent < scale.Floor(t, 6) {
+		t.Errorf("only %d are divergent", divergent)
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/scale"
 )
 
 func TestReadsAtAnOldLeaderCountWhileTheQuestionIsOpen(t *testing.T) {
@@ -160,7 +161,7 @@ func newScriptedCluster(t *testing.T, seed uint64) (*scriptedCluster, *histories
 }
 
 func TestLeaderChangesAgreeWithAScriptedCluster(t *testing.T) {
-	for seed := range uint64(500) {
+	for seed := range uint64(scale.Count(t, 500)) {
 		s, h := newScriptedCluster(t, seed)
 		changes := NewTested(h).LeaderChanges
 		if len(changes) != len(s.want) {
@@ -175,7 +176,7 @@ func TestLeaderChangesAgreeWithAScriptedCluster(t *testing.T) {
 }
 
 func TestEpisodesBlameTheFaultThatCausedThem(t *testing.T) {
-	for seed := range uint64(500) {
+	for seed := range uint64(scale.Count(t, 500)) {
 		s, h := newScriptedCluster(t, seed)
 		v, err := Check(h, Options{})
 		if err != nil {
@@ -202,7 +203,7 @@ func TestEpisodesBlameTheFaultThatCausedThem(t *testing.T) {
 // Faults of all kinds hit any node at any time, and a follower is behind now and then.
 func TestNoCauseIsDatedAfterItsEffect(t *testing.T) {
 	blamed := 0
-	for seed := range uint64(500) {
+	for seed := range uint64(scale.Count(t, 500)) {
 		s := &scriptedCluster{Rand: rand.New(rand.NewPCG(seed, 1)), numbered: seed%2 == 0}
 		for n := range int64(8) {
 			from := s.Int64N(5000)
@@ -237,7 +238,7 @@ func TestNoCauseIsDatedAfterItsEffect(t *testing.T) {
 			}
 		}
 	}
-	if blamed < 500 {
+	if blamed < scale.Floor(t, 500) {
 		t.Errorf("only %d episodes had a fault", blamed)
 	}
 }

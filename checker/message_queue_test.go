@@ -10,6 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/modeltest"
 	"github.com/stalemate-io/stalemate/checker/logs"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/scale"
 )
 
 // queueEvents records a queue that loses, repeats and invents messages now and then, whose
@@ -258,7 +259,7 @@ func TestMessageQueuesRefuseADrainWithoutList(t *testing.T) {
 func TestMessageQueuesAgainstTheirDefinition(t *testing.T) {
 	r := rand.New(rand.NewPCG(20, 2))
 	seen := map[Kind]int{}
-	for range 20000 {
+	for range scale.Count(t, 20000) {
 		h := queueEvents(t, r)
 		v, err := Check(h, Options{Model: MessageQueue})
 		want := queueLevels(h)
@@ -310,7 +311,7 @@ func TestMessageQueuesAgainstTheirDefinition(t *testing.T) {
 		}
 	}
 	for _, kind := range []Kind{Kind(logs.LostWrite), Kind(logs.Duplicate), Kind(logs.Unsent), Kind(logs.AbortedRead), Kind(logs.Unseen), KindOvertaken} {
-		if seen[kind] < 20 {
+		if seen[kind] < scale.Floor(t, 20) {
 			t.Errorf("%s came only %d times", kind, seen[kind])
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/scale"
 )
 
 // logFaults are what can go wrong in a simulated log, with the level that it breaks.
@@ -107,7 +108,7 @@ func simulateLog(t *testing.T, seed uint64, fault string, withheld float64) *his
 func TestLogsAgainstWhatReallyHappened(t *testing.T) {
 	for fault, breaks := range logFaults {
 		decided := 0
-		for seed := range uint64(400) {
+		for seed := range uint64(scale.Count(t, 400)) {
 			for _, withheld := range []float64{0, 0.1, 0.6} {
 				v, err := Check(simulateLog(t, seed, fault, withheld), Options{})
 				if err != nil {

@@ -10,6 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/reference"
+	"github.com/stalemate-io/stalemate/internal/scale"
 )
 
 // object is a model by its definition: every state that an operation can leave behind,
@@ -85,7 +86,7 @@ func TestModelsOfTheLibraryAgreeWithEveryOrder(t *testing.T) {
 		t.Run(o.model.String(), func(t *testing.T) {
 			t.Parallel()
 			answers := map[checker.Answer]int{}
-			for seed := range uint64(10_000) {
+			for seed := range uint64(scale.Count(t, 10_000)) {
 				r := rand.New(rand.NewPCG(seed, 51))
 				var b histories.Builder
 				var text string
@@ -201,7 +202,7 @@ func TestRepeatedAcksAgreeWithEveryOrder(t *testing.T) {
 			return "dequeue", histories.Nil, message
 		})
 	}
-	agreesOn(t, checker.AckQueue, 3000, 20, random, objects[0].explained)
+	agreesOn(t, checker.AckQueue, scale.Count(t, 3000), scale.Count(t, 20), random, objects[0].explained)
 
 	// A second ack needs a dequeue of unknown outcome, and so does an empty dequeue in some orders.
 	h, text := random(rand.New(rand.NewPCG(9316, 53)))
@@ -222,7 +223,7 @@ func TestBanksWithAnUnknownStartAgreeWithEveryStart(t *testing.T) {
 		x, _ := pairs[n].Value.AsInt()
 		return x
 	}
-	agreesOn(t, checker.Bank, 1500, 0, func(r *rand.Rand) (*histories.History, string) {
+	agreesOn(t, checker.Bank, scale.Count(t, 1500), 0, func(r *rand.Rand) (*histories.History, string) {
 		transfers, first := 1+r.IntN(4), r.Int64N(total+1)
 		return overlapping(t, r, transfers+2, func(n int) (string, histories.Value, histories.Value) {
 			if n >= transfers {

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/scale"
 )
 
 // failoverHistory returns the history of steps such as "write a x 1", "read b x 1", "leads b",
@@ -138,7 +139,7 @@ func TestWhatUpsetsANodeBetweenTwoReads(t *testing.T) {
 // The oracle is a pair of nodes with asynchronous replication, which knows what it discards.
 func TestOnlyWritesThatWereDiscardedAreCalledLost(t *testing.T) {
 	found := 0
-	for seed := range uint64(300) {
+	for seed := range uint64(scale.Count(t, 300)) {
 		rng := rand.New(rand.NewPCG(seed, 0))
 		steps, discarded := []string{"leads n0", "write n0 k0 1", "write n0 k1 2"}, map[int64]bool{}
 		state := [2]map[int]int{{0: 1, 1: 2}, {0: 1, 1: 2}}
@@ -181,7 +182,7 @@ func TestOnlyWritesThatWereDiscardedAreCalledLost(t *testing.T) {
 			}
 		}
 	}
-	if found < 100 {
+	if found < scale.Floor(t, 100) {
 		t.Errorf("only %d lost writes were found", found)
 	}
 }
@@ -190,7 +191,7 @@ func TestOnlyWritesThatWereDiscardedAreCalledLost(t *testing.T) {
 // from an old part of its log for a moment, and a deposed leader from the part that it has.
 func TestEarlyReadsOfANewLeaderLoseNothing(t *testing.T) {
 	violated := 0
-	for seed := range uint64(300) {
+	for seed := range uint64(scale.Count(t, 300)) {
 		rng := rand.New(rand.NewPCG(seed, 1))
 		steps, log := []string{"leads n0"}, []int{} // the key of each write, whose value is its index
 		var applied [3]int
@@ -238,7 +239,7 @@ func TestEarlyReadsOfANewLeaderLoseNothing(t *testing.T) {
 			violated++
 		}
 	}
-	if violated < 100 {
+	if violated < scale.Floor(t, 100) {
 		t.Errorf("only %d histories were searched for lost writes", violated)
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/scale"
 )
 
 // overlappingHistory returns a history of one register with overlapping writes and nodes that lag, and
@@ -63,7 +64,7 @@ func overlappingHistory(t *testing.T, rng *rand.Rand, values int64) (*histories.
 
 func TestReadsThatAreStaleByValueWereAtLeastThatStale(t *testing.T) {
 	found := map[int64]int{}
-	for seed := range uint64(4000) {
+	for seed := range uint64(scale.Count(t, 4000)) {
 		values := int64(1 + 3*(seed%2)) // with 1, each is written once
 		h, outdated := overlappingHistory(t, rand.New(rand.NewPCG(seed, 0)), values)
 		_, s, err := newSpec(h, &Options{Model: CASRegister})
@@ -82,7 +83,7 @@ func TestReadsThatAreStaleByValueWereAtLeastThatStale(t *testing.T) {
 			}
 		}
 	}
-	if found[1] < 10 || found[4] < 100 {
+	if found[1] < scale.Floor(t, 10) || found[4] < scale.Floor(t, 100) {
 		t.Errorf("too few histories had such reads: %v", found)
 	}
 }

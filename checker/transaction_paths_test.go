@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/scale"
 )
 
 // A path is judged as if nobody had read over the others, and all together as if there were
@@ -17,7 +18,7 @@ import (
 func TestEachPathOfTransactionsIsJudgedByItself(t *testing.T) {
 	r := rand.New(rand.NewPCG(18, 7))
 	broken := map[string]int{}
-	for range 600 {
+	for range scale.Count(t, 600) {
 		events := weakStore(r)
 		build := func(keep func(path string) bool, named bool) (*Verdict, error) {
 			var b testBuilder
@@ -63,7 +64,7 @@ func TestEachPathOfTransactionsIsJudgedByItself(t *testing.T) {
 			t.Fatalf("the whole is %v, %s", got.Levels, got.Kept)
 		}
 	}
-	if broken["p0"] < 50 || broken[Together] < broken["p0"]+50 {
+	if broken["p0"] < scale.Floor(t, 50) || broken[Together] < broken["p0"]+scale.Floor(t, 50) {
 		t.Error("too few histories in which only both paths together are broken: ", broken)
 	}
 	t.Log(broken)
@@ -74,7 +75,7 @@ func TestEachPathOfTransactionsIsJudgedByItself(t *testing.T) {
 func TestWhatWritersReadCountsOnTheirPath(t *testing.T) {
 	r := rand.New(rand.NewPCG(19, 3))
 	differ := 0
-	for range 400 {
+	for range scale.Count(t, 400) {
 		var all, blind testBuilder
 		readers := 0
 		for _, e := range weakStore(r) {
@@ -114,7 +115,7 @@ func TestWhatWritersReadCountsOnTheirPath(t *testing.T) {
 			differ++
 		}
 	}
-	if differ < 20 {
+	if differ < scale.Floor(t, 20) {
 		t.Errorf("the paths differ in %d histories only", differ)
 	}
 }

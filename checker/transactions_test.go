@@ -12,6 +12,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/modeltest"
 	"github.com/stalemate-io/stalemate/checker/isolation"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/scale"
 )
 
 // Transactions of one step are what single objects have too: an append is a write, and the
@@ -19,7 +20,7 @@ import (
 func TestTransactionsOfOneStepAreJudgedLikeRegisters(t *testing.T) {
 	r := rand.New(rand.NewPCG(18, 2))
 	classes := map[Class]int{}
-	for range 2000 {
+	for range scale.Count(t, 2000) {
 		lists, versioned, registers := singleSteps(t, r)
 		want, err := Check(registers, Options{})
 		if err != nil {
@@ -39,7 +40,7 @@ func TestTransactionsOfOneStepAreJudgedLikeRegisters(t *testing.T) {
 		}
 	}
 	for _, c := range []Class{ClassLinearizable, ClassOrderedLag, ClassDivergent} {
-		if classes[c] < 100 {
+		if classes[c] < scale.Floor(t, 100) {
 			t.Errorf("only %d histories are %s", classes[c], c)
 		}
 	}
@@ -165,7 +166,7 @@ func one(step string, key int, v histories.Value) histories.Value {
 func TestRegistersInTransactionsAgreeWithTheSearch(t *testing.T) {
 	r := rand.New(rand.NewPCG(18, 4))
 	answers := map[Answer]int{}
-	for range 2000 {
+	for range scale.Count(t, 2000) {
 		var b testBuilder
 		var open [3]histories.Value
 		written := [2][]histories.Value{{histories.Nil}, {histories.Nil}}
@@ -218,7 +219,7 @@ func TestRegistersInTransactionsAgreeWithTheSearch(t *testing.T) {
 			t.Fatalf("%s, but the search says %v, %v:\n%s", got, v, err, modeltest.Show(h))
 		}
 	}
-	if answers[Holds] < 100 || answers[Violated] < 100 {
+	if answers[Holds] < scale.Floor(t, 100) || answers[Violated] < scale.Floor(t, 100) {
 		t.Error(answers)
 	}
 	t.Log(answers)

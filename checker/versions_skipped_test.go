@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/scale"
 )
 
 // outages returns the history of a register whose changes are carried out one at a time. In each
@@ -53,7 +54,7 @@ func outages(r *rand.Rand, clients int, lost float64, skipped int) string {
 
 // ZooKeeper's versions count changes, so each skipped one needs a change of unknown outcome.
 func TestSkippedVersionsNeedNoSearch(t *testing.T) {
-	for seed := range uint64(40) {
+	for seed := range uint64(scale.Count(t, 40)) {
 		r := rand.New(rand.NewPCG(seed, 0))
 		v := check(t, outages(r, 60, float64(seed%4)/4, 0), checker.Options{Model: checker.VersionedRegister})
 		if v.Verdict != checker.ClassLinearizable || v.Engine != checker.EngineFast {
@@ -63,7 +64,7 @@ func TestSkippedVersionsNeedNoSearch(t *testing.T) {
 }
 
 func TestAVersionThatNoChangeCanHaveMadeIsNotLinearizable(t *testing.T) {
-	for seed := range uint64(20) {
+	for seed := range uint64(scale.Count(t, 20)) {
 		r := rand.New(rand.NewPCG(seed, 0))
 		v := check(t, outages(r, 2, 0, 1), checker.Options{Model: checker.VersionedRegister})
 		if v.Answer() != checker.Violated {

@@ -4,6 +4,7 @@ import (
 	"os"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/internal/scale"
 	"github.com/stalemate-io/stalemate/places/docker/dockertest"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/kafka"
@@ -12,6 +13,7 @@ import (
 // Faults are refused by the shape that a system says it has: it has to be the one that it
 // has when it runs.
 func TestSystemsHaveTheShapeThatTheySay(t *testing.T) {
+	scale.Long(t)
 	if testing.Short() {
 		t.Skip("starts real processes; left out with -short")
 	}

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/stalemate-io/stalemate/internal/scale"
 )
 
 // drawAnswers writes transactions as JSONL, most of which are as a recorder writes them. Some
@@ -85,10 +87,10 @@ func readBothWays(t *testing.T, text string) bool {
 func TestDraftsAreReadAsAnyValue(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 1))
 	read := map[bool]int{}
-	for range 2000 {
+	for range scale.Count(t, 2000) {
 		read[readBothWays(t, drawAnswers(r))]++
 	}
-	if read[true] < 200 || read[false] < 200 {
+	if read[true] < scale.Floor(t, 200) || read[false] < scale.Floor(t, 200) {
 		t.Errorf("%d histories were read and %d refused: one of the two was hardly tried", read[true], read[false])
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+
+	"github.com/stalemate-io/stalemate/internal/scale"
 )
 
 // drawGraph makes a graph of a few transactions and helpers. Helpers lead to later ones alone, as
@@ -71,7 +73,7 @@ func TestCyclesAreTheShortestOfTheirParts(t *testing.T) {
 		}
 	}
 	cycles := 0
-	for range 20_000 {
+	for range scale.Count(t, 20_000) {
 		g, by := drawGraph(r), rules[r.IntN(len(rules))]
 		links, txns := slices.Concat(g.all...), int32(len(g.rest))
 		g.index()
@@ -114,7 +116,7 @@ func TestCyclesAreTheShortestOfTheirParts(t *testing.T) {
 			t.Fatalf("%v: cycles of %v transactions, want %v", links, got, want)
 		}
 	}
-	if cycles < 1000 {
+	if cycles < scale.Floor(t, 1000) {
 		t.Errorf("only %d cycles", cycles)
 	}
 }

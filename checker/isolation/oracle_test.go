@@ -3,14 +3,13 @@ package isolation_test
 import (
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker/isolation"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/scale"
 )
 
 // txn is a transaction as the oracle sees it. The oracle shares nothing with the package:
@@ -494,19 +493,10 @@ func show(txns []*txn) string {
 	return b.String()
 }
 
-// tries is how many random histories are compared: as many as the environment variable
-// STALEMATE_FUZZ_HISTORIES says, or a few seconds' worth.
+// tries is how many random histories are compared.
 func tries(t *testing.T) int {
 	t.Helper()
-	s := os.Getenv("STALEMATE_FUZZ_HISTORIES")
-	if s == "" {
-		return 10_000
-	}
-	n, err := strconv.Atoi(s)
-	if err != nil {
-		t.Fatalf("STALEMATE_FUZZ_HISTORIES: %v", err)
-	}
-	return n
+	return scale.Count(t, 10_000)
 }
 
 // oracles says how the oracle asks for each level that it knows.
@@ -582,7 +572,7 @@ func mapKeys(m map[string]int) func(func(string) bool) {
 func TestAppendsThatNobodyReadAgreeWithEveryOrder(t *testing.T) {
 	r := rand.New(rand.NewPCG(18, 6))
 	counts := map[isolation.Answer]int{}
-	for range min(tries(t), 1500) {
+	for range scale.Count(t, 1500) {
 		var txns []*txn
 		element, position := 0, 0
 		for i := range 3 + r.IntN(3) {

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/scale"
 )
 
 // serialTxn is a transaction of a store that lets each take effect when it ends.
@@ -111,7 +112,7 @@ func explains(txns []*serialTxn, order []int32) bool {
 func TestAllOfAStrictSerializableHistoryIsSorted(t *testing.T) {
 	r := rand.New(rand.NewPCG(18, 5))
 	fit, unfit := 0, 0
-	for range 3000 {
+	for range scale.Count(t, 3000) {
 		all, txns, order := serialStore(t, r)
 		h, err := join(all, &bounds{})
 		if err != nil {
@@ -136,7 +137,7 @@ func TestAllOfAStrictSerializableHistoryIsSorted(t *testing.T) {
 			unfit++
 		}
 	}
-	if fit < 100 || unfit < 100 {
+	if fit < scale.Floor(t, 100) || unfit < scale.Floor(t, 100) {
 		t.Errorf("%d changed orders fit and %d do not", fit, unfit)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/scale"
 )
 
 // deed is an operation as the oracle knows it.
@@ -432,7 +433,7 @@ func parse(t *testing.T, steps []string) histories.Value {
 func TestAnomaliesAreThoseOfTheirDefinitions(t *testing.T) {
 	r := rand.New(rand.NewPCG(20, 6))
 	total := map[Kind]int{}
-	for range 15000 {
+	for range scale.Count(t, 15000) {
 		deeds := randomDeeds(r)
 		h := record(t, deeds, r)
 		found, err := Check(h)

@@ -108,7 +108,7 @@ func TestAnAllowanceHidesNoOtherAnomaly(t *testing.T) {
 					for _, kind := range allow {
 						policy += "- {anomaly: " + kind + ", reason: known, expires: 2999-01-01}\n"
 					}
-					out, code := checkBuilt(t, history, policy, "--model", p.model)
+					out, code := checkHistory(t, history, policy, "--model", p.model)
 					return history + out, code
 				}
 				if out, code := run(p.level); code != exitHolds {
@@ -153,7 +153,7 @@ func TestAPolicyHoldsPathsTogether(t *testing.T) {
 		"{'*': linearizable}}" + lagOfC:        exitViolated,
 		"{b: ordered-lag}}" + lagOfC:           exitHolds,
 	} {
-		if out, code := checkBuilt(t, history, "require: {'*': "+policy); code != want {
+		if out, code := checkHistory(t, history, "require: {'*': "+policy); code != want {
 			t.Errorf("%s: exit code %d, want %d:\n%s", policy, code, want, out)
 		}
 	}

@@ -31,20 +31,26 @@ func deeds(process, outcome, more, operations string) string {
 
 const finalReadsEvent = "{:process :nemesis :type :info :f :final-reads}\n"
 
-// checkBuilt checks a history with the built program, under a policy unless that is empty.
-// The headline must agree with the exit code.
-func checkBuilt(t *testing.T, history, policy string, flags ...string) (out string, code int) {
+// checkHistory checks a history, under a policy unless that is empty. The headline must agree with
+// the exit code.
+func checkHistory(t *testing.T, history, policy string, flags ...string) (out string, code int) {
 	t.Helper()
-	c := program(t, append([]string{"check", "-"}, flags...)...)
-	c.Stdin = strings.NewReader(history)
+	args := append([]string{"check", "-"}, flags...)
 	if policy != "" {
-		if err := os.WriteFile(filepath.Join(c.Dir, "stalemate.yaml"), []byte("version: 1\n"+policy), 0o666); err != nil {
+		file := filepath.Join(t.TempDir(), "stalemate.yaml")
+		if err := os.WriteFile(file, []byte("version: 1\n"+policy), 0o666); err != nil {
 			t.Fatal(err)
 		}
+		args = append(args, "--policy", file)
 	}
-	out, said, code := outcome(t, c)
-	headlineAgrees(t, out, code)
-	return out + said, code
+	var stdout, stderr strings.Builder
+	root := newRootFor(args)
+	root.SetArgs(args)
+	root.SetIn(strings.NewReader(history))
+	escapeOutput(root, &stdout, &stderr)
+	code = exitCode(root.ErrOrStderr(), root.ExecuteContext(t.Context()))
+	headlineAgrees(t, stdout.String(), code)
+	return stdout.String() + stderr.String(), code
 }
 
 func headlineAgrees(t *testing.T, out string, code int) {
@@ -132,7 +138,7 @@ func TestEveryModelKeepsTheContract(t *testing.T) {
 			}
 			expect := func(rule, history, policy, flag string, codes ...int) {
 				t.Helper()
-				out, code := checkBuilt(t, history, policy, "--model", m.String(), cmp.Or(flag, "--format=edn"))
+				out, code := checkHistory(t, history, policy, "--model", m.String(), cmp.Or(flag, "--format=edn"))
 				if !slices.Contains(codes, code) {
 					t.Errorf("%s: exit code %d, want one of %v, for\n%s%s", rule, code, codes, history, out)
 				}
@@ -216,7 +222,7 @@ func TestWhatFinalReadsShow(t *testing.T) {
 		{"so must all of such a transaction", halves + first + finalReadsEvent + first + second, "serializable", exitViolated},
 		{"but it may commit between them", halves + finalReadsEvent + second + first, "serializable", exitHolds},
 	} {
-		if out, code := checkBuilt(t, c.history, "", "--require", c.level); code != c.code {
+		if out, code := checkHistory(t, c.history, "", "--require", c.level); code != c.code {
 			t.Errorf("%s: exit code %d, want %d:\n%s", c.rule, code, c.code, out)
 		}
 	}
@@ -234,7 +240,7 @@ func TestTheHeadlineFollowsTheLog(t *testing.T) {
 		deeds("0", "ok", key, "write|1") + deeds("1", "info", key, "write|2") + deeds("0", "ok", key, "read|nil|2"),
 	} {
 		for _, policy := range []string{"", "require: {'*': {'*': ordered-lag}}"} {
-			if out, code := checkBuilt(t, history, policy, "--log", log); code != exitViolated {
+			if out, code := checkHistory(t, history, policy, "--log", log); code != exitViolated {
 				t.Errorf("exit code %d:\n%s", code, out)
 			}
 		}

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/stalemate-io/stalemate/internal/scale"
 )
 
 // crowd returns a history in which 40 updates are pending at once, and a last operation that no
@@ -27,6 +29,7 @@ func crowd(update func(n int) string, last string) []byte {
 }
 
 func TestTheProcessKeepsToItsMemory(t *testing.T) {
+	scale.Long(t)
 	const limit, own = 32, 16 // MB; the second is for the program and the history
 	enqueue := func(n int) string { return fmt.Sprintf(":f :enqueue :value %d", n) }
 	appends := func(n int) string { return fmt.Sprintf(`:f :append :value "%d"`, n) }

@@ -17,6 +17,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/reference"
+	"github.com/stalemate-io/stalemate/internal/scale"
 )
 
 // TestTheProgramAgreesWithTheDefinitions gives random histories to the built program,
@@ -24,10 +25,7 @@ import (
 // compares its answers with those of trying every order.
 func TestTheProgramAgreesWithTheDefinitions(t *testing.T) {
 	t.Parallel()
-	count := 400
-	if n, err := strconv.Atoi(os.Getenv("STALEMATE_FUZZ_HISTORIES")); err == nil {
-		count = n
-	}
+	count := scale.Count(t, 1000)
 	const batch = 100
 	classes := map[checker.Class]int{}
 	for seed := 0; seed < count; {

@@ -6,10 +6,12 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/planted"
+	"github.com/stalemate-io/stalemate/internal/scale"
 )
 
 // The planted store is a small Raft server. Its variable BUG switches a bug on.
 func TestDefaultsCatchAStaleLeaderAndBlameNoCorrectOne(t *testing.T) {
+	scale.Long(t)
 	if testing.Short() {
 		t.Skip("needs no -short")
 	}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/scale"
 )
 
 func read(o Options, texts ...string) (Result, error) {
@@ -189,7 +190,7 @@ func TestEverySpellingGivesOneVerdict(t *testing.T) {
 // The order by time is at least as strict as porcupine's, and invents nothing that the true
 // order of the events does not have.
 func TestTiesAndClockErrors(t *testing.T) {
-	for seed := range uint64(300) {
+	for seed := range uint64(scale.Count(t, 300)) {
 		random := rand.New(rand.NewPCG(seed, 1))
 		all, clockError := randomDeeds(random, true), random.Int64N(3)
 		holds := func(header, row string) bool {

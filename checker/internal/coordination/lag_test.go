@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/stalemate-io/stalemate/internal/scale"
 )
 
 // laggingDeeds plays a correct service with two folders of two nodes each, whose reads sometimes
@@ -85,7 +87,7 @@ func laggingDeeds(r *rand.Rand) (deeds []deed, lines []string, lagged bool) {
 // Reads that lag are at most stale. They pass as current only if some order has them so, and they
 // always do if they are.
 func TestReadsThatLagAgreeWithEveryOrder(t *testing.T) {
-	const histories = 400
+	histories := scale.Count(t, 400)
 	current := 0
 	seeds := []uint64{2465} // in which only the replay notices the lag
 	for seed := range uint64(histories) {

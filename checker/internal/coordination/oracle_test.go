@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/stalemate-io/stalemate/internal/scale"
 )
 
 // world is the state of a service with one folder, three nodes besides that of the election, and
@@ -167,7 +169,7 @@ func (d deed) line(key string, zxid int) string {
 // The rules never report a history that has an order. They miss about one in ten thousand of the
 // others, and exactly these cannot be replayed.
 func TestTheRulesAgreeWithEveryOrder(t *testing.T) {
-	const histories = 800
+	histories := scale.Count(t, 800)
 	broken, missed := 0, 0
 	chains := []uint64{20707, 59620, 73486} // which the rules miss
 	seeds := slices.Clone(chains)

@@ -11,6 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/modeltest"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/scale"
 )
 
 // certified runs a search, and checks the order that it found.
@@ -238,7 +239,7 @@ func TestRefuteLeavesOpenCallsToWhatWasLeftOut(t *testing.T) {
 // configurations to keep all; the beam finds an order all the same.
 func TestCrowdsAreDecided(t *testing.T) {
 	sizes := []int{500, 1000}
-	if !testing.Short() {
+	if !testing.Short() && scale.Full(t) {
 		sizes = append(sizes, 10_000)
 	}
 	for _, operations := range sizes {

@@ -12,6 +12,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/modeltest"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/scale"
 )
 
 // statesAfter tries every sequence of calls that holds all that completed up to a position, and
@@ -49,7 +50,7 @@ func statesAfter(p *model.Program, position int32) []uint64 {
 func TestAWindowHasExactlyThePossibleStates(t *testing.T) {
 	for _, m := range []*model.Model{model.Queue, model.Stack, model.PriorityQueue, model.Counter, model.CASRegister, model.Mutex} {
 		windows := 0
-		for seed := range 150 {
+		for seed := range scale.Count(t, 150) {
 			r := rand.New(rand.NewPCG(uint64(seed), 83))
 			h, ops := modeltest.RandomHistory(r, model.CASRegister, 3, 8, 2)
 			s := model.Spec{Model: m, NilReads: model.NilAbsent}
@@ -86,7 +87,7 @@ func TestAWindowHasExactlyThePossibleStates(t *testing.T) {
 				t.Fatalf("%s, seed %d: %+v, want the states %q after %d operations, and no order of\n%s", m, seed, b, want, before, modeltest.Show(h))
 			}
 		}
-		if windows < 5 {
+		if windows < scale.Floor(t, 5) {
 			t.Errorf("%s: only %d windows", m, windows)
 		}
 	}
@@ -95,7 +96,7 @@ func TestAWindowHasExactlyThePossibleStates(t *testing.T) {
 func TestACountRefutesAQueue(t *testing.T) {
 	for _, m := range []*model.Model{model.Queue, model.UnorderedQueue, model.Stack, model.PriorityQueue} {
 		kinds := map[bool]int{}
-		for seed := range 200 {
+		for seed := range scale.Count(t, 200) {
 			h, ops, s := modeltest.ObjectHistory(rand.New(rand.NewPCG(uint64(seed), 89)), m, 3, 7, 2)
 			c := m.Count(h, ops, &s, 0)
 			if c == nil {

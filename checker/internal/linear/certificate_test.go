@@ -63,7 +63,7 @@ func TestOracleCertificates(t *testing.T) {
 					return
 				}
 			}
-			if n >= 500 && (legal < n/10 || legal == n) {
+			if n >= 200 && (legal < n/10 || legal == n) {
 				t.Errorf("%d of %d histories were linearizable; the agreement means little", legal, n)
 			}
 		})

@@ -11,6 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/modeltest"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/scale"
 )
 
 var played = []*model.Model{model.Bank, model.Counter, model.FencedLock, model.AckQueue, model.KeyValue, model.Registers}
@@ -72,7 +73,7 @@ func TestOracleRulesOnLongerHistories(t *testing.T) {
 					t.Fatalf("seed %d: %s by %s (%s) %+v, porcupine: %s", seed, got.Answer, got.Engine, got.Reason, got.Failures, want)
 				}
 			}
-			if modeltest.Histories(t) >= 1000 && (answers[Holds] == 0 || answers[Violated] == 0) {
+			if modeltest.Histories(t) >= 200 && (answers[Holds] == 0 || answers[Violated] == 0) {
 				t.Errorf("%v: too few of one kind", answers)
 			}
 		})
@@ -188,6 +189,7 @@ func TestWitnessesOfKeysWithRepeatedAppends(t *testing.T) {
 
 // Any transaction can be an anchor: what follows it in an honest history has an order.
 func TestWitnessesOfTransactionsOnRegisters(t *testing.T) {
+	scale.Long(t)
 	var sizes []int
 	for seed := range 24 {
 		r := rand.New(rand.NewPCG(uint64(seed), 97))

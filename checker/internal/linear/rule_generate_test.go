@@ -8,6 +8,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/modeltest"
+	"github.com/stalemate-io/stalemate/internal/scale"
 )
 
 // TestWitnessesOfLongObjects holds the proofs of violations somewhere in thousands of
@@ -19,7 +20,7 @@ func TestWitnessesOfLongObjects(t *testing.T) {
 			t.Parallel()
 			violated, longest, open := 0, 0, 0
 			kinds := map[string]int{}
-			for seed := range 200 {
+			for seed := range scale.Count(t, 200) {
 				r := rand.New(rand.NewPCG(uint64(seed), 31))
 				h, ops, s := modeltest.BusyObject(m, 2+r.IntN(20), 1000+seed, 50+r.IntN(400), []int{0, 0, 2, 10}[r.IntN(4)])
 				modeltest.ChangeResult(r, h, m)
@@ -47,7 +48,7 @@ func TestWitnessesOfLongObjects(t *testing.T) {
 			if open > 10 || open > 0 && m != model.Stack && m != model.PriorityQueue {
 				t.Errorf("%d histories stayed undecided", open)
 			}
-			if violated < 40 || len(kinds) < 3 {
+			if violated < scale.Floor(t, 40) || len(kinds) < 3 {
 				t.Errorf("%d violations of %d kinds say little", violated, len(kinds))
 			}
 			if longest > 2*model.MaxLoose+3 {

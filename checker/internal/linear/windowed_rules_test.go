@@ -10,6 +10,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/modeltest"
+	"github.com/stalemate-io/stalemate/internal/scale"
 )
 
 // timedProgram is a program of operations written as for timed.
@@ -176,7 +177,7 @@ func TestTheDominatedAreDropped(t *testing.T) {
 		return ok
 	}
 	r := rand.New(rand.NewPCG(1, 1))
-	for range 3000 {
+	for range scale.Count(t, 3000) {
 		all := make([]configuration, r.IntN(9))
 		for i := range all {
 			c := &all[i]

@@ -2,26 +2,17 @@ package modeltest
 
 import (
 	"math/rand/v2"
-	"os"
 	"slices"
-	"strconv"
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/scale"
 )
 
-// Histories is how many random histories of each kind a test looks at:
-// STALEMATE_FUZZ_HISTORIES, or a few seconds' worth.
+// Histories is how many random histories of each kind a test looks at.
 func Histories(t *testing.T) int {
-	if s := os.Getenv("STALEMATE_FUZZ_HISTORIES"); s != "" {
-		n, err := strconv.Atoi(s)
-		if err != nil {
-			t.Fatalf("STALEMATE_FUZZ_HISTORIES: %v", err)
-		}
-		return n
-	}
-	return 2000
+	return scale.Count(t, 2000)
 }
 
 // RandomHistory plays a model with clients whose operations take effect at a

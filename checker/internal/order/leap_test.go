@@ -10,11 +10,12 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/modeltest"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/scale"
 )
 
 func TestALeapLeavesNoOrder(t *testing.T) {
 	leaps := 0
-	for seed := range 1500 {
+	for seed := range scale.Count(t, 1500) {
 		r := rand.New(rand.NewPCG(uint64(seed), 97))
 		h := modeltest.LagHistory{Clients: 3, Nodes: 1 + seed%2, Keys: 1, Operations: 8, CAS: seed%3 == 0, Repeat: true, Trouble: 2}.Make(r)
 		v := NewView(h, EveryPath)
@@ -38,7 +39,7 @@ func TestALeapLeavesNoOrder(t *testing.T) {
 			t.Fatalf("seed %d: %+v is not true of\n%s", seed, l, modeltest.Show(h))
 		}
 	}
-	if leaps < 20 {
+	if leaps < scale.Floor(t, 20) {
 		t.Errorf("only %d leaps", leaps)
 	}
 }

@@ -34,7 +34,7 @@ func TestOneOrderAgreesWithEveryOrder(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			r := rand.New(rand.NewPCG(uint64(n), 7))
-			count := fuzzHistories(t) / 4
+			count := enoughForShares(t)
 			answers := map[linear.Answer]int{}
 			for range count {
 				h := c.gen.Make(r)
@@ -48,9 +48,6 @@ func TestOneOrderAgreesWithEveryOrder(t *testing.T) {
 				if want := oracle.Exists(); want != (got.Answer == linear.Holds) {
 					t.Fatalf("oneOrder says %s (%s; %+v), trying every order says %v:\n%s", got.Answer, got.Reason, got.Flaws, want, modeltest.Show(h))
 				}
-			}
-			if count < 200 {
-				return // too few for shares
 			}
 			if 16*answers[linear.Violated] < count || 10*answers[linear.Holds] < count {
 				t.Errorf("of %d histories %v: too few of one kind to show anything", count, answers)
@@ -73,7 +70,7 @@ func TestOneOrderWithWritesThatTellNoVersionAgreesWithEveryOrder(t *testing.T) {
 		r := rand.New(rand.NewPCG(uint64(n), 17))
 		answers := map[linear.Answer]int{}
 		learnt := map[linear.Answer]int{} // of histories with such a write whose versions order it
-		for range fuzzHistories(t) / 4 {
+		for range enoughForShares(t) {
 			h := gen.Make(r)
 			for i := range h.Operations {
 				if op := &h.Operations[i]; op.F != histories.Read && r.IntN(4) == 0 {
@@ -106,7 +103,7 @@ func TestOneOrderWithWritesThatTellNoVersionAgreesWithEveryOrder(t *testing.T) {
 			}
 		}
 		t.Logf("%+v: %v; with a version learnt: %v", gen, answers, learnt)
-		if (learnt[linear.Holds] == 0 || learnt[linear.Violated] == 0) && fuzzHistories(t) >= 800 {
+		if learnt[linear.Holds] == 0 || learnt[linear.Violated] == 0 {
 			t.Errorf("%+v: %v, with a version learnt: %v; too few to show anything", gen, answers, learnt)
 		}
 	}
@@ -123,7 +120,7 @@ func TestOneOrderWithoutSomeVersionsAgreesWithEveryOrder(t *testing.T) {
 	} {
 		r := rand.New(rand.NewPCG(uint64(n), 13))
 		answers, unplaced := map[linear.Answer]int{}, 0
-		for range fuzzHistories(t) / 4 {
+		for range enoughForShares(t) {
 			h := gen.Make(r)
 			for i := range h.Operations {
 				op := &h.Operations[i]
@@ -152,7 +149,7 @@ func TestOneOrderWithoutSomeVersionsAgreesWithEveryOrder(t *testing.T) {
 			}
 		}
 		t.Logf("%+v: %v; violated though a read has no place: %d", gen, answers, unplaced)
-		if unplaced == 0 && fuzzHistories(t) >= 800 {
+		if unplaced == 0 {
 			t.Errorf("%+v: %v: none is violated though a read has no place", gen, answers)
 		}
 	}
@@ -221,3 +218,6 @@ func TestGraphOfFreshKeysSorts(t *testing.T) {
 		}
 	}
 }
+
+// enoughForShares is a number of histories among which rare kinds arise at every scale.
+func enoughForShares(t *testing.T) int { return max(250, fuzzHistories(t)/4) }

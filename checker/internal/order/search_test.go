@@ -44,7 +44,7 @@ func TestOrderSearchAgreesWithEveryOrder(t *testing.T) {
 						t.Fatalf("seed %d: the search says %s, trying every order %v:\n%s", seed, got, want, modeltest.Show(h))
 					}
 				}
-				if fuzzHistories(t) >= 1000 && (answers[linear.Violated] == 0 || answers[linear.Holds] == 0) {
+				if fuzzHistories(t) >= 200 && (answers[linear.Violated] == 0 || answers[linear.Holds] == 0) {
 					t.Errorf("%v: too few of one kind", answers)
 				}
 			})

@@ -51,7 +51,7 @@ type options struct {
 }
 
 func main() {
-	o := options{roots: roots, equivalents: equivalentFiles, trial: trial{histories: []int{20, 1000}, progress: os.Stderr}}
+	o := options{roots: roots, equivalents: equivalentFiles, trial: trial{scales: []int{1, 100}, progress: os.Stderr}}
 	flag.StringVar(&o.part, "part", "1/1", "the part of the mutants to try, such as 2/8")
 	flag.BoolVar(&o.all, "all", false, "also mutate the files that only describe a result")
 	flag.StringVar(&o.only, "only", "", "try only the mutants whose names match this regular expression")
@@ -63,14 +63,14 @@ func main() {
 	flag.DurationVar(&o.longest, "longest", time.Hour, "leave out tests that take more CPU time than this")
 	flag.BoolVar(&o.verbose, "v", false, "name every mutant, with the test that caught it")
 	flag.IntVar(&o.parallel, "p", runtime.NumCPU(), "how many tests run at a time")
-	flag.Func("histories", "how many random histories a test makes in each round (default 20,1000)", func(text string) error {
-		o.histories = nil
+	flag.Func("scales", "percentage of its random histories that a test makes in each round (default 1,100)", func(text string) error {
+		o.scales = nil
 		for word := range strings.SplitSeq(text, ",") {
 			n, err := strconv.Atoi(word)
 			if err != nil || n < 1 {
-				return errors.New("expected positive numbers, such as 20,1000")
+				return errors.New("expected positive numbers, such as 1,100")
 			}
-			o.histories = append(o.histories, n)
+			o.scales = append(o.scales, n)
 		}
 		return nil
 	})

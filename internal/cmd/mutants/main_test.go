@@ -24,7 +24,7 @@ func TestEachMutantOfASampleMeetsItsFate(t *testing.T) {
 	t.Chdir("../../..")
 	o := options{
 		roots: []string{sample}, equivalents: sample + "/equivalent.txt", part: "1/1", run: ".", skip: "Corpus", verbose: true,
-		trial: trial{histories: []int{1, 2}, parallel: 2, longest: time.Minute, progress: io.Discard},
+		trial: trial{scales: []int{1, 2}, parallel: 2, longest: time.Minute, progress: io.Discard},
 	}
 	var report strings.Builder
 	if err := o.mutate(t.Context(), &report); !errors.Is(err, errSurvived) || !errors.Is(err, errRefuted) {

@@ -17,12 +17,13 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/cmd/mutants/choice"
+	"github.com/stalemate-io/stalemate/internal/scale"
 )
 
 // test is one test function, in a binary that has all mutants.
 type test struct {
 	binary, folder, name string
-	histories            string // how many random histories it makes
+	percent              string // how many of its random histories it makes
 
 	// What it did without a mutant:
 	cost    time.Duration // of CPU
@@ -31,9 +32,6 @@ type test struct {
 }
 
 func (t *test) String() string { return filepath.Base(t.folder) + "." + t.name }
-
-// historiesVariable tells tests how many random histories to make.
-const historiesVariable = "STALEMATE_FUZZ_HISTORIES"
 
 // compile builds the tests of each package that uses a file of the mutants, and lists those that
 // match a pattern. The files are replaced through -overlay, so nothing changes outside dir.
@@ -132,7 +130,7 @@ func (t *test) runOnce(ctx context.Context, mutants []*mutant, limit time.Durati
 	script := fmt.Sprintf(`ulimit -c 0; ulimit -t %d; ulimit -d %d; exec "$@"`, limit/time.Second, mostMemory)
 	c := exec.CommandContext(ctx, "sh", append([]string{"-c", script, "sh", t.binary, "-test.run", "^" + t.name + "$", "-test.failfast", "-test.short"}, flags...)...)
 	c.Dir = t.folder
-	c.Env = append(os.Environ(), choice.Variable+"="+numbers.String(), historiesVariable+"="+t.histories,
+	c.Env = append(os.Environ(), choice.Variable+"="+numbers.String(), scale.Variable+"="+t.percent,
 		"RAPID_SEED=1", "RAPID_NOFAILFILE=true", "RAPID_SHRINKTIME=1ns", "GOTRACEBACK=none")
 	var stderr bytes.Buffer
 	c.Stderr = &stderr
@@ -151,11 +149,11 @@ func (t *test) runOnce(ctx context.Context, mutants []*mutant, limit time.Durati
 }
 
 // record runs a test without a mutant, and notes its cost and whether it makes random histories.
-func (t *test) record(ctx context.Context, histories int, limit time.Duration) (outcome, error) {
-	t.histories = strconv.Itoa(histories)
+func (t *test) record(ctx context.Context, percent int, limit time.Duration) (outcome, error) {
+	t.percent = strconv.Itoa(percent)
 	log := t.binary + "." + t.name // of the variables and files that the test uses
 	o, err := t.run(ctx, nil, limit+time.Second, "-test.testlogfile", log)
 	used, _ := os.ReadFile(log) // a test that crashed leaves none
-	t.cost, t.random = o.cost, bytes.Contains(used, []byte(historiesVariable))
+	t.cost, t.random = o.cost, bytes.Contains(used, []byte(scale.Variable))
 	return o, err
 }

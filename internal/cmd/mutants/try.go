@@ -25,21 +25,21 @@ import (
 
 // trial is how mutants are tried.
 type trial struct {
-	histories []int // for each round, how many random histories a test makes
-	parallel  int
-	longest   time.Duration // tests that take more CPU time are left out
-	progress  io.Writer
+	scales   []int // for each round, the percentage of its random histories that a test makes
+	parallel int
+	longest  time.Duration // tests that take more CPU time are left out
+	progress io.Writer
 }
 
 // together lets the mutants meet the tests in groups. It returns the tests of all rounds.
 func (tr trial) together(ctx context.Context, tests []*test, mutants []*mutant) (all []*test, err error) {
-	for _, histories := range tr.histories {
+	for _, percent := range tr.scales {
 		if !slices.ContainsFunc(mutants, func(m *mutant) bool { return m.caughtBy == "" }) {
 			break
 		}
-		fmt.Fprintf(tr.progress, "recording %d tests with %d histories\n", len(tests), histories)
+		fmt.Fprintf(tr.progress, "recording %d tests with %d%% of their histories\n", len(tests), percent)
 		record := func(ctx context.Context, t *test) error {
-			o, err := t.record(ctx, histories, tr.longest)
+			o, err := t.record(ctx, percent, tr.longest)
 			switch {
 			case err != nil:
 			case o.killed || o.cost > tr.longest:

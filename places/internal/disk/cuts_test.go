@@ -15,6 +15,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/stalemate-io/stalemate/internal/scale"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -78,7 +79,7 @@ var syncs = []func(fd int, name string, writer int){
 }
 
 func TestRandomCutsKeepWhatWasSynced(t *testing.T) {
-	const cuts = 1000
+	cuts := scale.Count(t, 1000)
 	if _, err := os.Stat("/dev/shm"); err == nil {
 		t.Setenv("TMPDIR", "/dev/shm") // real syncs would only take time
 	}

@@ -16,6 +16,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/stalemate-io/stalemate/internal/scale"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -119,7 +120,7 @@ func tornFrom(got, synced, written []byte) bool {
 }
 
 func TestRandomPowerLossesLeaveWhatWasSynced(t *testing.T) {
-	const cuts = 300
+	cuts := scale.Count(t, 300)
 	if _, err := os.Stat("/dev/shm"); err == nil {
 		t.Setenv("TMPDIR", "/dev/shm") // real syncs would only take time
 	}
