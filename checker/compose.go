@@ -164,10 +164,18 @@ func (j *judgement) explain(v *Verdict) {
 
 // kindOf returns the kind of a flaw in the order of writes.
 func (c *check) kindOf(f *order.Flaw) Kind {
-	if kind := Kind(f.Kind); kind != KindConflict || !c.model.leaders {
+	if kind := Kind(f.Kind); kind != KindConflict || !c.namesLeaders(f.Ops) {
 		return kind
 	}
 	return KindDualLeader
+}
+
+// namesLeaders reports whether some operations are on a key whose values are leaders.
+func (c *check) namesLeaders(ops []int32) bool {
+	if !c.model.leaders || len(ops) == 0 {
+		return c.model.leaders
+	}
+	return newScopes(c.h, findReigns(c.h, nil), true).namesLeaders(&c.h.Operations[ops[0]])
 }
 
 // worstByNode returns the read of each node that lagged most, the worst first.

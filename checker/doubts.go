@@ -102,14 +102,16 @@ func (v *Verdict) review(h *histories.History, o Options) {
 }
 
 // unanswered names the nodes that answered before a position in the history but not after
-// it, over a path on which others did. Reads without an answer are not in a history.
+// it, over a path on which others did. Reads without an answer are not in a history. Only its leader
+// answers for a key with data, and that may be another node by then.
 func unanswered(h *histories.History, final int32) (why []string) {
+	scopes := newScopes(h, findReigns(h, nil), true)
 	type asked struct{ path, node int16 }
 	before, after, paths := map[asked]bool{}, map[asked]bool{}, map[int16]bool{}
 	for i := range h.Operations {
 		op := &h.Operations[i]
 		switch at := (asked{op.Path, op.Node}); {
-		case op.F != histories.Read || op.Outcome != histories.Happened:
+		case op.F != histories.Read || op.Outcome != histories.Happened || !scopes.namesLeaders(op):
 		case op.Invoked < final:
 			before[at] = true
 		default:

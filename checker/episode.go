@@ -34,6 +34,8 @@ type Episode struct {
 	Kind EpisodeKind `json:"kind"`
 	// DeposedLeader is true if Kind is EpisodeDeposedLeader.
 	DeposedLeader bool `json:"deposed_leader"`
+	// Key is the key or partition that a deposed leader had led. It is empty if it had led the cluster.
+	Key string `json:"key,omitempty"`
 	// A read may count both as stale and as contradictory.
 	StaleReads         int `json:"stale_reads"`
 	ContradictoryReads int `json:"contradictory_reads"`
@@ -156,22 +158,26 @@ func (c *check) periods(reads []wrongRead) []*period {
 	type source struct {
 		node, path    int16
 		deposed, calm bool
+		led           histories.Value // by a deposed leader
 	}
-	h, reigns := c.h, byOffice(findReigns(c.h, c.faults))
-	leadership := c.model.leaders
+	all := findReigns(c.h, c.faults)
+	h, reigns := c.h, byOffice(all)
+	scopes := newScopes(h, all, c.model.leaders)
 	open, periods := map[source]*period{}, []*period{}
 	for _, r := range reads {
 		read, missed := &h.Operations[r.Op], &h.Operations[r.Missed]
 		node, path, outdated := h.Nodes[read.Node], h.Paths[read.Path], min(missed.Completed, read.Invoked)
-		// A controller that is also a broker answers on these paths as a broker.
-		asBroker := leadership && (path == "broker" || path == "role")
+		asBroker := scopes.asBroker(read)
 		var lost *reign
 		if len(reigns) > 0 && !asBroker {
-			lost = reigns.deposed(h, read, missed)
+			lost = reigns.deposed(scopes, read, missed)
 		}
 		since := min(missed.Return, read.Call)
 		cause := lasting(c.faults, node, stretch{outdated, read.Completed, since, read.Return})
-		from := source{read.Node, read.Path, lost != nil, lost == nil && cause == nil}
+		from := source{read.Node, read.Path, lost != nil, lost == nil && cause == nil, histories.Nil}
+		if lost != nil {
+			from.led = lost.Key
+		}
 		p := open[from]
 		if p == nil || !p.continuedBy(since, outdated, lost, cause) {
 			p = &period{
@@ -194,7 +200,7 @@ func (c *check) periods(reads []wrongRead) []*period {
 		}
 		p.add(r, read)
 		p.since, p.outdated = min(p.since, since), min(p.outdated, outdated)
-		p.former = p.former || leadership && r.stale && namedLeader(h, read) != namedLeader(h, missed)
+		p.former = p.former || c.model.leaders && r.stale && namedLeader(h, read) != namedLeader(h, missed)
 	}
 	for _, p := range periods {
 		p.classify()
@@ -208,7 +214,7 @@ func (c *check) periods(reads []wrongRead) []*period {
 func (p *period) continuedBy(since int64, outdated int32, lost *reign, f *fault) bool {
 	hits := func(f *fault) bool { return f != nil && f.hits(p.Node) }
 	switch {
-	case lost != nil && lost.Key.IsNil():
+	case lost != nil:
 		return lost == p.reign
 	case f != p.fault:
 		// One fault has followed another before the node caught up.
@@ -239,6 +245,9 @@ func (p *period) classify() {
 	switch {
 	case p.reign != nil:
 		p.Kind, p.DeposedLeader = EpisodeDeposedLeader, true
+		if !p.reign.Key.IsNil() {
+			p.Key = short(p.reign.Key)
+		}
 	case p.ContradictoryReads > 0:
 		p.Kind = EpisodeContradiction
 	case p.former:

@@ -31,6 +31,9 @@ func (p *period) explained(faults []fault) Episode {
 		if p.reign.Resigned != nil || !next.Key.IsNil() {
 			did += " as leader"
 		}
+		if p.Key != "" {
+			did += " of " + p.Key
+		}
 		story = append(story, takeoverText(&next))
 	case EpisodeContradiction:
 		did = "gave answers that no single order explains"

@@ -40,8 +40,8 @@ func (t *Tested) OldLeaderReads() (reads, answered int) {
 const moment = int64(100 * time.Millisecond)
 
 // leaderChanges returns the changes of leader in order, or nil if the history names no leader.
-func leaderChanges(h *histories.History, faults []fault) []LeaderChange {
-	all := findReigns(h, faults)
+func leaderChanges(s *scopes, all []*reign, faults []fault) []LeaderChange {
+	h := s.h
 	if len(all) == 0 {
 		return nil
 	}
@@ -59,7 +59,7 @@ func leaderChanges(h *histories.History, faults []fault) []LeaderChange {
 		if !r.Key.IsNil() {
 			c.Key = short(r.Key)
 		}
-		write := r.firstWriteAfter(h, acks, next[r.Key])
+		write := r.firstWriteAfter(s, acks, next[r.Key])
 		next[r.Key] = r
 		if write == nil {
 			continue
@@ -71,7 +71,7 @@ func leaderChanges(h *histories.History, faults []fault) []LeaderChange {
 		if n := slices.Index(held, r) + 1; n < len(held) {
 			until = held[n].Began.Position // it leads again
 		}
-		c.Reads, c.Answered = r.readsAfter(h, faults, write, until)
+		c.Reads, c.Answered = r.readsAfter(s, faults, write, until)
 	}
 	return changes
 }
@@ -85,11 +85,6 @@ func acknowledgements(h *histories.History) (acks []*histories.Operation) {
 	}
 	slices.SortFunc(acks, func(a, b *histories.Operation) int { return cmp.Compare(a.Completed, b.Completed) })
 	return acks
-}
-
-// covers reports whether an operation is about what the node led.
-func (r *reign) covers(h *histories.History, op *histories.Operation) bool {
-	return r.Key.IsNil() || h.Keys[op.Key] == r.Key
 }
 
 // over reports whether the reign is known to have been over when a write was acknowledged. A
@@ -111,7 +106,8 @@ func (r *reign) over(h *histories.History, write *histories.Operation) bool {
 // firstWriteAfter returns the first write that was acknowledged under the successor, or nil. next is
 // the successor's reign if that ended too. The write may have gone through any node but the old
 // leader, or be the system's own.
-func (r *reign) firstWriteAfter(h *histories.History, acks []*histories.Operation, next *reign) *histories.Operation {
+func (r *reign) firstWriteAfter(s *scopes, acks []*histories.Operation, next *reign) *histories.Operation {
+	h := s.h
 	takeover := r.successor.Began
 	from := sort.Search(len(acks), func(i int) bool {
 		return acks[i].Completed > takeover.Position || acks[i].Return > takeover.Earliest && acks[i].Completed > r.Began.Position
@@ -122,7 +118,7 @@ func (r *reign) firstWriteAfter(h *histories.History, acks []*histories.Operatio
 		case next != nil && write.Completed > next.successor.Began.Position:
 			return nil
 		case next != nil && node != next.Node && next.over(h, write):
-		case node != r.Node && r.covers(h, write) && r.over(h, write):
+		case node != r.Node && s.covers(r.Key, write) && r.over(h, write):
 			return write
 		}
 	}
@@ -131,7 +127,8 @@ func (r *reign) firstWriteAfter(h *histories.History, acks []*histories.Operatio
 
 // readsAfter counts the reads that reached the old leader after a write and before a position,
 // while the question was open whether it would still answer as the leader.
-func (r *reign) readsAfter(h *histories.History, faults []fault, write *histories.Operation, until int32) (reads, answered int) {
+func (r *reign) readsAfter(s *scopes, faults []fault, write *histories.Operation, until int32) (reads, answered int) {
+	h := s.h
 	// A node that was killed is not reached while it is down. It comes back as a follower,
 	// unless it is seen to claim its old role.
 	var kills []*fault
@@ -154,7 +151,7 @@ func (r *reign) readsAfter(h *histories.History, faults []fault, write *historie
 			break
 		}
 		switch {
-		case h.Nodes[op.Node] != r.Node || !r.covers(h, op) || changesState(h, op) || !asks(h, op):
+		case h.Nodes[op.Node] != r.Node || !s.covers(r.Key, op) || changesState(h, op) || !asks(h, op):
 		case op.Outcome == histories.Happened:
 			reads, answered = reads+1, answered+1
 		case !slices.ContainsFunc(kills, func(f *fault) bool { return f.overlaps(op.Invoked, op.Invoked) }):

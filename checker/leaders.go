@@ -136,11 +136,8 @@ func (r *reign) killed() bool { return r.fault != nil && r.fault.hits(r.Node) &&
 
 // deposed returns the term that a node had lost when it answered a read, if it still acted on
 // it, and otherwise nil. missed is the operation that outdated the answer.
-func (all reigns) deposed(h *histories.History, read, missed *histories.Operation) *reign {
-	held := all[office{h.Nodes[read.Node], h.Keys[read.Key]}]
-	if held == nil {
-		held = all[office{h.Nodes[read.Node], histories.Nil}]
-	}
+func (all reigns) deposed(s *scopes, read, missed *histories.Operation) *reign {
+	held := all[office{s.h.Nodes[read.Node], s.of(read)}]
 	n := sort.Search(len(held), func(i int) bool { return held[i].Began.Position > read.Invoked })
 	if n == 0 || held[n-1].successor == nil {
 		return nil

@@ -15,6 +15,8 @@ type Tested struct {
 	Faults []TestedFault `json:"faults"`
 	// LeaderChanges is nil if the history names no leader, and empty if the leader never changed.
 	LeaderChanges []LeaderChange `json:"leader_changes,omitzero"`
+	// LedKeys counts the keys that have leaders of their own, such as the partitions of Kafka.
+	LedKeys int `json:"led_keys,omitempty"`
 	// Stalled is set if the last writes all failed or have an unknown outcome.
 	Stalled *Stall `json:"stalled,omitempty"`
 	// Activity counts elections, and the events that the servers log, such as snapshots.
@@ -66,6 +68,13 @@ type Outcomes struct {
 	OK      int `json:"ok"`
 	Failed  int `json:"failed"`
 	Unknown int `json:"unknown"`
+	// Accepted are requests for another leader that were granted, in addition to the above. The changes
+	// that they led to are among OK.
+	Accepted int `json:"accepted,omitempty"`
+	// Needless and Conflicts are those of Failed that asked for the present leader, and that were
+	// conditional and lost to another client's write. Only a run knows these three numbers.
+	Needless  int `json:"needless,omitempty"`
+	Conflicts int `json:"conflicts,omitempty"`
 }
 
 // TestedFault is a fault and what it did to the system.
@@ -84,8 +93,8 @@ type TestedFault struct {
 	Disks []histories.DiskLoss `json:"disks,omitempty"`
 	// AimedAtLeader is true if it was meant to depose the leader.
 	AimedAtLeader bool `json:"aimed_at_leader"`
-	// LeaderChanged reports whether another node took over before the fault had ended and the
-	// next one had begun. It is nil if the history names no leaders.
+	// LeaderChanged reports whether another node took over the cluster or a key before the fault had
+	// ended and the next one had begun. It is nil if the history names no leaders.
 	LeaderChanged *bool `json:"leader_changed,omitempty"`
 	// WritesUnavailableMS and ReadsUnavailableMS are the longest times without a successful
 	// operation, on any node, that overlap the fault.
@@ -103,7 +112,11 @@ type Stall struct {
 }
 
 // NewTested returns what a history tested.
-func NewTested(h *histories.History) *Tested {
+func NewTested(h *histories.History) *Tested { return Model{}.Tested(h) }
+
+// Tested is like NewTested for a history of the model. In the model Leadership, a question to a broker
+// is no read at a leader, even if that broker is the controller.
+func (m Model) Tested(h *histories.History) *Tested {
 	writes, reads := service{end: histories.Open}, service{end: finalReads(h)}
 	for i := range h.Operations {
 		if op := &h.Operations[i]; changesState(h, op) {
@@ -115,14 +128,16 @@ func NewTested(h *histories.History) *Tested {
 	slices.Sort(writes.successes)
 	slices.Sort(reads.successes)
 	faults := findFaults(h)
-	terms := slices.DeleteFunc(histories.Terms(h.Faults), func(t histories.Term) bool { return !t.Key.IsNil() })
+	reigns := findReigns(h, faults)
+	scopes := newScopes(h, reigns, m.d != nil && m.d.leaders)
 	t := &Tested{Writes: writes.Outcomes, Reads: reads.Outcomes, Faults: []TestedFault{}, Stalled: writes.stall(faults)}
-	t.LeaderChanges = leaderChanges(h, faults)
+	t.LeaderChanges = leaderChanges(scopes, reigns, faults)
+	t.LedKeys = len(scopes.led)
 	for i := range faults {
 		f := &faults[i]
 		t.Faults = append(t.Faults, TestedFault{
 			Fault: *f.public(), HealingMS: ms(f.Healing), Traits: f.Traits, TookEffect: f.NoEffect == "", Why: f.NoEffect, Leaked: f.Leaked, Disks: f.Disks, AimedAtLeader: f.Deposes,
-			LeaderChanged:       leaderChanged(terms, f.Start, nextStart(faults, f.Stop)),
+			LeaderChanged:       leaderChanged(reigns, f.Start, nextStart(faults, f.Stop)),
 			WritesUnavailableMS: ms(writes.unavailable(f)), ReadsUnavailableMS: ms(reads.unavailable(f)),
 		})
 	}
@@ -145,16 +160,11 @@ func changesState(h *histories.History, op *histories.Operation) bool {
 	return op.F.HasSteps() && op.F != histories.Poll && !onlyReads(h, op)
 }
 
-func leaderChanged(terms []histories.Term, from, to int32) *bool {
-	if len(terms) == 0 {
+func leaderChanged(reigns []*reign, from, to int32) *bool {
+	if len(reigns) == 0 {
 		return nil
 	}
-	changed := false
-	for i := 1; i < len(terms); i++ {
-		at := terms[i].Began.Position
-		changed = changed || from < at && at < to && terms[i].Node != terms[i-1].Node
-	}
-	return &changed
+	return new(slices.ContainsFunc(reigns, func(r *reign) bool { return r.succeeds && from < r.Began.Position && r.Began.Position < to }))
 }
 
 // service is what became of the reads, or of the writes.

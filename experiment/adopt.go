@@ -106,7 +106,11 @@ func (a *adopting) Shape(systems.Place) systems.Shape {
 	if a.found != nil {
 		return *a.found
 	}
-	return systems.Shape{Nodes: max(5, len(a.choice.Services)+len(a.choice.Containers)), Servers: 1, Links: systems.OnlyCut}
+	shape := systems.Shape{Nodes: max(5, len(a.choice.Services)+len(a.choice.Containers)), Servers: 1, Links: systems.OnlyCut}
+	if a.System.Shape(systems.Connected).Roles.Brokers > 0 {
+		shape.Roles = systems.RoleSizes{Controllers: shape.Nodes, Brokers: shape.Nodes}
+	}
+	return shape
 }
 
 func (a *adopting) Signs() systems.Signs {
@@ -130,7 +134,7 @@ func (a *adopting) Start(ctx context.Context, _ systems.Place, dir string) (_ sy
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("%w; --services or --containers names the nodes", err), a.hosts.Close())
 	}
-	a.found = &systems.Shape{Nodes: len(running.Nodes()), Servers: len(a.dependencies(running)), Links: systems.OnlyCut}
+	a.found = &systems.Shape{Nodes: len(running.Nodes()), Servers: len(a.dependencies(running)), Links: systems.OnlyCut, Roles: systems.ShapeOf(running).Roles}
 	return running, nil
 }
 
@@ -171,6 +175,10 @@ type dependent struct {
 }
 
 func (d dependent) Dependencies() []string { return slices.Clone(d.others) }
+
+func (d dependent) NodesOf(role systems.NodeRole) []string { return systems.NodesOf(d.Running, role) }
+
+func (d dependent) StoreLeader(context.Context) (string, error) { return "", errors.ErrUnsupported }
 
 // cluster returns what the nemesis acts on.
 func (r *recording) cluster() systems.Cluster {
@@ -222,11 +230,19 @@ func (r *recording) meet(ctx context.Context) error {
 	}
 	given := r.given
 	given.found = a.found
+	if session := given.usual().Session; session > 0 {
+		r.watch.say("a node is given up after %v of silence", session)
+	}
+	if given.fitted {
+		given.FitLoad()
+	}
 	p, err := given.plan()
 	if err != nil {
 		return err
 	}
 	r.windows, r.script, r.pace = p.windows, p.script, p.pace
+	r.Load = p.Load
+	r.FaultFor, r.FaultEvery, r.DeposeWithin = p.FaultFor, p.FaultEvery, p.DeposeWithin
 	if given.kills() {
 		return a.hosts.Killable()
 	}
@@ -241,7 +257,7 @@ func (x Experiment) Shape(ctx context.Context) (systems.Shape, error) {
 	if err == nil && x.Adopts() {
 		err = p.visit(ctx)
 	}
-	return systems.ShapeIn(p.System, p.Place), err
+	return p.shape(), err
 }
 
 // visit starts the system outside of a run, and ends it.

@@ -16,7 +16,6 @@ import (
 	"github.com/stalemate-io/stalemate/systems/clock"
 	"github.com/stalemate-io/stalemate/systems/protocol"
 	"github.com/stalemate-io/stalemate/workloads"
-	"github.com/stalemate-io/stalemate/workloads/data"
 	"github.com/stalemate-io/stalemate/workloads/leadership"
 )
 
@@ -47,8 +46,15 @@ type crowd struct {
 	working func(leadership.Options, func() leadership.Recording) ([]protocol.Client, error)
 	last    func(leadership.Options, func() leadership.Recording) []protocol.Client
 
+	// moved and produced are the partitions of its two parts, in this order: see divide.
+	moved, produced []protocol.Partition
+	leaders         func(context.Context) ([]string, error) // of all partitions; nil if they are not known
+	unfollow        func()
+	named           int // how many names clients have taken
+
 	callers             []protocol.Caller // of the spare clients
 	ok, failed, unknown atomic.Int64
+	accepted, needless  atomic.Int64 // of those that the history has as failed
 }
 
 func newCrowd(ctx context.Context, r *recording, moving bool) (*crowd, error) {
@@ -74,41 +80,36 @@ func newCrowd(ctx context.Context, r *recording, moving bool) (*crowd, error) {
 	if r.promises != nil && moving {
 		t.Paths = slices.DeleteFunc(t.Paths, func(path protocol.ReadPath) bool { return (*r.promises)[string(path)] == "" })
 	}
-	return &crowd{recording: r, brokers: brokers, options: leadership.Options{
+	return &crowd{recording: r, brokers: brokers, leaders: t.Leaders, options: leadership.Options{
 		Brokers: t.Brokers, Controllers: t.Controllers, Partitions: t.Partitions, Paths: t.Paths, Clients: r.Clients, Think: r.Think,
 	}}, err
 }
 
-func beginLeadership(ctx context.Context, r *recording) (work, error) {
-	c, err := newCrowd(ctx, r, true)
-	if err != nil {
-		return nil, err
-	}
-	c.working, c.last = leadership.NewClients, leadership.NewFinalClients
-	c.addSpares()
-	return c, nil
+func (c *crowd) record() leadership.Recording { return c.recordTo(func(histories.Type) {}) }
+
+// recordTo returns the recording of a client, which is counted. ended is told each outcome.
+func (c *crowd) recordTo(ended func(histories.Type)) leadership.Recording {
+	return moves{c, leadership.Record(c.rec.Client(), func(end histories.Type) {
+		c.count(end)
+		ended(end)
+	})}
 }
 
-// producing is a crowd whose clients do all the writing: there is nothing to add to
-// what they saw.
-type producing struct{ *crowd }
-
-func (producing) Committed(context.Context) (map[string]int64, error) { return nil, nil }
-
-func beginData(ctx context.Context, r *recording) (work, error) {
-	c, err := newCrowd(ctx, r, false)
-	if err != nil {
-		return nil, err
-	}
-	leaders := &partitionLeaders{note: r.rec.Note, now: r.now, last: map[histories.Value]produced{}}
-	c.working = func(o leadership.Options, record func() leadership.Recording) ([]protocol.Client, error) {
-		return data.NewClients(o, func() leadership.Recording { return &producer{Recording: record(), leaders: leaders} })
-	}
-	c.last = data.NewFinalClients
-	return producing{c}, nil
+// moves is a recording that counts the moves which are recorded as failed, and did no harm.
+type moves struct {
+	crowd *crowd
+	leadership.Recording
 }
 
-func (c *crowd) record() leadership.Recording { return leadership.Record(c.rec.Client(), c.count) }
+func (m moves) Fail(why string) {
+	m.Recording.Fail(why)
+	switch why {
+	case leadership.Accepted:
+		m.crowd.accepted.Add(1)
+	case string(protocol.ElectionNotNeeded):
+		m.crowd.needless.Add(1)
+	}
+}
 
 func (c *crowd) count(end histories.Type) {
 	switch end {
@@ -129,7 +130,11 @@ func (c *crowd) loadOptions() leadership.Options {
 }
 
 func (c *crowd) Counts() workloads.Counts {
-	return workloads.Counts{OK: c.ok.Load(), Failed: c.failed.Load(), Unknown: c.unknown.Load()}
+	accepted := c.accepted.Load()
+	return workloads.Counts{
+		OK: c.ok.Load() + accepted, Failed: c.failed.Load() - accepted, Unknown: c.unknown.Load(),
+		Accepted: accepted, Needless: c.needless.Load(),
+	}
 }
 
 // Setup has nothing to do: the cluster has its topic.
@@ -142,17 +147,8 @@ func (c *crowd) Load(ctx context.Context, length time.Duration) error {
 	if err != nil {
 		return err
 	}
+	c.unfollow = c.followPartitions()
 	return c.visit(ctx, clients)
-}
-
-// Settle leaves the cluster alone.
-func (c *crowd) Settle(ctx context.Context) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(c.plan.Settle):
-		return nil
-	}
 }
 
 // Final asks every broker once more. The history shows which ones did not
@@ -165,6 +161,9 @@ func (c *crowd) Final(ctx context.Context, _ bool) error {
 // Close ends the spare clients and removes what was created. The other clients end with the phase
 // that they work in.
 func (c *crowd) Close() (err error) {
+	if c.unfollow != nil {
+		c.unfollow()
+	}
 	for _, caller := range c.callers {
 		err = errors.Join(err, caller.Close())
 	}

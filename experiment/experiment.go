@@ -74,6 +74,7 @@ type Experiment struct {
 	clientPort  int            // at which those nodes listen, if a file says so
 	found       *systems.Shape // of those containers, once they were seen
 	promises    *promises      // if a file gives other ones than the system
+	fitted      bool           // Load is what the faults need, and grows if the cluster turns out to be slower
 	untilPlayed bool           // Load is only a limit: clients stop soon after the schedule has ended
 }
 
@@ -192,7 +193,11 @@ func Shapes(s systems.System) (all []systems.Shape) {
 		all = append(all, systems.ShapeIn(s, p))
 	}
 	if _, ok := s.(systems.Adopting); ok {
-		all = append(all, new(adopting).Shape(systems.Connected))
+		all = append(all, (&adopting{System: s}).Shape(systems.Connected))
+	}
+	keyLeaders := slices.ContainsFunc(s.Describe().Workloads, func(w systems.Workload) bool { return w.KeyLeaders })
+	for i := range all {
+		all[i].KeyLeaders = keyLeaders
 	}
 	return all
 }
@@ -251,7 +256,7 @@ func (x *Experiment) name() string {
 		return d.Name + "-" + x.Trouble
 	case slices.Contains(d.Places, systems.Simulator):
 		return d.Name + "-" + string(x.Place)
-	case x.Workload != d.Workloads[0].Name:
+	case x.Workload != d.Workloads[0].Name && x.Workload != d.Workloads[0].Extends:
 		return d.Name + "-" + x.Workload
 	}
 	return d.Name

@@ -81,7 +81,8 @@ func JudgeHistory(ctx context.Context, info *runs.Info, h *histories.History, lo
 	if info.Deployment == string(systems.Connected) && info.Model == "leadership" {
 		v.Warn(checker.CodeLeadersAsSeen, connectAbout)
 	}
-	v.Tested, v.Unfinished = checker.NewTested(h), unfinished(info, h)
+	v.Tested, v.Unfinished = o.Model.Tested(h), unfinished(info, h)
+	addHarmless(&v.Tested.Writes, info)
 	recorded := former.Notes(info.Warnings, info.Notes)
 	for _, n := range slices.Concat(recorded, undeposed(v.Tested), unrecovered(v.Tested)) {
 		v.Warn(n.Code, n.Text)

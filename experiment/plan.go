@@ -119,7 +119,7 @@ func (p *plan) schedule() error {
 	case systems.Simulator:
 		return p.findTrouble()
 	}
-	usual := p.System.Describe().Usual
+	usual := p.usual()
 	if p.DeposeWithin < 0 {
 		return fmt.Errorf("--depose-within %v: expected a positive duration", p.DeposeWithin)
 	}
@@ -161,23 +161,61 @@ func (x *Experiment) FitLoad() {
 		x.fitSchedule()
 		return
 	}
+	x.fitted = true
+	if usual := x.usual(); x.FaultFor == 0 && usual.Session > 0 {
+		x.Load = max(x.Load, outlasting(usual.Session)+2*cmp.Or(x.Healthy, usual.Healthy))
+	}
 	p, err := x.plan()
-	takeover := x.System.Describe().Usual.Takeover
+	takeover := x.usual().Takeover
 	if err != nil || takeover == 0 || p.DeposeWithin == 0 {
 		return
 	}
 	faults, _ := p.faults() // the plan has checked them
 	var need time.Duration
 	for _, f := range faults {
-		if need += p.FaultEvery; f.Target() == nemesis.AtLeader {
+		need += p.FaultEvery
+		if f.Target() == nemesis.AtLeader || f.Deposes() {
 			need += takeover - p.FaultFor
 		}
 	}
 	x.Load = max(x.Load, need)
 }
 
+// usual returns the defaults of the system, with the times that follow from its timeouts.
+func (x *Experiment) usual() systems.Usual {
+	d := x.System.Describe()
+	usual := d.Usual
+	for _, w := range d.Workloads {
+		if w.Name == x.Workload {
+			usual.Takeover = max(usual.Takeover, w.Takeover)
+		}
+	}
+	room := x.Load - 2*cmp.Or(x.Healthy, usual.Healthy)
+	if x.FaultEvery != 0 {
+		room = min(room, x.FaultEvery-2*cmp.Or(x.Healthy, usual.Healthy))
+	}
+	usual.FaultFor = max(usual.FaultFor, min(outlasting(usual.Session), room))
+	return usual
+}
+
+// outlasting returns how long a node has to be silent to be sure of losing a session.
+func outlasting(session time.Duration) time.Duration { return session * 3 / 2 }
+
 // deposeLimit returns the default of DeposeWithin.
-func deposeLimit(usual systems.Usual) time.Duration { return max(20*time.Second, 2*usual.FaultFor) }
+func deposeLimit(usual systems.Usual) time.Duration {
+	return max(20*time.Second, 2*usual.FaultFor, outlasting(usual.Takeover))
+}
+
+// shape returns what can be broken under the workload.
+func (p *plan) shape() systems.Shape {
+	shape := systems.ShapeIn(p.System, p.Place)
+	for _, w := range p.System.Describe().Workloads {
+		if w.Name == p.Workload {
+			shape.KeyLeaders = w.KeyLeaders
+		}
+	}
+	return shape
+}
 
 // faults returns the faults that are asked for. A word that stands for several means
 // those that are possible in the place.

@@ -157,7 +157,7 @@ func (p *plan) record(ctx context.Context, result *Result) (outcome runs.Outcome
 	if err := r.meet(ctx); err != nil {
 		return outcome, err
 	}
-	if err := p.script.CheckNodes(running.Nodes()); err != nil {
+	if err := p.script.CheckCluster(r.cluster()); err != nil {
 		return outcome, err
 	}
 	info := run.Info
@@ -192,6 +192,9 @@ func (p *plan) record(ctx context.Context, result *Result) (outcome runs.Outcome
 		return outcome, err
 	}
 	result.Counts = w.Counts()
+	if err := keepHarmless(run, result.Counts); err != nil {
+		return outcome, err
+	}
 	result.OffsetsBehind, err = w.Committed(context.WithoutCancel(ctx))
 	return outcome, err
 }
@@ -205,7 +208,7 @@ func (r *recording) phases(ctx context.Context, w work) error {
 	if err := w.Setup(ctx); err != nil {
 		return errors.Join(r.running.Died(), err)
 	}
-	systems.FlushDisks(r.running, r.running.Nodes())
+	systems.FlushDisks(r.running, systems.Breakable(r.running))
 	info := r.run.Info
 	info.LoadBegan = time.Duration(clock.Now() - r.start.Mono)
 	if err := r.run.SetInfo(info); err != nil {
@@ -275,7 +278,7 @@ func (r *recording) load(ctx context.Context, w work) (missed []checker.Note, er
 	n := &nemesis.Nemesis{
 		Cluster: r.cluster(), Windows: r.windows, Healthy: r.Healthy, Rand: workloads.Rand(uint64(r.Seed), "fault targets"),
 		Succession: r.succession(ctx), Script: r.script, Elections: &r.elections, Log: r.logOf, Played: schedule.add,
-		Writes: r.failovers, Skipped: r.watch.Skipped,
+		Writes: r.failovers, KeyLeaders: r.failovers.KeyLeaders, Skipped: r.watch.Skipped,
 		Missed: func(why string) {
 			missed = append(missed, note(checker.CodeScheduleUnplayed, "the schedule was not carried out in full: "+why))
 		},

@@ -26,7 +26,7 @@ const (
 
 // nemesisSettings returns what the faults of the experiment depend on.
 func (p *plan) nemesisSettings() nemesis.Settings {
-	shape := systems.ShapeIn(p.System, p.Place)
+	shape := p.shape()
 	return nemesis.Settings{
 		Delay: p.Delay, Hold: p.FaultFor, Own: p.ownFaults(), Shape: &shape,
 		Signs: p.signs(), LateLogs: p.Place != systems.Processes || shape.OneFault,
@@ -77,7 +77,7 @@ func (p *plan) overlap(faults []nemesis.Fault) (err error) {
 		err = fmt.Errorf("expected 1 to %d", mostAtOnce)
 	case p.FaultsAtOnce > 1:
 		p.DeposeWithin = 0
-		p.script, err = nemesis.Overlapping(p.windows, faults, p.FaultsAtOnce-1, systems.ShapeIn(p.System, p.Place), workloads.Rand(uint64(p.Seed), "overlapping faults"))
+		p.script, err = nemesis.Overlapping(p.windows, faults, p.FaultsAtOnce-1, p.shape(), workloads.Rand(uint64(p.Seed), "overlapping faults"))
 	}
 	if err != nil {
 		return fmt.Errorf("--faults-at-once %d: %w", p.FaultsAtOnce, err)

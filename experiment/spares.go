@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/histories"
@@ -11,6 +12,7 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/protocol"
 	"github.com/stalemate-io/stalemate/workloads"
+	"github.com/stalemate-io/stalemate/workloads/data"
 	"github.com/stalemate-io/stalemate/workloads/leadership"
 )
 
@@ -83,15 +85,15 @@ func (k *onKeys) openSpares(ctx context.Context) error {
 	return nil
 }
 
-// addSpares adds the spare clients of the workload leadership, at each node that clients take for a
-// controller.
+// addSpares adds the spare clients of a crowd. Those that follow the cluster's leader wait at each node
+// that clients take for a controller. Those that follow the leader of a partition wait at each broker.
 func (c *crowd) addSpares() {
 	if !c.needsSpares() {
 		return
 	}
 	for _, node := range c.options.Controllers {
 		for _, path := range append([]protocol.ReadPath{""}, c.options.Paths...) {
-			if path != "" && path.OfBroker() && !slices.Contains(c.options.Brokers, node) {
+			if len(c.moved) == 0 || (path.OfBroker() && !slices.Contains(c.options.Brokers, node)) {
 				continue
 			}
 			for range c.SpareClients {
@@ -99,31 +101,59 @@ func (c *crowd) addSpares() {
 			}
 		}
 	}
+	if c.leaders == nil {
+		return
+	}
+	// Kafka gives its brokers the partitions in turn, so that each leads two of these at first.
+	for _, p := range c.produced[:min(len(c.produced), 2*len(c.options.Brokers))] {
+		for _, node := range c.options.Brokers {
+			c.spares.clients = append(c.spares.clients, c.dataSpare(node, p, leadership.Produce), c.dataSpare(node, p, leadership.Fetch))
+		}
+	}
+}
+
+// performer returns a function that has a spare client do an operation, and the client's source of chance.
+func (c *crowd) performer(newClient func(leadership.Recording) leadership.Performer) (func(context.Context, leadership.Op) histories.Type, *rand.Rand) {
+	v := c.visitor(c.newName())
+	c.callers = append(c.callers, v.caller)
+	var outcome histories.Type
+	client := newClient(c.recordTo(func(end histories.Type) { outcome = end }))
+	client.Boot(v)
+	return func(ctx context.Context, op leadership.Op) histories.Type {
+		v.ctx = ctx
+		client.Do(op, func() {})
+		v.run()
+		return outcome
+	}, v.rand
 }
 
 // spare returns a client that asks a node who leads a partition, or moves leaders there if path is
 // empty.
 func (c *crowd) spare(node protocol.ID, path protocol.ReadPath) failover.Client {
 	o := c.loadOptions()
-	// The names of the working clients and of the final readers come first.
-	v := c.visitor(o.Name(o.Clients + len(o.Paths)*len(o.Brokers) + len(c.callers)))
-	c.callers = append(c.callers, v.caller)
-	var outcome histories.Type
-	client := leadership.NewPerformer(o, leadership.Record(c.rec.Client(), func(end histories.Type) {
-		outcome = end
-		c.count(end)
-	}))
-	client.Boot(v)
+	do, rng := c.performer(func(r leadership.Recording) leadership.Performer { return leadership.NewPerformer(o, r) })
 	return failover.Client{Node: c.nodeNamed(string(node)), Path: string(path), Do: func(ctx context.Context, key string) histories.Type {
 		op := leadership.Op{Do: leadership.Ask, Node: node, Path: path}
-		at := slices.IndexFunc(o.Partitions, func(p protocol.Partition) bool { return p.String() == key })
+		at := slices.IndexFunc(c.moved, func(p protocol.Partition) bool { return p.String() == key })
 		if path == "" {
-			op.Do, op.Brokers = leadership.Elect, []int32{o.Brokers[v.rand.IntN(len(o.Brokers))].Number()}
-			at += 1 + v.rand.IntN(max(1, len(o.Partitions)-1))
+			op.Do, op.Brokers = leadership.Elect, []int32{o.Brokers[rng.IntN(len(o.Brokers))].Number()}
+			at += 1 + rng.IntN(max(1, len(c.moved)-1))
 		}
-		op.Partition, v.ctx = o.Partitions[max(0, at)%len(o.Partitions)], ctx
-		client.Do(op, func() {})
-		v.run()
-		return outcome
+		op.Partition = c.moved[max(0, at)%len(c.moved)]
+		return do(ctx, op)
 	}}
+}
+
+// dataSpare returns a client that produces to a partition, or fetches from it, at one broker.
+func (c *crowd) dataSpare(node protocol.ID, p protocol.Partition, action leadership.Action) failover.Client {
+	do, _ := c.performer(func(r leadership.Recording) leadership.Performer {
+		return data.NewDirectPerformer(c.loadOptions(), r, c.named)
+	})
+	client := failover.Client{Node: c.nodeNamed(string(node)), Key: p.String(), Do: func(ctx context.Context, _ string) histories.Type {
+		return do(ctx, leadership.Op{Do: action, Node: node, Partition: p})
+	}}
+	if action == leadership.Fetch {
+		client.Path = protocol.FetchPath
+	}
+	return client
 }

@@ -77,6 +77,7 @@ func workloadList() []workload {
 		{"log", "send messages to logs, poll them", logSettings, checkLogs, (*runs.Run).CreateHistory, beginLogs},
 		{"leadership", "move leaders, ask who leads", brokerSettings, checkBrokers, createClients, beginLeadership},
 		{"data", "produce, fetch", brokerSettings, checkBrokers, (*runs.Run).CreateHistory, beginData},
+		{"mixed", "leadership and data, each on half of the partitions", brokerSettings, checkBrokers, createClients, beginMixed},
 	}
 }
 

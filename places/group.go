@@ -50,6 +50,7 @@ type Group struct {
 	names []string
 	mesh  *links.Mesh  // nil if there are no proxies
 	held  *local.Ports // of processes
+	store *Group       // see DependOn
 	// monitor watches the sockets of processes that have proxies; otherwise it is nil.
 	monitor    *bypass.Monitor
 	oneAddress bool // see Layout
@@ -114,7 +115,7 @@ func (g *Group) ClientAddr(node string) string {
 
 // Log returns the path of a node's output; empty for an unknown name.
 func (g *Group) Log(node string) string {
-	if n, ok := g.Members[node]; ok {
+	if n, ok := g.owner(node).Members[node]; ok {
 		return n.Log
 	}
 	return ""
@@ -153,6 +154,8 @@ func (g *Group) Proxied() bool { return g.mesh != nil }
 // Links returns the directed links between the nodes, nil if none can be broken.
 func (g *Group) Links() systems.Links {
 	switch {
+	case g.mesh != nil && g.store != nil && g.store.mesh != nil:
+		return joinedMeshes{g}
 	case g.monitor != nil:
 		return watchedMesh{g.mesh, g.monitor}
 	case g.mesh != nil:

@@ -45,7 +45,7 @@ var (
 
 // Machine returns the disk and clock of a node that was installed WithHardware, or nil.
 func (g *Group) Machine(node string) systems.Machine {
-	if n := g.Members[node]; n != nil && n.machine != nil && n.machine.has != systems.Dials {
+	if n := g.owner(node).Members[node]; n != nil && n.machine != nil && n.machine.has != systems.Dials {
 		return n.machine
 	}
 	return nil

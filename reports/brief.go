@@ -39,7 +39,7 @@ func runWarnings(v *checker.Verdict) []string {
 
 // operations says how many writes and reads there were.
 func operations(t *checker.Tested) string {
-	return outcomes(t.Writes, "write") + " and " + outcomes(t.Reads, "read")
+	return outcomes(t.Writes, "write") + prefixed(", ", acceptedMoves(t.Writes)) + " and " + outcomes(t.Reads, "read")
 }
 
 // worstAnomaly returns the first anomaly that the full text shows, or nil.
@@ -67,6 +67,7 @@ func (p *printer) tested(t *checker.Tested) {
 		}
 	}
 	item("tested", operations(t))
+	item("", harmless(t.Writes))
 	item("faults", effectiveFaults(t))
 	var leaks, idle []string
 	for _, f := range t.Faults {

@@ -38,6 +38,20 @@ func worstEpisode(v *checker.Verdict, path string) string {
 	return ""
 }
 
+// leadingEpisodes returns the texts of the episodes that a report begins with: the worst one and, if
+// that is of another kind, the worst one of a deposed leader.
+func leadingEpisodes(v *checker.Verdict) (texts []string) {
+	for i, e := range Episodes(v) {
+		if i == 0 || e.DeposedLeader {
+			texts = append(texts, e.Text)
+		}
+		if e.DeposedLeader {
+			break
+		}
+	}
+	return texts
+}
+
 // Seconds formats a time of a verdict to a tenth of a second, or a shorter one to the millisecond.
 func Seconds(ms *float64) string {
 	if ms == nil {
@@ -69,7 +83,7 @@ func episodeTable(v *checker.Verdict, limit int) (caption string, t *Table) {
 		return "", t
 	}
 	for _, e := range all[:min(limit, len(all))] {
-		t.Row(cmp.Or(e.Node, "(unknown)"), e.Path, strings.ReplaceAll(string(e.Kind), "-", " "), Seconds(e.FromMS), Seconds(e.ToMS),
+		t.Row(cmp.Or(e.Node, "(unknown)")+prefixed(" of ", e.Key), e.Path, strings.ReplaceAll(string(e.Kind), "-", " "), Seconds(e.FromMS), Seconds(e.ToMS),
 			strconv.Itoa(e.StaleReads), Oldest(&e), cmp.Or(e.Fault, &checker.Fault{}).Name)
 	}
 	caption = "episodes of stale reads"

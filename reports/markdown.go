@@ -138,7 +138,7 @@ func (m *markdown) judged(j *Judged) {
 		return
 	}
 	v := j.Ruling.Applied(j.Verdict)
-	if text := worstEpisode(v, ""); text != "" {
+	for _, text := range leadingEpisodes(v) {
 		m.part("**" + inline(text) + "**\n\n")
 	}
 	sentence := verdictSentence(v.Decided())

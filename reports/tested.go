@@ -13,7 +13,7 @@ import (
 // Tested says in a line what a run tested.
 func Tested(t *checker.Tested) string {
 	outcomes := func(o checker.Outcomes) string {
-		return fmt.Sprintf("%d ok, %d failed, %d unknown", o.OK, o.Failed, o.Unknown)
+		return fmt.Sprintf("%d ok, %d failed%s, %d unknown", o.OK, o.Failed, bracketed(harmless(o)), o.Unknown) + prefixed(", and ", acceptedMoves(o))
 	}
 	faults, effective := "no faults", 0
 	for _, f := range t.Faults {
@@ -32,6 +32,35 @@ func Tested(t *checker.Tested) string {
 	}
 	return "writes: " + outcomes(t.Writes) + "; reads: " + outcomes(t.Reads) + "; " + faults + prefixed("; ", strings.Join(activity, ", ")) +
 		prefixed("; ", oldLeaders(t))
+}
+
+// harmless says why some failures did no harm; "" if that is not known of any.
+func harmless(o checker.Outcomes) string {
+	var why []string
+	for _, failures := range []struct {
+		count int
+		did   string
+	}{{o.Conflicts, "found that another client had written first"}, {o.Needless, "asked for the present leader"}} {
+		if failures.count > 0 {
+			why = append(why, fmt.Sprint(failures.count, " ", failures.did))
+		}
+	}
+	return prefixed("harmless: ", strings.Join(why, ", and "))
+}
+
+// acceptedMoves counts the requests for another leader that were granted; "" if there were none.
+func acceptedMoves(o checker.Outcomes) string {
+	if o.Accepted == 0 {
+		return ""
+	}
+	return counted(o.Accepted, "accepted move")
+}
+
+func bracketed(text string) string {
+	if text == "" {
+		return ""
+	}
+	return " (" + text + ")"
 }
 
 // election is the name under which checker.Tested.Activity counts elections.
@@ -60,6 +89,8 @@ func Untested(v *checker.Verdict) string {
 		return ""
 	} else if len(v.Tested.LeaderChanges) == 0 {
 		why = "the leader never changed"
+	} else if v.Tested.LedKeys > 0 && !slices.ContainsFunc(v.Tested.LeaderChanges, func(c checker.LeaderChange) bool { return c.Key != "" }) {
+		why = "the cluster's leader changed, but that of no partition or key did"
 	}
 	return "Stale-leader reads were not tested: " + why + "."
 }

@@ -20,7 +20,7 @@ func Text(w io.Writer, name string, v *checker.Verdict, o TextOptions) error {
 	p.headline(name, v)
 	p.fatalLines(v)
 	p.input(v.Input)
-	if text := worstEpisode(v, ""); text != "" {
+	for _, text := range leadingEpisodes(v) {
 		p.WriteByte('\n')
 		p.wrap("", 0, text)
 	}

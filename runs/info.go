@@ -58,6 +58,19 @@ type Info struct {
 	Activity     map[string]int `json:"activity,omitempty"`
 	NotRestarted []NotRestarted `json:"not_restarted,omitempty"`
 	Crashes      []Crash        `json:"crashes,omitempty"`
+	// Harmless counts the writes that the history has as failed, although nothing was wrong.
+	Harmless Harmless `json:"harmless,omitzero"`
+}
+
+// Harmless counts writes by why they are recorded as failed.
+type Harmless struct {
+	// Accepted asked for another leader of a partition, and the answer named no epoch. The history has
+	// the change as a write of the system.
+	Accepted int `json:"accepted,omitempty"`
+	// Needless asked for the leader that the partition had already.
+	Needless int `json:"needless,omitempty"`
+	// Conflicts were conditional, and another client had written first.
+	Conflicts int `json:"conflicts,omitempty"`
 }
 
 // Crash is a server that ended by itself.

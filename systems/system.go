@@ -107,6 +107,8 @@ type Workload struct {
 	// KeyLeaders is set if each key has a leader of its own, which the run can follow: see Led and
 	// Topic.Leaders.
 	KeyLeaders bool
+	// Takeover takes the place of Usual.Takeover, if these clients are served again only later.
+	Takeover time.Duration
 	// Extends names a workload whose clients this one has too. If this one is the default, the runs
 	// of both are kept in one folder.
 	Extends string

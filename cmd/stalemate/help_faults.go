@@ -37,9 +37,10 @@ func faultsOf(s systems.System) string {
 	if own, ok := s.(nemesis.Faulting); ok {
 		settings.Own = own.OwnFaults()
 	}
+	shapes := experiment.Shapes(s)
 	possible := func(p systems.Place) []nemesis.Fault {
 		return slices.DeleteFunc(nemesis.Catalog(settings), func(f nemesis.Fault) bool {
-			return !slices.Contains(d.Places, p) || f.Available(systems.ShapeIn(s, p)) != nil
+			return !slices.Contains(d.Places, p) || f.Available(shapes[slices.Index(d.Places, p)]) != nil
 		})
 	}
 	faults := possible(systems.Processes)
@@ -57,7 +58,6 @@ func faultsOf(s systems.System) string {
 		}
 	}
 	if _, ok := s.(systems.Adopting); ok {
-		shapes := experiment.Shapes(s)
 		adopted := slices.DeleteFunc(nemesis.Catalog(nemesis.Settings{}), func(f nemesis.Fault) bool { return f.Available(shapes[len(shapes)-1]) != nil })
 		if len(faults) == 0 {
 			return listFaults(adopted, nil) + "\n\nThese faults need --compose or --containers."
@@ -100,12 +100,20 @@ func listFaults(faults []nemesis.Fault, own map[string]string) string {
 		}
 		actions = append(actions, listed(e.Name, about, faultColumn))
 	}
+	var roles []string
+	for _, e := range nemesis.RoleIndex(faults) {
+		if len(e.Targets) > 0 {
+			e.About += "; also " + strings.Join(e.Targets, ", ")
+		}
+		roles = append(roles, listed(e.Name, e.About, faultColumn))
+	}
 	return `--faults takes a list of faults, such as --faults kill-leader,halves.
 
 Most faults are an action and a target: kill-leader kills the leader. An action
 alone stands for two faults: kill means kill-leader and kill-node. Other names
 can be shortened to their first word: cut means cut-one-way.` +
-		section("Actions, and what they do to a node", actions) + section("Targets", targets) + section("Faults without a target", others)
+		section("Actions, and what they do to a node", actions) + section("Targets", targets) +
+		section("Targets for nodes with roles, and for keys with leaders", roles) + section("Faults without a target", others)
 }
 
 // faultColumn is where the descriptions of faults begin.

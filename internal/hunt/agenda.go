@@ -14,7 +14,7 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// A hunt first covers each kind of fault against the leader and against all nodes. After that each
+// A hunt first covers each kind of fault against the leaders and against all nodes. After that each
 // trial explores a few kinds, so that they meet each other often, and prefers moves that are new.
 
 // candidates is of how many moves the one is taken that was tried least.
@@ -46,7 +46,10 @@ func (d *drawer) findFaults(x experiment.Experiment, shape systems.Shape, list s
 	d.settings = settingsOf(x)
 	d.settings.Shape, d.settings.LateLogs = &shape, x.Place != systems.Processes
 	d.possible = slices.DeleteFunc(nemesis.Catalog(d.settings), func(f nemesis.Fault) bool {
-		return f.OnRequest() || !d.disks && f.Hardware() != 0
+		if f.Role() == systems.Controller && f.PlainTarget() == nemesis.AtLeader { // another name of the leader
+			return true
+		}
+		return f.OnRequest() || (!d.disks && f.Hardware() != 0)
 	})
 	if list != "" {
 		if d.possible, err = nemesis.Parse(list, d.settings); err != nil {
@@ -94,7 +97,7 @@ func (d *drawer) uncovered() []nemesis.Fault {
 	}
 	faults := slices.DeleteFunc(slices.Clone(d.possible), func(f nemesis.Fault) bool {
 		switch f.Target() {
-		case "", nemesis.AtLeader, nemesis.AtAll:
+		case "", nemesis.AtLeader, nemesis.AtKeyLeader, nemesis.AtAll:
 			return false
 		}
 		return f.Target() != nemesis.AtNode || has(kindOf(f), nemesis.AtLeader)
@@ -203,6 +206,8 @@ func weightOfTarget(f nemesis.Fault) int {
 	switch t := f.Target(); {
 	case t == nemesis.AtLeader, t == nemesis.AtFollower, t == "":
 		return 4
+	case t == nemesis.AtKeyLeader:
+		return 8 // it stands for all keys
 	case t == nemesis.AtAll && recovers(f):
 		return 4
 	}

@@ -88,7 +88,9 @@ func (h *Hunt) useless(kind string) bool {
 // shapeOf returns the shape of an experiment's cluster. It looks at the user's containers only once.
 func (h *Hunt) shapeOf(ctx context.Context, x experiment.Experiment) (systems.Shape, error) {
 	if h.containers != nil {
-		return *h.containers, nil
+		shape := *h.containers
+		shape.KeyLeaders = workloadOf(x).KeyLeaders
+		return shape, nil
 	}
 	shape, err := x.Shape(ctx)
 	if err == nil && x.Adopts() {

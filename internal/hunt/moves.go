@@ -138,7 +138,7 @@ func (d *drawer) alone(f nemesis.Fault) bool { return f.Alone() || d.settings.Sh
 
 // wide reports whether a fault leaves too few nodes for another one to matter.
 func wide(f nemesis.Fault) bool {
-	return f.Target() == nemesis.AtAll || f.Target() == nemesis.AtMajority
+	return f.PlainTarget() == nemesis.AtAll || f.PlainTarget() == nemesis.AtMajority
 }
 
 // recovers reports whether a fault ends with its nodes recovering their data after a crash.

@@ -70,6 +70,8 @@ type adopted struct {
 	systems.Adopted
 	nodes      []string
 	containers map[int32]string // by node id
+	// controllers are the nodes that can be the controller.
+	controllers []string
 }
 
 func (k *Existing) adopt(ctx context.Context, hosts systems.Adopted) (systems.Running, error) {
@@ -89,7 +91,9 @@ func (k *Existing) adopt(ctx context.Context, hosts systems.Adopted) (systems.Ru
 		}
 		a.containers[id.Number()] = a.nodes[i]
 	}
+	k.timeouts = a.askTimeouts(ctx)
 	if k.Mode == ZooKeeper {
+		a.controllers = a.nodes
 		return a, nil
 	}
 	q := &adoptedQuorum{adopted: a, files: map[string]string{}}
@@ -158,6 +162,9 @@ func (q *adoptedQuorum) find(ctx context.Context) error {
 		if name := q.Named(hosts[id]); name != "" && q.containers[id] == "" {
 			q.containers[id], q.nodes = name, append(q.nodes, name)
 		}
+		if name := q.containers[id]; name != "" {
+			q.controllers = append(q.controllers, name)
+		}
 	}
 	return nil
 }
@@ -196,7 +203,7 @@ func (e *existing) voters(ctx context.Context, static string) map[int32]string {
 		return hosts
 	}
 	q := kmsg.NewPtrDescribeQuorumRequest()
-	q.Topics = []kmsg.DescribeQuorumRequestTopic{{Topic: "__cluster_metadata", Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{}}}}
+	q.Topics = []kmsg.DescribeQuorumRequestTopic{{Topic: metadataTopic, Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{}}}}
 	if r, err := e.request(ctx, q); err == nil {
 		for _, n := range r.(*kmsg.DescribeQuorumResponse).Nodes {
 			for _, l := range n.Listeners {

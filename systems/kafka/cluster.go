@@ -8,7 +8,9 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
+	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/stalemate-io/stalemate/places"
@@ -30,6 +32,8 @@ type Cluster struct {
 	clocks       io.Closer
 	topicID      [16]byte
 	holds        holds
+	unanswered   atomic.Int64 // counts the reads of the store that failed; see readStore
+	watched      *logs        // whose leaders Topic tells
 }
 
 // launchTimeout limits a launch, and a restart whose context has no deadline.
@@ -129,6 +133,9 @@ func (c *Cluster) Dependencies() []string {
 func (c *Cluster) Start(ctx context.Context, name string) error {
 	ctx, cancel := context.WithTimeout(ctx, launchTimeout)
 	defer cancel()
+	if slices.Contains(c.Dependencies(), name) {
+		return c.store.Start(ctx, name)
+	}
 	for {
 		if err := c.Group.Start(ctx, name); err != nil {
 			return err
@@ -144,6 +151,9 @@ func (c *Cluster) Start(ctx context.Context, name string) error {
 // Close kills every node, closes the links, and removes the containers.
 func (c *Cluster) Close() error {
 	errs := []error{c.Group.Close()}
+	if c.watched != nil {
+		errs = append(errs, c.watched.Close())
+	}
 	if c.clocks != nil {
 		errs = append(errs, c.clocks.Close())
 	}

@@ -44,25 +44,44 @@ func (c *Cluster) electedController() (leader string, epoch int64, err error) {
 // registeredController asks ZooKeeper, because a broker that is cut off goes on naming the
 // controller that it last heard of.
 func (c *Cluster) registeredController(ctx context.Context) (string, int64, error) {
-	s, err := zookeeper.OpenSession([]string{c.store.ClientAddr(c.store.Nodes()[0])}, nil, askTimeout, nil)
+	// In this order, an election in between cannot give the new epoch to the old controller.
+	values, err := c.readStore(ctx, "/controller_epoch", "/controller")
 	if err != nil {
 		return "", 0, err
 	}
-	defer s.Close()
-	defer context.AfterFunc(ctx, func() { _ = s.Close() })()
-	// In this order, an election in between cannot give the new epoch to the old controller.
-	number, _, err := s.Get("/controller_epoch")
-	if err != nil {
-		return "", 0, fmt.Errorf("/controller_epoch: %w", err)
-	}
-	data, _, err := s.Get("/controller")
-	if err != nil {
-		return "", 0, fmt.Errorf("/controller: %w", err)
-	}
+	number, data := values[0], values[1]
 	var controller struct{ BrokerID int }
 	epoch, err := strconv.ParseInt(string(number), 10, 64)
 	if err = errors.Join(err, json.Unmarshal(data, &controller)); err != nil {
 		return "", 0, fmt.Errorf("the controller in ZooKeeper: %w", err)
 	}
 	return fmt.Sprint("b", controller.BrokerID), epoch, nil
+}
+
+// readStore reads znodes in order, from one server of ZooKeeper. If that server fails, the next call
+// asks another. A server that is cut off opens no session, so it gives no old answers.
+func (c *Cluster) readStore(ctx context.Context, paths ...string) (values [][]byte, err error) {
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	defer cancel()
+	servers := c.store.Nodes()
+	turn := c.unanswered.Load()
+	defer func() {
+		if err != nil {
+			c.unanswered.CompareAndSwap(turn, turn+1)
+		}
+	}()
+	s, err := zookeeper.OpenSession([]string{c.store.ClientAddr(servers[turn%int64(len(servers))])}, nil, askTimeout, nil)
+	if err != nil {
+		return nil, err
+	}
+	defer s.Close()
+	defer context.AfterFunc(ctx, func() { _ = s.Close() })()
+	for _, path := range paths {
+		value, _, err := s.Get(path)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", path, err)
+		}
+		values = append(values, value)
+	}
+	return values, nil
 }

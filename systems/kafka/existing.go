@@ -27,7 +27,8 @@ type Existing struct {
 	bootstrap     []string
 	commandConfig string
 	properties    systems.Repeated
-	unclean       string // in the cluster that was connected to last
+	unclean       string   // in the cluster that was connected to last
+	timeouts      timeouts // of the cluster that was adopted last
 }
 
 var _ systems.System = (*Existing)(nil)
@@ -47,6 +48,13 @@ const ownPrefix = "stalemate-"
 func (k *Existing) Describe() systems.Description {
 	inForce := k.Options
 	inForce.UncleanElection = cmp.Or(k.UncleanElection, k.unclean)
+	leaders, data, mixed := k.Mode.brokerWorkloads()
+	var takeover time.Duration
+	if k.timeouts != (timeouts{}) {
+		takeover = k.timeouts.takeover()
+		leaders.Takeover = k.timeouts.moveTakeover()
+		mixed.Takeover = leaders.Takeover
+	}
 	return systems.Description{
 		Name: "kafka", About: "Test an existing Kafka cluster for lost and repeated messages",
 		Long: `Test an existing Kafka cluster for lost and repeated messages.
@@ -58,7 +66,7 @@ ZooKeeper or KRaft.
 
 With --workload leadership, clients move the leaders of their topic and ask each
 broker who leads. With --workload data, they check whether a fetch returns the
-newest value.
+newest value. --workload mixed does both.
 
 Faults need a cluster in containers, which --compose or --containers names.
 "stalemate run kafka-kraft" and "stalemate run kafka-zk" start their own. To check
@@ -74,10 +82,11 @@ who leads your existing topics, use "stalemate watch kafka".`,
   # Test how soon all brokers know a new leader.
   stalemate run kafka --addr broker1:9092 --workload leadership`,
 		Places:    []systems.Place{systems.Connected},
-		Workloads: append([]systems.Workload{inForce.messaging()}, k.Mode.brokerWorkloads()...),
+		Workloads: []systems.Workload{inForce.messaging(), leaders, data, mixed},
 		Usual: systems.Usual{
 			Clients: 15, Think: 50 * time.Millisecond, Load: 30 * time.Second, Settle: 35 * time.Second, Faults: "none", AnySeed: true,
 			FaultFor: 12 * time.Second, Healthy: 3 * time.Second, // by default, a broker's session lasts 9 s
+			Session: k.timeouts.session, Takeover: takeover,
 		},
 	}
 }
@@ -129,7 +138,8 @@ func (k *Existing) Find(_ context.Context, p systems.Place) error {
 
 // Shape returns the shape of the cluster.
 func (k *Existing) Shape(systems.Place) systems.Shape {
-	return systems.Shape{Nodes: len(k.bootstrap), Foreign: true, Leaderless: true}
+	brokers := max(1, len(k.bootstrap))
+	return systems.Shape{Nodes: len(k.bootstrap), Foreign: true, Leaderless: true, Roles: systems.RoleSizes{Controllers: brokers, Brokers: brokers}}
 }
 
 // existing is the cluster. Its nodes are the brokers, by name.
@@ -302,6 +312,7 @@ func (e *existing) Topic(ctx context.Context, run string, partitions int, moved 
 		return topic, err
 	}
 	e.topic = t
+	topic.Leaders = t.Leaders
 	topic.Brokers, topic.Controllers, topic.Partitions = t.brokers, t.brokers, protocol.Partitions(t.topic, partitions)
 	return topic, nil
 }

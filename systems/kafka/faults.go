@@ -26,6 +26,7 @@ func (k *System) OwnFaults() []nemesis.Fault {
 		all = append(all, nemesis.New(f.name, available, func(ctx context.Context, c systems.Cluster, rng *rand.Rand) (nemesis.Disruption, error) {
 			d, err := usual[0].Plan(ctx, busiest{c.(*Cluster)}, rng)
 			d.Deposes = false // the controller stays
+			d.DeposesKeys = true
 			return d, err
 		}).WithTraits(usual[0].Traits()))
 	}

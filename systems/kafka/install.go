@@ -26,6 +26,10 @@ func (c *Cluster) launchStore(ctx context.Context) (err error) {
 		Servers: c.options.Controllers, TickTime: time.Second, Dir: storeIn(c.options.Dir),
 		Home: c.installation.Libs, Java: c.installation.Java,
 	}
+	if session := c.options.SessionTimeout; session < 2*o.TickTime { // ZooKeeper would grant two ticks instead
+		o.TickTime = session / 2
+		o.InitLimit = int(10 * time.Second / o.TickTime)
+	}
 	if c.store, err = zookeeper.LaunchIn(ctx, c.place, o, c.options.StoreImage); err == nil {
 		c.options.StoreImage = c.store.Image()
 	}
@@ -42,6 +46,9 @@ func (c *Cluster) install(ctx context.Context) (err error) {
 	}
 	if c.Group, err = c.place.Group(ctx, layout); err != nil {
 		return err
+	}
+	if c.store != nil {
+		c.DependOn(c.store.Group)
 	}
 	for _, id := range c.ids {
 		if c.at[id], err = c.addressesOf(id); err != nil {

@@ -68,7 +68,7 @@ func (o Options) messaging() systems.Workload {
 	case o.Messages.Acks == "all":
 		p.Promise = "at-least-once"
 	}
-	return systems.Workload{Name: "log", Model: "log", Paths: []systems.Path{p}}
+	return systems.Workload{Name: "log", Model: "log", Paths: []systems.Path{p}, KeyLeaders: true}
 }
 
 // Logs returns the partitions of the topic.
@@ -115,8 +115,7 @@ type logs struct {
 	at       map[protocol.ID]string // where clients reach the brokers
 	access   *Access                // nil for brokers that require nothing
 	settings Messages
-	// watching are connections for asking the brokers who leads.
-	watching map[protocol.ID]*broker
+	watching *leaderWatch
 	closing  sync.WaitGroup // of clients
 
 	mu sync.Mutex
@@ -129,54 +128,21 @@ type logs struct {
 
 // newLogs adds the connections for asking who leads.
 func newLogs(l *logs) *logs {
-	l.watching = map[protocol.ID]*broker{}
-	for _, id := range l.brokers {
-		l.watching[id] = &broker{newRequests(l.at, l.access, "watcher"), id, askTimeout}
-	}
+	l.watching = newLeaderWatch(l)
 	return l
 }
 
-func (l *logs) Count() int { return l.count }
-func (l *logs) Nodes() (names []string) {
-	for _, id := range l.brokers {
-		names = append(names, string(id))
-	}
-	return names
-}
+func (l *logs) Count() int      { return l.count }
+func (l *logs) Nodes() []string { return protocol.Names(l.brokers) }
 
 // Close ends the connections.
 func (l *logs) Close() error {
 	l.closing.Wait()
-	return systems.Each(l.watching, func(b *broker) error { return b.Close() })
+	return l.watching.close()
 }
 
 // Leaders asks all brokers, and uses the answers with the newest leader epoch.
-func (l *logs) Leaders(ctx context.Context) ([]string, error) {
-	var mu sync.Mutex
-	leaders, epochs := make([]string, l.Count()), make([]int32, l.Count())
-	answered := false
-	err := systems.Each(l.watching, func(b *broker) error {
-		r, err := b.metadataOf(ctx, l.topic)
-		if err != nil {
-			return err
-		}
-		mu.Lock()
-		defer mu.Unlock()
-		answered = true
-		for _, t := range r.Topics {
-			for _, p := range t.Partitions {
-				if int(p.Partition) < len(leaders) && p.LeaderEpoch >= epochs[p.Partition] && p.Leader >= 0 {
-					leaders[p.Partition], epochs[p.Partition] = brokerName(p.Leader), p.LeaderEpoch
-				}
-			}
-		}
-		return nil
-	})
-	if answered {
-		return leaders, nil
-	}
-	return nil, err
-}
+func (l *logs) Leaders(ctx context.Context) ([]string, error) { return l.watching.current(ctx) }
 
 func brokerName(id int32) string { return fmt.Sprint("b", id) }
 

@@ -65,6 +65,7 @@ func brokerProperties(o Options, p place, store []string) string {
 	}
 	fmt.Fprintf(&b, "process.roles=broker\nnode.id=%d\ncontroller.listener.names=CONTROLLER\n", p.number)
 	fmt.Fprintf(&b, "broker.session.timeout.ms=%d\nbroker.heartbeat.interval.ms=%d\n", session, session/4)
+	fmt.Fprintf(&b, "controller.socket.timeout.ms=%d\n", forwardingTimeout.Milliseconds())
 	b.WriteString(quorum(o, store))
 	return b.String() + o.Set.Lines("=")
 }

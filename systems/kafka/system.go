@@ -1,8 +1,10 @@
 package kafka
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -29,15 +31,21 @@ func newSystem(k System) *System {
 	return &k
 }
 
-// brokerWorkloads returns the workloads on leaders and data. Only brokers that follow one log
-// promise one order of leaders.
-func (m Mode) brokerWorkloads() []systems.Workload {
-	return systems.BrokerWorkloads(Paths(), func(protocol.ReadPath) string {
+// brokerWorkloads returns the workloads on leaders and data, and one that has the clients of both.
+// Only brokers that follow one log promise one order of leaders.
+func (m Mode) brokerWorkloads() (leaders, data, mixed systems.Workload) {
+	both := systems.BrokerWorkloads(Paths(), func(protocol.ReadPath) string {
 		if m == KRaft {
 			return "ordered-lag"
 		}
 		return "none"
 	})
+	leaders, data = both[0], both[1]
+	data.KeyLeaders = true
+	mixed = systems.Workload{
+		Name: "mixed", Model: leaders.Model, Paths: slices.Concat(leaders.Paths, data.Paths), KeyLeaders: true, Extends: leaders.Name,
+	}
+	return leaders, data, mixed
 }
 
 // NewZooKeeper returns Kafka with its metadata in ZooKeeper.
@@ -62,10 +70,13 @@ func NewKRaft() *System {
 
 // Describe returns the system's description.
 func (k *System) Describe() systems.Description {
-	choices := []systems.Choice{systems.OneOf("workload", "", "log")}
+	choices := []systems.Choice{systems.OneOf("workload", "leadership", "log")}
 	if k.Mode == KRaft {
 		choices = append(choices, systems.OneOf("set", "", "metadata.log.max.record.bytes.between.snapshots=4096"))
 	}
+	leaders, data, mixed := k.Mode.brokerWorkloads()
+	mixed.KeyLeaders = k.Partitions != 1 // a single partition goes to the clients that move its leader
+	limits := timeouts{session: k.SessionTimeout, election: cmp.Or(k.FetchTimeout, 2*time.Second)}
 	return systems.Description{
 		Name: string(k.Mode), About: k.about,
 		Long: k.about + `.
@@ -74,20 +85,21 @@ By default, three brokers and three ` + k.others + ` run as processes on this ma
 They have smaller heaps and shorter session timeouts than Kafka's defaults. The run's run.json
 lists every setting. Kafka comes from "stalemate doctor --get kafka", from KAFKA_HOME, or from the image.
 
-Clients move the leaders of partitions, and ask each broker directly who leads.
-Afterwards, their answers are compared with ` + k.truth + `.
+On one half of the partitions, clients move the leaders, and ask each broker directly who leads.
+Afterwards, their answers are compared with ` + k.truth + `. On the other half, clients
+produce and fetch, which shows whether a deposed leader serves old data.
 
 Network faults between processes need Linux, but not root. On other operating
 systems, use --on docker for them.
 
 To test an existing cluster, use "stalemate run kafka".`,
-		Example: strings.ReplaceAll(`  # Test whether brokers agree on who leads.
+		Example: strings.ReplaceAll(`  # Test whether a deposed leader serves old data, and whether brokers agree on who leads.
   stalemate run NAME
 
   # Test whether messages are lost if only the leader acknowledges them.
   stalemate run NAME --workload log --acks 1 --faults broker-cut`, "NAME", string(k.Mode)) + k.example,
 		Places:    []systems.Place{systems.Processes, systems.Containers},
-		Workloads: append(k.Mode.brokerWorkloads(), k.hunted(k.Options.messaging())),
+		Workloads: []systems.Workload{k.hunted(mixed), leaders, k.hunted(data), k.hunted(k.Options.messaging())},
 		Faults: map[string]string{
 			"broker-cut":    "partitions the broker that leads most partitions from all other nodes; clients still reach it",
 			"broker-kill":   "kills the broker that leads most partitions",
@@ -96,14 +108,15 @@ To test an existing cluster, use "stalemate run kafka".`,
 		},
 		Choices: choices,
 		Usual: systems.Usual{
-			Clients: 15, Think: 50 * time.Millisecond, Load: 40 * time.Second,
+			Clients: 15, Think: 50 * time.Millisecond, Load: 30 * time.Second,
 			Settle: 35 * time.Second, // Kafka waits 30s for a push to be answered
-			Faults: "pause,kill,cut", FaultFor: 6 * time.Second, Healthy: 3 * time.Second,
+			Faults: "isolate-leader,kill-node", FaultFor: 6 * time.Second, Healthy: 3 * time.Second,
+			Session: k.SessionTimeout, Takeover: limits.takeover(),
 		},
 	}
 }
 
-// hunted adds what a hunt must know of the workload log. KIP-966 lets Kafka survive one power loss
+// hunted adds what a hunt must know of a workload that produces. KIP-966 lets Kafka survive one power loss
 // fewer than min.insync.replicas.
 func (k *System) hunted(w systems.Workload) systems.Workload {
 	o := k.Options
@@ -153,7 +166,10 @@ func (o *Options) messageSettings() []systems.Setting {
 		{Name: "min-insync-replicas", To: &o.MinInSync, Usage: "min.insync.replicas of the topic"},
 	}
 	for i := range all {
-		all[i].Beside, all[i].Group = "workload log", groupMessages
+		all[i].Group = groupMessages
+		if ofTopic := all[i].To == &o.MinInSync || all[i].To == &o.UncleanElection; !ofTopic {
+			all[i].Beside = "workload log"
+		}
 	}
 	return all
 }
@@ -189,7 +205,7 @@ func (k *System) Find(ctx context.Context, p systems.Place) error {
 
 // Shape returns the shape of the nodes that a nemesis may hit.
 func (k *System) Shape(p systems.Place) systems.Shape {
-	s := systems.Shape{Nodes: k.Brokers, Links: places.LinkFaults(p, true)}
+	s := systems.Shape{Nodes: k.Brokers, Links: places.LinkFaults(p, true), Roles: k.roleSizes()}
 	if k.Mode != ZooKeeper {
 		s.Nodes += k.Controllers
 		return s
@@ -216,7 +232,10 @@ func (k *System) Start(ctx context.Context, p systems.Place, dir string) (system
 // ZooKeeper mode one of them is the controller.
 func (c *Cluster) Topic(context.Context, string, int, bool) (systems.Topic, error) {
 	o := c.options
-	return systems.Topic{Brokers: o.BrokerIDs(), Controllers: o.BrokerIDs(), Partitions: o.TopicPartitions(), Paths: Paths()}, nil
+	if c.watched == nil {
+		c.watched = c.watch()
+	}
+	return systems.Topic{Brokers: o.BrokerIDs(), Controllers: o.BrokerIDs(), Partitions: o.TopicPartitions(), Paths: Paths(), Leaders: c.watched.Leaders}, nil
 }
 
 // readTimeout limits how long it may take to read what a cluster committed.

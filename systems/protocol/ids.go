@@ -49,6 +49,15 @@ func IDs(name func(int32) ID, n int) []ID {
 	return all
 }
 
+// Names returns IDs as the names of a cluster's nodes.
+func Names(ids []ID) []string {
+	names := make([]string, len(ids))
+	for i, id := range ids {
+		names[i] = string(id)
+	}
+	return names
+}
+
 const letters = "bc"
 
 // smallIDs holds the names that every run uses, made once.

@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/stalemate-io/stalemate/places"
@@ -126,6 +127,9 @@ func (c *Cluster) launch(ctx context.Context) error {
 	if err := c.install(ctx); err != nil {
 		return err
 	}
+	if c.store != nil {
+		c.DependOn(c.store.Group)
+	}
 	if err := c.StartAll(); err != nil {
 		return err
 	}
@@ -147,6 +151,27 @@ func (c *Cluster) Dependencies() []string {
 	return c.store.Nodes()
 }
 
+// NodesOf implements systems.Specialized.
+func (c *Cluster) NodesOf(role systems.NodeRole) []string {
+	switch role {
+	case systems.Controller:
+		return protocol.Names(c.options.ControllerIDs())
+	case systems.Broker:
+		return protocol.Names(c.options.BrokerIDs())
+	case systems.Store:
+		return c.Dependencies()
+	}
+	return nil
+}
+
+// StoreLeader names the leader of the store.
+func (c *Cluster) StoreLeader(ctx context.Context) (string, error) {
+	if c.store == nil {
+		return "", errors.ErrUnsupported
+	}
+	return c.store.Leader(ctx)
+}
+
 // Died returns an error if a node or a server of the store has exited by itself.
 func (c *Cluster) Died() error {
 	if c.store == nil {
@@ -158,6 +183,9 @@ func (c *Cluster) Died() error {
 // Start restarts a killed node with its disk, and returns when the node answers. The node
 // may not know yet what happened meanwhile.
 func (c *Cluster) Start(ctx context.Context, name string) error {
+	if slices.Contains(c.Dependencies(), name) {
+		return c.store.Start(ctx, name)
+	}
 	if err := c.Group.Start(ctx, name); err != nil {
 		return err
 	}

@@ -36,17 +36,35 @@ type wish struct {
 //
 // An acknowledged write that is not among the changes is kept as it is: the system has
 // lost it.
+//
+// The history may also have partitions that clients produce to and fetch from. Their values are
+// data and not leaders, so their operations stay as they are, and their changes are left out.
 func Merge(events []histories.Event, truth []protocol.Change) []histories.Event {
-	truth = slices.Clone(truth)
+	data := dataKeys(events)
+	truth = slices.DeleteFunc(slices.Clone(truth), func(c protocol.Change) bool { return data[c.Partition.String()] })
 	slices.SortStableFunc(truth, func(a, b protocol.Change) int { return cmp.Compare(a.Order, b.Order) })
 	bound(truth, events)
-	m := merger{acknowledged: map[string]bool{}, open: map[int]*wish{}}
+	m := merger{acknowledged: map[string]bool{}, open: map[int]*wish{}, data: data}
 	for i := range events {
 		m.look(i, &events[i])
 	}
 	writes := m.systemWrites(truth)
 	m.settle(events, &writes)
 	return m.interleave(events, writes)
+}
+
+// dataKeys returns the partitions that clients produce to or fetch from. A produce is a write of a
+// number, and a move is a write without a value.
+func dataKeys(events []histories.Event) map[string]bool {
+	keys := map[string]bool{}
+	for i := range events {
+		e := &events[i]
+		if _, produces := e.Value.AsInt(); e.Type == histories.Invoke && (produces || e.Path == protocol.FetchPath) {
+			key, _ := e.Key.AsString()
+			keys[key] = true
+		}
+	}
+	return keys
 }
 
 // bound moves changes that were dated by a wall clock to where their order allows them:
@@ -86,6 +104,7 @@ type merger struct {
 	wishes       []*wish
 	system       int // the process of the system's own writes
 	dropped      map[int]bool
+	data         map[string]bool // see dataKeys
 }
 
 func id(key, value string) string { return key + " " + value }
@@ -95,10 +114,10 @@ func (m *merger) look(i int, e *histories.Event) {
 		return
 	}
 	m.system = max(m.system, e.Process.Client+1)
-	if e.F != "write" {
+	key, _ := e.Key.AsString()
+	if e.F != "write" || m.data[key] {
 		return
 	}
-	key, _ := e.Key.AsString()
 	switch e.Type {
 	case histories.Invoke:
 		m.open[e.Process.Client] = &wish{process: e.Process.Client, key: key, leader: wanted(e), from: e.Time, ended: -1}

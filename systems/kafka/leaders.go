@@ -1,0 +1,111 @@
+package kafka
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/systems/protocol"
+)
+
+// slowBroker is how long the other brokers are waited for once one has answered.
+const slowBroker = 50 * time.Millisecond
+
+// leaderWatch asks all brokers who leads the partitions of a topic, and keeps the answers with the
+// newest leader epoch. A broker that is cut off names old leaders, and one that is paused none.
+type leaderWatch struct {
+	topic   string
+	brokers map[protocol.ID]*broker
+	asking  sync.WaitGroup
+
+	mu      sync.Mutex
+	busy    map[protocol.ID]bool // has not answered the last question yet
+	leaders []string
+	epochs  []int32
+}
+
+func newLeaderWatch(l *logs) *leaderWatch {
+	w := &leaderWatch{
+		topic: l.topic, brokers: map[protocol.ID]*broker{}, busy: map[protocol.ID]bool{},
+		leaders: make([]string, l.count), epochs: make([]int32, l.count),
+	}
+	for _, id := range l.brokers {
+		w.brokers[id] = &broker{newRequests(l.at, l.access, "watcher"), id, askTimeout}
+	}
+	return w
+}
+
+// current returns the leader of each partition. It fails if no broker answers.
+func (w *leaderWatch) current(ctx context.Context) ([]string, error) {
+	answers, asked := w.ask(context.WithoutCancel(ctx))
+	var enough <-chan time.Time // nil until a broker has answered
+	failed := errors.New("no broker says who leads")
+	for asked > 0 {
+		select {
+		case err := <-answers:
+			asked--
+			failed = errors.Join(failed, err)
+			if err == nil && enough == nil {
+				enough = time.After(slowBroker)
+			}
+		case <-enough:
+			asked = 0
+		case <-ctx.Done():
+			asked = 0
+		}
+	}
+	if enough == nil {
+		return nil, errors.Join(failed, ctx.Err())
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return slices.Clone(w.leaders), nil
+}
+
+// ask asks the brokers that are not busy. An answer counts even if it comes late.
+func (w *leaderWatch) ask(ctx context.Context) (_ <-chan error, asked int) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	answers := make(chan error, len(w.brokers))
+	for id, b := range w.brokers {
+		if w.busy[id] {
+			continue
+		}
+		w.busy[id] = true
+		asked++
+		w.asking.Go(func() {
+			r, err := b.metadataOf(ctx, w.topic)
+			w.mu.Lock()
+			defer w.mu.Unlock()
+			if err == nil {
+				w.learn(r)
+			}
+			w.busy[id] = false
+			answers <- err
+		})
+	}
+	return answers, asked
+}
+
+func (w *leaderWatch) learn(r *kmsg.MetadataResponse) {
+	for _, t := range r.Topics {
+		for _, p := range t.Partitions {
+			i := int(p.Partition)
+			if i < 0 || i >= len(w.leaders) || p.Leader < 0 || p.LeaderEpoch < w.epochs[i] {
+				continue
+			}
+			w.leaders[i] = brokerName(p.Leader)
+			w.epochs[i] = p.LeaderEpoch
+		}
+	}
+}
+
+func (w *leaderWatch) close() error {
+	w.asking.Wait()
+	return systems.Each(w.brokers, func(b *broker) error { return b.Close() })
+}

@@ -1,0 +1,144 @@
+package kafka
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/systems/protocol"
+)
+
+// metadataTopic is the name of the metadata log in requests to the quorum.
+const metadataTopic = "__cluster_metadata"
+
+// CaughtUp implements systems.CatchingUp.
+func (c *Cluster) CaughtUp(ctx context.Context) error {
+	if err := reassigned(ctx, c.request, Topic); err != nil {
+		return err
+	}
+	if c.options.Mode == KRaft {
+		return followLog(ctx, c.addresses(), nil)
+	}
+	return c.eachBroker(ctx, c.knowsStore)
+}
+
+// CaughtUp implements systems.CatchingUp, as far as the cluster tells. Its ZooKeeper is not asked.
+func (e *existing) CaughtUp(ctx context.Context) error {
+	if err := reassigned(ctx, e.request, e.topic.topic); err != nil || e.options.Mode != KRaft {
+		return err
+	}
+	return followLog(ctx, e.at, e.access)
+}
+
+// refused reports whether an error is one that asking again would not change.
+func refused(err error) bool {
+	return errors.Is(err, kerr.ClusterAuthorizationFailed) || errors.Is(err, kerr.UnsupportedVersion)
+}
+
+// reassigned returns an error while a partition of a topic is being reassigned, since the end of
+// that changes its leader epoch.
+func reassigned(ctx context.Context, request func(context.Context, kmsg.Request) (kmsg.Response, error), topic string) error {
+	r, err := request(ctx, kmsg.NewPtrListPartitionReassignmentsRequest())
+	if err != nil {
+		return err
+	}
+	moving := r.(*kmsg.ListPartitionReassignmentsResponse)
+	if err := kerr.ErrorForCode(moving.ErrorCode); err != nil && !refused(err) {
+		return fmt.Errorf("listing reassignments: %w", err)
+	}
+	for _, t := range moving.Topics {
+		if t.Topic == topic && len(t.Partitions) > 0 {
+			return fmt.Errorf("%s-%d is still being reassigned", topic, t.Partitions[0].Partition)
+		}
+	}
+	return nil
+}
+
+// followLog returns an error unless every broker has applied the metadata log up to its high watermark.
+//
+// Each broker is asked for the high watermark, and forwards that request to the controller. It
+// forwards one request at a time. So the moves that clients gave up on are done by then, and cannot
+// change a leader during the final reads.
+func followLog(ctx context.Context, at map[protocol.ID]string, access *Access) error {
+	brokers := map[protocol.ID]*broker{}
+	for id := range at {
+		brokers[id] = &broker{newRequests(at, access, "admin"), id, askTimeout}
+	}
+	return systems.Each(brokers, func(b *broker) error {
+		defer b.Close()
+		end, err := b.metadataEnd(ctx)
+		if refused(err) {
+			return nil
+		}
+		if err != nil {
+			return fmt.Errorf("%s does not reach the controller: %w", b.to, err)
+		}
+		r, err := b.versions(ctx)
+		if err != nil {
+			return err
+		}
+		if applied := r.FinalizedFeaturesEpoch; applied != protocol.NoOffset && applied < end-1 {
+			return fmt.Errorf("%s has applied the metadata log up to offset %d of %d", b.to, applied, end-1)
+		}
+		return nil
+	})
+}
+
+// metadataEnd returns the high watermark of the metadata log.
+func (b *broker) metadataEnd(ctx context.Context) (int64, error) {
+	q := kmsg.NewPtrDescribeQuorumRequest()
+	q.Topics = []kmsg.DescribeQuorumRequestTopic{{Topic: metadataTopic, Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{}}}}
+	r, err := q.RequestWith(ctx, b)
+	if err != nil {
+		return 0, err
+	}
+	if err := kerr.ErrorForCode(r.ErrorCode); err != nil {
+		return 0, err
+	}
+	if len(r.Topics) != 1 || len(r.Topics[0].Partitions) != 1 {
+		return 0, errOnePartition
+	}
+	p := &r.Topics[0].Partitions[0]
+	if p.ErrorCode == 0 && p.HighWatermark < 0 {
+		return 0, errors.New("the controller has only just been elected")
+	}
+	return p.HighWatermark, kerr.ErrorForCode(p.ErrorCode)
+}
+
+// knowsStore returns an error unless a broker knows each partition in the leader epoch that ZooKeeper has.
+func (c *Cluster) knowsStore(ctx context.Context, id protocol.ID) error {
+	var paths []string
+	for _, p := range c.options.TopicPartitions() {
+		paths = append(paths, fmt.Sprintf("/brokers/topics/%s/partitions/%d/state", p.Topic, p.Index))
+	}
+	states, err := c.readStore(ctx, paths...)
+	if err != nil {
+		return err
+	}
+	known, err := c.knows(ctx, id)
+	if err != nil {
+		return err
+	}
+	for _, t := range known.Topics {
+		for _, p := range t.Partitions {
+			var state struct {
+				LeaderEpoch int32 `json:"leader_epoch"`
+			}
+			if p.Partition < 0 || int(p.Partition) >= len(states) {
+				continue
+			}
+			if err := json.Unmarshal(states[p.Partition], &state); err != nil {
+				return fmt.Errorf("%s: %w", paths[p.Partition], err)
+			}
+			if p.LeaderEpoch < state.LeaderEpoch {
+				return fmt.Errorf("%s knows %s-%d in leader epoch %d, and ZooKeeper has %d", id, Topic, p.Partition, p.LeaderEpoch, state.LeaderEpoch)
+			}
+		}
+	}
+	return nil
+}
