@@ -1,6 +1,7 @@
 package kafka
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -56,16 +57,50 @@ func (c *client) Call(ctx context.Context, to protocol.ID, request protocol.Mess
 			break
 		}
 		prefer := &protocol.AlterReassignmentRequest{Partition: r.Partition, Replicas: c.replicas(r.Target)}
-		m, err := ask(prefer)
-		if a, _ := m.(*protocol.AdminResponse); err != nil || a.Error != protocol.None {
-			return m, err
-		}
+		return c.move(ctx, to, r.Partition, timeout, prefer, r)
+	case *protocol.AlterReassignmentRequest:
+		return c.move(ctx, to, r.Partition, timeout, r)
 	case *protocol.FetchRequest:
 		if r.Offset == protocol.LatestOffset {
 			return latest(ask, *r)
 		}
 	}
 	return ask(request)
+}
+
+// move sends requests for the controller in turn, until one is refused. With ZooKeeper, brokers do not
+// pass them on. So it goes to the controller that a broker names, once, as Kafka's own clients do.
+func (c *client) move(ctx context.Context, to protocol.ID, p protocol.Partition, timeout time.Duration, requests ...protocol.Message) (protocol.Message, error) {
+	var a *protocol.AdminResponse
+	for redirected := false; len(requests) > 0; {
+		m, err := c.Caller.Call(ctx, to, requests[0], timeout)
+		if err != nil {
+			return nil, err
+		}
+		a = m.(*protocol.AdminResponse)
+		if a.Error == protocol.NotController && c.mode == ZooKeeper && !redirected {
+			redirected = true
+			to = c.controllerAt(ctx, to, p, timeout)
+			continue
+		}
+		if a.Error != protocol.None {
+			break
+		}
+		requests = requests[1:]
+	}
+	if a.Error != protocol.NotController && a.Error != protocol.RequestTimedOut {
+		a.Controller = string(to) // it has decided, so it is worth asking again
+	}
+	return a, nil
+}
+
+// controllerAt returns the controller according to a broker, or that broker if it names none.
+func (c *client) controllerAt(ctx context.Context, broker protocol.ID, p protocol.Partition, timeout time.Duration) protocol.ID {
+	m, err := c.Caller.Call(ctx, broker, &protocol.MetadataRequest{Partition: p, Path: protocol.ReadBroker}, timeout)
+	if err != nil {
+		return broker
+	}
+	return cmp.Or(protocol.ID(m.(*protocol.MetadataResponse).Controller), broker)
 }
 
 // asking is a function that sends one request to one broker.
