@@ -90,9 +90,19 @@ func (o *observed) missed(p *plan) (missed []checker.Note) {
 	struck := histories.FaultSpans(o.events)
 	for asked := range strings.SplitSeq(p.Faults, ",") {
 		asked = strings.TrimSpace(asked)
-		if meant, _ := nemesis.Parse(asked, p.nemesisSettings()); meant != nil && !did(struck, meant) { // the plan has checked them
-			missed = append(missed, note(checker.CodeFaultMissed, fmt.Sprintf("the fault %s was never injected: in %v there was time for only %d; use a longer --time", asked, p.Load, len(struck))))
+		meant, _ := nemesis.Parse(asked, p.nemesisSettings()) // the plan has checked them
+		var what string
+		switch {
+		case meant == nil:
+			continue
+		case !did(struck, meant):
+			what = "was never injected"
+		case meant[0].Name() == asked && !did(struck, meant[:1]):
+			what = "was injected only as " + meant[1].Name()
+		default:
+			continue
 		}
+		missed = append(missed, note(checker.CodeFaultMissed, fmt.Sprintf("the fault %s %s: in %v there was time for only %d; use a longer --time", asked, what, p.Load, len(struck))))
 	}
 	c := o.counts()
 	if !p.hasRate() {

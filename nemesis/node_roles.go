@@ -94,6 +94,10 @@ type quota struct {
 
 // take returns the first of the candidates that fill the quota.
 func (q quota) take(candidates []string, groups [][]string) (taken []string) {
+	if !q.atLeast { // it is also no more than that share of all nodes
+		all := slices.Compact(slices.Sorted(slices.Values(slices.Concat(groups...))))
+		groups = append(slices.Clip(groups), all)
+	}
 	for _, node := range candidates {
 		var open, full bool
 		for _, group := range groups {

@@ -173,7 +173,7 @@ func promised(s systems.System) map[string]string {
 	for _, w := range d.Workloads {
 		ability := map[string]string{
 			"register": "systems.Registering", "list-append": "systems.Transacting", "log": "systems.Messaging",
-			"leadership": "systems.Brokers", "data": "systems.Brokers", "coordination": "tree.System",
+			"leadership": "systems.Brokers", "data": "systems.Brokers", "mixed": "systems.Brokers", "coordination": "tree.System",
 		}[w.Name]
 		need[ability] = "the workload " + w.Name
 	}

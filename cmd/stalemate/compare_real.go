@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -96,6 +97,7 @@ func (l *realComparison) experiments(ctx context.Context) (all []experiment.Expe
 	for _, s := range chosen {
 		s.Bear(comparedPatience)
 		x := experiment.New(s)
+		x.Workload = cmp.Or(s.Describe().Workloads[0].Extends, x.Workload) // more clients could mean more faults
 		x.Name, x.Store, x.Place = "compare-"+s.Describe().Name, l.store, systems.Place(l.on)
 		x.Faults, x.FaultFor, x.Healthy, x.FaultEvery = l.faults, comparedFor, comparedHealthy, comparedFor+2*comparedHealthy
 		x.Load, x.Settle = time.Duration(len(faults))*x.FaultEvery, comparedSettle

@@ -30,6 +30,7 @@ func kafkaActs(schedule string) (pushed, fetched *act) {
 	late := func(title string, k *kafka.System) *act {
 		k.Partitions = 3
 		x := experiment.New(k)
+		x.Workload = "leadership"
 		x.Name, x.Load, x.Settle = "demo-"+k.Describe().Name, 16*time.Second, 5*time.Second
 		x.FaultFor, x.Healthy = 3*time.Second, time.Second
 		return &act{Experiment: x, title: title, paths: []string{"broker", "role"}}

@@ -93,7 +93,7 @@ var systems = []system{
 	},
 	{
 		title: "Kafka with ZooKeeper", name: "kafka-zk", software: "kafka",
-		settings: []string{""}, length: "25s",
+		settings: []string{"--workload leadership"}, length: "25s",
 		claims: []claim{
 			{"broker", "may differ from what ZooKeeper holds", metadata},
 			{"role", "the same", metadata},
@@ -101,7 +101,7 @@ var systems = []system{
 	},
 	{
 		title: "Kafka with KRaft", name: "kafka-kraft", software: "kafka",
-		settings: []string{""}, length: "25s",
+		settings: []string{"--workload leadership"}, length: "25s",
 		claims: []claim{
 			{"broker", "one log for all, which a broker may be behind", metadata},
 			{"role", "the same", metadata},
