@@ -52,6 +52,8 @@ const (
 	CodeNoFault          Code = "no-fault"
 
 	CodeFaultMissed     Code = "fault-missed"
+	CodeFaultUnplayed   Code = "fault-unplayed"
+	CodeGuardsOff       Code = "guards-off"
 	CodeRateMissed      Code = "rate-missed"
 	CodeUnsent          Code = "unsent"
 	CodeLeaderUnchanged Code = "leader-unchanged"
