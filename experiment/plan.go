@@ -32,6 +32,8 @@ type plan struct {
 	trouble *toys.Family   // in the simulator; nil for none
 	pace    *nemesis.Pace  // if not nil, it takes the place of windows where leaders are elected
 	watch   Watch
+
+	simulated simulatedFaults
 }
 
 // Check returns what prevents an experiment from being done, as a RefusedError. It
@@ -117,8 +119,13 @@ func (p *plan) schedule() error {
 			return nil
 		}
 	case systems.Simulator:
-		return p.findTrouble()
+		return p.scheduleSimulated()
 	}
+	return p.scheduleFaults()
+}
+
+// scheduleFaults fills in the default times of faults, and draws their windows.
+func (p *plan) scheduleFaults() error {
 	usual := p.usual()
 	if p.DeposeWithin < 0 {
 		return fmt.Errorf("--depose-within %v: expected a positive duration", p.DeposeWithin)

@@ -127,6 +127,8 @@ func (p *plan) info() runs.Info {
 		Settings: p.settings(), Seed: p.Seed, Model: p.offer.Model, Promises: systems.Promises(p.offer.Paths, p.Keys),
 		Versions: map[string]string{"stalemate": Version(), "go": runtime.Version()},
 		Command:  append([]string(nil), os.Args...),
+
+		GuardsOff: p.guardsOff(),
 	}
 }
 

@@ -57,7 +57,7 @@ func untested(info *runs.Info, recorded []checker.Note, t *checker.Tested) (why 
 	if info.Settings["schedule"] != "" {
 		setting = "schedule"
 	}
-	if info.Deployment == string(systems.Simulator) {
+	if info.Deployment == string(systems.Simulator) && info.Settings["faults"] == "" {
 		setting = "trouble"
 	}
 	switch asked := info.Settings[setting]; {
