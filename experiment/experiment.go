@@ -71,6 +71,11 @@ type Experiment struct {
 	// Names are separated by commas.
 	Compose, Services, Containers string
 
+	// SimulateFaults makes the simulator play Faults beside Trouble; otherwise it ignores them. It always
+	// ignores Schedule, FaultsAtOnce and SpareClients. A fault that it cannot play is a warning. If it
+	// can play none of them and Trouble is empty, it plays the default trouble.
+	SimulateFaults bool
+
 	clientPort  int            // at which those nodes listen, if a file says so
 	found       *systems.Shape // of those containers, once they were seen
 	promises    *promises      // if a file gives other ones than the system
@@ -88,7 +93,7 @@ func New(s systems.System) Experiment {
 		System: s, Place: d.Places[0], Workload: d.Workloads[0].Name,
 		Clients: d.Usual.Clients, Load: d.Usual.Load, Settle: d.Usual.Settle, Think: cmp.Or(d.Usual.Think, 100*time.Millisecond),
 		Read: "all", Rate: cmp.Or(d.Usual.Rate, 400), Keys: cmp.Or(d.Usual.Keys, 5), Timeout: cmp.Or(d.Usual.Timeout, 5*time.Second),
-		Faults: d.Usual.Faults, FaultsAtOnce: 1, SpareClients: 3, Delay: nemesis.DefaultDelay, Trouble: "storm", Seed: 1, Store: "store",
+		Faults: d.Usual.Faults, FaultsAtOnce: 1, SpareClients: 3, Delay: nemesis.DefaultDelay, Trouble: usualTrouble, Seed: 1, Store: "store",
 	}
 	if d.Usual.AnySeed {
 		x.Seed = int64(rand.Uint32())
@@ -136,8 +141,8 @@ func (x *Experiment) Settings() []systems.Setting {
 	return slices.Concat(all, x.adoptionSettings(), x.faultSettings(d), ofWorkload, x.System.Settings())
 }
 
-// faultSettings returns the settings of what breaks: faults where nodes are real and
-// ours, trouble in the simulator.
+// faultSettings returns the settings of what breaks: faults where nodes are ours, and
+// trouble in the simulator.
 func (x *Experiment) faultSettings(d systems.Description) []systems.Setting {
 	ours := []systems.Place{systems.Processes, systems.Containers}
 	own := x.ownFaults()
@@ -179,10 +184,14 @@ func (x *Experiment) faultSettings(d systems.Description) []systems.Setting {
 	if !slices.Contains(d.Places, systems.Simulator) {
 		return all
 	}
-	all[0].Instead = "trouble"
+	for i, s := range all {
+		if s.To != &x.FaultsAtOnce && s.To != &x.SpareClients && s.To != &x.Schedule {
+			all[i].Places = append([]systems.Place{systems.Simulator}, ours...)
+		}
+	}
 	return append(all, systems.Setting{
 		Name: "trouble", Group: systems.GroupFaults, Usual: true, To: &x.Trouble, Places: []systems.Place{systems.Simulator}, Instead: "faults",
-		Usage: "faults to simulate, with --on sim: none, " + strings.Join(troubles(), ", ") + "; some also switch off protections",
+		Usage: "mix of faults to simulate, with --on sim: none, " + strings.Join(troubles(), ", ") + "; some also switch off protections",
 	})
 }
 
@@ -238,6 +247,9 @@ func (x *Experiment) effective() map[string]string {
 	values := map[string]string{}
 	for _, s := range x.Settings() {
 		elsewhere := s.To == &x.Place || s.To == &x.Seed // in run.json
+		if x.Place == systems.Simulator && !x.SimulateFaults && s.Group == systems.GroupFaults && s.To != &x.Trouble {
+			continue
+		}
 		if !elsewhere && (s.Places == nil || slices.Contains(s.Places, x.Place) || s.Unless != nil && x.Adopts()) {
 			values[s.Name] = s.String()
 		}
@@ -252,6 +264,8 @@ func (x *Experiment) name() string {
 	switch {
 	case x.Name != "":
 		return x.Name
+	case x.Place == systems.Simulator && x.SimulateFaults:
+		return d.Name + "-faults"
 	case x.Place == systems.Simulator:
 		return d.Name + "-" + x.Trouble
 	case slices.Contains(d.Places, systems.Simulator):

@@ -84,7 +84,7 @@ func JudgeHistory(ctx context.Context, info *runs.Info, h *histories.History, lo
 	v.Tested, v.Unfinished = o.Model.Tested(h), unfinished(info, h)
 	addHarmless(&v.Tested.Writes, info)
 	recorded := former.Notes(info.Warnings, info.Notes)
-	for _, n := range slices.Concat(recorded, undeposed(v.Tested), unrecovered(v.Tested)) {
+	for _, n := range slices.Concat(unguarded(info), recorded, undeposed(v.Tested), unrecovered(v.Tested)) {
 		v.Warn(n.Code, n.Text)
 	}
 	for _, n := range slices.Concat(addServers(v.Tested, info), doubts(info, h), untested(info, recorded, v.Tested)) {

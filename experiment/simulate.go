@@ -5,12 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/repeat"
+	"github.com/stalemate-io/stalemate/internal/simfaults"
 	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/toys"
@@ -24,15 +26,21 @@ type simulated interface{ Simulated() toys.Config }
 // warmup is how long a simulated cluster is left alone at first.
 const warmup = 6 * time.Second
 
-// trial returns the experiment for the simulator.
-func (p *plan) trial() toys.Trial {
+// trial returns the experiment for the simulator, in which a player plays the faults.
+func (p *plan) trial(player *simfaults.Player) toys.Trial {
 	t := toys.Trial{
 		Config: p.System.(simulated).Simulated(), Workload: p.Workload,
 		Warmup: warmup, Load: p.Load, Settle: p.Settle, Clients: p.Clients, Think: p.Think,
 	}
-	t.Seed, t.Trace = uint64(p.Seed), true
+	t.Seed = uint64(p.Seed)
+	t.Schedule = func(k *toys.Cluster) []sim.Fault {
+		player.Start(k)
+		if p.trouble == nil {
+			return nil
+		}
+		return p.trouble.Schedule(k, warmup, warmup+p.Load)
+	}
 	if p.trouble != nil {
-		t.Schedule = func(k *toys.Cluster) []sim.Fault { return p.trouble.Schedule(k, warmup, warmup+p.Load) }
 		t.Off = append(t.Off, p.trouble.OffIn(t.System)...)
 	}
 	return t
@@ -40,9 +48,12 @@ func (p *plan) trial() toys.Trial {
 
 // simulate does the experiment in virtual time, where one seed gives one history.
 func (p *plan) simulate(ctx context.Context, result *Result) error {
-	t := p.trial()
-	o, err := t.Run(ctx)
-	if err != nil {
+	player := p.player()
+	o, err := p.trial(player).Run(ctx)
+	if err := errors.Join(player.Err, err); err != nil {
+		return err
+	}
+	if err := p.warnOfUnplayed(result.Run, player.Played); err != nil {
 		return err
 	}
 	if o.Broken != nil {
@@ -56,11 +67,25 @@ func (p *plan) simulate(ctx context.Context, result *Result) error {
 		return err
 	}
 	var faults strings.Builder
-	for i := range o.Faults {
-		faults.WriteString(o.Faults[i].String() + "\n")
+	for _, f := range slices.Concat(o.Faults, player.Played) {
+		faults.WriteString(f.String() + "\n")
 	}
 	result.OffsetsBehind = leadership.OffsetsBehind(o.Events, o.Truth)
 	return result.Run.WriteFile("faults.txt", []byte(faults.String()))
+}
+
+// warnOfUnplayed records in a run which of its faults were not played.
+func (p *plan) warnOfUnplayed(run *runs.Run, played []sim.Fault) error {
+	unplayed := p.unplayedFaults(played)
+	if len(unplayed) == 0 {
+		return nil
+	}
+	for _, n := range unplayed {
+		p.watch.say("warning: %s", n.Text)
+	}
+	info := run.Info
+	info.Warn(unplayed...)
+	return run.SetInfo(info)
 }
 
 // explainSimulated runs a simulated run again, with its settings and seed. No
@@ -76,7 +101,8 @@ func explainSimulated(ctx context.Context, run *runs.Run, v *checker.Verdict) er
 	if err != nil {
 		return err
 	}
-	t := p.trial()
+	t := p.trial(p.player())
+	t.Trace = true
 	o, err := t.Run(ctx)
 	if err != nil {
 		return err
@@ -122,5 +148,6 @@ func Repeat(info runs.Info) (x Experiment, err error) {
 		}
 	}
 	x.Place, x.Seed = systems.Place(info.Deployment), info.Seed
+	x.SimulateFaults = x.Place == systems.Simulator && info.Settings["faults"] != ""
 	return x, nil
 }

@@ -33,6 +33,9 @@ func (p *printer) brief(v *checker.Verdict) {
 // are about their measurements, and do not bear on the result.
 func runWarnings(v *checker.Verdict) []string {
 	return slices.DeleteFunc(distinct(v.Warnings), func(w string) bool {
+		if slices.Contains(conditions(v), w) {
+			return true
+		}
 		return v.Unfinished != nil && w == v.Unfinished.String() || v.Answer() == checker.Undecided && w == v.Decided().Reason
 	})
 }

@@ -176,6 +176,9 @@ func (s *sarifMaker) add(j *Judged) {
 	if v.Unfinished != nil {
 		s.notify("warning", j.Name+": "+asSentence(v.Unfinished.String()))
 	}
+	if text := conditionText(v); text != "" {
+		s.notify("warning", j.Name+": "+text)
+	}
 	if text := Untested(v); text != "" {
 		s.notify("note", j.Name+": "+text)
 	}

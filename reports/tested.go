@@ -101,14 +101,15 @@ func Caveats(v *checker.Verdict) string { return strings.TrimSpace(crashText(v) 
 
 // limits is Caveats without the crashes.
 func limits(v *checker.Verdict) string {
+	untested := strings.TrimSpace(conditionText(v) + " " + Untested(v))
 	if v.Unfinished == nil {
-		return Untested(v)
+		return untested
 	}
 	text := asSentence(v.Unfinished.String())
 	if d := v.Decided(); d.Kept == checker.Undecided && len(d.Doubts) > 0 && d.Doubts[0].Code == checker.CodeUnfinished {
 		text = "No broken promise was found until then."
 	}
-	return text + prefixed(" ", Untested(v))
+	return text + prefixed(" ", untested)
 }
 
 // UnfinishedWord says in a word how a run ended early.

@@ -58,6 +58,9 @@ type Info struct {
 	Activity     map[string]int `json:"activity,omitempty"`
 	NotRestarted []NotRestarted `json:"not_restarted,omitempty"`
 	Crashes      []Crash        `json:"crashes,omitempty"`
+	// GuardsOff are the protections of a toy that were switched off, by a setting or by the trouble.
+	// Earlier releases did not write it.
+	GuardsOff []string `json:"guards_off,omitempty"`
 	// Harmless counts the writes that the history has as failed, although nothing was wrong.
 	Harmless Harmless `json:"harmless,omitzero"`
 }

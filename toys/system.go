@@ -67,17 +67,21 @@ This is a small model that is part of stalemate, not Apache Kafka. Clients move
 the leaders of partitions, and ask who leads. Afterwards, their answers are
 compared with what the cluster committed.
 
-By default, the cluster is simulated in virtual time, and --trouble chooses the
-faults. The same seed gives the same history, byte for byte.
+By default, the cluster is simulated in virtual time. The same seed gives the
+same history, byte for byte. --faults chooses faults as for any other system,
+and --trouble a prepared mix of them. Without either, the trouble is storm.
 
 With --on local, each node is a process. With --on docker, it is a container.
-There, --faults chooses the faults.
+There, only --faults chooses the faults.
 
 With --on connect, clients use nodes that you started with "stalemate lab node".
 Set --partitions to the number of partitions of their topic t. No faults are
 injected. What the cluster committed is known only from its answers to clients.`,
 		Example: strings.ReplaceAll(`  # Simulate a cluster in which messages are delayed.
   stalemate run NAME --trouble reordered-push --seed 7
+
+  # Simulate a partition of the active controller.
+  stalemate run NAME --faults isolate-leader
 
   # Run each node as a process, and kill, pause and partition nodes.
   stalemate run NAME --on local --faults kill,pause,cut`, "NAME", t.Cluster.System),
@@ -156,6 +160,12 @@ func (t *System) Shape(p systems.Place) systems.Shape {
 	s := systems.Shape{Nodes: t.Cluster.Controllers + t.Cluster.Brokers, Links: places.LinkFaults(p, false)}
 	if t.store {
 		s.Servers = zookeeper.DefaultServers
+	}
+	if p == systems.Simulator {
+		s.Links = systems.CutAndSlowed
+		if t.store {
+			s.Pushed = t.Cluster.Brokers
+		}
 	}
 	return s
 }

@@ -33,7 +33,7 @@ func TestCommandLinesThatWouldDoSomethingElseAreRefused(t *testing.T) {
 		"run push --workload log":     "--workload log works only with --on local or docker, not with --on sim",
 		"run kraft --nodes b1=x:1":    "--nodes works only with --on connect, not with --on sim",
 		"run push --on local --zookeeper-image x":                         "--zookeeper-image works only with --on docker, not with --on local",
-		"run push --on connect --nodes b1=x:1 --faults kill":              "--faults works only with --on local or --on docker, not with --on connect\n",
+		"run push --on connect --nodes b1=x:1 --faults kill":              "--faults works only with --on sim or --on local or --on docker, not with --on connect\n",
 		"run push --on connect --nodes b1=x:1,c1=x:2 --workload data":     "--workload data works only with --on sim, not with --on connect",
 		"run zookeeper --addr a:1":                                        "--addr works only with --on connect, not with --on local",
 		"run zookeeper --on connect --addr a:1 --faults kill":             "--faults works only with --on local or --on docker",

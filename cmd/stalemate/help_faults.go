@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/simfaults"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -65,7 +66,15 @@ func faultsOf(s systems.System) string {
 		notes = append(notes, "Not with --compose or --containers: "+strings.Join(lacking(faults, adopted), ", ")+".")
 	}
 	if slices.Contains(d.Places, systems.Simulator) {
-		notes = append(notes, "The simulator has other faults, which --trouble chooses.")
+		simulated := slices.DeleteFunc(possible(systems.Simulator), func(f nemesis.Fault) bool { return !simfaults.Playable(f) })
+		notes = append(notes, "Not with --on sim: "+strings.Join(lacking(faults, simulated), ", ")+".")
+		if only := lacking(simulated, faults); only != nil {
+			notes = append(notes, "Only with --on sim: "+strings.Join(only, ", ")+".")
+		}
+		faults = append(faults, slices.DeleteFunc(simulated, func(f nemesis.Fault) bool {
+			return slices.ContainsFunc(faults, func(g nemesis.Fault) bool { return g.Name() == f.Name() })
+		})...)
+		notes = append(notes, "The simulator also has prepared mixes of faults, which --trouble chooses.")
 	}
 	notes = append(notes, `These are the faults of `+d.Name+` with its default settings. "stalemate help faults" also lists those that need other settings.`)
 	return listFaults(faults, d.Faults) + "\n\n" + strings.Join(notes, "\n\n")

@@ -82,7 +82,7 @@ func TestReleasedFlagsOfRunsAreIgnoredWithAWarning(t *testing.T) {
 func TestReleasedFlagsOfTheSimulatorAreIgnoredWithAWarning(t *testing.T) {
 	for _, system := range []string{"push", "kraft"} {
 		var want string
-		for _, flags := range [][]string{nil, {"--faults", "pause-leader"}, {"--faults", "none"}, {"--fault-for", "1s"}, {"--fault-every", "1s"}} {
+		for _, flags := range [][]string{nil, {"--fault-for", "1s"}, {"--fault-every", "1s"}} {
 			store := t.TempDir()
 			out, code := stalemate(t, "", append([]string{"run", system, "--time", "2s", "--store", store}, flags...)...)
 			if code != exitHolds {

@@ -47,6 +47,9 @@ Its promise is the consistency level that it is expected to keep.
 				complete(c.Root())
 				c.Root().SetOut(inert.Raw(c.OutOrStdout())) // shells split the answer at tabs
 			}
+			if err := dropRealDefaults(c.Flags()); err != nil {
+				return err
+			}
 			tolerate(c)
 			return effective(c.Flags())
 		},

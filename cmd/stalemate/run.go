@@ -162,6 +162,7 @@ func newRunOf(x *experiment.Experiment) *cobra.Command {
 			if err := useVersion(c, x); err != nil {
 				return err
 			}
+			simulateGivenFaults(c.Flags(), x)
 			if !c.Flags().Changed("time") {
 				x.FitLoad()
 			}
@@ -174,6 +175,7 @@ func newRunOf(x *experiment.Experiment) *cobra.Command {
 	}
 	f := c.Flags()
 	bindSettings(f, d.Places, x.Settings())
+	offerSimulatedFaults(f)
 	offerVersions(c, x.System)
 	offerYes(f, x.System)
 	offerVerbose(c)

@@ -14,6 +14,8 @@ import (
 type active struct {
 	fault histories.Fault
 	undo  func()
+	// explain, if not nil, completes the record of the fault before it ends.
+	explain func()
 }
 
 // Role defines a role. who returns the nodes that currently have it. A fault can then
@@ -151,6 +153,9 @@ func (w *World) inject(f *Fault, hosts []*host) {
 }
 
 func (w *World) end(a *active) {
+	if a.explain != nil {
+		a.explain()
+	}
 	_ = a.fault.End(w.Record, func() error {
 		if a.undo != nil {
 			a.undo()

@@ -1,0 +1,41 @@
+package main
+
+import (
+	"github.com/spf13/pflag"
+
+	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// realDefault is the annotation of a flag whose default is not meant for the simulator.
+const realDefault = "real-default"
+
+// offerSimulatedFaults marks the default of --faults as one for real nodes, if a run can be simulated.
+func offerSimulatedFaults(set *pflag.FlagSet) {
+	if set.Lookup("trouble") != nil {
+		annotate(set.Lookup("faults"), realDefault, "true")
+	}
+}
+
+// dropRealDefaults empties such flags in a simulated run, so that the flags that need them are known
+// to have no effect.
+func dropRealDefaults(set *pflag.FlagSet) (err error) {
+	set.VisitAll(func(f *pflag.Flag) {
+		if err == nil && annotation(f, realDefault) != "" && !f.Changed && isSet(set, "--on "+string(systems.Simulator)) {
+			err = f.Value.Set("")
+		}
+	})
+	return err
+}
+
+// simulateGivenFaults makes the simulator play --faults. They replace the default trouble, but not one
+// that was given.
+func simulateGivenFaults(set *pflag.FlagSet, x *experiment.Experiment) {
+	if x.Place != systems.Simulator || !set.Changed("faults") {
+		return
+	}
+	x.SimulateFaults = true
+	if !set.Changed("trouble") {
+		x.Trouble = ""
+	}
+}

@@ -1,0 +1,100 @@
+package main
+
+import (
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/runs"
+)
+
+// smallSimulation runs a small simulated cluster, and returns what was printed, in one line, and the
+// run's folder.
+func smallSimulation(t *testing.T, line string) (out, run string) {
+	t.Helper()
+	store := t.TempDir()
+	out, code := stalemate(t, "", append(strings.Fields("run "+line+" --size 3 --partitions 2 --clients 8 --settle 4s"), "--store", store)...)
+	if code != exitHolds {
+		t.Fatalf("%s: exit code %d: %s", line, code, out)
+	}
+	return strings.Join(strings.Fields(out), " "), filepath.Join(store, "latest")
+}
+
+func faultNames(v *checker.Verdict) (names []string) {
+	for _, f := range v.Tested.Faults {
+		names = append(names, f.Name)
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+func TestTheSimulatorDeposesTheLeaderThatItIsToIsolate(t *testing.T) {
+	for _, system := range []string{"push", "kraft --guards-on tie-break"} {
+		out, run := smallSimulation(t, system+" --faults isolate-leader --time 10s")
+		v := readVerdict(t, run)
+		if !slices.Equal(faultNames(v), []string{"isolate-leader"}) || !slices.ContainsFunc(v.Episodes, func(e checker.Episode) bool { return e.DeposedLeader }) {
+			t.Errorf("%s: %s", system, out)
+		}
+		first := fileIn(t, run, runs.VerdictFile)
+		stalemate(t, "", "check", run)
+		if v.Warns(checker.CodeCausesUnchecked) || fileIn(t, run, runs.VerdictFile) != first {
+			t.Errorf("%s: the run cannot be repeated from its folder", system)
+		}
+	}
+}
+
+func TestTheSimulatorKeepsTheGivenTimesOfFaults(t *testing.T) {
+	out, run := smallSimulation(t, "push --faults pause-leader --fault-for 1s --fault-every 2s --fault-rest 500ms --time 4s")
+	want := "at 6.5s for 1s pause-leader\nat 8.5s for 1s pause-leader\n"
+	nodes := strings.NewReplacer(" c1", "", " c2", "", " c3", "")
+	if got := nodes.Replace(fileIn(t, run, "faults.txt")); got != want {
+		t.Errorf("played\n%sexpected\n%s%s", got, want, out)
+	}
+}
+
+func TestAFaultThatIsNotSimulatedIsInTheHeadline(t *testing.T) {
+	for _, test := range []struct{ flags, untested, trouble string }{
+		{"--faults kill-node,wipe-disk", "The fault wipe-disk was not tested: the simulator cannot play it.", "none"},
+		{"--faults wipe-disk", "the trouble storm was played instead.", "storm"},
+		{"--faults lose-store --trouble cut-off-leader", "The fault lose-store was not tested: the nodes depend on no other servers", "cut-off-leader"},
+		{"--faults locusts", "The fault locusts was not tested: there is no such fault", "storm"},
+		{"--faults kill-node --fault-for 1h", "The fault kill-node was not tested: a run of 4s is too short", "storm"},
+		{"--faults kill-node,pause-node", "was not tested: it had no turn in 4s", "none"},
+	} {
+		flags := "kraft --time 4s " + test.flags
+		if test.trouble == "cut-off-leader" {
+			flags += " --time 16s" // its faults are rare
+		}
+		out, run := smallSimulation(t, flags)
+		checked, _ := stalemate(t, "", "check", run)
+		headline, _, _ := strings.Cut(checked, "\n\n")
+		if !strings.Contains(out, "warning: the fault ") || !strings.Contains(strings.Join(strings.Fields(headline), " "), test.untested) {
+			t.Errorf("%s: %s\n%s", test.flags, out, headline)
+		}
+		if info := fileIn(t, run, runs.InfoFile); !strings.Contains(info, `"trouble": "`+test.trouble+`"`) {
+			t.Errorf("%s: expected the trouble %s: %s", test.flags, test.trouble, info)
+		}
+	}
+}
+
+func TestARunSaysEverywhereThatAGuardWasOff(t *testing.T) {
+	const said = "he guards broker-epoch and resend-until-answered were switched off"
+	out, run := smallSimulation(t, "push --trouble lost-push --guards-off broker-epoch --time 2s")
+	texts := map[string]string{"run": out}
+	texts["check"], _ = stalemate(t, "", "check", run)
+	for _, format := range []string{"html", "markdown", "junit", "sarif"} {
+		dir := t.TempDir()
+		stalemate(t, "", "check", run, "--report", format+"="+filepath.Join(dir, "report"))
+		texts[format] = fileIn(t, dir, "report")
+	}
+	for name, text := range texts {
+		if !strings.Contains(strings.Join(strings.Fields(text), " "), said) {
+			t.Errorf("%s does not say it", name)
+		}
+	}
+	if info := strings.Join(strings.Fields(fileIn(t, run, runs.InfoFile)), ""); !strings.Contains(info, `"guards_off":["broker-epoch","resend-until-answered"]`) {
+		t.Errorf("run.json: %s", info)
+	}
+}

@@ -1,0 +1,150 @@
+package simfaults
+
+import (
+	"context"
+	"errors"
+	"math"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/stalemate-io/stalemate/nemesis"
+	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/toys"
+	"github.com/stalemate-io/stalemate/toys/node"
+	"github.com/stalemate-io/stalemate/toys/sim"
+)
+
+// playable are the actions for which the simulator has an exact counterpart.
+var playable = []string{
+	"isolate", "lose-store", "lose-peers", "cut-one-way", "halves", "bridge", "slow-link", "late-push",
+	"pause", "kill", "power-loss", "slow-disk", "clock-ahead", "clock-slow", "clock-fast",
+}
+
+// Playable reports whether the simulator can play a fault, given a cluster that can have it.
+func Playable(f nemesis.Fault) bool { return slices.Contains(playable, f.Action()) }
+
+// cluster is a simulated cluster as a fault sees it. It changes nothing, and collects what is asked
+// of it as faults of the simulator. Nothing is healed through it: the simulator undoes its own faults.
+type cluster struct {
+	of *toys.Cluster
+
+	mu    sync.Mutex
+	asked []sim.Fault
+}
+
+var (
+	_ systems.Dependent = (*cluster)(nil)
+	_ systems.Pushing   = (*cluster)(nil)
+	_ systems.Machines  = (*cluster)(nil)
+)
+
+func (c *cluster) ask(f sim.Fault) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.asked = append(c.asked, f)
+	return nil
+}
+
+// parts returns what was asked, in an order that does not depend on who asked first.
+func (c *cluster) parts() []sim.Fault {
+	return slices.SortedFunc(slices.Values(c.asked), func(a, b sim.Fault) int { return strings.Compare(a.String(), b.String()) })
+}
+
+func (c *cluster) Nodes() []string { return names(c.of.Nodes()) }
+
+func (c *cluster) Dependencies() []string {
+	if store := c.of.Store(); store != nil {
+		return names(store.Servers())
+	}
+	return nil
+}
+
+func (c *cluster) Pushed() []string { return names(c.of.Brokers) }
+
+func (c *cluster) Leader(context.Context) (string, error) {
+	if active := c.of.Active(); active != "" {
+		return string(active), nil
+	}
+	return "", errors.New("no controller is active")
+}
+
+func (c *cluster) Kill(_ context.Context, name string) error {
+	return c.ask(sim.Fault{Kind: "kill-node", Nodes: ids(name)})
+}
+
+func (c *cluster) Pause(_ context.Context, name string) error {
+	return c.ask(sim.Fault{Kind: "pause-node", Nodes: ids(name)})
+}
+
+func (c *cluster) Cut(from, to string) error {
+	return c.ask(sim.Fault{Kind: "cut-one-way", Nodes: ids(from), Peers: ids(to)})
+}
+
+func (c *cluster) Delay(from, to string, d time.Duration) error {
+	return c.ask(sim.Fault{Kind: "slow-link", Amount: d, Nodes: ids(from), Peers: ids(to)})
+}
+
+func (c *cluster) HoldPush(to string, d time.Duration) error {
+	return c.ask(sim.Fault{Kind: "delay-message", Message: "UpdateMetadata", Nth: 1, Amount: d, Nodes: c.of.Controllers, Peers: ids(to)})
+}
+
+func (c *cluster) Links() systems.Links                 { return c }
+func (c *cluster) Machine(name string) systems.Machine  { return machine{c, ids(name)} }
+func (c *cluster) Start(context.Context, string) error  { return errors.ErrUnsupported }
+func (c *cluster) Resume(context.Context, string) error { return errors.ErrUnsupported }
+func (c *cluster) Heal(string, string) error            { return errors.ErrUnsupported }
+func (c *cluster) Close() error                         { return nil }
+
+// machine is the disk and the clock of one node of a cluster.
+type machine struct {
+	cluster *cluster
+	node    []node.ID
+}
+
+func (m machine) BreakDisk(f systems.DiskFault) (hits func() int, heal func(), err error) {
+	switch f {
+	case systems.DiskFault{Off: true}: // before a power loss, which takes no time here
+	case systems.DiskFault{Delay: f.Delay}:
+		err = m.cluster.ask(sim.Fault{Kind: "slow-disk", Amount: f.Delay, Nodes: m.node})
+	default:
+		err = errors.ErrUnsupported
+	}
+	return nil, nil, err
+}
+
+func (m machine) SkewClock(offset time.Duration, rate float64) (heal func() error, err error) {
+	switch {
+	case offset < 0:
+		return nil, errors.ErrUnsupported
+	case offset > 0:
+		return nil, m.cluster.ask(sim.Fault{Kind: "clock-jump", Amount: offset, Nodes: m.node})
+	}
+	return nil, m.cluster.ask(sim.Fault{Kind: "clock-drift", PerMille: int(math.Round((rate - 1) * 1000)), Nodes: m.node})
+}
+
+// DropUnsynced has nothing to do: the simulator goes by the traits of the fault that kills the node.
+func (machine) DropUnsynced(context.Context) error { return nil }
+
+func (machine) DiskUsed() bool { return true }
+func (machine) Flush()         {}
+func (machine) Wipe() error    { return errors.ErrUnsupported }
+
+func (machine) AwaitSync(context.Context, string, int) (release func(), err error) {
+	return nil, errors.ErrUnsupported
+}
+
+func ids(names ...string) (all []node.ID) {
+	for _, name := range names {
+		all = append(all, node.ID(name))
+	}
+	return all
+}
+
+func names(ids []node.ID) (all []string) {
+	for _, id := range ids {
+		all = append(all, string(id))
+	}
+	return all
+}

@@ -1,0 +1,160 @@
+package simfaults
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"time"
+
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/nemesis"
+	"github.com/stalemate-io/stalemate/toys"
+	"github.com/stalemate-io/stalemate/toys/node"
+	"github.com/stalemate-io/stalemate/toys/sim"
+)
+
+const (
+	// poll is how often a fault looks for a leader, or for its successor.
+	poll = 10 * time.Millisecond
+	// overlap is how long a fault goes on after the leader was replaced, so that the old one has
+	// something to miss.
+	overlap = time.Second
+)
+
+// Player plays windows on one cluster, one after the other.
+type Player struct {
+	// Windows count from From. No fault is in force after Until.
+	Windows     []nemesis.Window
+	From, Until time.Duration
+	// Healthy is how long the cluster is left alone between two faults.
+	Healthy time.Duration
+	// DeposeWithin is how long a fault that is aimed at the leader may wait until that is replaced.
+	// With 0, it ends with its window.
+	DeposeWithin time.Duration
+	// Moves is true if clients move the leaders of partitions. A leader then counts as replaced
+	// when its successor has acknowledged a move.
+	Moves bool
+	// Rand chooses targets.
+	Rand *rand.Rand
+
+	// Played are the faults that began, under the names that package nemesis has for them.
+	Played []sim.Fault
+	// Err says why faults could not be played.
+	Err error
+
+	cluster *toys.Cluster
+	needed  map[string]time.Duration // by the last fault of each name that deposed a leader
+}
+
+// Start makes the faults happen when the cluster runs.
+func (p *Player) Start(k *toys.Cluster) {
+	p.cluster = k
+	p.needed = map[string]time.Duration{}
+	p.schedule(p.Windows, 0)
+}
+
+// schedule plays the first of the windows, but not before a time, and then the others.
+func (p *Player) schedule(windows []nemesis.Window, earliest time.Duration) {
+	if len(windows) > 0 {
+		p.cluster.At(max(p.From+windows[0].Start, earliest), func() { p.begin(windows) })
+	}
+}
+
+func (p *Player) begin(windows []nemesis.Window) {
+	k := p.cluster
+	w := windows[0]
+	length := w.End - w.Start
+	if k.Now()+max(length, p.needed[w.Fault.Name()]) > p.Until {
+		p.schedule(windows[1:], 0)
+		return
+	}
+	whole, parts, err := p.plan(w.Fault)
+	if errors.Is(err, nemesis.ErrNoLeader) {
+		p.schedule(windows, k.Now()+poll)
+		return
+	}
+	if err != nil {
+		p.Err = errors.Join(p.Err, fmt.Errorf("%s: %w", w.Fault.Name(), err))
+		return
+	}
+	f := &inForce{Player: p, whole: whole, begun: k.Now(), planned: k.Now() + length, later: windows[1:]}
+	f.heal = k.Inject(whole, parts)
+	if whole.Deposes {
+		f.awaitSuccessor()
+	} else {
+		k.At(f.planned, f.end)
+	}
+}
+
+// plan chooses the targets of a fault, and returns what the simulator has to do to them.
+func (p *Player) plan(f nemesis.Fault) (whole histories.Fault, parts []sim.Fault, err error) {
+	// No leader can be elected while virtual time stands still, so the fault must not wait for one.
+	over, cancel := context.WithCancel(context.Background())
+	cancel()
+	c := &cluster{of: p.cluster}
+	d, err := f.Plan(over, c, p.Rand)
+	if err != nil {
+		return whole, nil, err
+	}
+	if err := d.Begin(context.Background()); err != nil {
+		return whole, nil, err
+	}
+	whole = histories.Fault{Name: f.Name(), Targets: d.Targets, What: d.What, Deposes: d.Deposes, Traits: f.Traits(), Declared: true}
+	return whole, c.parts(), nil
+}
+
+// inForce is a fault that has begun.
+type inForce struct {
+	*Player
+	whole          histories.Fault
+	begun, planned time.Duration // when its window begins and ends
+	heal           func()
+	later          []nemesis.Window
+
+	writer *spare // once there is a successor
+}
+
+// awaitSuccessor keeps a fault at the leader in force until that was replaced, or time is up.
+func (f *inForce) awaitSuccessor() {
+	k := f.cluster
+	limit := max(f.planned, min(f.begun+f.DeposeWithin, f.Until))
+	switch {
+	case f.isReplaced():
+		if f.DeposeWithin > 0 {
+			f.needed[f.whole.Name] = k.Now() - f.begun
+		}
+		k.At(min(max(f.planned, k.Now()+overlap), limit), f.end)
+	case k.Now() >= limit:
+		f.end()
+	default:
+		k.At(min(k.Now()+poll, limit), f.awaitSuccessor)
+	}
+}
+
+// isReplaced reports whether the leader that was hit is replaced. It sends a spare client to the
+// successor as soon as there is one.
+func (f *inForce) isReplaced() bool {
+	successor := f.cluster.Active()
+	if successor == "" || successor == node.ID(f.whole.Targets[0]) {
+		return false
+	}
+	if !f.Moves {
+		return true
+	}
+	if f.writer == nil {
+		f.writer = &spare{cluster: f.cluster}
+		f.Err = errors.Join(f.Err, f.writer.join(node.ID(fmt.Sprintf("spare%d", len(f.Played)+1))))
+	}
+	return f.writer.acknowledged
+}
+
+func (f *inForce) end() {
+	now := f.cluster.Now()
+	f.heal()
+	if f.writer != nil {
+		f.writer.stopped = true
+	}
+	f.Played = append(f.Played, sim.Fault{At: f.begun, For: now - f.begun, Kind: f.whole.Name, Nodes: ids(f.whole.Targets...)})
+	f.schedule(f.later, now+f.Healthy)
+}
