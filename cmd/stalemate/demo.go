@@ -35,6 +35,8 @@ reads, for how long, and which way to read avoids them.
 
 The other scenes are:
 
+  divergence      five ways in which metadata diverges with ZooKeeper, and not
+                  with KRaft; simulated, in a few seconds
   kafka           real Kafka in both modes, when metadata reaches a broker late
   kraft           only the part of stale-leaders about kraft; needs no server
   slow-follower   a ZooKeeper follower with a slow link to its leader
@@ -59,7 +61,7 @@ Each experiment is saved as a run below --store, so you can check it again:
 	}
 	c.Flags().StringVar(&on, "on", "local", "where to run: local (processes on this machine) or docker (containers)")
 	c.Flags().StringVar(&store, "store", "store", "folder in which runs are kept")
-	c.Flags().Int64Var(&seed, "seed", 1, "seed for operations, keys, and the times and targets of faults")
+	c.Flags().Int64Var(&seed, "seed", 1, "seed for operations, keys, and the times and targets of faults; without it, divergence has a seed for each row")
 	return c
 }
 
@@ -79,7 +81,7 @@ func sceneNames() (names []string) {
 	for _, s := range scenes() {
 		names = append(names, strings.TrimPrefix(s.name, "demo-"))
 	}
-	return append(names, kafkaScene, kraftScene, leadersScene)
+	return append(names, divergenceScene, kafkaScene, kraftScene, leadersScene)
 }
 
 // run plays the named scenes. It fails if they did not show what they should.
@@ -94,6 +96,9 @@ func (d *demo) run(ctx context.Context, names []string) error {
 		if name == kafkaScene && d.place != systems.Processes {
 			return &exitError{exitUsage, errors.New("the scene kafka delays messages, which works only with --on local")}
 		}
+		if name == divergenceScene && d.place != systems.Processes {
+			return &exitError{exitUsage, errors.New("the scene divergence is simulated, so it cannot run with --on docker")}
+		}
 	}
 	if len(names) == 0 {
 		names = []string{leadersScene}
@@ -103,6 +108,8 @@ func (d *demo) run(ctx context.Context, names []string) error {
 		switch name {
 		case leadersScene:
 			err = d.playLeaders(ctx)
+		case divergenceScene:
+			err = d.playDivergence(ctx)
 		case kraftScene:
 			err = d.playKraft(ctx)
 		case kafkaScene:
