@@ -121,7 +121,7 @@ func (s *source) addType(pkg string, spec *ast.TypeSpec, isAbility bool) {
 
 func readSource(t *testing.T) *source {
 	s := &source{abilities: map[string][]method{}, asserted: map[string][]string{}, embeds: map[string][]string{}, sought: map[string]string{}}
-	for _, dir := range []string{"systems", "places", "toys", "nemesis", "experiment", "workloads", "cmd", "internal/hunt", "internal/coordination"} {
+	for _, dir := range []string{"systems", "places", "toys", "nemesis", "experiment", "workloads", "cmd", "internal/hunt", "internal/coordination", "internal/simfaults"} {
 		err := filepath.WalkDir("../"+dir, func(file string, _ fs.DirEntry, err error) error {
 			if err != nil || !strings.HasSuffix(file, ".go") || strings.HasSuffix(file, "_test.go") {
 				return err
@@ -224,7 +224,7 @@ func TestSystemsHaveTheirAbilities(t *testing.T) {
 		d, pkg := system.Describe(), path.Base(reflect.TypeOf(system).Elem().PkgPath())
 		var has []string
 		for of, abilities := range s.asserted {
-			if in, _, _ := strings.Cut(of, "."); in == pkg || pkg == "toys" && in == "processes" {
+			if in, _, _ := strings.Cut(of, "."); in == pkg || (pkg == "toys" && (in == "processes" || in == "simfaults")) {
 				has = append(has, abilities...)
 			}
 		}

@@ -163,6 +163,7 @@ func (t *System) Shape(p systems.Place) systems.Shape {
 	}
 	if p == systems.Simulator {
 		s.Links = systems.CutAndSlowed
+		s.Roles = systems.RoleSizes{Controllers: t.Cluster.Controllers, Brokers: t.Cluster.Brokers}
 		if t.store {
 			s.Pushed = t.Cluster.Brokers
 		}

@@ -23,7 +23,10 @@ var playable = []string{
 }
 
 // Playable reports whether the simulator can play a fault, given a cluster that can have it.
-func Playable(f nemesis.Fault) bool { return slices.Contains(playable, f.Action()) }
+// The simulated store elects no leader and needs no majority, so its servers are no targets.
+func Playable(f nemesis.Fault) bool {
+	return slices.Contains(playable, f.Action()) && f.Role() != systems.Store && f.Target() != nemesis.AtKeyLeader
+}
 
 // cluster is a simulated cluster as a fault sees it. It changes nothing, and collects what is asked
 // of it as faults of the simulator. Nothing is healed through it: the simulator undoes its own faults.
@@ -35,9 +38,10 @@ type cluster struct {
 }
 
 var (
-	_ systems.Dependent = (*cluster)(nil)
-	_ systems.Pushing   = (*cluster)(nil)
-	_ systems.Machines  = (*cluster)(nil)
+	_ systems.Dependent   = (*cluster)(nil)
+	_ systems.Specialized = (*cluster)(nil)
+	_ systems.Pushing     = (*cluster)(nil)
+	_ systems.Machines    = (*cluster)(nil)
 )
 
 func (c *cluster) ask(f sim.Fault) error {
@@ -60,6 +64,18 @@ func (c *cluster) Dependencies() []string {
 	}
 	return nil
 }
+
+func (c *cluster) NodesOf(role systems.NodeRole) []string {
+	switch role {
+	case systems.Controller:
+		return names(c.of.Controllers)
+	case systems.Broker:
+		return names(c.of.Brokers)
+	}
+	return nil
+}
+
+func (c *cluster) StoreLeader(context.Context) (string, error) { return "", errors.ErrUnsupported }
 
 func (c *cluster) Pushed() []string { return names(c.of.Brokers) }
 

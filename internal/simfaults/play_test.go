@@ -36,10 +36,12 @@ func window(f nemesis.Fault) nemesis.Window {
 	return nemesis.Window{Fault: f, Start: 200 * time.Millisecond, End: 1200 * time.Millisecond}
 }
 
-func TestEveryPlayableFaultIsPlayed(t *testing.T) {
+func TestEveryActionAndTargetIsPlayed(t *testing.T) {
 	shape := systems.ShapeIn(toys.NewPush(), systems.Simulator)
 	for _, f := range nemesis.Catalog(nemesis.Settings{}) {
-		if !Playable(f) || f.Available(shape) != nil {
+		// Actions and targets are independent, so kill stands for all actions at the further targets.
+		usual := f.Target() == "" || f.Target() == nemesis.AtLeader
+		if !Playable(f) || f.Available(shape) != nil || (!usual && f.Action() != "kill") {
 			continue
 		}
 		if _, p := play(t, toys.NewPush(), window(f)); len(p.Played) != 1 || p.Played[0].Kind != f.Name() || p.Played[0].For != time.Second {
