@@ -1,7 +1,7 @@
 // Command detection measures how often a run with default settings catches a stale leader, and
 // writes the table of docs/results/detection.md.
 //
-//	go run ./internal/cmd/detection [-only SYSTEM]
+//	go run ./internal/cmd/detection [-only REGEXP] [-sample RUNS]
 package main
 
 import (
@@ -13,6 +13,7 @@ import (
 	"os/exec"
 	"os/signal"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -35,36 +36,59 @@ type subject struct {
 	runs  int
 	// atOnce is how many runs share the machine.
 	atOnce int
+	// mayLag is set if the paths promise only ordered lag. They are held to linearizability instead.
+	mayLag bool
 }
 
+// usualFlags are the flags of all systems but Kafka.
+const usualFlags = "--faults isolate-leader,pause-leader --time 30s"
+
 func subjects(zoo, raft string) []subject {
+	usual := func(name string, paths []string, atOnce int, args ...string) subject {
+		return subject{name: name, args: append(args, strings.Fields(usualFlags)...), paths: paths, runs: 20, atOnce: atOnce}
+	}
 	store := func(name string, bug planted.Bug, runs, atOnce int) subject {
-		return subject{name, []string{zoo}, bug, []string{"get"}, runs, atOnce}
+		s := usual(name, []string{"get"}, atOnce, zoo)
+		s.bug = bug
+		s.runs = runs
+		return s
+	}
+	kafka := func(runs int, args ...string) subject {
+		return subject{name: "`" + strings.Join(args, " ") + "`", args: args, paths: []string{"fetch"}, runs: runs, atOnce: 1, mayLag: true}
 	}
 	return []subject{
 		store("planted store, `lease-read`", planted.LeaseRead, 10, 1),
 		store("planted store, `early-read`", planted.EarlyRead, 10, 1),
 		store("planted store, `stale-round`", planted.StaleRound, 10, 1),
-		{"examples/raft", []string{raft}, "", []string{"local", "state", "verified"}, 20, 2},
+		usual("examples/raft", []string{"local", "state", "verified"}, 2, raft),
 		store("planted store, no bug", planted.None, 20, 4),
-		{"etcd", []string{"etcd"}, "", []string{"linearizable"}, 20, 4},
-		{"ZooKeeper", []string{"zookeeper"}, "", []string{"sync", "write"}, 20, 4},
-		{"kraft", []string{"kraft", "--on", "local"}, "", []string{"quorum"}, 20, 4},
+		usual("etcd", []string{"linearizable"}, 4, "etcd"),
+		usual("ZooKeeper", []string{"sync", "write"}, 4, "zookeeper"),
+		usual("kraft", []string{"quorum"}, 4, "kraft", "--on", "local"),
+		kafka(5, "kafka-zk"),
+		kafka(5, "kafka-kraft"),
+		kafka(3, "kafka-zk", "--faults", "isolate-leader"),
+		kafka(3, "kafka-kraft", "--faults", "isolate-leader"),
 	}
 }
 
 func main() {
-	only := flag.String("only", "", "`system` of the rows to measure; the others stay")
+	only := flag.String("only", "", "measure only the rows whose system matches this `regexp`; the others stay")
+	sample := flag.Int("sample", 0, "do at most so many `runs` of each system, and leave the page as it is")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	err := update(ctx, *only)
+	err := update(ctx, *only, *sample)
 	if stop(); err != nil {
 		fmt.Fprintln(os.Stderr, "detection:", err)
 		os.Exit(1)
 	}
 }
 
-func update(ctx context.Context, only string) error {
+func update(ctx context.Context, only string, sample int) error {
+	chosen, err := regexp.Compile(only)
+	if err != nil {
+		return fmt.Errorf("-only: %w", err)
+	}
 	built, err := os.MkdirTemp("", "stalemate-detection-")
 	if err != nil {
 		return err
@@ -83,7 +107,7 @@ func update(ctx context.Context, only string) error {
 	}
 	table := "| system | path | runs | fail | pass | stale reads | failovers | reads at the old leader |\n|---|---|--:|--:|--:|--:|--:|--:|\n"
 	for _, s := range subjects(zoo, filepath.Join(built, "raft", "raft.yaml")) {
-		if only != "" && s.name != only {
+		if !chosen.MatchString(s.name) {
 			for line := range strings.Lines(string(page)) {
 				if strings.HasPrefix(line, "| "+s.name+" |") {
 					table += line
@@ -91,15 +115,21 @@ func update(ctx context.Context, only string) error {
 			}
 			continue
 		}
+		if sample > 0 {
+			s.runs = min(s.runs, sample)
+		}
 		verdicts, err := s.measure(ctx)
 		if err != nil {
 			return fmt.Errorf("%s: %w", s.name, err)
 		}
 		for _, path := range s.paths {
-			row := row(s.name, path, verdicts)
+			row := s.row(path, verdicts)
 			fmt.Print(row)
 			table += row
 		}
+	}
+	if sample > 0 {
+		return nil
 	}
 	text, err := generated.Replace(string(page), "detection", "\n"+table)
 	if err != nil {
@@ -134,7 +164,6 @@ func (s subject) measure(ctx context.Context) ([]*checker.Verdict, error) {
 
 func (s subject) run(ctx context.Context, seed int) (*checker.Verdict, error) {
 	c := exec.CommandContext(ctx, "bin/stalemate", slices.Concat([]string{"run"}, s.args, []string{
-		"--faults", "isolate-leader,pause-leader", "--time", "30s",
 		"--seed", fmt.Sprint(seed), "--json", "--store", filepath.Join("store", "detection", string(s.bug)),
 	})...)
 	var said strings.Builder
@@ -146,8 +175,9 @@ func (s subject) run(ctx context.Context, seed int) (*checker.Verdict, error) {
 	return checker.ParseVerdict(out, s.name)
 }
 
-// row counts the runs. One fails only if an episode names the node that was stale.
-func row(name, path string, verdicts []*checker.Verdict) string {
+// row counts the runs. One fails only if an episode names the node that was stale, and on a path that
+// may lag only if that node was a deposed leader.
+func (s subject) row(path string, verdicts []*checker.Verdict) string {
 	var fail, pass int
 	var stale, failovers, asked []int
 	for _, v := range verdicts {
@@ -155,18 +185,24 @@ func row(name, path string, verdicts []*checker.Verdict) string {
 		if len(v.Paths) > 0 {
 			of = v.Paths[path]
 		}
-		switch {
-		case of == nil:
+		if of == nil {
 			continue
-		case of.Answer() == checker.Holds:
+		}
+		answer := of.Answer()
+		if s.mayLag {
+			answer = of.Levels[checker.Linearizable]
+		}
+		names := func(e checker.Episode) bool { return e.Path == path && e.Node != "" && (e.DeposedLeader || !s.mayLag) }
+		switch {
+		case answer == checker.Holds:
 			pass++
-		case of.Answer() == checker.Violated && slices.ContainsFunc(v.Episodes, func(e checker.Episode) bool { return e.Path == path && e.Node != "" }):
+		case answer == checker.Violated && slices.ContainsFunc(v.Episodes, names):
 			fail++
 		}
 		reads, _ := v.Tested.OldLeaderReads()
 		stale, failovers, asked = append(stale, of.StaleReads), append(failovers, len(v.Tested.LeaderChanges)), append(asked, reads)
 	}
-	return fmt.Sprintf("| %s | `%s` | %d | %d | %d | %d | %d | %d |\n", name, path, len(verdicts), fail, pass, median(stale), median(failovers), median(asked))
+	return fmt.Sprintf("| %s | `%s` | %d | %d | %d | %d | %d | %d |\n", s.name, path, len(verdicts), fail, pass, median(stale), median(failovers), median(asked))
 }
 
 func median(numbers []int) int {

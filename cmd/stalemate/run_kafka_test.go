@@ -1,0 +1,56 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stalemate-io/stalemate/checker"
+)
+
+// expectDeposedBroker runs real Kafka, and fails unless it passes and names the deposed leader of a partition.
+func expectDeposedBroker(t *testing.T, args ...string) {
+	t.Helper()
+	if os.Getenv("STALEMATE_KAFKA") == "" {
+		t.Skip("needs Kafka: make test-kafka")
+	}
+	store := t.TempDir()
+	out, code := stalemate(t, "", slices.Concat([]string{"run"}, args, []string{"--store", store})...)
+	text, err := os.ReadFile(filepath.Join(store, "latest", "verdict.json"))
+	if err != nil || code != exitHolds {
+		t.Fatalf("exit code %d, %v: %s", code, err, out)
+	}
+	v, err := checker.ParseVerdict(text, "verdict.json")
+	if err != nil {
+		t.Fatal(err)
+	}
+	i := slices.IndexFunc(v.Episodes, func(e checker.Episode) bool { return e.DeposedLeader })
+	if i < 0 || len(v.Warnings) > 0 || v.Paths["broker"] == nil {
+		t.Fatalf("expected a deposed leader, the path broker and no warning: %s", out)
+	}
+	e := v.Episodes[i]
+	if e.Key == "" || e.Path != "fetch" || e.Successor.Node == e.Node || !slices.Contains(e.Fault.Targets, e.Node) {
+		t.Errorf("got the episode %+v", e)
+	}
+	if !strings.Contains(strings.Join(strings.Fields(out), " "), e.Text) {
+		t.Errorf("the output lacks %q: %s", e.Text, out)
+	}
+}
+
+func TestKafkaOnRealServersNamesADeposedLeaderWithoutFlags(t *testing.T) {
+	for _, system := range []string{"kafka-zk", "kafka-kraft"} {
+		t.Run(system, func(t *testing.T) { expectDeposedBroker(t, system) })
+	}
+}
+
+// The schedule keeps the pace of the cluster, so that this short test passes on a busy machine too.
+func TestKafkaOnRealServersFailsOverOnce(t *testing.T) {
+	schedule := filepath.Join(t.TempDir(), "schedule.txt")
+	const lines = "at 2s await write\nat 2s for 2s isolate-key-leader\nat 2.01s for 50s await failover\n"
+	if err := os.WriteFile(schedule, []byte(lines), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	expectDeposedBroker(t, "kafka-zk", "--schedule", schedule)
+}
