@@ -48,7 +48,11 @@ func faultsOf(s systems.System) string {
 	var notes []string
 	contained := possible(systems.Containers)
 	if only := lacking(faults, contained); only != nil {
-		notes = append(notes, "Only with --on local: "+strings.Join(only, ", ")+".")
+		where := "Only with --on local: "
+		if slices.Contains(d.Places, systems.Simulator) {
+			where = "Not with --on docker: "
+		}
+		notes = append(notes, where+strings.Join(only, ", ")+".")
 	}
 	if only := lacking(contained, faults); only != nil {
 		notes = append(notes, "Only with --on docker: "+strings.Join(only, ", ")+".")
