@@ -55,9 +55,9 @@ func TestEachCommandOfTheDivergenceDemoRepeatsItsCell(t *testing.T) {
 			}
 		}
 	}
-	readme := fileIn(t, "../..", "README.md")
-	if table := regexp.MustCompile(`(?m)^trouble  .*\n(.+\n)+`).FindString(out); table == "" || !strings.Contains(readme, table) {
-		t.Errorf("the README lacks this table:\n%s", table)
+	page := fileIn(t, "../../docs/results", "demo.md")
+	if table := regexp.MustCompile(`(?m)^trouble  .*\n(.+\n)+`).FindString(out); table == "" || !strings.Contains(page, table) {
+		t.Errorf("docs/results/demo.md lacks this table:\n%s", table)
 	}
 }
 
