@@ -10,6 +10,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/isolation"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/scale"
 )
 
 // The weakest isolation level is broken only if every node shows that a committed write is gone.
@@ -85,6 +86,7 @@ func TestConvergenceOfRegisters(t *testing.T) {
 }
 
 func TestConvergenceIsUndecidedIfThereAreTooManySums(t *testing.T) {
+	scale.Long(t)
 	script := ""
 	for n := range 22 {
 		script += fmt.Sprintf("add %d type=:info; ", 2<<n)

@@ -20,6 +20,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/stalemate-io/stalemate/internal/scale"
 )
 
 // runner does with a composite action what GitHub's does, as far as action.yml
@@ -259,6 +261,9 @@ func TestTheStepsOfTheAction(t *testing.T) {
 			code:   22, outputs: map[string]string{"exit-code": "", "answer": "", "junit": "", "sarif": ""}, kept: "stalemate-reports\nstore\n"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
+			if test.builds {
+				scale.Long(t)
+			}
 			dir := t.TempDir()
 			for name, text := range map[string]string{
 				"good.jsonl": lagging, "own.yaml": ownFile, "answer-1.txt": "\tTopic: o\tPartition: 0\tLeader: 1\tReplicas: 1,2\tIsr: 1,2\n", "answer-2.txt": "\tTopic: o\tPartition: 0\tLeader: 2\tReplicas: 1,2\tIsr: 1,2\n",

@@ -15,6 +15,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/internal/owntest"
+	"github.com/stalemate-io/stalemate/internal/scale"
 	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/systems/zookeeper"
 )
@@ -138,6 +139,9 @@ func TestAnInterruptLeavesNoServerBehind(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.moment, func(t *testing.T) {
+			if !test.recorded {
+				scale.Long(t)
+			}
 			c := start(t, "--tick-time=500ms", "--time=63s", "--faults=pause-leader", "--fault-for=60s", "--fault-every=63s", "--seed=4")
 			c.await(t, test.line)
 			for i := range test.interrupts {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/scale"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -98,6 +99,9 @@ func TestWatchingAClusterByAKeyOfItsOwn(t *testing.T) {
 func TestWatchingBeforeAllNodesAreUp(t *testing.T) {
 	for _, name := range []string{"zookeeper", "etcd", "postgres", "nats"} {
 		t.Run(name, func(t *testing.T) {
+			if name != "etcd" {
+				scale.Long(t)
+			}
 			t.Parallel()
 			cluster, addresses := launch(t, name)
 			last := len(addresses) - 1

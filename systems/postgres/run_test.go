@@ -12,6 +12,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/scale"
 	"github.com/stalemate-io/stalemate/places/docker/dockertest"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/postgres"
@@ -63,6 +64,7 @@ func run(t *testing.T, s *postgres.System, change func(*experiment.Experiment)) 
 // Nothing is broken here. On a busy machine few transactions run at once, and many a round shows
 // no fork.
 func TestAHealthyPrimaryAndItsStandbyContradictEachOther(t *testing.T) {
+	scale.Long(t)
 	need(t)
 	for round := 1; ; round++ {
 		v := run(t, postgres.NewSystem(), func(x *experiment.Experiment) { x.Seed, x.Rate = int64(round), 4000 })

@@ -11,6 +11,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"github.com/stalemate-io/stalemate/internal/scale"
 	"github.com/stalemate-io/stalemate/places/links"
 	"github.com/stalemate-io/stalemate/systems/zookeeper"
 	"github.com/stalemate-io/stalemate/toys/node"
@@ -435,6 +436,7 @@ func ensemble(t *testing.T) *zookeeper.Ensemble {
 }
 
 func TestARealEnsembleFollowsTheRules(t *testing.T) {
+	scale.Long(t)
 	e := ensemble(t)
 	holdStoreRules(t, func(t *testing.T) storeBench {
 		b := &realBench{loop: make(chan func(), 1<<16), stores: map[string]*Store{}, peers: e.Nodes()}

@@ -10,9 +10,11 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/scale"
 )
 
 func TestHistoriesAreHonestOrBrokenAsTheirRowsSay(t *testing.T) {
+	scale.Long(t)
 	for _, r := range modelRows(600) {
 		r.clients = min(r.clients, 3)
 		h, err := r.history()
