@@ -4,6 +4,8 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
+
+	"github.com/stalemate-io/stalemate/internal/scale"
 )
 
 // A new user writes an experiment, tries it and runs it, without a change.
@@ -13,6 +15,9 @@ func TestWhatInitWritesRunsAtOnce(t *testing.T) {
 		t.Run(language, func(t *testing.T) {
 			if _, err := exec.LookPath(needs); err != nil {
 				t.Skip("the client needs ", needs, ": ", err)
+			}
+			if language == "java" { // each of its clients compiles itself
+				scale.Long(t)
 			}
 			t.Parallel()
 			c := program(t, "init", language)

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/scale"
 	"github.com/stalemate-io/stalemate/systems/etcd"
 )
 
@@ -124,6 +125,7 @@ func TestRealMembersChange(t *testing.T) {
 			t.Parallel()
 			dir, last := t.TempDir(), "pause-node"
 			if system == "zookeeper" {
+				scale.Long(t)
 				needZooKeeper(t)
 			} else if found, _, err := etcd.Software.Find(t.Context(), ""); err != nil || testing.Short() {
 				t.Skip("needs etcd, and is left out with -short: ", err)
