@@ -36,7 +36,7 @@ func TestAFileIsRunAndJudged(t *testing.T) {
 		says         string
 	}{
 		{"followers lag", "", "", []string{"--rate=200"}, exitHolds, "has ordered lag and keeps its promise"},
-		{"writes overtake each other", "n1: ", "n1: BUG=reorder ", []string{"--faults=none", "--time=3s", "--settle=3s"}, exitViolated, "is divergent"},
+		{"writes overtake each other", "n1: ", "n1: BUG=reorder ", []string{"--faults=none", "--time=1m", "--stop-on-violation", "--settle=3s"}, exitViolated, "is divergent"},
 		{"a client that ends is started again", "client well", "client crashing", []string{"--faults=none", "--time=3s", "--verbose"}, exitHolds, "of unknown outcome"},
 		{"no client program is needed for HTTP", "client: " + owntest.Program + " client well ${address}",
 			"client: {read: 'GET /${key}', write: 'PUT /${key}', version: header Version}", []string{"--faults=none", "--time=2s"}, exitHolds, "keeps its promise"},
