@@ -51,23 +51,23 @@ compare: build
 	$(GET) java,zookeeper
 	$(BIN) compare --on local
 
-# Under four minutes on two cores: random tests try a tenth of their cases, the slowest tests are left
-# to make test-long, and tests that wait run beside tests that compute. Tests of Redis and NATS are
-# skipped on distributions without them.
+# Random tests try a tenth of their cases, the slowest tests and go vet are left to make test-long, and
+# tests that wait run beside tests that compute. Tests of Redis and NATS are skipped on distributions
+# without them.
 test: export STALEMATE_SCALE ?= 10
 test: servers
 	$(GO) build -o bin/gotest ./internal/cmd/gotest
 	@rm -f $(SKIPS)
 	@$(MAKE) --no-print-directory -j 3 computed live simulated GOTEST="bin/gotest $(SKIPS) $(GO) test -vet=off"; \
 	status=$$?; bin/gotest $(SKIPS) >$(SKIPPED); \
-	echo "Skipped $$(grep -c . $(SKIPS)) tests, most random cases, the examples and other platforms: make test-long runs them, except what needs more (see $(SKIPPED))."; \
+	echo "Skipped $$(grep -c . $(SKIPS)) tests, most random cases, go vet, the examples and other platforms: make test-long runs them, except what needs more (see $(SKIPPED))."; \
 	exit $$status
 
 # All that make test leaves out for its time.
 .PHONY: test-long
 test-long: export STALEMATE_SCALE ?= 100
 test-long: servers
-	$(GO) test -timeout 30m ./...
+	$(GO) test -vet=all -timeout 30m ./...
 	$(MAKE) --no-print-directory examples platforms
 
 # Without cgo, tests reuse the packages compiled for the program. Less garbage collection saves a
@@ -103,10 +103,9 @@ race: build
 	$(GO) test -race -timeout 20m $(LIVE)
 	STALEMATE_SCALE=5 $(GO) test -race -short -timeout 30m $(COMPUTED) $(SIMULATED)
 
-# Checks that the program and all tests compile on all platforms.
+# Checks that the program and all tests compile on all other platforms.
 .PHONY: platforms
 platforms:
-	$(GO) vet ./...
 	@$(GO) run ./internal/cmd/platforms $(PLATFORMS)
 
 # Tests the report in a real browser. make test does so too if there is one.

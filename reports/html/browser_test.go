@@ -12,6 +12,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/browsertest"
+	"github.com/stalemate-io/stalemate/internal/scale"
 )
 
 func TestMain(m *testing.M) { browsertest.Main(m) }
@@ -213,6 +214,7 @@ func TestBrowserRunsNothingThatAHistorySays(t *testing.T) {
 const slowFrame = 400 * time.Millisecond
 
 func TestBrowserStaysSmoothWithManyOperations(t *testing.T) {
+	scale.Long(t)
 	if testing.Short() {
 		t.Skip("makes a page of 200,000 operations")
 	}
