@@ -71,9 +71,9 @@ type Outcomes struct {
 	// Accepted are requests for another leader that were granted, in addition to the above. The changes
 	// that they led to are among OK.
 	Accepted int `json:"accepted,omitempty"`
-	// Needless and Conflicts are those of Failed that asked for the present leader, and that were
-	// conditional and lost to another client's write. Only a run knows these three numbers.
-	Needless  int `json:"needless,omitempty"`
+	// Declined and Conflicts are the harmless ones of Failed: such requests that the cluster turned
+	// down, and conditional writes that lost to another client's. Only a run knows these three numbers.
+	Declined  int `json:"declined,omitempty"`
 	Conflicts int `json:"conflicts,omitempty"`
 }
 

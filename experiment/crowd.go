@@ -54,7 +54,7 @@ type crowd struct {
 
 	callers             []protocol.Caller // of the spare clients
 	ok, failed, unknown atomic.Int64
-	accepted, needless  atomic.Int64 // of those that the history has as failed
+	moves               harmlessMoves
 }
 
 func newCrowd(ctx context.Context, r *recording, moving bool) (*crowd, error) {
@@ -89,26 +89,10 @@ func (c *crowd) record() leadership.Recording { return c.recordTo(func(histories
 
 // recordTo returns the recording of a client, which is counted. ended is told each outcome.
 func (c *crowd) recordTo(ended func(histories.Type)) leadership.Recording {
-	return moves{c, leadership.Record(c.rec.Client(), func(end histories.Type) {
+	return countingMoves{&c.moves, leadership.Record(c.rec.Client(), func(end histories.Type) {
 		c.count(end)
 		ended(end)
 	})}
-}
-
-// moves is a recording that counts the moves which are recorded as failed, and did no harm.
-type moves struct {
-	crowd *crowd
-	leadership.Recording
-}
-
-func (m moves) Fail(why string) {
-	m.Recording.Fail(why)
-	switch why {
-	case leadership.Accepted:
-		m.crowd.accepted.Add(1)
-	case string(protocol.ElectionNotNeeded):
-		m.crowd.needless.Add(1)
-	}
 }
 
 func (c *crowd) count(end histories.Type) {
@@ -130,10 +114,10 @@ func (c *crowd) loadOptions() leadership.Options {
 }
 
 func (c *crowd) Counts() workloads.Counts {
-	accepted := c.accepted.Load()
+	accepted := c.moves.accepted.Load()
 	return workloads.Counts{
 		OK: c.ok.Load() + accepted, Failed: c.failed.Load() - accepted, Unknown: c.unknown.Load(),
-		Accepted: accepted, Needless: c.needless.Load(),
+		Accepted: accepted, Declined: c.moves.declined.Load(),
 	}
 }
 

@@ -220,7 +220,7 @@ func TestANewControllerAloneTestsNoStaleLeader(t *testing.T) {
 func TestAHealthyRunHasOnlyHarmlessFailures(t *testing.T) {
 	t.Parallel()
 	_, v := runSharded(t, "mixed", strings.Repeat("at 0s await write\n", 200)+"at 0s for 1ms isolate-node c1")
-	if w := v.Tested.Writes; w.Accepted == 0 || w.Needless == 0 || w.Failed != w.Needless {
+	if w := v.Tested.Writes; w.Accepted == 0 || w.Declined == 0 || w.Failed != w.Declined {
 		t.Errorf("got %+v", w)
 	}
 }

@@ -56,6 +56,9 @@ func (p *plan) simulate(ctx context.Context, result *Result) error {
 	if err := p.warnOfUnplayed(result.Run, player.Played); err != nil {
 		return err
 	}
+	if err := keepHarmless(result.Run, harmlessIn(o.Events)); err != nil {
+		return err
+	}
 	if o.Broken != nil {
 		p.watch.say("the system broke an invariant: %v", o.Broken)
 	}

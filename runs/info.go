@@ -70,8 +70,9 @@ type Harmless struct {
 	// Accepted asked for another leader of a partition, and the answer named no epoch. The history has
 	// the change as a write of the system.
 	Accepted int `json:"accepted,omitempty"`
-	// Needless asked for the leader that the partition had already.
-	Needless int `json:"needless,omitempty"`
+	// Declined asked for the present leader or for a broker that could not lead, or asked another
+	// node than the controller.
+	Declined int `json:"declined,omitempty"`
 	// Conflicts were conditional, and another client had written first.
 	Conflicts int `json:"conflicts,omitempty"`
 }

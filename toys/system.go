@@ -89,7 +89,7 @@ injected. What the cluster committed is known only from its answers to clients.`
 		Workloads: append(systems.BrokerWorkloads(t.Cluster.Paths(), func(p protocol.ReadPath) string { return string(promises[string(p)]) }, systems.Simulator),
 			systems.Workload{
 				Name: "log", Model: "log", Places: []systems.Place{systems.Processes, systems.Containers},
-				Paths: []systems.Path{{Name: protocol.FetchPath, Promise: string(delivery)}},
+				Paths: []systems.Path{{Name: protocol.FetchPath, Promise: string(delivery)}}, KeyLeaders: true,
 			}),
 		Choices: choices,
 		Usual: systems.Usual{
@@ -158,12 +158,15 @@ func (t *System) Find(ctx context.Context, p systems.Place) error {
 // Shape returns the shape of the cluster.
 func (t *System) Shape(p systems.Place) systems.Shape {
 	s := systems.Shape{Nodes: t.Cluster.Controllers + t.Cluster.Brokers, Links: places.LinkFaults(p, false)}
+	s.Roles = systems.RoleSizes{Controllers: t.Cluster.Controllers, Brokers: t.Cluster.Brokers}
 	if t.store {
 		s.Servers = zookeeper.DefaultServers
 	}
+	if p != systems.Simulator { // where faults do not reach the store
+		s.Roles.Stores = s.Servers
+	}
 	if p == systems.Simulator {
 		s.Links = systems.CutAndSlowed
-		s.Roles = systems.RoleSizes{Controllers: t.Cluster.Controllers, Brokers: t.Cluster.Brokers}
 		if t.store {
 			s.Pushed = t.Cluster.Brokers
 		}

@@ -38,9 +38,9 @@ type Counts struct {
 	// Unsent those that could not be prepared. Neither is in the history.
 	Shed, Unsent int64
 	// Accepted counts those of OK that asked for a change of leader, and were answered without its
-	// result. Conflicts counts those of Failed that lost to another client's write, and Needless
-	// those that asked for what was so already.
-	Accepted, Conflicts, Needless int64
+	// result. Conflicts counts those of Failed that lost to another client's write, and Declined
+	// the moves of a leader that the cluster had no reason or no way to make.
+	Accepted, Conflicts, Declined int64
 	// Paths counts the reads of each path; nil if none had a version.
 	Paths map[string]Reads
 }

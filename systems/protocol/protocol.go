@@ -71,6 +71,7 @@ const (
 	StaleControllerEpoch    Code = "STALE_CONTROLLER_EPOCH"
 	StaleBrokerEpoch        Code = "STALE_BROKER_EPOCH"
 	EligibleLeadersNotAvail Code = "ELIGIBLE_LEADERS_NOT_AVAILABLE"
+	PreferredLeaderNotAvail Code = "PREFERRED_LEADER_NOT_AVAILABLE"
 	ElectionNotNeeded       Code = "ELECTION_NOT_NEEDED"
 	InvalidUpdateVersion    Code = "INVALID_UPDATE_VERSION"
 	NotEnoughReplicas       Code = "NOT_ENOUGH_REPLICAS"
