@@ -172,14 +172,19 @@ func (s *sharded) Call(_ context.Context, to protocol.ID, m protocol.Message, _ 
 	return &protocol.AdminResponse{LeaderEpoch: -1}, nil
 }
 
-// runSharded runs one schedule, which the run outlasts however slow the machine is.
+// runSharded runs one schedule, which the run outlasts however slow the machine is. Without one,
+// nothing breaks.
 func runSharded(t *testing.T, workload, schedule string) (*sharded, *checker.Verdict) {
 	t.Helper()
 	s := newSharded()
 	x := New(shardedSystem{kafka.NewKRaft(), s})
 	x.Store, x.Workload, x.Think, x.Healthy = t.TempDir(), workload, 10*time.Millisecond, 100*time.Millisecond
-	x.Schedule = scheduleFile(t, schedule)
-	x.FitLoad()
+	if schedule == "" {
+		x.Faults, x.Load = "none", 2*time.Second
+	} else {
+		x.Schedule = scheduleFile(t, schedule)
+		x.FitLoad()
+	}
 	r, err := Run(t.Context(), x, Watch{})
 	must(t, err)
 	if r.Verdict.Answer() != checker.Holds || len(r.Verdict.Warnings) > 0 {
@@ -219,8 +224,8 @@ func TestANewControllerAloneTestsNoStaleLeader(t *testing.T) {
 
 func TestAHealthyRunHasOnlyHarmlessFailures(t *testing.T) {
 	t.Parallel()
-	_, v := runSharded(t, "mixed", strings.Repeat("at 0s await write\n", 200)+"at 0s for 1ms isolate-node c1")
-	if w := v.Tested.Writes; w.Accepted == 0 || w.Declined == 0 || w.Failed != w.Declined {
+	_, v := runSharded(t, "mixed", "")
+	if w := v.Tested.Writes; w.Accepted == 0 || w.Declined == 0 || w.Failed != w.Declined || w.Unknown != 0 {
 		t.Errorf("got %+v", w)
 	}
 }

@@ -85,12 +85,21 @@ func TestHelpListsEveryFault(t *testing.T) {
 	}
 	var named []string
 	faults := nemesis.Catalog(nemesis.Settings{})
+	var ofRoles []string
+	for _, role := range nemesis.RoleIndex(faults) {
+		ofRoles = append(append(ofRoles, role.Name), role.Targets...)
+	}
+	for _, target := range ofRoles {
+		if !strings.Contains(page, " "+target) {
+			t.Errorf("the target %s is not listed", target)
+		}
+	}
 	for _, e := range nemesis.Index(faults) {
 		if !strings.Contains(strings.ReplaceAll(page, "\n", " \n"), "\n  "+e.Name+" ") {
 			t.Errorf("%s is not listed", e.Name)
 		}
 		named = append(named, e.Name)
-		for _, target := range e.Targets {
+		for _, target := range slices.Concat(e.Targets, ofRoles) {
 			named = append(named, e.Name+"-"+target)
 		}
 	}

@@ -84,7 +84,7 @@ func TestConnectionsThatAreRefused(t *testing.T) {
 		{"no port", []string{"--nodes=b1=localhost"}, exitUsage, `"b1=localhost"`},
 		{"a node twice", []string{"--nodes=b1=localhost:1,b1=localhost:2"}, exitUsage, "b1 is named twice"},
 		{"no controller", []string{"--nodes=b1=localhost:1"}, exitFailed, "one controller"},
-		{"faults", []string{"--nodes=c1=localhost:1,b1=localhost:1", "--faults=kill"}, exitUsage, "--faults works only with --on local or --on docker, not with --on connect"},
+		{"faults", []string{"--nodes=c1=localhost:1,b1=localhost:1", "--faults=kill"}, exitUsage, "--faults works only with --on sim or --on local or --on docker, not with --on connect"},
 		{"nobody there", []string{"--nodes=c1=127.0.0.1:1,b1=127.0.0.1:1"}, exitFailed, "node b1: "},
 	}
 	for _, test := range tests {
