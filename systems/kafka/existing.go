@@ -73,8 +73,8 @@ Faults need a cluster in containers, which --compose or --containers names.
 who leads your existing topics, use "stalemate watch kafka".`,
 		Example: `  stalemate run kafka --addr broker1:9092
 
-  # Partition the controller of your Compose project, and ask who leads.
-  stalemate run kafka --compose compose.yml --workload leadership --faults isolate-leader
+  # Cut off the leader of a partition in your Compose project, and then the controller.
+  stalemate run kafka --compose compose.yml --workload mixed --faults isolate-leader
 
   # Use TLS and a login, from the file that Kafka's own tools use.
   stalemate run kafka --addr broker1:9093 --command-config client.properties

@@ -166,9 +166,10 @@ func (o *Options) messageSettings() []systems.Setting {
 		{Name: "min-insync-replicas", To: &o.MinInSync, Usage: "min.insync.replicas of the topic"},
 	}
 	for i := range all {
-		all[i].Group = groupMessages
-		if ofTopic := all[i].To == &o.MinInSync || all[i].To == &o.UncleanElection; !ofTopic {
-			all[i].Beside = "workload log"
+		if all[i].To == &o.MinInSync || all[i].To == &o.UncleanElection { // every workload has the topic
+			all[i].Group = systems.GroupCluster
+		} else {
+			all[i].Beside, all[i].Group = "workload log", groupMessages
 		}
 	}
 	return all
