@@ -55,12 +55,12 @@ type Group struct {
 	monitor    *bypass.Monitor
 	oneAddress bool // see Layout
 	// started is set when every node is installed. Until then every dialler is unknown.
-	started atomic.Bool
+	started *atomic.Bool
 }
 
 // Group gives every node its addresses. Each node then has to be installed.
 func (p *Place) Group(ctx context.Context, l Layout) (_ *Group, err error) {
-	g := &Group{Members: map[string]*Node{}, place: p, names: l.Names}
+	g := &Group{Members: map[string]*Node{}, place: p, names: l.Names, started: new(atomic.Bool)}
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, g.Close())

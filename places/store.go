@@ -21,18 +21,20 @@ func (g *Group) owner(node string) *Group {
 	return g
 }
 
+// The next three methods hide those of Members. Like these, they can be called on a value.
+
 // Kill ends a node as kill -9 does. It fails if the node is not running.
-func (g *Group) Kill(ctx context.Context, node string) error {
+func (g Group) Kill(ctx context.Context, node string) error {
 	return g.owner(node).Members.Kill(ctx, node)
 }
 
 // Pause stops a node's execution until Resume; its connections stay open.
-func (g *Group) Pause(ctx context.Context, node string) error {
+func (g Group) Pause(ctx context.Context, node string) error {
 	return g.owner(node).Members.Pause(ctx, node)
 }
 
 // Resume continues a paused node. Resuming a node that is not paused is no error.
-func (g *Group) Resume(ctx context.Context, node string) error {
+func (g Group) Resume(ctx context.Context, node string) error {
 	return g.owner(node).Members.Resume(ctx, node)
 }
 
