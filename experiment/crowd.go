@@ -89,7 +89,7 @@ func (c *crowd) record() leadership.Recording { return c.recordTo(func(histories
 
 // recordTo returns the recording of a client, which is counted. ended is told each outcome.
 func (c *crowd) recordTo(ended func(histories.Type)) leadership.Recording {
-	return countingMoves{&c.moves, leadership.Record(c.rec.Client(), func(end histories.Type) {
+	return &countingMoves{moves: &c.moves, Recording: leadership.Record(c.rec.Client(), func(end histories.Type) {
 		c.count(end)
 		ended(end)
 	})}

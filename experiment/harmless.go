@@ -17,8 +17,11 @@ import (
 // harmlessMoves counts the moves of leaders that are recorded as failed, and did no harm.
 type harmlessMoves struct{ accepted, declined atomic.Int64 }
 
-// add takes the error of an operation that failed.
-func (m *harmlessMoves) add(why string) {
+// add takes the function and the error of an operation. Reads can have the same errors as moves.
+func (m *harmlessMoves) add(f, why string) {
+	if f != "write" {
+		return
+	}
 	switch why {
 	case leadership.Accepted:
 		m.accepted.Add(1)
@@ -31,7 +34,7 @@ func (m *harmlessMoves) add(why string) {
 func harmlessIn(events []histories.Event) workloads.Counts {
 	var moves harmlessMoves
 	for i := range events {
-		moves.add(events[i].Error)
+		moves.add(events[i].F, events[i].Error)
 	}
 	return workloads.Counts{Accepted: moves.accepted.Load(), Declined: moves.declined.Load()}
 }
@@ -40,11 +43,17 @@ func harmlessIn(events []histories.Event) workloads.Counts {
 type countingMoves struct {
 	moves *harmlessMoves
 	leadership.Recording
+	f string // of the operation in flight
 }
 
-func (c countingMoves) Fail(why string) {
+func (c *countingMoves) Invoke(e histories.Event) {
+	c.f = e.F
+	c.Recording.Invoke(e)
+}
+
+func (c *countingMoves) Fail(why string) {
 	c.Recording.Fail(why)
-	c.moves.add(why)
+	c.moves.add(c.f, why)
 }
 
 func keepHarmless(run *runs.Run, c workloads.Counts) error {

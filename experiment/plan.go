@@ -182,7 +182,7 @@ func (x *Experiment) FitLoad() {
 	for _, f := range faults {
 		need += p.FaultEvery
 		if f.Target() == nemesis.AtLeader || f.Deposes() {
-			need += takeover - p.FaultFor
+			need += max(0, takeover-p.FaultFor)
 		}
 	}
 	x.Load = max(x.Load, need)
