@@ -72,7 +72,7 @@ type Outcomes struct {
 	// that they led to are among OK.
 	Accepted int `json:"accepted,omitempty"`
 	// Declined and Conflicts are the harmless ones of Failed: such requests that the cluster turned
-	// down, and conditional writes that lost to another client's. Only a run knows these three numbers.
+	// down, and writes that lost a race with another client. Only a run knows these three numbers.
 	Declined  int `json:"declined,omitempty"`
 	Conflicts int `json:"conflicts,omitempty"`
 }

@@ -40,7 +40,7 @@ func harmless(o checker.Outcomes) string {
 	for _, failures := range []struct {
 		count int
 		did   string
-	}{{o.Conflicts, "found that another client had written first"}, {o.Declined, "asked for a move that was needless or not possible"}} {
+	}{{o.Conflicts, "lost a race with another client"}, {o.Declined, "asked for a move that was needless or not possible"}} {
 		if failures.count > 0 {
 			why = append(why, fmt.Sprint(failures.count, " ", failures.did))
 		}

@@ -73,7 +73,7 @@ type Harmless struct {
 	// Declined asked for the present leader or for a broker that could not lead, or asked another
 	// node than the controller.
 	Declined int `json:"declined,omitempty"`
-	// Conflicts were conditional, and another client had written first.
+	// Conflicts lost a race with another client, as a conditional write or a transaction does.
 	Conflicts int `json:"conflicts,omitempty"`
 }
 

@@ -42,7 +42,8 @@ type Outcome struct {
 	Extra []histories.Field
 	// Err says why the outcome is not OK.
 	Err error
-	// Conflict is set if a conditional write failed because another client had written first.
+	// Conflict is set if it failed because it lost a race with another client, as a conditional write
+	// or a transaction does.
 	Conflict bool
 }
 

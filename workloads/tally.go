@@ -2,6 +2,7 @@ package workloads
 
 import (
 	"maps"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -38,7 +39,7 @@ type Counts struct {
 	// Unsent those that could not be prepared. Neither is in the history.
 	Shed, Unsent int64
 	// Accepted counts those of OK that asked for a change of leader, and were answered without its
-	// result. Conflicts counts those of Failed that lost to another client's write, and Declined
+	// result. Conflicts counts the writes among Failed that lost a race with another client, and Declined
 	// the moves of a leader that the cluster had no reason or no way to make.
 	Accepted, Conflicts, Declined int64
 	// Paths counts the reads of each path; nil if none had a version.
@@ -86,6 +87,15 @@ func (t *Tally) acked(key string) int64 {
 	return histories.UnknownVersion
 }
 
+// onlyReads reports whether an operation is a read, or a transaction that changes nothing.
+func onlyReads(op systems.Op) bool {
+	if op.F != "txn" {
+		return op.F == "read"
+	}
+	steps, ok := op.Value.AsTransaction()
+	return ok && !slices.ContainsFunc(steps, histories.TxnStep.Changes)
+}
+
 // count adds the outcome of op, before which acked was the newest version.
 func (t *Tally) count(op systems.Op, o systems.Outcome, acked int64) {
 	switch o.Type {
@@ -93,7 +103,7 @@ func (t *Tally) count(op systems.Op, o systems.Outcome, acked int64) {
 		t.ok.Add(1)
 	case histories.Fail:
 		t.failed.Add(1)
-		if o.Conflict {
+		if o.Conflict && !onlyReads(op) {
 			t.conflicts.Add(1)
 		}
 		return

@@ -182,6 +182,7 @@ func (c *client) Invoke(ctx context.Context, op systems.Op) systems.Outcome {
 		o.Type, o.Value = histories.OK, histories.Map(answer...)
 	case errors.Is(err, tree.ErrRefused):
 		o.Type = histories.Fail
+		o.Conflict = errors.Is(err, tree.ErrTaken) || errors.Is(err, tree.ErrFenced)
 	}
 	if errors.Is(err, tree.ErrFenced) {
 		c.epoch = 0

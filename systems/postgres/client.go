@@ -128,6 +128,9 @@ func (c *connection) Close() error {
 // transaction back because of others.
 var refusals = []string{"25006", "0A000", "57P03", "40001", "40P01"}
 
+// conflicts are the last two of them: a serialization failure, and a deadlock.
+var conflicts = []string{"40001", "40P01"}
+
 // errCanceled reports a commit that is only known to be on the server that made it.
 var errCanceled = errors.New("committed here, without waiting for the standbys to its end")
 
@@ -141,7 +144,7 @@ func (c *connection) outcome(err error) systems.Outcome {
 		return systems.Outcome{Type: histories.OK, Node: c.at.name}
 	case errors.As(err, &refused) && slices.Contains(refusals, refused.Code), pgconn.SafeToRetry(err):
 		c.directory.lost() // it may have become a standby
-		return systems.Outcome{Type: histories.Fail, Err: err}
+		return systems.Outcome{Type: histories.Fail, Err: err, Conflict: refused != nil && slices.Contains(conflicts, refused.Code)}
 	}
 	return systems.Outcome{Type: histories.Info, Err: err}
 }

@@ -135,6 +135,15 @@ func cutOff(t *testing.T, place systems.Place) {
 	if o := write("r3", 1); o.Type != histories.OK || o.Version != histories.At(2) || o.Node != "r1" {
 		t.Fatalf("a write is %+v", o)
 	}
+	// The same compare-and-set succeeds once, and then loses to itself.
+	cas := systems.Op{F: "cas", Key: "other", Value: histories.Int(1), Conditional: true}
+	swapper := open("r1", "")
+	if err := errors.Join(keys.Create(ctx, "r1", cas.Key, histories.Int(0)).Err, swapper.Prepare(ctx, &cas)); err != nil {
+		t.Fatal(err)
+	}
+	if first, second := swapper.Invoke(ctx, cas), swapper.Invoke(ctx, cas); first.Type != histories.OK || !second.Conflict {
+		t.Fatalf("a compare-and-set is %+v, and then %+v", first, second)
+	}
 	c.wait = 0
 
 	others := append(slices.Clone(c.Nodes()[1:]), c.Dependencies()...)
@@ -191,6 +200,9 @@ func cutOff(t *testing.T, place systems.Place) {
 	}
 	var left []histories.Value
 	for _, w := range log.Writes {
+		if w.Key == histories.String(cas.Key) {
+			continue
+		}
 		left = append(left, w.Value)
 	}
 	if want := []histories.Value{histories.Int(0), histories.Int(1), histories.Int(4)}; !slices.Equal(left, want) {

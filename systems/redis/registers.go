@@ -247,8 +247,10 @@ func (c *client) connect(ctx context.Context) (redis.Conn, string, error) {
 	return c.conn, to, nil
 }
 
-// Prepare looks at what a conditional write replaces.
+// Prepare looks at what a conditional write replaces. Its script compares versions and not values, so
+// a cas is sent, and recorded, as such a write.
 func (c *client) Prepare(ctx context.Context, op *systems.Op) error {
+	op.F = "write"
 	seen := c.read(ctx, op.Key)
 	op.ExpectedVersion, _ = seen.Version.Get()
 	return seen.Err

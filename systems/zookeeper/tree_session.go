@@ -150,6 +150,8 @@ func (t *treeSession) Change(ctx context.Context, c tree.Change) (zxid, epoch in
 	switch {
 	case errors.Is(err, zk.ErrBadVersion):
 		return 0, 0, fmt.Errorf("%w: %w", tree.ErrRefused, tree.ErrFenced)
+	case errors.Is(err, zk.ErrNodeExists):
+		return 0, 0, fmt.Errorf("%w: %w", tree.ErrRefused, tree.ErrTaken)
 	case Refused(err):
 		return 0, 0, fmt.Errorf("%w: %w", tree.ErrRefused, err)
 	case err != nil:

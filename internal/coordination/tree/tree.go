@@ -38,11 +38,12 @@ const (
 	Auditor              // outlasts faults, and stays on its server
 )
 
-// ErrRefused marks the errors of changes that certainly did not happen, and ErrFenced those among
-// them whose epoch was over.
+// ErrRefused marks the errors of changes that certainly did not happen, ErrFenced those among
+// them whose epoch was over, and ErrTaken those whose node another client had created.
 var (
 	ErrRefused = errors.New("refused")
 	ErrFenced  = errors.New("the epoch is over")
+	ErrTaken   = errors.New("the node exists already")
 )
 
 // Session is one session, which is never replaced by another. It does one thing at a time.
