@@ -174,11 +174,19 @@ func (d *drawer) deposers() []nemesis.Fault { return wanted(d.pool, nemesis.Faul
 
 func (d *drawer) any() nemesis.Fault { return d.weighted(d.pool) }
 
+// plainPerRole is how much more a target counts than one within a role. Those are many, and would
+// otherwise take half of all draws.
+const plainPerRole = 4
+
 // weighted draws one of some faults.
 func (d *drawer) weighted(from []nemesis.Fault) (chosen nemesis.Fault) {
+	roles := slices.ContainsFunc(from, func(f nemesis.Fault) bool { return f.Role() != "" })
 	sum := 0
 	for _, f := range from {
 		weight := weightOfKind(f) * weightOfTarget(f)
+		if roles && f.Role() == "" {
+			weight *= plainPerRole
+		}
 		if sum += weight; d.rng.IntN(sum) < weight {
 			chosen = f
 		}

@@ -53,8 +53,8 @@ func subjects(zoo, raft string) []subject {
 		s.runs = runs
 		return s
 	}
-	kafka := func(runs int, args ...string) subject {
-		return subject{name: "`" + strings.Join(args, " ") + "`", args: args, paths: []string{"fetch"}, runs: runs, atOnce: 1, mayLag: true}
+	kafka := func(name string) subject {
+		return subject{name: name, args: []string{name}, paths: []string{"fetch"}, runs: 5, atOnce: 1, mayLag: true}
 	}
 	return []subject{
 		store("planted store, `lease-read`", planted.LeaseRead, 10, 1),
@@ -65,10 +65,8 @@ func subjects(zoo, raft string) []subject {
 		usual("etcd", []string{"linearizable"}, 4, "etcd"),
 		usual("ZooKeeper", []string{"sync", "write"}, 4, "zookeeper"),
 		usual("kraft", []string{"quorum"}, 4, "kraft", "--on", "local"),
-		kafka(5, "kafka-zk"),
-		kafka(5, "kafka-kraft"),
-		kafka(3, "kafka-zk", "--faults", "isolate-leader"),
-		kafka(3, "kafka-kraft", "--faults", "isolate-leader"),
+		kafka("kafka-zk"),
+		kafka("kafka-kraft"),
 	}
 }
 
