@@ -172,8 +172,8 @@ track-record: build
 	$(GET) java
 	$(GO) run ./internal/cmd/trackrecord $(RECORD)
 
-# docs/results/detection.md: how often the default settings catch a stale leader. About 35 minutes.
-# DETECTION="-only etcd" does a part.
+# docs/results/detection.md: how often the default settings catch a stale leader. About 45 minutes.
+# DETECTION="-only etcd" does a part, and DETECTION="-sample 3" only prints three runs of each.
 .PHONY: detection
 detection: build
 	$(GET) java,zookeeper,etcd
@@ -185,6 +185,12 @@ detection: build
 hunt-bench: build
 	$(GET) java,zookeeper,etcd
 	$(GO) run ./internal/cmd/huntbench $(HUNT)
+
+# One failover of real Kafka, which .ci/run includes: about half a minute.
+.PHONY: test-kafka-short
+test-kafka-short: export CGO_ENABLED = 0
+test-kafka-short: kafka
+	STALEMATE_KAFKA=1 $(GO) test -vet=off -count 1 -run KafkaOnRealServersFailsOverOnce ./cmd/stalemate
 
 test-kafka: kafka
 	STALEMATE_KAFKA=1 $(GO) test -race -timeout 20m ./systems/kafka
@@ -312,4 +318,4 @@ clean:
 
 help:
 	@sed -n '1,3s/^# //p' Makefile
-	@echo "make build, atlas, compare, test-long, race, examples, test-examples, platforms, scenarios, scenarios-docker, unit, test-browser, images, kafka-images, test-containers, test-docker, kafka, test-kafka, test-versions, track-record, detection, hunt-bench, cycles, cycles-docker, endurance, endurance-watch, bench, lint, compat, fuzz, mutants, guards, release, release-check, clean"
+	@echo "make build, atlas, compare, test-long, race, examples, test-examples, platforms, scenarios, scenarios-docker, unit, test-browser, images, kafka-images, test-containers, test-docker, kafka, test-kafka, test-kafka-short, test-versions, track-record, detection, hunt-bench, cycles, cycles-docker, endurance, endurance-watch, bench, lint, compat, fuzz, mutants, guards, release, release-check, clean"
