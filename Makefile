@@ -186,7 +186,7 @@ hunt-bench: build
 	$(GET) java,zookeeper,etcd
 	$(GO) run ./internal/cmd/huntbench $(HUNT)
 
-# One failover of real Kafka, which .ci/run includes: about half a minute.
+# One failover of real Kafka: about half a minute.
 .PHONY: test-kafka-short
 test-kafka-short: export CGO_ENABLED = 0
 test-kafka-short: kafka
