@@ -127,6 +127,8 @@ func Leaders(v *checker.Verdict) string {
 	}
 	text := strings.Join(terms, ", ")
 	switch n := len(v.Leaders); {
+	case n == 1 && v.Tested != nil && v.Tested.LedKeys > 0:
+		text += "; the cluster's leader never changed"
 	case n == 1:
 		text += "; the leader never changed"
 	case n > maxTerms:
