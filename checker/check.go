@@ -71,6 +71,7 @@ func checkOnce(ctx context.Context, h *histories.History, o Options) (*Verdict, 
 		return nil, err
 	}
 	c := &check{h: h, model: d, spec: s, options: &o, faults: findFaults(h), versions: hasVersions(h)}
+	c.scopes = sync.OnceValue(func() *scopes { return newScopes(h, findReigns(h, nil), d.leaders) })
 	if err := cmp.Or(c.askable(), twinKeys(h, o.Default)); err != nil {
 		return nil, err
 	}
@@ -189,6 +190,7 @@ type check struct {
 	spec    model.Spec
 	options *Options
 	faults  []fault
+	scopes  func() *scopes
 	// versions reports whether the system returned any.
 	versions bool
 	// partial is set if the reads of some paths are left out of transactions.

@@ -175,7 +175,7 @@ func (c *check) namesLeaders(ops []int32) bool {
 	if !c.model.leaders || len(ops) == 0 {
 		return c.model.leaders
 	}
-	return newScopes(c.h, findReigns(c.h, nil), true).namesLeaders(&c.h.Operations[ops[0]])
+	return c.scopes().namesLeaders(&c.h.Operations[ops[0]])
 }
 
 // worstByNode returns the read of each node that lagged most, the worst first.

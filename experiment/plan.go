@@ -188,15 +188,20 @@ func (x *Experiment) FitLoad() {
 	x.Load = max(x.Load, need)
 }
 
-// usual returns the defaults of the system, with the times that follow from its timeouts.
-func (x *Experiment) usual() systems.Usual {
-	d := x.System.Describe()
-	usual := d.Usual
-	for _, w := range d.Workloads {
+// described returns the workload as the system describes it. It is zero if the system has no such one.
+func (x *Experiment) described() systems.Workload {
+	for _, w := range x.System.Describe().Workloads {
 		if w.Name == x.Workload {
-			usual.Takeover = max(usual.Takeover, w.Takeover)
+			return w
 		}
 	}
+	return systems.Workload{}
+}
+
+// usual returns the defaults of the system, with the times that follow from its timeouts.
+func (x *Experiment) usual() systems.Usual {
+	usual := x.System.Describe().Usual
+	usual.Takeover = max(usual.Takeover, x.described().Takeover)
 	room := x.Load - 2*cmp.Or(x.Healthy, usual.Healthy)
 	if x.FaultEvery != 0 {
 		room = min(room, x.FaultEvery-2*cmp.Or(x.Healthy, usual.Healthy))
@@ -216,11 +221,7 @@ func deposeLimit(usual systems.Usual) time.Duration {
 // shape returns what can be broken under the workload.
 func (p *plan) shape() systems.Shape {
 	shape := systems.ShapeIn(p.System, p.Place)
-	for _, w := range p.System.Describe().Workloads {
-		if w.Name == p.Workload {
-			shape.KeyLeaders = w.KeyLeaders
-		}
-	}
+	shape.KeyLeaders = p.described().KeyLeaders
 	return shape
 }
 

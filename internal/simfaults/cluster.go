@@ -11,6 +11,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/systems/protocol"
 	"github.com/stalemate-io/stalemate/toys"
 	"github.com/stalemate-io/stalemate/toys/node"
 	"github.com/stalemate-io/stalemate/toys/sim"
@@ -56,11 +57,11 @@ func (c *cluster) parts() []sim.Fault {
 	return slices.SortedFunc(slices.Values(c.asked), func(a, b sim.Fault) int { return strings.Compare(a.String(), b.String()) })
 }
 
-func (c *cluster) Nodes() []string { return names(c.of.Nodes()) }
+func (c *cluster) Nodes() []string { return protocol.Names(c.of.Nodes()) }
 
 func (c *cluster) Dependencies() []string {
 	if store := c.of.Store(); store != nil {
-		return names(store.Servers())
+		return protocol.Names(store.Servers())
 	}
 	return nil
 }
@@ -68,16 +69,16 @@ func (c *cluster) Dependencies() []string {
 func (c *cluster) NodesOf(role systems.NodeRole) []string {
 	switch role {
 	case systems.Controller:
-		return names(c.of.Controllers)
+		return protocol.Names(c.of.Controllers)
 	case systems.Broker:
-		return names(c.of.Brokers)
+		return protocol.Names(c.of.Brokers)
 	}
 	return nil
 }
 
 func (c *cluster) StoreLeader(context.Context) (string, error) { return "", errors.ErrUnsupported }
 
-func (c *cluster) Pushed() []string { return names(c.of.Brokers) }
+func (c *cluster) Pushed() []string { return protocol.Names(c.of.Brokers) }
 
 func (c *cluster) Leader(context.Context) (string, error) {
 	if active := c.of.Active(); active != "" {
@@ -154,13 +155,6 @@ func (machine) AwaitSync(context.Context, string, int) (release func(), err erro
 func ids(names ...string) (all []node.ID) {
 	for _, name := range names {
 		all = append(all, node.ID(name))
-	}
-	return all
-}
-
-func names(ids []node.ID) (all []string) {
-	for _, id := range ids {
-		all = append(all, string(id))
 	}
 	return all
 }

@@ -202,9 +202,7 @@ func (e *existing) voters(ctx context.Context, static string) map[int32]string {
 	if len(hosts) > 0 {
 		return hosts
 	}
-	q := kmsg.NewPtrDescribeQuorumRequest()
-	q.Topics = []kmsg.DescribeQuorumRequestTopic{{Topic: metadataTopic, Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{}}}}
-	if r, err := e.request(ctx, q); err == nil {
+	if r, err := e.request(ctx, describeQuorum()); err == nil {
 		for _, n := range r.(*kmsg.DescribeQuorumResponse).Nodes {
 			for _, l := range n.Listeners {
 				hosts[n.NodeID] = l.Host

@@ -13,8 +13,12 @@ import (
 	"github.com/stalemate-io/stalemate/systems/protocol"
 )
 
-// metadataTopic is the name of the metadata log in requests to the quorum.
-const metadataTopic = "__cluster_metadata"
+// describeQuorum returns a request for the state of the metadata log.
+func describeQuorum() *kmsg.DescribeQuorumRequest {
+	q := kmsg.NewPtrDescribeQuorumRequest()
+	q.Topics = []kmsg.DescribeQuorumRequestTopic{{Topic: "__cluster_metadata", Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{}}}}
+	return q
+}
 
 // CaughtUp implements systems.CatchingUp.
 func (c *Cluster) CaughtUp(ctx context.Context) error {
@@ -91,9 +95,7 @@ func followLog(ctx context.Context, at map[protocol.ID]string, access *Access) e
 
 // metadataEnd returns the high watermark of the metadata log.
 func (b *broker) metadataEnd(ctx context.Context) (int64, error) {
-	q := kmsg.NewPtrDescribeQuorumRequest()
-	q.Topics = []kmsg.DescribeQuorumRequestTopic{{Topic: metadataTopic, Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{}}}}
-	r, err := q.RequestWith(ctx, b)
+	r, err := describeQuorum().RequestWith(ctx, b)
 	if err != nil {
 		return 0, err
 	}
