@@ -8,6 +8,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/shell"
 )
 
 // Hints are warnings about how a history was recorded or read: what to check first before
@@ -78,7 +79,7 @@ func otherInitial(ctx context.Context, h *histories.History, d *descriptor, o Op
 	if d.firstState != nil && o.Default.IsNil() {
 		o.Default = d.firstState(h)
 		if class, ok := better(o); ok {
-			return fmt.Sprintf("values were read that were never written: if the keys held them at first, the verdict is %s; try --initial '%s'", class, o.Default.EDN())
+			return fmt.Sprintf("values were read that were never written: if the keys held them at first, the verdict is %s; try --initial %s", class, shell.Quoted(o.Default.EDN()))
 		}
 		return ""
 	}
@@ -87,7 +88,7 @@ func otherInitial(ctx context.Context, h *histories.History, d *descriptor, o Op
 		o := o
 		o.Default = values[0]
 		if class, ok := better(o); ok {
-			return fmt.Sprintf("values were read that were never written: if every key held %s at first, the verdict is %s; try --initial '%s'", values[0], class, values[0].EDN())
+			return fmt.Sprintf("values were read that were never written: if every key held %s at first, the verdict is %s; try --initial %s", values[0], class, shell.Quoted(values[0].EDN()))
 		}
 	}
 	all := make(map[histories.Value]histories.Value, len(o.Initial)+len(found))

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/shell"
 	"github.com/stalemate-io/stalemate/policy"
 )
 
@@ -145,8 +146,5 @@ func from(f *policy.Finding) string {
 
 // ShellWord quotes a word, if necessary, so that a shell reads it as one word.
 func ShellWord(s string) string {
-	if s != "" && strings.Trim(s, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-./:=,+@%") == "" {
-		return s
-	}
-	return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
+	return shell.Word(s)
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/shell"
 )
 
 // nobody is the process of an event that names none.
@@ -115,7 +116,7 @@ func (f *file) event(skip bool) (n int, err error) {
 		if f.changed = true; it.line == f.raw[0].line && kind == f.raw[0].get(f.layout.first("type")) {
 			likely = "call"
 		}
-		return 0, fmt.Errorf("expected the type to be invoke, ok, fail or info, found %.40q; say whether it means call, return, ok, fail or unknown, as in --word %s", word(kind), quoted(word(kind)+"="+likely))
+		return 0, fmt.Errorf("expected the type to be invoke, ok, fail or info, found %.40q; say whether it means call, return, ok, fail or unknown, as in --word %s", word(kind), shell.Word(word(kind)+"="+likely))
 	}
 	it.Type, it.Value, it.Extra = eventTypes[m], c.get(valueRole), c.extra
 	f.changed, f.indexed = f.changed || word(kind) != it.Type.String(), f.indexed || it.Index >= 0
@@ -202,12 +203,4 @@ func (f *file) numberClient(it *item) error {
 		it.Process = histories.Process{Client: n}
 	}
 	return nil
-}
-
-// quoted returns a word as a shell needs it.
-func quoted(text string) string {
-	if !strings.ContainsAny(text, " \t\n|*?'\"$&;<>()[]{}\\`#!~") {
-		return text
-	}
-	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 }

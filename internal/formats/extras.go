@@ -9,6 +9,7 @@ import (
 	"unicode"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/shell"
 )
 
 // A field without a role may say that an operation failed, or hold the result of a read that
@@ -238,7 +239,7 @@ func (x *extras) checkOutcomes(answer string) error {
 			v = w.values[len(w.values)-1]
 		}
 		return cmp.Or(w.failure, w.first).fail("the field %s has values such as %.40q, and may hold an outcome or a result; set --field %s if it does, or --ignore %s",
-			name, v, quoted(role+"="+name), quoted(name))
+			name, v, shell.Word(role+"="+name), shell.Word(name))
 	}
 	return nil
 }
@@ -276,7 +277,7 @@ func (r *reading) checkResults(h *histories.History) error {
 	}
 	name = cmp.Or(name, names[0])
 	return r.extras.fields[name].alone.fail("expected the result in the field value, found only %s; set --field %s, or --ignore %s if the reads found nothing",
-		some(names), quoted("output="+name), quoted(strings.Join(names, ",")))
+		some(names), shell.Word("output="+name), shell.Word(strings.Join(names, ",")))
 }
 
 // checkAppends returns an error if appends have results, which no model checks.

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/shell"
 )
 
 // operation converts a record that is a whole operation into two events, or none if it is left out.
@@ -177,7 +178,7 @@ func (f *file) outcome(done *item, output histories.Value, kind meaning) error {
 		}
 	case status != no:
 		return fmt.Errorf("expected the outcome to be ok, fail, unknown, true or false, found %.40q; say what it means, as in --word %s, or fail, unknown or absent, or name another field with --field outcome=NAME",
-			word(status), quoted(word(status)+"=ok"))
+			word(status), shell.Word(word(status)+"=ok"))
 	case cas || f.layout.explicit && (done.F == "acquire" || done.F == "release"):
 		done.Type = histories.Fail
 	case read && found == no:

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/shell"
 )
 
 // returnable lists what a function may be said to return.
@@ -84,7 +85,7 @@ func (f *file) checkAnswer(call *item, output histories.Value) error {
 func unchecked(f string, result histories.Value) error {
 	var choices []string
 	if name, ok := result.Name(); ok && slices.Contains(badWords, fold(name)) {
-		choices = append(choices, fmt.Sprintf("--word %s if it did not happen", quoted(name+"=fail")), fmt.Sprintf("--word %s if it may have", quoted(name+"=unknown")))
+		choices = append(choices, fmt.Sprintf("--word %s if it did not happen", shell.Word(name+"=fail")), fmt.Sprintf("--word %s if it may have", shell.Word(name+"=unknown")))
 	}
 	for _, how := range returnable(f) {
 		choices = append(choices, fmt.Sprintf("--returns %s=%s %s", f, how, map[string]string{
