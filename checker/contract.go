@@ -135,12 +135,13 @@ func (c *check) unused(v *Verdict) error {
 // than that of an earlier change of its key, or the same for another change.
 func (c *check) oddVersion() int32 {
 	newest := make([]*histories.Operation, len(c.h.Keys))
+	roles := Model{c.model}.rolesIn(c.h)
 	for i := range c.h.Operations {
 		op := &c.h.Operations[i]
 		if op.Version == histories.UnknownVersion {
 			continue
 		}
-		last, changes := newest[op.Key], changesState(c.h, op)
+		last, changes := newest[op.Key], roles.writes(op)
 		if last != nil && (last.Precedes(op) && op.Version < last.Version || changes && op.Version == last.Version) {
 			return int32(i)
 		}

@@ -163,6 +163,7 @@ func (c *check) periods(reads []wrongRead) []*period {
 	all := findReigns(c.h, c.faults)
 	h, reigns := c.h, byOffice(all)
 	scopes := newScopes(h, all, c.model.leaders)
+	roles := Model{c.model}.rolesIn(h)
 	open, periods := map[source]*period{}, []*period{}
 	for _, r := range reads {
 		read, missed := &h.Operations[r.Op], &h.Operations[r.Missed]
@@ -194,7 +195,7 @@ func (c *check) periods(reads []wrongRead) []*period {
 		if lost != nil {
 			// A takeover is noticed late. It came before the stale read, and before the successor's write.
 			p.tookOverBefore(read)
-			if h.Nodes[missed.Node] == lost.successor.Node && changesState(h, missed) && lost.over(h, missed) {
+			if h.Nodes[missed.Node] == lost.successor.Node && roles.writes(missed) && lost.over(h, missed) {
 				p.tookOverBefore(missed)
 			}
 		}

@@ -78,8 +78,9 @@ func leaderChanges(s *scopes, all []*reign, faults []fault) []LeaderChange {
 
 // acknowledgements returns the acknowledged writes in order of completion.
 func acknowledgements(h *histories.History) (acks []*histories.Operation) {
+	roles := Model{}.rolesIn(h)
 	for i := range h.Operations {
-		if op := &h.Operations[i]; op.Outcome == histories.Happened && changesState(h, op) {
+		if op := &h.Operations[i]; op.Outcome == histories.Happened && roles.writes(op) {
 			acks = append(acks, op)
 		}
 	}
@@ -145,13 +146,14 @@ func (r *reign) readsAfter(s *scopes, faults []fault, write *histories.Operation
 		}
 	}
 	ops := h.Operations
+	roles := Model{}.rolesIn(h)
 	for i := sort.Search(len(ops), func(i int) bool { return ops[i].Invoked > write.Completed }); i < len(ops); i++ {
 		op := &ops[i]
 		if op.Invoked > until || !r.inDoubt(op) {
 			break
 		}
 		switch {
-		case h.Nodes[op.Node] != r.Node || !s.covers(r.Key, op) || changesState(h, op) || !asks(h, op):
+		case h.Nodes[op.Node] != r.Node || !s.covers(r.Key, op) || !roles.reads(op):
 		case op.Outcome == histories.Happened:
 			reads, answered = reads+1, answered+1
 		case !slices.ContainsFunc(kills, func(f *fault) bool { return f.overlaps(op.Invoked, op.Invoked) }):

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/functions"
 )
 
 // This file is the list of models. Other code reads a model's descriptor, and never asks which model
@@ -45,18 +46,21 @@ var (
 	// first read and the transfers before it show them.
 	Bank = Model{objects(model.Bank, descriptor{invariant: (*judgement).judgeTotals})}
 	// ListAppend is lists to which transactions append.
-	ListAppend = Model{whole("list-append", OfTransactions, (*check).judgeLists, nil, "txn")}
+	ListAppend = Model{whole("list-append", OfTransactions, (*check).judgeLists, nil, functions.Txn)}
 	// RWRegister is registers that transactions write; no value is written to a key twice.
-	RWRegister = Model{whole("rw-register", OfTransactions, (*check).judgeRegisters, Registers.d, "txn")}
+	RWRegister = Model{whole("rw-register", OfTransactions, (*check).judgeRegisters, Registers.d, functions.Txn)}
 	// Log is logs that clients send messages to and poll them from.
-	Log = Model{whole("log", OfMessages, (*check).judgeLogs, nil, "send", "batch", "poll", "txn", "assign", "subscribe", "crash", "debug-topic-partitions")}
+	Log = Model{whole("log", OfMessages, (*check).judgeLogs, nil,
+		functions.Send, functions.Batch, functions.Poll, functions.Txn, functions.Assign, functions.Subscribe, functions.Crash, functions.DebugTopicPartitions)}
 	// MessageQueue is queues that deliver each message to one consumer, in any order.
-	MessageQueue = Model{whole("message-queue", OfMessages, (*check).judgeQueues, nil, "enqueue", "dequeue", "drain", "ack")}
+	MessageQueue = Model{whole("message-queue", OfMessages, (*check).judgeQueues, nil,
+		functions.Enqueue, functions.Dequeue, functions.Drain, functions.Ack)}
 	// UniqueIDs hands out ids: each generate returns one that no other returned. The initial
 	// value lists the ids that are already taken.
 	UniqueIDs = Model{objects(model.UniqueIDs, descriptor{})}
 	// Coordination is folders of nodes, with sessions, watches and an election.
-	Coordination = Model{whole("coordination", OfCoordination, (*check).judgeCoordination, nil, "create", "delete", "elect", "read", "close")}
+	Coordination = Model{whole("coordination", OfCoordination, (*check).judgeCoordination, nil,
+		functions.Create, functions.Delete, functions.Elect, functions.Read, functions.Close)}
 )
 
 var models = []Model{
@@ -116,9 +120,9 @@ func objects(object *model.Model, d descriptor) *descriptor {
 }
 
 // whole returns the descriptor of a model whose histories are judged as a whole.
-func whole(name string, of Subject, judge func(*check, context.Context, Level) (*Verdict, error), searched *descriptor, functions ...string) *descriptor {
+func whole(name string, of Subject, judge func(*check, context.Context, Level) (*Verdict, error), searched *descriptor, has ...functions.Function) *descriptor {
 	return &descriptor{
 		name: name, subject: of, object: &model.Model{Name: name}, judge: (*check).wholeHistory,
-		functions: functions, judgeWhole: judge, searched: searched,
+		functions: functions.Names(has...), judgeWhole: judge, searched: searched,
 	}
 }

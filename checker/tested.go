@@ -3,13 +3,13 @@ package checker
 import (
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
 // Tested says what a history put to the test, and so what a pass is worth.
 type Tested struct {
-	// Writes are the operations that change something, Reads the others.
+	// Writes are the operations that only change something, and the transactions that write. Reads are
+	// those that get something, even if they remove it as a dequeue does.
 	Writes Outcomes      `json:"writes"`
 	Reads  Outcomes      `json:"reads"`
 	Faults []TestedFault `json:"faults"`
@@ -118,10 +118,12 @@ func NewTested(h *histories.History) *Tested { return Model{}.Tested(h) }
 // is no read at a leader, even if that broker is the controller.
 func (m Model) Tested(h *histories.History) *Tested {
 	writes, reads := service{end: histories.Open}, service{end: finalReads(h)}
+	roles := m.rolesIn(h)
 	for i := range h.Operations {
-		if op := &h.Operations[i]; changesState(h, op) {
+		op := &h.Operations[i]
+		if roles.writes(op) {
 			writes.add(op)
-		} else if asks(h, op) {
+		} else if roles.reads(op) {
 			reads.add(op)
 		}
 	}
@@ -142,22 +144,6 @@ func (m Model) Tested(h *histories.History) *Tested {
 		})
 	}
 	return t
-}
-
-// asks reports whether an operation needs a server.
-func asks(h *histories.History, op *histories.Operation) bool {
-	return model.FunctionName(h, op.F) != "close"
-}
-
-func changesState(h *histories.History, op *histories.Operation) bool {
-	switch op.F {
-	case histories.Write, histories.CAS, histories.Add, histories.Enqueue, histories.Push, histories.Send, histories.Acquire, histories.Release:
-		return true
-	}
-	if name := model.FunctionName(h, op.F); name == "create" || name == "delete" || name == "elect" {
-		return true
-	}
-	return op.F.HasSteps() && op.F != histories.Poll && !onlyReads(h, op)
 }
 
 func leaderChanged(reigns []*reign, from, to int32) *bool {

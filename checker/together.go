@@ -99,13 +99,14 @@ func (c *check) answeredPaths() []string {
 	paths := readPaths(c.h)
 	if len(paths) == 0 {
 		listed := pathSet(c.h, nil)
+		roles := Model{c.model}.rolesIn(c.h)
 		for i := range c.h.Operations {
 			op := &c.h.Operations[i]
 			if op.Outcome != histories.Happened || listed[op.Path] {
 				continue
 			}
-			writes := slices.Contains([]string{"write", "add", "enqueue", "push", "ack", "release", "assign", "subscribe", "crash"}, model.FunctionName(c.h, op.F))
-			if !op.F.HasSteps() && !writes || model.ReturnedRead(c.h, op) && (op.Path != 0 || onlyReads(c.h, op)) {
+			readInSteps := model.ReturnedRead(c.h, op) && (op.Path != 0 || onlyReads(c.h, op))
+			if readInSteps || (!op.F.HasSteps() && roles.observes(op)) {
 				paths, listed[op.Path] = append(paths, op.Path), true
 			}
 		}

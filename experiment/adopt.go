@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/places/docker"
@@ -315,5 +316,5 @@ func (x Experiment) kills() bool {
 			faults = append(faults, step.Fault())
 		}
 	}
-	return slices.ContainsFunc(faults, func(f nemesis.Fault) bool { return f.Action() == "kill" })
+	return slices.ContainsFunc(faults, func(f nemesis.Fault) bool { return f.Traits().Any(histories.Kills) })
 }

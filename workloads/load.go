@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/functions"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -144,7 +145,8 @@ func (s *Sender) Send(ctx context.Context, op systems.Op, marks ...histories.Fie
 			return systems.Outcome{Type: histories.Fail, Err: err}
 		}
 	}
-	reads := op.F == "read" || op.F == "dequeue"
+	function := functions.Named(op.F)
+	reads := function.Reads() && !function.HasSteps() // steps are always a part of the request
 	if !reads {
 		op.Value = s.load.Values(op)
 	}

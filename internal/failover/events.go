@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/functions"
 	"github.com/stalemate-io/stalemate/workloads/leadership"
 )
 
@@ -16,7 +17,7 @@ func acknowledgesWrite(e *histories.Event) bool {
 
 func writes(e *histories.Event) bool {
 	if e.F != "txn" {
-		return slices.Contains([]string{"write", "cas", "add", "enqueue", "send", "batch", "create", "delete"}, e.F)
+		return functions.Named(e.F).Writes()
 	}
 	if steps, ok := e.Value.AsTransaction(); ok {
 		return slices.ContainsFunc(steps, histories.TxnStep.Changes)

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/functions"
 	"github.com/stalemate-io/stalemate/places/local"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -274,6 +275,20 @@ func wordsOf(model string) words {
 		return words{model, "send", "poll"}
 	}
 	return words{model, "write", "read"}
+}
+
+// sentFunctions lists the functions that the clients of some workload call.
+func sentFunctions() []string {
+	sent := functions.Names(functions.Read, functions.Write, functions.CAS)
+	for _, w := range offered {
+		words := wordsOf(w.model)
+		for _, name := range []string{words.write, words.read} {
+			if !slices.Contains(sent, name) {
+				sent = append(sent, name)
+			}
+		}
+	}
+	return sent
 }
 
 // value converts what was read to the form that a history has: numbers as numbers, the

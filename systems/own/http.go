@@ -20,6 +20,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/functions"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -43,7 +44,7 @@ type requests struct {
 var request = regexp.MustCompile(`^([A-Z]+) (/\S*)(?: (.*))?$`)
 
 // operations are the names of clients' operations in a history.
-var operations = []string{"read", "write", "cas", "add", "enqueue", "dequeue", "txn", "send", "poll"}
+var operations = sentFunctions()
 
 func (f *file) requests(n *yaml.Node) error {
 	f.http = &requests{ops: map[string]string{}, headers: map[string]string{}}
@@ -194,8 +195,9 @@ func (c *caller) request(ctx context.Context, op operation) (*http.Request, erro
 // answer parses an answer: a refusal means that nothing happened, an error of the
 // server leaves that open.
 func (c *caller) answer(op operation, r *http.Response, body []byte) (a answer) {
+	function := functions.Named(op.F)
 	switch {
-	case r.StatusCode == http.StatusNotFound && (op.F == "read" || op.F == "poll"):
+	case r.StatusCode == http.StatusNotFound && function.Reads() && !function.Changes():
 		return answer{Type: "ok"}
 	case r.StatusCode >= 500 || r.StatusCode == http.StatusRequestTimeout,
 		r.StatusCode == http.StatusFound || r.StatusCode == http.StatusSeeOther: // these may point to the result
@@ -204,7 +206,7 @@ func (c *caller) answer(op operation, r *http.Response, body []byte) (a answer) 
 		return answer{Type: "fail", Error: histories.String(c.answered)}
 	}
 	a.Type = "ok"
-	if slices.Contains([]string{"read", "dequeue", "txn", "poll"}, op.F) {
+	if function.Reads() {
 		a.Value = part(c.value, r, body)
 	}
 	if c.version != "" {

@@ -76,10 +76,7 @@ func (s *System) Describe() systems.Description {
 		place = systems.Containers
 	}
 	var workloads []systems.Workload
-	for _, w := range []struct{ name, model string }{
-		{"register", "register"}, {"cas", "cas-register"}, {"set", "set"}, {"counter", "counter"}, {"queue", "queue"},
-		{"list-append", "list-append"}, {"log", "log"},
-	} {
+	for _, w := range offered {
 		workloads = append(workloads, systems.Workload{Name: w.name, Model: w.model, Paths: s.reads, Writers: s.writes})
 	}
 	return systems.Description{
@@ -229,3 +226,9 @@ func (f *file) names() (names []string) {
 
 // folder returns the folder of the file, in which its commands run.
 func (f *file) folder() (string, error) { return filepath.Abs(filepath.Dir(f.path)) }
+
+// offered are the workloads of every system in a file, with their models.
+var offered = []struct{ name, model string }{
+	{"register", "register"}, {"cas", "cas-register"}, {"set", "set"}, {"counter", "counter"}, {"queue", "queue"},
+	{"list-append", "list-append"}, {"log", "log"},
+}

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/functions"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -20,8 +21,12 @@ func (c *cluster) Lists(run string) systems.Keys { return c.Registers(run, "list
 
 // changes reports whether an operation may change something.
 func (op operation) changes() bool {
+	function := functions.Named(op.F)
+	if function != functions.Txn {
+		return function.Changes() || !function.Reads()
+	}
 	steps, _ := op.Value.AsTransaction()
-	return op.F != "read" && op.F != "poll" && (op.F != "txn" || slices.ContainsFunc(steps, histories.TxnStep.Changes))
+	return slices.ContainsFunc(steps, histories.TxnStep.Changes)
 }
 
 // rename returns a transaction with other keys.

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/functions"
 )
 
 // AckQueue is a queue that removes a message once it is acknowledged.
@@ -18,7 +19,7 @@ var AckQueue = defined(&ackQueueModel, Model{
 
 var ackQueueModel = Definition[ackQueue]{
 	Name:    "ack-queue",
-	Updates: []string{"enqueue", "dequeue", "ack"},
+	Updates: functions.Names(functions.Enqueue, functions.Dequeue, functions.Ack),
 	Start: func(v histories.Value) (q ackQueue, err error) {
 		if !v.IsNil() && !v.EachElement(func(message histories.Value) { q, _ = q.count(message, 1, 0) }) {
 			err = fmt.Errorf("expected a list of messages, found %v", v)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/functions"
 )
 
 // Bank is a set of accounts between which money is moved.
@@ -31,7 +32,7 @@ func (a accounts) String() string { return a.ledger.String() }
 var bank = Definition[accounts]{
 	Name: "bank",
 	// A read is not listed in Reads, since it may set the balances.
-	Updates: []string{"read", "transfer"},
+	Updates: functions.Names(functions.Read, functions.Transfer),
 	Start: func(v histories.Value) (accounts, error) {
 		all, ok := Balances(v)
 		switch {

@@ -6,6 +6,7 @@ import (
 	"math"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/functions"
 )
 
 // FencedLock is a lock whose acquires return rising tokens.
@@ -19,7 +20,7 @@ var FencedLock = defined(&fencedLockModel, Model{
 
 var fencedLockModel = Definition[fencedLock]{
 	Name:    "fenced-lock",
-	Updates: []string{"acquire", "release"},
+	Updates: functions.Names(functions.Acquire, functions.Release),
 	Start: func(v histories.Value) (fencedLock, error) {
 		if v.IsNil() {
 			return fencedLock{last: math.MinInt64}, nil

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/functions"
 )
 
 // UniqueIDs hands out ids, each once.
@@ -20,7 +21,7 @@ var UniqueIDs = defined(&uniqueIDs, Model{
 // An id is a name, so 7, 7.0 and "7" are the same id.
 var uniqueIDs = Definition[histories.Value]{
 	Name:    "unique-ids",
-	Updates: []string{Generate},
+	Updates: functions.Names(functions.Generate),
 	Start: func(v histories.Value) (histories.Value, error) {
 		taken, ok := v.Elements()
 		if !ok && !v.IsNil() {

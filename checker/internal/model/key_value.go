@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/functions"
 )
 
 // KeyValue is a value that can be read, written, deleted and appended to.
@@ -16,7 +17,7 @@ var KeyValue = defined(&keyValue, Model{
 
 var keyValue = Definition[stored]{
 	Name:  "key-value",
-	Reads: []string{"read"}, Updates: []string{"write", "cas", "append", "delete"},
+	Reads: functions.Names(functions.Read), Updates: functions.Names(functions.Write, functions.CAS, functions.Append, functions.Delete),
 	Start: func(v histories.Value) (stored, error) { return stored{value: v}, nil },
 	Step: func(s stored, op Op) (stored, bool) {
 		switch op.F {

@@ -36,10 +36,14 @@ type Own interface {
 	object(h *histories.History, initial histories.Datum) (object, error)
 	Actions(h *histories.History) *actionTable
 	Starts() bool
+	// Functions returns the names of the functions that change nothing, and those of all others.
+	Functions() (reads, updates []string)
 	refuse(h *histories.History, op *histories.Operation) error
 }
 
 func (d *Definition[S]) Starts() bool { return d.Start != nil }
+
+func (d *Definition[S]) Functions() (reads, updates []string) { return d.Reads, d.Updates }
 
 func (d *Definition[S]) refuse(h *histories.History, op *histories.Operation) error {
 	if d.Refuse == nil {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/functions"
 )
 
 // Registers is all keys of a store together, which transactions read and write.
@@ -20,7 +21,7 @@ var Registers = defined(&registers, Model{
 
 var registers = Definition[histories.Value]{
 	Name:    "registers",
-	Updates: []string{"txn"},
+	Updates: functions.Names(functions.Txn),
 	Start: func(v histories.Value) (histories.Value, error) {
 		if _, ok := v.Pairs(); !ok && !v.IsNil() {
 			return v, fmt.Errorf("expected a map of keys and values, found %v", v)

@@ -1,0 +1,124 @@
+// Package functions says what the functions of the built-in models do, such as read, cas and
+// dequeue. Each model lists those that it has. Code that counts, sends or parses operations asks
+// here, and keeps no list of its own.
+//
+// A name has one entry, even if several models have it. A trait is set if it applies in any of them.
+package functions
+
+import "slices"
+
+// Function is what an operation does. The zero Function is one that no built-in model has, and all
+// of its methods that report something report false.
+type Function struct {
+	name   string
+	traits traits
+}
+
+type traits uint8
+
+const (
+	reads traits = 1 << iota
+	changes
+	stores
+	returns
+	conditional
+	steps
+)
+
+// The functions.
+var (
+	Read   = declare("read", reads|returns)
+	Write  = declare("write", changes|stores)
+	CAS    = declare("cas", changes|conditional)
+	Append = declare("append", changes|stores)
+	Delete = declare("delete", changes|conditional)
+	Add    = declare("add", changes|stores)
+
+	Enqueue = declare("enqueue", changes|stores)
+	Dequeue = declare("dequeue", reads|changes|returns)
+	Push    = declare("push", changes|stores)
+	Pop     = declare("pop", reads|changes|returns)
+	Drain   = declare("drain", reads|changes|returns)
+	Ack     = declare("ack", changes)
+
+	Acquire  = declare("acquire", changes|returns|conditional)
+	Release  = declare("release", changes)
+	Transfer = declare("transfer", changes|stores|conditional)
+	Generate = declare("generate", reads|changes|returns)
+	// Txn can do both. Only its steps show what one transaction does.
+	Txn = declare("txn", reads|changes|returns|steps)
+
+	Send      = declare("send", changes|returns|steps)
+	Batch     = declare("batch", changes|returns|steps)
+	Poll      = declare("poll", reads|returns|steps)
+	Assign    = declare("assign", 0)
+	Subscribe = declare("subscribe", 0)
+	Crash     = declare("crash", 0)
+	// DebugTopicPartitions is in the histories of Jepsen's Kafka workload.
+	DebugTopicPartitions = declare("debug-topic-partitions", 0)
+
+	Create = declare("create", changes|returns|conditional)
+	Elect  = declare("elect", changes|returns|conditional)
+	Close  = declare("close", 0)
+)
+
+var all []Function
+
+func declare(name string, t traits) Function {
+	f := Function{name: name, traits: t}
+	all = append(all, f)
+	return f
+}
+
+// All lists the functions of all built-in models.
+func All() []Function { return slices.Clone(all) }
+
+// Named returns the function that histories call by a name, or the zero Function.
+func Named(name string) Function {
+	for _, f := range all {
+		if f.name == name {
+			return f
+		}
+	}
+	return Function{}
+}
+
+// Names returns the names of some functions.
+func Names(some ...Function) []string {
+	names := make([]string, len(some))
+	for i, f := range some {
+		names[i] = f.name
+	}
+	return names
+}
+
+// Name returns what histories call the function.
+func (f Function) Name() string { return f.name }
+
+// Known reports whether a built-in model has the function.
+func (f Function) Known() bool { return f.name != "" }
+
+// Reads reports whether the function is called to get something from the object, as read and
+// dequeue are. Such a call is useless without its result.
+func (f Function) Reads() bool { return f.traits&reads != 0 }
+
+// Changes reports whether the function may change the object. A dequeue both reads and changes.
+func (f Function) Changes() bool { return f.traits&changes != 0 }
+
+// Writes reports whether the function is called only to change the object, as write and cas are.
+func (f Function) Writes() bool { return f.Changes() && !f.Reads() }
+
+// StoresValue reports whether the value of a call is what it puts into the object, as with write and
+// enqueue. The value of a cas is a pair, and a delete has none.
+func (f Function) StoresValue() bool { return f.traits&stores != 0 }
+
+// HasResult reports whether a call that succeeds may return a value that a model checks. All reads
+// do, and some writes: an acquire returns a token, and a send an offset.
+func (f Function) HasResult() bool { return f.traits&returns != 0 }
+
+// Observes reports whether a call that succeeds shows something about the object, by its result or,
+// like a cas, by its success alone.
+func (f Function) Observes() bool { return f.traits&(returns|conditional) != 0 }
+
+// HasSteps reports whether the value of a call is a list of steps, each with a key of its own.
+func (f Function) HasSteps() bool { return f.traits&steps != 0 }
