@@ -42,6 +42,16 @@ func Judge(ctx context.Context, run *runs.Run, o checker.Options) (*checker.Verd
 	if err != nil {
 		return nil, err
 	}
+	return judgeRead(ctx, run, h, o, finished)
+}
+
+// JudgeRead is like Judge for a run whose history the caller has already read.
+func JudgeRead(ctx context.Context, run *runs.Run, h *histories.History, o checker.Options) (*checker.Verdict, error) {
+	return judgeRead(ctx, run, h, o, false)
+}
+
+// judgeRead judges a run with its history. finished is set if that has just been completed.
+func judgeRead(ctx context.Context, run *runs.Run, h *histories.History, o checker.Options, finished bool) (*checker.Verdict, error) {
 	log, err := run.Log()
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err

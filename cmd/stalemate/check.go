@@ -1,11 +1,9 @@
 package main
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"runtime/debug"
-	"slices"
 	"strings"
 	"time"
 
@@ -17,9 +15,7 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/folders"
 	"github.com/stalemate-io/stalemate/internal/formats"
-	"github.com/stalemate-io/stalemate/policy"
-	"github.com/stalemate-io/stalemate/reports"
-	"github.com/stalemate-io/stalemate/runs"
+	"github.com/stalemate-io/stalemate/internal/judge"
 )
 
 // checkFlags are the command line's settings for the checks.
@@ -103,7 +99,7 @@ func (f *checkFlags) bind(command *pflag.FlagSet) {
 	flags.StringVar(&f.require, "require", "", "consistency level to require, such as ordered-lag or serializable; see docs/verdict.md (default: linearizable, or the promises of the run)")
 	flags.DurationVar(&f.maxStaleness, "max-staleness", 0, "maximum staleness of a read, such as 500ms")
 	flags.StringVar(&f.engine, "engine", "auto", "search engine for linearizability: auto, fast, windowed or porcupine")
-	flags.DurationVar(&f.timeout, "timeout", 0, "time limit for the whole check of a history (default: 5m)")
+	flags.DurationVar(&f.timeout, "timeout", 0, "time limit for reading and checking a history (default: 5m for the check, none for reading)")
 	flags.IntVar(&f.memory, "memory", 0, "memory limit of the search, in MB (default: 2048)")
 	inGroup(flags, groupInput, "model", "initial", "log")
 	inGroup(flags, groupCheck, "require", "max-staleness", "engine", "timeout", "memory")
@@ -112,42 +108,22 @@ func (f *checkFlags) bind(command *pflag.FlagSet) {
 	command.AddFlagSet(flags)
 }
 
-// checked is the result for one argument.
-type checked struct {
-	name    string
-	verdict *checker.Verdict
-	err     error // why there is no verdict
-	unkept  error // why a run's verdict is not in its folder
-	// What reports also need: the run or the history, as it was read, and the options of
-	// the verdict.
-	run      *runs.Run
-	history  func() (*histories.History, error)
-	log      *histories.Log
-	options  checker.Options
-	ruling   *policy.Ruling
-	deadline time.Time // of --timeout, which also limits what a policy checks again
-	direct   bool      // see formats.Result
-	files    []string  // of the history
-	folder   string    // see folders.History
-	// doubts are those of the verdict that no check of the history can find.
-	doubts []checker.Note
-}
-
 func (f *checkFlags) check(c *cobra.Command, args []string) error {
-	in := &inputs{c: c}
-	if err := f.search(c, args); err != nil {
+	in := newInputs(c, f.timeout)
+	defer in.close()
+	if err := f.search(in, args); err != nil {
 		return err
 	}
 	if f.logs(in, args) {
 		return f.checkLogs(in, args)
 	}
-	subjects := f.subjects(args)
-	several := len(subjects) > 1
-	o, read, err := f.options(several)
+	sources := f.sources(args)
+	several := len(sources) > 1
+	o, read, err := f.options(c, several)
 	if err != nil {
-		return &exitError{exitUsage, err}
+		return err
 	}
-	if err := f.reportable(c, len(subjects)); err != nil {
+	if err := reportable(c, len(sources)); err != nil {
 		return err
 	}
 	// Histories are large, are needed until the end and have few pointers: collecting
@@ -156,21 +132,19 @@ func (f *checkFlags) check(c *cobra.Command, args []string) error {
 	style := textStyle(c.OutOrStdout())
 	style.Verbose = f.verbose
 	code := exitHolds
-	all := make([]checked, 0, len(subjects))
-	hint := f.mergeHint(in, subjects, o, read)
-	for _, s := range subjects {
+	all := make([]*reported, 0, len(sources))
+	together := f.fileGroups(c, sources, o, read)
+	for i, s := range sources {
 		if err := c.Context().Err(); err != nil {
 			return &exitError{worse(code, exitUndecided), fmt.Errorf("interrupted before %s was checked", s.Name)}
 		}
-		r := f.one(in, s, o, read)
-		hint.add(&r, s.searched)
-		if r.err == nil {
-			if r.ruling, r.err = hint.rule(c, &r, s.searched); r.err != nil {
-				return r.err
-			}
+		if i > 0 {
+			in.restartClock()
 		}
+		r := f.one(in, s, o, read)
+		r.Result = together.amend(i, r.Result)
 		if several {
-			r.history, r.log = nil, nil // a report of several does not need them
+			r.Release() // a report of several does not need the histories
 		}
 		code = worse(code, r.code())
 		if err := f.print(c, r, several, style); err != nil {
@@ -181,7 +155,7 @@ func (f *checkFlags) check(c *cobra.Command, args []string) error {
 	if err := f.details(c, all, style); err != nil {
 		return &exitError{worse(code, exitFailed), err}
 	}
-	if err := f.report(c, all); err != nil {
+	if err := writeReports(c, all); err != nil {
 		return &exitError{worse(code, exitFailed), err}
 	}
 	if code != exitHolds {
@@ -190,8 +164,22 @@ func (f *checkFlags) check(c *cobra.Command, args []string) error {
 	return nil
 }
 
-// options converts the flags to the checker's options.
-func (f *checkFlags) options(several bool) (checker.Options, formats.Options, error) {
+// options converts the flags and the policy to options for judging and for reading. The error has
+// the exit code.
+func (f *checkFlags) options(c *cobra.Command, several bool) (judge.Options, formats.Options, error) {
+	check, read, err := f.checkOptions(several)
+	if err != nil {
+		return judge.Options{}, read, &exitError{exitUsage, err}
+	}
+	o, err := judgeOptions(c, check)
+	o.FirstValues = f.initial == firstRead
+	read.Initial = check.Default
+	read.Timed = check.MaxStaleness > 0 || boundsStaleness(o.Policy)
+	return o, read, err
+}
+
+// checkOptions converts the flags to the checker's options.
+func (f *checkFlags) checkOptions(several bool) (checker.Options, formats.Options, error) {
 	o := checker.Options{
 		MaxStaleness: f.maxStaleness,
 		Engine:       checker.Engine(f.engine), Timeout: f.timeout, MemoryMB: f.memory,
@@ -230,128 +218,32 @@ func (f *checkFlags) options(several bool) (checker.Options, formats.Options, er
 // firstRead means that the initial value comes from the history itself.
 const firstRead = "first-read"
 
-// one checks a history or a run.
-func (f *checkFlags) one(in *inputs, s subject, o checker.Options, read formats.Options) (r checked) {
-	began := time.Now()
-	switch {
-	case s.err != nil:
-		r = checked{name: s.Name, err: s.err}
-	case s.Test.Stateless && o.Model == (checker.Model{}):
-		r = checked{name: s.Name, err: fmt.Errorf("%w: this is %s, which keeps no state", checker.ErrNothingChecked, s.Test.Workload)}
-	case len(s.Files) == 0:
-		r = f.oneRun(in, s.Name, o, read)
-	default:
-		r = f.oneHistory(in, s, o, read)
-	}
-	if o.Timeout > 0 {
-		r.deadline = began.Add(o.Timeout)
-	}
-	s.amend(&r)
-	return r
-}
-
-// oneRun checks a run.
-func (f *checkFlags) oneRun(in *inputs, name string, o checker.Options, read formats.Options) checked {
-	if f.merge {
-		return checked{name: name, err: errMergedRun}
-	}
-	run, err := runs.Open(name)
-	if err != nil {
-		return checked{name: name, err: err}
-	}
-	if f.log != "" {
-		return checked{name: name, err: errors.New("--log applies to a history in a file; the folder of a run already contains this setting")}
-	}
-	for _, flag := range []string{"format", "keyed"} {
-		if in.c.Flags().Changed(flag) {
-			warnIgnored(in.c, flag, name+" is a run, whose history is JSONL and names its keys")
-		}
-	}
-	if read.Unit != 0 || read.Order != "" || read.ClockError != 0 || read.IsSet() {
-		return checked{name: name, err: errors.New("--time-unit, --order, --clock-error, --field and the other flags of a mapping apply to a history in a file, not to a run")}
-	}
-	if f.initial == firstRead || !o.Default.IsNil() && len(run.Info.Initial) > 0 {
-		return checked{name: name, err: errors.New("--initial " + f.initial + " applies to a history in a file; the folder of a run already has the initial values")}
-	}
-	v, err := checkRun(in.c.Context(), run, o)
-	if v == nil {
-		return checked{name: name, err: err}
-	}
-	return checked{name: name, verdict: v, unkept: err, run: run, options: o}
-}
-
-// oneHistory checks a history that does not belong to a run.
-func (f *checkFlags) oneHistory(in *inputs, s subject, o checker.Options, read formats.Options) checked {
-	var log *histories.Log
-	if f.log != "" {
-		text, err := in.take(f.log)
-		if err == nil {
-			defer text.Close()
-			log, err = histories.ReadLog(text.Plaintext, text.name)
-		}
-		if err != nil {
-			return checked{name: f.log, err: err}
-		}
-	}
-	name, notes := s.Name, s.promised(&o, &read)
-	if name == "-" {
-		name = reports.StandardInput
-	}
-	read.Initial = o.Default
-	read.Timed = o.MaxStaleness > 0 || boundsStaleness(in.c)
-	got, err := in.history(s.Files, read)
-	if err != nil {
-		return checked{name: name, err: err}
-	}
-	h := got.History
-	notes = slices.Concat(notes, got.Notes, s.markFinal(h))
-	if f.initial == firstRead {
-		if !slices.ContainsFunc(h.Operations, func(op histories.Operation) bool { return op.F == histories.Read || op.F == histories.CAS }) {
-			return checked{name: name, err: errors.New("--initial first-read needs operations called read or cas, and the history has none")}
-		}
-		o.Initial = checker.FirstValues(h)
-	}
-	defer limitMemory(o)()
-	v, err := experiment.Check(in.c.Context(), h, log, o)
-	if err == nil {
-		v.Input = notes
-	}
-	return checked{name: name, direct: got.Direct, verdict: v, err: err, options: o, log: log, history: func() (*histories.History, error) { return h, nil }}
-}
-
-// checkRun judges a run again, see experiment.Judge. The error has the exit code if
-// the run is not complete.
-func checkRun(ctx context.Context, run *runs.Run, o checker.Options) (*checker.Verdict, error) {
-	defer limitMemory(o)()
-	v, err := experiment.Judge(ctx, run, o)
-	var unfinished *experiment.UnfinishedError
-	if errors.As(err, &unfinished) {
-		err = &exitError{exitFailed, err}
-	}
-	return v, err
-}
-
-// doubt adds a doubt from outside the history to the verdict, and keeps it for later checks.
-func (r *checked) doubt(code checker.Code, text string) {
-	r.doubts = append(r.doubts, checker.Note{Code: code, Text: text})
-	r.verdict.Doubt(code, text)
-}
-
 // code returns the exit code for one history.
-func (r *checked) code() int {
+func (r *reported) code() int { return resultCode(&r.Result) }
+
+// resultCode returns the exit code for a result.
+func resultCode(r *judge.Result) int {
 	var exit *exitError
+	var unfinished *experiment.UnfinishedError
 	switch {
-	case errors.As(r.err, &exit):
+	case errors.As(r.Err, &exit):
 		return exit.code
-	case errors.Is(r.err, checker.ErrNothingChecked):
+	case errors.Is(r.Err, checker.ErrNothingChecked), errors.Is(r.Err, judge.ErrUnreadable), errors.As(r.Err, &unfinished):
 		return exitFailed
-	case r.err != nil:
+	case r.Err != nil:
 		return exitUsage
+	case r.Unkept != nil:
+		return worse(answerCode(r.Answer()), exitFailed)
 	}
-	if r.unkept != nil {
-		return worse(answerCode(r.answer()), exitFailed)
+	return answerCode(r.Answer())
+}
+
+// failure returns why a result has no verdict, with the exit code. It is nil if there is a verdict.
+func failure(r *judge.Result) error {
+	if r.Err == nil {
+		return nil
 	}
-	return answerCode(r.answer())
+	return &exitError{resultCode(r), r.Err}
 }
 
 // answerCode returns the exit code for an answer.
@@ -363,22 +255,6 @@ func answerCode(a checker.Answer) int {
 		return exitUndecided
 	}
 	return exitHolds
-}
-
-// answer returns the policy's answer if there is a policy.
-func (r *checked) answer() checker.Answer {
-	if r.ruling != nil {
-		return r.ruling.Answer
-	}
-	return r.verdict.Answer()
-}
-
-// system returns the system that a run tested.
-func (r *checked) system() string {
-	if r.run == nil {
-		return ""
-	}
-	return r.run.Info.System
 }
 
 // severity orders exit codes: a violation has priority over bad input, that over

@@ -12,25 +12,31 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/checker/forensics"
-	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/folders"
 	"github.com/stalemate-io/stalemate/internal/formats"
-	"github.com/stalemate-io/stalemate/reports"
+	"github.com/stalemate-io/stalemate/internal/judge"
+	"github.com/stalemate-io/stalemate/internal/shell"
 	"github.com/stalemate-io/stalemate/runs"
 )
 
-// subject is one history or run that the arguments stand for.
-type subject struct {
+// source says where one history or run is, and what the search of its folder has to say.
+type source struct {
 	folders.History
 	// accounts say what was taken from folders and what was left, and doubts what keeps them
 	// from passing.
-	accounts, doubts []string
-	searched         bool  // it was found in a folder
-	err              error // why a folder has nothing to check
+	accounts []string
+	doubts   []checker.Note
+	searched bool  // it was found in a folder
+	err      error // why a folder has nothing to check
+}
+
+// subject returns what is known of a source before it is read.
+func (s *source) subject() judge.Subject {
+	return judge.Subject{Name: s.Name, Test: s.Test, Accounts: s.accounts, Doubts: s.doubts}
 }
 
 // search searches the arguments that are folders, except for runs.
-func (f *checkFlags) search(c *cobra.Command, args []string) (err error) {
+func (f *checkFlags) search(in *inputs, args []string) (err error) {
 	o := folders.Options{PreferLogs: f.format == kafkaLogs}
 	if !o.PreferLogs {
 		if o.Read, err = f.read.options(f.format); err != nil {
@@ -39,14 +45,25 @@ func (f *checkFlags) search(c *cobra.Command, args []string) (err error) {
 	}
 	f.found = map[string]*folders.Found{}
 	for _, name := range args {
-		if !folders.IsFolder(name) || folders.IsRun(name) && !o.PreferLogs {
+		if !folders.IsFolder(name) || (folders.IsRun(name) && !o.PreferLogs) {
 			continue
 		}
-		if f.found[name], err = folders.Search(c.Context(), name, o); c.Context().Err() != nil {
-			return errInterrupted
-		} else if err != nil {
-			return &exitError{exitUsage, err}
+		f.found[name], err = folders.Search(in.context(), name, o)
+		if err == nil {
+			continue
 		}
+		if in.context().Err() != nil {
+			return interruption(in.context())
+		}
+		return &exitError{exitUsage, err}
+	}
+	return nil
+}
+
+// doubtsOf returns what keeps a folder from passing.
+func doubtsOf(found *folders.Found) []checker.Note {
+	if text := found.Doubt(); text != "" {
+		return []checker.Note{{Code: checker.CodeFilesUnread, Text: text}}
 	}
 	return nil
 }
@@ -65,7 +82,7 @@ func (f *checkFlags) logs(in *inputs, args []string) bool {
 }
 
 // judgeFoundLogs judges the logs that the arguments stand for. The doubts say what was not read.
-func (f *checkFlags) judgeFoundLogs(in *inputs, args []string) (report *forensics.Report, doubts []string, err error) {
+func (f *checkFlags) judgeFoundLogs(in *inputs, args []string) (report *forensics.Report, doubts []checker.Note, err error) {
 	var files, accounts []string
 	for _, name := range args {
 		found := f.found[name]
@@ -73,10 +90,9 @@ func (f *checkFlags) judgeFoundLogs(in *inputs, args []string) (report *forensic
 			files = append(files, name)
 			continue
 		}
-		files, accounts = append(files, found.Logs...), append(accounts, found.Account(f.json || f.verbose))
-		if doubt := found.Doubt(); doubt != "" {
-			doubts = append(doubts, doubt)
-		}
+		files = append(files, found.Logs...)
+		accounts = append(accounts, found.Account(f.json || f.verbose))
+		doubts = append(doubts, doubtsOf(found)...)
 	}
 	report, err = judgeLogs(in, files)
 	if exit, ok := errors.AsType[*exitError](err); ok && len(accounts) > 0 {
@@ -85,38 +101,31 @@ func (f *checkFlags) judgeFoundLogs(in *inputs, args []string) (report *forensic
 		return nil, nil, err
 	}
 	report.Input = append(accounts, report.Input...)
-	for _, doubt := range doubts {
-		report.Doubt(doubt)
-	}
 	return report, doubts, nil
 }
 
-// subjects returns the histories and runs that the arguments stand for.
-func (f *checkFlags) subjects(args []string) (all []subject) {
+// sources returns the histories and runs that the arguments stand for.
+func (f *checkFlags) sources(args []string) (all []source) {
 	for _, name := range args {
 		switch found := f.found[name]; {
 		case found != nil:
-			all = append(all, subjectsIn(found, f.json || f.verbose)...)
+			all = append(all, sourcesIn(found, f.json || f.verbose)...)
 		case folders.IsFolder(name):
-			all = append(all, subject{History: folders.History{Name: name}})
+			all = append(all, source{History: folders.History{Name: name}})
 		default:
-			all = append(all, subject{History: folders.History{Name: name, Files: []string{name}}})
+			all = append(all, source{History: folders.History{Name: name, Files: []string{name}}})
 		}
 	}
 	if f.merge {
-		return []subject{merged(all)}
+		return []source{merged(all)}
 	}
 	return all
 }
 
-// subjectsIn returns what was found in a folder. The first has the account for all.
-func subjectsIn(found *folders.Found, whole bool) (all []subject) {
+// sourcesIn returns what was found in a folder. The first has the account for all.
+func sourcesIn(found *folders.Found, whole bool) (all []source) {
 	for _, h := range found.Histories {
-		s := subject{History: h, searched: true}
-		if doubt := found.Doubt(); doubt != "" {
-			s.doubts = []string{doubt}
-		}
-		all = append(all, s)
+		all = append(all, source{History: h, doubts: doubtsOf(found), searched: true})
 	}
 	if len(all) > 0 {
 		all[0].accounts = []string{found.Account(whole)}
@@ -124,17 +133,17 @@ func subjectsIn(found *folders.Found, whole bool) (all []subject) {
 	}
 	err := fmt.Errorf("expected a history, a run or logs of Kafka in this folder; %s; to see why a file is not read, name it", found.Account(whole))
 	if len(found.Logs) > 0 {
-		err = fmt.Errorf("expected a history, found logs of Kafka; check them apart from histories, with `stalemate check %s`", reports.ShellWord(found.Folder))
+		err = fmt.Errorf("expected a history, found logs of Kafka; check them apart from histories, with `stalemate check %s`", shell.Word(found.Folder))
 	}
-	return []subject{{History: folders.History{Name: found.Folder}, err: err}}
+	return []source{{History: folders.History{Name: found.Folder}, err: err}}
 }
 
 // only returns the one history that a command can take.
-func only(all []subject, name string) (subject, error) {
+func only(all []source, name string) (source, error) {
 	if len(all) > 1 {
-		return subject{}, &exitError{exitUsage, fmt.Errorf("%s: expected one history, found %d; name one of them, such as %s", name, len(all), all[0].Name)}
+		return source{}, &exitError{exitUsage, fmt.Errorf("%s: expected one history, found %d; name one of them, such as %s", name, len(all), all[0].Name)}
 	} else if all[0].err != nil {
-		return subject{}, &exitError{exitUsage, errors.New(named(name, all[0].err))}
+		return source{}, &exitError{exitUsage, errors.New(named(name, all[0].err))}
 	}
 	return all[0], nil
 }
@@ -148,7 +157,7 @@ func historyFile(c *cobra.Command, name string, o formats.Options) (string, erro
 	if err != nil {
 		return "", &exitError{exitUsage, err}
 	}
-	s, err := only(subjectsIn(found, false), name)
+	s, err := only(sourcesIn(found, false), name)
 	switch {
 	case err != nil:
 		return "", err
@@ -160,56 +169,16 @@ func historyFile(c *cobra.Command, name string, o formats.Options) (string, erro
 	return s.Files[0], complain(c.ErrOrStderr(), s.accounts[0])
 }
 
-// promised completes the options with what the subject's test recorded. It returns what to say of that.
-func (s *subject) promised(o *checker.Options, read *formats.Options) (notes []string) {
-	t := s.Test
-	if o.Promise == "" {
-		notes = slices.Clone(t.Notes)
-	}
-	if t.Keyed && read.Keyed == nil {
-		read.Keyed = &t.Keyed
-	}
-	var taken []string
-	if o.Model == (checker.Model{}) && t.Model != (checker.Model{}) {
-		o.Model, taken = t.Model, append(taken, "the model is "+t.Model.String())
-	}
-	if o.Promise == "" && t.Level != "" && (o.Model == (checker.Model{}) || o.Model.Ask(t.Level) == nil) {
-		o.Promise, taken = t.Level, append(taken, fmt.Sprintf("the promise is %s, unless --require or a policy sets another", t.Level))
-	}
-	if len(taken) > 0 {
-		notes = append(notes, fmt.Sprintf("this is %s, so %s", t.Workload, strings.Join(taken, " and ")))
-	}
-	return notes
-}
-
-// markFinal marks the final reads of a test that does not mark them itself.
-func (s *subject) markFinal(h *histories.History) (notes []string) {
-	if formats.MarkLastReads(h, s.Test.FinalReads) {
-		return []string{"the test ends with a pause and one read by each client, so these reads must show the final state"}
-	}
-	return nil
-}
-
-// amend adds what the search of a folder has to say to a result. If a file was named that does
-// not pass, it mentions the level in the file's folder.
-func (s *subject) amend(r *checked) {
-	r.files, r.folder = s.Files, s.Folder
-	v := r.verdict
-	if r.err != nil {
-		if len(s.accounts) > 0 && s.err == nil {
-			r.err = fmt.Errorf("%w\n%s", r.err, strings.Join(s.accounts, "\n"))
-		}
-		return
-	}
-	v.Input = slices.Concat(s.accounts, v.Input)
-	for _, doubt := range s.doubts {
-		r.doubt(checker.CodeFilesUnread, doubt)
-	}
-	if s.searched || len(s.Files) != 1 || s.Name == "-" || r.options.Promise != "" || v.Answer() == checker.Holds {
+// suggestFolder mentions the level in the folder of a file that was named, and does not pass.
+func (s *source) suggestFolder(r *judge.Result) {
+	named := !s.searched && len(s.Files) == 1 && s.Name != "-"
+	if !named || r.Err != nil || r.Options.Check.Promise != "" || r.Answer() == checker.Holds {
 		return
 	}
 	dir := filepath.Dir(s.Name)
-	if t := folders.TestIn(dir); t.Level != "" && (t.Model == checker.Log || !t.Level.Implies(cmp.Or(v.Promise, checker.Linearizable)) && t.Level != checker.StrictSerializable) {
-		v.Input = append(v.Input, fmt.Sprintf("the file is part of %s; to check what that promises, try `stalemate check %s`", t.Workload, reports.ShellWord(dir)))
+	t := folders.TestIn(dir)
+	weaker := !t.Level.Implies(cmp.Or(r.Verdict.Promise, checker.Linearizable)) && t.Level != checker.StrictSerializable
+	if t.Level != "" && (t.Model == checker.Log || weaker) {
+		r.Remark(fmt.Sprintf("the file is part of %s; to check what that promises, try `stalemate check %s`", t.Workload, shell.Word(dir)))
 	}
 }

@@ -17,7 +17,7 @@ import (
 	"github.com/stalemate-io/stalemate/histories/kafkalogs"
 	"github.com/stalemate-io/stalemate/internal/folders"
 	"github.com/stalemate-io/stalemate/internal/formats"
-	"github.com/stalemate-io/stalemate/policy"
+	"github.com/stalemate-io/stalemate/internal/judge"
 	"github.com/stalemate-io/stalemate/reports"
 )
 
@@ -70,7 +70,7 @@ func (f *checkFlags) checkLogs(in *inputs, args []string) error {
 	if err := f.fitForLogs(c); err != nil {
 		return &exitError{exitUsage, err}
 	}
-	p, err := policyOf(c)
+	o, err := judgeOptions(c, checker.Options{})
 	if err != nil {
 		return err
 	}
@@ -78,25 +78,11 @@ func (f *checkFlags) checkLogs(in *inputs, args []string) error {
 	if err != nil {
 		return errors.Join(err, failedReports(c, "Kafka's logs", err))
 	}
-	j := &reports.JudgedLogs{Report: report, Ruling: ruleOnLogs(p, report, doubts), Again: f.again(args...)}
+	j := &reports.JudgedLogs{Report: report, Ruling: judge.Logs(report, doubts, o), Again: f.again(args...)}
 	if err := f.printLogs(c, j); err != nil {
 		return &exitError{exitFailed, err}
 	}
 	return logReports.finish(c, j, answerCode(j.Ruling.Answer))
-}
-
-// ruleOnLogs compares a report with a policy. A report stays divergent in spite of doubts, so they
-// have to count again if the policy allows that divergence.
-func ruleOnLogs(p *policy.Policy, report *forensics.Report, doubts []string) *policy.Ruling {
-	ruling := p.JudgeLogs(report, now())
-	if ruling.Answer != checker.Holds {
-		return ruling
-	}
-	for _, doubt := range doubts {
-		ruling.Answer = checker.Undecided
-		ruling.Findings = append(ruling.Findings, policy.Finding{Asked: policy.OneOrder, From: "promise", Answer: checker.Undecided, Why: doubt})
-	}
-	return ruling
 }
 
 // fitForLogs returns an error for flags that do not apply to logs.

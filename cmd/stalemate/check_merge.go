@@ -4,24 +4,24 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"sync"
 
 	"github.com/spf13/cobra"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/formats"
-	"github.com/stalemate-io/stalemate/policy"
+	"github.com/stalemate-io/stalemate/internal/judge"
 )
 
 var errMergedRun = errors.New("--merge applies to histories in files, not to a run")
 
-// merged returns all files of some subjects as one history.
-func merged(all []subject) subject {
+// merged returns all files of some sources as one history.
+func merged(all []source) source {
 	if len(all) == 1 {
 		return all[0]
 	}
-	var one subject
+	var one source
 	for _, s := range all {
 		if s.err == nil && len(s.Files) == 0 {
 			s.err = errMergedRun
@@ -29,121 +29,106 @@ func merged(all []subject) subject {
 		if s.err != nil {
 			return s
 		}
-		one.Files, one.accounts, one.doubts = append(one.Files, s.Files...), append(one.accounts, s.accounts...), append(one.doubts, s.doubts...)
+		one.Files = append(one.Files, s.Files...)
+		one.accounts = append(one.accounts, s.accounts...)
+		one.doubts = append(one.doubts, s.doubts...)
 	}
 	one.Name = fmt.Sprintf("%s with %d more", one.Files[0], len(one.Files)-1)
 	return one
 }
 
-// mergeHint finds out whether files that are checked one by one are the parts of one history.
-// Alone, a client's file has reads of values that nobody wrote, and hides reads that are stale.
-type mergeHint struct {
-	// whole returns the result for the merged files, which has no verdict if they do not fit
-	// together. distinct is set if no two files have a client with the same number.
-	whole func() (r checked, distinct bool)
-	// brokenTogether reports whether the files seem to be one history that breaks the policy.
-	brokenTogether func() bool
+// fileGroups finds out whether files that are checked one by one are the parts of one history. It reads
+// them again, but only once a result calls for it. See judge.Groups.
+type fileGroups struct {
+	flags   *checkFlags
+	c       *cobra.Command
+	sources []source
+	options judge.Options
+	read    formats.Options
+	// of has the group of each source, by its index. It is nil until it is needed.
+	of map[int]*fileGroup
 }
 
-func (f *checkFlags) mergeHint(in *inputs, all []subject, o checker.Options, read formats.Options) mergeHint {
-	whole := sync.OnceValues(func() (checked, bool) {
-		if len(all) < 2 || read.Order == formats.ByFile {
-			return checked{}, false
-		}
-		again := &inputs{c: in.c}
-		known, distinct, sequential := map[int32]bool{}, true, true
-		for _, s := range all {
-			if info, err := os.Stat(s.Name); err != nil || !info.Mode().IsRegular() || s.Test.Promises() { // a pipe cannot be read again
-				return checked{}, false
-			}
-			got, err := again.history(s.Files, read)
-			if err != nil {
-				return checked{}, false
-			}
-			clients := clientsOf(got.History)
-			for client := range clients {
-				distinct, known[client] = distinct && !known[client], true
-			}
-			if sequential = sequential && len(clients) == 1; !distinct && !sequential {
-				return checked{}, false
-			}
-		}
-		byTime := read
-		byTime.Order = formats.ByTime
-		return f.one(again, merged(all), o, byTime), distinct
-	})
-	broken := sync.OnceValue(func() bool {
-		r, distinct := whole()
-		if r.verdict == nil || !distinct {
-			return false
-		}
-		ruling, err := rule(in.c, &r)
-		return err == nil && ruling.Answer == checker.Violated
-	})
-	return mergeHint{whole: whole, brokenTogether: broken}
+type fileGroup struct {
+	judge.Group
+	whole func() judge.Result
 }
 
-func clientsOf(h *histories.History) map[int32]bool {
-	clients := map[int32]bool{}
-	for i := range h.Operations {
-		clients[h.Operations[i].Process] = true
-	}
-	return clients
+func (f *checkFlags) fileGroups(c *cobra.Command, all []source, o judge.Options, read formats.Options) *fileGroups {
+	return &fileGroups{flags: f, c: c, sources: all, options: o, read: read}
 }
 
-// add suggests --merge if that changes the result for one of the files. Files from a folder do
-// not pass if they seem to be one history that fails.
-func (m mergeHint) add(r *checked, searched bool) {
-	v := r.verdict
-	nothing := errors.Is(r.err, checker.ErrNothingChecked)
-	if !nothing && (r.err != nil || r.run != nil) {
-		return
+// amend returns the result for the source with an index, in the light of its group.
+func (g *fileGroups) amend(index int, r judge.Result) judge.Result {
+	found := g.sources[index].searched
+	if len(g.sources) < 2 || g.read.Order == formats.ByFile || !r.MayBePart(found) {
+		return r
 	}
-	if !nothing && !searched && v.AnomalyCounts[checker.KindPhantom] == 0 {
-		if h, err := r.history(); err != nil || len(clientsOf(h)) > 1 { // not worth reading all files again
-			return
+	if g.of == nil {
+		g.find()
+	}
+	group := g.of[index]
+	if group == nil {
+		return r
+	}
+	whole := group.whole()
+	in := newInputs(g.c, g.flags.timeout) // for its clock
+	defer in.close()
+	// Who names files says that each is a history of its own.
+	return r.AsPartOf(in.context(), whole, found && group.Distinct)
+}
+
+// find divides the sources into groups.
+func (g *fileGroups) find() {
+	clients := make([]judge.Clients, len(g.sources))
+	for i, s := range g.sources {
+		clients[i] = g.clientsOf(s)
+	}
+	g.of = map[int]*fileGroup{}
+	for _, group := range judge.Groups(clients) {
+		if len(group.Files) < 2 {
+			continue
 		}
-	}
-	together, distinct := m.whole()
-	whole := together.verdict
-	if whole == nil || whole.AnomalyCounts[checker.KindPhantom] > 0 && !nothing && v.AnomalyCounts[checker.KindPhantom] > 0 {
-		return
-	}
-	hint := tryMerge(whole)
-	switch {
-	case nothing:
-		r.err = fmt.Errorf("%w\n%s", r.err, hint)
-	case v.Answer() == checker.Holds && whole.Answer() == checker.Violated:
-		v.Input = append(v.Input, hint) // a list shows no warnings for what passes
-		if searched && distinct {
-			r.doubt(checker.CodeTryMerge, hint+orNameFiles)
-		} else {
-			v.Warn(checker.CodeTryMerge, hint)
+		var parts []source
+		for _, i := range group.Files {
+			parts = append(parts, g.sources[i])
 		}
-	case v.Answer() != checker.Holds && (whole.Answer() == checker.Holds || v.AnomalyCounts[checker.KindPhantom] > 0):
-		v.Unwarn(checker.CodeTryInitial)
-		v.Warn(checker.CodeTryMerge, hint)
+		whole := sync.OnceValue(func() judge.Result { return g.judgeMerged(parts) })
+		for _, i := range group.Files {
+			g.of[i] = &fileGroup{group, whole}
+		}
 	}
 }
 
-// rule returns the ruling on one of the files. A file from a folder does not pass a policy that
-// the files break as one history, even if the policy asks for something else than the promise.
-func (m mergeHint) rule(c *cobra.Command, r *checked, searched bool) (*policy.Ruling, error) {
-	ruling, err := rule(c, r)
-	if err != nil {
-		return nil, err
+// clientsOf returns the clients of a source, or nil if it cannot be merged with others.
+func (g *fileGroups) clientsOf(s source) judge.Clients {
+	info, err := os.Stat(s.Name)
+	if err != nil || !info.Mode().IsRegular() || s.Test.Promises() { // a pipe cannot be read again
+		return nil
 	}
-	passesPolicy := ruling.Policy != "" && ruling.Answer == checker.Holds
-	if !passesPolicy || !searched || !m.brokenTogether() {
-		return ruling, nil
+	in := newInputs(g.c, g.flags.timeout)
+	defer in.close()
+	got, err := in.history(s.Files, g.read)
+	if errors.Is(err, judge.ErrInterrupted) { // it may belong to any group
+		return judge.Clients{s.Name: true}
 	}
-	whole, _ := m.whole()
-	r.doubt(checker.CodeTryMerge, tryMerge(whole.verdict)+orNameFiles)
-	return rule(c, r)
+	if err != nil || !hasTimes(got.History) {
+		return nil
+	}
+	return judge.ClientsOf(s.Name, got)
 }
 
-const orNameFiles = ", or name the files if they are unrelated"
+func hasTimes(h *histories.History) bool {
+	return slices.ContainsFunc(h.Operations, func(op histories.Operation) bool { return op.Call != histories.UnknownTime })
+}
 
-func tryMerge(whole *checker.Verdict) string {
-	return fmt.Sprintf("each file was checked alone; if they are the clients of one test, the verdict is %s; try --merge", whole.Verdict)
+// judgeMerged judges some sources as one history, as --merge would.
+func (g *fileGroups) judgeMerged(parts []source) judge.Result {
+	in := newInputs(g.c, g.flags.timeout)
+	defer in.close()
+	byTime := g.read
+	byTime.Order = formats.ByTime
+	r := g.flags.one(in, merged(parts), g.options, byTime).Result
+	r.Release()
+	return r
 }

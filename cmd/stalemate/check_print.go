@@ -18,51 +18,51 @@ import (
 
 // print writes the result for one history. If there are several, each takes one line;
 // the details of those that did not hold follow the last.
-func (f *checkFlags) print(c *cobra.Command, r checked, several bool, style reports.TextOptions) error {
+func (f *checkFlags) print(c *cobra.Command, r *reported, several bool, style reports.TextOptions) error {
 	if err := f.printVerdict(c, r, several, style); err != nil {
 		return err
 	}
-	if failed := cmp.Or(r.err, r.unkept); failed != nil {
-		return complain(c.ErrOrStderr(), named(r.name, failed))
+	if failed := cmp.Or(r.Err, r.Unkept); failed != nil {
+		return complain(c.ErrOrStderr(), named(r.Subject.Name, failed))
 	}
 	return nil
 }
 
-func (f *checkFlags) printVerdict(c *cobra.Command, r checked, several bool, style reports.TextOptions) error {
+func (f *checkFlags) printVerdict(c *cobra.Command, r *reported, several bool, style reports.TextOptions) error {
 	out := c.OutOrStdout()
 	switch {
-	case r.err != nil:
+	case r.Err != nil:
 		return nil
 	case f.json:
-		err := printJSON(out, r.verdict)
-		if err == nil && r.ruling != nil && r.ruling.Policy != "" {
-			err = reports.Policy(c.ErrOrStderr(), r.ruling, reports.TextOptions{})
+		err := printJSON(out, r.Verdict)
+		if err == nil && r.Ruling.Policy != "" {
+			err = reports.Policy(c.ErrOrStderr(), r.Ruling, reports.TextOptions{})
 		}
 		return err
 	case several:
-		return reports.Line(out, r.name, r.ruling.Applied(r.verdict), r.answer(), style)
+		return reports.Line(out, r.Subject.Name, r.Shown, r.Answer(), style)
 	}
 	return r.text(out, style)
 }
 
 // text writes everything about one history.
-func (r *checked) text(out io.Writer, style reports.TextOptions) error {
-	if err := reports.Text(out, r.name, r.ruling.Applied(r.verdict), style); err != nil {
+func (r *reported) text(out io.Writer, style reports.TextOptions) error {
+	if err := reports.Text(out, r.Subject.Name, r.Shown, style); err != nil {
 		return err
 	}
-	if r.ruling == nil || r.ruling.Policy == "" {
+	if r.Ruling.Policy == "" {
 		return nil
 	}
-	return reports.Policy(out, r.ruling, style)
+	return reports.Policy(out, r.Ruling, style)
 }
 
 // details writes more about those of several histories that did not hold.
-func (f *checkFlags) details(c *cobra.Command, all []checked, style reports.TextOptions) error {
+func (f *checkFlags) details(c *cobra.Command, all []*reported, style reports.TextOptions) error {
 	if f.json || len(all) < 2 {
 		return nil
 	}
 	for _, r := range all {
-		if r.err != nil || r.answer() == checker.Holds {
+		if r.Err != nil || r.Answer() == checker.Holds {
 			continue
 		}
 		if _, err := fmt.Fprintln(c.OutOrStdout()); err != nil {

@@ -8,54 +8,39 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/judge"
+	"github.com/stalemate-io/stalemate/internal/shell"
 	"github.com/stalemate-io/stalemate/reports"
 )
 
 // reportable refuses reports that could not be written later, before anything is
-// checked, and reads the policy.
-func (f *checkFlags) reportable(c *cobra.Command, count int) error {
+// checked.
+func reportable(c *cobra.Command, count int) error {
 	for _, t := range reportsOf(c) {
 		if count > 1 && !reportFormats[t.format].several {
 			return &exitError{exitUsage, fmt.Errorf("--report %s=%s: this format supports only one history, found %d", t.format, t.file, count)}
 		}
 	}
-	_, err := policyOf(c)
-	return err
+	return nil
 }
 
-// report writes the reports that --report names, about everything that was checked.
-func (f *checkFlags) report(c *cobra.Command, all []checked) error {
-	var out []*reported
-	for _, r := range all {
-		if r.err == nil && r.run != nil {
-			told, err := reportedRun(c, r.run, r)
-			if err != nil {
-				return err
-			}
-			told.Again = f.again(r.name)
-			out = append(out, told)
-			continue
-		}
-		out = append(out, f.reported(r))
+// reportedFiles prepares the result for a history in files for every report. For direct, see
+// formats.Result.
+func (f *checkFlags) reportedFiles(result judge.Result, s source, direct bool) *reported {
+	name := result.Subject.Name
+	r := &reported{Result: result, again: f.again(name)}
+	if name != reports.StandardInput {
+		r.file = name
+		r.lines = direct && f.lines(name)
 	}
-	return writeReports(c, out)
-}
-
-// reported prepares a history that does not belong to a run for every report.
-func (f *checkFlags) reported(r checked) *reported {
-	told := &reported{history: r.history, options: r.options}
-	told.Judged = reports.Judged{Name: r.name, Again: f.again(r.name), Verdict: r.verdict, Ruling: r.ruling, Err: r.err}
-	if r.name != reports.StandardInput {
-		told.Source = r.name
-		told.Lines = r.direct && f.lines(r.name)
+	if len(s.Files) > 1 {
+		r.file = s.Files[0]
+		r.again = f.again(s.Files...)
 	}
-	if len(r.files) > 1 {
-		told.Source, told.Again = r.files[0], f.again(r.files...)
+	if s.Folder != "" {
+		r.again = f.again(s.Folder)
 	}
-	if r.folder != "" {
-		told.Again = f.again(r.folder)
-	}
-	return told
+	return r
 }
 
 // lines reports whether it is certain that line n+1 of a history holds event n.
@@ -70,13 +55,13 @@ func (f *checkFlags) again(names ...string) string {
 		if name == reports.StandardInput {
 			name = "-"
 		}
-		words = append(words, reports.ShellWord(name))
+		words = append(words, shell.Word(name))
 	}
 	if f.format != "auto" {
-		words = append(words, "--format="+reports.ShellWord(f.format))
+		words = append(words, "--format="+shell.Word(f.format))
 	}
 	f.eachAsked(func(flag *pflag.Flag) {
-		words = append(words, "--"+flag.Name+"="+reports.ShellWord(flag.Value.String()))
+		words = append(words, "--"+flag.Name+"="+shell.Word(flag.Value.String()))
 	})
 	return strings.Join(words, " ")
 }

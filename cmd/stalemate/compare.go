@@ -9,8 +9,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/toys"
@@ -94,8 +92,7 @@ not fit the terminal are left out. --json has them all.
 				return err
 			}
 			s.Recorded = func(family, system string, seed uint64, o *toys.Outcome) {
-				r := checked{options: checker.Options{Model: checker.Leadership}, history: func() (*histories.History, error) { return histories.FromEvents(o.Events) }}
-				asked.add(family, system, seed, o.Verdict, r.recheck(cmd.Context()))
+				asked.addSimulated(cmd.Context(), family, system, seed, o)
 			}
 			start := time.Now()
 			r, err := s.Run(cmd.Context())

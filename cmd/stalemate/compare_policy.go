@@ -2,14 +2,18 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"maps"
 	"slices"
 
 	"github.com/spf13/cobra"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/judge"
 	"github.com/stalemate-io/stalemate/policy"
 	"github.com/stalemate-io/stalemate/reports"
+	"github.com/stalemate-io/stalemate/toys"
 )
 
 // compared compares every run of a comparison with a policy. Without one nothing is
@@ -30,12 +34,24 @@ func newCompared(c *cobra.Command) (*compared, error) {
 	return &compared{p, map[request]*reports.CompareAnswer{}, map[string]bool{}}, err
 }
 
-// add judges one run. The order of runs does not matter.
-func (c *compared) add(trouble, system string, seed uint64, v *checker.Verdict, recheck policy.Recheck) {
-	if c.policy == nil {
-		return
+// addRun judges one run of a real system.
+func (c *compared) addRun(ctx context.Context, trouble, system string, seed uint64, r experiment.Result) {
+	if c.policy != nil {
+		c.add(trouble, system, seed, judge.Rule(ctx, judge.OfRun(r.Run), r.Verdict, judge.Options{Policy: c.policy, Now: now()}).Ruling)
 	}
-	ruling := c.policy.JudgeWith(v, system, now(), recheck)
+}
+
+// addSimulated judges one simulation.
+func (c *compared) addSimulated(ctx context.Context, trouble, system string, seed uint64, outcome *toys.Outcome) {
+	if c.policy != nil {
+		s := judge.Subject{Events: outcome.Events, Simulated: system}
+		o := judge.Options{Check: checker.Options{Model: checker.Leadership}, Policy: c.policy, Now: now()}
+		c.add(trouble, system, seed, judge.Rule(ctx, s, outcome.Verdict, o).Ruling)
+	}
+}
+
+// add counts the ruling on one run. The order of runs does not matter.
+func (c *compared) add(trouble, system string, seed uint64, ruling *policy.Ruling) {
 	for _, note := range ruling.Notes {
 		c.notes[note] = true
 	}

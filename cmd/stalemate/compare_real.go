@@ -172,7 +172,7 @@ func (l *realComparison) survey(ctx context.Context, all []experiment.Experiment
 			err = errors.New("interrupted; no further run was started")
 		}
 		if err == nil {
-			l.asked.add(l.faults, d.Name, uint64(x.Seed), r.Verdict, experiment.Recheck(ctx, r.Run, checker.Options{}))
+			l.asked.addRun(ctx, l.faults, d.Name, uint64(x.Seed), r)
 			rows[i] = l.add(rows[i], d, r, x.Seed)
 			for _, gap := range l.gaps(r.Verdict.Tested) {
 				result.Notes = append(result.Notes, fmt.Sprintf("%s, seed %d: %s", d.Name, x.Seed, gap))

@@ -10,8 +10,8 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/diff"
 	"github.com/stalemate-io/stalemate/internal/folders"
+	"github.com/stalemate-io/stalemate/internal/judge"
 	"github.com/stalemate-io/stalemate/reports"
-	"github.com/stalemate-io/stalemate/runs"
 )
 
 func newDiff() *cobra.Command {
@@ -71,11 +71,8 @@ that broke or a new kind of anomaly always counts as worse.
 // verdictNamed reads the verdict of a run's folder or of a file.
 func verdictNamed(c *cobra.Command, name string) (*checker.Verdict, error) {
 	if folders.IsFolder(name) {
-		run, err := runs.Open(name)
-		if err != nil {
-			return nil, &exitError{exitUsage, err}
-		}
-		return storedVerdict(c.Context(), run)
+		r, err := storedRun(c, judge.Subject{Name: name}, judge.Options{})
+		return r.Verdict, err
 	}
 	text, err := readSmall(c, name)
 	if err != nil {

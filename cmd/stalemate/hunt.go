@@ -15,6 +15,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/internal/hunt"
+	"github.com/stalemate-io/stalemate/internal/judge"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/systems"
@@ -209,7 +210,7 @@ func announceHunt(c *cobra.Command, s *hunt.State, failed error, whole, asJSON b
 		told, err := judgeKept(c, dir)
 		if err != nil {
 			failed = errors.Join(failed, err)
-		} else if next := worse(code, answerCode(told.Ruling.Answer)); next != code {
+		} else if next := worse(code, answerCode(told.Answer())); next != code {
 			code, all = next, slices.Insert(all, 0, told)
 		} else {
 			all = append(all, told)
@@ -224,7 +225,7 @@ func announceHunt(c *cobra.Command, s *hunt.State, failed error, whole, asJSON b
 		code = worse(code, exitUndecided)
 	}
 	if failed != nil || !whole {
-		all = append(all, &reported{Judged: reports.Judged{Name: c.CommandPath(), Err: cmp.Or(failed, errors.New("a part of the hunt is missing"))}})
+		all = append(all, &reported{Result: judge.Failed(c.CommandPath(), cmp.Or(failed, errors.New("a part of the hunt is missing")))})
 	}
 	var err error
 	if out := c.OutOrStdout(); asJSON {
@@ -261,9 +262,10 @@ func judgeKept(c *cobra.Command, dir string) (*reported, error) {
 	}
 	var options checker.Options
 	options.Timeout, _ = c.Flags().GetDuration("timeout")
-	v, err := experiment.Judge(c.Context(), run, options)
+	o, err := judgeOptions(c, options)
 	if err != nil {
 		return nil, err
 	}
-	return reportedRun(c, run, checked{name: dir, verdict: v, options: options})
+	r := judge.Judge(c.Context(), judge.OfRun(run), o)
+	return reportedRun(r), cmp.Or(r.Err, r.Unkept)
 }

@@ -5,12 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/judge"
 	"github.com/stalemate-io/stalemate/reports"
 )
 
@@ -23,17 +24,17 @@ type input struct {
 	files []io.Closer
 }
 
-// errInterrupted reports that the command was interrupted before the text arrived.
-var errInterrupted = &exitError{exitUndecided, errors.New("interrupted while reading")}
-
 // open opens the file that an argument names, or the standard input for "-".
-func open(c *cobra.Command, name string) (*input, error) {
+func open(c *cobra.Command, name string) (*input, error) { return openWithin(c, name, c.Context) }
+
+// openWithin is like open. Reading is interrupted while the context that current returns is done.
+func openWithin(c *cobra.Command, name string, current func() context.Context) (*input, error) {
 	in := &input{name: name}
 	r := c.InOrStdin()
 	if name == "-" {
 		in.name = reports.StandardInput
 	} else {
-		file, err := openFile(c.Context(), name)
+		file, err := openFile(current(), name)
 		if err != nil {
 			return nil, err
 		}
@@ -47,10 +48,10 @@ func open(c *cobra.Command, name string) (*input, error) {
 		case info.IsDir():
 			return nil, errors.Join(fmt.Errorf("%s: expected a file, found a folder", name), in.Close())
 		case !info.Mode().IsRegular():
-			pipe := patient(c.Context(), file)
+			pipe := newPatient(file, current)
 			r, in.files = pipe, append(in.files, pipe)
 		default:
-			r = interruptible{file, c.Context()}
+			r = &interruptible{File: file, current: current}
 		}
 	}
 	text, err := histories.Decompress(r)
@@ -59,49 +60,6 @@ func open(c *cobra.Command, name string) (*input, error) {
 	}
 	in.Plaintext = text
 	return in, nil
-}
-
-// openFile opens a file. Opening a named pipe waits until a program writes to it, but
-// not longer than ctx.
-func openFile(ctx context.Context, name string) (*os.File, error) {
-	var file *os.File
-	var err error
-	opened := make(chan struct{})
-	go func() {
-		file, err = os.Open(name)
-		close(opened)
-	}()
-	select {
-	case <-opened:
-		return file, err
-	case <-ctx.Done():
-		return nil, fmt.Errorf("%s: %w", name, errInterrupted)
-	}
-}
-
-// interruptible is a file whose reading ends when ctx is done.
-type interruptible struct {
-	fs.File
-	ctx context.Context
-}
-
-func (f interruptible) Read(b []byte) (int, error) {
-	if f.ctx.Err() != nil {
-		return 0, errInterrupted
-	}
-	return f.File.Read(b)
-}
-
-// patient returns a reader for r whose reads wait no longer than ctx. This is for
-// input that may take long to arrive, since a blocked read cannot be interrupted.
-func patient(ctx context.Context, r io.Reader) io.ReadCloser {
-	out, in := io.Pipe()
-	go func() {
-		_, err := io.Copy(in, r)
-		in.CloseWithError(err)
-	}()
-	context.AfterFunc(ctx, func() { in.CloseWithError(errInterrupted) })
-	return out
 }
 
 // Close closes the file, and leaves the standard input open.
@@ -120,6 +78,15 @@ func (in *input) Close() (err error) {
 type inputs struct {
 	c    *cobra.Command
 	seen map[string]*input
+	// failed has the inputs that ran out of time while they were looked at. What a pipe had delivered
+	// by then is gone, so it must not be opened again.
+	failed map[string]error
+	*clock
+}
+
+// newInputs starts the clock for the first history. A limit of 0 means none.
+func newInputs(c *cobra.Command, limit time.Duration) *inputs {
+	return &inputs{c: c, seen: map[string]*input{}, failed: map[string]error{}, clock: startClock(c.Context(), limit)}
 }
 
 // look opens an input without consuming it.
@@ -127,12 +94,14 @@ func (all *inputs) look(name string) (*input, error) {
 	if in := all.seen[name]; in != nil {
 		return in, nil
 	}
-	in, err := open(all.c, name)
+	if err := all.failed[name]; err != nil {
+		return nil, err
+	}
+	in, err := openWithin(all.c, name, all.context)
 	if err == nil {
-		if all.seen == nil {
-			all.seen = make(map[string]*input)
-		}
 		all.seen[name] = in
+	} else if errors.Is(err, judge.ErrInterrupted) {
+		all.failed[name] = err
 	}
 	return in, err
 }

@@ -266,7 +266,7 @@ func TestWaitingForAWriterEndsToo(t *testing.T) {
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
 	defer cancel()
-	if _, err := openFile(ctx, name); !errors.Is(err, errInterrupted) {
+	if _, err := openFile(ctx, name); !errors.Is(err, errTimeLimit) {
 		t.Errorf("found %v", err)
 	}
 	// Nobody is left to wait.

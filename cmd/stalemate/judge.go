@@ -8,6 +8,8 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/judge"
+	"github.com/stalemate-io/stalemate/runs"
 )
 
 // announce prints the verdict on a run, compares it with the policy, writes
@@ -25,18 +27,18 @@ func announce(c *cobra.Command, of experiment.Result, failed error, asJSON bool)
 	if v == nil {
 		return &exitError{failureCode(failed), failed}
 	}
-	r := checked{name: run.Dir, verdict: v, unkept: failed}
-	told, err := reportedRun(c, run, r)
+	o, err := judgeOptions(c, checker.Options{})
 	if err != nil {
 		return err
 	}
-	r.ruling = told.Ruling
+	r := reportedRun(judge.Rule(c.Context(), judge.OfRun(run), v, o))
+	r.Unkept = failed
 	f := checkFlags{json: asJSON}
 	if err := f.print(c, r, false, runStyle(c)); err != nil {
 		return &exitError{worse(r.code(), exitFailed), err}
 	}
-	leavePage(c, told, asJSON)
-	if err := writeReports(c, []*reported{told}); err != nil {
+	leavePage(c, r, asJSON)
+	if err := writeReports(c, []*reported{r}); err != nil {
 		return &exitError{worse(r.code(), exitFailed), err}
 	}
 	if code := r.code(); crashed && code != exitViolated {
@@ -45,6 +47,17 @@ func announce(c *cobra.Command, of experiment.Result, failed error, asJSON bool)
 		return &exitError{code: code}
 	}
 	return nil
+}
+
+// storedRun opens the run that a subject names, and judges it by its stored verdict. The error has
+// the exit code.
+func storedRun(c *cobra.Command, s judge.Subject, o judge.Options) (r judge.Result, err error) {
+	if s.Run, err = runs.Open(s.Name); err != nil {
+		return r, &exitError{exitUsage, err}
+	}
+	defer limitMemory(o.Check)()
+	r = judge.Stored(c.Context(), s, o)
+	return r, failure(&r)
 }
 
 // failureCode returns the exit code of an experiment without a verdict: for a refused

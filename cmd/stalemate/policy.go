@@ -1,7 +1,6 @@
 package main
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -10,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/judge"
 	"github.com/stalemate-io/stalemate/policy"
 )
 
@@ -66,67 +65,23 @@ func policyOf(c *cobra.Command) (*policy.Policy, error) {
 	return p.policy, err
 }
 
-// boundsStaleness reports whether the command's policy limits the staleness of any history.
-func boundsStaleness(c *cobra.Command) bool {
-	if p, _ := policyOf(c); p != nil {
-		for _, r := range p.Require["*"] {
-			if r.MaxStaleness > 0 || r.P99Staleness > 0 {
-				return true
-			}
+// judgeOptions returns the options for judging with the policy of a command.
+func judgeOptions(c *cobra.Command, check checker.Options) (judge.Options, error) {
+	p, err := policyOf(c)
+	return judge.Options{Check: check, Policy: p, Now: now()}, err
+}
+
+// boundsStaleness reports whether a policy, which may be nil, limits the staleness of any history.
+func boundsStaleness(p *policy.Policy) bool {
+	if p == nil {
+		return false
+	}
+	for _, r := range p.Require[policy.Every] {
+		if r.MaxStaleness > 0 || r.P99Staleness > 0 {
+			return true
 		}
 	}
 	return false
-}
-
-// rule compares a verdict with the policy of the command, or with its own promises.
-func rule(c *cobra.Command, r *checked) (*policy.Ruling, error) {
-	p, err := policyOf(c)
-	if err != nil {
-		return nil, err
-	}
-	if f := c.Flags().Lookup("require"); p != nil && f != nil && f.Changed {
-		p = p.WithoutLevels() // the command line wins over files
-	}
-	ctx := c.Context()
-	if !r.deadline.IsZero() {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithDeadline(ctx, r.deadline)
-		defer cancel()
-	}
-	return p.JudgeWith(r.verdict, r.system(), now(), r.recheck(ctx)), nil
-}
-
-// recheck returns what checks the history again for a policy. Each of its verdicts has the doubts
-// from outside the history, so that none passes where the first could not.
-func (r *checked) recheck(ctx context.Context) policy.Recheck {
-	check := r.recheckHistory(ctx)
-	return func(paths []string, level checker.Level, allowed []checker.Kind) (*checker.Verdict, error) {
-		v, err := check(paths, level, allowed)
-		if err != nil {
-			return nil, err
-		}
-		for _, doubt := range r.doubts {
-			v.Doubt(doubt.Code, doubt.Text)
-		}
-		return v, nil
-	}
-}
-
-// recheckHistory returns what checks the history or the run alone.
-func (r *checked) recheckHistory(ctx context.Context) policy.Recheck {
-	if r.run != nil {
-		return experiment.Recheck(ctx, r.run, r.options)
-	}
-	return func(paths []string, level checker.Level, allowed []checker.Kind) (*checker.Verdict, error) {
-		h, err := r.history()
-		if err != nil {
-			return nil, err
-		}
-		o := r.options
-		o.Paths, o.Promise, o.Allowed = paths, level, allowed
-		o.MaxStaleness = 0 // only the level is asked for
-		return experiment.Check(ctx, h, r.log, o)
-	}
 }
 
 // retry makes commands repeat a run that itself failed, as often as the policy says.

@@ -12,9 +12,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/judge"
+	"github.com/stalemate-io/stalemate/internal/shell"
 	"github.com/stalemate-io/stalemate/policy"
 	"github.com/stalemate-io/stalemate/reports"
-	"github.com/stalemate-io/stalemate/runs"
 )
 
 func newPolicy() *cobra.Command {
@@ -36,15 +37,11 @@ fail. Edit it as needed.`,
 		Example: `  stalemate policy init store/latest`,
 		Args:    arguments(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
-			run, err := runs.Open(args[0])
-			if err != nil {
-				return &exitError{exitUsage, err}
-			}
-			v, err := storedVerdict(c.Context(), run)
+			stored, err := storedRun(c, judge.Subject{Name: args[0]}, judge.Options{})
 			if err != nil {
 				return err
 			}
-			text := policy.First(v, run.Info.System)
+			text := policy.First(stored.Verdict, stored.Subject.System())
 			p, err := policy.Parse(policy.File, []byte(text))
 			if err != nil {
 				return err
@@ -61,10 +58,11 @@ fail. Edit it as needed.`,
 				return &exitError{exitFailed, err}
 			}
 			fmt.Fprintf(c.OutOrStdout(), "%s\nWritten to %s. ", text, policy.File)
-			if p.Judge(v, run.Info.System, now()).Answer == checker.Holds {
+			ruled := judge.Rule(c.Context(), stored.Subject, stored.Verdict, judge.Options{Policy: p, Now: now()})
+			if ruled.Answer() == checker.Holds {
 				fmt.Fprintln(c.OutOrStdout(), "The run passes with it.")
 			} else {
-				fmt.Fprintf(c.OutOrStdout(), "The run still fails with it; see why:\n  stalemate check %s\n", reports.ShellWord(args[0]))
+				fmt.Fprintf(c.OutOrStdout(), "The run still fails with it; see why:\n  stalemate check %s\n", shell.Word(args[0]))
 			}
 			return nil
 		},

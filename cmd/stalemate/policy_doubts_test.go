@@ -201,12 +201,12 @@ func TestAComparisonDoesNotPassARunInDoubt(t *testing.T) {
 	}
 	v := readVerdict(t, "testdata/stored/b33a7ff/zookeeper")
 	c := &compared{policy: p, asked: map[request]*reports.CompareAnswer{}, notes: map[string]bool{}}
-	c.add("storm", "zookeeper", 1, v, nil)
+	c.add("storm", "zookeeper", 1, p.Judge(v, "zookeeper", now()))
 	if got := c.ruling(nil).Answer; got != checker.Holds {
 		t.Errorf("without a doubt the answer is %s", got)
 	}
 	v.Doubt(checker.CodeRunFailed, "the run failed")
-	c.add("storm", "zookeeper", 2, v, nil)
+	c.add("storm", "zookeeper", 2, p.Judge(v, "zookeeper", now()))
 	if got := c.ruling(nil).Answer; got != checker.Undecided {
 		t.Errorf("with a doubt the answer is %s", got)
 	}

@@ -2,11 +2,9 @@ package main
 
 import (
 	"bytes"
-	"context"
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"maps"
 	"os"
 	"slices"
@@ -17,8 +15,9 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/experiment"
-	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/inert"
+	"github.com/stalemate-io/stalemate/internal/judge"
+	"github.com/stalemate-io/stalemate/internal/shell"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/reports/html"
 	"github.com/stalemate-io/stalemate/runs"
@@ -62,12 +61,31 @@ func (f reportFormat) of(all []*reported) ([]byte, error) {
 	return f.write(all)
 }
 
-// reported is a history with its verdict, and everything else that reports need.
+// reported is a result, and what only reports need beside it.
 type reported struct {
-	reports.Judged
-	run     *runs.Run // nil for a history that does not belong to a run
-	history func() (*histories.History, error)
-	options checker.Options // the options of the verdict
+	judge.Result
+	again string // the command that judges it again
+	// file has the history unless that belongs to a run. lines means that its line n+1 holds event n.
+	file  string
+	lines bool
+}
+
+// reportedRun prepares the result for a run for every report.
+func reportedRun(r judge.Result) *reported {
+	return &reported{Result: r, again: "stalemate check " + shell.Word(r.Subject.Run.Dir)}
+}
+
+// judged returns the result as the reports for pipelines take it.
+func (r *reported) judged() reports.Judged {
+	j := reports.Judged{Name: r.Subject.Name, Source: r.file, Lines: r.lines, Again: r.again, Verdict: r.Verdict, Ruling: r.Ruling, Err: r.Err}
+	if run := r.Subject.Run; run != nil && r.Err == nil {
+		j.Name = run.Dir
+		j.Title = run.Info.Name
+		j.System = run.Info.System
+		j.Source = run.Path(runs.HistoryFile)
+		j.Lines = true
+	}
+	return j
 }
 
 // one turns a function for one history into a format's function.
@@ -92,7 +110,7 @@ func text(all []*reported, write func(io.Writer, []reports.Judged) error) ([]byt
 	var out bytes.Buffer
 	var judged []reports.Judged
 	for _, r := range all {
-		judged = append(judged, r.Judged)
+		judged = append(judged, r.judged())
 	}
 	err := write(&out, judged)
 	return out.Bytes(), err
@@ -169,17 +187,19 @@ func (f *checkFlags) reportOf(c *cobra.Command, name string, formats []string, o
 
 // reportedArgument returns the one run or history that an argument stands for, with its verdict.
 func (f *checkFlags) reportedArgument(c *cobra.Command, name string) (*reported, error) {
-	if err := f.search(c, []string{name}); err != nil {
+	in := newInputs(c, f.timeout)
+	defer in.close()
+	if err := f.search(in, []string{name}); err != nil {
 		return nil, err
 	}
-	s, err := only(f.subjects([]string{name}), name)
+	s, err := only(f.sources([]string{name}), name)
 	if err != nil {
 		return nil, err
 	}
 	if len(s.Files) > 0 {
-		return f.reportedHistory(c, s)
+		return f.reportedHistory(in, s)
 	}
-	r, err := f.reportedFolder(c, s.Name)
+	r, err := f.reportedFolder(c, s)
 	if err == nil && s.searched {
 		err = complain(c.ErrOrStderr(), s.accounts[0]) // its reports show the stored verdict
 	}
@@ -187,10 +207,11 @@ func (f *checkFlags) reportedArgument(c *cobra.Command, name string) (*reported,
 }
 
 // reportedFolder returns the run in a folder with its verdict.
-func (f *checkFlags) reportedFolder(c *cobra.Command, dir string) (*reported, error) {
+func (f *checkFlags) reportedFolder(c *cobra.Command, s source) (*reported, error) {
+	dir := s.Name
 	var err error
 	refuse := func(flag *pflag.Flag) {
-		err = &exitError{exitUsage, fmt.Errorf("--%s applies only to a history in a file, and %s is a folder with a verdict; use `stalemate check %s` with that option and --report", flag.Name, dir, reports.ShellWord(dir))}
+		err = &exitError{exitUsage, fmt.Errorf("--%s applies only to a history in a file, and %s is a folder with a verdict; use `stalemate check %s` with that option and --report", flag.Name, dir, shell.Word(dir))}
 	}
 	f.eachAsked(refuse)
 	if flag := c.Flag("history-format"); flag.Changed {
@@ -199,35 +220,31 @@ func (f *checkFlags) reportedFolder(c *cobra.Command, dir string) (*reported, er
 	if err != nil {
 		return nil, err
 	}
-	run, err := runs.Open(dir)
-	if err != nil {
-		return nil, &exitError{exitUsage, err}
-	}
-	v, err := storedVerdict(c.Context(), run)
+	o, err := judgeOptions(c, checker.Options{})
 	if err != nil {
 		return nil, err
 	}
-	return reportedRun(c, run, checked{verdict: v})
+	r, err := storedRun(c, judge.Subject{Name: dir, Doubts: s.doubts}, o)
+	if err != nil {
+		return nil, err
+	}
+	return reportedRun(r), nil
 }
 
 // reportedHistory checks a history that does not belong to a run.
-func (f *checkFlags) reportedHistory(c *cobra.Command, s subject) (*reported, error) {
-	in := &inputs{c: c}
+func (f *checkFlags) reportedHistory(in *inputs, s source) (*reported, error) {
 	if f.format == "auto" && !s.searched && in.isLog(s.Name) {
 		return nil, &exitError{exitUsage, fmt.Errorf("%s is a Kafka log; use `stalemate check --report` with the logs of all nodes", s.Name)}
 	}
-	o, read, err := f.options(false)
+	o, read, err := f.options(in.c, false)
 	if err != nil {
-		return nil, &exitError{exitUsage, err}
+		return nil, err
 	}
 	r := f.one(in, s, o, read)
-	if r.err == nil {
-		r.ruling, r.err = rule(c, &r)
+	if r.Err != nil {
+		return nil, &exitError{r.code(), errors.New(named(r.Subject.Name, r.Err))}
 	}
-	if r.err != nil {
-		return nil, &exitError{r.code(), errors.New(named(r.name, r.err))}
-	}
-	return f.reported(r), nil
+	return r, nil
 }
 
 // writeTo writes a report to a file, to its default place or to the standard output.
@@ -241,9 +258,10 @@ func (r *reported) writeTo(c *cobra.Command, f reportFormat, out string) error {
 		_, err = inert.Raw(c.OutOrStdout()).Write(text)
 	case "":
 		file := f.file
-		if r.run != nil {
-			file = r.run.Path(f.file)
-			err = r.run.WriteFile(f.file, text)
+		// The doubts of a folder are not those of a run in it, and must not replace the run's own files.
+		if run := r.Subject.Run; run != nil && len(r.Subject.Doubts) == 0 {
+			file = run.Path(f.file)
+			err = run.WriteFile(f.file, text)
 		} else {
 			err = os.WriteFile(file, text, 0o666)
 		}
@@ -256,43 +274,19 @@ func (r *reported) writeTo(c *cobra.Command, f reportFormat, out string) error {
 	return err
 }
 
-// storedVerdict reads a run's verdict.json, or creates it if it is missing or out of date.
-func storedVerdict(ctx context.Context, run *runs.Run) (*checker.Verdict, error) {
-	text, err := os.ReadFile(run.Path(runs.VerdictFile))
-	// The verdict of a run without an end may be older than the rest of its history.
-	if errors.Is(err, fs.ErrNotExist) || run.Info.Outcome == runs.Running || run.Info.Outcome == runs.Interrupted && !saysUnfinished(text) {
-		v, err := checkRun(ctx, run, checker.Options{})
-		if v != nil { // if it could not be written it is created again next time
-			return v, nil
-		}
-		return nil, err
-	}
-	if err != nil {
-		return nil, &exitError{exitFailed, err}
-	}
-	v, err := checker.ParseVerdict(text, run.Path(runs.VerdictFile))
-	if err != nil {
-		return nil, &exitError{exitUsage, fmt.Errorf("%w; run `stalemate check %s` to create it again", err, run.Dir)}
-	}
-	return v, nil
-}
-
-// saysUnfinished reports whether a verdict.json says that its run did not reach its end. Those of
-// earlier versions never do.
-func saysUnfinished(text []byte) bool {
-	v, err := checker.ParseVerdict(text, runs.VerdictFile)
-	return err == nil && v.Unfinished != nil
-}
-
 // html returns the page.
 func (r *reported) html() ([]byte, error) {
-	h, err := r.history()
+	h, err := r.Subject.ReadHistory()
 	if err != nil {
 		return nil, err
 	}
-	in := html.Input{Name: r.Name, History: h, Verdict: r.Ruling.Applied(r.Verdict), Options: r.options, Version: experiment.Version()}
-	if r.run != nil {
-		in.Name, in.Info = r.run.Info.Name, &r.run.Info
+	options, err := r.CheckOptions()
+	if err != nil {
+		return nil, err
+	}
+	in := html.Input{Name: r.Subject.Name, History: h, Verdict: r.Shown, Options: options, Version: experiment.Version()}
+	if run := r.Subject.Run; run != nil {
+		in.Name, in.Info = run.Info.Name, &run.Info
 	}
 	var out bytes.Buffer
 	err = html.Write(&out, in)
@@ -305,7 +299,7 @@ func leavePage(c *cobra.Command, r *reported, quiet bool) {
 	f := reportFormats["html"]
 	text, err := f.of([]*reported{r})
 	if err == nil {
-		err = r.run.WriteFile(f.file, text)
+		err = r.Subject.Run.WriteFile(f.file, text)
 	}
 	switch {
 	case err != nil:
@@ -319,12 +313,12 @@ func leavePage(c *cobra.Command, r *reported, quiet bool) {
 // It repeats the result after a long text, and for a pass that hides a divergence.
 func (r *reported) close(out io.Writer, file string, style reports.TextOptions) {
 	next := "stalemate serve"
-	if r.Ruling.Answer != checker.Holds && style.Brief {
-		next = "stalemate check " + reports.ShellWord(r.run.Dir) + " --verbose"
+	if r.Answer() != checker.Holds && style.Brief {
+		next = "stalemate check " + shell.Word(r.Subject.Run.Dir) + " --verbose"
 	}
 	fmt.Fprintln(out)
-	if v := r.Ruling.Applied(r.Verdict); !style.Brief || reports.PassesDivergent(v) {
-		fmt.Fprintln(inert.Raw(out), reports.Ending(v, style))
+	if !style.Brief || reports.PassesDivergent(r.Shown) {
+		fmt.Fprintln(inert.Raw(out), reports.Ending(r.Shown, style))
 	}
-	fmt.Fprintf(out, "report  %s\nnext    %s\n", r.run.Path(file), next)
+	fmt.Fprintf(out, "report  %s\nnext    %s\n", r.Subject.Run.Path(file), next)
 }

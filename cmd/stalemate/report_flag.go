@@ -9,9 +9,8 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
-	"github.com/stalemate-io/stalemate/experiment"
-	"github.com/stalemate-io/stalemate/reports"
-	"github.com/stalemate-io/stalemate/runs"
+
+	"github.com/stalemate-io/stalemate/internal/judge"
 )
 
 // reportTarget is a report to write.
@@ -109,31 +108,11 @@ func failedReports(c *cobra.Command, name string, why error) error {
 	var failed error
 	for _, t := range reportsOf(c) {
 		if f := reportFormats[t.format]; f.several {
-			text, err := f.of([]*reported{{Judged: reports.Judged{Name: name, Err: why}}})
+			text, err := f.of([]*reported{{Result: judge.Failed(name, why)}})
 			failed = errors.Join(failed, t.save(text, err))
 		}
 	}
 	return failed
-}
-
-// reportedRun prepares a run with its verdict for every report.
-func reportedRun(c *cobra.Command, run *runs.Run, r checked) (*reported, error) {
-	r.run = run
-	ruling, err := rule(c, &r)
-	if err != nil {
-		return nil, err
-	}
-	options, err := experiment.Options(&run.Info, r.options)
-	if err != nil {
-		return nil, err
-	}
-	return &reported{
-		Judged: reports.Judged{
-			Name: run.Dir, Title: run.Info.Name, System: run.Info.System, Source: run.Path(runs.HistoryFile), Lines: true,
-			Again: "stalemate check " + reports.ShellWord(run.Dir), Verdict: r.verdict, Ruling: ruling,
-		},
-		run: run, history: run.History, options: options,
-	}, nil
 }
 
 // reportWriters are the report formats of a command whose result is not a single

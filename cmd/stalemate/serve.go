@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -15,11 +14,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/experiment"
-	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/reports/html"
+	"github.com/stalemate-io/stalemate/internal/judge"
 	"github.com/stalemate-io/stalemate/reports/serve"
-	"github.com/stalemate-io/stalemate/runs"
 )
 
 // serveFlags are the settings of a server.
@@ -105,55 +101,14 @@ func (f *serveFlags) allowed() error {
 // storedReport creates the report of a run from the files of its folder. If there is
 // no verdict yet, the history is checked, and the verdict is not stored.
 func storedReport(ctx context.Context, name string, files fs.FS) ([]byte, error) {
-	text, err := fs.ReadFile(files, runs.InfoFile)
+	s, err := judge.ReadRun(name, files)
 	if err != nil {
 		return nil, err
 	}
-	run := &runs.Run{}
-	if run.Info, err = runs.ParseInfo(text, runs.InfoFile); err != nil {
-		return nil, err
+	o := judge.Options{Check: checker.Options{Timeout: time.Minute}} // a user is waiting for the page
+	r := reported{Result: judge.Stored(ctx, s, o)}
+	if r.Err != nil {
+		return nil, r.Err
 	}
-	file, err := files.Open(runs.HistoryFile)
-	if err != nil {
-		return nil, err
-	}
-	read := run.Info.ReadOptions()
-	read.Name = runs.HistoryFile
-	h, err := histories.ReadHistory(file, read)
-	if err = errors.Join(err, file.Close()); err != nil {
-		return nil, err
-	}
-	o, err := experiment.Options(&run.Info, checker.Options{})
-	if err != nil {
-		return nil, err
-	}
-	v, err := storedOrMade(ctx, &run.Info, h, files)
-	if err != nil {
-		return nil, err
-	}
-	var out bytes.Buffer
-	err = html.Write(&out, html.Input{Name: run.Info.Name, History: h, Verdict: v, Options: o, Info: &run.Info, Version: experiment.Version()})
-	return out.Bytes(), err
-}
-
-// storedOrMade reads the verdict of a folder, or creates it.
-func storedOrMade(ctx context.Context, info *runs.Info, h *histories.History, files fs.FS) (*checker.Verdict, error) {
-	text, err := fs.ReadFile(files, runs.VerdictFile)
-	if err == nil {
-		return checker.ParseVerdict(text, runs.VerdictFile)
-	}
-	if !errors.Is(err, fs.ErrNotExist) {
-		return nil, err
-	}
-	var log *histories.Log
-	file, err := files.Open(runs.LogFile)
-	if err == nil {
-		log, err = histories.ReadLog(file, runs.LogFile)
-		err = errors.Join(err, file.Close())
-	}
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, err
-	}
-	o := checker.Options{Timeout: time.Minute} // a user is waiting for the page
-	return experiment.JudgeHistory(ctx, info, h, log, o)
+	return r.html()
 }

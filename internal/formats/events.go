@@ -182,6 +182,7 @@ func onlyNames(items []item) bool {
 
 // numberClient gives a number to a client that has a name, or none.
 func (f *file) numberClient(it *item) error {
+	f.anonymous = f.anonymous || it.Process == nobody
 	switch {
 	case it.Process == nobody && f.cols.has(processRole):
 		return it.fail("expected a client in the field %s, found none", f.layout.first("process"))
@@ -199,6 +200,7 @@ func (f *file) numberClient(it *item) error {
 			f.change("clients have names, and are numbered from 0 in the order in which they appear")
 			n = len(f.numbers)
 			f.numbers[it.Process.Name] = n
+			f.clients = append(f.clients, it.Process.Name)
 		}
 		it.Process = histories.Process{Client: n}
 	}

@@ -53,6 +53,10 @@ type Result struct {
 	Notes   []string
 	// Direct is set if the events are those of the file, in its order.
 	Direct bool
+	// ClientNames has the names that were replaced by numbers.
+	ClientNames []string
+	// Anonymous is set if the operations do not say whose they are.
+	Anonymous bool
 }
 
 // reading is the state of reading one history.
@@ -72,6 +76,8 @@ type reading struct {
 	clock     clock
 	merging   bool     // there are several sources
 	names     []string // of the fields in those that were read
+	clients   []string // see Result.ClientNames
+	anonymous bool     // see Result.Anonymous
 	omitted   int      // records that the mapping leaves out
 	answer    string   // the field that holds the answers
 	steps     memo[string, int64]
@@ -138,7 +144,7 @@ func Read(o Options, sources ...Source) (Result, error) {
 		return Result{}, err
 	}
 	r.markFinal(h)
-	return Result{h, r.notes, direct}, nil
+	return Result{h, r.notes, direct, r.clients, r.anonymous}, nil
 }
 
 // Events calls take for each normalized event of a source. The event is valid until take returns.

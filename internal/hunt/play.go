@@ -13,6 +13,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/judge"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/systems/own"
@@ -103,7 +104,7 @@ func (h *Hunt) run(ctx context.Context, t Trial, patient bool) (o outcome, err e
 			return o, nil // nothing was recorded
 		}
 	}
-	ruling := h.Policy.JudgeWith(v, r.Run.Info.System, time.Now(), experiment.Recheck(ctx, r.Run, options))
+	ruling := judge.Rule(ctx, judge.OfRun(r.Run), v, judge.Options{Check: options, Policy: h.Policy, Now: time.Now()}).Ruling
 	_, died := errors.AsType[*places.DiedError](failure)
 	o.symptoms = Symptoms(h.Target, v, ruling, died && !errors.Is(failure, places.ErrPortTaken))
 	switch {

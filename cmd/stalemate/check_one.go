@@ -1,0 +1,134 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/formats"
+	"github.com/stalemate-io/stalemate/internal/judge"
+	"github.com/stalemate-io/stalemate/reports"
+	"github.com/stalemate-io/stalemate/runs"
+)
+
+// This file reads one history or run, and hands it to package judge.
+
+// one judges a history or a run.
+func (f *checkFlags) one(in *inputs, s source, o judge.Options, read formats.Options) *reported {
+	if s.err != nil {
+		return &reported{Result: judge.Failed(s.Name, s.err)}
+	}
+	var r *reported
+	if len(s.Files) == 0 {
+		r = f.oneRun(in, s, o, read)
+	} else {
+		r = f.oneHistory(in, s, o, read)
+	}
+	if r.Err != nil && len(s.accounts) > 0 {
+		r.Err = fmt.Errorf("%w\n%s", r.Err, strings.Join(s.accounts, "\n"))
+	}
+	return r
+}
+
+// oneHistory judges a history that does not belong to a run.
+func (f *checkFlags) oneHistory(in *inputs, s source, o judge.Options, read formats.Options) *reported {
+	subject := s.subject()
+	if s.Name == "-" {
+		subject.Name = reports.StandardInput
+	}
+	if err := judge.Unchecked(subject, o); err != nil {
+		return f.reportedFiles(judge.Failed(subject.Name, err), s, false)
+	}
+	if f.log != "" {
+		var err error
+		if subject.Log, err = in.log(f.log); err != nil {
+			return f.reportedFiles(judge.Failed(f.log, err), s, false)
+		}
+	}
+	if s.Test.Keyed && read.Keyed == nil {
+		read.Keyed = &s.Test.Keyed
+	}
+	result, direct := judgeFiles(in, subject, s.Files, o, read)
+	s.suggestFolder(&result)
+	return f.reportedFiles(result, s, direct)
+}
+
+// judgeFiles reads the history of a subject from files, and judges it. For direct, see formats.Result.
+func judgeFiles(in *inputs, s judge.Subject, files []string, o judge.Options, read formats.Options) (_ judge.Result, direct bool) {
+	got, err := in.history(files, read)
+	if err != nil {
+		return judge.Failed(s.Name, err), false
+	}
+	s.History = got.History
+	s.Input = got.Notes
+	defer limitMemory(o.Check)()
+	return judge.Judge(in.context(), s, o), got.Direct
+}
+
+// log reads a system's own log.
+func (all *inputs) log(name string) (*histories.Log, error) {
+	text, err := all.take(name)
+	if err != nil {
+		return nil, err
+	}
+	defer text.Close()
+	return histories.ReadLog(text.Plaintext, text.name)
+}
+
+// oneRun judges a run.
+func (f *checkFlags) oneRun(in *inputs, s source, o judge.Options, read formats.Options) *reported {
+	subject := s.subject()
+	var err error
+	if subject.Run, err = f.openRun(in, s.Name, o, read); err == nil {
+		subject.History, err = in.historyOf(subject.Run)
+	}
+	if err != nil {
+		return &reported{Result: judge.Failed(s.Name, err), again: f.again(s.Name)}
+	}
+	defer limitMemory(o.Check)()
+	return &reported{Result: judge.Judge(in.context(), subject, o), again: f.again(s.Name)}
+}
+
+// openRun opens a run, and refuses the flags that do not apply to it.
+func (f *checkFlags) openRun(in *inputs, name string, o judge.Options, read formats.Options) (*runs.Run, error) {
+	if f.merge {
+		return nil, errMergedRun
+	}
+	run, err := runs.Open(name)
+	if err != nil {
+		return nil, err
+	}
+	if f.log != "" {
+		return nil, errors.New("--log applies to a history in a file; the folder of a run already contains this setting")
+	}
+	for _, flag := range []string{"format", "keyed"} {
+		if in.c.Flags().Changed(flag) {
+			warnIgnored(in.c, flag, name+" is a run, whose history is JSONL and names its keys")
+		}
+	}
+	if read.Unit != 0 || read.Order != "" || read.ClockError != 0 || read.IsSet() {
+		return nil, errors.New("--time-unit, --order, --clock-error, --field and the other flags of a mapping apply to a history in a file, not to a run")
+	}
+	if o.FirstValues || (!o.Check.Default.IsNil() && len(run.Info.Initial) > 0) {
+		return nil, errors.New("--initial " + f.initial + " applies to a history in a file; the folder of a run already has the initial values")
+	}
+	return run, nil
+}
+
+// historyOf reads the history of a run. It returns nil if the run ended without one, since judging
+// then either completes the history or explains why there is none.
+func (all *inputs) historyOf(run *runs.Run) (*histories.History, error) {
+	text, err := all.take(run.Path(runs.HistoryFile))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	defer text.Close()
+	o := run.Info.ReadOptions()
+	o.Name = text.name
+	return histories.ReadHistory(text.Plaintext, o)
+}

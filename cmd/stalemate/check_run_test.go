@@ -1,0 +1,16 @@
+package main
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/judge"
+	"github.com/stalemate-io/stalemate/runs"
+)
+
+// checkRun judges a run again, as check does. The error has the exit code if there is no verdict.
+func checkRun(ctx context.Context, run *runs.Run, o checker.Options) (*checker.Verdict, error) {
+	r := judge.Judge(ctx, judge.OfRun(run), judge.Options{Check: o})
+	return r.Verdict, cmp.Or(failure(&r), r.Unkept)
+}
