@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 )
 
 // actions lists the actions beyond the basic ones.
@@ -31,15 +32,27 @@ func All(s Settings) (faults []Fault) {
 
 // Catalog lists every fault. One of the system's own hides another of the same name.
 func Catalog(s Settings) []Fault {
-	var more []Fault
-	targets := slices.Concat(usualTargets, furtherTargets, []target{keyLeaderTarget}, roleTargets())
-	for _, a := range slices.Concat(basicActions(), actions(), memberActions(), connectionActions()) {
-		more = append(more, a.at(targets)...)
-	}
 	faults := All(s)
 	taken := names(faults)
-	return append(faults, where(append(more, rollingUpgrade()), func(f Fault) bool { return !slices.Contains(taken, f.name) })...)
+	more := combinations()
+	faults = slices.Grow(faults, len(more))
+	for i := range more {
+		if !slices.Contains(taken, more[i].name) {
+			faults = append(faults, more[i])
+		}
+	}
+	return faults
 }
+
+// combinations lists every action at every target. There are hundreds, and no setting changes them, so
+// they are made once.
+var combinations = sync.OnceValue(func() (all []Fault) {
+	targets := slices.Concat(usualTargets, furtherTargets, []target{keyLeaderTarget}, roleTargets())
+	for _, a := range slices.Concat(basicActions(), actions(), memberActions(), connectionActions()) {
+		all = append(all, a.at(targets)...)
+	}
+	return append(all, rollingUpgrade())
+})
 
 // Names lists the names of the basic faults.
 func Names() []string { return names(All(Settings{})) }

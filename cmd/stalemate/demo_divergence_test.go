@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/scale"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/toys"
@@ -36,6 +37,9 @@ func TestEachCommandOfTheDivergenceDemoRepeatsItsCell(t *testing.T) {
 		line := regexp.MustCompile(`(?m)^` + m.trouble + `  .*`).FindString(out)
 		printed := regexp.MustCompile(`  +`).Split(line, -1)[1:]
 		for column, c := range m.cells() {
+			if column != row%len(divergenceColumns) && !scale.Full(t) {
+				continue // one cell of each row
+			}
 			args := commands[row*len(divergenceColumns)+column]
 			again := filepath.Join(t.TempDir(), "latest")
 			said, _ := stalemate(t, "", append(args, "--store", filepath.Dir(again))...)

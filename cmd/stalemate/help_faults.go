@@ -18,12 +18,15 @@ func newFaultsHelp(all []systems.System) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "faults",
 		Short: "The faults that run and hunt can inject",
-		Long: listFaults(nemesis.Catalog(nemesis.Settings{}), nil) + `
+	}
+	if len(all) == 0 {
+		return c // the page is not asked for, and would take half of the start-up time
+	}
+	c.Long = listFaults(nemesis.Catalog(nemesis.Settings{}), nil) + `
 
 No system supports all of these, and some systems have further faults.
 "stalemate help faults SYSTEM" lists those of one system. docs/faults.md says
-what each fault needs, and how to write a schedule.`,
-	}
+what each fault needs, and how to write a schedule.`
 	for _, s := range all {
 		name := s.Describe().Name
 		c.AddCommand(&cobra.Command{Use: name, Short: "The faults of " + name, Long: faultsOf(s)})

@@ -16,6 +16,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/scale"
 	"github.com/stalemate-io/stalemate/places/docker"
 	"github.com/stalemate-io/stalemate/places/docker/dockertest"
 	"github.com/stalemate-io/stalemate/runs"
@@ -28,6 +29,7 @@ func TestRunThatWasKilledIsCompletedAndJudged(t *testing.T) {
 	for _, system := range processes.Systems() {
 		t.Run(system, func(t *testing.T) {
 			if system == "push" {
+				scale.Long(t)
 				needZooKeeper(t)
 			} else if testing.Short() {
 				t.Skip("starts real processes; left out with -short")

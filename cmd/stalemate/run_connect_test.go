@@ -29,7 +29,6 @@ func launchKraft(t *testing.T) *processes.Cluster {
 	if testing.Short() {
 		t.Skip("starts real processes; left out with -short")
 	}
-	t.Setenv(runAsCommand, "1") // for the nodes, which run this program
 	cluster, err := processes.Launch(t.Context(), processes.Options{
 		Settings: processes.Settings{System: "kraft", Controllers: 3, Brokers: 3, Partitions: 4, SessionTimeout: 2 * time.Second},
 		Dir:      t.TempDir(),
@@ -42,6 +41,7 @@ func launchKraft(t *testing.T) *processes.Cluster {
 }
 
 func TestClientsVisitAClusterThatRunsAlready(t *testing.T) {
+	t.Parallel()
 	cluster := launchKraft(t)
 	var nodes []string
 	for _, name := range cluster.Nodes() {

@@ -28,6 +28,7 @@ time: 12s
 `
 
 func TestAFileIsRunAndJudged(t *testing.T) {
+	t.Parallel()
 	for _, test := range []struct {
 		rule         string
 		old, changed string
@@ -87,6 +88,7 @@ time: 3s
 
 // Every workload is judged, with each bug that only it can find and without.
 func TestEveryWorkloadFindsItsBug(t *testing.T) {
+	t.Parallel()
 	for _, workload := range []string{"register", "cas", "set", "counter", "queue", "list-append", "log"} {
 		bugs, promise := map[string]string{"": "", workload: ""}, "linearizable"
 		if workload == "log" {

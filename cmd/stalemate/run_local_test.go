@@ -17,6 +17,7 @@ import (
 )
 
 func TestToysRunAsProcesses(t *testing.T) {
+	t.Parallel()
 	for _, system := range processes.Systems() {
 		t.Run(system, func(t *testing.T) {
 			if system == "push" {
@@ -25,7 +26,6 @@ func TestToysRunAsProcesses(t *testing.T) {
 			} else if testing.Short() {
 				t.Skip("starts real processes; left out with -short")
 			}
-			t.Setenv(runAsCommand, "1") // for the nodes, which run this program
 			runForReal(t, system, "local")
 		})
 	}

@@ -37,6 +37,7 @@ func needNamespaces(t *testing.T) {
 }
 
 func TestFaultsReachNodesWithTheirOwnAddresses(t *testing.T) {
+	t.Parallel()
 	for _, fault := range []string{"isolate-node n2", "slow-link 1s n2", "reset-connections-node 50ms n2", "hold-connections-leader"} {
 		t.Run(fault, func(t *testing.T) {
 			needNamespaces(t)

@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -25,7 +26,9 @@ import (
 const runAsCommand = "STALEMATE_TEST_COMMAND"
 
 func TestMain(m *testing.M) {
-	if os.Getenv(runAsCommand) != "" {
+	// A toy starts its nodes by calling the program that it runs in.
+	nodeOfToy := slices.Contains(os.Args, "--config") && os.Args[1] == "node"
+	if nodeOfToy || os.Getenv(runAsCommand) != "" {
 		main()
 	}
 	owntest.Main()
@@ -188,6 +191,7 @@ func TestAnInterruptLeavesNoServerBehind(t *testing.T) {
 }
 
 func TestAKilledRunLeavesNoServerAndAHistoryUpToItsLastLine(t *testing.T) {
+	t.Parallel()
 	needZooKeeper(t)
 	c := start(t, "--tick-time=500ms", "--time=60s")
 	c.await(t, "ops/s")

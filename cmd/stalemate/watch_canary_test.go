@@ -38,6 +38,7 @@ func launch(t *testing.T, name string) (systems.Running, []string) {
 }
 
 func TestWatchingAClusterByAKeyOfItsOwn(t *testing.T) {
+	t.Parallel()
 	cluster, addresses := launch(t, "etcd")
 	all := strings.Join(addresses, ",")
 	out, code := stalemate(t, "", "watch", "etcd", "--addr", all, "--once", "--rate=200", "--op-timeout=10s")
@@ -97,6 +98,7 @@ func TestWatchingAClusterByAKeyOfItsOwn(t *testing.T) {
 
 // A node that is down when the watch starts is watched once it is up.
 func TestWatchingBeforeAllNodesAreUp(t *testing.T) {
+	t.Parallel()
 	for _, name := range []string{"zookeeper", "etcd", "postgres", "nats"} {
 		t.Run(name, func(t *testing.T) {
 			if name != "etcd" {
@@ -122,6 +124,7 @@ func TestWatchingBeforeAllNodesAreUp(t *testing.T) {
 // A replica is down when the watch starts. Later the master is cut off, and goes on to accept
 // writes that are lost when it is demoted.
 func TestTheEvidenceOfLostWrites(t *testing.T) {
+	t.Parallel()
 	cluster, addresses := launch(t, "redis")
 	if cluster.Links() == nil {
 		t.Skip("links cannot be broken here")

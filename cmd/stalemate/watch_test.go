@@ -13,6 +13,7 @@ import (
 )
 
 func TestWatchingBrokersThatSpeakKafkasProtocol(t *testing.T) {
+	t.Parallel()
 	cluster := launchKraft(t)
 	t.Run("prometheus", func(t *testing.T) { prometheusReads(t, cluster.ClientAddr("b1")) })
 	t.Run("alarm", func(t *testing.T) { alarmIsToldAndRecorded(t, cluster) })
