@@ -316,5 +316,8 @@ func (x Experiment) kills() bool {
 			faults = append(faults, step.Fault())
 		}
 	}
-	return slices.ContainsFunc(faults, func(f nemesis.Fault) bool { return f.Traits().Any(histories.Kills) })
+	// A run refuses a power loss in the user's containers, so nobody needs to be asked about it.
+	return slices.ContainsFunc(faults, func(f nemesis.Fault) bool {
+		return f.Traits().Any(histories.Kills) && !f.Traits().Any(histories.CutsPower|histories.Wipes)
+	})
 }

@@ -23,10 +23,23 @@ func kill(c systems.Cluster, h hit) Disruption {
 	return Disruption{
 		Targets:  h.nodes,
 		What:     h.is("killed, to be started again"),
-		Begin:    h.onEach(c, systems.Cluster.Kill),
+		Begin:    h.onEach(c, killToTheEnd),
 		End:      func(ctx context.Context) error { return restart(ctx, c, h.nodes) },
 		restarts: func() []string { return h.nodes },
 	}
+}
+
+// killGrace is how long a kill goes on after its context has ended.
+const killGrace = 5 * time.Second
+
+// killToTheEnd kills a node, even if the run ends meanwhile. A node that is still dying could not be
+// restarted, and the run would fail.
+func killToTheEnd(c systems.Cluster, ctx context.Context, node string) error {
+	longer, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	defer cancel()
+	stop := context.AfterFunc(ctx, func() { time.AfterFunc(killGrace, cancel) })
+	defer stop()
+	return c.Kill(longer, node)
 }
 
 // pause suspends nodes and later resumes them, as if nothing had happened in between,
