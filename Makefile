@@ -15,7 +15,9 @@ GET := $(BIN) doctor --get
 # wait for real servers.
 SIMULATED := ./toys ./toys/explore ./toys/kraft/... ./toys/push ./toys/sim
 COMPUTED := ./cmd/stalemate ./checker ./checker/internal/... ./checker/isolation ./internal/... ./reports/html ./toys/scenarios ./workloads/leadership
-LIVE = $(filter-out $(shell $(GO) list $(SIMULATED) $(COMPUTED)),$(shell $(GO) list ./...))
+# The slowest of these start first, so that no processor is idle while they end.
+SLOWEST := ./systems/zookeeper ./experiment ./systems/etcd
+LIVE = $(SLOWEST) $(filter-out $(shell $(GO) list $(SIMULATED) $(COMPUTED) $(SLOWEST)),$(shell $(GO) list ./...))
 
 # Platforms on which the program and its tests must compile: those of a release.
 PLATFORMS := linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64 windows/arm64
@@ -82,7 +84,7 @@ servers: build
 
 .PHONY: live
 live:
-	$(GOTEST) -timeout 20m $(LIVE)
+	$(GOTEST) -p 3 -timeout 20m $(LIVE)
 
 .PHONY: computed
 computed:

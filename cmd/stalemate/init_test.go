@@ -16,7 +16,7 @@ func TestWhatInitWritesRunsAtOnce(t *testing.T) {
 			if _, err := exec.LookPath(needs); err != nil {
 				t.Skip("the client needs ", needs, ": ", err)
 			}
-			if language == "java" { // each of its clients compiles itself
+			if language == "java" || language == "go" { // their clients are compiled first
 				scale.Long(t)
 			}
 			t.Parallel()

@@ -38,10 +38,10 @@ func TestAFileIsRunAndJudged(t *testing.T) {
 	}{
 		{"followers lag", "", "", []string{"--rate=200"}, exitHolds, "has ordered lag and keeps its promise"},
 		{"writes overtake each other", "n1: ", "n1: BUG=reorder ", []string{"--faults=none", "--time=1m", "--stop-on-violation", "--settle=3s"}, exitViolated, "is divergent"},
-		{"a client that ends is started again", "client well", "client crashing", []string{"--faults=none", "--time=3s", "--verbose"}, exitHolds, "of unknown outcome"},
+		{"a client that ends is started again", "client well", "client crashing", []string{"--faults=none", "--rate=300", "--time=3s", "--verbose"}, exitHolds, "of unknown outcome"},
 		{"no client program is needed for HTTP", "client: " + owntest.Program + " client well ${address}",
-			"client: {read: 'GET /${key}', write: 'PUT /${key}', version: header Version}", []string{"--faults=none", "--time=2s"}, exitHolds, "keeps its promise"},
-		{"other text on the client's output is left alone", "client well", "client noisy", []string{"--faults=none", "--time=2s"}, exitHolds, "keeps its promise"},
+			"client: {read: 'GET /${key}', write: 'PUT /${key}', version: header Version}", []string{"--faults=none", "--rate=200", "--time=2s"}, exitHolds, "keeps its promise"},
+		{"other text on the client's output is left alone", "client well", "client noisy", []string{"--faults=none", "--rate=200", "--time=2s"}, exitHolds, "keeps its promise"},
 	} {
 		t.Run(test.rule, func(t *testing.T) {
 			t.Parallel()

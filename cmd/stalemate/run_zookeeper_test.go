@@ -191,6 +191,7 @@ func TestAnInterruptLeavesNoServerBehind(t *testing.T) {
 }
 
 func TestAKilledRunLeavesNoServerAndAHistoryUpToItsLastLine(t *testing.T) {
+	scale.Long(t)
 	t.Parallel()
 	needZooKeeper(t)
 	c := start(t, "--tick-time=500ms", "--time=60s")

@@ -13,6 +13,7 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	"github.com/stalemate-io/stalemate/internal/scale"
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/places/local"
 )
@@ -307,6 +308,7 @@ func TestOneServerStandsAlone(t *testing.T) {
 }
 
 func TestLaunchTriesOtherPortsWhereOneIsTaken(t *testing.T) {
+	scale.Long(t)
 	needServers(t)
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

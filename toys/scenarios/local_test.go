@@ -8,6 +8,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/stalemate-io/stalemate/internal/scale"
 	"github.com/stalemate-io/stalemate/places/docker/dockertest"
 	"github.com/stalemate-io/stalemate/systems/zookeeper"
 	"github.com/stalemate-io/stalemate/toys/nodetest"
@@ -51,6 +52,7 @@ cause never sent
 `
 
 func TestProcessesBehaveLikeTheSimulator(t *testing.T) {
+	scale.Long(t)
 	if testing.Short() {
 		t.Skip("-short: starts real processes")
 	}
