@@ -12,6 +12,7 @@ import (
 // A reason says why an entry was left.
 type reason string
 
+// What was left for these reasons is known not to be another history, or not to be asked for.
 const (
 	unknown       reason = "not recognized as a history or a log of Kafka"
 	empty         reason = "empty"
@@ -19,22 +20,34 @@ const (
 	repeated      reason = "reached twice through links"
 	deadLink      reason = "a link to nothing"
 	sameHistory   reason = "the same events in another form"
-	incomplete    reason = "empty, cut off or not readable as a history"
+	incomplete    reason = "only some of the same events, or none"
 	lacksPolls    reason = "Maelstrom leaves the last polls out of it"
-	partOfRun     reason = "not searched, as the history is beside it"
-	otherHistory  reason = "not the history of this test; name it to check it"
+	partOfRun     reason = "made from the history beside it"
 	otherRun      reason = "not the latest run; name it to check it"
+	copyOfRun     reason = "the same run in another folder"
 	notOperations reason = "only operations are checked"
 	besideHistory reason = "Kafka's logs; check them with --format kafka-logs"
 	notLogs       reason = "a history, not a log of Kafka"
 	zooKeeperLog  reason = "ZooKeeper's own log, which shows no leaders of partitions; bring state-change.log and controller.log of each Kafka broker"
+)
 
-	// What was left for the next reasons may hold a violation.
+// harmless lists the reasons above. Any other keeps a folder from passing.
+var harmless = []reason{
+	unknown, empty, special, repeated, deadLink, sameHistory, incomplete, lacksPolls, partOfRun, otherRun, copyOfRun,
+	notOperations, besideHistory, notLogs, zooKeeperLog,
+}
+
+// What was left for these reasons may hold a violation.
+const (
 	unreadable    reason = "could not be read"
+	pipe          reason = "a pipe; name it to read it"
 	packed        reason = "compressed, but not once with gzip or Zstandard; unpack it"
-	pointer       reason = "a pointer of Git LFS; fetch its file"
+	pointer       reason = "a pointer of Git LFS, git-annex or DVC; fetch its file"
 	archive       reason = "an archive; unpack it"
+	binaryData    reason = "data in a binary format; save it as JSON or CSV"
 	partlyRead    reason = "could not be read to its end"
+	notRead       reason = "seems to have operations, but could not be read as a history; name it to see why"
+	differs       reason = "its events differ from those of the history beside it; name it to check it"
 	notUnderstood reason = "mentions leadership in a form that is not understood"
 )
 
@@ -45,14 +58,16 @@ type entry struct {
 }
 
 func (s *search) leave(path string, why reason) {
-	s.left, s.settled[path] = append(s.left, entry{path, why}), true
+	s.left = append(s.left, entry{path, why})
+	s.settled[path] = true
 }
 
 // taken returns the files that were taken, and the folders of runs.
 func (f *Found) taken() []string {
 	paths := slices.Clone(f.Logs)
 	for _, h := range f.Histories {
-		if paths = append(paths, h.Files...); h.Files == nil {
+		paths = append(paths, h.Files...)
+		if h.Files == nil {
 			paths = append(paths, h.Name)
 		}
 	}
@@ -71,20 +86,10 @@ func (f *Found) Account(all bool) string {
 	return text
 }
 
-// Doubt names what could not be looked into, and so keeps the folder from passing. It is "" if
-// there is nothing. Programs come with archives and long texts of their own, so these count
-// only in the folders that lead to what was taken.
+// Doubt names what may be a history and was not read, and so keeps the folder from passing. It is ""
+// if there is nothing.
 func (f *Found) Doubt() string {
-	taken := f.taken()
-	open := slices.DeleteFunc(slices.Clone(f.left), func(e entry) bool {
-		switch e.why {
-		case unreadable, packed:
-			return false
-		case pointer, archive, partlyRead, notUnderstood:
-			return !slices.ContainsFunc(taken, func(path string) bool { return within(path, filepath.Dir(e.path)) })
-		}
-		return true
-	})
+	open := slices.DeleteFunc(slices.Clone(f.left), func(e entry) bool { return slices.Contains(harmless, e.why) })
 	if len(open) == 0 {
 		return ""
 	}

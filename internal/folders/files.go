@@ -9,7 +9,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"unicode/utf8"
 
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/histories/kafkalogs"
@@ -18,18 +17,16 @@ import (
 
 // This file recognizes single files by their content.
 
-var (
-	packedMagic  = []string{"BZh", "\xfd7zXZ\x00", "\x04\x22\x4d\x18", "\xff\x06\x00\x00sNaPpY", "\x1f\x9d", "\x1f\x8b", "\x28\xb5\x2f\xfd"}
-	archiveMagic = []string{"PK\x03\x04", "7z\xbc\xaf\x27\x1c", "Rar!\x1a\x07"}
-)
-
 // headBytes is how much of a file decides what it is.
 const headBytes = 1 << 16
 
 // begin returns how the text in a file begins, or why there is none.
 func begin(path string) (head []byte, why reason) {
 	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
-		return nil, special // opening a pipe would wait
+		if info.Mode()&os.ModeNamedPipe != 0 { // opening it would wait
+			return nil, pipe
+		}
+		return nil, special
 	}
 	file, err := os.Open(path)
 	if err != nil {
@@ -42,32 +39,73 @@ func begin(path string) (head []byte, why reason) {
 	}
 	defer text.Close()
 	head, err = io.ReadAll(io.LimitReader(text, headBytes))
-	starts := func(magic string) bool { return bytes.HasPrefix(head, []byte(magic)) }
-	switch {
-	case err != nil, text.Cut() && len(head) == 0:
+	if err != nil || (text.Cut() && len(head) == 0) {
 		return nil, unreadable
-	case len(bytes.TrimSpace(head)) == 0:
+	}
+	if len(head) < headBytes && len(bytes.TrimSpace(head)) == 0 {
 		return nil, empty
-	case slices.ContainsFunc(packedMagic, starts):
-		return nil, packed
-	case slices.ContainsFunc(archiveMagic, starts), len(head) > 262 && string(head[257:262]) == "ustar":
-		return nil, archive
-	case starts("version https://git-lfs"):
-		return nil, pointer
-	case bytes.IndexByte(head, 0) >= 0 && !utf8.Valid(head) && !kafkalogs.Detect(head):
-		return nil, unknown
+	}
+	if why := opaque(path, head); why != "" {
+		return nil, why
 	}
 	return head, ""
+}
+
+// withText calls read with the text in a file. Reading fails once the search is to end.
+func (s *search) withText(path string, read func(*histories.Plaintext) error) error {
+	file, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	defer context.AfterFunc(s.ctx, func() { file.Close() })()
+	text, err := histories.Decompress(file)
+	if err != nil {
+		return err
+	}
+	defer text.Close()
+	return read(text)
+}
+
+// find reports whether a line of a file matches. If none does, the whole file must have been read.
+func (s *search) find(path string, matches func(line []byte) bool) (found bool, err error) {
+	err = s.withText(path, func(text *histories.Plaintext) error {
+		found, err = findLine(text, matches)
+		if !found && text.Cut() {
+			return io.ErrUnexpectedEOF
+		}
+		return err
+	})
+	return found, err
+}
+
+// take takes a file as a history of its own.
+func (s *search) take(path string, test Test) {
+	h := History{Name: path, Files: []string{path}, Test: test}
+	if test.Promises() {
+		h.Folder = filepath.Dir(path)
+	}
+	s.Histories = append(s.Histories, h)
+	s.settled[path] = true
+}
+
+// report matches the beginning of a page, a picture, JUnit's XML, SARIF or verdict.json.
+var report = regexp.MustCompile(`(?i)^\s*((<\?xml[^>]*>\s*)?<(!doctype (html|svg)|html|svg|testsuite)|\{\s*("format":\s*\d+,\s*"verdict"|"\$schema":\s*"[^"]*sarif))`)
+
+// isReport reports whether a text is a report on a history. It quotes operations, but only those of a
+// history that is elsewhere.
+func isReport(path string, head []byte) bool {
+	return slices.Contains(compressedToo(resultsFile), filepath.Base(path)) || report.Match(head)
 }
 
 // invokes matches the beginning of records that have an invoke, even if they are damaged.
 var invokes = regexp.MustCompile(`(?s)^\s*[\[{(].*(:type :invoke|"type": ?"invoke")`)
 
 func (s *search) isHistory(path string, head []byte) bool {
-	return head != nil && filepath.Base(path) != resultsFile && (formats.IsHistoryWith(s.Read, head) || invokes.Match(head))
+	return head != nil && !isReport(path, head) && (formats.IsHistoryWith(s.Read, head) || invokes.Match(head))
 }
 
-// file takes or leaves a regular file, or keeps it for a second look.
+// file takes or leaves a file, or keeps it for a second look.
 func (s *search) file(path string) {
 	switch head, why := begin(path); {
 	case why != "":
@@ -78,20 +116,6 @@ func (s *search) file(path string) {
 		s.take(path, Test{})
 	default:
 		s.texts = append(s.texts, path)
-	}
-}
-
-// leaveBeside leaves an entry of a folder whose history is known, and says what it is.
-func (s *search) leaveBeside(path string) {
-	switch head, why := begin(path); {
-	case IsFolder(path):
-		s.leave(path, partOfRun)
-	case why == "" && s.isHistory(path, head):
-		s.leave(path, otherHistory)
-	case why == "" && kafkalogs.Detect(head):
-		s.leave(path, besideHistory)
-	default:
-		s.leave(path, unknown)
 	}
 }
 
@@ -117,8 +141,8 @@ func namesOperations(head []byte) bool {
 
 var header = regexp.MustCompile(`^("?[A-Za-z][\w ]*"?[,;|\t] ?){3,}"?[A-Za-z][\w ]*"?\s*$`)
 
-// adoptTexts takes the texts that name the fields of operations, or have most of the first words of
-// a history. They are probably damaged or need a flag, and their reader will say which.
+// adoptTexts takes the texts that begin with the fields of operations, or with most of the first words
+// of a history. They are probably damaged or need a flag, and their reader will say which.
 func (s *search) adoptTexts() {
 	const samples, firstWords, leastWords = 20, 12, 4
 	var vocabularies [][][]byte
@@ -132,6 +156,9 @@ func (s *search) adoptTexts() {
 	}
 	for _, path := range s.texts {
 		head, _ := begin(path)
+		if isReport(path, head) {
+			continue
+		}
 		own := word.FindAll(head, 3*firstWords)
 		if namesOperations(head) || slices.ContainsFunc(vocabularies, func(words [][]byte) bool {
 			shared := 0
@@ -143,17 +170,36 @@ func (s *search) adoptTexts() {
 			return shared >= leastWords && 3*shared >= 2*len(words)
 		}) {
 			s.take(path, Test{})
-		} else {
-			s.leave(path, unknown)
 		}
 	}
+}
+
+// searchToEnd reads a text that does not begin like a history, since one may follow a preamble of any
+// length. It takes or leaves the file if it finds operations, or cannot tell.
+func (s *search) searchToEnd(path string) {
+	if head, _ := begin(path); isReport(path, head) {
+		return
+	}
+	found, err := s.find(path, new(operationFinder).see)
+	if err != nil {
+		s.leave(path, partlyRead)
+	}
+	if !found {
+		return
+	}
+	events := 0
+	if err := s.readEvents(path, func(*histories.Event) { events++ }); err != nil || events == 0 {
+		s.leave(path, notRead)
+		return
+	}
+	s.take(path, Test{})
 }
 
 // scanTexts reads the texts to their ends, and takes those in which Kafka tells of leadership. A
 // rotated log may begin in a stack trace, and a console's output with other programs.
 func (s *search) scanTexts() {
 	for _, path := range s.texts {
-		if why := scan(s.ctx, path); why == "" {
+		if why := s.scan(path); why == "" {
 			s.Logs = append(s.Logs, path)
 		} else {
 			s.leave(path, why)
@@ -163,18 +209,18 @@ func (s *search) scanTexts() {
 }
 
 // scan returns why a text is not one of Kafka's logs, or "".
-func scan(ctx context.Context, path string) reason {
-	file, err := os.Open(path)
+func (s *search) scan(path string) (why reason) {
+	err := s.withText(path, func(text *histories.Plaintext) error {
+		why = scanLog(text, path)
+		return nil
+	})
 	if err != nil {
 		return unreadable
 	}
-	defer file.Close()
-	defer context.AfterFunc(ctx, func() { file.Close() })()
-	text, err := histories.Decompress(file)
-	if err != nil {
-		return unreadable
-	}
-	defer text.Close()
+	return why
+}
+
+func scanLog(text io.Reader, path string) reason {
 	rest := bufio.NewReaderSize(text, headBytes)
 	head, _ := rest.Peek(headBytes)
 	for len(head) > 0 && head[0] == 0 { // a log that was truncated while open begins with zeros

@@ -1,5 +1,7 @@
 // Package folders searches a folder for what can be checked: histories, runs, and Kafka's logs.
-// It accounts for every entry, as taken or as left for a reason.
+// It accounts for every entry, as taken or as left for a reason. A folder passes only if everything in
+// it that may be a history was read. So a text is left without a doubt only if it has no operations
+// up to its end, and whatever cannot be looked into is a doubt, wherever it is.
 //
 // Files are recognized by their content. Names count only where another program fixes them: in
 // the stores of Jepsen, Maelstrom and stalemate, and in the reports of etcd's robustness tests.
@@ -72,19 +74,41 @@ func Search(ctx context.Context, folder string, o Options) (*Found, error) {
 		}
 		s.Histories = nil
 	}
-	if len(s.Histories) == 0 && (o.PreferLogs || len(s.Logs) > 0 || !slices.ContainsFunc(s.texts, func(path string) bool {
-		head, _ := begin(path)
-		return namesOperations(head)
-	})) {
-		s.scanTexts()
-	} else {
-		s.adoptTexts()
-		for _, path := range s.Logs {
-			s.leave(path, besideHistory)
-		}
-		s.Logs = nil
+	if !o.PreferLogs {
+		s.findHistories()
 	}
+	if len(s.Histories) == 0 {
+		s.scanTexts()
+		return &s.Found, ctx.Err()
+	}
+	for _, path := range s.texts {
+		s.leave(path, unknown)
+	}
+	for _, path := range s.Logs {
+		s.leave(path, besideHistory)
+	}
+	s.Logs = nil
 	return &s.Found, ctx.Err()
+}
+
+// findHistories takes a second look at the files that did not begin like a history.
+func (s *search) findHistories() {
+	if len(s.Histories) > 0 || len(s.Logs) == 0 {
+		s.adoptTexts()
+	}
+	for _, path := range s.texts {
+		if !s.settled[path] && s.ctx.Err() == nil {
+			s.searchToEnd(path)
+		}
+	}
+	for _, path := range s.Logs { // a console may show Kafka first, and then a test
+		if s.hasTextEvents(path) {
+			s.searchToEnd(path)
+		}
+	}
+	isSettled := func(path string) bool { return s.settled[path] }
+	s.texts = slices.DeleteFunc(s.texts, isSettled)
+	s.Logs = slices.DeleteFunc(s.Logs, isSettled)
 }
 
 // resolved returns the absolute path without links, or "" if a link leads nowhere.
@@ -117,7 +141,8 @@ func IsRun(folder string) bool { return exists(folder, runs.InfoFile) }
 
 // visit takes or leaves one entry.
 func (s *search) visit(path string) error {
-	if s.entries++; s.entries > mostEntries {
+	s.entries++
+	if s.entries > mostEntries {
 		return fmt.Errorf("%s: expected at most %d files and folders in it, found more; name a folder further down", s.Folder, mostEntries)
 	}
 	real := resolved(path)
@@ -134,8 +159,6 @@ func (s *search) visit(path string) error {
 	case info.IsDir():
 		s.seen[real] = true
 		return s.folder(path)
-	case !info.Mode().IsRegular():
-		s.leave(path, special)
 	default:
 		s.seen[real] = true
 		s.file(path)
@@ -158,14 +181,14 @@ func (s *search) folder(dir string) error {
 		return nil
 	case isJepsenRun(dir):
 		return s.jepsenRun(dir, paths)
-	case s.etcdReport(dir, paths):
-		return nil
+	case isEtcdReport(paths):
+		paths = s.etcdReport(dir, paths)
 	default:
 		if err := s.store(dir, paths); err != nil {
 			return err
 		}
-		if exists(dir, historyFiles...) {
-			s.takeForm(dir, Test{})
+		if forms := existing(dir, historyFiles); len(forms) > 0 {
+			s.takeForm(forms, Test{})
 		}
 	}
 	return s.visitAll(paths)
@@ -198,18 +221,24 @@ func list(dir string) ([]string, error) {
 	return append(paths, links...), err
 }
 
-// etcdReport takes the operations of all clients as one history, if dir is a report of
-// etcd's robustness tests. Its clients share one clock.
-func (s *search) etcdReport(dir string, paths []string) bool {
-	const operations = "operations.json"
-	isClient := func(path string) bool { return strings.HasPrefix(filepath.Base(path), "client-") && IsFolder(path) }
-	if !slices.ContainsFunc(paths, func(path string) bool { return isClient(path) && exists(path, operations) }) {
-		return false
-	}
+// operationsFile has the operations of one client in a report of etcd's robustness tests.
+const operationsFile = "operations.json"
+
+func isEtcdClient(path string) bool {
+	return strings.HasPrefix(filepath.Base(path), "client-") && IsFolder(path)
+}
+
+func isEtcdReport(paths []string) bool {
+	return slices.ContainsFunc(paths, func(path string) bool { return isEtcdClient(path) && exists(path, operationsFile) })
+}
+
+// etcdReport takes the operations of all clients of a report as one history, as they share one clock.
+// It returns the entries that are still to be visited.
+func (s *search) etcdReport(dir string, paths []string) (others []string) {
 	h := History{Name: dir, Folder: dir}
 	for _, path := range paths {
-		if !isClient(path) {
-			s.leaveBeside(path)
+		if !isEtcdClient(path) {
+			others = append(others, path)
 			continue
 		}
 		files, err := list(path)
@@ -217,11 +246,15 @@ func (s *search) etcdReport(dir string, paths []string) bool {
 			s.leave(path, unreadable)
 		}
 		for _, file := range files {
-			if !slices.Contains(compressedToo(operations), filepath.Base(file)) {
+			_, why := begin(file)
+			switch name := filepath.Base(file); {
+			case slices.Contains(compressedToo("watch.json"), name):
 				s.leave(file, notOperations)
-			} else if _, why := begin(file); why == empty {
+			case !slices.Contains(compressedToo(operationsFile), name):
+				others = append(others, file)
+			case why == empty:
 				s.leave(file, empty)
-			} else {
+			default:
 				h.Files = append(h.Files, file)
 			}
 		}
@@ -229,7 +262,7 @@ func (s *search) etcdReport(dir string, paths []string) bool {
 	if len(h.Files) > 0 {
 		s.Histories = append(s.Histories, h)
 	}
-	return true
+	return others
 }
 
 // IsFolder reports whether a path is a folder, or a link to one.

@@ -70,7 +70,7 @@ func TestWhatIsTaken(t *testing.T) {
 		doubt bool
 	}{
 		{"the newest run", tree{older + "history.edn": edn, newer + "history.edn": edn}, newer + "history.edn", otherRun, false},
-		{"the linked run", tree{older + "history.edn": edn, newer + "history.edn": edn, "latest": "-> " + older, "current": "-> " + newer}, "latest/history.edn", otherRun, false},
+		{"the linked run and a newer one", tree{older + "history.edn": edn, newer + "history.edn": edn, "latest": "-> " + older, "current": "-> " + newer}, "latest/history.edn " + newer + "history.edn", "", false},
 		{"a link to nothing", tree{older + "history.edn": edn, "latest": "-> gone"}, older + "history.edn", "", false},
 		{"no older run for an aborted one", tree{older + "history.edn": edn, newer + logFile: command("")}, newer + logFile, otherRun, false},
 		{"our own store", tree{older + "run.json": "{}", newer + "run.json": "{}"}, strings.TrimSuffix(newer, "/"), otherRun, false},
@@ -78,8 +78,8 @@ func TestWhatIsTaken(t *testing.T) {
 		{"a stray log", tree{logFile: command(""), "store/" + older + "history.edn": edn}, "store/" + older + "history.edn", unknown, false},
 		{"one form", tree{"history.edn": edn, "history.txt": txt, logFile: txt, "independent/1/history.edn": edn}, "history.edn", partOfRun, false},
 		{"an empty form", tree{"history.edn": "", "history.txt.gz": gzipped(txt)}, "history.txt.gz", incomplete, false},
-		{"forms that are cut off", tree{"history.edn": edn + "{:pro", "history.txt": txt + "0\t:inv", logFile: noise + txt}, logFile, incomplete, false},
-		{"a renamed history", tree{"mine.edn": edn, logFile: txt}, "mine.edn", otherHistory, false},
+		{"forms that are cut off", tree{"history.edn": edn + "{:pro", "history.txt": txt + "0\t:inv", logFile: noise + txt + txt}, logFile, incomplete, false},
+		{"a renamed history", tree{"mine.edn": edn, logFile: txt}, "mine.edn", sameHistory, false},
 		{"Maelstrom's polls", tree{"history.edn": edn, "history.txt": txt, logFile: command("-w kafka --bin x")}, "history.txt", lacksPolls, false},
 		{"unrelated histories", tree{"history.edn": edn, "x/y": calls, "config.json": `{"nodes": 3}`, "core": binary}, "history.edn x/y", unknown, false},
 		{"damaged histories", tree{"a": calls, "b": "{" + calls, "c": "{:x}\n" + edn}, "a c b", "", false},
@@ -95,7 +95,7 @@ func TestWhatIsTaken(t *testing.T) {
 		{"bzip2", tree{"1/s.log": leader, "2/s.log.bz2": "BZh91AY"}, "1/s.log", packed, true},
 		{"damaged gzip", tree{"h": edn, "h2.gz": gzipped(edn)[:11]}, "h", unreadable, true},
 		{"an archive of a broker", tree{"1/s.log": leader, "2.zip": "PK\x03\x04"}, "1/s.log", archive, true},
-		{"the archives of a program", tree{"logs/s.log": leader, "libs/a.jar": "PK\x03\x04"}, "logs/s.log", archive, false},
+		{"the archives of a program", tree{"logs/s.log": leader, "libs/a.jar": "PK\x03\x04"}, "logs/s.log", unknown, false},
 	} {
 		found, err := Search(t.Context(), c.files.write(t), Options{})
 		if err != nil {

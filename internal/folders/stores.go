@@ -2,185 +2,188 @@ package folders
 
 import (
 	"bytes"
+	"crypto/sha256"
+	"io"
 	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
+	"time"
+
+	"github.com/stalemate-io/stalemate/runs"
 )
 
 // A store has a folder for each test, and in that one for each run, named by its time. Jepsen,
 // Maelstrom and stalemate agree on this.
 
-const (
-	logFile     = "jepsen.log"
-	resultsFile = "results.edn"
-)
+// storeLinks point to the run that ended last, and to the one that began last.
+var storeLinks = []string{"latest", "current"}
 
-var (
-	// storeLinks point to the run that ended last, and to the one that began last.
-	storeLinks   = []string{"latest", "current"}
-	historyFiles = compressedToo("history.edn", "history.txt")
-	dated        = regexp.MustCompile(`^2\d{7}T\d`)
-)
+// datedName matches the name of a run: its date and time, and the zone if it has one.
+var datedName = regexp.MustCompile(`^(2\d{7}T\d{6}(?:\.\d+)?)(Z|[+-]\d\d(?::?\d\d)?)?`)
 
-func isJepsenRun(dir string) bool {
-	return exists(dir, compressedToo(logFile)...) || exists(dir, "test.jepsen", "test.fressian") ||
-		exists(dir, historyFiles...) && (exists(dir, resultsFile) || dated.MatchString(filepath.Base(resolved(dir))))
+func isDated(path string) bool { return datedName.MatchString(filepath.Base(path)) }
+
+// storedRun is the folder of a run in a store.
+type storedRun struct {
+	path  string
+	real  string // the path without links
+	began time.Time
+	zoned bool
 }
 
-// store takes the latest run and leaves the others, if dir is a store or the folder of one test.
+// parseRun reads the time in the name of a run.
+func parseRun(path string) (_ storedRun, ok bool) {
+	parts := datedName.FindStringSubmatch(filepath.Base(path))
+	if parts == nil {
+		return storedRun{}, false
+	}
+	zone := strings.ReplaceAll(parts[2], ":", "")
+	switch len(zone) {
+	case 0:
+		zone = "Z"
+	case len("+09"):
+		zone += "00"
+	}
+	began, err := time.Parse("20060102T150405Z0700", parts[1]+zone)
+	return storedRun{path, resolved(path), began, parts[2] != ""}, err == nil
+}
+
+// widestZone is how far a local time can be from UTC.
+const widestZone = 14 * time.Hour
+
+// before reports whether a run certainly began before another. 12:00+0900 is before 05:00Z. If only
+// one of them has a zone, the other may be in any.
+func (r storedRun) before(other storedRun) bool {
+	if r.zoned != other.zoned {
+		return r.began.Add(widestZone).Before(other.began)
+	}
+	return r.began.Before(other.began)
+}
+
+// store visits the latest run and leaves the others, if dir is a store or the folder of one test.
+// If it is not certain which run is the latest, it visits each that may be. That includes the one to
+// which the link points.
 func (s *search) store(dir string, paths []string) error {
-	isRun := func(path string) bool {
-		return !s.settled[path] && (IsRun(path) || isJepsenRun(path) || exists(path, historyFiles...))
-	}
-	var all, links []string
-	latest := ""
-	for _, path := range paths {
-		candidates := []string{path}
-		if name := filepath.Base(path); !dated.MatchString(name) && !slices.Contains(storeLinks, name) && IsFolder(path) {
-			candidates, _ = list(path) // an error shows when the folder is visited
-		}
-		for _, run := range candidates {
-			switch name := filepath.Base(run); {
-			case slices.Contains(storeLinks, name):
-				links = append(links, run)
-			case dated.MatchString(name) && isRun(run):
-				if all = append(all, run); latest == "" || name > filepath.Base(latest) {
-					latest = run
-				}
-			}
-		}
-	}
-	if link := filepath.Join(dir, storeLinks[0]); isRun(link) { // archives may lose it
-		latest = link
-	}
-	if latest == "" {
+	all, links := s.storeEntries(paths)
+	if len(all) == 0 {
 		return nil
 	}
-	for _, run := range all {
-		if s.settled[run] = true; resolved(run) != resolved(latest) {
-			s.leave(run, otherRun)
-		}
-	}
+	var taken []string
 	for _, link := range links {
-		if info, err := os.Lstat(link); err == nil && info.IsDir() && link != latest { // a copy
-			s.leave(link, otherRun)
+		run := standsFor(link, all)
+		if run == "" { // it is searched like any other entry
+			continue
 		}
 		s.settled[link] = true
-	}
-	return s.visit(latest)
-}
-
-// jepsenRun takes the history of a run of Jepsen or Maelstrom.
-func (s *search) jepsenRun(dir string, paths []string) error {
-	test := TestIn(dir)
-	before := len(s.Histories)
-	if !exists(dir, historyFiles...) { // the history may have been renamed or converted
-		for _, path := range paths {
-			if head, _ := begin(path); !isLog(path) && s.isHistory(path, head) {
-				s.take(path, test)
-			}
+		isLatest := link == filepath.Join(dir, storeLinks[0])
+		copied := resolved(link) != resolved(run)
+		switch {
+		case isLatest && copied:
+			taken = append(taken, link)
+			s.leave(run, copyOfRun)
+		case isLatest:
+			taken = append(taken, link)
+			s.settled[run] = true
+		case copied:
+			s.leave(link, copyOfRun)
 		}
 	}
-	renamed := len(s.Histories) > before
-	if !exists(dir, historyFiles...) && !dated.MatchString(filepath.Base(resolved(dir))) { // the log may be a stray one
-		if err := s.store(dir, paths); err != nil {
+	for _, run := range all {
+		switch {
+		case s.settled[run.path]:
+		case slices.ContainsFunc(all, run.before):
+			s.leave(run.path, otherRun)
+		default:
+			s.settled[run.path] = true
+			taken = append(taken, run.path)
+		}
+	}
+	for _, path := range taken {
+		if err := s.visit(path); err != nil {
 			return err
-		}
-		below := slices.DeleteFunc(slices.Clone(paths), func(path string) bool { return !IsFolder(path) })
-		if err := s.visitAll(below); err != nil {
-			return err
-		}
-		for _, path := range below {
-			s.settled[path] = true
-		}
-	}
-	if len(s.Histories) == before || !renamed && s.isWhole(filepath.Join(dir, logFile)) {
-		s.takeForm(dir, test)
-	}
-	for _, path := range paths {
-		if !s.settled[path] {
-			s.leaveBeside(path)
 		}
 	}
 	return nil
 }
 
-// takeForm takes the best of the forms in which Jepsen writes a history. A run that was aborted
-// has the events only in its log.
-func (s *search) takeForm(dir string, test Test) {
-	names := slices.Concat(historyFiles, compressedToo(logFile))
-	if test.pollsInText {
-		names = compressedToo("history.txt", "history.edn", logFile)
-	}
-	var forms []string
-	for _, name := range names {
-		if exists(dir, name) {
-			forms = append(forms, filepath.Join(dir, name))
+// storeEntries returns the runs among some paths and one level below, and the entries that are
+// named like links to them.
+func (s *search) storeEntries(paths []string) (all []storedRun, links []string) {
+	isLink := func(path string) bool { return slices.Contains(storeLinks, filepath.Base(path)) }
+	for _, path := range paths {
+		if s.settled[path] {
+			continue
 		}
-	}
-	if forms == nil { // the reader explains that it cannot read these
-		for _, name := range []string{"test.jepsen", "test.fressian"} {
-			if exists(dir, name) {
-				forms = []string{filepath.Join(dir, name)}
+		entries := []string{path}
+		if !isDated(path) && !isLink(path) && IsFolder(path) {
+			entries, _ = list(path) // an error shows when the folder is visited
+		}
+		for _, entry := range entries {
+			run, dated := parseRun(entry)
+			switch {
+			case s.settled[entry]:
+			case isLink(entry):
+				links = append(links, entry)
+			case dated && (IsRun(entry) || isJepsenRun(entry)):
+				all = append(all, run)
 			}
 		}
 	}
-	best := slices.IndexFunc(forms, s.isWhole)
-	if best < 0 {
-		best = max(0, slices.IndexFunc(forms, func(path string) bool {
-			head, _ := begin(path)
-			return s.isHistory(path, head) || head != nil && isLog(path)
-		}))
-	}
-	for i, path := range forms {
-		switch {
-		case i < best:
-			s.leave(path, incomplete)
-		case i > best && test.pollsInText && best == 0 && slices.Contains(compressedToo("history.edn"), filepath.Base(path)):
-			s.leave(path, lacksPolls)
-		case i > best:
-			s.leave(path, sameHistory)
-		default:
-			if isLog(path) {
-				test.Notes = append(test.Notes, "the events are those in Jepsen's log, and have no times; if the test was aborted, its end was not checked")
-			}
-			s.take(path, test)
+	return all, links
+}
+
+// standsFor returns the run to which an entry is a link, or "". Archives turn a link into a copy.
+func standsFor(link string, all []storedRun) string {
+	target := resolved(link)
+	for _, run := range all {
+		if run.real == target {
+			return run.path
 		}
 	}
+	for _, run := range slices.Backward(all) {
+		if isCopy(link, run.path) {
+			return run.path
+		}
+	}
+	return ""
 }
 
-// take takes a file as a history of its own.
-func (s *search) take(path string, test Test) {
-	h := History{Name: path, Files: []string{path}, Test: test}
-	if test.Promises() {
-		h.Folder = filepath.Dir(path)
+// isCopy reports whether two folders have the same names in them, and the same histories.
+func isCopy(dir, original string) bool {
+	names := func(dir string) (names []string) {
+		entries, _ := os.ReadDir(dir)
+		for _, e := range entries {
+			names = append(names, e.Name())
+		}
+		return names
 	}
-	s.Histories, s.settled[path] = append(s.Histories, h), true
-}
-
-func isLog(path string) bool { return slices.Contains(compressedToo(logFile), filepath.Base(path)) }
-
-// isWhole reports whether a file begins like a history and, unless it is compressed, does not end
-// within a line. A log need only have an event, which may follow a long setup.
-func (s *search) isWhole(path string) bool {
-	if isLog(path) && bytes.Contains(readSome(filepath.Dir(path), logFile), []byte("\t:invoke\t")) {
-		return true
-	}
-	head, _ := begin(path)
-	if !s.isHistory(path, head) {
+	if !slices.Equal(names(dir), names(original)) {
 		return false
+	}
+	for _, path := range existing(original, slices.Concat(historyFiles, compressedToo(logFile), []string{runs.InfoFile, runs.HistoryFile})) {
+		sum := checksum(path)
+		if sum == nil || !bytes.Equal(sum, checksum(filepath.Join(dir, filepath.Base(path)))) {
+			return false
+		}
+	}
+	return true
+}
+
+// checksum returns the hash of a regular file, or nil if it cannot be read.
+func checksum(path string) []byte {
+	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
+		return nil
 	}
 	file, err := os.Open(path)
 	if err != nil {
-		return false
+		return nil
 	}
 	defer file.Close()
-	info, err := file.Stat()
-	if err != nil || slices.Contains(compressedToo(""), filepath.Ext(path)) {
-		return err == nil
+	hash := sha256.New()
+	if _, err := io.Copy(hash, file); err != nil {
+		return nil
 	}
-	last := make([]byte, 1)
-	_, err = file.ReadAt(last, info.Size()-1)
-	return err == nil && bytes.ContainsAny(last, "\n}\x00") // the last ends a line of UTF-16
+	return hash.Sum(nil)
 }

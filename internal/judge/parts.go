@@ -34,10 +34,22 @@ func ClientsOf(file string, read formats.Result) Clients {
 	if len(clients) > 0 {
 		return clients
 	}
-	if clients = numberedClients(read.History); read.Anonymous && len(clients) == 1 {
+	if read.Anonymous && isSequential(read.History) {
 		return Clients{file: true}
 	}
-	return clients
+	return numberedClients(read.History)
+}
+
+// isSequential reports whether one client can have made all calls: each follows the return of the
+// one before, unless that never returned.
+func isSequential(h *histories.History) bool {
+	for i := 1; i < len(h.Operations); i++ {
+		before := &h.Operations[i-1]
+		if before.Return != histories.OpenTime && h.Operations[i].Call < before.Return {
+			return false
+		}
+	}
+	return true
 }
 
 func numberedClients(h *histories.History) Clients {
