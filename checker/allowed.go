@@ -65,26 +65,35 @@ func (c *check) apart(ctx context.Context, path int16, promise Level) (*Verdict,
 	if err != nil {
 		return nil, err
 	}
-	v := j.verdict(promise)
-	v.Kept = Holds
+	f := j.findings(promise)
+	f.apart = &findingsApart{}
+	f.apart.promise, f.apart.reason = j.keptApart(f.evidence)
+	if !c.allows(KindTooStale) {
+		f.apart.bound = f.bound
+	}
+	return conclude(f), nil
+}
+
+// keptApart returns whether the promise holds apart from the allowed anomalies that are left in the
+// evidence. The reason is "" unless those of the checks do not explain the answer.
+func (j *judgement) keptApart(evidence *Verdict) (_ Answer, reason string) {
+	promise := evidence.Promise
+	breaks := func(k Kind) bool { return evidence.AnomalyCounts[k] > 0 && k.Breaks(promise) && !j.allows(k) }
 	switch {
-	case slices.ContainsFunc(Kinds(), func(k Kind) bool { return v.AnomalyCounts[k] > 0 && k.Breaks(promise) && !c.allows(k) }):
-		v.Kept = Violated
-	case v.Warns(CodeInternalError): // so some were not counted
-		v.Kept = Undecided
+	case slices.ContainsFunc(Kinds(), breaks):
+		return Violated, ""
+	case evidence.Warns(CodeInternalError): // so some were not counted
+		return Undecided, ""
 	case !promise.Implies(OrderedLag) || !j.mayHide():
 		if j.answers[promise] == Undecided {
-			v.Kept = Undecided
+			return Undecided, ""
 		}
 	case j.order == nil:
-		v.Kept = j.answers[OrderedLag]
+		return j.answers[OrderedLag], ""
 	case j.order.Answer != linear.Holds && (j.order.Reason != "" || j.order.Flaws[0].Key != order.NoKey): // a fork across keys is looked for last
-		v.Kept, v.Reason = Undecided, cmp.Or(j.order.Reason, "the allowed anomalies leave no order of the writes")
+		return Undecided, cmp.Or(j.order.Reason, "the allowed anomalies leave no order of the writes")
 	}
-	if c.options.MaxStaleness > 0 && !c.allows(KindTooStale) {
-		v.Kept = j.bounded(v.Kept)
-	}
-	return v, nil
+	return Holds, ""
 }
 
 // forget drops the result of one operation of each allowed flaw, a read if it has one. It

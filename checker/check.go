@@ -46,7 +46,7 @@ func CheckContext(ctx context.Context, h *histories.History, o Options) (*Verdic
 	if err == nil && v.Lost != nil && v.Lost.Writes > 0 {
 		v.Warn(CodeLastLists, "the system's own log cannot be read; the final lists of all nodes are used instead")
 		if len(o.Paths)+len(o.Allowed) == 0 {
-			v.breakByLoss()
+			v.concludeProvenLoss()
 		}
 	}
 	return v, err
@@ -217,7 +217,7 @@ func (c *check) path(ctx context.Context, path int16, promise Level) (*Verdict, 
 	if err != nil {
 		return nil, err
 	}
-	return j.verdict(promise), nil
+	return conclude(j.findings(promise)), nil
 }
 
 // judge runs all checks on one read path.

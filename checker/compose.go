@@ -13,25 +13,20 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// verdict combines the results of the checks.
-func (j *judgement) verdict(promise Level) *Verdict {
+// findings combines the results of the checks.
+func (j *judgement) findings(promise Level) findings {
 	reason := ""
 	if promise == Eventual {
 		reason = j.judgeEventual()
 	}
-	v := &Verdict{
-		Format: Format, Promise: promise, Model: j.model.name,
-		Levels: j.answers, Engine: Engine(j.linear.Engine), ConfirmedBy: Engine(j.linear.ConfirmedBy),
-		Measured: j.stale.Measured, StaleReads: len(j.stale.Stale),
-		Anomalies: []Anomaly{}, AnomalyCounts: map[Kind]int{}, Warnings: []string{},
-	}
+	v := newEvidence(j.model.name, promise, Engine(j.linear.Engine))
+	v.Levels = j.answers
+	v.ConfirmedBy = Engine(j.linear.ConfirmedBy)
+	v.Measured = j.stale.Measured
+	v.StaleReads = len(j.stale.Stale)
+	v.MayHide = j.mayHide()
+	v.BoundUndecided = j.bound() == Undecided
 	j.count(v)
-	v.StrongestHeld, v.WeakestBroken = edges(j.answers)
-	v.Verdict = classOf(j.answers)
-	v.Kept, v.MayHide = j.answers[promise], j.mayHide()
-	if j.options.MaxStaleness > 0 {
-		v.Kept, v.BoundUndecided = j.bounded(v.Kept), j.bounded(Holds) == Undecided
-	}
 	v.measure(j.stale.Stale)
 	v.LowerBounds = v.StaleReads > 0 && !(j.stale.Exact && j.stale.Measured)
 	if most, _ := summary(j.stale.Most); most != v.StalenessMS {
@@ -49,11 +44,8 @@ func (j *judgement) verdict(promise Level) *Verdict {
 	}
 	j.setEpisodes(v, j.stale.Stale, j.contradictoryReads())
 	j.warn(v)
-	v.Reason = cmp.Or(reason, j.sentence(v))
-	if j.linear.Answer == linear.Undecided {
-		v.doubtBy(CodeSearchLimit)
-	}
-	return v
+	describe := func(v *Verdict) string { return cmp.Or(reason, j.sentence(v)) }
+	return findings{evidence: v, describe: describe, bound: j.bound(), limited: j.linear.Answer == linear.Undecided}
 }
 
 // safely runs a step that a verdict does not depend on: a bug in an explanation or a
@@ -83,28 +75,17 @@ func (j *judgement) count(v *Verdict) {
 	}
 }
 
-// classOf returns the class that follows from the levels.
-func classOf(answers map[Level]Answer) Class {
+// bound returns whether the reads stayed within the limit on staleness, or "" if there is none.
+func (j *judgement) bound() Answer {
 	switch {
-	case answers[Linearizable] == Holds:
-		return ClassLinearizable
-	case answers[OrderedLag] == Holds && answers[Linearizable] == Violated:
-		return ClassOrderedLag
-	case answers[OrderedLag] == Violated:
-		return ClassDivergent
-	}
-	return ClassUndecided
-}
-
-// bounded adds the limit on staleness to the promise.
-func (j *judgement) bounded(promise Answer) Answer {
-	switch {
-	case promise == Violated || len(j.tooStale) > 0:
+	case j.options.MaxStaleness <= 0:
+		return ""
+	case len(j.tooStale) > 0:
 		return Violated
 	case !j.stale.Measured || j.stale.NoOrder != "" || j.boundOpen != "":
 		return Undecided
 	}
-	return promise
+	return Holds
 }
 
 // maxAnomalies is how many anomalies of one kind a verdict shows.
@@ -299,38 +280,17 @@ func plural(n int, what string) string {
 	return fmt.Sprintf("%d %ss", n, what)
 }
 
-// rankOf orders classes from best to worst.
-var rankOf = map[Class]int{ClassLinearizable: 0, ClassOrderedLag: 1, ClassUndecided: 2, ClassDivergent: 3}
-
-// answerRank orders answers from best to worst.
-var answerRank = map[Answer]int{Holds: 0, Undecided: 1, Violated: 2}
-
-// worst returns the verdict over several paths: the worst class of any, the sums of the
-// numbers, and a promise that holds if every path's does.
+// worst returns the verdict over several paths, with the sums of their numbers.
 func (c *check) worst(paths map[string]*Verdict) *Verdict {
 	names := slices.Sorted(maps.Keys(paths))
-	out := &Verdict{
-		Format: Format, Verdict: ClassLinearizable, Kept: Holds, Model: c.model.name, Measured: true,
-		Levels: map[Level]Answer{}, Anomalies: []Anomaly{}, AnomalyCounts: map[Kind]int{},
-		Warnings: []string{}, Paths: paths, Within: within(c.h),
-	}
+	out := newEvidence(c.model.name, "", "")
+	out.Measured = true
+	out.Paths = paths
+	out.Within = within(c.h)
 	out.warnOfHistory(c.h)
 	engines := map[linear.Engine]bool{}
-	decisive := ""
 	for _, name := range names {
 		p := paths[name]
-		if rankOf[p.Verdict] > rankOf[out.Verdict] || decisive == "" ||
-			p.Verdict == ClassOrderedLag && out.Verdict == p.Verdict && p.StalenessMS.Max > paths[decisive].StalenessMS.Max {
-			out.Verdict, out.Reason, decisive = p.Verdict, "path "+name+": "+p.Reason, name
-		}
-		if answerRank[p.Kept] > answerRank[out.Kept] || out.Promise == "" {
-			out.Kept, out.Promise = p.Kept, p.Promise
-		}
-		for l, a := range p.Levels {
-			if before, told := out.Levels[l]; !told || answerRank[a] > answerRank[before] {
-				out.Levels[l] = a
-			}
-		}
 		if name == Together { // its reads are those of the others
 			out.StaleReads, out.Untimed = max(out.StaleReads, p.StaleReads), max(out.Untimed, p.Untimed)
 		} else {
@@ -349,20 +309,6 @@ func (c *check) worst(paths map[string]*Verdict) *Verdict {
 			engines[linear.Engine(p.Engine)] = true
 		}
 	}
-	// What is proven comes before what is not decided.
-	violated := func(name string) bool { return paths[name].Levels[Linearizable] == Violated }
-	if i := slices.IndexFunc(names, violated); i >= 0 && out.Verdict == ClassUndecided && !violated(decisive) {
-		out.Reason = "path " + names[i] + ": " + paths[names[i]].Reason + "; " + out.Reason
-	}
-	undecided := func(name string) bool { return paths[name].Kept == Undecided }
-	if out.Kept == Undecided && !undecided(decisive) { // the worst path keeps its promise, and so does not say why
-		name := names[slices.IndexFunc(names, undecided)]
-		out.Reason += "; path " + name + ": " + paths[name].Reason
-	}
-	if reason := paths[decisive].Reason; out.Verdict == ClassLinearizable &&
-		!slices.ContainsFunc(names, func(name string) bool { return paths[name].Reason != reason }) {
-		out.Reason = reason // it is true of all paths
-	}
 	if slices.ContainsFunc(names, func(name string) bool {
 		return paths[name].Levels[Linearizable] == Violated && paths[name].ConfirmedBy == ""
 	}) {
@@ -370,6 +316,6 @@ func (c *check) worst(paths map[string]*Verdict) *Verdict {
 	}
 	out.Operations += out.Reads
 	out.Engine = Engine(linear.Joined(engines))
-	out.StrongestHeld, out.WeakestBroken = edges(out.Levels)
+	out.concludePaths()
 	return out
 }

@@ -24,11 +24,8 @@ func (c *check) judgeCoordination(_ context.Context, promise Level) (*Verdict, e
 	if err != nil {
 		return nil, err
 	}
-	v := &Verdict{
-		Format: Format, Promise: promise, Model: c.model.name, Engine: EngineFast,
-		Levels:    map[Level]Answer{None: Holds, OrderedLag: Holds, Linearizable: Holds},
-		Anomalies: []Anomaly{}, AnomalyCounts: map[Kind]int{}, Warnings: []string{},
-	}
+	v := newEvidence(c.model.name, promise, EngineFast)
+	v.Levels[OrderedLag], v.Levels[Linearizable] = Holds, Holds
 	v.warnOfHistory(c.h)
 	all := order.NewView(c.h, order.EveryPath)
 	(&judgement{view: &all}).count(v)
@@ -77,19 +74,18 @@ func (c *check) judgeCoordination(_ context.Context, promise Level) (*Verdict, e
 	v.Nodes, v.Keys = byNode(&all, stale), byKey(&all, stale)
 	c.setEpisodes(v, stale, contradictory)
 	slices.SortStableFunc(v.Anomalies, func(a, b Anomaly) int { return a.Kind.Graver(b.Kind) })
-	v.StrongestHeld, v.WeakestBroken = edges(v.Levels)
-	v.Verdict, v.Kept = classOf(v.Levels), v.Levels[promise]
-	v.MayHide = open != "" && len(v.WeakestBroken) > 0
-	if v.Verdict == ClassDivergent {
-		v.Reason = messageSentence(v, open, 0)
-	} else {
-		v.Reason = cmp.Or(open, fmt.Sprintf("one order explains %s, %s among clients, the ends of %s and %s that fired",
+	v.MayHide = open != "" && v.breaksAnyLevel()
+	describe := func(v *Verdict) string {
+		if v.Verdict == ClassDivergent {
+			return messageSentence(v, open, 0)
+		}
+		return cmp.Or(open, fmt.Sprintf("one order explains %s, %s among clients, the ends of %s and %s that fired",
 			plural(found.Changes, "change"), plural(found.Elections, "election"), plural(found.Ended, "session"), watches(found.Watches)))
 	}
 	if finalReads(c.h) == histories.Open {
 		v.Warn(CodeNoFinalReads, "without final reads, an ephemeral node that never goes is found only if other answers show that its session has ended")
 	}
-	return v, nil
+	return conclude(findings{evidence: v, describe: describe}), nil
 }
 
 func watches(n int) string {

@@ -83,18 +83,3 @@ func settled(h *histories.History) bool {
 		return e.F == "final-reads" && slices.Contains(e.Extra, histories.Field{Name: "settled", Value: histories.Bool(false)})
 	})
 }
-
-// breakByLoss marks every level as violated. The final lists are what clients saw, so unlike a
-// system's own log they leave no doubt that a write is lost, and no isolation level allows that.
-func (v *Verdict) breakByLoss() {
-	for l := range v.Levels {
-		if l != None {
-			v.Levels[l] = Violated
-		}
-	}
-	v.StrongestHeld, v.WeakestBroken = edges(v.Levels)
-	v.Verdict, v.Kept = ClassDivergent, v.Levels[v.Promise]
-	v.Reason = v.Lost.String()
-	v.alignDoubts()
-	v.setHolds()
-}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/order"
@@ -150,19 +149,7 @@ func besidesLost(ctx context.Context, seen *Verdict, h *histories.History, lost 
 		v.Paths, v.Anomalies, v.AnomalyCounts = map[string]*Verdict{onlyPath(h): &path}, []Anomaly{}, map[Kind]int{}
 	}
 	v.Warn(CodeLostAsFailed, "lost writes count as failed: a read that returned one returned a value that was never committed")
-	v.Levels = maps.Clone(v.Levels)
-	for l, a := range seen.Levels {
-		if answerRank[a] > answerRank[v.Levels[l]] {
-			v.Levels[l] = a
-		}
-	}
-	v.StrongestHeld, v.WeakestBroken = edges(v.Levels)
-	if rankOf[seen.Verdict] > rankOf[v.Verdict] {
-		v.Verdict = seen.Verdict
-	}
-	if answerRank[seen.Kept] > answerRank[v.Kept] {
-		v.Kept = seen.Kept
-	}
+	v.concludeBesidesLost(seen)
 	return v, nil
 }
 

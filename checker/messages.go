@@ -38,10 +38,7 @@ func (c *check) judgeQueues(_ context.Context, promise Level) (*Verdict, error) 
 // judgeMessages is judgeWhole for messages that are sent to and taken from logs or
 // queues.
 func (c *check) judgeMessages(promise Level, follow func(*Verdict) (*account, error)) (*Verdict, error) {
-	v := &Verdict{
-		Format: Format, Promise: promise, Model: c.model.name, Engine: EngineFast,
-		Levels: map[Level]Answer{None: Holds}, Warnings: []string{},
-	}
+	v := newEvidence(c.model.name, promise, EngineFast)
 	v.warnOfHistory(c.h)
 	found, err := follow(v)
 	if err != nil {
@@ -79,11 +76,9 @@ func (c *check) judgeMessages(promise Level, follow func(*Verdict) (*account, er
 			v.Levels[l] = Holds
 		}
 	}
-	v.StrongestHeld, v.WeakestBroken = edges(v.Levels)
-	v.Kept, v.MayHide = v.Levels[v.Promise], open != "" && len(v.WeakestBroken) > 0
-	v.Verdict = map[Answer]Class{Holds: ClassOrderedLag, Violated: ClassDivergent, Undecided: ClassUndecided}[v.Levels[OrderedLag]]
-	v.Reason = messageSentence(v, open, found.sent)
-	return v, nil
+	v.MayHide = open != "" && v.breaksAnyLevel()
+	describe := func(v *Verdict) string { return messageSentence(v, open, found.sent) }
+	return conclude(findings{evidence: v, describe: describe}), nil
 }
 
 // sends reports whether an operation sends messages, or tried to.

@@ -104,12 +104,7 @@ func (v *Verdict) addCodes(outer []Note) {
 	}
 	v.Notes = former.Notes(v.Warnings, v.Notes)
 	doubts := slices.DeleteFunc(slices.Concat(outer, v.Notes), func(n Note) bool { return !former.IsDoubt(n.Code) })
-	if v.Kept == Undecided && len(v.Doubts) == 0 {
-		if !slices.ContainsFunc(doubts, func(n Note) bool { return n.Text == v.Reason }) {
-			v.Doubts = []Note{{Code: CodeNotDecided, Text: v.Reason}}
-		}
-		v.Doubts = append(v.Doubts, doubts...)
-	}
+	v.concludeFormerDoubts(doubts)
 	for _, path := range v.Paths {
 		path.addCodes(doubts)
 	}

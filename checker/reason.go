@@ -1,6 +1,36 @@
 package checker
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
+
+// This file puts reasons together from parts. verdict.json has only the whole reason, so it is also
+// the one place that takes them apart again.
+
+// reasonOfPaths returns the reason of a verdict over several paths, given their sorted names and the
+// path that determines its class.
+func (v *Verdict) reasonOfPaths(names []string, decisive string) string {
+	differs := func(name string) bool { return v.Paths[name].Reason != v.Paths[decisive].Reason }
+	if v.Verdict == ClassLinearizable && !slices.ContainsFunc(names, differs) {
+		return v.Paths[decisive].Reason // it is true of all paths
+	}
+	of := func(name string) string { return "path " + name + ": " + v.Paths[name].Reason }
+	reason := of(decisive)
+	// What is proven comes before what is not decided.
+	violated := func(name string) bool { return v.Paths[name].Levels[Linearizable] == Violated }
+	if i := slices.IndexFunc(names, violated); i >= 0 && v.Verdict == ClassUndecided && !violated(decisive) {
+		reason = of(names[i]) + "; " + reason
+	}
+	undecided := func(name string) bool { return v.Paths[name].Kept == Undecided }
+	if v.Kept == Undecided && !undecided(decisive) { // the worst path keeps its promise, and so does not say why
+		reason += "; " + of(names[slices.IndexFunc(names, undecided)])
+	}
+	return reason
+}
+
+// afterLoss returns a reason that begins with the count of lost writes.
+func afterLoss(lost *Lost, reason string) string { return lost.String() + "; " + reason }
 
 // openClass ends the reason for a violation of linearizability that has no class.
 const openClass = "; whether that is lag or divergence is not decided"

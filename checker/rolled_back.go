@@ -26,7 +26,7 @@ func (c *check) nameRolledBack(v *Verdict) {
 		}
 	}
 	if lost.Writes > 0 {
-		v.Lost, v.Reason = &lost, lost.String()+"; "+v.Reason
+		v.concludeLoss(lost)
 	}
 }
 

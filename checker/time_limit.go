@@ -50,15 +50,12 @@ func (c *check) eachPath(ctx context.Context, paths []int16, judge func(context.
 
 // unreached returns the verdict on a path that was not examined, with the levels of another one.
 func unreached(like *Verdict, promise Level, why string) *Verdict {
-	v := &Verdict{
-		Format: Format, Verdict: ClassUndecided, Reason: why, Promise: promise, Kept: Undecided, Model: like.Model,
-		Levels: map[Level]Answer{promise: Undecided}, Anomalies: []Anomaly{}, Warnings: []string{},
-	}
+	v := newEvidence(like.Model, promise, "")
 	for l := range like.Levels {
 		v.Levels[l] = Undecided
 	}
+	v.Levels[promise] = Undecided
 	v.Levels[None] = Holds
-	v.StrongestHeld, v.WeakestBroken = edges(v.Levels)
-	v.doubtBy(CodeSearchLimit)
-	return v
+	// It has no answer even if it promised nothing: its limit on staleness was not examined either.
+	return conclude(findings{evidence: v, bound: Undecided, limited: true, describe: func(*Verdict) string { return why }})
 }

@@ -39,11 +39,7 @@ func (c *check) judgeRegisters(ctx context.Context, promise Level) (*Verdict, er
 
 // judgeTransactions is judgeWhole for transactions.
 func (c *check) judgeTransactions(ctx context.Context, promise Level, of transactional) (*Verdict, error) {
-	v := &Verdict{
-		Format: Format, Promise: promise, Model: c.model.name, Engine: EngineFast,
-		Levels:    map[Level]Answer{None: Holds},
-		Anomalies: []Anomaly{}, AnomalyCounts: map[Kind]int{}, Warnings: []string{},
-	}
+	v := newEvidence(c.model.name, promise, EngineFast)
 	v.warnOfHistory(c.h)
 	if err := c.countTransactions(v); err != nil {
 		return nil, err
@@ -97,13 +93,8 @@ func (c *check) judgeTransactions(ctx context.Context, promise Level, of transac
 	v.MayHide = len(v.Anomalies) > 0
 	c.setEpisodes(v, stale, contradictory)
 	slices.SortStableFunc(v.Anomalies, func(a, b Anomaly) int { return a.Kind.Graver(b.Kind) })
-	v.StrongestHeld, v.WeakestBroken = edges(v.Levels)
-	v.Verdict, v.Kept = classOf(v.Levels), v.Levels[v.Promise]
-	v.Reason = isolationSentence(v, found.Reason)
-	if limited.Load() {
-		v.doubtBy(CodeSearchLimit)
-	}
-	return v, nil
+	describe := func(v *Verdict) string { return isolationSentence(v, found.Reason) }
+	return conclude(findings{evidence: v, describe: describe, limited: limited.Load()}), nil
 }
 
 // measureTransactions adds how stale the reads were, and returns the stale ones.

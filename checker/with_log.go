@@ -38,56 +38,6 @@ type WithLog struct {
 	Holds Answer `json:"-"`
 }
 
-// Answer reports whether the promise held, considering everything known: it is violated
-// if it is with or without the system's log, since neither may hide what the other shows.
-// What is undecided without the log may be decided with it.
-func (v *Verdict) Answer() Answer {
-	switch {
-	case v.WithLog == nil || v.Kept == Violated:
-		return v.Kept
-	case v.WithLog.Kept == Violated || v.Kept == Undecided:
-		return v.WithLog.Kept
-	}
-	return v.Kept
-}
-
-// Decided returns the verdict whose class, reason and Kept agree with Answer. It equals v
-// unless the system's own log decides. Use it for headlines.
-func (v *Verdict) Decided() *Verdict {
-	w, d := v.WithLog, *v
-	d.Kept = v.Answer()
-	lost := v.Lost != nil && v.Lost.Writes > 0
-	switch {
-	case w == nil, v.Kept == Violated && v.breaksLevel():
-	case v.Kept == Violated && lost && v.Verdict == ClassDivergent:
-		if len(v.Paths) == 1 { // it is the promise of the whole that is broken
-			d.Paths = nil
-		}
-	case d.Kept == Violated && len(w.Anomalies) > 0:
-		d.Verdict, d.Paths, d.Levels = ClassDivergent, nil, map[Level]Answer{v.Promise: Violated}
-		d.StrongestHeld, d.WeakestBroken = edges(d.Levels)
-		if d.Reason = "the system's own log contradicts what clients were told"; lost {
-			d.Reason = v.Lost.String()
-		}
-	case d.Kept != v.Kept && w.Judgement != nil:
-		j := w.Judgement
-		d.Verdict, d.Promise, d.Levels, d.Paths = j.Verdict, j.Promise, j.Levels, j.Paths
-		d.StrongestHeld, d.WeakestBroken = j.StrongestHeld, j.WeakestBroken
-		d.Reason = "with the system's own log: " + j.Reason
-	}
-	return &d
-}
-
-// breaksLevel reports whether some path broke the level that it promised.
-func (v *Verdict) breaksLevel() bool {
-	for _, p := range v.Paths {
-		if p.breaksLevel() {
-			return true
-		}
-	}
-	return len(v.Paths) == 0 && v.Kept == Violated && v.Levels[v.Promise] == Violated
-}
-
 // CheckWithLog is like CheckContext, but judges the history a second time with the
 // outcomes found in the system's own log, by the rules in docs/histories.md. The verdict
 // returned is the one without the log; its WithLog holds the other. For both, reads are
@@ -106,19 +56,17 @@ func CheckWithLog(ctx context.Context, h *histories.History, log *histories.Log,
 	log = withKeysOf(h, log)
 	r := resolve(h, log)
 	if lost, acknowledged := findLost(h, log); log.Complete && acknowledged > 0 {
-		gone := &Lost{len(lost), acknowledged}
 		if len(lost) > 0 {
 			if v, err = besidesLost(ctx, v, h, lost, o); err != nil {
 				return nil, err
 			}
-			v.Reason = gone.String() + "; " + v.Reason
 			r.lose(lost)
 		}
-		v.Lost = gone
+		v.concludeLoss(Lost{len(lost), acknowledged})
 	}
 	v.WithLog = &WithLog{
 		Complete: log.Complete, Writes: len(log.Writes), Happened: r.Happened, Never: r.Never, Open: r.Open,
-		Verdict: v.Verdict, Reason: v.Reason, Kept: v.Kept, Anomalies: []Anomaly{},
+		Anomalies: []Anomaly{},
 	}
 	if r.changed() {
 		j, err := checkSeen(ctx, r.History, o)
@@ -128,10 +76,10 @@ func CheckWithLog(ctx context.Context, h *histories.History, log *histories.Log,
 			return nil, err
 		default:
 			v.WithLog.Judgement = j
-			v.WithLog.Verdict, v.WithLog.Reason, v.WithLog.Kept = j.Verdict, j.Reason, j.Kept
 		}
 	}
 	v.WithLog.contradict(h, r)
+	v.concludeLog()
 	v.review(h, o)
 	v.setHolds()
 	return v, nil
@@ -142,7 +90,6 @@ func (w *WithLog) contradict(h *histories.History, r *resolution) {
 	if len(r.flaws) == 0 {
 		return
 	}
-	w.Kept = Violated
 	w.AnomalyCounts = map[Kind]int{}
 	x := &explainer{h: h}
 	for _, kind := range Kinds() {

@@ -1,0 +1,294 @@
+package checker
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+)
+
+// This is the only file that sets the class, the answer, the reason and the doubts of a verdict.
+// All others collect evidence. A verdict is concluded in these steps, of which only the first is
+// always taken:
+//
+//	conclude         the findings on one path
+//	concludePaths    several paths
+//	concludeLoss     acknowledged writes that are lost
+//	concludeLog      the system's own log
+//	Doubt            reasons why the history shows less than it seems to
+//
+// No step after the first makes an answer better. Only Answer and Decided do, where the log
+// settles what the history leaves open.
+
+// rankOf orders classes from best to worst.
+var rankOf = map[Class]int{ClassLinearizable: 0, ClassOrderedLag: 1, ClassUndecided: 2, ClassDivergent: 3}
+
+// answerRank orders answers from best to worst.
+var answerRank = map[Answer]int{Holds: 0, Undecided: 1, Violated: 2}
+
+// worseAnswer returns the worse of two answers. A missing second one does not count.
+func worseAnswer(a, b Answer) Answer {
+	if answerRank[b] > answerRank[a] {
+		return b
+	}
+	return a
+}
+
+// conclude returns the verdict that follows from the findings on one path.
+func conclude(f findings) *Verdict {
+	v := f.evidence
+	v.concludeLevels()
+	v.Kept = worseAnswer(v.Kept, f.bound)
+	v.Reason = f.describe(v)
+	if f.limited {
+		v.doubtBy(CodeSearchLimit)
+	}
+	if f.apart != nil {
+		v.Kept = worseAnswer(f.apart.promise, f.apart.bound)
+		v.Reason = cmp.Or(f.apart.reason, v.Reason)
+	}
+	return v
+}
+
+// concludeLevels sets what follows from the levels alone.
+func (v *Verdict) concludeLevels() {
+	v.StrongestHeld, v.WeakestBroken = edges(v.Levels)
+	v.Verdict = classOf(v.Levels)
+	v.Kept = v.Levels[v.Promise]
+}
+
+// classOf returns the class that follows from the levels. Messages have no level above ordered lag.
+func classOf(answers map[Level]Answer) Class {
+	linearizable, hasLevel := answers[Linearizable]
+	switch {
+	case linearizable == Holds:
+		return ClassLinearizable
+	case answers[OrderedLag] == Holds && (linearizable == Violated || !hasLevel):
+		return ClassOrderedLag
+	case answers[OrderedLag] == Violated:
+		return ClassDivergent
+	}
+	return ClassUndecided
+}
+
+// concludePaths sets the worst class of any path, the worst answer for each level, and a promise that
+// holds if that of every path does.
+func (v *Verdict) concludePaths() {
+	names := slices.Sorted(maps.Keys(v.Paths))
+	decisive := names[0]
+	v.Promise, v.Kept = v.Paths[decisive].Promise, v.Paths[decisive].Kept
+	for _, name := range names {
+		p := v.Paths[name]
+		if p.isWorseThan(v.Paths[decisive]) {
+			decisive = name
+		}
+		if answerRank[p.Kept] > answerRank[v.Kept] {
+			v.Promise, v.Kept = p.Promise, p.Kept
+		}
+		for l, a := range p.Levels {
+			v.Levels[l] = worseAnswer(a, v.Levels[l])
+		}
+	}
+	v.StrongestHeld, v.WeakestBroken = edges(v.Levels)
+	v.Verdict = v.Paths[decisive].Verdict
+	v.Reason = v.reasonOfPaths(names, decisive)
+}
+
+// isWorseThan reports whether v has a worse class than another verdict, or lags more.
+func (v *Verdict) isWorseThan(other *Verdict) bool {
+	if v.Verdict == ClassOrderedLag && other.Verdict == ClassOrderedLag {
+		return v.StalenessMS.Max > other.StalenessMS.Max
+	}
+	return rankOf[v.Verdict] > rankOf[other.Verdict]
+}
+
+// concludeBesidesLost makes a verdict without the lost writes no better than seen, the one with them.
+func (v *Verdict) concludeBesidesLost(seen *Verdict) {
+	v.Levels = maps.Clone(v.Levels) // the only path shares them
+	for l, a := range seen.Levels {
+		if answerRank[a] > answerRank[v.Levels[l]] {
+			v.Levels[l] = a
+		}
+	}
+	v.StrongestHeld, v.WeakestBroken = edges(v.Levels)
+	if rankOf[seen.Verdict] > rankOf[v.Verdict] {
+		v.Verdict = seen.Verdict
+	}
+	v.Kept = worseAnswer(v.Kept, seen.Kept)
+}
+
+// concludeLoss records how many writes are lost. If any are, the reason begins with that.
+func (v *Verdict) concludeLoss(lost Lost) {
+	v.Lost = &lost
+	if lost.Writes > 0 {
+		v.Reason = afterLoss(v.Lost, v.Reason)
+	}
+}
+
+// concludeProvenLoss marks every level as violated. The final lists are what clients saw, so unlike a
+// system's own log they leave no doubt that a write is lost, and no isolation level allows that.
+func (v *Verdict) concludeProvenLoss() {
+	for l := range v.Levels {
+		if l != None {
+			v.Levels[l] = Violated
+		}
+	}
+	v.concludeLevels()
+	v.Reason = v.Lost.String()
+	v.alignDoubts()
+	v.setHolds()
+}
+
+// concludeLog sets the answer for the case that the system's own log is trusted. That is the answer
+// of its judgement if it has one, and a violation if the log contradicts what clients were told.
+func (v *Verdict) concludeLog() {
+	w := v.WithLog
+	trusted := cmp.Or(w.Judgement, v)
+	w.Verdict = trusted.Verdict
+	w.Reason = trusted.Reason
+	w.Kept = trusted.Kept
+	if len(w.AnomalyCounts) > 0 {
+		w.Kept = Violated
+	}
+}
+
+// Answer reports whether the promise held, considering everything known: it is violated
+// if it is with or without the system's log, since neither may hide what the other shows.
+// What is undecided without the log may be decided with it.
+func (v *Verdict) Answer() Answer {
+	switch {
+	case v.WithLog == nil || v.Kept == Violated:
+		return v.Kept
+	case v.WithLog.Kept == Violated || v.Kept == Undecided:
+		return v.WithLog.Kept
+	}
+	return v.Kept
+}
+
+// Decided returns the verdict whose class, reason and Kept agree with Answer. It equals v
+// unless the system's own log decides. Use it for headlines.
+func (v *Verdict) Decided() *Verdict {
+	w, d := v.WithLog, *v
+	d.Kept = v.Answer()
+	lost := v.Lost != nil && v.Lost.Writes > 0
+	switch {
+	case w == nil, v.Kept == Violated && v.breaksLevel():
+	case v.Kept == Violated && lost && v.Verdict == ClassDivergent:
+		if len(v.Paths) == 1 { // it is the promise of the whole that is broken
+			d.Paths = nil
+		}
+	case d.Kept == Violated && len(w.Anomalies) > 0:
+		d.Verdict = ClassDivergent
+		d.Paths = nil
+		d.Levels = map[Level]Answer{v.Promise: Violated}
+		d.StrongestHeld, d.WeakestBroken = edges(d.Levels)
+		d.Reason = "the system's own log contradicts what clients were told"
+		if lost {
+			d.Reason = v.Lost.String()
+		}
+	case d.Kept != v.Kept && w.Judgement != nil:
+		j := w.Judgement
+		d.Verdict = j.Verdict
+		d.Promise = j.Promise
+		d.Levels = j.Levels
+		d.Paths = j.Paths
+		d.StrongestHeld, d.WeakestBroken = j.StrongestHeld, j.WeakestBroken
+		d.Reason = "with the system's own log: " + j.Reason
+	}
+	return &d
+}
+
+// breaksLevel reports whether some path broke the level that it promised.
+func (v *Verdict) breaksLevel() bool {
+	for _, p := range v.Paths {
+		if p.breaksLevel() {
+			return true
+		}
+	}
+	return len(v.Paths) == 0 && v.Kept == Violated && v.Levels[v.Promise] == Violated
+}
+
+// Doubt records a reason why a history shows less than it seems to, such as a run that did not reach
+// its end. It adds a warning, and turns all that holds into undecided: the promise and the levels,
+// for each path, and with the system's own log. What is violated stays violated.
+func (v *Verdict) Doubt(code Code, text string) {
+	if !slices.Contains(v.Warnings, text) {
+		v.Warn(code, text)
+	}
+	v.unsettle(Note{Code: code, Text: text})
+	v.setHolds()
+}
+
+func (v *Verdict) unsettle(why Note) {
+	for level, answer := range v.Levels {
+		if answer == Holds {
+			v.Levels[level] = Undecided
+		}
+	}
+	v.StrongestHeld = []Level{}
+	if len(v.Doubts) == 0 { // the first doubt is always the one in Reason
+		v.doubtBy(CodeNotDecided)
+	}
+	if v.Kept == Holds {
+		v.Kept, v.Reason = Undecided, why.Text
+		if v.Verdict != ClassDivergent { // a divergence stays proven
+			v.Verdict = ClassUndecided
+		}
+	}
+	if v.Kept == Undecided && !slices.Contains(v.Doubts, why) {
+		v.Doubts = append(slices.Clip(v.Doubts), why) // a path may share them with the whole
+	}
+	for _, path := range v.Paths {
+		path.unsettle(why)
+	}
+	w := v.WithLog
+	if w == nil {
+		return
+	}
+	if w.Kept == Holds {
+		w.Kept, w.Reason = Undecided, why.Text
+		w.Verdict = ClassUndecided
+	}
+	if w.Judgement != nil {
+		w.Judgement.unsettle(why)
+	}
+}
+
+// doubtBy gives the code for the reason of a verdict, if its promise is undecided.
+func (v *Verdict) doubtBy(code Code) {
+	if v.Kept == Undecided {
+		v.Doubts = []Note{{Code: code, Text: v.Reason}}
+	}
+}
+
+// alignDoubts makes sure that a verdict and its parts have doubts exactly if they are undecided.
+func (v *Verdict) alignDoubts() {
+	if v.Kept != Undecided {
+		v.Doubts = nil
+	}
+	code := CodeNotDecided
+	for _, path := range v.Paths {
+		path.alignDoubts()
+		if len(path.Doubts) > 0 && path.Doubts[0].Code == CodeSearchLimit {
+			code = CodeSearchLimit
+		}
+	}
+	if len(v.Doubts) > 0 {
+		code = v.Doubts[0].Code
+	}
+	v.doubtBy(code)
+	if v.WithLog != nil && v.WithLog.Judgement != nil {
+		v.WithLog.Judgement.alignDoubts()
+	}
+}
+
+// concludeFormerDoubts sets the doubts of a stored verdict from a release that had none. They were
+// among its warnings.
+func (v *Verdict) concludeFormerDoubts(doubts []Note) {
+	if v.Kept != Undecided || len(v.Doubts) > 0 {
+		return
+	}
+	if !slices.ContainsFunc(doubts, func(n Note) bool { return n.Text == v.Reason }) {
+		v.doubtBy(CodeNotDecided)
+	}
+	v.Doubts = append(v.Doubts, doubts...)
+}

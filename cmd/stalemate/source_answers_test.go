@@ -1,0 +1,21 @@
+package main
+
+import (
+	"go/ast"
+	"path/filepath"
+	"testing"
+)
+
+func TestOneFileOfTheCheckerConcludes(t *testing.T) {
+	concludes := assigns(`\.(Verdict|Kept|Reason|Doubts|StrongestHeld)$`)
+	forbid(t, "return findings, and let conclude.go draw the conclusion", func(n ast.Node) bool {
+		return concludes(n) && filepath.Base(filepath.Dir(sourcePositions.Position(n.Pos()).Filename)) == "checker"
+	}, "checker/conclude.go")
+}
+
+func TestCommandsLeaveThePolicyToTheJudge(t *testing.T) {
+	forbid(t, "get the final answer from internal/judge", func(n ast.Node) bool {
+		s, ok := n.(*ast.SelectorExpr)
+		return ok && (s.Sel.Name == "JudgeWith" || s.Sel.Name == "JudgeLogs")
+	}, "internal/judge/", "policy/")
+}
