@@ -225,7 +225,7 @@ func (j *judgement) sentence(v *Verdict) string {
 	}
 	reason := cmp.Or(j.reason, "what was observed does not decide it")
 	if j.unclassified() {
-		told := cmp.Or(staleClause(v), "not linearizable") + openClass
+		told := cmp.Or(staleClause(v), notLinearizable) + openClass
 		if v.Kept == Undecided { // the promise depends on it
 			return told + ": " + reason
 		}

@@ -23,7 +23,7 @@ func (j *judgement) judgeObject(ctx context.Context) {
 		}
 	}
 	if j.linear.Answer == linear.Violated {
-		j.reason = fmt.Sprintf("not linearizable; whether reads of the %s were only old is not decided", j.spec.Model)
+		j.reason = fmt.Sprintf(notLinearizable+"; whether reads of the %s were only old is not decided", j.spec.Model)
 		switch {
 		case j.hasReads():
 			if j.answers[OrderedLag] = Violated; !j.judgeInvented() {

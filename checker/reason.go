@@ -32,12 +32,16 @@ func (v *Verdict) reasonOfPaths(names []string, decisive string) string {
 // afterLoss returns a reason that begins with the count of lost writes.
 func afterLoss(lost *Lost, reason string) string { return lost.String() + "; " + reason }
 
+// notLinearizable begins the reason for a violation that has no class, unless stale reads show it.
+const notLinearizable = "not linearizable"
+
 // openClass ends the reason for a violation of linearizability that has no class.
 const openClass = "; whether that is lag or divergence is not decided"
 
 // ReasonParts takes Reason apart for a report that arranges the parts itself. lost is the count of
 // lost writes, if Reason begins with it. found is the rest. If the promise is violated, found says
-// what was broken, and leaves out that the class is open.
+// what was broken, and leaves out that the class is open. Nor does found begin by saying that
+// the history is not linearizable, if the levels say so and the promise is decided.
 func (v *Verdict) ReasonParts() (lost, found string) {
 	found = strings.TrimSuffix(v.Reason, ".")
 	if v.Lost != nil {
@@ -47,6 +51,9 @@ func (v *Verdict) ReasonParts() (lost, found string) {
 	}
 	if v.Kept == Violated {
 		found = strings.TrimSuffix(found, openClass)
+	}
+	if v.Verdict == ClassUndecided && v.Kept != Undecided && v.Levels[Linearizable] == Violated {
+		found = strings.TrimPrefix(found, notLinearizable+"; ")
 	}
 	return lost, found
 }

@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/former"
 )
 
 // brief writes what follows the headline and the worst episode on one screen: one table, what was
@@ -32,12 +34,12 @@ func (p *printer) brief(v *checker.Verdict) {
 // runWarnings returns the warnings of a run that its headline does not have. Those of single paths
 // are about their measurements, and do not bear on the result.
 func runWarnings(v *checker.Verdict) []string {
-	return slices.DeleteFunc(distinct(v.Warnings), func(w string) bool {
-		if slices.Contains(conditions(v), w) {
-			return true
-		}
-		return v.Unfinished != nil && w == v.Unfinished.String() || v.Answer() == checker.Undecided && w == v.Decided().Reason
-	})
+	doubts := v.Decided().Doubts
+	inHeadline := func(n checker.Note) bool {
+		isReason := v.Answer() == checker.Undecided && len(doubts) > 0 && n == doubts[0]
+		return isReason || isCondition(n) || (n.Code == checker.CodeUnfinished && v.Unfinished != nil)
+	}
+	return histories.Texts(slices.DeleteFunc(distinct(former.Notes(v.Warnings, v.Notes)), inHeadline))
 }
 
 // operations says how many writes and reads there were.
@@ -139,32 +141,31 @@ func effectiveFaults(t *checker.Tested) string {
 	return fmt.Sprintf("%d of %d took effect%s", len(kinds), len(t.Faults), prefixed(": ", strings.Join(hits, ", ")))
 }
 
-// runSentences returns the headline of a run after its name: what the history is, and what became
+// runStatement returns the headline of a run after its name: what the history is, and what became
 // of the promises.
-func runSentences(v *checker.Verdict) string {
-	word := VerdictWord(v)
-	class := verb(word) + " " + word
+func runStatement(v *checker.Verdict) statement {
 	var lost string
 	if v.Lost != nil && v.Lost.Writes > 0 {
 		lost = " " + asSentence(v.Lost.String())
 	}
+	found := lost + " " + reasonSentence(WithoutLost(v), v)
 	switch {
 	case v.Kept == checker.Undecided && v.Verdict == checker.ClassUndecided:
-		return "is undecided. " + asSentence(Reason(v))
+		return stating(v, ". "+reasonSentence(Reason(v), v))
 	case v.Kept == checker.Undecided:
-		return class + ", and a promise is undecided. " + asSentence(Reason(v))
+		return stating(v, ", and a promise is undecided. "+reasonSentence(Reason(v), v))
 	case v.Kept == checker.Violated:
-		return class + " and breaks a promise." + lost + brokenSentences(v)
+		return stating(v, " and breaks a promise."+lost+brokenSentences(v))
 	case Excused(v):
-		return class + ", with only anomalies that the policy allows." + lost + " " + asSentence(WithoutLost(v))
+		return stating(v, ", with only anomalies that the policy allows."+found)
 	case NothingPromised(v):
-		return class + ", and promised nothing." + lost + " " + asSentence(WithoutLost(v))
+		return stating(v, ", and promised nothing."+found)
 	case v.Verdict == checker.ClassDivergent:
-		return "keeps its promises, but is divergent." + lost + " " + asSentence(WithoutLost(v))
+		return statement{"keeps its promises, but is", VerdictWord(v), "." + found}
 	case v.Verdict == checker.ClassOrderedLag:
-		return class + " and keeps its promises." + lost + " Some reads were stale, which their promises allow."
+		return stating(v, " and keeps its promises."+lost+" Some reads were stale, which their promises allow.")
 	}
-	return class + " and keeps its promises." + lost + " " + asSentence(WithoutLost(v))
+	return stating(v, " and keeps its promises."+found)
 }
 
 // brokenSentences names the promises that were broken, and says how the worst path broke its own.
@@ -172,7 +173,7 @@ func runSentences(v *checker.Verdict) string {
 func brokenSentences(v *checker.Verdict) (text string) {
 	broken := slices.DeleteFunc(Paths(v), func(p PathVerdict) bool { return p.Verdict.Kept != checker.Violated })
 	if len(broken) == 0 {
-		return prefixed(" ", asSentence(WithoutLost(v)))
+		return prefixed(" ", reasonSentence(WithoutLost(v), v))
 	}
 	var levels []checker.Level
 	names := map[checker.Level][]string{}
@@ -202,5 +203,5 @@ func brokenSentences(v *checker.Verdict) (text string) {
 	if len(broken) > 1 && reason != "" {
 		reason = "on path " + worst.Name + ", " + reason
 	}
-	return text + prefixed(" ", asSentence(reason))
+	return text + prefixed(" ", reasonSentence(reason, v))
 }

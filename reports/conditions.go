@@ -1,7 +1,6 @@
 package reports
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
@@ -11,11 +10,15 @@ import (
 // switched off, or a fault that was asked for was not played. They belong in the headline.
 func conditions(v *checker.Verdict) (texts []string) {
 	for _, n := range v.Notes {
-		if slices.Contains([]checker.Code{checker.CodeGuardsOff, checker.CodeFaultUnplayed}, n.Code) {
+		if isCondition(n) {
 			texts = append(texts, n.Text)
 		}
 	}
 	return texts
+}
+
+func isCondition(n checker.Note) bool {
+	return n.Code == checker.CodeGuardsOff || n.Code == checker.CodeFaultUnplayed
 }
 
 // conditionText returns the conditions as sentences.

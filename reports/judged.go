@@ -52,9 +52,12 @@ func (j *Judged) result() string {
 	return ResultOf(j.Ruling.Answer, j.Verdict)
 }
 
+// shown returns the verdict with the policy's requirements in place of its promises.
+func (j *Judged) shown() *checker.Verdict { return j.Ruling.Applied(j.Verdict) }
+
 // passesDivergent is PassesDivergent under the policy.
 func (j *Judged) passesDivergent() bool {
-	return j.Err == nil && PassesDivergent(j.Ruling.Applied(j.Verdict))
+	return j.Err == nil && PassesDivergent(j.shown())
 }
 
 // anomaliesOf returns the anomalies that prove a finding: a few of each kind that it

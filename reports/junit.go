@@ -131,7 +131,7 @@ func junitOf(j *Judged) junitSuite {
 	}
 	v := j.Verdict
 	s.Properties = properties([]junitProperty{
-		{"episode", worstEpisode(j.Ruling.Applied(v), "")}, {"history", j.Name}, {"verdict", string(v.Verdict)}, {"answer", string(j.Ruling.Answer)}, {"system", j.System}, {"model", v.Model}, {"engine", string(v.Engine)},
+		{"episode", worstEpisode(j.shown(), "")}, {"history", j.Name}, {"verdict", string(v.Verdict)}, {"answer", string(j.Ruling.Answer)}, {"system", j.System}, {"model", v.Model}, {"engine", string(v.Engine)},
 		{"policy", j.Ruling.Policy}, {"operations", fmt.Sprint(v.Operations)}, {"reads", fmt.Sprint(v.Reads)}, {"stale_reads", fmt.Sprint(v.StaleReads)},
 	})
 	if text := clean(crashText(v)); text != "" {
@@ -146,7 +146,7 @@ func junitOf(j *Judged) junitSuite {
 			}
 		}
 	}
-	s.Out = inert.Lines(strings.Join(slices.Concat(lead(j.Ruling.Applied(v)), v.Input, j.Ruling.Notes, v.Warnings), "\n"))
+	s.Out = inert.Lines(strings.Join(slices.Concat(lead(j.shown()), v.Input, j.Ruling.Notes, v.Warnings), "\n"))
 	return s
 }
 

@@ -94,7 +94,7 @@ func (m *markdown) overview(all []Judged) {
 			m.part(fmt.Sprintf("| %s | **ERROR** | | %s |\n", inline(name), inline(j.Err.Error())))
 			continue
 		}
-		v := j.Ruling.Applied(j.Verdict).Decided()
+		v := j.shown().Decided()
 		m.part(fmt.Sprintf("| %s | %s | %s | %s |\n", inline(name), strong(j.result()), inline(VerdictWord(v)), inline(listedReason(v))))
 	}
 	m.part("\n")
@@ -137,12 +137,11 @@ func (m *markdown) judged(j *Judged) {
 		m.part(inline(j.Err.Error()) + "\n\n")
 		return
 	}
-	v := j.Ruling.Applied(j.Verdict)
+	v := j.shown()
 	for _, text := range leadingEpisodes(v) {
 		m.part("**" + inline(text) + "**\n\n")
 	}
-	sentence := verdictSentence(v.Decided())
-	m.part(inline("It "+verb(sentence)+" "+sentence+"."+prefixed(" ", Caveats(v))) + "\n\n")
+	m.part(inline("It "+verdictStatement(v.Decided()).String()+"."+prefixed(" ", Caveats(v))) + "\n\n")
 	m.input(j.Verdict.Input)
 	m.paths(v)
 	m.events(v)

@@ -168,7 +168,7 @@ func (s *sarifMaker) add(j *Judged) {
 		s.notify("error", j.Name+": "+j.Err.Error())
 		return
 	}
-	v := j.Ruling.Applied(j.Verdict)
+	v := j.shown()
 	s.episode(j, v)
 	if text := crashText(v); text != "" {
 		s.notify("error", Crashed+": "+j.Name+": "+text)

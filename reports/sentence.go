@@ -3,18 +3,37 @@ package reports
 import (
 	"slices"
 	"strings"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/reports/internal/capital"
 )
 
-// openings are the first words of reasons. Any other word may be a name, whose case matters.
-var openings = []string{"a", "an", "every", "no", "not", "nothing", "on", "one", "path", "the", "two", "whether", "with", "writes"}
+// asSentence turns a text that does not begin with a name into a sentence of its own.
+func asSentence(s string) string { return sentenceEnd(capital.Always(s)) }
 
-// asSentence turns a reason into a sentence of its own.
-func asSentence(s string) string {
-	if first, _, _ := strings.Cut(s, " "); slices.Contains(openings, first) {
-		s = strings.ToUpper(s[:1]) + s[1:]
-	}
-	return sentenceEnd(s)
+// reasonSentence turns a reason in a verdict into a sentence of its own.
+func reasonSentence(reason string, v *checker.Verdict) string {
+	return sentenceEnd(capital.UnlessName(reason, v))
 }
+
+// statement says what a history is. It is kept in parts, so that the class can get its colour.
+type statement struct {
+	// lead comes before the class, and ends with the verb.
+	lead string
+	// class is a VerdictWord, or "" if the statement names none.
+	class string
+	rest  string
+}
+
+// stating returns the statement that begins with the class of a verdict.
+func stating(v *checker.Verdict, rest string) statement {
+	if v.Verdict == checker.ClassOrderedLag {
+		return statement{"has", VerdictWord(v), rest}
+	}
+	return statement{"is", VerdictWord(v), rest}
+}
+
+func (s statement) String() string { return s.lead + " " + s.class + s.rest }
 
 // sentenceEnd ends a text with a full stop, unless it is empty.
 func sentenceEnd(s string) string {
@@ -24,10 +43,14 @@ func sentenceEnd(s string) string {
 	return strings.TrimSuffix(s, ".") + "."
 }
 
-// distinct leaves out each text that is repeated by another, or within another.
-func distinct(all []string) []string {
-	all = unique(all)
-	return slices.DeleteFunc(slices.Clone(all), func(s string) bool {
-		return slices.ContainsFunc(all, func(other string) bool { return other != s && strings.Contains(other, s) })
-	})
+// distinct leaves out each warning that is repeated by another, or within another.
+func distinct(all []checker.Note) (kept []checker.Note) {
+	for i, n := range all {
+		repeats := func(other checker.Note) bool { return other.Text == n.Text }
+		includes := func(other checker.Note) bool { return !repeats(other) && strings.Contains(other.Text, n.Text) }
+		if !slices.ContainsFunc(all[:i], repeats) && !slices.ContainsFunc(all, includes) {
+			kept = append(kept, n)
+		}
+	}
+	return kept
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/former"
 )
 
@@ -157,7 +158,20 @@ func reasonParts(v *checker.Verdict) (lost, found string) {
 			lost = v.Lost.String()
 		}
 	}
-	return lost, strings.TrimPrefix(found, VerdictWord(v)+"; ") // which stands before it
+	return lost, found
+}
+
+// breaksStrongerLevel reports whether the reason of a verdict is about a level that is broken, and not
+// about stale reads or the order of single objects.
+func breaksStrongerLevel(v *checker.Verdict) bool {
+	model, err := checker.ParseModel(v.Model)
+	switch {
+	case err != nil || len(v.WeakestBroken) == 0:
+		return false
+	case model.Subject() == checker.OfTransactions:
+		return v.Verdict == checker.ClassDivergent || v.Levels[checker.Serializable] == checker.Violated
+	}
+	return model.Subject() == checker.OfMessages
 }
 
 // outcome writes the result. A pass with a divergence is not green.
@@ -190,64 +204,66 @@ func wordColor(word string) string {
 func (p *printer) headline(name string, v *checker.Verdict) {
 	v = v.Decided()
 	result := ResultOf(v.Answer(), v)
-	line := newPrinter(p.TextOptions)
-	said := verdictSentence(v)
-	if said = verb(said) + " " + said + "."; v.Tested != nil {
-		said = runSentences(v)
+	said := verdictStatement(v)
+	said.rest += "."
+	if v.Tested != nil {
+		said = runStatement(v)
 	}
-	said = clean(name) + " " + said + prefixed(" ", crashSentences(v)) + prefixed(" ", limits(v))
+	said.lead = result + ": " + clean(name) + " " + said.lead
+	said.rest += prefixed(" ", crashSentences(v)) + prefixed(" ", limits(v))
 	if result == Crashed {
-		said = "in " + clean(name) + ", " + crashSentences(v) + " No broken promise was found."
+		said = statement{lead: result + ": in " + clean(name) + ",", rest: crashSentences(v) + " No broken promise was found."}
 	}
-	line.wrap("", 0, result+": "+said)
+	// A line break takes the place of one space, so the parts keep their lengths.
+	text := Wrap(said.String(), p.TextOptions)
+	from := len(Wrap(said.lead, p.TextOptions))
+	to := from + len(said.class)
 	p.outcome(v.Answer(), v)
-	text, word := line.String()[len(result):], VerdictWord(v)
-	if before, after, ok := strings.Cut(text, " "+verb(word)+" "+word); ok {
-		p.WriteString(before + " " + verb(word) + " ")
-		p.word(word)
-		text = after
-	}
-	p.WriteString(text)
+	p.WriteString(text[len(result):from])
+	p.paint(wordColor(said.class), text[from:to])
+	p.WriteString(text[to:])
 }
 
-// verb returns the verb before a text that begins with a class.
-func verb(text string) string {
-	if strings.HasPrefix(text, ClassWord(checker.ClassOrderedLag)) {
-		return "has"
+// verdictStatement returns what the history is and whether that is what was promised.
+func verdictStatement(v *checker.Verdict) statement {
+	// A read path that may contradict others, such as a client's cache, does not make the
+	// system divergent.
+	passesDivergent := v.Answer() == checker.Holds && v.Verdict == checker.ClassDivergent && !NothingPromised(v) && !Excused(v)
+	if worst := worstPath(v); passesDivergent && len(v.Paths) > 0 && worst != nil {
+		found := findingStatement(worst.Verdict)
+		found.lead = "is within its promises: " + Promised(*worst) + " and " + found.lead
+		return found
 	}
-	return "is"
+	return stating(v, promiseClause(v))
 }
 
-// verdictSentence returns what the history is and whether that is what was promised.
-func verdictSentence(v *checker.Verdict) string {
-	class, reason := VerdictWord(v), Reason(v)
+// verdictSentence is like verdictStatement for a place after a label, and begins with the class.
+func verdictSentence(v *checker.Verdict) string { return VerdictWord(v) + promiseClause(v) }
+
+// promiseClause returns what follows the class of a history: what became of its promise, and why.
+func promiseClause(v *checker.Verdict) string {
+	reason := Reason(v)
 	if Excused(v) {
-		return class + ", with only anomalies that the policy allows: " + reason
+		return ", with only anomalies that the policy allows: " + reason
 	}
 	if len(v.Paths) > 0 {
-		// A read path that may contradict others, such as a client's cache, does not make the
-		// system divergent.
-		if worst := worstPath(v); worst != nil && v.Answer() == checker.Holds && v.Verdict == checker.ClassDivergent && !NothingPromised(v) {
-			return "within its promises: " + PromisedPath(*worst)
-		}
-		return class + pathsSentence(v, reason)
+		return pathsSentence(v, reason)
 	}
-	subject, _, _ := strings.Cut(reason, " ")
 	switch {
 	case v.Kept == checker.Holds && v.Promise == checker.None:
-		return class + ", and promised nothing: " + reason
-	case v.Kept == checker.Holds && v.Levels[checker.Level(subject)] == checker.Violated: // a stronger level
-		return fmt.Sprintf("%s and keeps its promise (%s), but %s", class, v.Promise, reason)
+		return ", and promised nothing: " + reason
+	case v.Kept == checker.Holds && breaksStrongerLevel(v):
+		return fmt.Sprintf(" and keeps its promise (%s), but %s", v.Promise, reason)
 	case v.Kept == checker.Holds:
-		return class + " and keeps its promise: " + reason
+		return " and keeps its promise: " + reason
 	case v.Kept == checker.Violated && v.Levels[v.Promise] == checker.Violated:
-		return fmt.Sprintf("%s and breaks its promise (%s): %s", class, v.Promise, reason)
+		return fmt.Sprintf(" and breaks its promise (%s): %s", v.Promise, reason)
 	case v.Kept == checker.Violated:
-		return class + " and is staler than allowed: " + reason
+		return " and is staler than allowed: " + reason
 	case v.Verdict == checker.ClassUndecided:
-		return class + ": " + reason
+		return ": " + reason
 	}
-	return fmt.Sprintf("%s, while its promise (%s) is undecided: %s", class, v.Promise, reason)
+	return fmt.Sprintf(", while its promise (%s) is undecided: %s", v.Promise, reason)
 }
 
 // Ending returns the result and the promises that it is based on, for the end of a
@@ -356,13 +372,13 @@ func PromisedPath(p PathVerdict) string {
 }
 
 // finding returns what a path is and why, beginning with the verb.
-func finding(v *checker.Verdict) string {
-	class := VerdictWord(v)
-	found := verb(class) + " " + class
+func finding(v *checker.Verdict) string { return findingStatement(v).String() }
+
+func findingStatement(v *checker.Verdict) statement {
 	if v.Kept == checker.Violated && v.Levels[v.Promise] != checker.Violated {
-		found = "is staler than allowed"
+		return statement{lead: "is", rest: "staler than allowed: " + Reason(v)}
 	}
-	return found + ": " + Reason(v)
+	return stating(v, ": "+Reason(v))
 }
 
 // Promised returns what a path promised: path get promised linearizable.
@@ -456,15 +472,17 @@ func Paths(v *checker.Verdict) []PathVerdict {
 // warnings returns the warnings of a verdict and of its paths, each once. Paths share their writes,
 // so they often give the same warning with another example. One example is enough.
 func warnings(v *checker.Verdict) []string {
-	all, topics := slices.Clone(v.Warnings), map[checker.Code]bool{}
+	all := slices.Clone(former.Notes(v.Warnings, v.Notes))
+	topics := map[checker.Code]bool{}
 	for _, path := range Paths(v) {
 		for _, n := range former.Notes(path.Verdict.Warnings, path.Verdict.Notes) {
 			if !topics[n.Code] || n.Code == checker.CodeOther {
-				all, topics[n.Code] = append(all, n.Text), true
+				all = append(all, n)
+				topics[n.Code] = true
 			}
 		}
 	}
-	return distinct(all)
+	return histories.Texts(distinct(all))
 }
 
 func (p *printer) warn(all []string) {

@@ -10,6 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/reports"
+	"github.com/stalemate-io/stalemate/reports/internal/capital"
 )
 
 // anomaly is one anomaly of the verdict, prepared for display.
@@ -111,7 +112,7 @@ func gravity(v *checker.Verdict, a *anomaly) int {
 func newAnomaly(in Input, line *checker.Timeline, c *clock, path string, from *checker.Anomaly) *anomaly {
 	a := &anomaly{
 		Kind: from.Kind, Title: from.Kind.Title(), Path: path,
-		Key: from.Key, Node: from.Node, Text: upper(reports.WithoutTitle(from)), Cause: from.Cause,
+		Key: from.Key, Node: from.Node, Text: capital.UnlessName(reports.WithoutTitle(from), in.Verdict), Cause: from.Cause,
 		Severe: severe(from.Kind), key: -1, drawing: -1,
 	}
 	for i := range from.Witness {

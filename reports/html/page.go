@@ -12,6 +12,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/reports"
+	"github.com/stalemate-io/stalemate/reports/internal/capital"
 	"github.com/stalemate-io/stalemate/runs"
 )
 
@@ -136,19 +137,18 @@ func (p *pageView) policy() template.HTMLAttr {
 }
 
 func verdictWord(v *checker.Verdict) string {
-	text := reports.VerdictWord(v)
-	return strings.ToUpper(text[:1]) + text[1:]
+	return capital.Always(reports.VerdictWord(v))
 }
 
 // sentence sets the verdict, and whether the promises were kept. If a path broke its
 // promise, the sentence is about that.
 func (p *pageView) sentence(in Input) {
 	v := in.Verdict
-	p.Sentence = upper(reports.WithoutLost(v.Decided()))
+	p.Sentence = capital.UnlessName(reports.WithoutLost(v.Decided()), v)
 	p.PromiseKept, p.Result = string(v.Answer()), reports.ResultOf(v.Answer(), v)
 	worst := pathsOf(v)[0]
 	if worst.Verdict.Kept == checker.Violated && worst.Name != "" {
-		p.Sentence = upper(reports.PromisedPath(worst))
+		p.Sentence = capital.Always(reports.PromisedPath(worst))
 	}
 	if v.Lost != nil && v.Lost.Writes > 0 {
 		p.Sentence = strings.TrimSuffix(v.Lost.String()+". "+p.Sentence, ". ")
@@ -188,23 +188,11 @@ func (p *pageView) sentence(in Input) {
 	}
 }
 
-// sentenceWords are the first words of the checker's sentences. A sentence that
-// begins with the name of something is left unchanged.
-var sentenceWords = []string{"a", "an", "every", "no", "one", "not", "nothing", "of", "path", "read", "write", "compare-and-set", "stale", "the", "two", "value", "lost", "node", "whether"}
-
-// upper capitalizes the first letter of a sentence.
-func upper(s string) string {
-	if first, _, _ := strings.Cut(s, " "); slices.Contains(sentenceWords, first) || first != "" && first[0] >= '0' && first[0] <= '9' {
-		return strings.ToUpper(s[:1]) + s[1:]
-	}
-	return s
-}
-
 // logText returns what the system's own log adds to what the clients saw.
 func logText(w *checker.WithLog) string {
 	text := fmt.Sprintf("The log contains %d %s. ", w.Writes, plural(w.Writes, "write"))
 	if w.Happened+w.Never+w.Open > 0 {
-		text += upper(reports.Settled(w)) + ". "
+		text += capital.Always(reports.Settled(w)) + ". "
 	}
 	if !w.Complete {
 		text += "It ends before the history does. "

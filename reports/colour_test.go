@@ -1,0 +1,30 @@
+package reports
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/stalemate-io/stalemate/checker"
+)
+
+func TestTheClassIsColouredWhereverLinesBreak(t *testing.T) {
+	v := &checker.Verdict{Verdict: checker.ClassOrderedLag, Promise: checker.OrderedLag, Kept: checker.Holds, Reason: "1 read stale"}
+	const name = "what has ordered lag\u00a0\x1b"
+	colours := regexp.MustCompile("\x1b\\[\\d+m")
+	for width := 20; width < 70; width++ {
+		var plain, coloured strings.Builder
+		if err := Text(&plain, name, v, TextOptions{Width: width}); err != nil {
+			t.Fatal(err)
+		}
+		if err := Text(&coloured, name, v, TextOptions{Width: width, Color: true}); err != nil {
+			t.Fatal(err)
+		}
+		if colours.ReplaceAllString(coloured.String(), "") != plain.String() {
+			t.Fatalf("width %d: colours change the text:\n%q\n%q", width, coloured.String(), plain.String())
+		}
+		if flat := strings.Join(strings.Fields(coloured.String()), " "); !strings.Contains(flat, "has \x1b[33mordered lag\x1b[0m and keeps") {
+			t.Fatalf("width %d: %q", width, flat)
+		}
+	}
+}

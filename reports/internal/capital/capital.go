@@ -1,0 +1,68 @@
+// Package capital begins a sentence with a capital letter, unless it begins with a name.
+package capital
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/checker"
+)
+
+// Always capitalizes a text that is known not to begin with a name.
+func Always(text string) string {
+	if text == "" || text[0] < 'a' || text[0] > 'z' {
+		return text
+	}
+	return strings.ToUpper(text[:1]) + text[1:]
+}
+
+// UnlessName capitalizes a text about a verdict. It leaves alone the names of its nodes, faults, keys
+// and levels, whose case matters, and anything else that is not a plain word, such as n1.
+func UnlessName(text string, v *checker.Verdict) string {
+	first := text[:len(text)-len(strings.TrimLeft(text, "abcdefghijklmnopqrstuvwxyz-"))]
+	isWord := first == text || strings.ContainsAny(text[len(first):len(first)+1], " ,:;'")
+	if !isWord || isName(first, v) {
+		return text
+	}
+	return Always(text)
+}
+
+// isName reports whether a verdict knows a word as the name of something.
+func isName(word string, v *checker.Verdict) bool {
+	if v.Levels[checker.Level(word)] != "" {
+		return true
+	}
+	var names []string
+	for _, node := range v.Nodes {
+		names = append(names, node.Name)
+	}
+	for _, e := range v.Episodes {
+		names = append(names, e.Node)
+	}
+	for _, a := range v.Anomalies {
+		names = append(names, a.Key, a.Node)
+		for _, w := range a.Witness {
+			names = append(names, w.Node)
+		}
+	}
+	if t := v.Tested; t != nil {
+		for _, f := range t.Faults {
+			names = append(append(names, f.Name), f.Targets...)
+		}
+		for _, c := range t.Crashes {
+			names = append(names, c.Node)
+		}
+		for _, n := range t.NotRestarted {
+			names = append(names, n.Node)
+		}
+	}
+	if slices.Contains(names, word) {
+		return true
+	}
+	for _, path := range v.Paths {
+		if isName(word, path) {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,30 @@
+package capital
+
+import (
+	"testing"
+
+	"github.com/stalemate-io/stalemate/checker"
+)
+
+func TestNamesKeepTheirCase(t *testing.T) {
+	v := &checker.Verdict{
+		Levels: map[checker.Level]checker.Answer{checker.Serializable: checker.Violated},
+		Tested: &checker.Tested{NotRestarted: []checker.NotRestarted{{Node: "one"}}},
+		Paths:  map[string]*checker.Verdict{"a": {Nodes: []checker.Share{{Name: "east-a"}}}},
+	}
+	for text, want := range map[string]string{
+		"":                         "",
+		"staleness is unknown":     "Staleness is unknown",
+		"compare-and-set failed":   "Compare-and-set failed",
+		"undecided":                "Undecided",
+		"serializable is broken":   "serializable is broken",
+		"one did not restart":      "one did not restart",
+		"east-a, a deposed leader": "east-a, a deposed leader",
+		"n7 answered nothing":      "n7 answered nothing",
+		"été is a name":            "été is a name",
+	} {
+		if got := UnlessName(text, v); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
