@@ -5,6 +5,7 @@ package main
 import (
 	"bufio"
 	"cmp"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -35,6 +36,8 @@ func fileRows() (rows []fileRow) {
 			fileRow{r.name + ", strings", r.holds, r.operations, r.write.as(false, true)},
 			fileRow{r.name + ", spaces and strings", r.holds, r.operations, r.write.as(true, true)})
 	}
+	rows = append(rows, violationRows("cas, 30 clients, unique values", 0)...)
+	rows = append(rows, violationRows("cas, 30 clients, 5 values", 5)...)
 	return append(rows, []fileRow{
 		{"transactions, one long fork", "read-committed", 1e6, txnStore{fork: 1e4}.write},
 		{"transactions, write skew everywhere", "read-committed", 1e6, txnStore{skew: true}.write},
@@ -46,6 +49,32 @@ func fileRows() (rows []fileRow) {
 		{"large: transactions, strict serializable", "strict-serializable", 1e7, txnStore{}.write},
 		{"large: messages, exactly once", "exactly-once", 1e7, logStore{}.write},
 	}...)
+}
+
+// violationRows returns a history of compare-and-sets, and the same with one wrong read in three places.
+func violationRows(name string, values int) []fileRow {
+	s := store{model: checker.CASRegister, clients: 30, values: values}
+	rows := []fileRow{{name, "linearizable", 1e6, s.write}}
+	s.broken = true
+	for _, s.wrongAt = range []int{1, 50, 99} {
+		rows = append(rows, fileRow{fmt.Sprintf("%s, wrong read at %d%%", name, s.wrongAt), violated, 1e6, s.write})
+	}
+	return rows
+}
+
+// violated stands for the level of a history that must be found not to be linearizable.
+const violated = ""
+
+// check measures the check of a row's file. It is an error if the answer is wrong.
+func (r fileRow) check(binary, file string) (cost, error) {
+	if r.holds != violated {
+		return measure(binary, "check", file, "--require", r.holds)
+	}
+	c, err := measure(binary, "check", file)
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.ExitCode() == 1 {
+		return c, nil
+	}
+	return c, cmp.Or(err, errors.New("the violation was not found"))
 }
 
 // checkFiles measures stalemate check from file to verdict. The largest file has 4 GB.
@@ -67,9 +96,9 @@ func (b *bench) checkFiles() error {
 	if err := b.checkFormats(binary, dir, formats); err != nil {
 		return err
 	}
-	t := table{out: b.out, format: "%-58s %10v %8v %8v %8v %10v %9v\n", head: []any{"file, stalemate check, median", "operations", "JSONL MB", "time", "CPU", "memory MB", "x compact"}}
+	t := table{out: b.out, format: "%-58s %10v %8v %8v %8v %10v %9v\n", head: []any{"file, stalemate check, median", "operations", "JSONL MB", "time", "CPU", "memory MB", "x first"}}
 	for len(rows) > 0 {
-		n := 1 // the names of other forms begin with that of the compact one
+		n := 1 // the names of other forms begin with that of the first
 		for n < len(rows) && strings.HasPrefix(rows[n].name, rows[0].name+", ") {
 			n++
 		}
@@ -98,7 +127,7 @@ func checkTogether(t *table, binary, dir string, rows []fileRow) error {
 	costs, ratios := make([][]cost, len(rows)), make([][]float64, len(rows))
 	for round := range rounds {
 		for n, h := range rows {
-			c, err := measure(binary, "check", file(n), "--require", h.holds)
+			c, err := h.check(binary, file(n))
 			if err != nil {
 				return fmt.Errorf("%s: %w", h.name, err)
 			}
@@ -139,16 +168,20 @@ type cost struct {
 	bytes     int64
 }
 
-// measure runs a command.
+// measure runs a command. If that ends with an error, the cost is still known.
 func measure(program string, args ...string) (cost, error) {
 	c, start := exec.Command(program, args...), time.Now()
-	if out, err := c.CombinedOutput(); err != nil {
-		return cost{}, fmt.Errorf("%w\n%s", err, out)
+	out, err := c.CombinedOutput()
+	if err != nil {
+		err = fmt.Errorf("%w\n%s", err, out)
 	}
 	used := c.ProcessState
+	if used == nil {
+		return cost{}, err
+	}
 	needed := cost{time.Since(start), used.UserTime() + used.SystemTime(), used.SysUsage().(*syscall.Rusage).Maxrss}
 	if runtime.GOOS != "darwin" { // the others count kilobytes
 		needed.bytes <<= 10
 	}
-	return needed, nil
+	return needed, err
 }

@@ -4,6 +4,7 @@ package main
 
 import (
 	"bufio"
+	"cmp"
 	"math/rand/v2"
 	"slices"
 
@@ -18,7 +19,8 @@ type store struct {
 	keys    int  // 0 for a single object
 	values  int  // how many different ones registers hold; 0 if none repeats
 	unknown int  // percent of the outcomes
-	broken  bool // one result near the end is wrong
+	broken  bool // one result is wrong
+	wrongAt int  // after how many percent of the operations; 0 for 90
 }
 
 func (s store) write(out *bufio.Writer, operations int) error {
@@ -33,7 +35,7 @@ func (s store) write(out *bufio.Writer, operations int) error {
 		switch c := &clients[p.r.IntN(s.clients)]; {
 		case c.pending == nil && p.begun < operations:
 			p.begun, open = p.begun+1, open+1
-			p.wrong = p.wrong || s.broken && p.begun == operations*9/10
+			p.wrong = p.wrong || (s.broken && p.begun == operations*cmp.Or(s.wrongAt, 90)/100)
 			c.key, c.event = p.r.IntN(len(p.objects)), histories.Event{}
 			if s.keys > 0 {
 				c.event.Key = number(c.key)
