@@ -130,7 +130,7 @@ warning: the order of some writes is open, as there are no versions; the real la
 `},
 		{"some writes tell versions", open + "7 0:a ok write x 1\n8 1:a ok write x 2\n" + at(10, "0:a", "write", "x 3", "x 3 @7"), checker.Options{}, `
 linearizable: every read saw the newest acknowledged write
-linearizable holds, by windowed
+linearizable holds, by fast
 5 operations, 2 reads, 0 stale, 0 unknown
 warning: the order of some writes is open, as not every acknowledged write has a version; the real lags and numbers of versions may be higher
 `},

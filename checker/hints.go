@@ -8,6 +8,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/functions"
 	"github.com/stalemate-io/stalemate/internal/shell"
 )
 
@@ -84,6 +85,9 @@ func otherInitial(ctx context.Context, h *histories.History, d *descriptor, o Op
 		return ""
 	}
 	found := FirstValues(h)
+	if len(found) == 0 {
+		return ""
+	}
 	if values := distinct(found); len(values) == 1 {
 		o := o
 		o.Default = values[0]
@@ -128,6 +132,12 @@ func nilReads(ctx context.Context, h *histories.History, d *descriptor, o Option
 	if v.Levels[Linearizable] != Violated || !o.Default.IsNil() || len(o.Initial) > 0 || !d.mayBeZero {
 		return ""
 	}
+	if isPhantom(v) {
+		return "" // more is wrong than the reads of nil
+	}
+	if slices.Contains(h.Functions, functions.Append.Name()) {
+		return "" // nothing can be appended to 0, and a search would take long to find that out
+	}
 	written := slices.Repeat([]int32{histories.Open}, len(h.Keys))
 	if !slices.ContainsFunc(h.Operations, func(op histories.Operation) bool {
 		if op.F == histories.Write && op.Outcome == histories.Happened {
@@ -138,10 +148,24 @@ func nilReads(ctx context.Context, h *histories.History, d *descriptor, o Option
 		return ""
 	}
 	o.Default = histories.Int(0)
+	if v.Engine == EngineFast && len(h.Operations) >= longHistory && isWritten(h, o.Default) {
+		return "" // values would repeat, and the search would take many times as long as the check did
+	}
 	if again, err := checkOnce(ctx, h, o); err != nil || again.Verdict != ClassLinearizable {
 		return ""
 	}
 	return "a read of nil counts as having found no value, where Knossos lets it match any; if nil means that the result is unknown, the verdict is linearizable; try --initial 0"
+}
+
+// longHistory is the number of operations from which a hint is not worth every second check.
+const longHistory = 100_000
+
+// isWritten reports whether a value was or may have been written to some register.
+func isWritten(h *histories.History, value histories.Value) bool {
+	packed, known := h.Data.Find(value)
+	return known && slices.ContainsFunc(h.Operations, func(op histories.Operation) bool {
+		return order.Writes(&op) && order.Written(&op) == packed
+	})
 }
 
 // initialZero suggests the initial value of many of Jepsen's tests, which clients write too.
@@ -152,12 +176,11 @@ func initialZero(ctx context.Context, h *histories.History, d *descriptor, o Opt
 	o.Default = histories.Int(0)
 	zero, _ := h.Data.Find(o.Default)
 	// A long history is checked again only if 0 was seen before a write of it was acknowledged.
-	const long = 100_000
 	known, seen := slices.Repeat([]int32{histories.Open}, len(h.Keys)), false
 	for i := 0; i < len(h.Operations) && !seen; i++ {
 		op := &h.Operations[i]
 		saw := op.F == histories.Read && op.Result == zero || op.F == histories.CAS && op.Argument == zero && op.Outcome != histories.Failed
-		seen = saw && (op.Invoked < known[op.Key] || len(h.Operations) < long)
+		seen = saw && (op.Invoked < known[op.Key] || len(h.Operations) < longHistory)
 		if op.F == histories.Write && op.Argument == zero && op.Outcome == histories.Happened {
 			known[op.Key] = min(known[op.Key], op.Completed)
 		}
@@ -193,7 +216,6 @@ func isPhantom(v *Verdict) bool {
 // history began. Other changes, such as an add, make new values out of old ones, so only
 // reads that ended before all of them count.
 func FirstValues(h *histories.History) map[histories.Value]histories.Value {
-	wrote := make(map[keyedDatum]bool)
 	overwritten := make([]int32, len(h.Keys)) // when the first write was acknowledged
 	changed := make([]int32, len(h.Keys))     // when the first other change was invoked
 	for k := range changed {
@@ -202,7 +224,6 @@ func FirstValues(h *histories.History) map[histories.Value]histories.Value {
 	for i := range h.Operations {
 		switch op := &h.Operations[i]; {
 		case op.F == histories.Write || op.F == histories.CAS:
-			wrote[keyedDatum{op.Key, order.Written(op)}] = true
 			if op.F == histories.Write && op.Outcome == histories.Happened {
 				overwritten[op.Key] = min(overwritten[op.Key], op.Completed)
 			}
@@ -210,19 +231,32 @@ func FirstValues(h *histories.History) map[histories.Value]histories.Value {
 			changed[op.Key] = min(changed[op.Key], op.Invoked)
 		}
 	}
-	first := make(map[histories.Value]histories.Value)
+	var early []keyedDatum
+	wrote := make(map[keyedDatum]bool)
 	for i := range h.Operations {
 		op := &h.Operations[i]
 		seen := op.Result
 		if op.F == histories.CAS {
 			seen = op.Argument
 		}
-		if op.Outcome != histories.Happened || op.F != histories.Read && op.F != histories.CAS ||
-			op.Invoked > overwritten[op.Key] || op.Completed > changed[op.Key] || seen == nilDatum || wrote[keyedDatum{op.Key, seen}] {
+		if op.Outcome != histories.Happened || (op.F != histories.Read && op.F != histories.CAS) ||
+			op.Invoked > overwritten[op.Key] || op.Completed > changed[op.Key] || seen == nilDatum {
 			continue
 		}
-		if _, ok := first[h.Keys[op.Key]]; !ok {
-			first[h.Keys[op.Key]] = h.Data.Unpack(seen)
+		early = append(early, keyedDatum{op.Key, seen})
+		wrote[keyedDatum{op.Key, seen}] = false
+	}
+	for i := range h.Operations {
+		op := &h.Operations[i]
+		written := keyedDatum{op.Key, order.Written(op)}
+		if _, seen := wrote[written]; seen && (op.F == histories.Write || op.F == histories.CAS) {
+			wrote[written] = true
+		}
+	}
+	first := make(map[histories.Value]histories.Value)
+	for _, seen := range early {
+		if _, ok := first[h.Keys[seen.key]]; !ok && !wrote[seen] {
+			first[h.Keys[seen.key]] = h.Data.Unpack(seen.value)
 		}
 	}
 	return first

@@ -128,7 +128,8 @@ func TestWhatPlacesAnOperation(t *testing.T) {
 func TestEnginesAndVersions(t *testing.T) {
 	const partly = "write 1 version=1; write 2; write 3 version=3; read 3 version=3"
 	checkScripts(t, []scriptCase{
-		{partly, Options{Engine: EngineFast}, "holds, no engine fast"},
+		{partly, Options{Engine: EngineFast}, "holds, engine fast"},
+		{"write 1 version=1; write 2; write 3 version=2; read 3 version=2", Options{Engine: EngineFast}, "violated"},
 		{partly, Options{Engine: EnginePorcupine}, "holds, engine porcupine"},
 		{
 			"write 1; write 2; write 1; read 1", Options{Engine: EngineFast},

@@ -54,7 +54,7 @@ func (f *Failure) Abridge(ctx context.Context, h *histories.History, ops []int32
 		return
 	}
 	if p, err := model.Compile(h, ops, spec, f.Key); err == nil && !f.Versions && ctx.Err() == nil {
-		b := &budget{memory: o.withDefaults().Memory, steps: witnessSteps + briefCallSteps*int64(len(p.Calls))}
+		b := &budget{memory: o.withDefaults().Memory, steps: witnessSteps}
 		if f.Brief = lastWindow(ctx, h, spec.Model, &p, b); f.Brief != nil {
 			return
 		}
@@ -68,7 +68,8 @@ func (f *Failure) Abridge(ctx context.Context, h *histories.History, ops []int32
 }
 
 const (
-	// briefCallSteps is what the search for a window may take for each call, besides witnessSteps.
+	// briefCallSteps is what the search for a window earns with each completion that it passes, besides
+	// witnessSteps. So it gives up early if it cannot keep that pace.
 	briefCallSteps = 20
 	// windowCalls is how many operations of a window are shown.
 	windowCalls = 12
@@ -103,6 +104,7 @@ func lastWindow(ctx context.Context, h *histories.History, m *model.Model, p *mo
 		if w.completions%pointEvery == 0 {
 			w.rest()
 		}
+		b.steps += briefCallSteps
 		if w.advance(ctx).answer != "" {
 			return nil
 		}

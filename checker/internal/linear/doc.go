@@ -4,7 +4,7 @@
 //
 // key.go chooses among the engines:
 //
-//   - The exact rules of package model are fastest.
+//   - The exact rules of package model are fastest. repeated.go has those for registers whose values repeat.
 //   - windowed.go is a just-in-time search that keeps only the pending operations (Lowe 2017).
 //     It follows a few of the possible states at a time (beam.go). If all of them fail, it goes
 //     back and follows more, unless refute.go proves that none can succeed. open_calls.go

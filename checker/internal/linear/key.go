@@ -34,8 +34,8 @@ func (k *keyCheck) allow(steps int64) *budget {
 }
 
 // run decides the key. With engine auto it tries zones first, if they support the model,
-// then the windowed search if written values repeat, and porcupine if too many calls are
-// pending at once for that.
+// then other rules and the windowed search if written values repeat, and porcupine if too
+// many calls are pending at once for that.
 func (k *keyCheck) run() keyOutcome {
 	if k.ctx.Err() != nil {
 		return keyOutcome{keyResult: keyResult{answer: Undecided, reason: stopped(k.ctx.Err())}}
@@ -57,6 +57,9 @@ func (k *keyCheck) run() keyOutcome {
 	p, err := model.Compile(k.h, k.ops, k.spec, k.key)
 	if err != nil {
 		return k.refused(err)
+	}
+	if out, done := k.beforeSearch(&p); done {
+		return out
 	}
 	out := keyOutcome{operations: len(p.Calls)}
 	second := k.engine == EnginePorcupine

@@ -121,20 +121,9 @@ func (w *window) await() {
 
 // want records the value that a call of a register needs.
 func (o *openCalls) want(c *model.Call) {
-	if value, any := expects(c); !any && !slices.Contains(o.wanted, value) {
+	if value, needs := c.Needs(); needs && !slices.Contains(o.wanted, value) {
 		o.wanted = append(o.wanted, value)
 	}
-}
-
-// expects returns the value that a call of a register needs, unless any will do.
-func expects(c *model.Call) (value uint64, any bool) {
-	switch c.Action {
-	case model.ActRead:
-		return c.Res, false
-	case model.ActCAS:
-		return c.Arg, false
-	}
-	return 0, true
 }
 
 // openLists numbers the lists of open calls that configurations have used: the classes of

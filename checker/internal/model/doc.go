@@ -8,7 +8,8 @@
 // The files of a model begin with its name:
 //
 //   - register: the machines, and in register_zone*.go the rule for unique values (Gibbons &
-//     Korach 1997); register_rule.go orders by versions
+//     Korach 1997); register_rule.go and register_walk.go order by versions, and sources.go
+//     finds phantoms and stale reads even if values repeat
 //   - queue: queues of all kinds, and stacks; the rule needs unique elements
 //   - set, mutex
 //   - counter and bank, which share the search from read to read in sum_*.go

@@ -222,6 +222,17 @@ func (c *Call) Left() uint64 {
 	return c.Res
 }
 
+// Needs returns the value that a call of a register has to find, if there is one.
+func (c *Call) Needs() (value uint64, needs bool) {
+	switch c.Action {
+	case ActRead:
+		return c.Res, true
+	case ActCAS:
+		return c.Arg, true
+	}
+	return 0, false
+}
+
 // Shape is what an open call does.
 type Shape struct {
 	action   Action

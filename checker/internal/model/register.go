@@ -41,7 +41,7 @@ func plainRegisterModel(name string, actions *actionTable) *Model {
 
 func versionedModel(name string, counts bool, byValue *Model) *Model {
 	return &Model{
-		Name: name, actions: casActions, Register: true, CountsVersions: counts, ByValue: byValue, rule: direct(ruleVersions),
+		Name: name, actions: casActions, Register: true, CountsVersions: counts, ByValue: byValue, rule: ruleVersions,
 		machine: func(_ *histories.History, initial histories.Datum, _ []Call) (Machine, error) {
 			return NewVersionedMachine(uint64(initial), counts), nil
 		},

@@ -1,133 +1,122 @@
 package model
 
 import (
-	"cmp"
+	"context"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// Versions give the order of the operations that returned them. What is left to find are the
-// changes of unknown outcome between them: those whose value was read or expected, and, if
-// versions count, as many others as versions were skipped. A search tries every subset of these,
-// and does not finish if there are dozens.
+// Versions give the order of the operations that returned them. What is left to place are the
+// operations that returned none, and the changes of unknown outcome: those whose value was read or
+// expected, and, if versions count, as many others as versions were skipped. A search tries every
+// subset of these, and does not finish if there are dozens.
 //
-// Such a change never completes, so it only has to begin before the operations after it end. The
-// earliest ones therefore go to the lowest versions. That can fail although another choice would
-// succeed, if values repeat or compare-and-sets build on each other. So this rule only ever proves
-// that a key is linearizable, and leaves everything else to the search.
+//	write 1  |---|                  version 1
+//	write 2    |--------------...   outcome unknown
+//	write 3          |---|          no version
+//	write 4                |---|    version 4
+//
+// Here versions 2 and 3 are left for the writes of 2 and 3. This rule finds such an order in two
+// steps. register_walk.go places all that somebody saw or acknowledged, and leaves gaps where versions
+// are still skipped. Then the gaps are filled. A change of unknown outcome never completes, so it only
+// has to begin before the operations after it end. The earliest ones therefore go to the first gaps.
+//
+// Both steps guess, and can fail although another choice would succeed. The rule is sound because
+// Certify replays its order. It only ever proves that a key is linearizable, and leaves everything
+// else to the search.
 
 const noOrderByVersions = BeyondError("the fast engine finds no order that agrees with the versions")
 
-// A versionStage is a version that was returned: the changes that lead to it, and then its reads.
-type versionStage struct {
-	version int64
-	changes []Call
-	reads   []Call
-	// deadline is the earliest completion in this stage or a later one.
-	deadline int32
-}
-
-func ruleVersions(o *subject) (Ruling, error) {
-	var known, unknown []Call
-	var ops []int32
-	for _, c := range o.calls {
-		switch ops = append(ops, c.Op); {
-		case !c.Known:
-			unknown = append(unknown, c)
-		case c.Version == histories.UnknownVersion:
-			return Ruling{}, noOrderByVersions
-		default:
-			known = append(known, c)
-		}
-	}
-	stages, spare := versionStages(known), newSpares(unknown)
-	value := uint64(o.initial)
-	for i := range stages { // first the changes that no other can replace
-		value = stages[i].complete(value, spare)
-	}
-	var order []int32
-	value = uint64(o.initial)
-	for i, s := range stages {
-		var skipped []Call
-		if i > 0 && o.spec.Model.CountsVersions {
-			skipped = spare.fill(value, s.version-stages[i-1].version-int64(len(s.changes)), s.deadline)
-		}
-		for _, c := range slices.Concat(skipped, s.changes, s.reads) {
-			order, value = append(order, c.Op), c.leaves()
-		}
+func ruleVersions(ctx context.Context, o *subject) (Ruling, error) {
+	ops := make([]int32, len(o.calls))
+	for i := range o.calls {
+		ops[i] = o.calls[i].Op
 	}
 	s := Spec{Model: o.spec.Model, Fallback: o.initial, NilReads: o.spec.NilReads}
-	if Certify(o.h, ops, &s, 0, order) != nil {
-		return Ruling{}, noOrderByVersions
-	}
-	return Ruling{Order: order}, nil
-}
-
-// leaves returns the value of a register after a call that took effect.
-func (c Call) leaves() uint64 {
-	if c.Action == ActWrite {
-		return c.Arg
-	}
-	return c.Res
-}
-
-// versionStages groups calls by their versions.
-func versionStages(calls []Call) (stages []versionStage) {
-	slices.SortStableFunc(calls, func(a, b Call) int { return cmp.Compare(a.Version, b.Version) })
-	for _, c := range calls {
-		if len(stages) == 0 || stages[len(stages)-1].version != c.Version {
-			stages = append(stages, versionStage{version: c.Version, deadline: histories.Open})
-		}
-		s := &stages[len(stages)-1]
-		if s.deadline = min(s.deadline, c.Completed); c.Action == ActRead {
-			s.reads = append(s.reads, c)
-		} else {
-			s.changes = append(s.changes, c)
-		}
-	}
-	for i := len(stages) - 2; i >= 0; i-- {
-		stages[i].deadline = min(stages[i].deadline, stages[i+1].deadline)
-	}
-	return stages
-}
-
-// complete adds the changes that wrote what the stage read or expected, back to the value before
-// it. It returns the value after the stage.
-func (s *versionStage) complete(before uint64, spare *spares) (after uint64) {
-	all := slices.Concat(s.changes, s.reads)
-	var needed []Call
-	for c := all[0]; c.Action != ActWrite; {
-		value := c.Res
-		if c.Action == ActCAS {
-			value = c.Arg
-		}
-		if value == before {
+	// If too few changes are left for the gaps, another walk may use them better.
+	for _, eager := range []bool{false, true} {
+		w := newVersionWalk(o.calls, uint64(o.initial), o.spec.Model.CountsVersions)
+		w.eager = eager
+		if !w.run(ctx) {
 			break
 		}
-		var ok bool
-		if c, ok = spare.takeFor(spare.leaving, value, s.deadline); !ok {
-			break
+		if order := w.filled(); Certify(o.h, ops, &s, 0, order) == nil {
+			return Ruling{Order: order}, nil
 		}
-		needed = append(needed, c)
 	}
-	slices.Reverse(needed)
-	s.changes = append(needed, s.changes...)
-	return all[len(all)-1].leaves()
+	return Ruling{}, noOrderByVersions
+}
+
+// manyUnknown is the number of unknown outcomes from which a search of a register may take long.
+const manyUnknown = 32
+
+// OrderByVersions applies the rule to a register of any model, if its calls have versions and so many
+// unknown outcomes that a search may take long. It returns nil if it finds no order. An order that
+// agrees with versions and values also agrees with the values alone.
+func OrderByVersions(ctx context.Context, h *histories.History, calls []Call, s *Spec, key int32) []int32 {
+	unknown, versions := 0, false
+	for i := range calls {
+		if !calls[i].Known {
+			unknown++
+		}
+		versions = versions || calls[i].Version != histories.UnknownVersion
+	}
+	if !versions || unknown < manyUnknown {
+		return nil
+	}
+	rising := *s
+	rising.Model = RisingRegister
+	r, err := Rule(ctx, h, slices.Clone(calls), &rising, key)
+	if err != nil {
+		return nil
+	}
+	return r.Order
+}
+
+// filled returns the order of a walk as indexes into History.Operations, with the changes that it has
+// not used in its gaps.
+func (w *versionWalk) filled() []int32 {
+	var unused []Call
+	for i, c := range w.calls {
+		if !w.placed[i] {
+			unused = append(unused, c)
+		}
+	}
+	deadlines := make([]int32, len(w.order)) // the earliest completion from each place on
+	earliest := histories.Open
+	for place, i := range slices.Backward(w.order) {
+		earliest = min(earliest, w.calls[i].Completed)
+		deadlines[place] = earliest
+	}
+	spare := newSpares(unused)
+	gaps := w.gaps
+	order := make([]int32, 0, len(w.calls))
+	for place, i := range w.order {
+		if len(gaps) > 0 && gaps[0].place == place {
+			before := w.calls[w.order[place-1]].Left() // a gap follows some version
+			for _, c := range spare.fill(before, gaps[0].versions, deadlines[place]) {
+				order = append(order, c.Op)
+			}
+			gaps = gaps[1:]
+		}
+		order = append(order, w.calls[i].Op)
+	}
+	return order
 }
 
 // spares are the changes of unknown outcome. Each list is in order of invocation.
 type spares struct {
-	leaving, expecting map[uint64][]Call // by value
+	expecting map[uint64][]Call // by value
 	// A write is expected if a compare-and-set of unknown outcome can follow it, and otherwise lone.
 	expected, lone []Call
 	used           map[int32]bool
 }
 
 func newSpares(calls []Call) *spares {
-	s := &spares{leaving: map[uint64][]Call{}, expecting: map[uint64][]Call{}, used: map[int32]bool{}}
+	s := &spares{expecting: map[uint64][]Call{}, used: map[int32]bool{}}
 	for _, c := range calls {
-		if s.leaving[c.leaves()] = append(s.leaving[c.leaves()], c); c.Action == ActCAS {
+		if c.Action == ActCAS {
 			s.expecting[c.Arg] = append(s.expecting[c.Arg], c)
 		}
 	}
@@ -155,11 +144,11 @@ func (s *spares) take(list *[]Call, deadline int32) (Call, bool) {
 	return Call{}, false
 }
 
-// takeFor is take for the list of a value.
-func (s *spares) takeFor(lists map[uint64][]Call, value uint64, deadline int32) (Call, bool) {
-	list := lists[value]
+// takeExpecting is take for the compare-and-sets that expect a value.
+func (s *spares) takeExpecting(value uint64, deadline int32) (Call, bool) {
+	list := s.expecting[value]
 	c, ok := s.take(&list, deadline)
-	lists[value] = list
+	s.expecting[value] = list
 	return c, ok
 }
 
@@ -167,7 +156,7 @@ func (s *spares) takeFor(lists map[uint64][]Call, value uint64, deadline int32) 
 // other place, and writes that make room for them.
 func (s *spares) fill(value uint64, n int64, deadline int32) (changes []Call) {
 	for ; n > 0; n-- {
-		c, ok := s.takeFor(s.expecting, value, deadline)
+		c, ok := s.takeExpecting(value, deadline)
 		if !ok && n > 1 {
 			c, ok = s.take(&s.expected, deadline)
 		}
@@ -180,7 +169,8 @@ func (s *spares) fill(value uint64, n int64, deadline int32) (changes []Call) {
 		if !ok {
 			break
 		}
-		changes, value = append(changes, c), c.leaves()
+		changes = append(changes, c)
+		value = c.Left()
 	}
 	return changes
 }

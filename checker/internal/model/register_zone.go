@@ -199,7 +199,7 @@ func (z *Zones) gatherReads() *ZoneViolation {
 		z.Counted++
 		n := z.values.Find(value)
 		if n == noCluster {
-			return &ZoneViolation{Kind: z.phantom(op.F, value), ops: []int32{i}}
+			return &ZoneViolation{Kind: unwritten(z.h, z.ops, value), ops: []int32{i}}
 		}
 		c := &z.clusters[n]
 		if c.source != initialSource && op.Completed < z.h.Operations[c.source].Invoked {

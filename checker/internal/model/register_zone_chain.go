@@ -97,7 +97,7 @@ func (z *Zones) linkChains() *ZoneViolation {
 		up := z.expected(i)
 		if up == noCluster {
 			value := z.h.Operations[source].Argument
-			return &ZoneViolation{Kind: z.phantom(histories.CAS, value), ops: z.withReader(i)}
+			return &ZoneViolation{Kind: unwritten(z.h, z.ops, value), ops: z.withReader(i)}
 		}
 		if other := z.chain.next[up]; other != noCluster {
 			v := &ZoneViolation{Kind: violationLostUpdate, ops: append(z.withReader(i), z.withReader(other)...)}

@@ -17,17 +17,6 @@ const (
 	ViolationOrder      = "the operations fit no single order"
 )
 
-// phantom describes a value that has no cluster.
-func (z *Zones) phantom(f histories.Func, value histories.Datum) string {
-	for _, i := range z.ops {
-		op := &z.h.Operations[i]
-		if op.Outcome == histories.Failed && op.F != histories.Read && valueLeft(op) == value {
-			return violationFailed
-		}
-	}
-	return violationPhantom
-}
-
 // counts reports whether an operation that happened has a cluster, and so ends
 // where it says it does.
 func (z *Zones) counts(i int32) bool {

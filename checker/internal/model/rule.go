@@ -75,6 +75,9 @@ type subject struct {
 	initial histories.Datum
 }
 
+// FewCalls is the number of calls up to which searches are quick enough to need no shortcut.
+const FewCalls = 256
+
 // A proof of more than MostShown operations shows only its last few.
 const MostShown, LastShown = 24, 6
 

@@ -95,6 +95,14 @@ func (x *valueIndex) Find(v histories.Datum) int32 {
 	return x.table[x.slot(v)]
 }
 
+// FirstPlaces returns a function that finds the first place of a value in a list, or -1. The list must
+// not change afterwards.
+func FirstPlaces(values []histories.Datum) func(histories.Datum) int32 {
+	x := new(valueIndex)
+	x.build(values)
+	return x.Find
+}
+
 // Mix spreads the bits of a word (the finalizer of MurmurHash3).
 func Mix(x uint64) uint64 {
 	x ^= x >> 33

@@ -13,18 +13,23 @@ import (
 // the cycles through maxCycleStarts operations that are known to lie on one, where every
 // chain of states of one key and every chain in time counts as a single step.
 func (g *graph) cycle() []int32 {
-	s := newCycleSearch(g)
+	starts, last := g.onOneCycle()
+	s := newCycleSearch(g, last+cycleMargin)
 	search := cycle.NewSearch(len(g.sorted), s.unreached, func(i int32) int32 { return i })
-	for _, start := range s.starts() {
+	for _, start := range starts {
 		clear(s.low)
 		search.Through(start)
 	}
-	last := len(search.Best) - 1 // the last edge ends where the first begins
-	return append(search.Best[last:], search.Best[:last]...)
+	closing := len(search.Best) - 1 // the last edge ends where the first begins
+	return append(search.Best[closing:], search.Best[:closing]...)
 }
 
 // maxCycleStarts is the number of operations from which the search starts.
 const maxCycleStarts = 16
+
+// cycleMargin is how many operations after the known cycle the search includes. All later ones wait
+// for the cycle too, and would make each search as long as the history.
+const cycleMargin = 4096
 
 // cycleSearch gives a breadth-first search the operations that could not be sorted.
 // Followers of an operation are suffixes of lists (the later states of a key, the later
@@ -32,7 +37,6 @@ const maxCycleStarts = 16
 // search takes linear time even though the number of edges is not linear.
 type cycleSearch struct {
 	g         *graph
-	nodes     []int32
 	byKey     map[int32][]int32    // in order of state, a write before its reads
 	byWatcher map[Observer][]int32 // reads in order of invocation
 	byTime    []int32              // writes in order of invocation
@@ -52,7 +56,8 @@ const (
 	timeList
 )
 
-func newCycleSearch(g *graph) *cycleSearch {
+// newCycleSearch prepares a search among the operations up to an index.
+func newCycleSearch(g *graph, last int32) *cycleSearch {
 	h := g.r.v.History
 	s := &cycleSearch{
 		g: g, byKey: map[int32][]int32{}, byWatcher: map[Observer][]int32{},
@@ -60,11 +65,13 @@ func newCycleSearch(g *graph) *cycleSearch {
 	}
 	for k := range g.registers {
 		for _, i := range g.r.v.Keys[k] {
+			if i > last {
+				break
+			}
 			if !g.takesPart(i) || g.sorted[i] {
 				continue
 			}
 			op := &h.Operations[i]
-			s.nodes = append(s.nodes, i)
 			s.byKey[int32(k)] = append(s.byKey[int32(k)], i)
 			if op.F == histories.Read {
 				id := ObserverOf(h, op)
@@ -75,7 +82,6 @@ func newCycleSearch(g *graph) *cycleSearch {
 		}
 		slices.SortFunc(s.byKey[int32(k)], func(a, b int32) int { return cmp.Compare(s.rank(a), s.rank(b)) })
 	}
-	slices.Sort(s.nodes)
 	slices.Sort(s.byTime)
 	for _, list := range s.byWatcher {
 		slices.Sort(list) // operations are in order of invocation
@@ -115,20 +121,28 @@ func (s *cycleSearch) followers(i int32, do func(suffix, []int32, int)) {
 	do(suffix{timeList, 0}, s.byTime, after(s.byTime))
 }
 
-// starts returns operations that lie on one cycle. Each operation that could not be
-// sorted waits for another such one: following these links back ends in a cycle.
-func (s *cycleSearch) starts() []int32 {
-	n := s.g.nodeOf(s.nodes[0])
-	for range len(s.nodes) + len(s.g.stateDone) {
-		n = s.g.waitsFor(n)
-	}
-	var starts []int32
-	for first := n; ; {
-		if n.op != noOp {
-			starts = append(starts, n.op)
+// onOneCycle returns some operations that lie on one cycle, and the last operation of that cycle.
+// Each operation that could not be sorted waits for another such one: following these links back ends
+// in a cycle.
+func (g *graph) onOneCycle() (some []int32, last int32) {
+	var unsorted []int32
+	for i := range g.r.v.Operations {
+		if g.takesPart(i) && !g.sorted[i] {
+			unsorted = append(unsorted, i)
 		}
-		if n = s.g.waitsFor(n); n == first || len(starts) == maxCycleStarts {
-			return starts
+	}
+	n := g.nodeOf(unsorted[0])
+	for range len(unsorted) + len(g.stateDone) {
+		n = g.waitsFor(n)
+	}
+	for first := n; ; {
+		if n.op != noOp && len(some) < maxCycleStarts {
+			some = append(some, n.op)
+		}
+		last = max(last, n.op)
+		n = g.waitsFor(n)
+		if n == first {
+			return some, last
 		}
 	}
 }

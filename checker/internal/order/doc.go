@@ -7,8 +7,8 @@
 //
 //   - states.go orders the states of a key by their versions. If some are missing, relation.go
 //     collects the order that is certain, and versions.go places the other writes.
-//   - If values repeat, search.go searches for an order. That search also serves other objects.
-//     proof.go and leap.go explain why it found none.
+//   - If values repeat, values.go finds those that nobody had written, and search.go searches for an
+//     order. That search also serves other objects. proof.go and leap.go explain why it found none.
 //   - key.go has the rules for one key, and graph.go and cycle.go those across keys.
 //   - final.go chooses an order in which the final reads are not stale.
 //   - stale.go and stale_values.go measure staleness, and session.go checks the session guarantees.

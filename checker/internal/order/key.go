@@ -37,7 +37,7 @@ func (r *resolver) checkRealTime(reg *keyOrder) {
 		early := reg.known[s]
 		switch read := h.Operations[early].F == histories.Read; {
 		case read && made && r.seen[early] == s:
-			reg.flaw(kindPhantom, "the read was over before the write was invoked", i, early)
+			reg.flaw(kindPhantom, readTooEarly, i, early)
 		case read:
 			reg.flaw(kindConflict, "the read had seen a later version before this write was invoked", early, i)
 		default:

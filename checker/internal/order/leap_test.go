@@ -67,7 +67,11 @@ func TestProofsOfNoOrderAreShortWhereValuesRepeat(t *testing.T) {
 		}
 		ended, cancel := context.WithCancel(t.Context())
 		cancel()
-		if got := FindContext(ended, &v, s, histories.Open).Answer; got != linear.Undecided {
+		want := linear.Undecided
+		if f.Kind == kindPhantom { // it needs no search
+			want = linear.Violated
+		}
+		if got := FindContext(ended, &v, s, histories.Open).Answer; got != want {
 			t.Errorf("%s: %s without time to search", name, got)
 		}
 	}

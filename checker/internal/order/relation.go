@@ -35,9 +35,12 @@ type edge struct {
 func (r *resolver) byRelation(reg *keyOrder) {
 	expected, ok := r.statesByValue(reg)
 	if !ok {
+		reg.Flaws = nil // these were only the phantoms up to the value that repeats
+		r.findPhantoms(reg)
 		return
 	}
 	rel := &relation{states: len(reg.states), nodes: len(reg.states)}
+	rel.edges = make([]edge, 0, 3*len(reg.states)+2*len(r.v.Keys[reg.key]))
 	reg.relation = rel
 	r.relateInitial(reg, rel)
 	next := r.relateCAS(reg, rel, expected)
@@ -67,30 +70,33 @@ func (r *resolver) byRelation(reg *keyOrder) {
 // written twice, since it is then unknown which write was seen.
 func (r *resolver) statesByValue(reg *keyOrder) (expected map[int32]int32, ok bool) {
 	ops := r.v.History.Operations
-	reg.states = []State{{r.spec.Start(reg.key), histories.UnknownVersion, noOp}}
-	values := r.writtenValues(reg)
+	reg.values = r.valuesOf(reg.key)
+	reg.states = make([]State, 1, len(reg.values.writes))
+	reg.states[0] = State{r.spec.Start(reg.key), histories.UnknownVersion, noOp}
+	values := newValueStates(reg)
 	// Writes of a value that was written twice have a separate state each, and a read of
 	// it must return its version.
-	told := r.toldTwice(reg.key, values.twice)
+	told := r.toldTwice(reg)
 	for _, i := range r.v.Keys[reg.key] {
 		op := &ops[i]
 		switch {
 		case Writes(op) && op.Outcome == histories.Happened:
-			if _, dup := values.twice[Written(op)]; dup {
+			if n := values.number(Written(op)); values.isRepeated(n) {
 				values.leftBy(i, Written(op))
 			} else {
-				values.state(Written(op))
+				values.state(n, Written(op))
 			}
 		case r.isSeen(op):
 			if w, ok := told[change{op.Result, op.Version}]; ok && ops[w].Invoked < op.Completed {
 				r.seen[i] = values.leftBy(w, op.Result)
 				continue
 			}
-			if pair, dup := values.twice[op.Result]; dup {
-				reg.Undecided = r.writtenTwice(reg.key, op.Result, pair)
+			n := values.number(op.Result)
+			if values.isRepeated(n) {
+				reg.Undecided = r.writtenTwice(reg, op.Result)
 				return nil, false
 			}
-			s := values.state(op.Result)
+			s := values.state(n, op.Result)
 			if s == noState {
 				reg.flaw(kindPhantom, "", i)
 			}
@@ -105,13 +111,14 @@ func (r *resolver) statesByValue(reg *keyOrder) (expected map[int32]int32, ok bo
 		if i == noOp || ops[i].F != histories.CAS {
 			continue
 		}
-		if pair, dup := values.twice[ops[i].Argument]; dup {
-			reg.Undecided = r.writtenTwice(reg.key, ops[i].Argument, pair)
+		n := values.number(ops[i].Argument)
+		if values.isRepeated(n) {
+			reg.Undecided = r.writtenTwice(reg, ops[i].Argument)
 			return nil, false
 		}
-		before := values.state(ops[i].Argument)
+		before := values.state(n, ops[i].Argument)
 		if before == noState {
-			reg.flaw(kindPhantom, "it expected a value that was never written", i)
+			reg.flaw(kindPhantom, expectedUnwritten, i)
 			continue
 		}
 		expected[int32(s)] = before
@@ -120,56 +127,34 @@ func (r *resolver) statesByValue(reg *keyOrder) (expected map[int32]int32, ok bo
 	return expected, true
 }
 
-// writtenValues holds the values of a key, and adds the states in which it had them.
-type writtenValues struct {
+// valueStates adds the states in which a key had its values.
+type valueStates struct {
+	*keyValues
 	reg    *keyOrder
-	writer map[histories.Datum]int32    // the first write of each value
-	twice  map[histories.Datum][2]int32 // two writes of the same value
-	states map[histories.Datum]int32    // of values written once
-	own    map[int32]int32              // states by write, of values written twice
+	states []int32         // by number, of values written once
+	own    map[int32]int32 // states by write, of values written twice
 }
 
-func (r *resolver) writtenValues(reg *keyOrder) *writtenValues {
-	list, initial := r.v.Keys[reg.key], reg.states[0].Value
-	w := &writtenValues{
-		reg:    reg,
-		writer: make(map[histories.Datum]int32, len(list)/2),
-		twice:  map[histories.Datum][2]int32{},
-		own:    map[int32]int32{},
-	}
-	w.writer[initial] = noOp
-	for _, i := range list {
-		op := &r.v.History.Operations[i]
-		if !Writes(op) {
-			continue
-		}
-		v := Written(op)
-		if other, ok := w.writer[v]; ok {
-			w.twice[v] = [2]int32{other, i}
-		} else {
-			w.writer[v] = i
-		}
-	}
-	w.states = make(map[histories.Datum]int32, len(w.writer))
-	w.states[initial] = 0
+func newValueStates(reg *keyOrder) *valueStates {
+	w := &valueStates{keyValues: reg.values, reg: reg, own: map[int32]int32{}}
+	w.states = slices.Repeat([]int32{noState}, len(w.writes))
+	w.states[0] = 0
 	return w
 }
 
 // state returns the state with a value that was written once; noState if nobody wrote it.
-func (w *writtenValues) state(v histories.Datum) int32 {
-	if s, ok := w.states[v]; ok {
-		return s
-	}
-	op, ok := w.writer[v]
-	if !ok {
+func (w *valueStates) state(number int32, v histories.Datum) int32 {
+	if number == noValue {
 		return noState
 	}
-	w.states[v] = w.add(v, op)
-	return w.states[v]
+	if w.states[number] == noState {
+		w.states[number] = w.add(v, w.writes[number])
+	}
+	return w.states[number]
 }
 
 // leftBy returns the state that a write left, if its value was written twice.
-func (w *writtenValues) leftBy(op int32, v histories.Datum) int32 {
+func (w *valueStates) leftBy(op int32, v histories.Datum) int32 {
 	s, ok := w.own[op]
 	if !ok {
 		s = w.add(v, op)
@@ -178,7 +163,7 @@ func (w *writtenValues) leftBy(op int32, v histories.Datum) int32 {
 	return s
 }
 
-func (w *writtenValues) add(v histories.Datum, op int32) int32 {
+func (w *valueStates) add(v histories.Datum, op int32) int32 {
 	w.reg.states = append(w.reg.states, State{v, histories.UnknownVersion, op})
 	return int32(len(w.reg.states) - 1)
 }
@@ -192,14 +177,14 @@ type change struct {
 // toldTwice returns the writes of values that were written twice, by the version
 // returned. It leaves out a value if one of its writes returned no version, or that of
 // another write: then a read's version does not show which write it saw.
-func (r *resolver) toldTwice(key int32, twice map[histories.Datum][2]int32) map[change]int32 {
+func (r *resolver) toldTwice(reg *keyOrder) map[change]int32 {
 	told := make(map[change]int32)
 	vague := make(map[histories.Datum]bool)
-	for _, i := range r.v.Keys[key] {
-		op := &r.v.History.Operations[i]
-		if _, dup := twice[Written(op)]; !dup || !Writes(op) {
+	for place, i := range reg.values.writes {
+		if i == noOp || !reg.told || !reg.values.isRepeated(reg.values.numbers[place]) {
 			continue
 		}
+		op := &r.v.History.Operations[i]
 		c := change{Written(op), op.Version}
 		if _, again := told[c]; again || !acknowledged(op) {
 			vague[c.value] = true
@@ -232,14 +217,16 @@ func (r *resolver) whyRelated(key int32) string {
 	return fmt.Sprintf("not every write has a version (the one of event %d has none)", r.v.History.Operations[without].Invoked)
 }
 
-func (r *resolver) writtenTwice(key int32, v histories.Datum, pair [2]int32) string {
+func (r *resolver) writtenTwice(reg *keyOrder, v histories.Datum) string {
 	h := r.v.History
+	n := reg.values.number(v)
+	first, last := reg.values.writes[n], reg.values.last[n]
 	by := "is the initial value"
-	if pair[0] != noOp {
-		by = fmt.Sprintf("was written by event %d", h.Operations[pair[0]].Invoked)
+	if first != noOp {
+		by = fmt.Sprintf("was written by event %d", h.Operations[first].Invoked)
 	}
 	return fmt.Sprintf("the order of writes is not decided: %s, and value %s %s and written again by event %d%s",
-		r.whyRelated(key), h.Data.Unpack(v), by, h.Operations[pair[1]].Invoked, OnKey(h, key))
+		r.whyRelated(reg.key), h.Data.Unpack(v), by, h.Operations[last].Invoked, OnKey(h, reg.key))
 }
 
 // relateInitial: the initial value is older than everything.
@@ -270,14 +257,7 @@ func (r *resolver) relateCAS(reg *keyOrder, rel *relation, expected map[int32]in
 // older than what it wrote.
 func (r *resolver) relateRealTime(reg *keyOrder, rel *relation) {
 	ops := r.v.History.Operations
-	var later []int32 // states in order of their writes' invocation
-	for s := range reg.states {
-		if reg.states[s].Op != noOp {
-			later = append(later, int32(s))
-		}
-	}
-	invoked := func(s int32) int32 { return ops[reg.states[s].Op].Invoked }
-	slices.SortFunc(later, func(a, b int32) int { return int(invoked(a)) - int(invoked(b)) })
+	later, invoked := r.byInvocation(reg)
 	moment := func(j int) int32 { return int32(rel.states + j) }
 	rel.nodes += len(later)
 	for j, s := range later {
@@ -290,11 +270,24 @@ func (r *resolver) relateRealTime(reg *keyOrder, rel *relation) {
 		if r.seen[i] == noState || ops[i].Outcome != histories.Happened {
 			continue
 		}
-		j, _ := slices.BinarySearchFunc(later, ops[i].Completed, func(s, p int32) int { return int(invoked(s)) - int(p) })
+		j, _ := slices.BinarySearch(invoked, ops[i].Completed)
 		if j < len(later) {
 			rel.edges = append(rel.edges, edge{r.seen[i], moment(j), [2]int32{i, noOp}})
 		}
 	}
+}
+
+// byInvocation returns the states that writes made, in order of the invocations, and the positions of these.
+func (r *resolver) byInvocation(reg *keyOrder) (states, invoked []int32) {
+	states = make([]int32, 0, len(reg.states))
+	invoked = make([]int32, 0, len(reg.states))
+	for _, i := range reg.values.writes[1:] {
+		if s := r.seen[i]; s != noState {
+			states = append(states, s)
+			invoked = append(invoked, r.v.History.Operations[i].Invoked)
+		}
+	}
+	return states, invoked
 }
 
 // relateReads: a read returns nothing older than what its observer saw before. Of the
@@ -331,7 +324,6 @@ func (r *resolver) relateReads(reg *keyOrder, rel *relation) {
 
 // seal sorts the edges by source.
 func (rel *relation) seal() {
-	slices.SortStableFunc(rel.edges, func(a, b edge) int { return int(a.from) - int(b.from) })
 	rel.index = make([]int32, rel.nodes+1)
 	for i := range rel.edges {
 		rel.index[rel.edges[i].from+1]++
@@ -339,6 +331,13 @@ func (rel *relation) seal() {
 	for n := range rel.nodes {
 		rel.index[n+1] += rel.index[n]
 	}
+	sorted := make([]edge, len(rel.edges))
+	free := slices.Clone(rel.index)
+	for _, e := range rel.edges {
+		sorted[free[e.from]] = e
+		free[e.from]++
+	}
+	rel.edges = sorted
 }
 
 // from returns the edges that leave a node.
@@ -532,7 +531,7 @@ func (r *resolver) describeCycle(reg *keyOrder, cycle []edge) Flaw {
 		note(b)
 	}
 	if len(f.Ops) == 2 && r.isRead(f.Ops[0]) != r.isRead(f.Ops[1]) {
-		f.Kind, f.Why = kindPhantom, "the read was over before the write was invoked"
+		f.Kind, f.Why = kindPhantom, readTooEarly
 	}
 	slices.SortFunc(f.Ops, func(a, b int32) int { return int(a) - int(b) })
 	return f

@@ -307,13 +307,20 @@ func (r *resolver) search(reg *keyOrder) *keyOrder {
 	if len(reg.Flaws) > 0 || reg.Undecided == "" && reg.unplaced == "" && reg.doubt == "" {
 		return reg
 	}
-	calls := r.callsOf(reg)
-	s := r.orderSearch(reg, calls)
 	found := &keyOrder{key: reg.key, told: reg.told, chosen: true, before: reg}
+	if order := r.linearization(reg); order != nil {
+		r.unsee(reg.key)
+		r.adoptFound(found, order)
+		return found
+	}
+	if len(reg.states) > MostCalls+1 { // each but the first needs a call
+		return reg
+	}
+	s := r.orderSearch(reg, r.callsOf(reg))
 	switch s.Run(Steps) {
 	case linear.Holds:
 		r.unsee(reg.key)
-		r.adoptFound(found, s)
+		r.adoptFound(found, s.found())
 	case linear.Violated:
 		found.Undecided = "no order of the writes agrees with what was observed" + OnKey(r.v.History, reg.key)
 		found.Flaws = []Flaw{r.noOrder(reg, s)}
@@ -322,6 +329,32 @@ func (r *resolver) search(reg *keyOrder) *keyOrder {
 		return reg
 	}
 	return found
+}
+
+// linearization returns an order in which a key is linearizable, if a rule finds one much sooner than
+// the search would. Otherwise it returns nil. Such an order keeps real time among all operations, and so
+// all that ordered lag asks for: among writes, and among the reads of each observer.
+func (r *resolver) linearization(reg *keyOrder) []int32 {
+	h, ops := r.v.History, r.v.Keys[reg.key]
+	if reg.told {
+		return model.OrderByVersions(r.ctx, h, r.callsOf(reg), r.spec, reg.key)
+	}
+	// Zones need unique values. A longer key is not searched at all.
+	if reg.relation == nil || len(ops) <= model.FewCalls || len(ops) > MostCalls {
+		return nil
+	}
+	byValue := *r.spec
+	byValue.Model = model.CASRegister
+	var zones model.Zones
+	violation, err := zones.Check(h, ops, &byValue, reg.key)
+	if err != nil || violation != nil {
+		return nil
+	}
+	order := zones.Order()
+	if model.Certify(h, ops, &byValue, reg.key, order) != nil {
+		return nil
+	}
+	return order
 }
 
 // byRules returns what the rules alone say about a key.
@@ -357,14 +390,17 @@ func (r *resolver) orderSearch(reg *keyOrder, calls []model.Call) *Search {
 
 // adoptFound uses the order that a search found as the order of the key's states. It is
 // one of several possible ones.
-func (r *resolver) adoptFound(reg *keyOrder, s *Search) {
+func (r *resolver) adoptFound(reg *keyOrder, order []int32) {
 	reg.states = []State{{r.spec.Start(reg.key), histories.UnknownVersion, noOp}}
-	for _, n := range s.order {
-		c := &s.calls[n]
-		if !c.IsRead() {
-			reg.states = append(reg.states, State{histories.Datum(c.Left()), c.Version, c.Op})
+	for _, i := range order {
+		if op := &r.v.History.Operations[i]; op.F != histories.Read {
+			state := State{Written(op), histories.UnknownVersion, i}
+			if acknowledged(op) {
+				state.Version = op.Version
+			}
+			reg.states = append(reg.states, state)
 		}
-		r.seen[c.Op] = int32(len(reg.states) - 1)
+		r.seen[i] = int32(len(reg.states) - 1)
 	}
 	reg.relation = &relation{states: len(reg.states), nodes: len(reg.states)}
 	r.relateInitial(reg, reg.relation)
@@ -377,6 +413,15 @@ func (r *resolver) unsee(key int32) {
 	for _, i := range r.v.Keys[key] {
 		r.seen[i] = noState
 	}
+}
+
+// found returns the order that the search found, as indexes into History.Operations.
+func (s *Search) found() []int32 {
+	order := make([]int32, len(s.order))
+	for place, n := range s.order {
+		order[place] = s.calls[n].Op
+	}
+	return order
 }
 
 // StuckAt returns the first call that no order of the search got past. some is false if no call returned.

@@ -126,14 +126,15 @@ func (r *resolver) staleAtLeast(reg *keyOrder) []StaleRead {
 	first := r.firstKnown(reg)
 	// Writes in order of invocation; for each, which of it and all later ones was known
 	// first.
-	var later []int32
-	for s := range reg.states {
-		if reg.states[s].Op != noOp && first[s] != noOp {
-			later = append(later, int32(s))
+	later, invoked := r.byInvocation(reg)
+	known := 0
+	for n, s := range later {
+		if first[s] != noOp {
+			later[known], invoked[known] = s, invoked[n]
+			known++
 		}
 	}
-	invoked := func(s int32) int32 { return h.Operations[reg.states[s].Op].Invoked }
-	slices.SortFunc(later, func(a, b int32) int { return int(invoked(a)) - int(invoked(b)) })
+	later, invoked = later[:known], invoked[:known]
 	soonest := make([]int32, len(later))
 	for n := len(later) - 1; n >= 0; n-- {
 		soonest[n] = first[later[n]]
@@ -155,13 +156,13 @@ func (r *resolver) staleAtLeast(reg *keyOrder) []StaleRead {
 			}
 			since = h.Operations[first[s]].Completed
 		}
-		n, _ := slices.BinarySearchFunc(later, since, func(s, p int32) int { return int(invoked(s)) - int(p) })
+		n, _ := slices.BinarySearch(invoked, since)
 		if n >= len(later) || h.Operations[soonest[n]].Completed >= op.Invoked {
 			continue
 		}
 		behind := int32(0)
-		for _, w := range later[n:] {
-			if invoked(w) > op.Invoked || behind == maxBehind {
+		for ahead, w := range later[n:] {
+			if invoked[n+ahead] > op.Invoked || behind == maxBehind {
 				break
 			}
 			if h.Operations[first[w]].Completed < op.Invoked {

@@ -2,7 +2,6 @@ package order
 
 import (
 	"slices"
-	"sort"
 
 	"github.com/stalemate-io/stalemate/histories"
 )
@@ -29,36 +28,40 @@ func (res *Result) MeasureByValue(key int32) bool {
 		return false
 	}
 	h := r.v.History
-	ops, values := h.Operations, r.valuesOf(key)
+	ops := h.Operations
+	values := r.recordValues(reg)
 	values.addSuccessors(h, reg)
 	// For each write in order of invocation: which operation first showed it or a later write.
-	var all, soonest []int32
-	for _, i := range r.v.Keys[key] {
-		if op := &ops[i]; Writes(op) {
-			known := noOp
-			if v := values[Written(op)]; len(v.writers) == 1 {
-				known = v.known
-			} else if op.Outcome == histories.Happened {
-				known = i
-			}
-			all, soonest = append(all, i), append(soonest, known)
+	all := values.writes[1:]
+	soonest := make([]int32, len(all))
+	invoked := make([]int32, len(all))
+	for n, i := range all {
+		soonest[n] = noOp
+		if v := &values.records[values.numbers[n+1]]; v.writers == 1 {
+			soonest[n] = v.known
+		} else if ops[i].Outcome == histories.Happened {
+			soonest[n] = i
 		}
+		invoked[n] = ops[i].Invoked
 	}
 	for n := len(all) - 2; n >= 0; n-- {
 		soonest[n] = sooner(h, soonest[n], soonest[n+1])
 	}
 	for _, i := range r.v.Keys[key] {
 		op := &ops[i]
-		v := values[op.Result]
-		if !r.isSeen(op) || v == nil {
+		if !r.isSeen(op) {
 			continue
 		}
-		since, some := v.settled(h, op)
+		v := values.of(op.Result)
+		if v == nil {
+			continue
+		}
+		since, some := values.settled(h, v, op)
 		if !some {
 			continue
 		}
 		missed := v.replaced
-		if n := sort.Search(len(all), func(n int) bool { return ops[all[n]].Invoked > since }); n < len(all) {
+		if n, _ := slices.BinarySearch(invoked, since); n < len(all) {
 			missed = sooner(h, missed, soonest[n])
 		}
 		if missed != noOp && ops[missed].Precedes(op) {
@@ -70,38 +73,69 @@ func (res *Result) MeasureByValue(key int32) bool {
 
 // valueRecord is what is known of one value of a key.
 type valueRecord struct {
-	writers []int32 // in order of invocation; noOp stands for the initial value
-	ended   []int32 // for each writer, the position by which it and those before it had completed
+	from, writers int32 // where its writes are in valueRecords, and how many
 	// If there is only one writer, known is the operation that first showed the value, and replaced
 	// the one that first showed a value that certainly follows it. Both may be noOp.
 	known, replaced int32
 }
 
-type valueRecords map[histories.Datum]*valueRecord
+// valueRecords has the records of a key, by the numbers of their values.
+type valueRecords struct {
+	*keyValues
+	records []valueRecord
+	// began and ended are sorted by value, and then by invocation. They have the position at which
+	// each write began, and that by which it and the earlier writes of its value had completed. Both are
+	// -1 for the initial value.
+	began, ended []int32
+}
 
-func (r *resolver) valuesOf(key int32) valueRecords {
-	h := r.v.History
-	values := valueRecords{r.spec.Start(key): {[]int32{noOp}, []int32{-1}, noOp, noOp}}
-	for _, i := range r.v.Keys[key] {
-		op := &h.Operations[i]
-		if !Writes(op) {
-			continue
-		}
-		v, ended := values[Written(op)], op.Completed
-		if v == nil {
-			v = &valueRecord{known: noOp, replaced: noOp}
-			values[Written(op)] = v
-		} else {
-			ended = max(ended, v.ended[len(v.ended)-1])
-		}
-		v.writers, v.ended = append(v.writers, i), append(v.ended, ended)
+// of returns the record of a value, or nil if nobody wrote it.
+func (values *valueRecords) of(value histories.Datum) *valueRecord {
+	n := values.number(value)
+	if n == noValue {
+		return nil
 	}
-	for _, i := range r.v.Keys[key] {
+	return &values.records[n]
+}
+
+func (r *resolver) recordValues(reg *keyOrder) *valueRecords {
+	h := r.v.History
+	if reg.values == nil {
+		reg.values = r.valuesOf(reg.key)
+	}
+	writes := len(reg.values.writes)
+	values := &valueRecords{keyValues: reg.values, records: make([]valueRecord, writes), began: make([]int32, writes), ended: make([]int32, writes)}
+	for _, n := range values.numbers {
+		values.records[n].writers++
+	}
+	from := int32(0)
+	for n, counted := range values.records {
+		values.records[n] = valueRecord{from: from, known: noOp, replaced: noOp}
+		from += counted.writers
+	}
+	for place, i := range values.writes {
+		v := &values.records[values.numbers[place]]
+		began, ended := int32(-1), int32(-1)
+		if i != noOp {
+			began, ended = h.Operations[i].Invoked, h.Operations[i].Completed
+		}
+		at := v.from + v.writers
+		if v.writers > 0 {
+			ended = max(ended, values.ended[at-1])
+		}
+		values.began[at], values.ended[at] = began, ended
+		v.writers++
+	}
+	for _, i := range r.v.Keys[reg.key] {
 		op := &h.Operations[i]
-		if op.Outcome != histories.Happened || !Writes(op) && !r.isSeen(op) {
+		if op.Outcome != histories.Happened || (!Writes(op) && !r.isSeen(op)) {
 			continue
 		}
-		if v := values[WroteOrSaw(op)]; v != nil && v.writers[0] != noOp && !op.Precedes(&h.Operations[v.writers[0]]) {
+		v := values.of(WroteOrSaw(op))
+		if v == nil || v == &values.records[0] { // the initial value is known from the start
+			continue
+		}
+		if op.Completed > values.began[v.from] {
 			v.known = sooner(h, v.known, i)
 		}
 	}
@@ -110,16 +144,20 @@ func (r *resolver) valuesOf(key int32) valueRecords {
 
 // addSuccessors notes which values were replaced by a compare-and-set, or before the eyes of one
 // observer. That shows the order even of writes that overlap.
-func (values valueRecords) addSuccessors(h *histories.History, reg *keyOrder) {
+func (values *valueRecords) addSuccessors(h *histories.History, reg *keyOrder) {
 	if reg.relation == nil || reg.Undecided != "" {
 		return
+	}
+	ofState := make([]*valueRecord, len(reg.states))
+	for s := range reg.states {
+		ofState[s] = values.of(reg.states[s].Value)
 	}
 	for _, e := range reg.relation.edges {
 		if int(max(e.from, e.to)) >= reg.relation.states {
 			continue
 		}
-		older, newer := values[reg.states[e.from].Value], values[reg.states[e.to].Value]
-		if len(older.writers) == 1 && len(newer.writers) == 1 {
+		older, newer := ofState[e.from], ofState[e.to]
+		if older.writers == 1 && newer.writers == 1 {
 			older.replaced = sooner(h, older.replaced, newer.known)
 		}
 	}
@@ -127,20 +165,15 @@ func (values valueRecords) addSuccessors(h *histories.History, reg *keyOrder) {
 
 // settled returns the position by which every write that a read may have seen had taken effect.
 // some is false if there is no such write.
-func (v *valueRecord) settled(h *histories.History, read *histories.Operation) (position int32, some bool) {
-	n, _ := slices.BinarySearchFunc(v.writers, read.Completed, func(write, at int32) int {
-		if write == noOp {
-			return -1
-		}
-		return int(h.Operations[write].Invoked - at)
-	})
+func (values *valueRecords) settled(h *histories.History, v *valueRecord, read *histories.Operation) (position int32, some bool) {
+	n, _ := slices.BinarySearch(values.began[v.from:v.from+v.writers], read.Completed)
 	switch {
 	case n == 0:
 		return 0, false
-	case len(v.writers) == 1 && v.known != noOp:
+	case v.writers == 1 && v.known != noOp:
 		return h.Operations[v.known].Completed, true
 	}
-	return v.ended[n-1], true
+	return values.ended[int(v.from)+n-1], true
 }
 
 // sooner returns the one of two operations that completed first. Either may be noOp.

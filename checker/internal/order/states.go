@@ -61,6 +61,8 @@ type keyOrder struct {
 	Flaws []Flaw
 	// stuck proves that every order leaves a final read stale; see final.go.
 	stuck *Stuck
+	// values is set if versions do not give the order.
+	values *keyValues
 	// relation is what is known of the order if versions do not give it; nil if they do.
 	relation *relation
 	// stale and sessions are the results for staleness and the session guarantees on this
@@ -212,23 +214,21 @@ func (reg *keyOrder) exact(m *model.Model) bool {
 // of its value and was read with one.
 func (r *resolver) versioned(key int32) (some, ordered bool) {
 	ops := r.v.History.Operations
+	if !slices.ContainsFunc(r.v.Keys[key], func(i int32) bool { return hasVersion(&ops[i]) }) {
+		return false, false
+	}
 	var without map[histories.Datum]int // how often each value that needs a version was written
 	for _, i := range r.v.Keys[key] {
 		op := &ops[i]
-		if op.Outcome != histories.Happened {
-			continue
-		}
-		if op.Version != histories.UnknownVersion {
-			some = true
-		} else if Writes(op) {
+		if op.Outcome == histories.Happened && op.Version == histories.UnknownVersion && Writes(op) {
 			if without == nil {
 				without = make(map[histories.Datum]int)
 			}
 			without[Written(op)] = 0
 		}
 	}
-	if !some || len(without) == 0 {
-		return some, some
+	if len(without) == 0 {
+		return true, true
 	}
 	if _, ok := without[r.spec.Start(key)]; ok {
 		return true, false
@@ -255,7 +255,12 @@ func (r *resolver) versioned(key int32) (some, ordered bool) {
 // acknowledged reports whether an operation is a write whose version is known
 // from its own answer.
 func acknowledged(op *histories.Operation) bool {
-	return Writes(op) && op.Outcome == histories.Happened && op.Version != histories.UnknownVersion
+	return Writes(op) && hasVersion(op)
+}
+
+// hasVersion reports whether an operation succeeded and returned a version.
+func hasVersion(op *histories.Operation) bool {
+	return op.Outcome == histories.Happened && op.Version != histories.UnknownVersion
 }
 
 // byVersion sorts the states by the versions that the system gave them. A write that

@@ -1,0 +1,41 @@
+package linear
+
+import "github.com/stalemate-io/stalemate/checker/internal/model"
+
+// beforeSearch tries the rules for a register whose values repeat. One can only prove a violation, and
+// the other only that there is none. done is false if neither does.
+func (k *keyCheck) beforeSearch(p *model.Program) (out keyOutcome, done bool) {
+	if k.engine != EngineAuto || !k.spec.Model.Zones || k.share != firstShare {
+		return out, false
+	}
+	if out, done := k.refuted(p); done {
+		return out, true
+	}
+	order := model.OrderByVersions(k.ctx, k.h, p.Calls, k.spec, k.key)
+	if order == nil {
+		return out, false
+	}
+	return k.conclude(&model.Ruling{Order: order}, len(p.Calls)), true
+}
+
+// refuted builds the witness for a violation that model.Refute finds; done is false if it finds none.
+func (k *keyCheck) refuted(p *model.Program) (out keyOutcome, done bool) {
+	r := model.Refute(k.h, k.ops, p.Calls, k.spec.Start(k.key))
+	// In a short history, the search's witness of a stale read also shows where the old value came from.
+	if r == nil || (r.Overwriter != nil && len(p.Calls) <= model.FewCalls) {
+		return out, false
+	}
+	out = keyOutcome{
+		keyResult:  keyResult{answer: Violated, engine: EngineFast},
+		failure:    Failure{Key: k.key, Kind: r.Kind, Anchor: noAnchor, Minimal: true},
+		operations: len(p.Calls),
+	}
+	witness := []model.Call{*r.Read}
+	if r.Overwriter != nil {
+		// Every source of the read was over before the overwriter began, so that is an anchor.
+		out.failure.Anchor = r.Overwriter.Op
+		witness = after([]model.Call{*r.Overwriter, *r.Read}, r.Overwriter)
+	}
+	k.present(&out, &model.Program{Calls: witness, Machine: p.Machine}, witness)
+	return out, true
+}
