@@ -110,7 +110,7 @@ func (c *check) forget(flaws []order.Flaw) (some bool) {
 			if i == noOp {
 				continue
 			}
-			if op := &c.h.Operations[i]; op.F == histories.Read || op.Outcome == histories.Happened && (last == nil || last.F != histories.Read) {
+			if op := &c.h.Operations[i]; op.F == histories.Read || (op.Outcome == histories.Happened && (last == nil || last.F != histories.Read)) {
 				last = op
 			}
 		}

@@ -42,7 +42,7 @@ func TestAllowedAnomaliesOfTransactionsHideNoOthers(t *testing.T) {
 		only := Options{Promise: Serializable, Allowed: []Kind{Kind(a.kind)}}
 		cases = append(cases, scriptCase{byOwnClients(a.script), only, "holds"})
 		for m, b := range anomalies {
-			if m == n || a.kind == isolation.ReadSkew && (b.kind == isolation.LostUpdate || b.kind == isolation.FracturedRead) {
+			if m == n || (a.kind == isolation.ReadSkew && (b.kind == isolation.LostUpdate || b.kind == isolation.FracturedRead)) {
 				continue // those two are kinds of read skew
 			}
 			both := Options{Promise: Serializable, Allowed: []Kind{Kind(a.kind), Kind(b.kind)}}

@@ -45,7 +45,7 @@ func checkable(h *histories.History, s *model.Spec, named bool) error {
 	for i := range h.Operations {
 		op := &h.Operations[i]
 		if op.Outcome == histories.Failed {
-			changes = changes || acts[op.F] != model.ActRead && acts[op.F] != model.NoAction // it must not be read
+			changes = changes || (acts[op.F] != model.ActRead && acts[op.F] != model.NoAction) // it must not be read
 			continue
 		}
 		act := acts[op.F]
@@ -60,7 +60,7 @@ func checkable(h *histories.History, s *model.Spec, named bool) error {
 		changes = changes || act != model.ActRead
 		if op.Outcome == histories.Happened && !model.SkipsRead(s, op, act) {
 			some = true
-			found = found || act == model.ActRead && op.Result != s.Start(op.Key)
+			found = found || (act == model.ActRead && op.Result != s.Start(op.Key))
 		}
 	}
 	if !some {
@@ -142,7 +142,7 @@ func (c *check) oddVersion() int32 {
 			continue
 		}
 		last, changes := newest[op.Key], roles.writes(op)
-		if last != nil && (last.Precedes(op) && op.Version < last.Version || changes && op.Version == last.Version) {
+		if last != nil && ((last.Precedes(op) && op.Version < last.Version) || (changes && op.Version == last.Version)) {
 			return int32(i)
 		}
 		if op.F != histories.Read && (last == nil || op.Version > last.Version) {
@@ -165,7 +165,8 @@ func fallingTokens(h *histories.History) error {
 		}
 		if before := last[op.Key]; before != nil {
 			older, _ := h.Data.Unpack(before.Result).AsInt()
-			if differ = differ || older != token; falls == noOp && token <= older && before.Precedes(op) {
+			differ = differ || older != token
+			if falls == noOp && token <= older && before.Precedes(op) {
 				falls = int32(i)
 			}
 		}

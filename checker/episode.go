@@ -201,7 +201,7 @@ func (c *check) periods(reads []wrongRead) []*period {
 		}
 		p.add(r, read)
 		p.since, p.outdated = min(p.since, since), min(p.outdated, outdated)
-		p.former = p.former || c.model.leaders && r.stale && namedLeader(h, read) != namedLeader(h, missed)
+		p.former = p.former || (c.model.leaders && r.stale && namedLeader(h, read) != namedLeader(h, missed))
 	}
 	for _, p := range periods {
 		p.classify()
@@ -296,7 +296,8 @@ func gatherEpisodes(h *histories.History, v *Verdict) {
 	contradicts := func(e Episode) bool { return e.ContradictoryReads > 0 }
 	none, agree := len(v.Episodes) == 0, !slices.ContainsFunc(v.Episodes, contradicts)
 	for _, e := range together {
-		if e.Path = Together; none || agree && contradicts(e) {
+		e.Path = Together
+		if none || (agree && contradicts(e)) {
 			v.Episodes = append(v.Episodes, e)
 		}
 	}

@@ -114,7 +114,7 @@ func TestEpisodesTellWhoWasStaleWhen(t *testing.T) {
 			for _, e := range v.Episodes {
 				kinds = append(kinds, string(e.Kind))
 			}
-			if strings.Join(kinds, " ") != test.kinds || test.worst != "" && v.Episodes[0].Text != test.worst {
+			if strings.Join(kinds, " ") != test.kinds || (test.worst != "" && v.Episodes[0].Text != test.worst) {
 				t.Errorf("got %+v\nwant %s: %s", v.Episodes, test.kinds, test.worst)
 			}
 		})

@@ -22,7 +22,8 @@ func (p *period) explained(faults []fault) Episode {
 	switch p.Kind {
 	case EpisodeDeposedLeader:
 		next := *p.reign.successor
-		if next.Began = p.takeover; f != nil { // it came after its cause
+		next.Began = p.takeover
+		if f != nil { // it came after its cause
 			next.Began.Earliest = max(next.Began.Earliest, f.From)
 		}
 		next.Began.Earliest = min(next.Began.Earliest, next.Began.Latest)

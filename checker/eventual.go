@@ -57,7 +57,7 @@ func (j *judgement) judgeEventual() string {
 // nothingArrived reports whether no change is known to have taken effect.
 func (j *judgement) nothingArrived() bool {
 	for _, op := range j.view.Operations {
-		if op.Outcome != histories.Happened || model.SkipsRead(&j.spec, op, model.ActRead) && op.F == histories.Read {
+		if op.Outcome != histories.Happened || (model.SkipsRead(&j.spec, op, model.ActRead) && op.F == histories.Read) {
 			continue
 		}
 		if op.F != histories.Read {
@@ -123,7 +123,7 @@ func (j *judgement) lastOf(ops []int32, readAt map[replica]int32) (reads, change
 		switch {
 		case i == noOp:
 			missing = "a final read got no answer"
-		case h.Operations[i].Invoked < quiet || from != histories.Open && h.Operations[i].Invoked <= from:
+		case h.Operations[i].Invoked < quiet || (from != histories.Open && h.Operations[i].Invoked <= from):
 			missing = "not every node or client was read at the end"
 		case from == histories.Open:
 			reads = append(reads, i)
@@ -193,7 +193,7 @@ type endState func(read histories.Value) (state histories.Value, wrong string)
 // Any write may win, as under "last write wins" with clocks that differ.
 func endOfRegister(initial histories.Value, sure, open []histories.Value) endState {
 	return func(read histories.Value) (histories.Value, string) {
-		if slices.Contains(sure, read) || slices.Contains(open, read) || read == initial && len(sure) == 0 {
+		if slices.Contains(sure, read) || slices.Contains(open, read) || (read == initial && len(sure) == 0) {
 			return read, ""
 		}
 		return read, "returned none of the written values"
@@ -209,7 +209,8 @@ func endOfSet(initial histories.Value, sure, open []histories.Value) endState {
 	return func(read histories.Value) (state histories.Value, wrong string) {
 		has := map[histories.Value]bool{}
 		read.EachElement(func(v histories.Value) {
-			if has[v] = true; !added[v] && wrong == "" {
+			has[v] = true
+			if !added[v] && wrong == "" {
 				wrong = "has the element " + short(v) + ", which was not added"
 			}
 		})

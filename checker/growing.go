@@ -150,7 +150,8 @@ func (e *earlyHistory) add(j *judgement, key int32, ops []int32, final int32) {
 		if j.isRead(op) && op.Invoked < final {
 			start.position = min(op.Invoked, earliest(op)) // it stays behind what begins there, as the sort is stable
 		}
-		if e.events = append(e.events, start); op.Completed != histories.Open {
+		e.events = append(e.events, start)
+		if op.Completed != histories.Open {
 			e.events = append(e.events, earlyEvent{position: op.Completed, op: i, ends: true})
 		}
 	}

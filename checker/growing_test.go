@@ -57,7 +57,7 @@ func TestLagOfSetsAndCountersAgreesWithEveryOrder(t *testing.T) {
 					}
 					o := Options{Model: m, Default: h.Data.Unpack(s.Fallback)}
 					v, err := Check(h, o)
-					if errors.Is(err, ErrNothingChecked) || err == nil && v.AnomalyCounts[Kind(isolation.DuplicateElements)] > 0 {
+					if errors.Is(err, ErrNothingChecked) || (err == nil && v.AnomalyCounts[Kind(isolation.DuplicateElements)] > 0) {
 						continue
 					} else if err != nil {
 						t.Fatalf("seed %d: %v", seed, err)
@@ -69,7 +69,7 @@ func TestLagOfSetsAndCountersAgreesWithEveryOrder(t *testing.T) {
 					holds := hasLaggingOrder(t, h, &s, func(int32) bool { return true })
 					switch got := v.Levels[OrderedLag]; {
 					case holds && got == Undecided && v.Elements != nil && v.Elements.Lost > 0: // lost, or only late
-					case holds != (got == Holds) || got == Undecided && v.Elements == nil:
+					case holds != (got == Holds) || (got == Undecided && v.Elements == nil):
 						t.Fatalf("seed %d: ordered lag is %s (%s), by definition %v:\n%s", seed, got, v.Reason, holds, modeltest.Show(h))
 					case got == Violated && !slices.ContainsFunc(v.Anomalies, func(a Anomaly) bool {
 						return !hasLaggingOrder(t, h, &s, func(i int32) bool { return shows(h, a, i) })
@@ -118,7 +118,8 @@ func TestLongCountersWithLostAdditionsHaveSmallProofs(t *testing.T) {
 		if v.Verdict != ClassDivergent {
 			continue
 		}
-		if divergent++; len(v.Anomalies[0].Witness) > 8 {
+		divergent++
+		if len(v.Anomalies[0].Witness) > 8 {
 			t.Errorf("seed %d: %d operations: %s", seed, len(v.Anomalies[0].Witness), v.Anomalies[0].Text)
 		}
 	}

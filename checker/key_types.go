@@ -24,7 +24,8 @@ func stepKeys(h *histories.History) []histories.Value {
 // transactions may name keys too.
 func twinKeys(h *histories.History, initial histories.Value) error {
 	inSteps := stepKeys(h)
-	if pairs, _ := initial.Pairs(); len(inSteps) > 0 {
+	if len(inSteps) > 0 {
+		pairs, _ := initial.Pairs()
 		for _, p := range pairs {
 			inSteps = append(inSteps, p.Key)
 		}

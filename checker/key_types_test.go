@@ -31,7 +31,7 @@ func TestKeysThatDifferOnlyInTypeAreRefused(t *testing.T) {
 			{":f :txn|[[:append %s 1]]|[[:append %[1]s 1]]", ":f :txn|[[:r %s nil]]|[[:r %[1]s []]]"},
 		} {
 			_, err := Check(oneAfterAnother(t, fmt.Sprintf(operations[0], keys[0]), fmt.Sprintf(operations[1], keys[1])), Options{})
-			if (err != nil) != twins || twins && !strings.HasPrefix(err.Error(), "event 2: expected each key in one type") {
+			if (err != nil) != twins || (twins && !strings.HasPrefix(err.Error(), "event 2: expected each key in one type")) {
 				t.Errorf("%q in %q: %v", keys, operations, err)
 			}
 		}

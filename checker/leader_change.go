@@ -111,7 +111,7 @@ func (r *reign) firstWriteAfter(s *scopes, acks []*histories.Operation, next *re
 	h := s.h
 	takeover := r.successor.Began
 	from := sort.Search(len(acks), func(i int) bool {
-		return acks[i].Completed > takeover.Position || acks[i].Return > takeover.Earliest && acks[i].Completed > r.Began.Position
+		return acks[i].Completed > takeover.Position || (acks[i].Return > takeover.Earliest && acks[i].Completed > r.Began.Position)
 	})
 	for _, write := range acks[from:] {
 		node := h.Nodes[write.Node]
@@ -141,7 +141,8 @@ func (r *reign) readsAfter(s *scopes, faults []fault, write *histories.Operation
 		if f != r.fault && f.Stop < r.successor.Began.Position {
 			continue // it went on leading after that
 		}
-		if kills = append(kills, f); r.Resigned == nil || r.Resigned.Earliest <= max(f.From+moment, r.successor.Began.Earliest) {
+		kills = append(kills, f)
+		if r.Resigned == nil || r.Resigned.Earliest <= max(f.From+moment, r.successor.Began.Earliest) {
 			until = min(until, f.Start)
 		}
 	}
@@ -167,7 +168,7 @@ func (r *reign) readsAfter(s *scopes, faults []fault, write *histories.Operation
 // began: it had not yet resigned, or had only just been replaced or healed.
 func (r *reign) inDoubt(op *histories.Operation) bool {
 	within := func(position int32, at int64) bool {
-		return op.Invoked < position || at != histories.UnknownTime && op.Call-moment < at
+		return op.Invoked < position || (at != histories.UnknownTime && op.Call-moment < at)
 	}
 	switch {
 	case r.fault != nil && within(r.fault.Stop, r.fault.To):

@@ -133,7 +133,8 @@ func (s *scriptedCluster) failover(old int, at int64, resigns bool) int {
 		}
 		s.do("read", old, call, ret, end, had)
 		if call >= f.firstWrite && f.fault != "kill" {
-			if f.reads++; end == histories.OK {
+			f.reads++
+			if end == histories.OK {
 				f.answered, f.staleFrom, f.staleUpTo = f.answered+1, cmp.Or(f.staleFrom, ret), ret
 			}
 		}

@@ -41,7 +41,8 @@ func (c *check) addLostAppends(x *explainer, v *Verdict) {
 		op, seen, gone := &h.Operations[i], false, int32(-1)
 		for n, to := stepsOf(h, op); n < to && op.Outcome == histories.Unknown; n++ {
 			if s := h.Data.Step(n); s.Changes() {
-				if seen = seen || early[keyedDatum{s.Key, s.Value}]; last[s.Key] != nil && !late[keyedDatum{s.Key, s.Value}] {
+				seen = seen || early[keyedDatum{s.Key, s.Value}]
+				if last[s.Key] != nil && !late[keyedDatum{s.Key, s.Value}] {
 					gone = s.Key
 				}
 			}

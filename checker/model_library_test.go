@@ -52,7 +52,8 @@ func TestMemoryCountsTheTextOfStates(t *testing.T) {
 	growing := NewModel(Definition[[1]struct{ text any }]{
 		Name: "growing", Reads: []string{"read"}, Updates: []string{"add"},
 		Step: func(s [1]struct{ text any }, op Op) ([1]struct{ text any }, bool) {
-			if text, _ := s[0].text.(string); op.F == "add" {
+			text, _ := s[0].text.(string)
+			if op.F == "add" {
 				s[0].text, made = text+string(make([]byte, 1024)), max(made, len(text)/1024+1)
 			}
 			return s, true

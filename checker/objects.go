@@ -26,7 +26,8 @@ func (j *judgement) judgeObject(ctx context.Context) {
 		j.reason = fmt.Sprintf(notLinearizable+"; whether reads of the %s were only old is not decided", j.spec.Model)
 		switch {
 		case j.hasReads():
-			if j.answers[OrderedLag] = Violated; !j.judgeInvented() {
+			j.answers[OrderedLag] = Violated
+			if !j.judgeInvented() {
 				j.answers[OrderedLag] = j.lagOfObjects(ctx, histories.Open)
 			}
 			j.judgeFinalReads(ctx)
@@ -49,7 +50,8 @@ func (j *judgement) judgeObject(ctx context.Context) {
 // reports whether there are any.
 func (j *judgement) judgeInvented() (some bool) {
 	for _, f := range j.linear.Failures {
-		if some = some || f.Invented; f.Invented && f.Final && len(f.Witness) == 1 {
+		some = some || f.Invented
+		if f.Invented && f.Final && len(f.Witness) == 1 {
 			j.flaw(KindPhantom, noSuchState, f.Witness[0])
 		}
 	}
@@ -100,7 +102,7 @@ func (j *judgement) judgeElements(context.Context) {
 	for _, read := range s.repeating {
 		j.flaw(Kind(isolation.DuplicateElements), "a read of a set returned an element twice", read)
 	}
-	if len(s.lost) == 0 || j.allows(KindStuck) && j.allows(KindLost) {
+	if len(s.lost) == 0 || (j.allows(KindStuck) && j.allows(KindLost)) {
 		return
 	}
 	final := finalReads(j.h)

@@ -158,7 +158,7 @@ func (r *rollbacks) findUpsets() {
 func (r *rollbacks) steady(first int32, second *histories.Operation) bool {
 	all, from := r.upsets[second.Node], r.h.Operations[first].Invoked
 	n := sort.Search(len(all), func(i int) bool { return all[i].Position > from })
-	return second.Node != 0 && (n == len(all) || all[n].Position > second.Completed && all[n].Earliest >= second.Return)
+	return second.Node != 0 && (n == len(all) || (all[n].Position > second.Completed && all[n].Earliest >= second.Return))
 }
 
 // progress holds, for each vantage, the read that returned the latest write since its node was last

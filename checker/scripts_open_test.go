@@ -19,7 +19,8 @@ func TestAnOrderThatIsNotSearchedDoesNotHold(t *testing.T) {
 			if n >= before {
 				value = 1 + (n-before)%2
 			}
-			if fmt.Fprint(&b, "write ", value, " key=1"); versions {
+			fmt.Fprint(&b, "write ", value, " key=1")
+			if versions {
 				fmt.Fprint(&b, " version=", n+1)
 			}
 			b.WriteString("; ")

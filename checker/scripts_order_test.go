@@ -73,7 +73,8 @@ func TestStalenessIfTheOrderIsOpen(t *testing.T) {
 		{"add 1; read 1", lag, "holds, no lower bounds"},
 	})
 	j := &judgement{check: &check{options: &Options{MaxStaleness: time.Second}}, stale: order.Staleness{Most: []order.StaleRead{{Lag: 0}}}}
-	if j.findTooStale(); j.boundOpen != "" {
+	j.findTooStale()
+	if j.boundOpen != "" {
 		t.Errorf("a read that began as the write ended: %s", j.boundOpen)
 	}
 }

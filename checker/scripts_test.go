@@ -136,7 +136,7 @@ func checkScripts(t *testing.T, cases []scriptCase) {
 		want := strings.Split(c.want, ", ")
 		c.script = c.script[max(len(c.script)-500, 0):] // to show
 		if text, refused := strings.CutPrefix(c.want, "refused: "); refused || c.want == "nothing" {
-			if err == nil || errors.Is(err, ErrNothingChecked) == refused || refused && !strings.Contains(err.Error(), text) {
+			if err == nil || errors.Is(err, ErrNothingChecked) == refused || (refused && !strings.Contains(err.Error(), text)) {
 				t.Errorf("%s\ngot the error %v, want %s", c.script, err, c.want)
 			}
 			continue
@@ -156,7 +156,7 @@ func checkScripts(t *testing.T, cases []scriptCase) {
 			}
 			return slices.Contains(facts, fact) == missing
 		}
-		right := string(v.Kept) == want[0] || want[0] == "no pass" && v.Kept != Holds || want[0] == "no fail" && v.Kept != Violated
+		right := string(v.Kept) == want[0] || (want[0] == "no pass" && v.Kept != Holds) || (want[0] == "no fail" && v.Kept != Violated)
 		if !right || slices.ContainsFunc(want[1:], untrue) {
 			t.Errorf("%s\ngot %s, %s\n%s\nwant %s", c.script, v.Kept, strings.Join(facts, ", "), strings.Join(texts, "\n"), c.want)
 		}

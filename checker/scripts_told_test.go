@@ -174,7 +174,8 @@ func TestHowMuchOfAProofIsShown(t *testing.T) {
 		j := &judgement{check: checkOf(t, strings.Repeat("add 1; ", c.adds)+strings.Repeat("read 1; ", c.reads)+"final", Options{}), answers: map[Level]Answer{}}
 		v := order.NewView(j.h, order.EveryPath)
 		j.view = &v
-		if j.showNoOrder(0, v.Keys[0][c.adds:]); len(j.flaws[0].ops) != c.shown {
+		j.showNoOrder(0, v.Keys[0][c.adds:])
+		if len(j.flaws[0].ops) != c.shown {
 			t.Errorf("%+v: %d operations are shown", c, len(j.flaws[0].ops))
 		}
 	}

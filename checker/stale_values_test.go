@@ -30,11 +30,13 @@ func overlappingHistory(t *testing.T, rng *rand.Rand, values int64) (*histories.
 		end.Type, end.Time = histories.OK, at+1+rng.Int64N(300)
 		if rng.IntN(2) == 0 {
 			value := histories.Int(cmp.Or(rng.Int64N(values), int64(100+client)))
-			if e.F, e.Value = "write", value; rng.IntN(3) == 0 {
+			e.F, e.Value = "write", value
+			if rng.IntN(3) == 0 {
 				e.F, e.Value = "cas", histories.List(states[len(states)-1], value)
 			}
 			states, end.F = append(states, value), e.F
-			if sights = append(sights, sight{len(states) - 1, end.Time}); rng.IntN(5) == 0 {
+			sights = append(sights, sight{len(states) - 1, end.Time})
+			if rng.IntN(5) == 0 {
 				end.Type, sights[client].ended = histories.Info, histories.OpenTime
 			}
 		} else {

@@ -34,7 +34,7 @@ func TestFinalReadsAgreeWithTheDefinition(t *testing.T) {
 			answers[v.Kept]++
 			stuck += v.AnomalyCounts[KindStuck]
 			want := reference.Holds(h, reference.Question{Lag: true, Final: int32(at), Path: p})
-			if v.Kept == Undecided && len(h.Keys) == 1 || v.Kept != Undecided && want != (v.Kept == Holds) {
+			if (v.Kept == Undecided && len(h.Keys) == 1) || (v.Kept != Undecided && want != (v.Kept == Holds)) {
 				t.Fatalf("seed %d, path %d, settled at %d: ordered lag is said to be %s (%s), trying every order says %v:\n%s", seed, p, at, v.Kept, v.Reason, want, modeltest.Show(h))
 			}
 		}

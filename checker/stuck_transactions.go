@@ -99,7 +99,7 @@ func (c *check) neverSettled() (stuck []isolation.Stale) {
 		last, some := newest[s.at.key]
 		before, again := shown[s.at.key]
 		switch {
-		case some && last != s.at && (f.writer == noOp || f.known != noOp && h.Operations[f.known].Completed < h.Operations[fates[last].writer].Invoked):
+		case some && last != s.at && (f.writer == noOp || (f.known != noOp && h.Operations[f.known].Completed < h.Operations[fates[last].writer].Invoked)):
 			stuck = append(stuck, isolation.Stale{Op: s.op, Key: s.at.key, Missed: fates[last].known, Behind: 1})
 		case f.replacer != noOp:
 			stuck = append(stuck, isolation.Stale{Op: s.op, Key: s.at.key, Missed: f.replacer, Behind: 1})

@@ -193,7 +193,8 @@ func (s *service) unavailable(f *fault) (longest int64) {
 		since = s.successes[i-1]
 	}
 	for _, at := range s.successes[i:] {
-		if longest, since = max(longest, at-since), at; at >= f.To {
+		longest, since = max(longest, at-since), at
+		if at >= f.To {
 			return longest
 		}
 	}

@@ -80,7 +80,7 @@ func TestVeryManyPathsAreCheckedAsOneHistory(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if v.Kept != c.want || v.Warns(CodeManyPaths) != c.together || len(v.Paths)+len(v.ReadPaths) != c.paths || c.stale > 0 && v.Episodes[0].Path != fmt.Sprint("p", c.stale) {
+		if v.Kept != c.want || v.Warns(CodeManyPaths) != c.together || len(v.Paths)+len(v.ReadPaths) != c.paths || (c.stale > 0 && v.Episodes[0].Path != fmt.Sprint("p", c.stale)) {
 			t.Errorf("%+v: %s with %d paths, episodes %+v, warnings %q", c, v.Kept, len(v.Paths), v.Episodes, v.Warnings)
 		}
 	}

@@ -129,7 +129,8 @@ func (k *keyStory) value(datum histories.Datum) *storyValue {
 func (k *keyStory) addWrite(op *histories.Operation) {
 	value := k.value(order.Written(op))
 	k.repeated = k.repeated || value.write != nil
-	if value.write, value.begun, value.written = op, op.Invoked, op.Completed; op.Outcome == histories.Happened {
+	value.write, value.begun, value.written = op, op.Invoked, op.Completed
+	if op.Outcome == histories.Happened {
 		k.writes = append(k.writes, storyStep{Operation: op, value: value})
 	}
 }
@@ -169,7 +170,8 @@ func (k *keyStory) setbacks(counts func(*histories.Operation) bool) (all []setba
 				!from.Precedes(read.Operation) || !counts(read.Operation) {
 				continue
 			}
-			if old.tried = true; from.value.lastRead >= read.Completed || k.replays(from, old) {
+			old.tried = true
+			if from.value.lastRead >= read.Completed || k.replays(from, old) {
 				continue
 			}
 			if writes := k.between(old.write, read.Operation); len(writes) > 0 && !k.stuck(i) {

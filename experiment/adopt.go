@@ -222,7 +222,8 @@ func (r *recording) meet(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, leaderTime)
 	defer cancel()
 	leader, epoch, err := currentLeader(ctx, r.running)
-	if n, known := epoch.Get(); err != nil {
+	n, known := epoch.Get()
+	if err != nil {
 		r.watch.say("the leader is not known: %v", err)
 	} else if known {
 		r.watch.say("%s leads, in epoch %d", leader, n)

@@ -35,9 +35,10 @@ func diskWarnings(t *checker.Tested, passed bool) (warnings []checker.Note) {
 		shouldTear, tore bool
 	)
 	for _, f := range t.Faults {
-		shouldTear = shouldTear || f.TookEffect && f.Traits.Any(histories.Tears)
+		shouldTear = shouldTear || (f.TookEffect && f.Traits.Any(histories.Tears))
 		for _, d := range f.Disks {
-			if tore = tore || d.Torn.Files > 0; d.Ext4Keeps.Files > 0 {
+			tore = tore || d.Torn.Files > 0
+			if d.Ext4Keeps.Files > 0 {
 				emptied = cmp.Or(emptied, filesOn(d.Node, d.Ext4Keeps))
 			}
 			for _, s := range d.Spared {

@@ -80,11 +80,12 @@ func (r *recording) remove(created io.Closer, used bool) (err error) {
 		warnings = notes(checker.CodeSystemRemark, c.Remarks())
 	}
 	var left error
-	if c, ok := created.(systems.Removable); ok && r.Place == systems.Connected || r.leftover != nil {
+	if c, ok := created.(systems.Removable); (ok && r.Place == systems.Connected) || r.leftover != nil {
 		left = removeKeys(r.running, c, keysName(r.run), readAndRemoveTime, used)
 	}
 	if r.leftover != nil {
-		if err = r.leftover.Close(); left == nil {
+		err = r.leftover.Close()
+		if left == nil {
 			err = errors.Join(err, os.Remove(r.leftover.Name()))
 		} else {
 			left = fmt.Errorf("%w; try again with: stalemate clean --store %s", left, r.Store)
@@ -125,7 +126,7 @@ func removeKeys(from systems.Running, keys systems.Removable, name string, patie
 			return failed
 		})
 	}
-	if err == nil || !used && errors.As(err, new(*systems.DeniedError)) { // nor could they be created
+	if err == nil || (!used && errors.As(err, new(*systems.DeniedError))) { // nor could they be created
 		return nil
 	}
 	return fmt.Errorf("%s could not be removed: %s", data, strings.ReplaceAll(err.Error(), "\n", "; "))

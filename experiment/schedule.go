@@ -106,7 +106,8 @@ type played struct {
 
 // add ignores errors, since close writes everything again.
 func (p *played) add(step nemesis.Step) {
-	if p.steps = append(p.steps, step); p.file == nil {
+	p.steps = append(p.steps, step)
+	if p.file == nil {
 		p.file, _ = os.Create(p.r.run.Path(ScheduleFile))
 	}
 	_, _ = p.file.WriteString(nemesis.Script{step}.String())

@@ -12,7 +12,7 @@ import (
 // experiment as it was given leaves their times open. Nodes on other machines get only the
 // faults that a rehearsal lists.
 func (p *plan) keepPace(given *Experiment, faults []nemesis.Fault) {
-	if given.FaultFor != 0 || given.FaultEvery != 0 || given.FaultsAtOnce > 1 || p.Place == systems.Connected && !p.Adopts() ||
+	if given.FaultFor != 0 || given.FaultEvery != 0 || given.FaultsAtOnce > 1 || (p.Place == systems.Connected && !p.Adopts()) ||
 		!slices.ContainsFunc(faults, nemesis.Fault.Deposes) {
 		return
 	}
@@ -26,7 +26,8 @@ func (p *plan) keepPace(given *Experiment, faults []nemesis.Fault) {
 func (p *plan) settings() map[string]string {
 	x := p.Experiment
 	if p.pace != nil {
-		if x.FaultFor, x.FaultEvery = 0, 0; !p.pace.FixedRest {
+		x.FaultFor, x.FaultEvery = 0, 0
+		if !p.pace.FixedRest {
 			x.Healthy = 0
 		}
 	}
@@ -36,7 +37,7 @@ func (p *plan) settings() map[string]string {
 // succession returns what makes a fault last until it has deposed the leader, or nil if faults
 // have a fixed length.
 func (r *recording) succession(ctx context.Context) *nemesis.Succession {
-	if e, ok := r.running.(systems.Electing); r.DeposeWithin == 0 || ok && !e.Elects() || len(r.running.Nodes()) < 2 {
+	if e, ok := r.running.(systems.Electing); r.DeposeWithin == 0 || (ok && !e.Elects()) || len(r.running.Nodes()) < 2 {
 		return nil
 	}
 	if r.pace != nil {

@@ -20,7 +20,7 @@ const (
 )
 
 func neverResumed(s *checker.Stall) bool {
-	return s.Attempts >= stalledAttempts && (s.HealthyMS >= recoveryMS || s.HealthyMS >= shortRecoveryMS && s.FromMS < s.ToMS/2)
+	return s.Attempts >= stalledAttempts && (s.HealthyMS >= recoveryMS || (s.HealthyMS >= shortRecoveryMS && s.FromMS < s.ToMS/2))
 }
 
 // unrecovered returns a warning if writes were failing at the end, but not for long enough to say

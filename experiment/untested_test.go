@@ -34,7 +34,7 @@ func TestRunsThatTestedNothing(t *testing.T) {
 		tested := &checker.Tested{Faults: test.faults, Stalled: &test.stall}
 		info := &runs.Info{Outcome: runs.Finished, Settings: map[string]string{"faults": "kill"}}
 		got := strings.Join(histories.Texts(slices.Concat(untested(info, nil, tested), undeposed(tested), unrecovered(tested))), "; ")
-		if !strings.HasPrefix(got, test.want) || test.want == "" && got != "" {
+		if !strings.HasPrefix(got, test.want) || (test.want == "" && got != "") {
 			t.Errorf("%s: got %q, want %q", test.name, got, test.want)
 		}
 	}
@@ -54,7 +54,8 @@ func TestTheDefaultTimeHasRoomForEachElection(t *testing.T) {
 	for faults, want := range map[string]time.Duration{"none": 20, "pause-leader": 20, "pause-leader,isolate-leader": 28} {
 		x := New(toys.NewPush())
 		x.Place, x.Faults = systems.Processes, faults
-		if x.FitLoad(); x.Load != want*time.Second {
+		x.FitLoad()
+		if x.Load != want*time.Second {
 			t.Errorf("%s: got %v, want %d s", faults, x.Load, want)
 		}
 	}

@@ -97,7 +97,8 @@ func (p *player) awaitState(ctx context.Context, step Step) {
 		for old := p.deposing(); !p.Writes.Replaced(old) && sleepUntil(ctx, time.Now().Add(eventPoll)); {
 		}
 	default:
-		if p.Writes.AwaitWrite(ctx, 1); step.awaits == Writing {
+		p.Writes.AwaitWrite(ctx, 1)
+		if step.awaits == Writing {
 			ctx, cancel := context.WithTimeout(ctx, writeWait)
 			defer cancel()
 			p.Writes.AwaitWrite(ctx, writingPart)

@@ -72,7 +72,8 @@ func where(faults []Fault, keep func(Fault) bool) []Fault {
 func Summary(faults []Fault) string {
 	var plain, further []string
 	for _, f := range faults {
-		if suffix := "-" + string(f.target); !f.further() {
+		suffix := "-" + string(f.target)
+		if !f.further() {
 			plain = append(plain, f.name)
 		} else if !slices.Contains(further, suffix) {
 			further = append(further, suffix)
@@ -110,7 +111,7 @@ func Parse(list string, s Settings) ([]Fault, error) {
 	for name := range strings.SplitSeq(list, ",") {
 		name, key, _ := strings.Cut(strings.TrimSpace(name), " ")
 		key = strings.TrimSpace(key)
-		meant := func(f Fault) bool { return f.name == name || strings.HasPrefix(f.name, name+"-") && !f.further() }
+		meant := func(f Fault) bool { return f.name == name || (strings.HasPrefix(f.name, name+"-") && !f.further()) }
 		some := where(All(s), meant)
 		if len(some) == 0 {
 			some = where(Catalog(s), meant)

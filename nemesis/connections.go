@@ -64,7 +64,8 @@ func resetConnections(c systems.Cluster, h hit) Disruption {
 			return nil
 		},
 		NoEffect: func() string {
-			if stop(); total == 0 {
+			stop()
+			if total == 0 {
 				return "no connection was open on the links"
 			}
 			return ""

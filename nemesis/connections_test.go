@@ -33,7 +33,8 @@ func TestConnectionsAreResetUntilTheFaultEnds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newDependent()
 		faults := playText(t, f, "at 0s for 1900ms reset-connections-node 400ms n1", func() {})
-		if time.Sleep(time.Minute); f.resets != 5*3 || faults[0].NoEffect != "" {
+		time.Sleep(time.Minute)
+		if f.resets != 5*3 || faults[0].NoEffect != "" {
 			t.Errorf("%d resets, %q: want five with each of three servers", f.resets, faults[0].NoEffect)
 		}
 	})
@@ -93,7 +94,8 @@ func (l leaking) Links() systems.Links { return leakingLinks{fakeLinks{l.fake}, 
 func (l leakingLinks) WatchBypass(cut []systems.Link) func() string {
 	*l.watching++
 	return func() string {
-		if *l.watching--; slices.Contains(cut, systems.Link{From: "n1", To: "n2"}) && slices.Contains(l.state(), "n1>n2 cut") {
+		*l.watching--
+		if slices.Contains(cut, systems.Link{From: "n1", To: "n2"}) && slices.Contains(l.state(), "n1>n2 cut") {
 			return "n1 reached n2"
 		}
 		return ""

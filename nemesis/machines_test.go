@@ -100,7 +100,8 @@ func TestOnlyOneSyncStaysHeld(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if release(); len(r.done) != 2 || r.done[1] != node {
+	release()
+	if len(r.done) != 2 || r.done[1] != node {
 		t.Errorf("%s was held, and %v were released", node, r.done)
 	}
 }

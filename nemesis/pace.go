@@ -97,7 +97,7 @@ func (p *player) rest(ctx context.Context, after Fault) bool {
 		// Chance keeps the faults from meeting the cluster's timers in the same phase each time.
 		rest = min(p.Healthy, max(failover, shortestRest)+time.Duration(p.Rand.Int64N(int64(failover/2)+1)))
 	}
-	for time.Since(healed) < rest || s.Pace.Steady() < rest && time.Since(healed) < s.Pace.Rest {
+	for time.Since(healed) < rest || (s.Pace.Steady() < rest && time.Since(healed) < s.Pace.Rest) {
 		if !sleepUntil(ctx, time.Now().Add(successionPoll)) {
 			return false
 		}

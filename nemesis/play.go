@@ -20,7 +20,8 @@ type moment struct {
 // moments returns the moments that have a time, in order. At one time, ends come first.
 func (s Script) moments() (all []moment) {
 	for i, step := range s { // which are in order, so that a stable sort is enough
-		if all = append(all, moment{step.at, i, false}); step.on == nil && step.awaits == "" && step.length > 0 {
+		all = append(all, moment{step.at, i, false})
+		if step.on == nil && step.awaits == "" && step.length > 0 {
 			all = append(all, moment{step.at + step.length, i, true})
 		}
 	}
@@ -58,7 +59,8 @@ func (p *player) playScript(ctx context.Context) {
 			for p.recovering(step) && sleepUntil(ctx, time.Now().Add(leaderPoll)) {
 			}
 			f, err := p.begin(ctx, step, "")
-			if origin = time.Now().Add(-m.at); err != nil {
+			origin = time.Now().Add(-m.at)
+			if err != nil {
 				p.miss(step, err)
 			} else {
 				open[m.step] = f

@@ -62,7 +62,8 @@ func (p *player) begin(ctx context.Context, step Step, event string) (*injected,
 	defer p.beginning.Unlock()
 	f, err := p.plan(ctx, step, event)
 	if err == nil {
-		if p.inject(ctx, f); f.failed {
+		p.inject(ctx, f)
+		if f.failed {
 			p.stop()
 		}
 	}
@@ -85,7 +86,7 @@ func (p *player) plan(ctx context.Context, step Step, event string) (_ *injected
 	leads := p.Elections.last()
 	a.leader = func(ctx context.Context) (_ string, err error) {
 		// An event cannot wait for an answer, and a broken cluster may have none.
-		if leads == "" || event == "" && (!overlaps || step.fault.PlainTarget() == AtLeader) {
+		if leads == "" || (event == "" && (!overlaps || step.fault.PlainTarget() == AtLeader)) {
 			if overlaps {
 				var cancel context.CancelFunc
 				ctx, cancel = context.WithTimeout(ctx, briefWait)
@@ -105,7 +106,8 @@ func (p *player) plan(ctx context.Context, step Step, event string) (_ *injected
 	if err != nil {
 		return nil, err
 	}
-	if step.amount = cmp.Or(d.amount, a.amount); step.on == nil && step.fault.takes != nil {
+	step.amount = cmp.Or(d.amount, a.amount)
+	if step.on == nil && step.fault.takes != nil {
 		step.nodes = roles(p.Cluster.Nodes(), d.Targets, leads)
 	}
 	step.what = d.What
@@ -132,7 +134,7 @@ func (p *player) spared(a action, event string) (nodes []string, overlaps bool, 
 			return nil, true, fmt.Errorf("it cannot begin while %s is in force", f.record.Name)
 		}
 		back := !f.ended.IsZero() && (slices.Contains(f.Targets, event) || time.Since(f.ended) >= spawnTime)
-		if !back && (a.name == other.name || a.stops && other.stops) {
+		if !back && (a.name == other.name || (a.stops && other.stops)) {
 			nodes = append(nodes, f.Targets...)
 		}
 	}
@@ -190,7 +192,8 @@ func (p *player) end(ctx context.Context, f *injected) (heal func()) {
 		p.fail(f.record.Name, err)
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		if p.live = slices.DeleteFunc(p.live, func(other *injected) bool { return other == f }); err == nil {
+		p.live = slices.DeleteFunc(p.live, func(other *injected) bool { return other == f })
+		if err == nil {
 			p.watch()
 		}
 	}
@@ -241,7 +244,8 @@ func (p *player) fail(fault string, err error) {
 	if down, ok := errors.AsType[*RestartError](err); ok {
 		down.Fault = fault
 	}
-	if p.errs = append(p.errs, fmt.Errorf("%s: %w", fault, err)); errors.Is(err, ErrLeftBroken) {
+	p.errs = append(p.errs, fmt.Errorf("%s: %w", fault, err))
+	if errors.Is(err, ErrLeftBroken) {
 		p.stop()
 	}
 }

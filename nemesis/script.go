@@ -50,7 +50,8 @@ func (s Step) What() string {
 	if s.fault.key != "" {
 		words = append(words, s.fault.key)
 	}
-	if words = append(words, s.nodes...); s.on != nil {
+	words = append(words, s.nodes...)
+	if s.on != nil {
 		words = append(words, "on", s.on.node, s.on.what, s.on.key, fmt.Sprint("#", s.on.nth))
 		if s.on.within > 0 {
 			words = append(words, withinWord, s.on.within.String())
@@ -94,7 +95,8 @@ func (s Step) Event() string {
 // Length returns when the last fault ends, if none is late.
 func (s Script) Length() (length time.Duration) {
 	for _, step := range s {
-		if length = max(length, step.at); step.awaits == "" {
+		length = max(length, step.at)
+		if step.awaits == "" {
 			length = max(length, step.at+step.length)
 		}
 	}
@@ -121,7 +123,7 @@ func (s Script) CheckNodes(nodes []string) error {
 func (s Script) checkOverlaps() error {
 	for i, first := range s {
 		for _, next := range s[i+1:] {
-			if first.on != nil || first.awaits != "" || first.length > 0 && next.at >= first.at+first.length {
+			if first.on != nil || first.awaits != "" || (first.length > 0 && next.at >= first.at+first.length) {
 				break
 			}
 			if next.on == nil && next.awaits == "" && (first.fault.action.alone || next.fault.action.alone) {

@@ -151,7 +151,8 @@ func TestScripts(t *testing.T) {
 					}
 					time.Sleep(time.Second)
 				}
-				if p.healed(t, c); strings.Join(p.missed, "\n") != test.missed {
+				p.healed(t, c)
+				if strings.Join(p.missed, "\n") != test.missed {
 					t.Errorf("missed %q", p.missed)
 				}
 			})
@@ -164,7 +165,8 @@ func TestLookingForALeaderHardlyProlongsOtherFaults(t *testing.T) {
 		c := &strict{fake: newFake(3)}
 		c.leader = ""
 		p := perform(t, c, 1, "", "at 0s for 2s kill-majority\nat 1s for 1s pause-leader")
-		if p.healed(t, c); p.played[0].length > 3*time.Second || len(p.missed) != 1 {
+		p.healed(t, c)
+		if p.played[0].length > 3*time.Second || len(p.missed) != 1 {
 			t.Errorf("played %v, missed %q", p.played, p.missed)
 		}
 	})
@@ -192,7 +194,7 @@ func TestSharesOfTheNodes(t *testing.T) {
 		for seed := range uint64(30) {
 			c := newFake(3 + int(seed%3))
 			d, err := fault(t, name).Plan(t.Context(), c, rand.New(rand.NewPCG(seed, 1)))
-			if err != nil || len(d.Targets) != want[seed%3] || name == "kill-follower" && d.Targets[0] == c.leader {
+			if err != nil || len(d.Targets) != want[seed%3] || (name == "kill-follower" && d.Targets[0] == c.leader) {
 				t.Errorf("%s of %v: %v, %v", name, c.nodes, d.Targets, err)
 			}
 		}
@@ -233,7 +235,8 @@ func TestFaultsWaitForEvents(t *testing.T) {
 			{func() { log("n2", "ff\n") }, "[n1 killed n2 paused]"},
 		} {
 			step.do()
-			if time.Sleep(time.Second); fmt.Sprint(c.state()) != step.want {
+			time.Sleep(time.Second)
+			if fmt.Sprint(c.state()) != step.want {
 				t.Errorf("step %d: %v, want %s", i, c.state(), step.want)
 			}
 		}

@@ -62,7 +62,8 @@ func ParseSteps(text []byte, name string, s Settings) (script Script, err error)
 			continue
 		}
 		step, err := s.parseStep(w, catalog)
-		if step.place, step.line = fmt.Sprintf("%s:%d", name, i+1), i+1; err != nil {
+		step.place, step.line = fmt.Sprintf("%s:%d", name, i+1), i+1
+		if err != nil {
 			return nil, fmt.Errorf("%s: %w", step.place, err)
 		}
 		script = append(script, step)
@@ -197,8 +198,10 @@ func (s Settings) parseCue(w words) (_ *cue, err error) {
 func (s Settings) findEvent(on *cue) (err error) {
 	known := append([]string{anElection, aLogLine}, slices.Sorted(maps.Keys(s.Signs))...)
 	for _, t := range triggers() {
-		if known = append(known, t.name); t.name == on.what {
-			if on.trigger = t; s.Shape != nil {
+		known = append(known, t.name)
+		if t.name == on.what {
+			on.trigger = t
+			if s.Shape != nil {
 				err = t.available(*s.Shape)
 			}
 			return err

@@ -129,7 +129,8 @@ func awaitLine(ctx context.Context, nodes []string, log func(node string) string
 		for i, node := range nodes {
 			for {
 				text, err := logs[i].ReadString('\n')
-				if begun[i] += text; err != nil {
+				begun[i] += text
+				if err != nil {
 					break
 				}
 				if sign.MatchString(begun[i][:len(begun[i])-1]) {

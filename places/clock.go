@@ -121,7 +121,7 @@ func (m *machine) SkewClock(offset time.Duration, rate float64) (heal func() err
 	k := &m.clock
 	process, _ := m.node.member.(*local.Member)
 	switch {
-	case m.has&systems.Clocks == 0 || !(rate > 0) || k.own && offset < 0 || !k.own && (rate != 1 || process == nil):
+	case m.has&systems.Clocks == 0 || !(rate > 0) || (k.own && offset < 0) || (!k.own && (rate != 1 || process == nil)):
 		return nil, fmt.Errorf("the clock of %s cannot have the offset %v and the rate %v", m.node.Name, offset, rate)
 	case !k.own:
 		if err := usesFaketime(fmt.Sprint(process.Pid())); err != nil {
@@ -135,7 +135,8 @@ func (m *machine) SkewClock(offset time.Duration, rate float64) (heal func() err
 		k.mu.Lock()
 		defer k.mu.Unlock()
 		i := slices.Index(k.rates, rate)
-		if k.rates = slices.Delete(k.rates, i, i+1); !k.own { // an own clock is monotonic
+		k.rates = slices.Delete(k.rates, i, i+1)
+		if !k.own { // an own clock is monotonic
 			k.offset -= offset
 		}
 		return k.write()

@@ -60,7 +60,8 @@ func (n *Node) equip(has systems.Hardware, files map[string]string, c Command) e
 	if has&systems.Dials != 0 && (n.dialled == nil || n.host != nil || !canFilter()) {
 		has &^= systems.Dials
 	}
-	if n.machine = nil; has == 0 {
+	n.machine = nil
+	if has == 0 {
 		return nil
 	}
 	m := &machine{node: n, has: has, files: files, data: cmp.Or(c.Data, n.Home)}

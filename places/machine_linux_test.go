@@ -78,7 +78,8 @@ func TestANodeThatEndsOnAnInjectedErrorHasNotDied(t *testing.T) {
 		for noError(t, err, n.Start()); n.Asleep() == nil; {
 			time.Sleep(time.Millisecond)
 		}
-		if heal(); (n.Died() != nil) != died {
+		heal()
+		if (n.Died() != nil) != died {
 			t.Errorf("Died() = %v, want an error: %v", n.Died(), died)
 		}
 	}

@@ -157,7 +157,8 @@ func portOf(address string) uint16 { return netip.MustParseAddrPort(address).Por
 func needCounters(t *testing.T, p puppets) {
 	t.Helper()
 	found, err := sockets.Receivers(sockets.TCP, netip.MustParseAddrPort(p.ClientAddr("a")))
-	if must(t, err); !found[0].Counted {
+	must(t, err)
+	if !found[0].Counted {
 		t.Skip("this kernel does not count what sockets send")
 	}
 }

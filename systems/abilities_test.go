@@ -239,7 +239,8 @@ func TestSystemsHaveTheirAbilities(t *testing.T) {
 				own = append(own, f.Name())
 			}
 		}
-		if slices.Sort(own); !slices.Equal(own, slices.Sorted(maps.Keys(d.Faults))) {
+		slices.Sort(own)
+		if !slices.Equal(own, slices.Sorted(maps.Keys(d.Faults))) {
 			t.Errorf("%s has the faults %v, and describes %v", d.Name, own, d.Faults)
 		}
 		if _, ok := system.(systems.Installing); !ok && d.Places[0] == systems.Processes {

@@ -46,7 +46,8 @@ func TestEpisodesAgreeWithTheSimulator(t *testing.T) {
 			}
 			all, deposed := 0, 0
 			for _, e := range o.Verdict.Episodes {
-				if all += e.StaleReads; !e.DeposedLeader {
+				all += e.StaleReads
+				if !e.DeposedLeader {
 					continue
 				}
 				deposed += e.StaleReads

@@ -112,7 +112,7 @@ func rebirths(facts []kafkalogs.Fact) (found []*kafkalogs.Fact) {
 			p.since = at
 		}
 		leads := elected || f.Kind == kafkalogs.Decided || f.Kind == kafkalogs.SentRole || f.Kind == kafkalogs.SentCache
-		if elected && (epoch < p.elected || epoch == 1 && (p.knew > 1 || at.Sub(p.since) > skew)) || leads && epoch == 1 && p.led > 1 {
+		if (elected && (epoch < p.elected || (epoch == 1 && (p.knew > 1 || at.Sub(p.since) > skew)))) || (leads && epoch == 1 && p.led > 1) {
 			found, p = append(found, f), past{since: at}
 		}
 		switch k := (replica{f.Node, f.Partition}); {
@@ -129,7 +129,8 @@ func rebirths(facts []kafkalogs.Fact) (found []*kafkalogs.Fact) {
 		if p.fell != nil && p.renamed != nil {
 			found, p = append(found, p.fell, p.renamed), past{since: at}
 		}
-		if p.knew = max(p.knew, epoch); leads {
+		p.knew = max(p.knew, epoch)
+		if leads {
 			p.led = max(p.led, epoch)
 		}
 		if elected {
@@ -178,7 +179,8 @@ func restart(facts []kafkalogs.Fact, first *kafkalogs.Fact) time.Time {
 	times, earliest := []time.Time{from}, from.Add(-skew)
 	for i := range facts {
 		if t, ok := clock(&facts[i]); ok && t.Before(from) {
-			if times = append(times, t); facts[i].ControllerEpoch > max(first.ControllerEpoch, 1) && t.After(earliest) {
+			times = append(times, t)
+			if facts[i].ControllerEpoch > max(first.ControllerEpoch, 1) && t.After(earliest) {
 				earliest = t // still the old cluster
 			}
 		}

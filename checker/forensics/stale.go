@@ -72,8 +72,8 @@ func (a *analysis) staleLeaders(facts []kafkalogs.Fact) {
 
 // newer reports whether a state has a higher epoch of a kind that the old one has.
 func newer(s, old kafkalogs.State) bool {
-	return old.LeaderEpoch != kafkalogs.Unknown && s.LeaderEpoch > old.LeaderEpoch ||
-		old.PartitionEpoch != kafkalogs.Unknown && s.PartitionEpoch > old.PartitionEpoch
+	return (old.LeaderEpoch != kafkalogs.Unknown && s.LeaderEpoch > old.LeaderEpoch) ||
+		(old.PartitionEpoch != kafkalogs.Unknown && s.PartitionEpoch > old.PartitionEpoch)
 }
 
 // lasted describes the time between two lines of one node.

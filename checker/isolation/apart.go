@@ -86,7 +86,8 @@ func (j *judgement) cutAllowed() {
 		// Most cycles are short. Once they are cut the parts are small, and a search that
 		// finds nothing is cheap.
 		for steps := 64; ; {
-			if b.components = j.components(b.rule, j.cycles); len(b.Cycles) == 0 {
+			b.components = j.components(b.rule, j.cycles)
+			if len(b.Cycles) == 0 {
 				break
 			}
 			if cut, starved := b.cutWithin(steps); !cut && (!starved || steps > mostSteps) {
@@ -153,8 +154,8 @@ func (g *graph) remove(c Cycle, n int) (found bool) {
 
 // leads reports whether a node is a transaction, or stairs that lead to it.
 func (g *graph) leads(node, to int32) bool {
-	return node == to || node >= int32(len(g.rest)) &&
-		slices.ContainsFunc(g.out[g.starts[node]:g.starts[node+1]], func(h hop) bool { return g.leads(h.node(), to) })
+	return node == to || (node >= int32(len(g.rest)) &&
+		slices.ContainsFunc(g.out[g.starts[node]:g.starts[node+1]], func(h hop) bool { return g.leads(h.node(), to) }))
 }
 
 // lostUpdate returns a step of a cycle between two transactions that read the same state

@@ -80,7 +80,7 @@ func (s *search) begin() (first int32) {
 	s.steps += len(s.pending)
 	for n := 0; ; n++ {
 		if n == len(s.pending) {
-			if int(s.begun) == len(s.txns) || first != nobody && s.txns[s.begun].invoked > s.txns[first].due {
+			if int(s.begun) == len(s.txns) || (first != nobody && s.txns[s.begun].invoked > s.txns[first].due) {
 				return first
 			}
 			s.pending = append(s.pending, s.begun)
@@ -105,7 +105,8 @@ func (s *search) options(first int32) []int32 {
 	for n := 0; n < len(s.queue); n++ {
 		t, waits := s.queue[n], false
 		for other := range s.awaited(t) {
-			if waits = true; other < s.begun {
+			waits = true
+			if other < s.begun {
 				s.visit(other)
 			}
 			break
@@ -155,7 +156,8 @@ func (s *search) awaited(t int32) func(yield func(int32) bool) {
 			for n, left := len(s.readers[v])-1, s.unread[v]; left > 0; n-- {
 				s.steps++
 				if other := s.readers[v][n]; !s.placed[other] {
-					if left--; other != t && !yield(other) {
+					left--
+					if other != t && !yield(other) {
 						return
 					}
 				}

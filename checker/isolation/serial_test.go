@@ -34,14 +34,16 @@ func (s registerStore) run(r *rand.Rand, count int) (txns []*txn) {
 			open++
 		case t == nil:
 		case t.outcome == histories.Invoke:
-			if t.outcome = histories.OK; r.Float64() < s.unknown {
+			t.outcome = histories.OK
+			if r.Float64() < s.unknown {
 				t.outcome = histories.Info
 			}
 			if t.outcome == histories.OK || r.IntN(2) == 0 {
 				s.execute(r, t, values)
 			}
 		default:
-			if t.ended, busy[c] = position, nil; t.outcome == histories.Info {
+			t.ended, busy[c] = position, nil
+			if t.outcome == histories.Info {
 				t.ended = never
 				lives[c]++
 			}
@@ -163,7 +165,8 @@ func TestTheSearchAgreesWithEveryOrder(t *testing.T) {
 		if !ok {
 			continue
 		}
-		if counts[want]++; (positions != nil) != (want == isolation.Holds) || (witness != nil) != (want == isolation.Violated) {
+		counts[want]++
+		if (positions != nil) != (want == isolation.Holds) || (witness != nil) != (want == isolation.Violated) {
 			t.Fatalf("the order %v and the witness %v, but %s by every order\n%s", positions, witness, want, show(txns))
 		}
 		if witness != nil {

@@ -155,7 +155,8 @@ func TestEveryModelKeepsTheContract(t *testing.T) {
 				expect("nor do reads without results", write+deeds("1", "fail", "", x.fresh)+deeds("2", "info", "", x.fresh), "", flag, exitFailed)
 			}
 			expect("final reads count", write+finalReadsEvent+old, "", weak, exitViolated)
-			if eventual := "--require=eventual"; m.Ask(checker.Eventual) != nil {
+			eventual := "--require=eventual"
+			if m.Ask(checker.Eventual) != nil {
 				expect("convergence is refused", write+finalReadsEvent+fresh, "", eventual, exitUsage)
 			} else {
 				expect("convergence needs reads", write, "", eventual, exitFailed)

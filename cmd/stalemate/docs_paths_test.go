@@ -63,7 +63,7 @@ func TestPagesThatFilesNameExist(t *testing.T) {
 		}
 		for _, m := range pagePath.FindAllStringSubmatch(string(text), -1) {
 			named++
-			if _, err := os.Stat(filepath.Join("../..", m[1])); err != nil || m[2] != "" && !anchors[m[0]] {
+			if _, err := os.Stat(filepath.Join("../..", m[1])); err != nil || (m[2] != "" && !anchors[m[0]]) {
 				t.Errorf("%s names %s, which does not exist", strings.TrimPrefix(path, "../../"), m[0])
 			}
 		}

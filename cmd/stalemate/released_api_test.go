@@ -42,7 +42,7 @@ func TestReleasedGoExampleWorks(t *testing.T) {
 
 func holdsIsKept(t *testing.T, what string, v *checker.Verdict) {
 	t.Helper()
-	if v.Holds != v.Kept || v.WithLog != nil && v.WithLog.Holds != v.WithLog.Kept {
+	if v.Holds != v.Kept || (v.WithLog != nil && v.WithLog.Holds != v.WithLog.Kept) {
 		t.Errorf("%s: Holds differs from Kept", what)
 	}
 	for name, p := range v.Paths {

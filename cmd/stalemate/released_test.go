@@ -28,7 +28,7 @@ func removedFrom(root *cobra.Command, line string) (removed []string) {
 			continue
 		}
 		name, valued := strings.CutSuffix(long, "=")
-		if f := c.Flag(name); f == nil || valued != (f.NoOptDefVal == "") || short != "" && short != "-"+f.Shorthand+"," {
+		if f := c.Flag(name); f == nil || valued != (f.NoOptDefVal == "") || (short != "" && short != "-"+f.Shorthand+",") {
 			removed = append(removed, c.CommandPath()+" "+word)
 		}
 	}
@@ -88,7 +88,8 @@ func TestReleasedFlagsOfTheSimulatorAreIgnoredWithAWarning(t *testing.T) {
 			if code != exitHolds {
 				t.Fatalf("%s %s: exit code %d: %s", system, flags, code, out)
 			}
-			if got := fileIn(t, filepath.Join(store, "latest"), runs.HistoryFile); flags == nil {
+			got := fileIn(t, filepath.Join(store, "latest"), runs.HistoryFile)
+			if flags == nil {
 				want = got
 			} else if got != want || !strings.Contains(out, "warning: "+flags[0]+" has no effect") {
 				t.Errorf("%s %s: expected the same history and a warning: %s", system, flags, out)

@@ -121,7 +121,8 @@ func asFound(t *testing.T, compose func(...string) string, before string) string
 			return err.Error()
 		}
 		body, _ := io.ReadAll(r.Body)
-		if r.Body.Close(); r.StatusCode != http.StatusOK || strings.Contains(string(body), "kvs") {
+		r.Body.Close()
+		if r.StatusCode != http.StatusOK || strings.Contains(string(body), "kvs") {
 			return member + " answers " + string(body)
 		}
 	}

@@ -102,7 +102,7 @@ func (s *store) expire(x *session) {
 		owners := s.newest()[name].owners
 		for _, node := range slices.Sorted(maps.Keys(owners)) {
 			switch {
-			case owners[node] != x || node == leader && s.bug == keepsLeader:
+			case owners[node] != x || (node == leader && s.bug == keepsLeader):
 			case keep && node != leader:
 				keep = false
 			default:
@@ -127,7 +127,8 @@ func (s *store) step() {
 	} else if x.role == tree.Member && s.sometimes(200) { // a deposed leader says so too early
 		x.doomed = true
 	}
-	if server := s.rng.IntN(3); s.sometimes(3) {
+	server := s.rng.IntN(3)
+	if s.sometimes(3) {
 		s.catchUp(server, s.applied[server]+s.rng.Int64N(s.zxid()-s.applied[server]+1))
 	}
 }
@@ -168,7 +169,7 @@ func (x *session) Uptime() time.Duration { return 0 }
 func (x *session) Await(context.Context) (string, bool) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	return x.id, x.doomed || x.over && x.sometimes(2)
+	return x.id, x.doomed || (x.over && x.sometimes(2))
 }
 
 var errNoAnswer = errors.New("no answer")
@@ -234,7 +235,8 @@ func (x *session) list(name string) tree.Listing {
 func (x *session) Read(_ context.Context, name string) (tree.Listing, error) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	if x.step(); x.sometimes(20) {
+	x.step()
+	if x.sometimes(20) {
 		return tree.Listing{}, errNoAnswer
 	}
 	l := x.list(name)
@@ -253,7 +255,8 @@ func (x *session) Inspect(_ context.Context, name string) (tree.Listing, error) 
 }
 
 func (x *session) Move() {
-	if x.server = (x.server + 1) % 3; x.bug != servesNewer {
+	x.server = (x.server + 1) % 3
+	if x.bug != servesNewer {
 		x.catchUp(x.server, x.seen)
 	}
 	for name := range x.watches {

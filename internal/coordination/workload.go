@@ -104,7 +104,8 @@ func (w *Workload) agree(ctx context.Context) error {
 			if n := slices.IndexFunc(l.Children, func(name string) bool { return !strings.HasPrefix(name, persistent) }); n >= 0 {
 				return fmt.Errorf("%s has the ephemeral node %s/%s, whose session was closed", c.Node, folder, l.Children[n])
 			}
-			if slices.Sort(l.Children); i == 0 {
+			slices.Sort(l.Children)
+			if i == 0 {
 				first = l
 			}
 			if l.Zxid != first.Zxid || !slices.Equal(l.Children, first.Children) {

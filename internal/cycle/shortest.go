@@ -50,7 +50,8 @@ func (s *Search[E]) Through(start int32) {
 	s.queue = append(s.queue[:0], start)
 	for at, length := 0, 1; at < len(s.queue) && (s.Best == nil || length < len(s.Best)); length++ {
 		for end := len(s.queue); at < end; at++ {
-			if s.leave(s.queue[at]); s.reached[start].mark == s.mark {
+			s.leave(s.queue[at])
+			if s.reached[start].mark == s.mark {
 				s.Best = make([]E, length)
 				for i := range slices.Backward(s.Best) {
 					s.Best[i], start = s.reached[start].by, s.reached[start].before

@@ -127,7 +127,8 @@ func (a *aim) drive(ctx context.Context, stop <-chan struct{}, s *spare) {
 		begun := time.Now()
 		s.outcome = s.Do(ctx, key)
 		s.done, s.took = time.Now(), time.Since(begun)
-		if s.sent++; s.outcome == histories.OK {
+		s.sent++
+		if s.outcome == histories.OK {
 			s.failed, s.succeeded = 0, s.succeeded+1
 		} else {
 			s.failed, s.succeeded = s.failed+1, 0
@@ -188,7 +189,7 @@ func (a *aim) inheritance() recent {
 			last = d
 		}
 	}
-	if last == nil || a.vacant && !last.replaced.IsZero() {
+	if last == nil || (a.vacant && !last.replaced.IsZero()) {
 		return a.keys
 	}
 	return last.own
@@ -230,18 +231,19 @@ func (a *aim) leaderServes(now time.Time) bool { return a.acked.After(a.since) &
 // nextWrite returns how long a writer waits.
 func (a *aim) nextWrite(s *spare, now time.Time) time.Duration {
 	// If clients cannot write at the heir, the other nodes pass writes on to it.
-	reaches := s.Node == a.heir || a.writers[a.heir] == 0 && a.leaving[s.Node] == nil
-	if !reaches || a.heir == "" || slices.Contains(a.hit, a.heir) || slices.Contains(a.hit, s.Node) || !a.alerted(now) && len(a.leaving) == 0 {
+	reaches := s.Node == a.heir || (a.writers[a.heir] == 0 && a.leaving[s.Node] == nil)
+	if !reaches || a.heir == "" || slices.Contains(a.hit, a.heir) || slices.Contains(a.hit, s.Node) || (!a.alerted(now) && len(a.leaving) == 0) {
 		return idle
 	}
 	var retry time.Duration
 	if s.failed > 0 {
-		if retry = retryPause; s.outcome != histories.Fail {
+		retry = retryPause
+		if s.outcome != histories.Fail {
 			retry = hedge
 		}
 		retry = min(retry<<min(s.failed-1, 16), longestRetry) - now.Sub(s.done)
 	}
-	if !a.served || !a.led && a.heir == a.leader {
+	if !a.served || (!a.led && a.heir == a.leader) {
 		if a.tried.Before(a.inherited) || !s.done.Before(a.tried) {
 			return retry
 		}

@@ -90,7 +90,8 @@ func (s story) play(t *testing.T) (all []sent) {
 		writer := rec.Client()
 		for i := range 100 {
 			key := fmt.Sprint("k", i%3)
-			if until(faultAt * time.Duration(i+1) / 100); i == 99 {
+			until(faultAt * time.Duration(i+1) / 100)
+			if i == 99 {
 				key = lastKey
 			}
 			writer.Invoke(histories.Event{F: "write", Key: histories.String(key), Node: "a"}).OK(histories.Event{})
@@ -123,7 +124,8 @@ func (s story) answer(ctx context.Context, op sent, timeout time.Duration) histo
 		outcome = histories.OK
 	}
 	if took >= timeout {
-		if took, outcome = timeout, histories.Fail; op.write {
+		took, outcome = timeout, histories.Fail
+		if op.write {
 			outcome = histories.Info
 		}
 	}
@@ -221,11 +223,13 @@ func TestALeaderIsReplacedByItsSuccessorsFirstWrite(t *testing.T) {
 			op(histories.Invoke, "write", "b"), op(histories.Fail, "write", "b"), op(histories.Invoke, "write", "b"),
 		} {
 			time.Sleep(ms)
-			if w.Observe(e); w.Replaced("a") {
+			w.Observe(e)
+			if w.Replaced("a") {
 				t.Fatalf("replaced by event %d", i)
 			}
 		}
-		if w.Observe(op(histories.OK, "write", "b")); !w.Replaced("a") || w.Replaced("b") {
+		w.Observe(op(histories.OK, "write", "b"))
+		if !w.Replaced("a") || w.Replaced("b") {
 			t.Error("want a replaced, and b not")
 		}
 	})

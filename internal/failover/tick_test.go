@@ -27,7 +27,8 @@ func TestAwaitTickCountsFromAnElectionThatWasSeen(t *testing.T) {
 			}
 			elected := time.Now()
 			time.Sleep(test.after)
-			if w.AwaitTick(t.Context(), tick); time.Since(elected) != test.want {
+			w.AwaitTick(t.Context(), tick)
+			if time.Since(elected) != test.want {
 				t.Errorf("%+v: returned %v after the election", test, time.Since(elected))
 			}
 		})

@@ -123,7 +123,7 @@ func TestShrinksAndCountsWhatFailsOnlySometimes(t *testing.T) {
 	played := counts{}
 	h := fake(t.TempDir(), func(trial Trial) []Symptom {
 		key := words(trial.Flags) + trial.schedule()
-		if played[key]++; len(trial.Faults) == 0 || len(played) > 1 && played[key]%2 == 1 {
+		if played[key]++; len(trial.Faults) == 0 || (len(played) > 1 && played[key]%2 == 1) {
 			return nil
 		}
 		return []Symptom{{What: lostWrites}}
@@ -199,7 +199,8 @@ func TestEverySystemAcceptsItsTrials(t *testing.T) {
 			x, err := h.experiment(trial.Flags)
 			must(t, errors.Join(err, os.WriteFile(file, []byte(trial.schedule()), 0o666)))
 			x.Schedule = file
-			if x.FitLoad(); x.Check() != nil {
+			x.FitLoad()
+			if x.Check() != nil {
 				t.Fatalf("%s: %v\n%s", d.Name, x.Check(), trial.schedule())
 			}
 			for _, f := range trial.Flags {

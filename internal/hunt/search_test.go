@@ -81,7 +81,8 @@ func TestTheLoadVariesUnlessSomebodyHasSetIt(t *testing.T) {
 	if got, want := slices.Sorted(maps.Keys(drawn)), []string{"", " --keys=100", " --keys=100 --rate=100", " --rate=100", words(writeOnce)}; !slices.Equal(got, want) {
 		t.Errorf("drew %q, want %q", got, want)
 	}
-	if h.Parallel = 0; h.sideBySide() != 1 {
+	h.Parallel = 0
+	if h.sideBySide() != 1 {
 		t.Error("a node without ${dir} may have a fixed folder, and must run alone")
 	}
 }
@@ -115,7 +116,8 @@ func TestNoRecoveryIsReportedOnlyIfAPatientRunAloneShowsIt(t *testing.T) {
 			h.play = func(ctx context.Context, trial Trial, patient bool) (outcome, error) {
 				mu.Lock()
 				o, err := play(ctx, trial, patient)
-				if running++; first || patient && lasting {
+				running++
+				if first || (patient && lasting) {
 					o.symptoms, o.result, first = []Symptom{{What: noRecovery}}, found, false
 				}
 				most = max(most, running)
@@ -159,7 +161,8 @@ func TestTheThrottleFollowsTheLoad(t *testing.T) {
 		want   int
 	}{{30, 0, 2}, {30, 0, 2}, {50, 0, 3}, {70, 0, 3}, {70, 0, 3}, {99, 0, 2}, {10, 0.9, 1}, {99, 0, 1}, {1, 0, 2}, {1, 0, 2}, {1, 0, 3}, {1, 0, 3}, {1, 0, 3}} {
 		now = usage{now.busy + c.busy, now.all + 100, c.memory}
-		if th.look(th.limit); th.limit != c.want {
+		th.look(th.limit)
+		if th.limit != c.want {
 			t.Fatalf("look %d: %d trials, want %d", i, th.limit, c.want)
 		}
 	}

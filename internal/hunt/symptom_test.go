@@ -30,7 +30,8 @@ func TestCrashesAreFindingsByTheirLine(t *testing.T) {
 			t.Fatalf("%v is not new after %v", symptom, s.Findings)
 		}
 		f := &Finding{Symptom: symptom}
-		if s.Findings, names[f.name()] = append(s.Findings, f), true; len(f.name()) > 100 {
+		s.Findings, names[f.name()] = append(s.Findings, f), true
+		if len(f.name()) > 100 {
 			t.Errorf("the folder is named %s", f.name())
 		}
 	}

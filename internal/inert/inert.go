@@ -55,7 +55,7 @@ func JSON(text []byte) []byte {
 	if bytes.Contains(text, []byte("##")) {
 		text = bytes.ReplaceAll(text, []byte("##"), []byte(`\u0023\u0023`))
 	}
-	return replace(text, func(r rune) bool { return reorders(r) || r > '~' && unicode.IsControl(r) }, func(r rune) string { return fmt.Sprintf(`\u%04x`, r) })
+	return replace(text, func(r rune) bool { return reorders(r) || (r > '~' && unicode.IsControl(r)) }, func(r rune) string { return fmt.Sprintf(`\u%04x`, r) })
 }
 
 func replace(text []byte, unwanted func(rune) bool, by func(rune) string) []byte {

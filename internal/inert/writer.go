@@ -91,7 +91,8 @@ func (w *Writer) escape(text string) string {
 		}
 		out.WriteRune(r)
 		copy(w.last[:], w.last[1:])
-		if w.last[len(w.last)-1] = '?'; r < utf8.RuneSelf {
+		w.last[len(w.last)-1] = '?'
+		if r < utf8.RuneSelf {
 			w.last[len(w.last)-1] = byte(r)
 		}
 	}

@@ -38,7 +38,8 @@ func expand(text []byte, width int) (out []byte, first int) {
 	for line := range bytes.Lines(text) {
 		rest := bytes.TrimLeft(line, " \t")
 		indent := line[:len(line)-len(rest)]
-		if n++; first == 0 && bytes.ContainsRune(indent, '\t') {
+		n++
+		if first == 0 && bytes.ContainsRune(indent, '\t') {
 			first = n
 		}
 		out = append(append(out, bytes.ReplaceAll(indent, []byte{'\t'}, bytes.Repeat([]byte{' '}, width))...), rest...)

@@ -271,7 +271,8 @@ func (a *Adopted) died(c *adoptee) error {
 		return nil
 	}
 	if !revived {
-		if life = [2]string{before}; now.State.StartedAt != before {
+		life = [2]string{before}
+		if now.State.StartedAt != before {
 			life[1] = now.State.StartedAt
 		}
 	}

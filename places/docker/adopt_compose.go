@@ -79,9 +79,10 @@ func (a *Adopted) findServices(ctx context.Context) error {
 		if copies[service] > 1 {
 			name = strings.TrimPrefix(c.Name, "/")
 		}
-		if of[service] = append(of[service], name); c.State.Running && !c.State.Paused {
+		of[service] = append(of[service], name)
+		if c.State.Running && !c.State.Paused {
 			a.all[name] = &adoptee{name: name, id: c.ID, seen: c}
-		} else if slices.Contains(a.choice.Services, service) || a.choice.Services == nil && exposes(c, a.choice.Port) {
+		} else if slices.Contains(a.choice.Services, service) || (a.choice.Services == nil && exposes(c, a.choice.Port)) {
 			if a.undo.Compose != "" { // it was started a moment ago
 				return a.died(&adoptee{name: name, id: c.ID, seen: c})
 			}
@@ -157,7 +158,8 @@ func (e *Engine) containersOf(ctx context.Context, file string) (all []container
 // undo that. It returns once no health check is still starting.
 func (a *Adopted) startProject(ctx context.Context, file string, create bool) (all []container.InspectResponse, err error) {
 	command := []string{"start"}
-	if a.undo.Compose = file; create {
+	a.undo.Compose = file
+	if create {
 		command = []string{"up", "--detach"}
 		if err := a.noteProject(ctx, file); err != nil {
 			a.undo.Compose = "" // nothing was started

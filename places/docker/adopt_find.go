@@ -82,7 +82,8 @@ func (a *Adopted) findNodes(ctx context.Context) error {
 	for _, name := range a.candidates() {
 		c := a.all[name]
 		if a.choice.Serves == nil {
-			if c.port = a.choice.Port; a.Published(name) == "" {
+			c.port = a.choice.Port
+			if a.Published(name) == "" {
 				return fmt.Errorf("%s does not publish its port %d, which clients need", name, c.port)
 			}
 		}
@@ -130,11 +131,12 @@ func (a *Adopted) probeAll(ctx context.Context) error {
 			started, _ := time.Parse(time.RFC3339Nano, c.seen.State.StartedAt)
 			_, denied := errors.AsType[*systems.DeniedError](errs[i])
 			if a.hasUsualPort(c) || !a.foundAny() {
-				if failed = append(failed, errs[i]); denied {
+				failed = append(failed, errs[i])
+				if denied {
 					return errs[i]
 				}
 			}
-			patient = patient || time.Since(started) < bootTime && time.Since(began) < bootTime || time.Since(began) < graceTime
+			patient = patient || (time.Since(started) < bootTime && time.Since(began) < bootTime) || time.Since(began) < graceTime
 		}
 		switch {
 		case patient:
@@ -211,7 +213,8 @@ func (a *Adopted) probe(ctx context.Context, c *adoptee) (failed error) {
 	for _, port := range ports {
 		ctx, cancel := context.WithTimeout(ctx, probeTime)
 		err := a.choice.Serves(ctx, addresses[port])
-		if cancel(); err == nil {
+		cancel()
+		if err == nil {
 			c.port = port
 			return nil
 		}

@@ -65,7 +65,8 @@ func (u *undoFile) write() error { return json.NewEncoder(u.file).Encode(u) }
 func (u *undoFile) note(id string, broken bool) error {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	if u.Broken = slices.DeleteFunc(u.Broken, func(other string) bool { return other == id }); broken {
+	u.Broken = slices.DeleteFunc(u.Broken, func(other string) bool { return other == id })
+	if broken {
 		u.Broken = append(u.Broken, id)
 	}
 	return u.write()

@@ -41,7 +41,8 @@ func (s *Space) Locate(ctx context.Context, image string, names ...string) (file
 			if err != nil {
 				return nil, fmt.Errorf("looking for %s in the image %s: %w", file, image, err)
 			}
-			if files[name] = file; found.Stat.LinkTarget != "" {
+			files[name] = file
+			if found.Stat.LinkTarget != "" {
 				files[name] = found.Stat.LinkTarget
 			}
 			break

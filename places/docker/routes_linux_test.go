@@ -18,7 +18,8 @@ func TestTheFirstProcessReapsOrphans(t *testing.T) {
 			Cloneflags:  syscall.CLONE_NEWUSER | syscall.CLONE_NEWPID,
 			UidMappings: []syscall.SysProcIDMap{{HostID: os.Getuid(), Size: 1}},
 		}
-		if out, err := cmd.CombinedOutput(); cmd.ProcessState == nil {
+		out, err := cmd.CombinedOutput()
+		if cmd.ProcessState == nil {
 			t.Skip("no namespaces:", err)
 		} else if err != nil {
 			t.Fatalf("%v: %s", err, out)

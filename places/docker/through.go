@@ -28,7 +28,8 @@ func (e *Engine) Through(ctx context.Context, args []string, c Command) (Command
 		if err != nil || image.Config == nil {
 			return c, errors.Join(fmt.Errorf("the command of the image %s is not known", c.Image), err)
 		}
-		if c.Entrypoint = image.Config.Entrypoint; len(c.Args) == 0 {
+		c.Entrypoint = image.Config.Entrypoint
+		if len(c.Args) == 0 {
 			c.Args = image.Config.Cmd
 		}
 	}
@@ -36,7 +37,8 @@ func (e *Engine) Through(ctx context.Context, args []string, c Command) (Command
 	folders := map[string]string{}
 	maps.Copy(folders, c.Folders)
 	for name, file := range files {
-		if folders[ownRoot+name] = file; name != programPath && path.Dir(name) != libraryDir {
+		folders[ownRoot+name] = file
+		if name != programPath && path.Dir(name) != libraryDir {
 			loader = []string{ownRoot + name, "--library-path", ownRoot + libraryDir}
 		}
 	}

@@ -59,7 +59,8 @@ func TestWhatIsHeldArrivesAfterWhatANewConnectionSent(t *testing.T) {
 			onEachCarrier(t, func(t *testing.T, n *twoNodes) {
 				to := map[string]string{"a": "b", "b": "a"}[from]
 				connect := func() (sender, receiver *net.TCPConn) {
-					if sender, receiver = n.connect(); from == "b" {
+					sender, receiver = n.connect()
+					if from == "b" {
 						return receiver, sender
 					}
 					return sender, receiver
@@ -123,7 +124,8 @@ func TestNoTrafficMeetsAPartOfChangesMadeTogether(t *testing.T) {
 		time.Sleep(quiet)
 		return m.Cut("b", "a")
 	}))
-	if <-done; !seen.Load() {
+	<-done
+	if !seen.Load() {
 		t.Error("one link was seen cut without the other")
 	}
 }

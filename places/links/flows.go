@@ -47,7 +47,8 @@ func (m *Mesh) passes(nodes pair, p packet) bool {
 	defer s.flows.mu.Unlock()
 	f := s.flows.all[ends{p.from, p.to}]
 	if p.flags&flagSYN != 0 {
-		if s.flows.forget(f); p.flags&flagACK != 0 {
+		s.flows.forget(f)
+		if p.flags&flagACK != 0 {
 			s.flows.open(nodes, p)
 		}
 		return true
@@ -153,7 +154,8 @@ func (m *Mesh) deliverLate(f *flow, t *trap) {
 	for _, frame := range f.kept {
 		cable.forward(frame)
 	}
-	if f.kept = nil; sleep(lingerTime, stop) {
+	f.kept = nil
+	if sleep(lingerTime, stop) {
 		reset(f.back)
 	}
 }

@@ -131,7 +131,7 @@ func (s *packetSwitch) send(from, to *plug, p packet) {
 	switch cable := s.cable(pair{from.node, to.node}); {
 	case cable == nil:
 		_, _ = to.Write(p.frame)
-	case cable.full() || !p.tcp && cable.link.condition().cut:
+	case cable.full() || (!p.tcp && cable.link.condition().cut):
 		cable.link.held.Add(1)
 	default:
 		cable.forward(p.frame)

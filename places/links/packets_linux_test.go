@@ -130,7 +130,8 @@ func TestPacketsAreDelayed(t *testing.T) {
 	a, b := n.connect()
 	must(t, n.Delay("a", "b", 2*quiet))
 	sent := time.Now()
-	if tell(t, a, b, "slow"); time.Since(sent) < 2*quiet {
+	tell(t, a, b, "slow")
+	if time.Since(sent) < 2*quiet {
 		t.Errorf("arrived after %v, want at least %v", time.Since(sent), 2*quiet)
 	}
 }

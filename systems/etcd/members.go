@@ -62,7 +62,8 @@ func (c *cluster) configure(ctx context.Context, node string, belongs bool) erro
 		}
 		m := newMember(name, c.ClientAddr(name), nil)
 		err := systems.Await(ctx, c.servers.Members[name], "the membership of "+node+" to change", func() error { return m.configure(ctx, url, belongs) })
-		if m.close(); err != nil {
+		m.close()
+		if err != nil {
 			return err
 		}
 	}

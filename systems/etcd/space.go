@@ -75,7 +75,7 @@ func (r *registers) reserve() error {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if age := time.Since(s.measured); age > measureEvery || s.left <= 0 && (s.full == nil || age > measureFull) {
+	if age := time.Since(s.measured); age > measureEvery || (s.left <= 0 && (s.full == nil || age > measureFull)) {
 		time.Sleep(measureLag - age)
 		r.measure()
 	}

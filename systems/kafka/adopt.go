@@ -54,7 +54,8 @@ func (k *Existing) serves(ctx context.Context, address string) error {
 	var advertised []string
 	for _, b := range r.Brokers {
 		at := net.JoinHostPort(b.Host, strconv.Itoa(int(b.Port)))
-		if advertised = append(advertised, at); portAt(at) == portAt(address) {
+		advertised = append(advertised, at)
+		if portAt(at) == portAt(address) {
 			if _, err := metadataAt(ctx, access, at); err == nil {
 				return nil
 			}

@@ -51,7 +51,7 @@ func (s clientSettings) read(file []byte) error {
 		switch {
 		case whole == "" && (line == "" || line[0] == '#' || line[0] == '!'):
 			continue
-		case whole != "" && ownLine.MatchString(line) && !strings.HasPrefix(whole, jaasConfig) || whole != "" && strings.HasPrefix(line, "security.protocol"):
+		case (whole != "" && ownLine.MatchString(line) && !strings.HasPrefix(whole, jaasConfig)) || (whole != "" && strings.HasPrefix(line, "security.protocol")):
 			return fmt.Errorf(`line %d ends in \, which makes %s a part of its value: remove it, or write \\`, i, firstWord.FindString(line))
 		case (len(line)-len(strings.TrimRight(line, `\`)))%2 == 1:
 			whole += line[:len(line)-1]
@@ -59,7 +59,7 @@ func (s clientSettings) read(file []byte) error {
 		}
 		whole += line
 		// Java reads Latin-1, and librdkafka UTF-8. Only Java has JAAS.
-		if !utf8.ValidString(whole) || !marked && strings.HasPrefix(whole, jaasConfig) {
+		if !utf8.ValidString(whole) || (!marked && strings.HasPrefix(whole, jaasConfig)) {
 			whole, _ = charmap.ISO8859_1.NewDecoder().String(whole) // every byte has a meaning
 		}
 		loader := properties.Loader{Encoding: properties.UTF8, DisableExpansion: true}
@@ -123,7 +123,7 @@ func (s clientSettings) jaas() (map[string]string, error) {
 
 // unquoted returns the text of a token, with the escapes of Java's StreamTokenizer.
 func unquoted(token string) string {
-	if len(token) < 2 || token[0] != '"' && token[0] != '\'' {
+	if len(token) < 2 || (token[0] != '"' && token[0] != '\'') {
 		return token
 	}
 	return jaasEscape.ReplaceAllStringFunc(token[1:len(token)-1], func(escape string) string {

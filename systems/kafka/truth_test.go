@@ -31,7 +31,7 @@ END
 			t.Fatal(err)
 		}
 		facts, err := r.dump(t.Context(), "c1", places.Here())
-		if exists && (err != nil || len(facts) == 0 || facts[len(facts)-1].Offset != 1) || !exists && (err == nil || !strings.Contains(err.Error(), "no such class")) {
+		if (exists && (err != nil || len(facts) == 0 || facts[len(facts)-1].Offset != 1)) || (!exists && (err == nil || !strings.Contains(err.Error(), "no such class"))) {
 			t.Errorf("with the class %s: got %v, %v", class, facts, err)
 		}
 	}

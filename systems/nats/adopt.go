@@ -32,7 +32,8 @@ func (s *System) adopt(ctx context.Context, hosts systems.Adopted) (systems.Runn
 			return nil, err
 		}
 		name := conn.ConnectedClusterName()
-		if conn.Close(); i == 0 {
+		conn.Close()
+		if i == 0 {
 			first = name
 		} else if name != first || name == "" {
 			return nil, fmt.Errorf("expected the servers of one cluster, but %s and %s belong to different ones", c.Nodes()[0], node)

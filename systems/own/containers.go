@@ -14,7 +14,8 @@ func (f *file) contained() bool { return f.composeFile != "" || f.containers }
 
 // Choice returns the containers that are the nodes, if they are containers.
 func (s *System) Choice() (c docker.Choice, ok bool) {
-	if c.Port = portNumber(s.ports[0]); s.containers {
+	c.Port = portNumber(s.ports[0])
+	if s.containers {
 		c.Containers = s.names()
 	} else if c.Compose, c.Services = s.composeFile, s.names(); !filepath.IsAbs(c.Compose) {
 		c.Compose = filepath.Join(filepath.Dir(s.path), c.Compose)

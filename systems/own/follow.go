@@ -73,7 +73,7 @@ func (s *scout) newest() (node string, all bool) {
 func (s *scout) guide(home string) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if len(s.serving) == 0 || len(s.homes) > 1 && slices.Contains(s.serving, home) {
+	if len(s.serving) == 0 || (len(s.homes) > 1 && slices.Contains(s.serving, home)) {
 		return home
 	}
 	return s.serving[len(s.serving)-1]

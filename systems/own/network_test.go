@@ -24,7 +24,7 @@ func TestWhichFilesGiveNodesTheirOwnAddresses(t *testing.T) {
 	} {
 		s, err := read(t, text+"\n"+aClient+aRead)
 		must(t, err)
-		if s.ownAddresses() != (want != nil) || want != nil && !slices.Equal(s.portNumbers(), want) {
+		if s.ownAddresses() != (want != nil) || (want != nil && !slices.Equal(s.portNumbers(), want)) {
 			t.Errorf("%s\nown addresses: %v, with the ports %v; want %v", text, s.ownAddresses(), s.portNumbers(), want)
 		}
 	}

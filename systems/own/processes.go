@@ -56,7 +56,7 @@ func (c *cluster) install(ctx context.Context) error {
 	for _, n := range c.nodes {
 		var failed error
 		port := func(to string, i int) int {
-			if to == "" || c.network != nil || to == n.name && !local.TellsDiallers {
+			if to == "" || c.network != nil || (to == n.name && !local.TellsDiallers) {
 				return portOf(c.Members[n.name].Listen(i))
 			}
 			key := to + " " + strconv.Itoa(i)

@@ -59,7 +59,7 @@ type redirect struct {
 // parseRedirect parses an error that the server at an address returned.
 func parseRedirect(reply, address string) (r redirect, ok bool) {
 	words := strings.Fields(reply)
-	if len(words) != 3 || words[0] != "MOVED" && words[0] != "ASK" {
+	if len(words) != 3 || (words[0] != "MOVED" && words[0] != "ASK") {
 		return r, false
 	}
 	colon := strings.LastIndexByte(words[2], ':') // an IPv6 address has no brackets

@@ -35,7 +35,8 @@ func (s *scripted) client(t *testing.T, model, more string) *redis {
 	c.dial = func(_ context.Context, _, address string) (net.Conn, error) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		if s.dials++; s.replies[scriptedNodes[address]] == nil {
+		s.dials++
+		if s.replies[scriptedNodes[address]] == nil {
 			return nil, errors.New("refused")
 		}
 		ours, theirs := net.Pipe()

@@ -14,7 +14,8 @@ type promotions struct {
 func (p *promotions) newest(masters, replicas []string) (name string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.looks++; p.since == nil {
+	p.looks++
+	if p.since == nil {
 		p.since = map[string]int{}
 	}
 	for _, replica := range replicas {

@@ -116,7 +116,8 @@ func (s *System) changeable(ctx context.Context, e *Ensemble, from map[string]st
 	if s.upgradeTo == "" {
 		return r, nil
 	}
-	if r.upgraded = new(*e); e.place.Contained() {
+	r.upgraded = new(*e)
+	if e.place.Contained() {
 		if r.upgraded.image, err = e.place.Image(ctx, s.upgradeTo, ChooseImage); err == nil {
 			r.upgraded.installation, err = findInImage(ctx, e.place, r.upgraded.image)
 		}

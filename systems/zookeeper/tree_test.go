@@ -74,7 +74,8 @@ func treeSessions(t *testing.T, e *Ensemble) {
 		_, _, err = member.Change(ctx, tree.Change{Folder: tree.Election, Name: "member", Ephemeral: true, Epoch: 2})
 		member.End(false)
 	}
-	if _, err := second.Inspect(ctx, tree.Election); ctx.Err() != nil {
+	_, err = second.Inspect(ctx, tree.Election)
+	if ctx.Err() != nil {
 		t.Fatalf("no member created a node: %v", err)
 	}
 	until(second, 1)

@@ -12,7 +12,7 @@ import (
 func (c *check) checkElection(name string, folder order) {
 	var leader *op
 	for _, o := range folder.ops {
-		if leader != nil && (o.f == Elect || o.f == Read && !o.lists(name)) {
+		if leader != nil && (o.f == Elect || (o.f == Read && !o.lists(name))) {
 			switch s := c.session(leader.session); {
 			case !s.aliveAt(o.zxid):
 				s.endedBy(name, leader, o)
@@ -56,7 +56,7 @@ type succession struct {
 // followHolders checks that somebody can have held the node whenever it was listed.
 func (c *check) followHolders(name string, folder order) {
 	s := succession{check: c, name: name, final: c.firstFinal(folder.ops), vacant: true, later: c.unknownElections, used: map[string]bool{}}
-	vacates := func(o *op) bool { return o.f == Elect || o.f == Read && !o.lists(name) }
+	vacates := func(o *op) bool { return o.f == Elect || (o.f == Read && !o.lists(name)) }
 	next, reported := 0, false // next is the next answer that vacates
 	for n, o := range folder.ops {
 		switch {
@@ -98,7 +98,7 @@ func zxidOf(o *op) int64 {
 
 // longer returns the election whose session may end later. One of them may be nil.
 func (s *succession) longer(a, b *op) *op {
-	if a == nil || b != nil && zxidOf(s.session(b.session).ended) > zxidOf(s.session(a.session).ended) {
+	if a == nil || (b != nil && zxidOf(s.session(b.session).ended) > zxidOf(s.session(a.session).ended)) {
 		return b
 	}
 	return a
@@ -118,7 +118,8 @@ func (s *succession) explain(read, end *op) bool {
 			return false
 		}
 		s.holder = slices.MinFunc(possible, func(a, b *op) int { return cmp.Compare(zxidOf(s.over(a)), zxidOf(s.over(b))) })
-		if s.vacant, s.used[s.holder.session] = false, true; s.leader != nil {
+		s.vacant, s.used[s.holder.session] = false, true
+		if s.leader != nil {
 			read.deposed = s.leader.epoch
 		}
 	}
@@ -169,7 +170,8 @@ func (c *check) checkEpochs(held bool) {
 	var newest begunEpoch
 	for _, o := range c.answered.ops {
 		if o.f == Elect {
-			if c.Elections++; o.epoch <= newest.epoch {
+			c.Elections++
+			if o.epoch <= newest.epoch {
 				c.report(DualLeader, "an election did not begin a new epoch", newest.by, o)
 			}
 		}

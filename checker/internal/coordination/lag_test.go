@@ -101,7 +101,7 @@ func TestReadsThatLagAgreeWithEveryOrder(t *testing.T) {
 		}
 		passes := len(r.Stale) == 0 && r.MaybeStale < 0
 		switch {
-		case r.Unexplained >= 0 || len(r.Anomalies) > len(r.Stale) || !passes && !lagged:
+		case r.Unexplained >= 0 || len(r.Anomalies) > len(r.Stale) || (!passes && !lagged):
 			t.Errorf("seed %d: found %+v in\n%s", seed, r, strings.Join(lines, "\n"))
 		case passes && lagged && !explained(deeds):
 			t.Errorf("seed %d: no order has all reads current in\n%s", seed, strings.Join(lines, "\n"))

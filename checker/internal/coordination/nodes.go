@@ -27,7 +27,7 @@ type node struct {
 
 // existsAt reports whether the node was seen at the zxid or later.
 func (n *node) existsAt(zxid int64) bool {
-	return n.last != nil && (n.last.zxid > zxid || n.last.zxid == zxid && n.last.f != Delete)
+	return n.last != nil && (n.last.zxid > zxid || (n.last.zxid == zxid && n.last.f != Delete))
 }
 
 // followNodes follows each node of a folder from its creation to its end.
@@ -60,7 +60,8 @@ func (c *check) followNodes(ops []*op, folder order) error {
 		if n.first == nil {
 			n.absent, n.first, present[n] = lastRead, o, true
 		}
-		if n.last = o; o.f == Read && o.Invoked > c.final {
+		n.last = o
+		if o.f == Read && o.Invoked > c.final {
 			n.final = cmp.Or(n.final, o)
 		}
 		return n
@@ -129,7 +130,8 @@ func (c *check) checkEnd(n *node) {
 		owner = c.session(n.create.session)
 		owner.nodes = append(owner.nodes, n)
 	}
-	if s := c.session(n.create.session); !n.create.happened() {
+	s := c.session(n.create.session)
+	if !n.create.happened() {
 		s.shown = append(s.shown, effect{n.create, n.absent})
 	}
 	if n.deleted != nil && n.existsAt(n.deleted.zxid) {

@@ -124,7 +124,8 @@ func randomDeeds(r *rand.Rand) (deeds []deed) {
 			d.f, d.node = Delete, 1+r.IntN(created)
 		default:
 			d = deed{f: Read, listed: w.listed()}
-			if n := r.IntN(created + 1); r.IntN(5) == 0 {
+			n := r.IntN(created + 1)
+			if r.IntN(5) == 0 {
 				d.listed[n] = !d.listed[n]
 			}
 		}
@@ -134,7 +135,8 @@ func randomDeeds(r *rand.Rand) (deeds []deed) {
 		} else if !d.unknown && d.f != Read && r.IntN(20) > 0 {
 			continue
 		}
-		if deeds, created = append(deeds, d), max(created, d.node); d.f == Elect && !d.unknown {
+		deeds, created = append(deeds, d), max(created, d.node)
+		if d.f == Elect && !d.unknown {
 			epochs = append(epochs, d.epoch)
 		}
 	}

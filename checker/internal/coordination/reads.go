@@ -56,7 +56,8 @@ func (c *check) followReads(folders []order) (ordered, current lifetimes) {
 	ordered, current = lifetimes{}, lifetimes{}
 	for _, o := range c.ops {
 		if o.f == Read && o.Invoked > c.final {
-			if unread[place{o.Node, o.Key}] = o.index; o.happened() {
+			unread[place{o.Node, o.Key}] = o.index
+			if o.happened() {
 				delete(unread, place{o.Node, o.Key})
 			}
 		}
@@ -80,13 +81,15 @@ func (c *check) followReads(folders []order) (ordered, current lifetimes) {
 		}
 		if c.checkFreshness(o, next, folder) {
 			known := c.answered.reachedBefore(o)
-			if current.extend(o, known); o.Invoked > c.final {
+			current.extend(o, known)
+			if o.Invoked > c.final {
 				ordered.extend(o, known)
 			}
 		}
 		w := watch{o.session, o.Key}
 		if set := watches[w]; set != nil && o.watched && set.zxid < o.zxid {
-			if c.Watches++; !o.notified {
+			c.Watches++
+			if !o.notified {
 				c.report(MissedWatch, "the first read set a watch, and the second saw a change before the watch had fired", set, o)
 			}
 		}
@@ -108,7 +111,7 @@ func (c *check) seenBefore() []*op {
 	for _, o := range c.ops {
 		who := observer{session: o.session}
 		switch {
-		case !o.happened() || o.f == Close || o.session == "" && o.f != Read:
+		case !o.happened() || o.f == Close || (o.session == "" && o.f != Read):
 			continue
 		case o.session != "":
 		case o.Node > 0:
@@ -145,7 +148,8 @@ func (c *check) checkFreshness(read, next *op, folder *order) bool {
 	case behind > 0:
 		missed, known = newer[0], newer[0]
 	case next != nil && c.before(read, next) != nil:
-		if missed, known, behind = next, c.before(read, next), 1; next == read.outlived {
+		missed, known, behind = next, c.before(read, next), 1
+		if next == read.outlived {
 			what = "the end of a session"
 		}
 	default:

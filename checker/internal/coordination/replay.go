@@ -229,7 +229,8 @@ func (r *replay) end(s *scene, who *session, by *op) bool {
 	if who.aliveAt(by.zxid) || slices.ContainsFunc(who.nodes, func(n *node) bool { return !n.orphan && r.latest(n.last).zxid >= by.zxid }) {
 		return false
 	}
-	if s.ended[who] = true; s.holder == who {
+	s.ended[who] = true
+	if s.holder == who {
 		s.holder = nil
 	}
 	return true
@@ -254,7 +255,8 @@ func (r *replay) elect(s *scene, at int) bool {
 			break
 		}
 		next := scene{who, s.epoch + 1, true, maps.Clone(s.ended), slices.Clone(s.waiting), maps.Clone(s.changed)}
-		if r.applyWaiting(&next); r.play(&next, at) {
+		r.applyWaiting(&next)
+		if r.play(&next, at) {
 			return true
 		}
 	}

@@ -111,7 +111,7 @@ func TestACountRefutesAQueue(t *testing.T) {
 				happened, inTime := op.Outcome == histories.Happened, op.Outcome != histories.Failed && !d.Precedes(op)
 				switch {
 				case op.F == histories.Enqueue:
-					if h.Data.Unpack(op.Argument) == c.Element && inTime && (!c.PassedOver || happened && op.Precedes(d)) {
+					if h.Data.Unpack(op.Argument) == c.Element && inTime && (!c.PassedOver || (happened && op.Precedes(d))) {
 						in, counted = in+1, append(counted, int32(i))
 					}
 				case happened && h.Data.Unpack(op.Result) == c.Element && inTime && (c.PassedOver || op.Completed <= d.Completed):
@@ -155,7 +155,7 @@ func TestAViolationOutlivesTheTimeForItsProof(t *testing.T) {
 		ctx := &calledOff{t.Context(), asked}
 		k := keyCheck{ctx: ctx, h: h, ops: ops, spec: &s, engine: EngineWindowed, memory: DefaultMemory, share: 1}
 		out := k.run()
-		if out.answer == Holds || violated && out.answer != Violated || ctx.left < -12 {
+		if out.answer == Holds || (violated && out.answer != Violated) || ctx.left < -12 {
 			t.Fatalf("cancelled at question %d: %s, and %d more questions", asked, out.answer, -ctx.left)
 		}
 		if violated = out.answer == Violated; !violated {
@@ -163,7 +163,8 @@ func TestAViolationOutlivesTheTimeForItsProof(t *testing.T) {
 		}
 		f := &out.failure
 		f.Abridge(ctx, h, ops, &s, Options{})
-		if longest = max(longest, len(f.Witness)); len(f.Witness) <= model.MostShown {
+		longest = max(longest, len(f.Witness))
+		if len(f.Witness) <= model.MostShown {
 			continue
 		}
 		if b := f.Brief; b == nil || b.Shown[len(b.Shown)-1] != 90 || len(b.Shown)+b.Omitted != len(f.Witness) || f.Minimal || f.Kind != model.ViolationOrder {
@@ -232,7 +233,8 @@ func TestShortcutsForRegistersLeaveOtherModelsAlone(t *testing.T) {
 
 func TestOpenCallsAreTriedAfterGoingBack(t *testing.T) {
 	w := window{moment: moment{supply: []uint32{0, 2, 0, 1}}}
-	if w.count(); !slices.Contains(w.open.left, 1) || !slices.Contains(w.open.left, 3) {
+	w.count()
+	if !slices.Contains(w.open.left, 1) || !slices.Contains(w.open.left, 3) {
 		t.Errorf("classes %v, want 1 and 3 among them", w.open.left)
 	}
 }

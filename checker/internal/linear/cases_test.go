@@ -163,12 +163,12 @@ func TestCornersOfTheModels(t *testing.T) {
 				}
 			}
 			got := Check(context.Background(), h, oneKey(h), s, Options{})
-			if got.Answer != want || c.want != holds && c.want != violated && got.Engine != EngineFast {
+			if got.Answer != want || (c.want != holds && c.want != violated && got.Engine != EngineFast) {
 				t.Errorf("%s: %s by %s (%s), want %s", name, got.Answer, got.Engine, got.Reason, c.want)
 				continue
 			}
 			for _, f := range got.Failures {
-				if c.want != violated && !strings.HasPrefix(f.Kind, c.want) || c.witness != nil && !slices.Equal(f.Witness, c.witness) {
+				if (c.want != violated && !strings.HasPrefix(f.Kind, c.want)) || (c.witness != nil && !slices.Equal(f.Witness, c.witness)) {
 					t.Errorf("%s: %q with the witness %v, want %q with %v", name, f.Kind, f.Witness, c.want, c.witness)
 				}
 			}

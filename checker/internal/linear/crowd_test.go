@@ -42,7 +42,8 @@ func TestMoreAtOnceThanTheWindowedSearchHoldsIsForPorcupine(t *testing.T) {
 		h, ops := queueAtLock(windowSlots+6, stolen)
 		for i := range h.Operations { // as a register, for which there is no rule
 			op := &h.Operations[i]
-			if op.Result = h.Data.Pack(histories.Int(1)); op.F == histories.Release {
+			op.Result = h.Data.Pack(histories.Int(1))
+			if op.F == histories.Release {
 				op.Argument, op.Result = op.Result, op.Argument
 			}
 			op.F = histories.CAS

@@ -199,7 +199,8 @@ func (k *keyCheck) conclude(r *model.Ruling, operations int) keyOutcome {
 
 // proveRuling builds the witness of a violation.
 func (k *keyCheck) proveRuling(out *keyOutcome, r *model.Ruling) {
-	if out.failure.Invented = r.Invented; r.Final != nil {
+	out.failure.Invented = r.Invented
+	if r.Final != nil {
 		out.failure.Key, out.failure.Kind, out.failure.Anchor, out.failure.Final = k.key, r.Kind, noAnchor, true
 		out.failure.Omitted = r.Omitted
 		k.present(out, r.Final, r.Final.Calls)
@@ -208,7 +209,8 @@ func (k *keyCheck) proveRuling(out *keyOutcome, r *model.Ruling) {
 		out.fails = p.Calls
 		k.show(out, &p)
 	}
-	if f := &out.failure; r.Anchor != model.NoOp {
+	if r.Anchor != model.NoOp {
+		f := &out.failure
 		f.Anchor, f.Witness = r.Anchor, append([]int32{r.Anchor}, f.Witness...)
 		slices.Sort(f.Witness)
 	}

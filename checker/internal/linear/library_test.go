@@ -69,7 +69,8 @@ func TestOracleRulesOnLongerHistories(t *testing.T) {
 				r := rand.New(rand.NewPCG(uint64(seed), 83))
 				h, s := play(t, modeltest.Game{Model: m, Clients: 2 + r.IntN(3), Operations: 250, Unknown: 0.005, Variant: r.IntN(2) == 0, Wrong: r.IntN(2), Lose: 0.002}, r)
 				want, got := byDefinition(t, h, s), Check(context.Background(), h, oneKey(h), s, Options{})
-				if answers[want]++; want != Undecided && got.Answer != want {
+				answers[want]++
+				if want != Undecided && got.Answer != want {
 					t.Fatalf("seed %d: %s by %s (%s) %+v, porcupine: %s", seed, got.Answer, got.Engine, got.Reason, got.Failures, want)
 				}
 			}
@@ -98,14 +99,14 @@ func TestOracleRulesOfTheLibrary(t *testing.T) {
 				}
 				for _, f := range got.Failures {
 					kinds[f.Kind]++
-					if len(f.Witness) == 0 || !slices.IsSorted(f.Witness) || got.ConfirmedBy == "" && !strings.Contains(f.Kind, "two places") {
+					if len(f.Witness) == 0 || !slices.IsSorted(f.Witness) || (got.ConfirmedBy == "" && !strings.Contains(f.Kind, "two places")) {
 						modeltest.LogOperations(t, h)
 						t.Fatalf("seed %d: witness %+v, confirmed by %q", seed, f, got.ConfirmedBy)
 					}
 				}
 			}
 			t.Log(ruled, kinds)
-			if n >= 500 && (ruled[Holds] < n/5 && m != model.Registers || ruled[Violated] < n/25) {
+			if n >= 500 && ((ruled[Holds] < n/5 && m != model.Registers) || ruled[Violated] < n/25) {
 				t.Errorf("of %d histories the rules decided %v, which says little", n, ruled)
 			}
 		})
@@ -149,11 +150,12 @@ func TestLongHistoriesOfTheLibrary(t *testing.T) {
 						Model: m, Clients: []int{3, 10, 20}[seed%3], Operations: 1500, Unknown: float64(seed%2) / 100, Wrong: wrong,
 					}, r)
 					got := Check(context.Background(), h, oneKey(h), s, Options{Memory: 64 << 20})
-					if got.Answer == Undecided || wrong == 0 && got.Answer != Holds {
+					if got.Answer == Undecided || (wrong == 0 && got.Answer != Holds) {
 						t.Errorf("seed %d: %s: %s", seed, got.Answer, got.Reason)
 					}
 					for _, f := range got.Failures {
-						if violated++; len(f.Witness) > 25 {
+						violated++
+						if len(f.Witness) > 25 {
 							t.Errorf("seed %d: the witness of %q has %d operations", seed, f.Kind, len(f.Witness))
 						}
 					}
@@ -196,7 +198,8 @@ func TestWitnessesOfTransactionsOnRegisters(t *testing.T) {
 		h, s := play(t, modeltest.Game{Model: model.Registers, Clients: 4, Operations: 300, Values: 2 + seed%2, Unknown: float64(seed%3) / 300, Lose: float64(min(seed/2, 1)) / 100}, r)
 		got := Check(context.Background(), h, oneKey(h), s, Options{})
 		for _, f := range got.Failures {
-			if sizes = append(sizes, len(f.Witness)); len(f.Witness) > unanchored || got.ConfirmedBy != EnginePorcupine {
+			sizes = append(sizes, len(f.Witness))
+			if len(f.Witness) > unanchored || got.ConfirmedBy != EnginePorcupine {
 				t.Errorf("seed %d: the witness has %d operations, and is confirmed by %q", seed, len(f.Witness), got.ConfirmedBy)
 			}
 		}
@@ -212,7 +215,8 @@ func TestWitnessesOfTransactionsOnRegisters(t *testing.T) {
 		}
 	}
 	// With two values, those that overlap an anchor can explain too much, so one may stay longer.
-	if slices.Sort(sizes); len(sizes) < 8 || sizes[len(sizes)-2] > 12 {
+	slices.Sort(sizes)
+	if len(sizes) < 8 || sizes[len(sizes)-2] > 12 {
 		t.Errorf("the witnesses have %v operations", sizes)
 	}
 }

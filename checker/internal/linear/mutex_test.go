@@ -42,7 +42,7 @@ func TestWitnessesOfAMutex(t *testing.T) {
 		if r.Answer != Violated || (r.ConfirmedBy == EnginePorcupine) != (c.omitted == 0) {
 			t.Fatalf("%s: %v %s, confirmed by %q", c.name, r.Answer, r.Reason, r.ConfirmedBy)
 		}
-		if f := r.Failures[0]; f.Kind != c.kind || c.witness != nil && !slices.Equal(f.Witness, c.witness) || f.Omitted != c.omitted {
+		if f := r.Failures[0]; f.Kind != c.kind || (c.witness != nil && !slices.Equal(f.Witness, c.witness)) || f.Omitted != c.omitted {
 			t.Errorf("%s: %s: %v and %d others", c.name, f.Kind, f.Witness, f.Omitted)
 		}
 	}
@@ -67,7 +67,7 @@ func TestAMutexWithThousandsOfWaiters(t *testing.T) {
 	for stolen, want := range map[int]Answer{-1: Holds, 4000: Violated} {
 		h, ops := queueAtLock(5000, stolen)
 		r := Check(context.Background(), h, [][]int32{ops}, model.Spec{Model: model.Mutex}, Options{})
-		if r.Answer != want || r.Engine != EngineFast || want == Violated && len(r.Failures[0].Witness) > 24 {
+		if r.Answer != want || r.Engine != EngineFast || (want == Violated && len(r.Failures[0].Witness) > 24) {
 			t.Errorf("stolen by %d: %v %s by %s, %+v", stolen, r.Answer, r.Reason, r.Engine, r.Failures)
 		}
 	}

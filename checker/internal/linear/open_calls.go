@@ -40,7 +40,7 @@ func (o *openCalls) init(p *model.Program, use reductions) {
 	useful := p.Observable()
 	for i := range p.Calls {
 		c := &p.Calls[i]
-		if c.Known || use.unseenOpen && !useful(c) {
+		if c.Known || (use.unseenOpen && !useful(c)) {
 			o.classOf[i] = forgotten
 			continue
 		}

@@ -45,7 +45,7 @@ func TestWitnessesOfLongObjects(t *testing.T) {
 				}
 			}
 			t.Log(violated, "violated:", kinds)
-			if open > 10 || open > 0 && m != model.Stack && m != model.PriorityQueue {
+			if open > 10 || (open > 0 && m != model.Stack && m != model.PriorityQueue) {
 				t.Errorf("%d histories stayed undecided", open)
 			}
 			if violated < scale.Floor(t, 40) || len(kinds) < 3 {

@@ -19,7 +19,8 @@ import (
 // outcome at any place or left out.
 func legal(h *histories.History, s *model.Spec) bool {
 	var state []histories.Value // elements; of a counter, the sum
-	if initial := h.Data.Unpack(s.Fallback); s.Model == model.Counter {
+	initial := h.Data.Unpack(s.Fallback)
+	if s.Model == model.Counter {
 		state = []histories.Value{histories.Int(0)}
 		if !initial.IsNil() {
 			state[0] = initial

@@ -334,11 +334,11 @@ func (w *window) expand(c configuration, x uint64) {
 	}
 	for _, n := range w.open.awaited {
 		class := &w.open.classes[n]
-		if !w.canUse(&c, n) || w.starves != nil && w.tooSoon(&c, class.first) {
+		if !w.canUse(&c, n) || (w.starves != nil && w.tooSoon(&c, class.first)) {
 			continue
 		}
 		state, ok := w.p.Machine.Step(c.state, &w.p.Calls[class.first])
-		if !ok || state == c.state && (!class.blind || w.blind&^(c.done|c.free) == 0) {
+		if !ok || (state == c.state && (!class.blind || w.blind&^(c.done|c.free) == 0)) {
 			continue // nothing would change: no state, and no write to hide
 		}
 		after := c

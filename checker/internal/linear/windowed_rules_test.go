@@ -169,7 +169,7 @@ func TestTheDominatedAreDropped(t *testing.T) {
 			case bit&reads != 0:
 				ok = ok && (alike || a.done&bit != 0)
 			case bit&blind != 0:
-				ok = ok && (a.free&bit != 0 || alike && b.free&bit == 0)
+				ok = ok && (a.free&bit != 0 || (alike && b.free&bit == 0))
 			default:
 				ok = ok && alike
 			}

@@ -37,7 +37,8 @@ func Witness(ctx context.Context, h *histories.History, p *model.Program) []int3
 		return nil
 	}
 	out.fails = p.Calls
-	if k.show(&out, p); !out.confirmed {
+	k.show(&out, p)
+	if !out.confirmed {
 		return nil
 	}
 	return out.failure.Witness
@@ -49,7 +50,7 @@ func (k *keyCheck) prove(out *keyOutcome, p *model.Program) {
 	m := minimizer{ctx: k.ctx, p: p, budget: k.allow(witnessSteps), anchor: noAnchor}
 	calls := m.cut(out.fails, out.failedAt)
 	out.failure.Anchor = noAnchor
-	if open := p.FromAnywhere(); len(calls) > unanchored || open != nil && len(calls) > model.MaxLoose {
+	if open := p.FromAnywhere(); len(calls) > unanchored || (open != nil && len(calls) > model.MaxLoose) {
 		late := m
 		late.p = cmp.Or(open, p)
 		if cut, anchor := late.anchored(calls); anchor != noAnchor {
@@ -87,7 +88,7 @@ func (k *keyCheck) present(out *keyOutcome, p *model.Program, calls []model.Call
 			out.failure.AsWrite = append(out.failure.AsWrite, calls[i].Op)
 		}
 	}
-	if p.Machine == nil || k.ctx.Err() != nil && len(calls) > model.MostShown {
+	if p.Machine == nil || (k.ctx.Err() != nil && len(calls) > model.MostShown) {
 		return
 	}
 	switch porcupineKey(k.ctx, p, k.allow(witnessSteps)).answer {
@@ -180,7 +181,7 @@ func (m *minimizer) anchored(calls []model.Call) ([]model.Call, int32) {
 	order := model.ByCompletion(calls)
 	for n := len(order) - 1; n >= 0 && n >= len(order)-anchors && !m.stopped(); n-- {
 		a := &calls[order[n]]
-		if a.Action == model.ActRead || m.p.Resets != nil && !m.p.Resets(a) {
+		if a.Action == model.ActRead || (m.p.Resets != nil && !m.p.Resets(a)) {
 			continue
 		}
 		if cut := after(calls, a); m.illegal(cut) {
@@ -240,8 +241,11 @@ func (m *minimizer) forget(calls []model.Call) ([]model.Call, bool) {
 				// many.
 				from += size - (len(calls) - len(trial))
 				calls, changed = trial, true
-			} else if from += size; forgot {
-				needed++
+			} else {
+				from += size
+				if forgot {
+					needed++
+				}
 			}
 		}
 		if size == 1 && !changed {

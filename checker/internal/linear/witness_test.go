@@ -129,7 +129,7 @@ func checkClosed(t *testing.T, h *histories.History, f *Failure) {
 	}
 	for i := range h.Operations {
 		op := &h.Operations[i]
-		if op.F == histories.Read || op.Outcome == histories.Failed || op.F == histories.CAS && op.Argument == op.Result || slices.Contains(f.Witness, int32(i)) {
+		if op.F == histories.Read || op.Outcome == histories.Failed || (op.F == histories.CAS && op.Argument == op.Result) || slices.Contains(f.Witness, int32(i)) {
 			continue
 		}
 		if f.Anchor != noAnchor && op.Completed < h.Operations[f.Anchor].Invoked {

@@ -87,7 +87,8 @@ func (q ackQueue) count(message histories.Value, fresh, delivered int64) (ackQue
 	if a, b = a+fresh, b+delivered; a < 0 || b < 0 {
 		return q, false
 	}
-	if pairs[at].Value = histories.List(histories.Int(a), histories.Int(b)); a+b == 0 {
+	pairs[at].Value = histories.List(histories.Int(a), histories.Int(b))
+	if a+b == 0 {
 		pairs = slices.Delete(pairs, at, at+1)
 	}
 	q.messages = histories.Map(pairs...)

@@ -81,7 +81,7 @@ func RepeatedAcks(h *histories.History, s *Spec, lenient bool) (repeated []int32
 		for ; len(unknown[key]) > 0 && !first.Precedes(&h.Operations[unknown[key][0]]); unknown[key] = unknown[key][1:] {
 			begun[key] = append(begun[key], unknown[key][0])
 		}
-		if len(begun[key]) > 0 && (m.deliveries == 0 || m.missedBy(empty[key]) || lenient && m.overlaps(empty[key])) {
+		if len(begun[key]) > 0 && (m.deliveries == 0 || m.missedBy(empty[key]) || (lenient && m.overlaps(empty[key]))) {
 			m.deliveries++
 		}
 		if left := len(begun[key]) - max(len(m.acks)-m.deliveries, 0); left >= 0 {

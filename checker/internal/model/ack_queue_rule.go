@@ -88,7 +88,8 @@ func ruleAckQueue(o *subject) (Ruling, error) {
 	}
 	var proof []Call
 	for n, need := range short {
-		if proof = append(q.shows(proof, need.message), q.calls[need.by]); n < len(short)-1 {
+		proof = append(q.shows(proof, need.message), q.calls[need.by])
+		if n < len(short)-1 {
 			proof = append(proof, q.calls[q.takers[n]])
 		}
 	}

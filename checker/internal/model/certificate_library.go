@@ -95,7 +95,8 @@ func (b *plainBank) take(op *histories.Operation) error {
 		b.balances[t.from] -= t.amount
 		b.balances[t.to] += t.amount
 		if Overdrawn(b.balances) {
-			if b.balances = before; happened {
+			b.balances = before
+			if happened {
 				return errors.New("left an account overdrawn")
 			}
 		}

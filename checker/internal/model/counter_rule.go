@@ -98,7 +98,8 @@ func (c *counterRule) place() Ruling {
 	for i := range c.calls {
 		// Additions that no read needs come after all reads, and an addition of nothing
 		// at any time.
-		if c.stages[i].later = true; c.adds(i) {
+		c.stages[i].later = true
+		if c.adds(i) {
 			c.stages[i] = stage{level: int32(2 * len(c.reads))}
 		}
 	}
@@ -108,9 +109,11 @@ func (c *counterRule) place() Ruling {
 	placed := 0                 // additions
 	for n, word := range c.reads {
 		for ; next < len(c.calls) && c.calls[next].Invoked < c.calls[first[n]].Completed; next++ {
-			if addition := uint64(c.calls[next].Completed)<<32 | uint64(next); !c.adds(next) {
+			if !c.adds(next) {
 				continue
-			} else if c.calls[next].Known {
+			}
+			addition := uint64(c.calls[next].Completed)<<32 | uint64(next)
+			if c.calls[next].Known {
 				ready = append(ready, addition)
 			} else {
 				unknown = append(unknown, addition)

@@ -48,7 +48,7 @@ var fencedLockModel = Definition[fencedLock]{
 			if token, told = releasedToken(op); !told {
 				return l, true
 			}
-			return fencedLock{token, false}, token == l.last || l.guessed && token > l.last
+			return fencedLock{token, false}, token == l.last || (l.guessed && token > l.last)
 		}
 		if !told {
 			return fencedLock{l.last + 1, true}, l.last < math.MaxInt64

@@ -52,7 +52,7 @@ func (s stored) String() string {
 }
 
 func (s stored) is(v histories.Value) bool {
-	return !s.garbled && (v == s.value || v == s.other && !v.IsNil())
+	return !s.garbled && (v == s.value || (v == s.other && !v.IsNil()))
 }
 
 // with returns a value with another one added at its end.
@@ -62,7 +62,7 @@ func (s stored) with(more histories.Value) stored {
 	}
 	tail, text := more.AsString()
 	head, ofText := s.value.AsString()
-	if !text || !ofText && !s.value.IsNil() {
+	if !text || (!ofText && !s.value.IsNil()) {
 		elements, isList := cmp.Or(s.other, s.value).Elements()
 		if !isList && !s.value.IsNil() {
 			return stored{garbled: true}

@@ -37,7 +37,8 @@ func newMutexMachine(h *histories.History, initial histories.Datum, calls []Call
 	free, held := uint64(h.Data.Pack(histories.Bool(false))), uint64(h.Data.Pack(histories.Bool(true)))
 	for i := range calls {
 		c := &calls[i]
-		if c.Arg, c.Res = free, held; c.Action == actRelease {
+		c.Arg, c.Res = free, held
+		if c.Action == actRelease {
 			c.Arg, c.Res = held, free
 		}
 		c.Action = ActCAS

@@ -56,7 +56,8 @@ func ruleMutex(o *subject) (Ruling, error) {
 		if len(known[k]) == 0 || known[k][0] != i {
 			continue // it has taken effect
 		}
-		if known[k] = known[k][1:]; calls[i].Arg != state {
+		known[k] = known[k][1:]
+		if calls[i].Arg != state {
 			others := &known[1-k]
 			if len(*others) == 0 {
 				others = &unknown[1-k]
@@ -117,7 +118,8 @@ func tooMany(h *histories.History, same, others []Call, last Call, state uint64)
 		others[n].Forget()
 	}
 	r := final(kind, slices.Concat(same, others, []Call{last}))
-	if r.Part.Initial = h.Data.Unpack(histories.Datum(state)); r.Omitted > 0 {
+	r.Part.Initial = h.Data.Unpack(histories.Datum(state))
+	if r.Omitted > 0 {
 		r.Kind += fmt.Sprintf(counted, len(same), len(others))
 	} else {
 		r.Final.Machine = RegisterMachine{state}

@@ -92,13 +92,13 @@ func (takes discipline) count(h *histories.History, ops []int32, s *Spec, key in
 		if offered := t.initial + upTo(t.offered, c.Completed); !t.element.IsNil() && len(t.delivered) > offered {
 			return (&Count{Element: t.element, Dequeue: c.Op, More: len(t.delivered), Fewer: offered}).show(h, calls, c)
 		}
-		if steps > mostCountSteps || takes != leastFirst && !t.element.IsNil() {
+		if steps > mostCountSteps || (takes != leastFirst && !t.element.IsNil()) {
 			continue
 		}
 		steps += len(all)
 		size, _ := t.element.AsInt()
 		for _, other := range all {
-			if n, _ := other.element.AsInt(); other.element.IsNil() || !t.element.IsNil() && n >= size {
+			if n, _ := other.element.AsInt(); other.element.IsNil() || (!t.element.IsNil() && n >= size) {
 				continue
 			}
 			in, out := other.initial+upTo(other.entered, c.Invoked), upTo(other.sought, c.Completed)+upTo(unknown, c.Completed)

@@ -106,7 +106,8 @@ func (q *queueRule) pass() (order []int32, violation func() Ruling) {
 func (p *passage) sorted() *lifetime {
 	size := make([]int64, len(p.elements))
 	for n := range p.elements {
-		if p.aside = append(p.aside, int32(n)); p.takes == leastFirst {
+		p.aside = append(p.aside, int32(n))
+		if p.takes == leastFirst {
 			size[n] = p.size(&p.elements[n])
 		}
 	}

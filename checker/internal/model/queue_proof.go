@@ -27,7 +27,7 @@ func (q *queueRule) violated(kind string, positions ...int32) Ruling {
 	named := func(c *Call) bool {
 		_, begins := slices.BinarySearch(positions, c.Invoked)
 		_, ends := slices.BinarySearch(positions, c.Completed)
-		return begins || ends && c.Known
+		return begins || (ends && c.Known)
 	}
 	// The k-th of equal elements is identified only among all of them.
 	alike := map[int32]bool{}

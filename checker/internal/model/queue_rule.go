@@ -87,7 +87,7 @@ func ruleQueue(h *histories.History, m discipline, initial histories.Datum, call
 	for i := range order {
 		order[i] = int32(i)
 	}
-	if r, err := q.decide(order, order); !q.repeated || err == nil && r.Kind == "" {
+	if r, err := q.decide(order, order); !q.repeated || (err == nil && r.Kind == "") {
 		return r, err
 	}
 	return q.squeeze(order)

@@ -17,7 +17,8 @@ func (p *passage) nested() (stuck []int32) {
 	for n := range p.elements {
 		e := &p.elements[n]
 		spans = append(spans, span{p.moment(e.enterFrom), p.moment(e.enterBy), int32(n)})
-		if open[n] = 1; !e.lost() {
+		open[n] = 1
+		if !e.lost() {
 			spans = append(spans, span{p.moment(e.leaveFrom), p.moment(e.leaveBy), int32(n)})
 			open[n] = 2
 		}
@@ -82,7 +83,8 @@ func (q *queueRule) crossed(stuck []int32) Ruling {
 	var positions []int32
 	last := int32(0)
 	for _, e := range left {
-		if positions = append(positions, e.enterFrom); !e.lost() {
+		positions = append(positions, e.enterFrom)
+		if !e.lost() {
 			positions, last = append(positions, e.leaveFrom, e.leaveBy), max(last, e.leaveBy)
 		}
 	}

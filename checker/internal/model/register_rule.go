@@ -136,7 +136,8 @@ func newSpares(calls []Call) *spares {
 func (s *spares) take(list *[]Call, deadline int32) (Call, bool) {
 	for len(*list) > 0 && (*list)[0].Invoked < deadline {
 		c := (*list)[0]
-		if *list = (*list)[1:]; !s.used[c.Op] {
+		*list = (*list)[1:]
+		if !s.used[c.Op] {
 			s.used[c.Op] = true
 			return c, true
 		}

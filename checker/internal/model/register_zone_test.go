@@ -84,7 +84,7 @@ func TestShortestRunIsShortest(t *testing.T) {
 			}
 		}
 		z := &Zones{}
-		if got := z.shortestRun(stages, extents, zone); len(got) != want || conflicts(stages) && !conflicts(got) {
+		if got := z.shortestRun(stages, extents, zone); len(got) != want || (conflicts(stages) && !conflicts(got)) {
 			t.Fatalf("zone %+v, extents %+v: run %v, want one of %d that conflicts", zone, extents, got, want)
 		}
 	}

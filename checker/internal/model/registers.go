@@ -77,7 +77,7 @@ func txnSteps(op Op) (steps []txnStep, ok bool) {
 	all, _ := list.Elements()
 	for _, v := range all {
 		step, _ := v.Elements()
-		if v.Kind() != histories.ListKind || len(step) != 3 && len(step) != 4 {
+		if v.Kind() != histories.ListKind || (len(step) != 3 && len(step) != 4) {
 			return nil, false
 		}
 		name, _ := step[0].Name()

@@ -20,7 +20,8 @@ func subjectOf(t *testing.T, m *Model, initial, events string) *subject {
 	var b strings.Builder
 	const event = "{:process %s :type :%s :f :%s :value %s}\n"
 	for text := range strings.SplitSeq(events, "; ") {
-		if w := strings.SplitN(text, " ", 4); text[0] <= '9' {
+		w := strings.SplitN(text, " ", 4)
+		if text[0] <= '9' {
 			fmt.Fprintf(&b, event, w[0], w[1], w[2], w[3])
 		} else {
 			f, value, _ := strings.Cut(text, " ")

@@ -53,7 +53,7 @@ func (s *setRule) missing(n int32) Ruling {
 	}
 	for i := range s.calls {
 		c := &s.calls[i]
-		if c.Completed < known && (c.Action == actAdd && s.place[i] == n || c.Action == ActRead && s.holds(int32(i), n)) {
+		if c.Completed < known && ((c.Action == actAdd && s.place[i] == n) || (c.Action == ActRead && s.holds(int32(i), n))) {
 			known, by = c.Completed, int32(i)
 		}
 	}

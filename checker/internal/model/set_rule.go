@@ -52,7 +52,7 @@ func ruleSet(h *histories.History, initial histories.Datum, calls []Call) (Rulin
 	}
 	for n := range s.members {
 		m := &s.members[n]
-		if m.reads > 0 && int(m.reads) < len(s.reads)-s.smaller(m.smallest) || m.add == noCall && int(m.reads) < len(s.reads) {
+		if (m.reads > 0 && int(m.reads) < len(s.reads)-s.smaller(m.smallest)) || (m.add == noCall && int(m.reads) < len(s.reads)) {
 			return s.missing(int32(n)), nil
 		}
 	}

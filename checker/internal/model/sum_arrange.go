@@ -31,11 +31,11 @@ func (s *sumSearch) arrange(from []int64, updates []int32, all bool) (order []in
 // to complete, then those that pay into the account from which that one takes, then the others.
 func (a *arrangement) complete(ready, later []int32) bool {
 	first, end := noCall, histories.Open
-	for n := 0; n < len(ready) || len(later) > 0 && a.calls[later[0]].Invoked < end; n++ {
+	for n := 0; n < len(ready) || (len(later) > 0 && a.calls[later[0]].Invoked < end); n++ {
 		if n == len(ready) {
 			ready, later = append(ready, later[0]), later[1:]
 		}
-		if c := &a.calls[ready[n]]; c.Completed < end || a.all && first == noCall {
+		if c := &a.calls[ready[n]]; c.Completed < end || (a.all && first == noCall) {
 			first, end = ready[n], c.Completed
 		}
 	}

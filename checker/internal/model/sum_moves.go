@@ -84,7 +84,7 @@ func (s *sumSearch) list(t *stand) {
 		}
 	}
 	for _, i := range t.waiting {
-		if s.seen[i] == nil || s.rising && i != lowest {
+		if s.seen[i] == nil || (s.rising && i != lowest) {
 			continue
 		}
 		if t.at == nil {
@@ -219,7 +219,8 @@ func (s *sumSearch) narrowest(due, cost int) int {
 	clear(s.amounts)
 	s.steps += (len(s.from.waiting) + s.size) / 64
 	for n, i := range s.from.waiting {
-		if c := s.changes[i]; s.open(n, due) {
+		if s.open(n, due) {
+			c := s.changes[i]
 			for _, side := range [2]int{2 * c.to, 2*c.from + 1} {
 				s.ways[side]++
 				s.amounts[side] += c.amount
@@ -258,7 +259,7 @@ func (s *sumSearch) choose(i int32, due, cost int) {
 		if s.marks[n] != barred || s.mayBeEarly(other) {
 			continue
 		}
-		if n < then || s.changes[other] == s.changes[i] && s.calls[other].Completed <= s.calls[i].Completed && s.over(then, other) == then {
+		if n < then || (s.changes[other] == s.changes[i] && s.calls[other].Completed <= s.calls[i].Completed && s.over(then, other) == then) {
 			return
 		}
 	}
@@ -278,7 +279,7 @@ func (s *sumSearch) record(due int) {
 	m := move{calls: append(make([]int32, 0, due+len(s.chosen)+4), s.chosen...)}
 	early := t.early
 	for n, i := range t.waiting {
-		if s.marks[n] == taken || n < due && !s.mayBeEarly(i) {
+		if s.marks[n] == taken || (n < due && !s.mayBeEarly(i)) {
 			m.calls, early = append(m.calls, i), min(early, s.calls[i].Completed)
 		} else if n < due {
 			m.before = append(m.before, i)

@@ -88,7 +88,8 @@ func (s *sums) refute(reads []int32, steps int) Ruling {
 		t.waiting = slices.DeleteFunc(slices.Clone(b.possible), func(i int32) bool { return !s.calls[i].Known })
 		p.aim(&t, b.read)
 		p.fits, p.until = false, p.steps+steps/16
-		if p.extend(0, 0); !p.fits && p.steps <= p.until {
+		p.extend(0, 0)
+		if !p.fits && p.steps <= p.until {
 			o := *s.subject
 			if b.anchor != noCall {
 				o.initial = s.h.Operations[s.calls[b.anchor].Op].Result
@@ -141,10 +142,12 @@ func (s *sums) updates(read, after int32) (all []int32) {
 func (s *sums) ahead(read int32) (anchor int32, found bool) {
 	since := make([]int64, read+1) // by call: the additions from it on that the read must have
 	for i := read - 1; i >= 0; i-- {
-		if since[i] = since[i+1]; s.calls[i].Completed > s.calls[read].Invoked {
+		since[i] = since[i+1]
+		if s.calls[i].Completed > s.calls[read].Invoked {
 			continue
 		}
-		if since[i] += s.changes[i].amount; s.seen[i] != nil {
+		since[i] += s.changes[i].amount
+		if s.seen[i] != nil {
 			next := i
 			for s.calls[next].Invoked < s.calls[i].Completed {
 				next++
@@ -236,7 +239,8 @@ func (s *sums) proof(b *between) (calls []Call) {
 	for n, i := range slices.Concat(b.certain, b.possible, []int32{b.read}) {
 		c := s.calls[i]
 		op := &s.h.Operations[c.Op]
-		if c.Arg, c.Res = uint64(op.Argument), uint64(op.Result); n >= len(b.certain) && i != b.read {
+		c.Arg, c.Res = uint64(op.Argument), uint64(op.Result)
+		if n >= len(b.certain) && i != b.read {
 			c.Forget()
 		}
 		calls = append(calls, c)
@@ -246,7 +250,8 @@ func (s *sums) proof(b *between) (calls []Call) {
 
 // anchored makes a proof begin with the earlier read.
 func (s *sums) anchored(r Ruling, b *between) Ruling {
-	if r.Part.Initial = s.h.Data.Unpack(s.initial); b.anchor != noCall {
+	r.Part.Initial = s.h.Data.Unpack(s.initial)
+	if b.anchor != noCall {
 		r.Anchor = s.calls[b.anchor].Op
 		r.Part.Initial = s.h.Data.Unpack(s.h.Operations[r.Anchor].Result)
 	}

@@ -171,7 +171,8 @@ func (s *sumSearch) advance() (order []int32, found bool) {
 	}
 	to.waiting = slices.DeleteFunc(slices.Clone(top.waiting), func(i int32) bool { return s.gone[i] })
 	s.admit(&to)
-	if s.way = append(s.way, to); s.failed[to.hash] {
+	s.way = append(s.way, to)
+	if s.failed[to.hash] {
 		s.retreat()
 	}
 	return nil, false
@@ -188,7 +189,8 @@ func (s *sumSearch) retreat() {
 		s.gone[i] = false
 	}
 	for _, i := range m.calls {
-		if s.gone[i] = false; !s.calls[i].Known {
+		s.gone[i] = false
+		if !s.calls[i].Known {
 			s.classes[s.classOf[i]].used--
 		}
 	}
@@ -202,7 +204,8 @@ func (s *sumSearch) admit(t *stand) {
 	}
 	for ; t.next < len(s.calls) && s.calls[t.next].Invoked < t.limit; t.next++ {
 		if c := &s.calls[t.next]; c.Known {
-			if t.waiting = append(t.waiting, int32(t.next)); s.seen[t.next] != nil {
+			t.waiting = append(t.waiting, int32(t.next))
+			if s.seen[t.next] != nil {
 				t.limit = min(t.limit, c.Completed)
 			}
 		}

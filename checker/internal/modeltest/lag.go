@@ -26,7 +26,7 @@ func (s *Sequence) Exists() bool {
 	var ops []int32
 	for i := range s.History.Operations {
 		op := &s.History.Operations[i]
-		if op.Outcome == histories.Failed || op.F == histories.Read && op.Outcome != histories.Happened {
+		if op.Outcome == histories.Failed || (op.F == histories.Read && op.Outcome != histories.Happened) {
 			continue
 		}
 		ops = append(ops, int32(i))
@@ -120,7 +120,7 @@ func (s *Sequence) taken(key int32, version int64) bool {
 // Lagging is the order that ordered lag asks for: whatever is over comes before
 // a write invoked later, and an observer's reads come in its order.
 func Lagging(a, b *histories.Operation) bool {
-	return a.Precedes(b) && (b.F != histories.Read || a.F == histories.Read && sameObserver(a, b))
+	return a.Precedes(b) && (b.F != histories.Read || (a.F == histories.Read && sameObserver(a, b)))
 }
 
 func RealTime(a, b *histories.Operation) bool { return a.Precedes(b) }
@@ -279,7 +279,7 @@ func EveryLaggingOrder(h *histories.History, p *model.Program) bool {
 			if taken[i] || !before.Known || before.Completed >= c.Invoked {
 				continue
 			}
-			if !c.IsRead() || c.Invoked > final || before.IsRead() && sameObserver(&h.Operations[before.Op], &h.Operations[c.Op]) {
+			if !c.IsRead() || c.Invoked > final || (before.IsRead() && sameObserver(&h.Operations[before.Op], &h.Operations[c.Op])) {
 				return true
 			}
 		}

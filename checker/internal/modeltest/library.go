@@ -48,7 +48,8 @@ func (g Game) Play(t testing.TB, r *rand.Rand) (*histories.History, histories.Va
 	t.Helper()
 	o, initial := game{Game: g, r: r, cells: [2][]histories.Value{{histories.Nil}, {histories.Nil}}}, histories.Nil
 	if g.Model == model.Bank {
-		if o.balances = slices.Repeat([]int64{100}, 8); g.Variant {
+		o.balances = slices.Repeat([]int64{100}, 8)
+		if g.Variant {
 			o.balances = []int64{3, 0, 2}
 		}
 		initial = o.ledger()
@@ -71,7 +72,8 @@ func (g Game) Play(t testing.TB, r *rand.Rand) (*histories.History, histories.Va
 		case applied[c]:
 			events, pending[c], busy = append(events, pending[c]), nil, busy-1
 		case r.Float64() < g.Unknown:
-			if e := *pending[c]; r.IntN(3) > 0 {
+			e := *pending[c]
+			if r.IntN(3) > 0 {
 				late = append(late, &e)
 			}
 			pending[c].Type, applied[c] = histories.Info, true
@@ -95,7 +97,8 @@ func (g Game) Play(t testing.TB, r *rand.Rand) (*histories.History, histories.Va
 }
 
 func (o *game) fresh() int {
-	if o.count++; o.Values > 0 {
+	o.count++
+	if o.Values > 0 {
 		return 1 + o.r.IntN(o.Values)
 	}
 	return o.count
@@ -115,7 +118,8 @@ func (o *game) ask() (f string, v histories.Value) {
 	case model.Registers:
 		var steps []histories.Value
 		for range 1 + n%3 {
-			if key := number(o.r.IntN(len(o.cells))); o.r.IntN(2) == 0 {
+			key := number(o.r.IntN(len(o.cells)))
+			if o.r.IntN(2) == 0 {
 				steps = append(steps, histories.List(histories.Keyword("r"), key, v))
 			} else {
 				steps = append(steps, histories.List(histories.Keyword("w"), key, number(o.fresh())))
@@ -178,7 +182,8 @@ func (o *game) value() histories.Value {
 
 func (o *game) set(v histories.Value) {
 	o.text = nil
-	if o.list, _ = v.Elements(); !o.Variant && !v.IsNil() {
+	o.list, _ = v.Elements()
+	if !o.Variant && !v.IsNil() {
 		text, _ := v.AsString()
 		o.text = &text
 	}
@@ -205,7 +210,7 @@ func (o *game) apply(e *histories.Event) {
 		o.sum += 1 + int64(o.r.IntN(2))
 		e.Value = histories.Int(o.sum)
 	case "release":
-		ok = !named || n == o.sum && n > 0
+		ok = !named || (n == o.sum && n > 0)
 	case "enqueue":
 		o.list = append(o.list, e.Value)
 	case "dequeue":
@@ -234,7 +239,8 @@ func (o *game) apply(e *histories.Event) {
 		}
 	case "txn":
 		e.Value = eachStep(e.Value, func(reads bool, key int64, v *histories.Value) {
-			if all := o.cells[key]; reads {
+			all := o.cells[key]
+			if reads {
 				*v = all[len(all)-1]
 			} else if o.Lose == 0 || o.r.Float64() >= o.Lose {
 				o.cells[key] = append(all, *v)
@@ -257,13 +263,15 @@ func (o *game) apply(e *histories.Event) {
 			o.list = append(o.list, e.Value)
 		}
 	case "read":
-		if e.Value = o.value(); o.Model == model.Bank {
+		e.Value = o.value()
+		if o.Model == model.Bank {
 			e.Value = o.ledger()
 		} else if o.Model == model.Counter {
 			e.Value = histories.Int(o.sum)
 		}
 	}
-	if e.Type = histories.OK; !ok {
+	e.Type = histories.OK
+	if !ok {
 		e.Type = histories.Fail
 	}
 }
@@ -298,7 +306,8 @@ func (o *game) spoil(events []*histories.Event) {
 		switch how := o.r.IntN(6); {
 		case e.F == "txn":
 			e.Value = eachStep(e.Value, func(reads bool, key int64, v *histories.Value) {
-				if all := o.cells[key]; reads && how < 5 {
+				all := o.cells[key]
+				if reads && how < 5 {
 					*v = all[min(max(slices.Index(all, *v)+o.r.IntN(4)-2, 0), len(all)-1)]
 				}
 			})

@@ -66,7 +66,8 @@ func (p *player) play(r *rand.Rand) (*histories.History, []int32, model.Spec) {
 			position++
 			busy++
 		case c.state == begun && r.Float64() < p.unknown:
-			if c.state = idle; r.IntN(3) > 0 {
+			c.state = idle
+			if r.IntN(3) > 0 {
 				late = append(late, c.op)
 			}
 			busy--
@@ -82,7 +83,8 @@ func (p *player) play(r *rand.Rand) (*histories.History, []int32, model.Spec) {
 	}
 	ops := make([]int32, len(h.Operations))
 	for i := range ops {
-		if ops[i] = int32(i); h.Operations[i].Outcome == histories.Unknown {
+		ops[i] = int32(i)
+		if h.Operations[i].Outcome == histories.Unknown {
 			h.Operations[i].Result = model.NilDatum
 		}
 	}
@@ -100,7 +102,8 @@ func (p *player) perform(i int) {
 			op.Result = data.Pack(histories.List(p.elements...))
 		}
 	case histories.Dequeue:
-		if op.Result = model.NilDatum; len(p.elements) > 0 {
+		op.Result = model.NilDatum
+		if len(p.elements) > 0 {
 			at := dequeued(p.model, p.elements, int(op.Invoked))
 			op.Result, p.elements = data.Pack(p.elements[at]), slices.Delete(p.elements, at, at+1)
 		}
@@ -157,7 +160,8 @@ func ObjectHistory(r *rand.Rand, m *model.Model, clients, operations, values int
 	p := player{model: m, clients: clients, operations: operations, sees: 0.5, unknown: 0.12}
 	fresh := 0
 	p.value = func() histories.Value {
-		if fresh++; values > 0 {
+		fresh++
+		if values > 0 {
 			return histories.Int(int64(1 + r.IntN(values)))
 		}
 		return different(m, fresh)

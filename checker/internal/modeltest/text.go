@@ -92,7 +92,8 @@ func InTime(history string) string {
 	operations := strings.Split(history, "; ")
 	for i, at := 0, 0; i < len(operations); i++ {
 		op, lost := strings.CutPrefix(operations[i], "lost ")
-		if operations[i] = fmt.Sprintf("%s %d-", op, at); !lost {
+		operations[i] = fmt.Sprintf("%s %d-", op, at)
+		if !lost {
 			at++
 			operations[i] += fmt.Sprint(at)
 		}

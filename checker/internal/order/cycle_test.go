@@ -65,7 +65,7 @@ func mustPrecede(h *histories.History) func(a, b int32) bool {
 			return false
 		}
 		wrote := a.F != histories.Read && b.F == histories.Read
-		return a.Key == b.Key && (va < vb || va == vb && wrote) || modeltest.Lagging(a, b)
+		return (a.Key == b.Key && (va < vb || (va == vb && wrote))) || modeltest.Lagging(a, b)
 	}
 }
 

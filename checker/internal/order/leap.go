@@ -66,7 +66,7 @@ func findLeap(calls []model.Call, initial uint64, of func(*model.Call) Observer)
 			}
 		}
 		f := floors[of(c)]
-		if !c.IsRead() || f.write == nil && c.Res == initial {
+		if !c.IsRead() || (f.write == nil && c.Res == initial) {
 			continue
 		}
 		begun := sort.Search(len(writes[c.Res]), func(n int) bool { return writes[c.Res][n].Invoked > c.Completed })

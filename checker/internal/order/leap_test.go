@@ -62,7 +62,7 @@ func TestProofsOfNoOrderAreShortWhereValuesRepeat(t *testing.T) {
 			t.Fatalf("%s: flaws %+v, want one", name, res.Flaws)
 		}
 		f := res.Flaws[0]
-		if len(f.Ops) > 4 || c.want != nil && !slices.Equal(f.Ops, c.want) || (f.Leap != nil) != (c.reads > 0) || f.Leap != nil && f.Leap.Reads != c.reads {
+		if len(f.Ops) > 4 || (c.want != nil && !slices.Equal(f.Ops, c.want)) || (f.Leap != nil) != (c.reads > 0) || (f.Leap != nil && f.Leap.Reads != c.reads) {
 			t.Errorf("%s: %+v with %+v, want %v after %d reads", name, f, f.Leap, c.want, c.reads)
 		}
 		ended, cancel := context.WithCancel(t.Context())

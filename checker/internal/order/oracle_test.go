@@ -88,7 +88,7 @@ func TestOneOrderWithWritesThatTellNoVersionAgreesWithEveryOrder(t *testing.T) {
 				byVersion = byVersion && reg.relation == nil && reg.Undecided == ""
 				for _, i := range v.Keys[k] {
 					op := &h.Operations[i]
-					without = without || Writes(op) && op.Outcome == histories.Happened && !acknowledged(op)
+					without = without || (Writes(op) && op.Outcome == histories.Happened && !acknowledged(op))
 				}
 			}
 			if got.Answer == linear.Undecided || !byVersion {
@@ -163,7 +163,8 @@ func TestRulesAloneDecideWritesOfDifferentValues(t *testing.T) {
 		r := rand.New(rand.NewPCG(uint64(seed), 19))
 		h := modeltest.LagHistory{Clients: 2 + r.IntN(3), Nodes: 1 + r.IntN(2), Keys: 1, Operations: 5 + r.IntN(5), Versions: true, Trouble: 6}.Make(r)
 		for i := range h.Operations {
-			if op := &h.Operations[i]; r.IntN(2) == 0 {
+			op := &h.Operations[i]
+			if r.IntN(2) == 0 {
 				op.Version = histories.UnknownVersion
 			}
 		}

@@ -107,13 +107,14 @@ func (s *Search) Run(steps int) linear.Answer {
 // returns before over, and of updates before next, are placed. If unseen is set, the
 // state was left by an update of unknown outcome, and must still be seen by some call.
 func (s *Search) from(state uint64, over, next int, unseen bool) bool {
-	if s.Steps--; s.Steps < 0 || s.Full != nil && s.Full(s.machine.Bytes()+int64(s.held)) {
+	if s.Steps--; s.Steps < 0 || (s.Full != nil && s.Full(s.machine.Bytes()+int64(s.held))) {
 		s.Steps = -1
 		return false
 	}
 	mark := len(s.order)
 	for s.takeReads(state) {
-		if unseen = false; s.Final == histories.Open {
+		unseen = false
+		if s.Final == histories.Open {
 			break // only final reads wait for those of other observers
 		}
 	}
@@ -132,7 +133,7 @@ func (s *Search) from(state uint64, over, next int, unseen bool) bool {
 		for _, i := range s.candidates(s.calls[s.returns[over]].Completed, next) {
 			c := &s.calls[i]
 			after, ok := s.machine.Step(state, c)
-			if !ok || !c.Known && after == state || unseen && c.Action == model.ActWrite {
+			if !ok || (!c.Known && after == state) || (unseen && c.Action == model.ActWrite) {
 				continue
 			}
 			here := len(s.order)
@@ -180,7 +181,7 @@ func (s *Search) ready(o *observedReads) []int32 {
 		if s.isPlaced(i) {
 			continue
 		}
-		if at := s.calls[i].Invoked; at > until || at > s.Final && s.waits(at) {
+		if at := s.calls[i].Invoked; at > until || (at > s.Final && s.waits(at)) {
 			break
 		}
 		until = min(until, s.calls[i].Completed)
@@ -271,7 +272,8 @@ func (s *Search) undo(mark int) {
 		if s.calls[i].Known {
 			s.left++
 		}
-		if spot := s.spots[i]; s.calls[i].IsRead() {
+		if s.calls[i].IsRead() {
+			spot := s.spots[i]
 			s.reads[spot.observer].next = min(s.reads[spot.observer].next, spot.at)
 		}
 	}
@@ -304,7 +306,7 @@ const (
 // search looks for an order of a key if the rules left something open. It returns what is
 // known afterwards.
 func (r *resolver) search(reg *keyOrder) *keyOrder {
-	if len(reg.Flaws) > 0 || reg.Undecided == "" && reg.unplaced == "" && reg.doubt == "" {
+	if len(reg.Flaws) > 0 || (reg.Undecided == "" && reg.unplaced == "" && reg.doubt == "") {
 		return reg
 	}
 	found := &keyOrder{key: reg.key, told: reg.told, chosen: true, before: reg}

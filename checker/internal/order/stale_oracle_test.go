@@ -117,10 +117,10 @@ func eachOrder(h *histories.History, do func(place map[histories.Datum]int, orde
 				}
 				pa, known := place[valueOf(a)]
 				pb, also := place[valueOf(b)]
-				if !known || !also || b.Outcome == histories.Failed || b.F == histories.Read && b.Outcome != histories.Happened {
+				if !known || !also || b.Outcome == histories.Failed || (b.F == histories.Read && b.Outcome != histories.Happened) {
 					continue
 				}
-				if modeltest.Lagging(a, b) && (pa > pb || pa == pb && b.F != histories.Read) {
+				if modeltest.Lagging(a, b) && (pa > pb || (pa == pb && b.F != histories.Read)) {
 					return false
 				}
 			}
@@ -226,7 +226,7 @@ func TestStalenessWithoutVersionsAgreesWithEveryOrder(t *testing.T) {
 			}
 		})
 		// That compare-and-sets leave one order only may be missed.
-		if s.Exact && orders != 1 || orders == 0 || !s.Exact && orders == 1 && !gen.CAS {
+		if (s.Exact && orders != 1) || orders == 0 || (!s.Exact && orders == 1 && !gen.CAS) {
 			t.Fatalf("exact: %v, and there are %d orders:\n%s", s.Exact, orders, modeltest.Show(h))
 		}
 		for i, m := range least {
@@ -333,7 +333,8 @@ func TestStalenessIsBoundedWhereTheOrderIsOpen(t *testing.T) {
 			F: f, Process: int32(process), Invoked: invoked, Completed: completed, Outcome: histories.Happened,
 			Version: histories.UnknownVersion, Call: histories.UnknownTime, Return: histories.UnknownTime,
 		}
-		if datum := h.Data.Pack(histories.Int(int64(value))); f == histories.Read {
+		datum := h.Data.Pack(histories.Int(int64(value)))
+		if f == histories.Read {
 			op.Result = datum
 		} else {
 			op.Argument = datum

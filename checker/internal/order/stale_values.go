@@ -24,7 +24,7 @@ import (
 // and reports whether there are any.
 func (res *Result) MeasureByValue(key int32) bool {
 	reg, r := res.Registers[key].byRules(), res.resolver
-	if reg == nil || len(reg.stale) > 0 || !reg.chosen && reg.Undecided == "" {
+	if reg == nil || len(reg.stale) > 0 || (!reg.chosen && reg.Undecided == "") {
 		return false
 	}
 	h := r.v.History
@@ -178,7 +178,7 @@ func (values *valueRecords) settled(h *histories.History, v *valueRecord, read *
 
 // sooner returns the one of two operations that completed first. Either may be noOp.
 func sooner(h *histories.History, a, b int32) int32 {
-	if a == noOp || b != noOp && h.Operations[b].Completed < h.Operations[a].Completed {
+	if a == noOp || (b != noOp && h.Operations[b].Completed < h.Operations[a].Completed) {
 		return b
 	}
 	return a

@@ -162,7 +162,7 @@ func (r *resolver) otherMaker(reg *keyOrder, s int32) bool {
 	if st.Op == noOp || !acknowledged(&h.Operations[st.Op]) || swaps(h, st.Op) {
 		return false
 	}
-	return s == 1 && st.Value == reg.states[0].Value || slices.ContainsFunc(r.v.Keys[reg.key], func(i int32) bool {
+	return (s == 1 && st.Value == reg.states[0].Value) || slices.ContainsFunc(r.v.Keys[reg.key], func(i int32) bool {
 		op := &h.Operations[i]
 		return Writes(op) && !acknowledged(op) && Written(op) == st.Value
 	})
@@ -289,7 +289,7 @@ func (r *resolver) byVersion(reg *keyOrder) {
 		case acknowledged(op):
 			hint, _ = reg.find(op.Version, hint)
 			r.seen[i] = int32(hint)
-			if maker := reg.states[hint].Op; Written(op) != reg.states[hint].Value || maker != i && swaps(r.v.History, i) {
+			if maker := reg.states[hint].Op; Written(op) != reg.states[hint].Value || (maker != i && swaps(r.v.History, i)) {
 				reg.flaw(kindConflict, "two writes were acknowledged with one version", append(r.evidence(reg, int32(hint)), i)...)
 			}
 		case r.isSeen(op) && op.Version == histories.UnknownVersion:
@@ -443,7 +443,7 @@ func (r *resolver) foreign(reg *keyOrder) []State {
 			// by what it expected: then the state gets no writer, so that none can
 			// contradict it.
 			w := writers[0]
-			if mixed[value] = mixed[value] || len(writers) > 1 && r.someCAS(writers); mixed[value] {
+			if mixed[value] = mixed[value] || (len(writers) > 1 && r.someCAS(writers)); mixed[value] {
 				w = noOp
 				reg.doubt = "which of several operations of unknown outcome wrote a value is not decided, and a compare-and-set is among them" + OnKey(r.v.History, reg.key)
 			}
@@ -552,7 +552,7 @@ func (r *resolver) checkExpected(reg *keyOrder) {
 	for s := 1; s < len(reg.states); s++ {
 		i := reg.states[s].Op
 		before := &reg.states[s-1]
-		if i == noOp || ops[i].F != histories.CAS || ops[i].Argument == before.Value || before.Op == noOp && s > 1 {
+		if i == noOp || ops[i].F != histories.CAS || ops[i].Argument == before.Value || (before.Op == noOp && s > 1) {
 			continue
 		}
 		neighbours := before.Version != histories.UnknownVersion && before.Version+1 == reg.states[s].Version

@@ -96,7 +96,8 @@ func (s spelling) generator(client int) generator {
 			h := &clients[c]
 			switch now += 5000 + random.Int64N(25_000); {
 			case h.call != 0 && !h.done:
-				if h.done = true; h.write {
+				h.done = true
+				if h.write {
 					values[h.key] = h.value
 				}
 				h.value = values[h.key]
@@ -104,11 +105,13 @@ func (s spelling) generator(client int) generator {
 				continue
 			default:
 				begun++
-				if *h = (happening{call: now, client: int64(c), key: random.Int64N(100), write: random.IntN(2) == 0}); h.write {
+				*h = (happening{call: now, client: int64(c), key: random.Int64N(100), write: random.IntN(2) == 0})
+				if h.write {
 					h.value = begun
 				}
 			}
-			if h.index, h.time, index = index, now, index+1; s.whole && !h.done || s.merged && c != client {
+			h.index, h.time, index = index, now, index+1
+			if (s.whole && !h.done) || (s.merged && c != client) {
 				continue
 			}
 			text := append(out.AvailableBuffer(), parts[0]...)
@@ -125,7 +128,7 @@ func (s spelling) generator(client int) generator {
 
 // save writes a history into a folder, and returns the arguments that name it and its size.
 func (s spelling) save(dir string, operations int) (args []string, size int64, err error) {
-	for client := 0; client == 0 || s.merged && client < spellingClients; client++ {
+	for client := 0; client == 0 || (s.merged && client < spellingClients); client++ {
 		name := filepath.Join(dir, fmt.Sprint("history", client))
 		if err := cmp.Or(os.MkdirAll(dir, 0o777), s.generator(client).toFile(name, operations)); err != nil {
 			return nil, 0, err
@@ -175,7 +178,8 @@ func (b *bench) checkFormats(binary, dir string, formats []spelling) error {
 			base, c := median(costs[0]), median(costs[1])
 			t.row(s.name, operations, size>>20, c.cpu.Round(10*time.Millisecond), c.bytes>>20,
 				fmt.Sprintf("%.1f", float64(c.cpu)/float64(base.cpu)), fmt.Sprintf("%.1f", float64(c.bytes)/float64(base.bytes)))
-			if all = append(all, base); os.RemoveAll(otherDir) != nil {
+			all = append(all, base)
+			if os.RemoveAll(otherDir) != nil {
 				return fmt.Errorf("cannot remove %s", otherDir)
 			}
 		}

@@ -37,11 +37,12 @@ func rewrite(out *bufio.Writer, line []byte, spaces, strings bool) {
 			quoted = false
 			out.WriteByte('"')
 		case !strings || quoted || !digit || value < 0 || i < value:
-		case line[i-1] == ':' || line[i-1] == '[' || line[i-1] == ',' && line[i-2] != '"': // not the key of a step
+		case line[i-1] == ':' || line[i-1] == '[' || (line[i-1] == ',' && line[i-2] != '"'): // not the key of a step
 			quoted = true
 			out.WriteString(`"value-`)
 		}
-		if out.WriteByte(c); spaces && (c == ':' || c == ',') {
+		out.WriteByte(c)
+		if spaces && (c == ':' || c == ',') {
 			out.WriteByte(' ')
 		}
 	}

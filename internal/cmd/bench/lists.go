@@ -21,7 +21,8 @@ func (before lists) step(steps []histories.Value) (bool, lists) {
 	after := maps.Clone(before)
 	for _, step := range steps {
 		parts, _ := step.Elements()
-		if key, text := parts[1], parts[2].EDN(); parts[0] == histories.String("append") {
+		key, text := parts[1], parts[2].EDN()
+		if parts[0] == histories.String("append") {
 			after[key] = strings.TrimPrefix(after[key]+" "+text, " ")
 		} else if text != "["+after[key]+"]" {
 			return false, nil

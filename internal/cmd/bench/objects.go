@@ -45,9 +45,12 @@ func (s store) write(out *bufio.Writer, operations int) error {
 		case c.pending == nil:
 		case c.event.Type == 0:
 			c.event.Type = histories.OK
-			if unknown := p.r.IntN(100) < s.unknown; unknown && p.r.IntN(2) == 0 {
-				c.event.Type = histories.Info
-			} else if p.apply(c, &p.objects[c.key]); unknown {
+			unknown := p.r.IntN(100) < s.unknown
+			lost := unknown && p.r.IntN(2) == 0
+			if !lost {
+				p.apply(c, &p.objects[c.key])
+			}
+			if unknown {
 				c.event.Type = histories.Info
 			}
 		default:
@@ -113,7 +116,8 @@ func (p *play) lies() (wrong bool) {
 }
 
 func (p *play) fresh() histories.Value {
-	if p.written++; p.values > 0 {
+	p.written++
+	if p.values > 0 {
 		return number(1 + p.r.IntN(p.values))
 	}
 	return number(p.written * 0x9e3779b1 & (1<<31 - 1)) // in no order
@@ -138,7 +142,8 @@ func (p *play) ask(c *client) (f string, v histories.Value) {
 	case p.is(checker.Registers, checker.RWRegister):
 		steps := make([]histories.Value, 1+p.r.IntN(4))
 		for i := range steps {
-			if steps[i] = histories.List(histories.String("r"), number(p.r.IntN(cells)), v); p.r.IntN(2) == 0 {
+			steps[i] = histories.List(histories.String("r"), number(p.r.IntN(cells)), v)
+			if p.r.IntN(2) == 0 {
 				steps[i] = histories.List(histories.String("w"), number(p.r.IntN(cells)), p.fresh())
 			}
 		}
@@ -273,7 +278,8 @@ func (p *play) dequeue(o *object) histories.Value {
 		at = p.r.IntN(len(o.elements))
 	}
 	v := o.elements[at]
-	if o.elements = slices.Delete(o.elements, at, at+1); o.value.IsNil() {
+	o.elements = slices.Delete(o.elements, at, at+1)
+	if o.value.IsNil() {
 		o.value = v
 	}
 	return v
@@ -292,7 +298,8 @@ func (p *play) acquire(c *client, o *object) {
 }
 
 func (p *play) token(o *object) histories.Value {
-	if o.count++; p.lies() {
+	o.count++
+	if p.lies() {
 		return number(1)
 	}
 	return number(o.count)
@@ -301,7 +308,8 @@ func (p *play) token(o *object) histories.Value {
 func (p *play) transact(o *object, steps []histories.Value) histories.Value {
 	for i, step := range steps {
 		parts, _ := step.Elements()
-		if cell := &o.cells[integer(parts[1])]; !parts[2].IsNil() {
+		cell := &o.cells[integer(parts[1])]
+		if !parts[2].IsNil() {
 			*cell = integer(parts[2])
 		} else if *cell != 0 && (i > 0 || !p.lies()) {
 			steps[i] = histories.List(parts[0], parts[1], number(*cell))

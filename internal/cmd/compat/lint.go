@@ -84,7 +84,8 @@ func lint(dir, list string, staticcheck []string) (problems []string, err error)
 			return problems, fmt.Errorf("staticcheck: %w: %s", err, &said)
 		}
 		found, err := findingsIn(dir, files, out)
-		if problems = append(problems, found...); err != nil {
+		problems = append(problems, found...)
+		if err != nil {
 			return problems, err
 		}
 	}

@@ -86,7 +86,8 @@ func follow(events io.Reader, out, skipped io.Writer) (failed error) {
 			said[e.Package] = append(said[e.Package], e)
 		case e.Action != "pass" && e.Action != "skip" && e.Action != "fail":
 		case e.Test == "":
-			if all := said[e.Package]; e.Action == "fail" {
+			all := said[e.Package]
+			if e.Action == "fail" {
 				show(out, all)
 			} else {
 				show(out, all[max(0, len(all)-1):])

@@ -59,7 +59,8 @@ func main() {
 	o.store = cmp.Or(o.store, filepath.Join("store", target))
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	err := update(ctx, o)
-	if stop(); err != nil {
+	stop()
+	if err != nil {
 		fmt.Fprintln(os.Stderr, "huntbench:", err)
 		os.Exit(1)
 	}
@@ -101,14 +102,15 @@ func measure(ctx context.Context, o options, chosen []subject, done results) (fa
 	}
 	for seed := 1; seed <= o.seeds; seed++ {
 		for _, s := range chosen {
-			if old, ok := done[s.id()][seed]; s.obstacle != "" || ok && old.answers(o.limit(s)) && !o.anew {
+			if old, ok := done[s.id()][seed]; s.obstacle != "" || (ok && old.answers(o.limit(s)) && !o.anew) {
 				continue
 			}
 			fmt.Printf("%s %s, seed %d: ", time.Now().Format(time.TimeOnly), s.id(), seed)
 			t, err := r.try(ctx, s, seed, o.limit(s))
 			if err = cmp.Or(ctx.Err(), err); err != nil {
 				fmt.Println("no result:", err)
-				if failed = errors.Join(failed, fmt.Errorf("%s, seed %d: %w", s.id(), seed, err)); ctx.Err() != nil {
+				failed = errors.Join(failed, fmt.Errorf("%s, seed %d: %w", s.id(), seed, err))
+				if ctx.Err() != nil {
 					return failed
 				}
 				continue

@@ -21,14 +21,16 @@ func tables(subjects []subject, all results) string {
 				continue
 			}
 			tries := all.of(s)
-			if count++; len(tries) > 0 {
+			count++
+			if len(tries) > 0 {
 				tried++
 			}
 			if _, ok := median(tries); ok {
 				found++
 			}
 			for _, t := range tries {
-				if programs[t.Program] = true; t.Symptom != "" {
+				programs[t.Program] = true
+				if t.Symptom != "" {
 					alarms++
 				}
 			}

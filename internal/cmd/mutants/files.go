@@ -69,7 +69,7 @@ func within(all []*mutant, names []string) ([]*mutant, error) {
 		folder, below := strings.CutSuffix(clean, "/...")
 		before := len(chosen)
 		for _, m := range all {
-			if m.file == clean || path.Dir(m.file) == folder || below && strings.HasPrefix(m.file, folder+"/") {
+			if m.file == clean || path.Dir(m.file) == folder || (below && strings.HasPrefix(m.file, folder+"/")) {
 				chosen = append(chosen, m)
 			}
 		}

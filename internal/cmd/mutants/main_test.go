@@ -144,7 +144,7 @@ func TestEntriesFindTheirMutants(t *testing.T) {
 			t.Fatal(err)
 		}
 		entries, err := readEntries(file, all)
-		if got := len(argumentsOf(entries)); (err != nil) != (want == 0) || err == nil && got != want {
+		if got := len(argumentsOf(entries)); (err != nil) != (want == 0) || (err == nil && got != want) {
 			t.Errorf("%q: explains %d mutants with the error %v, want %d", text, got, err, want)
 		}
 	}

@@ -134,7 +134,8 @@ func (t *test) runOnce(ctx context.Context, mutants []*mutant, limit time.Durati
 		"RAPID_SEED=1", "RAPID_NOFAILFILE=true", "RAPID_SHRINKTIME=1ns", "GOTRACEBACK=none")
 	var stderr bytes.Buffer
 	c.Stderr = &stderr
-	if err := c.Run(); c.ProcessState == nil || ctx.Err() != nil {
+	err := c.Run()
+	if c.ProcessState == nil || ctx.Err() != nil {
 		return outcome{}, errors.Join(err, ctx.Err())
 	}
 	state := c.ProcessState

@@ -113,7 +113,7 @@ func (r runner) play(ctx context.Context, b bug, version string, flags []string)
 		switch t.Runs++; {
 		case shown:
 			t.Shown++
-		case code == 0 || code == 1 && onlyKnown:
+		case code == 0 || (code == 1 && onlyKnown):
 			t.Passed++
 		}
 		fmt.Printf("  %s: exit code %d, %+v\n", version, code, t)

@@ -37,7 +37,8 @@ func main() {
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	err := update(ctx, r, *only, *anew)
-	if stop(); err != nil {
+	stop()
+	if err != nil {
 		fmt.Fprintln(os.Stderr, "trackrecord:", err)
 		os.Exit(1)
 	}
@@ -54,7 +55,7 @@ func update(ctx context.Context, r runner, only string, anew bool) (failed error
 		return err
 	}
 	for _, a := range r.attempts() {
-		if _, known := done[a.name]; known && !anew || !wanted.MatchString(a.name) {
+		if _, known := done[a.name]; (known && !anew) || !wanted.MatchString(a.name) {
 			continue
 		}
 		fmt.Println(time.Now().Format(time.TimeOnly), a.name)

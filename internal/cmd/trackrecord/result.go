@@ -42,7 +42,8 @@ type results map[string]result
 func (all results) add(r result) {
 	if old := all[r.Attempt]; old.Trials > 0 {
 		r.Earlier = old.Earlier
-		if r.Earlier.Runs++; old.Seen {
+		r.Earlier.Runs++
+		if old.Seen {
 			r.Earlier.Shown++
 		}
 	}

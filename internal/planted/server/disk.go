@@ -154,7 +154,7 @@ func (d *disk) load() (s snapshot, all record) {
 	// The node may have stopped between saving a snapshot and rewriting the log.
 	if covered := s.Index - all.After; covered < 0 {
 		log.Fatal("there is a gap between the snapshot and the log")
-	} else if covered > len(all.Entries) || covered > 0 && all.Entries[covered-1].Term != s.Term {
+	} else if covered > len(all.Entries) || (covered > 0 && all.Entries[covered-1].Term != s.Term) {
 		all.Entries = nil
 	} else {
 		all.Entries = all.Entries[covered:]

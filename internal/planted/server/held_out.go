@@ -62,7 +62,7 @@ func (d *disk) fill(f *os.File, name string, content []byte) {
 
 // upToDate reports whether a candidate's log is at least as new as this node's.
 func (n *node) upToDate(q request) bool {
-	asNew := func(term int) bool { return q.Prev > term || q.Prev == term && q.Index >= n.last() }
+	asNew := func(term int) bool { return q.Prev > term || (q.Prev == term && q.Index >= n.last()) }
 	ok := asNew(n.termAt(n.last()))
 	if bug == planted.EmptyLogVote && len(n.log) == 0 && !ok && asNew(0) {
 		bit("prefers entry %d of term %d to its snapshot %d of term %d", q.Index, q.Prev, n.snap.Index, n.snap.Term)

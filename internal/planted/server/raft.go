@@ -251,7 +251,7 @@ func (n *node) onVote(q request) reply {
 	if bug == planted.VoteByLength {
 		grant = q.Index >= n.last()
 	}
-	if !grant || n.vote != "" && n.vote != q.From {
+	if !grant || (n.vote != "" && n.vote != q.From) {
 		return reply{Term: n.term}
 	}
 	if !upToDate {
@@ -512,7 +512,7 @@ func (n *node) startReads() {
 // confirmReads answers the reads for which a majority has acknowledged a request sent after they started.
 func (n *node) confirmReads(p *peer, seq int, sent time.Time) {
 	n.reads = slices.DeleteFunc(n.reads, func(r *pendingRead) bool {
-		if !r.started || seq <= r.seq && bug != planted.StaleRound {
+		if !r.started || (seq <= r.seq && bug != planted.StaleRound) {
 			return false
 		}
 		r.acks[p.name] = true

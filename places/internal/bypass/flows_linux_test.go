@@ -40,7 +40,8 @@ func TestAConnectionThatEndsBetweenTwoLooksIsCounted(t *testing.T) {
 	w := watchMyself(t)
 	open, err := w.begin()
 	must(t, err)
-	if must(t, w.lookAt(t.Context(), open)); w.closings == nil || w.leaked() {
+	must(t, w.lookAt(t.Context(), open))
+	if w.closings == nil || w.leaked() {
 		t.Skip("this kernel does not count what sockets send, or does not report their end")
 	}
 	_, err = dialled.Write([]byte("x"))
@@ -60,14 +61,16 @@ func TestAConnectionThatEndsBetweenTwoLooksIsCounted(t *testing.T) {
 func TestAConnectionWithoutCountsIsTakenToBeInUse(t *testing.T) {
 	w, s := watchMyself(t), sockets.Socket{Inode: 1}
 	w.flows[keyOf(s)] = flow{Link: w.cut[0]}
-	if w.check(s); !w.leaked() {
+	w.check(s)
+	if !w.leaked() {
 		t.Error("the cut counts as proven")
 	}
 }
 
 func TestACutThatCannotBeWatchedIsNotProven(t *testing.T) {
 	w := watchMyself(t)
-	if w.fail(os.ErrPermission); w.result() == "" {
+	w.fail(os.ErrPermission)
+	if w.result() == "" {
 		t.Error("the cut counts as proven")
 	}
 }

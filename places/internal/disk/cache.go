@@ -45,7 +45,8 @@ func (k *cache) follow(c *call) {
 	case c.kind == mapsFile:
 		k.mapped.add(c, k.log.spared)
 	default:
-		if k.followRename(c); k.config.Names {
+		k.followRename(c)
+		if k.config.Names {
 			k.names.save(c, k.config, k.now())
 		}
 	}
@@ -80,7 +81,8 @@ func (k *cache) followSync(c *call) {
 		}
 		k.through.begin(c)
 	default:
-		if k.log.synced(c.inode); k.mapped[c.inode] != nil {
+		k.log.synced(c.inode)
+		if k.mapped[c.inode] != nil {
 			k.mapped[c.inode].synced(wholeFile)
 		}
 	}
@@ -98,7 +100,8 @@ func (k *cache) followMsync(r region) {
 	}
 	for i, m := range k.mapped {
 		if r.is(i) {
-			if m.synced(r.span); r.covers(span{0, m.stat().Size}) {
+			m.synced(r.span)
+			if r.covers(span{0, m.stat().Size}) {
 				delete(k.log.spared, i)
 			}
 		}
@@ -116,14 +119,15 @@ func (k *cache) followRename(c *call) {
 	name := c.names[len(c.names)-1]
 	file, victim := c.lstat(c.names[0]), c.lstat(name)
 	keepsBoth := c.number == unix.SYS_RENAMEAT2 && c.args[4]&(unix.RENAME_NOREPLACE|unix.RENAME_EXCHANGE) != 0
-	if file.Nlink == 0 || keepsBoth && victim.Nlink > 0 {
+	if file.Nlink == 0 || (keepsBoth && victim.Nlink > 0) {
 		return
 	}
 	if victim.Nlink == 1 {
 		delete(k.log.spared, inodeOf(victim))
 	}
 	if c.kind == renames {
-		if k.log.renamed(inodeOf(file), name, victim.Nlink > 0); k.mapped[inodeOf(file)] != nil {
+		k.log.renamed(inodeOf(file), name, victim.Nlink > 0)
+		if k.mapped[inodeOf(file)] != nil {
 			k.mapped[inodeOf(file)].name = name
 		}
 	}
@@ -163,7 +167,8 @@ func (k *cache) lose(how systems.PowerCut) (histories.DiskLoss, error) {
 	if how.Tear {
 		tearing = rand.New(rand.NewPCG(how.Seed, 0))
 	}
-	if k.names.expire(k.now()); how.Names {
+	k.names.expire(k.now())
+	if how.Names {
 		for _, e := range k.names.entries { // ext4 may lose the content if it loses the rename
 			if d := k.log.files[e.present()]; d != nil {
 				d.replaces = false

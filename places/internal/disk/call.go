@@ -86,7 +86,7 @@ func (c *call) inspect(disk *Config) error {
 	if c.number == unix.SYS_PWRITEV2 {
 		own = c.args[5]
 	}
-	if flags&unix.O_APPEND != 0 && own&unix.RWF_NOAPPEND == 0 || own&unix.RWF_APPEND != 0 {
+	if (flags&unix.O_APPEND != 0 && own&unix.RWF_NOAPPEND == 0) || own&unix.RWF_APPEND != 0 {
 		c.offset = -1
 	}
 	c.durable = flags&unix.O_SYNC != 0 || own&(unix.RWF_SYNC|unix.RWF_DSYNC) != 0 // O_SYNC includes O_DSYNC
@@ -158,7 +158,8 @@ func (c *call) span() (s span, known bool) {
 	case c.number == unix.SYS_SENDFILE:
 		length = min(c.args[3], longest)
 	case c.copies:
-		if length = min(c.args[4], longest); c.args[3] != 0 {
+		length = min(c.args[4], longest)
+		if c.args[3] != 0 {
 			var at [8]byte
 			if n, _ := c.read(c.args[3], at[:]); n != len(at) {
 				return wholeFile, false
@@ -184,7 +185,7 @@ var errClosed = errors.New("the descriptor was closed meanwhile")
 // pin pins the call's file.
 func (c *call) pin() (pin, error) {
 	p, err := pinPath(c.proc("fd/"+c.descriptor(c.fd)), 0)
-	if stat := p.stat(); errors.Is(err, unix.ENOENT) || err == nil && (inodeOf(stat) != c.inode || stat.Mode&unix.S_IFMT != unix.S_IFREG) {
+	if stat := p.stat(); errors.Is(err, unix.ENOENT) || (err == nil && (inodeOf(stat) != c.inode || stat.Mode&unix.S_IFMT != unix.S_IFREG)) {
 		p.close()
 		return noPin, errClosed
 	}

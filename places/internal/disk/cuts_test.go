@@ -99,7 +99,8 @@ func TestRandomCutsKeepWhatWasSynced(t *testing.T) {
 			var isSynced bool
 			var file, slot, value uint64
 			must(fmt.Sscan(lines.Text(), &isSynced, &file, &slot, &value))
-			if written[file][slot] = max(written[file][slot], value); isSynced {
+			written[file][slot] = max(written[file][slot], value)
+			if isSynced {
 				durable[file][slot] = max(durable[file][slot], value)
 				synced++
 			}
@@ -108,7 +109,8 @@ func TestRandomCutsKeepWhatWasSynced(t *testing.T) {
 				check(cmd.Process.Kill())
 			}
 		}
-		if err := cmd.Wait(); left > 0 {
+		err := cmd.Wait()
+		if left > 0 {
 			t.Fatalf("cut %d: the writers ended: %v", cut, err)
 		}
 		must(b.LosePower(t.Context(), systems.PowerCut{}))

@@ -93,7 +93,8 @@ func (d *dirty) tear(rng *rand.Rand) int64 {
 // sample returns some numbers below n at random: all of them if there are no more than most.
 func sample(rng *rand.Rand, n int64, most int) (some []int64) {
 	for _, i := range rng.Perm(int(max(0, min(n, int64(most))))) {
-		if some = append(some, int64(i)); n > int64(most) {
+		some = append(some, int64(i))
+		if n > int64(most) {
 			some[len(some)-1] = rng.Int64N(n)
 		}
 	}
@@ -116,7 +117,8 @@ func (d *dirty) restore(from int64) error {
 }
 
 func (d *dirty) close() {
-	if d.pin.close(); d.reader != nil {
+	d.pin.close()
+	if d.reader != nil {
 		d.reader.Close()
 	}
 }

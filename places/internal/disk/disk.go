@@ -81,7 +81,8 @@ func (d *Disk) serve(l *listener) {
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if delete(d.listeners, l); len(d.listeners) == 0 {
+	delete(d.listeners, l)
+	if len(d.listeners) == 0 {
 		d.cache.idle()
 	}
 	l.close()
@@ -100,7 +101,7 @@ func (d *Disk) receive(c *call) {
 		}
 		c.from.answer(c.id, 0)
 	case c.all || c.doubtful || d.config.has(c.path):
-		d.used = d.used || !c.all && (c.durable || c.kind == writes || c.kind == mapsFile)
+		d.used = d.used || (!c.all && (c.durable || c.kind == writes || c.kind == mapsFile))
 		d.count(c)
 		d.decide(c)
 	default:

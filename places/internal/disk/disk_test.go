@@ -232,7 +232,8 @@ func TestErrors(t *testing.T) {
 func TestSlowSyncs(t *testing.T) {
 	b, began := newBench(t), time.Now()
 	hits, _ := b.Break(systems.DiskFault{Delay: 50 * time.Millisecond})
-	if b.run("write=a sync write=b sync"); hits() != 2 || time.Since(began) < 100*time.Millisecond {
+	b.run("write=a sync write=b sync")
+	if hits() != 2 || time.Since(began) < 100*time.Millisecond {
 		t.Errorf("%d syncs were delayed, in %v", hits(), time.Since(began))
 	}
 	b.cut("f", "ab")

@@ -77,7 +77,7 @@ func (m *mapping) sum(part span, most int64) {
 	page := make([]byte, pageSize)
 	for at := part.from; ; at += pageSize {
 		data, err := f.Seek(at, unix.SEEK_DATA) // mapped files are often sparse
-		if at = data &^ (pageSize - 1); errors.Is(err, unix.ENXIO) || err == nil && at >= part.to {
+		if at = data &^ (pageSize - 1); errors.Is(err, unix.ENXIO) || (err == nil && at >= part.to) {
 			return
 		}
 		if most -= pageSize; err != nil || most < 0 {
@@ -99,7 +99,7 @@ func (m *mapping) changed() (n int64) {
 		now.reset()
 	}
 	switch {
-	case stat.Nlink == 0 || now.sums == nil && stat.Mtim == m.modified:
+	case stat.Nlink == 0 || (now.sums == nil && stat.Mtim == m.modified):
 		return 0
 	case now.sums == nil:
 		return stat.Size

@@ -20,7 +20,7 @@ type region struct {
 // is reports whether the region may be in a file. The list of mappings has other devices than
 // stat on btrfs, and may have other inodes on an overlay.
 func (r region) is(i inode) bool {
-	return i == r.named || r.named.number != r.number && i.number == r.number
+	return i == r.named || (r.named.number != r.number && i.number == r.number)
 }
 
 // inspectMemory finds the files that msync syncs. On Linux it syncs nothing without MS_SYNC, and
@@ -51,7 +51,8 @@ func (c *call) inspectMemory(disk *Config) error {
 		var stat unix.Stat_t
 		_ = unix.Stat(c.proc("root/"+path), &stat) // it may be deleted
 		part := span{int64(offset + max(from, first) - from), int64(offset + min(to, last) - from)}
-		if c.regions = append(c.regions, region{part, number, inodeOf(&stat)}); disk.has("/" + path) {
+		c.regions = append(c.regions, region{part, number, inodeOf(&stat)})
+		if disk.has("/" + path) {
 			c.path, c.inode = "/"+path, inodeOf(&stat)
 		}
 	}

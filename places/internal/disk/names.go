@@ -112,7 +112,8 @@ func (l *nameLog) saveName(root, top, name string, now time.Time) (err error) {
 
 // skip notes that the change of a name will not be undone.
 func (l *nameLog) skip(name string, why histories.SpareReason) {
-	if l.commit(why); len(l.spared) < maxLedger {
+	l.commit(why)
+	if len(l.spared) < maxLedger {
 		l.spared[place{name: name}] = sparedName{path: name, why: why}
 	}
 }

@@ -147,7 +147,8 @@ func TestRandomPowerLossesLeaveWhatWasSynced(t *testing.T) {
 			}
 			content, synced, written := []byte(b.read(path)), said.SyncedContent[n.Inode], said.Content[n.Inode]
 			if !bytes.Equal(content, synced) {
-				if torn[n.Inode] = true; !how.Tear || !tornFrom(content, synced, written) {
+				torn[n.Inode] = true
+				if !how.Tear || !tornFrom(content, synced, written) {
 					t.Fatalf("seed %d: %s has %d bytes, which are not the %d synced ones", seed, path, len(content), len(synced))
 				}
 			}

@@ -110,7 +110,8 @@ func TestWhatAPowerLossReports(t *testing.T) {
 func TestAReadOnlyFileLosesItsWritesAndKeepsItsMode(t *testing.T) {
 	b := newBench(t)
 	b.run("write=a sync write=b mode=400")
-	if b.cut("f", "a"); must(os.Stat(b.dir+"/f")).Mode() != 0o400 {
+	b.cut("f", "a")
+	if must(os.Stat(b.dir+"/f")).Mode() != 0o400 {
 		t.Error("its mode has changed")
 	}
 }

@@ -33,10 +33,10 @@ func survivors(disk *Config) string {
 		for _, link := range links {
 			link = "/proc/" + p.Name() + "/" + link
 			path, _ := os.Readlink(link)
-			ours = ours || disk.has(path) || path != "" && path == disk.Log
+			ours = ours || disk.has(path) || (path != "" && path == disk.Log)
 			if link == "/proc/"+p.Name()+"/fd/3" && control != nil {
 				file, err := os.Stat(link)
-				ours = ours || err == nil && os.SameFile(file, control)
+				ours = ours || (err == nil && os.SameFile(file, control))
 			}
 		}
 		if ours {

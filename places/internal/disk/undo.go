@@ -48,7 +48,8 @@ func (u *undoLog) savePages(c *call, now time.Time) error {
 	s, known := c.span()
 	d := u.files[c.inode]
 	if d == nil || now.Sub(d.since) > maxAge {
-		if u.spare(c.inode, histories.SparedAge); len(u.files) == maxFiles {
+		u.spare(c.inode, histories.SparedAge)
+		if len(u.files) == maxFiles {
 			u.makeRoom()
 		}
 		p, err := c.pin()
@@ -59,7 +60,8 @@ func (u *undoLog) savePages(c *call, now time.Time) error {
 		u.files[c.inode] = d
 	}
 	d.written = span{min(d.written.from, s.from), max(d.written.to, s.to)}
-	if d.measure(); known && !c.copies {
+	d.measure()
+	if known && !c.copies {
 		d.noteTearable(s)
 	}
 	if s.from >= min(s.to, d.size) {
@@ -70,7 +72,8 @@ func (u *undoLog) savePages(c *call, now time.Time) error {
 			continue
 		}
 		for u.pages == maxPages {
-			if u.makeRoom(); u.files[c.inode] == nil {
+			u.makeRoom()
+			if u.files[c.inode] == nil {
 				u.skip(c, histories.SparedLimit)
 				return nil
 			}
@@ -140,7 +143,8 @@ func (u *undoLog) makeRoom() {
 	var oldest inode
 	before := len(u.files)
 	for i, d := range u.files {
-		if o := u.files[oldest]; d.deleted() {
+		o := u.files[oldest]
+		if d.deleted() {
 			u.forget(i)
 		} else if o == nil || d.since.Before(o.since) {
 			oldest = i
@@ -192,7 +196,8 @@ func (u *undoLog) undo(o *outcome, tearing *rand.Rand, now time.Time) (err error
 		case one != nil:
 			err = errors.Join(err, fmt.Errorf("dropping the unsynced writes of %s: %w", d.name, one))
 		case !d.deleted():
-			if o.dropped[d.name] += dropped; from > 0 {
+			o.dropped[d.name] += dropped
+			if from > 0 {
 				o.torn[d.name] += all - dropped
 			}
 			if d.replaces {

@@ -67,7 +67,8 @@ func isolate(cmd *exec.Cmd) {
 		cmd.SysProcAttr = &syscall.SysProcAttr{}
 	}
 	a := cmd.SysProcAttr
-	if a.Cloneflags |= unix.CLONE_NEWNET; privileged() {
+	a.Cloneflags |= unix.CLONE_NEWNET
+	if privileged() {
 		return // without a user namespace, a server can still change to another user
 	}
 	a.Cloneflags |= unix.CLONE_NEWUSER

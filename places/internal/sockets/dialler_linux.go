@@ -74,7 +74,8 @@ func (o *Owners) Program(ctx context.Context, conn net.Conn) (string, error) {
 			return "", err
 		}
 		has := false
-		if eachSocket(pid, func(inode uint32) { has = has || inode == s.Inode }); has {
+		eachSocket(pid, func(inode uint32) { has = has || inode == s.Inode })
+		if has {
 			name, _ := os.ReadFile(procPath(pid, "comm"))
 			return strings.TrimSpace(string(name)), nil
 		}
@@ -112,7 +113,8 @@ func (o *Owners) otherEnd(existed time.Time, conn net.Conn) (Socket, error) {
 
 // tablesSince returns the TCP sockets in /proc/net, as they were after some time.
 func (o *Owners) tablesSince(t time.Time) ([]Socket, error) {
-	if now := time.Now(); !o.tablesRead.After(t) {
+	now := time.Now()
+	if !o.tablesRead.After(t) {
 		tables, err := readTables(TCP)
 		if err != nil {
 			return nil, err

@@ -93,7 +93,8 @@ func (o *Owners) search(ctx context.Context, missing func() bool) error {
 		known = o.nodes
 	}
 	for pid, node := range known {
-		if record(pid, node); !missing() {
+		record(pid, node)
+		if !missing() {
 			return nil
 		}
 	}
@@ -107,7 +108,8 @@ func (o *Owners) search(ctx context.Context, missing func() bool) error {
 	o.processes, o.members = all, map[int]string{}
 	for pid := range all {
 		if node := all.node(pid, o.nodes); node != "" {
-			if o.members[pid] = node; known[pid] != node {
+			o.members[pid] = node
+			if known[pid] != node {
 				record(pid, node)
 			}
 		}

@@ -31,7 +31,8 @@ func (old processes) refreshed() (processes, error) {
 	all := make(processes, len(old))
 	eachNumber(dir, func(name string, folder uint64) {
 		pid, _ := strconv.Atoi(name)
-		if all[pid] = old[pid]; old[pid].folder != folder {
+		all[pid] = old[pid]
+		if old[pid].folder != folder {
 			all[pid] = process{folder: folder}
 		}
 	})

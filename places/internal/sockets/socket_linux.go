@@ -60,7 +60,7 @@ func list(p Protocol, set states, port uint16) ([]Socket, error) {
 	if err != nil {
 		all, err = readTables(p)
 	}
-	return slices.DeleteFunc(all, func(s Socket) bool { return !s.in(set) || port != 0 && s.Local.Port() != port }), err
+	return slices.DeleteFunc(all, func(s Socket) bool { return !s.in(set) || (port != 0 && s.Local.Port() != port) }), err
 }
 
 // Connected returns the sockets that have a peer.
@@ -82,7 +82,7 @@ func Receivers(p Protocol, to netip.AddrPort) ([]Socket, error) {
 	}
 	return slices.DeleteFunc(all, func(s Socket) bool {
 		bound := s.Local.Addr()
-		sameFamily := bound.Is4() == addr.Is4() || bound.Is6() && !s.onlyV6
+		sameFamily := bound.Is4() == addr.Is4() || (bound.Is6() && !s.onlyV6)
 		return !bound.IsUnspecified() || !sameFamily || !isHere(addr)
 	}), err
 }

@@ -82,7 +82,8 @@ func TestCallersThatWaitedShareASearch(t *testing.T) {
 	must(t, err)
 	first := o.searched
 	_, err = o.of(t.Context(), asked, me, nobodys)
-	if must(t, err); first.IsZero() || o.searched != first {
+	must(t, err)
+	if first.IsZero() || o.searched != first {
 		t.Errorf("searched at %v and at %v", first, o.searched)
 	}
 }
@@ -108,7 +109,8 @@ func TestTheTablesAgreeWithSockDiag(t *testing.T) {
 			// A table that changes while it is read may lack a line.
 			for range 10 {
 				all, err := readTables(TCP)
-				if must(t, err); slices.Contains(all, want) {
+				must(t, err)
+				if slices.Contains(all, want) {
 					return
 				}
 			}
@@ -136,7 +138,8 @@ func TestReceivers(t *testing.T) {
 			found, err := Receivers(TCP, netip.AddrPortFrom(netip.MustParseAddr(tt.dialled), l.Addr().(*net.TCPAddr).AddrPort().Port()))
 			must(t, err)
 			nodes, err := NewOwners().Of(t.Context(), me, found...)
-			if must(t, err); slices.Contains(nodes, "me") != tt.reached {
+			must(t, err)
+			if slices.Contains(nodes, "me") != tt.reached {
 				t.Errorf("received by %+v", found)
 			}
 		})

@@ -22,7 +22,8 @@ func Read[T any](file string, add func(T)) error {
 	}
 	n := 0
 	for line := range bytes.Lines(text) {
-		if n++; len(bytes.TrimSpace(line)) == 0 {
+		n++
+		if len(bytes.TrimSpace(line)) == 0 {
 			continue
 		}
 		var v T
