@@ -55,7 +55,6 @@ func (r *rollbacks) example() string {
 //     returned a later write of its own.
 type rollbacks struct {
 	h            *histories.History
-	values       map[keyedDatum]*valueFate
 	writes       [][]int32    // the acknowledged ones, by key
 	reads        []int32      // of values whose write is known
 	fates        []*valueFate // of these reads and of the writes, by index into History.Operations
@@ -78,45 +77,17 @@ type valueFate struct {
 type vantage struct{ node, path int16 }
 
 func findRolledBack(h *histories.History, s *model.Spec) *rollbacks {
-	r := &rollbacks{h: h, values: map[keyedDatum]*valueFate{}, writes: make([][]int32, len(h.Keys)), lost: map[int32]int32{}}
+	r := &rollbacks{h: h, writes: make([][]int32, len(h.Keys)), lost: map[int32]int32{}}
 	if len(h.Faults) == 0 {
 		return r
 	}
-	for key := range int32(len(h.Keys)) {
-		r.values[keyedDatum{key, s.Start(key)}] = &valueFate{began: -1, known: -1}
-	}
-	repeats := make([]bool, len(h.Keys))
 	r.fates = make([]*valueFate, len(h.Operations))
-	for i := range h.Operations {
-		op := &h.Operations[i]
-		if !order.Writes(op) || op.Outcome == histories.Failed {
-			continue
-		}
-		at := keyedDatum{op.Key, order.Written(op)}
-		repeats[op.Key] = repeats[op.Key] || r.values[at] != nil
-		r.fates[i] = &valueFate{write: op, began: op.Invoked, known: op.Completed}
-		r.values[at] = r.fates[i]
-		if op.Outcome == histories.Happened {
-			r.acknowledged++
-			r.writes[op.Key] = append(r.writes[op.Key], int32(i))
-		}
+	for key, ops := range order.NewView(h, order.EveryPath).Keys {
+		r.followValues(s, int32(key), ops)
 	}
-	for i := range h.Operations {
-		op := &h.Operations[i]
-		if op.F == histories.CAS && op.Outcome == histories.Happened {
-			if f := r.values[keyedDatum{op.Key, op.Argument}]; f != nil {
-				f.swapped = op.Invoked
-			}
-		}
-		if op.F != histories.Read || op.Outcome != histories.Happened || repeats[op.Key] || model.SkipsRead(s, op, model.ActRead) {
-			continue
-		}
-		if f := r.values[keyedDatum{op.Key, op.Result}]; f != nil {
-			r.reads, r.fates[i] = append(r.reads, int32(i)), f
-			f.known, f.seen = min(f.known, max(f.began, op.Completed)), op.Invoked
-			if f.write != nil && f.write.Node != op.Node {
-				f.spread = op.Invoked
-			}
+	for i, f := range r.fates {
+		if f != nil && h.Operations[i].F == histories.Read {
+			r.reads = append(r.reads, int32(i))
 		}
 	}
 	r.findUpsets()
@@ -124,6 +95,57 @@ func findRolledBack(h *histories.History, s *model.Spec) *rollbacks {
 	r.everywhere()
 	r.atTheEnd()
 	return r
+}
+
+// followValues sets the fates of the operations on a key. If a value repeats, its reads get none.
+func (r *rollbacks) followValues(s *model.Spec, key int32, ops []int32) {
+	values := []histories.Datum{s.Start(key)}
+	var writes []int32
+	for _, i := range ops {
+		if op := &r.h.Operations[i]; order.Writes(op) {
+			values = append(values, order.Written(op))
+			writes = append(writes, i)
+		}
+	}
+	placeOf := model.FirstPlaces(values)
+	fates := make([]valueFate, len(values))
+	fates[0] = valueFate{began: -1, known: -1}
+	repeats := false
+	for n, i := range writes {
+		op, place := &r.h.Operations[i], int32(n+1)
+		repeats = repeats || placeOf(values[place]) != place
+		fates[place] = valueFate{write: op, began: op.Invoked, known: op.Completed}
+		r.fates[i] = &fates[place]
+		if op.Outcome == histories.Happened {
+			r.acknowledged++
+			r.writes[key] = append(r.writes[key], i)
+		}
+	}
+	if repeats {
+		return
+	}
+	for _, i := range ops {
+		op := &r.h.Operations[i]
+		if op.F == histories.CAS && op.Outcome == histories.Happened {
+			if place := placeOf(op.Argument); place >= 0 {
+				fates[place].swapped = op.Invoked
+			}
+		}
+		if op.F != histories.Read || model.SkipsRead(s, op, model.ActRead) {
+			continue
+		}
+		place := placeOf(op.Result)
+		if place < 0 {
+			continue
+		}
+		f := &fates[place]
+		r.fates[i] = f
+		f.known = min(f.known, max(f.began, op.Completed))
+		f.seen = op.Invoked
+		if f.write != nil && f.write.Node != op.Node {
+			f.spread = op.Invoked
+		}
+	}
 }
 
 // findUpsets lists for each node the moments at which it may have lost its memory, or begun to
