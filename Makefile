@@ -249,7 +249,7 @@ bench:
 	CGO_ENABLED=0 $(GO) run ./internal/cmd/bench $(BENCH)
 
 lint:
-	@unformatted=$$(gofmt -l cmd checker experiment fromporcupine histories internal nemesis places policy reports runs systems toys workloads); \
+	@unformatted=$$(gofmt -l cmd checker experiment fromfile fromporcupine histories internal nemesis places policy reports runs systems toys workloads); \
 	if [ -n "$$unformatted" ]; then echo "gofmt would change:"; echo "$$unformatted"; exit 1; fi
 	$(GO) vet ./...
 	$(GO) run $(STATICCHECK) ./...

@@ -7,11 +7,15 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/functions"
 )
 
 // chooseModel returns the requested specification, or the one that the functions of the
 // history suggest.
 func chooseModel(h *histories.History, asked Model) (Model, error) {
+	if slices.Contains(h.Functions, functions.AddAndGet.Name()) && (asked == Model{} || asked == Counter) {
+		return Model{Counter.d.withSums}, nil
+	}
 	if asked != (Model{}) {
 		return asked, nil
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/functions"
 )
 
 // explainer describes violations in words: what was done, when, through which server,
@@ -86,7 +87,15 @@ func (x *explainer) value(op *histories.Operation) histories.Value {
 	if model.FunctionName(x.h, op.F) == model.Generate {
 		return v(op.Result)
 	}
+	if x.returnedSum(op) {
+		return histories.List(v(op.Argument), v(op.Result))
+	}
 	return v(op.Argument)
+}
+
+// returnedSum reports whether an operation is an addition that returned the new sum.
+func (x *explainer) returnedSum(op *histories.Operation) bool {
+	return op.Result != nilDatum && model.FunctionName(x.h, op.F) == functions.AddAndGet.Name()
 }
 
 // text describes an operation: "write of 57 to r1 by client 4 through zk1, acknowledged
@@ -153,6 +162,9 @@ func (x *explainer) deed(op *histories.Operation) string {
 		return model.FunctionName(x.h, op.F) + prefixed(" of ", to)
 	case histories.Txn:
 		return "transaction " + short(x.value(op))
+	}
+	if x.returnedSum(op) {
+		return "add of " + show(op.Argument) + prefixed(" to ", to) + " that returned " + show(op.Result)
 	}
 	if op.Argument == nilDatum && op.Result != nilDatum {
 		return model.FunctionName(x.h, op.F) + prefixed(" of ", to) + " that returned " + show(op.Result)

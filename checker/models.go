@@ -20,7 +20,7 @@ var (
 	VersionedRegister = Model{objects(model.VersionedRegister, register)}
 	Leadership        = Model{objects(model.Register, descriptor{name: "leadership", leaders: true, end: endOfRegister})}
 	Mutex             = Model{objects(model.Mutex, descriptor{ambiguous: fallingTokens})}
-	Counter           = Model{objects(model.Counter, descriptor{growth: sums{}, end: endOfCounter})}
+	Counter           = Model{objects(model.Counter, descriptor{growth: sums{}, end: endOfCounter, withSums: objects(model.CounterWithSums, descriptor{end: endOfCounter})})}
 	Set               = Model{objects(model.Set, descriptor{growth: elements{}, end: endOfSet, invariant: (*judgement).judgeElements, leaveOut: (*check).forgetLostElements})}
 	Queue             = Model{objects(model.Queue, descriptor{unordered: objects(model.UnorderedQueue, descriptor{})})}
 	UnorderedQueue    = Model{objects(model.UnorderedQueue, descriptor{})}
@@ -99,6 +99,8 @@ type descriptor struct {
 	leaveOut func(c *check, path int16)
 	// ambiguous returns an error if the model was only detected, and another would not pass.
 	ambiguous func(*histories.History) error
+	// withSums takes the place of the model if some additions return the sum.
+	withSums *descriptor
 	// For hints: whether tests often start every key at 0, what the whole object seems to have held at
 	// first, and the same model without its order.
 	mayBeZero  bool

@@ -60,8 +60,15 @@ func (j *judgement) searchLag(ctx context.Context, key, final int32) Answer {
 			calls, answer = near, Violated
 		}
 	}
-	if answer == Violated {
-		j.showNoOrder(key, fewReads(ctx, calls, search))
+	if answer != Violated {
+		return answer
+	}
+	reads := fewReads(ctx, calls, search)
+	changes := slices.DeleteFunc(slices.Clone(calls), func(c model.Call) bool { return c.IsRead() })
+	// Changes with results may contradict each other, as two increments that both return 2 do. No read is
+	// to blame then, and the witness against linearizability shows the cause.
+	if len(reads) != 1 || j.model.growth != nil || search(changes).Run(order.ProofSteps) != linear.Violated {
+		j.showNoOrder(key, reads)
 	}
 	return answer
 }

@@ -30,7 +30,7 @@ func calling(t *testing.T, names ...string) *histories.History {
 func TestTheDeclaredFunctionsAreThoseOfTheModels(t *testing.T) {
 	basic := calling(t, "write") // every history names the functions of the basic models
 	var had []string
-	for _, m := range Models() {
+	for _, m := range append(Models(), Model{Counter.d.withSums}) {
 		switch object := m.d.object; {
 		case m.Subject() != OfObjects:
 			had = append(had, m.d.functions...)

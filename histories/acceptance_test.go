@@ -117,7 +117,7 @@ func TestReaderAccepts(t *testing.T) {
 		{rule: "an ok read of nil happened", text: "0 :invoke :read nil\n0 :ok :read nil\n", want: "read nil -> nil Happened"},
 		{rule: "a cas has its expected value as argument and the new one as result", text: "0 :invoke :cas [1 2]\n0 :ok :cas [1 2]\n", want: "cas 1 -> 2 Happened"},
 		{rule: "keyed", text: "0 :invoke :read [7 nil]\n0 :ok :read [7 3]\n", keyed: true, want: "read 7 nil -> 3 Happened"},
-		{rule: "not keyed", text: "0 :invoke :read [7 nil]\n0 :ok :read [7 3]\n", want: "read [7 nil] -> [7 3] Happened", warning: "try --keyed"},
+		{rule: "not keyed", text: "0 :invoke :read [7 nil]\n0 :ok :read [7 3]\n", want: "read 7 nil -> 3 Happened", warning: "and is read so"},
 		{rule: "not keyed, and values that are no pairs", text: "0 :invoke :read [7 nil]\n0 :ok :read [7 3]\n0 :invoke :write 7\n0 :ok :write 7\n", want: "read [7 nil] -> [7 3] Happened; write 7 -> nil Happened"},
 		{rule: "not keyed, and answers about another key", text: "0 :invoke :read [7 nil]\n0 :ok :read [8 3]\n", want: "read [7 nil] -> [8 3] Happened"},
 		{rule: "compare-and-sets are no keyed values", text: "0 :invoke :read nil\n0 :ok :read nil\n0 :invoke :cas [1 2]\n0 :ok :cas [1 2]\n", want: "read nil -> nil Happened; cas 1 -> 2 Happened"},

@@ -26,7 +26,8 @@ var errBuilt = errors.New("the history was already built; start a new Builder")
 //   - an operation without completion has an unknown outcome, as after info;
 //   - a client invoking again after an unknown outcome becomes a new client, with
 //     its own number and a warning: the old operation may still take effect;
-//   - an info of a client that has no open operation is ignored, with a warning.
+//   - an info of a client that has no open operation is ignored, with a warning;
+//   - if the last reads have the field final?, they are the final reads.
 //
 // Operations that failed and reads of unknown outcome stay in the history with their
 // Outcome; checkers drop them.
@@ -54,6 +55,7 @@ type Builder struct {
 
 	backwards, reused, strays, answers oddity
 	pairs                              pairs
+	final                              finalReads
 }
 
 // oddity counts something odd and remembers its first occurrence.
@@ -152,6 +154,9 @@ func (b *Builder) add(e *Event, line int, d *draft) error {
 		return b.fail(line, "expected a version from 0, found %d", n)
 	}
 	b.valued = b.valued || !e.Value.IsNil()
+	if len(e.Extra) > 0 {
+		b.final.see(e, int32(position))
+	}
 	client := b.clients.get(e.Process.Client)
 	switch e.Type {
 	case Invoke:
@@ -465,7 +470,7 @@ func (b *Builder) History() (*History, error) {
 	if err := namedOperation(h); err != nil {
 		return nil, err
 	}
-	h.Notes = b.warnings()
+	h.Notes = append(b.warnings(), b.final.addEvent(h)...)
 	h.Warnings = Texts(h.Notes)
 	*b = Builder{built: true}
 	return h, nil

@@ -14,6 +14,7 @@ const (
 	CodeProcessReused Code = "process-reused"
 	CodeOtherAnswer   Code = "other-answer"
 	CodeStrayInfo     Code = "stray-info"
+	CodeNotFinal      Code = "not-final"
 )
 
 // A Note is a warning or a doubt, with its code.

@@ -23,6 +23,11 @@ type ReadOptions struct {
 	// Answered treats the value in the ok of a write as what was written, whatever was
 	// requested.
 	Answered bool
+	// Literal takes the events as they stand. Without it, ReadHistory refuses a source that seems
+	// to mean something else: a field says that an ok failed or holds the result of a read, or
+	// the times contradict the order. It also converts Unix times, and sets Keyed if reads are
+	// invoked with [key nil].
+	Literal bool
 }
 
 // Summary describes how a source ended.
@@ -55,14 +60,18 @@ func ReadHistory(r io.Reader, o ReadOptions) (*History, error) {
 }
 
 // ReadHistoryFunc is like ReadHistory, but calls extra for each event with additional fields,
-// which a History does not keep. The calls come in order, from any goroutine.
+// which a History does not keep. The calls come in order, from any goroutine. It is then
+// up to the caller what these fields mean.
 func ReadHistoryFunc(r io.Reader, o ReadOptions, extra func(e *Event, position, line int)) (*History, error) {
 	text, err := Decompress(r)
 	if err != nil {
 		return nil, nameInput(err, o.Name)
 	}
+	foundKeys := !o.Keyed && !o.Literal && beginsKeyed(text.Head(), o.Format)
+	o.Keyed = o.Keyed || foundKeys
 	b := &Builder{answered: o.Answered, parser: jsonParser{intern: new(interner)}}
 	reserved := false
+	hints, indexed := fieldHints{}, false
 	summary, err := readLines(text, o, anyGoroutine, func(e *decoded) error {
 		if !reserved {
 			if scale := text.scale(); scale > 1 {
@@ -70,8 +79,13 @@ func ReadHistoryFunc(r io.Reader, o ReadOptions, extra func(e *Event, position, 
 				reserved = true
 			}
 		}
+		indexed = e.indexed
 		if len(e.Extra) > 0 && extra != nil {
 			extra(&e.Event, b.events, e.line)
+		} else if len(e.Extra) > 0 && !o.Literal {
+			if err := hints.check(&e.Event, e.line); err != nil {
+				return err
+			}
 		}
 		return b.add(&e.Event, e.line, &e.draft)
 	})
@@ -84,8 +98,15 @@ func ReadHistoryFunc(r io.Reader, o ReadOptions, extra func(e *Event, position, 
 		return nil, err
 	}
 	h, err := b.History()
+	if err == nil && !o.Literal {
+		err = accountFor(h, indexed)
+	}
 	if err != nil {
 		return nil, nameInput(err, o.Name)
+	}
+	if foundKeys {
+		summary.Notes = append(summary.Notes, keysFound)
+		summary.Warnings = Texts(summary.Notes)
 	}
 	h.Whole = summary.Whole
 	h.Warnings, h.Notes = append(summary.Warnings, h.Warnings...), append(summary.Notes, h.Notes...)
@@ -148,6 +169,7 @@ func readSource(r io.Reader, o ReadOptions, where goroutine, take func(*decoded)
 		if err := order.check(e, line); err != nil {
 			return err
 		}
+		d.indexed = !order.none
 		if err := by.check(e, line); err != nil {
 			return err
 		}

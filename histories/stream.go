@@ -9,6 +9,7 @@ import (
 
 // decoded is an event as it comes from a decoder.
 type decoded struct {
+	indexed bool // the source numbers its events
 	Event
 	line  int   // in the source
 	draft draft // if it exists, it stands for the event's value

@@ -236,7 +236,7 @@ func Deed(op *checker.Witness, arrow string, show func(histories.Value) string, 
 	case op.F == "read" && op.Outcome != "ok":
 	case op.F == "read" || op.F == "dequeue" || op.F == "pop":
 		text += arrow + cmp.Or(show(op.Value), `""`)
-	case op.F == "cas" && pair:
+	case (op.F == "cas" || op.F == "add-and-get") && pair:
 		text += " " + show(first) + arrow + show(second)
 	case !op.Value.IsNil():
 		text += " " + show(op.Value)

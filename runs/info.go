@@ -106,7 +106,7 @@ func (i *Info) Warn(notes ...histories.Note) {
 
 // ReadOptions returns the options for reading the run's history.
 func (i *Info) ReadOptions() histories.ReadOptions {
-	return histories.ReadOptions{Format: histories.JSONL, Answered: i.Version == 1}
+	return histories.ReadOptions{Format: histories.JSONL, Answered: i.Version == 1, Literal: true}
 }
 
 // InitialValue is what a key held before the first operation.

@@ -22,7 +22,8 @@ import (
 type checkFlags struct {
 	model, initial, format, require, engine string
 	log                                     string
-	merge, json, verbose                    bool
+	saveMapping                             string
+	merge, json, verbose, explain           bool
 	maxStaleness, timeout                   time.Duration
 	memory                                  int
 	read                                    readFlags
@@ -80,8 +81,10 @@ failed.
 	flags.AddFlagSet(f.asked)
 	flags.BoolVarP(&f.verbose, "verbose", "v", false, "show every anomaly in the verdict")
 	flags.BoolVar(&f.json, "json", false, "print verdict.json instead of text")
-	inGroup(flags, groupInput, "format", "merge")
-	usual(flags, "format", "merge")
+	flags.BoolVar(&f.explain, "explain-input", false, "print how the history is read, and do not check it")
+	flags.StringVar(&f.saveMapping, "save-mapping", "", "like --explain-input, and write a new file for --mapping")
+	inGroup(flags, groupInput, "format", "merge", "explain-input", "save-mapping")
+	usual(flags, "format", "merge", "explain-input")
 	inGroup(flags, groupOutput, "verbose", "json")
 	return c
 }
@@ -114,6 +117,10 @@ func (f *checkFlags) check(c *cobra.Command, args []string) error {
 	if err := f.search(in, args); err != nil {
 		return err
 	}
+	explains := f.explain || f.saveMapping != ""
+	if f.logs(in, args) && explains {
+		return &exitError{exitUsage, errors.New("--explain-input applies to histories, and these are logs of Kafka")}
+	}
 	if f.logs(in, args) {
 		return f.checkLogs(in, args)
 	}
@@ -122,6 +129,9 @@ func (f *checkFlags) check(c *cobra.Command, args []string) error {
 	o, read, err := f.options(c, several)
 	if err != nil {
 		return err
+	}
+	if explains {
+		return f.explainInput(in, sources, read)
 	}
 	if err := reportable(c, len(sources)); err != nil {
 		return err

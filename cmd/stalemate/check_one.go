@@ -61,10 +61,8 @@ func judgeFiles(in *inputs, s judge.Subject, files []string, o judge.Options, re
 	if err != nil {
 		return judge.Failed(s.Name, err), false
 	}
-	s.History = got.History
-	s.Input = got.Notes
 	defer limitMemory(o.Check)()
-	return judge.Judge(in.context(), s, o), got.Direct
+	return judge.Files(in.context(), s, got, o), got.Direct
 }
 
 // log reads a system's own log.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/formats"
 	"github.com/stalemate-io/stalemate/internal/inert"
@@ -88,7 +89,8 @@ func convertTo(c *cobra.Command, in *input, o formats.Options, out io.Writer, to
 	if err != nil {
 		return &exitError{exitUsage, err}
 	}
-	notes, warnings, err := formats.Events(o, formats.Source{Name: in.name, Text: in.Plaintext}, func(e *histories.Event) error {
+	source := in.source(func(name string) (*input, error) { return open(c, name) })
+	notes, warnings, err := formats.Events(o, source, formats.Checking(c.Context(), checker.Options{}), func(e *histories.Event) error {
 		if err := w.Write(e); err != nil {
 			return &exitError{exitFailed, err}
 		}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -20,8 +21,9 @@ import (
 // begins without consuming it.
 type input struct {
 	*histories.Plaintext
-	name  string
-	files []io.Closer
+	name   string
+	files  []io.Closer
+	isFile bool // it is a regular file, which can be opened again by its name
 }
 
 // open opens the file that an argument names, or the standard input for "-".
@@ -52,6 +54,8 @@ func openWithin(c *cobra.Command, name string, current func() context.Context) (
 			r, in.files = pipe, append(in.files, pipe)
 		default:
 			r = &interruptible{File: file, current: current}
+			// On some systems, opening /dev/stdin again continues where the last reader stopped.
+			in.isFile = name != "-" && !strings.HasPrefix(name, "/dev/")
 		}
 	}
 	text, err := histories.Decompress(r)

@@ -12,6 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/fromfile"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -59,38 +60,63 @@ func TestTheLibraryAndTheCommandAgree(t *testing.T) {
 			rows = append(rows, []string{row[0], ""})
 		}
 	}
+	for _, table := range []string{"readings", "as-saved", "other-tools"} {
+		rows = append(rows, rowsOf(corpus+"/"+table+"/MANIFEST.tsv")...)
+	}
+	library, _ := filepath.Glob(corpus + "/readings/library/*")
+	for _, file := range library {
+		rows = append(rows, []string{file, "--require ordered-lag"})
+	}
 	compared := 0
 	for _, row := range rows {
 		file, flags := row[0], strings.Fields(row[1])
 		o, plain := optionsOf(flags)
-		h, err := histories.ReadFile(file, histories.ReadOptions{})
-		if !plain || err != nil { // the command reads more formats
+		if info, err := os.Stat(file); !plain || err != nil || info.IsDir() {
 			continue
 		}
 		out, code := stalemate(t, "", append([]string{"check", file, "--json"}, flags...)...)
-		got, none := checker.ParseVerdict([]byte(out), file)
-		if none == nil && len(got.Input) > 0 { // it detected something, and so read another history
+		command, _ := checker.ParseVerdict([]byte(out), file)
+		if command == nil && code <= exitUndecided { // logs of Kafka
 			continue
 		}
-		want, err := checker.Check(h, o)
-		if (err == nil) != (none == nil) {
-			t.Errorf("%s %s: the library's error is %v, and the command says:\n%s", file, flags, err, out)
-		}
-		if err != nil || none != nil {
+		compareWithFromFile(t, file, o, command)
+		// The plain reader knows fewer formats. What it accepts must have the command's answer.
+		h, err := histories.ReadFile(file, histories.ReadOptions{})
+		if err != nil {
 			continue
 		}
-		if code != answerCode(want.Answer()) || want.Kept != want.Answer() {
-			t.Errorf("%s %s: the command exits with %d, and the library says %s, kept %s", file, flags, code, want.Answer(), want.Kept)
-		}
-		fromLibrary, _ := json.MarshalIndent(want, "", " ")
-		fromCommand, _ := json.MarshalIndent(got, "", " ")
-		if diff := cmp.Diff(string(fromLibrary), string(fromCommand)); diff != "" {
-			t.Errorf("%s %s (-library +command):\n%s", file, flags, diff)
+		if v, err := checker.Check(h, o); err == nil && answerCode(v.Answer()) != code {
+			t.Errorf("%s %s: the command exits with %d, and package histories leads to %s", file, flags, code, v.Answer())
 		}
 		compared++
 	}
-	if t.Logf("compared %d of %d", compared, len(rows)); compared < 20 {
+	t.Logf("compared %d of %d", compared, len(rows))
+	if compared < 20 {
 		t.Error("too few")
+	}
+}
+
+// compareWithFromFile fails unless package fromfile leads to the command's verdict, or like it to none.
+func compareWithFromFile(t *testing.T, file string, o checker.Options, command *checker.Verdict) {
+	t.Helper()
+	var notes []string
+	var v *checker.Verdict
+	h, err := fromfile.Read(t.Context(), file, fromfile.Options{Check: o, Note: func(text string) { notes = append(notes, text) }})
+	if err == nil {
+		v, err = checker.Check(h, o)
+	}
+	if (err == nil) != (command != nil) {
+		t.Errorf("%s: the library's error is %v, and the command's verdict %v", file, err, command)
+	}
+	if err != nil || command == nil {
+		return
+	}
+	v.Input = notes
+	command.Input = command.Input[:min(len(notes), len(command.Input))] // it may add a word about the folder
+	fromLibrary, _ := json.MarshalIndent(v, "", " ")
+	fromCommand, _ := json.MarshalIndent(command, "", " ")
+	if diff := cmp.Diff(string(fromLibrary), string(fromCommand)); diff != "" {
+		t.Errorf("%s (-library +command):\n%s", file, diff)
 	}
 }
 

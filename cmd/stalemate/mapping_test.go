@@ -4,14 +4,10 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 )
 
-var hintedFlag = regexp.MustCompile(`--(field|word|returns|ignore|function) ([^ ]*[^ ,;\n])`)
-
-// Each file is refused. Every flag that the message offers is then tried, and gives its own verdict.
 func TestEveryHintWorksWhenFollowed(t *testing.T) {
 	const header = "client,op,value,output,call,return,"
 	events := func(kind, done, second string) (text string) {
@@ -27,53 +23,51 @@ func TestEveryHintWorksWhenFollowed(t *testing.T) {
 		return fmt.Sprintf(header+"\n0,put,a,,1,2,\n0,%s,b,%s,3,4,\n1,%[1]s,c,%[3]s,5,6,\n0,get,,%[4]s,7,8,\n", f, first, second, read)
 	}
 	appended := `{"process":0,"type":"invoke","f":"append","value":"a"}` + "\n" + `{"process":0,"type":"ok","f":"append","value":"x"}` + "\n"
-	const pass, fail = exitHolds, exitViolated
-	for _, c := range []struct {
-		text string
-		want map[string]int
-	}{
-		{events(`"type":"invoke"`, `"type":"ok"`, `,"status":"fail"`), map[string]int{"--field outcome=status": pass, "--ignore status": fail}},
-		{events(`"type":"invoke"`, `"type":"ok"`, `,"success":false`), map[string]int{"--field outcome=success": pass, "--ignore success": fail}},
-		{events(`"kind":"call"`, `"kind":"return"`, `,"how":"timeout"`), map[string]int{"--field outcome=how": pass, "--ignore how": fail}},
-		{events(`"kind":"call"`, `"kind":"return"`, `,"exception":"IOError"`), map[string]int{"--field error=exception": pass, "--ignore exception": fail}},
-		{events(`"kind":"call"`, `"kind":"return"`, `,"aborted":true`), map[string]int{"--field unknown=aborted": pass, "--ignore aborted": fail}},
-		{events(`"type":"invoke"`, `"type":"ok"`, `,"result":false`), map[string]int{"--field output=result": pass, "--ignore result": fail}},
-		{events(`"type":"invoke"`, `"type":"ok"`, `,"reply":{"ok":false}`), map[string]int{"--field outcome=reply.ok": pass, "--ignore reply.ok": fail}},
-		{events(`"kind":"call"`, `"kind":"return"`, `,"meta":{"status":"fail"}`), map[string]int{"--field outcome=meta.status": pass, "--ignore meta.status": fail}},
-		{rows("st", "1", "0"), map[string]int{"--field outcome=st": exitUsage, "--ignore st": fail}}, // the next hint is --word
-		{"client,op,value,got,call,return\n0,put,1,0,1,2\n0,put,2,0,3,4\n1,get,0,2,5,6\n1,get,0,1,7,8\n", map[string]int{"--field output=got": fail, "--ignore got": fail}},
-		{events(`"kind":"sent"`, `"kind":"return"`, ""), map[string]int{"--word sent=call": fail}},
-		{rows("applied", "true", "false"), map[string]int{"--field outcome=applied": pass, "--ignore applied": fail}},
-		{rows("landed", "true", "false"), map[string]int{"--field outcome=landed": pass, "--ignore landed": fail}},
-		{rows("why", "0", "7"), map[string]int{"--field outcome=why": exitUsage, "--ignore why": fail}}, // the next hint is --word
-		{rows("message", "", "n1 leads term 3"), map[string]int{"--field error=message": pass, "--ignore message": fail}},
-		{changes("put", "ok", "rejected", "b"), map[string]int{
-			"--word rejected=fail": pass, "--word rejected=unknown": pass, "--returns write=old": fail, "--returns write=none": fail,
-		}},
-		{rows("status", "ok", "stored"), map[string]int{"--word stored=ok": fail}},
-		{rows("code", "200", "503"), map[string]int{"--field outcome=code": exitUsage, "--ignore code": fail}}, // the next hint is --word
-		{changes("append", "a", "a", "abc"), map[string]int{"--returns append=old": fail, "--returns append=new": fail, "--returns append=none": pass}},
-		{changes("append", "a", "ab", "abc"), map[string]int{"--returns append=old": pass, "--returns append=new": fail, "--returns append=none": pass}},
-		{changes("append", "ab", "abc", "abc"), map[string]int{"--returns append=old": fail, "--returns append=new": pass, "--returns append=none": pass}},
-		{changes("put", "a", "a", "c"), map[string]int{"--returns write=old": fail, "--returns write=none": pass}},
-		{changes("put", "a", "b", "c"), map[string]int{"--returns write=old": pass, "--returns write=none": pass}},
-		{appended + strings.NewReplacer("append", "read", `"x"`, `"a"`).Replace(appended), map[string]int{"--returns append=old": fail, "--returns append=new": fail, "--returns append=none": pass}},
-		{"op,value,call,return\n1,5,1,2\n0,5,3,4\n", map[string]int{"--function 0=get,1=put": pass}},
+	// answers are those of the readings. A file that needs no flag has only its answer.
+	for _, c := range []struct{ text, answers string }{
+		{events(`"type":"invoke"`, `"type":"ok"`, `,"status":"fail"`), "FAIL PASS"},
+		{events(`"type":"invoke"`, `"type":"ok"`, `,"success":false`), "FAIL PASS PASS"},
+		{events(`"kind":"call"`, `"kind":"return"`, `,"how":"timeout"`), "FAIL PASS"},
+		{events(`"kind":"call"`, `"kind":"return"`, `,"exception":"IOError"`), "PASS"},
+		{events(`"kind":"call"`, `"kind":"return"`, `,"aborted":true`), "PASS"},
+		{events(`"type":"invoke"`, `"type":"ok"`, `,"result":false`), "FAIL PASS PASS"},
+		{events(`"type":"invoke"`, `"type":"ok"`, `,"reply":{"ok":false}`), "FAIL PASS PASS"},
+		{events(`"kind":"call"`, `"kind":"return"`, `,"meta":{"status":"fail"}`), "FAIL PASS"},
+		{events(`"kind":"call"`, `"kind":"return"`, `,"it's, a=b; $x":"timed out, \"twice\""`), "FAIL PASS"},
+		{rows("st", "1", "0"), "FAIL PASS PASS PASS"},
+		{"client,op,value,got,call,return\n0,put,1,0,1,2\n0,put,2,0,3,4\n1,get,0,2,5,6\n1,get,0,1,7,8\n", "FAIL"},
+		{rows("applied", "true", "false"), "PASS"},
+		{rows("landed", "true", "false"), "FAIL PASS PASS"},
+		{rows("why", "0", "7"), "FAIL PASS PASS PASS"},
+		{rows("message", "", "n1 leads term 3"), "FAIL PASS PASS"},
+		{changes("put", "ok", "rejected", "b"), "PASS"},
+		{changes("put", "ok", "rejected", "c"), "PASS FAIL"},
+		{rows("status", "ok", "queued"), "PASS PASS FAIL"},
+		{rows("code", "200", "503"), "PASS"},
+		{changes("append", "a", "a", "abc"), "PASS FAIL FAIL"},
+		{changes("append", "a", "ab", "abc"), "PASS FAIL PASS"},
+		{changes("append", "ab", "abc", "abc"), "PASS PASS FAIL"},
+		{changes("put", "a", "a", "c"), "PASS FAIL"},
+		{changes("put", "a", "b", "c"), "PASS"},
+		{appended + strings.NewReplacer("append", "read", `"x"`, `"a"`).Replace(appended), "PASS FAIL FAIL"},
 	} {
 		out, code := stalemate(t, c.text, "check", "-")
-		tried := 0
-		for _, hint := range hintedFlag.FindAllStringSubmatch(out, -1) {
-			if want, ok := c.want[hint[0]]; !ok && !strings.HasSuffix(hint[2], "=NAME") && hint[2] != "such" {
-				t.Errorf("%sgives the unexpected hint %s", c.text, hint[0])
-			} else if ok {
-				tried++
-				if again, code := stalemate(t, c.text, "check", "-", "--"+hint[1], hint[2]); code != want {
-					t.Errorf("%swith %s: got %d, want %d\n%s", c.text, hint[0], code, want, again)
-				}
-			}
+		got := []string{answerWords[code]}
+		if code == exitUsage {
+			got = followHints(t, c.text, out)
 		}
-		if code != exitUsage || tried != len(c.want) {
-			t.Errorf("%sgot %d and %d hints:\n%s", c.text, code, tried, out)
+		if strings.Join(got, " ") != c.answers {
+			t.Errorf("%sgot %s, want %s:\n%s", c.text, got, c.answers, out)
+		}
+	}
+	for text, flags := range map[string]string{
+		events(`"kind":"sent"`, `"kind":"return"`, ""): "--word sent=call",
+		"op,value,call,return\n1,5,1,2\n0,6,3,4\n":     "--function 0=get,1=put",
+	} {
+		out, _ := stalemate(t, text, "check", "-")
+		again, code := stalemate(t, text, append([]string{"check", "-"}, strings.Fields(flags)...)...)
+		if !strings.Contains(out, flags) || code != exitViolated {
+			t.Errorf("%sgot\n%sand with %s\n%s", text, out, flags, again)
 		}
 	}
 }

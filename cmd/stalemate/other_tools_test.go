@@ -9,9 +9,10 @@ import (
 	"testing"
 )
 
-// The manifest has the arguments of check, and the exit codes that are right.
-func TestCorpusOfOtherTools(t *testing.T) {
-	manifest := filepath.Join(corpus, "other-tools", "MANIFEST.tsv")
+// A manifest has the arguments of check, and the exit codes that are right.
+func testManifest(t *testing.T, folder string) {
+	t.Parallel()
+	manifest := filepath.Join(corpus, folder, "MANIFEST.tsv")
 	if _, err := os.Stat(manifest); err != nil {
 		t.Skip("needs the corpus")
 	}
@@ -24,3 +25,7 @@ func TestCorpusOfOtherTools(t *testing.T) {
 		}
 	}
 }
+
+func TestCorpusOfOtherTools(t *testing.T) { testManifest(t, "other-tools") }
+
+func TestCorpusOfReadings(t *testing.T) { testManifest(t, "readings") }

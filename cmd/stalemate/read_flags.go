@@ -3,6 +3,8 @@ package main
 import (
 	"errors"
 	"fmt"
+	"io"
+	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -34,11 +36,11 @@ func (f *readFlags) bind(command *pflag.FlagSet) {
 	f.set.DurationVar(&f.clockError, "clock-error", 0, "largest difference between the clients' clocks; events are then ordered by time")
 	f.set.Var(&f.fields, "field", "where to find fields that have unusual names, such as call=t0,output=reply.data; see docs/check-a-history.md")
 	f.set.Var(&f.functions, "function", "what functions with unusual names mean, such as 0=get,1=put")
-	f.set.Var(&f.words, "word", "what words for events and outcomes mean: call, return, ok, fail, unknown or absent, such as 503=unknown")
+	f.set.Var(&f.words, "word", "what words for events and outcomes mean: call, return, ok, fail, unknown or absent, such as 503=unknown, or cas:won:false=fail for one field of one function")
 	f.set.Var(&f.returns, "returns", "which value a change returns: old, new or none, such as append=old")
-	f.set.StringSliceVar(&f.ignore, "ignore", nil, "fields that hold neither an outcome nor a result")
+	f.set.StringSliceVar(&f.ignore, "ignore", nil, "fields that do not affect the verdict")
 	f.set.StringSliceVar(&f.skip, "skip", nil, "leave out the operations in which one of these fields is set")
-	f.set.StringVar(&f.mapping, "mapping", "", "YAML file with what --field, --function, --word, --returns, --ignore and --skip would say")
+	f.set.StringVar(&f.mapping, "mapping", "", "YAML file with what --field, --function, --word, --returns, --ignore, --skip and --time-unit would say")
 	inGroup(f.set, groupInput, "keyed", "time-unit", "order", "clock-error", "field", "function", "word", "returns", "ignore", "skip", "mapping")
 	command.AddFlagSet(f.set)
 }
@@ -85,37 +87,67 @@ func (p *pairsValue) String() string { return strings.Join(*p, ",") }
 func (p *pairsValue) Type() string   { return "pairs" }
 
 func (p *pairsValue) Set(text string) error {
-	for pair := range strings.SplitSeq(text, ",") {
-		if name, value, _ := strings.Cut(pair, "="); name == "" || value == "" {
-			return fmt.Errorf("expected two names with = between them, found %q", pair)
-		}
-		*p = append(*p, strings.TrimSpace(pair))
+	_, err := formats.ParsePairs(text)
+	if err == nil {
+		*p = append(*p, text)
 	}
-	return nil
+	return err
 }
 
 func (p *pairsValue) byName() map[string]string {
 	all := map[string]string{}
-	for _, pair := range *p {
-		name, value, _ := strings.Cut(pair, "=")
-		all[name] = value
+	for _, text := range *p {
+		pairs, _ := formats.ParsePairs(text) // Set has checked it
+		maps.Copy(all, pairs)
 	}
 	return all
 }
 
 // history reads one history from one or more inputs.
 func (all *inputs) history(names []string, o formats.Options) (formats.Result, error) {
-	var sources []formats.Source
+	sources, done, err := all.sources(names)
+	if err != nil {
+		return formats.Result{}, err
+	}
+	defer done()
+	return formats.Read(o, sources...)
+}
+
+// sources takes the inputs of one history. done closes them.
+func (all *inputs) sources(names []string) (sources []formats.Source, done func(), err error) {
+	var taken []*input
+	done = func() {
+		for _, text := range taken {
+			_ = text.Close() // it was only read
+		}
+	}
 	for i, name := range names {
 		if slices.Contains(names[:i], name) {
-			return formats.Result{}, fmt.Errorf("expected each file once, found %s twice", name)
+			done()
+			return nil, nil, fmt.Errorf("expected each file once, found %s twice", name)
 		}
 		text, err := all.take(name)
 		if err != nil {
-			return formats.Result{}, err
+			done()
+			return nil, nil, err
 		}
-		defer text.Close()
-		sources = append(sources, formats.Source{Name: text.name, Text: text.Plaintext})
+		taken = append(taken, text)
+		sources = append(sources, text.source(all.take))
 	}
-	return formats.Read(o, sources...)
+	return sources, done, nil
+}
+
+// source returns an input as a file of a history. open opens it again, if it is a regular file.
+func (in *input) source(open func(name string) (*input, error)) formats.Source {
+	s := formats.Source{Name: in.name, Text: in.Plaintext}
+	if in.isFile {
+		s.Reopen = func() (*histories.Plaintext, io.Closer, error) {
+			again, err := open(in.name)
+			if err != nil {
+				return nil, nil, err
+			}
+			return again.Plaintext, again, nil
+		}
+	}
+	return s
 }

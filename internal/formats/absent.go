@@ -4,25 +4,18 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// values is what decides whether results such as "" and NotFound mean no value.
+// Programs write "no value" in many ways: as null, "", 0, NotFound, or by leaving the field out. Some
+// also leave out a value that is 0 or "". This file tells these cases apart.
+
+// values is what the operations show about the types of their values.
 type values struct {
-	written        map[histories.Value]bool // those that look like none
-	blanks         bool                     // the file may have such results
+	blanks         bool // the file may have results such as ""
 	appends, lists bool
 }
 
 func (v *values) see(it *item) {
-	v.appends, v.lists = v.appends || it.F == "append", v.lists || it.Value.Kind() == histories.ListKind
-	value := it.Value
-	if it.F == "cas" {
-		_, value, _ = value.AsPair()
-	}
-	if text, ok := value.AsString(); ok && replaces(it.F) && isAbsence(text) {
-		if v.written == nil {
-			v.written = map[histories.Value]bool{}
-		}
-		v.written[value] = true
-	}
+	v.appends = v.appends || it.F == "append"
+	v.lists = v.lists || it.Value.Kind() == histories.ListKind
 }
 
 // present turns results such as "" and NotFound into nil, unless a client wrote them or they are the
@@ -32,8 +25,7 @@ func (r *reading) present(it *item) {
 		return
 	}
 	present := func(v histories.Value) histories.Value {
-		if text, ok := v.AsString(); ok && isAbsence(text) && !r.values.written[v] && v != r.Initial {
-			r.absences.get(text, func(text string) bool { r.note("%q is read as no value", text); return true })
+		if text, ok := v.AsString(); ok && isAbsence(text) && r.standsForNone(v) {
 			return histories.Nil
 		}
 		if v.Kind() == histories.IntKind && r.intervals && r.values.appends && !r.values.lists {
@@ -47,4 +39,127 @@ func (r *reading) present(it *item) {
 		}
 	}
 	it.Value = present(it.Value)
+}
+
+// standsForNone reports whether a value such as "" means no value.
+func (r *reading) standsForNone(v histories.Value) bool {
+	return r.absences.get(v, func(v histories.Value) bool {
+		if v == r.Initial || r.holds(fact{test: wasWritten, value: v}) {
+			return false
+		}
+		r.note("%s is read as no value", v.EDN())
+		return true
+	})
+}
+
+// resultOfRead returns what a read found. 0 is no value if nobody wrote it, and the file has no other
+// way to say so: Go returns it for a missing key. If somebody did write it, it may be either.
+func (f *file) resultOfRead(v histories.Value) histories.Value {
+	c := f.cols
+	switch {
+	case f.layout.explicit:
+	case v.IsNil() && isSet(c.get(foundRole)) && f.omitsZero():
+		return f.zeroValue()
+	case v != zero || f.result == nil || f.layout.scopedMeaning("read", f.result.name, zero) != 0:
+	case c.has(foundRole) || c.has(missingRole) || !f.holds(fact{test: hasRegisters}) || f.holds(fact{test: readsReturnNil}):
+	case f.standsForNone(v):
+		return histories.Nil
+	case f.Initial.IsNil():
+		f.askAboutZero()
+	}
+	return v
+}
+
+// askAboutZero asks whether 0 is also what a key holds before its first write. The choice for that takes
+// 0 for no value wherever it stands.
+func (f *file) askAboutZero() {
+	if f.isAsked("zero") {
+		return
+	}
+	literal := map[string]string{scopedWord("read", f.result.name, "0"): meaningNames[happened]}
+	isNone := map[string]string{scopedWord("read", f.result.name, "0"): meaningNames[absent]}
+	for _, place := range []struct {
+		function string
+		role     role
+	}{{"write", valueRole}, {"write", newRole}, {"cas", valueRole}, {"cas", newRole}, {"cas", expectedRole}} {
+		for _, u := range f.cols.with[place.role] {
+			isNone[scopedWord(place.function, u.name, "0")] = meaningNames[absent]
+		}
+	}
+	f.ask(&question{
+		about: "zero", field: f.result.name, example: f.example(), text: "it is not clear whether a read returns 0 for a key without a value",
+		choices: []choice{
+			{text: "0 is only ever a value that was written", Mapping: Mapping{Words: literal}},
+			{text: "0 also stands for no value", Mapping: Mapping{Words: isNone}, isExcuse: true},
+		},
+	})
+}
+
+// meaningOfZero returns what the mapping says about a 0 in the field that has a role in the record.
+func (f *file) meaningOfZero(function string, r role) meaning {
+	if col := f.cols.columnOf(r); col != nil && col.row == f.cols.row && col.value == zero && len(f.layout.Words) > 0 {
+		return f.layout.scopedMeaning(function, col.name, zero)
+	}
+	return 0
+}
+
+// written returns what a change wrote, given the value in its record.
+func (f *file) written(function string, v histories.Value) histories.Value {
+	switch {
+	case v.IsNil() && f.omitsZero():
+		return f.zeroValue()
+	case v == zero && (f.meaningOfZero(function, newRole) == absent || f.meaningOfZero(function, valueRole) == absent):
+		return histories.Nil
+	}
+	return v
+}
+
+// expected returns what a cas expected, given the value in its record.
+func (f *file) expected(v histories.Value) histories.Value {
+	switch {
+	case f.layout.explicit:
+	case v.IsNil() && f.omitsZero() && !f.cols.lists(expectedRole) && f.holds(fact{test: wasWritten, value: f.zeroValue()}):
+		return f.zeroValue()
+	case v != zero || f.meaningOfZero("cas", expectedRole) == happened:
+	case f.meaningOfZero("cas", expectedRole) == absent:
+		return histories.Nil
+	case !f.holds(fact{test: expectsNil}) && f.standsForNone(v):
+		f.askAboutExpectedZero()
+		return histories.Nil
+	}
+	return v
+}
+
+// askAboutExpectedZero asks what a cas expects with a 0 that nobody wrote, in a file whose reads have
+// another way to say that there is no value.
+func (f *file) askAboutExpectedZero() {
+	c := f.cols
+	tellsZeroFromNone := c.has(foundRole) || c.has(missingRole) || f.holds(fact{test: readsReturnNil})
+	if !tellsZeroFromNone || !c.has(expectedRole) || f.isAsked("expected zero") {
+		return
+	}
+	field := c.columnOf(expectedRole).name
+	means := func(m meaning) Mapping {
+		return Mapping{Words: map[string]string{scopedWord("cas", field, "0"): meaningNames[m]}}
+	}
+	f.ask(&question{
+		about: "expected zero", field: field, example: f.example(), text: "it is not clear what a cas expects with 0, which nobody wrote",
+		choices: []choice{{text: "it expects no value", Mapping: means(absent)}, {text: "it expects the number", Mapping: means(happened)}},
+	})
+}
+
+// omitsZero reports whether a record that has no value has 0 or "", as with omitempty in Go. That
+// matters only if a flag tells such a value from none. Otherwise nil serves for both.
+func (f *file) omitsZero() bool {
+	c := f.cols
+	hasNull := !f.isTable && (c.lists(valueRole) || c.lists(newRole)) && c.get(valueRole).IsNil() && c.get(newRole).IsNil()
+	return !f.layout.explicit && c.has(foundRole) && !hasNull
+}
+
+// zeroValue returns 0, or "" if the clients write text.
+func (f *file) zeroValue() histories.Value {
+	if f.holds(fact{test: writesText}) {
+		return histories.String("")
+	}
+	return zero
 }

@@ -52,7 +52,7 @@ type call struct {
 }
 
 // half completes an event with what its other half says. It returns 0 if both are left out.
-func (f *file) half(it *item, m meaning, skip bool) (n int, err error) {
+func (f *file) half(it *item, m meaning, skip string) (n int, err error) {
 	c := &f.calls
 	if c.open == nil {
 		c.open, c.busy, c.named = map[caller]call{}, map[caller]bool{}, map[histories.Value]caller{}
@@ -62,16 +62,22 @@ func (f *file) half(it *item, m meaning, skip bool) (n int, err error) {
 		who = c.byID(id)
 	}
 	if m == called {
+		if it.F == none {
+			skip = f.unwanted()
+		}
+		c.last = who
+		if skip != "" {
+			f.omitted.count(skip)
+			c.open[who] = call{skipped: true}
+			return 0, nil
+		}
 		if err := f.request(it); err != nil {
 			return 0, err
 		}
-		if skip = skip || it.F == none; byID && !skip {
+		if byID {
 			f.occupy(it)
 		}
-		c.last, c.open[who] = who, call{f: it.F, value: it.Value, process: it.Process, skipped: skip}
-		if skip {
-			return 0, nil
-		}
+		c.open[who] = call{f: it.F, value: it.Value, process: it.Process}
 		return 1, nil
 	}
 	asked, ok := c.open[who]
@@ -87,8 +93,10 @@ func (f *file) half(it *item, m meaning, skip bool) (n int, err error) {
 	} else if byID && it.Type != histories.Info {
 		return 0, fmt.Errorf("expected the id of an open call, found %.40q; if the field %s pairs nothing, set --field id=none", id, f.layout.first("id"))
 	}
-	if it.F = cmp.Or(it.F, asked.f); f.layout.input == f.layout.output && f.layout.input != "" {
-		it.F = cmp.Or(asked.f, it.F) // the field of the function holds the answer now
+	holdsAnswer := f.layout.input == f.layout.output && f.layout.input != "" // in the field of the function
+	hadCondition := it.F == "write" && asked.f == "cas" && f.cols.has(conditionRole)
+	if it.F == "" || holdsAnswer || hadCondition {
+		it.F = cmp.Or(asked.f, it.F)
 	}
 	f.dropUnused(it)
 	if !ok || it.Type != histories.OK {
@@ -96,7 +104,7 @@ func (f *file) half(it *item, m meaning, skip bool) (n int, err error) {
 	}
 	request := item{Event: histories.Event{F: it.F, Value: asked.value}}
 	err = f.answer(&request, it, m)
-	if asked.held != nil {
+	if asked.held != nil && request.F != asked.f {
 		asked.held.F, asked.held.Value = request.F, request.Value
 	}
 	return 1, err

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/lexicon"
 )
 
 // A role is the part that a field has in a record.
@@ -31,17 +32,22 @@ const (
 	expectedRole
 	newRole
 	foundRole
+	missingRole
 	unknownRole
 	failedRole
+	conditionRole
+	scopeRole
 	callRole
 	returnRole
 	eachRole
 	roleCount
+	// wordRole is that of a signal which has no role, but for whose values the mapping has words.
+	wordRole
 )
 
 var roleNames = [roleCount]string{
 	"index", "time", "process", "type", "f", "key", "value", "node", "path", "version", "error",
-	"id", "outcome", "output", "expected", "new", "found", "unknown", "failed", "call", "return", "each",
+	"id", "outcome", "output", "expected", "new", "found", "missing", "unknown", "failed", "condition", "scope", "call", "return", "each",
 }
 
 // eventRoles are the fields of an event.
@@ -50,28 +56,42 @@ var eventRoles = roleNames[:idRole]
 // columns is a layout, compiled for the names that were seen so far. It holds one record at a time.
 type columns struct {
 	*layout
-	byName map[string]*column
-	joins  bool      // an event cannot be understood without its other half
-	inTurn []*column // those of the record, in its order
-	with   [roleCount][]use
-	sole   [roleCount]*column // if get need not choose
+	byName  map[string]*column
+	joins   bool // an event cannot be understood without its other half
+	with    [roleCount][]use
+	sole    [roleCount]*column // if get need not choose
+	signals []*signal
+	shapes  *shapes
+
 	row    int
-	// extra has the record's fields without a role, and marked the columns that may leave it out.
-	extra   []histories.Field
-	marked  []*column
-	untried bool // see checkExtras
+	inTurn []*column // the first of them are those of the record, in its order
+	filled int       // how many
+	// extra has the record's fields that an event keeps, watched the columns that the survey counts,
+	// and marked those that may leave the record out.
+	extra           []histories.Field
+	watched, marked []*column
+	untried         bool // see checkExtras
 }
 
 // column is a field of the records.
 type column struct {
-	name  string
-	value histories.Value
-	row   int // in which it has that value
+	name   string
+	number int // in the order in which the columns appeared
+	hint   lexicon.Hint
+	value  histories.Value
+	row    int // in which it has that value
 	// opened is set if its entries are fields too, and whole if it is a value even then.
 	opened, whole bool
 	indexed       bool // the elements of a list are fields
 	extra, marks  bool
-	tried         int // see checkExtras
+	idle          bool // it has no role
+	watch         bool // the survey counts it
+	isResult      bool // it is watched only for what changes return
+	hasResults    bool // it is a signal with outputRole
+	mayHaveRole   bool
+	seen          *seenIn
+	known         uint64 // the shapes in which no value of it can be novel
+	tried         int    // see checkExtras
 }
 
 // use is a column that has a role.
@@ -85,9 +105,9 @@ type use struct {
 const mostNames = 100_000
 
 func compile(l *layout, names []string) *columns {
-	c := &columns{layout: l, byName: map[string]*column{}}
-	c.joins = !l.explicit || len(l.Returns)+len(l.Skip) > 0 || slices.Contains(slices.Collect(maps.Values(l.Functions)), none) ||
-		slices.ContainsFunc(roleNames[idRole:], func(role string) bool { return len(l.of[role]) > 0 })
+	c := &columns{layout: l, byName: map[string]*column{}, shapes: newShapes()}
+	c.joins = !l.explicit || l.steps || len(l.Returns)+len(l.Skip) > 0 || slices.Contains(slices.Collect(maps.Values(l.Functions)), none) ||
+		slices.ContainsFunc(roleNames[idRole:], func(role string) bool { return len(l.of[role]) > 0 }) || l.hasScopedWords()
 	for r := range c.sole {
 		c.sole[r] = new(column) // in no row
 	}
@@ -98,33 +118,82 @@ func compile(l *layout, names []string) *columns {
 }
 
 func (c *columns) add(name string) *column {
-	col := &column{name: name, opened: c.opens(name), indexed: c.indexes(name), whole: relates(c.wholes, name, same) || relates(c.of["each"], name, same), extra: c.isExtra(name), marks: relates(c.marks(), name, same)}
-	if c.intervals && relates([]string{c.input}, name, within) {
-		col.extra = false // a request holds neither an outcome nor a result
+	col := &column{
+		name: name, number: len(c.byName), hint: lexicon.HintOf(lastPart(name)), opened: c.opens(name), indexed: c.indexes(name),
+		whole: relates(c.wholes, name, same) || relates(c.of["each"], name, same), extra: c.isExtra(name), marks: relates(c.marks(), name, same),
 	}
-	for r, role := range roleNames {
-		rank := slices.IndexFunc(c.of[role], func(pattern string) bool { return c.matches(role, pattern, name) })
-		if rank < 0 {
-			continue
-		}
-		u := use{column: col, rank: rank}
-		if strings.HasSuffix(c.of[role][rank], "*") && (role == "f" || role == "type" || role == "outcome") {
-			u.tag = histories.String(lastPart(name))
-		}
-		c.with[r], c.sole[r] = append(c.with[r], u), nil
-		if len(c.with[r]) == 1 && u.tag.IsNil() {
-			c.sole[r] = col
-		}
-		slices.SortStableFunc(c.with[r], func(a, b use) int { return cmp.Compare(a.rank, b.rank) })
+	col.idle = c.isIdle(name) && !col.marks
+	col.watch = col.idle || slices.ContainsFunc(c.placesOrKeys(), func(p placeOrKey) bool { return p.name == name })
+	col.mayHaveRole = !col.idle || c.mayHaveRole(name)
+	for r := range roleCount {
+		c.addUse(col, r)
+	}
+	if c.hasWordsFor(name) && !c.holdsArguments(col) && !slices.ContainsFunc(c.signals, func(s *signal) bool { return s.column == col }) {
+		c.signals = append(c.signals, &signal{column: col, role: wordRole})
 	}
 	c.byName[name] = col
 	return col
 }
 
-// load makes a record the present one. It returns the names that are new.
-func (c *columns) load(rec record) (novel []string, err error) {
+// holdsArguments reports whether a column has what a change writes or expects. Words for it say what
+// these values mean, and nothing about the outcome.
+func (c *columns) holdsArguments(col *column) bool {
+	return slices.ContainsFunc(slices.Concat(c.with[valueRole], c.with[newRole], c.with[expectedRole]), func(u use) bool { return u.column == col })
+}
+
+// addUse gives a column a role, if the layout says so.
+func (c *columns) addUse(col *column, r role) {
+	role := roleNames[r]
+	rank := slices.IndexFunc(c.of[role], func(pattern string) bool { return c.matches(role, pattern, col.name) })
+	if rank < 0 {
+		return
+	}
+	u := use{column: col, rank: rank}
+	if strings.HasSuffix(c.of[role][rank], "*") && (r == fRole || r == typeRole || r == outcomeRole) {
+		u.tag = histories.String(lastPart(col.name))
+	}
+	c.with[r] = append(c.with[r], u)
+	slices.SortStableFunc(c.with[r], func(a, b use) int { return cmp.Compare(a.rank, b.rank) })
+	c.sole[r] = nil
+	if len(c.with[r]) == 1 && u.tag.IsNil() {
+		c.sole[r] = col
+	}
+	if r == valueRole && (!c.intervals || len(c.of["output"]) == 0) {
+		r = outputRole // the value of a return is its result
+	}
+	if !slices.Contains(signalRoles, r) || c.signalOf(r, col.name) != nil {
+		return
+	}
+	c.signals = append(c.signals, &signal{column: col, role: r, tag: u.tag})
+	col.hasResults = col.hasResults || r == outputRole
+	col.isResult = r == outputRole && !col.watch
+	col.watch = true
+}
+
+// signalOf returns a signal, or nil.
+func (c *columns) signalOf(r role, name string) *signal {
+	for _, s := range c.signals {
+		if s.role == r && s.name == name {
+			return s
+		}
+	}
+	return nil
+}
+
+// forget discards what the signals remember.
+func (c *columns) forget() {
+	for _, s := range c.signals {
+		s.statements = memo[utterance, *statement]{}
+	}
+}
+
+// load makes a record the present one.
+func (c *columns) load(rec record) error {
 	c.row++
-	c.extra, c.marked, c.untried = c.extra[:0], c.marked[:0], false
+	c.extra = c.extra[:0]
+	c.watched = c.watched[:0]
+	c.marked = c.marked[:0]
+	c.untried = false
 	return c.fill(rec.fields)
 }
 
@@ -136,11 +205,11 @@ func (c *columns) loadElement(v histories.Value) error {
 			col.row = 0
 		}
 	}
-	_, err := c.fill([]histories.Field{{Name: first, Value: v}})
-	return err
+	c.watched = c.watched[:0]
+	return c.fill([]histories.Field{{Name: first, Value: v}})
 }
 
-func (c *columns) fill(fields []histories.Field) (novel []string, err error) {
+func (c *columns) fill(fields []histories.Field) error {
 	for i := 0; i < len(fields); i++ {
 		f := &fields[i]
 		if i == len(c.inTurn) {
@@ -148,11 +217,12 @@ func (c *columns) fill(fields []histories.Field) (novel []string, err error) {
 		}
 		col := c.inTurn[i]
 		if col == nil || col.name != f.Name {
-			if col = c.byName[f.Name]; col == nil {
-				if len(c.byName) == mostNames {
-					return nil, fmt.Errorf("expected at most %d different names of fields, found more", mostNames)
-				}
-				col, novel = c.add(f.Name), append(novel, f.Name)
+			col = c.byName[f.Name]
+			if col == nil && len(c.byName) == mostNames {
+				return fmt.Errorf("expected at most %d different names of fields, found more", mostNames)
+			}
+			if col == nil {
+				col = c.add(f.Name)
 			}
 			c.inTurn[i] = col
 		}
@@ -160,18 +230,25 @@ func (c *columns) fill(fields []histories.Field) (novel []string, err error) {
 		if col.marks && isFilled(f.Value) {
 			c.marked = append(c.marked, col)
 		}
-		if col.opened && (isMap(f.Value) || col.indexed && f.Value.Kind() == histories.ListKind) {
+		if col.opened && (isMap(f.Value) || (col.indexed && f.Value.Kind() == histories.ListKind)) {
 			if f.Value != emptyMap {
 				fields = withEntries(slices.Clip(fields), *f)
 			}
 			if !col.whole {
 				col.value = histories.Nil
 			}
-		} else if col.extra {
-			c.extra, c.untried = append(c.extra, *f), c.untried || col.tried < 3 && !f.Value.IsNil()
+			continue
+		}
+		if col.watch {
+			c.watched = append(c.watched, col)
+		}
+		if col.extra && !c.intervals {
+			c.extra = append(c.extra, *f)
+			c.untried = c.untried || (col.tried < 3 && !f.Value.IsNil())
 		}
 	}
-	return novel, nil
+	c.filled = len(fields)
+	return nil
 }
 
 var emptyMap = histories.Map()
@@ -184,30 +261,47 @@ func (c *columns) get(r role) histories.Value {
 		}
 		return col.value
 	}
-	return c.choose(r)
+	switch u := c.choose(r); {
+	case u == nil:
+		return histories.Nil
+	case !u.tag.IsNil():
+		return u.tag
+	default:
+		return u.value
+	}
 }
 
-// choose is get for a role that several columns have.
-func (c *columns) choose(r role) (v histories.Value) {
+// choose returns the column that has a role in the record: the first that is filled, or else the first
+// with a value. It returns nil if none has one.
+func (c *columns) choose(r role) (chosen *use) {
 	for i := range c.with[r] {
 		switch u := &c.with[r][i]; {
 		case u.row != c.row:
-		case !u.tag.IsNil():
-			return u.tag
-		case isFilled(u.value):
-			return u.value
-		case v.IsNil():
-			v = u.value
+		case !u.tag.IsNil() || isFilled(u.value):
+			return u
+		case chosen == nil && !u.value.IsNil():
+			chosen = u
 		}
 	}
-	return v
+	return chosen
+}
+
+// columnOf returns the column that has a role in the record, or else the best that could. It returns
+// nil if no field has the role.
+func (c *columns) columnOf(r role) *column {
+	switch {
+	case !c.has(r):
+		return nil
+	case c.sole[r] != nil:
+		return c.sole[r]
+	}
+	return cmp.Or(c.choose(r), &c.with[r][0]).column
 }
 
 // has reports whether some field has a role.
 func (c *columns) has(r role) bool { return len(c.with[r]) > 0 }
 
-// holds reports whether a field of the record has a value.
-func (c *columns) holds(name string, v histories.Value) bool {
-	col := c.byName[name]
-	return col != nil && col.row == c.row && col.value == v
+// lists reports whether the record has a field with a role, even if it is null.
+func (c *columns) lists(r role) bool {
+	return slices.ContainsFunc(c.with[r], func(u use) bool { return u.row == c.row })
 }

@@ -102,23 +102,24 @@ func (r *rowReader) next() (row []string, line int, err error) {
 }
 
 // rows reads the rows below the header, except empty ones and repeated headers.
-func (r *reading) rows(s Source, t table, take func(record) error) error {
+func (r *reading) rows(s text, t table, take func(record) error) error {
 	r.change("CSV with %q between the columns, and the header in line %d", t.comma, t.line+1)
 	r.partial = true
-	if _, err := io.CopyN(io.Discard, s.Text, int64(t.offset)); err != nil {
+	r.format = "csv"
+	if _, err := io.CopyN(io.Discard, s.Plaintext, int64(t.offset)); err != nil {
 		return err
 	}
-	in := &rowReader{table: t, limited: io.LimitedReader{R: s.Text}}
+	in := &rowReader{table: t, limited: io.LimitedReader{R: s.Plaintext}}
 	in.buffered = bufio.NewReaderSize(&in.limited, 1<<16)
 	in.quoted = t.reader(in.buffered)
 	var header []string
 	var rec record
-	at := item{file: s.Name}
+	at := item{file: s.name}
 	for {
 		row, line, err := in.next()
 		_, damaged := err.(*histories.InputError)
 		switch at.line = line; {
-		case err == io.EOF && s.Text.Cut():
+		case err == io.EOF && s.isCut():
 			return at.fail("expected the rest of the compressed file, which is cut off")
 		case err == io.EOF:
 			return nil

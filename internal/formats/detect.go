@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/functions"
 )
 
 var (
@@ -75,7 +76,7 @@ func (l *layout) eventFields(s *sample, kind string) error {
 // pairs reports whether every return has the id of an open call.
 func (l *layout) pairs(s *sample, kind, id string) bool {
 	open := map[histories.Value]bool{}
-	for _, rec := range s.records {
+	for _, rec := range s.records[:s.first] {
 		v, call := rec.get(id), l.meaning(rec.get(kind)) == called
 		if v.IsNil() || open[v] == call {
 			return false
@@ -172,18 +173,31 @@ func (l *layout) halves(s *sample, asked, answered []string) error {
 		l.alike(role, asked, only(answered, outside))
 	}
 	l.alike("node", answered, only(asked, outside))
+	l.znodes(s)
 	l.positional(s)
 	for _, role := range []string{"found", "unknown", "error"} {
 		l.alike(role, answered)
 	}
+	l.alike("missing", only(answered, func(name string) bool { return s.all(name, isFlagOrEmpty) || l.assigned(name) }))
 	l.outputFields(s, answered)
 	l.outcomeFields(s, answered)
+	l.errorFields(s, answered)
 	if l.intervals || l.input != "" {
 		if err := l.versionFields(s, only(asked, outside), only(answered, outside)); err != nil {
 			return err
 		}
 	}
 	return l.checkOutput(s)
+}
+
+// znodes takes a path or node for the key if there is no other, and its values are like /a.
+func (l *layout) znodes(s *sample) {
+	for _, p := range l.placesOrKeys() {
+		if s.all(p.name, func(v histories.Value) bool { return strings.HasPrefix(word(v), "/") }) && len(l.of["key"]) == 0 {
+			l.of["key"] = l.of[p.role]
+			l.of[p.role] = nil
+		}
+	}
 }
 
 // functionField finds the function: in a field, or as the one name in the request.
@@ -230,6 +244,20 @@ func (l *layout) positional(s *sample) {
 	l.flatten(s)
 }
 
+// holdsFlags reports whether a field has only flags. If these are 0 and 1, they could be results too,
+// unless a write has one.
+func (l *layout) holdsFlags(s *sample, name string) bool {
+	if !s.all(name, isFlagOrEmpty) || !s.some(name, isNumber) {
+		return s.all(name, isFlagOrEmpty)
+	}
+	ofChange := false
+	s.each(l, func(c *columns, f string) {
+		col := c.byName[name]
+		ofChange = ofChange || (!answers(f) && signOf(f) == 0 && col.row == c.row && isNumber(col.value))
+	})
+	return ofChange
+}
+
 // outputFields finds the result: in the answer, or the answer itself if that is no object.
 func (l *layout) outputFields(s *sample, answered []string) {
 	inner := only(s.names, func(name string) bool { return strings.HasPrefix(name, l.output+".") && !l.assigned(name) })
@@ -239,75 +267,12 @@ func (l *layout) outputFields(s *sample, answered []string) {
 			found = only(inner, func(name string) bool { return isCalled(name, usual) && slices.Contains(answered, name) })
 		}
 	}
-	tagged := l.isTagged(s, l.output)
+	// An enum of Rust is never an empty object, as a struct is whose fields are all left out.
+	tagged := l.isTagged(s, l.output) && !s.some(l.output, func(v histories.Value) bool { return v == emptyMap })
 	found = append(found, only(inner, func(name string) bool {
-		variant := isCalled(name, "ok", "some", "found") && !s.all(name, isBool) || slices.Contains(functions, l.function(histories.String(lastPart(name))))
+		variant := isCalled(name, "ok", "some", "found") && !l.holdsFlags(s, name) || functions.Named(l.function(histories.String(lastPart(name)))).Known()
 		return tagged && variant || len(found) == 0 && isCalled(name, contents...)
 	})...)
 	l.of["found"] = only(l.of["found"], func(name string) bool { return !slices.Contains(found, name) })
 	l.set("output", append(found, l.output)...)
-}
-
-// outcomeFields finds the fields that say whether an operation happened.
-func (l *layout) outcomeFields(s *sample, answered []string) {
-	if _, given := l.Fields["outcome"]; given {
-		return
-	}
-	understood := func(v histories.Value) bool { return isBool(v) || l.meaning(v) >= happened }
-	free := only(answered, l.isExtra)
-	var found []string
-	if l.intervals {
-		found = append(found, l.find("type", free))
-	}
-	found = append(found, only(l.findAll("outcome", free), func(name string) bool {
-		return !slices.Contains(found, name) && s.some(name, understood) && (cmp.Or(found...) == "" || s.all(name, understood))
-	})...)
-	for _, name := range l.entries(s, l.output) {
-		m := l.meaning(histories.String(lastPart(name)))
-		switch {
-		case l.isTagged(s, l.output) && m >= refused && l.isExtra(name):
-			found = append(found, l.output+".*")
-		case isCalled(name, "t", "tag") && s.some(name, understood):
-			found = append(found, name)
-		}
-	}
-	// A result that is ok for reads too is their outcome.
-	if l.Fields["output"] == "" && s.all(l.output, func(v histories.Value) bool { return l.meaning(v) >= happened }) {
-		says := false
-		s.each(l, func(c *columns, f string) { says = says || f == "read" && l.meaning(c.get(outputRole)) == happened })
-		if says {
-			found, l.of["output"] = append(found, l.output), nil
-		}
-	}
-	l.set("outcome", slices.Compact(found)...)
-}
-
-// checkOutput returns an error if the results seem to be in another field than the layout says.
-// All reads would then count as having found nothing.
-func (l *layout) checkOutput(s *sample) error {
-	if _, given := l.Fields["output"]; given {
-		return nil
-	}
-	ignored := only(s.names, func(name string) bool {
-		return l.isExtra(name) && !s.some(name, func(v histories.Value) bool { return isMap(v) && l.opens(name) })
-	})
-	var reads, valued, filled, answered bool
-	s.each(l, func(c *columns, f string) {
-		value := c.get(valueRole)
-		reads, valued = reads || !writes(f), valued || !writes(f) && !value.IsNil()
-		if f == "read" {
-			filled, answered = filled || isFilled(value), answered || !c.get(outputRole).IsNil()
-		}
-	})
-	hidden := only(ignored, func(name string) bool { return strings.HasPrefix(name, l.output+".") })
-	switch value := l.first("value"); {
-	case len(hidden) > 0 && !answered && l.output != l.input && len(l.of["output"]) == 1:
-		return fmt.Errorf("expected a field with the result, found %s; name it with --field output=NAME, such as --field output=%s", some(ignored), hidden[0])
-	case !l.intervals:
-	case len(l.of["output"]) == 0 && reads && !valued && len(ignored) > 0:
-		return fmt.Errorf("expected a field with the result, found %s; name it with --field output=NAME", some(ignored))
-	case len(l.of["output"]) > 0 && filled && !answered && value == lastPart(value) && value != l.input:
-		return fmt.Errorf("expected the results of reads in %s, found them only in %s; set --field value=%[2]s,output=%[2]s, or --field output=%[1]s if they found nothing", l.first("output"), value)
-	}
-	return nil
 }

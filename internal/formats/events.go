@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/shell"
 )
 
 // nobody is the process of an event that names none.
@@ -40,6 +39,9 @@ func (f *file) meaning(v histories.Value) meaning {
 // and the others by package histories.
 func (f *file) place(e *histories.Event) error {
 	*e = histories.Event{Index: -1, Process: nobody, Key: f.cols.get(keyRole)}
+	if f.cols.has(scopeRole) && !e.Key.IsNil() {
+		e.Key = histories.List(f.cols.get(scopeRole), e.Key)
+	}
 	for _, r := range [...]role{indexRole, processRole, nodeRole, pathRole, versionRole} {
 		if !f.cols.has(r) {
 			continue
@@ -94,8 +96,8 @@ func parseField(name string, v histories.Value) (histories.Event, error) {
 	return histories.ParseEvent(fields)
 }
 
-// event converts the record of one event, and returns 0 if it is left out.
-func (f *file) event(skip bool) (n int, err error) {
+// event converts the record of one event, and returns 0 if it is left out. skip is a reason for that, or "".
+func (f *file) event(skip string) (n int, err error) {
 	it, c := &f.now[0], f.cols
 	at, err := f.second.stamp(c.get(timeRole), f.layout.units[timeRole])
 	if err != nil {
@@ -116,7 +118,8 @@ func (f *file) event(skip bool) (n int, err error) {
 		if f.changed = true; it.line == f.raw[0].line && kind == f.raw[0].get(f.layout.first("type")) {
 			likely = "call"
 		}
-		return 0, fmt.Errorf("expected the type to be invoke, ok, fail or info, found %.40q; say whether it means call, return, ok, fail or unknown, as in --word %s", word(kind), shell.Word(word(kind)+"="+likely))
+		return 0, fmt.Errorf("expected the type to be invoke, ok, fail or info, found %.40q; say whether it means call, return, ok, fail or unknown, as in %s",
+			word(kind), Mapping{Words: map[string]string{word(kind): likely}}.flags())
 	}
 	it.Type, it.Value, it.Extra = eventTypes[m], c.get(valueRole), c.extra
 	f.changed, f.indexed = f.changed || word(kind) != it.Type.String(), f.indexed || it.Index >= 0
@@ -142,6 +145,10 @@ func (f *file) event(skip bool) (n int, err error) {
 	}
 	if !c.joins && m != returned && m != absent {
 		f.dropUnused(it)
+		f.surveyEvent(&it.Event, it.file, it.line)
+		if it.Type == histories.Invoke {
+			f.surveyChange(it)
+		}
 		return 1, nil
 	}
 	return f.half(it, m, skip)

@@ -23,7 +23,7 @@ func read(o Options, texts ...string) (Result, error) {
 		if err != nil {
 			return Result{}, err
 		}
-		sources = append(sources, Source{fmt.Sprint("f", i), text})
+		sources = append(sources, Source{Name: fmt.Sprint("f", i), Text: text})
 	}
 	return Read(o, sources...)
 }
@@ -320,6 +320,16 @@ func TestAnInitialValueThatLooksLikeNone(t *testing.T) {
 	}
 }
 
+// refusal returns why a text cannot be read, or else an error that lists what is open about it.
+func refusal(t *testing.T, o Options, text string) error {
+	t.Helper()
+	got, err := read(o, text)
+	if err == nil && len(got.questions) > 0 {
+		return got.refuseAll("open")
+	}
+	return err
+}
+
 func TestWhatIsAmbiguousNamesItsFlag(t *testing.T) {
 	const write = "{:process 0 :type :invoke :f :write :value 1 :time 10}\n{:process 0 :type :ok :f :write :value 1 :time 20}\n"
 	then := func(call, done int, result string) string {
@@ -337,15 +347,15 @@ func TestWhatIsAmbiguousNamesItsFlag(t *testing.T) {
 		"op,value,call,return\nput,5,45659.41,45659.42\n":                                  "--time-unit",
 		"op;value;call_ms;return_ms\nput;5;20;990\nget;5;1.500;1.510\n":                    "f0:3: the point in the time 1.500 may separate thousands",
 		"op,value,call,return\nput,5,3\n":                                                  "f0:2: expected 4 columns",
-		"op,value,got,call,return\nget,,5,0,1\n":                                           "--field output=NAME",
-		`{"op":"get","value":7,"result":null,"call":0,"return":1}`:                         "--field value=value,output=value",
-		`{"op":"get","output":{"x":1},"call":0,"return":1}`:                                "--field output=NAME",
+		"op,value,got,call,return\nget,,5,0,1\n":                                           "--field output=got",
+		`{"op":"get","value":7,"result":null,"call":0,"return":1}`:                         "--field output=value,value=value",
+		`{"op":"get","output":{"x":1},"call":0,"return":1}`:                                "--field 'output=output.x|output'",
 		`{"client":0,"op":"get","t0":0,"t1":1}`:                                            "--field call=NAME",
 		`{"process":0,"value":` + strings.Repeat("7", 10001) + "}":                         "at most 10000 characters",
 		`{:process 0 :value ` + strings.Repeat("7", 10001) + "}":                           "at most 10000 characters",
 		"op,call,return\n" + strings.Repeat("x", 3<<20):                                    "at most 1 MB",
 	} {
-		if _, err := read(Options{Timed: true}, text); err == nil || !strings.Contains(err.Error(), want) {
+		if err := refusal(t, Options{Timed: true}, text); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%.200s: got %v, want %s", text, err, want)
 		}
 	}

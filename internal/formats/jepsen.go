@@ -2,16 +2,9 @@ package formats
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/stalemate-io/stalemate/histories"
 )
-
-// IsHistoryWith is like IsHistory, for a text that is going to be read with some options.
-func IsHistoryWith(o Options, head []byte) bool {
-	_, events := probe(o, head[comments(head):])
-	return events > 0
-}
 
 // looksKeyed reports whether all values are [key value]. A register may hold pairs, so the
 // proof is a read that is invoked with [key nil], or a cas of [key [old new]] or [key old new].
@@ -75,54 +68,14 @@ func (r *reading) invokeOf(it *item) item {
 	return call
 }
 
-var signs = map[string]int64{"inc": 1, "incr": 1, "increment": 1, "dec": -1, "decr": -1, "decrement": -1}
+// finalMark is the field with which Jepsen marks a final read. Package histories gives it to the event
+// final-reads that it adds for such reads.
+var finalMark = histories.Field{Name: "final?", Value: yes}
 
-// countStep turns an increment or decrement of a counter into an addition.
-func (r *reading) countStep(it *item) {
-	sign := r.steps.get(it.F, func(f string) int64 {
-		sign := signs[strings.ToLower(f)]
-		if sign != 0 {
-			r.change("%s is read as add, of %d if it is invoked without an amount", f, sign)
-		}
-		return sign
-	})
-	if sign == 0 {
-		return
+func (r *reading) noteFinalReads(h *histories.History) {
+	if slices.ContainsFunc(h.Faults, func(e histories.Event) bool { return e.F == finalReads && slices.Contains(e.Extra, finalMark) }) {
+		r.note("the last reads have :final?, so they must show the final state")
 	}
-	it.F = "add"
-	if n, ok := it.Value.AsInt(); ok {
-		it.Value = histories.Int(sign * n)
-	} else if it.Type == histories.Invoke && it.Value.IsNil() {
-		it.Value = histories.Int(sign)
-	}
-}
-
-// markFinal adds the event final-reads before the reads with :final? true that end a history.
-// It shares the position of the event before them, so that no event is renumbered.
-func (r *reading) markFinal(h *histories.History) {
-	final := r.extras.final
-	if len(final) == 0 || hasFinal(h) {
-		return
-	}
-	var first *histories.Operation
-	marked, last := 0, 0
-	for i := range h.Operations {
-		if op := &h.Operations[i]; final[op.Invoked] || final[op.Completed] {
-			if marked, last = marked+1, last+1; last == 1 {
-				first = op
-			}
-		} else if op.Outcome == histories.Happened && answers(h.Functions[op.F]) {
-			last = 0
-		}
-	}
-	if marked > last {
-		r.note("reads with :final? that count as ordinary ones, since ordinary reads follow them: %d", marked-last)
-	}
-	if last == 0 {
-		return
-	}
-	r.note("the last reads have :final?, so they must show the final state")
-	markBefore(h, first)
 }
 
 // MarkLastReads marks the last n operations of a history as final, if they are reads of n

@@ -9,33 +9,37 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/lexicon"
 )
 
 // roles lists the folded names under which each part of a record is found, the best first.
 var roles = map[string][]string{
-	"process":  {"process", "client", "clientid", "processid", "thread", "threadid", "worker", "workerid"},
-	"type":     {"type", "kind", "event", "eventtype", "outcome", "status", "ok", "success"},
-	"outcome":  {"outcome", "status", "ok", "success", "succeeded", "type", "kind"},
-	"id":       {"id", "opid", "operationid", "callid", "requestid"},
-	"f":        {"f", "op", "operation", "optype", "function", "action", "method", "command", "cmd"},
-	"key":      {"key", "k"},
-	"value":    {"value", "val", "v", "arg", "argument"},
-	"expected": {"expected", "expect", "old", "oldvalue", "from"},
-	"new":      {"new", "newvalue", "to"},
-	"input":    {"input", "request", "inputvalue"},
-	"output":   {"output", "result", "response", "outputvalue", "returnvalue", "readvalue", "returned"},
-	"found":    {"found", "exists"},
-	"unknown":  {"unknown", "timedout"},
-	"failed":   {}, // by its name alone it could also mean unknown
-	"each":     {},
-	"time":     {"time", "timestamp", "ts"},
-	"call":     {"call", "calltime", "start", "starttime", "invoke", "invoketime", "begin"},
-	"return":   {"return", "returntime", "end", "endtime", "complete", "completetime", "finish", "ret"},
-	"error":    {"error", "err"},
-	"index":    {"index"},
-	"node":     {"node"},
-	"path":     {"path"},
-	"version":  {"version"},
+	"process":   {"process", "client", "clientid", "processid", "thread", "threadid", "worker", "workerid"},
+	"type":      {"type", "kind", "event", "eventtype", "outcome", "status", "ok", "success"},
+	"outcome":   {"outcome", "status", "ok", "success", "succeeded", "type", "kind"},
+	"id":        {"id", "opid", "operationid", "callid", "requestid"},
+	"f":         {"f", "op", "operation", "optype", "function", "action", "method", "command", "cmd"},
+	"key":       {"key", "k", "keyname", "register", "reg", "znode"},
+	"value":     {"value", "val", "v", "arg", "argument"},
+	"expected":  {"expected", "expect", "expectedvalue", "old", "oldvalue", "from", "cmp", "compare"},
+	"new":       {"new", "newvalue", "to"},
+	"input":     {"input", "request", "inputvalue"},
+	"output":    {"output", "result", "response", "outputvalue", "returnvalue", "readvalue", "returned"},
+	"found":     {"found", "exists", "isfound", "present", "hasvalue"},
+	"missing":   {"missing", "notfound", "absent", "isnil", "isnull"},
+	"unknown":   {"unknown", "timedout"},
+	"failed":    {}, // by its name alone it could also mean unknown
+	"condition": {},
+	"scope":     {},
+	"each":      {},
+	"time":      {"time", "timestamp", "ts"},
+	"call":      {"call", "calltime", "start", "starttime", "invoke", "invoketime", "begin"},
+	"return":    {"return", "returntime", "end", "endtime", "complete", "completetime", "finish", "ret"},
+	"error":     {"error", "err"},
+	"index":     {"index"},
+	"node":      {"node"},
+	"path":      {"path"},
+	"version":   {"version"},
 }
 
 // find returns the best name that has a role, or "".
@@ -55,7 +59,7 @@ func (m Mapping) findAll(role string, names []string) (all []string) {
 	for _, usual := range roles[role] {
 		found := only(names, func(name string) bool {
 			rest, ok := strings.CutPrefix(fold(lastPart(name)), usual)
-			return ok && (rest == "" || timed && units[rest] != 0) && !m.assigned(name) && !relates(m.Ignore, name, same|within)
+			return ok && (rest == "" || (timed && lexicon.Units[rest] != 0)) && !m.assigned(name) && !relates(m.Ignore, name, same|within)
 		})
 		if i := slices.Index(found, role); i > 0 {
 			found[0], found[i] = found[i], found[0]
@@ -99,8 +103,10 @@ type layout struct {
 	input, output string
 	opened        []string // objects whose entries are fields
 	wholes        []string // fields that are a value, even if they are opened
+	filled        []string // fields that are filled in the sample
 	unused        unused
 	returns       map[string]string        // Returns, by our names of the functions
+	steps         bool                     // some function is an increment or a decrement
 	rewrites      bool                     // some function returns its old or new value
 	units         [roleCount]time.Duration // that the names of fields give, as call_ms does
 	notes         []string
@@ -110,6 +116,7 @@ type layout struct {
 // sample is the first records of a file, with the entries of opened objects as fields.
 type sample struct {
 	raw, records []record
+	first        int // how many of them are the beginning of the file; the others came later
 	names        []string
 }
 
@@ -150,10 +157,16 @@ func (s *sample) all(name string, such func(histories.Value) bool) bool {
 func (s *sample) each(l *layout, visit func(c *columns, f string)) {
 	c := compile(l, s.names)
 	for _, rec := range s.raw {
-		if _, err := c.load(rec); err == nil {
+		if c.load(rec) == nil {
 			visit(c, l.function(c.get(fRole)))
 		}
 	}
+}
+
+// readsHaveValues reports whether some read has something in the field of the value.
+func (s *sample) readsHaveValues(l *layout) (have bool) {
+	s.each(l, func(c *columns, f string) { have = have || (answers(f) && isFilled(c.get(valueRole))) })
+	return have
 }
 
 func isMap(v histories.Value) bool  { return v.Kind() == histories.MapKind }
@@ -171,7 +184,7 @@ func (l *layout) indexes(name string) bool {
 			return true
 		}
 	}
-	return relates(l.marks(), name, around) || slices.Contains(l.of["key"], name+".0")
+	return l.hasWordsAt(name+".") || relates(l.marks(), name, around) || slices.Contains(l.of["key"], name+".0")
 }
 
 // opens reports whether the entries of a field are fields too.
@@ -183,15 +196,83 @@ func (l *layout) matches(role, pattern, name string) bool {
 	return pattern == name || (given || role == "outcome" || strings.HasSuffix(pattern, ".*")) && relate(pattern, name) == same
 }
 
-// isExtra reports whether a field has no role, and is not part of one that has.
-func (l *layout) isExtra(name string) bool {
+// hasRole reports whether a field has a role. The id is not kept in an event, so it counts only if withID is set.
+func (l *layout) hasRole(name string, withID bool) bool {
 	for role, patterns := range l.of {
-		if role != "id" && slices.ContainsFunc(patterns, func(pattern string) bool { return l.matches(role, pattern, name) }) {
+		if (withID || role != "id") && slices.ContainsFunc(patterns, func(pattern string) bool { return l.matches(role, pattern, name) }) {
+			return true
+		}
+	}
+	return false
+}
+
+// isExtra reports whether a field is free to get a role, or else is kept as an additional field.
+func (l *layout) isExtra(name string) bool {
+	isReplaced := !l.intervals && slices.Contains(eventRoles, name) && len(l.of[name]) > 0 // another field has its role
+	return name != "" && !l.hasRole(name, false) && !relates(l.wholes, name, within) && !relates(l.Ignore, name, same|within) && !isReplaced
+}
+
+// isIdle reports whether a field has no role, and is not part of a value.
+// A preset says itself what it leaves out.
+func (l *layout) isIdle(name string) bool {
+	return name != "" && !l.hasRole(name, true) && !relates(l.wholes, name, within) && !relates(l.preset.Ignore, name, same|within)
+}
+
+// mayHaveRole reports whether a field without a role could get one if further records were known.
+func (l *layout) mayHaveRole(name string) bool {
+	hint := lexicon.HintOf(name)
+	return strings.Contains(name, ".") || hint == lexicon.Success || hint == lexicon.Failure || hint == lexicon.Code ||
+		slices.ContainsFunc(roleNames[:], func(role string) bool { return l.find(role, []string{name}) != "" })
+}
+
+// placesOrKeys returns the fields whose role was detected by a name that keys have too.
+func (l *layout) placesOrKeys() (all []placeOrKey) {
+	if l.explicit || len(l.of["key"]) > 0 || l.given("key") {
+		return nil
+	}
+	for _, role := range []string{"path", "node"} {
+		if name := l.first(role); name != "" && !l.given(role) {
+			all = append(all, placeOrKey{role, name})
+		}
+	}
+	return all
+}
+
+// given reports whether the mapping says which field has a role.
+func (l *layout) given(role string) bool {
+	_, given := l.Fields[role]
+	return given
+}
+
+// equals reports whether two layouts read all records alike.
+func (l *layout) equals(other *layout) bool {
+	return l.differsOnlyIn(other)
+}
+
+// extends reports whether a layout reads alike all records that have only the fields that an older one
+// knew. A field such as error says nothing if it is missing. A flag such as ok may.
+func (l *layout) extends(old *layout) bool {
+	silent := []string{"error", "unknown", "missing"}
+	for _, role := range silent {
+		if slices.ContainsFunc(old.of[role], func(name string) bool { return !slices.Contains(l.of[role], name) }) {
 			return false
 		}
 	}
-	return name != "" && !relates(l.wholes, name, within) && !relates(l.Ignore, name, same|within) &&
-		(l.intervals || !slices.Contains(eventRoles, name) || len(l.of[name]) == 0) // else another field has its role
+	return !slices.ContainsFunc(silent, func(role string) bool {
+		return slices.ContainsFunc(l.of[role], func(name string) bool {
+			return !slices.Contains(old.of[role], name) && slices.Contains(old.filled, name)
+		})
+	}) && len(l.of["outcome"]) == 0 && l.differsOnlyIn(old, silent...)
+}
+
+func (l *layout) differsOnlyIn(other *layout, exceptions ...string) bool {
+	for _, role := range roleNames {
+		if !slices.Contains(exceptions, role) && !slices.Equal(l.of[role], other.of[role]) {
+			return false
+		}
+	}
+	return l.intervals == other.intervals && l.explicit == other.explicit && l.unused == other.unused && l.steps == other.steps &&
+		slices.Equal(l.opened, other.opened) && slices.Equal(l.wholes, other.wholes)
 }
 
 func (l *layout) first(role string) string { return cmp.Or(l.of[role]...) }
@@ -204,11 +285,11 @@ func (l *layout) set(role string, names ...string) {
 	l.of[role] = slices.DeleteFunc(slices.Clone(names), func(name string) bool { return name == "" })
 }
 
-// detect fills in a mapping from the first records of a file. The layout is never nil.
-func detect(m Mapping, raw []record) (*layout, *sample, error) {
+// detect fills in a mapping from the first records of a file, and some later ones. The layout is never nil.
+func detect(m Mapping, raw, late []record) (*layout, *sample, error) {
 	l := &layout{preset: presetFor(raw[0]), of: map[string][]string{}, returns: map[string]string{}}
 	l.Mapping = l.preset.With(m)
-	s := &sample{raw: raw}
+	s := &sample{raw: slices.Concat(raw, late), first: len(raw)}
 	l.flatten(s)
 	kind := l.kindField(s)
 	l.intervals = l.find("call", s.names) != "" && l.find("return", s.names) != "" && !s.some(kind, l.means(called))
@@ -236,16 +317,30 @@ func detect(m Mapping, raw []record) (*layout, *sample, error) {
 		}
 	}
 	for _, r := range []role{timeRole, callRole, returnRole} {
-		for _, usual := range roles[roleNames[r]] {
-			l.units[r] = cmp.Or(l.units[r], units[strings.TrimPrefix(fold(l.first(roleNames[r])), usual)])
-		}
+		l.units[r] = unitOfField(l.first(roleNames[r]), roles[roleNames[r]])
 	}
 	for f, how := range l.Returns {
 		l.returns[cmp.Or(synonyms[fold(f)], fold(f))], l.rewrites = how, l.rewrites || how != none
 	}
+	l.filled = only(s.names, func(name string) bool { return s.some(name, isFilled) })
+	l.findSteps(s)
 	l.findUnused(s)
 	l.describe(s)
 	return l, s, nil
+}
+
+// findSteps notices increments. Without a cas, a field such as new_value has the sum that they return.
+func (l *layout) findSteps(s *sample) {
+	swaps := false
+	s.each(l, func(_ *columns, f string) {
+		l.steps = l.steps || signOf(f) != 0
+		swaps = swaps || f == "cas"
+	})
+	l.changed = l.changed || l.steps
+	if l.steps && !swaps && len(l.of["new"]) > 0 && len(l.of["output"]) == 0 && !l.given("new") {
+		l.set("output", slices.Concat(l.of["new"], l.of["value"])...)
+		l.of["new"] = nil
+	}
 }
 
 func (l *layout) means(m meaning) func(histories.Value) bool {
@@ -277,7 +372,7 @@ func (l *layout) kindField(s *sample) string {
 	return l.find("type", s.names)
 }
 
-// describe notes the fields that are not called after their role, and those without one.
+// describe notes the fields that are not called after their role.
 func (l *layout) describe(s *sample) {
 	var all []string
 	for _, role := range slices.Sorted(maps.Keys(l.of)) {
@@ -292,15 +387,8 @@ func (l *layout) describe(s *sample) {
 	case l.intervals:
 		l.notes = append(l.notes, strings.TrimSuffix("one record per operation, with "+renamed, ", with "))
 	case renamed != "":
-		l.changed, l.notes = true, append(l.notes, "fields: "+renamed)
-	default:
-		return
-	}
-	ignored := only(s.names, func(name string) bool {
-		return l.isExtra(name) && !l.opens(name) && name != l.first("id") && (l.intervals || !isCalled(name, roles["output"]...))
-	})
-	if len(ignored) > 0 {
-		l.notes = append(l.notes, fmt.Sprintf("ignored fields: %s; --field gives one a role", some(ignored)))
+		l.changed = true
+		l.notes = append(l.notes, "fields: "+renamed)
 	}
 }
 

@@ -2,6 +2,7 @@ package formats
 
 import (
 	"bytes"
+	"cmp"
 	_ "embed"
 	"fmt"
 	"io"
@@ -22,18 +23,21 @@ import (
 type Mapping struct {
 	// Fields maps roles to fields. Of several fields with | between them, the first that is filled
 	// counts. The field none unsets a role.
-	Fields map[string]string `yaml:"field"`
+	Fields map[string]string `yaml:"field,omitempty"`
 	// Functions maps the file's functions to ours, or to none to leave their operations out.
-	Functions map[string]string `yaml:"function"`
-	// Words maps the file's words for events and outcomes to the keys of meanings.
-	Words map[string]string `yaml:"word"`
+	Functions map[string]string `yaml:"function,omitempty"`
+	// Words maps the file's words for events and outcomes to the keys of meanings. A word of the form
+	// FIELD:VALUE or FUNCTION:FIELD:VALUE is scoped: it counts only there, and needs no role for the field.
+	Words map[string]string `yaml:"word,omitempty"`
 	// Returns says of a function that changes a key whether it returns the old value, the new one,
 	// or none that is checked.
-	Returns map[string]string `yaml:"returns"`
+	Returns map[string]string `yaml:"returns,omitempty"`
 	// Ignore lists fields that do not affect the verdict.
-	Ignore []string `yaml:"ignore"`
+	Ignore []string `yaml:"ignore,omitempty"`
 	// Skip lists fields that mark operations which are left out.
-	Skip []string `yaml:"skip"`
+	Skip []string `yaml:"skip,omitempty"`
+	// TimeUnit is the name of the unit of times that are numbers. Options.Unit takes precedence.
+	TimeUnit string `yaml:"time-unit,omitempty"`
 }
 
 // none unsets a part of a mapping.
@@ -44,12 +48,12 @@ func ParseMapping(text []byte) (m Mapping, err error) {
 	d := yaml.NewDecoder(bytes.NewReader(text))
 	d.KnownFields(true)
 	if err := d.Decode(&m); err != nil && err != io.EOF {
-		return m, fmt.Errorf("expected the maps field, function, word and returns, and the lists ignore and skip: %w", err)
+		return m, fmt.Errorf("expected the maps field, function, word and returns, the lists ignore and skip, and time-unit: %w", err)
 	}
 	return m, m.check()
 }
 
-// IsSet reports whether a mapping says anything.
+// IsSet reports whether a mapping says anything about fields or words.
 func (m Mapping) IsSet() bool {
 	return len(m.Fields)+len(m.Functions)+len(m.Words)+len(m.Returns)+len(m.Ignore)+len(m.Skip) > 0
 }
@@ -64,11 +68,14 @@ func (m Mapping) With(other Mapping) Mapping {
 	}
 	return Mapping{
 		both(m.Fields, other.Fields), both(m.Functions, other.Functions), both(m.Words, other.Words), both(m.Returns, other.Returns),
-		slices.Concat(m.Ignore, other.Ignore), slices.Concat(m.Skip, other.Skip),
+		slices.Concat(m.Ignore, other.Ignore), slices.Concat(m.Skip, other.Skip), cmp.Or(other.TimeUnit, m.TimeUnit),
 	}
 }
 
 func (m Mapping) check() error {
+	if _, err := ParseUnit(m.TimeUnit); err != nil && m.TimeUnit != "" {
+		return fmt.Errorf("time-unit: %w", err)
+	}
 	for _, role := range slices.Sorted(maps.Keys(m.Fields)) {
 		if roles[role] == nil {
 			return fmt.Errorf("--field %s=%s: expected one of %s before the =", role, m.Fields[role], strings.Join(slices.Sorted(maps.Keys(roles)), ", "))

@@ -99,9 +99,14 @@ func TestFieldsThatAppearLate(t *testing.T) {
 		`"input":{"op":"put","key":"a","value":0},"output":{"status":"fail"}`: "write a 0 fail",
 		`"input":{"op":"get","key":"a"},"output":{"value":7}`:                 "read a 7 ok",
 		`"input":{"op":"put","key":"a","value":0},"verdict":"aborted"`:        "--ignore verdict",
-		`"input":{"op":"put","key":"a","value":0},"process":1`:                "--field process=client",
+		`"input":{"op":"put","key":"a","value":0},"process":1`:                "expected a client in the field process",
+		`"input":{"op":"cas","key":"a","old":1,"new":2},"swapped":false`:      "cas a 1>2 fail",
+		`"input":{"op":"put","key":"a","value":0},"timed_out":"Y"`:            "write a 0 unknown",
 	} {
 		got, err := read(Options{}, operations(append(early, late)...))
+		if err == nil && len(got.questions) > 0 {
+			err = got.refuseAll("open")
+		}
 		if err == nil && !strings.HasSuffix(described(got.History), want) || err != nil && !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %s", late, err, want)
 		}

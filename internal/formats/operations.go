@@ -2,12 +2,11 @@ package formats
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
-	"math"
 	"strings"
 
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/shell"
 )
 
 // operation converts a record that is a whole operation into two events, or none if it is left out.
@@ -16,7 +15,11 @@ func (f *file) operation() (n int, err error) {
 	if err := f.place(&call.Event); err != nil {
 		return 0, err
 	}
-	if call.Type, call.F, call.Value = histories.Invoke, f.function(), c.get(valueRole); call.F == none {
+	call.Type = histories.Invoke
+	call.F = f.function()
+	call.Value = c.get(valueRole)
+	if call.F == none {
+		f.omitted.count(f.unwanted())
 		return 0, nil
 	}
 	f.dropUnused(call)
@@ -24,6 +27,7 @@ func (f *file) operation() (n int, err error) {
 	if err := f.request(call); err != nil {
 		return 0, err
 	}
+	done.F = call.F
 	from, err := f.second.stamp(c.get(callRole), f.layout.units[callRole])
 	if err != nil {
 		return 0, err
@@ -31,41 +35,149 @@ func (f *file) operation() (n int, err error) {
 	if !from.known {
 		return 0, fmt.Errorf("expected a time in the field %s of this record, found none", f.layout.first("call"))
 	}
-	to, err := f.second.stamp(c.get(returnRole), f.layout.units[returnRole])
+	to, returns, err := f.returnTime(from)
 	if err != nil {
 		return 0, err
 	}
-	if n := to.whole; !to.known || n == math.MaxInt64 || (n == 0 || n == -1) && n < from.whole {
-		done.Type, to = histories.Info, from
-	} else if err := f.answer(call, done, returned); err != nil {
-		return 0, err
+	if returns {
+		err = f.answer(call, done, returned)
+	} else {
+		done.Type = histories.Info
+		f.endings.count(reason{meaning: uncertain, field: f.layout.first("return"), value: c.get(returnRole)})
+		f.listIdleFields()
 	}
-	if done.Type == histories.Info {
-		f.note("operations with an error or without a return may or may not have happened")
-	}
-	if done.Extra = c.extra; f.splits {
+	if err == nil && f.splits {
 		err = cmp.Or(call.SplitKey(), done.SplitKey())
 	}
 	return 2, cmp.Or(err, f.setTime(call, from), f.setTime(done, to))
 }
 
+// unwanted says why the operation of the record is left out, if the mapping has none for its function.
+func (f *file) unwanted() string { return "with the function " + word(f.cols.get(fRole)) }
+
+// returnTime returns when an operation returned. If it did not, it returns the time of its call.
+func (f *file) returnTime(call stamp) (at stamp, returns bool, err error) {
+	v := f.cols.get(returnRole)
+	if isNever(v) {
+		return call, false, nil
+	}
+	at, err = f.second.stamp(v, f.layout.units[returnRole])
+	isUnset := (at.whole == 0 || at.whole == -1) && at.whole < call.whole
+	if !at.known || isUnset {
+		return call, false, err
+	}
+	return at, true, nil
+}
+
 // request completes the value of a call.
 func (f *file) request(call *item) error {
-	c := f.cols
+	c, l := f.cols, f.layout
 	switch name := call.F; {
-	case name == "" && f.layout.intervals || name == "true" || name == "false" || isDigits(strings.TrimPrefix(name, "-")):
-		return fmt.Errorf("expected the name of a function in %s, found %q; name the codes with --function, such as --function 0=get,1=put", f.layout.first("f"), name)
-	case name == "cas" && c.has(expectedRole) && (f.layout.intervals || call.Value.Kind() != histories.ListKind):
-		call.Value = histories.List(c.get(expectedRole), cmp.Or(c.get(newRole), call.Value))
-	case name == "read" && (call.Value.Kind() != histories.ListKind && !f.layout.explicit || f.layout.intervals && !c.has(outputRole)):
-		call.Value = histories.Nil
+	case (name == "" && l.intervals) || name == "true" || name == "false" || isDigits(strings.TrimPrefix(name, "-")):
+		return fmt.Errorf("expected the name of a function in %s, found %q; name the codes with --function, such as --function 0=get,1=put", l.first("f"), name)
+	case name == "cas" && c.has(expectedRole) && (l.intervals || call.Value.Kind() != histories.ListKind):
+		f.zeroAsNil = !c.get(expectedRole).IsNil()
+		call.Value = histories.List(f.expected(c.get(expectedRole)), f.written(name, cmp.Or(c.get(newRole), call.Value)))
+	case name == "cas" && !l.explicit && call.Value.Kind() != histories.ListKind:
+		return errors.New("expected a cas to have the pair [expected new] as its value, or a field such as expected; name that with --field expected=NAME")
+	case name == "write":
+		call.Value = f.written(name, cmp.Or(call.Value, c.get(newRole)))
+		if c.has(conditionRole) || c.has(expectedRole) {
+			f.condition(call)
+		}
+	case name == "read":
+		isArgument := call.Value.Kind() == histories.ListKind || l.explicit
+		if !isArgument || (l.intervals && !c.has(outputRole)) {
+			call.Value = histories.Nil
+		}
+	}
+	if !l.intervals {
+		f.surveyRecord(call.F, true, tally{all: 1})
+	}
+	f.surveyChange(call)
+	return nil
+}
+
+// condition turns a write into a cas if its record has the value that it expected.
+func (f *file) condition(call *item) {
+	c := f.cols
+	if expected := c.get(conditionRole); !expected.IsNil() && (isFilled(expected) || f.holds(fact{test: wasWritten, value: expected})) {
+		if expected == yes { // as in if_absent=true
+			expected = histories.Nil
+		}
+		f.note("a write with %s counts as a cas", f.layout.first("condition"))
+		call.F = "cas"
+		call.Value = histories.List(expected, call.Value)
+		return
+	}
+	if isFilled(c.get(expectedRole)) && !f.layout.given("condition") && !f.isAsked("condition") {
+		f.ask(askCondition(f.layout.first("expected"), f.example(), Mapping{Fields: map[string]string{"condition": none}}))
+	}
+}
+
+// answer sets the type and the value of an operation that returned, as kind says.
+func (f *file) answer(call, done *item, kind meaning) error {
+	function, output := call.F, f.output(call, done)
+	changes := replaces(function)
+	switch {
+	case changes && (!call.Value.IsNil() || f.meaningOfZero(function, valueRole) == absent):
+		done.Value = call.Value
+	case !changes && f.result != nil:
+		done.Value = output
+	}
+	record := tally{all: 1}
+	switch {
+	case answers(function) && hasResult(output):
+		record.results = 1
+	case signOf(function) != 0 && isNumber(output) && isFilled(output) && !f.isEcho:
+		record.sums = 1
+	}
+	f.outcome(done, kind)
+	if done.Type == histories.Fail {
+		record.refused = 1
+	}
+	if done.Type == histories.OK {
+		record.happened = 1
+		if answers(function) && done.Value.IsNil() {
+			record.nothing = 1
+		}
+	}
+	f.surveyRecord(function, false, record)
+	switch {
+	case done.Type != histories.OK:
+	case function == "read":
+		done.Value = f.resultOfRead(done.Value)
+	case function == "delete" || signOf(function) != 0 || (changes && !call.Value.IsNil()):
+		return f.returned(call, done, output)
+	case isConditional(function) && f.result != nil && f.isOutcome(f.cols.signalOf(outputRole, f.result.name), utterance{function: function, value: output}):
+		done.Value = histories.Nil // it is no token
 	}
 	return nil
 }
 
+// output returns what the operation of the record returned, and notes the column that has it.
+func (f *file) output(call, done *item) (output histories.Value) {
+	c, l := f.cols, f.layout
+	output = c.get(outputRole)
+	f.result = c.columnOf(outputRole)
+	isInValue := !c.has(outputRole) || (!l.intervals && output.IsNil() && l.input == "" && !done.Value.IsNil())
+	if isInValue {
+		output = done.Value
+		f.result = c.columnOf(valueRole)
+	}
+	if f.result != nil && !f.result.hasResults {
+		f.result = nil
+	}
+	isNoValue := call.Value.IsNil() && output == zero && writes(call.F) // see written
+	isArgument := isInValue && (l.intervals || isNoValue || (call.F == "cas" && c.has(expectedRole) && !isBool(output) && f.meaning(output) == 0))
+	f.isEcho = !answers(call.F) && (isArgument || (!output.IsNil() && output == call.Value))
+	return output
+}
+
 // dropUnused removes a version that is only the zero of an unused field.
 func (f *file) dropUnused(it *item) {
-	if u := f.layout.unused; (u.writeVersions || u.readVersions) && it.Version == histories.At(0) && replaces(it.F) == u.writeVersions {
+	u := f.layout.unused
+	if (u.writeVersions || u.readVersions) && it.Version == histories.At(0) && replaces(it.F) == u.writeVersions {
 		it.Version = histories.Version{}
 	}
 }
@@ -76,117 +188,4 @@ func (c *columns) result() histories.Value {
 		return c.get(outputRole)
 	}
 	return c.get(valueRole)
-}
-
-// answer sets the type and the value of an operation that returned, as kind says.
-func (f *file) answer(call, done *item, kind meaning) error {
-	c := f.cols
-	output := c.get(outputRole)
-	if !f.layout.intervals && output.IsNil() && f.layout.input == "" || !f.layout.intervals && !c.has(outputRole) {
-		output = done.Value
-	}
-	changes := replaces(call.F)
-	switch {
-	case changes && !call.Value.IsNil():
-		done.Value = call.Value
-	case !changes && (c.has(outputRole) || !f.layout.intervals):
-		done.Value = output
-	}
-	if err := f.outcome(done, output, kind); err != nil || done.Type != histories.OK {
-		return err
-	}
-	if changes && !call.Value.IsNil() || call.F == "delete" {
-		return f.returned(call, done, output)
-	}
-	return nil
-}
-
-// status returns the worst of what the fields of the outcome say.
-func (f *file) status(function string) (status histories.Value, err error) {
-	c := f.cols
-	for _, u := range c.with[outcomeRole] {
-		if u.row == c.row && !u.tag.IsNil() && f.layout.function(u.tag) == function {
-			continue // as in {"Get": 1}
-		}
-		if v := cmp.Or(u.tag, u.value); u.row == c.row && !v.IsNil() && (status.IsNil() || f.isGood(status)) {
-			status = v
-		}
-	}
-	if !f.layout.unused.outcomes || function == "cas" {
-		return status, nil
-	}
-	if isFilled(status) {
-		err = fmt.Errorf("expected %s to be set only for cas as before, found it for %s; set --field outcome=%[1]s", f.layout.first("outcome"), function)
-	}
-	return histories.Nil, err
-}
-
-func (f *file) isGood(status histories.Value) bool {
-	m := f.meaning(status)
-	return m == happened || status == yes && m < happened
-}
-
-// outcome sets the type of an operation that returned.
-func (f *file) outcome(done *item, output histories.Value, kind meaning) error {
-	c, cas, read := f.cols, done.F == "cas", done.F == "read"
-	status, err := f.status(done.F)
-	if err != nil {
-		return err
-	}
-	if status.IsNil() || f.isGood(status) { // the request succeeded, but may have been refused
-		switch {
-		case output == done.Value && (writes(done.F) || cas) || output.IsNil():
-		case cas && (isBool(output) || f.meaning(output) >= happened || status.IsNil() && f.layout.intervals && isFilled(output) && f.layout.returns["cas"] == ""):
-			status = output
-		case (writes(done.F) || done.F == "delete") && f.meaning(output) >= refused || writes(done.F) && output == no:
-			status = output
-		case read && len(f.layout.of["output"]) > 1 && c.holds(f.layout.output, output) && f.meaning(output) >= absent:
-			status = output // a bare word, where results are objects
-		}
-	}
-	failure, found := c.get(errorRole), c.get(foundRole)
-	var complaint meaning
-	if done.Error = ""; kind == returned && !isSuccess(failure) {
-		if complaint = f.meaning(failure); complaint != happened {
-			done.Error = word(failure)
-		}
-		if complaint == refused && f.layout.Words[done.Error] == "" && fold(done.Error) != "errversion" {
-			complaint = uncertain // a request that failed may have arrived
-		}
-	}
-	done.Type = histories.OK
-	switch m := f.meaning(status); {
-	case c.get(unknownRole) == yes:
-		done.Type = histories.Info
-	case isFilled(c.get(failedRole)):
-		done.Type = histories.Fail
-	case !replaces(done.F) && (complaint == absent || done.Error == "" && (m == absent || kind == absent)):
-		done.Value = histories.Nil
-	case m >= refused:
-		done.Type = eventTypes[m]
-	case complaint == refused || cas && done.Error == "" && m == absent:
-		done.Type = histories.Fail
-	case done.Error != "":
-		done.Type = histories.Info
-	case m == happened || m == absent && word(status) != "" && f.layout.Words[word(status)] == "" && !isAbsence(word(status)):
-		fallthrough
-	case status == yes || word(status) == "" || m == returned && !isBool(status) && f.layout.Words[word(status)] == "":
-		if found == no && cas && status != yes {
-			done.Type = histories.Fail
-		} else if found == no && !writes(done.F) {
-			done.Value = histories.Nil
-		}
-	case status != no:
-		return fmt.Errorf("expected the outcome to be ok, fail, unknown, true or false, found %.40q; say what it means, as in --word %s, or fail, unknown or absent, or name another field with --field outcome=NAME",
-			word(status), shell.Word(word(status)+"=ok"))
-	case cas || f.layout.explicit && (done.F == "acquire" || done.F == "release"):
-		done.Type = histories.Fail
-	case read && found == no:
-		done.Value = histories.Nil
-	case read && f.layout.Fields["outcome"] == "" && found.IsNil():
-		return fmt.Errorf("expected the outcome of a read, found false; set --field outcome=%s if it failed, or --field found=%[1]s if the key has no value", f.layout.first("outcome"))
-	default:
-		done.Type = histories.Info
-	}
-	return nil
 }

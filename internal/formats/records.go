@@ -7,6 +7,7 @@ import (
 	"io"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/stalemate-io/stalemate/histories"
 )
@@ -38,6 +39,27 @@ func withEntries(fields []histories.Field, of histories.Field) []histories.Field
 		fields = append(fields, histories.Field{Name: of.Name + "." + strconv.Itoa(i), Value: e})
 	}
 	return fields
+}
+
+// nested puts the objects together again that the parser has opened: an empty map that is followed by
+// fields such as Input.Key. It removes a prefix from all names.
+func nested(fields []histories.Field, prefix string) (whole []histories.Field) {
+	for i := 0; i < len(fields); i++ {
+		f, from := fields[i], i+1
+		for f.Value == emptyMap && i+1 < len(fields) && strings.HasPrefix(fields[i+1].Name, f.Name+".") {
+			i++
+		}
+		if i >= from {
+			var entries []histories.Pair
+			for _, entry := range nested(fields[from:i+1], f.Name+".") {
+				entries = append(entries, histories.Pair{Key: histories.String(entry.Name), Value: entry.Value})
+			}
+			f.Value = histories.Map(entries...)
+		}
+		f.Name = strings.TrimPrefix(f.Name, prefix)
+		whole = append(whole, f)
+	}
+	return whole
 }
 
 // mostElements is how many elements of a list can be named.
@@ -100,21 +122,22 @@ func wrapper(head []byte) string {
 }
 
 // records passes the records of a source to a file.
-func (r *reading) records(s Source, f *file) error {
-	t, ok := r.findTable(s.Text.Head())
+func (r *reading) records(s text, f *file) error {
+	t, ok := r.findTable(s.Head())
+	r.isTable = ok
 	switch {
 	case ok && t.line > mostTitles:
 		r.changed = true
-		return &histories.InputError{File: s.Name, Line: t.line + 1, Message: fmt.Sprintf("expected at most %d lines above the header, found %d", mostTitles, t.line)}
+		return &histories.InputError{File: s.name, Line: t.line + 1, Message: fmt.Sprintf("expected at most %d lines above the header, found %d", mostTitles, t.line)}
 	case ok:
 		return r.rows(s, t, f.add)
 	case r.CSV:
-		return &histories.InputError{File: s.Name, Message: "expected a header with the columns call and return, or process and type; name others with --field, such as --field call=begin,return=done"}
+		return &histories.InputError{File: s.name, Message: "expected a header with the columns call and return, or process and type; name others with --field, such as --field call=begin,return=done"}
 	}
-	o := histories.ScanOptions{ReadOptions: histories.ReadOptions{Format: r.Format, Name: s.Name}, List: wrapper(s.Text.Head()), Opens: f.opens}
+	o := histories.ScanOptions{ReadOptions: histories.ReadOptions{Format: r.Format, Name: s.name}, List: wrapper(s.Head()), Opens: f.opens}
 	r.changed = r.changed || o.List != ""
 	closed, count := int64(-1), int64(0) // the events that closing lines count, and those found
-	summary, err := histories.ScanRecords(s.Text, o, func(line int, fields []histories.Field) error {
+	summary, err := histories.ScanRecords(s.Plaintext, o, func(line int, fields []histories.Field) error {
 		rec := record{line, fields}
 		if len(fields) == 2 && rec.get("end") == yes {
 			if n, ok := rec.get("events").AsInt(); ok {
@@ -126,6 +149,7 @@ func (r *reading) records(s Source, f *file) error {
 		return f.add(rec)
 	})
 	r.warnings = append(r.warnings, summary.Notes...)
+	r.format = summary.Format.String()
 	if closed >= 0 && closed != count {
 		r.warnings = append(r.warnings, histories.Note{Code: histories.CodeMiscounted, Text: fmt.Sprintf("the closing line says %d events, but there are %d; some are missing or extra", closed, count)})
 	}

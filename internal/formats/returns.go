@@ -2,37 +2,68 @@ package formats
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/shell"
+	"github.com/stalemate-io/stalemate/internal/functions"
 )
 
 // returnable lists what a function may be said to return.
 func returnable(f string) []string {
-	switch f {
-	case "append":
+	switch {
+	case f == "append" || f == "add" || signOf(f) != 0:
 		return []string{"old", "new", none}
-	case "write", "delete":
+	case f == "write" || f == "delete" || f == "cas":
 		return []string{"old", none}
 	}
 	return []string{none}
 }
 
-// returned handles what a change returned. A change that returns the old value is a cas of it.
+// returned handles what a change returned.
 func (f *file) returned(call, done *item, output histories.Value) error {
-	how := f.layout.returns[call.F]
-	if f.layout.rewrites {
-		how = cmp.Or(f.layout.Returns[word(f.cols.get(fRole))], how) // by the file's own word
-	}
-	if how == "" {
-		return f.checkAnswer(call, output)
-	} else if how == none {
+	if len(f.layout.returns) == 0 && !f.layout.steps && (f.isEcho || !isFilled(output)) {
 		return nil
 	}
-	old, next := output, call.Value
+	if signOf(call.F) != 0 || (call.F == "add" && f.layout.returns["add"] != "") {
+		how := f.sumReturned(call.F)
+		if how != none && f.layout.returns[fold(call.F)] == "" {
+			f.askSum(call.F)
+		}
+		f.askAboutAmount(call)
+		f.returnedSum(call, done, output, how)
+		return nil
+	}
+	l := f.layout
+	how := l.returns[call.F]
+	if len(l.Returns) > 0 {
+		how = cmp.Or(l.Returns[word(f.cols.get(fRole))], how) // by the file's own word
+	}
+	if how == "" {
+		f.askReturns(call, output)
+	}
+	switch {
+	case how == "" || how == none:
+		return nil
+	case call.F == "cas":
+		expected, _, _ := call.Value.AsPair()
+		bothAbsent := isAbsence(word(output)) && isAbsence(word(expected))
+		if f.expected(output) != expected && !bothAbsent {
+			f.note("a cas that returned another value than it expected counts as a read of that value")
+			call.F, done.F = "read", "read"
+			call.Value = histories.Nil
+			done.Value = f.expected(output)
+		}
+		return nil
+	}
+	return f.returnedValue(call, done, output, how)
+}
+
+// returnedValue turns a change that returned the old or the new value into a cas.
+func (f *file) returnedValue(call, done *item, output histories.Value, how string) error {
+	old, next := f.expected(output), call.Value
 	switch call.F {
 	case "delete":
 		next = histories.Nil
@@ -44,12 +75,13 @@ func (f *file) returned(call, done *item, output histories.Value) error {
 		if how == "old" && isAbsence(text) {
 			text = ""
 		}
-		if next = histories.String(text + tail); how == "new" {
-			// A result without the tail is a value that cannot have been there.
+		next = histories.String(text + tail)
+		if how == "new" {
 			head, ok := strings.CutSuffix(text, tail)
-			if old, next = histories.String(head), histories.String(text); !ok {
-				old = histories.String(text + " (without the appended " + tail + ")")
+			if !ok { // a result without the tail is a value that cannot have been there
+				head = text + " (without the appended " + tail + ")"
 			}
+			old, next = histories.String(head), histories.String(text)
 		}
 	}
 	f.note("a change that returned a value counts as a cas")
@@ -59,38 +91,182 @@ func (f *file) returned(call, done *item, output histories.Value) error {
 	return nil
 }
 
-// checkAnswer returns an error if a change returns more than an acknowledgement.
-func (f *file) checkAnswer(call *item, output histories.Value) error {
-	if f.trial != nil || f.layout.explicit && !f.cols.has(outputRole) {
-		return nil
+// returnedSum sets the value of an addition that returned to the sum after it, if that is checked.
+func (f *file) returnedSum(call, done *item, output histories.Value, how string) {
+	done.Value = call.Value
+	if how == none {
+		return
 	}
-	written := call.Value
-	if call.F == "cas" {
-		_, written, _ = written.AsPair()
+	amount, isInt := amountOf(call.F, call.Value).AsInt()
+	sum, isSum := output.AsInt()
+	if how == "old" {
+		sum += amount
 	}
-	if !isFilled(output) || output == call.Value || output == written || output == yes && call.F != "delete" || f.meaning(output) >= happened {
-		output = histories.Nil
+	done.Value = histories.Nil
+	if isInt && isSum {
+		done.Value = histories.Int(sum)
 	}
-	first, seen := f.answers[call.F]
-	if !seen {
-		f.answers[call.F], first = output, output
-	}
-	if output != first || call.F == "append" && !output.IsNil() && output.Kind() != histories.IntKind {
-		return unchecked(call.F, cmp.Or(output, first))
-	}
-	return nil
 }
 
-// unchecked returns the error for a result of a change.
-func unchecked(f string, result histories.Value) error {
-	var choices []string
-	if name, ok := result.Name(); ok && slices.Contains(badWords, fold(name)) {
-		choices = append(choices, fmt.Sprintf("--word %s if it did not happen", shell.Word(name+"=fail")), fmt.Sprintf("--word %s if it may have", shell.Word(name+"=unknown")))
+// sumReturned returns which sum an addition or an increment returns: old, new or none.
+func (f *file) sumReturned(function string) string {
+	if how := f.layout.returns[fold(function)]; how != "" {
+		return how
 	}
-	for _, how := range returnable(f) {
-		choices = append(choices, fmt.Sprintf("--returns %s=%s %s", f, how, map[string]string{
-			"old": "if it is the value before", "new": "if it is the value after", none: "to leave it unchecked",
-		}[how]))
+	field := cmp.Or(f.layout.first("output"), f.layout.first("value"))
+	if signOf(function) != 0 && f.holds(fact{test: returnsSums, function: function, field: field}) {
+		return "new"
 	}
-	return fmt.Errorf("expected %s to return only an acknowledgement, found %.40q; set %s", f, result, strings.Join(choices, ", or "))
+	return none
+}
+
+// askReturns asks what a change returned, if that is more than an acknowledgement.
+func (f *file) askReturns(call *item, output histories.Value) {
+	function := call.F
+	if f.result == nil || f.isEcho || !isFilled(output) || isBool(output) {
+		return
+	}
+	if f.layout.explicit && !f.cols.has(outputRole) && function != "append" {
+		return // in our own format, the ok of a write may have any answer
+	}
+	if _, replacement, isPair := call.Value.AsPair(); isPair && function == "cas" && output == replacement {
+		return
+	}
+	field := f.result.name
+	if f.isAsked("returns "+function) || f.isOutcome(f.cols.signalOf(outputRole, field), utterance{function: function, value: output}) {
+		return
+	}
+	isAppended := function == "append" && !isNumber(output)
+	mayBeValue := !isFlag(output) && f.holds(fact{test: wasWritten, value: output})
+	if !isAppended && !mayBeValue && !f.holds(fact{test: resultsVary, function: function, field: field}) {
+		return
+	}
+	if function == "append" && output.Kind() == histories.ListKind {
+		f.unchecked = f.now[0].fail("%v", errAppendReturnsList)
+		return
+	}
+	q := &question{about: "returns " + function, field: field, example: f.example(), text: fmt.Sprintf("it is not clear what %s returns in %s", function, field)}
+	for _, how := range slices.Backward(returnable(function)) {
+		q.choices = append(q.choices, returnsChoice(function, how))
+	}
+	if len(q.choices) > 1 {
+		f.ask(q)
+	} else {
+		f.note("what %s returns in %s is not checked", function, field)
+	}
+}
+
+var errAppendReturnsList = errors.New("expected append to return only an acknowledgement, found a list; set --returns append=none to leave it unchecked")
+
+// askSum asks what an increment returns. Nearly all return the new sum. A history does not fit that by
+// accident, so the other readings matter only if it does not fit.
+func (f *file) askSum(function string) {
+	if f.result == nil || f.isAsked("returns "+function) {
+		return
+	}
+	old, unchecked := returnsChoice(function, "old"), returnsChoice(function, none)
+	old.isExcuse = true
+	unchecked.isExcuse = true
+	unchecked.implausible = func(first, _ *histories.History) bool { return sumsAreReachable(first) }
+	f.ask(&question{
+		about: "returns " + function, field: f.result.name, example: f.example(), text: fmt.Sprintf("it is not clear what %s returns in %s", function, f.result.name),
+		choices: []choice{returnsChoice(function, "new"), old, unchecked},
+	})
+}
+
+// askAboutAmount asks what the value of an increment is, in a record that has no field for a result.
+func (f *file) askAboutAmount(call *item) {
+	l := f.layout
+	isOnlyNumber := l.intervals && !f.cols.has(outputRole) && isNumber(call.Value) && !isFlag(call.Value)
+	if !isOnlyNumber || signOf(call.F) == 0 || l.given("value") || f.isAsked("amount") {
+		return
+	}
+	field := l.first("value")
+	asSum := Mapping{Fields: map[string]string{"value": none, "output": field}, Returns: map[string]string{call.F: "new"}}
+	f.ask(&question{
+		about: "amount", field: field, example: f.example(), text: fmt.Sprintf("it is not clear what %s has in %s", article(call.F), field),
+		choices: []choice{
+			{text: "it is the amount", Mapping: Mapping{Fields: map[string]string{"value": field}}},
+			{text: "it is the new sum", Mapping: asSum, isExcuse: true, mayNotFit: true},
+		},
+	})
+}
+
+// sumsAreReachable reports whether the results of add-and-get look like sums: the additions to their
+// key can make each of them, and they are not all 1. Otherwise they may be revisions, or acknowledgements.
+func sumsAreReachable(h *histories.History) bool {
+	least, most := make([]int64, len(h.Keys)), make([]int64, len(h.Keys))
+	for i := range h.Operations {
+		op := &h.Operations[i]
+		amount, _ := h.Data.Unpack(op.Argument).AsInt()
+		least[op.Key] += min(amount, 0)
+		most[op.Key] += max(amount, 0)
+	}
+	onlyOnes := true
+	for i := range h.Operations {
+		op := &h.Operations[i]
+		sum, isSum := h.Data.Unpack(op.Result).AsInt()
+		if !isSum || h.Functions[op.F] != functions.AddAndGet.Name() {
+			continue
+		}
+		if sum < least[op.Key] || sum > most[op.Key] {
+			return false
+		}
+		onlyOnes = onlyOnes && sum == 1
+	}
+	return !onlyOnes
+}
+
+func returnsChoice(function, how string) choice {
+	text := map[string]string{"old": "it is the value before", "new": "it is the value after", none: "it is nothing to check"}[how]
+	return choice{text: text, Mapping: Mapping{Returns: map[string]string{function: how}}}
+}
+
+var signs = map[string]int64{
+	"inc": 1, "incr": 1, "increment": 1, "incrby": 1,
+	"dec": -1, "decr": -1, "decrement": -1, "decrby": -1,
+}
+
+// signOf returns 1 for an increment, -1 for a decrement, and 0 for other functions.
+func signOf(function string) int64 {
+	if len(function) < len("inc") || (function[2]|0x20) != 'c' {
+		return 0
+	}
+	return signs[fold(function)]
+}
+
+// amountOf returns what an addition, an increment or a decrement adds, given the value of its call.
+func amountOf(function string, v histories.Value) histories.Value {
+	sign := signOf(function)
+	n, isInt := v.AsInt()
+	switch {
+	case sign != 0 && isInt:
+		return histories.Int(sign * n)
+	case sign != 0 && v.IsNil():
+		return histories.Int(sign)
+	}
+	return v
+}
+
+// countStep turns an increment or decrement of a counter into an addition. It turns an addition whose
+// result is checked into an add-and-get.
+func (f *file) countStep(it *item) {
+	if signOf(it.F) == 0 && (it.F != "add" || len(f.layout.returns) == 0) {
+		return
+	}
+	name := f.steps.get(it.F, func(function string) string {
+		if sign := signOf(function); sign != 0 {
+			f.change("%s is read as add, of %d if it is invoked without an amount", function, sign)
+		}
+		how := f.sumReturned(function)
+		if how == none {
+			return functions.Add.Name()
+		}
+		f.note("%s returns the %s sum, which is checked", function, how)
+		return functions.AddAndGet.Name()
+	})
+	if it.Type == histories.Invoke || (name == functions.Add.Name() && !it.Value.IsNil()) {
+		it.Value = amountOf(it.F, it.Value)
+	}
+	it.F = name
 }

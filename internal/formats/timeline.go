@@ -51,6 +51,7 @@ type half struct {
 type client struct {
 	file     string
 	index    int32
+	label    int // its number in its file
 	spans    []int32
 	open     int   // while the file is read: whether its last operation is; later: how many are
 	parallel bool  // its operations overlap, so it is no session
@@ -65,7 +66,6 @@ type edgeID int32
 type edge struct {
 	time int64
 	id   edgeID
-	rank int32 // among those of the same time
 }
 
 const spansPerChunk = 1 << 12
@@ -82,7 +82,7 @@ func (t *timeline) begin(file string) {
 func (t *timeline) client(number int) *client {
 	c := t.byNumber[number]
 	if c == nil {
-		if c = (&client{file: t.file, index: int32(len(t.clients)), parallel: number == nobody.Client}); !t.taken[number] {
+		if c = (&client{file: t.file, index: int32(len(t.clients)), label: number, parallel: number == nobody.Client}); !t.taken[number] {
 			c.free = []int{number}
 		}
 		t.byNumber[number], t.taken[number], t.clients, t.unused = c, true, append(t.clients, c), max(t.unused, number+1)
@@ -306,38 +306,4 @@ func (t *timeline) number(e edge) (split bool) {
 		s.number = -1 // the builder names the limit
 	}
 	return c.open > 1 && !c.parallel
-}
-
-// breakTie orders events of the same time: calls come before returns, so that their operations
-// are concurrent. In between there is room for one client to return and call again, unless
-// operations that touch are always concurrent. A second one would be ordered against the first.
-func (t *timeline) breakTie(edges []edge, touching bool) {
-	again := int32(-1)
-	for _, e := range edges {
-		if again >= 0 || touching || e.id < 0 || e.id%2 == 1 {
-			continue
-		}
-		s := t.span(int32(e.id / 2))
-		if c := t.clients[s.client]; !c.parallel && s.turn > 0 {
-			// The edges are still in the order of their spans, after the faults.
-			_, returned := slices.BinarySearchFunc(edges, edgeID(2*c.spans[s.turn-1]+1), func(e edge, id edgeID) int { return cmp.Compare(e.id, id) })
-			if returned {
-				again = s.client
-			}
-		}
-	}
-	const last = 1<<31 - 1
-	for i := range edges {
-		switch e := &edges[i]; {
-		case e.id < 0:
-			e.rank = -2
-		case t.span(int32(e.id/2)).client == again:
-			e.rank = t.span(int32(e.id / 2)).turn
-		case e.id%2 == 0:
-			e.rank = -1
-		default:
-			e.rank = last
-		}
-	}
-	slices.SortStableFunc(edges, func(a, b edge) int { return cmp.Compare(a.rank, b.rank) })
 }

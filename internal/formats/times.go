@@ -12,13 +12,10 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/lexicon"
 )
 
 var (
-	units = map[string]time.Duration{
-		"ns": time.Nanosecond, "us": time.Microsecond, "µs": time.Microsecond, "ms": time.Millisecond, "s": time.Second,
-		"nanos": time.Nanosecond, "micros": time.Microsecond, "millis": time.Millisecond, "seconds": time.Second,
-	}
 	unitNames = map[time.Duration]string{
 		time.Nanosecond: "nanoseconds", time.Microsecond: "microseconds", time.Millisecond: "milliseconds", time.Second: "seconds",
 	}
@@ -26,10 +23,40 @@ var (
 
 // ParseUnit returns the unit with a name; 0 for auto.
 func ParseUnit(name string) (time.Duration, error) {
-	if units[name] == 0 && name != "auto" {
+	if lexicon.Units[name] == 0 && name != "auto" {
 		return 0, fmt.Errorf("expected auto, ns, us, ms or s, found %q", name)
 	}
-	return units[name], nil
+	return lexicon.Units[name], nil
+}
+
+// unitOfField returns the unit that the name of a field gives, or 0. usual are the names of its role,
+// to which a unit may be attached without a gap, as in callms.
+func unitOfField(name string, usual []string) time.Duration {
+	unit := lexicon.Unit(name)
+	for _, prefix := range usual {
+		if rest, ok := strings.CutPrefix(fold(lastPart(name)), prefix); ok {
+			unit = cmp.Or(unit, lexicon.Units[rest])
+		}
+	}
+	return unit
+}
+
+// isNever reports whether a time says that an operation never returned. Programs write the largest
+// number of their language for that.
+func isNever(v histories.Value) bool {
+	const largestExactFloat = 1<<53 - 1 // as in JavaScript
+	if n, ok := v.AsInt(); ok {
+		return n == math.MaxInt64 || n == math.MaxInt32 || n == math.MaxUint32 || n == largestExactFloat
+	}
+	text, isText := v.Name()
+	if isText && len(text) > len("2006-01") && text[4] == '-' {
+		return strings.HasPrefix(text, "9999-12-31")
+	}
+	if !isText {
+		text = strings.TrimRight(v.EDN(), "NM")
+	}
+	x, err := strconv.ParseFloat(strings.TrimPrefix(text, "##"), 64)
+	return (err == nil || errors.Is(err, strconv.ErrRange)) && (x >= 9.22e18 || x == math.MaxInt32 || x == math.MaxUint32 || x == largestExactFloat)
 }
 
 // stamp is a time as it was written: whole units and billionths of one.
@@ -174,27 +201,12 @@ func (s *second) stamp(v histories.Value, unit time.Duration) (stamp, error) {
 	return at, err
 }
 
-// pace is what the unit of times is guessed from, in that unit: their range, and the mean time
-// from one event to the next.
-type pace struct{ first, last, step int64 }
-
-func paceOf(times []int64) pace {
+// unixUnit returns the unit in which times are dates, or 0.
+func unixUnit(times []int64) time.Duration {
 	if len(times) == 0 {
-		return pace{}
+		return 0
 	}
-	first, last := slices.Min(times), slices.Max(times)
-	return pace{first, last, (last - first) / int64(len(times))}
-}
-
-// unixUnit returns the unit in which the times are dates from 2001 to 2049, with less than
-// ten minutes between events, or 0.
-func (p pace) unixUnit() time.Duration {
-	for unit := time.Second; unit > 0; unit /= 1000 {
-		if n := int64(time.Second / unit); p.first/n >= 1e9 && p.last/n < 25e8 && p.step/n < 600 {
-			return unit
-		}
-	}
-	return 0
+	return lexicon.UnixUnit(slices.Min(times), slices.Max(times), len(times))
 }
 
 // nanoseconds converts a stamp, and reports whether it fits.
@@ -211,7 +223,7 @@ func (r *reading) unitOf(stamps []placedStamp) (unit time.Duration, found bool) 
 			numbers, fractions = append(numbers, at.whole), fractions || at.part != 0
 		}
 	}
-	switch unit = paceOf(numbers).unixUnit(); {
+	switch unit = unixUnit(numbers); {
 	case r.Unit != 0 || len(numbers) == 0:
 		return r.Unit, true
 	case unit > time.Nanosecond:
@@ -296,6 +308,7 @@ func (f *file) setClock(stamps []placedStamp) error {
 	first := int64(math.MaxInt64)
 	for _, s := range stamps {
 		if s.date {
+			f.hasDates = true
 			f.change("times are ISO 8601")
 		}
 		if n, err := f.nanoseconds(s.stamp); s.known && err == nil {
@@ -341,26 +354,45 @@ func (f *file) setTime(it *item, s stamp) error {
 	return err
 }
 
-// checkUnit doubts times that count as nanoseconds only by default, if that makes operations
-// faster than any network. It returns an error if the verdict depends on them.
-func (r *reading) checkUnit(h *histories.History) error {
-	if r.Unit != 0 || r.unitKnown || r.indexed && h.Whole { // a recorder wrote it
-		return nil
+// askAboutUnit doubts times that count as nanoseconds only by default, if operations would take a usual
+// time in a larger unit. It asks if the verdict depends on durations.
+func (r *reading) askAboutUnit(h *histories.History, file string) {
+	if r.Unit != 0 || r.unitKnown || (r.indexed && h.Whole) { // a recorder wrote it
+		return
 	}
-	const quick = 10_000
 	var took []int64
-	for i := range h.Operations[:min(len(h.Operations), 1000)] {
+	for i := range h.Operations[:min(len(h.Operations), sampleSize)] {
 		if op := &h.Operations[i]; op.Outcome == histories.Happened && op.Call >= 0 && op.Return >= 0 {
 			took = append(took, op.Return-op.Call)
 		}
 	}
-	slices.Sort(took)
-	switch {
-	case len(took) == 0 || took[len(took)/2] >= quick:
-	case r.Timed:
-		return fmt.Errorf("the unit of the times is not known, and a bound on staleness needs it: in nanoseconds, a typical operation took %d; set --time-unit to ns, us, ms or s", took[len(took)/2])
-	case !r.indexed:
-		r.note("times are read as nanoseconds, though a typical operation then took only %d; if not, set --time-unit", took[len(took)/2])
+	if len(took) == 0 {
+		return
 	}
-	return nil
+	slices.Sort(took)
+	typical := took[len(took)/2]
+	const (
+		fasterThanNetworks = 10_000  // nanoseconds
+		slowInMicroseconds = 200_000 // our own format has nanoseconds, so this is for the others
+		slowInSeconds      = 10
+	)
+	if !r.Timed {
+		if typical < fasterThanNetworks && !r.indexed {
+			r.note("times are read as nanoseconds, though a typical operation then took only %d; if not, set --time-unit", typical)
+		}
+		return
+	}
+	q := &question{about: "unit", example: example{file: file}, text: fmt.Sprintf("the unit of the times is not known (a typical operation took %d)", typical)}
+	offer := func(name string, isPlausible bool) {
+		if isPlausible {
+			q.choices = append(q.choices, choice{text: "times are " + unitNames[lexicon.Units[name]], Mapping: Mapping{TimeUnit: name}})
+		}
+	}
+	offer("ns", true)
+	offer("us", typical < fasterThanNetworks || (typical < slowInMicroseconds && !r.ownNames))
+	offer("ms", typical < fasterThanNetworks)
+	offer("s", typical < slowInSeconds)
+	if len(q.choices) > 1 {
+		r.ask(q)
+	}
 }

@@ -11,7 +11,6 @@ import (
 // unused says where a field is only the zero that Go leaves in an unused field of a struct.
 type unused struct {
 	writeVersions, readVersions bool
-	outcomes                    bool // false, for every function but cas
 }
 
 // versionFields finds the versions of requests and answers. One in the request may be the version
@@ -27,7 +26,7 @@ func (l *layout) versionFields(s *sample, asked, answered []string) error {
 		case !inner && !slices.Contains(answered, name):
 			l.of["version"] = append(l.of["version"], name)
 		case inner && l.first("version") == "" && s.some(name, isFilled):
-			return fmt.Errorf("%s may be the version that an operation expected, or the one that it wrote or read; set --field version=none for the first, or --field version=%[1]s for the second", name)
+			return fmt.Errorf("%s may be the version that an operation expected, or the one that it wrote or read; set --field version=none for the first, or %s for the second", name, fieldFlag("version", name))
 		}
 	}
 	return nil
@@ -40,15 +39,13 @@ func (l *layout) findUnused(s *sample) {
 	}
 	type write struct{ key, value histories.Value }
 	var reads, changes struct{ zero, filled bool }
-	var twice, contradicted, swaps, falseRead, affirmed bool
+	var twice, contradicted bool
 	keys, zeros, seen := map[histories.Value]bool{}, map[write]bool{}, map[write]bool{}
 	s.each(l, func(c *columns, f string) {
 		if !l.intervals && l.meaning(c.get(typeRole)) == called {
 			return
 		}
-		status, version, key := c.get(outcomeRole), c.get(versionRole), c.get(keyRole)
-		swaps, falseRead = swaps || f == "cas", falseRead || f == "read" && status == no
-		affirmed = affirmed || f != "cas" && isFilled(status)
+		version, key := c.get(versionRole), c.get(keyRole)
 		switch result := c.result(); {
 		case version.IsNil() || f == "":
 		case replaces(f):
@@ -72,8 +69,5 @@ func (l *layout) findUnused(s *sample) {
 	}
 	if l.unused.readVersions {
 		l.changed, l.notes = true, append(l.notes, l.first("version")+" is 0 for every read, so only writes have versions")
-	}
-	if _, given := l.Fields["outcome"]; !given && swaps && falseRead && !affirmed {
-		l.unused.outcomes, l.notes = true, append(l.notes, l.first("outcome")+" is false for every function but cas, so it counts only there")
 	}
 }

@@ -4,22 +4,21 @@ import (
 	"cmp"
 	"slices"
 	"strings"
-	"unicode"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/functions"
+	"github.com/stalemate-io/stalemate/internal/lexicon"
 )
 
-var yes, no = histories.Bool(true), histories.Bool(false)
+var (
+	yes, no   = histories.Bool(true), histories.Bool(false)
+	zero      = histories.Int(0)
+	emptyList = histories.List()
+)
 
-// fold keeps only the letters and digits of a name, in lower case.
-func fold(name string) string {
-	return strings.Map(func(c rune) rune {
-		if unicode.IsLetter(c) || unicode.IsDigit(c) {
-			return unicode.ToLower(c)
-		}
-		return -1
-	}, name)
-}
+func fold(name string) string { return lexicon.Fold(name) }
+
+func isNumber(v histories.Value) bool { return v.Kind() == histories.IntKind }
 
 // word returns a name or number as text.
 func word(v histories.Value) string {
@@ -32,7 +31,7 @@ func word(v histories.Value) string {
 // isFilled reports whether a value is more than what Go leaves in an unused field.
 func isFilled(v histories.Value) bool {
 	name, isName := v.Name()
-	return !v.IsNil() && v != no && v != histories.Int(0) && (!isName || name != "")
+	return !v.IsNil() && v != no && v != zero && (!isName || name != "")
 }
 
 // meaning is what a word for an event or an outcome says; 0 if it is not known.
@@ -51,6 +50,9 @@ var meanings = map[string]meaning{
 	"call": called, "invoke": called, "return": returned, "ok": happened, "absent": absent, "fail": refused, "unknown": uncertain, "info": uncertain,
 }
 
+// meaningNames are the words with which a mapping says the meanings of outcomes.
+var meaningNames = map[meaning]string{called: "call", returned: "return", happened: "ok", absent: "absent", refused: "fail", uncertain: "unknown"}
+
 var eventTypes = [...]histories.Type{
 	called: histories.Invoke, returned: histories.OK, happened: histories.OK, absent: histories.OK, refused: histories.Fail, uncertain: histories.Info,
 }
@@ -61,9 +63,9 @@ var usualWords = func() map[string]meaning {
 	for m, words := range map[meaning]string{
 		called:    "invoke call invocation invoked start begin request",
 		returned:  "return returned response end finish complete completion",
-		happened:  "ok success succeeded successful value found some ack acked applied committed written done",
-		absent:    "notfound keynotfound errnokey empty none nil null missing",
-		refused:   "fail failed errversion",
+		happened:  "ok success succeeded successful value found some ack acked applied committed written done swapped stored acquired granted released",
+		absent:    "empty none nil null missing absent " + strings.Join(absenceWords, " "),
+		refused:   "fail failed errversion mismatch casmismatch casfailed preconditionfailed",
 		uncertain: "info unknown timeout timedout error err errmaybe maybe indeterminate ambiguous",
 	} {
 		for w := range strings.FieldsSeq(words) {
@@ -90,45 +92,106 @@ func (m *Mapping) eventMeaning(v histories.Value) meaning {
 	return usual
 }
 
+// absenceWords are the folded words with which stores say that a key has no value.
+var absenceWords = strings.Fields("notfound keynotfound errnokey errnotfound errkeynotfound nosuchkey nokey nonode errnonode")
+
 // isAbsence reports whether a text is one with which stores say that a key has no value.
 func isAbsence(text string) bool {
-	return text == "" || text[len(text)-1]-'0' > 9 && len(text) < 20 && slices.Contains([]string{"notfound", "keynotfound", "errnokey", "empty", "none"}, fold(text))
+	const longest = 20
+	if text == "" {
+		return true
+	}
+	if isPlainValue(text) || len(text) >= longest {
+		return false
+	}
+	folded := fold(text)
+	return folded == "empty" || folded == "none" || slices.Contains(absenceWords, folded)
 }
 
 // isSuccess reports whether the field of an error says that there was none.
 func isSuccess(failure histories.Value) bool {
-	return !isFilled(failure) || slices.Contains([]string{"ok", "false", "none", "nil", "null", "0"}, fold(word(failure)))
+	if entries, isObject := failure.Pairs(); isObject { // such as {"code": 0, "message": ""}
+		return !slices.ContainsFunc(entries, func(p histories.Pair) bool { return !isSuccess(p.Value) })
+	}
+	return !isSet(failure) || failure == emptyList || lexicon.SaysNoError(word(failure))
+}
+
+// anyWord stands for all values of a field that are not empty, in a scoped word.
+const anyWord = "*"
+
+// scopedWord returns the key of Mapping.Words for a value in one field of one function.
+func scopedWord(function, field, word string) string { return function + ":" + field + ":" + word }
+
+// scopedMeaning returns what the mapping says about a value in one field, or 0.
+func (m *Mapping) scopedMeaning(function, field string, v histories.Value) meaning {
+	words := []string{word(v)}
+	if isSet(v) {
+		words = append(words, anyWord)
+	}
+	for _, w := range words {
+		if name := cmp.Or(m.Words[scopedWord(function, field, w)], m.Words[field+":"+w]); meanings[name] >= happened {
+			return meanings[name]
+		}
+	}
+	return 0
+}
+
+// hasScopedWords reports whether the mapping may have words for single fields.
+func (m *Mapping) hasScopedWords() bool {
+	for w := range m.Words {
+		if strings.Contains(w, ":") {
+			return true
+		}
+	}
+	return false
+}
+
+// hasWordsFor reports whether the mapping has words for the values of one field.
+func (m *Mapping) hasWordsFor(field string) bool { return m.hasWordsAt(field + ":") }
+
+// hasWordsAt reports whether the field of some scoped word begins with a text.
+func (m *Mapping) hasWordsAt(prefix string) bool {
+	for w := range m.Words {
+		_, afterFunction, isScoped := strings.Cut(w, ":")
+		if isScoped && (strings.HasPrefix(w, prefix) || (strings.HasPrefix(afterFunction, prefix) && strings.Contains(afterFunction, ":"))) {
+			return true
+		}
+	}
+	return false
 }
 
 // synonyms maps folded names of functions to those of the models.
 var synonyms = map[string]string{
 	"get": "read", "put": "write", "set": "write", "del": "delete",
-	"compareandset": "cas", "compareandswap": "cas", "broadcast": "add",
+	"addandget": functions.AddAndGet.Name(), "compareandset": "cas", "compareandswap": "cas", "broadcast": "add",
 }
 
-var functions = strings.Fields("read write cas append delete add enqueue dequeue push pop drain ack acquire release transfer generate txn send poll")
+func synonymOf(function string) string { return cmp.Or(synonyms[function], function) }
+
+// The next functions run several times for each record, so they answer the usual cases themselves.
 
 // writes reports whether the value of a function is what it writes.
-func writes(f string) bool {
-	return f == "write" || f == "append" || f == "add" || f == "enqueue" || f == "push" || f == "transfer"
-}
+func writes(f string) bool { return f == "write" || (f != "read" && functions.Named(f).StoresValue()) }
 
 // replaces reports whether a function makes a new version.
-func replaces(f string) bool { return writes(f) || f == "cas" }
+func replaces(f string) bool { return f == "cas" || writes(f) }
 
-// answers reports whether the ok of a function has a result.
+// answers reports whether a function is called for its result.
 func answers(f string) bool {
-	return slices.Contains([]string{"read", "get", "dequeue", "pop", "drain", "generate", "txn", "poll"}, f)
+	return f == "read" || (f != "write" && (f == "get" || functions.Named(f).Reads()))
 }
+
+// isConditional reports whether false means for a function that it certainly did nothing.
+func isConditional(f string) bool { return f == "cas" || f == "acquire" || f == "release" }
 
 // function returns the name that the models have for a function.
 func (m *Mapping) function(v histories.Value) string {
 	name := word(v)
 	if asked, ok := m.Functions[name]; ok {
-		return cmp.Or(synonyms[asked], asked)
+		return synonymOf(asked)
 	}
-	if i := slices.Index(functions, cmp.Or(synonyms[fold(name)], fold(name))); i >= 0 {
-		return functions[i]
+	if known := functions.Named(synonymOf(fold(name))); known.Known() {
+		return known.Name()
 	}
 	return name
 }

@@ -33,6 +33,8 @@ var (
 	Append = declare("append", changes|stores)
 	Delete = declare("delete", changes|conditional)
 	Add    = declare("add", changes|stores)
+	// AddAndGet is an addition to a counter that returns the new sum.
+	AddAndGet = declare("add-and-get", changes|returns)
 
 	Enqueue = declare("enqueue", changes|stores)
 	Dequeue = declare("dequeue", reads|changes|returns)

@@ -134,7 +134,7 @@ func (r Result) AsPartOf(ctx context.Context, whole Result, binding bool) Result
 	class := checker.ClassUndecided
 	if whole.Err == nil {
 		class = whole.Verdict.Verdict
-	} else if !errors.Is(whole.Err, ErrInterrupted) { // the files do not fit together
+	} else if !errors.Is(whole.Err, ErrInterrupted) && !formats.IsDoubtful(whole.Err) { // the files do not fit together
 		return r
 	}
 	hint := fmt.Sprintf("each file was checked alone; if they are the clients of one test, the verdict is %s; try --merge", class)

@@ -1,0 +1,139 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"text/tabwriter"
+
+	"github.com/stalemate-io/stalemate/internal/formats"
+	"github.com/stalemate-io/stalemate/internal/inert"
+	"github.com/stalemate-io/stalemate/internal/shell"
+)
+
+// explainInput says how the histories are read, without checking them.
+func (f *checkFlags) explainInput(in *inputs, sources []source, read formats.Options) error {
+	if f.saveMapping != "" && len(sources) > 1 {
+		return &exitError{exitUsage, fmt.Errorf("--save-mapping applies to one history, found %d", len(sources))}
+	}
+	var failed error
+	for i, s := range sources {
+		if i > 0 {
+			in.restartClock()
+		}
+		if err := f.explainOne(in, s, read, i > 0); err != nil {
+			failed = errors.Join(failed, errors.New(named(s.Name, err)))
+		}
+	}
+	if failed != nil {
+		return &exitError{exitUsage, failed}
+	}
+	return nil
+}
+
+func (f *checkFlags) explainOne(in *inputs, s source, read formats.Options, follows bool) error {
+	switch {
+	case s.err != nil:
+		return s.err
+	case len(s.Files) == 0:
+		return errors.New("--explain-input applies to a history in a file; a run is in stalemate's own format")
+	case s.Test.Keyed && read.Keyed == nil:
+		read.Keyed = &s.Test.Keyed
+	}
+	files, done, err := in.sources(s.Files)
+	if err != nil {
+		return err
+	}
+	defer done()
+	e, unread := formats.Explain(read, files...)
+	if e == nil {
+		return unread
+	}
+	out := in.c.OutOrStdout()
+	switch {
+	case f.json:
+		err = printJSON(out, e)
+	case follows:
+		_, err = io.WriteString(out, "\n"+explanationText(files[0].Name, e))
+	default:
+		_, err = io.WriteString(out, explanationText(files[0].Name, e))
+	}
+	if err := cmp.Or(unread, err); err != nil || f.saveMapping == "" {
+		return err
+	}
+	text, err := e.MappingFile()
+	if err != nil {
+		return err
+	}
+	if err := writeNew(f.saveMapping, text); err != nil {
+		return fmt.Errorf("--save-mapping: %w", err)
+	}
+	return complain(in.c.ErrOrStderr(), "saved the mapping; use it with --mapping "+shell.Word(f.saveMapping))
+}
+
+// writeNew writes a file that does not exist yet.
+func writeNew(name string, text []byte) error {
+	file, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o666)
+	if err != nil {
+		return err
+	}
+	_, err = file.Write(text)
+	return errors.Join(err, file.Close())
+}
+
+// explanationText returns an explanation for people.
+func explanationText(name string, e *formats.Explanation) string {
+	var text strings.Builder
+	table := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
+	row := func(cells ...string) {
+		for i, cell := range cells {
+			cells[i] = inert.Line(cell)
+		}
+		fmt.Fprintf(table, "  %s\n", strings.Join(cells, "\t"))
+	}
+	heading := func(title string) { fmt.Fprintf(table, "\n%s\n", title) }
+
+	fmt.Fprintf(table, "%s\n", inert.Line(name))
+	row("format", e.Format+", one record for each "+strings.TrimSuffix(e.Records, "s"))
+	row("times", e.Times)
+	if e.Operations > 0 {
+		row("operations", fmt.Sprint(e.Operations))
+	}
+	heading("Fields and their roles")
+	for _, field := range e.Fields {
+		row(field.Name, field.Role)
+	}
+	if len(e.Words) > 0 {
+		heading("Words and their meanings")
+	}
+	for _, w := range e.Words {
+		row(w.Field, cmp.Or(w.Value, "(empty)"), strings.TrimSuffix(w.Meaning+", for "+w.Function, ", for "))
+	}
+	if len(e.Examples) > 0 {
+		heading("Records and what they became")
+	}
+	for _, x := range e.Examples {
+		row(fmt.Sprintf("line %d", x.Line), x.Record)
+		row("", "→ "+x.Became)
+	}
+	if len(e.Notes) > 0 {
+		heading("Notes")
+	}
+	for _, note := range e.Notes {
+		row(note)
+	}
+	if len(e.Questions) > 0 {
+		heading("Open questions: check answers only if all choices agree. The first is shown above.")
+	}
+	for _, q := range e.Questions {
+		row(q.Text)
+		for _, c := range q.Choices {
+			row("  if " + c.Text + ": " + c.Flags)
+		}
+	}
+	_ = table.Flush() // a strings.Builder does not fail
+	return text.String()
+}

@@ -1,0 +1,200 @@
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stalemate-io/stalemate/internal/formats"
+	"github.com/stalemate-io/stalemate/internal/formats/formatstest"
+	"github.com/stalemate-io/stalemate/internal/scale"
+)
+
+var answerWords = map[int]string{exitHolds: "PASS", exitViolated: "FAIL", exitUndecided: "UNDECIDED", exitFailed: "NOTHING TO CHECK", exitUsage: "AN ERROR"}
+
+var offeredReading = regexp.MustCompile(`(?m)^  ([A-Z][A-Z ]+) if .*:\n    (--.*)$`)
+
+// followHints returns the answers that a refusal gives for its readings. It lets a shell split the flags
+// of each, and fails unless they lead to that answer, or to the next question.
+func followHints(t *testing.T, text, refusal string) (answers []string) {
+	t.Helper()
+	if _, err := exec.LookPath("sh"); err != nil {
+		t.Skip("needs sh")
+	}
+	for _, offer := range offeredReading.FindAllStringSubmatch(refusal, -1) {
+		answer, flags := offer[1], offer[2]
+		words, err := exec.Command("sh", "-c", `printf '%s\0' `+flags).Output()
+		if err != nil {
+			t.Fatalf("%s: %v", flags, err)
+		}
+		args := append([]string{"check", "-"}, strings.Split(strings.TrimSuffix(string(words), "\x00"), "\x00")...)
+		out, code := stalemate(t, text, args...)
+		asksAgain := offeredReading.MatchString(out) && !strings.Contains(out, flags)
+		if answerWords[code] != answer && !asksAgain {
+			t.Errorf("%swith %s: want %s, got\n%s", text, flags, answer, out)
+		}
+		answers = append(answers, answer)
+	}
+	return answers
+}
+
+// Histories that are saved in many ways get the answer that trying every order gives, or are refused.
+// At full scale there are 100,000. One in a hundred goes through the built program.
+func TestNoWayOfSavingGivesTheOppositeAnswer(t *testing.T) {
+	t.Parallel()
+	cases := scale.Count(t, 10_000)
+	if scale.Full(t) {
+		cases *= 10
+	}
+	codes := map[int]int{}
+	for seed := range uint64(cases) {
+		c := formatstest.New(seed)
+		out, code := stalemate(t, c.Text, "check", "-")
+		if seed%100 == 0 {
+			built := program(t, "check", "-")
+			built.Stdin = strings.NewReader(c.Text)
+			_, _, code = outcome(t, built)
+		}
+		codes[code]++
+		if (code == exitHolds && !c.Holds) || (code == exitViolated && c.Holds) {
+			t.Errorf("seed %d, %s:\n%s%s", seed, c.Style, c.Text, out)
+		}
+		if code == exitUsage && !strings.Contains(out, " --") {
+			t.Errorf("seed %d: the refusal names no flag:\n%s%s", seed, c.Text, out)
+		}
+		if code == exitUsage && codes[code] <= 100 {
+			followHints(t, c.Text, out)
+		}
+	}
+	answered := codes[exitHolds] + codes[exitViolated]
+	t.Logf("of %d, %d pass, %d fail and %d get no answer", cases, codes[exitHolds], codes[exitViolated], cases-answered)
+	if cases >= 1000 && (100*answered < 97*cases || 5*codes[exitHolds] < cases || 5*codes[exitViolated] < cases) {
+		t.Errorf("exit codes: %v", codes)
+	}
+}
+
+func TestASavedMappingGivesTheSameAnswer(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	withRoles := 0
+	cases := scale.Count(t, 1000)
+	for seed := range uint64(cases) {
+		text, file := formatstest.New(seed).Text, filepath.Join(dir, fmt.Sprint(seed))
+		_, want := stalemate(t, text, "check", "-")
+		if _, code := stalemate(t, text, "check", "-", "--save-mapping", file); code != exitHolds {
+			continue
+		}
+		saved, _ := os.ReadFile(file)
+		if out, got := stalemate(t, text, "check", "-", "--mapping", file); got != want {
+			t.Errorf("seed %d: got %d, want %d\n%s%s%s", seed, got, want, text, saved, out)
+		}
+		if strings.Contains(string(saved), "process:") {
+			withRoles++
+		}
+	}
+	if 10*withRoles < 9*cases {
+		t.Errorf("only %d of %d mappings name their fields", withRoles, cases)
+	}
+}
+
+func TestExplainingTheInput(t *testing.T) {
+	t.Parallel()
+	const text = "client,op,key,value,sqlstate,start_ms,end_ms\n0,put,k,1,00000,10,20\n1,put,k,2,40001,30,40\n2,get,k,2,00000,50,60\n"
+	out, code := stalemate(t, text, "check", "-", "--explain-input", "--json")
+	var e formats.Explanation
+	if err := json.Unmarshal([]byte(out), &e); err != nil || code != exitHolds {
+		t.Fatalf("%d, %v:\n%s", code, err, out)
+	}
+	hasRoles := len(e.Fields) == 7 && slices.Contains(e.Fields, formats.FieldRole{Name: "sqlstate", Role: "ignored"}) &&
+		slices.Contains(e.Fields, formats.FieldRole{Name: "start_ms", Role: "call"})
+	hasWords := slices.Contains(e.Words, formats.Word{Field: "op", Value: "put", Meaning: "write"})
+	hasExample := len(e.Examples) == 2 && e.Examples[1].Line == 4 && e.Examples[1].Became == `client 2: read of key "k" returned 2`
+	if !hasRoles || !hasWords || !hasExample || e.Format != "csv" || !strings.HasPrefix(e.Times, "milliseconds") || len(e.Questions) != 1 {
+		t.Errorf("got\n%s", out)
+	}
+
+	// A file that cannot be read still shows its fields.
+	if out, code := stalemate(t, `{"who":0,"op":"get","t0":1,"t1":2}`, "check", "-", "--explain-input"); code != exitUsage || !strings.Contains(out, "t0") || !strings.Contains(out, "ignored") {
+		t.Errorf("got %d:\n%s", code, out)
+	}
+	file := filepath.Join(t.TempDir(), "mapping.yaml")
+	if err := os.WriteFile(file, []byte("mine"), 0o666); err != nil {
+		t.Fatal(err)
+	}
+	_, code = stalemate(t, text, "check", "-", "--save-mapping", file)
+	if kept, _ := os.ReadFile(file); code != exitUsage || string(kept) != "mine" {
+		t.Errorf("got %d, and the file has %q", code, kept)
+	}
+}
+
+// The readings must agree on what was asked, which may be less than linearizability, or a policy.
+func TestReadingsAreComparedByTheFinalAnswer(t *testing.T) {
+	t.Parallel()
+	const text = "client,op,value,status,start_ms,end_ms\n0,put,1,ok,10,20\n1,put,2,,30,40\n2,get,1,ok,5000,5010\n"
+	policy := filepath.Join(t.TempDir(), "policy.yaml")
+	if err := os.WriteFile(policy, []byte("version: 1\nrequire: {\"*\": {\"*\": ordered-lag}}\n"), 0o666); err != nil {
+		t.Fatal(err)
+	}
+	for flags, want := range map[string]int{
+		"": exitUsage, "--require ordered-lag": exitHolds, "--require ordered-lag --max-staleness 1s": exitUsage, "--policy " + policy: exitHolds,
+	} {
+		if out, code := stalemate(t, text, append([]string{"check", "-"}, strings.Fields(flags)...)...); code != want {
+			t.Errorf("%s: got %d, want %d\n%s", flags, code, want, out)
+		}
+	}
+	if out, code := stalemate(t, text, "convert", "-"); code != exitUsage || strings.Contains(out, `"invoke"`) {
+		t.Errorf("convert: got %d\n%s", code, out)
+	}
+}
+
+func TestTooManyReadingsAreRefused(t *testing.T) {
+	t.Parallel()
+	text := "client,op,key,value,status,call,return\n0,put,k,0,ok,1,2\n0,get,k,0,ok,3,4\n"
+	for i, word := range strings.Fields("queued parked deferred relayed") {
+		text += fmt.Sprintf("%d,put,%s,1,%[2]s,5,6\n", i+1, word)
+	}
+	if out, code := stalemate(t, text, "check", "-"); code != exitUsage || !strings.Contains(out, "more than 32") || !strings.Contains(out, "--word write:status:queued=ok") {
+		t.Errorf("got %d\n%s", code, out)
+	}
+	if out, code := stalemate(t, text, "check", "-", "--word", "queued=ok"); code != exitHolds || !strings.Contains(out, "27 readings") {
+		t.Errorf("got %d\n%s", code, out)
+	}
+}
+
+func TestIncrementsAreCheckedAgainstTheirResults(t *testing.T) {
+	t.Parallel()
+	rows := func(results ...int) string {
+		text := "client,op,key,result,start_ms,end_ms\n"
+		for i, n := range results {
+			text += fmt.Sprintf("%d,incr,n,%d,10,20\n", i, n)
+		}
+		return text + fmt.Sprintf("0,get,n,%d,30,40\n", len(results))
+	}
+	for _, c := range []struct {
+		text, flags string
+		want        int
+	}{
+		{rows(2, 3, 1), "", exitHolds},
+		{rows(2, 2, 1), "", exitViolated},
+		{rows(2, 2, 1), "--require ordered-lag", exitViolated},
+		{rows(2, 2, 1), "--model counter", exitViolated},
+		{rows(2, 2, 1), "--returns incr=none", exitHolds},
+		{rows(2, 3, 1), "--require eventual", exitHolds},
+		{rows(2, 0, 1), "", exitUsage},
+		{rows(2, 0, 1), "--returns incr=old", exitHolds},
+		{rows(71, 75, 72), "", exitUsage}, // revisions
+		{deeds("0", "ok", "", "incr|nil|1;incr|nil|1;incr|nil|2;read|nil|3"), "", exitViolated},
+		{deeds("0", "ok", "", "incr|2;incr|2;read|nil|4"), "", exitHolds},
+	} {
+		out, code := stalemate(t, c.text, append([]string{"check", "-"}, strings.Fields(c.flags)...)...)
+		if code != c.want || (code == exitViolated && strings.Contains(out, "phantom")) {
+			t.Errorf("%s%s: got %d, want %d\n%s", c.text, c.flags, code, c.want, out)
+		}
+	}
+}

@@ -1,0 +1,123 @@
+package formats
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// The notes of this file account for the fields and the records that do not count.
+
+// idleNames returns the fields without a role.
+func (r *reading) idleNames() (names []string) {
+	for _, idle := range r.idle {
+		if !idle.isEntry && !idle.hasWords {
+			names = append(names, idle.name)
+		}
+	}
+	return names
+}
+
+func (r *reading) hasIdleFields() bool { return len(r.idle) > 0 }
+
+func (r *reading) noteIdleFields() {
+	const mostListed = 100
+	names := r.idleNames()
+	if len(names) == 0 {
+		return
+	}
+	list := strings.Join(names[:min(len(names), mostListed)], ", ")
+	if len(names) > mostListed {
+		list += fmt.Sprintf(" and %d more", len(names)-mostListed)
+	}
+	r.note("ignored fields: %s; --field gives one a role", list)
+}
+
+// A reason is the value of a field for which an operation did not simply succeed.
+type reason struct {
+	meaning meaning
+	field   string
+	value   histories.Value
+	varies  bool // there are more values
+}
+
+// endings counts the operations for each reason.
+type endings []reasonCount
+
+type reasonCount struct {
+	reason
+	n int
+}
+
+func (all *endings) count(r reason) {
+	const mostValues = 3 // of one field, with one meaning
+	alike := 0
+	for i := range *all {
+		c := &(*all)[i]
+		if c.meaning != r.meaning || c.field != r.field {
+			continue
+		}
+		alike++
+		if c.value == r.value || alike == mostValues {
+			c.n++
+			c.varies = c.varies || c.value != r.value
+			return
+		}
+	}
+	*all = append(*all, reasonCount{r, 1})
+}
+
+func (c reasonCount) String() string {
+	text := describeValue(c.field, c.value)
+	if c.varies {
+		text += " or the like"
+	}
+	return fmt.Sprintf("%d where %s", c.n, text)
+}
+
+// omissions counts the records that the mapping leaves out, by the reason.
+type omissions []omission
+
+type omission struct {
+	why string
+	n   int
+}
+
+func (all *omissions) count(why string) {
+	i := slices.IndexFunc(*all, func(o omission) bool { return o.why == why })
+	if i < 0 {
+		i = len(*all)
+		*all = append(*all, omission{why: why})
+	}
+	(*all)[i].n++
+}
+
+// noteEndings says how many operations count for less than the others, and why.
+func (r *reading) noteEndings() {
+	for _, kind := range []struct {
+		meaning meaning
+		text    string
+	}{
+		{refused, "operations that did not happen"},
+		{uncertain, "operations of unknown outcome"},
+	} {
+		var reasons []string
+		for _, c := range r.endings {
+			if c.meaning == kind.meaning {
+				reasons = append(reasons, c.String())
+			}
+		}
+		if len(reasons) > 0 {
+			r.note("%s: %s", kind.text, strings.Join(reasons, ", "))
+		}
+	}
+	var reasons []string
+	for _, o := range r.omitted {
+		reasons = append(reasons, fmt.Sprintf("%d %s", o.n, o.why))
+	}
+	if len(reasons) > 0 {
+		r.note("operations that are left out: %s", strings.Join(reasons, ", "))
+	}
+}

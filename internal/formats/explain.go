@@ -1,0 +1,281 @@
+package formats
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// An Explanation says how the files of a history are read.
+type Explanation struct {
+	Format string `json:"format"`
+	// Records is "operations" if each record is a whole operation, and otherwise "events".
+	Records    string      `json:"records"`
+	Operations int         `json:"operations"`
+	Times      string      `json:"times"`
+	Fields     []FieldRole `json:"fields"`
+	Words      []Word      `json:"words"`
+	Examples   []Example   `json:"examples"`
+	Notes      []string    `json:"notes,omitempty"`
+	Questions  []Question  `json:"questions,omitempty"`
+
+	// mapping returns the text of a mapping file.
+	mapping func() ([]byte, error)
+}
+
+// FieldRole is a field and its roles, or "ignored".
+type FieldRole struct {
+	Name string `json:"name"`
+	Role string `json:"role"`
+}
+
+// Word is what a value of a field means. Function is set if that is so only for one function.
+type Word struct {
+	Field    string `json:"field"`
+	Value    string `json:"value"`
+	Function string `json:"function,omitempty"`
+	Meaning  string `json:"meaning"`
+}
+
+// Example is a record, and what it became.
+type Example struct {
+	File   string `json:"file"`
+	Line   int    `json:"line"`
+	Record string `json:"record"`
+	Became string `json:"became"`
+}
+
+// Question is something that the data leaves open. The other parts of the explanation follow its first choice.
+type Question struct {
+	Text    string   `json:"text"`
+	Line    int      `json:"line,omitempty"`
+	Choices []Choice `json:"choices"`
+}
+
+// Choice is an answer to a question, and the flags that select it.
+type Choice struct {
+	Text  string `json:"text"`
+	Flags string `json:"flags"`
+}
+
+// Explain reads a history and says how. If the files cannot be read, it returns what it found out
+// before the error, or nil.
+func Explain(o Options, sources ...Source) (*Explanation, error) {
+	in, err := newInput(o, sources)
+	if err != nil {
+		return nil, err
+	}
+	for i := range in.sources {
+		if err := in.sources[i].keep(); err != nil {
+			return nil, err
+		}
+	}
+	in.head = nil // only records show their fields
+	in.isObserved = true
+	got, r, err := in.history(o)
+	if len(r.observer.fields) == 0 {
+		return nil, err
+	}
+	e := r.explanation()
+	if err == nil {
+		e.Operations = len(got.History.Operations)
+		e.mapping = func() ([]byte, error) { return r.mappingFile(got) }
+	}
+	return e, err
+}
+
+// MappingFile returns a mapping that reads the files as explained. Open questions are comments in it.
+func (e *Explanation) MappingFile() ([]byte, error) { return e.mapping() }
+
+func (r *reading) explanation() *Explanation {
+	seen := r.observer
+	e := &Explanation{Format: r.format, Records: "events", Times: seen.times, Fields: seen.fields, Words: seen.words, Examples: seen.examples, Notes: r.notes}
+	if r.intervals {
+		e.Records = "operations"
+	}
+	slices.SortStableFunc(e.Words, func(a, b Word) int { return cmp.Or(cmp.Compare(a.Field, b.Field), cmp.Compare(a.Function, b.Function)) })
+	for _, q := range r.questions {
+		open := Question{Text: q.text, Line: q.example.line}
+		for _, c := range q.choices {
+			open.Choices = append(open.Choices, Choice{c.text, c.flags()})
+		}
+		e.Questions = append(e.Questions, open)
+	}
+	return e
+}
+
+// observer collects what an explanation shows.
+type observer struct {
+	times    string
+	unit     time.Duration // if it was concluded from the numbers
+	fields   []FieldRole
+	words    []Word
+	examples []Example
+	shown    map[string]bool // the kinds of records that have an example
+	// For the mapping file: the fields of each role, and the words for functions and types.
+	roles            map[string][]string
+	functions, kinds map[string]string
+}
+
+const (
+	mostWords    = 60
+	mostExamples = 8
+)
+
+func newObserver() *observer {
+	return &observer{shown: map[string]bool{}, roles: map[string][]string{}, functions: map[string]string{}, kinds: map[string]string{}}
+}
+
+func (o *observer) addWord(w Word) {
+	if len(o.words) < mostWords && !slices.Contains(o.words, w) {
+		o.words = append(o.words, w)
+	}
+}
+
+// sawStatement notes what the value of a signal means.
+func (o *observer) sawStatement(s *signal, u utterance, st *statement) {
+	if st.meaning == happened && (word(u.value) == "" || (s.role == outputRole && !looksLikeOutcome(u.value))) {
+		return
+	}
+	meaning := meaningNames[st.meaning]
+	if st.meaning == happened && !isSet(u.value) {
+		meaning = "nothing"
+	}
+	o.addWord(Word{Field: s.name, Value: word(u.value), Function: u.function, Meaning: meaning})
+}
+
+// sawRecord notes the words of the present record, and keeps it if it is the first of its kind.
+func (o *observer) sawRecord(f *file, events []item) {
+	if len(events) == 0 || !events[0].Process.IsClient() {
+		return
+	}
+	c := f.cols
+	if name := word(c.get(fRole)); name != "" && o.functions[name] == "" && (f.layout.intervals || events[0].Type == histories.Invoke) {
+		o.functions[name] = f.function()
+		o.addWord(Word{Field: f.layout.first("f"), Value: name, Meaning: o.functions[name]})
+	}
+	if name := word(c.get(typeRole)); name != "" && o.kinds[name] == "" && !f.layout.intervals {
+		o.kinds[name] = meaningNames[f.layout.eventMeaning(c.get(typeRole))]
+		o.addWord(Word{Field: f.layout.first("type"), Value: name, Meaning: o.kinds[name]})
+	}
+	last := events[len(events)-1]
+	kind := last.F + " " + last.Type.String()
+	if o.shown[kind] || len(o.examples) == mostExamples {
+		return
+	}
+	o.shown[kind] = true
+	o.examples = append(o.examples, Example{File: f.name, Line: last.line, Record: f.example().String(), Became: f.describeEvents(slices.Clone(events))})
+}
+
+// describeEvents says what an event is, or the operation of two events.
+func (f *file) describeEvents(events []item) string {
+	for i := range events {
+		f.countStep(&events[i])
+		f.present(&events[i])
+	}
+	first, last := &events[0], &events[len(events)-1]
+	parts := []string{first.F}
+	if first.Process != nobody {
+		parts = []string{fmt.Sprintf("client %s:", first.Process), first.F}
+	}
+	if !first.Key.IsNil() {
+		parts = append(parts, "of key", first.Key.EDN())
+	}
+	if first.Type == histories.Invoke && !first.Value.IsNil() {
+		parts = append(parts, "with", first.Value.EDN())
+	}
+	switch {
+	case last.Type == histories.Invoke:
+		parts = append(parts, "begins")
+	case last.Type == histories.Fail:
+		parts = append(parts, "did not happen")
+	case last.Type == histories.Info:
+		parts = append(parts, "has an unknown outcome")
+	case answers(last.F) || (!last.Value.IsNil() && !replaces(last.F)):
+		parts = append(parts, "returned", last.Value.EDN())
+	default:
+		parts = append(parts, "succeeded")
+	}
+	return fmt.Sprintf("%.200s", strings.Join(parts, " "))
+}
+
+// sawFile notes the fields of a file, and its times.
+func (o *observer) sawFile(f *file) {
+	c := f.cols
+	columns := slices.SortedFunc(maps.Values(c.byName), func(a, b *column) int { return cmp.Compare(a.number, b.number) })
+	for _, col := range columns {
+		field := FieldRole{Name: col.name, Role: strings.Join(c.rolesOf(col), ", ")}
+		isContainer := col.opened && !col.whole && (col.seen == nil || col.seen.present == 0)
+		switch {
+		case isContainer || col.name == "" || (field.Role == "" && relates(c.wholes, col.name, within)):
+			continue
+		case field.Role == "":
+			field.Role = "ignored"
+		}
+		if !slices.Contains(o.fields, field) {
+			o.fields = append(o.fields, field)
+		}
+	}
+	for r, uses := range c.with {
+		for _, u := range uses {
+			name := u.name
+			if !u.tag.IsNil() {
+				name = c.of[roleNames[r]][u.rank]
+			}
+			if isListed := slices.ContainsFunc(o.fields, func(f FieldRole) bool { return f.Name == u.name }); (isListed || !u.tag.IsNil()) && !slices.Contains(o.roles[roleNames[r]], name) {
+				o.roles[roleNames[r]] = append(o.roles[roleNames[r]], name)
+			}
+		}
+	}
+	o.times = f.describeTimes()
+	if f.unitKnown {
+		o.unit = f.unit
+	}
+}
+
+// rolesOf returns the roles of a column.
+func (c *columns) rolesOf(col *column) (names []string) {
+	for r, uses := range c.with {
+		if slices.ContainsFunc(uses, func(u use) bool { return u.column == col }) {
+			names = append(names, roleNames[r])
+		}
+	}
+	if c.signalOf(wordRole, col.name) != nil {
+		names = append(names, "outcome")
+	}
+	if col.marks {
+		names = append(names, "skip")
+	}
+	return names
+}
+
+// describeTimes says what the unit of a file's times is, and why.
+func (f *file) describeTimes() string {
+	byName := cmp.Or(f.layout.units[callRole], f.layout.units[timeRole])
+	switch {
+	case !f.cols.has(timeRole) && !f.cols.has(callRole):
+		return "none"
+	case f.hasDates:
+		return "dates in ISO 8601"
+	case f.Unit != 0:
+		return unitNames[f.Unit] + ", as given"
+	case byName != 0:
+		return unitNames[byName] + ", by the name of their field"
+	case f.unitKnown:
+		return unitNames[f.unit] + ", by the look of the numbers"
+	}
+	return "nanoseconds, by default"
+}
+
+// explainNames lets an explanation show the fields of a file for which no layout was found.
+func (f *file) explainNames(s *sample) {
+	if f.observer != nil {
+		f.cols = compile(f.layout, s.names)
+		f.observer.sawFile(f)
+	}
+}

@@ -1,0 +1,159 @@
+package formats
+
+import (
+	"slices"
+
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/lexicon"
+)
+
+// The statements that a fact can make. "The function", "the field" and "the value" are the fact's.
+const (
+	// setsField: the function sometimes has more than false, 0 or "" in the field.
+	setsField factTest = iota
+	// writesSetField is the same for the functions that store a value.
+	writesSetField
+	// anySetsField is the same for any function.
+	anySetsField
+	// hasField: the function sometimes has the field.
+	hasField
+	// spellsFalse: some record has false or 0 in the field, so the program does not omit these.
+	spellsFalse
+	// writesSpellFalse: a function that stores a value has both true and false in the field.
+	writesSpellFalse
+	// saysSuccess: the function sometimes has true, or a word such as ok, in the field.
+	saysSuccess
+	// holdsOutcomes: the function sometimes has a word for an outcome in the field.
+	holdsOutcomes
+	// holdsFlags: the function has only flags in the field.
+	holdsFlags
+	// holdsNoValues: the function has only flags and words for outcomes in the field.
+	holdsNoValues
+	// hasValue: the function sometimes has the value in the field.
+	hasValue
+	// resultsVary: the function has several different values in the field.
+	resultsVary
+	// returnsSums: the function is an increment, and returns more than an acknowledgement in the field.
+	returnsSums
+	// isFrequent: the function has so many records that it is no accident if none sets a flag.
+	isFrequent
+	// isSingle: the function has one record.
+	isSingle
+	// readsHaveResults: some read returned a value.
+	readsHaveResults
+	// readsReturnNil: some read that happened returned nil.
+	readsReturnNil
+	// readsSucceedEmpty: some read has true in the field, and no result.
+	readsSucceedEmpty
+	// accompaniesResults: some read that returned a value has the value in the field.
+	accompaniesResults
+	// changesHaveValue: some function other than a read has the value in the field.
+	changesHaveValue
+	// wasWritten: some change wrote the value.
+	wasWritten
+	// isNewWord: it is certain that no change wrote the value, which is a word.
+	isNewWord
+	// writesText: some change wrote text.
+	writesText
+	// expectsNil: some cas expected no value.
+	expectsNil
+	// hasRegisters: some operation is a write or a cas.
+	hasRegisters
+)
+
+// frequent is the number of records from which a function isFrequent.
+const frequent = 4
+
+var factTests = [...]func(*survey, fact) bool{
+	setsField:      func(s *survey, f fact) bool { return s.usage(f.function, f.field).has(isSet) },
+	writesSetField: func(s *survey, f fact) bool { return s.anywhere(writes, f.field, isSet) },
+	anySetsField:   func(s *survey, f fact) bool { return s.anywhere(anyFunction, f.field, isSet) },
+	hasField:       func(s *survey, f fact) bool { return s.usage(f.function, f.field).all > 0 },
+	spellsFalse:    func(s *survey, f fact) bool { return s.anywhere(anyFunction, f.field, isFalse) },
+	writesSpellFalse: func(s *survey, f fact) bool {
+		return s.anywhere(writes, f.field, isSet) && s.anywhere(writes, f.field, isFalse)
+	},
+	saysSuccess: func(s *survey, f fact) bool {
+		return s.usage(f.function, f.field).has(func(v histories.Value) bool {
+			return isTrue(v) || (usualWords[fold(word(v))] == happened && !isCalled(word(v), "found", "value", "some"))
+		})
+	},
+	holdsOutcomes: func(s *survey, f fact) bool {
+		return s.usage(f.function, f.field).has(func(v histories.Value) bool {
+			m := usualWords[fold(word(v))]
+			return isBool(v) || ((m == happened || m >= refused) && !s.written[v])
+		})
+	},
+	holdsFlags: func(s *survey, f fact) bool { return s.usage(f.function, f.field).only(isFlagOrEmpty) },
+	holdsNoValues: func(s *survey, f fact) bool {
+		return s.usage(f.function, f.field).only(func(v histories.Value) bool { return isFlagOrEmpty(v) || (isMessage(v) && !s.written[v]) })
+	},
+	hasValue: func(s *survey, f fact) bool { return s.usage(f.function, f.field).of(f.value).all > 0 },
+	resultsVary: func(s *survey, f fact) bool {
+		u := s.usage(f.function, f.field)
+		succeeded := slices.DeleteFunc(slices.Clone(u.values), func(c *valueCount) bool { return c.happened == 0 })
+		return len(succeeded) > 1 || u.happened < s.returns(f.function).happened
+	},
+	returnsSums: func(s *survey, f fact) bool {
+		all := s.returns(f.function)
+		const many = 4 * frequent
+		isAcknowledged := all.happened >= many && !s.anywhere(func(function string) bool { return function == f.function }, f.field, func(v histories.Value) bool { return !isFlag(v) })
+		return all.sums > 0 && !isAcknowledged
+	},
+	isFrequent: func(s *survey, f fact) bool { return s.returns(f.function).all >= frequent },
+	isSingle:   func(s *survey, f fact) bool { return s.returns(f.function).all == 1 },
+	readsHaveResults: func(s *survey, _ fact) bool {
+		return slices.ContainsFunc(s.groups, func(g *group) bool { return g.results > 0 })
+	},
+	readsReturnNil: func(s *survey, _ fact) bool { return s.returns("read").nothing > 0 },
+	readsSucceedEmpty: func(s *survey, f fact) bool {
+		return slices.ContainsFunc(s.usage(f.function, f.field).values, func(c *valueCount) bool { return isTrue(c.value) && c.nothing > 0 })
+	},
+	accompaniesResults: func(s *survey, f fact) bool { return s.usage("read", f.field).of(f.value).results > 0 },
+	changesHaveValue: func(s *survey, f fact) bool {
+		return s.anywhere(func(function string) bool { return !answers(function) }, f.field, func(v histories.Value) bool { return v == f.value })
+	},
+	wasWritten: func(s *survey, f fact) bool { return s.written[f.value] },
+	isNewWord:  func(s *survey, f fact) bool { return !s.written[f.value] && !s.writesManyWords },
+	writesText: func(s *survey, _ fact) bool { return s.writesText },
+	expectsNil: func(s *survey, _ fact) bool { return s.expectsNil },
+	hasRegisters: func(s *survey, _ fact) bool {
+		return slices.ContainsFunc(s.groups, func(g *group) bool { return g.function == "write" || g.function == "cas" })
+	},
+}
+
+// flag reads a value as a flag. ok is false if it is no way to write true or false.
+func flag(v histories.Value) (set, ok bool) {
+	if set, ok := v.AsBool(); ok {
+		return set, true
+	}
+	if n, ok := v.AsInt(); ok {
+		return n == 1, n == 0 || n == 1
+	}
+	if x, ok := v.AsFloat(); ok {
+		return x == 1, x == 0 || x == 1
+	}
+	text, _ := v.Name()
+	return lexicon.Flag(text)
+}
+
+func isFlag(v histories.Value) bool {
+	_, ok := flag(v)
+	return ok
+}
+
+// isFlagOrEmpty is for the values of a flag that is written as Y or as nothing.
+func isFlagOrEmpty(v histories.Value) bool { return isFlag(v) || !isFilled(v) }
+
+func isTrue(v histories.Value) bool {
+	set, _ := flag(v)
+	return set
+}
+
+func isFalse(v histories.Value) bool {
+	set, ok := flag(v)
+	return ok && !set
+}
+
+// isSet reports whether a value is more than an empty field or a flag that is not set.
+func isSet(v histories.Value) bool { return isFilled(v) && !isFalse(v) }

@@ -1,0 +1,119 @@
+package formats
+
+import (
+	"bytes"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// mappingFile returns the text of a mapping that says what was detected. It settles no open question.
+func (r *reading) mappingFile(got Result) ([]byte, error) {
+	detected := r.detectedMapping()
+	// A role that is given is taken more literally than one that is detected. For example, a field
+	// that is sometimes a word and sometimes an object is then always the whole result. So the mapping
+	// is tried out, and leaves to detection what it cannot say.
+	for _, role := range []string{"output", "outcome", "value", "f", "key", ""} {
+		again, err := got.again(detected)
+		if err == nil && len(again.questions) == len(got.questions) && sameOperations(got.History, again.History) {
+			break
+		}
+		delete(detected.Fields, role)
+		if role == "" {
+			detected = Mapping{}
+		}
+	}
+	var text bytes.Buffer
+	text.WriteString("# For stalemate check --mapping. What this file does not say is detected.\n")
+	encoder := yaml.NewEncoder(&text)
+	encoder.SetIndent(2)
+	if err := encoder.Encode(detected.With(r.Mapping)); err != nil {
+		return nil, err
+	}
+	for _, q := range r.questions {
+		fmt.Fprintf(&text, "\n# Open: %s. Add one of these lines to the entries above.\n", oneLine(q.text))
+		for _, c := range q.choices {
+			fmt.Fprintf(&text, "#   If %s:\n#     %s\n", oneLine(c.text), c.flowYAML())
+		}
+	}
+	return text.Bytes(), nil
+}
+
+// detectedMapping returns the roles, functions and words that were detected, except where a question is open.
+func (r *reading) detectedMapping() Mapping {
+	seen := r.observer
+	m := Mapping{Fields: map[string]string{}, Functions: map[string]string{}, Words: map[string]string{}}
+	for role, names := range seen.roles {
+		if !r.isOpen(role, names) {
+			m.Fields[role] = strings.Join(names, " | ")
+		}
+	}
+	for name, meant := range seen.functions {
+		if name != meant {
+			m.Functions[name] = meant
+		}
+	}
+	for name, meant := range seen.kinds {
+		if meanings[name] != meanings[meant] && !r.intervals && usualWords[fold(name)] != 0 {
+			m.Words[name] = meant
+		}
+	}
+	for _, name := range r.idleNames() {
+		if !r.isOpen("", []string{name}) && !slices.Contains(r.Ignore, name) {
+			m.Ignore = append(m.Ignore, name)
+		}
+	}
+	if unit := max(seen.unit, r.Unit); unit > time.Nanosecond || r.Unit != 0 {
+		m.TimeUnit = map[time.Duration]string{time.Nanosecond: "ns", time.Microsecond: "us", time.Millisecond: "ms", time.Second: "s"}[unit]
+	}
+	return m
+}
+
+// isOpen reports whether a question is about a role, or about one of some fields.
+func (r *reading) isOpen(role string, fields []string) bool {
+	return slices.ContainsFunc(r.questions, func(q *question) bool {
+		return relates(fields, q.field, same|within) || slices.ContainsFunc(q.choices, func(c choice) bool { return c.Fields[role] != "" })
+	})
+}
+
+// sameOperations reports whether two histories have the same operations.
+func sameOperations(a, b *histories.History) bool {
+	if !slices.Equal(a.Functions, b.Functions) || !slices.Equal(a.Keys, b.Keys) {
+		return false
+	}
+	return slices.EqualFunc(a.Operations, b.Operations, func(x, y histories.Operation) bool {
+		sameValues := a.Data.Unpack(x.Argument) == b.Data.Unpack(y.Argument) && a.Data.Unpack(x.Result) == b.Data.Unpack(y.Result)
+		y.Argument, y.Result = x.Argument, x.Result
+		return sameValues && x == y
+	})
+}
+
+// flowYAML returns a choice as one line of a mapping file.
+func (m Mapping) flowYAML() string {
+	for _, part := range []struct {
+		name    string
+		entries map[string]string
+	}{{"field", m.Fields}, {"word", m.Words}, {"returns", m.Returns}} {
+		var entries []string
+		for _, key := range slices.Sorted(maps.Keys(part.entries)) {
+			entries = append(entries, strconv.Quote(key)+": "+strconv.Quote(part.entries[key]))
+		}
+		if len(entries) > 0 {
+			return part.name + ": {" + strings.Join(entries, ", ") + "}"
+		}
+	}
+	if len(m.Ignore) > 0 {
+		return "ignore: [" + strconv.Quote(m.Ignore[0]) + "]"
+	}
+	return "time-unit: " + m.TimeUnit
+}
+
+// oneLine keeps the names of a file's fields from ending a comment.
+func oneLine(text string) string { return strings.Join(strings.Fields(text), " ") }

@@ -1,0 +1,179 @@
+package formats
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// reading is the state of one pass over the files of a history.
+type reading struct {
+	Options
+	input    *input
+	notes    []string
+	warnings []histories.Note
+
+	// What the files are like.
+	format    string
+	changed   bool     // package histories alone would read something else
+	keyed     bool     // values are [key value]
+	hasKeys   bool     // a field has the key
+	indexed   bool     // the file numbers its events
+	touching  bool     // see FromIntervals
+	unitKnown bool     // of the times
+	intervals bool     // records are whole operations
+	explicit  bool     // records are events whose type says the outcome
+	ownNames  bool     // and their fields have our names
+	clients   []string // see Result.ClientNames
+	anonymous bool     // see Result.Anonymous
+	hasDates  bool
+	partial   bool // some source is not known to be complete
+	merging   bool // there are several sources
+	isTable   bool // the present source is CSV, where an empty cell is like a missing field
+	values    values
+	clock     clock
+	unread    error // why the beginning of a source cannot be parsed
+
+	// The fields, of all sources so far.
+	names           []string
+	inputs, answers []string // the objects with the request, and with the answer
+	outputs         []string // the fields with results
+	valueFields     []string
+	ignored         []string // see Mapping.Ignore
+	idle            []*idleField
+	idleByName      map[string]*idleField
+	placesOrKeys    []placeOrKey
+
+	// What the records show, and what they leave open.
+	survey *survey
+	assumptions
+	questions []*question
+	endings   endings
+	omitted   omissions
+	unchecked error // about a result that no choice would check
+	// outdated is set if the pass has to be repeated, and failure is the first error about a record. In
+	// both cases the remaining records are only surveyed. sawAll is set once all are.
+	outdated, sawAll bool
+	failure          error
+
+	steps     memo[string, string]
+	absences  memo[histories.Value, bool]
+	zeroAsNil bool              // the present cas expects 0, which stands for no value
+	timeline  *timeline         // nil while the order is that of the file
+	take      func(*item) error // receives the events in their final order
+	converts  bool              // take needs all additional fields
+	observer  *observer         // set for Explain
+}
+
+func (in *input) newReading(o Options) *reading {
+	o.Unit = o.unit()
+	if len(in.sources) > 1 || o.ClockError > 0 {
+		o.Order = ByTime
+	}
+	r := &reading{Options: o, input: in, merging: len(in.sources) > 1, ignored: o.Ignore}
+	r.forget()
+	r.earlier = in.survey
+	if in.isObserved {
+		r.observer = newObserver()
+	}
+	return r
+}
+
+// forget discards what was learned from records.
+func (r *reading) forget() {
+	r.survey = newSurvey()
+	r.taken = map[fact]bool{}
+	r.idle = nil
+	r.idleByName = map[string]*idleField{}
+	r.questions = nil
+	r.endings = nil
+	r.absences = memo[histories.Value, bool]{}
+}
+
+func (r *reading) note(format string, a ...any) {
+	if len(a) == 0 && slices.Contains(r.notes, format) {
+		return
+	}
+	if text := fmt.Sprintf(format, a...); !slices.Contains(r.notes, text) {
+		r.notes = append(r.notes, text)
+	}
+}
+
+// change notes something that package histories does not do by itself.
+func (r *reading) change(format string, a ...any) {
+	r.changed = true
+	r.note(format, a...)
+}
+
+// events passes the normalized events of all sources to r.take.
+func (r *reading) events(sources []Source) error {
+	for i := range sources {
+		f := &file{reading: r, name: sources[i].Name, number: i}
+		err := sources[i].read(func(t text) error { return r.records(t, f) })
+		if err == nil {
+			err = f.end()
+		}
+		if err != nil {
+			return cmp.Or(r.failure, err)
+		}
+	}
+	r.sawAll = true
+	if r.failure != nil || r.isProvisional() {
+		return r.failure
+	}
+	slices.Sort(r.names)
+	if err := r.checkAsked(&item{file: sources[0].Name}, slices.Compact(r.names)); err != nil {
+		return err
+	}
+	r.noteIdleFields()
+	r.noteEndings()
+	if r.timeline == nil {
+		return nil
+	}
+	r.earlier = r.survey // for the facts that the timeline needs
+	if r.merging {
+		r.note("%d files are merged", len(sources))
+	}
+	return r.byTime()
+}
+
+// isProvisional reports whether a pass that has seen all records must be repeated.
+func (r *reading) isProvisional() bool { return r.outdated || !r.confirmedBy(r.survey) }
+
+// build returns the history of the events that read passes to r.take.
+func (r *reading) build(read func() error) (*histories.History, error) {
+	var b histories.Builder
+	var write item // the last one, while none has a value
+	valued, position := false, 0
+	r.take = func(it *item) error {
+		if position == 0 && r.timeline != nil {
+			b.Expect(r.timeline.n)
+		}
+		if err := b.AddAt(&it.Event, it.line); err != nil {
+			return it.placed(err)
+		}
+		position++
+		if !valued && writes(it.F) {
+			valued = !it.Value.IsNil()
+			write = *it
+		}
+		return nil
+	}
+	if err := read(); err != nil || r.isProvisional() {
+		return nil, err
+	}
+	if write.F != "" && !valued {
+		return nil, write.fail("expected a value, but no write has one; name its field with --field value=NAME")
+	}
+	h, err := b.History()
+	if err != nil {
+		return nil, err
+	}
+	r.clock.rebase(h)
+	h.Whole = !r.partial
+	h.Notes = append(r.warnings, h.Notes...)
+	h.Warnings = histories.Texts(h.Notes)
+	return h, nil
+}

@@ -1,0 +1,282 @@
+package formats
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/lexicon"
+)
+
+// A survey counts what the records of a history have in each field, separately for each function.
+// Whatever is decided about a field is decided from these counts. They leave out the fields whose
+// role is never in doubt, such as the times.
+type survey struct {
+	groups []*group
+	fields []string // in the order in which they appeared
+	known  map[string]bool
+	// written has the first values that changes wrote, and all that could be taken for an outcome or
+	// for no value.
+	written map[histories.Value]bool
+	// writesText is set if a change wrote text, and expectsNil if a cas expected no value.
+	writesText, expectsNil bool
+	writesManyWords        bool // some that are not in written
+}
+
+// A group is the calls of one function, or its returns. A whole operation counts as a return.
+type group struct {
+	function string
+	calls    bool
+	tally
+	fields map[string]*usage
+	recent memo[string, *usage]
+}
+
+// tally counts records.
+type tally struct {
+	all      int
+	happened int // of all, by what the fields with a role say
+	refused  int // of all, in the same way
+	results  int // of all: reads that returned more than nil, 0 or ""
+	nothing  int // of happened: reads that returned nil
+	sums     int // of all: increments that returned a number other than 0 and their amount
+}
+
+// usage is what one group has in one field. A record in which it is null does not count.
+type usage struct {
+	tally
+	values []*valueCount
+	many   bool // some values are not listed
+}
+
+type valueCount struct {
+	value histories.Value
+	tally
+	first example
+}
+
+const (
+	// fewValues is how many values of a field are listed, whatever they are. As many more are listed
+	// if they look like outcomes.
+	fewValues = 8
+	// firstWritten is how many written values are kept, whatever they are.
+	firstWritten = 1000
+)
+
+func (t *tally) add(other tally) {
+	t.all += other.all
+	t.happened += other.happened
+	t.refused += other.refused
+	t.results += other.results
+	t.nothing += other.nothing
+	t.sums += other.sums
+}
+
+func (t tally) minus(other tally) tally {
+	return tally{t.all - other.all, t.happened - other.happened, t.refused - other.refused, t.results - other.results, t.nothing - other.nothing, t.sums - other.sums}
+}
+
+func newSurvey() *survey {
+	return &survey{known: map[string]bool{}, written: map[histories.Value]bool{}}
+}
+
+// find returns a group, or nil if no record belongs to it.
+func (s *survey) find(function string, calls bool) *group {
+	for _, g := range s.groups {
+		if g.calls == calls && g.function == function {
+			return g
+		}
+	}
+	return nil
+}
+
+// mostGroups is more than the builder accepts: it limits the number of functions.
+const mostGroups = 600
+
+// count adds a record to its group, and returns that.
+func (s *survey) count(function string, calls bool, record tally) *group {
+	g := s.find(function, calls)
+	if g == nil {
+		g = &group{function: function, calls: calls, fields: map[string]*usage{}}
+		if len(s.groups) < mostGroups {
+			s.groups = append(s.groups, g)
+		}
+	}
+	g.add(record)
+	return g
+}
+
+// countField adds a field of a record. It calls show if the value is new.
+func (s *survey) countField(g *group, f *histories.Field, hint lexicon.Hint, record tally, show func() example) {
+	u := g.recent.get(f.Name, func(name string) *usage {
+		if g.fields[name] == nil && len(s.fields) < mostNames {
+			g.fields[name] = new(usage)
+			s.list(name)
+		}
+		return g.fields[name]
+	})
+	if u == nil {
+		return
+	}
+	u.add(record)
+	for _, c := range u.values {
+		if c.value == f.Value {
+			c.add(record)
+			return
+		}
+	}
+	room := len(u.values) < fewValues
+	if !room && len(u.values) < 2*fewValues && hint != lexicon.Measure && hint != lexicon.Place {
+		room = looksLikeOutcome(f.Value)
+	}
+	if room {
+		u.values = append(u.values, &valueCount{f.Value, record, show()})
+	} else {
+		u.many = true
+	}
+}
+
+func (s *survey) list(field string) {
+	if !s.known[field] {
+		s.known[field] = true
+		s.fields = append(s.fields, field)
+	}
+}
+
+// wrote notes what a change wrote.
+func (s *survey) wrote(v histories.Value) {
+	_, isText := v.Name()
+	s.writesText = s.writesText || isText
+	if len(s.written) < firstWritten || v == zero || (isText && looksLikeOutcome(v)) {
+		s.written[v] = true
+	} else if isText && !s.writesManyWords && !s.written[v] {
+		s.writesManyWords = isMessage(v)
+	}
+}
+
+// usage returns what the returns of a function have in a field. It is never nil.
+func (s *survey) usage(function, field string) *usage {
+	if g := s.find(function, false); g != nil && g.fields[field] != nil {
+		return g.fields[field]
+	}
+	return new(usage)
+}
+
+// returns counts the returns of a function.
+func (s *survey) returns(function string) tally {
+	if g := s.find(function, false); g != nil {
+		return g.tally
+	}
+	return tally{}
+}
+
+// anywhere reports whether the returns of some function of a kind have such a value in a field.
+func (s *survey) anywhere(kind func(function string) bool, field string, such func(histories.Value) bool) bool {
+	return slices.ContainsFunc(s.groups, func(g *group) bool {
+		return !g.calls && kind(g.function) && g.fields[field] != nil && g.fields[field].has(such)
+	})
+}
+
+func anyFunction(string) bool { return true }
+
+// has reports whether some listed value is such.
+func (u *usage) has(such func(histories.Value) bool) bool {
+	return slices.ContainsFunc(u.values, func(c *valueCount) bool { return such(c.value) })
+}
+
+// only reports whether there are values, and all are such.
+func (u *usage) only(such func(histories.Value) bool) bool {
+	return u.all > 0 && !u.many && !u.has(func(v histories.Value) bool { return !such(v) })
+}
+
+// of returns the count of one value.
+func (u *usage) of(v histories.Value) tally {
+	for _, c := range u.values {
+		if c.value == v {
+			return c.tally
+		}
+	}
+	return tally{}
+}
+
+// cases returns the listed values of a field in a group. Nil stands for the records without the field.
+func (g *group) cases(field string) []*valueCount {
+	u := g.fields[field]
+	if u == nil {
+		return []*valueCount{{tally: g.tally}}
+	}
+	if u.all == g.all {
+		return u.values
+	}
+	return append(slices.Clone(u.values), &valueCount{tally: g.minus(u.tally), first: u.values[0].first})
+}
+
+// looksLikeOutcome reports whether a value is a flag, or a word for an outcome or for no value.
+func looksLikeOutcome(v histories.Value) bool {
+	if isFlag(v) {
+		return true
+	}
+	text, isText := v.Name()
+	if !isText || isPlainValue(text) {
+		return false
+	}
+	return text == "" || usualWords[fold(text)] != 0 || lexicon.MayBeFailure(text)
+}
+
+// isPlainValue is a quick test for texts such as c3-17 and v12, which most clients write.
+func isPlainValue(text string) bool {
+	const shortestMessage = len("err 1")
+	if text == "" || text[len(text)-1]-'0' > 9 {
+		return false
+	}
+	return len(text) < shortestMessage || (!startsWithLetters(text, len("err")) && !strings.Contains(text, " "))
+}
+
+func startsWithLetters(text string, n int) bool {
+	for i := range n {
+		if (text[i]|0x20)-'a' > 'z'-'a' {
+			return false
+		}
+	}
+	return true
+}
+
+// A fact is a statement about the records of a whole history, such as "some cas has true in swapped".
+type fact struct {
+	test            factTest
+	function, field string
+	value           histories.Value
+}
+
+// A factTest says which statement a fact makes. See factTests.
+type factTest uint8
+
+// assumptions are the facts on which the conversion of records has relied so far.
+//
+// A record is converted before the later ones are known. So facts are taken from an earlier survey:
+// at first from that of the first records. If all records together contradict one of them, the history
+// is read again with the whole survey.
+type assumptions struct {
+	earlier *survey
+	taken   map[fact]bool
+}
+
+// holds reports whether a fact holds in the earlier survey.
+func (a *assumptions) holds(f fact) bool {
+	result, ok := a.taken[f]
+	if !ok {
+		result = factTests[f.test](a.earlier, f)
+		a.taken[f] = result
+	}
+	return result
+}
+
+// confirmedBy reports whether all facts that were relied on hold in another survey too.
+func (a *assumptions) confirmedBy(s *survey) bool {
+	for f, result := range a.taken {
+		if factTests[f.test](s, f) != result {
+			return false
+		}
+	}
+	return true
+}

@@ -1,0 +1,301 @@
+package formats
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/lexicon"
+)
+
+// An oddValue is a value of a field that may mean that an operation did not succeed.
+type oddValue struct {
+	function string
+	*valueCount
+	// among is set if the field has so many values that the survey does not list all. The others then
+	// count like this one, unless they look like a success.
+	among *usage
+}
+
+// suspectOutcome returns the suspicion that a field says how operations ended. Only operations that
+// otherwise count as successful matter for that.
+func (r *reading) suspectOutcome(idle *idleField, _ *histories.History) (s suspicion) {
+	if idle.hint == lexicon.Measure || idle.hint == lexicon.Place || idle.hint == lexicon.Key || r.isInRequests(idle.name) {
+		return s
+	}
+	s.role = "an outcome"
+	odd := r.failures(idle)
+	if len(odd) > 0 || r.survey.anywhere(anyFunction, idle.name, func(v histories.Value) bool { return isCalled(word(v), "ok", "success") }) {
+		odd = r.withOtherWords(odd, idle.name)
+	}
+	if len(odd) > 0 {
+		s.add(idle.name, odd)
+		return s
+	}
+	if r.explicit {
+		return s
+	}
+	varying := r.varyingGroups(idle)
+	for _, success := range r.successes(idle, varying) {
+		s.add(idle.name, r.allBut(success, idle.name, varying))
+	}
+	if r.mayTellFound(idle.name) {
+		s.example = r.survey.usage("read", idle.name).values[0].first
+		s.choices = append(s.choices, choice{text: "it says whether a read found a value", Mapping: Mapping{Fields: map[string]string{"found": idle.name}}})
+	}
+	if len(s.choices) == 0 {
+		r.suspectRefusals(&s, idle)
+	}
+	return s
+}
+
+// mayTellFound reports whether a flag is set by all reads that have a result, and by no change. It may
+// then tell a missing key from one that holds 0.
+func (r *reading) mayTellFound(field string) bool {
+	reads := r.survey.usage("read", field)
+	set := tally{}
+	for _, c := range reads.values {
+		if isTrue(c.value) {
+			set.add(c.tally)
+		}
+	}
+	setByChanges := r.survey.anywhere(func(function string) bool { return !answers(function) }, field, isSet)
+	return reads.only(isFlagOrEmpty) && set.all > 0 && set.results == r.survey.returns("read").results && !setByChanges && r.Fields["found"] == ""
+}
+
+// failures returns the values that look like failures, by themselves or with the name of their field.
+func (r *reading) failures(idle *idleField) (odd []oddValue) {
+	for _, g := range r.survey.groups {
+		u := g.fields[idle.name]
+		if u == nil || g.calls {
+			continue
+		}
+		// In Go, a function that does not use a flag has false in it.
+		usesFlag := r.explicit || isConditional(g.function) || u.has(isSet)
+		for _, c := range u.values {
+			text := word(c.value)
+			isFailure := lexicon.SaysFailure(lastPart(idle.name), text) || (!r.explicit && isWordOfFailure(c.value)) || r.mayMeanUnknown(idle, c.value)
+			isRefusal := r.explicit && idle.hint == lexicon.Result && c.value == no && replaces(g.function)
+			matters := c.happened > 0 || (c.refused > 0 && r.mayMeanUnknown(idle, c.value))
+			if matters && (isFailure || isRefusal) && !r.survey.written[c.value] && !isMap(c.value) && (usesFlag || !isFalse(c.value)) {
+				odd = append(odd, g.odd(idle.name, c))
+			}
+		}
+	}
+	return odd
+}
+
+// odd returns a value of a field as one that may be no success.
+func (g *group) odd(field string, c *valueCount) oddValue {
+	o := oddValue{function: g.function, valueCount: c}
+	if u := g.fields[field]; u != nil && u.many && isMessage(c.value) {
+		o.among = u
+	}
+	return o
+}
+
+// mayMeanUnknown reports whether a value may say that an outcome is unknown. A cas with swapped=false
+// has then not failed for certain.
+func (r *reading) mayMeanUnknown(idle *idleField, v histories.Value) bool {
+	return !r.explicit && (usualWords[fold(word(v))] == uncertain || lexicon.MayHaveHappened(word(v)) || (isTrue(v) && lexicon.MayHaveHappened(idle.name)))
+}
+
+func isWordOfFailure(v histories.Value) bool {
+	return looksLikeOutcome(v) && (usualWords[fold(word(v))] >= refused || lexicon.MayBeFailure(word(v)))
+}
+
+// withOtherWords adds to the failures in a field its other words that are no success. If a field has
+// ok and timeout, then busy is an outcome too.
+func (r *reading) withOtherWords(odd []oddValue, field string) []oddValue {
+	for _, g := range r.survey.groups {
+		u := g.fields[field]
+		if u == nil || g.calls || r.explicit {
+			continue
+		}
+		for _, c := range u.values {
+			isListed := slices.ContainsFunc(odd, func(o oddValue) bool { return o.valueCount == c })
+			isOther := isMessage(c.value) && !isFlag(c.value) && !looksLikeSuccess(c.value) && !r.survey.written[c.value]
+			isRefusal := c.happened > 0 && isFalse(c.value) && isConditional(g.function)
+			if !isListed && c.results == 0 && ((isOther && c.happened+c.refused > 0) || isRefusal) {
+				odd = append(odd, oddValue{function: g.function, valueCount: c})
+			}
+		}
+	}
+	return odd
+}
+
+// varyingGroups returns the functions for which a field is not always the same. There are none if
+// the field varies among reads that returned a value: these succeeded, whatever it says.
+func (r *reading) varyingGroups(idle *idleField) (varying []*group) {
+	for _, g := range r.survey.groups {
+		if g.calls {
+			continue
+		}
+		withResults, succeeded := 0, 0
+		for _, c := range g.cases(idle.name) {
+			withResults += min(c.results, 1)
+			succeeded += min(c.happened, 1)
+		}
+		if withResults > 1 && idle.hint != lexicon.Code {
+			return nil
+		}
+		if succeeded > 1 || (idle.hint == lexicon.Code && g.fields[idle.name] != nil) {
+			varying = append(varying, g)
+		}
+	}
+	return varying
+}
+
+// successes returns the values of a field of which each could be the one that means success.
+func (r *reading) successes(idle *idleField, varying []*group) []histories.Value {
+	var values []histories.Value
+	many := false
+	for _, g := range varying {
+		for _, c := range g.cases(idle.name) {
+			if c.happened > 0 && !slices.Contains(values, c.value) {
+				values = append(values, c.value)
+			}
+		}
+		many = many || g.fields[idle.name].many
+	}
+	hasNo := func(such func(histories.Value) bool) bool { return !slices.ContainsFunc(values, such) }
+	those := func(such func(histories.Value) bool) []histories.Value {
+		return slices.DeleteFunc(slices.Clone(values), func(v histories.Value) bool { return !such(v) })
+	}
+	ofReads := those(func(v histories.Value) bool { return isSet(v) && r.survey.usage("read", idle.name).of(v).results > 0 })
+	const mostWords = 3
+	switch {
+	case len(values) < 2 || !hasNo(isMap) || (many && hasNo(isMessage)):
+		return nil
+	case hasNo(func(v histories.Value) bool { return !isFlagOrEmpty(v) }):
+		if len(ofReads) > 0 || idle.hint == lexicon.Success {
+			return []histories.Value{yes}
+		}
+		return []histories.Value{yes, no}
+	case !hasNo(looksLikeSuccess) && len(ofReads) == 0:
+		return those(looksLikeSuccess)[:1]
+	case many:
+		return nil
+	case len(ofReads) == 1 && (looksLikeSuccess(ofReads[0]) || isMessage(ofReads[0]) || idle.hint == lexicon.Code):
+		return ofReads
+	case len(ofReads) == 0 && len(values) <= mostWords && (idle.hint == lexicon.Code || len(those(isMessage)) == len(values)):
+		return values
+	}
+	return nil
+}
+
+// looksLikeSuccess reports whether programs write a value for success: nothing, 0, 200 or a word such as ok.
+func looksLikeSuccess(v histories.Value) bool {
+	code, _ := v.AsInt()
+	return isSuccess(v) || (code >= 200 && code < 300) || usualWords[fold(word(v))] == happened
+}
+
+// isMessage reports whether a value is a word or a sentence, and no name such as n1.
+func isMessage(v histories.Value) bool {
+	text, _ := v.Name()
+	return !isPlainValue(text) && strings.ContainsFunc(text, unicode.IsLetter) && (strings.Contains(text, " ") || !strings.ContainsFunc(text, unicode.IsDigit))
+}
+
+// allBut returns the values of a field that are not the one for success.
+func (r *reading) allBut(success histories.Value, field string, varying []*group) (odd []oddValue) {
+	isSuccessful := func(v histories.Value) bool {
+		switch {
+		case isBool(success):
+			return isSet(v) == isSet(success)
+		case looksLikeSuccess(success):
+			return looksLikeSuccess(v) && (isSet(v) || !isSet(success))
+		}
+		return v == success
+	}
+	for _, g := range r.survey.groups {
+		if g.calls {
+			continue
+		}
+		uses := slices.Contains(varying, g)
+		for _, c := range g.cases(field) {
+			isStated := isSet(c.value) || (isFalse(c.value) && isConditional(g.function))
+			if c.happened > 0 && c.results == 0 && !isSuccessful(c.value) && (uses || isStated) {
+				odd = append(odd, g.odd(field, c))
+			}
+		}
+	}
+	return odd
+}
+
+// suspectRefusals adds the suspicion that a flag which never varies says that every cas was refused.
+func (r *reading) suspectRefusals(s *suspicion, idle *idleField) {
+	isFalseOfReads := r.survey.usage("read", idle.name).has(isFalse)
+	for _, g := range r.survey.groups {
+		u := g.fields[idle.name]
+		if u == nil || g.calls || !isConditional(g.function) || u.happened == 0 || u.has(isSet) || !u.has(isFalse) || (idle.hint != lexicon.NoHint && idle.hint != lexicon.Result) {
+			continue
+		}
+		s.add(idle.name, []oddValue{{function: g.function, valueCount: u.values[0]}})
+		for i := range s.choices {
+			// If many seem to have succeeded and the history passes, the flag is about something else.
+			s.choices[i].isExcuse = isFalseOfReads && u.happened >= frequent
+		}
+	}
+}
+
+// add adds the choices in which some values of a field mean that operations did not succeed. A value
+// such as timeout has its usual meaning. The others all mean an unknown outcome, or all a failure.
+func (s *suspicion) add(field string, odd []oddValue) {
+	if len(odd) == 0 {
+		return
+	}
+	if len(s.choices) == 0 {
+		s.example = odd[0].first
+	}
+	for _, otherwise := range []meaning{uncertain, refused} {
+		words := map[string]string{}
+		var first meaning
+		for _, o := range odd {
+			m := meaningOfOdd(o, otherwise)
+			words[scopedWord(o.function, field, word(o.value))] = meaningNames[m]
+			if o.among != nil {
+				o.addOtherWords(words, field, otherwise)
+			}
+			if first == 0 {
+				first = m
+			}
+		}
+		if slices.ContainsFunc(s.choices, func(c choice) bool { return maps.Equal(c.Words, words) }) {
+			continue
+		}
+		text := fmt.Sprintf("%s, for %s where %s", describeMeaning(first), article(odd[0].function), describeValue(field, odd[0].value))
+		s.choices = append(s.choices, choice{text: text, Mapping: Mapping{Words: words}})
+	}
+}
+
+// addOtherWords gives a meaning to the values that the survey does not list.
+func (o oddValue) addOtherWords(words map[string]string, field string, m meaning) {
+	words[scopedWord(o.function, field, anyWord)] = meaningNames[m]
+	for _, c := range o.among.values {
+		if isSet(c.value) && looksLikeSuccess(c.value) {
+			words[scopedWord(o.function, field, word(c.value))] = meaningNames[happened]
+		}
+	}
+}
+
+// meaningOfOdd returns what a value means if it is no success.
+func meaningOfOdd(o oddValue, otherwise meaning) meaning {
+	text := word(o.value)
+	isRead := answers(o.function)
+	switch usual := usualWords[fold(text)]; {
+	case usual == refused:
+		return refused
+	case usual == uncertain || lexicon.MayHaveHappened(text):
+		return uncertain
+	case isRead && (usual == absent || text == "404"):
+		return absent
+	case isRead && otherwise == refused && o.results == 0 && !lexicon.MayBeFailure(text):
+		return absent // for a read, a failure is the same as an unknown outcome
+	case isRead:
+		return uncertain
+	}
+	return otherwise
+}

@@ -1,0 +1,121 @@
+// Package lexicon knows how programs name the fields of their histories, and how they write flags
+// and outcomes. It knows only text, so that both package histories and package formats can ask it.
+package lexicon
+
+import (
+	"slices"
+	"strings"
+	"unicode"
+)
+
+// Fold keeps only the letters and digits of a name, in lower case.
+func Fold(name string) string {
+	return strings.Map(func(c rune) rune {
+		if unicode.IsLetter(c) || unicode.IsDigit(c) {
+			return unicode.ToLower(c)
+		}
+		return -1
+	}, name)
+}
+
+// Words splits a name into its words, in lower case. For example, both ErrNoKey and "err: no key"
+// give err, no and key, and HTTPStatus gives http and status.
+func Words(name string) (words []string) {
+	for part := range strings.FieldsFuncSeq(name, func(c rune) bool { return !unicode.IsLetter(c) && !unicode.IsDigit(c) }) {
+		from := 0
+		for i := 1; i < len(part); i++ {
+			endsLowerCase := isUpper(part[i]) && !isUpper(part[i-1])
+			endsAcronym := isUpper(part[i]) && i+1 < len(part) && isLower(part[i+1])
+			if endsLowerCase || endsAcronym {
+				words = append(words, strings.ToLower(part[from:i]))
+				from = i
+			}
+		}
+		words = append(words, strings.ToLower(part[from:]))
+	}
+	return words
+}
+
+func isUpper(c byte) bool { return 'A' <= c && c <= 'Z' }
+func isLower(c byte) bool { return 'a' <= c && c <= 'z' }
+
+// vocabulary is a set of words in lower case.
+type vocabulary map[string]bool
+
+func newVocabulary(words string) vocabulary {
+	v := vocabulary{}
+	for w := range strings.FieldsSeq(words) {
+		v[w] = true
+	}
+	return v
+}
+
+// in reports whether a word of the vocabulary is among some words. Two neighbours also count as
+// one word, so "timed out" has timedout.
+func (v vocabulary) in(words []string) bool {
+	for i, w := range words {
+		if v[w] {
+			return true
+		}
+		if i > 0 && v[words[i-1]+w] {
+			return true
+		}
+	}
+	return false
+}
+
+var (
+	trueWords  = []string{"true", "t", "yes", "y", "1"}
+	falseWords = []string{"false", "f", "no", "n", "0"}
+)
+
+// Flag reads a text as a flag. ok is false if the text is no way to write true or false.
+func Flag(text string) (set, ok bool) {
+	if len(text) > len("false") {
+		return false, false
+	}
+	lower := strings.ToLower(text)
+	set = slices.Contains(trueWords, lower)
+	return set, set || slices.Contains(falseWords, lower)
+}
+
+var (
+	lateWords = newVocabulary(`timeout timedout etimedout deadline deadlineexceeded unknown indeterminate ambiguous maybe pending
+		reset econnreset eof broken closed lost loss interrupted cancelled canceled`)
+	refusalWords = newVocabulary(`mismatch conflict precondition badversion abort aborted reject rejected denied rollback
+		rolledback nack nomatch`)
+	// These speak of a condition. That suggests a refusal only in a text that is known to be an error.
+	comparisonWords = newVocabulary(`compare comparison cas version serialization serialize expected`)
+	troubleWords    = newVocabulary(`err error exception fail failed failure refused econnrefused unavailable unreachable busy
+		overloaded notleader noleader wrongleader`)
+	absenceWords = newVocabulary(`notfound nokey nonode nosuch notexist notexists nonexistent missing enoent noent norows nil null
+		404 absent novalue nodata miss empty unset unknownkey keyerror`)
+	serverWords = newVocabulary(`leader host server route session peer quorum member replica connection response reply`)
+)
+
+// MayHaveHappened reports whether an error says that its outcome is unknown, as a timeout does.
+func MayHaveHappened(text string) bool { return lateWords.in(Words(text)) }
+
+// MayBeRefusal reports whether an error may say that a change certainly did not happen, as in
+// "version mismatch".
+func MayBeRefusal(text string) bool {
+	words := Words(text)
+	return (refusalWords.in(words) || comparisonWords.in(words)) && !lateWords.in(words)
+}
+
+// MayBeAbsence reports whether an error may say that a key has no value, as in "no such key". It is
+// false for "no such host".
+func MayBeAbsence(text string) bool {
+	words := Words(text)
+	return absenceWords.in(words) && !serverWords.in(words)
+}
+
+// MayBeFailure reports whether a text may say that an operation failed, or that its outcome is unknown.
+func MayBeFailure(text string) bool {
+	const longestMessage = 300
+	if len(text) > longestMessage {
+		return false
+	}
+	words := Words(text)
+	return lateWords.in(words) || refusalWords.in(words) || troubleWords.in(words)
+}
