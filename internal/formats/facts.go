@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/lexicon"
 )
 
 // The statements that a fact can make. "The function", "the field" and "the value" are the fact's.
@@ -121,39 +120,3 @@ var factTests = [...]func(*survey, fact) bool{
 		return slices.ContainsFunc(s.groups, func(g *group) bool { return g.function == "write" || g.function == "cas" })
 	},
 }
-
-// flag reads a value as a flag. ok is false if it is no way to write true or false.
-func flag(v histories.Value) (set, ok bool) {
-	if set, ok := v.AsBool(); ok {
-		return set, true
-	}
-	if n, ok := v.AsInt(); ok {
-		return n == 1, n == 0 || n == 1
-	}
-	if x, ok := v.AsFloat(); ok {
-		return x == 1, x == 0 || x == 1
-	}
-	text, _ := v.Name()
-	return lexicon.Flag(text)
-}
-
-func isFlag(v histories.Value) bool {
-	_, ok := flag(v)
-	return ok
-}
-
-// isFlagOrEmpty is for the values of a flag that is written as Y or as nothing.
-func isFlagOrEmpty(v histories.Value) bool { return isFlag(v) || !isFilled(v) }
-
-func isTrue(v histories.Value) bool {
-	set, _ := flag(v)
-	return set
-}
-
-func isFalse(v histories.Value) bool {
-	set, ok := flag(v)
-	return ok && !set
-}
-
-// isSet reports whether a value is more than an empty field or a flag that is not set.
-func isSet(v histories.Value) bool { return isFilled(v) && !isFalse(v) }

@@ -244,37 +244,6 @@ func (l *layout) given(role string) bool {
 	return given
 }
 
-// equals reports whether two layouts read all records alike.
-func (l *layout) equals(other *layout) bool {
-	return l.differsOnlyIn(other)
-}
-
-// extends reports whether a layout reads alike all records that have only the fields that an older one
-// knew. A field such as error says nothing if it is missing. A flag such as ok may.
-func (l *layout) extends(old *layout) bool {
-	silent := []string{"error", "unknown", "missing"}
-	for _, role := range silent {
-		if slices.ContainsFunc(old.of[role], func(name string) bool { return !slices.Contains(l.of[role], name) }) {
-			return false
-		}
-	}
-	return !slices.ContainsFunc(silent, func(role string) bool {
-		return slices.ContainsFunc(l.of[role], func(name string) bool {
-			return !slices.Contains(old.of[role], name) && slices.Contains(old.filled, name)
-		})
-	}) && len(l.of["outcome"]) == 0 && l.differsOnlyIn(old, silent...)
-}
-
-func (l *layout) differsOnlyIn(other *layout, exceptions ...string) bool {
-	for _, role := range roleNames {
-		if !slices.Contains(exceptions, role) && !slices.Equal(l.of[role], other.of[role]) {
-			return false
-		}
-	}
-	return l.intervals == other.intervals && l.explicit == other.explicit && l.unused == other.unused && l.steps == other.steps &&
-		slices.Equal(l.opened, other.opened) && slices.Equal(l.wholes, other.wholes)
-}
-
 func (l *layout) first(role string) string { return cmp.Or(l.of[role]...) }
 
 // set gives a role to fields, unless the mapping does that.

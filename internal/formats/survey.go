@@ -2,7 +2,6 @@ package formats
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/lexicon"
@@ -209,74 +208,4 @@ func (g *group) cases(field string) []*valueCount {
 		return u.values
 	}
 	return append(slices.Clone(u.values), &valueCount{tally: g.minus(u.tally), first: u.values[0].first})
-}
-
-// looksLikeOutcome reports whether a value is a flag, or a word for an outcome or for no value.
-func looksLikeOutcome(v histories.Value) bool {
-	if isFlag(v) {
-		return true
-	}
-	text, isText := v.Name()
-	if !isText || isPlainValue(text) {
-		return false
-	}
-	return text == "" || usualWords[fold(text)] != 0 || lexicon.MayBeFailure(text)
-}
-
-// isPlainValue is a quick test for texts such as c3-17 and v12, which most clients write.
-func isPlainValue(text string) bool {
-	const shortestMessage = len("err 1")
-	if text == "" || text[len(text)-1]-'0' > 9 {
-		return false
-	}
-	return len(text) < shortestMessage || (!startsWithLetters(text, len("err")) && !strings.Contains(text, " "))
-}
-
-func startsWithLetters(text string, n int) bool {
-	for i := range n {
-		if (text[i]|0x20)-'a' > 'z'-'a' {
-			return false
-		}
-	}
-	return true
-}
-
-// A fact is a statement about the records of a whole history, such as "some cas has true in swapped".
-type fact struct {
-	test            factTest
-	function, field string
-	value           histories.Value
-}
-
-// A factTest says which statement a fact makes. See factTests.
-type factTest uint8
-
-// assumptions are the facts on which the conversion of records has relied so far.
-//
-// A record is converted before the later ones are known. So facts are taken from an earlier survey:
-// at first from that of the first records. If all records together contradict one of them, the history
-// is read again with the whole survey.
-type assumptions struct {
-	earlier *survey
-	taken   map[fact]bool
-}
-
-// holds reports whether a fact holds in the earlier survey.
-func (a *assumptions) holds(f fact) bool {
-	result, ok := a.taken[f]
-	if !ok {
-		result = factTests[f.test](a.earlier, f)
-		a.taken[f] = result
-	}
-	return result
-}
-
-// confirmedBy reports whether all facts that were relied on hold in another survey too.
-func (a *assumptions) confirmedBy(s *survey) bool {
-	for f, result := range a.taken {
-		if factTests[f.test](s, f) != result {
-			return false
-		}
-	}
-	return true
 }

@@ -1,0 +1,189 @@
+package formats
+
+import (
+	"bytes"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// input is the files of one history, and what earlier readings have learned about them.
+type input struct {
+	sources []Source
+	// head is the reading of the beginning of the only source, if package histories might read it.
+	head *reading
+	// survey is that of the last reading, if it saw all records.
+	survey *survey
+	// late has the records of each source that brought a new field after the sample.
+	late [][]record
+	// signals are those of all sources. One client's file may lack a flag that is omitted if false.
+	signals    []roleOfField
+	isObserved bool // see Explain
+}
+
+func newInput(o Options, sources []Source) (*input, error) {
+	if err := o.Mapping.check(); err != nil {
+		return nil, err
+	}
+	in := &input{sources: slices.Clone(sources), late: make([][]record, len(sources))}
+	if len(sources) == 1 && o.allowsDirect() {
+		head := sources[0].Text.Head()
+		skipped := comments(head)
+		in.head, _ = probe(o, append(bytes.Repeat([]byte{'\n'}, bytes.Count(head[:skipped], []byte{'\n'})), head[skipped:]...))
+		if !in.head.changed && !in.head.hasIdleFields() && !o.Timed && !in.head.values.appends {
+			return in, nil
+		}
+	}
+	for i := range in.sources {
+		if err := in.sources[i].keep(); err != nil {
+			return nil, err
+		}
+	}
+	return in, nil
+}
+
+// allowsDirect reports whether package histories can read a file with these options.
+func (o Options) allowsDirect() bool {
+	return o.Order != ByTime && o.ClockError == 0 && !o.CSV && o.unit() <= time.Nanosecond && !o.Mapping.IsSet()
+}
+
+// unit returns the unit of times that the options give, or 0.
+func (o Options) unit() time.Duration {
+	if o.Unit != 0 {
+		return o.Unit
+	}
+	unit, _ := ParseUnit(o.TimeUnit)
+	return unit
+}
+
+func (in *input) needsNoChange(o Options) bool {
+	return in.head != nil && !in.head.changed && o.allowsDirect()
+}
+
+// history reads the files with some options, and returns the last pass too.
+func (in *input) history(o Options) (Result, *reading, error) {
+	var h *histories.History
+	var r *reading
+	var err error
+	direct := in.needsNoChange(o)
+	if direct {
+		r = in.newDirectReading(o)
+		h, err = r.readDirect(&in.sources[0])
+	} else {
+		r, err = in.untilSettled(o, func(r *reading) (err error) {
+			h, err = r.build(func() error { return r.events(in.sources) })
+			return err
+		})
+	}
+	if err != nil {
+		return Result{}, r, r.advised(err)
+	}
+	r.askAboutIdleFields(h)
+	r.askAboutAppends(h, in.sources[0].Name)
+	r.askAboutUnit(h, in.sources[0].Name)
+	if err := errors.Join(r.unchecked, r.checkOrder(h)); err != nil {
+		return Result{}, r, err
+	}
+	r.noteFinalReads(h)
+	return in.result(o, h, r, direct), r, nil
+}
+
+func (in *input) result(o Options, h *histories.History, r *reading, direct bool) Result {
+	got := Result{History: h, Notes: r.notes, Direct: direct, ClientNames: r.clients, Anonymous: r.anonymous, questions: r.questions}
+	if in.sources[0].Reopen != nil {
+		got.again = func(choices Mapping) (Result, error) {
+			other := o
+			other.Mapping = o.With(choices)
+			again := &input{sources: in.sources, head: in.head, survey: in.survey, late: in.late}
+			got, _, err := again.history(other)
+			return got, err
+		}
+	}
+	return got
+}
+
+// confirm returns an error unless the readings of the files agree, and otherwise what to note about them.
+func (in *input) confirm(o Options, judge Judge) (notes []string, err error) {
+	r, err := in.untilSettled(o, func(r *reading) error {
+		r.converts = true
+		r.take = func(*item) error { return nil }
+		return r.events(in.sources)
+	})
+	if err != nil {
+		return nil, r.advised(err)
+	}
+	r.askAboutIdleFields(nil)
+	if len(r.questions) == 0 || judge == nil {
+		return nil, nil
+	}
+	got, _, err := in.history(o)
+	if err != nil {
+		return nil, err
+	}
+	note, err := got.ConfirmWith(judge)
+	if note != "" {
+		notes = []string{"several readings are plausible, and a check without flags gives one answer for all; see check --explain-input"}
+	}
+	return notes, err
+}
+
+// mostPasses limits how often a history is read until its survey confirms what was assumed.
+const mostPasses = 5
+
+// untilSettled makes passes over the files until one has relied on nothing that all records contradict.
+func (in *input) untilSettled(o Options, pass func(*reading) error) (r *reading, err error) {
+	for range mostPasses {
+		r = in.newReading(o)
+		err = pass(r)
+		if !r.sawAll {
+			return r, err
+		}
+		in.survey = r.survey
+		if !r.isProvisional() {
+			return r, err
+		}
+	}
+	if err != nil {
+		return r, err
+	}
+	return r, &histories.InputError{File: in.sources[0].Name, Message: "the records contradict each reading of their fields; name the roles with --field, and the outcomes with --word"}
+}
+
+func (in *input) newDirectReading(o Options) *reading {
+	r := in.newReading(o)
+	r.unread = in.head.unread
+	r.notes = slices.Clone(in.head.notes)
+	r.indexed = in.head.indexed
+	r.keyed = in.head.keyed || (o.Keyed != nil && *o.Keyed)
+	r.explicit = true
+	r.ownNames = true
+	return r
+}
+
+// readDirect lets package histories read a source, and surveys the fields that it does not know.
+func (r *reading) readDirect(s *Source) (h *histories.History, err error) {
+	err = s.read(func(t text) error {
+		h, err = histories.ReadHistoryFunc(t.Plaintext, r.direct(t), func(e *histories.Event, _, line int) {
+			r.surveyEvent(e, t.name, line)
+		})
+		return err
+	})
+	r.noteIdleFields()
+	return h, err
+}
+
+func (in *input) directEvents(o Options, take func(*histories.Event) error) (notes, warnings []string, err error) {
+	r := in.newDirectReading(o)
+	err = in.sources[0].read(func(t text) error {
+		summary, err := histories.ReadEvents(t.Plaintext, r.direct(t), take)
+		warnings = summary.Warnings
+		return err
+	})
+	return r.notes, warnings, r.advised(err)
+}
+
+func (r *reading) direct(t text) histories.ReadOptions {
+	return histories.ReadOptions{Format: r.Format, Keyed: r.keyed, Name: t.name, Literal: true}
+}

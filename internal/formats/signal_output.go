@@ -1,0 +1,95 @@
+package formats
+
+import (
+	"slices"
+
+	"github.com/stalemate-io/stalemate/internal/lexicon"
+)
+
+// understandOutput reads an outcome in the field of the result.
+func (f *file) understandOutput(s *signal, u utterance) statement {
+	if answers(u.function) {
+		return f.understandResultOfRead(s, u)
+	}
+	switch how := f.layout.returns[u.function]; {
+	case f.meaning(u.value) >= refused && !f.holds(fact{test: wasWritten, value: u.value}):
+		return says(weightOfWord, f.meaning(u.value))
+	case how != "" && how != none:
+		return noObjection
+	case u.value.IsNil() && !f.holdsFor(holdsOutcomes, s, u):
+		return noObjection
+	case u.value == no && writes(u.function):
+		if !f.holdsFor(setsField, s, u) && f.holds(fact{test: holdsFlags, function: "cas", field: s.name}) {
+			return says(weightOfFlag, uncertain, happened)
+		}
+		return says(weightOfFlag, uncertain)
+	case u.value == no && isConditional(u.function):
+		return says(weightOfFlag, refused)
+	case f.meaning(u.value) == absent && !isConditional(u.function):
+		return noObjection // the old value
+	case f.isOutcome(s, u):
+		return f.understandOutcome(s, u)
+	case u.value != zero || !isConditional(u.function) || !f.holdsFor(holdsNoValues, s, u):
+		return noObjection
+	case !f.holds(fact{test: hasValue, function: "write", field: s.name, value: zero}) && !f.tellsOutcomeOf(u.function):
+		return says(weightOfFlag, refused)
+	case !f.tellsOutcomeOf(u.function): // Go writes 0 for a result that a function does not have
+		return says(weightOfFlag, happened, refused)
+	}
+	return noObjection
+}
+
+// isOutcome reports whether what a change returned is its outcome, and not a value.
+func (f *file) isOutcome(s *signal, u utterance) bool {
+	text, isText := u.value.Name()
+	switch {
+	case f.meaning(u.value) >= happened:
+		return true
+	case isText && !isFlag(u.value) && text != "":
+		if f.holds(fact{test: wasWritten, value: u.value}) {
+			return false
+		}
+		return lexicon.MayBeFailure(text) || f.holdsFor(holdsOutcomes, s, u) || (isConditional(u.function) && f.holdsFor(holdsNoValues, s, u))
+	case u.function == "add" || u.function == "delete" || signOf(u.function) != 0 || f.layout.returns[u.function] == none:
+		return isBool(u.value)
+	case isFlag(u.value):
+		return (f.holdsFor(holdsNoValues, s, u) && f.holdsFor(saysSuccess, s, u)) || !isNumber(u.value)
+	}
+	return word(u.value) == "" && f.holdsFor(holdsOutcomes, s, u)
+}
+
+// understandResultOfRead reads a result such as timeout. It is a value if a client wrote it.
+func (f *file) understandResultOfRead(s *signal, u utterance) statement {
+	text, isText := u.value.Name()
+	m := f.meaning(u.value)
+	isBareWord := len(f.layout.of["output"]) > 1 && s.name == f.layout.output // where results are objects
+	switch {
+	case m < absent && f.mayBeNewWord(s, u):
+		return says(weightOfWord, happened, uncertain, absent)
+	case m < absent && (!isText || !looksLikeOutcome(u.value) || !lexicon.MayBeFailure(text)):
+		return noObjection
+	case m >= absent && (isBareWord || f.layout.Words[word(u.value)] != ""):
+		return says(weightOfWord, m)
+	case m == absent || u.value == f.Initial || f.holds(fact{test: wasWritten, value: u.value}):
+		return noObjection
+	case m >= refused:
+		return says(weightOfWord, m)
+	case lexicon.MayBeAbsence(text):
+		return says(weightOfWord, absent, uncertain)
+	case len(lexicon.Words(text)) > 1 || f.holds(fact{test: changesHaveValue, field: s.name, value: u.value}):
+		return says(weightOfWord, uncertain)
+	}
+	return says(weightOfWord, uncertain, happened)
+}
+
+// mayBeNewWord reports whether a read returned a word that nobody wrote, in a field in which changes have
+// their outcomes. It may be an outcome too, or the very phantom that the check is to find.
+func (f *file) mayBeNewWord(s *signal, u utterance) bool {
+	if !isMessage(u.value) || looksLikeOutcome(u.value) || u.value == f.Initial {
+		return false
+	}
+	hasOutcomes := slices.ContainsFunc([]string{"write", "cas"}, func(function string) bool {
+		return f.holds(fact{test: holdsOutcomes, function: function, field: s.name})
+	})
+	return hasOutcomes && f.holds(fact{test: isNewWord, value: u.value})
+}

@@ -1,0 +1,194 @@
+package formats
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/lexicon"
+)
+
+// partitions reports whether some fields together divide the operations as a key does: all have one of
+// them, there are several values, and some value repeats. It returns one of the records.
+func (r *reading) partitions(names []string, h *histories.History) (e example, ok bool) {
+	counts := map[histories.Value]int{}
+	having, all := 0, 0
+	for _, g := range r.survey.groups {
+		if g.calls == r.intervals {
+			continue
+		}
+		all += g.all
+		for _, name := range names {
+			for _, c := range g.cases(name) {
+				if !c.value.IsNil() {
+					counts[c.value] += c.all
+					e = c.first
+				}
+			}
+			if u := g.fields[name]; u != nil {
+				having += u.all
+			}
+		}
+	}
+	if h != nil && r.explicit {
+		all = max(all, len(h.Operations)) // only the events with further fields are surveyed
+	}
+	repeats := false
+	for v, n := range counts {
+		if isBool(v) || isMap(v) {
+			return e, false
+		}
+		repeats = repeats || n > 1
+	}
+	return e, having == all && len(counts) > 1 && repeats
+}
+
+// suspectKey returns the suspicion that a field is the key, or a part of it.
+func (r *reading) suspectKey(idle *idleField, h *histories.History) (s suspicion) {
+	hasKeys := r.hasKeys || r.keyed || (h != nil && !h.Keys[0].IsNil())
+	isUnnamed := idle.hint == lexicon.NoHint && !hasKeys && !r.explicit
+	if !isUnnamed && (idle.hint != lexicon.Key || (hasKeys && r.explicit)) {
+		return s
+	}
+	names := r.variantsOf(idle.name)
+	e, ok := r.partitions(names, h)
+	if !ok || names[0] != idle.name {
+		return s
+	}
+	c := choice{text: "it is the key", mayNotFit: true, Mapping: Mapping{Fields: map[string]string{"key": strings.Join(names, "|")}}}
+	if hasKeys {
+		c.text = "it is a part of the key"
+		c.Fields = map[string]string{"scope": c.Fields["key"]}
+	}
+	switch {
+	case isUnnamed && factTests[hasRegisters](r.survey, fact{}):
+		c.implausible = scattersReads
+	case isUnnamed:
+		c.isExcuse = true // several counters or locks hardly pass for one
+	}
+	return suspicion{"the key", e, []choice{c}}
+}
+
+// variantsOf returns the fields without a role that are the same as one in other variants of a request,
+// such as input.Put.name and input.Get.name. It includes the field itself.
+func (r *reading) variantsOf(name string) (names []string) {
+	pattern := name
+	if parts := strings.Split(name, "."); len(parts) > 2 {
+		parts[1] = "*"
+		pattern = strings.Join(parts, ".")
+	}
+	for _, idle := range r.idle {
+		if idle.name == name || (pattern != name && relate(pattern, idle.name) == same) {
+			names = append(names, idle.name)
+		}
+	}
+	return names
+}
+
+// A placeOrKey is a field that has the role path or node in a history without keys. ZooKeeper calls
+// its keys by both names.
+type placeOrKey struct{ role, name string }
+
+func (r *reading) askWhetherKey(p placeOrKey) {
+	e, ok := r.partitions([]string{p.name}, nil)
+	if !ok || p.role == "node" {
+		return
+	}
+	r.ask(&question{
+		about: "field " + p.name, field: p.name, example: e, text: fmt.Sprintf("the field %s may be the key", p.name),
+		choices: []choice{
+			{text: "it is the way in which a client reads", Mapping: Mapping{Fields: map[string]string{p.role: p.name}}},
+			{text: "it is the key", mayNotFit: true, Mapping: Mapping{Fields: map[string]string{"key": p.name}}, implausible: scattersReads},
+		},
+	})
+}
+
+// scattersReads reports whether the keys of a history separate reads from the writes that they saw.
+// That happens if a field such as the server is taken for the key. A true key does the opposite.
+func scattersReads(first, keyed *histories.History) bool {
+	before := surprises(first)
+	tolerated := before / 4
+	if sharesValues(keyed) && sharesClients(keyed) { // a write to one key may then have hidden a stale read of another
+		tolerated++
+	}
+	return surprises(keyed) > before+tolerated
+}
+
+// sharesValues reports whether some value was written to two keys.
+func sharesValues(h *histories.History) bool {
+	keyOf := map[histories.Datum]int32{}
+	for i := range h.Operations {
+		op := &h.Operations[i]
+		if op.F == histories.Read {
+			continue
+		}
+		if key, ok := keyOf[writtenBy(op)]; ok && key != op.Key {
+			return true
+		}
+		keyOf[writtenBy(op)] = op.Key
+	}
+	return false
+}
+
+// sharesClients reports whether some client used two keys. If none did, the field may describe the client.
+func sharesClients(h *histories.History) bool {
+	keyOf := map[int32]int32{}
+	for i := range h.Operations {
+		op := &h.Operations[i]
+		if key, ok := keyOf[op.Process]; ok && key != op.Key {
+			return true
+		}
+		keyOf[op.Process] = op.Key
+	}
+	return false
+}
+
+// writtenBy returns the value that a write or a cas leaves.
+func writtenBy(op *histories.Operation) histories.Datum {
+	if op.F == histories.CAS {
+		return op.Result
+	}
+	return op.Argument
+}
+
+// surprises counts the reads that did not return a recent value of their key. A value that was never
+// written to the key counts twice. This is an estimate, and no check.
+func surprises(h *histories.History) (n int) {
+	const mostRecent = 64
+	type keyedValue struct {
+		key   int32
+		value histories.Datum
+	}
+	changes := make([][]*histories.Operation, len(h.Keys))
+	written := map[keyedValue]bool{}
+	for i := range h.Operations {
+		if op := &h.Operations[i]; op.F != histories.Read && op.Outcome != histories.Failed {
+			changes[op.Key] = append(changes[op.Key], op)
+			written[keyedValue{op.Key, writtenBy(op)}] = true
+		}
+	}
+	for i := range h.Operations {
+		read := &h.Operations[i]
+		if read.F != histories.Read || read.Outcome != histories.Happened || h.Data.Unpack(read.Result).IsNil() {
+			continue
+		}
+		if !written[keyedValue{read.Key, read.Result}] {
+			n += 2
+			continue
+		}
+		begun, _ := slices.BinarySearchFunc(changes[read.Key], read.Completed, func(op *histories.Operation, at int32) int { return cmp.Compare(op.Invoked, at) })
+		isRecent := false
+		for _, change := range slices.Backward(changes[read.Key][max(0, begun-mostRecent):begun]) {
+			isRecent = writtenBy(change) == read.Result
+			if isRecent || change.Precedes(read) {
+				break
+			}
+		}
+		if !isRecent {
+			n++
+		}
+	}
+	return n
+}
