@@ -253,19 +253,21 @@ lint:
 	if [ -n "$$unformatted" ]; then echo "gofmt would change:"; echo "$$unformatted"; exit 1; fi
 	$(GO) vet ./...
 	$(GO) run $(STATICCHECK) ./...
+	$(GO) run ./internal/cmd/compat style
 	$(GO) run $(ACTIONLINT)
 	$(GO) run $(ACTIONLINT) examples/hunt/github.yml
 	@if $(GO) list -deps ./checker/... ./histories/... ./nemesis ./places/... ./policy ./reports/... ./runs ./systems/... ./workloads/... | grep /toys; then \
 	echo "these toys are needed outside of toys: see docs/architecture.md"; exit 1; fi
 
-# Fails on an incompatible change of the Go API, on a removed command or flag, and on what gofmt
-# and staticcheck find in files added since 148db75. It reuses what make test has compiled.
+# Fails on an incompatible change of the Go API, on a removed command or flag, and on what gofmt,
+# staticcheck and the rules of style find in files added since 148db75. It reuses what make test has compiled.
 .PHONY: compat
 compat: export CGO_ENABLED = 0
 compat: export GOGC = 200
 compat:
 	$(GO) run ./internal/cmd/compat api
 	$(GO) test -run ReleasedCommandsAndFlags ./cmd/stalemate
+	$(GO) run ./internal/cmd/compat style
 	$(GO) run ./internal/cmd/compat lint $(GO) run $(STATICCHECK)
 
 fuzz: export RAPID_SEED = 0

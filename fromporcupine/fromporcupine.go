@@ -45,7 +45,7 @@ type Result struct {
 // Check judges operations as porcupine.CheckOperations does. Each part of the model's
 // Partition becomes a key. Reports show times as nanoseconds.
 func Check(ctx context.Context, m porcupine.Model, operations []porcupine.Operation, o Options) (*Result, error) {
-	if m.Init == nil || m.Step == nil && m.StepContext == nil {
+	if m.Init == nil || (m.Step == nil && m.StepContext == nil) {
 		return nil, errors.New("expected a model with Init and Step")
 	}
 	a := &adapter{model: m, operations: map[histories.Value]porcupine.Operation{}, alike: map[any][]*state{}}
@@ -152,7 +152,8 @@ func (a *adapter) describe(op porcupine.Operation) histories.Value {
 func (a *adapter) intervals(operations []porcupine.Operation, readOnly func(porcupine.Operation) bool) (all []formats.Interval) {
 	first, last := int64(math.MaxInt64), int64(math.MinInt64)
 	for _, op := range operations {
-		if first, last = min(first, op.Call), max(last, op.Call); op.Return != math.MaxInt64 { // it never returned
+		first, last = min(first, op.Call), max(last, op.Call)
+		if op.Return != math.MaxInt64 { // it never returned
 			last = max(last, op.Return)
 		}
 	}

@@ -29,13 +29,13 @@ func FaultSpans(events []Event) []FaultSpan {
 	var stops, named bool
 	for i := range events {
 		name, _ := faultMoment(events[i].F)
-		stops, named = stops || events[i].F == "stop", named || name != "" && name != unnamedFault
+		stops, named = stops || events[i].F == "stop", named || (name != "" && name != unnamedFault)
 	}
 	p := spanPairing{live: map[string][]*liveSpan{}}
 	for i := range events {
 		e := &events[i]
 		name, ends := faultMoment(e.F)
-		if e.F == "start" && (named && !stops || len(p.live["kill"]) > 0) {
+		if e.F == "start" && ((named && !stops) || len(p.live["kill"]) > 0) {
 			name, ends = "kill", true
 		}
 		switch {
@@ -87,7 +87,7 @@ type liveSpan struct {
 // describedBy reports whether nothing in an event's fault contradicts the span.
 func (s *liveSpan) describedBy(f Fault) bool {
 	return (s.What == "" || f.What == "" || s.What == f.What) &&
-		(len(s.Targets) == 0 || len(f.Targets) == 0 || len(s.Targets) == len(f.Targets) && s.within(f.Targets))
+		(len(s.Targets) == 0 || len(f.Targets) == 0 || (len(s.Targets) == len(f.Targets) && s.within(f.Targets)))
 }
 
 // within reports whether all targets are among the nodes.
@@ -99,14 +99,15 @@ func (p *spanPairing) start(f Fault, e *Event) {
 	// If a fault begins again, its earlier end was recorded only once.
 	live := slices.DeleteFunc(p.live[f.Name], func(s *liveSpan) bool { return s.stops > 0 && s.describedBy(f) })
 	i := slices.IndexFunc(live, func(s *liveSpan) bool {
-		return s.describedBy(f) && (s.starts == 1 || f.What == "" && len(s.Targets) == 0)
+		return s.describedBy(f) && (s.starts == 1 || (f.What == "" && len(s.Targets) == 0))
 	})
 	if i < 0 {
 		s := &liveSpan{FaultSpan: FaultSpan{Fault: f, From: e.Time, To: OpenTime, Start: int32(e.Index), Stop: Open}}
 		i, live, p.all = len(live), append(live, s), append(p.all, s)
 	}
 	s := live[i]
-	if s.starts++; len(s.Targets) == 0 {
+	s.starts++
+	if len(s.Targets) == 0 {
 		s.Targets = f.Targets
 	}
 	if f.Declared && !s.Declared {

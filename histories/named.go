@@ -18,8 +18,8 @@ func isOperation(e *Event) bool {
 		return e.Type == OK && f == knownFunctions[Read]
 	}
 	others := []string{"delete", "drain", "assign", "subscribe"}
-	return slices.Contains(knownFunctions, f) || f == "" && isSteps(e.Value) ||
-		e.Type == OK && (slices.Contains(writesValue, f) || slices.Contains(others, f))
+	return slices.Contains(knownFunctions, f) || (f == "" && isSteps(e.Value)) ||
+		(e.Type == OK && (slices.Contains(writesValue, f) || slices.Contains(others, f)))
 }
 
 // namedOperation returns an error if a named process completed a function that clients use.

@@ -129,7 +129,8 @@ func (p *jsonParser) usualValue(c byte) (Value, error) {
 func (r *jsonRecords) named(outer *jsonName, name []byte) *jsonName {
 	n := outer.inner[string(name)]
 	if n == nil {
-		if n = (&jsonName{path: string(name)}); outer != &r.top {
+		n = (&jsonName{path: string(name)})
+		if outer != &r.top {
 			n.path = outer.path + "." + n.path
 		}
 		if outer.inner == nil {
@@ -148,7 +149,8 @@ func plainRecord(text []byte, in *interner, e *Event) (n int, ok bool) {
 	*e = Event{Extra: e.Extra[:0]}
 	for s.ok && len(e.Extra) < 32 {
 		f := Field{Name: in.string(s.keyword())}
-		if s.literal(" "); len(s.rest) > 0 && s.rest[0] == ':' {
+		s.literal(" ")
+		if len(s.rest) > 0 && s.rest[0] == ':' {
 			f.Value = Keyword(in.string(s.keyword()))
 		} else {
 			f.Value = s.plainValue(in)
@@ -156,7 +158,8 @@ func plainRecord(text []byte, in *interner, e *Event) (n int, ok bool) {
 		if !s.ok || e.hasExtra(f.Name) {
 			break
 		}
-		if e.Extra = append(e.Extra, f); s.has("}") {
+		e.Extra = append(e.Extra, f)
+		if s.has("}") {
 			return len(text) - len(s.rest), true
 		} else if !s.has(", ") {
 			s.literal(" ")

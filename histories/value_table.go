@@ -27,7 +27,7 @@ func hashOf(v Value) uint32 {
 // have slots.
 func (t *valueTable) find(values []Value, v Value, hash uint32) *valueSlot {
 	for at := int(hash); ; at++ {
-		if s := &t.slots[at&(len(t.slots)-1)]; s.number == 0 || s.hash == hash && values[s.number-1] == v {
+		if s := &t.slots[at&(len(t.slots)-1)]; s.number == 0 || (s.hash == hash && values[s.number-1] == v) {
 			return s
 		}
 	}

@@ -101,7 +101,8 @@ func (j *judge) excuseLevel(f *Finding, p *part) {
 		if found, err := j.again(p.paths, f.Level, allowed); err != nil {
 			answer, why = checker.Undecided, err.Error()
 		} else {
-			if rest = found.seen; v == p.logged {
+			rest = found.seen
+			if v == p.logged {
 				rest = cmp.Or(found.logged, rest)
 			}
 			answer, why = rest.Kept, rest.Reason

@@ -99,7 +99,8 @@ func (j *judge) parts(v *checker.Verdict) {
 	named := j.policy.requirement(j.system, checker.Together)
 	if together != nil {
 		members := slices.DeleteFunc(slices.Clone(alone), func(p *part) bool { return !includes(together.paths, p.paths) })
-		if together.required = named; named.Level == "" {
+		together.required = named
+		if named.Level == "" {
 			shared := common(members)
 			together.required.Level, together.required.Line = shared.Level, cmp.Or(named.Line, shared.Line)
 		}
@@ -113,7 +114,7 @@ func (j *judge) parts(v *checker.Verdict) {
 	for _, p := range alone {
 		kept := slices.DeleteFunc(slices.Clone(alone), func(q *part) bool { return q.answer != checker.Holds || !q.level().Implies(p.level()) })
 		changed := slices.ContainsFunc(alone, func(q *part) bool { return q.excused || q.required.Level != "" })
-		if changed || together != nil && together.excused {
+		if changed || (together != nil && together.excused) {
 			required := Requirement{Level: p.level(), Line: p.required.Line}
 			j.group(v, kept, required)
 			j.group(v, slices.DeleteFunc(kept, func(q *part) bool { return q.excused }), required)

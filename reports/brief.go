@@ -58,7 +58,8 @@ func worstAnomaly(v *checker.Verdict) *checker.Anomaly {
 			all = append(all, told{path, x.Kept, &x.Anomalies[0]})
 		}
 	}
-	if worstFirst(all); len(all) == 0 {
+	worstFirst(all)
+	if len(all) == 0 {
 		return nil
 	}
 	return all[0].anomaly
@@ -187,7 +188,7 @@ func brokenSentences(v *checker.Verdict) (text string) {
 	for _, level := range levels {
 		switch all := names[level]; {
 		case level == checker.None: // it broke a limit on staleness
-		case all[0] == "" || all[0] == "all" && len(v.Paths) == 0:
+		case all[0] == "" || (all[0] == "all" && len(v.Paths) == 0):
 			text += fmt.Sprintf(" The promise was %s.", level)
 		case len(all) == 1:
 			text += fmt.Sprintf(" Path %s promised %s.", all[0], level)

@@ -71,7 +71,7 @@ func TestAViolationOfNoClassBeginsWithItsStaleRead(t *testing.T) {
 		for name, text := range everyReport(t, v) {
 			before, _, found := strings.Cut(text, "1 stale read")
 			if !found || !strings.Contains(text, "at least 100 ms old") || strings.Contains(text, "at most") ||
-				name != "sarif" && name != "junit" && strings.Contains(before, "decided") {
+				(name != "sarif" && name != "junit" && strings.Contains(before, "decided")) {
 				t.Errorf("%s: %s", name, text)
 			}
 		}
@@ -92,7 +92,7 @@ func TestReportsSayIfStaleLeaderReadsWereNotTested(t *testing.T) {
 		v := judgedSteps(t, steps)
 		all := everyReport(t, v)
 		for name, text := range all {
-			if v.Answer() != checker.Holds || !strings.Contains(text, want) || want == "" && strings.Contains(text, "not tested") {
+			if v.Answer() != checker.Holds || !strings.Contains(text, want) || (want == "" && strings.Contains(text, "not tested")) {
 				t.Errorf("%s of %s: %s", name, steps, text)
 			}
 		}

@@ -53,7 +53,7 @@ func TestUsersTextStaysText(t *testing.T) {
 		c := program(t, args...)
 		c.Dir = dir
 		out, said, code := outcome(t, c)
-		if harmful.MatchString(out+said) || strings.HasSuffix(command, "sarif") && regexp.MustCompile(`"text".*\]\(`).MatchString(out) || (code == exitUsage) != strings.HasSuffix(command, "none") {
+		if harmful.MatchString(out+said) || (strings.HasSuffix(command, "sarif") && regexp.MustCompile(`"text".*\]\(`).MatchString(out)) || (code == exitUsage) != strings.HasSuffix(command, "none") {
 			t.Errorf("%s: exit code %d, %q in\n%.1500q", command, code, harmful.FindString(out+said), out+said)
 		}
 	}

@@ -75,9 +75,9 @@ func (f *checkFlags) logs(in *inputs, args []string) bool {
 		return f.format == kafkaLogs
 	}
 	return slices.ContainsFunc(args, func(name string) bool {
-		return f.found[name] != nil && len(f.found[name].Logs) > 0 || in.isLog(name) || in.ofZooKeeper(name)
+		return (f.found[name] != nil && len(f.found[name].Logs) > 0) || in.isLog(name) || in.ofZooKeeper(name)
 	}) && !slices.ContainsFunc(args, func(name string) bool {
-		return f.found[name] != nil && len(f.found[name].Histories) > 0 || in.isHistory(name)
+		return (f.found[name] != nil && len(f.found[name].Histories) > 0) || in.isHistory(name)
 	})
 }
 

@@ -80,7 +80,7 @@ func (f *checkFlags) details(c *cobra.Command, all []*reported, style reports.Te
 func named(name string, err error) string {
 	var path *fs.PathError
 	text := err.Error()
-	if errors.As(err, &path) && path.Path == name || strings.HasPrefix(text, name+":") {
+	if (errors.As(err, &path) && path.Path == name) || strings.HasPrefix(text, name+":") {
 		return text
 	}
 	return name + ": " + text

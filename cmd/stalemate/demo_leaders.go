@@ -191,7 +191,8 @@ func actTable(all []*act, footnote string) string {
 				row[2] = reports.ClassWord(p.Verdict)
 			}
 			if e := a.worstEpisode(func(e checker.Episode) bool { return e.Path == path }); e != nil {
-				if row[3] = e.Node; e.DeposedLeader {
+				row[3] = e.Node
+				if e.DeposedLeader {
 					row[3] += ", deposed"
 				}
 				row = append(row[:4], reports.Seconds(e.FromMS), reports.Seconds(e.ToMS), strconv.Itoa(e.StaleReads), reports.Oldest(e))

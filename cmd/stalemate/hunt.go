@@ -83,7 +83,7 @@ func newHuntOf(x experiment.Experiment, target string) *cobra.Command {
 	}
 	_, adopts := x.System.(systems.Adopting)
 	settings := slices.DeleteFunc(x.Settings(), func(s systems.Setting) bool {
-		return s.Beside == "faults" || s.Places != nil && !adopts && !slices.ContainsFunc(s.Places, huntable) ||
+		return s.Beside == "faults" || (s.Places != nil && !adopts && !slices.ContainsFunc(s.Places, huntable)) ||
 			slices.Contains([]string{"addr", "faults", "schedule", "time", "seed", "stop-on-violation"}, s.Name)
 	})
 	f := c.Flags()
@@ -137,7 +137,7 @@ func newHuntOf(x experiment.Experiment, target string) *cobra.Command {
 			return err
 		}
 		for _, s := range settings {
-			if f.Changed(s.AsFlag().Name) || s.Name == "on" && x.Place != d.Places[0] && !x.Adopts() {
+			if f.Changed(s.AsFlag().Name) || (s.Name == "on" && x.Place != d.Places[0] && !x.Adopts()) {
 				for value := range strings.SplitSeq(s.String(), "\n") { // --set has a line for each
 					h.Flags = append(h.Flags, hunt.Flag{Name: s.Name, Value: value})
 				}
@@ -228,7 +228,8 @@ func announceHunt(c *cobra.Command, s *hunt.State, failed error, whole, asJSON b
 		all = append(all, &reported{Result: judge.Failed(c.CommandPath(), cmp.Or(failed, errors.New("a part of the hunt is missing")))})
 	}
 	var err error
-	if out := c.OutOrStdout(); asJSON {
+	out := c.OutOrStdout()
+	if asJSON {
 		err = printJSON(out, s)
 	} else {
 		result := map[int]checker.Answer{exitHolds: checker.Holds, exitViolated: checker.Violated}[code]

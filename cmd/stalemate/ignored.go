@@ -29,7 +29,7 @@ func tolerate(c *cobra.Command) {
 	var ignored []*pflag.Flag
 	set.Visit(func(f *pflag.Flag) {
 		// No release accepted faults for a cluster that somebody else runs.
-		if !slices.Contains(names, f.Name) || f.Name == "faults" && isSet(set, "--faults") && isSet(set, "--on connect") {
+		if !slices.Contains(names, f.Name) || (f.Name == "faults" && isSet(set, "--faults") && isSet(set, "--on connect")) {
 			return
 		}
 		if why := ineffective(set, f); why != "" {

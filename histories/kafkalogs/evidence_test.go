@@ -84,7 +84,7 @@ func TestMessagesInEveryLayout(t *testing.T) {
 		} {
 			line := fmt.Sprintf(layout, message)
 			got, r := facts(t, line)
-			if brief(got) != want || r.Unread != 0 || want != "" && (got[0].Time != "2025-03-04 09:00:00,100" || !Detect([]byte(line))) {
+			if brief(got) != want || r.Unread != 0 || (want != "" && (got[0].Time != "2025-03-04 09:00:00,100" || !Detect([]byte(line)))) {
 				t.Errorf("%s\nsays %s, unread %d\nwant %s", line, brief(got), r.Unread, want)
 			}
 		}

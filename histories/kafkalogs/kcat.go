@@ -32,7 +32,8 @@ func (k *kcatText) line(text string, f *Fact) (told, damaged bool) {
 		f.State.Leader, f.State.ISR = number(m[2]), replicas(m[3])
 	case strings.Contains(text, " partitions:"):
 		m := kcatTopic().FindStringSubmatch(text)
-		if k.topic = ""; m == nil {
+		k.topic = ""
+		if m == nil {
 			return false, false
 		}
 		k.topic = m[1]

@@ -73,7 +73,8 @@ func patternLine(s string) (l line, ok bool) {
 		return l, false // it has no time, like the many lines of stack traces
 	}
 	if level := levels().FindStringSubmatchIndex(s[:min(len(s), longestPrefix)]); level != nil {
-		if l.level = s[level[2]:level[3]]; !ok {
+		l.level = s[level[2]:level[3]]
+		if !ok {
 			at = level[1]
 		}
 	}

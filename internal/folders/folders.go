@@ -212,7 +212,8 @@ func list(dir string) ([]string, error) {
 	entries, err := os.ReadDir(dir)
 	var paths, links []string
 	for _, e := range entries {
-		if path := filepath.Join(dir, e.Name()); e.Type()&os.ModeSymlink != 0 {
+		path := filepath.Join(dir, e.Name())
+		if e.Type()&os.ModeSymlink != 0 {
 			links = append(links, path)
 		} else {
 			paths = append(paths, path)

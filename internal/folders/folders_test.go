@@ -102,7 +102,7 @@ func TestWhatIsTaken(t *testing.T) {
 			t.Fatalf("%s: %v", c.name, err)
 		}
 		taken := strings.ReplaceAll(found.names(found.taken(), true), ",", "")
-		if taken != c.taken || (found.Doubt() != "") != c.doubt || c.left != "" && !slices.ContainsFunc(found.left, func(e entry) bool { return e.why == c.left }) {
+		if taken != c.taken || (found.Doubt() != "") != c.doubt || (c.left != "" && !slices.ContainsFunc(found.left, func(e entry) bool { return e.why == c.left })) {
 			t.Errorf("%s: %s; doubt: %q", c.name, found.Account(true), found.Doubt())
 		}
 	}
@@ -134,7 +134,8 @@ func TestEveryFileIsAccountedFor(t *testing.T) {
 				t.Errorf("seed %d: %s is missing in: %s", seed, name, found.Account(true))
 			}
 		}
-		if slices.Sort(named); len(slices.Compact(slices.Clone(named))) != len(named) {
+		slices.Sort(named)
+		if len(slices.Compact(slices.Clone(named))) != len(named) {
 			t.Errorf("seed %d: something is named twice in: %s", seed, found.Account(true))
 		}
 	}

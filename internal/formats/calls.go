@@ -84,7 +84,8 @@ func (f *file) half(it *item, m meaning, skip string) (n int, err error) {
 	if byID && who < 0 {
 		delete(c.named, id)
 	}
-	if delete(c.open, who); asked.skipped {
+	delete(c.open, who)
+	if asked.skipped {
 		return 0, nil
 	}
 	if ok && byID {
@@ -119,7 +120,8 @@ func (f *file) occupy(it *item) {
 			f.note("calls are paired with returns by their ids; those without a free client get a new number")
 		}
 		const firstSpare = 1_000_000
-		if c.spare++; it.Process.IsClient() {
+		c.spare++
+		if it.Process.IsClient() {
 			it.Process.Client = firstSpare + c.spare
 		} else {
 			it.Process.Name += "/" + strconv.Itoa(c.spare)
@@ -136,7 +138,8 @@ func (f *file) hold(it *item) error {
 	}
 	kept := *it
 	kept.Extra = slices.Clone(it.Extra)
-	if c.held = append(c.held, &kept); it.Type == histories.Invoke {
+	c.held = append(c.held, &kept)
+	if it.Type == histories.Invoke {
 		if asked, ok := c.open[c.last]; ok {
 			asked.held = &kept
 			c.open[c.last] = asked

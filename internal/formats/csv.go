@@ -46,7 +46,7 @@ func (r *reading) findTable(head []byte) (t table, ok bool) {
 			}
 			names, _ := t.reader(bytes.NewReader(line)).Read()
 			has := func(role string) bool { return r.find(role, names) != "" }
-			if has("call") && has("return") || has("process") && (has("type") || has("f")) {
+			if (has("call") && has("return")) || (has("process") && (has("type") || has("f"))) {
 				return t, true
 			}
 		}
@@ -87,7 +87,8 @@ func (r *rowReader) next() (row []string, line int, err error) {
 	r.limited.N = 2 * longestRow // the reader reads ahead
 	from := r.quoted.InputOffset()
 	row, err = r.quoted.Read()
-	if bad, damaged := errors.AsType[*csv.ParseError](err); r.quoted.InputOffset()-from > longestRow {
+	bad, damaged := errors.AsType[*csv.ParseError](err)
+	if r.quoted.InputOffset()-from > longestRow {
 		return nil, r.line + 1, &histories.InputError{Message: fmt.Sprintf("expected a row of at most %d MB, found a longer one", longestRow>>20)}
 	} else if damaged {
 		return nil, r.line + bad.StartLine - r.counted, &histories.InputError{Message: fmt.Sprintf("expected CSV: %v", bad.Err)}
@@ -144,7 +145,7 @@ func (r *reading) rows(s text, t table, take func(record) error) error {
 			if err := distinctColumns(header); err != nil {
 				return at.placed(err)
 			}
-		case len(row) == 0 || slices.Equal(row, header) || cells == 1 && row[0][0] == '#':
+		case len(row) == 0 || slices.Equal(row, header) || (cells == 1 && row[0][0] == '#'):
 		case cells < len(header) || len(row) > len(header):
 			return at.fail("expected %d columns as in the header, found %d", len(header), cells)
 		default:

@@ -38,7 +38,7 @@ func (l *layout) eventFields(s *sample, kind string) error {
 		}
 		if ours && name != role && l.Fields[role] == "" {
 			at, _ := parseStamp(s.records[0].get(name), 0)
-			if fold(name) == role || role != "f" && role != "key" && role != "value" && (role != "time" || !at.known) {
+			if fold(name) == role || (role != "f" && role != "key" && role != "value" && (role != "time" || !at.known)) {
 				continue
 			}
 		}
@@ -144,7 +144,7 @@ func (l *layout) alike(role string, names ...[]string) {
 	all := l.findAll(role, slices.Concat(names...))
 	var same []string
 	for _, name := range slices.Concat(l.findAll(role, names[0]), all) {
-		if len(same) == 0 || isCalled(name, fold(lastPart(same[0]))) && !slices.Contains(same, name) {
+		if len(same) == 0 || (isCalled(name, fold(lastPart(same[0]))) && !slices.Contains(same, name)) {
 			same = append(same, name)
 		}
 	}
@@ -155,7 +155,7 @@ func (l *layout) alike(role string, names ...[]string) {
 func (l *layout) halves(s *sample, asked, answered []string) error {
 	l.functionField(s, asked)
 	f := l.first("f")
-	if f == "" && (l.intervals || l.input != "" && s.some(l.input, isMap)) {
+	if f == "" && (l.intervals || (l.input != "" && s.some(l.input, isMap))) {
 		return fmt.Errorf("expected a field with the function, such as op, found %s; name it with --field f=NAME", some(s.names))
 	}
 	plain := func(name string) bool { return !l.matches("f", f, name) && (!l.opens(name) || !s.some(name, isMap)) }
@@ -270,8 +270,8 @@ func (l *layout) outputFields(s *sample, answered []string) {
 	// An enum of Rust is never an empty object, as a struct is whose fields are all left out.
 	tagged := l.isTagged(s, l.output) && !s.some(l.output, func(v histories.Value) bool { return v == emptyMap })
 	found = append(found, only(inner, func(name string) bool {
-		variant := isCalled(name, "ok", "some", "found") && !l.holdsFlags(s, name) || functions.Named(l.function(histories.String(lastPart(name)))).Known()
-		return tagged && variant || len(found) == 0 && isCalled(name, contents...)
+		variant := (isCalled(name, "ok", "some", "found") && !l.holdsFlags(s, name)) || functions.Named(l.function(histories.String(lastPart(name)))).Known()
+		return (tagged && variant) || (len(found) == 0 && isCalled(name, contents...))
 	})...)
 	l.of["found"] = only(l.of["found"], func(name string) bool { return !slices.Contains(found, name) })
 	l.set("output", append(found, l.output)...)

@@ -61,7 +61,7 @@ func (f *file) place(e *histories.Event) error {
 		}
 		parsed := histories.Event{Index: int(n), Process: histories.Process{Client: int(n)}, Node: name, Path: name, Version: histories.At(n)}
 		switch named := r == nodeRole || r == pathRole; {
-		case named && isName || !named && isInt && n >= 0:
+		case (named && isName) || (!named && isInt && n >= 0):
 		case named && isInt:
 			parsed.Node, parsed.Path = strconv.FormatInt(n, 10), strconv.FormatInt(n, 10)
 		case r == processRole && isName && name > "A":
@@ -115,7 +115,8 @@ func (f *file) event(skip string) (n int, err error) {
 			return 0, fmt.Errorf("expected a type (invoke, ok, fail or info) in the field %s, found an event without one", f.layout.first("type"))
 		}
 		likely := "return"
-		if f.changed = true; it.line == f.raw[0].line && kind == f.raw[0].get(f.layout.first("type")) {
+		f.changed = true
+		if it.line == f.raw[0].line && kind == f.raw[0].get(f.layout.first("type")) {
 			likely = "call"
 		}
 		return 0, fmt.Errorf("expected the type to be invoke, ok, fail or info, found %.40q; say whether it means call, return, ok, fail or unknown, as in %s",
@@ -127,7 +128,8 @@ func (f *file) event(skip string) (n int, err error) {
 		return 0, err
 	}
 	if failure := c.get(errorRole); !failure.IsNil() {
-		if it.Error = word(failure); failure.Kind() != histories.StringKind {
+		it.Error = word(failure)
+		if failure.Kind() != histories.StringKind {
 			it.Extra = append(it.Extra, histories.Field{Name: "error", Value: failure})
 		}
 	}
@@ -135,7 +137,8 @@ func (f *file) event(skip string) (n int, err error) {
 		it.Process, it.F, it.Extra = histories.Nemesis, word(c.get(fRole)), slices.Clone(it.Extra)
 		return 1, nil
 	}
-	if it.F = f.function(); !it.Process.IsClient() && !f.byName {
+	it.F = f.function()
+	if !it.Process.IsClient() && !f.byName {
 		it.Extra = slices.Clone(it.Extra)
 	}
 	if f.splits {

@@ -39,15 +39,17 @@ type deed struct {
 func randomDeeds(random *rand.Rand, ties bool) (all []deed) {
 	open, values, now := map[int]*deed{}, [2][]int{{0}, {0}}, int64(0)
 	for n := 1; n < 24 || len(open) > 0; n++ {
-		if now += random.Int64N(2); !ties {
+		now += random.Int64N(2)
+		if !ties {
 			now += 1 + random.Int64N(40)
 		}
 		c := random.IntN(3)
 		d := open[c]
 		if d == nil && n < 24 {
-			open[c] = &deed{client: c, key: random.IntN(2), call: now, write: len(all)+len(open) != 1 && random.IntN(2) == 0 || n == 1}
+			open[c] = &deed{client: c, key: random.IntN(2), call: now, write: (len(all)+len(open) != 1 && random.IntN(2) == 0) || n == 1}
 		} else if d != nil {
-			if had := values[d.key]; d.write {
+			had := values[d.key]
+			if d.write {
 				d.value, values[d.key] = n, append(had, n)
 			} else {
 				d.value = had[max(0, len(had)-1-random.IntN(3)/2)]
@@ -197,7 +199,7 @@ func TestTiesAndClockErrors(t *testing.T) {
 			o := Options{ClockError: time.Duration(clockError) * time.Millisecond}
 			return verdict(t, spelling{o, []string{header + "op,key,value,call_ms,return_ms\n" + asRows(all, row+"$f,$K,$J,$C,$R", scaled(1, 1))}}).Kept == checker.Holds
 		}
-		if want := linearizable(all, clockError); holds("", "") != want || holds("client,", "$P,") && !want {
+		if want := linearizable(all, clockError); holds("", "") != want || (holds("client,", "$P,") && !want) {
 			t.Fatalf("seed %d: porcupine says %v", seed, want)
 		}
 		var state [2]int
@@ -305,7 +307,7 @@ func TestVersionsThatAreExpectedOrUnused(t *testing.T) {
 				versions = append(versions, max(op.Version, none))
 			}
 		}
-		if !slices.Equal(versions, c.want) || err != nil && !strings.Contains(err.Error(), "--field version=input.version") {
+		if !slices.Equal(versions, c.want) || (err != nil && !strings.Contains(err.Error(), "--field version=input.version")) {
 			t.Errorf("%+v: got %v, %v", c, versions, err)
 		}
 	}
@@ -384,7 +386,7 @@ func FuzzRead(f *testing.F) {
 		}
 		for _, a := range got.History.Operations {
 			for _, b := range got.History.Operations {
-				if byTime && (a.Return < b.Call && !a.Precedes(&b) || a.Precedes(&b) && a.Return > b.Call) {
+				if byTime && ((a.Return < b.Call && !a.Precedes(&b)) || (a.Precedes(&b) && a.Return > b.Call)) {
 					t.Fatalf("%+v and %+v are not in the order of their times", a, b)
 				}
 			}

@@ -21,7 +21,7 @@ func looksKeyed(items []item) (proof bool) {
 		if e.F == "cas" && !pair && e.Type == histories.Invoke {
 			return false
 		}
-		proof = proof || e.Type == histories.Invoke && (e.F == "cas" || e.F == "read" && e.Value.IsNil() || e.F == "txn" && isSteps(e.Value))
+		proof = proof || (e.Type == histories.Invoke && (e.F == "cas" || (e.F == "read" && e.Value.IsNil()) || (e.F == "txn" && isSteps(e.Value))))
 	}
 	return proof
 }
@@ -53,7 +53,7 @@ func isSteps(v histories.Value) bool { return !request(v).IsNil() }
 // onlyCompletions reports whether events are transactions without invokes, as Elle allows.
 func onlyCompletions(items []item) bool {
 	return slices.ContainsFunc(items, func(it item) bool { return it.Process.IsClient() }) && !slices.ContainsFunc(items, func(it item) bool {
-		return it.Process.IsClient() && (it.Type == histories.Invoke || !isSteps(it.Value) && it.Value != histories.List())
+		return it.Process.IsClient() && (it.Type == histories.Invoke || (!isSteps(it.Value) && it.Value != histories.List()))
 	})
 }
 

@@ -193,7 +193,7 @@ func (l *layout) opens(name string) bool { return slices.Contains(l.opened, name
 // matches reports whether a field is one that a role lists. Detected names are meant literally.
 func (l *layout) matches(role, pattern, name string) bool {
 	_, given := l.Fields[role]
-	return pattern == name || (given || role == "outcome" || strings.HasSuffix(pattern, ".*")) && relate(pattern, name) == same
+	return pattern == name || ((given || role == "outcome" || strings.HasSuffix(pattern, ".*")) && relate(pattern, name) == same)
 }
 
 // hasRole reports whether a field has a role. The id is not kept in an event, so it counts only if withID is set.
@@ -263,7 +263,8 @@ func detect(m Mapping, raw, late []record) (*layout, *sample, error) {
 	kind := l.kindField(s)
 	l.intervals = l.find("call", s.names) != "" && l.find("return", s.names) != "" && !s.some(kind, l.means(called))
 	for role := range l.Fields {
-		if l.set(role); role != "each" && role != "f" && role != "input" && role != "type" && role != "outcome" {
+		l.set(role)
+		if role != "each" && role != "f" && role != "input" && role != "type" && role != "outcome" {
 			l.wholes = append(l.wholes, l.of[role]...)
 		}
 	}

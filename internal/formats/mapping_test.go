@@ -107,7 +107,7 @@ func TestFieldsThatAppearLate(t *testing.T) {
 		if err == nil && len(got.questions) > 0 {
 			err = got.refuseAll("open")
 		}
-		if err == nil && !strings.HasSuffix(described(got.History), want) || err != nil && !strings.Contains(err.Error(), want) {
+		if (err == nil && !strings.HasSuffix(described(got.History), want)) || (err != nil && !strings.Contains(err.Error(), want)) {
 			t.Errorf("%s: got %v, want %s", late, err, want)
 		}
 	}

@@ -153,6 +153,6 @@ func (r *reading) records(s text, f *file) error {
 	if closed >= 0 && closed != count {
 		r.warnings = append(r.warnings, histories.Note{Code: histories.CodeMiscounted, Text: fmt.Sprintf("the closing line says %d events, but there are %d; some are missing or extra", closed, count)})
 	}
-	r.partial = r.partial || !summary.Whole && closed != count
+	r.partial = r.partial || (!summary.Whole && closed != count)
 	return err
 }

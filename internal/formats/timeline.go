@@ -74,7 +74,8 @@ func (t *timeline) span(i int32) *span { return &t.chunks[i/spansPerChunk][i%spa
 
 // begin starts the next file. Clients keep their numbers unless another file has the same.
 func (t *timeline) begin(file string) {
-	if t.file, t.byNumber = file, map[int]*client{}; t.taken == nil {
+	t.file, t.byNumber = file, map[int]*client{}
+	if t.taken == nil {
 		t.taken, t.labelOf, t.extras = map[int]bool{nobody.Client: true}, map[label]int32{}, map[edgeID][]histories.Field{}
 	}
 }
@@ -82,7 +83,8 @@ func (t *timeline) begin(file string) {
 func (t *timeline) client(number int) *client {
 	c := t.byNumber[number]
 	if c == nil {
-		if c = (&client{file: t.file, index: int32(len(t.clients)), label: number, parallel: number == nobody.Client}); !t.taken[number] {
+		c = (&client{file: t.file, index: int32(len(t.clients)), label: number, parallel: number == nobody.Client})
+		if !t.taken[number] {
 			c.free = []int{number}
 		}
 		t.byNumber[number], t.taken[number], t.clients, t.unused = c, true, append(t.clients, c), max(t.unused, number+1)
@@ -156,7 +158,8 @@ func (t *timeline) event(it *item, e edge) {
 		Time: e.time, Process: histories.Process{Client: int(s.number)}, Type: histories.Invoke,
 		F: l.f, Key: t.data.Unpack(s.key), Value: t.data.Unpack(h.value), Node: l.node, Path: l.path, Error: l.err, Extra: t.extras[e.id],
 	}
-	if it.file, it.line = t.clients[s.client].file, int(h.line); e.id%2 == 1 {
+	it.file, it.line = t.clients[s.client].file, int(h.line)
+	if e.id%2 == 1 {
 		it.Type = s.outcome
 	}
 	if s.version != 0 && (e.id%2 == 1 || s.outcome == 0) {
@@ -181,7 +184,8 @@ func (t *timeline) takeTurns(c *client, rows bool) {
 	}
 	number := func() (sorted, overlap bool) {
 		for turn, i := range c.spans {
-			if t.span(i).turn = int32(turn); turn > 0 {
+			t.span(i).turn = int32(turn)
+			if turn > 0 {
 				if order(c.spans[turn-1], i) > 0 {
 					return false, false
 				}
@@ -206,7 +210,8 @@ func (t *timeline) edges(clockError time.Duration) []edge {
 	}
 	for i := range int32(t.n) {
 		s := t.span(i)
-		if all = append(all, edge{time: s.events[0].time, id: edgeID(2 * i)}); s.outcome != 0 {
+		all = append(all, edge{time: s.events[0].time, id: edgeID(2 * i)})
+		if s.outcome != 0 {
 			all = append(all, edge{time: s.events[1].time + int64(clockError), id: edgeID(2*i + 1)})
 		}
 	}
@@ -293,12 +298,14 @@ func (t *timeline) number(e edge) (split bool) {
 	s := t.span(int32(e.id / 2))
 	c := t.clients[s.client]
 	if e.id%2 == 1 {
-		if c.open--; s.outcome != histories.Info && !c.parallel {
+		c.open--
+		if s.outcome != histories.Info && !c.parallel {
 			c.free = append(c.free, int(s.number))
 		}
 		return false
 	}
-	if c.open++; len(c.free) == 0 {
+	c.open++
+	if len(c.free) == 0 {
 		c.free, t.unused = append(c.free, t.unused), t.unused+1
 	}
 	n := c.free[len(c.free)-1]

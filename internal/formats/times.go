@@ -102,7 +102,8 @@ func parseStamp(v histories.Value, unit time.Duration) (stamp, error) {
 	if n, err := strconv.ParseInt(whole, 10, 64); err == nil && (part == "" || isDigits(part)) {
 		billionths := 0
 		for i := range 9 {
-			if billionths *= 10; i < len(part) {
+			billionths *= 10
+			if i < len(part) {
 				billionths += int(part[i] - '0')
 			}
 		}
@@ -117,7 +118,7 @@ func parseStamp(v histories.Value, unit time.Duration) (stamp, error) {
 }
 
 func parseDate(text string) (t time.Time, ok bool) {
-	if len(text) < len("20060102T150405") || text[4] != '-' && text[4] != '/' && text[8] != 'T' {
+	if len(text) < len("20060102T150405") || (text[4] != '-' && text[4] != '/' && text[8] != 'T') {
 		return t, false
 	}
 	if text[10] == 'T' && text[len(text)-1] == 'Z' {
@@ -316,7 +317,8 @@ func (f *file) setClock(stamps []placedStamp) error {
 		}
 	}
 	if !f.clock.set {
-		if f.clock = (clock{file: f.name, set: true}); first < 0 || first >= 1e18 && first < math.MaxInt64 {
+		f.clock = (clock{file: f.name, set: true})
+		if first < 0 || (first >= 1e18 && first < math.MaxInt64) {
 			f.clock.origin = first
 		}
 	}

@@ -49,7 +49,7 @@ func (l *layout) findUnused(s *sample) {
 		switch result := c.result(); {
 		case version.IsNil() || f == "":
 		case replaces(f):
-			changes.filled, changes.zero = changes.filled || isFilled(version), changes.zero || !isFilled(version) && isSuccess(c.get(errorRole))
+			changes.filled, changes.zero = changes.filled || isFilled(version), changes.zero || (!isFilled(version) && isSuccess(c.get(errorRole)))
 			twice, keys[key], zeros[write{key, c.get(valueRole)}] = twice || keys[key], true, true
 		case isFilled(version):
 			reads.filled, seen[write{key, result}] = true, true

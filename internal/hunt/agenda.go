@@ -121,7 +121,8 @@ func (d *drawer) uncovered() []nemesis.Fault {
 }
 
 func (d *drawer) cover(f nemesis.Fault) []Fault {
-	if d.tried[f.Name()]++; f.Deposes() && d.failsOver() {
+	d.tried[f.Name()]++
+	if f.Deposes() && d.failsOver() {
 		return d.depose(f)
 	}
 	return d.single(f)

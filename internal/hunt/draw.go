@@ -132,6 +132,6 @@ func (h *Hunt) choose(rng *rand.Rand, choices []systems.Choice) (flags []Flag) {
 func (h *Hunt) given(f Flag) bool {
 	key, _, _ := strings.Cut(f.Value, "=")
 	return slices.ContainsFunc(h.Flags, func(g Flag) bool {
-		return g.Name == f.Name && (f.Name != "set" || strings.HasPrefix(g.Value, key+"=")) || g.Name == "read" && f.Name == "workload"
+		return (g.Name == f.Name && (f.Name != "set" || strings.HasPrefix(g.Value, key+"="))) || (g.Name == "read" && f.Name == "workload")
 	})
 }

@@ -30,7 +30,7 @@ func moment(s Symptom, r *policy.Ruling) (first time.Duration) {
 		return 0
 	}
 	for _, f := range r.Findings {
-		if f.Counts() != checker.Violated || f.Verdict == nil || s.Paths != nil && !slices.Contains(s.Paths, f.Path) {
+		if f.Counts() != checker.Violated || f.Verdict == nil || (s.Paths != nil && !slices.Contains(s.Paths, f.Path)) {
 			continue
 		}
 		for _, a := range f.Verdict.Anomalies {

@@ -15,8 +15,8 @@ import (
 // the follower returns. A node that was disturbed may now have to pass on what the other has missed.
 func (d *drawer) relay() []Fault {
 	between := wanted(d.possible, func(f nemesis.Fault) bool {
-		return !d.alone(f) && f.Family() == nemesis.Network && !f.Deposes() && f.Target() == nemesis.AtLeader ||
-			f.Target() == nemesis.AtFollower && recovers(f)
+		return (!d.alone(f) && f.Family() == nemesis.Network && !f.Deposes() && f.Target() == nemesis.AtLeader) ||
+			(f.Target() == nemesis.AtFollower && recovers(f))
 	})
 	move, at := []Fault{d.opening()}, d.time(0.2, 1)
 	// The more nodes there are, the more are disturbed, so that the successor is likely to be among them.
@@ -24,7 +24,8 @@ func (d *drawer) relay() []Fault {
 		f := pick(d.rng, between)
 		length, pause := d.time(0.05, 0.4), step // the next fault waits for the restart
 		if !recovers(f) {
-			if length = d.time(0.5, 2.5); left == 1 { // what was held back arrives after the leader has fallen
+			length = d.time(0.5, 2.5)
+			if left == 1 { // what was held back arrives after the leader has fallen
 				pause = -d.time(0, 0.2)
 			}
 		}

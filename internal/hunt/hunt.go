@@ -90,7 +90,8 @@ func (h *Hunt) Run(ctx context.Context) (*State, error) {
 			}
 		}
 	}
-	if s.Finished = err == nil && ctx.Err() == nil; ctx.Err() != nil && errors.Is(err, context.Canceled) {
+	s.Finished = err == nil && ctx.Err() == nil
+	if ctx.Err() != nil && errors.Is(err, context.Canceled) {
 		err = nil
 	}
 	return s, errors.Join(err, s.save(), h.clearScratch())
@@ -107,7 +108,7 @@ func (h *Hunt) open() error {
 		h.Say("hunt %s, seed %d", h.Dir, s.Seed)
 	case err != nil:
 		return err
-	case s.Subject.String() != h.Subject.String() || h.Seed != 0 && h.Seed != s.Seed || s.Of != h.Shards || !slices.Equal(s.Shards, []int{h.Shard}):
+	case s.Subject.String() != h.Subject.String() || (h.Seed != 0 && h.Seed != s.Seed) || s.Of != h.Shards || !slices.Equal(s.Shards, []int{h.Shard}):
 		return refuse("%s holds another hunt (%v, seed %d, shards %v of %d): use the same flags, or another --out", h.Dir, s.Subject, s.Seed, s.Shards, s.Of)
 	default:
 		h.Say("resuming %s after %s and %s", h.Dir, count(s.Covered.Trials.sum(), "trial"), count(len(s.Findings), "finding"))

@@ -95,7 +95,8 @@ func (d *drawer) cascade() []Fault {
 	for left := 2 + d.rng.IntN(3)/2; left > 0; left-- {
 		hit := len(move)
 		move = append(move, Fault{At: at, What: d.weighted(d.deposers()).Name()})
-		if at += step; before >= 0 {
+		at += step
+		if before >= 0 {
 			at += pick(d.rng, []time.Duration{0, 0, d.time(0, 0.4)})
 			move[before].For = at - move[before].At
 		}
@@ -156,7 +157,8 @@ func (d *drawer) triggered(cause, f nemesis.Fault) []Fault {
 		events = append(events, d.sync(10))
 	}
 	if recovers(cause) {
-		if events = append(events, systems.CatchUp); cause.Target() == nemesis.AtLeader && d.settings.Shape.Nodes > 1 {
+		events = append(events, systems.CatchUp)
+		if cause.Target() == nemesis.AtLeader && d.settings.Shape.Nodes > 1 {
 			events = append(events, "election")
 		}
 	}

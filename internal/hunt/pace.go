@@ -36,7 +36,8 @@ func median(all []float64) float64 { return slices.Sorted(slices.Values(all))[le
 
 // learn takes the measurements of a trial.
 func (p *pace) learn(t Trial, o outcome, took time.Duration) {
-	if p.failovers = remember(p.failovers, o.failovers...); o.faulty > 0 {
+	p.failovers = remember(p.failovers, o.failovers...)
+	if o.faulty > 0 {
 		p.stretches = remember(p.stretches, o.faulty.Seconds()/max(step, end(t.Faults)).Seconds())
 		p.overheads = remember(p.overheads, (took - o.faulty).Seconds())
 	}
@@ -50,7 +51,7 @@ type size struct {
 
 // full reports whether a schedule with so many moves has room for only one more.
 func (s size) full(moves int, lines []Fault) bool {
-	return moves+1 >= s.moves || s.length > 0 && moves+1 >= fewestMoves && end(lines)+end(lines)/time.Duration(moves) >= s.length
+	return moves+1 >= s.moves || (s.length > 0 && moves+1 >= fewestMoves && end(lines)+end(lines)/time.Duration(moves) >= s.length)
 }
 
 // sizeOfTrial returns the size of the next trial, if so much time is left.
@@ -77,7 +78,8 @@ func (p *pace) failover(usual systems.Usual) time.Duration {
 func (p *pace) setTimes(d *drawer, usual systems.Usual) {
 	d.failover, d.longest = p.failover(usual), usual.FaultFor
 	d.electionLimit = max(usual.FaultFor, usual.Takeover)
-	if d.writeLimit = 2 * (d.electionLimit + usual.Healthy); p.failovers != nil {
+	d.writeLimit = 2 * (d.electionLimit + usual.Healthy)
+	if p.failovers != nil {
 		d.electionLimit = 5 * d.failover
 	}
 }
@@ -90,8 +92,9 @@ func measure(faults []checker.TestedFault, leaders []checker.Term, usual systems
 		if f.FromMS == nil || f.ToMS == nil {
 			continue
 		}
-		alone := *f.FromMS >= last && (i+1 == len(faults) || faults[i+1].FromMS != nil && *faults[i+1].FromMS >= *f.ToMS)
-		if last = max(last, *f.ToMS); alone && f.AimedAtLeader && f.LeaderChanged != nil && *f.LeaderChanged && usual.FaultFor > 0 {
+		alone := *f.FromMS >= last && (i+1 == len(faults) || (faults[i+1].FromMS != nil && *faults[i+1].FromMS >= *f.ToMS))
+		last = max(last, *f.ToMS)
+		if alone && f.AimedAtLeader && f.LeaderChanged != nil && *f.LeaderChanged && usual.FaultFor > 0 {
 			failovers = append(failovers, duration(max(f.WritesUnavailableMS, leaderless(*f.FromMS, leaders))).Seconds()/usual.FaultFor.Seconds())
 		}
 	}

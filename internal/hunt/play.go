@@ -92,7 +92,8 @@ func (h *Hunt) run(ctx context.Context, t Trial, patient bool) (o outcome, err e
 		Skipped: func(_ nemesis.Step, why error) { leftOut[reason(why)]++ },
 		Load:    func(time.Duration, time.Duration, workloads.Counts) { logs.mark() },
 	})
-	if release(); r.Run == nil {
+	release()
+	if r.Run == nil {
 		return o, failure
 	}
 	ctx = context.WithoutCancel(ctx)

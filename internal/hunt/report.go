@@ -72,7 +72,8 @@ func (f *Finding) standing() string {
 	if f.Known {
 		return text + "This is known behaviour, so it was not shrunk."
 	}
-	if text += fmt.Sprintf("The schedule keeps %d of %s", f.Trial.faults(), count(f.Drawn, "fault")); f.Trial.Rounds > 1 {
+	text += fmt.Sprintf("The schedule keeps %d of %s", f.Trial.faults(), count(f.Drawn, "fault"))
+	if f.Trial.Rounds > 1 {
 		text += fmt.Sprintf(", played %d times in a row", f.Trial.Rounds)
 	}
 	if !f.Minimal {

@@ -63,7 +63,8 @@ func (h *Hunt) search(ctx context.Context) (err error) {
 		now := h.now()
 		h.state.Spent += now.Sub(last)
 		h.state.Covered.Time += now.Sub(last)
-		if last = now; j != nil {
+		last = now
+		if j != nil {
 			r.running = slices.DeleteFunc(r.running, func(other *job) bool { return other == j })
 			if err = cmp.Or(err, r.end(trials, j), clearStore(j.store)); err != nil || r.foundEnough() {
 				stop()
@@ -80,7 +81,7 @@ func (r *searcher) foundEnough() bool {
 // sideBySide returns how many trials run at once; 0 for as many as the machine has room for.
 func (h *Hunt) sideBySide() int {
 	x, err := h.experiment(nil)
-	if e, ok := x.System.(systems.Exclusive); err != nil || x.Adopts() || h.Parallel == 0 && ok && !e.SharesMachine() {
+	if e, ok := x.System.(systems.Exclusive); err != nil || x.Adopts() || (h.Parallel == 0 && ok && !e.SharesMachine()) {
 		return 1
 	}
 	return h.Parallel
@@ -143,7 +144,8 @@ func (r *searcher) end(ctx context.Context, j *job) error {
 	}
 	j.covered.Trials, j.covered.Settings = counts{j.result: 1}, counts{}
 	for _, f := range j.Flags[1:] {
-		if j.covered.Settings[f.Name+"="+f.Value]++; j.result == failed || j.result == undecided {
+		j.covered.Settings[f.Name+"="+f.Value]++
+		if j.result == failed || j.result == undecided {
 			r.spoilt[f.String()]++
 		} else {
 			r.useful[f.String()]++

@@ -54,7 +54,8 @@ func (h *Hunt) shrink(ctx context.Context, f *Finding) error {
 		lines = f.Trial.Faults
 		ddmin.Reduce(slices.DeleteFunc(slices.Clone(lines), Fault.awaits), with)
 		for i, flag := range slices.Backward(f.Trial.Flags) {
-			if t := f.Trial; flag.Name == "set" {
+			if flag.Name == "set" {
+				t := f.Trial
 				t.Flags = slices.Delete(slices.Clone(t.Flags), i, i+1)
 				s.try(t)
 			}
@@ -93,7 +94,7 @@ func (s *shrinker) mayFail(faults []Fault) bool {
 	steps, _ := nemesis.ParseSteps([]byte(Trial{Faults: faults}.schedule()), "", s.settings) // a run reports the error
 	return steps == nil || slices.ContainsFunc(steps, func(step nemesis.Step) bool {
 		f := step.Fault()
-		return f.Traits().Any(histories.Restarts) || f.Family() != nemesis.Network && !f.Traits().Any(histories.Pauses)
+		return f.Traits().Any(histories.Restarts) || (f.Family() != nemesis.Network && !f.Traits().Any(histories.Pauses))
 	})
 }
 
@@ -117,7 +118,8 @@ func (s *shrinker) try(t Trial) bool {
 			result = "not seen"
 		}
 		s.Say("  %s: %s; %d of %d kept, %v left", count(t.faults(), "fault"), result, s.Trial.faults(), s.Drawn, s.left())
-		if s.err = cmp.Or(s.state.keep(o), clearStore(o.store)); shown {
+		s.err = cmp.Or(s.state.keep(o), clearStore(o.store))
+		if shown {
 			return true
 		}
 	}
@@ -138,7 +140,7 @@ func only(lines, kept []Fault) (rest []Fault) {
 		if line.What == nemesis.Elected.Await() || line.What == nemesis.FailedOver.Await() {
 			return inForce
 		}
-		return !line.awaits() || i+1 == len(rest) && len(kept) > 0 || i+1 < len(rest) && !rest[i+1].awaits()
+		return !line.awaits() || (i+1 == len(rest) && len(kept) > 0) || (i+1 < len(rest) && !rest[i+1].awaits())
 	}
 	for i := len(rest) - 1; i >= 0; i-- {
 		if !needed(i) {
@@ -155,7 +157,8 @@ func (h *Hunt) repeat(ctx context.Context, f *Finding) error {
 		if err != nil || ctx.Err() != nil {
 			return err
 		}
-		if f.Repeats++; slices.ContainsFunc(o.symptoms, f.like) {
+		f.Repeats++
+		if slices.ContainsFunc(o.symptoms, f.like) {
 			f.Failures++
 		}
 		h.Say("repeating %v: it failed in %d of %d, %d to go", f.Symptom, f.Failures, f.Repeats, h.Repeat-f.Repeats)

@@ -145,7 +145,8 @@ func Symptoms(system string, v *checker.Verdict, r *policy.Ruling, died bool) (a
 func withSymptom(all []Symptom, s Symptom, path string) []Symptom {
 	i := slices.IndexFunc(all, func(o Symptom) bool { return o.What == s.What && o.Known == s.Known && o.Cause == s.Cause })
 	if i < 0 {
-		if i = len(all); s.What == divergence {
+		i = len(all)
+		if s.What == divergence {
 			i = 0
 		}
 		all = slices.Insert(all, i, s)

@@ -91,7 +91,8 @@ func shifted(lines []Fault, by time.Duration) []Fault {
 // end returns when the last fault ends, by the clock of the schedule.
 func end(faults []Fault) (last time.Duration) {
 	for _, f := range faults {
-		if last = max(last, f.At); !f.awaits() {
+		last = max(last, f.At)
+		if !f.awaits() {
 			last = max(last, f.At+f.For)
 		}
 	}
