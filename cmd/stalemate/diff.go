@@ -25,12 +25,13 @@ func newDiff() *cobra.Command {
 path it shows which consistency levels held, how stale reads were, and which anomalies
 were found.
 
-Staleness counts as worse if it grew by more than both --tolerance and --floor. A level
+Staleness counts as worse if it grew by more than --tolerance plus --floor. A level
 that broke or a new kind of anomaly always counts as worse.
 
 ` + exitCodes(map[int]string{
 			exitHolds: "nothing got worse", exitViolated: "something got worse",
 			exitUndecided: "something could not be compared, and nothing else got worse",
+			exitFailed:    "the comparison could not be printed",
 		}),
 		Example: `  stalemate diff main/verdict.json store/latest
   stalemate diff store/zookeeper/20261202T081500.000Z store/latest --tolerance 50 --json`,

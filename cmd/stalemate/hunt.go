@@ -169,7 +169,7 @@ func newHuntOf(x experiment.Experiment, target string) *cobra.Command {
 
 // limitChecks adds --timeout. With the default of run, one hard history could take a whole hunt.
 func limitChecks(c *cobra.Command, to *time.Duration) {
-	c.Flags().DurationVar(to, "timeout", 5*time.Second, "time limit for checking each read path of a trial")
+	c.Flags().DurationVar(to, "timeout", 5*time.Second, "time limit for the whole check of a trial")
 	inGroup(c.Flags(), groupCheck, "timeout")
 }
 

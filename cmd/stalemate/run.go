@@ -187,7 +187,7 @@ func newRunOf(x *experiment.Experiment) *cobra.Command {
 	}
 	f.StringVar(&x.Store, "store", x.Store, "`folder` in which runs are kept")
 	f.StringVar(&x.Name, "name", x.Name, "name of the run and its folder in the store (default: made from the system and its settings)")
-	f.DurationVar(&x.CheckTimeout, "timeout", 0, "time limit for checking each read path (default: 5m)")
+	f.DurationVar(&x.CheckTimeout, "timeout", 0, "time limit for the whole check of the history (default: 5m)")
 	f.StringVar((*string)(&x.Engine), "engine", "auto", "search engine for linearizability: auto, fast, windowed or porcupine")
 	f.BoolVar(&asJSON, "json", false, "print the verdict as JSON")
 	inGroup(f, groupCheck, "timeout", "engine")

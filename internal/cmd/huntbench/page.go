@@ -2,7 +2,6 @@ package main
 
 import (
 	"fmt"
-	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -12,7 +11,6 @@ import (
 // tables returns a table for each group that has one of the subjects.
 func tables(subjects []subject, all results) string {
 	var text strings.Builder
-	programs := map[string]bool{}
 	for _, g := range groups {
 		var rows strings.Builder
 		var count, tried, found, alarms int
@@ -29,7 +27,6 @@ func tables(subjects []subject, all results) string {
 				found++
 			}
 			for _, t := range tries {
-				programs[t.Program] = true
 				if t.Symptom != "" {
 					alarms++
 				}
@@ -50,9 +47,6 @@ func tables(subjects []subject, all results) string {
 		}
 		fmt.Fprintf(&text, "\n## %s\n\n%s\n\n| subject | result | %s | by seed | symptom | no recovery | faults a minute |\n|---|---|--:|---|---|--:|--:|\n%s",
 			g.title, sum, measure, rows.String())
-	}
-	if len(programs) > 0 {
-		fmt.Fprintf(&text, "\nSHA-256 of the programs that hunted: %s.\n", strings.Join(slices.Sorted(maps.Keys(programs)), ", "))
 	}
 	return text.String()
 }
