@@ -15,6 +15,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/shell"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/own"
 	"github.com/stalemate-io/stalemate/workloads"
@@ -189,7 +190,7 @@ func (c *Canary) Close() error {
 	if c.tried {
 		err := removeKeys(c.running, c.keys, c.name, removeTime, c.created.Load())
 		if _, tidy := c.running.(systems.Tidy); tidy && err != nil {
-			err = fmt.Errorf("%w; try again with the same login: stalemate clean %s %s --addr %s", err, c.plan.System.Describe().Name, c.name, c.plan.effective()["addr"])
+			err = fmt.Errorf("%w; try again with the same login: stalemate clean %s %s --addr %s", err, c.plan.System.Describe().Name, shell.Word(c.name), shell.Word(c.plan.effective()["addr"]))
 		}
 		errs = append(errs, err)
 	}

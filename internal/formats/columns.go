@@ -70,7 +70,8 @@ type columns struct {
 	// and marked those that may leave the record out.
 	extra           []histories.Field
 	watched, marked []*column
-	untried         bool // see checkExtras
+	untried         bool   // see checkExtras
+	unfamiliar      uint64 // the shapes in which some field of the record might be novel
 }
 
 // column is a field of the records.
@@ -194,6 +195,7 @@ func (c *columns) load(rec record) error {
 	c.watched = c.watched[:0]
 	c.marked = c.marked[:0]
 	c.untried = false
+	c.unfamiliar = 0
 	return c.fill(rec.fields)
 }
 
@@ -238,6 +240,9 @@ func (c *columns) fill(fields []histories.Field) error {
 				col.value = histories.Nil
 			}
 			continue
+		}
+		if !f.Value.IsNil() {
+			c.unfamiliar |= ^col.known
 		}
 		if col.watch {
 			c.watched = append(c.watched, col)

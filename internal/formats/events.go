@@ -13,19 +13,35 @@ import (
 // nobody is the process of an event that names none.
 var nobody = histories.Process{Client: -1}
 
-// function returns the function of the record.
+// A namedFunction is what the word of a file for a function means.
+type namedFunction struct {
+	name string
+	bit  uint64 // see shapes
+	// use is called when an operation has the function. It notes how the word is read.
+	use func()
+}
+
+// nameFunction returns what a word for a function means.
+func (f *file) nameFunction(v histories.Value) *namedFunction {
+	name, meant := word(v), f.layout.function(v)
+	named := &namedFunction{name: meant, bit: f.cols.shapes.bit(meant)}
+	switch _, asked := f.layout.Functions[name]; {
+	case asked || meant == name || name == "get" || name == "put": // the builder knows these
+	case meant == fold(name) || fold(name) == "get" || fold(name) == "put":
+		named.use = func() { f.changed = true }
+	default:
+		named.use = func() { f.change("%s is read as %s", fold(name), meant) }
+	}
+	return named
+}
+
+// function returns the function of the present record, which is one of a client.
 func (f *file) function() string {
-	return f.functions.get(f.cols.get(fRole), func(v histories.Value) string {
-		name, meant := word(v), f.layout.function(v)
-		switch _, asked := f.layout.Functions[name]; {
-		case asked || meant == name || name == "get" || name == "put": // the builder knows these
-		case meant == fold(name) || fold(name) == "get" || fold(name) == "put":
-			f.changed = true
-		default:
-			f.change("%s is read as %s", fold(name), meant)
-		}
-		return meant
-	})
+	if f.called.use != nil {
+		f.called.use()
+		f.called.use = nil
+	}
+	return f.called.name
 }
 
 func (f *file) meaning(v histories.Value) meaning {
@@ -108,8 +124,7 @@ func (f *file) event(skip string) (n int, err error) {
 	if err := cmp.Or(f.place(&it.Event), f.setTime(it, at)); err != nil {
 		return 0, err
 	}
-	kind := c.get(typeRole)
-	m := f.kinds.get(kind, f.layout.eventMeaning)
+	kind, m := c.get(typeRole), f.kind
 	if m == 0 {
 		if kind.IsNil() {
 			return 0, fmt.Errorf("expected a type (invoke, ok, fail or info) in the field %s, found an event without one", f.layout.first("type"))

@@ -32,10 +32,12 @@ type file struct {
 	second                    second
 	lastIndex                 int
 	converted                 int // records
-	functions                 memo[histories.Value, string]
+	functions                 memo[histories.Value, *namedFunction]
 	meanings, kinds           memo[histories.Value, meaning]
 
-	// The present record: its events, the column with its result, and whether that repeats its value.
+	// The present record: its function and type, its events, the column with its result, and whether that repeats its value.
+	called *namedFunction
+	kind   meaning
 	now    [2]item
 	result *column
 	isEcho bool
@@ -190,8 +192,9 @@ func (f *file) convert(rec record) error {
 	it.file, it.line = f.name, rec.line
 	f.converted++
 	err := f.cols.load(rec)
-	if err == nil && f.cols.isNovel() && f.converted > sampleSize {
+	if err == nil && f.cols.isNovel(f.classify()) && f.converted > sampleSize {
 		err = f.revise(rec)
+		f.classify()
 	}
 	skip := ""
 	if err == nil && len(f.cols.marked) > 0 {
@@ -229,6 +232,7 @@ func (f *file) convertElements() error {
 		if err := f.cols.loadElement(elements[i]); err != nil {
 			return f.now[0].placed(err)
 		}
+		f.classify()
 		n, err := f.operation()
 		if err != nil {
 			return f.now[0].placed(err)

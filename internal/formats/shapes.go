@@ -1,42 +1,51 @@
 package formats
 
-import "github.com/stalemate-io/stalemate/histories"
-
 // shapes notices records that use a field in a new way, such as the first return that has a value, or
 // the first cas. Only such records can change what the layout should be.
+//
+// The shape of a record is its function, and whether it is a call. Each shape has a bit.
 type shapes struct {
-	numbers map[shape]uint64 // a bit for each
-	recent  memo[shape, uint64]
-	fields  map[string]*seenIn
+	functions map[string]uint64 // the bit for returns; the next one is for calls
+	fields    map[string]*seenIn
 }
-
-// A shape is a kind of record, by what the file itself calls its function and its type.
-type shape struct{ function, kind histories.Value }
 
 // seenIn has the bits of the shapes in which a field had a value, and of those in which it was filled.
 type seenIn struct{ present, filled uint64 }
 
 func newShapes() *shapes {
-	return &shapes{numbers: map[shape]uint64{}, fields: map[string]*seenIn{}}
+	return &shapes{functions: map[string]uint64{}, fields: map[string]*seenIn{}}
 }
 
-// bit returns the bit of a shape. All after the 63rd share one.
-func (s *shapes) bit(of shape) uint64 {
-	return s.recent.get(of, func(of shape) uint64 {
-		const last = 63
-		if s.numbers[of] == 0 && len(s.numbers) == last {
-			return 1 << last
-		}
-		if s.numbers[of] == 0 {
-			s.numbers[of] = 1 << len(s.numbers)
-		}
-		return s.numbers[of]
-	})
+// bit returns the bit for the returns of a function. All functions after the 31st share one.
+func (s *shapes) bit(function string) uint64 {
+	const last = 31
+	if s.functions[function] == 0 && len(s.functions) == last {
+		return 1 << (2 * last)
+	}
+	if s.functions[function] == 0 {
+		s.functions[function] = 1 << (2 * len(s.functions))
+	}
+	return s.functions[function]
 }
 
-// isNovel reports whether the present record uses a field in a way that none before it did.
-func (c *columns) isNovel() (novel bool) {
-	bit := c.shapes.bit(shape{c.get(fRole), c.get(typeRole)})
+// classify looks up the function and the type of the present record, and returns the bit of its shape.
+func (f *file) classify() (bit uint64) {
+	f.called = f.functions.get(f.cols.get(fRole), f.nameFunction)
+	f.kind = 0
+	if !f.layout.intervals {
+		f.kind = f.kinds.get(f.cols.get(typeRole), f.layout.eventMeaning)
+	}
+	if f.kind == called {
+		return f.called.bit << 1
+	}
+	return f.called.bit
+}
+
+// isNovel reports whether the present record uses a field in a way that none of its shape did before.
+func (c *columns) isNovel(bit uint64) (novel bool) {
+	if c.unfamiliar&bit == 0 {
+		return false
+	}
 	for _, col := range c.inTurn[:c.filled] {
 		if col.known&bit != 0 || col.value.IsNil() {
 			continue
