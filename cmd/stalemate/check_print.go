@@ -104,7 +104,9 @@ func complain(w io.Writer, text string) error {
 	lines := strings.Split("stalemate: "+text, "\n")
 	if o := textStyle(w); o.Width > 0 {
 		for i, line := range lines {
-			lines[i] = strings.TrimSuffix(reports.Wrap(line, o), "\n")
+			if !strings.HasPrefix(line, " ") { // an indented line may be one to copy
+				lines[i] = strings.TrimSuffix(reports.Wrap(line, o), "\n")
+			}
 		}
 	}
 	_, err := fmt.Fprintln(w, strings.Join(lines, "\n"))

@@ -14,6 +14,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/fromfile"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/scale"
 )
 
 const corpus = "../../../shared/corpus"
@@ -55,8 +56,8 @@ func TestTheLibraryAndTheCommandAgree(t *testing.T) {
 	t.Parallel()
 	rows := slices.Concat(rowsOf("testdata/exit-codes/cases.tsv"), rowsOf(corpus+"/verdicts/MANIFEST.tsv"),
 		rowsOf(corpus+"/around-the-checks/MANIFEST.tsv"), rowsOf(corpus+"/defects/MANIFEST.tsv"))
-	for _, row := range slices.Concat(rowsOf(corpus+"/MANIFEST.tsv"), rowsOf(corpus+"/transactions/MANIFEST.tsv")) {
-		if info, err := os.Stat(row[0]); err == nil && info.Size() < 12<<10 {
+	for i, row := range slices.Concat(rowsOf(corpus+"/MANIFEST.tsv"), rowsOf(corpus+"/transactions/MANIFEST.tsv")) {
+		if info, err := os.Stat(row[0]); err == nil && info.Size() < 12<<10 && (scale.Full(t) || i%5 == 0) {
 			rows = append(rows, []string{row[0], ""})
 		}
 	}

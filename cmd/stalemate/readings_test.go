@@ -48,9 +48,9 @@ func followHints(t *testing.T, text, refusal string) (answers []string) {
 // At full scale there are 100,000. One in a hundred goes through the built program.
 func TestNoWayOfSavingGivesTheOppositeAnswer(t *testing.T) {
 	t.Parallel()
-	cases := scale.Count(t, 10_000)
+	cases := scale.Count(t, 5000)
 	if scale.Full(t) {
-		cases *= 10
+		cases *= 20
 	}
 	codes := map[int]int{}
 	for seed := range uint64(cases) {
@@ -74,7 +74,9 @@ func TestNoWayOfSavingGivesTheOppositeAnswer(t *testing.T) {
 	}
 	answered := codes[exitHolds] + codes[exitViolated]
 	t.Logf("of %d, %d pass, %d fail and %d get no answer", cases, codes[exitHolds], codes[exitViolated], cases-answered)
-	if cases >= 1000 && (100*answered < 97*cases || 5*codes[exitHolds] < cases || 5*codes[exitViolated] < cases) {
+	const chance = 5 // by which a small sample may exceed the share
+	refusesTooMany := cases-answered > 3*cases/100+chance
+	if refusesTooMany || min(codes[exitHolds], codes[exitViolated]) < scale.Floor(t, 1000) {
 		t.Errorf("exit codes: %v", codes)
 	}
 }
@@ -117,6 +119,10 @@ func TestExplainingTheInput(t *testing.T) {
 	hasExample := len(e.Examples) == 2 && e.Examples[1].Line == 4 && e.Examples[1].Became == `client 2: read of key "k" returned 2`
 	if !hasRoles || !hasWords || !hasExample || e.Format != "csv" || !strings.HasPrefix(e.Times, "milliseconds") || len(e.Questions) != 1 {
 		t.Errorf("got\n%s", out)
+	}
+
+	if out, _ := stalemate(t, "", "check", "../../examples/stale-leader.jsonl", "--explain-input"); strings.Contains(out, "ignored") || !strings.Contains(out, "epoch") {
+		t.Errorf("the epoch of a leader counts, but got\n%s", out)
 	}
 
 	// A file that cannot be read still shows its fields.

@@ -117,6 +117,7 @@ type observer struct {
 	words    []Word
 	examples []Example
 	shown    map[string]bool // the kinds of records that have an example
+	ofFaults map[string]bool // the additional fields of events that are no operations
 	// For the mapping file: the fields of each role, and the words for functions and types.
 	roles            map[string][]string
 	functions, kinds map[string]string
@@ -128,7 +129,7 @@ const (
 )
 
 func newObserver() *observer {
-	return &observer{shown: map[string]bool{}, roles: map[string][]string{}, functions: map[string]string{}, kinds: map[string]string{}}
+	return &observer{shown: map[string]bool{}, ofFaults: map[string]bool{}, roles: map[string][]string{}, functions: map[string]string{}, kinds: map[string]string{}}
 }
 
 func (o *observer) addWord(w Word) {
@@ -151,7 +152,13 @@ func (o *observer) sawStatement(s *signal, u utterance, st *statement) {
 
 // sawRecord notes the words of the present record, and keeps it if it is the first of its kind.
 func (o *observer) sawRecord(f *file, events []item) {
-	if len(events) == 0 || !events[0].Process.IsClient() {
+	if len(events) == 0 {
+		return
+	}
+	if !events[0].Process.IsClient() {
+		for _, field := range events[0].Extra {
+			o.ofFaults[field.Name] = true
+		}
 		return
 	}
 	c := f.cols
@@ -214,6 +221,10 @@ func (o *observer) sawFile(f *file) {
 		switch {
 		case isContainer || col.name == "" || (field.Role == "" && relates(c.wholes, col.name, within)):
 			continue
+		case field.Role == "" && hasMeaningInEvents(col.name) && !c.intervals:
+			field.Role = "kept with its event"
+		case field.Role == "" && o.ofFaults[col.name] && f.idleByName[col.name] == nil:
+			field.Role = "kept with a fault or a leader"
 		case field.Role == "":
 			field.Role = "ignored"
 		}
