@@ -61,13 +61,23 @@ func (f *file) resultOfRead(v histories.Value) histories.Value {
 	case v.IsNil() && isSet(c.get(foundRole)) && f.omitsZero():
 		return f.zeroValue()
 	case v != zero || f.result == nil || f.layout.scopedMeaning("read", f.result.name, zero) != 0:
-	case c.has(foundRole) || c.has(missingRole) || !f.holds(fact{test: hasRegisters}) || f.holds(fact{test: readsReturnNil}):
+	case f.tellsZeroFromNone() || !f.holds(fact{test: hasRegisters}):
 	case f.standsForNone(v):
 		return histories.Nil
 	case f.Initial.IsNil():
 		f.askAboutZero()
 	}
 	return v
+}
+
+// tellsZeroFromNone reports whether reads have another way than 0 to say that there is no value.
+func (f *file) tellsZeroFromNone() bool {
+	for _, u := range f.cols.with[foundRole] {
+		if f.holds(fact{test: hasFlag, function: "read", field: u.name}) {
+			return true
+		}
+	}
+	return f.cols.has(missingRole) || f.holds(fact{test: readsReturnNil})
 }
 
 // askAboutZero asks whether 0 is also what a key holds before its first write. The choice for that takes
@@ -120,6 +130,13 @@ func (f *file) expected(v histories.Value) histories.Value {
 	case f.layout.explicit:
 	case v.IsNil() && f.omitsZero() && !f.cols.lists(expectedRole) && f.holds(fact{test: wasWritten, value: f.zeroValue()}):
 		return f.zeroValue()
+	case v.IsNil() && f.mayOmitExpectedZero():
+		switch f.layout.scopedMeaning("cas", f.cols.columnOf(expectedRole).name, zero) {
+		case happened:
+			return zero
+		case 0:
+			f.askAboutExpectedZero()
+		}
 	case v != zero || f.meaningOfZero("cas", expectedRole) == happened:
 	case f.meaningOfZero("cas", expectedRole) == absent:
 		return histories.Nil
@@ -130,12 +147,19 @@ func (f *file) expected(v histories.Value) histories.Value {
 	return v
 }
 
+// mayOmitExpectedZero reports whether the present cas lacks its expected value, in a file of numbers that
+// never writes false.
+func (f *file) mayOmitExpectedZero() bool {
+	c := f.cols
+	isLeftOut := c.has(expectedRole) && (f.isTable || !c.lists(expectedRole))
+	return isLeftOut && f.omitsZero() && f.zeroValue() == zero && !f.holds(fact{test: spellsFalse, field: c.columnOf(foundRole).name})
+}
+
 // askAboutExpectedZero asks what a cas expects with a 0 that nobody wrote, in a file whose reads have
 // another way to say that there is no value.
 func (f *file) askAboutExpectedZero() {
 	c := f.cols
-	tellsZeroFromNone := c.has(foundRole) || c.has(missingRole) || f.holds(fact{test: readsReturnNil})
-	if !tellsZeroFromNone || !c.has(expectedRole) || f.isAsked("expected zero") {
+	if !f.tellsZeroFromNone() || !c.has(expectedRole) || f.isAsked("expected zero") {
 		return
 	}
 	field := c.columnOf(expectedRole).name

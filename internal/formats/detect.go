@@ -22,7 +22,8 @@ var (
 func (l *layout) eventFields(s *sample, kind string) error {
 	l.explicit = !s.some(kind, l.means(returned))
 	l.set("type", kind)
-	rest := only(s.names, func(name string) bool { return name != kind })
+	// A mapping that names an entry of an object has opened it. Its other entries wait for halves.
+	rest := only(s.names, func(name string) bool { return name != kind && (l.assigned(name) || !s.isEntry(name)) })
 	ours := kind == "type" && slices.Contains([]string{"", "process"}, l.find("process", rest))
 	for _, role := range eventRoles {
 		name := l.find(role, rest)
@@ -52,9 +53,9 @@ func (l *layout) eventFields(s *sample, kind string) error {
 		l.set("id", id)
 	}
 	// Porcupine has the request and the answer in one field. With the function beside it, that is a value.
-	value := l.first("value")
+	value := cmp.Or(Mapping{}.find("value", only(rest, func(name string) bool { return !s.isEntry(name) })), l.first("value"))
 	input, output := l.find("input", rest), l.find("output", rest)
-	if l.first("f") == "" && s.some(value, isMap) {
+	if (l.first("f") == "" || strings.HasPrefix(l.first("f"), value+".")) && s.some(value, isMap) {
 		input, output = cmp.Or(input, value), cmp.Or(output, value)
 	}
 	if l.explicit && !s.some(input, isMap) && !s.some(output, isMap) && !s.some(l.first("f"), isMap) {
@@ -134,9 +135,13 @@ func (l *layout) entries(s *sample, parent string) []string {
 	return only(s.names, func(name string) bool { return parent != "" && name == parent+"."+lastPart(name) })
 }
 
-// isTagged reports whether the objects in a field have one entry each, as Rust's enums do.
+// isTagged reports whether the objects in a field have one entry each, as Rust's enums do. An empty
+// object shows a struct whose fields are left out.
 func (l *layout) isTagged(s *sample, name string) bool {
-	return s.some(name, isMap) && !s.some(name, func(v histories.Value) bool { pairs, _ := v.Pairs(); return len(pairs) > 1 })
+	return s.some(name, isMap) && !s.some(name, func(v histories.Value) bool {
+		pairs, isObject := v.Pairs()
+		return isObject && len(pairs) != 1
+	})
 }
 
 // alike gives a role to the best field, and to those that have its name in other objects.
@@ -267,8 +272,7 @@ func (l *layout) outputFields(s *sample, answered []string) {
 			found = only(inner, func(name string) bool { return isCalled(name, usual) && slices.Contains(answered, name) })
 		}
 	}
-	// An enum of Rust is never an empty object, as a struct is whose fields are all left out.
-	tagged := l.isTagged(s, l.output) && !s.some(l.output, func(v histories.Value) bool { return v == emptyMap })
+	tagged := l.isTagged(s, l.output)
 	found = append(found, only(inner, func(name string) bool {
 		variant := (isCalled(name, "ok", "some", "found") && !l.holdsFlags(s, name)) || functions.Named(l.function(histories.String(lastPart(name)))).Known()
 		return (tagged && variant) || (len(found) == 0 && isCalled(name, contents...))

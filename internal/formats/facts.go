@@ -16,6 +16,8 @@ const (
 	anySetsField
 	// hasField: the function sometimes has the field.
 	hasField
+	// hasFlag: the function sometimes has true or false in the field.
+	hasFlag
 	// spellsFalse: some record has false or 0 in the field, so the program does not omit these.
 	spellsFalse
 	// writesSpellFalse: a function that stores a value has both true and false in the field.
@@ -68,6 +70,7 @@ var factTests = [...]func(*survey, fact) bool{
 	writesSetField: func(s *survey, f fact) bool { return s.anywhere(writes, f.field, isSet) },
 	anySetsField:   func(s *survey, f fact) bool { return s.anywhere(anyFunction, f.field, isSet) },
 	hasField:       func(s *survey, f fact) bool { return s.usage(f.function, f.field).all > 0 },
+	hasFlag:        func(s *survey, f fact) bool { return s.usage(f.function, f.field).has(isFlag) },
 	spellsFalse:    func(s *survey, f fact) bool { return s.anywhere(anyFunction, f.field, isFalse) },
 	writesSpellFalse: func(s *survey, f fact) bool {
 		return s.anywhere(writes, f.field, isSet) && s.anywhere(writes, f.field, isFalse)

@@ -176,9 +176,7 @@ func (f *file) adopt(l *layout, s *sample) {
 	if l.intervals && len(f.outputs) == 0 && s.readsHaveValues(l) {
 		f.outputs = f.valueFields
 	}
-	if l.intervals {
-		f.inputs = append(f.inputs, l.input)
-	}
+	f.inputs = append(f.inputs, l.input)
 	f.answers = append(f.answers, l.output)
 	f.placesOrKeys = l.placesOrKeys()
 	for _, text := range l.notes {

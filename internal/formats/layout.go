@@ -163,6 +163,12 @@ func (s *sample) each(l *layout, visit func(c *columns, f string)) {
 	}
 }
 
+// isEntry reports whether a field stands within an object.
+func (s *sample) isEntry(name string) bool {
+	parent, _, isNested := strings.Cut(name, ".")
+	return isNested && s.some(parent, isMap)
+}
+
 // readsHaveValues reports whether some read has something in the field of the value.
 func (s *sample) readsHaveValues(l *layout) (have bool) {
 	s.each(l, func(c *columns, f string) { have = have || (answers(f) && isFilled(c.get(valueRole))) })

@@ -49,7 +49,7 @@ func (f *file) isOutcome(s *signal, u utterance) bool {
 		if f.holds(fact{test: wasWritten, value: u.value}) {
 			return false
 		}
-		return lexicon.MayBeFailure(text) || f.holdsFor(holdsOutcomes, s, u) || (isConditional(u.function) && f.holdsFor(holdsNoValues, s, u))
+		return signOf(u.function) != 0 || lexicon.MayBeFailure(text) || f.holdsFor(holdsOutcomes, s, u) || (isConditional(u.function) && f.holdsFor(holdsNoValues, s, u))
 	case u.function == "add" || u.function == "delete" || signOf(u.function) != 0 || f.layout.returns[u.function] == none:
 		return isBool(u.value)
 	case isFlag(u.value):
@@ -91,5 +91,5 @@ func (f *file) mayBeNewWord(s *signal, u utterance) bool {
 	hasOutcomes := slices.ContainsFunc([]string{"write", "cas"}, func(function string) bool {
 		return f.holds(fact{test: holdsOutcomes, function: function, field: s.name})
 	})
-	return hasOutcomes && f.holds(fact{test: isNewWord, value: u.value})
+	return (hasOutcomes || f.layout.steps) && f.holds(fact{test: isNewWord, value: u.value})
 }

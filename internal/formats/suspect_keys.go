@@ -63,6 +63,7 @@ func (r *reading) suspectKey(idle *idleField, h *histories.History) (s suspicion
 		c.Fields = map[string]string{"scope": c.Fields["key"]}
 	}
 	switch {
+	case isUnnamed && r.isArgument(idle.name): // what a request has beside its value is rarely anything else
 	case isUnnamed && factTests[hasRegisters](r.survey, fact{}):
 		c.implausible = scattersReads
 	case isUnnamed:

@@ -79,7 +79,8 @@ func (r *reading) failures(idle *idleField) (odd []oddValue) {
 			text := word(c.value)
 			isFailure := lexicon.SaysFailure(lastPart(idle.name), text) || (!r.explicit && isWordOfFailure(c.value)) || r.mayMeanUnknown(idle, c.value)
 			isRefusal := r.explicit && idle.hint == lexicon.Result && c.value == no && replaces(g.function)
-			matters := c.happened > 0 || (c.refused > 0 && r.mayMeanUnknown(idle, c.value))
+			isUnknown := c.all > c.happened+c.refused
+			matters := c.happened > 0 || (c.refused > 0 && r.mayMeanUnknown(idle, c.value)) || (isUnknown && !answers(g.function) && lexicon.MayBeRefusal(text))
 			if matters && (isFailure || isRefusal) && !r.survey.written[c.value] && !isMap(c.value) && (usesFlag || !isFalse(c.value)) {
 				odd = append(odd, g.odd(idle.name, c))
 			}
@@ -100,7 +101,8 @@ func (g *group) odd(field string, c *valueCount) oddValue {
 // mayMeanUnknown reports whether a value may say that an outcome is unknown. A cas with swapped=false
 // has then not failed for certain.
 func (r *reading) mayMeanUnknown(idle *idleField, v histories.Value) bool {
-	return !r.explicit && (usualWords[fold(word(v))] == uncertain || lexicon.MayHaveHappened(word(v)) || (isTrue(v) && lexicon.MayHaveHappened(idle.name)))
+	isError := isWordOfFailure(v) && usualWords[fold(word(v))] != refused && !lexicon.MayBeRefusal(word(v))
+	return !r.explicit && (isError || (isTrue(v) && lexicon.MayHaveHappened(idle.name)))
 }
 
 func isWordOfFailure(v histories.Value) bool {

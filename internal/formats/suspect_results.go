@@ -46,7 +46,8 @@ func (r *reading) resultOfReads(idle *idleField, h *histories.History) (first ex
 			continue
 		}
 		for _, c := range u.values {
-			isValue := isFilled(c.value) && (r.survey.written[c.value] || isNumber(c.value) || !looksLikeOutcome(c.value))
+			isZeroResult := c.value == zero && answers(g.function) && c.results == 0 && (r.survey.written[zero] || r.hasSteps())
+			isValue := isZeroResult || (isFilled(c.value) && (r.survey.written[c.value] || isNumber(c.value) || !looksLikeOutcome(c.value)))
 			switch {
 			case !isValue:
 			case !answers(g.function):
@@ -64,7 +65,12 @@ func (r *reading) resultOfReads(idle *idleField, h *histories.History) (first ex
 	wasWritten := slices.ContainsFunc(values, func(c *valueCount) bool { return r.survey.written[c.value] })
 	hasResults := factTests[readsHaveResults](r.survey, fact{}) || (h != nil && someReadHasResult(h))
 	isPeculiar := !inChanges && (wasWritten || !hasResults || (r.explicit && len(values) > 1))
-	return values[0].first, idle.hint == lexicon.Result || isPeculiar || (wasWritten && !hasResults)
+	return values[0].first, idle.hint == lexicon.Result || isPeculiar || (!hasResults && (wasWritten || r.hasSteps()))
+}
+
+// hasSteps reports whether some function is an increment or a decrement.
+func (r *reading) hasSteps() bool {
+	return slices.ContainsFunc(r.survey.groups, func(g *group) bool { return signOf(g.function) != 0 })
 }
 
 func someReadHasResult(h *histories.History) bool {
@@ -86,10 +92,10 @@ func (r *reading) resultOfChanges(idle *idleField) (first example, ok bool) {
 		for _, c := range u.values {
 			isValue := c.happened > 0 && isFilled(c.value) && !isMap(c.value) && (isNumber(c.value) || !looksLikeOutcome(c.value))
 			switch {
-			case idle.hint == lexicon.Result && !r.explicit && c.happened > 0 && len(u.values) > 1:
+			case idle.hint == lexicon.Result && !r.explicit && c.happened > 0 && (len(u.values) > 1 || isStep):
 				return c.first, true
 			case !isValue:
-			case isSum && isNumber(c.value) && len(u.values) > 1:
+			case isSum && isNumber(c.value) && (len(u.values) > 1 || r.survey.usage("read", idle.name).results == 0):
 				return c.first, true
 			case isInAnswer && r.survey.written[c.value] && !isFlag(c.value):
 				return c.first, true

@@ -54,9 +54,12 @@ type suspicion struct {
 	choices []choice
 }
 
+// isArgument reports whether a field stands in the object that is the request.
+func (r *reading) isArgument(name string) bool { return relates(r.inputs, name, within) }
+
 // isInRequests reports whether a field is known before an operation returns.
 func (r *reading) isInRequests(name string) bool {
-	return relates(r.inputs, name, within) || slices.ContainsFunc(r.survey.groups, func(g *group) bool {
+	return (r.intervals && r.isArgument(name)) || slices.ContainsFunc(r.survey.groups, func(g *group) bool {
 		return g.calls && g.fields[name] != nil && g.fields[name].has(isSet)
 	})
 }
