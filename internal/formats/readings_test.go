@@ -207,3 +207,12 @@ func TestFilesThatInviteAWrongGuess(t *testing.T) {
 		}
 	}
 }
+
+func TestAnErrorStaysOneIfResultsAreChecked(t *testing.T) {
+	const text = "op,result,call,return\nincr,1,1,2\nincr,deadline_exceeded,3,4\nincr,2,5,6\nget,2,7,8\n"
+	for _, returns := range []map[string]string{nil, {"incr": "new"}} {
+		if got := answer(t, Options{Mapping: Mapping{Returns: returns}}, text); got != passes {
+			t.Errorf("with %v: got %s", returns, got)
+		}
+	}
+}

@@ -15,6 +15,10 @@ func (f *file) understandOutput(s *signal, u utterance) statement {
 	case f.meaning(u.value) >= refused && !f.holds(fact{test: wasWritten, value: u.value}):
 		return says(weightOfWord, f.meaning(u.value))
 	case how != "" && how != none:
+		mayBeFailure := isMessage(u.value) && (signOf(u.function) != 0 || lexicon.MayBeFailure(word(u.value)))
+		if mayBeFailure && u.function != "append" && !f.holds(fact{test: wasWritten, value: u.value}) {
+			return f.understandOutcome(s, u)
+		}
 		return noObjection
 	case u.value.IsNil() && !f.holdsFor(holdsOutcomes, s, u):
 		return noObjection

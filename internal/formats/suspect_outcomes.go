@@ -63,7 +63,8 @@ func (r *reading) mayTellFound(field string) bool {
 		}
 	}
 	setByChanges := r.survey.anywhere(func(function string) bool { return !answers(function) }, field, isSet)
-	return reads.only(isFlagOrEmpty) && set.all > 0 && set.results == r.survey.returns("read").results && !setByChanges && r.Fields["found"] == ""
+	matters := set.all > 0 || r.survey.written[zero]
+	return reads.only(isFlagOrEmpty) && matters && set.results == r.survey.returns("read").results && !setByChanges && r.Fields["found"] == ""
 }
 
 // failures returns the values that look like failures, by themselves or with the name of their field.

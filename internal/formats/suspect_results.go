@@ -65,7 +65,7 @@ func (r *reading) resultOfReads(idle *idleField, h *histories.History) (first ex
 	wasWritten := slices.ContainsFunc(values, func(c *valueCount) bool { return r.survey.written[c.value] })
 	hasResults := factTests[readsHaveResults](r.survey, fact{}) || (h != nil && someReadHasResult(h))
 	isPeculiar := !inChanges && (wasWritten || !hasResults || (r.explicit && len(values) > 1))
-	return values[0].first, idle.hint == lexicon.Result || isPeculiar || (!hasResults && (wasWritten || r.hasSteps()))
+	return values[0].first, idle.hint == lexicon.Result || isPeculiar || (!hasResults && (wasWritten || (r.hasSteps() && isNumber(values[0].value))))
 }
 
 // hasSteps reports whether some function is an increment or a decrement.
