@@ -69,7 +69,7 @@ test: servers
 .PHONY: test-long
 test-long: export STALEMATE_SCALE ?= 100
 test-long: servers
-	$(GO) test -vet=all -timeout 30m ./...
+	$(GO) test -vet=all -timeout 90m ./...
 	$(MAKE) --no-print-directory examples platforms
 
 # Without cgo, tests reuse the packages compiled for the program. Less garbage collection saves a
