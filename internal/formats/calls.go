@@ -11,8 +11,8 @@ import (
 
 // calls are the operations of a file that have not returned.
 type calls struct {
-	open  map[caller]call
-	busy  map[caller]bool // clients
+	open  callerTable[call]
+	busy  callerTable[struct{}] // clients
 	named map[histories.Value]caller
 	names int
 	spare int
@@ -54,8 +54,8 @@ type call struct {
 // half completes an event with what its other half says. It returns 0 if both are left out.
 func (f *file) half(it *item, m meaning, skip string) (n int, err error) {
 	c := &f.calls
-	if c.open == nil {
-		c.open, c.busy, c.named = map[caller]call{}, map[caller]bool{}, map[histories.Value]caller{}
+	if c.named == nil {
+		c.named = map[histories.Value]caller{}
 	}
 	who, id, byID := c.byClient(it.Process), f.cols.get(idRole), f.cols.has(idRole)
 	if byID {
@@ -68,7 +68,7 @@ func (f *file) half(it *item, m meaning, skip string) (n int, err error) {
 		c.last = who
 		if skip != "" {
 			f.omitted.count(skip)
-			c.open[who] = call{skipped: true}
+			c.open.set(who, call{skipped: true})
 			return 0, nil
 		}
 		if err := f.request(it); err != nil {
@@ -77,20 +77,19 @@ func (f *file) half(it *item, m meaning, skip string) (n int, err error) {
 		if byID {
 			f.occupy(it)
 		}
-		c.open[who] = call{f: it.F, value: it.Value, process: it.Process}
+		c.open.set(who, call{f: it.F, value: it.Value, process: it.Process})
 		return 1, nil
 	}
-	asked, ok := c.open[who]
+	asked, ok := c.open.take(who)
 	if byID && who < 0 {
 		delete(c.named, id)
 	}
-	delete(c.open, who)
 	if asked.skipped {
 		return 0, nil
 	}
 	if ok && byID {
 		it.Process = asked.process
-		delete(c.busy, c.byClient(asked.process))
+		c.busy.take(c.byClient(asked.process))
 	} else if byID && it.Type != histories.Info {
 		return 0, fmt.Errorf("expected the id of an open call, found %.40q; if the field %s pairs nothing, set --field id=none", id, f.layout.first("id"))
 	}
@@ -115,7 +114,7 @@ func (f *file) half(it *item, m meaning, skip string) (n int, err error) {
 // and porcupine needs no clients at all.
 func (f *file) occupy(it *item) {
 	c := &f.calls
-	if it.Process == nobody || c.busy[c.byClient(it.Process)] {
+	if it.Process == nobody || c.busy.has(c.byClient(it.Process)) {
 		if f.trial == nil {
 			f.note("calls are paired with returns by their ids; those without a free client get a new number")
 		}
@@ -127,7 +126,7 @@ func (f *file) occupy(it *item) {
 			it.Process.Name += "/" + strconv.Itoa(c.spare)
 		}
 	}
-	c.busy[c.byClient(it.Process)] = true
+	c.busy.set(c.byClient(it.Process), struct{}{})
 }
 
 // hold delays events while an operation is open whose result will change its call.
@@ -140,12 +139,12 @@ func (f *file) hold(it *item) error {
 	kept.Extra = slices.Clone(it.Extra)
 	c.held = append(c.held, &kept)
 	if it.Type == histories.Invoke {
-		if asked, ok := c.open[c.last]; ok {
+		if asked, ok := c.open.take(c.last); ok {
 			asked.held = &kept
-			c.open[c.last] = asked
+			c.open.set(c.last, asked)
 		}
 	}
-	if len(c.open) > 0 {
+	if c.open.len() > 0 {
 		return nil
 	}
 	return f.release()

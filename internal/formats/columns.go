@@ -88,6 +88,7 @@ type column struct {
 	idle          bool // it has no role
 	watch         bool // the survey counts it
 	isResult      bool // it is watched only for what changes return
+	isSignal      bool // it has the role of one
 	hasResults    bool // it is a signal with outputRole
 	mayHaveRole   bool
 	seen          *seenIn
@@ -166,6 +167,7 @@ func (c *columns) addUse(col *column, r role) {
 		return
 	}
 	c.signals = append(c.signals, &signal{column: col, role: r, tag: u.tag})
+	col.isSignal = true
 	col.hasResults = col.hasResults || r == outputRole
 	col.isResult = r == outputRole && !col.watch
 	col.watch = true

@@ -16,7 +16,8 @@ func (f *file) surveyRecord(function string, calls bool, record tally) {
 	for _, col := range c.watched {
 		switch {
 		case col.value.IsNil():
-		case col.isResult && (calls || col != f.result || f.isEcho || record.results > 0):
+		case calls && col.isSignal && !col.idle:
+		case col.isResult && (col != f.result || f.isEcho || record.results > 0):
 		case col.idle && hasMeaningInEvents(col.name) && !f.layout.intervals:
 		case col.idle:
 			f.surveyIdle(g, histories.Field{Name: col.name, Value: col.value}, f.now[0].Value, record, f.example)
