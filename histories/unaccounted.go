@@ -12,8 +12,8 @@ import (
 )
 
 // A source can follow all rules of its format, and still mean something else than what its events say.
-// They refuse such a source or, where its meaning is
-// plain, convert it, unless ReadOptions.Literal is set.
+// Unless ReadOptions.Literal is set, ReadHistory converts such a source if its meaning is plain, and
+// refuses it otherwise.
 
 const orLiteral = "; read it with package fromfile, or set ReadOptions.Literal if it is meant as it stands"
 

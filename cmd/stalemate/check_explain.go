@@ -40,15 +40,13 @@ func (f *checkFlags) explainOne(in *inputs, s source, read formats.Options, foll
 		return s.err
 	case len(s.Files) == 0:
 		return errors.New("--explain-input applies to a history in a file; a run is in stalemate's own format")
-	case s.Test.Keyed && read.Keyed == nil:
-		read.Keyed = &s.Test.Keyed
 	}
 	files, done, err := in.sources(s.Files)
 	if err != nil {
 		return err
 	}
 	defer done()
-	e, unread := formats.Explain(read, files...)
+	e, unread := formats.Explain(s.readOptions(read), files...)
 	if e == nil {
 		return unread
 	}

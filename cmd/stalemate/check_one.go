@@ -47,12 +47,17 @@ func (f *checkFlags) oneHistory(in *inputs, s source, o judge.Options, read form
 			return f.reportedFiles(judge.Failed(f.log, err), s, false)
 		}
 	}
+	result, direct := judgeFiles(in, subject, s.Files, o, s.readOptions(read))
+	s.suggestFolder(&result)
+	return f.reportedFiles(result, s, direct)
+}
+
+// readOptions completes options with what the test of a source recorded.
+func (s *source) readOptions(read formats.Options) formats.Options {
 	if s.Test.Keyed && read.Keyed == nil {
 		read.Keyed = &s.Test.Keyed
 	}
-	result, direct := judgeFiles(in, subject, s.Files, o, read)
-	s.suggestFolder(&result)
-	return f.reportedFiles(result, s, direct)
+	return read
 }
 
 // judgeFiles reads the history of a subject from files, and judges it. For direct, see formats.Result.

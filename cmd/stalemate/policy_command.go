@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
-	"os"
 	"slices"
 	"time"
 
@@ -46,15 +45,11 @@ fail. Edit it as needed.`,
 			if err != nil {
 				return err
 			}
-			file, err := os.OpenFile(policy.File, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o666)
+			err = writeNew(policy.File, []byte(text))
 			if errors.Is(err, fs.ErrExist) {
 				return &exitError{exitUsage, fmt.Errorf("%s already exists; move it away to create another", policy.File)}
 			}
 			if err != nil {
-				return &exitError{exitFailed, err}
-			}
-			_, err = file.WriteString(text)
-			if err := errors.Join(err, file.Close()); err != nil {
 				return &exitError{exitFailed, err}
 			}
 			fmt.Fprintf(c.OutOrStdout(), "%s\nWritten to %s. ", text, policy.File)

@@ -125,7 +125,7 @@ func (c *columns) add(name string) *column {
 		whole: relates(c.wholes, name, same) || relates(c.of["each"], name, same), extra: c.isExtra(name), marks: relates(c.marks(), name, same),
 	}
 	col.idle = c.isIdle(name) && !col.marks
-	col.watch = col.idle || slices.ContainsFunc(c.placesOrKeys(), func(p placeOrKey) bool { return p.name == name })
+	col.watch = col.idle || (name != "" && name == c.placeOrKey("path"))
 	col.mayHaveRole = !col.idle || c.mayHaveRole(name)
 	for r := range roleCount {
 		c.addUse(col, r)

@@ -197,10 +197,10 @@ func (l *layout) halves(s *sample, asked, answered []string) error {
 
 // znodes takes a path or node for the key if there is no other, and its values are like /a.
 func (l *layout) znodes(s *sample) {
-	for _, p := range l.placesOrKeys() {
-		if s.all(p.name, func(v histories.Value) bool { return strings.HasPrefix(word(v), "/") }) && len(l.of["key"]) == 0 {
-			l.of["key"] = l.of[p.role]
-			l.of[p.role] = nil
+	for _, role := range []string{"path", "node"} {
+		if s.all(l.placeOrKey(role), func(v histories.Value) bool { return strings.HasPrefix(word(v), "/") }) {
+			l.of["key"] = l.of[role]
+			l.of[role] = nil
 		}
 	}
 }

@@ -70,10 +70,8 @@ func Explain(o Options, sources ...Source) (*Explanation, error) {
 	if err != nil {
 		return nil, err
 	}
-	for i := range in.sources {
-		if err := in.sources[i].keep(); err != nil {
-			return nil, err
-		}
+	if err := in.keep(); err != nil {
+		return nil, err
 	}
 	in.head = nil // only records show their fields
 	in.isObserved = true

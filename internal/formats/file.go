@@ -178,7 +178,7 @@ func (f *file) adopt(l *layout, s *sample) {
 	}
 	f.inputs = append(f.inputs, l.input)
 	f.answers = append(f.answers, l.output)
-	f.placesOrKeys = l.placesOrKeys()
+	f.pathOrKey = l.placeOrKey("path")
 	for _, text := range l.notes {
 		f.note("%s", text)
 	}

@@ -68,6 +68,9 @@ type Result struct {
 // Read reads one history. Several sources are merged by time.
 func Read(o Options, sources ...Source) (Result, error) {
 	in, err := newInput(o, sources)
+	if err == nil && in.mayBeReadAgain(o) {
+		err = in.keep()
+	}
 	if err != nil {
 		return Result{}, err
 	}
@@ -85,6 +88,9 @@ func Events(o Options, s Source, judge Judge, take func(*histories.Event) error)
 	}
 	if in.needsNoChange(o) { // all fields are passed on, so nothing is guessed
 		return in.directEvents(o, take)
+	}
+	if err := in.keep(); err != nil {
+		return nil, nil, err
 	}
 	agreement, err := in.confirm(o, judge)
 	if err != nil {

@@ -1,7 +1,6 @@
 package formats
 
 import (
-	"bytes"
 	"errors"
 	"slices"
 	"time"
@@ -30,18 +29,25 @@ func newInput(o Options, sources []Source) (*input, error) {
 	in := &input{sources: slices.Clone(sources), late: make([][]record, len(sources))}
 	if len(sources) == 1 && o.allowsDirect() {
 		head := sources[0].Text.Head()
-		skipped := comments(head)
-		in.head, _ = probe(o, append(bytes.Repeat([]byte{'\n'}, bytes.Count(head[:skipped], []byte{'\n'})), head[skipped:]...))
-		if !in.head.changed && !in.head.hasIdleFields() && !o.Timed && !in.head.values.appends {
-			return in, nil
-		}
-	}
-	for i := range in.sources {
-		if err := in.sources[i].keep(); err != nil {
-			return nil, err
-		}
+		n := comments(head)
+		in.head, _ = probe(o, append(emptyLines(head[:n]), head[n:]...))
 	}
 	return in, nil
+}
+
+// mayBeReadAgain reports whether a history may need a second pass, or have a second reading.
+func (in *input) mayBeReadAgain(o Options) bool {
+	return !in.needsNoChange(o) || in.head.hasIdleFields() || in.head.values.appends || o.Timed
+}
+
+// keep makes all sources ones that can be read again.
+func (in *input) keep() error {
+	for i := range in.sources {
+		if err := in.sources[i].keep(); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // allowsDirect reports whether package histories can read a file with these options.

@@ -231,17 +231,13 @@ func (l *layout) mayHaveRole(name string) bool {
 		slices.ContainsFunc(roleNames[:], func(role string) bool { return l.find(role, []string{name}) != "" })
 }
 
-// placesOrKeys returns the fields whose role was detected by a name that keys have too.
-func (l *layout) placesOrKeys() (all []placeOrKey) {
-	if l.explicit || len(l.of["key"]) > 0 || l.given("key") {
-		return nil
+// placeOrKey returns the field that was detected as the path or the node, if it may be the key instead.
+// ZooKeeper calls its keys by both names.
+func (l *layout) placeOrKey(role string) string {
+	if l.explicit || len(l.of["key"]) > 0 || l.given("key") || l.given(role) {
+		return ""
 	}
-	for _, role := range []string{"path", "node"} {
-		if name := l.first(role); name != "" && !l.given(role) {
-			all = append(all, placeOrKey{role, name})
-		}
-	}
-	return all
+	return l.first(role)
 }
 
 // given reports whether the mapping says which field has a role.

@@ -44,7 +44,7 @@ type reading struct {
 	ignored         []string // see Mapping.Ignore
 	idle            []*idleField
 	idleByName      map[string]*idleField
-	placesOrKeys    []placeOrKey
+	pathOrKey       string // see layout.placeOrKey
 
 	// What the records show, and what they leave open.
 	survey *survey
@@ -60,7 +60,7 @@ type reading struct {
 
 	steps     memo[string, string]
 	absences  memo[histories.Value, bool]
-	zeroAsNil bool              // the present cas expects 0, which stands for no value
+	zeroAsNil bool              // the present cas has an expected value, which may have been read as none
 	timeline  *timeline         // nil while the order is that of the file
 	take      func(*item) error // receives the events in their final order
 	converts  bool              // take needs all additional fields

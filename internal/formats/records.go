@@ -85,6 +85,11 @@ func comments(head []byte) (n int) {
 	return 0
 }
 
+// emptyLines returns as many empty lines as a text has lines.
+func emptyLines(text []byte) []byte {
+	return bytes.Repeat([]byte{'\n'}, bytes.Count(text, []byte{'\n'}))
+}
+
 // uncommented replaces the leading comments of a text by empty lines.
 func uncommented(text *histories.Plaintext) (*histories.Plaintext, error) {
 	head := text.Head()
@@ -92,7 +97,7 @@ func uncommented(text *histories.Plaintext) (*histories.Plaintext, error) {
 	if n == 0 {
 		return text, nil
 	}
-	empty := bytes.Repeat([]byte{'\n'}, bytes.Count(head[:n], []byte{'\n'}))
+	empty := emptyLines(head[:n])
 	if _, err := io.CopyN(io.Discard, text, int64(n)); err != nil {
 		return nil, err
 	}

@@ -12,8 +12,7 @@ import (
 // role is never in doubt, such as the times.
 type survey struct {
 	groups []*group
-	fields []string // in the order in which they appeared
-	known  map[string]bool
+	known  map[string]bool // the fields of all groups
 	// written has the first values that changes wrote, and all that could be taken for an outcome or
 	// for no value.
 	written map[histories.Value]bool
@@ -108,9 +107,9 @@ func (s *survey) count(function string, calls bool, record tally) *group {
 // countField adds a field of a record. It calls show if the value is new.
 func (s *survey) countField(g *group, f *histories.Field, hint lexicon.Hint, record tally, show func() example) {
 	u := g.recent.get(f.Name, func(name string) *usage {
-		if g.fields[name] == nil && len(s.fields) < mostNames {
+		if g.fields[name] == nil && len(s.known) < mostNames {
 			g.fields[name] = new(usage)
-			s.list(name)
+			s.known[name] = true
 		}
 		return g.fields[name]
 	})
@@ -132,13 +131,6 @@ func (s *survey) countField(g *group, f *histories.Field, hint lexicon.Hint, rec
 		u.values = append(u.values, &valueCount{f.Value, record, show()})
 	} else {
 		u.many = true
-	}
-}
-
-func (s *survey) list(field string) {
-	if !s.known[field] {
-		s.known[field] = true
-		s.fields = append(s.fields, field)
 	}
 }
 

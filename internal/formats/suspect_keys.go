@@ -88,20 +88,17 @@ func (r *reading) variantsOf(name string) (names []string) {
 	return names
 }
 
-// A placeOrKey is a field that has the role path or node in a history without keys. ZooKeeper calls
-// its keys by both names.
-type placeOrKey struct{ role, name string }
-
-func (r *reading) askWhetherKey(p placeOrKey) {
-	e, ok := r.partitions([]string{p.name}, nil)
-	if !ok || p.role == "node" {
+// askWhetherPathIsKey asks about the field that was detected as the path, in a history without keys.
+func (r *reading) askWhetherPathIsKey(name string) {
+	e, ok := r.partitions([]string{name}, nil)
+	if !ok {
 		return
 	}
 	r.ask(&question{
-		about: "field " + p.name, field: p.name, example: e, text: fmt.Sprintf("the field %s may be the key", p.name),
+		about: "field " + name, field: name, example: e, text: fmt.Sprintf("the field %s may be the key", name),
 		choices: []choice{
-			{text: "it is the way in which a client reads", Mapping: Mapping{Fields: map[string]string{p.role: p.name}}},
-			{text: "it is the key", mayNotFit: true, Mapping: Mapping{Fields: map[string]string{"key": p.name}}, implausible: scattersReads},
+			{text: "it is the way in which a client reads", Mapping: Mapping{Fields: map[string]string{"path": name}}},
+			{text: "it is the key", mayNotFit: true, Mapping: Mapping{Fields: map[string]string{"key": name}}, implausible: scattersReads},
 		},
 	})
 }

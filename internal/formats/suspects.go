@@ -42,8 +42,8 @@ func (r *reading) askAboutIdleFields(h *histories.History) {
 			r.ask(q)
 		}
 	}
-	for _, place := range r.placesOrKeys {
-		r.askWhetherKey(place)
+	if r.pathOrKey != "" {
+		r.askWhetherPathIsKey(r.pathOrKey)
 	}
 }
 

@@ -114,10 +114,6 @@ func (f Function) Writes() bool { return f.Changes() && !f.Reads() }
 // enqueue. The value of a cas is a pair, and a delete has none.
 func (f Function) StoresValue() bool { return f.traits&stores != 0 }
 
-// HasResult reports whether a call that succeeds may return a value that a model checks. All reads
-// do, and some writes: an acquire returns a token, and a send an offset.
-func (f Function) HasResult() bool { return f.traits&returns != 0 }
-
 // Observes reports whether a call that succeeds shows something about the object, by its result or,
 // like a cas, by its success alone.
 func (f Function) Observes() bool { return f.traits&(returns|conditional) != 0 }
