@@ -11,93 +11,19 @@ import (
 	"strings"
 	"time"
 
-	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/places/docker"
 	"github.com/stalemate-io/stalemate/systems"
 )
-
-// The settings that name containers of the user.
-const (
-	composeSetting    = "compose"
-	containersSetting = "containers"
-)
-
-// Adopts reports whether the nodes are containers that the user names with Compose or Containers.
-func (x *Experiment) Adopts() bool { return x.Compose != "" || x.Containers != "" }
-
-func (x *Experiment) adoptionSettings() []systems.Setting {
-	if _, ok := x.System.(systems.Adopting); !ok {
-		return nil
-	}
-	all := []systems.Setting{
-		{Name: composeSetting, Usual: true, To: &x.Compose, Usage: "test the cluster of a Compose `file`; it is started if it does not run"},
-		{Name: containersSetting, Usual: true, To: &x.Containers, Usage: "test the cluster in running containers, whose `names` are separated by commas"},
-		{Name: "services", To: &x.Services, Beside: composeSetting, Usage: "`names` of the services that are the nodes (default: those that answer)"},
-	}
-	for i := range all {
-		all[i].Group, all[i].Places = systems.GroupCluster, []systems.Place{systems.Connected}
-	}
-	return all
-}
-
-// adopt makes a plan use the containers that it names, if it does.
-func (p *plan) adopt() error {
-	if !p.Adopts() {
-		return nil
-	}
-	s, ok := p.System.(systems.Adopting)
-	switch {
-	case !ok:
-		return fmt.Errorf("%s cannot run in containers that it did not start", p.System.Describe().Name)
-	case p.Compose != "" && p.Containers != "":
-		return errors.New("--compose and --containers cannot be used together; --services chooses among the services of a Compose file")
-	case slices.Contains(listed(p.Containers), "") || slices.Contains(listed(p.Services), ""):
-		return errors.New("--containers and --services: expected names that are separated by single commas")
-	}
-	a := s.Adoption()
-	p.Place, p.System = systems.Connected, &adopting{System: p.System, Adopting: s, found: p.found, choice: docker.Choice{
-		Compose: p.Compose, Services: listed(p.Services), Containers: listed(p.Containers), Port: cmp.Or(p.clientPort, a.Port), Serves: a.Serves,
-	}}
-	return nil
-}
-
-// listed splits names that are separated by commas.
-func listed(names string) []string {
-	if names == "" {
-		return nil
-	}
-	return strings.Split(strings.ReplaceAll(names, " ", ""), ",")
-}
 
 // adopting is a system whose nodes are containers of the user.
 type adopting struct {
 	systems.System
 	systems.Adopting
 	choice docker.Choice
-	found  *systems.Shape  // nil until the containers were seen
-	hosts  *docker.Adopted // after Start
-}
-
-// Check checks the system's settings with an address that stands for those of the containers.
-func (a *adopting) Check(p systems.Place) error {
-	for _, s := range a.Settings() {
-		if s.Name != "addr" {
-			continue
-		}
-		if s.String() != "" {
-			return errors.New("--addr cannot be used with --compose or --containers, which find the addresses")
-		}
-		if err := errors.Join(s.Set("container:1"), a.System.Check(p), s.Set("")); err != nil {
-			return err
-		}
-	}
-	if a.choice.Compose == "" {
-		return nil
-	}
-	_, err := os.Stat(a.choice.Compose)
-	return err
+	found  *systems.Shape    // nil until the containers were seen
+	hosts  *docker.Adopted   // after Start
+	say    func(text string) // see Watch.Say
 }
 
 func (a *adopting) Find(ctx context.Context, _ systems.Place) error { return docker.Find(ctx) }
@@ -127,7 +53,7 @@ func (a *adopting) Choice() (docker.Choice, bool) { return a.choice, true }
 func (a *adopting) Start(ctx context.Context, _ systems.Place, dir string) (_ systems.Running, err error) {
 	choice, adoption := a.choice, a.Adoption()
 	choice.Breaks = places.HardwareOf(ctx)&systems.Dials != 0
-	choice.ReadsFiles = adoption.ReadsFiles
+	choice.Say = a.say
 	if a.hosts, err = docker.Adopt(ctx, choice, dir); err != nil {
 		return nil, err
 	}
@@ -245,10 +171,7 @@ func (r *recording) meet(ctx context.Context) error {
 	r.windows, r.script, r.pace = p.windows, p.script, p.pace
 	r.Load = p.Load
 	r.FaultFor, r.FaultEvery, r.DeposeWithin = p.FaultFor, p.FaultEvery, p.DeposeWithin
-	if given.kills() {
-		return a.hosts.Killable()
-	}
-	return nil
+	return r.checkKills(a.hosts)
 }
 
 // Shape returns what can be broken in the system of an experiment. If the experiment Adopts
@@ -291,34 +214,4 @@ func (p *plan) choice() (docker.Choice, bool) {
 		return s.Choice()
 	}
 	return docker.Choice{}, false
-}
-
-// KillsRunningContainers reports whether a run may kill containers that it has not started. A
-// program should ask its user before such a run.
-func (x Experiment) KillsRunningContainers(ctx context.Context) (bool, error) {
-	p := &plan{Experiment: x}
-	if err := p.adopt(); err != nil {
-		return false, &RefusedError{err}
-	}
-	choice, ok := p.choice()
-	if !ok || !x.kills() {
-		return false, nil
-	}
-	return choice.Running(ctx)
-}
-
-// kills reports whether a fault that is asked for kills a node.
-func (x Experiment) kills() bool {
-	var faults []nemesis.Fault
-	if x.Schedule == "" {
-		faults, _ = nemesis.Parse(x.Faults, nemesis.Settings{Own: x.ownFaults()}) // a run reports the error
-	} else if p, err := x.plan(); err == nil {
-		for _, step := range p.script {
-			faults = append(faults, step.Fault())
-		}
-	}
-	// A run refuses a power loss in the user's containers, so nobody needs to be asked about it.
-	return slices.ContainsFunc(faults, func(f nemesis.Fault) bool {
-		return f.Traits().Any(histories.Kills) && !f.Traits().Any(histories.CutsPower|histories.Wipes)
-	})
 }

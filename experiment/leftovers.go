@@ -225,7 +225,7 @@ func (l leftover) remove(ctx context.Context, s systems.System, w io.Writer) (er
 	}
 	dir := ""
 	if a, ok := s.(systems.Adopting); ok && l.Containers != nil {
-		s = &adopting{System: s, Adopting: a, choice: docker.Choice{Containers: l.Containers, Port: a.Adoption().Port, Serves: a.Adoption().Serves}}
+		s = &adopting{System: s, Adopting: a, choice: docker.Choice{Containers: l.Containers}.Of(a.Adoption())}
 		if dir, err = os.MkdirTemp("", "stalemate-clean-"); err != nil {
 			return err
 		}

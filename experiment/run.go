@@ -88,6 +88,9 @@ func Run(ctx context.Context, x Experiment, w Watch) (r Result, err error) {
 		return r, err
 	}
 	p.watch = w
+	if a, ok := p.System.(*adopting); ok {
+		a.say = w.Say
+	}
 	if err := p.System.Find(ctx, p.Place); err != nil && !errors.Is(err, systems.ErrToFetch) {
 		return r, err // no run is created if something that it needs is missing
 	}

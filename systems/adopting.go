@@ -9,13 +9,24 @@ import (
 type Adoption struct {
 	// Port is the usual port for clients.
 	Port int
-	// Serves returns nil if a node serves clients at a host:port, and otherwise why not.
+	// Serves returns nil if a node serves clients at a host:port, and otherwise why not. It is called
+	// again after an error, unless that is a DeniedError.
 	Serves func(ctx context.Context, address string) error
 	// Connect is like System.Start with Connected for nodes that serve. The cluster does not have
 	// to break or close them. It fails if they are not one cluster.
 	Connect func(context.Context, Adopted) (Running, error)
 	// ReadsFiles is true if the cluster calls Adopted.ReadFile to find its leader.
 	ReadsFiles bool
+
+	// OtherPorts are the usual ports of servers for which Serves returns ErrOtherRole.
+	OtherPorts []int
+	// Roster returns the system's own list of its members. It is called again and again while they
+	// start, as soon as one serves. Without it, every container that serves is a node.
+	Roster func(context.Context, Site) ([]RosterEntry, error)
+	// FixedRoster is true if that list also has the members that have not started yet.
+	FixedRoster bool
+	// Marks tell the services of the system from others in a Compose file, before any of them runs.
+	Marks Marks
 }
 
 // ErrOtherRole is returned by Adoption.Serves for a server that belongs to the system, but is no node.
@@ -29,4 +40,35 @@ type Adopted interface {
 	Named(host string) string
 	// ReadFile returns a small file of a container.
 	ReadFile(ctx context.Context, node, path string) ([]byte, error)
+}
+
+// Site is the containers among which a cluster is looked for. The Adopted that stalemate gives to
+// Adoption.Connect is a Site too.
+//
+// An advertised address is one that the system itself reports for a member, such as kafka1:9092,
+// 172.18.0.3:6379 or localhost:19092. It may mean nothing on this machine.
+type Site interface {
+	// Nodes lists the containers that serve clients, as far as they are known.
+	Nodes() []string
+	// ClientAddr returns the host:port at which this program reaches such a container.
+	ClientAddr(node string) string
+	// Locate returns the container to which an advertised address leads, or "". The port may be missing.
+	Locate(address string) string
+	// Reach returns a host:port at which this program reaches an advertised address, also while that
+	// container is cut off and after it has restarted.
+	Reach(address string) (string, error)
+}
+
+// RosterEntry is a member of a cluster, as the cluster lists it.
+type RosterEntry struct {
+	// Name is what the system calls it, such as "broker 2", and Role what it is, such as "Sentinel". A
+	// member with two roles has two entries.
+	Name, Role string
+	// Addresses are the advertised ones. The first that Site.Locate knows counts.
+	Addresses []string
+	// Container takes the place of Addresses if it is known by other means.
+	Container string
+	// Node is true if clients are to use it. It then has to serve. A container that serves and is no
+	// member, such as a proxy, is left alone.
+	Node bool
 }

@@ -22,24 +22,6 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// Choice says which of the user's containers are the nodes of a cluster.
-type Choice struct {
-	// Compose is a Compose file, and Services are those of its services that are nodes. Without
-	// Services, each service that Serves is a node.
-	Compose  string
-	Services []string
-	// Containers are names or ids of containers, instead of Compose.
-	Containers []string
-
-	// Port is the port at which a node listens for clients, inside its container. If Serves is set,
-	// it is only the usual one, and the other published ports are tried too.
-	Port int
-	// Serves returns nil if a node serves clients at a host:port of this machine.
-	Serves func(ctx context.Context, address string) error
-	// Breaks says that links will be cut, and ReadsFiles that ReadFile will be called.
-	Breaks, ReadsFiles bool
-}
-
 // Adopted is containers of the user whose nodes can be killed, paused and cut off. Close leaves them
 // as they were found. If this program is killed first, Restore does that.
 type Adopted struct {
@@ -120,6 +102,19 @@ func (a *Adopted) Created() bool { return a.undo.Project != "" }
 // Warnings implements systems.Warner.
 func (a *Adopted) Warnings() []string { return slices.Clone(a.warnings) }
 
+// say tells the user something before the load.
+func (a *Adopted) say(format string, args ...any) {
+	if a.choice.Say != nil {
+		a.choice.Say(fmt.Sprintf(format, args...))
+	}
+}
+
+// warn is like say for something that the verdict has to show too.
+func (a *Adopted) warn(format string, args ...any) {
+	a.warnings = append(a.warnings, fmt.Sprintf(format, args...))
+	a.say(format, args...)
+}
+
 // Engine returns the version of the engine.
 func (a *Adopted) Engine() string { return a.engine.Version() }
 
@@ -169,16 +164,6 @@ func (a *Adopted) member(name string) (*adoptee, error) {
 		return nil, fmt.Errorf("no node %q: expected %s", name, systems.Either(a.nodes))
 	}
 	return a.all[name], nil
-}
-
-// Killable returns an error if a container would not come back after Kill.
-func (a *Adopted) Killable() error {
-	for _, name := range slices.Concat(a.nodes, a.others) {
-		if a.state(a.all[name]).HostConfig.AutoRemove {
-			return fmt.Errorf("%s was started with --rm, so a kill would delete it and its data; use faults that pause or partition", name)
-		}
-	}
-	return nil
 }
 
 // act does something to a container, which is noted as broken from before it until Start or Resume.

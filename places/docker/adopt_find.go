@@ -8,7 +8,6 @@ import (
 	"maps"
 	"net"
 	"net/netip"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -268,26 +267,4 @@ func hostNames(c container.InspectResponse) []string {
 		names = append(names, address.String())
 	}
 	return names
-}
-
-// Running reports whether containers of the choice run already, so that Adopt would not start them.
-func (c Choice) Running(ctx context.Context) (bool, error) {
-	if c.Compose == "" {
-		return true, nil
-	}
-	e, err := Connect(ctx)
-	if err != nil {
-		return false, err
-	}
-	defer e.Close()
-	file, err := filepath.Abs(c.Compose)
-	if err != nil {
-		return false, err
-	}
-	all, err := e.containersOf(ctx, file)
-	return anyRuns(all), err
-}
-
-func anyRuns(all []container.InspectResponse) bool {
-	return slices.ContainsFunc(all, func(c container.InspectResponse) bool { return c.State.Running })
 }

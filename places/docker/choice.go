@@ -1,0 +1,70 @@
+package docker
+
+import (
+	"cmp"
+	"context"
+	"path/filepath"
+	"slices"
+
+	"github.com/moby/moby/api/types/container"
+
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// Choice says which of the user's containers are the nodes of a cluster.
+type Choice struct {
+	// Compose is a Compose file, and Services are those of its services that are nodes. Without
+	// Services, each service that Serves is a node.
+	Compose  string
+	Services []string
+	// Containers are names or ids of containers, instead of Compose.
+	Containers []string
+
+	// Port is the port at which a node listens for clients, inside its container. If Serves is set,
+	// it is only the usual one, and the other published ports are tried too.
+	Port int
+	// Serves returns nil if a node serves clients at a host:port of this machine.
+	Serves func(ctx context.Context, address string) error
+	// Roster, FixedRoster and OtherPorts are as in systems.Adoption.
+	Roster      func(context.Context, systems.Site) ([]systems.RosterEntry, error)
+	FixedRoster bool
+	OtherPorts  []int
+	// Breaks says that links will be cut, and ReadsFiles that ReadFile will be called.
+	Breaks, ReadsFiles bool
+
+	// Say, if not nil, is told what the user should know before the load.
+	Say func(text string)
+}
+
+// Of returns the choice for a system. A Port that is set stays.
+func (c Choice) Of(a systems.Adoption) Choice {
+	c.Port = cmp.Or(c.Port, a.Port)
+	c.OtherPorts = a.OtherPorts
+	c.Serves = a.Serves
+	c.Roster = a.Roster
+	c.FixedRoster = a.FixedRoster
+	c.ReadsFiles = a.ReadsFiles
+	return c
+}
+
+// Running reports whether containers of the choice run already, so that Adopt would not start them.
+func (c Choice) Running(ctx context.Context) (bool, error) {
+	if c.Compose == "" {
+		return true, nil
+	}
+	e, err := Connect(ctx)
+	if err != nil {
+		return false, err
+	}
+	defer e.Close()
+	file, err := filepath.Abs(c.Compose)
+	if err != nil {
+		return false, err
+	}
+	all, err := e.containersOf(ctx, file)
+	return anyRuns(all), err
+}
+
+func anyRuns(all []container.InspectResponse) bool {
+	return slices.ContainsFunc(all, func(c container.InspectResponse) bool { return c.State.Running })
+}
