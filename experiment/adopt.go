@@ -8,7 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/stalemate-io/stalemate/places"
@@ -33,9 +32,10 @@ func (a *adopting) Shape(systems.Place) systems.Shape {
 	if a.found != nil {
 		return *a.found
 	}
-	shape := systems.Shape{Nodes: max(5, len(a.choice.Services)+len(a.choice.Containers)), Servers: 1, Links: systems.OnlyCut}
+	shape := systems.Shape{Nodes: max(5, len(a.choice.Services)+len(a.choice.Containers)), Servers: 1, Links: systems.CutAndSlowed}
 	if a.System.Shape(systems.Connected).Roles.Brokers > 0 {
-		shape.Roles = systems.RoleSizes{Controllers: shape.Nodes, Brokers: shape.Nodes}
+		shape.Roles = systems.RoleSizes{Controllers: shape.Nodes, Brokers: shape.Nodes, Stores: shape.Nodes}
+		shape.Pushed = shape.Nodes
 	}
 	return shape
 }
@@ -61,13 +61,19 @@ func (a *adopting) Start(ctx context.Context, _ systems.Place, dir string) (_ sy
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("%w; --services or --containers names the nodes", err), a.hosts.Close())
 	}
-	a.found = &systems.Shape{Nodes: len(running.Nodes()), Servers: len(a.dependencies(running)), Links: systems.OnlyCut, Roles: systems.ShapeOf(running).Roles}
+	shape := systems.ShapeOf(a.cluster(running))
+	shape.Links = systems.CutAndSlowed // also if this run has not opened them
+	if shape.WhyUnbreakable = a.hosts.WhyUnbreakable(); shape.WhyUnbreakable != "" {
+		shape.Links = systems.Unbreakable
+	}
+	a.found = &shape
 	return running, nil
 }
 
-// dependencies lists the containers that work with the nodes of a cluster.
-func (a *adopting) dependencies(c systems.Cluster) []string {
-	return slices.DeleteFunc(a.hosts.Others(), func(name string) bool { return slices.Contains(c.Nodes(), name) })
+// cluster returns a running system together with the containers that work with its nodes.
+func (a *adopting) cluster(running systems.Running) systems.Cluster {
+	others := slices.DeleteFunc(a.hosts.Others(), func(name string) bool { return slices.Contains(running.Nodes(), name) })
+	return dependent{running, others}
 }
 
 // restarting are containers whose Start returns once the node serves.
@@ -105,12 +111,17 @@ func (d dependent) Dependencies() []string { return slices.Clone(d.others) }
 
 func (d dependent) NodesOf(role systems.NodeRole) []string { return systems.NodesOf(d.Running, role) }
 
-func (d dependent) StoreLeader(context.Context) (string, error) { return "", errors.ErrUnsupported }
+func (d dependent) StoreLeader(ctx context.Context) (string, error) {
+	if s, ok := d.Running.(systems.Specialized); ok {
+		return s.StoreLeader(ctx)
+	}
+	return "", errors.ErrUnsupported
+}
 
 // cluster returns what the nemesis acts on.
 func (r *recording) cluster() systems.Cluster {
 	if a, ok := r.System.(*adopting); ok {
-		return dependent{r.running, a.dependencies(r.running)}
+		return a.cluster(r.running)
 	}
 	return r.running
 }
@@ -128,22 +139,11 @@ func (r *recording) aliases() map[string]string {
 // leaderTime is how long the leader is looked for, to say who it is.
 const leaderTime = 5 * time.Second
 
-// meet says which containers were found, and draws the faults again for them.
+// meet says who leads the containers that were found, and plans the faults again for them.
 func (r *recording) meet(ctx context.Context) error {
 	a, ok := r.System.(*adopting)
 	if !ok {
 		return nil
-	}
-	var nodes []string
-	for _, node := range r.running.Nodes() {
-		if at := a.hosts.Published(node); at != "" {
-			node += " at " + at
-		}
-		nodes = append(nodes, node)
-	}
-	r.watch.say("found the nodes %s", strings.Join(nodes, ", "))
-	if others := a.dependencies(r.running); len(others) > 0 {
-		r.watch.say("they work with %s", strings.Join(others, ", "))
 	}
 	ctx, cancel := context.WithTimeout(ctx, leaderTime)
 	defer cancel()

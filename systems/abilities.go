@@ -347,6 +347,13 @@ type Connections interface {
 	Hold(from, to string) (held func() int, release func(), err error)
 }
 
+// Intercepting is Links that can hold back a single message.
+type Intercepting interface {
+	// HoldMessage is like Connections.Hold, but waits for a message that has a pattern. What it keeps
+	// arrives d after it was sent. After cancel, it catches no more.
+	HoldMessage(from, to string, p Pattern, d time.Duration) (held func() int, cancel func(), err error)
+}
+
 // Counting is Links that show whether a fault met any traffic.
 type Counting interface {
 	// Held returns how often a link has held something back.

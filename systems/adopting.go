@@ -18,6 +18,9 @@ type Adoption struct {
 	// ReadsFiles is true if the cluster calls Adopted.ReadFile to find its leader.
 	ReadsFiles bool
 
+	// Usable, if not nil, is for nodes that serve at several ports, of which clients may not be able to
+	// use all. It returns nil if they can use the one of a container that this program reaches at address.
+	Usable func(ctx context.Context, site Site, container, address string) error
 	// OtherPorts are the usual ports of servers for which Serves returns ErrOtherRole.
 	OtherPorts []int
 	// Roster returns the system's own list of its members. It is called again and again while they

@@ -33,7 +33,6 @@ func TestAttemptsOnContainersNameTheCommandThatWorks(t *testing.T) {
 		{"run etcd --containers a,,b", "", "expected names that are separated by single commas"},
 		{"run etcd --containers a --services a", "", "--services works only with --compose"},
 		{"run etcd --containers a,b,c --size 5", "", "--size works only with --on local or --on docker"},
-		{"run etcd --containers a,b,c --faults slow-link", "", "links can be cut but not slowed"},
 		{"run etcd --containers a,b,c --faults power-loss", "", "--faults power-loss"},
 		{"run etcd --containers a,b,c --faults kill-leader", "", "--yes allows it"},
 		{"hunt etcd --containers a,b,c", "", "--yes allows it"},

@@ -5,7 +5,6 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -18,6 +17,7 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/stalemate-io/stalemate/internal/crash"
+	"github.com/stalemate-io/stalemate/places/internal/fleet"
 	"github.com/stalemate-io/stalemate/places/local"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -28,26 +28,28 @@ type Adopted struct {
 	choice Choice
 	engine *Engine
 	dir    string
-	name   string // the label of its routers
-	image  string // of its routers
+	name   string // the label of its helpers
+	image  string // of its helpers; empty if there can be none
 	began  time.Time
 
-	all    map[string]*adoptee // never changed after Adopt
-	nodes  []string
-	others []string
-	undo   *undoFile
+	all     map[string]*adoptee // never changed after Adopt
+	fleet   *fleet.Fleet
+	cluster fleet.Cluster
+	links   *fleet.Links // nil unless they can have faults
+	undo    *undoFile
+
+	unwatch  func() // ends watching
+	watching sync.WaitGroup
 
 	warnings []string
 	closed   sync.Once
 
-	routing sync.Mutex // held while routes or routers change
-	mu      sync.Mutex
-	cuts    map[systems.Link]bool
-	batched int // calls of Together in progress
+	mu sync.Mutex
 }
 
 var (
 	_ systems.Hosts  = (*Adopted)(nil)
+	_ systems.Site   = (*Adopted)(nil)
 	_ systems.Warner = (*Adopted)(nil)
 	_ systems.Logged = (*Adopted)(nil)
 )
@@ -55,9 +57,6 @@ var (
 // adoptee is one container.
 type adoptee struct {
 	name, id string
-	port     int        // inside, 0 unless it is a node
-	forward  *forwarder // nil if the port is always published at the same one
-	router   *router    // guarded by Adopted.routing; nil while it does not run
 
 	// Guarded by Adopted.mu.
 	seen container.InspectResponse // after its last start
@@ -76,15 +75,17 @@ func Adopt(ctx context.Context, c Choice, dir string) (_ *Adopted, err error) {
 	}
 	a := &Adopted{
 		choice: c, dir: dir, name: "stalemate-" + strings.ToLower(rand.Text()[:8]), began: time.Now(),
-		all: map[string]*adoptee{}, cuts: map[systems.Link]bool{},
+		all: map[string]*adoptee{}, fleet: fleet.New(), unwatch: func() {},
 	}
 	if a.engine, err = Connect(ctx); err != nil {
 		return nil, err
 	}
+	a.fleet.Remote = a.engine.isRemote()
+	a.fleet.Revive = a.revive
 	if a.undo, err = newUndoFile(dir, a.engine.Host()); err != nil {
 		return nil, errors.Join(err, a.engine.Close())
 	}
-	for _, step := range []func(context.Context) error{a.findContainers, a.findNodes, a.prepareCuts} {
+	for _, step := range []func(context.Context) error{a.findContainers, a.startHelpers, a.findCluster, a.openLinks} {
 		if err := step(ctx); err != nil {
 			return nil, errors.Join(err, a.Close())
 		}
@@ -93,8 +94,8 @@ func Adopt(ctx context.Context, c Choice, dir string) (_ *Adopted, err error) {
 }
 
 // Nodes lists the containers that serve clients, and Others the ones that work with them.
-func (a *Adopted) Nodes() []string  { return slices.Clone(a.nodes) }
-func (a *Adopted) Others() []string { return slices.Clone(a.others) }
+func (a *Adopted) Nodes() []string  { return slices.Clone(a.cluster.Nodes) }
+func (a *Adopted) Others() []string { return slices.Clone(a.cluster.Others) }
 
 // Created reports whether the containers were created for this run.
 func (a *Adopted) Created() bool { return a.undo.Project != "" }
@@ -120,37 +121,40 @@ func (a *Adopted) Engine() string { return a.engine.Version() }
 
 // IDs returns the ids of the nodes' containers.
 func (a *Adopted) IDs() (ids []string) {
-	for _, name := range a.nodes {
+	for _, name := range a.cluster.Nodes {
 		ids = append(ids, a.all[name].id)
 	}
 	return ids
 }
 
 // ClientAddr returns where clients reach a node, which a restart does not change.
-func (a *Adopted) ClientAddr(node string) string {
-	switch c := a.all[node]; {
-	case c == nil:
-		return ""
-	case c.forward != nil:
-		return c.forward.Addr().String()
-	}
-	return a.Published(node)
-}
+func (a *Adopted) ClientAddr(node string) string { return a.fleet.ClientAddr(node) }
 
-// Published returns where the engine publishes the client port of a node now.
+// Published returns where the engine publishes the client port of a node now, or "".
 func (a *Adopted) Published(node string) string {
-	c := a.all[node]
-	return published(a.state(c))[c.port]
+	return published(a.state(a.all[node]))[a.fleet.Port(node)]
 }
 
 // Named returns the container that has a host name or an IP address, or "" if it is none of ours.
-func (a *Adopted) Named(host string) string {
-	for _, name := range slices.Concat(a.nodes, a.others) {
-		if slices.Contains(hostNames(a.state(a.all[name])), host) {
-			return name
-		}
+func (a *Adopted) Named(host string) string { return a.Locate(host) }
+
+// Locate implements systems.Site for the nodes and the others.
+func (a *Adopted) Locate(address string) string {
+	if name := a.fleet.Locate(address); slices.Contains(a.cluster.Members(), name) {
+		return name
 	}
 	return ""
+}
+
+// Reach implements systems.Site.
+func (a *Adopted) Reach(address string) (string, error) { return a.fleet.Reach(address) }
+
+// ReadFile returns a small file of a container that runs. It needs Choice.ReadsFiles.
+func (a *Adopted) ReadFile(ctx context.Context, node, path string) ([]byte, error) {
+	if _, err := a.member(node); err != nil {
+		return nil, err
+	}
+	return a.fleet.ReadFile(ctx, node, path)
 }
 
 func (a *Adopted) state(c *adoptee) container.InspectResponse {
@@ -160,8 +164,8 @@ func (a *Adopted) state(c *adoptee) container.InspectResponse {
 }
 
 func (a *Adopted) member(name string) (*adoptee, error) {
-	if !slices.Contains(a.nodes, name) && !slices.Contains(a.others, name) {
-		return nil, fmt.Errorf("no node %q: expected %s", name, systems.Either(a.nodes))
+	if !slices.Contains(a.cluster.Members(), name) {
+		return nil, fmt.Errorf("no node %q: expected %s", name, systems.Either(a.cluster.Nodes))
 	}
 	return a.all[name], nil
 }
@@ -193,11 +197,10 @@ func (a *Adopted) Kill(ctx context.Context, node string) error {
 		a.mu.Lock()
 		c.down = true
 		a.mu.Unlock()
-		a.routing.Lock() // its cuts last until it has ended, and nobody asks its router after that
-		defer a.routing.Unlock()
-		_, err := a.engine.api.ContainerKill(ctx, c.id, client.ContainerKillOptions{Signal: "KILL"})
-		c.dropRouter()
-		return err
+		return a.fleet.Stop(node, func() error {
+			_, err := a.engine.api.ContainerKill(ctx, c.id, client.ContainerKillOptions{Signal: "KILL"})
+			return err
+		})
 	})
 }
 
@@ -212,7 +215,7 @@ func (a *Adopted) Start(ctx context.Context, node string) error {
 		a.mu.Lock()
 		c.seen, c.down, c.revived = seen, false, false
 		a.mu.Unlock()
-		return errors.Join(a.undo.note(c.id, false), a.reroute(ctx, c))
+		return errors.Join(a.undo.note(c.id, false), a.attend(ctx, c))
 	})
 }
 
@@ -238,7 +241,7 @@ func (a *Adopted) Resume(ctx context.Context, node string) error {
 
 // Died reports the containers that ended by themselves, also if the engine has started them again.
 func (a *Adopted) Died() (err error) {
-	for _, name := range slices.Concat(a.nodes, a.others) {
+	for _, name := range a.cluster.Members() {
 		err = errors.Join(err, a.died(a.all[name]))
 	}
 	return err
@@ -308,15 +311,12 @@ func (a *Adopted) Close() (err error) {
 	a.closed.Do(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), composeTime)
 		defer cancel()
+		a.unwatch()
+		a.watching.Wait()
+		a.fleet.Close()
 		var wait sync.WaitGroup
-		for c := range maps.Values(a.all) {
-			wait.Go(func() {
-				a.dropRouter(c)
-				c.forward.close()
-				if _, err := a.member(c.name); err == nil {
-					_ = a.saveLog(ctx, c) // not every logging driver keeps one
-				}
-			})
+		for _, name := range a.cluster.Members() {
+			wait.Go(func() { _ = a.saveLog(ctx, a.all[name]) }) // not every logging driver keeps one
 		}
 		wait.Wait()
 		err = errors.Join(a.engine.awaitRemoval(ctx, a.name), a.undo.restore(ctx, a.engine, nil), a.engine.Close())

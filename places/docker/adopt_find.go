@@ -3,33 +3,22 @@ package docker
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"maps"
-	"net"
-	"net/netip"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/containerd/errdefs"
 	"github.com/moby/moby/api/types/container"
-	"github.com/moby/moby/api/types/network"
 	"github.com/moby/moby/client"
 
+	"github.com/stalemate-io/stalemate/places/internal/fleet"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-const (
-	// bootTime is for how long after its start a container may not serve yet, and graceTime how
-	// long an older one is tried.
-	bootTime  = 90 * time.Second
-	graceTime = 5 * time.Second
-	// probeTime limits one call of Choice.Serves, and lookEvery is the pause between two rounds.
-	probeTime = 3 * time.Second
-	lookEvery = 200 * time.Millisecond
-)
+// lookEvery is the pause between two looks at containers that start or end.
+const lookEvery = 200 * time.Millisecond
 
 func (e *Engine) inspect(ctx context.Context, id string) (container.InspectResponse, error) {
 	c, err := e.api.ContainerInspect(ctx, id, client.ContainerInspectOptions{})
@@ -71,200 +60,101 @@ func (a *Adopted) candidates() []string {
 	return slices.Sorted(maps.Keys(a.all))
 }
 
-// findNodes decides which containers are nodes, and at which port.
-func (a *Adopted) findNodes(ctx context.Context) error {
-	if a.choice.Serves != nil {
-		if err := a.probeAll(ctx); err != nil {
-			return err
-		}
+// startHelpers starts a helper beside each container. A run that neither shapes links nor reads files
+// can do without, if this program cannot run in containers and their ports are published.
+func (a *Adopted) startHelpers(ctx context.Context) (err error) {
+	a.image, err = a.engine.OwnImage(ctx)
+	if err != nil && (a.choice.Breaks || a.choice.ReadsFiles) {
+		return err
 	}
-	for _, name := range a.candidates() {
-		c := a.all[name]
-		if a.choice.Serves == nil {
-			c.port = a.choice.Port
-			if a.Published(name) == "" {
-				return fmt.Errorf("%s does not publish its port %d, which clients need", name, c.port)
-			}
+	if err != nil {
+		a.say("clients reach only published ports: %v", err)
+	}
+	return systems.Each(a.all, func(c *adoptee) error {
+		if a.choice.Serves == nil && !slices.Contains(a.candidates(), c.name) {
+			return nil
 		}
-		if c.port == 0 {
-			if a.choice.Compose == "" || a.choice.Services != nil {
-				a.others = append(a.others, name)
-			}
-			continue
-		}
-		a.nodes = append(a.nodes, name)
-		if !fixedPort(c.seen, c.port) {
-			var err error
-			if c.forward, err = forward(func() string { return a.Published(name) }); err != nil {
-				return err
-			}
-		}
+		return a.unlessEnded(ctx, c, a.attend(ctx, c))
+	})
+}
+
+// unlessEnded drops the error of a helper whose container has ended meanwhile. follow deals with that.
+func (a *Adopted) unlessEnded(ctx context.Context, c *adoptee, err error) error {
+	if err == nil {
+		return nil
+	}
+	now, unknown := a.engine.inspect(ctx, c.id)
+	if unknown == nil && now.State.Running && !now.State.Restarting && now.State.StartedAt == a.state(c).State.StartedAt {
+		return err
+	}
+	if a.choice.Serves == nil { // nobody follows it
+		return cmp.Or(a.died(c), err)
 	}
 	return nil
 }
 
-// probeAll gives a port to each candidate that serves. It waits for those that are likely to.
-func (a *Adopted) probeAll(ctx context.Context) error {
-	began := time.Now()
-	for {
-		asked := a.worthAsking()
-		errs := make([]error, len(asked))
-		var wait sync.WaitGroup
-		for i, c := range asked {
-			wait.Go(func() { errs[i] = a.probe(ctx, c) })
-		}
-		wait.Wait()
-		var patient bool
-		var failed []error
-		for i, c := range asked {
-			if errs[i] == nil {
-				patient = true // others may be like it
-				continue
-			}
-			if errors.Is(errs[i], systems.ErrOtherRole) {
-				continue
-			}
-			if err := a.follow(ctx, c); err != nil && a.hasUsualPort(c) {
-				return err
-			}
-			started, _ := time.Parse(time.RFC3339Nano, c.seen.State.StartedAt)
-			_, denied := errors.AsType[*systems.DeniedError](errs[i])
-			if a.hasUsualPort(c) || !a.foundAny() {
-				failed = append(failed, errs[i])
-				if denied {
-					return errs[i]
-				}
-			}
-			patient = patient || (time.Since(started) < bootTime && time.Since(began) < bootTime) || time.Since(began) < graceTime
-		}
-		switch {
-		case patient:
-		case failed != nil:
-			return fmt.Errorf("not every node serves clients; if these are no nodes, name those that are with --services or --containers:\n%w", errors.Join(failed...))
-		case !a.foundAny():
-			return fmt.Errorf("none of %s publishes a port for clients; the usual one is %d", strings.Join(a.candidates(), ", "), a.choice.Port)
-		default:
-			return nil
-		}
-		select {
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		case <-time.After(lookEvery):
-		}
+// findCluster decides which containers are nodes and which work with them, and leaves the rest alone.
+func (a *Adopted) findCluster(ctx context.Context) (err error) {
+	a.cluster, err = a.fleet.Find(ctx, fleet.Search{
+		Adoption: a.choice.adoption(), Candidates: a.candidates(), Named: a.choice.Compose == "" || a.choice.Services != nil,
+		Follow: a.follow, Say: a.say,
+	})
+	if err != nil {
+		return err
 	}
+	a.fleet.Keep(a.cluster.Members())
+	a.introduce()
+	for _, text := range slices.Concat(a.cluster.Warnings, a.cluster.Strangers) {
+		a.warn("%s", text)
+	}
+	return nil
 }
 
 // follow looks again at a container that does not serve yet. While a project starts, the engine may
-// restart a node until what it depends on is there. It returns an error if the container has ended
-// for good.
-func (a *Adopted) follow(ctx context.Context, c *adoptee) error {
+// restart a node until what it depends on is there.
+func (a *Adopted) follow(ctx context.Context, name string) error {
+	c := a.all[name]
 	now, err := a.engine.inspect(ctx, c.id)
 	switch {
+	case errdefs.IsNotFound(err): // it was started with --rm
+		return fleet.ErrFinished
 	case err != nil || now.State.Restarting:
 		return err
+	case !now.State.Running && now.State.ExitCode == 0:
+		return fleet.ErrFinished
 	case !now.State.Running:
 		return a.died(c)
+	case now.State.StartedAt == a.state(c).State.StartedAt:
+		return nil
 	}
+	a.mu.Lock()
 	c.seen = now
-	return nil
+	a.mu.Unlock()
+	return a.unlessEnded(ctx, c, a.attend(ctx, c))
 }
 
-// worthAsking returns the candidates with published ports that have not served yet. In a Compose
-// project, services that do not look like nodes are left alone as long as some do.
-func (a *Adopted) worthAsking() (asked []*adoptee) {
-	var likely []*adoptee
-	for _, name := range a.candidates() {
-		if c := a.all[name]; c.port != 0 || a.hasUsualPort(c) {
-			likely = append(likely, c)
-		}
+// introduce says what was found.
+func (a *Adopted) introduce() {
+	var nodes []string
+	for _, node := range a.cluster.Nodes {
+		at := cmp.Or(a.Published(node), fmt.Sprint("port ", a.fleet.Port(node)))
+		nodes = append(nodes, node+" at "+at)
 	}
-	named := a.choice.Compose == "" || a.choice.Services != nil
-	for _, name := range a.candidates() {
-		c := a.all[name]
-		if c.port == 0 && (len(published(c.seen)) > 0 || a.hasUsualPort(c)) && (named || likely == nil || slices.ContainsFunc(likely, c.resembles)) {
-			asked = append(asked, c)
-		}
+	a.say("found the nodes %s", strings.Join(nodes, ", "))
+	unknown := slices.Clone(a.cluster.Others)
+	for _, role := range a.cluster.Roles {
+		a.say("role %s: %s", role.Name, strings.Join(role.Hosts, ", "))
+		unknown = slices.DeleteFunc(unknown, func(name string) bool { return slices.Contains(role.Hosts, name) })
 	}
-	return asked
+	if len(unknown) > 0 {
+		a.say("they work with %s", strings.Join(unknown, ", "))
+	}
+	for _, name := range a.cluster.Fronts {
+		a.say("%s only passes requests on, and is left alone", name)
+	}
 }
 
-func (c *adoptee) resembles(other *adoptee) bool { return c.seen.Image == other.seen.Image }
-
-func (a *Adopted) hasUsualPort(c *adoptee) bool {
-	return published(c.seen)[a.choice.Port] != "" || exposes(c.seen, a.choice.Port)
-}
-
-func (a *Adopted) foundAny() bool {
-	return slices.ContainsFunc(slices.Collect(maps.Values(a.all)), func(c *adoptee) bool { return c.port != 0 })
-}
-
-// probe tries the published ports of a container, the usual one first, and returns the first error
-// if none serves.
-func (a *Adopted) probe(ctx context.Context, c *adoptee) (failed error) {
-	addresses := published(c.seen)
-	if len(addresses) == 0 {
-		return fmt.Errorf("%s is %s, and has no published port", c.name, c.seen.State.Status)
-	}
-	ports := slices.Sorted(maps.Keys(addresses))
-	if i := slices.Index(ports, a.choice.Port); i > 0 {
-		ports[0], ports[i] = ports[i], ports[0]
-	}
-	for _, port := range ports {
-		ctx, cancel := context.WithTimeout(ctx, probeTime)
-		err := a.choice.Serves(ctx, addresses[port])
-		cancel()
-		if err == nil {
-			c.port = port
-			return nil
-		}
-		failed = cmp.Or(failed, fmt.Errorf("%s at %s: %w", c.name, addresses[port], err))
-	}
-	return failed
-}
-
-// published returns the addresses on this machine of a container's TCP ports.
-func published(c container.InspectResponse) map[int]string {
-	all := map[int]string{}
-	for port, bindings := range c.NetworkSettings.Ports {
-		for _, b := range slices.Backward(bindings) { // the first counts
-			if host := b.HostIP; port.Proto() == network.TCP && (all[int(port.Num())] == "" || !host.Is6()) {
-				if !host.IsValid() || host.IsUnspecified() {
-					host = loopback
-				}
-				all[int(port.Num())] = net.JoinHostPort(host.String(), b.HostPort)
-			}
-		}
-	}
-	return all
-}
-
-// fixedPort reports whether a port is published at the same one after each start.
-func fixedPort(c container.InspectResponse, port int) bool {
-	_, now, _ := net.SplitHostPort(published(c)[port])
-	for exposed, bindings := range c.HostConfig.PortBindings {
-		if int(exposed.Num()) == port && slices.ContainsFunc(bindings, func(b network.PortBinding) bool { return b.HostPort == now }) {
-			return true
-		}
-	}
-	return false
-}
-
-// addressesOf returns the IP addresses of a container on all its networks.
-func addressesOf(c container.InspectResponse) (all []netip.Addr) {
-	for _, n := range c.NetworkSettings.Networks {
-		all = append(all, n.IPAddress, n.GlobalIPv6Address)
-	}
-	return slices.DeleteFunc(all, func(a netip.Addr) bool { return !a.IsValid() })
-}
-
-// hostNames returns all that other containers can dial to reach one.
-func hostNames(c container.InspectResponse) []string {
-	names := []string{strings.TrimPrefix(c.Name, "/"), c.Config.Hostname}
-	for _, n := range c.NetworkSettings.Networks {
-		names = append(names, n.Aliases...)
-	}
-	for _, address := range addressesOf(c) {
-		names = append(names, address.String())
-	}
-	return names
+// adoption is the opposite of Choice.Of.
+func (c Choice) adoption() systems.Adoption {
+	return systems.Adoption{Port: c.Port, OtherPorts: c.OtherPorts, Serves: c.Serves, Usable: c.Usable, Roster: c.Roster, FixedRoster: c.FixedRoster}
 }

@@ -25,7 +25,8 @@ type Choice struct {
 	Port int
 	// Serves returns nil if a node serves clients at a host:port of this machine.
 	Serves func(ctx context.Context, address string) error
-	// Roster, FixedRoster and OtherPorts are as in systems.Adoption.
+	// Usable, Roster, FixedRoster and OtherPorts are as in systems.Adoption.
+	Usable      func(ctx context.Context, site systems.Site, container, address string) error
 	Roster      func(context.Context, systems.Site) ([]systems.RosterEntry, error)
 	FixedRoster bool
 	OtherPorts  []int
@@ -41,6 +42,7 @@ func (c Choice) Of(a systems.Adoption) Choice {
 	c.Port = cmp.Or(c.Port, a.Port)
 	c.OtherPorts = a.OtherPorts
 	c.Serves = a.Serves
+	c.Usable = a.Usable
 	c.Roster = a.Roster
 	c.FixedRoster = a.FixedRoster
 	c.ReadsFiles = a.ReadsFiles

@@ -21,18 +21,24 @@ func routesConfig(image string, labels map[string]string) *container.Config {
 
 // run creates such a container, connects to its program and starts it.
 func (h *Host) run(ctx context.Context, api *client.Client, o client.ContainerCreateOptions) error {
-	made, err := api.ContainerCreate(ctx, o)
+	id, attached, err := createAttached(ctx, api, o)
+	h.id = id
 	if err != nil {
 		return err
 	}
-	h.id = made.ID
-	attached, err := api.ContainerAttach(ctx, h.id, client.ContainerAttachOptions{Stream: true, Stdin: true, Stdout: true, Stderr: true})
-	if err != nil {
-		return err
-	}
-	h.connect(attached.HijackedResponse)
+	h.connect(attached)
 	_, err = api.ContainerStart(ctx, h.id, client.ContainerStartOptions{})
 	return err
+}
+
+// createAttached creates a container, and connects to its input and output.
+func createAttached(ctx context.Context, api *client.Client, o client.ContainerCreateOptions) (id string, _ client.HijackedResponse, err error) {
+	made, err := api.ContainerCreate(ctx, o)
+	if err != nil {
+		return "", client.HijackedResponse{}, err
+	}
+	attached, err := api.ContainerAttach(ctx, made.ID, client.ContainerAttachOptions{Stream: true, Stdin: true, Stdout: true, Stderr: true})
+	return made.ID, attached.HijackedResponse, err
 }
 
 // ask sends a request to the host's program, and returns its result.

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"net/netip"
-	"os"
 	"strconv"
 	"strings"
 )
@@ -63,9 +62,6 @@ func ServeRoutes(in io.Reader, out io.Writer) error {
 // routes are the addresses that are cut off.
 type routes map[netip.Addr]bool
 
-// mostRead limits the size of a file that is read.
-const mostRead = 64 << 10
-
 func (r routes) serve(request string) (result string, err error) {
 	switch word, rest, _ := strings.Cut(strings.TrimSpace(request), " "); {
 	case word == openRoutes && rest == "":
@@ -103,15 +99,6 @@ func readFirstProcess(quoted string) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("read %s: expected a quoted path", quoted)
 	}
-	from := "/proc/1/cwd/"
-	if strings.HasPrefix(path, "/") {
-		from = "/proc/1/root"
-	}
-	f, err := os.Open(from + path)
-	if err != nil {
-		return "", err
-	}
-	defer f.Close()
-	text, err := io.ReadAll(io.LimitReader(f, mostRead))
+	text, err := readFileOfFirst(path)
 	return strconv.Quote(string(text)), err
 }

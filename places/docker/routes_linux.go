@@ -3,17 +3,17 @@ package docker
 import (
 	"errors"
 	"fmt"
-	"maps"
 	"net"
 	"net/netip"
 	"os"
 	"os/signal"
 	"path/filepath"
-	"slices"
 	"strings"
 	"syscall"
 
 	"github.com/vishvananda/netlink"
+
+	"github.com/stalemate-io/stalemate/places/internal/helper"
 )
 
 // checkFilters returns an error if a reverse path filter is on: see unfiltered.
@@ -81,22 +81,12 @@ func unblackhole(to netip.Addr) error {
 // dialled lists the far ends of the TCP connections that were opened from this namespace, including
 // those that it has closed during the last minute.
 func dialled() (string, error) {
-	var sockets []*netlink.Socket
-	for _, family := range []uint8{syscall.AF_INET, syscall.AF_INET6} {
-		some, err := netlink.SocketDiagTCP(family)
-		if err != nil && !errors.Is(err, netlink.ErrDumpInterrupted) && family == syscall.AF_INET {
-			return "", err
-		}
-		sockets = append(sockets, some...)
+	view, err := helper.Look(false)
+	var all []string
+	for _, to := range view.Dialled {
+		all = append(all, to.String())
 	}
-	listening, found := map[uint16]bool{}, map[string]bool{}
-	for _, s := range sockets {
-		listening[s.ID.SourcePort] = listening[s.ID.SourcePort] || s.State == netlink.TCP_LISTEN
-	}
-	for _, s := range sockets {
-		if to, ok := netip.AddrFromSlice(s.ID.Destination); ok && !listening[s.ID.SourcePort] && s.State != netlink.TCP_SYN_SENT {
-			found[netip.AddrPortFrom(to.Unmap(), s.ID.DestinationPort).String()] = true
-		}
-	}
-	return strings.Join(slices.Sorted(maps.Keys(found)), " "), nil
+	return strings.Join(all, " "), err
 }
+
+func readFileOfFirst(path string) ([]byte, error) { return helper.ReadFile(path) }

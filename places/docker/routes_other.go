@@ -14,3 +14,5 @@ func blackhole(netip.Addr) error   { return errors.ErrUnsupported }
 func unblackhole(netip.Addr) error { return errors.ErrUnsupported }
 
 func dialled() (string, error) { return "", checkFilters() }
+
+func readFileOfFirst(string) ([]byte, error) { return nil, errors.ErrUnsupported }

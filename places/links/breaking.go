@@ -1,9 +1,12 @@
 package links
 
 import (
+	"bytes"
 	"fmt"
 	"sync"
 	"time"
+
+	"github.com/stalemate-io/stalemate/systems"
 )
 
 const (
@@ -57,27 +60,58 @@ func (m *Mesh) register(p *proxied) (forget func()) {
 // end that belongs to from. Connections that are opened after the first was caught pass. held
 // returns how many were caught, and release delivers what was kept.
 func (m *Mesh) Hold(from, to string) (held func() int, release func(), err error) {
-	l, err := m.link(from, to)
+	t := &trap{released: make(chan struct{})}
+	remove, err := m.set(from, to, t)
 	if err != nil {
 		return nil, nil, err
 	}
-	t := &trap{released: make(chan struct{})}
-	if !l.trap.CompareAndSwap(nil, t) {
-		return nil, nil, fmt.Errorf("the connections from %s to %s are held already", from, to)
-	}
 	return t.count, sync.OnceFunc(func() {
-		l.trap.Store(nil)
+		remove()
 		close(t.released)
 	}), nil
+}
+
+// HoldMessage is like Hold between nodes that are plugged in, but waits for a message that has a
+// pattern. What it keeps is delivered d after that message was sent. After cancel, it catches no more.
+func (m *Mesh) HoldMessage(from, to string, pattern systems.Pattern, d time.Duration) (held func() int, cancel func(), err error) {
+	t := &trap{released: make(chan struct{}), pattern: pattern}
+	t.springs = func() { time.AfterFunc(d, func() { close(t.released) }) }
+	cancel, err = m.set(from, to, t)
+	return t.count, cancel, err
+}
+
+// set puts a trap on a link until remove is called.
+func (m *Mesh) set(from, to string, t *trap) (remove func(), err error) {
+	l, err := m.link(from, to)
+	if err != nil {
+		return nil, err
+	}
+	if !l.trap.CompareAndSwap(nil, t) {
+		return nil, fmt.Errorf("the connections from %s to %s are held already", from, to)
+	}
+	return func() { l.trap.CompareAndSwap(t, nil) }, nil
 }
 
 // trap is one Hold on a link.
 type trap struct {
 	released chan struct{}
+	pattern  systems.Pattern
+	springs  func() // if not nil, it is called when the first connection is caught
 
 	mu     sync.Mutex
 	sprung time.Time // when it caught the first connection
 	caught int
+}
+
+// matches reports whether a packet begins a message that the trap waits for. t may be nil.
+func (t *trap) matches(p packet) bool {
+	if t == nil || p.payload <= t.pattern.Offset {
+		return false
+	}
+	if t.pattern.FromPort != 0 && t.pattern.FromPort != int(p.from.Port()) {
+		return false
+	}
+	return bytes.HasPrefix(p.data()[t.pattern.Offset:], t.pattern.Bytes)
 }
 
 // catches reports whether the trap takes a connection on which something is being sent. t may be nil.
@@ -89,6 +123,9 @@ func (t *trap) catches(opened time.Time) bool {
 	defer t.mu.Unlock()
 	if t.caught == 0 {
 		t.sprung = time.Now()
+		if t.springs != nil {
+			t.springs()
+		}
 	} else if opened.After(t.sprung) {
 		return false
 	}

@@ -28,5 +28,8 @@
 // acknowledgements. It loses datagrams, and holds TCP segments until Heal, so that a connection
 // does not have to wait for its next retransmission.
 //
+// A mesh may also see only what one node sends, as beside a container. It is then told about the
+// connections that are open already, with Track.
+//
 // Reset and Hold break the TCP connections on a link, whichever way they are carried.
 package links

@@ -26,6 +26,8 @@ type flow struct {
 	// announced.
 	next, ack uint32
 	window    uint16
+	// unseen is set while these are not known: see Mesh.Track.
+	unseen bool
 
 	state flowState
 	kept  [][]byte // frames, while it is gathering
@@ -56,13 +58,14 @@ func (m *Mesh) passes(nodes pair, p packet) bool {
 	if f == nil {
 		return true
 	}
-	if int32(p.end()-f.next) > 0 {
+	if f.unseen || int32(p.end()-f.next) > 0 {
 		f.next = p.end()
+		f.unseen = false
 	}
 	if p.flags&flagACK != 0 {
 		f.ack, f.window = p.ack, p.window
 	}
-	if t := m.links[nodes].trap.Load(); f.state == flowing && p.payload > 0 && t.catches(f.opened) {
+	if t := m.links[nodes].trap.Load(); f.state == flowing && t.matches(p) && t.catches(f.opened) {
 		f.state, f.back.state = gathering, ignored
 		m.wg.Go(func() { m.deliverLate(f, t) })
 	}
@@ -79,6 +82,9 @@ func (m *Mesh) passes(nodes pair, p packet) bool {
 		}
 	case refused:
 		s.refuse(p)
+		if f.back.state == refused { // this may be the first number that its receiver accepts
+			s.inject(segment{from: p.from, to: p.to, seq: p.seq, flags: flagRST})
+		}
 	}
 	return false
 }
@@ -87,13 +93,28 @@ func (m *Mesh) passes(nodes pair, p packet) bool {
 const maxKept = 256
 
 // open adds the connection that a segment accepts.
-func (t *flows) open(nodes pair, p packet) {
+func (t *flows) open(nodes pair, p packet) *flow {
 	if t.all == nil {
 		t.all = map[ends]*flow{}
 	}
 	f := &flow{ends: ends{p.from, p.to}, nodes: nodes, opened: time.Now(), next: p.end(), ack: p.ack, window: p.window}
 	f.back = &flow{ends: ends{p.to, p.from}, nodes: pair{nodes.to, nodes.from}, opened: f.opened, next: p.ack, ack: p.end(), window: p.window, back: f}
 	t.all[f.ends], t.all[f.back.ends] = f, f.back
+	return f
+}
+
+// Track tells the mesh about a TCP connection between two nodes that are plugged in, if it has not
+// seen its handshake. Reset and Hold then apply to it, even if only the packets of from pass the mesh.
+func (m *Mesh) Track(from, to string, near, far netip.AddrPort) {
+	t := &m.packets.flows
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.all[ends{near, far}] != nil {
+		return
+	}
+	const anyWindow = 1024
+	f := t.open(pair{from, to}, packet{segment: segment{from: near, to: far, window: anyWindow}})
+	f.unseen, f.back.unseen = true, true
 }
 
 // forget removes a connection. f may be nil.
@@ -122,9 +143,14 @@ func (s *packetSwitch) reset(a, b string) (n int) {
 //
 // A host accepts a reset only with the sequence number that it expects next, which lies between the
 // two that are tried. Otherwise it answers with that number (RFC 5961), and this answer is refused.
+// If no number is known, a SYN makes it give the same answer.
 func (s *packetSwitch) resetSender(f *flow) {
 	f.state = refused
 	if s.flows.all[f.ends] != f { // a new connection has the same ports
+		return
+	}
+	if f.unseen && f.back.unseen {
+		s.inject(segment{from: f.to, to: f.from, flags: flagSYN})
 		return
 	}
 	for _, seq := range []uint32{f.back.next, f.ack} {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"maps"
 	"net/netip"
 	"os"
 	"slices"
@@ -14,12 +15,12 @@ import (
 // host has sent, and each Write gives it one. After Close, Read returns os.ErrClosed.
 type Wire interface {
 	io.ReadWriteCloser
-	// Header returns the bytes that precede the IPv4 packet in a frame that the mesh makes itself.
+	// Header returns the bytes that precede the IP packet in a frame that the mesh makes itself.
 	// In the frames of hosts, the packet begins at the same offset.
 	Header() []byte
 }
 
-// maxPacket is the size of the largest IPv4 packet.
+// maxPacket is the size of the largest IP packet.
 const maxPacket = 1<<16 - 1
 
 // plug is a host on the mesh.
@@ -32,15 +33,20 @@ type plug struct {
 type packetSwitch struct {
 	mu     sync.RWMutex
 	plugs  map[netip.Addr]*plug
-	nodes  map[string]netip.Addr
+	nodes  map[string]*plug // nil for one that was unplugged
 	cables map[pair]*stream // the packets on each link
 
 	flows flows
 }
 
-// Plug connects a host with an IPv4 address to the mesh, until its wire is closed or another host
+// Plug connects a host with an IP address to the mesh, until its wire is closed or another host
 // gets the address. The host is a node, or a client if node is "". Clients are on no link.
 func (m *Mesh) Plug(node string, address netip.Addr, w Wire) {
+	m.PlugAll(node, []netip.Addr{address}, w)
+}
+
+// PlugAll is like Plug for a host with several addresses. It takes the place of the node's earlier host.
+func (m *Mesh) PlugAll(node string, addresses []netip.Addr, w Wire) {
 	p, s := &plug{w, node}, &m.packets
 	keep := context.AfterFunc(m.ctx, func() { w.Close() })
 	m.mu.Lock()
@@ -48,21 +54,7 @@ func (m *Mesh) Plug(node string, address netip.Addr, w Wire) {
 	if m.ctx.Err() != nil {
 		return
 	}
-	s.mu.Lock()
-	if s.plugs == nil {
-		s.plugs, s.nodes, s.cables = map[netip.Addr]*plug{}, map[string]netip.Addr{}, map[pair]*stream{}
-	}
-	old := s.plugs[address]
-	s.plugs[address] = p
-	if _, known := s.nodes[node]; node != "" && !known {
-		for other, at := range s.nodes {
-			m.lay(pair{node, other}, at)
-			m.lay(pair{other, node}, address)
-		}
-		s.nodes[node] = address
-	}
-	s.mu.Unlock()
-	if old != nil {
+	for old := range m.connect(p, addresses) {
 		m.wg.Go(func() { old.Close() })
 	}
 	m.wg.Go(func() {
@@ -70,19 +62,50 @@ func (m *Mesh) Plug(node string, address netip.Addr, w Wire) {
 		keep()
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		if s.plugs[address] == p {
-			delete(s.plugs, address)
+		maps.DeleteFunc(s.plugs, func(_ netip.Addr, other *plug) bool { return other == p })
+		if s.nodes[node] == p {
+			s.nodes[node] = nil
 		}
 	})
+}
+
+// connect gives addresses to a host, and returns the hosts that it replaces.
+func (m *Mesh) connect(p *plug, addresses []netip.Addr) (replaced map[*plug]bool) {
+	s := &m.packets
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.plugs == nil {
+		s.plugs = map[netip.Addr]*plug{}
+		s.nodes = map[string]*plug{}
+		s.cables = map[pair]*stream{}
+	}
+	earlier, known := s.nodes[p.node]
+	replaced = map[*plug]bool{earlier: true}
+	for _, address := range addresses {
+		replaced[s.plugs[address]] = true
+		s.plugs[address] = p
+	}
+	delete(replaced, nil)
+	if p.node == "" {
+		return replaced
+	}
+	if !known {
+		for other := range s.nodes {
+			m.lay(pair{p.node, other})
+			m.lay(pair{other, p.node})
+		}
+	}
+	s.nodes[p.node] = p
+	return replaced
 }
 
 // Plugged reports whether a host has an address.
 func (m *Mesh) Plugged(address netip.Addr) bool { return m.packets.plug(address) != nil }
 
 // lay makes the cable of a link. The switch must be locked.
-func (m *Mesh) lay(between pair, to netip.Addr) {
+func (m *Mesh) lay(between pair) {
 	cable := newStream(m.links[between], nil, m.ctx.Done())
-	cable.connect(socket{&m.packets, to})
+	cable.connect(socket{&m.packets, between.to})
 	m.packets.cables[between] = cable
 	m.wg.Go(cable.write)
 }
@@ -111,13 +134,11 @@ func (m *Mesh) carry(from *plug) {
 // forward passes on one packet.
 func (m *Mesh) forward(from *plug, p packet) {
 	s := &m.packets
-	if p.toAll() {
+	switch to := s.plug(p.to.Addr()); {
+	case to == nil && p.toAll():
 		for _, to := range s.nodesBut(from.node) {
 			s.send(from, to, p)
 		}
-		return
-	}
-	switch to := s.plug(p.to.Addr()); {
 	case to == nil: // as if there were a host at which nothing runs
 		s.refuse(p)
 	case from.node == "" || to.node == "" || !p.tcp || m.passes(pair{from.node, to.node}, p):
@@ -171,23 +192,26 @@ func (s *packetSwitch) cable(between pair) *stream {
 func (s *packetSwitch) nodesBut(one string) (all []*plug) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
-	for node, address := range s.nodes {
-		if p := s.plugs[address]; p != nil && node != one {
+	for node, p := range s.nodes {
+		if p != nil && node != one {
 			all = append(all, p)
 		}
 	}
 	return all
 }
 
-// socket is the end of a cable: whichever host has an address.
+// socket is the end of a cable: whichever host is a node.
 type socket struct {
 	*packetSwitch
-	address netip.Addr
+	node string
 }
 
 // Write loses the frame if the host cannot take it.
 func (s socket) Write(frame []byte) (int, error) {
-	if to := s.plug(s.address); to != nil {
+	s.mu.RLock()
+	to := s.nodes[s.node]
+	s.mu.RUnlock()
+	if to != nil {
 		_, _ = to.Write(frame)
 	}
 	return len(frame), nil

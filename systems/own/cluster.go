@@ -57,9 +57,7 @@ func (s *System) Start(ctx context.Context, _ systems.Place, dir string) (_ syst
 	switch {
 	case err != nil || s.foreign:
 	case s.contained():
-		choice, _ := s.Choice()
-		choice.Breaks = c.breaksLinks
-		c.adopted, err = docker.Adopt(ctx, choice, c.dir)
+		err = c.adopt(ctx, s)
 	default:
 		err = c.startProcesses(ctx)
 	}
@@ -67,6 +65,19 @@ func (s *System) Start(ctx context.Context, _ systems.Place, dir string) (_ syst
 		return c, err
 	}
 	return c, c.setUp(ctx)
+}
+
+// adopt finds the containers of the nodes.
+func (c *cluster) adopt(ctx context.Context, s *System) (err error) {
+	choice, _ := s.Choice()
+	choice.Breaks = c.breaksLinks
+	if c.adopted, err = docker.Adopt(ctx, choice, c.dir); err != nil {
+		return err
+	}
+	if why := c.adopted.WhyUnbreakable(); why != "" && c.breaksLinks {
+		return errors.New("links cannot be cut: " + why)
+	}
+	return nil
 }
 
 // keepFile copies the file to the files of the nodes, with its placeholders, so that the

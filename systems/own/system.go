@@ -182,7 +182,7 @@ func (s *System) Shape(systems.Place) systems.Shape {
 	shape := systems.Shape{Nodes: len(s.nodes), Foreign: s.foreign, Leaderless: s.leaderless()}
 	switch {
 	case s.contained():
-		shape.Links = systems.OnlyCut
+		shape.Links = systems.CutAndSlowed
 	case s.ownAddresses() && len(s.nodes) > 1:
 		shape.Links = systems.CutAndSlowed
 	case s.namesPeer(s.setup) && !local.TellsDiallers:

@@ -1,0 +1,63 @@
+package fleet
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/stalemate-io/stalemate/places/internal/helper"
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// ask calls do with the helper of a link's sender, unless a fault has killed that.
+func (l *Links) ask(from, to string, do func(context.Context, Helper) error) error {
+	if err := l.check(from, to); err != nil {
+		return err
+	}
+	l.fleet.shaping.Lock()
+	defer l.fleet.shaping.Unlock()
+	h := l.fleet.get(from)
+	if h.helper == nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), askTime)
+	defer cancel()
+	if err := do(ctx, h.helper); err != nil {
+		return fmt.Errorf("the connections of %s: %w", from, err)
+	}
+	return nil
+}
+
+// Reset implements systems.Connections, as Hold does.
+func (l *Links) Reset(a, b string) (n int, err error) {
+	err = l.ask(a, b, func(ctx context.Context, h Helper) (err error) {
+		n, err = h.Reset(ctx, b)
+		return err
+	})
+	return n, err
+}
+
+func (l *Links) Hold(from, to string) (held func() int, release func(), err error) {
+	return l.hold(from, to, nil)
+}
+
+// HoldMessage implements systems.Intercepting.
+func (l *Links) HoldMessage(from, to string, p systems.Pattern, d time.Duration) (held func() int, cancel func(), err error) {
+	return l.hold(from, to, &helper.Message{Pattern: p, Delay: d})
+}
+
+func (l *Links) hold(from, to string, m *helper.Message) (held func() int, release func(), err error) {
+	err = l.ask(from, to, func(ctx context.Context, h Helper) error {
+		link := systems.Link{From: from, To: to}
+		l.mu.Lock()
+		l.latest[link] = helper.Counts{Held: l.latest[link].Held}
+		l.mu.Unlock()
+		return h.Hold(ctx, to, m)
+	})
+	held = func() int { return l.counts(from, to).Caught }
+	release = sync.OnceFunc(func() {
+		_ = l.ask(from, to, func(ctx context.Context, h Helper) error { return h.Release(ctx, to) }) // one that has ended holds nothing
+	})
+	return held, release, err
+}

@@ -1,0 +1,243 @@
+package fleet
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net/netip"
+	"reflect"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/stalemate-io/stalemate/places/internal/helper"
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// Links are the links between some hosts, on all their networks. The helper of the sender shapes each.
+type Links struct {
+	fleet   *Fleet
+	members []string
+
+	mu sync.Mutex
+	// strangers say which members of the cluster are not among these, and so are never cut off.
+	strangers []string
+	broken    map[systems.Link]condition
+	batched   int                               // calls of Together in progress
+	told      map[string]map[string]helper.Peer // what each helper was told last
+	// latest are the counts of the present helpers, and earlier the packets that those before have held.
+	latest  map[systems.Link]helper.Counts
+	earlier map[systems.Link]int64
+}
+
+type condition struct {
+	cut   bool
+	delay time.Duration
+}
+
+var (
+	_ systems.Links        = (*Links)(nil)
+	_ systems.Bypassable   = (*Links)(nil)
+	_ systems.Connections  = (*Links)(nil)
+	_ systems.Counting     = (*Links)(nil)
+	_ systems.Intercepting = (*Links)(nil)
+	_ systems.Simultaneous = (*Links)(nil)
+)
+
+// OpenLinks returns the links between some hosts, which need helpers. strangers has a sentence for each
+// further member of the cluster.
+func (f *Fleet) OpenLinks(members, strangers []string) (*Links, error) {
+	l := &Links{
+		fleet: f, members: members, strangers: strangers,
+		broken: map[systems.Link]condition{}, told: map[string]map[string]helper.Peer{},
+		latest: map[systems.Link]helper.Counts{}, earlier: map[systems.Link]int64{},
+	}
+	f.mu.Lock()
+	f.links = l
+	f.mu.Unlock()
+	return l, l.apply()
+}
+
+// Cut implements systems.Links, as Delay and Heal do.
+func (l *Links) Cut(from, to string) error {
+	return l.change(from, to, func(c *condition) { c.cut = true })
+}
+
+func (l *Links) Delay(from, to string, d time.Duration) error {
+	return l.change(from, to, func(c *condition) { c.delay = d })
+}
+
+func (l *Links) Heal(from, to string) error {
+	return l.change(from, to, func(c *condition) { *c = condition{} })
+}
+
+func (l *Links) check(from, to string) error {
+	if from == to || !slices.Contains(l.members, from) || !slices.Contains(l.members, to) {
+		return fmt.Errorf("no link from %q to %q: expected two of %s", from, to, systems.Either(l.members))
+	}
+	return nil
+}
+
+func (l *Links) change(from, to string, change func(*condition)) error {
+	if err := l.check(from, to); err != nil {
+		return err
+	}
+	link := systems.Link{From: from, To: to}
+	l.mu.Lock()
+	c := l.broken[link]
+	change(&c)
+	l.broken[link] = c
+	later := l.batched > 0
+	l.mu.Unlock()
+	if later {
+		return nil
+	}
+	return l.apply()
+}
+
+// Together tells all helpers at once what has changed.
+func (l *Links) Together(change func() error) error {
+	batch := func(n int) {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		l.batched += n
+	}
+	batch(1)
+	err := change()
+	batch(-1)
+	return errors.Join(err, l.apply())
+}
+
+// apply tells the helpers about the links. If that fails, it tries again with new helpers for the
+// hosts that have restarted.
+func (l *Links) apply() error {
+	tell := func() error {
+		l.fleet.shaping.Lock()
+		defer l.fleet.shaping.Unlock()
+		return l.tell()
+	}
+	err := tell()
+	if err == nil || l.fleet.Revive == nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), askTime)
+	defer cancel()
+	_ = l.fleet.Revive(ctx) // the second try shows what is still wrong
+	return tell()
+}
+
+// tell tells each helper what has changed for it. Fleet.shaping must be locked, and l may be nil.
+func (l *Links) tell() error {
+	if l == nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), askTime)
+	defer cancel()
+	hosts := map[string]host{}
+	for _, name := range l.members {
+		hosts[name] = l.fleet.get(name)
+	}
+	addresses := addressesOf(hosts)
+	return systems.Each(hosts, func(h host) error {
+		if h.helper == nil {
+			return nil
+		}
+		peers, changed := l.peersOf(h.Name, addresses)
+		if !changed && !h.helper.Ended() {
+			return nil
+		}
+		if err := h.helper.Shape(ctx, peers); err != nil {
+			return fmt.Errorf("the links of %s: %w", h.Name, err)
+		}
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		l.told[h.Name] = peers
+		return nil
+	})
+}
+
+// addressesOf returns the addresses of each host. That of one that was killed may belong to another by now.
+func addressesOf(hosts map[string]host) map[string][]netip.Addr {
+	owners := map[netip.Addr]host{}
+	for _, h := range hosts {
+		for _, address := range h.Addresses {
+			if owner, taken := owners[address]; !taken || h.Started.After(owner.Started) {
+				owners[address] = h
+			}
+		}
+	}
+	addresses := map[string][]netip.Addr{}
+	for _, address := range slices.SortedFunc(maps.Keys(owners), netip.Addr.Compare) {
+		name := owners[address].Name
+		addresses[name] = append(addresses[name], address)
+	}
+	return addresses
+}
+
+// peersOf returns what the helper of a host has to know, and whether it was told something else.
+func (l *Links) peersOf(from string, addresses map[string][]netip.Addr) (peers map[string]helper.Peer, changed bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	peers = map[string]helper.Peer{}
+	for _, to := range l.members {
+		if c := l.broken[systems.Link{From: from, To: to}]; to != from {
+			peers[to] = helper.Peer{Addresses: addresses[to], Cut: c.cut, Delay: c.delay}
+		}
+	}
+	return peers, !reflect.DeepEqual(peers, l.told[from])
+}
+
+// forget is called when the helper of a host has ended. l may be nil.
+func (l *Links) forget(name string) {
+	if l == nil {
+		return
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	delete(l.told, name)
+	for link, counts := range l.latest {
+		if link.From == name {
+			l.earlier[link] += counts.Held
+			l.latest[link] = helper.Counts{Caught: counts.Caught}
+		}
+	}
+}
+
+// count asks the helper of a host for its counts. If it does not answer, the last ones stay. Fleet.shaping
+// must be locked, and l may be nil.
+func (l *Links) count(name string) {
+	if l == nil {
+		return
+	}
+	h := l.fleet.get(name)
+	if h.helper == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), askTime)
+	defer cancel()
+	all, _ := h.helper.Count(ctx)
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for to, counts := range all {
+		link := systems.Link{From: name, To: to}
+		counts.Caught = max(counts.Caught, l.latest[link].Caught) // an earlier helper may have caught them
+		l.latest[link] = counts
+	}
+}
+
+// counts returns how much traffic the faults on a link have met.
+func (l *Links) counts(from, to string) helper.Counts {
+	l.fleet.shaping.Lock()
+	defer l.fleet.shaping.Unlock()
+	l.count(from)
+	link := systems.Link{From: from, To: to}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	counts := l.latest[link]
+	counts.Held += l.earlier[link]
+	return counts
+}
+
+// Held implements systems.Counting.
+func (l *Links) Held(from, to string) int64 { return l.counts(from, to).Held }

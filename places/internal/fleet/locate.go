@@ -1,0 +1,118 @@
+package fleet
+
+import (
+	"context"
+	"net"
+	"net/netip"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// endpoint is a port inside a host.
+type endpoint struct {
+	host string
+	port int
+}
+
+// Locate returns the host to which an address leads that a system advertises, or "". The port may be missing.
+func (f *Fleet) Locate(address string) string { return f.locate(address).host }
+
+// locate tries the three ways in which an address can lead to a host:
+//
+//	kafka1:9092      by its name or IP address
+//	localhost:19092  by a port that is published for it
+//	localhost:12379  by a port at which it listens in a network that it shares
+func (f *Fleet) locate(address string) endpoint {
+	name, port := splitAddress(address)
+	var named, published, listening []endpoint
+	for _, other := range f.names() {
+		h := f.get(other)
+		if h.isCalled(name) {
+			named = append(named, endpoint{other, port})
+		}
+		for inside, at := range h.Published {
+			if _, outside := splitAddress(at); outside == port {
+				published = append(published, endpoint{other, inside})
+			}
+		}
+		if h.Shares != "" && h.listensAt(port) {
+			listening = append(listening, endpoint{other, port})
+		}
+	}
+	if len(named) == 1 && len(listening) == 0 {
+		return named[0]
+	}
+	if serving := slices.DeleteFunc(named, func(e endpoint) bool { return !f.get(e.host).listensAt(port) }); len(serving) == 1 {
+		return serving[0]
+	}
+	if byPort := append(published, listening...); len(byPort) == 1 && f.isMachine(name) {
+		return byPort[0]
+	}
+	return endpoint{}
+}
+
+// splitAddress returns the parts of host:port. The port is 0 if there is none.
+func splitAddress(address string) (name string, port int) {
+	name, number, err := net.SplitHostPort(address)
+	if err != nil {
+		return strings.Trim(address, "[]"), 0
+	}
+	port, _ = strconv.Atoi(number)
+	return name, port
+}
+
+// isCalled reports whether a host has a name or an IP address.
+func (h Host) isCalled(name string) bool {
+	if ip, err := netip.ParseAddr(name); err == nil {
+		return slices.Contains(h.Addresses, ip.Unmap())
+	}
+	name = strings.TrimSuffix(name, ".")
+	return name != "" && slices.ContainsFunc(h.Aliases, func(alias string) bool { return strings.EqualFold(alias, name) })
+}
+
+func (h host) listensAt(port int) bool {
+	return slices.ContainsFunc(h.view.Listening, func(at netip.AddrPort) bool { return int(at.Port()) == port })
+}
+
+// machineNames are the names that engines give to the machine that they run on.
+var machineNames = []string{"", "localhost", "host.docker.internal", "gateway.docker.internal", "host.containers.internal"}
+
+// lookupTime limits the search for the addresses of a name.
+const lookupTime = time.Second
+
+// isMachine reports whether a name or an IP address stands for the machine that publishes ports. If not,
+// it is that of a member elsewhere, which merely has the number of a published port.
+func (f *Fleet) isMachine(name string) bool {
+	if slices.Contains(machineNames, strings.ToLower(name)) {
+		return true
+	}
+	f.mu.Lock()
+	is, known := f.machine[name]
+	f.mu.Unlock()
+	if known {
+		return is
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), lookupTime)
+	defer cancel()
+	found, _ := net.DefaultResolver.LookupNetIP(ctx, "ip", name)
+	is = slices.ContainsFunc(found, func(ip netip.Addr) bool { return f.isMachineAddress(ip.Unmap()) })
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.machine[name] = is
+	return is
+}
+
+func (f *Fleet) isMachineAddress(ip netip.Addr) bool {
+	if ip.IsLoopback() || ip.IsUnspecified() {
+		return true
+	}
+	own, _ := net.InterfaceAddrs()
+	for _, address := range own {
+		if prefix, err := netip.ParsePrefix(address.String()); err == nil && prefix.Addr() == ip {
+			return true
+		}
+	}
+	return slices.ContainsFunc(f.names(), func(name string) bool { return slices.Contains(f.get(name).Gateways, ip) })
+}

@@ -1,0 +1,263 @@
+package fleet
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// Search says how to find a cluster among the hosts.
+type Search struct {
+	// Adoption describes the system. Without Serves, every candidate is a node and listens at Port.
+	systems.Adoption
+	// Candidates are the hosts that may be nodes, and Named is true if the user has named them.
+	Candidates []string
+	Named      bool
+	// Follow is called for a host that does not serve yet, and calls Set if that has restarted. It returns
+	// ErrFinished or another error if the host has ended for good.
+	Follow func(ctx context.Context, name string) error
+	// Say is told why the search takes long.
+	Say func(format string, args ...any)
+}
+
+// ErrFinished is returned by Search.Follow for a job that has ended well.
+var ErrFinished = errors.New("it has ended")
+
+// The times of a search. They are variables for tests.
+var (
+	// bootTime is for how long after its start a host may be busy with starting.
+	bootTime = 2 * time.Minute
+	// quietTime is how long a search goes on after the last sign of that, and graceTime how long it
+	// lasts among older hosts.
+	quietTime = 8 * time.Second
+	graceTime = 3 * time.Second
+	// probeTime limits one question to a port, and rosterTime one call of Adoption.Roster.
+	probeTime  = 2 * time.Second
+	rosterTime = 5 * time.Second
+	lookEvery  = 200 * time.Millisecond
+)
+
+// search is a Search in progress.
+type search struct {
+	Search
+	fleet *Fleet
+	began time.Time
+	hosts map[string]*candidate
+
+	roster   []member
+	unlisted error // why there is no roster
+
+	stirred time.Time // the last sign that a host is starting
+	looked  time.Time
+	worked  map[string]time.Duration // by then
+	said    bool
+}
+
+// candidate is what a search has learned about a host.
+type candidate struct {
+	name      string
+	otherRole bool
+	ended     error // see Search.Follow
+	failure   error // of its likeliest port
+	asked     map[int]time.Time
+	stirs     bool // it has just restarted, or opened or closed a port
+}
+
+// Find returns the cluster once all its nodes serve. If they do not, it gives up a few seconds after the
+// last sign that one is still starting.
+func (f *Fleet) Find(ctx context.Context, how Search) (Cluster, error) {
+	if how.Serves == nil {
+		return f.take(how.Candidates, how.Port)
+	}
+	s := &search{Search: how, fleet: f, began: time.Now(), hosts: map[string]*candidate{}}
+	for _, name := range f.names() {
+		s.hosts[name] = &candidate{name: name, asked: map[int]time.Time{}}
+	}
+	for {
+		s.each(func(c *candidate) { s.look(ctx, c) })
+		s.each(func(c *candidate) { s.probe(ctx, c) })
+		s.readRoster(ctx)
+		if err := errors.Join(context.Cause(ctx), s.hopeless()); err != nil {
+			return Cluster{}, err
+		}
+		awaited := s.awaited()
+		if s.complete(awaited) || !s.starting(awaited) {
+			return s.conclude(ctx)
+		}
+		select {
+		case <-ctx.Done():
+		case <-time.After(lookEvery):
+		}
+	}
+}
+
+// take returns the cluster of some hosts that serve at a port.
+func (f *Fleet) take(names []string, port int) (Cluster, error) {
+	for _, name := range names {
+		if h := f.get(name); h.helper == nil && f.direct(h, port) == "" {
+			return Cluster{}, fmt.Errorf("%s does not publish its port %d, which clients need", name, port)
+		}
+		if _, err := f.reach(endpoint{name, port}); err != nil {
+			return Cluster{}, err
+		}
+		f.setPort(name, port)
+	}
+	return Cluster{Nodes: names}, nil
+}
+
+func (f *Fleet) setPort(name string, port int) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.hosts[name].port = port
+}
+
+// each calls do for all hosts that neither serve nor have ended, at the same time.
+func (s *search) each(do func(*candidate)) {
+	var wait sync.WaitGroup
+	for name, c := range s.hosts {
+		if s.fleet.Port(name) == 0 && c.ended == nil && !c.otherRole {
+			wait.Go(func() { do(c) })
+		}
+	}
+	wait.Wait()
+}
+
+func (s *search) look(ctx context.Context, c *candidate) {
+	before := s.fleet.get(c.name)
+	c.ended = s.Follow(ctx, c.name)
+	ctx, cancel := context.WithTimeout(ctx, askTime)
+	defer cancel()
+	_, _ = s.fleet.look(ctx, c.name) // the next Follow shows if it has ended
+	now := s.fleet.get(c.name)
+	c.stirs = !now.Started.Equal(before.Started) || !slices.Equal(now.view.Listening, before.view.Listening)
+}
+
+// serving lists the hosts that serve, in the order of the candidates.
+func (s *search) serving() []string {
+	return slices.DeleteFunc(slices.Clone(s.Candidates), func(name string) bool { return s.fleet.Port(name) == 0 })
+}
+
+// required reports whether a host has to serve: the roster says so, or it has the usual port.
+func (s *search) required(name string) bool {
+	if !slices.Contains(s.Candidates, name) {
+		return false
+	}
+	if m, listed := s.listed(name); listed || (s.FixedRoster && s.roster != nil) {
+		return m.Node
+	}
+	return s.hasUsualPort(name) && !s.hosts[name].otherRole
+}
+
+func (s *search) hasUsualPort(name string) bool {
+	h := s.fleet.get(name)
+	return h.listensAt(s.Port) || h.Published[s.Port] != "" || slices.Contains(h.Declared, s.Port)
+}
+
+// hopeless returns an error that waiting would not change.
+func (s *search) hopeless() error {
+	if _, denied := errors.AsType[*systems.DeniedError](s.unlisted); denied {
+		return s.unlisted
+	}
+	for _, name := range s.Candidates {
+		c := s.hosts[name]
+		if s.fleet.Port(name) != 0 || !s.required(name) {
+			continue
+		}
+		if _, denied := errors.AsType[*systems.DeniedError](c.failure); denied {
+			return c.failure
+		}
+		if c.ended != nil && !errors.Is(c.ended, ErrFinished) {
+			return c.ended
+		}
+	}
+	return nil
+}
+
+// awaited lists the hosts that may yet turn out to be members.
+func (s *search) awaited() (names []string) {
+	serving := s.serving()
+	for _, name := range s.fleet.names() {
+		c, h := s.hosts[name], s.fleet.get(name)
+		if h.port != 0 || c.ended != nil || c.otherRole {
+			continue
+		}
+		_, listed := s.listed(name)
+		switch {
+		case len(serving) == 0 || s.required(name):
+		case listed || (s.FixedRoster && s.roster != nil):
+			continue
+		case s.resembles(name, serving) && slices.Contains(s.Candidates, name):
+		case len(h.view.Listening) == 0 && time.Since(h.Started) < bootTime: // nothing shows yet what it is
+		default:
+			continue
+		}
+		names = append(names, name)
+	}
+	return names
+}
+
+func (s *search) resembles(name string, others []string) bool {
+	software := s.fleet.get(name).Software
+	return slices.ContainsFunc(others, func(other string) bool { return s.fleet.get(other).Software == software })
+}
+
+// complete reports whether there is nothing to wait for.
+func (s *search) complete(awaited []string) bool {
+	if len(awaited) > 0 || len(s.serving()) == 0 || s.unlisted != nil {
+		return false
+	}
+	// A node may serve a moment before the others list it.
+	return s.FixedRoster || !slices.ContainsFunc(s.serving(), s.isBystander)
+}
+
+// starting reports whether there was a recent sign that the cluster is still starting: a young host that
+// is awaited has changed its ports, or keeps a processor busy.
+func (s *search) starting(awaited []string) bool {
+	var (
+		work   time.Duration
+		silent []string
+	)
+	worked := map[string]time.Duration{}
+	for _, name := range s.fleet.names() {
+		h := s.fleet.get(name)
+		if time.Since(h.Started) > bootTime || time.Since(s.began) > bootTime {
+			continue
+		}
+		if s.stirred.IsZero() {
+			s.stirred = s.began
+		}
+		if !slices.Contains(awaited, name) {
+			continue
+		}
+		worked[name] = h.view.Worked
+		if before, known := s.worked[name]; known {
+			work += max(0, h.view.Worked-before)
+		}
+		if s.hosts[name].stirs {
+			s.stirred = time.Now()
+		}
+		if len(h.view.Listening) == 0 && s.required(name) {
+			silent = append(silent, name)
+		}
+	}
+	if elapsed := time.Since(s.looked); elapsed >= time.Second { // shorter times are too coarse
+		if work > elapsed/4 {
+			s.stirred = time.Now()
+		}
+		s.looked, s.worked = time.Now(), worked
+	}
+	if time.Since(s.began) < graceTime || time.Since(s.stirred) < quietTime {
+		return true
+	}
+	if len(silent) > 0 && !s.said { // its start script may wait for something
+		s.Say("%s: no port is open yet; waiting for at most %v", strings.Join(silent, ", "), bootTime)
+		s.said = true
+	}
+	return len(silent) > 0
+}

@@ -1,0 +1,117 @@
+package helper
+
+import (
+	"bufio"
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+	"time"
+
+	"github.com/hashicorp/yamux"
+)
+
+// Flag, as the only argument, makes any program for Linux that imports this package the helper.
+const Flag = "--stalemate-helper"
+
+// Client talks to a helper. Its methods may be called at the same time.
+type Client struct{ session *yamux.Session }
+
+// NewClient returns a client that uses the input and output of a helper.
+func NewClient(conn io.ReadWriteCloser) (*Client, error) {
+	session, err := yamux.Client(conn, sessionConfig())
+	return &Client{session}, err
+}
+
+// Close ends the helper.
+func (c *Client) Close() error { return c.session.Close() }
+
+// Ended reports whether the helper has ended.
+func (c *Client) Ended() bool { return c.session.IsClosed() }
+
+// errEnded is the error of a request that the helper did not answer.
+var errEnded = errors.New("the helper has ended")
+
+// open sends a request, and returns its answer and its stream.
+func (c *Client) open(ctx context.Context, r request) (answer, Conn, error) {
+	stream, err := c.session.OpenStream()
+	if err != nil {
+		return answer{}, nil, errEnded
+	}
+	in := bufio.NewReader(stream)
+	stop := context.AfterFunc(ctx, func() { _ = stream.SetDeadline(time.Now()) })
+	var a answer
+	if err = json.NewEncoder(stream).Encode(r); err == nil {
+		a, err = readLine[answer](in)
+	}
+	switch inTime := stop(); {
+	case !inTime:
+		err = context.Cause(ctx)
+	case err != nil:
+		err = errEnded
+	case a.Error != "":
+		err = errors.New(a.Error)
+	default:
+		return a, streamConn{in, stream}, nil
+	}
+	stream.Close()
+	return answer{}, nil, err
+}
+
+func (c *Client) ask(ctx context.Context, r request) (answer, error) {
+	a, conn, err := c.open(ctx, r)
+	if err == nil {
+		conn.Close()
+	}
+	return a, err
+}
+
+// Look returns what the container does now. With ownPorts, only the ports of its own processes count,
+// which matters if it shares its network.
+func (c *Client) Look(ctx context.Context, ownPorts bool) (View, error) {
+	a, err := c.ask(ctx, request{Do: doLook, OwnPorts: ownPorts})
+	return a.View, err
+}
+
+// Dial opens a TCP connection from inside the container.
+func (c *Client) Dial(ctx context.Context, address string) (Conn, error) {
+	_, conn, err := c.open(ctx, request{Do: doDial, Name: address})
+	return conn, err
+}
+
+// ReadFile returns a small file as the container's first process sees it.
+func (c *Client) ReadFile(ctx context.Context, path string) ([]byte, error) {
+	a, err := c.ask(ctx, request{Do: doRead, Name: path})
+	return a.File, err
+}
+
+// Shape sets the state of the links to all peers at once. Every call names the same peers, and the
+// first precedes all calls of Reset and Hold.
+func (c *Client) Shape(ctx context.Context, peers map[string]Peer) error {
+	_, err := c.ask(ctx, request{Do: doShape, Peers: peers})
+	return err
+}
+
+// Reset resets the TCP connections with a peer at both ends, and returns their number.
+func (c *Client) Reset(ctx context.Context, peer string) (int, error) {
+	a, err := c.ask(ctx, request{Do: doReset, Name: peer})
+	return a.Reset, err
+}
+
+// Hold is like links.Mesh.Hold, or like HoldMessage if m is not nil.
+func (c *Client) Hold(ctx context.Context, peer string, m *Message) error {
+	_, err := c.ask(ctx, request{Do: doHold, Name: peer, Message: m})
+	return err
+}
+
+// Release ends a Hold.
+func (c *Client) Release(ctx context.Context, peer string) error {
+	_, err := c.ask(ctx, request{Do: doRelease, Name: peer})
+	return err
+}
+
+// Count returns the counts of the link to each peer.
+func (c *Client) Count(ctx context.Context) (map[string]Counts, error) {
+	a, err := c.ask(ctx, request{Do: doCount})
+	return a.Counts, err
+}

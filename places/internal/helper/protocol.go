@@ -1,0 +1,97 @@
+package helper
+
+import (
+	"bufio"
+	"encoding/json"
+	"io"
+	"net/netip"
+	"time"
+
+	"github.com/hashicorp/yamux"
+
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// Each request has a stream of its own, on which it and its answer are one line of JSON each. After
+// the answer to a dial, the stream carries the connection.
+type request struct {
+	Do action
+	// Name is the address to dial, the file to read, or the peer.
+	Name string `json:",omitempty"`
+	// OwnPorts limits View.Listening to the ports of the container's processes.
+	OwnPorts bool            `json:",omitempty"`
+	Peers    map[string]Peer `json:",omitempty"`
+	Message  *Message        `json:",omitempty"`
+}
+
+type action string
+
+const (
+	doLook    action = "look"
+	doDial    action = "dial"
+	doRead    action = "read"
+	doShape   action = "shape"
+	doReset   action = "reset"
+	doHold    action = "hold"
+	doRelease action = "release"
+	doCount   action = "count"
+)
+
+type answer struct {
+	Error  string            `json:",omitempty"`
+	View   View              `json:",omitzero"`
+	File   []byte            `json:",omitempty"`
+	Reset  int               `json:",omitempty"`
+	Counts map[string]Counts `json:",omitempty"`
+}
+
+// View is what a helper sees of its container.
+type View struct {
+	// Listening are the addresses at which it accepts TCP connections.
+	Listening []netip.AddrPort
+	// Dialled are the far ends of the connections that it has opened, including those that it has
+	// closed during the last minute.
+	Dialled []netip.AddrPort
+	// Worked is the processor time that its processes have used.
+	Worked time.Duration
+}
+
+// Peer is another container, and the state of the link to it.
+type Peer struct {
+	Addresses []netip.Addr
+	Cut       bool
+	Delay     time.Duration
+}
+
+// Message is a message to hold back, and for how long.
+type Message struct {
+	systems.Pattern
+	Delay time.Duration
+}
+
+// Counts say how much traffic the faults on a link have met.
+type Counts struct {
+	// Held is the number of packets that met a cut or a delay, and Caught the number of connections
+	// on which the latest hold has kept something.
+	Held   int64
+	Caught int
+}
+
+func sessionConfig() *yamux.Config {
+	c := yamux.DefaultConfig()
+	c.LogOutput = io.Discard
+	// A helper whose client is silent ends, and so heals its links. The client may be asleep with its laptop.
+	c.KeepAliveInterval = 10 * time.Second
+	c.ConnectionWriteTimeout = 30 * time.Second
+	return c
+}
+
+// readLine reads a request or an answer.
+func readLine[T request | answer](from *bufio.Reader) (message T, err error) {
+	line, err := from.ReadBytes('\n')
+	if err != nil {
+		return message, err
+	}
+	err = json.Unmarshal(line, &message)
+	return message, err
+}
