@@ -118,6 +118,25 @@ func (d dependent) StoreLeader(ctx context.Context) (string, error) {
 	return "", errors.ErrUnsupported
 }
 
+func (d dependent) Pushed() []string {
+	if p, ok := d.Running.(systems.Pushing); ok {
+		return p.Pushed()
+	}
+	return nil
+}
+
+func (d dependent) HoldPush(to string, hold time.Duration) error {
+	if p, ok := d.Running.(systems.Pushing); ok {
+		return p.HoldPush(to, hold)
+	}
+	return errors.ErrUnsupported
+}
+
+func (d dependent) PushHeld(to string) bool {
+	p, ok := d.Running.(systems.PushCounting)
+	return !ok || p.PushHeld(to)
+}
+
 // cluster returns what the nemesis acts on.
 func (r *recording) cluster() systems.Cluster {
 	if a, ok := r.System.(*adopting); ok {
@@ -134,44 +153,6 @@ func (r *recording) aliases() map[string]string {
 		return c.Aliases()
 	}
 	return nil
-}
-
-// leaderTime is how long the leader is looked for, to say who it is.
-const leaderTime = 5 * time.Second
-
-// meet says who leads the containers that were found, and plans the faults again for them.
-func (r *recording) meet(ctx context.Context) error {
-	a, ok := r.System.(*adopting)
-	if !ok {
-		return nil
-	}
-	ctx, cancel := context.WithTimeout(ctx, leaderTime)
-	defer cancel()
-	leader, epoch, err := currentLeader(ctx, r.running)
-	n, known := epoch.Get()
-	if err != nil {
-		r.watch.say("the leader is not known: %v", err)
-	} else if known {
-		r.watch.say("%s leads, in epoch %d", leader, n)
-	} else {
-		r.watch.say("%s leads", leader)
-	}
-	given := r.given
-	given.found = a.found
-	if session := given.usual().Session; session > 0 {
-		r.watch.say("a node is given up after %v of silence", session)
-	}
-	if given.fitted {
-		given.FitLoad()
-	}
-	p, err := given.plan()
-	if err != nil {
-		return err
-	}
-	r.windows, r.script, r.pace = p.windows, p.script, p.pace
-	r.Load = p.Load
-	r.FaultFor, r.FaultEvery, r.DeposeWithin = p.FaultFor, p.FaultEvery, p.DeposeWithin
-	return r.checkKills(a.hosts)
 }
 
 // Shape returns what can be broken in the system of an experiment. If the experiment Adopts

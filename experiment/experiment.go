@@ -76,11 +76,13 @@ type Experiment struct {
 	// can play none of them and Trouble is empty, it plays the default trouble.
 	SimulateFaults bool
 
-	clientPort  int            // at which those nodes listen, if a file says so
-	found       *systems.Shape // of those containers, once they were seen
-	promises    *promises      // if a file gives other ones than the system
-	fitted      bool           // Load is what the faults need, and grows if the cluster turns out to be slower
-	untilPlayed bool           // Load is only a limit: clients stop soon after the schedule has ended
+	clientPort int            // at which those nodes listen, if a file says so
+	found      *systems.Shape // of those containers, once they were seen
+	promises   *promises      // if a file gives other ones than the system
+	fitted     bool           // Load is what the faults need, and grows if the cluster turns out to be slower
+	// optionalFaults is set if nobody has asked for Faults, so that containers that cannot have them run without.
+	optionalFaults bool
+	untilPlayed    bool // Load is only a limit: clients stop soon after the schedule has ended
 }
 
 // noTrouble is the Trouble of a simulated run in which nothing breaks.

@@ -159,7 +159,7 @@ func (p *plan) record(ctx context.Context, result *Result) (outcome runs.Outcome
 	}
 	r := &recording{plan: p, running: running, run: run}
 	defer func() { err = errors.Join(err, running.Close(), r.readServerLogs(err)) }()
-	if err := r.meet(ctx); err != nil {
+	if err := r.replan(ctx); err != nil {
 		return outcome, err
 	}
 	if err := p.script.CheckCluster(r.cluster()); err != nil {
@@ -257,6 +257,9 @@ func (r *recording) warn(missed []checker.Note) error {
 	}
 	if a, ok := r.System.(*adopting); ok {
 		missed = append(missed, notes(checker.CodeSystemRemark, a.hosts.Warnings())...)
+	}
+	if r.unbroken != "" {
+		missed = append(missed, note(checker.CodeSystemRemark, r.unbroken))
 	}
 	if len(missed) == 0 {
 		return nil

@@ -47,11 +47,11 @@ func untested(info *runs.Info, recorded []checker.Note, t *checker.Tested) (why 
 		}
 	}
 	if i := slices.IndexFunc(t.Faults, func(f checker.TestedFault) bool { return f.Leaked }); i >= 0 {
-		remedy := "give each node its own address with ${ip} (docs/own-system.md)"
-		if info.Deployment != string(systems.Processes) {
-			remedy = "let the containers reach each other by their own names"
+		text := t.Faults[i].Name + " did not separate the nodes: " + t.Faults[i].Why
+		if info.Deployment == string(systems.Processes) { // containers name their own remedies
+			text += "; give each node its own address with ${ip} (docs/own-system.md)"
 		}
-		return append(why, note(checker.CodeFaultLeaked, t.Faults[i].Name+" did not separate the nodes: "+t.Faults[i].Why+"; "+remedy))
+		return append(why, note(checker.CodeFaultLeaked, text))
 	}
 	setting := "faults"
 	if info.Settings["schedule"] != "" {

@@ -60,7 +60,8 @@ type recording struct {
 	spares       spares
 	elections    nemesis.Elections
 	notRestarted []runs.NotRestarted
-	died         error // how those ended
+	died         error  // how those ended
+	unbroken     string // why there are no faults, although they are usual
 }
 
 // workloadList lists the workloads. It is a function because they refer to code

@@ -64,6 +64,9 @@ func serversNeeded(s systems.Shape) error {
 }
 
 func pushesNeeded(s systems.Shape) error {
+	if s.WhyUnbreakable != "" && s.Roles.Brokers > 0 {
+		return linksNeeded(2)(s)
+	}
 	if s.Pushed < 2 {
 		return errors.New("no node pushes changes to others over a link that can be delayed")
 	}

@@ -174,6 +174,12 @@ func latePush(ctx context.Context, c systems.Cluster, a aim) (Disruption, error)
 		What:    fmt.Sprintf("the next push of %s to %s arrives %v late", from, to, hold),
 		Begin:   func(context.Context) error { return p.HoldPush(to, hold) },
 		End:     func(context.Context) error { return p.HoldPush(to, 0) },
+		NoEffect: func() string {
+			if counting, ok := c.(systems.PushCounting); ok && !counting.PushHeld(to) {
+				return "no push was seen on the link"
+			}
+			return ""
+		},
 	}, nil
 }
 

@@ -175,6 +175,12 @@ type Pushing interface {
 	HoldPush(to string, d time.Duration) error
 }
 
+// PushCounting is a Pushing that shows whether there was a push to hold back.
+type PushCounting interface {
+	// PushHeld reports that for the latest HoldPush of a node, until it is canceled.
+	PushHeld(to string) bool
+}
+
 // Machines is a Cluster whose nodes each have a disk and a clock of their own. The nodes must
 // have been started with them: see places.WithHardware.
 type Machines interface {

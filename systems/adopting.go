@@ -3,6 +3,7 @@ package systems
 import (
 	"context"
 	"errors"
+	"net"
 )
 
 // Adoption says how the nodes of a system are found among containers, and how they are used.
@@ -28,6 +29,8 @@ type Adoption struct {
 	Roster func(context.Context, Site) ([]RosterEntry, error)
 	// FixedRoster is true if that list also has the members that have not started yet.
 	FixedRoster bool
+	// Workload and Faults, if set, are the defaults in containers, where faults are possible.
+	Workload, Faults string
 	// Marks tell the services of the system from others in a Compose file, before any of them runs.
 	Marks Marks
 }
@@ -61,6 +64,31 @@ type Site interface {
 	// container is cut off and after it has restarted.
 	Reach(address string) (string, error)
 }
+
+// SiteOf returns the Site of some nodes. If they have none, addresses are taken to work on this machine.
+func SiteOf(hosts Adopted) Site {
+	if site, ok := hosts.(Site); ok {
+		return site
+	}
+	return plainSite{hosts}
+}
+
+type plainSite struct{ Adopted }
+
+func (s plainSite) Locate(address string) string {
+	host, port, err := net.SplitHostPort(address)
+	if err != nil {
+		return s.Named(address)
+	}
+	for _, node := range s.Nodes() {
+		if _, at, _ := net.SplitHostPort(s.ClientAddr(node)); at == port && s.Named(host) == "" {
+			return node
+		}
+	}
+	return s.Named(host)
+}
+
+func (plainSite) Reach(address string) (string, error) { return address, nil }
 
 // RosterEntry is a member of a cluster, as the cluster lists it.
 type RosterEntry struct {

@@ -163,6 +163,9 @@ func newRunOf(x *experiment.Experiment) *cobra.Command {
 				return err
 			}
 			simulateGivenFaults(c.Flags(), x)
+			if slices.ContainsFunc(containerFlags, c.Flags().Changed) {
+				x.UseContainerDefaults(c.Flags().Changed)
+			}
 			if !c.Flags().Changed("time") {
 				x.FitLoad()
 			}

@@ -30,6 +30,7 @@ import (
 type Access struct {
 	tls   *tls.Config
 	login sasl.Mechanism
+	site  systems.Site // if not nil, the brokers are in its containers
 }
 
 // ReadAccess reads the settings of a client from a file in the format of Kafka's own tools, and
@@ -163,18 +164,49 @@ func (a *Access) options() (all []kgo.Opt) {
 	if a == nil {
 		return nil
 	}
-	if a.tls != nil {
-		all = append(all, kgo.DialTLSConfig(a.tls))
-	}
+	all = append(all, kgo.Dialer(func(ctx context.Context, _, address string) (net.Conn, error) {
+		ctx, cancel := context.WithTimeout(ctx, connectTimeout)
+		defer cancel()
+		return a.connect(ctx, address)
+	}))
 	if a.login != nil {
 		all = append(all, kgo.SASL(a.login))
 	}
 	return all
 }
 
+// within returns the same access to brokers that are in containers.
+func (a Access) within(site systems.Site) *Access {
+	a.site = site
+	return &a
+}
+
+// connect opens a connection to the address that a broker advertises. TLS checks that name, also if
+// the connection takes another way into a container.
+func (a *Access) connect(ctx context.Context, address string) (_ net.Conn, err error) {
+	way := address
+	if a.site != nil {
+		if way, err = a.site.Reach(address); err != nil {
+			return nil, err
+		}
+	}
+	conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", way)
+	if err != nil || a.tls == nil {
+		return conn, err
+	}
+	config := a.tls.Clone()
+	config.ServerName, _, _ = net.SplitHostPort(address) // it was dialled
+	secure := tls.Client(conn, config)
+	if err := secure.HandshakeContext(ctx); err != nil {
+		_ = conn.Close() // the failure is already reported
+		return nil, err
+	}
+	return secure, nil
+}
+
 // dial connects to a broker and logs in.
 func (a *Access) dial(ctx context.Context, address string) (net.Conn, error) {
-	conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", address)
+	conn, err := a.connect(ctx, address)
 	if err != nil {
 		return nil, err
 	}
@@ -182,13 +214,8 @@ func (a *Access) dial(ctx context.Context, address string) (net.Conn, error) {
 		err = conn.SetDeadline(deadline)
 	}
 	if a.tls != nil && err == nil {
-		c := a.tls.Clone()
-		c.ServerName, _, err = net.SplitHostPort(address)
-		conn = tls.Client(conn, c)
-		if err == nil {
-			// A broker refuses a client's certificate only after the handshake.
-			_, err = exchange(conn, kmsg.NewPtrApiVersionsRequest())
-		}
+		// A broker refuses a client's certificate only after the handshake.
+		_, err = exchange(conn, kmsg.NewPtrApiVersionsRequest())
 	}
 	if a.login != nil && err == nil {
 		if err = a.authenticate(ctx, conn); err != nil {

@@ -7,61 +7,21 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net"
 	"path"
 	"slices"
-	"strconv"
 	"strings"
 
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/stalemate-io/stalemate/systems"
-	"github.com/stalemate-io/stalemate/systems/protocol"
 )
 
 // Adoption implements systems.Adopting.
 func (k *Existing) Adoption() systems.Adoption {
-	return systems.Adoption{Port: 9092, Serves: k.serves, Connect: k.adopt, ReadsFiles: true}
-}
-
-// metadataAt asks the broker at an address about the cluster.
-func metadataAt(ctx context.Context, access *Access, address string) (*kmsg.MetadataResponse, error) {
-	const name = "broker"
-	b := &broker{newRequests(map[protocol.ID]string{name: address}, access, watcherName), name, watchTimeout}
-	defer b.Close()
-	q := kmsg.NewPtrMetadataRequest()
-	q.Version, q.Topics = metadataVersion, []kmsg.MetadataRequestTopic{} // none, not all
-	return q.RequestWith(ctx, b)
-}
-
-func portAt(address string) string {
-	_, port, _ := net.SplitHostPort(address)
-	return port
-}
-
-// serves requires a listener that advertises the port at which it is published, since clients go where
-// it sends them.
-func (k *Existing) serves(ctx context.Context, address string) error {
-	access, err := ReadAccess(k.commandConfig, k.properties)
-	if err != nil {
-		return &systems.DeniedError{Err: err}
+	return systems.Adoption{
+		Port: 9092, Serves: k.serves, Usable: k.usable, Roster: k.roster, Connect: k.adopt, ReadsFiles: true,
+		Workload: "mixed", Faults: "isolate-leader",
 	}
-	r, err := metadataAt(ctx, access, address)
-	if err != nil {
-		return err
-	}
-	var advertised []string
-	for _, b := range r.Brokers {
-		at := net.JoinHostPort(b.Host, strconv.Itoa(int(b.Port)))
-		advertised = append(advertised, at)
-		if portAt(at) == portAt(address) {
-			if _, err := metadataAt(ctx, access, at); err == nil {
-				return nil
-			}
-		}
-	}
-	return fmt.Errorf("its listener advertises the brokers %v, but clients need one that advertises %s; see advertised.listeners", advertised, address)
 }
 
 // adopted is a cluster in containers of the user. Its nodes are the containers of the brokers, and
@@ -69,37 +29,56 @@ func (k *Existing) serves(ctx context.Context, address string) error {
 type adopted struct {
 	*existing
 	systems.Adopted
+	site       systems.Site
 	nodes      []string
 	containers map[int32]string // by node id
-	// controllers are the nodes that can be the controller.
-	controllers []string
+	// controllers are the nodes that can be the controller, with what marks their messages to brokers.
+	controllers map[string]systems.Pattern
+	// stores has the advertised address of each server of ZooKeeper, by its container.
+	stores map[string]string
+
+	pushes heldPushes
 }
 
 func (k *Existing) adopt(ctx context.Context, hosts systems.Adopted) (systems.Running, error) {
-	a := &adopted{Adopted: hosts, nodes: hosts.Nodes(), containers: map[int32]string{}}
-	var addresses []string
-	for _, node := range a.nodes {
-		addresses = append(addresses, hosts.ClientAddr(node))
+	a := &adopted{
+		Adopted: hosts, site: systems.SiteOf(hosts), nodes: hosts.Nodes(),
+		containers: map[int32]string{}, controllers: map[string]systems.Pattern{}, stores: map[string]string{},
 	}
-	var err error
-	if a.existing, err = k.connect(ctx, addresses); err != nil {
+	access, err := k.accessIn(a.site)
+	if err != nil {
+		return nil, err
+	}
+	advertised, err := k.commonListener(ctx, a.site)
+	if err != nil {
+		return nil, err
+	}
+	if a.existing, err = k.connect(ctx, slices.Sorted(maps.Values(advertised)), access); err != nil {
 		return nil, err
 	}
 	for id, at := range a.at {
-		i := slices.IndexFunc(addresses, func(address string) bool { return portAt(address) == portAt(at) })
-		if i < 0 {
+		name := a.site.Locate(at)
+		if !slices.Contains(a.nodes, name) {
 			return nil, fmt.Errorf("expected all brokers of the cluster, but broker %d at %s is in none of %s", id.Number(), at, strings.Join(a.nodes, ", "))
 		}
-		a.containers[id.Number()] = a.nodes[i]
+		a.containers[id.Number()] = name
 	}
-	k.timeouts = a.askTimeouts(ctx)
-	if k.Mode == ZooKeeper {
-		a.controllers = a.nodes
-		return a, nil
+	config, _ := a.config(ctx, slices.Min(slices.Collect(maps.Keys(a.containers)))) // without it, Kafka's defaults count
+	k.timeouts = timeoutsIn(config, k.Mode)
+	if k.Mode == KRaft {
+		q := &adoptedQuorum{adopted: a, files: map[string]string{}}
+		q.unknown = q.find(ctx)
+		return q, nil
 	}
-	q := &adoptedQuorum{adopted: a, files: map[string]string{}}
-	q.unknown = q.find(ctx)
-	return q, nil
+	for _, node := range a.nodes {
+		a.controllers[node] = updateMetadata
+	}
+	for _, address := range storesIn(config) {
+		if name := a.site.Locate(address); name != "" && !slices.Contains(a.nodes, name) {
+			a.stores[name] = address
+		}
+	}
+	return a, nil
 }
 
 // Nodes lists the containers of the brokers, and then those of the other controllers.
@@ -158,59 +137,17 @@ func (q *adoptedQuorum) find(ctx context.Context) error {
 		dir, _, _ := strings.Cut(cmp.Or(config["metadata.log.dir"], config["log.dirs"], config["log.dir"]), ",")
 		q.files[q.containers[id.Number()]] = path.Join(strings.TrimSpace(dir), "__cluster_metadata-0", "quorum-state")
 	}
-	hosts := q.voters(ctx, config["controller.quorum.voters"])
-	for _, id := range slices.Sorted(maps.Keys(hosts)) {
-		if name := q.Named(hosts[id]); name != "" && q.containers[id] == "" {
-			q.containers[id], q.nodes = name, append(q.nodes, name)
+	voters := q.voters(ctx, config)
+	for _, id := range slices.Sorted(maps.Keys(voters)) {
+		if name := q.site.Locate(voters[id]); name != "" && q.containers[id] == "" {
+			q.containers[id] = name
+			q.nodes = append(q.nodes, name)
 		}
 		if name := q.containers[id]; name != "" {
-			q.controllers = append(q.controllers, name)
+			q.controllers[name] = answersAt(voters[id])
 		}
 	}
 	return nil
-}
-
-// config returns the settings of a broker.
-func (e *existing) config(ctx context.Context, id int32) (map[string]string, error) {
-	q := kmsg.NewPtrDescribeConfigsRequest()
-	q.Resources = []kmsg.DescribeConfigsRequestResource{{ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: strconv.Itoa(int(id))}}
-	r, err := e.request(ctx, q)
-	if err != nil {
-		return nil, err
-	}
-	config := map[string]string{}
-	for _, of := range r.(*kmsg.DescribeConfigsResponse).Resources {
-		err = kerr.ErrorForCode(of.ErrorCode)
-		for _, c := range of.Configs {
-			if c.Value != nil {
-				config[c.Name] = *c.Value
-			}
-		}
-	}
-	return config, err
-}
-
-// voters returns the host names of the controllers: those of a static quorum, such as 1@a:9093, or
-// else those that the quorum reports.
-func (e *existing) voters(ctx context.Context, static string) map[int32]string {
-	hosts := map[int32]string{}
-	for voter := range strings.SplitSeq(static, ",") {
-		number, address, _ := strings.Cut(strings.TrimSpace(voter), "@")
-		if id, err := strconv.ParseInt(number, 10, 32); err == nil {
-			hosts[int32(id)], _, _ = net.SplitHostPort(address)
-		}
-	}
-	if len(hosts) > 0 {
-		return hosts
-	}
-	if r, err := e.request(ctx, describeQuorum()); err == nil {
-		for _, n := range r.(*kmsg.DescribeQuorumResponse).Nodes {
-			for _, l := range n.Listeners {
-				hosts[n.NodeID] = l.Host
-			}
-		}
-	}
-	return hosts
 }
 
 // Reign implements systems.Reigning, as Cluster.Reign does.

@@ -68,13 +68,17 @@ With --workload leadership, clients move the leaders of their topic and ask each
 broker who leads. With --workload data, they check whether a fetch returns the
 newest value. --workload mixed does both.
 
-Faults need a cluster in containers, which --compose or --containers names.
-"stalemate run kafka-kraft" and "stalemate run kafka-zk" start their own. To check
-who leads your existing topics, use "stalemate watch kafka".`,
+Faults need a cluster in containers, which --compose or --containers names. There
+the default is --workload mixed with --faults isolate-leader. "stalemate run
+kafka-kraft" and "stalemate run kafka-zk" start their own cluster. To check who
+leads your existing topics, use "stalemate watch kafka".`,
 		Example: `  stalemate run kafka --addr broker1:9092
 
   # Cut off the leader of a partition in your Compose project, and then the controller.
-  stalemate run kafka --compose compose.yml --workload mixed --faults isolate-leader
+  stalemate run kafka --compose compose.yml
+
+  # Hold back what the controller tells a broker. With ZooKeeper it diverges; with KRaft it only lags.
+  stalemate run kafka --compose compose.yml --faults late-push
 
   # Use TLS and a login, from the file that Kafka's own tools use.
   stalemate run kafka --addr broker1:9093 --command-config client.properties
@@ -159,18 +163,18 @@ const connectTimeout = 10 * time.Second
 
 // Start finds the brokers.
 func (k *Existing) Start(ctx context.Context, _ systems.Place, _ string) (systems.Running, error) {
-	e, err := k.connect(ctx, k.bootstrap)
+	access, err := ReadAccess(k.commandConfig, k.properties)
+	if err != nil {
+		return nil, err
+	}
+	e, err := k.connect(ctx, k.bootstrap, access)
 	if err != nil {
 		return nil, err // not a nil *existing in the interface
 	}
 	return e, nil
 }
 
-func (k *Existing) connect(ctx context.Context, bootstrap []string) (*existing, error) {
-	access, err := ReadAccess(k.commandConfig, k.properties)
-	if err != nil {
-		return nil, err
-	}
+func (k *Existing) connect(ctx context.Context, bootstrap []string, access *Access) (*existing, error) {
 	w, err := NewWatcher(ctx, WatchOptions{Bootstrap: bootstrap, Access: access, FirstTimeout: connectTimeout})
 	if err != nil {
 		return nil, err
@@ -197,12 +201,12 @@ func (k *Existing) connect(ctx context.Context, bootstrap []string) (*existing, 
 		if err != nil {
 			return nil, errors.Join(fmt.Errorf("broker %d at %s: %w", id, b.address, err), w.Close())
 		}
-		e.versions["kafka"] = strings.TrimPrefix(kversion.FromApiVersionsResponse(supported).VersionGuess(), "v")
+		e.versions["kafka"] = guessVersion(supported)
+		if err := checkVersion(supported); err != nil {
+			return nil, errors.Join(fmt.Errorf("broker %d at %s %w", id, b.address, err), w.Close())
+		}
 		for _, request := range supported.ApiKeys {
-			switch {
-			case request.ApiKey == int16(kmsg.Metadata) && request.MaxVersion < metadataVersion:
-				return nil, errors.Join(fmt.Errorf("broker %d at %s has version %s: expected 2.8 or later", id, b.address, e.versions["kafka"]), w.Close())
-			case request.ApiKey == int16(kmsg.Fetch) && request.MaxVersion < roleVersion:
+			if request.ApiKey == int16(kmsg.Fetch) && request.MaxVersion < roleVersion {
 				e.roles = false
 			}
 		}
@@ -216,6 +220,20 @@ func (k *Existing) connect(ctx context.Context, bootstrap []string) (*existing, 
 	e.unclean = e.askUnclean(ctx)
 	k.unclean = e.unclean
 	return e, nil
+}
+
+func guessVersion(supported *kmsg.ApiVersionsResponse) string {
+	return strings.TrimPrefix(kversion.FromApiVersionsResponse(supported).VersionGuess(), "v")
+}
+
+// checkVersion returns an error if a broker is too old.
+func checkVersion(supported *kmsg.ApiVersionsResponse) error {
+	for _, request := range supported.ApiKeys {
+		if request.ApiKey == int16(kmsg.Metadata) && request.MaxVersion < metadataVersion {
+			return fmt.Errorf("has version %s: expected 2.8 or later", guessVersion(supported))
+		}
+	}
+	return nil
 }
 
 // ClientAddr returns where clients reach a broker.

@@ -14,7 +14,7 @@ import (
 // holds are the pushes to hold back, by the broker that they are for.
 type holds struct {
 	mu   sync.Mutex
-	next map[protocol.ID]time.Duration
+	next map[protocol.ID]time.Duration // until the push is sent
 }
 
 // Pushed lists the brokers that a controller pushes metadata to: all in ZooKeeper
@@ -39,6 +39,14 @@ func (c *Cluster) HoldPush(to string, d time.Duration) error {
 	}
 	c.holds.next[protocol.ID(to)] = d
 	return nil
+}
+
+// PushHeld implements systems.PushCounting.
+func (c *Cluster) PushHeld(to string) bool {
+	c.holds.mu.Lock()
+	defer c.holds.mu.Unlock()
+	_, waiting := c.holds.next[protocol.ID(to)]
+	return !waiting
 }
 
 // keyUpdateMetadata is the key of the request that pushes metadata. A frame of

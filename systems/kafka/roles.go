@@ -3,10 +3,12 @@ package kafka
 import (
 	"context"
 	"errors"
+	"maps"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/protocol"
+	"github.com/stalemate-io/stalemate/systems/zookeeper"
 )
 
 // roleSizes returns how many nodes have each role. With ZooKeeper, every broker can be the controller.
@@ -38,16 +40,38 @@ func (c *Cluster) StoreLeader(ctx context.Context) (string, error) {
 	return c.store.Leader(ctx)
 }
 
-// NodesOf implements systems.Specialized. The containers of ZooKeeper are not among the nodes.
+// NodesOf implements systems.Specialized.
 func (a *adopted) NodesOf(role systems.NodeRole) []string {
 	switch role {
 	case systems.Controller:
-		return slices.Clone(a.controllers)
+		return slices.Sorted(maps.Keys(a.controllers))
 	case systems.Broker:
 		return a.Adopted.Nodes()
+	case systems.Store:
+		return slices.Sorted(maps.Keys(a.stores))
 	}
 	return nil
 }
 
-// StoreLeader is unsupported.
-func (a *adopted) StoreLeader(context.Context) (string, error) { return "", errors.ErrUnsupported }
+// StoreLeader names the leader of ZooKeeper. If a deposed one still claims to lead, the newer counts.
+func (a *adopted) StoreLeader(ctx context.Context) (leader string, err error) {
+	if len(a.stores) == 0 {
+		return "", errors.ErrUnsupported
+	}
+	var newest zookeeper.Status
+	for name, advertised := range a.stores {
+		var status zookeeper.Status
+		address, failed := a.site.Reach(advertised)
+		if failed == nil {
+			status, failed = zookeeper.Ask(ctx, address)
+		}
+		err = errors.Join(err, failed)
+		if status.Leads() && status.Zxid >= newest.Zxid {
+			leader, newest = name, status
+		}
+	}
+	if leader == "" {
+		return "", errors.Join(errors.New("no server of ZooKeeper leads"), err)
+	}
+	return leader, nil
+}

@@ -1,9 +1,6 @@
 package kafka
 
 import (
-	"context"
-	"maps"
-	"slices"
 	"strconv"
 	"time"
 )
@@ -28,14 +25,8 @@ func (t timeouts) takeover() time.Duration { return t.election + t.session + tim
 // moveTakeover is like takeover for clients that move leaders too.
 func (t timeouts) moveTakeover() time.Duration { return max(t.takeover(), t.forwarding+t.election) }
 
-// askTimeouts asks a broker for the timeouts. Those that it does not tell have Kafka's defaults.
+// timeoutsIn returns the timeouts in the settings of a broker. Those that it lacks have Kafka's defaults.
 // The session of KRaft is the controller's to decide, whose settings are taken to be the same.
-func (e *existing) askTimeouts(ctx context.Context) timeouts {
-	first := slices.Min(slices.Collect(maps.Keys(e.at)))
-	config, _ := e.config(ctx, first.Number())
-	return timeoutsIn(config, e.options.Mode)
-}
-
 func timeoutsIn(config map[string]string, mode Mode) timeouts {
 	setting := func(name string, usual time.Duration) time.Duration {
 		ms, err := strconv.ParseInt(config[name], 10, 32)

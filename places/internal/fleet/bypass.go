@@ -37,7 +37,7 @@ func (l *Links) WatchBypass(cut []systems.Link) (stop func() string) {
 					}
 				}
 				if i := slices.IndexFunc(dialled[way.From], func(to netip.AddrPort) bool { return l.fleet.leadsAround(to, way.To) }); i >= 0 {
-					return fmt.Sprintf("%s reached %s through this machine, at %v", way.From, way.To, dialled[way.From][i])
+					return fmt.Sprintf("%s reached %s through this machine, at %v; let the containers reach each other by their own names", way.From, way.To, dialled[way.From][i])
 				}
 			}
 		}

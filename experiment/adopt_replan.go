@@ -1,0 +1,79 @@
+package experiment
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/stalemate-io/stalemate/nemesis"
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// leaderTime is how long the leader is looked for, to say who it is.
+const leaderTime = 5 * time.Second
+
+// sayLeader says who leads the containers that were found.
+func (r *recording) sayLeader(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, leaderTime)
+	defer cancel()
+	leader, epoch, err := currentLeader(ctx, r.running)
+	switch n, known := epoch.Get(); {
+	case err != nil:
+		r.watch.say("the leader is not known: %v", err)
+	case known:
+		r.watch.say("%s leads, in epoch %d", leader, n)
+	default:
+		r.watch.say("%s leads", leader)
+	}
+}
+
+// replan plans the faults again, now that the containers, their shape and their timeouts are known.
+func (r *recording) replan(ctx context.Context) error {
+	a, ok := r.System.(*adopting)
+	if !ok {
+		return nil
+	}
+	r.sayLeader(ctx)
+	given := r.given
+	given.found = a.found
+	if _, err := given.planFitted(); err != nil && given.optionalFaults {
+		r.unbroken = fmt.Sprintf("no fault was injected, since these containers cannot have the usual ones: %v", err)
+		r.watch.say("%s", r.unbroken)
+		given.Faults = "none"
+	}
+	p, err := given.planFitted()
+	if err != nil {
+		return err
+	}
+	r.windows, r.script, r.pace = p.windows, p.script, p.pace
+	r.Faults, r.Load = p.Faults, p.Load
+	r.FaultFor, r.FaultEvery, r.DeposeWithin = p.FaultFor, p.FaultEvery, p.DeposeWithin
+	r.sayTimes(given.usual())
+	return r.checkKills(a.hosts)
+}
+
+// planFitted is like plan, but first lengthens a Load that the user has left open.
+func (x Experiment) planFitted() (*plan, error) {
+	if x.fitted {
+		x.FitLoad()
+	}
+	return x.plan()
+}
+
+// sayTimes says how long the run and its faults will take, if that follows from the cluster's timeouts.
+func (r *recording) sayTimes(usual systems.Usual) {
+	if usual.Session == 0 || len(r.windows) == 0 {
+		return
+	}
+	length := fmt.Sprintf("a fault lasts %v", r.FaultFor)
+	longest := r.FaultFor
+	if r.DeposeWithin > 0 && slices.ContainsFunc(r.windows, func(w nemesis.Window) bool { return w.Fault.Deposes() }) {
+		longest = min(r.DeposeWithin, r.Load-2*r.Healthy)
+		length = fmt.Sprintf("a fault at a leader lasts until that is replaced, at most %v", longest)
+	}
+	r.watch.say("the cluster gives up a node after %v of silence; %s, and clients run for %v", usual.Session, length, r.Load)
+	if longest <= usual.Session {
+		r.watch.say("that is too short for a failover: leave out --time and --fault-for, or raise them")
+	}
+}

@@ -1,0 +1,113 @@
+package kafka
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/systems/protocol"
+)
+
+// roster lists the brokers, and the controllers or the servers of ZooKeeper that their settings name.
+func (k *Existing) roster(ctx context.Context, site systems.Site) ([]systems.RosterEntry, error) {
+	advertised, err := k.commonListener(ctx, site)
+	if err != nil {
+		return nil, err
+	}
+	access, err := k.accessIn(site)
+	if err != nil {
+		return nil, err
+	}
+	var all []systems.RosterEntry
+	cluster := &existing{access: access, at: map[protocol.ID]string{}}
+	var asked int32
+	for _, id := range slices.Sorted(maps.Keys(advertised)) {
+		all = append(all, systems.RosterEntry{Name: fmt.Sprint("broker ", id), Role: "broker", Addresses: []string{advertised[id]}, Node: true})
+		if site.Locate(advertised[id]) != "" {
+			cluster.at[protocol.Broker(id)] = advertised[id]
+			asked = id
+		}
+	}
+	config, err := cluster.config(ctx, asked)
+	if refused(err) { // the containers that the brokers have dialled have to do
+		return all, nil
+	}
+	if err != nil {
+		return nil, fmt.Errorf("the settings of broker %d: %w", asked, err)
+	}
+	if config["process.roles"] == "" {
+		for _, address := range storesIn(config) {
+			all = append(all, systems.RosterEntry{Name: "the ZooKeeper server", Role: "ZooKeeper server", Addresses: []string{address}})
+		}
+		return all, nil
+	}
+	voters := cluster.voters(ctx, config)
+	for _, id := range slices.Sorted(maps.Keys(voters)) {
+		// A controller that is also a broker has one id for both.
+		all = append(all, systems.RosterEntry{Name: fmt.Sprint("controller ", id), Role: "controller", Addresses: []string{voters[id]}, Container: site.Locate(advertised[id])})
+	}
+	return all, nil
+}
+
+// config returns the settings of a broker.
+func (e *existing) config(ctx context.Context, id int32) (map[string]string, error) {
+	q := kmsg.NewPtrDescribeConfigsRequest()
+	q.Resources = []kmsg.DescribeConfigsRequestResource{{ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: strconv.Itoa(int(id))}}
+	r, err := e.request(ctx, q)
+	if err != nil {
+		return nil, err
+	}
+	config := map[string]string{}
+	for _, of := range r.(*kmsg.DescribeConfigsResponse).Resources {
+		err = kerr.ErrorForCode(of.ErrorCode)
+		for _, c := range of.Configs {
+			if c.Value != nil {
+				config[c.Name] = *c.Value
+			}
+		}
+	}
+	return config, err
+}
+
+// storesIn returns the addresses in a broker's zookeeper.connect, such as "a:2181,b/kafka".
+func storesIn(config map[string]string) (addresses []string) {
+	servers, _, _ := strings.Cut(config["zookeeper.connect"], "/")
+	for _, server := range strings.FieldsFunc(servers, func(r rune) bool { return r == ',' || r == ' ' }) {
+		if _, _, err := net.SplitHostPort(server); err != nil {
+			server += ":2181"
+		}
+		addresses = append(addresses, server)
+	}
+	return addresses
+}
+
+// voters returns the addresses of the controllers: those of a static quorum, such as 1@a:9093, or
+// else those that the quorum reports.
+func (e *existing) voters(ctx context.Context, config map[string]string) map[int32]string {
+	addresses := map[int32]string{}
+	for voter := range strings.SplitSeq(config["controller.quorum.voters"], ",") {
+		number, address, _ := strings.Cut(strings.TrimSpace(voter), "@")
+		if id, err := strconv.ParseInt(number, 10, 32); err == nil {
+			addresses[int32(id)] = address
+		}
+	}
+	if len(addresses) > 0 {
+		return addresses
+	}
+	if r, err := e.request(ctx, describeQuorum()); err == nil {
+		for _, n := range r.(*kmsg.DescribeQuorumResponse).Nodes {
+			for _, l := range n.Listeners {
+				addresses[n.NodeID] = net.JoinHostPort(l.Host, strconv.Itoa(int(l.Port)))
+			}
+		}
+	}
+	return addresses
+}
