@@ -17,6 +17,9 @@ const (
 	containersSetting = "containers"
 )
 
+// flagged has a field for each setting of type systems.Lines.
+type flagged struct{ compose, profiles, envFiles bool }
+
 // Adopts reports whether the nodes are containers that the user names with Compose or Containers.
 func (x *Experiment) Adopts() bool { return x.Compose != "" || x.Containers != "" }
 
@@ -25,9 +28,13 @@ func (x *Experiment) adoptionSettings() []systems.Setting {
 		return nil
 	}
 	all := []systems.Setting{
-		{Name: composeSetting, Usual: true, To: &x.Compose, Usage: "test the cluster of a Compose `file`; it is started if it does not run"},
+		{Name: composeSetting, Usual: true, To: systems.Lines{Text: &x.Compose, Given: &x.flagged.compose},
+			Usage: "test the cluster of a Compose `file`, which is started if it does not run; may be repeated"},
 		{Name: containersSetting, Usual: true, To: &x.Containers, Usage: "test the cluster in running containers, whose `names` are separated by commas"},
 		{Name: "services", To: &x.Services, Beside: composeSetting, Usage: "`names` of the services that are the nodes (default: those that answer)"},
+		{Name: "project-name", To: &x.ProjectName, Beside: composeSetting, Usage: "`name` of the Compose project (default: the one that was made from the file)"},
+		{Name: "profile", To: systems.Lines{Text: &x.Profiles, Given: &x.flagged.profiles}, Beside: composeSetting, Usage: "`name` of a Compose profile to enable; may be repeated"},
+		{Name: "env-file", To: systems.Lines{Text: &x.EnvFiles, Given: &x.flagged.envFiles}, Beside: composeSetting, Usage: "`file` with variables for Compose, instead of .env; may be repeated"},
 	}
 	for i := range all {
 		all[i].Group, all[i].Places = systems.GroupCluster, []systems.Place{systems.Connected}
@@ -49,11 +56,31 @@ func (p *plan) adopt() error {
 	case slices.Contains(listed(p.Containers), "") || slices.Contains(listed(p.Services), ""):
 		return errors.New("--containers and --services: expected names that are separated by single commas")
 	}
+	choice := docker.Choice{
+		Services: listed(p.Services), Containers: listed(p.Containers), Port: p.clientPort,
+		Project: p.ProjectName, Profiles: listed(strings.ReplaceAll(p.Profiles, "\n", ",")), EnvFiles: linesOf(p.EnvFiles),
+	}
+	if files := linesOf(p.Compose); files != nil {
+		choice.Compose = files[0]
+		choice.MoreFiles = files[1:]
+	}
+	if slices.Contains(slices.Concat(linesOf(p.Compose), choice.Profiles, choice.EnvFiles), "") {
+		return errors.New("--compose, --profile and --env-file: expected a name, found nothing")
+	}
+	if marked, ok := s.(systems.Marked); ok {
+		choice.Marks = marked.Marks()
+	}
 	p.Place = systems.Connected
-	p.System = &adopting{System: p.System, Adopting: s, found: p.found, choice: docker.Choice{
-		Compose: p.Compose, Services: listed(p.Services), Containers: listed(p.Containers), Port: p.clientPort,
-	}.Of(s.Adoption())}
+	p.System = &adopting{System: p.System, Adopting: s, found: p.found, choice: choice.Of(s.Adoption())}
 	return nil
+}
+
+// linesOf splits the value of a setting of type systems.Lines.
+func linesOf(text string) []string {
+	if text == "" {
+		return nil
+	}
+	return strings.Split(text, "\n")
 }
 
 // listed splits names that are separated by commas.
@@ -77,9 +104,10 @@ func (a *adopting) Check(p systems.Place) error {
 			return err
 		}
 	}
-	if a.choice.Compose == "" {
-		return nil
+	for _, file := range slices.Concat(a.choice.Files(), a.choice.EnvFiles) {
+		if _, err := os.Stat(file); err != nil {
+			return err
+		}
 	}
-	_, err := os.Stat(a.choice.Compose)
-	return err
+	return nil
 }

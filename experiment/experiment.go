@@ -68,14 +68,18 @@ type Experiment struct {
 
 	// Compose is a Compose file, or Containers are running containers, whose nodes are used and
 	// broken. Place is then taken to be Connected. Services, if set, are the services that are nodes.
-	// Names are separated by commas.
+	// Names are separated by commas. Compose may have several files, one on each line.
 	Compose, Services, Containers string
+	// ProjectName, Profiles and EnvFiles are what Compose takes as --project-name, --profile and
+	// --env-file. The last two have a line for each value.
+	ProjectName, Profiles, EnvFiles string
 
 	// SimulateFaults makes the simulator play Faults beside Trouble; otherwise it ignores them. It always
 	// ignores Schedule, FaultsAtOnce and SpareClients. A fault that it cannot play is a warning. If it
 	// can play none of them and Trouble is empty, it plays the default trouble.
 	SimulateFaults bool
 
+	flagged    flagged        // which of the lists for Compose a setting has replaced
 	clientPort int            // at which those nodes listen, if a file says so
 	found      *systems.Shape // of those containers, once they were seen
 	promises   *promises      // if a file gives other ones than the system

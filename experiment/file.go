@@ -60,7 +60,11 @@ func withBuiltInClient(file *own.System, s systems.System) (x Experiment, err er
 	x = New(s)
 	x.Name, x.Place, x.Workload = file.Describe().Name, systems.Connected, workload
 	if choice, ok := file.Choice(); ok {
-		x.Compose, x.clientPort = choice.Compose, choice.Port
+		x.Compose = strings.Join(choice.Files(), "\n")
+		x.ProjectName = choice.Project
+		x.Profiles = strings.Join(choice.Profiles, "\n")
+		x.EnvFiles = strings.Join(choice.EnvFiles, "\n")
+		x.clientPort = choice.Port
 		x.Services, x.Containers = strings.Join(choice.Services, ","), strings.Join(choice.Containers, ",")
 	}
 	if len(reads) == 0 {

@@ -2,7 +2,6 @@ package experiment
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -15,9 +14,10 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/journal"
 	"github.com/stalemate-io/stalemate/places/docker"
-	"github.com/stalemate-io/stalemate/places/local"
 	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/systems/own"
 )
 
 // leftover is what a run creates in a cluster that somebody else runs. From before it is created
@@ -58,18 +58,8 @@ func (r *recording) announce() (name string, err error) {
 	if a, ok := r.System.(*adopting); ok {
 		l.Containers = a.hosts.IDs()
 	}
-	f, err := os.Create(r.run.Path(leftoverFile))
-	if err != nil {
-		return "", err
-	}
-	if _, err = local.Lock(f); err == nil {
-		err = json.NewEncoder(f).Encode(l)
-	}
-	if err != nil {
-		return "", errors.Join(err, f.Close())
-	}
-	r.leftover = f
-	return name, nil
+	r.leftover, err = journal.Create(r.run.Path(leftoverFile), &l)
+	return name, err
 }
 
 // remove removes what the run has created in a cluster that outlives it, and adds to the run's
@@ -84,10 +74,10 @@ func (r *recording) remove(created io.Closer, used bool) (err error) {
 		left = removeKeys(r.running, c, keysName(r.run), readAndRemoveTime, used)
 	}
 	if r.leftover != nil {
-		err = r.leftover.Close()
 		if left == nil {
-			err = errors.Join(err, os.Remove(r.leftover.Name()))
+			err = r.leftover.Remove()
 		} else {
+			err = r.leftover.Close()
 			left = fmt.Errorf("%w; try again with: stalemate clean --store %s", left, r.Store)
 		}
 	}
@@ -132,66 +122,70 @@ func removeKeys(from systems.Running, keys systems.Removable, name string, patie
 	return fmt.Errorf("%s could not be removed: %s", data, strings.ReplaceAll(err.Error(), "\n", "; "))
 }
 
-// Clean removes what the runs in a store have left in clusters that somebody else runs, and
-// reports to w what it does. It skips runs that are in progress.
+// Clean undoes what the runs in a store have left in clusters that somebody else runs: faults, started
+// containers and data. It reports to w what it does. It skips runs that are in progress.
 func Clean(ctx context.Context, store string, w io.Writer) error {
 	dirs, err := fs.Glob(os.DirFS(store), "*/*")
 	for _, dir := range dirs {
 		dir = filepath.Join(store, dir)
 		if info, failed := os.Lstat(dir); failed == nil && info.IsDir() { // and no link to another of them
-			err = errors.Join(err, cleanFolder(ctx, dir, 0, w))
+			err = errors.Join(err, skipInUse(cleanFolder(ctx, dir, 0, w), dir, w))
 		}
 	}
 	return err
 }
 
-// cleanFolder restores the containers of one run, and removes its data. It tries the latter again
-// for as long as patience says.
+// skipInUse reports a run that is still in progress to w, and returns all other errors.
+func skipInUse(err error, dir string, w io.Writer) error {
+	if !errors.Is(err, journal.ErrInUse) {
+		return err
+	}
+	fmt.Fprintf(w, "%s is still in progress: skipped\n", dir)
+	return nil
+}
+
+// cleanFolder replays the journals of one run: it heals its faults, restores its containers and removes
+// its data. It tries the last again for as long as patience says.
 func cleanFolder(ctx context.Context, dir string, patience time.Duration, w io.Writer) error {
-	removeData := func() error {
-		file := filepath.Join(dir, leftoverFile)
-		for end := time.Now().Add(patience); ; time.Sleep(time.Second) {
-			if err := cleanRun(ctx, file, w); err == nil {
-				return nil
-			} else if !time.Now().Before(end) || ctx.Err() != nil {
-				return fmt.Errorf("%s: %w\nif that cluster no longer exists, delete this file", file, err)
-			}
-		}
-	}
-	found, err := docker.Restore(ctx, filepath.Join(dir, NodesDir), removeData)
-	switch {
-	case errors.Is(err, docker.ErrInUse):
-		fmt.Fprintf(w, "%s is still in progress: skipped\n", dir)
-		return nil
-	case !found && err == nil:
-		return removeData()
-	case err == nil:
-		fmt.Fprintf(w, "%s: the containers are as they were found\n", dir)
-	}
-	return err
-}
-
-func cleanRun(ctx context.Context, file string, w io.Writer) error {
-	f, err := os.OpenFile(file, os.O_RDWR, 0)
-	if errors.Is(err, fs.ErrNotExist) { // its run has just ended
+	done, err := journal.AwaitTurn(ctx, dir)
+	if errors.Is(err, fs.ErrNotExist) { // it was removed a moment ago
 		return nil
 	}
 	if err != nil {
 		return err
 	}
+	defer done()
+	removeData := func() error {
+		file := filepath.Join(dir, leftoverFile)
+		for end := time.Now().Add(patience); ; time.Sleep(time.Second) {
+			if err := cleanRun(ctx, file, w); err == nil || errors.Is(err, journal.ErrInUse) {
+				return err
+			} else if !time.Now().Before(end) || ctx.Err() != nil {
+				return fmt.Errorf("%s: %w\nif that cluster no longer exists, delete this file", file, err)
+			}
+		}
+	}
+	nodes := filepath.Join(dir, NodesDir)
+	unhealed := own.Heal(nodes, w)
+	if errors.Is(unhealed, journal.ErrInUse) {
+		return unhealed
+	}
+	found, err := docker.Restore(ctx, nodes, removeData)
+	switch {
+	case !found && err == nil:
+		err = removeData()
+	case err == nil:
+		fmt.Fprintf(w, "%s: the containers are as they were found\n", dir)
+	}
+	return errors.Join(unhealed, err)
+}
+
+func cleanRun(ctx context.Context, file string, w io.Writer) error {
+	f, l, err := journal.Take[leftover](file)
+	if f == nil {
+		return err
+	}
 	defer f.Close()
-	var l leftover
-	if err := json.NewDecoder(f).Decode(&l); errors.Is(err, io.EOF) { // nothing was created yet
-		return nil
-	} else if err != nil {
-		return err
-	}
-	if free, err := local.Lock(f); err != nil {
-		return err
-	} else if !free {
-		fmt.Fprintf(w, "%s is still in progress: skipped\n", filepath.Dir(file))
-		return nil
-	}
 	s := Named(l.System)
 	if s == nil {
 		return fmt.Errorf("no system %q", l.System)
@@ -206,7 +200,7 @@ func cleanRun(ctx context.Context, file string, w io.Writer) error {
 	if err := l.remove(ctx, s, w); err != nil {
 		return err
 	}
-	return errors.Join(f.Close(), os.Remove(file))
+	return f.Remove()
 }
 
 // RemoveData removes the data of one run or watch from the existing cluster that the settings of s

@@ -2,12 +2,16 @@ package experiment
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"time"
+
+	"github.com/stalemate-io/stalemate/internal/journal"
+	"github.com/stalemate-io/stalemate/systems/own"
 )
 
 // watchdogFlag, as the first argument, makes any program that imports this package the watchdog of
@@ -24,21 +28,39 @@ func init() {
 		return
 	}
 	_, _ = io.Copy(io.Discard, os.Stdin) // which ends with the run's program
-	time.Sleep(100 * time.Millisecond)   // its locks may end a moment later
-	if err := cleanFolder(context.Background(), os.Args[2], watchdogTime, os.Stdout); err != nil {
+	if err := cleanAfterDeath(os.Args[2]); err != nil {
 		fmt.Println(err)
 		os.Exit(1)
 	}
 	os.Exit(0)
 }
 
+// cleanAfterDeath cleans the folder of a run whose program has ended. Its journals stay locked a moment
+// longer, and for as long as a Compose that it started still works.
+func cleanAfterDeath(dir string) error {
+	for end := time.Now().Add(watchdogTime); ; {
+		time.Sleep(100 * time.Millisecond)
+		err := cleanFolder(context.Background(), dir, watchdogTime, os.Stdout)
+		if !errors.Is(err, journal.ErrInUse) || time.Now().After(end) {
+			return err
+		}
+	}
+}
+
 // watchdogLog is the file in a run's folder in which its watchdog says what it did.
 const watchdogLog = "watchdog.log"
 
-// guardContainers starts a watchdog if the nodes are containers of the user. Unlike ours, those do
-// not end with this program.
+// outlivesProgram reports whether a run breaks what does not end with this program: containers of the
+// user, or whatever the commands of a file break.
+func (p *plan) outlivesProgram() bool {
+	_, adopts := p.choice()
+	s, ofFile := p.System.(*own.System)
+	return adopts || (ofFile && s.HasCommandFaults())
+}
+
+// guardContainers starts a watchdog if the run needs one.
 func (p *plan) guardContainers(dir string) (stop func(), err error) {
-	if _, ok := p.choice(); !ok {
+	if !p.outlivesProgram() {
 		return func() {}, nil
 	}
 	program, err := os.Executable()
@@ -56,7 +78,7 @@ func (p *plan) guardContainers(dir string) (stop func(), err error) {
 		err = cmd.Start()
 	}
 	if err != nil {
-		return nil, fmt.Errorf("the watchdog of the containers: %w", err)
+		return nil, fmt.Errorf("the watchdog: %w", err)
 	}
 	return func() {
 		_ = cmd.Process.Kill()

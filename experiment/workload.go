@@ -8,6 +8,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/failover"
+	"github.com/stalemate-io/stalemate/internal/journal"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/systems"
@@ -50,7 +51,7 @@ type workload struct {
 // recording is a run whose history has begun.
 type recording struct {
 	*plan
-	leftover *os.File // see announce
+	leftover *journal.File[leftover] // see announce
 	running  systems.Running
 	run      *runs.Run
 	rec      *histories.Recorder

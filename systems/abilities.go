@@ -30,6 +30,12 @@ type Adopting interface {
 	Adoption() Adoption
 }
 
+// Marked is an Adopting system whose servers can be recognised in a Compose file, so that other
+// services need not be started.
+type Marked interface {
+	Marks() Marks
+}
+
 // Exclusive is a System of which two clusters may not be able to run on one machine at once.
 type Exclusive interface {
 	// SharesMachine reports whether they can.

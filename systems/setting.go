@@ -15,7 +15,7 @@ type Setting struct {
 	// Short is a letter that stands for the name on the command line, if there is one.
 	Short string
 	// To points to the variable to set: a bool, int, int64, float64, string, time.Duration,
-	// []string, whose text is separated by commas, Repeated or Overrides.
+	// []string, whose text is separated by commas, Repeated, Overrides or Lines.
 	To any
 	// Of are the only accepted words; nil for any. Such are examples, which shells offer.
 	Of, Such []string
@@ -111,6 +111,8 @@ func (s Setting) String() string {
 		return strings.Join(*to, " ")
 	case *Overrides:
 		return string(*to)
+	case Lines:
+		return *to.Text
 	case *string:
 		return *to
 	case *Place:
@@ -147,6 +149,8 @@ func (s Setting) Set(text string) (err error) {
 		*to = append(*to, text)
 	case *Overrides:
 		err = to.add(text)
+	case Lines:
+		to.add(text)
 	case *string:
 		*to = text
 	case *Place:

@@ -12,7 +12,6 @@ import (
 	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/places/docker"
 	"github.com/stalemate-io/stalemate/systems"
-	"github.com/stalemate-io/stalemate/systems/own"
 )
 
 // newClean returns the command that removes what killed runs left on a Docker engine.
@@ -43,10 +42,7 @@ only containers, networks and images that have stalemate's label.`,
 					}
 				}
 			}
-			err := own.Clean(store, c.OutOrStdout())
-			if err == nil {
-				err = clean(c.Context(), c.OutOrStdout(), all, images)
-			}
+			err := clean(c.Context(), c.OutOrStdout(), all, images)
 			if absent := new(docker.AbsentError); errors.As(err, &absent) && !all && !images {
 				why := "no Docker engine at " + absent.Host
 				if errors.Is(err, fs.ErrPermission) {

@@ -126,7 +126,7 @@ func TestCleanHealsWhatAKilledRunLeftBroken(t *testing.T) {
 		t.Fatal(err)
 	}
 	_ = run.Wait()
-	clean("healing: rm -f broken")
+	clean("") // which heals, or waits until the watchdog has
 	if exists(dir, "broken") || !exists(dir, "healed") {
 		t.Error("it is still broken")
 	}

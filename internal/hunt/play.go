@@ -16,7 +16,6 @@ import (
 	"github.com/stalemate-io/stalemate/internal/judge"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/places"
-	"github.com/stalemate-io/stalemate/systems/own"
 	"github.com/stalemate-io/stalemate/workloads"
 )
 
@@ -176,5 +175,5 @@ func clearStore(dir string) error {
 
 // heal heals what a trial may have left if it was killed.
 func heal(store string) error {
-	return errors.Join(own.Clean(store, io.Discard), experiment.Clean(context.Background(), store, io.Discard))
+	return experiment.Clean(context.Background(), store, io.Discard)
 }

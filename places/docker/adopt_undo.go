@@ -1,14 +1,9 @@
 package docker
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
-	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -18,48 +13,40 @@ import (
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/client"
 
-	"github.com/stalemate-io/stalemate/places/local"
+	"github.com/stalemate-io/stalemate/internal/journal"
 )
 
 // UndoFile is the file in which Adopted notes what it has done to the containers. It is locked while
 // they are in use, and removed once they are as they were found.
 const UndoFile = "to-restore.jsonl"
 
-// undoFile has a line for each state. The last whole one counts.
+// undoFile is the journal of adopted containers, and its record.
 type undoFile struct {
 	Engine string `json:"engine"`
 	// Broken are the ids of containers that may be paused or killed.
 	Broken []string `json:"broken,omitempty"`
-	// Compose is the file of a project that was started. If its containers were created too,
-	// Project is its name, and Containers and Volumes are those that it had before.
+	// Compose is the first file of a project that was started, and Containers and Volumes are those
+	// that the project had before. If its nodes were created too, Project is its name.
 	Compose    string   `json:"compose,omitempty"`
 	Project    string   `json:"project,omitempty"`
 	Containers []string `json:"containers,omitempty"`
 	Volumes    []string `json:"volumes,omitempty"`
+	// Start has the details. Earlier releases did not write it.
+	Start *startRecord `json:"start,omitempty"`
 
 	mu   sync.Mutex
-	file *os.File
+	file *journal.File[undoFile]
 }
 
-func newUndoFile(dir, engine string) (*undoFile, error) {
-	if err := os.MkdirAll(dir, 0o755); err != nil {
+func newUndoFile(dir, engine string) (_ *undoFile, err error) {
+	u := &undoFile{Engine: engine}
+	if u.file, err = journal.Create(filepath.Join(dir, UndoFile), u); err != nil {
 		return nil, err
-	}
-	f, err := os.Create(filepath.Join(dir, UndoFile))
-	if err != nil {
-		return nil, err
-	}
-	u := &undoFile{Engine: engine, file: f}
-	if _, err = local.Lock(f); err == nil {
-		err = u.write()
-	}
-	if err != nil {
-		return nil, errors.Join(err, f.Close())
 	}
 	return u, nil
 }
 
-func (u *undoFile) write() error { return json.NewEncoder(u.file).Encode(u) }
+func (u *undoFile) write() error { return u.file.Write(u) }
 
 // note records whether a container may be broken.
 func (u *undoFile) note(id string, broken bool) error {
@@ -89,40 +76,7 @@ func (u *undoFile) restore(ctx context.Context, e *Engine, running func() error)
 	if err = errors.Join(err, u.endProject(ctx, e)); err != nil {
 		return fmt.Errorf("the containers are not as they were found; stalemate clean tries again: %w", errors.Join(err, tidied))
 	}
-	return errors.Join(tidied, u.file.Close(), os.Remove(u.file.Name()))
-}
-
-// endProject stops a project that was started, and removes what was created for it.
-func (u *undoFile) endProject(ctx context.Context, e *Engine) error {
-	switch {
-	case u.Compose == "":
-		return nil
-	case u.Project == "":
-		_, err := compose(ctx, u.Compose, "stop")
-		return err
-	}
-	// With --volumes, down would also remove the named volumes that were there before.
-	containers, err := e.containers(ctx, projectLabel+"="+u.Project)
-	for _, c := range containers {
-		if !slices.Contains(u.Containers, c.ID) {
-			_, failed := e.api.ContainerRemove(ctx, c.ID, client.ContainerRemoveOptions{Force: true, RemoveVolumes: true})
-			err = errors.Join(err, ignoreGone(failed))
-		}
-	}
-	if err != nil {
-		return err
-	}
-	if _, err := compose(ctx, u.Compose, "down"); err != nil {
-		return err
-	}
-	volumes, err := e.volumesOf(ctx, u.Project)
-	for _, name := range volumes {
-		if !slices.Contains(u.Volumes, name) {
-			_, failed := e.api.VolumeRemove(ctx, name, client.VolumeRemoveOptions{})
-			err = errors.Join(err, ignoreGone(failed))
-		}
-	}
-	return err
+	return errors.Join(tidied, u.file.Remove())
 }
 
 // revive makes a container run, whether it is paused or has ended, and returns its state.
@@ -164,33 +118,17 @@ func (e *Engine) awaitRemoval(ctx context.Context, run string) error {
 }
 
 // ErrInUse is returned by Restore for containers whose run is still in progress.
-var ErrInUse = errors.New("the run is still in progress")
+var ErrInUse = journal.ErrInUse
 
 // Restore leaves the containers of a killed run as it found them. dir is the one that Adopt was
 // given. running is called while they all run, before a project that the run started is ended. It
 // reports whether there was anything to do.
 func Restore(ctx context.Context, dir string, running func() error) (found bool, err error) {
-	f, err := os.OpenFile(filepath.Join(dir, UndoFile), os.O_RDWR, 0)
-	if errors.Is(err, fs.ErrNotExist) {
-		return false, nil
-	}
-	if err != nil {
-		return false, err
+	f, u, err := journal.Take[undoFile](filepath.Join(dir, UndoFile))
+	if f == nil {
+		return errors.Is(err, ErrInUse), err
 	}
 	defer f.Close()
-	if free, err := local.Lock(f); err != nil || !free {
-		return true, errors.Join(ErrInUse, err)
-	}
-	text, err := io.ReadAll(f)
-	if err != nil {
-		return true, err
-	}
-	u := new(undoFile)
-	for line := range bytes.Lines(text) {
-		if next := new(undoFile); json.Unmarshal(line, next) == nil {
-			u = next
-		}
-	}
 	u.file = f
 	e, err := Connect(ctx)
 	if err != nil {

@@ -3,10 +3,6 @@ package docker
 import (
 	"cmp"
 	"context"
-	"path/filepath"
-	"slices"
-
-	"github.com/moby/moby/api/types/container"
 
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -17,6 +13,14 @@ type Choice struct {
 	// Services, each service that Serves is a node.
 	Compose  string
 	Services []string
+	// MoreFiles are Compose files that follow Compose. Without any, the override file is added that
+	// "docker compose up" would read.
+	MoreFiles []string
+	// Project, Profiles and EnvFiles are what Compose takes as --project-name, --profile and --env-file.
+	Project            string
+	Profiles, EnvFiles []string
+	// Marks tell which services have to be started, if Services does not.
+	Marks systems.Marks
 	// Containers are names or ids of containers, instead of Compose.
 	Containers []string
 
@@ -49,6 +53,14 @@ func (c Choice) Of(a systems.Adoption) Choice {
 	return c
 }
 
+// Files returns Compose and MoreFiles, or nil if the choice has no Compose file.
+func (c Choice) Files() []string {
+	if c.Compose == "" {
+		return nil
+	}
+	return append([]string{c.Compose}, c.MoreFiles...)
+}
+
 // Running reports whether containers of the choice run already, so that Adopt would not start them.
 func (c Choice) Running(ctx context.Context) (bool, error) {
 	if c.Compose == "" {
@@ -59,14 +71,9 @@ func (c Choice) Running(ctx context.Context) (bool, error) {
 		return false, err
 	}
 	defer e.Close()
-	file, err := filepath.Abs(c.Compose)
+	p, err := e.findProject(ctx, c)
 	if err != nil {
 		return false, err
 	}
-	all, err := e.containersOf(ctx, file)
-	return anyRuns(all), err
-}
-
-func anyRuns(all []container.InspectResponse) bool {
-	return slices.ContainsFunc(all, func(c container.InspectResponse) bool { return c.State.Running })
+	return p.config == nil || anyRuns(p.containersOf(p.needs.All)), nil
 }

@@ -8,6 +8,7 @@ import (
 // The optional abilities that each type has.
 var (
 	_ systems.Adopting = (*Existing)(nil)
+	_ systems.Marked   = (*Existing)(nil)
 
 	_ systems.Equipped   = (*System)(nil)
 	_ systems.Installing = (*System)(nil)

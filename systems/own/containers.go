@@ -9,18 +9,50 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
+// project is what a file says about a Compose project.
+type project struct {
+	name                      string
+	files, profiles, envFiles []string
+}
+
+// checkProject returns an error if the file describes a project without naming its files.
+func (f *file) checkProject() error {
+	for _, key := range []string{"project-name", "profile", "env-file"} {
+		if f.line[key] > 0 && f.compose.files == nil {
+			return f.fail(f.line[key], "%s has no effect without compose, the Compose file", key)
+		}
+	}
+	return nil
+}
+
 // contained reports whether the nodes are containers of the user.
-func (f *file) contained() bool { return f.composeFile != "" || f.containers }
+func (f *file) contained() bool { return f.compose.files != nil || f.containers }
 
 // Choice returns the containers that are the nodes, if they are containers.
 func (s *System) Choice() (c docker.Choice, ok bool) {
 	c.Port = portNumber(s.ports[0])
 	if s.containers {
 		c.Containers = s.names()
-	} else if c.Compose, c.Services = s.composeFile, s.names(); !filepath.IsAbs(c.Compose) {
-		c.Compose = filepath.Join(filepath.Dir(s.path), c.Compose)
+	} else if files := s.beside(s.compose.files); files != nil {
+		c.Compose = files[0]
+		c.MoreFiles = files[1:]
+		c.Services = s.names()
+		c.Project = s.compose.name
+		c.Profiles = s.compose.profiles
+		c.EnvFiles = s.beside(s.compose.envFiles)
 	}
 	return c, s.contained()
+}
+
+// beside resolves paths that are relative to the file.
+func (f *file) beside(paths []string) (all []string) {
+	for _, path := range paths {
+		if !filepath.IsAbs(path) {
+			path = filepath.Join(filepath.Dir(f.path), path)
+		}
+		all = append(all, path)
+	}
+	return all
 }
 
 // Client returns the file's client, unless that consists of HTTP requests.

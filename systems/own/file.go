@@ -27,7 +27,7 @@ type file struct {
 	name         string
 	nodes        []node
 	foreign      bool      // the nodes run elsewhere
-	composeFile  string    // the Compose file whose services the nodes are
+	compose      project   // whose services the nodes are, if it has files
 	containers   bool      // the nodes are containers that run already
 	ports        []string  // names of the ports of each process
 	client       string    // the command of a client, or redisClient
@@ -83,8 +83,16 @@ var keys = map[string]func(*file, *yaml.Node) error{
 			return err
 		})
 	},
-	"compose":  func(f *file, n *yaml.Node) error { return f.scalar(n, "a Compose file", &f.composeFile) },
-	"services": (*file).nodeNames,
+	"compose": func(f *file, n *yaml.Node) error {
+		if n.Kind == yaml.SequenceNode && len(n.Content) == 0 {
+			return f.fail(n.Line, "expected at least one Compose file")
+		}
+		return f.words(n, "a Compose file", &f.compose.files)
+	},
+	"project-name": func(f *file, n *yaml.Node) error { return f.word(n, "the name of a Compose project", &f.compose.name) },
+	"profile":      func(f *file, n *yaml.Node) error { return f.words(n, "a Compose profile", &f.compose.profiles) },
+	"env-file":     func(f *file, n *yaml.Node) error { return f.words(n, "a file with variables", &f.compose.envFiles) },
+	"services":     (*file).nodeNames,
 	"containers": func(f *file, n *yaml.Node) error {
 		f.containers = true
 		return f.nodeNames(n)
@@ -194,6 +202,9 @@ func parse(path string, text []byte) (*file, error) {
 		f.given = append(f.given, g)
 		return err
 	})
+	if err == nil {
+		err = f.checkProject()
+	}
 	if slices.Equal(f.writes, []string{"leader"}) && !slices.Contains(f.names(), "leader") {
 		f.writes, f.leaderWrites = nil, true
 	}

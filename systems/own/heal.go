@@ -2,7 +2,6 @@ package own
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -12,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/journal"
 	"github.com/stalemate-io/stalemate/places/local"
 )
 
@@ -24,7 +24,7 @@ type wound struct {
 	Folder  string        `json:"folder"`
 	Timeout time.Duration `json:"timeout"`
 
-	file *os.File
+	file *journal.File[wound]
 }
 
 // woundFile is the name of that file. Stored runs may have a second one, to-heal-2.json, which ends
@@ -58,18 +58,8 @@ func (c *cluster) writeDown(w wound) (_ *wound, err error) {
 	if w.Folder, err = c.folder(); err != nil {
 		return nil, err
 	}
-	text, err := json.Marshal(w)
-	if err != nil {
+	if w.file, err = journal.Create(filepath.Join(c.dir, woundFile), &w); err != nil {
 		return nil, err
-	}
-	if w.file, err = os.OpenFile(filepath.Join(c.dir, woundFile), os.O_CREATE|os.O_RDWR|os.O_TRUNC, 0o600); err != nil {
-		return nil, err
-	}
-	if _, err = local.Lock(w.file); err == nil {
-		_, err = w.file.Write(text)
-	}
-	if err != nil {
-		return nil, errors.Join(err, w.file.Close())
 	}
 	return &w, nil
 }
@@ -100,7 +90,7 @@ func (w *wound) heal(log string) error {
 		_, err = run(ctx, w.Folder, w.Command, log)
 		cancel()
 		if err == nil {
-			return os.Remove(w.file.Name())
+			return w.file.Remove()
 		}
 	}
 	return fmt.Errorf("%w; it was tried %d times. Do it by hand:\ncd %s && %s", err, healTries, w.Folder, w.Command)
@@ -108,36 +98,37 @@ func (w *wound) heal(log string) error {
 
 // Clean heals what killed runs in a store left broken by commands of their files.
 func Clean(store string, w io.Writer) error {
-	files, err := filepath.Glob(filepath.Join(store, "*", "*", "*", "to-heal-?.json"))
-	for _, name := range files {
-		err = errors.Join(err, clean(name, w))
+	dirs, err := fs.Glob(os.DirFS(store), "*/*/*")
+	for _, dir := range dirs {
+		dir = filepath.Join(store, dir)
+		if failed := Heal(dir, w); errors.Is(failed, journal.ErrInUse) {
+			fmt.Fprintf(w, "%s is still in progress: skipped\n", filepath.Dir(dir))
+		} else {
+			err = errors.Join(err, failed)
+		}
 	}
 	return err
 }
 
-func clean(name string, out io.Writer) error {
-	f, err := os.OpenFile(name, os.O_RDWR, 0)
-	if errors.Is(err, fs.ErrNotExist) { // its run has just healed it, or "latest" named it twice
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	free, err := local.Lock(f)
-	if err != nil || !free {
-		if err == nil {
-			fmt.Fprintf(out, "%s is still in progress: skipped\n", filepath.Dir(filepath.Dir(name)))
+// Heal is like Clean for one run. dir is the folder that System.Start was given. It returns
+// docker.ErrInUse if the run is still in progress.
+func Heal(dir string, out io.Writer) error {
+	names, err := fs.Glob(os.DirFS(dir), "to-heal-?.json")
+	for _, name := range names {
+		f, w, failed := journal.Take[wound](filepath.Join(dir, name))
+		if f != nil {
+			w.file = f
+			fmt.Fprintf(out, "healing: %s\n", w.Command)
+			failed = w.heal(filepath.Join(dir, commandLog))
 		}
-		return errors.Join(err, f.Close())
+		err = errors.Join(err, failed)
 	}
-	w := &wound{file: f}
-	if err := json.NewDecoder(f).Decode(w); err != nil {
-		// The run was killed before it recorded anything, and so before it broke anything.
-		return errors.Join(f.Close(), os.Remove(name))
-	}
-	fmt.Fprintf(out, "healing: %s\n", w.Command)
-	return w.heal(filepath.Join(filepath.Dir(name), commandLog))
+	return err
 }
+
+// HasCommandFaults reports whether the file describes faults by commands. What those break does not
+// end with this program.
+func (s *System) HasCommandFaults() bool { return len(s.faults) > 0 }
 
 // commandLog is the file for the output of the file's commands.
 const commandLog = "commands.log"

@@ -48,7 +48,7 @@ func (s *System) Connect(addresses []string) error {
 	if err := systems.Foreign(addresses).Check(); err != nil {
 		return err
 	}
-	s.foreign, s.composeFile, s.containers = true, "", false
+	s.foreign, s.compose, s.containers = true, project{}, false
 	for _, key := range []string{"processes", "compose", "services", "containers"} {
 		delete(s.line, key)
 	}
@@ -155,7 +155,7 @@ func (s *System) checkPlace() error {
 	if s.inOrder && s.line["processes"] == 0 && !s.foreign {
 		return s.fail(s.line["start"], "start is for processes; services start in the order of their depends_on")
 	}
-	if (last == "services") != (s.composeFile != "") {
+	if (last == "services") != (s.compose.files != nil) {
 		return s.fail(max(s.line["services"], s.line["compose"]), "expected compose, the Compose file, and services, those of it that are nodes; found one of the two")
 	}
 	if s.contained() && portNumber(s.ports[0]) == 0 {

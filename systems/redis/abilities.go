@@ -5,6 +5,7 @@ import "github.com/stalemate-io/stalemate/systems"
 // The optional abilities that each type has.
 var (
 	_ systems.Adopting   = (*System)(nil)
+	_ systems.Marked     = (*System)(nil)
 	_ systems.Equipped   = (*System)(nil)
 	_ systems.Installing = (*System)(nil)
 	_ systems.Logging    = (*System)(nil)

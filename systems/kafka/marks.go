@@ -1,0 +1,21 @@
+package kafka
+
+import (
+	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/systems/zookeeper"
+)
+
+var marks = systems.Marks{
+	Ports: []int{9092},
+	Variables: []string{
+		"KAFKA_BROKER_ID", "KAFKA_NODE_ID", "KAFKA_PROCESS_ROLES", "KAFKA_LISTENERS", "KAFKA_ADVERTISED_LISTENERS", "KAFKA_ADVERTISED_HOST_NAME",
+		"KAFKA_CFG_BROKER_ID", "KAFKA_CFG_NODE_ID", "KAFKA_CFG_PROCESS_ROLES", "KAFKA_CFG_LISTENERS", "KAFKA_CFG_ADVERTISED_LISTENERS",
+		"KAFKA_CFG_ZOOKEEPER_CONNECT",
+	},
+	Programs:     []string{"kafka-server-start", "kafka-server-start.sh"},
+	DataSettings: []string{"KAFKA_LOG_DIRS", "KAFKA_CFG_LOG_DIRS"},
+	Partners:     []systems.Marks{new(zookeeper.System).Marks()},
+}
+
+// Marks implements systems.Marked.
+func (*Existing) Marks() systems.Marks { return marks }

@@ -1,0 +1,14 @@
+package redis
+
+import "github.com/stalemate-io/stalemate/systems"
+
+var marks = systems.Marks{
+	Ports:        []int{6379, 26379},
+	Variables:    []string{"REDIS_REPLICATION_MODE", "REDIS_MASTER_SET", "REDIS_SENTINEL_QUORUM", "VALKEY_REPLICATION_MODE"},
+	Programs:     []string{"redis-server", "redis-sentinel", "valkey-server", "valkey-sentinel"},
+	DataSettings: []string{"--dir"},
+	DialledBy:    "Sentinels",
+}
+
+// Marks implements systems.Marked.
+func (*System) Marks() systems.Marks { return marks }
