@@ -17,7 +17,7 @@ import (
 //	Doubt            reasons why the history shows less than it seems to
 //
 // No step after the first makes an answer better. Only Answer and Decided do, where the log
-// settles what the history leaves open.
+// settles what the history leaves open. Withdrawn makes a new verdict that decides nothing.
 
 // rankOf orders classes from best to worst.
 var rankOf = map[Class]int{ClassLinearizable: 0, ClassOrderedLag: 1, ClassUndecided: 2, ClassDivergent: 3}
@@ -216,6 +216,30 @@ func (v *Verdict) Doubt(code Code, text string) {
 	}
 	v.unsettle(Note{Code: code, Text: text})
 	v.setHolds()
+}
+
+// Withdrawn returns a verdict that is undecided in all, for a history whose violations the test itself
+// may have caused. It has the counts of v and what was tested, but none of its findings or warnings.
+func (v *Verdict) Withdrawn(code Code, text string) *Verdict {
+	w := &Verdict{
+		Format: v.Format, Model: v.Model, Engine: v.Engine, Promise: v.Promise, ReadPaths: v.ReadPaths,
+		Operations: v.Operations, Reads: v.Reads, Unknown: v.Unknown, Leaders: v.Leaders, Tested: v.Tested, Unfinished: v.Unfinished,
+		Verdict: ClassUndecided, Kept: Undecided, Reason: text, Doubts: []Note{{Code: code, Text: text}},
+		Levels: map[Level]Answer{v.Promise: Undecided}, Anomalies: []Anomaly{},
+	}
+	for level := range v.Levels {
+		w.Levels[level] = Undecided
+	}
+	w.StrongestHeld, w.WeakestBroken = edges(w.Levels)
+	w.Warn(code, text)
+	for name, path := range v.Paths {
+		if w.Paths == nil {
+			w.Paths = map[string]*Verdict{}
+		}
+		w.Paths[name] = path.Withdrawn(code, text)
+	}
+	w.setHolds()
+	return w
 }
 
 func (v *Verdict) unsettle(why Note) {

@@ -50,6 +50,7 @@ const (
 	CodeScheduleUnplayed Code = "schedule-unplayed"
 	CodeFaultLeaked      Code = "fault-leaked"
 	CodeNoFault          Code = "no-fault"
+	CodeTmpfsEmptied     Code = "tmpfs-emptied" // only a warning in a run that passes
 
 	CodeFaultMissed     Code = "fault-missed"
 	CodeFaultUnplayed   Code = "fault-unplayed"

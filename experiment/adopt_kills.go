@@ -12,15 +12,21 @@ import (
 // KillsRunningContainers reports whether a run may kill containers that it has not started. A
 // program should ask its user before such a run.
 func (x Experiment) KillsRunningContainers(ctx context.Context) (bool, error) {
-	p := &plan{Experiment: x}
-	if err := p.adopt(); err != nil {
-		return false, &RefusedError{err}
-	}
-	choice, ok := p.choice()
-	if !ok || !x.kills() {
-		return false, nil
+	choice, kills, err := x.killedContainers()
+	if !kills {
+		return false, err
 	}
 	return choice.Running(ctx)
+}
+
+// killedContainers returns the user's containers of a run, and whether it may kill one.
+func (x Experiment) killedContainers() (_ docker.Choice, kills bool, _ error) {
+	p := &plan{Experiment: x}
+	if err := p.adopt(); err != nil {
+		return docker.Choice{}, false, &RefusedError{err}
+	}
+	choice, ok := p.choice()
+	return choice, ok && x.kills(), nil
 }
 
 // kills reports whether a fault that is asked for kills a node.

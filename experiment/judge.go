@@ -81,7 +81,11 @@ func JudgeHistory(ctx context.Context, info *runs.Info, h *histories.History, lo
 		return nil, err
 	}
 	h, dropped := withoutVersions(h, o.Model)
+	wipe := firstWipe(info, h)
 	v, err := Check(ctx, h, log, o)
+	if err != nil && wipe != "" {
+		return nil, fmt.Errorf("%w\n%s; %s", err, wipe, tmpfsRemedy)
+	}
 	if err != nil {
 		return nil, afterCrashes(info, err)
 	}
@@ -102,6 +106,9 @@ func JudgeHistory(ctx context.Context, info *runs.Info, h *histories.History, lo
 	}
 	for _, n := range diskWarnings(v.Tested, v.Answer() == checker.Holds) {
 		v.Warn(n.Code, n.Text)
+	}
+	if wipe != "" {
+		return afterWipe(v, wipe), nil
 	}
 	return v, nil
 }

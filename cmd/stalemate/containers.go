@@ -3,8 +3,10 @@ package main
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"os"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -70,28 +72,52 @@ func agreed(c *cobra.Command) bool {
 	return yes
 }
 
-// allowKills asks before an experiment kills containers that stalemate did not start.
+// allowKills asks before an experiment kills containers that stalemate did not start, or whose data is
+// on a tmpfs.
 func allowKills(c *cobra.Command, x experiment.Experiment) error {
 	if agreed(c) {
 		return nil
 	}
-	if s, ok := x.System.(*own.System); ok && terminalOf(c) == nil {
-		if choice, _ := s.Choice(); choice.Compose != "" {
-			return nil // released versions did not ask, and scripts rely on that
-		}
-	}
-	kills, err := x.KillsRunningContainers(c.Context())
+	harm, err := harmOfKills(c, x)
 	if err != nil {
 		return &exitError{failureCode(err), err}
 	}
-	if !kills {
+	if harm == "" {
 		return nil
 	}
-	err = confirm(c, cmp.Or(x.Name, x.System.Describe().Name), "kills and restarts containers that stalemate did not start", "pauses and partitions need no permission")
-	if err != nil {
+	if err := confirm(c, cmp.Or(x.Name, x.System.Describe().Name), harm, "pauses and partitions need no permission"); err != nil {
 		return &exitError{exitUsage, err}
 	}
 	return nil
+}
+
+// harmOfKills says what the kills of an experiment do that needs permission, or returns "".
+func harmOfKills(c *cobra.Command, x experiment.Experiment) (string, error) {
+	running, err := x.KillsRunningContainers(c.Context())
+	if err != nil {
+		return "", err
+	}
+	if s, ok := x.System.(*own.System); ok && terminalOf(c) == nil {
+		if choice, _ := s.Choice(); choice.Compose != "" {
+			running = false // released versions did not ask, and scripts rely on that
+		}
+	}
+	var harm []string
+	if running {
+		harm = append(harm, "kills and restarts containers that stalemate did not start")
+	}
+	tmpfs, err := x.KillsEmptyTmpfs(c.Context())
+	if err != nil && !running { // otherwise the user is asked anyway, and the run reports the error
+		return "", err
+	}
+	var folders []string
+	for _, name := range slices.Sorted(maps.Keys(tmpfs)) {
+		folders = append(folders, strings.Join(tmpfs[name], " and ")+" of "+name)
+	}
+	if folders != nil {
+		harm = append(harm, "loses the files on a tmpfs with each kill ("+strings.Join(folders, ", ")+")")
+	}
+	return strings.Join(harm, ", and "), nil
 }
 
 // terminalOf returns the input of a command if that is a terminal, or nil.

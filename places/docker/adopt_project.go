@@ -89,16 +89,18 @@ func (c Choice) project(ctx context.Context) (*project, error) {
 			return nil, err
 		}
 	}
-	if implied := p.Implied(ctx); len(implied) > 0 {
-		p.Files = append(p.Files, implied...)
-		p.remarks = append(p.remarks, "added "+strings.Join(implied, ", ")+", as docker compose up does")
-	}
+	p.Files = append(p.Files, p.Implied(ctx)...)
 	return p, nil
 }
 
 // fromFiles reports whether a container with these labels is a service of the given files.
 func (p *project) fromFiles(labels map[string]string) bool {
-	return !compose.OneOff(labels) && compose.Origin(labels).Reads(p.given...)
+	origin := compose.Origin(labels)
+	if compose.OneOff(labels) || !origin.Reads(p.given...) {
+		return false
+	}
+	// A project of another folder may read them too, after its own.
+	return compose.SameFile(filepath.Dir(origin.Files[0]), filepath.Dir(p.given[0]))
 }
 
 func (p *project) owns(labels map[string]string) bool {
@@ -134,6 +136,7 @@ func (p *project) chooseName(ctx context.Context) error {
 // followLabels takes from the containers what the user told Compose and did not tell us: more files,
 // env files and the folder.
 func (p *project) followLabels() {
+	var others bool
 	for _, c := range p.everyone {
 		if !p.owns(c.Labels) {
 			continue
@@ -141,15 +144,19 @@ func (p *project) followLabels() {
 		origin := compose.Origin(c.Labels)
 		if !p.Reads(origin.Files...) && allExist(origin.Files...) {
 			p.Files = origin.Files
-			p.warnings = []string{fmt.Sprintf("the containers were made from more files than --compose names: %s", strings.Join(p.Files, ", "))}
+			others = true
 		}
 		if p.EnvFiles == nil && allExist(origin.EnvFiles...) {
 			p.EnvFiles = origin.EnvFiles
 		}
-		// Paths are part of a service's hash, so the folder has to be spelt as it was.
 		if allExist(origin.Dir) && origin.Dir != p.folder() {
-			p.Dir = origin.Dir
+			p.Dir = origin.Dir // as it was spelt, since paths are part of a service's hash
 		}
+	}
+	if others {
+		p.warnings = append(p.warnings, "the containers were made from more files than --compose names: "+strings.Join(p.Files, ", "))
+	} else if implied := p.Files[len(p.given):]; len(implied) > 0 {
+		p.remarks = append(p.remarks, "added "+strings.Join(implied, ", ")+", as docker compose up does")
 	}
 }
 

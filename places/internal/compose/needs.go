@@ -45,10 +45,10 @@ func (c *Config) Needs(named []string, m systems.Marks) Needs {
 	}
 	partners := c.where(func(s *Service) bool { return slices.ContainsFunc(m.Partners, s.Serves) })
 	related = append(related, partners...)
-	n.All = c.closure(slices.Concat(n.Core, c.where(func(s *Service) bool {
-		alike := slices.ContainsFunc(related, func(name string) bool { return s.hasImageOf(c.Services[name]) })
-		return !s.Dormant && (alike || n.Unsure != "")
-	})))
+	more := slices.DeleteFunc(c.where(func(s *Service) bool { return !s.Dormant }), func(name string) bool {
+		return n.Unsure == "" && !c.HasImageOf(name, related)
+	})
+	n.All = c.closure(slices.Concat(n.Core, more))
 	return n
 }
 
@@ -61,9 +61,17 @@ func (s *Service) scaledToZero() bool {
 	return (s.Scale != nil && *s.Scale == 0) || (s.Deploy.Replicas != nil && *s.Deploy.Replicas == 0)
 }
 
-func (s *Service) hasImageOf(other *Service) bool {
-	sameBuild := s.Build != nil && other.Build != nil && *s.Build == *other.Build
-	return sameBuild || (s.Image != "" && s.Image == other.Image)
+// HasImageOf reports whether a service has the image or the build of one of the others.
+func (c *Config) HasImageOf(service string, others []string) bool {
+	s := c.Services[service]
+	return slices.ContainsFunc(others, func(name string) bool {
+		other := c.Services[name]
+		if other == nil {
+			return false
+		}
+		sameBuild := s.Build != nil && other.Build != nil && *s.Build == *other.Build
+		return sameBuild || (s.Image != "" && s.Image == other.Image)
+	})
 }
 
 // closure returns services with all that they depend on, or name as hosts.

@@ -1,0 +1,88 @@
+package experiment
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/places/docker"
+	"github.com/stalemate-io/stalemate/runs"
+)
+
+// A kill empties the tmpfs of a container. No system promises to survive that, so whatever goes wrong in
+// such a run is not held against it.
+
+// KillsEmptyTmpfs returns the folders that the kills of a run would empty, and that may hold the data
+// of nodes. A program should ask its user before such a run.
+func (x Experiment) KillsEmptyTmpfs(ctx context.Context) (docker.Tmpfs, error) {
+	choice, kills, err := x.killedContainers()
+	if !kills {
+		return nil, err
+	}
+	return choice.Tmpfs(ctx)
+}
+
+// volatile is a cluster that may run in containers of the user.
+type volatile interface {
+	Tmpfs(context.Context) (docker.Tmpfs, error)
+}
+
+// recordTmpfs adds to run.json what kills would empty.
+func (r *recording) recordTmpfs(ctx context.Context) (err error) {
+	hosts, ok := r.running.(volatile)
+	if a, adopts := r.System.(*adopting); adopts {
+		hosts = a.hosts
+	} else if !ok {
+		return nil
+	}
+	info := r.run.Info
+	if info.Tmpfs, err = hosts.Tmpfs(ctx); err != nil {
+		return err
+	}
+	return r.run.SetInfo(info)
+}
+
+// firstWipe describes the first fault of a run that emptied a tmpfs, or returns "".
+func firstWipe(info *runs.Info, h *histories.History) string {
+	if len(info.Tmpfs) == 0 {
+		return ""
+	}
+	for _, f := range histories.FaultSpans(h.Faults) {
+		i := slices.IndexFunc(f.Targets, func(node string) bool { return info.Tmpfs[node] != nil })
+		if i >= 0 && f.Traits.Any(histories.Kills) {
+			return fmt.Sprintf("%s emptied the tmpfs %s of %s", f.Name, strings.Join(info.Tmpfs[f.Targets[i]], " and "), f.Targets[i])
+		}
+	}
+	return ""
+}
+
+const tmpfsRemedy = "keep the data in a volume, or use faults that pause or partition"
+
+// afterWipe returns the verdict of a run in which a tmpfs was emptied. Only a pass stands.
+func afterWipe(v *checker.Verdict, wipe string) *checker.Verdict {
+	lost := v.Lost != nil && v.Lost.Writes > 0
+	if v.Answer() == checker.Holds && v.Verdict != checker.ClassDivergent && !lost && len(v.Tested.Crashes) == 0 {
+		v.Warn(checker.CodeTmpfsEmptied, wipe+", so a restart with the data on disk was not tested; "+tmpfsRemedy)
+		return v
+	}
+	var then string
+	switch {
+	case len(v.Tested.NotRestarted) > 0:
+		then = v.Tested.NotRestarted[0].Node + " did not come back"
+	case len(v.Tested.Crashes) > 0:
+		then = v.Tested.Crashes[0].Node + " ended"
+	case lost:
+		then = "writes were lost"
+	default:
+		then = "the run did not pass"
+	}
+	w := v.Withdrawn(checker.CodeTmpfsEmptied, wipe+", which may be why "+then+"; "+tmpfsRemedy)
+	tested := *v.Tested
+	tested.Crashes = nil
+	tested.NotRestarted = nil
+	w.Tested = &tested
+	return w
+}
