@@ -166,13 +166,11 @@ func (g *Group) Links() systems.Links {
 	return nil
 }
 
-// LinkFaults returns what can be done to the links of a group in a place, if containers
-// have no proxies between them. For oneAddress see Layout.
+// LinkFaults returns what can be done to the links of a group in a place. For
+// oneAddress see Layout.
 func LinkFaults(p systems.Place, oneAddress bool) systems.LinkFaults {
 	switch {
-	case p == systems.Containers:
-		return systems.OnlyCut
-	case p == systems.Processes && (!oneAddress || local.TellsDiallers):
+	case p == systems.Containers, p == systems.Processes && (!oneAddress || local.TellsDiallers):
 		return systems.CutAndSlowed
 	}
 	return systems.Unbreakable

@@ -7,8 +7,7 @@ import (
 	"github.com/stalemate-io/stalemate/places/docker"
 )
 
-// newRoutes returns the command that a node's host runs in its container. It is not
-// for users.
+// newRoutes returns the command that released versions ran in containers. It is not for users.
 func newRoutes() *cobra.Command {
 	return &cobra.Command{
 		Use:    docker.RoutesCommand,

@@ -290,7 +290,7 @@ func TestSettingsThatAreRefusedBeforeAnythingStarts(t *testing.T) {
 		{"nobody else's ensemble is broken", []string{"--on=connect", "--addr=a:1", "--faults=halves"}, "--faults works only with --on local or --on docker"},
 		{"an unknown read path", []string{"--read=quorum"}, `"quorum"`},
 		{"an unknown fault", []string{"--faults=flood"}, `"flood"`},
-		{"a fault that the place cannot have", []string{"--on=docker", "--faults=slow-link"}, "--faults slow-link --on docker: links can be cut but not slowed"},
+		{"a fault that the place cannot have", []string{"--on=docker", "--faults=clock-ahead-node"}, "--faults clock-ahead-node --on docker: the clock of a server in a container cannot be changed"},
 		{"a fault that ZooKeeper cannot have", []string{"--faults=lose-store"}, "--faults lose-store-leader --on local: the nodes depend on no other servers"},
 		{"a fault that needs more servers", []string{"--servers=1", "--faults=halves"}, "needs at least 2 nodes"},
 		{"no room for a fault", []string{"--faults=halves", "--time=3s"}, "too short"},

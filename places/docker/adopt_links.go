@@ -13,11 +13,12 @@ import (
 )
 
 // openLinks prepares the faults of links, if the run has any and they are possible.
-func (a *Adopted) openLinks(ctx context.Context) (err error) {
+func (a *Adopted) openLinks(ctx context.Context) error {
 	if !a.choice.Breaks || a.WhyUnbreakable() != "" {
 		return nil
 	}
-	if a.links, err = a.fleet.OpenLinks(a.cluster.Members(), a.cluster.Strangers); err != nil {
+	a.links = a.fleet.OpenLinks(a.cluster.Strangers)
+	if err := a.links.Prepare(); err != nil {
 		return err
 	}
 	watching, stop := context.WithCancel(context.WithoutCancel(ctx))

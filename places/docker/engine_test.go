@@ -105,8 +105,8 @@ func TestLinksOfContainersAreCutAndHealed(t *testing.T) {
 	if err := s.Links().Cut("a", "c"); err == nil || !strings.Contains(err.Error(), `"c"`) {
 		t.Errorf("a link to nobody: %v", err)
 	}
-	if err := s.Links().Delay("a", "b", time.Second); !errors.Is(err, errors.ErrUnsupported) {
-		t.Errorf("a delay: %v: want errors.ErrUnsupported", err)
+	if err := s.Links().Delay("a", "b", time.Second); err != nil {
+		t.Errorf("a delay: %v", err)
 	}
 }
 

@@ -1,27 +1,21 @@
 package docker
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"net"
-	"sync"
-	"time"
+	"net/netip"
 
-	"github.com/moby/moby/api/pkg/stdcopy"
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/api/types/network"
 	"github.com/moby/moby/client"
+
+	"github.com/stalemate-io/stalemate/places/internal/fleet"
+	"github.com/stalemate-io/stalemate/places/internal/helper"
 )
 
-// RoutesCommand is the command of this program that a host runs: it calls
-// ServeRoutes on its standard input and output.
-const RoutesCommand = "routes"
-
-// routeTimeout limits one change of a route.
-const routeTimeout = 5 * time.Second
+var loopback = netip.AddrFrom4([4]byte{127, 0, 0, 1})
 
 // Host is what a node runs in: a network namespace with an address and a published
 // port.
@@ -34,10 +28,7 @@ type Host struct {
 	port    int
 	client  string // host:port on the loopback of the engine's machine
 
-	mu   sync.Mutex // one request at a time
-	conn client.HijackedResponse
-	in   *bufio.Reader
-	out  *io.PipeReader
+	helper *helper.Client
 }
 
 // Host starts the host of a node that listens on a port, which is published only on
@@ -56,43 +47,41 @@ func (s *Space) Host(ctx context.Context, node string, port int) (*Host, error) 
 }
 
 func (h *Host) start(ctx context.Context) error {
-	s, api := h.space, h.space.engine.api
 	exposed, err := network.ParsePort(fmt.Sprintf("%d/tcp", h.port))
 	if err != nil {
 		return err
 	}
+	e := h.space.engine
+	o := h.options(exposed)
+	allowShaping(o.HostConfig)
+	h.helper, h.id, err = e.startHelper(ctx, o)
+	if err != nil && h.id != "" && e.discard(ctx, h.id) == nil {
+		// The engine may lack the device for that. Then only faults of links fail.
+		h.helper, h.id, err = e.startHelper(ctx, h.options(exposed))
+	}
+	if err != nil {
+		return err
+	}
+	if err := h.look(ctx, exposed); err != nil {
+		return errors.Join(err, h.helper.Close())
+	}
+	return h.space.fleet.Set(fleet.Host{Name: h.node, Addresses: []address{h.address}}, h.helper)
+}
+
+func (h *Host) options(exposed network.Port) client.ContainerCreateOptions {
+	s := h.space
 	labels := s.labels()
 	labels[hostLabel] = h.node
-	sysctls, endpoint := unfiltered(api.ClientVersion())
-	config := routesConfig(s.image, labels)
+	config := helperConfig(s.image, labels)
 	config.Hostname, config.ExposedPorts = h.node, network.PortSet{exposed: {}}
-	err = h.run(ctx, api, client.ContainerCreateOptions{
+	return client.ContainerCreateOptions{
 		Name: s.name + "-" + h.node + "-host", Config: config,
 		HostConfig: &container.HostConfig{
 			NetworkMode:  container.NetworkMode(s.name),
 			PortBindings: network.PortMap{exposed: {{HostIP: loopback}}},
-			CapDrop:      []string{"ALL"}, CapAdd: []string{"NET_ADMIN", "KILL"},
-			Sysctls: sysctls, UsernsMode: s.engine.userns,
+			CapAdd:       []string{"KILL"}, UsernsMode: s.engine.userns,
 		},
-		NetworkingConfig: &network.NetworkingConfig{EndpointsConfig: map[string]*network.EndpointSettings{s.name: endpoint}},
-	})
-	if err != nil {
-		return err
 	}
-	if err := h.request(ctx, "open"); err != nil {
-		return err
-	}
-	return h.look(ctx, exposed)
-}
-
-// connect takes over both ends of the connection to the host's program.
-func (h *Host) connect(conn client.HijackedResponse) {
-	out, in := io.Pipe()
-	h.conn, h.out, h.in = conn, out, bufio.NewReader(out)
-	go func() {
-		_, err := stdcopy.StdCopy(in, in, conn.Reader)
-		in.CloseWithError(errors.Join(errors.New("the host's program has ended"), err))
-	}()
 }
 
 // look finds the host's addresses.
@@ -121,16 +110,13 @@ func (h *Host) Address() string { return h.address.String() }
 // node. This does not use any link.
 func (h *Host) ClientAddr() string { return h.client }
 
-// request sends a request to the host's program.
-func (h *Host) request(ctx context.Context, words ...string) error {
-	_, err := h.ask(ctx, words...)
-	return err
+// setPaused stops or continues the node's processes.
+func (h *Host) setPaused(ctx context.Context, paused bool) error {
+	if err := h.helper.SetPaused(ctx, paused); err != nil {
+		return fmt.Errorf("%s: %w", h.node, err)
+	}
+	return nil
 }
 
 // hangUp ends the host's program.
-func (h *Host) hangUp() {
-	if h.conn.Conn != nil {
-		h.conn.Close()
-		h.out.CloseWithError(net.ErrClosed)
-	}
-}
+func (h *Host) hangUp() { _ = h.helper.Close() }

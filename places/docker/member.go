@@ -199,7 +199,7 @@ func (m *Member) end(ctx context.Context, signal string) error {
 		return fmt.Errorf("%s: %w", m.host.node, err)
 	}
 	if m.paused && signal != "KILL" { // only KILL reaches a stopped process
-		if err := m.host.request(ctx, resumeNode); err != nil {
+		if err := m.host.setPaused(ctx, false); err != nil {
 			return err
 		}
 	}
@@ -215,12 +215,12 @@ func (m *Member) end(ctx context.Context, signal string) error {
 // Pause stops the node's execution until Resume; its connections stay open. It uses
 // signals: the engine's own pause freezes a control group, whose processes cannot be
 // killed while they are frozen, so they would outlive a run that is killed.
-func (m *Member) Pause() error { return m.setPaused(true, stopNode) }
+func (m *Member) Pause() error { return m.setPaused(true) }
 
 // Resume continues a paused node. Resuming a node that is not paused is no error.
-func (m *Member) Resume() error { return m.setPaused(false, resumeNode) }
+func (m *Member) Resume() error { return m.setPaused(false) }
 
-func (m *Member) setPaused(paused bool, request string) error {
+func (m *Member) setPaused(paused bool) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if !m.alive() {
@@ -228,7 +228,7 @@ func (m *Member) setPaused(paused bool, request string) error {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), actTimeout)
 	defer cancel()
-	if err := m.host.request(ctx, request); err != nil {
+	if err := m.host.setPaused(ctx, paused); err != nil {
 		return err
 	}
 	m.paused = paused

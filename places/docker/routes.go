@@ -9,7 +9,10 @@ import (
 	"strings"
 )
 
-// The requests that a host's program accepts, one per line, and its answer when it
+// RoutesCommand is the command of this program that calls ServeRoutes on its standard input and output.
+const RoutesCommand = "routes"
+
+// The requests that ServeRoutes accepts, one per line, and its answer when it
 // has done what was asked; any other answer is an error message.
 const (
 	openRoutes  = "open"
@@ -37,6 +40,8 @@ const (
 // since the namespace may belong to a container that stays. It needs NET_ADMIN, and KILL
 // for processes of other users. As the first process of a container, it reaps those that lose
 // their parent.
+//
+// Deprecated: runs no longer use it. Their containers have a helper that does all this and more.
 func ServeRoutes(in io.Reader, out io.Writer) error {
 	reapOrphans()
 	cut := routes{}

@@ -6,7 +6,6 @@ import (
 	"net"
 	"net/netip"
 	"os"
-	"os/signal"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -16,7 +15,8 @@ import (
 	"github.com/stalemate-io/stalemate/places/internal/helper"
 )
 
-// checkFilters returns an error if a reverse path filter is on: see unfiltered.
+// checkFilters returns an error if a reverse path filter is on. It would drop packets from addresses
+// to which there is no route, and so also cut the opposite direction of a link.
 func checkFilters() error {
 	interfaces, err := net.Interfaces()
 	if err != nil {
@@ -40,25 +40,8 @@ func checkFilters() error {
 	return nil
 }
 
-// reapOrphans makes the kernel reap the children of the first process of a namespace. Before
-// Linux 6.11, a power loss waits until all processes of its node are reaped.
-func reapOrphans() {
-	if os.Getpid() == 1 {
-		signal.Ignore(syscall.SIGCHLD)
-	}
-}
-
-// signalNode stops or continues the processes next to this one, which has to be the
-// first of its namespace: otherwise these would be all processes of the machine.
-func signalNode(stop bool) error {
-	if os.Getpid() != 1 {
-		return errors.New("expected to be the first process of a container")
-	}
-	if stop {
-		return syscall.Kill(-1, syscall.SIGSTOP)
-	}
-	return syscall.Kill(-1, syscall.SIGCONT)
-}
+func reapOrphans()               { helper.ReapOrphans() }
+func signalNode(stop bool) error { return helper.SetPaused(stop) }
 
 // route returns the route that leads nowhere. It takes precedence because it is more
 // specific than any other route to the same address.

@@ -11,6 +11,8 @@ import (
 
 	"github.com/moby/moby/client"
 
+	"github.com/stalemate-io/stalemate/places/internal/fleet"
+
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -31,6 +33,8 @@ type Space struct {
 	name   string
 	image  string // the image of this program
 	own    bool   // the engine is closed with the space
+	fleet  *fleet.Fleet
+	links  *fleet.Links
 
 	mu      sync.Mutex
 	hosts   map[string]*Host
@@ -54,7 +58,8 @@ func OpenSpace(ctx context.Context) (*Space, error) {
 
 // Open creates a space with an empty network. If it fails, nothing is left.
 func (e *Engine) Open(ctx context.Context) (*Space, error) {
-	s := &Space{engine: e, name: "stalemate-" + strings.ToLower(rand.Text()[:8]), hosts: map[string]*Host{}}
+	s := &Space{engine: e, name: "stalemate-" + strings.ToLower(rand.Text()[:8]), hosts: map[string]*Host{}, fleet: fleet.New()}
+	s.links = s.fleet.OpenLinks(nil)
 	var err error
 	if s.image, err = e.OwnImage(ctx); err != nil {
 		return nil, err
@@ -101,9 +106,9 @@ func (s *Space) host(node string) (*Host, error) {
 	return nil, fmt.Errorf("no node %q", node)
 }
 
-// Links returns the directed links between the hosts of the space. They can only be
-// cut and healed.
-func (s *Space) Links() systems.Links { return links{s} }
+// Links returns the directed links between the hosts of the space. No host can be added after their
+// first fault.
+func (s *Space) Links() systems.Links { return s.links }
 
 // Close removes everything that has the space's label. It is safe to call twice.
 func (s *Space) Close() error {

@@ -37,7 +37,7 @@ type adopted struct {
 	// stores has the advertised address of each server of ZooKeeper, by its container.
 	stores map[string]string
 
-	pushes heldPushes
+	pushes traps
 }
 
 func (k *Existing) adopt(ctx context.Context, hosts systems.Adopted) (systems.Running, error) {

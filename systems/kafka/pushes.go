@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/places/links"
+	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/protocol"
 )
 
@@ -15,22 +16,31 @@ import (
 type holds struct {
 	mu   sync.Mutex
 	next map[protocol.ID]time.Duration // until the push is sent
+
+	traps traps // instead, between containers
 }
 
 // Pushed lists the brokers that a controller pushes metadata to: all in ZooKeeper
-// mode; none in KRaft mode, or if there is no proxy that could hold anything back.
+// mode; none in KRaft mode, or if the links cannot hold anything back.
 func (c *Cluster) Pushed() []string {
-	if c.options.Mode != ZooKeeper || !c.Proxied() {
+	if c.options.Mode != ZooKeeper || !(c.Proxied() || c.options.Containers) {
 		return nil
 	}
 	return c.Nodes()
 }
 
-// HoldPush delays the next UpdateMetadata to a broker by d. The controller considers
+// HoldPush delays the next UpdateMetadata to a broker by d. At a proxy, the controller considers
 // it lost after Options.PushTimeout, reconnects and continues.
 func (c *Cluster) HoldPush(to string, d time.Duration) error {
 	if !slices.Contains(c.Pushed(), to) {
 		return fmt.Errorf("updates to %q cannot be delayed: expected one of %q", to, c.Pushed())
+	}
+	if !c.Proxied() {
+		controllers := map[string]systems.Pattern{}
+		for _, node := range c.Nodes() {
+			controllers[node] = updateMetadata
+		}
+		return c.holds.traps.set(c.Links().(systems.Intercepting), controllers, to, d)
 	}
 	c.holds.mu.Lock()
 	defer c.holds.mu.Unlock()
@@ -43,6 +53,9 @@ func (c *Cluster) HoldPush(to string, d time.Duration) error {
 
 // PushHeld implements systems.PushCounting.
 func (c *Cluster) PushHeld(to string) bool {
+	if !c.Proxied() {
+		return c.holds.traps.held(to)
+	}
 	c.holds.mu.Lock()
 	defer c.holds.mu.Unlock()
 	_, waiting := c.holds.next[protocol.ID(to)]

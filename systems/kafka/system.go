@@ -212,7 +212,7 @@ func (k *System) Shape(p systems.Place) systems.Shape {
 		return s
 	}
 	s.Servers = k.Controllers
-	if s.Links == systems.CutAndSlowed { // there are proxies
+	if s.Links == systems.CutAndSlowed {
 		s.Pushed = k.Brokers
 	}
 	return s

@@ -15,6 +15,9 @@ func (l *Links) ask(from, to string, do func(context.Context, Helper) error) err
 	if err := l.check(from, to); err != nil {
 		return err
 	}
+	if err := l.Prepare(); err != nil {
+		return err
+	}
 	l.fleet.shaping.Lock()
 	defer l.fleet.shaping.Unlock()
 	h := l.fleet.get(from)

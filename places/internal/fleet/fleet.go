@@ -70,10 +70,11 @@ type Fleet struct {
 // host is guarded by Fleet.mu.
 type host struct {
 	Host
-	helper Helper // nil if it has none
-	down   bool   // on purpose
-	view   helper.View
-	port   int // for clients; 0 unless it serves them
+	helper  Helper // nil if it has none
+	down    bool   // on purpose
+	outside bool   // of the cluster
+	view    helper.View
+	port    int // for clients; 0 unless it serves them
 }
 
 // New returns a fleet without hosts.
@@ -126,15 +127,24 @@ func (f *Fleet) dismiss(name string) {
 	f.links.forget(name)
 }
 
-// Keep ends the helpers of all hosts but some.
+// Keep makes some hosts the only members, and ends the helpers of the others.
 func (f *Fleet) Keep(names []string) {
 	f.shaping.Lock()
 	defer f.shaping.Unlock()
 	for _, name := range f.names() {
-		if !slices.Contains(names, name) {
-			f.dismiss(name)
+		if slices.Contains(names, name) {
+			continue
 		}
+		f.dismiss(name)
+		f.mu.Lock()
+		f.hosts[name].outside = true
+		f.mu.Unlock()
 	}
+}
+
+// members lists the hosts that belong to the cluster, which all do until Keep.
+func (f *Fleet) members() []string {
+	return slices.DeleteFunc(f.names(), func(name string) bool { return f.get(name).outside })
 }
 
 // Close ends all helpers, which heals all links, and all connections of clients.

@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"reflect"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -15,15 +16,15 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// Links are the links between some hosts, on all their networks. The helper of the sender shapes each.
+// Links are the links between the members of a fleet, on all their networks. The helper of the sender shapes each.
 type Links struct {
-	fleet   *Fleet
-	members []string
+	fleet *Fleet
 
 	mu sync.Mutex
 	// strangers say which members of the cluster are not among these, and so are never cut off.
 	strangers []string
 	broken    map[systems.Link]condition
+	used      bool                              // helpers are told nothing until then
 	batched   int                               // calls of Together in progress
 	told      map[string]map[string]helper.Peer // what each helper was told last
 	// latest are the counts of the present helpers, and earlier the packets that those before have held.
@@ -45,18 +46,17 @@ var (
 	_ systems.Simultaneous = (*Links)(nil)
 )
 
-// OpenLinks returns the links between some hosts, which need helpers. strangers has a sentence for each
-// further member of the cluster.
-func (f *Fleet) OpenLinks(members, strangers []string) (*Links, error) {
-	l := &Links{
-		fleet: f, members: members, strangers: strangers,
+// OpenLinks returns the links between the members, which need helpers. strangers has a sentence for each
+// member of the cluster that the fleet lacks.
+func (f *Fleet) OpenLinks(strangers []string) *Links {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.links = &Links{
+		fleet: f, strangers: strangers,
 		broken: map[systems.Link]condition{}, told: map[string]map[string]helper.Peer{},
 		latest: map[systems.Link]helper.Counts{}, earlier: map[systems.Link]int64{},
 	}
-	f.mu.Lock()
-	f.links = l
-	f.mu.Unlock()
-	return l, l.apply()
+	return f.links
 }
 
 // Cut implements systems.Links, as Delay and Heal do.
@@ -73,8 +73,8 @@ func (l *Links) Heal(from, to string) error {
 }
 
 func (l *Links) check(from, to string) error {
-	if from == to || !slices.Contains(l.members, from) || !slices.Contains(l.members, to) {
-		return fmt.Errorf("no link from %q to %q: expected two of %s", from, to, systems.Either(l.members))
+	if members := l.fleet.members(); from == to || !slices.Contains(members, from) || !slices.Contains(members, to) {
+		return fmt.Errorf("no link from %q to %q: expected two of %s", from, to, strings.Join(members, ", "))
 	}
 	return nil
 }
@@ -93,7 +93,7 @@ func (l *Links) change(from, to string, change func(*condition)) error {
 	if later {
 		return nil
 	}
-	return l.apply()
+	return l.Prepare()
 }
 
 // Together tells all helpers at once what has changed.
@@ -106,12 +106,15 @@ func (l *Links) Together(change func() error) error {
 	batch(1)
 	err := change()
 	batch(-1)
-	return errors.Join(err, l.apply())
+	return errors.Join(err, l.Prepare())
 }
 
-// apply tells the helpers about the links. If that fails, it tries again with new helpers for the
-// hosts that have restarted.
-func (l *Links) apply() error {
+// Prepare tells the helpers about the links. If that fails, it tries again with new helpers for the
+// hosts that have restarted. Every fault calls it, and an earlier call shows whether faults are possible.
+func (l *Links) Prepare() error {
+	l.mu.Lock()
+	l.used = true
+	l.mu.Unlock()
 	tell := func() error {
 		l.fleet.shaping.Lock()
 		defer l.fleet.shaping.Unlock()
@@ -129,13 +132,13 @@ func (l *Links) apply() error {
 
 // tell tells each helper what has changed for it. Fleet.shaping must be locked, and l may be nil.
 func (l *Links) tell() error {
-	if l == nil {
+	if l == nil || !l.isUsed() {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), askTime)
 	defer cancel()
 	hosts := map[string]host{}
-	for _, name := range l.members {
+	for _, name := range l.fleet.members() {
 		hosts[name] = l.fleet.get(name)
 	}
 	addresses := addressesOf(hosts)
@@ -157,6 +160,12 @@ func (l *Links) tell() error {
 	})
 }
 
+func (l *Links) isUsed() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.used
+}
+
 // addressesOf returns the addresses of each host. That of one that was killed may belong to another by now.
 func addressesOf(hosts map[string]host) map[string][]netip.Addr {
 	owners := map[netip.Addr]host{}
@@ -168,6 +177,9 @@ func addressesOf(hosts map[string]host) map[string][]netip.Addr {
 		}
 	}
 	addresses := map[string][]netip.Addr{}
+	for name := range hosts {
+		addresses[name] = nil
+	}
 	for _, address := range slices.SortedFunc(maps.Keys(owners), netip.Addr.Compare) {
 		name := owners[address].Name
 		addresses[name] = append(addresses[name], address)
@@ -180,7 +192,7 @@ func (l *Links) peersOf(from string, addresses map[string][]netip.Addr) (peers m
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	peers = map[string]helper.Peer{}
-	for _, to := range l.members {
+	for to := range addresses {
 		if c := l.broken[systems.Link{From: from, To: to}]; to != from {
 			peers[to] = helper.Peer{Addresses: addresses[to], Cut: c.cut, Delay: c.delay}
 		}

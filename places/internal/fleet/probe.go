@@ -100,7 +100,7 @@ func (s *search) mayBeNode(name string) bool {
 	if !slices.Contains(s.Candidates, name) {
 		return false
 	}
-	if m, listed := s.listed(name); listed {
+	if m, _ := s.listed(name); m.Node || (s.FixedRoster && s.roster != nil) {
 		return m.Node
 	}
 	likely := slices.DeleteFunc(slices.Clone(s.Candidates), func(other string) bool {

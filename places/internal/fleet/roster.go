@@ -67,7 +67,7 @@ var rosterEvery = 5 * time.Second
 // WatchRoster asks for the roster until ctx is over, if a host that is no member may yet become one, as a
 // Sentinel does that starts late. From then on, no partition counts.
 func (l *Links) WatchRoster(ctx context.Context, of systems.Adoption, nodes []string) {
-	outside := slices.DeleteFunc(l.fleet.names(), func(name string) bool { return slices.Contains(l.members, name) })
+	outside := slices.DeleteFunc(l.fleet.names(), func(name string) bool { return !l.fleet.get(name).outside })
 	for of.Roster != nil && !of.FixedRoster && len(outside) > 0 {
 		select {
 		case <-ctx.Done():

@@ -187,11 +187,11 @@ func (s *search) awaited() (names []string) {
 		if h.port != 0 || c.ended != nil || c.otherRole {
 			continue
 		}
-		_, listed := s.listed(name)
 		switch {
 		case len(serving) == 0 || s.required(name):
-		case listed || (s.FixedRoster && s.roster != nil):
+		case s.FixedRoster && s.roster != nil:
 			continue
+		// It may be listed in another role already, as a controller of Kafka is that is a broker too.
 		case s.resembles(name, serving) && slices.Contains(s.Candidates, name):
 		case len(h.view.Listening) == 0 && time.Since(h.Started) < bootTime: // nothing shows yet what it is
 		default:

@@ -85,6 +85,16 @@ func (c *Client) ReadFile(ctx context.Context, path string) ([]byte, error) {
 	return a.File, err
 }
 
+// SetPaused stops or continues all other processes of a container in which the helper is the first.
+func (c *Client) SetPaused(ctx context.Context, paused bool) error {
+	r := request{Do: doResume}
+	if paused {
+		r.Do = doPause
+	}
+	_, err := c.ask(ctx, r)
+	return err
+}
+
 // Shape sets the state of the links to all peers at once. Every call names the same peers, and the
 // first precedes all calls of Reset and Hold.
 func (c *Client) Shape(ctx context.Context, peers map[string]Peer) error {

@@ -35,6 +35,8 @@ const (
 	doHold    action = "hold"
 	doRelease action = "release"
 	doCount   action = "count"
+	doPause   action = "pause"
+	doResume  action = "resume"
 )
 
 type answer struct {
@@ -80,9 +82,9 @@ type Counts struct {
 func sessionConfig() *yamux.Config {
 	c := yamux.DefaultConfig()
 	c.LogOutput = io.Discard
-	// A helper whose client is silent ends, and so heals its links. The client may be asleep with its laptop.
-	c.KeepAliveInterval = 10 * time.Second
-	c.ConnectionWriteTimeout = 30 * time.Second
+	// A run that was suspended goes on with the same helpers.
+	c.EnableKeepAlive = false
+	c.ConnectionWriteTimeout = time.Minute
 	return c
 }
 

@@ -3,7 +3,6 @@ package helper
 import (
 	"bufio"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -34,12 +33,14 @@ type standardStreams struct {
 func (standardStreams) Close() error { return nil }
 
 // Serve answers the requests of a Client until that is gone. Shaping needs NET_ADMIN, NET_RAW and
-// /dev/net/tun. Files and sockets of another user's processes need SYS_PTRACE and DAC_READ_SEARCH.
+// /dev/net/tun. Files and sockets of another user's processes need SYS_PTRACE and DAC_READ_SEARCH, and
+// pausing them needs KILL.
 func Serve(conn io.ReadWriteCloser) error {
 	session, err := yamux.Server(conn, sessionConfig())
 	if err != nil {
 		return err
 	}
+	ReapOrphans()
 	var s shaper
 	for {
 		stream, err := session.AcceptStream()
@@ -71,6 +72,8 @@ func serveStream(stream *yamux.Stream, s *shaper) {
 		server, err = net.DialTimeout("tcp", r.Name, dialTime)
 	case doRead:
 		a.File, err = ReadFile(r.Name)
+	case doPause, doResume:
+		err = SetPaused(r.Do == doPause)
 	default:
 		a, err = s.serve(r)
 	}
@@ -81,21 +84,4 @@ func serveStream(stream *yamux.Stream, s *shaper) {
 	if server != nil {
 		Relay(streamConn{in, stream}, server.(*net.TCPConn))
 	}
-}
-
-// mostRead limits the size of a file that is read.
-const mostRead = 64 << 10
-
-// ReadFile returns a small file as the first process of this container sees it.
-func ReadFile(path string) ([]byte, error) {
-	from := "/proc/1/cwd/"
-	if len(path) > 0 && path[0] == '/' {
-		from = "/proc/1/root"
-	}
-	f, err := os.Open(from + path)
-	if err != nil {
-		return nil, err
-	}
-	text, err := io.ReadAll(io.LimitReader(f, mostRead))
-	return text, errors.Join(err, f.Close())
 }

@@ -98,6 +98,9 @@ func (s *shaper) shape(wanted map[string]Peer) error {
 			return err
 		}
 	}
+	if len(wanted) != len(s.peers) {
+		return errors.New("a peer was added after the first fault")
+	}
 	for name, p := range s.peers {
 		want := wanted[name]
 		p.diverted = p.diverted || want.Cut || want.Delay > 0
@@ -109,12 +112,11 @@ func (s *shaper) shape(wanted map[string]Peer) error {
 	return s.mesh.Together(func() error {
 		errs := []error{s.divert()}
 		for name, want := range wanted {
-			if !want.Cut {
-				errs = append(errs, s.mesh.Heal(self, name))
-			} else {
-				errs = append(errs, s.mesh.Cut(self, name))
+			change := s.mesh.Heal
+			if want.Cut {
+				change = s.mesh.Cut
 			}
-			errs = append(errs, s.mesh.Delay(self, name, want.Delay))
+			errs = append(errs, change(self, name), s.mesh.Delay(self, name, want.Delay))
 		}
 		return errors.Join(errs...)
 	})
@@ -153,7 +155,9 @@ func (s *shaper) hold(name string, m *Message) error {
 	}
 	hold := s.mesh.Hold
 	if m != nil {
-		hold = func(from, to string) (func() int, func(), error) { return s.mesh.HoldMessage(from, to, m.Pattern, m.Delay) }
+		hold = func(from, to string) (func() int, func(), error) {
+			return s.mesh.HoldMessage(from, to, m.Pattern, m.Delay)
+		}
 	}
 	caught, release, err := hold(self, name)
 	if err == nil {

@@ -1,0 +1,79 @@
+package fleet
+
+import (
+	"net/netip"
+	"testing"
+)
+
+func TestAdvertisedAddressesLeadToHosts(t *testing.T) {
+	p := newProject(t)
+	gateway := []netip.Addr{address(254)}
+	p.start(Host{Name: "k1", Aliases: []string{"kafka", "k1.shop"}, Gateways: gateway, Published: map[int]string{9092: "127.0.0.1:19092"}}, map[int]string{9092: ""})
+	p.start(Host{Name: "k2", Aliases: []string{"kafka"}, Addresses: []netip.Addr{address(2), netip.MustParseAddr("fd00::2")}}, map[int]string{9092: "", 9093: ""})
+	p.start(Host{Name: "e1", Aliases: []string{"laptop"}, Shares: "the machine's"}, map[int]string{12379: ""})
+	p.start(Host{Name: "e2", Aliases: []string{"laptop"}, Shares: "the machine's"}, map[int]string{22379: ""})
+	for _, name := range p.names() {
+		if _, err := p.look(t.Context(), name); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for address, want := range map[string]endpoint{
+		"k1:9092":                    {"k1", 9092},
+		"K1.shop.:7":                 {"k1", 7},
+		"k2":                         {"k2", 0},
+		"192.0.2.2:9092":             {"k2", 9092},
+		"[::ffff:192.0.2.2]:9092":    {"k2", 9092},
+		"[fd00::2]:1":                {"k2", 1},
+		"fd00::2":                    {"k2", 0},
+		"kafka:9092":                 {},
+		"kafka:9093":                 {"k2", 9093},
+		"localhost:19092":            {"k1", 9092},
+		"host.docker.internal:19092": {"k1", 9092},
+		"192.0.2.254:19092":          {"k1", 9092},
+		"192.0.2.99:19092":           {}, // another machine
+		"localhost:9092":             {},
+		"localhost":                  {},
+		"127.0.0.1:22379":            {"e2", 22379},
+		"laptop:12379":               {"e1", 12379},
+		"":                           {},
+	} {
+		if got := p.locate(address); got != want {
+			t.Errorf("%q leads to %v, want %v", address, got, want)
+		}
+	}
+}
+
+func TestClientsTakeAPublishedPortOnlyIfThatLeadsToTheServer(t *testing.T) {
+	const published = "127.0.0.1:1"
+	for _, test := range []struct {
+		rule          string
+		listen        netip.Addr
+		remote, fixed bool
+		direct        bool
+	}{
+		{"a fixed port", netip.IPv4Unspecified(), false, true, true},
+		{"a server on loopback", loopback, false, true, false},
+		{"an engine elsewhere", netip.IPv4Unspecified(), true, true, false},
+		{"an engine elsewhere, and a port that changes", netip.IPv4Unspecified(), true, false, false},
+	} {
+		p := newProject(t)
+		p.Remote = test.remote
+		h := Host{Name: "a", Published: map[int]string{7: published}}
+		if test.fixed {
+			h.Fixed = []int{7}
+		}
+		p.start(h, map[int]string{7: "first"}).at = test.listen
+		_, _ = p.look(t.Context(), "a")
+		at, err := p.Reach("a:7")
+		if err != nil || (at == published) != test.direct {
+			t.Errorf("%s: reached at %s (%v)", test.rule, at, err)
+		}
+		if test.direct {
+			continue
+		}
+		p.start(h, map[int]string{7: "restarted"})
+		if word, err := wordAt(at); word != "restarted" {
+			t.Errorf("%s: %s answers %q (%v)", test.rule, at, word, err)
+		}
+	}
+}
