@@ -2,20 +2,42 @@ package etcd
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/systems/internal/launch"
+	"github.com/stalemate-io/stalemate/systems/internal/roster"
 )
 
 // Adoption implements systems.Adopting.
 func (s *System) Adoption() systems.Adoption {
-	return systems.Adoption{Port: 2379, Serves: s.serves, Connect: s.adopt}
+	return systems.Adoption{Port: 2379, Serves: s.serves, Connect: s.adopt, Roster: s.roster, FixedRoster: true}
 }
+
+// needsMajority is the advice for a member that runs and does not serve.
+const needsMajority = "a majority of the members in its --initial-cluster have to run, and to reach each other at their peer URLs"
 
 func (s *System) serves(ctx context.Context, address string) error {
 	access, err := s.access.Credentials()
 	if err != nil {
 		return &systems.DeniedError{Err: err}
+	}
+	// A learner and a member without a leader refuse logins, and most versions tell their status without.
+	anonymous := *access
+	anonymous.User = ""
+	m := newMember(address, address, &anonymous)
+	defer m.close()
+	brief, cancel := context.WithTimeout(ctx, answerTimeout)
+	defer cancel()
+	status, err := m.status(brief)
+	switch {
+	case err == nil && status.Learner:
+		return systems.ErrOtherRole
+	case err == nil && status.Leader == 0:
+		return errors.New("it has no leader: " + needsMajority)
+	case err != nil && brief.Err() != nil: // a new member is silent until it has joined
+		return fmt.Errorf("%w; if it is etcd, %s", err, needsMajority)
 	}
 	return (&cluster{Hosts: systems.Foreign{address}, access: access}).serves(ctx, address)
 }
@@ -26,19 +48,15 @@ func (s *System) adopt(ctx context.Context, hosts systems.Adopted) (systems.Runn
 		return nil, err
 	}
 	c := &cluster{Hosts: hosts, access: access}
-	var first rangeResponse
-	for i, name := range c.Nodes() {
-		m := newMember(name, c.ClientAddr(name), access)
-		defer m.close()
-		var answer rangeResponse
-		if err := m.call(ctx, "kv/range", rangeRequest{Key: []byte("stalemate-"), Serializable: true}, &answer); err != nil {
-			return nil, fmt.Errorf("%s: %w", name, err)
+	err = roster.Await(ctx, hosts, "all members to serve", func(ctx context.Context) error {
+		if _, err := askLists(ctx, roster.SiteOf(hosts), access); err != nil {
+			return err
 		}
-		if i == 0 {
-			first = answer
-		} else if answer.Header.ClusterID != first.Header.ClusterID {
-			return nil, fmt.Errorf("expected the members of one cluster, but %s and %s belong to different ones", c.Nodes()[0], name)
-		}
+		return launch.All(ctx, c.Nodes(), c.serves)
+	})
+	if err != nil {
+		return nil, err
 	}
-	return c, c.awaitAll(ctx)
+	s.takeover = c.askTakeover(ctx)
+	return c, nil
 }

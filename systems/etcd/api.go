@@ -117,6 +117,7 @@ type (
 		Version string `json:"version"`
 		Leader  uint64 `json:"leader,string"`
 		Term    uint64 `json:"raftTerm,string"`
+		Learner bool   `json:"isLearner"`
 		Size    int64  `json:"dbSize,string"`
 		Used    int64  `json:"dbSizeInUse,string"`
 		Quota   int64  `json:"dbSizeQuota,string"`

@@ -15,6 +15,22 @@ import (
 type peer struct {
 	ID   uint64   `json:"ID,string,omitempty"`
 	URLs []string `json:"peerURLs,omitempty"`
+
+	Name       string   `json:"name,omitempty"`
+	ClientURLs []string `json:"clientURLs,omitempty"`
+	Learner    bool     `json:"isLearner,omitempty"`
+}
+
+// memberList is the configuration.
+type memberList struct {
+	Header  header `json:"header"`
+	Members []peer `json:"members"`
+}
+
+// members asks a member for the configuration that it knows. It needs no leader.
+func (m *member) members(ctx context.Context) (list memberList, err error) {
+	err = m.call(ctx, "cluster/member/list", struct{}{}, &list)
+	return list, err
 }
 
 // RemoveMember implements systems.Reconfiguring.
@@ -73,10 +89,8 @@ func (c *cluster) configure(ctx context.Context, node string, belongs bool) erro
 func (m *member) configure(ctx context.Context, url string, belongs bool) error {
 	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
 	defer cancel()
-	var list struct {
-		Members []peer `json:"members"`
-	}
-	if err := m.call(ctx, "cluster/member/list", struct{}{}, &list); err != nil {
+	list, err := m.members(ctx)
+	if err != nil {
 		return err
 	}
 	switch i := slices.IndexFunc(list.Members, func(p peer) bool { return slices.Contains(p.URLs, url) }); {

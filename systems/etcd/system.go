@@ -25,6 +25,8 @@ type System struct {
 	compact  bool
 
 	upgradeTo string // a program or an image
+
+	takeover time.Duration // of members in containers of the user, once they have told it
 }
 
 var _ systems.System = (*System)(nil)
@@ -96,7 +98,7 @@ By default, three members run as processes on this machine.
 		},
 		Usual: systems.Usual{
 			Clients: 1, Load: 30 * time.Second, Settle: 30 * time.Second, Faults: "none", AnySeed: true,
-			FaultFor: 2*s.election + time.Second, Healthy: s.election + 500*time.Millisecond,
+			FaultFor: 2*s.election + time.Second, Healthy: s.election + 500*time.Millisecond, Takeover: s.takeover,
 		},
 	}
 }

@@ -16,5 +16,6 @@ var (
 
 	_ systems.Probing   = (*registers)(nil)
 	_ systems.Recorded  = (*registers)(nil)
+	_ systems.Remarking = (*registers)(nil)
 	_ systems.Removable = (*registers)(nil)
 )

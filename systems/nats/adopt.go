@@ -2,14 +2,19 @@ package nats
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
+	"github.com/nats-io/nats.go/jetstream"
+
 	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/systems/internal/launch"
+	"github.com/stalemate-io/stalemate/systems/internal/roster"
 )
 
 // Adoption implements systems.Adopting.
 func (s *System) Adoption() systems.Adoption {
-	return systems.Adoption{Port: 4222, Serves: s.serves, Connect: s.adopt}
+	return systems.Adoption{Port: 4222, Serves: s.serves, Connect: s.adopt, Roster: s.roster}
 }
 
 func (s *System) serves(ctx context.Context, address string) error {
@@ -17,7 +22,13 @@ func (s *System) serves(ctx context.Context, address string) error {
 	if err != nil {
 		return &systems.DeniedError{Err: err}
 	}
-	return c.serves(ctx, address)
+	err = c.serves(ctx, address)
+	_, denied := errors.AsType[*systems.DeniedError](err)
+	_, told := errors.AsType[*jetstream.APIError](err)
+	if !denied && (told || errors.Is(err, context.DeadlineExceeded)) {
+		return fmt.Errorf("JetStream has no leader: %w; a majority of the servers have to run with JetStream, and to reach each other through their routes", err)
+	}
+	return err
 }
 
 func (s *System) adopt(ctx context.Context, hosts systems.Adopted) (systems.Running, error) {
@@ -25,19 +36,15 @@ func (s *System) adopt(ctx context.Context, hosts systems.Adopted) (systems.Runn
 	if err != nil {
 		return nil, err
 	}
-	var first string
-	for i, node := range c.Nodes() {
-		conn, _, err := c.dial(node)
-		if err != nil {
-			return nil, err
-		}
-		name := conn.ConnectedClusterName()
-		conn.Close()
-		if i == 0 {
-			first = name
-		} else if name != first || name == "" {
-			return nil, fmt.Errorf("expected the servers of one cluster, but %s and %s belong to different ones", c.Nodes()[0], node)
+	views, err := c.askViews(ctx)
+	if err != nil {
+		return nil, err
+	}
+	c.adopted = true
+	for _, v := range views {
+		if !v.stores {
+			c.storeless++
 		}
 	}
-	return c, c.serves(ctx, c.Nodes()[0])
+	return c, roster.Await(ctx, hosts, "all servers to serve", func(ctx context.Context) error { return launch.All(ctx, c.Nodes(), c.serves) })
 }

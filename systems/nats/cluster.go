@@ -25,13 +25,15 @@ import (
 // cluster is a running cluster of servers.
 type cluster struct {
 	systems.Hosts
-	foreign  bool
-	access   []nats.Option        // for servers that somebody else runs
-	login    *systems.Credentials // the same
-	creds    string               // the same: a file
-	direct   bool
-	versions map[string]string
-	keys     *registers // of the latest run
+	foreign   bool
+	adopted   bool                 // they are containers of the user
+	storeless int                  // the number of those that run without JetStream
+	access    []nats.Option        // for servers that somebody else runs
+	login     *systems.Credentials // the same
+	creds     string               // the same: a file
+	direct    bool
+	versions  map[string]string
+	keys      *registers // of the latest run
 }
 
 // Each server listens for clients and for the other servers.
@@ -166,7 +168,8 @@ func (c *cluster) explain(err error) error {
 	case errors.Is(err, nats.ErrSecureConnWanted):
 		return &systems.DeniedError{Err: err, Advice: "omit the --tls flags"}
 	case errors.Is(err, jetstream.ErrJetStreamNotEnabled), errors.Is(err, jetstream.ErrJetStreamNotEnabledForAccount):
-		return &systems.DeniedError{Err: err, Advice: "the key-value store needs JetStream"}
+		return &systems.DeniedError{Err: err, Advice: "the key-value store needs JetStream: start each server with --jetstream and a --name of its own, " +
+			"and if there are accounts, enable JetStream for this user's"}
 	}
 	return c.login.Explain(err)
 }
@@ -193,9 +196,6 @@ func (c *cluster) tryBucket(ctx context.Context) error {
 	}
 	return js.DeleteKeyValue(ctx, bucket)
 }
-
-// copies returns how many servers have a copy of the bucket. NATS allows five.
-func (c *cluster) copies() int { return min(5, len(c.Nodes())) }
 
 // serves sends a server a request that needs the other servers.
 func (c *cluster) serves(ctx context.Context, node string) error {

@@ -59,6 +59,7 @@ func killLeader(t *testing.T, place systems.Place) {
 	}
 	defer running.Close()
 	c := running.(*cluster)
+	listServers(t, c)
 	keys := c.Registers("test", "cas-register")
 	if o := keys.Create(ctx, keys.Nodes()[0], "k", histories.Int(0)); o.Err != nil {
 		t.Fatal(o.Err)

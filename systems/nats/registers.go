@@ -26,6 +26,7 @@ type registers struct {
 
 	mu     sync.Mutex
 	made   bool
+	remark string // if the bucket has fewer copies than a user expects
 	caches systems.PerNode[*cache]
 	probes systems.PerNode[jetstream.JetStream] // the connections of Accepts
 
@@ -53,15 +54,8 @@ func (r *registers) make(ctx context.Context, node string) error {
 		return err
 	}
 	defer conn.Close()
-	for copies := r.copies(); ; copies-- {
-		_, err := js.CreateOrUpdateKeyValue(ctx, jetstream.KeyValueConfig{Bucket: r.bucket, Replicas: copies})
-		if err == nil {
-			break
-		}
-		// A server that is down cannot have a copy.
-		if refused := (*jetstream.APIError)(nil); copies == 1 || !r.foreign || !errors.As(err, &refused) {
-			return err
-		}
+	if err := r.createBucket(ctx, js); err != nil {
+		return err
 	}
 	stream, err := js.Stream(ctx, r.stream())
 	if err != nil {

@@ -22,6 +22,9 @@ var (
 	_ systems.Tidy        = (*Cluster)(nil)
 	_ systems.Transacting = (*Cluster)(nil)
 
+	_ systems.Claiming = (*adopted)(nil)
+	_ systems.Electing = (*adopted)(nil)
+
 	_ systems.Claiming    = (*foreign)(nil)
 	_ systems.Electing    = (*foreign)(nil)
 	_ systems.Registering = (*foreign)(nil)

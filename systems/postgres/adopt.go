@@ -2,19 +2,31 @@ package postgres
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/systems/internal/roster"
 )
 
 // Adoption implements systems.Adopting.
 func (s *System) Adoption() systems.Adoption {
-	return systems.Adoption{Port: 5432, Serves: s.serves, Connect: s.adopt}
+	return systems.Adoption{Port: 5432, Serves: s.serves, Connect: s.adopt, Roster: s.roster}
 }
 
 func (s *System) serves(ctx context.Context, address string) error {
+	if _, err := s.Access.Credentials(); err != nil {
+		return &systems.DeniedError{Err: err}
+	}
 	_, err := connect(ctx, systems.Foreign{address}, &s.Access)
 	return err
+}
+
+// adopted are servers in containers of the user.
+type adopted struct {
+	*foreign
+	timeline int64 // the newest in which a server was the primary; guarded by directory.mu
 }
 
 func (s *System) adopt(ctx context.Context, hosts systems.Adopted) (systems.Running, error) {
@@ -22,14 +34,64 @@ func (s *System) adopt(ctx context.Context, hosts systems.Adopted) (systems.Runn
 	if err != nil {
 		return nil, err
 	}
-	var primaries []string
-	for _, node := range hosts.Nodes() {
-		if _, leads, _ := f.Claim(ctx, node); leads {
-			primaries = append(primaries, node)
+	site := roster.SiteOf(hosts)
+	var primary view
+	err = roster.Await(ctx, hosts, "one primary with its standbys", func(ctx context.Context) error {
+		views, err := f.askViews(ctx)
+		if err == nil {
+			primary, err = onlyPrimary(views)
 		}
+		return err
+	})
+	if err != nil {
+		return nil, err
 	}
-	if len(primaries) != 1 {
-		return nil, fmt.Errorf("expected one primary with its standbys, found the primaries %v", primaries)
+	f.lead(primary.node)
+	s.timeouts = timeouts{}
+	if len(hosts.Nodes()) > 1 {
+		s.timeouts = askTimeouts(ctx, site, primary)
 	}
-	return f, nil
+	return &adopted{foreign: f}, nil
+}
+
+func onlyPrimary(views []view) (view, error) {
+	primaries := slices.DeleteFunc(slices.Clone(views), func(v view) bool { return v.standby })
+	switch len(primaries) {
+	case 0:
+		return view{}, errors.New("all nodes are standbys: start their primary, or promote one")
+	case 1:
+		return primaries[0], nil
+	}
+	return view{}, fmt.Errorf("both %s and %s are primaries: make one a standby, or name the nodes of one cluster with --services or --containers", primaries[0].node, primaries[1].node)
+}
+
+// Elects implements systems.Electing. The servers cannot tell whether something would promote a
+// standby, so a fault waits for that.
+func (a *adopted) Elects() bool { return true }
+
+// Claim implements systems.Claiming. It also informs the clients of a promotion, which they would not
+// notice as long as the old primary serves.
+func (a *adopted) Claim(ctx context.Context, node string) (epoch int64, leads bool, err error) {
+	epoch, leads, err = a.foreign.Claim(ctx, node)
+	if err == nil {
+		a.heard(node, epoch)
+	}
+	return epoch, leads, err
+}
+
+// heard records the timeline in which a server is a primary, or 0 for a standby.
+func (a *adopted) heard(node string, timeline int64) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.deposed = slices.DeleteFunc(a.deposed, func(name string) bool { return name == node })
+	switch {
+	case timeline > 0 && timeline >= a.timeline:
+		if a.primary != node && a.primary != "" {
+			a.deposed = append(a.deposed, a.primary)
+		}
+		a.primary = node
+		a.timeline = timeline
+	case timeline > 0 && node != a.primary:
+		a.deposed = append(a.deposed, node)
+	}
 }

@@ -21,6 +21,7 @@ func TestClientsFindThePrimaryAfterAFailover(t *testing.T) {
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
+	listServers(t, theirs, s)
 	running, err := s.Start(ctx, systems.Connected, "")
 	must(err)
 	keys := running.(systems.Registering).Registers("test", "")

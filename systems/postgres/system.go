@@ -14,6 +14,7 @@ import (
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/places/docker"
 	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/systems/internal/roster"
 )
 
 // System is PostgreSQL with standbys as a system under test.
@@ -24,6 +25,8 @@ type System struct {
 	// programs.
 	Addresses []string
 	Access    systems.Access
+
+	timeouts timeouts // of servers in containers of the user, once they were found
 }
 
 var _ systems.System = (*System)(nil)
@@ -118,6 +121,7 @@ failover faults promote a standby while clients can still reach the old primary.
 		Usual: systems.Usual{
 			Clients: 4, Timeout: time.Second, Keys: 8, Rate: 4000, Load: 20 * time.Second, Settle: 30 * time.Second, Faults: "none", AnySeed: true,
 			FaultFor: 4 * time.Second, Healthy: 2 * time.Second,
+			Session: s.timeouts.silence, Takeover: s.timeouts.takeover,
 		},
 	}
 }
@@ -190,7 +194,7 @@ type foreign struct {
 
 // foreignServers returns the servers on some hosts. The database, and what access leaves
 // open, come from the environment.
-func foreignServers(hosts systems.Hosts, settings *systems.Access, access *systems.Credentials) (all []server, err error) {
+func foreignServers(hosts roster.Nodes, settings *systems.Access, access *systems.Credentials) (all []server, err error) {
 	for _, name := range hosts.Nodes() {
 		a := hosts.ClientAddr(name)
 		to := url.URL{Scheme: "postgres", Host: a, RawQuery: "target_session_attrs=any"}
@@ -221,6 +225,9 @@ func explain(access *systems.Credentials, err error) error {
 			advice = "set --tls-cert and --tls-key"
 		}
 		return &systems.DeniedError{Err: err, Advice: advice}
+	}
+	if refused != nil && refused.Code == "3D000" { // invalid catalog name
+		return &systems.DeniedError{Err: err, Advice: "set PGDATABASE to a database in which this user may create a schema"}
 	}
 	return access.Explain(err)
 }

@@ -12,6 +12,7 @@ var (
 
 	_ systems.Registering = (*adopted)(nil)
 	_ systems.Tidy        = (*adopted)(nil)
+	_ systems.Warner      = (*adopted)(nil)
 
 	_ systems.Dependent   = (*cluster)(nil)
 	_ systems.Machines    = (*cluster)(nil)

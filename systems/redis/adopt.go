@@ -4,14 +4,18 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+
+	"github.com/gomodule/redigo/redis"
 
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/internal/launch"
+	"github.com/stalemate-io/stalemate/systems/internal/roster"
 )
 
 // Adoption implements systems.Adopting.
 func (s *System) Adoption() systems.Adoption {
-	return systems.Adoption{Port: 6379, Serves: s.serves, Connect: s.adopt}
+	return systems.Adoption{Port: 6379, Serves: s.serves, Connect: s.adopt, OtherPorts: []int{sentinelPort}, Roster: s.roster}
 }
 
 func (s *System) serves(ctx context.Context, address string) error {
@@ -20,11 +24,31 @@ func (s *System) serves(ctx context.Context, address string) error {
 		return &systems.DeniedError{Err: err}
 	}
 	d := &directory{access: access}
-	if _, err := d.info(ctx, address, "sentinel", "sentinel_masters"); err == nil {
+	if d.isSentinel(ctx, address) {
 		return systems.ErrOtherRole
 	}
-	_, err = d.ask(ctx, address, "PING")
+	if _, err := d.ask(ctx, address, "PING"); err != nil {
+		return d.explainLogin(ctx, address, err)
+	}
+	fields, err := d.fields(ctx, address, "default")
+	switch {
+	case fields["sentinel_masters"] != "":
+		return systems.ErrOtherRole
+	case fields["cluster_enabled"] == "1":
+		return &systems.DeniedError{Err: errors.New("it is a node of Redis Cluster, which is not supported"), Advice: "test a master with its replicas and Sentinels"}
+	}
 	return err
+}
+
+// explainLogin adds advice to the error of a server that refuses a login because it needs none.
+func (d *directory) explainLogin(ctx context.Context, address string, err error) error {
+	if _, told := errors.AsType[redis.Error](err); !told || d.access.Password == "" {
+		return err
+	}
+	if _, failed := d.anonymous().ask(ctx, address, "PING"); failed != nil {
+		return err
+	}
+	return &systems.DeniedError{Err: err, Advice: d.access.Login() + ", but this server needs no login: omit the password"}
 }
 
 // adopted are servers in containers of the user.
@@ -32,6 +56,7 @@ type adopted struct {
 	systems.Adopted
 	*directory
 	versions map[string]string
+	warnings []string
 }
 
 func (s *System) adopt(ctx context.Context, hosts systems.Adopted) (systems.Running, error) {
@@ -39,19 +64,38 @@ func (s *System) adopt(ctx context.Context, hosts systems.Adopted) (systems.Runn
 	if err != nil {
 		return nil, err
 	}
-	a := &adopted{hosts, &directory{names: hosts.Nodes(), address: hosts.ClientAddr, wait: s.wait, access: access}, map[string]string{}}
+	a := &adopted{Adopted: hosts, directory: &directory{names: hosts.Nodes(), address: hosts.ClientAddr, wait: s.wait, access: access}, versions: map[string]string{}}
 	if s.wait >= len(a.names) {
 		return nil, fmt.Errorf("--wait %d: expected 0 to %d, the number of replicas", s.wait, len(a.names)-1)
 	}
-	masters := a.look(ctx).believing
-	if len(masters) != 1 {
-		return nil, fmt.Errorf("expected one master with its replicas, found the masters %v", masters)
-	}
-	err = launch.Await(ctx, hosts, "all replicas to follow the master", func(ctx context.Context) error {
-		return a.allFollow(ctx, masters[0])
+	site := roster.SiteOf(hosts)
+	var found survey
+	err = roster.Await(ctx, hosts, "one master with its replicas", func(ctx context.Context) (err error) {
+		if found, err = a.survey(ctx, site); err != nil {
+			return err
+		}
+		return found.connected()
 	})
-	return a, errors.Join(err, a.noteVersion(ctx, a.address(masters[0]), a.versions))
+	if err != nil {
+		return nil, err
+	}
+	master := found.masters()[0].node
+	// A replica that is connected may still have much to copy.
+	err = launch.Await(ctx, hosts, "all replicas to follow the master", func(ctx context.Context) error {
+		return a.allFollow(ctx, master)
+	})
+	if err != nil {
+		return nil, err
+	}
+	s.timeouts = found.timeouts()
+	if err := a.awaitFailover(ctx, site, found); err != nil {
+		a.warnings = append(a.warnings, "a master that fails may not be replaced: "+err.Error())
+	}
+	return a, a.noteVersion(ctx, a.address(master), a.versions)
 }
 
 // Versions returns the version that the master reports.
 func (a *adopted) Versions() map[string]string { return a.versions }
+
+// Warnings implements systems.Warner.
+func (a *adopted) Warnings() []string { return slices.Clone(a.warnings) }

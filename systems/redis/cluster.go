@@ -222,28 +222,23 @@ func (f *foreign) servers(ctx context.Context, address string) ([]string, error)
 	sentinel := f.directory
 	is, err := watches(sentinel)
 	if refused := redis.Error(""); errors.As(err, &refused) { // Sentinels have users of their own, or none
-		sentinel = &directory{access: &systems.Credentials{TLS: f.access.TLS}}
+		sentinel = f.anonymous()
 		is, _ = watches(sentinel)
 	}
 	if !is {
 		return []string{address}, err
 	}
-	masters, err := redis.Values(sentinel.ask(ctx, address, "SENTINEL", "MASTERS"))
+	masters, err := sentinel.instances(ctx, address, "MASTERS")
 	if err == nil && len(masters) != 1 {
 		err = &systems.DeniedError{Err: fmt.Errorf("this Sentinel watches %d masters", len(masters)), Advice: "use the addresses of one of them and of its replicas in --addr"}
 	}
 	if err != nil {
 		return nil, err
 	}
-	master, err := redis.StringMap(masters[0], nil)
-	if err != nil {
-		return nil, err
-	}
-	replicas, err := redis.Values(sentinel.ask(ctx, address, "SENTINEL", "REPLICAS", master["name"]))
-	servers := []string{net.JoinHostPort(master["ip"], master["port"])}
+	replicas, err := sentinel.instances(ctx, address, "REPLICAS", masters[0].fields["name"])
+	servers := []string{masters[0].address}
 	for _, r := range replicas {
-		replica, failed := redis.StringMap(r, nil)
-		servers, err = append(servers, net.JoinHostPort(replica["ip"], replica["port"])), errors.Join(err, failed)
+		servers = append(servers, r.address)
 	}
 	return servers, err
 }

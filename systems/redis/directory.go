@@ -60,17 +60,26 @@ func (d *directory) dial(ctx context.Context, address string) (redis.Conn, error
 
 // explain adds advice to a server's refusal of a client.
 func (d *directory) explain(err error) error {
-	var told redis.Error
-	if d.access == nil || !errors.As(err, &told) {
+	code := codeOf(err)
+	if d.access == nil || code == "" {
 		return d.access.Explain(err)
 	}
-	switch reason, _, _ := strings.Cut(string(told), " "); reason {
+	switch code {
+	case "DENIED":
+		return &systems.DeniedError{Err: errors.New("the server runs in protected mode"), Advice: "give it a password, or start it with --protected-mode no"}
 	case "NOAUTH", "WRONGPASS":
 		return &systems.DeniedError{Err: err, Advice: d.access.Login()}
 	case "NOPERM":
 		return &systems.DeniedError{Err: err, Advice: d.access.Login() + ". This user needs: ACL SETUSER NAME ~stalemate-* +@read +@write +@scripting +@connection +role +info +wait"}
 	}
 	return err
+}
+
+// codeOf returns the code of an error that a server has sent, or "".
+func codeOf(err error) string {
+	told, _ := errors.AsType[redis.Error](err)
+	code, _, _ := strings.Cut(string(told), " ")
+	return code
 }
 
 // ask sends a command to a server or a Sentinel over a new connection.
@@ -86,13 +95,28 @@ func (d *directory) ask(ctx context.Context, address, command string, args ...an
 	return answer, d.explain(err)
 }
 
+// fields returns a section of a server's INFO.
+func (d *directory) fields(ctx context.Context, address, section string) (map[string]string, error) {
+	text, err := redis.String(d.ask(ctx, address, "INFO", section))
+	return pairs(strings.Split(text, "\n"), ":"), err
+}
+
+// pairs parses texts that have a separator between a name and its value.
+func pairs(texts []string, separator string) map[string]string {
+	all := map[string]string{}
+	for _, text := range texts {
+		if name, value, ok := strings.Cut(text, separator); ok {
+			all[name] = strings.TrimSpace(value)
+		}
+	}
+	return all
+}
+
 // info returns one line of a server's INFO.
 func (d *directory) info(ctx context.Context, address, section, name string) (string, error) {
-	text, err := redis.String(d.ask(ctx, address, "INFO", section))
-	for line := range strings.Lines(text) {
-		if value, ok := strings.CutPrefix(line, name+":"); ok {
-			return strings.TrimSpace(value), nil
-		}
+	fields, err := d.fields(ctx, address, section)
+	if value, ok := fields[name]; ok {
+		return value, nil
 	}
 	return "", errors.Join(err, fmt.Errorf("%s does not report its %s", address, name))
 }

@@ -116,6 +116,7 @@ func cutOff(t *testing.T, place systems.Place) {
 	}
 	defer running.Close()
 	c := running.(*cluster)
+	adoptCluster(ctx, t, c, s.silence)
 	keys := c.Registers("test", "versioned-register").(*registers)
 	if o := keys.Create(ctx, keys.Nodes()[0], "k", histories.Int(0)); o.Err != nil {
 		t.Fatal(o.Err)

@@ -24,6 +24,7 @@ type System struct {
 	foreign  []string // addresses of servers that somebody else runs
 	access   systems.Access
 	set      systems.Overrides
+	timeouts timeouts // of Sentinels in containers of the user, once they have told them
 }
 
 var _ systems.System = (*System)(nil)
@@ -109,6 +110,7 @@ still reach the old master keep using it until it is demoted.`,
 		Usual: systems.Usual{
 			Clients: 1, Timeout: time.Second, Load: 30 * time.Second, Settle: 30 * time.Second, Faults: "none", AnySeed: true,
 			FaultFor: 5 * s.silence, Healthy: 5 * s.silence,
+			Session: s.timeouts.silence, Takeover: s.timeouts.takeover,
 		},
 	}
 }

@@ -6,11 +6,12 @@ import (
 	"fmt"
 
 	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/systems/internal/roster"
 )
 
 // Adoption implements systems.Adopting.
 func (s *System) Adoption() systems.Adoption {
-	return systems.Adoption{Port: 2181, Serves: s.serves, Connect: s.adopt}
+	return systems.Adoption{Port: 2181, Serves: s.serves, Connect: s.adopt, Roster: s.roster, FixedRoster: true}
 }
 
 func (s *System) serves(ctx context.Context, address string) error {
@@ -18,8 +19,12 @@ func (s *System) serves(ctx context.Context, address string) error {
 	if err != nil {
 		return &systems.DeniedError{Err: err}
 	}
-	if _, err = ask(ctx, access, address); errors.Is(err, errNotAllowed) {
+	_, err = ask(ctx, access, address)
+	switch {
+	case errors.Is(err, errNotAllowed):
 		return &systems.DeniedError{Err: err, Advice: "add srvr to 4lw.commands.whitelist, so that the leader can be found"}
+	case errors.Is(err, ErrNotServing):
+		return fmt.Errorf("%w; a majority of the servers in its configuration have to run, each with its own myid, and to reach each other", err)
 	}
 	return err
 }
@@ -37,13 +42,14 @@ func (s *System) adopt(ctx context.Context, hosts systems.Adopted) (systems.Runn
 		return nil, err
 	}
 	a := &adopted{Adopted: hosts, access: access}
-	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
+	patient, cancel := context.WithTimeout(ctx, roster.Patience)
 	defer cancel()
-	roles, err := awaitRoles(ctx, "one leader", a.roles, Roles.AllServe, hosts.Died)
+	roles, err := awaitRoles(patient, "one leader", a.roles, Roles.AllServe, hosts.Died)
 	if err != nil {
 		return nil, fmt.Errorf("expected all servers of one ensemble: %w", err)
 	}
 	a.version = roles[hosts.Nodes()[0]].Version
+	s.timeouts = askTimeouts(ctx, access, hosts.ClientAddr(hosts.Nodes()[0]))
 	return &running{ensemble: a, died: hosts.Died, access: access}, nil
 }
 

@@ -140,6 +140,7 @@ func TestEnsembleUnderFaults(t *testing.T) {
 		test func(*testing.T, *Ensemble)
 	}{
 		{"a server reached only through links never dials a peer's own address", noBypass},
+		{"the servers tell their members and their tick", adoptedEnsemble},
 		{"sessions keep their watches in a move, expire with their nodes, and are fenced", treeSessions},
 		{"a slow link from the leader makes one follower lag, the other not", slowLink},
 		{"a leader cut off from its followers is deposed while its clients still reach it", isolatedLeader},

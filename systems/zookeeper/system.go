@@ -27,6 +27,8 @@ type System struct {
 
 	release   string // as in releaseHome; it takes precedence over Home
 	upgradeTo string // a release or an image
+
+	timeouts timeouts // of servers in containers of the user, once they have told them
 }
 
 var _ systems.System = (*System)(nil)
@@ -89,6 +91,7 @@ By default, three servers run as processes on this machine.
 		Usual: systems.Usual{
 			Clients: 1, Load: 30 * time.Second, Settle: 30 * time.Second, Faults: "none", AnySeed: true,
 			FaultFor: time.Duration(s.SyncLimit)*s.TickTime + time.Second, Healthy: s.TickTime + 500*time.Millisecond,
+			Session: s.timeouts.silence(), Takeover: s.timeouts.takeover(),
 		},
 	}
 }

@@ -1,0 +1,178 @@
+package nats
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/url"
+	"slices"
+	"time"
+
+	"github.com/nats-io/nats.go"
+
+	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/systems/internal/roster"
+)
+
+// identity is a server as it names itself.
+type identity struct {
+	ID      string `json:"id"`
+	Name    string `json:"name"`
+	Cluster string `json:"cluster"`
+}
+
+// view is the cluster as one node tells it.
+type view struct {
+	node string
+	identity
+	stores bool // it runs JetStream
+	// advertised are the client addresses of all servers, unless these are set not to tell them. A
+	// server may have several.
+	advertised []string
+	// all are the servers that have answered a roll call, which the user may not be allowed to make.
+	all []identity
+}
+
+// roster implements systems.Adoption.Roster.
+func (s *System) roster(ctx context.Context, site systems.Site) ([]systems.RosterEntry, error) {
+	c, err := s.on(siteHosts{site: site})
+	if err != nil {
+		return nil, &systems.DeniedError{Err: err}
+	}
+	views, err := c.askViews(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return entriesOf(site, views)
+}
+
+// siteHosts are the nodes of a site. They cannot be broken.
+type siteHosts struct {
+	systems.Foreign
+	site systems.Site
+}
+
+func (h siteHosts) Nodes() []string               { return h.site.Nodes() }
+func (h siteHosts) ClientAddr(node string) string { return h.site.ClientAddr(node) }
+
+// askViews asks all nodes. It fails if they are not one cluster.
+func (c *cluster) askViews(ctx context.Context) ([]view, error) {
+	views, err := roster.Ask(ctx, c.Nodes(), c.askView)
+	if err != nil {
+		return nil, err
+	}
+	first := views[0]
+	for _, v := range views {
+		// Two clusters may have the same name.
+		strangers := len(first.all) > 0 && !slices.Contains(first.all, v.identity)
+		if v.ID != first.ID && (v.Cluster != first.Cluster || v.Cluster == "") {
+			return nil, roster.Apart(first.node, v.node)
+		}
+		if strangers {
+			return nil, fmt.Errorf("%s has no route to %s; if they belong to different clusters, name the nodes of one with --services or --containers", first.node, v.node)
+		}
+	}
+	return views, nil
+}
+
+func (c *cluster) askView(ctx context.Context, node string) (view, error) {
+	quiet := nats.ErrorHandler(func(*nats.Conn, *nats.Subscription, error) {})
+	conn, err := nats.Connect("nats://"+c.ClientAddr(node), append([]nats.Option{nats.NoReconnect(), quiet}, c.access...)...)
+	if err != nil {
+		return view{}, c.explain(err)
+	}
+	defer conn.Close()
+	v := view{node: node, identity: identity{conn.ConnectedServerId(), conn.ConnectedServerName(), conn.ConnectedClusterName()}}
+	v.stores, _ = conn.ConnectedServerJetStream()
+	if v.Cluster == "" {
+		v.all = []identity{v.identity}
+		return v, nil
+	}
+	v.all = rollCall(ctx, conn)
+	for _, text := range conn.DiscoveredServers() {
+		if u, err := url.Parse(text); err == nil {
+			v.advertised = append(v.advertised, u.Host)
+		}
+	}
+	return v, ctx.Err()
+}
+
+const (
+	// rollSubject is answered by every server, for users of any account, with that account's connections.
+	rollSubject = "$SYS.REQ.SERVER.PING.CONNZ"
+	// rollTime is how long the next answer is waited for.
+	rollTime = 300 * time.Millisecond
+)
+
+// rollCall returns the servers in the cluster of a connection.
+func rollCall(ctx context.Context, conn *nats.Conn) (all []identity) {
+	answers, err := conn.SubscribeSync(conn.NewInbox())
+	if err != nil || conn.PublishRequest(rollSubject, answers.Subject, []byte(`{"limit":1}`)) != nil {
+		return nil
+	}
+	for ctx.Err() == nil {
+		message, err := answers.NextMsg(rollTime)
+		if err != nil {
+			break
+		}
+		var answer struct {
+			Server identity `json:"server"`
+		}
+		if json.Unmarshal(message.Data, &answer) == nil && answer.Server.Cluster == conn.ConnectedClusterName() {
+			all = append(all, answer.Server)
+		}
+	}
+	return all
+}
+
+func entriesOf(site systems.Site, views []view) (entries []systems.RosterEntry, err error) {
+	var advertised []string
+	nodes := map[string][]string{}
+	for _, v := range views {
+		advertised = append(advertised, v.advertised...)
+		nodes[v.ID] = append(nodes[v.ID], v.node)
+	}
+	slices.Sort(advertised)
+	advertised = slices.Compact(advertised)
+	listed := map[string]bool{}
+	add := func(name, container string, addresses ...string) {
+		entries = append(entries, systems.RosterEntry{Name: "server " + name, Role: "server", Container: container, Addresses: addresses, Node: true})
+	}
+	for _, v := range views {
+		node, err := roster.Behind(site, nodes[v.ID], advertised)
+		if err != nil {
+			return nil, err
+		}
+		if node == v.node {
+			listed[node] = true
+			add(v.Name, node)
+		}
+	}
+	var elsewhere []string
+	for _, address := range advertised {
+		switch container := site.Locate(address); {
+		case container == "":
+			elsewhere = append(elsewhere, address)
+		case !listed[container]:
+			listed[container] = true
+			add(address, container)
+		}
+	}
+	all := views[0].all
+	switch {
+	case len(all) == 0 && len(advertised) == 0:
+		return nil, fmt.Errorf("the servers do not list each other: they advertise no addresses, and this user gets no answer to %s: %w", rollSubject, errors.ErrUnsupported)
+	case len(all) == 0:
+		for _, address := range elsewhere {
+			add(address, "", address)
+		}
+	case len(all) > len(entries): // otherwise they are further addresses of the same servers
+		for _, server := range all {
+			if nodes[server.ID] == nil {
+				add(server.Name, "", elsewhere...)
+			}
+		}
+	}
+	return entries, nil
+}

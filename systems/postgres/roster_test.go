@@ -1,0 +1,90 @@
+package postgres
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stalemate-io/stalemate/systems/internal/roster/rostertest"
+)
+
+func TestTheRosterHasServersAndNoProxies(t *testing.T) {
+	site := &rostertest.Site{Containers: map[string]string{
+		"10.0.0.1:5432": "p", "10.0.0.2:5432": "s", "p": "p", "10.0.0.2": "s", "10.0.0.3": "late", "10.0.0.4": "barman",
+	}}
+	primary := func(node string, receivers ...receiver) view {
+		return view{node: node, address: "10.0.0.1:5432", receivers: receivers}
+	}
+	standby := view{node: "s", address: "127.0.0.1:5432", standby: true, upstream: "p"}
+	s, hidden := receiver{"s", "10.0.0.2", true, true}, receiver{name: "walreceiver"}
+	for _, c := range []struct {
+		views []view
+		want  string // the roles, or a part of the error
+	}{
+		{[]view{primary("haproxy", s), primary("p", s), standby}, "p primary, s standby"},
+		{[]view{primary("haproxy", s)}, "p primary, s standby"},
+		{[]view{{node: "pgbouncer", address: "192.0.2.1:5432"}}, "? primary"},
+		{[]view{standby}, "p primary, s standby"},
+		{[]view{primary("p", hidden), standby}, "p primary, s standby"},
+		{[]view{primary("p", s, receiver{"x", "10.0.0.3", true, true}, receiver{"x", "10.0.0.4", true, false}), standby},
+			"(barman archive of the log), late standby, p primary, s standby"},
+		{[]view{primary("p", hidden, hidden), standby}, "GRANT pg_read_all_stats"},
+		{[]view{primary("p", receiver{name: "pg_basebackup", address: "10.0.0.3"})}, "late is still copying"},
+	} {
+		entries, err := entriesOf(site, c.views)
+		if got := site.Roles(entries); got != c.want && (err == nil || !strings.Contains(err.Error(), c.want)) {
+			t.Errorf("got %q, want %q; %v", got, c.want, err)
+		}
+	}
+}
+
+func TestClientsHearOfAPromotion(t *testing.T) {
+	a := &adopted{foreign: &foreign{directory: &directory{primary: "a"}}}
+	for i, c := range []struct {
+		node     string
+		timeline int64
+		primary  string
+		deposed  []string
+	}{
+		{"a", 1, "a", nil}, {"b", 0, "a", nil}, {"b", 2, "b", []string{"a"}}, {"a", 1, "b", []string{"a"}}, {"a", 0, "b", nil},
+	} {
+		a.heard(c.node, c.timeline)
+		if a.primary != c.primary || !slices.Equal(a.deposed, c.deposed) {
+			t.Errorf("after answer %d, %s leads and %v are deposed", i, a.primary, a.deposed)
+		}
+	}
+}
+
+func TestPatroniTellsItsTimeouts(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprint(w, `{"ttl": 20, "retry_timeout": 3, "postgresql": {"use_pg_rewind": true}}`)
+	}))
+	defer server.Close()
+	got, err := askPatroni(t.Context(), server.Listener.Addr().String())
+	if want := (timeouts{20 * time.Second, 35 * time.Second}); got != want {
+		t.Errorf("got %v, want %v; %v", got, want, err)
+	}
+}
+
+// listServers takes the servers for those of a user, who is a superuser and then none.
+func listServers(t *testing.T, theirs *Cluster, s *System) {
+	site := rostertest.Of(theirs)
+	site.Expect(t, s, "p1 primary, p2 standby")
+	if _, err := theirs.tell(t.Context(), "p1", "set synchronous_commit = remote_apply", "create role plain login"); err != nil {
+		t.Fatal(err)
+	}
+	plain := NewSystem()
+	plain.Access.User = "plain"
+	site.Expect(t, plain, "p1 primary, p2 standby")
+	if _, err := plain.adopt(t.Context(), site); err != nil || plain.Describe().Usual.Takeover != usualTakeover {
+		t.Errorf("a takeover lasts %v; %v", plain.Describe().Usual.Takeover, err)
+	}
+	delete(site.Serving, "p2")
+	if _, err := plain.roster(t.Context(), site); err == nil || !strings.Contains(err.Error(), "pg_read_all_stats") {
+		t.Errorf("with a standby that does not answer: %v", err)
+	}
+}

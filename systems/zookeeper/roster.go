@@ -1,0 +1,163 @@
+package zookeeper
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/go-zookeeper/zk"
+
+	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/systems/internal/roster"
+)
+
+// configZnode lists the servers, since version 3.5. Anyone may read it, unless its ACL was changed.
+const configZnode = "/zookeeper/config"
+
+// errUnlisted reports servers that do not tell which others there are.
+var errUnlisted = fmt.Errorf("no server lists the ensemble, which takes version 3.5, and the right to read %s or conf in 4lw.commands.whitelist: %w",
+	configZnode, errors.ErrUnsupported)
+
+// listed is a server in a configuration.
+type listed struct {
+	addresses []string // for the other servers
+	observer  bool
+}
+
+// view is the ensemble as one node tells it.
+type view struct {
+	node       string
+	standalone bool
+	self       uint8 // the lowest byte of the server's id
+	servers    map[int64]listed
+}
+
+// roster implements systems.Adoption.Roster.
+func (s *System) roster(ctx context.Context, site systems.Site) ([]systems.RosterEntry, error) {
+	access, err := s.credentials()
+	if err != nil {
+		return nil, &systems.DeniedError{Err: err}
+	}
+	views, err := roster.Ask(ctx, site.Nodes(), func(ctx context.Context, node string) (view, error) {
+		return askView(ctx, access, node, site.ClientAddr(node))
+	})
+	if err != nil {
+		return nil, err
+	}
+	return entriesOf(site, views)
+}
+
+func askView(ctx context.Context, access *systems.Credentials, node, address string) (view, error) {
+	status, err := ask(ctx, access, address)
+	if err != nil || status.Mode == ModeStandalone {
+		return view{node: node, standalone: true}, err
+	}
+	session, err := OpenSession([]string{address}, access, DefaultSession, nil)
+	if err != nil {
+		return view{}, err
+	}
+	defer session.Close()
+	if err := session.ready(ctx); err != nil {
+		return view{}, err
+	}
+	config, err := await(ctx, func(context.Context) (string, error) {
+		data, _, err := session.Get(configZnode)
+		return string(data), err
+	})
+	if errors.Is(err, zk.ErrNoNode) || errors.Is(err, zk.ErrNoAuth) || (err == nil && config == "") {
+		config, err = fourLetterWord(ctx, access, address, "conf")
+	}
+	// A server puts its id into the highest byte of the ids of its sessions.
+	return view{node: node, self: uint8(session.SessionID() >> 56), servers: listedIn(config)}, err
+}
+
+var (
+	// serverLine matches a line such as server.1=zoo1:2888:3888:participant;0.0.0.0:2181.
+	serverLine = regexp.MustCompile(`(?m)^server\.(\d+)=([^;\s]+)`)
+	// quorumAddress matches the host and the first port of an address in it. Several are separated by |.
+	quorumAddress = regexp.MustCompile(`(?:^|\|)((?:\[[^\]]*\]|[^:|]*):\d+)`)
+)
+
+// listedIn parses a configuration, and returns its servers by their ids.
+func listedIn(config string) map[int64]listed {
+	servers := map[int64]listed{}
+	for _, line := range serverLine.FindAllStringSubmatch(config, -1) {
+		id, _ := strconv.ParseInt(line[1], 10, 64)
+		server := listed{observer: strings.HasSuffix(line[2], ":observer")}
+		for _, address := range quorumAddress.FindAllStringSubmatch(line[2], -1) {
+			server.addresses = append(server.addresses, address[1])
+		}
+		servers[id] = server
+	}
+	return servers
+}
+
+// entriesOf combines the views. They differ, since a server often lists itself as 0.0.0.0.
+func entriesOf(site systems.Site, views []view) ([]systems.RosterEntry, error) {
+	for i, v := range views {
+		for _, earlier := range views[:i] {
+			if apart(site, earlier, v) {
+				return nil, roster.Apart(earlier.node, v.node)
+			}
+		}
+	}
+	if views[0].standalone {
+		return []systems.RosterEntry{{Name: "the only server", Role: "server", Container: views[0].node, Node: true}}, nil
+	}
+	servers := map[int64]listed{}
+	for _, v := range views {
+		for id, server := range v.servers {
+			addresses := slices.Concat(servers[id].addresses, server.addresses)
+			slices.Sort(addresses)
+			servers[id] = listed{slices.Compact(addresses), server.observer}
+		}
+	}
+	if len(servers) == 0 {
+		return nil, errUnlisted
+	}
+	var entries []systems.RosterEntry
+	for _, id := range slices.Sorted(maps.Keys(servers)) {
+		e := systems.RosterEntry{Name: fmt.Sprint("server ", id), Role: "server", Addresses: roster.Remote(servers[id].addresses), Node: true}
+		if servers[id].observer {
+			e.Role = ModeObserver
+		}
+		if len(e.Addresses) == 0 {
+			e.Addresses = servers[id].addresses
+			e.Container = answering(views, id)
+		}
+		entries = append(entries, e)
+	}
+	return entries, nil
+}
+
+// apart reports whether two nodes are certain to belong to different ensembles.
+func apart(site systems.Site, a, b view) bool {
+	if a.standalone || b.standalone {
+		return true
+	}
+	shared := false
+	for id, ours := range a.servers {
+		theirs, known := b.servers[id]
+		shared = shared || known
+		one := roster.Locate(site, roster.Remote(ours.addresses))
+		other := roster.Locate(site, roster.Remote(theirs.addresses))
+		if one != "" && other != "" && one != other {
+			return true
+		}
+	}
+	return !shared && len(a.servers) > 0 && len(b.servers) > 0
+}
+
+// answering returns the node at which a server answers, if there is exactly one.
+func answering(views []view, id int64) string {
+	views = slices.DeleteFunc(slices.Clone(views), func(v view) bool { return v.self != uint8(id) })
+	if len(views) != 1 {
+		return ""
+	}
+	return views[0].node
+}
