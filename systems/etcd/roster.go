@@ -59,7 +59,8 @@ func entriesOf(site systems.Site, lists []nodeList) (entries []systems.RosterEnt
 		}
 		e.Addresses = hostsOf(slices.Concat(p.URLs, p.ClientURLs))
 		// The only member needs no peer URL that leads to it, and those on the host's network have local ones.
-		unnamed := len(lists[0].Members) == 1 || len(roster.Remote(hostsOf(p.URLs))) == 0
+		remote := roster.Remote(hostsOf(p.URLs))
+		unnamed := len(remote) == 0 || (len(lists[0].Members) == 1 && roster.Locate(site, remote) == "")
 		if nodes := answering(lists, p.ID); unnamed && nodes != nil {
 			if e.Container, err = roster.Behind(site, nodes, roster.Remote(e.Addresses)); err != nil {
 				return nil, err

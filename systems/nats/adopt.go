@@ -22,13 +22,24 @@ func (s *System) serves(ctx context.Context, address string) error {
 	if err != nil {
 		return &systems.DeniedError{Err: err}
 	}
+	// A cluster without JetStream does not refuse requests to it: it never answers them.
+	v, err := c.askView(ctx, address)
+	if err != nil {
+		return err
+	}
+	if v.lacksJetStream() {
+		return &systems.DeniedError{Err: errors.New("no server of the cluster runs JetStream"), Advice: enableJetStream}
+	}
 	err = c.serves(ctx, address)
 	_, denied := errors.AsType[*systems.DeniedError](err)
 	_, told := errors.AsType[*jetstream.APIError](err)
-	if !denied && (told || errors.Is(err, context.DeadlineExceeded)) {
-		return fmt.Errorf("JetStream has no leader: %w; a majority of the servers have to run with JetStream, and to reach each other through their routes", err)
+	switch {
+	case denied || (!told && !errors.Is(err, context.DeadlineExceeded)):
+		return err
+	case !v.JetStream:
+		return fmt.Errorf("it runs without JetStream, and no other server answers for it: %w; %s", err, enableJetStream)
 	}
-	return err
+	return fmt.Errorf("JetStream has no leader: %w; a majority of the servers have to run with JetStream, and to reach each other through their routes", err)
 }
 
 func (s *System) adopt(ctx context.Context, hosts systems.Adopted) (systems.Running, error) {
@@ -42,7 +53,7 @@ func (s *System) adopt(ctx context.Context, hosts systems.Adopted) (systems.Runn
 	}
 	c.adopted = true
 	for _, v := range views {
-		if !v.stores {
+		if !v.JetStream {
 			c.storeless++
 		}
 	}

@@ -154,6 +154,9 @@ func (s *System) on(hosts systems.Hosts) (*cluster, error) {
 	return c, nil
 }
 
+// enableJetStream is the advice for servers without it.
+const enableJetStream = "the key-value store needs JetStream: start each server with --jetstream and a --name of its own"
+
 // explain adds advice to a server's refusal of a client.
 func (c *cluster) explain(err error) error {
 	switch {
@@ -168,8 +171,7 @@ func (c *cluster) explain(err error) error {
 	case errors.Is(err, nats.ErrSecureConnWanted):
 		return &systems.DeniedError{Err: err, Advice: "omit the --tls flags"}
 	case errors.Is(err, jetstream.ErrJetStreamNotEnabled), errors.Is(err, jetstream.ErrJetStreamNotEnabledForAccount):
-		return &systems.DeniedError{Err: err, Advice: "the key-value store needs JetStream: start each server with --jetstream and a --name of its own, " +
-			"and if there are accounts, enable JetStream for this user's"}
+		return &systems.DeniedError{Err: err, Advice: enableJetStream + ", and if there are accounts, enable it for that of this user"}
 	}
 	return c.login.Explain(err)
 }

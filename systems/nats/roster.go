@@ -17,21 +17,26 @@ import (
 
 // identity is a server as it names itself.
 type identity struct {
-	ID      string `json:"id"`
-	Name    string `json:"name"`
-	Cluster string `json:"cluster"`
+	ID        string `json:"id"`
+	Name      string `json:"name"`
+	Cluster   string `json:"cluster"`
+	JetStream bool   `json:"jetstream"`
 }
 
 // view is the cluster as one node tells it.
 type view struct {
 	node string
 	identity
-	stores bool // it runs JetStream
 	// advertised are the client addresses of all servers, unless these are set not to tell them. A
 	// server may have several.
 	advertised []string
 	// all are the servers that have answered a roll call, which the user may not be allowed to make.
 	all []identity
+}
+
+// lacksJetStream reports whether the server has found others, and none of them runs JetStream.
+func (v view) lacksJetStream() bool {
+	return !v.JetStream && len(v.all) > 1 && !slices.ContainsFunc(v.all, func(server identity) bool { return server.JetStream })
 }
 
 // roster implements systems.Adoption.Roster.
@@ -64,12 +69,11 @@ func (c *cluster) askViews(ctx context.Context) ([]view, error) {
 	}
 	first := views[0]
 	for _, v := range views {
-		// Two clusters may have the same name.
-		strangers := len(first.all) > 0 && !slices.Contains(first.all, v.identity)
 		if v.ID != first.ID && (v.Cluster != first.Cluster || v.Cluster == "") {
 			return nil, roster.Apart(first.node, v.node)
 		}
-		if strangers {
+		// Two clusters may have the same name.
+		if len(first.all) > 0 && !slices.ContainsFunc(first.all, func(server identity) bool { return server.ID == v.ID }) {
 			return nil, fmt.Errorf("%s has no route to %s; if they belong to different clusters, name the nodes of one with --services or --containers", first.node, v.node)
 		}
 	}
@@ -83,8 +87,8 @@ func (c *cluster) askView(ctx context.Context, node string) (view, error) {
 		return view{}, c.explain(err)
 	}
 	defer conn.Close()
-	v := view{node: node, identity: identity{conn.ConnectedServerId(), conn.ConnectedServerName(), conn.ConnectedClusterName()}}
-	v.stores, _ = conn.ConnectedServerJetStream()
+	v := view{node: node, identity: identity{ID: conn.ConnectedServerId(), Name: conn.ConnectedServerName(), Cluster: conn.ConnectedClusterName()}}
+	v.JetStream, _ = conn.ConnectedServerJetStream()
 	if v.Cluster == "" {
 		v.all = []identity{v.identity}
 		return v, nil
@@ -139,7 +143,17 @@ func entriesOf(site systems.Site, views []view) (entries []systems.RosterEntry, 
 	add := func(name, container string, addresses ...string) {
 		entries = append(entries, systems.RosterEntry{Name: "server " + name, Role: "server", Container: container, Addresses: addresses, Node: true})
 	}
+	all := views[0].all
+	located := map[string]bool{}
+	for _, address := range advertised {
+		if container := site.Locate(address); container != "" {
+			located[container] = true
+		}
+	}
 	for _, v := range views {
+		if len(all) > 0 && len(located) >= len(all) && !located[v.node] {
+			continue // a proxy, since all servers are elsewhere
+		}
 		node, err := roster.Behind(site, nodes[v.ID], advertised)
 		if err != nil {
 			return nil, err
@@ -159,7 +173,6 @@ func entriesOf(site systems.Site, views []view) (entries []systems.RosterEntry, 
 			add(address, container)
 		}
 	}
-	all := views[0].all
 	switch {
 	case len(all) == 0 && len(advertised) == 0:
 		return nil, fmt.Errorf("the servers do not list each other: they advertise no addresses, and this user gets no answer to %s: %w", rollSubject, errors.ErrUnsupported)

@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/gomodule/redigo/redis"
+
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/internal/roster"
 )
@@ -16,8 +18,10 @@ import (
 // server is a master or a replica, as it describes itself.
 type server struct {
 	node, id string
-	master   string   // the address that it replicates from; "" for a master
-	replicas []string // the addresses of those that are connected to it
+	// container is where it runs, if it tells that. The node at which it answers may be a proxy.
+	container string
+	master    string   // the address that it replicates from; "" for a master
+	replicas  []string // the addresses of those that are connected to it
 }
 
 // survey is a cluster as its servers and Sentinels describe it.
@@ -43,7 +47,16 @@ func (s *System) roster(ctx context.Context, site systems.Site) ([]systems.Roste
 func (d *directory) survey(ctx context.Context, site systems.Site) (found survey, err error) {
 	answering, err := roster.Ask(ctx, site.Nodes(), func(ctx context.Context, node string) (server, error) {
 		fields, err := d.fields(ctx, site.ClientAddr(node), "default")
-		return serverIn(node, fields), err
+		if err != nil {
+			return server{}, err
+		}
+		s := serverIn(node, fields)
+		// Since version 6.2, a server tells at which address it was reached.
+		self, _ := redis.String(d.ask(ctx, site.ClientAddr(node), "CLIENT", "INFO"))
+		if at := pairs(strings.Fields(self), "=")["laddr"]; !roster.Local(at) {
+			s.container = site.Locate(at)
+		}
+		return s, nil
 	})
 	if err != nil {
 		return found, err
@@ -74,7 +87,8 @@ func serverIn(node string, fields map[string]string) server {
 	return s
 }
 
-// withoutProxies returns each server once.
+// withoutProxies returns each server once, with its container. It is reached through a proxy only if
+// that container is no node yet.
 func withoutProxies(site systems.Site, answering []server, sentinels []sentinel) (servers []server, err error) {
 	var advertised []string
 	nodes := map[string][]string{}
@@ -87,11 +101,12 @@ func withoutProxies(site systems.Site, answering []server, sentinels []sentinel)
 	}
 	advertised = slices.DeleteFunc(advertised, func(address string) bool { return address == "" })
 	for _, s := range answering {
-		node, err := roster.Behind(site, nodes[s.id], advertised)
-		if err != nil {
-			return nil, err
+		if s.container == "" {
+			if s.container, err = roster.Behind(site, nodes[s.id], advertised); err != nil {
+				return nil, err
+			}
 		}
-		if node == s.node {
+		if s.container == s.node || (!slices.Contains(nodes[s.id], s.container) && s.node == nodes[s.id][0]) {
 			servers = append(servers, s)
 		}
 	}
@@ -127,12 +142,12 @@ func (f survey) entries(site systems.Site) (entries []systems.RosterEntry) {
 	listed := map[string]bool{}
 	var replicas []string
 	for _, s := range f.servers {
-		e := systems.RosterEntry{Name: s.node, Role: "replica", Container: s.node, Node: true}
+		e := systems.RosterEntry{Name: s.container, Role: "replica", Container: s.container, Node: true}
 		if s.master == "" {
 			e.Role = "master"
 		}
 		entries = append(entries, e)
-		listed[s.node] = true
+		listed[s.container] = true
 		replicas = append(replicas, s.replicas...)
 	}
 	add := func(role, address string) {

@@ -21,12 +21,15 @@ func TestTheRosterHasServersThatDoNotAnswer(t *testing.T) {
 	master, proxy := told("m", leads), told("haproxy", leads)
 	replica := told("r1", "run_id:r1 role:slave master_host:m master_port:6379")
 	behindNAT := told("m", "run_id:m role:master slave0:ip=192.168.1.1,port=7000")
+	through := proxy
+	through.container = "m"
 	for _, c := range []struct {
 		answering []server
 		want      string
 	}{
 		{[]server{master}, "(s Sentinel), m master, r1 replica, r2 replica"},
 		{[]server{proxy, master, replica}, "(s Sentinel), m master, r1 replica, r2 replica"},
+		{[]server{through}, "(s Sentinel), m master, r1 replica, r2 replica"},
 		{[]server{replica}, "(s Sentinel), m master, r1 replica"},
 		{[]server{behindNAT, replica}, "(s Sentinel), m master, r1 replica"},
 	} {
