@@ -49,7 +49,7 @@ func (s *System) adopt(ctx context.Context, hosts systems.Adopted) (systems.Runn
 	}
 	c := &cluster{Hosts: hosts, access: access}
 	err = roster.Await(ctx, hosts, "all members to serve", func(ctx context.Context) error {
-		if _, err := askLists(ctx, roster.SiteOf(hosts), access); err != nil {
+		if _, err := askLists(ctx, systems.SiteOf(hosts), access); err != nil {
 			return err
 		}
 		return launch.All(ctx, c.Nodes(), c.serves)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/internal/roster"
@@ -27,6 +28,13 @@ func (s *System) serves(ctx context.Context, address string) error {
 type adopted struct {
 	*foreign
 	timeline int64 // the newest in which a server was the primary; guarded by directory.mu
+	askers   map[string]*asker
+}
+
+// asker is the connection of Claim to one server. A login for each question would slow the server down.
+type asker struct {
+	mu sync.Mutex
+	connection
 }
 
 func (s *System) adopt(ctx context.Context, hosts systems.Adopted) (systems.Running, error) {
@@ -34,7 +42,7 @@ func (s *System) adopt(ctx context.Context, hosts systems.Adopted) (systems.Runn
 	if err != nil {
 		return nil, err
 	}
-	site := roster.SiteOf(hosts)
+	site := systems.SiteOf(hosts)
 	var primary view
 	err = roster.Await(ctx, hosts, "one primary with its standbys", func(ctx context.Context) error {
 		views, err := f.askViews(ctx)
@@ -51,7 +59,11 @@ func (s *System) adopt(ctx context.Context, hosts systems.Adopted) (systems.Runn
 	if len(hosts.Nodes()) > 1 {
 		s.timeouts = askTimeouts(ctx, site, primary)
 	}
-	return &adopted{foreign: f}, nil
+	a := &adopted{foreign: f, askers: map[string]*asker{}}
+	for _, node := range hosts.Nodes() {
+		a.askers[node] = &asker{connection: connection{directory: f.directory, node: node, path: PathAny}}
+	}
+	return a, nil
 }
 
 func onlyPrimary(views []view) (view, error) {
@@ -72,11 +84,35 @@ func (a *adopted) Elects() bool { return true }
 // Claim implements systems.Claiming. It also informs the clients of a promotion, which they would not
 // notice as long as the old primary serves.
 func (a *adopted) Claim(ctx context.Context, node string) (epoch int64, leads bool, err error) {
-	epoch, leads, err = a.foreign.Claim(ctx, node)
-	if err == nil {
-		a.heard(node, epoch)
+	c := a.askers[node]
+	if c == nil {
+		return a.foreign.Claim(ctx, node)
 	}
-	return epoch, leads, err
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	conn, err := c.open(ctx)
+	if err != nil {
+		return 0, false, err
+	}
+	said, err := query(ctx, conn, timeline)
+	if err != nil {
+		return 0, false, err
+	}
+	if epoch, err = said.number(0, 0); err != nil {
+		return 0, false, err
+	}
+	a.heard(node, epoch)
+	return epoch, epoch > 0, nil
+}
+
+// Close ends the connections of Claim, and leaves the containers.
+func (a *adopted) Close() error {
+	for _, c := range a.askers {
+		c.mu.Lock()
+		_ = c.Close()
+		c.mu.Unlock()
+	}
+	return a.foreign.Close()
 }
 
 // heard records the timeline in which a server is a primary, or 0 for a standby.

@@ -21,8 +21,9 @@ type connection struct {
 	directory  *directory
 	node, path string
 
-	conn *pgconn.PgConn
-	at   place // the server that it is connected to
+	conn  *pgconn.PgConn
+	at    place  // the server that it is connected to
+	login *login // nil unless it is connecting
 	// canceled reports that the last commit stopped waiting for the standbys too early.
 	canceled atomic.Bool
 }
@@ -66,20 +67,29 @@ func (c *connection) open(ctx context.Context) (*pgconn.PgConn, error) {
 	if c.conn != nil && !c.conn.IsClosed() && c.at == to {
 		return c.conn, nil
 	}
-	_ = c.Close()
-	config := to.config.Copy()
-	config.OnNotice = func(_ *pgconn.PgConn, n *pgconn.Notice) {
-		if n.Code == standbyCanceled {
-			c.canceled.Store(true)
+	if c.login == nil || c.login.to != to {
+		_ = c.Close()
+		config := to.config.Copy()
+		config.OnNotice = func(_ *pgconn.PgConn, n *pgconn.Notice) {
+			if n.Code == standbyCanceled {
+				c.canceled.Store(true)
+			}
 		}
+		c.login = beginLogin(to, config)
 	}
-	conn, err := pgconn.ConnectConfig(ctx, config)
+	select {
+	case <-c.login.done:
+		c.conn, err = c.login.conn, c.login.err
+		c.login = nil
+	case <-ctx.Done():
+		err = fmt.Errorf("no connection yet: %w", context.Cause(ctx))
+	}
 	if err != nil {
 		c.directory.lost()
 		return nil, fmt.Errorf("%s: %w", to.name, err)
 	}
-	c.conn, c.at = conn, to
-	return conn, nil
+	c.at = to
+	return c.conn, nil
 }
 
 // transact does statements as one transaction on the open connection, and returns the result of
@@ -111,6 +121,10 @@ func (c *connection) do(ctx context.Context, statement string) (rows, error) {
 
 // Close ends the connection.
 func (c *connection) Close() error {
+	if c.login != nil {
+		c.conn = c.login.abandon()
+		c.login = nil
+	}
 	if c.conn == nil {
 		return nil
 	}

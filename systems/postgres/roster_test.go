@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"context"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -80,8 +81,19 @@ func listServers(t *testing.T, theirs *Cluster, s *System) {
 	plain := NewSystem()
 	plain.Access.User = "plain"
 	site.Expect(t, plain, "p1 primary, p2 standby")
-	if _, err := plain.adopt(t.Context(), site); err != nil || plain.Describe().Usual.Takeover != usualTakeover {
-		t.Errorf("a takeover lasts %v; %v", plain.Describe().Usual.Takeover, err)
+	running, err := plain.adopt(t.Context(), site)
+	if err != nil || plain.Describe().Usual.Takeover != usualTakeover {
+		t.Fatalf("a takeover lasts %v; %v", plain.Describe().Usual.Takeover, err)
+	}
+	defer running.Close()
+	over, cancel := context.WithCancel(t.Context())
+	cancel()
+	c := running.(*adopted).askers["p1"]
+	if _, err := c.open(over); err != nil && c.login == nil {
+		t.Errorf("a login has ended with its operation: %v", err)
+	}
+	if epoch, leads, err := running.(*adopted).Claim(t.Context(), "p1"); epoch != 1 || !leads {
+		t.Errorf("p1 claims timeline %d; %v", epoch, err)
 	}
 	delete(site.Serving, "p2")
 	if _, err := plain.roster(t.Context(), site); err == nil || !strings.Contains(err.Error(), "pg_read_all_stats") {

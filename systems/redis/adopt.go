@@ -68,7 +68,7 @@ func (s *System) adopt(ctx context.Context, hosts systems.Adopted) (systems.Runn
 	if s.wait >= len(a.names) {
 		return nil, fmt.Errorf("--wait %d: expected 0 to %d, the number of replicas", s.wait, len(a.names)-1)
 	}
-	site := roster.SiteOf(hosts)
+	site := systems.SiteOf(hosts)
 	var found survey
 	err = roster.Await(ctx, hosts, "one master with its replicas", func(ctx context.Context) (err error) {
 		if found, err = a.survey(ctx, site); err != nil {

@@ -111,24 +111,3 @@ func Behind(site systems.Site, nodes, advertised []string) (string, error) {
 	}
 	return known[0], nil
 }
-
-// SiteOf returns containers as a Site. If they are none, only their nodes can be reached.
-func SiteOf(hosts systems.Adopted) systems.Site {
-	if site, ok := hosts.(systems.Site); ok {
-		return site
-	}
-	return byName{hosts}
-}
-
-type byName struct{ systems.Adopted }
-
-func (b byName) Locate(address string) string {
-	if host, _, err := net.SplitHostPort(address); err == nil {
-		return b.Named(host)
-	}
-	return b.Named(address)
-}
-
-func (b byName) Reach(address string) (string, error) {
-	return "", fmt.Errorf("reaching %s: %w", address, errors.ErrUnsupported)
-}

@@ -50,16 +50,3 @@ func TestAWaitEndsWithItsCause(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
-
-// plain hides the methods of a Site.
-type plain struct{ systems.Adopted }
-
-func TestContainersThatAreNoSiteAreLocatedByName(t *testing.T) {
-	site := roster.SiteOf(plain{&rostertest.Site{Containers: map[string]string{"db": "db-1"}}})
-	if site.Locate("db:5432") != "db-1" || site.Locate("db") != "db-1" {
-		t.Error("db is not found")
-	}
-	if _, err := site.Reach("db:5432"); !errors.Is(err, errors.ErrUnsupported) {
-		t.Errorf("reaching it: %v", err)
-	}
-}
