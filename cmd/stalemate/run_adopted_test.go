@@ -110,7 +110,7 @@ func asFound(t *testing.T, compose func(...string) string, before string) string
 	for _, id := range strings.Fields(dockerSays(t, "ps", "--all", "--quiet", "--filter", "label=io.stalemate.host")) {
 		mode, _ := exec.Command("docker", "inspect", "--format", "{{.HostConfig.NetworkMode}}", id).Output()
 		if _, of, _ := strings.Cut(strings.TrimSpace(string(mode)), ":"); of != "" && strings.Contains(before, of) {
-			return "a router is left"
+			return "a helper is left"
 		}
 	}
 	for _, member := range []string{"e1", "e2", "e3"} { // a linearizable read needs the links
@@ -141,6 +141,10 @@ func eventually(t *testing.T, wrong func() string) {
 
 func TestAnAdoptedProjectThatDidNotRunIsStartedAndRemoved(t *testing.T) {
 	dir, compose := members(t)
+	// No port is published, and a job with the nodes' image ends at once.
+	job := "  job: {image: stalemate-etcd, command: etcd --version, depends_on: [e1]}\n"
+	unpublished := strings.ReplaceAll(etcdProject(), "    ports: ['127.0.0.1::2379']\n", "")
+	write(t, dir, "docker-compose.yml", strings.Replace(unpublished, "services:\n", "services:\n"+job, 1))
 	// Another file of the same project has a container, and there is a volume from earlier.
 	write(t, dir, "more.yml", "services:\n  more: {image: '${IMAGE}', volumes: ['e1:/data']}\nvolumes: {e1: }\n")
 	compose("-f", "more.yml", "create")
@@ -152,7 +156,7 @@ func TestAnAdoptedProjectThatDidNotRunIsStartedAndRemoved(t *testing.T) {
 	before := has()
 	write(t, dir, "my.yaml", "compose: docker-compose.yml\nclient: etcd\nreads: {serializable: linearizable}\nfaults: isolate-leader\ntime: 12s\n")
 	out, said, code := outcome(t, in(t, dir, "run", "my.yaml"))
-	if code != exitViolated || !strings.Contains(said, "found the nodes e1 at 127.0.0.1:") || strings.Contains(said, "webapp") {
+	if code != exitViolated || !strings.Contains(said, "found the nodes e1 at port 2379, e2 at port 2379, e3 at port 2379\n") || strings.Contains(said, "they work with") {
 		t.Fatalf("exit code %d\n%s%s", code, out, said)
 	}
 	v := latestVerdict(t, dir)
@@ -171,9 +175,11 @@ func TestAdoptedContainersAreLeftAsTheyWereFound(t *testing.T) {
 	before := compose("ps", "--status=running", "--quiet")
 	names := strings.Join(strings.Fields(compose("ps", "--format", "{{.Name}}", "e1", "e2", "e3")), ",")
 
-	write(t, dir, "overlap.txt", "at 1s for 3s kill-leader\nat 2s for 3s isolate-node leader\nat 2s for 1s pause-follower\n")
+	write(t, dir, "overlap.txt", "at 0.2s for 0.6s slow-link\nat 0.2s for 0.6s reset-connections-leader\n"+
+		"at 1s for 3s kill-leader\nat 2s for 3s isolate-node leader\nat 2s for 1s pause-follower\n")
 	out, said, code := outcome(t, in(t, dir, "run", "etcd", "--containers", names, "--read", "linearizable", "--schedule", "overlap.txt", "--yes"))
-	if code != exitHolds || len(latestVerdict(t, dir).Tested.Faults) != 3 {
+	faults := latestVerdict(t, dir).Tested.Faults
+	if code != exitHolds || len(faults) != 5 || slices.ContainsFunc(faults, func(f checker.TestedFault) bool { return !f.TookEffect }) {
 		t.Fatalf("exit code %d\n%s%s", code, out, said)
 	}
 	eventually(t, func() string { return asFound(t, compose, before) })

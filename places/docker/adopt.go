@@ -149,6 +149,10 @@ func (a *Adopted) Locate(address string) string {
 // Reach implements systems.Site.
 func (a *Adopted) Reach(address string) (string, error) { return a.fleet.Reach(address) }
 
+// Proxy returns the host:port of a SOCKS5 proxy, through which programs reach the nodes by the names
+// that these advertise.
+func (a *Adopted) Proxy() (string, error) { return a.fleet.Proxy() }
+
 // ReadFile returns a small file of a container that runs. It needs Choice.ReadsFiles.
 func (a *Adopted) ReadFile(ctx context.Context, node, path string) ([]byte, error) {
 	if _, err := a.member(node); err != nil {

@@ -55,7 +55,7 @@ func (c *cluster) conn(node, path, model string) (conn, error) {
 	case c.client == redisClient:
 		return c.newRedis(node, model), nil
 	}
-	command, err := fill(c.client, c.clientValues(node, path, c.address))
+	command, err := fill(c.client, c.clientValues(node, path, c.address, c.proxy))
 	if err != nil {
 		return nil, err
 	}

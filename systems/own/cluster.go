@@ -33,6 +33,7 @@ type cluster struct {
 	open *wound // what is broken by a command, nil for nothing
 
 	adopted *docker.Adopted // nil unless the nodes are containers
+	proxy   string          // see docker.Adopted.Proxy
 	network *places.Network // nil unless they are processes with their own addresses
 
 	peerPorts  map[string]string     // the placeholders of the first process, for setup
@@ -77,7 +78,8 @@ func (c *cluster) adopt(ctx context.Context, s *System) (err error) {
 	if why := c.adopted.WhyUnbreakable(); why != "" && c.breaksLinks {
 		return errors.New("links cannot be cut: " + why)
 	}
-	return nil
+	c.proxy, err = c.adopted.Proxy()
+	return err
 }
 
 // keepFile copies the file to the files of the nodes, with its placeholders, so that the

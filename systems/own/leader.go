@@ -30,7 +30,7 @@ func (c *cluster) Leader(ctx context.Context) (string, error) {
 		return "", errors.New("the leader is not known")
 	}
 	began := time.Now()
-	out, err := c.execute(ctx, c.leader, c.clientValues("", "", c.address), commandTime)
+	out, err := c.execute(ctx, c.leader, c.clientValues("", "", c.address, c.proxy), commandTime)
 	if errors.Is(err, context.DeadlineExceeded) && time.Since(began) >= hangTime {
 		c.hangs.Add(1)
 		return "", errors.New(c.leaderHangs())

@@ -46,9 +46,12 @@ func (f *file) nodeValues(name, dir string, address func(node string) string, po
 }
 
 // clientValues returns the placeholders in the command of a client: its node, the address
-// of that and of every other node, and the path on which it reads.
-func (f *file) clientValues(node, path string, address func(node string) string) map[string]string {
+// of that and of every other node, the path on which it reads and, for containers, their proxy.
+func (f *file) clientValues(node, path string, address func(node string) string, proxy string) map[string]string {
 	values := f.addressValues(address)
+	if f.contained() {
+		values["proxy"] = proxy
+	}
 	parts(values, "", address(node))
 	values["address"], values["node"], values["path"] = address(node), node, path
 	for _, n := range f.names() {

@@ -39,7 +39,7 @@ func (c *cluster) awaitReady(ctx context.Context, node string) error {
 	defer cancel()
 	var last error
 	return systems.Await(ctx, c, fmt.Sprintf("%s to be ready (%s:%d)", node, c.path, c.line["ready"]), func() error {
-		_, err := c.execute(ctx, c.ready, c.clientValues(node, "", c.address), readyTime)
+		_, err := c.execute(ctx, c.ready, c.clientValues(node, "", c.address, c.proxy), readyTime)
 		if err == nil || last == nil || ctx.Err() == nil { // a try that was cut short explains nothing
 			last = err
 		}

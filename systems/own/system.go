@@ -128,7 +128,7 @@ func (s *System) Check(systems.Place) error {
 		}
 	}
 	for _, c := range [][2]string{{"client", s.client}, {"leader", s.leader}, {"ready", s.ready}} {
-		if _, err := fill(c[1], s.clientValues("", "", nowhere)); err != nil {
+		if _, err := fill(c[1], s.clientValues("", "", nowhere, "")); err != nil {
 			return s.fail(s.line[c[0]], "%v", err)
 		}
 	}

@@ -62,9 +62,9 @@ type Fleet struct {
 
 	mu         sync.Mutex
 	hosts      map[string]*host
-	forwarders map[endpoint]*forwarder
-	machine    map[string]bool // see isMachine
-	links      *Links          // nil until they are opened
+	forwarders map[endpoint]*forwarder // that of the zero endpoint is the proxy
+	machine    map[string]bool         // see isMachine
+	links      *Links                  // nil until they are opened
 }
 
 // host is guarded by Fleet.mu.

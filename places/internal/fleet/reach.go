@@ -3,10 +3,10 @@ package fleet
 import (
 	"context"
 	"fmt"
+	"io"
 	"net"
 	"net/netip"
 	"slices"
-	"sync"
 
 	"github.com/stalemate-io/stalemate/places/internal/helper"
 )
@@ -39,10 +39,15 @@ func (f *Fleet) reach(to endpoint) (string, error) {
 	if at := f.direct(h, to.port); at != "" && slices.Contains(h.Fixed, to.port) {
 		return at, nil
 	}
+	return f.listen(to, func(ctx context.Context, _ io.ReadWriter) (helper.Conn, error) { return f.dial(ctx, to) })
+}
+
+// listen returns the address of the forwarder to an endpoint, which it starts if there is none.
+func (f *Fleet) listen(to endpoint, dial dialFor) (string, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.forwarders[to] == nil {
-		w, err := forward(func(ctx context.Context) (helper.Conn, error) { return f.dial(ctx, to) })
+		w, err := forward(dial)
 		if err != nil {
 			return "", err
 		}
@@ -109,50 +114,4 @@ func (f *Fleet) dial(ctx context.Context, to endpoint) (helper.Conn, error) {
 		_, _ = f.look(ctx, to.host) // it may listen at another address by now
 	}
 	return conn, err
-}
-
-// forwarder is a fixed address on this machine for a port that is not published, or elsewhere after
-// each start.
-type forwarder struct {
-	net.Listener
-	cancel  context.CancelFunc
-	running sync.WaitGroup
-}
-
-// forward passes each connection on to a new one.
-func forward(dial func(context.Context) (helper.Conn, error)) (*forwarder, error) {
-	l, err := net.ListenTCP("tcp", net.TCPAddrFromAddrPort(netip.AddrPortFrom(loopback, 0)))
-	if err != nil {
-		return nil, err
-	}
-	ctx, cancel := context.WithCancel(context.Background())
-	w := &forwarder{Listener: l, cancel: cancel}
-	serve := func(client *net.TCPConn) {
-		defer client.Close()
-		server, err := dial(ctx)
-		if err != nil {
-			return
-		}
-		stop := context.AfterFunc(ctx, func() {
-			server.Close()
-			client.Close()
-		})
-		defer stop()
-		helper.Relay(client, server)
-	}
-	w.running.Go(func() {
-		for ctx.Err() == nil {
-			if client, err := l.AcceptTCP(); err == nil {
-				w.running.Go(func() { serve(client) })
-			}
-		}
-	})
-	return w, nil
-}
-
-// close ends all connections.
-func (w *forwarder) close() {
-	w.cancel()
-	w.Close()
-	w.running.Wait()
 }
