@@ -20,9 +20,8 @@ type adopting struct {
 	systems.System
 	systems.Adopting
 	choice docker.Choice
-	found  *systems.Shape    // nil until the containers were seen
-	hosts  *docker.Adopted   // after Start
-	say    func(text string) // see Watch.Say
+	found  *systems.Shape  // nil until the containers were seen
+	hosts  *docker.Adopted // after Start
 }
 
 func (a *adopting) Find(ctx context.Context, _ systems.Place) error { return docker.Find(ctx) }
@@ -53,7 +52,6 @@ func (a *adopting) Choice() (docker.Choice, bool) { return a.choice, true }
 func (a *adopting) Start(ctx context.Context, _ systems.Place, dir string) (_ systems.Running, err error) {
 	choice, adoption := a.choice, a.Adoption()
 	choice.Breaks = places.HardwareOf(ctx)&systems.Dials != 0
-	choice.Say = a.say
 	if a.hosts, err = docker.Adopt(ctx, choice, dir); err != nil {
 		return nil, err
 	}
@@ -195,4 +193,27 @@ func (p *plan) choice() (docker.Choice, bool) {
 		return s.Choice()
 	}
 	return docker.Choice{}, false
+}
+
+// startSystem starts the system of a run. If that takes containers of the user, the plan keeps them.
+func (p *plan) startSystem(ctx context.Context, dir string) (systems.Running, error) {
+	ctx = docker.WithTrace(ctx, docker.Trace{Say: p.watch.Say, Found: func(a *docker.Adopted) error {
+		p.containers = a
+		return p.checkLinks(a.WhyUnbreakable())
+	}})
+	return p.System.Start(places.WithHardware(ctx, p.hardware()), p.Place, dir)
+}
+
+// checkLinks refuses the faults of a plan if they need links that cannot be broken for a reason. That
+// saves the wait until the nodes serve.
+func (p *plan) checkLinks(whyUnbreakable string) error {
+	if whyUnbreakable == "" || p.optionalFaults {
+		return nil
+	}
+	shape := p.shape()
+	shape.Links = systems.Unbreakable
+	shape.WhyUnbreakable = whyUnbreakable
+	given := p.given
+	given.found = &shape
+	return given.Check()
 }

@@ -21,6 +21,12 @@ func (p *plan) hardware() systems.Hardware {
 			used = append(used, f.Action())
 		}
 	}
+	if p.Adopts() && p.script == nil { // the faults are drawn again once the containers are known
+		faults, _ := p.faults()
+		for _, f := range faults {
+			used = append(used, f.Action())
+		}
+	}
 	for _, step := range p.script {
 		used = append(used, step.Fault().Action(), step.Event())
 	}

@@ -45,7 +45,7 @@ func (r *recording) followLeaders(ctx context.Context) {
 	}
 	l := &leaders{note: note, now: r.now, leading: map[string]bool{}}
 	var least time.Duration
-	if r.Place == systems.Connected && !r.Adopts() {
+	if r.elsewhere() {
 		least = foreignEvery
 	}
 	c, ok := r.running.(systems.Claiming)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/nemesis"
+	"github.com/stalemate-io/stalemate/places/docker"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/toys"
 	"github.com/stalemate-io/stalemate/workloads"
@@ -32,6 +33,8 @@ type plan struct {
 	trouble *toys.Family   // in the simulator; nil for none
 	pace    *nemesis.Pace  // if not nil, it takes the place of windows where leaders are elected
 	watch   Watch
+
+	containers *docker.Adopted // of the user, once the system has started in them
 
 	simulated simulatedFaults
 }
@@ -158,6 +161,17 @@ func (p *plan) scheduleFaults() error {
 	return p.overlap(faults)
 }
 
+// where names the place in an error.
+func (p *plan) where() string {
+	if _, ok := p.choice(); ok {
+		return "in these containers"
+	}
+	return "--on " + string(p.Place)
+}
+
+// elsewhere reports whether the nodes are only connected to, and are neither ours nor in the user's containers.
+func (p *plan) elsewhere() bool { return p.Place == systems.Connected && !p.Adopts() }
+
 // hasFaults reports whether anything is to be broken.
 func (p *plan) hasFaults() bool { return len(p.windows)+len(p.script) > 0 }
 
@@ -221,6 +235,9 @@ func deposeLimit(usual systems.Usual) time.Duration {
 // shape returns what can be broken under the workload.
 func (p *plan) shape() systems.Shape {
 	shape := systems.ShapeIn(p.System, p.Place)
+	if p.found != nil {
+		shape = *p.found
+	}
 	shape.KeyLeaders = p.described().KeyLeaders
 	return shape
 }
@@ -240,7 +257,7 @@ func (p *plan) faults() (all []nemesis.Fault, err error) {
 			if err := f.Available(*settings.Shape); err == nil {
 				all = append(all, f)
 			} else if refused == nil {
-				refused = fmt.Errorf("--faults %s --on %s: %w", f.Name(), p.Place, err)
+				refused = fmt.Errorf("--faults %s %s: %w", f.Name(), p.where(), err)
 			}
 		}
 		if len(all) == before && refused != nil {

@@ -15,7 +15,6 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/failover"
 	"github.com/stalemate-io/stalemate/nemesis"
-	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/clock"
@@ -88,9 +87,6 @@ func Run(ctx context.Context, x Experiment, w Watch) (r Result, err error) {
 		return r, err
 	}
 	p.watch = w
-	if a, ok := p.System.(*adopting); ok {
-		a.say = w.Say
-	}
 	if err := p.System.Find(ctx, p.Place); err != nil && !errors.Is(err, systems.ErrToFetch) {
 		return r, err // no run is created if something that it needs is missing
 	}
@@ -149,7 +145,7 @@ func (p *plan) record(ctx context.Context, result *Result) (outcome runs.Outcome
 	}
 	defer unguard()
 	started := p.watch.during(begun + " " + p.System.Describe().Name)
-	running, err := p.System.Start(places.WithHardware(ctx, p.hardware()), p.Place, run.Path(NodesDir))
+	running, err := p.startSystem(ctx, run.Path(NodesDir))
 	started()
 	if err != nil {
 		return outcome, err
@@ -255,8 +251,8 @@ func (r *recording) warn(missed []checker.Note) error {
 	if w, ok := r.running.(systems.Warner); ok {
 		missed = append(missed, notes(checker.CodeSystemRemark, w.Warnings())...)
 	}
-	if a, ok := r.System.(*adopting); ok {
-		missed = append(missed, notes(checker.CodeSystemRemark, a.hosts.Warnings())...)
+	if r.containers != nil {
+		missed = append(missed, notes(checker.CodeSystemRemark, r.containers.Warnings())...)
 	}
 	if r.unbroken != "" {
 		missed = append(missed, note(checker.CodeSystemRemark, r.unbroken))

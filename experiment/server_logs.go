@@ -16,7 +16,7 @@ import (
 const logLines = 30
 
 func (p *plan) signs() systems.Signs {
-	if s, ok := p.System.(systems.Logging); ok && (p.Place != systems.Connected || p.Adopts()) {
+	if s, ok := p.System.(systems.Logging); ok && !p.elsewhere() {
 		return s.Signs()
 	}
 	return nil

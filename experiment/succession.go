@@ -12,7 +12,7 @@ import (
 // experiment as it was given leaves their times open. Nodes on other machines get only the
 // faults that a rehearsal lists.
 func (p *plan) keepPace(given *Experiment, faults []nemesis.Fault) {
-	if given.FaultFor != 0 || given.FaultEvery != 0 || given.FaultsAtOnce > 1 || (p.Place == systems.Connected && !p.Adopts()) ||
+	if given.FaultFor != 0 || given.FaultEvery != 0 || given.FaultsAtOnce > 1 || p.elsewhere() ||
 		!slices.ContainsFunc(faults, nemesis.Fault.Deposes) {
 		return
 	}

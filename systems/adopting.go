@@ -31,8 +31,6 @@ type Adoption struct {
 	FixedRoster bool
 	// Workload and Faults, if set, are the defaults in containers, where faults are possible.
 	Workload, Faults string
-	// Marks tell the services of the system from others in a Compose file, before any of them runs.
-	Marks Marks
 }
 
 // ErrOtherRole is returned by Adoption.Serves for a server that belongs to the system, but is no node.

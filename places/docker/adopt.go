@@ -26,6 +26,7 @@ import (
 // as they were found. If this program is killed first, Restore does that.
 type Adopted struct {
 	choice Choice
+	trace  Trace
 	engine *Engine
 	dir    string
 	name   string // the label of its helpers
@@ -74,7 +75,7 @@ func Adopt(ctx context.Context, c Choice, dir string) (_ *Adopted, err error) {
 		return nil, err
 	}
 	a := &Adopted{
-		choice: c, dir: dir, name: "stalemate-" + strings.ToLower(rand.Text()[:8]), began: time.Now(),
+		choice: c, trace: traceOf(ctx), dir: dir, name: "stalemate-" + strings.ToLower(rand.Text()[:8]), began: time.Now(),
 		all: map[string]*adoptee{}, fleet: fleet.New(), unwatch: func() {},
 	}
 	if a.engine, err = Connect(ctx); err != nil {
@@ -85,7 +86,7 @@ func Adopt(ctx context.Context, c Choice, dir string) (_ *Adopted, err error) {
 	if a.undo, err = newUndoFile(dir, a.engine.Host()); err != nil {
 		return nil, errors.Join(err, a.engine.Close())
 	}
-	for _, step := range []func(context.Context) error{a.findContainers, a.startHelpers, a.findCluster, a.openLinks} {
+	for _, step := range []func(context.Context) error{a.findContainers, a.traceFound, a.startHelpers, a.findCluster, a.openLinks} {
 		if err := step(ctx); err != nil {
 			return nil, errors.Join(err, a.Close())
 		}
@@ -102,19 +103,6 @@ func (a *Adopted) Created() bool { return a.undo.Project != "" }
 
 // Warnings implements systems.Warner.
 func (a *Adopted) Warnings() []string { return slices.Clone(a.warnings) }
-
-// say tells the user something before the load.
-func (a *Adopted) say(format string, args ...any) {
-	if a.choice.Say != nil {
-		a.choice.Say(fmt.Sprintf(format, args...))
-	}
-}
-
-// warn is like say for something that the verdict has to show too.
-func (a *Adopted) warn(format string, args ...any) {
-	a.warnings = append(a.warnings, fmt.Sprintf(format, args...))
-	a.say(format, args...)
-}
 
 // Engine returns the version of the engine.
 func (a *Adopted) Engine() string { return a.engine.Version() }

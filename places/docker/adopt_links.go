@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
+	"slices"
 	"strings"
 
 	"github.com/moby/moby/client"
@@ -36,14 +37,20 @@ func (a *Adopted) Links() systems.Links {
 	return a.links
 }
 
-// WhyUnbreakable says why the links of the containers can have no faults, or returns "".
+// WhyUnbreakable says why the links of the containers can have no faults, or returns "". Until the nodes
+// are known, it has a reason only if that holds for whichever they are.
 func (a *Adopted) WhyUnbreakable() string {
-	for _, name := range a.cluster.Members() {
-		if shares := sharedNetwork(a.state(a.all[name])); shares != "" {
-			return fmt.Sprintf("%s has %s, so its traffic cannot be told from that of others; use faults that kill or pause", name, shares)
-		}
+	shares := func(name string) bool { return sharedNetwork(a.state(a.all[name])) != "" }
+	names := a.cluster.Members()
+	if candidates := a.candidates(); names == nil && !slices.ContainsFunc(candidates, func(name string) bool { return !shares(name) }) {
+		names = candidates
 	}
-	return ""
+	i := slices.IndexFunc(names, shares)
+	if i < 0 {
+		return ""
+	}
+	return fmt.Sprintf("%s has %s, so its traffic cannot be told from that of others; use faults that kill or pause",
+		names[i], sharedNetwork(a.state(a.all[names[i]])))
 }
 
 // warnOfUnnamed warns of the containers that a node has connected to and that the user has not named.

@@ -25,7 +25,7 @@ type Choice struct {
 	Containers []string
 
 	// Port is the port at which a node listens for clients, inside its container. If Serves is set,
-	// it is only the usual one, and the other published ports are tried too.
+	// it is only the usual one, and others are tried too.
 	Port int
 	// Serves returns nil if a node serves clients at a host:port of this machine.
 	Serves func(ctx context.Context, address string) error
@@ -36,9 +36,6 @@ type Choice struct {
 	OtherPorts  []int
 	// Breaks says that links will be cut, and ReadsFiles that ReadFile will be called.
 	Breaks, ReadsFiles bool
-
-	// Say, if not nil, is told what the user should know before the load.
-	Say func(text string)
 }
 
 // Of returns the choice for a system. A Port that is set stays.

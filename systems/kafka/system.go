@@ -41,6 +41,12 @@ func (m Mode) brokerWorkloads() (leaders, data, mixed systems.Workload) {
 		return "none"
 	})
 	leaders, data = both[0], both[1]
+	for i, path := range leaders.Paths {
+		// A broker applies a batch of records to its metadata at once, but to its roles one partition after another.
+		if m == KRaft && path.Name == string(protocol.ReadRole) {
+			leaders.Paths[i].Across = "monotonic-reads"
+		}
+	}
 	data.KeyLeaders = true
 	mixed = systems.Workload{
 		Name: "mixed", Model: leaders.Model, Paths: slices.Concat(leaders.Paths, data.Paths), KeyLeaders: true, Extends: leaders.Name,

@@ -1,0 +1,46 @@
+package docker
+
+import (
+	"context"
+	"fmt"
+)
+
+// Trace lets a run follow Adopt, whichever system calls that. Each field may be nil.
+type Trace struct {
+	// Say is told what the user should know before the load.
+	Say func(text string)
+	// Found is called once the containers run, before the nodes are looked for among them. Its error ends Adopt.
+	Found func(*Adopted) error
+}
+
+type traceKey struct{}
+
+// WithTrace returns a context in which Adopt calls the functions of a trace.
+func WithTrace(ctx context.Context, t Trace) context.Context {
+	return context.WithValue(ctx, traceKey{}, t)
+}
+
+func traceOf(ctx context.Context) Trace {
+	t, _ := ctx.Value(traceKey{}).(Trace)
+	return t
+}
+
+func (a *Adopted) traceFound(context.Context) error {
+	if a.trace.Found == nil {
+		return nil
+	}
+	return a.trace.Found(a)
+}
+
+// say tells the user something before the load.
+func (a *Adopted) say(format string, args ...any) {
+	if a.trace.Say != nil {
+		a.trace.Say(fmt.Sprintf(format, args...))
+	}
+}
+
+// warn is like say for something that the verdict has to show too.
+func (a *Adopted) warn(format string, args ...any) {
+	a.warnings = append(a.warnings, fmt.Sprintf(format, args...))
+	a.say(format, args...)
+}
