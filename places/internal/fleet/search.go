@@ -169,7 +169,7 @@ func (s *search) hopeless() error {
 		if s.fleet.Port(name) != 0 || !s.required(name) {
 			continue
 		}
-		if _, denied := errors.AsType[*systems.DeniedError](c.failure); denied {
+		if _, denied := errors.AsType[*systems.DeniedError](c.failure); denied && !s.settingUp(name) {
 			return c.failure
 		}
 		if c.ended != nil && !errors.Is(c.ended, ErrFinished) {
@@ -177,6 +177,13 @@ func (s *search) hopeless() error {
 		}
 	}
 	return nil
+}
+
+// settingUp reports whether a young host has the usual port open only to itself. Images of databases run
+// their server like that while they create its users.
+func (s *search) settingUp(name string) bool {
+	h := s.fleet.get(name)
+	return h.Shares == "" && h.listener(s.Port).Addr().IsLoopback() && time.Since(h.Started) < bootTime
 }
 
 // awaited lists the hosts that may yet turn out to be members.
