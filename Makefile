@@ -147,6 +147,13 @@ test-containers: build
 	$(GO) build -o bin/gotest ./internal/cmd/gotest
 	GO=$(GO) scripts/test-containers
 
+# The Compose files of ../shared/corpus/compose, on imitations of their images and an engine of its
+# own: about six minutes. ONLY="no-ports two-ports" does some.
+.PHONY: test-compose
+test-compose: kafka
+	$(GET) java,etcd,redis
+	scripts/test-compose $(ONLY)
+
 # The jars of Kafka with ZooKeeper and with KRaft.
 kafka: build
 	$(GET) kafka
@@ -322,4 +329,4 @@ clean:
 
 help:
 	@sed -n '1,3s/^# //p' Makefile
-	@echo "make build, atlas, compare, test-long, race, examples, test-examples, platforms, scenarios, scenarios-docker, unit, test-browser, images, kafka-images, test-containers, test-docker, kafka, test-kafka, test-kafka-short, test-versions, track-record, detection, hunt-bench, cycles, cycles-docker, endurance, endurance-watch, bench, lint, compat, fuzz, mutants, guards, release, release-check, clean"
+	@echo "make build, atlas, compare, test-long, race, examples, test-examples, platforms, scenarios, scenarios-docker, unit, test-browser, images, kafka-images, test-containers, test-compose, test-docker, kafka, test-kafka, test-kafka-short, test-versions, track-record, detection, hunt-bench, cycles, cycles-docker, endurance, endurance-watch, bench, lint, compat, fuzz, mutants, guards, release, release-check, clean"
