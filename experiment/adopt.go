@@ -199,20 +199,22 @@ func (p *plan) choice() (docker.Choice, bool) {
 func (p *plan) startSystem(ctx context.Context, dir string) (systems.Running, error) {
 	ctx = docker.WithTrace(ctx, docker.Trace{Say: p.watch.Say, Found: func(a *docker.Adopted) error {
 		p.containers = a
-		return p.checkLinks(a.WhyUnbreakable())
+		return p.checkEarly(a.Count(), a.WhyUnbreakable())
 	}})
 	return p.System.Start(places.WithHardware(ctx, p.hardware()), p.Place, dir)
 }
 
-// checkLinks refuses the faults of a plan if they need links that cannot be broken for a reason. That
-// saves the wait until the nodes serve.
-func (p *plan) checkLinks(whyUnbreakable string) error {
-	if whyUnbreakable == "" || p.optionalFaults {
-		return nil
-	}
+// checkEarly refuses faults that are impossible whichever of some containers are the nodes. That saves the
+// wait until these serve.
+func (p *plan) checkEarly(containers int, whyUnbreakable string) error {
 	shape := p.shape()
-	shape.Links = systems.Unbreakable
-	shape.WhyUnbreakable = whyUnbreakable
+	if containers == 1 {
+		shape.Nodes = 1
+	}
+	if whyUnbreakable != "" {
+		shape.Links = systems.Unbreakable
+		shape.WhyUnbreakable = whyUnbreakable
+	}
 	given := p.given
 	given.found = &shape
 	return given.Check()

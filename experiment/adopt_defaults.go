@@ -2,6 +2,7 @@ package experiment
 
 import (
 	"cmp"
+	"fmt"
 
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -24,4 +25,15 @@ func (x *Experiment) UseContainerDefaults(given func(setting string) bool) {
 		x.Faults = usual.Faults
 		x.optionalFaults = true
 	}
+}
+
+// planUnbroken plans a run without the usual faults, which it cannot have for a reason.
+func (x Experiment) planUnbroken(why error) (*plan, error) {
+	x.Faults = "none"
+	x.optionalFaults = false
+	p, err := x.plan()
+	if err == nil {
+		p.unbroken = fmt.Sprintf("no fault is injected, since the usual ones are impossible: %v", why)
+	}
+	return p, err
 }

@@ -1,6 +1,7 @@
 package experiment
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -37,28 +38,21 @@ func (r *recording) replan(ctx context.Context) error {
 	r.sayLeader(ctx)
 	given := r.given
 	given.found = a.found
-	if _, err := given.planFitted(); err != nil && given.optionalFaults {
-		r.unbroken = fmt.Sprintf("no fault was injected, since these containers cannot have the usual ones: %v", err)
-		r.watch.say("%s", r.unbroken)
-		given.Faults = "none"
+	if given.fitted {
+		given.FitLoad()
 	}
-	p, err := given.planFitted()
+	p, err := given.plan()
 	if err != nil {
 		return err
+	}
+	if r.unbroken = cmp.Or(r.unbroken, p.unbroken); r.unbroken != "" {
+		r.watch.say("%s", r.unbroken)
 	}
 	r.windows, r.script, r.pace = p.windows, p.script, p.pace
 	r.Faults, r.Load = p.Faults, p.Load
 	r.FaultFor, r.FaultEvery, r.DeposeWithin = p.FaultFor, p.FaultEvery, p.DeposeWithin
 	r.sayTimes(given.usual())
 	return r.checkKills(a.hosts)
-}
-
-// planFitted is like plan, but first lengthens a Load that the user has left open.
-func (x Experiment) planFitted() (*plan, error) {
-	if x.fitted {
-		x.FitLoad()
-	}
-	return x.plan()
 }
 
 // sayTimes says how long the run and its faults will take, if that follows from the cluster's timeouts.

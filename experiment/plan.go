@@ -34,6 +34,7 @@ type plan struct {
 	pace    *nemesis.Pace  // if not nil, it takes the place of windows where leaders are elected
 	watch   Watch
 
+	unbroken   string          // why there are no faults, although they are usual
 	containers *docker.Adopted // of the user, once the system has started in them
 
 	simulated simulatedFaults
@@ -52,7 +53,11 @@ func (x Experiment) plan() (*plan, error) {
 		p.adopt, p.findOffer, p.checkTimes, p.checkEngine, func() error { return p.System.Check(p.Place) },
 		func() error { return workloadNamed(p.Workload).check(p) }, p.checkStop, p.schedule, p.checkUpgrade,
 	} {
-		if err := check(); err != nil {
+		err := check()
+		if err != nil && x.optionalFaults {
+			return x.planUnbroken(err)
+		}
+		if err != nil {
 			return nil, &RefusedError{err}
 		}
 	}

@@ -61,8 +61,7 @@ type recording struct {
 	spares       spares
 	elections    nemesis.Elections
 	notRestarted []runs.NotRestarted
-	died         error  // how those ended
-	unbroken     string // why there are no faults, although they are usual
+	died         error // how those ended
 }
 
 // workloadList lists the workloads. It is a function because they refer to code

@@ -98,6 +98,9 @@ func Adopt(ctx context.Context, c Choice, dir string) (_ *Adopted, err error) {
 func (a *Adopted) Nodes() []string  { return slices.Clone(a.cluster.Nodes) }
 func (a *Adopted) Others() []string { return slices.Clone(a.cluster.Others) }
 
+// Count returns the number of containers among which the cluster is looked for.
+func (a *Adopted) Count() int { return len(a.all) }
+
 // Created reports whether the containers were created for this run.
 func (a *Adopted) Created() bool { return a.undo.Project != "" }
 

@@ -254,7 +254,7 @@ func (s *search) starting(awaited []string) bool {
 		}
 	}
 	if elapsed := time.Since(s.looked); elapsed >= time.Second { // shorter times are too coarse
-		if work > elapsed/4 {
+		if work > elapsed/8 {
 			s.stirred = time.Now()
 		}
 		s.looked, s.worked = time.Now(), worked
