@@ -46,11 +46,9 @@ func (x Experiment) kills() bool {
 }
 
 // checkKills returns an error if the run would kill a container that cannot come back.
-func (r *recording) checkKills(hosts *docker.Adopted) error {
-	given := r.given
-	given.found = r.System.(*adopting).found
-	if !given.kills() {
+func (p *plan) checkKills() error {
+	if p.containers == nil || !p.kills() {
 		return nil
 	}
-	return hosts.Killable()
+	return p.containers.Killable()
 }

@@ -49,10 +49,11 @@ func (r *recording) replan(ctx context.Context) error {
 		r.watch.say("%s", r.unbroken)
 	}
 	r.windows, r.script, r.pace = p.windows, p.script, p.pace
+	r.found = a.found
 	r.Faults, r.Load = p.Faults, p.Load
 	r.FaultFor, r.FaultEvery, r.DeposeWithin = p.FaultFor, p.FaultEvery, p.DeposeWithin
 	r.sayTimes(given.usual())
-	return r.checkKills(a.hosts)
+	return nil
 }
 
 // sayTimes says how long the run and its faults will take, if that follows from the cluster's timeouts.

@@ -55,8 +55,8 @@ func (r *recording) announce() (name string, err error) {
 			l.Settings[s.Name] = []string{s.String()}
 		}
 	}
-	if a, ok := r.System.(*adopting); ok {
-		l.Containers = a.hosts.IDs()
+	if r.containers != nil {
+		l.Containers = r.containers.IDs()
 	}
 	r.leftover, err = journal.Create(r.run.Path(leftoverFile), &l)
 	return name, err

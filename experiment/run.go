@@ -158,7 +158,7 @@ func (p *plan) record(ctx context.Context, result *Result) (outcome runs.Outcome
 	if err := r.replan(ctx); err != nil {
 		return outcome, err
 	}
-	if err := errors.Join(p.script.CheckCluster(r.cluster()), r.recordTmpfs(ctx)); err != nil {
+	if err := errors.Join(p.script.CheckCluster(r.cluster()), p.checkKills(), r.recordTmpfs(ctx)); err != nil {
 		return outcome, err
 	}
 	info := run.Info

@@ -25,21 +25,13 @@ func (x Experiment) KillsEmptyTmpfs(ctx context.Context) (docker.Tmpfs, error) {
 	return choice.Tmpfs(ctx)
 }
 
-// volatile is a cluster that may run in containers of the user.
-type volatile interface {
-	Tmpfs(context.Context) (docker.Tmpfs, error)
-}
-
 // recordTmpfs adds to run.json what kills would empty.
 func (r *recording) recordTmpfs(ctx context.Context) (err error) {
-	hosts, ok := r.running.(volatile)
-	if a, adopts := r.System.(*adopting); adopts {
-		hosts = a.hosts
-	} else if !ok {
+	if r.containers == nil {
 		return nil
 	}
 	info := r.run.Info
-	if info.Tmpfs, err = hosts.Tmpfs(ctx); err != nil {
+	if info.Tmpfs, err = r.containers.Tmpfs(ctx); err != nil {
 		return err
 	}
 	return r.run.SetInfo(info)

@@ -69,10 +69,11 @@ var guideScenes = map[string]map[string]guideScene{
 		},
 	},
 	"containers": {
-		"stalemate run zookeeper --compose docker-compose.yml --faults isolate-leader":              {composed("../../examples/zookeeper/docker-compose.yml"), "", anyVerdict},
-		"stalemate run kafka --compose docker-compose.yml --workload mixed --faults isolate-leader": {composed("testdata/guides/kafka-compose.yml"), "", anyVerdict},
-		"stalemate run etcd --containers e1,e2,e3 --faults pause-leader":                            {etcdContainers, "--time 10s", anyVerdict},
-		"stalemate run zookeeper --on docker --faults kill,pause,isolate-leader":                    {says: anyVerdict},
+		"stalemate run zookeeper --compose docker-compose.yml --faults isolate-leader": {composed("../../examples/zookeeper/docker-compose.yml"), "", anyVerdict},
+		"stalemate run kafka --compose docker-compose.yml":                             {composed("testdata/guides/kafka-compose.yml"), "", anyVerdict},
+		"stalemate run kafka --compose docker-compose.yml --faults late-push":          {composed("testdata/guides/kafka-compose.yml"), "", `took effect: late-push`},
+		"stalemate run etcd --containers e1,e2,e3 --faults pause-leader":               {etcdContainers, "--time 10s", anyVerdict},
+		"stalemate run zookeeper --on docker --faults kill,pause,isolate-leader":       {says: anyVerdict},
 	},
 }
 

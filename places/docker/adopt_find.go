@@ -104,7 +104,7 @@ func (a *Adopted) findCluster(ctx context.Context) (err error) {
 	}
 	a.fleet.Keep(a.cluster.Members())
 	a.introduce()
-	for _, text := range slices.Concat(a.cluster.Warnings, a.cluster.Strangers) {
+	for _, text := range slices.Concat(a.cluster.Limits, a.cluster.Strangers) {
 		a.warn("%s", text)
 	}
 	return nil

@@ -140,9 +140,6 @@ func (c *cluster) Start(ctx context.Context, node string) error {
 
 // Warnings implements systems.Warner.
 func (c *cluster) Warnings() (all []string) {
-	if c.adopted != nil {
-		all = c.adopted.Warnings()
-	}
 	if c.hangs.Load() > 0 {
 		all = append(all, c.leaderHangs()+". Leader changes may have been noticed late, or not at all")
 	}

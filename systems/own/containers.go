@@ -1,7 +1,6 @@
 package own
 
 import (
-	"context"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -54,14 +53,6 @@ func (f *file) beside(paths []string) (all []string) {
 		all = append(all, path)
 	}
 	return all
-}
-
-// Tmpfs returns what kills would empty, if the nodes are containers.
-func (c *cluster) Tmpfs(ctx context.Context) (docker.Tmpfs, error) {
-	if c.adopted == nil {
-		return nil, nil
-	}
-	return c.adopted.Tmpfs(ctx)
 }
 
 // Client returns the file's client, unless that consists of HTTP requests.

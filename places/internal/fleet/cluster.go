@@ -19,9 +19,9 @@ type Cluster struct {
 	Roles []Role
 	// Fronts answer for the cluster without being members, as proxies do.
 	Fronts []string
-	// Strangers has a sentence for each member that is none of the hosts, and Warnings for anything
+	// Strangers has a sentence for each member that is none of the hosts, and Limits for anything
 	// else that limits a run.
-	Strangers, Warnings []string
+	Strangers, Limits []string
 	// Dialled has the addresses to which each node is connected, and that no host has.
 	Dialled map[string][]netip.Addr
 }
@@ -61,7 +61,7 @@ func (s *search) conclude(ctx context.Context) (c Cluster, err error) {
 		}
 	}
 	if s.unlisted != nil {
-		c.Warnings = append(c.Warnings, fmt.Sprintf("the cluster does not list its members, so a partition may miss some: %v", s.unlisted))
+		c.Limits = append(c.Limits, fmt.Sprintf("the cluster does not list its members, so a partition may miss some: %v", s.unlisted))
 	}
 	s.addRoster(&c)
 	s.addOthers(ctx, &c)
@@ -132,7 +132,7 @@ func (s *search) addRoster(c *Cluster) {
 		if !slices.Contains(c.Members(), name) {
 			c.Others = append(c.Others, name)
 			if m.Node {
-				c.Warnings = append(c.Warnings, name+" is a member that is not among the nodes, so nobody asks it whether it leads; name it too")
+				c.Limits = append(c.Limits, name+" is a member that is not among the nodes, so nobody asks it whether it leads; name it too")
 			}
 		}
 		i := slices.IndexFunc(c.Roles, func(r Role) bool { return r.Name == m.Role })

@@ -193,7 +193,8 @@ func (l *Links) peersOf(from string, addresses map[string][]netip.Addr) (peers m
 	defer l.mu.Unlock()
 	peers = map[string]helper.Peer{}
 	for to := range addresses {
-		if c := l.broken[systems.Link{From: from, To: to}]; to != from {
+		if to != from {
+			c := l.broken[systems.Link{From: from, To: to}]
 			peers[to] = helper.Peer{Addresses: addresses[to], Cut: c.cut, Delay: c.delay}
 		}
 	}

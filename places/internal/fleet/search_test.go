@@ -83,7 +83,7 @@ func summary(c Cluster, err error) string {
 	if err != nil {
 		return "refused: " + err.Error()
 	}
-	return fmt.Sprintf("nodes %v others %v fronts %v roles %v %s", c.Nodes, c.Others, c.Fronts, c.Roles, strings.Join(slices.Concat(c.Strangers, c.Warnings), "; "))
+	return fmt.Sprintf("nodes %v others %v fronts %v roles %v %s", c.Nodes, c.Others, c.Fronts, c.Roles, strings.Join(slices.Concat(c.Strangers, c.Limits), "; "))
 }
 
 func TestTheClusterIsFoundAmongTheHosts(t *testing.T) {
