@@ -92,7 +92,7 @@ func (e *Engine) addTmpfs(ctx context.Context, to Tmpfs, containers map[string]c
 			if inMemory {
 				st.Tmpfs = append(st.Tmpfs, point.Destination)
 			} else if point.RW {
-				st.Kept = append(st.Kept, point.Destination)
+				st.Lasting = append(st.Lasting, point.Destination)
 			}
 		}
 		to.add(name, st, m)

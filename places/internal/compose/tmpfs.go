@@ -10,8 +10,8 @@ import (
 
 // Storage says where a container keeps its files.
 type Storage struct {
-	// Tmpfs are the folders that are emptied when it stops, and Kept its writable mounts that are not.
-	Tmpfs, Kept []string
+	// Tmpfs are the folders that are emptied when it stops, and Lasting its writable mounts that are not.
+	Tmpfs, Lasting []string
 	// Settings are its command and its variables, as NAME=value.
 	Settings []string
 }
@@ -28,7 +28,7 @@ func (c *Config) Storage(service string) (st Storage) {
 		case mount.Type == "tmpfs", InMemory(c.Volumes[mount.Source].Options):
 			st.Tmpfs = append(st.Tmpfs, mount.Target)
 		case !mount.ReadOnly:
-			st.Kept = append(st.Kept, mount.Target)
+			st.Lasting = append(st.Lasting, mount.Target)
 		}
 	}
 	st.Settings = slices.Concat(s.Entrypoint, s.Command)
@@ -62,7 +62,7 @@ func (st Storage) AtRisk(m systems.Marks) []string {
 		case slices.ContainsFunc(words, func(word string) bool { return within(word, folder) }):
 			return false
 		case within(folder, runFolders...):
-			return placed || len(st.Kept) > 0
+			return placed || len(st.Lasting) > 0
 		}
 		return placed && slices.Contains(tempFolders, path.Clean(folder))
 	})
