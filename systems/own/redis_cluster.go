@@ -78,7 +78,9 @@ func parseRedirect(reply, address string) (r redirect, ok bool) {
 func (c *cluster) locate(ctx context.Context, to redirect) (node, address string, err error) {
 	for _, same := range []func(node, host, port string) bool{
 		func(_, host, port string) bool { return host == to.host && port == to.port },
-		func(node, _, _ string) bool { return c.adopted != nil && node == c.adopted.Named(to.host) },
+		func(node, _, _ string) bool {
+			return c.adopted != nil && node == c.adopted.Locate(net.JoinHostPort(to.host, to.port))
+		},
 		func(_, host, port string) bool { return port == to.port && sameHost(ctx, host, to.host) },
 	} {
 		for _, node := range c.names() {

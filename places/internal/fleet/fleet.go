@@ -63,6 +63,7 @@ type Fleet struct {
 	mu         sync.Mutex
 	hosts      map[string]*host
 	forwarders map[endpoint]*forwarder // that of the zero endpoint is the proxy
+	published  map[endpoint]string     // see tryPublished
 	machine    map[string]bool         // see isMachine
 	links      *Links                  // nil until they are opened
 }
@@ -79,7 +80,7 @@ type host struct {
 
 // New returns a fleet without hosts.
 func New() *Fleet {
-	return &Fleet{hosts: map[string]*host{}, forwarders: map[endpoint]*forwarder{}, machine: map[string]bool{}}
+	return &Fleet{hosts: map[string]*host{}, forwarders: map[endpoint]*forwarder{}, published: map[endpoint]string{}, machine: map[string]bool{}}
 }
 
 // Set adds a host, or describes it again after a restart. It ends the host's earlier helper, and puts

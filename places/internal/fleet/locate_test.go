@@ -1,6 +1,7 @@
 package fleet
 
 import (
+	"net"
 	"net/netip"
 	"testing"
 )
@@ -44,28 +45,35 @@ func TestAdvertisedAddressesLeadToHosts(t *testing.T) {
 }
 
 func TestClientsTakeAPublishedPortOnlyIfThatLeadsToTheServer(t *testing.T) {
-	const published = "127.0.0.1:1"
+	engine, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer engine.Close()
+	open, closed := engine.Addr().String(), "127.0.0.1:0"
 	for _, test := range []struct {
 		rule          string
 		listen        netip.Addr
+		published     string
 		remote, fixed bool
 		direct        bool
 	}{
-		{"a fixed port", netip.IPv4Unspecified(), false, true, true},
-		{"a server on loopback", loopback, false, true, false},
-		{"an engine elsewhere", netip.IPv4Unspecified(), true, true, false},
-		{"an engine elsewhere, and a port that changes", netip.IPv4Unspecified(), true, false, false},
+		{rule: "a fixed port", listen: netip.IPv4Unspecified(), published: open, fixed: true, direct: true},
+		{rule: "a server on loopback", listen: loopback, published: open, fixed: true},
+		{rule: "an engine elsewhere", listen: netip.IPv4Unspecified(), published: open, fixed: true, remote: true},
+		{rule: "a fixed port at which nothing answers", listen: netip.IPv4Unspecified(), published: closed, fixed: true},
+		{rule: "another port at which nothing answers", listen: netip.IPv4Unspecified(), published: closed},
 	} {
 		p := newProject(t)
 		p.Remote = test.remote
-		h := Host{Name: "a", Published: map[int]string{7: published}}
+		h := Host{Name: "a", Published: map[int]string{7: test.published}}
 		if test.fixed {
 			h.Fixed = []int{7}
 		}
 		p.start(h, map[int]string{7: "first"}).at = test.listen
 		_, _ = p.look(t.Context(), "a")
 		at, err := p.Reach("a:7")
-		if err != nil || (at == published) != test.direct {
+		if err != nil || (at == test.published) != test.direct {
 			t.Errorf("%s: reached at %s (%v)", test.rule, at, err)
 		}
 		if test.direct {

@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/netip"
 	"slices"
+	"time"
 
 	"github.com/stalemate-io/stalemate/places/internal/helper"
 )
@@ -33,13 +34,51 @@ func (f *Fleet) Reach(address string) (string, error) {
 	return f.reach(to)
 }
 
-// reach returns an address on this machine that always leads to an endpoint.
+// reach returns an address on this machine that always leads to an endpoint. It returns the same one each time.
 func (f *Fleet) reach(to endpoint) (string, error) {
-	h := f.get(to.host)
-	if at := f.direct(h, to.port); at != "" && slices.Contains(h.Fixed, to.port) {
+	f.mu.Lock()
+	at, known := f.published[to]
+	f.mu.Unlock()
+	if !known {
+		at = f.tryPublished(to)
+	}
+	if at != "" {
 		return at, nil
 	}
 	return f.listen(to, func(ctx context.Context, _ io.ReadWriter) (helper.Conn, error) { return f.dial(ctx, to) })
+}
+
+// tryPublished decides whether clients take the published address of an endpoint, and returns that or "".
+// Nothing answers there if the engine's socket was forwarded from a virtual machine, and its ports were not.
+func (f *Fleet) tryPublished(to endpoint) (at string) {
+	if h := f.get(to.host); slices.Contains(h.Fixed, to.port) {
+		if conn, err := f.dialPublished(context.Background(), h, to.port); err == nil {
+			conn.Close()
+			at = f.direct(h, to.port)
+		}
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if earlier, known := f.published[to]; known {
+		return earlier
+	}
+	f.published[to] = at
+	return at
+}
+
+// publishedTime limits a connection to a published port.
+const publishedTime = time.Second
+
+func (f *Fleet) dialPublished(ctx context.Context, h host, port int) (helper.Conn, error) {
+	at := f.direct(h, port)
+	if at == "" {
+		return nil, fmt.Errorf("%s does not publish its port %d", h.Name, port)
+	}
+	conn, err := (&net.Dialer{Timeout: publishedTime}).DialContext(ctx, "tcp", at)
+	if err != nil {
+		return nil, err
+	}
+	return conn.(*net.TCPConn), nil
 }
 
 // listen returns the address of the forwarder to an endpoint, which it starts if there is none.
@@ -99,17 +138,11 @@ func (f *Fleet) dial(ctx context.Context, to endpoint) (helper.Conn, error) {
 	if h.down { // its published port may belong to another by now
 		return nil, errNoHelper
 	}
-	if at := f.direct(h, to.port); at != "" {
-		conn, err := new(net.Dialer).DialContext(ctx, "tcp", at)
-		if err != nil {
-			return nil, err
-		}
-		return conn.(*net.TCPConn), nil
+	conn, err := f.dialPublished(ctx, h, to.port)
+	if err == nil || h.helper == nil {
+		return conn, err
 	}
-	if h.helper == nil {
-		return nil, errNoHelper
-	}
-	conn, err := h.helper.Dial(ctx, h.inside(to.port).String())
+	conn, err = h.helper.Dial(ctx, h.inside(to.port).String())
 	if err != nil {
 		_, _ = f.look(ctx, to.host) // it may listen at another address by now
 	}

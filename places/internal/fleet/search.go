@@ -216,7 +216,7 @@ func (s *search) resembles(name string, others []string) bool {
 
 // complete reports whether there is nothing to wait for.
 func (s *search) complete(awaited []string) bool {
-	if len(awaited) > 0 || len(s.serving()) == 0 || s.unlisted != nil {
+	if len(awaited) > 0 || len(s.serving()) == 0 || (s.unlisted != nil && !errors.Is(s.unlisted, errors.ErrUnsupported)) {
 		return false
 	}
 	// A node may serve a moment before the others list it.

@@ -230,3 +230,18 @@ func TestAMemberThatJoinsLateVoidsPartitions(t *testing.T) {
 		t.Errorf("after: %q", got)
 	}
 }
+
+func TestARefusalIsNotFinalWhileAnImageSetsUpItsUsers(t *testing.T) {
+	p := newProject(t)
+	a := p.start(Host{Name: "a", Started: time.Now()}, map[int]string{usualPort: "locked"})
+	a.at = loopback
+	a.onLook = func(n int) {
+		if n == 5 {
+			a.at = netip.IPv4Unspecified()
+			a.ports = node("a", "a").ports
+		}
+	}
+	if got := summary(p.find(Search{Adoption: adoption(true)})); !strings.HasPrefix(got, "nodes [a]") {
+		t.Error(got)
+	}
+}
