@@ -165,6 +165,8 @@ func (s *search) addOthers(ctx context.Context, c *Cluster) {
 			}
 		}
 	}
+	// Nodes that reach each other through a proxy would go around a partition that leaves it alone.
+	c.Fronts = slices.DeleteFunc(c.Fronts, func(name string) bool { return slices.Contains(partners, name) })
 	models := slices.Concat(partners, c.Members())
 	for _, name := range s.fleet.names() {
 		host := s.hosts[name]

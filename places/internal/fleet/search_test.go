@@ -149,9 +149,10 @@ func TestWhatTheNodesHaveDialledWorksWithThem(t *testing.T) {
 	a := p.start(Host{Name: "a", Software: "db"}, node("a", "a").ports)
 	p.start(Host{Name: "store1", Software: "store"}, map[int]string{7: "store"})
 	p.start(Host{Name: "store2", Software: "store"}, map[int]string{7: "store"})
-	a.dialled = []netip.AddrPort{netip.AddrPortFrom(address(2), 7), netip.AddrPortFrom(address(9), 7)}
+	p.start(Host{Name: "proxy", Software: "proxy"}, a.ports)
+	a.dialled = []netip.AddrPort{netip.AddrPortFrom(address(2), 7), netip.AddrPortFrom(address(4), 7), netip.AddrPortFrom(address(9), 7)}
 	c, err := p.find(Search{Adoption: adoption(true)})
-	if err != nil || !slices.Equal(c.Others, []string{"store1", "store2"}) || !slices.Equal(c.Dialled["a"], []netip.Addr{address(9)}) {
+	if err != nil || !slices.Equal(c.Others, []string{"proxy", "store1", "store2"}) || !slices.Equal(c.Dialled["a"], []netip.Addr{address(9)}) {
 		t.Errorf("%s, dialled %v", summary(c, err), c.Dialled)
 	}
 }
