@@ -56,9 +56,9 @@ func (r *recording) replan(ctx context.Context) error {
 	return nil
 }
 
-// sayTimes says how long the run and its faults will take, if that follows from the cluster's timeouts.
+// sayTimes says how long the run and its faults will take, which follows from the cluster's timeouts.
 func (r *recording) sayTimes(usual systems.Usual) {
-	if usual.Session == 0 || len(r.windows) == 0 {
+	if len(r.windows) == 0 {
 		return
 	}
 	length := fmt.Sprintf("a fault lasts %v", r.FaultFor)
@@ -67,7 +67,10 @@ func (r *recording) sayTimes(usual systems.Usual) {
 		longest = min(r.DeposeWithin, r.Load-2*r.Healthy)
 		length = fmt.Sprintf("a fault at a leader lasts until that is replaced, at most %v", longest)
 	}
-	r.watch.say("the cluster gives up a node after %v of silence; %s, and clients run for %v", usual.Session, length, r.Load)
+	if usual.Session > 0 {
+		r.watch.say("the cluster gives up a node after %v of silence", usual.Session)
+	}
+	r.watch.say("%s, and clients run for %v", length, r.Load)
 	if longest <= usual.Session {
 		r.watch.say("that is too short for a failover: leave out --time and --fault-for, or raise them")
 	}

@@ -9,8 +9,10 @@ import (
 	"github.com/stalemate-io/stalemate/systems/protocol"
 )
 
-// This file lists the optional abilities: the interfaces that code finds by a type assertion. A
-// method with a wrong signature would turn one off in silence, so each system asserts its own in a
+// This file lists the optional abilities: the interfaces that code finds by a type assertion. They form
+// five capabilities, and CONTRIBUTING.md says which feature needs which.
+//
+// A method with a wrong signature would turn an ability off in silence, so each system asserts its own in a
 // file of this name:
 //
 //	var _ systems.Claiming = (*cluster)(nil)
@@ -22,70 +24,8 @@ import (
 // nemesis.Faulting, tree.System of the workload coordination, and choosing, explaining and simulated
 // in package experiment.
 
-// Abilities of a System.
-
-// Adopting is a System whose clients can use nodes in containers that the user has, so that these
-// can be given faults. Its settings are those for the place Connected, without addresses.
-type Adopting interface {
-	Adoption() Adoption
-}
-
-// Marked is an Adopting system whose servers can be recognised in a Compose file, so that other
-// services need not be started.
-type Marked interface {
-	Marks() Marks
-}
-
-// Exclusive is a System of which two clusters may not be able to run on one machine at once.
-type Exclusive interface {
-	// SharesMachine reports whether they can.
-	SharesMachine() bool
-}
-
-// Equipped is a System whose clusters are Machines.
-type Equipped interface {
-	// Lacks returns why one member of the set cannot be had in a place, or nil if it can.
-	// It looks only at the settings.
-	Lacks(Place, Hardware) error
-}
-
-// Logging is a System that knows the logs of its servers.
-type Logging interface {
-	Signs() Signs
-}
-
-// Leaving is a System whose nodes leave in their folders what they committed, even if
-// they were killed.
-type Leaving interface {
-	System
-	// Left does the same as Brokers.Committed for nodes that used dir and no longer run.
-	Left(ctx context.Context, dir string, began clock.Moment) ([]protocol.Change, error)
-}
-
-// Installing is a System whose software stalemate doctor finds and gets.
-type Installing interface {
-	Software() []Software
-}
-
-// Versioned is a System of which any release can be run, with --server-version.
-type Versioned interface {
-	Releases() Releases
-}
-
-// Pulling is a System about whose image stalemate doctor warns.
-type Pulling interface {
-	// ImageToPull returns the image that a run in containers would pull first; "" if there is none, or
-	// if that cannot be found out.
-	ImageToPull(context.Context) string
-}
-
-// Sweeping is a System whose nodes keep data outside the folder of their run.
-type Sweeping interface {
-	// Sweep removes the data of runs that were killed, and names each part for people.
-	Sweep() (removed []string)
-}
-
-// Abilities of a running system that its workloads need.
+// 1. Workloads: what clients can do. A system needs one of the first four, which belong to its Running.
+// The others belong to what those return.
 
 // Registering is a running system that has registers: keys that hold one value each, or
 // a set, a counter or a queue.
@@ -151,126 +91,6 @@ type Brokers interface {
 	Committed(ctx context.Context, began clock.Moment) ([]protocol.Change, error)
 }
 
-// Abilities of a Cluster that faults need.
-
-// Dependent is a Cluster whose nodes depend on servers that are not among its nodes,
-// such as those of a coordination service.
-type Dependent interface {
-	Cluster
-	// Dependencies lists the servers by the names that they have in Links.
-	Dependencies() []string
-}
-
-// Specialized is a Cluster whose nodes have roles.
-type Specialized interface {
-	// NodesOf lists the nodes that have a role, always in the same order. Those of Store are the
-	// Dependencies, and the methods of Cluster must then accept their names too.
-	NodesOf(NodeRole) []string
-	// StoreLeader is like Cluster.Leader for the nodes of Store.
-	StoreLeader(context.Context) (string, error)
-}
-
-// Pushing is a Cluster in which one node pushes its decisions to the others, and in
-// which one such push can be held back.
-type Pushing interface {
-	Cluster
-	// Pushed lists the nodes that receive pushes; none if nothing can be held back.
-	Pushed() []string
-	// HoldPush delays the next push to a node by d, and lets what is sent after it
-	// overtake it. Zero cancels that, if the push has not been sent yet.
-	HoldPush(to string, d time.Duration) error
-}
-
-// PushCounting is a Pushing that shows whether there was a push to hold back.
-type PushCounting interface {
-	// PushHeld reports that for the latest HoldPush of a node, until it is canceled.
-	PushHeld(to string) bool
-}
-
-// Machines is a Cluster whose nodes each have a disk and a clock of their own. The nodes must
-// have been started with them: see places.WithHardware.
-type Machines interface {
-	// Machine returns nil for a node that has none.
-	Machine(node string) Machine
-}
-
-// Reconfiguring is a Cluster whose members can change: see Shape.Reconfigurable.
-type Reconfiguring interface {
-	// RemoveMember takes a node out of the cluster's configuration. The node may then end by
-	// itself.
-	RemoveMember(ctx context.Context, node string) error
-	// AddMember makes it a member again, and returns once it serves. A node that does not run
-	// comes back without its data.
-	AddMember(ctx context.Context, node string) error
-}
-
-// Upgrading is a Cluster that has a second version of its program: see Shape.Upgradable.
-type Upgrading interface {
-	// Upgrade shuts a node down. From its next start on, it runs the second version.
-	Upgrade(ctx context.Context, node string) error
-}
-
-// Abilities of a Cluster that tell who leads. A run records who led when, and uses the first of
-// Claiming, Reigning and Cluster.Leader that the cluster has.
-
-// Claiming is a Cluster in which each node can be asked whether it leads. This shows for how
-// long a deposed leader keeps its role.
-type Claiming interface {
-	// Claim reports whether a node takes itself for the leader, and in which epoch. It returns
-	// errors.ErrUnsupported for a node that can never lead.
-	Claim(ctx context.Context, node string) (epoch int64, leads bool, err error)
-}
-
-// Reigning is a Cluster that can name its leader together with the leader's epoch.
-type Reigning interface {
-	Reign(ctx context.Context) (leader string, epoch int64, err error)
-}
-
-// Electing is a Cluster that says whether it replaces a failed leader by itself. Any other
-// cluster of several nodes is assumed to do so.
-type Electing interface {
-	Elects() bool
-}
-
-// Ticking is a Cluster whose leader checks only now and then whether it still has a majority. If it is
-// cut off just after such a check, it keeps its role longest.
-type Ticking interface {
-	// Tick returns the time between two checks, which count from its election; 0 if it has none.
-	Tick(context.Context) time.Duration
-}
-
-// Other abilities of a Cluster.
-
-// Aliased is a Cluster whose clients know its nodes by other names.
-type Aliased interface {
-	// Aliases returns the nodes by those names.
-	Aliases() map[string]string
-}
-
-// Logged is a Cluster that knows where its nodes write their output. Any other is assumed to use
-// server.log in each node's folder. That includes all that are Registering, whose Log is another.
-type Logged interface {
-	// Log returns the path of a node's output.
-	Log(node string) string
-}
-
-// Warner is a Cluster that notices mistakes in how it was described.
-type Warner interface {
-	// Warnings returns each mistake so far, with its remedy.
-	Warnings() []string
-}
-
-// Tidy is a running system from which the data of any run can be removed, also that of a run that
-// was killed. The name of a run is the one that its keys or logs were given.
-type Tidy interface {
-	// DataOf names the data of a run for people, such as "the bucket stalemate-1".
-	DataOf(run string) string
-	// RemoveData removes that, and reports whether there was any.
-	RemoveData(ctx context.Context, run string) (found bool, err error)
-}
-
-// Abilities of what clients work on: Keys, Logs and Brokers.
-
 // Recorded is Registers that record every write in the system, to be compared later with what
 // clients saw.
 type Recorded interface {
@@ -307,13 +127,6 @@ type CatchingUp interface {
 	CaughtUp(context.Context) error
 }
 
-// Led is Logs whose leaders can be found out.
-type Led interface {
-	Logs
-	// Leaders returns the leader of each log, empty if it has none.
-	Leaders(ctx context.Context) ([]string, error)
-}
-
 // Remarking is keys, logs or brokers with something that users have to know about a run, and that
 // its history does not show.
 type Remarking interface {
@@ -321,13 +134,123 @@ type Remarking interface {
 	Remarks() []string
 }
 
-// Removable is keys, logs or brokers that can remove what they have created, for systems that outlive
-// the run. Keys always are.
-type Removable interface {
-	Remove(context.Context) error
+// 2. Leaders: who leads when, which a test of stale-leader reads has to know. A run uses the first of
+// Claiming, Reigning and Cluster.Leader that the cluster has.
+
+// Claiming is a Cluster in which each node can be asked whether it leads. This shows for how
+// long a deposed leader keeps its role.
+type Claiming interface {
+	// Claim reports whether a node takes itself for the leader, and in which epoch. It returns
+	// errors.ErrUnsupported for a node that can never lead.
+	Claim(ctx context.Context, node string) (epoch int64, leads bool, err error)
 }
 
-// Abilities of Links.
+// Reigning is a Cluster that can name its leader together with the leader's epoch.
+type Reigning interface {
+	Reign(ctx context.Context) (leader string, epoch int64, err error)
+}
+
+// Electing is a Cluster that says whether it replaces a failed leader by itself. Any other
+// cluster of several nodes is assumed to do so.
+type Electing interface {
+	Elects() bool
+}
+
+// Ticking is a Cluster whose leader checks only now and then whether it still has a majority. If it is
+// cut off just after such a check, it keeps its role longest.
+type Ticking interface {
+	// Tick returns the time between two checks, which count from its election; 0 if it has none.
+	Tick(context.Context) time.Duration
+}
+
+// Led is Logs whose leaders can be found out.
+type Led interface {
+	Logs
+	// Leaders returns the leader of each log, empty if it has none.
+	Leaders(ctx context.Context) ([]string, error)
+}
+
+// Specialized is a Cluster whose nodes have roles.
+type Specialized interface {
+	// NodesOf lists the nodes that have a role, always in the same order. Those of Store are the
+	// Dependencies, and the methods of Cluster must then accept their names too.
+	NodesOf(NodeRole) []string
+	// StoreLeader is like Cluster.Leader for the nodes of Store.
+	StoreLeader(context.Context) (string, error)
+}
+
+// Aliased is a Cluster whose clients know its nodes by other names.
+type Aliased interface {
+	// Aliases returns the nodes by those names.
+	Aliases() map[string]string
+}
+
+// 3. Faults: what can be broken besides what every Cluster offers. The abilities of Links and of a Machine
+// come with the place, so a system does not implement them.
+
+// Dependent is a Cluster whose nodes depend on servers that are not among its nodes,
+// such as those of a coordination service.
+type Dependent interface {
+	Cluster
+	// Dependencies lists the servers by the names that they have in Links.
+	Dependencies() []string
+}
+
+// Pushing is a Cluster in which one node pushes its decisions to the others, and in
+// which one such push can be held back.
+type Pushing interface {
+	Cluster
+	// Pushed lists the nodes that receive pushes; none if nothing can be held back.
+	Pushed() []string
+	// HoldPush delays the next push to a node by d, and lets what is sent after it
+	// overtake it. Zero cancels that, if the push has not been sent yet.
+	HoldPush(to string, d time.Duration) error
+}
+
+// PushCounting is a Pushing that shows whether there was a push to hold back.
+type PushCounting interface {
+	// PushHeld reports that for the latest HoldPush of a node, until it is canceled.
+	PushHeld(to string) bool
+}
+
+// Reconfiguring is a Cluster whose members can change: see Shape.Reconfigurable.
+type Reconfiguring interface {
+	// RemoveMember takes a node out of the cluster's configuration. The node may then end by
+	// itself.
+	RemoveMember(ctx context.Context, node string) error
+	// AddMember makes it a member again, and returns once it serves. A node that does not run
+	// comes back without its data.
+	AddMember(ctx context.Context, node string) error
+}
+
+// Upgrading is a Cluster that has a second version of its program: see Shape.Upgradable.
+type Upgrading interface {
+	// Upgrade shuts a node down. From its next start on, it runs the second version.
+	Upgrade(ctx context.Context, node string) error
+}
+
+// Equipped is a System whose clusters are Machines.
+type Equipped interface {
+	// Lacks returns why one member of the set cannot be had in a place, or nil if it can.
+	// It looks only at the settings.
+	Lacks(Place, Hardware) error
+}
+
+// Machines is a Cluster whose nodes each have a disk and a clock of their own. The nodes must
+// have been started with them: see places.WithHardware.
+type Machines interface {
+	// Machine returns nil for a node that has none.
+	Machine(node string) Machine
+}
+
+// Powered is a Machine that has several kinds of power loss, and reports what they do.
+type Powered interface {
+	// AwaitTear waits for the sync of a write that can be torn. That sync waits until release
+	// is called.
+	AwaitTear(context.Context) (release func(), err error)
+	// LosePower is like Machine.DropUnsynced.
+	LosePower(context.Context, PowerCut) (histories.DiskLoss, error)
+}
 
 // CutOnly is Links that can be cut and healed, but not delayed.
 type CutOnly interface {
@@ -372,13 +295,88 @@ type Counting interface {
 	Held(from, to string) int64
 }
 
-// Abilities of a Machine.
+// 4. Other people's clusters: finding one in containers, and leaving no data in it.
 
-// Powered is a Machine that has several kinds of power loss, and reports what they do.
-type Powered interface {
-	// AwaitTear waits for the sync of a write that can be torn. That sync waits until release
-	// is called.
-	AwaitTear(context.Context) (release func(), err error)
-	// LosePower is like Machine.DropUnsynced.
-	LosePower(context.Context, PowerCut) (histories.DiskLoss, error)
+// Adopting is a System whose clients can use nodes in containers that the user has, so that these
+// can be given faults. Its settings are those for the place Connected, without addresses.
+type Adopting interface {
+	Adoption() Adoption
+}
+
+// Marked is an Adopting system whose servers can be recognised in a Compose file, so that other
+// services need not be started.
+type Marked interface {
+	Marks() Marks
+}
+
+// Warner is a Cluster that notices mistakes in how it was described.
+type Warner interface {
+	// Warnings returns each mistake so far, with its remedy.
+	Warnings() []string
+}
+
+// Tidy is a running system from which the data of any run can be removed, also that of a run that
+// was killed. The name of a run is the one that its keys or logs were given.
+type Tidy interface {
+	// DataOf names the data of a run for people, such as "the bucket stalemate-1".
+	DataOf(run string) string
+	// RemoveData removes that, and reports whether there was any.
+	RemoveData(ctx context.Context, run string) (found bool, err error)
+}
+
+// Removable is keys, logs or brokers that can remove what they have created, for systems that outlive
+// the run. Keys always are.
+type Removable interface {
+	Remove(context.Context) error
+}
+
+// 5. Servers: their software, their logs and their files.
+
+// Installing is a System whose software stalemate doctor finds and gets.
+type Installing interface {
+	Software() []Software
+}
+
+// Versioned is a System of which any release can be run, with --server-version.
+type Versioned interface {
+	Releases() Releases
+}
+
+// Pulling is a System about whose image stalemate doctor warns.
+type Pulling interface {
+	// ImageToPull returns the image that a run in containers would pull first; "" if there is none, or
+	// if that cannot be found out.
+	ImageToPull(context.Context) string
+}
+
+// Exclusive is a System of which two clusters may not be able to run on one machine at once.
+type Exclusive interface {
+	// SharesMachine reports whether they can.
+	SharesMachine() bool
+}
+
+// Logging is a System that knows the logs of its servers.
+type Logging interface {
+	Signs() Signs
+}
+
+// Logged is a Cluster that knows where its nodes write their output. Any other is assumed to use
+// server.log in each node's folder. That includes all that are Registering, whose Log is another.
+type Logged interface {
+	// Log returns the path of a node's output.
+	Log(node string) string
+}
+
+// Leaving is a System whose nodes leave in their folders what they committed, even if
+// they were killed.
+type Leaving interface {
+	System
+	// Left does the same as Brokers.Committed for nodes that used dir and no longer run.
+	Left(ctx context.Context, dir string, began clock.Moment) ([]protocol.Change, error)
+}
+
+// Sweeping is a System whose nodes keep data outside the folder of their run.
+type Sweeping interface {
+	// Sweep removes the data of runs that were killed, and names each part for people.
+	Sweep() (removed []string)
 }
