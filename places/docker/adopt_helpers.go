@@ -2,7 +2,9 @@ package docker
 
 import (
 	"context"
+	"crypto/rand"
 	"fmt"
+	"strings"
 
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/client"
@@ -46,5 +48,7 @@ func (a *Adopted) helperOptions(c *adoptee, host fleet.Host) client.ContainerCre
 	if a.choice.ReadsFiles || host.Shares != "" {
 		place.CapAdd = append(place.CapAdd, "SYS_PTRACE", "DAC_READ_SEARCH")
 	}
-	return client.ContainerCreateOptions{Config: config, HostConfig: place}
+	// The helper from before a restart may not have been removed yet.
+	name := fmt.Sprintf("%s-%s-helper-%s", a.name, strings.TrimPrefix(a.state(c).Name, "/"), strings.ToLower(rand.Text()[:4]))
+	return client.ContainerCreateOptions{Name: name, Config: config, HostConfig: place}
 }

@@ -18,14 +18,24 @@ func (a *Adopted) openLinks(ctx context.Context) error {
 	if !a.choice.Breaks || a.WhyUnbreakable() != "" {
 		return nil
 	}
-	a.links = a.fleet.OpenLinks(a.cluster.Strangers)
+	strangers := a.cluster.Strangers
+	if len(strangers) == 0 {
+		var err error
+		if strangers, err = a.unnamedPartners(ctx); err != nil {
+			return err
+		}
+		for _, text := range strangers {
+			a.warn("%s", text)
+		}
+	}
+	a.links = a.fleet.OpenLinks(strangers)
 	if err := a.links.Prepare(); err != nil {
 		return err
 	}
 	watching, stop := context.WithCancel(context.WithoutCancel(ctx))
 	a.unwatch = stop
 	a.watching.Go(func() { a.links.WatchRoster(watching, a.choice.adoption(), a.cluster.Nodes) })
-	return a.warnOfUnnamed(ctx)
+	return nil
 }
 
 // Links returns the links between the nodes and the others. It is nil without Choice.Breaks, and if
@@ -53,11 +63,12 @@ func (a *Adopted) WhyUnbreakable() string {
 		names[i], sharedNetwork(a.state(a.all[names[i]])))
 }
 
-// warnOfUnnamed warns of the containers that a node has connected to and that the user has not named.
-func (a *Adopted) warnOfUnnamed(ctx context.Context) error {
+// unnamedPartners has a sentence for each container that a node has connected to, and that the user has not
+// named. It may be part of the cluster, as the etcd of Patroni is.
+func (a *Adopted) unnamedPartners(ctx context.Context) (sentences []string, err error) {
 	running, err := a.engine.api.ContainerList(ctx, client.ContainerListOptions{})
-	if err != nil || len(a.cluster.Strangers) > 0 {
-		return err
+	if err != nil {
+		return nil, err
 	}
 	owners := map[netip.Addr]string{}
 	for _, c := range running.Items {
@@ -71,11 +82,11 @@ func (a *Adopted) warnOfUnnamed(ctx context.Context) error {
 		for _, to := range a.cluster.Dialled[node] {
 			if owner, known := owners[to]; known {
 				delete(owners, to)
-				a.warn("%s is connected to the container %s, which no partition separates from it; name that one too, with --containers", node, owner)
+				sentences = append(sentences, fmt.Sprintf("%s is connected to the container %s, which cannot be cut off; name that one too, with --containers", node, owner))
 			}
 		}
 	}
-	return nil
+	return sentences, nil
 }
 
 // revive gives new helpers to the members that somebody else has started again, such as the engine

@@ -35,7 +35,7 @@ var (
 	bootTime = 2 * time.Minute
 	// quietTime is how long a search goes on after the last sign of that, and graceTime how long it
 	// lasts among older hosts.
-	quietTime = 8 * time.Second
+	quietTime = 7 * time.Second
 	graceTime = 3 * time.Second
 	// probeTime limits one question to a port, and rosterTime one call of Adoption.Roster.
 	probeTime  = 2 * time.Second
