@@ -12,6 +12,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/judge"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/systems"
@@ -168,7 +170,17 @@ func (d *demo) record(ctx context.Context, s scene, round int) (*runs.Run, *chec
 	x := s.experiment()
 	x.Place, x.Store, x.Seed = d.place, d.store, d.seed+int64(round)-1
 	r, err := conduct(ctx, d.report, x)
+	d.leavePage(ctx, r)
 	return r.Run, r.Verdict, err
+}
+
+// leavePage writes report.html to the folder of a run that has a verdict. The demo has no policy.
+func (d *demo) leavePage(ctx context.Context, r experiment.Result) {
+	if r.Verdict == nil || ctx.Err() != nil {
+		return
+	}
+	ruled := judge.Rule(ctx, judge.OfRun(r.Run), r.Verdict, judge.Options{})
+	leavePage(d.c, reportedRun(ruled), true)
 }
 
 func (d *demo) print(format string, a ...any) { fmt.Fprintf(d.c.OutOrStdout(), format, a...) }

@@ -152,6 +152,7 @@ func (d *demo) simulate(ctx context.Context, c cell) (*checker.Verdict, error) {
 	if ctx.Err() != nil {
 		return nil, errors.New("interrupted")
 	}
+	d.leavePage(ctx, r)
 	return r.Verdict, err
 }
 

@@ -50,6 +50,9 @@ func TestEachCommandOfTheDivergenceDemoRepeatsItsCell(t *testing.T) {
 			if fileIn(t, again, runs.HistoryFile) != fileIn(t, filepath.Join(store, c.Name, "latest"), runs.HistoryFile) {
 				t.Errorf("%s: another history than in the demo", args)
 			}
+			if !strings.Contains(fileIn(t, filepath.Join(store, c.Name, "latest"), reportFormats["html"].file), c.Name) {
+				t.Errorf("%s: the report does not name its run", c.Name)
+			}
 			if off := slices.Contains(args, "--guards-off"); v.Warns(checker.CodeGuardsOff) != off {
 				t.Errorf("%s: warnings %q", args, v.Warnings)
 			}

@@ -57,7 +57,7 @@ fail. Edit it as needed.`,
 			if ruled.Answer() == checker.Holds {
 				fmt.Fprintln(c.OutOrStdout(), "The run passes with it.")
 			} else {
-				fmt.Fprintf(c.OutOrStdout(), "The run still fails with it; see why:\n  stalemate check %s\n", shell.Word(args[0]))
+				fmt.Fprintf(c.OutOrStdout(), "The run does not pass with it; see why:\n  stalemate check %s\n", shell.Word(args[0]))
 			}
 			return nil
 		},
