@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -70,5 +71,24 @@ func TestContainersArePreparedForEveryFaultThatIsAskedFor(t *testing.T) {
 	}
 	if slices.Contains(got, false) {
 		t.Errorf("links are prepared for these seeds: %v", got)
+	}
+}
+
+func TestEveryFaultOfTheNetworkGetsLinksInContainers(t *testing.T) {
+	tried := 0
+	for _, f := range nemesis.Catalog(nemesis.Settings{}) {
+		x := New(Named("kafka"))
+		x.Containers, x.Workload, x.Faults = "a,b,c", "mixed", f.Name()
+		p, err := x.plan()
+		if err != nil {
+			continue
+		}
+		tried++
+		if linked := p.hardware()&systems.Dials != 0; linked != (f.Family() == nemesis.Network) {
+			t.Errorf("%s: links are prepared: %v", f.Name(), linked)
+		}
+	}
+	if tried < 20 {
+		t.Errorf("only %d faults are possible", tried)
 	}
 }

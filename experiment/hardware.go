@@ -12,29 +12,40 @@ import (
 
 // hardware returns what the nodes must be started with for the run's faults.
 func (p *plan) hardware() systems.Hardware {
+	faults := p.possibleFaults()
 	var used []string
-	for _, w := range p.windows {
-		used = append(used, w.Fault.Action())
-	}
-	if p.pace != nil { // it may have time for more than the windows
-		for _, f := range p.pace.Faults {
-			used = append(used, f.Action())
-		}
-	}
-	if p.Adopts() && p.script == nil { // the faults are drawn again once the containers are known
-		faults, _ := p.faults()
-		for _, f := range faults {
-			used = append(used, f.Action())
-		}
+	for _, f := range faults {
+		used = append(used, f.Action())
 	}
 	for _, step := range p.script {
-		used = append(used, step.Fault().Action(), step.Event())
+		used = append(used, step.Event())
 	}
 	h := nemesis.HardwareFor(used)
-	if slices.ContainsFunc(used, nemesis.BreaksLinks) {
+	// The user's containers get no links for a run that leaves the network alone.
+	_, contained := p.choice()
+	networked := slices.ContainsFunc(faults, func(f nemesis.Fault) bool { return f.Family() == nemesis.Network })
+	if slices.ContainsFunc(used, nemesis.BreaksLinks) || (contained && networked) {
 		h |= systems.Dials
 	}
 	return h
+}
+
+// possibleFaults lists the faults that the run may inject.
+func (p *plan) possibleFaults() (all []nemesis.Fault) {
+	for _, w := range p.windows {
+		all = append(all, w.Fault)
+	}
+	if p.pace != nil { // it may have time for more than the windows
+		all = append(all, p.pace.Faults...)
+	}
+	if p.Adopts() && p.script == nil { // the faults are drawn again once the containers are known
+		asked, _ := p.faults()
+		all = append(all, asked...)
+	}
+	for _, step := range p.script {
+		all = append(all, step.Fault())
+	}
+	return all
 }
 
 // findHardware returns why this machine cannot give the nodes that, or nil.

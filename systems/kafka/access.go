@@ -159,13 +159,13 @@ func (s clientSettings) login() (sasl.Mechanism, error) {
 	return nil, fmt.Errorf("sasl.mechanism=%s is not supported: expected PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER", shown(name))
 }
 
-// options returns the same for Kafka's usual clients.
-func (a *Access) options() (all []kgo.Opt) {
+// options returns the same for Kafka's usual clients, which get dialTime to connect.
+func (a *Access) options(dialTime time.Duration) (all []kgo.Opt) {
 	if a == nil {
-		return nil
+		return []kgo.Opt{kgo.DialTimeout(dialTime)}
 	}
 	all = append(all, kgo.Dialer(func(ctx context.Context, _, address string) (net.Conn, error) {
-		ctx, cancel := context.WithTimeout(ctx, connectTimeout)
+		ctx, cancel := context.WithTimeout(ctx, dialTime)
 		defer cancel()
 		return a.connect(ctx, address)
 	}))

@@ -169,7 +169,7 @@ func (c *Cluster) request(ctx context.Context, q kmsg.Request) (kmsg.Response, e
 }
 
 func requestFrom(ctx context.Context, seeds []string, access *Access, q kmsg.Request) (kmsg.Response, error) {
-	client, err := kgo.NewClient(append(access.options(), kgo.SeedBrokers(seeds...), kgo.RequestRetries(2), kgo.RetryTimeout(askTimeout))...)
+	client, err := kgo.NewClient(append(access.options(connectTimeout), kgo.SeedBrokers(seeds...), kgo.RequestRetries(2), kgo.RetryTimeout(askTimeout))...)
 	if err != nil {
 		return nil, err
 	}

@@ -173,10 +173,10 @@ func (l *logs) Open(ctx context.Context, node string, role systems.Role) (system
 			seeds = append(seeds, l.at[id])
 		}
 	}
-	options := append(l.access.options(),
+	options := append(l.access.options(requestTimeout),
 		kgo.SeedBrokers(seeds...), kgo.ClientID(string(role)), kgo.WithHooks(m),
 		kgo.MetadataMinAge(250*time.Millisecond), kgo.MetadataMaxAge(requestTimeout),
-		kgo.RequestTimeoutOverhead(requestTimeout), kgo.DialTimeout(requestTimeout),
+		kgo.RequestTimeoutOverhead(requestTimeout),
 		kgo.ProducerLinger(0), kgo.ProduceRequestTimeout(requestTimeout), kgo.RecordPartitioner(kgo.ManualPartitioner()),
 		kgo.FetchMaxWait(systems.PollFor),
 	)
