@@ -115,7 +115,10 @@ func (c *check) forget(flaws []order.Flaw) (some bool) {
 			}
 		}
 		if last != nil && last.Outcome == histories.Happened {
-			last.Outcome, last.Completed, last.Return, last.Version = histories.Unknown, histories.Open, histories.OpenTime, histories.UnknownVersion
+			last.Outcome = histories.Unknown
+			last.Completed = histories.Open
+			last.Return = histories.OpenTime
+			last.Version = histories.UnknownVersion
 			some = true
 		}
 	}

@@ -75,14 +75,16 @@ func classOf(answers map[Level]Answer) Class {
 func (v *Verdict) concludePaths() {
 	names := slices.Sorted(maps.Keys(v.Paths))
 	decisive := names[0]
-	v.Promise, v.Kept = v.Paths[decisive].Promise, v.Paths[decisive].Kept
+	v.Promise = v.Paths[decisive].Promise
+	v.Kept = v.Paths[decisive].Kept
 	for _, name := range names {
 		p := v.Paths[name]
 		if p.isWorseThan(v.Paths[decisive]) {
 			decisive = name
 		}
 		if answerRank[p.Kept] > answerRank[v.Kept] {
-			v.Promise, v.Kept = p.Promise, p.Kept
+			v.Promise = p.Promise
+			v.Kept = p.Kept
 		}
 		for l, a := range p.Levels {
 			v.Levels[l] = worseAnswer(a, v.Levels[l])
@@ -167,7 +169,8 @@ func (v *Verdict) Answer() Answer {
 // Decided returns the verdict whose class, reason and Kept agree with Answer. It equals v
 // unless the system's own log decides. Use it for headlines.
 func (v *Verdict) Decided() *Verdict {
-	w, d := v.WithLog, *v
+	w := v.WithLog
+	d := *v
 	d.Kept = v.Answer()
 	lost := v.Lost != nil && v.Lost.Writes > 0
 	switch {
@@ -191,7 +194,8 @@ func (v *Verdict) Decided() *Verdict {
 		d.Promise = j.Promise
 		d.Levels = j.Levels
 		d.Paths = j.Paths
-		d.StrongestHeld, d.WeakestBroken = j.StrongestHeld, j.WeakestBroken
+		d.StrongestHeld = j.StrongestHeld
+		d.WeakestBroken = j.WeakestBroken
 		d.Reason = "with the system's own log: " + j.Reason
 	}
 	return &d
@@ -253,7 +257,8 @@ func (v *Verdict) unsettle(why Note) {
 		v.doubtBy(CodeNotDecided)
 	}
 	if v.Kept == Holds {
-		v.Kept, v.Reason = Undecided, why.Text
+		v.Kept = Undecided
+		v.Reason = why.Text
 		if v.Verdict != ClassDivergent { // a divergence stays proven
 			v.Verdict = ClassUndecided
 		}
@@ -269,7 +274,8 @@ func (v *Verdict) unsettle(why Note) {
 		return
 	}
 	if w.Kept == Holds {
-		w.Kept, w.Reason = Undecided, why.Text
+		w.Kept = Undecided
+		w.Reason = why.Text
 		w.Verdict = ClassUndecided
 	}
 	if w.Judgement != nil {

@@ -40,8 +40,11 @@ func checkable(h *histories.History, s *model.Spec, named bool) error {
 			return err // the model cannot have this initial value
 		}
 	}
-	some, changes, found := false, false, false
-	acts, typed := s.Actions(h), !s.Model.Register
+	some := false
+	changes := false
+	found := false
+	acts := s.Actions(h)
+	typed := !s.Model.Register
 	for i := range h.Operations {
 		op := &h.Operations[i]
 		if op.Outcome == histories.Failed {
@@ -94,7 +97,8 @@ func (c *check) evidence(op *histories.Operation, act model.Action) model.Eviden
 // unearned returns ErrNothingChecked if a history of objects has no results to compare.
 func (c *check) unearned() error {
 	s := &c.spec
-	acts, sums := s.Actions(c.h), make([]model.Evidence, len(c.h.Keys))
+	acts := s.Actions(c.h)
+	sums := make([]model.Evidence, len(c.h.Keys))
 	for i := range c.h.Operations {
 		if op := &c.h.Operations[i]; op.Outcome == histories.Happened {
 			if sums[op.Key] += c.evidence(op, acts[op.F]); sums[op.Key] >= model.FullEvidence {
@@ -156,7 +160,8 @@ func (c *check) oddVersion() int32 {
 // its acquires return different integers, and these do not increase.
 func fallingTokens(h *histories.History) error {
 	last := make([]*histories.Operation, len(h.Keys))
-	falls, differ := noOp, false
+	falls := noOp
+	differ := false
 	for i := range h.Operations {
 		op := &h.Operations[i]
 		token, ok := h.Data.Unpack(op.Result).AsInt()

@@ -25,7 +25,8 @@ func (c *check) judgeCoordination(_ context.Context, promise Level) (*Verdict, e
 		return nil, err
 	}
 	v := newEvidence(c.model.name, promise, EngineFast)
-	v.Levels[OrderedLag], v.Levels[Linearizable] = Holds, Holds
+	v.Levels[OrderedLag] = Holds
+	v.Levels[Linearizable] = Holds
 	v.warnOfHistory(c.h)
 	all := order.NewView(c.h, order.EveryPath)
 	(&judgement{view: &all}).count(v)
@@ -42,7 +43,8 @@ func (c *check) judgeCoordination(_ context.Context, promise Level) (*Verdict, e
 		open = "found no outcomes for the unknown changes that together explain the " + x.text(found.Unexplained)
 	}
 	if open != "" {
-		v.Levels[OrderedLag], v.Levels[Linearizable] = Undecided, Undecided
+		v.Levels[OrderedLag] = Undecided
+		v.Levels[Linearizable] = Undecided
 	} else if found.MaybeStale != -1 && !c.allows(KindStale) {
 		open = "one order explains all answers, but a read may be stale: if none is, no outcomes were found for the unknown changes that explain the " + x.text(found.MaybeStale)
 		v.Levels[Linearizable] = Undecided
@@ -69,7 +71,8 @@ func (c *check) judgeCoordination(_ context.Context, promise Level) (*Verdict, e
 	for _, s := range found.Stale {
 		stale = append(stale, order.StaleRead{Op: s.Read, Missed: s.Missed, Lag: order.Lag(c.h, s.Missed, s.Read), Behind: s.Behind})
 	}
-	v.Measured, v.StaleReads = true, len(stale)
+	v.Measured = true
+	v.StaleReads = len(stale)
 	v.measure(stale)
 	v.Nodes, v.Keys = byNode(&all, stale), byKey(&all, stale)
 	c.setEpisodes(v, stale, contradictory)

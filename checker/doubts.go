@@ -35,7 +35,9 @@ func (v *Verdict) review(h *histories.History, o Options) {
 func unanswered(h *histories.History, final int32) (why []string) {
 	scopes := newScopes(h, findReigns(h, nil), true)
 	type asked struct{ path, node int16 }
-	before, after, paths := map[asked]bool{}, map[asked]bool{}, map[int16]bool{}
+	before := map[asked]bool{}
+	after := map[asked]bool{}
+	paths := map[int16]bool{}
 	for i := range h.Operations {
 		op := &h.Operations[i]
 		switch at := (asked{op.Path, op.Node}); {
@@ -43,7 +45,8 @@ func unanswered(h *histories.History, final int32) (why []string) {
 		case op.Invoked < final:
 			before[at] = true
 		default:
-			after[at], paths[op.Path] = true, true
+			after[at] = true
+			paths[op.Path] = true
 		}
 	}
 	if len(paths) == 0 {

@@ -75,7 +75,8 @@ type wrongRead struct {
 // wrongReads merges stale and contradictory reads, in order of invocation. A read that is still
 // stale after the system has settled is both.
 func wrongReads(h *histories.History, stale []order.StaleRead, contradictory []int32) []wrongRead {
-	all, final := make([]wrongRead, 0, len(stale)+len(contradictory)), finalReads(h)
+	all := make([]wrongRead, 0, len(stale)+len(contradictory))
+	final := finalReads(h)
 	for _, s := range stale {
 		all = append(all, wrongRead{s, true, h.Operations[s.Op].Invoked > final})
 	}
@@ -164,10 +165,14 @@ func (c *check) periods(reads []wrongRead) []*period {
 	h, reigns := c.h, byOffice(all)
 	scopes := newScopes(h, all, c.model.leaders)
 	roles := Model{c.model}.rolesIn(h)
-	open, periods := map[source]*period{}, []*period{}
+	open := map[source]*period{}
+	periods := []*period{}
 	for _, r := range reads {
-		read, missed := &h.Operations[r.Op], &h.Operations[r.Missed]
-		node, path, outdated := h.Nodes[read.Node], h.Paths[read.Path], min(missed.Completed, read.Invoked)
+		read := &h.Operations[r.Op]
+		missed := &h.Operations[r.Missed]
+		node := h.Nodes[read.Node]
+		path := h.Paths[read.Path]
+		outdated := min(missed.Completed, read.Invoked)
 		asBroker := scopes.asBroker(read)
 		var lost *reign
 		if len(reigns) > 0 && !asBroker {
@@ -185,7 +190,8 @@ func (c *check) periods(reads []wrongRead) []*period {
 				Episode: Episode{Node: node, Path: path, FirstEvent: int(read.Completed)},
 				from:    read.Return, to: read.Return, lag: -1, since: since, outdated: outdated, reign: lost, fault: cause,
 			}
-			open[from], periods = p, append(periods, p)
+			open[from] = p
+			periods = append(periods, p)
 			if lost != nil {
 				p.takeover = lost.successor.Began
 			} else if !asBroker {
@@ -200,7 +206,8 @@ func (c *check) periods(reads []wrongRead) []*period {
 			}
 		}
 		p.add(r, read)
-		p.since, p.outdated = min(p.since, since), min(p.outdated, outdated)
+		p.since = min(p.since, since)
+		p.outdated = min(p.outdated, outdated)
 		p.former = p.former || (c.model.leaders && r.stale && namedLeader(h, read) != namedLeader(h, missed))
 	}
 	for _, p := range periods {
@@ -225,7 +232,8 @@ func (p *period) continuedBy(since int64, outdated int32, lost *reign, f *fault)
 }
 
 func (p *period) tookOverBefore(op *histories.Operation) {
-	p.takeover.Latest, p.takeover.Position = min(p.takeover.Latest, op.Return), min(p.takeover.Position, op.Completed)
+	p.takeover.Latest = min(p.takeover.Latest, op.Return)
+	p.takeover.Position = min(p.takeover.Position, op.Completed)
 }
 
 func (p *period) add(r wrongRead, read *histories.Operation) {
@@ -235,9 +243,12 @@ func (p *period) add(r wrongRead, read *histories.Operation) {
 	if r.contradictory {
 		p.ContradictoryReads++
 	}
-	p.from, p.FirstEvent = min(p.from, read.Return), min(p.FirstEvent, int(read.Completed))
-	p.to, p.LastEvent = max(p.to, read.Return), max(p.LastEvent, int(read.Completed))
-	p.lag, p.VersionsBehind = max(p.lag, r.Lag), max(p.VersionsBehind, int(r.Behind))
+	p.from = min(p.from, read.Return)
+	p.FirstEvent = min(p.FirstEvent, int(read.Completed))
+	p.to = max(p.to, read.Return)
+	p.LastEvent = max(p.LastEvent, int(read.Completed))
+	p.lag = max(p.lag, r.Lag)
+	p.VersionsBehind = max(p.VersionsBehind, int(r.Behind))
 }
 
 // classify sets what episodes are ranked by.
@@ -245,7 +256,8 @@ func (p *period) classify() {
 	p.FromMS, p.ToMS, p.StalenessMS = knownMS(p.from), knownMS(p.to), knownMS(p.lag)
 	switch {
 	case p.reign != nil:
-		p.Kind, p.DeposedLeader = EpisodeDeposedLeader, true
+		p.Kind = EpisodeDeposedLeader
+		p.DeposedLeader = true
 		if !p.reign.Key.IsNil() {
 			p.Key = short(p.reign.Key)
 		}
@@ -289,9 +301,11 @@ func gatherEpisodes(h *histories.History, v *Verdict) {
 		if name == Together {
 			together = p.Episodes
 		} else {
-			v.Episodes, v.MoreEpisodes = append(v.Episodes, p.Episodes...), v.MoreEpisodes+p.MoreEpisodes
+			v.Episodes = append(v.Episodes, p.Episodes...)
+			v.MoreEpisodes += p.MoreEpisodes
 		}
-		p.Episodes, p.MoreEpisodes = nil, 0
+		p.Episodes = nil
+		p.MoreEpisodes = 0
 	}
 	contradicts := func(e Episode) bool { return e.ContradictoryReads > 0 }
 	none, agree := len(v.Episodes) == 0, !slices.ContainsFunc(v.Episodes, contradicts)

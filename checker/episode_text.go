@@ -13,7 +13,8 @@ import (
 // explained returns the episode with its fault, its successor and its text.
 func (p *period) explained(faults []fault) Episode {
 	var story []string
-	f, who := p.cause(faults), called(p.Node)
+	f := p.cause(faults)
+	who := called(p.Node)
 	if f != nil {
 		p.Fault = f.public()
 		story = append(story, f.told(p.Node))
@@ -28,7 +29,8 @@ func (p *period) explained(faults []fault) Episode {
 		}
 		next.Began.Earliest = min(next.Began.Earliest, next.Began.Latest)
 		term := newTerm(&next)
-		p.Successor, did = &term, "still answered"
+		p.Successor = &term
+		did = "still answered"
 		if p.reign.Resigned != nil || !next.Key.IsNil() {
 			did += " as leader"
 		}

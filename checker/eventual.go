@@ -15,11 +15,15 @@ import (
 // explain, and returns the reason for the answer. If the history does not say which reads are
 // final, the last ones can show convergence, but not its absence.
 func (j *judgement) judgeEventual() string {
-	marked, doubt, broken := finalReads(j.h) != histories.Open, "", ""
+	marked := finalReads(j.h) != histories.Open
+	doubt := ""
+	broken := ""
 	readAt := j.lastReadsOfNodes()
 	for key, ops := range j.view.Keys {
 		reads, changes, missing := j.lastOf(ops, readAt)
-		answer, why, proof := Holds, "", []int32(nil)
+		answer := Holds
+		why := ""
+		var proof []int32
 		if len(reads) > 0 {
 			answer, why, proof = j.agree(int32(key), reads, changes, j.h.Operations[reads[0]].Invoked)
 		}
@@ -27,7 +31,8 @@ func (j *judgement) judgeEventual() string {
 			// A change that was acknowledged after the first final read began need not be in that read.
 			// But a state that lacks it is not the end.
 			if late, _, _ := j.agree(int32(key), reads, changes, histories.Open); late != Holds {
-				answer, why = Undecided, "the final reads lack a change that was acknowledged after the first of them began"
+				answer = Undecided
+				why = "the final reads lack a change that was acknowledged after the first of them began"
 			}
 		}
 		switch {
@@ -40,7 +45,9 @@ func (j *judgement) judgeEventual() string {
 	}
 	switch {
 	case broken != "":
-		j.answers[Eventual], j.answers[OrderedLag], j.answers[Linearizable] = Violated, Violated, Violated
+		j.answers[Eventual] = Violated
+		j.answers[OrderedLag] = Violated
+		j.answers[Linearizable] = Violated
 		return broken
 	case doubt == "" && j.nothingArrived():
 		doubt = "no change was acknowledged and none was read, so there was nothing to agree on"
@@ -111,7 +118,8 @@ func (j *judgement) lastOf(ops []int32, readAt map[replica]int32) (reads, change
 				last[who] = noOp
 			}
 		case op.Outcome == histories.Happened:
-			changes, quiet = append(changes, i), max(quiet, op.Completed)
+			changes = append(changes, i)
+			quiet = max(quiet, op.Completed)
 		case op.Outcome == histories.Unknown:
 			changes = append(changes, i)
 		}
@@ -166,7 +174,8 @@ func (j *judgement) agree(key int32, reads, changes []int32, position int32) (an
 	if examine == nil {
 		return Undecided, "additions of unknown outcome allow too many sums", nil
 	}
-	states, settled := map[histories.Value]bool{}, noOp
+	states := map[histories.Value]bool{}
+	settled := noOp
 	for _, i := range reads {
 		state, wrong := examine(h.Data.Unpack(h.Operations[i].Result))
 		if wrong != "" {
@@ -229,14 +238,17 @@ func endOfCounter(initial histories.Value, sure, open []histories.Value) endStat
 	for _, v := range sure {
 		sum += number(v)
 	}
-	sums, possible, steps := []int64{sum}, map[int64]bool{sum: true}, 0
+	sums := []int64{sum}
+	possible := map[int64]bool{sum: true}
+	steps := 0
 	for _, v := range open {
 		if steps += len(sums); steps > mostSteps || len(sums) > mostSums {
 			return nil
 		}
 		for _, s := range sums {
 			if s += number(v); !possible[s] {
-				sums, possible[s] = append(sums, s), true
+				sums = append(sums, s)
+				possible[s] = true
 			}
 		}
 	}

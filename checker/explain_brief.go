@@ -97,7 +97,9 @@ func anyOf(states []string) string {
 		}
 		return "the state " + strings.Join(shown, " or ")
 	}
-	first, last, n := strings.Fields(states[0]), strings.Fields(states[len(states)-1]), 0
+	first := strings.Fields(states[0])
+	last := strings.Fields(states[len(states)-1])
+	n := 0
 	for n < min(len(first), len(last)) && first[n] == last[n] {
 		n++
 	}

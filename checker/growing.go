@@ -160,7 +160,9 @@ func (e *earlyHistory) add(j *judgement, key int32, ops []int32, final int32) {
 // history returns the history, and its operations by key.
 func (e *earlyHistory) history(of *histories.History) (*histories.History, [][]int32) {
 	slices.SortStableFunc(e.events, func(a, b earlyEvent) int { return cmp.Compare(a.position, b.position) })
-	h, keys, index := *of, make([][]int32, len(of.Keys)), make([]int32, len(of.Operations))
+	h := *of
+	keys := make([][]int32, len(of.Keys))
+	index := make([]int32, len(of.Operations))
 	h.Operations = nil
 	for position, event := range e.events {
 		if event.ends {
@@ -168,8 +170,11 @@ func (e *earlyHistory) history(of *histories.History) (*histories.History, [][]i
 			continue
 		}
 		op := of.Operations[event.op]
-		op.Invoked, index[event.op] = int32(position), int32(len(h.Operations))
-		h.Operations, e.source, keys[op.Key] = append(h.Operations, op), append(e.source, event.op), append(keys[op.Key], index[event.op])
+		op.Invoked = int32(position)
+		index[event.op] = int32(len(h.Operations))
+		h.Operations = append(h.Operations, op)
+		e.source = append(e.source, event.op)
+		keys[op.Key] = append(keys[op.Key], index[event.op])
 	}
 	return &h, keys
 }
@@ -187,7 +192,8 @@ func (e *earlyHistory) original(f linear.Failure) linear.Failure {
 
 // byClient groups the operations that happened and returned something by their clients.
 func (j *judgement) byClient(ops []int32) (clients [][]int32) {
-	all, acts := map[int32][]int32{}, j.spec.Actions(j.h)
+	all := map[int32][]int32{}
+	acts := j.spec.Actions(j.h)
 	for _, i := range ops {
 		if op := &j.h.Operations[i]; op.Outcome == histories.Happened && !model.SkipsRead(&j.spec, op, acts[op.F]) {
 			all[op.Process] = append(all[op.Process], i)

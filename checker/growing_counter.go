@@ -35,10 +35,12 @@ func (sums) sizes(j *judgement, _ []int32) func(read int32) int64 {
 // If reads began before everything, the rule would have too many choices. So a read begins once
 // enough additions have begun.
 func (sums) earliest(j *judgement, key int32, ops []int32) func(*histories.Operation) int32 {
-	totals, begun := []int64{0}, []int32{-1}
+	totals := []int64{0}
+	begun := []int32{-1}
 	for _, i := range ops {
 		if op := &j.h.Operations[i]; op.F == histories.Add && op.Outcome != histories.Failed {
-			totals, begun = append(totals, totals[len(totals)-1]+j.number(op.Argument)), append(begun, op.Invoked)
+			totals = append(totals, totals[len(totals)-1]+j.number(op.Argument))
+			begun = append(begun, op.Invoked)
 		}
 	}
 	return func(read *histories.Operation) int32 {
@@ -55,13 +57,16 @@ func (sums) near(calls []model.Call, initial uint64, read model.Call) (near []mo
 	slices.SortStableFunc(reads, func(a, b model.Call) int { return cmp.Compare(int64(a.Res), int64(b.Res)) })
 	at := slices.Index(reads, read)
 	reads = reads[max(at-beside, 0):min(at+beside, len(reads))]
-	from, until, sum := int32(-1), int32(0), int64(initial)
+	from := int32(-1)
+	until := int32(0)
+	sum := int64(initial)
 	for _, c := range reads {
 		until = max(until, c.Completed)
 	}
 	for _, c := range calls {
 		if !c.IsRead() && sum < int64(reads[0].Res) {
-			sum, from = sum+int64(c.Arg), c.Invoked
+			sum += int64(c.Arg)
+			from = c.Invoked
 		}
 	}
 	first := -1
@@ -71,7 +76,8 @@ func (sums) near(calls []model.Call, initial uint64, read model.Call) (near []mo
 		case c.IsRead() || c.Completed > from:
 			near = append(near, c)
 		case first < 0:
-			first, near = len(near), append(near, c)
+			first = len(near)
+			near = append(near, c)
 		default:
 			near[first].Arg += c.Arg
 		}
@@ -101,11 +107,14 @@ func (j *judgement) sessionsOfCounter(key int32, ops []int32) {
 		return
 	}
 	for _, session := range j.byClient(ops) {
-		read, add, own := noOp, noOp, j.number(j.spec.Start(key))
+		read := noOp
+		add := noOp
+		own := j.number(j.spec.Start(key))
 		for _, i := range session {
 			op := &j.h.Operations[i]
 			if op.F == histories.Add {
-				add, own = i, own+j.number(op.Argument)
+				add = i
+				own += j.number(op.Argument)
 				continue
 			}
 			if read != noOp && j.number(op.Result) < j.number(j.h.Operations[read].Result) {
@@ -121,10 +130,12 @@ func (j *judgement) sessionsOfCounter(key int32, ops []int32) {
 
 func (sums) missing(start histories.Value, adds, finals []histories.Value) int {
 	sum, _ := start.AsInt()
-	highest, largest := sum, int64(1)
+	highest := sum
+	largest := int64(1)
 	for _, add := range adds {
 		n, _ := add.AsInt()
-		sum, largest = sum+n, max(largest, n)
+		sum += n
+		largest = max(largest, n)
 	}
 	for _, final := range finals {
 		n, _ := final.AsInt()

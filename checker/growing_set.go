@@ -42,7 +42,8 @@ func (elements) showDivergence(j *judgement, f linear.Failure) {
 }
 
 func (elements) judgeSessions(j *judgement) {
-	j.answers[MonotonicReads], j.answers[ReadYourWrites] = Holds, Holds
+	j.answers[MonotonicReads] = Holds
+	j.answers[ReadYourWrites] = Holds
 	for _, ops := range j.view.Keys {
 		j.sessionsOfSet(ops)
 	}
@@ -77,7 +78,8 @@ func (s *sightings) record(read, before int32) (size, shared int) {
 			shared++
 		}
 		if s.by[n] != read {
-			s.by[n], size = read, size+1
+			s.by[n] = read
+			size++
 		}
 	})
 	return size, shared
@@ -87,7 +89,8 @@ func (j *judgement) sessionsOfSet(ops []int32) {
 	seen := j.newSightings(ops)
 	for _, session := range j.byClient(ops) {
 		var adds []int32
-		before, had := noOp, 0
+		before := noOp
+		had := 0
 		for _, i := range session {
 			if j.h.Operations[i].F == histories.Add {
 				adds = append(adds, i)
@@ -100,7 +103,8 @@ func (j *judgement) sessionsOfSet(ops []int32) {
 			if n := slices.IndexFunc(adds, func(a int32) bool { return seen.by[seen.index.Added.Find(j.h.Operations[a].Argument)] != i }); n >= 0 {
 				j.flaw(Kind(ReadYourWrites), "a client missed an element that it had added", adds[n], i)
 			}
-			before, had = i, size
+			before = i
+			had = size
 		}
 	}
 }

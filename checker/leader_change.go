@@ -31,7 +31,8 @@ type LeaderChange struct {
 // OldLeaderReads returns the sums of Reads and Answered over all changes of leader.
 func (t *Tested) OldLeaderReads() (reads, answered int) {
 	for _, c := range t.LeaderChanges {
-		reads, answered = reads+c.Reads, answered+c.Answered
+		reads += c.Reads
+		answered += c.Answered
 	}
 	return reads, answered
 }
@@ -51,7 +52,8 @@ func leaderChanges(s *scopes, all []*reign, faults []fault) []LeaderChange {
 	if len(ended) == 0 {
 		return changes
 	}
-	acks, offices := acknowledgements(h), byOffice(all)
+	acks := acknowledgements(h)
+	offices := byOffice(all)
 	next := map[histories.Value]*reign{} // the reign of the successor, if that ended too
 	for i, r := range slices.Backward(ended) {
 		c := &changes[i]
@@ -156,7 +158,8 @@ func (r *reign) readsAfter(s *scopes, faults []fault, write *histories.Operation
 		switch {
 		case h.Nodes[op.Node] != r.Node || !s.covers(r.Key, op) || !roles.reads(op):
 		case op.Outcome == histories.Happened:
-			reads, answered = reads+1, answered+1
+			reads++
+			answered++
 		case !slices.ContainsFunc(kills, func(f *fault) bool { return f.overlaps(op.Invoked, op.Invoked) }):
 			reads++
 		}

@@ -10,7 +10,8 @@ import (
 // addLostCommits adds the registers of which every node returned an old value after the
 // system had settled. The newer value is lost, which no isolation level allows.
 func (c *check) addLostCommits(x *explainer, v *Verdict) {
-	last, missed := lastReads(c.h), map[[2]int32]int32{}
+	last := lastReads(c.h)
+	missed := map[[2]int32]int32{}
 	for _, s := range c.neverSettled() {
 		if s.Behind > 0 {
 			missed[[2]int32{s.Key, s.Op}] = s.Missed
@@ -38,7 +39,9 @@ func (c *check) addLostAppends(x *explainer, v *Verdict) {
 	early, _ := elementsRead(h, func(op *histories.Operation) bool { return op.Completed < final })
 	late, _ := elementsRead(h, func(op *histories.Operation) bool { return op.Invoked > final })
 	for i := range h.Operations {
-		op, seen, gone := &h.Operations[i], false, int32(-1)
+		op := &h.Operations[i]
+		seen := false
+		gone := int32(-1)
 		for n, to := stepsOf(h, op); n < to && op.Outcome == histories.Unknown; n++ {
 			if s := h.Data.Step(n); s.Changes() {
 				seen = seen || early[keyedDatum{s.Key, s.Value}]
@@ -73,7 +76,8 @@ func elementsRead(h *histories.History, counts func(*histories.Operation) bool) 
 		s := longest[list]
 		h.Data.EachOfList(list, func(element histories.Datum, known bool, length uint32) {
 			if e := (keyedDatum{s.Key, element}); known && length <= s.Length && !read[e] {
-				read[e], inOrder = true, append(inOrder, e)
+				read[e] = true
+				inOrder = append(inOrder, e)
 			}
 		})
 	}

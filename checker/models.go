@@ -117,7 +117,10 @@ type descriptor struct {
 
 // objects completes the descriptor of a model in which every key is a separate object.
 func objects(object *model.Model, d descriptor) *descriptor {
-	d.name, d.subject, d.object, d.judge = cmp.Or(d.name, object.Name), OfObjects, object, (*check).objects
+	d.name = cmp.Or(d.name, object.Name)
+	d.subject = OfObjects
+	d.object = object
+	d.judge = (*check).objects
 	return &d
 }
 

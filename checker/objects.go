@@ -134,7 +134,9 @@ func (j *judgement) judgeTotals(ctx context.Context) {
 			case model.Overdrawn(all):
 				j.flaw(KindPhantom, "a balance is negative", i)
 			case !known:
-				first, known, proof = all, true, []int32{i}
+				first = all
+				known = true
+				proof = []int32{i}
 			case model.Total(all) != model.Total(first):
 				j.flaw(KindPhantom, fmt.Sprintf("the balances add up to %d, and at first to %d", model.Total(all), model.Total(first)), append(slices.Clip(proof), i)...)
 			}

@@ -57,7 +57,8 @@ func (j *judgement) searchLag(ctx context.Context, key, final int32) Answer {
 	calls := p.Calls
 	if j.grows(key, j.view.Keys[key]) && stuck.IsRead() {
 		if near := j.model.growth.near(calls, p.Machine.Start(), stuck); near != nil && search(near).Run(order.Steps) == linear.Violated {
-			calls, answer = near, Violated
+			calls = near
+			answer = Violated
 		}
 	}
 	if answer != Violated {
@@ -85,9 +86,12 @@ func fewReads(ctx context.Context, calls []model.Call, search func([]model.Call)
 		for from := 0; from < len(reads) && steps > 0 && ctx.Err() == nil; from += size {
 			to := min(from+size, len(reads))
 			rest := slices.DeleteFunc(slices.Clone(calls), func(c model.Call) bool { return c.IsRead() && reads[from] <= c.Op && c.Op <= reads[to-1] })
-			s, most := search(rest), min(steps, order.Steps/10)
+			s := search(rest)
+			most := min(steps, order.Steps/10)
 			if s.Run(most) == linear.Violated {
-				calls, reads, from = rest, slices.Delete(reads, from, to), from-size
+				calls = rest
+				reads = slices.Delete(reads, from, to)
+				from -= size
 			}
 			steps -= most - s.Steps + len(rest)
 		}
@@ -117,9 +121,11 @@ func (j *judgement) showNoOrder(key int32, reads []int32) {
 			changes = append(changes, c)
 		}
 	}
-	kind, why := KindFork, "no order of the "+plural(len(changes), "change")+" so far explains these reads, however old they are, up to"
+	kind := KindFork
+	why := "no order of the " + plural(len(changes), "change") + " so far explains these reads, however old they are, up to"
 	if len(reads) == 1 {
-		kind, why = KindPhantom, noSuchState
+		kind = KindPhantom
+		why = noSuchState
 	}
 	if len(changes) > mostShown {
 		changes = nil

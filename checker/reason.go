@@ -46,7 +46,8 @@ func (v *Verdict) ReasonParts() (lost, found string) {
 	found = strings.TrimSuffix(v.Reason, ".")
 	if v.Lost != nil {
 		if rest, ok := strings.CutPrefix(found, v.Lost.String()); ok {
-			lost, found = v.Lost.String(), strings.TrimPrefix(rest, "; ")
+			lost = v.Lost.String()
+			found = strings.TrimPrefix(rest, "; ")
 		}
 	}
 	if v.Kept == Violated {

@@ -37,7 +37,8 @@ func (r *rollbacks) example() string {
 		first = min(first, write)
 	}
 	h := r.h
-	write, read := &h.Operations[first], &h.Operations[r.lost[first]]
+	write := &h.Operations[first]
+	read := &h.Operations[r.lost[first]]
 	return fmt.Sprintf(
 		"the first lost write is that of %s, acknowledged in event %d; the read in event %d shows that it was rolled back to %s. More may be lost: without the system's own log, a write that was overwritten leaves no trace",
 		h.Data.Unpack(order.Written(write)), write.Completed, read.Completed, h.Data.Unpack(read.Result))
@@ -112,7 +113,8 @@ func (r *rollbacks) followValues(s *model.Spec, key int32, ops []int32) {
 	fates[0] = valueFate{began: -1, known: -1}
 	repeats := false
 	for n, i := range writes {
-		op, place := &r.h.Operations[i], int32(n+1)
+		op := &r.h.Operations[i]
+		place := int32(n + 1)
 		repeats = repeats || placeOf(values[place]) != place
 		fates[place] = valueFate{write: op, began: op.Invoked, known: op.Completed}
 		r.fates[i] = &fates[place]
@@ -151,7 +153,8 @@ func (r *rollbacks) followValues(s *model.Spec, key int32, ops []int32) {
 // findUpsets lists for each node the moments at which it may have lost its memory, or begun to
 // answer for another leader. Earliest is the earliest time of a moment and of all later ones.
 func (r *rollbacks) findUpsets() {
-	faults, terms := findFaults(r.h), histories.Terms(r.h.Faults)
+	faults := findFaults(r.h)
+	terms := histories.Terms(r.h.Faults)
 	for _, node := range r.h.Nodes {
 		var all []histories.Moment
 		for _, t := range terms {
@@ -178,7 +181,8 @@ func (r *rollbacks) findUpsets() {
 // steady reports whether nothing upset a node between two of its reads, so that at the second it
 // still had what it showed at the first.
 func (r *rollbacks) steady(first int32, second *histories.Operation) bool {
-	all, from := r.upsets[second.Node], r.h.Operations[first].Invoked
+	all := r.upsets[second.Node]
+	from := r.h.Operations[first].Invoked
 	n := sort.Search(len(all), func(i int) bool { return all[i].Position > from })
 	return second.Node != 0 && (n == len(all) || (all[n].Position > second.Completed && all[n].Earliest >= second.Return))
 }
@@ -260,13 +264,16 @@ func (r *rollbacks) everywhere() {
 		back   int32             // the position at which a node last went back; 0 if none did
 		passed map[vantage]int32 // of the last reads
 	}
-	faults, registers := histories.FaultSpans(r.h.Faults), make([]register, len(r.h.Keys))
+	faults := histories.FaultSpans(r.h.Faults)
+	registers := make([]register, len(r.h.Keys))
 	proofs := progress{}
 	for _, i := range r.reads {
 		op := &r.h.Operations[i]
-		reg, at := &registers[op.Key], vantage{op.Node, op.Path}
+		reg := &registers[op.Key]
+		at := vantage{op.Node, op.Path}
 		if reg.last == nil {
-			reg.last, reg.passed = map[vantage]int32{}, map[vantage]int32{}
+			reg.last = map[vantage]int32{}
+			reg.passed = map[vantage]int32{}
 		}
 		if last, some := reg.last[at]; some && r.h.Operations[last].Precedes(op) {
 			had := r.fateOf(last)
@@ -279,10 +286,13 @@ func (r *rollbacks) everywhere() {
 		if reg.back == 0 {
 			continue
 		}
-		newest, all, passed := i, true, int32(0)
+		newest := i
+		all := true
+		passed := int32(0)
 		for at, read := range reg.last {
 			passed = max(passed, reg.passed[at])
-			newest, all = r.newer(newest, read), all && r.h.Operations[read].Invoked >= reg.back
+			newest = r.newer(newest, read)
+			all = all && r.h.Operations[read].Invoked >= reg.back
 		}
 		if all {
 			r.lose(newest, min(reg.back, max(passed, r.fateOf(newest).swapped)), func(f *valueFate) bool { return f.seen > op.Invoked })
@@ -303,7 +313,8 @@ func (r *rollbacks) atTheEnd() {
 	if !settled(r.h) {
 		return
 	}
-	final, newest := finalReads(r.h), map[int32]int32{}
+	final := finalReads(r.h)
+	newest := map[int32]int32{}
 	for _, i := range r.reads {
 		if op := &r.h.Operations[i]; op.Invoked > final {
 			if other, some := newest[op.Key]; some {

@@ -21,7 +21,8 @@ func (c *check) addStuck(x *explainer, v *Verdict, s isolation.Stale) {
 	if v.AnomalyCounts[KindStuck]++; v.AnomalyCounts[KindStuck] > maxAnomalies {
 		return
 	}
-	read, missed := &c.h.Operations[s.Op], &c.h.Operations[s.Missed]
+	read := &c.h.Operations[s.Op]
+	missed := &c.h.Operations[s.Missed]
 	key := short(c.h.Data.Unpack(c.h.Data.StepKeys()[s.Key]))
 	text := fmt.Sprintf("%s, and read an old state of %s: a newer one had been known%s to client %d", x.text(s.Op), key, x.at(" since ", missed.Return, missed.Completed), missed.Process)
 	if s.Behind == 0 {
@@ -64,8 +65,11 @@ func (c *check) neverSettled() (stuck []isolation.Stale) {
 		replacer      int32 // a transaction that read it, wrote the key and was acknowledged in time, or noOp
 	}
 	h := c.h
-	fates, newest, shown := map[keyedDatum]*fate{}, map[int32]keyedDatum{}, map[int32]sight{}
-	final, met := finalReads(h), map[int32]sight{}
+	fates := map[keyedDatum]*fate{}
+	newest := map[int32]keyedDatum{}
+	shown := map[int32]sight{}
+	final := finalReads(h)
+	met := map[int32]sight{}
 	if final == histories.Open {
 		return nil
 	}

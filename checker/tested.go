@@ -117,7 +117,8 @@ func NewTested(h *histories.History) *Tested { return Model{}.Tested(h) }
 // Tested is like NewTested for a history of the model. In the model Leadership, a question to a broker
 // is no read at a leader, even if that broker is the controller.
 func (m Model) Tested(h *histories.History) *Tested {
-	writes, reads := service{end: histories.Open}, service{end: finalReads(h)}
+	writes := service{end: histories.Open}
+	reads := service{end: finalReads(h)}
 	roles := m.rolesIn(h)
 	for i := range h.Operations {
 		op := &h.Operations[i]
@@ -193,7 +194,8 @@ func (s *service) unavailable(f *fault) (longest int64) {
 		since = s.successes[i-1]
 	}
 	for _, at := range s.successes[i:] {
-		longest, since = max(longest, at-since), at
+		longest = max(longest, at-since)
+		since = at
 		if at >= f.To {
 			return longest
 		}
@@ -211,7 +213,8 @@ func (s *service) stall(faults []fault) *Stall {
 	if before == len(s.failures) || since == histories.UnknownTime {
 		return nil
 	}
-	healthy, at := int64(0), since
+	healthy := int64(0)
+	at := since
 	for i := range faults {
 		healthy += max(0, min(faults[i].From, s.last)-at)
 		at = max(at, min(faults[i].To, s.last))

@@ -32,7 +32,8 @@ func (c *check) eachPath(ctx context.Context, paths []int16, judge func(context.
 	all := make(map[string]*Verdict, len(paths))
 	var last *Verdict
 	for _, p := range paths {
-		name, promise := pathName(c.h.Paths[p]), c.promise(c.h.Paths[p])
+		name := pathName(c.h.Paths[p])
+		promise := c.promise(c.h.Paths[p])
 		if why := c.searchOptions().Exceeded(ctx, 0); why != "" && last != nil {
 			all[name] = unreached(last, promise, why)
 			continue
@@ -43,7 +44,8 @@ func (c *check) eachPath(ctx context.Context, paths []int16, judge func(context.
 		if err != nil {
 			return nil, err
 		}
-		all[name], last = v, v
+		all[name] = v
+		last = v
 	}
 	return all, nil
 }

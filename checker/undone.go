@@ -89,7 +89,9 @@ type storyValue struct {
 
 // keyStories returns the story of each key.
 func keyStories(h *histories.History) []keyStory {
-	stories, reads, writes := make([]keyStory, len(h.Keys)), make([]int, len(h.Keys)), make([]int, len(h.Keys))
+	stories := make([]keyStory, len(h.Keys))
+	reads := make([]int, len(h.Keys))
+	writes := make([]int, len(h.Keys))
 	for i := range h.Operations {
 		if op := &h.Operations[i]; op.F == histories.Read {
 			reads[op.Key]++
@@ -108,9 +110,11 @@ func keyStories(h *histories.History) []keyStory {
 		case op.F != histories.Read && op.Outcome != histories.Failed:
 			stories[op.Key].addWrite(op)
 		case op.Outcome == histories.Happened:
-			k, place := &stories[op.Key], int32(op.Node-1)*int32(len(h.Paths))+int32(op.Path)
+			k := &stories[op.Key]
+			place := int32(op.Node-1)*int32(len(h.Paths)) + int32(op.Path)
 			value := k.value(op.Result)
-			k.reads, value.lastRead = append(k.reads, storyStep{op, value, op.Process, max(place, -1)}), op.Invoked
+			k.reads = append(k.reads, storyStep{op, value, op.Process, max(place, -1)})
+			value.lastRead = op.Invoked
 		}
 	}
 	return stories
@@ -129,7 +133,9 @@ func (k *keyStory) value(datum histories.Datum) *storyValue {
 func (k *keyStory) addWrite(op *histories.Operation) {
 	value := k.value(order.Written(op))
 	k.repeated = k.repeated || value.write != nil
-	value.write, value.begun, value.written = op, op.Invoked, op.Completed
+	value.write = op
+	value.begun = op.Invoked
+	value.written = op.Completed
 	if op.Outcome == histories.Happened {
 		k.writes = append(k.writes, storyStep{Operation: op, value: value})
 	}
@@ -146,11 +152,13 @@ func (l *readsSoFar) swap(n int32, read *storyStep) (last *storyStep) {
 	switch {
 	case n < 0:
 	case int(n) < len(l.few):
-		last, l.few[n] = l.few[n], read
+		last = l.few[n]
+		l.few[n] = read
 	case l.more == nil:
 		l.more = map[int32]*storyStep{n: read}
 	default:
-		last, l.more[n] = l.more[n], read
+		last = l.more[n]
+		l.more[n] = read
 	}
 	return last
 }
@@ -216,7 +224,8 @@ func (k *keyStory) replays(from *storyStep, old *storyValue) bool {
 func (k *keyStory) findOldest() {
 	k.oldest = make([][2]*storyValue, len(k.reads)+1)
 	for i, read := range slices.Backward(k.reads) {
-		v, two := read.value, k.oldest[i+1]
+		v := read.value
+		two := k.oldest[i+1]
 		switch {
 		case two[0] == nil || v.written < two[0].written:
 			two = [2]*storyValue{v, two[0]}

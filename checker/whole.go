@@ -84,13 +84,16 @@ func (c *check) wholePaths(ctx context.Context) (*Verdict, error) {
 	}
 	all[Together], whole.ReadPaths = whole, c.pathNames(paths)
 	v := c.worst(all)
-	v.Operations, v.Reads, v.StaleReads = whole.Operations, whole.Reads, whole.StaleReads
+	v.Operations = whole.Operations
+	v.Reads = whole.Reads
+	v.StaleReads = whole.StaleReads
 	return v, nil
 }
 
 // over returns a check of the history without what was read over other paths.
 func (c *check) over(paths []int16) *check {
-	part, h := *c, *c.h
+	part := *c
+	h := *c.h
 	h.Operations = nil
 	taken := pathSet(c.h, paths)
 	for _, op := range c.h.Operations {

@@ -49,11 +49,13 @@ func beginMixed(ctx context.Context, r *recording) (work, error) {
 
 // divide gives so many partitions to the clients that move leaders, and the rest to those that produce.
 func (c *crowd) divide(moved int) {
-	c.moved, c.produced = c.options.Partitions[:moved], c.options.Partitions[moved:]
+	c.moved = c.options.Partitions[:moved]
+	c.produced = c.options.Partitions[moved:]
 	// Each part names its working clients, and then its final readers.
 	names := c.Clients + max(1, len(c.options.Paths))*len(c.options.Brokers)
 	parts := func(o leadership.Options) (movers, producers leadership.Options) {
-		movers, producers = o, o
+		movers = o
+		producers = o
 		movers.Partitions = c.moved
 		producers.Partitions = c.produced
 		if moved > 0 {

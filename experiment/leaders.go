@@ -155,7 +155,9 @@ func (l *leaders) leads(node string, epoch histories.Version, earliest int64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if n, known := epoch.Get(); l.leader == "" || (known && n > l.epoch) || (!known && node != l.leader) {
-		l.leader, l.epoch, l.leading[node] = node, n, true
+		l.leader = node
+		l.epoch = n
+		l.leading[node] = true
 		l.note(histories.Leads(node, epoch, earliest))
 	}
 }

@@ -12,7 +12,8 @@ import (
 
 // Recheck returns a policy.Recheck for a run that was judged with some options.
 func Recheck(ctx context.Context, run *runs.Run, o checker.Options) func([]string, checker.Level, []checker.Kind) (*checker.Verdict, error) {
-	history, ownLog := sync.OnceValues(run.History), sync.OnceValues(run.Log)
+	history := sync.OnceValues(run.History)
+	ownLog := sync.OnceValues(run.Log)
 	return func(paths []string, level checker.Level, allowed []checker.Kind) (*checker.Verdict, error) {
 		h, err := history()
 		if err != nil {
@@ -22,9 +23,12 @@ func Recheck(ctx context.Context, run *runs.Run, o checker.Options) func([]strin
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return nil, err
 		}
-		o, info := o, run.Info
+		o := o
+		info := run.Info
 		o.MaxStaleness, info.MaxStaleness = 0, 0 // only the level is asked for
-		o.Paths, o.Promise, o.Allowed = paths, level, allowed
+		o.Paths = paths
+		o.Promise = level
+		o.Allowed = allowed
 		return JudgeHistory(ctx, &info, h, log, o)
 	}
 }

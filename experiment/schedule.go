@@ -38,7 +38,8 @@ func (p *plan) readSchedule() error {
 	if err != nil {
 		return fmt.Errorf("--schedule: %w", err)
 	}
-	p.Faults, p.DeposeWithin = "none", 0
+	p.Faults = "none"
+	p.DeposeWithin = 0
 	if p.script, err = nemesis.ParseScript(text, p.Schedule, p.nemesisSettings()); err == nil && p.script.Length() >= p.Load {
 		err = fmt.Errorf("a run of %v is too short for %s: expected more than %v", p.Load, p.Schedule, p.script.Length())
 	}
@@ -50,7 +51,8 @@ func (x *Experiment) fitSchedule() {
 	endless := *x
 	endless.Load = 1 << 62
 	if p, err := endless.plan(); err == nil && p.script != nil && x.Load == x.System.Describe().Usual.Load {
-		x.Load, x.untilPlayed = (p.script.Length() + p.script.Patience() + 2*p.Healthy + scheduleSlack).Round(time.Second), true
+		x.Load = (p.script.Length() + p.script.Patience() + 2*p.Healthy + scheduleSlack).Round(time.Second)
+		x.untilPlayed = true
 	}
 }
 

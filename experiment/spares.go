@@ -136,7 +136,8 @@ func (c *crowd) spare(node protocol.ID, path protocol.ReadPath) failover.Client 
 		op := leadership.Op{Do: leadership.Ask, Node: node, Path: path}
 		at := slices.IndexFunc(c.moved, func(p protocol.Partition) bool { return p.String() == key })
 		if path == "" {
-			op.Do, op.Brokers = leadership.Elect, []int32{o.Brokers[rng.IntN(len(o.Brokers))].Number()}
+			op.Do = leadership.Elect
+			op.Brokers = []int32{o.Brokers[rng.IntN(len(o.Brokers))].Number()}
 			at += 1 + rng.IntN(max(1, len(c.moved)-1))
 		}
 		op.Partition = c.moved[max(0, at)%len(c.moved)]

@@ -18,7 +18,8 @@ func (p *plan) keepPace(given *Experiment, faults []nemesis.Fault) {
 	}
 	p.pace = &nemesis.Pace{Faults: faults, For: p.FaultFor, Rest: p.FaultEvery - p.FaultFor}
 	if given.Healthy != 0 {
-		p.pace.Rest, p.pace.FixedRest = given.Healthy, true
+		p.pace.Rest = given.Healthy
+		p.pace.FixedRest = true
 	}
 }
 
@@ -26,7 +27,8 @@ func (p *plan) keepPace(given *Experiment, faults []nemesis.Fault) {
 func (p *plan) settings() map[string]string {
 	x := p.Experiment
 	if p.pace != nil {
-		x.FaultFor, x.FaultEvery = 0, 0
+		x.FaultFor = 0
+		x.FaultEvery = 0
 		if !p.pace.FixedRest {
 			x.Healthy = 0
 		}
@@ -41,7 +43,8 @@ func (r *recording) succession(ctx context.Context) *nemesis.Succession {
 		return nil
 	}
 	if r.pace != nil {
-		r.pace.Steady, r.pace.AwaitWrite = r.failovers.Steady, r.failovers.AwaitWrite
+		r.pace.Steady = r.failovers.Steady
+		r.pace.AwaitWrite = r.failovers.AwaitWrite
 		if t, ok := r.running.(systems.Ticking); ok {
 			tick := t.Tick(ctx)
 			r.pace.AwaitTick = func(ctx context.Context) { r.failovers.AwaitTick(ctx, tick) }

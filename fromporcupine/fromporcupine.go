@@ -100,7 +100,8 @@ func (s *state) String() string {
 // intern returns the pointer for a state. If equal states print differently and the model has
 // no Hash, they get several, which costs only time.
 func (a *adapter) intern(value any) *state {
-	s, key := &state{value, &a.model}, value
+	s := &state{value, &a.model}
+	key := value
 	switch {
 	case a.model.Equal == nil:
 	case a.model.Hash != nil:
@@ -169,7 +170,9 @@ func (a *adapter) intervals(operations []porcupine.Operation, readOnly func(porc
 				call.Key = histories.Int(int64(key))
 			}
 			done := call
-			done.Time, done.Type, done.Value = min(op.Return, last)-first, histories.OK, histories.Nil
+			done.Time = min(op.Return, last) - first
+			done.Type = histories.OK
+			done.Value = histories.Nil
 			if readOnly != nil && readOnly(op) {
 				call.F, done.F, done.Value = "read", "read", call.Value
 			}

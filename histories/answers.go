@@ -18,7 +18,8 @@ func (d *Data) answers(request, answer Datum) bool {
 	if request == d.Asked(answer) || !isTransaction(answer) {
 		return true // the model rejects an answer that has no steps
 	}
-	asked, told := d.comparableSteps(request), d.comparableSteps(answer)
+	asked := d.comparableSteps(request)
+	told := d.comparableSteps(answer)
 	return len(asked) == 0 || slices.EqualFunc(asked, told, func(a, b Step) bool {
 		return a.Kind == b.Kind && a.Key == b.Key && (a.Value == nilDatum || a.Value == b.Value)
 	})

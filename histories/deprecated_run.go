@@ -98,7 +98,8 @@ type Run struct {
 //
 // Deprecated: Use runs.Create.
 func CreateRun(store string, info RunInfo) (*Run, error) {
-	info.Started, info.Outcome = runfolder.Start(info.Started), Running
+	info.Started = runfolder.Start(info.Started)
+	info.Outcome = Running
 	dir, err := runfolder.Create(store, info.Name, info.Started)
 	if err != nil {
 		return nil, err
@@ -168,9 +169,11 @@ func (r *Run) laterFields() (fields map[string]json.RawMessage) {
 // End records how and when the run ended. If failure is not nil the outcome is Broken.
 func (r *Run) End(outcome RunOutcome, failure error) error {
 	info := r.Info
-	info.Ended, info.Outcome = time.Now().UTC(), outcome
+	info.Ended = time.Now().UTC()
+	info.Outcome = outcome
 	if failure != nil {
-		info.Outcome, info.Error = Broken, failure.Error()
+		info.Outcome = Broken
+		info.Error = failure.Error()
 	}
 	return r.SetInfo(info)
 }

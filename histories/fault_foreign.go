@@ -98,7 +98,8 @@ func grudgeOf(v Value) (grudge []Pair) {
 // cutOffBy returns the nodes that hear fewer than half of the nodes in a grudge, themselves
 // included. In a ring or around a bridge there are none.
 func cutOffBy(grudge []Pair) (nodes []string) {
-	all, unheard := map[string]bool{}, map[string]int{}
+	all := map[string]bool{}
+	unheard := map[string]int{}
 	for _, p := range grudge {
 		node, ok := nodeName(p.Key)
 		others, _ := p.Value.Elements()
@@ -106,7 +107,8 @@ func cutOffBy(grudge []Pair) (nodes []string) {
 		if !ok || len(names) < len(others) {
 			return nil
 		}
-		all[node], unheard[node] = true, len(names)
+		all[node] = true
+		unheard[node] = len(names)
 		for _, name := range names {
 			all[name] = true
 		}

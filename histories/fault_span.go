@@ -29,14 +29,16 @@ func FaultSpans(events []Event) []FaultSpan {
 	var stops, named bool
 	for i := range events {
 		name, _ := faultMoment(events[i].F)
-		stops, named = stops || events[i].F == "stop", named || (name != "" && name != unnamedFault)
+		stops = stops || events[i].F == "stop"
+		named = named || (name != "" && name != unnamedFault)
 	}
 	p := spanPairing{live: map[string][]*liveSpan{}}
 	for i := range events {
 		e := &events[i]
 		name, ends := faultMoment(e.F)
 		if e.F == "start" && ((named && !stops) || len(p.live["kill"]) > 0) {
-			name, ends = "kill", true
+			name = "kill"
+			ends = true
 		}
 		switch {
 		case name == "":
@@ -103,7 +105,9 @@ func (p *spanPairing) start(f Fault, e *Event) {
 	})
 	if i < 0 {
 		s := &liveSpan{FaultSpan: FaultSpan{Fault: f, From: e.Time, To: OpenTime, Start: int32(e.Index), Stop: Open}}
-		i, live, p.all = len(live), append(live, s), append(p.all, s)
+		i = len(live)
+		live = append(live, s)
+		p.all = append(p.all, s)
 	}
 	s := live[i]
 	s.starts++
@@ -111,7 +115,8 @@ func (p *spanPairing) start(f Fault, e *Event) {
 		s.Targets = f.Targets
 	}
 	if f.Declared && !s.Declared {
-		s.Traits, s.Declared = f.Traits, true
+		s.Traits = f.Traits
+		s.Declared = true
 	} else if !s.Declared {
 		s.Traits |= f.Traits
 	}
@@ -128,7 +133,9 @@ func (p *spanPairing) stop(f Fault, e *Event) {
 		if s.stops == 1 && s.To != UnknownTime && e.Time != UnknownTime {
 			s.Healing = e.Time - s.To
 		}
-		s.To, s.Stop, s.NoEffect = e.Time, int32(e.Index), cmp.Or(s.NoEffect, f.NoEffect)
+		s.To = e.Time
+		s.Stop = int32(e.Index)
+		s.NoEffect = cmp.Or(s.NoEffect, f.NoEffect)
 		s.Leaked = s.Leaked || f.Leaked
 		if f.Disks != nil {
 			s.Disks = f.Disks

@@ -33,7 +33,8 @@ func (marked finalReads) addEvent(h *History) (warnings []Note) {
 		return nil
 	}
 	var first *Operation // of the last ones
-	all, last := 0, 0
+	all := 0
+	last := 0
 	for i := range h.Operations {
 		op := &h.Operations[i]
 		switch {

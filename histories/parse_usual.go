@@ -10,32 +10,43 @@ func usualEvent(line []byte, in *interner, e *Event, d *draft) (ok bool) {
 		var field fieldSet
 		switch c := s.rest[1]; {
 		case c == 'i' && s.hasSpaced(`"index":`):
-			field, e.Index = seenIndex, int(s.integer())
+			field = seenIndex
+			e.Index = int(s.integer())
 		case c == 't' && s.hasSpaced(`"time":`):
-			field, e.Time = seenTime, s.integer()
+			field = seenTime
+			e.Time = s.integer()
 		case c == 't' && s.hasSpaced(`"type":`):
-			field, e.Type = seenType, s.eventType()
+			field = seenType
+			e.Type = s.eventType()
 		case c == 'p' && s.hasSpaced(`"process":`):
-			field, e.Process.Client = seenProcess, int(s.integer())
+			field = seenProcess
+			e.Process.Client = int(s.integer())
 		case c == 'f' && s.hasSpaced(`"f":`):
-			field, e.F = seenF, s.function(in)
+			field = seenF
+			e.F = s.function(in)
 		case c == 'v' && s.hasSpaced(`"value":`):
-			field, e.Value = seenValue, Value{kind: ListKind, text: "[]"}
+			field = seenValue
+			e.Value = Value{kind: ListKind, text: "[]"}
 			if d == nil || seen&seenType == 0 || !mayBeDraft(e) || !s.draft(line, d) {
 				e.Value = s.value(in)
 			}
 		case s.hasSpaced(`"key":`):
-			field, e.Key = seenKey, s.value(in)
+			field = seenKey
+			e.Key = s.value(in)
 		case s.hasSpaced(`"node":`):
-			field, e.Node = seenNode, in.string(s.text())
+			field = seenNode
+			e.Node = in.string(s.text())
 		case s.hasSpaced(`"path":`):
-			field, e.Path = seenPath, in.string(s.text())
+			field = seenPath
+			e.Path = in.string(s.text())
 		case s.hasSpaced(`"version":`):
-			field, e.Version = seenVersion, At(s.integer())
+			field = seenVersion
+			e.Version = At(s.integer())
 		default:
 			return false
 		}
-		s.ok, seen = s.ok && seen&field == 0, seen|field
+		s.ok = s.ok && seen&field == 0
+		seen |= field
 		if !s.hasSpaced(",") {
 			const needed = seenProcess | seenType
 			return s.ok && seen&needed == needed && (string(s.rest) == "}" || string(s.rest) == "}\r")

@@ -25,7 +25,8 @@ func readRecords(r io.Reader, o ReadOptions, lent bool, take func(line int, fiel
 		}
 	}
 	w := newWindow(src)
-	w.raw, w.lent = true, lent
+	w.raw = true
+	w.lent = lent
 	var fields []Field
 	end, err := decodeStream(w, s.Format, func(d *decoded) error {
 		s.Events++
@@ -34,7 +35,8 @@ func readRecords(r io.Reader, o ReadOptions, lent bool, take func(line int, fiel
 		}
 		process := Int(int64(d.Process.Client))
 		if !lent || !d.Process.IsClient() {
-			process, fields = String(d.Process.String()), nil
+			process = String(d.Process.String())
+			fields = nil
 		}
 		fields = append(fields[:0], Field{"process", process}, Field{"type", String(d.Type.String())}, Field{"f", String(d.F)}, Field{"value", d.Value})
 		if d.Error != "" {

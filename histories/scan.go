@@ -61,7 +61,8 @@ type jsonGuess struct {
 
 func (r *jsonRecords) read(p *jsonParser, line int) error {
 	if r.names > 16*mostFields {
-		r.top, r.names = jsonName{}, 0
+		r.top = jsonName{}
+		r.names = 0
 	}
 	r.fields = r.fields[:0]
 	r.tries++
@@ -103,13 +104,15 @@ func (r *jsonRecords) object(p *jsonParser, outer *jsonName) error {
 			}
 			r.fields = append(r.fields, Field{n.path, v})
 		}
-		n.seen, guess = r.tries, &n.next
+		n.seen = r.tries
+		guess = &n.next
 	}
 }
 
 // usualValue is value with a short way for integers and plain strings. It begins with c.
 func (p *jsonParser) usualValue(c byte) (Value, error) {
-	s, v := scanner{p.buf[p.pos:], true}, Nil
+	s := scanner{p.buf[p.pos:], true}
+	v := Nil
 	switch {
 	case c-'0' <= 9:
 		v = Int(s.integer())

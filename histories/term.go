@@ -75,7 +75,8 @@ func Terms(events []Event) (terms []Term) {
 			if epoch, ok := e.extraField(fieldEpoch).AsInt(); ok {
 				t.Epoch = At(epoch)
 			}
-			last[role{e.Node, e.Key}], terms = len(terms), append(terms, t)
+			last[role{e.Node, e.Key}] = len(terms)
+			terms = append(terms, t)
 		case e.F == fResigns && led && terms[n].Resigned == nil:
 			terms[n].Resigned = &at
 		}

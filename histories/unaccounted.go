@@ -107,7 +107,9 @@ func convertUnixTimes(h *History) {
 	if len(h.Operations) == 0 || lexicon.UnixUnit(h.Operations[0].Call, h.Operations[0].Call, 1) <= time.Nanosecond {
 		return
 	}
-	first, last, n := h.Operations[0].Call, h.Operations[0].Call, 0
+	first := h.Operations[0].Call
+	last := h.Operations[0].Call
+	n := 0
 	visit(func(t *int64) {
 		if *t != UnknownTime && *t != OpenTime {
 			first, last = min(first, *t), max(last, *t)
@@ -127,7 +129,8 @@ func convertUnixTimes(h *History) {
 
 // fasterThanNetworks reports whether most operations took less than 10 µs.
 func fasterThanNetworks(h *History) bool {
-	fast, slow := 0, 0
+	fast := 0
+	slow := 0
 	for i := range h.Operations {
 		switch op := &h.Operations[i]; {
 		case op.Outcome != Happened:

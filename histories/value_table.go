@@ -38,7 +38,8 @@ func (t *valueTable) reserve(values int) {
 	if 2*values <= len(t.slots) {
 		return
 	}
-	old, size := t.slots, 16
+	old := t.slots
+	size := 16
 	for size < 2*values {
 		size *= 2
 	}

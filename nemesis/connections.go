@@ -88,7 +88,8 @@ func holdConnections(c systems.Cluster, h hit) Disruption {
 			return eachPeer(c, h.nodes, func(conns systems.Connections, node, peer string) error {
 				held, release, err := conns.Hold(node, peer)
 				if err == nil {
-					counts, releases = append(counts, held), append(releases, release)
+					counts = append(counts, held)
+					releases = append(releases, release)
 				}
 				return err
 			})

@@ -144,7 +144,8 @@ func holdFirst(ctx context.Context, c systems.Cluster, nodes []string, await fun
 		mu.Lock()
 		defer mu.Unlock()
 		if release == nil {
-			node, release = nodes[i], held
+			node = nodes[i]
+			release = held
 		} else {
 			held()
 		}

@@ -82,7 +82,8 @@ func Index(faults []Fault) (entries []Entry) {
 		}
 		i := slices.IndexFunc(entries, func(e Entry) bool { return e.Name == f.Action() && e.Targets != nil })
 		if i < 0 {
-			i, entries = len(entries), append(entries, Entry{Name: f.Action(), About: descriptions[f.Action()]})
+			i = len(entries)
+			entries = append(entries, Entry{Name: f.Action(), About: descriptions[f.Action()]})
 		}
 		entries[i].Targets = append(entries[i].Targets, string(f.target))
 	}

@@ -22,7 +22,8 @@ func HardwareFor(names []string) (h systems.Hardware) {
 
 // needing returns the action for clusters that have some hardware.
 func (a action) needing(h systems.Hardware) action {
-	a.hardware, a.available = h, hardwareNeeded(h)
+	a.hardware = h
+	a.available = hardwareNeeded(h)
 	return a
 }
 

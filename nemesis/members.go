@@ -90,7 +90,8 @@ func upgrade(c systems.Cluster, h hit) Disruption {
 func rollingUpgrade() Fault {
 	plan := func(ctx context.Context, c systems.Cluster, a aim) (Disruption, error) {
 		last, err := a.leader(ctx)
-		nodes, done := append(others(c, last), last), 0
+		nodes := append(others(c, last), last)
+		done := 0
 		return Disruption{
 			Targets: nodes,
 			What:    hit{nodes: nodes, who: listed(nodes)}.is("restarted in turn, in the other version"),

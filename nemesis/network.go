@@ -30,7 +30,8 @@ func networkFaults(s Settings) []Fault {
 		{name: "late-push", available: pushesNeeded, plan: latePush, takes: oneNode, action: action{amount: s.Hold.String(), checkAmount: checkLateness}},
 	}
 	for i := range faults {
-		faults[i].action.name, faults[i].action.family = faults[i].name, Network
+		faults[i].action.name = faults[i].name
+		faults[i].action.family = Network
 	}
 	return faults
 }
@@ -95,7 +96,8 @@ func cutOneWay(_ context.Context, c systems.Cluster, a aim) (Disruption, error) 
 	if a.amount == "" {
 		a.amount = directions[a.rng.IntN(2)]
 	}
-	node, deaf := chosen[0], a.amount == directions[0]
+	node := chosen[0]
+	deaf := a.amount == directions[0]
 	what := node + " is heard by no other node, but hears them"
 	if deaf {
 		what = node + " hears no other node, but is heard"
@@ -134,9 +136,11 @@ func halves(_ context.Context, c systems.Cluster, a aim) (Disruption, error) {
 // both sides can reach. Both sides are the target.
 func bridge(_ context.Context, c systems.Cluster, a aim) (Disruption, error) {
 	nodes := shuffled(c.Nodes(), a.rng)
-	middle, rest := nodes[0], nodes[1:]
+	middle := nodes[0]
+	rest := nodes[1:]
 	if a.nodes != nil {
-		middle, rest = without(nodes, a.nodes...)[0], a.nodes
+		middle = without(nodes, a.nodes...)[0]
+		rest = a.nodes
 	}
 	left, right := rest[:len(rest)/2], rest[len(rest)/2:]
 	what := strings.Join(left, " and ") + " and " + strings.Join(right, " and ") +

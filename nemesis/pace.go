@@ -82,7 +82,9 @@ func (p *player) paced(ctx context.Context) iter.Seq[Window] {
 				if !yield(Window{f, start, start + s.length(f)}) || !p.rest(ctx, f) {
 					return
 				}
-				first, some, start = false, true, time.Since(p.start)
+				first = false
+				some = true
+				start = time.Since(p.start)
 			}
 		}
 	}
@@ -91,7 +93,8 @@ func (p *player) paced(ctx context.Context) iter.Seq[Window] {
 // rest leaves the cluster alone after a fault, and reports whether the run goes on. A node that
 // returns may cause another election, so the rest counts from when the leader is steady.
 func (p *player) rest(ctx context.Context, after Fault) bool {
-	s, healed := p.Succession, time.Now()
+	s := p.Succession
+	healed := time.Now()
 	rest := s.Pace.Rest
 	if failover := s.failover(after); failover > 0 && !s.Pace.FixedRest {
 		// Chance keeps the faults from meeting the cluster's timers in the same phase each time.
@@ -115,7 +118,8 @@ func (p *Pace) awaitWrite(ctx context.Context, f Fault, rng *rand.Rand) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, writeWait)
 	defer cancel()
-	part, odds := 1.0, 0.75
+	part := 1.0
+	odds := 0.75
 	if f.action.stops {
 		odds = 1 - odds
 	}

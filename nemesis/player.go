@@ -156,7 +156,8 @@ func (p *player) inject(ctx context.Context, f *injected) {
 		p.mu.Unlock()
 		return f.Begin(ctx)
 	})
-	f.begun, f.failed = time.Now(), err != nil
+	f.begun = time.Now()
+	f.failed = err != nil
 	p.fail(f.record.Name, err)
 }
 
@@ -169,7 +170,8 @@ func (p *player) end(ctx context.Context, f *injected) (heal func()) {
 		f.record.Disks = f.losses()
 	}
 	if leak := f.links.leak(); leak != "" {
-		f.record.NoEffect, f.record.Leaked = leak, true
+		f.record.NoEffect = leak
+		f.record.Leaked = true
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -27,7 +27,8 @@ func folderPowerLoss(c systems.Cluster, h hit) Disruption {
 
 func tornPowerLoss(c systems.Cluster, h hit) Disruption {
 	d := losePower(c, h, systems.PowerCut{Tear: true, Seed: h.rng.Uint64()}, "and of an unsynced write only a part is kept")
-	cut, losses := d.Begin, d.losses
+	cut := d.Begin
+	losses := d.losses
 	d.Begin = func(ctx context.Context) error {
 		soon, cancel := context.WithTimeout(ctx, tearWait)
 		defer cancel()
@@ -59,7 +60,8 @@ func awaitTear(ctx context.Context, m systems.Machine) (release func(), err erro
 // is killed, so that none syncs in answer to the death of another.
 func losePower(c systems.Cluster, h hit, how systems.PowerCut, effect string) Disruption {
 	d := kill(c, h)
-	killAll, losses := d.Begin, make([]histories.DiskLoss, len(h.nodes))
+	killAll := d.Begin
+	losses := make([]histories.DiskLoss, len(h.nodes))
 	d.What = h.is("without power, " + effect)
 	d.Begin = func(ctx context.Context) error {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), healTime)

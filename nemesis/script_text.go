@@ -62,7 +62,8 @@ func ParseSteps(text []byte, name string, s Settings) (script Script, err error)
 			continue
 		}
 		step, err := s.parseStep(w, catalog)
-		step.place, step.line = fmt.Sprintf("%s:%d", name, i+1), i+1
+		step.place = fmt.Sprintf("%s:%d", name, i+1)
+		step.line = i + 1
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", step.place, err)
 		}
@@ -91,7 +92,8 @@ func (w *words) next() (word string) {
 
 // time reads a word and the time after it.
 func (w *words) time(least time.Duration) (time.Duration, error) {
-	after, word := w.next(), w.next()
+	after := w.next()
+	word := w.next()
 	d, err := time.ParseDuration(word)
 	if err != nil || d < least || d > longestTime {
 		return 0, fmt.Errorf("expected a time such as 3s or 500ms after %q, found %.40q", after, word)

@@ -113,7 +113,8 @@ func awaitLine(ctx context.Context, nodes []string, log func(node string) string
 	if log == nil {
 		return "", errors.New("the nodes' logs are not known")
 	}
-	logs, begun := make([]*bufio.Reader, len(nodes)), make([]string, len(nodes))
+	logs := make([]*bufio.Reader, len(nodes))
+	begun := make([]string, len(nodes))
 	for i, node := range nodes {
 		f, err := os.Open(log(node))
 		if err != nil {

@@ -133,7 +133,8 @@ func effectiveFaults(t *checker.Tested) string {
 	var kinds, hits []string
 	for _, f := range t.Faults {
 		if f.TookEffect {
-			kinds, hits = append(kinds, f.Name), append(hits, f.Name+prefixed(" ", strings.Join(f.Targets, " ")))
+			kinds = append(kinds, f.Name)
+			hits = append(hits, f.Name+prefixed(" ", strings.Join(f.Targets, " ")))
 		}
 	}
 	if hits = unique(hits); len(hits) > shownHits {

@@ -15,7 +15,8 @@ func Tested(t *checker.Tested) string {
 	outcomes := func(o checker.Outcomes) string {
 		return fmt.Sprintf("%d ok, %d failed%s, %d unknown", o.OK, o.Failed, bracketed(harmless(o)), o.Unknown) + prefixed(", and ", acceptedMoves(o))
 	}
-	faults, effective := "no faults", 0
+	faults := "no faults"
+	effective := 0
 	for _, f := range t.Faults {
 		if f.TookEffect {
 			effective++
@@ -175,7 +176,8 @@ func FaultTable(tested *checker.Tested, limit int) *Table {
 			t.Row(fmt.Sprintf("and %d more", len(tested.Faults)-i))
 			break
 		}
-		effect, leader := "none", "unknown"
+		effect := "none"
+		leader := "unknown"
 		if f.TookEffect {
 			effect = "yes"
 		}

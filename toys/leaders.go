@@ -14,10 +14,12 @@ import (
 // recordControllers makes the history say when a controller becomes active and when it
 // resigns. The times are exact, and the simulation is not affected.
 func (k *Cluster) recordControllers() {
-	newest, leading := int32(-1), map[node.ID]bool{}
+	newest := int32(-1)
+	leading := map[node.ID]bool{}
 	k.OnTrace(func(id node.ID, t node.Trace) {
 		if (t.What == push.TraceElected || t.What == "active") && t.Epoch > newest {
-			newest, leading[id] = t.Epoch, true
+			newest = t.Epoch
+			leading[id] = true
 			k.Record(histories.Leads(string(id), histories.At(int64(t.Epoch)), histories.UnknownTime))
 		}
 	})
@@ -46,8 +48,10 @@ func withPartitionLeaders(events []histories.Event, truth []protocol.Change) []h
 	for _, c := range truth {
 		if c.Leader != protocol.NoLeader && c.Leader != last[c.Partition] {
 			e := histories.Leads(string(protocol.Broker(c.Leader)), histories.At(int64(c.Epoch)), histories.UnknownTime)
-			e.Key, e.Time = histories.String(c.Partition.String()), int64(c.At)
-			events, last[c.Partition] = append(events, e), c.Leader
+			e.Key = histories.String(c.Partition.String())
+			e.Time = int64(c.At)
+			events = append(events, e)
+			last[c.Partition] = c.Leader
 		}
 	}
 	slices.SortStableFunc(events, func(a, b histories.Event) int { return cmp.Compare(a.Time, b.Time) })

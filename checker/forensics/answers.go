@@ -84,7 +84,8 @@ func (a *analysis) listed(facts []kafkalogs.Fact) {
 	for i := range facts {
 		switch f := &facts[i]; f.Kind {
 		case kafkalogs.Listing:
-			lists, has[f] = append(lists, f), map[string]bool{}
+			lists = append(lists, f)
+			has[f] = map[string]bool{}
 		case kafkalogs.Listed:
 			answers[f.Topic] = append(answers[f.Topic], f)
 			if n := len(lists); n > 0 && lists[n-1].File == f.File {

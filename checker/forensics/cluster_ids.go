@@ -55,7 +55,8 @@ func named(facts []kafkalogs.Fact) (lines []*kafkalogs.Fact) {
 		default:
 			if start := started[f.Node]; start != nil {
 				early := *start
-				early.Cluster, lines = f.Cluster, append(lines, &early)
+				early.Cluster = f.Cluster
+				lines = append(lines, &early)
 			}
 			delete(started, f.Node)
 			lines = append(lines, f)
@@ -91,7 +92,8 @@ func (a *analysis) byClusterID(facts []kafkalogs.Fact) [][]kafkalogs.Fact {
 		}
 		start := j.of(&f)
 		if !slices.Contains(ids, start.Cluster) {
-			ids, parts = append(ids, start.Cluster), append(parts, nil)
+			ids = append(ids, start.Cluster)
+			parts = append(parts, nil)
 		}
 		i := slices.Index(ids, start.Cluster)
 		parts[i] = append(parts[i], f)

@@ -79,7 +79,8 @@ func straighten(lines []timed) (moved bool) {
 		case fall < jitter && !lines[i].at.Before(first):
 			lines[i].at = lines[i-1].at
 		default:
-			moved, first = true, lines[i].at
+			moved = true
+			first = lines[i].at
 		}
 	}
 	return moved
@@ -107,17 +108,22 @@ func rebirths(facts []kafkalogs.Fact) (found []*kafkalogs.Fact) {
 		if !ok || f.Node == kafkalogs.Unknown || !evidence(*f) || f.Kind == kafkalogs.Replayed {
 			continue
 		}
-		p, epoch, elected := nodes[f.Node], f.ControllerEpoch, f.Kind == kafkalogs.Elected
+		p := nodes[f.Node]
+		epoch := f.ControllerEpoch
+		elected := f.Kind == kafkalogs.Elected
 		if p.since.IsZero() {
 			p.since = at
 		}
 		leads := elected || f.Kind == kafkalogs.Decided || f.Kind == kafkalogs.SentRole || f.Kind == kafkalogs.SentCache
 		if (elected && (epoch < p.elected || (epoch == 1 && (p.knew > 1 || at.Sub(p.since) > skew)))) || (leads && epoch == 1 && p.led > 1) {
-			found, p = append(found, f), past{since: at}
+			found = append(found, f)
+			p = past{since: at}
 		}
 		switch k := (replica{f.Node, f.Partition}); {
 		case obeys(f) && epoch >= p.obeyed:
-			p.obeyed, p.fell, p.renamed = epoch, nil, nil
+			p.obeyed = epoch
+			p.fell = nil
+			p.renamed = nil
 		case obeys(f) && epoch == 1:
 			p.fell = cmp.Or(p.fell, f)
 		case f.Kind == kafkalogs.Role && f.TopicID != "":
@@ -127,7 +133,8 @@ func rebirths(facts []kafkalogs.Fact) (found []*kafkalogs.Fact) {
 			topics[k] = f.TopicID
 		}
 		if p.fell != nil && p.renamed != nil {
-			found, p = append(found, p.fell, p.renamed), past{since: at}
+			found = append(found, p.fell, p.renamed)
+			p = past{since: at}
 		}
 		p.knew = max(p.knew, epoch)
 		if leads {
@@ -168,7 +175,8 @@ func (a *analysis) clusters(facts []kafkalogs.Fact) (parts [][]kafkalogs.Fact) {
 			a.doubt("%s went back to controller epoch 1 and got another topic id (%s:%d); that is no zombie if the cluster was created again, which its server.log shows",
 				nodeName(first.Node), first.File, first.Line)
 		}
-		parts, facts = append(parts, old), rest
+		parts = append(parts, old)
+		facts = rest
 	}
 }
 
@@ -176,7 +184,8 @@ func (a *analysis) clusters(facts []kafkalogs.Fact) (parts [][]kafkalogs.Fact) {
 // before it, since other nodes' clocks may be behind.
 func restart(facts []kafkalogs.Fact, first *kafkalogs.Fact) time.Time {
 	from, _ := clock(first)
-	times, earliest := []time.Time{from}, from.Add(-skew)
+	times := []time.Time{from}
+	earliest := from.Add(-skew)
 	for i := range facts {
 		if t, ok := clock(&facts[i]); ok && t.Before(from) {
 			times = append(times, t)
@@ -189,7 +198,8 @@ func restart(facts []kafkalogs.Fact, first *kafkalogs.Fact) time.Time {
 	var longest time.Duration
 	for i := len(times) - 1; i > 0 && times[i].After(earliest); i-- {
 		if gap := times[i].Sub(times[i-1]); gap > longest {
-			longest, from = gap, times[i]
+			longest = gap
+			from = times[i]
 		}
 	}
 	return from
@@ -199,8 +209,10 @@ func restart(facts []kafkalogs.Fact, first *kafkalogs.Fact) time.Time {
 // follower's line names no id, so it has the one with which its broker opened the partition.
 // Other lines without an id cannot be assigned to a life.
 func (a *analysis) byTopicID(facts []kafkalogs.Fact) {
-	first, several := map[string]string{}, map[string]bool{}
-	opened, served := map[replica]string{}, map[replica]bool{}
+	first := map[string]string{}
+	several := map[string]bool{}
+	opened := map[replica]string{}
+	served := map[replica]bool{}
 	var names []string
 	for i := range facts {
 		f := &facts[i]
@@ -208,15 +220,18 @@ func (a *analysis) byTopicID(facts []kafkalogs.Fact) {
 		case kafkalogs.Shown:
 			continue
 		case kafkalogs.Opened:
-			opened[k], served[k] = f.TopicID, false
+			opened[k] = f.TopicID
+			served[k] = false
 		case kafkalogs.Role:
 			if f.New && served[k] {
 				delete(opened, k) // the line that opened it again is missing
 			}
-			f.TopicID, served[k] = cmp.Or(f.TopicID, opened[k]), true
+			f.TopicID = cmp.Or(f.TopicID, opened[k])
+			served[k] = true
 		}
 		if first[f.Partition] = cmp.Or(first[f.Partition], f.TopicID); f.TopicID != "" && f.TopicID != first[f.Partition] && !several[f.Partition] {
-			several[f.Partition], names = true, append(names, f.Partition)
+			several[f.Partition] = true
+			names = append(names, f.Partition)
 		}
 	}
 	for i := range facts {

@@ -72,7 +72,8 @@ func tentative(facts []kafkalogs.Fact) map[*kafkalogs.Fact]bool {
 	for i := range facts {
 		switch f := &facts[i]; f.Kind {
 		case kafkalogs.Elected:
-			role[f.Node], open[f.Node] = f, nil
+			role[f.Node] = f
+			open[f.Node] = nil
 		case kafkalogs.Following:
 			role[f.Node] = f
 		case kafkalogs.Resigned:

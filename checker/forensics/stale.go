@@ -34,7 +34,8 @@ func (a *analysis) staleLeaders(facts []kafkalogs.Fact) {
 					l.end = f
 				}
 				l = &loop{first: f}
-				loops, open[k] = append(loops, l), l
+				loops = append(loops, l)
+				open[k] = l
 			}
 			l.last = f
 			l.times++
@@ -49,20 +50,25 @@ func (a *analysis) staleLeaders(facts []kafkalogs.Fact) {
 	}
 	for _, l := range loops {
 		// Another node's lines have no order with the broker's, so epochs must show the end.
-		broker, own := l.first.To[0], l.first.To[0] == l.first.Node
+		broker := l.first.To[0]
+		own := l.first.To[0] == l.first.Node
 		if f := newest[replica{broker, l.first.Partition}]; l.end == nil && !own && f != nil && newer(f.State, l.first.State) {
 			l.end = f
 		}
-		kind, lines := Fenced, []*kafkalogs.Fact{l.first}
+		kind := Fenced
+		lines := []*kafkalogs.Fact{l.first}
 		text := fmt.Sprintf("%s acted as leader of %s on a state that had been replaced, and could not change the ISR: %s", nodeName(broker), l.first.Partition, l.first.Why)
 		if l.times > 1 {
-			text, lines = text+fmt.Sprintf("; it tried %d times", l.times)+lasted(l.first, l.last), append(lines, l.last)
+			text += fmt.Sprintf("; it tried %d times", l.times) + lasted(l.first, l.last)
+			lines = append(lines, l.last)
 		}
 		switch {
 		case l.end != nil:
-			text, lines = text+"; then it got a newer state", append(lines, l.end)
+			text += "; then it got a newer state"
+			lines = append(lines, l.end)
 		case own || l.times > 1: // a controller also refuses a single request that was merely slow
-			kind, text = Behind, text+"; no line shows that it got a newer state"
+			kind = Behind
+			text += "; no line shows that it got a newer state"
 			a.compared(Behind)
 		}
 		a.find(kind, l.first.Partition, text, lines...)

@@ -30,7 +30,8 @@ type Apart struct {
 
 // Check is like the function Check, without the allowed anomalies.
 func (a Apart) Check(of *histories.History, stop Stop) (r *Result, err error) {
-	r, b := newResult(), &bounds{stop: stop, leave: a}
+	r = newResult()
+	b := &bounds{stop: stop, leave: a}
 	b.within(func() {
 		var h *history
 		if h, err = join(of, b); err == nil {
@@ -44,7 +45,8 @@ func (a Apart) Check(of *histories.History, stop Stop) (r *Result, err error) {
 
 // CheckRegisters is like the function CheckRegisters, without the allowed anomalies.
 func (a Apart) CheckRegisters(of *histories.History, stop Stop) (r *Result, err error) {
-	r, b := newResult(), &bounds{stop: stop, leave: a}
+	r = newResult()
+	b := &bounds{stop: stop, leave: a}
 	b.within(func() { err = r.ofRegisters(of, b) })
 	r.finish(b)
 	return r, err
@@ -108,7 +110,8 @@ func (b *breadth) cutWithin(steps int) (cut, starved bool) {
 			for p.node() < int32(len(b.rest)) && wasted < mostSteps+512*len(part) {
 				b.steps = steps
 				if c := b.cycle(p); c == nil || !b.cut(c) {
-					starved, wasted = starved || b.steps < 0, wasted+steps-b.steps
+					starved = starved || b.steps < 0
+					wasted += steps - b.steps
 					break
 				}
 				cut = true
@@ -146,7 +149,8 @@ func (g *graph) remove(c Cycle, n int) (found bool) {
 	out := g.out[g.starts[from]:g.starts[from+1]]
 	for i, h := range out {
 		if h.edge() == c[n].edge && g.leads(h.node(), to) {
-			out[i], found = newHop(h.node(), removed), true
+			out[i] = newHop(h.node(), removed)
+			found = true
 		}
 	}
 	return found

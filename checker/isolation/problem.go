@@ -54,7 +54,8 @@ func (h *history) problemOf(ops []int32) *problem {
 	p := &problem{txns: make([]transaction, len(ops)), readers: make([][]int32, notRead+1)}
 	values := make(map[uint32]int32) // by the number of a state
 	for t, i := range ops {
-		p.txns[t].invoked, p.txns[t].due = h.Operations[i].Invoked, h.Operations[i].Completed
+		p.txns[t].invoked = h.Operations[i].Invoked
+		p.txns[t].due = h.Operations[i].Completed
 	}
 	for t := range ops {
 		h.look()
@@ -85,11 +86,13 @@ func (p *problem) addReads(h *history, ops []int32, t int32, values map[uint32]i
 		}
 		v := values[h.number(key, state)]
 		if v == notRead {
-			v, p.readers = int32(len(p.readers)), append(p.readers, nil)
+			v = int32(len(p.readers))
+			p.readers = append(p.readers, nil)
 			values[h.number(key, state)] = v
 		}
 		if readers := p.readers[v]; len(readers) == 0 || readers[len(readers)-1] != t {
-			p.readers[v], x.reads = append(readers, t), append(x.reads, v)
+			p.readers[v] = append(readers, t)
+			x.reads = append(x.reads, v)
 		}
 	}
 }

@@ -64,7 +64,8 @@ func (s *search) run(patience, most int) Answer {
 		s.look()
 		first := s.begin()
 		if s.begun > s.furthest {
-			s.furthest, since = s.begun, s.steps
+			s.furthest = s.begun
+			since = s.steps
 		}
 		if !s.advance(s.options(first)) && !s.back() {
 			return Violated
@@ -103,7 +104,8 @@ func (s *search) options(first int32) []int32 {
 	s.ready = s.ready[:0]
 	s.walk(first)
 	for n := 0; n < len(s.queue); n++ {
-		t, waits := s.queue[n], false
+		t := s.queue[n]
+		waits := false
 		for other := range s.awaited(t) {
 			waits = true
 			if other < s.begun {
@@ -136,7 +138,8 @@ func (s *search) walk(from int32) {
 
 func (s *search) visit(t int32) {
 	if s.marks[t] != s.mark {
-		s.marks[t], s.queue = s.mark, append(s.queue, t)
+		s.marks[t] = s.mark
+		s.queue = append(s.queue, t)
 	}
 }
 
@@ -168,7 +171,8 @@ func (s *search) awaited(t int32) func(yield func(int32) bool) {
 
 // rival reports whether other writes a key for which it matters that t comes first.
 func (s *search) rival(other, t int32) bool {
-	mine, theirs := s.txns[t].writes, s.txns[other].writes
+	mine := s.txns[t].writes
+	theirs := s.txns[other].writes
 	for len(mine) > 0 && len(theirs) > 0 {
 		s.steps++
 		switch {
@@ -236,7 +240,8 @@ func (s *search) trapped(t int32) bool {
 func (s *search) place(t int32) {
 	n := slices.Index(s.pending, t)
 	s.pending = slices.Delete(s.pending, n, n+1)
-	s.placed[t], s.order = true, append(s.order, t)
+	s.placed[t] = true
+	s.order = append(s.order, t)
 	for _, v := range s.txns[t].reads {
 		s.unread[v]--
 	}
@@ -256,15 +261,19 @@ func (s *search) back() bool {
 	for _, t := range slices.Backward(s.order[c.placed:]) {
 		for _, w := range slices.Backward(s.txns[t].writes) {
 			last := len(s.replaced) - 1
-			s.current[w.key], s.replaced = s.replaced[last], s.replaced[:last]
+			s.current[w.key] = s.replaced[last]
+			s.replaced = s.replaced[:last]
 		}
 		for _, v := range s.txns[t].reads {
 			s.unread[v]++
 		}
-		s.placed[t], s.pending = false, append(s.pending, t)
+		s.placed[t] = false
+		s.pending = append(s.pending, t)
 	}
 	s.pending = slices.DeleteFunc(s.pending, func(t int32) bool { return t >= c.begun })
 	slices.Sort(s.pending)
-	s.order, s.begun, s.tried = s.order[:c.placed], c.begun, int(c.tried)
+	s.order = s.order[:c.placed]
+	s.begun = c.begun
+	s.tried = int(c.tried)
 	return true
 }

@@ -113,7 +113,8 @@ func (z *serializer) near(ops []int32, at, patience int) []int32 {
 // spanning returns a window of ops with those whose reads may span it: the readers in and
 // after it of what was written in and before it, and the writers of that.
 func (z *serializer) spanning(ops, window []int32) []int32 {
-	part, last := slices.Clone(window), window[len(window)-1]
+	part := slices.Clone(window)
+	last := window[len(window)-1]
 	written := make([]bool, len(z.keys))
 	for _, i := range window {
 		for s, to, _ := z.steps(i); s < to; s++ {

@@ -18,7 +18,8 @@ func (h *history) judgeRealTime(l *log) {
 		at, process int32
 	}
 	// The message so far that was sent last, and the last of any other client.
-	latest, second := begun{at: nobody}, begun{at: nobody}
+	latest := begun{at: nobody}
+	second := begun{at: nobody}
 	for _, there := range l.places {
 		if there.polled == nobody {
 			continue
@@ -38,7 +39,8 @@ func (h *history) judgeRealTime(l *log) {
 		}
 		switch this := (begun{poll, h.sentAt(poll), op.Process}); {
 		case this.at > latest.at:
-			latest, second = this, other
+			latest = this
+			second = other
 		case this.at > second.at && this.process != latest.process:
 			second = this
 		}

@@ -22,7 +22,8 @@ var containerFlags = []string{"compose", "containers"}
 
 // placeContainers makes these flags mean --on connect, whose logins such containers have.
 func placeContainers(set *pflag.FlagSet) error {
-	i, on := slices.IndexFunc(containerFlags, set.Changed), set.Lookup("on")
+	i := slices.IndexFunc(containerFlags, set.Changed)
+	on := set.Lookup("on")
 	switch {
 	case i < 0 || on == nil:
 		return nil

@@ -14,7 +14,8 @@ func findDiskFaults(ctx context.Context, engine finding) finding {
 	if err := places.FindDisks(ctx, systems.Processes); err != nil {
 		return whyMissing(f, err)
 	}
-	f.Found, f.Where = true, "for processes"
+	f.Found = true
+	f.Where = "for processes"
 	if !engine.Found {
 		return f
 	}

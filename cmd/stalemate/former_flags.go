@@ -20,7 +20,8 @@ type formerName struct {
 func formerly(set *pflag.FlagSet, name, old string, value pflag.Value) {
 	current := set.Lookup(name)
 	f := set.VarPF(&formerName{Value: value, current: current}, old, "", current.Usage)
-	f.Hidden, f.NoOptDefVal = true, current.NoOptDefVal
+	f.Hidden = true
+	f.NoOptDefVal = current.NoOptDefVal
 }
 
 // Set sets the variable. The current flag then counts as given.

@@ -103,7 +103,8 @@ func lacking(some, others []nemesis.Fault) (names []string) {
 func listFaults(faults []nemesis.Fault, own map[string]string) string {
 	var actions, targets, others, allTargets []string
 	for _, t := range nemesis.TargetIndex() {
-		targets, allTargets = append(targets, listed(t.Name, t.About, faultColumn)), append(allTargets, t.Name)
+		targets = append(targets, listed(t.Name, t.About, faultColumn))
+		allTargets = append(allTargets, t.Name)
 	}
 	for _, e := range nemesis.Index(faults) {
 		about := cmp.Or(own[e.Name], e.About)

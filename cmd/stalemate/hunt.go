@@ -144,7 +144,8 @@ func newHuntOf(x experiment.Experiment, target string) *cobra.Command {
 			}
 		}
 		drawn := x
-		drawn.Faults, drawn.Schedule = cmp.Or(h.Faults, "kill"), ""
+		drawn.Faults = cmp.Or(h.Faults, "kill")
+		drawn.Schedule = ""
 		if err := allowKills(c, drawn); err != nil {
 			return err
 		}
@@ -160,7 +161,8 @@ func newHuntOf(x experiment.Experiment, target string) *cobra.Command {
 		report := newProgress(c.ErrOrStderr())
 		guard := newGuard(report)
 		defer guard.release()
-		h.Say, h.Hold = report.say, guard.holdsFor
+		h.Say = report.say
+		h.Hold = guard.holdsFor
 		s, err := h.Run(c.Context())
 		return announceHunt(c, s, err, s != nil && s.Finished, *asJSON)
 	}
@@ -211,7 +213,8 @@ func announceHunt(c *cobra.Command, s *hunt.State, failed error, whole, asJSON b
 		if err != nil {
 			failed = errors.Join(failed, err)
 		} else if next := worse(code, answerCode(told.Answer())); next != code {
-			code, all = next, slices.Insert(all, 0, told)
+			code = next
+			all = slices.Insert(all, 0, told)
 		} else {
 			all = append(all, told)
 		}
@@ -240,7 +243,8 @@ func announceHunt(c *cobra.Command, s *hunt.State, failed error, whole, asJSON b
 		_, err = fmt.Fprintf(out, "%s: %s", word, s.Summary(textStyle(out)))
 	}
 	for _, t := range reportsOf(c) {
-		format, some := reportFormats[t.format], all
+		format := reportFormats[t.format]
+		some := all
 		if !format.several {
 			some = all[:1]
 		}

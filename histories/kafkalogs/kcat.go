@@ -28,7 +28,8 @@ func (k *kcatText) line(text string, f *Fact) (told, damaged bool) {
 		if m == nil || k.topic == "" || number(m[2]) == Unknown {
 			return false, true
 		}
-		f.Kind, f.Partition = Shown, k.topic+"-"+m[1]
+		f.Kind = Shown
+		f.Partition = k.topic + "-" + m[1]
 		f.State.Leader, f.State.ISR = number(m[2]), replicas(m[3])
 	case strings.Contains(text, " partitions:"):
 		m := kcatTopic().FindStringSubmatch(text)
@@ -80,7 +81,8 @@ func (k *kcatJSON) add(text string, line int) bool {
 		if text != "{" && (start < 0 || !strings.Contains(text, kcatMark)) {
 			return false
 		}
-		text, k.first = text[start:], line
+		text = text[start:]
+		k.first = line
 	}
 	if k.text.Len() <= longestAnswer {
 		k.text.WriteString(text)
@@ -123,7 +125,8 @@ func (k *kcatJSON) take(blank Fact) (facts []Fact, unread int) {
 		if err != nil || !whole {
 			return facts, blank.Line
 		}
-		facts, text = append(facts, more...), strings.TrimLeft(text[in.InputOffset():], ", ")
+		facts = append(facts, more...)
+		text = strings.TrimLeft(text[in.InputOffset():], ", ")
 	}
 	return facts, 0
 }
@@ -134,12 +137,15 @@ func (a *kcatAnswer) facts(blank Fact) (facts []Fact, whole bool) {
 	from := "from " + a.From.Name + ": "
 	if a.Query.Topic == "*" {
 		f := blank
-		f.Kind, f.Text = Listing, from+"all topics"
+		f.Kind = Listing
+		f.Text = from + "all topics"
 		facts = append(facts, f)
 	}
 	for _, t := range a.Topics {
 		f := blank
-		f.Kind, f.Topic, f.Partitions = Listed, t.Topic, len(t.Partitions)
+		f.Kind = Listed
+		f.Topic = t.Topic
+		f.Partitions = len(t.Partitions)
 		f.Text = fmt.Sprintf("%stopic %s, %s", from, t.Topic, cmp.Or(t.Error, fmt.Sprint("partitions: ", len(t.Partitions))))
 		facts = append(facts, f)
 		for _, p := range t.Partitions {
@@ -147,7 +153,9 @@ func (a *kcatAnswer) facts(blank Fact) (facts []Fact, whole bool) {
 				return nil, false
 			}
 			f := blank
-			f.Kind, f.Partition, f.State.Leader = Shown, fmt.Sprint(t.Topic, "-", *p.Partition), *p.Leader
+			f.Kind = Shown
+			f.Partition = fmt.Sprint(t.Topic, "-", *p.Partition)
+			f.State.Leader = *p.Leader
 			if p.ISRs != nil {
 				f.State.ISR = []int32{}
 			}

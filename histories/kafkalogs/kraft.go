@@ -5,7 +5,9 @@ import "strings"
 // replayed reads a PartitionRecord: "orders-0 with topic ID X" and the whole state.
 func replayed(s speaker, v []string, f *Fact) bool {
 	name, id, _ := strings.Cut(v[0], " with topic ID ")
-	f.Kind, f.Controller, f.TopicID = Replayed, s.id, id
+	f.Kind = Replayed
+	f.Controller = s.id
+	f.TopicID = id
 	ok := about(v[1], name, f)
 	f.New = f.State.PartitionEpoch == 0 && strings.HasSuffix(name, "-0")
 	return ok

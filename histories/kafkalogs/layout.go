@@ -81,10 +81,12 @@ func patternLine(s string) (l line, ok bool) {
 	if at < 0 {
 		return l, false
 	}
-	l.time, l.message = lastTime(s[:min(at, longestPrefix)]), strings.TrimSpace(s[at:])
+	l.time = lastTime(s[:min(at, longestPrefix)])
+	l.message = strings.TrimSpace(s[at:])
 	if i := strings.LastIndex(l.message, " ("); i >= 0 {
 		if logger, rest, closed := strings.Cut(l.message[i+2:], ")"); closed && telling(rest) == 0 && strings.Contains(logger, ".") && !strings.Contains(logger, " ") {
-			l.logger, l.message = logger, l.message[:i]
+			l.logger = logger
+			l.message = l.message[:i]
 		}
 	}
 	return l, ok || l.time != ""

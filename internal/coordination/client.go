@@ -78,7 +78,8 @@ func (c *client) end(orderly bool) {
 	if c.session != nil {
 		c.session.End(orderly)
 	}
-	c.session, c.id = nil, ""
+	c.session = nil
+	c.id = ""
 	c.nodes = slices.DeleteFunc(c.nodes, func(n tree.Change) bool { return n.Ephemeral })
 }
 
@@ -179,7 +180,8 @@ func (c *client) Invoke(ctx context.Context, op systems.Op) systems.Outcome {
 		if c.change.Elect {
 			c.epoch, answer = epoch, append(answer, field("epoch", histories.Int(epoch)))
 		}
-		o.Type, o.Value = histories.OK, histories.Map(answer...)
+		o.Type = histories.OK
+		o.Value = histories.Map(answer...)
 	case errors.Is(err, tree.ErrRefused):
 		o.Type = histories.Fail
 		o.Conflict = errors.Is(err, tree.ErrTaken) || errors.Is(err, tree.ErrFenced)

@@ -144,7 +144,8 @@ func (w *Workload) readAll(ctx context.Context, clients []*client, marks ...hist
 		wait.Go(func() {
 			for i, failed := 0, 0; i < len(w.folders) && failed < finalTries; {
 				if c.Sender.Send(ctx, c.reading(w.folders[i]), marks...).Type == histories.OK {
-					i, failed = i+1, 0
+					i++
+					failed = 0
 				} else {
 					failed++
 				}

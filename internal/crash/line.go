@@ -72,7 +72,8 @@ func Line(log string, status int) string {
 			last, _ = plain(line)
 		}
 		if r, text := explain(lines, i); r > best && records <= reach[r] && !harmless.MatchString(text) {
-			best, found = r, text
+			best = r
+			found = text
 		}
 		if !inTrace.MatchString(line) {
 			records++
@@ -102,7 +103,8 @@ func Status(err error) int {
 
 // explain returns the explanation that begins at a line, if one does.
 func explain(lines []string, i int) (rank, string) {
-	line, rest := lines[i], lines[i+1:]
+	line := lines[i]
+	rest := lines[i+1:]
 	switch {
 	case line == "" || line[0] == ' ' || line[0] == '\t':
 	case line[0] == '{':
@@ -134,7 +136,8 @@ func explain(lines []string, i int) (rank, string) {
 // whether the program went on.
 func thrown(lines []string, i int) (rank, string) {
 	const messageLines = 5
-	cause, rest := lines[i], lines[i+1:]
+	cause := lines[i]
+	rest := lines[i+1:]
 	first := slices.IndexFunc(rest[:min(len(rest), messageLines)], frame.MatchString)
 	if first < 0 && !strings.HasPrefix(cause, "Exception in thread") {
 		return none, ""

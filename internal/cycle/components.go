@@ -82,7 +82,8 @@ func (s *depthFirst[N]) reach(n N) {
 // back records that a node leads to another. The numbers of parts are above all others.
 func (s *depthFirst[N]) back(v *visit[N], to N) {
 	if s.Of[to] < s.Of[v.node] {
-		s.Of[v.node], v.low = s.Of[to], true
+		s.Of[v.node] = s.Of[to]
+		v.low = true
 	}
 }
 

@@ -54,7 +54,8 @@ func (s *Search[E]) Through(start int32) {
 			if s.reached[start].mark == s.mark {
 				s.Best = make([]E, length)
 				for i := range slices.Backward(s.Best) {
-					s.Best[i], start = s.reached[start].by, s.reached[start].before
+					s.Best[i] = s.reached[start].by
+					start = s.reached[start].before
 				}
 				return
 			}

@@ -126,12 +126,15 @@ func (a *aim) drive(ctx context.Context, stop <-chan struct{}, s *spare) {
 		}
 		begun := time.Now()
 		s.outcome = s.Do(ctx, key)
-		s.done, s.took = time.Now(), time.Since(begun)
+		s.done = time.Now()
+		s.took = time.Since(begun)
 		s.sent++
 		if s.outcome == histories.OK {
-			s.failed, s.succeeded = 0, s.succeeded+1
+			s.failed = 0
+			s.succeeded++
 		} else {
-			s.failed, s.succeeded = s.failed+1, 0
+			s.failed++
+			s.succeeded = 0
 		}
 	}
 }
@@ -163,7 +166,9 @@ func (a *aim) next(s *spare) (key string, pause time.Duration, changed <-chan st
 	defer a.mu.Unlock()
 	now := time.Now()
 	if s.heirs != a.heirs {
-		s.heirs, s.sent, s.failed = a.heirs, 0, 0
+		s.heirs = a.heirs
+		s.sent = 0
+		s.failed = 0
 	}
 	if s.Path != "" {
 		key, pause = a.nextRead(s, now)
@@ -206,7 +211,8 @@ func (a *aim) nextRead(s *spare, now time.Time) (key string, pause time.Duration
 	if slices.Contains(a.hit, s.Node) {
 		return "", idle
 	}
-	keys, last := a.inheritance(), s.rank == *s.of-1
+	keys := a.inheritance()
+	last := s.rank == *s.of-1
 	switch {
 	case s.Node == a.heir && last && s.sent < keys.round() && a.heirs > 1:
 		// The first reader may be waiting for an answer from before the election.
@@ -260,10 +266,12 @@ func (a *aim) probe(ctx context.Context, stop <-chan struct{}, probe Probe) {
 	defer cancel()
 	for {
 		a.mu.Lock()
-		pause, changed := idle, a.changed.next()
+		pause := idle
+		changed := a.changed.next()
 		for node := range a.writers {
 			if a.vacant && !slices.Contains(a.hit, node) {
-				pause, changed = easyPause, nil
+				pause = easyPause
+				changed = nil
 				wait.Go(func() {
 					if probe(ctx, node) {
 						a.accepts(node)

@@ -92,7 +92,8 @@ func (s *scope) elect(node string, now time.Time) {
 		s.leaving[s.leader].replaced = now
 	}
 	delete(s.leaving, node)
-	s.former, s.leader = s.leader, node
+	s.former = s.leader
+	s.leader = node
 	s.elected = now
 	s.led = false
 	if node != s.heir {

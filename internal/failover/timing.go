@@ -46,9 +46,12 @@ func (t *timing) usual() time.Duration {
 // committed.
 func (w *Watch) AwaitWrite(ctx context.Context, part float64) {
 	w.mu.Lock()
-	next, delay := w.timing.writing.next(), time.Duration(part*float64(w.timing.usual()))
+	next := w.timing.writing.next()
+	delay := time.Duration(part * float64(w.timing.usual()))
 	if part == 1 {
-		next, delay, w.timing.awaited = w.timing.written.next(), 0, time.Now()
+		next = w.timing.written.next()
+		delay = 0
+		w.timing.awaited = time.Now()
 	}
 	w.mu.Unlock()
 	select {
@@ -70,7 +73,8 @@ func (w *Watch) AwaitWrite(ctx context.Context, part float64) {
 func (w *Watch) AwaitTick(ctx context.Context, tick time.Duration) {
 	w.mu.Lock()
 	cluster := w.scopes[wholeCluster]
-	elected, seen := cluster.elected, cluster.former != ""
+	elected := cluster.elected
+	seen := cluster.former != ""
 	w.mu.Unlock()
 	if seen && tick > 0 {
 		const margin = 20 // parts of a tick, by one of which the leader's timer may be late

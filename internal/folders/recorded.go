@@ -58,16 +58,20 @@ var maelstromWorkloads = map[string]Test{
 // TestIn returns what the folder of a run records. Anything that it leaves open stays at the
 // defaults, which are the strictest.
 func TestIn(dir string) Test {
-	log, results := parseLog(readSome(dir, logFile)), readSome(dir, resultsFile)
+	log := parseLog(readSome(dir, logFile))
+	results := readSome(dir, resultsFile)
 	has := func(keys ...string) bool {
 		return !slices.ContainsFunc(keys, func(key string) bool { return !bytes.Contains(results, []byte(":"+key+" ")) })
 	}
-	workload, source := log.workload(), logFile
+	workload := log.workload()
+	source := logFile
 	if log.silent() && (has("net", "servers", "msg-count") || IsFolder(filepath.Join(dir, "node-logs"))) {
-		workload, source = filepath.Base(filepath.Dir(resolved(dir))), "the name of the test's folder"
+		workload = filepath.Base(filepath.Dir(resolved(dir)))
+		source = "the name of the test's folder"
 		for key, name := range map[string]string{"stable-count": "g-set", "acceptable": "pn-counter", "worst-realtime-lag": "kafka"} {
 			if has(key, "servers") && maelstromWorkloads[workload].Model != maelstromWorkloads[name].Model {
-				workload, source = name, "the fields of "+resultsFile
+				workload = name
+				source = "the fields of " + resultsFile
 			}
 		}
 	}

@@ -38,7 +38,8 @@ func (t *callerTable[V]) set(who caller, v V) {
 
 // take removes an entry, and returns it.
 func (t *callerTable[V]) take(who caller) (v V, ok bool) {
-	at, last := slices.Index(t.callers, who), len(t.callers)-1
+	at := slices.Index(t.callers, who)
+	last := len(t.callers) - 1
 	if at < 0 {
 		if len(t.more) > 0 {
 			v, ok = t.more[who]

@@ -57,7 +57,9 @@ func (f *file) half(it *item, m meaning, skip string) (n int, err error) {
 	if c.named == nil {
 		c.named = map[histories.Value]caller{}
 	}
-	who, id, byID := c.byClient(it.Process), f.cols.get(idRole), f.cols.has(idRole)
+	who := c.byClient(it.Process)
+	id := f.cols.get(idRole)
+	byID := f.cols.has(idRole)
 	if byID {
 		who = c.byID(id)
 	}

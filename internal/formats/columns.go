@@ -230,7 +230,8 @@ func (c *columns) fill(fields []histories.Field) error {
 			}
 			c.inTurn[i] = col
 		}
-		col.value, col.row = f.Value, c.row
+		col.value = f.Value
+		col.row = c.row
 		if col.marks && isFilled(f.Value) {
 			c.marked = append(c.marked, col)
 		}

@@ -29,7 +29,9 @@ type table struct {
 
 func (t table) reader(in io.Reader) *csv.Reader {
 	c := csv.NewReader(in)
-	c.Comma, c.FieldsPerRecord, c.TrimLeadingSpace = t.comma, -1, t.comma != '\t'
+	c.Comma = t.comma
+	c.FieldsPerRecord = -1
+	c.TrimLeadingSpace = t.comma != '\t'
 	c.ReuseRecord = true
 	return c
 }
@@ -72,11 +74,13 @@ type rowReader struct {
 func (r *rowReader) next() (row []string, line int, err error) {
 	ahead, _ := r.buffered.Peek(r.buffered.Buffered())
 	if n := bytes.IndexByte(ahead, '\n'); n >= 0 && bytes.IndexByte(ahead[:n], '"') < 0 {
-		text, from := string(ahead[:n]), 0
+		text := string(ahead[:n])
+		from := 0
 		r.row = r.row[:0]
 		for i := range n {
 			if text[i] == byte(r.comma) {
-				r.row, from = append(r.row, text[from:i]), i+1
+				r.row = append(r.row, text[from:i])
+				from = i + 1
 			}
 		}
 		r.line++
@@ -98,7 +102,9 @@ func (r *rowReader) next() (row []string, line int, err error) {
 	first, _ := r.quoted.FieldPos(0)
 	last, _ := r.quoted.FieldPos(len(row) - 1)
 	last += strings.Count(row[len(row)-1], "\n")
-	line, r.line, r.counted = r.line+first-r.counted, r.line+last-r.counted, last
+	line = r.line + first - r.counted
+	r.line += last - r.counted
+	r.counted = last
 	return row, line, nil
 }
 
@@ -182,7 +188,8 @@ func distinctColumns(header []string) error {
 // cell returns the value of a cell that is not empty. Numbers other than plain integers stay
 // text, so that 007 is not 7, and times keep their digits.
 func cell(text string) (v histories.Value) {
-	n, i := int64(0), 0
+	n := int64(0)
+	i := 0
 	for ; i < len(text) && text[i]-'0' <= 9; i++ {
 		n = 10*n + int64(text[i]-'0')
 	}

@@ -54,9 +54,11 @@ func (l *layout) eventFields(s *sample, kind string) error {
 	}
 	// Porcupine has the request and the answer in one field. With the function beside it, that is a value.
 	value := cmp.Or(Mapping{}.find("value", only(rest, func(name string) bool { return !s.isEntry(name) })), l.first("value"))
-	input, output := l.find("input", rest), l.find("output", rest)
+	input := l.find("input", rest)
+	output := l.find("output", rest)
 	if (l.first("f") == "" || strings.HasPrefix(l.first("f"), value+".")) && s.some(value, isMap) {
-		input, output = cmp.Or(input, value), cmp.Or(output, value)
+		input = cmp.Or(input, value)
+		output = cmp.Or(output, value)
 	}
 	if l.explicit && !s.some(input, isMap) && !s.some(output, isMap) && !s.some(l.first("f"), isMap) {
 		return nil
@@ -78,7 +80,8 @@ func (l *layout) eventFields(s *sample, kind string) error {
 func (l *layout) pairs(s *sample, kind, id string) bool {
 	open := map[histories.Value]bool{}
 	for _, rec := range s.records[:s.first] {
-		v, call := rec.get(id), l.meaning(rec.get(kind)) == called
+		v := rec.get(id)
+		call := l.meaning(rec.get(kind)) == called
 		if v.IsNil() || open[v] == call {
 			return false
 		}
@@ -91,7 +94,8 @@ func (l *layout) pairs(s *sample, kind, id string) bool {
 func (l *layout) operationFields(s *sample) error {
 	if patterns, given := l.asked("type"); given { // there it is the outcome
 		l.Fields["outcome"] = cmp.Or(l.Fields["outcome"], l.Fields["type"])
-		l.of["outcome"], l.of["type"] = patterns, nil
+		l.of["outcome"] = patterns
+		l.of["type"] = nil
 	}
 	output := l.find("output", s.names)
 	if l.Fields["output"] != "" {
@@ -115,7 +119,9 @@ func (l *layout) open(s *sample, input, output string) {
 	} else if input == "" {
 		input = cmp.Or(only(s.names, func(name string) bool { return isCalled(name, "args", "params", "req") && s.some(name, isMap) })...)
 	}
-	l.input, l.output, l.opened = input, output, []string{input, output}
+	l.input = input
+	l.output = output
+	l.opened = []string{input, output}
 	for more := l.opened; len(more) > 0; l.opened = append(l.opened, more...) {
 		l.flatten(s)
 		parents := more
@@ -165,12 +171,14 @@ func (l *layout) halves(s *sample, asked, answered []string) error {
 	}
 	plain := func(name string) bool { return !l.matches("f", f, name) && (!l.opens(name) || !s.some(name, isMap)) }
 	whole := l.find("value", only(asked, plain)) == "" && l.input != "" && f != l.input && !strings.HasPrefix(f, l.input+".")
-	asked, answered = only(asked, plain), only(answered, plain)
+	asked = only(asked, plain)
+	answered = only(answered, plain)
 	for _, role := range []string{"value", "expected", "new"} {
 		l.alike(role, asked)
 	}
 	if _, given := l.Fields["value"]; whole && !given {
-		l.of["value"], l.wholes = []string{l.input}, append(l.wholes, l.input)
+		l.of["value"] = []string{l.input}
+		l.wholes = append(l.wholes, l.input)
 	}
 	// These say where an operation went, and may stand on either side, but not within its value.
 	outside := func(name string) bool { return !relates(l.wholes, name, within) || l.assigned(name) }

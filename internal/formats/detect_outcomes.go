@@ -63,9 +63,11 @@ func (l *layout) outputIsOutcome(s *sample) bool {
 		return false
 	}
 	isWord := func(v histories.Value) bool { return l.meaning(v) >= happened || !isFilled(v) || looksLikeOutcome(v) }
-	says, hasOthers := false, false
+	says := false
+	hasOthers := false
 	s.each(l, func(c *columns, f string) {
-		output, value := c.get(outputRole), c.get(valueRole)
+		output := c.get(outputRole)
+		value := c.get(valueRole)
 		if f == "read" {
 			says = says || l.meaning(output) == happened || (l.intervals && isTrue(output) && isFilled(value) && value != output)
 			hasOthers = hasOthers || (isFilled(value) && value == output) || !isWord(output)

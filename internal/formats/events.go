@@ -23,7 +23,8 @@ type namedFunction struct {
 
 // nameFunction returns what a word for a function means.
 func (f *file) nameFunction(v histories.Value) *namedFunction {
-	name, meant := word(v), f.layout.function(v)
+	name := word(v)
+	meant := f.layout.function(v)
 	named := &namedFunction{name: meant, bit: f.cols.shapes.bit(meant)}
 	switch _, asked := f.layout.Functions[name]; {
 	case asked || meant == name || name == "get" || name == "put": // the builder knows these
@@ -79,7 +80,8 @@ func (f *file) place(e *histories.Event) error {
 		switch named := r == nodeRole || r == pathRole; {
 		case (named && isName) || (!named && isInt && n >= 0):
 		case named && isInt:
-			parsed.Node, parsed.Path = strconv.FormatInt(n, 10), strconv.FormatInt(n, 10)
+			parsed.Node = strconv.FormatInt(n, 10)
+			parsed.Path = strconv.FormatInt(n, 10)
 		case r == processRole && isName && name > "A":
 			parsed.Process = histories.Process{Name: name}
 		default:
@@ -114,7 +116,8 @@ func parseField(name string, v histories.Value) (histories.Event, error) {
 
 // event converts the record of one event, and returns 0 if it is left out. skip is a reason for that, or "".
 func (f *file) event(skip string) (n int, err error) {
-	it, c := &f.now[0], f.cols
+	it := &f.now[0]
+	c := f.cols
 	at, err := f.second.stamp(c.get(timeRole), f.layout.units[timeRole])
 	if err != nil {
 		return 0, err
@@ -124,7 +127,8 @@ func (f *file) event(skip string) (n int, err error) {
 	if err := cmp.Or(f.place(&it.Event), f.setTime(it, at)); err != nil {
 		return 0, err
 	}
-	kind, m := c.get(typeRole), f.kind
+	kind := c.get(typeRole)
+	m := f.kind
 	if m == 0 {
 		if kind.IsNil() {
 			return 0, fmt.Errorf("expected a type (invoke, ok, fail or info) in the field %s, found an event without one", f.layout.first("type"))
@@ -138,7 +142,8 @@ func (f *file) event(skip string) (n int, err error) {
 			word(kind), Mapping{Words: map[string]string{word(kind): likely}}.flags())
 	}
 	it.Type, it.Value, it.Extra = eventTypes[m], c.get(valueRole), c.extra
-	f.changed, f.indexed = f.changed || word(kind) != it.Type.String(), f.indexed || it.Index >= 0
+	f.changed = f.changed || word(kind) != it.Type.String()
+	f.indexed = f.indexed || it.Index >= 0
 	if err := f.checkExtras(it); err != nil {
 		return 0, err
 	}

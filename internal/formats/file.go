@@ -187,7 +187,8 @@ func (f *file) adopt(l *layout, s *sample) {
 // convert passes on the events of a record.
 func (f *file) convert(rec record) error {
 	it := &f.now[0]
-	it.file, it.line = f.name, rec.line
+	it.file = f.name
+	it.line = rec.line
 	f.converted++
 	err := f.cols.load(rec)
 	if err == nil && f.cols.isNovel(f.classify()) && f.converted > sampleSize {
@@ -254,7 +255,8 @@ func (f *file) passAll(n int) error {
 
 // leftOut says why the mapping leaves a marked record out, or returns "".
 func (f *file) leftOut() (why string, err error) {
-	l, c := f.layout, f.cols
+	l := f.layout
+	c := f.cols
 	marked := func(patterns []string) (name string) {
 		if i := slices.IndexFunc(c.marked, func(c *column) bool { return relates(patterns, c.name, same) }); i >= 0 {
 			name = c.marked[i].name

@@ -61,7 +61,10 @@ func onlyCompletions(items []item) bool {
 func (r *reading) invokeOf(it *item) item {
 	r.change("there are only completions, so each transaction counts as running alone, in the order of the file; levels with real time, such as the default, rest on that")
 	call := *it
-	call.Type, call.Index, call.Error, call.Extra = histories.Invoke, -1, "", nil
+	call.Type = histories.Invoke
+	call.Index = -1
+	call.Error = ""
+	call.Extra = nil
 	if asked := request(it.Value); !asked.IsNil() {
 		call.Value = asked
 	}
@@ -84,7 +87,8 @@ func MarkLastReads(h *histories.History, n int) bool {
 	if n <= 0 || n > len(h.Operations) || hasFinal(h) {
 		return false
 	}
-	last, clients := h.Operations[len(h.Operations)-n:], map[int32]bool{}
+	last := h.Operations[len(h.Operations)-n:]
+	clients := map[int32]bool{}
 	for _, op := range last {
 		if op.F != histories.Read || clients[op.Process] {
 			return false

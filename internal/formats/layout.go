@@ -85,7 +85,8 @@ func fieldNames(records []record) (names []string) {
 	for _, rec := range records {
 		for _, f := range rec.fields {
 			if !seen[f.Name] {
-				seen[f.Name], names = true, append(names, f.Name)
+				seen[f.Name] = true
+				names = append(names, f.Name)
 			}
 		}
 	}
@@ -292,7 +293,8 @@ func detect(m Mapping, raw, late []record) (*layout, *sample, error) {
 		l.units[r] = unitOfField(l.first(roleNames[r]), roles[roleNames[r]])
 	}
 	for f, how := range l.Returns {
-		l.returns[cmp.Or(synonyms[fold(f)], fold(f))], l.rewrites = how, l.rewrites || how != none
+		l.returns[cmp.Or(synonyms[fold(f)], fold(f))] = how
+		l.rewrites = l.rewrites || how != none
 	}
 	l.filled = only(s.names, func(name string) bool { return s.some(name, isFilled) })
 	l.findSteps(s)

@@ -133,7 +133,8 @@ func relate(pattern, name string) relation {
 		case p != "*" && !strings.EqualFold(p, strings.TrimSpace(n)):
 			return 0
 		case deeper && nested:
-			pattern, name = patterns, names
+			pattern = patterns
+			name = names
 		case deeper:
 			return around
 		case nested:

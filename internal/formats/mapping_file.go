@@ -90,7 +90,8 @@ func sameOperations(a, b *histories.History) bool {
 	}
 	return slices.EqualFunc(a.Operations, b.Operations, func(x, y histories.Operation) bool {
 		sameValues := a.Data.Unpack(x.Argument) == b.Data.Unpack(y.Argument) && a.Data.Unpack(x.Result) == b.Data.Unpack(y.Result)
-		y.Argument, y.Result = x.Argument, x.Result
+		y.Argument = x.Argument
+		y.Result = x.Result
 		return sameValues && x == y
 	})
 }

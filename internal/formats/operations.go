@@ -11,7 +11,9 @@ import (
 
 // operation converts a record that is a whole operation into two events, or none if it is left out.
 func (f *file) operation() (n int, err error) {
-	call, done, c := &f.now[0], &f.now[1], f.cols
+	call := &f.now[0]
+	done := &f.now[1]
+	c := f.cols
 	if err := f.place(&call.Event); err != nil {
 		return 0, err
 	}
@@ -71,7 +73,8 @@ func (f *file) returnTime(call stamp) (at stamp, returns bool, err error) {
 
 // request completes the value of a call.
 func (f *file) request(call *item) error {
-	c, l := f.cols, f.layout
+	c := f.cols
+	l := f.layout
 	switch name := call.F; {
 	case (name == "" && l.intervals) || name == "true" || name == "false" || isDigits(strings.TrimPrefix(name, "-")):
 		return fmt.Errorf("expected the name of a function in %s, found %q; name the codes with --function, such as --function 0=get,1=put", l.first("f"), name)
@@ -157,7 +160,8 @@ func (f *file) answer(call, done *item, kind meaning) error {
 
 // output returns what the operation of the record returned, and notes the column that has it.
 func (f *file) output(call, done *item) (output histories.Value) {
-	c, l := f.cols, f.layout
+	c := f.cols
+	l := f.layout
 	output = c.get(outputRole)
 	f.result = c.columnOf(outputRole)
 	isInValue := !c.has(outputRole) || (!l.intervals && output.IsNil() && l.input == "" && !done.Value.IsNil())

@@ -146,7 +146,8 @@ func (r *reading) isProvisional() bool { return r.outdated || !r.confirmedBy(r.s
 func (r *reading) build(read func() error) (*histories.History, error) {
 	var b histories.Builder
 	var write item // the last one, while none has a value
-	valued, position := false, 0
+	valued := false
+	position := 0
 	r.take = func(it *item) error {
 		if position == 0 && r.timeline != nil {
 			b.Expect(r.timeline.n)

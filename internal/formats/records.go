@@ -45,7 +45,8 @@ func withEntries(fields []histories.Field, of histories.Field) []histories.Field
 // fields such as Input.Key. It removes a prefix from all names.
 func nested(fields []histories.Field, prefix string) (whole []histories.Field) {
 	for i := 0; i < len(fields); i++ {
-		f, from := fields[i], i+1
+		f := fields[i]
+		from := i + 1
 		for f.Value == emptyMap && i+1 < len(fields) && strings.HasPrefix(fields[i+1].Name, f.Name+".") {
 			i++
 		}
@@ -68,7 +69,8 @@ const mostElements = 16
 // comments returns the length of the comment lines at the start of a text. In EDN, # begins
 // tags and sets as well.
 func comments(head []byte) (n int) {
-	at, certain := 0, true
+	at := 0
+	certain := true
 	for line := range bytes.Lines(head) {
 		at += len(line)
 		switch text := bytes.TrimSpace(line); {
@@ -79,7 +81,8 @@ func comments(head []byte) (n int) {
 			}
 			return 0
 		default:
-			n, certain = at, certain && (len(text) == 1 || bytes.ContainsAny(text[1:2], " \t/#!"))
+			n = at
+			certain = certain && (len(text) == 1 || bytes.ContainsAny(text[1:2], " \t/#!"))
 		}
 	}
 	return 0

@@ -52,7 +52,8 @@ func (f *file) returned(call, done *item, output histories.Value) error {
 		bothAbsent := isAbsence(word(output)) && isAbsence(word(expected))
 		if f.expected(output) != expected && !bothAbsent {
 			f.note("a cas that returned another value than it expected counts as a read of that value")
-			call.F, done.F = "read", "read"
+			call.F = "read"
+			done.F = "read"
 			call.Value = histories.Nil
 			done.Value = f.expected(output)
 		}
@@ -63,12 +64,14 @@ func (f *file) returned(call, done *item, output histories.Value) error {
 
 // returnedValue turns a change that returned the old or the new value into a cas.
 func (f *file) returnedValue(call, done *item, output histories.Value, how string) error {
-	old, next := f.expected(output), call.Value
+	old := f.expected(output)
+	next := call.Value
 	switch call.F {
 	case "delete":
 		next = histories.Nil
 	case "append":
-		text, tail := word(output), word(call.Value)
+		text := word(output)
+		tail := word(call.Value)
 		if output.Kind() == histories.ListKind || call.Value.Kind() == histories.ListKind {
 			return fmt.Errorf("--returns append=%s: expected text, found a list; set --returns append=none", how)
 		}
@@ -81,7 +84,8 @@ func (f *file) returnedValue(call, done *item, output histories.Value, how strin
 			if !ok { // a result without the tail is a value that cannot have been there
 				head = text + " (without the appended " + tail + ")"
 			}
-			old, next = histories.String(head), histories.String(text)
+			old = histories.String(head)
+			next = histories.String(text)
 		}
 	}
 	f.note("a change that returned a value counts as a cas")
@@ -164,7 +168,8 @@ func (f *file) askSum(function string) {
 	if f.result == nil || f.isAsked("returns "+function) {
 		return
 	}
-	old, unchecked := returnsChoice(function, "old"), returnsChoice(function, none)
+	old := returnsChoice(function, "old")
+	unchecked := returnsChoice(function, none)
 	old.isExcuse = true
 	unchecked.isExcuse = true
 	unchecked.implausible = func(first, _ *histories.History) bool { return sumsAreReachable(first) }

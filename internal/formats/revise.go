@@ -13,7 +13,8 @@ const mostRevisions = 200
 // revise detects the layout again, for a record after the sample that uses a field in a new way. If the
 // records before it may have been misread, the pass is outdated.
 func (f *file) revise(rec record) error {
-	old, late := f.layout, &f.input.late[f.number]
+	old := f.layout
+	late := &f.input.late[f.number]
 	whole := record{rec.line, nested(rec.fields, "")}
 	if old.preset.Name != "" || slices.ContainsFunc(*late, func(known record) bool { return slices.Equal(known.fields, whole.fields) }) {
 		return nil
@@ -42,7 +43,8 @@ type roleOfField struct{ role, name string }
 
 // shareSignals gives a file the flags of the files that it is merged with, and gives them its own.
 func (f *file) shareSignals(s *sample) {
-	l, in := f.layout, f.input
+	l := f.layout
+	in := f.input
 	if !f.merging || l.explicit {
 		return
 	}

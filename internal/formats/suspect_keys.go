@@ -14,7 +14,8 @@ import (
 // them, there are several values, and some value repeats. It returns one of the records.
 func (r *reading) partitions(names []string, h *histories.History) (e example, ok bool) {
 	counts := map[histories.Value]int{}
-	having, all := 0, 0
+	having := 0
+	all := 0
 	for _, g := range r.survey.groups {
 		if g.calls == r.intervals {
 			continue

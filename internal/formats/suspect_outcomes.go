@@ -137,7 +137,8 @@ func (r *reading) varyingGroups(idle *idleField) (varying []*group) {
 		if g.calls {
 			continue
 		}
-		withResults, succeeded := 0, 0
+		withResults := 0
+		succeeded := 0
 		for _, c := range g.cases(idle.name) {
 			withResults += min(c.results, 1)
 			succeeded += min(c.happened, 1)

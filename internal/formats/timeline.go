@@ -74,9 +74,12 @@ func (t *timeline) span(i int32) *span { return &t.chunks[i/spansPerChunk][i%spa
 
 // begin starts the next file. Clients keep their numbers unless another file has the same.
 func (t *timeline) begin(file string) {
-	t.file, t.byNumber = file, map[int]*client{}
+	t.file = file
+	t.byNumber = map[int]*client{}
 	if t.taken == nil {
-		t.taken, t.labelOf, t.extras = map[int]bool{nobody.Client: true}, map[label]int32{}, map[edgeID][]histories.Field{}
+		t.taken = map[int]bool{nobody.Client: true}
+		t.labelOf = map[label]int32{}
+		t.extras = map[edgeID][]histories.Field{}
 	}
 }
 
@@ -87,7 +90,10 @@ func (t *timeline) client(number int) *client {
 		if !t.taken[number] {
 			c.free = []int{number}
 		}
-		t.byNumber[number], t.taken[number], t.clients, t.unused = c, true, append(t.clients, c), max(t.unused, number+1)
+		t.byNumber[number] = c
+		t.taken[number] = true
+		t.clients = append(t.clients, c)
+		t.unused = max(t.unused, number+1)
 	}
 	return c
 }
@@ -97,7 +103,8 @@ func (t *timeline) label(l label) int32 {
 		n, ok := t.labelOf[l]
 		if !ok {
 			n = int32(len(t.labels))
-			t.labelOf[l], t.labels = n, append(t.labels, l)
+			t.labelOf[l] = n
+			t.labels = append(t.labels, l)
 		}
 		return n
 	})
@@ -110,7 +117,8 @@ func (t *timeline) add(it *item, extras bool) error {
 		return nil
 	}
 	n := it.Process.Client
-	c, side := t.client(n), 1
+	c := t.client(n)
+	side := 1
 	if it.Type == histories.Invoke && c.open == 0 {
 		if t.n == 1<<30 {
 			return it.fail("the history has more than %d operations, which is as many as can be ordered by time", t.n)
@@ -118,7 +126,9 @@ func (t *timeline) add(it *item, extras bool) error {
 		if t.n%spansPerChunk == 0 {
 			t.chunks = append(t.chunks, make([]span, spansPerChunk))
 		}
-		c.spans, t.n, side = append(c.spans, int32(t.n)), t.n+1, 0
+		c.spans = append(c.spans, int32(t.n))
+		t.n++
+		side = 0
 	} else if c.open == 0 && it.Type == histories.Info {
 		return nil
 	} else if c.open == 0 {
@@ -158,7 +168,8 @@ func (t *timeline) event(it *item, e edge) {
 		Time: e.time, Process: histories.Process{Client: int(s.number)}, Type: histories.Invoke,
 		F: l.f, Key: t.data.Unpack(s.key), Value: t.data.Unpack(h.value), Node: l.node, Path: l.path, Error: l.err, Extra: t.extras[e.id],
 	}
-	it.file, it.line = t.clients[s.client].file, int(h.line)
+	it.file = t.clients[s.client].file
+	it.line = int(h.line)
 	if e.id%2 == 1 {
 		it.Type = s.outcome
 	}
@@ -199,7 +210,8 @@ func (t *timeline) takeTurns(c *client, rows bool) {
 		slices.SortFunc(c.spans, func(a, b int32) int { return cmp.Or(order(a, b), cmp.Compare(a, b)) })
 		_, overlap = number()
 	}
-	c.parallel, c.open = c.parallel || overlap, 0
+	c.parallel = c.parallel || overlap
+	c.open = 0
 }
 
 // edges returns all events in the order of time, with each completion later by the clock error.
@@ -264,7 +276,8 @@ func (r *reading) byTime() error {
 			t.breakTie(edges[from:to], r.touching)
 		}
 	}
-	blurred, it := 0, new(item)
+	blurred := 0
+	it := new(item)
 	for _, e := range edges {
 		if e.id < 0 {
 			*it = t.faults[-1-e.id]
@@ -280,7 +293,8 @@ func (r *reading) byTime() error {
 			return err
 		}
 	}
-	r.timeline, r.clock.least = nil, 0
+	r.timeline = nil
+	r.clock.least = 0
 	if r.ClockError > 0 {
 		r.note("ordered by time; operations at most %v apart count as concurrent", r.ClockError)
 	} else {
@@ -306,7 +320,8 @@ func (t *timeline) number(e edge) (split bool) {
 	}
 	c.open++
 	if len(c.free) == 0 {
-		c.free, t.unused = append(c.free, t.unused), t.unused+1
+		c.free = append(c.free, t.unused)
+		t.unused++
 	}
 	n := c.free[len(c.free)-1]
 	if s.number, c.free = int32(n), c.free[:len(c.free)-1]; int(s.number) != n {

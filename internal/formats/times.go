@@ -97,7 +97,8 @@ func parseStamp(v histories.Value, unit time.Duration) (stamp, error) {
 	text, exponent := withoutExponent(text)
 	whole, part, _ := strings.Cut(text, ".")
 	if a, b, ok := strings.Cut(text, ","); ok && (len(b) != 3 || len(a) > 3 || a == "0") { // 1,500 may be 1500
-		whole, part = a, b
+		whole = a
+		part = b
 	}
 	if n, err := strconv.ParseInt(whole, 10, 64); err == nil && (part == "" || isDigits(part)) {
 		billionths := 0
@@ -188,7 +189,8 @@ func (s *second) stamp(v histories.Value, unit time.Duration) (stamp, error) {
 	if len(text) <= n || text[n-1] != '.' {
 		return parseStamp(v, unit)
 	}
-	end, part := n, int32(0)
+	end := n
+	part := int32(0)
 	for scale := int32(1e8); end < len(text) && text[end]-'0' <= 9; end, scale = end+1, scale/10 {
 		part += int32(text[end]-'0') * scale
 	}
@@ -221,7 +223,8 @@ func (r *reading) unitOf(stamps []placedStamp) (unit time.Duration, found bool) 
 	fractions := false
 	for _, at := range stamps {
 		if at.known && at.unit == 0 {
-			numbers, fractions = append(numbers, at.whole), fractions || at.part != 0
+			numbers = append(numbers, at.whole)
+			fractions = fractions || at.part != 0
 		}
 	}
 	switch unit = unixUnit(numbers); {
@@ -298,7 +301,8 @@ func (f *file) setClock(stamps []placedStamp) error {
 	if f.clock.set && found != f.unitKnown {
 		return at.fail("expected times of the same kind as in %s; set --time-unit", f.clock.file)
 	}
-	f.unit, f.unitKnown = unit, found
+	f.unit = unit
+	f.unitKnown = found
 	if a, b := stamps[0], stamps[len(stamps)-1]; f.Unit == 0 && a.unit == 0 && unit == time.Second && a.whole > 40_000 && a.whole < 55_000 && b.whole-a.whole <= 1 {
 		return at.fail("the times may be a spreadsheet's days since 1900; save them as ISO 8601, or set --time-unit s if they are seconds")
 	}

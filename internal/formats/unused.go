@@ -40,19 +40,23 @@ func (l *layout) findUnused(s *sample) {
 	type write struct{ key, value histories.Value }
 	var reads, changes struct{ zero, filled bool }
 	var twice, contradicted bool
-	keys, zeros, seen := map[histories.Value]bool{}, map[write]bool{}, map[write]bool{}
+	keys := map[histories.Value]bool{}
+	zeros := map[write]bool{}
+	seen := map[write]bool{}
 	s.each(l, func(c *columns, f string) {
 		if !l.intervals && l.meaning(c.get(typeRole)) == called {
 			return
 		}
-		version, key := c.get(versionRole), c.get(keyRole)
+		version := c.get(versionRole)
+		key := c.get(keyRole)
 		switch result := c.result(); {
 		case version.IsNil() || f == "":
 		case replaces(f):
 			changes.filled, changes.zero = changes.filled || isFilled(version), changes.zero || (!isFilled(version) && isSuccess(c.get(errorRole)))
 			twice, keys[key], zeros[write{key, c.get(valueRole)}] = twice || keys[key], true, true
 		case isFilled(version):
-			reads.filled, seen[write{key, result}] = true, true
+			reads.filled = true
+			seen[write{key, result}] = true
 		default:
 			reads.zero = reads.zero || isFilled(result)
 		}

@@ -44,7 +44,8 @@ func kindOf(f nemesis.Fault) string { return cmp.Or(f.Action(), f.Name()) }
 // out useless kinds, unless there are no others.
 func (d *drawer) findFaults(x experiment.Experiment, shape systems.Shape, list string, useless func(kind string) bool) (err error) {
 	d.settings = settingsOf(x)
-	d.settings.Shape, d.settings.LateLogs = &shape, x.Place != systems.Processes
+	d.settings.Shape = &shape
+	d.settings.LateLogs = x.Place != systems.Processes
 	d.possible = slices.DeleteFunc(nemesis.Catalog(d.settings), func(f nemesis.Fault) bool {
 		if f.Role() == systems.Controller && f.PlainTarget() == nemesis.AtLeader { // another name of the leader
 			return true
@@ -111,7 +112,8 @@ func (d *drawer) uncovered() []nemesis.Fault {
 	slices.SortStableFunc(faults, func(a, b nemesis.Fault) int {
 		return cmp.Or(cmp.Compare(rank(b), rank(a)), cmp.Compare(kindOf(a), kindOf(b)))
 	})
-	turn, taken := map[string]int{}, map[nemesis.Family]int{}
+	turn := map[string]int{}
+	taken := map[nemesis.Family]int{}
 	for _, f := range faults {
 		turn[f.Name()] = taken[f.Family()]
 		taken[f.Family()]++
@@ -150,14 +152,16 @@ func (d *drawer) newest(draw func() []Fault) (best []Fault) {
 func (d *drawer) choosePool() {
 	var kinds []string
 	for n := range 2 + d.rng.IntN(3) {
-		best, least := "", math.Inf(1)
+		best := ""
+		least := math.Inf(1)
 		for _, f := range d.possible {
 			turn := (float64(d.tried["pool "+kindOf(f)]) + 0.5 + d.rng.Float64()) / float64(weightOfKind(f))
 			if n == 0 && !f.Deposes() {
 				turn += 1e9
 			}
 			if turn < least && !slices.Contains(kinds, kindOf(f)) {
-				best, least = kindOf(f), turn
+				best = kindOf(f)
+				least = turn
 			}
 		}
 		kinds = append(kinds, best)

@@ -33,7 +33,8 @@ func (d *drawer) comeback() []Fault {
 
 	deposers := wanted(d.possible, func(f nemesis.Fault) bool { return f.Deposes() && !d.alone(f) })
 	events := pick(d.rng, [][]string{{d.sync(mostSyncs), systems.CatchUp}, {systems.CatchUp, d.sync(mostSyncs)}})
-	victims, leaderAway := pick(d.rng, []victim{theFollower, theFollower, theLeader, theLeader, theFollower | theLeader}), d.time(0.3, 1.5)
+	victims := pick(d.rng, []victim{theFollower, theFollower, theLeader, theLeader, theFollower | theLeader})
+	leaderAway := d.time(0.3, 1.5)
 	switch d.rng.IntN(3) {
 	case 0: // it returns to a new term, and its leader has forgotten what it had sent
 		if killers := wanted(deposers, recovers); len(killers) > 0 {

@@ -188,7 +188,8 @@ func (s *State) merge(shard *State, rename func(string) string) {
 			s.Findings = append(s.Findings, f)
 			continue
 		}
-		seen, better := old.Seen+f.Seen, f.Failures > 0
+		seen := old.Seen + f.Seen
+		better := f.Failures > 0
 		if better == (old.Failures > 0) {
 			better = f.Trial.faults() < old.Trial.faults()
 		}

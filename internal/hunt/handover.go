@@ -29,7 +29,8 @@ func (d *drawer) relay() []Fault {
 				pause = -d.time(0, 0.2)
 			}
 		}
-		move, at = append(move, Fault{at, length, f.Name()}), at+length+pause
+		move = append(move, Fault{at, length, f.Name()})
+		at += length + pause
 	}
 	return inOrder(append(move,
 		Fault{0, at + d.time(0.2, 0.5), d.weighted(d.absences()).Name() + " " + d.followers()[0]},

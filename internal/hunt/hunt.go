@@ -65,9 +65,12 @@ func refuse(format string, a ...any) error {
 // returned even with an error.
 func (h *Hunt) Run(ctx context.Context) (*State, error) {
 	if h.play == nil {
-		h.play, h.now = h.run, time.Now
+		h.play = h.run
+		h.now = time.Now
 	}
-	h.tried, h.useful, h.spoilt = counts{}, counts{}, counts{}
+	h.tried = counts{}
+	h.useful = counts{}
+	h.spoilt = counts{}
 	if _, err := h.draw(ctx, h.Seed, 0, size{}, false); err != nil {
 		return nil, refuse("%w", err)
 	}
@@ -114,7 +117,8 @@ func (h *Hunt) open() error {
 		h.Say("resuming %s after %s and %s", h.Dir, count(s.Covered.Trials.sum(), "trial"), count(len(s.Findings), "finding"))
 	}
 	if s.Finished {
-		s.Finished, s.Spent = false, 0
+		s.Finished = false
+		s.Spent = 0
 	}
 	h.state = s
 	return s.save()

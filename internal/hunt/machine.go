@@ -37,7 +37,8 @@ func readUsage() (u usage, err error) {
 	memory, err := os.ReadFile("/proc/meminfo")
 	sizes := map[string]float64{}
 	for line := range strings.Lines(string(memory)) {
-		name, size := "", 0.0
+		name := ""
+		size := 0.0
 		_, _ = fmt.Sscan(line, &name, &size) // a line without a size is not needed
 		sizes[name] = size
 	}
@@ -80,6 +81,7 @@ func (t *throttle) look(running int) {
 	case busy > crowded || now.memory > 1-scarce:
 		t.limit = max(1, min(t.limit, running-1))
 	case !grown && busy*float64(running+1)/float64(running) < roomy:
-		t.limit, t.grown = min(t.most, running+1), true
+		t.limit = min(t.most, running+1)
+		t.grown = true
 	}
 }

@@ -91,7 +91,9 @@ func (d *drawer) blackouts(crashes []nemesis.Fault) (move []Fault) {
 // cascade hits two or three leaders in a row, each soon after it has taken over. The one before comes
 // back at that moment, with writes that were never committed, and takes part in the next election.
 func (d *drawer) cascade() []Fault {
-	move, before, at := []Fault{d.opening()}, -1, time.Duration(0)
+	move := []Fault{d.opening()}
+	before := -1
+	at := time.Duration(0)
 	for left := 2 + d.rng.IntN(3)/2; left > 0; left-- {
 		hit := len(move)
 		move = append(move, Fault{At: at, What: d.weighted(d.deposers()).Name()})
@@ -104,7 +106,8 @@ func (d *drawer) cascade() []Fault {
 		if left > 1 && d.rng.IntN(3) == 0 {
 			state = nemesis.Elected
 		}
-		move, before = append(move, d.await(at, state)), hit
+		move = append(move, d.await(at, state))
+		before = hit
 		at += pick(d.rng, []time.Duration{0, 0, d.time(0, 0.5)})
 	}
 	move[before].For = at + d.time(0.05, 0.5) - move[before].At

@@ -76,7 +76,8 @@ func (p *pace) failover(usual systems.Usual) time.Duration {
 
 // setTimes gives a drawer the times of the system.
 func (p *pace) setTimes(d *drawer, usual systems.Usual) {
-	d.failover, d.longest = p.failover(usual), usual.FaultFor
+	d.failover = p.failover(usual)
+	d.longest = usual.FaultFor
 	d.electionLimit = max(usual.FaultFor, usual.Takeover)
 	d.writeLimit = 2 * (d.electionLimit + usual.Healthy)
 	if p.failovers != nil {

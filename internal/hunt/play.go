@@ -61,7 +61,8 @@ func (h *Hunt) run(ctx context.Context, t Trial, patient bool) (o outcome, err e
 		return o, err
 	}
 	o.store = filepath.Join(h.Dir, scratchDir, fmt.Sprint(h.stores.Add(1)))
-	x.Store, x.CheckTimeout = o.store, h.CheckTimeout
+	x.Store = o.store
+	x.CheckTimeout = h.CheckTimeout
 	if err := os.MkdirAll(x.Store, 0o777); err != nil {
 		return o, err
 	}
@@ -85,7 +86,8 @@ func (h *Hunt) run(ctx context.Context, t Trial, patient bool) (o outcome, err e
 		o.length = []Flag{{"time", x.Load.String()}}
 	}
 	logs := &serverLogs{run: filepath.Join(x.Store, "latest")}
-	release, leftOut := func() {}, counts{}
+	release := func() {}
+	leftOut := counts{}
 	r, failure := experiment.Run(ctx, x, experiment.Watch{
 		Started: func(c io.Closer) { logs.start, release = time.Now(), h.Hold(c) },
 		Skipped: func(_ nemesis.Step, why error) { leftOut[reason(why)]++ },
@@ -96,8 +98,10 @@ func (h *Hunt) run(ctx context.Context, t Trial, patient bool) (o outcome, err e
 		return o, failure
 	}
 	ctx = context.WithoutCancel(ctx)
-	o.dir, logs.run = r.Run.Dir, r.Run.Dir
-	v, options := r.Verdict, checker.Options{Timeout: h.CheckTimeout}
+	o.dir = r.Run.Dir
+	logs.run = r.Run.Dir
+	v := r.Verdict
+	options := checker.Options{Timeout: h.CheckTimeout}
 	if failure != nil {
 		o.result, o.why = failed, cmp.Or(r.Run.Info.Error, failure.Error()) // the latter names the folder, which is about to move
 		if v, err = experiment.Judge(ctx, r.Run, options); err != nil {
@@ -116,7 +120,8 @@ func (h *Hunt) run(ctx context.Context, t Trial, patient bool) (o outcome, err e
 	case len(v.Doubts) > 0 && v.Doubts[0].Code == checker.CodeScheduleUnplayed:
 		o.result, o.why = partly, leftOut.String()
 	default:
-		o.result, o.why = undecided, v.Reason
+		o.result = undecided
+		o.why = v.Reason
 	}
 	schedule, _ := os.ReadFile(r.Run.Path(experiment.ScheduleFile)) // a run without faults has none
 	o.played = t.playedFaults(schedule, settingsOf(x))
@@ -124,7 +129,8 @@ func (h *Hunt) run(ctx context.Context, t Trial, patient bool) (o outcome, err e
 	o.failovers, o.faulty = measure(v.Tested.Faults, v.Leaders, usual)
 	catalog := nemesis.Catalog(settingsOf(x))
 	for _, f := range v.Tested.Faults {
-		name, k := f.Name, Kind{Idle: 1, Why: f.Why}
+		name := f.Name
+		k := Kind{Idle: 1, Why: f.Why}
 		if i := slices.IndexFunc(catalog, func(g nemesis.Fault) bool { return g.Name() == f.Name }); i >= 0 {
 			name = kindOf(catalog[i])
 		}

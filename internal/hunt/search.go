@@ -136,13 +136,15 @@ func (r *searcher) end(ctx context.Context, j *job) error {
 	if stuck := (Symptom{What: noRecovery}); !j.doubted && s.finding(stuck) == nil && slices.ContainsFunc(j.symptoms, stuck.like) {
 		r.doubted = append(r.doubted, &job{Trial: Trial{Flags: j.Flags, Faults: j.Faults}, number: j.number, doubted: true})
 		if j.symptoms = slices.DeleteFunc(j.symptoms, stuck.like); len(j.symptoms) == 0 {
-			j.result, j.why = undecided, "it did not recover in time"
+			j.result = undecided
+			j.why = "it did not recover in time"
 		}
 	}
 	if !j.doubted {
 		r.pace.learn(j.Trial, j.outcome, j.took)
 	}
-	j.covered.Trials, j.covered.Settings = counts{j.result: 1}, counts{}
+	j.covered.Trials = counts{j.result: 1}
+	j.covered.Settings = counts{}
 	for _, f := range j.Flags[1:] {
 		j.covered.Settings[f.Name+"="+f.Value]++
 		if j.result == failed || j.result == undecided {

@@ -109,7 +109,8 @@ func (s *shrinker) try(t Trial) bool {
 			return false
 		}
 		s.Shrinking += s.now().Sub(start)
-		shown, result := slices.ContainsFunc(o.symptoms, s.like), "still fails"
+		shown := slices.ContainsFunc(o.symptoms, s.like)
+		result := "still fails"
 		if shown {
 			s.show(t, o)
 			s.Suspects = nil // they were for the first trial

@@ -22,7 +22,8 @@ func (d *drawer) storm() []Fault {
 			f := pick(d.rng, row)
 			line := Fault{at, d.time(0.15, 0.8), f.Name()}
 			if !recovers(f) {
-				move, at = append(move, line), at+line.For+d.time(0, 0.3)
+				move = append(move, line)
+				at += line.For + d.time(0, 0.3)
 				continue
 			}
 			// A voter that crashes must remember its vote. Later faults would wait for its restart.

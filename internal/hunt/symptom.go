@@ -105,14 +105,16 @@ func Symptoms(system string, v *checker.Verdict, r *policy.Ruling, died bool) (a
 			all = []Symptom{{What: lostWrites}} // which explains the rest
 			break
 		}
-		s, causes := Symptom{What: "not " + f.Asked}, []string{""}
+		s := Symptom{What: "not " + f.Asked}
+		causes := []string{""}
 		if f.Level == "" { // such as a limit
 			s.What = "violated: " + f.Asked
 		}
 		if slices.Contains(byKind, v.Model) && len(f.Kinds) > 0 {
 			s.What = string(f.Kinds[0])
 		} else if f.Level != "" && f.Verdict != nil && f.Verdict.Verdict == checker.ClassDivergent {
-			s.What, causes = divergence, causesOf(f.Verdict)
+			s.What = divergence
+			causes = causesOf(f.Verdict)
 		} else if f.Level == checker.Linearizable && f.Path != "" {
 			s.Known = knownStale(system, f.Path)
 		}

@@ -167,7 +167,8 @@ func (h *Hunt) experiment(flags []Flag) (experiment.Experiment, error) {
 	if err != nil {
 		return x, err
 	}
-	x.Faults, x.Schedule = "none", ""
+	x.Faults = "none"
+	x.Schedule = ""
 	for _, f := range slices.Concat(flags, h.Flags) {
 		if s, ok := setting(&x, f.Name); ok { // New has applied the others
 			if err := s.Set(f.Value); err != nil {

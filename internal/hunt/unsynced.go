@@ -20,7 +20,8 @@ func (d *drawer) sparePower(unsynced []string) {
 		return
 	}
 	d.spared = wanted(d.possible, func(f nemesis.Fault) bool { return cutsPower(f) && f.Target() == nemesis.AtNode })
-	d.possible, d.unsynced = rest, unsynced
+	d.possible = rest
+	d.unsynced = unsynced
 }
 
 // lastStanding takes some of the unsynced nodes away until the others have given them up. Then one that
@@ -28,7 +29,8 @@ func (d *drawer) sparePower(unsynced []string) {
 func (d *drawer) lastStanding() []Fault {
 	nodes := slices.Clone(d.unsynced)
 	d.rng.Shuffle(len(nodes), func(i, j int) { nodes[i], nodes[j] = nodes[j], nodes[i] })
-	last, others := nodes[0], nodes[1:]
+	last := nodes[0]
+	others := nodes[1:]
 	if len(d.absences()) == 0 || len(others) == 0 {
 		return []Fault{d.opening(), {0, step, d.weighted(d.spared).Name() + " " + last}}
 	}

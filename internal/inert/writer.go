@@ -71,12 +71,14 @@ func (w *Writer) escape(text string) string {
 		case r == '\r' && strings.HasPrefix(text, "\n"):
 			continue
 		case r == '\n':
-			w.begun, w.colon = false, false
+			w.begun = false
+			w.colon = false
 		case r == '\t':
 			r = ' '
 			out.WriteString("   ")
 		case harmful(r):
-			r, w.begun = '?', true
+			r = '?'
+			w.begun = true
 		case r == '[' && (string(w.last[:]) == "##vso" || string(w.last[3:]) == "##"):
 			out.WriteByte('\\')
 			w.begun = true

@@ -58,7 +58,8 @@ func Rule(ctx context.Context, s Subject, v *checker.Verdict, o Options) Result 
 // checkHistory sets the verdict on a history that does not belong to a run, and completes the
 // options with what the history and its test record.
 func (r *Result) checkHistory(ctx context.Context) error {
-	s, asked := &r.Subject, r.Options.Check
+	s := &r.Subject
+	asked := r.Options.Check
 	finalNotes := s.markFinalReads()
 	if r.Options.FirstValues {
 		if !hasReads(s.History) {

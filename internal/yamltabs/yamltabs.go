@@ -24,7 +24,8 @@ func Expand(text []byte) ([]byte, error) {
 		switch m := meaning(wider); {
 		case m == nil:
 		case meant == nil:
-			result, meant = wider, m
+			result = wider
+			meant = m
 		case !bytes.Equal(m, meant):
 			return nil, fmt.Errorf("yaml: line %d: tabs and spaces are mixed, and the width of a tab changes the meaning; indent with spaces", first)
 		}

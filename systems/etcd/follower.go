@@ -86,12 +86,14 @@ func (f *follower) take() (d systems.Delivery) {
 	case -1:
 		n = len(f.news)
 	case 0:
-		n, d.Moved = 1, []int{0}
+		n = 1
+		d.Moved = []int{0}
 	}
 	for _, c := range f.news[:n] {
 		d.Polled = append(d.Polled, c.Message)
 	}
-	f.news, d.Err = f.news[n:], f.wrong
+	f.news = f.news[n:]
+	d.Err = f.wrong
 	return d
 }
 
@@ -107,7 +109,8 @@ func (f *follower) Do(context.Context, bool, []systems.Message) (d systems.Deliv
 	} else if d.Err == nil {
 		d.Err = f.refusal()
 	}
-	d.Node, d.Type = f.member.name, histories.OK
+	d.Node = f.member.name
+	d.Type = histories.OK
 	if d.Err != nil {
 		d.Type = histories.Fail
 	}

@@ -108,7 +108,9 @@ func (c *cluster) Upgrade(ctx context.Context, node string) error {
 		return errors.ErrUnsupported
 	}
 	return c.servers.Members[node].Change(ctx, func(command *places.Command) {
-		command.Path, command.Env, command.Image = c.upgrade.Path, c.upgrade.Env, c.upgrade.Image
+		command.Path = c.upgrade.Path
+		command.Env = c.upgrade.Env
+		command.Image = c.upgrade.Image
 	})
 }
 

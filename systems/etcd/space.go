@@ -91,7 +91,8 @@ func (r *registers) reserve() error {
 func (r *registers) measure() {
 	ctx, cancel := context.WithTimeout(context.Background(), answerTimeout)
 	defer cancel()
-	sizes, known := make([]size, len(r.names)), make([]bool, len(r.names))
+	sizes := make([]size, len(r.names))
+	known := make([]bool, len(r.names))
 	var wait sync.WaitGroup
 	for i, name := range r.names {
 		wait.Go(func() {
@@ -101,10 +102,12 @@ func (r *registers) measure() {
 		})
 	}
 	wait.Wait()
-	s, least := r.space, -1
+	s := r.space
+	least := -1
 	for i := range sizes {
 		if known[i] && (least < 0 || sizes[i].room() < sizes[least].room()) {
-			least, s.left = i, sizes[i].room()
+			least = i
+			s.left = sizes[i].room()
 		}
 	}
 	s.measured = time.Now()

@@ -32,7 +32,8 @@ func (c *Cluster) electedController() (leader string, epoch int64, err error) {
 		var state quorumState
 		text, err := os.ReadFile(filepath.Join(c.Members[string(id)].Dir, "data", "__cluster_metadata-0", "quorum-state"))
 		if err == nil && json.Unmarshal(text, &state) == nil && state.LeaderID > 3000 && state.LeaderEpoch > epoch {
-			leader, epoch = fmt.Sprint("c", state.LeaderID-3000), state.LeaderEpoch
+			leader = fmt.Sprint("c", state.LeaderID-3000)
+			epoch = state.LeaderEpoch
 		}
 	}
 	if m := c.Members[leader]; m == nil || m.Asleep() != nil {
@@ -49,7 +50,8 @@ func (c *Cluster) registeredController(ctx context.Context) (string, int64, erro
 	if err != nil {
 		return "", 0, err
 	}
-	number, data := values[0], values[1]
+	number := values[0]
+	data := values[1]
 	var controller struct{ BrokerID int }
 	epoch, err := strconv.ParseInt(string(number), 10, 64)
 	if err = errors.Join(err, json.Unmarshal(data, &controller)); err != nil {

@@ -48,7 +48,8 @@ func GetVersion(ctx context.Context, mode Mode, version string, say func(string)
 		return "", err
 	}
 	folder := filepath.Join(cache, "stalemate", "kafka-"+version)
-	libs, complete := filepath.Join(folder, "libs"), filepath.Join(folder, "complete")
+	libs := filepath.Join(folder, "libs")
+	complete := filepath.Join(folder, "complete")
 	if _, err := os.Stat(complete); err == nil && versionIn(libs) == version {
 		return folder, nil
 	}

@@ -57,7 +57,8 @@ func (t *ownTopic) askMinInSync(ctx context.Context) (value string) {
 
 // Remarks reports the settings in force.
 func (t *ownTopic) Remarks() []string {
-	from, o := map[bool]string{true: "from the cluster", false: "from a flag"}, &t.cluster.options
+	from := map[bool]string{true: "from the cluster", false: "from a flag"}
+	o := &t.cluster.options
 	return []string{fmt.Sprintf("the verdict is about a topic with replication factor %d, %s=%s (%s) and %s=%s (%s)", t.cluster.copies(),
 		minInSync, cmp.Or(t.minInSync, "unknown"), from[o.MinInSync == 0], uncleanElection, cmp.Or(t.cluster.unclean, "unknown"), from[o.UncleanElection == ""])}
 }

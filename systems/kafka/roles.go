@@ -67,7 +67,8 @@ func (a *adopted) StoreLeader(ctx context.Context) (leader string, err error) {
 		}
 		err = errors.Join(err, failed)
 		if status.Leads() && status.Zxid >= newest.Zxid {
-			leader, newest = name, status
+			leader = name
+			newest = status
 		}
 	}
 	if leader == "" {

@@ -26,7 +26,8 @@ type tokens struct {
 
 func (t *tokens) get(ctx context.Context) (oauth.Auth, error) {
 	t.mu.Lock()
-	token, until := t.token, t.until
+	token := t.token
+	until := t.until
 	t.mu.Unlock()
 	if time.Now().Before(until) {
 		return oauth.Auth{Token: token}, nil

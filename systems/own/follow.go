@@ -181,7 +181,8 @@ func onlyServer(ctx context.Context, clients []*client) (leader string, err erro
 		*client
 		err error
 	}
-	results, refusals := make(chan result, len(clients)), make(chan struct{}, 1)
+	results := make(chan result, len(clients))
+	refusals := make(chan struct{}, 1)
 	ctx, cancel := context.WithCancel(ctx)
 	var wait sync.WaitGroup
 	defer wait.Wait()
@@ -210,13 +211,15 @@ func onlyServer(ctx context.Context, clients []*client) (leader string, err erro
 					return "", nil
 				}
 				try(r.client) // it led before, and its answer came late
-				open, elections = open+1, elections+1
+				open++
+				elections++
 			case len(clients) == 1:
 				return r.node, nil
 			default:
 				if leading != nil { // it was deposed
 					try(leading)
-					open, elections = open+1, elections+1
+					open++
+					elections++
 				}
 				leading, leader, since, silence = r.client, r.node, time.Now(), time.After(aloneTime+crashTime)
 			}

@@ -42,13 +42,15 @@ const firstNamedPort = 7001
 
 // portNumbers returns the ports of nodes with their own addresses.
 func (f *file) portNumbers() []int {
-	numbers, next := make([]int, len(f.ports)), firstNamedPort
+	numbers := make([]int, len(f.ports))
+	next := firstNamedPort
 	for i, entry := range f.ports {
 		if numbers[i] = portNumber(entry); numbers[i] == 0 {
 			for slices.Contains(f.ports, strconv.Itoa(next)) {
 				next++
 			}
-			numbers[i], next = next, next+1
+			numbers[i] = next
+			next++
 		}
 	}
 	return numbers

@@ -53,7 +53,9 @@ func (f *file) clientValues(node, path string, address func(node string) string,
 		values["proxy"] = proxy
 	}
 	parts(values, "", address(node))
-	values["address"], values["node"], values["path"] = address(node), node, path
+	values["address"] = address(node)
+	values["node"] = node
+	values["path"] = path
 	for _, n := range f.names() {
 		values[n] = address(n)
 	}

@@ -27,7 +27,8 @@ func (p *promotions) newest(masters, replicas []string) (name string) {
 			p.since[master] = p.looks
 		}
 		if since := p.since[master]; since > latest {
-			name, latest = master, since
+			name = master
+			latest = since
 		} else if since == latest {
 			name = ""
 		}

@@ -15,7 +15,8 @@ func (c *cluster) Reign(ctx context.Context) (leader string, epoch int64, err er
 		// The Sentinel that leads a failover has the new epoch before it has the new address.
 		_, failingOver := m["failover-state"]
 		if n, err := strconv.ParseInt(m["config-epoch"], 10, 64); err == nil && !failingOver && n >= epoch {
-			leader, epoch = c.announced[m["ip"]+":"+m["port"]], n
+			leader = c.announced[m["ip"]+":"+m["port"]]
+			epoch = n
 		}
 	}
 	if leader == "" {

@@ -84,7 +84,8 @@ func (d *directory) findSentinels(ctx context.Context, site systems.Site, server
 			return nil, fmt.Errorf("%s: %w", server.node, unlisted)
 		}
 		if n := max(named, subscribed); n > listening {
-			busiest, listening = address, n
+			busiest = address
+			listening = n
 		}
 	}
 	s.askAll(ctx)

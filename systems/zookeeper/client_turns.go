@@ -37,5 +37,6 @@ func (t *turns) connected() {
 	if t.served != nil {
 		close(t.served)
 	}
-	t.last, t.served = time.Time{}, nil
+	t.last = time.Time{}
+	t.served = nil
 }

@@ -19,7 +19,8 @@ func JavaSoftware() systems.Software {
 		in, err := FindJava(ctx, "")
 		return systems.Installed{Version: in.JavaVersion, Where: in.Java}, err
 	})
-	s.Title, s.Required = "Java", true
+	s.Title = "Java"
+	s.Required = true
 	return s
 }
 
@@ -31,13 +32,15 @@ func JarsSoftware() systems.Software {
 		if err != nil {
 			return found, err
 		}
-		found.Where, found.Files = in.ClassPath[0], in.ClassPath
+		found.Where = in.ClassPath[0]
+		found.Files = in.ClassPath
 		if !in.Logs {
 			found.Note = "no logging back end (slf4j-simple.jar): the servers' logs will be empty"
 		}
 		return found, nil
 	})
-	s.Title, s.Required = "ZooKeeper", true
+	s.Title = "ZooKeeper"
+	s.Required = true
 	return s
 }
 

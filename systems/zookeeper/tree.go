@@ -71,7 +71,8 @@ func (z *znodes) Create(ctx context.Context, folders []string) error {
 func (z *znodes) Open(server string, role tree.Role) (tree.Session, error) {
 	all := z.registers.servers
 	home := slices.IndexFunc(all, func(s Server) bool { return s.Name == server })
-	servers, timeout := slices.Concat(all[home:], all[:home]), DefaultSession
+	servers := slices.Concat(all[home:], all[:home])
+	timeout := DefaultSession
 	switch role {
 	case tree.Member:
 		timeout = z.memberTimeout()

@@ -90,7 +90,8 @@ func (t *treeSession) wrap(c net.Conn) net.Conn {
 // handshake for many times the session's timeout, and so all clients would gather there.
 func (c *treeSocket) SetReadDeadline(t time.Time) error {
 	if c.patience > 0 {
-		t, c.patience = time.Now().Add(c.patience), 0
+		t = time.Now().Add(c.patience)
+		c.patience = 0
 	}
 	return c.Conn.SetReadDeadline(t)
 }
@@ -185,7 +186,8 @@ func (t *treeSession) Read(ctx context.Context, folder string) (tree.Listing, er
 	}
 	a.watch.lapses = t.lapses.Load()
 	last := t.watches[folder]
-	a.Watched, a.Notified = last.fired != nil && last.lapses == a.watch.lapses, len(last.fired) > 0
+	a.Watched = last.fired != nil && last.lapses == a.watch.lapses
+	a.Notified = len(last.fired) > 0
 	t.watches[folder] = a.watch
 	return a.Listing, nil
 }

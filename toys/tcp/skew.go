@@ -27,12 +27,15 @@ func (s *skew) at(now time.Duration) time.Duration {
 	if now-s.since < skewEvery {
 		return shown
 	}
-	s.since, s.shown = now, shown
+	s.since = now
+	s.shown = shown
 	var jumps time.Duration
 	var rate float64
 	text, _ := os.ReadFile(s.file) // without it, the clock goes on as before
 	if _, err := fmt.Sscan(string(text), &jumps, &rate); err == nil && jumps >= s.jumps && rate > 0 && rate < 1e6 {
-		s.shown, s.jumps, s.rate = shown+jumps-s.jumps, jumps, rate
+		s.shown = shown + jumps - s.jumps
+		s.jumps = jumps
+		s.rate = rate
 	}
 	return s.shown
 }

@@ -16,7 +16,8 @@ import (
 // empty it.
 func (w *Workload) Spares(ctx context.Context, count int, paths []string, open workloads.Opener) ([]workloads.Agent, error) {
 	o, writing := w.options.Options, w.writingNodes()
-	o.Clients, o.Paths = count, paths
+	o.Clients = count
+	o.Paths = paths
 	alone := w.oneWriter()
 	if alone {
 		if err := w.create(ctx, count*len(writing)); err != nil {

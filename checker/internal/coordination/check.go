@@ -98,7 +98,8 @@ func Check(h *histories.History, final int32) (*Result, error) {
 				c.unknownElections = append(c.unknownElections, o)
 			}
 		}
-		c.ops, byKey[o.Key] = append(c.ops, o), append(byKey[o.Key], o)
+		c.ops = append(c.ops, o)
+		byKey[o.Key] = append(byKey[o.Key], o)
 	}
 	c.answered = newOrder(c.ops)
 	c.checkChanges()
@@ -125,7 +126,8 @@ func Check(h *histories.History, final int32) (*Result, error) {
 		c.checkUnknownChanges(n)
 	}
 	c.findOrphans(orders)
-	c.Unexplained, c.MaybeStale = -1, -1
+	c.Unexplained = -1
+	c.MaybeStale = -1
 	ordered, current := c.followReads(orders)
 	c.explainAll(election, ordered, current)
 	if c.unfollowed != nil {

@@ -61,9 +61,13 @@ func (c *check) followHolders(name string, folder order) {
 	for n, o := range folder.ops {
 		switch {
 		case o.f == Elect:
-			s.leader, s.holder, s.vacant, reported = o, o, false, false
+			s.leader = o
+			s.holder = o
+			s.vacant = false
+			reported = false
 		case vacates(o):
-			s.vacant, reported = s.vacant || !c.session(s.holder.session).aliveAt(o.zxid), false
+			s.vacant = s.vacant || !c.session(s.holder.session).aliveAt(o.zxid)
+			reported = false
 		case o.f == Read && !reported:
 			for next = max(next, n); next < len(folder.ops) && !vacates(folder.ops[next]); {
 				next++
@@ -118,7 +122,8 @@ func (s *succession) explain(read, end *op) bool {
 			return false
 		}
 		s.holder = slices.MinFunc(possible, func(a, b *op) int { return cmp.Compare(zxidOf(s.over(a)), zxidOf(s.over(b))) })
-		s.vacant, s.used[s.holder.session] = false, true
+		s.vacant = false
+		s.used[s.holder.session] = true
 		if s.leader != nil {
 			read.deposed = s.leader.epoch
 		}

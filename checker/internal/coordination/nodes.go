@@ -58,7 +58,9 @@ func (c *check) followNodes(ops []*op, folder order) error {
 	see := func(name string, o *op) *node {
 		n := named(name)
 		if n.first == nil {
-			n.absent, n.first, present[n] = lastRead, o, true
+			n.absent = lastRead
+			n.first = o
+			present[n] = true
 		}
 		n.last = o
 		if o.f == Read && o.Invoked > c.final {

@@ -145,7 +145,8 @@ func (o *op) set(field string, v histories.Value) (ok bool) {
 		all, ok = v.Elements()
 		for _, child := range all {
 			name, named := child.Name()
-			o.children, ok = append(o.children, name), ok && named
+			o.children = append(o.children, name)
+			ok = ok && named
 		}
 		slices.Sort(o.children)
 	}

@@ -39,7 +39,8 @@ func newOrder(all []*op) (r order) {
 			first = o
 		}
 		if n == 0 || r.ops[n-1].zxid != o.zxid {
-			r.zxids, r.first = append(r.zxids, o.zxid), append(r.first, first)
+			r.zxids = append(r.zxids, o.zxid)
+			r.first = append(r.first, first)
 		}
 	}
 	slices.Reverse(r.zxids)
@@ -111,12 +112,15 @@ func (c *check) compareReads(folder order) {
 			continue
 		}
 		if first == nil || first.zxid != o.zxid {
-			first, detailed = o, nil
+			first = o
+			detailed = nil
 		}
-		other, why := first, differentChildren(first, o)
+		other := first
+		why := differentChildren(first, o)
 		if why == "" && o.stats != nil {
 			detailed = cmp.Or(detailed, o)
-			other, why = detailed, differentStats(detailed.stats, o.stats)
+			other = detailed
+			why = differentStats(detailed.stats, o.stats)
 		}
 		if why != "" {
 			c.report(Conflict, "two reads of one zxid differ: "+why, other, o)

@@ -52,8 +52,11 @@ func (c *check) followReads(folders []order) (ordered, current lifetimes) {
 		node int16
 		key  int32
 	}
-	newest, watches, unread := c.seenBefore(), map[watch]*op{}, map[place]int32{}
-	ordered, current = lifetimes{}, lifetimes{}
+	newest := c.seenBefore()
+	watches := map[watch]*op{}
+	unread := map[place]int32{}
+	ordered = lifetimes{}
+	current = lifetimes{}
 	for _, o := range c.ops {
 		if o.f == Read && o.Invoked > c.final {
 			unread[place{o.Node, o.Key}] = o.index
@@ -146,9 +149,12 @@ func (c *check) checkFreshness(read, next *op, folder *order) bool {
 	what := "a change"
 	switch {
 	case behind > 0:
-		missed, known = newer[0], newer[0]
+		missed = newer[0]
+		known = newer[0]
 	case next != nil && c.before(read, next) != nil:
-		missed, known, behind = next, c.before(read, next), 1
+		missed = next
+		known = c.before(read, next)
+		behind = 1
 		if next == read.outlived {
 			what = "the end of a session"
 		}

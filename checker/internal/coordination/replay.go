@@ -116,7 +116,8 @@ func (c *check) demands(election *op, l lifetimes) (all []demand) {
 	for _, o := range answers {
 		switch {
 		case o.f == Elect:
-			all, elected = append(all, demand{by: o, kind: leaderElected}), o
+			all = append(all, demand{by: o, kind: leaderElected})
+			elected = o
 		case o.epoch > 0 && !o.unfenced:
 			all = append(all, demand{by: o, kind: epochValid})
 		case o.f == Read && election != nil && o.Key == election.Key:
@@ -176,7 +177,9 @@ func (r *replay) meet(s *scene, d demand) (met, elect bool) {
 		if d.by.epoch <= s.epoch || !r.end(s, s.holder, d.by) {
 			return false, false
 		}
-		s.holder, s.epoch, s.atLeast = r.session(d.by.session), d.by.epoch, false
+		s.holder = r.session(d.by.session)
+		s.epoch = d.by.epoch
+		s.atLeast = false
 		r.applyWaiting(s)
 	}
 	return true, false
@@ -195,7 +198,8 @@ func (r *replay) applyWaiting(s *scene) {
 		case epoch > s.epoch:
 			return false
 		default:
-			s.changed[d.node], s.atLeast = true, s.atLeast && epoch == 0
+			s.changed[d.node] = true
+			s.atLeast = s.atLeast && epoch == 0
 		}
 		return true
 	})

@@ -36,7 +36,9 @@ func (c *check) outlasts(s *session, o *op) bool {
 
 func (s *session) endedBy(gone string, had, ended *op) {
 	if s.ended == nil || ended.zxid < s.ended.zxid {
-		s.gone, s.had, s.ended = gone, had, ended
+		s.gone = gone
+		s.had = had
+		s.ended = ended
 	}
 }
 

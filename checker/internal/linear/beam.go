@@ -154,7 +154,8 @@ func (w *window) rest() {
 		return
 	}
 	p := point{w.moment, w.open.lists.lists}
-	p.now, p.supply = slices.Clone(w.now), slices.Clone(w.supply)
+	p.now = slices.Clone(w.now)
+	p.supply = slices.Clone(w.supply)
 	w.beam.points = append(w.beam.points, p)
 	w.beam.thin()
 }
@@ -180,9 +181,11 @@ func (w *window) mend(ctx context.Context) (failedAt int32, refuted bool) {
 		b.level++
 	}
 	b.trouble = max(b.trouble, w.completions)
-	back, width := 2*pointEvery, 4*b.base
+	back := 2 * pointEvery
+	width := 4 * b.base
 	for range min(b.level, 20) {
-		back, width = 3*back, 2*width
+		back = 3 * back
+		width = 2 * width
 	}
 	for len(b.points) > 1 && b.points[len(b.points)-1].completions > w.completions-back {
 		b.points = b.points[:len(b.points)-1]
@@ -194,7 +197,8 @@ func (w *window) mend(ctx context.Context) (failedAt int32, refuted bool) {
 		}
 	}
 	b.points = b.points[:len(b.points)-1] // rest records it again, and renumbers the lists
-	w.moment, w.open.lists.lists = from.moment, from.lists
+	w.moment = from.moment
+	w.open.lists.lists = from.lists
 	w.count()
 	b.width = width
 	return 0, false

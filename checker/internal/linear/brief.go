@@ -41,7 +41,8 @@ func (f *Failure) Abridge(ctx context.Context, h *histories.History, ops []int32
 	long := len(f.Witness) > model.MostShown
 	// A single operation says enough, unless others offered what it returned.
 	offers := func(i int32) bool {
-		op, single := &h.Operations[i], &h.Operations[f.Witness[0]]
+		op := &h.Operations[i]
+		single := &h.Operations[f.Witness[0]]
 		return op.Outcome != histories.Failed && op.F != single.F && op.Argument == single.Result
 	}
 	if count := spec.Model.Count; count != nil && (long || (len(f.Witness) == 1 && slices.ContainsFunc(ops, offers))) {

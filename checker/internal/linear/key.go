@@ -88,7 +88,8 @@ func (k *keyCheck) run() keyOutcome {
 			// too many calls were pending for it.
 			found := windowedKey(k.ctx, &p, k.allow(windowedSteps/k.share))
 			if found.answer == Holds {
-				out.answer, out.reason = Undecided, EnginesDisagree
+				out.answer = Undecided
+				out.reason = EnginesDisagree
 				return out
 			}
 			out.failedAt = found.failedAt // 0, so no cut, if it is undecided
@@ -97,7 +98,8 @@ func (k *keyCheck) run() keyOutcome {
 	if out.answer != Violated {
 		return out
 	}
-	out.kind, out.fails = k.spec.Model.Violation, p.Calls
+	out.kind = k.spec.Model.Violation
+	out.fails = p.Calls
 	k.show(&out, &p)
 	return out
 }
@@ -105,7 +107,9 @@ func (k *keyCheck) run() keyOutcome {
 // show builds the proof of a violation. The verdict does not depend on it: a bug there
 // does not cost the answer.
 func (k *keyCheck) show(out *keyOutcome, p *model.Program) {
-	out.failure.Key, out.failure.Kind, out.failure.Anchor = k.key, cmp.Or(out.kind, model.ViolationOrder), noAnchor
+	out.failure.Key = k.key
+	out.failure.Kind = cmp.Or(out.kind, model.ViolationOrder)
+	out.failure.Anchor = noAnchor
 	out.failure.failedAt = out.failedAt
 	defer func() { _ = recover() }()
 	k.prove(out, p)
@@ -182,9 +186,12 @@ func (k *keyCheck) rule() (out keyOutcome, done bool) {
 // conclude turns the result of a rule into the answer for a key.
 func (k *keyCheck) conclude(r *model.Ruling, operations int) keyOutcome {
 	out := keyOutcome{operations: operations}
-	out.engine, out.answer = EngineFast, Holds
+	out.engine = EngineFast
+	out.answer = Holds
 	if r.Kind != "" {
-		out.answer, out.kind, out.failure.Part = Violated, r.Kind, &r.Part
+		out.answer = Violated
+		out.kind = r.Kind
+		out.failure.Part = &r.Part
 		k.proveRuling(&out, r)
 		return out
 	}
@@ -201,7 +208,10 @@ func (k *keyCheck) conclude(r *model.Ruling, operations int) keyOutcome {
 func (k *keyCheck) proveRuling(out *keyOutcome, r *model.Ruling) {
 	out.failure.Invented = r.Invented
 	if r.Final != nil {
-		out.failure.Key, out.failure.Kind, out.failure.Anchor, out.failure.Final = k.key, r.Kind, noAnchor, true
+		out.failure.Key = k.key
+		out.failure.Kind = r.Kind
+		out.failure.Anchor = noAnchor
+		out.failure.Final = true
 		out.failure.Omitted = r.Omitted
 		k.present(out, r.Final, r.Final.Calls)
 	} else {
@@ -211,7 +221,8 @@ func (k *keyCheck) proveRuling(out *keyOutcome, r *model.Ruling) {
 	}
 	if r.Anchor != model.NoOp {
 		f := &out.failure
-		f.Anchor, f.Witness = r.Anchor, append([]int32{r.Anchor}, f.Witness...)
+		f.Anchor = r.Anchor
+		f.Witness = append([]int32{r.Anchor}, f.Witness...)
 		slices.Sort(f.Witness)
 	}
 }
@@ -243,7 +254,10 @@ func (k *keyCheck) asRegister() (out keyOutcome, done bool) {
 		return k.conclude(&ruling, len(calls)), true
 	}
 	register := *k
-	register.h, register.spec, register.original, register.source = r.History, &r.Spec, k, r.Source
+	register.h = r.History
+	register.spec = &r.Spec
+	register.original = k
+	register.source = r.Source
 	register.ops = make([]int32, len(calls))
 	for i := range register.ops {
 		register.ops[i] = int32(i)

@@ -92,7 +92,8 @@ func (w *window) useOpen(c *configuration, class int32) {
 // it would hide it. The beam limits how many open cas may follow one another.
 func (w *window) await() {
 	o := &w.open
-	o.awaited, o.wanted = o.awaited[:0], o.wanted[:0]
+	o.awaited = o.awaited[:0]
+	o.wanted = o.wanted[:0]
 	if o.leaving == nil {
 		o.awaited = append(o.awaited, o.left...)
 		return

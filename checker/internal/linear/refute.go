@@ -33,7 +33,9 @@ func (w *window) refute(ctx context.Context, from *point) (failedAt int32, refut
 	r := *w
 	r.moment = from.moment
 	r.beam = beam{width: refuteWidth, level: refuteWidth}
-	r.next, r.queue, r.met = nil, nil, map[configuration]struct{}{}
+	r.next = nil
+	r.queue = nil
+	r.met = map[configuration]struct{}{}
 	r.cut = false
 	r.open.endless = true
 	r.open.lists.init()
@@ -53,7 +55,8 @@ func (w *window) refute(ctx context.Context, from *point) (failedAt int32, refut
 			break
 		}
 		if len(r.now) == 0 && !r.cut {
-			failedAt, refuted = w.p.Calls[w.returns[r.completions-1]].Completed, true
+			failedAt = w.p.Calls[w.returns[r.completions-1]].Completed
+			refuted = true
 			break
 		}
 	}

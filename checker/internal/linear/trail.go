@@ -62,9 +62,11 @@ type retrace struct {
 
 // take lets a call of the trail take effect, together with the writes that it hides.
 func (r *retrace) take(number int32) {
-	c, op := &r.p.Calls[number], r.p.Calls[number].Op
+	c := &r.p.Calls[number]
+	op := r.p.Calls[number].Op
 	if class := r.window.open.classOf[number]; class != forgotten {
-		op, r.open[class] = r.open[class][0], r.open[class][1:]
+		op = r.open[class][0]
+		r.open[class] = r.open[class][1:]
 	}
 	if r.use.hiddenWrites && r.p.IsBlind(c) {
 		r.place(func(other *model.Call) bool { return !other.IsRead() })

@@ -227,7 +227,8 @@ func (w *window) matches(state uint64, read *model.Call) bool {
 // in every configuration.
 func (w *window) complete(ctx context.Context, slot int) (why string) {
 	x := uint64(1) << slot
-	w.next, w.queue = w.next[:0], w.queue[:0]
+	w.next = w.next[:0]
+	w.queue = w.queue[:0]
 	for _, c := range w.now {
 		if c.done&x != 0 {
 			c.done &^= x

@@ -54,8 +54,11 @@ func (k *keyCheck) prove(out *keyOutcome, p *model.Program) {
 		late := m
 		late.p = cmp.Or(open, p)
 		if cut, anchor := late.anchored(calls); anchor != noAnchor {
-			m, p = late, late.p
-			calls, m.anchor, out.failure.Anchor = cut, anchor, anchor
+			m = late
+			p = late.p
+			calls = cut
+			m.anchor = anchor
+			out.failure.Anchor = anchor
 		}
 	}
 	whole := calls
@@ -65,7 +68,9 @@ func (k *keyCheck) prove(out *keyOutcome, p *model.Program) {
 		calls, _ = m.forget(whole)
 		minimal = false
 	}
-	out.failure.Key, out.failure.Kind, out.failure.Minimal = k.key, out.kind, minimal
+	out.failure.Key = k.key
+	out.failure.Kind = out.kind
+	out.failure.Minimal = minimal
 	_, out.failure.Versions = p.Machine.(*model.VersionedMachine)
 	if out.kind == "" || out.kind == model.ViolationOrder {
 		out.failure.Kind = model.ViolationOrder
@@ -97,7 +102,8 @@ func (k *keyCheck) present(out *keyOutcome, p *model.Program, calls []model.Call
 	case Holds:
 		// One of the engines is wrong, and so may be everything that it reported for the
 		// key.
-		out.answer, out.reason = Undecided, EnginesDisagree
+		out.answer = Undecided
+		out.reason = EnginesDisagree
 	}
 }
 
@@ -198,7 +204,8 @@ func after(calls []model.Call, a *model.Call) []model.Call {
 		switch {
 		case c.Op == a.Op:
 			if c.Action == model.ActCAS {
-				c.Action, c.Arg = model.ActWrite, c.Res
+				c.Action = model.ActWrite
+				c.Arg = c.Res
 			}
 		case c.Completed < a.Invoked:
 			continue
@@ -226,7 +233,8 @@ func (m *minimizer) forget(calls []model.Call) ([]model.Call, bool) {
 		most = len(calls)
 	}
 	for size := len(calls) / 2; size >= 1; size = (size + 1) / 2 {
-		changed, needed := false, 0
+		changed := false
+		needed := 0
 		m.doubtful = false
 		for from := 0; from < len(calls); {
 			if m.stopped() || needed > most {
@@ -240,7 +248,8 @@ func (m *minimizer) forget(calls []model.Call) ([]model.Call, bool) {
 				// A forgotten read is removed, so the next range begins earlier by as
 				// many.
 				from += size - (len(calls) - len(trial))
-				calls, changed = trial, true
+				calls = trial
+				changed = true
 			} else {
 				from += size
 				if forgot {
@@ -291,7 +300,8 @@ func (m *minimizer) settle(calls []model.Call) []model.Call {
 		for i := len(calls) - 1; i >= 0; i-- { // a cas mostly comes before the next of its chain
 			c := &calls[i]
 			if !c.Known && c.Action == model.ActCAS && c.Arg != c.Res && seen[c.Res] && writers[c.Res] == 1 {
-				c.Known, changed = true, true
+				c.Known = true
+				changed = true
 				see(c)
 			}
 		}

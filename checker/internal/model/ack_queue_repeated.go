@@ -43,19 +43,23 @@ func RepeatedAcks(h *histories.History, s *Spec, lenient bool) (repeated []int32
 		n, ok := numbers[name{key, value}]
 		if !ok {
 			n = len(messages)
-			numbers[name{key, value}], messages = n, append(messages, acked{key: key, from: -1, to: histories.Open, earliest: -1, latest: histories.Open})
+			numbers[name{key, value}] = n
+			messages = append(messages, acked{key: key, from: -1, to: histories.Open, earliest: -1, latest: histories.Open})
 		}
 		return &messages[n]
 	}
 	for key := range int32(len(h.Keys)) {
 		h.Data.Unpack(s.Start(key)).EachElement(func(v histories.Value) { about(key, h.Data.Pack(v)).copies++ })
 	}
-	unknown, empty := make([][]int32, len(h.Keys)), make([][]*histories.Operation, len(h.Keys))
+	unknown := make([][]int32, len(h.Keys))
+	empty := make([][]*histories.Operation, len(h.Keys))
 	for i := range h.Operations {
 		switch op := &h.Operations[i]; {
 		case op.F == histories.Enqueue && op.Outcome != histories.Failed:
 			m := about(op.Key, op.Argument)
-			m.copies, m.from, m.earliest = m.copies+1, op.Completed, op.Invoked
+			m.copies++
+			m.from = op.Completed
+			m.earliest = op.Invoked
 		case op.F == histories.Dequeue && op.Outcome == histories.Unknown:
 			unknown[op.Key] = append(unknown[op.Key], int32(i))
 		case op.Outcome != histories.Happened:
@@ -63,7 +67,9 @@ func RepeatedAcks(h *histories.History, s *Spec, lenient bool) (repeated []int32
 			empty[op.Key] = append(empty[op.Key], op)
 		case op.F == histories.Dequeue:
 			m := about(op.Key, op.Result)
-			m.deliveries, m.to, m.latest = m.deliveries+1, min(m.to, op.Invoked), min(m.latest, op.Completed)
+			m.deliveries++
+			m.to = min(m.to, op.Invoked)
+			m.latest = min(m.latest, op.Completed)
 		default:
 			m := about(op.Key, op.Argument)
 			m.acks = append(m.acks, int32(i))
@@ -77,7 +83,8 @@ func RepeatedAcks(h *histories.History, s *Spec, lenient bool) (repeated []int32
 	slices.SortFunc(messages, func(a, b acked) int { return byEnd(a.acks[0], b.acks[0]) })
 	begun := make([][]int32, len(h.Keys)) // the dequeues of unknown outcome that are still unused
 	for _, m := range messages {
-		key, first := m.key, &h.Operations[m.acks[0]]
+		key := m.key
+		first := &h.Operations[m.acks[0]]
 		for ; len(unknown[key]) > 0 && !first.Precedes(&h.Operations[unknown[key][0]]); unknown[key] = unknown[key][1:] {
 			begun[key] = append(begun[key], unknown[key][0])
 		}

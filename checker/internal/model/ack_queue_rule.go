@@ -114,7 +114,8 @@ func (q *ackRule) gather() {
 		m := index[v]
 		if m == nil {
 			m = &delivery{enqueue: noCall}
-			index[v], q.messages = m, append(q.messages, m)
+			index[v] = m
+			q.messages = append(q.messages, m)
 		}
 		return m
 	}
@@ -123,7 +124,8 @@ func (q *ackRule) gather() {
 		switch i, op := int32(n), &q.h.Operations[c.Op]; {
 		case op.F == histories.Enqueue:
 			m := about(q.h.Data.Unpack(op.Argument))
-			m.copies, m.enqueue = m.copies+1, i
+			m.copies++
+			m.enqueue = i
 		case op.F != histories.Dequeue:
 			if c.Known {
 				m := about(q.h.Data.Unpack(op.Argument))
@@ -143,9 +145,12 @@ func (q *ackRule) gather() {
 // follow checks the calls about one message against each other, and finds when it waits.
 func (q *ackRule) follow(m *delivery) Ruling {
 	end := int32(len(q.calls))
-	m.enter, m.leave, m.proof = end, end, noCall
+	m.enter = end
+	m.leave = end
+	m.proof = noCall
 	if m.enqueue != noCall && q.calls[m.enqueue].Known {
-		m.enter, m.proof = q.last(m.enqueue), m.enqueue
+		m.enter = q.last(m.enqueue)
+		m.proof = m.enqueue
 	}
 	for _, i := range slices.Concat(m.dequeues, m.acks) {
 		if m.copies == 0 {
@@ -154,11 +159,13 @@ func (q *ackRule) follow(m *delivery) Ruling {
 		if last := q.last(i); last < m.enqueue {
 			return q.violated(violationUnsent, q.calls[i], q.calls[m.enqueue])
 		} else if last < m.enter {
-			m.enter, m.proof = last, i
+			m.enter = last
+			m.proof = i
 		}
 	}
 	if m.enqueue == noCall {
-		m.enter, m.proof = -1, noCall
+		m.enter = -1
+		m.proof = noCall
 	}
 	if len(m.dequeues) > 0 {
 		m.leave = m.dequeues[0]
@@ -194,7 +201,8 @@ func (q *ackRule) placeEmpty() (at []int32, needs []need) {
 			waiting.add(m.enter+1, m.leave, 1)
 		}
 	}
-	moment, next := noPlace, 0
+	moment := noPlace
+	next := 0
 	for _, e := range q.empty {
 		for most := int32(0); moment < e; most++ {
 			moment = waiting.last(e, q.last(e)+1, most)
@@ -254,7 +262,8 @@ func (q *ackRule) unmet(needs []need) []need {
 
 // spanning returns an empty dequeue and the fewest messages whose waits span it.
 func (q *ackRule) spanning(e int32) (proof []Call) {
-	longest, next := q.messages[0], 0
+	longest := q.messages[0]
+	next := 0
 	for moment := e; moment <= q.last(e); moment = longest.leave {
 		for ; next < len(q.messages) && q.messages[next].enter < moment; next++ {
 			if q.messages[next].leave > longest.leave {

@@ -98,7 +98,8 @@ func Balances(v histories.Value) (all map[histories.Value]int64, ok bool) {
 	all = make(map[histories.Value]int64, len(pairs))
 	for _, p := range pairs {
 		n, isInt := p.Value.AsInt()
-		all[histories.LogKey(p.Key)], ok = n, ok && isInt
+		all[histories.LogKey(p.Key)] = n
+		ok = ok && isInt
 	}
 	return all, ok && len(all) == len(pairs)
 }

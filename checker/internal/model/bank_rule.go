@@ -69,7 +69,9 @@ func ruleBank(ctx context.Context, o *subject) (Ruling, error) {
 		case Overdrawn(all):
 			return o.violated(violationNegative, c), nil
 		case !known:
-			first, known, proof = all, true, []Call{c}
+			first = all
+			known = true
+			proof = []Call{c}
 		case Total(all) != Total(first):
 			return o.violated(violationTotal, append(proof, c)...), nil
 		}

@@ -53,7 +53,8 @@ func (q *plainAckQueue) take(op *histories.Operation) error {
 		q.unknown++
 	case op.Result == NilDatum:
 		for m, n := range q.waiting {
-			q.delivered[m], q.unknown = q.delivered[m]+n, q.unknown-n
+			q.delivered[m] += n
+			q.unknown -= n
 		}
 		if len(q.waiting) > 0 {
 			q.waiting = map[histories.Value]int{}
@@ -118,7 +119,8 @@ func (b *plainBank) take(op *histories.Operation) error {
 				return fmt.Errorf("shows that account %v or %v was overdrawn before, or lacks it", t.from, t.to)
 			}
 		}
-		b.balances, b.known = all, true
+		b.balances = all
+		b.known = true
 	}
 	if !maps.Equal(all, b.balances) {
 		return found(ledger(b.balances), ledger(all))

@@ -50,7 +50,8 @@ func ruleCounter(ctx context.Context, o *subject) (Ruling, error) {
 		if calls[i].Action != ActRead {
 			continue
 		}
-		sum, step := int64(calls[i].Res-c.initial), int64(c.step)
+		sum := int64(calls[i].Res - c.initial)
+		step := int64(c.step)
 		if sum%step != 0 || sum/step < 0 {
 			return c.invented(violationNoSum, int32(i)), nil
 		}
@@ -86,7 +87,8 @@ func (c *counterRule) findStep() bool {
 	if additions == 0 {
 		c.step = 1
 	}
-	step, most := int64(c.step), 1<<62/(additions+1)
+	step := int64(c.step)
+	most := 1 << 62 / (additions + 1)
 	return -most <= step && step <= most
 }
 

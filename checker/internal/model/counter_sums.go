@@ -23,7 +23,9 @@ import (
 // ruleSums decides the calls of a counterMachine that starts with initial, or returns why it cannot.
 func ruleSums(ctx context.Context, o *subject, initial int64) (Ruling, error) {
 	s := newSums(o)
-	s.size, s.start, s.rising = 2, []int64{initial, -initial}, true
+	s.size = 2
+	s.start = []int64{initial, -initial}
+	s.rising = true
 	var reads []int32
 	// By number of calls: the sums of their positive and of their negative amounts.
 	up, down := make([]int64, len(o.calls)+1), make([]int64, len(o.calls)+1)
@@ -31,12 +33,15 @@ func ruleSums(ctx context.Context, o *subject, initial int64) (Ruling, error) {
 	for i, c := range o.calls {
 		n := int64(c.Arg)
 		if c.IsRead() {
-			n, s.seen[i], reads = 0, []int64{int64(c.Res), -int64(c.Res)}, append(reads, int32(i))
+			n = 0
+			s.seen[i] = []int64{int64(c.Res), -int64(c.Res)}
+			reads = append(reads, int32(i))
 		}
 		if !s.small(n) || !s.small(initial) {
 			return Ruling{}, tooLarge
 		}
-		s.changes[i], s.rising = newChange(1, 0, n), s.rising && n >= 0
+		s.changes[i] = newChange(1, 0, n)
+		s.rising = s.rising && n >= 0
 		up[i+1], down[i+1] = up[i]+max(n, 0), down[i]+min(n, 0)
 		for rest := s.changes[i].amount; rest != 0; {
 			divisor, rest = rest, divisor%rest
@@ -45,7 +50,8 @@ func ruleSums(ctx context.Context, o *subject, initial int64) (Ruling, error) {
 	begun := momentsOf(o.calls)
 	for _, i := range reads {
 		c := o.calls[i]
-		n, value := begun.moment(c.Completed), int64(c.Res)
+		n := begun.moment(c.Completed)
+		value := int64(c.Res)
 		kind := violationNoSum
 		if value > initial+up[n] {
 			kind = violationTooMuch
@@ -61,7 +67,8 @@ func ruleSums(ctx context.Context, o *subject, initial int64) (Ruling, error) {
 	}
 
 	s.spare = make([]int64, len(o.calls))
-	sum, ends := initial, ByCompletion(o.calls)
+	sum := initial
+	ends := ByCompletion(o.calls)
 	for _, i := range reads {
 		for ; o.calls[ends[0]].Completed < o.calls[i].Invoked; ends = ends[1:] {
 			sum += s.changes[ends[0]].amount

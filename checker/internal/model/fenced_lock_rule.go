@@ -38,7 +38,8 @@ func ruleFencedLock(o *subject) (Ruling, error) {
 	var calls, unknown []Call // calls are those in the order
 	for _, c := range o.calls {
 		acquires := o.h.Operations[c.Op].F == histories.Acquire
-		use, named := lockUse{call: c}, false
+		use := lockUse{call: c}
+		named := false
 		if acquires {
 			use.token, named = o.h.Data.Unpack(histories.Datum(c.Res)).AsInt()
 		} else {
@@ -77,9 +78,11 @@ func ruleFencedLock(o *subject) (Ruling, error) {
 		case len(unknown) == 0:
 			return o.violated(violationTokenEarly, append(orphans, use.call)...), nil
 		default:
-			acquired, orphans = append(acquired, unknown[0]), append(orphans, use.call, unknown[0])
+			acquired = append(acquired, unknown[0])
+			orphans = append(orphans, use.call, unknown[0])
 			levels[unknown[0].Op] = int32(2*len(acquired) - 2)
-			calls, unknown = append(calls, unknown[0]), unknown[1:]
+			calls = append(calls, unknown[0])
+			unknown = unknown[1:]
 		}
 		last = use.token
 		levels[use.call.Op] = int32(2*len(acquired) - 2 + use.releases)

@@ -92,7 +92,8 @@ func (p *Program) Observable() func(*Call) bool {
 // withoutSpare keeps only MaxLoose forgotten writes of a value, or as many as calls need that
 // value. The first invoked can do all that the others can.
 func withoutSpare(calls []Call) []Call {
-	needs, writes := map[uint64]int{}, map[uint64]int{}
+	needs := map[uint64]int{}
+	writes := map[uint64]int{}
 	for _, c := range calls {
 		switch c.Action {
 		case ActRead:

@@ -103,7 +103,8 @@ func AsRegister(h *histories.History, calls []Call, s *Spec, key int32) (*Rewrit
 			op.F, op.Argument = histories.Write, sp.numbers[sp.leaves(&op)]
 		}
 		op.Version = histories.UnknownVersion
-		ops[i], r.Source[i] = op, c.Op
+		ops[i] = op
+		r.Source[i] = c.Op
 	}
 
 	var err error
@@ -186,7 +187,8 @@ func (sp *spelling) gather() bool {
 		op := &sp.h.Operations[c.Op]
 		if saw, sees := seenBy(op); sees {
 			kind := sp.h.Data.Unpack(saw).Kind()
-			texts, sp.lists = texts || kind == histories.StringKind, sp.lists || kind == histories.ListKind
+			texts = texts || kind == histories.StringKind
+			sp.lists = sp.lists || kind == histories.ListKind
 		}
 		if FunctionName(sp.h, op.F) == "append" {
 			sp.appends = append(sp.appends, int32(i))

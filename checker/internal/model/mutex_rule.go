@@ -34,7 +34,8 @@ func ruleMutex(o *subject) (Ruling, error) {
 		return Ruling{}, err
 	}
 	var known, unknown [2][]int32 // by kind: the pending calls, in order of completion
-	order, state := make([]int32, 0, len(calls)), machine.Initial
+	order := make([]int32, 0, len(calls))
+	state := machine.Initial
 	kind := func(i int32) int { // 0 or 1
 		if calls[i].Arg == machine.Initial {
 			return 1
@@ -65,9 +66,11 @@ func ruleMutex(o *subject) (Ruling, error) {
 			if len(*others) == 0 {
 				return outOfTurn(o, machine, i), nil
 			}
-			order, *others = append(order, calls[(*others)[0]].Op), (*others)[1:]
+			order = append(order, calls[(*others)[0]].Op)
+			*others = (*others)[1:]
 		}
-		order, state = append(order, calls[i].Op), calls[i].Res
+		order = append(order, calls[i].Op)
+		state = calls[i].Res
 	}
 	return Ruling{Order: order}, nil
 }
@@ -75,7 +78,8 @@ func ruleMutex(o *subject) (Ruling, error) {
 // outOfTurn proves that a call cannot take effect. It looks for the shortest time up to its end that
 // contains two more calls of its kind than there are of the other kind during that time.
 func outOfTurn(o *subject, machine RegisterMachine, last int32) Ruling {
-	calls, end := o.calls, o.calls[last]
+	calls := o.calls
+	end := o.calls[last]
 	var same, others []Call
 	for _, c := range calls {
 		if c.Arg == end.Arg && c.Completed <= end.Completed {
@@ -110,9 +114,11 @@ func outOfTurn(o *subject, machine RegisterMachine, last int32) Ruling {
 // tooMany returns the proof that the other calls are too few to come between those of the same kind
 // as the last one, if the mutex is in a state before them.
 func tooMany(h *histories.History, same, others []Call, last Call, state uint64) Ruling {
-	kind, counted := violationHeld, " (%d acquires completed, and only %d releases can have come among them)"
+	kind := violationHeld
+	counted := " (%d acquires completed, and only %d releases can have come among them)"
 	if h.Operations[last.Op].F == histories.Release {
-		kind, counted = violationFree, " (%d releases completed, and only %d acquires can have come among them)"
+		kind = violationFree
+		counted = " (%d releases completed, and only %d acquires can have come among them)"
 	}
 	for n := range others {
 		others[n].Forget()

@@ -19,7 +19,8 @@ type Definition[S comparable] struct {
 
 // defined completes a model that is written as a Definition.
 func defined[S comparable](d *Definition[S], m Model) *Model {
-	m.Name, m.Own = d.Name, d
+	m.Name = d.Name
+	m.Own = d
 	return &m
 }
 
@@ -162,7 +163,8 @@ func (m *ownMachine[S]) Step(state uint64, c *Call) (uint64, bool) {
 func (m *ownMachine[S]) take(at ownStep, a Action) uint64 {
 	op := m.ops[at.op]
 	if !at.known {
-		op.Known, op.Output = false, histories.Nil
+		op.Known = false
+		op.Output = histories.Nil
 	}
 	next, ok := m.d.step(m.states[at.state], op, a)
 	if !ok {

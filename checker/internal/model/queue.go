@@ -59,7 +59,8 @@ func newQueue(takes discipline) *Model {
 	case leastFirst:
 		m.refuse = onlyIntegers
 	case newestFirst:
-		m.actions[histories.Push], m.actions[histories.Pop] = actEnqueue, actDequeue
+		m.actions[histories.Push] = actEnqueue
+		m.actions[histories.Pop] = actDequeue
 	}
 	return m
 }
@@ -84,7 +85,8 @@ func newQueueMachine(h *histories.History, kind discipline, initial []histories.
 			n = uint64(len(element)) + 1
 			element[v] = n
 			priority, _ := v.AsInt()
-			m.priority, m.values = append(m.priority, priority), append(m.values, v)
+			m.priority = append(m.priority, priority)
+			m.values = append(m.values, v)
 		}
 		return n
 	}

@@ -73,7 +73,8 @@ func (c *counts) find(node, low, high, from, to, most, side int32) int32 {
 	if high-low == 1 {
 		return low
 	}
-	middle, most := (low+high)/2, most-c.added[node]
+	middle := (low + high) / 2
+	most -= c.added[node]
 	for _, half := range [2]int32{side, 1 - side} {
 		l, h := low, middle
 		if half == 1 {

@@ -22,7 +22,8 @@ func (q *queueRule) order() []int32 {
 			order = append(order, op)
 		}
 	}
-	left, leaving := 0, int32(0)
+	left := 0
+	leaving := int32(0)
 	leave := func(entered int, before int32) {
 		for ; left < entered; left++ {
 			if through[left]&nothing != 0 {

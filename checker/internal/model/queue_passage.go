@@ -67,7 +67,8 @@ func (q *queueRule) through() (Ruling, error) {
 	if violation != nil && len(q.takers) > 0 && q.takes != anyFirst {
 		for n := range q.elements {
 			if e := &q.elements[n]; e.lost() {
-				e.dequeue, e.leaveFrom = noCall, max(e.enterFrom, q.calls[q.takers[0]].Invoked)
+				e.dequeue = noCall
+				e.leaveFrom = max(e.enterFrom, q.calls[q.takers[0]].Invoked)
 			}
 		}
 		if _, violation = q.pass(); violation == nil {
@@ -196,7 +197,8 @@ func (p *passage) order() []int32 {
 		}
 	}
 	for _, word := range words {
-		at, n := int32(word>>32), steps[uint32(word)]
+		at := int32(word >> 32)
+		n := steps[uint32(word)]
 		if n < 0 {
 			take(p.empty[^n])
 			continue

@@ -125,7 +125,8 @@ func (q *queueRule) gather() (r Ruling) {
 	}
 	var index valueIndex
 	index.build(enqueued)
-	q.value, q.values = make([]int32, len(q.calls)), len(enqueued)
+	q.value = make([]int32, len(q.calls))
+	q.values = len(enqueued)
 	for i := range q.calls {
 		c := &q.calls[i]
 		q.value[i] = noPlace
@@ -176,10 +177,13 @@ func (q *queueRule) match(begins, ends []int32) (r Ruling) {
 	first, last := make([]int32, q.values), make([]int32, q.values) // element of a value
 	next := make([]int32, q.values)                                 // after each element, the next of its value
 	for v := range first {
-		first[v], last[v], next[v] = noPlace, noPlace, noPlace
+		first[v] = noPlace
+		last[v] = noPlace
+		next[v] = noPlace
 	}
 	for _, i := range begins {
-		c, v := &q.calls[i], q.value[i]
+		c := &q.calls[i]
+		v := q.value[i]
 		if c.Action != actEnqueue {
 			continue
 		}
@@ -201,7 +205,8 @@ func (q *queueRule) match(begins, ends []int32) (r Ruling) {
 			}
 			var e *lifetime
 			if n := at[q.value[i]]; n != noPlace {
-				e, at[q.value[i]] = &q.elements[n], next[n]
+				e = &q.elements[n]
+				at[q.value[i]] = next[n]
 			}
 			visit(&q.calls[i], i, e)
 		}
@@ -215,7 +220,8 @@ func (q *queueRule) match(begins, ends []int32) (r Ruling) {
 			extra = i
 			return
 		}
-		e.dequeue, e.leaveFrom = i, max(c.Invoked, e.enterFrom)
+		e.dequeue = i
+		e.leaveFrom = max(c.Invoked, e.enterFrom)
 	})
 	each(ends, actDequeue, func(c *Call, _ int32, e *lifetime) {
 		if e == nil {

@@ -85,7 +85,8 @@ func (q *queueRule) crossed(stuck []int32) Ruling {
 	for _, e := range left {
 		positions = append(positions, e.enterFrom)
 		if !e.lost() {
-			positions, last = append(positions, e.leaveFrom, e.leaveBy), max(last, e.leaveBy)
+			positions = append(positions, e.leaveFrom, e.leaveBy)
+			last = max(last, e.leaveBy)
 		}
 	}
 	for _, e := range left { // an unknown dequeue that came too late proves nothing

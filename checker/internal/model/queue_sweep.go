@@ -55,7 +55,8 @@ func (q *queueRule) sweep() Ruling {
 		}
 	}
 	for _, event := range slices.Backward(q.events()) {
-		position, n := int32(event>>32), int32(event&(1<<29-1))
+		position := int32(event >> 32)
+		n := int32(event & (1<<29 - 1))
 		if certain == 0 && lost <= takers {
 			quiet = position + 1
 		}

@@ -55,7 +55,8 @@ const manyUnknown = 32
 // unknown outcomes that a search may take long. It returns nil if it finds no order. An order that
 // agrees with versions and values also agrees with the values alone.
 func OrderByVersions(ctx context.Context, h *histories.History, calls []Call, s *Spec, key int32) []int32 {
-	unknown, versions := 0, false
+	unknown := 0
+	versions := false
 	for i := range calls {
 		if !calls[i].Known {
 			unknown++

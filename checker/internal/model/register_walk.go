@@ -89,7 +89,8 @@ func newVersionWalk(calls []Call, initial uint64, counts bool) *versionWalk {
 		if !calls[i].Known {
 			continue
 		}
-		w.next[last], w.previous[i] = i, last
+		w.next[last] = i
+		w.previous[i] = last
 		last = i
 		if calls[i].Version != histories.UnknownVersion {
 			w.byVersion = append(w.byVersion, i)

@@ -13,13 +13,20 @@ type chains struct {
 // reset prepares the chains for n clusters.
 func (c *chains) reset(n int) {
 	if cap(c.parent) < n {
-		c.parent, c.next = make([]int32, n), make([]int32, n)
-		c.seen, c.merged = make([]bool, n), make([]bool, n)
+		c.parent = make([]int32, n)
+		c.next = make([]int32, n)
+		c.seen = make([]bool, n)
+		c.merged = make([]bool, n)
 	}
-	c.parent, c.next = c.parent[:n], c.next[:n]
-	c.seen, c.merged = c.seen[:n], c.merged[:n]
+	c.parent = c.parent[:n]
+	c.next = c.next[:n]
+	c.seen = c.seen[:n]
+	c.merged = c.merged[:n]
 	for i := range n {
-		c.parent[i], c.next[i], c.seen[i], c.merged[i] = noCluster, noCluster, false, false
+		c.parent[i] = noCluster
+		c.next[i] = noCluster
+		c.seen[i] = false
+		c.merged[i] = false
 	}
 }
 
@@ -102,11 +109,13 @@ func (z *Zones) linkChains() *ZoneViolation {
 		if other := z.chain.next[up]; other != noCluster {
 			v := &ZoneViolation{Kind: violationLostUpdate, ops: append(z.withReader(i), z.withReader(other)...)}
 			if s := z.clusters[up].source; s != initialSource {
-				v.ops, v.AsWrite = append(v.ops, s), append(v.AsWrite, s)
+				v.ops = append(v.ops, s)
+				v.AsWrite = append(v.AsWrite, s)
 			}
 			return v
 		}
-		z.chain.parent[i], z.chain.next[up] = up, i
+		z.chain.parent[i] = up
+		z.chain.next[up] = i
 	}
 	return nil
 }
@@ -126,7 +135,8 @@ func (z *Zones) mergeChain(root int32) *ZoneViolation {
 		whole.last = max(whole.last, stage.last)
 		z.dissolve(n)
 	}
-	z.clusters[root].first, z.clusters[root].last = whole.first, whole.last
+	z.clusters[root].first = whole.first
+	z.clusters[root].last = whole.last
 	return nil
 }
 
@@ -134,7 +144,8 @@ func (z *Zones) mergeChain(root int32) *ZoneViolation {
 // without end.
 func (z *Zones) dissolve(n int32) {
 	z.chain.merged[n] = true
-	z.clusters[n].first, z.clusters[n].last = histories.Open, histories.Open
+	z.clusters[n].first = histories.Open
+	z.clusters[n].last = histories.Open
 }
 
 // findRing finds cas that happened and form a ring: each expected the value

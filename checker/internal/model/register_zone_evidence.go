@@ -39,7 +39,8 @@ func (z *Zones) withReader(n int32) []int32 {
 	var ops []int32
 	visited := map[int32]bool{n: true}
 	for todo := []int32{n}; len(todo) > 0; todo = todo[1:] {
-		n, source := todo[0], z.clusters[todo[0]].source
+		n := todo[0]
+		source := z.clusters[todo[0]].source
 		ops = append(ops, source)
 		if z.h.Operations[source].Outcome == histories.Happened {
 			continue
@@ -71,7 +72,8 @@ func (z *Zones) Calls(v *ZoneViolation) []Call {
 	for _, i := range v.ops {
 		c := NewCall(&z.h.Operations[i], i, z.spec.Model.actions[z.h.Operations[i].F])
 		if c.Action == ActCAS && slices.Contains(v.AsWrite, i) {
-			c.Action, c.Arg = ActWrite, c.Res
+			c.Action = ActWrite
+			c.Arg = c.Res
 		}
 		calls = append(calls, c)
 	}

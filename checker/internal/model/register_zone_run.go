@@ -55,7 +55,8 @@ func (z *Zones) extents() []cluster {
 	}
 	for k, n := range z.read {
 		if n != noCluster {
-			c, op := &extents[n], &z.h.Operations[z.ops[k]]
+			c := &extents[n]
+			op := &z.h.Operations[z.ops[k]]
 			c.first, c.last = min(c.first, op.Completed), max(c.last, op.Invoked)
 		}
 	}

@@ -50,7 +50,9 @@ func newRegistersMachine(h *histories.History, initial histories.Datum, calls []
 		return nil, err
 	}
 	m := &registersMachine{}
-	keys, values, txns := numbering[histories.Value]{}, numbering[histories.Value]{histories.Nil: 0}, numbering[Op]{}
+	keys := numbering[histories.Value]{}
+	values := numbering[histories.Value]{histories.Nil: 0}
+	txns := numbering[Op]{}
 	for i := range calls {
 		c := &calls[i]
 		op := newOp(h, &h.Operations[c.Op], c.Known)
@@ -68,7 +70,8 @@ func newRegistersMachine(h *histories.History, initial histories.Datum, calls []
 			c.Action = ActRead
 		}
 	}
-	m.keys, m.values = keys, values
+	m.keys = keys
+	m.values = values
 	m.mergeUnread()
 	m.next = make([]byte, 4*len(keys))
 	pairs, _ := first.Pairs()
@@ -175,7 +178,8 @@ func (p *Program) Starves() func(state uint64, c *Call, calls []int32) []int32 {
 	if !ok {
 		return nil
 	}
-	readers, sources := map[cellStep][]int32{}, map[cellStep]int{}
+	readers := map[cellStep][]int32{}
+	sources := map[cellStep]int{}
 	for at := 0; at < len(m.next); at += 4 {
 		sources[m.cell(0, at)]++
 	}

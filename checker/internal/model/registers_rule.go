@@ -58,11 +58,14 @@ func ruleRegisters(o *subject) (Ruling, error) {
 func overwritten(calls []Call, writer, next, read int32) Ruling {
 	const old, other = 0, 1
 	proof := []Call{calls[next], calls[read]}
-	proof[0].Action, proof[0].Arg = ActWrite, other
-	proof[1].Action, proof[1].Res = ActRead, old
+	proof[0].Action = ActWrite
+	proof[0].Arg = other
+	proof[1].Action = ActRead
+	proof[1].Res = old
 	if writer != noCall {
 		proof = append(proof, calls[writer])
-		proof[2].Action, proof[2].Arg = ActWrite, old
+		proof[2].Action = ActWrite
+		proof[2].Arg = old
 	}
 	r := final(ViolationStale, proof)
 	r.Final.Machine = RegisterMachine{old}

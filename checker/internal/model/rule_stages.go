@@ -17,7 +17,8 @@ func inStages(calls []Call, stages []stage) (order []int32, over, began int32) {
 	for i := range calls {
 		for ; len(ends) > 0 && calls[ends[0]].Completed < calls[i].Invoked; ends = ends[1:] {
 			if level := stages[ends[0]].level; level > highest {
-				highest, over = level, ends[0]
+				highest = level
+				over = ends[0]
 			}
 		}
 		if stages[i].level < highest && !stages[i].later {

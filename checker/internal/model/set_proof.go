@@ -54,10 +54,12 @@ func (s *setRule) missing(n int32) Ruling {
 	for i := range s.calls {
 		c := &s.calls[i]
 		if c.Completed < known && ((c.Action == actAdd && s.place[i] == n) || (c.Action == ActRead && s.holds(int32(i), n))) {
-			known, by = c.Completed, int32(i)
+			known = c.Completed
+			by = int32(i)
 		}
 	}
-	smallest, without := noCall, noCall
+	smallest := noCall
+	without := noCall
 	for _, i := range s.reads {
 		switch {
 		case s.holds(i, n):

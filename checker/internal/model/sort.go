@@ -26,7 +26,8 @@ func sortByHigh(words, spare []uint64) (sorted, rest []uint64) {
 		}
 		at := 0
 		for d, n := range count {
-			count[d], at = at, at+n
+			count[d] = at
+			at += n
 		}
 		for _, w := range words {
 			d := w >> (32 + shift) & (1<<digit - 1)

@@ -30,13 +30,16 @@ func (s *sumSearch) arrange(from []int64, updates []int32, all bool) (order []in
 // complete orders the updates that can come next, and those that begin later. It tries the first
 // to complete, then those that pay into the account from which that one takes, then the others.
 func (a *arrangement) complete(ready, later []int32) bool {
-	first, end := noCall, histories.Open
+	first := noCall
+	end := histories.Open
 	for n := 0; n < len(ready) || (len(later) > 0 && a.calls[later[0]].Invoked < end); n++ {
 		if n == len(ready) {
-			ready, later = append(ready, later[0]), later[1:]
+			ready = append(ready, later[0])
+			later = later[1:]
 		}
 		if c := &a.calls[ready[n]]; c.Completed < end || (a.all && first == noCall) {
-			first, end = ready[n], c.Completed
+			first = ready[n]
+			end = c.Completed
 		}
 	}
 	if first == noCall {

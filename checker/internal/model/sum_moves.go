@@ -55,8 +55,11 @@ type mover struct {
 }
 
 func (s *sumSearch) prepare() {
-	s.gone, s.classOf = make([]bool, len(s.calls)), map[int32]int{}
-	s.paying, s.ways, s.amounts = make([][]int, 2*s.size), make([]int, 2*s.size), make([]int64, 2*s.size)
+	s.gone = make([]bool, len(s.calls))
+	s.classOf = map[int32]int{}
+	s.paying = make([][]int, 2*s.size)
+	s.ways = make([]int, 2*s.size)
+	s.amounts = make([]int64, 2*s.size)
 	numbers := map[change]int{}
 	for i, c := range s.changes {
 		if s.calls[i].Known || c.amount == 0 {
@@ -65,17 +68,21 @@ func (s *sumSearch) prepare() {
 		n, ok := numbers[c]
 		if !ok {
 			n = len(s.classes)
-			numbers[c], s.classes = n, append(s.classes, class{})
+			numbers[c] = n
+			s.classes = append(s.classes, class{})
 			s.paying[2*c.to], s.paying[2*c.from+1] = append(s.paying[2*c.to], n), append(s.paying[2*c.from+1], n)
 		}
-		s.classes[n].calls, s.classOf[int32(i)] = append(s.classes[n].calls, int32(i)), n
+		s.classes[n].calls = append(s.classes[n].calls, int32(i))
+		s.classOf[int32(i)] = n
 	}
 }
 
 // list adds the moves of the next higher costs to a stand.
 func (s *sumSearch) list(t *stand) {
 	began := s.steps
-	s.from, s.least, s.most = t, t.cost, t.cost+t.cost/3
+	s.from = t
+	s.least = t.cost
+	s.most = t.cost + t.cost/3
 	s.more, s.until = false, s.steps+s.effort()
 	lowest := noCall
 	for _, i := range t.waiting {
@@ -100,12 +107,16 @@ func (s *sumSearch) list(t *stand) {
 			break
 		}
 	}
-	t.cost, t.steps, t.exhausted = s.most+1, t.steps+s.steps-began, !s.more
+	t.cost = s.most + 1
+	t.steps += s.steps - began
+	t.exhausted = !s.more
 }
 
 // aim begins a move to a read.
 func (s *sumSearch) aim(t *stand, read int32) {
-	s.from, s.read, s.unknown = t, read, t.unknown
+	s.from = t
+	s.read = read
+	s.unknown = t.unknown
 	s.missing = append(s.missing[:0], s.seen[read]...)
 	for n := range s.missing {
 		s.missing[n] -= t.at[n]
@@ -180,7 +191,8 @@ func (s *sumSearch) extend(due, cost int) {
 		if c := s.changes[i]; s.open(n, due) && (side < 0 || side == 2*c.to || side == 2*c.from+1) {
 			s.marks[n] = taken
 			s.choose(i, due, cost+1)
-			s.marks[n], tried = barred, append(tried, n)
+			s.marks[n] = barred
+			tried = append(tried, n)
 		}
 	}
 	known := len(tried)
@@ -188,10 +200,15 @@ func (s *sumSearch) extend(due, cost int) {
 		for _, n := range s.paying[side] {
 			if c := &s.classes[n]; s.usable(c) {
 				i := c.calls[c.used]
-				c.used, s.chosen, s.unknown = c.used+1, append(s.chosen, i), s.unknown+s.changes[i].amount
+				c.used++
+				s.chosen = append(s.chosen, i)
+				s.unknown += s.changes[i].amount
 				s.choose(i, due, cost+unknownCost)
-				c.used, s.chosen, s.unknown = c.used-1, s.chosen[:len(s.chosen)-1], s.unknown-s.changes[i].amount
-				c.barred, tried = true, append(tried, n)
+				c.used--
+				s.chosen = s.chosen[:len(s.chosen)-1]
+				s.unknown -= s.changes[i].amount
+				c.barred = true
+				tried = append(tried, n)
 			}
 		}
 	}
@@ -233,7 +250,8 @@ func (s *sumSearch) narrowest(due, cost int) int {
 		if amount == 0 {
 			continue
 		} else if amount < 0 {
-			side, amount = side+1, -amount
+			side++
+			amount = -amount
 		}
 		if s.amounts[side] < amount {
 			if !slices.ContainsFunc(s.paying[side], func(n int) bool { return s.usable(&s.classes[n]) }) {
@@ -280,7 +298,8 @@ func (s *sumSearch) record(due int) {
 	early := t.early
 	for n, i := range t.waiting {
 		if s.marks[n] == taken || (n < due && !s.mayBeEarly(i)) {
-			m.calls, early = append(m.calls, i), min(early, s.calls[i].Completed)
+			m.calls = append(m.calls, i)
+			early = min(early, s.calls[i].Completed)
 		} else if n < due {
 			m.before = append(m.before, i)
 		}

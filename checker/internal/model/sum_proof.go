@@ -76,7 +76,8 @@ func (s *sums) refute(reads []int32, steps int) Ruling {
 	}
 	p := sumSearch{sums: s}
 	p.prepare()
-	p.anyMove, p.most = true, math.MaxInt
+	p.anyMove = true
+	p.most = math.MaxInt
 	for _, b := range pairs {
 		if p.steps >= steps {
 			break
@@ -87,7 +88,8 @@ func (s *sums) refute(reads []int32, steps int) Ruling {
 		}
 		t.waiting = slices.DeleteFunc(slices.Clone(b.possible), func(i int32) bool { return !s.calls[i].Known })
 		p.aim(&t, b.read)
-		p.fits, p.until = false, p.steps+steps/16
+		p.fits = false
+		p.until = p.steps + steps/16
 		p.extend(0, 0)
 		if !p.fits && p.steps <= p.until {
 			o := *s.subject
@@ -162,9 +164,11 @@ func (s *sums) ahead(read int32) (anchor int32, found bool) {
 
 // between sorts some updates that began before the end of a read.
 func (s *sums) between(anchor, read int32, updates []int32) between {
-	b, a := between{anchor: anchor, read: read, from: s.start}, Call{Invoked: -1, Completed: -1}
+	b := between{anchor: anchor, read: read, from: s.start}
+	a := Call{Invoked: -1, Completed: -1}
 	if anchor != noCall {
-		b.from, a = s.seen[anchor], s.calls[anchor]
+		b.from = s.seen[anchor]
+		a = s.calls[anchor]
 	}
 	for _, i := range updates {
 		if c := &s.calls[i]; c.Invoked > a.Completed && c.Completed < s.calls[read].Invoked {
@@ -200,7 +204,9 @@ func (s *sums) outOfRange(b *between, account int) Ruling {
 		if lacks <= 0 {
 			continue
 		}
-		part, kind, nearest := *b, violationUnbacked, s.seen[b.read][account]+sign*lacks
+		part := *b
+		kind := violationUnbacked
+		nearest := s.seen[b.read][account] + sign*lacks
 		part.possible = slices.DeleteFunc(slices.Clone(b.possible), func(i int32) bool { return adds(i) >= 0 })
 		part.certain = nil
 		for _, i := range b.certain {
@@ -222,10 +228,12 @@ func (s *sums) outOfRange(b *between, account int) Ruling {
 			proof[n].Action, proof[n].Arg = actAdd, uint64(sign*adds(i))
 		}
 		last := &proof[len(proof)-1]
-		last.Action, last.Res = ActRead, uint64(s.seen[b.read][account])
+		last.Action = ActRead
+		last.Res = uint64(s.seen[b.read][account])
 		r := final(kind, proof)
 		if r.Omitted == 0 {
-			r.Final.Machine, r.Final.Pure = counterMachine{uint64(b.from[account])}, true
+			r.Final.Machine = counterMachine{uint64(b.from[account])}
+			r.Final.Pure = true
 		} else {
 			r.Kind += fmt.Sprintf(" (a sum went from %d to %d, and the updates lead no closer than %d)", b.from[account], s.seen[b.read][account], nearest)
 		}

@@ -91,7 +91,10 @@ func (o *sums) decide(ctx context.Context) (Ruling, error) {
 	root := stand{at: o.start, early: -1}
 	s.admit(&root)
 	s.way = append(s.way, root)
-	furthest, depth, trouble, since := root, 1, 0, 0
+	furthest := root
+	depth := 1
+	trouble := 0
+	since := 0
 	for turn := 0; turn%64 != 0 || ctx.Err() == nil; turn++ {
 		if order, found := s.advance(); found {
 			return Ruling{Order: order}, nil
@@ -124,8 +127,14 @@ func (o *sums) decide(ctx context.Context) (Ruling, error) {
 			s.way = append(s.way, root)
 		}
 		top := &s.way[len(s.way)-1]
-		top.moves, top.tried, top.cost, top.steps, top.exhausted = nil, 0, 0, 0, false
-		s.level, trouble, since = s.level+1, depth, s.steps
+		top.moves = nil
+		top.tried = 0
+		top.cost = 0
+		top.steps = 0
+		top.exhausted = false
+		s.level++
+		trouble = depth
+		since = s.steps
 		clear(s.failed)
 	}
 	return Ruling{}, BeyondError("the fast engine found neither an order of the updates nor two reads that contradict them")
@@ -227,7 +236,8 @@ func (s *sumSearch) finish(last *stand) (order []int32, found bool) {
 	var before []int32
 	for n := range len(s.way) - 1 {
 		m := &s.way[n].moves[s.way[n].tried-1]
-		before, order = append(before, m.before...), append(order, m.calls...)
+		before = append(before, m.before...)
+		order = append(order, m.calls...)
 	}
 	if len(before) > 0 {
 		start := slices.Clone(s.way[1].at)

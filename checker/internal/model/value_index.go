@@ -33,12 +33,17 @@ func (x *valueIndex) build(values []histories.Datum) (repeated int32) {
 	// The first value is often nil, the initial value of a key, far from all others. It
 	// must not widen their range, and is handled separately.
 	rest := values[min(1, len(values)):]
-	low, high, differ := ^uint64(0), uint64(0), uint64(0)
+	low := ^uint64(0)
+	high := uint64(0)
+	differ := uint64(0)
 	for _, v := range rest {
-		low, high, differ = min(low, uint64(v)), max(high, uint64(v)), differ|uint64(v^rest[0])
+		low = min(low, uint64(v))
+		high = max(high, uint64(v))
+		differ |= uint64(v ^ rest[0])
 	}
 	x.stride = min(bits.TrailingZeros64(differ), 63)
-	x.low, x.span = low, (high-low)>>x.stride
+	x.low = low
+	x.span = (high - low) >> x.stride
 	x.dense = x.span < uint64(maxSparse*len(values)+64)
 	size := x.span + 1
 	if !x.dense {

@@ -70,7 +70,8 @@ func (s *Sequence) Exists() bool {
 					switch {
 					case old.hidden > 0: // the unknown write gets the version that was read
 						fits = op.Version >= old.version+old.hidden && !s.taken(op.Key, op.Version)
-						now.version, now.hidden = op.Version, 0
+						now.version = op.Version
+						now.hidden = 0
 					case old.last == model.NoOp && old.version == untold:
 						fits = !s.taken(op.Key, op.Version)
 						now.version = op.Version
@@ -87,7 +88,8 @@ func (s *Sequence) Exists() bool {
 			if op.F != histories.Read && s.Versions {
 				if op.Outcome == histories.Happened && op.Version != histories.UnknownVersion {
 					fits = fits && op.Version > old.version+old.hidden
-					now.version, now.hidden = op.Version, 0
+					now.version = op.Version
+					now.hidden = 0
 				} else {
 					now.hidden++
 				}
@@ -159,7 +161,8 @@ func (g LagHistory) Make(r *rand.Rand) *histories.History {
 		}
 		return h.Data.Pack(histories.Int(int64(v)))
 	}
-	next, position := 0, int32(0)
+	next := 0
+	position := int32(0)
 	type pending struct {
 		op int
 	}
@@ -191,7 +194,8 @@ func (g LagHistory) Make(r *rand.Rand) *histories.History {
 				if g.Trouble > 0 && r.IntN(g.Trouble) == 0 {
 					s = r.IntN(len(log))
 				}
-				op.Result, op.Version = pack(log[s].value), log[s].version
+				op.Result = pack(log[s].value)
+				op.Version = log[s].version
 				if g.Trouble > 0 && r.IntN(4*g.Trouble) == 0 {
 					op.Result = pack(r.IntN(next + 2))
 				}
@@ -208,7 +212,8 @@ func (g LagHistory) Make(r *rand.Rand) *histories.History {
 			if op.Outcome != histories.Failed {
 				op.Outcome = histories.Happened
 				if op.F != histories.Read && r.IntN(5) == 0 {
-					op.Outcome, op.Version = histories.Unknown, histories.UnknownVersion
+					op.Outcome = histories.Unknown
+					op.Version = histories.UnknownVersion
 					op.Completed = histories.Open
 					process[c] += int32(g.Clients)
 				}
@@ -240,10 +245,15 @@ func (g LagHistory) Make(r *rand.Rand) *histories.History {
 			if g.Repeat && r.IntN(4) == 0 {
 				value = 1 + r.IntN(next)
 			}
-			op.F, op.Argument, op.Return = histories.Write, pack(value), int64(value)
+			op.F = histories.Write
+			op.Argument = pack(value)
+			op.Return = int64(value)
 			if g.CAS && r.IntN(2) == 0 {
 				expected := logs[k][len(logs[k])-1].value
-				op.F, op.Argument, op.Result, op.Call = histories.CAS, pack(expected), pack(value), int64(expected)
+				op.F = histories.CAS
+				op.Argument = pack(expected)
+				op.Result = pack(value)
+				op.Call = int64(expected)
 			}
 		}
 		position++

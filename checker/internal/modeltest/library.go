@@ -46,7 +46,8 @@ type game struct {
 // Play returns a history, and the value that its object had at first.
 func (g Game) Play(t testing.TB, r *rand.Rand) (*histories.History, histories.Value) {
 	t.Helper()
-	o, initial := game{Game: g, r: r, cells: [2][]histories.Value{{histories.Nil}, {histories.Nil}}}, histories.Nil
+	o := game{Game: g, r: r, cells: [2][]histories.Value{{histories.Nil}, {histories.Nil}}}
+	initial := histories.Nil
 	if g.Model == model.Bank {
 		o.balances = slices.Repeat([]int64{100}, 8)
 		if g.Variant {
@@ -55,7 +56,8 @@ func (g Game) Play(t testing.TB, r *rand.Rand) (*histories.History, histories.Va
 		initial = o.ledger()
 	}
 	var events, late []*histories.Event
-	pending, applied := make([]*histories.Event, g.Clients), make([]bool, g.Clients)
+	pending := make([]*histories.Event, g.Clients)
+	applied := make([]bool, g.Clients)
 	for begun, busy := 0, 0; begun < g.Operations || busy > 0; {
 		if len(late) > 0 && r.IntN(4) == 0 {
 			o.apply(late[0])
@@ -66,17 +68,23 @@ func (g Game) Play(t testing.TB, r *rand.Rand) (*histories.History, histories.Va
 			e := histories.Event{Type: histories.Invoke, Process: histories.Process{Client: begun}, Time: histories.UnknownTime}
 			e.F, e.Value = o.ask()
 			answer := e
-			events, pending[c], applied[c] = append(events, &e), &answer, false
-			begun, busy = begun+1, busy+1
+			events = append(events, &e)
+			pending[c] = &answer
+			applied[c] = false
+			begun++
+			busy++
 		case pending[c] == nil:
 		case applied[c]:
-			events, pending[c], busy = append(events, pending[c]), nil, busy-1
+			events = append(events, pending[c])
+			pending[c] = nil
+			busy--
 		case r.Float64() < g.Unknown:
 			e := *pending[c]
 			if r.IntN(3) > 0 {
 				late = append(late, &e)
 			}
-			pending[c].Type, applied[c] = histories.Info, true
+			pending[c].Type = histories.Info
+			applied[c] = true
 		default:
 			o.apply(pending[c])
 			applied[c] = true
@@ -219,7 +227,8 @@ func (o *game) apply(e *histories.Event) {
 		} else if len(o.list) > 0 {
 			at := o.r.IntN(len(o.list))
 			e.Value = o.list[at]
-			o.list, o.taken = slices.Delete(o.list, at, at+1), append(o.taken, e.Value)
+			o.list = slices.Delete(o.list, at, at+1)
+			o.taken = append(o.taken, e.Value)
 		}
 	case "ack":
 		at := slices.Index(o.taken, e.Value)

@@ -31,7 +31,8 @@ func (p *player) play(r *rand.Rand) (*histories.History, []int32, model.Spec) {
 		Functions:  []string{"read", "write", "cas", "acquire", "release", "add", "enqueue", "dequeue", "txn"},
 		Operations: make([]histories.Operation, 0, p.operations),
 	}
-	p.history, p.member = h, map[histories.Value]bool{}
+	p.history = h
+	p.member = map[histories.Value]bool{}
 	s := model.Spec{Model: p.model, NilReads: model.NilAbsent}
 	if p.model == model.Counter && p.sum != 0 {
 		s.Fallback = h.Data.Pack(histories.Int(p.sum))
@@ -41,9 +42,11 @@ func (p *player) play(r *rand.Rand) (*histories.History, []int32, model.Spec) {
 	for _, v := range p.elements {
 		p.member[v] = true
 	}
-	add, see := histories.Add, histories.Read
+	add := histories.Add
+	see := histories.Read
 	if IsQueue(p.model) {
-		add, see = histories.Enqueue, histories.Dequeue
+		add = histories.Enqueue
+		see = histories.Dequeue
 	}
 	const idle, begun, done = 0, 1, 2
 	clients := make([]struct{ op, state int }, p.clients)
@@ -52,16 +55,19 @@ func (p *player) play(r *rand.Rand) (*histories.History, []int32, model.Spec) {
 		if n := len(late); n > 0 && r.IntN(3) == 0 {
 			k := r.IntN(n)
 			p.perform(late[k])
-			late[k], late = late[n-1], late[:n-1]
+			late[k] = late[n-1]
+			late = late[:n-1]
 		}
 		c := &clients[r.IntN(p.clients)]
 		switch {
 		case c.state == idle && len(h.Operations) < p.operations:
 			op := histories.Operation{F: see, Invoked: position, Completed: histories.Open, Version: histories.UnknownVersion}
 			if r.Float64() >= p.sees {
-				op.F, op.Argument = add, h.Data.Pack(p.value())
+				op.F = add
+				op.Argument = h.Data.Pack(p.value())
 			}
-			c.op, c.state = len(h.Operations), begun
+			c.op = len(h.Operations)
+			c.state = begun
 			h.Operations = append(h.Operations, op)
 			position++
 			busy++
@@ -75,7 +81,8 @@ func (p *player) play(r *rand.Rand) (*histories.History, []int32, model.Spec) {
 			p.perform(c.op)
 			c.state = done
 		case c.state == done:
-			h.Operations[c.op].Outcome, h.Operations[c.op].Completed = histories.Happened, position
+			h.Operations[c.op].Outcome = histories.Happened
+			h.Operations[c.op].Completed = position
 			c.state = idle
 			position++
 			busy--
@@ -196,7 +203,8 @@ func ChangeResult(r *rand.Rand, h *histories.History, m *model.Model) {
 	if r.IntN(2) == 0 {
 		j = min(i+j%16, len(h.Operations)-1)
 	}
-	op, other := &h.Operations[i], &h.Operations[j]
+	op := &h.Operations[i]
+	other := &h.Operations[j]
 	if op.Outcome != histories.Happened || (op.F != histories.Read && op.F != histories.Dequeue) {
 		return
 	}

@@ -28,7 +28,8 @@ func RandomHistory(r *rand.Rand, m *model.Model, clients, operations, values int
 	var open []*pending
 	busy := make([]*pending, clients)
 	state := newToy(m)
-	position, fresh := int32(0), int64(0)
+	position := int32(0)
+	fresh := int64(0)
 	value := func() histories.Datum {
 		if values == 0 {
 			fresh++
@@ -48,7 +49,9 @@ func RandomHistory(r *rand.Rand, m *model.Model, clients, operations, values int
 		switch {
 		case p == nil && len(h.Operations) < operations:
 			op := state.invent(r, value)
-			op.Invoked, op.Completed, op.Version = position, histories.Open, histories.UnknownVersion
+			op.Invoked = position
+			op.Completed = histories.Open
+			op.Version = histories.UnknownVersion
 			h.Operations = append(h.Operations, op)
 			busy[c] = &pending{op: len(h.Operations) - 1}
 			open = append(open, busy[c])
@@ -96,7 +99,8 @@ func corrupt(r *rand.Rand, h *histories.History) {
 		}
 		switch {
 		case a.F == histories.Read && b.F == histories.Read && a.Result != b.Result && b.Outcome == histories.Happened:
-			a.Result, a.Version = b.Result, b.Version
+			a.Result = b.Result
+			a.Version = b.Version
 			return
 		case a.F == histories.Read && b.F == histories.Write:
 			a.Result = b.Argument

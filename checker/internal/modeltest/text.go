@@ -21,7 +21,8 @@ func Lines(t testing.TB, text string) *histories.History {
 		if n, err := fmt.Sscan(line, &e.Process.Client, &kind, &f, &v, &w); n < 4 {
 			t.Fatalf("%q: %v", line, err)
 		}
-		e.F, e.Time = f, histories.UnknownTime
+		e.F = f
+		e.Time = histories.UnknownTime
 		e.Type = map[string]histories.Type{"invoke": histories.Invoke, "ok": histories.OK, "fail": histories.Fail, "info": histories.Info}[kind]
 		value, err := histories.ParseEDN(v)
 		if err != nil {

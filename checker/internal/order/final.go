@@ -82,7 +82,8 @@ func (r *resolver) relateFinal(reg *keyOrder, rel *relation) {
 	if r.final == histories.Open {
 		return
 	}
-	ops, last := r.v.History.Operations, map[int32]int32{}
+	ops := r.v.History.Operations
+	last := map[int32]int32{}
 	for _, i := range r.v.Keys[reg.key] {
 		if r.isRead(i) && r.seen[i] != noState && ops[i].Invoked > r.final {
 			last[r.seen[i]] = i

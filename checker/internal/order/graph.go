@@ -58,7 +58,9 @@ func newGraph(r *resolver, registers []*keyOrder) *graph {
 		}
 	}
 	n := g.base[len(registers)]
-	g.waiting, g.first, g.stateDone = make([]int32, n), make([]int32, n), make([]bool, n)
+	g.waiting = make([]int32, n)
+	g.first = make([]int32, n)
+	g.stateDone = make([]bool, n)
 	for s := range g.first {
 		g.first[s] = noOp
 	}
@@ -94,9 +96,11 @@ func (g *graph) link() {
 		}
 		g.unsorted++
 		if op.F == histories.Read {
-			s, states := g.r.seen[i], g.registers[op.Key].states
+			s := g.r.seen[i]
+			states := g.registers[op.Key].states
 			id := g.base[op.Key] + s
-			g.next[i], g.first[id] = g.first[id], i
+			g.next[i] = g.first[id]
+			g.first[id] = i
 			if int(s)+1 < len(states) {
 				g.waiting[id+1]++
 			}

@@ -23,7 +23,8 @@ func (r *resolver) checkKey(reg *keyOrder) {
 func (r *resolver) checkRealTime(reg *keyOrder) {
 	h := r.v.History
 	for _, i := range r.v.Keys[reg.key] {
-		op, s := &h.Operations[i], r.seen[i]
+		op := &h.Operations[i]
+		s := r.seen[i]
 		if s == noState || op.F == histories.Read {
 			continue
 		}

@@ -46,17 +46,20 @@ func (f floor) began() int32 {
 // findLeap returns the first leap among the calls of a register, or nil.
 func findLeap(calls []model.Call, initial uint64, of func(*model.Call) Observer) *Leap {
 	// For each value, its writes in order of invocation, and the one that ends last up to each.
-	writes, longest := map[uint64][]*model.Call{}, map[uint64][]*model.Call{}
+	writes := map[uint64][]*model.Call{}
+	longest := map[uint64][]*model.Call{}
 	for i := range calls {
 		if c := &calls[i]; !c.IsRead() {
-			v, last := c.Left(), c
+			v := c.Left()
+			last := c
 			if before := longest[v]; len(before) > 0 && before[len(before)-1].Completed > c.Completed {
 				last = before[len(before)-1]
 			}
 			writes[v], longest[v] = append(writes[v], c), append(longest[v], last)
 		}
 	}
-	floors, raised := map[Observer]floor{}, make([]floor, len(calls))
+	floors := map[Observer]floor{}
+	raised := make([]floor, len(calls))
 	returns := model.ByCompletion(calls)
 	for i := range calls {
 		c := &calls[i]

@@ -91,11 +91,13 @@ func (res *Result) acrossKeys() {
 	}
 	cycle := g.cycle()
 	if len(cycle) == 0 {
-		res.Answer, res.Reason = linear.Undecided, "internal error: what cannot be sorted lies on no cycle; please report this history"
+		res.Answer = linear.Undecided
+		res.Reason = "internal error: what cannot be sorted lies on no cycle; please report this history"
 		return
 	}
 	if pair := res.guessed(cycle); pair != "" {
-		res.Answer, res.Reason = linear.Undecided, pair
+		res.Answer = linear.Undecided
+		res.Reason = pair
 		return
 	}
 	res.Answer = linear.Violated
@@ -152,7 +154,8 @@ func (res *Result) Writer(i int32) int32 {
 // Proof returns the operations of a flaw, and those that show the places of the states that they
 // wrote or saw.
 func (res *Result) Proof(f *Flaw) []int32 {
-	ops, r := slices.Clone(f.Ops), res.resolver
+	ops := slices.Clone(f.Ops)
+	r := res.resolver
 	for _, i := range f.Ops {
 		if s := r.seen[i]; s != noState {
 			ops = append(ops, r.evidence(res.Registers[r.v.History.Operations[i].Key], s)...)

@@ -79,7 +79,8 @@ func (r *resolver) amongUpdates(reg *keyOrder, calls []model.Call) []int32 {
 // smallProof returns as few operations as still are a violation: it forgets the others,
 // first in halves, quarters and so on. It stops once more parts are needed than can be shown.
 func (r *resolver) smallProof(reg *keyOrder, calls []model.Call) []model.Call {
-	steps, needed := ProofSteps, 0
+	steps := ProofSteps
+	needed := 0
 	for size := len(calls) / 2; size >= 1 && needed <= model.MostShown; size /= 2 {
 		needed = 0
 		for from := 0; from < len(calls) && steps > 0 && r.ctx.Err() == nil; {
@@ -88,7 +89,8 @@ func (r *resolver) smallProof(reg *keyOrder, calls []model.Call) []model.Call {
 			if !forgot {
 				continue
 			}
-			s, most := r.orderSearch(reg, rest), min(steps, Steps)
+			s := r.orderSearch(reg, rest)
+			most := min(steps, Steps)
 			if s.Run(most) == linear.Violated {
 				from -= len(calls) - len(rest) // forgotten reads are gone
 				calls = rest

@@ -197,7 +197,8 @@ func (r *resolver) toldTwice(reg *keyOrder) map[change]int32 {
 
 // whyRelated explains why versions do not give the order of a key.
 func (r *resolver) whyRelated(key int32) string {
-	some, without := false, noOp
+	some := false
+	without := noOp
 	for _, i := range r.v.Keys[key] {
 		op := &r.v.History.Operations[i]
 		switch {
@@ -242,7 +243,8 @@ func (r *resolver) relateInitial(reg *keyOrder, rel *relation) {
 func (r *resolver) relateCAS(reg *keyOrder, rel *relation, expected map[int32]int32) (next map[int32]int32) {
 	next = make(map[int32]int32, len(expected))
 	for _, s := range sortedKeys(expected) {
-		i, before := reg.states[s].Op, expected[s]
+		i := reg.states[s].Op
+		before := expected[s]
 		if other, taken := next[before]; taken {
 			reg.flaw(kindConflict, "two compare-and-sets succeeded on one value", reg.states[other].Op, i)
 			continue
@@ -493,7 +495,8 @@ func (rel *relation) cycle(waiting []int32) []edge {
 	last := int32(-1)
 	for i := range rel.edges {
 		if e := &rel.edges[i]; waiting[e.from] > 0 {
-			before[e.to], last = e.from, e.to
+			before[e.to] = e.from
+			last = e.to
 		}
 	}
 	if last < 0 {
@@ -531,7 +534,8 @@ func (r *resolver) describeCycle(reg *keyOrder, cycle []edge) Flaw {
 		note(b)
 	}
 	if len(f.Ops) == 2 && r.isRead(f.Ops[0]) != r.isRead(f.Ops[1]) {
-		f.Kind, f.Why = kindPhantom, readTooEarly
+		f.Kind = kindPhantom
+		f.Why = readTooEarly
 	}
 	slices.SortFunc(f.Ops, func(a, b int32) int { return int(a) - int(b) })
 	return f

@@ -61,7 +61,8 @@ func NewSearch(m model.Machine, calls []model.Call, of func(*model.Call) Observe
 		machine: m, calls: calls, returns: model.ByCompletion(calls), unknown: map[uint64][]int32{},
 		placed: make([]uint64, len(calls)/64+1), failed: map[string]bool{}, met: map[model.Shape]bool{}, Final: histories.Open,
 	}
-	s.left, s.spots = len(s.returns), make([]readSpot, len(calls))
+	s.left = len(s.returns)
+	s.spots = make([]readSpot, len(calls))
 	switch m.(type) {
 	case model.RegisterMachine, *model.VersionedMachine:
 		s.register = true
@@ -161,7 +162,8 @@ func (s *Search) takeReads(state uint64) (some bool) {
 			for _, i := range s.ready(&s.reads[n]) {
 				if after, ok := s.machine.Step(state, &s.calls[i]); ok && after == state {
 					s.place(i)
-					changed, some = true, true
+					changed = true
+					some = true
 				}
 			}
 		}
@@ -284,10 +286,12 @@ func (s *Search) undo(mark int) {
 // not include whether the state must still be seen: what can follow without seeing it can
 // also follow if the update that left it is left out.
 func (s *Search) key(state uint64) string {
-	b, before := binary.LittleEndian.AppendUint64(make([]byte, 0, 256), state), uint64(0)
+	b := binary.LittleEndian.AppendUint64(make([]byte, 0, 256), state)
+	before := uint64(0)
 	for n, w := range s.placed {
 		if w != before { // most words are full or empty
-			b, before = binary.LittleEndian.AppendUint64(binary.AppendUvarint(b, uint64(n)), w), w
+			b = binary.LittleEndian.AppendUint64(binary.AppendUvarint(b, uint64(n)), w)
+			before = w
 		}
 	}
 	return string(b)
@@ -337,7 +341,8 @@ func (r *resolver) search(reg *keyOrder) *keyOrder {
 // the search would. Otherwise it returns nil. Such an order keeps real time among all operations, and so
 // all that ordered lag asks for: among writes, and among the reads of each observer.
 func (r *resolver) linearization(reg *keyOrder) []int32 {
-	h, ops := r.v.History, r.v.Keys[reg.key]
+	h := r.v.History
+	ops := r.v.Keys[reg.key]
 	if reg.told {
 		return model.OrderByVersions(r.ctx, h, r.callsOf(reg), r.spec, reg.key)
 	}
@@ -386,7 +391,8 @@ func (r *resolver) orderSearch(reg *keyOrder, calls []model.Call) *Search {
 		m = model.NewVersionedMachine(initial, false)
 	}
 	s := NewSearch(m, calls, r.observer)
-	s.Final, s.Full = r.final, func(int64) bool { return r.ctx.Err() != nil }
+	s.Final = r.final
+	s.Full = func(int64) bool { return r.ctx.Err() != nil }
 	return s
 }
 

@@ -53,9 +53,11 @@ func MeasureStaleness(res *Result) Staleness {
 		switch {
 		case reg.Undecided == "":
 		case reg.relation != nil:
-			s.Exact, s.NoOrder = false, cmp.Or(s.NoOrder, reg.Undecided)
+			s.Exact = false
+			s.NoOrder = cmp.Or(s.NoOrder, reg.Undecided)
 		default:
-			s.Measured, s.Reason = false, cmp.Or(s.Reason, reg.Undecided)
+			s.Measured = false
+			s.Reason = cmp.Or(s.Reason, reg.Undecided)
 		}
 	}
 	slices.SortFunc(s.Stale, func(a, b StaleRead) int { return int(a.Op) - int(b.Op) })
@@ -134,7 +136,8 @@ func (r *resolver) staleAtLeast(reg *keyOrder) []StaleRead {
 			known++
 		}
 	}
-	later, invoked = later[:known], invoked[:known]
+	later = later[:known]
+	invoked = invoked[:known]
 	soonest := make([]int32, len(later))
 	for n := len(later) - 1; n >= 0; n-- {
 		soonest[n] = first[later[n]]

@@ -23,7 +23,8 @@ import (
 // MeasureByValue looks again for stale reads on a key on which the rules of stale.go found none,
 // and reports whether there are any.
 func (res *Result) MeasureByValue(key int32) bool {
-	reg, r := res.Registers[key].byRules(), res.resolver
+	reg := res.Registers[key].byRules()
+	r := res.resolver
 	if reg == nil || len(reg.stale) > 0 || (!reg.chosen && reg.Undecided == "") {
 		return false
 	}

@@ -20,12 +20,14 @@ func (r *resolver) relateVersions(reg *keyOrder, rel *relation) {
 	h := r.v.History
 	teller := make(map[int32]int32) // by state
 	for _, i := range r.v.Keys[reg.key] {
-		s, version := r.seen[i], h.Operations[i].Version
+		s := r.seen[i]
+		version := h.Operations[i].Version
 		if s == noState || version == histories.UnknownVersion || h.Operations[i].Outcome != histories.Happened {
 			continue
 		}
 		if first, ok := teller[s]; !ok {
-			teller[s], reg.states[s].Version = i, version
+			teller[s] = i
+			reg.states[s].Version = version
 		} else if reg.states[s].Version != version {
 			reg.flaw(kindConflict, "one write has two versions", first, i)
 		}
@@ -71,13 +73,15 @@ func (r *resolver) fitVersions(reg *keyOrder, rel *relation, nodes []int32) []in
 	var at int64
 	for waiting := byDate(room.low); len(done) < len(order); at++ {
 		if ready.Len() == 0 {
-			at, crowd = room.low[waiting[0]], nil
+			at = room.low[waiting[0]]
+			crowd = nil
 		}
 		for ; len(waiting) > 0 && room.low[waiting[0]] <= at; waiting = waiting[1:] {
 			heap.Push(ready, waiting[0])
 		}
 		s := heap.Pop(ready).(int32)
-		done, crowd = append(done, s), append(crowd, s)
+		done = append(done, s)
+		crowd = append(crowd, s)
 		if room.high[s] < at {
 			r.noRoom(reg, rel, room, crowd)
 			return order
@@ -146,14 +150,16 @@ func (rel *relation) room(states []State, nodes []int32) room {
 	for _, n := range nodes {
 		for i := rel.index[n]; i < rel.index[n+1]; i++ {
 			if e := &rel.edges[i]; r.low[e.to] < r.low[n] {
-				r.low[e.to], r.after[e.to] = r.low[n], i+1
+				r.low[e.to] = r.low[n]
+				r.after[e.to] = i + 1
 			}
 		}
 	}
 	for _, n := range slices.Backward(nodes) {
 		for i := rel.index[n]; i < rel.index[n+1]; i++ {
 			if e := &rel.edges[i]; r.high[n] > r.high[e.to] {
-				r.high[n], r.before[n] = r.high[e.to], i+1
+				r.high[n] = r.high[e.to]
+				r.before[n] = i + 1
 			}
 		}
 	}

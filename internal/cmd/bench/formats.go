@@ -87,7 +87,8 @@ const spellingClients = 10
 // generator returns a generator of a linearizable history of 100 registers, or of one client's part.
 func (s spelling) generator(client int) generator {
 	return func(out *bufio.Writer, operations int) error {
-		random, parts := rand.New(rand.NewPCG(1, 1)), strings.Split(s.line, "$")
+		random := rand.New(rand.NewPCG(1, 1))
+		parts := strings.Split(s.line, "$")
 		var clients [spellingClients]happening
 		var values [100]int64
 		out.WriteString(s.head)
@@ -110,7 +111,9 @@ func (s spelling) generator(client int) generator {
 					h.value = begun
 				}
 			}
-			h.index, h.time, index = index, now, index+1
+			h.index = index
+			h.time = now
+			index++
 			if (s.whole && !h.done) || (s.merged && c != client) {
 				continue
 			}
@@ -137,7 +140,8 @@ func (s spelling) save(dir string, operations int) (args []string, size int64, e
 		if err != nil {
 			return nil, 0, err
 		}
-		args, size = append(args, name), size+info.Size()
+		args = append(args, name)
+		size += info.Size()
 	}
 	if s.merged {
 		args = append(args, "--merge")
@@ -151,7 +155,8 @@ func (b *bench) checkFormats(binary, dir string, formats []spelling) error {
 		return nil
 	}
 	t := table{out: b.out, format: "%-40s %10v %8v %8v %10v %8v %9v\n", head: []any{"format, stalemate check, median", "operations", "file MB", "CPU", "memory MB", "x CPU", "x memory"}}
-	ourDir, otherDir := filepath.Join(dir, "ours"), filepath.Join(dir, "other")
+	ourDir := filepath.Join(dir, "ours")
+	otherDir := filepath.Join(dir, "other")
 	for _, operations := range b.sizes {
 		ours, ourSize, err := spellings[0].save(ourDir, operations)
 		if err != nil {
@@ -175,7 +180,8 @@ func (b *bench) checkFormats(binary, dir string, formats []spelling) error {
 				}
 				costs[n%2] = append(costs[n%2], c)
 			}
-			base, c := median(costs[0]), median(costs[1])
+			base := median(costs[0])
+			c := median(costs[1])
 			t.row(s.name, operations, size>>20, c.cpu.Round(10*time.Millisecond), c.bytes>>20,
 				fmt.Sprintf("%.1f", float64(c.cpu)/float64(base.cpu)), fmt.Sprintf("%.1f", float64(c.bytes)/float64(base.bytes)))
 			all = append(all, base)

@@ -29,7 +29,8 @@ func (write generator) as(spaces, strings bool) generator {
 
 // rewrite writes a line whose last field is the value. Flush tells of errors.
 func rewrite(out *bufio.Writer, line []byte, spaces, strings bool) {
-	value, quoted := bytes.Index(line, []byte(`"value":`)), false
+	value := bytes.Index(line, []byte(`"value":`))
+	quoted := false
 	for i, c := range line {
 		digit := '0' <= c && c <= '9'
 		switch {

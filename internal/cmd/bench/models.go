@@ -65,7 +65,8 @@ func (r modelRow) name() string {
 }
 
 func (r modelRow) history() (*histories.History, error) {
-	write, late := generator(r.write), 0
+	write := generator(r.write)
+	late := 0
 	if r.broken {
 		late = r.operations * 9 / 10
 	}
@@ -175,19 +176,24 @@ func (b *bench) checkModels() error {
 		if err != nil {
 			return err
 		}
-		own, theirs, ratio := milliseconds(took), "-", "-"
+		own := milliseconds(took)
+		theirs := "-"
+		ratio := "-"
 		if porcupine != nil {
 			decided, reference, err := r.timed(porcupine, h, max(b.limit, 2*took))
 			if err != nil {
 				return fmt.Errorf("porcupine on %w", err)
 			}
-			theirs, ratio = milliseconds(reference), fmt.Sprintf("%.1f", float64(reference)/float64(took))
+			theirs = milliseconds(reference)
+			ratio = fmt.Sprintf("%.1f", float64(reference)/float64(took))
 			if decided == checker.Undecided {
-				theirs, ratio = "stopped", ">"+ratio
+				theirs = "stopped"
+				ratio = ">" + ratio
 			}
 		}
 		if answer == checker.Undecided {
-			own, ratio = "undecided", "-"
+			own = "undecided"
+			ratio = "-"
 		}
 		t.row(r.name(), r.operations, own, theirs, ratio)
 	}

@@ -34,9 +34,11 @@ func (s store) write(out *bufio.Writer, operations int) error {
 	for open := 0; p.begun < operations || open > 0; {
 		switch c := &clients[p.r.IntN(s.clients)]; {
 		case c.pending == nil && p.begun < operations:
-			p.begun, open = p.begun+1, open+1
+			p.begun++
+			open++
 			p.wrong = p.wrong || (s.broken && p.begun == operations*cmp.Or(s.wrongAt, 90)/100)
-			c.key, c.event = p.r.IntN(len(p.objects)), histories.Event{}
+			c.key = p.r.IntN(len(p.objects))
+			c.event = histories.Event{}
 			if s.keys > 0 {
 				c.event.Key = number(c.key)
 			}
@@ -111,7 +113,8 @@ func (p *play) is(models ...checker.Model) bool { return slices.Contains(models,
 
 // lies reports whether to give the wrong result now.
 func (p *play) lies() (wrong bool) {
-	wrong, p.wrong = p.wrong, false
+	wrong = p.wrong
+	p.wrong = false
 	return wrong
 }
 
@@ -124,7 +127,8 @@ func (p *play) fresh() histories.Value {
 }
 
 func (p *play) ask(c *client) (f string, v histories.Value) {
-	reads, cells := p.r.IntN(2) == 0, len(object{}.cells)
+	reads := p.r.IntN(2) == 0
+	cells := len(object{}.cells)
 	switch {
 	case p.is(checker.UniqueIDs):
 		return "generate", v
@@ -184,7 +188,8 @@ const opening = 1_000_000
 func (o *object) balances(extra int) histories.Value {
 	var all []histories.Value
 	for account, gained := range o.cells {
-		all, extra = append(all, number(account), number(opening+gained+extra)), 0
+		all = append(all, number(account), number(opening+gained+extra))
+		extra = 0
 	}
 	return mapOf(all...)
 }
@@ -197,7 +202,8 @@ func (p *play) apply(c *client, o *object) {
 	case "read":
 		e.Value = p.read(o)
 	case "write":
-		o.value, o.count = e.Value, o.count+1
+		o.value = e.Value
+		o.count++
 	case "cas":
 		if o.value != parts[0] {
 			e.Type = histories.Fail
@@ -209,7 +215,8 @@ func (p *play) apply(c *client, o *object) {
 		more, _ := e.Value.AsString()
 		o.value = histories.String(before + more)
 	case "add", "enqueue":
-		o.count, o.elements = o.count+integer(e.Value), append(o.elements, e.Value)
+		o.count += integer(e.Value)
+		o.elements = append(o.elements, e.Value)
 	case "create":
 		pairs, _ := e.Value.Pairs()
 		o.elements = append(o.elements, pairs[0].Value)
@@ -220,7 +227,8 @@ func (p *play) apply(c *client, o *object) {
 	case "ack":
 		c.holds = histories.Nil
 	case "release":
-		o.value, c.holds = histories.Nil, histories.Nil
+		o.value = histories.Nil
+		c.holds = histories.Nil
 	case "acquire":
 		p.acquire(c, o)
 	case "generate":
@@ -238,7 +246,8 @@ func (p *play) apply(c *client, o *object) {
 }
 
 func (p *play) read(o *object) histories.Value {
-	wrong, elements := p.lies(), o.elements
+	wrong := p.lies()
+	elements := o.elements
 	if wrong && len(elements) > 0 {
 		elements = elements[1:]
 	}

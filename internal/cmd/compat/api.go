@@ -39,7 +39,8 @@ func load(dir string, patterns ...string) (*apidiff.Module, error) {
 			return nil, p.Errors[0]
 		}
 		if p.Name != "main" && p.Module != nil && !strings.Contains(p.PkgPath+"/", "/internal/") {
-			m.Path, m.Packages = p.Module.Path, append(m.Packages, p.Types)
+			m.Path = p.Module.Path
+			m.Packages = append(m.Packages, p.Types)
 		}
 	}
 	if len(m.Packages) == 0 {

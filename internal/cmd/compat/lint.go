@@ -67,9 +67,11 @@ func lint(dir, list string, staticcheck []string) (problems []string, err error)
 		if err != nil {
 			return nil, err
 		}
-		module, pattern := dir, folder
+		module := dir
+		pattern := folder
 		if _, err := os.Stat(filepath.Join(dir, folder, "go.mod")); err == nil { // such as an example
-			module, pattern = filepath.Join(dir, folder), "."
+			module = filepath.Join(dir, folder)
+			pattern = "."
 		}
 		if built && !strings.Contains(folder+"/", "/testdata/") && !slices.Contains(folders[module], pattern) {
 			folders[module] = append(folders[module], pattern)
@@ -78,7 +80,8 @@ func lint(dir, list string, staticcheck []string) (problems []string, err error)
 	for _, module := range slices.Sorted(maps.Keys(folders)) {
 		c := exec.Command(staticcheck[0], slices.Concat(staticcheck[1:], []string{"-f", "json", "-tests"}, folders[module])...)
 		var said bytes.Buffer
-		c.Dir, c.Stderr = module, &said
+		c.Dir = module
+		c.Stderr = &said
 		out, err := c.Output()
 		if err != nil && len(out) == 0 { // it also fails if it finds something
 			return problems, fmt.Errorf("staticcheck: %w: %s", err, &said)

@@ -143,12 +143,14 @@ func build(ctx context.Context, source, dir string) error {
 		return err
 	}
 	c := exec.CommandContext(ctx, "go", "build", "-buildvcs=false")
-	c.Dir, c.Stderr = dir, os.Stderr
+	c.Dir = dir
+	c.Stderr = os.Stderr
 	return c.Run()
 }
 
 func (s subject) measure(ctx context.Context) ([]*checker.Verdict, error) {
-	verdicts, errs := make([]*checker.Verdict, s.runs), make([]error, s.runs)
+	verdicts := make([]*checker.Verdict, s.runs)
+	errs := make([]error, s.runs)
 	var wait sync.WaitGroup
 	for first := range s.atOnce {
 		wait.Go(func() {
@@ -166,7 +168,8 @@ func (s subject) run(ctx context.Context, seed int) (*checker.Verdict, error) {
 		"--seed", fmt.Sprint(seed), "--json", "--store", filepath.Join("store", "detection", string(s.bug)),
 	})...)
 	var said strings.Builder
-	c.Env, c.Stderr = append(os.Environ(), s.bug.Env()), &said
+	c.Env = append(os.Environ(), s.bug.Env())
+	c.Stderr = &said
 	out, err := c.Output()
 	if len(out) == 0 { // an exit code alone only repeats the verdict
 		return nil, fmt.Errorf("seed %d: %w\n%s", seed, err, said.String())
@@ -199,7 +202,9 @@ func (s subject) row(path string, verdicts []*checker.Verdict) string {
 			fail++
 		}
 		reads, _ := v.Tested.OldLeaderReads()
-		stale, failovers, asked = append(stale, of.StaleReads), append(failovers, len(v.Tested.LeaderChanges)), append(asked, reads)
+		stale = append(stale, of.StaleReads)
+		failovers = append(failovers, len(v.Tested.LeaderChanges))
+		asked = append(asked, reads)
 	}
 	return fmt.Sprintf("| %s | `%s` | %d | %d | %d | %d | %d | %d |\n", s.name, path, len(verdicts), fail, pass, median(stale), median(failovers), median(asked))
 }

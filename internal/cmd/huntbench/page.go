@@ -36,9 +36,11 @@ func tables(subjects []subject, all results) string {
 		if count == 0 {
 			continue
 		}
-		sum, measure := fmt.Sprintf("Found: %d of %d.", found, count), "median"
+		sum := fmt.Sprintf("Found: %d of %d.", found, count)
+		measure := "median"
 		if g.correct {
-			sum, measure = fmt.Sprintf("False alarms: %d.", alarms), "searched"
+			sum = fmt.Sprintf("False alarms: %d.", alarms)
+			measure = "searched"
 		}
 		if tried == 0 {
 			sum = "Not run."
@@ -91,16 +93,21 @@ func row(s subject, tries []try) string {
 		if t.NoRecovery {
 			noRecovery++
 		}
-		faults, searched = faults+t.Faults, searched+t.Searched
+		faults += t.Faults
+		searched += t.Searched
 	}
-	result, measure := fmt.Sprintf("missed: found with %d of %d seeds", found, len(tries)), ""
+	result := fmt.Sprintf("missed: found with %d of %d seeds", found, len(tries))
+	measure := ""
 	switch after, ok := median(tries); {
 	case s.group.correct && len(symptoms) > 0:
-		result, measure = fmt.Sprintf("**false alarm** with %d of %d seeds", len(symptoms), len(tries)), seconds(searched)
+		result = fmt.Sprintf("**false alarm** with %d of %d seeds", len(symptoms), len(tries))
+		measure = seconds(searched)
 	case s.group.correct:
-		result, measure = fmt.Sprintf("no alarm with %d of %[1]d seeds", len(tries)), seconds(searched)
+		result = fmt.Sprintf("no alarm with %d of %[1]d seeds", len(tries))
+		measure = seconds(searched)
 	case ok:
-		result, measure = fmt.Sprintf("**found** with %d of %d seeds", found, len(tries)), seconds(after)
+		result = fmt.Sprintf("**found** with %d of %d seeds", found, len(tries))
+		measure = seconds(after)
 	}
 	slices.Sort(symptoms)
 	return fmt.Sprintf("| `%s` | %s | %s | %s | %s | %d | %.0f |\n", s.name, result, measure, strings.Join(seeds, "; "),

@@ -45,7 +45,8 @@ func (t try) with(s *hunt.State, of subject) try {
 		case f.NoRecovery():
 			t.NoRecovery = true
 		case t.Symptom == "" || f.After < t.After:
-			t.Symptom, t.After = f.Symptom.String(), f.After
+			t.Symptom = f.Symptom.String()
+			t.After = f.After
 		}
 	}
 	return t

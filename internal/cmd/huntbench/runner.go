@@ -89,7 +89,9 @@ func (r *runner) hunt(ctx context.Context, s subject, dir string, args []string)
 	}()
 	c := exec.CommandContext(ctx, r.program, append(args, "--out", out)...)
 	c.Cancel = func() error { return c.Process.Signal(os.Interrupt) } // so that it cleans up
-	c.Env, c.Stdout, c.Stderr = append(os.Environ(), s.bug.Env()), output, output
+	c.Env = append(os.Environ(), s.bug.Env())
+	c.Stdout = output
+	c.Stderr = output
 	err = c.Run()
 	if code := c.ProcessState.ExitCode(); ctx.Err() == nil && (code < 0 || code > 2) { // 0 to 2 are verdicts
 		return nil, fmt.Errorf("%w: see %s", err, output.Name())

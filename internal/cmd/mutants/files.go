@@ -37,7 +37,8 @@ func readSources(folders []string) (sources []*source, err error) {
 			if err != nil {
 				return err
 			}
-			sources, count = append(sources, s), count+len(s.mutants)
+			sources = append(sources, s)
+			count += len(s.mutants)
 		}
 		return nil
 	}

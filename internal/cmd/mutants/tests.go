@@ -36,7 +36,8 @@ func (t *test) String() string { return filepath.Base(t.folder) + "." + t.name }
 // compile builds the tests of each package that uses a file of the mutants, and lists those that
 // match a pattern. The files are replaced through -overlay, so nothing changes outside dir.
 func compile(ctx context.Context, dir string, sources []*source, mutants []*mutant, packages []string, pattern string, skip *regexp.Regexp) ([]*test, error) {
-	replace, mutated := map[string]string{}, map[string]bool{}
+	replace := map[string]string{}
+	mutated := map[string]bool{}
 	for n, s := range sources {
 		if !slices.ContainsFunc(mutants, func(m *mutant) bool { return m.file == s.file }) {
 			continue

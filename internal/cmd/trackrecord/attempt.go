@@ -68,7 +68,8 @@ func scheduleFlags(root string, b bug) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	start, version := "stalemate run "+b.system+" ", "--server-version "+b.affected+" "
+	start := "stalemate run " + b.system + " "
+	version := "--server-version " + b.affected + " "
 	_, command, _ := strings.Cut(strings.ReplaceAll(string(text), "\\\n#", ""), start)
 	command, _, _ = strings.Cut(command, "\n")
 	if !strings.Contains(command, version) || !strings.HasSuffix(command, "--schedule "+b.scheduleFile()) {
@@ -99,7 +100,8 @@ func (r runner) play(ctx context.Context, b bug, version string, flags []string)
 		args := slices.Concat([]string{"run", b.system}, flags, []string{"--server-version", version, "--policy", "none", "--store", store})
 		c := r.command(ctx, args...)
 		out, err := c.CombinedOutput()
-		code, dir := c.ProcessState.ExitCode(), filepath.Join(store, "latest")
+		code := c.ProcessState.ExitCode()
+		dir := filepath.Join(store, "latest")
 		if code < 0 || code > 2 || ctx.Err() != nil {
 			if failures++; failures > r.runs || ctx.Err() != nil {
 				return t, fmt.Errorf("%s: %w\n%s", c, err, out)
@@ -142,11 +144,13 @@ func (r runner) huntBug(ctx context.Context, b bug) (result, error) {
 	if err != nil {
 		return result{}, err
 	}
-	got, i := searched(state), matching(state)
+	got := searched(state)
+	i := matching(state)
 	if i < 0 {
 		return got, nil
 	}
-	got.Seen, got.Searched = true, state.Findings[i].After
+	got.Seen = true
+	got.Searched = state.Findings[i].After
 	if state, err = r.shrink(ctx, affected, state, i); err != nil {
 		return got, err
 	}
@@ -172,7 +176,8 @@ func (r runner) search(ctx context.Context, s server, limit time.Duration, enoug
 // shrink resumes a hunt to shrink its ith finding, until a part of its faults has shown it in several
 // rounds. It drops the other findings, which would take as long each.
 func (r runner) shrink(ctx context.Context, s server, state *hunt.State, i int) (*hunt.State, error) {
-	state.Findings, state.Finished = state.Findings[i:i+1], false
+	state.Findings = state.Findings[i : i+1]
+	state.Finished = false
 	text, err := json.Marshal(state)
 	if err == nil {
 		err = os.WriteFile(filepath.Join(r.huntDir(s), "hunt.json"), text, 0o666)
@@ -201,7 +206,8 @@ func (r runner) hunt(ctx context.Context, s server, limit, shrinkFor time.Durati
 	}()
 	var out bytes.Buffer
 	c := r.command(ctx, args...)
-	c.Stdout, c.Stderr = &out, os.Stderr
+	c.Stdout = &out
+	c.Stderr = os.Stderr
 	failure := c.Run()
 	if code := c.ProcessState.ExitCode(); ctx.Err() == nil && (code < 0 || code > 2) {
 		return nil, errors.Join(failure, errors.New(out.String()))

@@ -20,7 +20,8 @@ func page(old string, all results) (string, error) {
 
 func bugTable(all results) string {
 	var rows strings.Builder
-	reproduced, found := 0, 0
+	reproduced := 0
+	found := 0
 	for _, b := range bugs {
 		written, hunted := all[b.scheduleName()], all[b.huntName()]
 		if written.attributed() || hunted.attributed() {

@@ -106,7 +106,8 @@ func (s *store) execute(op *operation) {
 		next = now + 1
 		op.value = next
 	case acquire:
-		next, fits = 1, now == 0
+		next = 1
+		fits = now == 0
 	case release:
 		next = 0
 	}
@@ -128,13 +129,16 @@ func randomOperations(r *rand.Rand, s *style) (ops []operation) {
 			st.past[key] = []int{0}
 		}
 	}
-	clients, keys, count := 2+r.IntN(2), 1+r.IntN(2), 5+r.IntN(8)
+	clients := 2 + r.IntN(2)
+	keys := 1 + r.IntN(2)
+	count := 5 + r.IntN(8)
 	if s.names.key == "" {
 		keys = 1
 	}
 	open := make([]*operation, clients)
 	held := make([]int, clients) // the key of the lock that a client holds, plus one
-	written, now := s.firstValue-1, int64(0)
+	written := s.firstValue - 1
+	now := int64(0)
 	for begun := 0; len(ops) < count; {
 		now += 2 + r.Int64N(9)
 		c := r.IntN(clients)
@@ -158,7 +162,8 @@ func randomOperations(r *rand.Rand, s *style) (ops []operation) {
 			op.value = s.firstValue + r.IntN(3)
 		}
 		if held[c] > 0 {
-			op.f, op.key = release, held[c]-1
+			op.f = release
+			op.key = held[c] - 1
 			held[c] = 0
 		}
 		op.expected = st.past[op.key][len(st.past[op.key])-1]
@@ -244,7 +249,8 @@ func toHistory(ops []operation) *histories.History {
 		e := histories.Event{Time: op.call, Process: histories.Process{Client: i}, Type: histories.Invoke, F: "step"}
 		events = append(events, e)
 		if !op.isUnknown() {
-			e.Time, e.Type = op.done, histories.OK
+			e.Time = op.done
+			e.Type = histories.OK
 			events = append(events, e)
 		}
 	}

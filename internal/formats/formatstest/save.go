@@ -111,12 +111,14 @@ func (s *style) answer(op *operation) (all fields) {
 
 // addOutcome adds how an operation ended. notFound is set if the outcome has to say that a read found nothing.
 func (s *style) addOutcome(all *fields, op *operation, notFound bool) {
-	n, w := &s.names, &s.words
+	n := &s.names
+	w := &s.words
 	isConditional := op.f == cas || op.f == acquire
 	status := map[ending]string{succeeded: w.ok, mismatched: w.mismatch, rejected: w.rejected, timedOut: w.timeout}[op.ending]
 	failure := map[ending]string{rejected: w.errRejected, timedOut: w.errTimeout}[op.ending]
 	if notFound {
-		status, failure = w.notFound, w.errNotFound
+		status = w.notFound
+		failure = w.errNotFound
 	}
 	addFlag := func() {
 		if isConditional {
@@ -243,7 +245,8 @@ func (s *style) save(r *rand.Rand, ops []operation) string {
 func (s *style) operation(r *rand.Rand, op *operation) row {
 	all := s.context(r, op)
 	f := field{s.names.f, strconv.Quote(s.functionOf(op))}
-	request, answer := s.request(op), s.answer(op)
+	request := s.request(op)
+	answer := s.answer(op)
 	if s.shape == nested && op.ending != neverReturned {
 		s.addUnused(&answer, s.names.result, s.valueOf(none))
 	}
@@ -298,7 +301,8 @@ func (s *style) variant(op *operation, answer fields) string {
 func (s *style) events(r *rand.Rand, op *operation, id int) []row {
 	f := field{s.names.f, strconv.Quote(s.functionOf(op))}
 	context := append(s.context(r, op), field{"id", strconv.Itoa(id)})
-	call, done := slices.Clone(context), slices.Clone(context)
+	call := slices.Clone(context)
+	done := slices.Clone(context)
 	if s.shape == porcupineEvents {
 		call = append(call, field{"kind", "false"}, field{"value", s.objectOf(append(fields{f}, s.request(op)...))})
 		done = append(done, field{"kind", "true"}, field{"value", s.objectOf(s.answer(op))})

@@ -110,7 +110,8 @@ func (d *disk) rewrite(r record) {
 	if d.wal != nil {
 		must(d.wal.Close())
 	}
-	d.wal, d.dirty = d.replace("wal", frame(r)), false
+	d.wal = d.replace("wal", frame(r))
+	d.dirty = false
 }
 
 func (d *disk) read(name string) (content []byte, exists bool) {

@@ -10,7 +10,8 @@ import (
 
 // onAccepted notes how much of the log a peer has, after it has accepted a request.
 func (n *node) onAccepted(p *peer, a reply) {
-	p.match, p.next = max(p.match, a.Index), max(p.next, a.Index+1)
+	p.match = max(p.match, a.Index)
+	p.next = max(p.next, a.Index+1)
 	if bug == planted.MatchAtReply && p.match < n.last() {
 		n.onlyOnce.Do(func() { bit("counts entries that a peer has not confirmed, and will again") })
 		p.match = n.last()
@@ -30,9 +31,11 @@ func (n *node) mayCommit(i int) bool {
 // accept stores the entries of a request whose predecessor matches. It cuts the log only at a
 // conflict, because a late request may end before entries that this node has acknowledged.
 func (n *node) accept(q request) {
-	after, entries := q.Index, q.Entries
+	after := q.Index
+	entries := q.Entries
 	for len(entries) > 0 && (after < n.snap.Index || n.termAt(after+1) == entries[0].Term) {
-		after, entries = after+1, entries[1:]
+		after++
+		entries = entries[1:]
 	}
 	if len(entries) == 0 {
 		if bug != planted.BlindTruncation || after < n.snap.Index || after == n.last() {

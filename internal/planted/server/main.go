@@ -109,7 +109,8 @@ func main() {
 		}
 		e := entry{Op: opPut, Key: r.PathValue("key"), Value: string(value)}
 		if query := r.URL.Query(); query.Has("expected") {
-			e.Op, e.Expected = opCAS, query.Get("expected")
+			e.Op = opCAS
+			e.Expected = query.Get("expected")
 		}
 		answer(w, r, n.write(e))
 	})

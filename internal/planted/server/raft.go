@@ -115,9 +115,14 @@ type node struct {
 func newNode(name, dir string, peers []*peer) *node {
 	n := &node{name: name, peers: peers, disk: disk{dir: dir}, writes: map[int]pendingWrite{}}
 	s, r := n.disk.load()
-	n.snap, n.term, n.vote, n.log = s, r.Term, r.Vote, r.Entries
+	n.snap = s
+	n.term = r.Term
+	n.vote = r.Vote
+	n.log = r.Entries
 	if bug == planted.VoteForgotten {
-		n.forgotTerm, n.forgotVote, n.vote = n.term, n.vote, ""
+		n.forgotTerm = n.term
+		n.forgotVote = n.vote
+		n.vote = ""
 	}
 	n.restore()
 	n.resetTimer()
@@ -126,7 +131,9 @@ func newNode(name, dir string, peers []*peer) *node {
 
 // restore resets the state machine to the snapshot.
 func (n *node) restore() {
-	n.commit, n.commitTerm, n.data = n.snap.Index, n.snap.Term, maps.Clone(n.snap.Data)
+	n.commit = n.snap.Index
+	n.commitTerm = n.snap.Term
+	n.data = maps.Clone(n.snap.Data)
 }
 
 // last returns the index of the last entry.
@@ -227,7 +234,8 @@ func (n *node) campaign() {
 	n.setTerm(n.term+1, n.name)
 	n.resetTimer()
 	for _, p := range n.peers {
-		p.answered, p.grants = false, false
+		p.answered = false
+		p.grants = false
 		n.askVote(p)
 	}
 }
@@ -238,7 +246,8 @@ func (n *node) askVote(p *peer) {
 		if !n.awaits(q, a) {
 			return
 		}
-		p.answered, p.grants = true, p.grants || a.OK
+		p.answered = true
+		p.grants = p.grants || a.OK
 		if n.majority(n.count(func(p *peer) bool { return p.grants })) {
 			n.lead()
 		}
@@ -270,7 +279,10 @@ func (n *node) lead() {
 	note("leads in term %d with %d entries", n.term, n.last())
 	n.role = leader
 	for _, p := range n.peers {
-		p.next, p.match, p.ackSeq, p.heard = n.last()+1, 0, p.sentSeq, time.Now()
+		p.next = n.last() + 1
+		p.match = 0
+		p.ackSeq = p.sentSeq
+		p.heard = time.Now()
 	}
 	n.propose(entry{})
 }
@@ -301,7 +313,8 @@ func (n *node) replicate(p *peer) {
 	p.next = min(p.next, n.last()+1)
 	if p.next <= n.snap.Index {
 		s := n.snap
-		q.Kind, q.Snapshot = kindSnapshot, &s
+		q.Kind = kindSnapshot
+		q.Snapshot = &s
 	} else {
 		rest := n.log[p.next-n.snap.Index-1:]
 		q.Index, q.Prev = p.next-1, n.termAt(p.next-1)
@@ -309,12 +322,14 @@ func (n *node) replicate(p *peer) {
 	}
 	n.seq++
 	p.sentSeq = n.seq
-	seq, sent := n.seq, time.Now()
+	seq := n.seq
+	sent := time.Now()
 	n.send(p, q, func(a reply) {
 		if n.role != leader || n.term != q.Term {
 			return
 		}
-		p.heard, p.ackSeq = time.Now(), max(p.ackSeq, seq)
+		p.heard = time.Now()
+		p.ackSeq = max(p.ackSeq, seq)
 		if a.OK {
 			n.onAccepted(p, a)
 			n.advanceCommit()
@@ -386,7 +401,8 @@ func (n *node) compact(s snapshot) {
 	if n.termAt(s.Index) == s.Term {
 		rest = slices.Clone(n.log[s.Index-n.snap.Index:])
 	}
-	n.snap, n.log = s, rest
+	n.snap = s
+	n.log = rest
 	n.disk.checkpoint(s, record{n.term, n.vote, s.Index, rest})
 }
 

@@ -29,7 +29,9 @@ func (q query) Len() int { return len(q.Serialize()) }
 
 func (q query) Serialize() []byte {
 	b := make([]byte, 56)
-	b[0], b[1], b[2] = q.family, byte(q.protocol), 1<<(netlink.INET_DIAG_INFO-1)
+	b[0] = q.family
+	b[1] = byte(q.protocol)
+	b[2] = 1 << (netlink.INET_DIAG_INFO - 1)
 	binary.NativeEndian.PutUint32(b[4:], uint32(q.states))
 	binary.BigEndian.PutUint16(b[8:], q.local.Port())
 	binary.BigEndian.PutUint16(b[10:], q.remote.Port())

@@ -119,7 +119,8 @@ func (o *Owners) tablesSince(t time.Time) ([]Socket, error) {
 		if err != nil {
 			return nil, err
 		}
-		o.tables, o.tablesRead = tables, now
+		o.tables = tables
+		o.tablesRead = now
 	}
 	return o.tables, nil
 }

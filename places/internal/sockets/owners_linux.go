@@ -57,7 +57,10 @@ func (o *Owners) Of(ctx context.Context, nodes Nodes, sockets ...Socket) ([]stri
 // of is Of in the caller's turn, for sockets that existed at some time.
 func (o *Owners) of(ctx context.Context, existed time.Time, nodes Nodes, sockets []Socket) ([]string, error) {
 	if o.owner == nil || !maps.Equal(nodes, o.nodes) {
-		o.nodes, o.members, o.owner, o.searched = maps.Clone(nodes), maps.Clone(nodes), map[uint32]string{}, time.Time{}
+		o.nodes = maps.Clone(nodes)
+		o.members = maps.Clone(nodes)
+		o.owner = map[uint32]string{}
+		o.searched = time.Time{}
 	}
 	missing := func() bool {
 		return slices.ContainsFunc(sockets, func(s Socket) bool { return s.Inode != 0 && o.owner[s.Inode] == "" })
@@ -81,7 +84,8 @@ const remembered = 1 << 16
 func (o *Owners) search(ctx context.Context, missing func() bool) error {
 	began := time.Now()
 	if len(o.owner) > remembered {
-		o.owner, o.searched = map[uint32]string{}, time.Time{}
+		o.owner = map[uint32]string{}
+		o.searched = time.Time{}
 	}
 	record := func(pid int, node string) {
 		if ctx.Err() == nil {
@@ -105,7 +109,8 @@ func (o *Owners) search(ctx context.Context, missing func() bool) error {
 	if err != nil {
 		return err
 	}
-	o.processes, o.members = all, map[int]string{}
+	o.processes = all
+	o.members = map[int]string{}
 	for pid := range all {
 		if node := all.node(pid, o.nodes); node != "" {
 			o.members[pid] = node

@@ -104,9 +104,11 @@ func isHere(a netip.Addr) bool {
 		return true
 	}
 	// Only an address of this machine, or one for broadcasts, can be bound.
-	family, at := unix.AF_INET6, unix.Sockaddr(&unix.SockaddrInet6{Addr: a.As16()})
+	family := unix.AF_INET6
+	at := unix.Sockaddr(&unix.SockaddrInet6{Addr: a.As16()})
 	if a.Is4() {
-		family, at = unix.AF_INET, &unix.SockaddrInet4{Addr: a.As4()}
+		family = unix.AF_INET
+		at = &unix.SockaddrInet4{Addr: a.As4()}
 	}
 	fd, err := unix.Socket(family, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, 0)
 	if err != nil {
