@@ -15,28 +15,28 @@ import (
 // explain, and returns the reason for the answer. If the history does not say which reads are
 // final, the last ones can show convergence, but not its absence.
 func (j *judgement) judgeEventual() string {
-	marked := finalReads(j.h) != histories.Open
+	hasFinalReads := finalReads(j.h) != histories.Open
 	doubt := ""
 	broken := ""
 	readAt := j.lastReadsOfNodes()
 	for key, ops := range j.view.Keys {
-		reads, changes, missing := j.lastOf(ops, readAt)
+		reads, changes, missing := j.finalReadsAndChanges(ops, readAt)
 		answer := Holds
 		why := ""
 		var proof []int32
 		if len(reads) > 0 {
-			answer, why, proof = j.agree(int32(key), reads, changes, j.h.Operations[reads[0]].Invoked)
+			answer, why, proof = j.compareFinalReads(int32(key), reads, changes, j.h.Operations[reads[0]].Invoked)
 		}
 		if answer == Holds && len(reads) > 0 {
 			// A change that was acknowledged after the first final read began need not be in that read.
 			// But a state that lacks it is not the end.
-			if late, _, _ := j.agree(int32(key), reads, changes, histories.Open); late != Holds {
+			if late, _, _ := j.compareFinalReads(int32(key), reads, changes, histories.Open); late != Holds {
 				answer = Undecided
 				why = "the final reads lack a change that was acknowledged after the first of them began"
 			}
 		}
 		switch {
-		case answer == Violated && marked:
+		case answer == Violated && hasFinalReads:
 			j.flaw(KindUnconverged, why, proof...)
 			broken = cmp.Or(broken, why+order.OnKey(j.h, int32(key)))
 		case doubt == "" && (answer != Holds || missing != ""):
@@ -54,7 +54,7 @@ func (j *judgement) judgeEventual() string {
 	case doubt == "":
 		j.answers[Eventual] = Holds
 		return "the final reads agree, whatever earlier ones returned"
-	case !marked:
+	case !hasFinalReads:
 		doubt += "; wait until the system has settled, record the event final-reads, and read from every node"
 	}
 	j.answers[Eventual] = Undecided
@@ -97,9 +97,9 @@ func (j *judgement) lastReadsOfNodes() map[replica]int32 {
 	return at
 }
 
-// lastOf returns the final reads of a key, the changes that may have happened, and whose final
-// read is missing.
-func (j *judgement) lastOf(ops []int32, readAt map[replica]int32) (reads, changes []int32, missing string) {
+// finalReadsAndChanges returns the final reads of a key, and the changes that may have happened. If
+// some final read is missing, it also says which.
+func (j *judgement) finalReadsAndChanges(ops []int32, readAt map[replica]int32) (reads, changes []int32, missing string) {
 	h, from, quiet := j.h, finalReads(j.h), int32(-1)
 	last := map[order.Observer]int32{} // read, or noOp if one is due
 	for _, i := range ops {
@@ -153,11 +153,20 @@ func (j *judgement) lastOf(ops []int32, readAt map[replica]int32) (reads, change
 	return reads, changes, missing
 }
 
-// agree compares the final reads of a key with its changes and with each other. They must include
-// the changes that were acknowledged before a position.
-func (j *judgement) agree(key int32, reads, changes []int32, position int32) (answer Answer, why string, proof []int32) {
+// compareFinalReads compares the final reads of a key with its changes and with each other. They must
+// include the changes that were acknowledged before a position.
+//
+//	write 1
+//	write 2
+//	the system settles
+//	read 1 at node a
+//	read 2 at node b
+//
+// Either write may win, but the nodes must agree, so this is a violation. If the write of 2 had an
+// unknown outcome, it might still be on its way to a, and the answer would be Undecided.
+func (j *judgement) compareFinalReads(key int32, reads, changes []int32, position int32) (answer Answer, why string, proof []int32) {
 	h := j.h
-	var sure, open []histories.Value
+	var acknowledged, open []histories.Value
 	for _, i := range changes {
 		op := &h.Operations[i]
 		value := op.Argument
@@ -165,12 +174,12 @@ func (j *judgement) agree(key int32, reads, changes []int32, position int32) (an
 			value = op.Result
 		}
 		if op.Outcome == histories.Happened && op.Completed < position {
-			sure = append(sure, h.Data.Unpack(value))
+			acknowledged = append(acknowledged, h.Data.Unpack(value))
 		} else {
 			open = append(open, h.Data.Unpack(value))
 		}
 	}
-	examine := j.model.end(h.Data.Unpack(j.spec.Start(key)), sure, open)
+	examine := j.model.end(h.Data.Unpack(j.spec.Start(key)), acknowledged, open)
 	if examine == nil {
 		return Undecided, "additions of unknown outcome allow too many sums", nil
 	}
@@ -200,19 +209,19 @@ func (j *judgement) agree(key int32, reads, changes []int32, position int32) (an
 type endState func(read histories.Value) (state histories.Value, wrong string)
 
 // Any write may win, as under "last write wins" with clocks that differ.
-func endOfRegister(initial histories.Value, sure, open []histories.Value) endState {
+func endOfRegister(initial histories.Value, acknowledged, open []histories.Value) endState {
 	return func(read histories.Value) (histories.Value, string) {
-		if slices.Contains(sure, read) || slices.Contains(open, read) || (read == initial && len(sure) == 0) {
+		if slices.Contains(acknowledged, read) || slices.Contains(open, read) || (read == initial && len(acknowledged) == 0) {
 			return read, ""
 		}
 		return read, "returned none of the written values"
 	}
 }
 
-func endOfSet(initial histories.Value, sure, open []histories.Value) endState {
-	initial.EachElement(func(v histories.Value) { sure = append(sure, v) })
+func endOfSet(initial histories.Value, acknowledged, open []histories.Value) endState {
+	initial.EachElement(func(v histories.Value) { acknowledged = append(acknowledged, v) })
 	added := map[histories.Value]bool{}
-	for _, v := range slices.Concat(sure, open) {
+	for _, v := range slices.Concat(acknowledged, open) {
 		added[v] = true
 	}
 	return func(read histories.Value) (state histories.Value, wrong string) {
@@ -223,19 +232,19 @@ func endOfSet(initial histories.Value, sure, open []histories.Value) endState {
 				wrong = "has the element " + short(v) + ", which was not added"
 			}
 		})
-		if n := slices.IndexFunc(sure, func(v histories.Value) bool { return !has[v] }); n >= 0 {
-			wrong = "lacks the element " + short(sure[n])
+		if n := slices.IndexFunc(acknowledged, func(v histories.Value) bool { return !has[v] }); n >= 0 {
+			wrong = "lacks the element " + short(acknowledged[n])
 		}
 		return histories.Set(slices.Collect(maps.Keys(has))...), wrong
 	}
 }
 
 // endOfCounter returns nil if the open additions have too many sums.
-func endOfCounter(initial histories.Value, sure, open []histories.Value) endState {
+func endOfCounter(initial histories.Value, acknowledged, open []histories.Value) endState {
 	const mostSums, mostSteps = 1 << 20, 1 << 26
 	number := func(v histories.Value) int64 { n, _ := v.AsInt(); return n }
 	sum := number(initial)
-	for _, v := range sure {
+	for _, v := range acknowledged {
 		sum += number(v)
 	}
 	sums := []int64{sum}

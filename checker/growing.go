@@ -15,6 +15,11 @@ import (
 // shows its place in any order, and ordered lag needs no search of its own. It holds iff no observer
 // read less than before, and the history would be linearizable had its reads begun earlier.
 //
+//	add a     |--|
+//	add b           |--|
+//	read {a}              |--|  old, but linearizable had it begun before the addition of b
+//	read {b}              |--|  a violation however early it begins: no state has b without a
+//
 // Suppose that both are true, and take the order of that earlier history. Its updates agree with
 // real time, since they were not moved. Each read stands at a state that it fits, and that was
 // reached before the read ended. Move each read to the first state of its size, which is the same

@@ -9,6 +9,14 @@ import (
 
 // addLostCommits adds the registers of which every node returned an old value after the
 // system had settled. The newer value is lost, which no isolation level allows.
+//
+//	write x 1
+//	write x 2
+//	the system settles
+//	read x 1 at node a
+//	read x 1 at node b
+//
+// If b had returned 2, the write would not be lost, and a would only be stuck.
 func (c *check) addLostCommits(x *explainer, v *Verdict) {
 	last := lastReads(c.h)
 	missed := map[[2]int32]int32{}
@@ -25,9 +33,16 @@ func (c *check) addLostCommits(x *explainer, v *Verdict) {
 	}
 }
 
-// addLostAppends is addLostCommits for transactions of unknown outcome that append. One
-// that a read had shown before the system settled is committed, like an acknowledged one,
-// whose loss LastLists shows.
+// addLostAppends is addLostCommits for transactions of unknown outcome that append to lists. The loss
+// of an acknowledged transaction needs no rule here, since LastLists shows it.
+//
+//	append 1 to x, append 1 to y  unknown outcome
+//	read x [1]
+//	the system settles
+//	read x [1], read y []         at every node
+//
+// The first read shows that the transaction took effect, so it counts as committed. A committed
+// transaction keeps all its appends, so the one to y is lost.
 func (c *check) addLostAppends(x *explainer, v *Verdict) {
 	if v.Unknown == 0 {
 		return
@@ -36,24 +51,25 @@ func (c *check) addLostAppends(x *explainer, v *Verdict) {
 	if len(last) == 0 {
 		return
 	}
-	early, _ := elementsRead(h, func(op *histories.Operation) bool { return op.Completed < final })
-	late, _ := elementsRead(h, func(op *histories.Operation) bool { return op.Invoked > final })
+	readBefore, _ := elementsRead(h, func(op *histories.Operation) bool { return op.Completed < final })
+	readAtEnd, _ := elementsRead(h, func(op *histories.Operation) bool { return op.Invoked > final })
 	for i := range h.Operations {
 		op := &h.Operations[i]
-		seen := false
-		gone := int32(-1)
+		committed := false
+		lostKey := int32(-1)
 		for n, to := stepsOf(h, op); n < to && op.Outcome == histories.Unknown; n++ {
 			if s := h.Data.Step(n); s.Changes() {
-				seen = seen || early[keyedDatum{s.Key, s.Value}]
-				if last[s.Key] != nil && !late[keyedDatum{s.Key, s.Value}] {
-					gone = s.Key
+				committed = committed || readBefore[keyedDatum{s.Key, s.Value}]
+				if last[s.Key] != nil && !readAtEnd[keyedDatum{s.Key, s.Value}] {
+					lostKey = s.Key
 				}
 			}
 		}
-		// If nothing of it is left, LastLists shows that it failed.
-		for n, to := stepsOf(h, op); n < to && seen && gone >= 0; n++ {
-			if s := h.Data.Step(n); s.Changes() && (late[keyedDatum{s.Key, s.Value}] || last[s.Key] == nil) {
-				c.addLostCommit(x, v, gone, int32(i), last[gone][0])
+		// If all its appends are gone, LastLists shows that the transaction failed. So report it
+		// only if one of them remains, or is to a key that not every node returned at the end.
+		for n, to := stepsOf(h, op); n < to && committed && lostKey >= 0; n++ {
+			if s := h.Data.Step(n); s.Changes() && (readAtEnd[keyedDatum{s.Key, s.Value}] || last[s.Key] == nil) {
+				c.addLostCommit(x, v, lostKey, int32(i), last[lostKey][0])
 				break
 			}
 		}

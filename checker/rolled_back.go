@@ -61,7 +61,7 @@ type rollbacks struct {
 	fates        []*valueFate // of these reads and of the writes, by index into History.Operations
 	acknowledged int
 	lost         map[int32]int32      // for each write, a read that shows its loss
-	upsets       [][]histories.Moment // by node
+	disruptions  [][]histories.Moment // by node
 }
 
 // valueFate is what became of one value of a register. Its numbers are positions.
@@ -69,9 +69,9 @@ type valueFate struct {
 	write *histories.Operation // nil for the initial value
 	began int32
 	known int32 // by when it had certainly taken effect
-	// seen is the last read of it, spread the last one at another node than the write's.
-	seen, spread int32
-	swapped      int32 // when the last compare-and-set that succeeded on it began
+	// When the last read of it began, and the last one at another node than the write's.
+	lastRead, lastReadElsewhere int32
+	lastSwap                    int32 // when the last compare-and-set that succeeded on it began
 }
 
 // vantage is a node as one read path shows it.
@@ -91,10 +91,10 @@ func findRolledBack(h *histories.History, s *model.Spec) *rollbacks {
 			r.reads = append(r.reads, int32(i))
 		}
 	}
-	r.findUpsets()
-	r.atSuccessors()
-	r.everywhere()
-	r.atTheEnd()
+	r.findDisruptions()
+	r.findLostAtNextLeader()
+	r.findLostAfterFault()
+	r.findLostAtFinalReads()
 	return r
 }
 
@@ -130,7 +130,7 @@ func (r *rollbacks) followValues(s *model.Spec, key int32, ops []int32) {
 		op := &r.h.Operations[i]
 		if op.F == histories.CAS && op.Outcome == histories.Happened {
 			if place := placeOf(op.Argument); place >= 0 {
-				fates[place].swapped = op.Invoked
+				fates[place].lastSwap = op.Invoked
 			}
 		}
 		if op.F != histories.Read || model.SkipsRead(s, op, model.ActRead) {
@@ -143,16 +143,16 @@ func (r *rollbacks) followValues(s *model.Spec, key int32, ops []int32) {
 		f := &fates[place]
 		r.fates[i] = f
 		f.known = min(f.known, max(f.began, op.Completed))
-		f.seen = op.Invoked
+		f.lastRead = op.Invoked
 		if f.write != nil && f.write.Node != op.Node {
-			f.spread = op.Invoked
+			f.lastReadElsewhere = op.Invoked
 		}
 	}
 }
 
-// findUpsets lists for each node the moments at which it may have lost its memory, or begun to
+// findDisruptions lists for each node the moments at which it may have lost its memory, or begun to
 // answer for another leader. Earliest is the earliest time of a moment and of all later ones.
-func (r *rollbacks) findUpsets() {
+func (r *rollbacks) findDisruptions() {
 	faults := findFaults(r.h)
 	terms := histories.Terms(r.h.Faults)
 	for _, node := range r.h.Nodes {
@@ -174,30 +174,31 @@ func (r *rollbacks) findUpsets() {
 		for i := len(all) - 2; i >= 0; i-- {
 			all[i].Earliest = min(all[i].Earliest, all[i+1].Earliest)
 		}
-		r.upsets = append(r.upsets, all)
+		r.disruptions = append(r.disruptions, all)
 	}
 }
 
-// steady reports whether nothing upset a node between two of its reads, so that at the second it
-// still had what it showed at the first.
-func (r *rollbacks) steady(first int32, second *histories.Operation) bool {
-	all := r.upsets[second.Node]
+// keptStateBetween reports whether nothing disrupted a node between two of its reads, so that at the
+// second it still had what it showed at the first.
+func (r *rollbacks) keptStateBetween(first int32, second *histories.Operation) bool {
+	all := r.disruptions[second.Node]
 	from := r.h.Operations[first].Invoked
 	n := sort.Search(len(all), func(i int) bool { return all[i].Position > from })
 	return second.Node != 0 && (n == len(all) || (all[n].Position > second.Completed && all[n].Earliest >= second.Return))
 }
 
 // progress holds, for each vantage, the read that returned the latest write since its node was last
-// upset. A node applies writes in order, so it is past all that were acknowledged before that one.
+// disrupted. A node applies writes in order, so it is past all writes that were acknowledged before
+// that write began.
 type progress map[vantage]int32
 
-// passed returns the position before which a node had applied all writes when it answered a read, or
-// 0 if nothing shows that. It then notes the read as progress if counts is set.
-func (r *rollbacks) passed(p progress, read int32, counts bool) (position int32) {
+// appliedBefore returns the position before which a node had applied all writes when it answered a
+// read, or 0 if nothing shows that. It then notes the read as progress if counts is set.
+func (r *rollbacks) appliedBefore(p progress, read int32, counts bool) (position int32) {
 	op := &r.h.Operations[read]
 	at := vantage{op.Node, op.Path}
 	proof, some := p[at]
-	some = some && r.steady(proof, op)
+	some = some && r.keptStateBetween(proof, op)
 	if some && r.h.Operations[proof].Precedes(op) {
 		position = max(0, r.fateOf(proof).began)
 	}
@@ -210,10 +211,10 @@ func (r *rollbacks) passed(p progress, read int32, counts bool) (position int32)
 // fateOf returns the fate of the value that an operation wrote or read.
 func (r *rollbacks) fateOf(i int32) *valueFate { return r.fates[i] }
 
-// lose records the writes that are certainly newer than what a read returned, and were
+// markLost records the writes that are certainly newer than what a read returned, and were
 // acknowledged before a position. It goes backwards, and stops at one that survived, which may
 // have overwritten the earlier ones.
-func (r *rollbacks) lose(read, before int32, survived func(*valueFate) bool) {
+func (r *rollbacks) markLost(read, before int32, survived func(*valueFate) bool) {
 	all, known := r.writes[r.h.Operations[read].Key], r.fateOf(read).known
 	n := sort.Search(len(all), func(i int) bool { return r.h.Operations[all[i]].Invoked > before })
 	for _, write := range slices.Backward(all[:n]) {
@@ -227,8 +228,19 @@ func (r *rollbacks) lose(read, before int32, survived func(*valueFate) bool) {
 	}
 }
 
-// atSuccessors finds the writes of a leader that the next one does not have.
-func (r *rollbacks) atSuccessors() {
+// findLostAtNextLeader finds the writes of a leader that the next one does not have.
+//
+//	a leads
+//	write x 1 at a
+//	write x 2 at a
+//	b leads
+//	write y 5 at b
+//	read y 5 at b
+//	read x 1 at b
+//
+// The read of y shows that b has applied its own write, which comes after every write of a that it
+// will ever apply. So the write of 2 is lost. Without the read of y, b might only lag.
+func (r *rollbacks) findLostAtNextLeader() {
 	terms := slices.DeleteFunc(histories.Terms(r.h.Faults), func(t histories.Term) bool { return !t.Key.IsNil() })
 	now, proofs := 0, progress{} // reads of the leader's own latest write
 	type register struct {
@@ -249,16 +261,28 @@ func (r *rollbacks) atSuccessors() {
 		if now == 0 || r.h.Nodes[op.Node] != terms[now].Node || terms[now-1].Node == terms[now].Node {
 			continue
 		}
-		if passed := r.passed(proofs, i, f.write != nil && f.write.Node == op.Node); passed > 0 && (newest == 0 || newest <= f.known) {
-			r.lose(i, passed, func(f *valueFate) bool {
-				return r.h.Nodes[f.write.Node] != terms[now-1].Node || f.spread > op.Invoked
+		if passed := r.appliedBefore(proofs, i, f.write != nil && f.write.Node == op.Node); passed > 0 && (newest == 0 || newest <= f.known) {
+			r.markLost(i, passed, func(f *valueFate) bool {
+				return r.h.Nodes[f.write.Node] != terms[now-1].Node || f.lastReadElsewhere > op.Invoked
 			})
 		}
 	}
 }
 
-// everywhere finds the writes that their node has taken back after a fault, and no other has.
-func (r *rollbacks) everywhere() {
+// findLostAfterFault finds the writes that their node has taken back after a fault, and no other has.
+//
+//	write x 1 at a
+//	a fault begins
+//	write x 2 at a
+//	read x 2 at a
+//	the fault ends
+//	write y 5 at a
+//	read y 5 at a
+//	read x 1 at a, and then at every other node that was asked for x
+//
+// The read of y shows that a is past the write of 2, and yet a no longer has that value. Without the
+// read of y, a might still be replaying its log.
+func (r *rollbacks) findLostAfterFault() {
 	type register struct {
 		last   map[vantage]int32 // reads
 		back   int32             // the position at which a node last went back; 0 if none did
@@ -282,7 +306,7 @@ func (r *rollbacks) everywhere() {
 				reg.back = op.Invoked
 			}
 		}
-		reg.last[at], reg.passed[at] = i, r.passed(proofs, i, true)
+		reg.last[at], reg.passed[at] = i, r.appliedBefore(proofs, i, true)
 		if reg.back == 0 {
 			continue
 		}
@@ -295,7 +319,7 @@ func (r *rollbacks) everywhere() {
 			all = all && r.h.Operations[read].Invoked >= reg.back
 		}
 		if all {
-			r.lose(newest, min(reg.back, max(passed, r.fateOf(newest).swapped)), func(f *valueFate) bool { return f.seen > op.Invoked })
+			r.markLost(newest, min(reg.back, max(passed, r.fateOf(newest).lastSwap)), func(f *valueFate) bool { return f.lastRead > op.Invoked })
 		}
 	}
 }
@@ -308,8 +332,16 @@ func (r *rollbacks) newer(a, b int32) int32 {
 	return b
 }
 
-// atTheEnd finds the writes that are newer than all final reads of a system that has settled.
-func (r *rollbacks) atTheEnd() {
+// findLostAtFinalReads finds the writes that are newer than all final reads of a system that has settled.
+//
+//	write x 1
+//	write x 2
+//	the system settles
+//	read x 1
+//
+// Nothing lags once the system has settled. No write can have replaced 2 by 1 either, since 1 was
+// written only once, and before 2.
+func (r *rollbacks) findLostAtFinalReads() {
 	if !settled(r.h) {
 		return
 	}
@@ -324,6 +356,6 @@ func (r *rollbacks) atTheEnd() {
 		}
 	}
 	for _, read := range newest {
-		r.lose(read, final, func(*valueFate) bool { return false })
+		r.markLost(read, final, func(*valueFate) bool { return false })
 	}
 }

@@ -114,8 +114,8 @@ func TestWhatUpsetsANodeBetweenTwoReads(t *testing.T) {
 	const reads = "2 read a x; 3 read a x"
 	steady := func(h *histories.History) bool {
 		r := &rollbacks{h: h}
-		r.findUpsets()
-		return r.steady(0, &h.Operations[1])
+		r.findDisruptions()
+		return r.keptStateBetween(0, &h.Operations[1])
 	}
 	for steps, want := range map[string]bool{
 		"1 read a x; 2 start-kill b; 3 stop-kill b; 4 read a x": true,

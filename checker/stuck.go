@@ -43,6 +43,14 @@ func (j *judgement) judgeFinalReads(ctx context.Context) {
 }
 
 // refuteFinalReads looks for a violation of linearizability without the reads that may be old.
+//
+//	add 1
+//	read 0  left out, since it may lag
+//	the system settles
+//	read 0  a violation
+//
+// Ordered lag requires the changes and the final reads to agree with real time. Leaving out the other
+// reads only allows more orders, so a violation among the rest is one of ordered lag.
 func (j *judgement) refuteFinalReads(ctx context.Context) {
 	final := finalReads(j.h)
 	acts := j.spec.Actions(j.h)

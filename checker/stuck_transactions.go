@@ -55,10 +55,29 @@ type sight struct {
 	writes bool
 }
 
-// neverSettled finds final reads that are old in every order of the writes, if that order is
-// not known: a value written later had long been known, a transaction that read the value had long
-// replaced it, or the final reads of a key disagree although all their values had long been known.
-// No value is written twice.
+// neverSettled finds the final reads that are old in every order of the writes, for use if that order
+// is not known. No value is written twice, so a read names the write that it saw. There are three
+// cases. In each, both writes complete before the system settles.
+//
+// A value was known before the write of another began. Real time puts that write later:
+//
+//	write x 1  |--|
+//	write x 2        |--|
+//	read x 1                |--|  final
+//
+// A transaction read the value and then wrote the key. That puts its write later, even if the two overlap:
+//
+//	write x 1            |------|
+//	read x 1, write x 2    |------|
+//	read x 1                         |--|  final
+//
+// Two final reads differ. Only one value can be the last, so one read is old, although it is not
+// known which:
+//
+//	write x 1  |------|
+//	write x 2    |------|
+//	read x 1               |--|  final
+//	read x 2               |--|  final
 func (c *check) neverSettled() (stuck []isolation.Stale) {
 	type fate struct {
 		writer, known int32 // noOp for an initial value, and for one that nobody knew in time
@@ -67,9 +86,9 @@ func (c *check) neverSettled() (stuck []isolation.Stale) {
 	h := c.h
 	fates := map[keyedDatum]*fate{}
 	newest := map[int32]keyedDatum{}
-	shown := map[int32]sight{}
+	finalRead := map[int32]sight{}
 	final := finalReads(h)
-	met := map[int32]sight{}
+	previous := map[int32]sight{}
 	if final == histories.Open {
 		return nil
 	}
@@ -81,11 +100,11 @@ func (c *check) neverSettled() (stuck []isolation.Stale) {
 		}
 		if s.writes {
 			f.writer = s.op
-			if before, ok := met[s.at.key]; ok && before.op == s.op && h.Operations[s.op].Completed < final {
+			if before, ok := previous[s.at.key]; ok && before.op == s.op && h.Operations[s.op].Completed < final {
 				fates[before.at].replacer = s.op
 			}
 		}
-		met[s.at.key] = s
+		previous[s.at.key] = s
 		if op := &h.Operations[s.op]; op.Completed < final && (f.known == noOp || op.Completed < h.Operations[f.known].Completed) {
 			f.known = s.op
 		}
@@ -101,7 +120,7 @@ func (c *check) neverSettled() (stuck []isolation.Stale) {
 			continue
 		}
 		last, some := newest[s.at.key]
-		before, again := shown[s.at.key]
+		before, again := finalRead[s.at.key]
 		switch {
 		case some && last != s.at && (f.writer == noOp || (f.known != noOp && h.Operations[f.known].Completed < h.Operations[fates[last].writer].Invoked)):
 			stuck = append(stuck, isolation.Stale{Op: s.op, Key: s.at.key, Missed: fates[last].known, Behind: 1})
@@ -111,7 +130,7 @@ func (c *check) neverSettled() (stuck []isolation.Stale) {
 		case again && before.at != s.at:
 			stuck = append(stuck, isolation.Stale{Op: s.op, Key: s.at.key, Missed: before.op})
 		default:
-			shown[s.at.key] = s
+			finalRead[s.at.key] = s
 		}
 	}
 	return stuck

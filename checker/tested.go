@@ -117,8 +117,8 @@ func NewTested(h *histories.History) *Tested { return Model{}.Tested(h) }
 // Tested is like NewTested for a history of the model. In the model Leadership, a question to a broker
 // is no read at a leader, even if that broker is the controller.
 func (m Model) Tested(h *histories.History) *Tested {
-	writes := service{end: histories.Open}
-	reads := service{end: finalReads(h)}
+	writes := availability{end: histories.Open}
+	reads := availability{end: finalReads(h)}
 	roles := m.rolesIn(h)
 	for i := range h.Operations {
 		op := &h.Operations[i]
@@ -154,8 +154,9 @@ func leaderChanged(reigns []*reign, from, to int32) *bool {
 	return new(slices.ContainsFunc(reigns, func(r *reign) bool { return r.succeeds && from < r.Began.Position && r.Began.Position < to }))
 }
 
-// service is what became of the reads, or of the writes.
-type service struct {
+// availability counts the outcomes of either the reads or the writes of a history. It also keeps their
+// times, to measure for how long none succeeded.
+type availability struct {
 	Outcomes
 	successes   []int64 // when they returned
 	failures    []int64 // when they were invoked
@@ -163,7 +164,7 @@ type service struct {
 	end         int32   // the position after which operations are only counted, since clients paused before it
 }
 
-func (s *service) add(op *histories.Operation) {
+func (s *availability) add(op *histories.Operation) {
 	if s.Outcomes == (Outcomes{}) {
 		s.first = op.Call
 	}
@@ -187,7 +188,7 @@ func (s *service) add(op *histories.Operation) {
 }
 
 // unavailable returns the longest time without a success that overlaps a fault.
-func (s *service) unavailable(f *fault) (longest int64) {
+func (s *availability) unavailable(f *fault) (longest int64) {
 	i, _ := slices.BinarySearch(s.successes, f.From)
 	since := s.first
 	if i > 0 {
@@ -204,7 +205,7 @@ func (s *service) unavailable(f *fault) (longest int64) {
 }
 
 // stall returns the time after the last success, if clients went on trying.
-func (s *service) stall(faults []fault) *Stall {
+func (s *availability) stall(faults []fault) *Stall {
 	since := s.first
 	if n := len(s.successes); n > 0 {
 		since = s.successes[n-1]

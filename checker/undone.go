@@ -17,6 +17,20 @@ import (
 //   - none of the writes that were acknowledged in between is ever read again,
 //   - no other old value appears, unlike on a node that replays its log, and
 //   - once a later write has been read, the older value is gone too, unlike on a node that is stuck.
+//
+// Here the writes of 2 and 3 appear to be lost:
+//
+//	write 1 at a
+//	a fault begins
+//	write 2 at a
+//	write 3 at a
+//	read 3 at b
+//	read 1 at b
+//	write 4 at a
+//	read 4 at b
+//
+// That is no proof, since a may have held 3 until the write of 4. So it gives only a warning, and
+// never changes whether a promise was kept.
 
 // undone returns a warning if acknowledged writes appear to be lost, and the verdict does not count them.
 func undone(h *histories.History, d *descriptor, v *Verdict) string {
@@ -179,10 +193,10 @@ func (k *keyStory) setbacks(counts func(*histories.Operation) bool) (all []setba
 				continue
 			}
 			old.tried = true
-			if from.value.lastRead >= read.Completed || k.replays(from, old) {
+			if from.value.lastRead >= read.Completed || k.looksLikeReplay(from, old) {
 				continue
 			}
-			if writes := k.between(old.write, read.Operation); len(writes) > 0 && !k.stuck(i) {
+			if writes := k.undoneWrites(old.write, read.Operation); len(writes) > 0 && !k.looksStuck(i) {
 				all = append(all, setback{from.Operation, read.Operation, writes})
 			}
 		}
@@ -190,9 +204,9 @@ func (k *keyStory) setbacks(counts func(*histories.Operation) bool) (all []setba
 	return all
 }
 
-// between returns the writes that are newer than old and were acknowledged before a read. It returns
-// none if one of them was read after it.
-func (k *keyStory) between(old, read *histories.Operation) (writes []*histories.Operation) {
+// undoneWrites returns the writes that are newer than old and were acknowledged before a read. It
+// returns none if one of them was read after it.
+func (k *keyStory) undoneWrites(old, read *histories.Operation) (writes []*histories.Operation) {
 	first := sort.Search(len(k.writes), func(i int) bool { return old.Precedes(k.writes[i].Operation) })
 	for _, write := range k.writes[first:] {
 		switch {
@@ -208,8 +222,9 @@ func (k *keyStory) between(old, read *histories.Operation) (writes []*histories.
 	return writes
 }
 
-// replays reports whether a value other than old, and older than that of from, was returned after from.
-func (k *keyStory) replays(from *storyStep, old *storyValue) bool {
+// looksLikeReplay reports whether a value other than old, and older than that of from, was returned
+// after from. After the writes of 1, 2 and 3, a node that returns 3, 1, 2 may be replaying its log.
+func (k *keyStory) looksLikeReplay(from *storyStep, old *storyValue) bool {
 	if k.oldest == nil {
 		k.findOldest()
 	}
@@ -236,8 +251,9 @@ func (k *keyStory) findOldest() {
 	}
 }
 
-// stuck reports whether the value of a read was returned again after a later write had been read.
-func (k *keyStory) stuck(i int) bool {
+// looksStuck reports whether the value of the read at index i was returned again after a later write
+// had been read. Then some node stays at the old value while the system goes on.
+func (k *keyStory) looksStuck(i int) bool {
 	read := k.reads[i]
 	last := read.value.lastRead
 	for _, later := range k.reads[i:] {

@@ -53,8 +53,8 @@ func (h *history) stale() (all []Stale) {
 	return all
 }
 
-// knownAt returns the index of a state in the result of known. The one after the states
-// that were read stands for all others.
+// knownAt returns the index of a state in the result of known. A key has an index for each state up
+// to the newest that was read, and one more, which all later states share.
 func (h *history) knownAt(key int32, state uint32) uint32 {
 	return h.keys[key].first + 2*uint32(key) + state
 }

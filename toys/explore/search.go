@@ -109,8 +109,8 @@ func Requirements(system, workload string, level checker.Level) map[string]check
 	return out
 }
 
-// one is the result of one seed.
-type one struct {
+// seedResult is what the run with one seed found.
+type seedResult struct {
 	seed     uint64
 	failures []Failure
 	plan     *Plan
@@ -127,7 +127,7 @@ func (s *Search) Run(ctx context.Context) (*Result, error) {
 	mine := max(0, (d.Runs-d.Shard+d.Shards-1)/d.Shards)
 	seed := func(i int) uint64 { return d.First + uint64(i*d.Shards+d.Shard) }
 	r := &Result{Seen: map[Failure]int{}}
-	all := d.each(ctx, mine, seed, false, func(done int, o one) {
+	all := d.each(ctx, mine, seed, false, func(done int, o seedResult) {
 		if len(o.failures) > 0 {
 			r.Failed++
 		}
@@ -161,7 +161,7 @@ func (s *Search) Run(ctx context.Context) (*Result, error) {
 }
 
 // worth returns the seeds to repeat with a trace.
-func worth(all []one) []uint64 {
+func worth(all []seedResult) []uint64 {
 	var seeds []uint64
 	count := map[Failure]int{}
 	for _, o := range all {
@@ -177,7 +177,7 @@ func worth(all []one) []uint64 {
 	return seeds
 }
 
-func firstError(all []one) error {
+func firstError(all []seedResult) error {
 	for _, o := range all {
 		if o.err != nil {
 			return o.err
@@ -188,14 +188,14 @@ func firstError(all []one) error {
 
 // each runs n seeds on all workers, and returns the results in the order of the seeds.
 // done, if not nil, is called after each run.
-func (s *Search) each(ctx context.Context, n int, seed func(int) uint64, trace bool, done func(int, one)) []one {
-	todo, results := make(chan uint64), make(chan one)
+func (s *Search) each(ctx context.Context, n int, seed func(int) uint64, trace bool, done func(int, seedResult)) []seedResult {
+	todo, results := make(chan uint64), make(chan seedResult)
 	var workers sync.WaitGroup
 	for range s.Workers {
 		workers.Go(func() {
 			for seed := range todo {
 				p, o, err := s.draw(context.WithoutCancel(ctx), seed, trace)
-				r := one{seed: seed, err: err}
+				r := seedResult{seed: seed, err: err}
 				if err == nil {
 					r.failures = o.Failures
 				}
@@ -218,13 +218,13 @@ func (s *Search) each(ctx context.Context, n int, seed func(int) uint64, trace b
 			}
 		}
 	}()
-	var all []one
+	var all []seedResult
 	for o := range results {
 		all = append(all, o)
 		if done != nil {
 			done(len(all), o)
 		}
 	}
-	slices.SortFunc(all, func(a, b one) int { return cmp.Compare(a.seed, b.seed) })
+	slices.SortFunc(all, func(a, b seedResult) int { return cmp.Compare(a.seed, b.seed) })
 	return all
 }

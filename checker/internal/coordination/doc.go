@@ -35,4 +35,7 @@
 // or else for their client.
 //
 // The levels are linearizable, ordered-lag and none. A proof has at most four operations.
+//
+// In the examples in this package, each operation ends before the one on the next line begins. The
+// node a in the folder k is written k/a. The election is for the node e/l.
 package coordination

@@ -34,11 +34,19 @@ func (c *check) checkElection(name string, folder order) {
 // is known, or one whose election has an unknown outcome. The node goes only with its session. So
 // a session holds it once, and has ended when the node is next missing or won by another.
 //
+//	elect in session t  unknown outcome
+//	read e              zxid 1, lists l
+//	read e              zxid 2, lacks l
+//	read e              zxid 3, lists l
+//
+// The election of t explains the first read, and the second read shows that t has ended. No candidate
+// is left for the third, so the node is an orphan.
+//
 // Each read that needs a holder gets the possible one that must end first. No other choice is
 // better, since the remaining ones can do for later reads all that it could.
 
-// succession is the state of following the holders of the node.
-type succession struct {
+// holderSearch is the state of the search for the sessions that held the node of the election.
+type holderSearch struct {
 	*check
 	name  string
 	final *op // the first final read of the folder
@@ -49,13 +57,13 @@ type succession struct {
 	// Of the elections of unknown outcome, later were not requested yet, and ready may be used.
 	later, ready []*op
 	used         map[string]bool // sessions
-	// lasting is the one among all that were requested whose session may end last.
-	lasting *op
+	// longestLived is the one among all that were requested whose session may end last.
+	longestLived *op
 }
 
 // followHolders checks that somebody can have held the node whenever it was listed.
 func (c *check) followHolders(name string, folder order) {
-	s := succession{check: c, name: name, final: c.firstFinal(folder.ops), vacant: true, later: c.unknownElections, used: map[string]bool{}}
+	s := holderSearch{check: c, name: name, final: c.firstFinal(folder.ops), vacant: true, later: c.unknownElections, used: map[string]bool{}}
 	vacates := func(o *op) bool { return o.f == Elect || (o.f == Read && !o.lists(name)) }
 	next, reported := 0, false // next is the next answer that vacates
 	for n, o := range folder.ops {
@@ -76,15 +84,15 @@ func (c *check) followHolders(name string, folder order) {
 			if next < len(folder.ops) {
 				end = folder.ops[next]
 			}
-			if reported = !s.explain(o, end); reported {
+			if reported = !s.findHolder(o, end); reported {
 				s.reportUnheld(o)
 			}
 		}
 	}
 }
 
-// over returns the answer from whose zxid on a candidate cannot hold the node, or nil.
-func (s *succession) over(elect *op) *op {
+// candidateEnd returns the answer from whose zxid on a candidate cannot hold the node, or nil.
+func (s *holderSearch) candidateEnd(elect *op) *op {
 	session := s.session(elect.session)
 	if s.final != nil && s.expired(session) && (session.ended == nil || s.final.zxid < session.ended.zxid) {
 		return s.final
@@ -92,7 +100,7 @@ func (s *succession) over(elect *op) *op {
 	return session.ended
 }
 
-// zxidOf returns the zxid of an answer. No answer comes after all others.
+// zxidOf returns the zxid of an answer. For nil it returns a zxid above all others.
 func zxidOf(o *op) int64 {
 	if o == nil {
 		return math.MaxInt64
@@ -100,28 +108,28 @@ func zxidOf(o *op) int64 {
 	return o.zxid
 }
 
-// longer returns the election whose session may end later. One of them may be nil.
-func (s *succession) longer(a, b *op) *op {
+// longerLived returns the election whose session may end later. One of them may be nil.
+func (s *holderSearch) longerLived(a, b *op) *op {
 	if a == nil || (b != nil && zxidOf(s.session(b.session).ended) > zxidOf(s.session(a.session).ended)) {
 		return b
 	}
 	return a
 }
 
-// explain finds a holder for a read, whose session must have ended by the answer end, if
-// there is one.
-func (s *succession) explain(read, end *op) bool {
-	for ; len(s.later) > 0 && s.before(s.later[0], read) == nil; s.later = s.later[1:] {
-		s.ready, s.lasting = append(s.ready, s.later[0]), s.longer(s.lasting, s.later[0])
+// findHolder finds a session that can have held the node when a read listed it, and reports whether
+// there is one. If end is not nil, that session must have ended by the zxid of end.
+func (s *holderSearch) findHolder(read, end *op) bool {
+	for ; len(s.later) > 0 && s.reachedBeforeRequest(s.later[0], read) == nil; s.later = s.later[1:] {
+		s.ready, s.longestLived = append(s.ready, s.later[0]), s.longerLived(s.longestLived, s.later[0])
 	}
-	gone := func(elect *op) bool { return s.over(elect) != nil && s.over(elect).zxid <= read.zxid }
+	gone := func(elect *op) bool { return s.candidateEnd(elect) != nil && s.candidateEnd(elect).zxid <= read.zxid }
 	if s.vacant || gone(s.holder) {
 		s.ready = slices.DeleteFunc(s.ready, func(o *op) bool { return s.used[o.session] || gone(o) })
 		possible := slices.DeleteFunc(slices.Clone(s.ready), func(o *op) bool { return end != nil && s.outlasts(s.session(o.session), end) })
 		if len(possible) == 0 {
 			return false
 		}
-		s.holder = slices.MinFunc(possible, func(a, b *op) int { return cmp.Compare(zxidOf(s.over(a)), zxidOf(s.over(b))) })
+		s.holder = slices.MinFunc(possible, func(a, b *op) int { return cmp.Compare(zxidOf(s.candidateEnd(a)), zxidOf(s.candidateEnd(b))) })
 		s.vacant = false
 		s.used[s.holder.session] = true
 		if s.leader != nil {
@@ -130,20 +138,20 @@ func (s *succession) explain(read, end *op) bool {
 	}
 	last := s.leader
 	if last == nil || last.zxid < read.zxid {
-		last = s.longer(last, s.lasting)
+		last = s.longerLived(last, s.longestLived)
 	}
 	read.outlives(s.session(last.session).ended)
 	return true
 }
 
 // reportUnheld reports a read for which no holder is left.
-func (s *succession) reportUnheld(read *op) {
-	elect := cmp.Or(s.holder, s.lasting)
+func (s *holderSearch) reportUnheld(read *op) {
+	elect := cmp.Or(s.holder, s.longestLived)
 	if elect == nil {
 		s.report(Phantom, s.name+" exists, but no election can have made it", read)
 		return
 	}
-	switch session, over := s.session(elect.session), s.over(elect); {
+	switch session, over := s.session(elect.session), s.candidateEnd(elect); {
 	case zxidOf(over) > read.zxid && s.holder == nil:
 		s.report(Lost, s.name+" goes missing later, while the session of each possible leader is alive", elect, session.alive, read)
 	case zxidOf(over) > read.zxid:
@@ -170,8 +178,14 @@ func (c *check) fence(epoch int64) *op {
 }
 
 // checkEpochs checks that each election begins a new epoch, which is valid until the next one.
-// held is set if the history has the elections.
-func (c *check) checkEpochs(held bool) {
+// hasElections is set if the history records the elections.
+//
+//	create k/a in epoch 2  zxid 1
+//	create k/b in epoch 1  zxid 2
+//
+// The first change shows that epoch 2 had begun by zxid 1, even if no election is recorded. Epochs
+// only rise, so the service had to refuse the second.
+func (c *check) checkEpochs(hasElections bool) {
 	var newest begunEpoch
 	for _, o := range c.answered.ops {
 		if o.f == Elect {
@@ -197,7 +211,7 @@ func (c *check) checkEpochs(held bool) {
 		case fence != nil && fence.zxid <= o.zxid:
 			o.unfenced = true
 			c.report(Unfenced, "a leader's change was accepted after its successor had been elected", fence, o)
-		case held && o.epoch > won && (len(c.unknownElections) == 0 || c.before(c.unknownElections[0], o) != nil):
+		case hasElections && o.epoch > won && (len(c.unknownElections) == 0 || c.reachedBeforeRequest(c.unknownElections[0], o) != nil):
 			c.report(Unfenced, "a change was accepted in an epoch that nobody had won", o)
 		}
 	}

@@ -98,8 +98,8 @@ func (c *check) followNodes(ops []*op, folder order) error {
 			if o := cmp.Or(n.create, n.deleted, cmp.Or(n.attempts...)); o != nil {
 				return fmt.Errorf("event %d: expected only elections to use the name %s", o.Invoked, name)
 			}
-		case n.first != nil && c.checkBeginning(n):
-			c.checkEnd(n)
+		case n.first != nil && c.checkCreation(n):
+			c.checkRemoval(n)
 			c.nodes = append(c.nodes, n)
 		case n.first != nil && n.create != nil && n.create.Outcome != histories.Failed:
 			c.unfollowed = n.first
@@ -108,8 +108,9 @@ func (c *check) followNodes(ops []*op, folder order) error {
 	return nil
 }
 
-// checkBeginning reports whether a node that was seen had been created by then.
-func (c *check) checkBeginning(n *node) bool {
+// checkCreation reports whether a node that was seen had been created by then. If not, it records
+// a phantom.
+func (c *check) checkCreation(n *node) bool {
 	switch {
 	case n.create == nil:
 		c.report(Phantom, n.name+" exists, but nobody created it", n.first)
@@ -117,16 +118,25 @@ func (c *check) checkBeginning(n *node) bool {
 		c.report(Phantom, n.name+" exists, but its creation failed", n.create, n.first)
 	case n.create.happened() && n.first != n.create:
 		c.report(Phantom, n.name+" exists before the zxid of its creation", n.create, n.first)
-	case !n.create.happened() && c.before(n.create, n.first) != nil:
-		c.report(Phantom, n.name+" exists at a zxid that had been reached before its creation was requested", c.before(n.create, n.first), n.create, n.first)
+	case !n.create.happened() && c.reachedBeforeRequest(n.create, n.first) != nil:
+		c.report(Phantom, n.name+" exists at a zxid that had been reached before its creation was requested", c.reachedBeforeRequest(n.create, n.first), n.create, n.first)
 	default:
 		return true
 	}
 	return false
 }
 
-// checkEnd checks that a node is gone if it was deleted, and only then or with its session.
-func (c *check) checkEnd(n *node) {
+// checkRemoval checks that a node is gone once it was deleted, and that it goes only by a delete or
+// with its session.
+//
+//	create k/a, ephemeral, by s  zxid 1
+//	create j/b by s              zxid 3
+//	read k                       zxid 2, lacks a
+//
+// The node is lost: nobody deleted it, and s was alive at zxid 2, since it made a change at zxid 3.
+// Without the second line the history passes, because a session may end at any time. The read is
+// then the evidence that s has ended.
+func (c *check) checkRemoval(n *node) {
 	owner := &session{}
 	if n.create.ephemeral {
 		owner = c.session(n.create.session)
@@ -164,5 +174,5 @@ func (c *check) reportLost(n *node, why string, ops ...*op) {
 // mayBeDeleted reports whether a delete of unknown outcome was requested in time to explain why a
 // node is missing.
 func (c *check) mayBeDeleted(n *node) bool {
-	return n.missing != nil && n.deleted == nil && len(n.attempts) > 0 && c.before(n.attempts[0], n.missing) == nil
+	return n.missing != nil && n.deleted == nil && len(n.attempts) > 0 && c.reachedBeforeRequest(n.attempts[0], n.missing) == nil
 }

@@ -77,9 +77,10 @@ func (r *order) reachedBefore(o *op) *op {
 	return nil
 }
 
-// before returns an answer that had reached the zxid of seen before the change was requested, or nil
-// if there is none and seen may include the change.
-func (c *check) before(change, seen *op) *op {
+// reachedBeforeRequest returns an answer that had reached the zxid of seen before a change was
+// requested. Zxids only rise, so the change then has a higher zxid, and seen cannot include it.
+// It returns nil if there is no such answer.
+func (c *check) reachedBeforeRequest(change, seen *op) *op {
 	if first := c.answered.first[c.answered.from(seen.zxid)]; first.Precedes(change.Operation) {
 		return first
 	}
@@ -87,6 +88,12 @@ func (c *check) before(change, seen *op) *op {
 }
 
 // checkChanges checks that the zxids of changes differ and agree with real time.
+//
+//	read j      zxid 2
+//	create k/a  zxid 1
+//
+// All folders share one order of zxids. The service had reached zxid 2 before the create was
+// requested, so the create must have a higher one.
 func (c *check) checkChanges() {
 	var last *op
 	for _, o := range c.answered.ops {
@@ -96,7 +103,7 @@ func (c *check) checkChanges() {
 		c.Changes++
 		if last != nil && last.zxid == o.zxid {
 			c.report(Conflict, "two changes have one zxid", last, o)
-		} else if earlier := c.before(o, o); earlier != nil {
+		} else if earlier := c.reachedBeforeRequest(o, o); earlier != nil {
 			c.report(Conflict, "a change has a zxid that had been reached before it was requested", earlier, o)
 		}
 		last = o

@@ -11,6 +11,13 @@ import (
 // lists. Zxids are one order across folders, so once any answer has reached that change's zxid, the
 // change has happened, and a read that begins later must have it.
 //
+//	create k/a  zxid 1
+//	read j      zxid 2
+//	read k      zxid 0, lacks a
+//
+// The last read is stale. If one session made both reads, it is also a regress: that session had seen
+// zxid 2, and then went back to a state before zxid 1.
+//
 // If no such change is known, the read says that there was none up to the zxid that had been
 // reached. The replay has to respect that when it places the changes that no answer tells.
 
@@ -151,9 +158,9 @@ func (c *check) checkFreshness(read, next *op, folder *order) bool {
 	case behind > 0:
 		missed = newer[0]
 		known = newer[0]
-	case next != nil && c.before(read, next) != nil:
+	case next != nil && c.reachedBeforeRequest(read, next) != nil:
 		missed = next
-		known = c.before(read, next)
+		known = c.reachedBeforeRequest(read, next)
 		behind = 1
 		if next == read.outlived {
 			what = "the end of a session"

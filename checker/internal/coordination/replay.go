@@ -12,6 +12,16 @@ import (
 // the ends of sessions and the changes of unknown outcome between them. It takes only steps that the
 // service may take, so if it reaches the end, there is an order.
 //
+// This history breaks no rule, but has no replay:
+//
+//	elect in session s     zxid 1, epoch 1
+//	elect in session t     unknown outcome
+//	create k/a in epoch 2  zxid 5
+//	create i/c by s        zxid 6
+//
+// Only t can have begun epoch 2, and it can have won only after s had ended. But s is alive at zxid 6.
+// Without the last line, the replay ends s and lets t win before zxid 5.
+//
 // A node is created or deleted as soon as that can be, which never harms. A session ends, and an
 // election is won, only when an answer needs that. The one choice left is who wins, and each
 // candidate is tried. A replay that fails proves nothing: it may run out of steps, or need an
@@ -29,7 +39,7 @@ import (
 type demand struct {
 	by   *op
 	kind demandKind
-	// For possible, change has an unknown outcome and may take effect from now on.
+	// For changePossible, change has an unknown outcome and may take effect from now on.
 	change *op
 	node   *node
 }
@@ -38,7 +48,7 @@ type demand struct {
 type demandKind int
 
 const (
-	possible demandKind = iota
+	changePossible demandKind = iota
 	nodeCreated
 	nodeGone
 	leaderListed
@@ -47,23 +57,24 @@ const (
 	leaderElected
 )
 
-// scene is the state of the service during a replay.
-type scene struct {
-	holder  *session // of the node of the election, or nil
-	epoch   int64
-	atLeast bool // the epoch may be higher, since the answer to its election is unknown
-	ended   map[*session]bool
-	waiting []demand // possible changes whose epoch has not begun
-	changed map[*node]bool
+// serviceState is the state of the service during a replay.
+type serviceState struct {
+	holder           *session // of the node of the election, or nil
+	epoch            int64
+	epochMayBeHigher bool // set after an election of unknown outcome, which does not tell its epoch
+	ended            map[*session]bool
+	waiting          []demand // possible changes whose epoch has not begun
+	changed          map[*node]bool
 }
 
+// replay is one search for an order that satisfies all demands.
 type replay struct {
 	*check
 	lifetimes
-	demands []demand
-	held    bool // the history has the elections, without which an epoch may begin at any time
-	steps   int  // that are left
-	reached int  // the furthest demand
+	demands      []demand
+	hasElections bool // the history has the elections, without which an epoch may begin at any time
+	steps        int  // that are left
+	reached      int  // the furthest demand
 }
 
 // explainAll replays the history with reads that are current, and if that fails with reads that lag
@@ -83,21 +94,23 @@ func (c *check) explainAll(election *op, ordered, current lifetimes) {
 
 // unexplained returns the answer beyond which no replay was found, or nil if there is an order.
 func (c *check) unexplained(election *op, l lifetimes) *op {
-	r := replay{check: c, lifetimes: l, held: election != nil, demands: c.demands(election, l)}
+	r := replay{check: c, lifetimes: l, hasElections: election != nil, demands: c.collectDemands(election, l)}
 	r.steps = 1_000_000 + 100*len(r.demands)
-	if r.play(&scene{ended: map[*session]bool{}, changed: map[*node]bool{}}, 0) {
+	if r.playFrom(&serviceState{ended: map[*session]bool{}, changed: map[*node]bool{}}, 0) {
 		return nil
 	}
 	return r.demands[r.reached].by
 }
 
-// demands returns those of all answers, in order.
-func (c *check) demands(election *op, l lifetimes) (all []demand) {
+// collectDemands returns what the answers need to have happened, sorted by zxid. For example, the
+// first read to list a node needs the node's creation, if that has an unknown outcome. The result
+// also marks the answer from which on each such change is possible.
+func (c *check) collectDemands(election *op, l lifetimes) (all []demand) {
 	answers := c.answered.ops
 	allow := func(change *op, n *node, unchanged *op) {
 		unchanged = l.latest(unchanged)
-		if i := sort.Search(len(answers), func(i int) bool { return c.since(change, unchanged, answers[i]) == nil }); i < len(answers) {
-			all = append(all, demand{answers[i], possible, change, n})
+		if i := sort.Search(len(answers), func(i int) bool { return c.showsLater(change, unchanged, answers[i]) == nil }); i < len(answers) {
+			all = append(all, demand{answers[i], changePossible, change, n})
 		}
 	}
 	for _, n := range c.nodes {
@@ -136,62 +149,65 @@ func (c *check) demands(election *op, l lifetimes) (all []demand) {
 	return all
 }
 
-// play reports whether the demands from the one at an index on can be met. It changes the scene.
-func (r *replay) play(s *scene, from int) bool {
+// playFrom reports whether the demands from the index from on can all be satisfied. It changes s.
+func (r *replay) playFrom(s *serviceState, from int) bool {
 	for i := from; i < len(r.demands); i++ {
 		r.reached = max(r.reached, i)
 		if r.steps--; r.steps < 0 {
 			return false
 		}
-		if met, elect := r.meet(s, r.demands[i]); !met {
-			return elect && r.elect(s, i)
+		if satisfied, needsElection := r.satisfy(s, r.demands[i]); !satisfied {
+			return needsElection && r.tryCandidates(s, i)
 		}
 	}
 	return true
 }
 
-// meet meets a demand, or else reports whether an election of unknown outcome would help.
-func (r *replay) meet(s *scene, d demand) (met, elect bool) {
+// satisfy changes s so that a demand holds. If it cannot, it reports whether an election of unknown
+// outcome might help.
+func (r *replay) satisfy(s *serviceState, d demand) (satisfied, needsElection bool) {
 	switch d.kind {
-	case possible:
+	case changePossible:
 		s.waiting = append(s.waiting, d)
 		r.applyWaiting(s)
 	case nodeCreated, nodeGone:
-		if !s.changed[d.node] && (d.kind == nodeCreated || !d.node.create.ephemeral || !r.end(s, r.session(d.node.create.session), d.by)) {
+		if !s.changed[d.node] && (d.kind == nodeCreated || !d.node.create.ephemeral || !r.endSession(s, r.session(d.node.create.session), d.by)) {
 			i := slices.IndexFunc(s.waiting, func(w demand) bool { return w.node == d.node })
 			if i < 0 {
 				return false, false
 			}
-			if met, elect = r.enter(s, s.waiting[i].change.epoch); !met || !s.changed[d.node] {
-				return false, elect
+			if satisfied, needsElection = r.enterEpoch(s, s.waiting[i].change.epoch); !satisfied || !s.changed[d.node] {
+				return false, needsElection
 			}
 		}
 		delete(s.changed, d.node)
 	case leaderListed:
-		return s.holder != nil && !r.overBy(s.holder, d.by), true
+		return s.holder != nil && !r.expiredBefore(s.holder, d.by), true
 	case epochValid:
-		return r.enter(s, d.by.epoch)
+		return r.enterEpoch(s, d.by.epoch)
 	case leaderGone:
-		return r.end(s, s.holder, d.by), false
+		return r.endSession(s, s.holder, d.by), false
 	case leaderElected:
-		if d.by.epoch <= s.epoch || !r.end(s, s.holder, d.by) {
+		if d.by.epoch <= s.epoch || !r.endSession(s, s.holder, d.by) {
 			return false, false
 		}
 		s.holder = r.session(d.by.session)
 		s.epoch = d.by.epoch
-		s.atLeast = false
+		s.epochMayBeHigher = false
 		r.applyWaiting(s)
 	}
 	return true, false
 }
 
-// overBy reports whether a read is a final one, by which a closed session has expired.
-func (r *replay) overBy(s *session, read *op) bool {
+// expiredBefore reports whether a session must have expired before a read began. That is so if the
+// session was closed before the system settled, and the read is a final one. An earlier read may
+// still list the session's nodes, since a closed session takes time to expire.
+func (r *replay) expiredBefore(s *session, read *op) bool {
 	return read.Invoked > r.final && r.expired(s)
 }
 
 // applyWaiting makes the changes that can be made now, and forgets those that never can.
-func (r *replay) applyWaiting(s *scene) {
+func (r *replay) applyWaiting(s *serviceState) {
 	s.waiting = slices.DeleteFunc(s.waiting, func(d demand) bool {
 		switch epoch := d.change.epoch; {
 		case s.ended[r.session(d.change.session)], epoch > 0 && epoch < s.epoch:
@@ -199,24 +215,25 @@ func (r *replay) applyWaiting(s *scene) {
 			return false
 		default:
 			s.changed[d.node] = true
-			s.atLeast = s.atLeast && epoch == 0
+			s.epochMayBeHigher = s.epochMayBeHigher && epoch == 0
 		}
 		return true
 	})
 }
 
-// enter makes an epoch the valid one, or else reports whether an election would help.
-func (r *replay) enter(s *scene, epoch int64) (entered, elect bool) {
+// enterEpoch makes an epoch the current one. If it cannot, it reports whether an election of unknown
+// outcome might help. None helps for an epoch that is over, since epochs only rise.
+func (r *replay) enterEpoch(s *serviceState, epoch int64) (entered, needsElection bool) {
 	if epoch < s.epoch {
 		return false, false
 	}
-	if epoch > s.epoch && r.held && !s.atLeast {
+	if epoch > s.epoch && r.hasElections && !s.epochMayBeHigher {
 		return false, true
 	}
-	for s.atLeast = false; s.epoch < epoch; r.applyWaiting(s) {
+	for s.epochMayBeHigher = false; s.epoch < epoch; r.applyWaiting(s) {
 		next := epoch
 		for _, d := range s.waiting {
-			if !r.held {
+			if !r.hasElections {
 				next = min(next, d.change.epoch)
 			}
 		}
@@ -225,8 +242,10 @@ func (r *replay) enter(s *scene, epoch int64) (entered, elect bool) {
 	return true, false
 }
 
-// end ends a session before the zxid of an answer, unless it is known to live then. It may be nil.
-func (r *replay) end(s *scene, who *session, by *op) bool {
+// endSession ends a session before the zxid of the answer by, and reports whether that is possible.
+// It is not if a change or a node of the session shows that it was alive at that zxid. A nil session
+// needs no ending.
+func (r *replay) endSession(s *serviceState, who *session, by *op) bool {
 	if who == nil || s.ended[who] {
 		return true
 	}
@@ -240,16 +259,17 @@ func (r *replay) end(s *scene, who *session, by *op) bool {
 	return true
 }
 
-// elect lets each possible candidate win before a demand, and plays on from there. Those whose
-// sessions must end first are tried first, and among these the last to ask.
-func (r *replay) elect(s *scene, at int) bool {
+// tryCandidates lets each possible candidate in turn win an election before the demand at the index
+// at, and reports whether the replay can be finished from there. It first tries the candidates whose
+// sessions must end first, and among these the one that asked last.
+func (r *replay) tryCandidates(s *serviceState, at int) bool {
 	by := r.demands[at].by
-	if !r.end(s, s.holder, by) {
+	if !r.endSession(s, s.holder, by) {
 		return false
 	}
 	var candidates []*session
 	for _, o := range slices.Backward(r.unknownElections) {
-		if who := r.session(o.session); !s.ended[who] && r.before(o, by) == nil && !slices.Contains(candidates, who) {
+		if who := r.session(o.session); !s.ended[who] && r.reachedBeforeRequest(o, by) == nil && !slices.Contains(candidates, who) {
 			candidates = append(candidates, who)
 		}
 	}
@@ -258,9 +278,9 @@ func (r *replay) elect(s *scene, at int) bool {
 		if r.steps -= 1 + (len(s.ended)+len(r.unknownElections))/16; r.steps < 0 {
 			break
 		}
-		next := scene{who, s.epoch + 1, true, maps.Clone(s.ended), slices.Clone(s.waiting), maps.Clone(s.changed)}
+		next := serviceState{who, s.epoch + 1, true, maps.Clone(s.ended), slices.Clone(s.waiting), maps.Clone(s.changed)}
 		r.applyWaiting(&next)
-		if r.play(&next, at) {
+		if r.playFrom(&next, at) {
 			return true
 		}
 	}

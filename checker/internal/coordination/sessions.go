@@ -12,8 +12,8 @@ type session struct {
 	closed *op
 	nodes  []*node  // the ephemeral ones
 	shown  []effect // its changes of unknown outcome that must have happened
-	// ended is the answer with the lowest zxid that shows its end: its node gone, which
-	// had is the first to show, no longer exists.
+	// ended is the answer with the lowest zxid that shows the end of the session, because it lacks
+	// the session's node named gone. had is the first answer that shows that node to exist.
 	gone       string
 	had, ended *op
 }
@@ -31,7 +31,7 @@ func (s *session) aliveAt(zxid int64) bool { return s.alive != nil && s.alive.zx
 // or later.
 func (c *check) outlasts(s *session, o *op) bool {
 	return s.aliveAt(o.zxid) || slices.ContainsFunc(s.nodes, func(n *node) bool { return n.last.zxid >= o.zxid }) ||
-		slices.ContainsFunc(s.shown, func(e effect) bool { return c.since(e.change, e.unchanged, o) != nil })
+		slices.ContainsFunc(s.shown, func(e effect) bool { return c.showsLater(e.change, e.unchanged, o) != nil })
 }
 
 func (s *session) endedBy(gone string, had, ended *op) {
@@ -69,6 +69,14 @@ func (c *check) findSessions() {
 }
 
 // findOrphans finds ephemeral nodes that outlive their sessions.
+//
+//	create k/a, ephemeral, by s  zxid 1
+//	create j/b, ephemeral, by s  zxid 2
+//	read k                       zxid 3, lacks a
+//	read j                       zxid 3, lists b
+//
+// Nobody deleted a, so s had ended by zxid 3. The end of a session is one change that removes all its
+// nodes, so b is an orphan. Had the last read returned zxid 2, it would only be stale.
 func (c *check) findOrphans(folders []order) {
 	for _, id := range slices.Sorted(maps.Keys(c.sessions)) {
 		s := c.sessions[id]

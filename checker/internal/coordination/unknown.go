@@ -6,6 +6,14 @@ import "slices"
 // was requested, and after the last answer that shows the node as it was before. If its session or
 // its epoch was over by then, the system had to refuse it.
 //
+//	elect in session s     zxid 1, epoch 1
+//	elect in session t     zxid 5, epoch 2
+//	create k/a in epoch 1  unknown outcome
+//	read k                 zxid 6, lists a
+//
+// The read shows that the create took effect, but it was requested when epoch 1 was over. Had it been
+// requested before the second election, it could have taken effect in time, and the history would pass.
+//
 // These rules report only what every order contradicts. They follow one such change at a time, so
 // they can miss a contradiction that arises only from the choices for several nodes together.
 // Such a history is undecided: see replay.go.
@@ -16,17 +24,19 @@ type effect struct{ change, unchanged *op }
 // obstacle is the reason why a change cannot have taken effect.
 type obstacle struct {
 	fenced bool // by its epoch, or else by its session
-	// over shows the end of the epoch or session, and since that the change came later.
+	// The answer over shows the end of the epoch or session. The answer since shows that the change
+	// came after that end.
 	over, since *op
 }
 
-// since returns an answer that shows that a change took effect after the zxid of another, or nil.
-// The answer unchanged, if there is one, lacks the change.
-func (c *check) since(change, unchanged, other *op) *op {
+// showsLater returns an answer that proves that a change took effect after the zxid of the answer
+// other, or nil. There are two such proofs. The answer unchanged, which may be nil, still lacks the
+// change at that zxid or a higher one. Or that zxid had been reached before the change was requested.
+func (c *check) showsLater(change, unchanged, other *op) *op {
 	if unchanged != nil && other.zxid <= unchanged.zxid {
 		return unchanged
 	}
-	return c.before(change, other)
+	return c.reachedBeforeRequest(change, other)
 }
 
 // obstacleTo returns what forbids a change that took effect after the answer unchanged.
@@ -35,7 +45,7 @@ func (c *check) obstacleTo(change, unchanged *op) (o obstacle, found bool) {
 		if o.over == nil {
 			continue
 		}
-		if o.since = c.since(change, unchanged, o.over); o.since != nil {
+		if o.since = c.showsLater(change, unchanged, o.over); o.since != nil {
 			return o, true
 		}
 	}
@@ -46,7 +56,7 @@ func (c *check) obstacleTo(change, unchanged *op) (o obstacle, found bool) {
 func (c *check) possibleDeletes(n *node) []*op {
 	return slices.DeleteFunc(slices.Clone(n.attempts), func(attempt *op) bool {
 		_, found := c.obstacleTo(attempt, n.last)
-		return found || c.before(attempt, n.missing) != nil
+		return found || c.reachedBeforeRequest(attempt, n.missing) != nil
 	})
 }
 
@@ -56,7 +66,8 @@ func (c *check) mayHaveExpired(n *node) bool {
 }
 
 // explainAbsence notes what follows for sessions if there is only one way in which a node can have
-// gone.
+// gone. If no delete can have removed it, its session has ended. If its session cannot have ended and
+// only one delete is possible, that delete took effect, so the session that sent it was alive then.
 func (c *check) explainAbsence(n *node) {
 	if !c.mayBeDeleted(n) || n.existsAt(n.missing.zxid) {
 		return

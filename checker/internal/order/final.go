@@ -12,6 +12,15 @@ import (
 // order was chosen, and the choice leaves a final read stale, the key is ordered again, with the
 // rule that a final read follows everything that was over before it began. That rule is a part of
 // the definition, so a flaw which it causes shows that every order leaves some final read stale.
+//
+//	write 1  |------|
+//	write 2    |------|
+//	                     the system has settled
+//	read 1                 |--|  at node a
+//	read 2                 |--|  at node b
+//
+// Without the read at b, the order 2, 1 leaves no read stale. With it, one of the two reads is stale
+// whichever write comes last.
 
 // settle returns an order of a key in which no final read is stale. If it finds none, it returns
 // the given order, with the proof or with the reason why there is no proof.
@@ -30,12 +39,12 @@ func (r *resolver) settle(reg *keyOrder, final int32) *keyOrder {
 	for n, i := range ops {
 		seen[n] = r.seen[i]
 	}
-	again := *r
-	again.final = final
-	again.unsee(reg.key)
-	fresh := again.resolve(reg.key)
-	again.checkKey(fresh)
-	fresh = again.search(fresh)
+	retry := *r
+	retry.final = final
+	retry.unsee(reg.key)
+	fresh := retry.resolve(reg.key)
+	retry.checkKey(fresh)
+	fresh = retry.search(fresh)
 	switch why := cmp.Or(fresh.Undecided, fresh.unplaced, fresh.doubt); {
 	case len(fresh.Flaws) > 0:
 		reg.stuck = r.stuckIn(fresh.Flaws[0].Ops, stale[first], final)
@@ -76,8 +85,9 @@ func (r *resolver) stuckIn(proof []int32, otherwise StaleRead, final int32) *Stu
 // mostFinalEdges limits the work of relateFinal.
 const mostFinalEdges = 1 << 22
 
-// relateFinal: a final read returns nothing older than what was known when it began. Of the final
-// reads of one state, the last to begin says the most.
+// relateFinal adds the edges that follow from final reads. A final read is not stale, so the state
+// that it returned comes after every other state that was known when it began. Of the final reads
+// of one state only the last to begin is used, since its edges include those of the others.
 func (r *resolver) relateFinal(reg *keyOrder, rel *relation) {
 	if r.final == histories.Open {
 		return

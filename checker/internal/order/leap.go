@@ -7,17 +7,28 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 )
 
-// An observer's reads never go back, so each of them pushes it forward among the writes, even if
-// values repeat. This file keeps a floor for each observer: a write whose invocation every later
-// read has left behind, in that it sees no write that was over by then.
+// An observer's reads never go back in the order of writes. So each read moves its observer forward
+// in that order, even if values repeat and it is not known which write the read saw. This file keeps
+// a lower bound for each observer, its floor. The floor is a write: no later read of the observer
+// can see a write that was over before the floor began.
 //
-// A read saw a write of its value that began before the read ended, and that was not over when the
-// floor began. Whichever it was, it began no earlier than the first of these. So all that was over
-// before that one began lies behind the observer, and it is the new floor once the read has ended.
-// If there is no such write, there is no order. That takes a few lines to say, while a proof by
-// operations needs all those that raised the floor.
+// A read saw one of the writes of its value that began before the read ended, and that were not over
+// when the floor began. Whichever it was, it began no earlier than the first of them. So every write
+// that was over before that first one began lies behind the observer. That first write is the new
+// floor once the read has ended.
+//
+// If a read has no such write, the history has no order. This file calls that read a leap:
+//
+//	write 1  |--|
+//	write 2        |--|
+//	read 2               |--|              the floor is now the write of 2
+//	read 1                     |--|        a leap, if the observer is the same
+//	write 1                          |--|
+//
+// The first write of 1 was over before the floor began, and the second began too late for the read.
+// A leap names at most four operations, however many reads it took to raise the floor.
 
-// Leap is a read whose value no write offers from its observer's floor on.
+// Leap is a read for which every write of its value is either behind its observer's floor or too late.
 type Leap struct {
 	Observer Observer
 	Read     int32
@@ -44,40 +55,40 @@ func (f floor) began() int32 {
 }
 
 // findLeap returns the first leap among the calls of a register, or nil.
-func findLeap(calls []model.Call, initial uint64, of func(*model.Call) Observer) *Leap {
+func findLeap(calls []model.Call, initial uint64, observerOf func(*model.Call) Observer) *Leap {
 	// For each value, its writes in order of invocation, and the one that ends last up to each.
 	writes := map[uint64][]*model.Call{}
-	longest := map[uint64][]*model.Call{}
+	lastToEnd := map[uint64][]*model.Call{}
 	for i := range calls {
 		if c := &calls[i]; !c.IsRead() {
 			v := c.Left()
 			last := c
-			if before := longest[v]; len(before) > 0 && before[len(before)-1].Completed > c.Completed {
+			if before := lastToEnd[v]; len(before) > 0 && before[len(before)-1].Completed > c.Completed {
 				last = before[len(before)-1]
 			}
-			writes[v], longest[v] = append(writes[v], c), append(longest[v], last)
+			writes[v], lastToEnd[v] = append(writes[v], c), append(lastToEnd[v], last)
 		}
 	}
 	floors := map[Observer]floor{}
-	raised := make([]floor, len(calls))
+	floorAfter := make([]floor, len(calls))
 	returns := model.ByCompletion(calls)
 	for i := range calls {
 		c := &calls[i]
 		for ; len(returns) > 0 && calls[returns[0]].Completed < c.Invoked; returns = returns[1:] {
-			if f := raised[returns[0]]; f.read != nil && f.began() > floors[of(f.read)].began() {
-				floors[of(f.read)] = f
+			if f := floorAfter[returns[0]]; f.read != nil && f.began() > floors[observerOf(f.read)].began() {
+				floors[observerOf(f.read)] = f
 			}
 		}
-		f := floors[of(c)]
+		f := floors[observerOf(c)]
 		if !c.IsRead() || (f.write == nil && c.Res == initial) {
 			continue
 		}
 		begun := sort.Search(len(writes[c.Res]), func(n int) bool { return writes[c.Res][n].Invoked > c.Completed })
-		ends := longest[c.Res][:begun]
+		ends := lastToEnd[c.Res][:begun]
 		if n := sort.Search(begun, func(n int) bool { return ends[n].Completed > f.began() }); n < begun {
-			raised[i] = floor{ends[n], c, f.reads + 1}
+			floorAfter[i] = floor{ends[n], c, f.reads + 1}
 		} else if f.write != nil {
-			leap := &Leap{Observer: of(c), Read: c.Op, Floor: f.write.Op, Earlier: f.read.Op, Reads: f.reads, Last: noOp}
+			leap := &Leap{Observer: observerOf(c), Read: c.Op, Floor: f.write.Op, Earlier: f.read.Op, Reads: f.reads, Last: noOp}
 			if begun > 0 {
 				leap.Last = ends[begun-1].Op
 			}

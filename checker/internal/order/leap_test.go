@@ -92,11 +92,11 @@ func TestAProofEndsWhereTheSearchWasStuck(t *testing.T) {
 	r, reg := newResolver(&v, &model.Spec{Model: model.Register, NilReads: model.NilAbsent}), &keyOrder{}
 	s := r.orderSearch(reg, r.callsOf(reg))
 	s.Run(Steps)
-	if got := r.untilStuck(reg, s); len(got) != 3 || got[1].Op != 2 || got[1].Known || got[2].Op != 3 {
+	if got := r.failingPrefix(reg, s); len(got) != 3 || got[1].Op != 2 || got[1].Known || got[2].Op != 3 {
 		t.Errorf("%+v, want the first write, the second without its outcome, and the wrong read", got)
 	}
 	// A search that has not run is stuck at the first call, which is no violation.
-	if got := r.untilStuck(reg, r.orderSearch(reg, s.calls)); len(got) != 5 {
+	if got := r.failingPrefix(reg, r.orderSearch(reg, s.calls)); len(got) != 5 {
 		t.Errorf("%+v, want all calls", got)
 	}
 }

@@ -7,22 +7,26 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 )
 
-// If the search finds no order, this file says why. Operations are forgotten, as in a witness of
-// package linear. But a read may be old, and so may have seen any earlier write of its value. If
-// values repeat, little can be forgotten. Two other proofs are often short then: the updates
-// contradict each other without any read, or one observer makes a leap.
+// If the search finds no order, this file finds a few operations that prove it. As for a witness of
+// package linear, it forgets operations for as long as the rest still has no order. But a read may
+// be old, and so may have seen any earlier write of its value. If values repeat, few operations can
+// be forgotten, and that proof is long. One of two other proofs is often short then:
+//
+//   - The updates contradict each other without any read (proofFromUpdates).
+//   - An observer reads a value although its earlier reads had passed every write of that value
+//	(leap.go).
 
 // noOrder returns the flaw of a key for which a search has found no order.
 func (r *resolver) noOrder(reg *keyOrder, failed *Search) Flaw {
 	f := Flaw{Kind: kindConflict, Key: reg.key, Observer: noObserver, Searched: true, Why: "no order of these operations agrees with what each observer saw"}
 	calls := failed.calls
 	if len(calls) > model.MostShown {
-		calls = r.untilStuck(reg, failed)
-		if f.Ops = r.amongUpdates(reg, calls); f.Ops != nil {
+		calls = r.failingPrefix(reg, failed)
+		if f.Ops = r.proofFromUpdates(reg, calls); f.Ops != nil {
 			return f
 		}
 	}
-	proof := r.smallProof(reg, calls)
+	proof := r.shrinkProof(reg, calls)
 	if len(proof) > model.MostShown {
 		if f.Leap = findLeap(failed.calls, uint64(r.spec.Start(reg.key)), r.observer); f.Leap != nil {
 			f.Ops = f.Leap.ops()
@@ -40,9 +44,19 @@ func (r *resolver) observer(c *model.Call) Observer {
 	return ObserverOf(r.v.History, &r.v.History.Operations[c.Op])
 }
 
-// untilStuck returns the history as it was when the call ended that no order got past. If a second
-// search does not show that this has no order either, it returns all calls.
-func (r *resolver) untilStuck(reg *keyOrder, failed *Search) []model.Call {
+// failingPrefix cuts the history off at the completion of the call that the failed search could not
+// get past. It drops the calls that began later and the reads that were still open. It keeps the
+// updates that were still open, but with an unknown outcome:
+//
+//	write 1  |--|                   kept
+//	read 1        |--------|        dropped
+//	write 3         |--------|      kept, with an unknown outcome
+//	read 2            |--|          the search was stuck here
+//	write 2                   |--|  dropped
+//
+// The prefix is returned only if a second search shows that it has no order either. Otherwise
+// failingPrefix returns all calls.
+func (r *resolver) failingPrefix(reg *keyOrder, failed *Search) []model.Call {
 	stuck, _ := failed.StuckAt()
 	var calls []model.Call
 	for _, c := range failed.calls {
@@ -60,9 +74,15 @@ func (r *resolver) untilStuck(reg *keyOrder, failed *Search) []model.Call {
 	return calls
 }
 
-// amongUpdates returns a short proof that the updates among calls are not linearizable, or nil.
-// Every order has to agree with real time among them.
-func (r *resolver) amongUpdates(reg *keyOrder, calls []model.Call) []int32 {
+// proofFromUpdates returns a short proof that the updates among calls are not linearizable, or nil.
+//
+//	write 1     |--|
+//	write 2           |--|
+//	cas 1 to 3              |--|  succeeded, although the register held 2
+//
+// Ordered lag lets only reads be old. The updates must still agree with real time, so no read can
+// give such a history an order.
+func (r *resolver) proofFromUpdates(reg *keyOrder, calls []model.Call) []int32 {
 	if !slices.ContainsFunc(calls, func(c model.Call) bool { return c.Action == model.ActCAS }) {
 		return nil // writes alone fit any order
 	}
@@ -76,9 +96,10 @@ func (r *resolver) amongUpdates(reg *keyOrder, calls []model.Call) []int32 {
 	return nil
 }
 
-// smallProof returns as few operations as still are a violation: it forgets the others,
-// first in halves, quarters and so on. It stops once more parts are needed than can be shown.
-func (r *resolver) smallProof(reg *keyOrder, calls []model.Call) []model.Call {
+// shrinkProof returns a small part of calls that still has no order. It tries to forget each half of
+// the calls, then each quarter, and so on, and keeps a part if the violation goes away without it.
+// It stops when it has had to keep more parts than a report can show.
+func (r *resolver) shrinkProof(reg *keyOrder, calls []model.Call) []model.Call {
 	steps := ProofSteps
 	needed := 0
 	for size := len(calls) / 2; size >= 1 && needed <= model.MostShown; size /= 2 {

@@ -87,7 +87,7 @@ func TestTheProofThatThereIsNoOrderIsMinimal(t *testing.T) {
 			continue // the rules decided, or there is an order
 		}
 		proofs++
-		proof := res.resolver.smallProof(reg, res.resolver.callsOf(reg))
+		proof := res.resolver.shrinkProof(reg, res.resolver.callsOf(reg))
 		if modeltest.EveryLaggingOrder(h, &model.Program{Machine: model.RegisterMachine{}, Calls: proof}) {
 			t.Fatalf("seed %d: %+v has an order, of\n%s", seed, proof, modeltest.Show(h))
 		}

@@ -32,7 +32,7 @@ func (o *Owners) Dialler(ctx context.Context, conn net.Conn, nodes Nodes) (strin
 	if err != nil {
 		return "", err
 	}
-	names, err := o.of(ctx, asked, nodes, []Socket{s})
+	names, err := o.lookUp(ctx, asked, nodes, []Socket{s})
 	if err != nil {
 		return "", err
 	}

@@ -51,11 +51,13 @@ func (o *Owners) Of(ctx context.Context, nodes Nodes, sockets ...Socket) ([]stri
 		return nil, err
 	}
 	defer o.done()
-	return o.of(ctx, asked, nodes, sockets)
+	return o.lookUp(ctx, asked, nodes, sockets)
 }
 
-// of is Of in the caller's turn, for sockets that existed at some time.
-func (o *Owners) of(ctx context.Context, existed time.Time, nodes Nodes, sockets []Socket) ([]string, error) {
+// lookUp does the work of Of. The caller must have its turn, and the sockets must have existed at
+// the time asked. A complete search that began after that time has seen them if a node has them, so
+// lookUp does not search again.
+func (o *Owners) lookUp(ctx context.Context, asked time.Time, nodes Nodes, sockets []Socket) ([]string, error) {
 	if o.owner == nil || !maps.Equal(nodes, o.nodes) {
 		o.nodes = maps.Clone(nodes)
 		o.members = maps.Clone(nodes)
@@ -65,7 +67,7 @@ func (o *Owners) of(ctx context.Context, existed time.Time, nodes Nodes, sockets
 	missing := func() bool {
 		return slices.ContainsFunc(sockets, func(s Socket) bool { return s.Inode != 0 && o.owner[s.Inode] == "" })
 	}
-	if missing() && !o.searched.After(existed) {
+	if missing() && !o.searched.After(asked) {
 		if err := o.search(ctx, missing); err != nil {
 			return nil, err
 		}

@@ -78,10 +78,10 @@ func TestASocketThatIsNewerThanTheLastSearchIsFound(t *testing.T) {
 
 func TestCallersThatWaitedShareASearch(t *testing.T) {
 	o, asked, nobodys := NewOwners(), time.Now().Add(-time.Second), []Socket{{Inode: 1}}
-	_, err := o.of(t.Context(), asked, me, nobodys)
+	_, err := o.lookUp(t.Context(), asked, me, nobodys)
 	must(t, err)
 	first := o.searched
-	_, err = o.of(t.Context(), asked, me, nobodys)
+	_, err = o.lookUp(t.Context(), asked, me, nobodys)
 	must(t, err)
 	if first.IsZero() || o.searched != first {
 		t.Errorf("searched at %v and at %v", first, o.searched)
