@@ -13,6 +13,12 @@ import (
 // dependency goes with it: it follows from the same missed write or read. Removing makes no new
 // cycle, so whatever is reported is in the history. If a search runs out of steps, its cycles stay,
 // and the level does not hold.
+//
+//	A: read x nil, write y 1
+//	B: read y nil, write x 1
+//
+// Each transaction missed the other's write, which is a cycle of two dependencies: write skew. If that
+// kind is allowed, one of the two is removed, and no cycle is left.
 
 // Apart asks whether a level holds apart from some kinds of anomalies. A check shows a few
 // cycles of the weakest broken level, so their kinds say nothing about the others. Here one

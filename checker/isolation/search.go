@@ -62,21 +62,21 @@ func (s *search) run(patience, most int) Answer {
 			return Undecided
 		}
 		s.look()
-		first := s.begin()
+		first := s.admitBegun()
 		if s.begun > s.furthest {
 			s.furthest = s.begun
 			since = s.steps
 		}
-		if !s.advance(s.options(first)) && !s.back() {
+		if !s.advance(s.options(first)) && !s.backtrack() {
 			return Violated
 		}
 	}
 	return Holds
 }
 
-// begin adds to pending what real time allows, and returns the pending transaction that is
+// admitBegun adds to pending what real time allows, and returns the pending transaction that is
 // due first. All that have not begun wait for this one.
-func (s *search) begin() (first int32) {
+func (s *search) admitBegun() (first int32) {
 	first = nobody
 	s.steps += len(s.pending)
 	for n := 0; ; n++ {
@@ -121,7 +121,7 @@ func (s *search) options(first int32) []int32 {
 		}
 		s.ready = append(s.ready, t)
 		for _, other := range s.pending {
-			if s.rival(other, t) {
+			if s.isRival(other, t) {
 				s.visit(other)
 			}
 		}
@@ -169,8 +169,8 @@ func (s *search) awaited(t int32) func(yield func(int32) bool) {
 	}
 }
 
-// rival reports whether other writes a key for which it matters that t comes first.
-func (s *search) rival(other, t int32) bool {
+// isRival reports whether other writes a key for which it matters that t comes first.
+func (s *search) isRival(other, t int32) bool {
 	mine := s.txns[t].writes
 	theirs := s.txns[other].writes
 	for len(mine) > 0 && len(theirs) > 0 {
@@ -192,11 +192,11 @@ func (s *search) rival(other, t int32) bool {
 func (s *search) advance(options []int32) bool {
 	if len(options) > 1 {
 		if s.tried == len(options) {
-			s.failed[string(s.set())] = true
+			s.failed[string(s.placedSetKey())] = true
 			s.kept += int64(len(s.name)) + failedBytes
 			s.need(s.kept)
 		}
-		if len(s.failed) > 0 && s.failed[string(s.set())] {
+		if len(s.failed) > 0 && s.failed[string(s.placedSetKey())] {
 			return false
 		}
 		s.choices = append(s.choices, choice{int32(len(s.order)), s.begun, int32(s.tried + 1)})
@@ -207,14 +207,14 @@ func (s *search) advance(options []int32) bool {
 	t := options[s.tried]
 	s.tried = 0
 	s.place(t)
-	return !slices.ContainsFunc(s.pending, func(other int32) bool { return s.rival(other, t) && s.trapped(other) })
+	return !slices.ContainsFunc(s.pending, func(other int32) bool { return s.isRival(other, t) && s.isTrapped(other) })
 }
 
 // failedBytes is what a map needs for an entry while it grows.
 const failedBytes = 80
 
-// set names the set of placed transactions.
-func (s *search) set() []byte {
+// placedSetKey encodes the set of placed transactions. The result is valid until the next call.
+func (s *search) placedSetKey() []byte {
 	s.name = binary.AppendUvarint(s.name[:0], uint64(s.begun))
 	for _, t := range s.pending {
 		s.name = binary.AppendUvarint(s.name, uint64(s.begun-t))
@@ -222,9 +222,16 @@ func (s *search) set() []byte {
 	return s.name
 }
 
-// trapped reports whether a transaction waits, through any others, for itself or for one
-// that begins too late.
-func (s *search) trapped(t int32) bool {
+// isTrapped reports whether a transaction waits, through any others, for itself or for one
+// that begins too late. It can then never be placed, so the search need not go on from here.
+//
+//	A: write x 1  |------|
+//	B: write x 2    |------|
+//	C: read x 1              |--|
+//
+// Once A is placed, B has to wait for C, because it would replace the value that C read. But C
+// began after B had completed. So B is trapped, and the search backtracks to the order B, A, C.
+func (s *search) isTrapped(t int32) bool {
 	s.walk(t)
 	for n := 0; n < len(s.queue); n++ {
 		for other := range s.awaited(s.queue[n]) {
@@ -251,8 +258,8 @@ func (s *search) place(t int32) {
 	}
 }
 
-// back returns to the last choice, and reports whether there is one.
-func (s *search) back() bool {
+// backtrack returns to the last choice, and reports whether there is one.
+func (s *search) backtrack() bool {
 	if len(s.choices) == 0 {
 		return false
 	}

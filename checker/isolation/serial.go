@@ -56,7 +56,7 @@ func (h *history) serialize() (positions, witness []int32) {
 			}
 			// To fail, a search has to try everything before the violation too. A part fails sooner.
 			h.held += s.kept
-			witness = z.near(ops, int(s.furthest), patience)
+			witness = z.violationNear(ops, int(s.furthest), patience)
 			h.held -= s.kept
 			if witness == nil && answer == Violated {
 				witness = ops
@@ -96,10 +96,12 @@ func (z *serializer) try(ops []int32, patience int) Answer {
 	return z.run(z.search(ops), patience)
 }
 
-// near returns a part of ops around an index that has no order, or nil.
-func (z *serializer) near(ops []int32, at, patience int) []int32 {
+// violationNear returns a part of ops around an index that has no order, or nil. A part leaves out
+// what its transactions read from others. That only allows more orders, so if the part has none,
+// the history has none.
+func (z *serializer) violationNear(ops []int32, at, patience int) []int32 {
 	for width := 8; width < len(ops); width *= 2 {
-		part := z.spanning(ops, ops[max(0, at-width):min(len(ops), at+width)])
+		part := z.withSpanningReads(ops, ops[max(0, at-width):min(len(ops), at+width)])
 		switch z.try(part, patience) {
 		case Violated:
 			return part
@@ -110,9 +112,10 @@ func (z *serializer) near(ops []int32, at, patience int) []int32 {
 	return nil
 }
 
-// spanning returns a window of ops with those whose reads may span it: the readers in and
-// after it of what was written in and before it, and the writers of that.
-func (z *serializer) spanning(ops, window []int32) []int32 {
+// withSpanningReads returns a window of ops, with the transactions whose reads may span it. These
+// are the ones in or after the window that read a key which the window writes, and got its initial
+// value or one written in or before the window. The writers of these values are included too.
+func (z *serializer) withSpanningReads(ops, window []int32) []int32 {
 	part := slices.Clone(window)
 	last := window[len(window)-1]
 	written := make([]bool, len(z.keys))

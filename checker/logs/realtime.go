@@ -5,6 +5,9 @@ import "github.com/stalemate-io/stalemate/histories"
 // A log only grows at its end. A message that was acknowledged is in the log by then, and one that
 // is sent later cannot be yet. So the later one has the higher offset in every order.
 //
+//	client 1 sends a  |--|        polled at offset 1
+//	client 2 sends b        |--|  polled at offset 0, a violation
+//
 // A send of unknown outcome may take effect at any time after it began, so it is never the earlier
 // of the two. Only offsets that polls returned are compared, and only for messages that have one
 // offset and were committed. Leaving a message out can hide a violation, but cannot make one up.

@@ -120,7 +120,8 @@ func (s *holderSearch) longerLived(a, b *op) *op {
 // there is one. If end is not nil, that session must have ended by the zxid of end.
 func (s *holderSearch) findHolder(read, end *op) bool {
 	for ; len(s.later) > 0 && s.reachedBeforeRequest(s.later[0], read) == nil; s.later = s.later[1:] {
-		s.ready, s.longestLived = append(s.ready, s.later[0]), s.longerLived(s.longestLived, s.later[0])
+		s.ready = append(s.ready, s.later[0])
+		s.longestLived = s.longerLived(s.longestLived, s.later[0])
 	}
 	gone := func(elect *op) bool { return s.candidateEnd(elect) != nil && s.candidateEnd(elect).zxid <= read.zxid }
 	if s.vacant || gone(s.holder) {

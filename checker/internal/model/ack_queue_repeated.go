@@ -12,6 +12,14 @@ import (
 // delivery. The first ack to complete stands for all. That is sound, because the others can take
 // effect when they complete, and then change nothing.
 //
+//	enqueue m  |--|
+//	dequeue m        |--|
+//	dequeue m              |--|
+//	ack m                        |--|
+//	ack m                              |--|  taken out of the history
+//
+// With only one delivery, the second ack would stay, and be a violation.
+//
 // A dequeue of unknown outcome may have been one of the deliveries, if it began before that ack
 // completed. It then explains nothing else, so it is taken out of the history too. The last one to
 // begin is chosen, since an earlier one can do all that it can. The model itself uses such a
@@ -88,7 +96,7 @@ func RepeatedAcks(h *histories.History, s *Spec, lenient bool) (repeated []int32
 		for ; len(unknown[key]) > 0 && !first.Precedes(&h.Operations[unknown[key][0]]); unknown[key] = unknown[key][1:] {
 			begun[key] = append(begun[key], unknown[key][0])
 		}
-		if len(begun[key]) > 0 && (m.deliveries == 0 || m.missedBy(empty[key]) || (lenient && m.overlaps(empty[key]))) {
+		if len(begun[key]) > 0 && (m.deliveries == 0 || m.missedBy(empty[key]) || (lenient && m.mayBeMissedBy(empty[key]))) {
 			m.deliveries++
 		}
 		if left := len(begun[key]) - max(len(m.acks)-m.deliveries, 0); left >= 0 {
@@ -99,8 +107,8 @@ func RepeatedAcks(h *histories.History, s *Spec, lenient bool) (repeated []int32
 	return repeated
 }
 
-// overlaps reports whether one of the dequeues that found nothing may lie within the wait.
-func (m *acked) overlaps(empty []*histories.Operation) bool {
+// mayBeMissedBy reports whether one of the dequeues that found nothing may lie within the wait.
+func (m *acked) mayBeMissedBy(empty []*histories.Operation) bool {
 	n := sort.Search(len(empty), func(n int) bool { return empty[n].Invoked > m.latest })
 	for _, op := range slices.Backward(empty[:n]) {
 		if op.Completed > m.earliest {

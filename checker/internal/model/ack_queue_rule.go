@@ -14,6 +14,14 @@ import (
 // enqueued as late and delivered as early as possible, and an empty dequeue needs a moment
 // between these waits.
 //
+//	enqueue m        |--|
+//	dequeue nothing        |--|
+//	dequeue m                    |--|
+//
+// Here m waits during the whole empty dequeue, which is a violation. It is none if a dequeue of
+// unknown outcome began before the empty one ended. That one may have taken m, and the last line is
+// then a second delivery.
+//
 // Nothing is lost by this. In every order a message waits at least from the first end of its
 // enqueue, a delivery or its ack, until its first delivery begins. And the rule's order has it wait
 // no longer. A message may be delivered again until its ack, so the ack comes as late as possible.
@@ -53,20 +61,20 @@ type need struct {
 // ackRule is the working memory of the rule.
 type ackRule struct {
 	*subject
-	moments       moments
-	messages      []*delivery
-	empty, takers []int32 // dequeues that found nothing, and those of unknown outcome
+	moments                moments
+	messages               []*delivery
+	empty, unknownDequeues []int32 // dequeues that found nothing, and those of unknown outcome
 }
 
 // ruleAckQueue decides the calls of one queue in O(n log n) time, or returns why it cannot.
 func ruleAckQueue(o *subject) (Ruling, error) {
 	q := ackRule{subject: o, moments: momentsOf(o.calls)}
-	q.gather()
+	q.groupByMessage()
 	repeated := false
 	for _, m := range q.messages {
 		if m.copies > 1 {
 			repeated = true
-		} else if r := q.follow(m); r.Kind != "" {
+		} else if r := q.checkMessage(m); r.Kind != "" {
 			return r, nil
 		}
 	}
@@ -76,21 +84,21 @@ func ruleAckQueue(o *subject) (Ruling, error) {
 	slices.SortStableFunc(q.messages, func(a, b *delivery) int { return cmp.Compare(a.enter, b.enter) })
 	slices.SortStableFunc(q.empty, func(a, b int32) int { return cmp.Compare(q.last(a), q.last(b)) })
 	at, needs := q.placeEmpty()
-	short := q.unmet(needs)
+	short := q.unmetNeeds(needs)
 	if short == nil {
 		return Ruling{Order: q.order(at)}, nil
 	}
-	if first := short[0]; len(short) == 1 && q.isEmpty(first.by) && (len(q.takers) == 0 || q.takers[0] > q.last(first.by)) {
-		return q.violated(violationWaiting, q.spanning(first.by)...), nil
+	if first := short[0]; len(short) == 1 && q.isEmpty(first.by) && (len(q.unknownDequeues) == 0 || q.unknownDequeues[0] > q.last(first.by)) {
+		return q.violated(violationWaiting, q.proveWaiting(first.by)...), nil
 	}
-	if short = q.unmet(q.certainNeeds()); short == nil {
+	if short = q.unmetNeeds(q.certainNeeds()); short == nil {
 		return Ruling{}, BeyondError("the fast engine cannot tell what the dequeues of unknown outcome took")
 	}
 	var proof []Call
 	for n, need := range short {
-		proof = append(q.shows(proof, need.message), q.calls[need.by])
+		proof = append(q.appendWaitProof(proof, need.message), q.calls[need.by])
 		if n < len(short)-1 {
-			proof = append(proof, q.calls[q.takers[n]])
+			proof = append(proof, q.calls[q.unknownDequeues[n]])
 		}
 	}
 	if q.isEmpty(short[len(short)-1].by) {
@@ -107,8 +115,8 @@ func (q *ackRule) isEmpty(i int32) bool {
 	return op.F == histories.Dequeue && op.Result == NilDatum
 }
 
-// gather sorts the calls by message. An ack of unknown outcome never helps, and is left out.
-func (q *ackRule) gather() {
+// groupByMessage sorts the calls by message. An ack of unknown outcome never helps, and is left out.
+func (q *ackRule) groupByMessage() {
 	index := map[histories.Value]*delivery{}
 	about := func(v histories.Value) *delivery {
 		m := index[v]
@@ -132,7 +140,7 @@ func (q *ackRule) gather() {
 				m.acks = append(m.acks, i)
 			}
 		case !c.Known:
-			q.takers = append(q.takers, i)
+			q.unknownDequeues = append(q.unknownDequeues, i)
 		case q.isEmpty(i):
 			q.empty = append(q.empty, i)
 		default:
@@ -142,8 +150,8 @@ func (q *ackRule) gather() {
 	}
 }
 
-// follow checks the calls about one message against each other, and finds when it waits.
-func (q *ackRule) follow(m *delivery) Ruling {
+// checkMessage checks the calls about one message against each other, and finds when it waits.
+func (q *ackRule) checkMessage(m *delivery) Ruling {
 	end := int32(len(q.calls))
 	m.enter = end
 	m.leave = end
@@ -171,20 +179,20 @@ func (q *ackRule) follow(m *delivery) Ruling {
 		m.leave = m.dequeues[0]
 	}
 	if len(m.acks) > 1 {
-		proof := q.shows(nil, m)
+		proof := q.appendWaitProof(nil, m)
 		for _, i := range slices.Concat(m.dequeues, m.acks) {
 			proof = append(proof, q.calls[i])
 		}
 		return q.violated(violationAckedTwice, proof...)
 	}
 	if n := len(m.dequeues); n > 0 && len(m.acks) > 0 && m.dequeues[n-1] > q.last(m.acks[0]) {
-		return q.violated(violationAfterAck, append(q.shows(nil, m), q.calls[m.acks[0]], q.calls[m.dequeues[n-1]])...)
+		return q.violated(violationAfterAck, append(q.appendWaitProof(nil, m), q.calls[m.acks[0]], q.calls[m.dequeues[n-1]])...)
 	}
 	return Ruling{}
 }
 
-// shows adds the calls that show when a message waited.
-func (q *ackRule) shows(proof []Call, m *delivery) []Call {
+// appendWaitProof appends the calls that show when a message waited.
+func (q *ackRule) appendWaitProof(proof []Call, m *delivery) []Call {
 	for _, i := range []int32{m.enqueue, m.proof, m.leave} {
 		if i != noCall && int(i) < len(q.calls) {
 			proof = append(proof, q.calls[i])
@@ -211,12 +219,12 @@ func (q *ackRule) placeEmpty() (at []int32, needs []need) {
 		for ; next < len(q.messages) && q.messages[next].enter < moment; next++ {
 			if m := q.messages[next]; moment < m.leave {
 				waiting.add(m.enter+1, m.leave, -1)
-				needs = append(needs, q.sooner(need{m, e, moment}))
+				needs = append(needs, q.withAckNeed(need{m, e, moment}))
 			}
 		}
 	}
 	for _, m := range q.messages[next:] {
-		if n := q.sooner(need{m, noCall, histories.Open}); n.by != noCall {
+		if n := q.withAckNeed(need{m, noCall, histories.Open}); n.by != noCall {
 			needs = append(needs, n)
 		}
 	}
@@ -234,34 +242,36 @@ func (q *ackRule) certainNeeds() (needs []need) {
 		if next < len(q.empty) && q.last(q.empty[next]) < m.leave {
 			n.by, n.moment = q.empty[next], q.last(q.empty[next])
 		}
-		if n = q.sooner(n); n.by != noCall {
+		if n = q.withAckNeed(n); n.by != noCall {
 			needs = append(needs, n)
 		}
 	}
 	return needs
 }
 
-// sooner returns the need of an ack without a delivery instead, if that comes first.
-func (q *ackRule) sooner(n need) need {
+// withAckNeed returns n, unless its message was acknowledged earlier without a known delivery. The
+// message must then have been taken by the end of that ack, and withAckNeed returns that need.
+func (q *ackRule) withAckNeed(n need) need {
 	if m := n.message; len(m.dequeues) == 0 && len(m.acks) > 0 && q.last(m.acks[0]) < n.moment {
 		return need{m, m.acks[0], q.last(m.acks[0])}
 	}
 	return n
 }
 
-// unmet returns the needs up to the first for which no dequeue of unknown outcome is left, or nil.
-func (q *ackRule) unmet(needs []need) []need {
+// unmetNeeds returns the needs up to the first for which no dequeue of unknown outcome is left. It
+// returns nil if all can be met.
+func (q *ackRule) unmetNeeds(needs []need) []need {
 	slices.SortStableFunc(needs, func(a, b need) int { return cmp.Compare(a.moment, b.moment) })
 	for n := range needs {
-		if n == len(q.takers) || q.takers[n] > needs[n].moment {
+		if n == len(q.unknownDequeues) || q.unknownDequeues[n] > needs[n].moment {
 			return needs[:n+1]
 		}
 	}
 	return nil
 }
 
-// spanning returns an empty dequeue and the fewest messages whose waits span it.
-func (q *ackRule) spanning(e int32) (proof []Call) {
+// proveWaiting returns an empty dequeue and the fewest messages whose waits span it.
+func (q *ackRule) proveWaiting(e int32) (proof []Call) {
 	longest := q.messages[0]
 	next := 0
 	for moment := e; moment <= q.last(e); moment = longest.leave {
@@ -270,7 +280,7 @@ func (q *ackRule) spanning(e int32) (proof []Call) {
 				longest = q.messages[next]
 			}
 		}
-		proof = q.shows(proof, longest)
+		proof = q.appendWaitProof(proof, longest)
 	}
 	return append(proof, q.calls[e])
 }
@@ -280,7 +290,7 @@ func (q *ackRule) order(at []int32) []int32 {
 	const taker, delivered, empty, enqueued, deliveredAtOnce, acked = 0, 1, 2, 3, 4, 5 // within a moment
 	words := make([]uint64, 0, len(q.calls))
 	put := func(i, moment int32, turn uint64) { words = append(words, uint64(moment)<<34|turn<<31|uint64(i)) }
-	for _, i := range q.takers {
+	for _, i := range q.unknownDequeues {
 		put(i, i, taker)
 	}
 	for n, i := range q.empty {

@@ -15,6 +15,11 @@ import (
 // It also differs from the initial value by a multiple of the greatest common divisor of all
 // amounts. A read that breaks one of these is a violation by itself, however old it is.
 //
+//	add 2   |--|
+//	add 4         |--|
+//	read 8              |--|  from 0, these additions make at most 6
+//	read 3              |--|  and only even sums
+//
 // If no amount is negative, a read also has all additions that ended before it began. What it has
 // beyond them is to spare: additions of unknown outcome before it cannot make more. Nor can they
 // make more than a larger read has to spare, which comes later. This only narrows the search for

@@ -10,6 +10,13 @@ import (
 // The tokens of a fenced lock give the order of its operations: the acquire of a token, its
 // releases, then the next token. The history is linearizable iff real time agrees.
 //
+//	acquire, token 1  |--|
+//	acquire, token 2        |--|
+//	release, token 1              |--|  succeeded
+//
+// The tokens put the release before the second acquire, and real time puts it after. That is a
+// violation. The first two lines alone are none, since a holder may lose the lock without releasing it.
+//
 // A token that was released, but that no acquire returned, needs an acquire of unknown outcome.
 // Such an acquire only has to begin early enough, so the first ones go to the lowest tokens.
 // Other operations of unknown outcome can only raise the token, which never helps.

@@ -12,6 +12,12 @@ import (
 // key is a register. An append that was seen is a compare-and-set from the value before it to the
 // value with it. An append that was not seen is a write of a value that nobody reads.
 //
+//	the key      the register
+//	write "a"    write "a"
+//	append "b"   cas "a" to "ab"
+//	read "ab"    read "ab"
+//	append "c"   write of a value that nobody reads
+//
 // The two have the same legal orders. In a legal order of the key, each value that was seen was
 // made in its one way. So every append that was seen met the value that its compare-and-set
 // expects. After an append that was not seen, nobody sees the key until the next write or delete,
@@ -22,6 +28,12 @@ import (
 // different beginnings, or one value twice, since it takes effect only once. A compare-and-set of
 // unknown outcome may have met any value, so it proves neither. If it alone needs an append, the
 // key is left to a search, as it is if a value can be made in several ways.
+//
+//	write "a"
+//	append "b"
+//	read "ab"
+//	write "c"
+//	read "cb"  a violation: the only append of "b" was seen after "a"
 
 const violationAppendedTwice = "one append was seen in two places"
 
@@ -82,7 +94,7 @@ func (l *lexicon) prefixes(text string, found func(length int, entries []int32))
 func AsRegister(h *histories.History, calls []Call, s *Spec, key int32) (*Rewritten, Ruling, error) {
 	sp := spelling{subject: &subject{h, calls, s, s.Start(key)}}
 	ambiguous := BeyondError("the fast engine needs only one way to make each value")
-	if !sp.gather() {
+	if !sp.collectParts() {
 		return nil, Ruling{}, ambiguous
 	}
 	r := &Rewritten{
@@ -100,7 +112,7 @@ func AsRegister(h *histories.History, calls []Call, s *Spec, key int32) (*Rewrit
 		case "append":
 			op.F, op.Argument = histories.Write, numbered(len(sp.numbers)+i)
 		default:
-			op.F, op.Argument = histories.Write, sp.numbers[sp.leaves(&op)]
+			op.F, op.Argument = histories.Write, sp.numbers[sp.valueAfter(&op)]
 		}
 		op.Version = histories.UnknownVersion
 		ops[i] = op
@@ -169,17 +181,17 @@ func seenBy(op *histories.Operation) (value histories.Datum, sees bool) {
 	return op.Result, op.F == histories.Read
 }
 
-// leaves returns the value after a write, a cas or a delete.
-func (sp *spelling) leaves(op *histories.Operation) histories.Value {
+// valueAfter returns the value after a write, a cas or a delete.
+func (sp *spelling) valueAfter(op *histories.Operation) histories.Value {
 	if op.F == histories.Write || op.F == histories.CAS {
 		return sp.h.Data.Unpack(valueLeft(op))
 	}
 	return histories.Nil
 }
 
-// gather collects what was written and appended. It reports false if appends meet both strings
+// collectParts collects what was written and appended. It reports false if appends meet both strings
 // and lists, or other values, or add nothing.
-func (sp *spelling) gather() bool {
+func (sp *spelling) collectParts() bool {
 	sp.elements = map[histories.Value]uint32{}
 	sp.numbers = map[histories.Value]histories.Datum{sp.h.Data.Unpack(sp.initial): numbered(0)}
 	texts := false
@@ -193,7 +205,7 @@ func (sp *spelling) gather() bool {
 		if FunctionName(sp.h, op.F) == "append" {
 			sp.appends = append(sp.appends, int32(i))
 			sp.lists = sp.lists || sp.h.Data.Unpack(op.Argument).Kind() != histories.StringKind
-		} else if v := sp.leaves(op); op.F != histories.Read && sp.numbers[v] == NilDatum {
+		} else if v := sp.valueAfter(op); op.F != histories.Read && sp.numbers[v] == NilDatum {
 			sp.numbers[v] = numbered(len(sp.numbers))
 		}
 	}

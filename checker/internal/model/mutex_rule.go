@@ -15,6 +15,13 @@ import (
 // pending call of that kind that completes first comes just before it. Those of unknown outcome
 // never complete, and so are used last. If none is pending, there is no order.
 //
+//	acquire  |--|
+//	release        |------------|
+//	acquire           |--|
+//
+// When the second acquire completes, the lock is held. So the pending release takes effect just before
+// it. Had the release begun only after that, there would be no order.
+//
 // To see why, take any legal order that agrees with these choices so far. Two calls of one kind
 // that are both pending can change places if the one that completes first comes first. So the
 // order can use the same calls as the rule does. And it has used at least as many of each kind,

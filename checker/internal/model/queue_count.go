@@ -12,10 +12,20 @@ import (
 // Too often. When a dequeue ends, all dequeues that have ended have taken effect, and no enqueue
 // that has not begun. So an element cannot have been returned more often than it had been offered.
 //
+//	enqueue 1  |--|
+//	dequeue 1        |--|
+//	dequeue 1              |--|        returned twice, offered once
+//	enqueue 1                    |--|
+//
 // Passed over. All enqueues that ended before a dequeue began came before it, and no dequeue that
 // began after it ended. If there are more such enqueues of an element than dequeues that may have
 // taken it, the element was in the queue. Then the dequeue can have found neither nothing nor, in a
 // priority queue, a larger element.
+//
+//	enqueue 1        |--|
+//	enqueue 1              |--|
+//	dequeue 1                    |--|
+//	dequeue nothing                    |--|  two went in, and only one came out
 
 // Count is a contradiction between the enqueues and the dequeues of one element. The initial
 // elements count as enqueued.

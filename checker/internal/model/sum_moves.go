@@ -37,9 +37,9 @@ type mover struct {
 	classes []class
 	classOf map[int32]int
 	paying  [][]int // classes, by 2*account for those that pay into it, and +1 out of it
-	gone    []bool  // by call: it is on the way
+	gone    []bool  // by call: it is on the path
 
-	from        *stand
+	from        *searchNode
 	read        int32
 	missing     []int64 // by account
 	marks       []uint8 // by place in waiting
@@ -77,8 +77,8 @@ func (s *sumSearch) prepare() {
 	}
 }
 
-// list adds the moves of the next higher costs to a stand.
-func (s *sumSearch) list(t *stand) {
+// list adds the moves of the next higher costs to a node.
+func (s *sumSearch) list(t *searchNode) {
 	began := s.steps
 	s.from = t
 	s.least = t.cost
@@ -113,7 +113,7 @@ func (s *sumSearch) list(t *stand) {
 }
 
 // aim begins a move to a read.
-func (s *sumSearch) aim(t *stand, read int32) {
+func (s *sumSearch) aim(t *searchNode, read int32) {
 	s.from = t
 	s.read = read
 	s.unknown = t.unknown

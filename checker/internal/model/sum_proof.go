@@ -17,6 +17,13 @@ import (
 // everything. The order among the updates is ignored, and so is whether they overdraw an account.
 // That only allows more sets, so a violation may be missed but is never made up.
 //
+//	read 0  |--|
+//	add 2         |--|          certain
+//	add 5         |--------...  possible, since its outcome is unknown
+//	read 3              |--|
+//
+// The second read can return only 2 or 7.
+//
 // There are two ways to see that no set fits. One account may be out of range: too low even with
 // every possible update that pays into it and none that takes from it, or too high in the same
 // way. Or the search of sum_moves.go, with anyMove set, ends within its steps and has found none.
@@ -39,8 +46,8 @@ type between struct {
 	certain, possible []int32
 }
 
-// suspects returns the reads at which the search may be stuck.
-func (s *sumSearch) suspects(t *stand) (reads []int32) {
+// suspectReads returns the reads at which the search may be stuck.
+func (s *sumSearch) suspectReads(t *searchNode) (reads []int32) {
 	for _, i := range t.waiting {
 		if s.seen[i] != nil {
 			reads = append(reads, i)
@@ -64,7 +71,7 @@ func (s *sumSearch) suspects(t *stand) (reads []int32) {
 func (s *sums) refute(reads []int32, steps int) Ruling {
 	var pairs []between
 	for _, read := range reads[:min(len(reads), sumAnchors)] {
-		pairs = append(pairs, s.pairs(read)...)
+		pairs = append(pairs, s.pairsWithEarlierReads(read)...)
 	}
 	slices.SortStableFunc(pairs, func(a, b between) int { return len(a.certain) + len(a.possible) - len(b.certain) - len(b.possible) })
 	for _, b := range pairs {
@@ -82,7 +89,7 @@ func (s *sums) refute(reads []int32, steps int) Ruling {
 		if p.steps >= steps {
 			break
 		}
-		t := stand{at: slices.Clone(b.from), limit: s.calls[b.read].Completed, early: -1}
+		t := searchNode{at: slices.Clone(b.from), limit: s.calls[b.read].Completed, early: -1}
 		for _, i := range b.certain {
 			s.changes[i].apply(t.at, 1)
 		}
@@ -102,8 +109,8 @@ func (s *sums) refute(reads []int32, steps int) Ruling {
 	return Ruling{}
 }
 
-// pairs returns a read with each of the last reads before it, and with the start.
-func (s *sums) pairs(read int32) (pairs []between) {
+// pairsWithEarlierReads pairs a read with each of the last reads before it, and with the start.
+func (s *sums) pairsWithEarlierReads(read int32) (pairs []between) {
 	r := &s.calls[read]
 	var anchors []int32
 	for i := read - 1; i >= 0 && len(anchors) < sumAnchors; i-- {
@@ -117,20 +124,20 @@ func (s *sums) pairs(read int32) (pairs []between) {
 	} else if len(anchors) > 0 {
 		first = s.calls[anchors[len(anchors)-1]].Invoked
 	}
-	near := s.updates(read, first)
+	near := s.updatesBetween(read, first)
 	for _, anchor := range anchors {
 		pairs = append(pairs, s.between(anchor, read, near))
 	}
 	if s.rising {
-		if anchor, found := s.ahead(read); found {
-			pairs = append(pairs, s.between(anchor, read, s.updates(read, -1)))
+		if anchor, found := s.anchorAhead(read); found {
+			pairs = append(pairs, s.between(anchor, read, s.updatesBetween(read, -1)))
 		}
 	}
 	return pairs
 }
 
-// updates returns those that complete after a position and begin before the end of a read.
-func (s *sums) updates(read, after int32) (all []int32) {
+// updatesBetween returns the updates that complete after a position and begin before the end of a read.
+func (s *sums) updatesBetween(read, after int32) (all []int32) {
 	for i := 0; i < len(s.calls) && s.calls[i].Invoked < s.calls[read].Completed; i++ {
 		if s.calls[i].Completed > after && s.changes[i].amount > 0 {
 			all = append(all, int32(i))
@@ -139,9 +146,10 @@ func (s *sums) updates(read, after int32) (all []int32) {
 	return all
 }
 
-// ahead returns the last read, or else the start, that with the additions since then makes more
-// than a read of a rising counter returned.
-func (s *sums) ahead(read int32) (anchor int32, found bool) {
+// anchorAhead looks for an earlier state of a rising counter that is already too high for a read: with
+// the additions that certainly came in between, it exceeds what the read returned. It returns the last
+// read of such a state, or else noCall for the start.
+func (s *sums) anchorAhead(read int32) (anchor int32, found bool) {
 	since := make([]int64, read+1) // by call: the additions from it on that the read must have
 	for i := read - 1; i >= 0; i-- {
 		since[i] = since[i+1]

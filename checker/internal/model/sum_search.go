@@ -9,7 +9,7 @@ import (
 )
 
 // A bank is a list of sums, and a counter is a bank of two accounts that may be overdrawn. Their
-// updates commute, and each read shows the whole state. So an order is a way from read to read,
+// updates commute, and each read shows the whole state. So an order is a path from read to read,
 // and each move is a set of updates that makes up the difference (sum_moves.go).
 //
 // This search goes depth first, and tries the moves with the fewest updates first. The next read
@@ -42,7 +42,7 @@ type sums struct {
 
 // The limits of the search, in steps. Each level multiplies them by 4.
 const (
-	sumEffort   = 2000 // for the moves from one stand
+	sumEffort   = 2000 // for the moves from one node
 	sumPatience = 32   // times that, without getting further
 	sumBack     = 16   // reads that it may go back
 	sumLevels   = 4
@@ -50,8 +50,8 @@ const (
 	sumCallSteps = 5000
 )
 
-// stand is a place on the way: just after a read.
-type stand struct {
+// searchNode is a point on the path of the search: the state just after a read.
+type searchNode struct {
 	at      []int64 // nil before the first read, if the start is not known
 	waiting []int32 // the known calls that can come next, in order of completion
 	next    int     // the calls from here on begin after limit
@@ -78,7 +78,7 @@ type move struct {
 type sumSearch struct {
 	*sums
 	mover
-	way    []stand
+	path   []searchNode
 	failed map[uint64]bool
 	level  int
 	steps  int
@@ -88,9 +88,9 @@ type sumSearch struct {
 func (o *sums) decide(ctx context.Context) (Ruling, error) {
 	s := &sumSearch{sums: o, failed: map[uint64]bool{}}
 	s.prepare()
-	root := stand{at: o.start, early: -1}
+	root := searchNode{at: o.start, early: -1}
 	s.admit(&root)
-	s.way = append(s.way, root)
+	s.path = append(s.path, root)
 	furthest := root
 	depth := 1
 	trouble := 0
@@ -99,8 +99,8 @@ func (o *sums) decide(ctx context.Context) (Ruling, error) {
 		if order, found := s.advance(); found {
 			return Ruling{Order: order}, nil
 		}
-		if len(s.way) > depth {
-			furthest, depth, since = s.way[len(s.way)-1], len(s.way), s.steps
+		if len(s.path) > depth {
+			furthest, depth, since = s.path[len(s.path)-1], len(s.path), s.steps
 			if depth > trouble+sumBack {
 				s.level = 0
 			}
@@ -109,24 +109,24 @@ func (o *sums) decide(ctx context.Context) (Ruling, error) {
 			}
 		}
 		patience := sumPatience * s.effort()
-		if len(s.way) > 0 && len(s.way) >= depth-s.back() && s.steps-since < patience {
+		if len(s.path) > 0 && len(s.path) >= depth-s.backtrackLimit() && s.steps-since < patience {
 			continue
 		}
 		if s.level > 0 {
-			if r := s.refute(s.suspects(&furthest), patience); r.Kind != "" {
+			if r := s.refute(s.suspectReads(&furthest), patience); r.Kind != "" {
 				return r, nil
 			}
 		}
 		if s.level+1 == sumLevels || s.steps > 4*sumPatience*sumEffort<<(2*sumLevels)+sumCallSteps*len(o.calls) {
 			break
 		}
-		for len(s.way) > max(depth-s.back(), 1) {
+		for len(s.path) > max(depth-s.backtrackLimit(), 1) {
 			s.retreat()
 		}
-		if len(s.way) == 0 {
-			s.way = append(s.way, root)
+		if len(s.path) == 0 {
+			s.path = append(s.path, root)
 		}
-		top := &s.way[len(s.way)-1]
+		top := &s.path[len(s.path)-1]
 		top.moves = nil
 		top.tried = 0
 		top.cost = 0
@@ -140,15 +140,15 @@ func (o *sums) decide(ctx context.Context) (Ruling, error) {
 	return Ruling{}, BeyondError("the fast engine found neither an order of the updates nor two reads that contradict them")
 }
 
-func (s *sumSearch) effort() int { return sumEffort << (2 * s.level) }
-func (s *sumSearch) back() int   { return sumBack << (2 * s.level) }
+func (s *sumSearch) effort() int         { return sumEffort << (2 * s.level) }
+func (s *sumSearch) backtrackLimit() int { return sumBack << (2 * s.level) }
 
 // advance makes one move, or takes one back.
 func (s *sumSearch) advance() (order []int32, found bool) {
 	s.steps++
-	top := &s.way[len(s.way)-1]
+	top := &s.path[len(s.path)-1]
 	if top.limit == histories.Open {
-		if order, found = s.finish(top); found {
+		if order, found = s.finishOrder(top); found {
 			return order, true
 		}
 		top.exhausted = true
@@ -164,7 +164,7 @@ func (s *sumSearch) advance() (order []int32, found bool) {
 	m := &top.moves[top.tried]
 	top.tried++
 	read := m.calls[len(m.calls)-1]
-	to := stand{at: s.seen[read], next: top.next, early: top.early, unknown: top.unknown, hash: top.hash}
+	to := searchNode{at: s.seen[read], next: top.next, early: top.early, unknown: top.unknown, hash: top.hash}
 	if top.at == nil {
 		to.early = top.limit
 	}
@@ -180,7 +180,7 @@ func (s *sumSearch) advance() (order []int32, found bool) {
 	}
 	to.waiting = slices.DeleteFunc(slices.Clone(top.waiting), func(i int32) bool { return s.gone[i] })
 	s.admit(&to)
-	s.way = append(s.way, to)
+	s.path = append(s.path, to)
 	if s.failed[to.hash] {
 		s.retreat()
 	}
@@ -189,10 +189,10 @@ func (s *sumSearch) advance() (order []int32, found bool) {
 
 // retreat takes back the last move.
 func (s *sumSearch) retreat() {
-	if s.way = s.way[:len(s.way)-1]; len(s.way) == 0 {
+	if s.path = s.path[:len(s.path)-1]; len(s.path) == 0 {
 		return
 	}
-	top := &s.way[len(s.way)-1]
+	top := &s.path[len(s.path)-1]
 	m := &top.moves[top.tried-1]
 	for _, i := range m.before {
 		s.gone[i] = false
@@ -206,7 +206,7 @@ func (s *sumSearch) retreat() {
 }
 
 // admit adds the calls that begin before any waiting read has completed.
-func (s *sumSearch) admit(t *stand) {
+func (s *sumSearch) admit(t *searchNode) {
 	t.limit = histories.Open
 	if n := slices.IndexFunc(t.waiting, func(i int32) bool { return s.seen[i] != nil }); n >= 0 {
 		t.limit = s.calls[t.waiting[n]].Completed
@@ -223,8 +223,8 @@ func (s *sumSearch) admit(t *stand) {
 	s.steps += len(t.waiting) / 8
 }
 
-// finish adds the updates after the last read, and returns the whole order.
-func (s *sumSearch) finish(last *stand) (order []int32, found bool) {
+// finishOrder adds the updates after the last read, and returns the whole order.
+func (s *sumSearch) finishOrder(last *searchNode) (order []int32, found bool) {
 	rest := slices.Clone(last.waiting)
 	for _, class := range s.classes {
 		rest = append(rest, class.calls[class.used:]...)
@@ -234,13 +234,13 @@ func (s *sumSearch) finish(last *stand) (order []int32, found bool) {
 		return nil, false
 	}
 	var before []int32
-	for n := range len(s.way) - 1 {
-		m := &s.way[n].moves[s.way[n].tried-1]
+	for n := range len(s.path) - 1 {
+		m := &s.path[n].moves[s.path[n].tried-1]
 		before = append(before, m.before...)
 		order = append(order, m.calls...)
 	}
 	if len(before) > 0 {
-		start := slices.Clone(s.way[1].at)
+		start := slices.Clone(s.path[1].at)
 		for _, i := range before {
 			s.changes[i].apply(start, -1)
 		}

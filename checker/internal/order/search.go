@@ -9,8 +9,8 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// If neither versions nor distinct values show which write a read saw, this search looks
-// for one order of a key's writes: depth first, over the orders of the updates alone.
+// Search looks for one order of a key's writes, if neither versions nor distinct values show
+// which write a read saw. It goes depth first, over the orders of the updates alone.
 //
 // Reads need no choice. A read may take effect in any state that it fits, once the reads
 // that its observer had finished before it have taken effect, however late it was
@@ -18,21 +18,30 @@ import (
 // leaves its observer the most room, so each read is placed as soon as it fits. Only a
 // read that reveals the version of a state whose version was open is tried both ways.
 //
+//	write 1  |--|
+//	write 2        |--|
+//	write 1              |--|
+//	read 2                     |--|
+//	read 1                           |--|  by the same observer
+//
+// The read of 2 is placed right after the write of 2, although it began later. The read of 1 fits
+// the first write too, but has to wait for the read of 2, and so is placed after the last write.
+//
 // An update can be next if no operation completed before it began that is not placed yet.
 // One of unknown outcome may be left out, and matters only if its value is seen next.
 type Search struct {
 	machine model.Machine
 	// register is set if an update leaves a value that does not depend on earlier ones,
 	// so that an update whose value is never seen can be left out.
-	register bool
-	calls    []model.Call // in order of invocation
-	returns  []int32
-	updates  []int32            // the known ones
-	unknown  map[uint64][]int32 // of unknown outcome, by the value they leave; 0 if not a register
-	reads    []observedReads
-	spots    []readSpot           // by call, for reads
-	waiting  []int32              // see ready
-	met      map[model.Shape]bool // see candidates
+	register    bool
+	calls       []model.Call // in order of invocation
+	returns     []int32
+	updates     []int32            // the known ones
+	unknown     map[uint64][]int32 // of unknown outcome, by the value they leave; 0 if not a register
+	reads       []observedReads
+	spots       []readSpot           // by call, for reads
+	waiting     []int32              // see ready
+	triedShapes map[model.Shape]bool // see candidates
 
 	placed []uint64 // a set of calls
 	order  []int32  // of the calls that are placed
@@ -59,7 +68,7 @@ type readSpot struct{ observer, at int }
 func NewSearch(m model.Machine, calls []model.Call, of func(*model.Call) Observer) *Search {
 	s := &Search{
 		machine: m, calls: calls, returns: model.ByCompletion(calls), unknown: map[uint64][]int32{},
-		placed: make([]uint64, len(calls)/64+1), failed: map[string]bool{}, met: map[model.Shape]bool{}, Final: histories.Open,
+		placed: make([]uint64, len(calls)/64+1), failed: map[string]bool{}, triedShapes: map[model.Shape]bool{}, Final: histories.Open,
 	}
 	s.left = len(s.returns)
 	s.spots = make([]readSpot, len(calls))
@@ -96,7 +105,7 @@ func (s *Search) Run(steps int) linear.Answer {
 	switch {
 	case len(s.calls) > MostCalls:
 		return linear.Undecided
-	case s.from(s.machine.Start(), 0, 0, false):
+	case s.extendOrder(s.machine.Start(), 0, 0, false):
 		return linear.Holds
 	case s.Steps < 0:
 		return linear.Undecided
@@ -104,16 +113,16 @@ func (s *Search) Run(steps int) linear.Answer {
 	return linear.Violated
 }
 
-// from reports whether the calls not placed yet can follow a state. All entries of
+// extendOrder reports whether the calls not placed yet can follow a state. All entries of
 // returns before over, and of updates before next, are placed. If unseen is set, the
 // state was left by an update of unknown outcome, and must still be seen by some call.
-func (s *Search) from(state uint64, over, next int, unseen bool) bool {
+func (s *Search) extendOrder(state uint64, over, next int, unseen bool) bool {
 	if s.Steps--; s.Steps < 0 || (s.Full != nil && s.Full(s.machine.Bytes()+int64(s.held))) {
 		s.Steps = -1
 		return false
 	}
 	mark := len(s.order)
-	for s.takeReads(state) {
+	for s.placeFittingReads(state) {
 		unseen = false
 		if s.Final == histories.Open {
 			break // only final reads wait for those of other observers
@@ -139,7 +148,7 @@ func (s *Search) from(state uint64, over, next int, unseen bool) bool {
 			}
 			here := len(s.order)
 			s.place(i)
-			if s.from(after, over, next, !c.Known && s.register) {
+			if s.extendOrder(after, over, next, !c.Known && s.register) {
 				return true
 			}
 			s.undo(here)
@@ -153,9 +162,9 @@ func (s *Search) from(state uint64, over, next int, unseen bool) bool {
 	return false
 }
 
-// takeReads places every read that fits a state and leaves it unchanged, and reports
+// placeFittingReads places every read that fits a state and leaves it unchanged, and reports
 // whether there was one.
-func (s *Search) takeReads(state uint64) (some bool) {
+func (s *Search) placeFittingReads(state uint64) (some bool) {
 	for n := range s.reads {
 		for changed := true; changed; {
 			changed = false
@@ -183,7 +192,7 @@ func (s *Search) ready(o *observedReads) []int32 {
 		if s.isPlaced(i) {
 			continue
 		}
-		if at := s.calls[i].Invoked; at > until || (at > s.Final && s.waits(at)) {
+		if at := s.calls[i].Invoked; at > until || (at > s.Final && s.hasUnplacedBefore(at)) {
 			break
 		}
 		until = min(until, s.calls[i].Completed)
@@ -193,8 +202,8 @@ func (s *Search) ready(o *observedReads) []int32 {
 	return out
 }
 
-// waits reports whether a call that completed before a position is not placed yet.
-func (s *Search) waits(position int32) bool {
+// hasUnplacedBefore reports whether a call that completed before a position is not placed yet.
+func (s *Search) hasUnplacedBefore(position int32) bool {
 	for _, i := range slices.Backward(s.returns) {
 		if s.calls[i].Completed < position && !s.isPlaced(i) {
 			return true
@@ -238,16 +247,16 @@ func (s *Search) candidates(until int32, next int) []int32 {
 	}
 	slices.SortStableFunc(updates, func(a, b int32) int { return int(s.calls[a].Completed) - int(s.calls[b].Completed) })
 	for n := 0; n < len(wanted); n++ {
-		clear(s.met) // of equal calls, only the first invoked is tried
+		clear(s.triedShapes) // of equal calls, only the first invoked is tried
 		for _, i := range s.unknown[wanted[n]] {
 			c := &s.calls[i]
 			if c.Invoked > until {
 				break
 			}
-			if s.isPlaced(i) || s.met[c.Shape()] {
+			if s.isPlaced(i) || s.triedShapes[c.Shape()] {
 				continue
 			}
-			s.met[c.Shape()] = true
+			s.triedShapes[c.Shape()] = true
 			last = append(last, i)
 			if c.Action == model.ActCAS {
 				want(c.Arg)
@@ -297,8 +306,8 @@ func (s *Search) key(state uint64) string {
 	return string(b)
 }
 
-// Steps limits the states of the search for one order, proofSteps the reduction of
-// the proof of a violation, and orderOps the operations of a key that is searched.
+// Steps limits the states of the search for one order, ProofSteps the reduction of
+// the proof of a violation, and MostCalls the operations of a key that is searched.
 // orderMemo limits the bytes of the positions that it remembers.
 const (
 	Steps      = 100_000

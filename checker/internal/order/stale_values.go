@@ -9,6 +9,14 @@ import (
 // A read is stale if a value was known before it began that is newer than every write that it may
 // have seen. To see that, one needs neither the order of the writes nor which of them the read saw.
 //
+//	write 1  |---|
+//	write 1    |---|
+//	write 2          |---|
+//	read 1                 |---|  stale, whichever write of 1 it saw
+//
+// If one write of 1 had an unknown outcome, it might have taken effect after the write of 2, and the
+// read would not count as stale.
+//
 // The read saw a write of its value that began before the read ended, or the initial value. Each of
 // these had taken effect once it had completed. If the value has only one write, that had taken
 // effect as soon as any operation had shown the value. A write that began after all this is newer
@@ -57,7 +65,7 @@ func (res *Result) MeasureByValue(key int32) bool {
 		if v == nil {
 			continue
 		}
-		since, some := values.settled(h, v, op)
+		since, some := values.inEffectBy(h, v, op)
 		if !some {
 			continue
 		}
@@ -164,9 +172,9 @@ func (values *valueRecords) addSuccessors(h *histories.History, reg *keyOrder) {
 	}
 }
 
-// settled returns the position by which every write that a read may have seen had taken effect.
+// inEffectBy returns the position by which every write that a read may have seen had taken effect.
 // some is false if there is no such write.
-func (values *valueRecords) settled(h *histories.History, v *valueRecord, read *histories.Operation) (position int32, some bool) {
+func (values *valueRecords) inEffectBy(h *histories.History, v *valueRecord, read *histories.Operation) (position int32, some bool) {
 	n, _ := slices.BinarySearch(values.began[v.from:v.from+v.writers], read.Completed)
 	switch {
 	case n == 0:
