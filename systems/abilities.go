@@ -282,10 +282,10 @@ type Connections interface {
 	Hold(from, to string) (held func() int, release func(), err error)
 }
 
-// Intercepting is Links that can hold back a single message.
+// Intercepting is Links that can hold back single messages.
 type Intercepting interface {
-	// HoldMessage is like Connections.Hold, but waits for a message that has a pattern. What it keeps
-	// arrives d after it was sent. After cancel, it catches no more.
+	// HoldMessage is like Connections.Hold, but waits for messages that have a pattern. It keeps a
+	// few, which arrive d after the first was sent. After cancel, it catches no more.
 	HoldMessage(from, to string, p Pattern, d time.Duration) (held func() int, cancel func(), err error)
 }
 

@@ -71,14 +71,20 @@ func (m *Mesh) Hold(from, to string) (held func() int, release func(), err error
 	}), nil
 }
 
-// HoldMessage is like Hold between nodes that are plugged in, but waits for a message that has a
-// pattern. What it keeps is delivered d after that message was sent. After cancel, it catches no more.
+// HoldMessage is like Hold between nodes that are plugged in, but waits for messages that have a pattern.
+// It keeps a few, with pauses between them, and delivers all d after the first was sent. A single one
+// might be outdone by its successor before anybody has seen its effect. After cancel, it catches no more.
 func (m *Mesh) HoldMessage(from, to string, pattern systems.Pattern, d time.Duration) (held func() int, cancel func(), err error) {
-	t := &trap{released: make(chan struct{}), pattern: pattern}
-	t.springs = func() { time.AfterFunc(d, func() { close(t.released) }) }
+	if d <= 0 {
+		return nil, nil, fmt.Errorf("delay of messages from %s to %s is %v: expected more than 0", from, to, d)
+	}
+	t := &trap{released: make(chan struct{}), pattern: pattern, delay: d}
 	cancel, err = m.set(from, to, t)
 	return t.count, cancel, err
 }
+
+// mostMessages is how many HoldMessage keeps. It catches them in the first half of their delay.
+const mostMessages = 5
 
 // set puts a trap on a link until remove is called.
 func (m *Mesh) set(from, to string, t *trap) (remove func(), err error) {
@@ -96,7 +102,7 @@ func (m *Mesh) set(from, to string, t *trap) (remove func(), err error) {
 type trap struct {
 	released chan struct{}
 	pattern  systems.Pattern
-	springs  func() // if not nil, it is called when the first connection is caught
+	delay    time.Duration // 0 unless it is one of HoldMessage
 
 	mu     sync.Mutex
 	sprung time.Time // when it caught the first connection
@@ -121,16 +127,25 @@ func (t *trap) catches(opened time.Time) bool {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.caught == 0 {
+	switch {
+	case t.caught == 0:
 		t.sprung = time.Now()
-		if t.springs != nil {
-			t.springs()
+		if t.delay > 0 {
+			time.AfterFunc(t.delay, func() { close(t.released) })
 		}
-	} else if opened.After(t.sprung) {
+	case t.delay == 0 && opened.After(t.sprung):
+		return false
+	case t.delay > 0 && !t.isDue():
 		return false
 	}
 	t.caught++
 	return true
+}
+
+// isDue reports whether it is time for the next of several messages. The trap must be locked.
+func (t *trap) isDue() bool {
+	since := time.Since(t.sprung)
+	return since < t.delay/2 && since >= time.Duration(t.caught)*t.delay/2/mostMessages
 }
 
 func (t *trap) count() int {

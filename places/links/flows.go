@@ -52,6 +52,8 @@ func (m *Mesh) passes(nodes pair, p packet) bool {
 		s.flows.forget(f)
 		if p.flags&flagACK != 0 {
 			s.flows.open(nodes, p)
+		} else if m.links[nodes].trap.Load() != nil { // the answer may not pass the mesh
+			s.flows.track(nodes, ends{p.from, p.to})
 		}
 		return true
 	}
@@ -109,11 +111,15 @@ func (m *Mesh) Track(from, to string, near, far netip.AddrPort) {
 	t := &m.packets.flows
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.all[ends{near, far}] != nil {
-		return
+	if t.all[ends{near, far}] == nil {
+		t.track(pair{from, to}, ends{near, far})
 	}
+}
+
+// track adds a connection of which no segment was seen.
+func (t *flows) track(nodes pair, e ends) {
 	const anyWindow = 1024
-	f := t.open(pair{from, to}, packet{segment: segment{from: near, to: far, window: anyWindow}})
+	f := t.open(nodes, packet{segment: segment{from: e.from, to: e.to, window: anyWindow}})
 	f.unseen, f.back.unseen = true, true
 }
 

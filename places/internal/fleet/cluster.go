@@ -83,7 +83,7 @@ func (s *search) missing() error {
 	}
 	switch {
 	case required != nil:
-		return fmt.Errorf("not every node serves clients; if these are no nodes, name those that are with --services or --containers:\n%w", errors.Join(required...))
+		return fmt.Errorf("not every node serves clients; look at their logs, or if these are no nodes, name those that are with --services or --containers:\n%w", errors.Join(required...))
 	case len(s.serving()) == 0:
 		return fmt.Errorf("no container serves clients of this system, whose usual port is %d; check the system's name, and the logs of the containers:\n%w",
 			s.Port, errors.Join(failures...))

@@ -303,9 +303,9 @@ func TestOnlyAMessageWithThePatternIsHeld(t *testing.T) {
 	if l == nil {
 		return
 	}
-	all := l.connect()
 	const delay = 4 * quiet
 	l.must(l.Hold(t.Context(), "peer", &Message{Pattern: systems.Pattern{Offset: 2, Bytes: []byte("push")}, Delay: delay}))
+	all := l.connect() // the helper sees only one side of their handshakes
 	for _, text := range []string{"x", "push", "1 pull"} {
 		l.send(all[0].near, text)
 		l.hear(all[0].far, text)
