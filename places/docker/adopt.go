@@ -250,7 +250,7 @@ func (a *Adopted) died(c *adoptee) error {
 	a.mu.Lock()
 	expected, revived, life := c.down || c.seen.State.StartedAt != before, c.revived, c.life
 	a.mu.Unlock()
-	if err != nil || expected {
+	if err != nil || expected || a.isFinishedJob(c.name, now) {
 		return nil
 	}
 	if !revived {
@@ -271,6 +271,12 @@ func (a *Adopted) died(c *adoptee) error {
 		died.Tail = local.Tail(died.Log, adoptedTail)
 	}
 	return died
+}
+
+// isFinishedJob reports whether a container that works with the nodes, and has no role among them, has ended with 0.
+func (a *Adopted) isFinishedJob(name string, now container.InspectResponse) bool {
+	hasRole := slices.ContainsFunc(a.cluster.Roles, func(r fleet.Role) bool { return slices.Contains(r.Hosts, name) })
+	return isDone(now) && slices.Contains(a.cluster.Others, name) && !hasRole
 }
 
 // adoptedTail is the number of lines of a log that an error shows.

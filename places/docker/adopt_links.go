@@ -90,12 +90,15 @@ func (a *Adopted) unnamedPartners(ctx context.Context) (sentences []string, err 
 }
 
 // revive gives new helpers to the members that somebody else has started again, such as the engine
-// after a crash.
+// after a crash. It gives up the helpers of jobs that have finished.
 func (a *Adopted) revive(ctx context.Context) (err error) {
 	var restarted []*adoptee
 	for _, name := range a.cluster.Members() {
 		c := a.all[name]
 		now, unknown := a.engine.inspect(ctx, c.id)
+		if unknown == nil && a.isFinishedJob(name, now) {
+			a.fleet.Drop(name)
+		}
 		if unknown != nil || !now.State.Running || now.State.StartedAt == a.state(c).State.StartedAt {
 			continue
 		}
@@ -104,7 +107,7 @@ func (a *Adopted) revive(ctx context.Context) (err error) {
 		c.seen = now
 		c.revived = true
 		a.mu.Unlock()
-		_ = a.fleet.Stop(name, func() error { return nil }) // its helper has ended
+		a.fleet.Drop(name)
 		restarted = append(restarted, c)
 	}
 	for _, c := range restarted {

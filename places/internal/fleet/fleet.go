@@ -115,6 +115,9 @@ func (f *Fleet) Stop(name string, kill func() error) error {
 	return kill() // its cuts last until it has ended
 }
 
+// Drop is like Stop for a host that has ended already.
+func (f *Fleet) Drop(name string) { _ = f.Stop(name, func() error { return nil }) }
+
 // dismiss ends the helper of a host, if it has one. shaping must be locked.
 func (f *Fleet) dismiss(name string) {
 	f.mu.Lock()

@@ -14,7 +14,7 @@ func TestTheProxyLeadsOnlyToMembers(t *testing.T) {
 	p.start(Host{Name: "down"}, nil)
 	p.start(Host{Name: "app"}, map[int]string{7: "app"})
 	p.Keep([]string{"a", "down"})
-	_ = p.Stop("down", func() error { return nil })
+	p.Drop("down")
 	forwarded, _ := p.Reach("a:8")
 	at, err := p.Proxy()
 	if err != nil {
