@@ -94,8 +94,14 @@ func sendAndPoll(ctx context.Context, t *testing.T, c systems.Messaging) {
 	if foreign, ok := l.(*ownTopic); ok {
 		must(t, foreign.Remove(ctx))
 		must(t, systems.Await(ctx, c, "the topic to be gone", func() error {
-			if leaders, err := l.(systems.Led).Leaders(ctx); err != nil || leaders[0] != "" {
-				return fmt.Errorf("%v lead: %w", leaders, err)
+			b := brokerAt(nil, foreign.at["b2"])
+			defer b.Close()
+			r, err := b.metadataOf(ctx, foreign.topic)
+			if err != nil {
+				return err
+			}
+			if len(r.Topics[0].Partitions) > 0 {
+				return errors.New("a broker still lists its partitions")
 			}
 			return nil
 		}))
