@@ -81,6 +81,8 @@ type Verdict struct {
 	Episodes     []Episode `json:"episodes,omitzero"`
 	MoreEpisodes int       `json:"more_episodes,omitempty"`
 	Leaders      []Term    `json:"leaders,omitempty"`
+	// Quotes are the lines of the servers' logs that explain the worst episode of a run. The checks add none.
+	Quotes []Quote `json:"quotes,omitempty"`
 	// Tested is set in the verdict of a run.
 	Tested *Tested `json:"tested,omitempty"`
 	// Unfinished is set in the verdict of a run that was interrupted or killed.

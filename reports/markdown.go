@@ -144,6 +144,7 @@ func (m *markdown) judged(j *Judged) {
 	m.part(inline("It "+verdictStatement(v.Decided()).String()+"."+prefixed(" ", Caveats(v))) + "\n\n")
 	m.input(j.Verdict.Input)
 	m.paths(v)
+	m.quotes(v)
 	m.events(v)
 	m.requests(j.Ruling)
 	if w := j.Verdict.WithLog; w != nil {

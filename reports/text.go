@@ -51,6 +51,7 @@ func (p *printer) details(v *checker.Verdict) {
 	p.withLog(v)
 	p.numbers(v)
 	p.episodes(v)
+	p.quotes(v)
 	p.leaderChanges(v)
 	p.faults(v)
 	p.within(v)

@@ -1,0 +1,25 @@
+package checker
+
+// QuoteKind says why a line of a server's log is quoted.
+type QuoteKind string
+
+// The kinds of quotes.
+const (
+	// QuoteStepDown is the line in which a deposed leader gave up its role.
+	QuoteStepDown QuoteKind = "step-down"
+	// QuoteTakeOver is the line in which its successor began to lead.
+	QuoteTakeOver QuoteKind = "take-over"
+	// QuoteFatal is a panic or another fatal line.
+	QuoteFatal QuoteKind = "fatal"
+	// QuoteRare is a line of a kind that the run's logs seldom have. It may mean nothing.
+	QuoteRare QuoteKind = "rare"
+)
+
+// Quote is a line of a server's log. Quotes explain a verdict and never change it.
+type Quote struct {
+	Kind QuoteKind `json:"kind"`
+	Node string    `json:"node"`
+	// AtMS is when the line arrived, on the history's clock.
+	AtMS float64 `json:"at_ms"`
+	Text string  `json:"text"`
+}

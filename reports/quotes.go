@@ -1,0 +1,43 @@
+package reports
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/checker"
+)
+
+const quotesCaption = "what the servers logged around the worst episode"
+
+// quoteHead says when which node logged a line, and what the line means.
+func quoteHead(q checker.Quote) string {
+	meaning := map[checker.QuoteKind]string{
+		checker.QuoteStepDown: "gave up leading",
+		checker.QuoteTakeOver: "took over",
+		checker.QuoteFatal:    "logged a fatal line",
+		checker.QuoteRare:     "logged a rare line",
+	}
+	return fmt.Sprintf("%.3f s  %s %s", q.AtMS/1000, q.Node, meaning[q.Kind])
+}
+
+// quoteLines returns two lines for each quote. The quoted line is unbroken, so that it can be searched for.
+func quoteLines(quotes []checker.Quote) string {
+	var b strings.Builder
+	for _, q := range quotes {
+		b.WriteString("  " + clean(quoteHead(q)) + ":\n    " + clean(q.Text) + "\n")
+	}
+	return b.String()
+}
+
+func (p *printer) quotes(v *checker.Verdict) {
+	if len(v.Quotes) > 0 {
+		p.title(bold, quotesCaption)
+		p.WriteString(quoteLines(v.Quotes))
+	}
+}
+
+func (m *markdown) quotes(v *checker.Verdict) {
+	if len(v.Quotes) > 0 {
+		m.fold(asSentence(quotesCaption), "", quoteLines(v.Quotes))
+	}
+}
