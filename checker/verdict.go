@@ -83,6 +83,9 @@ type Verdict struct {
 	Leaders      []Term    `json:"leaders,omitempty"`
 	// Quotes are the lines of the servers' logs that explain the worst episode of a run. The checks add none.
 	Quotes []Quote `json:"quotes,omitempty"`
+	// Outages are the periods in which no write, or no read, succeeded, in the order in which they began.
+	// It is nil if they were not measured. The verdicts in Paths have none.
+	Outages []Outage `json:"outages,omitzero"`
 	// Tested is set in the verdict of a run.
 	Tested *Tested `json:"tested,omitempty"`
 	// Unfinished is set in the verdict of a run that was interrupted or killed.
