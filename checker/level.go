@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker/isolation"
+	"github.com/stalemate-io/stalemate/internal/suggest"
 )
 
 // Level is a consistency level that a history can be checked against. Levels are
@@ -113,7 +114,7 @@ func (m Model) Ask(l Level) error {
 			return fmt.Errorf("%s is about %s, and the model %s is about %s; the levels of these are %s", l, other, m, about, names(about.levels()))
 		}
 	}
-	return fmt.Errorf("unknown level %q; expected one of %s", l, names(about.levels()))
+	return fmt.Errorf("unknown level %q; %s", l, suggest.Listed(string(l), about.levels(), levelsCommand))
 }
 
 // Levels lists every level: those of objects, strongest first, then those of transactions
@@ -153,12 +154,15 @@ func (l Level) Implies(weaker Level) bool {
 		of.Implies(isolation.ReadUncommitted) && weaker == None
 }
 
+// levelsCommand lists the levels.
+const levelsCommand = "stalemate help levels"
+
 // ParseLevel finds a level by name.
 func ParseLevel(name string) (Level, error) {
 	if l := Level(name); slices.Contains(Levels(), l) {
 		return l, nil
 	}
-	return "", fmt.Errorf("unknown level %q; expected one of %s", name, names(Levels()))
+	return "", fmt.Errorf("unknown level %q; %s", name, suggest.Listed(name, Levels(), levelsCommand))
 }
 
 // names lists what a user can choose from.

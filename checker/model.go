@@ -6,6 +6,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/suggest"
 )
 
 // Model defines what an object does when operations come one at a time. Every key of a
@@ -19,7 +20,11 @@ func ParseModel(name string) (Model, error) {
 	if n := slices.IndexFunc(all, func(m Model) bool { return m.String() == name }); n >= 0 {
 		return all[n], nil
 	}
-	return Model{}, fmt.Errorf("unknown model %q; expected one of %s", name, names(Models()))
+	var known []string
+	for _, m := range Models() {
+		known = append(known, m.String())
+	}
+	return Model{}, fmt.Errorf("unknown model %q; %s", name, suggest.Listed(name, known, "stalemate help models"))
 }
 
 func (m Model) String() string { return m.described().name }

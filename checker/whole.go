@@ -9,6 +9,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/suggest"
 )
 
 // Transactions, messages and coordination have no separate objects. This file divides their
@@ -20,6 +21,9 @@ func (c *check) wholeHistory(ctx context.Context) (*Verdict, error) {
 		return nil, fmt.Errorf("model %s: expected no initial value, as every key begins empty, found %v", c.model.name, c.options.Default)
 	}
 	if e := c.options.Engine; e != "" && e != EngineAuto && e != EngineFast {
+		if !slices.Contains(Engines(), e) {
+			return nil, fmt.Errorf("unknown engine %q; %s", e, suggest.Among(string(e), []Engine{EngineAuto, EngineFast}))
+		}
 		return nil, fmt.Errorf("the engine %s does not know %s; expected %s or %s", e, c.model.subject, EngineAuto, EngineFast)
 	}
 	for i := range c.h.Operations {

@@ -42,7 +42,7 @@ func TestSettingsThatAreNone(t *testing.T) {
 		{"vus: 3", `mine.yaml:4: no setting "vus"; did you mean clients?`},
 		{"nemesis: x", `mine.yaml:4: no setting "nemesis"; did you mean faults?`},
 		{"fault-evry: x", `mine.yaml:4: no setting "fault-evry"; did you mean fault-every?`},
-		{"weather: x", `mine.yaml:4: no setting "weather": expected addresses, client, `},
+		{"weather: x", `mine.yaml:4: no setting "weather"; see "stalemate help settings"`},
 		{"time: long", `mine.yaml:4: time: expected a duration, such as 30s, found "long"`},
 		{"keys: many", `mine.yaml:4: keys: expected a whole number, found "many"`},
 		{"on: moon", `mine.yaml:4: on: expected local, found "moon"`},

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/suggest"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/places/docker"
 	"github.com/stalemate-io/stalemate/systems"
@@ -48,6 +49,7 @@ func (x Experiment) Check() error {
 }
 
 func (x Experiment) plan() (*plan, error) {
+	x.Faults = nemesis.Canonical(x.Faults, nemesis.Settings{Own: x.ownFaults()})
 	p := &plan{Experiment: x, given: x}
 	for _, check := range []func() error{
 		p.adopt, p.findOffer, p.checkTimes, p.checkEngine, func() error { return p.System.Check(p.Place) },
@@ -84,7 +86,7 @@ func (p *plan) findOffer() error {
 		}
 		others = append(others, w.Name)
 	}
-	return fmt.Errorf("--workload %s --on %s: expected %s", p.Workload, p.Place, systems.Either(others))
+	return fmt.Errorf("--workload %s --on %s: %s", p.Workload, p.Place, suggest.Among(p.Workload, others))
 }
 
 func (p *plan) checkTimes() error {
@@ -104,7 +106,8 @@ func (p *plan) checkEngine() error {
 		engines = []checker.Engine{checker.EngineAuto, checker.EngineFast}
 	}
 	if p.Engine != "" && !slices.Contains(engines, p.Engine) {
-		return fmt.Errorf("--engine %s: expected %s for the workload %s", p.Engine, systems.Either(engines), p.Workload)
+		expected := "expected " + systems.Either(engines) + " for the workload " + p.Workload
+		return fmt.Errorf("--engine %s: %s", p.Engine, suggest.Or(string(p.Engine), engines, expected))
 	}
 	return nil
 }
@@ -282,5 +285,5 @@ func (p *plan) findTrouble() error {
 			return nil
 		}
 	}
-	return fmt.Errorf("no trouble %q; expected one of %s", p.Trouble, strings.Join(troubles(), ", "))
+	return fmt.Errorf("no trouble %q; %s", p.Trouble, suggest.Among(p.Trouble, append([]string{noTrouble}, troubles()...)))
 }

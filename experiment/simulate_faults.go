@@ -9,6 +9,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/simfaults"
+	"github.com/stalemate-io/stalemate/internal/suggest"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/toys"
 	"github.com/stalemate-io/stalemate/toys/sim"
@@ -76,7 +77,11 @@ func (p *plan) playable(word string) (names []string, err error) {
 	settings := p.nemesisSettings()
 	faults, err := nemesis.Parse(word, settings)
 	if err != nil {
-		return nil, fmt.Errorf(`there is no such fault; see "stalemate help faults %s"`, p.System.Describe().Name)
+		hint := suggest.See("stalemate help faults " + p.System.Describe().Name)
+		if meant := nemesis.Meant(word, settings); meant != "" {
+			hint = suggest.Question(meant)
+		}
+		return nil, errors.New("there is no such fault; " + hint)
 	}
 	for _, f := range faults {
 		why := f.Available(*settings.Shape)

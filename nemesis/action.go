@@ -14,6 +14,7 @@ import (
 // action is what a fault does to its nodes. With a target it is a Fault.
 type action struct {
 	name      string
+	otherName string // accepted in place of name, if not ""
 	family    Family
 	traits    histories.Traits
 	available func(systems.Shape) error

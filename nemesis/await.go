@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/suggest"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -72,7 +73,9 @@ func (s Script) Patience() (sum time.Duration) {
 
 func (s Settings) parseAwait(step Step, w words) (Step, error) {
 	switch step.awaits = State(w.next()); {
-	case !slices.Contains(States(), step.awaits) || len(w) > 0:
+	case !slices.Contains(States(), step.awaits) && step.awaits != "":
+		return step, fmt.Errorf("no state %.40q after %q; %s", step.awaits, awaitWord, suggest.Among(string(step.awaits), States()))
+	case step.awaits == "" || len(w) > 0:
 		return step, fmt.Errorf("expected only %s after %q", systems.Either(States()), awaitWord)
 	case step.awaits.OfLeader() && s.Shape != nil && s.Shape.Leaderless:
 		return step, errors.New(step.awaits.Await() + ": the leader is not known")

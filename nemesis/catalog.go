@@ -85,42 +85,24 @@ func Summary(faults []Fault) string {
 	return strings.Join(plain, ", ") + " (instead of -node also " + strings.Join(further, ", ") + ")"
 }
 
-// possible names the faults that the cluster can have. If its shape is not known, it names those that
-// need no roles and no keys with leaders.
-func (s Settings) possible() string {
-	return Summary(where(Catalog(s), func(f Fault) bool {
-		if s.Shape == nil {
-			return f.role == "" && f.target != AtKeyLeader
-		}
-		return f.Available(*s.Shape) == nil
-	}))
-}
-
 // Parse converts a comma-separated list of names into faults. An empty list and "none"
 // mean no fault. The first words of a name select the faults that begin with them, so
 // "kill" means kill-leader and kill-node, unless it is the whole name of a fault. Other targets than
-// these two need the whole name.
+// these two need the whole name. "partition" is another name of the action "isolate".
 //
 // If keys have leaders of their own, "kill-leader" means kill-key-leader too. That name may be followed
 // by a space and a key.
 func Parse(list string, s Settings) ([]Fault, error) {
-	if list = strings.TrimSpace(list); list == "" || list == "none" {
+	if list = strings.TrimSpace(list); list == "" || list == noFaults {
 		return nil, nil
 	}
 	var faults []Fault
 	for name := range strings.SplitSeq(list, ",") {
 		name, key, _ := strings.Cut(strings.TrimSpace(name), " ")
 		key = strings.TrimSpace(key)
-		meant := func(f Fault) bool { return f.name == name || (strings.HasPrefix(f.name, name+"-") && !f.further()) }
-		some := where(All(s), meant)
+		some := s.selected(name)
 		if len(some) == 0 {
-			some = where(Catalog(s), meant)
-		}
-		if i := slices.IndexFunc(some, func(f Fault) bool { return f.name == name }); i >= 0 {
-			some = some[i : i+1]
-		}
-		if len(some) == 0 {
-			return nil, fmt.Errorf("no fault %q: expected %s, separated by commas, or none", name, s.possible())
+			return nil, s.unknown(name, Meant(name, s))
 		}
 		if key != "" && (some[0].target != AtKeyLeader || len(strings.Fields(key)) > 1) {
 			return nil, fmt.Errorf("%.40q after %s: expected a comma between faults; only the target %s is followed by a key", key, name, AtKeyLeader)

@@ -19,7 +19,7 @@ type Entry struct {
 // descriptions say what an action does to each of its targets, or what a fault without a
 // target does.
 var descriptions = map[string]string{
-	"isolate":    "partitions it from all other servers; clients still reach it",
+	"isolate":    "partitions it from all other servers; clients still reach it; also called partition",
 	"lose-store": "partitions it from ZooKeeper or the Sentinels",
 	"lose-peers": "partitions it from all servers but ZooKeeper or the Sentinels",
 	"pause":      "suspends its process; its connections stay open",

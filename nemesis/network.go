@@ -14,7 +14,7 @@ import (
 
 func networkActions() []action {
 	return Network.of(
-		action{name: "isolate", traits: histories.Cuts, available: linksNeeded(2), deposes: true, strike: isolate},
+		action{name: "isolate", otherName: "partition", traits: histories.Cuts, available: linksNeeded(2), deposes: true, strike: isolate},
 		action{name: "lose-store", available: serversNeeded, deposes: true, besideStore: true, strike: loseStore},
 		action{name: "lose-peers", traits: histories.Cuts, available: serversNeeded, besideStore: true, strike: losePeers},
 	)

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/suggest"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -112,7 +113,8 @@ func (s Script) CheckNodes(nodes []string) error {
 		}
 		for _, word := range words {
 			if rank, ok := rankOf(word); !slices.Contains(nodes, word) && (!ok || rank >= len(nodes)) {
-				return fmt.Errorf("%s: no node %q: expected %s, leader or follower-N", step.place, word, strings.Join(nodes, ", "))
+				expected := "expected " + strings.Join(nodes, ", ") + ", leader or follower-N"
+				return fmt.Errorf("%s: no node %q: %s", step.place, word, suggest.Or(word, []string{"leader"}, expected))
 			}
 		}
 	}

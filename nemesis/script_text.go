@@ -13,6 +13,7 @@ import (
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
 
+	"github.com/stalemate-io/stalemate/internal/suggest"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -112,13 +113,13 @@ func (s Settings) parseStep(w words, catalog []Fault) (step Step, err error) {
 		return step, err
 	}
 	name := w.next()
-	i := slices.IndexFunc(catalog, func(f Fault) bool { return f.name == name })
-	if i < 0 && name == awaitWord {
+	fault, ok := named(name, catalog)
+	if !ok && name == awaitWord {
 		return s.parseAwait(step, w)
-	} else if i < 0 {
-		return step, fmt.Errorf("no fault %.40q: expected %s", name, s.possible())
+	} else if !ok {
+		return step, s.unknown(name, s.meantInScript(name))
 	}
-	step.fault = catalog[i]
+	step.fault = fault
 	if check := step.fault.action.checkAmount; check != nil && len(w) > 0 {
 		if err := check(w.peek()); err == nil {
 			step.amount = w.next()
@@ -211,7 +212,7 @@ func (s Settings) findEvent(on *cue) (err error) {
 	}
 	switch {
 	case !slices.Contains(known, on.what):
-		return fmt.Errorf("expected %s", systems.Either(known))
+		return errors.New(suggest.Among(on.what, known))
 	case on.what == aLogLine && on.key == anything:
 		return errors.New("expected a regular expression without spaces after it")
 	case on.what != aLogLine && on.key != anything:

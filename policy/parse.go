@@ -11,6 +11,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/suggest"
 	"github.com/stalemate-io/stalemate/internal/yamltabs"
 )
 
@@ -142,7 +143,7 @@ func (p *parser) fields(n *yaml.Node, read map[string]func(*yaml.Node) error) er
 	return p.entries(n, func(key, value *yaml.Node) error {
 		f, ok := read[key.Value]
 		if !ok {
-			return p.fail(key, "unknown field %q; expected one of %s", key.Value, strings.Join(names, ", "))
+			return p.fail(key, "unknown field %q; %s", key.Value, suggest.Among(key.Value, names))
 		}
 		return f(value)
 	})
@@ -288,7 +289,7 @@ func (p *parser) kind(n *yaml.Node, into *checker.Kind) error {
 	}
 	*into = checker.Kind(name)
 	if kinds := allowable(); !slices.Contains(kinds, *into) {
-		return p.fail(n, "unknown anomaly %q; expected one of %s", name, Names(kinds, ", "))
+		return p.fail(n, "unknown anomaly %q; %s", name, suggest.Listed(name, kinds, "stalemate help anomalies"))
 	}
 	return nil
 }

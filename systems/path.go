@@ -3,6 +3,8 @@ package systems
 import (
 	"fmt"
 	"strings"
+
+	"github.com/stalemate-io/stalemate/internal/suggest"
 )
 
 // Path is one way to read from a system, with its promise.
@@ -55,7 +57,11 @@ func ParsePaths(list string, paths []Path) ([]Path, error) {
 		}
 	}
 	for name := range wanted {
-		return nil, fmt.Errorf("no read path %q: expected %s, separated by commas, or all", name, strings.Join(names, ", "))
+		expected := "expected " + strings.Join(names, ", ") + ", separated by commas, or all"
+		if name == "all" {
+			return nil, fmt.Errorf("no read path %q among others; %s", name, expected)
+		}
+		return nil, fmt.Errorf("no read path %q; %s", name, suggest.Or(name, append(names, "all"), expected))
 	}
 	return chosen, nil
 }

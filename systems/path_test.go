@@ -20,7 +20,7 @@ func TestParsePaths(t *testing.T) {
 		{"one", "sync", []string{"sync"}, ""},
 		{"several come in the order of the table", "watch, get", []string{"get", "watch"}, ""},
 		{"all", "all", []string{"get", "sync", "watch"}, ""},
-		{"an unknown one is named", "get,quorum", nil, `"quorum": expected get, sync, watch, `},
+		{"an unknown one is named", "get,quorum", nil, `"quorum"; expected get, sync, watch, `},
 		{"none is an error", "", nil, `""`},
 	}
 	for _, test := range tests {

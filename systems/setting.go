@@ -1,11 +1,14 @@
 package systems
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/stalemate-io/stalemate/internal/suggest"
 )
 
 // Setting is something that can be set by name from a text: by a flag, or from a
@@ -124,7 +127,7 @@ func (s Setting) String() string {
 // Set parses a text and sets the variable.
 func (s Setting) Set(text string) (err error) {
 	if s.Of != nil && !slices.Contains(s.Of, text) {
-		return fmt.Errorf("expected %s", Either(s.Of))
+		return errors.New(suggest.Among(text, s.Of))
 	}
 	switch to := s.To.(type) {
 	case *bool:
@@ -162,17 +165,4 @@ func (s Setting) Set(text string) (err error) {
 }
 
 // Either lists words, one of which is expected.
-func Either[S ~string](words []S) string {
-	var text strings.Builder
-	for i, word := range words {
-		switch i {
-		case 0:
-		case len(words) - 1:
-			text.WriteString(" or ")
-		default:
-			text.WriteString(", ")
-		}
-		text.WriteString(string(word))
-	}
-	return text.String()
-}
+func Either[S ~string](words []S) string { return suggest.Either(words) }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/suggest"
 	"github.com/stalemate-io/stalemate/systems/protocol"
 	"github.com/stalemate-io/stalemate/toys/kraft"
 	"github.com/stalemate-io/stalemate/toys/node"
@@ -56,7 +57,7 @@ func New(c Config) (*Cluster, error) {
 	case "kraft":
 		return k, k.kraft(w)
 	}
-	return nil, fmt.Errorf("unknown system %q; expected push or kraft", c.System)
+	return nil, fmt.Errorf("unknown system %q; %s", c.System, suggest.Among(c.System, []string{"push", "kraft"}))
 }
 
 // replicaLag returns how long a follower may be behind and stay in sync. As in Kafka, this

@@ -76,6 +76,7 @@ failed.
 	}
 	flags := c.Flags()
 	f.bind(flags)
+	f.read.otherFormats = []string{kafkaLogs}
 	flags.StringVar(&f.format, "format", "auto", "format of the histories: "+historyFormats+" or kafka-logs")
 	f.asked.BoolVar(&f.merge, "merge", false, "merge the files, such as one per client, into one history by time")
 	flags.AddFlagSet(f.asked)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/stalemate-io/stalemate/internal/suggest"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/toys"
@@ -84,7 +85,7 @@ not fit the terminal are left out. --json has them all.
 			}
 			for _, system := range s.Systems {
 				if !slices.Contains(processes.Systems(), system) {
-					return fmt.Errorf("unknown system %q; expected push or kraft", system)
+					return fmt.Errorf("unknown system %q; %s", system, suggest.Among(system, processes.Systems()))
 				}
 			}
 			asked, err := newCompared(cmd)
@@ -151,7 +152,7 @@ func familiesNamed(names []string) ([]toys.Family, error) {
 			}
 		}
 		if len(out) == n {
-			return nil, fmt.Errorf("no trouble %q; expected one of %s", name, familyNames())
+			return nil, fmt.Errorf("no trouble %q; %s", name, suggest.Among(name, strings.Split(familyNames(), ", ")))
 		}
 	}
 	return out, nil

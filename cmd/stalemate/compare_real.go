@@ -15,6 +15,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/suggest"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/systems"
@@ -139,7 +140,7 @@ func (l *realComparison) chosen(ctx context.Context) (chosen []systems.System, e
 	names := comparedSystems(systems.Place(l.on))
 	for _, name := range l.systems {
 		if !slices.Contains(names, name) {
-			return nil, fmt.Errorf("no system %q --on %s: expected %s", name, l.on, strings.Join(names, ", "))
+			return nil, fmt.Errorf("no system %q --on %s: %s", name, l.on, suggest.Among(name, names))
 		}
 	}
 	for _, name := range names {

@@ -13,6 +13,7 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/formats"
 	"github.com/stalemate-io/stalemate/internal/inert"
+	"github.com/stalemate-io/stalemate/internal/suggest"
 )
 
 func newConvert() *cobra.Command {
@@ -33,7 +34,7 @@ sets, and only strings as keys. EDN writes the steps of transactions as Elle doe
 		RunE: func(c *cobra.Command, args []string) error {
 			target, err := histories.ParseFormat(to)
 			if err != nil || target == histories.Auto || target == histories.Text {
-				return &exitError{exitUsage, fmt.Errorf("--to %s: expected jsonl, edn or json", to)}
+				return &exitError{exitUsage, fmt.Errorf("--to %s: %s", to, suggest.Among(to, []string{"jsonl", "edn", "json"}))}
 			}
 			o, err := read.options(from)
 			if err != nil {

@@ -2,10 +2,11 @@ package main
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
+
+	"github.com/stalemate-io/stalemate/internal/suggest"
 )
 
 // group marks a command that only contains other commands.
@@ -61,14 +62,13 @@ func missingCommand(c *cobra.Command, what string) error {
 
 // unknown returns the error about an unknown subcommand; kind is what the subcommands are.
 func unknown(c *cobra.Command, kind, name string) error {
-	c.SuggestionsMinimumDistance = 2
-	if like := c.SuggestionsFor(name); len(like) > 0 {
-		if meant := name[:max(0, len(name)-1)]; slices.Contains(like, meant) {
-			like = []string{meant} // one letter too many is the likeliest slip
+	var names []string
+	for _, sub := range c.Commands() {
+		if !sub.Hidden && sub.Deprecated == "" {
+			names = append(names, sub.Name())
 		}
-		return fmt.Errorf("no %s %q; did you mean %s?", kind, name, strings.Join(like, " or "))
 	}
-	return fmt.Errorf("no %s %q; see %s --help", kind, name, c.CommandPath())
+	return fmt.Errorf("no %s %q; %s", kind, name, suggest.Or(name, names, "see "+c.CommandPath()+" --help"))
 }
 
 // arguments accepts from least to most arguments, or any number from least if most is
@@ -77,6 +77,9 @@ func arguments(least, most int) cobra.PositionalArgs {
 	return func(c *cobra.Command, given []string) error {
 		if len(given) >= least && (most < 0 || len(given) <= most) {
 			return nil
+		}
+		if most == 0 && c.HasAvailableSubCommands() {
+			return unknown(c, "command", given[0])
 		}
 		if most == 0 {
 			return fmt.Errorf("expected no arguments, found %q; see %s --help", given[0], c.CommandPath())

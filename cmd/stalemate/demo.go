@@ -14,6 +14,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/internal/judge"
+	"github.com/stalemate-io/stalemate/internal/suggest"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/systems"
@@ -89,11 +90,11 @@ func sceneNames() (names []string) {
 // run plays the named scenes. It fails if they did not show what they should.
 func (d *demo) run(ctx context.Context, names []string) error {
 	if d.place != systems.Processes && d.place != systems.Containers {
-		return &exitError{exitUsage, fmt.Errorf("--on %s: expected local or docker", d.place)}
+		return &exitError{exitUsage, fmt.Errorf("--on %s: %s", d.place, suggest.Among(string(d.place), []systems.Place{systems.Processes, systems.Containers}))}
 	}
 	for _, name := range names {
 		if !slices.Contains(sceneNames(), name) {
-			return &exitError{exitUsage, fmt.Errorf("no scene %q: expected %s", name, systems.Either(sceneNames()))}
+			return &exitError{exitUsage, fmt.Errorf("no scene %q: %s", name, suggest.Among(name, sceneNames()))}
 		}
 		if name == kafkaScene && d.place != systems.Processes {
 			return &exitError{exitUsage, errors.New("the scene kafka delays messages, which works only with --on local")}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/stalemate-io/stalemate/internal/suggest"
 	"github.com/stalemate-io/stalemate/places/docker"
 	"github.com/stalemate-io/stalemate/places/packages"
 	"github.com/stalemate-io/stalemate/systems"
@@ -135,7 +136,7 @@ func getSoftware(ctx context.Context, w io.Writer, wanted []string, software []s
 	names := namesOf(software)
 	for _, name := range wanted {
 		if !slices.Contains(names, name) {
-			return fmt.Errorf("--get %s: expected %s", name, systems.Either(names))
+			return fmt.Errorf("--get %s: %s", name, suggest.Among(name, names))
 		}
 	}
 	for _, name := range wanted {

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/stalemate-io/stalemate/internal/suggest"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -102,7 +103,7 @@ func flagError(c *cobra.Command, err error) error {
 	case errors.As(err, &unknown) && slices.Contains(containerFlags, unknown.GetSpecifiedName()):
 		return fmt.Errorf("no flag --%s here; %s", unknown.GetSpecifiedName(), containersHint(unknown.GetSpecifiedName()+" …"))
 	case errors.As(err, &unknown) && unknown.GetSpecifiedShortnames() == "":
-		return fmt.Errorf("no flag --%s; %s", unknown.GetSpecifiedName(), similarFlags(c, unknown.GetSpecifiedName()))
+		return fmt.Errorf("no flag --%s; %s", unknown.GetSpecifiedName(), similarFlag(c, unknown.GetSpecifiedName()))
 	case errors.As(err, &invalid):
 		expected := invalid.Unwrap().Error()
 		switch invalid.GetFlag().Value.Type() {
@@ -120,16 +121,16 @@ func flagError(c *cobra.Command, err error) error {
 	return err
 }
 
-// similarFlags suggests the flags that resemble a name, or else the help page.
-func similarFlags(c *cobra.Command, name string) string {
-	flags := &cobra.Command{SuggestionsMinimumDistance: 2} // cobra compares names of commands only
+// similarFlag suggests the flag that resembles a name, or else the help page.
+func similarFlag(c *cobra.Command, name string) string {
+	var names []string
 	c.Flags().VisitAll(func(f *pflag.Flag) {
 		if !f.Hidden {
-			flags.AddCommand(&cobra.Command{Use: f.Name, Run: func(*cobra.Command, []string) {}})
+			names = append(names, f.Name)
 		}
 	})
-	if like := flags.SuggestionsFor(name); len(like) > 0 {
-		return "did you mean --" + strings.Join(like, " or --") + "?"
+	if meant := suggest.Closest(name, names); meant != "" {
+		return suggest.Question("--" + meant)
 	}
 	return "see " + c.CommandPath() + " --help"
 }

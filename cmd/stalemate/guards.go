@@ -3,10 +3,10 @@ package main
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/stalemate-io/stalemate/internal/suggest"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/toys"
 )
@@ -77,7 +77,7 @@ func visibleGuards(names []string) ([]toys.VisibleGuard, error) {
 	}
 	for _, n := range names {
 		if !slices.Contains(known, n) {
-			return nil, fmt.Errorf("guard %q does not exist or has no effect that clients see: expected one of %s", n, strings.Join(known, ", "))
+			return nil, fmt.Errorf("guard %q does not exist or has no effect that clients see; %s", n, suggest.Among(n, known))
 		}
 	}
 	return slices.DeleteFunc(all, func(e toys.VisibleGuard) bool { return !slices.Contains(names, e.Guard) }), nil

@@ -34,13 +34,19 @@ what each fault needs, and how to write a schedule.`
 	return c
 }
 
-// faultsOf returns the page about the faults that a system supports with its default settings.
-func faultsOf(s systems.System) string {
-	d := s.Describe()
+// faultSettings returns settings that have the system's own faults.
+func faultSettings(s systems.System) nemesis.Settings {
 	var settings nemesis.Settings
 	if own, ok := s.(nemesis.Faulting); ok {
 		settings.Own = own.OwnFaults()
 	}
+	return settings
+}
+
+// faultsOf returns the page about the faults that a system supports with its default settings.
+func faultsOf(s systems.System) string {
+	d := s.Describe()
+	settings := faultSettings(s)
 	shapes := experiment.Shapes(s)
 	possible := func(p systems.Place) []nemesis.Fault {
 		return slices.DeleteFunc(nemesis.Catalog(settings), func(f nemesis.Fault) bool {

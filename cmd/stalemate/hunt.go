@@ -16,6 +16,7 @@ import (
 	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/internal/hunt"
 	"github.com/stalemate-io/stalemate/internal/judge"
+	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/systems"
@@ -143,6 +144,7 @@ func newHuntOf(x experiment.Experiment, target string) *cobra.Command {
 				}
 			}
 		}
+		h.Faults = nemesis.Canonical(h.Faults, faultSettings(x.System))
 		drawn := x
 		drawn.Faults = cmp.Or(h.Faults, "kill")
 		drawn.Schedule = ""

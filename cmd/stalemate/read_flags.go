@@ -14,6 +14,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/formats"
+	"github.com/stalemate-io/stalemate/internal/suggest"
 )
 
 // readFlags say how a history is spelt, where that cannot be detected.
@@ -26,6 +27,8 @@ type readFlags struct {
 	ignore, skip      []string
 	mapping           string
 	set               *pflag.FlagSet
+	// otherFormats are those that the command reads, although they are not histories.
+	otherFormats []string
 }
 
 func (f *readFlags) bind(command *pflag.FlagSet) {
@@ -63,14 +66,14 @@ func (f *readFlags) options(format string) (o formats.Options, err error) {
 		o.Keyed = &f.keyed
 	}
 	if o.Format, err = histories.ParseFormat(format); err != nil && !o.CSV {
-		return o, fmt.Errorf("--format: expected one of the formats %s, found %q", historyFormats, format)
+		return o, fmt.Errorf("no format %q; %s", format, suggest.Among(format, append(strings.Split(historyFormats, ", "), f.otherFormats...)))
 	}
 	if o.Unit, err = formats.ParseUnit(f.unit); err != nil {
 		return o, fmt.Errorf("--time-unit: %w", err)
 	}
 	switch {
 	case !slices.Contains([]formats.Order{"", formats.ByFile, formats.ByTime}, o.Order):
-		err = fmt.Errorf("--order: expected file or time, found %q", f.order)
+		err = fmt.Errorf("--order %s: %s", f.order, suggest.Among(f.order, []formats.Order{formats.ByFile, formats.ByTime}))
 	case o.ClockError < 0 || o.ClockError > 24*time.Hour:
 		err = fmt.Errorf("--clock-error: expected 0 to 24h, found %v", o.ClockError)
 	case o.ClockError > 0 && o.Order == formats.ByFile:

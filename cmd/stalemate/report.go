@@ -18,6 +18,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/inert"
 	"github.com/stalemate-io/stalemate/internal/judge"
 	"github.com/stalemate-io/stalemate/internal/shell"
+	"github.com/stalemate-io/stalemate/internal/suggest"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/reports/html"
 	"github.com/stalemate-io/stalemate/runs"
@@ -46,7 +47,7 @@ var reportFormats = map[string]reportFormat{
 func formatNamed(name string) (reportFormat, error) {
 	f, ok := reportFormats[name]
 	if !ok {
-		return f, fmt.Errorf("no format %q; expected one of %s", name, formatNames())
+		return f, fmt.Errorf("no format %q; %s", name, suggest.Among(name, slices.Sorted(maps.Keys(reportFormats))))
 	}
 	return f, nil
 }

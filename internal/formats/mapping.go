@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"reflect"
 	"slices"
 	"strings"
 	"sync"
@@ -14,6 +15,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/suggest"
 )
 
 // Mapping says what the fields and words of a file mean. What it leaves open is detected.
@@ -48,9 +50,32 @@ func ParseMapping(text []byte) (m Mapping, err error) {
 	d := yaml.NewDecoder(bytes.NewReader(text))
 	d.KnownFields(true)
 	if err := d.Decode(&m); err != nil && err != io.EOF {
+		if unknown := unknownKey(text); unknown != nil {
+			return m, unknown
+		}
 		return m, fmt.Errorf("expected the maps field, function, word and returns, the lists ignore and skip, and time-unit: %w", err)
 	}
 	return m, m.check()
+}
+
+// unknownKey returns an error about the first key of a mapping file that is not known, or nil.
+func unknownKey(text []byte) error {
+	var known []string
+	for field := range reflect.TypeFor[Mapping]().Fields() {
+		key, _, _ := strings.Cut(field.Tag.Get("yaml"), ",")
+		known = append(known, key)
+	}
+	var file yaml.Node
+	if yaml.Unmarshal(text, &file) != nil || len(file.Content) == 0 || file.Content[0].Kind != yaml.MappingNode {
+		return nil
+	}
+	for entry := range slices.Chunk(file.Content[0].Content, 2) {
+		key := entry[0]
+		if !slices.Contains(known, key.Value) {
+			return fmt.Errorf("line %d: no key %q; %s", key.Line, key.Value, suggest.Among(key.Value, known))
+		}
+	}
+	return nil
 }
 
 // IsSet reports whether a mapping says anything about fields or words.
@@ -72,23 +97,27 @@ func (m Mapping) With(other Mapping) Mapping {
 	}
 }
 
+// Roles lists the roles that a mapping can give to fields.
+func Roles() []string { return slices.Sorted(maps.Keys(roles)) }
+
 func (m Mapping) check() error {
 	if _, err := ParseUnit(m.TimeUnit); err != nil && m.TimeUnit != "" {
 		return fmt.Errorf("time-unit: %w", err)
 	}
 	for _, role := range slices.Sorted(maps.Keys(m.Fields)) {
 		if roles[role] == nil {
-			return fmt.Errorf("--field %s=%s: expected one of %s before the =", role, m.Fields[role], strings.Join(slices.Sorted(maps.Keys(roles)), ", "))
+			return fmt.Errorf("--field %s=%s: no role %q; %s", role, m.Fields[role], role, suggest.Listed(role, Roles(), "stalemate help fields"))
 		}
 	}
 	for _, w := range slices.Sorted(maps.Keys(m.Words)) {
 		if meanings[m.Words[w]] == 0 {
-			return fmt.Errorf("--word %s=%s: expected call, return, ok, fail, unknown or absent after the =", w, m.Words[w])
+			hint := suggest.Or(m.Words[w], slices.Sorted(maps.Keys(meanings)), "expected call, return, ok, fail, unknown or absent after the =")
+			return fmt.Errorf("--word %s=%s: %s", w, m.Words[w], hint)
 		}
 	}
 	for _, f := range slices.Sorted(maps.Keys(m.Returns)) {
 		if choices := returnable(m.function(histories.String(f))); !slices.Contains(choices, m.Returns[f]) {
-			return fmt.Errorf("--returns %s=%s: expected %s after the =", f, m.Returns[f], strings.Join(choices, " or "))
+			return fmt.Errorf("--returns %s=%s: %s", f, m.Returns[f], suggest.Or(m.Returns[f], choices, "expected "+strings.Join(choices, " or ")+" after the ="))
 		}
 	}
 	return nil

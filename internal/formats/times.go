@@ -13,6 +13,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/lexicon"
+	"github.com/stalemate-io/stalemate/internal/suggest"
 )
 
 var (
@@ -24,7 +25,7 @@ var (
 // ParseUnit returns the unit with a name; 0 for auto.
 func ParseUnit(name string) (time.Duration, error) {
 	if lexicon.Units[name] == 0 && name != "auto" {
-		return 0, fmt.Errorf("expected auto, ns, us, ms or s, found %q", name)
+		return 0, fmt.Errorf("no unit %q; %s", name, suggest.Among(name, []string{"auto", "ms", "us", "ns", "s"}))
 	}
 	return lexicon.Units[name], nil
 }

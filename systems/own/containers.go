@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stalemate-io/stalemate/internal/suggest"
 	"github.com/stalemate-io/stalemate/places/docker"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -76,7 +77,7 @@ func (s *System) Delegate(to systems.Description) (workload string, reads []syst
 		return "", nil, s.fail(s.faults[0].line, "faults with commands cannot be used with the client %s", to.Name)
 	}
 	named := slices.IndexFunc(s.given, func(g Given) bool { return g.Name == "workload" })
-	var offered []string
+	var offered, known []string
 	for _, w := range to.Workloads {
 		if named >= 0 && s.given[named].Value != w.Name {
 			continue
@@ -88,10 +89,16 @@ func (s *System) Delegate(to systems.Description) (workload string, reads []syst
 		if !slices.ContainsFunc(s.reads, func(read systems.Path) bool { return !slices.Contains(names, read.Name) }) {
 			return w.Name, s.reads, nil
 		}
+		known = append(known, names...)
 		offered = append(offered, systems.Either(names)+" (workload "+w.Name+")")
 	}
 	if offered == nil {
 		return to.Workloads[0].Name, nil, nil // the setting workload reports the mistake
+	}
+	for _, read := range s.reads {
+		if meant := suggest.Closest(read.Name, known); meant != "" && meant != read.Name {
+			return "", nil, s.fail(s.line["reads"], "%s has no read path %q; %s", to.Name, read.Name, suggest.Question(meant))
+		}
 	}
 	return "", nil, s.fail(s.line["reads"], "expected read paths of %s: %s", to.Name, strings.Join(offered, "; "))
 }

@@ -12,6 +12,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/suggest"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -79,7 +80,7 @@ func (f *file) readFault(n *yaml.Node) (own fault, err error) {
 			}
 			return nil
 		}
-		return f.fail(key.Line, "a fault has no %q: expected name, break, heal, on, traits or timeout", key.Value)
+		return f.fail(key.Line, "a fault has no %q; %s", key.Value, suggest.Among(key.Value, []string{"name", "break", "heal", "on", "traits", "timeout"}))
 	})
 	if err == nil && (own.name == "" || own.begin == "" || own.heal == "") {
 		err = f.fail(n.Line, "expected a fault with name, break and heal")
@@ -99,7 +100,7 @@ func (f *file) readTraits(n *yaml.Node) (all histories.Traits, err error) {
 	for _, name := range names {
 		trait := histories.TraitNamed(name)
 		if trait == 0 {
-			return 0, f.fail(n.Line, "traits: expected %s, found %q", systems.Either(histories.AllTraits.Names()), name)
+			return 0, f.fail(n.Line, "no trait %q; %s", name, suggest.Among(name, histories.AllTraits.Names()))
 		}
 		all |= trait
 	}
@@ -121,7 +122,11 @@ func (f *file) checkFaults() error {
 		}
 		for _, node := range own.on {
 			if !slices.Contains(f.names(), node) {
-				return f.fail(own.line, "fault %s: no node %q: expected %s, or only the word leader", own.name, node, systems.Either(f.names()))
+				hint := "expected " + systems.Either(f.names()) + ", or only the word leader"
+				if node != theLeader {
+					hint = suggest.Or(node, []string{theLeader}, hint)
+				}
+				return f.fail(own.line, "fault %s: no node %q: %s", own.name, node, hint)
 			}
 		}
 		for _, command := range []string{own.begin, own.heal} {

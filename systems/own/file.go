@@ -14,6 +14,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/suggest"
 	"github.com/stalemate-io/stalemate/internal/yamltabs"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -113,7 +114,7 @@ var keys = map[string]func(*file, *yaml.Node) error{
 	"reads": func(f *file, n *yaml.Node) error {
 		return f.entries(n, func(key, value *yaml.Node) error {
 			if _, err := checker.ParseLevel(value.Value); err != nil {
-				return f.fail(value.Line, "no promise %q: expected %s", value.Value, systems.Either(levels()))
+				return f.fail(value.Line, "no promise %q; %s", value.Value, suggest.Listed(value.Value, checker.Levels(), "stalemate help levels"))
 			}
 			f.reads = append(f.reads, systems.Path{Name: key.Value, Promise: value.Value})
 			return nil
@@ -126,7 +127,7 @@ var keys = map[string]func(*file, *yaml.Node) error{
 	},
 	"start": func(f *file, n *yaml.Node) error {
 		if f.inOrder = n.Value == "in-order"; !f.inOrder && n.Value != "together" {
-			return f.fail(n.Line, "start: expected together or in-order, found %s", found(n))
+			return f.fail(n.Line, "start: %s", suggest.Or(n.Value, []string{"together", "in-order"}, "expected together or in-order, found "+found(n)))
 		}
 		return nil
 	},
@@ -159,13 +160,6 @@ func (f *file) refuseCompose(document *yaml.Node) error {
 		}
 	}
 	return nil
-}
-
-func levels() (names []string) {
-	for _, l := range checker.Levels() {
-		names = append(names, string(l))
-	}
-	return names
 }
 
 // maxFile is the maximum size of a file: nobody writes more by hand.

@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/stalemate-io/stalemate/internal/suggest"
 )
 
 // hole matches a placeholder, ${name}, or $$ for a dollar sign. Any other use of a dollar
@@ -31,9 +33,19 @@ func fill(command string, values map[string]string) (filled string, err error) {
 			return value
 		}
 		if _, ok := os.LookupEnv(name); !ok && err == nil {
-			err = fmt.Errorf("%s is not known here: expected one of %s", h, strings.Join(slices.Sorted(maps.Keys(values)), ", "))
+			known := slices.Sorted(maps.Keys(values))
+			hint := "expected one of " + strings.Join(known, ", ")
+			// ${n4.port} asks for a node that is missing, and is no slip of ${n1.port}.
+			if meant := suggest.Closest(name, known); meant != "" && unnumbered(meant) != unnumbered(name) {
+				hint = suggest.Question("${" + meant + "}")
+			}
+			err = fmt.Errorf("%s is not known here: %s", h, hint)
 		}
 		return h
 	})
 	return filled, err
 }
+
+var digits = regexp.MustCompile(`\d+`)
+
+func unnumbered(name string) string { return digits.ReplaceAllString(name, "") }

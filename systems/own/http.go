@@ -21,7 +21,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/functions"
-	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/internal/suggest"
 )
 
 // requests define how to use a service over HTTP, if the file has no client program:
@@ -64,7 +64,7 @@ func (f *file) requests(n *yaml.Node) error {
 			return err
 		}
 		if !slices.Contains(operations, key.Value) {
-			return f.fail(key.Line, "no request or place %q: expected value, version, headers, %s", key.Value, systems.Either(operations))
+			return f.fail(key.Line, "no request or place %q; %s", key.Value, suggest.Among(key.Value, append([]string{"value", "version", "headers"}, operations...)))
 		}
 		if !request.MatchString(value.Value) {
 			return f.fail(value.Line, "expected a request, such as GET /kv/${key}, found %s", found(value))

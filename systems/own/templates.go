@@ -9,8 +9,8 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/stalemate-io/stalemate/internal/suggest"
 	"github.com/stalemate-io/stalemate/places"
-	"github.com/stalemate-io/stalemate/systems"
 )
 
 // templates are an experiment that runs at once, and its client in several languages.
@@ -72,5 +72,5 @@ func Init(dir, language string) ([]string, error) {
 			os.WriteFile(filepath.Join(dir, c.file), client, 0o666))
 		return []string{ExperimentFile, c.file}, err
 	}
-	return nil, fmt.Errorf("no language %q: expected %s", language, systems.Either(Languages()))
+	return nil, fmt.Errorf("no language %q; %s", language, suggest.Among(language, Languages()))
 }

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"path"
 	"strings"
+
+	"github.com/stalemate-io/stalemate/internal/suggest"
 )
 
 //go:embed *.txt
@@ -23,11 +25,11 @@ func Names() []string {
 	return names
 }
 
-// Load returns a scenario by its name. The error for an unknown name lists all names.
+// Load returns a scenario by its name.
 func Load(name string) (*Scenario, error) {
 	text, err := files.ReadFile(name + ".txt")
 	if err != nil {
-		return nil, fmt.Errorf("no scenario %q; expected one of %s", name, strings.Join(Names(), ", "))
+		return nil, fmt.Errorf("no scenario %q; %s", name, suggest.Listed(name, Names(), "stalemate lab scenario list"))
 	}
 	return Parse(name, string(text))
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/suggest"
 )
 
 // Engine is a method of deciding linearizability.
@@ -187,7 +188,7 @@ func (o Options) Exceeded(ctx context.Context, held int64) string {
 // validate returns an error for options that no engine supports.
 func (o Options) validate() error {
 	if !slices.Contains(engines(), o.Engine) {
-		return fmt.Errorf("unknown engine %q; expected one of %s, %s, %s, %s", o.Engine, EngineAuto, EngineFast, EngineWindowed, EnginePorcupine)
+		return fmt.Errorf("unknown engine %q; %s", o.Engine, suggest.Among(string(o.Engine), engines()))
 	}
 	return nil
 }

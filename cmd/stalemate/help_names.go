@@ -1,0 +1,94 @@
+package main
+
+import (
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/formats"
+	"github.com/stalemate-io/stalemate/systems/own"
+)
+
+// addListsOfNames adds the help pages to which errors refer if a list is too long for them.
+func addListsOfNames(root *cobra.Command) {
+	for _, page := range []struct {
+		name, about string
+		text        func() string
+	}{
+		{"levels", "The consistency levels", listLevels},
+		{"models", "The models of histories", listModels},
+		{"anomalies", "The kinds of anomaly", listAnomalies},
+		{"fields", "The roles of fields in a history", listRoles},
+		{"settings", "The keys of an experiment file", listSettings},
+	} {
+		c := &cobra.Command{Use: page.name, Short: page.about}
+		c.SetHelpFunc(func(c *cobra.Command, args []string) {
+			c.Long = page.text() // only now, to keep the start of other commands quick
+			root.HelpFunc()(c, args)
+		})
+		root.AddCommand(c)
+	}
+}
+
+// nameColumn is where the descriptions of models and anomalies begin.
+const nameColumn = 26
+
+func listLevels() string {
+	text := `--require, a policy and the reads of an experiment file take a level.
+docs/verdict.md defines them. The model of a history decides which levels apply.`
+	for _, subject := range []checker.Subject{checker.OfObjects, checker.OfTransactions, checker.OfMessages, checker.OfCoordination} {
+		levels := slices.DeleteFunc(checker.Levels(), func(l checker.Level) bool {
+			return !slices.ContainsFunc(checker.Models(), func(m checker.Model) bool { return m.Subject() == subject && m.Ask(l) == nil })
+		})
+		text += section("Levels of "+string(subject), onePerLine(levels))
+	}
+	return text
+}
+
+func listModels() string {
+	var lines []string
+	for _, m := range checker.Models() {
+		lines = append(lines, listed(m.String(), string(m.Subject()), nameColumn))
+	}
+	return `--model takes a model. Without it, the model is detected from the operations.
+docs/histories.md lists the operations of each.` + section("Models, and what they are about", lines)
+}
+
+func listAnomalies() string {
+	var lines []string
+	for _, kind := range checker.Kinds() {
+		lines = append(lines, listed(string(kind), kind.Title(), nameColumn))
+	}
+	return `Verdicts name anomalies by their kind, and so does "allow" in a policy.
+docs/verdict.md explains them.` + section("Kinds of anomaly", lines)
+}
+
+func listRoles() string {
+	return `--field ROLE=NAME, and "field" in a mapping file, say which field has a role.
+docs/check-a-history.md explains them.` + section("Roles", onePerLine(formats.Roles()))
+}
+
+// onePerLine returns a line for each name.
+func onePerLine[S ~string](names []S) (lines []string) {
+	for _, name := range names {
+		lines = append(lines, "  "+string(name))
+	}
+	return lines
+}
+
+func listSettings() string {
+	keys := own.Keys()
+	var flags []string
+	x := experiment.New(&own.System{})
+	for _, s := range x.Settings() {
+		if !slices.Contains(keys, s.Name) {
+			flags = append(flags, s.Name)
+		}
+	}
+	slices.Sort(flags)
+	return `An experiment file describes a system, and may set the flags of "stalemate run".
+docs/own-system.md explains the keys, and "stalemate init" writes an example.` +
+		section("Keys that describe the system", onePerLine(keys)) + section("Keys that set a flag", onePerLine(flags))
+}
