@@ -3,7 +3,9 @@
 // explains, a kind of anomaly that was not there before.
 //
 // Runs against real clusters are never alike, so numbers are compared with a
-// tolerance and answers are not: a level either holds or does not.
+// tolerance and answers are not: a level either holds or does not. A baseline of
+// several runs shows how much both vary. The new verdict is compared with each of
+// them (diff.go), and the results are merged (baseline.go).
 package diff
 
 import (
@@ -32,6 +34,8 @@ const (
 	Better Trend = "better"
 	Same   Trend = "same"
 	Open   Trend = "unknown"
+	// Unpromised is a change that does not count with Options.LevelsOnly.
+	Unpromised Trend = "unpromised"
 )
 
 // Change is one thing that both verdicts speak of.
@@ -43,7 +47,23 @@ type Change struct {
 	Old   string `json:"old"`
 	New   string `json:"new"`
 	Trend Trend  `json:"trend"`
+
+	// amount is the number that Old shows, unless there is no unit.
+	amount float64
+	unit   unit
 }
+
+// unit is what the values of a change measure.
+type unit int
+
+const (
+	noUnit unit = iota
+	milliseconds
+	occurrences
+)
+
+// OfStaleness reports whether the change is one of staleness.
+func (c Change) OfStaleness() bool { return c.unit == milliseconds }
 
 // Diff is all that was compared.
 type Diff struct {
@@ -51,11 +71,19 @@ type Diff struct {
 	// better where anything is, else the same.
 	Trend   Trend    `json:"trend"`
 	Changes []Change `json:"changes"`
+	// Runs counts the verdicts of the baseline.
+	Runs int `json:"baseline_runs"`
 }
 
-// Between compares an old verdict with a new one.
-func Between(old, new *checker.Verdict, t Tolerance) *Diff {
-	d := &Diff{Changes: []Change{}}
+// pair collects the changes from one verdict to another.
+type pair struct {
+	Options
+	changes []Change
+}
+
+// between compares an old verdict with a new one.
+func between(old, new *checker.Verdict, o Options) []Change {
+	d := &pair{Options: o}
 	olds, news := paths(old), paths(new)
 	if len(old.Paths) < 2 && len(new.Paths) < 2 && len(old.Paths) != len(new.Paths) {
 		olds, news = only(olds), only(news)
@@ -68,11 +96,11 @@ func Between(old, new *checker.Verdict, t Tolerance) *Diff {
 	}
 	slices.Sort(names)
 	for _, name := range names {
-		d.path(name, olds, news, t)
+		d.path(name, olds, news)
 	}
 	d.log(old, new)
-	d.Trend = d.worst()
-	return d
+	d.lost(old.Lost, new.Lost)
+	return d.changes
 }
 
 // paths returns the verdicts of all read paths, or the whole under the empty
@@ -92,16 +120,24 @@ func only(paths map[string]*checker.Verdict) map[string]*checker.Verdict {
 	return paths
 }
 
-func (d *Diff) add(path, what, old, new string, trend Trend) {
-	d.Changes = append(d.Changes, Change{path, what, old, new, trend})
+func (d *pair) add(path, what, old, new string, trend Trend) {
+	d.changes = append(d.changes, Change{Path: path, What: what, Old: old, New: new, Trend: trend})
 }
 
-func (d *Diff) path(name string, olds, news map[string]*checker.Verdict, t Tolerance) {
+// counted returns the trend of a level or a kind, which may not count.
+func (d *pair) counted(trend Trend, counts bool) Trend {
+	if d.LevelsOnly && !counts && trend != Same {
+		return Unpromised
+	}
+	return trend
+}
+
+func (d *pair) path(name string, olds, news map[string]*checker.Verdict) {
 	old, new := olds[name], news[name]
 	switch {
 	case name == checker.Together && (old == nil || new == nil) && len(olds) > 1 && len(news) > 1:
 		for _, l := range []checker.Level{checker.Linearizable, checker.OrderedLag} {
-			d.answer(name, string(l), together(olds, l), together(news, l))
+			d.answer(name, string(l), together(olds, l), together(news, l), sides{old, new}.countsLevel(l))
 		}
 		return
 	case old == nil:
@@ -110,25 +146,27 @@ func (d *Diff) path(name string, olds, news map[string]*checker.Verdict, t Toler
 	case new == nil:
 		d.add(name, "read path", "read", "not read", Open)
 		return
+	case old.Reads > 0 && new.Reads == 0:
+		d.add(name, "read path", "read", "not read", Open)
 	}
 	d.levels(name, "", old, new)
-	if m, _ := checker.ParseModel(new.Model); m.Subject() != checker.OfMessages { // where staleness means nothing
-		d.staleness(name, old, new, t)
+	if !d.LevelsOnly && subjectOf(new) != checker.OfMessages { // where staleness means nothing
+		d.staleness(name, old, new)
 	}
-	d.kinds(name, old.AnomalyCounts, new.AnomalyCounts)
+	d.kinds(name, old.AnomalyCounts, new.AnomalyCounts, sides{old, new})
 }
 
-func (d *Diff) staleness(name string, old, new *checker.Verdict, t Tolerance) {
-	d.quantile(name, "staleness p50", old, new, t, func(s checker.Spread) float64 { return s.P50 })
-	d.quantile(name, "staleness p99", old, new, t, func(s checker.Spread) float64 { return s.P99 })
-	d.quantile(name, "staleness max", old, new, t, func(s checker.Spread) float64 { return s.Max })
+func (d *pair) staleness(name string, old, new *checker.Verdict) {
+	d.quantile(name, "staleness p50", old, new, func(s checker.Spread) float64 { return s.P50 })
+	d.quantile(name, "staleness p99", old, new, func(s checker.Spread) float64 { return s.P99 })
+	d.quantile(name, "staleness max", old, new, func(s checker.Spread) float64 { return s.Max })
 }
 
 // levels compares which levels held; how is added to their names.
-func (d *Diff) levels(path, how string, old, new *checker.Verdict) {
+func (d *pair) levels(path, how string, old, new *checker.Verdict) {
 	for _, l := range checker.Levels() {
 		if l != checker.None && (old.Levels[l] != "" || new.Levels[l] != "") {
-			d.answer(path, string(l)+how, old.Levels[l], new.Levels[l])
+			d.answer(path, string(l)+how, old.Levels[l], new.Levels[l], sides{old, new}.countsLevel(l))
 		}
 	}
 }
@@ -151,7 +189,7 @@ func together(paths map[string]*checker.Verdict, l checker.Level) checker.Answer
 // answer compares whether a level held. What an undecided answer hides is not
 // known, so that nothing can be said but where a proof is there: broken now,
 // and not known to be so before.
-func (d *Diff) answer(path, what string, old, new checker.Answer) {
+func (d *pair) answer(path, what string, old, new checker.Answer, counts bool) {
 	trend := Same
 	switch {
 	case old == new && old != checker.Undecided:
@@ -162,7 +200,7 @@ func (d *Diff) answer(path, what string, old, new checker.Answer) {
 	default:
 		trend = Open
 	}
-	d.add(path, what, word(old), word(new), trend)
+	d.add(path, what, word(old), word(new), d.counted(trend, counts))
 }
 
 func word(a checker.Answer) string {
@@ -174,7 +212,7 @@ func word(a checker.Answer) string {
 
 // quantile compares the staleness of reads. Quantiles are those of the stale
 // reads; where none was stale they are zero.
-func (d *Diff) quantile(path, what string, old, new *checker.Verdict, t Tolerance, of func(checker.Spread) float64) {
+func (d *pair) quantile(path, what string, old, new *checker.Verdict, of func(checker.Spread) float64) {
 	a, b := of(old.StalenessMS), of(new.StalenessMS)
 	shown := func(v *checker.Verdict, x float64) string {
 		switch {
@@ -191,12 +229,12 @@ func (d *Diff) quantile(path, what string, old, new *checker.Verdict, t Toleranc
 	switch {
 	case !old.Measured || !new.Measured || untimed(old, a) || untimed(new, b):
 		trend = Open
-	case b > t.limit(a):
+	case b > d.Tolerance.limit(a):
 		trend = Worse
-	case a > t.limit(b):
+	case a > d.Tolerance.limit(b):
 		trend = Better
 	}
-	d.add(path, what, shown(old, a), shown(new, b), trend)
+	d.changes = append(d.changes, Change{path, what, shown(old, a), shown(new, b), trend, a, milliseconds})
 }
 
 // untimed reports whether staleness is 0 only because the stale reads have no times.
@@ -210,7 +248,7 @@ func (t Tolerance) limit(x float64) float64 {
 // kinds compares which kinds of anomalies there were. How often depends on how
 // long a run was and counts for nothing, and that reads were stale is told by
 // their staleness.
-func (d *Diff) kinds(path string, old, new map[checker.Kind]int) {
+func (d *pair) kinds(path string, old, new map[checker.Kind]int, of sides) {
 	all := map[checker.Kind]bool{}
 	for _, counts := range []map[checker.Kind]int{old, new} {
 		for kind, n := range counts {
@@ -227,13 +265,35 @@ func (d *Diff) kinds(path string, old, new map[checker.Kind]int) {
 		case new[kind] == 0:
 			trend = Better
 		}
-		d.add(path, string(kind), fmt.Sprint(old[kind]), fmt.Sprint(new[kind]), trend)
+		d.count(path, string(kind), old[kind], new[kind], d.counted(trend, of.countsKind(kind)))
+	}
+}
+
+func (d *pair) count(path, what string, old, new int, trend Trend) {
+	d.changes = append(d.changes, Change{path, what, fmt.Sprint(old), fmt.Sprint(new), trend, float64(old), occurrences})
+}
+
+// lost compares whether acknowledged writes were lost. As with anomalies, it does not matter how many.
+func (d *pair) lost(old, new *checker.Lost) {
+	const what = "lost writes"
+	switch {
+	case (old == nil || old.Writes == 0) && (new == nil || new.Writes == 0):
+	case old == nil:
+		d.add("", what, "not known", fmt.Sprint(new.Writes), Open)
+	case new == nil:
+		d.add("", what, fmt.Sprint(old.Writes), "not known", Open)
+	case old.Writes == 0:
+		d.count("", what, old.Writes, new.Writes, Worse)
+	case new.Writes == 0:
+		d.count("", what, old.Writes, new.Writes, Better)
+	default:
+		d.count("", what, old.Writes, new.Writes, Same)
 	}
 }
 
 // log compares how the system's own log contradicts the clients, and which levels hold with
 // the outcomes that it tells.
-func (d *Diff) log(old, new *checker.Verdict) {
+func (d *pair) log(old, new *checker.Verdict) {
 	a, b := completed(old), completed(new)
 	if a != old || b != new {
 		olds, news := paths(a), paths(b)
@@ -249,10 +309,10 @@ func (d *Diff) log(old, new *checker.Verdict) {
 		known := map[bool]string{true: "not known", false: "known"}
 		d.add("", "the system's own log", known[old.WithLog == nil], known[new.WithLog == nil], Open)
 		if new.WithLog != nil {
-			d.kinds("", nil, new.WithLog.AnomalyCounts)
+			d.kinds("", nil, new.WithLog.AnomalyCounts, sides{old, new})
 		}
 	default:
-		d.kinds("", old.WithLog.AnomalyCounts, new.WithLog.AnomalyCounts)
+		d.kinds("", old.WithLog.AnomalyCounts, new.WithLog.AnomalyCounts, sides{old, new})
 	}
 }
 

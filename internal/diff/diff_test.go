@@ -117,7 +117,7 @@ func TestBetween(t *testing.T) {
 		"a verdict of an older format, which lacks some answers":   {verdict(), verdict(level(checker.OrderedLag, "")), Open},
 	} {
 		t.Run(name, func(t *testing.T) {
-			d := Between(test.old, test.new, Tolerance{Share: 0.25, Floor: 5 * time.Millisecond})
+			d := Against(of(test.old), test.new, Options{Tolerance: Tolerance{Share: 0.25, Floor: 5 * time.Millisecond}})
 			if d.Trend != test.trend {
 				t.Errorf("%s, expected %s: %+v", d.Trend, test.trend, d.Changes)
 			}
@@ -138,7 +138,7 @@ func TestWorseTurnedRoundIsBetter(t *testing.T) {
 			)
 		}
 		old, new := any("old"), any("new")
-		there, back := Between(old, new, Tolerance{Share: 0.25}), Between(new, old, Tolerance{Share: 0.25})
+		there, back := Against(of(old), new, Options{Tolerance: Tolerance{Share: 0.25}}), Against(of(new), old, Options{Tolerance: Tolerance{Share: 0.25}})
 		for i, c := range there.Changes {
 			if back.Changes[i].Trend != round[c.Trend] {
 				t.Errorf("%+v one way, %+v the other", c, back.Changes[i])

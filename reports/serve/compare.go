@@ -67,8 +67,8 @@ func (s *Server) compare(w http.ResponseWriter, r *http.Request) error {
 	return show(w, "compare.tmpl", v)
 }
 
-// rank orders the classes from best to worst.
-var rank = map[checker.Class]int{checker.ClassLinearizable: 0, checker.ClassOrderedLag: 1, checker.ClassUndecided: 2, checker.ClassDivergent: 3}
+// rank orders the decided classes from best to worst.
+var rank = map[checker.Class]int{checker.ClassLinearizable: 0, checker.ClassOrderedLag: 1, checker.ClassDivergent: 2}
 
 // sentence returns what changed.
 func (v *compareView) sentence() string {
@@ -80,6 +80,8 @@ func (v *compareView) sentence() string {
 		return fmt.Sprintf("Both runs are judged %s, and in both %s.", reports.VerdictWord(a), fateOf(a).Clause())
 	case a.Verdict == b.Verdict:
 		return fmt.Sprintf("Both runs are judged %s; on the left %s, on the right %s.", reports.VerdictWord(a), fateOf(a).Clause(), fateOf(b).Clause())
+	case a.Verdict == checker.ClassUndecided || b.Verdict == checker.ClassUndecided:
+		return fmt.Sprintf("The left run is judged %s, the right run %s, so it is not known which is better.", reports.VerdictWord(a), reports.VerdictWord(b))
 	case rank[b.Verdict] > rank[a.Verdict]:
 		return fmt.Sprintf("The left run is judged %s, the right run %s, which is worse.", reports.VerdictWord(a), reports.VerdictWord(b))
 	}
