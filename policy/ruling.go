@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/suggest"
 )
 
 // Ruling is the result of checking a verdict against a policy, or against its own
@@ -173,17 +174,34 @@ func (r *Ruling) settle() {
 	}
 }
 
-// missing reports requirements for read paths that the history does not have.
+// missing reports requirements for read paths that the history does not have, and for a system
+// whose name is nearly that of the history's.
 func (j *judge) missing(v *checker.Verdict) {
 	have := slices.Concat(paths(v), pathsIn(j.judged), []string{Every, checker.Together})
 	for _, system := range slices.Compact([]string{j.system, Every}) {
 		for _, path := range slices.Sorted(maps.Keys(j.policy.Require[system])) {
 			if !slices.Contains(have, path) {
-				j.ruling.Notes = append(j.ruling.Notes, fmt.Sprintf("%s:%d: there were no reads on the path %s, so its requirement was not checked",
-					j.policy.Name, j.policy.Require[system][path].Line, path))
+				j.ruling.Notes = append(j.ruling.Notes, fmt.Sprintf("%s:%d: there were no reads on the path %s, so its requirement was not checked%s",
+					j.policy.Name, j.policy.Require[system][path].Line, path, perhaps(path, have)))
 			}
 		}
 	}
+	if j.policy.Require[j.system] != nil {
+		return
+	}
+	for _, system := range slices.Sorted(maps.Keys(j.policy.Require)) {
+		if question := perhaps(system, []string{j.system}); question != "" {
+			j.ruling.Notes = append(j.ruling.Notes, fmt.Sprintf("%s: the requirements of the system %s were not checked%s", j.policy.Name, system, question))
+		}
+	}
+}
+
+// perhaps returns the end of a note about a name that may be a slip, or "".
+func perhaps(name string, known []string) string {
+	if meant := suggest.Closest(name, known); meant != "" {
+		return "; " + suggest.Question(meant)
+	}
+	return ""
 }
 
 // rank orders answers from best to worst.

@@ -9,6 +9,8 @@ import (
 	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/internal/formats"
 	"github.com/stalemate-io/stalemate/systems/own"
+	"github.com/stalemate-io/stalemate/toys/kraft"
+	"github.com/stalemate-io/stalemate/toys/push"
 )
 
 // addListsOfNames adds the help pages to which errors refer if a list is too long for them.
@@ -21,6 +23,7 @@ func addListsOfNames(root *cobra.Command) {
 		{"models", "The models of histories", listModels},
 		{"anomalies", "The kinds of anomaly", listAnomalies},
 		{"fields", "The roles of fields in a history", listRoles},
+		{"guards", "The protections of push and kraft", listGuards},
 		{"settings", "The keys of an experiment file", listSettings},
 	} {
 		c := &cobra.Command{Use: page.name, Short: page.about}
@@ -68,6 +71,12 @@ docs/verdict.md explains them.` + section("Kinds of anomaly", lines)
 func listRoles() string {
 	return `--field ROLE=NAME, and "field" in a mapping file, say which field has a role.
 docs/check-a-history.md explains them.` + section("Roles", onePerLine(formats.Roles()))
+}
+
+func listGuards() string {
+	return `--guards-off and --guards-on switch protections of the simulated control planes.
+"stalemate lab guards" shows what they prevent.` + section("Guards of push", onePerLine(push.GuardNames())) +
+		section("Guards of kraft", onePerLine(kraft.GuardNames())) + section("Optional guards of kraft", onePerLine(kraft.ExtraGuardNames()))
 }
 
 // onePerLine returns a line for each name.

@@ -129,6 +129,7 @@ func TestTheCommandSuggestsOneName(t *testing.T) {
 		{"run zookeeper --engine fsat", "", "fast"},
 		{"run zookeeper --fualts kill", "", "--faults"},
 		{"run push --trouble strom", "", "storm"},
+		{"run kraft --guards-off quorum-confrim", "", "quorum-confirm"},
 		{"run FILE", system + "fualts: kill", "faults"},
 		{"run FILE", system + "reads: {any: none}\nfaults: kill-ndoe", "kill-node"},
 		{"run FILE", system + "reads: {any: orderd-lag}", "ordered-lag"},
@@ -174,9 +175,25 @@ func TestALongListGivesWayToACommandThatPrintsIt(t *testing.T) {
 			t.Errorf("stalemate %s: exit code %d, no %s in\n%s", see[1], code, name, list)
 		}
 	}
-	for page, name := range map[string]string{"settings": "fault-every", "anomalies": "regress"} {
+	for page, name := range map[string]string{"settings": "fault-every", "anomalies": "regress", "guards": "quorum-confirm"} {
 		if list, code := stalemate(t, "", "help", page); code != exitHolds || !strings.Contains(list, name) {
 			t.Errorf("stalemate help %s: exit code %d, no %s in\n%s", page, code, name, list)
+		}
+	}
+}
+
+// A policy may name systems and paths that a run does not have, so these slips get only a note.
+func TestAPolicyNotesASlipInASystemOrAPath(t *testing.T) {
+	t.Parallel()
+	run := recorded(t, allHeld).Dir
+	for require, meant := range map[string]string{"{zookeper: {get: none}}": "zookeeper", "{zookeeper: {gte: none}}": "get"} {
+		file := filepath.Join(t.TempDir(), "policy.yaml")
+		if err := os.WriteFile(file, []byte("version: 1\nrequire: "+require), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		out, _ := stalemate(t, "", "check", run, "--policy", file)
+		if !strings.Contains(strings.Join(strings.Fields(out), " "), "not checked; did you mean "+meant+"?") {
+			t.Errorf("%s: %s", require, out)
 		}
 	}
 }

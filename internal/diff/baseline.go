@@ -20,12 +20,15 @@ type Options struct {
 // Against compares a new verdict with a baseline of at least one. Something is worse if it is worse than
 // in every run of the baseline that knows it, and better if it is better than in each of them.
 func Against(baseline []*checker.Verdict, new *checker.Verdict, o Options) *Diff {
-	type subject struct{ path, what string }
+	type subject struct {
+		path, what string
+		ofKind     bool // some kinds have the name of a level
+	}
 	var subjects []subject
 	changes := map[subject][]Change{}
 	for _, old := range baseline {
 		for _, c := range between(old, new, o) {
-			s := subject{c.Path, c.What}
+			s := subject{c.Path, c.What, c.ofKind}
 			if changes[s] == nil {
 				subjects = append(subjects, s)
 			}

@@ -99,6 +99,19 @@ func TestTheBaselineIsShownAsARange(t *testing.T) {
 	}
 }
 
+func TestALevelAndTheKindOfItsNameStayApart(t *testing.T) {
+	d := Against(of(verdict()), verdict(broken(checker.MonotonicReads), kind("monotonic-reads", 3)), usual)
+	var olds []string
+	for _, c := range d.Changes {
+		if c.Trend == Worse {
+			olds = append(olds, c.Old)
+		}
+	}
+	if !slices.Equal(olds, []string{"holds", "0"}) {
+		t.Errorf("got %+v", d.Changes)
+	}
+}
+
 func TestARunIsTheSameAsABaselineThatHasIt(t *testing.T) {
 	run := rapid.Custom(func(t *rapid.T) *checker.Verdict {
 		edits := []edit{regressing, broken(checker.MonotonicReads), kind("fork", 1), promising(checker.OrderedLag), worst(900), worst(20)}

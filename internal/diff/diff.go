@@ -51,6 +51,7 @@ type Change struct {
 	// amount is the number that Old shows, unless there is no unit.
 	amount float64
 	unit   unit
+	ofKind bool
 }
 
 // unit is what the values of a change measure.
@@ -234,7 +235,7 @@ func (d *pair) quantile(path, what string, old, new *checker.Verdict, of func(ch
 	case a > d.Tolerance.limit(b):
 		trend = Better
 	}
-	d.changes = append(d.changes, Change{path, what, shown(old, a), shown(new, b), trend, a, milliseconds})
+	d.changes = append(d.changes, Change{Path: path, What: what, Old: shown(old, a), New: shown(new, b), Trend: trend, amount: a, unit: milliseconds})
 }
 
 // untimed reports whether staleness is 0 only because the stale reads have no times.
@@ -265,12 +266,16 @@ func (d *pair) kinds(path string, old, new map[checker.Kind]int, of sides) {
 		case new[kind] == 0:
 			trend = Better
 		}
-		d.count(path, string(kind), old[kind], new[kind], d.counted(trend, of.countsKind(kind)))
+		c := countChange(string(kind), old[kind], new[kind], d.counted(trend, of.countsKind(kind)))
+		c.Path = path
+		c.ofKind = true
+		d.changes = append(d.changes, c)
 	}
 }
 
-func (d *pair) count(path, what string, old, new int, trend Trend) {
-	d.changes = append(d.changes, Change{path, what, fmt.Sprint(old), fmt.Sprint(new), trend, float64(old), occurrences})
+// countChange returns the change of how often something occurred.
+func countChange(what string, old, new int, trend Trend) Change {
+	return Change{What: what, Old: fmt.Sprint(old), New: fmt.Sprint(new), Trend: trend, amount: float64(old), unit: occurrences}
 }
 
 // lost compares whether acknowledged writes were lost. As with anomalies, it does not matter how many.
@@ -283,11 +288,11 @@ func (d *pair) lost(old, new *checker.Lost) {
 	case new == nil:
 		d.add("", what, fmt.Sprint(old.Writes), "not known", Open)
 	case old.Writes == 0:
-		d.count("", what, old.Writes, new.Writes, Worse)
+		d.changes = append(d.changes, countChange(what, old.Writes, new.Writes, Worse))
 	case new.Writes == 0:
-		d.count("", what, old.Writes, new.Writes, Better)
+		d.changes = append(d.changes, countChange(what, old.Writes, new.Writes, Better))
 	default:
-		d.count("", what, old.Writes, new.Writes, Same)
+		d.changes = append(d.changes, countChange(what, old.Writes, new.Writes, Same))
 	}
 }
 

@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/stalemate-io/stalemate/checker"
 )
 
 // schema is the part of JSON Schema that schema.json uses.
@@ -110,7 +112,11 @@ func TestTheSchemaAgreesWithTheParser(t *testing.T) {
 	}
 	var promises schema
 	must(t, json.Unmarshal(s.Properties["reads"].AdditionalProperties, &promises))
-	if got, want := slices.Sorted(slices.Values(promises.Enum)), slices.Sorted(slices.Values(levels())); !slices.Equal(got, want) {
+	var levels []string
+	for _, l := range checker.Levels() {
+		levels = append(levels, string(l))
+	}
+	if got, want := slices.Sorted(slices.Values(promises.Enum)), slices.Sorted(slices.Values(levels)); !slices.Equal(got, want) {
 		t.Errorf("schema.json has the promises %v, and there are %v", got, want)
 	}
 	whole := aNode + aClient + aRead

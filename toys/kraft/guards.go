@@ -2,8 +2,8 @@ package kraft
 
 import (
 	"fmt"
-	"strings"
 
+	"github.com/stalemate-io/stalemate/internal/suggest"
 	"github.com/stalemate-io/stalemate/toys/kraft/raft"
 )
 
@@ -77,7 +77,7 @@ func names(list []guard) []string {
 	return out
 }
 
-// Set switches a guard by name. The error for an unknown name lists all names.
+// Set switches a guard by name.
 func (g *Guards) Set(name string, on bool) error {
 	for _, list := range [][]guard{guards, extras} {
 		for _, s := range list {
@@ -87,8 +87,8 @@ func (g *Guards) Set(name string, on bool) error {
 			}
 		}
 	}
-	return fmt.Errorf("kraft has no guard %q: expected one of %s",
-		name, strings.Join(append(GuardNames(), ExtraGuardNames()...), ", "))
+	return fmt.Errorf("kraft has no guard %q; %s",
+		name, suggest.Listed(name, append(GuardNames(), ExtraGuardNames()...), "stalemate help guards"))
 }
 
 func (g Guards) raft() raft.Guards {

@@ -1,6 +1,10 @@
 package push
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/stalemate-io/stalemate/internal/suggest"
+)
 
 // Guards are the protections that can be switched off. Each prevents a known bug of Kafka.
 // In the zero value all are off; see [AllGuards].
@@ -88,7 +92,7 @@ func GuardNames() []string {
 	return names
 }
 
-// Set switches a guard by name. The error for an unknown name lists all names.
+// Set switches a guard by name.
 func (g *Guards) Set(name string, on bool) error {
 	for _, e := range guardTable {
 		if e.name == name {
@@ -96,5 +100,5 @@ func (g *Guards) Set(name string, on bool) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("push has no guard %q; it has %q", name, GuardNames())
+	return fmt.Errorf("push has no guard %q; %s", name, suggest.Listed(name, GuardNames(), "stalemate help guards"))
 }

@@ -112,8 +112,8 @@ func TestGuardsAreSwitchedByName(t *testing.T) {
 			t.Errorf("switching %s on again gives %+v, %v", name, off, err)
 		}
 	}
-	if err := on.Set("seat-belt", false); err == nil || !strings.Contains(err.Error(), "leader-epoch-check") {
-		t.Errorf("an unknown guard gives %v, want an error that lists the known ones", err)
+	if err := on.Set("seat-belt", false); err == nil || !strings.Contains(err.Error(), "stalemate help guards") {
+		t.Errorf("an unknown guard gives %v, want an error that says where to find the known ones", err)
 	}
 	names := slices.Clone(GuardNames())
 	slices.Sort(names)
