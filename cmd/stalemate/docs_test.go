@@ -70,7 +70,7 @@ func commandIn(line string) (words []string, is bool) {
 	for _, prefix := range []string{"stalemate ", "bin/stalemate "} {
 		if rest, ok := strings.CutPrefix(line, prefix); ok {
 			for _, w := range wordOfShell.FindAllString(rest, -1) {
-				if w == "\\" || w == "|" || w == "&&" || w == ";" || strings.HasPrefix(w, ">") || strings.HasPrefix(w, "#") {
+				if w == "\\" || w == "|" || w == "||" || w == "&&" || w == ";" || strings.HasPrefix(w, ">") || strings.HasPrefix(w, "#") {
 					break
 				}
 				w, _, _ = strings.Cut(strings.Trim(w, `"'`), "|") // of alternatives the first
