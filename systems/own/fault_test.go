@@ -52,7 +52,7 @@ func TestAFaultSaysWhatItDoes(t *testing.T) {
 			t.Errorf("%q: found %q, expected %q", key, got, want)
 		}
 	}
-	if _, err := read(t, fmt.Sprintf(file, ", traits: [kill]")); err == nil || !strings.Contains(err.Error(), `cuts or removes, found "kill"`) {
+	if _, err := read(t, fmt.Sprintf(file, ", traits: [kill]")); err == nil || !strings.Contains(err.Error(), "did you mean kills?") {
 		t.Errorf("an unknown trait: %v", err)
 	}
 }

@@ -36,7 +36,10 @@ func (s *System) Unknown(g Given, settings []string) error {
 func (s *System) Wrong(g Given, setting systems.Setting) error {
 	expected := map[string]string{"int": "a whole number", "float": "a number", "duration": "a duration, such as 30s"}[setting.Type()]
 	if setting.Of != nil {
-		return s.fail(g.Line, "%s: no value %q; %s", g.Name, g.Value, suggest.Among(g.Value, setting.Of))
+		expected = suggest.Either(setting.Of)
+	}
+	if meant := suggest.Closest(g.Value, setting.Of); meant != "" {
+		return s.fail(g.Line, "%s: no value %q; %s", g.Name, g.Value, suggest.Question(meant))
 	}
 	return s.fail(g.Line, "%s: expected %s, found %q", g.Name, expected, g.Value)
 }
