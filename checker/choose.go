@@ -8,6 +8,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/functions"
+	"github.com/stalemate-io/stalemate/internal/suggest"
 )
 
 // chooseModel returns the requested specification, or the one that the functions of the
@@ -110,10 +111,10 @@ func chooseOwn(h *histories.History, used []bool) (Model, error) {
 	}
 	for _, name := range functions {
 		if !known[name] {
-			return Model{}, fmt.Errorf("no model has operations called %q; the models are %s", name, names(Models()))
+			return Model{}, fmt.Errorf("no model has operations called %q; %s", name, similarFunction(name))
 		}
 	}
-	return Model{}, fmt.Errorf("no model has all of the operations %q; the models are %s", functions, names(Models()))
+	return Model{}, fmt.Errorf("no model has all of the operations %q; %s", functions, suggest.See(modelsCommand))
 }
 
 // modelled reports whether a basic model has the function: one that is not written as a Definition.

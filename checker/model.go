@@ -6,6 +6,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/functions"
 	"github.com/stalemate-io/stalemate/internal/suggest"
 )
 
@@ -13,6 +14,18 @@ import (
 // history is a separate object. The zero Model means the one that the functions in the
 // history suggest. To define your own model, see NewModel.
 type Model struct{ d *descriptor }
+
+// modelsCommand lists the models.
+const modelsCommand = "stalemate help models"
+
+// similarFunction returns the end of an error about a function that no model has.
+func similarFunction(name string) string {
+	known := functions.Names(functions.All()...)
+	if slices.Contains(known, name) {
+		return suggest.See(modelsCommand)
+	}
+	return suggest.Or(name, known, suggest.See(modelsCommand))
+}
 
 // ParseModel returns the model with the given name; "" means the zero Model.
 func ParseModel(name string) (Model, error) {
@@ -24,7 +37,7 @@ func ParseModel(name string) (Model, error) {
 	for _, m := range Models() {
 		known = append(known, m.String())
 	}
-	return Model{}, fmt.Errorf("unknown model %q; %s", name, suggest.Listed(name, known, "stalemate help models"))
+	return Model{}, fmt.Errorf("unknown model %q; %s", name, suggest.Listed(name, known, modelsCommand))
 }
 
 func (m Model) String() string { return m.described().name }

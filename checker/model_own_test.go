@@ -65,7 +65,7 @@ func TestWhatAModelRefuses(t *testing.T) {
 		{`acquire nil 1; release 1.5`, "expected a release to have its token", checker.FencedLock},
 		{`read nil {:a 1 "a" 2}`, "one integer for each account", checker.Bank},
 		{`txn [[:w :x 1]] #{[:r :x nil]}`, "reads [:r key value] and writes", checker.Registers},
-		{`append 1; ack 1`, `no model has all of the operations ["append" "ack"]; the models are register, cas-register, `, checker.Model{}},
+		{`append 1; ack 1`, `no model has all of the operations ["append" "ack"]; see "stalemate help models"`, checker.Model{}},
 		{`append 1`, `model fenced-lock has no operation "append"`, checker.FencedLock},
 	} {
 		if _, err := checker.Check(inOrder(t, c.history), checker.Options{Model: c.model}); err == nil || !strings.Contains(err.Error(), c.want) {

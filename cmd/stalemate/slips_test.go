@@ -136,6 +136,7 @@ func TestTheCommandSuggestsOneName(t *testing.T) {
 		{"run FILE", system + "faults: [{name: a, braek: b}]", "break"},
 		{"run FILE", system + "reads: {any: none}\nworkload: regsiter", "register"},
 		{"check HISTORY --require linearisable", "", "linearizable"},
+		{"check HISTORY --function read=raed", "", "read"},
 		{"check HISTORY --model regsiter", "", "register"},
 		{"check HISTORY --format kafka-log", "", "kafka-logs"},
 		{"check HISTORY --report juint=x", "", "junit"},
