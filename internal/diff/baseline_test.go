@@ -34,6 +34,11 @@ func struck(name string, tookEffect, deposed bool) edit {
 	}
 }
 
+// reachingTheOldLeader comes after struck.
+func reachingTheOldLeader(v *checker.Verdict) {
+	v.Tested.LeaderChanges = []checker.LeaderChange{{Reads: 10}}
+}
+
 func of(verdicts ...*checker.Verdict) []*checker.Verdict { return verdicts }
 
 var usual = Options{Tolerance: Tolerance{Share: 0.25, Floor: 5 * time.Millisecond}}
@@ -76,6 +81,7 @@ func TestAgainst(t *testing.T) {
 		"another fault":                                   {of(verdict(cut)), verdict(struck("kill-leader", true, true)), Open, Open},
 		"a fault without effect":                          {of(verdict(cut)), verdict(struck("isolate-leader", false, false)), Open, Open},
 		"a leader that stayed":                            {of(verdict(cut), verdict(cut), verdict()), verdict(struck("isolate-leader", true, false)), Open, Open},
+		"no read at the deposed leader":                   {of(verdict(cut, reachingTheOldLeader)), verdict(cut), Open, Open},
 		"a fault that was never injected":                 {of(verdict()), verdict(func(v *checker.Verdict) { v.Warn(checker.CodeFaultMissed, "missed") }), Open, Open},
 		"worse without a fault":                           {of(verdict(lag, cut)), verdict(lag, regressing), Worse, Worse},
 	} {

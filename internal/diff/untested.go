@@ -80,6 +80,7 @@ func ordeals(baseline []*checker.Verdict) []ordeal {
 		ordeal{"every fault was injected", unwarned(checker.CodeFaultMissed, checker.CodeFaultUnplayed)},
 		ordeal{"writes resumed", unwarned(checker.CodeNeverResumed, checker.CodeNoRecoverySeen)},
 		ordeal{"a leader was deposed", deposed},
+		ordeal{"reads reached a deposed leader", readAtDeposed},
 	)
 }
 
@@ -96,6 +97,15 @@ func deposed(v *checker.Verdict) bool {
 	return slices.ContainsFunc(effective(v), func(f checker.TestedFault) bool {
 		return f.AimedAtLeader && f.LeaderChanged != nil && *f.LeaderChanged
 	})
+}
+
+// readAtDeposed reports whether stale-leader reads were tested after such a fault.
+func readAtDeposed(v *checker.Verdict) bool {
+	if !deposed(v) {
+		return false
+	}
+	reads, _ := v.Tested.OldLeaderReads()
+	return reads > 0
 }
 
 // unwarned returns a test for verdicts that have no warning with one of the codes.
