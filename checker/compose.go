@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
@@ -39,10 +40,11 @@ func (j *judgement) findings(promise Level) findings {
 	if j.set != nil {
 		v.Elements = &j.set.Elements
 	}
-	if failed := safely(func() { j.explain(v) }); failed != "" {
+	wrong := sync.OnceValue(func() []wrongRead { return j.wrongReads(j.stale.Stale, j.contradictoryReads()) })
+	if failed := safely(func() { j.explain(v, wrong) }); failed != "" {
 		v.Warn(CodeInternalError, "some anomalies are not shown: "+failed)
 	}
-	j.setEpisodes(v, j.stale.Stale, j.contradictoryReads())
+	j.setEpisodes(v, wrong)
 	j.warn(v)
 	describe := func(v *Verdict) string { return cmp.Or(reason, j.sentence(v)) }
 	return findings{evidence: v, describe: describe, bound: j.bound(), limited: j.linear.Answer == linear.Undecided}
@@ -92,8 +94,8 @@ func (j *judgement) bound() Answer {
 const maxAnomalies = 3
 
 // explain adds the anomalies, the most serious first.
-func (j *judgement) explain(v *Verdict) {
-	x := &explainer{h: j.h, faults: j.faults, gone: j.options.lost}
+func (j *judgement) explain(v *Verdict, wrong func() []wrongRead) {
+	x := &explainer{h: j.h, faults: j.faults, wrong: wrong, gone: j.options.lost}
 	// show adds a kind with its total count, and describes some of the anomalies that are
 	// available.
 	show := func(kind Kind, count, atHand int, describe func(int) Anomaly) {

@@ -75,7 +75,7 @@ func (c *check) judgeCoordination(_ context.Context, promise Level) (*Verdict, e
 	v.StaleReads = len(stale)
 	v.measure(stale)
 	v.Nodes, v.Keys = byNode(&all, stale), byKey(&all, stale)
-	c.setEpisodes(v, stale, contradictory)
+	c.setEpisodes(v, func() []wrongRead { return c.wrongReads(stale, contradictory) })
 	slices.SortStableFunc(v.Anomalies, func(a, b Anomaly) int { return a.Kind.Graver(b.Kind) })
 	v.MayHide = open != "" && v.breaksAnyLevel()
 	describe := func(v *Verdict) string {
@@ -107,6 +107,6 @@ func (x *explainer) coordination(found coordination.Anomaly) Anomaly {
 	op := &x.h.Operations[last]
 	return Anomaly{
 		Kind: Kind(found.Kind), Key: x.key(op.Key), Node: x.h.Nodes[op.Node],
-		Text: found.Why + ": " + strings.Join(steps, "; ") + x.during(last), Witness: x.witness(found.Ops...),
+		Text: found.Why + ": " + strings.Join(steps, "; ") + x.during(last, found.Ops...), Witness: x.witness(found.Ops...),
 	}
 }

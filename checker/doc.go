@@ -68,10 +68,25 @@
 //
 // The episode of a deposed leader ends when the node steps down. Other episodes end when the node has
 // caught up with the writes that it missed during a fault. Without such a fault, they end after a
-// second without a stale read. A new fault begins a new episode.
+// second without a stale read. Answers that contradict earlier ones begin a new episode.
 //
-// An episode blames a fault that began before its first read. It prefers a fault on the node itself,
-// and one that had not healed yet. If no fault fits, it names none.
+// # Causes
+//
+// Episodes and anomalies name a fault only if it touched the nodes concerned, between the last good
+// observation and the first bad one. If several did, they list them all.
+//
+//   - A node that lags is concerned, and so is its leader. If the history names no leader, the node
+//     that acknowledged the missed write stands for it. Lag of up to 100 ms, or of twice what the node
+//     has shown without a fault, is no bad observation yet.
+//   - For a node that went back, the observations are the two reads.
+//   - For a deposed leader, only that node is concerned, until the takeover.
+//   - For any other anomaly, the nodes of its proof and their leaders are concerned.
+//
+// A fault without targets may have touched any node. A fault with two targets that takes no time is
+// taken for a lost or late message from the first to the second. It can set a node back if it was sent
+// after the old value was written.
+//
+// # Shortened witnesses
 //
 // The witness for a counter may begin with a read of 40 instead of the 40 additions before it. Banks
 // and the model registers are shortened in the same way.

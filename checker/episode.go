@@ -50,13 +50,26 @@ type Episode struct {
 	// FirstEvent and LastEvent are FromMS and ToMS as positions in the history.
 	FirstEvent int `json:"first_event"`
 	LastEvent  int `json:"last_event"`
-	// Fault is the likeliest cause, or nil: a fault that hit the node, or else any that was in
-	// force. It began before the first of the reads returned.
+	// Fault is the cause, if just one fault can be: it touched the node or its leader between the
+	// last right answer and the first wrong one. If several did, it is nil and Candidates lists them.
 	Fault *Fault `json:"fault"`
+	// Candidates is a pointer so that episodes can be compared. Faults is easier to use.
+	Candidates *[]Fault `json:"candidates,omitempty"`
 	// Successor is who had taken over from a deposed leader.
 	Successor *Term `json:"successor,omitempty"`
 	// Text tells the episode in a few sentences.
 	Text string `json:"text"`
+}
+
+// Faults returns the faults that may have caused the episode, in the order in which they began.
+func (e *Episode) Faults() []Fault {
+	switch {
+	case e.Candidates != nil:
+		return *e.Candidates
+	case e.Fault != nil:
+		return []Fault{*e.Fault}
+	}
+	return nil
 }
 
 const (
@@ -70,18 +83,20 @@ const (
 type wrongRead struct {
 	order.StaleRead      // if it is not stale, missed is the read itself
 	stale, contradictory bool
+	origin               *origin
 }
 
-// wrongReads merges stale and contradictory reads, in order of invocation. A read that is still
-// stale after the system has settled is both.
-func wrongReads(h *histories.History, stale []order.StaleRead, contradictory []int32) []wrongRead {
+// wrongReads merges stale and contradictory reads, in order of invocation, and finds their origins. A
+// read that is still stale after the system has settled is both.
+func (c *check) wrongReads(stale []order.StaleRead, contradictory []int32) []wrongRead {
+	h := c.h
 	all := make([]wrongRead, 0, len(stale)+len(contradictory))
 	final := finalReads(h)
 	for _, s := range stale {
-		all = append(all, wrongRead{s, true, h.Operations[s.Op].Invoked > final})
+		all = append(all, wrongRead{s, true, h.Operations[s.Op].Invoked > final, nil})
 	}
 	for _, op := range contradictory {
-		all = append(all, wrongRead{order.StaleRead{Op: op, Missed: op, Lag: -1}, false, true})
+		all = append(all, wrongRead{order.StaleRead{Op: op, Missed: op, Lag: -1}, false, true, nil})
 	}
 	slices.SortFunc(all, func(a, b wrongRead) int {
 		return cmp.Or(cmp.Compare(a.Op, b.Op), trueFirst(a.stale, b.stale), cmp.Compare(b.Lag, a.Lag))
@@ -94,6 +109,7 @@ func wrongReads(h *histories.History, stale []order.StaleRead, contradictory []i
 			merged = append(merged, r)
 		}
 	}
+	c.traceOrigins(merged)
 	return merged
 }
 
@@ -130,23 +146,23 @@ func (j *judgement) contradictoryReads() (reads []int32) {
 type period struct {
 	Episode
 	from, to, lag int64
-	since         int64            // the time from which the node was behind
-	outdated      int32            // the same as a position
 	reign         *reign           // that it had lost
 	takeover      histories.Moment // that ended the reign
-	fault         *fault           // as in Episode, if it lasted for some time
+	origin        *origin          // of its first read
+	setbacks      []*origin        // of the reads with which the node went back
 	former        bool             // it named a former leader
 	elected       bool             // the node took over when the period began
 }
 
 // setEpisodes sets the episodes of a verdict on one path.
-func (c *check) setEpisodes(v *Verdict, stale []order.StaleRead, contradictory []int32) {
+func (c *check) setEpisodes(v *Verdict, wrong func() []wrongRead) {
 	failed := safely(func() {
-		periods := c.periods(wrongReads(c.h, stale, contradictory))
+		periods := c.periods(wrong())
+		stories := storiesOnDemand(c.h)
 		v.MoreEpisodes = max(0, len(periods)-maxEpisodes)
 		for _, p := range periods[:len(periods)-v.MoreEpisodes] {
 			p.LowerBounds = v.LowerBounds && p.StaleReads > 0
-			v.Episodes = append(v.Episodes, p.explained(c.faults))
+			v.Episodes = append(v.Episodes, c.explained(p, stories))
 		}
 	})
 	if failed != "" {
@@ -160,6 +176,9 @@ func (c *check) periods(reads []wrongRead) []*period {
 		node, path    int16
 		deposed, calm bool
 		led           histories.Value // by a deposed leader
+		// Answers that contradict earlier ones are apart from lag, and from those with other candidates.
+		contradicts bool
+		first, last *fault
 	}
 	all := findReigns(c.h, c.faults)
 	h, reigns := c.h, byOffice(all)
@@ -172,23 +191,34 @@ func (c *check) periods(reads []wrongRead) []*period {
 		missed := &h.Operations[r.Missed]
 		node := h.Nodes[read.Node]
 		path := h.Paths[read.Path]
-		outdated := min(missed.Completed, read.Invoked)
 		asBroker := scopes.asBroker(read)
 		var lost *reign
 		if len(reigns) > 0 && !asBroker {
 			lost = reigns.deposed(scopes, read, missed)
 		}
 		since := min(missed.Return, read.Call)
-		cause := lasting(c.faults, node, stretch{outdated, read.Completed, since, read.Return})
-		from := source{read.Node, read.Path, lost != nil, lost == nil && cause == nil, histories.Nil}
-		if lost != nil {
+		outdated := min(missed.Completed, read.Invoked)
+		candidates := r.origin.candidates
+		from := source{node: read.Node, path: read.Path, deposed: lost != nil, calm: lost == nil && len(candidates) == 0}
+		switch {
+		case lost != nil:
 			from.led = lost.Key
+		case r.origin.contradicts:
+			from.contradicts = true
+			if good := r.origin.from; good != nil {
+				since = good.Call
+				outdated = good.Invoked
+			}
+			if !from.calm {
+				from.first = candidates[0]
+				from.last = candidates[len(candidates)-1]
+			}
 		}
 		p := open[from]
-		if p == nil || !p.continuedBy(since, outdated, lost, cause) {
+		if p == nil || !p.continuedBy(since, outdated, lost, candidates) {
 			p = &period{
 				Episode: Episode{Node: node, Path: path, FirstEvent: int(read.Completed)},
-				from:    read.Return, to: read.Return, lag: -1, since: since, outdated: outdated, reign: lost, fault: cause,
+				from:    read.Return, to: read.Return, lag: -1, reign: lost, origin: r.origin,
 			}
 			open[from] = p
 			periods = append(periods, p)
@@ -206,8 +236,6 @@ func (c *check) periods(reads []wrongRead) []*period {
 			}
 		}
 		p.add(r, read)
-		p.since = min(p.since, since)
-		p.outdated = min(p.outdated, outdated)
 		p.former = p.former || (c.model.leaders && r.stale && namedLeader(h, read) != namedLeader(h, missed))
 	}
 	for _, p := range periods {
@@ -218,17 +246,25 @@ func (c *check) periods(reads []wrongRead) []*period {
 }
 
 // continuedBy reports whether a read belongs to the period. The read's answer has been outdated
-// since a time and position, and lost and f are as in a period.
-func (p *period) continuedBy(since int64, outdated int32, lost *reign, f *fault) bool {
-	hits := func(f *fault) bool { return f != nil && f.hits(p.Node) }
+// since a time and position. lost is as in a period, and candidates are those of the read.
+func (p *period) continuedBy(since int64, outdated int32, lost *reign, candidates []*fault) bool {
+	hits := func(f *fault) bool { return f.hits(p.Node) }
+	shared := func(f *fault) bool { return slices.Contains(p.origin.candidates, f) }
 	switch {
 	case lost != nil:
 		return lost == p.reign
-	case f != p.fault:
-		// One fault has followed another before the node caught up.
-		return f != nil && p.fault != nil && hits(f) == hits(p.fault) && int(outdated) < p.LastEvent
+	case slices.ContainsFunc(candidates, func(f *fault) bool { return hits(f) && shared(f) }):
+		return true
+	case len(candidates) == 0 || slices.ContainsFunc(candidates, shared):
+		return since <= p.to+episodeGap
 	}
-	return hits(f) || since <= p.to+episodeGap
+	// One fault has followed another before the node caught up.
+	return slices.ContainsFunc(candidates, hits) == slices.ContainsFunc(p.origin.candidates, hits) && int(outdated) < p.LastEvent
+}
+
+// recovered reports whether the node caught up on everything on which it went back.
+func (p *period) recovered() bool {
+	return !slices.ContainsFunc(p.setbacks, func(o *origin) bool { return !o.over })
 }
 
 func (p *period) tookOverBefore(op *histories.Operation) {
@@ -242,6 +278,12 @@ func (p *period) add(r wrongRead, read *histories.Operation) {
 	}
 	if r.contradictory {
 		p.ContradictoryReads++
+	}
+	if r.origin.from != nil && r.origin.first == read {
+		p.setbacks = append(p.setbacks, r.origin)
+	}
+	if int(read.Completed) < p.FirstEvent {
+		p.origin = r.origin
 	}
 	p.from = min(p.from, read.Return)
 	p.FirstEvent = min(p.FirstEvent, int(read.Completed))

@@ -81,14 +81,14 @@ func TestEpisodesTellWhoWasStaleWhen(t *testing.T) {
 			"lag", "a lost power at 4.0 s. At 9.0 s a was behind: 1 stale read, 2.0 s old.",
 		},
 		{
-			"a fault that had healed is not blamed for lag",
+			"a fault that had healed may have begun the lag",
 			"2 write a x; 2.9 start-pause b; 3 write a y; 3.1 stop-pause b; 3.2 start-slow b; 3.5 start-pause c; 4 read b x",
-			"lag", "The fault slow hit b at 3.2 s. At 4.0 s b was behind: 1 stale read, 1.0 s old.",
+			"lag", "At 4.0 s b was behind: 1 stale read, 1.0 s old. Any of 2 faults may be the cause: pause b (2.900 s - 3.100 s), slow b (from 3.200 s on).",
 		},
 		{
-			"nor is one that came and went meanwhile",
-			"2 write a x; 2.5 start-slow b; 3 write a y; 3.1 start-pause b; 3.2 stop-pause b; 4 read b x",
-			"lag", "The fault slow hit b at 2.5 s. At 4.0 s b was behind: 1 stale read, 1.0 s old.",
+			"one that came after the first stale read is no cause",
+			"2 write a x; 2.5 start-slow b; 3 write a y; 3.5 read b x; 3.6 start-pause b; 3.7 stop-pause b; 4 read b x",
+			"lag", "The fault slow hit b at 2.5 s. From 3.5 s to 4.0 s b was behind: 2 stale reads, up to 1.0 s old.",
 		},
 		{
 			"a message that is delayed later is no cause",
@@ -134,12 +134,12 @@ func TestWhatAHistoryTested(t *testing.T) {
 	}
 }
 
-func TestAStaleReadAfterOverlappingFaultsFollowsTheLastHeal(t *testing.T) {
+func TestFaultsOnAnotherNodeAreMeasuredButNotNamed(t *testing.T) {
 	v, err := Check(storyOf(t, "1 write n x; 2 start-a n; 3 start-b n; 4 stop-b n; 5 stop-a n; 8 write n y; 9 read m x"), Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !strings.Contains(v.Anomalies[0].Text, "after the fault a n") || v.Convergence[0].ConvergedMS != 4000 || v.Convergence[1].ConvergedMS != 5000 {
+	if strings.Contains(v.Anomalies[0].Text, "fault") || v.Convergence[0].ConvergedMS != 4000 || v.Convergence[1].ConvergedMS != 5000 {
 		t.Errorf("%s\n%+v", v.Anomalies[0].Text, v.Convergence)
 	}
 }

@@ -1,7 +1,6 @@
 package checker
 
 import (
-	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -10,22 +9,26 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// explained returns the episode with its fault, its successor and its text.
-func (p *period) explained(faults []fault) Episode {
+// explained returns the episode of a period with its faults, its successor and its text. stories is as
+// in replayText.
+func (c *check) explained(p *period, stories func(key int32) *keyStory) Episode {
 	var story []string
-	f := p.cause(faults)
-	who := called(p.Node)
-	if f != nil {
-		p.Fault = f.public()
-		story = append(story, f.told(p.Node))
+	candidates := p.origin.candidates
+	if p.reign != nil {
+		candidates = p.reign.candidates(c.h, c.faults, p.takeover)
 	}
+	p.setFaults(candidates)
+	if len(candidates) == 1 {
+		story = append(story, candidates[0].told(p.Node))
+	}
+	who := called(p.Node)
 	did := "was behind"
 	switch p.Kind {
 	case EpisodeDeposedLeader:
 		next := *p.reign.successor
 		next.Began = p.takeover
-		if f != nil { // it came after its cause
-			next.Began.Earliest = max(next.Began.Earliest, f.From)
+		if len(candidates) > 0 { // it came after its cause
+			next.Began.Earliest = max(next.Began.Earliest, candidates[0].From)
 		}
 		next.Began.Earliest = min(next.Began.Earliest, next.Began.Latest)
 		term := newTerm(&next)
@@ -47,22 +50,27 @@ func (p *period) explained(faults []fault) Episode {
 	if p.elected {
 		story = append(story, "It had just been elected.")
 	}
+	if len(candidates) > 1 {
+		story = append(story, capital(anyOfFaults(candidates))+".")
+	}
+	if text := c.replayText(p, stories); text != "" {
+		story = append(story, text)
+	}
 	p.Text = strings.Join(story, " ")
 	return p.Episode
 }
 
-// cause returns the fault to blame for a period, or nil. It began before the first of the reads
-// returned, and for a deposed leader before the takeover.
-func (p *period) cause(faults []fault) *fault {
-	if r := p.reign; r != nil {
-		at := p.takeover
-		return cmp.Or(r.deposedBy(faults, at), lasting(faults, p.Node, stretch{min(p.outdated, at.Position), at.Position, min(p.since, at.Latest), at.Latest}))
+// setFaults sets the fault of an episode if there is one candidate, and else lists them.
+func (e *Episode) setFaults(candidates []*fault) {
+	var all []Fault
+	for _, f := range candidates {
+		all = append(all, *f.public())
 	}
-	// A fault that takes no time, such as a delayed message, has its effect afterwards.
-	behind := stretch{p.outdated, int32(p.FirstEvent), p.since, p.from}
-	return cmp.Or(lasting(faults, p.Node, behind), blamed(faults, p.Node, behind, func(f *fault) bool {
-		return f.hits(p.Node) && !f.lasts() && f.Start < behind.to && f.To >= p.since-moment
-	}))
+	if len(all) == 1 {
+		e.Fault = &all[0]
+	} else if len(all) > 1 {
+		e.Candidates = &all
+	}
 }
 
 // takeoverText says when a term began. It gives both bounds unless they are close.

@@ -14,12 +14,14 @@ import (
 )
 
 // explainer describes violations in words: what was done, when, through which server,
-// what contradicts it, and which fault was active.
+// what contradicts it, and which faults may have caused it.
 type explainer struct {
 	h      *histories.History
 	faults []fault
 	order  *order.Result
-	gone   []int32 // lost writes, see Options
+	// wrong, if it is set, returns the stale and contradictory reads.
+	wrong func() []wrongRead
+	gone  []int32 // lost writes, see Options
 	// describe, if it is set, says what an operation did, in place of deed.
 	describe func(int32) string
 }
@@ -214,19 +216,6 @@ func (x *explainer) span(op *histories.Operation) string {
 	return "asked" + x.at(" at ", op.Call, op.Invoked) + " and answered" + x.at(" at ", op.Return, op.Completed)
 }
 
-// during describes the fault active at an operation, or the last one before it, as a
-// separate clause.
-func (x *explainer) during(i int32) string {
-	f, active := active(x.faults, x.h, &x.h.Operations[i])
-	switch {
-	case f == nil:
-		return ""
-	case active:
-		return "; during " + f.phrase()
-	}
-	return "; after " + f.phrase()
-}
-
 // stale describes a stale read.
 func (x *explainer) stale(s *order.StaleRead, kind Kind, proof ...int32) Anomaly {
 	h := x.h
@@ -251,7 +240,7 @@ func (x *explainer) stale(s *order.StaleRead, kind Kind, proof ...int32) Anomaly
 	if s.Behind > 1 {
 		fmt.Fprintf(&b, "; it was %d versions behind", s.Behind)
 	}
-	b.WriteString(x.during(s.Op))
+	b.WriteString(x.during(s.Op, s.Missed))
 	proof, others := lastFew(proof, s.Op)
 	b.WriteString(others)
 	ops := append([]int32{s.Op, s.Missed}, proof...)
@@ -295,7 +284,7 @@ func (x *explainer) flaw(f *order.Flaw, kind Kind) Anomaly {
 	default:
 		a.Text = x.list(f.Why, f.Ops)
 	}
-	a.Text += x.during(last)
+	a.Text += x.during(last, f.Ops...)
 	return a
 }
 
@@ -390,7 +379,7 @@ func (x *explainer) linear(f *linear.Failure) Anomaly {
 	if len(f.Witness) > 0 {
 		last := f.Witness[len(f.Witness)-1]
 		a.Node = x.h.Nodes[x.h.Operations[last].Node]
-		a.Text += x.during(last)
+		a.Text += x.during(last, f.Witness...)
 	}
 	return a
 }
@@ -407,7 +396,7 @@ func (x *explainer) session(f *order.SessionFlaw) Anomaly {
 	op := &x.h.Operations[f.Second]
 	return Anomaly{
 		Kind: Kind(f.Level), Key: x.key(op.Key), Node: x.h.Nodes[op.Node],
-		Text:    x.list(sessionWords[Level(f.Level)], []int32{f.First, f.Second}) + x.during(f.Second),
+		Text:    x.list(sessionWords[Level(f.Level)], []int32{f.First, f.Second}) + x.during(f.Second, f.First),
 		Witness: x.witness(f.First, f.Second),
 	}
 }
@@ -419,10 +408,11 @@ func (x *explainer) lost(e element) Anomaly {
 		ops = append(ops, e.add)
 	}
 	missed := &x.h.Operations[e.lastAbsent]
+	loss := x.lossOf(e)
 	return Anomaly{
 		Kind: KindLost, Key: x.key(missed.Key), Node: x.h.Nodes[missed.Node],
 		Text: fmt.Sprintf("an element was there and is gone: %s; a read by client %d%s did not return it, nor did any later one%s",
-			x.text(e.known), missed.Process, x.at(", asked at ", missed.Call, missed.Invoked), x.during(e.lastAbsent)),
+			x.text(e.known), missed.Process, x.at(", asked at ", missed.Call, missed.Invoked), causeClause(loss.candidates(x.faults), missed)),
 		Witness: x.witness(ops...),
 	}
 }

@@ -47,7 +47,7 @@ func (x *explainer) briefFlaw(f *order.Flaw, kind Kind) Anomaly {
 			"each write of %s was over before these began, or came too late for its %s",
 			l.Observer.Name(x.h), plural(l.Reads, "read"), x.text(l.Floor), short(x.h.Data.Unpack(x.h.Operations[l.Read].Result)), x.text(l.Read))
 	}
-	return Anomaly{Kind: kind, Key: x.key(f.Key), Node: x.h.Nodes[x.h.Operations[last].Node], Text: text + x.during(last), Witness: x.witness(slices.Clone(shown)...)}
+	return Anomaly{Kind: kind, Key: x.key(f.Key), Node: x.h.Nodes[x.h.Operations[last].Node], Text: text + x.during(last, shown...), Witness: x.witness(slices.Clone(shown)...)}
 }
 
 // mostStates is how many states a text lists.
@@ -83,7 +83,7 @@ func (x *explainer) briefFailure(f *linear.Failure) Anomaly {
 			a.Text = f.Kind + ": " + a.Text
 		}
 	}
-	a.Node, a.Text = x.h.Nodes[x.h.Operations[last].Node], a.Text+x.during(last)
+	a.Node, a.Text = x.h.Nodes[x.h.Operations[last].Node], a.Text+x.during(last, b.Shown...)
 	return a
 }
 

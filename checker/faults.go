@@ -39,21 +39,28 @@ func findFaults(h *histories.History) (faults []fault) {
 func (f *fault) public() *Fault { return &Fault{f.Name, f.Targets, knownMS(f.From), knownMS(f.To)} }
 
 // String describes the fault: pause-leader zk3, 8.000 s - 11.500 s.
-func (f *fault) String() string {
+func (f *fault) String() string { return f.title() + prefixed(", ", f.times()) }
+
+// title is the name of the fault, and its targets.
+func (f *fault) title() string {
 	words := []string{f.Name}
 	if f.unnamed() && len(f.Targets) > 0 {
 		words = append(words, "on")
 	}
-	s := strings.Join(append(words, f.Targets...), " ")
+	return strings.Join(append(words, f.Targets...), " ")
+}
+
+// times says when the fault was in force. It is empty if the history has no times.
+func (f *fault) times() string {
 	switch {
 	case f.From == histories.UnknownTime:
-		return s
+		return ""
 	case f.To == histories.OpenTime:
-		return fmt.Sprintf("%s, from %s on", s, seconds(f.From))
+		return "from " + seconds(f.From) + " on"
 	case seconds(f.From) == seconds(f.To):
-		return s + ", " + seconds(f.From)
+		return seconds(f.From)
 	}
-	return fmt.Sprintf("%s, %s - %s", s, seconds(f.From), seconds(f.To))
+	return seconds(f.From) + " - " + seconds(f.To)
 }
 
 // unnamed reports whether the history says only that some fault began, as Jepsen's :start does.
@@ -96,6 +103,15 @@ func (f *fault) overlaps(from, to int32) bool { return f.Start < to && f.Stop > 
 // lasts reports whether the fault took time, unlike the loss of one message.
 func (f *fault) lasts() bool { return f.From == histories.UnknownTime || f.To-f.From >= 1e6 }
 
+// ofMessage reports whether the fault befell one message, from the first target to the second.
+func (f *fault) ofMessage() bool { return !f.lasts() && f.Traits == 0 && len(f.Targets) == 2 }
+
+// acted reports whether the fault did anything to its targets. A power loss that dropped nothing has
+// still killed them, and a partition that leaked has still cut some links.
+func (f *fault) acted() bool {
+	return f.NoEffect == "" || (!f.Failed && (f.Leaked || f.Traits.Any(histories.CutsPower)))
+}
+
 // hits reports whether a node is among the targets.
 func (f *fault) hits(node string) bool { return slices.Contains(f.Targets, node) }
 
@@ -125,11 +141,11 @@ func (f *fault) share(s stretch) float64 {
 	return 0
 }
 
-// blamed returns the likeliest cause, among the faults that fit, of what a node went through in a
-// stretch and showed at its end; nil if none fits. A fault that takes a node out of the cluster
-// explains most, if it was in force at the end or for most of the stretch. Otherwise the one that was
-// in force for longest does.
-func blamed(faults []fault, node string, s stretch, fits func(*fault) bool) (found *fault) {
+// weightiest returns the fault, among those that fit, that a node felt most in a stretch; nil if none
+// fits. That is one that takes a node out of the cluster, if it was in force at the end or for most of
+// the stretch, and otherwise the one that was in force for longest. It says for how long a deposed
+// leader may have been away, and is never named as a cause: see cause.go.
+func weightiest(faults []fault, node string, s stretch, fits func(*fault) bool) (found *fault) {
 	takesOut := func(f *fault) bool { return f.kills() || f.verb() != "" }
 	toTheEnd := func(f *fault) bool { return takesOut(f) && f.overlaps(s.to, s.to) }
 	mostly := func(f *fault) bool { return takesOut(f) && f.share(s) >= 0.5 }
@@ -153,35 +169,12 @@ func blamed(faults []fault, node string, s stretch, fits func(*fault) bool) (fou
 	return found
 }
 
-// lasting returns the fault to blame if a node was behind in a stretch, or nil. It took time, and
-// was in force then.
-func lasting(faults []fault, node string, s stretch) *fault {
-	faults = faults[sort.Search(len(faults), func(k int) bool { return faults[k].reach > s.from }):]
-	faults = faults[:sort.Search(len(faults), func(k int) bool { return faults[k].Start >= s.to })]
-	return blamed(faults, node, s, func(f *fault) bool { return f.overlaps(s.from, s.to) && f.lasts() })
-}
-
 // nextStart returns where the first fault after a position begins, or histories.Open.
 func nextStart(faults []fault, after int32) int32 {
 	if k := sort.Search(len(faults), func(k int) bool { return faults[k].Start > after }); k < len(faults) {
 		return faults[k].Start
 	}
 	return histories.Open
-}
-
-// active returns the fault during which an operation began, else the last one that had ended before
-// it, else nil. Of several that were in force, it prefers one that hit the operation's node.
-func active(faults []fault, h *histories.History, op *histories.Operation) (f *fault, during bool) {
-	at := stretch{op.Invoked, op.Invoked, op.Call, op.Call}
-	if f = blamed(faults, h.Nodes[op.Node], at, func(f *fault) bool { return f.overlaps(at.from, at.to) }); f != nil {
-		return f, true
-	}
-	for k := range faults {
-		if faults[k].NoEffect == "" && faults[k].Stop < op.Invoked && (f == nil || faults[k].Stop > f.Stop) {
-			f = &faults[k]
-		}
-	}
-	return f, false
 }
 
 // finalReads returns the position from which reads are final: the nemesis has healed

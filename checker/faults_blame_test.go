@@ -22,24 +22,43 @@ func TestBlameAmongSeveralFaults(t *testing.T) {
 		name, steps, fault string
 		kind               EpisodeKind
 	}{
-		{"a pause that had healed", led + "5.1 start-pause a; 5.15 stop-pause a; 5.5 start-isolate a" + replaced, "isolate", EpisodeDeposedLeader},
-		{"one that healed as the cut began", led + "4 start-pause a; 5.5 start-isolate a; 5.6 stop-pause a" + replaced, "isolate", EpisodeDeposedLeader},
-		{"one within the cut", led + "4 start-isolate a; 5.1 start-pause a; 5.2 stop-pause a" + replaced, "isolate", EpisodeDeposedLeader},
-		{"a cut that had just healed", led + "4 start-isolate a; 5.9 stop-isolate a; 5.95 start-slow a; 6 leads b; 6.5 write b y; 6.6 read a x; 7 resigns a", "isolate", EpisodeDeposedLeader},
-		{"a slow disk does not hide a kill", led + "1 start-slow-disk a; 4 start-kill a; 5.9 stop-kill a" + replaced, "slow-disk", EpisodeLag},
-		{"a kill during the cut", led + "4 start-isolate a; 5.5 start-kill a; 6 leads b; 7 write b y; 8 stop-kill a; 9 read a x", "isolate", EpisodeLag},
-		{"a kill after the takeover", led + "4 start-isolate a; 6 leads b; 7 write b y; 7.5 start-kill a; 8 stop-kill a; 9 read a x", "isolate", EpisodeLag},
+		{"a pause that had healed", led + "5.1 start-pause a; 5.15 stop-pause a; 5.3 write a x2; 5.5 start-isolate a" + replaced, "isolate", EpisodeDeposedLeader},
+		{"one that healed as the cut began", led + "4 start-pause a; 5.5 start-isolate a; 5.6 stop-pause a" + replaced, "pause isolate", EpisodeDeposedLeader},
+		{"one within the cut", led + "4 start-isolate a; 5.1 start-pause a; 5.2 stop-pause a" + replaced, "isolate pause", EpisodeDeposedLeader},
+		{"one long before the takeover", led + "1 start-pause a; 2 stop-pause a" + replaced + "; 10 resigns a", "", EpisodeDeposedLeader},
+		{"a write during the election", led + "4 start-pause a; 5.5 stop-pause a; 5.6 write a x2" + replaced + "; 10 resigns a", "pause", EpisodeDeposedLeader},
+		{"a cut that had just healed", led + "4 start-isolate a; 5.9 stop-isolate a; 5.95 start-slow a; 6 leads b; 6.5 write b y; 6.6 read a x; 7 resigns a", "isolate slow", EpisodeDeposedLeader},
+		{"a slow disk does not hide a kill", led + "1 start-slow-disk a; 4 start-kill a; 5.9 stop-kill a" + replaced, "slow-disk kill", EpisodeLag},
+		{"a kill during the cut", led + "4 start-isolate a; 5.5 start-kill a; 6 leads b; 7 write b y; 8 stop-kill a; 9 read a x", "isolate kill", EpisodeLag},
+		{"a kill after the takeover", led + "4 start-isolate a; 6 leads b; 7 write b y; 7.5 start-kill a; 8 stop-kill a; 9 read a x", "isolate kill", EpisodeLag},
 		{"a kill after the read", led + "4 start-isolate a" + replaced + "; 10 start-kill a", "isolate", EpisodeDeposedLeader},
-		{"lag that outlasts a pause", "2 write a x; 2.9 start-pause b; 3 write a y; 3.05 start-isolate b; 3.1 stop-pause b; 4 read b x", "isolate", EpisodeLag},
-		{"lag under two mild faults", "2 write a x; 2.9 start-warm b; 3 write a y; 3.05 start-slow b; 3.1 stop-warm b; 4 read b x", "slow", EpisodeLag},
-		{"lag after a long kill", "2 write a x; 2.5 start-kill b; 3 write a y; 3.9 stop-kill b; 3.95 start-slow b; 4 read b x", "kill", EpisodeLag},
+		{"lag that outlasts a pause", "2 write a x; 2.9 start-pause b; 3 write a y; 3.05 start-isolate b; 3.1 stop-pause b; 4 read b x", "pause isolate", EpisodeLag},
+		{"lag after a restart", "2 write a x; 2.5 start-kill b; 2.9 stop-kill b; 3 write a y; 4 read b x", "kill", EpisodeLag},
+		{"a right answer since the restart", "2 write a x; 2.5 start-kill b; 2.8 stop-kill b; 2.9 read b x; 3 write a y; 4 read b x", "", EpisodeLag},
+		{"a value that came since the restart", "1 start-kill b; 1.5 stop-kill b; 2 write a x; 3 write a y; 4 read b x", "", EpisodeLag},
 		{"an earlier fault at another node", "2 write a x; 2.5 start-isolate c; 2.6 start-slow b; 3 write a y; 4 read b x", "slow", EpisodeLag},
+		{"only a fault at another node", "2 write a x; 2.5 start-isolate c; 3 write a y; 4 read b x", "", EpisodeLag},
+		{"the leader is cut off", led + "2.5 start-isolate a; 3 write a y; 4 read b x", "isolate", EpisodeLag},
+		{"the writer is, and no leader is known", "2 write a x; 2.5 start-isolate a; 3 write a y; 4 read b x", "isolate", EpisodeLag},
+		{"a follower that passed the write on", led + "3 write c y; 3.5 start-kill c; 4 read b x", "", EpisodeLag},
+		{"slight lag before the cut", "2 write a x; 3 write a y; 3.01 read b x; 3.02 start-isolate b; 4 read b x", "isolate", EpisodeLag},
+		{"a node that never catches up", "2 write a x; 2.5 start-isolate b; 3 write a y; 4 read b x; 5 stop-isolate b; 9 start-power-loss b; 10 stop-power-loss b; 11 read b x", "isolate", EpisodeLag},
+		{"a loss after a harmless pause", "0.5 write a x; 1 start-pause a; 1.1 write a y; 1.3 stop-pause a; 2 read a y; 3 start-kill a; 4 stop-kill a; 5 read a x", "kill", EpisodeContradiction},
+		{"a write that was doomed by a cut", "0.5 write a x; 1 start-isolate a; 2 write a y; 3 stop-isolate a; 4 read a y; 5 read a x", "isolate", EpisodeContradiction},
 	} {
 		e, _ := worstEpisode(t, storyOf(t, test.steps))
-		if e.Fault == nil || e.Fault.Name != test.fault || e.Kind != test.kind {
-			t.Errorf("%s: expected %s and %s, found %s: %s", test.name, test.fault, test.kind, e.Kind, e.Text)
+		if namesOf(e.Faults()) != test.fault || e.Kind != test.kind || (e.Fault != nil) != (len(e.Faults()) == 1) {
+			t.Errorf("%s: expected %q and %s, found %s: %s", test.name, test.fault, test.kind, e.Kind, e.Text)
 		}
 	}
+}
+
+func namesOf(faults []Fault) string {
+	var names []string
+	for _, f := range faults {
+		names = append(names, f.Name)
+	}
+	return strings.Join(names, " ")
 }
 
 func TestAnAnomalyNamesTheFaultAtItsNode(t *testing.T) {

@@ -177,6 +177,7 @@ func TestLeaderChangesAgreeWithAScriptedCluster(t *testing.T) {
 }
 
 func TestEpisodesBlameTheFaultThatCausedThem(t *testing.T) {
+	alone := 0
 	for seed := range uint64(scale.Count(t, 500)) {
 		s, h := newScriptedCluster(t, seed)
 		v, err := Check(h, Options{})
@@ -190,14 +191,26 @@ func TestEpisodesBlameTheFaultThatCausedThem(t *testing.T) {
 		slices.SortFunc(v.Episodes, func(a, b Episode) int { return a.FirstEvent - b.FirstEvent })
 		for i, f := range want {
 			e := v.Episodes[i]
-			if !e.DeposedLeader || e.Node != f.old || e.Fault == nil || e.Fault.Name != f.fault || *e.Fault.FromMS != float64(f.from) ||
+			// A harmless fault on the leader remains a candidate if nothing shows that it led afterwards.
+			faults := e.Faults()
+			if len(faults) == 0 || slices.ContainsFunc(faults, func(c Fault) bool { return c.Targets[0] != f.old }) {
+				t.Fatalf("seed %d: got %s, want %+v", seed, e.Text, f)
+			}
+			if e.Fault != nil {
+				alone++
+			}
+			last := faults[len(faults)-1]
+			if !e.DeposedLeader || e.Node != f.old || last.Name != f.fault || *last.FromMS != float64(f.from) ||
 				*e.FromMS != float64(f.staleFrom) || *e.ToMS != float64(f.staleUpTo) {
 				t.Fatalf("seed %d: got %s, want %+v", seed, e.Text, f)
 			}
-			if !slices.IsSorted([]float64{*e.Fault.FromMS, *e.Successor.EarliestMS, *e.Successor.FromMS, *e.FromMS}) {
+			if !slices.IsSorted([]float64{*faults[0].FromMS, *e.Successor.EarliestMS, *e.Successor.FromMS, *e.FromMS}) {
 				t.Fatalf("seed %d: a cause comes after its effect: %s", seed, e.Text)
 			}
 		}
+	}
+	if alone < scale.Floor(t, 1000) {
+		t.Errorf("only %d episodes had just one candidate", alone)
 	}
 }
 

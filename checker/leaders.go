@@ -1,6 +1,7 @@
 package checker
 
 import (
+	"slices"
 	"sort"
 	"strings"
 
@@ -107,9 +108,43 @@ func (all reigns) tookOverAt(node string, at int64) bool {
 // none can have.
 func (r *reign) deposedBy(faults []fault, takeover histories.Moment) *fault {
 	election := stretch{r.Began.Position, takeover.Position, r.successor.Began.Earliest - episodeGap, takeover.Latest}
-	return blamed(faults, r.Node, election, func(f *fault) bool {
+	return weightiest(faults, r.Node, election, func(f *fault) bool {
 		return f.mayHit(r.Node) && f.overlaps(election.from, election.to) && f.To >= election.since
 	})
+}
+
+// candidates returns the faults that may have cost a node the lead. The takeover is the first bad
+// observation. An election takes time, so the last good one is a second before the node was last seen
+// to lead, or its last write since then. But a node may acknowledge writes while it is being replaced,
+// so that write counts only if it leaves a candidate.
+func (r *reign) candidates(h *histories.History, faults []fault, takeover histories.Moment) []*fault {
+	since := func(good int32) []*fault {
+		o := between(good, takeover.Position, r.Node)
+		return slices.DeleteFunc(o.candidates(faults), func(f *fault) bool { return f.To < r.successor.Began.Earliest-episodeGap })
+	}
+	if found := since(r.lastWrite(h, takeover.Position)); len(found) > 0 {
+		return found
+	}
+	return since(r.Began.Position)
+}
+
+// lastWrite returns where the last write before a position began that the node must have committed: it
+// acknowledged it, or was still seen to lead afterwards. Without a recent one, it returns the beginning
+// of the reign.
+func (r *reign) lastWrite(h *histories.History, before int32) int32 {
+	ops := h.Operations
+	led := r.successor.Began.Earliest
+	for i := sort.Search(len(ops), func(i int) bool { return ops[i].Invoked > before }) - 1; i >= 0; i-- {
+		op := &ops[i]
+		if op.Invoked < r.Began.Position || op.Call < led-episodeGap {
+			break
+		}
+		if order.Writes(op) && op.Outcome == histories.Happened && op.Completed < before &&
+			(op.Return < led || h.Nodes[op.Node] == r.Node) && (r.Key.IsNil() || r.Key == h.Keys[op.Key]) {
+			return op.Invoked
+		}
+	}
+	return r.Began.Position
 }
 
 // restartedBy returns the first fault that killed the node and had not ended at the takeover, or nil.

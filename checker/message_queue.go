@@ -148,7 +148,7 @@ func (q *queue) settle(x *explainer, a *account) {
 		}
 		last := &h.Operations[ops[len(ops)-1]]
 		a.anomalies = append(a.anomalies, Anomaly{
-			Kind: kind, Key: x.key(last.Key), Node: h.Nodes[last.Node], Text: fmt.Sprintf(format, texts...) + x.during(ops[0]), Witness: x.witness(ops...),
+			Kind: kind, Key: x.key(last.Key), Node: h.Nodes[last.Node], Text: fmt.Sprintf(format, texts...) + x.queueCause(kind, ops), Witness: x.witness(ops...),
 		})
 	}
 	var missing []absent
@@ -196,6 +196,17 @@ func (q *queue) settle(x *explainer, a *account) {
 	overtaken(h, passed, func(late, early int32) {
 		tell(KindOvertaken, "%s, after %s, which had been put in later", late, early)
 	})
+}
+
+// queueCause names the faults that may have caused what became of a message. One that nobody took may
+// have vanished at any time until the end.
+func (x *explainer) queueCause(kind Kind, ops []int32) string {
+	last := slices.Max(ops)
+	if kind != Kind(logs.Unseen) {
+		return x.during(last, ops...)
+	}
+	o := x.onsetOf([]int32{last, int32(len(x.h.Operations) - 1)})
+	return causeClause(o.candidates(x.faults), &x.h.Operations[last])
 }
 
 // absent is a message that was acknowledged but never taken, with the operation that

@@ -213,29 +213,38 @@ func (x *messenger) anomaly(found *logs.Anomaly) Anomaly {
 }
 
 // meanwhile reports who led a log between the times when two of its messages were sent or
-// polled, and which fault was active then, if the history records it.
+// polled, and which faults may be the cause, if the history records it.
 func (x *messenger) meanwhile(a, b logs.Message) string {
 	from, to := x.h.Operations[a.Op].Invoked, x.h.Operations[b.Op].Invoked
 	if from > to {
 		from, to = to, from
 	}
 	text := ""
+	var leaders []string
 	log := x.h.Data.Unpack(x.h.Data.StepKeys()[x.h.Data.Step(a.Step).Key])
 	for _, t := range histories.Terms(x.h.Faults) {
 		switch at := t.Began.Position; {
 		case t.Key.IsNil() || histories.LogKey(t.Key) != log || at > to:
 		case at < from:
 			text = fmt.Sprintf("; %s led log %s", t.Node, short(log))
+			leaders = []string{t.Node}
 		default:
+			leaders = append(leaders, t.Node)
 			text += fmt.Sprintf(", %s from %s on", t.Node, seconds(t.Began.Latest))
 		}
 	}
-	for i := range x.faults {
-		if f := &x.faults[i]; f.overlaps(from, to) {
-			return text + "; fault meanwhile: " + f.String()
-		}
+	o := x.onsetOf([]int32{a.Op, b.Op})
+	if len(leaders) > 0 {
+		o.sources = leaders
 	}
-	return text
+	switch candidates := o.candidates(x.faults); len(candidates) {
+	case 0:
+		return text
+	case 1:
+		return text + "; fault meanwhile: " + candidates[0].String()
+	default:
+		return text + "; faults meanwhile: " + faultList(candidates)
+	}
 }
 
 // client describes who did an operation.

@@ -89,7 +89,7 @@ func (j *judgement) explainObjects(v *Verdict) {
 			op := &j.h.Operations[i]
 			shown, others := lastFew(f.ops, i)
 			v.Anomalies = append(v.Anomalies, Anomaly{
-				Kind: f.kind, Key: x.key(op.Key), Node: j.h.Nodes[op.Node], Text: f.why + ": " + x.text(i) + x.during(i) + others, Witness: x.witness(shown...),
+				Kind: f.kind, Key: x.key(op.Key), Node: j.h.Nodes[op.Node], Text: f.why + ": " + x.text(i) + x.during(i, shown...) + others, Witness: x.witness(shown...),
 			})
 		}
 	}

@@ -15,7 +15,8 @@ import (
 //
 //   - after a fault has begun, a node or a client goes back from a newer value to an older one,
 //   - none of the writes that were acknowledged in between is ever read again,
-//   - no other old value appears, unlike on a node that replays its log, and
+//   - no other old value appears, unlike on a node that replays its log,
+//   - if the node had restarted, no other is known to have kept the writes (see replay.go), and
 //   - once a later write has been read, the older value is gone too, unlike on a node that is stuck.
 //
 // Here the writes of 2 and 3 appear to be lost:
@@ -34,7 +35,7 @@ import (
 
 // undone returns a warning if acknowledged writes appear to be lost, and the verdict does not count them.
 func undone(h *histories.History, d *descriptor, v *Verdict) string {
-	faults := histories.FaultSpans(h.Faults)
+	faults := findFaults(h)
 	if v.Kept != Violated || v.Lost != nil || len(faults) == 0 || !d.object.Register || d.leaders {
 		return ""
 	}
@@ -45,10 +46,14 @@ func undone(h *histories.History, d *descriptor, v *Verdict) string {
 		path := v.Paths[h.Paths[read.Path]]
 		return read.Completed > faults[0].Start && (path == nil || path.Kept == Violated)
 	}
+	leaders := newLeadership(h)
 	var first setback
 	lost := map[*histories.Operation]bool{}
 	for _, story := range keyStories(h) {
 		for _, s := range story.setbacks(counts) {
+			if story.keeper(h, faults, leaders, s.read) != "" {
+				continue
+			}
 			if first.read == nil || s.read.Invoked < first.read.Invoked {
 				first = s
 			}
@@ -120,18 +125,23 @@ func keyStories(h *histories.History) []keyStory {
 		}
 	}
 	for i := range h.Operations {
-		switch op := &h.Operations[i]; {
-		case op.F != histories.Read && op.Outcome != histories.Failed:
-			stories[op.Key].addWrite(op)
-		case op.Outcome == histories.Happened:
-			k := &stories[op.Key]
-			place := int32(op.Node-1)*int32(len(h.Paths)) + int32(op.Path)
-			value := k.value(op.Result)
-			k.reads = append(k.reads, storyStep{op, value, op.Process, max(place, -1)})
-			value.lastRead = op.Invoked
-		}
+		op := &h.Operations[i]
+		stories[op.Key].add(h, op)
 	}
 	return stories
+}
+
+// add appends an operation, unless it failed or read nothing.
+func (k *keyStory) add(h *histories.History, op *histories.Operation) {
+	switch {
+	case op.F != histories.Read && op.Outcome != histories.Failed:
+		k.addWrite(op)
+	case op.Outcome == histories.Happened:
+		place := int32(op.Node-1)*int32(len(h.Paths)) + int32(op.Path)
+		value := k.value(op.Result)
+		k.reads = append(k.reads, storyStep{op, value, op.Process, max(place, -1)})
+		value.lastRead = op.Invoked
+	}
 }
 
 func (k *keyStory) value(datum histories.Datum) *storyValue {

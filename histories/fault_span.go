@@ -18,6 +18,8 @@ type FaultSpan struct {
 	// Healing is the last part of that time, in which the fault was being undone, for example by a
 	// restart. It is 0 unless the end was recorded twice.
 	Healing int64
+	// Failed is true if the fault could not begin. NoEffect then has the error.
+	Failed bool
 }
 
 // FaultSpans pairs the events that start and stop faults, such as those of History.Faults,
@@ -121,6 +123,7 @@ func (p *spanPairing) start(f Fault, e *Event) {
 		s.Traits |= f.Traits
 	}
 	s.NoEffect = cmp.Or(s.NoEffect, e.Error)
+	s.Failed = s.Failed || e.Error != ""
 	if e.Error != "" && f.What != "" && len(f.Targets) == 0 { // there was no target, and nothing to heal
 		s.To, s.Stop = e.Time, int32(e.Index)
 		live = slices.Delete(live, i, i+1)

@@ -84,7 +84,7 @@ func episodeTable(v *checker.Verdict, limit int) (caption string, t *Table) {
 	}
 	for _, e := range all[:min(limit, len(all))] {
 		t.Row(cmp.Or(e.Node, "(unknown)")+prefixed(" of ", e.Key), e.Path, strings.ReplaceAll(string(e.Kind), "-", " "), Seconds(e.FromMS), Seconds(e.ToMS),
-			strconv.Itoa(e.StaleReads), Oldest(&e), cmp.Or(e.Fault, &checker.Fault{}).Name)
+			strconv.Itoa(e.StaleReads), Oldest(&e), faultNames(&e))
 	}
 	caption = "episodes of stale reads"
 	if n := len(all) + v.MoreEpisodes; n > t.Len() {
@@ -94,6 +94,17 @@ func episodeTable(v *checker.Verdict, limit int) (caption string, t *Table) {
 		caption += ", with lower bounds on their age"
 	}
 	return caption, t
+}
+
+// faultNames names the faults that may have caused an episode, each name once.
+func faultNames(e *checker.Episode) string {
+	var names []string
+	for _, f := range e.Faults() {
+		if !slices.Contains(names, f.Name) {
+			names = append(names, f.Name)
+		}
+	}
+	return strings.Join(names, " or ")
 }
 
 func (p *printer) episodes(v *checker.Verdict) {

@@ -1,6 +1,7 @@
 package toys
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -52,26 +53,32 @@ func cause(system string, a *checker.Anomaly, trace []sim.Entry, truth []protoco
 			continue
 		}
 		at := time.Duration(*w.CallMS * float64(time.Millisecond))
+		if late := latePush(&w, trace); late != "" {
+			return late
+		}
 		for _, c := range slices.Backward(truth) {
 			if c.Partition.String() == w.Key && c.At <= at && int64(c.Epoch) > *w.Version {
-				return explainRead(system, node.ID(w.Node), w.Key, int32(*w.Version), c, at, trace)
+				return explainRead(system, node.ID(w.Node), w.Key, c, at, trace)
 			}
 		}
 	}
 	return ""
 }
 
-// explainRead returns why a node did not know the change missed when it returned the older
-// epoch told, at the time until.
-func explainRead(system string, at node.ID, key string, told int32, missed protocol.Change, until time.Duration, trace []sim.Entry) string {
+// explainRead returns why a node did not know the change missed when it returned an older
+// epoch, at the time until.
+func explainRead(system string, at node.ID, key string, missed protocol.Change, until time.Duration, trace []sim.Entry) string {
 	if system == "kraft" {
 		return CauseLag + ": the record had not reached " + string(at) + " yet, which returned an older one"
 	}
 	if strings.HasPrefix(string(at), "c") {
-		return CauseLag + ": " + string(at) + " answered from memory and did not know its successor"
+		if succeeded(at, until, trace) {
+			return CauseLag + ": " + string(at) + " answered from memory and did not know its successor"
+		}
+		return CauseLag + ": " + string(at) + " answered from memory, which did not have the change yet"
 	}
 	var lost, sent bool
-	var sender, newest, writer, appliedFrom node.ID
+	var sender, newest, writer node.ID
 	dropped, refused := "", ""
 	pushes := map[uint64]bool{} // those that contain the change
 	for i := range trace {
@@ -94,17 +101,6 @@ func explainRead(system string, at node.ID, key string, told int32, missed proto
 			newest = e.Node
 		case t.What == "store-write" && t.Key == key && t.Epoch == missed.Epoch && t.Leader == missed.Leader:
 			writer = e.Node
-		case t.What == "push-applied" && e.Node == at && t.Key == key && t.Why == "UpdateMetadata":
-			if t.Epoch >= missed.Epoch {
-				appliedFrom = t.Peer
-			} else if appliedFrom != "" && t.Epoch == told {
-				cause := CauseOutOfOrder
-				if t.Peer != appliedFrom {
-					cause = CauseSuperseded
-				}
-				return cause + ": " + string(at) + " applied " + leadership.Text(t.Leader, t.Epoch) + " from " +
-					string(t.Peer) + " after epoch " + strconv.Itoa(int(missed.Epoch)) + ", because the push arrived late"
-			}
 		case t.What == "push-refused" && e.Node == at && e.At >= missed.At && (t.Key == key || t.Key == "") && strings.HasPrefix(t.Why, "UpdateMetadata"):
 			refused = t.Why
 		}
@@ -127,6 +123,50 @@ func explainRead(system string, at node.ID, key string, told int32, missed proto
 		return CauseLost + ": the push from " + string(sender) + " did not reach " + string(at)
 	}
 	return CauseLag + ": the push from " + string(sender) + " was on its way"
+}
+
+// succeeded reports whether another controller than c was the last to be elected before a time.
+func succeeded(c node.ID, until time.Duration, trace []sim.Entry) bool {
+	last := c
+	for i := range trace {
+		if e := &trace[i]; e.At <= until && e.Kind == sim.Noted && e.Trace.What == "elected" {
+			last = e.Node
+		}
+	}
+	return last != c
+}
+
+// latePush returns the cause of a read if its broker had gone back to the epoch that it returned, and
+// else "". The broker need not have had the newest change before, and the late push may have arrived
+// while the read was on its way.
+func latePush(read *checker.Witness, trace []sim.Entry) (cause string) {
+	var newer *node.Trace
+	for i := range trace {
+		e := &trace[i]
+		t := &e.Trace
+		at := float64(e.At) / float64(time.Millisecond)
+		if at > *cmp.Or(read.ReturnMS, read.CallMS) {
+			break
+		}
+		switch {
+		case e.Kind != sim.Noted || t.What != "push-applied" || string(e.Node) != read.Node || t.Key != read.Key || t.Why != "UpdateMetadata":
+		case int64(t.Epoch) > *read.Version:
+			newer = t
+		case int64(t.Epoch) == *read.Version && newer != nil && cause == "":
+			cause = lateText(e.Node, t, newer)
+		}
+	}
+	return cause
+}
+
+// lateText is the cause of a broker that applied a late push after a newer one.
+func lateText(at node.ID, late, newer *node.Trace) string {
+	cause := CauseOutOfOrder
+	if late.Peer != newer.Peer {
+		cause = CauseSuperseded
+	}
+	return cause + ": " + string(at) + " applied " + leadership.Text(late.Leader, late.Epoch) + " from " +
+		string(late.Peer) + " after epoch " + strconv.Itoa(int(newer.Epoch)) + ", because the push arrived late"
 }
 
 // ExplainTopics sets the causes of the anomalies of a verdict on topics: why a node did not

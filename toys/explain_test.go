@@ -52,6 +52,8 @@ func TestExplain(t *testing.T) {
 			applied(15, 2, 2), applied(30, 1, 1)}, CauseOutOfOrder + ":"},
 		{"an earlier controller's push was applied after a newer one", "push", []sim.Entry{elected(1, "c1"), wrote, queued, sent,
 			applied(15, 2, 2), note(30, "b3", node.Trace{What: "push-applied", Key: "t-0", Leader: 1, Epoch: 1, Peer: "c2", Why: um})}, CauseSuperseded},
+		{"a broker went back while the newest change was still queued", "push", []sim.Entry{elected(1, "c1"), wrote, queued,
+			applied(15, 2, 2), applied(30, 1, 1)}, CauseOutOfOrder + ": b3 applied b1/1 from c1 after epoch 2"},
 		{"a push that was applied after the read does not count", "push", []sim.Entry{elected(1, "c1"), wrote, queued, sent, applied(60, 2, 2)}, CauseLag},
 		{"a push was rejected by a fence", "push", []sim.Entry{elected(1, "c1"), wrote, queued, sent, refused("stale controller epoch")}, CauseRejected},
 		{"a push was refused, but answered with NONE", "push", []sim.Entry{elected(1, "c1"), wrote, queued, sent,

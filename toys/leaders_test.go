@@ -51,7 +51,7 @@ func TestEpisodesAgreeWithTheSimulator(t *testing.T) {
 					continue
 				}
 				deposed += e.StaleReads
-				if e.Node != string(old) || e.Path != "leader" || e.Fault.Name != "isolate-node" ||
+				if e.Node != string(old) || e.Path != "leader" || len(e.Faults()) != 2 || e.Faults()[0].Name != "isolate-node" ||
 					e.Successor.Node != string(next) || *e.Successor.FromMS != float64(takeover.Microseconds())/1000 {
 					t.Errorf("%s, seed %d: %s followed %s at %v, but: %s", system, seed, next, old, takeover, e.Text)
 				}

@@ -31,7 +31,7 @@ func expectDeposedBroker(t *testing.T, args ...string) {
 		t.Fatalf("expected a deposed leader, the path broker and no warning: %s", out)
 	}
 	e := v.Episodes[i]
-	if e.Key == "" || e.Path != "fetch" || e.Successor.Node == e.Node || !slices.Contains(e.Fault.Targets, e.Node) {
+	if e.Key == "" || e.Path != "fetch" || e.Successor.Node == e.Node || len(e.Faults()) == 0 || !slices.Contains(e.Faults()[0].Targets, e.Node) {
 		t.Errorf("got the episode %+v", e)
 	}
 	if !strings.Contains(strings.Join(strings.Fields(out), " "), e.Text) {

@@ -10,6 +10,11 @@ import (
 // them changes no answer, class or exit code. Each has the names of its functions that do decide
 // something, and are mutated like any other. So is every file that is not listed.
 var describing = map[string][]string{
+	"checker/cause.go":         nil, // says which faults may be a cause
+	"checker/cause_proof.go":   nil, // does so for anomalies
+	"checker/cause_text.go":    nil, // words those faults
+	"checker/onset.go":         nil, // finds when a node went wrong
+	"checker/replay.go":        nil, // tells a replay from a loss, for texts and warnings
 	"checker/episode.go":       nil, // groups wrong reads by node and time
 	"checker/episode_text.go":  nil, // words those groups
 	"checker/explain.go":       nil, // words anomalies that have been found and counted
@@ -18,7 +23,7 @@ var describing = map[string][]string{
 	"checker/leaders.go":       nil, // says who led when, for episodes
 	"checker/timeline.go":      nil, // arranges operations for a picture
 	"checker/visualize.go":     nil, // draws a history
-	// Names the fault to blame for an anomaly.
+	// Describes faults.
 	"checker/faults.go": {"finalReads"},
 	// Suggests other options in warnings. The command can take the first values as initial ones.
 	"checker/hints.go": {"FirstValues"},

@@ -1,0 +1,132 @@
+package checker
+
+import (
+	"slices"
+	"sort"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// Every text that names a fault as a cause follows one rule. A fault is a candidate only if it touched
+// the nodes concerned, between the last good observation and the first bad one:
+//
+//	a leads
+//	b is paused, and goes on    no candidate: b is seen to be well afterwards
+//	read 1 at b
+//	write 2 at a
+//	c is cut off                no candidate: b does not depend on c
+//	b loses power               the candidate
+//	read 1 at b
+//	b is killed                 no candidate: b was wrong already
+//	read 1 at b
+//
+// If several remain, a history cannot tell them apart, and all are listed. This file has the rule.
+// onset.go finds the observations for wrong reads, and cause_proof.go for other anomalies.
+
+// An onset is where and when something went wrong. Its numbers are positions.
+type onset struct {
+	// nodes went wrong between good and bad. An empty name stands for any node.
+	nodes     []string
+	good, bad int32
+	// sources are the nodes from which they get their data, such as the leader. These were still
+	// well at fed.
+	sources []string
+	fed     int32
+	// sent is from when a fault that takes no time counts, such as a delayed message. Its effect
+	// comes later, perhaps after good.
+	sent int32
+}
+
+// between returns the onset at some nodes between two positions.
+func between(good, bad int32, nodes ...string) onset {
+	return onset{nodes: nodes, good: good, bad: bad, fed: good, sent: good}
+}
+
+// candidates returns the faults that may be the cause, in the order in which they began.
+func (o *onset) candidates(faults []fault) (found []*fault) {
+	from := min(o.good, o.fed, o.sent)
+	first := sort.Search(len(faults), func(k int) bool { return faults[k].reach > from })
+	for k := first; k < len(faults) && faults[k].Start < o.bad; k++ {
+		if f := &faults[k]; f.acted() && o.touchedBy(f) {
+			found = append(found, f)
+		}
+	}
+	return found
+}
+
+// touchedBy reports whether a fault touched what is concerned, at a time that fits. A fault that names
+// no targets, as many of Jepsen's do, may have touched any node. A partition names the nodes that
+// it cuts off, so the others are touched only if they depend on one of these.
+func (o *onset) touchedBy(f *fault) bool {
+	good := o.good
+	if !f.lasts() {
+		good = o.sent
+	}
+	switch {
+	case len(f.Targets) == 0 || slices.Contains(o.nodes, ""):
+		return f.overlaps(good, o.bad)
+	case f.ofMessage():
+		return f.overlaps(good, o.bad) && o.dependsOnLink(f.Targets[0], f.Targets[1])
+	case slices.ContainsFunc(o.nodes, f.hits):
+		return f.overlaps(good, o.bad)
+	}
+	return f.overlaps(o.fed, o.bad) && slices.ContainsFunc(o.sources, f.hits)
+}
+
+// dependsOnLink reports whether a message between two nodes is of concern. What a leader sends to one
+// follower does not concern the others.
+func (o *onset) dependsOnLink(from, to string) bool {
+	return slices.Contains(o.nodes, to) || (slices.Contains(o.nodes, from) && slices.Contains(o.sources, to))
+}
+
+// leadership lists the terms of each key, and under Nil those of the cluster, in order.
+type leadership map[histories.Value][]histories.Term
+
+func newLeadership(h *histories.History) leadership {
+	l := leadership{}
+	for _, t := range histories.Terms(h.Faults) {
+		l[t.Key] = append(l[t.Key], t)
+	}
+	return l
+}
+
+// during returns the nodes that led a key at some time between two positions. A key without leaders
+// of its own has those of the cluster.
+func (l leadership) during(key histories.Value, from, to int32) (nodes []string) {
+	terms := l.termsOf(key)
+	for _, t := range terms[max(0, begunBy(terms, from)-1):begunBy(terms, to)] {
+		nodes = append(nodes, t.Node)
+	}
+	return nodes
+}
+
+// replaced returns the node that had last lost the lead of a key at a position, unless it had
+// resigned by then. Otherwise it returns "".
+func (l leadership) replaced(key histories.Value, at int32) string {
+	terms := l.termsOf(key)
+	n := begunBy(terms, at) - 2
+	if n < 0 || (terms[n].Resigned != nil && terms[n].Resigned.Position < at) {
+		return ""
+	}
+	return terms[n].Node
+}
+
+func (l leadership) termsOf(key histories.Value) []histories.Term {
+	if terms, led := l[key]; led {
+		return terms
+	}
+	return l[histories.Nil]
+}
+
+// begunBy counts the terms that had begun at a position.
+func begunBy(terms []histories.Term, at int32) int {
+	return sort.Search(len(terms), func(i int) bool { return terms[i].Began.Position > at })
+}
+
+// wasCutOff reports whether a partition separated the node of an operation from the others.
+func wasCutOff(h *histories.History, faults []fault, op *histories.Operation) bool {
+	at := between(op.Invoked, op.Completed, h.Nodes[op.Node])
+	return slices.ContainsFunc(at.candidates(faults), func(f *fault) bool {
+		return f.Traits.Any(histories.Cuts) && f.hits(h.Nodes[op.Node])
+	})
+}

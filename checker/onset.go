@@ -1,0 +1,283 @@
+package checker
+
+import (
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// An origin is how a node came to give wrong answers. The reads that follow from it share it.
+type origin struct {
+	// first is the first bad observation.
+	first *histories.Operation
+	// from is the read from whose value the node went back, or nil if it only fell behind.
+	from *histories.Operation
+	// candidates are the faults that may be the cause.
+	candidates []*fault
+	// slight is set if the lag was no more than is usual without a fault.
+	slight bool
+	// contradicts is set if it is more than lag: the node went back, never caught up, or fits no order.
+	contradicts bool
+	// over is set once the node has caught up.
+	over bool
+}
+
+// A trail is what one node has answered about one register, over one path.
+type trail struct {
+	// Two reads, of which older ended before last began.
+	last, older sighting
+	// lag is the greatest without a candidate since the answer last changed.
+	lag int64
+}
+
+// A sighting is a read. It was right if it has no origin.
+type sighting struct {
+	*histories.Operation
+	missed *histories.Operation
+	origin *origin
+}
+
+// trailName identifies a trail. If a history names no nodes, each client stands for one.
+type trailName struct {
+	vantage
+	key, client int32
+}
+
+// A habit is how one node answers over one path.
+type habit struct {
+	// well has the positions at which the reads began that were right, or only slightly stale.
+	well []int32
+	// usual is the greatest lag from which the node has recovered, and which no fault explains.
+	usual int64
+}
+
+// An inquiry finds the origins of the wrong reads of a history, in one pass.
+type inquiry struct {
+	h         *histories.History
+	faults    []fault
+	leaders   leadership
+	registers bool
+	trails    map[trailName]*trail
+	habits    []*habit // by node and path; nil without a wrong read
+}
+
+// traceOrigins sets the origin of each wrong read. They are in order of invocation.
+func (c *check) traceOrigins(wrong []wrongRead) {
+	if len(c.faults) == 0 && !slices.ContainsFunc(wrong, func(r wrongRead) bool { return r.contradictory }) {
+		calm := &origin{}
+		for n := range wrong {
+			wrong[n].origin = calm
+		}
+		return
+	}
+	h := c.h
+	q := &inquiry{
+		h: h, faults: c.faults, leaders: newLeadership(h), registers: c.ofRegisters(),
+		trails: map[trailName]*trail{}, habits: make([]*habit, len(h.Nodes)*len(h.Paths)),
+	}
+	for _, r := range wrong {
+		if at := q.place(&h.Operations[r.Op]); q.habits[at] == nil {
+			q.habits[at] = &habit{}
+		}
+	}
+	for i := range h.Operations {
+		switch op := &h.Operations[i]; {
+		case len(wrong) > 0 && wrong[0].Op == int32(i):
+			q.sawWrong(&wrong[0])
+			wrong = wrong[1:]
+		case q.habits[q.place(op)] != nil && model.ReturnedRead(h, op):
+			q.sawRight(op)
+		}
+	}
+}
+
+// ofRegisters reports whether each read returns the value of one key.
+func (c *check) ofRegisters() bool { return c.spec.Model != nil && c.spec.Model.Register }
+
+func (q *inquiry) place(op *histories.Operation) int {
+	return int(op.Node)*len(q.h.Paths) + int(op.Path)
+}
+
+// trailOf returns the trail of a read. key is the register, or what stands for one.
+func (q *inquiry) trailOf(read *histories.Operation, key int32) *trail {
+	name := trailName{vantage: vantage{read.Node, read.Path}, key: key}
+	if read.Node == 0 {
+		name.client = read.Process
+	}
+	t := q.trails[name]
+	if t == nil {
+		t = &trail{}
+		q.trails[name] = t
+	}
+	return t
+}
+
+// before returns the latest sighting that ended before a read began. It may be empty.
+func (t *trail) before(read *histories.Operation) sighting {
+	if t.last.Operation != nil && t.last.Precedes(read) {
+		return t.last
+	}
+	return t.older
+}
+
+// add notes a read, unless it overlaps the last one. Then it is not known which was answered first.
+func (t *trail) add(s sighting, usual *int64) {
+	if t.last.Operation != nil && !t.last.Precedes(s.Operation) {
+		return
+	}
+	if t.last.origin != nil && t.last.Result != s.Result {
+		*usual = max(*usual, t.lag)
+		t.lag = 0
+	}
+	t.older = t.last
+	t.last = s
+}
+
+func (q *inquiry) sawRight(read *histories.Operation) {
+	habit := q.habits[q.place(read)]
+	habit.well = append(habit.well, read.Invoked)
+	if !q.registers {
+		return
+	}
+	t := q.trailOf(read, read.Key)
+	if o := t.before(read).origin; o != nil {
+		o.over = true
+	}
+	t.add(sighting{Operation: read}, &habit.usual)
+}
+
+func (q *inquiry) sawWrong(r *wrongRead) {
+	read := &q.h.Operations[r.Op]
+	missed := &q.h.Operations[r.Missed]
+	habit := q.habits[q.place(read)]
+	key := read.Key
+	if !q.registers {
+		key = r.Missed // a transaction reads many keys, so only those that missed the same write compare
+	}
+	t := q.trailOf(read, key)
+	last := t.before(read)
+	slight := !r.contradictory && r.Lag >= 0 && r.Lag <= max(moment, 2*habit.usual)
+	same := last.origin != nil && last.Result == read.Result
+	switch {
+	case !r.stale && last.origin != nil && last.origin.from != nil && !same:
+		// A proof may end with the read that shows the newer value again.
+		r.origin = last.origin
+		q.sawRight(read)
+		return
+	case q.wentBack(last, r):
+		r.origin = &origin{first: read, from: last.Operation, candidates: q.ofSetback(r, last.Operation)}
+	case last.origin != nil && !last.origin.slight && (same || (!slight && missed.Precedes(last.Operation))):
+		r.origin = last.origin // it lacked that write then already
+	default:
+		// Slight lag is no bad observation yet, so a fault that began after it still counts.
+		candidates := q.ofLag(r, last, habit)
+		r.origin = last.origin
+		if !same || !slices.Equal(candidates, last.origin.candidates) {
+			r.origin = &origin{first: read, candidates: candidates}
+		}
+		r.origin.slight = slight
+		if last.origin != nil && !same {
+			last.origin.over = true
+		}
+	}
+	r.origin.contradicts = r.origin.contradicts || r.contradictory || r.origin.from != nil
+	if r.origin.slight {
+		habit.well = append(habit.well, read.Invoked)
+	}
+	if len(r.origin.candidates) == 0 && r.Lag <= episodeGap/2 {
+		t.lag = max(t.lag, r.Lag)
+	}
+	t.add(sighting{read, missed, r.origin}, &habit.usual)
+}
+
+// wentBack reports whether a wrong read returned an older value than the last one.
+func (q *inquiry) wentBack(last sighting, r *wrongRead) bool {
+	read := &q.h.Operations[r.Op]
+	missed := &q.h.Operations[r.Missed]
+	switch {
+	case !q.registers || last.Operation == nil || last.Result == read.Result:
+		return false
+	case !r.stale:
+		return true
+	case last.origin != nil:
+		return missed.Completed < last.missed.Completed && last.missed != last.Operation
+	}
+	return missed.Precedes(last.Operation) || missed == last.Operation || (r.contradictory && missed.Completed < last.Completed)
+}
+
+// ofSetback returns the candidates for a node that went back from the value of another read.
+func (q *inquiry) ofSetback(r *wrongRead, from *histories.Operation) []*fault {
+	read := &q.h.Operations[r.Op]
+	missed := &q.h.Operations[r.Missed]
+	good := from.Invoked
+	if r.stale && missed.Node == read.Node && wasCutOff(q.h, q.faults, missed) {
+		// What a node acknowledged while it was cut off was doomed, however long it went on showing it.
+		good = min(good, missed.Invoked)
+	}
+	o := between(good, read.Completed, q.h.Nodes[read.Node])
+	o.sources = q.leaders.during(q.h.Keys[read.Key], good, o.bad)
+	// A message that sets a node back has the old value. So it may have been sent at any time since
+	// that was written, and only its arrival lies between the two reads.
+	if slices.ContainsFunc(q.faults, func(f fault) bool { return f.ofMessage() }) {
+		o.sent = min(good, q.written(r, -1))
+		return slices.DeleteFunc(o.candidates(q.faults), func(f *fault) bool { return !f.ofMessage() && f.Stop < good })
+	}
+	return o.candidates(q.faults)
+}
+
+// ofLag returns the candidates for a node that has just been seen to miss a write. last is its read
+// of that register before.
+//
+// A right answer shows that the node was well if it is about that register, or came before the write.
+// A later one about another register does not, since that may not have changed. The wrong answer shows
+// something too: the node still got the value that it returned.
+func (q *inquiry) ofLag(r *wrongRead, last sighting, habit *habit) []*fault {
+	read := &q.h.Operations[r.Op]
+	missed := &q.h.Operations[r.Missed]
+	o := between(-1, read.Completed, q.h.Nodes[read.Node])
+	if n, _ := slices.BinarySearch(habit.well, missed.Invoked); n > 0 {
+		o.good = habit.well[n-1]
+	}
+	if last.Operation != nil && last.origin == nil {
+		o.good = max(o.good, last.Invoked)
+	}
+	o.fed = missed.Invoked
+	o.sent = missed.Invoked
+	o.sources = q.sources(read, missed)
+	found := o.candidates(q.faults)
+	if q.registers && slices.ContainsFunc(found, func(f *fault) bool { return f.Stop < missed.Invoked }) {
+		o.good = max(o.good, q.written(r, o.good))
+		return o.candidates(q.faults)
+	}
+	return found
+}
+
+// sources returns the nodes from which a write should have reached the node of a read: the leaders.
+// The node that acknowledged it may only have passed it on. It counts if no leader is known, or if it
+// may still have taken itself for one.
+func (q *inquiry) sources(read, missed *histories.Operation) []string {
+	key := q.h.Keys[read.Key]
+	writer := q.h.Nodes[missed.Node]
+	nodes := q.leaders.during(key, missed.Invoked, read.Completed)
+	if missed.F != histories.Read && (len(nodes) == 0 || writer == q.leaders.replaced(key, missed.Invoked)) {
+		return append(nodes, writer)
+	}
+	return nodes
+}
+
+// written returns where the last write began of the value that a read returned. It looks no further back
+// than a position, which it returns if it finds none.
+func (q *inquiry) written(r *wrongRead, limit int32) int32 {
+	read := &q.h.Operations[r.Op]
+	if read.Result == nilDatum {
+		return limit
+	}
+	for i := r.Missed; i >= 0 && q.h.Operations[i].Invoked > limit; i-- {
+		if op := &q.h.Operations[i]; op.Key == read.Key && order.Writes(op) && order.Written(op) == read.Result {
+			return op.Invoked
+		}
+	}
+	return limit
+}

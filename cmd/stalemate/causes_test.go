@@ -1,0 +1,113 @@
+package main
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/scale"
+	"github.com/stalemate-io/stalemate/toys"
+)
+
+// copyOfSample copies a folder of the corpus, and returns the copy.
+func copyOfSample(t *testing.T, folder string) string {
+	t.Helper()
+	from := filepath.Join(corpus, folder)
+	if _, err := os.Stat(from); err != nil {
+		t.Skip("no corpus:", err)
+	}
+	dir := t.TempDir()
+	if err := os.CopyFS(dir, os.DirFS(from)); err != nil {
+		t.Fatal(err)
+	}
+	return dir
+}
+
+// explanations returns the texts of a verdict that may name a fault as a cause.
+func explanations(v *checker.Verdict) (texts []string) {
+	for _, e := range v.Episodes {
+		texts = append(texts, e.Text)
+	}
+	for _, a := range v.Anomalies {
+		texts = append(texts, a.Text)
+	}
+	for _, path := range v.Paths {
+		texts = append(texts, explanations(path)...)
+	}
+	return texts
+}
+
+func TestARestartIsNotALoss(t *testing.T) {
+	out, code := stalemate(t, "", "check", filepath.Join(copyOfSample(t, "own-clusters/first-try"), "restart-is-not-loss.jsonl"))
+	out = strings.Join(strings.Fields(out), " ")
+	if code != exitViolated || strings.Contains(out, "to be lost") || !strings.Contains(out, "replays its log. n1 still had the newer writes.") {
+		t.Errorf("exit code %d: %s", code, out)
+	}
+}
+
+func TestAPauseIsNotBlamedForAPowerLoss(t *testing.T) {
+	scale.Long(t)
+	if _, err := exec.LookPath("python3"); err != nil {
+		t.Skip(err)
+	}
+	t.Chdir(copyOfSample(t, "own-clusters/first-try"))
+	out, code := stalemate(t, "", "run", "blames-wrong-fault.yaml", "--schedule", "blames-wrong-fault.txt", "--store", "store")
+	if code != exitViolated {
+		t.Fatalf("exit code %d: %s", code, out)
+	}
+	v := readVerdict(t, "store/latest")
+	if f := v.Episodes[0].Fault; f == nil || f.Name != "torn-power-loss-all" || strings.Contains(strings.Join(explanations(v), " "), "pause") {
+		t.Error(strings.Join(explanations(v), "\n"))
+	}
+}
+
+func TestALaterPowerLossIsNotBlamedForAnUncleanElection(t *testing.T) {
+	scale.Long(t)
+	t.Chdir(copyOfSample(t, "planted-isr"))
+	if out, err := exec.Command("go", "build").CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	schedule, err := os.ReadFile("schedules/unclean.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile("later.txt", append(schedule, "at 7s for 100ms power-loss-node b1 b2 b3\n"...), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("BUG", "unclean")
+	out, code := stalemate(t, "", "run", "isr.yaml", "--schedule", "later.txt", "--settle", "3s", "--op-timeout", "1s", "--time", "9s", "--store", "store")
+	if code != exitViolated {
+		t.Skipf("the bad election did not take place: %s", out)
+	}
+	texts := strings.Join(explanations(readVerdict(t, "store/latest")), "\n")
+	if strings.Contains(texts, "power") || !strings.Contains(texts, "kill-node") {
+		t.Error(texts)
+	}
+}
+
+func TestOnlyMessagesToABrokerSetItBack(t *testing.T) {
+	receivers := regexp.MustCompile(`delay-message c\d (b\d)`)
+	for _, flags := range [][]string{{"--seed", "1", "--time", "12s"}, {"--seed", "7"}} {
+		store := t.TempDir()
+		out, code := stalemate(t, "", append([]string{"run", "push", "--trouble", "reordered-push", "--store", store}, flags...)...)
+		if code != exitHolds {
+			t.Fatalf("exit code %d: %s", code, out)
+		}
+		anomalies := readVerdict(t, filepath.Join(store, "latest")).Paths["broker"].Anomalies
+		setbacks := slices.DeleteFunc(anomalies, func(a checker.Anomaly) bool { return a.Kind != checker.KindRegress })
+		if len(setbacks) == 0 {
+			t.Errorf("%v: no broker went back", flags)
+		}
+		for _, a := range setbacks {
+			named := receivers.FindAllStringSubmatch(a.Text, -1)
+			if len(named) == 0 || slices.ContainsFunc(named, func(m []string) bool { return m[1] != a.Node }) || toys.CauseOf(&a) != toys.CauseOutOfOrder {
+				t.Errorf("%v: %s: %s", flags, a.Text, a.Cause)
+			}
+		}
+	}
+}
