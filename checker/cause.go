@@ -100,15 +100,26 @@ func (l leadership) during(key histories.Value, from, to int32) (nodes []string)
 	return nodes
 }
 
-// replaced returns the node that had last lost the lead of a key at a position, unless it had
-// resigned by then. Otherwise it returns "".
-func (l leadership) replaced(key histories.Value, at int32) string {
+// replaced returns the term before the one that was current at a position. It returns nil if there is
+// none, or if its node had resigned by then.
+func (l leadership) replaced(key histories.Value, at int32) *histories.Term {
 	terms := l.termsOf(key)
 	n := begunBy(terms, at) - 2
 	if n < 0 || (terms[n].Resigned != nil && terms[n].Resigned.Position < at) {
-		return ""
+		return nil
 	}
-	return terms[n].Node
+	return &terms[n]
+}
+
+// predecessor returns the node that led before the leader at a position, and where it was replaced. The
+// name is empty if there is none.
+func (l leadership) predecessor(key histories.Value, at int32) (node string, takeover int32) {
+	terms := l.termsOf(key)
+	n := begunBy(terms, at) - 1
+	if n < 1 {
+		return "", 0
+	}
+	return terms[n-1].Node, terms[n].Began.Position
 }
 
 func (l leadership) termsOf(key histories.Value) []histories.Term {

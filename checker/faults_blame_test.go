@@ -39,11 +39,15 @@ func TestBlameAmongSeveralFaults(t *testing.T) {
 		{"an earlier fault at another node", "2 write a x; 2.5 start-isolate c; 2.6 start-slow b; 3 write a y; 4 read b x", "slow", EpisodeLag},
 		{"only a fault at another node", "2 write a x; 2.5 start-isolate c; 3 write a y; 4 read b x", "", EpisodeLag},
 		{"the leader is cut off", led + "2.5 start-isolate a; 3 write a y; 4 read b x", "isolate", EpisodeLag},
+		{"a follower has not found the successor", led + "2 start-kill a; 3 leads b; 4 write b y; 5 read c x", "kill", EpisodeLag},
+		{"it has", led + "2 start-kill a; 3 leads b; 4 write b y; 4.5 write b z; 5 read c y", "", EpisodeLag},
 		{"the writer is, and no leader is known", "2 write a x; 2.5 start-isolate a; 3 write a y; 4 read b x", "isolate", EpisodeLag},
 		{"a follower that passed the write on", led + "3 write c y; 3.5 start-kill c; 4 read b x", "", EpisodeLag},
 		{"slight lag before the cut", "2 write a x; 3 write a y; 3.01 read b x; 3.02 start-isolate b; 4 read b x", "isolate", EpisodeLag},
 		{"a node that never catches up", "2 write a x; 2.5 start-isolate b; 3 write a y; 4 read b x; 5 stop-isolate b; 9 start-power-loss b; 10 stop-power-loss b; 11 read b x", "isolate", EpisodeLag},
 		{"a loss after a harmless pause", "0.5 write a x; 1 start-pause a; 1.1 write a y; 1.3 stop-pause a; 2 read a y; 3 start-kill a; 4 stop-kill a; 5 read a x", "kill", EpisodeContradiction},
+		{"a cut on the deposed leader", led + "1 start-isolate a; 2 leads b; 3 write b y; 4 read c y; 4.5 stop-isolate a; 5 read c x; 6 resigns a", "isolate", EpisodeContradiction},
+		{"a follower drops the write of a dead leader", led + "1 write a y; 2 start-kill a; 3 leads b; 4 read c y; 5 read c x", "kill", EpisodeContradiction},
 		{"a write that was doomed by a cut", "0.5 write a x; 1 start-isolate a; 2 write a y; 3 stop-isolate a; 4 read a y; 5 read a x", "isolate", EpisodeContradiction},
 	} {
 		e, _ := worstEpisode(t, storyOf(t, test.steps))

@@ -49,6 +49,8 @@ type trailName struct {
 type habit struct {
 	// well has the positions at which the reads began that were right, or only slightly stale.
 	well []int32
+	// fed is a position after which the node has received a write.
+	fed int32
 	// usual is the greatest lag from which the node has recovered, and which no fault explains.
 	usual int64
 }
@@ -59,6 +61,7 @@ type inquiry struct {
 	faults    []fault
 	leaders   leadership
 	registers bool
+	messages  bool // some fault befell one
 	trails    map[trailName]*trail
 	habits    []*habit // by node and path; nil without a wrong read
 }
@@ -75,7 +78,8 @@ func (c *check) traceOrigins(wrong []wrongRead) {
 	h := c.h
 	q := &inquiry{
 		h: h, faults: c.faults, leaders: newLeadership(h), registers: c.ofRegisters(),
-		trails: map[trailName]*trail{}, habits: make([]*habit, len(h.Nodes)*len(h.Paths)),
+		messages: slices.ContainsFunc(c.faults, func(f fault) bool { return f.ofMessage() }),
+		trails:   map[trailName]*trail{}, habits: make([]*habit, len(h.Nodes)*len(h.Paths)),
 	}
 	for _, r := range wrong {
 		if at := q.place(&h.Operations[r.Op]); q.habits[at] == nil {
@@ -123,12 +127,13 @@ func (t *trail) before(read *histories.Operation) sighting {
 }
 
 // add notes a read, unless it overlaps the last one. Then it is not known which was answered first.
-func (t *trail) add(s sighting, usual *int64) {
+func (t *trail) add(s sighting, node *habit) {
 	if t.last.Operation != nil && !t.last.Precedes(s.Operation) {
 		return
 	}
-	if t.last.origin != nil && t.last.Result != s.Result {
-		*usual = max(*usual, t.lag)
+	if t.last.Operation != nil && t.last.Result != s.Result {
+		node.fed = max(node.fed, t.last.Invoked)
+		node.usual = max(node.usual, t.lag)
 		t.lag = 0
 	}
 	t.older = t.last
@@ -145,7 +150,7 @@ func (q *inquiry) sawRight(read *histories.Operation) {
 	if o := t.before(read).origin; o != nil {
 		o.over = true
 	}
-	t.add(sighting{Operation: read}, &habit.usual)
+	t.add(sighting{Operation: read}, habit)
 }
 
 func (q *inquiry) sawWrong(r *wrongRead) {
@@ -189,7 +194,7 @@ func (q *inquiry) sawWrong(r *wrongRead) {
 	if len(r.origin.candidates) == 0 && r.Lag <= episodeGap/2 {
 		t.lag = max(t.lag, r.Lag)
 	}
-	t.add(sighting{read, missed, r.origin}, &habit.usual)
+	t.add(sighting{read, missed, r.origin}, habit)
 }
 
 // wentBack reports whether a wrong read returned an older value than the last one.
@@ -218,10 +223,19 @@ func (q *inquiry) ofSetback(r *wrongRead, from *histories.Operation) []*fault {
 	}
 	o := between(good, read.Completed, q.h.Nodes[read.Node])
 	o.sources = q.leaders.during(q.h.Keys[read.Key], good, o.bad)
+	if old := q.leaders.replaced(q.h.Keys[read.Key], good); old != nil && old.Resigned != nil {
+		o.sources = append(o.sources, old.Node) // it still took itself for the leader
+	}
+	if old, takeover := q.leaders.predecessor(q.h.Keys[read.Key], good); old != "" && q.writeOf(from, r.Op, takeover) == nil {
+		o.sources = append(o.sources, old) // the value that is gone was written under it
+	}
 	// A message that sets a node back has the old value. So it may have been sent at any time since
 	// that was written, and only its arrival lies between the two reads.
-	if slices.ContainsFunc(q.faults, func(f fault) bool { return f.ofMessage() }) {
-		o.sent = min(good, q.written(r, -1))
+	if q.messages {
+		o.sent = -1
+		if write := q.writeOf(read, r.Missed, -1); write != nil {
+			o.sent = min(good, write.Invoked)
+		}
 		return slices.DeleteFunc(o.candidates(q.faults), func(f *fault) bool { return !f.ofMessage() && f.Stop < good })
 	}
 	return o.candidates(q.faults)
@@ -245,11 +259,16 @@ func (q *inquiry) ofLag(r *wrongRead, last sighting, habit *habit) []*fault {
 	}
 	o.fed = missed.Invoked
 	o.sent = missed.Invoked
-	o.sources = q.sources(read, missed)
+	o.sources = q.sources(r)
+	if old := q.stillFollowed(r, habit); old != "" {
+		o.sources = append(o.sources, old)
+	}
 	found := o.candidates(q.faults)
 	if q.registers && slices.ContainsFunc(found, func(f *fault) bool { return f.Stop < missed.Invoked }) {
-		o.good = max(o.good, q.written(r, o.good))
-		return o.candidates(q.faults)
+		if write := q.writeOf(read, r.Missed, o.good); write != nil {
+			o.good = write.Invoked
+			return o.candidates(q.faults)
+		}
 	}
 	return found
 }
@@ -257,27 +276,46 @@ func (q *inquiry) ofLag(r *wrongRead, last sighting, habit *habit) []*fault {
 // sources returns the nodes from which a write should have reached the node of a read: the leaders.
 // The node that acknowledged it may only have passed it on. It counts if no leader is known, or if it
 // may still have taken itself for one.
-func (q *inquiry) sources(read, missed *histories.Operation) []string {
+func (q *inquiry) sources(r *wrongRead) []string {
+	read := &q.h.Operations[r.Op]
+	write := &q.h.Operations[r.Missed]
 	key := q.h.Keys[read.Key]
-	writer := q.h.Nodes[missed.Node]
-	nodes := q.leaders.during(key, missed.Invoked, read.Completed)
-	if missed.F != histories.Read && (len(nodes) == 0 || writer == q.leaders.replaced(key, missed.Invoked)) {
+	nodes := q.leaders.during(key, write.Invoked, read.Completed)
+	old := q.leaders.replaced(key, write.Invoked)
+	if write.F == histories.Read && q.registers && r.stale && len(nodes) == 0 {
+		// A read saw the newer value before its write was acknowledged.
+		write = q.writeOf(write, r.Missed, write.Invoked-nearby)
+	}
+	if write == nil || write.F == histories.Read {
+		return nodes
+	}
+	if writer := q.h.Nodes[write.Node]; len(nodes) == 0 || (old != nil && old.Node == writer) {
 		return append(nodes, writer)
 	}
 	return nodes
 }
 
-// written returns where the last write began of the value that a read returned. It looks no further back
-// than a position, which it returns if it finds none.
-func (q *inquiry) written(r *wrongRead, limit int32) int32 {
+// stillFollowed returns the former leader, if the node of a read is not known to have received anything
+// since that was replaced. It may not have found the successor yet. Otherwise it returns "".
+func (q *inquiry) stillFollowed(r *wrongRead, habit *habit) string {
 	read := &q.h.Operations[r.Op]
-	if read.Result == nilDatum {
-		return limit
+	old, takeover := q.leaders.predecessor(q.h.Keys[read.Key], q.h.Operations[r.Missed].Invoked)
+	if old == "" || !q.registers || habit.fed > takeover || q.writeOf(read, r.Missed, takeover) != nil {
+		return ""
 	}
-	for i := r.Missed; i >= 0 && q.h.Operations[i].Invoked > limit; i-- {
+	return old
+}
+
+// writeOf returns the last write of the value that a read returned, or nil. It looks back from an
+// operation to a position.
+func (q *inquiry) writeOf(read *histories.Operation, from, limit int32) *histories.Operation {
+	if read.Result == nilDatum {
+		return nil
+	}
+	for i := from; i >= 0 && q.h.Operations[i].Invoked > limit; i-- {
 		if op := &q.h.Operations[i]; op.Key == read.Key && order.Writes(op) && order.Written(op) == read.Result {
-			return op.Invoked
+			return op
 		}
 	}
-	return limit
+	return nil
 }

@@ -85,7 +85,7 @@ func invokedBefore(steps []storyStep, position int32) int {
 	return sort.Search(len(steps), func(i int) bool { return steps[i].Invoked >= position })
 }
 
-// nearby is how many operations on a register are searched for one at each node.
+// nearby is how many operations are searched for one that should be close.
 const nearby = 1000
 
 // firstAtEachNode returns the first of some steps at each node, by its index. It has nil for a node

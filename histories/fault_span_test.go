@@ -63,6 +63,7 @@ func TestOverlappingFaultsAreReadAsWritten(t *testing.T) {
 			s := FaultSpan{Fault: f, From: int64(len(events)), To: OpenTime, Start: int32(len(events)), Stop: Open}
 			if err := f.Begin(note, func() error { return []error{nil, nil, errors.New("refused")}[rng.IntN(3)] }); err != nil {
 				s.NoEffect = err.Error()
+				s.Failed = true
 			}
 			want = append(want, s)
 		}
