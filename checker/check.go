@@ -59,6 +59,9 @@ func checkSeen(ctx context.Context, h *histories.History, o Options) (*Verdict, 
 		gatherEpisodes(h, v)
 		addHints(ctx, h, o, v)
 	}
+	if err == nil && len(o.lost) == 0 { // clients saw the lost writes succeed
+		v.measureOutages(h, Model{o.modelOf(v)})
+	}
 	v.setHolds()
 	return v, err
 }

@@ -116,6 +116,8 @@ func (v *Verdict) concludeBesidesLost(seen *Verdict) {
 		v.Verdict = seen.Verdict
 	}
 	v.Kept = worseAnswer(v.Kept, seen.Kept)
+	v.Outages = seen.Outages
+	v.LongestOutage = seen.LongestOutage
 }
 
 // concludeLoss records how many writes are lost. If any are, the reason begins with that.
@@ -144,6 +146,10 @@ func (v *Verdict) concludeProvenLoss() {
 // of its judgement if it has one, and a violation if the log contradicts what clients were told.
 func (v *Verdict) concludeLog() {
 	w := v.WithLog
+	if w.Judgement != nil { // outages are what the clients saw
+		w.Judgement.Outages = nil
+		w.Judgement.LongestOutage = nil
+	}
 	trusted := cmp.Or(w.Judgement, v)
 	w.Verdict = trusted.Verdict
 	w.Reason = trusted.Reason
@@ -155,8 +161,16 @@ func (v *Verdict) concludeLog() {
 
 // Answer reports whether the promise held, considering everything known: it is violated
 // if it is with or without the system's log, since neither may hide what the other shows.
-// What is undecided without the log may be decided with it.
+// What is undecided without the log may be decided with it. A limit on outages counts too.
 func (v *Verdict) Answer() Answer {
+	if v.OutageLimit == nil {
+		return v.PromiseAnswer()
+	}
+	return worseAnswer(v.PromiseAnswer(), v.OutageLimit.Kept)
+}
+
+// PromiseAnswer is like Answer, apart from a limit on outages.
+func (v *Verdict) PromiseAnswer() Answer {
 	switch {
 	case v.WithLog == nil || v.Kept == Violated:
 		return v.Kept
@@ -166,12 +180,12 @@ func (v *Verdict) Answer() Answer {
 	return v.Kept
 }
 
-// Decided returns the verdict whose class, reason and Kept agree with Answer. It equals v
+// Decided returns the verdict whose class, reason and Kept agree with PromiseAnswer. It equals v
 // unless the system's own log decides. Use it for headlines.
 func (v *Verdict) Decided() *Verdict {
 	w := v.WithLog
 	d := *v
-	d.Kept = v.Answer()
+	d.Kept = v.PromiseAnswer()
 	lost := v.Lost != nil && v.Lost.Writes > 0
 	switch {
 	case w == nil, v.Kept == Violated && v.breaksLevel():
@@ -219,6 +233,7 @@ func (v *Verdict) Doubt(code Code, text string) {
 		v.Warn(code, text)
 	}
 	v.unsettle(Note{Code: code, Text: text})
+	v.doubtMajorities(code)
 	v.setHolds()
 }
 

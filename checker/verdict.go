@@ -86,6 +86,10 @@ type Verdict struct {
 	// Outages are the periods in which no write, or no read, succeeded, in the order in which they began.
 	// It is nil if they were not measured. The verdicts in Paths have none.
 	Outages []Outage `json:"outages,omitzero"`
+	// LongestOutage is set if outages were measured.
+	LongestOutage *LongestOutage `json:"longest_outage,omitempty"`
+	// OutageLimit is set by a caller that limits outages. It counts for Answer, but not for Kept.
+	OutageLimit *OutageLimit `json:"outage_limit,omitempty"`
 	// Tested is set in the verdict of a run.
 	Tested *Tested `json:"tested,omitempty"`
 	// Unfinished is set in the verdict of a run that was interrupted or killed.

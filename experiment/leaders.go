@@ -36,6 +36,7 @@ type leaders struct {
 // followLeaders records who leads until ctx is over. It decides nothing, so errors only leave
 // gaps.
 func (r *recording) followLeaders(ctx context.Context) {
+	r.noteMembers()
 	if r.System.Shape(r.Place).Leaderless {
 		return
 	}
@@ -58,6 +59,26 @@ func (r *recording) followLeaders(ctx context.Context) {
 		wait.Go(func() { r.poll(ctx, max(claimEvery, least), l.nodeAsker(c, node)) })
 	}
 	wait.Wait()
+}
+
+// noteMembers records the nodes of each role, so that the checks can tell what a majority is. Of a
+// cluster that somebody else runs, only some may be known.
+func (r *recording) noteMembers() {
+	if r.elsewhere() {
+		return
+	}
+	var groups []histories.Group
+	for _, role := range systems.NodeRoles() {
+		if nodes := systems.NodesOf(r.running, role); len(nodes) > 0 {
+			groups = append(groups, histories.Group{Role: string(role), Nodes: nodes})
+		}
+	}
+	if groups == nil {
+		groups = []histories.Group{{Nodes: r.running.Nodes()}}
+	}
+	for _, g := range groups {
+		r.rec.Note(g.Event())
+	}
 }
 
 // now returns the time of the history.

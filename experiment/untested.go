@@ -75,18 +75,34 @@ func untested(info *runs.Info, recorded []checker.Note, t *checker.Tested) (why 
 // undeposed returns a warning if faults were aimed at the leader and none of them deposed it.
 func undeposed(t *checker.Tested) []checker.Note {
 	var aimed []string
+	what := "the leader never changed under "
 	for _, f := range t.Faults {
-		switch {
-		case !f.AimedAtLeader || !f.TookEffect || f.LeaderChanged == nil:
-		case *f.LeaderChanged:
+		if !f.AimedAtLeader || !f.TookEffect || f.LeaderChanged == nil {
+			continue
+		}
+		if *f.LeaderChanged && !replacedLate(f, t.LeaderChanges) {
 			return nil
-		case !slices.Contains(aimed, f.Name):
+		}
+		if *f.LeaderChanged {
+			what = "the leader changed only after the end of "
+		}
+		if !slices.Contains(aimed, f.Name) {
 			aimed = append(aimed, f.Name)
 		}
 	}
 	if len(aimed) == 0 {
 		return nil
 	}
-	return []checker.Note{note(checker.CodeLeaderUnchanged, "the leader never changed under "+strings.Join(aimed, " and ")+
+	return []checker.Note{note(checker.CodeLeaderUnchanged, what+strings.Join(aimed, " and ")+
 		", so no deposed leader was tested; if the system elects leaders, use a longer --fault-for or --time")}
+}
+
+// replacedLate reports whether a leader got its successor only after a fault had healed. Leaders are
+// noticed late, so the writes must agree: none succeeded for most of the fault.
+func replacedLate(f checker.TestedFault, changes []checker.LeaderChange) bool {
+	if f.FromMS == nil || f.ToMS == nil || f.WritesUnavailableMS < 0.9*(*f.ToMS-*f.FromMS) {
+		return false
+	}
+	during := func(at *float64) bool { return at != nil && *f.FromMS <= *at && *at <= *f.ToMS }
+	return !slices.ContainsFunc(changes, func(c checker.LeaderChange) bool { return c.AtMS == nil || during(c.AtMS) || during(c.FirstWriteMS) })
 }

@@ -34,6 +34,7 @@ var errBuilt = errors.New("the history was already built; start a new Builder")
 type Builder struct {
 	operations chunks
 	faults     []Event
+	waits      map[int32]int64 // see History
 	functions  names
 	nodes      names
 	paths      names
@@ -322,6 +323,7 @@ func (b *Builder) complete(e *Event, d *draft, c *client, position int32, line i
 	switch {
 	case e.Type == Info:
 		c.retired, c.draft = true, draft{}
+		b.giveUp(o, e.Time)
 	case e.Type == Fail || e.Value == Bool(false) && canRefuse(o.F):
 		o.Outcome, o.Completed, o.Return = Failed, position, e.Time
 	default:
@@ -336,6 +338,17 @@ func (b *Builder) complete(e *Event, d *draft, c *client, position int32, line i
 		return b.result(o, e, line)
 	}
 	return nil
+}
+
+// giveUp records when the outcome of an operation became unknown.
+func (b *Builder) giveUp(o *Operation, at int64) {
+	if o.Call == UnknownTime || at == UnknownTime {
+		return
+	}
+	if b.waits == nil {
+		b.waits = map[int32]int64{}
+	}
+	b.waits[o.Invoked] = at - o.Call
 }
 
 // transaction stores in the operation what was requested and, if it is ok, what was
@@ -453,6 +466,7 @@ func (b *Builder) History() (*History, error) {
 		Data:       b.data,
 		Events:     b.events,
 		Whole:      true,
+		waits:      b.waits,
 	}
 	if len(h.Keys) == 0 {
 		h.Keys = []Value{Nil}

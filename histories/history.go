@@ -26,6 +26,21 @@ type History struct {
 	Warnings []string
 	// Notes has each warning again, with its code.
 	Notes []Note
+
+	// waits says how long clients waited before they recorded an unknown outcome, by Invoked.
+	waits map[int32]int64
+}
+
+// WaitedUntil returns when the client of an operation got its answer, or gave up. It is OpenTime if
+// the history records neither.
+func (h *History) WaitedUntil(op *Operation) int64 {
+	if op.Return != OpenTime {
+		return op.Return
+	}
+	if wait, ok := h.waits[op.Invoked]; ok {
+		return op.Call + wait
+	}
+	return OpenTime
 }
 
 // Fork returns a history with the same operations. Values can be added to its Data

@@ -120,6 +120,9 @@ func convertUnixTimes(h *History) {
 	if unit <= time.Nanosecond || !fasterThanNetworks(h) {
 		return
 	}
+	for invoked := range h.waits {
+		h.waits[invoked] *= int64(unit)
+	}
 	visit(func(t *int64) {
 		if *t != UnknownTime && *t != OpenTime {
 			*t = (*t - first) * int64(unit)

@@ -1,8 +1,8 @@
 // Package policy checks verdicts against a project's requirements for its systems. A
 // verdict says what a history showed and whether the system's own promises held; a
 // policy, the file stalemate.yaml, defines what a pipeline requires: a level for each
-// system and read path, a limit on staleness, and the known anomalies that are allowed
-// for a while, each with a reason and an end date.
+// system and read path, limits on staleness and outages, and the known anomalies that are
+// allowed for a while, each with a reason and an end date.
 //
 // A policy does not change verdicts. Judge turns a verdict into a Ruling: what was
 // required, whether each requirement was met, and what an allowance excuses. Without a

@@ -35,6 +35,9 @@ func (p *Policy) JudgeLogs(r *forensics.Report, now time.Time) *Ruling {
 		for path, require := range p.Require[Logs] {
 			j.ruling.Notes = append(j.ruling.Notes, fmt.Sprintf("%s:%d: the requirement for %s was not checked, because logs contain no reads; only allow applies", p.Name, require.Line, path))
 		}
+		if l, ok := p.MaxOutage[Logs]; ok {
+			j.ruling.Notes = append(j.ruling.Notes, fmt.Sprintf("%s:%d: max-outage was not checked, because logs contain no operations of clients", p.Name, l.Line))
+		}
 		slices.Sort(j.ruling.Notes)
 	}
 	for _, k := range forensics.Kinds() {

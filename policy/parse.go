@@ -77,8 +77,9 @@ func (p *parser) policy(text []byte) (*Policy, error) {
 			}
 			return nil
 		},
-		"require": func(n *yaml.Node) error { return p.require(n, out) },
-		"allow":   func(n *yaml.Node) error { return p.allow(n, out) },
+		"require":    func(n *yaml.Node) error { return p.require(n, out) },
+		"allow":      func(n *yaml.Node) error { return p.allow(n, out) },
+		"max-outage": func(n *yaml.Node) error { return p.maxOutage(n, out) },
 		"retries": func(n *yaml.Node) (err error) {
 			if out.Retries, err = strconv.Atoi(n.Value); err != nil || out.Retries < 0 || out.Retries > MaxRetries {
 				return p.fail(n, "expected a number of retries from 0 to %d, found %q", MaxRetries, n.Value)

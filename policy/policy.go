@@ -24,6 +24,8 @@ type Policy struct {
 	Name string
 	// Require holds the requirements, by system and read path.
 	Require map[string]map[string]Requirement
+	// MaxOutage limits the length of every outage, by system.
+	MaxOutage map[string]OutageLimit
 	// Allow lists the known anomalies.
 	Allow []Allowance
 	// Retries is how often a run is retried if its system failed: did not start, never

@@ -48,6 +48,8 @@ type Finding struct {
 	// Verdict is the verdict that the finding is about: that of the path, or of the
 	// history as completed by the system's own log.
 	Verdict *checker.Verdict `json:"-"`
+	// Outage is set if the requirement is a limit on outages.
+	Outage *checker.OutageLimit `json:"-"`
 }
 
 // Counts is the answer with excuses taken into account.
@@ -82,6 +84,11 @@ func (r *Ruling) Breaks(path string, kind checker.Kind) bool {
 func (r *Ruling) Applied(v *checker.Verdict) *checker.Verdict {
 	if r == nil || r.Policy == "" {
 		return v
+	}
+	if rest, limit := r.splitOutages(); limit != nil { // an outage breaks no promise of a path
+		whole := rest.Applied(v)
+		whole.OutageLimit = limit
+		return whole
 	}
 	whole := *v
 	whole.Kept = r.Answer
@@ -156,6 +163,7 @@ func (p *Policy) JudgeWith(v *checker.Verdict, system string, now time.Time, rec
 	if v.Unfinished != nil {
 		j.ruling.Findings = append(j.ruling.Findings, Finding{Asked: "a complete run", From: "promise", Answer: checker.Undecided, Why: v.Unfinished.String(), Verdict: v})
 	}
+	j.outages(v)
 	if p == nil {
 		j.ruling.Answer = v.Answer()
 		return j.ruling

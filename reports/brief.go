@@ -13,7 +13,7 @@ import (
 // brief writes what follows the headline and the worst episode on one screen: one table, what was
 // tested, and the warnings.
 func (p *printer) brief(v *checker.Verdict) {
-	if a := worstAnomaly(v); a != nil && len(v.Episodes) == 0 && v.Answer() == checker.Violated {
+	if a := worstAnomaly(v); a != nil && len(v.Episodes) == 0 && v.PromiseAnswer() == checker.Violated {
 		p.WriteByte('\n')
 		p.wrap("", 0, asSentence(a.Kind.Text())+prefixed(" Cause: ", sentenceEnd(a.Cause)))
 	}
@@ -21,6 +21,7 @@ func (p *printer) brief(v *checker.Verdict) {
 	if v.Tested != nil {
 		p.WriteByte('\n')
 		p.tested(v.Tested)
+		p.briefOutages(v)
 		if all := v.Tested.NotRestarted; len(all) > 0 {
 			first := all[0] // the warnings name the others
 			lines := slices.Collect(strings.Lines(first.Log))
@@ -36,7 +37,7 @@ func (p *printer) brief(v *checker.Verdict) {
 func runWarnings(v *checker.Verdict) []string {
 	doubts := v.Decided().Doubts
 	inHeadline := func(n checker.Note) bool {
-		isReason := v.Answer() == checker.Undecided && len(doubts) > 0 && n == doubts[0]
+		isReason := v.PromiseAnswer() == checker.Undecided && len(doubts) > 0 && n == doubts[0]
 		return isReason || isCondition(n) || (n.Code == checker.CodeUnfinished && v.Unfinished != nil)
 	}
 	return histories.Texts(slices.DeleteFunc(distinct(former.Notes(v.Warnings, v.Notes)), inHeadline))
@@ -141,69 +142,4 @@ func effectiveFaults(t *checker.Tested) string {
 		hits = unique(kinds)
 	}
 	return fmt.Sprintf("%d of %d took effect%s", len(kinds), len(t.Faults), prefixed(": ", strings.Join(hits, ", ")))
-}
-
-// runStatement returns the headline of a run after its name: what the history is, and what became
-// of the promises.
-func runStatement(v *checker.Verdict) statement {
-	var lost string
-	if v.Lost != nil && v.Lost.Writes > 0 {
-		lost = " " + asSentence(v.Lost.String())
-	}
-	found := lost + " " + reasonSentence(WithoutLost(v), v)
-	switch {
-	case v.Kept == checker.Undecided && v.Verdict == checker.ClassUndecided:
-		return stating(v, ". "+reasonSentence(Reason(v), v))
-	case v.Kept == checker.Undecided:
-		return stating(v, ", and a promise is undecided. "+reasonSentence(Reason(v), v))
-	case v.Kept == checker.Violated:
-		return stating(v, " and breaks a promise."+lost+brokenSentences(v))
-	case Excused(v):
-		return stating(v, ", with only anomalies that the policy allows."+found)
-	case NothingPromised(v):
-		return stating(v, ", and promised nothing."+found)
-	case v.Verdict == checker.ClassDivergent:
-		return statement{"keeps its promises, but is", VerdictWord(v), "." + found}
-	case v.Verdict == checker.ClassOrderedLag:
-		return stating(v, " and keeps its promises."+lost+" Some reads were stale, which their promises allow.")
-	}
-	return stating(v, " and keeps its promises."+found)
-}
-
-// brokenSentences names the promises that were broken, and says how the worst path broke its own.
-// The table has the other paths.
-func brokenSentences(v *checker.Verdict) (text string) {
-	broken := slices.DeleteFunc(Paths(v), func(p PathVerdict) bool { return p.Verdict.Kept != checker.Violated })
-	if len(broken) == 0 {
-		return prefixed(" ", reasonSentence(WithoutLost(v), v))
-	}
-	var levels []checker.Level
-	names := map[checker.Level][]string{}
-	for _, p := range broken {
-		level := p.Verdict.Promise
-		if names[level] == nil {
-			levels = append(levels, level)
-		}
-		names[level] = append(names[level], PathName(p, ""))
-	}
-	for _, level := range levels {
-		switch all := names[level]; {
-		case level == checker.None: // it broke a limit on staleness
-		case all[0] == "" || (all[0] == "all" && len(v.Paths) == 0):
-			text += fmt.Sprintf(" The promise was %s.", level)
-		case len(all) == 1:
-			text += fmt.Sprintf(" Path %s promised %s.", all[0], level)
-		default:
-			text += fmt.Sprintf(" Paths %s and %s promised %s.", strings.Join(all[:len(all)-1], ", "), all[len(all)-1], level)
-		}
-	}
-	worst := broken[max(0, slices.IndexFunc(broken, func(p PathVerdict) bool { return p.Verdict.Verdict == v.Verdict }))]
-	if x := worst.Verdict; x.Levels[x.Promise] != checker.Violated {
-		text += " Reads were staler than allowed."
-	}
-	reason := WithoutLost(worst.Verdict)
-	if len(broken) > 1 && reason != "" {
-		reason = "on path " + worst.Name + ", " + reason
-	}
-	return text + prefixed(" ", reasonSentence(reason, v))
 }

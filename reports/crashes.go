@@ -34,13 +34,13 @@ func crashText(v *checker.Verdict) string {
 	return strings.Join(all, " ")
 }
 
-// crashSentences is like crashText without the lines, which fatalLines writes below a headline.
-func crashSentences(v *checker.Verdict) string {
+// crashClause names the crashes within a sentence, without their lines.
+func crashClause(v *checker.Verdict) string {
 	var all []string
 	for _, c := range Crashes(v) {
-		all = append(all, c.String()+".")
+		all = append(all, c.String())
 	}
-	return strings.Join(all, " ")
+	return strings.Join(all, ", and ")
 }
 
 // fatalLines writes the line of each crash unbroken, so that it can be searched for.

@@ -53,7 +53,7 @@ func lead(v *checker.Verdict) []string {
 	for _, t := range divergences(v) {
 		p.anomaly(t.path, t.anomaly)
 	}
-	parts := []string{inert.Line(worstEpisode(v, "")), Untested(v), p.String(), clean(Confirmed(v))}
+	parts := []string{inert.Line(worstEpisode(v, "")), clean(outageSentence(v)), Untested(v), p.String(), clean(Confirmed(v))}
 	if v.Tested != nil {
 		parts = append(parts, Tested(v.Tested))
 	}

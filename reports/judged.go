@@ -98,13 +98,19 @@ func proofOf(f *policy.Finding) []checker.Anomaly {
 // next.
 func findingText(j *Judged, f *policy.Finding) string {
 	p := newPrinter(TextOptions{Width: 100})
-	if text := worstEpisode(j.Verdict, f.Path); text != "" {
+	if text := worstEpisode(j.Verdict, f.Path); text != "" && f.Outage == nil {
 		p.wrap("", 0, text)
 		p.WriteByte('\n')
 	}
 	p.wrap("", 0, fmt.Sprintf("%s: %s, required by %s, is %s: %s.", j.Name, requestName(f.Path, f.Asked), from(f), answerWord(f.Answer), f.Why))
 	for _, a := range proofOf(f) {
 		p.anomaly(PathVerdict{f.Path, withLogCounts(f.Verdict)}, &a)
+	}
+	if f.Outage != nil {
+		for _, text := range outagesBeyond(f.Verdict, f.Outage) {
+			p.WriteByte('\n')
+			p.wrap("", 0, text)
+		}
 	}
 	p.again(j.Again)
 	return strings.TrimRight(p.String(), "\n")

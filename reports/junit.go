@@ -156,7 +156,11 @@ func (j *Judged) request(f *policy.Finding) junitCase {
 	if f.Excused == "" && f.Answer != checker.Holds {
 		r.Text = findingText(j, f)
 	}
-	return answeredCase(j.title(), requestName(f.Path, f.Asked), f.Answer, f.Excused, policy.Names(f.Kinds, ","), r)
+	kind := policy.Names(f.Kinds, ",")
+	if f.Outage != nil {
+		kind = "outage"
+	}
+	return answeredCase(j.title(), requestName(f.Path, f.Asked), f.Answer, f.Excused, kind, r)
 }
 
 // levels returns the cases of the checks for levels other than the required one.

@@ -25,7 +25,7 @@ func Markdown(w io.Writer, all []Judged) error {
 		m.overview(all)
 	}
 	for i := range all {
-		if len(all) == 1 || all[i].answer() != checker.Holds || all[i].passesDivergent() {
+		if len(all) == 1 || all[i].answer() != checker.Holds || all[i].passesDivergent() || outageClause(all[i].Verdict) != "" {
 			m.judged(&all[i])
 		}
 	}
@@ -95,7 +95,7 @@ func (m *markdown) overview(all []Judged) {
 			continue
 		}
 		v := j.shown().Decided()
-		m.part(fmt.Sprintf("| %s | %s | %s | %s |\n", inline(name), strong(j.result()), inline(VerdictWord(v)), inline(listedReason(v))))
+		m.part(fmt.Sprintf("| %s | %s | %s | %s |\n", inline(name), strong(j.result()), inline(listedWord(v)), inline(listedReason(v))))
 	}
 	m.part("\n")
 }
@@ -129,6 +129,9 @@ func (m *markdown) judged(j *Judged) {
 	if j.passesDivergent() {
 		result += ", but divergent"
 	}
+	if j.answer() == checker.Holds && outageClause(j.Verdict) != "" {
+		result += ", with an outage"
+	}
 	if j.Err == nil && j.Verdict.Unfinished != nil {
 		result += ", " + UnfinishedWord(j.Verdict.Unfinished)
 	}
@@ -138,10 +141,14 @@ func (m *markdown) judged(j *Judged) {
 		return
 	}
 	v := j.shown()
+	sentence, more := Headline(v)
+	m.part(inline(sentence) + "\n\n")
+	if more != "" {
+		m.part(inline(more) + "\n\n")
+	}
 	for _, text := range leadingEpisodes(v) {
 		m.part("**" + inline(text) + "**\n\n")
 	}
-	m.part(inline("It "+verdictStatement(v.Decided()).String()+"."+prefixed(" ", Caveats(v))) + "\n\n")
 	m.input(j.Verdict.Input)
 	m.paths(v)
 	m.quotes(v)
@@ -190,6 +197,10 @@ func (m *markdown) events(v *checker.Verdict) {
 		line("Leaders: ", Leaders(v))
 	}
 	line("Linearizability: ", Confirmed(v))
+	if len(v.Outages) > 0 {
+		line("The ", outageCaption)
+		m.table(OutageTable(v, shownOutages))
+	}
 	if v.Tested != nil {
 		line("Tested ", operations(v.Tested))
 		if len(v.Tested.LeaderChanges) > 0 {

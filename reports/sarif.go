@@ -179,6 +179,9 @@ func (s *sarifMaker) add(j *Judged) {
 	if text := conditionText(v); text != "" {
 		s.notify("warning", j.Name+": "+text)
 	}
+	if text := outageClause(v); text != "" {
+		s.notify("warning", j.Name+": "+asSentence(text))
+	}
 	if text := Untested(v); text != "" {
 		s.notify("note", j.Name+": "+text)
 	}

@@ -33,7 +33,7 @@ func stating(v *checker.Verdict, rest string) statement {
 	return statement{"is", VerdictWord(v), rest}
 }
 
-func (s statement) String() string { return s.lead + " " + s.class + s.rest }
+func (s statement) String() string { return s.lead + prefixed(" ", s.class) + s.rest }
 
 // sentenceEnd ends a text with a full stop, unless it is empty.
 func sentenceEnd(s string) string {

@@ -81,7 +81,10 @@ func oldLeaders(t *checker.Tested) string {
 
 // Untested returns a sentence for the headline if a run of a system with a leader could not have
 // shown a stale-leader read. Otherwise it is empty.
-func Untested(v *checker.Verdict) string {
+func Untested(v *checker.Verdict) string { return asSentence(untestedClause(v)) }
+
+// untestedClause is Untested as a part of a sentence.
+func untestedClause(v *checker.Verdict) string {
 	if v.Tested == nil || v.Tested.LeaderChanges == nil || HadDeposedLeader(v) {
 		return ""
 	}
@@ -93,14 +96,18 @@ func Untested(v *checker.Verdict) string {
 	} else if v.Tested.LedKeys > 0 && !slices.ContainsFunc(v.Tested.LeaderChanges, func(c checker.LeaderChange) bool { return c.Key != "" }) {
 		why = "the cluster's leader changed, but that of no partition or key did"
 	}
-	return "Stale-leader reads were not tested: " + why + "."
+	return "stale-leader reads were not tested: " + why
 }
 
-// Caveats returns the sentences with which every headline ends: which servers crashed, that the run
-// did not reach its end, unless that is the verdict's reason, and what it did not test.
-func Caveats(v *checker.Verdict) string { return strings.TrimSpace(crashText(v) + " " + limits(v)) }
+// Caveats returns the sentences that belong beside the reason of a verdict: which servers crashed, an
+// outage that a headline names, that the run did not reach its end, unless that is the reason, and
+// what it did not test.
+func Caveats(v *checker.Verdict) string {
+	all := []string{crashText(v), outageSentence(v), limits(v)}
+	return strings.Join(slices.DeleteFunc(all, func(s string) bool { return s == "" }), " ")
+}
 
-// limits is Caveats without the crashes.
+// limits is Caveats without the crashes and the outage.
 func limits(v *checker.Verdict) string {
 	untested := strings.TrimSpace(conditionText(v) + " " + Untested(v))
 	if v.Unfinished == nil {

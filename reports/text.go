@@ -19,7 +19,6 @@ import (
 func Text(w io.Writer, name string, v *checker.Verdict, o TextOptions) error {
 	p := newPrinter(o)
 	p.headline(name, v)
-	p.fatalLines(v)
 	p.input(v.Input)
 	for _, text := range leadingEpisodes(v) {
 		p.WriteByte('\n')
@@ -54,6 +53,7 @@ func (p *printer) details(v *checker.Verdict) {
 	p.quotes(v)
 	p.leaderChanges(v)
 	p.faults(v)
+	p.outages(v)
 	p.within(v)
 	p.convergence(v)
 	p.elements(v)
@@ -76,7 +76,7 @@ func Line(w io.Writer, name string, v *checker.Verdict, answer checker.Answer, o
 	v = v.Decided()
 	p.outcome(answer, v)
 	p.WriteString("  " + clean(name) + ": ")
-	p.word(VerdictWord(v))
+	p.word(listedWord(v))
 	p.WriteString(": " + clean(listedReason(v)) + "\n")
 	for _, note := range v.Input {
 		p.wrap("      input: ", len("      input: "), note)
@@ -84,8 +84,24 @@ func Line(w io.Writer, name string, v *checker.Verdict, answer checker.Answer, o
 	return p.flush(w)
 }
 
-// listedReason returns the reason of a verdict for a list, and what was not tested.
-func listedReason(v *checker.Verdict) string { return Reason(v) + prefixed(". ", Caveats(v)) }
+// listedWord is VerdictWord for a list, where it follows the result and must agree with it.
+func listedWord(v *checker.Verdict) string {
+	switch {
+	case outageDecides(v):
+		return "outage"
+	case PassesDivergent(v):
+		return "divergent, which is allowed"
+	}
+	return VerdictWord(v)
+}
+
+// listedReason returns the reason that follows listedWord, and what was not tested.
+func listedReason(v *checker.Verdict) string {
+	if outageDecides(v) {
+		return "it " + limitClause(v) + prefixed(". ", strings.TrimSpace(crashText(v)+" "+limits(v)))
+	}
+	return Reason(v) + prefixed(". ", Caveats(v))
+}
 
 // Result returns the result of a check: PASS, FAIL or UNDECIDED.
 func Result(a checker.Answer) string {
@@ -200,45 +216,7 @@ func wordColor(word string) string {
 	return ""
 }
 
-// headline writes the result, and the verdict in one sentence. Colours are added after the
-// lines were broken, since they take no space.
-func (p *printer) headline(name string, v *checker.Verdict) {
-	v = v.Decided()
-	result := ResultOf(v.Answer(), v)
-	said := verdictStatement(v)
-	said.rest += "."
-	if v.Tested != nil {
-		said = runStatement(v)
-	}
-	said.lead = result + ": " + clean(name) + " " + said.lead
-	said.rest += prefixed(" ", crashSentences(v)) + prefixed(" ", limits(v))
-	if result == Crashed {
-		said = statement{lead: result + ": in " + clean(name) + ",", rest: crashSentences(v) + " No broken promise was found."}
-	}
-	// A line break takes the place of one space, so the parts keep their lengths.
-	text := Wrap(said.String(), p.TextOptions)
-	from := len(Wrap(said.lead, p.TextOptions))
-	to := from + len(said.class)
-	p.outcome(v.Answer(), v)
-	p.WriteString(text[len(result):from])
-	p.paint(wordColor(said.class), text[from:to])
-	p.WriteString(text[to:])
-}
-
-// verdictStatement returns what the history is and whether that is what was promised.
-func verdictStatement(v *checker.Verdict) statement {
-	// A read path that may contradict others, such as a client's cache, does not make the
-	// system divergent.
-	passesDivergent := v.Answer() == checker.Holds && v.Verdict == checker.ClassDivergent && !NothingPromised(v) && !Excused(v)
-	if worst := worstPath(v); passesDivergent && len(v.Paths) > 0 && worst != nil {
-		found := findingStatement(worst.Verdict)
-		found.lead = "is within its promises: " + Promised(*worst) + " and " + found.lead
-		return found
-	}
-	return stating(v, promiseClause(v))
-}
-
-// verdictSentence is like verdictStatement for a place after a label, and begins with the class.
+// verdictSentence says what a history is and what became of its promise, beginning with the class.
 func verdictSentence(v *checker.Verdict) string { return VerdictWord(v) + promiseClause(v) }
 
 // promiseClause returns what follows the class of a history: what became of its promise, and why.
@@ -271,7 +249,8 @@ func promiseClause(v *checker.Verdict) string {
 // long text.
 func Ending(v *checker.Verdict, o TextOptions) string {
 	v = v.Decided()
-	answer, reason := v.Answer(), "every promise was kept"
+	answer := v.Answer()
+	reason := "every promise was kept"
 	if Excused(v) {
 		reason += ", apart from what the policy allows"
 	}
@@ -284,17 +263,22 @@ func Ending(v *checker.Verdict, o TextOptions) string {
 	if Untested(v) != "" {
 		reason += "; stale-leader reads were not tested"
 	}
-	if answer != checker.Holds {
+	if v.Kept != checker.Holds {
 		var names []string
 		for _, path := range Paths(v) {
-			if path.Verdict.Kept == answer {
+			if path.Verdict.Kept == v.Kept {
 				names = append(names, Promised(path))
 			}
 		}
-		reason = map[checker.Answer]string{checker.Violated: "a promise was broken", checker.Undecided: "a promise is undecided"}[answer]
+		reason = map[checker.Answer]string{checker.Violated: "a promise was broken", checker.Undecided: "a promise is undecided"}[v.Kept]
 		if len(names) > 0 {
 			reason += ": " + strings.Join(names, ", ")
 		}
+	}
+	if outageDecides(v) {
+		reason = "it " + limitClause(v)
+	} else {
+		reason += prefixed("; ", outageClause(v))
 	}
 	for _, c := range Crashes(v) {
 		reason += "; " + c.String()

@@ -24,7 +24,7 @@ type checkFlags struct {
 	log                                     string
 	saveMapping                             string
 	merge, json, verbose, explain           bool
-	maxStaleness, timeout                   time.Duration
+	maxStaleness, maxOutage, timeout        time.Duration
 	memory                                  int
 	read                                    readFlags
 	// found has what is in each argument that is a folder, but not a run.
@@ -102,11 +102,12 @@ func (f *checkFlags) bind(command *pflag.FlagSet) {
 	f.read.bind(flags)
 	flags.StringVar(&f.require, "require", "", "consistency level to require, such as ordered-lag or serializable; see docs/verdict.md (default: linearizable, or the promises of the run)")
 	flags.DurationVar(&f.maxStaleness, "max-staleness", 0, "maximum staleness of a read, such as 500ms")
+	flags.DurationVar(&f.maxOutage, "max-outage", 0, "longest time in which no write, or no read, may succeed, such as 10s")
 	flags.StringVar(&f.engine, "engine", "auto", "search engine for linearizability: auto, fast, windowed or porcupine")
 	flags.DurationVar(&f.timeout, "timeout", 0, "time limit for reading and checking a history (default: 5m for the check, none for reading)")
 	flags.IntVar(&f.memory, "memory", 0, "memory limit of the search, in MB (default: 2048)")
 	inGroup(flags, groupInput, "model", "initial", "log")
-	inGroup(flags, groupCheck, "require", "max-staleness", "engine", "timeout", "memory")
+	inGroup(flags, groupCheck, "require", "max-staleness", "max-outage", "engine", "timeout", "memory")
 	usual(flags, "model", "require", "max-staleness")
 	f.asked = flags
 	command.AddFlagSet(flags)
@@ -185,7 +186,8 @@ func (f *checkFlags) options(c *cobra.Command, several bool) (judge.Options, for
 	o, err := judgeOptions(c, check)
 	o.FirstValues = f.initial == firstRead
 	read.Initial = check.Default
-	read.Timed = check.MaxStaleness > 0 || boundsStaleness(o.Policy)
+	o.MaxOutage = f.maxOutage
+	read.Timed = check.MaxStaleness > 0 || boundsStaleness(o.Policy) || o.MaxOutage > 0 || o.Policy.OutageLimitOf("").Limit > 0
 	return o, read, err
 }
 
@@ -214,6 +216,9 @@ func (f *checkFlags) checkOptions(several bool) (checker.Options, formats.Option
 	}
 	if f.maxStaleness < 0 || f.timeout < 0 || f.memory < 0 {
 		return o, read, errors.New("--max-staleness, --timeout and --memory must not be negative")
+	}
+	if f.maxOutage < 0 {
+		return o, read, errors.New("--max-outage must not be negative")
 	}
 	if f.log != "" && several {
 		return o, read, errors.New("--log applies to one history, found several")

@@ -122,13 +122,13 @@ func (d *demo) perform(ctx context.Context, a *act) error {
 		a.Healthy = after - after*time.Duration(round)/actRounds
 		a.FaultEvery = a.FaultFor + 2*a.Healthy
 		r, err := conduct(ctx, d.report, a.Experiment)
+		d.leavePage(ctx, r)
 		if err != nil {
 			return err
 		}
 		if ctx.Err() != nil {
 			return errors.New("interrupted")
 		}
-		d.leavePage(ctx, r)
 		a.verdict = r.Verdict
 		if p := a.verdict.Paths[a.fresh]; a.fresh != "" && (p == nil || p.Verdict != checker.ClassLinearizable) {
 			d.missing = append(d.missing, fmt.Sprintf("%s: path %s was not shown to be linearizable; see %s", a.title, a.fresh, r.Run.Dir))

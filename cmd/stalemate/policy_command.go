@@ -1,10 +1,12 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
 	"maps"
+	"os"
 	"slices"
 	"time"
 
@@ -53,7 +55,7 @@ fail. Edit it as needed.`,
 				return &exitError{exitFailed, err}
 			}
 			fmt.Fprintf(c.OutOrStdout(), "%s\nWritten to %s. ", text, policy.File)
-			ruled := judge.Rule(c.Context(), stored.Subject, stored.Verdict, judge.Options{Policy: p, Now: now()})
+			ruled := asChecked(c.Context(), &stored, p)
 			if ruled.Answer() == checker.Holds {
 				fmt.Fprintln(c.OutOrStdout(), "The run passes with it.")
 			} else {
@@ -62,6 +64,19 @@ fail. Edit it as needed.`,
 			return nil
 		},
 	}
+}
+
+// asChecked judges a run with a policy as check would, but writes nothing. The stored verdict may
+// differ, if an earlier release made it or ran out of time. It stands in only if the run cannot be read.
+func asChecked(ctx context.Context, stored *judge.Result, p *policy.Policy) judge.Result {
+	o := judge.Options{Policy: p, Now: now()}
+	defer limitMemory(o.Check)()
+	if s, err := judge.ReadRun(stored.Subject.Name, os.DirFS(stored.Subject.Run.Dir)); err == nil {
+		if r := judge.Judge(ctx, s, o); r.Err == nil {
+			return r
+		}
+	}
+	return judge.Rule(ctx, stored.Subject, stored.Verdict, o)
 }
 
 func newPolicyCheck() *cobra.Command {
@@ -91,6 +106,9 @@ path, and which anomalies it allows until which date. It exits with 254 if the f
 				}
 			}
 			fmt.Fprintf(c.OutOrStdout(), "%s is valid.\n\n%s", name, t)
+			for _, system := range slices.Sorted(maps.Keys(p.MaxOutage)) {
+				fmt.Fprintf(c.OutOrStdout(), "\nAn outage may last %v (system %s).\n", p.MaxOutage[system].Limit, system)
+			}
 			for _, a := range p.Allow {
 				until := "until " + a.Expires.Format(time.DateOnly)
 				if a.Expired(now()) {

@@ -120,3 +120,9 @@ func (f Function) Observes() bool { return f.traits&(returns|conditional) != 0 }
 
 // HasSteps reports whether the value of a call is a list of steps, each with a key of its own.
 func (f Function) HasSteps() bool { return f.traits&steps != 0 }
+
+// MayDecline reports whether a healthy system fails a call because of the state of the object, as it
+// does a cas of another value, or a dequeue from an empty queue.
+func (f Function) MayDecline() bool {
+	return f.traits&conditional != 0 || (f.Reads() && f.Changes() && !f.HasSteps())
+}

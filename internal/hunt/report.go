@@ -90,7 +90,16 @@ func (s *State) report(f *Finding) string {
 	title := strings.ReplaceAll(inert.Text(s.Subject.Target+": "+f.String()), "`", "'")
 	return "# `" + title + "`\n\nFound by stalemate, which runs clients against a cluster, injects faults and checks what the clients saw.\n" +
 		f.standing() + "\n" + section("Command", s.command(f, "")) +
-		section("Faults, as "+experiment.ScheduleFile, cmp.Or(f.Trial.schedule(), "none")) + f.Evidence
+		section("Faults, as "+experiment.ScheduleFile, cmp.Or(f.Trial.schedule(), "none")) + f.Evidence + s.untestedSection()
+}
+
+// untestedSection returns the end of a report, if the trials left something untested.
+func (s *State) untestedSection() string {
+	lines := s.Covered.untested()
+	if len(lines) == 0 {
+		return ""
+	}
+	return section("What the hunt did not test", strings.Join(lines, "\n"))
 }
 
 // mostShown is how many lines of a schedule a summary has.
@@ -103,7 +112,15 @@ func (s *State) Summary(style reports.TextOptions) string {
 		fmt.Fprintln(&b, strings.TrimRight(reports.Wrap(fmt.Sprintf(format, a...), style), "\n"))
 	}
 	c := s.Covered
-	fmt.Fprintf(&b, "%s in %s of %s, in %v\n", count(len(s.Findings), "finding"), count(c.Trials.sum(), "trial"), s.Subject.Target, c.Time.Round(time.Second))
+	fmt.Fprintf(&b, "%s in %s of %s, in %v", count(len(s.Findings), "finding"), count(c.Trials.sum(), "trial"), s.Subject.Target, c.Time.Round(time.Second))
+	untested := c.untested()
+	if len(s.Findings) == 0 && len(untested)+len(c.idle()) > 0 {
+		b.WriteString(", but not all was tested")
+	}
+	b.WriteString("\n")
+	for _, line := range untested {
+		say("%s.", strings.TrimSuffix(line, "."))
+	}
 	if idle := c.idle(); len(idle) > 0 {
 		say("These faults never took effect, so they were not tested:")
 		for _, name := range idle {

@@ -139,6 +139,8 @@ type Coverage struct {
 	Kinds map[string]Kind `json:"kinds,omitempty"`
 	// LeftOut counts why lines of schedules were not carried out.
 	LeftOut counts `json:"left_out,omitempty"`
+	// Untested has what the trials say that they could not test.
+	Untested Gaps `json:"untested,omitempty"`
 }
 
 // Kind counts the faults of one kind that took effect, and those that did not. Why is about the last of these.
@@ -169,6 +171,7 @@ func (c *Coverage) add(o Coverage) {
 	c.Events.add(o.Events)
 	c.Settings.add(o.Settings)
 	c.LeftOut.add(o.LeftOut)
+	c.Untested.add(o.Untested)
 	for name, k := range o.Kinds {
 		c.addKind(name, k)
 	}

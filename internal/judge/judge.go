@@ -28,6 +28,8 @@ type Options struct {
 	FirstValues bool
 	// Policy replaces the promises, unless it is nil. A promise in Check replaces its levels in turn.
 	Policy *policy.Policy
+	// MaxOutage, if positive, limits the length of every outage, in addition to the policy.
+	MaxOutage time.Duration
 	// Now decides which allowances of the policy have expired.
 	Now time.Time
 }
@@ -90,6 +92,9 @@ func (r *Result) checkHistory(ctx context.Context) error {
 func (r Result) conclude(ctx context.Context) Result {
 	r.Verdict.Input = slices.Concat(r.Subject.Accounts, r.Verdict.Input)
 	r.Subject.doubt(r.Verdict)
+	if r.Options.MaxOutage > 0 {
+		r.Verdict.OutageLimit = r.Verdict.LimitOutages(r.Options.MaxOutage)
+	}
 	r.rule(ctx)
 	return r
 }

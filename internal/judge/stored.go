@@ -23,12 +23,16 @@ func Stored(ctx context.Context, s Subject, o Options) Result {
 	switch {
 	case err != nil:
 		return Result{Subject: s, Options: o, Err: err}
-	case v == nil:
+	case v == nil, v.LongestOutage == nil && o.limitsOutages(s.System()): // earlier releases measured none
 		r := Judge(ctx, s, o)
 		r.Unkept = nil // it is made again next time
 		return r
 	}
 	return Rule(ctx, s, v, o)
+}
+
+func (o *Options) limitsOutages(system string) bool {
+	return o.MaxOutage > 0 || o.Policy.OutageLimitOf(system).Limit > 0
 }
 
 // storedVerdict returns the verdict in a run's folder, or nil if the run has to be checked.

@@ -1,0 +1,228 @@
+package checker
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// Majority says whether more than half of the nodes were running, and reached each other.
+type Majority string
+
+// The answers. If nodes have roles, yes and no are true of each role.
+const (
+	MajorityYes     Majority = "yes"
+	MajorityNo      Majority = "no"
+	MajorityUnknown Majority = "unknown"
+)
+
+// and returns the answer for two periods together.
+func (m Majority) and(other Majority) Majority {
+	switch {
+	case m == MajorityNo || other == MajorityNo:
+		return MajorityNo
+	case m == MajorityYes && other == MajorityYes:
+		return MajorityYes
+	}
+	return MajorityUnknown
+}
+
+// membership is what a history shows about its nodes, and about what the faults did to them.
+//
+// A majority is connected if more than half of the nodes are hit by no fault. That needs no knowledge of
+// what a fault does: a one-way cut at n1 leaves n2 and n3 alone, while a bridge hits both of its
+// sides, and so decides nothing. No majority is connected if half of the nodes are certainly out.
+//
+// If the history does not list its members, they are the nodes that clients use. There may be more.
+// Those only add to a majority that no fault hits, so yes stays true, but no does not:
+//
+//	clients use n1, n2, n3
+//	kill n1       yes, also if n4 and n5 exist
+//	kill n1, n2   unknown, as n4 and n5 may exist
+//	kill db       unknown, as db may be the only node of its role
+type membership struct {
+	// groups has the nodes of each role. It is empty if they are not known.
+	groups [][]string
+	// listed is true if the history lists its members.
+	listed bool
+	// alike has the nodes whose role is known.
+	alike map[string]bool
+	// settled is the time until which nothing but the faults in force is known to have changed.
+	settled int64
+	// impacts are the faults that may have had an effect, in the order in which they began.
+	impacts []impact
+}
+
+// impact is a fault, with the times between which it was certainly in force.
+type impact struct {
+	histories.FaultSpan
+	inForce, healing int64
+}
+
+// takesOut reports whether the targets of a fault certainly belong to no majority at a moment. A cut
+// that is only guessed from a name may have the larger side as its targets.
+func (f *impact) takesOut(at int64) bool {
+	stops := f.Traits.Any(histories.Kills | histories.CutsPower | histories.Pauses)
+	cuts := f.Declared && f.Traits.Any(histories.Cuts) && !f.Leaked
+	return (stops || cuts) && f.inForce <= at && at < f.healing
+}
+
+func newMembership(h *histories.History, m Model) *membership {
+	c := &membership{alike: map[string]bool{}, settled: histories.OpenTime}
+	c.findGroups(h, m)
+	spans := histories.FaultSpans(h.Faults)
+	begins := map[int]bool{}
+	for _, s := range spans {
+		begins[int(s.Start)] = true
+	}
+	for _, s := range spans {
+		if s.From == histories.UnknownTime || s.To == histories.UnknownTime {
+			c.groups = nil // it may have been in force at any time
+			continue
+		}
+		if s.NoEffect != "" && !s.Leaked {
+			continue
+		}
+		c.impacts = append(c.impacts, impact{FaultSpan: s, inForce: inForceFrom(h.Faults, s, begins), healing: s.To - s.Healing})
+		stranger := func(node string) bool { return c.listed && !c.has(node) }
+		if s.Traits.Any(histories.Removes) || slices.ContainsFunc(s.Targets, stranger) {
+			c.settled = min(c.settled, s.From) // the members change
+		}
+		if end := eventsFrom(h.Faults, s.Stop); end != nil && end[0].Error != "" {
+			c.settled = min(c.settled, s.To-s.Healing) // it may not have ended
+		}
+	}
+	slices.SortStableFunc(c.impacts, func(a, b impact) int { return cmp.Compare(a.From, b.From) })
+	return c
+}
+
+func (c *membership) findGroups(h *histories.History, m Model) {
+	var used []string
+	for _, node := range h.Nodes {
+		if node != "" {
+			used = append(used, node)
+			c.alike[node] = true
+		}
+	}
+	terms := histories.Terms(h.Faults)
+	declared := histories.Groups(h.Faults)
+	if len(declared) == 0 {
+		// Brokers, and what leads them, differ in their roles.
+		ledByOthers := slices.ContainsFunc(terms, func(t histories.Term) bool { return !t.Key.IsNil() || !c.alike[t.Node] })
+		if d := m.described(); len(used) > 0 && !ledByOthers && !d.leaders && d.subject != OfMessages {
+			c.groups = [][]string{used}
+		}
+		return
+	}
+	c.listed = true
+	for _, t := range terms {
+		c.alike[t.Node] = true
+	}
+	byRole := map[string][]string{}
+	for _, g := range declared {
+		nodes := slices.Compact(slices.Sorted(slices.Values(g.Nodes)))
+		if earlier := byRole[g.Role]; earlier != nil && !slices.Equal(earlier, nodes) {
+			c.groups = nil // the members change
+			return
+		}
+		byRole[g.Role] = nodes
+		c.groups = append(c.groups, nodes)
+		for _, node := range nodes {
+			c.alike[node] = c.alike[node] || g.Role != ""
+		}
+	}
+}
+
+func (c *membership) has(node string) bool {
+	return slices.ContainsFunc(c.groups, func(group []string) bool { return slices.Contains(group, node) })
+}
+
+// eventsFrom returns the events from a position on, or nil if there are none.
+func eventsFrom(events []histories.Event, position int32) []histories.Event {
+	i, _ := slices.BinarySearchFunc(events, int(position), func(e histories.Event, index int) int { return cmp.Compare(e.Index, index) })
+	if i == len(events) {
+		return nil
+	}
+	return events[i:]
+}
+
+// inForceFrom returns the time of the second event that starts a fault, or else of the first. begins
+// has the positions of all first ones.
+func inForceFrom(events []histories.Event, s histories.FaultSpan, begins map[int]bool) int64 {
+	events = eventsFrom(events, s.Start)
+	for i := 1; i < len(events) && events[i].Index < int(s.Stop); i++ {
+		if events[i].F != events[0].F {
+			continue
+		}
+		if !begins[events[i].Index] {
+			return max(s.From, events[i].Time)
+		}
+		break
+	}
+	return s.From
+}
+
+// majority returns the answer for a period. faults includes all that overlap it.
+func (c *membership) majority(faults []*impact, from, to int64) Majority {
+	if len(c.groups) == 0 || len(faults) > maxOutageFaults {
+		return MajorityUnknown
+	}
+	answer := c.majorityAt(faults, from)
+	for _, f := range faults {
+		for _, at := range []int64{f.From, f.inForce} { // only then can the answer get worse
+			if from < at && at < to {
+				answer = answer.and(c.majorityAt(faults, at))
+			}
+		}
+	}
+	if to > c.settled || (len(faults) == 0 && !c.listed) {
+		return answer.and(MajorityUnknown) // in the second case, the history may just not record faults
+	}
+	return answer
+}
+
+// majorityAt returns the answer for a moment.
+func (c *membership) majorityAt(faults []*impact, at int64) Majority {
+	if at >= c.settled {
+		return MajorityUnknown
+	}
+	hit := map[string]bool{}
+	out := map[string]bool{}
+	bounded := true // whether the faults hit no others than their targets
+	for _, f := range faults {
+		if at < f.From || at >= f.To {
+			continue
+		}
+		bounded = bounded && len(f.Targets) > 0 && (f.Declared || f.Traits != 0)
+		for _, node := range f.Targets {
+			bounded = bounded && c.alike[node]
+			hit[node] = true
+			out[node] = out[node] || f.takesOut(at)
+		}
+	}
+	yes := bounded
+	no := c.listed
+	for _, group := range c.groups {
+		yes = yes && leavesMajority(group, hit)
+		no = no && !leavesMajority(group, out)
+	}
+	switch {
+	case yes:
+		return MajorityYes
+	case no:
+		return MajorityNo
+	}
+	return MajorityUnknown
+}
+
+// leavesMajority reports whether more than half of a group is not among some nodes.
+func leavesMajority(group []string, gone map[string]bool) bool {
+	left := 0
+	for _, node := range group {
+		if !gone[node] {
+			left++
+		}
+	}
+	return 2*left > len(group)
+}

@@ -1,0 +1,270 @@
+package checker
+
+import (
+	"math"
+	"slices"
+	"sort"
+	"time"
+
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/functions"
+)
+
+// This file finds the periods in which clients tried a service without success.
+//
+// A client tries from its call until it has an answer or gives up. An attempt ceases to count once a
+// later one has succeeded, since it then waits for one bad node, and not for the system:
+//
+//	0 s  write 1  never answered
+//	1 s  write 2  ok
+//	9 s  write 3  ok   nobody tried between 1 s and 9 s
+//
+// A silence is a chain of attempts without a success inside it. It goes on over a pause only after
+// a failure, and only if the pause is at most retryPause. If the attempt after the pause succeeds, it
+// must also have waited for as long as the pause, or else the system may have been back all the time:
+//
+//	0 s  write 1  fail
+//	2 s  write 2  fail  the silence has lasted 2 s
+//	4 s  write 3  ok    and no longer
+//
+// A failure that can be the right answer, like that of a compare-and-set, is no attempt.
+//
+// The last two rules can hide an outage. So a second measurement, which allows any pause and takes
+// every failure, says how long a silence may have been.
+
+// retryPause is the longest time for which clients that failed may rest, and still count as trying.
+const retryPause = int64(5 * time.Second)
+
+// silence is a period in which attempts did not succeed.
+type silence struct {
+	from, to int64
+	failures int
+}
+
+// attempts are the operations of a history, in the order of their calls.
+type attempts struct {
+	h     *histories.History
+	ops   []histories.Operation
+	roles *roles
+	// mayDecline tells the functions that fail in a healthy system.
+	mayDecline [math.MaxUint8 + 1]bool
+	// end is when clients stopped, not counting the final reads.
+	end int64
+	// overtaken is, for each operation of the service being measured, when it or a later one first
+	// succeeded.
+	overtaken []int64
+}
+
+// newAttempts returns the attempts of a history, and whether all of them have times.
+func newAttempts(h *histories.History, m Model) (_ *attempts, timed bool) {
+	a := &attempts{h: h, ops: h.Operations, roles: m.rolesIn(h)}
+	for f, name := range h.Functions {
+		// A request for another leader is recorded as failed, even if it is granted.
+		movesLeader := m.d != nil && m.d.leaders && a.roles.byFunction[f].writes
+		a.mayDecline[f] = movesLeader || functions.Named(name).MayDecline()
+	}
+	final := finalReads(h)
+	sorted := true
+	for i := range a.ops {
+		op := &a.ops[i]
+		if op.Call == histories.UnknownTime || op.Return == histories.UnknownTime {
+			return nil, false
+		}
+		sorted = sorted && (i == 0 || a.ops[i-1].Call <= op.Call)
+		if op.Invoked > final {
+			continue
+		}
+		a.end = max(a.end, op.Call)
+		if op.Return != histories.OpenTime {
+			a.end = max(a.end, op.Return)
+		}
+	}
+	if !sorted {
+		a.ops = slices.Clone(a.ops)
+		sort.SliceStable(a.ops, func(i, j int) bool { return a.ops[i].Call < a.ops[j].Call })
+	}
+	a.overtaken = make([]int64, len(a.ops))
+	return a, true
+}
+
+func (a *attempts) asks(service Service, op *histories.Operation) bool {
+	if service == Writes {
+		return a.roles.writes(op)
+	}
+	return a.roles.reads(op)
+}
+
+// acknowledged reports whether a client was told that an operation succeeded.
+func acknowledged(op *histories.Operation) bool {
+	return op.Outcome == histories.Happened && op.Return != histories.OpenTime
+}
+
+// waitedUntil returns when the client of an operation ceased to wait.
+func (a *attempts) waitedUntil(op *histories.Operation) int64 {
+	until := a.h.WaitedUntil(op)
+	if until == histories.OpenTime {
+		until = a.end
+	}
+	return max(op.Call, until)
+}
+
+// silences measures a service twice: for what the history shows, and for what it allows.
+func (a *attempts) silences(service Service) (shown, possible *chain) {
+	const otherService = -1
+	first := histories.OpenTime
+	for i := len(a.ops) - 1; i >= 0; i-- {
+		op := &a.ops[i]
+		if !a.asks(service, op) {
+			a.overtaken[i] = otherService
+			continue
+		}
+		if acknowledged(op) {
+			first = min(first, max(op.Call, op.Return))
+		}
+		a.overtaken[i] = first
+	}
+	shown = &chain{pause: retryPause, listed: shortestOutage}
+	possible = &chain{pause: math.MaxInt64, listed: math.MaxInt64}
+	var due timeHeap // when the attempts so far will succeed
+	succeedUntil := func(now int64) {
+		for len(due) > 0 && due[0] <= now {
+			at := due.pop()
+			shown.succeed(at)
+			possible.succeed(at)
+		}
+	}
+	for i := range a.ops {
+		if a.overtaken[i] == otherService {
+			continue
+		}
+		op := &a.ops[i]
+		succeedUntil(op.Call)
+		ok := acknowledged(op)
+		until := a.waitedUntil(op)
+		if ok {
+			due.push(until)
+		}
+		until = min(until, a.overtaken[i])
+		possible.try(op.Call, until, ok)
+		if op.Outcome != histories.Failed || !a.mayDecline[op.F] {
+			shown.try(op.Call, until, ok)
+		}
+	}
+	succeedUntil(histories.OpenTime)
+	shown.finish()
+	possible.finish()
+	return shown, possible
+}
+
+// failedThroughout reports whether a silence lasted for a whole fault. A leader that is cut off may
+// acknowledge writes until it notices, and clients do not try at every moment. So the silence may
+// begin a little late: by a second or a tenth of the fault, but never by more than a quarter. It may
+// end as much too early, if nothing succeeds before the fault heals.
+func (a *attempts) failedThroughout(service Service, s silence, f *impact) bool {
+	from := f.inForce
+	to := min(f.healing, a.end)
+	slack := min(max(int64(time.Second), (to-from)/10), (to-from)/4)
+	if to <= from || s.from > from+slack || s.to < to-slack {
+		return false
+	}
+	i := sort.Search(len(a.ops), func(i int) bool { return a.ops[i].Call >= from })
+	for ; i < len(a.ops) && a.ops[i].Call < to; i++ {
+		if op := &a.ops[i]; acknowledged(op) && s.to <= op.Return && op.Return < to && a.asks(service, op) {
+			return false
+		}
+	}
+	return true
+}
+
+// chain joins attempts to silences. It is told of attempts and successes in the order of time.
+type chain struct {
+	// pause is the longest one that a silence goes on over, and listed the shortest silence in found.
+	pause, listed int64
+	found         []silence
+	longest       int64
+
+	open    bool
+	current silence
+}
+
+// try adds an attempt. ok says whether it will succeed.
+func (c *chain) try(from, until int64, ok bool) {
+	if pause := from - c.current.to; c.open && pause > 0 {
+		allowed := c.pause
+		if ok {
+			allowed = min(allowed, until-from)
+		}
+		if c.current.failures == 0 || pause > allowed {
+			c.finish()
+		}
+	}
+	if !c.open {
+		c.open = true
+		c.current = silence{from: from, to: until}
+	}
+	c.current.to = max(c.current.to, until)
+	if !ok {
+		c.current.failures++
+	}
+}
+
+// succeed ends the open silence. Attempts that still wait begin the next one.
+func (c *chain) succeed(at int64) {
+	if !c.open {
+		return
+	}
+	until := c.current.to
+	c.current.to = min(until, at)
+	c.finish()
+	if until > at {
+		c.open = true
+		c.current = silence{from: at, to: until}
+	}
+}
+
+func (c *chain) finish() {
+	if !c.open {
+		return
+	}
+	c.open = false
+	length := c.current.to - c.current.from
+	c.longest = max(c.longest, length)
+	if length >= c.listed {
+		c.found = append(c.found, c.current)
+	}
+}
+
+// timeHeap is a heap with the earliest time first. Package heap would allocate for each of them.
+type timeHeap []int64
+
+func (h *timeHeap) push(t int64) {
+	all := append(*h, t)
+	i := len(all) - 1
+	for i > 0 && all[(i-1)/2] > t {
+		all[i] = all[(i-1)/2]
+		i = (i - 1) / 2
+	}
+	all[i] = t
+	*h = all
+}
+
+func (h *timeHeap) pop() int64 {
+	all := *h
+	first := all[0]
+	n := len(all) - 1
+	last := all[n]
+	i := 0
+	for child := 1; child < n; child = 2*i + 1 {
+		if child+1 < n && all[child+1] < all[child] {
+			child++
+		}
+		if all[child] >= last {
+			break
+		}
+		all[i] = all[child]
+		i = child
+	}
+	all[i] = last
+	*h = all[:n]
+	return first
+}

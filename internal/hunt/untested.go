@@ -1,0 +1,75 @@
+package hunt
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/reports"
+)
+
+// Gap is something that trials could not test. Text is what the last of them said about it.
+type Gap struct {
+	Trials int    `json:"trials"`
+	Text   string `json:"text"`
+}
+
+// Gaps has them by the code of their warning.
+type Gaps map[checker.Code]Gap
+
+// staleLeaders stands for the trials that tested no stale-leader reads, which is no warning of theirs.
+const staleLeaders checker.Code = "stale-leader-reads"
+
+// gapCodes are the warnings that say what a trial left untested. Faults that were left out or had no
+// effect are counted apart.
+var gapCodes = []checker.Code{
+	checker.CodePowerLossMild, checker.CodeFaultLeaked, checker.CodeFaultMissed, checker.CodeFaultUnplayed, checker.CodeTmpfsEmptied,
+	checker.CodeNoRecoverySeen, checker.CodeLeadersAsSeen, checker.CodeVersionsUnused, checker.CodeNoWrite, checker.CodeNoOverlap,
+	checker.CodeNoFinalReads, checker.CodeNoFinalAnswer, checker.CodeGuardsOff, checker.CodeUnsent,
+}
+
+// gapsOf returns what one trial could not test.
+func gapsOf(v *checker.Verdict) Gaps {
+	gaps := Gaps{}
+	for _, n := range v.Notes {
+		if !slices.Contains(gapCodes, n.Code) {
+			continue
+		}
+		text := n.Text
+		if earlier, ok := gaps[n.Code]; ok {
+			text = earlier.Text + "; " + text
+		}
+		gaps[n.Code] = Gap{Trials: 1, Text: text}
+	}
+	if text := reports.Untested(v); text != "" {
+		gaps[staleLeaders] = Gap{Trials: 1, Text: text}
+	}
+	return gaps
+}
+
+func (g *Gaps) add(other Gaps) {
+	for code, gap := range other {
+		if *g == nil {
+			*g = Gaps{}
+		}
+		old := (*g)[code]
+		(*g)[code] = Gap{Trials: old.Trials + gap.Trials, Text: cmp.Or(gap.Text, old.Text)}
+	}
+}
+
+// untested returns a line for each thing that the trials could not test.
+func (c *Coverage) untested() (lines []string) {
+	for _, code := range slices.Sorted(maps.Keys(c.Untested)) {
+		gap := c.Untested[code]
+		if code == staleLeaders && gap.Trials < c.checked() { // one trial that deposes a leader tests them
+			continue
+		}
+		lines = append(lines, fmt.Sprintf("In %d of %s: %s", gap.Trials, count(c.Trials.sum(), "trial"), gap.Text))
+	}
+	return lines
+}
+
+// checked counts the trials that have a verdict.
+func (c *Coverage) checked() int { return c.Trials.sum() - c.Trials[failed] }

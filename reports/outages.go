@@ -1,0 +1,139 @@
+package reports
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/policy"
+)
+
+// How many outages a brief text and a table have, unless all are asked for.
+const (
+	briefOutages = 2
+	shownOutages = 10
+)
+
+// longestFirst returns the outages of a verdict by their length.
+func longestFirst(v *checker.Verdict) []checker.Outage {
+	return slices.SortedStableFunc(slices.Values(v.Outages), func(a, b checker.Outage) int { return cmp.Compare(b.LengthMS, a.LengthMS) })
+}
+
+// outageClause returns the longest outage in which a connected majority took no write for a whole
+// fault, as a part of a sentence. It is empty if there is none.
+func outageClause(v *checker.Verdict) string {
+	for _, o := range longestFirst(v) {
+		if f := o.Unexplained(); f != nil {
+			return fmt.Sprintf("%s, throughout the fault %s, although a majority was connected", o.Summary(), f.Label())
+		}
+	}
+	return ""
+}
+
+// outageDecides reports whether the answer of a verdict is that of its limit on outages, and worse
+// than that of its promises.
+func outageDecides(v *checker.Verdict) bool { return policy.Worse(v.Answer(), v.PromiseAnswer()) }
+
+// limitClause says what became of a limit on outages that did not hold, beginning with the verb.
+func limitClause(v *checker.Verdict) string {
+	l := v.OutageLimit
+	if l.Kept != checker.Violated {
+		return fmt.Sprintf("is not shown to keep the limit of %v on outages: %s", l.Limit, l.Reason) + prefixed("; ", outageClause(v))
+	}
+	reason := l.Reason + prefixed("; ", outageClause(v))
+	if all := longestFirst(v); len(all) > 0 && all[0].Unexplained() != nil {
+		reason = outageClause(v)
+	}
+	return fmt.Sprintf("breaks the limit of %v on outages: %s", l.Limit, reason)
+}
+
+// outageSentence returns what a headline says about outages; "" if it says nothing.
+func outageSentence(v *checker.Verdict) string {
+	if v.OutageLimit != nil && v.OutageLimit.Kept != checker.Holds {
+		return "It " + limitClause(v) + "."
+	}
+	return asSentence(outageClause(v))
+}
+
+// outageCaption is the sentence above an OutageTable.
+const outageCaption = "outages, in which clients tried and nothing succeeded"
+
+// OutageTable returns a table of the longest outages of a verdict, in the order of time.
+func OutageTable(v *checker.Verdict, limit int) *Table {
+	t := NewTable("outage of", "from s", "to s", "length s", "majority", "faults")
+	all := longestFirst(v)
+	shown := all[:min(len(all), limit)]
+	slices.SortStableFunc(shown, func(a, b checker.Outage) int {
+		return cmp.Compare(*cmp.Or(a.FromMS, new(0.0)), *cmp.Or(b.FromMS, new(0.0)))
+	})
+	for _, o := range shown {
+		t.Row(string(o.Of), Seconds(o.FromMS), Seconds(o.ToMS), Seconds(&o.LengthMS), majorityWord(o.Majority), faultsOf(&o))
+	}
+	if more := len(all) - len(shown); more > 0 {
+		t.Row(fmt.Sprintf("%d shorter", more))
+	}
+	return t
+}
+
+func majorityWord(m checker.Majority) string {
+	switch m {
+	case checker.MajorityYes:
+		return "connected"
+	case checker.MajorityNo:
+		return "none"
+	}
+	return "unknown"
+}
+
+// faultsOf names the first fault of an outage, and counts the others.
+func faultsOf(o *checker.Outage) string {
+	if len(o.Faults) == 0 {
+		return "none"
+	}
+	first := o.Faults[0].Label()
+	if len(o.Faults[0].Targets) > 2 {
+		first = o.Faults[0].Name
+	}
+	if len(o.Faults) > 1 {
+		return fmt.Sprintf("%s, %d more", first, len(o.Faults)-1)
+	}
+	return first
+}
+
+func (p *printer) outages(v *checker.Verdict) {
+	if len(v.Outages) == 0 {
+		return
+	}
+	limit := shownOutages
+	if p.Verbose {
+		limit = len(v.Outages)
+	}
+	t := OutageTable(v, limit)
+	t.fit(p.Width, "to s")
+	p.WriteString("\n" + outageCaption + "\n" + t.String())
+}
+
+// briefOutages writes the longest outages, with a label like that of what was tested.
+func (p *printer) briefOutages(v *checker.Verdict) {
+	label := fmt.Sprintf("%-*s", labelWidth, "outage")
+	for i, o := range longestFirst(v) {
+		if i == briefOutages {
+			p.wrap(label, labelWidth, fmt.Sprintf("and %d more, which --verbose lists", len(v.Outages)-i))
+			break
+		}
+		p.wrap(label, labelWidth, o.Text)
+		label = strings.Repeat(" ", labelWidth)
+	}
+}
+
+// outagesBeyond describes the longest outages that break a limit.
+func outagesBeyond(v *checker.Verdict, l *checker.OutageLimit) (texts []string) {
+	for _, o := range longestFirst(v) {
+		if o.LengthMS > float64(l.Limit)/1e6 && len(texts) < shownOutages {
+			texts = append(texts, o.Text)
+		}
+	}
+	return texts
+}
