@@ -22,8 +22,6 @@ type Outage struct {
 	ToMS   *float64 `json:"to_ms"`
 	// LengthMS is the time between the two.
 	LengthMS float64 `json:"length_ms"`
-	// Attempts counts the operations that failed in it, or whose outcome is unknown.
-	Attempts int `json:"attempts"`
 	// Faults are those that were in force for some of the time, at most maxOutageFaults of them.
 	Faults []OutageFault `json:"faults,omitempty"`
 	// Majority is yes if one was connected all the time, and no if at some time none was.
@@ -78,17 +76,16 @@ func (v *Verdict) measureOutages(h *histories.History, m Model) {
 	v.Outages = []Outage{}
 	v.LongestOutage = &LongestOutage{}
 	var cluster *membership
-	for _, service := range []Service{Writes, Reads} {
-		shown, possible := attempts.silences(service)
-		v.LongestOutage.MS = max(v.LongestOutage.MS, ms(shown.longest))
-		v.LongestOutage.MostMS = max(v.LongestOutage.MostMS, ms(possible.longest), ms(shown.longest))
-		if len(shown.found) == 0 {
+	for _, meter := range attempts.measure() {
+		v.LongestOutage.MS = max(v.LongestOutage.MS, ms(meter.shown.longest))
+		v.LongestOutage.MostMS = max(v.LongestOutage.MostMS, v.LongestOutage.MS, ms(meter.possible.longest))
+		if len(meter.shown.found) == 0 {
 			continue
 		}
 		if cluster == nil {
 			cluster = newMembership(h, m)
 		}
-		v.Outages = append(v.Outages, explainSilences(service, shown.found, attempts, cluster)...)
+		v.Outages = append(v.Outages, explainSilences(meter.service, meter.shown.found, attempts, cluster)...)
 	}
 	slices.SortStableFunc(v.Outages, func(a, b Outage) int { return cmp.Compare(*a.FromMS, *b.FromMS) })
 }
@@ -103,7 +100,7 @@ func explainSilences(service Service, all []silence, attempts *attempts, cluster
 			later = later[1:]
 		}
 		live = slices.DeleteFunc(live, func(f *impact) bool { return f.To <= s.from })
-		o := Outage{Of: service, FromMS: new(ms(s.from)), ToMS: new(ms(s.to)), LengthMS: ms(s.to - s.from), Attempts: s.failures}
+		o := Outage{Of: service, FromMS: new(ms(s.from)), ToMS: new(ms(s.to)), LengthMS: ms(s.to - s.from)}
 		o.Majority = cluster.majority(live, s.from, s.to)
 		for _, f := range live[:min(len(live), maxOutageFaults)] {
 			o.Faults = append(o.Faults, OutageFault{

@@ -36,10 +36,7 @@ import (
 const retryPause = int64(5 * time.Second)
 
 // silence is a period in which attempts did not succeed.
-type silence struct {
-	from, to int64
-	failures int
-}
+type silence struct{ from, to int64 }
 
 // attempts are the operations of a history, in the order of their calls.
 type attempts struct {
@@ -50,8 +47,7 @@ type attempts struct {
 	mayDecline [math.MaxUint8 + 1]bool
 	// end is when clients stopped, not counting the final reads.
 	end int64
-	// overtaken is, for each operation of the service being measured, when it or a later one first
-	// succeeded.
+	// overtaken is, for each operation, when it or a later one of its service first succeeded.
 	overtaken []int64
 }
 
@@ -63,28 +59,53 @@ func newAttempts(h *histories.History, m Model) (_ *attempts, timed bool) {
 		movesLeader := m.d != nil && m.d.leaders && a.roles.byFunction[f].writes
 		a.mayDecline[f] = movesLeader || functions.Named(name).MayDecline()
 	}
-	final := finalReads(h)
-	sorted := true
-	for i := range a.ops {
-		op := &a.ops[i]
-		if op.Call == histories.UnknownTime || op.Return == histories.UnknownTime {
-			return nil, false
-		}
-		sorted = sorted && (i == 0 || a.ops[i-1].Call <= op.Call)
-		if op.Invoked > final {
-			continue
-		}
-		a.end = max(a.end, op.Call)
-		if op.Return != histories.OpenTime {
-			a.end = max(a.end, op.Return)
-		}
-	}
-	if !sorted {
-		a.ops = slices.Clone(a.ops)
-		sort.SliceStable(a.ops, func(i, j int) bool { return a.ops[i].Call < a.ops[j].Call })
+	if len(a.ops) == 0 || a.ops[0].Call == histories.UnknownTime {
+		return nil, false
 	}
 	a.overtaken = make([]int64, len(a.ops))
-	return a, true
+	timed, sorted := a.lookAhead()
+	if timed && !sorted {
+		a.ops = slices.Clone(a.ops)
+		sort.SliceStable(a.ops, func(i, j int) bool { return a.ops[i].Call < a.ops[j].Call })
+		a.lookAhead()
+	}
+	return a, timed
+}
+
+// lookAhead sets end and overtaken. It reports whether all operations have times, and whether they
+// are in the order of these. All is done in one pass, since reading the operations takes most of the time.
+func (a *attempts) lookAhead() (timed, sorted bool) {
+	final := finalReads(a.h)
+	firstWrite := histories.OpenTime
+	firstRead := histories.OpenTime
+	next := histories.OpenTime
+	sorted = true
+	for i := len(a.ops) - 1; i >= 0; i-- {
+		op := &a.ops[i]
+		if op.Call == histories.UnknownTime || op.Return == histories.UnknownTime {
+			return false, false
+		}
+		sorted = sorted && op.Call <= next
+		next = op.Call
+		last := op.Call
+		if op.Return != histories.OpenTime {
+			last = max(last, op.Return)
+		}
+		if op.Invoked <= final {
+			a.end = max(a.end, last)
+		}
+		if !acknowledged(op) {
+			last = histories.OpenTime
+		}
+		if a.roles.writes(op) {
+			firstWrite = min(firstWrite, last)
+			a.overtaken[i] = firstWrite
+		} else if a.roles.reads(op) {
+			firstRead = min(firstRead, last)
+			a.overtaken[i] = firstRead
+		}
+	}
+	return true, sorted
 }
 
 func (a *attempts) asks(service Service, op *histories.Operation) bool {
@@ -108,52 +129,62 @@ func (a *attempts) waitedUntil(op *histories.Operation) int64 {
 	return max(op.Call, until)
 }
 
-// silences measures a service twice: for what the history shows, and for what it allows.
-func (a *attempts) silences(service Service) (shown, possible *chain) {
-	const otherService = -1
-	first := histories.OpenTime
-	for i := len(a.ops) - 1; i >= 0; i-- {
-		op := &a.ops[i]
-		if !a.asks(service, op) {
-			a.overtaken[i] = otherService
-			continue
-		}
-		if acknowledged(op) {
-			first = min(first, max(op.Call, op.Return))
-		}
-		a.overtaken[i] = first
+// meter measures a service twice: for what the history shows, and for what it allows.
+type meter struct {
+	service         Service
+	shown, possible chain
+	// due has the times at which the attempts so far will succeed.
+	due timeHeap
+}
+
+func newMeter(service Service) *meter {
+	return &meter{
+		service:  service,
+		shown:    chain{pause: retryPause, listed: shortestOutage},
+		possible: chain{pause: math.MaxInt64, listed: math.MaxInt64},
 	}
-	shown = &chain{pause: retryPause, listed: shortestOutage}
-	possible = &chain{pause: math.MaxInt64, listed: math.MaxInt64}
-	var due timeHeap // when the attempts so far will succeed
-	succeedUntil := func(now int64) {
-		for len(due) > 0 && due[0] <= now {
-			at := due.pop()
-			shown.succeed(at)
-			possible.succeed(at)
-		}
+}
+
+// advance takes the successes until a time.
+func (m *meter) advance(now int64) {
+	for len(m.due) > 0 && m.due[0] <= now {
+		at := m.due.pop()
+		m.shown.succeed(at)
+		m.possible.succeed(at)
 	}
+}
+
+// measure returns the finished meters of the writes and of the reads.
+func (a *attempts) measure() []*meter {
+	writes := newMeter(Writes)
+	reads := newMeter(Reads)
 	for i := range a.ops {
-		if a.overtaken[i] == otherService {
+		op := &a.ops[i]
+		m := reads
+		if a.roles.writes(op) {
+			m = writes
+		} else if !a.roles.reads(op) {
 			continue
 		}
-		op := &a.ops[i]
-		succeedUntil(op.Call)
+		m.advance(op.Call)
 		ok := acknowledged(op)
 		until := a.waitedUntil(op)
 		if ok {
-			due.push(until)
+			m.due.push(until)
 		}
 		until = min(until, a.overtaken[i])
-		possible.try(op.Call, until, ok)
+		m.possible.try(op.Call, until, ok)
 		if op.Outcome != histories.Failed || !a.mayDecline[op.F] {
-			shown.try(op.Call, until, ok)
+			m.shown.try(op.Call, until, ok)
 		}
 	}
-	succeedUntil(histories.OpenTime)
-	shown.finish()
-	possible.finish()
-	return shown, possible
+	meters := []*meter{writes, reads}
+	for _, m := range meters {
+		m.advance(histories.OpenTime)
+		m.shown.finish()
+		m.possible.finish()
+	}
+	return meters
 }
 
 // failedThroughout reports whether a silence lasted for a whole fault. A leader that is cut off may
@@ -185,6 +216,10 @@ type chain struct {
 
 	open    bool
 	current silence
+	// failing is set if an attempt of the open silence does not succeed. failingUntil is the last end
+	// of such attempts.
+	failing      bool
+	failingUntil int64
 }
 
 // try adds an attempt. ok says whether it will succeed.
@@ -194,17 +229,19 @@ func (c *chain) try(from, until int64, ok bool) {
 		if ok {
 			allowed = min(allowed, until-from)
 		}
-		if c.current.failures == 0 || pause > allowed {
+		if !c.failing || pause > allowed {
 			c.finish()
 		}
 	}
 	if !c.open {
 		c.open = true
 		c.current = silence{from: from, to: until}
+		c.failing = false
 	}
 	c.current.to = max(c.current.to, until)
 	if !ok {
-		c.current.failures++
+		c.failing = true
+		c.failingUntil = max(c.failingUntil, until)
 	}
 }
 
@@ -219,6 +256,7 @@ func (c *chain) succeed(at int64) {
 	if until > at {
 		c.open = true
 		c.current = silence{from: at, to: until}
+		c.failing = c.failingUntil > at
 	}
 }
 

@@ -72,6 +72,7 @@ func newHeadline(v *checker.Verdict) *headline {
 		return h
 	default:
 		h.failOrDoubt(v)
+		return h
 	}
 	h.add(limits(v))
 	return h
@@ -137,11 +138,13 @@ func divergenceClause(v *checker.Verdict) string {
 	return fmt.Sprintf("keeps its promise (%s), which is weak enough to allow its divergence", v.Promise)
 }
 
+const guardsOffClause = "a guard was switched off"
+
 // reservations returns what the user must know about a pass, the gravest first.
 func reservations(v *checker.Verdict) (clauses []string) {
 	clauses = append(clauses, crashClause(v), outageClause(v))
 	if v.Warns(checker.CodeGuardsOff) {
-		clauses = append(clauses, "a guard was switched off")
+		clauses = append(clauses, guardsOffClause)
 	}
 	if v.Warns(checker.CodeFaultUnplayed) {
 		clauses = append(clauses, "not every requested fault was played")
@@ -169,8 +172,18 @@ func (h *headline) failOrDoubt(v *checker.Verdict) {
 	if v.OutageLimit != nil && v.OutageLimit.Kept != checker.Holds {
 		outage = "it " + limitClause(v)
 	}
-	also := slices.DeleteFunc([]string{crashClause(v), outage}, func(clause string) bool { return clause == "" })
+	also := []string{crashClause(v), outage}
+	if v.Warns(checker.CodeGuardsOff) {
+		also = append(also, guardsOffClause)
+	}
+	rest := *v
+	if v.Unfinished != nil && !endedEarlyIsReason(v) {
+		also = append(also, v.Unfinished.String())
+		rest.Unfinished = nil
+	}
+	also = slices.DeleteFunc(also, func(clause string) bool { return clause == "" })
 	h.said.rest += prefixed("; also, ", strings.Join(also, ", and "))
+	h.add(limits(&rest))
 }
 
 // brokenPromises names the promises that a run broke, and says how the worst path broke its own. The

@@ -85,14 +85,14 @@ func TestReportsSayIfStaleLeaderReadsWereNotTested(t *testing.T) {
 	)
 	for steps, want := range map[string]string{
 		used:               "",
-		"leads a; " + used: "Stale-leader reads were not tested: the leader never changed.",
-		replaced:           "Stale-leader reads were not tested: no read reached an old leader",
+		"leads a; " + used: "stale-leader reads were not tested: the leader never changed.",
+		replaced:           "stale-leader reads were not tested: no read reached an old leader",
 		replaced + "; 2 invoke read a x null; 2 fail read a x null": "",
 	} {
 		v := judgedSteps(t, steps)
 		all := everyReport(t, v)
 		for name, text := range all {
-			if v.Answer() != checker.Holds || !strings.Contains(text, want) || (want == "" && strings.Contains(text, "not tested")) {
+			if v.Answer() != checker.Holds || !strings.Contains(strings.ToLower(text), want) || (want == "" && strings.Contains(text, "not tested")) {
 				t.Errorf("%s of %s: %s", name, steps, text)
 			}
 		}
@@ -101,6 +101,51 @@ func TestReportsSayIfStaleLeaderReadsWereNotTested(t *testing.T) {
 		}
 		if reads, _ := v.Tested.OldLeaderReads(); reads > 0 && !strings.Contains(all["text"], "1 change of leader, with 1 read at the old leader, 0 answered") {
 			t.Errorf("%s: %s", steps, all["text"])
+		}
+	}
+}
+
+func TestAHeadlineIsOneSentenceThatAgreesWithItsResult(t *testing.T) {
+	const (
+		fresh   = "1 invoke write a x 1; 1 ok write a x 1; 2 invoke read a x null; 2 ok read a x 1"
+		regress = fresh + "; 1 invoke write a x 2; 1 ok write a x 2; 2 invoke read a x null; 2 ok read a x 2; 2 invoke read a x null; 2 ok read a x 1"
+	)
+	unpromised := func(v *checker.Verdict) {
+		v.Promise = checker.None
+		v.Kept = checker.Holds
+	}
+	crash := func(v *checker.Verdict) {
+		v.Tested.Crashes = []checker.Crash{{Node: "a", Line: "panic"}}
+		v.Doubt(checker.CodeRunFailed, "the run failed")
+	}
+	for _, test := range []struct {
+		steps  string
+		change func(*checker.Verdict)
+		want   string
+	}{
+		{fresh, nil, "PASS: run is linearizable and keeps its promise: every read saw the newest acknowledged write."},
+		{"leads a; " + fresh, nil, "PASS: run is linearizable and keeps its promise, but stale-leader reads were not tested: the leader never changed."},
+		{fresh, func(v *checker.Verdict) { v.Warn(checker.CodePowerLossMild, "spared") },
+			"PASS: run is linearizable and keeps its promise, but the loss of unsynced data was not fully tested."},
+		{regress, unpromised, "PASS: run promised nothing, so its divergence breaks no promise."},
+		{regress, func(v *checker.Verdict) { v.Kept = checker.Holds }, "PASS: run passes only because the policy allows its divergence."},
+		{regress, nil, "FAIL: run is divergent and breaks a promise: the promise was linearizable."},
+		{regress, crash, "FAIL: run is divergent and breaks a promise: the promise was linearizable; also, a ended by itself."},
+		{fresh, crash, "CRASHED: in run, a ended by itself."},
+		{fresh, func(v *checker.Verdict) { v.Doubt(checker.CodeNoFault, "no fault took effect") }, "UNDECIDED: run is undecided: no fault took effect."},
+		{fresh, func(v *checker.Verdict) { v.OutageLimit = v.LimitOutages(time.Millisecond) },
+			"FAIL: run breaks the limit of 1ms on outages: no write, or no read, succeeded for 100 ms."},
+	} {
+		v := judgedSteps(t, test.steps)
+		if test.change != nil {
+			test.change(v)
+		}
+		var b strings.Builder
+		if err := Text(&b, "run", v, TextOptions{Width: 1000, Brief: true}); err != nil {
+			t.Fatal(err)
+		}
+		if got, _, _ := strings.Cut(b.String(), "\n\n"); got != test.want {
+			t.Errorf("got  %s\nwant %s", got, test.want)
 		}
 	}
 }

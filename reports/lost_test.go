@@ -40,7 +40,7 @@ func TestAPathThatMayContradictOthersIsNamed(t *testing.T) {
 		},
 	}
 	var b strings.Builder
-	want := "PASS: run is within its promises: path watch promised monotonic-reads and is divergent: two orders."
+	want := "PASS: run keeps its promises, since the divergent path watch promised only monotonic-reads."
 	if err := Text(&b, "run", v, TextOptions{}); err != nil || !strings.HasPrefix(strings.ReplaceAll(b.String(), "\n", " "), want) {
 		t.Errorf("%v; want %q:\n%s", err, want, b.String())
 	}

@@ -114,10 +114,16 @@ func limits(v *checker.Verdict) string {
 		return untested
 	}
 	text := asSentence(v.Unfinished.String())
-	if d := v.Decided(); d.Kept == checker.Undecided && len(d.Doubts) > 0 && d.Doubts[0].Code == checker.CodeUnfinished {
+	if endedEarlyIsReason(v) {
 		text = "No broken promise was found until then."
 	}
 	return text + prefixed(" ", untested)
+}
+
+// endedEarlyIsReason reports whether a run is undecided because it did not reach its end.
+func endedEarlyIsReason(v *checker.Verdict) bool {
+	d := v.Decided()
+	return d.Kept == checker.Undecided && len(d.Doubts) > 0 && d.Doubts[0].Code == checker.CodeUnfinished
 }
 
 // UnfinishedWord says in a word how a run ended early.

@@ -1,0 +1,34 @@
+package hunt
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/reports"
+)
+
+func TestSummariesRepeatWhatTrialsDidNotTest(t *testing.T) {
+	s := &State{Finished: true}
+	trial := func(v *checker.Verdict) string {
+		s.Covered.add(Coverage{Trials: counts{passed: 1}, Untested: gapsOf(v)})
+		return strings.Join(strings.Fields(s.Summary(reports.TextOptions{})), " ")
+	}
+	spared := &checker.Verdict{Tested: &checker.Tested{LeaderChanges: []checker.LeaderChange{}}}
+	spared.Warn(checker.CodePowerLossMild, "a file was spared")
+	spared.Warn(checker.CodeRateMissed, "the rate was missed")
+	trial(spared)
+	got := trial(spared)
+	for _, want := range []string{"but not all was tested", "In 2 of 2 trials: a file was spared.", "In 2 of 2 trials: Stale-leader reads were not tested"} {
+		if !strings.Contains(got, want) || strings.Contains(got, "rate") {
+			t.Errorf("want %q in %s", want, got)
+		}
+	}
+	got = trial(&checker.Verdict{Tested: &checker.Tested{LeaderChanges: []checker.LeaderChange{{Reads: 1}}}})
+	if !strings.Contains(got, "In 2 of 3 trials: a file was spared.") || strings.Contains(got, "Stale-leader") {
+		t.Errorf("after a trial that tested all: %s", got)
+	}
+	if got := s.report(&Finding{}); !strings.Contains(got, "In 2 of 3 trials: a file was spared") {
+		t.Errorf("report: %s", got)
+	}
+}
