@@ -189,3 +189,11 @@ func (v *Verdict) doubtMajorities(code Code) {
 		o.Text = o.describe()
 	}
 }
+
+// OutageLimit says whether the outages of a history stayed within a limit.
+type OutageLimit struct {
+	Limit time.Duration `json:"limit_ns"`
+	Kept  Answer        `json:"holds"`
+	// Reason explains the answer.
+	Reason string `json:"reason"`
+}

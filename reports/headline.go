@@ -119,7 +119,6 @@ func (h *headline) pass(v *checker.Verdict) {
 	} else {
 		h.add(reasonSentence(WithoutLost(v), v))
 	}
-	h.add(conditionText(v))
 }
 
 // divergenceClause says why a divergent history passes. A read path that may contradict others, such
@@ -138,17 +137,10 @@ func divergenceClause(v *checker.Verdict) string {
 	return fmt.Sprintf("keeps its promise (%s), which is weak enough to allow its divergence", v.Promise)
 }
 
-const guardsOffClause = "a guard was switched off"
-
 // reservations returns what the user must know about a pass, the gravest first.
 func reservations(v *checker.Verdict) (clauses []string) {
 	clauses = append(clauses, crashClause(v), outageClause(v))
-	if v.Warns(checker.CodeGuardsOff) {
-		clauses = append(clauses, guardsOffClause)
-	}
-	if v.Warns(checker.CodeFaultUnplayed) {
-		clauses = append(clauses, "not every requested fault was played")
-	}
+	clauses = append(clauses, conditions(v)...)
 	if v.Warns(checker.CodePowerLossMild) {
 		clauses = append(clauses, "the loss of unsynced data was not fully tested")
 	}
@@ -172,18 +164,15 @@ func (h *headline) failOrDoubt(v *checker.Verdict) {
 	if v.OutageLimit != nil && v.OutageLimit.Kept != checker.Holds {
 		outage = "it " + limitClause(v)
 	}
-	also := []string{crashClause(v), outage}
-	if v.Warns(checker.CodeGuardsOff) {
-		also = append(also, guardsOffClause)
-	}
-	rest := *v
-	if v.Unfinished != nil && !endedEarlyIsReason(v) {
+	also := append([]string{crashClause(v), outage}, conditions(v)...)
+	if endedEarlyIsReason(v) {
+		h.add(nothingUntilThen)
+	} else if v.Unfinished != nil {
 		also = append(also, v.Unfinished.String())
-		rest.Unfinished = nil
 	}
 	also = slices.DeleteFunc(also, func(clause string) bool { return clause == "" })
 	h.said.rest += prefixed("; also, ", strings.Join(also, ", and "))
-	h.add(limits(&rest))
+	h.add(Untested(v))
 }
 
 // brokenPromises names the promises that a run broke, and says how the worst path broke its own. The

@@ -115,10 +115,13 @@ func limits(v *checker.Verdict) string {
 	}
 	text := asSentence(v.Unfinished.String())
 	if endedEarlyIsReason(v) {
-		text = "No broken promise was found until then."
+		text = nothingUntilThen
 	}
 	return text + prefixed(" ", untested)
 }
+
+// nothingUntilThen follows the reason that a run did not reach its end.
+const nothingUntilThen = "No broken promise was found until then."
 
 // endedEarlyIsReason reports whether a run is undecided because it did not reach its end.
 func endedEarlyIsReason(v *checker.Verdict) bool {

@@ -221,6 +221,9 @@ func announceHunt(c *cobra.Command, s *hunt.State, failed error, whole, asJSON b
 			all = append(all, told)
 		}
 	}
+	if len(all) > 0 {
+		warnOfGaps(all[0], s)
+	}
 	if failed == nil && all == nil {
 		failed = errors.New("no trial has a result")
 	}
@@ -259,6 +262,17 @@ func announceHunt(c *cobra.Command, s *hunt.State, failed error, whole, asJSON b
 		return nil
 	}
 	return &exitError{code, errors.Join(failed, err)}
+}
+
+// warnOfGaps adds what a hunt could not test to a run that stands for it in reports.
+func warnOfGaps(r *reported, s *hunt.State) {
+	for _, line := range s.Covered.Gaps() {
+		text := "the hunt did not test everything. " + line
+		r.Verdict.Warn(checker.CodeOther, text)
+		if r.Shown != r.Verdict {
+			r.Shown.Warn(checker.CodeOther, text)
+		}
+	}
 }
 
 // judgeKept checks a run that a hunt has kept, with today's policy.

@@ -29,8 +29,8 @@ func outageHistory(timed bool) string {
 		if n == 2 || n == 13 {
 			event(n*1000-500, fmt.Sprintf(`"process":"nemesis","type":"info","f":%q,"value":["n1"]`, map[int]string{2: "start-isolate", 13: "stop-isolate"}[n]))
 		}
-		for _, kind := range []string{"invoke", result} {
-			event(n*1000, fmt.Sprintf(`"process":0,"type":%q,"f":"write","value":%d,"node":"n%d"`, kind, n, 1+n%3))
+		for took, kind := range []string{"invoke", result} {
+			event(n*1000+took, fmt.Sprintf(`"process":0,"type":%q,"f":"write","value":%d,"node":"n%d"`, kind, n, 1+n%3))
 		}
 	}
 	event(15000, `"process":0,"type":"invoke","f":"read","node":"n1"`)

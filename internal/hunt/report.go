@@ -95,7 +95,7 @@ func (s *State) report(f *Finding) string {
 
 // untestedSection returns the end of a report, if the trials left something untested.
 func (s *State) untestedSection() string {
-	lines := s.Covered.untested()
+	lines := s.Covered.Gaps()
 	if len(lines) == 0 {
 		return ""
 	}
@@ -113,7 +113,7 @@ func (s *State) Summary(style reports.TextOptions) string {
 	}
 	c := s.Covered
 	fmt.Fprintf(&b, "%s in %s of %s, in %v", count(len(s.Findings), "finding"), count(c.Trials.sum(), "trial"), s.Subject.Target, c.Time.Round(time.Second))
-	untested := c.untested()
+	untested := c.Gaps()
 	if len(s.Findings) == 0 && len(untested)+len(c.idle()) > 0 {
 		b.WriteString(", but not all was tested")
 	}

@@ -59,8 +59,8 @@ func (g *Gaps) add(other Gaps) {
 	}
 }
 
-// untested returns a line for each thing that the trials could not test.
-func (c *Coverage) untested() (lines []string) {
+// Gaps returns a line for each thing that the trials could not test.
+func (c *Coverage) Gaps() (lines []string) {
 	for _, code := range slices.Sorted(maps.Keys(c.Untested)) {
 		gap := c.Untested[code]
 		if code == staleLeaders && gap.Trials < c.checked() { // one trial that deposes a leader tests them

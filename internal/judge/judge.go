@@ -126,11 +126,15 @@ func (r *Result) doubts() []checker.Note {
 // withhold turns a pass into undecided if there are doubts. It looks neither at what the policy
 // requires nor at what it allows, so no policy can get around it.
 func withhold(ruling *policy.Ruling, asked string, v *checker.Verdict, doubts []checker.Note) {
-	if ruling.Answer != checker.Holds {
+	onlyOutages := slices.ContainsFunc(ruling.Findings, func(f policy.Finding) bool { return f.Outage != nil }) &&
+		!slices.ContainsFunc(ruling.Findings, func(f policy.Finding) bool { return f.Outage == nil && f.Counts() != checker.Holds })
+	if ruling.Answer != checker.Holds && !onlyOutages { // a report must not say that all else holds
 		return
 	}
 	for _, doubt := range doubts {
-		ruling.Answer = checker.Undecided
+		if ruling.Answer == checker.Holds {
+			ruling.Answer = checker.Undecided
+		}
 		ruling.Findings = append(ruling.Findings, policy.Finding{Asked: asked, From: "promise", Answer: checker.Undecided, Why: doubt.Text, Verdict: v})
 	}
 }
