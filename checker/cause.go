@@ -32,19 +32,19 @@ type onset struct {
 	// well at fed.
 	sources []string
 	fed     int32
-	// sent is from when a fault that takes no time counts, such as a delayed message. Its effect
-	// comes later, perhaps after good.
-	sent int32
+	// posted is from when a lost or late message counts. It is recorded when it is sent, and only its
+	// arrival has to lie between the two observations.
+	posted int32
 }
 
 // between returns the onset at some nodes between two positions.
 func between(good, bad int32, nodes ...string) onset {
-	return onset{nodes: nodes, good: good, bad: bad, fed: good, sent: good}
+	return onset{nodes: nodes, good: good, bad: bad, fed: good, posted: good}
 }
 
 // candidates returns the faults that may be the cause, in the order in which they began.
 func (o *onset) candidates(faults []fault) (found []*fault) {
-	from := min(o.good, o.fed, o.sent)
+	from := min(o.good, o.fed, o.posted)
 	first := sort.Search(len(faults), func(k int) bool { return faults[k].reach > from })
 	for k := first; k < len(faults) && faults[k].Start < o.bad; k++ {
 		if f := &faults[k]; f.acted() && o.touchedBy(f) {
@@ -59,8 +59,10 @@ func (o *onset) candidates(faults []fault) (found []*fault) {
 // it cuts off, so the others are touched only if they depend on one of these.
 func (o *onset) touchedBy(f *fault) bool {
 	good := o.good
-	if !f.lasts() {
-		good = o.sent
+	if f.ofMessage() {
+		good = o.posted
+	} else if !f.lasts() {
+		good = min(good, o.fed) // it acts afterwards, on the write that is missed
 	}
 	switch {
 	case len(f.Targets) == 0 || slices.Contains(o.nodes, ""):

@@ -22,7 +22,9 @@ func TestBlameAmongSeveralFaults(t *testing.T) {
 		name, steps, fault string
 		kind               EpisodeKind
 	}{
-		{"a pause that had healed", led + "5.1 start-pause a; 5.15 stop-pause a; 5.3 write a x2; 5.5 start-isolate a" + replaced, "isolate", EpisodeDeposedLeader},
+		{"a pause that had healed", led + "3 start-pause a; 5.15 stop-pause a; 5.3 write a x2; 5.5 start-isolate a" + replaced, "isolate", EpisodeDeposedLeader},
+		{"one that was shorter than the cut", led + "5.1 start-pause a; 5.15 stop-pause a; 5.5 start-isolate a" + replaced, "isolate", EpisodeDeposedLeader},
+		{"one that was longer", led + "3 start-pause a; 5.4 stop-pause a; 5.5 start-isolate a" + replaced, "pause isolate", EpisodeDeposedLeader},
 		{"one that healed as the cut began", led + "4 start-pause a; 5.5 start-isolate a; 5.6 stop-pause a" + replaced, "pause isolate", EpisodeDeposedLeader},
 		{"one within the cut", led + "4 start-isolate a; 5.1 start-pause a; 5.2 stop-pause a" + replaced, "isolate pause", EpisodeDeposedLeader},
 		{"one long before the takeover", led + "1 start-pause a; 2 stop-pause a" + replaced + "; 10 resigns a", "", EpisodeDeposedLeader},

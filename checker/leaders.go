@@ -120,12 +120,22 @@ func (r *reign) deposedBy(faults []fault, takeover histories.Moment) *fault {
 func (r *reign) candidates(h *histories.History, faults []fault, takeover histories.Moment) []*fault {
 	since := func(good int32) []*fault {
 		o := between(good, takeover.Position, r.Node)
-		return slices.DeleteFunc(o.candidates(faults), func(f *fault) bool { return f.To < r.successor.Began.Earliest-episodeGap })
+		found := o.candidates(faults)
+		return slices.DeleteFunc(slices.Clone(found), func(f *fault) bool {
+			return f.To < r.successor.Began.Earliest-episodeGap || slices.ContainsFunc(found, func(later *fault) bool { return r.outlasted(f, later) })
+		})
 	}
 	if found := since(r.lastWrite(h, takeover.Position)); len(found) > 0 {
 		return found
 	}
 	return since(r.Began.Position)
+}
+
+// outlasted reports whether a fault was too short to cost the node the lead: it was still seen to lead
+// after a later fault had kept it away for longer. A kill is never too short.
+func (r *reign) outlasted(f, later *fault) bool {
+	away := min(later.To, r.successor.Began.Earliest) - later.From
+	return f.lasts() && !f.kills() && f.Stop < later.Start && later.verb() != "" && later.hits(r.Node) && away > f.To-f.From
 }
 
 // lastWrite returns where the last write before a position began that the node must have committed: it

@@ -177,7 +177,7 @@ func (q *inquiry) sawWrong(r *wrongRead) {
 		r.origin = last.origin // it lacked that write then already
 	default:
 		// Slight lag is no bad observation yet, so a fault that began after it still counts.
-		candidates := q.ofLag(r, last, habit)
+		candidates := q.ofLag(r, last, habit, !slight && !same)
 		r.origin = last.origin
 		if !same || !slices.Equal(candidates, last.origin.candidates) {
 			r.origin = &origin{first: read, candidates: candidates}
@@ -229,25 +229,30 @@ func (q *inquiry) ofSetback(r *wrongRead, from *histories.Operation) []*fault {
 	if old, takeover := q.leaders.predecessor(q.h.Keys[read.Key], good); old != "" && q.writeOf(from, r.Op, takeover) == nil {
 		o.sources = append(o.sources, old) // the value that is gone was written under it
 	}
-	// A message that sets a node back has the old value. So it may have been sent at any time since
-	// that was written, and only its arrival lies between the two reads.
-	if q.messages {
-		o.sent = -1
-		if write := q.writeOf(read, r.Missed, -1); write != nil {
-			o.sent = min(good, write.Invoked)
-		}
-		return slices.DeleteFunc(o.candidates(q.faults), func(f *fault) bool { return !f.ofMessage() && f.Stop < good })
-	}
+	o.posted = min(good, q.posted(r))
 	return o.candidates(q.faults)
 }
 
+// posted returns from when a late message can have set a node back to the value of a read. Such a
+// message has that value, so it may have been sent at any time since that was written.
+func (q *inquiry) posted(r *wrongRead) int32 {
+	if !q.messages || !q.registers {
+		return histories.Open
+	}
+	if write := q.writeOf(&q.h.Operations[r.Op], r.Missed, -1); write != nil {
+		return write.Invoked
+	}
+	return -1
+}
+
 // ofLag returns the candidates for a node that has just been seen to miss a write. last is its read
-// of that register before.
+// of that register before. unwatched is set if nobody has asked it for a while, so that it may also have
+// had the write, and gone back.
 //
 // A right answer shows that the node was well if it is about that register, or came before the write.
 // A later one about another register does not, since that may not have changed. The wrong answer shows
 // something too: the node still got the value that it returned.
-func (q *inquiry) ofLag(r *wrongRead, last sighting, habit *habit) []*fault {
+func (q *inquiry) ofLag(r *wrongRead, last sighting, habit *habit, unwatched bool) []*fault {
 	read := &q.h.Operations[r.Op]
 	missed := &q.h.Operations[r.Missed]
 	o := between(-1, read.Completed, q.h.Nodes[read.Node])
@@ -258,7 +263,10 @@ func (q *inquiry) ofLag(r *wrongRead, last sighting, habit *habit) []*fault {
 		o.good = max(o.good, last.Invoked)
 	}
 	o.fed = missed.Invoked
-	o.sent = missed.Invoked
+	o.posted = missed.Invoked
+	if unwatched {
+		o.posted = min(o.posted, q.posted(r))
+	}
 	o.sources = q.sources(r)
 	if old := q.stillFollowed(r, habit); old != "" {
 		o.sources = append(o.sources, old)

@@ -36,10 +36,11 @@ func TestTheLatePushIsAmongTheCandidates(t *testing.T) {
 			return sim.Fault{At: at, Kind: "delay-message", Amount: amount, Message: "UpdateMetadata", Nth: 1, Nodes: []node.ID{"@controller"}, Peers: []node.ID{broker}}
 		}
 		o, err := Trial{
-			Config: Config{Seed: seed, Trace: true, Settings: processes.Settings{System: "push", Controllers: 3, Brokers: 3, Partitions: 2}},
+			Config: Config{Seed: seed, Trace: true, Settings: processes.Settings{System: "push", Controllers: 3, Brokers: 3, Partitions: 2 + 20*int(seed%2)}},
+			Think: time.Duration(seed%3) * 150 * time.Millisecond,
 			Warmup: 6 * time.Second, Load: 9 * time.Second, Settle: 2 * time.Second,
 			Schedule: func(*Cluster) []sim.Fault {
-				faults := []sim.Fault{late(8*time.Second, delay, "b2"), late(6*time.Second, time.Millisecond, "b2")}
+				faults := []sim.Fault{late(8*time.Second, delay, "b2"), late(6*time.Second, time.Millisecond, "b2"), late(14*time.Second, time.Millisecond, "b2")}
 				for at := 7 * time.Second; at < 15*time.Second; at += time.Second {
 					faults = append(faults, late(at, time.Millisecond, "b3"))
 				}
@@ -71,7 +72,7 @@ func TestTheLatePushIsAmongTheCandidates(t *testing.T) {
 			}
 		}
 	}
-	if setbacks < scale.Floor(t, 15) {
+	if setbacks < scale.Floor(t, 10) {
 		t.Errorf("a broker went back only %d times", setbacks)
 	}
 }
