@@ -8,7 +8,7 @@ import (
 )
 
 // maxNamed is how many candidates a text names.
-const maxNamed = 3
+const maxNamed = 5
 
 // causeClause names the candidates for what an operation showed, as a separate clause. It is empty if
 // there are none.

@@ -61,7 +61,8 @@ type inquiry struct {
 	faults    []fault
 	leaders   leadership
 	registers bool
-	messages  bool // some fault befell one
+	messages  bool      // some fault befell one
+	writes    [][]int32 // by key; nil until it is needed
 	trails    map[trailName]*trail
 	habits    []*habit // by node and path; nil without a wrong read
 }
@@ -292,7 +293,7 @@ func (q *inquiry) sources(r *wrongRead) []string {
 	old := q.leaders.replaced(key, write.Invoked)
 	if write.F == histories.Read && q.registers && r.stale && len(nodes) == 0 {
 		// A read saw the newer value before its write was acknowledged.
-		write = q.writeOf(write, r.Missed, write.Invoked-nearby)
+		write = q.writeOf(write, r.Missed, -1)
 	}
 	if write == nil || write.F == histories.Read {
 		return nodes
@@ -314,15 +315,26 @@ func (q *inquiry) stillFollowed(r *wrongRead, habit *habit) string {
 	return old
 }
 
-// writeOf returns the last write of the value that a read returned, or nil. It looks back from an
-// operation to a position.
+// writeOf returns the last write of the value that a read returned. It looks back from an operation to
+// a position, and returns nil if the write is not among the nearby ones of that key.
 func (q *inquiry) writeOf(read *histories.Operation, from, limit int32) *histories.Operation {
-	if read.Result == nilDatum {
-		return nil
+	ops := q.h.Operations
+	if q.writes == nil {
+		q.writes = make([][]int32, len(q.h.Keys))
+		for i := range ops {
+			if op := &ops[i]; order.Writes(op) {
+				q.writes[op.Key] = append(q.writes[op.Key], int32(i))
+			}
+		}
 	}
-	for i := from; i >= 0 && q.h.Operations[i].Invoked > limit; i-- {
-		if op := &q.h.Operations[i]; op.Key == read.Key && order.Writes(op) && order.Written(op) == read.Result {
-			return op
+	writes := q.writes[read.Key]
+	n, _ := slices.BinarySearch(writes, from+1)
+	for _, i := range slices.Backward(writes[max(0, n-nearby):n]) {
+		if ops[i].Invoked <= limit {
+			break
+		}
+		if order.Written(&ops[i]) == read.Result {
+			return &ops[i]
 		}
 	}
 	return nil

@@ -37,7 +37,7 @@ func TestTheLatePushIsAmongTheCandidates(t *testing.T) {
 		}
 		o, err := Trial{
 			Config: Config{Seed: seed, Trace: true, Settings: processes.Settings{System: "push", Controllers: 3, Brokers: 3, Partitions: 2 + 20*int(seed%2)}},
-			Think: time.Duration(seed%3) * 150 * time.Millisecond,
+			Think:  time.Duration(seed%3) * 150 * time.Millisecond,
 			Warmup: 6 * time.Second, Load: 9 * time.Second, Settle: 2 * time.Second,
 			Schedule: func(*Cluster) []sim.Fault {
 				faults := []sim.Fault{late(8*time.Second, delay, "b2"), late(6*time.Second, time.Millisecond, "b2"), late(14*time.Second, time.Millisecond, "b2")}

@@ -66,13 +66,22 @@ func (c *Case) Replay(ctx context.Context) (*Outcome, *Difference, error) {
 		return nil, nil, err
 	}
 	d := &Difference{}
-	for _, f := range c.Failures {
+	expected := slices.Clone(c.Failures)
+	for i, f := range expected {
+		// Earlier releases did not see every late push, and gave some another cause. In the same
+		// history, that is no difference.
+		late := Failure{f.Path, f.Kind, toys.CauseOutOfOrder}
+		if same && f.Cause != "" && !slices.Contains(o.Failures, f) && slices.Contains(o.Failures, late) {
+			expected[i] = late
+		}
+	}
+	for _, f := range expected {
 		if !slices.Contains(o.Failures, f) {
 			d.Missing = append(d.Missing, f)
 		}
 	}
 	for _, f := range o.Failures {
-		if !slices.Contains(c.Failures, f) {
+		if !slices.Contains(expected, f) {
 			d.Unexpected = append(d.Unexpected, f)
 		}
 	}
