@@ -60,3 +60,17 @@ func TestTheDefaultTimeHasRoomForEachElection(t *testing.T) {
 		}
 	}
 }
+
+func TestALeaderThatIsReplacedOnlyAfterItsFaultWasNotDeposed(t *testing.T) {
+	for _, test := range []struct {
+		changeMS, unavailableMS float64
+		warns                   bool
+	}{{8100, 5100, true}, {7900, 5100, false}, {8100, 2000, false}} {
+		f := checker.TestedFault{TookEffect: true, AimedAtLeader: true, LeaderChanged: new(true), WritesUnavailableMS: test.unavailableMS}
+		f.Fault = checker.Fault{Name: "isolate-leader", FromMS: new(3000.0), ToMS: new(8000.0)}
+		got := undeposed(&checker.Tested{Faults: []checker.TestedFault{f}, LeaderChanges: []checker.LeaderChange{{AtMS: &test.changeMS}}})
+		if (got != nil) != test.warns {
+			t.Errorf("%+v: %v", test, got)
+		}
+	}
+}

@@ -37,6 +37,9 @@ func TestEachCommandOfTheDivergenceDemoRepeatsItsCell(t *testing.T) {
 		line := regexp.MustCompile(`(?m)^` + m.trouble + `  .*`).FindString(out)
 		printed := regexp.MustCompile(`  +`).Split(line, -1)[1:]
 		for column, c := range m.cells() {
+			if _, err := os.Stat(filepath.Join(store, c.Name, "latest", "report.html")); err != nil {
+				t.Error(err)
+			}
 			if column != row%len(divergenceColumns) && !scale.Full(t) {
 				continue // one cell of each row
 			}

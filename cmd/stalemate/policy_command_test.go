@@ -5,6 +5,10 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/runs"
 )
 
 // A pipeline begins with a policy that its last run meets, and later runs are held to it.
@@ -47,6 +51,41 @@ func TestShellsOfferTheValuesOfFlags(t *testing.T) {
 		out, code := stalemate(t, "", append(append([]string{"__complete"}, strings.Fields(test.args)...), "")...)
 		if code != exitHolds || !strings.Contains("\n"+out, "\n"+test.want+"\n") {
 			t.Errorf("%s: exit code %d; want %q among\n%s", test.args, code, test.want, out)
+		}
+	}
+}
+
+// What init says of a run must be what check then says, even if the stored verdict has another answer.
+func TestPolicyInitAgreesWithTheCommandThatItSuggests(t *testing.T) {
+	for _, doubted := range []bool{false, true} {
+		run := recorded(t, map[string]string{"get": "ordered-lag", "sync": "linearizable"})
+		t.Chdir(t.TempDir())
+		stalemate(t, "", "check", run.Dir)
+		v, err := checker.ParseVerdict([]byte(fileIn(t, run.Dir, runs.VerdictFile)), runs.VerdictFile)
+		if err != nil {
+			t.Fatal(err)
+		}
+		want := "The run passes with it."
+		wantCode := exitHolds
+		if doubted {
+			info := run.Info
+			info.Outcome = runs.Broken
+			info.Error = "the disk was full"
+			err = run.SetInfo(info)
+			want = "see why:\n  stalemate check "
+			wantCode = exitUndecided
+		} else {
+			v.Doubt(checker.CodeSearchLimit, "the time ran out")
+			text, _ := experiment.VerdictJSON(v)
+			err = run.WriteFile(runs.VerdictFile, text)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		said, _ := stalemate(t, "", "policy", "init", run.Dir)
+		checked, code := stalemate(t, "", "check", run.Dir)
+		if !strings.Contains(said, want) || code != wantCode || strings.Contains(inOneLine(checked), "the disk was full") != doubted {
+			t.Errorf("init said\n%s\nand check, with exit code %d,\n%s", said, code, checked)
 		}
 	}
 }
