@@ -39,14 +39,12 @@ type sighting struct {
 	origin *origin
 }
 
-// trailName identifies a trail. If a history names no nodes, each client stands for one.
-type trailName struct {
-	vantage
-	key, client int32
-}
+// trailName identifies a trail of one node and path. If a history names no nodes, each client stands for one.
+type trailName struct{ key, client int32 }
 
 // A habit is how one node answers over one path.
 type habit struct {
+	trails map[trailName]*trail
 	// well has the positions at which the reads began that were right, or only slightly stale.
 	well []int32
 	// fed is a position after which the node has received a write.
@@ -63,8 +61,7 @@ type inquiry struct {
 	registers bool
 	messages  bool      // some fault befell one
 	writes    [][]int32 // by key; nil until it is needed
-	trails    map[trailName]*trail
-	habits    []*habit // by node and path; nil without a wrong read
+	habits    []*habit  // by node and path; nil without a wrong read
 }
 
 // traceOrigins sets the origin of each wrong read. They are in order of invocation.
@@ -80,11 +77,11 @@ func (c *check) traceOrigins(wrong []wrongRead) {
 	q := &inquiry{
 		h: h, faults: c.faults, leaders: newLeadership(h), registers: c.ofRegisters(),
 		messages: slices.ContainsFunc(c.faults, func(f fault) bool { return f.ofMessage() }),
-		trails:   map[trailName]*trail{}, habits: make([]*habit, len(h.Nodes)*len(h.Paths)),
+		habits:   make([]*habit, len(h.Nodes)*len(h.Paths)),
 	}
 	for _, r := range wrong {
 		if at := q.place(&h.Operations[r.Op]); q.habits[at] == nil {
-			q.habits[at] = &habit{}
+			q.habits[at] = &habit{trails: map[trailName]*trail{}}
 		}
 	}
 	for i := range h.Operations {
@@ -106,15 +103,15 @@ func (q *inquiry) place(op *histories.Operation) int {
 }
 
 // trailOf returns the trail of a read. key is the register, or what stands for one.
-func (q *inquiry) trailOf(read *histories.Operation, key int32) *trail {
-	name := trailName{vantage: vantage{read.Node, read.Path}, key: key}
+func (node *habit) trailOf(read *histories.Operation, key int32) *trail {
+	name := trailName{key: key}
 	if read.Node == 0 {
 		name.client = read.Process
 	}
-	t := q.trails[name]
+	t := node.trails[name]
 	if t == nil {
 		t = &trail{}
-		q.trails[name] = t
+		node.trails[name] = t
 	}
 	return t
 }
@@ -147,7 +144,7 @@ func (q *inquiry) sawRight(read *histories.Operation) {
 	if !q.registers {
 		return
 	}
-	t := q.trailOf(read, read.Key)
+	t := habit.trailOf(read, read.Key)
 	if o := t.before(read).origin; o != nil {
 		o.over = true
 	}
@@ -162,7 +159,7 @@ func (q *inquiry) sawWrong(r *wrongRead) {
 	if !q.registers {
 		key = r.Missed // a transaction reads many keys, so only those that missed the same write compare
 	}
-	t := q.trailOf(read, key)
+	t := habit.trailOf(read, key)
 	last := t.before(read)
 	slight := !r.contradictory && r.Lag >= 0 && r.Lag <= max(moment, 2*habit.usual)
 	same := last.origin != nil && last.Result == read.Result
