@@ -81,7 +81,7 @@ type Verdict struct {
 	Episodes     []Episode `json:"episodes,omitzero"`
 	MoreEpisodes int       `json:"more_episodes,omitempty"`
 	Leaders      []Term    `json:"leaders,omitempty"`
-	// Quotes are the lines of the servers' logs that explain the worst episode of a run. The checks add none.
+	// Quotes are the lines of the servers' logs that explain the worst finding of a run. The checks add none.
 	Quotes []Quote `json:"quotes,omitempty"`
 	// Outages are the periods in which no write, or no read, succeeded, in the order in which they began.
 	// It is nil if they were not measured. The verdicts in Paths have none.

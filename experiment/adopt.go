@@ -46,6 +46,13 @@ func (a *adopting) Signs() systems.Signs {
 	return nil
 }
 
+func (a *adopting) Phrases() systems.Phrases {
+	if s, ok := a.System.(systems.Phrasing); ok {
+		return s.Phrases()
+	}
+	return systems.Phrases{}
+}
+
 func (a *adopting) Choice() (docker.Choice, bool) { return a.choice, true }
 
 // Start finds the nodes, and connects to them.

@@ -61,6 +61,7 @@ func judgeRead(ctx context.Context, run *runs.Run, h *histories.History, o check
 		return nil, err
 	}
 	addCauses(ctx, run, v)
+	addQuotes(run, v)
 	v.Advice = advice(&run.Info, v)
 	if finished || wasRecovered(run) {
 		v.Warn(checker.CodeRecovered, "the run ended before its history was complete; the rest was recovered from the disks of the nodes")

@@ -107,7 +107,7 @@ func Run(ctx context.Context, x Experiment, w Watch) (r Result, err error) {
 		ctx = context.WithoutCancel(ctx) // what was recorded is judged
 	}
 	if err != nil {
-		err = oneLog{err}
+		err = masked{oneLog{err}, p.masker()}
 	}
 	if err = errors.Join(err, r.Run.End(outcome, err)); err != nil {
 		return r, fmt.Errorf("%w\n(partial results are in %s)", err, r.Run.Dir)
@@ -144,6 +144,11 @@ func (p *plan) record(ctx context.Context, result *Result) (outcome runs.Outcome
 		return outcome, err
 	}
 	defer unguard()
+	logs, endLogs, err := p.followLogs(run)
+	if err != nil {
+		return outcome, err
+	}
+	defer func() { err = errors.Join(err, endLogs()) }()
 	started := p.watch.during(begun + " " + p.System.Describe().Name)
 	running, err := p.startSystem(ctx, run.Path(NodesDir))
 	started()
@@ -181,6 +186,7 @@ func (p *plan) record(ctx context.Context, result *Result) (outcome runs.Outcome
 	rec := histories.NewRecorderAt(file, func() int64 { return int64(clock.Now() - start.Mono) })
 	rec.Alias(r.aliases())
 	r.rec, r.start = rec, start
+	logs.Begin(start.Mono)
 	w, err := kind.begin(ctx, r)
 	if err == nil {
 		err, outcome = r.phases(ctx, w), runs.Finished
@@ -211,6 +217,7 @@ func (r *recording) phases(ctx context.Context, w work) error {
 	}
 	systems.FlushDisks(r.running, systems.Breakable(r.running))
 	info := r.run.Info
+	info.HistoryBegan = r.start.Wall.UTC()
 	info.LoadBegan = time.Duration(clock.Now() - r.start.Mono)
 	if err := r.run.SetInfo(info); err != nil {
 		return err

@@ -31,10 +31,14 @@ func (r *recording) logOf(node string) string {
 }
 
 // readServerLogs adds to run.json what the nodes did, also the crashes that the run's error tells
-// of. They must have ended, or containers have no logs yet.
+// of. They must have ended, or the last lines of containers may be missing.
 func (r *recording) readServerLogs(failure error) error {
 	info := r.run.Info
 	info.Crashes = crashes(errors.Join(r.died, failure), r.notRestarted)
+	mask := r.masker()
+	for i := range info.Crashes {
+		info.Crashes[i].Line = mask(info.Crashes[i].Line)
+	}
 	info.Activity = map[string]int{}
 	if terms := len(r.elections.Leaders()); terms > 0 {
 		info.Activity["election"] = terms - 1
@@ -49,7 +53,8 @@ func (r *recording) readServerLogs(failure error) error {
 		countLines(r.logOf(node), signs, info.Activity)
 	}
 	for _, down := range r.notRestarted {
-		down.Log = local.Tail(r.logOf(down.Node), logLines)
+		down.Log = mask(local.Tail(r.logOf(down.Node), logLines))
+		down.Why = mask(down.Why)
 		info.NotRestarted = append(info.NotRestarted, down)
 	}
 	return r.run.SetInfo(info)

@@ -7,12 +7,12 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 )
 
-const quotesCaption = "what the servers logged around the worst episode"
+const quotesCaption = "what the servers logged around the worst finding"
 
 // quoteHead says when which node logged a line, and what the line means.
 func quoteHead(q checker.Quote) string {
 	meaning := map[checker.QuoteKind]string{
-		checker.QuoteStepDown: "gave up leading",
+		checker.QuoteStepDown: "gave up its role",
 		checker.QuoteTakeOver: "took over",
 		checker.QuoteFatal:    "logged a fatal line",
 		checker.QuoteRare:     "logged a rare line",

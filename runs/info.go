@@ -41,6 +41,9 @@ type Info struct {
 	// MaxStaleness is how old an answer may be, whatever the path promises; 0 for any age.
 	MaxStaleness time.Duration `json:"max_staleness_ns,omitempty"`
 	Started      time.Time     `json:"started"`
+	// HistoryBegan is what this machine's clock showed at time 0 of the history. It is zero in the
+	// simulator, and in runs of earlier releases.
+	HistoryBegan time.Time `json:"history_began,omitzero"`
 	// LoadBegan is the time in the history at which clients began to work; 0 if they never did, or
 	// an earlier version made the run.
 	LoadBegan time.Duration `json:"load_began_ns,omitempty"`

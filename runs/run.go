@@ -24,6 +24,8 @@ const (
 	VerdictFile = "verdict.json"
 	// LogFile has what the system itself recorded, if that is known.
 	LogFile = "log.jsonl"
+	// ServersFile has the lines that the nodes printed, merged, with their times in the history.
+	ServersFile = "servers.tsv"
 )
 
 // Run is a run's folder, <store>/<name>/<start>, which contains run.json, history.jsonl,

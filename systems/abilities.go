@@ -360,6 +360,11 @@ type Logging interface {
 	Signs() Signs
 }
 
+// Phrasing is a System that knows how its servers log a change of leader.
+type Phrasing interface {
+	Phrases() Phrases
+}
+
 // Logged is a Cluster that knows where its nodes write their output. Any other is assumed to use
 // server.log in each node's folder. That includes all that are Registering, whose Log is another.
 type Logged interface {

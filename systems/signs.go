@@ -12,3 +12,11 @@ const (
 	Compaction       = "compaction"        // it drops the beginning of its log
 	CatchUp          = "catch-up"          // it has found a leader, and asks for what it missed
 )
+
+// Phrases are regular expressions for the lines that a report quotes about a deposed leader. If one has
+// a group, that captures the partition which is led. Each should begin with a literal, which is fast to
+// search for: they are tried on every line during a run.
+type Phrases struct {
+	// StepDown is logged by a leader that gives up its role, and TakeOver by one that gets it.
+	StepDown, TakeOver []string
+}

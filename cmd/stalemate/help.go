@@ -21,7 +21,7 @@ const topicColumn = 37
 // groups are the groups of commands on the help page of the program. Commands in no
 // group come last.
 var groups = []struct{ title, names string }{
-	{"Test a system and check the results", "init run hunt check report serve diff"},
+	{"Test a system and check the results", "init run hunt check report logs serve diff"},
 	{"Watch a live cluster", "watch"},
 	{"Learn how nodes come to disagree", "compare demo lab"},
 }

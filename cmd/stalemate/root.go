@@ -66,6 +66,7 @@ Its promise is the consistency level that it is expected to keep.
 		newHunt(systemsOf("hunt")),
 		judging(newCheck()),
 		report,
+		newLogs(),
 		newDiff(),
 		newServe(),
 		newWatch(systemsOf("watch")),

@@ -184,3 +184,9 @@ func plain(line string) (text string, isFatal bool) {
 	said := slices.DeleteFunc([]string{field("msg", "message", "@message"), field("error", "err")}, func(s string) bool { return s == "" })
 	return cmp.Or(strings.Join(said, ": "), line), slices.Contains([]string{"fatal", "panic", "crit", "critical", "f", "60"}, level)
 }
+
+// IsFatal reports whether a line says by itself that its program has to end.
+func IsFatal(line string) bool {
+	r, text := explain([]string{line}, 0)
+	return r >= stated && !harmless.MatchString(text)
+}

@@ -2,15 +2,14 @@ package hunt
 
 import (
 	"fmt"
-	"io/fs"
-	"os"
-	"path/filepath"
+	"maps"
+	"math"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/serverlog"
 	"github.com/stalemate-io/stalemate/policy"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/runs"
@@ -61,52 +60,38 @@ func healed(moment time.Duration, faults []checker.TestedFault) time.Duration {
 
 func duration(ms float64) time.Duration { return time.Duration(ms * float64(time.Millisecond)) }
 
-// serverLogs remembers how long the logs were when, so that lines can be dated in any format.
-type serverLogs struct {
-	run   string
-	start time.Time
-	marks []logMark
-}
-
-type logMark struct {
-	at   time.Duration
-	file string
-	size int64
-}
-
-// files returns the logs, relative to the run.
-func (l *serverLogs) files() []string {
-	servers, _ := fs.Glob(os.DirFS(l.run), experiment.NodesDir+"/*/server.log")
-	toys, _ := fs.Glob(os.DirFS(l.run), experiment.NodesDir+"/*/node.log")
-	return append(servers, toys...)
-}
-
-func (l *serverLogs) mark() {
-	for _, file := range l.files() {
-		if info, err := os.Stat(filepath.Join(l.run, file)); err == nil && info.Size() > 0 {
-			l.marks = append(l.marks, logMark{time.Since(l.start), file, info.Size()})
+// origin returns when the proof that was complete at a moment began. What went wrong happened after that.
+func origin(moment time.Duration, v *checker.Verdict) time.Duration {
+	for _, of := range append(slices.Collect(maps.Values(v.Paths)), v) {
+		for _, a := range of.Anomalies {
+			if f, ok := serverlog.FocusOnProof(a); ok && (f.To-moment).Abs() < time.Millisecond {
+				return f.From
+			}
 		}
 	}
+	return moment
 }
 
-// around returns the lines of each log up to just after a moment, or else its last lines.
-func (l *serverLogs) around(moment time.Duration) (text string) {
-	const most, width = 25, 300
-	for _, file := range l.files() {
-		log, err := os.ReadFile(filepath.Join(l.run, file))
-		if err != nil || len(log) == 0 {
-			continue
-		}
-		until := "its end"
-		if i := slices.IndexFunc(l.marks, func(m logMark) bool { return m.file == file && m.at >= moment }); i >= 0 && moment > 0 {
-			log, until = log[:min(int64(len(log)), l.marks[i].size)], fmt.Sprintf("%.1f s", l.marks[i].at.Seconds())
-		}
-		lines := strings.Split(strings.TrimSpace(string(log)), "\n")
-		lines = lines[max(0, len(lines)-most):]
-		for i, line := range lines {
-			lines[i] = fmt.Sprintf("%.*s", width, line)
-		}
-		text += section("`"+file+"`, up to "+until, strings.Join(lines, "\n"))
+// logsBetween returns the rarest lines of all nodes from a second before one time to a second after
+// another. If both are 0, it returns those of the whole run.
+func logsBetween(log serverlog.Log, from, to time.Duration) string {
+	const most, width = 75, 300
+	from = max(0, from-time.Second)
+	title := fmt.Sprintf("Logs from %.1f s to %.1f s", from.Seconds(), (to + time.Second).Seconds())
+	if to == 0 {
+		title = "Logs"
+		to = math.MaxInt64 - time.Second
 	}
-	return text
+	lines, leftOut, err := log.Rarest(from, to+time.Second, most)
+	if err != nil || len(lines) == 0 {
+		return "" // simulated nodes have none
+	}
+	if leftOut > 0 {
+		title += fmt.Sprintf(", without the %d most common lines", leftOut)
+	}
+	var text []string
+	for _, l := range lines {
+		text = append(text, fmt.Sprintf("%.3f %s  %.*s", l.At.Seconds(), l.Node, width, l.Text))
+	}
+	return section(title, strings.Join(text, "\n"))
 }

@@ -11,12 +11,15 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/fstest"
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/serverlog"
 	"github.com/stalemate-io/stalemate/policy"
 	"github.com/stalemate-io/stalemate/reports"
+	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -277,10 +280,9 @@ func TestWorkloadsAreDrawnUnlessFlagsDecide(t *testing.T) {
 }
 
 func TestReportsShowTheLogOfTheMoment(t *testing.T) {
-	const file = "nodes/n1/server.log"
-	l := serverLogs{run: t.TempDir(), marks: []logMark{{time.Second, file, 4}, {2 * time.Second, file, 8}}}
-	must(t, errors.Join(os.MkdirAll(filepath.Join(l.run, "nodes/n1"), 0o777), os.WriteFile(filepath.Join(l.run, file), []byte("one\n```\nlate\n"), 0o666)))
-	if got := l.around(1500 * time.Millisecond); !strings.HasSuffix(got, "up to 2.0 s\n\n````text\none\n```\n````\n") {
+	merged := "0.400\tn1\t\tearly\n1.000\tn2\t\tone\n2.000\tn1\t\t```\n3.100\tn1\t\tlate\n"
+	log := serverlog.In(fstest.MapFS{runs.ServersFile: {Data: []byte(merged)}}, "run")
+	if got := logsBetween(log, 1500*time.Millisecond, 2*time.Second); !strings.HasSuffix(got, "from 0.5 s to 3.0 s\n\n````text\n1.000 n2  one\n2.000 n1  ```\n````\n") {
 		t.Error(got)
 	}
 }

@@ -14,9 +14,9 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/internal/judge"
+	"github.com/stalemate-io/stalemate/internal/serverlog"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/places"
-	"github.com/stalemate-io/stalemate/workloads"
 )
 
 // outcome is the result of a trial.
@@ -85,13 +85,11 @@ func (h *Hunt) run(ctx context.Context, t Trial, patient bool) (o outcome, err e
 		x.Load = (end(t.lines())*3/2 + 2*usual.Healthy + 5*time.Second).Round(time.Second)
 		o.length = []Flag{{"time", x.Load.String()}}
 	}
-	logs := &serverLogs{run: filepath.Join(x.Store, "latest")}
 	release := func() {}
 	leftOut := counts{}
 	r, failure := experiment.Run(ctx, x, experiment.Watch{
-		Started: func(c io.Closer) { logs.start, release = time.Now(), h.Hold(c) },
+		Started: func(c io.Closer) { release = h.Hold(c) },
 		Skipped: func(_ nemesis.Step, why error) { leftOut[reason(why)]++ },
-		Load:    func(time.Duration, time.Duration, workloads.Counts) { logs.mark() },
 	})
 	release()
 	if r.Run == nil {
@@ -99,7 +97,6 @@ func (h *Hunt) run(ctx context.Context, t Trial, patient bool) (o outcome, err e
 	}
 	ctx = context.WithoutCancel(ctx)
 	o.dir = r.Run.Dir
-	logs.run = r.Run.Dir
 	v := r.Verdict
 	options := checker.Options{Timeout: h.CheckTimeout}
 	if failure != nil {
@@ -142,7 +139,8 @@ func (h *Hunt) run(ctx context.Context, t Trial, patient bool) (o outcome, err e
 	}
 	o.evidence = func(s Symptom) (string, time.Duration, []Fault) {
 		at := moment(s, ruling)
-		return proof(r.Run, v, ruling) + logs.around(healed(at, v.Tested.Faults)), at, suspects(o.played, v.Tested.Faults, at, settingsOf(x))
+		logs := logsBetween(serverlog.In(os.DirFS(r.Run.Dir), r.Run.Dir), origin(at, v), healed(at, v.Tested.Faults))
+		return proof(r.Run, v, ruling) + logs, at, suspects(o.played, v.Tested.Faults, at, settingsOf(x))
 	}
 	return o, nil
 }

@@ -5,14 +5,12 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
-	"github.com/moby/moby/api/pkg/stdcopy"
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/client"
 
@@ -38,6 +36,8 @@ type Adopted struct {
 	cluster fleet.Cluster
 	links   *fleet.Links // nil unless they can have faults
 	undo    *undoFile
+
+	outputs []*output
 
 	unwatch  func() // ends watching
 	watching sync.WaitGroup
@@ -86,7 +86,7 @@ func Adopt(ctx context.Context, c Choice, dir string) (_ *Adopted, err error) {
 	if a.undo, err = newUndoFile(dir, a.engine.Host()); err != nil {
 		return nil, errors.Join(err, a.engine.Close())
 	}
-	for _, step := range []func(context.Context) error{a.findContainers, a.traceFound, a.startHelpers, a.findCluster, a.openLinks} {
+	for _, step := range []func(context.Context) error{a.findContainers, a.traceFound, a.startHelpers, a.findCluster, a.followOutputs, a.openLinks} {
 		if err := step(ctx); err != nil {
 			return nil, errors.Join(err, a.Close())
 		}
@@ -266,10 +266,10 @@ func (a *Adopted) died(c *adoptee) error {
 	if revived {
 		died.Exit = errors.New("the engine has started it again")
 	}
-	died.Line = crash.Line(a.engine.printed(ctx, c.id, now.Config.Tty, life[0], life[1]), now.State.ExitCode)
-	if a.saveLog(ctx, c) == nil {
-		died.Tail = local.Tail(died.Log, adoptedTail)
-	}
+	printed := a.engine.printed(ctx, c.id, now.Config.Tty, life[0], life[1])
+	died.Line = crash.Line(printed, now.State.ExitCode)
+	lines := strings.Split(strings.TrimRight(printed, "\n"), "\n")
+	died.Tail = strings.Join(lines[max(0, len(lines)-adoptedTail):], "\n")
 	return died
 }
 
@@ -282,28 +282,27 @@ func (a *Adopted) isFinishedJob(name string, now container.InspectResponse) bool
 // adoptedTail is the number of lines of a log that an error shows.
 const adoptedTail = 12
 
-// Log returns the file that has what a container printed during the run, once Close has returned.
+// Log returns the file that has what a container prints during the run.
 func (a *Adopted) Log(node string) string { return filepath.Join(a.dir, node, "server.log") }
 
-func (a *Adopted) saveLog(ctx context.Context, c *adoptee) error {
-	logs, err := a.engine.api.ContainerLogs(ctx, c.id, client.ContainerLogsOptions{ShowStdout: true, ShowStderr: true, Since: a.began.Format(time.RFC3339Nano)})
-	if err != nil {
-		return err
+// followOutputs begins to copy what the members have printed since Adopt was called. The engine's
+// clock may be another than ours, as in a virtual machine.
+func (a *Adopted) followOutputs(ctx context.Context) error {
+	since := a.began
+	if info, err := a.engine.api.Info(ctx, client.InfoOptions{}); err == nil {
+		if now, err := time.Parse(time.RFC3339Nano, info.Info.SystemTime); err == nil {
+			since = now.Add(-time.Since(a.began))
+		}
 	}
-	defer logs.Close()
-	if err := os.MkdirAll(filepath.Dir(a.Log(c.name)), 0o755); err != nil {
-		return err
+	for _, name := range a.cluster.Members() {
+		c := a.all[name]
+		followed, err := a.engine.followOutput(c.id, a.state(c).Config.Tty, since, a.Log(name))
+		if err != nil {
+			return err
+		}
+		a.outputs = append(a.outputs, followed)
 	}
-	f, err := os.Create(a.Log(c.name))
-	if err != nil {
-		return err
-	}
-	if a.state(c).Config.Tty {
-		_, err = f.ReadFrom(logs)
-	} else {
-		_, err = stdcopy.StdCopy(f, f, logs)
-	}
-	return errors.Join(err, f.Close())
+	return nil
 }
 
 // Close heals all faults, and ends a Compose project that was started for the run. It is safe to
@@ -316,8 +315,8 @@ func (a *Adopted) Close() (err error) {
 		a.watching.Wait()
 		a.fleet.Close()
 		var wait sync.WaitGroup
-		for _, name := range a.cluster.Members() {
-			wait.Go(func() { _ = a.saveLog(ctx, a.all[name]) }) // not every logging driver keeps one
+		for _, followed := range a.outputs {
+			wait.Go(func() { _ = followed.Close(ctx) }) // not every logging driver keeps one
 		}
 		wait.Wait()
 		err = errors.Join(a.engine.awaitRemoval(ctx, a.name), a.undo.restore(ctx, a.engine, nil), a.engine.Close())

@@ -6,10 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"strconv"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/moby/moby/api/pkg/stdcopy"
 	"github.com/moby/moby/api/types/container"
@@ -36,7 +36,7 @@ type Command struct {
 	User string
 	// At names the node whose network Run uses; empty for no network.
 	At string
-	// Log is the file to which Close writes the output.
+	// Log is the file to which the output is appended.
 	Log string
 }
 
@@ -61,10 +61,10 @@ func (c *Command) mounts() (all []mount.Mount) {
 // Member is one node of a cluster: a container in the network namespace of its host.
 // It keeps its files when it is killed. Its methods may be called from any goroutine.
 type Member struct {
-	host     *Host
-	command  Command
-	id       string
-	replaced bool // so the log has the output of an earlier container
+	host    *Host
+	command Command
+	id      string
+	output  *output
 
 	mu     sync.Mutex
 	exit   *exit // from the last start, unless the node was ended on purpose; otherwise nil
@@ -101,7 +101,6 @@ func (m *Member) Replace(ctx context.Context, c Command) error {
 	if err := m.collect(ctx); err != nil {
 		return err
 	}
-	m.replaced = true
 	if _, err := m.host.space.engine.api.ContainerRemove(ctx, m.id, client.ContainerRemoveOptions{RemoveVolumes: true}); err != nil {
 		return fmt.Errorf("the container of %s: %w", m.host.node, err)
 	}
@@ -128,7 +127,8 @@ func (m *Member) create(ctx context.Context, c Command) error {
 		return fmt.Errorf("the container of %s: %w", h.node, err)
 	}
 	m.id, m.command = made.ID, c
-	return nil
+	m.output, err = s.engine.followOutput(m.id, false, time.Time{}, c.Log)
+	return err
 }
 
 // Start starts the container. It fails if it is already running.
@@ -310,18 +310,14 @@ func (m *Member) logs(ctx context.Context, w io.Writer, tail string) error {
 	return err
 }
 
-// collect writes the node's output to its log file.
-func (m *Member) collect(ctx context.Context) (err error) {
-	mode := os.O_TRUNC
-	if m.replaced {
-		mode = os.O_APPEND
+// collect completes the node's log file.
+func (m *Member) collect(ctx context.Context) error {
+	followed := m.output
+	if followed == nil {
+		return nil
 	}
-	f, err := os.OpenFile(m.command.Log, os.O_WRONLY|os.O_CREATE|mode, 0o666)
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, f.Close()) }()
-	return m.logs(ctx, f, "all")
+	m.output = nil
+	return followed.Close(ctx)
 }
 
 // Close kills the node, even if it is paused, and writes its log. Its container stays
@@ -344,5 +340,8 @@ func (m *Member) abandon() {
 	defer m.mu.Unlock()
 	if m.exit != nil {
 		m.exit.cancel()
+	}
+	if m.output != nil {
+		m.output.stop()
 	}
 }

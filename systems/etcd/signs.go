@@ -12,3 +12,11 @@ func (*System) Signs() systems.Signs {
 		systems.CatchUp:          "elected leader",
 	}
 }
+
+// Phrases implements systems.Phrasing.
+func (*System) Phrases() systems.Phrases {
+	return systems.Phrases{
+		StepDown: []string{"stepped down to follower", "became follower at term"},
+		TakeOver: []string{"became leader at term"},
+	}
+}

@@ -13,6 +13,7 @@ var (
 	_ systems.Equipped   = (*System)(nil)
 	_ systems.Installing = (*System)(nil)
 	_ systems.Leaving    = (*System)(nil)
+	_ systems.Phrasing   = (*System)(nil)
 	_ systems.Logging    = (*System)(nil)
 	_ systems.Versioned  = (*System)(nil)
 	_ nemesis.Faulting   = (*System)(nil)

@@ -11,3 +11,15 @@ func (*System) Signs() systems.Signs {
 		systems.CatchUp:          "Added fetcher to broker",
 	}
 }
+
+// phrases are about the leaders of partitions, and about the controller.
+var phrases = systems.Phrases{
+	StepDown: []string{`Follower (\S+) starts at leader epoch`, `\] Resigned`, "Renouncing the leadership"},
+	TakeOver: []string{`Leader (\S+) (?:with topic id \S+ )?starts at leader epoch`, "successfully elected as the controller", "Becoming the active controller"},
+}
+
+// Phrases implements systems.Phrasing.
+func (*System) Phrases() systems.Phrases { return phrases }
+
+// Phrases implements systems.Phrasing.
+func (*Existing) Phrases() systems.Phrases { return phrases }

@@ -28,7 +28,8 @@ func secretsOf(text string) secrets {
 		inQuery, _ := url.QueryUnescape(value)
 		inPath, _ := url.PathUnescape(value)
 		_, token, _ := strings.Cut(value, "Bearer ")
-		for _, v := range []string{value, inQuery, inPath, token} {
+		lines := strings.FieldsFunc(value, func(r rune) bool { return r == '\n' || r == '\r' }) // logs are masked line by line
+		for _, v := range append(lines, value, inQuery, inPath, token) {
 			if len(v) < shortestSecret {
 				continue
 			}
@@ -60,6 +61,10 @@ func (s secrets) hide(text string) string {
 	}
 	return s.replacer.Replace(text)
 }
+
+// Masker returns a function that replaces the values of the environment variables that the file names
+// with their placeholders.
+func (s *System) Masker() func(string) string { return secretsOf(string(s.text)).hide }
 
 // hideIn hides secrets in a value. Numbers stay, also those in quotes: they are what clients wrote.
 func (s secrets) hideIn(v histories.Value) histories.Value {

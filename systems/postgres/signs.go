@@ -9,3 +9,11 @@ func (*System) Signs() systems.Signs {
 		systems.CatchUp:  "started streaming WAL",
 	}
 }
+
+// Phrases implements systems.Phrasing.
+func (*System) Phrases() systems.Phrases {
+	return systems.Phrases{
+		StepDown: []string{`received \w+ shutdown request`, "entering standby mode"},
+		TakeOver: []string{"selected new timeline ID"},
+	}
+}

@@ -10,3 +10,11 @@ func (*System) Signs() systems.Signs {
 		systems.CatchUp:          "REPLICA sync started",
 	}
 }
+
+// Phrases implements systems.Phrasing.
+func (*System) Phrases() systems.Phrases {
+	return systems.Phrases{
+		StepDown: []string{"REPLICAOF .* enabled", "SLAVEOF .* enabled"},
+		TakeOver: []string{"MASTER MODE enabled"},
+	}
+}

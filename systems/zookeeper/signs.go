@@ -11,3 +11,11 @@ func (*System) Signs() systems.Signs {
 		systems.CatchUp:          "Getting a (diff|snapshot) from|Truncating log to get in sync",
 	}
 }
+
+// Phrases implements systems.Phrasing.
+func (*System) Phrases() systems.Phrases {
+	return systems.Phrases{
+		StepDown: []string{"Shutdown called", "Peer state changed: looking"},
+		TakeOver: []string{"Have quorum of supporters"},
+	}
+}

@@ -1,0 +1,133 @@
+package main
+
+import (
+	"bufio"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"math"
+	"os"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/inert"
+	"github.com/stalemate-io/stalemate/internal/serverlog"
+	"github.com/stalemate-io/stalemate/runs"
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+type logsFlags struct {
+	from, to, grep string
+	nodes          []string
+}
+
+func newLogs() *cobra.Command {
+	var f logsFlags
+	c := &cobra.Command{
+		Use:   "logs RUN",
+		Short: "Print the logs of all nodes, merged on the run's clock",
+		Long: `logs prints what the nodes of a run logged, in the order in which it arrived.
+Each line begins with its node and its time in seconds. These are the times that
+reports use: 0 is when the history began, so the nodes start at negative times.`,
+		Example: `  stalemate logs store/latest --from 9.5s --to 10s
+  stalemate logs store/latest --node zk2 --grep 'WARN|ERROR'`,
+		Args: arguments(1, 1),
+		RunE: func(c *cobra.Command, args []string) error {
+			if err := f.print(c, args[0]); err != nil {
+				return &exitError{exitUsage, err}
+			}
+			return nil
+		},
+	}
+	c.Flags().StringVar(&f.from, "from", "", "first `time` to print, such as 9.8 or 9.8s (default: the start of the nodes)")
+	c.Flags().StringVar(&f.to, "to", "", "last `time` to print (default: the end)")
+	c.Flags().StringSliceVar(&f.nodes, "node", nil, "print only the lines of these `nodes`, separated by commas")
+	c.Flags().StringVar(&f.grep, "grep", "", "print only the lines that match this regular `expression`")
+	return c
+}
+
+// timeInRun parses a time as reports write it, with or without its unit.
+func timeInRun(flag, text string, otherwise time.Duration) (time.Duration, error) {
+	if text == "" {
+		return otherwise, nil
+	}
+	compact := strings.ReplaceAll(text, " ", "")
+	if _, err := strconv.ParseFloat(compact, 64); err == nil {
+		compact += "s"
+	}
+	at, err := time.ParseDuration(compact)
+	if err != nil {
+		return 0, fmt.Errorf("--%s %s: expected a time since the history began, such as 9.8s", flag, text)
+	}
+	return at, nil
+}
+
+func (f *logsFlags) print(c *cobra.Command, dir string) error {
+	from, badFrom := timeInRun("from", f.from, math.MinInt64)
+	to, badTo := timeInRun("to", f.to, math.MaxInt64)
+	if err := errors.Join(badFrom, badTo); err != nil {
+		return err
+	}
+	if from > to {
+		return fmt.Errorf("--from %s is after --to %s", f.from, f.to)
+	}
+	pattern, err := regexp.Compile(f.grep)
+	if err != nil {
+		return fmt.Errorf("--grep: %w", err)
+	}
+	run, err := runs.Open(dir)
+	if err != nil {
+		return err
+	}
+	out := bufio.NewWriter(c.OutOrStdout())
+	nodes := map[string]bool{}
+	printed := 0
+	var first, last time.Duration
+	err = serverlog.In(os.DirFS(run.Dir), dir).Each(func(l serverlog.Line) bool {
+		if len(nodes) == 0 {
+			first = l.At
+		}
+		last = l.At
+		nodes[l.Node] = true
+		chosen := len(f.nodes) == 0 || slices.Contains(f.nodes, l.Node)
+		if !chosen || l.At < from || l.At > to || !pattern.MatchString(l.Text) {
+			return true
+		}
+		printed++
+		_, failed := fmt.Fprintf(out, "%8.3f %s  %s\n", l.At.Seconds(), inert.Text(l.Node), inert.Text(strings.ReplaceAll(l.Text, "\t", "    ")))
+		return failed == nil
+	})
+	if errors.Is(err, fs.ErrNotExist) {
+		return withoutMergedLog(run, dir)
+	}
+	if err := errors.Join(err, out.Flush()); err != nil {
+		return err
+	}
+	for _, node := range f.nodes {
+		if !nodes[node] {
+			return fmt.Errorf("--node %s: it logged nothing; expected %s", node, systems.Either(slices.Sorted(maps.Keys(nodes))))
+		}
+	}
+	if printed == 0 {
+		fmt.Fprintf(c.ErrOrStderr(), "no line matches; the logs go from %.3f s to %.3f s\n", first.Seconds(), last.Seconds())
+	}
+	return nil
+}
+
+// withoutMergedLog says why a run has no merged log, and what there is instead.
+func withoutMergedLog(run *runs.Run, dir string) error {
+	switch began := run.Info.HistoryBegan; {
+	case run.Info.Deployment == string(systems.Simulator):
+		return fmt.Errorf("%s: simulated nodes write no logs; use --on local", dir)
+	case !began.IsZero():
+		return fmt.Errorf("%s: its nodes printed nothing on this machine; in their own logs, 0 s is %s", dir, began.Format("2006-01-02 15:04:05.000 MST"))
+	}
+	return fmt.Errorf("%s has no %s, which earlier releases did not write; see the logs in %s", dir, runs.ServersFile, run.Path(experiment.NodesDir))
+}

@@ -1,0 +1,200 @@
+package serverlog
+
+import (
+	"bufio"
+	"cmp"
+	"errors"
+	"io"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/systems/clock"
+)
+
+const (
+	// pollEvery is how often the files are looked at, and so how late a stamp may be.
+	pollEvery = 5 * time.Millisecond
+	// searchEvery is how often new files are looked for.
+	searchEvery = 50 * time.Millisecond
+)
+
+// Options are what a Follower knows about the system.
+type Options struct {
+	// Phrases are the lines that get each mark; see systems.Phrases.
+	Phrases map[checker.QuoteKind][]*regexp.Regexp
+	// Mask, if not nil, replaces the secrets in a line.
+	Mask func(string) string
+}
+
+// Follower writes the merged log of a run.
+type Follower struct {
+	dir     string
+	options Options
+	out     *bufio.Writer
+
+	stop    chan struct{}
+	running sync.WaitGroup
+
+	mu    sync.Mutex
+	files []*file
+	// zero is when the history began. Until that is known, arrivals wait.
+	zero    time.Duration
+	begun   bool
+	waiting []arrival
+	err     error
+}
+
+// An arrival says that a file had a size at a time of clock.Now.
+type arrival struct {
+	file *file
+	size int64
+	at   time.Duration
+}
+
+// Follow begins to follow the logs in the nodes' folders in dir, which need not exist yet.
+func Follow(dir string, out io.Writer, o Options) *Follower {
+	f := &Follower{dir: dir, options: o, out: bufio.NewWriterSize(out, 64<<10), zero: clock.Now(), stop: make(chan struct{})}
+	f.running.Go(f.run)
+	return f
+}
+
+func (f *Follower) run() {
+	polls := time.NewTicker(pollEvery)
+	defer polls.Stop()
+	for n := 0; ; n++ {
+		select {
+		case <-f.stop:
+			return
+		case <-polls.C:
+			f.mu.Lock()
+			if n%int(searchEvery/pollEvery) == 0 {
+				f.search(f.dir, 2)
+			}
+			f.poll(clock.Now())
+			f.mu.Unlock()
+		}
+	}
+}
+
+// Begin says when the history began, by clock.Now. If it is never called, times count from Follow.
+func (f *Follower) Begin(zero time.Duration) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.zero = zero
+	f.begun = true
+}
+
+// Close copies the rest. The nodes should have ended.
+func (f *Follower) Close() error {
+	close(f.stop)
+	f.running.Wait()
+	f.begun = true
+	now := clock.Now()
+	f.search(f.dir, 2)
+	f.poll(now)
+	for _, file := range f.files {
+		file.finish(func(text string) { f.write(file, now, text) })
+	}
+	return errors.Join(f.err, f.out.Flush())
+}
+
+// outputs are the files in a node's folder that have what it prints, and what the user's clients of it print.
+var outputs = []struct{ file, suffix string }{{"server.log", ""}, {"node.log", ""}, {"clients.log", "/clients"}}
+
+// search opens the new logs in the folders of dir. A folder without any may hold more nodes, such as
+// the ZooKeeper servers of Kafka.
+func (f *Follower) search(dir string, depth int) {
+	entries, _ := os.ReadDir(dir) // it may not exist yet
+	for _, entry := range entries {
+		if !entry.IsDir() {
+			continue
+		}
+		folder := filepath.Join(dir, entry.Name())
+		found := false
+		for _, output := range outputs {
+			if f.open(filepath.Join(folder, output.file), entry.Name()+output.suffix) {
+				found = true
+			}
+		}
+		if !found && depth > 1 {
+			f.search(folder, depth-1)
+		}
+	}
+}
+
+// open follows a file unless it does so already, and reports whether the file exists. A log that a
+// node's own command removed is another file after the next start.
+func (f *Follower) open(path, node string) bool {
+	info, err := os.Lstat(path)
+	if err != nil || !info.Mode().IsRegular() {
+		return false
+	}
+	if slices.ContainsFunc(f.files, func(known *file) bool { return os.SameFile(known.info, info) }) {
+		return true
+	}
+	opened, err := os.Open(path)
+	if err != nil {
+		return false
+	}
+	f.files = append(f.files, &file{File: opened, info: info, node: strings.Join(strings.Fields(node), " ")})
+	return true
+}
+
+// poll measures all files before it copies from any, so that a long burst delays no stamp of this poll.
+func (f *Follower) poll(now time.Duration) {
+	for _, file := range f.files {
+		if info, err := file.Stat(); err == nil && info.Size() != file.size {
+			file.size = info.Size()
+			f.waiting = append(f.waiting, arrival{file, file.size, now})
+		}
+	}
+	if !f.begun || len(f.waiting) == 0 {
+		return
+	}
+	for _, a := range f.waiting {
+		err := a.file.readTo(a.size, func(text string) { f.write(a.file, a.at, text) })
+		f.err = cmp.Or(f.err, err)
+	}
+	f.waiting = f.waiting[:0]
+	_ = f.out.Flush() // it keeps its error for Close
+}
+
+// colours matches what a server prints to colour its lines.
+var colours = regexp.MustCompile("\x1b\\[[0-9;]*m")
+
+func (f *Follower) write(from *file, at time.Duration, text string) {
+	if strings.Contains(text, "\x1b") {
+		text = colours.ReplaceAllString(text, "")
+	}
+	if f.options.Mask != nil {
+		text = f.options.Mask(text)
+	}
+	line := Line{At: at - f.zero, Node: from.node, Text: cut(text, longestLine)}
+	line.Mark, line.Key = f.markOf(line.Text)
+	_, _ = f.out.Write(line.Append(f.out.AvailableBuffer())) // it keeps its error for Close
+}
+
+func (f *Follower) markOf(text string) (mark checker.QuoteKind, key string) {
+	for _, mark := range []checker.QuoteKind{checker.QuoteStepDown, checker.QuoteTakeOver} {
+		for _, phrase := range f.options.Phrases[mark] {
+			if found := phrase.FindStringSubmatch(text); found != nil {
+				return mark, strings.Join(found[1:], "")
+			}
+		}
+	}
+	return "", ""
+}
+
+// cut shortens a text to at most so many bytes, and says so with an ellipsis.
+func cut(text string, most int) string {
+	if len(text) <= most {
+		return text
+	}
+	return strings.ToValidUTF8(text[:most-len("…")], "") + "…"
+}

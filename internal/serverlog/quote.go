@@ -1,0 +1,196 @@
+package serverlog
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/stalemate-io/stalemate/checker"
+)
+
+const (
+	// near is how far from a finding a rare line may be.
+	near = 2 * time.Second
+	// longestQuote is in bytes.
+	longestQuote = 400
+)
+
+// A Focus is a finding whose lines are wanted.
+type Focus struct {
+	// Node answered wrongly from From to To. If it is empty, any node may have to do with it.
+	Node     string
+	From, To time.Duration
+	// Successor, if not empty, took over from Node, and was seen to lead at TookOver. The fault that
+	// brought this about began at Since.
+	Successor       string
+	Since, TookOver time.Duration
+	// Key is the partition that Node had led; empty if it led the cluster.
+	Key string
+}
+
+// FocusOn returns the focus of an episode. It has none without times.
+func FocusOn(e checker.Episode) (f Focus, ok bool) {
+	if e.FromMS == nil || e.ToMS == nil {
+		return f, false
+	}
+	f = Focus{Node: e.Node, Key: e.Key, From: duration(*e.FromMS), To: duration(*e.ToMS)}
+	if next := e.Successor; next != nil && next.FromMS != nil {
+		f.Successor = next.Node
+		f.TookOver = duration(*next.FromMS)
+		f.Since = f.TookOver - near
+		if next.EarliestMS != nil {
+			f.Since = duration(*next.EarliestMS) - near
+		}
+		if e.Fault != nil && e.Fault.FromMS != nil {
+			f.Since = min(duration(*e.Fault.FromMS), f.TookOver)
+		}
+	}
+	return f, true
+}
+
+// FocusOnProof returns the time that the operations of an anomaly span. There is none without times.
+func FocusOnProof(a checker.Anomaly) (f Focus, ok bool) {
+	for _, w := range a.Witness {
+		if w.CallMS == nil {
+			continue
+		}
+		if !ok || duration(*w.CallMS) < f.From {
+			f.From = duration(*w.CallMS)
+		}
+		f.To = max(f.To, duration(*cmp.Or(w.ReturnMS, w.CallMS)))
+		ok = true
+	}
+	return f, ok
+}
+
+// A slot keeps the best lines for one purpose, no two of one shape.
+type slot struct {
+	kind checker.QuoteKind
+	room int
+	// cost says how well a line fits: the lower, the better.
+	cost func(Line, frequency) (cost float64, fits bool)
+	// unless is a slot that makes this one needless if it finds a line.
+	unless *slot
+	kept   []candidate
+}
+
+type candidate struct {
+	Line
+	cost float64
+}
+
+func (s *slot) offer(l Line, f frequency) {
+	cost, fits := s.cost(l, f)
+	if !fits || (len(s.kept) == s.room && cost >= s.kept[s.room-1].cost) {
+		return
+	}
+	shape := shapeOf(l.Text)
+	if i := slices.IndexFunc(s.kept, func(c candidate) bool { return shapeOf(c.Text) == shape }); i >= 0 {
+		if s.kept[i].cost <= cost {
+			return
+		}
+		s.kept = slices.Delete(s.kept, i, i+1)
+	}
+	s.kept = append(s.kept, candidate{l, cost})
+	slices.SortStableFunc(s.kept, func(a, b candidate) int { return cmp.Compare(a.cost, b.cost) })
+	s.kept = s.kept[:min(len(s.kept), s.room)]
+}
+
+// outside returns how far a time is from a period, in seconds.
+func outside(at, from, to time.Duration) float64 { return max(0, from-at, at-to).Seconds() }
+
+// rareNear returns a slot for rare lines of a node near a period, or of any node if that is "".
+func (c *census) rareNear(node string, from, to time.Duration, room int) *slot {
+	return &slot{kind: checker.QuoteRare, room: room, cost: func(l Line, f frequency) (float64, bool) {
+		distance := outside(l.At, from, to)
+		fits := (node == "" || l.Node == node) && distance <= near.Seconds() && c.isRare(f)
+		return float64(f.lines) * (distance + 0.05), fits
+	}}
+}
+
+// latestStepDown is how long after its last stale answer a leader may give up. Its clients may have left it long before.
+const latestStepDown = time.Minute
+
+// slots returns what is wanted for a focus.
+func (c *census) slots(x Focus) []*slot {
+	fatal := &slot{kind: checker.QuoteFatal, room: 1, cost: func(l Line, f frequency) (float64, bool) {
+		since := x.From
+		if x.Successor != "" {
+			since = min(since, x.Since)
+		}
+		distance := outside(l.At, since, x.To)
+		return distance, f.fatal && distance <= near.Seconds()
+	}}
+	switch {
+	case x.Node == "":
+		return []*slot{fatal, c.rareNear("", x.From, x.To, 5)}
+	case x.Successor == "":
+		return []*slot{fatal, c.rareNear(x.Node, x.From, x.From, 2), c.rareNear(x.Node, x.To, x.To, 2), c.rareNear("", x.From, x.From, 1)}
+	}
+	stepDown := &slot{kind: checker.QuoteStepDown, room: 1, cost: func(l Line, _ frequency) (float64, bool) {
+		fits := l.Mark == checker.QuoteStepDown && l.Node == x.Node && l.Key == x.Key
+		return l.At.Seconds(), fits && max(x.To-near, x.Since) <= l.At && l.At <= x.To+latestStepDown
+	}}
+	takeOver := &slot{kind: checker.QuoteTakeOver, room: 1, cost: func(l Line, _ frequency) (float64, bool) {
+		fits := l.Mark == checker.QuoteTakeOver && l.Node == x.Successor && l.Key == x.Key
+		return outside(l.At, x.TookOver, x.TookOver), fits && x.Since <= l.At && l.At <= x.TookOver+near
+	}}
+	nearEnd := c.rareNear(x.Node, x.To, x.To, 3)
+	nearEnd.unless = stepDown
+	nearElection := c.rareNear(x.Successor, x.TookOver, x.TookOver, 2)
+	nearElection.unless = takeOver
+	return []*slot{fatal, stepDown, takeOver, nearEnd, nearElection}
+}
+
+// Quotes returns the few lines that matter for each focus, in the order of time.
+func (g Log) Quotes(all []Focus) ([][]checker.Quote, error) {
+	c, err := g.census()
+	if err != nil {
+		return nil, err
+	}
+	return g.quotes(c, all)
+}
+
+func (g Log) quotes(c *census, all []Focus) ([][]checker.Quote, error) {
+	slots := make([][]*slot, len(all))
+	for i, x := range all {
+		slots[i] = c.slots(x)
+	}
+	err := g.Each(func(l Line) bool {
+		if l.At < 0 || l.continues() {
+			return true
+		}
+		f := c.of(l)
+		if l.Mark == "" && !f.fatal && !c.isRare(f) {
+			return true
+		}
+		for _, of := range slots {
+			for _, s := range of {
+				s.offer(l, f)
+			}
+		}
+		return true
+	})
+	quotes := make([][]checker.Quote, len(all))
+	for i := range all {
+		quotes[i] = quotesIn(slots[i])
+	}
+	return quotes, err
+}
+
+func quotesIn(slots []*slot) (quotes []checker.Quote) {
+	var taken []Line
+	for _, s := range slots {
+		if s.unless != nil && len(s.unless.kept) > 0 {
+			continue
+		}
+		for _, c := range s.kept {
+			if !slices.Contains(taken, c.Line) {
+				taken = append(taken, c.Line)
+				quotes = append(quotes, checker.Quote{Kind: s.kind, Node: c.Node, AtMS: milliseconds(c.At), Text: cut(c.Text, longestQuote)})
+			}
+		}
+	}
+	slices.SortStableFunc(quotes, func(a, b checker.Quote) int { return cmp.Compare(a.AtMS, b.AtMS) })
+	return quotes
+}

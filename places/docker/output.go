@@ -1,0 +1,124 @@
+package docker
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"errors"
+	"io"
+	"os"
+	"path/filepath"
+	"sync"
+	"time"
+
+	"github.com/moby/moby/api/pkg/stdcopy"
+	"github.com/moby/moby/client"
+)
+
+// An output appends what a container prints to a file while it runs, also after its restarts.
+type output struct {
+	engine *Engine
+	id     string
+	tty    bool
+	file   *os.File
+	// stdout and stderr are when the engine received the last line of each stream that the file has.
+	stdout, stderr time.Time
+
+	stop    context.CancelFunc
+	running sync.WaitGroup
+}
+
+// restartPoll is how often an output asks whether a container that has ended runs again.
+const restartPoll = 50 * time.Millisecond
+
+// followOutput copies what a container prints after a time of the engine's clock, until Close.
+func (e *Engine) followOutput(id string, tty bool, after time.Time, path string) (*output, error) {
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+		return nil, err
+	}
+	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o666)
+	if err != nil {
+		return nil, err
+	}
+	ctx, stop := context.WithCancel(context.Background())
+	o := &output{engine: e, id: id, tty: tty, file: file, stdout: after, stderr: after, stop: stop}
+	o.running.Go(func() { o.follow(ctx) })
+	return o, nil
+}
+
+// follow asks once for the output of each start, since the engine ends its answer with the process.
+func (o *output) follow(ctx context.Context) {
+	followed := ""
+	for ctx.Err() == nil {
+		if now, err := o.engine.inspect(ctx, o.id); err == nil && now.State.StartedAt != followed {
+			followed = now.State.StartedAt
+			_ = o.copy(ctx, true) // Close fetches what is missing, and reports the error
+			continue
+		}
+		select {
+		case <-ctx.Done():
+		case <-time.After(restartPoll):
+		}
+	}
+}
+
+// copy appends the lines that the file lacks.
+func (o *output) copy(ctx context.Context, follow bool) error {
+	options := client.ContainerLogsOptions{ShowStdout: true, ShowStderr: true, Timestamps: true, Follow: follow}
+	latest := o.stdout
+	if o.stderr.After(latest) {
+		latest = o.stderr
+	}
+	if !latest.IsZero() { // the two streams may overtake each other
+		options.Since = latest.Add(-time.Second).Format(time.RFC3339Nano)
+	}
+	r, err := o.engine.api.ContainerLogs(ctx, o.id, options)
+	if err != nil {
+		return err
+	}
+	defer r.Close()
+	stdout := &stream{to: o.file, after: o.stdout, last: &o.stdout}
+	if !o.tty {
+		_, err = stdcopy.StdCopy(stdout, &stream{to: o.file, after: o.stderr, last: &o.stderr}, r)
+		return err
+	}
+	for lines := bufio.NewReader(r); ; {
+		line, err := lines.ReadBytes('\n')
+		if err != nil && !errors.Is(err, io.EOF) {
+			return err
+		}
+		if _, failed := stdout.Write(line); failed != nil || err != nil {
+			return failed
+		}
+	}
+}
+
+// A stream takes messages that begin with the engine's time, one in each Write. It passes on the
+// text of those after a time.
+type stream struct {
+	to    io.Writer
+	after time.Time
+	last  *time.Time
+}
+
+func (s *stream) Write(message []byte) (int, error) {
+	stamp, text, _ := bytes.Cut(message, []byte(" "))
+	at, err := time.Parse(time.RFC3339Nano, string(stamp))
+	switch {
+	case err != nil:
+		text = message
+	case at.After(s.after):
+		*s.last = at
+	default:
+		return len(message), nil
+	}
+	_, err = s.to.Write(text)
+	return len(message), err
+}
+
+// Close copies the rest.
+func (o *output) Close(ctx context.Context) error {
+	o.stop()
+	o.running.Wait()
+	return errors.Join(o.copy(ctx, false), o.file.Close())
+}
