@@ -288,6 +288,7 @@ func (r *reported) html() ([]byte, error) {
 	in := html.Input{Name: r.Subject.Name, History: h, Verdict: r.Shown, Options: options, Version: experiment.Version()}
 	if run := r.Subject.Run; run != nil {
 		in.Name, in.Info = run.Info.Name, &run.Info
+		in.Files = r.Subject.Files()
 	}
 	var out bytes.Buffer
 	err = html.Write(&out, in)

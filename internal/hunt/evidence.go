@@ -60,16 +60,29 @@ func healed(moment time.Duration, faults []checker.TestedFault) time.Duration {
 
 func duration(ms float64) time.Duration { return time.Duration(ms * float64(time.Millisecond)) }
 
-// origin returns when the proof that was complete at a moment began. What went wrong happened after that.
+// origin returns when the trouble began whose proof was complete at a moment: at the start of that
+// proof, or with the first fault that may have caused an episode up to then.
 func origin(moment time.Duration, v *checker.Verdict) time.Duration {
+	first := moment
 	for _, of := range append(slices.Collect(maps.Values(v.Paths)), v) {
 		for _, a := range of.Anomalies {
 			if f, ok := serverlog.FocusOnProof(a); ok && (f.To-moment).Abs() < time.Millisecond {
-				return f.From
+				first = min(first, f.From)
 			}
 		}
 	}
-	return moment
+	for _, e := range v.Episodes {
+		f, ok := serverlog.FocusOn(e)
+		if !ok || moment < f.From-time.Millisecond || moment > f.To+time.Millisecond {
+			continue
+		}
+		for _, fault := range e.Faults() {
+			if fault.FromMS != nil {
+				first = min(first, duration(*fault.FromMS))
+			}
+		}
+	}
+	return first
 }
 
 // logsBetween returns the rarest lines of all nodes from a second before one time to a second after

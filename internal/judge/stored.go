@@ -58,6 +58,14 @@ func (s *Subject) storedVerdict() (*checker.Verdict, error) {
 	return v, nil
 }
 
+// Files returns the folder of the subject's run.
+func (s *Subject) Files() fs.FS {
+	if s.readOnly != nil {
+		return s.readOnly
+	}
+	return os.DirFS(s.Run.Dir)
+}
+
 func (s *Subject) readFile(name string) ([]byte, error) {
 	if s.readOnly != nil {
 		return fs.ReadFile(s.readOnly, name)

@@ -41,8 +41,8 @@ func FocusOn(e checker.Episode) (f Focus, ok bool) {
 		if next.EarliestMS != nil {
 			f.Since = duration(*next.EarliestMS) - near
 		}
-		if e.Fault != nil && e.Fault.FromMS != nil {
-			f.Since = min(duration(*e.Fault.FromMS), f.TookOver)
+		if faults := e.Faults(); len(faults) > 0 && faults[0].FromMS != nil {
+			f.Since = min(duration(*faults[0].FromMS), f.TookOver)
 		}
 	}
 	return f, true

@@ -17,8 +17,12 @@ var (
 	drawScript string
 	//go:embed assets/view.js
 	viewScript string
+	//go:embed assets/events.js
+	eventsScript string
+	//go:embed assets/then.js
+	thenScript string
 	//go:embed assets/main.js
 	mainScript string
 )
 
-var script = "'use strict';\n(() => {\n" + dataScript + lanesScript + storyScript + drawScript + viewScript + mainScript + "})();\n"
+var script = "'use strict';\n(() => {\n" + dataScript + lanesScript + storyScript + drawScript + viewScript + eventsScript + thenScript + mainScript + "})();\n"

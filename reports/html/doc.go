@@ -3,7 +3,8 @@
 // matters most: the verdict, every anomaly with its proof as a space-time diagram,
 // and the plots are plain HTML and SVG. Only the picture of the whole run, with one
 // lane per node under the true order of states, is drawn by a script, on a canvas,
-// from the operations that the page contains in packed columns.
+// from the operations that the page contains in packed columns. The script also
+// merges them with the servers' logs, to show what happened at a chosen moment.
 //
 // The page agrees with the verdict because both use the same rules
 // (checker.NewTimeline). Values, keys and names are data: html/template escapes them

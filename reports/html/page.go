@@ -21,14 +21,15 @@ type pageView struct {
 	Title, Subtitle string
 	Class           string // of the verdict, for the colour
 	Result          string // PASS, FAIL, CRASHED or UNDECIDED
-	Word, Sentence  string
+	Sentence, More  string // the headline, and what explains it
+	Outages         []outage
+	LogNote         string // what the page lacks of the servers' logs
 	Promise         string
 	Advice          []string
 	Episodes        []episode
 	Leaders, Tested string
 	FaultRows       [][]string // the heads first
 	LeaderRows      [][]string // likewise
-	Caveats         string
 	NotRestarted    []checker.NotRestarted
 	Confirmed       string
 	PassesDivergent bool
@@ -57,6 +58,7 @@ type pageView struct {
 	Style  template.CSS
 	Script template.JS
 	Data   template.HTML
+	Logs   template.HTML
 }
 
 type fact struct{ Number, Of string }
@@ -79,7 +81,7 @@ func newPage(in Input, line *checker.Timeline, limit int) (*pageView, error) {
 	c := newClock(in.History)
 	model, _ := checker.ParseModel(v.Model)
 	p := &pageView{
-		Title: in.Name, Class: string(v.Decided().Verdict), Word: verdictWord(v.Decided()),
+		Title: in.Name, Class: string(v.Decided().Verdict), Outages: newOutages(v),
 		Anomalies: newAnomalies(in, line, c), Warnings: slices.Concat(v.Input, v.Warnings, in.History.Warnings),
 		Advice: v.Advice, Faults: len(line.Faults), Timed: c.timed, Replay: replay(in.Info),
 		Pictureless: model.Subject() != checker.OfObjects,
@@ -87,7 +89,7 @@ func newPage(in Input, line *checker.Timeline, limit int) (*pageView, error) {
 	p.Episodes, p.Leaders, p.Confirmed, p.PassesDivergent = newEpisodes(v, c), reports.Leaders(v), reports.Confirmed(v), reports.PassesDivergent(v)
 	if v.Tested != nil {
 		p.Tested, p.FaultRows = reports.Tested(v.Tested), reports.FaultTable(v.Tested, maxListed).Rows()
-		p.Caveats, p.LeaderRows = reports.Caveats(v), reports.LeaderTable(v.Tested, maxListed).Rows()
+		p.LeaderRows = reports.LeaderTable(v.Tested, maxListed).Rows()
 		p.NotRestarted = v.Tested.NotRestarted
 	}
 	p.Causes = byCause(p.Anomalies)
@@ -117,9 +119,16 @@ func newPage(in Input, line *checker.Timeline, limit int) (*pageView, error) {
 	if err != nil {
 		return nil, err
 	}
+	logs, note := newLogs(in, listedEpisodes(v), picture.moments(p.Anomalies))
+	packed, err := new(columns).pack(map[string]any{"entries": logs.Entries, "leftOut": logs.LeftOut, "quotes": logs.Quotes})
+	if err != nil {
+		return nil, err
+	}
+	p.LogNote = note
 	p.Drawn, p.Total = len(picture.chosen), len(in.History.Operations)
 	// Base64 contains no markup, and the style and the scripts are this package's own.
 	p.Data, p.Style, p.Script = template.HTML(data), template.CSS(style), template.JS(script)
+	p.Logs = template.HTML(packed)
 	p.Policy = p.policy()
 	return p, nil
 }
@@ -140,19 +149,12 @@ func verdictWord(v *checker.Verdict) string {
 	return capital.Always(reports.VerdictWord(v))
 }
 
-// sentence sets the verdict, and whether the promises were kept. If a path broke its
-// promise, the sentence is about that.
+// sentence sets the headline, and whether the promises were kept.
 func (p *pageView) sentence(in Input) {
 	v := in.Verdict
-	p.Sentence = capital.UnlessName(reports.WithoutLost(v.Decided()), v)
+	p.Sentence, p.More = reports.Headline(v)
 	p.PromiseKept, p.Result = string(v.Answer()), reports.ResultOf(v.Answer(), v)
 	worst := pathsOf(v)[0]
-	if worst.Verdict.Kept == checker.Violated && worst.Name != "" {
-		p.Sentence = capital.Always(reports.PromisedPath(worst))
-	}
-	if v.Lost != nil && v.Lost.Writes > 0 {
-		p.Sentence = strings.TrimSuffix(v.Lost.String()+". "+p.Sentence, ". ")
-	}
 	var broken, open []string
 	for _, x := range pathsOf(v) {
 		name := reports.Promised(x)
@@ -167,9 +169,9 @@ func (p *pageView) sentence(in Input) {
 	case len(broken) == 1 && worst.Name != "": // the sentence says so
 	case len(broken) > 0:
 		p.Promise = "Promise broken: " + strings.Join(broken, ", ") + "."
-	case v.Answer() == checker.Violated:
+	case v.PromiseAnswer() == checker.Violated:
 		p.Promise = "The system's own log shows a broken promise; see below."
-	case v.Answer() == checker.Undecided:
+	case v.PromiseAnswer() == checker.Undecided:
 		p.Promise = "Not decided: " + strings.Join(open, ", ") + "."
 	case len(open) > 0:
 		p.Promise = "Every promise was kept, as the system's own log shows; see below."
@@ -333,6 +335,9 @@ func (p *pageView) settings(in Input) {
 			addTo("version of "+k, i.Versions[k])
 		}
 		addTo("started", i.Started.UTC().Format("2006-01-02 15:04:05.000 UTC"))
+		if !i.HistoryBegan.IsZero() {
+			addTo("history began", i.HistoryBegan.UTC().Format("2006-01-02 15:04:05.000 UTC"))
+		}
 		if !i.Ended.IsZero() {
 			addTo("ended", i.Ended.UTC().Format("2006-01-02 15:04:05.000 UTC"))
 		}

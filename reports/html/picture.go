@@ -82,9 +82,18 @@ func (p *picture) pack(anomalies []*anomaly) (string, error) {
 		"functions": h.Functions, "nodes": h.Nodes, "paths": h.Paths, "keys": keyTexts(h),
 		"values": p.texts, "faults": p.faults(), "terms": p.terms(), "anomalies": p.anomalies(anomalies),
 		"leaders": leaders(p.texts), "pathOrder": pathOrder(p.in.Verdict), "broken": p.broken(),
+		"episodes": p.episodeMarks(), "leaderChanges": p.leaderChanges(), "began": p.began(),
 		"drawingHead": pages.head, "drawingTail": pages.tail, "drawings": pages.middles,
 	}
 	return c.pack(header)
+}
+
+// began returns when the history began, in milliseconds since 1970, or 0 if that is not known.
+func (p *picture) began() int64 {
+	if p.in.Info == nil || p.in.Info.HistoryBegan.IsZero() {
+		return 0
+	}
+	return p.in.Info.HistoryBegan.UnixMilli()
 }
 
 func (p *picture) operations(c *columns) {

@@ -33,8 +33,9 @@ func TestTheHeadlineOfAViolationOfNoClass(t *testing.T) {
 		Verdict: checker.ClassUndecided, Kept: checker.Violated, Levels: map[checker.Level]checker.Answer{checker.Linearizable: checker.Violated},
 		Reason: "n1 served 1 stale read",
 	}
-	p := &pageView{Word: verdictWord(v)}
-	if p.sentence(Input{Verdict: v}); p.Word != "Not linearizable" || p.Sentence != v.Reason {
-		t.Errorf("%s. %s", p.Word, p.Sentence)
+	p := &pageView{}
+	p.sentence(Input{Verdict: v})
+	if !strings.HasPrefix(p.Sentence, "It is not linearizable") || !strings.Contains(p.Sentence+p.More, v.Reason) {
+		t.Errorf("%s %s", p.Sentence, p.More)
 	}
 }

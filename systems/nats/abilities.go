@@ -8,6 +8,7 @@ var (
 	_ systems.Marked     = (*System)(nil)
 	_ systems.Equipped   = (*System)(nil)
 	_ systems.Installing = (*System)(nil)
+	_ systems.Phrasing   = (*System)(nil)
 	_ systems.Versioned  = (*System)(nil)
 
 	_ systems.Machines    = (*cluster)(nil)

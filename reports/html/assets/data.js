@@ -11,7 +11,7 @@ async function unpack(text) {
   const buffer = await new Response(stream).arrayBuffer();
   const size = new DataView(buffer).getUint32(0, true);
   const data = JSON.parse(new TextDecoder().decode(new Uint8Array(buffer, 8, size)));
-  for (const c of data.columns) {
+  for (const c of data.columns || []) {
     data[c.name] = new ARRAYS[c.type](buffer, 8 + size + c.offset, c.length);
   }
   let at = 0;

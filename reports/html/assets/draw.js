@@ -14,7 +14,7 @@ function palette() {
   const get = (name) => s.getPropertyValue('--' + name).trim();
   return {
     paper: get('paper'), ink: get('ink'), soft: get('soft'), hair: get('hair'), calm: [get('calm-a'), get('calm-b')],
-    lag: get('lag'), divergence: get('divergence'), fault: get('fault'), faultLine: get('fault-line'), sans: get('sans'),
+    lag: get('lag'), divergence: get('divergence'), fault: get('fault'), faultLine: get('fault-line'), second: get('second'), sans: get('sans'),
   };
 }
 
@@ -62,6 +62,10 @@ function draw(scene) {
     lane.rows.forEach((row, n) => drawMarks(scene, row, lane.y + n * scene.rowHeight));
   }
   drawSelected(scene);
+  if (scene.moment !== null) {
+    ctx.fillStyle = colors.second;
+    ctx.fillRect(scene.x(scene.moment) - 1, AXIS, 2, scene.height);
+  }
   ctx.restore();
   drawNames(scene);
 }

@@ -18,7 +18,7 @@ async function start() {
   const canvas = byID('canvas');
   const scene = {
     data, canvas, ctx: canvas.getContext('2d'), states: statesOf(data), from: 0, to: data.end,
-    filter: { path: -1, key: -1, node: -1, client: -1 }, selected: null, colors: palette(), leaders: leaderNames(data),
+    filter: { path: -1, key: -1, node: -1, client: -1 }, selected: null, moment: null, colors: palette(), leaders: leaderNames(data),
   };
   // Where all reads share one path, the verdict does not name it.
   if (data.pathOrder.length > 1) scene.filter.path = data.paths.indexOf(data.pathOrder[0]);
@@ -38,7 +38,28 @@ async function start() {
     resize(scene);
     redraw();
   };
-  const view = attach(scene, { redraw, hover: (p) => hover(scene, p), leave: hide, click: (p) => click(scene, p, pick) });
+  const choose = attachThen(data, (at) => { scene.moment = at; redraw(); });
+  // reveal chooses a moment, and scrolls to the picture, or else to what happened then.
+  const reveal = async (at, episode) => {
+    await choose(at, episode);
+    byID(byID('picture').hidden ? 'then' : 'picture').scrollIntoView({ block: 'start' });
+    byID('then-title').scrollIntoView({ block: 'nearest' });
+  };
+  const clicked = (p) => {
+    if (p.x >= scene.gutter) choose(Math.min(scene.time(p.x), data.end));
+    click(scene, p, pick);
+  };
+  const view = attach(scene, { redraw, hover: (p) => hover(scene, p), leave: hide, click: clicked });
+  const showPeriod = (from, to) => {
+    const margin = Math.max((to - from) / 5, data.end / 100);
+    view.show(from - margin, to + margin);
+    reveal(from);
+  };
+  listFaults(data, showPeriod);
+  for (const button of document.querySelectorAll('button.period')) {
+    button.hidden = false;
+    button.addEventListener('click', () => showPeriod(Number(button.dataset.from), Number(button.dataset.to)));
+  }
   const pick = (filter) => {
     Object.assign(scene.filter, filter);
     for (const name of ['path', 'key', 'node', 'client']) byID(name).value = String(scene.filter[name]);
@@ -62,7 +83,7 @@ async function start() {
       pick({ path: a.path, key: a.key, node: -1, client: -1 });
       const margin = Math.max((a.to - a.from) * 0.25, 2000);
       view.show(a.from - margin, a.to + margin);
-      byID('picture').scrollIntoView({ block: 'start' });
+      reveal(a.to);
       canvas.focus({ preventScroll: true });
     });
   }
@@ -72,7 +93,8 @@ async function start() {
       scene.selected = null;
       pick({ path: data.pathOrder.length > 1 ? Number(button.dataset.path) : -1, key: -1, node: -1, client: -1 });
       view.show(Number(button.dataset.from), Number(button.dataset.to));
-      byID('picture').scrollIntoView({ block: 'start' });
+      const episode = Number(button.dataset.episode);
+      reveal(data.episodes[episode].to, episode);
     });
   }
   for (const button of document.querySelectorAll('button.porcupine')) {
@@ -114,6 +136,20 @@ async function start() {
   };
   window.addEventListener('hashchange', linked);
   linked();
+}
+
+const FAULT_BUTTONS = 12; // the others can be clicked in the picture
+
+function listFaults(data, showPeriod) {
+  const line = byID('faults');
+  line.hidden = !data.faults.length;
+  for (const f of data.faults.slice(0, FAULT_BUTTONS)) {
+    const button = element('button', [f.name, ...(f.targets || [])].join(' ') + ' at ' + clock(data, f.from, 1));
+    button.type = 'button';
+    button.addEventListener('click', () => showPeriod(f.from, f.to));
+    line.append(button);
+  }
+  if (data.faults.length > FAULT_BUTTONS) line.append(' and ' + (data.faults.length - FAULT_BUTTONS) + ' more');
 }
 
 const PAPER = 720; // pixels of CSS between the margins of A4
