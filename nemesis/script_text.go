@@ -222,7 +222,7 @@ func (s Settings) findEvent(on *cue) (err error) {
 			return errors.New("the leader is not known")
 		}
 	case s.LateLogs:
-		return errors.New("only the logs of processes are read during a run; use --on local")
+		return errors.New("a schedule can wait only for the logs of processes; use --on local")
 	case on.what == aLogLine:
 		on.sign, err = regexp.Compile(on.key)
 	default:

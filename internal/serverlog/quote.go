@@ -135,11 +135,16 @@ func (c *census) slots(x Focus) []*slot {
 		fits := l.Mark == checker.QuoteTakeOver && l.Node == x.Successor && l.Key == x.Key
 		return outside(l.At, x.TookOver, x.TookOver), fits && x.Since <= l.At && l.At <= x.TookOver+near
 	}}
+	// A leader may also give up as soon as it misses its followers, and go on answering all the same.
+	afterFault := &slot{kind: checker.QuoteRare, room: 2, unless: stepDown, cost: func(l Line, f frequency) (float64, bool) {
+		fits := l.Node == x.Node && x.Since <= l.At && l.At < x.To && c.isRare(f)
+		return float64(f.lines) * (1 + (l.At - x.Since).Seconds()), fits
+	}}
 	nearEnd := c.rareNear(x.Node, x.To, x.To, 3)
 	nearEnd.unless = stepDown
 	nearElection := c.rareNear(x.Successor, x.TookOver, x.TookOver, 2)
 	nearElection.unless = takeOver
-	return []*slot{fatal, stepDown, takeOver, nearEnd, nearElection}
+	return []*slot{fatal, stepDown, takeOver, afterFault, nearEnd, nearElection}
 }
 
 // Quotes returns the few lines that matter for each focus, in the order of time.
