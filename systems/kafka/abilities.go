@@ -14,6 +14,7 @@ var (
 	_ systems.Installing = (*System)(nil)
 	_ systems.Leaving    = (*System)(nil)
 	_ systems.Phrasing   = (*System)(nil)
+	_ systems.Phrasing   = (*Existing)(nil)
 	_ systems.Logging    = (*System)(nil)
 	_ systems.Versioned  = (*System)(nil)
 	_ nemesis.Faulting   = (*System)(nil)
