@@ -139,6 +139,9 @@ func (c *caller) ask(ctx context.Context, op operation) (a answer, err error) {
 	c.answered = ""
 	response, err := c.client.Do(r)
 	if err != nil {
+		// net/http finishes the dial of a request that was given up, and keeps the connection. A server
+		// with one thread would wait there for a request, and serve nobody else.
+		c.client.CloseIdleConnections()
 		var whole *url.Error
 		if errors.As(err, &whole) {
 			err = whole.Err // the URL may hold a secret, and errors are recorded
