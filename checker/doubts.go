@@ -18,6 +18,7 @@ func (v *Verdict) review(h *histories.History, o Options) {
 	if text := undone(h, d, v); text != "" {
 		v.Warn(CodeMaybeLost, text)
 	}
+	v.reviewSilentPaths(h, o, Model{d})
 	if !settled(h) {
 		v.Doubt(CodeUnsettled, "the system had not settled before the final reads")
 	}

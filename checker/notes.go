@@ -39,6 +39,9 @@ const (
 	CodeNoFinalAnswer  Code = "no-final-answer"
 	CodeSearchLimit    Code = "search-limit"
 	CodeNotDecided     Code = "not-decided"
+
+	CodePathUntested    Code = "path-untested"
+	CodePromiseUntested Code = "promise-untested"
 )
 
 // The codes of what only a run knows. Those of the first group are doubts.

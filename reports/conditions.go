@@ -7,7 +7,8 @@ import (
 )
 
 // conditions returns the warnings without which the verdict on a run would mislead: a guard was
-// switched off, or a fault that was asked for was not played. They belong in the headline.
+// switched off, a fault that was asked for was not played, or a read path never answered. They belong
+// in the headline.
 func conditions(v *checker.Verdict) (texts []string) {
 	for _, n := range v.Notes {
 		if isCondition(n) {
@@ -18,7 +19,7 @@ func conditions(v *checker.Verdict) (texts []string) {
 }
 
 func isCondition(n checker.Note) bool {
-	return n.Code == checker.CodeGuardsOff || n.Code == checker.CodeFaultUnplayed
+	return n.Code == checker.CodeGuardsOff || n.Code == checker.CodeFaultUnplayed || n.Code == checker.CodePathUntested
 }
 
 // conditionText returns the conditions as sentences.

@@ -107,7 +107,7 @@ func (k *Existing) usable(ctx context.Context, site systems.Site, container, add
 	all := slices.Sorted(maps.Values(advertised))
 	own := slices.DeleteFunc(slices.Clone(all), func(at string) bool { return site.Locate(at) != container })
 	if len(own) != 1 {
-		return fmt.Errorf("its listener advertises %s, of which %d lead to this container; in advertised.listeners, give each broker the name of its container, or localhost and its published port",
+		return fmt.Errorf("its listener advertises %s, of which %d lead to this container instead of one; in advertised.listeners, give each broker the name of its container, or localhost and its published port",
 			strings.Join(all, ", "), len(own))
 	}
 	access, err := k.accessIn(site)

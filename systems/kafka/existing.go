@@ -217,6 +217,9 @@ func (k *Existing) connect(ctx context.Context, bootstrap []string, access *Acce
 	if len(e.at) == 0 {
 		return nil, fmt.Errorf("%s knows no broker that is up: expected at least one", strings.Join(bootstrap, ", "))
 	}
+	if w.KRaft && len(e.at) == 1 {
+		e.roles = false // its partitions never leave epoch 0, in which a broker names no leader
+	}
 	e.unclean = e.askUnclean(ctx)
 	k.unclean = e.unclean
 	return e, nil

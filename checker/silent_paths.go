@@ -1,0 +1,52 @@
+package checker
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// reviewSilentPaths reports the read paths that were asked and never answered. The checks see only
+// reads that succeeded, so such a path has no verdict, and the others must not pass for it:
+//
+//	write 1         ok
+//	read on get     ok, 1
+//	read on quorum  fail
+//
+// If something was promised of that very path, the promise is untested, and that is a doubt.
+func (v *Verdict) reviewSilentPaths(h *histories.History, o Options, m Model) {
+	for path, failed := range readsOfSilentPaths(h, m) {
+		name := h.Paths[path]
+		if failed == 0 || (len(o.Paths) > 0 && !slices.Contains(o.Paths, name)) {
+			continue
+		}
+		text := fmt.Sprintf("path %s was not tested, since no read on it succeeded (%d tried)", name, failed)
+		if promise := o.Promises[name]; promise == "" || promise == None {
+			v.Warn(CodePathUntested, text)
+		} else {
+			v.Doubt(CodePromiseUntested, text)
+		}
+	}
+}
+
+// readsOfSilentPaths counts the reads of each named path on which none succeeded. It is indexed like
+// History.Paths.
+func readsOfSilentPaths(h *histories.History, m Model) []int {
+	roles := m.rolesIn(h)
+	failed := make([]int, len(h.Paths))
+	answered := make([]bool, len(h.Paths))
+	silent := len(h.Paths) - 1 // the first has no name
+	for i := 0; i < len(h.Operations) && silent > 0; i++ {
+		switch op := &h.Operations[i]; {
+		case op.Path == 0 || answered[op.Path]:
+		case op.Outcome == histories.Happened && (roles.reads(op) || op.F.HasSteps()):
+			answered[op.Path] = true
+			failed[op.Path] = 0
+			silent--
+		case roles.reads(op):
+			failed[op.Path]++
+		}
+	}
+	return failed
+}
