@@ -79,10 +79,15 @@ func takeoverText(t *histories.Term) string {
 	if !t.Key.IsNil() {
 		text += " " + short(t.Key)
 	}
-	if t.Began.Latest-t.Began.Earliest > episodeGap/4 {
-		return text + " between " + momentText(t.Began.Earliest, 0) + " and " + momentText(t.Began.Latest, 0) + "."
+	return text + " " + boundsText(t.Began.Earliest, t.Began.Latest, momentText(t.Began.Latest, t.Began.Position)) + "."
+}
+
+// boundsText says that something happened between two times, or at one moment if they are close.
+func boundsText(earliest, latest int64, moment string) string {
+	if latest-earliest > episodeGap/4 {
+		return "between " + momentText(earliest, 0) + " and " + momentText(latest, 0)
 	}
-	return text + " at " + momentText(t.Began.Latest, t.Began.Position) + "."
+	return "at " + moment
 }
 
 func (p *period) counts() string {
@@ -189,18 +194,18 @@ func momentText(ns int64, position int32) string {
 
 // told says in a sentence when a fault began, in the episode of a node.
 func (f *fault) told(node string) string {
-	at := momentText(f.From, f.Start)
+	when := boundsText(f.From, f.From+f.Beginning, momentText(f.From, f.Start))
 	switch verb := f.verb(); {
 	case verb != "" && slices.Contains(f.Targets, node):
-		return fmt.Sprintf("%s %s at %s.", subject(node), verb, at)
+		return fmt.Sprintf("%s %s %s.", subject(node), verb, when)
 	case verb != "" && len(f.Targets) == 1:
-		return fmt.Sprintf("%s %s at %s.", subject(f.Targets[0]), verb, at)
+		return fmt.Sprintf("%s %s %s.", subject(f.Targets[0]), verb, when)
 	case len(f.Targets) > 0 && f.unnamed():
-		return fmt.Sprintf("A fault hit %s at %s.", strings.Join(f.Targets, " and "), at)
+		return fmt.Sprintf("A fault hit %s %s.", strings.Join(f.Targets, " and "), when)
 	case len(f.Targets) > 0:
-		return fmt.Sprintf("The fault %s hit %s at %s.", f.Name, strings.Join(f.Targets, " and "), at)
+		return fmt.Sprintf("The fault %s hit %s %s.", f.Name, strings.Join(f.Targets, " and "), when)
 	case f.unnamed():
-		return "A fault began at " + at + "."
+		return "A fault began " + when + "."
 	}
-	return fmt.Sprintf("The fault %s began at %s.", f.Name, at)
+	return fmt.Sprintf("The fault %s began %s.", f.Name, when)
 }

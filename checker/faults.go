@@ -151,7 +151,7 @@ func weightiest(faults []fault, node string, s stretch, fits func(*fault) bool) 
 	mostly := func(f *fault) bool { return takesOut(f) && f.share(s) >= 0.5 }
 	for i := range faults {
 		f := &faults[i]
-		if f.NoEffect != "" || !fits(f) {
+		if !f.acted() || !fits(f) {
 			continue
 		}
 		if found == nil || cmp.Or(

@@ -129,8 +129,11 @@ func firstOfSteps(h *histories.History) histories.Value {
 
 // nilReads explains why Knossos passes a history that fails only because of reads that found nothing.
 func nilReads(ctx context.Context, h *histories.History, d *descriptor, o Options, v *Verdict) string {
-	if v.Levels[Linearizable] != Violated || !o.Default.IsNil() || len(o.Initial) > 0 || !d.mayBeZero {
+	if v.Levels[Linearizable] != Violated || !o.Default.IsNil() || !d.mayBeZero {
 		return ""
+	}
+	if o.Initial != nil {
+		return "" // the caller knows how the keys began, as a run does, even if all began empty
 	}
 	if isPhantom(v) {
 		return "" // more is wrong than the reads of nil

@@ -137,7 +137,7 @@ func (r *reign) readsAfter(s *scopes, faults []fault, write *histories.Operation
 	var kills []*fault
 	for i := range faults {
 		f := &faults[i]
-		if f.NoEffect != "" || !f.hits(r.Node) || !f.overlaps(r.Began.Position, until) || !f.kills() {
+		if !f.acted() || !f.hits(r.Node) || !f.overlaps(r.Began.Position, until) || !f.kills() {
 			continue
 		}
 		if f != r.fault && f.Stop < r.successor.Began.Position {

@@ -161,7 +161,7 @@ func (r *reign) lastWrite(h *histories.History, before int32) int32 {
 // It need not be the one that deposed it.
 func (r *reign) restartedBy(faults []fault) *fault {
 	for i := range faults {
-		if f := &faults[i]; f.Stop > r.successor.Began.Position && f.NoEffect == "" && f.kills() && f.hits(r.Node) {
+		if f := &faults[i]; f.Stop > r.successor.Began.Position && f.acted() && f.kills() && f.hits(r.Node) {
 			return f
 		}
 	}

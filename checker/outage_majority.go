@@ -71,20 +71,15 @@ func (f *impact) takesOut(at int64) bool {
 func newMembership(h *histories.History, m Model) *membership {
 	c := &membership{alike: map[string]bool{}, settled: histories.OpenTime}
 	c.findGroups(h, m)
-	spans := histories.FaultSpans(h.Faults)
-	begins := map[int]bool{}
-	for _, s := range spans {
-		begins[int(s.Start)] = true
-	}
-	for _, s := range spans {
+	for _, s := range findFaults(h) {
 		if s.From == histories.UnknownTime || s.To == histories.UnknownTime {
 			c.groups = nil // it may have been in force at any time
 			continue
 		}
-		if s.NoEffect != "" && !s.Leaked {
+		if !s.acted() {
 			continue
 		}
-		c.impacts = append(c.impacts, impact{FaultSpan: s, inForce: inForceFrom(h.Faults, s, begins), healing: s.To - s.Healing})
+		c.impacts = append(c.impacts, impact{FaultSpan: s.FaultSpan, inForce: s.From + s.Beginning, healing: s.To - s.Healing})
 		stranger := func(node string) bool { return c.listed && !c.has(node) }
 		if s.Traits.Any(histories.Removes) || slices.ContainsFunc(s.Targets, stranger) {
 			c.settled = min(c.settled, s.From) // the members change
@@ -145,22 +140,6 @@ func eventsFrom(events []histories.Event, position int32) []histories.Event {
 		return nil
 	}
 	return events[i:]
-}
-
-// inForceFrom returns the time of the second event that starts a fault, or else of the first. begins
-// has the positions of all first ones.
-func inForceFrom(events []histories.Event, s histories.FaultSpan, begins map[int]bool) int64 {
-	events = eventsFrom(events, s.Start)
-	for i := 1; i < len(events) && events[i].Index < int(s.Stop); i++ {
-		if events[i].F != events[0].F {
-			continue
-		}
-		if !begins[events[i].Index] {
-			return max(s.From, events[i].Time)
-		}
-		break
-	}
-	return s.From
 }
 
 // majority returns the answer for a period. faults includes all that overlap it.

@@ -51,6 +51,9 @@ func TestWhatAnOutageSaysOfTheMajority(t *testing.T) {
 		headline bool
 	}{
 		"one of three is cut off":      {fault("isolate", `"value":["n1"]`), MajorityYes, true},
+		"one of three is partitioned":  {fault("partition", `"value":["n1"]`), MajorityYes, true},
+		"a partition names two":        {append(fault("partition", `"value":["n1","n2"]`), three), MajorityUnknown, false},
+		"a power loss dropped nothing": {append(fault("power-loss", `"value":["n1","n2"],"no-effect":"only a kill"`), three), MajorityNo, false},
 		"there may be more nodes":      {fault("kill", `"value":["n1","n2"]`), MajorityUnknown, false},
 		"there are no more":            {append(fault("kill", `"value":["n1","n2"]`), three), MajorityNo, false},
 		"a fault without targets":      {append(fault("partition", `"value":null`), three), MajorityUnknown, false},

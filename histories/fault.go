@@ -115,6 +115,9 @@ func faultOf(name string, e *Event) Fault {
 	if len(f.Targets) == 0 && e.Node != "" {
 		f.Targets = []string{e.Node}
 	}
+	if !f.Declared && partitionsOneNode(f) {
+		f.Traits |= Cuts
+	}
 	return f
 }
 

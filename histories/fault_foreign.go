@@ -44,6 +44,12 @@ func guessTraits(name string) (t Traits) {
 	return t
 }
 
+// partitionsOneNode reports whether a fault is a partition that names one node, which is then the one
+// that is cut off. If it names several, they may be either side, or the ends of a link.
+func partitionsOneNode(f Fault) bool {
+	return len(f.Targets) == 1 && slices.Contains([]string{"partition", "network-partition", "partition-node", "partition-leader"}, f.Name)
+}
+
 // nodeName returns the name of a node, which may be a number or a keyword.
 func nodeName(v Value) (string, bool) {
 	if name, ok := v.Name(); ok {

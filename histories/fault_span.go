@@ -20,6 +20,9 @@ type FaultSpan struct {
 	Healing int64
 	// Failed is true if the fault could not begin. NoEffect then has the error.
 	Failed bool
+	// Beginning is the first part of its time, in which the fault was being injected. It is 0 unless
+	// the start was recorded twice.
+	Beginning int64
 }
 
 // FaultSpans pairs the events that start and stop faults, such as those of History.Faults,
@@ -112,6 +115,9 @@ func (p *spanPairing) start(f Fault, e *Event) {
 		p.all = append(p.all, s)
 	}
 	s := live[i]
+	if s.starts == 1 && s.From != UnknownTime && e.Time != UnknownTime {
+		s.Beginning = max(0, e.Time-s.From)
+	}
 	s.starts++
 	if len(s.Targets) == 0 {
 		s.Targets = f.Targets

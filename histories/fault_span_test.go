@@ -60,7 +60,7 @@ func TestOverlappingFaultsAreReadAsWritten(t *testing.T) {
 			}
 			f := Fault{Name: []string{"kill", "cut"}[rng.IntN(2)], Targets: []string{"n1", "n2"}[rng.IntN(2):], What: fmt.Sprint(step), Deposes: step%2 == 0,
 				Traits: Traits(rng.Uint32()&rng.Uint32()) & AllTraits, Declared: true}
-			s := FaultSpan{Fault: f, From: int64(len(events)), To: OpenTime, Start: int32(len(events)), Stop: Open}
+			s := FaultSpan{Fault: f, From: int64(len(events)), To: OpenTime, Start: int32(len(events)), Stop: Open, Beginning: 1}
 			if err := f.Begin(note, func() error { return []error{nil, nil, errors.New("refused")}[rng.IntN(3)] }); err != nil {
 				s.NoEffect = err.Error()
 				s.Failed = true

@@ -81,6 +81,8 @@ func (p *printer) tested(t *checker.Tested) {
 		switch {
 		case f.Leaked:
 			leaks = append(leaks, f.Name+" did not separate the nodes"+prefixed(": ", f.Why))
+		case !f.TookEffect && len(f.Disks) > 0: // it has killed the nodes, and may be named as a cause
+			idle = append(idle, f.Name+" dropped nothing"+prefixed(": ", f.Why))
 		case !f.TookEffect:
 			idle = append(idle, f.Name+" had no effect"+prefixed(": ", f.Why))
 		}

@@ -133,7 +133,9 @@ func suspects(played []Fault, tested []checker.TestedFault, moment time.Duration
 		if i < 0 {
 			continue
 		}
-		if f := tested[i]; f.TookEffect && (moment == 0 || f.FromMS == nil || duration(*f.FromMS) < moment) {
+		f := tested[i]
+		acted := f.TookEffect || len(f.Disks) > 0 // a power loss that dropped nothing has still killed
+		if acted && (moment == 0 || f.FromMS == nil || duration(*f.FromMS) < moment) {
 			faults = append(faults, line)
 		}
 		tested = slices.Delete(tested, i, i+1)

@@ -1,0 +1,56 @@
+package checker
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// lostAfterKill has a kill that is begun at 3 s and done at some later time, and that empties the node.
+func lostAfterKill(t *testing.T, done string) *histories.History {
+	t.Helper()
+	h, err := histories.ReadHistory(strings.NewReader(fmt.Sprintf(`
+{"time":1000000000,"process":0,"type":"invoke","f":"write","value":1,"node":"a"}
+{"time":1100000000,"process":0,"type":"ok","f":"write","value":1}
+{"time":2000000000,"process":1,"type":"invoke","f":"read","node":"a"}
+{"time":2100000000,"process":1,"type":"ok","f":"read","value":1}
+{"time":3000000000,"process":"nemesis","type":"info","f":"start-kill","value":["a"]}
+{"time":%s,"process":"nemesis","type":"info","f":"start-kill","value":["a"]}
+{"time":5500000000,"process":"nemesis","type":"info","f":"stop-kill","value":["a"]}
+{"time":6000000000,"process":1,"type":"invoke","f":"read","node":"a"}
+{"time":6100000000,"process":1,"type":"ok","f":"read","value":null}
+`, done)), histories.ReadOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return h
+}
+
+func TestAFaultThatTookLongToBeginHasBothTimes(t *testing.T) {
+	for done, want := range map[string]string{
+		"3100000000": "a was killed at 3.0 s.",
+		"5000000000": "a was killed between 3.0 s and 5.0 s.",
+	} {
+		v, err := Check(lostAfterKill(t, done), Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if len(v.Episodes) != 1 || !strings.HasPrefix(v.Episodes[0].Text, want) {
+			t.Errorf("want %q, got %+v", want, v.Episodes)
+		}
+	}
+}
+
+func TestNoInitialValueIsSuggestedIfKeysAreKnownToBeginEmpty(t *testing.T) {
+	for hinted, o := range map[bool]Options{true: {}, false: {Initial: map[histories.Value]histories.Value{}}} {
+		v, err := Check(lostAfterKill(t, "3100000000"), o)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if v.Answer() != Violated || v.Warns(CodeTryInitial) != hinted {
+			t.Errorf("initial values %#v: %v, %q", o.Initial, v.Answer(), v.Warnings)
+		}
+	}
+}
