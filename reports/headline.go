@@ -151,7 +151,7 @@ func reservations(v *checker.Verdict) (clauses []string) {
 // failOrDoubt makes the headline of a verdict whose promise is broken or undecided.
 func (h *headline) failOrDoubt(v *checker.Verdict) {
 	h.said = stating(v, promiseClause(v))
-	if v.Tested != nil && v.Kept == checker.Violated {
+	if (v.Tested != nil || len(v.Paths) > 0) && v.Kept == checker.Violated {
 		what, how := brokenPromises(v)
 		if v.Lost != nil && v.Lost.Writes > 0 {
 			h.add(asSentence(what))
@@ -175,7 +175,7 @@ func (h *headline) failOrDoubt(v *checker.Verdict) {
 	h.add(Untested(v))
 }
 
-// brokenPromises names the promises that a run broke, and says how the worst path broke its own. The
+// brokenPromises names the promises that were broken, and says how the worst path broke its own. The
 // table has the other paths.
 func brokenPromises(v *checker.Verdict) (what, how string) {
 	broken := slices.DeleteFunc(Paths(v), func(p PathVerdict) bool { return p.Verdict.Kept != checker.Violated })

@@ -118,6 +118,14 @@ func TestAHeadlineIsOneSentenceThatAgreesWithItsResult(t *testing.T) {
 		v.Tested.Crashes = []checker.Crash{{Node: "a", Line: "panic"}}
 		v.Doubt(checker.CodeRunFailed, "the run failed")
 	}
+	// outage lasts from 5 s to 25 s, and its fault ends at some time.
+	outage := func(majority checker.Majority, healedMS float64) func(*checker.Verdict) {
+		fault := checker.OutageFault{Fault: checker.Fault{Name: "kill", ToMS: &healedMS}, Majority: majority}
+		return func(v *checker.Verdict) {
+			v.Outages = []checker.Outage{{Of: checker.Writes, FromMS: new(5000.0), ToMS: new(25000.0), LengthMS: 20000, Faults: []checker.OutageFault{fault}}}
+		}
+	}
+	const withOutage = "PASS: run is linearizable and keeps its promise, but no write succeeded for 20.0 s, beginning at 5.0 s."
 	for _, test := range []struct {
 		steps  string
 		change func(*checker.Verdict)
@@ -127,6 +135,9 @@ func TestAHeadlineIsOneSentenceThatAgreesWithItsResult(t *testing.T) {
 		{"leads a; " + fresh, nil, "PASS: run is linearizable and keeps its promise, but stale-leader reads were not tested: the leader never changed."},
 		{fresh, func(v *checker.Verdict) { v.Warn(checker.CodePowerLossMild, "spared") },
 			"PASS: run is linearizable and keeps its promise, but the loss of unsynced data was not fully tested."},
+		{fresh, outage(checker.MajorityUnknown, 24000), withOutage},
+		{fresh, outage(checker.MajorityNo, 7000), withOutage},
+		{fresh, outage(checker.MajorityNo, 24000), "PASS: run is linearizable and keeps its promise: every read saw the newest acknowledged write."},
 		{regress, unpromised, "PASS: run promised nothing, so its divergence breaks no promise."},
 		{regress, func(v *checker.Verdict) { v.Kept = checker.Holds }, "PASS: run passes only because the policy allows its divergence."},
 		{regress, nil, "FAIL: run is divergent and breaks a promise: the promise was linearizable."},

@@ -22,8 +22,40 @@ func longestFirst(v *checker.Verdict) []checker.Outage {
 }
 
 // outageClause returns the longest outage in which a connected majority took no write for a whole
-// fault, as a part of a sentence. It is empty if there is none.
+// fault, as a part of a sentence. Otherwise it returns the longest one that is long without a known
+// excuse, or "".
 func outageClause(v *checker.Verdict) string {
+	if clause := wholeFaultClause(v); clause != "" {
+		return clause
+	}
+	for _, o := range longestFirst(v) {
+		if unexcusedMS(&o) >= longOutageMS {
+			return fmt.Sprintf("%s, beginning at %s s", o.Summary(), Seconds(o.FromMS))
+		}
+	}
+	return ""
+}
+
+// longOutageMS is more than an election usually takes.
+const longOutageMS = 10_000
+
+// unexcusedMS returns for how long an outage went on after the last fault that left no majority.
+func unexcusedMS(o *checker.Outage) float64 {
+	length := o.LengthMS
+	for _, f := range o.Faults {
+		if f.Majority != checker.MajorityNo {
+			continue
+		}
+		if f.ToMS == nil || o.ToMS == nil {
+			return 0
+		}
+		length = min(length, *o.ToMS-*f.ToMS)
+	}
+	return length
+}
+
+// wholeFaultClause is the first case of outageClause.
+func wholeFaultClause(v *checker.Verdict) string {
 	for _, o := range longestFirst(v) {
 		if f := o.Unexplained(); f != nil {
 			return fmt.Sprintf("%s, throughout the fault %s, although a majority was connected", o.Summary(), f.Label())
@@ -40,11 +72,11 @@ func outageDecides(v *checker.Verdict) bool { return policy.Worse(v.Answer(), v.
 func limitClause(v *checker.Verdict) string {
 	l := v.OutageLimit
 	if l.Kept != checker.Violated {
-		return fmt.Sprintf("is not shown to keep the limit of %v on outages: %s", l.Limit, l.Reason) + prefixed("; ", outageClause(v))
+		return fmt.Sprintf("is not shown to keep the limit of %v on outages: %s", l.Limit, l.Reason) + prefixed("; ", wholeFaultClause(v))
 	}
-	reason := l.Reason + prefixed("; ", outageClause(v))
+	reason := l.Reason + prefixed("; ", wholeFaultClause(v))
 	if all := longestFirst(v); len(all) > 0 && all[0].Unexplained() != nil {
-		reason = outageClause(v)
+		reason = wholeFaultClause(v)
 	}
 	return fmt.Sprintf("breaks the limit of %v on outages: %s", l.Limit, reason)
 }

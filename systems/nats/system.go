@@ -67,7 +67,7 @@ const (
 	adviceForGet = "Each read may go to a different replica, which may be further behind. Turn off direct reads in the " +
 		"settings of the bucket's stream (--direct-reads off), or remember the highest revision and refuse " +
 		"older ones."
-	adviceForLeader = "That the leader has the newest value is a common assumption, and not documented. " +
+	adviceForLeader = "Many users expect a fresh read from the leader, but NATS does not document that. " +
 		"A leader that is cut off answers until it notices. Write with the revision that was read (Update), " +
 		"so that writes based on an old value are refused."
 )

@@ -75,7 +75,7 @@ const (
 	adviceForStandby = "A standby shows a commit once it has replayed it. With synchronous_commit = remote_apply, this " +
 		"happens before the client gets its answer. Reads of the primary are stale instead, because it shows " +
 		"the commit last. That a single such standby is linearizable is an assumption: the documentation promises less."
-	adviceForAny = "That all servers show one order is a common assumption, and not documented. " +
+	adviceForAny = "Many users expect all servers to show one order, but PostgreSQL does not document that. " +
 		"Read related data from one server. A standby shows commits in the order of the log, but the primary " +
 		"shows each when its wait for the standby ends, which may be in another order. In a failover, stop the old " +
 		"primary before you promote a standby."

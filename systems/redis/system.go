@@ -70,11 +70,11 @@ var paths = []systems.Path{
 }
 
 const (
-	adviceForMaster = "That the master has the newest value is a common assumption, which the documentation denies. " +
+	adviceForMaster = "Redis does not guarantee a fresh read from the master, although many users expect one. " +
 		"An old master answers until it learns that there is a new one. No setting of Redis stops its reads; " +
 		"min-replicas-to-write only stops its writes after a while. Keep data that must be correct in a store" +
 		" with a quorum."
-	adviceForReplica = "That replicas only lag is a common assumption, which the documentation denies. " +
+	adviceForReplica = "Redis does not guarantee that replicas only lag, although many users expect that. " +
 		"A replica shows the writes of its master, even if they are lost later. Read related data from one " +
 		"server."
 	adviceForLost = "Send WAIT after each write (--wait 1), and treat unconfirmed writes as unknown. " +

@@ -304,8 +304,8 @@ const (
 // may see two changes in opposite orders.
 var paths = []systems.Path{
 	{Name: PathGet, Promise: "ordered-lag", Text: "the server answers from its own memory"},
-	{Name: PathSync, Promise: "linearizable", KnownStale: true, Text: "a sync, then a get (assumed)", Advice: "That sync gives the newest value " +
-		"is a common assumption, which ZooKeeper's documentation denies. Sync is not a quorum operation: " +
+	{Name: PathSync, Promise: "linearizable", KnownStale: true, Text: "a sync, then a get (assumed)", Advice: "ZooKeeper does not guarantee " +
+		"a fresh read after sync, although many users expect one. Sync is not a quorum operation: " +
 		"a leader answers it at once, even if it was replaced or has not applied the latest commits yet. " +
 		"Do a write or a version check before the get (paths write and check). A " +
 		"quorum orders these, and such reads were never stale."},
