@@ -31,6 +31,8 @@ type leaders struct {
 	leader  string
 	epoch   int64
 	leading map[string]bool // the nodes that have not resigned
+	// following has the nodes that said in the present term that they do not lead.
+	following map[string]bool
 }
 
 // followLeaders records who leads until ctx is over. It decides nothing, so errors only leave
@@ -172,10 +174,16 @@ func currentLeader(ctx context.Context, c systems.Cluster) (string, histories.Ve
 }
 
 // leads records a new term. The claim of a deposed leader is none: its epoch is old.
+//
+// Two terms can have one epoch. A standby of PostgreSQL that never heard of timeline 2 also takes
+// that number when it is promoted. So a follower that begins to lead in the present epoch counts too.
 func (l *leaders) leads(node string, epoch histories.Version, earliest int64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if n, known := epoch.Get(); l.leader == "" || (known && n > l.epoch) || (!known && node != l.leader) {
+	n, known := epoch.Get()
+	promoted := node != l.leader && (!known || (n == l.epoch && l.following[node]))
+	if l.leader == "" || (known && n > l.epoch) || promoted {
+		l.following = map[string]bool{}
 		l.leader = node
 		l.epoch = n
 		l.leading[node] = true
@@ -186,6 +194,9 @@ func (l *leaders) leads(node string, epoch histories.Version, earliest int64) {
 func (l *leaders) follows(node string, earliest int64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	if l.leader != "" {
+		l.following[node] = true
+	}
 	if l.leading[node] {
 		delete(l.leading, node)
 		l.note(histories.Resigns(node, earliest))

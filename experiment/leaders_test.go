@@ -40,3 +40,21 @@ func TestTermsAreBoundedByTheAnswersAroundThem(t *testing.T) {
 		t.Errorf("got  %+v\nwant %+v", got, want)
 	}
 }
+
+func TestAPromotionInTheSameEpochBeginsATerm(t *testing.T) {
+	var events []histories.Event
+	l := &leaders{now: func() int64 { return 0 }, leading: map[string]bool{}, note: func(e histories.Event) { events = append(events, e) }}
+	// In the end both claim epoch 2, and b does not get the lead back by repeating that.
+	for _, c := range []claims{{"a": 1, "b": 0}, {"a": -1, "b": 2}, {"a": 0, "b": 2}, {"a": 2, "b": 2}, {"a": 2, "b": 2}} {
+		for _, node := range []string{"a", "b"} {
+			_ = l.nodeAsker(c, node)(t.Context())
+		}
+	}
+	led := ""
+	for _, term := range histories.Terms(events) {
+		led += term.Node
+	}
+	if led != "aba" {
+		t.Errorf("the leaders were %q", led)
+	}
+}
