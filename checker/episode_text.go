@@ -34,7 +34,7 @@ func (c *check) explained(p *period, stories func(key int32) *keyStory) Episode 
 		term := newTerm(&next)
 		p.Successor = &term
 		did = "still answered"
-		if p.reign.Resigned != nil || !next.Key.IsNil() {
+		if p.reign.claimedAt(p.from) || !next.Key.IsNil() {
 			did += " as leader"
 		}
 		if p.Key != "" {

@@ -54,3 +54,40 @@ func TestNoInitialValueIsSuggestedIfKeysAreKnownToBeginEmpty(t *testing.T) {
 		}
 	}
 }
+
+func TestANodeAnswersAsLeaderOnlyIfItWasSeenToClaimThat(t *testing.T) {
+	for _, test := range []struct {
+		fault, fields string
+		lastClaim     int // in seconds
+		want          string
+	}{
+		{fault: "isolate", lastClaim: 19, want: "a still answered as leader:"},
+		{fault: "isolate", lastClaim: 4, want: "a still answered:"},
+		{fault: "pause", lastClaim: 3, want: "a still answered as leader:"},
+		{fault: "power-loss", fields: `,"no-effect":"only a kill"`, lastClaim: 3, want: "a was behind:"},
+	} {
+		h, err := histories.ReadHistory(strings.NewReader(fmt.Sprintf(`
+{"time":0,"process":"cluster","type":"info","f":"leads","node":"a"}
+{"time":1000000000,"process":0,"type":"invoke","f":"write","value":1,"node":"a"}
+{"time":1100000000,"process":0,"type":"ok","f":"write","value":1}
+{"time":3000000000,"process":"nemesis","type":"info","f":"start-%[1]s","value":["a"]}
+{"time":8000000000,"process":"cluster","type":"info","f":"leads","node":"b"}
+{"time":9000000000,"process":0,"type":"invoke","f":"write","value":2,"node":"b"}
+{"time":9100000000,"process":0,"type":"ok","f":"write","value":2}
+{"time":18000000000,"process":"nemesis","type":"info","f":"stop-%[1]s","value":["a"]%[2]s}
+{"time":19000000000,"process":1,"type":"invoke","f":"read","node":"a"}
+{"time":19100000000,"process":1,"type":"ok","f":"read","value":1}
+{"time":20000000000,"process":"cluster","type":"info","f":"resigns","node":"a","earliest":%[3]d000000000}
+`, test.fault, test.fields, test.lastClaim)), histories.ReadOptions{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		v, err := Check(h, Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if len(v.Episodes) != 1 || !strings.Contains(v.Episodes[0].Text, test.want) {
+			t.Errorf("%+v: %+v", test, v.Episodes)
+		}
+	}
+}

@@ -176,6 +176,13 @@ func (r *reign) forgotBefore(read *histories.Operation) bool {
 		(r.Resigned == nil || r.Resigned.Earliest <= f.From+moment)
 }
 
+// claimedAt reports whether a node that resigned after some time was seen to claim its role until
+// about then. One that has not been heard for long may have restarted as a follower, unless it was paused.
+func (r *reign) claimedAt(at int64) bool {
+	paused := r.fault != nil && r.fault.Traits.Any(histories.Pauses)
+	return r.Resigned != nil && (paused || r.Resigned.Earliest >= at-2*episodeGap)
+}
+
 // killed reports whether the reign ended with the node's process.
 func (r *reign) killed() bool { return r.fault != nil && r.fault.hits(r.Node) && r.fault.kills() }
 
