@@ -7,6 +7,10 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
+// brokenPathReads is how many reads must fail for a path to count as broken. Fewer may all fall into one
+// election of a very short run, which is much like not having tried the path.
+const brokenPathReads = 10
+
 // reviewSilentPaths reports the read paths that were asked and never answered. The checks see only
 // reads that succeeded, so such a path has no verdict, and the others must not pass for it:
 //
@@ -14,7 +18,7 @@ import (
 //	read on get     ok, 1
 //	read on quorum  fail
 //
-// If something was promised of that very path, the promise is untested, and that is a doubt.
+// If something was promised of that very path and the path is broken, that is a doubt.
 func (v *Verdict) reviewSilentPaths(h *histories.History, o Options, m Model) {
 	for path, failed := range readsOfSilentPaths(h, m) {
 		name := h.Paths[path]
@@ -22,7 +26,7 @@ func (v *Verdict) reviewSilentPaths(h *histories.History, o Options, m Model) {
 			continue
 		}
 		text := fmt.Sprintf("path %s was not tested, since no read on it succeeded (%d tried)", name, failed)
-		if promise := o.Promises[name]; promise == "" || promise == None {
+		if promise := o.Promises[name]; promise == "" || promise == None || failed < brokenPathReads {
 			v.Warn(CodePathUntested, text)
 		} else {
 			v.Doubt(CodePromiseUntested, text)

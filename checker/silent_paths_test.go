@@ -9,6 +9,7 @@ import (
 )
 
 func TestAPathThatNeverAnsweredKeepsNoPromise(t *testing.T) {
+	nine := strings.Repeat("fail ", 9)
 	// Each model has a write, and a read with its call and its answer.
 	for model, ops := range map[string]struct{ write, call, answer string }{
 		"register":    {`"f":"write","value":1`, `"f":"read"`, `"f":"read","value":1`},
@@ -23,9 +24,10 @@ func TestAPathThatNeverAnsweredKeepsNoPromise(t *testing.T) {
 			want     Answer
 			code     Code
 		}{
-			{outcomes: "fail info", promise: Linearizable, want: Undecided, code: CodePromiseUntested},
-			{outcomes: "fail info", promise: None, want: Holds, code: CodePathUntested},
-			{outcomes: "fail", want: Holds, code: CodePathUntested},
+			{outcomes: nine + "info", promise: Linearizable, want: Undecided, code: CodePromiseUntested},
+			{outcomes: nine, promise: Linearizable, want: Holds, code: CodePathUntested},
+			{outcomes: nine + "info", promise: None, want: Holds, code: CodePathUntested},
+			{outcomes: nine + "fail", want: Holds, code: CodePathUntested},
 			{outcomes: "fail ok fail", promise: Linearizable, want: Holds},
 			{outcomes: "", promise: Linearizable, want: Holds},
 			{outcomes: "fail", promise: Linearizable, only: []string{"get"}, want: Holds},
