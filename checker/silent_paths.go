@@ -1,6 +1,7 @@
 package checker
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -18,7 +19,7 @@ const brokenPathReads = 10
 //	read on get     ok, 1
 //	read on quorum  fail
 //
-// If something was promised of that very path and the path is broken, that is a doubt.
+// If the options ask a level of the path and the path is broken, that is a doubt.
 func (v *Verdict) reviewSilentPaths(h *histories.History, o Options, m Model) {
 	for path, failed := range readsOfSilentPaths(h, m) {
 		name := h.Paths[path]
@@ -26,7 +27,7 @@ func (v *Verdict) reviewSilentPaths(h *histories.History, o Options, m Model) {
 			continue
 		}
 		text := fmt.Sprintf("path %s was not tested, since no read on it succeeded (%d tried)", name, failed)
-		if promise := o.Promises[name]; promise == "" || promise == None || failed < brokenPathReads {
+		if promise := cmp.Or(o.Promises[name], o.Promise); promise == "" || promise == None || failed < brokenPathReads {
 			v.Warn(CodePathUntested, text)
 		} else {
 			v.Doubt(CodePromiseUntested, text)

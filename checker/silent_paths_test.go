@@ -20,11 +20,13 @@ func TestAPathThatNeverAnsweredKeepsNoPromise(t *testing.T) {
 		for _, test := range []struct {
 			outcomes string // of the reads on the path quorum
 			promise  Level
+			ofAll    Level
 			only     []string
 			want     Answer
 			code     Code
 		}{
 			{outcomes: nine + "info", promise: Linearizable, want: Undecided, code: CodePromiseUntested},
+			{outcomes: nine + "info", ofAll: Linearizable, want: Undecided, code: CodePromiseUntested},
 			{outcomes: nine, promise: Linearizable, want: Holds, code: CodePathUntested},
 			{outcomes: nine + "info", promise: None, want: Holds, code: CodePathUntested},
 			{outcomes: nine + "fail", want: Holds, code: CodePathUntested},
@@ -49,7 +51,7 @@ func TestAPathThatNeverAnsweredKeepsNoPromise(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			o := Options{Paths: test.only}
+			o := Options{Paths: test.only, Promise: test.ofAll}
 			if test.promise != "" {
 				o.Promises = map[string]Level{"quorum": test.promise}
 			}
