@@ -31,7 +31,7 @@ func diskWarnings(t *checker.Tested, passed bool) (warnings []checker.Note) {
 	var (
 		reasons          []histories.SpareReason
 		spared           []string // an example for each reason
-		emptied          string
+		emptied, fresh   string
 		shouldTear, tore bool
 	)
 	for _, f := range t.Faults {
@@ -40,6 +40,9 @@ func diskWarnings(t *checker.Tested, passed bool) (warnings []checker.Note) {
 			tore = tore || d.Torn.Files > 0
 			if d.Ext4Keeps.Files > 0 {
 				emptied = cmp.Or(emptied, filesOn(d.Node, d.Ext4Keeps))
+			}
+			if d.LeftEmpty.Files > 0 {
+				fresh = cmp.Or(fresh, filesOn(d.Node, d.LeftEmpty))
 			}
 			for _, s := range d.Spared {
 				if !slices.Contains(reasons, s.Reason) {
@@ -56,8 +59,13 @@ func diskWarnings(t *checker.Tested, passed bool) (warnings []checker.Note) {
 		warnings = append(warnings, note(checker.CodePowerLossMild, nemesis.TornPowerLoss+" dropped unsynced writes, but none was long enough to tear"))
 	}
 	if emptied != "" && !passed {
-		warnings = append(warnings, note(checker.CodePowerLossHarsh, "a power loss dropped the content of "+emptied+", which was renamed over another file without a sync; "+
-			"POSIX allows that, but ext4 avoids it by default (auto_da_alloc)"))
+		warnings = append(warnings, note(checker.CodePowerLossHarsh, "a power loss dropped the content of "+emptied+
+			", which was renamed over another file, or truncated and written again, without a sync; "+
+			"POSIX allows that, but by default ext4 writes such a file early, at the rename or when it is closed (auto_da_alloc)"))
+	}
+	if fresh != "" && !passed {
+		warnings = append(warnings, note(checker.CodePowerLossHarsh, "a power loss left "+fresh+" empty; "+
+			"ext4 would lose the content too, but usually also the name if the file is new, as folder-power-loss does"))
 	}
 	return warnings
 }

@@ -23,6 +23,8 @@ func TestWhatAPowerLossDidReachesTheWarnings(t *testing.T) {
 		{"power-loss-node", histories.DiskLoss{Spared: []histories.Spared{{Reason: "newer"}}}, true, "files on n1 (newer)"},
 		{"power-loss-node", histories.DiskLoss{Dropped: log, Ext4Keeps: log}, true, ""},
 		{"power-loss-node", histories.DiskLoss{Dropped: log, Ext4Keeps: log}, false, "auto_da_alloc"},
+		{"power-loss-node", histories.DiskLoss{Dropped: log, LeftEmpty: log}, true, ""},
+		{"power-loss-node", histories.DiskLoss{Dropped: log, LeftEmpty: log}, false, "left log and 2 more on n1 empty"},
 		{"torn-power-loss-node", histories.DiskLoss{Dropped: log}, true, "none was long enough to tear"},
 		{"torn-power-loss-node", histories.DiskLoss{Dropped: log, Torn: log}, true, ""},
 	} {

@@ -11,9 +11,13 @@ type DiskLoss struct {
 	Torn FileCount `json:"torn,omitzero"`
 	// Reverted are the names whose creation, renaming or deletion was undone.
 	Reverted FileCount `json:"reverted,omitzero"`
-	// Ext4Keeps are those of the dropped files that had replaced another by a rename. POSIX allows
-	// that they lose their content, but by default ext4 writes it before the rename (auto_da_alloc).
+	// Ext4Keeps are those of the dropped files that had replaced another by a rename, or were
+	// truncated to nothing and written again. POSIX allows that they lose their content, but by
+	// default ext4 begins to write it at the rename, or when the file is closed (auto_da_alloc).
 	Ext4Keeps FileCount `json:"ext4_keeps,omitzero"`
+	// LeftEmpty are those of the dropped files that had only just got their first content, and kept
+	// their names. On ext4, a new file loses its name too, unless the journal was committed meanwhile.
+	LeftEmpty FileCount `json:"left_empty,omitzero"`
 	// Spared is what survived although the node had not synced it.
 	Spared []Spared `json:"spared,omitempty"`
 }

@@ -28,7 +28,7 @@ type cache struct {
 func newCache(c *Config) cache {
 	return cache{
 		config: c, now: time.Now, through: writesThrough{}, mapped: mappings{},
-		log:   undoLog{files: map[inode]*dirty{}, spared: ledger{}},
+		log:   undoLog{files: map[inode]*dirty{}, spared: ledger{}, filled: births{}},
 		names: nameLog{entries: map[place]*entry{}, spared: map[place]sparedName{}},
 	}
 }
@@ -88,6 +88,7 @@ func (k *cache) followSync(c *call) {
 	}
 	if k.config.has(c.path) || k.names.concerns(c.inode) {
 		k.names.synced(c.inode)
+		k.log.settleNames()
 	}
 }
 
@@ -124,6 +125,7 @@ func (k *cache) followRename(c *call) {
 	}
 	if victim.Nlink == 1 {
 		delete(k.log.spared, inodeOf(victim))
+		delete(k.log.filled, inodeOf(victim))
 	}
 	if c.kind == renames {
 		k.log.renamed(inodeOf(file), name, victim.Nlink > 0)
@@ -169,6 +171,7 @@ func (k *cache) lose(how systems.PowerCut) (histories.DiskLoss, error) {
 	}
 	k.names.expire(k.now())
 	if how.Names {
+		k.log.settleNames()
 		for _, e := range k.names.entries { // ext4 may lose the content if it loses the rename
 			if d := k.log.files[e.present()]; d != nil {
 				d.replaces = false

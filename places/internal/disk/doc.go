@@ -19,6 +19,9 @@
 // changes of names in their order, and servers such as ZooKeeper rely on both. So any sync on the
 // disk keeps all names so far. Those whose folder and file were not synced are reported as spared.
 //
+// A truncation is durable at once, and so is a name unless the power loss is to restore names. Both
+// can leave an empty file where ext4 rarely would, and a power loss reports such files.
+//
 // Unsynced writes stay unsynced when the program is killed. A failed sync drops no pages. Syncs by
 // other programs are not seen, nor are mappings that only mprotect makes writable. A write counts as
 // synced by a sync that overlaps it. A signal handler without SA_RESTART can make a call return EINTR.

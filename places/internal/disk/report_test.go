@@ -46,6 +46,13 @@ func TestWhatAPowerLossReports(t *testing.T) {
 		{plain, "open=g write=ab rename=g", "dropped f 2; ext4 f 2"},
 		{plain, "remove=f open=g write=ab rename=g", "dropped f 2"},
 		{plain, "open=g rename=g write=ab", "dropped f 2"},
+		{plain, "write=a sync reopen=empty write=b write=c", "dropped f 2; ext4 f 2"},
+		{plain, "write=a sync size=0 pwrite=bc", "dropped f 2; ext4 f 2"},
+		{plain, "open=g write=a sync rename=g reopen=empty write=bc", "dropped f 2; ext4 f 2"},
+		{plain, "write=a sync reopen=empty write=b sync write=c", "dropped f 1"},
+		{plain, "write=ab sync size=1 reopen=append write=c", "dropped f 1"},
+		{plain, "write=a sync reopen remove=f close reopen=empty write=b", "dropped f 1"},
+		{plain, "write= punch write=a", "dropped f 1"},
 
 		{plain, "write=a map=anonymous msync", "dropped f 1"},
 		{plain, "write=a map=private msync", "dropped f 1"},
@@ -104,6 +111,40 @@ func TestWhatAPowerLossReports(t *testing.T) {
 				t.Errorf("a second power loss: %q", again)
 			}
 		})
+	}
+}
+
+func TestANewFileThatIsLeftEmptyIsReported(t *testing.T) {
+	for _, c := range []struct {
+		steps string
+		how   systems.PowerCut
+		age   time.Duration
+		want  int
+	}{
+		{steps: "write=a write=b", want: 1},
+		{steps: "write=a sync write=b"},
+		{steps: "write=a open=g sync"},
+		{steps: "write=a sync reopen=empty write=b"},
+		{steps: "write=a", age: maxNameAge + time.Second},
+		{steps: "write=a", how: systems.PowerCut{Names: true}},
+		{steps: "pages=2", how: systems.PowerCut{Tear: true}},
+	} {
+		b := newBench(t)
+		b.run(c.steps)
+		b.age(c.age)
+		if got := must(b.LosePower(t.Context(), c.how)).LeftEmpty; got.Files != c.want {
+			t.Errorf("%+v: %+v", c, got)
+		}
+	}
+}
+
+func TestAPowerLossIsNotTakenForATruncation(t *testing.T) {
+	b := newBench(t)
+	for range 2 {
+		b.run("write=a")
+		if got := b.report(systems.PowerCut{}); got != "dropped f 1" {
+			t.Error(got)
+		}
 	}
 }
 

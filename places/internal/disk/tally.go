@@ -30,12 +30,12 @@ func (t tally) count(disk *Config) (c histories.FileCount) {
 
 // outcome is what a power loss has done.
 type outcome struct {
-	dropped, torn, reverted, ext4Keeps tally
-	spared                             map[histories.SpareReason]tally
+	dropped, torn, reverted, ext4Keeps, leftEmpty tally
+	spared                                        map[histories.SpareReason]tally
 }
 
 func newOutcome() *outcome {
-	return &outcome{tally{}, tally{}, tally{}, tally{}, map[histories.SpareReason]tally{}}
+	return &outcome{tally{}, tally{}, tally{}, tally{}, tally{}, map[histories.SpareReason]tally{}}
 }
 
 func (o *outcome) spare(why histories.SpareReason, path string, bytes int64) {
@@ -47,6 +47,7 @@ func (o *outcome) spare(why histories.SpareReason, path string, bytes int64) {
 
 func (o *outcome) loss(disk *Config) histories.DiskLoss {
 	loss := histories.DiskLoss{Dropped: o.dropped.count(disk), Torn: o.torn.count(disk), Reverted: o.reverted.count(disk), Ext4Keeps: o.ext4Keeps.count(disk)}
+	loss.LeftEmpty = o.leftEmpty.count(disk)
 	for _, why := range slices.Sorted(maps.Keys(o.spared)) {
 		loss.Spared = append(loss.Spared, histories.Spared{Reason: why, FileCount: o.spared[why].count(disk)})
 	}

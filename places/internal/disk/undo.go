@@ -13,6 +13,8 @@ import (
 	"strings"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -29,6 +31,7 @@ type undoLog struct {
 	files  map[inode]*dirty
 	pages  int
 	spared ledger
+	filled births
 }
 
 // save records what a write is about to change, or that it is spared.
@@ -60,7 +63,10 @@ func (u *undoLog) savePages(c *call, now time.Time) error {
 		u.files[c.inode] = d
 	}
 	d.written = span{min(d.written.from, s.from), max(d.written.to, s.to)}
-	d.measure()
+	size := d.measure()
+	if s.to > s.from && c.number != unix.SYS_FALLOCATE { // which may leave the file empty
+		u.noteContent(c.inode, size == 0)
+	}
 	if known && !c.copies {
 		d.noteTearable(s)
 	}
@@ -200,9 +206,7 @@ func (u *undoLog) undo(o *outcome, tearing *rand.Rand, now time.Time) (err error
 			if from > 0 {
 				o.torn[d.name] += all - dropped
 			}
-			if d.replaces {
-				o.ext4Keeps[d.name] += dropped
-			}
+			u.compareWithExt4(o, i, dropped, now)
 		}
 	}
 	for _, f := range u.spared {
