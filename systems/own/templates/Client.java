@@ -14,12 +14,15 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 public class Client {
     // A JSON library does this better; the form of the line is always the one above.
     static final Pattern OPERATION = Pattern.compile("\"f\":\"(.*?)\",\"key\":\"(.*?)\",\"value\":(null|[0-9]+)");
+    // After these, nothing has happened. After any other error, a write may still take effect.
+    static final Set<Integer> REFUSALS = Set.of(307, 308, 400, 401, 403, 404, 405, 409, 412, 421, 429);
 
     public static void main(String[] args) throws Exception {
         HttpClient store = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
@@ -28,14 +31,22 @@ public class Client {
             Matcher op = OPERATION.matcher(line);
             op.find();
             HttpRequest.Builder request = HttpRequest.newBuilder(URI.create("http://" + args[0] + "/" + op.group(2)));
-            if (op.group(1).equals("read")) {
-                var answer = store.send(request.GET().build(), BodyHandlers.ofString());
-                String value = answer.statusCode() == 200 ? answer.body() : "null";
-                line = line.replace("\"value\":null", "\"value\":" + value);
-            } else {
-                store.send(request.PUT(BodyPublishers.ofString(op.group(3))).build(), BodyHandlers.ofString());
+            boolean reads = op.group(1).equals("read");
+            if (!reads) {
+                request.PUT(BodyPublishers.ofString(op.group(3)));
             }
-            System.out.println(line.replace("\"invoke\"", "\"ok\""));
+            var answer = store.send(request.build(), BodyHandlers.ofString());
+            int status = answer.statusCode();
+            String type = "ok";
+            if (reads && status == 404) {
+                // No such key: the value stays null.
+            } else if (!Set.of(200, 201, 204).contains(status)) {
+                type = REFUSALS.contains(status) ? "fail" : "info";
+                line = line.replaceFirst("}$", ",\"error\":\"status " + status + "\"}");
+            } else if (reads) {
+                line = line.replace("\"value\":null", "\"value\":" + answer.body().strip());
+            }
+            System.out.println(line.replaceFirst("invoke", type));
         }
     }
 }

@@ -11,18 +11,24 @@ const readline = require('node:readline')
 
 const store = `http://${process.argv[2]}/`
 
+// After these, nothing has happened. After any other error, a write may still take effect.
+const refusals = [307, 308, 400, 401, 403, 404, 405, 409, 412, 421, 429]
+
 async function main () {
   for await (const line of readline.createInterface({ input: process.stdin })) {
     const op = JSON.parse(line)
-    if (op.f === 'read') {
-      const answer = await fetch(store + op.key)
-      const body = await answer.text()
-      op.value = answer.ok ? Number(body) : null
-    } else {
-      const answer = await fetch(store + op.key, { method: 'PUT', body: String(op.value) })
-      await answer.text()
-    }
+    const request = op.f === 'read' ? {} : { method: 'PUT', body: String(op.value) }
+    const answer = await fetch(store + op.key, { ...request, redirect: 'manual' })
+    const body = await answer.text()
     op.type = 'ok'
+    if (op.f === 'read' && answer.status === 404) {
+      op.value = null
+    } else if (![200, 201, 204].includes(answer.status)) {
+      op.type = refusals.includes(answer.status) ? 'fail' : 'info'
+      op.error = `status ${answer.status}`
+    } else if (op.f === 'read') {
+      op.value = JSON.parse(body)
+    }
     console.log(JSON.stringify(op))
   }
 }

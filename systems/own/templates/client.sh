@@ -8,14 +8,26 @@
 # Do not try again: a write that is sent twice looks like a bug of the store. Where this
 # program ends, the operation counts as info, and the program is started again.
 set -e
+# After these, nothing has happened. After any other error, a write may still take effect.
+refusals="307 308 400 401 403 404 405 409 412 421 429"
 while read -r line; do
   [[ $line =~ \"f\":\"([a-z]*)\",\"key\":\"([^\"]*)\",\"value\":([^,}]*) ]]
-  key=${BASH_REMATCH[2]} value=${BASH_REMATCH[3]}
-  if [ "${BASH_REMATCH[1]}" = read ]; then
-    value=$(curl -sS -f "http://$1/$key") || [ $? = 22 ]   # 22: no such key
-    line=${line/\"value\":null/\"value\":${value:-null}}
+  f=${BASH_REMATCH[1]} key=${BASH_REMATCH[2]} value=${BASH_REMATCH[3]}
+  if [ "$f" = read ]; then
+    answer=$(curl -sS -w '%{http_code}' "http://$1/$key")
   else
-    curl -sS -f -X PUT -d "$value" "http://$1/$key"
+    answer=$(curl -sS -w '%{http_code}' -X PUT -d "$value" "http://$1/$key")
   fi
-  echo "${line/invoke/ok}"
+  status=${answer: -3}
+  body=$(printf %s "${answer%???}")   # without a final line break
+  type=ok
+  case "$f $status" in
+    "read 404") ;;   # no such key
+    "read "20[014]) line=${line/\"value\":null/\"value\":${body:-null}} ;;
+    "write "20[014]) ;;
+    *)
+      if [[ $refusals = *$status* ]]; then type=fail; else type=info; fi
+      line="${line%?},\"error\":\"status $status\"}" ;;
+  esac
+  echo "${line/invoke/$type}"
 done
