@@ -32,7 +32,7 @@ type machine struct {
 	has   systems.Hardware
 	files map[string]string // that the node was installed with
 	data  string            // see Command.Data
-	dir   string            // the same on this machine; empty if it is not in the node's folder
+	dir   string            // the same on this machine; empty unless it is in the node's folder or beside it
 	disk  *disk.Disk        // nil without systems.Disks and systems.Dials
 	setup disk.Config
 	clock nodeClock
@@ -66,7 +66,9 @@ func (n *Node) equip(has systems.Hardware, files map[string]string, c Command) e
 	}
 	m := &machine{node: n, has: has, files: files, data: cmp.Or(c.Data, n.Home)}
 	m.clock.own, m.clock.file = c.OwnClock, filepath.Join(m.control(), clockFile)
-	if part, inside := strings.CutPrefix(m.data, n.Home); inside {
+	if n.host == nil && filepath.Dir(m.data) == filepath.Dir(n.Dir) {
+		m.dir = m.data
+	} else if part, inside := strings.CutPrefix(m.data, n.Home); inside {
 		m.dir = filepath.Join(n.Dir, cmp.Or(c.Folders[m.data], part))
 	}
 	n.machine = m

@@ -107,6 +107,9 @@ func (f *Follower) Close() error {
 // outputs are the files in a node's folder that have what it prints, and what the user's clients of it print.
 var outputs = []struct{ file, suffix string }{{"server.log", ""}, {"node.log", ""}, {"clients.log", "/clients"}}
 
+// DataSuffix ends the name of a folder beside that of a node, in which the node keeps its data.
+const DataSuffix = ".data"
+
 // search opens the new logs in the folders of dir. A folder without any may hold more nodes, such as
 // the ZooKeeper servers of Kafka.
 func (f *Follower) search(dir string, depth int) {
@@ -116,13 +119,14 @@ func (f *Follower) search(dir string, depth int) {
 			continue
 		}
 		folder := filepath.Join(dir, entry.Name())
+		node, isData := strings.CutSuffix(entry.Name(), DataSuffix)
 		found := false
 		for _, output := range outputs {
-			if f.open(filepath.Join(folder, output.file), entry.Name()+output.suffix) {
+			if f.open(filepath.Join(folder, output.file), node+output.suffix) {
 				found = true
 			}
 		}
-		if !found && depth > 1 {
+		if !found && !isData && depth > 1 {
 			f.search(folder, depth-1)
 		}
 	}

@@ -200,7 +200,11 @@ func (e *DiedError) Error() string {
 	if e.Tail == "" {
 		return fmt.Sprintf("node %s ended by itself (%s) and printed nothing", e.Node, how)
 	}
-	return fmt.Sprintf("node %s ended by itself (%s); the end of %s:\n%s", e.Node, how, e.Log, e.Tail)
+	why := ""
+	if e.Line != how && !strings.Contains(strings.Join(strings.Fields(e.Tail), " "), e.Line) { // a stack may follow it
+		why = ": " + e.Line
+	}
+	return fmt.Sprintf("node %s ended by itself (%s)%s; the end of %s:\n%s", e.Node, how, why, e.Log, e.Tail)
 }
 
 // Unwrap returns how the process ended.

@@ -5,9 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"os"
 	"strconv"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/crash"
+	"github.com/stalemate-io/stalemate/internal/serverlog"
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/places/links"
 	"github.com/stalemate-io/stalemate/places/local"
@@ -23,7 +26,9 @@ func (c *cluster) startProcesses(ctx context.Context) error {
 		return err
 	}
 	if c.inOrder {
-		return c.StartInOrder(func(node string) error { return c.awaitNode(ctx, node) })
+		return c.StartInOrder(func(node string) error {
+			return crash.Interrupt(ctx, c.Died, func(ctx context.Context) error { return c.awaitNode(ctx, node) })
+		})
 	}
 	if err := c.StartAll(); err != nil {
 		return err
@@ -70,7 +75,12 @@ func (c *cluster) install(ctx context.Context) error {
 			}
 			return shared[key]
 		}
-		values := c.nodeValues(n.name, c.Members[n.name].Dir, c.address, port)
+		// The node's folder has our logs. The data is beside it, so that ${dir}/.. is the same for all nodes.
+		data := c.Members[n.name].Dir + serverlog.DataSuffix
+		if err := errors.Join(os.RemoveAll(data), os.MkdirAll(data, 0o755)); err != nil {
+			return err
+		}
+		values := c.nodeValues(n.name, data, c.address, port)
 		if c.peerPorts == nil {
 			c.peerPorts = values
 		}
@@ -78,7 +88,7 @@ func (c *cluster) install(ctx context.Context) error {
 		if err := errors.Join(failed, err); err != nil {
 			return err
 		}
-		if err := c.Members[n.name].Install(ctx, nil, places.Command{Path: shell, Args: []string{"-c", command}, Dir: in}); err != nil {
+		if err := c.Members[n.name].Install(ctx, nil, places.Command{Path: shell, Args: []string{"-c", command}, Dir: in, Data: data}); err != nil {
 			return err
 		}
 	}

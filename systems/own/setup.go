@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/crash"
 	"github.com/stalemate-io/stalemate/places/local"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -16,7 +17,10 @@ const (
 )
 
 // setUp runs the file's setup if this run started the nodes, and waits until all are ready.
-func (c *cluster) setUp(ctx context.Context) error {
+// It ends as soon as a node dies.
+func (c *cluster) setUp(ctx context.Context) error { return crash.Interrupt(ctx, c.Died, c.form) }
+
+func (c *cluster) form(ctx context.Context) error {
 	if started := !c.foreign && (c.adopted == nil || c.adopted.Created()); started && c.setup != "" {
 		if _, err := c.execute(ctx, c.setup, c.setupValues(c.address, c.peerPorts), setupTime); err != nil {
 			return fmt.Errorf("%s:%d: setup: %w", c.path, c.line["setup"], err)

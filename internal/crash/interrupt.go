@@ -1,0 +1,36 @@
+package crash
+
+import (
+	"context"
+	"time"
+)
+
+// askEvery is how often Interrupt asks for a death.
+const askEvery = 200 * time.Millisecond
+
+// Interrupt runs wait, and cancels it as soon as died reports that a node has ended. It returns that
+// report in place of the error of wait, which is most likely its consequence.
+func Interrupt(ctx context.Context, died func() error, wait func(context.Context) error) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	result := make(chan error, 1)
+	go func() { result <- wait(ctx) }()
+	for {
+		select {
+		case err := <-result:
+			if err == nil {
+				return nil
+			}
+			if death := died(); death != nil {
+				return death
+			}
+			return err
+		case <-time.After(askEvery):
+			if death := died(); death != nil {
+				cancel()
+				<-result
+				return death
+			}
+		}
+	}
+}
