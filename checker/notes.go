@@ -53,6 +53,7 @@ const (
 	CodeScheduleUnplayed Code = "schedule-unplayed"
 	CodeFaultLeaked      Code = "fault-leaked"
 	CodeNoFault          Code = "no-fault"
+	CodeDoubtfulAnswers  Code = "doubtful-answers"
 	CodeTmpfsEmptied     Code = "tmpfs-emptied" // only a warning in a run that passes
 
 	CodeFaultMissed     Code = "fault-missed"

@@ -78,6 +78,8 @@ type Experiment struct {
 	// ignores Schedule, FaultsAtOnce and SpareClients. A fault that it cannot play is a warning. If it
 	// can play none of them and Trouble is empty, it plays the default trouble.
 	SimulateFaults bool
+	// SkipPreflight omits the checks that precede the load of an experiment file: see own.Preflight.
+	SkipPreflight bool
 
 	flagged    flagged        // which of the lists for Compose a setting has replaced
 	clientPort int            // at which those nodes listen, if a file says so
@@ -144,7 +146,7 @@ func (x *Experiment) Settings() []systems.Setting {
 	for i := range ofWorkload {
 		ofWorkload[i].Group, ofWorkload[i].Usual = systems.GroupLoad, ofWorkload[i].To != &x.WriteOnce
 	}
-	return slices.Concat(all, x.adoptionSettings(), x.faultSettings(d), ofWorkload, x.System.Settings())
+	return slices.Concat(all, x.adoptionSettings(), x.faultSettings(d), ofWorkload, x.preflightSettings(), x.System.Settings())
 }
 
 // faultSettings returns the settings of what breaks: faults where nodes are ours, and

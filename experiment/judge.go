@@ -109,7 +109,12 @@ func JudgeHistory(ctx context.Context, info *runs.Info, h *histories.History, lo
 		v.Warn(n.Code, n.Text)
 	}
 	if wipe != "" {
-		return afterWipe(v, wipe), nil
+		v = afterWipe(v, wipe)
+	}
+	for _, n := range recorded {
+		if n.Code == checker.CodeDoubtfulAnswers { // others may have been misread unnoticed
+			v = v.Withdrawn(n.Code, n.Text)
+		}
 	}
 	return v, nil
 }

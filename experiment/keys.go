@@ -159,6 +159,13 @@ func keysName(run *runs.Run) string {
 
 func (k *onKeys) Setup(ctx context.Context) error {
 	k.watch.say("connecting clients")
+	if keys, ok := k.keys.(described); ok {
+		return k.setUpDescribed(ctx, keys)
+	}
+	return k.connect(ctx)
+}
+
+func (k *onKeys) connect(ctx context.Context) error {
 	if err := k.clients.Setup(ctx); err != nil {
 		return err
 	}
@@ -179,7 +186,7 @@ func (k *onKeys) Final(ctx context.Context, settled bool) error {
 
 func (k *onKeys) Close() error {
 	err := k.clients.Close()
-	return errors.Join(err, k.remove(k.keys, k.Counts().OK > 0), k.keys.Close())
+	return errors.Join(err, k.keepDoubtfulAnswers(), k.remove(k.keys, k.Counts().OK > 0), k.keys.Close())
 }
 
 // Committed keeps the system's own log with the run, if it is available. Without it

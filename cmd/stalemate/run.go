@@ -107,7 +107,7 @@ func newRunOfFile(x experiment.Experiment) *cobra.Command {
 	}
 	var try, rehearse bool
 	f := c.Flags()
-	f.BoolVar(&try, "try", false, "only start the nodes, and print one write and one read on each read path")
+	f.BoolVar(&try, "try", false, "only start the nodes, check each operation, and print one write and one read on each read path")
 	f.BoolVar(&rehearse, "dry-run", false, "print the planned faults and their commands without running them")
 	inGroup(f, systems.GroupCluster, "try")
 	inGroup(f, systems.GroupFaults, "dry-run")
@@ -121,7 +121,7 @@ func newRunOfFile(x experiment.Experiment) *cobra.Command {
 		}
 		switch {
 		case try:
-			if err := of.Try(c.Context(), x.Place, x.Workload, c.OutOrStdout()); err != nil {
+			if err := of.TryWith(c.Context(), x.Place, x.Workload, x.Preflight(), c.OutOrStdout()); err != nil {
 				return &exitError{exitFailed, err}
 			}
 			return nil

@@ -85,32 +85,35 @@ func (c *client) begin(ctx context.Context, refusals chan<- struct{}) error {
 	patience, cancel := context.WithTimeout(ctx, beginTime)
 	defer cancel()
 	op, start := c.first(), time.Now()
-	var refused error
+	var refused exchange // the last one
 	for {
 		try, giveUp := patience, func() {}
 		if !c.of.runsPrograms() { // a node may pass it on to a leader that is gone; a program may be slow to start
 			try, giveUp = context.WithTimeout(patience, scoutTime)
 		}
-		a, err := c.ask(try, op)
+		out := c.exchange(try, op)
 		giveUp()
-		out := c.of.outcome(op, a, err)
 		if out.Type == histories.OK && op.F == c.of.words.read {
-			return c.of.expected(out.Value)
+			if err := c.of.expected(out.Value); err != nil {
+				return c.of.misread(out, err)
+			}
 		}
-		if out.Type == histories.OK {
+		if out.Type == histories.OK || out.doubtful() { // the preflight or the run reports the latter
 			return nil
 		}
+		err := out.broke
 		var ended *endedError
 		switch {
-		case ctx.Err() != nil && (refused == nil || errors.Is(ctx.Err(), context.Canceled)):
+		case ctx.Err() != nil && (refused.Err == nil || errors.Is(ctx.Err(), context.Canceled)):
 			return context.Cause(ctx)
-		case patience.Err() != nil && refused != nil:
-			err = refused
+		case patience.Err() != nil && refused.Err != nil:
+			out = refused
+			err = refused.Err
 		case errors.Is(err, errSilent):
 			err = fmt.Errorf("the client received an operation but did not answer within %v. Does it flush its output?", beginTime)
 		case errors.As(err, &ended) && time.Since(start) < crashTime && !ended.missing(),
-			ended == nil && errors.As(err, new(unsentError)), err == nil && a.Type != "ok":
-			refused = out.Err
+			ended == nil && errors.As(err, new(unsentError)), err == nil && out.answer.Type != "ok":
+			refused = out
 			if err == nil {
 				select {
 				case refusals <- struct{}{}:
@@ -123,13 +126,13 @@ func (c *client) begin(ctx context.Context, refusals chan<- struct{}) error {
 		default:
 			err = out.Err
 		}
-		return c.of.explain(fmt.Errorf("the first %s through %s does not succeed: %w", op.F, c.node, err))
+		return c.of.explain(c.of.unsuccessful(out, fmt.Errorf("the first %s through %s does not succeed: %w", op.F, c.node, err)))
 	}
 }
 
 // first returns the operation that begin does.
 func (c *client) first() operation {
-	op, other := operation{F: c.of.words.read, Key: c.of.key, Path: c.path}, c.of.prefix+"first"
+	op, other := operation{F: c.of.words.read, Key: c.of.someKey(), Path: c.path}, c.of.prefix+"first"
 	if op.F == "txn" {
 		steps := []histories.TxnStep{{F: "r", Key: histories.String(other)}}
 		if c.path == "" {
@@ -159,15 +162,26 @@ func (e *endedError) missing() bool {
 // Prepare reads the value that a cas is to replace.
 func (c *client) Prepare(ctx context.Context, op *systems.Op) error {
 	c.Identity()
-	read := operation{F: "read", Key: c.of.prefix + op.Key}
-	a, err := c.ask(ctx, read)
-	seen := c.of.outcome(read, a, err)
+	seen := c.exchange(ctx, operation{F: "read", Key: c.of.prefix + op.Key})
 	op.Expected = seen.Value
 	return seen.Err
 }
 
 // Invoke does op once.
 func (c *client) Invoke(ctx context.Context, op systems.Op) systems.Outcome {
+	e := c.invoke(ctx, op)
+	switch {
+	case e.doubtful():
+		c.of.doubtful.add(e)
+	case e.misfit():
+		err := e.Err
+		c.of.wrong.CompareAndSwap(nil, &err)
+	}
+	return e.Outcome
+}
+
+// invoke is like Invoke, but its answer has no bearing on the run.
+func (c *client) invoke(ctx context.Context, op systems.Op) exchange {
 	c.Identity()
 	asked := operation{F: op.F, Key: c.of.prefix + op.Key, Value: op.Value, Path: op.Path}
 	switch op.F {
@@ -176,18 +190,14 @@ func (c *client) Invoke(ctx context.Context, op systems.Op) systems.Outcome {
 	case "txn":
 		asked.Key, asked.Value = "", rename(op.Value, func(key string) string { return c.of.prefix + key })
 	}
-	a, err := c.ask(ctx, asked)
-	o := c.of.outcome(asked, a, err)
+	o := c.exchange(ctx, asked)
 	if c.scout != nil {
 		o.Node = cmp.Or(o.Node, c.node)
 		if c.path != "" && ctx.Err() == nil { // a write may fail for other reasons than the node's role
 			c.scout.saw(c.node, o.Type == histories.OK)
 		}
 	}
-	switch {
-	case err == nil && a.Type == "ok" && o.Err != nil:
-		c.of.wrong.CompareAndSwap(nil, &o.Err)
-	case op.F == "txn" && o.Type == histories.OK:
+	if op.F == "txn" && o.Type == histories.OK {
 		o.Value = rename(o.Value, func(key string) string { return strings.TrimPrefix(key, c.of.prefix) })
 	}
 	return o
@@ -339,9 +349,12 @@ type registers struct {
 	*cluster
 	words
 	prefix string
-	key    string                // one that was created
-	first  *client               // creates them
-	wrong  atomic.Pointer[error] // the first answer that does not fit its request
+	key    atomic.Pointer[string] // one that was created
+	first  *client                // creates them
+	wrong  atomic.Pointer[error]  // the first answer that does not fit its request
+
+	doubtful doubtfulAnswers
+	idle     idleClients
 
 	surveying sync.Mutex
 	scouts    map[string]scouting // by read path; "" for writes
@@ -360,8 +373,19 @@ func (r *registers) Create(ctx context.Context, node, key string, value historie
 	if err := r.begin(ctx, node); err != nil {
 		return systems.Outcome{Type: histories.Fail, Err: systems.Lasting(err)}
 	}
-	r.key = r.prefix + key
+	r.created(key)
 	return r.first.Invoke(ctx, systems.Op{F: r.write, Key: key, Value: value})
+}
+
+// created records a key that clients can read when they begin.
+func (r *registers) created(key string) { r.key.Store(&key) }
+
+// someKey returns such a key, or "".
+func (r *registers) someKey() string {
+	if key := r.key.Load(); key != nil {
+		return r.prefix + *key
+	}
+	return ""
 }
 
 // begin opens the first client that writes.
@@ -402,6 +426,9 @@ func (r *registers) newClient(node, path string) (*client, error) {
 }
 
 func (r *registers) open(ctx context.Context, node, path string) (*client, error) {
+	if c := r.idle.take(node, path); c != nil {
+		return c, nil
+	}
 	c, err := r.newClient(node, path)
 	if err != nil {
 		return nil, err
@@ -428,7 +455,7 @@ func (r *registers) Remove(context.Context) error {
 // does not fit its request: what was read is then missing in the history, and could be wrong.
 func (r *registers) Close() (err error) {
 	r.stopScouts()
-	err = r.closeProbes()
+	err = errors.Join(r.closeProbes(), r.idle.close())
 	if wrong := r.wrong.Load(); wrong != nil {
 		err = errors.Join(*wrong, err)
 	}

@@ -18,6 +18,9 @@
 // once. heal.go makes sure that faults injected by the file's commands are healed: until then,
 // the command that heals a fault is kept in the run's folder.
 //
+// preflight.go checks before the load that the client works as described. http_rules.go gives HTTP
+// answers their meaning, and doubtful.go notices errors that are reported as successes.
+//
 // For the Redis client, an error means fail if Redis returns it before it changes anything, such as
 // READONLY. Other errors mean info. In the workload list-append, at least four clients write
 // concurrently, and append in every transaction. In the workload log, each client that polls reads

@@ -1,9 +1,7 @@
 package own
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -14,7 +12,6 @@ import (
 	"os"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
@@ -39,6 +36,7 @@ type requests struct {
 	// "header X" a header. By default the body is the value, and there is no version.
 	value, version string
 	headers        map[string]string
+	rules          []*rule // the first that fits says what an answer means
 }
 
 var request = regexp.MustCompile(`^([A-Z]+) (/\S*)(?: (.*))?$`)
@@ -50,6 +48,10 @@ func (f *file) requests(n *yaml.Node) error {
 	f.http = &requests{ops: map[string]string{}, headers: map[string]string{}}
 	places := map[string]*string{"value": &f.http.value, "version": &f.http.version}
 	return f.entries(n, func(key, value *yaml.Node) error {
+		f.line["client."+key.Value] = key.Line
+		if key.Value == "answers" {
+			return f.rules(value)
+		}
 		if key.Value == "headers" {
 			return f.entries(value, func(name, text *yaml.Node) error {
 				f.http.headers[name.Value] = text.Value
@@ -57,25 +59,39 @@ func (f *file) requests(n *yaml.Node) error {
 			})
 		}
 		if to := places[key.Value]; to != nil {
-			err := f.scalar(value, "a place in the answer", to)
-			if err == nil && !strings.HasPrefix(*to, ".") && !strings.HasPrefix(*to, "header ") {
-				err = f.fail(value.Line, "expected a place in the answer, such as .value or header ETag, found %q", *to)
-			}
-			return err
+			return f.place(value, to)
 		}
 		if !slices.Contains(operations, key.Value) {
-			return f.fail(key.Line, "no request or place %q; %s", key.Value, suggest.Among(key.Value, append([]string{"value", "version", "headers"}, operations...)))
+			return f.fail(key.Line, "no request or place %q; %s", key.Value, suggest.Among(key.Value, append([]string{"value", "version", "headers", "answers"}, operations...)))
 		}
 		if !request.MatchString(value.Value) {
 			return f.fail(value.Line, "expected a request, such as GET /kv/${key}, found %s", found(value))
 		}
-		_, err := fill(value.Value, requestValues(operation{}))
-		if err != nil {
-			return f.fail(value.Line, "%v", err)
-		}
-		f.http.ops[key.Value] = value.Value
-		return nil
+		var text string
+		err := f.requestText(value, "a request", &text)
+		f.http.ops[key.Value] = text
+		return err
 	})
+}
+
+// requestText reads a text that may have the placeholders of a request.
+func (f *file) requestText(n *yaml.Node, what string, to *string) error {
+	if err := f.scalar(n, what, to); err != nil {
+		return err
+	}
+	if _, err := fill(*to, requestValues(operation{})); err != nil {
+		return f.fail(n.Line, "%v", err)
+	}
+	return nil
+}
+
+// place reads a place in an answer.
+func (f *file) place(n *yaml.Node, to *string) error {
+	err := f.requestText(n, "a place in the answer", to)
+	if err == nil && !isPlace(*to) {
+		err = f.fail(n.Line, "expected a place in the answer, such as .value or header ETag, found %q", *to)
+	}
+	return err
 }
 
 // requestValues returns the placeholders in a request.
@@ -130,7 +146,7 @@ func (c *caller) Close() error {
 	return nil
 }
 
-// ask sends one request. net/http never repeats one that writes.
+// ask sends a request. One that changes something is sent once, so if its dial fails, it never left.
 func (c *caller) ask(ctx context.Context, op operation) (a answer, err error) {
 	r, err := c.request(ctx, op)
 	if err != nil {
@@ -161,13 +177,17 @@ func (c *caller) ask(ctx context.Context, op operation) (a answer, err error) {
 	if err != nil {
 		return answer{Type: "info", Error: histories.String(err.Error())}, nil
 	}
-	return c.answer(op, response, body), nil
+	return c.answer(op, newReply(op, response, body)), nil
+}
+
+func errNoRequest(f string) error {
+	return fmt.Errorf("the client of the file has no request for %s, such as %[1]s: PUT /kv/${key}", f)
 }
 
 func (c *caller) request(ctx context.Context, op operation) (*http.Request, error) {
 	text, ok := c.ops[op.F]
 	if !ok {
-		return nil, fmt.Errorf("the client of the file has no request for %s, such as %[1]s: PUT /kv/${key}", op.F)
+		return nil, errNoRequest(op.F)
 	}
 	values := requestValues(op)
 	part := request.FindStringSubmatch(text)
@@ -192,78 +212,54 @@ func (c *caller) request(ctx context.Context, op operation) (*http.Request, erro
 		}
 		r.Header.Set(name, value)
 	}
+	if host := r.Header.Get("Host"); host != "" { // net/http ignores that header
+		r.Host = host
+	}
+	if op.changes() {
+		forbidResending(r)
+	}
 	return r, nil
 }
 
-// answer parses an answer: a refusal means that nothing happened, an error of the
-// server leaves that open.
-func (c *caller) answer(op operation, r *http.Response, body []byte) (a answer) {
-	function := functions.Named(op.F)
-	switch {
-	case r.StatusCode == http.StatusNotFound && function.Reads() && !function.Changes():
-		return answer{Type: "ok"}
-	case r.StatusCode >= 500 || r.StatusCode == http.StatusRequestTimeout,
-		r.StatusCode == http.StatusFound || r.StatusCode == http.StatusSeeOther: // these may point to the result
-		return answer{Type: "info", Error: histories.String(c.answered)}
-	case r.StatusCode >= 300:
-		return answer{Type: "fail", Error: histories.String(c.answered)}
+// forbidResending keeps net/http from repeating a request whose connection broke. It does that to a
+// GET and to a request with an Idempotency-Key, unless they have a body that it cannot rewind.
+func forbidResending(r *http.Request) {
+	r.GetBody = nil
+	if r.ContentLength == 0 {
+		r.Body = io.NopCloser(strings.NewReader(""))
+		r.TransferEncoding = []string{"identity"} // so that the empty body is not sent as a chunk
 	}
-	a.Type = "ok"
-	if function.Reads() {
-		a.Value = part(c.value, r, body)
+}
+
+// answer interprets a reply.
+func (c *caller) answer(op operation, r *reply) answer {
+	means, line := c.meaning(op, r)
+	a := answer{Type: "ok", reply: r, rule: line}
+	switch means {
+	case meansAbsent:
+		return a
+	case meansFailed:
+		a.Type = "fail"
+	case meansUnknown:
+		a.Type = "info"
+	}
+	if means != meansDone {
+		a.Error = histories.String(c.answered)
+		return a
+	}
+	saysFalse := strings.EqualFold(r.body, "false")
+	if op.F == "cas" && (saysFalse || strings.EqualFold(r.part(c.value).String(), "false")) {
+		a.Value = histories.Bool(false)
+		return a
+	}
+	a.errorLike = line == 0 && (saysFalse || looksLikeError(r.at(".")))
+	if functions.Named(op.F).Reads() {
+		a.Value = r.part(c.value)
 	}
 	if c.version != "" {
-		if n, ok := part(c.version, r, body).AsInt(); ok {
+		if n, ok := r.part(c.version).AsInt(); ok {
 			a.Version = &n
 		}
 	}
 	return a
-}
-
-// part returns what an answer has at a place, or nil if there is nothing.
-func part(place string, r *http.Response, body []byte) histories.Value {
-	if name, ok := strings.CutPrefix(place, "header "); ok {
-		return number(r.Header.Get(name))
-	}
-	var at histories.Value
-	if place == "" && !bytes.HasPrefix(bytes.TrimSpace(body), []byte("[")) || json.Unmarshal(body, &at) != nil {
-		return number(string(body))
-	}
-	for _, name := range strings.FieldsFunc(place, func(r rune) bool { return r == '.' }) {
-		at = within(at, name)
-	}
-	if text, ok := at.AsString(); ok {
-		return number(text)
-	}
-	return at
-}
-
-// within returns a field of an object or an element of a list.
-func within(v histories.Value, name string) histories.Value {
-	if pairs, ok := v.Pairs(); ok {
-		for _, p := range pairs {
-			if key, _ := p.Key.Name(); key == name {
-				return p.Value
-			}
-		}
-		return histories.Nil
-	}
-	elements, _ := v.Elements()
-	if i, err := strconv.Atoi(name); err == nil && i >= 0 && i < len(elements) {
-		return elements[i]
-	}
-	return histories.Nil
-}
-
-// number parses a number, with or without quotes. An empty text is nil, any other text
-// stays a text.
-func number(text string) histories.Value {
-	text = strings.Trim(strings.TrimSpace(text), `"`)
-	if text == "" || text == "null" {
-		return histories.Nil
-	}
-	if n, err := strconv.ParseInt(text, 10, 64); err == nil {
-		return histories.Int(n)
-	}
-	return histories.String(text)
 }

@@ -18,6 +18,7 @@ import (
 func TestMain(m *testing.M) {
 	owntest.Main()
 	startTime, beginTime, crashTime, lateTime = 4*time.Second, 4*time.Second, time.Second, time.Second
+	arriveTime = 0 // leaves a fixed number of rounds
 	goleak.VerifyTestMain(m)
 }
 

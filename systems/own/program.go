@@ -41,6 +41,10 @@ type answer struct {
 	Node    string          `json:"node"`
 	Error   histories.Value `json:"error"`
 	silent  bool            // a program sent no value, not even null
+
+	errorLike bool   // it looks like an error, whatever its type
+	reply     *reply // if it came over HTTP
+	rule      int    // the line of the rule that gave the reply its meaning, or 0
 }
 
 // errSilent reports an operation whose answer was no longer waited for.
@@ -223,6 +227,7 @@ func (p *program) answer(ctx context.Context) (a answer, err error) {
 				return a, fmt.Errorf("the client answered %s, which is not the JSON object of an operation: %w", p.answered, err)
 			}
 			a.silent = !bytes.Contains(bytes.ToLower(line), []byte(`"value"`))
+			a.errorLike = saysSomething(a.Error) || looksLikeError(a.Value)
 			if a.ID == nil {
 				return a, fmt.Errorf("the client answered %s without the id of the operation: send the operation back with its type changed", p.answered)
 			}

@@ -6,17 +6,28 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"slices"
+	"strconv"
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/crash"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// Try starts the nodes, does a write, and a read along each path of each node, prints
-// requests and answers, and ends the nodes. It records nothing. A read that returns nothing
-// yet is repeated for a while, since the write may still be on its way to the node.
-func (s *System) Try(ctx context.Context, place systems.Place, workload string, w io.Writer) (err error) {
+// Try is TryWith with the default preflight.
+func (s *System) Try(ctx context.Context, place systems.Place, workload string, w io.Writer) error {
+	return s.TryWith(ctx, place, workload, Preflight{}, w)
+}
+
+// TryWith starts the nodes and does the preflight. Then it does a write, and a read along each path of
+// each node, prints their requests and answers, and ends the nodes. It records nothing. A read that
+// returns nothing yet is repeated for a while, since the write may still be on its way to the node.
+func (s *System) TryWith(ctx context.Context, place systems.Place, workload string, o Preflight, w io.Writer) (err error) {
+	defer func() {
+		if err != nil { // it may quote the log of a node
+			err = hiddenError{err, s.Masker()(err.Error())}
+		}
+	}()
 	if err := s.Check(place); err != nil {
 		return err
 	}
@@ -36,49 +47,57 @@ func (s *System) Try(ctx context.Context, place systems.Place, workload string, 
 			model = offer.Model
 		}
 	}
-	r := running.(*cluster).Registers("try", model).(*registers)
-	defer func() { err = errors.Join(err, r.Close()) }()
-	writer := append(slices.Clone(s.writes), s.names()...)[0]
-	if model == "list-append" {
-		err = r.begin(ctx, writer) // which does a transaction, so there is nothing to create
-	} else {
-		err = r.Create(ctx, writer, "k0", histories.Int(7)).Err
+	run := "try"
+	if s.foreign || s.contained() { // they may have the keys of an earlier try
+		run += strconv.FormatInt(time.Now().UnixNano(), 36)
 	}
-	if err != nil {
+	r := running.(*cluster).Registers(run, model).(*registers)
+	defer func() { err = errors.Join(err, r.Close()) }()
+	return crash.Interrupt(ctx, running.Died, func(ctx context.Context) error {
+		if err := r.Preflight(ctx, o); err != nil {
+			return err
+		}
+		return (&preflight{registers: r, options: o}).tour(ctx, w)
+	})
+}
+
+// tour prints a write, and a read along each path of each node.
+func (p *preflight) tour(ctx context.Context, w io.Writer) error {
+	const key = "k0"
+	if err := p.begin(ctx, p.writers()[0]); err != nil {
 		return err
 	}
-	r.first.show(w, r.write)
-	for _, node := range r.Nodes() {
-		for _, path := range s.reads {
-			c, err := r.open(ctx, node, path.Name)
+	if err := systems.Patiently(ctx, func() error { return p.do(ctx, p.first, p.writing(sample).on(key)).Err }); err != nil {
+		return err
+	}
+	p.created(key)
+	p.first.show(w, p.write)
+	for _, node := range p.readers() {
+		for _, path := range p.reads {
+			c, err := p.open(ctx, node, path.Name)
 			if err != nil {
 				return err
 			}
-			op := systems.Op{F: r.read, Key: "k0", Path: path.Name}
-			if r.read == "poll" {
-				op.Value = histories.Int(0) // from the first message on
+			arrived := p.arrives(ctx, c, key)
+			p.idle.put(c)
+			if ctx.Err() != nil {
+				return context.Cause(ctx)
 			}
-			late := (r.read == "read" || r.read == "poll") && !c.arrives(ctx, op)
-			c.show(w, r.read+" by "+path.Name)
-			if late {
+			c.show(w, p.read+" by "+path.Name)
+			if !arrived {
 				fmt.Fprintf(w, "  No read through %s returned the write within %v. Does the node receive the writes of other nodes, and does the client return what it read?\n", node, arriveTime)
-			}
-			if err := c.Close(); err != nil {
-				return err
 			}
 		}
 	}
 	return nil
 }
 
-// arriveTime is how long a write may take to reach every node.
-const arriveTime = 5 * time.Second
-
-// arrives repeats a read until it returns something, and reports whether it did.
-func (c *client) arrives(ctx context.Context, op systems.Op) bool {
-	nothing := c.of.value(histories.Nil)
-	for deadline := time.Now().Add(arriveTime); time.Now().Before(deadline); time.Sleep(100 * time.Millisecond) {
-		if o := c.Invoke(ctx, op); o.Type == histories.OK && o.Value != nothing {
+// arrives repeats a read until it returns something, and reports whether it did. A queue may have
+// been emptied through another node.
+func (p *preflight) arrives(ctx context.Context, c *client, key string) bool {
+	for deadline := time.Now().Add(arriveTime); time.Now().Before(deadline) && ctx.Err() == nil; time.Sleep(100 * time.Millisecond) {
+		e := p.do(ctx, c, p.reading(key, c.path))
+		if e.Type == histories.OK && (p.model == "queue" || p.content(e.Value) != p.nothing()) {
 			return true
 		}
 	}

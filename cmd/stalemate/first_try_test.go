@@ -1,0 +1,77 @@
+package main
+
+import (
+	"os"
+	"os/exec"
+	"strings"
+	"testing"
+
+	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/scale"
+)
+
+// A correct store is never accused because of how it was described.
+func TestTheFirstTry(t *testing.T) {
+	if _, err := exec.LookPath("python3"); err != nil {
+		t.Skip(err)
+	}
+	type command struct {
+		line string
+		code int
+		says string
+	}
+	for _, test := range []struct {
+		name, file string
+		edit       []string
+		quick      bool
+		commands   []command
+	}{
+		{name: "the key in value", file: "value-path", commands: []command{{"run x.yaml --try", exitHolds, `"7"`}, {"run x.yaml", exitHolds, "PASS"}}},
+		{name: "a slip in value", file: "value-path", edit: []string{".${key}", ".value"}, commands: []command{
+			{"run x.yaml --try", exitFailed, `x.yaml:5: client.value: what was written is at ".${key}"`},
+			{"run x.yaml", exitFailed, "--skip-preflight"},
+			{"run x.yaml --skip-preflight", exitViolated, "FAIL"},
+		}},
+		{name: "errors in 200", file: "error-in-200", quick: true, commands: []command{
+			{"run x.yaml --time 1s", exitUndecided, "not leader"},
+			{"check store/latest", exitUndecided, "client.answers"},
+			{"check store/latest --require none", exitUndecided, "client.answers"},
+		}},
+		{name: "described errors in 200", file: "error-in-200", edit: []string{".value}", ".value, answers: [{has: .error, means: failed}]}"},
+			commands: []command{{"run x.yaml", exitHolds, "PASS"}}},
+		{name: "a write by GET", file: "write-by-get", commands: []command{{"run x.yaml", exitHolds, "PASS"}}},
+		{name: "the client of init", file: "init-client-503", commands: []command{{"init python", exitHolds, ""}, {"run x.yaml", exitHolds, "PASS"}}},
+		{name: "a panic", file: "dies-at-first-write", quick: true, commands: []command{{"run x.yaml", exitFailed, "panic: Invalid nodeID 0"}}},
+		{name: "an empty folder", file: "dir-not-empty", quick: true, commands: []command{{"run x.yaml --try", exitHolds, "200 OK 7"}}},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			if !test.quick {
+				scale.Long(t)
+			}
+			t.Parallel()
+			dir := copyOfSample(t, "own-clusters/first-try")
+			text, err := os.ReadFile(dir + "/" + test.file + ".yaml")
+			if err != nil {
+				t.Fatal(err)
+			}
+			if err := os.WriteFile(dir+"/x.yaml", []byte(strings.NewReplacer(test.edit...).Replace(string(text))), 0o644); err != nil {
+				t.Fatal(err)
+			}
+			x, err := experiment.ReadFile(dir + "/x.yaml")
+			if err != nil {
+				t.Fatal(err)
+			}
+			if err := x.System.Find(t.Context(), x.Place); err != nil {
+				t.Skip(err)
+			}
+			for _, want := range test.commands {
+				c := program(t, strings.Fields(want.line)...)
+				c.Dir = dir
+				out, said, code := outcome(t, c)
+				if code != want.code || !strings.Contains(strings.Join(strings.Fields(out+said), " "), want.says) {
+					t.Errorf("%s: exit code %d\n%s%s", want.line, code, out, said)
+				}
+			}
+		})
+	}
+}

@@ -1,0 +1,43 @@
+package own
+
+import (
+	"context"
+	"errors"
+
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// exchange is an operation with its answer, and the outcome that follows from it.
+type exchange struct {
+	systems.Outcome
+	said
+	node   string
+	op     operation
+	answer answer
+	broke  error // see conn.ask
+}
+
+// exchange does an operation once.
+func (c *client) exchange(ctx context.Context, op operation) exchange {
+	e := exchange{node: c.node, op: op}
+	e.answer, e.broke = c.ask(ctx, op)
+	e.asked, e.answered = c.last()
+	e.Outcome = c.of.outcome(op, e.answer, e.broke)
+	if e.doubtful() {
+		unknown := answer{Type: "info", Node: e.answer.Node}
+		e.Outcome = c.of.outcome(op, unknown, errors.New("the answer claims success and looks like an error: "+excerpt(e.answered)))
+	}
+	return e
+}
+
+// claimsSuccess reports whether the answer says that the operation was done.
+func (e exchange) claimsSuccess() bool {
+	return e.broke == nil && e.answer.Type == "ok" && (e.op.F != "cas" || e.answer.Value != histories.Bool(false))
+}
+
+// doubtful reports whether the answer claims success and looks like an error.
+func (e exchange) doubtful() bool { return e.claimsSuccess() && e.answer.errorLike }
+
+// misfit reports whether the answer claims success and does not fit its request.
+func (e exchange) misfit() bool { return e.claimsSuccess() && !e.doubtful() && e.Err != nil }

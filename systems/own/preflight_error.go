@@ -1,0 +1,125 @@
+package own
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// PreflightError reports an operation that does not work before any fault. The likely cause is a
+// mistake in the experiment file or its client, so it says nothing about the system.
+type PreflightError struct {
+	// File, Line and Key say what to change.
+	File string
+	Line int
+	Key  string
+	// Unserved is set if the operation was refused or not answered. The cluster may then just
+	// have failed to form.
+	Unserved bool
+
+	problem  error
+	exchange exchange
+	remedy   string
+	stale    bool // more time may mend it
+	optional bool // a run can do without this check
+}
+
+func (e *PreflightError) Unwrap() error { return e.problem }
+
+func (e *PreflightError) Error() string {
+	text := e.problem.Error()
+	if x := e.exchange; x.asked != "" {
+		text += fmt.Sprintf("\n  asked     %s\n  answered  %s\n  taken as  %s", x.asked, cmp.Or(excerpt(x.answered), "nothing"), excerpt(x.takenAs()))
+	}
+	text += fmt.Sprintf("\n%s:%d: %s: %s", e.File, e.Line, e.Key, e.remedy)
+	if e.optional {
+		return "preflight: " + text + "\nIf the file is right and the system is wrong, use --skip-preflight."
+	}
+	return text
+}
+
+// excerpt returns the beginning of a text, in one line.
+func excerpt(text string) string {
+	const most = 400
+	runes := []rune(strings.Join(strings.Fields(text), " "))
+	if len(runes) > most {
+		return string(runes[:most]) + "…"
+	}
+	return string(runes)
+}
+
+// takenAs says what was made of the answer.
+func (e exchange) takenAs() string {
+	switch {
+	case e.doubtful():
+		return "unknown, since it claims success and looks like an error"
+	case e.Type == histories.OK && e.op.changes() && e.op.F != "dequeue":
+		return "done"
+	case e.Type == histories.OK && e.answer.Value.IsNil():
+		return "absent"
+	case e.Type == histories.OK:
+		return "the value " + asJSON(e.Value)
+	}
+	taken := "unknown"
+	if e.Type == histories.Fail {
+		taken = "failed"
+	}
+	if e.Err != nil && e.Err.Error() != e.answered {
+		taken += ": " + e.Err.Error()
+	}
+	return taken
+}
+
+// lineOf returns the line of a key of the HTTP client, or else that of the client.
+func (f *file) lineOf(key string) int { return cmp.Or(f.line["client."+key], f.line["client"]) }
+
+// mistake returns the error for an exchange. key and remedy are for an HTTP client, and are used
+// unless the answer points to something else.
+func (r *registers) mistake(e exchange, problem error, key, remedy string) *PreflightError {
+	m := &PreflightError{File: r.path, Line: r.lineOf(key), Key: "client." + key, problem: problem, exchange: e, remedy: remedy}
+	switch {
+	case r.http == nil:
+		m.Key = "client"
+		m.remedy = "check how the program does this operation, and what it answers"
+		if !r.runsPrograms() {
+			m.remedy = "check that the nodes serve this command as Redis does, or write a client program"
+		}
+	case e.doubtful():
+		m.Key = "client.answers"
+		m.Line = r.lineOf("answers")
+		m.remedy = "add a rule that says what this answer means, or correct client." + e.op.F
+	case e.answer.rule > 0:
+		m.remedy += fmt.Sprintf("; the rule of client.answers in line %d was applied", e.answer.rule)
+	}
+	return m
+}
+
+// unsuccessful returns the error for an operation that did not succeed.
+func (r *registers) unsuccessful(e exchange, problem error) *PreflightError {
+	if e.misfit() {
+		return r.misread(e, problem)
+	}
+	m := r.mistake(e, problem, e.op.F, "check this request; if the answer means success, say so under client.answers")
+	m.Unserved = !e.doubtful()
+	return m
+}
+
+// misread returns the error for a read that did not return what was written.
+func (r *registers) misread(e exchange, problem error) *PreflightError {
+	reply := e.answer.reply
+	if reply != nil {
+		if place := placeOf(reply.json, r.isSample); place != "" && e.op.Key != "" {
+			place = secretsOf(string(r.text)).hide(strings.ReplaceAll(place, e.op.Key, "${key}"))
+			return r.mistake(e, problem, "value", fmt.Sprintf("what was written is at %q", place))
+		}
+	}
+	requests := fmt.Sprintf("check that client.%s stores ${value} under the ${key} that client.%s asks for", r.write, r.read)
+	m := r.mistake(e, problem, r.read, requests)
+	if reply != nil && byStatus(reply.status) == meansDone {
+		m = r.mistake(e, problem, "value", "say where the answer has the value; if it has none, "+requests)
+	}
+	m.stale = e.Type == histories.OK && r.expected(e.Value) == nil
+	return m
+}
