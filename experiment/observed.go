@@ -97,7 +97,7 @@ func (o *observed) missed(p *plan) (missed []checker.Note) {
 			continue
 		case !did(struck, meant):
 			what = "was never injected"
-		case meant[0].Name() == asked && !did(struck, meant[:1]):
+		case meant[0].Name() == asked && meant[0].Available(p.shape()) == nil && !did(struck, meant[:1]):
 			what = "was injected only as " + meant[1].Name()
 		default:
 			continue

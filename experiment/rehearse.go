@@ -4,8 +4,11 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 
+	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/systems/own"
 	"github.com/stalemate-io/stalemate/workloads"
 )
 
@@ -16,13 +19,15 @@ func (x Experiment) Rehearse(ctx context.Context, nodes []string, w io.Writer) e
 	if err != nil {
 		return err
 	}
+	cluster := planned{nodes: nodes, brokerLeads: p.shape().BrokerLeads}
+	cluster.file, _ = p.System.(*own.System)
 	rng := workloads.Rand(uint64(p.Seed), "fault targets")
 	if p.script != nil {
 		for _, step := range p.script {
 			if fmt.Fprintln(w, step); step.Awaits() != "" {
 				continue
 			}
-			d, _ := step.Fault().Plan(ctx, planned{nodes: nodes}, rng) // without a target it runs no commands
+			d, _ := step.Fault().Plan(ctx, cluster, rng) // without a target it runs no commands
 			for _, command := range d.Commands {
 				fmt.Fprintf(w, "  %s\n", command)
 			}
@@ -34,8 +39,10 @@ func (x Experiment) Rehearse(ctx context.Context, nodes []string, w io.Writer) e
 		fmt.Fprintln(w, "These times are estimates: if the cluster replaces its leader quickly, faults are shorter and more frequent.")
 	}
 	for _, window := range p.windows {
-		d, err := window.Fault.Plan(ctx, planned{nodes: nodes}, rng)
-		if err != nil {
+		d, err := window.Fault.Plan(ctx, cluster, rng)
+		if window.Fault.Target() == nemesis.AtKeyLeader { // who is not known before the cluster runs
+			d = nemesis.Disruption{What: window.Fault.Name(), Deposes: window.Fault.Deposes()}
+		} else if err != nil {
 			d.What = window.Fault.Name() + ": " + err.Error()
 		}
 		fmt.Fprintf(w, "%v to %v: %s\n", window.Start.Round(1e6), window.End.Round(1e6), d.What)
@@ -53,10 +60,30 @@ func (x Experiment) Rehearse(ctx context.Context, nodes []string, w io.Writer) e
 // targets.
 type planned struct {
 	systems.Cluster
-	nodes []string
+	nodes       []string
+	file        *own.System // which has the roles, unless it is nil
+	brokerLeads bool
 }
 
-func (p planned) Nodes() []string { return p.nodes }
+func (p planned) Nodes() []string {
+	return slices.DeleteFunc(slices.Clone(p.nodes), func(node string) bool { return slices.Contains(p.NodesOf(systems.Store), node) })
+}
+
+func (p planned) NodesOf(role systems.NodeRole) []string {
+	if p.file == nil {
+		return nil
+	}
+	return p.file.NodesOf(role)
+}
+
+func (p planned) BrokerLeads() bool { return p.brokerLeads }
+
+func (p planned) StoreLeader(ctx context.Context) (string, error) { return p.Leader(ctx) }
 
 // Leader is not known before the cluster runs.
 func (p planned) Leader(context.Context) (string, error) { return "LEADER", nil }
+
+var (
+	_ systems.Specialized = planned{}
+	_ systems.Unsharded   = planned{}
+)

@@ -31,6 +31,8 @@ type Watch struct {
 	Load func(elapsed, length time.Duration, c workloads.Counts)
 	// Skipped receives each line of a schedule that was not carried out, and why.
 	Skipped func(nemesis.Step, error)
+	// Overdue is asked whether to wait as long again, when a schedule has awaited a recovery in vain.
+	Overdue func() (again bool)
 	// Started receives what now runs, for callers that may have to end it at once.
 	Started func(io.Closer)
 }
@@ -242,6 +244,10 @@ func (r *recording) phases(ctx context.Context, w work) error {
 	if err := r.warn(missed); err != nil {
 		return err
 	}
+	if r.stalled { // the schedule has waited already
+		r.watch.say("%v; the history ends here", nemesis.ErrNotRecovered)
+		return nil
+	}
 	r.watch.say("waiting until all nodes agree, for at most %s", r.Settle)
 	settled := w.Settle(ctx)
 	if ctx.Err() != nil {
@@ -289,7 +295,16 @@ func (r *recording) load(ctx context.Context, w work) (missed []checker.Note, er
 	n := &nemesis.Nemesis{
 		Cluster: r.cluster(), Windows: r.windows, Healthy: r.Healthy, Rand: workloads.Rand(uint64(r.Seed), "fault targets"),
 		Succession: r.succession(ctx), Script: r.script, Elections: &r.elections, Log: r.logOf, Played: schedule.add,
-		Writes: r.failovers, KeyLeaders: r.failovers.KeyLeaders, Skipped: r.watch.Skipped,
+		Writes: r.failovers, KeyLeaders: r.failovers.KeyLeaders, Overdue: r.watch.Overdue,
+		Skipped: func(step nemesis.Step, why error) {
+			if errors.Is(why, nemesis.ErrNotRecovered) {
+				r.stalled = true
+				cancel(nil)
+			}
+			if r.watch.Skipped != nil {
+				r.watch.Skipped(step, why)
+			}
+		},
 		Missed: func(why string) {
 			missed = append(missed, note(checker.CodeScheduleUnplayed, "the schedule was not carried out in full: "+why))
 		},

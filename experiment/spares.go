@@ -31,7 +31,7 @@ type spares struct {
 
 // needsSpares reports whether a fault may make the leader change.
 func (r *recording) needsSpares() bool {
-	return r.SpareClients > 0 && r.hasFaults() && len(r.running.Nodes()) > 1 && !r.System.Shape(r.Place).Leaderless
+	return r.SpareClients > 0 && r.hasFaults() && len(r.running.Nodes()) > 1 && (!r.System.Shape(r.Place).Leaderless || r.offer.KeyLeaders)
 }
 
 // sparing is a workload on keys that has spare clients.
@@ -67,9 +67,19 @@ func (k *onKeys) openSpares(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("spare clients (--spare-clients 0 does without them): %w", err)
 	}
+	followers := map[[2]string]int{} // by node and path
 	for _, a := range agents {
+		followed := ""
+		if k.offer.KeyLeaders { // the clients of a node follow the first keys, one each
+			if a.Path == "" && k.registerOptions().OneWriter {
+				continue
+			}
+			at := [2]string{a.Node, a.Path}
+			followed = workloads.KeyName(followers[at] % k.Keys)
+			followers[at]++
+		}
 		rng := workloads.Rand(uint64(k.Seed), "spare "+a.Name)
-		k.spares.clients = append(k.spares.clients, failover.Client{Node: a.Node, Path: a.Path, Do: func(ctx context.Context, key string) histories.Type {
+		k.spares.clients = append(k.spares.clients, failover.Client{Node: a.Node, Path: a.Path, Key: followed, Do: func(ctx context.Context, key string) histories.Type {
 			op := a.Next(rng)
 			if a.Path != "" && op.Key != "" && key != "" {
 				op.Key = key
@@ -78,6 +88,9 @@ func (k *onKeys) openSpares(ctx context.Context) error {
 				if a.Path == "" && op.Key == key {
 					op = a.Next(rng)
 				}
+			}
+			if followed != "" {
+				op.Key = followed
 			}
 			return a.Sender.Send(ctx, op).Type
 		}})

@@ -62,6 +62,7 @@ type recording struct {
 	elections    nemesis.Elections
 	notRestarted []runs.NotRestarted
 	died         error // how those ended
+	stalled      bool  // the schedule ended with nemesis.ErrNotRecovered
 }
 
 // workloadList lists the workloads. It is a function because they refer to code

@@ -27,6 +27,8 @@ type action struct {
 	onRequest bool
 	// besideStore is true if it separates a node from the store, or from all but the store.
 	besideStore bool
+	// cutsFrom is the role from whose nodes it separates a node, if it is only one.
+	cutsFrom systems.NodeRole
 	// amount is the default of its argument. checkAmount is nil if it has none.
 	amount      string
 	checkAmount func(string) error
@@ -78,6 +80,9 @@ func (a action) at(targets []target) (faults []Fault) {
 	for _, t := range targets {
 		if (a.alone && t.several) || (a.besideStore && t.role == systems.Store) {
 			continue
+		}
+		if t.role != "" && t.role == a.cutsFrom {
+			t.least = max(t.least, 2)
 		}
 		f := Fault{
 			name: a.name + "-" + string(t.name), action: a, target: t.name, role: t.role, plain: t.plain,

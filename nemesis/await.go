@@ -30,10 +30,13 @@ const (
 	// FailedOver is when a successor of the present leader has acknowledged a write. After a fault at
 	// the leader of a key, it is about that leader.
 	FailedOver State = "failover"
+	// Recovered is when the faults so far have healed, and a write was acknowledged since. If it is not
+	// reached, the script ends.
+	Recovered State = "recovery"
 )
 
 // States lists the states.
-func States() []State { return []State{Written, Writing, Elected, FailedOver} }
+func States() []State { return []State{Written, Writing, Elected, FailedOver, Recovered} }
 
 const (
 	awaitWord = "await"
@@ -77,21 +80,30 @@ func (s Settings) parseAwait(step Step, w words) (Step, error) {
 		return step, fmt.Errorf("no state %.40q after %q; %s", step.awaits, awaitWord, suggest.Among(string(step.awaits), States()))
 	case step.awaits == "" || len(w) > 0:
 		return step, fmt.Errorf("expected only %s after %q", systems.Either(States()), awaitWord)
-	case step.awaits.OfLeader() && s.Shape != nil && s.Shape.Leaderless:
+	case step.awaits.OfLeader() && s.Shape != nil && s.Shape.Leaderless && (step.awaits == Elected || !s.Shape.KeyLeaders):
 		return step, errors.New(step.awaits.Await() + ": the leader is not known")
 	}
 	return step, nil
 }
 
-// awaitState carries out a step that awaits a state. It is no miss if the state is not reached.
+// awaitState carries out a step that awaits a state. It is no miss if the state is not reached,
+// unless it is Recovered.
 func (p *player) awaitState(ctx context.Context, step Step) {
-	ctx, cancel := context.WithTimeout(ctx, cmp.Or(step.length, awaitLimit))
-	defer cancel()
 	p.mu.Lock()
 	if p.Played != nil {
 		p.Played(step)
 	}
 	p.mu.Unlock()
+	limit := cmp.Or(step.length, awaitLimit)
+	if step.awaits == Recovered {
+		if !p.awaitRecovery(ctx, limit) {
+			p.miss(step, ErrNotRecovered)
+			p.stop()
+		}
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
 	switch {
 	case step.awaits == Elected:
 		_, _ = p.Elections.await(ctx, p.Cluster.Nodes(), 1)

@@ -25,6 +25,9 @@ var descriptions = map[string]string{
 	"pause":      "suspends its process; its connections stay open",
 	"kill":       "kills it, and restarts it with the same data",
 
+	"lose-controllers": "partitions it from the nodes with the role controller",
+	"lose-brokers":     "partitions it from the nodes with the role broker",
+
 	"cut-one-way": "keeps one node from sending, or from receiving",
 	"halves":      "partitions a minority from the other nodes",
 	"bridge":      "partitions two sides, which both reach one node between them",

@@ -39,6 +39,8 @@ type Nemesis struct {
 	Log       func(node string) string
 	// Writes, if not nil, lets a script await writes and failovers.
 	Writes Writes
+	// Overdue, if not nil, is asked whether to await Recovered for another time limit.
+	Overdue func() (again bool)
 	// Played, if not nil, is called when a fault ends, with the step that repeats it. Missed, if
 	// not nil, is told about each line of a script that was not carried out.
 	Played func(Step)

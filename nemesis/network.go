@@ -38,7 +38,7 @@ func networkFaults(s Settings) []Fault {
 
 // BreaksLinks reports whether an action cuts or slows links between nodes.
 func BreaksLinks(name string) bool {
-	return slices.ContainsFunc(networkActions(), func(a action) bool { return a.name == name }) ||
+	return slices.ContainsFunc(append(networkActions(), roleLinkActions()...), func(a action) bool { return a.name == name }) ||
 		slices.Contains(names(networkFaults(Settings{})), name)
 }
 

@@ -154,7 +154,13 @@ func (s Script) CheckCluster(c systems.Cluster) error {
 	if err := s.CheckNodes(all); err != nil {
 		return err
 	}
+	anyLeader := func(context.Context) (string, error) { return all[0], nil }
 	for _, step := range s {
+		if step.on != nil && isGroup(step.on.node) {
+			if _, err := watched(context.Background(), c, step.on.node, anyLeader); err != nil {
+				return fmt.Errorf("%s: on %s: %w", step.place, step.on.node, err)
+			}
+		}
 		named := slices.DeleteFunc(slices.Clone(step.nodes), func(word string) bool { return !slices.Contains(all, word) })
 		if err := step.fault.checkNamed(c, named); err != nil {
 			return fmt.Errorf("%s: %s: %w", step.place, step.fault.name, err)

@@ -125,8 +125,12 @@ func (p *player) recovering(step Step) bool {
 func (p *player) miss(step Step, why error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	if p.stalled { // which explains all later lines
+		return
+	}
+	p.stalled = errors.Is(why, ErrNotRecovered)
 	if p.Missed != nil && step.place != "" {
-		p.Missed(fmt.Sprintf("%s: %s: %v", step.place, step.fault.name, why))
+		p.Missed(fmt.Sprintf("%s: %s: %v", step.place, cmp.Or(step.fault.name, step.awaits.Await()), why))
 	}
 	if p.Skipped != nil && step.place != "" {
 		p.Skipped(step, why)

@@ -36,9 +36,11 @@ type player struct {
 
 	beginning sync.Mutex // held while a fault chooses its targets and begins
 
-	mu   sync.Mutex
-	live []*injected // not healed yet
-	errs []error
+	mu      sync.Mutex
+	live    []*injected // not healed yet
+	begun   int         // faults so far
+	stalled bool        // the script has ended with ErrNotRecovered
+	errs    []error
 }
 
 // injected is a fault that has begun.
@@ -108,7 +110,7 @@ func (p *player) plan(ctx context.Context, step Step, event string) (_ *injected
 	}
 	step.amount = cmp.Or(d.amount, a.amount)
 	if step.on == nil && step.fault.takes != nil {
-		step.nodes = roles(p.Cluster.Nodes(), d.Targets, leads)
+		step.nodes = roles(peers(p.Cluster), d.Targets, leads)
 	}
 	step.what = d.What
 	d.Deposes = d.Deposes || (d.DeposesKeys && p.leadsKey(d.Targets))
@@ -152,6 +154,7 @@ func (p *player) inject(ctx context.Context, f *injected) {
 			other.disturbed = true
 		}
 		p.live = append(p.live, f)
+		p.begun++
 		p.watch()
 		p.mu.Unlock()
 		return f.Begin(ctx)

@@ -1,6 +1,7 @@
 package nemesis
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -11,7 +12,7 @@ import (
 )
 
 // A script names nodes by role: leader, and follower-1, follower-2 and so on for the others, in
-// the order of Cluster.Nodes.
+// the order of Cluster.Nodes. If a broker leads, the brokers come first.
 const (
 	theLeader      = "leader"
 	followerPrefix = "follower-"
@@ -26,13 +27,46 @@ func rankOf(word string) (rank int, isRole bool) {
 	return 0, word == theLeader
 }
 
+// peers returns the leader and its followers.
+func peers(c systems.Cluster) []string {
+	if u, ok := c.(systems.Unsharded); ok && u.BrokerLeads() {
+		return systems.NodesOf(c, systems.Broker)
+	}
+	return c.Nodes()
+}
+
+// peersFirst returns all nodes in the order in which followers are numbered.
+func peersFirst(c systems.Cluster) []string {
+	return slices.Concat(peers(c), without(c.Nodes(), peers(c)...))
+}
+
+// isGroup reports whether a word after "on" stands for several nodes: all, the followers, or a role.
+func isGroup(word string) bool {
+	return word == anything || word == string(AtFollower) || slices.Contains(systems.NodeRoles(), systems.NodeRole(word))
+}
+
+// watched returns the nodes that a word after "on" stands for. The name of a node hides a group.
+func watched(ctx context.Context, c systems.Cluster, word string, leader func(context.Context) (string, error)) ([]string, error) {
+	switch {
+	case !isGroup(word) || slices.Contains(systems.Breakable(c), word):
+		return resolve(ctx, c, []string{word}, leader)
+	case word == anything:
+		return c.Nodes(), nil
+	case word == string(AtFollower):
+		leads, err := leader(ctx)
+		return without(peers(c), leads), cmp.Or(err, nodesNeeded(2)(systems.Shape{Nodes: len(peers(c))}))
+	}
+	role := systems.NodeRole(word)
+	return systems.NodesOf(c, role), roleNeeded(systems.ShapeOf(c), role, 1)
+}
+
 func ranked(all []string, leader string) []string {
 	return append([]string{leader}, without(all, leader)...)
 }
 
 // resolve returns the nodes that have some names or roles, each once.
 func resolve(ctx context.Context, c systems.Cluster, words []string, leader func(context.Context) (string, error)) (nodes []string, err error) {
-	all := c.Nodes()
+	all := peersFirst(c)
 	var leads string
 	for _, node := range words {
 		if !slices.Contains(systems.Breakable(c), node) {

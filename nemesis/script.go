@@ -108,7 +108,7 @@ func (s Script) Length() (length time.Duration) {
 func (s Script) CheckNodes(nodes []string) error {
 	for _, step := range s {
 		words := step.nodes
-		if step.on != nil && step.on.node != anything {
+		if step.on != nil && !isGroup(step.on.node) {
 			words = append(slices.Clip(words), step.on.node)
 		}
 		for _, word := range words {

@@ -37,8 +37,8 @@ var (
 //	at TIME [for TIME] FAULT [AMOUNT] [NODE...] [on NODE EVENT [KEY] [#N] [within TIME]]  # comment
 //	at TIME [for TIME] await STATE
 //
-// A node is a name, leader or follower-N, and after "on" also *. A fault at the leader of a key takes
-// a key instead of nodes.
+// A node is a name, leader or follower-N, and after "on" also *, follower or a role. A fault at the
+// leader of a key takes a key instead of nodes.
 func ParseScript(text []byte, name string, s Settings) (Script, error) {
 	script, err := ParseSteps(text, name, s)
 	switch {

@@ -133,6 +133,9 @@ func (t target) nodes(ctx context.Context, c systems.Cluster, a aim) (nodes []st
 	}
 	all := c.Nodes()
 	a.groups = roleGroups(c)
+	if t.name == AtFollower {
+		all = peers(c)
+	}
 	if t.role != "" {
 		all = systems.NodesOf(c, t.role)
 		a.groups = [][]string{all}
@@ -167,6 +170,10 @@ func (t target) needs(available func(systems.Shape) error) func(systems.Shape) e
 			return errors.New("only one node of this cluster can be broken at a time")
 		case t.name == AtKeyLeader:
 			return keyLeadersNeeded(s)
+		case t.byRole() && t.role == systems.Controller && s.BrokerLeads, t.byRole() && t.role == systems.Store && s.StoreLeaderless:
+			return fmt.Errorf("the leader among the nodes with the role %s is not known; use the target %[1]s", t.role)
+		case t.name == AtFollower && s.BrokerLeads:
+			return roleNeeded(s, systems.Broker, t.least)
 		case t.role != "":
 			return roleNeeded(s, t.role, t.least)
 		}

@@ -44,11 +44,9 @@ type cue struct {
 
 // await is like trigger.await for any cue.
 func (p *player) await(ctx context.Context, on *cue) (node string, release func(), err error) {
-	nodes := p.Cluster.Nodes()
-	if on.node != anything {
-		if nodes, err = resolve(ctx, p.Cluster, []string{on.node}, p.knownLeader); err != nil {
-			return "", nil, err
-		}
+	nodes, err := watched(ctx, p.Cluster, on.node, p.knownLeader)
+	if err != nil {
+		return "", nil, err
 	}
 	switch {
 	case on.sign != nil:

@@ -170,6 +170,13 @@ type Led interface {
 	Leaders(ctx context.Context) ([]string, error)
 }
 
+// Sharded is Registers whose leaders can be found out.
+type Sharded interface {
+	// LeadersOf returns the leader of each key, empty if it has none. It returns errors.ErrUnsupported if
+	// keys have no leaders of their own.
+	LeadersOf(ctx context.Context, keys []string) ([]string, error)
+}
+
 // Specialized is a Cluster whose nodes have roles.
 type Specialized interface {
 	// NodesOf lists the nodes that have a role, always in the same order. Those of Store are the
@@ -177,6 +184,12 @@ type Specialized interface {
 	NodesOf(NodeRole) []string
 	// StoreLeader is like Cluster.Leader for the nodes of Store.
 	StoreLeader(context.Context) (string, error)
+}
+
+// Unsharded is a Specialized cluster in which one broker may lead all keys.
+type Unsharded interface {
+	// BrokerLeads reports whether Cluster.Leader returns that broker, rather than a controller.
+	BrokerLeads() bool
 }
 
 // Aliased is a Cluster whose clients know its nodes by other names.

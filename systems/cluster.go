@@ -87,6 +87,10 @@ type Shape struct {
 	Roles RoleSizes
 	// KeyLeaders says that clients work on keys with leaders of their own: see Workload.KeyLeaders.
 	KeyLeaders bool
+	// BrokerLeads is as in Unsharded. The followers are then the other brokers.
+	BrokerLeads bool
+	// StoreLeaderless is a cluster whose store's leader cannot be found out.
+	StoreLeaderless bool
 }
 
 // LinkFaults is the kind of faults that links between nodes can have.
@@ -104,6 +108,9 @@ func ShapeOf(c Cluster) Shape {
 	s := Shape{Nodes: len(c.Nodes()), Roles: roleSizesOf(c)}
 	if d, ok := c.(Dependent); ok {
 		s.Servers = len(d.Dependencies())
+	}
+	if u, ok := c.(Unsharded); ok {
+		s.BrokerLeads = u.BrokerLeads()
 	}
 	if p, ok := c.(Pushing); ok {
 		s.Pushed = len(p.Pushed())

@@ -13,7 +13,7 @@ processes:
 ready: curl -fsS ${address}/v1/status/leader | grep -q 8300
 leader: >
   for n in c1=${c1} c2=${c2} c3=${c3}; do
-  curl -sm 0.3 $${n#*=}/v1/agent/self | grep -q '"leader":"true"' && echo $${n%=*}; done | head -1
+  curl -sm 0.3 $${n#*=}/v1/agent/self | grep -q '"leader":"true"' && echo $${n%=*}; done
 client:
   read: GET /v1/kv/${key}?raw&${path}
   write: PUT /v1/kv/${key}

@@ -1,15 +1,9 @@
-// Prints the name of the member that says that it leads. Arguments are name=host:port.
-async function leads (address) {
-  const answer = await fetch(`http://${address}/v3/maintenance/status`, { method: 'POST', body: '{}', signal: AbortSignal.timeout(1000) })
+// Prints the name and the term of each member that says that it leads. Arguments are name=host:port.
+async function ask (name, address) {
+  const answer = await fetch(`http://${address}/v3/maintenance/status`, { method: 'POST', body: '{}', signal: AbortSignal.timeout(500) })
   const status = await answer.json()
-  return status.leader && status.leader === status.header.member_id
+  if (status.leader && status.leader === status.header.member_id) console.log(name, status.raftTerm)
 }
 
-for (const member of process.argv.slice(2)) {
-  const [name, address] = member.split('=')
-  leads(address).then(yes => {
-    if (!yes) return
-    console.log(name)
-    process.exit()
-  }, () => {})
-}
+// A member that does not answer is left out.
+Promise.allSettled(process.argv.slice(2).map(member => ask(...member.split('='))))

@@ -11,14 +11,20 @@ var (
 	_ systems.Exclusive = (*System)(nil)
 	_ nemesis.Faulting  = (*System)(nil)
 
+	_ systems.Dependent   = (*cluster)(nil)
 	_ systems.Electing    = (*cluster)(nil)
 	_ systems.Machines    = (*cluster)(nil)
 	_ systems.Messaging   = (*cluster)(nil)
 	_ systems.Registering = (*cluster)(nil)
+	_ systems.Specialized = (*cluster)(nil)
 	_ systems.Transacting = (*cluster)(nil)
+	_ systems.Unsharded   = (*cluster)(nil)
 	_ systems.Warner      = (*cluster)(nil)
 
 	_ systems.Probing   = (*registers)(nil)
 	_ systems.Removable = (*registers)(nil)
 	_ systems.Routed    = (*registers)(nil)
+	_ systems.Sharded   = (*registers)(nil)
+
+	_ systems.Led = (*logs)(nil)
 )

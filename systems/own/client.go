@@ -207,6 +207,9 @@ func (c *client) invoke(ctx context.Context, op systems.Op) exchange {
 // address has changed, as a container's published port does when the container is
 // restarted, and if the client has to follow the leader to another node.
 func (c *client) Identity() string {
+	if _, routes := c.conn.(*router); routes { // whose own clients follow their nodes
+		return c.identity()
+	}
 	node := c.node
 	if c.scout != nil && !c.stays {
 		node = c.scout.guide(c.home)
@@ -435,6 +438,11 @@ func (r *registers) open(ctx context.Context, node, path string) (*client, error
 	}
 	if c.scout, err = r.scoutOf(ctx, path); err != nil {
 		return nil, err
+	}
+	if c.scout != nil && r.keyLeader != "" {
+		_ = c.conn.Close() // it was not used
+		c.conn = r.newRouter(node, path)
+		c.scout = nil
 	}
 	if c.scout != nil {
 		c.scout.join(node)

@@ -39,6 +39,9 @@ type cluster struct {
 	peerPorts  map[string]string     // the placeholders of the first process, for setup
 	writeScout atomic.Pointer[scout] // nil unless only the leader accepts writes
 	hangs      atomic.Int64          // how often the command leader did not end in time
+	claimants  claimants             // that it has printed
+	keyLeaders keyLeaders
+	sleepers   sleepers
 }
 
 // Start starts the nodes, and returns once they are set up and ready.
@@ -88,8 +91,8 @@ func (c *cluster) keepFile() error {
 	return errors.Join(os.MkdirAll(c.dir, 0o755), os.WriteFile(filepath.Join(c.dir, filepath.Base(c.path)), c.text, 0o644))
 }
 
-// Nodes lists the nodes in the order of the file.
-func (c *cluster) Nodes() []string { return c.names() }
+// Nodes lists the nodes in the order of the file, without those of the store.
+func (c *cluster) Nodes() []string { return c.members() }
 
 // hosts returns the processes or containers of the nodes. There are none if these run elsewhere.
 func (c *cluster) hosts() systems.Hosts {
@@ -123,9 +126,17 @@ func (c *cluster) Links() systems.Links {
 // Close heals what a command broke, and ends the nodes that were started.
 func (c *cluster) Close() error { return errors.Join(c.healNow(), c.hosts().Close()) }
 
-func (c *cluster) Kill(ctx context.Context, node string) error   { return c.hosts().Kill(ctx, node) }
-func (c *cluster) Pause(ctx context.Context, node string) error  { return c.hosts().Pause(ctx, node) }
-func (c *cluster) Resume(ctx context.Context, node string) error { return c.hosts().Resume(ctx, node) }
+func (c *cluster) Kill(ctx context.Context, node string) error { return c.hosts().Kill(ctx, node) }
+
+func (c *cluster) Pause(ctx context.Context, node string) error {
+	c.sleepers.set(node, time.Time{})
+	return c.hosts().Pause(ctx, node)
+}
+
+func (c *cluster) Resume(ctx context.Context, node string) error {
+	defer func() { c.sleepers.set(node, time.Now()) }()
+	return c.hosts().Resume(ctx, node)
+}
 
 // Start restarts a node and returns once it listens and is ready.
 func (c *cluster) Start(ctx context.Context, node string) error {

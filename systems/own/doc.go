@@ -21,6 +21,9 @@
 // preflight.go checks before the load that the client works as described. http_rules.go gives HTTP
 // answers their meaning, and doubtful.go notices errors that are reported as successes.
 //
+// roles.go gives nodes their roles. claims.go finds the newest of several nodes that claim to lead.
+// key_leader.go asks who leads a key, and router.go sends operations there.
+//
 // For the Redis client, an error means fail if Redis returns it before it changes anything, such as
 // READONLY. Other errors mean info. In the workload list-append, at least four clients write
 // concurrently, and append in every transaction. In the workload log, each client that polls reads

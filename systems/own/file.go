@@ -37,6 +37,9 @@ type file struct {
 	writes       []string // nodes
 	leader       string   // a node, or a command that prints one
 	leaderWrites bool     // writes: leader
+	keyLeader    string   // a command that prints the leader of a key
+	roles        map[systems.NodeRole]cast
+	serves       []string // roles
 	setup, ready string   // commands
 	inOrder      bool     // start: in-order
 	faults       []fault
@@ -131,6 +134,11 @@ var keys = map[string]func(*file, *yaml.Node) error{
 		}
 		return nil
 	},
+	"key-leader": func(f *file, n *yaml.Node) error {
+		return f.scalar(n, "a command that prints the leader of ${key}", &f.keyLeader)
+	},
+	"roles":  (*file).readRoles,
+	"serves": func(f *file, n *yaml.Node) error { return f.words(n, "a role", &f.serves) },
 	"leader": func(f *file, n *yaml.Node) error {
 		return f.scalar(n, "a node, or a command that prints one", &f.leader)
 	},

@@ -116,7 +116,7 @@ type scouting struct {
 // scoutOf returns the scout for a read path, or for writes if path is empty; nil if clients
 // stay at their nodes. Reads can only be the leader's if writes are.
 func (r *registers) scoutOf(ctx context.Context, path string) (*scout, error) {
-	nodes := r.names()
+	nodes := r.Nodes()
 	if path != "" {
 		if s, err := r.scoutOf(ctx, ""); s == nil {
 			return nil, err
@@ -140,7 +140,7 @@ func (r *registers) scoutOf(ctx context.Context, path string) (*scout, error) {
 	if found.err == nil || ctx.Err() == nil {
 		r.scouts[path] = found
 	}
-	if path == "" {
+	if path == "" && r.keyLeader == "" {
 		r.writeScout.Store(found.scout)
 	}
 	return found.scout, found.err
@@ -168,7 +168,9 @@ func (r *registers) survey(ctx context.Context, nodes []string, path string) (*s
 	for _, c := range clients {
 		wait.Go(func() {
 			defer c.Close()
-			s.watch(ctx, c)
+			if r.keyLeader == "" { // otherwise it would only find the leader of its own key
+				s.watch(ctx, c)
+			}
 		})
 	}
 	return s, nil

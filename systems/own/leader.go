@@ -1,16 +1,18 @@
 package own
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 )
 
-// Elects reports whether Leader can ever return another node.
-func (c *cluster) Elects() bool { return !c.leaderless() && !slices.Contains(c.Nodes(), c.leader) }
+// Elects reports whether another node can be seen to lead the cluster, or a key.
+func (c *cluster) Elects() bool {
+	return c.keyLeader != "" || (!c.leaderless() && !slices.Contains(c.Nodes(), c.leader))
+}
 
 // Leader returns the node that the file names, else the one that last began to accept writes if
 // not all do, else the one that the file's command prints.
@@ -30,7 +32,7 @@ func (c *cluster) Leader(ctx context.Context) (string, error) {
 		return "", errors.New("the leader is not known")
 	}
 	began := time.Now()
-	out, err := c.execute(ctx, c.leader, c.clientValues("", "", c.address, c.proxy), commandTime)
+	node, err := c.askWhoLeads(ctx, c.leader, c.clientValues("", "", c.address, c.proxy), &c.claimants)
 	if errors.Is(err, context.DeadlineExceeded) && time.Since(began) >= hangTime {
 		c.hangs.Add(1)
 		return "", errors.New(c.leaderHangs())
@@ -38,11 +40,19 @@ func (c *cluster) Leader(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("leader: %w", err)
 	}
-	name := strings.TrimSpace(out)
-	if !slices.Contains(c.Nodes(), name) {
-		return "", fmt.Errorf("leader: expected the name of a node, found %q", name)
+	return node, nil
+}
+
+// askWhoLeads runs a command, and returns the newest of the claimants that it prints. Its exit status
+// then does not matter: a loop over the nodes fails whenever the last of them does not lead.
+func (c *cluster) askWhoLeads(ctx context.Context, command string, values map[string]string, known *claimants) (string, error) {
+	asked := time.Now()
+	out, failed := c.execute(ctx, command, values, commandTime)
+	claims, err := parseClaims(out, c.Nodes())
+	if err != nil {
+		return "", cmp.Or(failed, errors.New(secretsOf(command).hide(err.Error())))
 	}
-	return name, nil
+	return known.newest(claims, asked, c.sleepers.after(asked))
 }
 
 // hangTime is how long the command leader must have run before it was ended, to count as hanging.

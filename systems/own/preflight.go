@@ -82,6 +82,9 @@ func (r *registers) Preflight(ctx context.Context, o Preflight) error {
 			return err
 		}
 	}
+	if err := p.findKeyLeader(ctx); err != nil {
+		return err
+	}
 	if r.model == "log" {
 		return p.repeat(ctx, 0, func() error { return p.pollOn(ctx, paths[0].Name) })
 	}

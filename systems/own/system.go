@@ -77,7 +77,8 @@ func (s *System) Describe() systems.Description {
 	}
 	var workloads []systems.Workload
 	for _, w := range offered {
-		workloads = append(workloads, systems.Workload{Name: w.name, Model: w.model, Paths: s.reads, Writers: s.writes})
+		followed := s.keyLeader != "" && w.model != "list-append" // whose keys come and go
+		workloads = append(workloads, systems.Workload{Name: w.name, Model: w.model, Paths: s.reads, Writers: s.writes, KeyLeaders: followed})
 	}
 	return systems.Description{
 		Name:  s.name,
@@ -121,6 +122,9 @@ func (s *System) Check(systems.Place) error {
 			return s.fail(s.line["writes"], "no node %q: expected %s", w, systems.Either(names))
 		}
 	}
+	if err := s.checkRoles(); err != nil {
+		return err
+	}
 	nowhere := func(string) string { return "" }
 	for _, n := range s.nodes {
 		if _, err := fill(n.command, s.nodeValues(n.name, "", nowhere, func(string, int) int { return 0 })); err != nil {
@@ -131,6 +135,9 @@ func (s *System) Check(systems.Place) error {
 		if _, err := fill(c[1], s.clientValues("", "", nowhere, "")); err != nil {
 			return s.fail(s.line[c[0]], "%v", err)
 		}
+	}
+	if _, err := fill(s.keyLeader, s.keyValues("", nowhere, "")); err != nil {
+		return s.fail(s.line["key-leader"], "%v", err)
 	}
 	if _, err := fill(s.setup, s.setupValues(nowhere, nil)); err != nil {
 		return s.fail(s.line["setup"], "%v", err)
@@ -179,7 +186,8 @@ func (s *System) Find(ctx context.Context, _ systems.Place) error {
 // Shape returns the shape of the cluster. Its links can be broken if a node is told
 // how to reach another one.
 func (s *System) Shape(systems.Place) systems.Shape {
-	shape := systems.Shape{Nodes: len(s.nodes), Foreign: s.foreign, Leaderless: s.leaderless()}
+	shape := systems.Shape{Nodes: len(s.members()), Foreign: s.foreign, Leaderless: s.leaderless()}
+	s.addRoles(&shape)
 	switch {
 	case s.contained():
 		shape.Links = systems.CutAndSlowed
@@ -213,8 +221,8 @@ func (f *file) namesPeer(command string) bool {
 	})
 }
 
-// leaderless reports whether the file gives no way to find the leader.
-func (f *file) leaderless() bool { return f.leader == "" && !f.leaderWrites }
+// leaderless reports whether the file gives no way to find the leader of the cluster.
+func (f *file) leaderless() bool { return f.leader == "" && (!f.leaderWrites || f.keyLeader != "") }
 
 // names lists the names of the nodes.
 func (f *file) names() (names []string) {

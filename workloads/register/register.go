@@ -173,6 +173,7 @@ func (w *Workload) finalPaths() []string {
 // Load sends operations until stop is closed. When ctx is done it abandons those in
 // progress.
 func (w *Workload) Load(ctx context.Context, stop <-chan struct{}) {
+	defer w.followLeaders()()
 	w.load.Run(ctx, stop, w.agents)
 }
 

@@ -1,0 +1,118 @@
+package own
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"sync"
+	"time"
+
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// mostQuestions is how many commands key-leader run at once for a look at all keys.
+const mostQuestions = 8
+
+// keyLeaders is what the command key-leader has said.
+type keyLeaders struct {
+	mu    sync.Mutex
+	byKey map[string]*keyLeader
+}
+
+type keyLeader struct {
+	claimants claimants
+	node      string    // the last one that was named
+	asked     time.Time // for the last time
+}
+
+// keyValues returns the placeholders of the command key-leader.
+func (f *file) keyValues(key string, address func(node string) string, proxy string) map[string]string {
+	values := f.clientValues("", "", address, proxy)
+	values["key"] = key
+	return values
+}
+
+// entry must be called with the lock held.
+func (l *keyLeaders) entry(key string) *keyLeader {
+	if l.byKey == nil {
+		l.byKey = map[string]*keyLeader{}
+	}
+	if l.byKey[key] == nil {
+		l.byKey[key] = new(keyLeader)
+	}
+	return l.byKey[key]
+}
+
+// known returns the last known leader of a key, or "", and how long ago it was asked for.
+func (l *keyLeaders) known(key string) (node string, age time.Duration) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	e := l.entry(key)
+	return e.node, time.Since(e.asked)
+}
+
+// askForKey runs the command key-leader.
+func (c *cluster) askForKey(ctx context.Context, key string) (string, error) {
+	l := &c.keyLeaders
+	l.mu.Lock()
+	e := l.entry(key)
+	e.asked = time.Now()
+	l.mu.Unlock()
+	node, err := c.askWhoLeads(ctx, c.keyLeader, c.keyValues(key, c.address, c.proxy), &e.claimants)
+	if err != nil {
+		return "", fmt.Errorf("%s:%d: key-leader: %w", c.path, c.line["key-leader"], err)
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	e.node = node
+	return node, nil
+}
+
+// LeadersOf implements systems.Sharded. If there is no time for all keys, chance decides which are
+// asked for.
+func (r *registers) LeadersOf(ctx context.Context, keys []string) ([]string, error) {
+	if r.keyLeader == "" {
+		return nil, errors.ErrUnsupported
+	}
+	leaders := make([]string, len(keys))
+	room := make(chan struct{}, mostQuestions)
+	var wait sync.WaitGroup
+	for _, i := range rand.Perm(len(keys)) {
+		room <- struct{}{}
+		wait.Go(func() {
+			defer func() { <-room }()
+			if ctx.Err() == nil {
+				leaders[i], _ = r.askForKey(ctx, r.prefix+keys[i]) // a key may have none
+			}
+		})
+	}
+	wait.Wait()
+	return leaders, nil
+}
+
+// Leaders implements systems.Led.
+func (l *logs) Leaders(ctx context.Context) ([]string, error) {
+	keys := make([]string, l.count)
+	for i := range keys {
+		keys[i] = logName(i)
+	}
+	return l.LeadersOf(ctx, keys)
+}
+
+// findKeyLeader checks that the command key-leader, if there is one, knows a key that was written.
+func (p *preflight) findKeyLeader(ctx context.Context) error {
+	if p.keyLeader == "" {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, arriveTime)
+	defer cancel()
+	var last error
+	return systems.Await(ctx, p.cluster, "the leader of a key", func() error {
+		_, err := p.askForKey(ctx, p.prefix+p.shown)
+		if err == nil || last == nil || ctx.Err() == nil { // a try that was cut short explains nothing
+			last = err
+		}
+		return last
+	})
+}

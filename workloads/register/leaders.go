@@ -1,0 +1,24 @@
+package register
+
+import (
+	"context"
+
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/workloads"
+)
+
+// followLeaders records who leads each register, if they have leaders of their own.
+func (w *Workload) followLeaders() (end func()) {
+	sharded, ok := w.system.(systems.Sharded)
+	if !ok {
+		return func() {}
+	}
+	names := make([]string, w.options.Keys)
+	keys := make([]histories.Value, len(names))
+	for i := range keys {
+		names[i] = workloads.KeyName(i)
+		keys[i] = histories.String(names[i])
+	}
+	return workloads.FollowLeaders(w.load.Recorder, keys, func(ctx context.Context) ([]string, error) { return sharded.LeadersOf(ctx, names) })
+}
