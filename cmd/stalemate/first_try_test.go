@@ -30,6 +30,7 @@ func TestTheFirstTry(t *testing.T) {
 		{name: "a slip in value", file: "value-path", edit: []string{".${key}", ".value"}, commands: []command{
 			{"run x.yaml --try", exitFailed, `x.yaml:5: client.value: what was written is at ".${key}"`},
 			{"run x.yaml", exitFailed, "--skip-preflight"},
+			{"hunt x.yaml", exitFailed, "client.value"},
 			{"run x.yaml --skip-preflight", exitViolated, "FAIL"},
 		}},
 		{name: "errors in 200", file: "error-in-200", quick: true, commands: []command{
@@ -41,7 +42,12 @@ func TestTheFirstTry(t *testing.T) {
 			commands: []command{{"run x.yaml", exitHolds, "PASS"}}},
 		{name: "a write by GET", file: "write-by-get", commands: []command{{"run x.yaml", exitHolds, "PASS"}}},
 		{name: "the client of init", file: "init-client-503", commands: []command{{"init python", exitHolds, ""}, {"run x.yaml", exitHolds, "PASS"}}},
-		{name: "a panic", file: "dies-at-first-write", quick: true, commands: []command{{"run x.yaml", exitFailed, "panic: Invalid nodeID 0"}}},
+		{name: "a panic", file: "dies-at-first-write", quick: true, commands: []command{
+			{"run x.yaml", exitFailed, "panic: Invalid nodeID 0"},
+			{"hunt x.yaml --repeat 0 --parallel 1", exitUndecided, "CRASHED: 1 finding in 3 trials"},
+		}},
+		{name: "two claim to lead", file: "two-claim-to-lead", edit: []string{" | head -1", ""},
+			commands: []command{{"run x.yaml", exitHolds, "isolate-leader n1, isolate-leader n2"}}},
 		{name: "an empty folder", file: "dir-not-empty", quick: true, commands: []command{{"run x.yaml --try", exitHolds, "200 OK 7"}}},
 	} {
 		t.Run(test.name, func(t *testing.T) {

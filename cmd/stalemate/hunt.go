@@ -100,7 +100,7 @@ func newHuntOf(x experiment.Experiment, target string) *cobra.Command {
 	f.IntVar(&h.Repeat, "repeat", 10, "how often to repeat each shrunk failure")
 	f.StringVar(&h.Faults, "faults", "", `faults to choose from, separated by commas; see "stalemate help faults" (default: all that the servers should survive)`)
 	f.IntVar(&h.Parallel, "parallel", 0, "how many trials run side by side (default: as many as the machine has room for)")
-	f.BoolVar(&h.StopOnViolation, "stop-on-violation", false, "stop searching at the first new broken promise or crash")
+	f.BoolVar(&h.StopOnViolation, "stop-on-violation", false, "stop searching at the first new finding")
 	f.Int64Var(&h.Seed, "seed", 0, "seed for the trials (default: random)")
 	f.StringVar(&h.Dir, "out", "", "`folder` of the hunt (default: hunts/SYSTEM, with the version and the shard)")
 	shard := f.String("shard", "0/1", "share of the trials to run on this machine, as i/n; 0/4 is the first of four")
@@ -223,6 +223,12 @@ func announceHunt(c *cobra.Command, s *hunt.State, failed error, whole, asJSON b
 	}
 	if len(all) > 0 {
 		warnOfGaps(all[0], s)
+	}
+	for _, f := range s.Findings {
+		if f.Unchecked {
+			code = worse(code, exitUndecided)
+			all = append(all, &reported{Result: judge.Failed(c.CommandPath(), errors.New(f.String()))})
+		}
 	}
 	if failed == nil && all == nil {
 		failed = errors.New("no trial has a result")

@@ -14,8 +14,9 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// A hunt first covers each kind of fault against the leaders and against all nodes. After that each
-// trial explores a few kinds, so that they meet each other often, and prefers moves that are new.
+// A hunt first covers each kind of fault against the leaders and against all nodes, and then each
+// interruption. After that each trial explores a few kinds, so that they meet each other often, and
+// prefers moves that are new.
 
 // candidates is of how many moves the one is taken that was tried least.
 const candidates = 3
@@ -50,6 +51,9 @@ func (d *drawer) findFaults(x experiment.Experiment, shape systems.Shape, list s
 		if f.Role() == systems.Controller && f.PlainTarget() == nemesis.AtLeader { // another name of the leader
 			return true
 		}
+		if shape.Roles.Of(f.Role()) == 1 && wide(f) { // another name of its only node
+			return true
+		}
 		return f.OnRequest() || (!d.disks && f.Hardware() != 0)
 	})
 	if list != "" {
@@ -67,6 +71,7 @@ func (d *drawer) findFaults(x experiment.Experiment, shape systems.Shape, list s
 // schedule draws moves up to a size. It ends when writes succeed again.
 func (d *drawer) schedule(limit size) (lines []Fault) {
 	uncovered := d.uncovered()
+	interruptions := d.interruptions()
 	var kinds []func() []Fault
 	crashes := wanted(d.possible, crashesMost)
 	for n, last := 0, limit.moves == 0; !last; n++ {
@@ -80,14 +85,20 @@ func (d *drawer) schedule(limit size) (lines []Fault) {
 			move = d.lastStanding()
 		case n < len(uncovered):
 			move = d.cover(uncovered[n])
+		case n < len(uncovered)+len(interruptions):
+			move = d.shortChain(interruptions[n-len(uncovered)])
 		case last && len(crashes) > 0 && d.rng.IntN(3) == 0: // shows what the trial has left on the disks
 			move = d.single(d.weighted(crashes))
 		default:
 			move = d.newest(pick(d.rng, kinds))
 		}
-		lines = append(lines, shifted(move, end(lines)+d.time(0.1, 0.8))...)
+		at := end(lines) + d.time(0.1, 0.8)
+		if n > 0 {
+			lines = append(lines, d.await(at, nemesis.Recovered))
+		}
+		lines = append(lines, shifted(move, at)...)
 	}
-	return append(lines, d.await(end(lines)+step, nemesis.Written))
+	return append(lines, d.await(end(lines)+step, nemesis.Recovered))
 }
 
 // uncovered returns the faults that are still to be covered. The families take turns, and in each the
@@ -171,8 +182,13 @@ func (d *drawer) choosePool() {
 }
 
 // wanted returns the faults that pass a test.
-func wanted(faults []nemesis.Fault, test func(nemesis.Fault) bool) []nemesis.Fault {
-	return slices.DeleteFunc(slices.Clone(faults), func(f nemesis.Fault) bool { return !test(f) })
+func wanted(faults []nemesis.Fault, test func(nemesis.Fault) bool) (some []nemesis.Fault) {
+	for _, f := range faults {
+		if test(f) {
+			some = append(some, f)
+		}
+	}
+	return some
 }
 
 func (d *drawer) deposers() []nemesis.Fault { return wanted(d.pool, nemesis.Fault.Deposes) }

@@ -65,6 +65,9 @@ func (h *Hunt) draw(ctx context.Context, seed int64, n int, limit size, anyLoad 
 		if h.Faults == "" {
 			d.sparePower(workloadOf(x).Unsynced)
 		}
+		if len(h.blamed) > 0 && rng.IntN(2) == 0 {
+			d.avoid(h.blamed)
+		}
 		if len(d.possible) > 0 {
 			t.Faults = d.schedule(limit)
 			return t, nil

@@ -20,7 +20,11 @@ import (
 func proof(run *runs.Run, v *checker.Verdict, r *policy.Ruling) string {
 	var text strings.Builder
 	_ = reports.Text(&text, "the run", r.Applied(v), reports.TextOptions{Width: 100}) // a Builder does not fail
-	return section("Versions", pairs(run.Info.Versions)) + section("Settings", pairs(run.Info.Settings)) + section("Proof", text.String())
+	return circumstances(run) + section("Proof", text.String())
+}
+
+func circumstances(run *runs.Run) string {
+	return section("Versions", pairs(run.Info.Versions)) + section("Settings", pairs(run.Info.Settings))
 }
 
 // moment returns when the first proof of a symptom was complete, or 0.

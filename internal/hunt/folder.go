@@ -108,6 +108,11 @@ func (s *State) save() error {
 		err = errors.Join(err, os.MkdirAll(dir, 0o777),
 			update(dir, experiment.ScheduleFile, f.Trial.schedule()),
 			update(dir, reportFile, s.report(f)))
+		for _, v := range f.Variants { // which may have been a finding
+			if v.name() != "" && !slices.ContainsFunc(s.Findings, func(g *Finding) bool { return g.name() == v.name() }) {
+				err = errors.Join(err, os.RemoveAll(filepath.Join(s.dir, findingsDir, v.name())))
+			}
+		}
 	}
 	entries, _ := os.ReadDir(s.runDir(""))
 	for _, e := range entries {
@@ -183,19 +188,18 @@ func (s *State) merge(shard *State, rename func(string) string) {
 	}
 	for _, f := range shard.Findings {
 		f.Run = rename(f.Run)
-		old := s.finding(f.Symptom)
-		if old == nil {
-			s.Findings = append(s.Findings, f)
-			continue
+		for i, v := range f.Variants {
+			f.Variants[i].Run = rename(v.Run)
 		}
-		seen := old.Seen + f.Seen
+		old := s.add(f)
 		better := f.Failures > 0
 		if better == (old.Failures > 0) {
 			better = f.Trial.faults() < old.Trial.faults()
 		}
-		if better && slices.Equal(f.Paths, old.Paths) {
+		if better && old.like(f.Symptom) && old.sameCulprit(f.Symptom) && slices.Equal(f.Paths, old.Paths) {
+			f.Seen = old.Seen
+			f.Variants = old.Variants
 			*old = *f
 		}
-		old.Seen = seen
 	}
 }

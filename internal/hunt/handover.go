@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/nemesis"
 )
 
@@ -20,7 +19,7 @@ func (d *drawer) relay() []Fault {
 	})
 	move, at := []Fault{d.opening()}, d.time(0.2, 1)
 	// The more nodes there are, the more are disturbed, so that the successor is likely to be among them.
-	for left := min(len(between), (d.settings.Shape.Nodes-1)/2); left > 0; left-- {
+	for left := min(len(between), (d.peers()-1)/2); left > 0; left-- {
 		f := pick(d.rng, between)
 		length, pause := d.time(0.05, 0.4), step // the next fault waits for the restart
 		if !recovers(f) {
@@ -65,7 +64,7 @@ const slowDisk = "slow-disk"
 
 // followers returns the roles of the followers in random order.
 func (d *drawer) followers() (roles []string) {
-	for _, i := range d.rng.Perm(d.settings.Shape.Nodes - 1) {
+	for _, i := range d.rng.Perm(d.peers() - 1) {
 		roles = append(roles, fmt.Sprint("follower-", 1+i))
 	}
 	return roles
@@ -73,11 +72,16 @@ func (d *drawer) followers() (roles []string) {
 
 // absences returns the faults that take a named follower away, and let it return with its data.
 func (d *drawer) absences() []nemesis.Fault {
-	if !d.failsOver() || d.settings.Shape.Nodes < 3 {
+	if d.settings.Shape.Leaderless || d.peers() < 3 {
 		return nil
 	}
-	return wanted(d.possible, func(f nemesis.Fault) bool {
-		return f.Target() == nemesis.AtNode && !d.alone(f) && !f.Traits().Any(histories.Wipes|histories.Tears) &&
-			f.Traits().Any(histories.Kills|histories.Pauses|histories.Cuts)
-	})
+	return d.stoppers(nemesis.AtNode)
+}
+
+// peers returns the number of the leader and its followers.
+func (d *drawer) peers() int {
+	if d.settings.Shape.BrokerLeads {
+		return d.settings.Shape.Roles.Brokers
+	}
+	return d.settings.Shape.Nodes
 }

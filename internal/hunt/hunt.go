@@ -34,7 +34,7 @@ type Hunt struct {
 	CheckTimeout   time.Duration // of each trial
 	// Parallel is how many trials run side by side; 0 for as many as the machine has room for.
 	Parallel int
-	// StopOnViolation ends the search at the first finding that is new and certain.
+	// StopOnViolation ends the search at the first finding that is new.
 	StopOnViolation bool
 	Say             func(format string, a ...any)
 	// Hold is given each cluster that has started. release is called when its trial has ended.
@@ -46,9 +46,11 @@ type Hunt struct {
 	containers *systems.Shape // of the user, once they were seen
 	stores     atomic.Int64   // folders of trials so far
 	pace       pace
+	stalls     stalls
 	// tried counts the moves so far. useful and spoilt count the trials with each flag that had a result, and
 	// that had none.
 	tried, useful, spoilt counts
+	blamed                counts // see blame
 	// Tests replace these.
 	play func(ctx context.Context, t Trial, patient bool) (outcome, error)
 	now  func() time.Time

@@ -9,6 +9,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/systems/own"
 )
 
 const (
@@ -29,6 +30,9 @@ var writeOnce = []Flag{{"write-once", "true"}, {"keys", "300"}, {"rate", "80"}}
 func (h *Hunt) chooseLoad(rng *rand.Rand, x experiment.Experiment, chosen []systems.Choice) (flags []Flag) {
 	usual := experiment.New(x.System)
 	open := func(f Flag) bool {
+		if _, inFile := x.System.(*own.System); inFile && f.Name == "keys" && workloadOf(x).KeyLeaders {
+			return false // a command runs for each key
+		}
 		now, ok := setting(&x, f.Name)
 		before, _ := setting(&usual, f.Name)
 		return ok && now.String() == before.String() && !h.given(f) && (h.useful[f.String()] > 0 || h.spoilt[f.String()] < mostSpoilt) &&

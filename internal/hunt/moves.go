@@ -37,11 +37,21 @@ func (d *drawer) kindsOfMoves() []func() []Fault {
 	if crashes := wanted(d.pool, crashesMost); len(crashes) > 0 {
 		kinds = append(kinds, func() []Fault { return d.blackouts(crashes) })
 	}
+	if d.failsOver() && slices.ContainsFunc(d.possible, func(f nemesis.Fault) bool { return f.Deposes() && d.overlaps(f) }) {
+		chains := len(kinds) / 2
+		if d.settings.Shape.BrokerLeads || d.settings.Shape.KeyLeaders { // the other moves are made for leaders that their peers elect
+			chains = 2 * len(kinds)
+		}
+		kinds = append(kinds, slices.Repeat([]func() []Fault{d.chain}, chains)...)
+	}
 	return kinds
 }
 
 // failsOver reports whether another node can be seen to take the leader's place.
-func (d *drawer) failsOver() bool { return d.settings.Shape.Nodes > 1 && !d.settings.Shape.Leaderless }
+func (d *drawer) failsOver() bool {
+	shape := d.settings.Shape
+	return shape.Nodes > 1 && (!shape.Leaderless || shape.KeyLeaders)
+}
 
 // time returns a time between two multiples of a failover.
 func (d *drawer) time(from, to float64) time.Duration {
@@ -103,7 +113,7 @@ func (d *drawer) cascade() []Fault {
 			move[before].For = at - move[before].At
 		}
 		state := nemesis.FailedOver
-		if left > 1 && d.rng.IntN(3) == 0 {
+		if left > 1 && d.rng.IntN(3) == 0 && !d.settings.Shape.Leaderless {
 			state = nemesis.Elected
 		}
 		move = append(move, d.await(at, state))

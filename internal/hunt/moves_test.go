@@ -15,8 +15,12 @@ import (
 // drawsAll draws a move many times for three ZooKeeper servers, and wants each pattern to match some schedule.
 func drawsAll(t *testing.T, faults string, disks bool, move func(*drawer) []Fault, patterns ...string) {
 	t.Helper()
+	drawsAllIn(t, experiment.New(experiment.Named("zookeeper")), faults, disks, move, patterns...)
+}
+
+func drawsAllIn(t *testing.T, x experiment.Experiment, faults string, disks bool, move func(*drawer) []Fault, patterns ...string) {
+	t.Helper()
 	d := drawer{rng: workloads.Rand(1, ""), failover: time.Second, writeLimit: time.Second, disks: disks}
-	x := experiment.New(experiment.Named("zookeeper"))
 	must(t, d.findFaults(x, systems.ShapeIn(x.System, x.Place), faults, func(string) bool { return false }))
 	d.pool = d.possible
 	missing := map[string]*regexp.Regexp{}
@@ -64,4 +68,17 @@ func TestTheLeaderFallsWhileWritesHaveOneOtherCopy(t *testing.T) {
 func TestASuccessorIsStoppedAndTheNextLeaderHitAtItsFirstWrite(t *testing.T) {
 	drawsAll(t, "isolate,pause", false, (*drawer).interregnum,
 		`isolate-leader\n.*pause-node on follower-1 election.*\n.*await write\n.*pause-leader\n$`)
+}
+
+func TestChainsCombineRolesMomentsAndSpans(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("syncs are seen on Linux only")
+	}
+	x, err := experiment.ReadFile("../planted/isr.yaml")
+	must(t, err)
+	drawsAllIn(t, x, "", true, (*drawer).chain,
+		`-leader\n.*kill-controller on controller fsync \* #1`,
+		`hold-connections-controller\n(.*\n)*.*-leader\n(.*\n)*.*-leader\n`,
+		`-leader\n(.*\n)?.*-node on follower fsync`,
+		`lose-brokers-leader\n`, `lose-controllers-leader\n`)
 }

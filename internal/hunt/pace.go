@@ -74,12 +74,17 @@ func (p *pace) failover(usual systems.Usual) time.Duration {
 	return max(10*step, time.Duration(share*float64(usual.FaultFor)).Round(step))
 }
 
+// writeLimit returns how long a system with these defaults may take until it accepts writes again.
+func writeLimit(usual systems.Usual) time.Duration {
+	return 2 * (max(usual.FaultFor, usual.Takeover) + usual.Healthy)
+}
+
 // setTimes gives a drawer the times of the system.
 func (p *pace) setTimes(d *drawer, usual systems.Usual) {
 	d.failover = p.failover(usual)
 	d.longest = usual.FaultFor
 	d.electionLimit = max(usual.FaultFor, usual.Takeover)
-	d.writeLimit = 2 * (d.electionLimit + usual.Healthy)
+	d.writeLimit = writeLimit(usual)
 	if p.failovers != nil {
 		d.electionLimit = 5 * d.failover
 	}

@@ -17,19 +17,27 @@ import (
 	"github.com/stalemate-io/stalemate/internal/serverlog"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/places"
+	"github.com/stalemate-io/stalemate/runs"
+	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/systems/own"
+	"github.com/stalemate-io/stalemate/workloads"
 )
 
 // outcome is the result of a trial.
 type outcome struct {
-	store    string // a folder of its own
-	dir      string // of the run in it, if there is one
-	result   string // passed, partly, undecided, failed or found
-	why      string
-	symptoms []Symptom
-	played   []Fault
-	length   []Flag // the flag that sets the length of the run, if it needs one
-	covered  Coverage
-	evidence func(Symptom) (markdown string, moment time.Duration, suspects []Fault)
+	store     string // a folder of its own
+	dir       string // of the run in it, if there is one
+	result    string // passed, partly, undecided, failed or found
+	why       string
+	symptoms  []Symptom
+	played    []Fault
+	mistaken  bool   // the preflight found a mistake in the experiment file
+	stalled   bool   // it ended because no write succeeded after the last move that it played
+	stuck     bool   // nor can a short timeout of the clients be why
+	unchecked bool   // a node crashed, and left no history that could be checked
+	length    []Flag // the flag that sets the length of the run, if it needs one
+	covered   Coverage
+	evidence  func(Symptom) (markdown string, moment time.Duration, suspects []Fault)
 	// See measure.
 	failovers []float64
 	faulty    time.Duration
@@ -47,12 +55,11 @@ const (
 	found     = "with a finding"
 )
 
-const (
-	// shortTail is how long clients go on after the last fault, twice, once writes succeed again.
-	shortTail = 200 * time.Millisecond
-	// patience is how many times as long a patient trial waits for the nodes to recover.
-	patience = 3
-)
+// shortTail is how long clients go on after the last fault, twice, once writes succeed again.
+const shortTail = 200 * time.Millisecond
+
+// margin returns how long a run of a fixed length lasts, besides its faults.
+func margin(usual systems.Usual) time.Duration { return 2*usual.Healthy + 5*time.Second }
 
 // run runs a trial on a new cluster. An error means that no other trial would do better.
 func (h *Hunt) run(ctx context.Context, t Trial, patient bool) (o outcome, err error) {
@@ -67,9 +74,13 @@ func (h *Hunt) run(ctx context.Context, t Trial, patient bool) (o outcome, err e
 		return o, err
 	}
 	usual := x.System.Describe().Usual
+	usualTimeout := experiment.New(x.System).Timeout
+	stall, done := h.stalls.follow(x.Settle, patient)
+	defer done()
 	if patient {
-		t = Trial{Faults: append(t.lines(), Fault{end(t.lines()) + step, x.Settle, nemesis.Written.Await()})}
-		x.Settle, x.Timeout = patience*x.Settle, max(x.Timeout, experiment.New(x.System).Timeout)
+		t = Trial{Faults: endingInRecovery(t, writeLimit(usual))}
+		x.Settle *= patience
+		x.Timeout = max(x.Timeout, usualTimeout)
 	} else if n := len(t.Faults); n > 0 && t.Faults[n-1].awaits() { // writes succeed again, so clients need not go on
 		x.Healthy = min(usual.Healthy, shortTail)
 	}
@@ -79,35 +90,65 @@ func (h *Hunt) run(ctx context.Context, t Trial, patient bool) (o outcome, err e
 			return o, err
 		}
 	}
-	if len(t.Faults) > 0 && x.Load == usual.Load {
+	// The command run fits its length to a schedule, unless an experiment file sets one.
+	fits := len(t.Faults) > 0 && x.Load == usual.Load
+	length := end(t.lines())
+	x.Load = margin(usual)
+	if len(t.Faults) > 0 {
+		x.Load = usual.Load
 		x.FitLoad()
-	} else {
-		x.Load = (end(t.lines())*3/2 + 2*usual.Healthy + 5*time.Second).Round(time.Second)
-		o.length = []Flag{{"time", x.Load.String()}}
 	}
 	release := func() {}
 	leftOut := counts{}
+	started := false
 	r, failure := experiment.Run(ctx, x, experiment.Watch{
-		Started: func(c io.Closer) { release = h.Hold(c) },
-		Skipped: func(_ nemesis.Step, why error) { leftOut[reason(why)]++ },
+		Fault:   stall.faultsChanged,
+		Load:    func(elapsed, _ time.Duration, _ workloads.Counts) { length = max(length, elapsed) },
+		Overdue: stall.overdue,
+		Started: func(c io.Closer) {
+			release = h.Hold(c)
+			started = true
+		},
+		Skipped: func(_ nemesis.Step, why error) {
+			leftOut[reason(why)]++
+			o.stalled = errors.Is(why, nemesis.ErrNotRecovered)
+		},
 	})
 	release()
+	if !fits {
+		o.length = []Flag{{"time", (length*5/4 + margin(usual)).Round(time.Second).String()}}
+	}
 	if r.Run == nil {
 		return o, failure
 	}
 	ctx = context.WithoutCancel(ctx)
 	o.dir = r.Run.Dir
+	schedule, _ := os.ReadFile(r.Run.Path(experiment.ScheduleFile)) // a run without faults has none
+	o.played = t.playedFaults(schedule, settingsOf(x))
 	v := r.Verdict
 	options := checker.Options{Timeout: h.CheckTimeout}
 	if failure != nil {
+		if m, ok := errors.AsType[*own.PreflightError](failure); ok && r.Run.Info.Crashes == nil {
+			o.mistaken = !m.Unserved
+		}
 		o.result, o.why = failed, cmp.Or(r.Run.Info.Error, failure.Error()) // the latter names the folder, which is about to move
 		if v, err = experiment.Judge(ctx, r.Run, options); err != nil {
-			return o, nil // nothing was recorded
+			if started { // until then, a wrong command is more likely than a bug
+				o.addCrashes(r.Run)
+			}
+			return o, nil
 		}
 	}
 	ruling := judge.Rule(ctx, judge.OfRun(r.Run), v, judge.Options{Check: options, Policy: h.Policy, Now: time.Now()}).Ruling
 	_, died := errors.AsType[*places.DiedError](failure)
 	o.symptoms = Symptoms(h.Target, v, ruling, died && !errors.Is(failure, places.ErrPortTaken))
+	if o.stalled && o.symptoms == nil {
+		o.symptoms = []Symptom{{What: noRecovery}}
+	}
+	if o.stalled {
+		history, err := r.Run.History()
+		o.stuck = x.Timeout >= usualTimeout || (err == nil && !timedOut(history, x.Timeout))
+	}
 	switch {
 	case o.symptoms != nil:
 		o.result = found
@@ -120,8 +161,6 @@ func (h *Hunt) run(ctx context.Context, t Trial, patient bool) (o outcome, err e
 		o.result = undecided
 		o.why = v.Reason
 	}
-	schedule, _ := os.ReadFile(r.Run.Path(experiment.ScheduleFile)) // a run without faults has none
-	o.played = t.playedFaults(schedule, settingsOf(x))
 	o.covered = Coverage{Operations: v.Operations, Events: v.Tested.Activity, Faults: counts{}, LeftOut: leftOut, Untested: gapsOf(v)}
 	o.failovers, o.faulty = measure(v.Tested.Faults, v.Leaders, usual)
 	catalog := nemesis.Catalog(settingsOf(x))
@@ -143,6 +182,23 @@ func (h *Hunt) run(ctx context.Context, t Trial, patient bool) (o outcome, err e
 		return proof(r.Run, v, ruling) + logs, at, suspects(o.played, v.Tested.Faults, at, settingsOf(x))
 	}
 	return o, nil
+}
+
+// addCrashes makes findings of the crashes of a run that has no verdict.
+func (o *outcome) addCrashes(run *runs.Run) {
+	var crashed []checker.Crash
+	for _, c := range run.Info.Crashes {
+		crashed = append(crashed, checker.Crash(c))
+	}
+	if crashed == nil {
+		return
+	}
+	o.symptoms = symptomsOfCrashes(crashed, nil)
+	o.result = found
+	o.unchecked = true
+	text := circumstances(run) + section("The run left nothing to check", o.why)
+	faults := slices.DeleteFunc(slices.Clone(o.played), Fault.awaits)
+	o.evidence = func(Symptom) (string, time.Duration, []Fault) { return text, 0, faults }
 }
 
 // reason returns why a fault was left out, without what each node answered, so that reasons can be counted.

@@ -141,6 +141,10 @@ func (s *State) Summary(style reports.TextOptions) string {
 		}
 		dir := s.findingDir(f)
 		fmt.Fprintf(&b, "  report  %s\n  run     %s\n  play    %s\n", filepath.Join(dir, reportFile), s.runDir(f.Run), s.command(f, dir))
+		for _, v := range f.Variants {
+			say("%v", v)
+			fmt.Fprintf(&b, "  run     %s\n", s.runDir(v.Run))
+		}
 	}
 	b.WriteString("\n")
 	say("Trials: %v; %s checked.", c.Trials, count(c.Operations, "operation"))

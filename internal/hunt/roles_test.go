@@ -25,7 +25,7 @@ func TestAHuntOfKafkaAimsAtRolesAndKeys(t *testing.T) {
 		}
 		all.WriteString(trial.schedule())
 	}
-	for _, target := range []string{"-key-leader", "-broker", "-store-leader", "-controller-majority"} {
+	for _, target := range []string{"-key-leader", "-broker", "-store-leader", "-controller"} {
 		if !strings.Contains(all.String(), target) {
 			t.Errorf("no fault ends with %s", target)
 		}

@@ -3,6 +3,7 @@ package hunt
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -27,12 +28,13 @@ type job struct {
 // searcher runs trials side by side, and notes their results one at a time.
 type searcher struct {
 	*Hunt
-	throttle *throttle
-	running  []*job
-	doubted  []*job // that wait for the others to end
-	done     chan *job
-	failures int // in a row
-	earlier  int // findings from before a resume
+	throttle  *throttle
+	running   []*job
+	doubted   []*job // that wait for the others to end
+	done      chan *job
+	failures  int // in a row
+	unchecked int // trials in a row whose crash left nothing to check
+	earlier   int // findings from before a resume
 }
 
 func (h *Hunt) search(ctx context.Context) (err error) {
@@ -73,9 +75,12 @@ func (h *Hunt) search(ctx context.Context) (err error) {
 	}
 }
 
-// foundEnough reports whether StopOnViolation ends the search.
+// foundEnough reports whether StopOnViolation ends the search, or a crash that no trial gets past.
 func (r *searcher) foundEnough() bool {
-	return r.StopOnViolation && slices.ContainsFunc(r.state.Findings[r.earlier:], func(f *Finding) bool { return !f.Known && !f.NoRecovery() })
+	if r.unchecked >= mostFailures {
+		return true
+	}
+	return r.StopOnViolation && slices.ContainsFunc(r.state.Findings[r.earlier:], func(f *Finding) bool { return !f.Known })
 }
 
 // sideBySide returns how many trials run at once; 0 for as many as the machine has room for.
@@ -90,6 +95,14 @@ func (h *Hunt) sideBySide() int {
 // begin begins as many trials as may run now.
 func (r *searcher) begin(ctx context.Context) error {
 	s := r.state
+	reported := s.finding(Symptom{What: noRecovery}) != nil
+	r.stalls.setReported(reported)
+	if reported {
+		r.doubted = nil // they would show the same
+	}
+	if r.stalls.pending() {
+		return nil
+	}
 	if len(r.doubted) > 0 && len(r.running) == 0 {
 		r.Say("trial %d again, alone and with more patience", r.doubted[0].number)
 		r.start(ctx, r.doubted[0])
@@ -133,14 +146,18 @@ func (r *searcher) end(ctx context.Context, j *job) error {
 		return j.err
 	}
 	s := r.state
-	if stuck := (Symptom{What: noRecovery}); !j.doubted && s.finding(stuck) == nil && slices.ContainsFunc(j.symptoms, stuck.like) {
-		r.doubted = append(r.doubted, &job{Trial: Trial{Flags: j.Flags, Faults: j.Faults}, number: j.number, doubted: true})
+	if stuck := (Symptom{What: noRecovery}); !j.doubted && !j.stuck && s.finding(stuck) == nil && slices.ContainsFunc(j.symptoms, stuck.like) {
+		again := Trial{Flags: j.Flags, Faults: j.Faults}
+		if j.stalled {
+			again.Faults = retrial(j.played)
+		}
+		r.doubted = append(r.doubted, &job{Trial: again, number: j.number, doubted: true})
 		if j.symptoms = slices.DeleteFunc(j.symptoms, stuck.like); len(j.symptoms) == 0 {
 			j.result = undecided
 			j.why = "it did not recover in time"
 		}
 	}
-	if !j.doubted {
+	if !j.doubted && !j.stalled {
 		r.pace.learn(j.Trial, j.outcome, j.took)
 	}
 	j.covered.Trials = counts{j.result: 1}
@@ -157,9 +174,16 @@ func (r *searcher) end(ctx context.Context, j *job) error {
 	if err := r.note(j); err != nil {
 		return err
 	}
+	if j.unchecked {
+		r.unchecked++
+	} else {
+		r.unchecked = 0
+	}
 	switch {
 	case j.result != failed:
 		r.failures = 0
+	case j.mistaken && s.Covered.Trials.sum() == s.Covered.Trials[failed]:
+		return errors.New(j.why)
 	case j.crowded: // they may have been in each other's way
 		r.throttle.most = max(1, min(r.throttle.most, len(r.running)))
 		r.throttle.limit = max(1, min(r.throttle.limit, len(r.running)))
@@ -184,15 +208,17 @@ func (r *searcher) note(j *job) error {
 	}
 	t := Trial{Flags: j.Flags, Faults: j.played}
 	for _, symptom := range j.symptoms {
-		if f := s.finding(symptom); f != nil {
-			f.Seen++
-			r.Say("  trial %d again: %v", j.number, symptom)
-			continue
-		}
 		f := &Finding{Symptom: s.unseen(symptom), Seen: 1, After: s.Covered.Time, Drawn: t.faults()}
+		if len(f.Paths) == 0 { // all were seen
+			f.Symptom = symptom
+		}
 		f.show(t, j.outcome)
-		s.Findings = append(s.Findings, f)
-		r.Say("  trial %d found: %v", j.number, f.Symptom)
+		if s.add(f) == f {
+			r.Say("  trial %d found: %v", j.number, f.Symptom)
+		} else {
+			r.Say("  trial %d again: %v", j.number, symptom)
+			r.blame(f)
+		}
 	}
 	return s.keep(j.outcome)
 }

@@ -77,7 +77,7 @@ func (s *shrinker) with(lines, faults []Fault) bool {
 		return false
 	}
 	t := Trial{Flags: s.Trial.Flags, Faults: closeGaps(only(lines, faults), longestGap)}
-	if len(faults) > 0 && s.What != noRecovery { // which needs no luck, since it was seen twice
+	if len(faults) > 0 {
 		t.Rounds = min(max(s.Drawn/len(faults), 1), mostRounds)
 	}
 	return s.try(t)
@@ -140,6 +140,9 @@ func only(lines, kept []Fault) (rest []Fault) {
 		inForce := slices.ContainsFunc(rest[:i], func(f Fault) bool { return !f.awaits() && f.At+f.For > line.At })
 		if line.What == nemesis.Elected.Await() || line.What == nemesis.FailedOver.Await() {
 			return inForce
+		}
+		if line.awaitsRecovery() { // the first one after a fault
+			return slices.ContainsFunc(lastMove(rest[:i+1]), func(f Fault) bool { return !f.awaits() })
 		}
 		return !line.awaits() || (i+1 == len(rest) && len(kept) > 0) || (i+1 < len(rest) && !rest[i+1].awaits())
 	}

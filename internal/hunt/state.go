@@ -53,12 +53,16 @@ type Finding struct {
 	Seen  int           `json:"seen"`
 	After time.Duration `json:"after_ns"`
 	Drawn int           `json:"drawn"`
+	// Variants are other symptoms that probably have the same cause.
+	Variants []Variant `json:"variants,omitempty"`
 
-	Trial    Trial         `json:"trial"`
-	Length   []Flag        `json:"length,omitempty"`
-	Run      string        `json:"run"`
-	Evidence string        `json:"evidence"`
-	Moment   time.Duration `json:"moment_ns"` // of the first anomaly in the run, if known
+	Trial  Trial  `json:"trial"`
+	Length []Flag `json:"length,omitempty"`
+	Run    string `json:"run"`
+	// Unchecked is set if the run has no history that could be checked.
+	Unchecked bool          `json:"unchecked,omitempty"`
+	Evidence  string        `json:"evidence"`
+	Moment    time.Duration `json:"moment_ns"` // of the first anomaly in the run, if known
 	// Suspects are the faults of Trial that took effect before that, until it is shrunk.
 	Suspects []Fault `json:"suspects,omitempty"`
 
@@ -71,12 +75,13 @@ type Finding struct {
 // show makes a trial the finding's example.
 func (f *Finding) show(t Trial, o outcome) {
 	f.Trial, f.Length, f.Run, f.Repeats, f.Failures = t, o.length, o.name(), 0, 0
+	f.Unchecked = o.unchecked
 	f.Evidence, f.Moment, f.Suspects = o.evidence(f.Symptom)
 }
 
 var notInName = regexp.MustCompile(`[^\pL\pN]+`)
 
-func (f *Finding) name() string { return notInName.ReplaceAllString(f.label(), "-") }
+func (s Symptom) name() string { return notInName.ReplaceAllString(s.label(), "-") }
 
 // unseen returns the symptom without the paths that findings have.
 func (s *State) unseen(symptom Symptom) Symptom {
@@ -109,19 +114,22 @@ func (s *State) runs() []string {
 	names := slices.Collect(maps.Values(s.Samples))
 	for _, f := range s.Findings {
 		names = append(names, f.Run)
+		for _, v := range f.Variants {
+			names = append(names, v.Run)
+		}
 	}
 	return names
 }
 
 // Decisive returns the folders of the runs that stand for the hunt in reports and in its exit
-// code: those of the findings, or else one of the best result.
+// code: those of the findings that can be checked, or else one of the best result.
 func (s *State) Decisive() (dirs []string) {
 	for _, f := range s.Findings {
-		if dir := s.runDir(f.Run); !slices.Contains(dirs, dir) {
+		if dir := s.runDir(f.Run); !f.Unchecked && !slices.Contains(dirs, dir) {
 			dirs = append(dirs, dir)
 		}
 	}
-	if best := cmp.Or(s.Samples[passed], s.Samples[partly], s.Samples[undecided]); dirs == nil && best != "" {
+	if best := cmp.Or(s.Samples[passed], s.Samples[partly], s.Samples[undecided]); len(s.Findings) == 0 && best != "" {
 		return []string{s.runDir(best)}
 	}
 	return dirs

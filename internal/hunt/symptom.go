@@ -19,6 +19,8 @@ type Symptom struct {
 	Paths []string `json:"paths,omitempty"`
 	// Cause is why nodes diverged, if the system can tell. Earlier releases did not store it.
 	Cause string `json:"cause,omitempty"`
+	// Culprit is who gave the wrong answers, if that is known. Earlier releases did not store it.
+	Culprit Culprit `json:"culprit,omitempty"`
 	// Known is true for behaviour that the system's makers know of.
 	Known bool `json:"known,omitempty"`
 	// Line is the fatal line of a crash, and Gist what tells it from other lines. Earlier releases
@@ -91,8 +93,11 @@ func (s Symptom) like(o Symptom) bool {
 	if s.Line != "" && o.Line != "" {
 		return s.Gist == o.Gist
 	}
-	return s.What == o.What && (s.Cause == "" || s.Cause == o.Cause) &&
-		(len(s.Paths)+len(o.Paths) == 0 || slices.ContainsFunc(s.Paths, func(p string) bool { return slices.Contains(o.Paths, p) }))
+	return s.What == o.What && (s.Cause == "" || s.Cause == o.Cause) && (len(s.Paths)+len(o.Paths) == 0 || s.sharesPath(o))
+}
+
+func (s Symptom) sharesPath(o Symptom) bool {
+	return slices.ContainsFunc(s.Paths, func(p string) bool { return slices.Contains(o.Paths, p) })
 }
 
 // Symptoms returns what is wrong with a run, the worst first.
@@ -102,7 +107,7 @@ func Symptoms(system string, v *checker.Verdict, r *policy.Ruling, died bool) (a
 			continue
 		}
 		if slices.Contains(f.Kinds, checker.KindLost) || slices.Contains(f.Kinds, checker.KindLogLost) {
-			all = []Symptom{{What: lostWrites}} // which explains the rest
+			all = []Symptom{{What: lostWrites, Culprit: presentLeader}} // which explains the rest
 			break
 		}
 		s := Symptom{What: "not " + f.Asked}
@@ -117,6 +122,9 @@ func Symptoms(system string, v *checker.Verdict, r *policy.Ruling, died bool) (a
 			causes = causesOf(f.Verdict)
 		} else if f.Level == checker.Linearizable && f.Path != "" {
 			s.Known = knownStale(system, f.Path)
+		}
+		if !s.Known {
+			s.Culprit = culpritOf(v, f.Path, s.Diverged())
 		}
 		for _, s.Cause = range causes {
 			all = withSymptom(all, s, f.Path)
@@ -186,10 +194,15 @@ func crashes(v *checker.Verdict) (all []Symptom) {
 	for _, n := range v.Nodes {
 		nodes = append(nodes, n.Name)
 	}
-	for _, c := range reports.Crashes(v) {
+	return symptomsOfCrashes(reports.Crashes(v), nodes)
+}
+
+// symptomsOfCrashes is like crashes. nodes are further names that may differ between alike lines.
+func symptomsOfCrashes(crashed []checker.Crash, nodes []string) (all []Symptom) {
+	for _, c := range crashed {
 		nodes = append(nodes, c.Node)
 	}
-	for _, c := range reports.Crashes(v) {
+	for _, c := range crashed {
 		s := Symptom{What: exited, Line: c.Line, Gist: crash.Gist(c.Line, nodes)}
 		if c.Fault != "" {
 			s.What = notRestarted

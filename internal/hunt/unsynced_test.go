@@ -7,7 +7,7 @@ import (
 )
 
 func TestATrialOfKafkaCutsThePowerOfOneBrokerAtMost(t *testing.T) {
-	lastStanding := regexp.MustCompile(`(at .*-node b\d\n){2}at .*power-loss-node b\d\nat .* await write\n$`)
+	lastStanding := regexp.MustCompile(`(at .*-node b\d\n){2}at .*power-loss-node b\d\nat .* await recovery\n$`)
 	h, sends, seen := huntOf("kafka-kraft"), 0, false
 	h.findDisks.Do(func() { h.disks = true })
 	for n := range 60 {

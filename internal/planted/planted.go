@@ -41,11 +41,14 @@ var experiment []byte
 // Build puts the server and its experiment file into dir, and returns the path of that file. It
 // needs the go command, and a working directory in this module.
 func Build(ctx context.Context, dir string) (string, error) {
-	const server = "github.com/stalemate-io/stalemate/internal/planted/server"
-	build := exec.CommandContext(ctx, "go", "build", "-buildvcs=false", "-o", filepath.Join(dir, "zoo"), server)
+	return install(ctx, "server", filepath.Join(dir, "zoo"), filepath.Join(dir, "zoo.yaml"), experiment)
+}
+
+// install builds the package in a folder below this one, and writes its experiment file.
+func install(ctx context.Context, folder, program, file string, experiment []byte) (string, error) {
+	build := exec.CommandContext(ctx, "go", "build", "-buildvcs=false", "-o", program, "github.com/stalemate-io/stalemate/internal/planted/"+folder)
 	if out, err := build.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("building the planted store: %w\n%s", err, out)
 	}
-	file := filepath.Join(dir, "zoo.yaml")
 	return file, os.WriteFile(file, experiment, 0o644)
 }

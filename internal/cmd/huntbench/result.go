@@ -42,7 +42,7 @@ func (t try) with(s *hunt.State, of subject) try {
 	for _, f := range s.Findings {
 		switch {
 		case f.Known, of.excused != nil && of.excused(f.Symptom):
-		case f.NoRecovery():
+		case f.NoRecovery() && !of.isr:
 			t.NoRecovery = true
 		case t.Symptom == "" || f.After < t.After:
 			t.Symptom = f.Symptom.String()

@@ -18,7 +18,7 @@ import (
 // runner hunts as a user would.
 type runner struct {
 	program, sum string
-	zoo          string // the experiment file of the planted store
+	zoo, isr     string // the experiment files of the planted stores
 	store        string
 }
 
@@ -32,6 +32,9 @@ func newRunner(ctx context.Context, program, store, scratch string) (*runner, er
 	sum := sha256.Sum256(content)
 	r := &runner{program: filepath.Join(scratch, filepath.Base(program)), sum: fmt.Sprintf("%x", sum[:4]), store: store}
 	if err := os.WriteFile(r.program, content, 0o755); err != nil {
+		return nil, err
+	}
+	if r.isr, err = planted.BuildISR(ctx, store); err != nil {
 		return nil, err
 	}
 	r.zoo, err = planted.Build(ctx, store)
@@ -56,7 +59,9 @@ func (r *runner) try(ctx context.Context, s subject, seed int, limit time.Durati
 		}
 	}
 	target := s.system
-	if target == nil {
+	if s.isr {
+		target = []string{r.isr}
+	} else if target == nil {
 		target = []string{r.zoo}
 	}
 	args := slices.Concat([]string{"hunt"}, target, []string{"--seed", strconv.Itoa(seed), "--shrink-for", "0", "--repeat", "0", "--policy", policy, "--time", limit.String()})
@@ -88,8 +93,8 @@ func (r *runner) hunt(ctx context.Context, s subject, dir string, args []string)
 		}
 	}()
 	c := exec.CommandContext(ctx, r.program, append(args, "--out", out)...)
-	c.Cancel = func() error { return c.Process.Signal(os.Interrupt) } // so that it cleans up
-	c.Env = append(os.Environ(), s.bug.Env())
+	c.Cancel = func() error { return c.Process.Signal(os.Interrupt) }  // so that it cleans up
+	c.Env = append(os.Environ(), s.bug.Env(), "ISR_TRACE="+os.DevNull) // the log is to give no hints
 	c.Stdout = output
 	c.Stderr = output
 	err = c.Run()

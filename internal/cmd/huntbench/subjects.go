@@ -24,10 +24,11 @@ var (
 	given   = group{name: "given", title: "Given bugs"}
 	known   = group{name: "known", title: "Known bugs"}
 	heldOut = group{name: "held-out", title: "Held-out bugs"}
+	inSync  = group{name: "isr", title: "A store of Kafka's design"}
 	guards  = group{name: "toy", title: "Toys without a guard"}
 	correct = group{name: "correct", title: "False alarms", correct: true}
 
-	groups = []group{given, known, heldOut, guards, correct}
+	groups = []group{given, known, heldOut, inSync, guards, correct}
 )
 
 // A subject is something to hunt.
@@ -37,6 +38,8 @@ type subject struct {
 	// system is a built-in system and its flags. Without it, the planted store is hunted with bug.
 	system []string
 	bug    planted.Bug
+	// isr chooses the planted store of Kafka's design. Some of its bugs only stop it, so no recovery counts.
+	isr    bool
 	policy string // the text of a policy file, if the system's own promises are not enough
 	// excused reports whether a symptom is that of a real bug other than the one that is hunted.
 	// It is neither a find nor a false alarm.
@@ -82,11 +85,15 @@ func subjects() []subject {
 	for _, b := range planted.HeldOut {
 		all = append(all, subject{group: heldOut, name: string(b), bug: b})
 	}
+	for _, b := range planted.ISR {
+		all = append(all, subject{group: inSync, name: string(b), bug: b, isr: true})
+	}
 	for _, g := range toys.VisibleGuards() {
 		all = append(all, toy(g))
 	}
 	return append(all,
 		subject{group: correct, name: "planted"},
+		subject{group: correct, name: "isr", isr: true},
 		// Distributions have versions with published bugs, which a hunt finds.
 		subject{group: correct, name: "etcd", system: []string{"etcd", "--server-version", "3.7.4"}},
 		subject{group: correct, name: "zookeeper", system: []string{"zookeeper", "--server-version", "3.9.5", "--faults", withoutPowerLoss()}, excused: zookeeper2354},

@@ -1,0 +1,47 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stalemate-io/stalemate/internal/planted"
+	"github.com/stalemate-io/stalemate/internal/scale"
+	"github.com/stalemate-io/stalemate/places"
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+func TestFaultsAtTheControllerOfAnExperimentFile(t *testing.T) {
+	scale.Long(t)
+	if err := places.FindDisks(t.Context(), systems.Processes); err != nil {
+		t.Skip(err)
+	}
+	dir := t.TempDir()
+	file, err := planted.BuildISR(t.Context(), dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	schedule, err := filepath.Abs("../../internal/planted/schedules/isr-no-repush.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []struct {
+		bug   planted.Bug
+		flags []string
+		code  int
+		says  string
+	}{
+		{planted.None, []string{"--faults", "kill-controller", "--dry-run"}, exitHolds, "c is killed"},
+		{planted.None, []string{"--schedule", schedule}, exitHolds, "kill-controller c"},
+		{"no-repush", []string{"--schedule", schedule}, exitUndecided, "no write succeeded after the faults had ended"},
+	} {
+		c := program(t, append([]string{"run", file}, want.flags...)...)
+		c.Dir = dir
+		c.Env = append(c.Environ(), want.bug.Env(), "ISR_TRACE="+os.DevNull)
+		out, said, code := outcome(t, c)
+		if code != want.code || !strings.Contains(strings.Join(strings.Fields(out), " "), want.says) {
+			t.Errorf("%+v: exit code %d\n%s%s", want, code, out, said)
+		}
+	}
+}

@@ -1,0 +1,143 @@
+package hunt
+
+import (
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/checker/logs"
+)
+
+// One bug shows in several ways. If a new leader lacks a write, clients may see that the write is lost,
+// or only that no order explains their reads, or only a stale read before the key is written again.
+// What these share is who was wrong. So symptoms with the same culprit are one finding.
+
+// A Culprit is the kind of node that gave wrong answers.
+type Culprit string
+
+const (
+	presentLeader Culprit = "the leader"
+	deposedLeader Culprit = "a deposed leader"
+	otherNode     Culprit = "another node"
+)
+
+// culpritOf returns who served most episodes on a read path, or on all if path is empty.
+func culpritOf(v *checker.Verdict, path string, diverged bool) Culprit {
+	episodes := map[Culprit]int{}
+	for _, e := range v.Episodes {
+		switch {
+		case path != "" && path != checker.Together && e.Path != path:
+		case e.DeposedLeader:
+			episodes[deposedLeader]++
+		case ledDuring(e, v.Leaders):
+			episodes[presentLeader]++
+		default:
+			episodes[otherNode]++
+		}
+	}
+	switch {
+	case episodes[deposedLeader] > episodes[presentLeader]:
+		return deposedLeader
+	case episodes[presentLeader] > 0: // its followers are then wrong too
+		return presentLeader
+	case episodes[otherNode] > 0 && !diverged && len(v.Leaders) > 0:
+		return otherNode
+	}
+	return ""
+}
+
+// unnoticedMS is for how long a new leader may answer reads before its writes show that it leads.
+const unnoticedMS = 1000
+
+// ledDuring reports whether the node of an episode may have been the leader at some time of it.
+func ledDuring(e checker.Episode, terms []checker.Term) bool {
+	if e.FromMS == nil || e.ToMS == nil {
+		return false
+	}
+	for i, t := range terms {
+		begun := t.EarliestMS == nil || *t.EarliestMS <= *e.ToMS+unnoticedMS
+		over := i+1 < len(terms) && terms[i+1].FromMS != nil && *terms[i+1].FromMS < *e.FromMS
+		if t.Node == e.Node && begun && !over {
+			return true
+		}
+	}
+	return false
+}
+
+// degrees are the symptoms that may differ only in how much clients happened to see, the worst first.
+var degrees = []string{lostWrites, string(logs.InconsistentOffsets), divergence, "not " + string(checker.Linearizable)}
+
+// sameCulprit reports whether nothing shows that two symptoms have different culprits.
+func (s Symptom) sameCulprit(o Symptom) bool {
+	return s.Culprit == o.Culprit || s.Culprit == "" || o.Culprit == ""
+}
+
+// akin reports whether two symptoms are different degrees of the same.
+func (s Symptom) akin(o Symptom) bool {
+	graded := func(s Symptom) bool { return slices.Contains(degrees, s.What) && s.Cause == "" && !s.Known }
+	return graded(s) && graded(o) && s.What != o.What && s.sameCulprit(o) && (s.Paths == nil || o.Paths == nil || s.sharesPath(o))
+}
+
+// A Variant is another way in which a finding has shown. It keeps a run, since it may yet be another bug.
+type Variant struct {
+	Symptom
+	Seen int    `json:"seen"`
+	Run  string `json:"run"`
+}
+
+// add adds what a trial or a shard has found, and returns the finding to which it belongs. That is
+// f itself if it is new, or worse than what was seen so far.
+func (s *State) add(f *Finding) *Finding {
+	old := s.finding(f.Symptom)
+	if old != nil && old.sameCulprit(f.Symptom) {
+		old.Seen += f.Seen
+		old.addVariants(f.Variants...)
+		return old
+	}
+	i := slices.IndexFunc(s.Findings, func(g *Finding) bool { return g.akin(f.Symptom) })
+	switch {
+	case i >= 0 && old == nil && f.replaces(s.Findings[i]):
+		old = s.Findings[i]
+		s.Findings[i] = f
+		f.After = min(f.After, old.After)
+		f.absorb(old)
+		return f
+	case i >= 0:
+		old = s.Findings[i]
+	case old == nil:
+		s.Findings = append(s.Findings, f)
+		return f
+	}
+	old.absorb(f)
+	return old
+}
+
+// replaces reports whether a finding is a worse degree of another, on which no work would be lost.
+func (f *Finding) replaces(old *Finding) bool {
+	return slices.Index(degrees, f.What) < slices.Index(degrees, old.What) && old.Shrinking == 0 && old.Repeats == 0
+}
+
+func (f *Finding) absorb(other *Finding) {
+	f.addVariants(Variant{other.Symptom, other.Seen, other.Run})
+	f.addVariants(other.Variants...)
+}
+
+func (f *Finding) addVariants(more ...Variant) {
+	for _, v := range more {
+		i := slices.IndexFunc(f.Variants, func(o Variant) bool {
+			return o.What == v.What && slices.Equal(o.Paths, v.Paths) && o.sameCulprit(v.Symptom)
+		})
+		if i < 0 {
+			f.Variants = append(f.Variants, v)
+		} else {
+			f.Variants[i].Seen += v.Seen
+		}
+	}
+}
+
+func (v Variant) String() string {
+	text := "Also seen in " + count(v.Seen, "trial") + " as: " + v.Symptom.String()
+	if v.Culprit != "" {
+		text += ", at " + string(v.Culprit)
+	}
+	return text + "."
+}

@@ -1,0 +1,62 @@
+package hunt
+
+import (
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+func TestAStalledClusterGetsTheMachineToItself(t *testing.T) {
+	for _, c := range []struct {
+		othersEnd, settle time.Duration
+		reported          bool
+		want              time.Duration
+	}{
+		{5 * time.Second, time.Second, false, 30 * time.Second},
+		{5 * time.Second, 45 * time.Second, false, 50 * time.Second},
+		{55 * time.Second, time.Second, false, 70 * time.Second},
+		{55 * time.Second, time.Minute, true, 10 * time.Second},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			all := stalls{reported: c.reported}
+			_, done := all.follow(0, false)
+			defer time.AfterFunc(c.othersEnd, done).Stop()
+			s, _ := all.follow(c.settle, false)
+			start := time.Now()
+			for again := true; again; again = s.overdue() {
+				time.Sleep(10 * time.Second)
+			}
+			if got := time.Since(start); got != c.want || all.pending() == c.reported {
+				t.Errorf("%+v: waited %v; pending: %v", c, got, all.pending())
+			}
+			s.faultsChanged("")
+			if all.pending() {
+				t.Error("a trial that goes on holds the others up")
+			}
+		})
+	}
+}
+
+func TestOnlyTimeoutsAtTheEndExcuseAStall(t *testing.T) {
+	const s = int64(time.Second)
+	for call, want := range map[int64]bool{s: false, 29 * s: true} {
+		h := &histories.History{Operations: []histories.Operation{{Call: call, Return: call + s}, {Call: 30 * s, Return: 30*s + 1}}}
+		if got := timedOut(h, time.Second); got != want {
+			t.Errorf("a timeout at %d: got %v", call, got)
+		}
+	}
+}
+
+func TestARetrialBeginsWithTheLastMove(t *testing.T) {
+	const s = time.Second
+	got := ""
+	for _, line := range retrial([]Fault{{0, s, "a"}, {2 * s, s, "await recovery"}, {2 * s, s, "b"}, {4 * s, s, "await recovery"}}) {
+		got += strings.ReplaceAll(line.What, "await recovery", ".")
+	}
+	if got != "b.b.b.b.a.b." {
+		t.Error(got)
+	}
+}
