@@ -51,6 +51,7 @@ const (
 	passed    = "passed"
 	partly    = "passed with faults left out"
 	undecided = "undecided"
+	misread   = "with answers that look like errors"
 	failed    = "failed to run"
 	found     = "with a finding"
 )
@@ -150,6 +151,10 @@ func (h *Hunt) run(ctx context.Context, t Trial, patient bool) (o outcome, err e
 		o.stuck = x.Timeout >= usualTimeout || (err == nil && !timedOut(history, x.Timeout))
 	}
 	switch {
+	case v.Warns(checker.CodeDoubtfulAnswers) && !slices.ContainsFunc(o.symptoms, Symptom.Crash):
+		o.symptoms = nil
+		o.result = misread
+		o.why = v.Reason
 	case o.symptoms != nil:
 		o.result = found
 	case failure != nil:

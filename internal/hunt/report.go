@@ -154,7 +154,7 @@ func (s *State) Summary(style reports.TextOptions) string {
 	}
 	say("Events: %v.", c.Events)
 	say("Settings drawn: %v.", c.Settings)
-	for _, result := range []string{undecided, failed} {
+	for _, result := range []string{undecided, misread, failed} {
 		if run := s.Samples[result]; run != "" {
 			fmt.Fprintf(&b, "Last trial, %s: %s\n", result, s.runDir(run))
 		}

@@ -122,14 +122,15 @@ func (s *State) runs() []string {
 }
 
 // Decisive returns the folders of the runs that stand for the hunt in reports and in its exit
-// code: those of the findings that can be checked, or else one of the best result.
+// code: those of the findings that can be checked, or else one of the best result. But a trial whose
+// answers may have been misread comes first, since all others have the same client.
 func (s *State) Decisive() (dirs []string) {
 	for _, f := range s.Findings {
 		if dir := s.runDir(f.Run); !f.Unchecked && !slices.Contains(dirs, dir) {
 			dirs = append(dirs, dir)
 		}
 	}
-	if best := cmp.Or(s.Samples[passed], s.Samples[partly], s.Samples[undecided]); len(s.Findings) == 0 && best != "" {
+	if best := cmp.Or(s.Samples[misread], s.Samples[passed], s.Samples[partly], s.Samples[undecided]); len(s.Findings) == 0 && best != "" {
 		return []string{s.runDir(best)}
 	}
 	return dirs

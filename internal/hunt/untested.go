@@ -28,7 +28,7 @@ var gapCodes = []checker.Code{
 	checker.CodePowerLossMild, checker.CodeFaultLeaked, checker.CodeFaultMissed, checker.CodeFaultUnplayed, checker.CodeTmpfsEmptied,
 	checker.CodeNoRecoverySeen, checker.CodeLeadersAsSeen, checker.CodeVersionsUnused, checker.CodeNoWrite, checker.CodeNoOverlap,
 	checker.CodeNoFinalReads, checker.CodeNoFinalAnswer, checker.CodeGuardsOff, checker.CodeUnsent,
-	checker.CodePathUntested, checker.CodePromiseUntested,
+	checker.CodePathUntested, checker.CodePromiseUntested, checker.CodeDoubtfulAnswers,
 }
 
 // gapsOf returns what one trial could not test.

@@ -32,3 +32,10 @@ func TestSummariesRepeatWhatTrialsDidNotTest(t *testing.T) {
 		t.Errorf("report: %s", got)
 	}
 }
+
+func TestATrialThatPassedDoesNotOutweighMisreadAnswers(t *testing.T) {
+	s := &State{Samples: map[string]string{passed: "a", misread: "b"}}
+	if got := s.Decisive(); len(got) != 1 || got[0] != s.runDir("b") {
+		t.Error(got)
+	}
+}
