@@ -77,6 +77,15 @@ func (s Symptom) akin(o Symptom) bool {
 	return graded(s) && graded(o) && s.What != o.What && s.sameCulprit(o) && (s.Paths == nil || o.Paths == nil || s.sharesPath(o))
 }
 
+// worse reports whether a symptom is a worse degree of another.
+func (s Symptom) worse(o Symptom) bool {
+	return s.akin(o) && slices.Index(degrees, s.What) < slices.Index(degrees, o.What)
+}
+
+// shownBy reports whether a run with the symptom o shows s. A run has only its worst degree as a
+// symptom, which includes the lesser ones.
+func (s Symptom) shownBy(o Symptom) bool { return s.like(o) || o.worse(s) }
+
 // A Variant is another way in which a finding has shown. It keeps a run, since it may yet be another bug.
 type Variant struct {
 	Symptom
@@ -113,7 +122,7 @@ func (s *State) add(f *Finding) *Finding {
 
 // replaces reports whether a finding is a worse degree of another, on which no work would be lost.
 func (f *Finding) replaces(old *Finding) bool {
-	return slices.Index(degrees, f.What) < slices.Index(degrees, old.What) && old.Shrinking == 0 && old.Repeats == 0
+	return f.worse(old.Symptom) && old.Shrinking == 0 && old.Repeats == 0
 }
 
 func (f *Finding) absorb(other *Finding) {

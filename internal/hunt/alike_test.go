@@ -96,3 +96,17 @@ func TestTrialsAvoidWhatAFrequentBugNeeds(t *testing.T) {
 		t.Errorf("%d of %d trials kill", killing, trials)
 	}
 }
+
+func TestLostWritesRepeatADivergence(t *testing.T) {
+	next := Symptom{What: divergence}
+	h := fake(t.TempDir(), func(Trial) []Symptom {
+		defer func() { next.What = lostWrites }()
+		return []Symptom{next}
+	})
+	h.For = time.Minute
+	s, err := h.Run(t.Context())
+	must(t, err)
+	if f := s.Findings[0]; f.Failures != h.Repeat || f.Trial.faults() == f.Drawn {
+		t.Error(s.Summary(reports.TextOptions{}))
+	}
+}

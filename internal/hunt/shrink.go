@@ -48,7 +48,7 @@ func (h *Hunt) shrink(ctx context.Context, f *Finding) error {
 	for s.attempts = 1; s.attempts <= mostAttempts; s.attempts++ {
 		lines := f.Trial.Faults
 		with := func(faults []Fault) bool { return s.with(lines, faults) }
-		if suspects := f.Suspects; len(suspects) > 0 && !with(suspects[max(0, len(suspects)-lastFaults):]) {
+		if suspects := f.Suspects; len(suspects) > 0 && !with(likeliest(lines, suspects)) {
 			with(suspects)
 		}
 		lines = f.Trial.Faults
@@ -63,6 +63,18 @@ func (h *Hunt) shrink(ctx context.Context, f *Finding) error {
 	}
 	f.Minimal = s.more()
 	return s.err
+}
+
+// likeliest returns the last few suspects, and the others of the move in which these begin.
+func likeliest(lines, suspects []Fault) []Fault {
+	first := suspects[max(0, len(suspects)-lastFaults)].At
+	for _, line := range slices.Backward(lines) {
+		if line.awaitsRecovery() && line.At <= first {
+			first = line.At
+			break
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(suspects), func(f Fault) bool { return f.At < first })
 }
 
 func (s *shrinker) more() bool {
@@ -109,7 +121,7 @@ func (s *shrinker) try(t Trial) bool {
 			return false
 		}
 		s.Shrinking += s.now().Sub(start)
-		shown := slices.ContainsFunc(o.symptoms, s.like)
+		shown := slices.ContainsFunc(o.symptoms, s.shownBy)
 		result := "still fails"
 		if shown {
 			s.show(t, o)
@@ -162,7 +174,7 @@ func (h *Hunt) repeat(ctx context.Context, f *Finding) error {
 			return err
 		}
 		f.Repeats++
-		if slices.ContainsFunc(o.symptoms, f.like) {
+		if slices.ContainsFunc(o.symptoms, f.shownBy) {
 			f.Failures++
 		}
 		h.Say("repeating %v: it failed in %d of %d, %d to go", f.Symptom, f.Failures, f.Repeats, h.Repeat-f.Repeats)

@@ -60,3 +60,11 @@ func TestARetrialBeginsWithTheLastMove(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestShrinkingBeginsWithWholeMoves(t *testing.T) {
+	suspects := []Fault{{0, 1, "a"}, {2, 1, "b"}, {3, 1, "c"}, {4, 1, "d"}, {5, 1, "e"}}
+	lines := inOrder(append([]Fault{{2, 1, "await recovery"}, {7, 1, "await recovery"}}, suspects...))
+	if got := likeliest(lines, suspects); len(got) != 4 || got[0].What != "b" {
+		t.Error(got)
+	}
+}
