@@ -40,11 +40,17 @@ func (t target) within(role systems.NodeRole) target {
 	return t
 }
 
+// noRoleError is a role that no node has. It rules out hundreds of faults in most clusters, so its text
+// is made only if somebody reads it.
+type noRoleError systems.NodeRole
+
+func (e noRoleError) Error() string { return "no node has the role " + string(e) }
+
 // roleNeeded returns an error unless at least one node, and at least least, have a role.
 func roleNeeded(s systems.Shape, role systems.NodeRole, least int) error {
 	switch have := s.Roles.Of(role); {
 	case have == 0:
-		return fmt.Errorf("no node has the role %s", role)
+		return noRoleError(role)
 	case have < least:
 		return fmt.Errorf("needs at least %d nodes with the role %s, the cluster has %d", least, role, have)
 	}
