@@ -5,5 +5,5 @@ async function ask (name, address) {
   if (status.leader && status.leader === status.header.member_id) console.log(name, status.raftTerm)
 }
 
-// A member that does not answer is left out.
-Promise.allSettled(process.argv.slice(2).map(member => ask(...member.split('='))))
+// A member that does not answer is left out. Its connection must not keep the program running.
+Promise.allSettled(process.argv.slice(2).map(member => ask(...member.split('=')))).then(() => process.exit())
