@@ -91,12 +91,10 @@ func (c *chain) holdMessages() {
 // act takes a leader away. served says whether it has had the time to serve clients. Until then it
 // may not be known, and only its first sync or its election shows it.
 func (c *chain) act(served bool) {
-	weakened := served && c.rng.IntN(2) == 0
-	if weakened {
-		c.weaken()
-	}
 	if served {
-		if !weakened && c.rng.IntN(3) > 0 {
+		if c.rng.IntN(2) == 0 {
+			c.weaken()
+		} else if c.rng.IntN(3) > 0 {
 			c.leaveBehind()
 		}
 		c.begin(c.weighted(wanted(c.possible, nemesis.Fault.Deposes)), pick(c.rng, []span{thisAct, thisAct, thisAct, nextAct}))
@@ -117,7 +115,7 @@ func (c *chain) act(served bool) {
 // leaveBehind keeps the leader's last writes from one follower, too briefly for anybody to notice.
 // The candidates of the election then differ in what they have.
 func (c *chain) leaveBehind() {
-	if !slices.ContainsFunc(c.possible, func(f nemesis.Fault) bool { return f.Action() == slowLink }) || c.peers() < 2 {
+	if !c.slowsLinks() || c.peers() < 2 {
 		return
 	}
 	delay := c.time(1.5, 2)

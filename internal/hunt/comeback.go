@@ -59,10 +59,15 @@ func (d *drawer) comeback() []Fault {
 // slowReturn sometimes returns a fault that stretches the steps of a follower that returns at a time.
 // A fault that waits for a line in its log would otherwise come after it has caught up.
 func (d *drawer) slowReturn(follower string, back time.Duration) []Fault {
-	if d.rng.IntN(2) == 0 || !slices.ContainsFunc(d.possible, func(f nemesis.Fault) bool { return f.Action() == slowLink }) {
+	if d.rng.IntN(2) == 0 || !d.slowsLinks() {
 		return nil
 	}
 	return []Fault{{step, back + d.time(1.5, 3), fmt.Sprint(slowLink, " ", d.time(0.04, 0.15), " ", follower)}}
 }
 
 const slowLink = "slow-link"
+
+// slowsLinks reports whether that fault is possible.
+func (d *drawer) slowsLinks() bool {
+	return slices.ContainsFunc(d.possible, func(f nemesis.Fault) bool { return f.Action() == slowLink })
+}

@@ -27,13 +27,13 @@ import (
 type outcome struct {
 	store     string // a folder of its own
 	dir       string // of the run in it, if there is one
-	result    string // passed, partly, undecided, failed or found
+	result    string // passed, partly, undecided, misread, failed or found
 	why       string
 	symptoms  []Symptom
 	played    []Fault
 	mistaken  bool   // the preflight found a mistake in the experiment file
 	stalled   bool   // it ended because no write succeeded after the last move that it played
-	stuck     bool   // nor can a short timeout of the clients be why
+	stuck     bool   // it stalled, and not because the clients gave up early
 	unchecked bool   // a node crashed, and left no history that could be checked
 	length    []Flag // the flag that sets the length of the run, if it needs one
 	covered   Coverage
@@ -146,9 +146,10 @@ func (h *Hunt) run(ctx context.Context, t Trial, patient bool) (o outcome, err e
 	if o.stalled && o.symptoms == nil {
 		o.symptoms = []Symptom{{What: noRecovery}}
 	}
-	if o.stalled {
+	o.stuck = o.stalled
+	if o.stalled && x.Timeout < usualTimeout {
 		history, err := r.Run.History()
-		o.stuck = x.Timeout >= usualTimeout || (err == nil && !timedOut(history, x.Timeout))
+		o.stuck = err == nil && !timedOut(history, x.Timeout)
 	}
 	switch {
 	case v.Warns(checker.CodeDoubtfulAnswers) && !slices.ContainsFunc(o.symptoms, Symptom.Crash):

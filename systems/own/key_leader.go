@@ -7,8 +7,6 @@ import (
 	"math/rand/v2"
 	"sync"
 	"time"
-
-	"github.com/stalemate-io/stalemate/systems"
 )
 
 // mostQuestions is how many commands key-leader run at once for a look at all keys.
@@ -105,14 +103,8 @@ func (p *preflight) findKeyLeader(ctx context.Context) error {
 	if p.keyLeader == "" {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, arriveTime)
-	defer cancel()
-	var last error
-	return systems.Await(ctx, p.cluster, "the leader of a key", func() error {
+	return p.awaitCommand(ctx, "the leader of a key", arriveTime, func(ctx context.Context) error {
 		_, err := p.askForKey(ctx, p.prefix+p.shown)
-		if err == nil || last == nil || ctx.Err() == nil { // a try that was cut short explains nothing
-			last = err
-		}
-		return last
+		return err
 	})
 }

@@ -39,11 +39,20 @@ func (c *cluster) awaitReady(ctx context.Context, node string) error {
 	if c.ready == "" {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, startTime)
+	what := fmt.Sprintf("%s to be ready (%s:%d)", node, c.path, c.line["ready"])
+	return c.awaitCommand(ctx, what, startTime, func(ctx context.Context) error {
+		_, err := c.execute(ctx, c.ready, c.clientValues(node, "", c.address, c.proxy), readyTime)
+		return err
+	})
+}
+
+// awaitCommand repeats a command until it succeeds, for at most limit.
+func (c *cluster) awaitCommand(ctx context.Context, what string, limit time.Duration, try func(context.Context) error) error {
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	var last error
-	return systems.Await(ctx, c, fmt.Sprintf("%s to be ready (%s:%d)", node, c.path, c.line["ready"]), func() error {
-		_, err := c.execute(ctx, c.ready, c.clientValues(node, "", c.address, c.proxy), readyTime)
+	return systems.Await(ctx, c, what, func() error {
+		err := try(ctx)
 		if err == nil || last == nil || ctx.Err() == nil { // a try that was cut short explains nothing
 			last = err
 		}
