@@ -154,6 +154,13 @@ test-compose: kafka
 	$(GET) java,etcd,redis
 	scripts/test-compose $(ONLY)
 
+# The tests of pods, on a Kubernetes of their own: about ten minutes. They need micromamba, and root
+# or sudo. ONLY=Liveness does some.
+.PHONY: test-kubernetes
+test-kubernetes: build
+	$(GET) java,zookeeper,etcd
+	GO=$(GO) scripts/test-kubernetes "$(ONLY)"
+
 # The jars of Kafka with ZooKeeper and with KRaft.
 kafka: build
 	$(GET) kafka
@@ -329,4 +336,4 @@ clean:
 
 help:
 	@sed -n '1,3s/^# //p' Makefile
-	@echo "make build, atlas, compare, test-long, race, examples, test-examples, platforms, scenarios, scenarios-docker, unit, test-browser, images, kafka-images, test-containers, test-compose, test-docker, kafka, test-kafka, test-kafka-short, test-versions, track-record, detection, hunt-bench, cycles, cycles-docker, endurance, endurance-watch, bench, lint, compat, fuzz, mutants, guards, release, release-check, clean"
+	@echo "make build, atlas, compare, test-long, race, examples, test-examples, platforms, scenarios, scenarios-docker, unit, test-browser, images, kafka-images, test-containers, test-compose, test-kubernetes, test-docker, kafka, test-kafka, test-kafka-short, test-versions, track-record, detection, hunt-bench, cycles, cycles-docker, endurance, endurance-watch, bench, lint, compat, fuzz, mutants, guards, release, release-check, clean"

@@ -12,26 +12,46 @@ import (
 
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/places/docker"
+	"github.com/stalemate-io/stalemate/places/kubernetes"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// adopting is a system whose nodes are containers of the user.
+// adopting is a system whose nodes are containers or pods of the user.
 type adopting struct {
 	systems.System
 	systems.Adopting
-	choice docker.Choice
-	found  *systems.Shape  // nil until the containers were seen
-	hosts  *docker.Adopted // after Start
+	choice docker.Choice // for pods, only its Port counts
+	inPods bool
+	pods   *kubernetes.Pods // once they were found
+	found  *systems.Shape   // nil until the containers were seen
+	hosts  adopted          // after Start
 }
 
-func (a *adopting) Find(ctx context.Context, _ systems.Place) error { return docker.Find(ctx) }
+// adopted is containers or pods in which a cluster was found.
+type adopted interface {
+	systems.Adopted
+	systems.Site
+	systems.Logged
+	// Others lists those that work with the nodes.
+	Others() []string
+}
+
+func (a *adopting) Find(ctx context.Context, _ systems.Place) error {
+	if a.inPods {
+		return nil
+	}
+	return docker.Find(ctx)
+}
 
 // Shape is that of a cluster in which all faults on containers are possible, until the real one is known.
 func (a *adopting) Shape(systems.Place) systems.Shape {
 	if a.found != nil {
 		return *a.found
 	}
-	shape := systems.Shape{Nodes: max(5, len(a.choice.Services)+len(a.choice.Containers)), Servers: 1, Links: systems.CutAndSlowed}
+	shape := systems.Shape{Nodes: max(5, len(a.choice.Services)+len(a.choice.Containers)), Servers: 1, Links: systems.CutAndSlowed, Pods: a.inPods}
+	if a.pods != nil {
+		shape.Nodes = len(a.pods.Names())
+	}
 	if a.System.Shape(systems.Connected).Roles.Brokers > 0 {
 		shape.Roles = systems.RoleSizes{Controllers: shape.Nodes, Brokers: shape.Nodes, Stores: shape.Nodes}
 		shape.Pushed = shape.Nodes
@@ -53,37 +73,58 @@ func (a *adopting) Phrases() systems.Phrases {
 	return systems.Phrases{}
 }
 
-func (a *adopting) Choice() (docker.Choice, bool) { return a.choice, true }
+func (a *adopting) Choice() (docker.Choice, bool) { return a.choice, !a.inPods }
 
 // Start finds the nodes, and connects to them.
 func (a *adopting) Start(ctx context.Context, _ systems.Place, dir string) (_ systems.Running, err error) {
-	choice, adoption := a.choice, a.Adoption()
-	choice.Breaks = places.HardwareOf(ctx)&systems.Dials != 0
-	if a.hosts, err = docker.Adopt(ctx, choice, dir); err != nil {
+	adoption := a.Adoption()
+	if a.hosts, err = a.adopt(ctx, dir); err != nil {
 		return nil, err
 	}
 	running, err := adoption.Connect(ctx, restarting{a.hosts, adoption.Serves})
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("%w; --services or --containers names the nodes", err), a.hosts.Close())
+		return nil, errors.Join(fmt.Errorf("%w; --services, --containers or --pods names the nodes", err), a.hosts.Close())
 	}
 	shape := systems.ShapeOf(a.cluster(running))
 	shape.Links = systems.CutAndSlowed // also if this run has not opened them
-	if shape.WhyUnbreakable = a.hosts.WhyUnbreakable(); shape.WhyUnbreakable != "" {
+	shape.Pods = a.inPods
+	if containers, ok := a.hosts.(*docker.Adopted); ok && containers.WhyUnbreakable() != "" {
+		shape.WhyUnbreakable = containers.WhyUnbreakable()
 		shape.Links = systems.Unbreakable
 	}
 	a.found = &shape
 	return running, nil
 }
 
+func (a *adopting) adopt(ctx context.Context, dir string) (adopted, error) {
+	if a.inPods {
+		adoption := a.Adoption()
+		adoption.Port = a.choice.Port
+		return a.pods.Adopt(ctx, adoption, dir)
+	}
+	choice := a.choice
+	choice.Breaks = places.HardwareOf(ctx)&systems.Dials != 0
+	return docker.Adopt(ctx, choice, dir)
+}
+
 // cluster returns a running system together with the containers that work with its nodes.
 func (a *adopting) cluster(running systems.Running) systems.Cluster {
 	others := slices.DeleteFunc(a.hosts.Others(), func(name string) bool { return slices.Contains(running.Nodes(), name) })
+	if pods, ok := a.hosts.(systems.Supervised); ok {
+		return supervised{dependent{running, others}, pods}
+	}
 	return dependent{running, others}
+}
+
+// supervised is a cluster in pods.
+type supervised struct {
+	dependent
+	systems.Supervised
 }
 
 // restarting are containers whose Start returns once the node serves.
 type restarting struct {
-	*docker.Adopted
+	adopted
 	serves func(ctx context.Context, address string) error
 }
 
@@ -91,7 +132,7 @@ type restarting struct {
 // session with ZooKeeper lasts.
 func (r restarting) Start(ctx context.Context, node string) error {
 	for {
-		if err := r.Adopted.Start(ctx, node); err != nil || r.ClientAddr(node) == "" {
+		if err := r.adopted.Start(ctx, node); err != nil || r.ClientAddr(node) == "" {
 			return err
 		}
 		err := systems.Await(ctx, r, node+" to serve", func() error { return r.serves(ctx, r.ClientAddr(node)) })
@@ -163,6 +204,9 @@ func (r *recording) aliases() map[string]string {
 // Shape returns what can be broken in the system of an experiment. If the experiment Adopts
 // containers, it connects to them.
 func (x Experiment) Shape(ctx context.Context) (systems.Shape, error) {
+	if _, err := x.FindPods(ctx); err != nil {
+		return systems.Shape{}, err
+	}
 	p := &plan{Experiment: x}
 	err := p.adopt()
 	if err == nil && x.Adopts() {
@@ -208,6 +252,9 @@ func (p *plan) startSystem(ctx context.Context, dir string) (systems.Running, er
 		p.containers = a
 		return p.checkEarly(a.Count(), a.WhyUnbreakable())
 	}})
+	if p.pods != nil {
+		ctx = kubernetes.WithRun(ctx, kubernetes.Run{Needs: p.podNeeds(), Say: p.watch.Say, Adopted: func(a *kubernetes.Adopted) { p.inPods = a }})
+	}
 	return p.System.Start(places.WithHardware(ctx, p.hardware()), p.Place, dir)
 }
 

@@ -15,13 +15,14 @@ import (
 const (
 	composeSetting    = "compose"
 	containersSetting = "containers"
+	podsSetting       = "pods"
 )
 
 // flagged has a field for each setting of type systems.Lines.
-type flagged struct{ compose, profiles, envFiles bool }
+type flagged struct{ compose, profiles, envFiles, pods bool }
 
-// Adopts reports whether the nodes are containers that the user names with Compose or Containers.
-func (x *Experiment) Adopts() bool { return x.Compose != "" || x.Containers != "" }
+// Adopts reports whether the nodes are containers that the user names with Compose, Containers or Pods.
+func (x *Experiment) Adopts() bool { return x.Compose != "" || x.Containers != "" || x.Pods != "" }
 
 func (x *Experiment) adoptionSettings() []systems.Setting {
 	if _, ok := x.System.(systems.Adopting); !ok {
@@ -46,6 +47,9 @@ func (x *Experiment) adoptionSettings() []systems.Setting {
 func (p *plan) adopt() error {
 	if !p.Adopts() {
 		return nil
+	}
+	if p.Pods != "" {
+		return p.adoptPods()
 	}
 	s, ok := p.System.(systems.Adopting)
 	switch {
@@ -98,7 +102,7 @@ func (a *adopting) Check(p systems.Place) error {
 			continue
 		}
 		if s.String() != "" {
-			return errors.New("--addr cannot be used with --compose or --containers, which find the addresses")
+			return errors.New("--addr cannot be used with --compose, --containers or --pods, which find the addresses")
 		}
 		if err := errors.Join(s.Set("container:1"), a.System.Check(p), s.Set("")); err != nil {
 			return err

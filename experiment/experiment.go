@@ -9,6 +9,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/nemesis"
+	"github.com/stalemate-io/stalemate/places/kubernetes"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/toys"
 )
@@ -74,6 +75,10 @@ type Experiment struct {
 	// --env-file. The last two have a line for each value.
 	ProjectName, Profiles, EnvFiles string
 
+	// Pods are pods of Kubernetes, whose nodes are used and broken as those of Containers are. It has a line
+	// for each word of kubernetes.Choice, which also explains the other three.
+	Pods, Namespace, Context, HelperImage string
+
 	// SimulateFaults makes the simulator play Faults beside Trouble; otherwise it ignores them. It always
 	// ignores Schedule, FaultsAtOnce and SpareClients. A fault that it cannot play is a warning. If it
 	// can play none of them and Trouble is empty, it plays the default trouble.
@@ -81,11 +86,12 @@ type Experiment struct {
 	// SkipPreflight omits the checks that precede the load of an experiment file: see own.Preflight.
 	SkipPreflight bool
 
-	flagged    flagged        // which of the lists for Compose a setting has replaced
-	clientPort int            // at which those nodes listen, if a file says so
-	found      *systems.Shape // of those containers, once they were seen
-	promises   *promises      // if a file gives other ones than the system
-	fitted     bool           // Load is what the faults need, and grows if the cluster turns out to be slower
+	flagged    flagged          // which of the lists for Compose a setting has replaced
+	pods       *kubernetes.Pods // once they were found
+	clientPort int              // at which those nodes listen, if a file says so
+	found      *systems.Shape   // of those containers, once they were seen
+	promises   *promises        // if a file gives other ones than the system
+	fitted     bool             // Load is what the faults need, and grows if the cluster turns out to be slower
 	// optionalFaults is set if nobody has asked for Faults, so that containers that cannot have them run without.
 	optionalFaults bool
 	untilPlayed    bool // Load is only a limit: clients stop soon after the schedule has ended
@@ -146,7 +152,7 @@ func (x *Experiment) Settings() []systems.Setting {
 	for i := range ofWorkload {
 		ofWorkload[i].Group, ofWorkload[i].Usual = systems.GroupLoad, ofWorkload[i].To != &x.WriteOnce
 	}
-	return slices.Concat(all, x.adoptionSettings(), x.faultSettings(d), ofWorkload, x.preflightSettings(), x.System.Settings())
+	return slices.Concat(all, x.adoptionSettings(), x.podSettings(), x.faultSettings(d), ofWorkload, x.preflightSettings(), x.System.Settings())
 }
 
 // faultSettings returns the settings of what breaks: faults where nodes are ours, and
@@ -158,7 +164,9 @@ func (x *Experiment) faultSettings(d systems.Description) []systems.Setting {
 		ours = d.Places
 	}
 	_, adopts := x.System.(systems.Adopting)
-	if slices.Equal(d.Places, []systems.Place{systems.Connected}) && own == nil && !adopts {
+	if x.fileInPods() != nil {
+		ours = d.Places
+	} else if slices.Equal(d.Places, []systems.Place{systems.Connected}) && own == nil && !adopts {
 		return nil // the nodes always belong to somebody else
 	}
 	var names []string
@@ -186,7 +194,7 @@ func (x *Experiment) faultSettings(d systems.Description) []systems.Setting {
 	}
 	for i := range all {
 		if all[i].Group = systems.GroupFaults; adopts {
-			all[i].Unless = []string{composeSetting, containersSetting}
+			all[i].Unless = []string{composeSetting, containersSetting, podsSetting}
 		}
 	}
 	if !slices.Contains(d.Places, systems.Simulator) {
@@ -204,13 +212,13 @@ func (x *Experiment) faultSettings(d systems.Description) []systems.Setting {
 }
 
 // Shapes returns the shapes that a system may have: one for each of its places, and one for
-// containers of the user.
+// containers or pods of the user.
 func Shapes(s systems.System) (all []systems.Shape) {
 	for _, p := range s.Describe().Places {
 		all = append(all, systems.ShapeIn(s, p))
 	}
 	if _, ok := s.(systems.Adopting); ok {
-		all = append(all, (&adopting{System: s}).Shape(systems.Connected))
+		all = append(all, (&adopting{System: s, inPods: true}).Shape(systems.Connected))
 	}
 	keyLeaders := slices.ContainsFunc(s.Describe().Workloads, func(w systems.Workload) bool { return w.KeyLeaders })
 	for i := range all {

@@ -26,6 +26,7 @@ func ReadFile(path string) (x Experiment, err error) {
 			return x, err
 		}
 	}
+	x.Pods = strings.Join(s.Pods(), "\n")
 	settings := x.Settings()
 	var names []string
 	for _, setting := range settings {
@@ -59,12 +60,13 @@ func withBuiltInClient(file *own.System, s systems.System) (x Experiment, err er
 	}
 	x = New(s)
 	x.Name, x.Place, x.Workload = file.Describe().Name, systems.Connected, workload
-	if choice, ok := file.Choice(); ok {
+	choice, ok := file.Choice()
+	x.clientPort = choice.Port
+	if ok {
 		x.Compose = strings.Join(choice.Files(), "\n")
 		x.ProjectName = choice.Project
 		x.Profiles = strings.Join(choice.Profiles, "\n")
 		x.EnvFiles = strings.Join(choice.EnvFiles, "\n")
-		x.clientPort = choice.Port
 		x.Services, x.Containers = strings.Join(choice.Services, ","), strings.Join(choice.Containers, ",")
 	}
 	if len(reads) == 0 {

@@ -16,6 +16,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/journal"
 	"github.com/stalemate-io/stalemate/places/docker"
+	"github.com/stalemate-io/stalemate/places/kubernetes"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/own"
 )
@@ -29,6 +30,9 @@ type leftover struct {
 	Data     string              `json:"data"` // see systems.Tidy
 	// Containers are the ids of the nodes, if Settings have no addresses.
 	Containers []string `json:"containers,omitempty"`
+	// Pods takes their place in Kubernetes.
+	Pods *kubernetes.Choice `json:"pods,omitempty"`
+	pods *kubernetes.Pods   // once they were found
 }
 
 const leftoverFile = "to-remove.json"
@@ -57,6 +61,9 @@ func (r *recording) announce() (name string, err error) {
 	}
 	if r.containers != nil {
 		l.Containers = r.containers.IDs()
+	}
+	if r.pods != nil {
+		l.Pods = new(r.pods.Choice())
 	}
 	r.leftover, err = journal.Create(r.run.Path(leftoverFile), &l)
 	return name, err
@@ -170,6 +177,11 @@ func cleanFolder(ctx context.Context, dir string, patience time.Duration, w io.W
 	if errors.Is(unhealed, journal.ErrInUse) {
 		return unhealed
 	}
+	if found, err := kubernetes.Restore(ctx, nodes); err != nil {
+		return errors.Join(unhealed, err)
+	} else if found {
+		fmt.Fprintf(w, "%s: the helpers in the pods have ended\n", dir)
+	}
 	found, err := docker.Restore(ctx, nodes, removeData)
 	switch {
 	case !found && err == nil:
@@ -197,6 +209,11 @@ func cleanRun(ctx context.Context, file string, w io.Writer) error {
 			}
 		}
 	}
+	if l.Pods != nil {
+		if l.pods, err = kubernetes.Find(ctx, *l.Pods); err != nil {
+			return err
+		}
+	}
 	if err := l.remove(ctx, s, w); err != nil {
 		return err
 	}
@@ -218,8 +235,8 @@ func (l leftover) remove(ctx context.Context, s systems.System, w io.Writer) (er
 		return &RefusedError{fmt.Errorf("%q: expected a name such as stalemate-dno2peiv1xxe or canarydno2peiv1xxe", l.Name)}
 	}
 	dir := ""
-	if a, ok := s.(systems.Adopting); ok && l.Containers != nil {
-		s = &adopting{System: s, Adopting: a, choice: docker.Choice{Containers: l.Containers}.Of(a.Adoption())}
+	if a, ok := s.(systems.Adopting); ok && (l.Containers != nil || l.Pods != nil) {
+		s = &adopting{System: s, Adopting: a, choice: docker.Choice{Containers: l.Containers}.Of(a.Adoption()), inPods: l.Pods != nil, pods: l.pods}
 		if dir, err = os.MkdirTemp("", "stalemate-clean-"); err != nil {
 			return err
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/suggest"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/places/docker"
+	"github.com/stalemate-io/stalemate/places/kubernetes"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/toys"
 	"github.com/stalemate-io/stalemate/workloads"
@@ -35,8 +36,9 @@ type plan struct {
 	pace    *nemesis.Pace  // if not nil, it takes the place of windows where leaders are elected
 	watch   Watch
 
-	unbroken   string          // why there are no faults, although they are usual
-	containers *docker.Adopted // of the user, once the system has started in them
+	unbroken   string              // why there are no faults, although they are usual
+	containers *docker.Adopted     // of the user, once the system has started in them
+	inPods     *kubernetes.Adopted // likewise
 
 	simulated simulatedFaults
 }
@@ -173,6 +175,9 @@ func (p *plan) scheduleFaults() error {
 func (p *plan) where() string {
 	if _, ok := p.choice(); ok {
 		return "in these containers"
+	}
+	if p.Pods != "" {
+		return "in these pods"
 	}
 	return "--on " + string(p.Place)
 }

@@ -84,6 +84,9 @@ type Result struct {
 // failed, whose folder is in the result if there is one. An error together with a
 // verdict says why the verdict is not in the folder.
 func Run(ctx context.Context, x Experiment, w Watch) (r Result, err error) {
+	if _, err := x.FindPods(ctx); err != nil {
+		return r, err
+	}
 	p, err := x.plan()
 	if err != nil {
 		return r, err
@@ -92,7 +95,7 @@ func Run(ctx context.Context, x Experiment, w Watch) (r Result, err error) {
 	if err := p.System.Find(ctx, p.Place); err != nil && !errors.Is(err, systems.ErrToFetch) {
 		return r, err // no run is created if something that it needs is missing
 	}
-	if err := p.findHardware(ctx); err != nil {
+	if err := errors.Join(p.findHardware(ctx), p.checkPods(ctx)); err != nil {
 		return r, err
 	}
 	if r.Run, err = runs.Create(p.Store, p.info()); err != nil {
@@ -189,6 +192,7 @@ func (p *plan) record(ctx context.Context, result *Result) (outcome runs.Outcome
 	rec.Alias(r.aliases())
 	r.rec, r.start = rec, start
 	logs.Begin(start.Mono)
+	unobserve := r.observePods()
 	w, err := kind.begin(ctx, r)
 	if err == nil {
 		err, outcome = r.phases(ctx, w), runs.Finished
@@ -197,6 +201,7 @@ func (p *plan) record(ctx context.Context, result *Result) (outcome runs.Outcome
 		}
 		err = errors.Join(err, w.Close())
 	}
+	unobserve()
 	if err = errors.Join(err, rec.Close()); err != nil {
 		return outcome, err
 	}
@@ -266,6 +271,9 @@ func (r *recording) warn(missed []checker.Note) error {
 	}
 	if r.containers != nil {
 		missed = append(missed, notes(checker.CodeSystemRemark, r.containers.Warnings())...)
+	}
+	if r.inPods != nil {
+		missed = append(missed, notes(checker.CodeSystemRemark, r.inPods.Warnings())...)
 	}
 	if r.unbroken != "" {
 		missed = append(missed, note(checker.CodeSystemRemark, r.unbroken))

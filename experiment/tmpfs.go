@@ -12,8 +12,8 @@ import (
 	"github.com/stalemate-io/stalemate/runs"
 )
 
-// A kill empties the tmpfs of a container. No system promises to survive that, so whatever goes wrong in
-// such a run is not held against it.
+// A kill empties the tmpfs of a container, and a pod keeps only its volumes. No system promises to survive
+// that, so whatever goes wrong in such a run is not held against it.
 
 // KillsEmptyTmpfs returns the folders that the kills of a run would empty, and that may hold the data
 // of nodes. A program should ask its user before such a run.
@@ -37,12 +37,16 @@ func (r *recording) recordTmpfs(ctx context.Context) (err error) {
 	return r.run.SetInfo(info)
 }
 
-// firstWipe describes the first fault of a run that emptied a tmpfs, or returns "".
+// firstWipe describes the first fault of a run that emptied a tmpfs or a pod, or returns "".
 func firstWipe(info *runs.Info, h *histories.History) string {
-	if len(info.Tmpfs) == 0 {
+	inPods := info.Settings[podsSetting] != ""
+	if len(info.Tmpfs) == 0 && !inPods {
 		return ""
 	}
 	for _, f := range histories.FaultSpans(h.Faults) {
+		if inPods && f.Traits.Any(histories.Wipes) && !f.Failed {
+			return fmt.Sprintf("%s erased the data of %s", f.Name, strings.Join(f.Targets, " and "))
+		}
 		i := slices.IndexFunc(f.Targets, func(node string) bool { return info.Tmpfs[node] != nil })
 		if i >= 0 && f.Traits.Any(histories.Kills) {
 			return fmt.Sprintf("%s emptied the tmpfs %s of %s", f.Name, strings.Join(info.Tmpfs[f.Targets[i]], " and "), f.Targets[i])
@@ -51,7 +55,7 @@ func firstWipe(info *runs.Info, h *histories.History) string {
 	return ""
 }
 
-const tmpfsRemedy = "keep the data in a volume, or use faults that pause or partition"
+const tmpfsRemedy = "keep the data in a persistent volume, or use faults that pause or partition"
 
 // afterWipe returns the verdict of a run in which a tmpfs was emptied. Only a pass stands.
 func afterWipe(v *checker.Verdict, wipe string) *checker.Verdict {

@@ -55,7 +55,7 @@ const watchdogLog = "watchdog.log"
 func (p *plan) outlivesProgram() bool {
 	_, adopts := p.choice()
 	s, ofFile := p.System.(*own.System)
-	return adopts || (ofFile && s.HasCommandFaults())
+	return adopts || p.Pods != "" || (ofFile && s.HasCommandFaults())
 }
 
 // guardContainers starts a watchdog if the run needs one.

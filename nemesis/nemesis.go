@@ -110,7 +110,11 @@ func (p *player) playWindows(ctx context.Context) {
 
 // recorded returns a disruption of a fault as a history records it.
 func (d Disruption) recorded(f Fault) histories.Fault {
-	return histories.Fault{Name: f.name, Targets: d.Targets, What: d.What, Deposes: d.Deposes, Traits: f.Traits(), Declared: true}
+	traits := f.Traits()
+	if d.wipes {
+		traits |= histories.Wipes
+	}
+	return histories.Fault{Name: f.name, Targets: d.Targets, What: d.What, Deposes: d.Deposes, Traits: traits, Declared: true}
 }
 
 // Event returns the event that records one moment of a disruption in a history. It declares no

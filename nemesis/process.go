@@ -20,13 +20,14 @@ func processActions() []action {
 
 // kill stops nodes without warning and later restarts them with the data on their disks.
 func kill(c systems.Cluster, h hit) Disruption {
-	return Disruption{
+	d := Disruption{
 		Targets:  h.nodes,
 		What:     h.is("killed, to be started again"),
 		Begin:    h.onEach(c, killToTheEnd),
 		End:      func(ctx context.Context) error { return restart(ctx, c, h.nodes) },
 		restarts: func() []string { return h.nodes },
 	}
+	return d.supervised(c, func(back systems.Comeback) bool { return back.KillWipes })
 }
 
 // killGrace is how long a kill goes on after its context has ended.

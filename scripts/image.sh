@@ -6,8 +6,10 @@ say() { printf '%s: %s\n' "$self" "$*" >&2; }
 fail() { say "$*"; exit 1; }
 
 [ "$(uname -s)" = Linux ] || fail "this makes images on Linux only; elsewhere use the official image."
-command -v docker >/dev/null || fail "the docker command is missing; install Docker (Debian: apt-get install docker.io)."
-docker version >/dev/null 2>&1 || fail "no Docker engine answers; start one, or set DOCKER_HOST."
+if [ -z "${STALEMATE_CONTAINERD:-}" ]; then
+	command -v docker >/dev/null || fail "the docker command is missing; install Docker (Debian: apt-get install docker.io)."
+	docker version >/dev/null 2>&1 || fail "no Docker engine answers; start one, or set DOCKER_HOST."
+fi
 
 root=$(mktemp -d)
 trap 'rm -rf "$root"' EXIT
@@ -51,8 +53,36 @@ add_server() {
 	add_libraries "$program"
 }
 
+# import_to_node is like import for the node of with-kubernetes. It writes the format of docker save.
+import_to_node() (
+	name=$1 entrypoint=null command=null variable=PATH=/bin
+	shift
+	for change; do
+		case $change in
+		ENTRYPOINT*) entrypoint=${change#* } ;;
+		CMD*) command=${change#* } ;;
+		ENV*) variable=${change#* } ;;
+		esac
+	done
+	archive=$(mktemp -d)
+	trap 'rm -rf "$archive"' EXIT
+	cd "$archive"
+	tar -C "$root" -cf layer.tar .
+	cat >config.json <<-END
+		{"os": "linux", "architecture": "$(dpkg --print-architecture)",
+		 "config": {"Entrypoint": $entrypoint, "Cmd": $command, "Env": ["$variable"]},
+		 "rootfs": {"type": "layers", "diff_ids": ["sha256:$(sha256sum layer.tar | cut -c 1-64)"]}}
+	END
+	printf '[{"Config": "config.json", "RepoTags": ["%s"], "Layers": ["layer.tar"]}]' "$name" >manifest.json
+	tar -c manifest.json config.json layer.tar | ctr --address "$STALEMATE_CONTAINERD" --namespace k8s.io images import - >/dev/null
+)
+
 # import NAME CHANGE... makes the image, with settings in the words of a Dockerfile.
 import() {
+	if [ -n "${STALEMATE_CONTAINERD:-}" ]; then
+		import_to_node "$@"
+		return
+	fi
 	name=$1
 	shift
 	for change; do

@@ -242,6 +242,15 @@ type Upgrading interface {
 	Upgrade(ctx context.Context, node string) error
 }
 
+// Supervised is a Cluster whose nodes may be pods, which Kubernetes restarts: see Shape.Pods. Start then
+// only waits for that.
+type Supervised interface {
+	// Delete deletes the pod of a node, and returns once it has ended.
+	Delete(ctx context.Context, node string) error
+	// Comeback is zero for a node that is no pod.
+	Comeback(node string) Comeback
+}
+
 // Equipped is a System whose clusters are Machines.
 type Equipped interface {
 	// Lacks returns why one member of the set cannot be had in a place, or nil if it can.

@@ -91,6 +91,16 @@ type Shape struct {
 	BrokerLeads bool
 	// StoreLeaderless is a cluster whose store's leader cannot be found out.
 	StoreLeaderless bool
+	// Pods says that Supervised can be used.
+	Pods bool
+}
+
+// Comeback describes how a pod would come back if it ended now.
+type Comeback struct {
+	// Delay is how long Kubernetes may take to start it again.
+	Delay time.Duration
+	// KillWipes and DeleteWipes say whether it would have lost its data.
+	KillWipes, DeleteWipes bool
 }
 
 // LinkFaults is the kind of faults that links between nodes can have.

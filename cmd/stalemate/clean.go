@@ -21,10 +21,10 @@ func newClean(ofData ...*cobra.Command) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "clean",
 		Short: "Clean up after runs that were killed",
-		Long: `clean removes what killed runs left behind: containers, networks, temporary
-PostgreSQL databases, and data in existing clusters. If a fault of an experiment
-file is still active, clean runs its heal command. Passwords come from the same
-files and variables as for the run.
+		Long: `clean removes what killed runs left behind: containers, networks, helpers in
+pods, temporary PostgreSQL databases, and data in existing clusters. If a fault of
+an experiment file is still active, clean runs its heal command. Passwords and the
+kubeconfig come from the same files and variables as for the run.
 
 clean skips runs that are still in progress, unless you give --all. It removes
 only containers, networks and images that have stalemate's label.`,

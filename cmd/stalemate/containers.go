@@ -18,7 +18,7 @@ import (
 )
 
 // containerFlags name containers that the user has.
-var containerFlags = []string{"compose", "containers"}
+var containerFlags = []string{"compose", "containers", "pods"}
 
 // placeContainers makes these flags mean --on connect, whose logins such containers have.
 func placeContainers(set *pflag.FlagSet) error {
@@ -59,7 +59,7 @@ func noComposeFile(c *cobra.Command, args []string) error {
 func offerYes(set *pflag.FlagSet, s systems.System) {
 	switch s.(type) {
 	case systems.Adopting:
-		set.Bool("yes", false, "kill containers that stalemate did not start, without asking")
+		set.Bool("yes", false, "kill containers that stalemate did not start, and inject faults into pods, without asking")
 	case *own.System:
 		set.Bool("yes", false, "inject faults into nodes that stalemate did not start, without asking")
 	default:

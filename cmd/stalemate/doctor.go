@@ -16,6 +16,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/internal/suggest"
 	"github.com/stalemate-io/stalemate/places/docker"
+	"github.com/stalemate-io/stalemate/places/kubernetes"
 	"github.com/stalemate-io/stalemate/places/packages"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -42,6 +43,7 @@ type diagnosis struct {
 func newDoctor(all []systems.System) *cobra.Command {
 	var asJSON bool
 	var get []string
+	var pods kubernetes.Choice
 	software := softwareOf(all)
 	c := &cobra.Command{
 		Use:   "doctor",
@@ -60,15 +62,23 @@ and the Java and ZooKeeper that they need. To choose other versions, set
 KAFKA_ZK_VERSION and KAFKA_KRAFT_VERSION.
 
 The exit code is 0 if ZooKeeper can run on this machine, and 3 if it cannot. With
---get, it is 0 if all the software that you listed is available afterwards.`,
+--get, it is 0 if all the software that you listed is available afterwards.
+
+--pods checks pods of Kubernetes instead: your permissions, the security level of
+their namespace, and the image of the helpers that a run adds to them. The exit
+code is then 0 if all faults are possible.`,
 		Example: `  stalemate doctor
   stalemate doctor --get java,zookeeper
+  stalemate doctor --pods statefulset/zk --namespace staging
   ZOOKEEPER_HOME=~/apache-zookeeper-3.9.3-bin stalemate doctor
   stalemate doctor --json | jq .local_zookeeper`,
 		Args: arguments(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error {
 			if len(get) > 0 {
 				return getSoftware(c.Context(), c.ErrOrStderr(), get, software)
+			}
+			if pods.Pods != nil {
+				return diagnosePods(c, pods, asJSON)
 			}
 			d := diagnose(c.Context(), all)
 			var err error
@@ -88,6 +98,7 @@ The exit code is 0 if ZooKeeper can run on this machine, and 3 if it cannot. Wit
 	}
 	c.Flags().BoolVar(&asJSON, "json", false, "print the findings as JSON")
 	c.Flags().StringSliceVar(&get, "get", nil, "software to get if it is missing, separated by commas: "+strings.Join(namesOf(software), ", "))
+	offerPodChecks(c, &pods)
 	c.MarkFlagsMutuallyExclusive("json", "get")
 	return c
 }
@@ -245,8 +256,8 @@ func findKcat(ctx context.Context) finding {
 	return f
 }
 
-func (d diagnosis) print(w io.Writer) error {
-	for _, f := range d.Findings {
+func printFindings(w io.Writer, findings []finding) error {
+	for _, f := range findings {
 		mark := "ok"
 		switch {
 		case !f.Found && f.Required:
@@ -268,6 +279,13 @@ func (d diagnosis) print(w io.Writer) error {
 		if f.Get != "" {
 			fmt.Fprintf(w, "%*s%s\n", column, "", hanging(column, "get it: "+f.Get))
 		}
+	}
+	return nil
+}
+
+func (d diagnosis) print(w io.Writer) error {
+	if err := printFindings(w, d.Findings); err != nil {
+		return err
 	}
 	answer := "This machine can run local ZooKeeper servers."
 	if !d.LocalZooKeeper {

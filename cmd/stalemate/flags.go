@@ -207,5 +207,8 @@ func isSet(set *pflag.FlagSet, flag string) bool {
 	if certain {
 		return value == want
 	}
+	if list, ok := set.Lookup(name).Value.(pflag.SliceValue); ok {
+		return len(list.GetSlice()) > 0
+	}
 	return value != "" && value != "none"
 }

@@ -74,9 +74,10 @@ func faultsOf(s systems.System) string {
 	if _, ok := s.(systems.Adopting); ok {
 		adopted := slices.DeleteFunc(nemesis.Catalog(nemesis.Settings{}), func(f nemesis.Fault) bool { return f.Available(shapes[len(shapes)-1]) != nil })
 		if len(faults) == 0 {
-			return listFaults(adopted, nil) + "\n\nThese faults need --compose or --containers."
+			return listFaults(adopted, nil) + "\n\nThese faults need --compose, --containers or --pods."
 		}
-		notes = append(notes, "Not with --compose or --containers: "+strings.Join(lacking(faults, adopted), ", ")+".")
+		notes = append(notes, "Not with --compose, --containers or --pods: "+strings.Join(lacking(faults, adopted), ", ")+".")
+		faults = append(faults, slices.DeleteFunc(adopted, func(f nemesis.Fault) bool { return f.Action() != nemesis.DeletePod })...)
 	}
 	if slices.Contains(d.Places, systems.Simulator) {
 		simulated := slices.DeleteFunc(possible(systems.Simulator), func(f nemesis.Fault) bool { return !simfaults.Playable(f) })

@@ -83,6 +83,7 @@ func newHuntOf(x experiment.Experiment, target string) *cobra.Command {
 		x.Place = systems.Processes
 	}
 	_, adopts := x.System.(systems.Adopting)
+	adopts = adopts || x.Adopts()
 	settings := slices.DeleteFunc(x.Settings(), func(s systems.Setting) bool {
 		return s.Beside == "faults" || (s.Places != nil && !adopts && !slices.ContainsFunc(s.Places, huntable)) ||
 			slices.Contains([]string{"addr", "faults", "schedule", "time", "seed", "stop-on-violation"}, s.Name)
@@ -91,6 +92,7 @@ func newHuntOf(x experiment.Experiment, target string) *cobra.Command {
 	bindSettings(f, d.Places, settings)
 	offerVersions(c, experiment.Named(target)) // none for a file, which names its own servers
 	offerYes(f, x.System)
+	offerDryRun(f)
 	f.Lookup("on").Usage = "where to run: local (processes on this machine) or docker (containers)"
 	_ = c.RegisterFlagCompletionFunc("on", cobra.FixedCompletions([]string{"local", "docker"}, cobra.ShellCompDirectiveNoFileComp))
 	f.DurationVar(&h.For, "time", 10*time.Minute, "how long to search; shrinking and repeating take extra time")
@@ -120,7 +122,7 @@ func newHuntOf(x experiment.Experiment, target string) *cobra.Command {
 	c.RunE = func(c *cobra.Command, _ []string) (err error) {
 		switch {
 		case !huntable(x.Place) && !x.Adopts():
-			return fmt.Errorf("hunt breaks the nodes in each trial: expected --on local, --on docker, --compose or --containers, found --on %s; run tests an existing cluster, and lab explore searches the simulator", x.Place)
+			return fmt.Errorf("hunt breaks the nodes in each trial: expected --on local, --on docker, --compose, --containers or --pods, found --on %s; run tests an existing cluster, and lab explore searches the simulator", x.Place)
 		case h.Parallel > 1 && x.Adopts():
 			return fmt.Errorf("--parallel %d: all trials use your one cluster, so they cannot run side by side", h.Parallel)
 		case h.For <= 0:
@@ -150,6 +152,13 @@ func newHuntOf(x experiment.Experiment, target string) *cobra.Command {
 		drawn.Schedule = ""
 		if err := allowKills(c, drawn); err != nil {
 			return err
+		}
+		if x.Pods != "" {
+			end, err := huntInPods(c, &h, x)
+			if end == nil {
+				return err
+			}
+			defer end()
 		}
 		name := cmp.Or(x.Name, d.Name)
 		if version, _ := f.GetString(serverVersion); version != "" {

@@ -105,10 +105,12 @@ func newRunOfFile(x experiment.Experiment) *cobra.Command {
 	if !ok { // the file uses the client of a built-in system
 		return c
 	}
-	var try, rehearse bool
+	var try bool
 	f := c.Flags()
 	f.BoolVar(&try, "try", false, "only start the nodes, check each operation, and print one write and one read on each read path")
-	f.BoolVar(&rehearse, "dry-run", false, "print the planned faults and their commands without running them")
+	if x.Pods == "" { // for which newRunOf has added it
+		f.Bool("dry-run", false, "print the planned faults and their commands without running them")
+	}
 	inGroup(f, systems.GroupCluster, "try")
 	inGroup(f, systems.GroupFaults, "dry-run")
 	run := c.RunE
@@ -119,13 +121,18 @@ func newRunOfFile(x experiment.Experiment) *cobra.Command {
 		if x.Schedule != "" && !f.Changed("time") {
 			x.FitLoad()
 		}
+		if _, err := x.FindPods(c.Context()); err != nil {
+			return &exitError{failureCode(err), err}
+		}
 		switch {
+		case x.Pods != "" && (!try || isDryRun(c)):
+			return run(c, args)
 		case try:
 			if err := of.TryWith(c.Context(), x.Place, x.Workload, x.Preflight(), c.OutOrStdout()); err != nil {
 				return &exitError{exitFailed, err}
 			}
 			return nil
-		case rehearse:
+		case isDryRun(c):
 			if err := x.Rehearse(c.Context(), of.Nodes(), c.OutOrStdout()); err != nil {
 				return &exitError{exitUsage, err}
 			}
@@ -172,6 +179,9 @@ func newRunOf(x *experiment.Experiment) *cobra.Command {
 			if err := allowKills(c, *x); err != nil {
 				return err
 			}
+			if goOn, err := allowRunInPods(c, x); !goOn {
+				return err
+			}
 			r, err := conduct(c.Context(), newProgress(c.ErrOrStderr()), *x)
 			return announce(c, r, err, asJSON)
 		},
@@ -181,6 +191,7 @@ func newRunOf(x *experiment.Experiment) *cobra.Command {
 	offerSimulatedFaults(f)
 	offerVersions(c, x.System)
 	offerYes(f, x.System)
+	offerDryRun(f)
 	offerVerbose(c)
 	inGroup(f, groupOutput, "verbose")
 	if f.Lookup("schedule") != nil {

@@ -54,6 +54,9 @@ func (d *drawer) findFaults(x experiment.Experiment, shape systems.Shape, list s
 		if shape.Roles.Of(f.Role()) == 1 && wide(f) { // another name of its only node
 			return true
 		}
+		if shape.Pods && f.Family() == nemesis.Processes && f.Traits().Any(histories.Kills) { // Kubernetes would soon wait five minutes after each
+			return true
+		}
 		return f.OnRequest() || (!d.disks && f.Hardware() != 0)
 	})
 	if list != "" {
@@ -241,4 +244,12 @@ func weightOfTarget(f nemesis.Fault) int {
 		return 4
 	}
 	return 1
+}
+
+// PossibleFaults lists the faults that trials may have in the user's containers or pods, before these were seen.
+func (h *Hunt) PossibleFaults(x experiment.Experiment) ([]nemesis.Fault, error) {
+	shapes := experiment.Shapes(x.System)
+	var d drawer
+	err := d.findFaults(x, shapes[len(shapes)-1], h.Faults, h.useless)
+	return d.possible, err
 }

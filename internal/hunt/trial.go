@@ -101,7 +101,8 @@ func end(faults []Fault) (last time.Duration) {
 
 // settingsOf returns the faults and events of an experiment's system, whatever its cluster is like.
 func settingsOf(x experiment.Experiment) (settings nemesis.Settings) {
-	if s, ok := x.System.(nemesis.Faulting); ok && !x.Adopts() {
+	_, builtIn := x.System.(systems.Adopting) // whose own faults need servers that stalemate has started
+	if s, ok := x.System.(nemesis.Faulting); ok && !(builtIn && x.Adopts()) {
 		settings.Own = s.OwnFaults()
 	}
 	if s, ok := x.System.(systems.Logging); ok {

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/containerd/errdefs"
@@ -103,7 +102,7 @@ func (a *Adopted) findCluster(ctx context.Context) (err error) {
 		return err
 	}
 	a.fleet.Keep(a.cluster.Members())
-	a.introduce()
+	a.cluster.Introduce(a.say, func(node string) string { return cmp.Or(a.Published(node), fmt.Sprint("port ", a.fleet.Port(node))) })
 	for _, text := range slices.Concat(a.cluster.Limits, a.cluster.Strangers) {
 		a.warn("%s", text)
 	}
@@ -131,27 +130,6 @@ func (a *Adopted) follow(ctx context.Context, name string) error {
 	c.seen = now
 	a.mu.Unlock()
 	return a.unlessEnded(ctx, c, a.attend(ctx, c))
-}
-
-// introduce says what was found.
-func (a *Adopted) introduce() {
-	var nodes []string
-	for _, node := range a.cluster.Nodes {
-		at := cmp.Or(a.Published(node), fmt.Sprint("port ", a.fleet.Port(node)))
-		nodes = append(nodes, node+" at "+at)
-	}
-	a.say("found the nodes %s", strings.Join(nodes, ", "))
-	unknown := slices.Clone(a.cluster.Others)
-	for _, role := range a.cluster.Roles {
-		a.say("role %s: %s", role.Name, strings.Join(role.Hosts, ", "))
-		unknown = slices.DeleteFunc(unknown, func(name string) bool { return slices.Contains(role.Hosts, name) })
-	}
-	if len(unknown) > 0 {
-		a.say("they work with %s", strings.Join(unknown, ", "))
-	}
-	for _, name := range a.cluster.Fronts {
-		a.say("%s only passes requests on, and is left alone", name)
-	}
 }
 
 // adoption is the opposite of Choice.Of.

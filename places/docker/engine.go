@@ -13,6 +13,8 @@ import (
 	"github.com/containerd/errdefs"
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/client"
+
+	"github.com/stalemate-io/stalemate/places/internal/program"
 )
 
 // Engine is a Docker engine that responds.
@@ -20,7 +22,7 @@ type Engine struct {
 	api     *client.Client
 	version string
 	arch    string
-	program origin // of the running program
+	program program.Origin // of the running program
 	// user is the user of containers that write into folders of this machine, so that the
 	// files they leave belong to this user.
 	user string
@@ -93,7 +95,7 @@ func ask(ctx context.Context, api *client.Client) (*Engine, error) {
 	}
 	// In containers of a rootless engine, root is the user who runs the engine.
 	e := &Engine{api: api, version: v.Version, arch: v.Arch, user: "0:0"}
-	e.program = thisProgram()
+	e.program = program.This()
 	if uid := os.Getuid(); uid > 0 && !slices.Contains(info.Info.SecurityOptions, "name=rootless") {
 		e.user = fmt.Sprintf("%d:%d", uid, os.Getgid())
 	}

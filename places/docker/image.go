@@ -10,15 +10,17 @@ import (
 
 	"github.com/containerd/errdefs"
 	"github.com/moby/moby/client"
+
+	"github.com/stalemate-io/stalemate/places/internal/program"
 )
 
 // ProgramVariable is the environment variable with the file of this program for the
 // engine's containers. It is needed if the running program is for another operating system or
 // processor, and cannot build itself for theirs because Go or its source is missing.
-const ProgramVariable = "STALEMATE_CONTAINER_PROGRAM"
+const ProgramVariable = program.Variable
 
 // programPath is the path of this program in an image.
-const programPath = "/stalemate"
+const programPath = program.Path
 
 // Image makes sure that the engine has an image, and pulls it if necessary.
 func (e *Engine) Image(ctx context.Context, ref string) error {

@@ -2,12 +2,15 @@ package docker
 
 import (
 	"os"
+	"os/exec"
 	"path/filepath"
 	"runtime"
 	"strings"
 	"testing"
 
 	"github.com/moby/moby/client"
+
+	"github.com/stalemate-io/stalemate/places/internal/program"
 )
 
 func TestProgramsThatContainersCannotRun(t *testing.T) {
@@ -19,7 +22,7 @@ func TestProgramsThatContainersCannotRun(t *testing.T) {
 		other = "amd64"
 	}
 	for program, want := range map[string]string{
-		"image_test.go": "not a Linux program", "/bin/sh": "the engine for " + other, "missing": "no such file",
+		"image_test.go": "not a Linux program", "/bin/sh": "the containers for " + other, "missing": "no such file",
 	} {
 		t.Setenv(ProgramVariable, program)
 		err := (&Engine{arch: other}).CheckProgram(t.Context())
@@ -32,7 +35,7 @@ func TestProgramsThatContainersCannotRun(t *testing.T) {
 // dynamicShell makes the machine's shell stand in for a dynamic build of this program.
 func dynamicShell(t *testing.T) {
 	t.Helper()
-	if loader, err := loaderOf("/bin/sh", runtime.GOARCH); loader == "" {
+	if loader, err := program.LoaderOf("/bin/sh", runtime.GOARCH); loader == "" {
 		t.Skip("/bin/sh is not a dynamic Linux program: ", err)
 	}
 	t.Setenv(ProgramVariable, "/bin/sh")
@@ -71,5 +74,21 @@ func TestADynamicProgramRunsInItsImageAsAnyUser(t *testing.T) {
 	})
 	if err != nil || string(out) != "42\n" {
 		t.Errorf("printed %q, %v", out, err)
+	}
+}
+
+func TestWhatAProgramForAnotherPlatformBuildsRunsInContainers(t *testing.T) {
+	e := need(t)
+	compiled, err := exec.Command("go", "env", "GOCACHE").Output()
+	if err != nil || runtime.GOOS != "linux" {
+		t.Skip("the test needs Go and Linux")
+	}
+	t.Setenv("GOCACHE", strings.TrimSpace(string(compiled)))
+	t.Setenv("XDG_CACHE_HOME", t.TempDir())
+	t.Setenv(ProgramVariable, "")
+	e.program.OS = "darwin"
+	s, _, _ := open(t, e)
+	if err := s.Links().Cut("a", "b"); err != nil {
+		t.Error(err)
 	}
 }

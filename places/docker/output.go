@@ -1,11 +1,8 @@
 package docker
 
 import (
-	"bufio"
-	"bytes"
 	"context"
 	"errors"
-	"io"
 	"os"
 	"path/filepath"
 	"sync"
@@ -13,6 +10,8 @@ import (
 
 	"github.com/moby/moby/api/pkg/stdcopy"
 	"github.com/moby/moby/client"
+
+	"github.com/stalemate-io/stalemate/places/internal/stamped"
 )
 
 // An output appends what a container prints to a file while it runs, also after its restarts.
@@ -77,43 +76,12 @@ func (o *output) copy(ctx context.Context, follow bool) error {
 		return err
 	}
 	defer r.Close()
-	stdout := &stream{to: o.file, after: o.stdout, last: &o.stdout}
+	stdout := stamped.NewWriter(o.file, &o.stdout)
 	if !o.tty {
-		_, err = stdcopy.StdCopy(stdout, &stream{to: o.file, after: o.stderr, last: &o.stderr}, r)
+		_, err = stdcopy.StdCopy(stdout, stamped.NewWriter(o.file, &o.stderr), r)
 		return err
 	}
-	for lines := bufio.NewReader(r); ; {
-		line, err := lines.ReadBytes('\n')
-		if err != nil && !errors.Is(err, io.EOF) {
-			return err
-		}
-		if _, failed := stdout.Write(line); failed != nil || err != nil {
-			return failed
-		}
-	}
-}
-
-// A stream takes messages that begin with the engine's time, one in each Write. It passes on the
-// text of those after a time.
-type stream struct {
-	to    io.Writer
-	after time.Time
-	last  *time.Time
-}
-
-func (s *stream) Write(message []byte) (int, error) {
-	stamp, text, _ := bytes.Cut(message, []byte(" "))
-	at, err := time.Parse(time.RFC3339Nano, string(stamp))
-	switch {
-	case err != nil:
-		text = message
-	case at.After(s.after):
-		*s.last = at
-	default:
-		return len(message), nil
-	}
-	_, err = s.to.Write(text)
-	return len(message), err
+	return stdout.CopyLines(r)
 }
 
 // Close copies the rest.

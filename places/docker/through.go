@@ -6,11 +6,12 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"path"
 	"slices"
 	"strings"
 
 	"github.com/moby/moby/client"
+
+	"github.com/stalemate-io/stalemate/places/internal/program"
 )
 
 // ownRoot is where Through mounts the files of this program, for reading only.
@@ -38,9 +39,9 @@ func (e *Engine) Through(ctx context.Context, args []string, c Command) (Command
 	maps.Copy(folders, c.Folders)
 	for name, file := range files {
 		folders[ownRoot+name] = file
-		if name != programPath && path.Dir(name) != libraryDir {
-			loader = []string{ownRoot + name, "--library-path", ownRoot + libraryDir}
-		}
+	}
+	if name := program.Loader(files); name != "" {
+		loader = []string{ownRoot + name, "--library-path", ownRoot + libraryDir}
 	}
 	c.Folders, c.Entrypoint = folders, slices.Concat(loader, []string{ownRoot + programPath}, args, c.Entrypoint)
 	return c, nil

@@ -17,6 +17,7 @@ var (
 	_ systems.Messaging   = (*cluster)(nil)
 	_ systems.Registering = (*cluster)(nil)
 	_ systems.Specialized = (*cluster)(nil)
+	_ systems.Supervised  = (*cluster)(nil)
 	_ systems.Transacting = (*cluster)(nil)
 	_ systems.Unsharded   = (*cluster)(nil)
 	_ systems.Warner      = (*cluster)(nil)

@@ -32,7 +32,8 @@ type cluster struct {
 	mu   sync.Mutex
 	open *wound // what is broken by a command, nil for nothing
 
-	adopted *docker.Adopted // nil unless the nodes are containers
+	adopted adopted         // nil unless the nodes are containers or pods
+	created bool            // they were, for this run
 	proxy   string          // see docker.Adopted.Proxy
 	network *places.Network // nil unless they are processes with their own addresses
 
@@ -42,6 +43,12 @@ type cluster struct {
 	claimants  claimants             // that it has printed
 	keyLeaders keyLeaders
 	sleepers   sleepers
+}
+
+// adopted is containers or pods of the user.
+type adopted interface {
+	systems.Hosts
+	systems.Site
 }
 
 // Start starts the nodes, and returns once they are set up and ready.
@@ -60,6 +67,8 @@ func (s *System) Start(ctx context.Context, _ systems.Place, dir string) (_ syst
 	err = c.keepFile()
 	switch {
 	case err != nil || s.foreign:
+	case s.pods != nil:
+		err = c.adoptPods(ctx)
 	case s.contained():
 		err = c.adopt(ctx, s)
 	default:
@@ -75,13 +84,16 @@ func (s *System) Start(ctx context.Context, _ systems.Place, dir string) (_ syst
 func (c *cluster) adopt(ctx context.Context, s *System) (err error) {
 	choice, _ := s.Choice()
 	choice.Breaks = c.breaksLinks
-	if c.adopted, err = docker.Adopt(ctx, choice, c.dir); err != nil {
+	containers, err := docker.Adopt(ctx, choice, c.dir)
+	if err != nil {
 		return err
 	}
-	if why := c.adopted.WhyUnbreakable(); why != "" && c.breaksLinks {
+	c.adopted = containers
+	c.created = containers.Created()
+	if why := containers.WhyUnbreakable(); why != "" && c.breaksLinks {
 		return errors.New("links cannot be cut: " + why)
 	}
-	c.proxy, err = c.adopted.Proxy()
+	c.proxy, err = containers.Proxy()
 	return err
 }
 
@@ -125,6 +137,9 @@ func (c *cluster) Links() systems.Links {
 
 // Close heals what a command broke, and ends the nodes that were started.
 func (c *cluster) Close() error { return errors.Join(c.healNow(), c.hosts().Close()) }
+
+// Died reports the nodes that have ended by themselves.
+func (c *cluster) Died() error { return c.hosts().Died() }
 
 func (c *cluster) Kill(ctx context.Context, node string) error { return c.hosts().Kill(ctx, node) }
 

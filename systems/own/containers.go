@@ -26,8 +26,8 @@ func (f *file) checkProject() error {
 	return nil
 }
 
-// contained reports whether the nodes are containers of the user.
-func (f *file) contained() bool { return f.compose.files != nil || f.containers }
+// contained reports whether the nodes are containers or pods of the user.
+func (f *file) contained() bool { return f.compose.files != nil || f.containers || f.pods != nil }
 
 // Choice returns the containers that are the nodes, if they are containers.
 func (s *System) Choice() (c docker.Choice, ok bool) {
@@ -42,7 +42,7 @@ func (s *System) Choice() (c docker.Choice, ok bool) {
 		c.Profiles = s.compose.profiles
 		c.EnvFiles = s.beside(s.compose.envFiles)
 	}
-	return c, s.contained()
+	return c, s.contained() && s.pods == nil
 }
 
 // beside resolves paths that are relative to the file.
@@ -63,7 +63,7 @@ func (s *System) Client() string { return s.client }
 // It returns the first workload that has the file's read paths, and these with their promises.
 func (s *System) Delegate(to systems.Description) (workload string, reads []systems.Path, err error) {
 	if !s.contained() {
-		return "", nil, s.fail(s.line["client"], "the client %s needs compose or containers. For other nodes, use stalemate run %[1]s, with --addr if they run already", to.Name)
+		return "", nil, s.fail(s.line["client"], "the client %s needs compose, containers or pods. For other nodes, use stalemate run %[1]s, with --addr if they run already", to.Name)
 	}
 	for _, key := range []string{"processes", "addresses", "setup", "ready", "start", "leader", "writes", "roles", "serves", "key-leader"} {
 		if s.line[key] > 0 {

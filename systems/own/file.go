@@ -2,6 +2,7 @@ package own
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"net"
 	"path/filepath"
@@ -16,6 +17,7 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/suggest"
 	"github.com/stalemate-io/stalemate/internal/yamltabs"
+	"github.com/stalemate-io/stalemate/places/kubernetes"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -30,6 +32,7 @@ type file struct {
 	foreign      bool      // the nodes run elsewhere
 	compose      project   // whose services the nodes are, if it has files
 	containers   bool      // the nodes are containers that run already
+	pods         []string  // the words that choose pods as the nodes
 	ports        []string  // names of the ports of each process
 	client       string    // the command of a client, or redisClient
 	http         *requests // instead of a client
@@ -44,6 +47,8 @@ type file struct {
 	inOrder      bool     // start: in-order
 	faults       []fault
 	given        []Given
+
+	foundPods *kubernetes.Pods // see System.UsePods
 }
 
 // node is a node of the file and its command.
@@ -100,6 +105,15 @@ var keys = map[string]func(*file, *yaml.Node) error{
 	"containers": func(f *file, n *yaml.Node) error {
 		f.containers = true
 		return f.nodeNames(n)
+	},
+	"pods": func(f *file, n *yaml.Node) error {
+		if err := f.words(n, "statefulset/NAME, a selector or the name of a pod", &f.pods); err != nil {
+			return err
+		}
+		if err := (kubernetes.Choice{Pods: f.pods}).Check(); err != nil {
+			return f.fail(n.Line, "pods: %v", err)
+		}
+		return nil
 	},
 	"faults": (*file).readFaults,
 	"ports": func(f *file, n *yaml.Node) error {
@@ -205,7 +219,7 @@ func parse(path string, text []byte) (*file, error) {
 		return err
 	})
 	if err == nil {
-		err = f.checkProject()
+		err = cmp.Or(f.checkProject(), f.checkPods())
 	}
 	if slices.Equal(f.writes, []string{"leader"}) && !slices.Contains(f.names(), "leader") {
 		f.writes, f.leaderWrites = nil, true

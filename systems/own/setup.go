@@ -21,7 +21,7 @@ const (
 func (c *cluster) setUp(ctx context.Context) error { return crash.Interrupt(ctx, c.Died, c.form) }
 
 func (c *cluster) form(ctx context.Context) error {
-	if started := !c.foreign && (c.adopted == nil || c.adopted.Created()); started && c.setup != "" {
+	if started := !c.foreign && (c.adopted == nil || c.created); started && c.setup != "" {
 		if _, err := c.execute(ctx, c.setup, c.setupValues(c.address, c.peerPorts), setupTime); err != nil {
 			return fmt.Errorf("%s:%d: setup: %w", c.path, c.line["setup"], err)
 		}

@@ -42,6 +42,9 @@ func (s *System) Connect(addresses []string) error {
 	if len(addresses) == 0 && s.foreign {
 		return nil
 	}
+	if s.pods != nil {
+		return s.fail(s.line["pods"], "expected nodes with names, such as those of addresses; pods are found only by run and hunt")
+	}
 	if names := s.names(); len(addresses) != len(names) {
 		return fmt.Errorf("expected --addr with the host:port of %s, in this order; found %d addresses", strings.Join(names, ", "), len(addresses))
 	}
@@ -70,7 +73,7 @@ func (s *System) Given() []Given { return s.given }
 func (s *System) Describe() systems.Description {
 	place := systems.Processes
 	switch {
-	case s.foreign:
+	case s.foreign || s.pods != nil:
 		place = systems.Connected
 	case s.contained():
 		place = systems.Containers
@@ -103,7 +106,7 @@ func (s *System) Bear(time.Duration) {}
 // Check returns what is missing in the file, and which names in it are unknown.
 func (s *System) Check(systems.Place) error {
 	switch {
-	case len(s.nodes) == 0:
+	case len(s.nodes) == 0 && s.pods == nil:
 		return s.fail(s.line["processes"], "expected processes, the nodes with their commands, such as\n  processes:\n    n1: ./server --port ${port}")
 	case s.client == "" && s.http == nil:
 		return s.fail(s.line["client"], "expected client, the command of a client, such as\n  client: python3 client.py ${address}")
@@ -112,6 +115,9 @@ func (s *System) Check(systems.Place) error {
 	}
 	if err := cmp.Or(s.checkPlace(), s.checkPorts()); err != nil {
 		return err
+	}
+	if s.pods != nil && s.foundPods == nil { // the rest needs their names
+		return nil
 	}
 	names := s.names()
 	if err := s.checkFaults(); err != nil {
@@ -166,7 +172,7 @@ func (s *System) checkPlace() error {
 		return s.fail(max(s.line["services"], s.line["compose"]), "expected compose, the Compose file, and services, those of it that are nodes; found one of the two")
 	}
 	if s.contained() && portNumber(s.ports[0]) == 0 {
-		return s.fail(max(s.line["compose"], s.line["containers"]), "expected ports, the number of the port at which the services listen for clients")
+		return s.fail(max(s.line["compose"], s.line["containers"], s.line["pods"]), "expected ports, the number of the port at which the services listen for clients")
 	}
 	return nil
 }
@@ -177,7 +183,7 @@ func (s *System) Find(ctx context.Context, _ systems.Place) error {
 	if s.ownAddresses() {
 		return s.findNetwork()
 	}
-	if !s.contained() {
+	if _, inDocker := s.Choice(); !inDocker {
 		return nil
 	}
 	return docker.Find(ctx)
@@ -186,7 +192,10 @@ func (s *System) Find(ctx context.Context, _ systems.Place) error {
 // Shape returns the shape of the cluster. Its links can be broken if a node is told
 // how to reach another one.
 func (s *System) Shape(systems.Place) systems.Shape {
-	shape := systems.Shape{Nodes: len(s.members()), Foreign: s.foreign, Leaderless: s.leaderless()}
+	shape := systems.Shape{Nodes: len(s.members()), Foreign: s.foreign, Leaderless: s.leaderless(), Pods: s.pods != nil}
+	if s.pods != nil && s.foundPods == nil {
+		shape.Nodes = enoughNodes
+	}
 	s.addRoles(&shape)
 	switch {
 	case s.contained():

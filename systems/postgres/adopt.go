@@ -74,7 +74,7 @@ func onlyPrimary(views []view) (view, error) {
 	case 1:
 		return primaries[0], nil
 	}
-	return view{}, fmt.Errorf("both %s and %s are primaries: make one a standby, or name the nodes of one cluster with --services or --containers", primaries[0].node, primaries[1].node)
+	return view{}, fmt.Errorf("both %s and %s are primaries: make one a standby, or name the nodes of one cluster with --services, --containers or --pods", primaries[0].node, primaries[1].node)
 }
 
 // Elects implements systems.Electing. The servers cannot tell whether something would promote a

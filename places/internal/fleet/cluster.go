@@ -35,6 +35,26 @@ type Role struct {
 // Members lists the nodes and the others.
 func (c Cluster) Members() []string { return slices.Concat(c.Nodes, c.Others) }
 
+// Introduce says what was found. where returns the address or the port of a node.
+func (c Cluster) Introduce(say func(format string, args ...any), where func(node string) string) {
+	var nodes []string
+	for _, node := range c.Nodes {
+		nodes = append(nodes, node+" at "+where(node))
+	}
+	say("found the nodes %s", strings.Join(nodes, ", "))
+	unknown := slices.Clone(c.Others)
+	for _, role := range c.Roles {
+		say("role %s: %s", role.Name, strings.Join(role.Hosts, ", "))
+		unknown = slices.DeleteFunc(unknown, func(name string) bool { return slices.Contains(role.Hosts, name) })
+	}
+	if len(unknown) > 0 {
+		say("they work with %s", strings.Join(unknown, ", "))
+	}
+	for _, name := range c.Fronts {
+		say("%s only passes requests on, and is left alone", name)
+	}
+}
+
 // conclude returns the cluster as it is known, or why it cannot be used.
 func (s *search) conclude(ctx context.Context) (c Cluster, err error) {
 	if err := s.missing(); err != nil {
@@ -52,7 +72,7 @@ func (s *search) conclude(ctx context.Context) (c Cluster, err error) {
 		}
 	}
 	if len(c.Nodes) == 0 {
-		return c, fmt.Errorf("%s passes requests on, but is no member of the cluster: its members are %s; name their containers with --services or --containers",
+		return c, fmt.Errorf("%s passes requests on, but is no member of the cluster: its members are %s; name their containers with --services, --containers or --pods",
 			strings.Join(s.serving(), ", "), describeAll(s.roster))
 	}
 	for _, name := range s.serving() {
@@ -83,7 +103,7 @@ func (s *search) missing() error {
 	}
 	switch {
 	case required != nil:
-		return fmt.Errorf("not every node serves clients; look at their logs, or if these are no nodes, name those that are with --services or --containers:\n%w", errors.Join(required...))
+		return fmt.Errorf("not every node serves clients; look at their logs, or if these are no nodes, name those that are with --services, --containers or --pods:\n%w", errors.Join(required...))
 	case len(s.serving()) == 0:
 		return fmt.Errorf("no container serves clients of this system, whose usual port is %d; check the system's name, and the logs of the containers:\n%w",
 			s.Port, errors.Join(failures...))
@@ -118,7 +138,7 @@ func (s *search) checkFront(ctx context.Context, name string) error {
 	if !slices.ContainsFunc(roster, func(m member) bool { return m.Container == name }) {
 		return nil
 	}
-	return fmt.Errorf("expected one cluster, but %s is not among %s; name the nodes of one with --services or --containers", name, describeAll(s.roster))
+	return fmt.Errorf("expected one cluster, but %s is not among %s; name the nodes of one with --services, --containers or --pods", name, describeAll(s.roster))
 }
 
 // addRoster adds the members that are no nodes, and the roles of all.

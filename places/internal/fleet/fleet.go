@@ -19,6 +19,10 @@ type Host struct {
 	// Aliases and Addresses are what other containers can dial to reach it.
 	Aliases   []string
 	Addresses []netip.Addr
+	// Stems are aliases that any domain may follow, as cluster.local follows zk-1.zk.default.svc.
+	Stems []string
+	// Balanced are addresses that lead to it or to another host, such as that of a Service.
+	Balanced []netip.Addr
 	// Gateways are the addresses at which it reaches the machine that it runs on.
 	Gateways []netip.Addr
 	// Published has the host:port at which that machine publishes a port, by that port.
@@ -54,6 +58,8 @@ const askTime = 30 * time.Second
 type Fleet struct {
 	// Remote is true if published ports are on another machine.
 	Remote bool
+	// Unattended is true if a host may run while it has no helper, so that its cuts are not in force.
+	Unattended bool
 	// Revive, if not nil, is called when a helper does not answer. It should call Set for the hosts
 	// that somebody else has restarted.
 	Revive func(context.Context) error

@@ -130,7 +130,7 @@ func TestACutCountsOnlyIfNothingWentAroundIt(t *testing.T) {
 	}{
 		{"a direct connection", nil, dial(address(1)), ""},
 		{"a node that a fault has killed", nil, func(p *project) { p.Drop("b") }, ""},
-		{"a published port", nil, dial(address(254)), "b reached a through this machine"},
+		{"a published port", nil, dial(address(254)), "b reached a through their machine"},
 		{"a helper that has ended", nil, func(p *project) { p.fakes["b"].Close() }, "a may have reached b"},
 		{"a member without a helper", []string{"c is elsewhere"}, func(*project) {}, "c is elsewhere"},
 	} {

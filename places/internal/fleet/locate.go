@@ -69,6 +69,9 @@ func (h Host) isCalled(name string) bool {
 		return slices.Contains(h.Addresses, ip.Unmap())
 	}
 	name = strings.TrimSuffix(name, ".")
+	if slices.ContainsFunc(h.Stems, func(stem string) bool { return strings.HasPrefix(strings.ToLower(name)+".", stem+".") }) {
+		return true
+	}
 	return name != "" && slices.ContainsFunc(h.Aliases, func(alias string) bool { return strings.EqualFold(alias, name) })
 }
 

@@ -14,12 +14,22 @@ import (
 // Flag, as the only argument, makes any program for Linux that imports this package the helper.
 const Flag = "--stalemate-helper"
 
+// RemoteFlag is like Flag for a helper whose connection may be lost without being closed. That helper
+// ends, and so do its faults, at most Lease after the last answer of its client.
+const RemoteFlag = "--stalemate-remote-helper"
+
 // Client talks to a helper. Its methods may be called at the same time.
 type Client struct{ session *yamux.Session }
 
 // NewClient returns a client that uses the input and output of a helper.
 func NewClient(conn io.ReadWriteCloser) (*Client, error) {
 	session, err := yamux.Client(conn, sessionConfig())
+	return &Client{session}, err
+}
+
+// NewRemoteClient is like NewClient for a helper with RemoteFlag. It gives that up after a Lease of silence.
+func NewRemoteClient(conn io.ReadWriteCloser) (*Client, error) {
+	session, err := yamux.Client(conn, leasedConfig(Lease))
 	return &Client{session}, err
 }
 
@@ -93,6 +103,39 @@ func (c *Client) SetPaused(ctx context.Context, paused bool) error {
 	}
 	_, err := c.ask(ctx, r)
 	return err
+}
+
+// Claim returns an error if another helper in this network has called it, and still runs.
+func (c *Client) Claim(ctx context.Context) error {
+	_, err := c.ask(ctx, request{Do: doClaim})
+	return err
+}
+
+// Attach chooses the container that ReadFile, Freeze and Kill act on, by the id that its runtime has given it.
+func (c *Client) Attach(ctx context.Context, container string) error {
+	_, err := c.ask(ctx, request{Do: doAttach, Name: container})
+	return err
+}
+
+// Freeze returns once all threads of that container stand still. They do until Thaw, or until the helper ends.
+func (c *Client) Freeze(ctx context.Context) error {
+	_, err := c.ask(ctx, request{Do: doFreeze})
+	return err
+}
+
+// Thaw ends a Freeze, if there is one.
+func (c *Client) Thaw(ctx context.Context) error {
+	_, err := c.ask(ctx, request{Do: doThaw})
+	return err
+}
+
+// Kill kills all processes of that container. That usually ends the helper before it can answer, so the
+// caller has to look for the effect.
+func (c *Client) Kill(ctx context.Context) error {
+	if _, err := c.ask(ctx, request{Do: doKill}); !errors.Is(err, errEnded) {
+		return err
+	}
+	return nil
 }
 
 // Shape sets the state of the links to all peers at once. Every call names the same peers, and the

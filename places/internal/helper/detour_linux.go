@@ -3,9 +3,11 @@ package helper
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"net"
 	"net/netip"
 	"os"
+	"path/filepath"
 	"slices"
 	"sync"
 
@@ -38,7 +40,7 @@ const (
 )
 
 func openDetour() (*detour, error) {
-	fd, err := unix.Open("/dev/net/tun", unix.O_RDWR|unix.O_CLOEXEC|unix.O_NONBLOCK, 0)
+	fd, err := openTUN()
 	if err != nil {
 		return nil, fmt.Errorf("/dev/net/tun: %w", err)
 	}
@@ -47,6 +49,18 @@ func openDetour() (*detour, error) {
 		return nil, errors.Join(fmt.Errorf("creating a TUN interface: %w", err), unix.Close(fd))
 	}
 	return &detour{tun: os.NewFile(uintptr(fd), "tun"), index: index, exits: map[netip.Addr]int{}, entrances: map[int]int{}, filters: filters{}}, nil
+}
+
+// openTUN opens the device of TUN interfaces. A pod's container has no file for it, but may create one.
+func openTUN() (fd int, err error) {
+	const device, major, minor = "/dev/net/tun", 10, 200
+	if _, err := os.Stat(device); errors.Is(err, fs.ErrNotExist) {
+		_ = os.Mkdir(filepath.Dir(device), 0o755) // it may exist
+		if err := unix.Mknod(device, unix.S_IFCHR|0o600, int(unix.Mkdev(major, minor))); err != nil {
+			return 0, err
+		}
+	}
+	return unix.Open(device, unix.O_RDWR|unix.O_CLOEXEC|unix.O_NONBLOCK, 0)
 }
 
 func createTUN(fd int) (index int, err error) {

@@ -10,5 +10,7 @@
 // removes a TUN interface and its routes when its owner ends. So no fault outlives the helper, however
 // that ends, and the helper ends with its input.
 //
-// Nothing here is specific to Docker.
+// Where no engine pauses and kills a container, the helper does so with ptrace: see tracer.
+//
+// Nothing here is specific to Docker or to Kubernetes.
 package helper

@@ -66,7 +66,14 @@ func Look(ownPorts bool) (View, error) {
 		}
 	}
 	for _, s := range sockets {
-		if !listening[s.near.Port()] && s.state != netlink.TCP_SYN_SENT {
+		switch {
+		case s.state == netlink.TCP_LISTEN || s.state == netlink.TCP_SYN_SENT:
+		case listening[s.near.Port()]:
+			view.Callers = append(view.Callers, s.far)
+		case s.state == netlink.TCP_ESTABLISHED:
+			view.Outgoing = append(view.Outgoing, Connection{s.near, s.far})
+			fallthrough
+		default:
 			view.Dialled = append(view.Dialled, s.far)
 		}
 	}
@@ -96,12 +103,8 @@ func worked() (total time.Duration) {
 	)
 	files, _ := filepath.Glob("/proc/[0-9]*/stat")
 	for _, file := range files {
-		text, err := os.ReadFile(file)
-		if err != nil || file == fmt.Sprintf("/proc/%d/stat", os.Getpid()) {
-			continue
-		}
-		fields := bytes.Fields(text[bytes.LastIndexByte(text, ')')+1:]) // the name may contain anything
-		if len(fields) < userField+4 {
+		fields := statFields(file)
+		if len(fields) < userField+4 || file == fmt.Sprintf("/proc/%d/stat", os.Getpid()) {
 			continue
 		}
 		for _, field := range fields[userField : userField+4] {
@@ -110,4 +113,11 @@ func worked() (total time.Duration) {
 		}
 	}
 	return total
+}
+
+// statFields returns the fields of a file such as /proc/1/stat, from the state on. It returns none for a
+// process that has ended.
+func statFields(file string) [][]byte {
+	text, _ := os.ReadFile(file)
+	return bytes.Fields(text[bytes.LastIndexByte(text, ')')+1:]) // the name may contain anything
 }

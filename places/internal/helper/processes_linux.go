@@ -2,6 +2,7 @@ package helper
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"os/signal"
@@ -32,12 +33,14 @@ func SetPaused(paused bool) error {
 const mostRead = 64 << 10
 
 // ReadFile returns a small file as the first process of this container sees it.
-func ReadFile(path string) ([]byte, error) {
-	from := "/proc/1/cwd/"
+func ReadFile(path string) ([]byte, error) { return readFileOf(1, path) }
+
+func readFileOf(process int, path string) ([]byte, error) {
+	from := "cwd/"
 	if len(path) > 0 && path[0] == '/' {
-		from = "/proc/1/root"
+		from = "root"
 	}
-	f, err := os.Open(from + path)
+	f, err := os.Open(fmt.Sprintf("/proc/%d/%s%s", process, from, path))
 	if err != nil {
 		return nil, err
 	}

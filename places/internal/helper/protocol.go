@@ -16,7 +16,7 @@ import (
 // the answer to a dial, the stream carries the connection.
 type request struct {
 	Do action
-	// Name is the address to dial, the file to read, or the peer.
+	// Name is the address to dial, the file to read, the container or the peer.
 	Name string `json:",omitempty"`
 	// OwnPorts limits View.Listening to the ports of the container's processes.
 	OwnPorts bool            `json:",omitempty"`
@@ -37,6 +37,11 @@ const (
 	doCount   action = "count"
 	doPause   action = "pause"
 	doResume  action = "resume"
+	doClaim   action = "claim"
+	doAttach  action = "attach"
+	doFreeze  action = "freeze"
+	doThaw    action = "thaw"
+	doKill    action = "kill"
 )
 
 type answer struct {
@@ -54,9 +59,16 @@ type View struct {
 	// Dialled are the far ends of the connections that it has opened, including those that it has
 	// closed during the last minute.
 	Dialled []netip.AddrPort
+	// Outgoing are those of these connections that are still open, and Callers the far ends of all that
+	// it has accepted.
+	Outgoing []Connection
+	Callers  []netip.AddrPort
 	// Worked is the processor time that its processes have used.
 	Worked time.Duration
 }
+
+// Connection is a TCP connection, as one of its ends sees it.
+type Connection struct{ Near, Far netip.AddrPort }
 
 // Peer is another container, and the state of the link to it.
 type Peer struct {
@@ -85,6 +97,18 @@ func sessionConfig() *yamux.Config {
 	// A run that was suspended goes on with the same helpers.
 	c.EnableKeepAlive = false
 	c.ConnectionWriteTimeout = time.Minute
+	return c
+}
+
+// Lease is the longest silence that a remote helper and its client bear.
+const Lease = 15 * time.Second
+
+// leasedConfig describes a session that ends if a ping gets no answer.
+func leasedConfig(lease time.Duration) *yamux.Config {
+	c := sessionConfig()
+	c.EnableKeepAlive = true
+	c.KeepAliveInterval = lease / 5
+	c.ConnectionWriteTimeout = lease - c.KeepAliveInterval
 	return c
 }
 

@@ -3,10 +3,13 @@ package helper
 import (
 	"bufio"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net"
 	"os"
+	"os/signal"
+	"syscall"
 	"time"
 
 	"github.com/hashicorp/yamux"
@@ -14,10 +17,15 @@ import (
 
 // The helper is here and not a command, so that it also works in tests and in users' programs.
 func init() {
-	if len(os.Args) != 2 || os.Args[1] != Flag {
+	if len(os.Args) != 2 || (os.Args[1] != Flag && os.Args[1] != RemoteFlag) {
 		return
 	}
-	if err := Serve(standardStreams{os.Stdin, os.Stdout}); err != nil {
+	config := sessionConfig()
+	if os.Args[1] == RemoteFlag {
+		config = leasedConfig(Lease)
+	}
+	signal.Ignore(syscall.SIGPIPE) // which would end it before it has restored the network
+	if err := serve(standardStreams{os.Stdin, os.Stdout}, config); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
@@ -33,28 +41,32 @@ type standardStreams struct {
 func (standardStreams) Close() error { return nil }
 
 // Serve answers the requests of a Client until that is gone. Shaping needs NET_ADMIN, NET_RAW and
-// /dev/net/tun. Files and sockets of another user's processes need SYS_PTRACE and DAC_READ_SEARCH, and
-// pausing them needs KILL.
-func Serve(conn io.ReadWriteCloser) error {
-	session, err := yamux.Server(conn, sessionConfig())
+// /dev/net/tun, or MKNOD to create that. Files and sockets of another user's processes need SYS_PTRACE and DAC_READ_SEARCH, and
+// pausing them needs KILL. Freezing and killing need SYS_PTRACE.
+func Serve(conn io.ReadWriteCloser) error { return serve(conn, sessionConfig()) }
+
+func serve(conn io.ReadWriteCloser, config *yamux.Config) error {
+	session, err := yamux.Server(conn, config)
 	if err != nil {
 		return err
 	}
 	ReapOrphans()
 	var s shaper
+	var t target
+	defer t.thaw()
 	for {
 		stream, err := session.AcceptStream()
 		if err != nil {
 			return s.close()
 		}
-		go serveStream(stream, &s)
+		go serveStream(stream, &s, &t)
 	}
 }
 
 // dialTime limits a dial inside the container.
 const dialTime = 10 * time.Second
 
-func serveStream(stream *yamux.Stream, s *shaper) {
+func serveStream(stream *yamux.Stream, s *shaper, t *target) {
 	defer stream.Close()
 	in := bufio.NewReader(stream)
 	r, err := readLine[request](in)
@@ -71,7 +83,17 @@ func serveStream(stream *yamux.Stream, s *shaper) {
 	case doDial:
 		server, err = net.DialTimeout("tcp", r.Name, dialTime)
 	case doRead:
-		a.File, err = ReadFile(r.Name)
+		a.File, err = t.readFile(r.Name)
+	case doClaim:
+		err = claim()
+	case doAttach:
+		err = t.attach(r.Name)
+	case doFreeze:
+		err = t.freeze()
+	case doThaw:
+		t.thaw()
+	case doKill:
+		err = t.kill()
 	case doPause, doResume:
 		err = SetPaused(r.Do == doPause)
 	default:
@@ -84,4 +106,16 @@ func serveStream(stream *yamux.Stream, s *shaper) {
 	if server != nil {
 		Relay(streamConn{in, stream}, server.(*net.TCPConn))
 	}
+}
+
+// claim binds an abstract socket, whose name belongs to the network and is free again when this process ends.
+func claim() error {
+	fd, err := syscall.Socket(syscall.AF_UNIX, syscall.SOCK_STREAM|syscall.SOCK_CLOEXEC, 0)
+	if err != nil {
+		return err
+	}
+	if err := syscall.Bind(fd, &syscall.SockaddrUnix{Name: "@stalemate"}); err != nil {
+		return errors.Join(err, syscall.Close(fd))
+	}
+	return nil
 }

@@ -67,7 +67,7 @@ func Ask[T any](ctx context.Context, nodes []string, ask func(ctx context.Contex
 func Apart(one, other string) error {
 	return &systems.DeniedError{
 		Err:    fmt.Errorf("expected one cluster, but %s and %s belong to different ones", one, other),
-		Advice: "name the nodes of one with --services or --containers",
+		Advice: "name the nodes of one with --services, --containers or --pods",
 	}
 }
 
@@ -106,7 +106,7 @@ func Behind(site systems.Site, nodes, advertised []string) (string, error) {
 	if len(known) != 1 {
 		return "", &systems.DeniedError{
 			Err:    fmt.Errorf("%s answer as the same server, and the cluster does not tell which is a proxy or a copy", strings.Join(nodes, " and ")),
-			Advice: "name the nodes with --services or --containers",
+			Advice: "name the nodes with --services, --containers or --pods",
 		}
 	}
 	return known[0], nil

@@ -1,4 +1,4 @@
-package docker
+package program
 
 import (
 	"archive/zip"
@@ -33,7 +33,7 @@ func writeAll(t *testing.T, files map[string]string) (dir string) {
 }
 
 // onAMac makes the running program one for macOS, with an empty cache.
-func onAMac(t *testing.T, e *Engine, o origin) *Engine {
+func onAMac(t *testing.T, o Origin) Origin {
 	t.Helper()
 	compiled, err := exec.Command("go", "env", "GOCACHE").Output()
 	if err != nil {
@@ -46,34 +46,32 @@ func onAMac(t *testing.T, e *Engine, o origin) *Engine {
 	if runtime.GOOS == "darwin" {
 		t.Skip("the cache cannot be moved without the home folder")
 	}
-	t.Setenv(ProgramVariable, "")
-	o.os, o.arch, o.file = "darwin", "arm64", filepath.Join(writeAll(t, map[string]string{"stalemate": "Mach-O"}), "stalemate")
-	e.program = o
-	return e
+	t.Setenv(Variable, "")
+	o.OS, o.arch, o.file = "darwin", "arm64", filepath.Join(writeAll(t, map[string]string{"stalemate": "Mach-O"}), "stalemate")
+	return o
 }
 
 func TestAProgramForAnotherPlatformBuildsItselfOnce(t *testing.T) {
-	e := onAMac(t, &Engine{arch: runtime.GOARCH}, origin{dir: writeAll(t, tiny)})
+	o := onAMac(t, Origin{dir: writeAll(t, tiny)})
 	t.Setenv("GOFLAGS", "-race") // which is for other code
-	o := e.program
-	if err := e.CheckProgram(t.Context()); err != nil {
+	if err := o.Check(t.Context(), runtime.GOARCH); err != nil {
 		t.Fatal(err)
 	}
-	file, there, err := o.cached(e.arch)
+	file, there, err := o.cached(runtime.GOARCH)
 	if there || err != nil {
 		t.Fatalf("after a mere check it is built: %v, %v", there, err)
 	}
-	if files, err := e.ownFiles(t.Context()); err != nil || len(files) != 1 || files[programPath] != file {
+	if files, err := o.Files(t.Context(), runtime.GOARCH); err != nil || len(files) != 1 || files[Path] != file {
 		t.Fatalf("got %v, %v: want only %s", files, err, file)
 	}
 	t.Setenv("PATH", "")
-	if _, err := e.ownFiles(t.Context()); err != nil {
+	if _, err := o.Files(t.Context(), runtime.GOARCH); err != nil {
 		t.Errorf("the second time needs Go: %v", err)
 	}
 	if err := os.WriteFile(o.file, []byte("another build"), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	if err := e.CheckProgram(t.Context()); err == nil || !strings.Contains(err.Error(), "install Go") {
+	if err := o.Check(t.Context(), runtime.GOARCH); err == nil || !strings.Contains(err.Error(), "install Go") {
 		t.Errorf("another build, without Go: %v", err)
 	}
 }
@@ -98,25 +96,25 @@ func TestAProgramWithoutItsSourceDownloadsItsVersion(t *testing.T) {
 	t.Cleanup(func() { exec.Command("go", "clean", "-modcache").Run() }) // its files are read-only
 	file := filepath.Join(t.TempDir(), "built")
 	var said strings.Builder
-	if err := (origin{version: "v1.2.3"}).build(t.Context(), runtime.GOARCH, file, &said); err != nil {
+	if err := (Origin{version: "v1.2.3"}).build(t.Context(), runtime.GOARCH, file, &said); err != nil {
 		t.Fatal(err)
 	}
-	if loader, err := loaderOf(file, runtime.GOARCH); loader != "" || err != nil || !strings.Contains(said.String(), "@v1.2.3") {
+	if loader, err := LoaderOf(file, runtime.GOARCH); loader != "" || err != nil || !strings.Contains(said.String(), "@v1.2.3") {
 		t.Errorf("said %q, and built a program with the loader %q, %v", &said, loader, err)
 	}
-	if err := (origin{version: "v1.2.4"}).build(t.Context(), runtime.GOARCH, file, io.Discard); err == nil || !strings.Contains(err.Error(), "v1.2.4") {
+	if err := (Origin{version: "v1.2.4"}).build(t.Context(), runtime.GOARCH, file, io.Discard); err == nil || !strings.Contains(err.Error(), "v1.2.4") {
 		t.Errorf("a version that is not published: %v", err)
 	}
 }
 
 func TestAProgramThatCannotBuildItselfSaysWhatIsNeeded(t *testing.T) {
-	for want, o := range map[string]origin{
+	for want, o := range map[string]Origin{
 		"-trimpath":          {},
 		"no longer in":       {dir: filepath.Join(t.TempDir(), "gone")},
 		"expected 'package'": {dir: writeAll(t, map[string]string{"go.mod": tiny["go.mod"], "cmd/stalemate/main.go": "broken"})},
 	} {
-		_, err := onAMac(t, &Engine{arch: runtime.GOARCH}, o).ownFiles(t.Context())
-		if err == nil || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), ProgramVariable) {
+		_, err := onAMac(t, o).Files(t.Context(), runtime.GOARCH)
+		if err == nil || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), Variable) {
 			t.Errorf("got %v: want %q, and what to set", err, want)
 		}
 	}
@@ -131,7 +129,7 @@ func TestACheckoutAtAnotherCommitIsNotBuilt(t *testing.T) {
 		}
 	}
 	file := filepath.Join(t.TempDir(), "built")
-	err := origin{dir: dir, commit: "abc"}.build(t.Context(), runtime.GOARCH, file, io.Discard)
+	err := Origin{dir: dir, commit: "abc"}.build(t.Context(), runtime.GOARCH, file, io.Discard)
 	if left, _ := os.ReadDir(filepath.Dir(file)); err == nil || !strings.Contains(err.Error(), "install it again") || len(left) > 0 {
 		t.Errorf("got %v, and %v in the cache", err, left)
 	}
@@ -152,13 +150,5 @@ func TestOnlyAVersionThatNamesItsSourceIsDownloaded(t *testing.T) {
 		if got, _ := recorded(&test.info); got != test.want {
 			t.Errorf("%d: version %q, want %q", i, got, test.want)
 		}
-	}
-}
-
-func TestWhatAProgramForAnotherPlatformBuildsRunsInContainers(t *testing.T) {
-	e := need(t)
-	s, _, _ := open(t, onAMac(t, e, e.program))
-	if err := s.Links().Cut("a", "b"); err != nil {
-		t.Error(err)
 	}
 }

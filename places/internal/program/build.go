@@ -1,4 +1,4 @@
-package docker
+package program
 
 import (
 	"bytes"
@@ -20,22 +20,22 @@ import (
 // module is the Go module of this program.
 const module = "github.com/stalemate-io/stalemate"
 
-// origin says what a program is for and what it was built from, so that the same can be built for
+// Origin says what a program is for and what it was built from, so that the same can be built for
 // another platform.
-type origin struct {
-	os, arch string
+type Origin struct {
+	OS, arch string
 	file     string
 	dir      string // of the module when it was built; empty after -trimpath
 	version  string // of the module; empty if it cannot be downloaded
 	commit   string // empty if the go command recorded none
 }
 
-// thisProgram returns the origin of the running program.
-func thisProgram() origin {
+// This returns the origin of the running program.
+func This() Origin {
 	file, _ := os.Executable() // without it, reading the program fails
-	o := origin{os: runtime.GOOS, arch: runtime.GOARCH, file: file}
+	o := Origin{OS: runtime.GOOS, arch: runtime.GOARCH, file: file}
 	if _, source, _, ok := runtime.Caller(0); ok && filepath.IsAbs(source) {
-		o.dir = filepath.Join(source, "..", "..", "..")
+		o.dir = filepath.Join(source, "..", "..", "..", "..")
 	}
 	if info, ok := debug.ReadBuildInfo(); ok {
 		o.version, o.commit = recorded(info)
@@ -59,12 +59,12 @@ func recorded(info *debug.BuildInfo) (version, commit string) {
 }
 
 // runsOn reports whether the program is for containers of a processor, which may be unknown.
-func (o origin) runsOn(arch string) bool {
-	return o.os == "linux" && (arch == "" || o.arch == arch)
+func (o Origin) runsOn(arch string) bool {
+	return o.OS == "linux" && (arch == "" || o.arch == arch)
 }
 
 // cached returns where the program's build for containers is kept, and whether it is there.
-func (o origin) cached(arch string) (file string, there bool, err error) {
+func (o Origin) cached(arch string) (file string, there bool, err error) {
 	cache, err := os.UserCacheDir()
 	if err != nil {
 		return "", false, err
@@ -79,13 +79,13 @@ func (o origin) cached(arch string) (file string, there bool, err error) {
 	return file, err == nil, nil
 }
 
-func (o origin) hasSource() bool {
+func (o Origin) hasSource() bool {
 	_, err := os.Stat(filepath.Join(o.dir, "cmd", "stalemate"))
 	return o.dir != "" && err == nil
 }
 
 // lacks returns what is missing for a build, as far as it shows without trying.
-func (o origin) lacks() error {
+func (o Origin) lacks() error {
 	if _, err := exec.LookPath("go"); err != nil {
 		return errors.New("the go command is not in PATH: install Go (https://go.dev/dl)")
 	}
@@ -99,7 +99,7 @@ func (o origin) lacks() error {
 }
 
 // build builds the program for containers, and says so first.
-func (o origin) build(ctx context.Context, arch, file string, say io.Writer) error {
+func (o Origin) build(ctx context.Context, arch, file string, say io.Writer) error {
 	if err := o.lacks(); err != nil {
 		return err
 	}

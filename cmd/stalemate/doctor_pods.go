@@ -1,0 +1,76 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/stalemate-io/stalemate/places/kubernetes"
+)
+
+// podDiagnosis is the output of doctor --pods --json.
+type podDiagnosis struct {
+	Usable   bool      `json:"usable"`
+	Findings []finding `json:"findings"`
+}
+
+// offerPodChecks adds the flags of doctor that choose pods.
+func offerPodChecks(c *cobra.Command, to *kubernetes.Choice) {
+	f := c.Flags()
+	f.StringArrayVar(&to.Pods, "pods", nil, "check `pods` of Kubernetes: statefulset/NAME, a selector such as app=zk, or names; may be repeated")
+	f.StringVar(&to.Namespace, "namespace", "", "`name` of the pods' namespace (default: that of the context)")
+	f.StringVar(&to.Context, "context", "", "`name` of a context in the kubeconfig (default: the current one)")
+	f.StringVar(&to.HelperImage, "helper-image", "", "`image` for the helpers in the pods, as for run")
+	f.Bool("yes", false, "also start a helper, whose record stays in its pod")
+	onlyWith(f, "--pods", "", "namespace", "context", "helper-image", "yes")
+	c.MarkFlagsMutuallyExclusive("pods", "get")
+}
+
+func diagnosePods(c *cobra.Command, choice kubernetes.Choice, asJSON bool) (err error) {
+	if err := choice.Check(); err != nil {
+		return fmt.Errorf("--pods: %w", err)
+	}
+	d := podDiagnosis{Findings: podFindings(c.Context(), choice, agreed(c))}
+	d.Usable = !slices.ContainsFunc(d.Findings, func(f finding) bool { return !f.Found })
+	if asJSON {
+		err = printJSON(c.OutOrStdout(), d)
+	} else {
+		err = printFindings(c.OutOrStdout(), d.Findings)
+	}
+	if err != nil || !d.Usable {
+		return &exitError{exitFailed, err}
+	}
+	return nil
+}
+
+// podFindings checks what a run with all faults needs.
+func podFindings(ctx context.Context, choice kubernetes.Choice, try bool) (all []finding) {
+	add := func(name, result string, err error) {
+		if err != nil {
+			result = ""
+		}
+		all = append(all, whyMissing(finding{Name: name, Found: err == nil, Required: true, Where: result}, err))
+	}
+	pods, err := kubernetes.Find(ctx, choice)
+	if err != nil {
+		add("pods", "", err)
+		return all
+	}
+	needs := kubernetes.Needs{Breaks: true, Pauses: true, Kills: true, Deletes: true}
+	add("pods", strings.Join(pods.Names(), ", ")+" ("+pods.Where()+")", nil)
+	all[0].Note = pods.Loss(needs)
+	denied := pods.CheckPermissions(ctx, needs)
+	add("permissions", "for all faults", denied)
+	if denied != nil && pods.CheckPermissions(ctx, kubernetes.Needs{}) != nil { // the other checks would only repeat it
+		return all
+	}
+	refused := pods.CheckAdmission(ctx, needs)
+	add("security level", "allows the helpers", refused)
+	needs.Breaks = refused == nil
+	images, err := pods.CheckImages(ctx, needs, try)
+	add("helper image", strings.Join(images, ", "), err)
+	return all
+}

@@ -1,0 +1,117 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/hunt"
+	"github.com/stalemate-io/stalemate/nemesis"
+	"github.com/stalemate-io/stalemate/places/kubernetes"
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// offerDryRun adds --dry-run to a command that has --pods.
+func offerDryRun(set *pflag.FlagSet) {
+	if set.Lookup("pods") == nil {
+		return
+	}
+	set.Bool("dry-run", false, "with --pods, check the permissions and print the plan, but change nothing")
+	inGroup(set, systems.GroupFaults, "dry-run")
+	onlyWith(set, "--pods", "", "dry-run")
+}
+
+func isDryRun(c *cobra.Command) bool {
+	dry, _ := c.Flags().GetBool("dry-run")
+	return dry
+}
+
+// allowRunInPods finds the pods of a run, if it has any, and reports whether it may begin.
+func allowRunInPods(c *cobra.Command, x *experiment.Experiment) (goOn bool, err error) {
+	if x.Pods == "" {
+		return true, nil
+	}
+	pods, _, err := allowPods(c, x)
+	if err != nil || !isDryRun(c) {
+		return err == nil, err
+	}
+	if err := x.Rehearse(c.Context(), pods.Names(), c.OutOrStdout()); err != nil {
+		return false, &exitError{exitUsage, err}
+	}
+	return false, nil
+}
+
+// huntInPods makes all trials of a hunt use the same pods and helpers, until end is called. end is nil if the
+// hunt may not begin.
+func huntInPods(c *cobra.Command, h *hunt.Hunt, x experiment.Experiment) (end func(), err error) {
+	x.Faults = "none"
+	x.Schedule = ""
+	faults, err := h.PossibleFaults(x)
+	if err != nil {
+		return nil, err
+	}
+	pods, needs, err := allowPods(c, &x, faults...)
+	if err != nil {
+		return nil, err
+	}
+	if isDryRun(c) {
+		var kinds []string
+		for _, e := range nemesis.Index(faults) {
+			kinds = append(kinds, e.Name)
+		}
+		_, err := fmt.Fprintf(c.OutOrStdout(), "for %v, trials choose from these faults, as far as the cluster can have them: %s\n", h.For, strings.Join(kinds, ", "))
+		return nil, err
+	}
+	fresh := h.New
+	h.New = func() (experiment.Experiment, error) {
+		trial, err := fresh()
+		trial.UsePods(pods)
+		return trial, err
+	}
+	endHelpers := pods.KeepHelpers(needs)
+	return func() {
+		if err := endHelpers(); err != nil {
+			_ = complain(c.ErrOrStderr(), "warning: "+err.Error())
+		}
+	}, nil
+}
+
+// allowPods finds the pods of an experiment, checks that the cluster allows its faults and further ones, and
+// shows the pods. Unless it is a dry run, the user has to agree to any fault.
+func allowPods(c *cobra.Command, x *experiment.Experiment, further ...nemesis.Fault) (pods *kubernetes.Pods, needs kubernetes.Needs, err error) {
+	var hasFaults bool
+	if pods, err = x.FindPods(c.Context()); err == nil {
+		needs, hasFaults, err = x.PodNeeds(further...)
+	}
+	if err == nil {
+		err = pods.Check(c.Context(), needs)
+	}
+	if err != nil {
+		return nil, needs, &exitError{failureCode(err), err}
+	}
+	if isDryRun(c) {
+		showPods(c.OutOrStdout(), pods, needs)
+		return pods, needs, nil
+	}
+	showPods(c.ErrOrStderr(), pods, needs)
+	if !hasFaults || agreed(c) {
+		return pods, needs, nil
+	}
+	if err := confirm(c, cmp.Or(x.Name, x.System.Describe().Name), "injects faults into these pods", "--dry-run lists the faults"); err != nil {
+		return nil, needs, &exitError{exitUsage, err}
+	}
+	return pods, needs, nil
+}
+
+func showPods(w io.Writer, pods *kubernetes.Pods, needs kubernetes.Needs) {
+	fmt.Fprintf(w, "%s, pods %s\n", pods.Where(), strings.Join(pods.Names(), ", "))
+	fmt.Fprintln(w, "Each pod gets helpers, as ephemeral containers. They end with the run, but Kubernetes\nkeeps their record until the pod is replaced.")
+	if loss := pods.Loss(needs); loss != "" {
+		_ = complain(w, "warning: "+loss)
+	}
+}

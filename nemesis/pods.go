@@ -1,0 +1,54 @@
+package nemesis
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// DeletePod is the action that deletes pods. Their servers get the usual time to shut down.
+const DeletePod = "delete-pod"
+
+func podActions() []action {
+	return Processes.of(action{
+		name: DeletePod, otherName: "delete", traits: histories.Restarts,
+		onRequest: true, available: podsNeeded, deposes: true, stops: true, strike: deletePod,
+	})
+}
+
+func podsNeeded(s systems.Shape) error {
+	if !s.Pods {
+		return errors.New("it needs pods of Kubernetes, which --pods names")
+	}
+	return nil
+}
+
+func deletePod(c systems.Cluster, h hit) Disruption {
+	d := Disruption{
+		Targets: h.nodes,
+		What:    h.is("deleted, to be replaced by Kubernetes"),
+		Begin: func(ctx context.Context) error {
+			return each(h.nodes, func(node string) error { return change(ctx, c, systems.Supervised.Delete, node) })
+		},
+		End:      func(ctx context.Context) error { return restart(ctx, c, h.nodes) },
+		restarts: func() []string { return h.nodes },
+	}
+	return d.supervised(c, func(back systems.Comeback) bool { return back.DeleteWipes })
+}
+
+// supervised adapts a disruption that ends its targets to the way in which Kubernetes brings them back.
+func (d Disruption) supervised(c systems.Cluster, wipes func(systems.Comeback) bool) Disruption {
+	pods, ok := c.(systems.Supervised)
+	if !ok {
+		return d
+	}
+	for _, node := range d.Targets {
+		back := pods.Comeback(node)
+		d.Healing = max(d.Healing, back.Delay+healTime*time.Duration(len(d.Targets)))
+		d.wipes = d.wipes || wipes(back)
+	}
+	return d
+}

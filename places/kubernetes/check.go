@@ -1,0 +1,199 @@
+package kubernetes
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/distribution/reference"
+)
+
+// Needs says what a run may do to pods.
+type Needs struct {
+	// Port is the usual port for clients, which shows the container of the server.
+	Port int
+	// Breaks says that it has faults of links.
+	Breaks, Pauses, Kills, Deletes, ReadsFiles bool
+}
+
+// HasFaults reports whether anything is broken.
+func (n Needs) HasFaults() bool { return n.Breaks || n.Pauses || n.Kills || n.Deletes }
+
+// processes reports whether pods need a process helper.
+func (n Needs) processes() bool { return n.Pauses || n.Kills || n.ReadsFiles }
+
+// Check returns why a run is impossible in these pods, or nil. It changes nothing.
+func (p *Pods) Check(ctx context.Context, n Needs) error {
+	if p.kept != nil {
+		n = *p.kept
+	}
+	if p.checked != nil && *p.checked == n {
+		return nil
+	}
+	if err := cmp.Or(p.checkComeback(n), p.CheckPermissions(ctx, n)); err != nil {
+		return err
+	}
+	if err := p.CheckAdmission(ctx, n); err != nil {
+		return err
+	}
+	p.checked = &n
+	return nil
+}
+
+// permission is one verb of a rule in a Role.
+type permission struct {
+	Verb        string `json:"verb"`
+	Resource    string `json:"resource"`
+	Subresource string `json:"subresource,omitempty"`
+	Name        string `json:"name,omitempty"`
+	Namespace   string `json:"namespace"`
+}
+
+func (p permission) String() string { return p.Verb + " " + path.Join(p.Resource, p.Subresource) }
+
+// permissions lists what a run needs, besides what Find has used.
+func (p *Pods) permissions(n Needs) []permission {
+	one := p.latest(p.names[0]).Metadata.Name // a Role may be limited to some pods
+	all := []permission{
+		{Verb: "watch", Resource: "pods"},
+		{Verb: "list", Resource: "services"},
+		{Verb: "get", Resource: "pods", Name: one},
+		{Verb: "get", Resource: "pods", Subresource: "log", Name: one},
+		{Verb: "create", Resource: "pods", Subresource: "exec", Name: one},
+		{Verb: "update", Resource: "pods", Subresource: "ephemeralcontainers", Name: one},
+	}
+	if slices.ContainsFunc(p.names, func(name string) bool { return p.latest(name).server(n.Port).isProbed() }) {
+		all = append(all, permission{Verb: "list", Resource: "events"})
+	}
+	if n.Deletes {
+		all = append(all, permission{Verb: "delete", Resource: "pods", Name: one})
+	}
+	return all
+}
+
+// CheckPermissions returns an error that names all permissions that the user lacks for a run.
+func (p *Pods) CheckPermissions(ctx context.Context, n Needs) error {
+	all := p.permissions(n)
+	allowed := make([]bool, len(all))
+	errs := make([]error, len(all))
+	var wait sync.WaitGroup
+	for i := range all {
+		wait.Go(func() { allowed[i], errs[i] = p.kubectl.may(ctx, all[i]) })
+	}
+	wait.Wait()
+	var missing []string
+	for i := range all {
+		if !allowed[i] {
+			missing = append(missing, all[i].String())
+		}
+	}
+	if err := cmp.Or(errs...); err != nil || missing == nil {
+		return err
+	}
+	return fmt.Errorf("you lack these permissions (%s): %s; examples/kubernetes/role.yaml grants them", p.Where(), strings.Join(missing, ", "))
+}
+
+func (k kubectl) may(ctx context.Context, do permission) (bool, error) {
+	type review struct{ Status struct{ Allowed bool } }
+	do.Namespace = k.namespace
+	attributes, err := json.Marshal(do)
+	if err != nil {
+		return false, err
+	}
+	question := fmt.Appendf(nil, `{"apiVersion": "authorization.k8s.io/v1", "kind": "SelfSubjectAccessReview", "spec": {"resourceAttributes": %s}}`, attributes)
+	answer, err := ask[review](ctx, k, question, "create", "--raw", k.prefix+"/apis/authorization.k8s.io/v1/selfsubjectaccessreviews", "--filename=-")
+	return answer.Status.Allowed, err
+}
+
+// CheckAdmission returns an error if the cluster would refuse the helpers of a run, as the security level of
+// a namespace does. It asks with a dry run.
+func (p *Pods) CheckAdmission(ctx context.Context, n Needs) error {
+	for _, name := range p.unlike(n) {
+		one := p.latest(name)
+		server := one.server(n.Port)
+		image := base{cmp.Or(p.choice.HelperImage, server.Image), "sh"}
+		specs := []spec{networkSpec(server, n).in(image)}
+		if n.processes() {
+			specs = append(specs, processSpec(server).in(image))
+		}
+		if err := p.kubectl.addContainers(ctx, one, dryRun, specs...); err != nil {
+			return fmt.Errorf("the pod %s may not have the helpers of this run: %w\n%s", name, err, p.admissionAdvice(n))
+		}
+	}
+	return nil
+}
+
+func (p *Pods) admissionAdvice(n Needs) string {
+	if !n.Breaks && !n.processes() {
+		return "they are ephemeral containers without capabilities, which need Kubernetes 1.25 or later"
+	}
+	return "faults of the network need NET_ADMIN, and access to a server's process needs SYS_PTRACE. Only the security level privileged allows these: " +
+		"kubectl label namespace " + p.kubectl.namespace + " pod-security.kubernetes.io/enforce=privileged --overwrite"
+}
+
+// unlike returns one node for each image of a server.
+func (p *Pods) unlike(n Needs) (names []string) {
+	seen := map[string]bool{}
+	for _, name := range p.names {
+		image := p.latest(name).server(n.Port).Image
+		if !seen[image] {
+			names = append(names, name)
+		}
+		seen[image] = true
+	}
+	return names
+}
+
+// CheckImages returns the images of the helpers, and an error unless it has seen that they can be used. That
+// is certain only for the pods' own images. With try, it also starts a helper from any other.
+func (p *Pods) CheckImages(ctx context.Context, n Needs, try bool) (images []string, err error) {
+	for _, name := range p.unlike(n) {
+		one := p.latest(name)
+		server := one.server(n.Port)
+		image := p.basesFor(ctx, one, server)[0].image
+		images = append(images, image)
+		switch {
+		case try:
+			err = cmp.Or(err, p.tryHelper(ctx, name, n))
+		case image != server.Image && !p.kubectl.hasImage(ctx, one.Spec.NodeName, image):
+			err = cmp.Or(err, fmt.Errorf("%s is not known to be on the machine of %s, and only a helper shows whether it can be pulled; --yes starts one", image, name))
+		}
+	}
+	slices.Sort(images)
+	return slices.Compact(images), err
+}
+
+// hasImage reports whether a machine lists an image. It lists only its largest, and not every user may ask.
+func (k kubectl) hasImage(ctx context.Context, machine, image string) bool {
+	out, _ := k.output(ctx, nil, "get", "node/"+machine, "--output=jsonpath={.status.images[*].names[*]}")
+	name, err := reference.ParseDockerRef(image)
+	return err == nil && slices.Contains(strings.Fields(string(out)), name.String())
+}
+
+// tryHelper starts the network helper of a node, and ends it.
+func (p *Pods) tryHelper(ctx context.Context, node string, n Needs) (err error) {
+	stop, err := p.watch(ctx)
+	if err != nil {
+		return err
+	}
+	defer func() {
+		stop()
+		err = errors.Join(err, p.endHelpers())
+	}()
+	server := p.latest(node).server(n.Port)
+	client, err := p.startHelper(ctx, node, server, networkSpec(server, n))
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	if n.Breaks {
+		return client.Shape(ctx, nil) // which needs the rights, and changes no route
+	}
+	return nil
+}

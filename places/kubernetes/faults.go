@@ -1,0 +1,167 @@
+package kubernetes
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// act does something to a member. It finishes even if ctx is over, so that its outcome is known.
+func (a *Adopted) act(ctx context.Context, name string, allowed bool, do func(context.Context, *node) error) error {
+	n := a.all[name]
+	switch {
+	case n == nil:
+		return fmt.Errorf("no node %q: expected %s", name, systems.Either(a.cluster.Nodes))
+	case !allowed:
+		return fmt.Errorf("%s: the run was not prepared for this fault", name)
+	}
+	if err := do(context.WithoutCancel(ctx), n); err != nil {
+		return fmt.Errorf("%s: %w", name, err)
+	}
+	return nil
+}
+
+// Comeback implements systems.Supervised.
+func (a *Adopted) Comeback(node string) systems.Comeback {
+	n := a.all[node]
+	if n == nil {
+		return systems.Comeback{}
+	}
+	return n.pod().comeback(n.server)
+}
+
+// awaitReady waits until the server runs and has its helpers. It may be restarting after an earlier fault.
+func (n *node) awaitReady(ctx context.Context) error {
+	var lacks error
+	await(ctx, n.Comeback(n.name).Delay, func() bool {
+		lacks = n.unready()
+		return lacks == nil || n.died() != nil
+	})
+	return cmp.Or(n.died(), lacks)
+}
+
+// awaitVictim is like awaitReady before a fault that ends the server. If the server has crashed, the Start that
+// follows must not take that for a part of its restart.
+func (n *node) awaitVictim(ctx context.Context) error {
+	err := n.awaitReady(ctx)
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.ends.hit = err == nil
+	return err
+}
+
+// expectEnd notes that a fault ends the container or the pod with an id.
+func (n *node) expectEnd(id string) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.ends.explained[id] = true
+	n.ends.down = true
+	n.ends.crashes = 0
+}
+
+// Kill kills the processes of a server, and returns once Kubernetes shows its end. Kubernetes starts it again
+// when it sees fit, which may be before Start.
+func (a *Adopted) Kill(ctx context.Context, name string) error {
+	return a.act(ctx, name, a.run.Needs.Kills, func(ctx context.Context, n *node) error {
+		if err := n.awaitVictim(ctx); err != nil {
+			return err
+		}
+		_, process := n.helpers()
+		n.expectEnd(process.beside)
+		if err := process.Kill(ctx); err != nil {
+			return err
+		}
+		if !await(ctx, askTime, func() bool { return n.running() != process.beside }) {
+			return fmt.Errorf("it still runs %v after the kill", askTime)
+		}
+		return nil
+	})
+}
+
+// Delete implements systems.Supervised.
+func (a *Adopted) Delete(ctx context.Context, name string) error {
+	return a.act(ctx, name, a.run.Needs.Deletes, func(ctx context.Context, n *node) error {
+		if err := n.awaitVictim(ctx); err != nil {
+			return err
+		}
+		old := n.pod()
+		n.expectEnd(old.Metadata.UID)
+		if _, err := a.pods.kubectl.output(ctx, nil, "delete", "pod/"+old.Metadata.Name, "--wait=false"); err != nil {
+			return err
+		}
+		within := time.Duration(old.Spec.TerminationGracePeriodSeconds)*time.Second + askTime
+		ended := await(ctx, within, func() bool {
+			now := n.pod()
+			stopped := now.isDeleted() && now.statusOf(n.server.Name).State.Running == nil
+			return stopped || now.gone || now.Metadata.UID != old.Metadata.UID
+		})
+		if !ended {
+			return fmt.Errorf("it still runs %v after the deletion of its pod", within)
+		}
+		return nil
+	})
+}
+
+// Start waits until Kubernetes has started a server again, and the cuts that are in force apply to it. It
+// does not wait until it serves.
+func (a *Adopted) Start(ctx context.Context, name string) error {
+	return a.act(ctx, name, true, func(_ context.Context, n *node) error {
+		n.mu.Lock()
+		n.ends.down = n.ends.hit // a system calls Start again if the server exits before it serves
+		n.mu.Unlock()
+		err := n.awaitReady(ctx)
+		n.mu.Lock()
+		defer n.mu.Unlock()
+		n.ends.down = false
+		if err == nil && n.ends.died != nil {
+			a.warn(name + " ended by itself while it restarted after a fault, and was started once more; see its log")
+			n.ends.died = nil
+		}
+		return cmp.Or(n.ends.died, err)
+	})
+}
+
+// Pause returns once all threads of a server stand still.
+func (a *Adopted) Pause(ctx context.Context, name string) error {
+	return a.act(ctx, name, a.run.Needs.Pauses, func(ctx context.Context, n *node) error {
+		if err := n.awaitReady(ctx); err != nil {
+			return err
+		}
+		_, process := n.helpers()
+		n.mu.Lock()
+		n.paused = &process
+		n.mu.Unlock()
+		return process.Freeze(ctx)
+	})
+}
+
+// Resume lets them go on. If a liveness probe has ended the server meanwhile, it waits for the next.
+func (a *Adopted) Resume(ctx context.Context, name string) error {
+	return a.act(ctx, name, true, func(ctx context.Context, n *node) error {
+		n.mu.Lock()
+		by := n.paused
+		n.paused = nil
+		n.mu.Unlock()
+		switch {
+		case by == nil || by.Thaw(ctx) == nil:
+			return nil
+		case n.endsSoon(ctx, by.beside):
+			return n.awaitReady(ctx)
+		}
+		return errors.New("the pause ended early, since the connection to its helper was lost")
+	})
+}
+
+// ReadFile returns a small file of a server that runs. It needs systems.Adoption.ReadsFiles.
+func (a *Adopted) ReadFile(ctx context.Context, name, path string) (content []byte, err error) {
+	err = a.act(ctx, name, a.run.Needs.ReadsFiles, func(_ context.Context, n *node) error {
+		_, process := n.helpers()
+		content, err = process.ReadFile(ctx, path)
+		return err
+	})
+	return content, err
+}

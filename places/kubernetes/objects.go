@@ -1,0 +1,155 @@
+package kubernetes
+
+import (
+	"encoding/json"
+	"net/netip"
+	"slices"
+	"time"
+)
+
+// These types have the fields of Kubernetes' objects that this package reads. Their names are those of the API.
+
+type list[T any] struct {
+	Metadata metadata
+	Items    []T
+}
+
+type metadata struct {
+	Name, Namespace, UID, ResourceVersion string
+	Labels, Annotations                   map[string]string
+	OwnerReferences                       []owner
+	DeletionTimestamp                     time.Time
+}
+
+type owner struct {
+	Kind, UID  string
+	Controller bool
+}
+
+const statefulSet = "StatefulSet"
+
+type pod struct {
+	Metadata metadata
+	Spec     struct {
+		Containers                                   []container
+		Volumes                                      []volume
+		Hostname, Subdomain, NodeName, RestartPolicy string
+		HostNetwork                                  bool
+		TerminationGracePeriodSeconds                int
+	}
+	Status struct {
+		Phase                                         string
+		HostIP                                        netip.Addr
+		PodIPs                                        []struct{ IP netip.Addr }
+		ContainerStatuses, EphemeralContainerStatuses []status
+	}
+	gone bool // it was deleted, and this is the last that was seen of it
+}
+
+type container struct {
+	Name, Image                 string
+	Ports                       []containerPort
+	VolumeMounts                []mount
+	VolumeDevices               []mount
+	LivenessProbe, StartupProbe json.RawMessage
+	SecurityContext             security
+}
+
+type containerPort struct {
+	Name                    string
+	ContainerPort, HostPort int
+}
+
+type mount struct {
+	Name, MountPath string
+	ReadOnly        bool
+}
+
+// volume names only the kinds that do not outlast their pod.
+type volume struct {
+	Name string
+	// These two outlast a restart of a container.
+	EmptyDir, Ephemeral json.RawMessage
+	// These cannot be written to.
+	ConfigMap, Secret, Projected, DownwardAPI, Image json.RawMessage
+}
+
+// status is that of a container. Each start gives it another ContainerID.
+type status struct {
+	Name, ContainerID string
+	RestartCount      int
+	State, LastState  state
+}
+
+type state struct {
+	Waiting    *struct{ Reason, Message string }
+	Running    *struct{ StartedAt time.Time }
+	Terminated *termination
+}
+
+type termination struct {
+	ContainerID, Reason, Message string
+	ExitCode                     int
+	StartedAt                    time.Time
+}
+
+type service struct {
+	Metadata metadata
+	Spec     struct {
+		Selector                map[string]string
+		ClusterIPs, ExternalIPs []string
+		Ports                   []struct {
+			Port, NodePort int
+			TargetPort     json.RawMessage // a number or a name
+		}
+	}
+	Status struct {
+		LoadBalancer struct {
+			Ingress []struct{ IP, Hostname string }
+		}
+	}
+}
+
+type event struct {
+	InvolvedObject struct{ FieldPath string }
+	LastTimestamp  time.Time
+}
+
+// controller returns what replaces the pod after its deletion. It is zero if nothing does.
+func (p pod) controller() owner {
+	return first(p.Metadata.OwnerReferences, func(o owner) bool { return o.Controller })
+}
+
+func (p pod) isDeleted() bool { return p.gone || !p.Metadata.DeletionTimestamp.IsZero() }
+
+func (p pod) runs() bool { return p.Status.Phase == "Running" && !p.isDeleted() }
+
+// statusOf returns the status of a container, which is zero if it has none yet.
+func (p pod) statusOf(container string) status {
+	return first(slices.Concat(p.Status.ContainerStatuses, p.Status.EphemeralContainerStatuses), func(s status) bool { return s.Name == container })
+}
+
+// defaultContainer is the annotation that tells kubectl which container of a pod is meant.
+const defaultContainer = "kubectl.kubernetes.io/default-container"
+
+// server returns the container that declares the port for clients, or else the one that kubectl would choose.
+func (p pod) server(port int) container {
+	for _, c := range p.Spec.Containers {
+		if slices.ContainsFunc(c.Ports, func(declared containerPort) bool { return declared.ContainerPort == port }) {
+			return c
+		}
+	}
+	i := slices.IndexFunc(p.Spec.Containers, func(c container) bool { return c.Name == p.Metadata.Annotations[defaultContainer] })
+	return p.Spec.Containers[max(0, i)]
+}
+
+// isProbed reports whether Kubernetes restarts the container when it does not answer.
+func (c container) isProbed() bool { return c.LivenessProbe != nil || c.StartupProbe != nil }
+
+// first returns the first item that fits, or the zero value.
+func first[T any](items []T, fits func(T) bool) (found T) {
+	if i := slices.IndexFunc(items, fits); i >= 0 {
+		return items[i]
+	}
+	return found
+}

@@ -1,0 +1,73 @@
+package kubernetes
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/stalemate-io/stalemate/places/internal/stamped"
+)
+
+// An output appends what a server prints to its log, also after its restarts and in the pods that replace its own.
+type output struct {
+	*node
+	file *os.File
+	// The file has the lines of this pod and container up to the time last.
+	uid, container string
+	last           time.Time
+}
+
+func (n *node) newOutput() (*output, error) {
+	path := n.Log(n.name)
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+		return nil, err
+	}
+	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o666)
+	return &output{node: n, file: file}, err
+}
+
+// follow asks again whenever an answer ends, which it does with the container.
+func (o *output) follow(ctx context.Context) {
+	for ; ctx.Err() == nil; sleep(ctx, lookEvery) {
+		if id := o.pod().statusOf(o.server.Name).ContainerID; id == "" || (id == o.container && o.running() == "") {
+			continue
+		}
+		o.catchUp(ctx, "--follow")
+		await(ctx, retryAfter, func() bool { return o.running() != o.container })
+	}
+}
+
+// catchUp appends the lines that the file lacks, first those of a container that has ended meanwhile.
+func (o *output) catchUp(ctx context.Context, flags ...string) {
+	now := o.pod()
+	s := now.statusOf(o.server.Name)
+	if now.Metadata.UID != o.uid { // it may be on a machine with another clock
+		o.uid = now.Metadata.UID
+		o.last = time.Time{}
+	}
+	if s.ContainerID != o.container && s.LastState.Terminated != nil {
+		o.copy(ctx, now, "--previous")
+	}
+	o.container = s.ContainerID
+	o.copy(ctx, now, flags...)
+}
+
+// copy ignores errors, since the log of a container may be gone, and the next call asks for the same lines.
+func (o *output) copy(ctx context.Context, of pod, flags ...string) {
+	since := fmt.Sprint("--since=", time.Since(o.began).Round(time.Second)+time.Second)
+	if !o.last.IsZero() {
+		since = "--since-time=" + o.last.Format(time.RFC3339)
+	}
+	args := append([]string{"logs", of.Metadata.Name, "--container=" + o.server.Name, "--timestamps", since}, flags...)
+	_ = o.pods.kubectl.stream(ctx, nil, stamped.NewWriter(o.file, &o.last).CopyLines, args...)
+}
+
+// close copies the rest. follow must have returned.
+func (o *output) close() error {
+	ctx, cancel := context.WithTimeout(context.Background(), noticeTime)
+	defer cancel()
+	o.catchUp(ctx)
+	return o.file.Close()
+}

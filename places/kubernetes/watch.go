@@ -1,0 +1,149 @@
+package kubernetes
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+)
+
+// latest returns the pod of a node as it was seen last.
+func (p *Pods) latest(node string) pod {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.nodes[node]
+}
+
+// all returns all pods of the namespace.
+func (p *Pods) all() []pod {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return slices.Collect(maps.Values(p.namespace))
+}
+
+// refresh lists the pods again, and returns the version of that list.
+func (p *Pods) refresh(ctx context.Context) (version string, err error) {
+	all, err := get[list[pod]](ctx, p.kubectl, "pods")
+	if err != nil {
+		return "", err
+	}
+	p.update(func() {
+		p.namespace = map[string]pod{}
+		for _, one := range all.Items {
+			p.namespace[one.Metadata.Name] = one
+		}
+	})
+	return all.Metadata.ResourceVersion, nil
+}
+
+// update changes the pods of the namespace, and finds those of the nodes among them.
+func (p *Pods) update(change func()) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	change()
+	for _, node := range p.names {
+		now := p.successor(p.nodes[node])
+		p.nodes[node] = now
+		p.earlier[now.Metadata.UID] = true
+	}
+}
+
+// successor returns a pod as it is now, or the one that has replaced it. A StatefulSet gives that the
+// same name, and a Deployment another.
+func (p *Pods) successor(old pod) pod {
+	if now, exists := p.namespace[old.Metadata.Name]; exists && (now.Metadata.UID == old.Metadata.UID || now.controller() == old.controller()) {
+		return now
+	}
+	if by := old.controller(); by.Controller && by.Kind != statefulSet {
+		for _, other := range p.namespace {
+			if other.controller() == by && !p.earlier[other.Metadata.UID] && !other.isDeleted() {
+				return other
+			}
+		}
+	}
+	old.gone = true
+	return old
+}
+
+// watchTime is after how long a watch begins anew, since its connection may have been lost in silence.
+const watchTime = time.Minute
+
+// watch keeps the pods up to date until stop is called.
+func (p *Pods) watch(ctx context.Context) (stop func(), err error) {
+	version, err := p.refresh(ctx)
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	var running sync.WaitGroup
+	running.Go(func() {
+		for ctx.Err() == nil {
+			if version == "" || p.watchFrom(ctx, version) != nil {
+				sleep(ctx, retryAfter)
+			}
+			version, _ = p.refresh(ctx) // whoever waits for a change has a time limit
+		}
+	})
+	return func() {
+		cancel()
+		running.Wait()
+	}, nil
+}
+
+func (p *Pods) watchFrom(ctx context.Context, version string) error {
+	ctx, cancel := context.WithTimeout(ctx, watchTime+askTime)
+	defer cancel()
+	path := fmt.Sprintf("pods?watch=true&resourceVersion=%s&timeoutSeconds=%.0f", version, watchTime.Seconds())
+	return p.kubectl.stream(ctx, nil, p.readChanges, "get", "--raw", p.kubectl.url(path))
+}
+
+func (p *Pods) readChanges(r io.Reader) error {
+	for changes := json.NewDecoder(r); changes.More(); {
+		var change struct {
+			Type   string
+			Object pod
+		}
+		if err := changes.Decode(&change); err != nil { // also for the type ERROR, whose object is no pod
+			return err
+		}
+		p.update(func() {
+			switch name := change.Object.Metadata.Name; change.Type {
+			case "ADDED", "MODIFIED":
+				p.namespace[name] = change.Object
+			case "DELETED":
+				delete(p.namespace, name)
+			}
+		})
+	}
+	return nil
+}
+
+const (
+	// lookEvery is the pause between two looks at what the watch has seen, and retryAfter that after a failed call.
+	lookEvery  = 50 * time.Millisecond
+	retryAfter = time.Second
+)
+
+func sleep(ctx context.Context, d time.Duration) {
+	select {
+	case <-ctx.Done():
+	case <-time.After(d):
+	}
+}
+
+// await reports whether done became true within a time, and before ctx was over.
+func await(ctx context.Context, within time.Duration, done func() bool) bool {
+	ctx, cancel := context.WithTimeout(ctx, within)
+	defer cancel()
+	for !done() {
+		if ctx.Err() != nil {
+			return false
+		}
+		sleep(ctx, lookEvery)
+	}
+	return true
+}

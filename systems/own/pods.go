@@ -1,0 +1,68 @@
+package own
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/places/kubernetes"
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// enoughNodes is a size of a cluster that allows all faults. It stands for that of pods that were not found yet.
+const enoughNodes = 5
+
+// Pods returns the words with which the file chooses pods as its nodes, or nil.
+func (s *System) Pods() []string { return slices.Clone(s.pods) }
+
+// UsePods makes the pods that were found the nodes of such a file.
+func (s *System) UsePods(found *kubernetes.Pods) {
+	s.foundPods = found
+	s.nodes = nil
+	for _, name := range found.Names() {
+		s.nodes = append(s.nodes, node{name: name, line: s.line["pods"]})
+	}
+}
+
+// checkPods returns an error if the keys about pods do not fit the others.
+func (f *file) checkPods() error {
+	for _, key := range []string{"processes", "addresses", "compose", "services", "containers", "setup"} {
+		if f.line[key] > 0 && f.pods != nil {
+			return f.fail(f.line[key], "%s cannot be used with pods, which are nodes that run already", key)
+		}
+	}
+	for _, key := range []string{"namespace", "context", "helper-image"} {
+		if f.line[key] > 0 && f.pods == nil {
+			return f.fail(f.line[key], "%s has no effect without pods", key)
+		}
+	}
+	return nil
+}
+
+func (c *cluster) adoptPods(ctx context.Context) error {
+	if c.foundPods == nil {
+		return errors.New("the pods were not looked for: see UsePods")
+	}
+	pods, err := c.foundPods.Adopt(ctx, systems.Adoption{Port: portNumber(c.ports[0])}, c.dir)
+	if err != nil {
+		return err
+	}
+	c.adopted = pods
+	c.proxy, err = pods.Proxy()
+	return err
+}
+
+// Delete implements systems.Supervised, as Comeback does.
+func (c *cluster) Delete(ctx context.Context, node string) error {
+	if pods, ok := c.adopted.(systems.Supervised); ok {
+		return pods.Delete(ctx, node)
+	}
+	return errors.ErrUnsupported
+}
+
+func (c *cluster) Comeback(node string) systems.Comeback {
+	if pods, ok := c.adopted.(systems.Supervised); ok {
+		return pods.Comeback(node)
+	}
+	return systems.Comeback{}
+}
