@@ -158,7 +158,7 @@ test-compose: kafka
 # or sudo. ONLY=Liveness does some.
 .PHONY: test-kubernetes
 test-kubernetes: build
-	$(GET) java,zookeeper,etcd
+	$(GET) java,zookeeper,etcd,redis
 	GO=$(GO) scripts/test-kubernetes "$(ONLY)"
 
 # The jars of Kafka with ZooKeeper and with KRaft.

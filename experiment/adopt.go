@@ -128,6 +128,9 @@ type restarting struct {
 	serves func(ctx context.Context, address string) error
 }
 
+// Spread implements systems.Spreading.
+func (r restarting) Spread(address string) []string { return systems.Spread(r.adopted, address) }
+
 // Start starts a node again if it exits, as an operator would. A broker of Kafka does while its old
 // session with ZooKeeper lasts.
 func (r restarting) Start(ctx context.Context, node string) error {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/places/docker"
@@ -122,11 +123,25 @@ func (p *plan) checkPods(ctx context.Context) error {
 	return p.pods.Check(ctx, p.podNeeds())
 }
 
-// observePods records in the history what Kubernetes does to the nodes, until stop is called.
-func (r *recording) observePods() (stop func()) {
+// observePods records in the history what Kubernetes does to the nodes, until stop is called. That adds
+// the warnings about the pods to the run.
+func (r *recording) observePods() (stop func() error) {
 	if r.inPods == nil {
-		return func() {}
+		return func() error { return nil }
 	}
 	r.inPods.Observe(func(f histories.Fault) { f.Instant(r.rec.Note) })
-	return func() { r.inPods.Observe(nil) }
+	return func() error {
+		r.inPods.Observe(nil)
+		info := r.run.Info
+		info.Warn(notes(checker.CodeSystemRemark, r.inPods.Warnings())...)
+		return r.run.SetInfo(info)
+	}
+}
+
+// catchUpWithPods waits for the news of a crash during the final reads, which Kubernetes shows late.
+func (r *recording) catchUpWithPods(ctx context.Context) error {
+	if r.inPods == nil {
+		return nil
+	}
+	return r.inPods.CatchUp(ctx)
 }

@@ -201,8 +201,7 @@ func (p *plan) record(ctx context.Context, result *Result) (outcome runs.Outcome
 		}
 		err = errors.Join(err, w.Close())
 	}
-	unobserve()
-	if err = errors.Join(err, rec.Close()); err != nil {
+	if err = errors.Join(err, unobserve(), rec.Close()); err != nil {
 		return outcome, err
 	}
 	result.Counts = w.Counts()
@@ -261,7 +260,7 @@ func (r *recording) phases(ctx context.Context, w work) error {
 	if settled != nil {
 		r.watch.say("%v", settled)
 	}
-	return errors.Join(w.Final(ctx, settled == nil), r.running.Died(), r.rec.Err())
+	return errors.Join(w.Final(ctx, settled == nil), r.catchUpWithPods(ctx), r.running.Died(), r.rec.Err())
 }
 
 // warn records in the run what was asked for and not done. The verdict shows it.
@@ -271,9 +270,6 @@ func (r *recording) warn(missed []checker.Note) error {
 	}
 	if r.containers != nil {
 		missed = append(missed, notes(checker.CodeSystemRemark, r.containers.Warnings())...)
-	}
-	if r.inPods != nil {
-		missed = append(missed, notes(checker.CodeSystemRemark, r.inPods.Warnings())...)
 	}
 	if r.unbroken != "" {
 		missed = append(missed, note(checker.CodeSystemRemark, r.unbroken))
@@ -322,6 +318,9 @@ func (r *recording) load(ctx context.Context, w work) (missed []checker.Note, er
 		},
 		Watch: func(what string) {
 			seen.fault(what)
+			if r.inPods != nil {
+				r.inPods.SetFaulty(what != "")
+			}
 			if r.watch.Fault != nil {
 				r.watch.Fault(what)
 			}

@@ -331,6 +331,12 @@ type Marked interface {
 	Marks() Marks
 }
 
+// Spreading is a Site in which one address may lead to several containers, as that of a Service does.
+type Spreading interface {
+	// Spread returns an address for each of them. It returns any other address as it is.
+	Spread(address string) []string
+}
+
 // Warner is a Cluster that notices mistakes in how it was described.
 type Warner interface {
 	// Warnings returns each mistake so far, with its remedy.

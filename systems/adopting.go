@@ -101,3 +101,15 @@ type RosterEntry struct {
 	// member, such as a proxy, is left alone.
 	Node bool
 }
+
+// Spread returns the addresses of all containers behind some advertised addresses: see Spreading.
+func Spread(site Site, addresses ...string) (all []string) {
+	s, ok := site.(Spreading)
+	if !ok {
+		return addresses
+	}
+	for _, address := range addresses {
+		all = append(all, s.Spread(address)...)
+	}
+	return all
+}

@@ -61,7 +61,7 @@ func podFindings(ctx context.Context, choice kubernetes.Choice, try bool) (all [
 	}
 	needs := kubernetes.Needs{Breaks: true, Pauses: true, Kills: true, Deletes: true}
 	add("pods", strings.Join(pods.Names(), ", ")+" ("+pods.Where()+")", nil)
-	all[0].Note = pods.Loss(needs)
+	all[0].Note = strings.Join(pods.Risks(needs), "; ")
 	denied := pods.CheckPermissions(ctx, needs)
 	add("permissions", "for all faults", denied)
 	if denied != nil && pods.CheckPermissions(ctx, kubernetes.Needs{}) != nil { // the other checks would only repeat it
@@ -72,5 +72,8 @@ func podFindings(ctx context.Context, choice kubernetes.Choice, try bool) (all [
 	needs.Breaks = refused == nil
 	images, err := pods.CheckImages(ctx, needs, try)
 	add("helper image", strings.Join(images, ", "), err)
+	if err == nil && !try {
+		all[len(all)-1].Note = "--yes starts a helper, which also shows whether the container runtime lets it cut links"
+	}
 	return all
 }

@@ -111,7 +111,7 @@ func allowPods(c *cobra.Command, x *experiment.Experiment, further ...nemesis.Fa
 func showPods(w io.Writer, pods *kubernetes.Pods, needs kubernetes.Needs) {
 	fmt.Fprintf(w, "%s, pods %s\n", pods.Where(), strings.Join(pods.Names(), ", "))
 	fmt.Fprintln(w, "Each pod gets helpers, as ephemeral containers. They end with the run, but Kubernetes\nkeeps their record until the pod is replaced.")
-	if loss := pods.Loss(needs); loss != "" {
-		_ = complain(w, "warning: "+loss)
+	for _, risk := range pods.Risks(needs) {
+		_ = complain(w, "warning: "+risk)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -49,11 +50,15 @@ type Adopted struct {
 	mu       sync.Mutex
 	warnings []string
 	observer func(histories.Fault)
+	// faulty is true while a fault is in force, and healed says when the last has ended.
+	faulty bool
+	healed time.Time
 }
 
 var (
 	_ systems.Adopted    = (*Adopted)(nil)
 	_ systems.Site       = (*Adopted)(nil)
+	_ systems.Spreading  = (*Adopted)(nil)
 	_ systems.Supervised = (*Adopted)(nil)
 	_ systems.Warner     = (*Adopted)(nil)
 	_ systems.Logged     = (*Adopted)(nil)
@@ -134,7 +139,10 @@ func (a *Adopted) findCluster(ctx context.Context) (err error) {
 	maps.DeleteFunc(a.all, func(name string, _ *node) bool { return !slices.Contains(a.cluster.Members(), name) })
 	a.cluster.Introduce(a.say, func(node string) string { return fmt.Sprint("port ", a.fleet.Port(node)) })
 	if len(a.cluster.Strangers) == 0 && a.run.Needs.Breaks {
-		a.cluster.Strangers = a.pods.unnamedPartners(a.cluster, a.routes)
+		var outside []string
+		if a.cluster.Strangers, outside = a.pods.unnamedPartners(a.cluster, a.routes); outside != nil {
+			a.warn("the nodes are connected to " + strings.Join(outside, ", ") + ", outside their namespace, from which no partition cuts them off; a leader that has its lock there keeps it")
+		}
 	}
 	for _, text := range slices.Concat(a.cluster.Limits, a.cluster.Strangers) {
 		a.warn(text)
@@ -159,6 +167,7 @@ func (a *Adopted) followMembers(ctx context.Context) error {
 		a.untilClose(o.follow)
 		a.untilClose(n.attend)
 		a.untilClose(n.followEnds)
+		a.untilClose(n.followRestarts)
 	}
 	return nil
 }
@@ -218,6 +227,9 @@ func (a *Adopted) Locate(address string) string {
 
 // Reach implements systems.Site.
 func (a *Adopted) Reach(address string) (string, error) { return a.fleet.Reach(address) }
+
+// Spread implements systems.Spreading.
+func (a *Adopted) Spread(address string) []string { return a.fleet.Spread(address) }
 
 // Proxy returns the host:port of a SOCKS5 proxy, through which programs reach the nodes by their own names.
 func (a *Adopted) Proxy() (string, error) { return a.fleet.Proxy() }

@@ -6,12 +6,16 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"os"
 	"path"
+	"runtime"
 	"slices"
 	"strings"
 	"sync"
 
 	"github.com/distribution/reference"
+
+	"github.com/stalemate-io/stalemate/places/internal/program"
 )
 
 // Needs says what a run may do to pods.
@@ -25,8 +29,9 @@ type Needs struct {
 // HasFaults reports whether anything is broken.
 func (n Needs) HasFaults() bool { return n.Breaks || n.Pauses || n.Kills || n.Deletes }
 
-// processes reports whether pods need a process helper.
-func (n Needs) processes() bool { return n.Pauses || n.Kills || n.ReadsFiles }
+// processes reports whether pods need a process helper. Files only show who leads, so a run without
+// faults does without them, and without capabilities.
+func (n Needs) processes() bool { return n.Pauses || n.Kills || (n.ReadsFiles && n.HasFaults()) }
 
 // Check returns why a run is impossible in these pods, or nil. It changes nothing.
 func (p *Pods) Check(ctx context.Context, n Needs) error {
@@ -36,7 +41,7 @@ func (p *Pods) Check(ctx context.Context, n Needs) error {
 	if p.checked != nil && *p.checked == n {
 		return nil
 	}
-	if err := cmp.Or(p.checkComeback(n), p.CheckPermissions(ctx, n)); err != nil {
+	if err := cmp.Or(checkProgram(ctx), p.checkComeback(n), p.CheckPermissions(ctx, n)); err != nil {
 		return err
 	}
 	if err := p.CheckAdmission(ctx, n); err != nil {
@@ -44,6 +49,14 @@ func (p *Pods) Check(ctx context.Context, n Needs) error {
 	}
 	p.checked = &n
 	return nil
+}
+
+// checkProgram returns an error if there can be no program for any pod, as on a Mac without Go.
+func checkProgram(ctx context.Context) error {
+	if os.Getenv(program.Variable) != "" { // which may be for any processor
+		return nil
+	}
+	return program.This().Check(ctx, runtime.GOARCH)
 }
 
 // permission is one verb of a rule in a Role.

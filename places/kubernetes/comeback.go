@@ -2,6 +2,7 @@ package kubernetes
 
 import (
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 	"time"
@@ -18,6 +19,9 @@ const (
 	startTime = 2 * time.Minute
 )
 
+// scratch are directories that often have a volume although the data has none.
+var scratch = []string{"/tmp", "/dev/shm", "/run", "/var/run", "/var/log", "/logs"}
+
 // comeback describes how a pod would come back. A container that is restarted keeps only its volumes.
 func (p pod) comeback(server container) systems.Comeback {
 	back := systems.Comeback{KillWipes: true, DeleteWipes: true}
@@ -28,7 +32,7 @@ func (p pod) comeback(server container) systems.Comeback {
 	back.Delay = backoff + startTime
 	for _, m := range slices.Concat(server.VolumeMounts, server.VolumeDevices) {
 		v := first(p.Spec.Volumes, func(v volume) bool { return v.Name == m.Name })
-		if m.ReadOnly || len(slices.Concat(v.ConfigMap, v.Secret, v.Projected, v.DownwardAPI, v.Image)) > 0 {
+		if m.ReadOnly || slices.Contains(scratch, path.Clean(m.MountPath)) || len(slices.Concat(v.ConfigMap, v.Secret, v.Projected, v.DownwardAPI, v.Image)) > 0 {
 			continue
 		}
 		back.KillWipes = false
@@ -39,19 +43,28 @@ func (p pod) comeback(server container) systems.Comeback {
 	return back
 }
 
-// Loss says in a sentence which pods lose their data by the faults of a run, or returns "".
-func (p *Pods) Loss(n Needs) string {
-	var names []string
+// Risks has a sentence for each harm that the faults of a run may do, and that lasts.
+func (p *Pods) Risks(n Needs) (all []string) {
+	var wiped, hooked []string
 	for _, name := range p.names {
 		one := p.latest(name)
-		if back := one.comeback(one.server(n.Port)); (n.Kills && back.KillWipes) || (n.Deletes && back.DeleteWipes) {
-			names = append(names, name)
+		server := one.server(n.Port)
+		back := one.comeback(server)
+		probed := server.LivenessProbe != nil && n.HasFaults() // any fault may then restart it
+		if ((n.Kills || probed) && back.KillWipes) || (n.Deletes && back.DeleteWipes) {
+			wiped = append(wiped, name)
+		}
+		if (n.Deletes || probed) && server.Lifecycle.PreStop != nil {
+			hooked = append(hooked, name)
 		}
 	}
-	if names == nil {
-		return ""
+	if wiped != nil {
+		all = append(all, "the data of "+strings.Join(wiped, ", ")+" is in no persistent volume, so a restart may erase it, and the cluster may not recover")
 	}
-	return fmt.Sprintf("the data of %s is in no persistent volume, so a fault that ends a pod may erase it, and the cluster may not recover", strings.Join(names, ", "))
+	if hooked != nil {
+		all = append(all, "a restart of "+strings.Join(hooked, ", ")+" may run a preStop hook; check that it does not remove the member from its cluster")
+	}
+	return all
 }
 
 // checkComeback returns an error if a pod would not come back after a fault.
@@ -62,6 +75,8 @@ func (p *Pods) checkComeback(n Needs) error {
 			return fmt.Errorf("the pod %s has restartPolicy Never, so it would not come back after a kill; use faults that pause or partition", name)
 		case n.Deletes && !one.controller().Controller:
 			return fmt.Errorf("the pod %s belongs to no StatefulSet or other controller, so nothing would replace it; use faults that kill, pause or partition", name)
+		case n.Deletes && one.controller().renames() && p.partial[one.controller()]:
+			return fmt.Errorf("the pod that replaces %s could not be told from the others of its %s; choose all of them", name, one.controller().Kind)
 		}
 	}
 	return nil

@@ -1,34 +1,31 @@
 package kubernetes
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
+	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/crash"
 	"github.com/stalemate-io/stalemate/places/local"
 )
 
-// ends is what a node knows about the ends of its server. Each has one of four causes: a fault, a liveness
-// probe, a deletion by somebody else, or a crash. Only the last is held against the system.
+// ends is what a node knows about the ends of its server. Only a crash is held against the system.
 type ends struct {
 	// explained has the ids of the containers and the UIDs of the pods whose end needs no more attention.
 	explained map[string]bool
 	last      pod // as it was at the last look
-	// hit is true if the last fault that was to end the server found it well. down is true from then until
-	// Start has returned.
-	hit, down bool
-	// crashes counts since the last such fault, and died describes the latest.
-	crashes int
-	died    error
+	// refusalsLeft is how often it may still exit with 1. It is 0 unless the server has yet to serve after a restart.
+	refusalsLeft int
+	died         error // its first crash
 }
 
-// mostCrashes is after how many crashes a server is given up that restarts after a fault. A broker of Kafka
-// exits while its old session with ZooKeeper lasts, and the kubelet starts it after 0, 10 and 30 seconds.
-const mostCrashes = 3
+// mostRefusals is how often a server may refuse to start. A broker of Kafka does while its old session with
+// ZooKeeper lasts, and the kubelet starts it after 0, 10 and 30 seconds.
+const mostRefusals = 2
 
 // endsBefore returns the state of a node at the beginning of a run, for which earlier ends do not count.
 func endsBefore(now pod, server container) ends {
@@ -46,7 +43,7 @@ func (e *ends) news(now pod, server container) (deleted bool, ended []*terminati
 	e.last = now
 	s := now.statusOf(server.Name)
 	for _, t := range []*termination{s.LastState.Terminated, s.State.Terminated} {
-		if t != nil && t.ContainerID != "" && !e.explained[t.ContainerID] && !e.explained[now.Metadata.UID] {
+		if t != nil && t.ContainerID != "" && !e.explained[t.ContainerID] {
 			e.explained[t.ContainerID] = true
 			ended = append(ended, t)
 		}
@@ -57,45 +54,110 @@ func (e *ends) news(now pod, server container) (deleted bool, ended []*terminati
 // followEnds finds the cause of each end of the server, until ctx is over.
 func (n *node) followEnds(ctx context.Context) {
 	for ; ctx.Err() == nil; sleep(ctx, lookEvery) {
-		now := n.pod()
-		n.mu.Lock()
-		deleted, ended := n.ends.news(now, n.server)
-		n.mu.Unlock()
-		back := now.comeback(n.server)
-		if deleted {
-			n.report("outside-deletion", "the pod of "+n.name+" was deleted or evicted by somebody else", histories.Restarts, back.DeleteWipes)
+		n.explainEnds(ctx)
+	}
+}
+
+func (n *node) explainEnds(ctx context.Context) {
+	n.explaining.Lock()
+	defer n.explaining.Unlock()
+	now := n.pod()
+	n.mu.Lock()
+	deleted, ended := n.ends.news(now, n.server)
+	mayRefuse := n.ends.refusalsLeft > 0
+	n.mu.Unlock()
+	back := now.comeback(n.server)
+	if deleted {
+		n.report("outside-deletion", "the pod of "+n.name+" was deleted or evicted by somebody else", histories.Restarts, back.DeleteWipes)
+	}
+	for _, t := range ended {
+		seen := circumstances{server: n.server, deleted: now.isDeleted(), mayRefuse: mayRefuse, disturbed: n.wasDisturbed()}
+		if n.server.isProbed() && !seen.deleted {
+			seen.killings = n.killings(ctx, now)
 		}
-		for _, t := range ended {
-			if n.server.isProbed() && byProbe(t, n.server, n.killings(ctx, now)) {
-				n.report("liveness-restart", n.name+" was restarted by Kubernetes, since its liveness probe failed", histories.Restarts|histories.Kills, back.KillWipes)
-				continue
-			}
+		switch seen.causeOf(t) {
+		case badShutdown:
+			n.warn(fmt.Sprintf("%s did not shut down cleanly when its pod was deleted (%s); see its log", n.name, t))
+		case machineRestart:
+			n.report("machine-restart", n.name+" ended with its machine or its container runtime", histories.Restarts|histories.Kills, back.KillWipes)
+		case failedProbe:
+			n.report("liveness-restart", n.name+" was restarted by Kubernetes, since its liveness probe failed", histories.Restarts|histories.Kills, back.KillWipes)
+			n.expectEnd(t.ContainerID)
+		case refusal:
+			n.warn(n.name + " refused to start after a fault, and was started once more; see its log")
+			n.mu.Lock()
+			n.ends.refusalsLeft--
+			n.mu.Unlock()
+		case crashed:
 			died := n.describeCrash(ctx, t)
 			n.mu.Lock()
-			n.ends.crashes++
-			n.ends.died = died
+			n.ends.died = cmp.Or(n.ends.died, died)
 			n.mu.Unlock()
 		}
 	}
 }
 
+// followRestarts notices when a server serves again, after which it has no reason to exit.
+func (n *node) followRestarts(ctx context.Context) {
+	for ; ctx.Err() == nil; sleep(ctx, 4*lookEvery) {
+		id := n.running()
+		restarting := func() bool {
+			return n.ends.refusalsLeft > 0 && id != "" && !n.ends.explained[id] && !n.ends.explained[n.pod().Metadata.UID]
+		}
+		n.mu.Lock()
+		waits := restarting()
+		n.mu.Unlock()
+		if !waits {
+			continue
+		}
+		brief, cancel := context.WithTimeout(ctx, noticeTime)
+		err := n.adoption.Serves(brief, n.ClientAddr(n.name))
+		cancel()
+		n.mu.Lock()
+		if err == nil && restarting() {
+			n.ends.refusalsLeft = 0
+		}
+		n.mu.Unlock()
+	}
+}
+
 // killings lists the events with which the kubelet has announced that it ends a container of a pod.
 func (n *node) killings(ctx context.Context, of pod) []event {
-	all, _ := get[list[event]](ctx, n.pods.kubectl, "events?fieldSelector=reason=Killing,involvedObject.uid="+of.Metadata.UID) // see byProbe
+	var all list[event]
+	await(ctx, noticeTime, func() bool {
+		var err error
+		all, err = get[list[event]](ctx, n.pods.kubectl, "events?fieldSelector=reason=Killing,involvedObject.uid="+of.Metadata.UID)
+		return err == nil
+	})
 	return all.Items
 }
 
-// outOfMemory is the reason of a container that the kernel has killed.
-const outOfMemory = "OOMKilled"
+// SetFaulty says whether any fault is in force, which may make a liveness probe fail.
+func (a *Adopted) SetFaulty(faulty bool) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.faulty = faulty
+	a.healed = time.Now()
+}
 
-// byProbe reports whether the kubelet has ended a server that has a probe. It drops events when a pod has
-// many, so its signals count too: no server sends SIGKILL or SIGTERM to itself.
-func byProbe(t *termination, server container, killings []event) bool {
-	const killed, terminated = 128 + 9, 128 + 15
-	announced := slices.ContainsFunc(killings, func(e event) bool {
-		return e.InvolvedObject.FieldPath == "spec.containers{"+server.Name+"}" && e.LastTimestamp.After(t.StartedAt)
-	})
-	return t.Reason != outOfMemory && (announced || t.ExitCode == killed || t.ExitCode == terminated)
+// wasDisturbed reports whether a fault was in force within the time that a server usually gets to shut down.
+func (a *Adopted) wasDisturbed() bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.faulty || time.Since(a.healed) < 30*time.Second
+}
+
+// CatchUp returns once Died knows the crashes until now. The kubelet looks at its containers once a second.
+func (a *Adopted) CatchUp(ctx context.Context) error {
+	ctx = context.WithoutCancel(ctx)
+	sleep(ctx, 3*time.Second/2)
+	if _, err := a.pods.refresh(ctx); err != nil {
+		return fmt.Errorf("it is not known whether a server has crashed: %w", err)
+	}
+	for _, n := range a.all {
+		n.explainEnds(ctx)
+	}
+	return nil
 }
 
 // Observe makes record the function that is told what Kubernetes, or another of its users, does to a node. Nil ends that.
@@ -149,8 +211,5 @@ func (a *Adopted) Died() (err error) {
 func (n *node) died() error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.ends.down && n.ends.crashes < mostCrashes {
-		return nil
-	}
 	return n.ends.died
 }

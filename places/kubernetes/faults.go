@@ -44,30 +44,21 @@ func (n *node) awaitReady(ctx context.Context) error {
 	return cmp.Or(n.died(), lacks)
 }
 
-// awaitVictim is like awaitReady before a fault that ends the server. If the server has crashed, the Start that
-// follows must not take that for a part of its restart.
-func (n *node) awaitVictim(ctx context.Context) error {
-	err := n.awaitReady(ctx)
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	n.ends.hit = err == nil
-	return err
-}
-
 // expectEnd notes that a fault ends the container or the pod with an id.
 func (n *node) expectEnd(id string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.ends.explained[id] = true
-	n.ends.down = true
-	n.ends.crashes = 0
+	if n.adoption.Serves != nil && n.fleet.Port(n.name) != 0 {
+		n.ends.refusalsLeft = mostRefusals
+	}
 }
 
 // Kill kills the processes of a server, and returns once Kubernetes shows its end. Kubernetes starts it again
 // when it sees fit, which may be before Start.
 func (a *Adopted) Kill(ctx context.Context, name string) error {
 	return a.act(ctx, name, a.run.Needs.Kills, func(ctx context.Context, n *node) error {
-		if err := n.awaitVictim(ctx); err != nil {
+		if err := n.awaitReady(ctx); err != nil {
 			return err
 		}
 		_, process := n.helpers()
@@ -85,7 +76,7 @@ func (a *Adopted) Kill(ctx context.Context, name string) error {
 // Delete implements systems.Supervised.
 func (a *Adopted) Delete(ctx context.Context, name string) error {
 	return a.act(ctx, name, a.run.Needs.Deletes, func(ctx context.Context, n *node) error {
-		if err := n.awaitVictim(ctx); err != nil {
+		if err := n.awaitReady(ctx); err != nil {
 			return err
 		}
 		old := n.pod()
@@ -110,18 +101,7 @@ func (a *Adopted) Delete(ctx context.Context, name string) error {
 // does not wait until it serves.
 func (a *Adopted) Start(ctx context.Context, name string) error {
 	return a.act(ctx, name, true, func(_ context.Context, n *node) error {
-		n.mu.Lock()
-		n.ends.down = n.ends.hit // a system calls Start again if the server exits before it serves
-		n.mu.Unlock()
-		err := n.awaitReady(ctx)
-		n.mu.Lock()
-		defer n.mu.Unlock()
-		n.ends.down = false
-		if err == nil && n.ends.died != nil {
-			a.warn(name + " ended by itself while it restarted after a fault, and was started once more; see its log")
-			n.ends.died = nil
-		}
-		return cmp.Or(n.ends.died, err)
+		return n.awaitReady(ctx)
 	})
 }
 
@@ -158,8 +138,11 @@ func (a *Adopted) Resume(ctx context.Context, name string) error {
 
 // ReadFile returns a small file of a server that runs. It needs systems.Adoption.ReadsFiles.
 func (a *Adopted) ReadFile(ctx context.Context, name, path string) (content []byte, err error) {
-	err = a.act(ctx, name, a.run.Needs.ReadsFiles, func(_ context.Context, n *node) error {
+	err = a.act(ctx, name, true, func(_ context.Context, n *node) error {
 		_, process := n.helpers()
+		if process.Client == nil {
+			return errors.New("a run without faults does not read the files of pods")
+		}
 		content, err = process.ReadFile(ctx, path)
 		return err
 	})

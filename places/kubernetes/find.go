@@ -3,31 +3,15 @@ package kubernetes
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
 	"net/url"
 	"os"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
 )
-
-// Choice says which pods are meant.
-type Choice struct {
-	// Pods has words as kubectl takes them: statefulset/zk, a selector such as app=zk,tier=db, or names of
-	// pods. Several of the first and the last kind may be separated by commas.
-	Pods []string `json:"pods"`
-	// Namespace and Context are those of the kubeconfig if they are empty.
-	Namespace string `json:"namespace"`
-	Context   string `json:"context"`
-	// Server, if set, is the address of the API server that the context must have.
-	Server string `json:"server,omitempty"`
-	// HelperImage needs sh or bash. By default it is the pod's own image if that has one, and DefaultImage if not.
-	HelperImage string `json:"helper_image,omitempty"`
-}
 
 // Pods are pods that were chosen, and those that replace them. Each is a node, and keeps its first name. A
 // later change of the current context, or of what a selector matches, changes nothing.
@@ -35,6 +19,10 @@ type Pods struct {
 	kubectl kubectl
 	choice  Choice
 	names   []string
+	// partial has the controllers that also have pods that were not chosen. Nothing shows which of its pods a
+	// new one with another name replaces.
+	partial map[owner]bool
+
 	checked *Needs                  // the last that passed Check
 	kept    *Needs                  // see KeepHelpers
 	record  func([]ephemeral) error // see openJournal
@@ -84,18 +72,30 @@ func Find(ctx context.Context, c Choice) (*Pods, error) {
 	if _, err := p.refresh(ctx); err != nil {
 		return nil, err
 	}
+	p.noteOthers()
+	return p, nil
+}
+
+func newPods(c Choice) *Pods {
+	return &Pods{
+		kubectl: kubectl{context: c.Context, namespace: c.Namespace}, choice: c,
+		nodes: map[string]pod{}, earlier: map[string]bool{}, bases: map[string]base{}, partial: map[owner]bool{},
+	}
+}
+
+// noteOthers fills in earlier and partial.
+func (p *Pods) noteOthers() {
 	for _, other := range p.namespace {
 		p.earlier[other.Metadata.UID] = true
+		if !slices.Contains(p.names, other.Metadata.Name) && !other.isDeleted() {
+			p.partial[other.controller()] = true
+		}
 	}
-	return p, nil
 }
 
 // connect fixes the context and the namespace.
 func connect(ctx context.Context, c Choice) (*Pods, error) {
-	p := &Pods{
-		kubectl: kubectl{context: c.Context, namespace: c.Namespace}, choice: c,
-		nodes: map[string]pod{}, earlier: map[string]bool{}, bases: map[string]base{},
-	}
+	p := newPods(c)
 	config, err := ask[kubeconfig](ctx, p.kubectl, nil, "config", "view", "--minify", "--output=json")
 	if err != nil && c.Context == "" && os.Getenv("KUBERNETES_SERVICE_HOST") != "" { // a pod needs no kubeconfig
 		return p, nil
@@ -113,119 +113,9 @@ func connect(ctx context.Context, c Choice) (*Pods, error) {
 		return nil, fmt.Errorf("the context %s leads to %s, and no longer to %s; set KUBECONFIG as it was", c.Context, p.choice.Server, c.Server)
 	}
 	if server, err := url.Parse(p.choice.Server); err == nil {
-		p.kubectl.prefix = strings.TrimSuffix(server.Path, "/")
+		p.kubectl.findPrefix(ctx, strings.TrimSuffix(server.Path, "/"))
 	}
 	return p, nil
-}
-
-// isSelector reports whether a word has an operator of selectors, which no name can have.
-func isSelector(word string) bool { return strings.ContainsAny(word, "=!(") }
-
-// words splits Pods into selectors, workloads and names.
-func (c Choice) words() (all []string) {
-	for _, text := range c.Pods {
-		if isSelector(text) {
-			all = append(all, text)
-			continue
-		}
-		for word := range strings.SplitSeq(text, ",") {
-			all = append(all, strings.TrimSpace(word))
-		}
-	}
-	return all
-}
-
-// namedObject matches a name, with or without a kind.
-var namedObject = regexp.MustCompile(`^([A-Za-z][A-Za-z0-9.]*/)?[a-z0-9][a-z0-9.-]*$`)
-
-// Check returns what is wrong with a choice, without asking Kubernetes.
-func (c Choice) Check() error {
-	if len(c.Pods) == 0 {
-		return errors.New("expected a name, found nothing")
-	}
-	for _, word := range c.words() {
-		if !isSelector(word) && !namedObject.MatchString(word) {
-			return fmt.Errorf("expected statefulset/NAME, a selector such as app=zk, or names of pods; found %q", word)
-		}
-	}
-	return nil
-}
-
-// workload is anything that has pods, or a pod.
-type workload struct {
-	Kind     string
-	Metadata metadata
-	Spec     struct {
-		Selector json.RawMessage
-		Replicas int
-	}
-}
-
-func (k kubectl) podsOf(ctx context.Context, word string) ([]pod, error) {
-	if isSelector(word) {
-		return k.listPods(ctx, "--selector="+word)
-	}
-	if !strings.Contains(word, "/") {
-		word = "pod/" + word
-	}
-	w, err := ask[workload](ctx, k, nil, "get", word, "--output=json")
-	if err != nil {
-		return nil, err
-	}
-	if w.Kind == "Pod" {
-		return k.listPods(ctx, "--field-selector=metadata.name="+w.Metadata.Name)
-	}
-	selector := selectorOf(w.Spec.Selector)
-	if selector == "" {
-		return nil, fmt.Errorf("this %s selects no pods; expected a StatefulSet or a Deployment", w.Kind)
-	}
-	all, err := k.listPods(ctx, "--selector="+selector)
-	if w.Kind == statefulSet { // other pods may have the same labels
-		all = slices.DeleteFunc(all, func(p pod) bool { return p.controller().UID != w.Metadata.UID })
-	}
-	if err == nil && len(all) < w.Spec.Replicas {
-		err = fmt.Errorf("it has only %d of %d pods; kubectl rollout status %s waits for them", len(all), w.Spec.Replicas, word)
-	}
-	return all, err
-}
-
-// listPods leaves out the pods of jobs that have finished.
-func (k kubectl) listPods(ctx context.Context, filter string) ([]pod, error) {
-	all, err := ask[list[pod]](ctx, k, nil, "get", "pods", filter, "--output=json")
-	return slices.DeleteFunc(all.Items, func(p pod) bool { return p.Status.Phase == "Succeeded" }), err
-}
-
-// selectorOf returns the selector of a workload or of a Service as kubectl takes it, or "".
-func selectorOf(text json.RawMessage) string {
-	var s struct {
-		MatchLabels      map[string]string
-		MatchExpressions []struct {
-			Key, Operator string
-			Values        []string
-		}
-	}
-	var labels map[string]string
-	if json.Unmarshal(text, &labels) != nil {
-		if json.Unmarshal(text, &s) != nil {
-			return ""
-		}
-		labels = s.MatchLabels
-	}
-	var terms []string
-	for _, key := range slices.Sorted(maps.Keys(labels)) {
-		terms = append(terms, key+"="+labels[key])
-	}
-	for _, e := range s.MatchExpressions {
-		switch e.Operator {
-		case "Exists":
-			terms = append(terms, e.Key)
-		case "DoesNotExist":
-			terms = append(terms, "!"+e.Key)
-		default:
-			terms = append(terms, fmt.Sprintf("%s %s (%s)", e.Key, strings.ToLower(e.Operator), strings.Join(e.Values, ",")))
-		}
-	}
-	return strings.Join(terms, ",")
 }
 
 // usable returns why a pod cannot be a node, or nil.
@@ -253,9 +143,8 @@ func (p *Pods) Where() string {
 func (p *Pods) Choice() Choice {
 	c := p.choice
 	c.Context, c.Namespace = p.kubectl.context, p.kubectl.namespace
-	c.Pods = nil
-	for _, name := range p.names {
-		c.Pods = append(c.Pods, p.latest(name).Metadata.Name)
+	if !slices.ContainsFunc(p.names, func(name string) bool { return p.latest(name).controller().renames() }) {
+		c.Pods = p.Names()
 	}
 	return c
 }

@@ -18,7 +18,7 @@ import (
 // kubectl calls that program for one namespace. Empty fields are left to the kubeconfig.
 type kubectl struct {
 	context, namespace string
-	prefix             string // see url
+	prefix             string // see findPrefix
 }
 
 // askTime limits a call that asks the API server one question.
@@ -101,8 +101,19 @@ func get[T any](ctx context.Context, k kubectl, path string) (T, error) {
 	return ask[T](ctx, k, nil, "get", "--raw", k.url(path))
 }
 
-// url returns the whole path of something in the namespace. kubectl does not add the path of the server's
-// own address to it, which proxies such as Rancher's have.
+// url returns the whole path of something in the namespace.
 func (k kubectl) url(path string) string {
 	return k.prefix + "/api/v1/namespaces/" + k.namespace + "/" + path
+}
+
+// findPrefix finds out whether requests with --raw have to begin with the path of the server's address, which
+// it has behind a proxy such as Rancher. Only newer versions of kubectl add that themselves.
+func (k *kubectl) findPrefix(ctx context.Context, path string) {
+	if path == "" {
+		return
+	}
+	type version struct{ GitVersion string }
+	if v, err := ask[version](ctx, *k, nil, "get", "--raw", path+"/version"); err == nil && v.GitVersion != "" {
+		k.prefix = path
+	}
 }

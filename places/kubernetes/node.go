@@ -23,6 +23,8 @@ type node struct {
 
 	// describing is held while the fleet is told about the node.
 	describing sync.Mutex
+	// explaining is held while the cause of an end is looked for.
+	explaining sync.Mutex
 
 	mu               sync.Mutex
 	network, process attendant
@@ -70,13 +72,16 @@ func (n *node) begin(ctx context.Context) error {
 		return err
 	}
 	// A pause of a sidecar would test nothing.
-	isServed := func(at netip.AddrPort) bool { return int(at.Port()) == port }
-	inPod, unknown := n.network.Look(ctx, false)
-	own, err := n.process.Look(ctx, true)
-	if err = errors.Join(unknown, err); err == nil && slices.ContainsFunc(inPod.Listening, isServed) && !slices.ContainsFunc(own.Listening, isServed) {
+	if n.listens(ctx, n.network, false) && !n.listens(ctx, n.process, true) {
 		return fmt.Errorf("the container %s of %s is not the one that listens at port %d; name that one in the pod's annotation %s", n.server.Name, n.name, port, defaultContainer)
 	}
-	return err
+	return nil
+}
+
+// listens reports whether a helper sees the port for clients open. With own, one of its processes must have it.
+func (n *node) listens(ctx context.Context, h attendant, own bool) bool {
+	view, _ := h.Look(ctx, own)
+	return slices.ContainsFunc(view.Listening, func(at netip.AddrPort) bool { return int(at.Port()) == n.fleet.Port(n.name) })
 }
 
 // attend replaces the helpers that the node loses, until ctx is over. It waits longer after each failure,
@@ -87,7 +92,7 @@ func (n *node) attend(ctx context.Context) {
 		n.mu.Lock()
 		n.trouble = err
 		n.mu.Unlock()
-		pause = max(retryAfter, 2*pause)
+		pause = min(max(retryAfter, 2*pause), askTime)
 		if err == nil {
 			pause = lookEvery
 		}
@@ -99,8 +104,13 @@ func (n *node) attend(ctx context.Context) {
 func (n *node) attendNetwork(ctx context.Context) error {
 	now := n.pod()
 	old, _ := n.helpers()
-	if old.works(now.Metadata.UID) {
+	if old.works(now.Metadata.UID) && (!now.isDeleted() || n.listens(ctx, old, false)) {
 		return nil
+	}
+	if now.isDeleted() { // which waits for the helpers
+		n.dismissProcessHelper()
+	} else if old.beside == now.Metadata.UID {
+		n.warn("the connection to " + n.name + " through kubectl was lost for a while; what its clients missed then is no doing of the system")
 	}
 	if now.gone { // another pod may get its address
 		now.Status.PodIPs = nil

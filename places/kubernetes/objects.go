@@ -1,6 +1,7 @@
 package kubernetes
 
 import (
+	"cmp"
 	"encoding/json"
 	"net/netip"
 	"slices"
@@ -28,17 +29,21 @@ type owner struct {
 
 const statefulSet = "StatefulSet"
 
+// renames reports whether a controller gives another name to the pod with which it replaces one.
+func (o owner) renames() bool { return o.Kind == "ReplicaSet" || o.Kind == "DaemonSet" }
+
 type pod struct {
 	Metadata metadata
 	Spec     struct {
 		Containers                                   []container
 		Volumes                                      []volume
 		Hostname, Subdomain, NodeName, RestartPolicy string
+		SecurityContext                              security
 		HostNetwork                                  bool
 		TerminationGracePeriodSeconds                int
 	}
 	Status struct {
-		Phase                                         string
+		Phase, Reason                                 string
 		HostIP                                        netip.Addr
 		PodIPs                                        []struct{ IP netip.Addr }
 		ContainerStatuses, EphemeralContainerStatuses []status
@@ -52,6 +57,7 @@ type container struct {
 	VolumeMounts                []mount
 	VolumeDevices               []mount
 	LivenessProbe, StartupProbe json.RawMessage
+	Lifecycle                   struct{ PreStop json.RawMessage }
 	SecurityContext             security
 }
 
@@ -120,7 +126,10 @@ func (p pod) controller() owner {
 	return first(p.Metadata.OwnerReferences, func(o owner) bool { return o.Controller })
 }
 
-func (p pod) isDeleted() bool { return p.gone || !p.Metadata.DeletionTimestamp.IsZero() }
+// isDeleted also reports a pod that its machine has evicted, which is deleted later.
+func (p pod) isDeleted() bool {
+	return p.gone || !p.Metadata.DeletionTimestamp.IsZero() || (p.Status.Phase == "Failed" && p.Status.Reason != "")
+}
 
 func (p pod) runs() bool { return p.Status.Phase == "Running" && !p.isDeleted() }
 
@@ -133,7 +142,16 @@ func (p pod) statusOf(container string) status {
 const defaultContainer = "kubectl.kubernetes.io/default-container"
 
 // server returns the container that declares the port for clients, or else the one that kubectl would choose.
+// It has the pod's user unless it names its own.
 func (p pod) server(port int) container {
+	c := p.containerAt(port)
+	own := &c.SecurityContext
+	own.RunAsUser = cmp.Or(own.RunAsUser, p.Spec.SecurityContext.RunAsUser)
+	own.RunAsNonRoot = cmp.Or(own.RunAsNonRoot, p.Spec.SecurityContext.RunAsNonRoot)
+	return c
+}
+
+func (p pod) containerAt(port int) container {
 	for _, c := range p.Spec.Containers {
 		if slices.ContainsFunc(c.Ports, func(declared containerPort) bool { return declared.ContainerPort == port }) {
 			return c

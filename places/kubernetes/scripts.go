@@ -10,9 +10,11 @@ const (
 	busy = enter + "echo $$ >stalemate.pid || exit\n"
 
 	// idleScript is the container's own command. It ends on request, or after a minute without a busy command.
-	idleScript = enter + `trap 'exit 0' TERM
+	// When its pod is deleted, it waits only for that command, so that clients see the server shut down.
+	idleScript = enter + `trap 'limit=1' TERM
+limit=60
 idle=0
-while [ $idle -lt 60 ] && [ ! -e stalemate.end ]; do
+while [ $idle -lt $limit ] && [ ! -e stalemate.end ]; do
 	sleep 1 || exit
 	idle=$((idle + 1))
 	if [ -s stalemate.pid ] && read -r pid <stalemate.pid && [ -d "/proc/$pid" ]; then idle=0; fi

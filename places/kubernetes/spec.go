@@ -37,6 +37,10 @@ type security struct {
 // server's user, which even the security level restricted allows.
 func securityWith(server container, capabilities ...string) security {
 	s := security{RunAsUser: server.SecurityContext.RunAsUser, RunAsNonRoot: server.SecurityContext.RunAsNonRoot}
+	if s.RunAsUser == nil && s.RunAsNonRoot != nil && *s.RunAsNonRoot { // only the server's image names a user
+		const nobody int64 = 65534
+		s.RunAsUser = new(nobody)
+	}
 	if len(capabilities) > 0 {
 		s = security{RunAsUser: new(int64), RunAsNonRoot: new(bool)}
 	}

@@ -105,7 +105,9 @@ func (k kubectl) upload(ctx context.Context, c ephemeral) (command string, err e
 	}
 	ctx, cancel := context.WithTimeout(ctx, uploadTime)
 	defer cancel()
+	stop := k.keepBusy(ctx, c)
 	load, err := payloadFor(ctx, t)
+	stop()
 	if err != nil {
 		return "", err
 	}
@@ -119,6 +121,17 @@ func (k kubectl) upload(ctx context.Context, c ephemeral) (command string, err e
 		}
 	}
 	return load.command, nil
+}
+
+// keepBusy keeps a container from ending until stop is called. A build for another platform takes minutes.
+func (k kubectl) keepBusy(ctx context.Context, c ephemeral) (stop func()) {
+	ctx, stop = context.WithCancel(ctx)
+	go func() {
+		for sleep(ctx, askTime); ctx.Err() == nil; sleep(ctx, askTime) {
+			_, _ = k.output(ctx, nil, c.exec(busy+"sleep 3")...) // the upload shows if it has ended
+		}
+	}()
+	return stop
 }
 
 // script writes its input to an executable file.

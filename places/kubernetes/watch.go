@@ -58,7 +58,7 @@ func (p *Pods) successor(old pod) pod {
 	if now, exists := p.namespace[old.Metadata.Name]; exists && (now.Metadata.UID == old.Metadata.UID || now.controller() == old.controller()) {
 		return now
 	}
-	if by := old.controller(); by.Controller && by.Kind != statefulSet {
+	if by := old.controller(); by.renames() && !p.partial[by] {
 		for _, other := range p.namespace {
 			if other.controller() == by && !p.earlier[other.Metadata.UID] && !other.isDeleted() {
 				return other

@@ -73,7 +73,7 @@ func (k *Existing) adopt(ctx context.Context, hosts systems.Adopted) (systems.Ru
 	for _, node := range a.nodes {
 		a.controllers[node] = updateMetadata
 	}
-	for _, address := range storesIn(config) {
+	for _, address := range systems.Spread(a.site, storesIn(config)...) {
 		if name := a.site.Locate(address); name != "" && !slices.Contains(a.nodes, name) {
 			a.stores[name] = address
 		}

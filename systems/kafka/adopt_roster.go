@@ -44,7 +44,7 @@ func (k *Existing) roster(ctx context.Context, site systems.Site) ([]systems.Ros
 		return nil, fmt.Errorf("the settings of broker %d: %w", asked, err)
 	}
 	if config["process.roles"] == "" {
-		for _, address := range storesIn(config) {
+		for _, address := range systems.Spread(site, storesIn(config)...) {
 			all = append(all, systems.RosterEntry{Name: "the ZooKeeper server", Role: "ZooKeeper server", Addresses: []string{address}})
 		}
 		return all, nil

@@ -22,7 +22,8 @@ type fake struct {
 	ports   map[int]string
 	at      netip.Addr // where they listen
 	dialled []netip.AddrPort
-	asked   []int // ports
+	open    helper.View // only its Outgoing and Callers count
+	asked   []int       // ports
 	peers   map[string]helper.Peer
 	counts  map[string]helper.Counts
 	ended   bool
@@ -55,6 +56,7 @@ func (f *fake) Look(context.Context, bool) (view helper.View, err error) {
 			view.Listening = append(view.Listening, netip.AddrPortFrom(f.at, uint16(port)))
 		}
 		slices.SortFunc(view.Listening, netip.AddrPort.Compare)
+		view.Outgoing, view.Callers = f.open.Outgoing, f.open.Callers
 		view.Dialled, view.Worked = f.dialled, f.worked
 	})
 	return view, err

@@ -23,6 +23,8 @@ type Host struct {
 	Stems []string
 	// Balanced are addresses that lead to it or to another host, such as that of a Service.
 	Balanced []netip.Addr
+	// Group has the names that it shares with other hosts, and with nothing else. It is nil if it has none.
+	Group *Host
 	// Gateways are the addresses at which it reaches the machine that it runs on.
 	Gateways []netip.Addr
 	// Published has the host:port at which that machine publishes a port, by that port.

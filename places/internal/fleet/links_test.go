@@ -142,3 +142,41 @@ func TestACutCountsOnlyIfNothingWentAroundIt(t *testing.T) {
 		}
 	}
 }
+
+func TestACutThroughABalancerCountsOnlyIfTheAnswersAreCut(t *testing.T) {
+	call := helper.Connection{Near: netip.AddrPortFrom(address(1), 40000), Far: netip.AddrPortFrom(address(100), 2181)}
+	bothWays := []systems.Link{{From: "a", To: "b"}, {From: "b", To: "a"}}
+	for _, test := range []struct {
+		callee string // that sees a's own address
+		cut    []systems.Link
+		leaks  bool
+	}{
+		{"b", bothWays, false},
+		{"b", bothWays[:1], true},
+		{"b", bothWays[1:], false},
+		{"c", bothWays[:1], false},
+		{"", bothWays, true},
+	} {
+		p := newProject(t)
+		for i, name := range []string{"a", "b", "c"} {
+			p.start(Host{Name: name, Addresses: []netip.Addr{address(i + 1)}, Balanced: []netip.Addr{call.Far.Addr()}}, nil)
+		}
+		p.fakes["a"].open.Outgoing = []helper.Connection{call}
+		if test.callee != "" {
+			p.fakes[test.callee].open.Callers = []netip.AddrPort{call.Near}
+		}
+		if got := p.OpenLinks(nil).WatchBypass(test.cut)(); (got != "") != test.leaks {
+			t.Errorf("%+v: got %q", test, got)
+		}
+	}
+}
+
+func TestACutDoesNotCountIfItsHostRanWithoutAHelper(t *testing.T) {
+	p, l := twoHosts(t)
+	p.Unattended = true
+	stop := l.WatchBypass([]systems.Link{{From: "a", To: "b"}})
+	p.start(p.get("a").Host, nil)
+	if got := stop(); !strings.Contains(got, "had no helper") {
+		t.Errorf("got %q", got)
+	}
+}

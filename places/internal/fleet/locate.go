@@ -19,6 +19,20 @@ type endpoint struct {
 // Locate returns the host to which an address leads that a system advertises, or "". The port may be missing.
 func (f *Fleet) Locate(address string) string { return f.locate(address).host }
 
+// Spread implements systems.Spreading.
+func (f *Fleet) Spread(address string) (all []string) {
+	name, port := splitAddress(address)
+	for _, other := range f.names() {
+		if group := f.get(other).Group; group != nil && group.isCalled(name) {
+			all = append(all, strings.TrimSuffix(net.JoinHostPort(other, strconv.Itoa(port)), ":0"))
+		}
+	}
+	if all == nil {
+		return []string{address}
+	}
+	return all
+}
+
 // locate tries the three ways in which an address can lead to a host:
 //
 //	kafka1:9092      by its name or IP address
@@ -66,7 +80,7 @@ func splitAddress(address string) (name string, port int) {
 // isCalled reports whether a host has a name or an IP address.
 func (h Host) isCalled(name string) bool {
 	if ip, err := netip.ParseAddr(name); err == nil {
-		return slices.Contains(h.Addresses, ip.Unmap())
+		return slices.Contains(h.Addresses, ip.Unmap()) || slices.Contains(h.Aliases, name)
 	}
 	name = strings.TrimSuffix(name, ".")
 	if slices.ContainsFunc(h.Stems, func(stem string) bool { return strings.HasPrefix(strings.ToLower(name)+".", stem+".") }) {

@@ -14,7 +14,10 @@ type site struct {
 	nodes []string
 }
 
-var _ systems.Site = site{}
+var (
+	_ systems.Site      = site{}
+	_ systems.Spreading = site{}
+)
 
 func (s site) Nodes() []string { return slices.Clone(s.nodes) }
 

@@ -41,6 +41,9 @@ const (
 
 func openDetour() (*detour, error) {
 	fd, err := openTUN()
+	if errors.Is(err, unix.EPERM) {
+		err = fmt.Errorf("%w; faults of the network need this device, which some container runtimes deny, such as runc 1.2.0 to 1.2.3", err)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("/dev/net/tun: %w", err)
 	}

@@ -1,0 +1,53 @@
+package kubernetes
+
+import "slices"
+
+// cause says why a server has ended that no fault has killed.
+type cause int
+
+const (
+	crashed  cause = iota
+	shutdown       // with its pod
+	badShutdown
+	machineRestart
+	failedProbe
+	refusal // to start: see mostRefusals
+)
+
+// circumstances are what is known about such an end, besides its exit status.
+type circumstances struct {
+	server   container
+	killings []event // of its pod
+	// deleted says that its pod is being deleted, disturbed that a fault is or was just in force, and mayRefuse
+	// that it has yet to serve after a restart.
+	deleted, disturbed, mayRefuse bool
+}
+
+// outOfMemory is the reason of a container that the kernel has killed.
+const outOfMemory = "OOMKilled"
+
+func (c circumstances) causeOf(t *termination) cause {
+	// A server that gets SIGTERM exits by itself, or by that signal, or later by SIGKILL.
+	obeyed := slices.Contains([]int{0, 128 + 15, 128 + 9}, t.ExitCode)
+	announced := slices.ContainsFunc(c.killings, func(e event) bool {
+		return e.InvolvedObject.FieldPath == "spec.containers{"+c.server.Name+"}" && e.LastTimestamp.After(t.StartedAt)
+	})
+	switch {
+	case c.deleted && obeyed:
+		return shutdown
+	case c.deleted:
+		return badShutdown
+	case t.Reason == "Unknown" || t.Reason == "ContainerStatusUnknown":
+		return machineRestart
+	case t.Reason == outOfMemory:
+		return crashed
+	case announced:
+		return failedProbe
+	// After 25 events of a pod, the kubelet drops most.
+	case obeyed && c.disturbed && c.server.LivenessProbe != nil:
+		return failedProbe
+	case c.mayRefuse && t.ExitCode == 1:
+		return refusal
+	}
+	return crashed
+}
