@@ -269,7 +269,7 @@ lint:
 	$(GO) run $(STATICCHECK) ./...
 	$(GO) run ./internal/cmd/compat style
 	$(GO) run $(ACTIONLINT)
-	$(GO) run $(ACTIONLINT) examples/hunt/github.yml
+	$(GO) run $(ACTIONLINT) examples/hunt/github.yml examples/kubernetes/github.yml
 	@if $(GO) list -deps ./checker/... ./histories/... ./nemesis ./places/... ./policy ./reports/... ./runs ./systems/... ./workloads/... | grep /toys; then \
 	echo "these toys are needed outside of toys: see docs/architecture.md"; exit 1; fi
 

@@ -68,6 +68,11 @@ var guideScenes = map[string]map[string]guideScene{
 			after("for n in 0 1; do stalemate hunt etcd --shard $n/2 --size 1 --faults kill --time 1s || test $? = 1; done"), "", `in 2 trials`,
 		},
 	},
+	"pods": {
+		"stalemate doctor --pods statefulset/zk":                                          {zooKeeperPods, "", `ok +helper image`},
+		"stalemate run zookeeper --pods statefulset/zk --faults isolate-leader --dry-run": {zooKeeperPods, "", `is cut off`},
+		"stalemate run zookeeper --pods statefulset/zk --faults isolate-leader":           {zooKeeperPods, "--yes", anyVerdict},
+	},
 	"containers": {
 		"stalemate run zookeeper --compose docker-compose.yml --faults isolate-leader": {composed("../../examples/zookeeper/docker-compose.yml"), "", anyVerdict},
 		"stalemate run kafka --compose docker-compose.yml":                             {composed("testdata/guides/kafka-compose.yml"), "", anyVerdict},
@@ -117,6 +122,21 @@ func TestGuidesOnServers(t *testing.T) {
 func TestGuidesOnDocker(t *testing.T) {
 	dockertest.Need(t)
 	playScenes(t, "containers")
+}
+
+func TestGuidesOnKubernetes(t *testing.T) {
+	if os.Getenv("STALEMATE_KUBERNETES") == "" {
+		t.Skip("the test needs Kubernetes: make test-kubernetes")
+	}
+	playScenes(t, "pods")
+}
+
+// zooKeeperPods starts the StatefulSet of the examples, which ends with its cluster.
+func zooKeeperPods(t *testing.T, _ string) []string {
+	if said, code := typed(t, "../../examples/kubernetes", "kubectl apply -f zookeeper.yaml && kubectl rollout status statefulset/zk --timeout 2m"); code != 0 {
+		t.Fatal(said)
+	}
+	return nil
 }
 
 func playScenes(t *testing.T, group string) {

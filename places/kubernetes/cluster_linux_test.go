@@ -37,9 +37,7 @@ func TestACutOffLeaderOfEtcdServesStaleReads(t *testing.T) {
 	l := newLab(t, "testdata/plain.yaml")
 	t.Log(l.start("run etcd --pods statefulset/e --read all --faults isolate-leader --time 20s --yes").ends(passed, "namespace "+l.namespace, "pods e-0, e-1, e-2"))
 	l.expectStaleLeader("linearizable")
-	if !strings.Contains(l.read(l.path("store/*/latest/report.html")), "became leader") {
-		t.Error("the report lacks the logs of the pods")
-	}
+	l.start("check store/latest --verbose").ends(passed, "became leader") // from the log of a pod
 	if !l.isClean() {
 		t.Error("keys or helpers are left")
 	}

@@ -120,6 +120,8 @@ func (p *Pods) awaitContainer(ctx context.Context, node string, in pod, s spec) 
 			err = fmt.Errorf("its image %s ended at once (%s); %w", s.Image, state.Terminated, errNoShell)
 		case state.Waiting == nil || slices.Contains(startReasons, state.Waiting.Reason):
 			return state.Running != nil
+		case state.Waiting.Reason == "RunContainerError": // which may come before Terminated
+			err = fmt.Errorf("its image %s cannot run (%s); %w", s.Image, state.Waiting.Message, errNoShell)
 		case slices.Contains(imageReasons, state.Waiting.Reason):
 			err = fmt.Errorf("its image %s is not available (%s: %s); --helper-image names one that the cluster can get, and that has a shell",
 				s.Image, state.Waiting.Reason, state.Waiting.Message)

@@ -40,7 +40,7 @@ func newLab(t *testing.T, manifest string, replacements ...string) lab {
 	l.kubectl("apply -f", examples+"role.yaml")
 	l.kubectl("create rolebinding stalemate --role stalemate --user tester")
 	l.write("kubeconfig", l.kubectl("config view --raw"))
-	l.kubectl("config set users.admin.as tester --kubeconfig", l.path("kubeconfig"))
+	l.kubectl("config set users.admin.act-as tester --kubeconfig", l.path("kubeconfig"))
 	l.kubectl("config set-context --current --kubeconfig", l.path("kubeconfig"))
 	l.write("manifest.yaml", strings.NewReplacer(replacements...).Replace(l.read(manifest)))
 	l.kubectl("apply -f", l.path("manifest.yaml"))
@@ -75,9 +75,12 @@ func (l lab) read(pattern string) string {
 func (l lab) kubectl(words string, more ...string) string {
 	l.Helper()
 	c := exec.Command("kubectl", slices.Concat(strings.Fields(words), more, []string{"--namespace", l.namespace})...)
-	c.Stderr = l.Output()
+	var stderr strings.Builder
+	c.Stderr = &stderr
 	out, err := c.Output()
-	l.must(err)
+	if err != nil {
+		l.Fatalf("%v: %v: %s", c.Args, err, &stderr)
+	}
 	return strings.TrimSpace(string(out))
 }
 
