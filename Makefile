@@ -154,7 +154,7 @@ test-compose: kafka
 	$(GET) java,etcd,redis
 	scripts/test-compose $(ONLY)
 
-# The tests of pods, on a Kubernetes of their own: about ten minutes. They need micromamba, and root
+# The tests of pods, on a Kubernetes of their own: about 15 minutes. They need micromamba, and root
 # or sudo. ONLY=Liveness does some.
 .PHONY: test-kubernetes
 test-kubernetes: build

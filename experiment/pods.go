@@ -138,10 +138,11 @@ func (r *recording) observePods() (stop func() error) {
 	}
 }
 
-// catchUpWithPods waits for the news of a crash during the final reads, which Kubernetes shows late.
-func (r *recording) catchUpWithPods(ctx context.Context) error {
-	if r.inPods == nil {
+// lateCrashes returns the crashes of pods during the final reads, which Kubernetes shows late. The clients must
+// have ended, or the wait would look like an outage.
+func (r *recording) lateCrashes(ctx context.Context) error {
+	if r.inPods == nil || r.notRestarted != nil {
 		return nil
 	}
-	return r.inPods.CatchUp(ctx)
+	return errors.Join(r.inPods.CatchUp(ctx), r.inPods.Died())
 }

@@ -19,6 +19,9 @@ func (x Experiment) Rehearse(ctx context.Context, nodes []string, w io.Writer) e
 	if err != nil {
 		return err
 	}
+	if _, ok := p.System.(*adopting); ok {
+		return p.outline(nodes, w)
+	}
 	cluster := planned{nodes: nodes, brokerLeads: p.shape().BrokerLeads}
 	cluster.file, _ = p.System.(*own.System)
 	rng := workloads.Rand(uint64(p.Seed), "fault targets")
@@ -54,6 +57,28 @@ func (x Experiment) Rehearse(ctx context.Context, nodes []string, w io.Writer) e
 		}
 	}
 	return nil
+}
+
+// outline is Rehearse for a built-in system in containers of the user. Their roles and timeouts, and so the
+// targets and times of random faults, are known only after the run has connected.
+func (p *plan) outline(nodes []string, w io.Writer) error {
+	if p.script != nil {
+		for _, step := range p.script {
+			fmt.Fprintln(w, step)
+		}
+		return p.script.CheckNodes(nodes)
+	}
+	faults, err := p.faults()
+	if len(faults) == 0 {
+		fmt.Fprintf(w, "Clients run for %v, without faults.\n", p.Load)
+		return err
+	}
+	fmt.Fprintf(w, "Clients run for about %v. These faults take turns, about one every %v:\n", p.Load, p.FaultEvery)
+	for _, f := range faults {
+		fmt.Fprintf(w, "  %s: %s\n", f.Name(), nemesis.Index([]nemesis.Fault{f})[0].About)
+	}
+	_, err = fmt.Fprintln(w, "The run fits these times to the cluster's timeouts, and chooses the targets among its members.")
+	return err
 }
 
 // planned is a cluster that does not run, in which faults can choose their

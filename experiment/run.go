@@ -201,6 +201,9 @@ func (p *plan) record(ctx context.Context, result *Result) (outcome runs.Outcome
 		}
 		err = errors.Join(err, w.Close())
 	}
+	if err == nil {
+		err = r.lateCrashes(ctx)
+	}
 	if err = errors.Join(err, unobserve(), rec.Close()); err != nil {
 		return outcome, err
 	}
@@ -260,7 +263,7 @@ func (r *recording) phases(ctx context.Context, w work) error {
 	if settled != nil {
 		r.watch.say("%v", settled)
 	}
-	return errors.Join(w.Final(ctx, settled == nil), r.catchUpWithPods(ctx), r.running.Died(), r.rec.Err())
+	return errors.Join(w.Final(ctx, settled == nil), r.running.Died(), r.rec.Err())
 }
 
 // warn records in the run what was asked for and not done. The verdict shows it.

@@ -70,7 +70,7 @@ var guideScenes = map[string]map[string]guideScene{
 	},
 	"pods": {
 		"stalemate doctor --pods statefulset/zk":                                          {zooKeeperPods, "", `ok +helper image`},
-		"stalemate run zookeeper --pods statefulset/zk --faults isolate-leader --dry-run": {zooKeeperPods, "", `is cut off`},
+		"stalemate run zookeeper --pods statefulset/zk --faults isolate-leader --dry-run": {zooKeeperPods, "", `isolate-leader: partitions`},
 		"stalemate run zookeeper --pods statefulset/zk --faults isolate-leader":           {zooKeeperPods, "--yes", anyVerdict},
 	},
 	"containers": {

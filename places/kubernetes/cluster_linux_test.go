@@ -133,7 +133,7 @@ func TestRefusalsComeBeforeAnyChange(t *testing.T) {
 	l.start("doctor --pods app=single --helper-image busybox:1.37").ends(passed)
 	l.start(run+"--faults pause-node").ends(misused, "context local", "--yes")
 	l.start("hunt etcd --pods app=single").ends(misused, "--yes")
-	l.start(run+"--faults pause-node --dry-run --yes").ends(passed, "is paused")
+	l.start(run+"--faults pause-node --dry-run --yes").ends(passed, "pause-node: suspends")
 	l.start(run+"--namespace default").ends(failed, "forbidden")
 	l.start(run+"--pods app=nothing").ends(failed, "found no pod")
 
