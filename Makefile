@@ -14,7 +14,7 @@ GET := $(BIN) doctor --get
 # Packages whose tests simulate, and others whose tests mostly compute. All other tests mostly
 # wait for real servers.
 SIMULATED := ./toys ./toys/explore ./toys/kraft/... ./toys/push ./toys/sim
-COMPUTED := ./cmd/stalemate ./checker ./checker/internal/... ./checker/isolation ./internal/... ./reports/html ./toys/scenarios ./workloads/leadership
+COMPUTED := ./cmd/stalemate ./cmd/internal/... ./experiment/internal/... ./checker ./checker/internal/... ./checker/isolation ./internal/... ./reports/html ./toys/scenarios ./workloads/leadership
 # The slowest of these start first, so that no processor is idle while they end.
 SLOWEST := ./systems/zookeeper ./experiment ./systems/etcd
 LIVE = $(SLOWEST) $(filter-out $(shell $(GO) list $(SIMULATED) $(COMPUTED) $(SLOWEST)),$(shell $(GO) list ./...))
@@ -58,7 +58,7 @@ compare: build
 # without them.
 test: export STALEMATE_SCALE ?= 10
 test: servers
-	$(GO) build -o bin/gotest ./internal/cmd/gotest
+	$(GO) build -o bin/gotest ./cmd/internal/dev/gotest
 	@rm -f $(SKIPS)
 	@$(MAKE) --no-print-directory -j 3 computed live simulated GOTEST="bin/gotest $(SKIPS) $(GO) test -vet=off"; \
 	status=$$?; bin/gotest $(SKIPS) >$(SKIPPED); \
@@ -108,7 +108,7 @@ race: build
 # Checks that the program and all tests compile on all other platforms.
 .PHONY: platforms
 platforms:
-	@$(GO) run ./internal/cmd/platforms $(PLATFORMS)
+	@$(GO) run ./cmd/internal/dev/platforms $(PLATFORMS)
 
 # Tests the report in a real browser. make test does so too if there is one.
 test-browser:
@@ -144,7 +144,7 @@ test-docker: build
 test-containers: export CGO_ENABLED = 0
 test-containers: build
 	$(GET) java,zookeeper,etcd
-	$(GO) build -o bin/gotest ./internal/cmd/gotest
+	$(GO) build -o bin/gotest ./cmd/internal/dev/gotest
 	GO=$(GO) scripts/test-containers
 
 # The Compose files of ../shared/corpus/compose, on imitations of their images and an engine of its
@@ -174,7 +174,7 @@ NATS := github.com/nats-io/nats-server/v2@v2.15.3
 atlas: build kafka
 	$(GET) java,zookeeper,postgres,etcd,redis
 	GOBIN=$(CURDIR)/bin/servers CGO_ENABLED=0 $(GO) install $(NATS)
-	PATH=$(CURDIR)/bin/servers:$$PATH $(GO) run ./internal/cmd/atlas $(ATLAS)
+	PATH=$(CURDIR)/bin/servers:$$PATH $(GO) run ./cmd/internal/dev/atlas $(ATLAS)
 
 # The oldest and newest version of each server. It needs micromamba and Maven. ONLY=etcd does a part.
 .PHONY: test-versions
@@ -186,21 +186,21 @@ test-versions: build
 .PHONY: track-record
 track-record: build
 	$(GET) java
-	$(GO) run ./internal/cmd/trackrecord $(RECORD)
+	$(GO) run ./cmd/internal/dev/trackrecord $(RECORD)
 
 # docs/results/detection.md: how often the default settings catch a stale leader. About 45 minutes.
 # DETECTION="-only etcd" does a part, and DETECTION="-sample 3" only prints three runs of each.
 .PHONY: detection
 detection: build
 	$(GET) java,zookeeper,etcd
-	$(GO) run ./internal/cmd/detection $(DETECTION)
+	$(GO) run ./cmd/internal/dev/detection $(DETECTION)
 
 # docs/results/hunt-bench.md: how soon a hunt finds planted bugs, and its false alarms. Up to six
 # hours. Only missing tries are done. HUNT="-only ^given/ -seeds 1" does a part.
 .PHONY: hunt-bench
 hunt-bench: build
 	$(GET) java,zookeeper,etcd
-	$(GO) run ./internal/cmd/huntbench $(HUNT)
+	$(GO) run ./cmd/internal/dev/huntbench $(HUNT)
 
 # One failover of real Kafka: about half a minute.
 .PHONY: test-kafka-short
@@ -260,29 +260,29 @@ endurance-watch: kafka
 
 # The tables of docs/results/performance.md. BENCH="-only 'model bank'" measures some rows.
 bench:
-	CGO_ENABLED=0 $(GO) run ./internal/cmd/bench $(BENCH)
+	CGO_ENABLED=0 $(GO) run ./cmd/internal/dev/bench $(BENCH)
 
 lint:
 	@unformatted=$$(gofmt -l cmd checker experiment fromfile fromporcupine histories internal nemesis places policy reports runs systems toys workloads); \
 	if [ -n "$$unformatted" ]; then echo "gofmt would change:"; echo "$$unformatted"; exit 1; fi
 	$(GO) vet ./...
 	$(GO) run $(STATICCHECK) ./...
-	$(GO) run ./internal/cmd/compat style
+	$(GO) run ./cmd/internal/dev/compat style
+	$(GO) run ./cmd/internal/dev/compat layers
 	$(GO) run $(ACTIONLINT)
 	$(GO) run $(ACTIONLINT) examples/hunt/github.yml examples/kubernetes/github.yml
-	@if $(GO) list -deps ./checker/... ./histories/... ./nemesis ./places/... ./policy ./reports/... ./runs ./systems/... ./workloads/... | grep /toys; then \
-	echo "these toys are needed outside of toys: see docs/architecture.md"; exit 1; fi
 
-# Fails on an incompatible change of the Go API, on a removed command or flag, and on what gofmt,
+# Fails on an incompatible change of the Go API, on a removed command or flag, on an import that points up, and on what gofmt,
 # staticcheck and the rules of style find in files added since 148db75. It reuses what make test has compiled.
 .PHONY: compat
 compat: export CGO_ENABLED = 0
 compat: export GOGC = 200
 compat:
-	$(GO) run ./internal/cmd/compat api
+	$(GO) run ./cmd/internal/dev/compat api
 	$(GO) test -run ReleasedCommandsAndFlags ./cmd/stalemate
-	$(GO) run ./internal/cmd/compat style
-	$(GO) run ./internal/cmd/compat lint $(GO) run $(STATICCHECK)
+	$(GO) run ./cmd/internal/dev/compat style
+	$(GO) run ./cmd/internal/dev/compat layers
+	$(GO) run ./cmd/internal/dev/compat lint $(GO) run $(STATICCHECK)
 
 fuzz: export RAPID_SEED = 0
 fuzz:
@@ -299,7 +299,7 @@ fuzz:
 # files or folders, such as FILES=checker/logs. FILES=-all adds the files that only describe a result.
 PART ?= 1/1
 mutants:
-	$(GO) run ./internal/cmd/mutants -part $(PART) $(FILES)
+	$(GO) run ./cmd/internal/dev/mutants -part $(PART) $(FILES)
 
 # Shows what each protection of push and kraft prevents. SEEDS=10000 runs everything.
 SEEDS ?= 10

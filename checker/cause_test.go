@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
 // A mishap is what the culprit of a riddle does to its victim.

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
 func TestReadsAtAnOldLeaderCountWhileTheQuestionIsOpen(t *testing.T) {

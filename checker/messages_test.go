@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
 // logFaults are what can go wrong in a simulated log, with the level that it breaks.

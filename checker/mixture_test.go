@@ -12,7 +12,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/modeltest"
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/reference"
+	"github.com/stalemate-io/stalemate/internal/testing/reference"
 )
 
 // eachMixture makes random histories of every mixture of what can be missing:

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
 // failoverHistory returns the history of steps such as "write a x 1", "read b x 1", "leads b",

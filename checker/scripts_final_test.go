@@ -10,7 +10,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/isolation"
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
 // The weakest isolation level is broken only if every node shows that a committed write is gone.

@@ -13,8 +13,8 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/modeltest"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/reference"
-	"github.com/stalemate-io/stalemate/internal/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/reference"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
 // These tests are about the rules that spare a register its search. Some of them are used only on long

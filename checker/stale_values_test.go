@@ -9,7 +9,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
 // overlappingHistory returns a history of one register with overlapping writes and nodes that lag, and

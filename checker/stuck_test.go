@@ -9,7 +9,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/modeltest"
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/reference"
+	"github.com/stalemate-io/stalemate/internal/testing/reference"
 )
 
 // settledAt returns the events with the event final-reads at a position.

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/internal/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
 // outages returns the history of a register whose changes are carried out one at a time. In each

@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 
-	"github.com/stalemate-io/stalemate/internal/coordination"
-	"github.com/stalemate-io/stalemate/internal/coordination/tree"
+	"github.com/stalemate-io/stalemate/experiment/internal/coordination"
+	"github.com/stalemate-io/stalemate/internal/tree"
 )
 
 // onTree is the workload coordination.

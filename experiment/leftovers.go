@@ -63,7 +63,7 @@ func (r *recording) announce() (name string, err error) {
 		l.Containers = r.containers.IDs()
 	}
 	if r.pods != nil {
-		l.Pods = new(r.pods.Choice())
+		l.Pods = new(r.pods.Pinned())
 	}
 	r.leftover, err = journal.Create(r.run.Path(leftoverFile), &l)
 	return name, err

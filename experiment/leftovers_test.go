@@ -12,7 +12,7 @@ import (
 
 	redigo "github.com/gomodule/redigo/redis"
 
-	"github.com/stalemate-io/stalemate/internal/accesstest"
+	"github.com/stalemate-io/stalemate/internal/testing/accesstest"
 	"github.com/stalemate-io/stalemate/places/local"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/redis"

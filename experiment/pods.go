@@ -64,7 +64,7 @@ func (x *Experiment) FindPods(ctx context.Context) (*kubernetes.Pods, error) {
 // UsePods makes the experiment use the pods that FindPods has returned for another.
 func (x *Experiment) UsePods(found *kubernetes.Pods) {
 	x.pods = found
-	x.Context, x.Namespace = found.Choice().Context, found.Choice().Namespace
+	x.Context, x.Namespace = found.Pinned().Context, found.Pinned().Namespace
 	if s := x.fileInPods(); s != nil {
 		s.UsePods(found)
 	}

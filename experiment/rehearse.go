@@ -75,7 +75,7 @@ func (p *plan) outline(nodes []string, w io.Writer) error {
 	}
 	fmt.Fprintf(w, "Clients run for about %v. These faults take turns, about one every %v:\n", p.Load, p.FaultEvery)
 	for _, f := range faults {
-		fmt.Fprintf(w, "  %s: %s\n", f.Name(), nemesis.Index([]nemesis.Fault{f})[0].About)
+		fmt.Fprintf(w, "  %s: %s\n", f.Name(), f.About())
 	}
 	_, err = fmt.Fprintln(w, "The run fits these times to the cluster's timeouts, and chooses the targets among its members.")
 	return err

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/experiment/internal/simfaults"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/repeat"
-	"github.com/stalemate-io/stalemate/internal/simfaults"
 	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/toys"

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/internal/simfaults"
+	"github.com/stalemate-io/stalemate/experiment/internal/simfaults"
 	"github.com/stalemate-io/stalemate/internal/suggest"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/toys"
@@ -122,3 +122,6 @@ func (p *plan) unplayedFaults(played []sim.Fault) []checker.Note {
 	}
 	return notes(checker.CodeFaultUnplayed, texts)
 }
+
+// CanSimulate reports whether the simulator can play a fault, given a cluster that can have it.
+func CanSimulate(f nemesis.Fault) bool { return simfaults.Playable(f) }

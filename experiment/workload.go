@@ -6,8 +6,8 @@ import (
 	"os"
 	"time"
 
+	"github.com/stalemate-io/stalemate/experiment/internal/failover"
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/failover"
 	"github.com/stalemate-io/stalemate/internal/journal"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/runs"

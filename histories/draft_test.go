@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/internal/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
 // drawAnswers writes transactions as JSONL, most of which are as a recorder writes them. Some

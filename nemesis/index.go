@@ -1,6 +1,7 @@
 package nemesis
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/systems"
@@ -72,6 +73,9 @@ var roleDescriptions = map[systems.NodeRole]string{
 	systems.Broker:     "a node that serves partitions",
 	systems.Store:      "a server of the cluster's ZooKeeper",
 }
+
+// About says what the fault does, whatever its target. It is empty for a system's own.
+func (f Fault) About() string { return cmp.Or(descriptions[f.name], descriptions[f.Action()]) }
 
 // Index returns an entry for each action among the faults, and for each fault without a target.
 // It leaves out the targets that RoleIndex lists.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/internal/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/toys/node"
 	"github.com/stalemate-io/stalemate/toys/processes"
 	"github.com/stalemate-io/stalemate/toys/sim"

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/internal/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
 // drawGraph makes a graph of a few transactions and helpers. Helpers lead to later ones alone, as

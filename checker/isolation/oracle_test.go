@@ -9,7 +9,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/isolation"
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
 // txn is a transaction as the oracle sees it. The oracle shares nothing with the package:

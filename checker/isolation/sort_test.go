@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
 // serialTxn is a transaction of a store that lets each take effect when it ends.

@@ -21,7 +21,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/internal/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
 // runner does with a composite action what GitHub's does, as far as action.yml

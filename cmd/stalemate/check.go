@@ -11,11 +11,11 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/cmd/internal/folders"
+	"github.com/stalemate-io/stalemate/cmd/internal/judge"
 	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/folders"
 	"github.com/stalemate-io/stalemate/internal/formats"
-	"github.com/stalemate-io/stalemate/internal/judge"
 )
 
 // checkFlags are the command line's settings for the checks.

@@ -9,9 +9,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/internal/diff"
-	"github.com/stalemate-io/stalemate/internal/folders"
-	"github.com/stalemate-io/stalemate/internal/judge"
+	"github.com/stalemate-io/stalemate/cmd/internal/diff"
+	"github.com/stalemate-io/stalemate/cmd/internal/folders"
+	"github.com/stalemate-io/stalemate/cmd/internal/judge"
 	"github.com/stalemate-io/stalemate/reports"
 )
 

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/experiment"
-	"github.com/stalemate-io/stalemate/internal/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
 // A correct store is never accused because of how it was described.

@@ -8,7 +8,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/stalemate-io/stalemate/experiment"
-	"github.com/stalemate-io/stalemate/internal/simfaults"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -80,7 +79,7 @@ func faultsOf(s systems.System) string {
 		faults = append(faults, slices.DeleteFunc(adopted, func(f nemesis.Fault) bool { return f.Action() != nemesis.DeletePod })...)
 	}
 	if slices.Contains(d.Places, systems.Simulator) {
-		simulated := slices.DeleteFunc(possible(systems.Simulator), func(f nemesis.Fault) bool { return !simfaults.Playable(f) })
+		simulated := slices.DeleteFunc(possible(systems.Simulator), func(f nemesis.Fault) bool { return !experiment.CanSimulate(f) })
 		notes = append(notes, "Not with --on sim: "+strings.Join(lacking(faults, simulated), ", ")+".")
 		if only := lacking(simulated, faults); only != nil {
 			notes = append(notes, "Only with --on sim: "+strings.Join(only, ", ")+".")

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/internal/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
 // A new user writes an experiment, tries it and runs it, without a change.

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stalemate-io/stalemate/internal/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
 // crowd returns a history in which 40 updates are pending at once, and a last operation that no

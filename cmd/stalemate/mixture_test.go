@@ -16,8 +16,8 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/reference"
-	"github.com/stalemate-io/stalemate/internal/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/reference"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
 // TestTheProgramAgreesWithTheDefinitions gives random histories to the built program,

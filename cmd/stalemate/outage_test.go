@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/internal/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
 // outageHistory returns a history in which no write succeeds for the ten seconds in which n1 is cut off.

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/internal/planted"
-	"github.com/stalemate-io/stalemate/internal/scale"
+	"github.com/stalemate-io/stalemate/cmd/internal/dev/planted"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -22,7 +22,7 @@ func TestFaultsAtTheControllerOfAnExperimentFile(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	schedule, err := filepath.Abs("../../internal/planted/schedules/isr-no-repush.txt")
+	schedule, err := filepath.Abs("../internal/dev/planted/schedules/isr-no-repush.txt")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/internal/planted"
-	"github.com/stalemate-io/stalemate/internal/scale"
+	"github.com/stalemate-io/stalemate/cmd/internal/dev/planted"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
 // The planted store is a small Raft server. Its variable BUG switches a bug on.

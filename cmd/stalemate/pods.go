@@ -4,13 +4,14 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/stalemate-io/stalemate/cmd/internal/hunt"
 	"github.com/stalemate-io/stalemate/experiment"
-	"github.com/stalemate-io/stalemate/internal/hunt"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/places/kubernetes"
 	"github.com/stalemate-io/stalemate/systems"
@@ -61,8 +62,14 @@ func huntInPods(c *cobra.Command, h *hunt.Hunt, x experiment.Experiment) (end fu
 	}
 	if isDryRun(c) {
 		var kinds []string
-		for _, e := range nemesis.Index(faults) {
-			kinds = append(kinds, e.Name)
+		for _, f := range faults {
+			kind := f.Name()
+			if h.Faults == "" && f.Target() != "" { // there are hundreds
+				kind = f.Action()
+			}
+			if !slices.Contains(kinds, kind) {
+				kinds = append(kinds, kind)
+			}
 		}
 		_, err := fmt.Fprintf(c.OutOrStdout(), "for %v, trials choose from these faults, as far as the cluster can have them: %s\n", h.For, strings.Join(kinds, ", "))
 		return nil, err

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/internal/reference"
+	"github.com/stalemate-io/stalemate/internal/testing/reference"
 )
 
 // TestTheProgramAgreesOnQueues gives random histories of queues and stacks to the built

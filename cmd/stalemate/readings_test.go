@@ -11,9 +11,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/cmd/internal/formatstest"
 	"github.com/stalemate-io/stalemate/internal/formats"
-	"github.com/stalemate-io/stalemate/internal/formats/formatstest"
-	"github.com/stalemate-io/stalemate/internal/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
 var answerWords = map[int]string{exitHolds: "PASS", exitViolated: "FAIL", exitUndecided: "UNDECIDED", exitFailed: "NOTHING TO CHECK", exitUsage: "AN ERROR"}

@@ -36,10 +36,10 @@ func TestAttemptsOnContainersNameTheCommandThatWorks(t *testing.T) {
 		{"run etcd --containers a,b,c --faults power-loss", "", "--faults power-loss"},
 		{"run etcd --containers a,b,c --faults kill-leader", "", "--yes allows it"},
 		{"hunt etcd --containers a,b,c", "", "--yes allows it"},
-		{"hunt kafka", "", "--compose or --containers"},
+		{"hunt kafka", "", "--compose, --containers or --pods"},
 		{"run x.yaml", file + "reads: {get: linearizable}", "x.yaml:3: expected read paths of etcd: "},
 		{"run x.yaml", file + "leader: e1", "x.yaml:3: leader has no effect with the client etcd"},
-		{"run x.yaml", "processes: {e1: etcd}\nclient: etcd", "x.yaml:2: the client etcd needs compose or containers"},
+		{"run x.yaml", "processes: {e1: etcd}\nclient: etcd", "x.yaml:2: the client etcd needs compose, containers or pods"},
 		{"run x.yaml", "containers: [a, b]\nclient: etcd\nfaults: kill", "--yes allows it"},
 	} {
 		t.Run(test.args, func(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stalemate-io/stalemate/internal/owntest"
+	"github.com/stalemate-io/stalemate/internal/testing/owntest"
 	"github.com/stalemate-io/stalemate/runs"
 )
 

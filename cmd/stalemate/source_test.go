@@ -25,7 +25,7 @@ var sources = sync.OnceValues(func() (map[string]*ast.File, error) {
 	return files, fs.WalkDir(root, ".", func(path string, d fs.DirEntry, err error) error {
 		switch {
 		case err != nil:
-		case d.IsDir() && path != "." && (d.Name()[0] == '.' || d.Name() == "testdata" || strings.HasSuffix(path, "test") || path == "internal/cmd" || path == "examples"):
+		case d.IsDir() && path != "." && (d.Name()[0] == '.' || d.Name() == "testdata" || strings.HasSuffix(path, "test") || path == "cmd/internal/dev" || path == "examples"):
 			return fs.SkipDir
 		case strings.HasSuffix(path, ".go") && !strings.HasSuffix(path, "_test.go"):
 			files[path], err = parser.ParseFile(sourcePositions, filepath.Join("../..", path), nil, parser.SkipObjectResolution)
@@ -72,7 +72,7 @@ func TestEveryWarningHasACode(t *testing.T) {
 func TestOnlyTheCheckerChangesAnAnswer(t *testing.T) {
 	forbid(t, "only package checker decides; use Verdict.Doubt", assigns(`\.(Kept|Levels(\[.*\])?|Doubts)$`),
 		"checker/", "policy/ruling.go", // Ruling.Applied makes a copy for reports
-		"internal/judge/subject.go") // whose Doubts are not those of a verdict
+		"cmd/internal/judge/subject.go") // whose Doubts are not those of a verdict
 }
 
 func TestNoCodeActsOnTheWordingOfAMessage(t *testing.T) {

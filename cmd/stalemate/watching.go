@@ -13,7 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/stalemate-io/stalemate/internal/notify"
+	"github.com/stalemate-io/stalemate/cmd/internal/notify"
 )
 
 // watching is what all watches have in common: how they end and where they report.

@@ -13,7 +13,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
 func read(o Options, texts ...string) (Result, error) {

@@ -18,7 +18,7 @@ import (
 	"runtime"
 	"time"
 
-	"github.com/stalemate-io/stalemate/places/local"
+	"github.com/stalemate-io/stalemate/internal/filelock"
 )
 
 // ErrInUse is returned by Take for the journal of a run that is still in progress.
@@ -61,7 +61,7 @@ func lock(path string, flag int) (*os.File, error) {
 	if err != nil {
 		return nil, err
 	}
-	free, err := local.Lock(f)
+	free, err := filelock.Lock(f)
 	switch {
 	case err != nil:
 	case !free:
@@ -149,7 +149,7 @@ func AwaitTurn(ctx context.Context, dir string) (done func(), err error) {
 		return nil, err
 	}
 	for {
-		if free, err := local.Lock(f); free || err != nil { // not every file system locks folders
+		if free, err := filelock.Lock(f); free || err != nil { // not every file system locks folders
 			return func() { f.Close() }, nil
 		}
 		select {

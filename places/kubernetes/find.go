@@ -139,8 +139,8 @@ func (p *Pods) Where() string {
 	return fmt.Sprintf("context %s, namespace %s", cmp.Or(p.kubectl.context, "of this pod"), cmp.Or(p.kubectl.namespace, "of this pod"))
 }
 
-// Choice returns a choice with which another program finds the same pods.
-func (p *Pods) Choice() Choice {
+// Pinned returns a choice with which another program finds the same pods.
+func (p *Pods) Pinned() Choice {
 	c := p.choice
 	c.Context, c.Namespace = p.kubectl.context, p.kubectl.namespace
 	if !slices.ContainsFunc(p.names, func(name string) bool { return p.latest(name).controller().renames() }) {

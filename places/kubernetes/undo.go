@@ -26,7 +26,7 @@ func (p *Pods) openJournal(dir string) (end func() error, err error) {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return nil, err
 	}
-	choice := p.Choice()
+	choice := p.Pinned()
 	file, err := journal.Create(filepath.Join(dir, undoFile), &undo{choice, p.noted()})
 	if err != nil {
 		return nil, err

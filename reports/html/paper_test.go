@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/internal/browsertest"
+	"github.com/stalemate-io/stalemate/reports/internal/browsertest"
 )
 
 // Whoever reads the report at night on a dark screen and prints it gets a white

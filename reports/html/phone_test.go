@@ -4,7 +4,7 @@ import (
 	"math"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/internal/browsertest"
+	"github.com/stalemate-io/stalemate/reports/internal/browsertest"
 )
 
 // seen is the stretch of time that the picture shows.

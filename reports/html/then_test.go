@@ -9,9 +9,9 @@ import (
 
 	"github.com/chromedp/chromedp"
 
-	"github.com/stalemate-io/stalemate/internal/browsertest"
-	"github.com/stalemate-io/stalemate/internal/scale"
 	"github.com/stalemate-io/stalemate/internal/serverlog"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/reports/internal/browsertest"
 	"github.com/stalemate-io/stalemate/runs"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"github.com/chromedp/chromedp"
 
-	"github.com/stalemate-io/stalemate/internal/browsertest"
+	"github.com/stalemate-io/stalemate/reports/internal/browsertest"
 	"github.com/stalemate-io/stalemate/runs"
 )
 

@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/internal/accesstest"
+	"github.com/stalemate-io/stalemate/internal/testing/accesstest"
 )
 
 func TestTLSIsNeverOverlooked(t *testing.T) {

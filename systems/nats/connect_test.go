@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/internal/accesstest"
+	"github.com/stalemate-io/stalemate/internal/testing/accesstest"
 	"github.com/stalemate-io/stalemate/places/local"
 	"github.com/stalemate-io/stalemate/systems"
 )

@@ -11,7 +11,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/owntest"
+	"github.com/stalemate-io/stalemate/internal/testing/owntest"
 	"github.com/stalemate-io/stalemate/systems"
 )
 

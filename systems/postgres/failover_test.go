@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stalemate-io/stalemate/internal/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/systems"
 )
 

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/accesstest"
+	"github.com/stalemate-io/stalemate/internal/testing/accesstest"
 	"github.com/stalemate-io/stalemate/places/local"
 	"github.com/stalemate-io/stalemate/systems"
 )

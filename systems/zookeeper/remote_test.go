@@ -13,7 +13,7 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/accesstest"
+	"github.com/stalemate-io/stalemate/internal/testing/accesstest"
 	"github.com/stalemate-io/stalemate/places/local"
 	"github.com/stalemate-io/stalemate/systems"
 )

@@ -12,7 +12,7 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
-	"github.com/stalemate-io/stalemate/internal/coordination/tree"
+	"github.com/stalemate-io/stalemate/internal/tree"
 )
 
 // treeSession is a session that the library cannot replace by a new one when it expires.

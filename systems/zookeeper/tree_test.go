@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stalemate-io/stalemate/internal/coordination/tree"
+	"github.com/stalemate-io/stalemate/internal/tree"
 )
 
 func treeSessions(t *testing.T, e *Ensemble) {

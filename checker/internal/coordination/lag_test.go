@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/internal/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
 // laggingDeeds plays a correct service with two folders of two nodes each, whose reads sometimes

@@ -8,7 +8,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/modeltest"
-	"github.com/stalemate-io/stalemate/internal/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
 // TestWitnessesOfLongObjects holds the proofs of violations somewhere in thousands of

@@ -6,7 +6,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/reference"
+	"github.com/stalemate-io/stalemate/internal/testing/reference"
 )
 
 // player makes legal histories of a queue, a set or a counter. Operations take effect

@@ -72,7 +72,8 @@ func TestATracerKills(t *testing.T) {
 	c, _ := startCounter(t)
 	holdOrSkip(t, c, true)()
 	awaitThat(t, "it ends", func() bool { return hasEnded(c.Process.Pid) })
-	if err := c.Wait(); c.ProcessState.Sys().(syscall.WaitStatus).Signal() != syscall.SIGKILL {
+	err := c.Wait()
+	if c.ProcessState.Sys().(syscall.WaitStatus).Signal() != syscall.SIGKILL {
 		t.Errorf("it ended with %v", err)
 	}
 }

@@ -1,0 +1,98 @@
+// Command atlas runs real systems under faults, with the settings that matter, and writes what
+// was seen into the tables of the docs, and into docs/results/atlas.html.
+//
+//	go run ./cmd/internal/dev/atlas [-runs 5] [-store store/atlas] [-at-once 3] [-for 50m] [-only redis]
+//
+// What the runs showed is kept in docs/results/atlas.jsonl, a line for each cell. Runs that are counted there
+// are not done again, so that it goes on where it was stopped, on any machine; with -anew they are.
+// Every cell gets its first run before any gets its second.
+package main
+
+import (
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/generated"
+)
+
+// tables are what is written, each between two comments of a file.
+var tables = []struct {
+	file   string
+	trials []trial
+	text   func(tallies) string
+}{
+	{"docs/results/atlas.md", readTrials(), readTables},
+	{"docs/results/README.md", nil, summary},
+	{"docs/results/kafka.md", messagesTrials(), messagesTable},
+}
+
+// results is the file that keeps the tallies.
+const results = "docs/results/atlas.jsonl"
+
+func main() {
+	r := runner{}
+	flag.IntVar(&r.count, "runs", 5, "runs for each cell")
+	flag.StringVar(&r.store, "store", "store/atlas", "folder in which runs are kept")
+	flag.IntVar(&r.atOnce, "at-once", 1, "runs at the same time; Kafka's keep two cores busy, the others' mostly wait")
+	flag.DurationVar(&r.limit, "for", 0, "how long to go on with new runs (default: until all are done)")
+	only := flag.String("only", "", "do only runs whose command contains this")
+	anew := flag.Bool("anew", false, "forget the results so far")
+	flag.Parse()
+	if err := update(r, *only, *anew); err != nil {
+		fmt.Fprintln(os.Stderr, "atlas:", err)
+		os.Exit(1)
+	}
+}
+
+// update does the missing runs and writes the tables.
+func update(r runner, only string, anew bool) error {
+	var missing []trial
+	for _, t := range tables {
+		missing = append(missing, t.trials...)
+	}
+	missing = slices.DeleteFunc(missing, func(t trial) bool { return !strings.Contains(t.command(), only) })
+	done, err := readTallies(results)
+	if err != nil {
+		return err
+	}
+	if anew {
+		for _, t := range missing {
+			delete(done, t.command())
+		}
+	}
+	if err := r.fill(done, missing, func() error { return done.write(results) }); err != nil {
+		return err
+	}
+	return write(done)
+}
+
+// write writes the tables into the documents.
+func write(done tallies) error {
+	texts, err := documents(done, ".")
+	for file, text := range texts {
+		err = errors.Join(err, os.WriteFile(file, []byte(text), 0o644))
+	}
+	return err
+}
+
+// documents returns the documents below root, with new tables.
+func documents(done tallies, root string) (map[string]string, error) {
+	texts := map[string]string{}
+	for _, t := range tables {
+		page, err := os.ReadFile(filepath.Join(root, t.file))
+		if err != nil {
+			return nil, err
+		}
+		if texts[t.file], err = generated.Replace(string(page), "atlas", t.text(done)); err != nil {
+			return nil, fmt.Errorf("%s: %w", t.file, err)
+		}
+	}
+	text, err := page(done)
+	texts["docs/results/atlas.html"] = text
+	return texts, err
+}

@@ -1,0 +1,111 @@
+package main
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/jsonl"
+)
+
+// tally sums up runs. The tables are written from tallies alone, which are kept in the
+// repository: so the runs of a table can be done on several machines.
+type tally struct {
+	Trial    string   `json:"trial,omitempty"`
+	Seeds    []int    `json:"seeds,omitempty"`
+	Versions []string `json:"versions,omitempty"`
+	// Paths has the reads of each path.
+	Paths map[string]reads `json:"paths,omitempty"`
+	// Acknowledged counts writes, of which Lost are gone.
+	Acknowledged int `json:"acknowledged,omitempty"`
+	Lost         int `json:"lost,omitempty"`
+	// Harms are what happened to messages.
+	Harms map[string]harm `json:"harms,omitempty"`
+}
+
+type reads struct {
+	Class checker.Class `json:"class"` // the worst verdict
+	Runs  int           `json:"runs"`  // that had this verdict
+	Reads int           `json:"reads"`
+	Stale int           `json:"stale,omitempty"`
+	Back  int           `json:"back,omitempty"`   // reads of an older value after a newer one
+	LagMS float64       `json:"lag_ms,omitempty"` // the longest
+}
+
+type harm struct {
+	Runs int `json:"runs"` // in which it occurred
+	Most int `json:"most"` // in one of them
+}
+
+// classes are the verdicts, the best first.
+var classes = []checker.Class{checker.ClassLinearizable, checker.ClassOrderedLag, checker.ClassUndecided, checker.ClassDivergent}
+
+// tallyOf sums up one run.
+func tallyOf(seed int, version string, v checker.Verdict) tally {
+	t := tally{Seeds: []int{seed}, Versions: []string{version}, Paths: map[string]reads{}, Harms: map[string]harm{}}
+	for name, path := range v.Paths {
+		t.Paths[name] = reads{path.Verdict, 1, path.Reads, path.StaleReads, path.AnomalyCounts["monotonic-reads"], path.StalenessMS.Max}
+	}
+	if v.Lost != nil {
+		t.Acknowledged, t.Lost = v.Lost.Acknowledged, v.Lost.Writes
+	}
+	for _, h := range harms {
+		n := 0
+		for _, kind := range h.kinds {
+			n += v.AnomalyCounts[kind]
+		}
+		if n > 0 {
+			t.Harms[h.name] = harm{1, n}
+		}
+	}
+	return t
+}
+
+// plus sums up the runs of both.
+func (t tally) plus(o tally) tally {
+	t.Seeds = slices.Sorted(slices.Values(slices.Concat(t.Seeds, o.Seeds)))
+	t.Versions = slices.Compact(slices.Sorted(slices.Values(slices.Concat(t.Versions, o.Versions))))
+	t.Acknowledged, t.Lost = t.Acknowledged+o.Acknowledged, t.Lost+o.Lost
+	t.Paths, t.Harms = join(t.Paths, o.Paths, reads.plus), join(t.Harms, o.Harms, harm.plus)
+	return t
+}
+
+func (r reads) plus(o reads) reads {
+	switch rank, other := slices.Index(classes, r.Class), slices.Index(classes, o.Class); {
+	case other > rank:
+		r.Class, r.Runs = o.Class, o.Runs
+	case other == rank:
+		r.Runs += o.Runs
+	}
+	return reads{r.Class, r.Runs, r.Reads + o.Reads, r.Stale + o.Stale, r.Back + o.Back, max(r.LagMS, o.LagMS)}
+}
+
+func (h harm) plus(o harm) harm { return harm{h.Runs + o.Runs, max(h.Most, o.Most)} }
+
+// join has what is in either map, and the sum where both have a key.
+func join[V any](a, b map[string]V, plus func(V, V) V) map[string]V {
+	all := maps.Clone(b)
+	for key, v := range a {
+		if other, ok := b[key]; ok {
+			v = plus(v, other)
+		}
+		if all == nil {
+			all = map[string]V{}
+		}
+		all[key] = v
+	}
+	return all
+}
+
+// tallies has those of all trials, by their commands without a seed.
+type tallies map[string]tally
+
+func (all tallies) of(t trial) tally { return all[t.command()] }
+
+// readTallies reads a file with a line for each trial. There need not be one.
+func readTallies(name string) (tallies, error) {
+	all := tallies{}
+	return all, jsonl.Read(name, func(t tally) { all[t.Trial] = t })
+}
+
+func (all tallies) write(name string) error { return jsonl.Write(name, all) }

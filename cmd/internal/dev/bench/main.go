@@ -1,0 +1,70 @@
+//go:build unix
+
+// Command bench prints the tables of docs/results/performance.md: how fast each model is checked
+// beside porcupine, how fast the command checks a file, and what the tool itself adds to an
+// operation on a live system.
+//
+//	go run ./cmd/internal/dev/bench [-only regexp] [-operations 10000] [-limit 5s] [-sizes 1000000]
+//
+// A row is named by its table (model, format, file or overhead) and its first column, as in
+// -only 'model bank|file .*spaces'.
+package main
+
+import (
+	"flag"
+	"fmt"
+	"io"
+	"os"
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// bench is what to measure.
+type bench struct {
+	out        io.Writer
+	only       *regexp.Regexp
+	operations int
+	limit      time.Duration
+	sizes      []int
+}
+
+func main() {
+	b := bench{out: os.Stdout, only: regexp.MustCompile(""), sizes: []int{1e6, 1e7}}
+	flag.Func("only", "regular expression of the rows to measure", func(text string) (err error) {
+		b.only, err = regexp.Compile(text)
+		return err
+	})
+	flag.IntVar(&b.operations, "operations", 10_000, "length of the history of each model")
+	flag.DurationVar(&b.limit, "limit", 5*time.Second, "CPU time after which porcupine is stopped, if that is twice our own")
+	flag.Func("sizes", "lengths of the history that is read in each format (default 1000000,10000000)", func(text string) error {
+		b.sizes = nil
+		for size := range strings.SplitSeq(text, ",") {
+			n, err := strconv.Atoi(size)
+			if err != nil {
+				return err
+			}
+			b.sizes = append(b.sizes, n)
+		}
+		return nil
+	})
+	flag.Parse()
+	if err := b.run(); err != nil {
+		fmt.Fprintln(os.Stderr, "bench:", err)
+		os.Exit(1)
+	}
+}
+
+func (b *bench) run() error {
+	// On Linux a command's peak memory is at least that of its parent, so files come first.
+	if err := b.checkFiles(); err != nil {
+		return err
+	}
+	if err := b.checkModels(); err != nil || !b.only.MatchString("overhead") {
+		return err
+	}
+	table, err := overhead(20_000)
+	fmt.Fprint(b.out, "\n", table)
+	return err
+}

@@ -1,0 +1,69 @@
+//go:build unix
+
+package main
+
+import (
+	"bufio"
+	"bytes"
+	"strings"
+	"testing"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
+)
+
+func TestHistoriesAreHonestOrBrokenAsTheirRowsSay(t *testing.T) {
+	scale.Long(t)
+	for _, r := range modelRows(600) {
+		r.clients = min(r.clients, 3)
+		h, err := r.history()
+		if err != nil {
+			t.Fatalf("%s: %v", r.name(), err)
+		}
+		ours, _ := r.judges()
+		if got, err := ours(t.Context(), h); err != nil || got != wanted(r) {
+			t.Errorf("%s: %s, %v", r.name(), got, err)
+		}
+	}
+}
+
+func wanted(r modelRow) checker.Answer {
+	if r.broken {
+		return checker.Violated
+	}
+	return checker.Holds
+}
+
+func TestPorcupineJudgesLists(t *testing.T) {
+	for _, broken := range []bool{false, true} {
+		r := modelRow{store{model: checker.ListAppend, broken: broken}, 6}
+		h, err := r.history()
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got, err := porcupineOnLists(t.Context(), h); err != nil || got != wanted(r) {
+			t.Errorf("%s: %s, %v", r.name(), got, err)
+		}
+	}
+}
+
+func TestOtherFormsHaveSpacesAndStrings(t *testing.T) {
+	for _, write := range []generator{store{model: checker.Register, clients: 3, keys: 2}.write, txnStore{}.write} {
+		var text bytes.Buffer
+		out := bufio.NewWriter(&text)
+		if err := write.as(true, true)(out, 200); err != nil || out.Flush() != nil {
+			t.Fatal(err)
+		}
+		if !strings.Contains(text.String(), ` "value-`) {
+			t.Errorf("no string after a space in %.500s", &text)
+		}
+		h, err := histories.ReadHistory(&text, histories.ReadOptions{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got, err := checkWith(checker.Options{})(t.Context(), h); err != nil || got != checker.Holds || len(h.Operations) != 200 {
+			t.Errorf("%d operations: %s, %v", len(h.Operations), got, err)
+		}
+	}
+}

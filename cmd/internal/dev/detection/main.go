@@ -1,0 +1,217 @@
+// Command detection measures how often a run with default settings catches a stale leader, and
+// writes the table of docs/results/detection.md.
+//
+//	go run ./cmd/internal/dev/detection [-only REGEXP] [-sample RUNS]
+package main
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+	"os/exec"
+	"os/signal"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/generated"
+	"github.com/stalemate-io/stalemate/cmd/internal/dev/planted"
+)
+
+const pageFile = "docs/results/detection.md"
+
+// subject is a system that is run several times.
+type subject struct {
+	name string
+	args []string
+	bug  planted.Bug
+	// paths get a row each.
+	paths []string
+	runs  int
+	// atOnce is how many runs share the machine.
+	atOnce int
+	// mayLag is set if the paths promise only ordered lag. They are held to linearizability instead.
+	mayLag bool
+}
+
+// usualFlags are the flags of all systems but Kafka.
+const usualFlags = "--faults isolate-leader,pause-leader --time 30s"
+
+func subjects(zoo, raft string) []subject {
+	usual := func(name string, paths []string, atOnce int, args ...string) subject {
+		return subject{name: name, args: append(args, strings.Fields(usualFlags)...), paths: paths, runs: 20, atOnce: atOnce}
+	}
+	store := func(name string, bug planted.Bug, runs, atOnce int) subject {
+		s := usual(name, []string{"get"}, atOnce, zoo)
+		s.bug = bug
+		s.runs = runs
+		return s
+	}
+	kafka := func(name string) subject {
+		return subject{name: name, args: []string{name}, paths: []string{"fetch"}, runs: 5, atOnce: 1, mayLag: true}
+	}
+	return []subject{
+		store("planted store, `lease-read`", planted.LeaseRead, 10, 1),
+		store("planted store, `early-read`", planted.EarlyRead, 10, 1),
+		store("planted store, `stale-round`", planted.StaleRound, 10, 1),
+		usual("examples/raft", []string{"local", "state", "verified"}, 2, raft),
+		store("planted store, no bug", planted.None, 20, 4),
+		usual("etcd", []string{"linearizable"}, 4, "etcd"),
+		usual("ZooKeeper", []string{"sync", "write"}, 4, "zookeeper"),
+		usual("kraft", []string{"quorum"}, 4, "kraft", "--on", "local"),
+		kafka("kafka-zk"),
+		kafka("kafka-kraft"),
+	}
+}
+
+func main() {
+	only := flag.String("only", "", "measure only the rows whose system matches this `regexp`; the others stay")
+	sample := flag.Int("sample", 0, "do at most so many `runs` of each system, and leave the page as it is")
+	flag.Parse()
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	err := update(ctx, *only, *sample)
+	stop()
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "detection:", err)
+		os.Exit(1)
+	}
+}
+
+func update(ctx context.Context, only string, sample int) error {
+	chosen, err := regexp.Compile(only)
+	if err != nil {
+		return fmt.Errorf("-only: %w", err)
+	}
+	built, err := os.MkdirTemp("", "stalemate-detection-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(built)
+	zoo, err := planted.Build(ctx, built)
+	if err != nil {
+		return err
+	}
+	if err := build(ctx, "examples/raft", filepath.Join(built, "raft")); err != nil {
+		return fmt.Errorf("building examples/raft: %w", err)
+	}
+	page, err := os.ReadFile(pageFile)
+	if err != nil {
+		return err
+	}
+	table := "| system | path | runs | fail | pass | stale reads | failovers | reads at the old leader |\n|---|---|--:|--:|--:|--:|--:|--:|\n"
+	for _, s := range subjects(zoo, filepath.Join(built, "raft", "raft.yaml")) {
+		if !chosen.MatchString(s.name) {
+			for line := range strings.Lines(string(page)) {
+				if strings.HasPrefix(line, "| "+s.name+" |") {
+					table += line
+				}
+			}
+			continue
+		}
+		if sample > 0 {
+			s.runs = min(s.runs, sample)
+		}
+		verdicts, err := s.measure(ctx)
+		if err != nil {
+			return fmt.Errorf("%s: %w", s.name, err)
+		}
+		for _, path := range s.paths {
+			row := s.row(path, verdicts)
+			fmt.Print(row)
+			table += row
+		}
+	}
+	if sample > 0 {
+		return nil
+	}
+	text, err := generated.Replace(string(page), "detection", "\n"+table)
+	if err != nil {
+		return fmt.Errorf("%s: %w", pageFile, err)
+	}
+	return os.WriteFile(pageFile, []byte(text), 0o666)
+}
+
+// build compiles a copy of a Go module.
+func build(ctx context.Context, source, dir string) error {
+	if err := os.CopyFS(dir, os.DirFS(source)); err != nil {
+		return err
+	}
+	c := exec.CommandContext(ctx, "go", "build", "-buildvcs=false")
+	c.Dir = dir
+	c.Stderr = os.Stderr
+	return c.Run()
+}
+
+func (s subject) measure(ctx context.Context) ([]*checker.Verdict, error) {
+	verdicts := make([]*checker.Verdict, s.runs)
+	errs := make([]error, s.runs)
+	var wait sync.WaitGroup
+	for first := range s.atOnce {
+		wait.Go(func() {
+			for i := first; i < s.runs; i += s.atOnce {
+				verdicts[i], errs[i] = s.run(ctx, i+1)
+			}
+		})
+	}
+	wait.Wait()
+	return verdicts, errors.Join(errs...)
+}
+
+func (s subject) run(ctx context.Context, seed int) (*checker.Verdict, error) {
+	c := exec.CommandContext(ctx, "bin/stalemate", slices.Concat([]string{"run"}, s.args, []string{
+		"--seed", fmt.Sprint(seed), "--json", "--store", filepath.Join("store", "detection", string(s.bug)),
+	})...)
+	var said strings.Builder
+	c.Env = append(os.Environ(), s.bug.Env())
+	c.Stderr = &said
+	out, err := c.Output()
+	if len(out) == 0 { // an exit code alone only repeats the verdict
+		return nil, fmt.Errorf("seed %d: %w\n%s", seed, err, said.String())
+	}
+	return checker.ParseVerdict(out, s.name)
+}
+
+// row counts the runs. One fails only if an episode names the node that was stale, and on a path that
+// may lag only if that node was a deposed leader.
+func (s subject) row(path string, verdicts []*checker.Verdict) string {
+	var fail, pass int
+	var stale, failovers, asked []int
+	for _, v := range verdicts {
+		of := v
+		if len(v.Paths) > 0 {
+			of = v.Paths[path]
+		}
+		if of == nil {
+			continue
+		}
+		answer := of.Answer()
+		if s.mayLag {
+			answer = of.Levels[checker.Linearizable]
+		}
+		names := func(e checker.Episode) bool { return e.Path == path && e.Node != "" && (e.DeposedLeader || !s.mayLag) }
+		switch {
+		case answer == checker.Holds:
+			pass++
+		case answer == checker.Violated && slices.ContainsFunc(v.Episodes, names):
+			fail++
+		}
+		reads, _ := v.Tested.OldLeaderReads()
+		stale = append(stale, of.StaleReads)
+		failovers = append(failovers, len(v.Tested.LeaderChanges))
+		asked = append(asked, reads)
+	}
+	return fmt.Sprintf("| %s | `%s` | %d | %d | %d | %d | %d | %d |\n", s.name, path, len(verdicts), fail, pass, median(stale), median(failovers), median(asked))
+}
+
+func median(numbers []int) int {
+	if len(numbers) == 0 {
+		return 0
+	}
+	return slices.Sorted(slices.Values(numbers))[len(numbers)/2]
+}

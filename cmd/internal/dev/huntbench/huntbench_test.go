@@ -1,0 +1,119 @@
+package main
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stalemate-io/stalemate/cmd/internal/hunt"
+	"github.com/stalemate-io/stalemate/policy"
+)
+
+func TestOnlyNewFailuresCount(t *testing.T) {
+	const (
+		known      = `{"what": "not linearizable", "paths": ["sync"], "known": true, "after_ns": 1}`
+		noRecovery = `{"what": "no recovery", "after_ns": 2}`
+		crash      = `{"what": "a node exits", "after_ns": 3}`
+		confirmed  = `{"what": "a node exits", "line": "The current epoch, 5, is older than the last zxid, 7", "after_ns": 1}`
+		lost       = `{"what": "lost writes", "after_ns": 4}`
+	)
+	for findings, want := range map[string]try{
+		"":                                    {},
+		known:                                 {},
+		confirmed:                             {},
+		noRecovery:                            {NoRecovery: true},
+		lost + "," + crash:                    {Symptom: "a node exits", After: 3},
+		known + "," + noRecovery + "," + lost: {Symptom: "lost writes", After: 4, NoRecovery: true},
+	} {
+		var state hunt.State
+		text := `{"covered": {"time_ns": 9, "trials": {"a": 1, "b": 2}, "faults": {"a": 3, "b": 4}}, "findings": [` + findings + `]}`
+		if err := json.Unmarshal([]byte(text), &state); err != nil {
+			t.Fatal(err)
+		}
+		want.Searched, want.Trials, want.Faults = 9, 3, 7
+		if got := (try{}).with(&state, subject{excused: zookeeper2354}); got != want {
+			t.Errorf("%s: got %+v, want %+v", findings, got, want)
+		}
+	}
+}
+
+// tried returns a try of three minutes with a finding after each number of seconds, or none for 0.
+func tried(after ...time.Duration) []try {
+	var tries []try
+	for i, s := range after {
+		t := try{Seed: i + 1, Limit: 3 * time.Minute, Searched: 3 * time.Minute}
+		if s > 0 {
+			t.Symptom, t.After, t.Searched = "lost writes", s*time.Second, s*time.Second
+		}
+		t.Faults = int(t.Searched.Seconds())
+		tries = append(tries, t)
+	}
+	return tries
+}
+
+func TestRows(t *testing.T) {
+	for _, c := range []struct {
+		group group
+		tries []try
+		want  string
+	}{
+		{given, nil, "not run | | | | |"},
+		{given, tried(30, 10, 20), "**found** with 3 of 3 seeds | 20 s | 1: 30 s; 2: 10 s; 3: 20 s | lost writes | 0 | 60"},
+		{given, tried(30, 0, 20), "**found** with 2 of 3 seeds | 30 s | 1: 30 s; 2: none in 180 s; 3: 20 s |"},
+		{given, tried(0, 10), "missed: found with 1 of 2 seeds |  |"},
+		{given, tried(190), "missed: found with 0 of 1 seeds |  | 1: 190 s, past the limit of 180 s |"},
+		{correct, tried(0, 0), "no alarm with 2 of 2 seeds | 360 s |"},
+		{correct, tried(0, 190), "**false alarm** with 1 of 2 seeds | 370 s | 1: none in 180 s; 2: 190 s |"},
+	} {
+		if got := row(subject{group: c.group, name: "x"}, c.tries); !strings.HasPrefix(got, "| `x` | "+c.want) {
+			t.Errorf("got %q, want %q", got, c.want)
+		}
+	}
+}
+
+func TestAShortMissIsTriedAgainAndTheLatestTryCounts(t *testing.T) {
+	miss, hit := tried(0)[0], tried(10)[0]
+	if !miss.answers(3*time.Minute) || miss.answers(time.Hour) || !hit.answers(time.Hour) {
+		t.Error("only a miss with a shorter limit needs another try")
+	}
+	s, file := subjects()[0], filepath.Join(t.TempDir(), resultsFile)
+	hit.Subject, miss.Subject = s.id(), s.id()
+	for _, next := range []try{hit, miss} {
+		if err := appendTry(file, next); err != nil {
+			t.Fatal(err)
+		}
+	}
+	all, err := readResults(file)
+	if got := all.of(s); err != nil || len(got) != 1 || got[0] != miss {
+		t.Errorf("got %+v, %v; want only %+v", got, err, miss)
+	}
+	if got, want := tables(subjects()[:2], all), "Found: 0 of 2. Not run: 1 of 2."; !strings.Contains(got, want) {
+		t.Errorf("%q is not in %s", want, got)
+	}
+}
+
+func TestPoliciesAreValid(t *testing.T) {
+	for _, s := range subjects() {
+		if s.policy == "" {
+			continue
+		}
+		if _, err := policy.Parse(s.id(), []byte(s.policy)); err != nil {
+			t.Error(err)
+		}
+	}
+}
+
+func TestThePageShowsTheResults(t *testing.T) {
+	t.Chdir("../../../..")
+	all, err := readResults(filepath.Join(published, resultsFile))
+	if err != nil {
+		t.Fatal(err)
+	}
+	page, err := os.ReadFile(filepath.Join(published, pageFile))
+	if err != nil || !strings.Contains(string(page), tables(subjects(), all)) {
+		t.Errorf(`the page is out of date (%v): run make hunt-bench HUNT="-seeds 0"`, err)
+	}
+}

@@ -1,0 +1,154 @@
+// Command huntbench measures how soon a hunt finds planted bugs, and whether it blames correct
+// systems. It writes the tables of docs/results/hunt-bench.md, which describes the method.
+//
+//	go run ./cmd/internal/dev/huntbench [-only '^given/'] [-seeds 3] [-for 3m] [-anew] [-results DIR]
+//
+// Tries are kept in hunt-bench.jsonl, beside the page. One that has a result is not made again,
+// unless -anew is given.
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/signal"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"syscall"
+	"time"
+
+	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/generated"
+)
+
+const (
+	target      = "hunt-bench"
+	resultsFile = target + ".jsonl"
+	pageFile    = target + ".md"
+	published   = "docs/results"
+)
+
+type options struct {
+	plan
+	program, store, results, only string
+	anew                          bool
+}
+
+func main() {
+	var o options
+	flag.StringVar(&o.program, "program", "bin/stalemate", "`file` of the program that hunts")
+	flag.StringVar(&o.results, "results", published, "`folder` of "+resultsFile+" and "+pageFile)
+	flag.StringVar(&o.store, "store", "", "`folder` in which the hunts are kept (default store/hunt-bench, or hunts in the folder of -results)")
+	flag.StringVar(&o.only, "only", "", "hunt only the subjects that match this `pattern`; they begin with given/, known/, held-out/, isr/, toy/ or correct/")
+	flag.IntVar(&o.seeds, "seeds", 3, "try the seeds from 1 to this; 0 only writes the tables")
+	flag.DurationVar(&o.bugFor, "for", 3*time.Minute, "how long to hunt for a bug, with each seed")
+	flag.DurationVar(&o.correctFor, "correct-for", 20*time.Minute, "how long to hunt on a correct system, with each seed")
+	flag.BoolVar(&o.anew, "anew", false, "repeat tries that have a result")
+	flag.Parse()
+	if flag.NArg() > 0 || o.seeds < 0 || o.bugFor <= 0 || o.correctFor <= 0 {
+		flag.Usage()
+		os.Exit(2)
+	}
+	if filepath.Clean(o.results) != filepath.FromSlash(published) {
+		o.store = cmp.Or(o.store, filepath.Join(o.results, "hunts"))
+	}
+	o.store = cmp.Or(o.store, filepath.Join("store", target))
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	err := update(ctx, o)
+	stop()
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "huntbench:", err)
+		os.Exit(1)
+	}
+}
+
+// update makes the missing tries, and prints the tables of the chosen subjects.
+func update(ctx context.Context, o options) error {
+	wanted, err := regexp.Compile(o.only)
+	if err != nil {
+		return fmt.Errorf("-only: %w", err)
+	}
+	chosen := slices.DeleteFunc(subjects(), func(s subject) bool { return !wanted.MatchString(s.id()) })
+	if len(chosen) == 0 {
+		return fmt.Errorf("-only: no subject matches %q", o.only)
+	}
+	done, err := writePage(o.results)
+	if err != nil {
+		return err
+	}
+	failed := measure(ctx, o, chosen, done)
+	fmt.Print(tables(chosen, done))
+	return failed
+}
+
+// measure adds the missing tries to done and to the files, one at a time. Every subject gets its
+// first seed before any gets its second. A hunt that fails to run does not stop the others.
+func measure(ctx context.Context, o options, chosen []subject, done results) (failed error) {
+	if o.seeds == 0 {
+		return nil
+	}
+	scratch, err := os.MkdirTemp("", "stalemate-hunt-bench-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(scratch)
+	r, err := newRunner(ctx, o.program, o.store, scratch)
+	if err != nil {
+		return err
+	}
+	for seed := 1; seed <= o.seeds; seed++ {
+		for _, s := range chosen {
+			if old, ok := done[s.id()][seed]; s.obstacle != "" || (ok && old.answers(o.limit(s)) && !o.anew) {
+				continue
+			}
+			fmt.Printf("%s %s, seed %d: ", time.Now().Format(time.TimeOnly), s.id(), seed)
+			t, err := r.try(ctx, s, seed, o.limit(s))
+			if err = cmp.Or(ctx.Err(), err); err != nil {
+				fmt.Println("no result:", err)
+				failed = errors.Join(failed, fmt.Errorf("%s, seed %d: %w", s.id(), seed, err))
+				if ctx.Err() != nil {
+					return failed
+				}
+				continue
+			}
+			fmt.Printf("%s, %.0f faults a minute %s\n", outcome(s, t), perMinute(t.Faults, t.Searched), t.Symptom)
+			done.add(t)
+			if err := appendTry(filepath.Join(o.results, resultsFile), t); err != nil {
+				return errors.Join(failed, err)
+			}
+			if _, err := writePage(o.results); err != nil {
+				return errors.Join(failed, err)
+			}
+		}
+	}
+	return failed
+}
+
+// writePage brings the page in a folder up to date with the results there, and returns these. A new
+// folder gets a copy of the published page.
+func writePage(dir string) (results, error) {
+	all, err := readResults(filepath.Join(dir, resultsFile))
+	if err != nil {
+		return nil, err
+	}
+	file := filepath.Join(dir, pageFile)
+	old, err := os.ReadFile(file)
+	if errors.Is(err, fs.ErrNotExist) {
+		old, err = os.ReadFile(filepath.Join(published, pageFile))
+	}
+	if err != nil {
+		return nil, err
+	}
+	text, err := generated.Replace(string(old), target, tables(subjects(), all))
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", file, err)
+	}
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return nil, err
+	}
+	return all, os.WriteFile(file, []byte(text), 0o644)
+}

@@ -1,0 +1,88 @@
+package main
+
+import (
+	"encoding/json"
+	"errors"
+	"maps"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/jsonl"
+	"github.com/stalemate-io/stalemate/cmd/internal/hunt"
+)
+
+// A try is the result of one hunt.
+type try struct {
+	Subject string        `json:"subject"`
+	Seed    int           `json:"seed"`
+	Began   time.Time     `json:"began"`
+	Program string        `json:"program"` // the start of its SHA-256 sum
+	Limit   time.Duration `json:"limit_ns"`
+
+	Searched time.Duration `json:"searched_ns"`
+	Trials   int           `json:"trials"`
+	Faults   int           `json:"faults"` // that took effect
+	// Symptom is the first finding that counts, if there is one. Its trial ended After so long.
+	Symptom string        `json:"symptom,omitempty"`
+	After   time.Duration `json:"after_ns,omitempty"`
+	// NoRecovery is true if the hunt reported that, which a busy machine can cause.
+	NoRecovery bool `json:"no_recovery,omitempty"`
+}
+
+// with returns the try with what a hunt of a subject has found and covered.
+func (t try) with(s *hunt.State, of subject) try {
+	t.Searched = s.Covered.Time
+	for _, n := range s.Covered.Trials {
+		t.Trials += n
+	}
+	for _, n := range s.Covered.Faults {
+		t.Faults += n
+	}
+	for _, f := range s.Findings {
+		switch {
+		case f.Known, of.excused != nil && of.excused(f.Symptom):
+		case f.NoRecovery() && !of.isr:
+			t.NoRecovery = true
+		case t.Symptom == "" || f.After < t.After:
+			t.Symptom = f.Symptom.String()
+			t.After = f.After
+		}
+	}
+	return t
+}
+
+// found reports whether the finding came in time. A hunt's last trial may end after its limit.
+func (t try) found() bool { return t.Symptom != "" && t.After <= t.Limit }
+
+// answers reports whether the try makes another one with this limit needless.
+func (t try) answers(limit time.Duration) bool { return t.found() || t.Limit >= limit }
+
+// results has the latest try of each subject and seed.
+type results map[string]map[int]try
+
+func (r results) add(t try) {
+	if r[t.Subject] == nil {
+		r[t.Subject] = map[int]try{}
+	}
+	r[t.Subject][t.Seed] = t
+}
+
+// of returns the tries of a subject in the order of their seeds.
+func (r results) of(s subject) []try {
+	return slices.SortedFunc(maps.Values(r[s.id()]), func(a, b try) int { return a.Seed - b.Seed })
+}
+
+func readResults(file string) (results, error) {
+	all := results{}
+	return all, jsonl.Read(file, all.add)
+}
+
+// appendTry adds a line to the results, so that earlier tries are kept.
+func appendTry(file string, t try) error {
+	f, err := os.OpenFile(file, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o644)
+	if err != nil {
+		return err
+	}
+	return errors.Join(json.NewEncoder(f).Encode(t), f.Close())
+}

@@ -1,0 +1,105 @@
+package main
+
+import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/stalemate-io/stalemate/cmd/internal/dev/planted"
+	"github.com/stalemate-io/stalemate/cmd/internal/hunt"
+)
+
+// runner hunts as a user would.
+type runner struct {
+	program, sum string
+	zoo, isr     string // the experiment files of the planted stores
+	store        string
+}
+
+// newRunner copies the program into scratch, so that a build cannot change it between tries. It
+// builds the planted store beside the hunts, where the commands in their reports find it.
+func newRunner(ctx context.Context, program, store, scratch string) (*runner, error) {
+	content, err := os.ReadFile(program)
+	if err != nil {
+		return nil, fmt.Errorf("-program: %w", err)
+	}
+	sum := sha256.Sum256(content)
+	r := &runner{program: filepath.Join(scratch, filepath.Base(program)), sum: fmt.Sprintf("%x", sum[:4]), store: store}
+	if err := os.WriteFile(r.program, content, 0o755); err != nil {
+		return nil, err
+	}
+	if r.isr, err = planted.BuildISR(ctx, store); err != nil {
+		return nil, err
+	}
+	r.zoo, err = planted.Build(ctx, store)
+	return r, err
+}
+
+// try makes a new hunt, until a finding counts or the time is up.
+func (r *runner) try(ctx context.Context, s subject, seed int, limit time.Duration) (try, error) {
+	t := try{Subject: s.id(), Seed: seed, Began: time.Now().UTC().Truncate(time.Second), Program: r.sum, Limit: limit}
+	dir := filepath.Join(r.store, filepath.FromSlash(s.id()), strconv.Itoa(seed))
+	if err := os.RemoveAll(dir); err != nil {
+		return t, err
+	}
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return t, err
+	}
+	policy := "none"
+	if s.policy != "" {
+		policy = filepath.Join(dir, "policy.yaml")
+		if err := os.WriteFile(policy, []byte(s.policy), 0o644); err != nil {
+			return t, err
+		}
+	}
+	target := s.system
+	if s.isr {
+		target = []string{r.isr}
+	} else if target == nil {
+		target = []string{r.zoo}
+	}
+	args := slices.Concat([]string{"hunt"}, target, []string{"--seed", strconv.Itoa(seed), "--shrink-for", "0", "--repeat", "0", "--policy", policy, "--time", limit.String()})
+	state, err := r.hunt(ctx, s, dir, args)
+	if err != nil {
+		return t, err
+	}
+	if t = t.with(state, s); t.Trials == 0 {
+		return t, fmt.Errorf("no trial has a result: see %s", dir)
+	}
+	return t, nil
+}
+
+// hunt runs the program, with its hunt and its output in dir. It interrupts it at the first finding that counts.
+func (r *runner) hunt(ctx context.Context, s subject, dir string, args []string) (*hunt.State, error) {
+	output, err := os.Create(filepath.Join(dir, "output.txt"))
+	if err != nil {
+		return nil, err
+	}
+	defer output.Close()
+	out := filepath.Join(dir, "hunt")
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	go func() {
+		for ; ctx.Err() == nil; time.Sleep(time.Second) {
+			if state, err := hunt.Read(out); err == nil && (try{}).with(state, s).Symptom != "" {
+				stop()
+			}
+		}
+	}()
+	c := exec.CommandContext(ctx, r.program, append(args, "--out", out)...)
+	c.Cancel = func() error { return c.Process.Signal(os.Interrupt) }  // so that it cleans up
+	c.Env = append(os.Environ(), s.bug.Env(), "ISR_TRACE="+os.DevNull) // the log is to give no hints
+	c.Stdout = output
+	c.Stderr = output
+	err = c.Run()
+	if code := c.ProcessState.ExitCode(); ctx.Err() == nil && (code < 0 || code > 2) { // 0 to 2 are verdicts
+		return nil, fmt.Errorf("%w: see %s", err, output.Name())
+	}
+	return hunt.Read(out)
+}

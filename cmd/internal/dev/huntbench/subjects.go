@@ -1,0 +1,141 @@
+package main
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/cmd/internal/dev/planted"
+	"github.com/stalemate-io/stalemate/cmd/internal/hunt"
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/nemesis"
+	"github.com/stalemate-io/stalemate/toys"
+)
+
+// A group of subjects has a table of its own.
+type group struct {
+	name, title string
+	// correct is true if the subjects have no bug, so that a finding is a false alarm.
+	correct bool
+}
+
+var (
+	given   = group{name: "given", title: "Given bugs"}
+	known   = group{name: "known", title: "Known bugs"}
+	heldOut = group{name: "held-out", title: "Held-out bugs"}
+	inSync  = group{name: "isr", title: "A store of Kafka's design"}
+	guards  = group{name: "toy", title: "Toys without a guard"}
+	correct = group{name: "correct", title: "False alarms", correct: true}
+
+	groups = []group{given, known, heldOut, inSync, guards, correct}
+)
+
+// A subject is something to hunt.
+type subject struct {
+	group group
+	name  string
+	// system is a built-in system and its flags. Without it, the planted store is hunted with bug.
+	system []string
+	bug    planted.Bug
+	// isr chooses the planted store of Kafka's design. Some of its bugs only stop it, so no recovery counts.
+	isr    bool
+	policy string // the text of a policy file, if the system's own promises are not enough
+	// excused reports whether a symptom is that of a real bug other than the one that is hunted.
+	// It is neither a find nor a false alarm.
+	excused func(hunt.Symptom) bool
+	// obstacle says why the subject cannot be hunted, if so.
+	obstacle string
+}
+
+// id names the subject in the results and for -only.
+func (s subject) id() string { return s.group.name + "/" + s.name }
+
+// zookeeper2354 reports whether a crash is ZOOKEEPER-2354, which a kill can cause in 3.9.5.
+func zookeeper2354(s hunt.Symptom) bool {
+	return strings.Contains(s.Line, "is older than the last zxid")
+}
+
+// withoutPowerLoss returns the faults that a hunt draws by default, except power losses. ZooKeeper 3.9.5
+// does not survive those: see the reports in docs/results.
+func withoutPowerLoss() string {
+	var names []string
+	for _, f := range nemesis.Catalog(nemesis.Settings{}) {
+		if !f.OnRequest() && !f.Traits().Any(histories.CutsPower) {
+			names = append(names, f.Name())
+		}
+	}
+	return strings.Join(names, ",")
+}
+
+// lateRetry reports whether a divergence of push may come from a push that arrived after its own retry,
+// which no guard prevents.
+func lateRetry(s hunt.Symptom) bool {
+	return s.Diverged() && (s.Cause == "" || s.Cause == toys.CauseOutOfOrder)
+}
+
+func subjects() []subject {
+	var all []subject
+	for _, b := range planted.Given {
+		all = append(all, subject{group: given, name: string(b), bug: b})
+	}
+	for _, b := range planted.Known {
+		all = append(all, subject{group: known, name: string(b), bug: b})
+	}
+	for _, b := range planted.HeldOut {
+		all = append(all, subject{group: heldOut, name: string(b), bug: b})
+	}
+	for _, b := range planted.ISR {
+		all = append(all, subject{group: inSync, name: string(b), bug: b, isr: true})
+	}
+	for _, g := range toys.VisibleGuards() {
+		all = append(all, toy(g))
+	}
+	return append(all,
+		subject{group: correct, name: "planted"},
+		subject{group: correct, name: "isr", isr: true},
+		// Distributions have versions with published bugs, which a hunt finds.
+		subject{group: correct, name: "etcd", system: []string{"etcd", "--server-version", "3.7.4"}},
+		subject{group: correct, name: "zookeeper", system: []string{"zookeeper", "--server-version", "3.9.5", "--faults", withoutPowerLoss()}, excused: zookeeper2354},
+		subject{group: correct, name: "push", system: []string{"push", "--on", "local"}, policy: requiring("push", "broker", checker.OrderedLag), excused: lateRetry},
+		subject{group: correct, name: "kraft", system: []string{"kraft", "--on", "local"}},
+		subject{group: correct, name: "kraft-log", system: []string{"kraft", "--on", "local", "--workload", "log", "--guards-on", "data-flush"}},
+	)
+}
+
+// toy returns a toy without a guard. The workload data runs only in the simulator. Of its
+// failures, the workload log shows lost writes too, but no stale reads.
+func toy(g toys.VisibleGuard) subject {
+	s := subject{group: guards, name: g.System + "/" + g.Guard, system: []string{g.System, "--on", "local", "--guards-off", g.Guard}}
+	switch {
+	case g.Workload != toys.Data:
+		s.system = append(s.system, "--workload", g.Workload)
+		s.policy = requiring(g.System, g.Path, g.Broken)
+	case g.Broken == checker.Linearizable:
+		s.obstacle = "its workload runs only in the simulator"
+	default:
+		s.system = append(s.system, "--workload", "log")
+	}
+	if g.System == "push" {
+		s.excused = lateRetry
+	}
+	return s
+}
+
+// requiring returns a policy that requires a level on a path. Most paths of the toys promise nothing.
+func requiring(system, path string, level checker.Level) string {
+	return fmt.Sprintf("version: 1\nrequire:\n  %s:\n    %s: %s\n", system, path, level)
+}
+
+// A plan says which tries are wanted.
+type plan struct {
+	seeds              int
+	bugFor, correctFor time.Duration
+}
+
+func (p plan) limit(s subject) time.Duration {
+	if s.group.correct {
+		return p.correctFor
+	}
+	return p.bugFor
+}

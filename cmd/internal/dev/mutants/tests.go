@@ -1,0 +1,161 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/stalemate-io/stalemate/cmd/internal/dev/mutants/choice"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
+)
+
+// test is one test function, in a binary that has all mutants.
+type test struct {
+	binary, folder, name string
+	percent              string // how many of its random histories it makes
+
+	// What it did without a mutant:
+	cost    time.Duration // of CPU
+	differs map[int]bool  // the mutants that would have differed
+	random  bool          // it asked how many histories to make
+}
+
+func (t *test) String() string { return filepath.Base(t.folder) + "." + t.name }
+
+// compile builds the tests of each package that uses a file of the mutants, and lists those that
+// match a pattern. The files are replaced through -overlay, so nothing changes outside dir.
+func compile(ctx context.Context, dir string, sources []*source, mutants []*mutant, packages []string, pattern string, skip *regexp.Regexp) ([]*test, error) {
+	replace := map[string]string{}
+	mutated := map[string]bool{}
+	for n, s := range sources {
+		if !slices.ContainsFunc(mutants, func(m *mutant) bool { return m.file == s.file }) {
+			continue
+		}
+		replace[s.file] = filepath.Join(dir, fmt.Sprint(n, ".go"))
+		if err := os.WriteFile(replace[s.file], []byte(s.mutated()), 0o600); err != nil {
+			return nil, err
+		}
+		mutated[path.Dir(s.file)] = true
+	}
+	overlay := filepath.Join(dir, "overlay.json")
+	text, err := json.Marshal(map[string]map[string]string{"Replace": replace})
+	if err == nil {
+		err = os.WriteFile(overlay, text, 0o600)
+	}
+	if err != nil {
+		return nil, err
+	}
+	// A line for each test binary: its folder, its module, and all that it imports.
+	const format = `{{if and (eq .Name "main") (not .Match)}}{{.Dir}}{{"\t"}}{{.Module.Path}}{{range .Deps}}{{"\t"}}{{.}}{{end}}{{end}}`
+	list, err := output(exec.CommandContext(ctx, "go", append([]string{"list", "-test", "-f", format}, packages...)...))
+	if err != nil {
+		return nil, err
+	}
+	var tests []*test
+	for n, line := range strings.Split(strings.TrimSpace(list), "\n") {
+		fields := strings.Split(line, "\t")
+		if len(fields) < 2 || !slices.ContainsFunc(fields[2:], func(imported string) bool {
+			imported, _, _ = strings.Cut(imported, " ") // from "p [p.test]"
+			return mutated[strings.TrimPrefix(imported, fields[1]+"/")]
+		}) {
+			continue
+		}
+		folder, binary := fields[0], filepath.Join(dir, fmt.Sprint(n, ".test"))
+		if _, err := output(exec.CommandContext(ctx, "go", "test", "-vet=off", "-ldflags=-s -w", "-overlay", overlay, "-c", "-o", binary, folder)); err != nil {
+			return nil, err
+		}
+		names, err := output(exec.CommandContext(ctx, binary, "-test.list", pattern))
+		if err != nil {
+			return nil, err
+		}
+		for name := range strings.FieldsSeq(names) {
+			if !strings.HasPrefix(name, "Benchmark") && !skip.MatchString(name) {
+				tests = append(tests, &test{binary: binary, folder: folder, name: name})
+			}
+		}
+	}
+	return tests, nil
+}
+
+// output runs a command, and returns its standard output.
+func output(c *exec.Cmd) (string, error) {
+	out, err := c.Output()
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
+		err = fmt.Errorf("%s: %w\n%s", c, err, exit.Stderr)
+	}
+	return string(out), err
+}
+
+// outcome is the result of one run of a test.
+type outcome struct {
+	failed  bool
+	killed  bool // for using too much CPU time
+	cost    time.Duration
+	differs map[int]bool
+}
+
+const (
+	mostMemory = 3 << 20          // of one run, in kilobytes
+	longWait   = 30 * time.Second // for the CPU: less than any timeout that a test expects not to reach
+)
+
+// run runs a test with some mutants on. A run that hangs is ended by a limit on its CPU time, or
+// by Go's detection of deadlocks. Neither uses the clock. The checks' own timeout does, so a run
+// that fails after a long wait is repeated, twice at most.
+func (t *test) run(ctx context.Context, mutants []*mutant, limit time.Duration, flags ...string) (outcome, error) {
+	for tries := 1; ; tries++ {
+		began := time.Now()
+		o, err := t.runOnce(ctx, mutants, limit, flags)
+		if err != nil || !o.failed || o.killed || time.Since(began)-o.cost < longWait || tries == 3 {
+			return o, err
+		}
+	}
+}
+
+func (t *test) runOnce(ctx context.Context, mutants []*mutant, limit time.Duration, flags []string) (outcome, error) {
+	var numbers strings.Builder
+	for _, m := range mutants {
+		fmt.Fprint(&numbers, m.number, " ")
+	}
+	script := fmt.Sprintf(`ulimit -c 0; ulimit -t %d; ulimit -d %d; exec "$@"`, limit/time.Second, mostMemory)
+	c := exec.CommandContext(ctx, "sh", append([]string{"-c", script, "sh", t.binary, "-test.run", "^" + t.name + "$", "-test.failfast", "-test.short"}, flags...)...)
+	c.Dir = t.folder
+	c.Env = append(os.Environ(), choice.Variable+"="+numbers.String(), scale.Variable+"="+t.percent,
+		"RAPID_SEED=1", "RAPID_NOFAILFILE=true", "RAPID_SHRINKTIME=1ns", "GOTRACEBACK=none")
+	var stderr bytes.Buffer
+	c.Stderr = &stderr
+	err := c.Run()
+	if c.ProcessState == nil || ctx.Err() != nil {
+		return outcome{}, errors.Join(err, ctx.Err())
+	}
+	state := c.ProcessState
+	o := outcome{failed: !state.Success(), killed: !state.Exited(), cost: state.UserTime() + state.SystemTime(), differs: map[int]bool{}}
+	for line := range strings.Lines(stderr.String()) {
+		var n int
+		if _, err := fmt.Sscanf(line, choice.Differs, &n); err == nil {
+			o.differs[n] = true
+		}
+	}
+	return o, nil
+}
+
+// record runs a test without a mutant, and notes its cost and whether it makes random histories.
+func (t *test) record(ctx context.Context, percent int, limit time.Duration) (outcome, error) {
+	t.percent = strconv.Itoa(percent)
+	log := t.binary + "." + t.name // of the variables and files that the test uses
+	o, err := t.run(ctx, nil, limit+time.Second, "-test.testlogfile", log)
+	used, _ := os.ReadFile(log) // a test that crashed leaves none
+	t.cost, t.random = o.cost, bytes.Contains(used, []byte(scale.Variable))
+	return o, err
+}

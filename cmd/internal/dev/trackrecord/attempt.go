@@ -1,0 +1,231 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/stalemate-io/stalemate/cmd/internal/hunt"
+)
+
+// runner runs the program as a user would.
+type runner struct {
+	program, store     string
+	runs               int
+	huntFor, surveyFor time.Duration
+	shrinkFor          time.Duration
+}
+
+// attempt is one measurement.
+type attempt struct {
+	name string
+	make func(context.Context) (result, error)
+}
+
+// attempts lists all measurements, the short ones first.
+func (r runner) attempts() []attempt {
+	var schedules, hunts []attempt
+	for _, b := range bugs {
+		if b.schedule != "" || b.flags != "" {
+			schedules = append(schedules, attempt{b.scheduleName(), func(ctx context.Context) (got result, err error) {
+				flags, err := scheduleFlags(".", b)
+				if err != nil {
+					return got, err
+				}
+				err = r.compare(ctx, b, flags, &got)
+				return got, err
+			}})
+		}
+		hunts = append(hunts, attempt{b.huntName(), func(ctx context.Context) (result, error) { return r.huntBug(ctx, b) }})
+	}
+	for _, s := range surveys {
+		hunts = append(hunts, attempt{s.name(), func(ctx context.Context) (result, error) {
+			state, err := r.search(ctx, s, r.surveyFor, func(*hunt.State) bool { return false })
+			if err != nil {
+				return result{}, err
+			}
+			return searched(state), nil
+		}})
+	}
+	return append(schedules, hunts...)
+}
+
+// scheduleFlags returns the flags of the command in the comments of a bug's schedule, so that what
+// is measured is what readers are told to run.
+func scheduleFlags(root string, b bug) ([]string, error) {
+	if b.schedule == "" {
+		return strings.Fields(b.flags), nil
+	}
+	text, err := os.ReadFile(filepath.Join(root, b.scheduleFile()))
+	if err != nil {
+		return nil, err
+	}
+	start := "stalemate run " + b.system + " "
+	version := "--server-version " + b.affected + " "
+	_, command, _ := strings.Cut(strings.ReplaceAll(string(text), "\\\n#", ""), start)
+	command, _, _ = strings.Cut(command, "\n")
+	if !strings.Contains(command, version) || !strings.HasSuffix(command, "--schedule "+b.scheduleFile()) {
+		return nil, fmt.Errorf("%s: expected a comment with the command %q", b.scheduleFile(), start+version+"… --schedule "+b.scheduleFile())
+	}
+	return strings.Fields(command), nil
+}
+
+// command returns the program with arguments. It is interrupted when ctx is done, and cleans up.
+func (r runner) command(ctx context.Context, args ...string) *exec.Cmd {
+	c := exec.CommandContext(ctx, r.program, args...)
+	c.Cancel = func() error { return c.Process.Signal(os.Interrupt) }
+	return c
+}
+
+// compare plays a schedule on the version that has a bug and, if that shows it, on the fixed one.
+func (r runner) compare(ctx context.Context, b bug, flags []string, into *result) (err error) {
+	if into.Affected, err = r.play(ctx, b, b.affected, flags); err == nil && into.Affected.Shown > 0 {
+		into.Fixed, err = r.play(ctx, b, b.fixed, flags)
+	}
+	return err
+}
+
+// play runs one version several times. A run without a verdict is tried again, a few times.
+func (r runner) play(ctx context.Context, b bug, version string, flags []string) (t tally, err error) {
+	store := filepath.Join(r.store, b.id)
+	for failures := 0; t.Runs < r.runs; {
+		args := slices.Concat([]string{"run", b.system}, flags, []string{"--server-version", version, "--policy", "none", "--store", store})
+		c := r.command(ctx, args...)
+		out, err := c.CombinedOutput()
+		code := c.ProcessState.ExitCode()
+		dir := filepath.Join(store, "latest")
+		if code < 0 || code > 2 || ctx.Err() != nil {
+			if failures++; failures > r.runs || ctx.Err() != nil {
+				return t, fmt.Errorf("%s: %w\n%s", c, err, out)
+			}
+			continue
+		}
+		shown, onlyKnown, err := b.judge(dir)
+		if err != nil {
+			return t, err
+		}
+		switch t.Runs++; {
+		case shown:
+			t.Shown++
+		case code == 0 || (code == 1 && onlyKnown):
+			t.Passed++
+		}
+		fmt.Printf("  %s: exit code %d, %+v\n", version, code, t)
+		data, _ := filepath.Glob(filepath.Join(dir, "nodes", "*", "data")) // which is large
+		for _, folder := range data {
+			if err := os.RemoveAll(folder); err != nil {
+				return t, err
+			}
+		}
+	}
+	return t, nil
+}
+
+// huntBug hunts until a finding has the bug's symptom, shrinks it, and plays its schedule on both
+// versions. The hunt is told only the version.
+func (r runner) huntBug(ctx context.Context, b bug) (result, error) {
+	matching := func(s *hunt.State) int {
+		return slices.IndexFunc(s.Findings, func(f *hunt.Finding) bool {
+			_, run := s.Replay(f)
+			shown, _, _ := b.judge(run) // a run that failed has no verdict
+			return shown && !f.Known
+		})
+	}
+	affected := server{b.system, b.affected}
+	state, err := r.search(ctx, affected, r.huntFor, func(s *hunt.State) bool { return matching(s) >= 0 })
+	if err != nil {
+		return result{}, err
+	}
+	got := searched(state)
+	i := matching(state)
+	if i < 0 {
+		return got, nil
+	}
+	got.Seen = true
+	got.Searched = state.Findings[i].After
+	if state, err = r.shrink(ctx, affected, state, i); err != nil {
+		return got, err
+	}
+	replay, _ := state.Replay(state.Findings[0])
+	var flags []string
+	for _, f := range replay {
+		flags = append(flags, "--"+f.Name+"="+f.Value) // play gives the version last
+	}
+	err = r.compare(ctx, b, append(flags, strings.Fields(b.apart)...), &got)
+	return got, err
+}
+
+func (r runner) huntDir(s server) string { return filepath.Join(r.store, "hunt-"+s.system+s.version) }
+
+// search runs a new hunt without shrinking, until the time is up or enough reports true.
+func (r runner) search(ctx context.Context, s server, limit time.Duration, enough func(*hunt.State) bool) (*hunt.State, error) {
+	if err := os.RemoveAll(r.huntDir(s)); err != nil {
+		return nil, err
+	}
+	return r.hunt(ctx, s, limit, 0, enough)
+}
+
+// shrink resumes a hunt to shrink its ith finding, until a part of its faults has shown it in several
+// rounds. It drops the other findings, which would take as long each.
+func (r runner) shrink(ctx context.Context, s server, state *hunt.State, i int) (*hunt.State, error) {
+	state.Findings = state.Findings[i : i+1]
+	state.Finished = false
+	text, err := json.Marshal(state)
+	if err == nil {
+		err = os.WriteFile(filepath.Join(r.huntDir(s), "hunt.json"), text, 0o666)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return r.hunt(ctx, s, state.Spent, r.shrinkFor, func(s *hunt.State) bool { return s.Findings[0].Trial.Rounds > 1 })
+}
+
+// hunt begins or resumes a hunt, and interrupts it once enough reports true.
+func (r runner) hunt(ctx context.Context, s server, limit, shrinkFor time.Duration, enough func(*hunt.State) bool) (*hunt.State, error) {
+	dir := r.huntDir(s)
+	args := []string{"hunt", s.system, "--time", limit.String(), "--shrink-for", shrinkFor.String(), "--repeat", "0", "--policy", "none", "--out", dir}
+	if s.version != "" {
+		args = append(args, "--server-version", s.version)
+	}
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	go func() {
+		for ; ctx.Err() == nil; time.Sleep(time.Second) {
+			if state, err := hunt.Read(dir); err == nil && enough(state) {
+				stop()
+			}
+		}
+	}()
+	var out bytes.Buffer
+	c := r.command(ctx, args...)
+	c.Stdout = &out
+	c.Stderr = os.Stderr
+	failure := c.Run()
+	if code := c.ProcessState.ExitCode(); ctx.Err() == nil && (code < 0 || code > 2) {
+		return nil, errors.Join(failure, errors.New(out.String()))
+	}
+	return hunt.Read(dir)
+}
+
+// searched sums up a hunt.
+func searched(s *hunt.State) result {
+	got := result{Searched: s.Covered.Time}
+	for _, n := range s.Covered.Trials {
+		got.Trials += n
+	}
+	for _, n := range s.Covered.Faults {
+		got.Faults += n
+	}
+	for _, f := range s.Findings {
+		got.Findings = append(got.Findings, f.Symptom.String())
+	}
+	return got
+}

@@ -1,0 +1,116 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/generated"
+)
+
+// page returns the page with new tables.
+func page(old string, all results) (string, error) {
+	text, err := generated.Replace(old, "track-record", bugTable(all)+missTable(all)+surveyTable(all))
+	if err != nil {
+		return "", fmt.Errorf("%s: %w", pageFile, err)
+	}
+	return text, nil
+}
+
+func bugTable(all results) string {
+	var rows strings.Builder
+	reproduced := 0
+	found := 0
+	for _, b := range bugs {
+		written, hunted := all[b.scheduleName()], all[b.huntName()]
+		if written.attributed() || hunted.attributed() {
+			reproduced++
+		}
+		if hunted.attributed() {
+			found++
+		}
+		fmt.Fprintf(&rows, "| [%s](%s) | %s | %s | %s | %s | %s |\n",
+			b.id, b.source, b.effect, b.affected, huntCell(hunted), scheduleCell(b, written), fixedCell(b, written, hunted))
+	}
+	return fmt.Sprintf("\nOf %d bugs, %d are reproduced. An unaided hunt found %d of these.\n\n", len(bugs), reproduced, found) +
+		"| bug | effect | affected | unaided hunt | written schedule | fixed version |\n|---|---|---|---|---|---|\n" + rows.String()
+}
+
+func (t tally) shown() string { return fmt.Sprintf("%d of %d", t.Shown, t.Runs) }
+
+func huntCell(r result) string {
+	if r.Earlier.Runs == 0 {
+		return latestHunt(r)
+	}
+	return fmt.Sprintf("%s; seen in %s earlier hunts", latestHunt(r), r.Earlier.shown())
+}
+
+func latestHunt(r result) string {
+	after := ""
+	if r.Searched > 0 {
+		after = fmt.Sprintf(" after %v", r.Searched.Round(time.Second))
+	}
+	switch {
+	case r.Attempt == "":
+		return "not run"
+	case !r.Seen:
+		return fmt.Sprintf("missed%s, in %d trials", after, r.Trials)
+	case r.attributed():
+		return fmt.Sprintf("**found**%s; repeats %s", after, r.Affected.shown())
+	}
+	return fmt.Sprintf("symptom%s, not attributed; repeats %s", after, r.Affected.shown())
+}
+
+func scheduleCell(b bug, r result) string {
+	word := "missed"
+	switch {
+	case r.Attempt == "":
+		return "none"
+	case r.attributed():
+		word = "**reproduced**"
+	case r.Affected.Shown > 0:
+		word = "symptom, not attributed"
+	}
+	if b.schedule == "" {
+		return fmt.Sprintf("%s without faults: %s with `%s`", word, r.Affected.shown(), b.flags)
+	}
+	return fmt.Sprintf("%s: [%s](../../%s)", word, r.Affected.shown(), b.scheduleFile())
+}
+
+func fixedCell(b bug, written, hunted result) string {
+	t := tally{written.Fixed.Runs + hunted.Fixed.Runs, written.Fixed.Shown + hunted.Fixed.Shown, written.Fixed.Passed + hunted.Fixed.Passed}
+	if t.Runs == 0 {
+		return b.fixed + ": not run"
+	}
+	text := fmt.Sprintf("%s: %d of %d pass", b.fixed, t.Passed, t.Runs)
+	if t.Passed < t.Runs {
+		text += fmt.Sprintf(", %d with the symptom", t.Shown)
+	}
+	return text
+}
+
+// missTable says what is lacking for the bugs that no hunt found.
+func missTable(all results) string {
+	text := "\n## Misses\n\n| bug | what is lacking |\n|---|---|\n"
+	for _, b := range bugs {
+		if b.lacks != "" && !all[b.huntName()].attributed() {
+			text += fmt.Sprintf("| %s | %s |\n", b.id, b.lacks)
+		}
+	}
+	return text
+}
+
+func surveyTable(all results) string {
+	text := ""
+	for _, s := range surveys {
+		if r, ok := all[s.name()]; ok {
+			text += fmt.Sprintf("| %s | %v | %d | %.0f | %s |\n", strings.TrimSpace(s.system+" "+s.version), r.Searched.Round(time.Second), r.Trials,
+				float64(r.Faults)/r.Searched.Minutes(), cmp.Or(strings.Join(r.Findings, "; "), "none"))
+		}
+	}
+	if text == "" {
+		return ""
+	}
+	return "\n## Current versions\n\n| hunt | time | trials | faults a minute | findings |\n|---|---|---:|---:|---|\n" + text
+}

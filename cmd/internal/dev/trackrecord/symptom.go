@@ -1,0 +1,60 @@
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/cmd/internal/hunt"
+	"github.com/stalemate-io/stalemate/policy"
+	"github.com/stalemate-io/stalemate/runs"
+)
+
+// anomaly matches a promise that one of these kinds of anomalies broke.
+func anomaly(kinds ...string) *regexp.Regexp {
+	return regexp.MustCompile(`(?m)^(` + strings.Join(kinds, "|") + `)$`)
+}
+
+// judge reports whether a run shows the bug's symptom, and whether it has only known behaviour.
+// The symptom is sought in the anomalies that broke a promise, and in the logs of nodes that did
+// not restart.
+func (b bug) judge(run string) (shown, onlyKnown bool, err error) {
+	text, err := os.ReadFile(filepath.Join(run, runs.VerdictFile))
+	if err != nil {
+		return false, false, err
+	}
+	var v checker.Verdict
+	if err := json.Unmarshal(text, &v); err != nil {
+		return false, false, fmt.Errorf("%s: %w", run, err)
+	}
+	var promises *policy.Policy
+	ruling := promises.Judge(&v, b.system, time.Now())
+	var wrong strings.Builder
+	if v.Tested != nil {
+		for _, node := range v.Tested.NotRestarted {
+			fmt.Fprintln(&wrong, node.Log)
+		}
+	}
+	for _, f := range ruling.Findings {
+		if f.Answer != checker.Violated {
+			continue
+		}
+		for _, kind := range f.Kinds {
+			fmt.Fprintln(&wrong, kind)
+		}
+		if f.Verdict != nil {
+			for _, a := range f.Verdict.Anomalies {
+				fmt.Fprintln(&wrong, a.Text)
+			}
+		}
+	}
+	news := slices.DeleteFunc(hunt.Symptoms(b.system, &v, ruling, false), func(s hunt.Symptom) bool { return s.Known })
+	other := b.unless != nil && b.unless.MatchString(wrong.String())
+	return len(news) > 0 && !other && b.symptom.MatchString(wrong.String()), len(news) == 0, nil
+}

@@ -1,0 +1,121 @@
+package main
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+)
+
+const root = "../../../.."
+
+func TestThePageShowsTheResults(t *testing.T) {
+	all, err := readResults(filepath.Join(root, resultsFile))
+	if err != nil {
+		t.Fatal(err)
+	}
+	old, err := os.ReadFile(filepath.Join(root, pageFile))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if text, err := page(string(old), all); err != nil || text != string(old) {
+		t.Errorf("%s is out of date (%v): run make track-record", pageFile, err)
+	}
+	for _, a := range (runner{}).attempts() {
+		delete(all, a.name)
+	}
+	for name := range all {
+		t.Errorf("no attempt is named %q", name)
+	}
+}
+
+func TestSchedulesHaveTheirCommands(t *testing.T) {
+	for _, b := range bugs {
+		if flags, err := scheduleFlags(root, b); err != nil || strings.Contains(strings.Join(flags, " "), "#") {
+			t.Errorf("%s: flags %q, %v", b.id, flags, err)
+		}
+	}
+}
+
+func TestABugIsFoundOnlyIfTheFixedVersionPasses(t *testing.T) {
+	for _, c := range []struct {
+		affected, fixed tally
+		found           bool
+	}{
+		{tally{5, 1, 4}, tally{5, 0, 5}, true},
+		{tally{5, 5, 0}, tally{5, 0, 3}, true},
+		{tally{5, 0, 5}, tally{5, 0, 5}, false},
+		{tally{5, 5, 0}, tally{5, 1, 4}, false},
+		{tally{5, 5, 0}, tally{5, 0, 2}, false},
+		{tally{5, 5, 0}, tally{}, false},
+	} {
+		name := bugs[0].huntName()
+		table := bugTable(results{name: {Attempt: name, Seen: true, Searched: time.Minute, Affected: c.affected, Fixed: c.fixed}})
+		if strings.Contains(table, "**found**") != c.found || strings.Contains(table, "found 1 of these") != c.found {
+			t.Errorf("%+v:\n%s", c, table)
+		}
+	}
+}
+
+func TestASymptomMayBeInTheLogOfANode(t *testing.T) {
+	dir := t.TempDir()
+	verdict := `{"tested": {"not_restarted": [{"why": "it ended by itself", "log": "java.io.EOFException"}]}}`
+	if err := os.WriteFile(filepath.Join(dir, "verdict.json"), []byte(verdict), 0o666); err != nil {
+		t.Fatal(err)
+	}
+	for symptom, want := range map[string]bool{"EOFException": true, "last zxid": false} {
+		if shown, _, err := (bug{symptom: regexp.MustCompile(symptom)}).judge(dir); shown != want || err != nil {
+			t.Errorf("%s: got %v, %v", symptom, shown, err)
+		}
+	}
+}
+
+func TestASymptomDoesNotCountBesideWhatTheBugCannotCause(t *testing.T) {
+	b, dir := bug{symptom: anomaly("conflict"), unless: anomaly("orphan")}, t.TempDir()
+	for kinds, want := range map[string]bool{`"conflict": 1`: true, `"conflict": 1, "orphan": 1`: false} {
+		verdict := `{"verdict": "divergent", "promise": "ordered-lag", "holds": "violated", "levels": {"ordered-lag": "violated"}, "anomaly_counts": {` + kinds + `}}`
+		if err := os.WriteFile(filepath.Join(dir, "verdict.json"), []byte(verdict), 0o666); err != nil {
+			t.Fatal(err)
+		}
+		if shown, _, err := b.judge(dir); shown != want || err != nil {
+			t.Errorf("%s: got %v, %v", kinds, shown, err)
+		}
+	}
+}
+
+func TestOnlyBrokenPromisesShowASymptom(t *testing.T) {
+	const (
+		held  = `{"verdict": "linearizable", "promise": "ordered-lag", "holds": "holds", "levels": {"ordered-lag": "holds"}}`
+		stale = `{"verdict": "ordered-lag", "promise": "linearizable", "holds": "violated", "levels": {"linearizable": "violated"}, "anomaly_counts": {"stale": 1}}`
+		fork  = `{"verdict": "divergent", "promise": "ordered-lag", "holds": "violated", "levels": {"ordered-lag": "violated"}, "anomaly_counts": {"fork": 1}}`
+		free  = `{"verdict": "divergent", "promise": "none", "holds": "holds", "levels": {"none": "holds"}, "anomaly_counts": {"fork": 1}}`
+	)
+	b, dir := bug{system: "zookeeper", symptom: anomaly("fork")}, t.TempDir()
+	for _, c := range []struct {
+		get, sync        string
+		shown, onlyKnown bool
+	}{
+		{held, stale, false, true}, {fork, stale, true, false}, {stale, held, false, false},
+	} {
+		verdict := fmt.Sprintf(`{"paths": {"get": %s, "sync": %s, "watch": %s}}`, c.get, c.sync, free)
+		if err := os.WriteFile(filepath.Join(dir, "verdict.json"), []byte(verdict), 0o666); err != nil {
+			t.Fatal(err)
+		}
+		if shown, onlyKnown, err := b.judge(dir); shown != c.shown || onlyKnown != c.onlyKnown || err != nil {
+			t.Errorf("got %v, %v, %v for %s", shown, onlyKnown, err, verdict)
+		}
+	}
+}
+
+func TestEveryHuntIsCounted(t *testing.T) {
+	all := results{}
+	for _, seen := range []bool{true, false, false} {
+		all.add(result{Attempt: "a hunt", Trials: 7, Seen: seen})
+	}
+	if got, want := huntCell(all["a hunt"]), "missed, in 7 trials; seen in 1 of 2 earlier hunts"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

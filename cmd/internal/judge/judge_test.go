@@ -1,0 +1,168 @@
+package judge
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"testing/fstest"
+	"time"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/policy"
+	"github.com/stalemate-io/stalemate/runs"
+)
+
+var readPaths = []string{"a", "b"}
+
+// randomHistory returns the JSONL of some writes, and of reads that may return any value so far.
+func randomHistory(r *rand.Rand) string {
+	var text strings.Builder
+	position := 0
+	operation := func(f, path string, value int) {
+		process := r.IntN(3)
+		for _, kind := range []string{"invoke", "ok"} {
+			fmt.Fprintf(&text, `{"index":%d,"time":%d,"process":%d,"type":%q,"f":%q,"path":%q,"value":%d}`+"\n", position, position*1e6, process, kind, f, path, value)
+			position++
+		}
+	}
+	for written := range 1 + r.IntN(4) {
+		operation("write", "", written)
+		for range 1 + r.IntN(2) {
+			operation("read", readPaths[r.IntN(len(readPaths))], max(0, written-r.IntN(5)/3))
+		}
+	}
+	return text.String()
+}
+
+// randomPolicy returns no policy, or one with random levels, limits and allowances.
+func randomPolicy(r *rand.Rand) *policy.Policy {
+	if r.IntN(8) == 0 {
+		return nil
+	}
+	levels := slices.DeleteFunc(checker.Levels(), func(l checker.Level) bool { return checker.Register.Ask(l) != nil })
+	required := map[string]policy.Requirement{}
+	for _, path := range append([]string{policy.Every, checker.Together}, readPaths...) {
+		if r.IntN(2) == 0 {
+			required[path] = policy.Requirement{Level: levels[r.IntN(len(levels))], MaxStaleness: time.Duration(r.IntN(2)) * time.Hour, Line: 1}
+		}
+	}
+	p := &policy.Policy{Name: policy.File, Require: map[string]map[string]policy.Requirement{policy.Every: required}}
+	percent := []int{0, 80, 100}[r.IntN(3)]
+	for _, kind := range checker.Kinds() {
+		if r.IntN(100) < percent {
+			p.Allow = append(p.Allow, policy.Allowance{Kind: kind, System: policy.Every, Path: policy.Every, Expires: time.Now()})
+		}
+	}
+	return p
+}
+
+func runFiles(history string, outcome runs.Outcome) fstest.MapFS {
+	info := fmt.Sprintf(`{"version": %d, "name": "a", "system": "a", "model": "register", "outcome": %q, "settings": {"time": "1m"}}`, runs.Version, outcome)
+	return fstest.MapFS{runs.InfoFile: {Data: []byte(info)}, runs.HistoryFile: {Data: []byte(history)}}
+}
+
+func readRun(t *testing.T, files fstest.MapFS) Subject {
+	t.Helper()
+	s, err := ReadRun("a", files)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+// storeVerdict adds the verdict on a run to its files.
+func storeVerdict(t *testing.T, files fstest.MapFS) fstest.MapFS {
+	t.Helper()
+	text, err := experiment.VerdictJSON(Judge(t.Context(), readRun(t, files), Options{}).Verdict)
+	if err != nil {
+		t.Fatal(err)
+	}
+	files[runs.VerdictFile] = &fstest.MapFile{Data: text}
+	return files
+}
+
+func TestNoPolicyPassesASubjectInDoubt(t *testing.T) {
+	unread := checker.Note{Code: checker.CodeFilesUnread, Text: "a file was not read"}
+	counts := map[checker.Answer]int{}
+	for seed := range uint64(scale.Count(t, 2000)) {
+		r := rand.New(rand.NewPCG(seed, 0))
+		text := randomHistory(r)
+		o := Options{Policy: randomPolicy(r)}
+		h, err := histories.ReadHistory(strings.NewReader(text), histories.ReadOptions{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		sound := Judge(t.Context(), Subject{History: h}, o)
+		counts[sound.Answer()]++
+		besideUnread := readRun(t, storeVerdict(t, runFiles(text, runs.Finished)))
+		besideUnread.AddDoubt(unread)
+		results := map[string]Result{
+			"a history beside an unread file":    Judge(t.Context(), Subject{History: h, Doubts: []checker.Note{unread}}, o),
+			"a stored run beside an unread file": Stored(t.Context(), besideUnread, o),
+			"a part of a history that is unread": Judge(t.Context(), Subject{History: h}, o).AsPartOf(t.Context(), Failed("all", ErrInterrupted), true),
+		}
+		for _, outcome := range []runs.Outcome{runs.Broken, runs.Interrupted, runs.Running} {
+			files := runFiles(text, outcome)
+			results["a run that is "+string(outcome)] = Judge(t.Context(), readRun(t, files), o)
+			results["a stored run that is "+string(outcome)] = Stored(t.Context(), readRun(t, storeVerdict(t, files)), o)
+		}
+		for name, result := range results {
+			if result.Err != nil {
+				t.Fatalf("seed %d, %s: %v", seed, name, result.Err)
+			}
+			if result.Answer() == checker.Holds || result.Shown.Answer() != result.Answer() {
+				t.Fatalf("seed %d, %s: the answer is %s, and is shown as %s", seed, name, result.Answer(), result.Shown.Answer())
+			}
+			if sound.Answer() == checker.Holds && result.Answer() == checker.Violated {
+				t.Fatalf("seed %d, %s: a doubt has become a violation", seed, name)
+			}
+		}
+	}
+	if least := scale.Floor(t, 200); counts[checker.Holds] < least || counts[checker.Violated] < least {
+		t.Errorf("without doubts, the answers are too uniform: %v", counts)
+	}
+}
+
+func TestAStoredVerdictCountsUnlessItIsOutOfDate(t *testing.T) {
+	text := randomHistory(rand.New(rand.NewPCG(1, 1)))
+	const stored = `{"format": 1, "reason": "as stored", "promise": "none", "holds": "holds", "levels": {"none": "holds"}}`
+	for outcome, counts := range map[runs.Outcome]bool{runs.Finished: true, runs.Interrupted: false, runs.Running: false} {
+		files := runFiles(text, outcome)
+		files[runs.VerdictFile] = &fstest.MapFile{Data: []byte(stored)}
+		r := Stored(t.Context(), readRun(t, files), Options{})
+		if r.Err != nil || (r.Verdict.Reason == "as stored") != counts {
+			t.Errorf("%s: %+v, %v", outcome, r.Verdict, r.Err)
+		}
+	}
+}
+
+func TestGroups(t *testing.T) {
+	for _, c := range []struct {
+		files string // the clients of each
+		want  []Group
+	}{
+		{"a b,c d", []Group{{[]int{0, 1, 2}, true}}},
+		{"a b a b", []Group{{[]int{0, 1}, true}, {[]int{2, 3}, true}}},
+		{"0,1 0,1", []Group{{[]int{0}, true}, {[]int{1}, true}}},
+		{"0 0 0", []Group{{[]int{0, 1, 2}, false}}},
+		{", a b", []Group{{[]int{1, 2}, true}}},
+	} {
+		var files []Clients
+		for file := range strings.FieldsSeq(c.files) {
+			clients := Clients{}
+			for client := range strings.FieldsFuncSeq(file, func(r rune) bool { return r == ',' }) {
+				clients[client] = true
+			}
+			files = append(files, clients)
+		}
+		if got := Groups(files); !reflect.DeepEqual(got, c.want) {
+			t.Errorf("%s: got %v, want %v", c.files, got, c.want)
+		}
+	}
+}
