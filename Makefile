@@ -88,7 +88,7 @@ live:
 
 .PHONY: computed
 computed:
-	$(GOTEST) -parallel 8 -timeout 20m $(COMPUTED)
+	$(GOTEST) -p 3 -parallel 8 -timeout 20m $(COMPUTED)
 
 .PHONY: simulated
 simulated:

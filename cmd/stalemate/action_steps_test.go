@@ -166,6 +166,7 @@ func (r *runner) run(a *action) (outputs map[string]string, summary string) {
 // TestTheStepsOfTheAction runs the action as a job would, with a binary built by
 // its own step.
 func TestTheStepsOfTheAction(t *testing.T) {
+	scale.Long(t)
 	t.Parallel()
 	if _, err := exec.LookPath("bash"); err != nil {
 		t.Skip("the runner's shell is missing: ", err)

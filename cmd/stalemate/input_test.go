@@ -21,6 +21,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
 // registerHistory is a history of one register of which every write is read at
@@ -165,6 +166,9 @@ func TestAHistoryGetsOneVerdictHoweverItComes(t *testing.T) {
 		"a small linearizable one": {registerHistory(2, 0), false, exitHolds},
 	} {
 		t.Run(name, func(t *testing.T) {
+			if !history.large || history.code == exitHolds {
+				scale.Long(t)
+			}
 			t.Parallel()
 			text := asJSONL(t, history.events)
 			if (len(text) > 2<<16) != history.large {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/testing/owntest"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/runs"
 )
 
@@ -29,7 +30,7 @@ time: 12s
 
 func TestAFileIsRunAndJudged(t *testing.T) {
 	t.Parallel()
-	for _, test := range []struct {
+	for i, test := range []struct {
 		rule         string
 		old, changed string
 		flags        []string
@@ -44,6 +45,9 @@ func TestAFileIsRunAndJudged(t *testing.T) {
 		{"other text on the client's output is left alone", "client well", "client noisy", []string{"--faults=none", "--rate=200", "--time=2s"}, exitHolds, "keeps its promise"},
 	} {
 		t.Run(test.rule, func(t *testing.T) {
+			if i >= 2 { // after one pass and one violation
+				scale.Long(t)
+			}
 			t.Parallel()
 			c := program(t, append([]string{"run", "store.yaml", "--seed=1", "--rate=1000"}, test.flags...)...)
 			write(t, c.Dir, "store.yaml", strings.Replace(storeFile, test.old, test.changed, 1))
@@ -97,6 +101,9 @@ func TestEveryWorkloadFindsItsBug(t *testing.T) {
 		}
 		for bug, kind := range bugs {
 			t.Run(workload+" with the bug "+bug, func(t *testing.T) {
+				if workload != "cas" && bug != "list-append" && bug != "loses" {
+					scale.Long(t)
+				}
 				t.Parallel()
 				c := program(t, "run", "objects.yaml", "--seed=1", "--workload", workload)
 				c.Env = append(os.Environ(), "BUG="+bug, "WORKLOAD="+workload)

@@ -116,6 +116,7 @@ func TestAScheduleThatWasNotCarriedOutIsNoPass(t *testing.T) {
 }
 
 func TestRealMembersChange(t *testing.T) {
+	scale.Long(t)
 	t.Parallel()
 	for system, flags := range map[string]string{
 		"etcd":      "--set=snapshot-count=10 --read=linearizable --election-timeout=500ms",

@@ -129,6 +129,7 @@ func (c *command) servers(t *testing.T) []string {
 }
 
 func TestAnInterruptLeavesNoServerBehind(t *testing.T) {
+	scale.Long(t)
 	needZooKeeper(t)
 	tests := []struct {
 		moment, line string

@@ -88,6 +88,7 @@ func TestAHealthyPrimaryAndItsStandbyContradictEachOther(t *testing.T) {
 }
 
 func TestAFailoverLosesWhatOnlyTheOldPrimaryHas(t *testing.T) {
+	scale.Long(t)
 	need(t)
 	failOver(t, systems.Processes, "failover-kill")
 }

@@ -156,7 +156,11 @@ func closeGaps(faults []Fault, gap time.Duration) (closed []Fault) {
 }
 
 func setting(x *experiment.Experiment, name string) (systems.Setting, bool) {
-	for _, s := range x.Settings() {
+	return settingAmong(x.Settings(), name)
+}
+
+func settingAmong(all []systems.Setting, name string) (systems.Setting, bool) {
+	for _, s := range all {
 		if s.Name == name {
 			return s, true
 		}
@@ -172,8 +176,9 @@ func (h *Hunt) experiment(flags []Flag) (experiment.Experiment, error) {
 	}
 	x.Faults = "none"
 	x.Schedule = ""
+	settings := x.Settings() // once, as the command line does
 	for _, f := range slices.Concat(flags, h.Flags) {
-		if s, ok := setting(&x, f.Name); ok { // New has applied the others
+		if s, ok := settingAmong(settings, f.Name); ok { // New has applied the others
 			if err := s.Set(f.Value); err != nil {
 				return x, fmt.Errorf("%v: %w", f, err)
 			}
