@@ -21,12 +21,19 @@ const (
 	misused   = 254
 )
 
-// expectStaleLeader expects stale reads at a leader that was cut off, and none on a linearizable path.
+// expectStaleLeader expects stale reads at a leader that was cut off, and none on a linearizable path. It may
+// have stepped down by then, if the election was slow.
 func (l lab) expectStaleLeader(linearizable string) {
 	l.Helper()
 	v := l.verdict()
-	if !slices.ContainsFunc(v.Episodes, func(e checker.Episode) bool { return e.DeposedLeader && e.StaleReads > 0 }) {
-		l.Errorf("no deposed leader served stale reads: %+v", v.Episodes)
+	var cutOff []string
+	for _, f := range v.Tested.Faults {
+		if f.AimedAtLeader && f.TookEffect {
+			cutOff = append(cutOff, f.Targets...)
+		}
+	}
+	if !slices.ContainsFunc(v.Episodes, func(e checker.Episode) bool { return slices.Contains(cutOff, e.Node) && e.StaleReads >= 10 }) {
+		l.Errorf("no cut-off leader served stale reads: %+v", v.Episodes)
 	}
 	if path := v.Paths[linearizable]; path.Verdict != checker.ClassLinearizable || path.Reads == 0 {
 		l.Errorf("the path %s is %s, after %d reads", linearizable, path.Verdict, path.Reads)
@@ -37,7 +44,7 @@ func TestACutOffLeaderOfEtcdServesStaleReads(t *testing.T) {
 	l := newLab(t, "testdata/plain.yaml")
 	t.Log(l.start("run etcd --pods statefulset/e --read all --faults isolate-leader --time 20s --yes").ends(passed, "namespace "+l.namespace, "pods e-0, e-1, e-2"))
 	l.expectStaleLeader("linearizable")
-	l.start("check store/latest --verbose").ends(passed, "became leader") // from the log of a pod
+	l.start("logs store/latest").ends(passed, "became leader") // from the log of a pod
 	if !l.isClean() {
 		t.Error("keys or helpers are left")
 	}
