@@ -17,7 +17,7 @@ const outageTick = int64(1e8)
 
 // tried is an operation of a random history. until is -1 if it has no completion.
 type tried struct {
-	f           string
+	f, node     string
 	call, until int
 	outcome     histories.Type
 }
@@ -27,6 +27,7 @@ func randomTries(r *rand.Rand) (all []tried, events []histories.Event) {
 	var open []int
 	now := 0
 	failing := r.Float64()
+	nodes := [][]string{{""}, {"a", "b"}, {"a", "b", "c", ""}}[r.IntN(3)]
 	for range 4 + r.IntN(40) {
 		now += 1 + r.IntN([]int{2, 8, 8, 70}[r.IntN(4)])
 		e := histories.Event{Time: int64(now) * outageTick, Type: histories.Invoke}
@@ -43,10 +44,12 @@ func randomTries(r *rand.Rand) (all []tried, events []histories.Event) {
 			all[n].outcome = e.Type
 		} else {
 			all = append(all, tried{f: []string{"write", "write", "write", "cas", "read"}[r.IntN(5)], call: now, until: -1})
+			all[n].node = nodes[r.IntN(len(nodes))]
 			open = append(open, n)
 		}
 		e.Process.Client = n
 		e.F = all[n].f
+		e.Node = all[n].node
 		e.Value = histories.Int(1)
 		if e.F == "cas" {
 			e.Value = histories.List(e.Value, e.Value)
@@ -56,8 +59,21 @@ func randomTries(r *rand.Rand) (all []tried, events []histories.Event) {
 	return all, events
 }
 
+// slowStop returns the tick from which attempts cease to count, since clients stopped while a node served.
+func slowStop(all []tried) int {
+	stop := math.MaxInt
+	for i, x := range all {
+		lastCall := all[len(all)-1].call
+		askedAgain := slices.ContainsFunc(all[i+1:], func(y tried) bool { return y.node == x.node || y.node == "" })
+		if x.outcome == histories.OK && x.node != "" && !askedAgain && x.call > lastCall-10 && x.until < lastCall+10 {
+			stop = max(lastCall, x.until)
+		}
+	}
+	return stop
+}
+
 // slowSilences applies the definition to every tick, and returns the first and last of each silence.
-func slowSilences(all []tried, service Service, pause int, declined bool) (found [][2]int) {
+func slowSilences(all []tried, service Service, pause int, possible bool) (found [][2]int) {
 	end := 0
 	for _, x := range all {
 		end = max(end, x.call)
@@ -65,9 +81,12 @@ func slowSilences(all []tried, service Service, pause int, declined bool) (found
 			end = max(end, x.until)
 		}
 	}
-	all = slices.DeleteFunc(slices.Clone(all), func(x tried) bool {
-		return (x.f == "read") != (service == Reads) || (x.f == "cas" && x.outcome == histories.Fail && !declined)
-	})
+	all = slices.DeleteFunc(slices.Clone(all), func(x tried) bool { return (x.f == "read") != (service == Reads) })
+	stop := math.MaxInt
+	if !possible {
+		stop = slowStop(all)
+		all = slices.DeleteFunc(all, func(x tried) bool { return x.f == "cas" && x.outcome == histories.Fail })
+	}
 	last := end
 	counts := make([]int, len(all)) // until when
 	for i, x := range all {
@@ -80,6 +99,7 @@ func slowSilences(all []tried, service Service, pause int, declined bool) (found
 				counts[i] = min(counts[i], later.until)
 			}
 		}
+		counts[i] = min(counts[i], stop)
 		last = max(last, counts[i])
 	}
 	succeeds := func(at int) bool {

@@ -27,10 +27,17 @@ import (
 //	2 s  write 2  fail  the silence has lasted 2 s
 //	4 s  write 3  ok    and no longer
 //
-// A failure that can be the right answer, like that of a compare-and-set, is no attempt.
+// A failure that can be the right answer, like that of a compare-and-set, is no attempt. Nor is a change
+// of leader that the system made, since no client waited for it.
 //
-// The last two rules can hide an outage. So a second measurement, which allows any pause and takes
-// every failure, says how long a silence may have been.
+// When clients stop, no later success can overtake the attempts that still wait. These cease to count
+// if another node has just served, since nothing shows that it would not have served again:
+//
+//	8.8 s  read at n2  ok
+//	8.9 s  read at n1  ok after 5 s; it is the last read, and n2 was not asked any more
+//
+// The last rules can hide an outage. So a second measurement, which does without them, says
+// how long a silence may have been.
 
 // retryPause is the longest time for which clients that failed may rest, and still count as trying.
 const retryPause = int64(5 * time.Second)
@@ -45,6 +52,9 @@ type attempts struct {
 	roles *roles
 	// mayDecline tells the functions that fail in a healthy system.
 	mayDecline [math.MaxUint8 + 1]bool
+	// hasSystemWrites is true if an acknowledged write without a node is a change of leader that the
+	// system made. Its call is only the earliest time at which it may have happened.
+	hasSystemWrites bool
 	// end is when clients stopped, not counting the final reads.
 	end int64
 	// overtaken is, for each operation, when it or a later one of its service first succeeded.
@@ -53,10 +63,10 @@ type attempts struct {
 
 // newAttempts returns the attempts of a history, and whether all of them have times.
 func newAttempts(h *histories.History, m Model) (_ *attempts, timed bool) {
-	a := &attempts{h: h, ops: h.Operations, roles: m.rolesIn(h)}
+	a := &attempts{h: h, ops: h.Operations, roles: m.rolesIn(h), hasSystemWrites: m.d != nil && m.d.leaders}
 	for f, name := range h.Functions {
 		// A request for another leader is recorded as failed, even if it is granted.
-		movesLeader := m.d != nil && m.d.leaders && a.roles.byFunction[f].writes
+		movesLeader := a.hasSystemWrites && a.roles.byFunction[f].writes
 		a.mayDecline[f] = movesLeader || functions.Named(name).MayDecline()
 	}
 	if len(a.ops) == 0 || a.ops[0].Call == histories.UnknownTime {
@@ -91,8 +101,11 @@ func (a *attempts) lookAhead() (timed, sorted bool) {
 		if op.Return != histories.OpenTime {
 			last = max(last, op.Return)
 		}
-		if op.Invoked <= final {
-			a.end = max(a.end, last)
+		if op.Invoked <= final && !a.isSystemWrite(op) {
+			a.end = max(a.end, op.Call)
+			if op.Completed <= final { // a run adds later ones for the moves that never took effect
+				a.end = max(a.end, last)
+			}
 		}
 		if !acknowledged(op) {
 			last = histories.OpenTime
@@ -106,6 +119,36 @@ func (a *attempts) lookAhead() (timed, sorted bool) {
 		}
 	}
 	return true, sorted
+}
+
+func (a *attempts) isSystemWrite(op *histories.Operation) bool {
+	return a.hasSystemWrites && op.Node == 0 && a.roles.writes(op) && acknowledged(op)
+}
+
+// stoppedWhileServed looks for a node that served when clients stopped: its last attempt succeeded, within
+// shortestOutage of the last call before the final reads. It returns the later of that call and that
+// success, or OpenTime if there is no such node.
+func (a *attempts) stoppedWhileServed(service Service) int64 {
+	final := finalReads(a.h)
+	lastCall := histories.OpenTime
+	askedLater := map[int16]bool{}
+	for i := len(a.ops) - 1; i >= 0; i-- {
+		op := &a.ops[i]
+		if op.Invoked > final || !a.asks(service, op) || a.isSystemWrite(op) {
+			continue
+		}
+		if lastCall == histories.OpenTime {
+			lastCall = op.Call
+		}
+		if op.Node == 0 || lastCall-op.Call >= shortestOutage { // without a name, it may be any node
+			break
+		}
+		if !askedLater[op.Node] && acknowledged(op) && op.Return-lastCall < shortestOutage {
+			return max(lastCall, op.Return)
+		}
+		askedLater[op.Node] = true
+	}
+	return histories.OpenTime
 }
 
 func (a *attempts) asks(service Service, op *histories.Operation) bool {
@@ -135,11 +178,14 @@ type meter struct {
 	shown, possible chain
 	// due has the times at which the attempts so far will succeed.
 	due timeHeap
+	// stopped is the result of stoppedWhileServed.
+	stopped int64
 }
 
-func newMeter(service Service) *meter {
+func (a *attempts) newMeter(service Service) *meter {
 	return &meter{
 		service:  service,
+		stopped:  a.stoppedWhileServed(service),
 		shown:    chain{pause: retryPause, listed: shortestOutage},
 		possible: chain{pause: math.MaxInt64, listed: math.MaxInt64},
 	}
@@ -156,8 +202,8 @@ func (m *meter) advance(now int64) {
 
 // measure returns the finished meters of the writes and of the reads.
 func (a *attempts) measure() []*meter {
-	writes := newMeter(Writes)
-	reads := newMeter(Reads)
+	writes := a.newMeter(Writes)
+	reads := a.newMeter(Reads)
 	for i := range a.ops {
 		op := &a.ops[i]
 		m := reads
@@ -174,7 +220,11 @@ func (a *attempts) measure() []*meter {
 		}
 		until = min(until, a.overtaken[i])
 		m.possible.try(op.Call, until, ok)
-		if op.Outcome != histories.Failed || !a.mayDecline[op.F] {
+		if op.Call <= m.stopped {
+			until = min(until, m.stopped)
+		}
+		declined := op.Outcome == histories.Failed && a.mayDecline[op.F]
+		if !declined && !a.isSystemWrite(op) {
 			m.shown.try(op.Call, until, ok)
 		}
 	}
@@ -205,104 +255,4 @@ func (a *attempts) failedThroughout(service Service, s silence, f *impact) bool 
 		}
 	}
 	return true
-}
-
-// chain joins attempts to silences. It is told of attempts and successes in the order of time.
-type chain struct {
-	// pause is the longest one that a silence goes on over, and listed the shortest silence in found.
-	pause, listed int64
-	found         []silence
-	longest       int64
-
-	open    bool
-	current silence
-	// failing is set if an attempt of the open silence does not succeed. failingUntil is the last end
-	// of such attempts.
-	failing      bool
-	failingUntil int64
-}
-
-// try adds an attempt. ok says whether it will succeed.
-func (c *chain) try(from, until int64, ok bool) {
-	if pause := from - c.current.to; c.open && pause > 0 {
-		allowed := c.pause
-		if ok {
-			allowed = min(allowed, until-from)
-		}
-		if !c.failing || pause > allowed {
-			c.finish()
-		}
-	}
-	if !c.open {
-		c.open = true
-		c.current = silence{from: from, to: until}
-		c.failing = false
-	}
-	c.current.to = max(c.current.to, until)
-	if !ok {
-		c.failing = true
-		c.failingUntil = max(c.failingUntil, until)
-	}
-}
-
-// succeed ends the open silence. Attempts that still wait begin the next one.
-func (c *chain) succeed(at int64) {
-	if !c.open {
-		return
-	}
-	until := c.current.to
-	c.current.to = min(until, at)
-	c.finish()
-	if until > at {
-		c.open = true
-		c.current = silence{from: at, to: until}
-		c.failing = c.failingUntil > at
-	}
-}
-
-func (c *chain) finish() {
-	if !c.open {
-		return
-	}
-	c.open = false
-	length := c.current.to - c.current.from
-	c.longest = max(c.longest, length)
-	if length >= c.listed {
-		c.found = append(c.found, c.current)
-	}
-}
-
-// timeHeap is a heap with the earliest time first. Package heap would allocate for each of them.
-type timeHeap []int64
-
-func (h *timeHeap) push(t int64) {
-	all := append(*h, t)
-	i := len(all) - 1
-	for i > 0 && all[(i-1)/2] > t {
-		all[i] = all[(i-1)/2]
-		i = (i - 1) / 2
-	}
-	all[i] = t
-	*h = all
-}
-
-func (h *timeHeap) pop() int64 {
-	all := *h
-	first := all[0]
-	n := len(all) - 1
-	last := all[n]
-	i := 0
-	for child := 1; child < n; child = 2*i + 1 {
-		if child+1 < n && all[child+1] < all[child] {
-			child++
-		}
-		if all[child] >= last {
-			break
-		}
-		all[i] = all[child]
-		i = child
-	}
-	all[i] = last
-	*h = all[:n]
-	return first
 }

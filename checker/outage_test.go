@@ -92,6 +92,35 @@ func TestAWriteOfUnknownOutcomeEndsNoOutage(t *testing.T) {
 	}
 }
 
+func TestAnOutageNeedsClientsThatTry(t *testing.T) {
+	// An event is its time in milliseconds, its client, type, function and node.
+	const served = "0 0 invoke write n1; 1 0 ok write n1; 100 2 invoke read n2; 110 2 ok read n2; "
+	for name, test := range map[string]struct {
+		events string
+		model  Model
+		want   Answer // for a limit of a second
+	}{
+		"one node is slow":          {served + "200 1 invoke read n1; 5000 1 ok read n1", Register, Undecided},
+		"both nodes are slow":       {served + "150 2 invoke read n2; 200 1 invoke read n1; 5000 1 ok read n1", Register, Violated},
+		"n2 served long ago":        {served + "2000 1 invoke read n1; 5000 1 ok read n1", Register, Violated},
+		"a client writes on":        {served + "200 2 invoke read n2; 5000 3 invoke write n1; 5001 3 ok write n1", Leadership, Violated},
+		"a move fails last":         {served + "150 3 invoke write n1; 200 2 invoke read n2; 4000 \"nemesis\" info final-reads; 5000 3 fail write n1", Leadership, Undecided},
+		"a change is seen late":     {served + "200 3 invoke write; 5000 3 ok write", Leadership, Undecided},
+		"only the system writes on": {served + "200 2 invoke read n2; 5000 3 invoke write; 5001 3 ok write", Leadership, Holds},
+	} {
+		var text strings.Builder
+		for event := range strings.SplitSeq(test.events, "; ") {
+			w := append(strings.Fields(event), "")
+			at, _ := time.ParseDuration(w[0] + "ms")
+			fmt.Fprintf(&text, `{"time":%d,"process":%s,"type":%q,"f":%q,"node":%q,"value":1}`+"\n", at, w[1], w[2], w[3], w[4])
+		}
+		v := checkJSONL(t, text.String(), nil, Options{Model: test.model})
+		if got := v.LimitOutages(time.Second); got.Kept != test.want || (len(v.Outages) > 0) != (test.want == Violated) {
+			t.Errorf("%s: %+v, with the outages %+v", name, got, v.Outages)
+		}
+	}
+}
+
 func TestALimitOnOutagesHoldsOnlyIfThatIsShown(t *testing.T) {
 	untimed := withOutage(t, "ok")
 	untimed.Operations[3].Call = histories.UnknownTime
