@@ -19,7 +19,7 @@ const brokenPathReads = 10
 //	read on get     ok, 1
 //	read on quorum  fail
 //
-// If the options ask a level of the path and the path is broken, that is a doubt.
+// If the options ask a level or a limit on staleness of the path, and the path is broken, that is a doubt.
 func (v *Verdict) reviewSilentPaths(h *histories.History, o Options, m Model) {
 	for path, failed := range readsOfSilentPaths(h, m) {
 		name := h.Paths[path]
@@ -27,10 +27,15 @@ func (v *Verdict) reviewSilentPaths(h *histories.History, o Options, m Model) {
 			continue
 		}
 		text := fmt.Sprintf("path %s was not tested, since no read on it succeeded (%d tried)", name, failed)
-		if promise := cmp.Or(o.Promises[name], o.Promise); promise == "" || promise == None || failed < brokenPathReads {
-			v.Warn(CodePathUntested, text)
-		} else {
+		broken := failed >= brokenPathReads
+		if broken {
+			v.SilentPaths = append(v.SilentPaths, name)
+		}
+		asked := cmp.Or(o.Promises[name], o.Promise, None) != None || o.MaxStaleness > 0
+		if broken && asked {
 			v.Doubt(CodePromiseUntested, text)
+		} else {
+			v.Warn(CodePathUntested, text)
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
 )
@@ -21,12 +22,14 @@ func TestAPathThatNeverAnsweredKeepsNoPromise(t *testing.T) {
 			outcomes string // of the reads on the path quorum
 			promise  Level
 			ofAll    Level
+			limit    time.Duration
 			only     []string
 			want     Answer
 			code     Code
 		}{
 			{outcomes: nine + "info", promise: Linearizable, want: Undecided, code: CodePromiseUntested},
 			{outcomes: nine + "info", ofAll: Linearizable, want: Undecided, code: CodePromiseUntested},
+			{outcomes: nine + "info", limit: time.Second, want: Undecided, code: CodePromiseUntested},
 			{outcomes: nine, promise: Linearizable, want: Holds, code: CodePathUntested},
 			{outcomes: nine + "info", promise: None, want: Holds, code: CodePathUntested},
 			{outcomes: nine + "fail", want: Holds, code: CodePathUntested},
@@ -34,6 +37,9 @@ func TestAPathThatNeverAnsweredKeepsNoPromise(t *testing.T) {
 			{outcomes: "", promise: Linearizable, want: Holds},
 			{outcomes: "fail", promise: Linearizable, only: []string{"get"}, want: Holds},
 		} {
+			if test.limit > 0 && model != "register" { // the others have no staleness
+				continue
+			}
 			var text strings.Builder
 			add := func(call, outcome, answer string) {
 				fmt.Fprintf(&text, "{\"process\":0,\"type\":\"invoke\",%s}\n{\"process\":0,\"type\":%q,%s}\n", call, outcome, answer)
@@ -51,7 +57,7 @@ func TestAPathThatNeverAnsweredKeepsNoPromise(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			o := Options{Paths: test.only, Promise: test.ofAll}
+			o := Options{MaxStaleness: test.limit, Paths: test.only, Promise: test.ofAll}
 			if test.promise != "" {
 				o.Promises = map[string]Level{"quorum": test.promise}
 			}

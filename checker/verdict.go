@@ -126,6 +126,8 @@ type Verdict struct {
 	// ReadPaths names the paths whose reads this verdict judges as one history, unless that is
 	// the one path under which it stands in Paths, or the reads have no paths.
 	ReadPaths []string `json:"read_paths,omitempty"`
+	// SilentPaths names the paths on which none of ten or more reads succeeded. They have no verdict.
+	SilentPaths []string `json:"silent_paths,omitempty"`
 	// Within compares the paths of each node that answered over several.
 	Within []Within `json:"within,omitempty"`
 	// Holds is a copy of Kept.

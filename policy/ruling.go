@@ -50,6 +50,8 @@ type Finding struct {
 	Verdict *checker.Verdict `json:"-"`
 	// Outage is set if the requirement is a limit on outages.
 	Outage *checker.OutageLimit `json:"-"`
+
+	silent bool // no read on the path succeeded
 }
 
 // Counts is the answer with excuses taken into account.
@@ -136,6 +138,13 @@ func (r *Ruling) Applied(v *checker.Verdict) *checker.Verdict {
 	for _, p := range paths {
 		p.Holds = p.Kept
 	}
+	if f := r.silence(); f != nil { // its path has no verdict to take the reason from
+		whole.Reason = f.Why
+		whole.Doubts = []checker.Note{{Code: checker.CodePromiseUntested, Text: f.Why}}
+		if whole.Verdict != checker.ClassDivergent { // a divergence stays proven
+			whole.Verdict = checker.ClassUndecided
+		}
+	}
 	whole.Holds = whole.Kept
 	return &whole
 }
@@ -163,6 +172,7 @@ func (p *Policy) JudgeWith(v *checker.Verdict, system string, now time.Time, rec
 	if v.Unfinished != nil {
 		j.ruling.Findings = append(j.ruling.Findings, Finding{Asked: "a complete run", From: "promise", Answer: checker.Undecided, Why: v.Unfinished.String(), Verdict: v})
 	}
+	j.silentPaths(v)
 	j.outages(v)
 	if p == nil {
 		j.ruling.Answer = v.Answer()
@@ -185,7 +195,7 @@ func (r *Ruling) settle() {
 // missing reports requirements for read paths that the history does not have, and for a system
 // whose name is nearly that of the history's.
 func (j *judge) missing(v *checker.Verdict) {
-	have := slices.Concat(paths(v), pathsIn(j.judged), []string{Every, checker.Together})
+	have := slices.Concat(paths(v), pathsIn(j.judged), v.SilentPaths, []string{Every, checker.Together})
 	for _, system := range slices.Compact([]string{j.system, Every}) {
 		for _, path := range slices.Sorted(maps.Keys(j.policy.Require[system])) {
 			if !slices.Contains(have, path) {

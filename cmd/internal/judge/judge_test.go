@@ -129,6 +129,40 @@ func TestNoPolicyPassesASubjectInDoubt(t *testing.T) {
 	}
 }
 
+func TestNoPolicyPassesARequiredPathThatNeverAnswered(t *testing.T) {
+	withheld := 0
+	for seed := range uint64(scale.Count(t, 2000)) {
+		r := rand.New(rand.NewPCG(seed, 2))
+		text := randomHistory(r)
+		o := Options{Policy: randomPolicy(r)}
+		want := Judge(t.Context(), readRun(t, runFiles(text, runs.Finished)), o).Ruling.Answer
+		if o.Policy != nil && want == checker.Holds {
+			for _, path := range []string{policy.Every, checker.Together} {
+				if required, ok := o.Policy.Require[policy.Every][path]; ok && (required.Level != checker.None || required.MaxStaleness > 0) {
+					want = checker.Undecided
+					withheld++
+				}
+			}
+		}
+		first := strings.Count(text, "\n")
+		for n := first; n < first+20; n++ {
+			text += fmt.Sprintf(`{"index":%d,"time":%d,"process":9,"type":%q,"f":"read","path":"silent"}`+"\n", n, n*1e6, []string{"invoke", "fail"}[n%2])
+		}
+		s := readRun(t, storeVerdict(t, runFiles(text, runs.Finished)))
+		for name, result := range map[string]Result{
+			"a history":    Judge(t.Context(), Subject{History: s.History}, o),
+			"a stored run": Stored(t.Context(), s, o),
+		} {
+			if result.Answer() != want || result.Shown.Answer() != want {
+				t.Fatalf("seed %d, %s: got %s, want %s: %+v", seed, name, result.Answer(), want, result.Ruling)
+			}
+		}
+	}
+	if withheld < scale.Floor(t, 200) {
+		t.Errorf("only %d requirements stood in the way of a pass", withheld)
+	}
+}
+
 func TestAStoredVerdictCountsUnlessItIsOutOfDate(t *testing.T) {
 	text := randomHistory(rand.New(rand.NewPCG(1, 1)))
 	const stored = `{"format": 1, "reason": "as stored", "promise": "none", "holds": "holds", "levels": {"none": "holds"}}`
