@@ -3,7 +3,6 @@ package main
 import (
 	"errors"
 	"fmt"
-	"runtime/debug"
 	"strings"
 	"time"
 
@@ -140,7 +139,7 @@ func (f *checkFlags) check(c *cobra.Command, args []string) error {
 	}
 	// Histories are large, are needed until the end and have few pointers: collecting
 	// garbage at twice their size would only cost memory.
-	defer debug.SetGCPercent(debug.SetGCPercent(50))
+	defer setGCPercent(50)()
 	style := textStyle(c.OutOrStdout())
 	style.Verbose = f.verbose
 	code := exitHolds

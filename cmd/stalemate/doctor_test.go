@@ -65,7 +65,7 @@ func doctor(t *testing.T, args ...string) (string, int) {
 	t.Helper()
 	var out bytes.Buffer
 	c := newDoctor(experiment.Systems())
-	c.SetArgs(args)
+	c.SetArgs(append([]string{}, args...)) // with nil, cobra takes those of the test
 	c.SetOut(&out)
 	c.SilenceUsage, c.SilenceErrors = true, true
 	err := c.ExecuteContext(t.Context())

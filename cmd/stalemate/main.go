@@ -72,12 +72,5 @@ func exitCode(stderr io.Writer, err error) int {
 
 // collectLess makes garbage collection less frequent while many short runs are
 // simulated, each of which allocates much and keeps little: otherwise that takes a
-// third of the time. GOGC in the environment takes precedence. The returned function
-// restores the old setting.
-func collectLess() (restore func()) {
-	if os.Getenv("GOGC") != "" {
-		return func() {}
-	}
-	old := debug.SetGCPercent(400)
-	return func() { debug.SetGCPercent(old) }
-}
+// third of the time. The returned function restores the old setting.
+func collectLess() (restore func()) { return setGCPercent(400) }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"os"
 	"runtime"
 	"runtime/debug"
 
@@ -23,3 +24,13 @@ func limitMemory(o checker.Options) (restore func()) {
 
 // defaultMemoryMB is what zero means in checker.Options.
 const defaultMemoryMB = 2048
+
+// setGCPercent is like debug.SetGCPercent, but GOGC in the environment takes precedence. The returned
+// function restores the old setting.
+func setGCPercent(percent int) (restore func()) {
+	if os.Getenv("GOGC") != "" {
+		return func() {}
+	}
+	old := debug.SetGCPercent(percent)
+	return func() { debug.SetGCPercent(old) }
+}

@@ -61,7 +61,8 @@ func TestClientsVisitAClusterThatRunsAlready(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if run.Info.Outcome != runs.Finished || run.Info.Deployment != "connect" || v.Answer() != checker.Holds || v.Reads < 50 {
+	const finalReads = 3 * 4 // of each broker and partition; how many others there are depends on the machine
+	if run.Info.Outcome != runs.Finished || run.Info.Deployment != "connect" || v.Answer() != checker.Holds || v.Reads <= finalReads {
 		t.Errorf("%+v: %s, promise %s, %d reads", run.Info, v.Verdict, v.Answer(), v.Reads)
 	}
 	if !strings.Contains(fmt.Sprint(v.Warnings), "what the system committed is not known") {
