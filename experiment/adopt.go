@@ -20,38 +20,21 @@ import (
 type adopting struct {
 	systems.System
 	systems.Adopting
-	choice docker.Choice // for pods, only its Port counts
-	inPods bool
-	pods   *kubernetes.Pods // once they were found
-	found  *systems.Shape   // nil until the containers were seen
-	hosts  adopted          // after Start
+	chosen hostChoice
+	found  *systems.Shape // nil until the containers were seen
+	hosts  adopted        // after Start
 }
 
-// adopted is containers or pods in which a cluster was found.
-type adopted interface {
-	systems.Adopted
-	systems.Site
-	systems.Logged
-	// Others lists those that work with the nodes.
-	Others() []string
-}
-
-func (a *adopting) Find(ctx context.Context, _ systems.Place) error {
-	if a.inPods {
-		return nil
-	}
-	return docker.Find(ctx)
-}
+func (a *adopting) Find(ctx context.Context, _ systems.Place) error { return a.chosen.find(ctx) }
 
 // Shape is that of a cluster in which all faults on containers are possible, until the real one is known.
 func (a *adopting) Shape(systems.Place) systems.Shape {
 	if a.found != nil {
 		return *a.found
 	}
-	shape := systems.Shape{Nodes: max(5, len(a.choice.Services)+len(a.choice.Containers)), Servers: 1, Links: systems.CutAndSlowed, Pods: a.inPods}
-	if a.pods != nil {
-		shape.Nodes = len(a.pods.Names())
-	}
+	shape := a.chosen.shape()
+	shape.Servers = 1
+	shape.Links = systems.CutAndSlowed
 	if a.System.Shape(systems.Connected).Roles.Brokers > 0 {
 		shape.Roles = systems.RoleSizes{Controllers: shape.Nodes, Brokers: shape.Nodes, Stores: shape.Nodes}
 		shape.Pushed = shape.Nodes
@@ -73,12 +56,15 @@ func (a *adopting) Phrases() systems.Phrases {
 	return systems.Phrases{}
 }
 
-func (a *adopting) Choice() (docker.Choice, bool) { return a.choice, !a.inPods }
+func (a *adopting) Choice() (docker.Choice, bool) {
+	containers, ok := a.chosen.(chosenContainers)
+	return containers.Choice, ok
+}
 
 // Start finds the nodes, and connects to them.
 func (a *adopting) Start(ctx context.Context, _ systems.Place, dir string) (_ systems.Running, err error) {
 	adoption := a.Adoption()
-	if a.hosts, err = a.adopt(ctx, dir); err != nil {
+	if a.hosts, err = a.chosen.adopt(ctx, dir); err != nil {
 		return nil, err
 	}
 	running, err := adoption.Connect(ctx, restarting{a.hosts, adoption.Serves})
@@ -87,24 +73,13 @@ func (a *adopting) Start(ctx context.Context, _ systems.Place, dir string) (_ sy
 	}
 	shape := systems.ShapeOf(a.cluster(running))
 	shape.Links = systems.CutAndSlowed // also if this run has not opened them
-	shape.Pods = a.inPods
+	shape.Pods = a.chosen.shape().Pods
 	if containers, ok := a.hosts.(*docker.Adopted); ok && containers.WhyUnbreakable() != "" {
 		shape.WhyUnbreakable = containers.WhyUnbreakable()
 		shape.Links = systems.Unbreakable
 	}
 	a.found = &shape
 	return running, nil
-}
-
-func (a *adopting) adopt(ctx context.Context, dir string) (adopted, error) {
-	if a.inPods {
-		adoption := a.Adoption()
-		adoption.Port = a.choice.Port
-		return a.pods.Adopt(ctx, adoption, dir)
-	}
-	choice := a.choice
-	choice.Breaks = places.HardwareOf(ctx)&systems.Dials != 0
-	return docker.Adopt(ctx, choice, dir)
 }
 
 // cluster returns a running system together with the containers that work with its nodes.

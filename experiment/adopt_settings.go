@@ -75,7 +75,7 @@ func (p *plan) adopt() error {
 		choice.Marks = marked.Marks()
 	}
 	p.Place = systems.Connected
-	p.System = &adopting{System: p.System, Adopting: s, found: p.found, choice: choice.Of(s.Adoption())}
+	p.System = &adopting{System: p.System, Adopting: s, found: p.found, chosen: chosenContainers{choice.Of(s.Adoption())}}
 	return nil
 }
 
@@ -108,7 +108,8 @@ func (a *adopting) Check(p systems.Place) error {
 			return err
 		}
 	}
-	for _, file := range slices.Concat(a.choice.Files(), a.choice.EnvFiles) {
+	choice, _ := a.Choice()
+	for _, file := range slices.Concat(choice.Files(), choice.EnvFiles) {
 		if _, err := os.Stat(file); err != nil {
 			return err
 		}

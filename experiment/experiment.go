@@ -218,7 +218,7 @@ func Shapes(s systems.System) (all []systems.Shape) {
 		all = append(all, systems.ShapeIn(s, p))
 	}
 	if _, ok := s.(systems.Adopting); ok {
-		all = append(all, (&adopting{System: s, inPods: true}).Shape(systems.Connected))
+		all = append(all, (&adopting{System: s, chosen: chosenPods{}}).Shape(systems.Connected))
 	}
 	keyLeaders := slices.ContainsFunc(s.Describe().Workloads, func(w systems.Workload) bool { return w.KeyLeaders })
 	for i := range all {

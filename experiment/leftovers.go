@@ -236,7 +236,11 @@ func (l leftover) remove(ctx context.Context, s systems.System, w io.Writer) (er
 	}
 	dir := ""
 	if a, ok := s.(systems.Adopting); ok && (l.Containers != nil || l.Pods != nil) {
-		s = &adopting{System: s, Adopting: a, choice: docker.Choice{Containers: l.Containers}.Of(a.Adoption()), inPods: l.Pods != nil, pods: l.pods}
+		var chosen hostChoice = chosenContainers{docker.Choice{Containers: l.Containers}.Of(a.Adoption())}
+		if l.Pods != nil {
+			chosen = chosenPods{pods: l.pods, system: a}
+		}
+		s = &adopting{System: s, Adopting: a, chosen: chosen}
 		if dir, err = os.MkdirTemp("", "stalemate-clean-"); err != nil {
 			return err
 		}

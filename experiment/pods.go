@@ -8,7 +8,6 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/nemesis"
-	"github.com/stalemate-io/stalemate/places/docker"
 	"github.com/stalemate-io/stalemate/places/kubernetes"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/own"
@@ -64,7 +63,9 @@ func (x *Experiment) FindPods(ctx context.Context) (*kubernetes.Pods, error) {
 // UsePods makes the experiment use the pods that FindPods has returned for another.
 func (x *Experiment) UsePods(found *kubernetes.Pods) {
 	x.pods = found
-	x.Context, x.Namespace = found.Pinned().Context, found.Pinned().Namespace
+	pinned := found.Pinned()
+	x.Context = pinned.Context
+	x.Namespace = pinned.Namespace
 	if s := x.fileInPods(); s != nil {
 		s.UsePods(found)
 	}
@@ -80,8 +81,7 @@ func (p *plan) adoptPods() error {
 	case p.Compose != "" || p.Containers != "":
 		return errors.New("--pods cannot be used with --compose or --containers")
 	case builtIn:
-		choice := docker.Choice{Port: p.clientPort}.Of(s.Adoption())
-		p.System = &adopting{System: p.System, Adopting: s, found: p.found, choice: choice, inPods: true, pods: p.pods}
+		p.System = &adopting{System: p.System, Adopting: s, found: p.found, chosen: chosenPods{pods: p.pods, system: s, port: p.clientPort}}
 	case p.fileInPods() == nil:
 		return fmt.Errorf("%s cannot run in pods", p.System.Describe().Name)
 	}
@@ -99,9 +99,18 @@ func (x Experiment) PodNeeds(further ...nemesis.Fault) (n kubernetes.Needs, hasF
 	return p.podNeeds(further...), len(further)+len(p.possibleFaults()) > 0, nil
 }
 
+// podAdoption returns how the nodes are found among the pods.
+func (p *plan) podAdoption() systems.Adoption {
+	if builtIn, ok := p.System.(systems.Adopting); ok {
+		return chosenPods{system: builtIn, port: p.clientPort}.adoption()
+	}
+	ofFile, _ := p.choice()
+	return systems.Adoption{Port: ofFile.Port}
+}
+
 func (p *plan) podNeeds(further ...nemesis.Fault) kubernetes.Needs {
-	choice, _ := p.choice()
-	n := kubernetes.Needs{Port: choice.Port, ReadsFiles: choice.ReadsFiles}
+	adoption := p.podAdoption()
+	n := kubernetes.Needs{Port: adoption.Port, ReadsFiles: adoption.ReadsFiles}
 	for _, f := range append(p.possibleFaults(), further...) {
 		switch f.Family() {
 		case nemesis.Network:

@@ -19,15 +19,13 @@ func (x Experiment) Rehearse(ctx context.Context, nodes []string, w io.Writer) e
 	if err != nil {
 		return err
 	}
-	if _, ok := p.System.(*adopting); ok {
-		return p.outline(nodes, w)
-	}
 	cluster := planned{nodes: nodes, brokerLeads: p.shape().BrokerLeads}
 	cluster.file, _ = p.System.(*own.System)
 	rng := workloads.Rand(uint64(p.Seed), "fault targets")
 	if p.script != nil {
 		for _, step := range p.script {
-			if fmt.Fprintln(w, step); step.Awaits() != "" {
+			fmt.Fprintln(w, step)
+			if step.Awaits() != "" || cluster.file == nil { // only a file has commands
 				continue
 			}
 			d, _ := step.Fault().Plan(ctx, cluster, rng) // without a target it runs no commands
@@ -37,7 +35,14 @@ func (x Experiment) Rehearse(ctx context.Context, nodes []string, w io.Writer) e
 		}
 		return p.script.CheckNodes(nodes)
 	}
-	fmt.Fprintf(w, "seed %d, %d faults in %v\n", p.Seed, len(p.windows), p.Load)
+	if _, ok := p.System.(*adopting); ok {
+		return p.outline(w)
+	}
+	noun := "faults"
+	if len(p.windows) == 1 {
+		noun = "fault"
+	}
+	fmt.Fprintf(w, "seed %d, %d %s in %v\n", p.Seed, len(p.windows), noun, p.Load)
 	if p.pace != nil {
 		fmt.Fprintln(w, "These times are estimates: if the cluster replaces its leader quickly, faults are shorter and more frequent.")
 	}
@@ -61,13 +66,7 @@ func (x Experiment) Rehearse(ctx context.Context, nodes []string, w io.Writer) e
 
 // outline is Rehearse for a built-in system in containers of the user. Their roles and timeouts, and so the
 // targets and times of random faults, are known only after the run has connected.
-func (p *plan) outline(nodes []string, w io.Writer) error {
-	if p.script != nil {
-		for _, step := range p.script {
-			fmt.Fprintln(w, step)
-		}
-		return p.script.CheckNodes(nodes)
-	}
+func (p *plan) outline(w io.Writer) error {
 	faults, err := p.faults()
 	if len(faults) == 0 {
 		fmt.Fprintf(w, "Clients run for %v, without faults.\n", p.Load)

@@ -268,8 +268,7 @@ func (a *Adopted) died(c *adoptee) error {
 	}
 	printed := a.engine.printed(ctx, c.id, now.Config.Tty, life[0], life[1])
 	died.Line = crash.Line(printed, now.State.ExitCode)
-	lines := strings.Split(strings.TrimRight(printed, "\n"), "\n")
-	died.Tail = strings.Join(lines[max(0, len(lines)-adoptedTail):], "\n")
+	died.Tail = crash.Tail(printed, crash.TailLines)
 	return died
 }
 
@@ -278,9 +277,6 @@ func (a *Adopted) isFinishedJob(name string, now container.InspectResponse) bool
 	hasRole := slices.ContainsFunc(a.cluster.Roles, func(r fleet.Role) bool { return slices.Contains(r.Hosts, name) })
 	return isDone(now) && slices.Contains(a.cluster.Others, name) && !hasRole
 }
-
-// adoptedTail is the number of lines of a log that an error shows.
-const adoptedTail = 12
 
 // Log returns the file that has what a container prints during the run.
 func (a *Adopted) Log(node string) string { return filepath.Join(a.dir, node, "server.log") }

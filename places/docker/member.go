@@ -249,9 +249,6 @@ func (m *Member) Asleep() error {
 	return nil
 }
 
-// tailLines is the number of lines of a node's log that an error shows.
-const tailLines = 12
-
 // Died returns how the node ended by itself, as a *local.DiedError, or nil if it did
 // not.
 func (m *Member) Died() error {
@@ -272,7 +269,7 @@ func (m *Member) died() error {
 	ctx, cancel := context.WithTimeout(context.Background(), answerTimeout)
 	defer cancel()
 	var tail strings.Builder
-	if err := m.logs(ctx, &tail, strconv.Itoa(tailLines)); err != nil {
+	if err := m.logs(ctx, &tail, strconv.Itoa(crash.TailLines)); err != nil {
 		fmt.Fprintf(&tail, "(its log cannot be read: %v)", err)
 	}
 	died := &local.DiedError{Node: m.host.node, Exit: how, Log: m.command.Log, Tail: strings.TrimRight(tail.String(), "\n")}

@@ -3,14 +3,9 @@ package kubernetes
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"strings"
-	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/crash"
-	"github.com/stalemate-io/stalemate/places/local"
 )
 
 // ends is what a node knows about the ends of its server. Only a crash is held against the system.
@@ -130,86 +125,4 @@ func (n *node) killings(ctx context.Context, of pod) []event {
 		return err == nil
 	})
 	return all.Items
-}
-
-// SetFaulty says whether any fault is in force, which may make a liveness probe fail.
-func (a *Adopted) SetFaulty(faulty bool) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	a.faulty = faulty
-	a.healed = time.Now()
-}
-
-// wasDisturbed reports whether a fault was in force within the time that a server usually gets to shut down.
-func (a *Adopted) wasDisturbed() bool {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	return a.faulty || time.Since(a.healed) < 30*time.Second
-}
-
-// CatchUp returns once Died knows the crashes until now. The kubelet looks at its containers once a second.
-func (a *Adopted) CatchUp(ctx context.Context) error {
-	ctx = context.WithoutCancel(ctx)
-	sleep(ctx, 3*time.Second/2)
-	if _, err := a.pods.refresh(ctx); err != nil {
-		return fmt.Errorf("it is not known whether a server has crashed: %w", err)
-	}
-	for _, n := range a.all {
-		n.explainEnds(ctx)
-	}
-	return nil
-}
-
-// Observe makes record the function that is told what Kubernetes, or another of its users, does to a node. Nil ends that.
-func (a *Adopted) Observe(record func(histories.Fault)) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	a.observer = record
-}
-
-func (n *node) report(name, what string, traits histories.Traits, wipes bool) {
-	if wipes {
-		traits |= histories.Wipes
-	}
-	n.warn(what)
-	n.Adopted.mu.Lock()
-	defer n.Adopted.mu.Unlock()
-	if n.observer != nil {
-		n.observer(histories.Fault{Name: name, Targets: []string{n.name}, What: what, Traits: traits})
-	}
-}
-
-// shownTail is the number of lines of a log that an error shows.
-const shownTail = 12
-
-func (n *node) describeCrash(ctx context.Context, t *termination) error {
-	var out []byte
-	for asked := ""; ; { // until no restart came between the question and its answer
-		now := n.pod()
-		id := now.statusOf(n.server.Name).ContainerID
-		if id == asked {
-			break
-		}
-		asked = id
-		out, _ = n.pods.kubectl.output(ctx, nil, "logs", now.Metadata.Name, "--container="+n.server.Name, "--tail=1000", fmt.Sprint("--previous=", id != t.ContainerID))
-	}
-	lines := strings.Split(strings.TrimRight(string(out), "\n"), "\n")
-	return &local.DiedError{
-		Node: n.name, Exit: errors.New(t.String()), Log: n.Log(n.name),
-		Line: crash.Line(string(out), t.ExitCode), Tail: strings.Join(lines[max(0, len(lines)-shownTail):], "\n"),
-	}
-}
-
-// Died reports the servers that have crashed, also if Kubernetes has started them again.
-func (a *Adopted) Died() (err error) {
-	for _, name := range a.cluster.Members() {
-		err = errors.Join(err, a.all[name].died())
-	}
-	return err
-}
-
-func (n *node) died() error {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	return n.ends.died
 }

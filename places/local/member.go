@@ -148,7 +148,7 @@ func (m *Member) died() error {
 	p := m.process
 	if m.death == nil {
 		line := crash.Line(logEnd(p.log, p.logged, crash.Bytes), crash.Status(p.Err()))
-		m.death = &DiedError{Node: m.Name, Exit: p.Err(), Log: m.Command.Log, Tail: p.Tail(tailLines), Line: line}
+		m.death = &DiedError{Node: m.Name, Exit: p.Err(), Log: m.Command.Log, Tail: p.Tail(crash.TailLines), Line: line}
 	}
 	return m.death
 }
@@ -175,9 +175,6 @@ func (m *Member) Close() error {
 	m.process = nil
 	return nil
 }
-
-// tailLines is the number of lines of a node's log that an error shows.
-const tailLines = 12
 
 // DiedError reports a node that ended by itself.
 type DiedError struct {

@@ -4,6 +4,8 @@ import (
 	"io"
 	"os"
 	"strings"
+
+	"github.com/stalemate-io/stalemate/internal/crash"
 )
 
 // tailBytes is how many bytes at the end of a log Tail reads.
@@ -11,10 +13,10 @@ const tailBytes = 16 << 10
 
 // Tail returns the last n lines that the process wrote, or fewer if there are fewer,
 // for use in an error message. It returns an empty text if the log cannot be read.
-func (p *Process) Tail(n int) string { return lastLines(logEnd(p.log, p.logged, tailBytes), n) }
+func (p *Process) Tail(n int) string { return crash.Tail(logEnd(p.log, p.logged, tailBytes), n) }
 
 // Tail returns the last n lines of a text file, like Process.Tail.
-func Tail(path string, n int) string { return lastLines(logEnd(path, 0, tailBytes), n) }
+func Tail(path string, n int) string { return crash.Tail(logEnd(path, 0, tailBytes), n) }
 
 // logEnd returns the end of a file: nothing before an offset, and no more than most bytes.
 func logEnd(path string, from, most int64) string {
@@ -40,9 +42,4 @@ func logEnd(path string, from, most int64) string {
 		text = text[strings.IndexByte(text, '\n')+1:]
 	}
 	return text
-}
-
-func lastLines(text string, n int) string {
-	lines := strings.Split(text, "\n")
-	return strings.Join(lines[max(0, len(lines)-n):], "\n")
 }

@@ -1,0 +1,55 @@
+package kubernetes
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/stalemate-io/stalemate/internal/crash"
+	"github.com/stalemate-io/stalemate/places/local"
+)
+
+// CatchUp returns once Died knows the crashes until now. The kubelet looks at its containers once a second.
+func (a *Adopted) CatchUp(ctx context.Context) error {
+	ctx = context.WithoutCancel(ctx)
+	sleep(ctx, 3*time.Second/2)
+	if _, err := a.pods.refresh(ctx); err != nil {
+		return fmt.Errorf("it is not known whether a server has crashed: %w", err)
+	}
+	for _, n := range a.all {
+		n.explainEnds(ctx)
+	}
+	return nil
+}
+
+func (n *node) describeCrash(ctx context.Context, t *termination) error {
+	var out []byte
+	for asked := ""; ; { // until no restart came between the question and its answer
+		now := n.pod()
+		id := now.statusOf(n.server.Name).ContainerID
+		if id == asked {
+			break
+		}
+		asked = id
+		out, _ = n.pods.kubectl.output(ctx, nil, "logs", now.Metadata.Name, "--container="+n.server.Name, "--tail=1000", fmt.Sprint("--previous=", id != t.ContainerID))
+	}
+	return &local.DiedError{
+		Node: n.name, Exit: errors.New(t.String()), Log: n.Log(n.name),
+		Line: crash.Line(string(out), t.ExitCode), Tail: crash.Tail(string(out), crash.TailLines),
+	}
+}
+
+// Died reports the servers that have crashed, also if Kubernetes has started them again.
+func (a *Adopted) Died() (err error) {
+	for _, name := range a.cluster.Members() {
+		err = errors.Join(err, a.all[name].died())
+	}
+	return err
+}
+
+func (n *node) died() error {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.ends.died
+}
