@@ -26,6 +26,9 @@ func causeClause(candidates []*fault, op *histories.Operation) string {
 
 // anyOfFaults says that there are several candidates, and which.
 func anyOfFaults(candidates []*fault) string {
+	if len(candidates) == 2 {
+		return "either of two faults may be the cause: " + faultList(candidates)
+	}
 	return fmt.Sprintf("any of %d faults may be the cause: %s", len(candidates), faultList(candidates))
 }
 

@@ -83,7 +83,7 @@ func TestEpisodesTellWhoWasStaleWhen(t *testing.T) {
 		{
 			"a fault that had healed may have begun the lag",
 			"2 write a x; 2.9 start-pause b; 3 write a y; 3.1 stop-pause b; 3.2 start-slow b; 3.5 start-pause c; 4 read b x",
-			"lag", "At 4.0 s b was behind: 1 stale read, 1.0 s old. Any of 2 faults may be the cause: pause b (2.900 s - 3.100 s), slow b (from 3.200 s on).",
+			"lag", "At 4.0 s b was behind: 1 stale read, 1.0 s old. Either of two faults may be the cause: pause b (2.900 s - 3.100 s), slow b (from 3.200 s on).",
 		},
 		{
 			"one that came after the first stale read is no cause",

@@ -140,8 +140,23 @@ func effectiveFaults(t *checker.Tested) string {
 			hits = append(hits, f.Name+prefixed(" ", strings.Join(f.Targets, " ")))
 		}
 	}
-	if hits = unique(hits); len(hits) > shownHits {
-		hits = unique(kinds)
+	if hits = tallied(hits); len(hits) > shownHits {
+		hits = tallied(kinds)
 	}
 	return fmt.Sprintf("%d of %d took effect%s", len(kinds), len(t.Faults), prefixed(": ", strings.Join(hits, ", ")))
+}
+
+// tallied lists each name once, and says how often it came: "pause n1 (2 times)".
+func tallied(names []string) (list []string) {
+	times := map[string]int{}
+	for _, name := range names {
+		times[name]++
+	}
+	for _, name := range unique(names) {
+		if times[name] > 1 {
+			name = fmt.Sprintf("%s (%d times)", name, times[name])
+		}
+		list = append(list, name)
+	}
+	return list
 }

@@ -107,6 +107,9 @@ func flagSections(c *cobra.Command) (text string) {
 	for _, g := range groups {
 		title := string(g)
 		if with := sharedCondition(members[g]); with != "" {
+			if g == systems.GroupConnection && c.Flags().Lookup("compose") != nil {
+				with += "; logins also in containers and pods"
+			}
 			title += " (with " + with + ")"
 		}
 		text += section(title, flagLines(members[g]))

@@ -1,5 +1,3 @@
-# yaml-language-server: $schema=https://raw.githubusercontent.com/stalemate-io/stalemate/main/systems/own/schema.json
-#
 # An experiment: clients write to three nodes and read from them while faults are injected.
 #
 #   stalemate run experiment.yaml --try    do one write, and read it on every node
