@@ -19,13 +19,14 @@ func (x Experiment) Rehearse(ctx context.Context, nodes []string, w io.Writer) e
 	if err != nil {
 		return err
 	}
+	_, adopts := p.System.(*adopting)
 	cluster := planned{nodes: nodes, brokerLeads: p.shape().BrokerLeads}
 	cluster.file, _ = p.System.(*own.System)
 	rng := workloads.Rand(uint64(p.Seed), "fault targets")
 	if p.script != nil {
 		for _, step := range p.script {
 			fmt.Fprintln(w, step)
-			if step.Awaits() != "" || cluster.file == nil { // only a file has commands
+			if step.Awaits() != "" || adopts {
 				continue
 			}
 			d, _ := step.Fault().Plan(ctx, cluster, rng) // without a target it runs no commands
@@ -35,7 +36,7 @@ func (x Experiment) Rehearse(ctx context.Context, nodes []string, w io.Writer) e
 		}
 		return p.script.CheckNodes(nodes)
 	}
-	if _, ok := p.System.(*adopting); ok {
+	if adopts {
 		return p.outline(w)
 	}
 	noun := "faults"
