@@ -3,6 +3,7 @@ package main
 import (
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
@@ -63,9 +64,11 @@ func shop(t *testing.T) (dir string, compose func(args ...string) string) {
 		t.Helper()
 		c := exec.Command("docker", append([]string{"compose"}, args...)...)
 		c.Dir = dir
+		var said strings.Builder
+		c.Stderr = &said
 		out, err := c.Output()
 		if err != nil {
-			t.Errorf("docker compose %v: %v", args, err)
+			t.Errorf("docker compose %v: %v\n%s", args, err, &said)
 		}
 		return strings.TrimSpace(string(out))
 	}
@@ -100,10 +103,16 @@ func TestCleanEndsWhatAKilledRunLeftInContainersOfCompose(t *testing.T) {
 	if err := run.Start(); err != nil {
 		t.Fatal(err)
 	}
-	for deadline := time.Now().Add(time.Minute); compose("ps", "--status=paused", "--quiet") == ""; time.Sleep(200 * time.Millisecond) {
+	defer run.Process.Kill()
+	// "compose ps" inspects each container that the engine lists. That fails for one which the run is
+	// still creating, so only the list is asked for.
+	project := "label=com.docker.compose.project=" + strings.ToLower(filepath.Base(dir))
+	deadline := time.Now().Add(time.Minute)
+	for dockerSays(t, "ps", "--quiet", "--filter", project, "--filter", "status=paused") == "" {
 		if time.Now().After(deadline) {
 			t.Fatal("nothing was paused")
 		}
+		time.Sleep(200 * time.Millisecond)
 	}
 	if err := run.Process.Signal(syscall.SIGKILL); err != nil {
 		t.Fatal(err)
