@@ -138,6 +138,7 @@ func TestUsualDraftsAreNotSettled(t *testing.T) {
 // Every byte of the usual drafts is removed, replaced and preceded by another: in the
 // request, in the answer, and in both.
 func TestDamagedDraftsAreReadAsAnyValue(t *testing.T) {
+	scale.Long(t)
 	for _, c := range usualDrafts {
 		for at := range len(c.answer) {
 			for _, with := range append(strings.Split(`[],:" 09}`, ""), "") {

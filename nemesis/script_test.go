@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -249,7 +250,7 @@ func TestFaultsWaitForEvents(t *testing.T) {
 func TestRandomScriptsHealAndRepeat(t *testing.T) {
 	shape := systems.ShapeOf(newFake(5))
 	faults := where(Catalog(Settings{}), func(f Fault) bool { return f.Available(shape) == nil })
-	for seed := range uint64(300) {
+	for seed := range uint64(scale.Count(t, 300)) {
 		rng, text := rand.New(rand.NewPCG(seed, 0)), ""
 		for i := range 6 { // no two moments are close
 			text += fmt.Sprintf("at %ds for %ds %s\n", 10*i, 10*rng.IntN(4)+5, faults[rng.IntN(len(faults))].name)

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/workloads/leadership"
 )
 
@@ -11,10 +12,7 @@ import (
 // run, as --stop-on-violation does. What it finds must also be in the verdict of the whole
 // run.
 func TestViolationsSoFarStayViolations(t *testing.T) {
-	seeds := uint64(4)
-	if testing.Short() {
-		seeds = 2
-	}
+	seeds := uint64(scale.Count(t, 4))
 	found, violated := 0, 0
 	for _, system := range []string{"push", "kraft"} {
 		for _, f := range Families() {

@@ -16,7 +16,7 @@ func TestWhatInitWritesRunsAtOnce(t *testing.T) {
 			if _, err := exec.LookPath(needs); err != nil {
 				t.Skip("the client needs ", needs, ": ", err)
 			}
-			if language == "java" || language == "go" { // their clients are compiled first
+			if language != "python" { // the language of the manual
 				scale.Long(t)
 			}
 			t.Parallel()

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/places"
 )
 
@@ -38,8 +39,11 @@ func needNamespaces(t *testing.T) {
 
 func TestFaultsReachNodesWithTheirOwnAddresses(t *testing.T) {
 	t.Parallel()
-	for _, fault := range []string{"isolate-node n2", "slow-link 1s n2", "reset-connections-node 50ms n2", "hold-connections-leader"} {
+	for i, fault := range []string{"isolate-node n2", "slow-link 1s n2", "reset-connections-node 50ms n2", "hold-connections-leader"} {
 		t.Run(fault, func(t *testing.T) {
+			if i > 0 { // after the partition
+				scale.Long(t)
+			}
 			needNamespaces(t)
 			c := program(t, "run", "store.yaml", "--schedule", "schedule.txt", "--settle", "5s")
 			write(t, c.Dir, "store.yaml", addressesFile)

@@ -173,7 +173,7 @@ func verdict(t *testing.T, s spelling) *checker.Verdict {
 
 func TestEverySpellingGivesOneVerdict(t *testing.T) {
 	seen := map[checker.Class]bool{}
-	for seed := range uint64(60) {
+	for seed := range uint64(scale.Count(t, 60)) {
 		all := randomDeeds(rand.New(rand.NewPCG(seed, 0)), false)
 		want := ""
 		for _, s := range spellings(all) {
@@ -184,7 +184,7 @@ func TestEverySpellingGivesOneVerdict(t *testing.T) {
 			}
 		}
 	}
-	if len(seen) < 2 {
+	if len(seen) < min(2, scale.Floor(t, 20)) {
 		t.Errorf("only %v", seen)
 	}
 }

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
 // seeds is how many seeds each storm runs. The environment variable STALEMATE_SEEDS sets a
@@ -49,6 +51,9 @@ func TestEveryGuardIsNeeded(t *testing.T) {
 	const most = 2000
 	for _, e := range earned {
 		t.Run(e.guard, func(t *testing.T) {
+			if e.few > 100 { // the failure is rare, so the search takes seconds
+				scale.Long(t)
+			}
 			for seed := range uint64(most) {
 				_, err := blow(t, seed, e.storm, func(cfg *Config) {
 					if err := cfg.Guards.Set(e.guard, false); err != nil {

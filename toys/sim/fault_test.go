@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/toys/node"
 )
 
@@ -154,7 +156,7 @@ func TestAddingAFaultChangesNothingElse(t *testing.T) {
 }
 
 func TestHealUndoesEverything(t *testing.T) {
-	for seed := range uint64(60) {
+	for seed := range uint64(scale.Count(t, 60)) {
 		faults := everything.Schedule(seed)
 		w := faultyWorld(t, seed, faults, everything.Until)
 		w.Run(everything.Until)

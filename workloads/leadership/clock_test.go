@@ -10,6 +10,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/systems/protocol"
 	"github.com/stalemate-io/stalemate/workloads/leadership"
 )
@@ -110,7 +111,7 @@ func TestNoClockMakesOrMendsADivergence(t *testing.T) {
 	}
 	r := rand.New(rand.NewPCG(1, 2))
 	misled := 0
-	for n := range 60 {
+	for n := range scale.Count(t, 60) {
 		run := newLogRun(r, n%2 == 1)
 		want := run.verdict(t, right, true)
 		if n%2 == 0 && want == checker.ClassDivergent {
@@ -125,7 +126,7 @@ func TestNoClockMakesOrMendsADivergence(t *testing.T) {
 			}
 		}
 	}
-	if misled < 30 {
+	if misled < scale.Floor(t, 30) {
 		t.Errorf("only %d runs would have been misjudged by clocks that are trusted: the test shows nothing", misled)
 	}
 }

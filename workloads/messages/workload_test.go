@@ -8,6 +8,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
 // run does all phases and gives the history, and what kept the logs from settling.
@@ -89,6 +90,9 @@ func TestEveryDefectIsFound(t *testing.T) {
 				continue // there are no transactions, or nobody can tell
 			}
 			t.Run(string(test.wrong)+" without "+lacks, func(t *testing.T) {
+				if lacks != "" && test.wrong != none {
+					scale.Long(t)
+				}
 				synctest.Test(t, func(t *testing.T) {
 					s := newStore(test.wrong)
 					s.alone, s.silent = lacks == "groups and transactions", lacks == "offsets"

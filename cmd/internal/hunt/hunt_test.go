@@ -17,6 +17,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/internal/serverlog"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/policy"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/runs"
@@ -192,7 +193,7 @@ func TestEverySystemAcceptsItsTrials(t *testing.T) {
 			continue
 		}
 		h, twin := huntOf(d.Name), huntOf(d.Name)
-		for n := range 12 {
+		for n := range scale.Count(t, 30) {
 			trial, err := h.draw(t.Context(), 1, n, size{moves: firstMoves}, true)
 			must(t, err)
 			if again, _ := twin.draw(t.Context(), 1, n, size{moves: firstMoves}, true); !reflect.DeepEqual(again, trial) {
