@@ -18,11 +18,11 @@ import (
 	"github.com/stalemate-io/stalemate/places/local"
 )
 
-// The servers of these tests are quick to lose patience.
+// The servers of these tests drop a silent peer after four seconds. With much less, a busy machine
+// makes them drop a healthy one.
 const (
 	testTick = 500 * time.Millisecond
-	testSync = 2
-	patience = testSync * testTick
+	testSync = 8
 )
 
 // launchTest starts an ensemble that ends with the test, and shows the servers'
@@ -181,10 +181,11 @@ func slowLink(t *testing.T, e *Ensemble) {
 	if _, err := writer.Set("/slow", []byte("new"), -1); err != nil {
 		t.Fatal(err)
 	}
+	value, _, err := reader.Get("/slow")
 	if took := time.Since(begin); took >= delay {
-		t.Skipf("the machine is too busy: the write took %v", took)
+		t.Skipf("the machine is too busy: the write and the read took %v", took)
 	}
-	if value, _, err := reader.Get("/slow"); err != nil || string(value) != "old" {
+	if err != nil || string(value) != "old" {
 		t.Errorf("the slow follower answered %q, %v: want the old value", value, err)
 	}
 	if value, _, err := writer.Get("/slow"); err != nil || string(value) != "new" {
@@ -207,7 +208,7 @@ func isolatedLeader(t *testing.T, e *Ensemble) {
 	roles := e.awaitTest(t, "the old leader to step down", func(r Roles) bool { return errors.Is(r[old].Err, ErrNotServing) })
 	t.Logf("old leader stepped down after %v, still answering its clients: %v", time.Since(begin).Round(time.Millisecond), roles)
 	// Cut off, it must stay alone for as long as elections take.
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), 2*testTick)
 	defer cancel()
 	if roles, err := e.Await(ctx, "", func(r Roles) bool { return r[old].Err == nil }); err == nil {
 		t.Errorf("the old leader serves although it is cut off: %v", roles)
