@@ -15,6 +15,7 @@ func newRoutes() *cobra.Command {
 		Hidden: true,
 		Args:   arguments(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error {
+			//lint:ignore SA1019 The command was released, so it stays.
 			if err := docker.ServeRoutes(c.InOrStdin(), inert.Raw(c.OutOrStdout())); err != nil {
 				return &exitError{exitFailed, err}
 			}
