@@ -135,6 +135,9 @@ func (m *Mesh) carry(from *plug) {
 func (m *Mesh) forward(from *plug, p packet) {
 	s := &m.packets
 	switch to := s.plug(p.to.Addr()); {
+	case m.ctx.Err() != nil:
+		// A closing mesh unplugs hosts that live on, such as the user's containers. A reset would
+		// break their connections, while TCP sends a lost packet again.
 	case to == nil && p.toAll():
 		for _, to := range s.nodesBut(from.node) {
 			s.send(from, to, p)
