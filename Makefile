@@ -60,9 +60,9 @@ test: export STALEMATE_SCALE ?= 10
 test: servers
 	$(GO) build -o bin/gotest ./cmd/internal/dev/gotest
 	@rm -f $(SKIPS)
-	@$(MAKE) --no-print-directory -j 3 computed live simulated GOTEST="bin/gotest $(SKIPS) $(GO) test -vet=off"; \
+	@$(MAKE) --no-print-directory -j 3 computed live simulated GOTEST="bin/gotest $(SKIPS) $(GO) test -vet=off -skip ^TestBrowser"; \
 	status=$$?; bin/gotest $(SKIPS) >$(SKIPPED); \
-	echo "Skipped $$(grep -c . $(SKIPS)) tests, most random cases, go vet, the examples and other platforms: make test-long runs them, except what needs more (see $(SKIPPED))."; \
+	echo "Skipped $$(grep -c . $(SKIPS)) tests, those in a browser, most random cases, go vet, the examples and other platforms: make test-long runs them, except what needs more (see $(SKIPPED))."; \
 	exit $$status
 
 # All that make test leaves out for its time.
@@ -74,7 +74,7 @@ test-long: servers
 
 # Without cgo, tests reuse the packages compiled for the program. Less garbage collection saves a
 # fifth of the time.
-test test-long examples platforms: export CGO_ENABLED = 0
+test test-long test-browser examples platforms: export CGO_ENABLED = 0
 test test-long examples platforms: export GOGC = 400
 
 .PHONY: servers
@@ -110,10 +110,10 @@ race: build
 platforms:
 	@$(GO) run ./cmd/internal/dev/platforms $(PLATFORMS)
 
-# Tests the report in a real browser. make test does so too if there is one.
+# Tests the report in a real browser. make test-long does so too if there is one.
 test-browser:
 	scripts/ensure-chromium
-	$(GO) test -run Browser ./reports/html ./reports/serve
+	$(GO) test -vet=off -run Browser ./reports/html ./reports/serve
 
 # Images of ZooKeeper, PostgreSQL, etcd, Redis and NATS for a Docker engine without a registry, made
 # from the packages of this machine.
