@@ -149,7 +149,7 @@ func TestAnAdoptedProjectThatDidNotRunIsStartedAndRemoved(t *testing.T) {
 	write(t, dir, "more.yml", "services:\n  more: {image: '${IMAGE}', volumes: ['e1:/data']}\nvolumes: {e1: }\n")
 	compose("-f", "more.yml", "create")
 	t.Cleanup(func() { compose("-f", "more.yml", "down") })
-	project := "label=com.docker.compose.project=" + strings.ToLower(filepath.Base(dir))
+	project := projectFilter(dir)
 	has := func() string {
 		return dockerSays(t, "ps", "--all", "--quiet", "--filter", project) + " " + dockerSays(t, "volume", "ls", "--quiet", "--filter", project)
 	}

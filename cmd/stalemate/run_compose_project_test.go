@@ -14,7 +14,7 @@ import (
 // holdings describes the containers, networks and volumes that have the name of a folder's project.
 func holdings(t *testing.T, dir string) string {
 	t.Helper()
-	project := "label=com.docker.compose.project=" + strings.ToLower(filepath.Base(dir))
+	project := projectFilter(dir)
 	all := strings.Fields(dockerSays(t, "ps", "--all", "--filter", project, "--format", "{{.Names}}/{{.ID}}/{{.State}}") + " " +
 		dockerSays(t, "network", "ls", "--quiet", "--filter", project) + " " + dockerSays(t, "volume", "ls", "--quiet", "--filter", project))
 	slices.Sort(all)

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/stalemate-io/stalemate/places/docker"
 	"github.com/stalemate-io/stalemate/places/docker/dockertest"
@@ -76,6 +75,11 @@ func shop(t *testing.T) (dir string, compose func(args ...string) string) {
 	return dir, compose
 }
 
+// projectFilter returns Docker's filter for what belongs to the Compose project in a folder.
+func projectFilter(dir string) string {
+	return "label=com.docker.compose.project=" + strings.ToLower(filepath.Base(dir))
+}
+
 func TestAComposeProjectInContainersIsLeftAsItWas(t *testing.T) {
 	dir, compose := shop(t)
 	out, said, code := outcome(t, in(t, dir, "run", "shop.yaml"))
@@ -106,14 +110,12 @@ func TestCleanEndsWhatAKilledRunLeftInContainersOfCompose(t *testing.T) {
 	defer run.Process.Kill()
 	// "compose ps" inspects each container that the engine lists. That fails for one which the run is
 	// still creating, so only the list is asked for.
-	project := "label=com.docker.compose.project=" + strings.ToLower(filepath.Base(dir))
-	deadline := time.Now().Add(time.Minute)
-	for dockerSays(t, "ps", "--quiet", "--filter", project, "--filter", "status=paused") == "" {
-		if time.Now().After(deadline) {
-			t.Fatal("nothing was paused")
+	eventually(t, func() string {
+		if dockerSays(t, "ps", "--quiet", "--filter", projectFilter(dir), "--filter", "status=paused") == "" {
+			return "nothing was paused"
 		}
-		time.Sleep(200 * time.Millisecond)
-	}
+		return ""
+	})
 	if err := run.Process.Signal(syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}
