@@ -25,6 +25,16 @@ type adopting struct {
 	hosts  adopted        // after Start
 }
 
+// Describe names no fault that only the system has as the test of a failover, since those need nodes that
+// a run has started.
+func (a *adopting) Describe() systems.Description {
+	d := a.System.Describe()
+	if _, own := d.Faults[d.Failover.Fault]; own {
+		d.Failover.Fault = "isolate-leader"
+	}
+	return d
+}
+
 func (a *adopting) Find(ctx context.Context, _ systems.Place) error { return a.chosen.find(ctx) }
 
 // Shape is that of a cluster in which all faults on containers are possible, until the real one is known.

@@ -70,6 +70,21 @@ type Description struct {
 	Faults map[string]string
 	// Choices are what a hunt varies.
 	Choices []Choice
+	// Failover is about the leader of the cluster, and KeyFailover about the leader of a key or partition.
+	// Each is empty if clients never read at such a leader.
+	Failover, KeyFailover Failover
+}
+
+// Failover says what a leader does once it is deposed. Each field may be empty.
+type Failover struct {
+	// Why says in at most two sentences why a leader that is cut off or paused goes on answering with old
+	// data, and what a client can do about it.
+	Why string
+	// Bound is a sentence that names the setting which bounds the overlap: the time from the successor's
+	// first write to the old leader's last answer. If none does, it names what decides when that begins.
+	Bound string
+	// Fault tests stale-leader reads with the default workload. It is a name for --faults.
+	Fault string
 }
 
 // Choice is a setting of a system or an experiment, and the values that the trials of a hunt draw

@@ -91,7 +91,9 @@ injected. What the cluster committed is known only from its answers to clients.`
 				Name: "log", Model: "log", Places: []systems.Place{systems.Processes, systems.Containers},
 				Paths: []systems.Path{{Name: protocol.FetchPath, Promise: string(delivery)}}, KeyLeaders: true,
 			}),
-		Choices: choices,
+		Choices:     choices,
+		Failover:    deposedControllers[t.Cluster.System],
+		KeyFailover: deposedBroker,
 		Usual: systems.Usual{
 			Clients: 20, Load: 20 * time.Second, Settle: 12 * time.Second,
 			Faults: "kill,pause,cut", FaultFor: 2 * time.Second, Healthy: time.Second, Takeover: 2 * t.Cluster.WithDefaults().SessionTimeout,

@@ -55,6 +55,7 @@ func (k *Existing) Describe() systems.Description {
 		leaders.Takeover = k.timeouts.moveTakeover()
 		mixed.Takeover = leaders.Takeover
 	}
+	controller, partition := k.failovers()
 	return systems.Description{
 		Name: "kafka", About: "Test an existing Kafka cluster for lost and repeated messages",
 		Long: `Test an existing Kafka cluster for lost and repeated messages.
@@ -85,8 +86,10 @@ leads your existing topics, use "stalemate watch kafka".`,
 
   # Test how soon all brokers know a new leader.
   stalemate run kafka --addr broker1:9092 --workload leadership`,
-		Places:    []systems.Place{systems.Connected},
-		Workloads: []systems.Workload{inForce.messaging(), leaders, data, mixed},
+		Places:      []systems.Place{systems.Connected},
+		Workloads:   []systems.Workload{inForce.messaging(), leaders, data, mixed},
+		Failover:    controller,
+		KeyFailover: partition,
 		Usual: systems.Usual{
 			Clients: 15, Think: 50 * time.Millisecond, Load: 30 * time.Second, Settle: 35 * time.Second, Faults: "none", AnySeed: true,
 			FaultFor: 12 * time.Second, Healthy: 3 * time.Second, // by default, a broker's session lasts 9 s

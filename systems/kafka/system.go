@@ -83,6 +83,7 @@ func (k *System) Describe() systems.Description {
 	leaders, data, mixed := k.Mode.brokerWorkloads()
 	mixed.KeyLeaders = k.Partitions != 1 // a single partition goes to the clients that move its leader
 	limits := timeouts{session: k.SessionTimeout, election: cmp.Or(k.FetchTimeout, 2*time.Second)}
+	controller, partition := k.failovers()
 	return systems.Description{
 		Name: string(k.Mode), About: k.about,
 		Long: k.about + `.
@@ -112,7 +113,9 @@ To test an existing cluster, use "stalemate run kafka".`,
 			"broker-pause":  "pauses the broker that leads most partitions",
 			"broker-behind": "isolates a broker until it is out of sync, and then all other brokers instead",
 		},
-		Choices: choices,
+		Choices:     choices,
+		Failover:    controller,
+		KeyFailover: partition,
 		Usual: systems.Usual{
 			Clients: 15, Think: 50 * time.Millisecond, Load: 30 * time.Second,
 			Settle: 35 * time.Second, // Kafka waits 30s for a push to be answered

@@ -101,6 +101,7 @@ longer than in other systems.`,
 			systems.OneOf("servers", "3", "5"),
 			systems.OneOf("keys", "3", "20", "100"),
 		},
+		Failover: deposedLeader,
 		Usual: systems.Usual{
 			Clients: 1, Timeout: 2 * time.Second, Load: 45 * time.Second, Settle: time.Minute, Faults: "none", AnySeed: true,
 			FaultFor: 14 * time.Second, Healthy: 10 * time.Second,

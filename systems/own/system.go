@@ -83,13 +83,16 @@ func (s *System) Describe() systems.Description {
 		followed := s.keyLeader != "" && w.model != "list-append" // whose keys come and go
 		workloads = append(workloads, systems.Workload{Name: w.name, Model: w.model, Paths: s.reads, Writers: s.writes, KeyLeaders: followed})
 	}
+	leader, keyLeader := s.failovers(place)
 	return systems.Description{
 		Name:  s.name,
 		About: "Run the experiment that " + s.path + " describes",
 		Long: `Flags override the settings in the file. Like a Makefile, the file contains
 commands that are executed, so only run files that you trust.`,
-		Places:    []systems.Place{place},
-		Workloads: workloads,
+		Places:      []systems.Place{place},
+		Workloads:   workloads,
+		Failover:    leader,
+		KeyFailover: keyLeader,
 		Usual: systems.Usual{
 			Clients: 1, Load: 30 * time.Second, Settle: 30 * time.Second, Faults: "none", AnySeed: true,
 			FaultFor: 4 * time.Second, Healthy: 2 * time.Second,

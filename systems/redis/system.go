@@ -107,6 +107,7 @@ still reach the old master keep using it until it is demoted.`,
 		Places:    []systems.Place{systems.Processes, systems.Containers, systems.Connected},
 		Workloads: []systems.Workload{{Name: "register", Model: "versioned-register", Paths: paths, Lost: adviceForLost}},
 		Choices:   []systems.Choice{systems.OneOf("keys", "3", "20", "100")},
+		Failover:  deposedLeader,
 		Usual: systems.Usual{
 			Clients: 1, Timeout: time.Second, Load: 30 * time.Second, Settle: 30 * time.Second, Faults: "none", AnySeed: true,
 			FaultFor: 5 * s.silence, Healthy: 5 * s.silence,

@@ -88,6 +88,7 @@ By default, three servers run as processes on this machine.
 			systems.OneOf("set", "", "snapCount=100"),
 			systems.OneOf("set", "", "", "", "commitLogCount=20", "forceSnapshotSync=true"),
 		},
+		Failover: deposedLeader,
 		Usual: systems.Usual{
 			Clients: 1, Load: 30 * time.Second, Settle: 30 * time.Second, Faults: "none", AnySeed: true,
 			FaultFor: time.Duration(s.SyncLimit)*s.TickTime + time.Second, Healthy: s.TickTime + 500*time.Millisecond,

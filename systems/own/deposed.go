@@ -1,0 +1,22 @@
+package own
+
+import (
+	"slices"
+
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// failovers names the faults that depose the leader of the cluster and that of a key. There is one only
+// if the file lets a successor be found, and nodes be cut off.
+func (s *System) failovers(p systems.Place) (leader, keyLeader systems.Failover) {
+	if s.Shape(p).Links == systems.Unbreakable {
+		return leader, keyLeader
+	}
+	if !s.leaderless() && !slices.Contains(s.names(), s.leader) {
+		leader.Fault = "isolate-leader"
+	}
+	if s.keyLeader != "" {
+		keyLeader.Fault = "isolate-key-leader"
+	}
+	return leader, keyLeader
+}
