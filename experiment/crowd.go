@@ -62,7 +62,9 @@ func newCrowd(ctx context.Context, r *recording, moving bool) (*crowd, error) {
 	if !ok {
 		return nil, errors.New("the system has no brokers")
 	}
-	if err := keepBeginning(r.run, r.start); err != nil {
+	// The start of the load replaces this moment. A run that is killed before then needs one too.
+	r.keepsBeginning = true
+	if err := keepBeginning(r.run, clock.ThisMoment()); err != nil {
 		return nil, err
 	}
 	name, err := r.announce()
@@ -178,8 +180,9 @@ func (c *crowd) truth(ctx context.Context) ([]protocol.Change, error) {
 	if c.Place == systems.Connected {
 		return observedBy(c.run) // since there is no other source
 	}
-	changes, err := c.brokers.Committed(ctx, c.start)
-	return protocol.Since(changes, c.start.Mono), err
+	start := *c.start.Load()
+	changes, err := c.brokers.Committed(ctx, start)
+	return protocol.Since(changes, start.Mono), err
 }
 
 // visit runs clients until each has nothing more to do, or ctx is over. What they have

@@ -8,7 +8,6 @@ import (
 
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/systems"
-	"github.com/stalemate-io/stalemate/systems/clock"
 )
 
 // How often each node is asked whether it leads, how often a cluster is asked for its leader,
@@ -82,9 +81,6 @@ func (r *recording) noteMembers() {
 		r.rec.Note(g.Event())
 	}
 }
-
-// now returns the time of the history.
-func (r *recording) now() int64 { return int64(clock.Now() - r.start.Mono) }
 
 // poll calls ask until ctx is over, or until asking is of no use.
 func (r *recording) poll(ctx context.Context, every time.Duration, ask func(context.Context) error) {

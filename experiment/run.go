@@ -163,7 +163,7 @@ func (p *plan) record(ctx context.Context, result *Result) (outcome runs.Outcome
 	if p.watch.Started != nil {
 		p.watch.Started(running)
 	}
-	r := &recording{plan: p, running: running, run: run}
+	r := &recording{plan: p, running: running, run: run, logs: logs}
 	defer func() { err = errors.Join(err, running.Close(), r.readServerLogs(err)) }()
 	if err := r.replan(ctx); err != nil {
 		return outcome, err
@@ -187,11 +187,9 @@ func (p *plan) record(ctx context.Context, result *Result) (outcome runs.Outcome
 		return outcome, err
 	}
 	defer func() { err = errors.Join(err, file.Close()) }()
-	start := clock.ThisMoment()
-	rec := histories.NewRecorderAt(file, func() int64 { return int64(clock.Now() - start.Mono) })
+	rec := histories.NewRecorderAt(file, r.now)
 	rec.Alias(r.aliases())
-	r.rec, r.start = rec, start
-	logs.Begin(start.Mono)
+	r.rec = rec
 	unobserve := r.observePods()
 	w, err := kind.begin(ctx, r)
 	if err == nil {
@@ -200,6 +198,9 @@ func (p *plan) record(ctx context.Context, result *Result) (outcome runs.Outcome
 			outcome = runs.Interrupted
 		}
 		err = errors.Join(err, w.Close())
+	}
+	if r.start.Load() == nil { // the run has failed, and all that was logged came before the load
+		err = errors.Join(err, r.startClock())
 	}
 	if err == nil {
 		err = r.lateCrashes(ctx)
@@ -215,6 +216,31 @@ func (p *plan) record(ctx context.Context, result *Result) (outcome runs.Outcome
 	return outcome, err
 }
 
+// startClock makes this moment 0 s of the history and of the servers' logs.
+func (r *recording) startClock() error {
+	start := clock.ThisMoment()
+	r.start.Store(&start)
+	r.logs.Begin(start.Mono)
+	if r.keepsBeginning {
+		if err := keepBeginning(r.run, start); err != nil {
+			return err
+		}
+	}
+	info := r.run.Info
+	info.HistoryBegan = start.Wall.UTC()
+	return r.run.SetInfo(info)
+}
+
+// now returns the time of the history. It is 0 until the load begins, so that it agrees with the times of
+// schedules and of the progress. What happens before then is ordered by its position alone.
+func (r *recording) now() int64 {
+	start := r.start.Load()
+	if start == nil {
+		return 0
+	}
+	return int64(clock.Now() - start.Mono)
+}
+
 // errNothingSucceeded reports a run that shows nothing about the system.
 var errNothingSucceeded = errors.New("no operation succeeded, so there is nothing to check")
 
@@ -225,10 +251,7 @@ func (r *recording) phases(ctx context.Context, w work) error {
 		return errors.Join(r.running.Died(), err)
 	}
 	systems.FlushDisks(r.running, systems.Breakable(r.running))
-	info := r.run.Info
-	info.HistoryBegan = r.start.Wall.UTC()
-	info.LoadBegan = time.Duration(clock.Now() - r.start.Mono)
-	if err := r.run.SetInfo(info); err != nil {
+	if err := r.startClock(); err != nil {
 		return err
 	}
 	before := w.Counts().OK

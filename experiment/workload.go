@@ -4,11 +4,13 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"sync/atomic"
 	"time"
 
 	"github.com/stalemate-io/stalemate/experiment/internal/failover"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/journal"
+	"github.com/stalemate-io/stalemate/internal/serverlog"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/systems"
@@ -55,7 +57,10 @@ type recording struct {
 	running  systems.Running
 	run      *runs.Run
 	rec      *histories.Recorder
-	start    clock.Moment
+	logs     *serverlog.Follower
+	start    atomic.Pointer[clock.Moment] // of the load; nil until then
+	// keepsBeginning is set if the history is completed from what the nodes leave: see BeginningFile.
+	keepsBeginning bool
 
 	failovers    *failover.Watch
 	spares       spares

@@ -44,8 +44,8 @@ type Info struct {
 	// HistoryBegan is what this machine's clock showed at time 0 of the history. It is zero in the
 	// simulator, and in runs of earlier releases.
 	HistoryBegan time.Time `json:"history_began,omitzero"`
-	// LoadBegan is the time in the history at which clients began to work; 0 if they never did, or
-	// an earlier version made the run.
+	// LoadBegan is the time in the history at which clients began to work. That is 0, except in runs of
+	// earlier releases, whose histories count the time in which clients connect.
 	LoadBegan time.Duration `json:"load_began_ns,omitempty"`
 	// Ended is zero while the run is in progress, or if it was killed.
 	Ended   time.Time `json:"ended,omitzero"`

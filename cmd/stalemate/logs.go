@@ -35,7 +35,7 @@ func newLogs() *cobra.Command {
 		Short: "Print the logs of all nodes, merged on the run's clock",
 		Long: `logs prints what the nodes of a run logged, in the order in which it arrived.
 Each line begins with its node and its time in seconds. These are the times that
-reports use: 0 is when the history began, so the nodes start at negative times.`,
+reports use: 0 is when the load began, so the nodes start at negative times.`,
 		Example: `  stalemate logs store/latest --from 9.5s --to 10s
   stalemate logs store/latest --node zk2 --grep 'WARN|ERROR'`,
 		Args: arguments(1, 1),
@@ -64,7 +64,7 @@ func timeInRun(flag, text string, otherwise time.Duration) (time.Duration, error
 	}
 	at, err := time.ParseDuration(compact)
 	if err != nil {
-		return 0, fmt.Errorf("--%s %s: expected a time since the history began, such as 9.8s", flag, text)
+		return 0, fmt.Errorf("--%s %s: expected a time since the load began, such as 9.8s", flag, text)
 	}
 	return at, nil
 }
