@@ -141,11 +141,16 @@ func (l *leaders) clusterAsker(c systems.Cluster) func(context.Context) error {
 	return func(ctx context.Context) error {
 		asked := l.now()
 		node, epoch, err := reign(ctx, c)
-		if err == nil {
-			l.leads(node, epoch, unchanged)
-			unchanged = asked
+		if err != nil {
+			return err
 		}
-		return err
+		earliest := unchanged
+		if d, ok := c.(systems.Dating); ok {
+			earliest = max(0, l.now()-int64(d.LongestReign(histories.Nil, node)))
+		}
+		l.leads(node, epoch, earliest)
+		unchanged = asked
+		return nil
 	}
 }
 

@@ -5,8 +5,10 @@ import (
 	"errors"
 	"reflect"
 	"testing"
+	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/systems"
 )
 
 // claims holds the epoch in which each node leads: 0 if it follows, -1 if it does not answer.
@@ -56,5 +58,33 @@ func TestAPromotionInTheSameEpochBeginsATerm(t *testing.T) {
 	}
 	if led != "aba" {
 		t.Errorf("the leaders were %q", led)
+	}
+}
+
+// lagging names a leader, and says that it has led for at most 7 ns.
+type lagging struct {
+	systems.Cluster
+	leader string
+}
+
+func (l *lagging) Leader(context.Context) (string, error)           { return l.leader, nil }
+func (*lagging) LongestReign(histories.Value, string) time.Duration { return 7 }
+func (*lagging) NoteFaults(bool)                                    {}
+
+func TestAClusterThatNamesOldLeadersDatesItsTakeovers(t *testing.T) {
+	var now int64
+	var events []histories.Event
+	l := &leaders{now: func() int64 { return now }, leading: map[string]bool{}, note: func(e histories.Event) {
+		e.Time = now
+		events = append(events, e)
+	}}
+	c := &lagging{}
+	ask := l.clusterAsker(c)
+	for _, c.leader = range []string{"a", "a", "a", "b"} {
+		now += 3
+		must(t, ask(t.Context()))
+	}
+	if got := histories.Terms(events)[1].Began; got.Earliest != 5 || got.Latest != 12 {
+		t.Errorf("b took over at %+v", got)
 	}
 }

@@ -347,6 +347,9 @@ func (r *recording) load(ctx context.Context, w work) (missed []checker.Note, er
 			if r.inPods != nil {
 				r.inPods.SetFaulty(what != "")
 			}
+			if d, ok := r.running.(systems.Dating); ok {
+				d.NoteFaults(what != "")
+			}
 			if r.watch.Fault != nil {
 				r.watch.Fault(what)
 			}

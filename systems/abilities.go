@@ -150,6 +150,16 @@ type Reigning interface {
 	Reign(ctx context.Context) (leader string, epoch int64, err error)
 }
 
+// Dating is a Cluster, Sharded or Led whose answers may go on naming a leader that has been replaced.
+// Any other is taken at its word: a leader had no successor when it was last named.
+type Dating interface {
+	// LongestReign returns for how long a node that has just been named can have led a key at most. The
+	// key is as in the history, and Nil for the cluster.
+	LongestReign(key histories.Value, node string) time.Duration
+	// NoteFaults is told whether any fault is in force, before one begins and after one has ended.
+	NoteFaults(inForce bool)
+}
+
 // Electing is a Cluster that says whether it replaces a failed leader by itself. Any other
 // cluster of several nodes is assumed to do so.
 type Electing interface {

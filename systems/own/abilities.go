@@ -11,6 +11,7 @@ var (
 	_ systems.Exclusive = (*System)(nil)
 	_ nemesis.Faulting  = (*System)(nil)
 
+	_ systems.Dating      = (*cluster)(nil)
 	_ systems.Dependent   = (*cluster)(nil)
 	_ systems.Electing    = (*cluster)(nil)
 	_ systems.Machines    = (*cluster)(nil)
@@ -22,6 +23,7 @@ var (
 	_ systems.Unsharded   = (*cluster)(nil)
 	_ systems.Warner      = (*cluster)(nil)
 
+	_ systems.Dating    = (*registers)(nil)
 	_ systems.Probing   = (*registers)(nil)
 	_ systems.Removable = (*registers)(nil)
 	_ systems.Routed    = (*registers)(nil)

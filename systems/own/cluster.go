@@ -37,12 +37,14 @@ type cluster struct {
 	proxy   string          // see docker.Adopted.Proxy
 	network *places.Network // nil unless they are processes with their own addresses
 
-	peerPorts  map[string]string     // the placeholders of the first process, for setup
-	writeScout atomic.Pointer[scout] // nil unless only the leader accepts writes
-	hangs      atomic.Int64          // how often the command leader did not end in time
-	claimants  claimants             // that it has printed
-	keyLeaders keyLeaders
-	sleepers   sleepers
+	peerPorts    map[string]string     // the placeholders of the first process, for setup
+	writeScout   atomic.Pointer[scout] // nil unless only the leader accepts writes
+	hangs        atomic.Int64          // how often the command leader did not end in time
+	listsAll     atomic.Bool           // it has printed several claimants at once
+	leadership   leadership
+	faultPeriods faultPeriods
+	keyLeaders   keyLeaders
+	sleepers     sleepers
 }
 
 // adopted is containers or pods of the user.

@@ -90,9 +90,9 @@ func (s *scout) join(home string) {
 func (s *scout) watch(ctx context.Context, c *client) {
 	for op := c.first(); ctx.Err() == nil; {
 		c.Identity()
-		try, cancel := context.WithTimeout(ctx, scoutTime)
-		a, err := c.ask(try, op)
-		if try.Err() == nil {
+		limited, cancel := context.WithTimeout(ctx, scoutTime)
+		a, err := c.try(limited, op)
+		if limited.Err() == nil {
 			s.saw(c.node, c.of.outcome(op, a, err).Type == histories.OK)
 		}
 		cancel()
@@ -105,6 +105,16 @@ func (s *scout) watch(ctx context.Context, c *client) {
 		case <-ctx.Done():
 		}
 	}
+}
+
+// try does an operation that only a leader serves. A node that refuses a write does not lead the cluster yet.
+func (c *client) try(ctx context.Context, op operation) (answer, error) {
+	asked := time.Now()
+	a, err := c.ask(ctx, op)
+	if err == nil && a.Type == "fail" && op.changes() {
+		c.of.leadership.takeovers.noteRefusal(c.node, asked)
+	}
+	return a, err
 }
 
 // scouting is the result of a survey. It has no scout if several nodes serve.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -14,14 +15,16 @@ const mostQuestions = 8
 
 // keyLeaders is what the command key-leader has said.
 type keyLeaders struct {
+	listsAll atomic.Bool // it has printed several claimants at once
+
 	mu    sync.Mutex
 	byKey map[string]*keyLeader
 }
 
 type keyLeader struct {
-	claimants claimants
-	node      string    // the last one that was named
-	asked     time.Time // for the last time
+	leadership
+	node  string    // the last one that was named
+	asked time.Time // for the last time
 }
 
 // keyValues returns the placeholders of the command key-leader.
@@ -57,7 +60,7 @@ func (c *cluster) askForKey(ctx context.Context, key string) (string, error) {
 	e := l.entry(key)
 	e.asked = time.Now()
 	l.mu.Unlock()
-	node, err := c.askWhoLeads(ctx, c.keyLeader, c.keyValues(key, c.address, c.proxy), &e.claimants)
+	node, err := c.askWhoLeads(ctx, c.keyLeader, c.keyValues(key, c.address, c.proxy), &e.leadership, &l.listsAll)
 	if err != nil {
 		return "", fmt.Errorf("%s:%d: key-leader: %w", c.path, c.line["key-leader"], err)
 	}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"time"
 )
 
@@ -20,19 +21,20 @@ func (c *cluster) Leader(ctx context.Context) (string, error) {
 	if slices.Contains(c.Nodes(), c.leader) {
 		return c.leader, nil
 	}
+	began := time.Now()
 	if s := c.writeScout.Load(); s != nil {
 		switch node, all := s.newest(); {
 		case node == "":
 			return "", errors.New("no node accepts writes")
 		case !all || c.leader == "":
+			c.leadership.takeovers.noteLeader(node, began, false, &c.faultPeriods)
 			return node, nil
 		}
 	}
 	if c.leader == "" {
 		return "", errors.New("the leader is not known")
 	}
-	began := time.Now()
-	node, err := c.askWhoLeads(ctx, c.leader, c.clientValues("", "", c.address, c.proxy), &c.claimants)
+	node, err := c.askWhoLeads(ctx, c.leader, c.clientValues("", "", c.address, c.proxy), &c.leadership, &c.listsAll)
 	if errors.Is(err, context.DeadlineExceeded) && time.Since(began) >= hangTime {
 		c.hangs.Add(1)
 		return "", errors.New(c.leaderHangs())
@@ -43,16 +45,41 @@ func (c *cluster) Leader(ctx context.Context) (string, error) {
 	return node, nil
 }
 
+// leadership is what is known about the leaders of the cluster, or of one key.
+type leadership struct {
+	claimants claimants
+	takeovers takeovers
+}
+
 // askWhoLeads runs a command, and returns the newest of the claimants that it prints. Its exit status
-// then does not matter: a loop over the nodes fails whenever the last of them does not lead.
-func (c *cluster) askWhoLeads(ctx context.Context, command string, values map[string]string, known *claimants) (string, error) {
+// then does not matter: a loop over the nodes fails whenever the last of them does not lead. listsAll is
+// set once the command has printed several nodes, which one that passes on what a single node says never does.
+func (c *cluster) askWhoLeads(ctx context.Context, command string, values map[string]string, known *leadership, listsAll *atomic.Bool) (string, error) {
 	asked := time.Now()
 	out, failed := c.execute(ctx, command, values, commandTime)
 	claims, err := parseClaims(out, c.Nodes())
 	if err != nil {
 		return "", cmp.Or(failed, errors.New(secretsOf(command).hide(err.Error())))
 	}
-	return known.newest(claims, asked, c.sleepers.after(asked))
+	return c.weighClaims(claims, asked, known, listsAll)
+}
+
+// weighClaims returns the newest of the claimants in the answer to a question that was asked at some time.
+func (c *cluster) weighClaims(claims []claim, asked time.Time, known *leadership, listsAll *atomic.Bool) (string, error) {
+	if slices.ContainsFunc(claims, func(one claim) bool { return one.node != claims[0].node }) {
+		listsAll.Store(true)
+	}
+	asleep := c.sleepers.after(asked)
+	leader, err := known.claimants.newest(claims, asked, asleep)
+	if err == nil {
+		known.takeovers.noteLeader(leader, asked, listsAll.Load(), &c.faultPeriods)
+	}
+	for _, node := range c.names() {
+		if !asleep(node) && !slices.ContainsFunc(claims, func(one claim) bool { return one.node == node }) {
+			known.takeovers.noteUnlisted(node, asked)
+		}
+	}
+	return leader, err
 }
 
 // hangTime is how long the command leader must have run before it was ended, to count as hanging.

@@ -57,7 +57,7 @@ func (r *registers) Accepts(ctx context.Context, node string) bool {
 		r.stays = true // a node that redirects a write does not accept it
 	}
 	op := c.first()
-	a, err := c.ask(ctx, op)
+	a, err := c.try(ctx, op)
 	if errors.Is(err, errSilent) {
 		_ = c.Close() // the next operation starts it again
 	}

@@ -16,7 +16,7 @@ import (
 // Logs returns the partitions of the topic as logs.
 func (c *Cluster) Logs(context.Context, string, int) (systems.Logs, error) {
 	n := c.options.Partitions
-	l := &logs{cluster: c, controllers: map[protocol.ID]controller{}, leaders: make([]string, n), epochs: make([]int32, n)}
+	l := &logs{cluster: c, controllers: map[protocol.ID]controller{}, epochs: make([]int32, n)}
 	for _, id := range c.options.ControllerIDs() {
 		l.controllers[id] = controller{c.Client("watcher"), id}
 	}
@@ -27,9 +27,8 @@ type logs struct {
 	cluster     *Cluster
 	controllers map[protocol.ID]controller // asked for the leaders
 
-	mu      sync.Mutex
-	leaders []string // by log, in the newest known epoch
-	epochs  []int32
+	mu     sync.Mutex
+	epochs []int32 // by log, the newest that is known
 }
 
 type controller struct {
@@ -37,7 +36,7 @@ type controller struct {
 	id protocol.ID
 }
 
-func (l *logs) Count() int { return len(l.leaders) }
+func (l *logs) Count() int { return len(l.epochs) }
 
 // Nodes lists the brokers.
 func (l *logs) Nodes() (names []string) {
@@ -51,8 +50,9 @@ func (l *logs) Nodes() (names []string) {
 func (l *logs) Close() error { return systems.Each(l.controllers, controller.Close) }
 
 // Leaders returns the leaders of all logs. It asks all controllers, but only the active one
-// answers.
+// answers. A log about which none answers has no known leader: the last one may have been replaced.
 func (l *logs) Leaders(ctx context.Context) ([]string, error) {
+	answered := make([]string, len(l.epochs))
 	err := systems.Each(l.controllers, func(c controller) error {
 		for log, partition := range l.cluster.options.Topic() {
 			answer, err := c.Call(ctx, c.id, &protocol.MetadataRequest{Partition: partition, Path: protocol.ReadLeader}, fetchTimeout)
@@ -62,13 +62,14 @@ func (l *logs) Leaders(ctx context.Context) ([]string, error) {
 			}
 			l.mu.Lock()
 			if a.Error == protocol.None && a.Leader != protocol.NoLeader && a.LeaderEpoch >= l.epochs[log] {
-				l.leaders[log], l.epochs[log] = string(protocol.Broker(a.Leader)), a.LeaderEpoch
+				answered[log] = string(protocol.Broker(a.Leader))
+				l.epochs[log] = a.LeaderEpoch
 			}
 			l.mu.Unlock()
 		}
 		return nil
 	})
-	return slices.Clone(l.leaders), err
+	return answered, err
 }
 
 // Open returns a client that learns leaders from the given node.

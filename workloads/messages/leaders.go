@@ -3,7 +3,7 @@ package messages
 import (
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/systems"
-	"github.com/stalemate-io/stalemate/workloads"
+	"github.com/stalemate-io/stalemate/workloads/internal/keyleaders"
 )
 
 // followLeaders records who leads each log, whenever that changes, if the system can
@@ -17,5 +17,6 @@ func (w *Workload) followLeaders() (end func()) {
 	for i := range logs {
 		logs[i] = histories.Int(int64(i))
 	}
-	return workloads.FollowLeaders(w.load.Recorder, logs, led.Leaders)
+	dating, _ := led.(systems.Dating)
+	return keyleaders.Follow(w.load.Recorder, logs, led.Leaders, dating)
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/workloads"
+	"github.com/stalemate-io/stalemate/workloads/internal/keyleaders"
 )
 
 // followLeaders records who leads each register, if they have leaders of their own.
@@ -20,5 +21,7 @@ func (w *Workload) followLeaders() (end func()) {
 		names[i] = workloads.KeyName(i)
 		keys[i] = histories.String(names[i])
 	}
-	return workloads.FollowLeaders(w.load.Recorder, keys, func(ctx context.Context) ([]string, error) { return sharded.LeadersOf(ctx, names) })
+	ask := func(ctx context.Context) ([]string, error) { return sharded.LeadersOf(ctx, names) }
+	dating, _ := sharded.(systems.Dating)
+	return keyleaders.Follow(w.load.Recorder, keys, ask, dating)
 }

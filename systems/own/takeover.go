@@ -1,0 +1,152 @@
+package own
+
+import (
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// An answer that names a leader may come from a node that is cut off, or from a scout that has not heard
+// of the successor yet. So it shows that there is no successor only if no fault explains it. During a
+// fault, only the successor itself shows that: it refuses a write, or it is missing from the output of a
+// command that prints all claimants.
+
+const (
+	// catchUpTime is how long a deposed leader needs at least to learn of its successor once all faults
+	// have ended, and settleTime how long it may need.
+	catchUpTime = time.Second
+	settleTime  = 5 * time.Second
+)
+
+// faultPeriods knows when faults were in force.
+type faultPeriods struct {
+	mu sync.Mutex
+	// changes has the beginning of each period, followed by its end.
+	changes []time.Time
+}
+
+func (f *faultPeriods) note(inForce bool, at time.Time) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if wasInForce := len(f.changes)%2 == 1; inForce != wasInForce {
+		f.changes = append(f.changes, at)
+	}
+}
+
+// unaffected reports whether no fault has a bearing on an answer to a question that was asked at some
+// time. If the next fault has begun since then, the nodes have had all the rest that they get.
+func (f *faultPeriods) unaffected(asked time.Time) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	before, _ := slices.BinarySearchFunc(f.changes, asked, time.Time.Compare)
+	if before == 0 {
+		return true
+	}
+	if before%2 == 1 {
+		return false
+	}
+	rest := asked.Sub(f.changes[before-1])
+	return rest >= settleTime || (rest >= catchUpTime && before < len(f.changes))
+}
+
+// inForceAt reports whether a fault was in force at some time.
+func (f *faultPeriods) inForceAt(at time.Time) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	before, _ := slices.BinarySearchFunc(f.changes, at, time.Time.Compare)
+	return before%2 == 1
+}
+
+// takeovers finds how early each leader of the cluster, or of one key, may have taken over. All its times
+// are those at which a question was asked.
+type takeovers struct {
+	mu     sync.Mutex
+	leader string
+	// healthy is the last answer while no fault was in force. No successor can have taken over before sure.
+	healthy, sure time.Time
+	// refused and unlisted have when each node last refused a write, and was last missing from the claimants.
+	refused, unlisted map[string]time.Time
+	earliest          map[string]time.Time // of each node's last takeover
+}
+
+func setTime(times *map[string]time.Time, node string, at time.Time) {
+	if *times == nil {
+		*times = map[string]time.Time{}
+	}
+	(*times)[node] = later((*times)[node], at)
+}
+
+func later(a, b time.Time) time.Time {
+	if a.After(b) {
+		return a
+	}
+	return b
+}
+
+// noteRefusal records that a node refused a write.
+func (t *takeovers) noteRefusal(node string, asked time.Time) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	setTime(&t.refused, node, asked)
+}
+
+// noteUnlisted records that a command did not print a node.
+func (t *takeovers) noteUnlisted(node string, asked time.Time) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	setTime(&t.unlisted, node, asked)
+}
+
+// noteLeader records that an answer named a leader. listsAll is set if it came from a command that is known
+// to print all claimants.
+func (t *takeovers) noteLeader(node string, asked time.Time, listsAll bool, faults *faultPeriods) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if faults.unaffected(t.healthy) {
+		t.sure = later(t.sure, t.healthy)
+	}
+	if node != t.leader {
+		followed := t.refused[node]
+		if listsAll {
+			followed = later(followed, t.unlisted[node])
+		}
+		if followed.After(t.earliest[t.leader]) { // what the node itself did is the better evidence
+			t.sure = followed
+		}
+		t.leader = node
+		t.healthy = time.Time{}
+		setTime(&t.earliest, node, t.sure)
+	}
+	if !faults.inForceAt(asked) {
+		t.healthy = later(t.healthy, asked)
+	}
+}
+
+// earliestOf returns how early a node may have taken over; the zero time if nothing is known.
+func (t *takeovers) earliestOf(node string) time.Time {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.earliest[node]
+}
+
+// NoteFaults implements systems.Dating.
+func (c *cluster) NoteFaults(inForce bool) { c.faultPeriods.note(inForce, time.Now()) }
+
+// LongestReign implements systems.Dating for the leader of the cluster.
+func (c *cluster) LongestReign(_ histories.Value, node string) time.Duration {
+	return time.Since(c.leadership.takeovers.earliestOf(node))
+}
+
+// LongestReign implements systems.Dating for the leader of a register or a log.
+func (r *registers) LongestReign(key histories.Value, node string) time.Duration {
+	name, _ := key.AsString()
+	if log, isLog := key.AsInt(); isLog {
+		name = logName(int(log))
+	}
+	l := &r.keyLeaders
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return time.Since(l.entry(r.prefix + name).takeovers.earliestOf(node))
+}
