@@ -90,8 +90,12 @@ func (p *progress) load(elapsed, length time.Duration, c workloads.Counts) {
 	if n := c.Failed + c.Unknown; n > 0 {
 		fmt.Fprintf(&b, "  %d unsuccessful", n)
 	}
-	if c.Paths != nil {
-		fmt.Fprintf(&b, "  %d stale or contradictory reads", c.Stale())
+	// The tally misses reads without a version, and those whose writes returned none or were not acknowledged.
+	switch n := c.Stale(); {
+	case n == 1:
+		b.WriteString("  at least 1 stale or contradictory read")
+	case n > 1:
+		fmt.Fprintf(&b, "  at least %d stale or contradictory reads", n)
 	}
 	if p.current != "" {
 		fmt.Fprintf(&b, "  [%s]", p.current)
