@@ -82,8 +82,10 @@ func newCrowd(ctx context.Context, r *recording, moving bool) (*crowd, error) {
 	if r.promises != nil && moving {
 		t.Paths = slices.DeleteFunc(t.Paths, func(path protocol.ReadPath) bool { return (*r.promises)[string(path)] == "" })
 	}
+	var produced atomic.Int64
 	return &crowd{recording: r, brokers: brokers, leaders: t.Leaders, options: leadership.Options{
 		Brokers: t.Brokers, Controllers: t.Controllers, Partitions: t.Partitions, Paths: t.Paths, Clients: r.Clients, Think: r.Think,
+		NextValue: func() int64 { return produced.Add(1) },
 	}}, err
 }
 

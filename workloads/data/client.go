@@ -52,7 +52,7 @@ func NewFinalClients(options leadership.Options, record func() leadership.Record
 }
 
 // NewScript returns clients that execute the given operations, like leadership.NewScript.
-// It uses only the options Brokers, Timeout and Issued.
+// It uses only the options Brokers, Timeout, Issued and NextValue.
 func NewScript(ops []leadership.Op, options leadership.Options, record func() leadership.Recording) ([]protocol.Client, error) {
 	o := withDefaults(options)
 	return leadership.Script(ops, func(number int) leadership.Performer { return newClient(o, record(), number-1) })
@@ -127,9 +127,17 @@ func (c *client) locate(op leadership.Op, found func(belief), otherwise func()) 
 	})
 }
 
-func (c *client) produce(p protocol.Partition, b belief, then func()) {
+// newValue returns a value that no client has produced.
+func (c *client) newValue() int64 {
+	if c.NextValue != nil {
+		return c.NextValue()
+	}
 	c.produced++
-	value := int64(c.number)<<32 | c.produced
+	return int64(c.number)<<32 | c.produced
+}
+
+func (c *client) produce(p protocol.Partition, b belief, then func()) {
+	value := c.newValue()
 	c.Invoke(histories.Event{
 		F: "write", Key: histories.String(p.String()), Value: histories.Int(value), Node: string(b.leader),
 	})

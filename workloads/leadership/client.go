@@ -32,6 +32,9 @@ type Options struct {
 	Final time.Duration
 	// Issued, if not nil, is called with each operation when it begins.
 	Issued func(Op)
+	// NextValue, if not nil, returns what a client produces next. It is called from many goroutines and must
+	// never return a value twice. By default, a value has the client's number in its upper 32 bits.
+	NextValue func() int64
 }
 
 // WithDefaults replaces zero values by the defaults.
