@@ -1,7 +1,11 @@
 package processes
 
 import (
+	"errors"
 	"fmt"
+	"io/fs"
+	"os"
+	"strings"
 	"time"
 
 	"github.com/stalemate-io/stalemate/systems/clock"
@@ -71,7 +75,21 @@ func (r Remains) kraftTruth(trace []tcp.Entry, unseen time.Duration) ([]protocol
 	if err != nil {
 		return nil, err
 	}
-	return date(changes, trace, unseen)
+	changes, err = date(changes, trace, unseen)
+	if gone := r.withoutDisks(); err != nil && gone != nil { // they were read as empty logs
+		return nil, fmt.Errorf("the disks of %s are gone, so it is not known what was committed", strings.Join(gone, ", "))
+	}
+	return changes, err
+}
+
+// withoutDisks returns the controllers whose disks were removed, as a hunt does to save room.
+func (r Remains) withoutDisks() (names []string) {
+	for _, id := range r.Settings.ControllerIDs() {
+		if _, err := os.Stat(diskIn(r.nodeDir(id))); errors.Is(err, fs.ErrNotExist) {
+			names = append(names, string(id))
+		}
+	}
+	return names
 }
 
 // term is a leader epoch of a partition.

@@ -2,6 +2,7 @@ package processes
 
 import (
 	"fmt"
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -55,5 +56,19 @@ func TestWhenAChangeWasCommitted(t *testing.T) {
 				t.Errorf("got %s, want %s", text, test.want)
 			}
 		})
+	}
+}
+
+func TestDisksThatAreGoneAreNotTakenForEmptyLogs(t *testing.T) {
+	r := Remains{Settings: Settings{System: "kraft", Controllers: 3}.WithDefaults(), Dir: t.TempDir()}
+	trace := []tcp.Entry{{Time: 1, Node: "c2", What: "committed", Key: "t-0", Leader: 1}}
+	if _, err := r.kraftTruth(trace, 2); err == nil || !strings.HasPrefix(err.Error(), "the disks of c1, c2, c3 are gone") {
+		t.Errorf("without disks: %v", err)
+	}
+	for _, id := range r.Settings.ControllerIDs() {
+		must(t, os.MkdirAll(diskIn(r.nodeDir(id)), 0o777))
+	}
+	if _, err := r.kraftTruth(trace, 2); err == nil || !strings.Contains(err.Error(), "not in the log that a majority holds") {
+		t.Errorf("with empty disks: %v", err)
 	}
 }
