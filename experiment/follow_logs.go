@@ -30,7 +30,12 @@ func (p *plan) followLogs(run *runs.Run) (f *serverlog.Follower, end func() erro
 	o := serverlog.Options{Mask: p.masker(), Phrases: map[checker.QuoteKind][]*regexp.Regexp{}}
 	if s, ok := p.System.(systems.Phrasing); ok {
 		phrases := s.Phrases()
-		for mark, texts := range map[checker.QuoteKind][]string{checker.QuoteStepDown: phrases.StepDown, checker.QuoteTakeOver: phrases.TakeOver} {
+		byMark := map[checker.QuoteKind][]string{
+			checker.QuoteStepDown: phrases.StepDown,
+			checker.QuoteTakeOver: phrases.TakeOver,
+			serverlog.Probe:       phrases.Probes,
+		}
+		for mark, texts := range byMark {
 			for _, text := range texts {
 				phrase, err := regexp.Compile(text)
 				if err != nil {

@@ -19,4 +19,7 @@ const (
 type Phrases struct {
 	// StepDown is logged by a leader that gives up its role, and TakeOver by one that gets it.
 	StepDown, TakeOver []string
+	// Probes are logged only because stalemate polls the servers, and its clients connect again. They are
+	// never quoted, and their repeats are folded.
+	Probes []string
 }

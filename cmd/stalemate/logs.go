@@ -26,6 +26,7 @@ import (
 type logsFlags struct {
 	from, to, grep string
 	nodes          []string
+	all            bool
 }
 
 func newLogs() *cobra.Command {
@@ -35,7 +36,11 @@ func newLogs() *cobra.Command {
 		Short: "Print the logs of all nodes, merged on the run's clock",
 		Long: `logs prints what the nodes of a run logged, in the order in which it arrived.
 Each line begins with its node and its time in seconds. These are the times that
-reports use: 0 is when the load began, so the nodes start at negative times.`,
+reports use: 0 is when the load began, so the nodes start at negative times.
+
+Two kinds of repeats are folded: the lines that stalemate's own polling and
+reconnecting cause, and the frames of a stack trace that the node has printed
+before. --all prints them too, and --grep searches them.`,
 		Example: `  stalemate logs store/latest --from 9.5s --to 10s
   stalemate logs store/latest --node zk2 --grep 'WARN|ERROR'`,
 		Args: arguments(1, 1),
@@ -50,6 +55,7 @@ reports use: 0 is when the load began, so the nodes start at negative times.`,
 	c.Flags().StringVar(&f.to, "to", "", "last `time` to print (default: the end)")
 	c.Flags().StringSliceVar(&f.nodes, "node", nil, "print only the lines of these `nodes`, separated by commas")
 	c.Flags().StringVar(&f.grep, "grep", "", "print only the lines that match this regular `expression`")
+	c.Flags().BoolVar(&f.all, "all", false, "also print repeated probes and stack traces")
 	return c
 }
 
@@ -88,9 +94,10 @@ func (f *logsFlags) print(c *cobra.Command, dir string) error {
 	}
 	out := bufio.NewWriter(c.OutOrStdout())
 	nodes := map[string]bool{}
-	printed := 0
+	folds := !f.all && f.grep == ""
+	var printed, folded int
 	var first, last time.Duration
-	err = serverlog.In(os.DirFS(run.Dir), dir).Each(func(l serverlog.Line) bool {
+	err = serverlog.In(os.DirFS(run.Dir), dir).EachWithFold(func(l serverlog.Line, fold serverlog.Fold) bool {
 		if len(nodes) == 0 {
 			first = l.At
 		}
@@ -98,6 +105,10 @@ func (f *logsFlags) print(c *cobra.Command, dir string) error {
 		nodes[l.Node] = true
 		chosen := len(f.nodes) == 0 || slices.Contains(f.nodes, l.Node)
 		if !chosen || l.At < from || l.At > to || !pattern.MatchString(l.Text) {
+			return true
+		}
+		if folds && fold != serverlog.Unfolded {
+			folded++
 			return true
 		}
 		printed++
@@ -115,7 +126,12 @@ func (f *logsFlags) print(c *cobra.Command, dir string) error {
 			return fmt.Errorf("--node %s: it logged nothing; expected %s", node, systems.Either(slices.Sorted(maps.Keys(nodes))))
 		}
 	}
-	if printed == 0 {
+	switch {
+	case folded == 1:
+		fmt.Fprintln(c.ErrOrStderr(), "folded 1 line of a repeated probe or stack trace; --all prints it")
+	case folded > 1:
+		fmt.Fprintf(c.ErrOrStderr(), "folded %d lines of repeated probes and stack traces; --all prints them\n", folded)
+	case printed == 0:
 		fmt.Fprintf(c.ErrOrStderr(), "no line matches; the logs go from %.3f s to %.3f s\n", first.Seconds(), last.Seconds())
 	}
 	return nil

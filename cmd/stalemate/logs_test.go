@@ -71,3 +71,27 @@ func TestLogsAreOnTheClockOfTheHistory(t *testing.T) {
 	}
 	refuses("in their own logs, 0 s is ")
 }
+
+func TestLogsFoldRepeatsUnlessAllAreWanted(t *testing.T) {
+	t.Parallel()
+	run, err := runs.Create(t.TempDir(), runs.Info{Name: "polled"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	write(t, run.Dir, runs.ServersFile, "0.1\tn1\tprobe\tasked from 1\n0.2\tn1\tprobe\tasked from 2\n0.3\tn1\tprobe\tasked from 3\n0.4\tn1\t\telected\n")
+	for _, test := range []struct {
+		flags string
+		lines int
+		said  string
+	}{
+		{"", 2, "folded 2 lines of repeated probes and stack traces; --all prints them\n"},
+		{"--from 0.3 --to 0.3", 0, "folded 1 line of a repeated probe or stack trace; --all prints it\n"},
+		{"--all", 4, ""},
+		{"--grep asked", 3, ""},
+	} {
+		out, said, code := outcome(t, program(t, append([]string{"logs", run.Dir}, strings.Fields(test.flags)...)...))
+		if strings.Count(out, "\n") != test.lines || said != test.said || code != exitHolds {
+			t.Errorf("%q: exit code %d\n%s%s", test.flags, code, out, said)
+		}
+	}
+}

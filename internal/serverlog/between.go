@@ -7,7 +7,7 @@ import (
 )
 
 // Rarest returns the lines between two times in their order, and how many it left out. If there are
-// more than most, it keeps those with a mark and then the rarest, each shape once for each node.
+// more than most, it keeps those about a change of role and then the rarest, each shape once for each node.
 func (g Log) Rarest(from, to time.Duration, most int) (lines []Line, leftOut int, err error) {
 	c, err := g.census()
 	if err != nil {
@@ -29,9 +29,9 @@ func (g Log) Rarest(from, to time.Duration, most int) (lines []Line, leftOut int
 		k := nodeShape{l.Node, shapeOf(l.Text)}
 		cost := c.of(l).lines
 		switch {
-		case l.Mark != "":
+		case l.changesRole():
 			cost = 0
-		case l.continues() || seen[k]:
+		case l.continues() || l.Mark == Probe || seen[k]:
 			cost += repeated
 		}
 		seen[k] = true

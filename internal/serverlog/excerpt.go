@@ -13,6 +13,8 @@ type Entry struct {
 	Line
 	More []string
 	Rare bool
+	// Folded is set for a RepeatedProbe.
+	Folded bool
 }
 
 // Excerpt is as much of a log as fits into some room.
@@ -37,8 +39,8 @@ type Request struct {
 // overhead is the room that a line takes besides its text.
 const overhead = 24
 
-// Excerpt returns the whole log if it fits. Otherwise it leaves out first what is far from the
-// moments, and what a node repeats within a second. A flood of one line hides no other.
+// Excerpt returns the whole log if it fits. Otherwise it leaves out first what is folded, then what is far
+// from the moments, and what a node repeats within a second. A flood of one line hides no other.
 func (g Log) Excerpt(r Request) (*Excerpt, error) {
 	c, err := g.census()
 	if err != nil {
@@ -49,8 +51,12 @@ func (g Log) Excerpt(r Request) (*Excerpt, error) {
 		return nil, err
 	}
 	moments := slices.Sorted(slices.Values(r.Moments))
+	folded, err := g.folds()
+	if err != nil {
+		return nil, err
+	}
 	var sizes [ranks]int
-	if err := g.ranked(moments, func(l Line, rank int) { sizes[rank] += len(l.Text) + overhead }); err != nil {
+	if err := g.ranked(folded, moments, func(l Line, _ Fold, rank int) { sizes[rank] += len(l.Text) + overhead }); err != nil {
 		return nil, err
 	}
 	last, room := 0, r.Bytes // the last rank that gets any room, and how much
@@ -58,7 +64,7 @@ func (g Log) Excerpt(r Request) (*Excerpt, error) {
 		room -= sizes[last]
 	}
 	open := map[string]int{} // the entry that each node's next line may continue
-	err = g.ranked(moments, func(l Line, rank int) {
+	err = g.ranked(folded, moments, func(l Line, fold Fold, rank int) {
 		x.Lines++
 		if rank == last {
 			room -= len(l.Text) + overhead
@@ -72,7 +78,8 @@ func (g Log) Excerpt(r Request) (*Excerpt, error) {
 			x.Entries[i].More = append(x.Entries[i].More, l.Text)
 		default:
 			open[l.Node] = len(x.Entries)
-			x.Entries = append(x.Entries, Entry{Line: l, Rare: l.At >= 0 && !l.continues() && c.isRare(c.of(l))})
+			rare := l.mayBeQuoted() && c.isRare(c.of(l))
+			x.Entries = append(x.Entries, Entry{Line: l, Rare: rare, Folded: fold == RepeatedProbe})
 		}
 	})
 	return x, err
@@ -81,15 +88,19 @@ func (g Log) Excerpt(r Request) (*Excerpt, error) {
 // sameEntry is how long a stack trace may take to arrive.
 const sameEntry = 50 * time.Millisecond
 
-// ranks is the number of ranks. A line of a low rank is left out last.
+// ranks is the number of ranks. A line of a low rank is left out last. Only folded lines have the highest.
 const ranks = 256
 
 // ranked calls take with each line and its rank, which grows with the logarithms of its distance from
 // the nearest moment and of how often its node has printed its shape in that second.
-func (g Log) ranked(moments []time.Duration, take func(l Line, rank int)) error {
+func (g Log) ranked(folded folds, moments []time.Duration, take func(l Line, fold Fold, rank int)) error {
 	repeats := map[nodeShape]int{}
 	second := time.Duration(math.MinInt64)
-	return g.Each(func(l Line) bool {
+	return g.eachWith(folded, func(l Line, fold Fold) bool {
+		if fold != Unfolded {
+			take(l, fold, ranks-1)
+			return true
+		}
 		if now := l.At.Truncate(time.Second); now != second {
 			clear(repeats)
 			second = now
@@ -97,10 +108,10 @@ func (g Log) ranked(moments []time.Duration, take func(l Line, rank int)) error 
 		k := nodeShape{l.Node, shapeOf(l.Text)}
 		repeats[k]++
 		rank := 6*math.Log2(float64(repeats[k])) + 4*math.Log2(1+distance(moments, l.At).Seconds()*100)
-		if l.Mark != "" && repeats[k] == 1 {
+		if l.changesRole() && repeats[k] == 1 {
 			rank = 0
 		}
-		take(l, min(int(rank), ranks-1))
+		take(l, fold, min(int(rank), ranks-2))
 		return true
 	})
 }

@@ -185,7 +185,7 @@ func (f *Follower) write(from *file, at time.Duration, text string) {
 }
 
 func (f *Follower) markOf(text string) (mark checker.QuoteKind, key string) {
-	for _, mark := range []checker.QuoteKind{checker.QuoteStepDown, checker.QuoteTakeOver} {
+	for _, mark := range []checker.QuoteKind{checker.QuoteStepDown, checker.QuoteTakeOver, Probe} {
 		for _, phrase := range f.options.Phrases[mark] {
 			if found := phrase.FindStringSubmatch(text); found != nil {
 				return mark, strings.Join(found[1:], "")

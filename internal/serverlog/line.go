@@ -6,7 +6,7 @@
 // write to their own files: a slow reader cannot block them, and a kill of this program loses nothing.
 //
 // The merged log is text, sorted by time. A line has four fields with tabs between them: the seconds
-// since the history began, the node, a mark or nothing, and what was printed.
+// since the load began, the node, a mark or nothing, and what was printed.
 package serverlog
 
 import (
@@ -26,6 +26,9 @@ import (
 	"github.com/stalemate-io/stalemate/runs"
 )
 
+// Probe marks a line that only our own polling and reconnecting cause. No quote is of this kind.
+const Probe checker.QuoteKind = "probe"
+
 // Line is a line that a node printed.
 type Line struct {
 	// At is when it arrived. It is negative while the nodes start.
@@ -40,6 +43,12 @@ type Line struct {
 
 // continues reports whether a line belongs to the one before it, as those of a stack trace do.
 func (l Line) continues() bool { return l.Text == "" || l.Text[0] == ' ' || l.Text[0] == '\t' }
+
+// changesRole reports whether a line says that its node begins or ceases to lead.
+func (l Line) changesRole() bool { return l.Mark != "" && l.Mark != Probe }
+
+// mayBeQuoted reports whether a line can explain a finding.
+func (l Line) mayBeQuoted() bool { return l.At >= 0 && !l.continues() && l.Mark != Probe }
 
 // Append appends the line as the merged log has it.
 func (l Line) Append(b []byte) []byte {

@@ -162,7 +162,7 @@ func (g Log) quotes(c *census, all []Focus) ([][]checker.Quote, error) {
 		slots[i] = c.slots(x)
 	}
 	err := g.Each(func(l Line) bool {
-		if l.At < 0 || l.continues() {
+		if !l.mayBeQuoted() {
 			return true
 		}
 		f := c.of(l)

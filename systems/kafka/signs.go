@@ -1,6 +1,9 @@
 package kafka
 
-import "github.com/stalemate-io/stalemate/systems"
+import (
+	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/systems/zookeeper"
+)
 
 // Signs implements systems.Logging. Snapshots are those of the metadata log.
 func (*System) Signs() systems.Signs {
@@ -12,10 +15,11 @@ func (*System) Signs() systems.Signs {
 	}
 }
 
-// phrases are about the leaders of partitions, and about the controller.
+// phrases are about the leaders of partitions, and about the controller. Only ZooKeeper logs our probes.
 var phrases = systems.Phrases{
 	StepDown: []string{`Follower (\S+) starts at leader epoch`, `\] Resigned`, "Renouncing the leadership"},
 	TakeOver: []string{`Leader (\S+) (?:with topic id \S+ )?starts at leader epoch`, "successfully elected as the controller", "Becoming the active controller"},
+	Probes:   new(zookeeper.System).Phrases().Probes,
 }
 
 // Phrases implements systems.Phrasing.

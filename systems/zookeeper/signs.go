@@ -17,5 +17,11 @@ func (*System) Phrases() systems.Phrases {
 	return systems.Phrases{
 		StepDown: []string{"Shutdown called", "Peer state changed: looking"},
 		TakeOver: []string{"Have quorum of supporters"},
+		Probes: []string{
+			"Processing srvr command from",
+			"Connection request from old client", // as our client library is called
+			// A server without a leader refuses a client with these two lines.
+			"Close of session 0x0$", "IOException: ZooKeeperServer not running",
+		},
 	}
 }
