@@ -28,14 +28,16 @@ type FaultSpan struct {
 // FaultSpans pairs the events that start and stop faults, such as those of History.Faults,
 // and returns the faults in the order in which they began. Besides the events that Fault
 // describes, it reads Jepsen's: start and stop, kill and start, pause and resume, and
-// bump-clock or strobe-clock and reset-clock. Each may be recorded once or twice.
+// bump-clock or strobe-clock and reset-clock. Each may be recorded once or twice. An event such as
+// heal, which names no fault that is in force, ends those that are.
 func FaultSpans(events []Event) []FaultSpan {
 	// "start" begins a fault in Jepsen's simple tests, and restarts nodes in the others.
-	var stops, named bool
+	var starts, stops, named bool
 	for i := range events {
 		name, _ := faultMoment(events[i].F)
+		starts = starts || events[i].F == "start"
 		stops = stops || events[i].F == "stop"
-		named = named || (name != "" && name != unnamedFault)
+		named = named || (name != "" && name != unnamedFault && !healsAny(events[i].F))
 	}
 	p := spanPairing{live: map[string][]*liveSpan{}}
 	for i := range events {
@@ -46,6 +48,8 @@ func FaultSpans(events []Event) []FaultSpan {
 			ends = true
 		}
 		switch {
+		case len(p.live[name]) == 0 && (healsAny(e.F) || (e.F == "stop" && !starts)):
+			p.heal(e)
 		case name == "":
 		case ends:
 			p.stop(faultOf(name, e), e)
@@ -74,10 +78,16 @@ func faultMoment(f string) (name string, ends bool) {
 	case "bump-clock", "strobe-clock", "reset-clock":
 		return "clock", f == "reset-clock"
 	}
-	if verb, name, _ := strings.Cut(f, "-"); verb == "start" || verb == "stop" {
-		return name, verb == "stop"
+	if verb, name, _ := strings.Cut(f, "-"); slices.Contains([]string{"start", "stop", "heal"}, verb) {
+		return name, verb != "start"
 	}
 	return "", false
+}
+
+// healsAny reports whether a function undoes faults, whatever their names are.
+func healsAny(f string) bool {
+	verb, _, _ := strings.Cut(f, "-")
+	return verb == "heal" || f == "stop-all"
 }
 
 type spanPairing struct {
@@ -152,6 +162,26 @@ func (p *spanPairing) stop(f Fault, e *Event) {
 		s.stops++
 	}
 	p.live[f.Name] = slices.DeleteFunc(p.live[f.Name], func(s *liveSpan) bool { return s.stops >= min(s.starts, 2) })
+}
+
+// heal ends faults without a name to go by. To heal mostly means to repair the network, so processes
+// count as running again only if nothing else is broken.
+func (p *spanPairing) heal(e *Event) {
+	var ofProcesses, others []string
+	for name, live := range p.live {
+		if slices.ContainsFunc(live, func(s *liveSpan) bool { return s.Traits.Any(Kills | Pauses | CutsPower) }) {
+			ofProcesses = append(ofProcesses, name)
+		} else if len(live) > 0 {
+			others = append(others, name)
+		}
+	}
+	names := others
+	if (len(others) == 0 && e.F == "heal") || e.F == "heal-all" || e.F == "stop-all" || e.F == "stop" {
+		names = append(names, ofProcesses...)
+	}
+	for _, name := range names {
+		p.stop(faultOf(name, e), e)
+	}
 }
 
 // endedBy returns the spans that an event ends. An event that describes its fault ends only

@@ -16,6 +16,9 @@ type Term struct {
 	// recorded.
 	Began    Moment
 	Resigned *Moment
+	// Claimed is when the node last repeated its claim to this term, which may also be after the
+	// successor's "leads". It is nil if that is not recorded.
+	Claimed *Moment
 }
 
 // Moment is when something happened that was noticed only later.
@@ -56,29 +59,44 @@ func termEvent(f, node string, earliest int64) Event {
 }
 
 // Terms returns the terms that events such as those of History.Faults record, in the order
-// in which they began.
+// in which they began. An event "leads" begins no term if its epoch is older than the newest one, or
+// if it repeats the node's own:
+//
+//	n1 leads in epoch 1
+//	n2 leads in epoch 2
+//	n1 leads in epoch 1    n1 has not noticed that it was deposed
 func Terms(events []Event) (terms []Term) {
 	type role struct {
 		node string
 		key  Value
 	}
 	last := map[role]int{}
+	newest := map[Value]int64{} // epoch, by key
 	for i := range events {
 		e := &events[i]
 		at := Moment{e.Time, e.Time, int32(e.Index)}
 		if earliest, ok := e.extraField(fieldEarliest).AsInt(); ok {
 			at.Earliest = min(max(earliest, 0), e.Time)
 		}
-		switch n, led := last[role{e.Node, e.Key}]; {
-		case e.F == fLeads && e.Node != "":
+		n, led := last[role{e.Node, e.Key}]
+		unresigned := led && terms[n].Resigned == nil
+		epoch, hasEpoch := e.extraField(fieldEpoch).AsInt()
+		highest, hadEpoch := newest[e.Key]
+		switch {
+		case e.F == fResigns && unresigned:
+			terms[n].Resigned = &at
+		case e.F != fLeads || e.Node == "":
+		case hasEpoch && unresigned && terms[n].Epoch == At(epoch):
+			terms[n].Claimed = &at
+		case hasEpoch && hadEpoch && epoch < highest:
+		default:
 			t := Term{Node: e.Node, Key: e.Key, Began: at}
-			if epoch, ok := e.extraField(fieldEpoch).AsInt(); ok {
+			if hasEpoch {
 				t.Epoch = At(epoch)
+				newest[e.Key] = epoch
 			}
 			last[role{e.Node, e.Key}] = len(terms)
 			terms = append(terms, t)
-		case e.F == fResigns && led && terms[n].Resigned == nil:
-			terms[n].Resigned = &at
 		}
 	}
 	return terms

@@ -1,0 +1,124 @@
+package histories
+
+import (
+	"net"
+	"net/url"
+	"slices"
+	"strings"
+)
+
+// The events of faults and leaders often come from another program than the operations do, and spell
+// the same node or key in another way: n2 beside n2:2379, or "7" beside 7. The methods in this file
+// return them as the operations spell them.
+
+// FaultSpans is like the function of that name for h.Faults. A target that is a host stands for all
+// nodes at that host.
+func (h *History) FaultSpans() []FaultSpan {
+	spans := FaultSpans(h.Faults)
+	nodes := newNodeSpellings(h)
+	for i := range spans {
+		spans[i].Targets = nodes.ofAll(spans[i].Targets)
+	}
+	return spans
+}
+
+// Groups is like the function of that name for h.Faults.
+func (h *History) Groups() []Group {
+	groups := Groups(h.Faults)
+	nodes := newNodeSpellings(h)
+	for i := range groups {
+		groups[i].Nodes = nodes.ofAll(groups[i].Nodes)
+	}
+	return groups
+}
+
+// Terms is like the function of that name for h.Faults.
+func (h *History) Terms() []Term {
+	nodes := newNodeSpellings(h)
+	var keys map[Value]Value
+	var events []Event
+	for _, e := range h.Faults {
+		if e.F != fLeads && e.F != fResigns {
+			continue
+		}
+		if meant := nodes.of(e.Node); len(meant) == 1 {
+			e.Node = meant[0]
+		}
+		if !e.Key.IsNil() && keys == nil {
+			keys = h.keySpellings()
+		}
+		if key, used := keys[LogKey(e.Key)]; used {
+			e.Key = key
+		}
+		events = append(events, e)
+	}
+	return Terms(events)
+}
+
+// keySpellings returns the keys of operations and of their steps, by their LogKey.
+func (h *History) keySpellings() map[Value]Value {
+	keys := map[Value]Value{}
+	for _, packed := range h.Data.StepKeys() {
+		key := h.Data.Unpack(packed)
+		keys[LogKey(key)] = key
+	}
+	for _, key := range h.Keys {
+		keys[LogKey(key)] = key
+	}
+	return keys
+}
+
+// nodeSpellings finds the nodes of operations that a name stands for.
+type nodeSpellings struct {
+	used   map[string]bool
+	byHost map[string][]string
+}
+
+func newNodeSpellings(h *History) nodeSpellings {
+	s := nodeSpellings{used: map[string]bool{}, byHost: map[string][]string{}}
+	if len(h.Faults) == 0 {
+		return s
+	}
+	for _, node := range h.Nodes {
+		host, _ := splitAddress(node)
+		s.used[node] = true
+		s.byHost[host] = append(s.byHost[host], node)
+	}
+	return s
+}
+
+// of returns the nodes that have the host of a name and no other port. If there are none, it returns
+// the name.
+func (s nodeSpellings) of(name string) []string {
+	if s.used[name] {
+		return []string{name}
+	}
+	host, port := splitAddress(name)
+	meant := slices.DeleteFunc(slices.Clone(s.byHost[host]), func(node string) bool {
+		_, other := splitAddress(node)
+		return port != "" && other != "" && port != other
+	})
+	if len(meant) == 0 {
+		return []string{name}
+	}
+	return meant
+}
+
+func (s nodeSpellings) ofAll(names []string) (nodes []string) {
+	for _, name := range names {
+		nodes = append(nodes, s.of(name)...)
+	}
+	return nodes
+}
+
+// splitAddress returns the host and the port of a node that is named by a URL or by host:port. Any
+// other name is a host without a port.
+func splitAddress(node string) (host, port string) {
+	if u, err := url.Parse(node); err == nil && u.Host != "" {
+		return strings.ToLower(u.Hostname()), u.Port()
+	}
+	if host, port, err := net.SplitHostPort(node); err == nil && host != "" {
+		return strings.ToLower(host), port
+	}
+	return strings.ToLower(node), ""
+}
