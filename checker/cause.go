@@ -86,7 +86,7 @@ type leadership map[histories.Value][]histories.Term
 
 func newLeadership(h *histories.History) leadership {
 	l := leadership{}
-	for _, t := range histories.Terms(h.Faults) {
+	for _, t := range h.Terms() {
 		l[t.Key] = append(l[t.Key], t)
 	}
 	return l

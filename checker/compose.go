@@ -40,11 +40,13 @@ func (j *judgement) findings(promise Level) findings {
 	if j.set != nil {
 		v.Elements = &j.set.Elements
 	}
-	wrong := sync.OnceValue(func() []wrongRead { return j.wrongReads(j.stale.Stale, j.contradictoryReads()) })
-	if failed := safely(func() { j.explain(v, wrong) }); failed != "" {
+	x := &explainer{h: j.h, faults: j.faults, order: j.order, gone: j.options.lost}
+	x.wrong = sync.OnceValue(func() []wrongRead { return j.wrongReads(j.stale.Stale, j.contradictoryReads()) })
+	x.contradiction = func(read int32) *Anomaly { return j.contradictionOf(x, read) }
+	if failed := safely(func() { j.explain(v, x) }); failed != "" {
 		v.Warn(CodeInternalError, "some anomalies are not shown: "+failed)
 	}
-	j.setEpisodes(v, wrong)
+	j.setEpisodes(v, x)
 	j.warn(v)
 	describe := func(v *Verdict) string { return cmp.Or(reason, j.sentence(v)) }
 	return findings{evidence: v, describe: describe, bound: j.bound(), limited: j.linear.Answer == linear.Undecided}
@@ -94,8 +96,7 @@ func (j *judgement) bound() Answer {
 const maxAnomalies = 3
 
 // explain adds the anomalies, the most serious first.
-func (j *judgement) explain(v *Verdict, wrong func() []wrongRead) {
-	x := &explainer{h: j.h, faults: j.faults, wrong: wrong, gone: j.options.lost}
+func (j *judgement) explain(v *Verdict, x *explainer) {
 	// show adds a kind with its total count, and describes some of the anomalies that are
 	// available.
 	show := func(kind Kind, count, atHand int, describe func(int) Anomaly) {
@@ -108,7 +109,6 @@ func (j *judgement) explain(v *Verdict, wrong func() []wrongRead) {
 		}
 	}
 	if j.order != nil {
-		x.order = j.order
 		for _, kind := range []Kind{KindConflict, KindDualLeader, KindPhantom, KindFork, KindRegress} {
 			var flaws []order.Flaw
 			for _, f := range j.order.Flaws {
@@ -227,11 +227,14 @@ func (j *judgement) sentence(v *Verdict) string {
 	}
 	reason := cmp.Or(j.reason, "what was observed does not decide it")
 	if j.unclassified() {
-		told := cmp.Or(staleClause(v), notLinearizable) + openClass
+		told := cmp.Or(staleClause(v), noOrderInRealTime)
 		if v.Kept == Undecided { // the promise depends on it
-			return told + ": " + reason
+			return told + openClass + ": " + reason
 		}
 		v.Warn(CodeOpenClass, reason)
+		if v.Kept == Holds {
+			return told + openClass
+		}
 		return told
 	}
 	if j.answers[OrderedLag] == Holds {

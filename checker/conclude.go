@@ -18,8 +18,9 @@ import (
 //	concludeLog      the system's own log
 //	Doubt            reasons why the history shows less than it seems to
 //
-// No step after the first makes an answer better. Only Answer and Decided do, where the log
-// settles what the history leaves open. Withdrawn makes a new verdict that decides nothing.
+// No step after the first makes an answer better. Only Answer does, where the log settles what the
+// history leaves open. Withdrawn makes a new verdict that decides nothing. Package policy compares the
+// verdict with what is required, which gives the Final answer.
 
 // rankOf orders classes from best to worst.
 var rankOf = map[Class]int{ClassLinearizable: 0, ClassOrderedLag: 1, ClassUndecided: 2, ClassDivergent: 3}
@@ -126,7 +127,8 @@ func (v *Verdict) concludeBesidesLost(seen *Verdict) {
 func (v *Verdict) concludeLoss(lost Lost) {
 	v.Lost = &lost
 	if lost.Writes > 0 {
-		v.Reason = afterLoss(v.Lost, v.Reason)
+		v.ReasonBesidesLoss = v.Reason
+		v.Reason = v.LostText() + "; " + v.Reason
 	}
 }
 
@@ -139,7 +141,8 @@ func (v *Verdict) concludeProvenLoss() {
 		}
 	}
 	v.concludeLevels()
-	v.Reason = v.Lost.String()
+	v.Reason = v.LostText()
+	v.ReasonBesidesLoss = ""
 	v.alignDoubts()
 	v.setHolds()
 }
@@ -208,51 +211,6 @@ func (v *Verdict) LimitOutages(limit time.Duration) *OutageLimit {
 	return l
 }
 
-// Decided returns the verdict whose class, reason and Kept agree with PromiseAnswer. It equals v
-// unless the system's own log decides. Use it for headlines.
-func (v *Verdict) Decided() *Verdict {
-	w := v.WithLog
-	d := *v
-	d.Kept = v.PromiseAnswer()
-	lost := v.Lost != nil && v.Lost.Writes > 0
-	switch {
-	case w == nil, v.Kept == Violated && v.breaksLevel():
-	case v.Kept == Violated && lost && v.Verdict == ClassDivergent:
-		if len(v.Paths) == 1 { // it is the promise of the whole that is broken
-			d.Paths = nil
-		}
-	case d.Kept == Violated && len(w.Anomalies) > 0:
-		d.Verdict = ClassDivergent
-		d.Paths = nil
-		d.Levels = map[Level]Answer{v.Promise: Violated}
-		d.StrongestHeld, d.WeakestBroken = edges(d.Levels)
-		d.Reason = "the system's own log contradicts what clients were told"
-		if lost {
-			d.Reason = v.Lost.String()
-		}
-	case d.Kept != v.Kept && w.Judgement != nil:
-		j := w.Judgement
-		d.Verdict = j.Verdict
-		d.Promise = j.Promise
-		d.Levels = j.Levels
-		d.Paths = j.Paths
-		d.StrongestHeld = j.StrongestHeld
-		d.WeakestBroken = j.WeakestBroken
-		d.Reason = "with the system's own log: " + j.Reason
-	}
-	return &d
-}
-
-// breaksLevel reports whether some path broke the level that it promised.
-func (v *Verdict) breaksLevel() bool {
-	for _, p := range v.Paths {
-		if p.breaksLevel() {
-			return true
-		}
-	}
-	return len(v.Paths) == 0 && v.Kept == Violated && v.Levels[v.Promise] == Violated
-}
-
 // Doubt records a reason why a history shows less than it seems to, such as a run that did not reach
 // its end. It adds a warning, and turns all that holds into undecided: the promise and the levels,
 // for each path, and with the system's own log. What is violated stays violated.
@@ -260,6 +218,7 @@ func (v *Verdict) Doubt(code Code, text string) {
 	if !slices.Contains(v.Warnings, text) {
 		v.Warn(code, text)
 	}
+	v.Final = nil
 	v.unsettle(Note{Code: code, Text: text})
 	v.doubtMajorities(code)
 	v.setHolds()
@@ -302,6 +261,9 @@ func (v *Verdict) unsettle(why Note) {
 	if v.Kept == Holds {
 		v.Kept = Undecided
 		v.Reason = why.Text
+		if v.Lost != nil {
+			v.concludeLoss(*v.Lost)
+		}
 		if v.Verdict != ClassDivergent { // a divergence stays proven
 			v.Verdict = ClassUndecided
 		}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/stalemate-io/stalemate/checker/internal/coordination"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
@@ -75,7 +76,8 @@ func (c *check) judgeCoordination(_ context.Context, promise Level) (*Verdict, e
 	v.StaleReads = len(stale)
 	v.measure(stale)
 	v.Nodes, v.Keys = byNode(&all, stale), byKey(&all, stale)
-	c.setEpisodes(v, func() []wrongRead { return c.wrongReads(stale, contradictory) })
+	x.wrong = sync.OnceValue(func() []wrongRead { return c.wrongReads(stale, contradictory) })
+	c.setEpisodes(v, x)
 	slices.SortStableFunc(v.Anomalies, func(a, b Anomaly) int { return a.Kind.Graver(b.Kind) })
 	v.MayHide = open != "" && v.breaksAnyLevel()
 	describe := func(v *Verdict) string {

@@ -2,6 +2,7 @@ package checker
 
 import (
 	"errors"
+	"strings"
 
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/histories"
@@ -44,4 +45,75 @@ func (v *Verdict) setHolds() {
 		w.Holds = w.Kept
 		w.Judgement.setHolds()
 	}
+}
+
+// Decided returns the verdict whose class, reason and Kept agree with PromiseAnswer. It equals v
+// unless the system's own log decides.
+//
+// Deprecated: Use [Final], which policy.Ruling.Final returns.
+func (v *Verdict) Decided() *Verdict {
+	w := v.WithLog
+	d := *v
+	d.Kept = v.PromiseAnswer()
+	lost := v.Lost != nil && v.Lost.Writes > 0
+	switch {
+	case w == nil, v.Kept == Violated && v.breaksLevel():
+	case v.Kept == Violated && lost && v.Verdict == ClassDivergent:
+		if len(v.Paths) == 1 { // it is the promise of the whole that is broken
+			d.Paths = nil
+		}
+	case d.Kept == Violated && len(w.Anomalies) > 0:
+		d.Verdict = ClassDivergent
+		d.Paths = nil
+		d.Levels = map[Level]Answer{v.Promise: Violated}
+		d.StrongestHeld, d.WeakestBroken = edges(d.Levels)
+		d.Reason = "the system's own log contradicts what clients were told"
+		if lost {
+			d.Reason = v.LostText()
+		}
+	case d.Kept != v.Kept && w.Judgement != nil:
+		j := w.Judgement
+		d.Verdict = j.Verdict
+		d.Promise = j.Promise
+		d.Levels = j.Levels
+		d.Paths = j.Paths
+		d.StrongestHeld = j.StrongestHeld
+		d.WeakestBroken = j.WeakestBroken
+		d.Reason = "with the system's own log: " + j.Reason
+	}
+	return &d
+}
+
+// breaksLevel reports whether some path broke the level that it promised.
+func (v *Verdict) breaksLevel() bool {
+	for _, p := range v.Paths {
+		if p.breaksLevel() {
+			return true
+		}
+	}
+	return len(v.Paths) == 0 && v.Kept == Violated && v.Levels[v.Promise] == Violated
+}
+
+// notLinearizable begins a reason without a class in the verdicts of earlier releases.
+const notLinearizable = "not linearizable"
+
+// ReasonParts returns the count of lost writes with which Reason begins, if any, and the rest.
+//
+// Deprecated: Use [Verdict.LostText] and [Verdict.ReasonBesidesLoss].
+func (v *Verdict) ReasonParts() (lost, found string) {
+	lost = v.LostText()
+	found = strings.TrimSuffix(v.Reason, ".")
+	rest, begins := strings.CutPrefix(found, lost)
+	if lost == "" || !begins {
+		lost = ""
+	} else {
+		found = strings.TrimPrefix(rest, "; ")
+	}
+	if v.Kept == Violated {
+		found = strings.TrimSuffix(found, openClass)
+	}
+	if v.Verdict == ClassUndecided && v.Kept != Undecided && v.Levels[Linearizable] == Violated {
+		found = strings.TrimPrefix(found, notLinearizable+"; ")
+	}
+	return lost, found
 }

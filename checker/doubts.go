@@ -18,6 +18,11 @@ func (v *Verdict) review(h *histories.History, o Options) {
 	if text := undone(h, d, v); text != "" {
 		v.Warn(CodeMaybeLost, text)
 	}
+	if failed := safely(func() { v.Failovers = findFailovers(h, Model{d}, v.Episodes) }); failed != "" {
+		v.Warn(CodeInternalError, "the failovers are not shown: "+failed)
+	}
+	v.Incident = v.IncidentBy(nil)
+	v.warnOfUnknownNodes(h)
 	v.reviewSilentPaths(h, o, Model{d})
 	if !settled(h) {
 		v.Doubt(CodeUnsettled, "the system had not settled before the final reads")
@@ -60,4 +65,26 @@ func unanswered(h *histories.History, final int32) (why []string) {
 	}
 	slices.Sort(why)
 	return why
+}
+
+// warnOfUnknownNodes warns if faults and leaders seem to name nodes in another way than operations do,
+// such as by their addresses. No episode can then be related to them.
+func (v *Verdict) warnOfUnknownNodes(h *histories.History) {
+	if len(v.Episodes) == 0 || len(h.Nodes) < 2 {
+		return
+	}
+	var named []string
+	for _, f := range h.FaultSpans() {
+		named = append(named, f.Targets...)
+	}
+	for _, t := range h.Terms() {
+		named = append(named, t.Node)
+	}
+	for _, g := range h.Groups() {
+		named = append(named, g.Nodes...)
+	}
+	if len(named) > 0 && !slices.ContainsFunc(named, func(node string) bool { return slices.Contains(h.Nodes, node) }) {
+		v.Warn(CodeUnknownNodes, fmt.Sprintf("faults or leaders name only nodes that no operation names, such as %s, while operations name %s; if these are the same nodes, spell them alike, or causes are missed",
+			named[0], h.Nodes[1]))
+	}
 }

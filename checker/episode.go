@@ -20,6 +20,9 @@ const (
 	EpisodeDeposedLeader EpisodeKind = "deposed-leader"
 	// EpisodeContradiction is any other node whose answers no single order explains.
 	EpisodeContradiction EpisodeKind = "contradiction"
+	// EpisodeRolledBack is a leader that showed writes which its successor never got. The stale reads
+	// are those of the other nodes, which lack these writes.
+	EpisodeRolledBack EpisodeKind = "rolled-back"
 	// EpisodeFormerLeader is a broker that names a partition's former leader.
 	EpisodeFormerLeader EpisodeKind = "former-leader"
 	// EpisodeLag is any other node that is behind.
@@ -27,7 +30,8 @@ const (
 )
 
 // Episode is a period in which one node served stale or contradictory reads over one path.
-// Episodes explain a verdict and never change it.
+// In one of the kind EpisodeRolledBack, it made those of other nodes stale. Episodes explain a
+// verdict and never change it.
 type Episode struct {
 	Node string      `json:"node"`
 	Path string      `json:"path"`
@@ -45,6 +49,9 @@ type Episode struct {
 	ToMS           *float64 `json:"to_ms,omitempty"`
 	StalenessMS    *float64 `json:"staleness_ms,omitempty"`
 	VersionsBehind int      `json:"versions_behind"`
+	// AnsweredAfterMS is set if a read waited for so long that its answer arrived much later than
+	// StalenessMS after the write that it missed, as at a paused node. It is the longest such time.
+	AnsweredAfterMS *float64 `json:"answered_after_ms,omitempty"`
 	// LowerBounds is as in Verdict.
 	LowerBounds bool `json:"lower_bounds,omitempty"`
 	// FirstEvent and LastEvent are FromMS and ToMS as positions in the history.
@@ -57,6 +64,8 @@ type Episode struct {
 	Candidates *[]Fault `json:"candidates,omitempty"`
 	// Successor is who had taken over from a deposed leader.
 	Successor *Term `json:"successor,omitempty"`
+	// Proof is an anomaly that is made of its reads. Only the worst episode of each path has one.
+	Proof *Anomaly `json:"proof,omitempty"`
 	// Text tells the episode in a few sentences.
 	Text string `json:"text"`
 }
@@ -142,181 +151,13 @@ func (j *judgement) contradictoryReads() (reads []int32) {
 	return reads
 }
 
-// period is an episode while its reads are collected.
-type period struct {
-	Episode
-	from, to, lag int64
-	reign         *reign           // that it had lost
-	takeover      histories.Moment // that ended the reign
-	origin        *origin          // of its first read
-	setbacks      []*origin        // of the reads with which the node went back
-	former        bool             // it named a former leader
-	elected       bool             // the node took over when the period began
-}
-
-// setEpisodes sets the episodes of a verdict on one path.
-func (c *check) setEpisodes(v *Verdict, wrong func() []wrongRead) {
-	failed := safely(func() {
-		periods := c.periods(wrong())
-		stories := storiesOnDemand(c.h)
-		v.MoreEpisodes = max(0, len(periods)-maxEpisodes)
-		for _, p := range periods[:len(periods)-v.MoreEpisodes] {
-			p.LowerBounds = v.LowerBounds && p.StaleReads > 0
-			v.Episodes = append(v.Episodes, c.explained(p, stories))
-		}
-	})
-	if failed != "" {
-		v.Warn(CodeInternalError, "some episodes are not shown: "+failed)
-	}
-}
-
-// periods groups reads, and returns the worst group first.
-func (c *check) periods(reads []wrongRead) []*period {
-	type source struct {
-		node, path    int16
-		deposed, calm bool
-		led           histories.Value // by a deposed leader
-		// Answers that contradict earlier ones are apart from lag, and from those with other candidates.
-		contradicts bool
-		first, last *fault
-	}
-	all := findReigns(c.h, c.faults)
-	h, reigns := c.h, byOffice(all)
-	scopes := newScopes(h, all, c.model.leaders)
-	roles := Model{c.model}.rolesIn(h)
-	open := map[source]*period{}
-	periods := []*period{}
-	for _, r := range reads {
-		read := &h.Operations[r.Op]
-		missed := &h.Operations[r.Missed]
-		node := h.Nodes[read.Node]
-		path := h.Paths[read.Path]
-		asBroker := scopes.asBroker(read)
-		var lost *reign
-		if len(reigns) > 0 && !asBroker {
-			lost = reigns.deposed(scopes, read, missed)
-		}
-		since := min(missed.Return, read.Call)
-		outdated := min(missed.Completed, read.Invoked)
-		candidates := r.origin.candidates
-		from := source{node: read.Node, path: read.Path, deposed: lost != nil, calm: lost == nil && len(candidates) == 0}
-		switch {
-		case lost != nil:
-			from.led = lost.Key
-		case r.origin.contradicts:
-			from.contradicts = true
-			if good := r.origin.from; good != nil {
-				since = good.Call
-				outdated = good.Invoked
-			}
-			if !from.calm {
-				from.first = candidates[0]
-				from.last = candidates[len(candidates)-1]
-			}
-		}
-		p := open[from]
-		if p == nil || !p.continuedBy(since, outdated, lost, candidates) {
-			p = &period{
-				Episode: Episode{Node: node, Path: path, FirstEvent: int(read.Completed)},
-				from:    read.Return, to: read.Return, lag: -1, reign: lost, origin: r.origin,
-			}
-			open[from] = p
-			periods = append(periods, p)
-			if lost != nil {
-				p.takeover = lost.successor.Began
-			} else if !asBroker {
-				p.elected = reigns.tookOverAt(node, read.Return)
-			}
-		}
-		if lost != nil {
-			// A takeover is noticed late. It came before the stale read, and before the successor's write.
-			p.tookOverBefore(read)
-			if h.Nodes[missed.Node] == lost.successor.Node && roles.writes(missed) && lost.over(h, missed) {
-				p.tookOverBefore(missed)
-			}
-		}
-		p.add(r, read)
-		p.former = p.former || (c.model.leaders && r.stale && namedLeader(h, read) != namedLeader(h, missed))
-	}
-	for _, p := range periods {
-		p.classify()
-	}
-	slices.SortStableFunc(periods, func(a, b *period) int { return worseEpisode(&a.Episode, &b.Episode) })
-	return periods
-}
-
-// continuedBy reports whether a read belongs to the period. The read's answer has been outdated
-// since a time and position. lost is as in a period, and candidates are those of the read.
-func (p *period) continuedBy(since int64, outdated int32, lost *reign, candidates []*fault) bool {
-	hits := func(f *fault) bool { return f.hits(p.Node) }
-	shared := func(f *fault) bool { return slices.Contains(p.origin.candidates, f) }
-	switch {
-	case lost != nil:
-		return lost == p.reign
-	case slices.ContainsFunc(candidates, func(f *fault) bool { return hits(f) && shared(f) }):
-		return true
-	case len(candidates) == 0 || slices.ContainsFunc(candidates, shared):
-		return since <= p.to+episodeGap
-	}
-	// One fault has followed another before the node caught up.
-	return slices.ContainsFunc(candidates, hits) == slices.ContainsFunc(p.origin.candidates, hits) && int(outdated) < p.LastEvent
-}
-
-// recovered reports whether the node caught up on everything on which it went back.
-func (p *period) recovered() bool {
-	return !slices.ContainsFunc(p.setbacks, func(o *origin) bool { return !o.over })
-}
-
-func (p *period) tookOverBefore(op *histories.Operation) {
-	p.takeover.Latest = min(p.takeover.Latest, op.Return)
-	p.takeover.Position = min(p.takeover.Position, op.Completed)
-}
-
-func (p *period) add(r wrongRead, read *histories.Operation) {
-	if r.stale {
-		p.StaleReads++
-	}
-	if r.contradictory {
-		p.ContradictoryReads++
-	}
-	if r.origin.from != nil && r.origin.first == read {
-		p.setbacks = append(p.setbacks, r.origin)
-	}
-	if int(read.Completed) < p.FirstEvent {
-		p.origin = r.origin
-	}
-	p.from = min(p.from, read.Return)
-	p.FirstEvent = min(p.FirstEvent, int(read.Completed))
-	p.to = max(p.to, read.Return)
-	p.LastEvent = max(p.LastEvent, int(read.Completed))
-	p.lag = max(p.lag, r.Lag)
-	p.VersionsBehind = max(p.VersionsBehind, int(r.Behind))
-}
-
-// classify sets what episodes are ranked by.
-func (p *period) classify() {
-	p.FromMS, p.ToMS, p.StalenessMS = knownMS(p.from), knownMS(p.to), knownMS(p.lag)
-	switch {
-	case p.reign != nil:
-		p.Kind = EpisodeDeposedLeader
-		p.DeposedLeader = true
-		if !p.reign.Key.IsNil() {
-			p.Key = short(p.reign.Key)
-		}
-	case p.ContradictoryReads > 0:
-		p.Kind = EpisodeContradiction
-	case p.former:
-		p.Kind = EpisodeFormerLeader
-	default:
-		p.Kind = EpisodeLag
-	}
-}
-
-// worseEpisode orders episodes: contradictions, then deposed leaders, then the oldest answers.
+// worseEpisode orders episodes: contradictions, then deposed leaders, then writes that were rolled
+// back, then the oldest answers.
 func worseEpisode(a, b *Episode) int {
 	var none float64
 	return cmp.Or(
 		trueFirst(a.ContradictoryReads > 0, b.ContradictoryReads > 0), trueFirst(a.DeposedLeader, b.DeposedLeader),
+		trueFirst(a.Kind == EpisodeRolledBack, b.Kind == EpisodeRolledBack),
 		cmp.Compare(*cmp.Or(b.StalenessMS, &none), *cmp.Or(a.StalenessMS, &none)), cmp.Compare(b.StaleReads, a.StaleReads))
 }
 

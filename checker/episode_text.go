@@ -21,32 +21,20 @@ func (c *check) explained(p *period, stories func(key int32) *keyStory) Episode 
 	if len(candidates) == 1 {
 		story = append(story, candidates[0].told(p.Node))
 	}
-	who := called(p.Node)
-	did := "was behind"
-	switch p.Kind {
-	case EpisodeDeposedLeader:
+	if p.reign != nil {
 		next := *p.reign.successor
 		next.Began = p.takeover
 		if len(candidates) > 0 { // it came after its cause
 			next.Began.Earliest = max(next.Began.Earliest, candidates[0].From)
 		}
 		next.Began.Earliest = min(next.Began.Earliest, next.Began.Latest)
-		term := newTerm(&next)
-		p.Successor = &term
-		did = "still answered"
-		if p.reign.claimedAt(p.from) || !next.Key.IsNil() {
-			did += " as leader"
-		}
-		if p.Key != "" {
-			did += " of " + p.Key
-		}
+		p.Successor = new(newTerm(&next))
 		story = append(story, takeoverText(&next))
-	case EpisodeContradiction:
-		did = "gave answers that no single order explains"
-	case EpisodeFormerLeader:
-		did = "named former leaders"
 	}
-	story = append(story, fmt.Sprintf("%s %s %s: %s.", capital(p.when()), who, did, p.counts()))
+	story = append(story, p.deedText())
+	if p.AnsweredAfterMS != nil && p.Kind != EpisodeRolledBack {
+		story = append(story, fmt.Sprintf("Reads had to wait, so an answer came %s after the write that it missed.", momentText(p.answeredAfter, 0)))
+	}
 	if p.elected {
 		story = append(story, "It had just been elected.")
 	}
@@ -58,6 +46,27 @@ func (c *check) explained(p *period, stories func(key int32) *keyStory) Episode 
 	}
 	p.Text = strings.Join(story, " ")
 	return p.Episode
+}
+
+// deedText says what the node of a period did when.
+func (p *period) deedText() string {
+	did := "was behind"
+	switch p.Kind {
+	case EpisodeRolledBack:
+		return p.strandedText()
+	case EpisodeDeposedLeader:
+		switch {
+		case p.onlyAsLeader || p.reign.claimedAt(p.to):
+			did = "still answered as leader" + prefixed(" of ", p.Key)
+		default:
+			did = "still answered" + prefixed(" for ", p.Key)
+		}
+	case EpisodeContradiction:
+		did = "gave answers that no single order explains"
+	case EpisodeFormerLeader:
+		did = "named former leaders"
+	}
+	return fmt.Sprintf("%s %s %s: %s.", capital(p.when()), called(p.Node), did, p.counts())
 }
 
 // setFaults sets the fault of an episode if there is one candidate, and else lists them.
@@ -129,7 +138,7 @@ func (e *Episode) age() string {
 // staleClause tells the worst episode of a verdict that has stale reads, and how many others there
 // are. It is empty if there is none.
 func staleClause(v *Verdict) string {
-	i := slices.IndexFunc(v.Episodes, func(e Episode) bool { return e.StaleReads > 0 })
+	i := slices.IndexFunc(v.Episodes, func(e Episode) bool { return e.StaleReads > 0 && e.Kind != EpisodeRolledBack })
 	if i < 0 {
 		return ""
 	}

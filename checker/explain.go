@@ -22,6 +22,8 @@ type explainer struct {
 	// wrong, if it is set, returns the stale and contradictory reads.
 	wrong func() []wrongRead
 	gone  []int32 // lost writes, see Options
+	// contradiction, if it is set, returns the anomaly that makes a read contradictory, or nil.
+	contradiction func(read int32) *Anomaly
 	// describe, if it is set, says what an operation did, in place of deed.
 	describe func(int32) string
 }

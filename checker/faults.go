@@ -29,7 +29,7 @@ type fault struct {
 // findFaults returns the faults of a history, in the order in which they began.
 func findFaults(h *histories.History) (faults []fault) {
 	var reach int32
-	for _, s := range histories.FaultSpans(h.Faults) {
+	for _, s := range h.FaultSpans() {
 		reach = max(reach, s.Stop)
 		faults = append(faults, fault{s, reach})
 	}

@@ -40,40 +40,57 @@ func (t *Tested) OldLeaderReads() (reads, answered int) {
 // moment is about how long nodes take to feel that a fault has begun or ended.
 const moment = int64(100 * time.Millisecond)
 
+// A change is a reign that ended, and what clients did around its end.
+type change struct {
+	*reign
+	// firstWrite is the first that was acknowledged under the successor, or nil.
+	firstWrite *histories.Operation
+	// asked counts the reads at the old leader after that write, by path.
+	asked map[int16]readCounts
+}
+
+type readCounts struct{ reads, answered int }
+
+// findChanges returns the changes of leader in order.
+func findChanges(s *scopes, all []*reign, faults []fault) []change {
+	ended := slices.DeleteFunc(slices.Clone(all), func(r *reign) bool { return r.successor == nil })
+	if len(ended) == 0 {
+		return nil
+	}
+	slices.SortFunc(ended, func(a, b *reign) int { return cmp.Compare(a.successor.Began.Position, b.successor.Began.Position) })
+	changes := make([]change, len(ended))
+	acks := acknowledgements(s.h)
+	next := map[histories.Value]*reign{} // the reign of the successor, if that ended too
+	for i, r := range slices.Backward(ended) {
+		c := change{reign: r, firstWrite: r.firstWriteAfter(s, acks, next[r.Key])}
+		if c.firstWrite != nil {
+			c.asked = r.readsAfter(s, faults, c.firstWrite)
+		}
+		next[r.Key] = r
+		changes[i] = c
+	}
+	return changes
+}
+
 // leaderChanges returns the changes of leader in order, or nil if the history names no leader.
 func leaderChanges(s *scopes, all []*reign, faults []fault) []LeaderChange {
-	h := s.h
 	if len(all) == 0 {
 		return nil
 	}
-	ended := slices.DeleteFunc(slices.Clone(all), func(r *reign) bool { return r.successor == nil })
-	slices.SortFunc(ended, func(a, b *reign) int { return cmp.Compare(a.successor.Began.Position, b.successor.Began.Position) })
-	changes := make([]LeaderChange, len(ended))
-	if len(ended) == 0 {
-		return changes
-	}
-	acks := acknowledgements(h)
-	offices := byOffice(all)
-	next := map[histories.Value]*reign{} // the reign of the successor, if that ended too
-	for i, r := range slices.Backward(ended) {
-		c := &changes[i]
-		*c = LeaderChange{Old: r.Node, New: r.successor.Node, AtMS: knownMS(r.successor.Began.Latest)}
-		if !r.Key.IsNil() {
-			c.Key = short(r.Key)
+	changes := []LeaderChange{}
+	for _, found := range findChanges(s, all, faults) {
+		takeover := found.successor.Began
+		c := LeaderChange{Old: found.Node, New: found.successor.Node, Key: found.keyName(), AtMS: knownMS(takeover.Latest)}
+		if write := found.firstWrite; write != nil {
+			c.FirstWriteEvent = new(int(write.Completed))
+			c.FirstWriteMS = knownMS(write.Return)
+			c.AtMS = knownMS(min(takeover.Latest, write.Return))
 		}
-		write := r.firstWriteAfter(s, acks, next[r.Key])
-		next[r.Key] = r
-		if write == nil {
-			continue
+		for _, counts := range found.asked {
+			c.Reads += counts.reads
+			c.Answered += counts.answered
 		}
-		c.FirstWriteEvent, c.FirstWriteMS = new(int(write.Completed)), knownMS(write.Return)
-		c.AtMS = knownMS(min(r.successor.Began.Latest, write.Return))
-		until := histories.Open
-		held := offices[office{r.Node, r.Key}]
-		if n := slices.Index(held, r) + 1; n < len(held) {
-			until = held[n].Began.Position // it leads again
-		}
-		c.Reads, c.Answered = r.readsAfter(s, faults, write, until)
+		changes = append(changes, c)
 	}
 	return changes
 }
@@ -128,10 +145,14 @@ func (r *reign) firstWriteAfter(s *scopes, acks []*histories.Operation, next *re
 	return nil
 }
 
-// readsAfter counts the reads that reached the old leader after a write and before a position,
+// readsAfter counts the reads that reached the old leader after a write, by path,
 // while the question was open whether it would still answer as the leader.
-func (r *reign) readsAfter(s *scopes, faults []fault, write *histories.Operation, until int32) (reads, answered int) {
+func (r *reign) readsAfter(s *scopes, faults []fault, write *histories.Operation) map[int16]readCounts {
 	h := s.h
+	until := histories.Open
+	if r.next != nil {
+		until = r.next.Began.Position
+	}
 	// A node that was killed is not reached while it is down. It comes back as a follower,
 	// unless it is seen to claim its old role.
 	var kills []*fault
@@ -148,6 +169,7 @@ func (r *reign) readsAfter(s *scopes, faults []fault, write *histories.Operation
 			until = min(until, f.Start)
 		}
 	}
+	asked := map[int16]readCounts{}
 	ops := h.Operations
 	roles := Model{}.rolesIn(h)
 	for i := sort.Search(len(ops), func(i int) bool { return ops[i].Invoked > write.Completed }); i < len(ops); i++ {
@@ -155,16 +177,21 @@ func (r *reign) readsAfter(s *scopes, faults []fault, write *histories.Operation
 		if op.Invoked > until || !r.inDoubt(op) {
 			break
 		}
-		switch {
-		case h.Nodes[op.Node] != r.Node || !s.covers(r.Key, op) || !roles.reads(op):
-		case op.Outcome == histories.Happened:
-			reads++
-			answered++
-		case !slices.ContainsFunc(kills, func(f *fault) bool { return f.overlaps(op.Invoked, op.Invoked) }):
-			reads++
+		if h.Nodes[op.Node] != r.Node || !s.covers(r.Key, op) || !roles.reads(op) {
+			continue
 		}
+		counts := asked[op.Path]
+		switch {
+		case op.Outcome == histories.Happened && r.mayLeadAgain(op):
+		case op.Outcome == histories.Happened:
+			counts.reads++
+			counts.answered++
+		case !slices.ContainsFunc(kills, func(f *fault) bool { return f.overlaps(op.Invoked, op.Invoked) }):
+			counts.reads++
+		}
+		asked[op.Path] = counts
 	}
-	return reads, answered
+	return asked
 }
 
 // inDoubt reports whether the old leader may not have known of its successor when an operation

@@ -45,7 +45,7 @@ func knownMS(ns int64) *float64 {
 
 // clusterTerms returns who led the whole cluster.
 func clusterTerms(h *histories.History) (terms []Term) {
-	for _, t := range histories.Terms(h.Faults) {
+	for _, t := range h.Terms() {
 		if t.Key.IsNil() {
 			terms = append(terms, newTerm(&t))
 		}
@@ -60,6 +60,7 @@ type reign struct {
 	fault     *fault          // the one that deposed it, if any
 	restart   *fault          // the first that ended its process since then, if any
 	succeeds  bool            // another node led before
+	next      *reign          // the node's next one in this office, if any
 }
 
 // office is a node as the leader of a key, or with Nil of the cluster.
@@ -74,7 +75,8 @@ type reigns map[office][]*reign
 // findReigns returns all terms, in the order in which they began.
 func findReigns(h *histories.History, faults []fault) (all []*reign) {
 	last := map[histories.Value]*reign{}
-	for _, t := range histories.Terms(h.Faults) {
+	lastHeld := map[office]*reign{}
+	for _, t := range h.Terms() {
 		r := last[t.Key]
 		succeeds := r != nil && r.Node != t.Node
 		if succeeds {
@@ -84,8 +86,39 @@ func findReigns(h *histories.History, faults []fault) (all []*reign) {
 		}
 		last[t.Key] = &reign{Term: &t, succeeds: succeeds}
 		all = append(all, last[t.Key])
+		if earlier := lastHeld[office{t.Node, t.Key}]; earlier != nil {
+			earlier.next = last[t.Key]
+		}
+		lastHeld[office{t.Node, t.Key}] = last[t.Key]
 	}
 	return all
+}
+
+// keyName returns what was led, as verdicts name it. It is empty for the cluster.
+func (r *reign) keyName() string {
+	if r.Key.IsNil() {
+		return ""
+	}
+	return short(r.Key)
+}
+
+// mayLeadAgain reports whether the node may have been elected again when it answered an operation.
+func (r *reign) mayLeadAgain(op *histories.Operation) bool {
+	if r.next == nil {
+		return false
+	}
+	elected := r.next.Began
+	return op.Completed > elected.Position || (op.Return != histories.UnknownTime && op.Return > elected.Earliest)
+}
+
+// lastBegun returns the last reign in an office that had begun at a position, or nil.
+func (all reigns) lastBegun(at office, position int32) *reign {
+	held := all[at]
+	n := sort.Search(len(held), func(i int) bool { return held[i].Began.Position > position })
+	if n == 0 {
+		return nil
+	}
+	return held[n-1]
 }
 
 func byOffice(list []*reign) reigns {
@@ -97,9 +130,9 @@ func byOffice(list []*reign) reigns {
 	return all
 }
 
-// tookOverAt reports whether a node replaced the leader of the cluster within a moment of a time.
-func (all reigns) tookOverAt(node string, at int64) bool {
-	held := all[office{node, histories.Nil}]
+// tookOverAt reports whether a node replaced another leader within a moment of a time.
+func (all reigns) tookOverAt(of office, at int64) bool {
+	held := all[of]
 	n := sort.Search(len(held), func(i int) bool { return held[i].Began.Latest >= at-moment })
 	return at != histories.UnknownTime && n < len(held) && held[n].succeeds && held[n].Began.Earliest <= at && held[n].Began.Latest <= at+moment
 }
@@ -166,58 +199,6 @@ func (r *reign) restartedBy(faults []fault) *fault {
 		}
 	}
 	return nil
-}
-
-// forgotBefore reports whether the node had been killed before a read, and was not seen to claim its
-// old role afterwards.
-func (r *reign) forgotBefore(read *histories.Operation) bool {
-	f := r.restart
-	return f != nil && !r.killed() && read.Invoked > f.Start && (read.Call == histories.UnknownTime || read.Call > f.From+moment) &&
-		(r.Resigned == nil || r.Resigned.Earliest <= f.From+moment)
-}
-
-// claimedAt reports whether a node that resigned after some time was seen to claim its role until
-// about then. One that has not been heard for long may have restarted as a follower, unless it was paused.
-func (r *reign) claimedAt(at int64) bool {
-	paused := r.fault != nil && r.fault.Traits.Any(histories.Pauses)
-	return r.Resigned != nil && (paused || r.Resigned.Earliest >= at-2*episodeGap)
-}
-
-// killed reports whether the reign ended with the node's process.
-func (r *reign) killed() bool { return r.fault != nil && r.fault.hits(r.Node) && r.fault.kills() }
-
-// deposed returns the term that a node had lost when it answered a read, if it still acted on
-// it, and otherwise nil. missed is the operation that outdated the answer.
-func (all reigns) deposed(s *scopes, read, missed *histories.Operation) *reign {
-	held := all[office{s.h.Nodes[read.Node], s.of(read)}]
-	n := sort.Search(len(held), func(i int) bool { return held[i].Began.Position > read.Invoked })
-	if n == 0 || held[n-1].successor == nil {
-		return nil
-	}
-	r := held[n-1]
-	takeover := r.successor.Began
-	killed := r.killed()
-	acting := false
-	switch {
-	case read.Completed < takeover.Position && read.Return <= takeover.Earliest: // it still led
-	case r.fault != nil && read.Completed < r.fault.Start && r.fault.hits(r.Node) && missed.Node == read.Node: // likewise
-	case r.Key.IsNil() && r.forgotBefore(read):
-	case r.Resigned != nil:
-		// A node that was killed is a leader afterwards only if it said so.
-		acting = read.Invoked < r.Resigned.Position && (!killed || r.Resigned.Earliest >= takeover.Earliest)
-	case !r.Key.IsNil():
-		acting = true // only its leader answers for a key
-	case r.fault != nil:
-		// It is not known when it resigned. It is deposed for as long as it lacks what
-		// happened while it was away, and a follower after that.
-		acting = !killed && missed.Completed < r.fault.Stop
-	default:
-		acting = missed.Return <= takeover.Latest+episodeGap
-	}
-	if !acting {
-		return nil
-	}
-	return r
 }
 
 // namedLeader returns the leader in a value of the model Leadership: b2 for "b2/5".

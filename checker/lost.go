@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/checker/logs"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -24,6 +25,29 @@ func (l *Lost) String() string {
 		are = "is"
 	}
 	return fmt.Sprintf("%d of %s %s lost", l.Writes, plural(l.Acknowledged, "acknowledged write"), are)
+}
+
+// LostText says how many acknowledged writes are proven to be lost. It is empty if none is.
+func (v *Verdict) LostText() string {
+	switch {
+	case v.Lost == nil || v.Lost.Writes == 0:
+		return ""
+	case v.LostAtLeast:
+		return "at least " + v.Lost.String()
+	}
+	return v.Lost.String()
+}
+
+// ProvenLosses returns how many acknowledged writes, messages or transactions are at least lost.
+func (v *Verdict) ProvenLosses() int {
+	most := max(v.AnomalyCounts[Kind(logs.LostWrite)], v.AnomalyCounts[Kind(logs.OffsetReused)], v.AnomalyCounts[KindLostCommit])
+	if v.Lost != nil {
+		most = max(most, v.Lost.Writes)
+	}
+	for _, path := range v.Paths {
+		most = max(most, path.ProvenLosses())
+	}
+	return most
 }
 
 // holding records which writes and transactions have something in a log.

@@ -222,7 +222,7 @@ func (x *messenger) meanwhile(a, b logs.Message) string {
 	text := ""
 	var leaders []string
 	log := x.h.Data.Unpack(x.h.Data.StepKeys()[x.h.Data.Step(a.Step).Key])
-	for _, t := range histories.Terms(x.h.Faults) {
+	for _, t := range x.h.Terms() {
 		switch at := t.Began.Position; {
 		case t.Key.IsNil() || histories.LogKey(t.Key) != log || at > to:
 		case at < from:

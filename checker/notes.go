@@ -40,6 +40,7 @@ const (
 	CodeSearchLimit    Code = "search-limit"
 	CodeNotDecided     Code = "not-decided"
 
+	CodeUnknownNodes    Code = "unknown-nodes"
 	CodePathUntested    Code = "path-untested"
 	CodePromiseUntested Code = "promise-untested"
 )

@@ -23,7 +23,7 @@ func (j *judgement) judgeObject(ctx context.Context) {
 		}
 	}
 	if j.linear.Answer == linear.Violated {
-		j.reason = fmt.Sprintf(notLinearizable+"; whether reads of the %s were only old is not decided", j.spec.Model)
+		j.reason = fmt.Sprintf(noOrderInRealTime+"; whether reads of the %s were only old is not decided", j.spec.Model)
 		switch {
 		case j.hasReads():
 			j.answers[OrderedLag] = Violated

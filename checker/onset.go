@@ -269,14 +269,25 @@ func (q *inquiry) ofLag(r *wrongRead, last sighting, habit *habit, unwatched boo
 	if old := q.stillFollowed(r, habit); old != "" {
 		o.sources = append(o.sources, old)
 	}
-	found := o.candidates(q.faults)
+	found := slices.DeleteFunc(o.candidates(q.faults), func(f *fault) bool { return q.endedUnrecorded(f, r) })
 	if q.registers && slices.ContainsFunc(found, func(f *fault) bool { return f.Stop < missed.Invoked }) {
 		if write := q.writeOf(read, r.Missed, o.good); write != nil {
 			o.good = write.Invoked
-			return o.candidates(q.faults)
+			return slices.DeleteFunc(o.candidates(q.faults), func(f *fault) bool { return q.endedUnrecorded(f, r) })
 		}
 	}
 	return found
+}
+
+// endedUnrecorded reports whether a partition without an end must have healed before a read: the node
+// that it cut off returned a write that was made at another node long after the partition began.
+func (q *inquiry) endedUnrecorded(f *fault, r *wrongRead) bool {
+	read := &q.h.Operations[r.Op]
+	if !q.registers || f.Stop != histories.Open || !f.Traits.Any(histories.Cuts) || !f.hits(q.h.Nodes[read.Node]) {
+		return false
+	}
+	write := q.writeOf(read, r.Missed, f.Start)
+	return write != nil && write.Node != 0 && !f.hits(q.h.Nodes[write.Node]) && write.Call > f.From+f.Beginning+episodeGap
 }
 
 // sources returns the nodes from which a write should have reached the node of a read: the leaders.

@@ -44,6 +44,8 @@ type OutageFault struct {
 	Fault
 	// Whole is true if the outage lasted from about the start of the fault until it healed.
 	Whole bool `json:"whole,omitempty"`
+	// OnlyTargetsAsked is true if clients then tried only the nodes that the fault hit.
+	OnlyTargetsAsked bool `json:"only_targets_asked,omitempty"`
 	// Majority is like that of the outage, for the part in which this fault was in force.
 	Majority Majority `json:"majority_connected"`
 }
@@ -107,6 +109,8 @@ func explainSilences(service Service, all []silence, attempts *attempts, cluster
 				Fault:    Fault{Name: f.Name, Targets: f.Targets, FromMS: knownMS(f.From), ToMS: knownMS(f.To)},
 				Whole:    attempts.failedThroughout(service, s, f),
 				Majority: cluster.majority(live, max(s.from, f.From), min(s.to, f.To)),
+
+				OnlyTargetsAsked: attempts.triedOnly(f.Targets, service, max(s.from, f.inForce), min(s.to, f.healing)),
 			})
 		}
 		o.Text = o.describe()
@@ -116,10 +120,10 @@ func explainSilences(service Service, all []silence, attempts *attempts, cluster
 }
 
 // Unexplained returns a fault for the whole of which no write succeeded, although a majority was
-// connected. It returns nil if the outage has none.
+// connected and was asked. It returns nil if the outage has none.
 func (o *Outage) Unexplained() *OutageFault {
 	for i := range o.Faults {
-		if f := &o.Faults[i]; o.Of == Writes && f.Whole && f.Majority == MajorityYes {
+		if f := &o.Faults[i]; o.Of == Writes && f.Whole && f.Majority == MajorityYes && !f.OnlyTargetsAsked {
 			return f
 		}
 	}
@@ -166,6 +170,9 @@ func (o *Outage) describe() string {
 	switch o.Majority {
 	case MajorityYes:
 		majority = "A majority was connected."
+		if i := slices.IndexFunc(o.Faults, func(f OutageFault) bool { return f.OnlyTargetsAsked }); i >= 0 {
+			majority = fmt.Sprintf("A majority was connected, but nobody asked it: under that fault, all %s went to %s.", o.Of, nodeList(o.Faults[i].Targets))
+		}
 	case MajorityNo:
 		majority = "For some or all of that time, no majority was connected."
 	}

@@ -100,8 +100,8 @@ func (c *membership) findGroups(h *histories.History, m Model) {
 			c.alike[node] = true
 		}
 	}
-	terms := histories.Terms(h.Faults)
-	declared := histories.Groups(h.Faults)
+	terms := h.Terms()
+	declared := h.Groups()
 	if len(declared) == 0 {
 		// Brokers, and what leads them, differ in their roles.
 		ledByOthers := slices.ContainsFunc(terms, func(t histories.Term) bool { return !t.Key.IsNil() || !c.alike[t.Node] })

@@ -256,3 +256,17 @@ func (a *attempts) failedThroughout(service Service, s silence, f *impact) bool 
 	}
 	return true
 }
+
+// triedOnly reports whether clients began attempts between two times, and all of them at some nodes.
+func (a *attempts) triedOnly(nodes []string, service Service, from, to int64) (tried bool) {
+	i := sort.Search(len(a.ops), func(i int) bool { return a.ops[i].Call >= from })
+	for ; i < len(a.ops) && a.ops[i].Call < to; i++ {
+		if op := &a.ops[i]; a.asks(service, op) {
+			if !slices.Contains(nodes, a.h.Nodes[op.Node]) {
+				return false
+			}
+			tried = true
+		}
+	}
+	return tried
+}

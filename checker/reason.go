@@ -1,12 +1,8 @@
 package checker
 
-import (
-	"slices"
-	"strings"
-)
+import "slices"
 
-// This file puts reasons together from parts. verdict.json has only the whole reason, so it is also
-// the one place that takes them apart again.
+// This file puts reasons together from parts.
 
 // reasonOfPaths returns the reason of a verdict over several paths, given their sorted names and the
 // path that determines its class.
@@ -29,32 +25,8 @@ func (v *Verdict) reasonOfPaths(names []string, decisive string) string {
 	return reason
 }
 
-// afterLoss returns a reason that begins with the count of lost writes.
-func afterLoss(lost *Lost, reason string) string { return lost.String() + "; " + reason }
+// noOrderInRealTime begins the reason for a violation that has no class, unless stale reads show it.
+const noOrderInRealTime = "no order of the operations agrees with real time"
 
-// notLinearizable begins the reason for a violation that has no class, unless stale reads show it.
-const notLinearizable = "not linearizable"
-
-// openClass ends the reason for a violation of linearizability that has no class.
+// openClass ends the reason for a violation of linearizability that has no class, if the promise is not broken.
 const openClass = "; whether that is lag or divergence is not decided"
-
-// ReasonParts takes Reason apart for a report that arranges the parts itself. lost is the count of
-// lost writes, if Reason begins with it. found is the rest. If the promise is violated, found says
-// what was broken, and leaves out that the class is open. Nor does found begin by saying that
-// the history is not linearizable, if the levels say so and the promise is decided.
-func (v *Verdict) ReasonParts() (lost, found string) {
-	found = strings.TrimSuffix(v.Reason, ".")
-	if v.Lost != nil {
-		if rest, ok := strings.CutPrefix(found, v.Lost.String()); ok {
-			lost = v.Lost.String()
-			found = strings.TrimPrefix(rest, "; ")
-		}
-	}
-	if v.Kept == Violated {
-		found = strings.TrimSuffix(found, openClass)
-	}
-	if v.Verdict == ClassUndecided && v.Kept != Undecided && v.Levels[Linearizable] == Violated {
-		found = strings.TrimPrefix(found, notLinearizable+"; ")
-	}
-	return lost, found
-}

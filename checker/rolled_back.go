@@ -12,11 +12,11 @@ import (
 )
 
 // nameRolledBack counts the acknowledged writes that were rolled back, if no log
-// tells. It only explains a promise that is broken anyway.
+// tells. That changes no level: such a history is divergent anyway.
 func (c *check) nameRolledBack(v *Verdict) {
 	var lost Lost
 	switch {
-	case c.options.logged || v.Kept != Violated || v.Verdict == ClassOrderedLag:
+	case c.options.logged || v.Verdict == ClassOrderedLag || (v.Kept != Violated && v.Verdict != ClassDivergent):
 	case c.model.growth != nil:
 		lost = lostAdds(c.h, &c.spec, c.model.growth)
 	case c.spec.Model.Register:
@@ -26,9 +26,13 @@ func (c *check) nameRolledBack(v *Verdict) {
 		}
 	}
 	if lost.Writes > 0 {
+		v.LostAtLeast = lost.Writes < lost.Acknowledged && !c.countsEachLoss()
 		v.concludeLoss(lost)
 	}
 }
+
+// countsEachLoss reports whether final reads show every write that is missing, as those of a set do.
+func (c *check) countsEachLoss() bool { return c.spec.Model == model.Set }
 
 // example describes the first lost write.
 func (r *rollbacks) example() string {
@@ -154,7 +158,7 @@ func (r *rollbacks) followValues(s *model.Spec, key int32, ops []int32) {
 // answer for another leader. Earliest is the earliest time of a moment and of all later ones.
 func (r *rollbacks) findDisruptions() {
 	faults := findFaults(r.h)
-	terms := histories.Terms(r.h.Faults)
+	terms := r.h.Terms()
 	for _, node := range r.h.Nodes {
 		var all []histories.Moment
 		for _, t := range terms {
@@ -241,7 +245,7 @@ func (r *rollbacks) markLost(read, before int32, survived func(*valueFate) bool)
 // The read of y shows that b has applied its own write, which comes after every write of a that it
 // will ever apply. So the write of 2 is lost. Without the read of y, b might only lag.
 func (r *rollbacks) findLostAtNextLeader() {
-	terms := slices.DeleteFunc(histories.Terms(r.h.Faults), func(t histories.Term) bool { return !t.Key.IsNil() })
+	terms := slices.DeleteFunc(r.h.Terms(), func(t histories.Term) bool { return !t.Key.IsNil() })
 	now, proofs := 0, progress{} // reads of the leader's own latest write
 	type register struct {
 		vantage
@@ -288,7 +292,7 @@ func (r *rollbacks) findLostAfterFault() {
 		back   int32             // the position at which a node last went back; 0 if none did
 		passed map[vantage]int32 // of the last reads
 	}
-	faults := histories.FaultSpans(r.h.Faults)
+	faults := r.h.FaultSpans()
 	registers := make([]register, len(r.h.Keys))
 	proofs := progress{}
 	for _, i := range r.reads {
@@ -356,6 +360,6 @@ func (r *rollbacks) findLostAtFinalReads() {
 		}
 	}
 	for _, read := range newest {
-		r.markLost(read, final, func(*valueFate) bool { return false })
+		r.markLost(read, final+1, func(*valueFate) bool { return false })
 	}
 }

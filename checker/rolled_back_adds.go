@@ -24,7 +24,7 @@ func lostAdds(h *histories.History, s *model.Spec, g growth) (lost Lost) {
 		case op.F != histories.Read:
 			added := h.Data.Unpack(op.Argument)
 			o.shrinks = o.shrinks || op.F != histories.Add || g.shrinks(added)
-			if op.Completed < final {
+			if op.Completed <= final { // an event that a reader adds shares the position before it
 				o.adds = append(o.adds, added)
 			}
 		case op.Outcome == histories.Happened && op.Invoked > final && !model.SkipsRead(s, op, model.ActRead):

@@ -62,7 +62,7 @@ func TestWritesThatWereRolledBackAreCalledLost(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if (v.Lost != nil) != (test.lost > 0) || (v.Lost != nil && (v.Lost.Writes != test.lost || !strings.HasPrefix(v.Reason, v.Lost.String()))) {
+		if (v.Lost != nil) != (test.lost > 0) || (v.Lost != nil && (v.Lost.Writes != test.lost || !strings.HasPrefix(v.Reason, v.LostText()))) {
 			t.Errorf("%s: %v, want %d: %s", test.rule, v.Lost, test.lost, v.Reason)
 		}
 	}

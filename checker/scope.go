@@ -43,8 +43,10 @@ func (s *scopes) asBroker(op *histories.Operation) bool {
 }
 
 // of returns what the node that answers a read of one key has to lead: that key, or with Nil the cluster.
-func (s *scopes) of(read *histories.Operation) histories.Value {
-	if key := s.h.Keys[read.Key]; len(s.led) > 0 && s.led[key] {
+func (s *scopes) of(read *histories.Operation) histories.Value { return s.ofKey(s.h.Keys[read.Key]) }
+
+func (s *scopes) ofKey(key histories.Value) histories.Value {
+	if len(s.led) > 0 && s.led[key] {
 		return key
 	}
 	return histories.Nil

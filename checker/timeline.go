@@ -70,6 +70,9 @@ type FaultWindow struct {
 	Start, Stop int32
 	// Text describes the fault.
 	Text string
+	// Effect says what happened to a target, such as "was cut off". It is empty unless the fault takes
+	// its targets out of the cluster.
+	Effect string
 }
 
 // NewTimeline returns the timeline of a history that was judged with the same options.
@@ -88,7 +91,7 @@ func NewTimeline(h *histories.History, o Options) (*Timeline, error) {
 		t.Seen[i] = Sighting{Place: NoPlace, Missed: NoPlace, Lag: -1}
 	}
 	for _, f := range findFaults(h) {
-		t.Faults = append(t.Faults, FaultWindow{f.Name, f.Targets, f.From, f.To, f.Start, f.Stop, f.String()})
+		t.Faults = append(t.Faults, FaultWindow{f.Name, f.Targets, f.From, f.To, f.Start, f.Stop, f.String(), f.verb()})
 	}
 	if !s.Model.Register {
 		return t, nil

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
@@ -91,7 +92,8 @@ func (c *check) judgeTransactions(ctx context.Context, promise Level, of transac
 		v.Warn(CodeMaybeLost, "a final read missed a write; that counts as lost only if every node returned the key at the end, and none had the write")
 	}
 	v.MayHide = len(v.Anomalies) > 0
-	c.setEpisodes(v, func() []wrongRead { return c.wrongReads(stale, contradictory) })
+	x.wrong = sync.OnceValue(func() []wrongRead { return c.wrongReads(stale, contradictory) })
+	c.setEpisodes(v, x)
 	slices.SortStableFunc(v.Anomalies, func(a, b Anomaly) int { return a.Kind.Graver(b.Kind) })
 	describe := func(v *Verdict) string { return isolationSentence(v, found.Reason) }
 	return conclude(findings{evidence: v, describe: describe, limited: limited.Load()}), nil

@@ -1,6 +1,7 @@
 package checker
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"sort"
@@ -11,7 +12,7 @@ import (
 
 // A write to a register counts as lost only if the history proves that. Often it cannot,
 // since the next write replaces the value before every node was asked. This file finds what a loss
-// looks like until then, to explain a promise that is broken anyway:
+// looks like until then:
 //
 //   - after a fault has begun, a node or a client goes back from a newer value to an older one,
 //   - none of the writes that were acknowledged in between is ever read again,
@@ -31,35 +32,26 @@ import (
 //	read 4 at b
 //
 // That is no proof, since a may have held 3 until the write of 4. So it gives only a warning, and
-// never changes whether a promise was kept.
+// never changes whether a promise was kept. The warning also counts the writes of stranded.go.
 
 // undone returns a warning if acknowledged writes appear to be lost, and the verdict does not count them.
 func undone(h *histories.History, d *descriptor, v *Verdict) string {
 	faults := findFaults(h)
-	if v.Kept != Violated || v.Lost != nil || len(faults) == 0 || !d.object.Register || d.leaders {
+	if v.Lost != nil || len(faults) == 0 || !d.object.Register || d.leaders {
 		return ""
 	}
-	if v.Levels[OrderedLag] == Holds && v.Levels[MonotonicReads] == Holds { // no node or client went back
-		return ""
-	}
-	counts := func(read *histories.Operation) bool {
-		path := v.Paths[h.Paths[read.Path]]
-		return read.Completed > faults[0].Start && (path == nil || path.Kept == Violated)
-	}
-	leaders := newLeadership(h)
-	var first setback
+	strandedWrites := strandedAcknowledgements(h, faults, v.Episodes)
 	lost := map[*histories.Operation]bool{}
-	for _, story := range keyStories(h) {
-		for _, s := range story.setbacks(counts) {
-			if story.keeper(h, faults, leaders, s.read) != "" {
-				continue
-			}
-			if first.read == nil || s.read.Invoked < first.read.Invoked {
-				first = s
-			}
-			for _, write := range s.writes {
-				lost[write] = true
-			}
+	for _, write := range strandedWrites {
+		lost[write] = true
+	}
+	var first setback
+	for _, s := range lastingSetbacks(h, faults, v) {
+		if first.read == nil || s.read.Invoked < first.read.Invoked {
+			first = s
+		}
+		for _, write := range s.writes {
+			lost[write] = true
 		}
 	}
 	if len(lost) == 0 {
@@ -69,8 +61,43 @@ func undone(h *histories.History, d *descriptor, v *Verdict) string {
 	if len(lost) == 1 {
 		count = "1 acknowledged write appears"
 	}
-	return fmt.Sprintf("%s to be lost. At %.1f s, %s went back from %s to %s, and the newer values were never read again. To prove a loss, add elements to a set (--workload set)",
-		count, float64(first.read.Return)/1e9, h.Keys[first.read.Key], h.Data.Unpack(first.from.Result), h.Data.Unpack(first.read.Result))
+	var example string
+	if len(strandedWrites) > 0 {
+		write := strandedWrites[0]
+		example = fmt.Sprintf("At %s, %s acknowledged the first that its successor never returned", momentText(write.Return, write.Completed), called(h.Nodes[write.Node]))
+	} else {
+		example = fmt.Sprintf("At %.1f s, %s went back from %s to %s, and the newer values were never read again",
+			float64(first.read.Return)/1e9, h.Keys[first.read.Key], h.Data.Unpack(first.from.Result), h.Data.Unpack(first.read.Result))
+	}
+	return count + " to be lost. " + example + ". To prove a loss, add elements to a set (--workload set)"
+}
+
+// lastingSetbacks returns the setbacks that look like losses. On a path that keeps its promise, clients
+// may go back whenever they change nodes. There a setback counts only if a node went back, or if a node
+// that was cut off had the newer value and the one without it went on to take the writes.
+func lastingSetbacks(h *histories.History, faults []fault, v *Verdict) (all []setback) {
+	if v.Levels[Linearizable] == Holds || (v.Levels[OrderedLag] == Holds && v.Levels[MonotonicReads] == Holds) { // no node or client went back
+		return nil
+	}
+	leaders := newLeadership(h)
+	for _, story := range keyStories(h) {
+		counts := func(from, read *storyStep) bool {
+			switch {
+			case read.Completed <= faults[0].Start:
+				return false
+			case cmp.Or(v.Paths[h.Paths[read.Path]], v).Kept == Violated, read.Node != 0 && from.place == read.place:
+				return true
+			}
+			later := story.writes[invokedBefore(story.writes, read.Completed):]
+			return len(later) > 0 && later[0].Node == read.Node && !wasCutOff(h, faults, later[0].Operation) && wasCutOff(h, faults, from.value.write)
+		}
+		for _, s := range story.setbacks(counts) {
+			if story.keeper(h, faults, leaders, s.read) == "" {
+				all = append(all, s)
+			}
+		}
+	}
+	return all
 }
 
 // setback is a read that returned an older value than the read from, and the writes that it undid.
@@ -189,7 +216,7 @@ func (l *readsSoFar) swap(n int32, read *storyStep) (last *storyStep) {
 
 // setbacks returns the first setback to each value, among the reads that count. It returns none if a
 // value was written twice.
-func (k *keyStory) setbacks(counts func(*histories.Operation) bool) (all []setback) {
+func (k *keyStory) setbacks(counts func(from, read *storyStep) bool) (all []setback) {
 	if k.repeated {
 		return nil
 	}
@@ -199,7 +226,7 @@ func (k *keyStory) setbacks(counts func(*histories.Operation) bool) (all []setba
 		old := read.value
 		for _, from := range [...]*storyStep{atNode.swap(read.place, read), ofClient.swap(read.client, read)} {
 			if from == nil || old.write == nil || old.written >= from.value.begun || old.tried ||
-				!from.Precedes(read.Operation) || !counts(read.Operation) {
+				!from.Precedes(read.Operation) || !counts(from, read) {
 				continue
 			}
 			old.tried = true

@@ -39,6 +39,13 @@ type Verdict struct {
 	Verdict Class `json:"verdict"`
 	// Reason explains the verdict in one sentence.
 	Reason string `json:"reason,omitempty"`
+	// ReasonBesidesLoss is set if Reason begins with the count of lost writes, and is the rest of it.
+	ReasonBesidesLoss string `json:"reason_besides_loss,omitempty"`
+	// Final is the answer that counts. It is set in the verdict of a run, and by the command. The checks
+	// leave it nil: policy.Ruling.Final gives it for any verdict.
+	Final *Final `json:"final,omitempty"`
+	// Incident is the episode that reports begin with, or nil if there is none.
+	Incident *Incident `json:"incident,omitempty"`
 	// Promise is the level that the history was checked against, and Kept whether it held
 	// for what the clients saw; Answer also considers the system's own log. Levels has
 	// the answer for every level, followed by the strongest that hold and the weakest
@@ -81,6 +88,11 @@ type Verdict struct {
 	Episodes     []Episode `json:"episodes,omitzero"`
 	MoreEpisodes int       `json:"more_episodes,omitempty"`
 	Leaders      []Term    `json:"leaders,omitempty"`
+	// Failovers has each change of leader once for each read path, if the history has times.
+	Failovers []Failover `json:"failovers,omitempty"`
+	// OverlapBound names the setting that bounds the overlap of a failover, for known systems. The checks
+	// add nothing.
+	OverlapBound string `json:"overlap_bound,omitempty"`
 	// Quotes are the lines of the servers' logs that explain the worst finding of a run. The checks add none.
 	Quotes []Quote `json:"quotes,omitempty"`
 	// Outages are the periods in which no write, or no read, succeeded, in the order in which they began.
@@ -118,6 +130,8 @@ type Verdict struct {
 	Advice []string `json:"advice,omitempty"`
 	// Lost counts acknowledged writes that are lost; nil if that cannot be known.
 	Lost *Lost `json:"lost,omitempty"`
+	// LostAtLeast is set if more writes may be lost than Lost counts.
+	LostAtLeast bool `json:"lost_at_least,omitempty"`
 	// WithLog is what the system's own log adds; CheckWithLog sets it.
 	WithLog *WithLog `json:"with_log,omitempty"`
 	// Paths holds a verdict for each read path, if the history has several. The verdict

@@ -32,6 +32,11 @@ func addCauses(ctx context.Context, run *runs.Run, v *checker.Verdict) {
 	} else if err != nil {
 		v.Warn(checker.CodeCausesUnchecked, "the causes of anomalies are unknown: "+err.Error())
 	}
+	for _, e := range v.Episodes {
+		if e.Proof != nil { // the incident shares it
+			e.Proof.Cause = causeIn(v, e.Proof)
+		}
+	}
 }
 
 // explaining is a System that can explain anomalies from what its nodes left

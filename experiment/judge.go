@@ -7,11 +7,14 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
 	"slices"
+	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/former"
+	"github.com/stalemate-io/stalemate/policy"
 	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -61,7 +64,7 @@ func judgeRead(ctx context.Context, run *runs.Run, h *histories.History, o check
 		return nil, err
 	}
 	addCauses(ctx, run, v)
-	addQuotes(run, v)
+	ExplainIncident(&run.Info, os.DirFS(run.Dir), v)
 	v.Advice = advice(&run.Info, v)
 	if finished || wasRecovered(run) {
 		v.Warn(checker.CodeRecovered, "the run ended before its history was complete; the rest was recovered from the disks of the nodes")
@@ -116,6 +119,9 @@ func JudgeHistory(ctx context.Context, info *runs.Info, h *histories.History, lo
 			v = v.Withdrawn(n.Code, n.Text)
 		}
 	}
+	v.OverlapBound = overlapBound(info, v)
+	var byPromises *policy.Policy
+	v.Final = new(byPromises.Judge(v, info.System, time.Time{}).Final(v))
 	return v, nil
 }
 

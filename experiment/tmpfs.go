@@ -43,7 +43,7 @@ func firstWipe(info *runs.Info, h *histories.History) string {
 	if len(info.Tmpfs) == 0 && !inPods {
 		return ""
 	}
-	for _, f := range histories.FaultSpans(h.Faults) {
+	for _, f := range h.FaultSpans() {
 		if inPods && f.Traits.Any(histories.Wipes) && !f.Failed {
 			return fmt.Sprintf("%s erased the data of %s", f.Name, strings.Join(f.Targets, " and "))
 		}

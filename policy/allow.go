@@ -127,6 +127,7 @@ func (j *judge) excuseLevel(f *Finding, p *part) {
 		}
 	}
 	told.Reason = "the policy allows " + Names(kinds, ", ") + ", but " + why
+	told.ReasonBesidesLoss = told.Reason
 	f.Answer, f.Why, f.Verdict = answer, told.Reason, &told
 }
 

@@ -2,6 +2,7 @@ package policy
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"go.yaml.in/yaml/v3"
@@ -50,7 +51,7 @@ func (p *parser) maxOutage(n *yaml.Node, out *Policy) error {
 // outages judges the limits on outages: that of the verdict itself, and that of the policy.
 func (j *judge) outages(v *checker.Verdict) {
 	add := func(l *checker.OutageLimit, from string) {
-		f := Finding{Asked: "outage at most " + l.Limit.String(), From: from, Answer: l.Kept, Why: l.Reason, Verdict: v, Outage: l}
+		f := Finding{Asked: "outage at most " + l.Limit.String(), About: AboutOutages, From: from, Answer: l.Kept, Why: l.Reason, Verdict: v, Outage: l}
 		j.ruling.Findings = append(j.ruling.Findings, f)
 	}
 	if v.OutageLimit != nil {
@@ -61,18 +62,23 @@ func (j *judge) outages(v *checker.Verdict) {
 	}
 }
 
-// splitOutages returns the ruling without its limits on outages, and the one of them with the worst
-// answer, or nil.
-func (r *Ruling) splitOutages() (rest *Ruling, worst *checker.OutageLimit) {
-	rest = &Ruling{Policy: r.Policy, Answer: checker.Holds, Notes: r.Notes}
+// OutageLimit returns the limit on outages with the worst answer, or nil.
+func (r *Ruling) OutageLimit() (worst *checker.OutageLimit) {
 	for _, f := range r.Findings {
-		switch {
-		case f.Outage == nil:
-			rest.Findings = append(rest.Findings, f)
-		case worst == nil || Worse(f.Answer, worst.Kept):
+		if f.Outage != nil && (worst == nil || Worse(f.Answer, worst.Kept)) {
 			worst = f.Outage
 		}
 	}
+	return worst
+}
+
+// WithoutOutages returns the ruling without its limits on outages.
+func (r *Ruling) WithoutOutages() *Ruling {
+	if r.OutageLimit() == nil {
+		return r
+	}
+	rest := &Ruling{Policy: r.Policy, Answer: checker.Holds, Notes: r.Notes}
+	rest.Findings = slices.DeleteFunc(slices.Clone(r.Findings), func(f Finding) bool { return f.Outage != nil })
 	rest.settle()
-	return rest, worst
+	return rest
 }

@@ -1,7 +1,5 @@
 package policy
 
-//lint:file-ignore SA1019 Holds has to follow Kept.
-
 import (
 	"cmp"
 	"fmt"
@@ -34,6 +32,8 @@ type Finding struct {
 	Path string `json:"path,omitempty"`
 	// Asked is the requirement: a level, or a limit such as "staleness at most 500ms".
 	Asked string `json:"asked"`
+	// About says what kind of requirement it is.
+	About About `json:"about,omitempty"`
 	// Level is set if the requirement is a level.
 	Level checker.Level `json:"level,omitempty"`
 	// From is the source of the requirement: the file and line, or "promise".
@@ -51,7 +51,31 @@ type Finding struct {
 	// Outage is set if the requirement is a limit on outages.
 	Outage *checker.OutageLimit `json:"-"`
 
-	silent bool // no read on the path succeeded
+	byLog bool // the answer is that of the history as completed by the log
+}
+
+// About is what a requirement is about.
+type About string
+
+// The kinds of requirements.
+const (
+	AboutLevel     About = "level"
+	AboutStaleness About = "staleness"
+	AboutOutages   About = "outages"
+	// AboutLog requires that the system's own log agrees with the clients.
+	AboutLog About = "log"
+	// AboutRun requires a complete run, and a history without doubts.
+	AboutRun About = "run"
+	// AboutReads requires that reads succeeded on a path.
+	AboutReads About = "reads"
+)
+
+// Name returns the requirement with its path: "sync: linearizable".
+func (f *Finding) Name() string {
+	if f.Path == "" {
+		return f.Asked
+	}
+	return f.Path + ": " + f.Asked
 }
 
 // Counts is the answer with excuses taken into account.
@@ -80,75 +104,6 @@ func (r *Ruling) Breaks(path string, kind checker.Kind) bool {
 	})
 }
 
-// Applied returns the verdict with the policy's requirements in place of its promises,
-// for reports that compare promises with results. Without a policy it returns the verdict
-// itself.
-func (r *Ruling) Applied(v *checker.Verdict) *checker.Verdict {
-	if r == nil || r.Policy == "" {
-		return v
-	}
-	if rest, limit := r.splitOutages(); limit != nil { // an outage breaks no promise of a path
-		whole := rest.Applied(v)
-		whole.OutageLimit = limit
-		return whole
-	}
-	whole := *v
-	whole.Kept = r.Answer
-	if v.WithLog == nil && r.Answer != checker.Violated {
-		whole.Lost = nil // without a log it only explains a broken promise
-	}
-	if v.WithLog != nil {
-		log := *v.WithLog
-		log.Kept = r.Answer
-		if log.Judgement != nil {
-			log.Judgement = r.Applied(log.Judgement)
-		}
-		log.Holds = log.Kept
-		whole.WithLog = &log
-	}
-	paths := map[string]*checker.Verdict{}
-	for i := range r.Findings {
-		f := &r.Findings[i]
-		asked := paths[f.Path]
-		if f.Level != "" && (asked == nil || Worse(f.Counts(), asked.Kept)) {
-			found := *cmp.Or(f.Verdict, of(v, f.Path), v)
-			found.Promise, found.Kept, found.Reason = f.Level, f.Counts(), f.Why
-			paths[f.Path] = &found
-		} else if asked != nil && Worse(f.Counts(), asked.Kept) {
-			asked.Kept = f.Counts()
-		}
-	}
-	if only := paths[""]; only != nil && len(paths) == 1 {
-		whole.Promise, whole.Verdict, whole.Reason, whole.Levels = only.Promise, only.Verdict, only.Reason, only.Levels
-		whole.StrongestHeld, whole.WeakestBroken = only.StrongestHeld, only.WeakestBroken
-		whole.Anomalies, whole.AnomalyCounts, whole.Doubts = only.Anomalies, only.AnomalyCounts, only.Doubts
-	} else {
-		whole.Paths = paths
-	}
-	for _, name := range slices.Sorted(maps.Keys(whole.Paths)) {
-		if p := whole.Paths[name]; p.Kept == r.Answer && p.Kept != checker.Holds {
-			if p.Verdict == checker.ClassDivergent || whole.Verdict == checker.ClassLinearizable {
-				whole.Verdict = p.Verdict
-			}
-			if p.Kept == checker.Undecided || whole.Verdict != v.Verdict {
-				whole.Reason, whole.Doubts = "path "+name+": "+p.Reason, p.Doubts
-			}
-		}
-	}
-	for _, p := range paths {
-		p.Holds = p.Kept
-	}
-	if f := r.silence(); f != nil { // its path has no verdict to take the reason from
-		whole.Reason = f.Why
-		whole.Doubts = []checker.Note{{Code: checker.CodePromiseUntested, Text: f.Why}}
-		if whole.Verdict != checker.ClassDivergent { // a divergence stays proven
-			whole.Verdict = checker.ClassUndecided
-		}
-	}
-	whole.Holds = whole.Kept
-	return &whole
-}
-
 // Judge checks a verdict on a system against a policy. For a read path that the policy
 // does not name, the promise that it was checked against applies; if p is nil, this is
 // true for the whole verdict. now decides which allowances have expired.
@@ -170,7 +125,7 @@ func (p *Policy) JudgeWith(v *checker.Verdict, system string, now time.Time, rec
 		j.log(v)
 	}
 	if v.Unfinished != nil {
-		j.ruling.Findings = append(j.ruling.Findings, Finding{Asked: "a complete run", From: "promise", Answer: checker.Undecided, Why: v.Unfinished.String(), Verdict: v})
+		j.ruling.Findings = append(j.ruling.Findings, Finding{Asked: "a complete run", About: AboutRun, From: "promise", Answer: checker.Undecided, Why: v.Unfinished.String(), Verdict: v})
 	}
 	j.silentPaths(v)
 	j.outages(v)
@@ -275,7 +230,8 @@ func completed(seen, logged []Finding) []Finding {
 	// A limit without a finding was kept.
 	seen = slices.DeleteFunc(seen, func(f Finding) bool { return f.Level == "" && f.Answer == checker.Undecided && same(logged, f) < 0 })
 	for _, f := range logged {
-		f.Why = "with the system's own log: " + f.Why
+		f.Why = byLogPrefix + f.Why
+		f.byLog = true
 		switch n := same(seen, f); {
 		case n < 0 && f.Answer == checker.Violated:
 			seen = append(seen, f)
@@ -311,12 +267,12 @@ func (j *judge) asked(p *part, v *checker.Verdict) []Finding {
 	// it was broken.
 	if n := v.AnomalyCounts[checker.KindTooStale]; n > 0 {
 		out = append(out, Finding{
-			Path: path, Asked: "the bound on staleness", From: "promise", Answer: checker.Violated, Verdict: v,
+			Path: path, Asked: "the bound on staleness", About: AboutStaleness, From: "promise", Answer: checker.Violated, Verdict: v,
 			Why: fmt.Sprintf("%s staler than allowed, by as much as %s", reads(n), ms(v.StalenessMS.Max)), Kinds: []checker.Kind{checker.KindTooStale},
 		})
 	} else if v.BoundUndecided || v.Kept == checker.Undecided && v.Levels[v.Promise] == checker.Holds {
 		out = append(out, Finding{
-			Path: path, Asked: "the bound on staleness", From: "promise", Answer: checker.Undecided, Verdict: v,
+			Path: path, Asked: "the bound on staleness", About: AboutStaleness, From: "promise", Answer: checker.Undecided, Verdict: v,
 			Why: "staleness could not be measured of every read",
 		})
 	}
@@ -329,7 +285,7 @@ func (j *judge) asked(p *part, v *checker.Verdict) []Finding {
 
 // onLevel checks whether a level held.
 func onLevel(path string, level checker.Level, from string, v *checker.Verdict) Finding {
-	f := Finding{Path: path, Asked: string(level), Level: level, From: from, Answer: v.Levels[level], Verdict: v, Why: strings.TrimSuffix(v.Reason, ".")}
+	f := Finding{Path: path, Asked: string(level), About: AboutLevel, Level: level, From: from, Answer: v.Levels[level], Verdict: v, Why: strings.TrimSuffix(v.Reason, ".")}
 	switch f.Answer {
 	case checker.Violated:
 		f.Kinds = Breaking(level, v)
@@ -361,7 +317,7 @@ func bounds(path, from string, r Requirement, v *checker.Verdict) []Finding {
 		if v.StalenessMostMS != nil {
 			most = b.found(*v.StalenessMostMS)
 		}
-		f := Finding{Path: path, Asked: b.what + b.limit.String(), From: from, Answer: checker.Holds, Verdict: v, Why: "it was " + ms(least)}
+		f := Finding{Path: path, Asked: b.what + b.limit.String(), About: AboutStaleness, From: from, Answer: checker.Holds, Verdict: v, Why: "it was " + ms(least)}
 		switch {
 		case (least > limit) != (most > limit):
 			f.Answer, f.Why = checker.Undecided, fmt.Sprintf("it was %s or %s, depending on the order of writes, which is open", ms(least), ms(most))
@@ -379,12 +335,14 @@ func bounds(path, from string, r Requirement, v *checker.Verdict) []Finding {
 	return out
 }
 
+const logContradicts = "the system's own log contradicts what clients were told"
+
 // log judges whether the system's own log contradicts what clients were told.
 func (j *judge) log(v *checker.Verdict) {
-	f := Finding{Asked: "a log that agrees with the clients", From: "promise", Answer: checker.Holds, Verdict: v, Why: "log and clients agree"}
+	f := Finding{Asked: "a log that agrees with the clients", About: AboutLog, From: "promise", Answer: checker.Holds, Verdict: v, Why: "log and clients agree"}
 	if kinds := found(v.WithLog.AnomalyCounts, checker.Kind.OfLog); len(kinds) > 0 || len(v.WithLog.Anomalies) > 0 {
 		f.Answer, f.Kinds = checker.Violated, kinds
-		f.Why = "the system's own log contradicts what clients were told: " + Names(kinds, ", ")
+		f.Why = logContradicts + ": " + Names(kinds, ", ")
 	}
 	j.excuse(&f)
 	j.ruling.Findings = append(j.ruling.Findings, f)

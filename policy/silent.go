@@ -3,7 +3,6 @@ package policy
 import (
 	"cmp"
 	"fmt"
-	"slices"
 
 	"github.com/stalemate-io/stalemate/checker"
 )
@@ -20,21 +19,11 @@ func (j *judge) silentPaths(v *checker.Verdict) {
 		}
 		j.ruling.Findings = append(j.ruling.Findings, Finding{
 			Path: path, Asked: "a read that succeeds", From: fmt.Sprintf("%s:%d", j.policy.Name, r.Line), Answer: checker.Undecided,
-			Why: "the requirement of path " + path + " could not be checked", Verdict: v, silent: true,
+			Why: "the requirement of path " + path + " could not be checked", Verdict: v, About: AboutReads,
 		})
 	}
 }
 
 func (r Requirement) asksAnything() bool {
 	return cmp.Or(r.Level, checker.None) != checker.None || r.MaxStaleness > 0 || r.P99Staleness > 0
-}
-
-// silence returns the finding that leaves a ruling undecided, if that is about a path on which no read
-// succeeded. Otherwise it returns nil.
-func (r *Ruling) silence() *Finding {
-	i := slices.IndexFunc(r.Findings, func(f Finding) bool { return f.Counts() != checker.Holds })
-	if r.Answer != checker.Undecided || i < 0 || !r.Findings[i].silent {
-		return nil
-	}
-	return &r.Findings[i]
 }

@@ -11,28 +11,50 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// anomalies lists what went wrong, each with the operations that prove it, the
-// worst first.
-func (p *printer) anomalies(v *checker.Verdict) {
+// anomalies lists what went wrong, each with the operations that prove it: the incident, then how log
+// and clients contradict each other, and then the others, the worst first.
+func (p *printer) anomalies(j *Judged) {
 	var all []told
 	left := 0
-	for _, path := range Paths(v) {
-		shown := chosen(path.Verdict, p.Verbose)
+	for _, path := range j.Paths() {
+		shown := chosen(path.Verdict, path.Answer, p.Verbose)
 		left += len(path.Verdict.Anomalies) - len(shown)
 		for i := range shown {
-			all = append(all, told{path, path.Verdict.Kept, &shown[i]})
+			all = append(all, told{path.PathVerdict, path.Answer, &shown[i]})
 		}
 	}
 	worstFirst(all)
+	all = slices.Concat(logAnomalies(j.Verdict, p.Verbose), all)
 	if !p.Verbose {
-		all = withoutRepeats(all, v.Paths[checker.Together] != nil)
+		all = withoutRepeats(all, j.hasTogether())
 	}
-	for _, t := range all {
+	for _, t := range j.withIncidentFirst(all, "") {
 		p.anomaly(t.path, t.anomaly)
 	}
 	if left > 0 {
 		fmt.Fprintf(p, "\nto see %s, add --verbose to stalemate check\n", counted(left, "more example"))
 	}
+}
+
+// withIncidentFirst puts the proof of the incident before some others. If it is not among them, it takes
+// the place of the only one of its kind and path. With a path, an incident on another one is left out.
+func (j *Judged) withIncidentFirst(all []told, path string) []told {
+	incident := j.Incident()
+	if incident == nil || incident.Proof == nil || (path != "" && path != incident.Path) {
+		return all
+	}
+	paths := j.Paths()
+	of := paths[max(0, slices.IndexFunc(paths, func(p PathAnswer) bool { return p.Name == incident.Path }))]
+	first := told{of.PathVerdict, of.Answer, incident.Proof}
+	isSame := func(t told) bool { return SameOperations(t.anomaly, first.anomaly) }
+	isAlike := func(t told) bool { return t.path.Name == of.Name && t.anomaly.Kind == first.anomaly.Kind }
+	if i := slices.IndexFunc(all, isSame); i >= 0 {
+		return slices.Concat(all[i:i+1], all[:i], all[i+1:])
+	}
+	if i := slices.IndexFunc(all, isAlike); i >= 0 && !slices.ContainsFunc(all[i+1:], isAlike) {
+		return slices.Concat([]told{first}, all[:i], all[i+1:])
+	}
+	return slices.Concat([]told{first}, all)
 }
 
 // withoutRepeats keeps the first of all anomalies with the same proof, number and answer. It names the
@@ -54,6 +76,11 @@ func withoutRepeats(all []told, together bool) []told {
 		}
 	}
 	return out
+}
+
+// SameOperations reports whether two anomalies are proven by the same operations.
+func SameOperations(a, b *checker.Anomaly) bool {
+	return slices.EqualFunc(a.Witness, b.Witness, func(x, y checker.Witness) bool { return x.Index == y.Index })
 }
 
 // proofID returns the same text for anomalies with the same proof.
@@ -103,11 +130,11 @@ func gravity(a checker.Answer) int {
 // verdict or the numbers: the worst of a divergence, otherwise a stale read if there
 // was one. If not, the worst of each kind is shown, but kinds that every worse kind
 // implies only if there is no worse one.
-func chosen(v *checker.Verdict, all bool) []checker.Anomaly {
+func chosen(v *checker.Verdict, answer checker.Answer, all bool) []checker.Anomaly {
 	if all || len(v.Anomalies) == 0 {
 		return v.Anomalies
 	}
-	if v.Kept == checker.Holds {
+	if answer == checker.Holds {
 		n := 0
 		if v.Verdict != checker.ClassDivergent {
 			isStale := func(a checker.Anomaly) bool { return a.Kind == checker.KindStale }

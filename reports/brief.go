@@ -10,17 +10,18 @@ import (
 	"github.com/stalemate-io/stalemate/internal/former"
 )
 
-// brief writes what follows the headline and the worst episode on one screen: one table, what was
+// brief writes what follows the opening on one screen: one table, what was
 // tested, and the warnings.
-func (p *printer) brief(v *checker.Verdict) {
-	if a := worstAnomaly(v); a != nil && len(v.Episodes) == 0 && v.PromiseAnswer() == checker.Violated {
+func (p *printer) brief(j *Judged) {
+	v := j.Verdict
+	if a := j.worstAnomaly(); a != nil && len(v.Episodes) == 0 && j.answer() == checker.Violated {
 		p.WriteByte('\n')
 		p.wrap("", 0, asSentence(a.Kind.Text())+prefixed(" Cause: ", sentenceEnd(a.Cause)))
 	}
-	p.tables(v, p.pathTable(v))
+	p.tables(j, p.pathTable(j))
 	if v.Tested != nil {
 		p.WriteByte('\n')
-		p.tested(v.Tested)
+		p.tested(j)
 		p.briefOutages(v)
 		if all := v.Tested.NotRestarted; len(all) > 0 {
 			first := all[0] // the warnings name the others
@@ -29,18 +30,19 @@ func (p *printer) brief(v *checker.Verdict) {
 			p.notRestarted(first)
 		}
 	}
-	p.warn(runWarnings(v))
+	p.warn(j.runWarnings())
 }
 
-// runWarnings returns the warnings of a run that its headline does not have. Those of single paths
+// runWarnings returns the warnings of a run that its opening does not have. Those of single paths
 // are about their measurements, and do not bear on the result.
-func runWarnings(v *checker.Verdict) []string {
-	doubts := v.Decided().Doubts
-	inHeadline := func(n checker.Note) bool {
-		isReason := v.PromiseAnswer() == checker.Undecided && len(doubts) > 0 && n == doubts[0]
-		return isReason || isCondition(n) || (n.Code == checker.CodeUnfinished && v.Unfinished != nil)
+func (j *Judged) runWarnings() []string {
+	v := j.Verdict
+	reason := j.firstDoubt()
+	inOpening := func(n checker.Note) bool {
+		isReason := reason != nil && n == *reason
+		return isReason || isCondition(n) || n.Code == checker.CodeMaybeLost || (n.Code == checker.CodeUnfinished && v.Unfinished != nil)
 	}
-	return histories.Texts(slices.DeleteFunc(distinct(former.Notes(v.Warnings, v.Notes)), inHeadline))
+	return histories.Texts(slices.DeleteFunc(distinct(former.Notes(v.Warnings, v.Notes)), inOpening))
 }
 
 // operations says how many writes and reads there were.
@@ -49,14 +51,15 @@ func operations(t *checker.Tested) string {
 }
 
 // worstAnomaly returns the first anomaly that the full text shows, or nil.
-func worstAnomaly(v *checker.Verdict) *checker.Anomaly {
+func (j *Judged) worstAnomaly() *checker.Anomaly {
+	v := j.Verdict
 	if v.WithLog != nil && len(v.WithLog.Anomalies) > 0 {
 		return &v.WithLog.Anomalies[0]
 	}
 	var all []told
-	for _, path := range Paths(v.Decided()) {
-		if x := path.Verdict; x.Kept == checker.Violated && len(x.Anomalies) > 0 {
-			all = append(all, told{path, x.Kept, &x.Anomalies[0]})
+	for _, path := range j.pathsWith(checker.Violated) {
+		if x := path.Verdict; len(x.Anomalies) > 0 {
+			all = append(all, told{path.PathVerdict, path.Answer, &x.Anomalies[0]})
 		}
 	}
 	worstFirst(all)
@@ -66,8 +69,9 @@ func worstAnomaly(v *checker.Verdict) *checker.Anomaly {
 	return all[0].anomaly
 }
 
-// tested writes a line each on operations, faults and leaders.
-func (p *printer) tested(t *checker.Tested) {
+// tested writes a line each on operations, faults, leaders and overlaps.
+func (p *printer) tested(j *Judged) {
+	t := j.Verdict.Tested
 	item := func(name, text string) {
 		if text != "" {
 			p.wrap(fmt.Sprintf("%-*s", labelWidth, name), labelWidth, text)
@@ -94,9 +98,11 @@ func (p *printer) tested(t *checker.Tested) {
 	for _, text := range idle {
 		item("", text)
 	}
-	if len(t.LeaderChanges) > 0 {
-		reads, answered := t.OldLeaderReads()
-		item("leader", fmt.Sprintf("%s; %s reached the old leader, which answered %d", counted(len(t.LeaderChanges), "change"), counted(reads, "read"), answered))
+	if overlap := j.leadingOverlap(); overlap != "" {
+		item("leader", counted(len(t.LeaderChanges), "change")+"; "+overlap)
+		item("", j.Verdict.OverlapBound)
+	} else if len(t.LeaderChanges) > 0 {
+		item("leader", oldLeaders(t))
 	}
 }
 

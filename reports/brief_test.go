@@ -49,7 +49,8 @@ func TestTheHeadlineOfAViolationIsNotUndecided(t *testing.T) {
 		Verdict: checker.ClassUndecided, Kept: checker.Violated, Promise: checker.Eventual, Reason: "path open: the search was not decided",
 		Paths: map[string]*checker.Verdict{
 			"open": {Verdict: checker.ClassUndecided, Kept: checker.Undecided, Promise: checker.Linearizable, Reason: "the search was not decided"},
-			"late": {Verdict: checker.ClassUndecided, Kept: checker.Violated, Promise: checker.Eventual, Reason: "a read was too old"},
+			"late": {Verdict: checker.ClassUndecided, Kept: checker.Violated, Promise: checker.Eventual, Reason: "a read was too old",
+				AnomalyCounts: map[checker.Kind]int{checker.KindTooStale: 1}},
 		},
 	}
 	for _, v := range []*checker.Verdict{judgedSteps(t, staleAtOldLeader), staleBound} {

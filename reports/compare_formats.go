@@ -26,7 +26,7 @@ func CompareJUnit(w io.Writer, c *Comparison) error {
 	if ruling != nil {
 		for i := range ruling.Answers {
 			a := &ruling.Answers[i]
-			name := requestName(a.Path, a.Asked)
+			name := a.name()
 			excuse := ""
 			if a.Counts() == checker.Holds && a.Allowed > 0 {
 				excuse = a.Excused

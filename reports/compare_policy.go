@@ -110,7 +110,7 @@ func (r *CompareRuling) table() *Table {
 	t := NewTable("trouble", "system", "asked", "by", "", "runs")
 	for i := range r.Answers {
 		a := &r.Answers[i]
-		t.Row(a.Trouble, a.System, requestName(a.Path, a.Asked), from(&policy.Finding{From: a.From}), a.word(), a.tally())
+		t.Row(a.Trouble, a.System, a.name(), from(&policy.Finding{From: a.From}), a.word(), a.tally())
 	}
 	return t
 }
@@ -127,7 +127,7 @@ func ComparePolicy(w io.Writer, r *CompareRuling, o TextOptions) error {
 	for i := range r.Answers {
 		a := &r.Answers[i]
 		if worst := a.worst(); worst != "" {
-			p.wrap("  ", 4, fmt.Sprintf("%s under %s, %s: %s", a.System, a.Trouble, requestName(a.Path, a.Asked), worst))
+			p.wrap("  ", 4, fmt.Sprintf("%s under %s, %s: %s", a.System, a.Trouble, a.name(), worst))
 		}
 		if a.Excused != "" {
 			excuses = append(excuses, a.Excused)
@@ -140,3 +140,6 @@ func ComparePolicy(w io.Writer, r *CompareRuling, o TextOptions) error {
 	}
 	return p.flush(w)
 }
+
+// name returns the requirement with its path.
+func (a *CompareAnswer) name() string { return (&policy.Finding{Path: a.Path, Asked: a.Asked}).Name() }

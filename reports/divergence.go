@@ -8,17 +8,11 @@ import (
 	"github.com/stalemate-io/stalemate/internal/inert"
 )
 
-// PassesDivergent reports whether a verdict passes although nodes contradicted each other,
-// because nothing was required that forbids it. Reports do not show that as a plain pass.
-func PassesDivergent(v *checker.Verdict) bool {
-	return v.Answer() == checker.Holds && v.Decided().Verdict == checker.ClassDivergent
-}
-
 // divergences returns a proof for each path that is divergent without breaking a promise.
-func divergences(v *checker.Verdict) (all []told) {
-	for _, path := range Paths(v) {
-		if p := path.Verdict; p.Verdict == checker.ClassDivergent && p.Kept != checker.Violated && len(p.Anomalies) > 0 {
-			all = append(all, told{path: path, anomaly: &p.Anomalies[0]})
+func (j *Judged) divergences() (all []told) {
+	for _, path := range j.Paths() {
+		if p := path.Verdict; p.Verdict == checker.ClassDivergent && path.Answer != checker.Violated && len(p.Anomalies) > 0 {
+			all = append(all, told{path: path.PathVerdict, anomaly: &p.Anomalies[0]})
 		}
 	}
 	return all
@@ -46,16 +40,22 @@ func Confirmed(v *checker.Verdict) string {
 	return "violations" + prefixed(where, strings.Join(names, ", ")) + " confirmed by porcupine"
 }
 
-// lead returns what a report for pipelines begins with: the worst episode, and the proofs of
-// divergences that no failure shows.
-func lead(v *checker.Verdict) []string {
+// lead returns what a report for machines begins with: the opening, the proof of the incident, and
+// those of divergences that no failure shows.
+func (j *Judged) lead() []string {
+	v := j.Verdict
+	o := j.Opening()
+	parts := slices.Concat([]string{o.Result + ": " + o.Sentence, o.More}, o.paragraphs())
+	for i := range parts {
+		parts[i] = inert.Line(parts[i])
+	}
 	p := newPrinter(TextOptions{Width: 100})
-	for _, t := range divergences(v) {
+	for _, t := range j.withIncidentFirst(j.divergences(), "") {
 		p.anomaly(t.path, t.anomaly)
 	}
-	parts := []string{inert.Line(worstEpisode(v, "")), clean(outageSentence(v)), Untested(v), p.String(), clean(Confirmed(v))}
+	parts = append(parts, p.String(), clean(Confirmed(v)))
 	if v.Tested != nil {
 		parts = append(parts, Tested(v.Tested))
 	}
-	return slices.DeleteFunc(parts, func(s string) bool { return s == "" })
+	return withoutEmpty(parts...)
 }

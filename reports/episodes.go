@@ -10,46 +10,15 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 )
 
-// Episodes returns the episodes of a verdict in the order in which reports show them. Those on
-// paths that broke their promise come first, and the worst of each path and kind comes before
-// any second one.
-func Episodes(v *checker.Verdict) []checker.Episode {
-	answer := func(e checker.Episode) int { return gravity(cmp.Or(v.Paths[e.Path], v).Kept) }
-	all := slices.SortedStableFunc(slices.Values(v.Episodes), func(a, b checker.Episode) int { return answer(a) - answer(b) })
-	var first, rest []checker.Episode
-	for _, e := range all {
-		if slices.ContainsFunc(first, func(f checker.Episode) bool { return f.Path == e.Path && f.Kind == e.Kind }) {
-			rest = append(rest, e)
-		} else {
-			first = append(first, e)
-		}
-	}
-	return append(first, rest...)
-}
-
 // worstEpisode returns the text of the worst episode on a path, or with "" on any. It is empty
 // if there is none.
-func worstEpisode(v *checker.Verdict, path string) string {
-	for _, e := range Episodes(v) {
+func (j *Judged) worstEpisode(path string) string {
+	for _, e := range j.Episodes() {
 		if path == "" || e.Path == path {
 			return e.Text
 		}
 	}
 	return ""
-}
-
-// leadingEpisodes returns the texts of the episodes that a report begins with: the worst one and, if
-// that is of another kind, the worst one of a deposed leader.
-func leadingEpisodes(v *checker.Verdict) (texts []string) {
-	for i, e := range Episodes(v) {
-		if i == 0 || e.DeposedLeader {
-			texts = append(texts, e.Text)
-		}
-		if e.DeposedLeader {
-			break
-		}
-	}
-	return texts
 }
 
 // Seconds formats a time of a verdict to a tenth of a second, or a shorter one to the millisecond.
@@ -76,8 +45,9 @@ const shownEpisodes = 5
 
 // episodeTable returns the worst episodes and a caption. The table is empty unless there are
 // several.
-func episodeTable(v *checker.Verdict, limit int) (caption string, t *Table) {
-	all := Episodes(v)
+func (j *Judged) episodeTable(limit int) (caption string, t *Table) {
+	v := j.Verdict
+	all := j.Episodes()
 	t = NewTable("node", "path", "kind", "from s", "to s", "stale", "oldest ms", "fault")
 	if len(all) < 2 {
 		return "", t
@@ -107,12 +77,12 @@ func faultNames(e *checker.Episode) string {
 	return strings.Join(names, " or ")
 }
 
-func (p *printer) episodes(v *checker.Verdict) {
+func (p *printer) episodes(j *Judged) {
 	limit := shownEpisodes
 	if p.Verbose {
-		limit = len(v.Episodes)
+		limit = len(j.Verdict.Episodes)
 	}
-	if caption, t := episodeTable(v, limit); t.Len() > 0 {
+	if caption, t := j.episodeTable(limit); t.Len() > 0 {
 		t.fit(p.Width, "fault")
 		p.WriteString("\n" + caption + "\n" + t.String())
 	}

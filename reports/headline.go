@@ -1,80 +1,147 @@
 package reports
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/former"
+	"github.com/stalemate-io/stalemate/policy"
 )
 
-// A headline is one sentence that says why the result is what it is. A pass also says there what it
-// is not worth. The sentences that explain it follow in a paragraph of their own.
-type headline struct {
-	// said follows the name of what was judged, and has no full stop.
-	said statement
-	more []string
+// Opening is what every report for people begins with, in this order.
+type Opening struct {
+	// Result is PASS, FAIL, CRASHED or UNDECIDED.
+	Result string
+	// Sentence says why the result is what it is, with "It" as its subject. More explains it.
+	Sentence, More string
+	// Incident may be nil. Why says why it happened, if that is known.
+	Incident *checker.Incident
+	Why      string
+	// Deposed is the worst episode of a deposed leader, if the incident is of another kind.
+	Deposed string
+	// Allowed says why a finding is no failure, and how to make it one.
+	Allowed string
+	// Untested says that stale-leader reads were not tested, unless Sentence does.
+	Untested string
 }
 
-// Headline returns the one sentence that follows the result of a verdict, with "It" as its subject,
-// and the sentences that explain it.
-func Headline(v *checker.Verdict) (sentence, more string) {
-	v = v.Decided()
-	h := newHeadline(v)
-	for _, c := range Crashes(v) {
+// Opening returns what the reports begin with. There has to be a verdict.
+func (j *Judged) Opening() Opening {
+	h := newHeadline(j)
+	for _, c := range Crashes(j.Verdict) {
 		if c.Line != "" {
 			h.add(c.Node + ": " + c.Line)
 		}
 	}
-	return "It " + h.said.String() + ".", strings.Join(h.more, " ")
+	return h.opening()
 }
 
-// headline writes the result and the headline. Colours are added after the lines were broken, since
-// they take no space.
-func (p *printer) headline(name string, v *checker.Verdict) {
-	v = v.Decided()
-	result := ResultOf(v.Answer(), v)
-	h := newHeadline(v)
+// A headline is one sentence that says why the result is what it is. A pass also says there what it
+// is not worth. The sentences that explain it follow in a paragraph of their own.
+type headline struct {
+	*Judged
+	final checker.Final
+	// said follows the name of what was judged, and has no full stop.
+	said              statement
+	more              []string
+	allowed, untested string
+}
+
+func (h *headline) opening() Opening {
+	o := Opening{
+		Result: h.result(), Sentence: "It " + h.said.String() + ".", More: strings.Join(h.more, " "),
+		Incident: h.Incident(), Allowed: h.allowed, Untested: h.untested,
+	}
+	if o.Incident == nil {
+		return o
+	}
+	o.Why = o.Incident.Why
+	if proof := o.Incident.Proof; proof != nil && proof.Cause != "" && o.Why == "" {
+		o.Why = "Cause: " + sentenceEnd(proof.Cause)
+	}
+	episodes := h.Episodes()
+	if i := slices.IndexFunc(episodes, func(e checker.Episode) bool { return e.DeposedLeader }); i > 0 {
+		o.Deposed = episodes[i].Text
+	}
+	return o
+}
+
+// paragraphs returns what follows the sentences of the headline.
+func (o Opening) paragraphs() []string {
+	if o.Incident == nil {
+		return withoutEmpty(o.Closing())
+	}
+	return withoutEmpty(o.Incident.Text, o.Why, o.Deposed, o.Closing())
+}
+
+// Closing returns Allowed and Untested as one paragraph.
+func (o Opening) Closing() string { return strings.Join(withoutEmpty(o.Allowed, o.Untested), " ") }
+
+func withoutEmpty(texts ...string) []string {
+	return slices.DeleteFunc(texts, func(text string) bool { return text == "" })
+}
+
+// opening writes the result and all that explains it. Colours are added after the lines were broken,
+// since they take no space.
+func (p *printer) opening(j *Judged) {
+	h := newHeadline(j)
+	o := h.opening()
+	if p.Brief && len(j.Verdict.Advice) > 0 { // which says more
+		o.Why = ""
+	}
 	said := h.said
-	said.lead = result + ": " + clean(name) + " " + said.lead
-	if result == Crashed {
-		said = statement{lead: result + ": in " + clean(name) + ", " + crashClause(v)}
+	said.lead = o.Result + ": " + clean(j.Name) + " " + said.lead
+	if o.Result == Crashed {
+		said = statement{lead: o.Result + ": in " + clean(j.Name) + ", " + crashClause(j.Verdict)}
 	}
 	// A line break takes the place of one space, so the parts keep their lengths.
 	text := Wrap(said.String()+".", p.TextOptions)
 	from := len(Wrap(said.lead, p.TextOptions))
 	to := from + len(said.class)
-	p.outcome(v.Answer(), v)
-	p.WriteString(text[len(result):from])
+	p.result(j)
+	p.WriteString(text[len(o.Result):from])
 	p.paint(wordColor(said.class), text[from:to])
 	p.WriteString(text[to:])
-	p.fatalLines(v)
-	if len(h.more) > 0 {
+	p.fatalLines(j.Verdict)
+	p.paragraphs(withoutEmpty(o.More))
+	p.input(j.Verdict.Input)
+	p.paragraphs(o.paragraphs())
+}
+
+func (p *printer) paragraphs(texts []string) {
+	for _, text := range texts {
 		p.WriteByte('\n')
-		p.wrap("", 0, strings.Join(h.more, " "))
+		p.wrap("", 0, text)
 	}
 }
 
-// newHeadline returns the headline of a verdict that Decided has returned.
-func newHeadline(v *checker.Verdict) *headline {
-	h := &headline{}
+func newHeadline(j *Judged) *headline {
+	h := &headline{Judged: j, final: j.Final()}
+	v := j.Verdict
 	switch {
-	case ResultOf(v.Answer(), v) == Crashed:
+	case j.result() == Crashed:
 		h.said = statement{lead: "had a crash: " + crashClause(v)}
 		h.add("No broken promise was found")
 		h.add(asSentence(outageClause(v)))
-	case outageDecides(v):
-		h.said = statement{lead: limitClause(v)}
-		h.add("Apart from that, it " + aloneStatement(v).String())
+		h.add(j.limits())
+	case j.decidedBy(policy.AboutOutages):
+		h.said = statement{lead: j.limitClause()}
+		h.add("Apart from that, it " + j.withoutOutages().statement().String())
 		h.add(crashClause(v))
-	case v.Answer() == checker.Holds:
-		h.pass(v)
-		return h
+		h.add(j.limits())
+	case h.final.Answer == checker.Holds:
+		h.pass()
 	default:
-		h.failOrDoubt(v)
-		return h
+		h.failOrDoubt()
 	}
-	h.add(limits(v))
+	for _, n := range former.Notes(v.Warnings, v.Notes) {
+		if n.Code == checker.CodeMaybeLost {
+			h.add(asSentence(n.Text))
+		}
+	}
 	return h
 }
 
@@ -85,56 +152,82 @@ func (h *headline) add(sentence string) {
 	}
 }
 
-// aloneStatement says what a history is and what became of its promises, apart from any outage.
-func aloneStatement(v *checker.Verdict) statement {
-	alone := *v
-	alone.OutageLimit = nil
-	return stating(&alone, promiseClause(&alone))
-}
-
-// pass makes the headline of a verdict that holds.
-func (h *headline) pass(v *checker.Verdict) {
+// pass makes the headline of a history that keeps what is required.
+func (h *headline) pass() {
+	v := h.Verdict
 	buts := reservations(v)
-	switch {
-	case PassesDivergent(v):
-		h.said = statement{lead: divergenceClause(v)}
-	case len(buts) == 0 && (v.Tested == nil || v.Verdict == checker.ClassLinearizable):
-		h.said = stating(v, promiseClause(v))
+	if found := h.finding(); found != "" {
+		h.said = h.stating(found)
+		h.allowed = h.allowance()
+		if h.final.Class == checker.ClassDivergent {
+			h.untested = Untested(v)
+		} else {
+			buts = append(buts, untestedClause(v))
+		}
+		h.said.rest += prefixed("; also, ", strings.Join(withoutEmpty(buts...), ", and "))
 		return
-	case Excused(v):
-		h.said = stating(v, ", with only anomalies that the policy allows")
-	case NothingPromised(v):
-		h.said = stating(v, ", and promised nothing")
-	case len(v.Paths) > 0:
-		h.said = stating(v, " and keeps its promises")
-	default:
-		h.said = stating(v, " and keeps its promise")
 	}
-	h.said.rest += prefixed(", but ", strings.Join(buts, ", and "))
-	if v.Lost != nil && v.Lost.Writes > 0 {
-		h.add(v.Lost.String())
+	buts = withoutEmpty(append(buts, untestedClause(v))...)
+	if len(buts) == 0 && (v.Tested == nil || h.final.Class == checker.ClassLinearizable) {
+		h.said = h.statement()
+		return
 	}
-	if v.Tested != nil && v.Verdict == checker.ClassOrderedLag && !Excused(v) && !NothingPromised(v) && !breaksStrongerLevel(v) {
-		h.add("Some reads were stale, which their promises allow")
-	} else {
-		h.add(reasonSentence(WithoutLost(v), v))
-	}
+	h.said = h.stating(h.keptClause() + prefixed(", but ", strings.Join(buts, ", and ")))
+	h.add(reasonSentence(h.final.Reason, v))
 }
 
-// divergenceClause says why a divergent history passes. A read path that may contradict others, such
-// as a client's cache, does not make the system divergent.
-func divergenceClause(v *checker.Verdict) string {
-	switch worst := worstPath(v); {
-	case Excused(v):
-		return "passes only because the policy allows its divergence"
-	case NothingPromised(v):
-		return "promised nothing, so its divergence breaks no promise"
-	case len(v.Paths) > 0 && worst != nil && worst.Verdict.Promise == checker.None:
-		return fmt.Sprintf("keeps its promises, since the divergent path %s promised nothing", worst.Name)
-	case len(v.Paths) > 0 && worst != nil:
-		return fmt.Sprintf("keeps its promises, since the divergent path %s promised only %s", worst.Name, worst.Verdict.Promise)
+// finding returns what follows the class of a history that passes although something went wrong. It is
+// empty if nothing did.
+func (h *headline) finding() string {
+	v := h.Verdict
+	incident := h.Incident()
+	divergent := h.final.Class == checker.ClassDivergent
+	switch {
+	case v.LostText() != "":
+		return ": " + v.LostText()
+	case v.ProvenLosses() > 0:
+		return ", and lost at least " + counted(v.ProvenLosses(), "acknowledged write")
+	case divergent && incident != nil && incident.ContradictoryReads > 0 && h.hasPaths():
+		return " on path " + incident.Path + ": " + incident.Summary()
+	case divergent && (incident == nil || incident.ContradictoryReads == 0):
+		return ": " + h.final.Reason
+	case incident != nil && (divergent || incident.DeposedLeader || !breaksStrongerLevel(v)):
+		return ": " + incident.Summary()
 	}
-	return fmt.Sprintf("keeps its promise (%s), which is weak enough to allow its divergence", v.Promise)
+	return ""
+}
+
+// allowance says why a finding is no failure, and which flag would make it one.
+func (h *headline) allowance() string {
+	if h.Excused() {
+		return "It passes only because the policy allows these anomalies."
+	}
+	text := "The promises allow this"
+	paths := h.Paths()
+	diverged := slices.IndexFunc(paths, func(p PathAnswer) bool { return p.Verdict.Verdict == checker.ClassDivergent })
+	switch {
+	case h.NothingPromised():
+		text = "Nothing was promised"
+	case h.Ruling.Policy != "":
+		text = "The policy allows this"
+	case !h.hasPaths():
+		text = fmt.Sprintf("The promise (%s) allows this", paths[0].Required)
+	case diverged >= 0:
+		text += ": " + paths[diverged].Promised()
+	}
+	return fmt.Sprintf("%s. To fail on it, use %s.", text, h.failingFlag())
+}
+
+// failingFlag returns how to make the finding of a pass a failure.
+func (h *headline) failingFlag() string {
+	level := checker.Linearizable
+	switch {
+	case subjectOf(h.Verdict) == checker.OfMessages && h.Verdict.ProvenLosses() > 0:
+		level = checker.AtLeastOnce
+	case h.final.Class == checker.ClassDivergent:
+		level = checker.OrderedLag
+	}
+	return "stalemate check --require " + string(level)
 }
 
 // reservations returns what the user must know about a pass, the gravest first.
@@ -144,55 +237,62 @@ func reservations(v *checker.Verdict) (clauses []string) {
 	if v.Warns(checker.CodePowerLossMild) {
 		clauses = append(clauses, "the loss of unsynced data was not fully tested")
 	}
-	clauses = append(clauses, untestedClause(v))
-	return slices.DeleteFunc(clauses, func(clause string) bool { return clause == "" })
+	return clauses
 }
 
-// failOrDoubt makes the headline of a verdict whose promise is broken or undecided.
-func (h *headline) failOrDoubt(v *checker.Verdict) {
-	h.said = stating(v, promiseClause(v))
-	if (v.Tested != nil || len(v.Paths) > 0) && v.Kept == checker.Violated {
-		what, how := brokenPromises(v)
-		if v.Lost != nil && v.Lost.Writes > 0 {
+// failOrDoubt makes the headline of a history that breaks a requirement, or leaves one undecided.
+func (h *headline) failOrDoubt() {
+	v := h.Verdict
+	h.said = h.statement()
+	if h.final.Answer == checker.Violated && (v.Tested != nil || h.breaksOneOfSeveralPaths()) {
+		what, how := h.brokenPromises()
+		if lost := v.LostText(); lost != "" {
 			h.add(asSentence(what))
-			what = v.Lost.String()
+			what = lost
 		}
-		h.said = stating(v, " and breaks a promise"+prefixed(": ", what))
-		h.add(how)
+		h.said = h.stating(" and breaks a promise" + prefixed(": ", what))
+		h.add(reasonSentence(how, v))
 	}
 	outage := outageClause(v)
-	if v.OutageLimit != nil && v.OutageLimit.Kept != checker.Holds {
-		outage = "it " + limitClause(v)
+	if limit := h.Ruling.OutageLimit(); limit != nil && limit.Kept != checker.Holds {
+		outage = "it " + h.limitClause()
 	}
 	also := append([]string{crashClause(v), outage}, conditions(v)...)
-	if endedEarlyIsReason(v) {
+	if h.endedEarlyIsReason() {
 		h.add(nothingUntilThen)
 	} else if v.Unfinished != nil {
 		also = append(also, v.Unfinished.String())
 	}
-	also = slices.DeleteFunc(also, func(clause string) bool { return clause == "" })
-	h.said.rest += prefixed("; also, ", strings.Join(also, ", and "))
-	h.add(Untested(v))
+	h.said.rest += prefixed("; also, ", strings.Join(withoutEmpty(also...), ", and "))
+	h.untested = Untested(v)
 }
 
-// brokenPromises names the promises that were broken, and says how the worst path broke its own. The
-// table has the other paths.
-func brokenPromises(v *checker.Verdict) (what, how string) {
-	broken := slices.DeleteFunc(Paths(v), func(p PathVerdict) bool { return p.Verdict.Kept != checker.Violated })
+func (j *Judged) breaksOneOfSeveralPaths() bool {
+	return j.hasPaths() && len(j.pathsWith(checker.Violated)) > 0
+}
+
+// brokenPromises names the promises that were broken, and says how the deciding path broke its own. The
+// table has the other paths. how leaves out the count of lost writes.
+func (h *headline) brokenPromises() (what, how string) {
+	v := h.Verdict
+	broken := h.pathsWith(checker.Violated)
 	if len(broken) == 0 {
-		return "", reasonSentence(WithoutLost(v), v)
+		if v.LostText() != "" {
+			return "", v.ReasonBesidesLoss
+		}
+		return "", h.final.Reason
 	}
 	var levels []checker.Level
 	names := map[checker.Level][]string{}
 	for _, p := range broken {
-		level := p.Verdict.Promise
-		if p.Verdict.Levels[level] != checker.Violated { // it broke a limit on staleness
+		level := p.Required
+		if !p.breaksLevel() { // it broke a limit on staleness
 			level = checker.None
 		}
 		if names[level] == nil {
 			levels = append(levels, level)
 		}
-		names[level] = append(names[level], PathName(p, ""))
+		names[level] = append(names[level], PathName(p.PathVerdict, ""))
 	}
 	var clauses []string
 	for _, level := range levels {
@@ -209,12 +309,13 @@ func brokenPromises(v *checker.Verdict) (what, how string) {
 			clauses = append(clauses, fmt.Sprintf("%s promised %s", pathList(all), level))
 		}
 	}
-	worst := broken[max(0, slices.IndexFunc(broken, func(p PathVerdict) bool { return p.Verdict.Verdict == v.Verdict }))]
-	reason := WithoutLost(worst.Verdict)
-	if len(broken) > 1 && reason != "" {
-		reason = "on path " + worst.Name + ", " + reason
+	deciding := cmp.Or(h.Ruling.Deciding(v), &policy.Finding{})
+	worst := broken[max(0, slices.IndexFunc(broken, func(p PathAnswer) bool { return p.Name == deciding.Path }))]
+	how = WithoutLost(worst.Verdict)
+	if len(broken) > 1 && how != "" {
+		how = "on path " + worst.Name + ", " + how
 	}
-	return strings.Join(clauses, ", and "), reasonSentence(reason, v)
+	return strings.Join(clauses, ", and "), how
 }
 
 // pathList returns "path a", or "paths a, b and c".
@@ -225,3 +326,42 @@ func pathList(names []string) string {
 	}
 	return "paths " + strings.Join(names[:last], ", ") + " and " + names[last]
 }
+
+// statement says what a history is, what became of its promises, and why.
+func (j *Judged) statement() statement {
+	final := j.Final()
+	only := j.Paths()[0]
+	switch {
+	case final.Answer == checker.Holds && !j.hasPaths() && !j.Excused() && !j.NothingPromised() && breaksStrongerLevel(j.Verdict):
+		return j.stating(fmt.Sprintf(" and keeps its promise (%s), but %s", only.Required, final.Reason))
+	case final.Answer == checker.Holds:
+		return j.stating(j.keptClause() + ": " + final.Reason)
+	case final.Answer == checker.Violated && len(j.Paths()) > 1:
+		return j.stating(" and breaks a promise: " + final.Reason)
+	case final.Answer == checker.Violated && j.decidedBy(policy.AboutStaleness):
+		return j.stating(" and is staler than allowed: " + final.Reason)
+	case final.Answer == checker.Violated:
+		return j.stating(fmt.Sprintf(" and breaks its promise (%s): %s", only.Required, final.Reason))
+	case final.Class == checker.ClassUndecided:
+		return j.stating(": " + final.Reason)
+	case j.hasPaths():
+		return j.stating(", while a promise is undecided: " + final.Reason)
+	}
+	return j.stating(fmt.Sprintf(", while its promise (%s) is undecided: %s", only.Required, final.Reason))
+}
+
+// keptClause returns what follows the class of a history that passes.
+func (j *Judged) keptClause() string {
+	switch {
+	case j.Excused():
+		return ", with only anomalies that the policy allows"
+	case j.NothingPromised():
+		return ", and promised nothing"
+	case j.hasPaths():
+		return " and keeps its promises"
+	}
+	return " and keeps its promise"
+}
+
+// stating returns the statement that begins with the final class.
+func (j *Judged) stating(rest string) statement { return stating(j.ClassWord(), j.Final().Class, rest) }

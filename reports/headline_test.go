@@ -62,7 +62,7 @@ func TestAViolationOfNoClassBeginsWithItsStaleRead(t *testing.T) {
 	const steps = "leads a; 1 invoke write a x 1; 2 invoke write a x 2; 1 ok write a x 1; 2 ok write a x 2; 1 invoke write a y 3; 1 ok write a y 3; " +
 		"start-isolate a; leads b; 1 invoke write b y 4; 1 ok write b y 4; 3 invoke read a y null get; 3 ok read a y 3 get; " +
 		"3 invoke read a x null get; 3 ok read a x 1 get"
-	const want = "a, a deposed leader, served 1 stale read at 1.2 s, at least 100 ms old; whether that is lag or divergence is not decided"
+	const want = "a, a deposed leader, served 1 stale read at 1.2 s, at least 100 ms old"
 	for _, more := range []string{"", "; 4 invoke read b y null sync; 4 ok read b y 4 sync"} {
 		v := judgedSteps(t, steps+more)
 		if v.Verdict != checker.ClassUndecided || !strings.HasSuffix(v.Reason, want) {
@@ -99,7 +99,7 @@ func TestReportsSayIfStaleLeaderReadsWereNotTested(t *testing.T) {
 		if got := Ending(v, TextOptions{}); strings.Contains(got, "stale-leader reads were not tested") != (want != "") {
 			t.Errorf("%s: %s", steps, got)
 		}
-		if reads, _ := v.Tested.OldLeaderReads(); reads > 0 && !strings.Contains(all["text"], "1 change of leader, with 1 read at the old leader, 0 answered") {
+		if reads, _ := v.Tested.OldLeaderReads(); reads > 0 && !strings.Contains(all["text"], "1 change of leader, with 1 read at an old leader after its successor's first write") {
 			t.Errorf("%s: %s", steps, all["text"])
 		}
 	}
@@ -138,8 +138,8 @@ func TestAHeadlineIsOneSentenceThatAgreesWithItsResult(t *testing.T) {
 		{fresh, outage(checker.MajorityUnknown, 24000), withOutage},
 		{fresh, outage(checker.MajorityNo, 7000), withOutage},
 		{fresh, outage(checker.MajorityNo, 24000), "PASS: run is linearizable and keeps its promise: every read saw the newest acknowledged write."},
-		{regress, unpromised, "PASS: run promised nothing, so its divergence breaks no promise."},
-		{regress, func(v *checker.Verdict) { v.Kept = checker.Holds }, "PASS: run passes only because the policy allows its divergence."},
+		{regress, unpromised, "PASS: run is divergent: a gave answers that no single order explains."},
+		{regress, func(v *checker.Verdict) { v.Kept = checker.Holds }, "PASS: run is divergent: a gave answers that no single order explains."},
 		{regress, nil, "FAIL: run is divergent and breaks a promise: the promise was linearizable."},
 		{regress, crash, "FAIL: run is divergent and breaks a promise: the promise was linearizable; also, a ended by itself."},
 		{fresh, crash, "CRASHED: in run, a ended by itself."},

@@ -11,8 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/policy"
 )
 
-// Judged is one history with the result of judging it, for the reports that pipelines
-// read: Markdown, JUnit and SARIF.
+// Judged is one history with the result of judging it. All reports are made from it.
 type Judged struct {
 	// Name of the history, as given by the user: a file or the folder of a run.
 	Name string
@@ -52,14 +51,6 @@ func (j *Judged) result() string {
 	return ResultOf(j.Ruling.Answer, j.Verdict)
 }
 
-// shown returns the verdict with the policy's requirements in place of its promises.
-func (j *Judged) shown() *checker.Verdict { return j.Ruling.Applied(j.Verdict) }
-
-// passesDivergent is PassesDivergent under the policy.
-func (j *Judged) passesDivergent() bool {
-	return j.Err == nil && PassesDivergent(j.shown())
-}
-
 // anomaliesOf returns the anomalies that prove a finding: a few of each kind that it
 // is based on. Kinds that every worse kind implies are only included if there is no
 // worse one.
@@ -75,7 +66,7 @@ func anomaliesOf(f *policy.Finding) []checker.Anomaly {
 			proof = append(proof, a)
 		}
 	}
-	return chosen(&checker.Verdict{Kept: checker.Violated, Anomalies: proof}, false)
+	return chosen(&checker.Verdict{Anomalies: proof}, checker.Violated, false)
 }
 
 // proofOf is like anomaliesOf, but if only a budget for staleness was exceeded, for
@@ -93,18 +84,27 @@ func proofOf(f *policy.Finding) []checker.Anomaly {
 	return nil
 }
 
+// proofsOf is like proofOf, with the path and the answer of the finding.
+func proofsOf(f *policy.Finding) (all []told) {
+	proof := proofOf(f)
+	for n := range proof {
+		all = append(all, told{PathVerdict{f.Path, withLogCounts(f.Verdict)}, f.Counts(), &proof[n]})
+	}
+	return all
+}
+
 // findingText returns everything about a request that was not met, for readers who
 // see nothing else: what was required, why it was not met, the proof, and what to do
 // next.
 func findingText(j *Judged, f *policy.Finding) string {
 	p := newPrinter(TextOptions{Width: 100})
-	if text := worstEpisode(j.Verdict, f.Path); text != "" && f.Outage == nil {
+	if text := j.worstEpisode(f.Path); text != "" && f.Outage == nil {
 		p.wrap("", 0, text)
 		p.WriteByte('\n')
 	}
-	p.wrap("", 0, fmt.Sprintf("%s: %s, required by %s, is %s: %s.", j.Name, requestName(f.Path, f.Asked), from(f), answerWord(f.Answer), f.Why))
-	for _, a := range proofOf(f) {
-		p.anomaly(PathVerdict{f.Path, withLogCounts(f.Verdict)}, &a)
+	p.wrap("", 0, fmt.Sprintf("%s: %s, required by %s, is %s: %s.", j.Name, f.Name(), from(f), answerWord(f.Answer), f.Why))
+	for _, t := range j.withIncidentFirst(proofsOf(f), f.Path) {
+		p.anomaly(t.path, t.anomaly)
 	}
 	if f.Outage != nil {
 		for _, text := range outagesBeyond(f.Verdict, f.Outage) {
@@ -135,14 +135,6 @@ func (p *printer) again(command string) {
 	if command != "" {
 		p.WriteString("\nTo check it again: " + clean(command) + "\n")
 	}
-}
-
-// requestName returns the name of a request within its history.
-func requestName(path, asked string) string {
-	if path == "" {
-		return asked
-	}
-	return path + ": " + asked
 }
 
 // from returns who made the request.

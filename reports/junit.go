@@ -130,8 +130,9 @@ func junitOf(j *Judged) junitSuite {
 		return s
 	}
 	v := j.Verdict
+	final := j.Final()
 	s.Properties = properties([]junitProperty{
-		{"episode", worstEpisode(j.shown(), "")}, {"history", j.Name}, {"verdict", string(v.Verdict)}, {"answer", string(j.Ruling.Answer)}, {"system", j.System}, {"model", v.Model}, {"engine", string(v.Engine)},
+		{"episode", j.worstEpisode("")}, {"history", j.Name}, {"verdict", string(final.Class)}, {"answer", string(final.Answer)}, {"system", j.System}, {"model", v.Model}, {"engine", string(v.Engine)},
 		{"policy", j.Ruling.Policy}, {"operations", fmt.Sprint(v.Operations)}, {"reads", fmt.Sprint(v.Reads)}, {"stale_reads", fmt.Sprint(v.StaleReads)},
 	})
 	if text := clean(crashText(v)); text != "" {
@@ -146,7 +147,7 @@ func junitOf(j *Judged) junitSuite {
 			}
 		}
 	}
-	s.Out = inert.Lines(strings.Join(slices.Concat(lead(j.shown()), v.Input, j.Ruling.Notes, v.Warnings), "\n"))
+	s.Out = inert.Lines(strings.Join(slices.Concat(j.lead(), v.Input, j.Ruling.Notes, v.Warnings), "\n"))
 	return s
 }
 
@@ -160,7 +161,7 @@ func (j *Judged) request(f *policy.Finding) junitCase {
 	if f.Outage != nil {
 		kind = "outage"
 	}
-	return answeredCase(j.title(), requestName(f.Path, f.Asked), f.Answer, f.Excused, kind, r)
+	return answeredCase(j.title(), f.Name(), f.Answer, f.Excused, kind, r)
 }
 
 // levels returns the cases of the checks for levels other than the required one.
@@ -180,9 +181,9 @@ func (j *Judged) levels(f *policy.Finding) []junitCase {
 		// The request shows the proof of every kind that breaks it, and so also the proof of
 		// this level.
 		if c.Failure != nil {
-			c.Failure.Text = "The proof is in " + clean(requestName(f.Path, f.Asked)) + "."
+			c.Failure.Text = "The proof is in " + clean(f.Name()) + "."
 		}
-		if !f.Level.Implies(l) {
+		if !f.Level.Implies(l) || policy.Worse(g.Counts(), f.Counts()) { // the policy may allow what breaks it
 			c.Failure, c.Error = nil, nil
 			c.Skipped = &junitResult{Message: clean("not required; it " + answerVerb(answer))}
 		}

@@ -25,7 +25,7 @@ func Markdown(w io.Writer, all []Judged) error {
 		m.overview(all)
 	}
 	for i := range all {
-		if len(all) == 1 || all[i].answer() != checker.Holds || all[i].passesDivergent() || outageClause(all[i].Verdict) != "" {
+		if len(all) == 1 || all[i].answer() != checker.Holds || all[i].PassesDivergent() || outageClause(all[i].Verdict) != "" {
 			m.judged(&all[i])
 		}
 	}
@@ -94,8 +94,7 @@ func (m *markdown) overview(all []Judged) {
 			m.part(fmt.Sprintf("| %s | **ERROR** | | %s |\n", inline(name), inline(j.Err.Error())))
 			continue
 		}
-		v := j.shown().Decided()
-		m.part(fmt.Sprintf("| %s | %s | %s | %s |\n", inline(name), strong(j.result()), inline(listedWord(v)), inline(listedReason(v))))
+		m.part(fmt.Sprintf("| %s | %s | %s | %s |\n", inline(name), strong(j.result()), inline(j.listedWord()), inline(j.listedReason())))
 	}
 	m.part("\n")
 }
@@ -126,7 +125,7 @@ func subject(j *Judged) string {
 // judged is the section of one history.
 func (m *markdown) judged(j *Judged) {
 	result := j.result()
-	if j.passesDivergent() {
+	if j.PassesDivergent() {
 		result += ", but divergent"
 	}
 	if j.answer() == checker.Holds && outageClause(j.Verdict) != "" {
@@ -140,27 +139,26 @@ func (m *markdown) judged(j *Judged) {
 		m.part(inline(j.Err.Error()) + "\n\n")
 		return
 	}
-	v := j.shown()
-	sentence, more := Headline(v)
-	m.part(inline(sentence) + "\n\n")
-	if more != "" {
-		m.part(inline(more) + "\n\n")
-	}
-	for _, text := range leadingEpisodes(v) {
-		m.part("**" + inline(text) + "**\n\n")
+	o := j.Opening()
+	for _, text := range slices.Concat(withoutEmpty(o.Sentence, o.More), o.paragraphs()) {
+		if o.Incident != nil && text == o.Incident.Text {
+			m.part("**" + inline(text) + "**\n\n")
+		} else {
+			m.part(inline(text) + "\n\n")
+		}
 	}
 	m.input(j.Verdict.Input)
-	m.paths(v)
-	m.quotes(v)
-	m.events(v)
+	m.paths(j)
+	m.quotes(j)
+	m.events(j)
 	m.requests(j.Ruling)
 	if w := j.Verdict.WithLog; w != nil {
 		m.part("With the system's own log: " + inline(ClassWord(w.Verdict)+"; "+Settled(w)) + ".\n\n")
 	}
-	m.anomalies(v, j.Ruling)
+	m.anomalies(j)
 	said := warnings(j.Verdict)
 	if j.System != "" {
-		said = runWarnings(v)
+		said = j.runWarnings()
 	}
 	for _, warning := range said {
 		m.part("> warning: " + inline(warning) + "\n\n")
@@ -174,27 +172,36 @@ func (m *markdown) judged(j *Judged) {
 }
 
 // paths is the table of read paths, as in the text.
-func (m *markdown) paths(v *checker.Verdict) {
-	m.table(PathTable(v))
-	if len(v.Paths) == 0 && v.StaleReads > 0 && len(v.Nodes) > 1 {
+func (m *markdown) paths(j *Judged) {
+	v := j.Verdict
+	m.table(j.PathTable())
+	if !j.hasPaths() && v.StaleReads > 0 && len(v.Nodes) > 1 {
 		m.table(nodeTable(v))
 	}
 }
 
 // events writes the episodes, the leaders and what was tested.
-func (m *markdown) events(v *checker.Verdict) {
+func (m *markdown) events(j *Judged) {
+	v := j.Verdict
 	line := func(label, text string) {
 		if text != "" {
 			m.part(label + inline(text) + ".\n\n")
 		}
 	}
 	if len(v.Episodes) > 1 { // the first sentence has the worst
-		caption, episodes := episodeTable(v, shownEpisodes)
+		caption, episodes := j.episodeTable(shownEpisodes)
 		line("The ", caption)
 		m.table(episodes)
 	}
 	if v.Tested == nil || len(v.Tested.LeaderChanges) == 0 {
 		line("Leaders: ", Leaders(v))
+	}
+	if failovers := FailoverTable(v, shownFailovers); failovers.Len() > 0 {
+		line("The ", FailoverCaption)
+		m.table(failovers)
+		for _, note := range FailoverNotes(v) {
+			m.part(inline(note) + "\n\n")
+		}
 	}
 	line("Linearizability: ", Confirmed(v))
 	if len(v.Outages) > 0 {
@@ -203,10 +210,6 @@ func (m *markdown) events(v *checker.Verdict) {
 	}
 	if v.Tested != nil {
 		line("Tested ", operations(v.Tested))
-		if len(v.Tested.LeaderChanges) > 0 {
-			line("The ", leaderCaption)
-			m.table(LeaderTable(v.Tested, maxFaults))
-		}
 		m.table(FaultTable(v.Tested, maxFaults))
 		for _, n := range v.Tested.NotRestarted {
 			m.fold(n.String(), logCaption(n), n.Log+"\n")
@@ -243,7 +246,7 @@ func (m *markdown) requests(r *policy.Ruling) {
 		if f.Excused != "" {
 			word, why = "allowed", f.Excused
 		}
-		t.Row(requestName(f.Path, f.Asked), from(f), word, why)
+		t.Row(f.Name(), from(f), word, why)
 	}
 	m.part("Required by the policy " + inline(r.Policy) + ":\n\n")
 	m.table(t)
@@ -252,24 +255,20 @@ func (m *markdown) requests(r *policy.Ruling) {
 	}
 }
 
-// anomalies writes those because of which requests were not met, and those that prove a
+// anomalies writes the proof of the incident, then the anomalies because of which requests were not met, and those that prove a
 // divergence, the worst first.
-func (m *markdown) anomalies(v *checker.Verdict, r *policy.Ruling) {
+func (m *markdown) anomalies(j *Judged) {
 	var all []told
-	for i := range r.Findings {
-		f := &r.Findings[i]
-		proof := proofOf(f)
-		for n := range proof {
-			all = append(all, told{PathVerdict{f.Path, withLogCounts(f.Verdict)}, f.Counts(), &proof[n]})
-		}
+	for i := range j.Ruling.Findings {
+		all = append(all, proofsOf(&j.Ruling.Findings[i])...)
 	}
-	for _, d := range divergences(v) {
+	for _, d := range j.divergences() {
 		if !slices.ContainsFunc(all, func(t told) bool { return proofID(t.anomaly) == proofID(d.anomaly) }) {
 			all = append(all, d)
 		}
 	}
 	worstFirst(all)
-	for _, t := range withoutRepeats(all, false) {
+	for _, t := range j.withIncidentFirst(withoutRepeats(all, false), "") {
 		m.anomaly(t)
 	}
 }

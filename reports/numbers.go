@@ -11,29 +11,29 @@ import (
 // PathTable returns a table with a row for each read path of a verdict, and one for a
 // verdict without paths if its staleness was measured: its promise, whether that held, its
 // verdict, how many reads were stale, and by how much.
-func PathTable(v *checker.Verdict) *Table {
+func (j *Judged) PathTable() *Table {
 	t := NewTable("path", "promise", "", "verdict", "stale/reads", "p50 ms", "p99", "max", "versions")
-	for _, path := range Paths(v) {
+	for _, path := range j.Paths() {
 		x := path.Verdict
 		if x.Reads == 0 || path.Name == "" && !x.Measured && x.StaleReads == 0 {
 			continue
 		}
-		cells := []string{PathName(path, "all"), string(x.Promise), keptWord(x), VerdictWord(x)}
+		cells := []string{PathName(path.PathVerdict, "all"), string(path.Required), keptWord(path), path.ClassWord()}
 		t.Row(append(cells, staleness(x, x.Measured, x.StaleReads, x.Reads, x.StalenessMS, x.VersionsBehind)...)...)
 	}
 	return t
 }
 
 // keptWord says what became of a path's promise.
-func keptWord(v *checker.Verdict) string {
+func keptWord(p PathAnswer) string {
 	switch {
-	case v.Kept != checker.Holds:
-	case v.Promise == checker.None:
+	case p.Answer != checker.Holds:
+	case p.Required == checker.None:
 		return "-"
-	case v.Levels[v.Promise] == checker.Violated:
+	case p.breaksLevel():
 		return "allowed"
 	}
-	return answerWord(v.Kept)
+	return answerWord(p.Answer)
 }
 
 // mostNodes is how many nodes a table has.
@@ -91,23 +91,24 @@ func Number(x float64) string {
 	return fmt.Sprintf("%.1f", x)
 }
 
-func (p *printer) numbers(v *checker.Verdict) {
-	tables := []*Table{p.pathTable(v)}
-	if len(v.Paths) == 0 && v.StaleReads > 0 && len(v.Nodes) > 1 {
+func (p *printer) numbers(j *Judged) {
+	v := j.Verdict
+	tables := []*Table{p.pathTable(j)}
+	if !j.hasPaths() && v.StaleReads > 0 && len(v.Nodes) > 1 {
 		tables = append(tables, nodeTable(v))
 	}
-	p.tables(v, tables...)
+	p.tables(j, tables...)
 }
 
 // pathTable is PathTable within the printer's width.
-func (p *printer) pathTable(v *checker.Verdict) *Table {
-	t := PathTable(v)
+func (p *printer) pathTable(j *Judged) *Table {
+	t := j.PathTable()
 	t.fit(p.Width, "p99", "versions") // the reports have them
 	return t
 }
 
 // tables writes tables of a verdict's staleness, and the notes on them.
-func (p *printer) tables(v *checker.Verdict, tables ...*Table) {
+func (p *printer) tables(j *Judged, tables ...*Table) {
 	for _, t := range tables {
 		if t.Len() == 0 {
 			continue
@@ -116,10 +117,10 @@ func (p *printer) tables(v *checker.Verdict, tables ...*Table) {
 		p.WriteByte('\n')
 		p.table(t)
 	}
-	if v.LowerBounds {
+	if j.Verdict.LowerBounds {
 		p.WriteString("(lower bounds, as the order of some writes is not known)\n")
 	}
-	if v.Paths[checker.Together] != nil {
+	if j.hasTogether() {
 		p.WriteString("(together: the reads of all paths, judged as one history)\n")
 	}
 }

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/policy"
 )
 
 // How many outages a brief text and a table have, unless all are asked for.
@@ -30,7 +29,17 @@ func outageClause(v *checker.Verdict) string {
 	}
 	for _, o := range longestFirst(v) {
 		if unexcusedMS(&o) >= longOutageMS {
-			return fmt.Sprintf("%s, beginning at %s s", o.Summary(), Seconds(o.FromMS))
+			return fmt.Sprintf("%s, beginning at %s s%s", o.Summary(), Seconds(o.FromMS), onlyAskedClause(&o))
+		}
+	}
+	return ""
+}
+
+// onlyAskedClause says that clients tried only the nodes that a fault hit, if they did.
+func onlyAskedClause(o *checker.Outage) string {
+	for _, f := range o.Faults {
+		if f.OnlyTargetsAsked && f.Majority == checker.MajorityYes {
+			return fmt.Sprintf(", while all %s went to %s, under the fault %s", o.Of, strings.Join(f.Targets, " and "), f.Name)
 		}
 	}
 	return ""
@@ -64,13 +73,10 @@ func wholeFaultClause(v *checker.Verdict) string {
 	return ""
 }
 
-// outageDecides reports whether the answer of a verdict is that of its limit on outages, and worse
-// than that of its promises.
-func outageDecides(v *checker.Verdict) bool { return policy.Worse(v.Answer(), v.PromiseAnswer()) }
-
 // limitClause says what became of a limit on outages that did not hold, beginning with the verb.
-func limitClause(v *checker.Verdict) string {
-	l := v.OutageLimit
+func (j *Judged) limitClause() string {
+	v := j.Verdict
+	l := j.Ruling.OutageLimit()
 	if l.Kept != checker.Violated {
 		return fmt.Sprintf("is not shown to keep the limit of %v on outages: %s", l.Limit, l.Reason) + prefixed("; ", wholeFaultClause(v))
 	}
@@ -82,11 +88,11 @@ func limitClause(v *checker.Verdict) string {
 }
 
 // outageSentence returns what a headline says about outages; "" if it says nothing.
-func outageSentence(v *checker.Verdict) string {
-	if v.OutageLimit != nil && v.OutageLimit.Kept != checker.Holds {
-		return "It " + limitClause(v) + "."
+func (j *Judged) outageSentence() string {
+	if limit := j.Ruling.OutageLimit(); limit != nil && limit.Kept != checker.Holds {
+		return "It " + j.limitClause() + "."
 	}
-	return asSentence(outageClause(v))
+	return asSentence(outageClause(j.Verdict))
 }
 
 // outageCaption is the sentence above an OutageTable.

@@ -26,7 +26,7 @@ func Policy(w io.Writer, r *policy.Ruling, o TextOptions) error {
 		if f.Level != "" {
 			found = VerdictWord(f.Verdict)
 		}
-		t.Row(requestName(f.Path, f.Asked), from(f), word, found)
+		t.Row(f.Name(), from(f), word, found)
 	}
 	t.Color = wordColor
 	p.table(t)

@@ -29,15 +29,23 @@ func quoteLines(quotes []checker.Quote) string {
 	return b.String()
 }
 
-func (p *printer) quotes(v *checker.Verdict) {
-	if len(v.Quotes) > 0 {
+// quotes returns the lines about the incident, or else those about the worst finding.
+func (j *Judged) quotes() []checker.Quote {
+	if incident := j.Incident(); incident != nil && j.Verdict.Incident != nil {
+		return incident.Quotes
+	}
+	return j.Verdict.Quotes
+}
+
+func (p *printer) quotes(j *Judged) {
+	if quotes := j.quotes(); len(quotes) > 0 {
 		p.title(bold, quotesCaption)
-		p.WriteString(quoteLines(v.Quotes))
+		p.WriteString(quoteLines(quotes))
 	}
 }
 
-func (m *markdown) quotes(v *checker.Verdict) {
-	if len(v.Quotes) > 0 {
-		m.fold(asSentence(quotesCaption), "", quoteLines(v.Quotes))
+func (m *markdown) quotes(j *Judged) {
+	if quotes := j.quotes(); len(quotes) > 0 {
+		m.fold(asSentence(quotesCaption), "", quoteLines(quotes))
 	}
 }

@@ -168,8 +168,8 @@ func (s *sarifMaker) add(j *Judged) {
 		s.notify("error", j.Name+": "+j.Err.Error())
 		return
 	}
-	v := j.shown()
-	s.episode(j, v)
+	v := j.Verdict
+	s.incident(j)
 	if text := crashText(v); text != "" {
 		s.notify("error", Crashed+": "+j.Name+": "+text)
 	}
@@ -185,13 +185,17 @@ func (s *sarifMaker) add(j *Judged) {
 	if text := Untested(v); text != "" {
 		s.notify("note", j.Name+": "+text)
 	}
-	paths := Paths(v)
-	if j.Verdict.WithLog != nil && differs(j.Verdict) {
-		paths = append(paths, Paths(j.Verdict.WithLog.Judgement)...)
-	}
-	for _, path := range paths {
-		for i := range path.Verdict.Anomalies {
-			s.anomaly(j, path.Name, &path.Verdict.Anomalies[i])
+	added := map[string]bool{} // by path and proof
+	for _, f := range j.Ruling.Findings {
+		if f.Level == "" && f.About != policy.AboutStaleness {
+			continue
+		}
+		for i := range f.Verdict.Anomalies {
+			a := &f.Verdict.Anomalies[i]
+			if id := f.Path + " " + proofID(a); !added[id] {
+				added[id] = true
+				s.anomaly(j, f.Path, a)
+			}
 		}
 	}
 	if w := j.Verdict.WithLog; w != nil {
@@ -199,26 +203,46 @@ func (s *sarifMaker) add(j *Judged) {
 			s.anomaly(j, "", &w.Anomalies[i])
 		}
 	}
+	for _, n := range v.Notes {
+		if n.Code == checker.CodeMaybeLost {
+			s.notify("warning", j.Name+": "+asSentence(n.Text))
+		}
+	}
 	for i := range j.Ruling.Findings {
 		s.finding(j, &j.Ruling.Findings[i])
 	}
 }
 
-// episode adds the worst episode as a note: the anomalies decide what is an error.
-func (s *sarifMaker) episode(j *Judged, v *checker.Verdict) {
-	all := Episodes(v)
-	if len(all) == 0 {
+// incident adds the incident as a note: the anomalies decide what is an error.
+func (s *sarifMaker) incident(j *Judged) {
+	incident := j.Incident()
+	if incident == nil {
 		return
 	}
-	text := all[0].Text
-	if confirmed := Confirmed(v); confirmed != "" {
+	text := incident.Text
+	if confirmed := Confirmed(j.Verdict); confirmed != "" {
 		text += " Linearizability: " + confirmed + "."
 	}
 	r := sarifResult{Level: "note", Message: sarifText{inert.SARIF(text)}}
-	if at := j.location(all[0].FirstEvent); at != nil {
+	if at := j.location(incident.FirstEvent); at != nil {
 		r.Locations = []sarifLocation{*at}
+		r.Related = j.witnessLocations(incident.Proof)
 	}
-	s.result(ruleEpisode, r, j.System, all[0].Path, ruleEpisode)
+	s.result(ruleEpisode, r, j.System, incident.Path, ruleEpisode)
+}
+
+// witnessLocations returns where the operations of a proof are. The proof may be nil.
+func (j *Judged) witnessLocations(proof *checker.Anomaly) (all []sarifLocation) {
+	if proof == nil {
+		return nil
+	}
+	for i, w := range proof.Witness {
+		op := j.location(w.Index)
+		op.ID = i + 1
+		op.Message = &sarifText{inert.SARIF(w.Text)}
+		all = append(all, *op)
+	}
+	return all
 }
 
 // notify adds a notification about the judging itself.
@@ -256,11 +280,7 @@ func (s *sarifMaker) anomaly(j *Judged, path string, a *checker.Anomaly) {
 	if at := j.location(last); at != nil {
 		at.Logical = logical
 		r.Locations = []sarifLocation{*at}
-		for i := range a.Witness {
-			op := j.location(a.Witness[i].Index)
-			op.ID, op.Message = i+1, &sarifText{inert.SARIF(a.Witness[i].Text)}
-			r.Related = append(r.Related, *op)
-		}
+		r.Related = j.witnessLocations(a)
 	}
 	s.result(string(a.Kind), r, j.System, path, string(a.Kind), a.Key, a.Node)
 }
@@ -268,7 +288,7 @@ func (s *sarifMaker) anomaly(j *Judged, path string, a *checker.Anomaly) {
 // finding adds what no anomaly shows: that a request is undecided, or violated with
 // only numbers to prove it.
 func (s *sarifMaker) finding(j *Judged, f *policy.Finding) {
-	r := sarifResult{Message: sarifText{inert.SARIF(fmt.Sprintf("%s, required by %s, is %s: %s.", requestName(f.Path, f.Asked), from(f), answerWord(f.Answer), f.Why))}}
+	r := sarifResult{Message: sarifText{inert.SARIF(fmt.Sprintf("%s, required by %s, is %s: %s.", f.Name(), from(f), answerWord(f.Answer), f.Why))}}
 	if at := j.location(-1); at != nil {
 		r.Locations = []sarifLocation{*at}
 	}

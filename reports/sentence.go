@@ -25,12 +25,12 @@ type statement struct {
 	rest  string
 }
 
-// stating returns the statement that begins with the class of a verdict.
-func stating(v *checker.Verdict, rest string) statement {
-	if v.Verdict == checker.ClassOrderedLag {
-		return statement{"has", VerdictWord(v), rest}
+// stating returns the statement that begins with a class, given in words too.
+func stating(word string, class checker.Class, rest string) statement {
+	if class == checker.ClassOrderedLag {
+		return statement{"has", word, rest}
 	}
-	return statement{"is", VerdictWord(v), rest}
+	return statement{"is", word, rest}
 }
 
 func (s statement) String() string { return s.lead + prefixed(" ", s.class) + s.rest }

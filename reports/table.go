@@ -100,6 +100,9 @@ func (t *Table) fit(width int, heads ...string) {
 			return
 		}
 		c := slices.Index(t.rows[0], head)
+		if c < 0 {
+			continue
+		}
 		for n, row := range t.rows {
 			t.rows[n] = slices.Delete(row, c, c+1)
 		}
@@ -126,5 +129,5 @@ func (t *Table) color(row, column int) string {
 // isNumber reports whether a cell is a number, two numbers separated by a slash, or
 // the sign for a missing number.
 func isNumber(cell string) bool {
-	return cell != "" && strings.Trim(cell, "#0123456789./ ?-") == ""
+	return cell != "" && strings.Trim(cell, "#0123456789./ ?-+") == ""
 }

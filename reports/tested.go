@@ -69,13 +69,13 @@ const election = "election"
 
 // oldLeaders says how often old leaders were asked. It is empty if the history names no leader.
 func oldLeaders(t *checker.Tested) string {
-	switch reads, answered := t.OldLeaderReads(); {
+	switch reads, _ := t.OldLeaderReads(); {
 	case t.LeaderChanges == nil:
 		return ""
 	case len(t.LeaderChanges) == 0:
 		return "no change of leader"
 	default:
-		return fmt.Sprintf("%s of leader, with %s at the old leader, %d answered", counted(len(t.LeaderChanges), "change"), counted(reads, "read"), answered)
+		return fmt.Sprintf("%s of leader, with %s at an old leader after its successor's first write", counted(len(t.LeaderChanges), "change"), counted(reads, "read"))
 	}
 }
 
@@ -102,19 +102,19 @@ func untestedClause(v *checker.Verdict) string {
 // Caveats returns the sentences that belong beside the reason of a verdict: which servers crashed, an
 // outage that a headline names, that the run did not reach its end, unless that is the reason, and
 // what it did not test.
-func Caveats(v *checker.Verdict) string {
-	all := []string{crashText(v), outageSentence(v), limits(v)}
-	return strings.Join(slices.DeleteFunc(all, func(s string) bool { return s == "" }), " ")
+func (j *Judged) Caveats() string {
+	return strings.Join(withoutEmpty(crashText(j.Verdict), j.outageSentence(), j.limits()), " ")
 }
 
 // limits is Caveats without the crashes and the outage.
-func limits(v *checker.Verdict) string {
+func (j *Judged) limits() string {
+	v := j.Verdict
 	untested := strings.TrimSpace(conditionText(v) + " " + Untested(v))
 	if v.Unfinished == nil {
 		return untested
 	}
 	text := asSentence(v.Unfinished.String())
-	if endedEarlyIsReason(v) {
+	if j.endedEarlyIsReason() {
 		text = nothingUntilThen
 	}
 	return text + prefixed(" ", untested)
@@ -124,9 +124,9 @@ func limits(v *checker.Verdict) string {
 const nothingUntilThen = "No broken promise was found until then."
 
 // endedEarlyIsReason reports whether a run is undecided because it did not reach its end.
-func endedEarlyIsReason(v *checker.Verdict) bool {
-	d := v.Decided()
-	return d.Kept == checker.Undecided && len(d.Doubts) > 0 && d.Doubts[0].Code == checker.CodeUnfinished
+func (j *Judged) endedEarlyIsReason() bool {
+	doubt := j.firstDoubt()
+	return doubt != nil && doubt.Code == checker.CodeUnfinished
 }
 
 // UnfinishedWord says in a word how a run ended early.
@@ -142,9 +142,6 @@ func HadDeposedLeader(v *checker.Verdict) bool {
 	return slices.ContainsFunc(v.Episodes, func(e checker.Episode) bool { return e.DeposedLeader })
 }
 
-// leaderCaption is the sentence above a LeaderTable.
-const leaderCaption = "reads that reached the old leader after its successor's first write"
-
 // LeaderTable returns a table of the first changes of leader in a run.
 func LeaderTable(tested *checker.Tested, limit int) *Table {
 	t := NewTable("old leader", "new", "at s", "first write s", "reads", "answered")
@@ -156,22 +153,6 @@ func LeaderTable(tested *checker.Tested, limit int) *Table {
 		t.Row(c.Old+prefixed(" of ", c.Key), c.New, Seconds(c.AtMS), Seconds(c.FirstWriteMS), strconv.Itoa(c.Reads), strconv.Itoa(c.Answered))
 	}
 	return t
-}
-
-// shownChanges is how many changes of leader a table has, unless all are asked for.
-const shownChanges = 5
-
-func (p *printer) leaderChanges(v *checker.Verdict) {
-	if v.Tested == nil || len(v.Tested.LeaderChanges) == 0 {
-		return
-	}
-	limit := shownChanges
-	if p.Verbose {
-		limit = len(v.Tested.LeaderChanges)
-	}
-	t := LeaderTable(v.Tested, limit)
-	t.fit(p.Width, "at s")
-	p.WriteString("\n" + leaderCaption + "\n" + t.String())
 }
 
 // shownHealingMS is from what length on a table tells the healing of faults from the faults.
@@ -219,10 +200,7 @@ func (p *printer) faults(v *checker.Verdict) {
 		limit = len(v.Tested.Faults)
 	}
 	t := FaultTable(v.Tested, limit)
-	if slices.Contains(t.rows[0], "healed s") {
-		t.fit(p.Width, "healed s")
-	}
-	t.fit(p.Width, "to s")
+	t.fit(p.Width, "healed s", "to s")
 	p.WriteString("\nwhat each fault did, and for how long no write or read succeeded\n" + t.String())
 	for _, n := range v.Tested.NotRestarted {
 		p.notRestarted(n)

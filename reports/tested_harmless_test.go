@@ -29,7 +29,7 @@ func TestAContradictionDoesNotHideADeposedLeader(t *testing.T) {
 		{[]checker.Episode{fork, lag}, []string{"fork"}},
 		{nil, nil},
 	} {
-		if got := leadingEpisodes(&checker.Verdict{Episodes: test.episodes}); !slices.Equal(got, test.want) {
+		if got := ByPromises("", &checker.Verdict{Kept: checker.Violated, Episodes: test.episodes}).Opening().paragraphs(); !slices.Equal(got, test.want) {
 			t.Errorf("got %q, want %q", got, test.want)
 		}
 	}

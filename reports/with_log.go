@@ -15,7 +15,8 @@ func (p *printer) withLog(v *checker.Verdict) {
 	}
 	said := "the same verdict"
 	if differs(v) {
-		said = verdictSentence(w.Judgement)
+		logged := ByPromises("", w.Judgement).statement()
+		said = logged.class + logged.rest
 	}
 	if len(w.Anomalies) > 0 {
 		said = "BROKEN: the log contradicts what clients were told (see below); apart from that, " + said
@@ -29,24 +30,21 @@ func differs(v *checker.Verdict) bool {
 	return j != nil && (j.Verdict != v.Verdict || j.Kept != v.Kept)
 }
 
-// logAnomalies writes how log and clients contradict each other, and what only breaks
-// a promise if the log is taken into account.
-func (p *printer) logAnomalies(v *checker.Verdict) {
+// logAnomalies returns how log and clients contradict each other: one example of each kind, or all.
+func logAnomalies(v *checker.Verdict, all bool) (found []told) {
 	if v.WithLog == nil {
-		return
+		return nil
 	}
 	counts := &checker.Verdict{AnomalyCounts: v.WithLog.AnomalyCounts}
 	seen := map[checker.Kind]bool{}
 	for i := range v.WithLog.Anomalies {
 		a := &v.WithLog.Anomalies[i]
-		if p.Verbose || !seen[a.Kind] {
-			p.anomaly(PathVerdict{"", counts}, a)
+		if all || !seen[a.Kind] {
+			found = append(found, told{PathVerdict{"", counts}, checker.Violated, a})
 		}
 		seen[a.Kind] = true
 	}
-	if differs(v) && v.WithLog.Judgement.Kept == checker.Violated {
-		p.anomalies(v.WithLog.Judgement)
-	}
+	return found
 }
 
 // Settled returns what happened to the writes of unknown outcome.

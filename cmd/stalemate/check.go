@@ -248,9 +248,9 @@ func resultCode(r *judge.Result) int {
 	case r.Err != nil:
 		return exitUsage
 	case r.Unkept != nil:
-		return worse(answerCode(r.Answer()), exitFailed)
+		return worse(r.Answer().ExitCode(), exitFailed)
 	}
-	return answerCode(r.Answer())
+	return r.Answer().ExitCode()
 }
 
 // failure returns why a result has no verdict, with the exit code. It is nil if there is a verdict.
@@ -259,17 +259,6 @@ func failure(r *judge.Result) error {
 		return nil
 	}
 	return &exitError{resultCode(r), r.Err}
-}
-
-// answerCode returns the exit code for an answer.
-func answerCode(a checker.Answer) int {
-	switch a {
-	case checker.Violated:
-		return exitViolated
-	case checker.Undecided:
-		return exitUndecided
-	}
-	return exitHolds
 }
 
 // severity orders exit codes: a violation has priority over bad input, that over

@@ -82,7 +82,7 @@ func (f *checkFlags) checkLogs(in *inputs, args []string) error {
 	if err := f.printLogs(c, j); err != nil {
 		return &exitError{exitFailed, err}
 	}
-	return logReports.finish(c, j, answerCode(j.Ruling.Answer))
+	return logReports.finish(c, j, j.Ruling.Answer.ExitCode())
 }
 
 // fitForLogs returns an error for flags that do not apply to logs.

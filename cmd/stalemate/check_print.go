@@ -40,14 +40,14 @@ func (f *checkFlags) printVerdict(c *cobra.Command, r *reported, several bool, s
 		}
 		return err
 	case several:
-		return reports.Line(out, r.Subject.Name, r.Shown, r.Answer(), style)
+		return r.named().Line(out, style)
 	}
 	return r.text(out, style)
 }
 
 // text writes everything about one history.
 func (r *reported) text(out io.Writer, style reports.TextOptions) error {
-	if err := reports.Text(out, r.Subject.Name, r.Shown, style); err != nil {
+	if err := r.named().Text(out, style); err != nil {
 		return err
 	}
 	if r.Ruling.Policy == "" {

@@ -41,7 +41,7 @@ func finishComparison(c *cobra.Command, r *reports.Comparison, asJSON bool) erro
 	}
 	code := exitHolds
 	if r.Ruling != nil {
-		code = answerCode(r.Ruling.Answer)
+		code = r.Ruling.Answer.ExitCode()
 	}
 	if len(r.Failed) > 0 && code != exitViolated {
 		code = exitFailed

@@ -223,7 +223,7 @@ func announceHunt(c *cobra.Command, s *hunt.State, failed error, whole, asJSON b
 		told, err := judgeKept(c, dir)
 		if err != nil {
 			failed = errors.Join(failed, err)
-		} else if next := worse(code, answerCode(told.Answer())); next != code {
+		} else if next := worse(code, told.Answer().ExitCode()); next != code {
 			code = next
 			all = slices.Insert(all, 0, told)
 		} else {
@@ -284,9 +284,6 @@ func warnOfGaps(r *reported, s *hunt.State) {
 	for _, line := range s.Covered.Gaps() {
 		text := "the hunt did not test everything. " + line
 		r.Verdict.Warn(checker.CodeOther, text)
-		if r.Shown != r.Verdict {
-			r.Shown.Warn(checker.CodeOther, text)
-		}
 	}
 }
 

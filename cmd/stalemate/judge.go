@@ -15,7 +15,7 @@ import (
 // announce prints the verdict on a run, compares it with the policy, writes
 // report.html to the run's folder and writes the requested reports. failed is why
 // there is no verdict, or why it could not be written. The error has the exit code.
-func announce(c *cobra.Command, of experiment.Result, failed error, asJSON bool) error {
+func announce(c *cobra.Command, x experiment.Experiment, of experiment.Result, failed error, asJSON bool) error {
 	run, v := of.Run, of.Verdict
 	crashed := v == nil && run != nil && len(run.Info.Crashes) > 0
 	if crashed {
@@ -33,6 +33,18 @@ func announce(c *cobra.Command, of experiment.Result, failed error, asJSON bool)
 	}
 	r := reportedRun(judge.Rule(c.Context(), judge.OfRun(run), v, o))
 	r.Unkept = failed
+	final := r.Verdict.Final
+	final.ExitCode = r.code()
+	if crashed && final.ExitCode != exitViolated {
+		final.ExitCode = exitFailed // as for every run that fails
+	}
+	if final.Policy != "" || crashed { // the stored verdict has the answer by the promises alone
+		if err := r.keepVerdict(); err != nil && failed == nil {
+			r.Unkept = err
+			final.ExitCode = r.code()
+		}
+	}
+	r.next = staleLeaderCommand(c, x, v)
 	f := checkFlags{json: asJSON}
 	if err := f.print(c, r, false, runStyle(c)); err != nil {
 		return &exitError{worse(r.code(), exitFailed), err}
@@ -41,12 +53,19 @@ func announce(c *cobra.Command, of experiment.Result, failed error, asJSON bool)
 	if err := writeReports(c, []*reported{r}); err != nil {
 		return &exitError{worse(r.code(), exitFailed), err}
 	}
-	if code := r.code(); crashed && code != exitViolated {
-		return &exitError{code: exitFailed} // as for every run that fails
-	} else if code != exitHolds {
-		return &exitError{code: code}
+	if final.ExitCode != exitHolds {
+		return &exitError{code: final.ExitCode}
 	}
 	return nil
+}
+
+// keepVerdict writes the verdict of a run to its folder again.
+func (r *reported) keepVerdict() error {
+	text, err := experiment.VerdictJSON(r.Verdict)
+	if err != nil {
+		return err
+	}
+	return r.Subject.Run.WriteFile(runs.VerdictFile, text)
 }
 
 // storedRun opens the run that a subject names, and judges it by its stored verdict. The error has

@@ -86,7 +86,7 @@ func TestTheLibraryAndTheCommandAgree(t *testing.T) {
 		if err != nil {
 			continue
 		}
-		if v, err := checker.Check(h, o); err == nil && answerCode(v.Answer()) != code {
+		if v, err := checker.Check(h, o); err == nil && v.Answer().ExitCode() != code {
 			t.Errorf("%s %s: the command exits with %d, and package histories leads to %s", file, flags, code, v.Answer())
 		}
 		compared++

@@ -57,7 +57,7 @@ func TestOldRunsAreRead(t *testing.T) {
 					t.Errorf("report as %s: exit code %d, %.300s", format, code, out)
 				}
 			}
-			if out, code := stalemate(t, "", "check", run); code != answerCode(old.Answer()) || strings.Contains(out, "the causes of anomalies") {
+			if out, code := stalemate(t, "", "check", run); code != old.Answer().ExitCode() || strings.Contains(out, "the causes of anomalies") {
 				t.Errorf("check: exit code %d, %s", code, out)
 			}
 			if diff := cmp.Diff(essence(old), essence(readVerdict(t, run))); diff != "" {

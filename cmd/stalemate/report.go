@@ -38,6 +38,7 @@ type reportFormat struct {
 var reportFormats = map[string]reportFormat{
 	"html":     {file: "report.html", about: "one self-contained page to look at", write: one((*reported).html)},
 	"json":     {file: runs.VerdictFile, about: "the verdict, for programs", write: one((*reported).json)},
+	"svg":      {file: "incident.svg", about: "the picture of the incident, for a README or a bug report", write: one((*reported).svg)},
 	"junit":    {file: "junit.xml", about: "test results, as Jenkins and GitLab read them", several: true, write: junit},
 	"markdown": {file: "report.md", about: "a job summary for GitHub", several: true, write: markdown},
 	"sarif":    {file: "report.sarif", about: "results for code scanning", several: true, write: sarif},
@@ -66,6 +67,7 @@ func (f reportFormat) of(all []*reported) ([]byte, error) {
 type reported struct {
 	judge.Result
 	again string // the command that judges it again
+	next  string // the command that tests what its run did not, if any
 	// file has the history unless that belongs to a run. lines means that its line n+1 holds event n.
 	file  string
 	lines bool
@@ -87,6 +89,13 @@ func (r *reported) judged() reports.Judged {
 		j.Lines = true
 	}
 	return j
+}
+
+// named returns the result under the name that the user gave it.
+func (r *reported) named() *reports.Judged {
+	j := r.judged()
+	j.Name = r.Subject.Name
+	return &j
 }
 
 // one turns a function for one history into a format's function.
@@ -275,8 +284,11 @@ func (r *reported) writeTo(c *cobra.Command, f reportFormat, out string) error {
 	return err
 }
 
-// html returns the page.
-func (r *reported) html() ([]byte, error) {
+func (r *reported) html() ([]byte, error) { return r.drawn(html.Write) }
+func (r *reported) svg() ([]byte, error)  { return r.drawn(html.WriteSVG) }
+
+// drawn returns a report that is drawn from the history.
+func (r *reported) drawn(write func(io.Writer, html.Input) error) ([]byte, error) {
 	h, err := r.Subject.ReadHistory()
 	if err != nil {
 		return nil, err
@@ -285,13 +297,13 @@ func (r *reported) html() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	in := html.Input{Name: r.Subject.Name, History: h, Verdict: r.Shown, Options: options, Version: experiment.Version()}
+	in := html.Input{Name: r.Subject.Name, History: h, Verdict: r.Verdict, Ruling: r.Ruling, Options: options, Version: experiment.Version()}
 	if run := r.Subject.Run; run != nil {
 		in.Name, in.Info = run.Info.Name, &run.Info
 		in.Files = r.Subject.Files()
 	}
 	var out bytes.Buffer
-	err = html.Write(&out, in)
+	err = write(&out, in)
 	return out.Bytes(), err
 }
 
@@ -318,9 +330,14 @@ func (r *reported) close(out io.Writer, file string, style reports.TextOptions) 
 	if r.Answer() != checker.Holds && style.Brief {
 		next = "stalemate check " + shell.Word(r.Subject.Run.Dir) + " --verbose"
 	}
+	if r.next != "" && r.Answer() == checker.Holds {
+		next = r.next
+	} else if r.next != "" {
+		next += "\n        " + r.next
+	}
 	fmt.Fprintln(out)
-	if !style.Brief || reports.PassesDivergent(r.Shown) {
-		fmt.Fprintln(inert.Raw(out), reports.Ending(r.Shown, style))
+	if !style.Brief || r.named().PassesDivergent() {
+		fmt.Fprintln(inert.Raw(out), r.named().Ending(style))
 	}
 	fmt.Fprintf(out, "report  %s\nnext    %s\n", r.Subject.Run.Path(file), next)
 }

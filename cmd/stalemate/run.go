@@ -89,6 +89,10 @@ func withFile(newOf func(experiment.Experiment) *cobra.Command) func(*cobra.Comm
 			return &exitError{exitUsage, err}
 		}
 		of := newOf(x)
+		if of.Annotations == nil {
+			of.Annotations = map[string]string{}
+		}
+		of.Annotations[experimentFile] = args[0]
 		c.AddCommand(of)
 		root := c.Root()
 		root.SetArgs(append([]string{c.Name(), of.Name()}, args[1:]...))
@@ -183,7 +187,7 @@ func newRunOf(x *experiment.Experiment) *cobra.Command {
 				return err
 			}
 			r, err := conduct(c.Context(), newProgress(c.ErrOrStderr()), *x)
-			return announce(c, r, err, asJSON)
+			return announce(c, *x, r, err, asJSON)
 		},
 	}
 	f := c.Flags()

@@ -241,7 +241,7 @@ func TestStoredMappingsGiveTheSameVerdict(t *testing.T) {
 		want := readVerdict(t, dir)
 		out, code := stalemate(t, "", "check", filepath.Join(dir, "ops.jsonl"), "--mapping", filepath.Join(dir, "mapping.yaml"), "--json")
 		got, err := checker.ParseVerdict([]byte(out), dir)
-		if err != nil || code != answerCode(want.Answer()) {
+		if err != nil || code != want.Answer().ExitCode() {
 			t.Fatalf("%s: exit code %d, %v: %s", dir, code, err, out)
 		}
 		if diff := cmp.Diff(essence(want), essence(got)); diff != "" {

@@ -33,6 +33,9 @@ type anomaly struct {
 	// witness.
 	Pictured, HasDrawing bool
 
+	// ofIncident is set for the proof of the incident, and broken if the path breaks its promise.
+	ofIncident, broken bool
+
 	key        int32 // index into History.Keys, -1 if there is none
 	operations []int32
 	cycle      []arrow // from the verdict, for transactions
@@ -55,10 +58,20 @@ func severe(k checker.Kind) bool { return k.Divergent() || k == checker.KindLost
 // of each.
 func newAnomalies(in Input, line *checker.Timeline, c *clock) []*anomaly {
 	var out []*anomaly
-	for _, p := range pathsOf(in.Verdict) {
-		for i := range p.Verdict.Anomalies {
-			a := newAnomaly(in, line, c, p.Name, &p.Verdict.Anomalies[i])
+	incident := in.judged().Incident()
+	for i, p := range pathsOf(in) {
+		proofs := p.Verdict.Anomalies
+		hasIncident := incident != nil && incident.Proof != nil && (p.Name == incident.Path || (i == 0 && p.Name == ""))
+		own := slices.IndexFunc(proofs, func(a checker.Anomaly) bool { return hasIncident && reports.SameOperations(&a, incident.Proof) })
+		if hasIncident && own < 0 {
+			own = len(proofs)
+			proofs = append(slices.Clip(proofs), *incident.Proof)
+		}
+		for n := range proofs {
+			a := newAnomaly(in, line, c, p.Name, &proofs[n])
 			a.Count = p.Verdict.AnomalyCounts[a.Kind]
+			a.broken = p.Answer == checker.Violated
+			a.ofIncident = n == own
 			out = append(out, a)
 		}
 	}
@@ -70,7 +83,7 @@ func newAnomalies(in Input, line *checker.Timeline, c *clock) []*anomaly {
 		}
 	}
 	slices.SortStableFunc(out, func(a, b *anomaly) int {
-		return cmp.Compare(gravity(in.Verdict, a), gravity(in.Verdict, b))
+		return cmp.Compare(gravity(a), gravity(b))
 	})
 	for n, a := range out {
 		a.ID = "anomaly-" + strconv.Itoa(n+1)
@@ -90,11 +103,11 @@ func byCause(all []*anomaly) (causes [][]*anomaly) {
 	return causes
 }
 
-// gravity returns the sort order of an anomaly: first where nodes diverged, whatever
-// was promised, and then what broke a promise.
-func gravity(v *checker.Verdict, a *anomaly) int {
-	if p := v.Paths[a.Path]; p != nil {
-		v = p
+// gravity returns the sort order of an anomaly: first the incident, then where nodes diverged,
+// whatever was promised, and then what broke a promise.
+func gravity(a *anomaly) int {
+	if a.ofIncident {
+		return -2
 	}
 	if a.FromLog {
 		return -1
@@ -103,7 +116,7 @@ func gravity(v *checker.Verdict, a *anomaly) int {
 	if !a.Severe {
 		g += 2
 	}
-	if v.Kept != checker.Violated {
+	if !a.broken {
 		g++
 	}
 	return g

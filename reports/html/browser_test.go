@@ -54,6 +54,7 @@ func (b *tab) picture() pictured {
 
 func TestBrowserZoomAndFilter(t *testing.T) {
 	b := open(t, render(t, testInput(t, "long", longHistory(t, 4_000)), MaxDrawn), browsertest.Desktop)
+	b.showAll()
 	whole := b.picture()
 	if whole.Lanes != "3" || whole.Keys != "8" {
 		t.Errorf("%s lanes of %s keys, expected 3 of 8", whole.Lanes, whole.Keys)
@@ -90,6 +91,14 @@ func TestBrowserZoomAndFilter(t *testing.T) {
 	if status := eval[string](b, `document.getElementById('status').textContent`); !strings.Contains(status, "no read matches the filter") {
 		t.Errorf("the page says %q of a picture without reads", status)
 	}
+}
+
+// showAll leaves the incident, on which the page opens, for all keys and the whole run.
+func (b *tab) showAll() {
+	b.t.Helper()
+	b.pick("#key", "all keys")
+	eval[bool](b, `(document.getElementById('reset').click(), true)`)
+	b.Await(`(d => d.from === '0' && d.keys !== '1')(document.getElementById('canvas').dataset)`)
 }
 
 // pick chooses an option of a select by its text.

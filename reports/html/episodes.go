@@ -1,76 +1,87 @@
 package html
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/reports"
 )
 
-// episode is an episode with the part of the picture that shows it.
+// episode is a listed episode, and its number among these.
 type episode struct {
-	Text     string
-	From, To int64 // microseconds
-	Path     int   // index into the history's paths, or -1
-	Number   int   // among the listed ones
+	Text   string
+	Number int
 }
 
 // maxListed is how many episodes, and how many faults, a page lists.
 const maxListed = 50
 
-func listedEpisodes(v *checker.Verdict) []checker.Episode {
-	all := reports.Episodes(v)
+func listedEpisodes(in Input) []checker.Episode {
+	all := in.judged().Episodes()
 	return all[:min(len(all), maxListed)]
 }
 
-// episodeMark is an episode in the form that the script outlines.
+// episodeMark says where an episode is in a picture. Times are microseconds.
 type episodeMark struct {
-	Node string `json:"node"`
-	Path int    `json:"path"`
-	// From and To are when its first and last read returned, and Faults when its possible causes began.
-	From      float64       `json:"from"`
-	To        float64       `json:"to"`
-	Faults    []float64     `json:"faults"`
-	Successor *leaderChange `json:"successor"`
+	// Path and Key are indexes into those of the history, or -1. The key is that of its leader, or else
+	// that of its proof.
+	Path int `json:"path"`
+	Key  int `json:"key"`
+	// From and To are when its first and last read returned.
+	From float64 `json:"from"`
+	To   float64 `json:"to"`
+	// ViewFrom and ViewTo also include the start of its fault, and a margin.
+	ViewFrom float64 `json:"viewFrom"`
+	ViewTo   float64 `json:"viewTo"`
 }
 
 func (c *clock) episodeMark(e checker.Episode) episodeMark {
-	m := episodeMark{
-		Node: e.Node, Path: slices.Index(c.h.Paths, e.Path), Faults: []float64{},
-		From: float64(e.FirstEvent) * perPosition, To: float64(e.LastEvent) * perPosition,
-	}
-	if !c.timed || e.FromMS == nil || e.ToMS == nil {
-		return m
-	}
-	m.From, m.To = *e.FromMS*1000, *e.ToMS*1000
-	for _, f := range e.Faults() {
-		if f.FromMS != nil {
-			m.Faults = append(m.Faults, *f.FromMS*1000)
+	m := episodeMark{Path: slices.Index(c.h.Paths, e.Path), Key: c.keyOf(e), From: float64(e.FirstEvent) * perPosition, To: float64(e.LastEvent) * perPosition}
+	began := m.From
+	if c.timed && e.FromMS != nil && e.ToMS != nil {
+		m.From = *e.FromMS * 1000
+		m.To = *e.ToMS * 1000
+		began = m.From
+		if e.StalenessMS != nil {
+			began = min(began, m.To-*e.StalenessMS*1000)
+		}
+		if faults := e.Faults(); len(faults) > 0 && faults[0].FromMS != nil {
+			began = min(began, *faults[0].FromMS*1000)
+		}
+		if e.Successor != nil && e.Successor.FromMS != nil {
+			began = min(began, *e.Successor.FromMS*1000)
 		}
 	}
-	if next := e.Successor; next != nil && next.FromMS != nil {
-		m.Successor = &leaderChange{*next.FromMS * 1000, next.Node, "is seen to lead " + cmp.Or(e.Key, "the cluster")}
-	}
+	margin := max((m.To-began)/6, c.end/100)
+	m.ViewFrom = max(0, began-margin)
+	m.ViewTo = max(m.To, min(m.To+margin, c.end)) + 1
 	return m
+}
+
+// keyOf returns the index of the key that shows an episode best, or -1.
+func (c *clock) keyOf(e checker.Episode) int {
+	if e.Proof != nil {
+		for _, w := range slices.Backward(e.Proof.Witness) {
+			if i, found := operationAt(c.h, int32(w.Index)); found && c.h.Operations[i].F == histories.Read {
+				return int(c.h.Operations[i].Key)
+			}
+		}
+	}
+	return slices.IndexFunc(c.h.Keys, func(key histories.Value) bool { return e.Key != "" && key.String() == e.Key })
 }
 
 func (p *picture) episodeMarks() []episodeMark {
 	marks := []episodeMark{}
-	for _, e := range listedEpisodes(p.in.Verdict) {
+	for _, e := range listedEpisodes(p.in) {
 		marks = append(marks, p.episodeMark(e))
 	}
 	return marks
 }
 
-func newEpisodes(v *checker.Verdict, c *clock) (list []episode) {
-	for n, e := range listedEpisodes(v) {
-		m := c.episodeMark(e)
-		from, to := slices.Min(append(m.Faults, m.From)), m.To
-		margin := max((to-from)/5, c.end/100)
-		list = append(list, episode{e.Text, int64(max(0, from-margin)), int64(to + margin), m.Path, n})
+func newEpisodes(in Input) (list []episode) {
+	for n, e := range listedEpisodes(in) {
+		list = append(list, episode{e.Text, n})
 	}
 	return list
 }
@@ -78,10 +89,14 @@ func newEpisodes(v *checker.Verdict, c *clock) (list []episode) {
 // termBand is a leader's term in the form that the script draws. Between To and Resigned the node
 // was deposed and had not noticed.
 type termBand struct {
-	Text     string  `json:"text"`
+	Text string `json:"text"`
+	// Key is the index of the key that was led, or -1 for the cluster.
+	Key      int     `json:"key"`
 	From     float64 `json:"from"`
 	To       float64 `json:"to"`
 	Resigned float64 `json:"resigned"`
+
+	node string
 }
 
 // at returns when something was noticed.
@@ -101,7 +116,7 @@ type leaderChange struct {
 
 func (c *clock) leaderChanges() []leaderChange {
 	changes := []leaderChange{}
-	for _, t := range histories.Terms(c.h.Faults) {
+	for _, t := range c.h.Terms() {
 		led := "the cluster"
 		if !t.Key.IsNil() {
 			led = show(t.Key)
@@ -120,11 +135,18 @@ func (c *clock) leaderChanges() []leaderChange {
 func (c *clock) terms() []termBand {
 	at := c.at
 	bands := []termBand{}
-	for _, t := range histories.Terms(c.h.Faults) {
-		if !t.Key.IsNil() {
+	keys := map[histories.Value]int{}
+	for i, key := range c.h.Keys {
+		keys[key] = i
+	}
+	keys[histories.Nil] = -1
+	last := map[int]int{} // the band of each key
+	for _, t := range c.h.Terms() {
+		key, used := keys[t.Key]
+		if !used {
 			continue
 		}
-		b := termBand{Text: t.Node, From: at(t.Began), To: c.end}
+		b := termBand{Text: t.Node, Key: key, From: at(t.Began), To: c.end, node: t.Node}
 		if epoch, known := t.Epoch.Get(); known {
 			b.Text += fmt.Sprintf(", epoch %d", epoch)
 		}
@@ -132,9 +154,10 @@ func (c *clock) terms() []termBand {
 			b.To = at(*r)
 			b.Resigned = at(histories.Moment{Latest: r.Earliest, Position: r.Position})
 		}
-		if n := len(bands); n > 0 {
-			bands[n-1].To = min(bands[n-1].To, b.From)
+		if n, led := last[key]; led {
+			bands[n].To = min(bands[n].To, b.From)
 		}
+		last[key] = len(bands)
 		bands = append(bands, b)
 	}
 	return bands

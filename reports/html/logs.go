@@ -20,7 +20,7 @@ type pageLogs struct {
 	// LeftOut counts the lines that the page lacks, by the second in which they arrived.
 	LeftOut map[int]int
 	// Quotes has the lines that matter for each listed episode.
-	Quotes [][]logEntry
+	Quotes [][]checker.Quote
 }
 
 type logEntry struct {
@@ -29,11 +29,13 @@ type logEntry struct {
 	Text string            `json:"text"`
 	More []string          `json:"more,omitempty"`
 	Kind checker.QuoteKind `json:"kind,omitempty"`
+	// Probe is set for a line that stalemate itself caused, which is hidden at first.
+	Probe bool `json:"probe,omitempty"`
 }
 
 // newLogs returns the logs for a page, and a sentence about what it lacks of them.
 func newLogs(in Input, episodes []checker.Episode, moments []time.Duration) (logs pageLogs, note string) {
-	logs = pageLogs{Entries: []logEntry{}, LeftOut: map[int]int{}, Quotes: [][]logEntry{}}
+	logs = pageLogs{Entries: []logEntry{}, LeftOut: map[int]int{}, Quotes: make([][]checker.Quote, len(episodes))}
 	if in.Files == nil {
 		return logs, ""
 	}
@@ -51,19 +53,15 @@ func newLogs(in Input, episodes []checker.Episode, moments []time.Duration) (log
 		return logs, fmt.Sprintf("The servers' logs are left out: %v.", err)
 	}
 	for _, e := range x.Entries {
-		entry := logEntry{At: e.At.Microseconds(), Node: e.Node, Text: e.Text, More: e.More, Kind: e.Mark}
-		if e.Mark == "" && e.Rare {
+		entry := logEntry{At: e.At.Microseconds(), Node: e.Node, Text: e.Text, More: e.More, Kind: e.Mark, Probe: e.Folded}
+		if e.Mark == serverlog.Probe {
+			entry.Kind = ""
+		} else if e.Mark == "" && e.Rare {
 			entry.Kind = checker.QuoteRare
 		}
 		logs.Entries = append(logs.Entries, entry)
 	}
-	for _, quotes := range x.Quotes {
-		entries := []logEntry{}
-		for _, q := range quotes {
-			entries = append(entries, logEntry{At: int64(q.AtMS*1000 + 0.5), Node: q.Node, Text: q.Text, Kind: q.Kind})
-		}
-		logs.Quotes = append(logs.Quotes, entries)
-	}
+	logs.Quotes = x.Quotes
 	logs.LeftOut = x.LeftOut
 	leftOut := 0
 	for _, n := range x.LeftOut {

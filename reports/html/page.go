@@ -2,6 +2,7 @@ package html
 
 import (
 	"cmp"
+	"encoding/base64"
 	"fmt"
 	"html/template"
 	"maps"
@@ -11,6 +12,8 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/former"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/reports/internal/capital"
 	"github.com/stalemate-io/stalemate/runs"
@@ -20,8 +23,11 @@ import (
 type pageView struct {
 	Title, Subtitle string
 	Class           string // of the verdict, for the colour
-	Result          string // PASS, FAIL, CRASHED or UNDECIDED
-	Sentence, More  string // the headline, and what explains it
+	reports.Opening
+	// Figure is the picture of the incident, FigureFile the same as a URL, and Outline its few events.
+	Figure          template.HTML
+	FigureFile      template.URL
+	Outline         []outlineRow
 	Outages         []outage
 	LogNote         string // what the page lacks of the servers' logs
 	Promise         string
@@ -29,7 +35,8 @@ type pageView struct {
 	Episodes        []episode
 	Leaders, Tested string
 	FaultRows       [][]string // the heads first
-	LeaderRows      [][]string // likewise
+	FailoverRows    [][]string // likewise
+	FailoverNotes   []string
 	NotRestarted    []checker.NotRestarted
 	Confirmed       string
 	PassesDivergent bool
@@ -81,15 +88,19 @@ func newPage(in Input, line *checker.Timeline, limit int) (*pageView, error) {
 	c := newClock(in.History)
 	model, _ := checker.ParseModel(v.Model)
 	p := &pageView{
-		Title: in.Name, Class: string(v.Decided().Verdict), Outages: newOutages(v),
-		Anomalies: newAnomalies(in, line, c), Warnings: slices.Concat(v.Input, v.Warnings, in.History.Warnings),
+		Title: in.Name, Class: string(in.judged().Final().Class), Outages: newOutages(v),
+		Anomalies: newAnomalies(in, line, c), Warnings: slices.Concat(v.Input, warningsBesidesOpening(v), in.History.Warnings),
 		Advice: v.Advice, Faults: len(line.Faults), Timed: c.timed, Replay: replay(in.Info),
 		Pictureless: model.Subject() != checker.OfObjects,
 	}
-	p.Episodes, p.Leaders, p.Confirmed, p.PassesDivergent = newEpisodes(v, c), reports.Leaders(v), reports.Confirmed(v), reports.PassesDivergent(v)
+	p.Episodes = newEpisodes(in)
+	p.Leaders = reports.Leaders(v)
+	p.Confirmed = reports.Confirmed(v)
+	p.PassesDivergent = in.judged().PassesDivergent()
+	p.FailoverRows = reports.FailoverTable(v, maxListed).Rows()
+	p.FailoverNotes = reports.FailoverNotes(v)
 	if v.Tested != nil {
 		p.Tested, p.FaultRows = reports.Tested(v.Tested), reports.FaultTable(v.Tested, maxListed).Rows()
-		p.LeaderRows = reports.LeaderTable(v.Tested, maxListed).Rows()
 		p.NotRestarted = v.Tested.NotRestarted
 	}
 	p.Causes = byCause(p.Anomalies)
@@ -104,8 +115,8 @@ func newPage(in Input, line *checker.Timeline, limit int) (*pageView, error) {
 	slices.Sort(p.Warnings)
 	p.Warnings = slices.Compact(p.Warnings)
 	p.sentence(in)
-	p.facts(v, line)
-	p.tables(v)
+	p.facts(in, line)
+	p.tables(in)
 	d := &plots{in, line, c}
 	p.Staleness = d.staleness()
 	for _, x := range []*plot{d.latency(), d.rate()} {
@@ -119,8 +130,19 @@ func newPage(in Input, line *checker.Timeline, limit int) (*pageView, error) {
 	if err != nil {
 		return nil, err
 	}
-	logs, note := newLogs(in, listedEpisodes(v), picture.moments(p.Anomalies))
-	packed, err := new(columns).pack(map[string]any{"entries": logs.Entries, "leftOut": logs.LeftOut, "quotes": logs.Quotes})
+	episodes := listedEpisodes(in)
+	logs, note := newLogs(in, episodes, picture.moments(p.Anomalies))
+	outlines := [][]outlineRow{}
+	for i, e := range episodes {
+		outlines = append(outlines, picture.outline(e, logs.Quotes[i]))
+	}
+	if p.Incident != nil {
+		figure := drawIncident(p.Incident, line, c)
+		p.Figure = template.HTML(figure) // it escapes its texts
+		p.FigureFile = template.URL("data:image/svg+xml;base64," + base64.StdEncoding.EncodeToString([]byte(figure)))
+		p.Outline = outlines[0]
+	}
+	packed, err := new(columns).pack(map[string]any{"entries": logs.Entries, "leftOut": logs.LeftOut, "outlines": outlines})
 	if err != nil {
 		return nil, err
 	}
@@ -145,39 +167,41 @@ func (p *pageView) policy() template.HTMLAttr {
 	return template.HTMLAttr(`content="default-src 'none'; style-src 'unsafe-inline'; img-src data:; script-src ` + strings.Join(slices.Compact(hashes), " ") + `"`)
 }
 
-func verdictWord(v *checker.Verdict) string {
-	return capital.Always(reports.VerdictWord(v))
+// warningsBesidesOpening returns the warnings of a verdict that the opening does not have.
+func warningsBesidesOpening(v *checker.Verdict) []string {
+	notes := slices.Clone(former.Notes(v.Warnings, v.Notes))
+	return histories.Texts(slices.DeleteFunc(notes, func(n checker.Note) bool { return n.Code == checker.CodeMaybeLost }))
 }
 
 // sentence sets the headline, and whether the promises were kept.
 func (p *pageView) sentence(in Input) {
 	v := in.Verdict
-	p.Sentence, p.More = reports.Headline(v)
-	p.PromiseKept, p.Result = string(v.Answer()), reports.ResultOf(v.Answer(), v)
-	worst := pathsOf(v)[0]
+	j := in.judged()
+	p.Opening = j.Opening()
+	p.PromiseKept = string(j.Final().Answer)
 	var broken, open []string
-	for _, x := range pathsOf(v) {
-		name := reports.Promised(x)
-		switch x.Verdict.Kept {
+	for _, x := range pathsOf(in) {
+		switch x.Answer {
 		case checker.Violated:
-			broken = append(broken, name)
+			broken = append(broken, x.Promised())
 		case checker.Undecided:
-			open = append(open, name)
+			open = append(open, x.Promised())
 		}
 	}
-	switch {
-	case len(broken) == 1 && worst.Name != "": // the sentence says so
+	switch answer := j.Ruling.WithoutOutages().Answer; {
+	case p.Allowed != "", len(broken) == 1 && pathsOf(in)[0].Name != "": // the opening says so
 	case len(broken) > 0:
 		p.Promise = "Promise broken: " + strings.Join(broken, ", ") + "."
-	case v.PromiseAnswer() == checker.Violated:
+	case answer == checker.Violated:
 		p.Promise = "The system's own log shows a broken promise; see below."
-	case v.PromiseAnswer() == checker.Undecided:
+	case answer == checker.Undecided && len(open) > 0:
 		p.Promise = "Not decided: " + strings.Join(open, ", ") + "."
-	case len(open) > 0:
+	case answer == checker.Undecided:
+	case len(open) > 0 || j.Ruling.Basis(v) != v:
 		p.Promise = "Every promise was kept, as the system's own log shows; see below."
-	case reports.Excused(v):
+	case j.Excused():
 		p.Promise = "Every promise was kept, apart from what the policy allows."
-	case reports.NothingPromised(v):
+	case j.NothingPromised():
 		p.Promise = "Nothing was promised, so nothing was broken."
 	default:
 		p.Promise = "Every promise was kept."
@@ -209,8 +233,9 @@ func logText(w *checker.WithLog) string {
 	return text + "."
 }
 
-func (p *pageView) facts(v *checker.Verdict, line *checker.Timeline) {
-	paths := pathsOf(v)
+func (p *pageView) facts(in Input, line *checker.Timeline) {
+	v := in.Verdict
+	paths := reports.Paths(v)
 	if all := v.Paths[checker.Together]; all != nil {
 		paths = []reports.PathVerdict{{Verdict: all}} // all has the same values as the others
 	}
@@ -227,7 +252,11 @@ func (p *pageView) facts(v *checker.Verdict, line *checker.Timeline) {
 	}
 	p.Facts = append(p.Facts, fact{strconv.Itoa(v.Operations), "operations"}, fact{strconv.Itoa(v.Reads), "reads"}, fact{strconv.Itoa(v.StaleReads), "stale reads"})
 	if v.Lost != nil {
-		p.Facts = append(p.Facts, fact{strconv.Itoa(v.Lost.Writes), plural(v.Lost.Writes, "lost write")})
+		count := strconv.Itoa(v.Lost.Writes)
+		if v.LostAtLeast {
+			count = "≥ " + count
+		}
+		p.Facts = append(p.Facts, fact{count, plural(v.Lost.Writes, "lost write")})
 	}
 	if v.StaleReads > 0 {
 		atLeast := ""
@@ -254,12 +283,13 @@ func plural(n int, word string) string {
 	return word + "s"
 }
 
-func (p *pageView) tables(v *checker.Verdict) {
-	paths := pathsOf(v)
+func (p *pageView) tables(in Input) {
+	v := in.Verdict
+	paths := pathsOf(in)
 	for _, x := range paths {
 		r := pathRow{
-			Name: reports.PathName(x, "all reads"), Promise: string(x.Verdict.Promise), Held: held(x.Verdict),
-			Verdict: verdictWord(x.Verdict), Class: string(x.Verdict.Verdict), Stale: fmt.Sprintf("%d/%d", x.Verdict.StaleReads, x.Verdict.Reads),
+			Name: reports.PathName(x.PathVerdict, "all reads"), Promise: string(x.Required), Held: held(x),
+			Verdict: capital.Always(x.ClassWord()), Class: string(x.Verdict.Verdict), Stale: fmt.Sprintf("%d/%d", x.Verdict.StaleReads, x.Verdict.Reads),
 		}
 		if x.Verdict.StaleReads > 0 {
 			s := x.Verdict.StalenessMS
@@ -299,13 +329,13 @@ func (p *pageView) tables(v *checker.Verdict) {
 	}
 }
 
-func held(v *checker.Verdict) string {
-	if v.Promise == checker.None {
+func held(p reports.PathAnswer) string {
+	if p.Required == checker.None && p.Answer == checker.Holds {
 		return "–"
 	}
-	switch v.Kept {
+	switch p.Answer {
 	case checker.Holds:
-		if v.Levels[v.Promise] == checker.Violated {
+		if p.Verdict.Levels[p.Required] == checker.Violated {
 			return "allowed"
 		}
 		return "kept"

@@ -34,7 +34,7 @@ func (b *tab) changed(before seen) seen {
 // the names of lanes and left of the edge that draw.js leaves for marks.
 func (b *tab) timeAt(x float64, s seen) float64 {
 	b.t.Helper()
-	area := eval[[]float64](b, `(() => { const r = document.getElementById('canvas').getBoundingClientRect(); return [r.left + 66, r.right - 9]; })()`)
+	area := eval[[]float64](b, `(() => { const r = document.getElementById('canvas').getBoundingClientRect(); return [r.left + 80, r.right - 9]; })()`)
 	return s.From + (x-area[0])/(area[1]-area[0])*(s.To-s.From)
 }
 

@@ -81,7 +81,7 @@ func (p *picture) pack(anomalies []*anomaly) (string, error) {
 		"timed": p.timed, "end": p.end, "total": len(h.Operations), "count": len(p.chosen),
 		"functions": h.Functions, "nodes": h.Nodes, "paths": h.Paths, "keys": keyTexts(h),
 		"values": p.texts, "faults": p.faults(), "terms": p.terms(), "anomalies": p.anomalies(anomalies),
-		"leaders": leaders(p.texts), "pathOrder": pathOrder(p.in.Verdict), "broken": p.broken(),
+		"leaders": leaders(p.texts), "pathOrder": pathOrder(p.in), "broken": p.broken(),
 		"episodes": p.episodeMarks(), "leaderChanges": p.leaderChanges(), "began": p.began(),
 		"drawingHead": pages.head, "drawingTail": pages.tail, "drawings": pages.middles,
 	}

@@ -41,7 +41,7 @@ type pathPlots struct {
 // staleness draws each path that had stale reads whose staleness is known.
 func (d *plots) staleness() []pathPlots {
 	var out []pathPlots
-	for _, p := range pathsOf(d.in.Verdict) {
+	for _, p := range pathsOf(d.in) {
 		var lags []float64
 		worst := make([]float64, slots)
 		for i := range d.line.Seen {

@@ -12,6 +12,8 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/inert"
+	"github.com/stalemate-io/stalemate/policy"
+	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/runs"
 )
 
@@ -21,6 +23,8 @@ type Input struct {
 	Name    string
 	History *histories.History
 	Verdict *checker.Verdict
+	// Ruling compares the verdict with a policy. If it is nil, the verdict's own promises count.
+	Ruling *policy.Ruling
 	// Options are the options of the verdict.
 	Options checker.Options
 	// Info is run.json; nil for a history that does not belong to a run.
@@ -29,6 +33,13 @@ type Input struct {
 	Files fs.FS
 	// Version of the stalemate that writes the report.
 	Version string
+}
+
+func (in Input) judged() *reports.Judged {
+	if in.Ruling == nil {
+		return reports.ByPromises(in.Name, in.Verdict)
+	}
+	return &reports.Judged{Name: in.Name, Verdict: in.Verdict, Ruling: in.Ruling}
 }
 
 // MaxDrawn is the maximum number of operations in a page. For a longer history, the
@@ -49,10 +60,18 @@ func Write(w io.Writer, in Input) error {
 	return write(w, in, MaxDrawn)
 }
 
-func write(w io.Writer, in Input, limit int) error {
+func newTimeline(in Input) (*checker.Timeline, error) {
 	line, err := checker.NewTimeline(in.History, in.Options)
 	if err != nil {
-		return fmt.Errorf("the history does not fit the options of its verdict: %w", err)
+		return nil, fmt.Errorf("the history does not fit the options of its verdict: %w", err)
+	}
+	return line, nil
+}
+
+func write(w io.Writer, in Input, limit int) error {
+	line, err := newTimeline(in)
+	if err != nil {
+		return err
 	}
 	p, err := newPage(in, line, limit)
 	if err != nil {

@@ -180,7 +180,7 @@ func summarize(v *checker.Verdict) *summary {
 	asked, _ := cmp.Or(v.Tested, &checker.Tested{}).OldLeaderReads()
 	return &summary{
 		Deposed: slices.Compact(deposed), Untested: reports.Untested(v) != "", Asked: asked, Unfinished: v.Unfinished,
-		Badge: badgeOf(v.Decided()), Fate: fateOf(v), Operations: v.Operations, Reads: v.Reads, StaleReads: v.StaleReads,
+		Badge: finalBadge(v), Fate: fateOf(v), Operations: v.Operations, Reads: v.Reads, StaleReads: v.StaleReads,
 		Measured: v.Measured, LowerBounds: v.LowerBounds, StalenessMS: v.StalenessMS.Max, VersionsBehind: v.VersionsBehind.Max,
 	}
 }

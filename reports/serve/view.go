@@ -23,7 +23,7 @@ var errFrom = errors.New("expected from to be the number of a run, from 0")
 
 // functions are the functions for the templates.
 var functions = template.FuncMap{
-	"address": address, "badge": badgeOf, "reason": reports.Reason, "fate": fateOf, "ms": ms, "bytes": size, "when": when, "took": took, "file": fileAddress,
+	"address": address, "badge": finalBadge, "reason": reports.Reason, "fate": fateOf, "ms": ms, "bytes": size, "when": when, "took": took, "file": fileAddress,
 	"count": count, "versions": versions, "caveats": reports.Caveats, "episodes": reports.Episodes,
 }
 
@@ -38,6 +38,15 @@ func badgeOf(v *checker.Verdict) badge {
 		return badge{v.Verdict, "crashed"}
 	}
 	return badge{v.Verdict, reports.VerdictWord(v)}
+}
+
+// finalBadge is badgeOf for a whole run, which includes what the system's own log shows.
+func finalBadge(v *checker.Verdict) badge {
+	j := reports.ByPromises("", v)
+	if final := j.Final(); reports.ResultOf(final.Answer, v) != reports.Crashed {
+		return badge{final.Class, j.ClassWord()}
+	}
+	return badgeOf(v)
 }
 
 // address returns the path of a run's page.

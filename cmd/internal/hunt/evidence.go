@@ -19,7 +19,8 @@ import (
 // proof describes a run and its verdict.
 func proof(run *runs.Run, v *checker.Verdict, r *policy.Ruling) string {
 	var text strings.Builder
-	_ = reports.Text(&text, "the run", r.Applied(v), reports.TextOptions{Width: 100}) // a Builder does not fail
+	judged := reports.Judged{Name: "the run", Verdict: v, Ruling: r}
+	_ = judged.Text(&text, reports.TextOptions{Width: 100}) // a Builder does not fail
 	return circumstances(run) + section("Proof", text.String())
 }
 

@@ -107,7 +107,28 @@ func (r *Result) rule(ctx context.Context) {
 	}
 	r.Ruling = p.JudgeWith(r.Verdict, r.Subject.System(), r.Options.Now, r.recheck(ctx))
 	withhold(r.Ruling, "a check without doubts", r.Verdict, r.doubts())
-	r.Shown = r.Ruling.Applied(r.Verdict)
+	r.Verdict.Final = new(r.Ruling.Final(r.Verdict))
+	if r.Unkept != nil && r.Answer() == checker.Holds {
+		r.Verdict.Final.ExitCode = ExitFailed
+	}
+	r.chooseIncident()
+}
+
+// ExitFailed is the exit code of a run that failed, or whose verdict could not be kept.
+const ExitFailed = 3
+
+// chooseIncident takes the incident from a path that breaks the policy, which need not be one that breaks
+// its promise.
+func (r *Result) chooseIncident() {
+	v := r.Verdict
+	chosen := v.IncidentBy(r.Ruling.AnswerOn)
+	if chosen == v.Incident {
+		return
+	}
+	v.Incident = chosen
+	if run := r.Subject.Run; run != nil {
+		experiment.ExplainIncident(&run.Info, r.Subject.Files(), v)
+	}
 }
 
 // doubts returns the reasons not to pass under any policy: those of the subject, or else those that
@@ -135,7 +156,7 @@ func withhold(ruling *policy.Ruling, asked string, v *checker.Verdict, doubts []
 		if ruling.Answer == checker.Holds {
 			ruling.Answer = checker.Undecided
 		}
-		ruling.Findings = append(ruling.Findings, policy.Finding{Asked: asked, From: "promise", Answer: checker.Undecided, Why: doubt.Text, Verdict: v})
+		ruling.Findings = append(ruling.Findings, policy.Finding{Asked: asked, About: policy.AboutRun, From: "promise", Answer: checker.Undecided, Why: doubt.Text, Verdict: v})
 	}
 }
 

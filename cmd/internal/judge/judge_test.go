@@ -116,8 +116,8 @@ func TestNoPolicyPassesASubjectInDoubt(t *testing.T) {
 			if result.Err != nil {
 				t.Fatalf("seed %d, %s: %v", seed, name, result.Err)
 			}
-			if result.Answer() == checker.Holds || result.Shown.Answer() != result.Answer() {
-				t.Fatalf("seed %d, %s: the answer is %s, and is shown as %s", seed, name, result.Answer(), result.Shown.Answer())
+			if result.Answer() == checker.Holds || result.Verdict.Final.Answer != result.Answer() {
+				t.Fatalf("seed %d, %s: the answer is %s, and is shown as %s", seed, name, result.Answer(), result.Verdict.Final.Answer)
 			}
 			if sound.Answer() == checker.Holds && result.Answer() == checker.Violated {
 				t.Fatalf("seed %d, %s: a doubt has become a violation", seed, name)
@@ -153,7 +153,7 @@ func TestNoPolicyPassesARequiredPathThatNeverAnswered(t *testing.T) {
 			"a history":    Judge(t.Context(), Subject{History: s.History}, o),
 			"a stored run": Stored(t.Context(), s, o),
 		} {
-			if result.Answer() != want || result.Shown.Answer() != want {
+			if result.Answer() != want || result.Verdict.Final.Answer != want {
 				t.Fatalf("seed %d, %s: got %s, want %s: %+v", seed, name, result.Answer(), want, result.Ruling)
 			}
 		}

@@ -13,16 +13,15 @@ import (
 // or a time limit. Nothing is known against such a history, and nothing for it.
 var ErrInterrupted = errors.New("interrupted while reading")
 
-// Result is the final answer about a subject. Either Err is set, or Verdict, Ruling and Shown are.
+// Result is the final answer about a subject. Either Err is set, or Verdict and Ruling are.
 type Result struct {
 	Subject Subject
 	Options Options
-	// Verdict is what the checks found, with the doubts of the subject. It is verdict.json.
+	// Verdict is what the checks found, with the doubts of the subject. It is verdict.json, and has
+	// the final answer.
 	Verdict *checker.Verdict
 	// Ruling compares the verdict with the policy, or with its own promises.
 	Ruling *policy.Ruling
-	// Shown is the verdict for people: it has the policy's requirements in place of the promises.
-	Shown *checker.Verdict
 	// Err is why there is no verdict.
 	Err error
 	// Unkept is why the verdict of a run is not in its folder.
@@ -61,7 +60,6 @@ func (r *Result) checkOptions() checker.Options {
 // Remark adds a line to what the verdict says about its input.
 func (r *Result) Remark(text string) {
 	r.Verdict.Input = append(slices.Clip(r.Verdict.Input), text)
-	r.Shown.Input = r.Verdict.Input
 }
 
 // Release lets go of the history and the log, which are large.

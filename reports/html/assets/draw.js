@@ -21,10 +21,10 @@ function palette() {
 // layout gives every lane its place and returns the height of the picture.
 function layout(scene) {
   const single = scene.lanes.keys.length === 1;
-  scene.gutter = scene.width < 560 ? 66 : 108;
+  scene.gutter = scene.width < 560 ? 80 : 138;
   scene.breadth = scene.width - scene.gutter - EDGE;
-  scene.rowHeight = single ? 34 : Math.max(6, Math.min(12, Math.floor(84 / Math.max(1, scene.lanes.keys.length))));
-  scene.top = AXIS + (scene.data.faults.length ? FAULTS : 0) + (scene.data.terms.length ? TERMS : 0);
+  scene.rowHeight = single ? 34 : Math.max(9, Math.min(12, Math.floor(84 / Math.max(1, scene.lanes.keys.length))));
+  scene.top = AXIS + (scene.data.faults.length ? FAULTS : 0) + (scene.terms.length ? TERMS : 0);
   let y = scene.top + 4;
   const height = scene.rowHeight * scene.lanes.keys.length;
   scene.truthY = y;
@@ -101,10 +101,10 @@ function drawAxis(scene) {
 // drawTerms draws who led when, a line at each election, and for how long a deposed
 // leader still claimed to lead.
 function drawTerms(scene) {
-  const { ctx, data, colors } = scene, y = scene.top - TERMS;
+  const { ctx, colors } = scene, y = scene.top - TERMS;
   ctx.font = '11px ' + colors.sans;
   ctx.textAlign = 'left';
-  data.terms.forEach((t, n) => {
+  scene.terms.forEach((t, n) => {
     const from = scene.x(t.from), to = scene.x(t.to), at = Math.max(from, scene.gutter) + 5;
     ctx.fillStyle = colors.fault;
     ctx.fillRect(from, y, to - from, 16);
@@ -272,13 +272,13 @@ function drawMarks(scene, row, y) {
       ctx.beginPath();
       ctx.moveTo(x, middle - size - 1); ctx.lineTo(x + size + 1, middle); ctx.lineTo(x, middle + size + 1); ctx.lineTo(x - size - 1, middle);
       ctx.closePath(); ctx.fill(); ctx.stroke();
-    } else if (data.flags[i] & STALE && tall) {
+    } else if (data.flags[i] & STALE) {
       if (x - dot < 4) continue;
       dot = x;
       ctx.fillStyle = colors.lag;
       ctx.strokeStyle = colors.ink;
       ctx.lineWidth = 0.8;
-      ctx.beginPath(); ctx.arc(x, middle, size - 1, 0, 7); ctx.fill(); ctx.stroke();
+      ctx.beginPath(); ctx.arc(x, middle, Math.max(size - 1, 2.4), 0, 7); ctx.fill(); ctx.stroke();
     } else if (ticked) {
       ctx.fillStyle = colors.soft;
       ctx.fillRect(x, y, 1, 4);
@@ -309,18 +309,30 @@ function drawSelected(scene) {
 
 function drawNames(scene) {
   const { ctx, data, colors } = scene;
-  const name = (text, y, weight) => {
-    ctx.font = weight + ' 12px ' + colors.sans;
-    ctx.fillStyle = colors.ink;
+  const write = (text, x, y, font, color, room) => {
+    ctx.font = font + ' ' + colors.sans;
+    ctx.fillStyle = color;
     let t = text;
-    while (t.length > 1 && ctx.measureText(t).width > scene.gutter - 14) t = t.slice(0, -1);
-    ctx.fillText(t === text ? t : t.slice(0, -1) + '…', 8, y);
+    while (t.length > 1 && ctx.measureText(t).width > room) t = t.slice(0, -1);
+    ctx.fillText(t === text ? t : t.slice(0, -1) + '…', x, y);
   };
+  const keys = scene.lanes.keys.map((key) => data.keys[key]);
+  const keyRoom = keys.some(Boolean) ? Math.floor(scene.gutter / 3) : 0;
+  // A lane has its name at the left, and each of its rows its key at the right.
+  const nameLane = (text, top, weight) => {
+    ctx.textAlign = 'left';
+    write(text, 8, top + scene.rowHeight * keys.length / 2, weight + ' 12px', colors.ink, scene.gutter - keyRoom - 14);
+    ctx.textAlign = 'right';
+    const size = Math.min(11, scene.rowHeight - 1) + 'px';
+    keys.forEach((key, n) => write(key, scene.gutter - 4, top + (n + 0.5) * scene.rowHeight - 1, size, colors.soft, keyRoom));
+  };
+  nameLane(scene.gutter < 90 ? 'truth' : 'true order', scene.truthY, '600');
+  for (const lane of scene.lanes.lanes) nameLane(lane.name, lane.y, '400');
   ctx.textAlign = 'left';
-  const half = scene.rowHeight * scene.lanes.keys.length / 2;
-  name(scene.gutter < 90 ? 'truth' : 'true order', scene.truthY + half, '600');
-  for (const lane of scene.lanes.lanes) name(lane.name, lane.y + half, '400');
-  if (data.terms.length) name('leader', scene.top - TERMS + 9, '400');
+  if (scene.terms.length) {
+    const led = scene.terms[0].key < 0 ? '' : ' of ' + keys[0];
+    write('leader' + led, 8, scene.top - TERMS + 9, '12px', colors.ink, scene.gutter - 10);
+  }
   if (data.faults.length) {
     ctx.font = '11px ' + colors.sans;
     ctx.fillStyle = colors.soft;

@@ -1,8 +1,6 @@
 // Events: operations, faults, leaders and the servers' lines as one list in the order
 // of time. An operation stands where it returned.
 
-const QUOTED = { 'step-down': 'gave up its role', 'take-over': 'took over', fatal: 'fatal', rare: 'rare line' };
-
 function operationEvent(data, i) {
   return { at: data.took[i] < 0 ? data.call[i] : end(data, i), node: data.nodes[data.node[i]] || '', op: i };
 }
@@ -37,27 +35,8 @@ function passes(data, e, filter) {
     const notable = data.flags[e.op] || data.outcome[e.op] !== HAPPENED;
     if (filter.operations === 'none' || (filter.operations === 'notable' && !notable)) return false;
   }
+  if (e.probe && !filter.probes && !filter.text) return false;
   if (filter.node && e.node !== filter.node && e.type !== 'fault' && e.type !== 'leader') return false;
   if (!filter.text) return true;
   return [textOf(data, e), ...(e.more || [])].some((text) => text.toLowerCase().includes(filter.text));
-}
-
-// outline gives the few events that tell the nth episode.
-function outline(data, logs, n) {
-  const episode = data.episodes[n];
-  const wrong = [];
-  for (let i = 0; i < data.count; i++) {
-    if (!data.flags[i]) continue;
-    const e = operationEvent(data, i);
-    const onPath = episode.path < 0 || data.path[i] === episode.path;
-    if (onPath && e.node === episode.node && e.at > episode.from - 1 && e.at < episode.to + 1) wrong.push(e);
-  }
-  wrong.sort((a, b) => a.at - b.at);
-  const what = (e) => (data.flags[e.op] & STALE ? 'stale read' : 'wrong read');
-  const events = data.faults.filter((f) => episode.faults.some((at) => Math.abs(at - f.from) < 1)).flatMap((f) => faultEvents(data, f));
-  if (episode.successor) events.push({ ...episode.successor, type: 'leader' });
-  if (wrong.length > 1) events.push({ ...wrong[0], label: 'first ' + what(wrong[0]) });
-  if (wrong.length) events.push({ ...wrong.at(-1), label: 'last ' + what(wrong.at(-1)) });
-  for (const quote of logs.quotes[n] || []) events.push({ ...quote, type: 'log', label: QUOTED[quote.kind] });
-  return events.sort((a, b) => a.at - b.at);
 }

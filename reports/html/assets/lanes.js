@@ -97,3 +97,9 @@ function firstOp(data, row, us) {
   }
   return a;
 }
+
+// termsOf gives who led the one key that is shown, if it has leaders of its own, and else the cluster.
+function termsOf(data, keys) {
+  const own = keys.length === 1 ? data.terms.filter((t) => t.key === keys[0]) : [];
+  return own.length ? own : data.terms.filter((t) => t.key < 0);
+}

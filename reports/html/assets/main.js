@@ -22,8 +22,6 @@ async function start() {
   };
   // Where all reads share one path, the verdict does not name it.
   if (data.pathOrder.length > 1) scene.filter.path = data.paths.indexOf(data.pathOrder[0]);
-  const worst = document.querySelector('.episode .when');
-  if (data.pathOrder.length > 1 && worst) scene.filter.path = Number(worst.dataset.path);
   fillFilters(scene);
   legend(scene);
 
@@ -35,6 +33,7 @@ async function start() {
   };
   const rebuild = () => {
     scene.lanes = buildLanes(data, scene.filter);
+    scene.terms = termsOf(data, scene.lanes.keys);
     resize(scene);
     redraw();
   };
@@ -87,14 +86,17 @@ async function start() {
       canvas.focus({ preventScroll: true });
     });
   }
+  const showEpisode = (episode) => {
+    scene.selected = null;
+    pick({ path: data.pathOrder.length > 1 ? episode.path : -1, key: episode.key, node: -1, client: -1 });
+    view.show(episode.viewFrom, episode.viewTo);
+  };
   for (const button of document.querySelectorAll('button.when')) {
     button.hidden = false;
     button.addEventListener('click', () => {
-      scene.selected = null;
-      pick({ path: data.pathOrder.length > 1 ? Number(button.dataset.path) : -1, key: -1, node: -1, client: -1 });
-      view.show(Number(button.dataset.from), Number(button.dataset.to));
-      const episode = Number(button.dataset.episode);
-      reveal(data.episodes[episode].to, episode);
+      const n = Number(button.dataset.episode);
+      showEpisode(data.episodes[n]);
+      reveal(data.episodes[n].to, n);
     });
   }
   for (const button of document.querySelectorAll('button.porcupine')) {
@@ -130,6 +132,11 @@ async function start() {
   new ResizeObserver(() => { if (resize(scene)) redraw(); }).observe(byID('frame'));
   byID('tools').hidden = false;
   rebuild();
+  const [incident] = data.episodes;
+  if (incident && !location.hash.startsWith('#at=')) {
+    showEpisode(incident);
+    choose(incident.to);
+  }
   const linked = () => {
     const part = /^#at=(\d+)-(\d+)$/.exec(location.hash);
     if (part) view.show(Number(part[1]), Number(part[2]));
@@ -171,7 +178,7 @@ function resize(scene, width = byID('frame').clientWidth, ratio = window.deviceP
 // mark tells in the page what the picture shows.
 function mark(scene) {
   const { lanes, data, canvas } = scene;
-  Object.assign(canvas.dataset, { from: scene.from, to: scene.to, lanes: lanes.lanes.length, keys: lanes.keys.length, selected: scene.selected ? scene.selected.id : '' });
+  Object.assign(canvas.dataset, { from: scene.from, to: scene.to, lanes: lanes.lanes.length, keys: lanes.keys.length, selected: scene.selected ? scene.selected.id : '', leaders: scene.terms.map((t) => t.text).join(' ') });
   let text = clock(data, scene.from) + ' to ' + clock(data, scene.to);
   if (lanes.keys.length < lanes.allKeys) text += ' · ' + lanes.keys.length + ' of ' + lanes.allKeys + ' keys shown, those with the most events; select others above';
   if (lanes.lanes.length < lanes.allLanes) text += ' · ' + lanes.lanes.length + ' of ' + lanes.allLanes + ' lanes shown, those with the most events';

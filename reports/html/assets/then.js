@@ -25,7 +25,9 @@ function attachThen(data, moved) {
   let logs, events, shown, at = 0, first = 0, last = 0;
 
   const refilter = () => {
-    const filter = { node: byID('then-node').value, operations: byID('then-operations').value, text: byID('then-text').value.toLowerCase() };
+    const filter = {
+      node: byID('then-node').value, operations: byID('then-operations').value, probes: byID('then-probes').checked, text: byID('then-text').value.toLowerCase(),
+    };
     shown = events.filter((e) => passes(data, e, filter));
   };
   const more = (text, extend) => {
@@ -75,14 +77,14 @@ function attachThen(data, moved) {
     events = eventsOf(data, logs);
     const nodes = [...new Set(events.map((e) => e.node))].filter(Boolean).sort(new Intl.Collator('en', { numeric: true }).compare);
     byID('then-node').append(...nodes.map((node) => new Option(node, node)));
-    for (const id of ['then-node', 'then-operations', 'then-text']) byID(id).addEventListener('input', () => { refilter(); go(at); });
+    for (const id of ['then-node', 'then-operations', 'then-probes', 'then-text']) byID(id).addEventListener('input', () => { refilter(); go(at); });
     refilter();
   };
 
   let loaded = null;
   return async (time, episode) => {
     await (loaded ||= load());
-    const rows = (episode === undefined ? [] : outline(data, logs, episode)).map((e) => {
+    const rows = (episode === undefined ? [] : logs.outlines[episode]).map((e) => {
       const row = eventRow(data, e), jump = element('button', clock(data, e.at), 'time');
       jump.type = 'button';
       jump.title = 'Go there in the list below';

@@ -10,19 +10,24 @@ import (
 // them changes no answer, class or exit code. Each has the names of its functions that do decide
 // something, and are mutated like any other. So is every file that is not listed.
 var describing = map[string][]string{
-	"checker/cause.go":         nil, // says which faults may be a cause
-	"checker/cause_proof.go":   nil, // does so for anomalies
-	"checker/cause_text.go":    nil, // words those faults
-	"checker/onset.go":         nil, // finds when a node went wrong
-	"checker/replay.go":        nil, // tells a replay from a loss, for texts and warnings
-	"checker/episode.go":       nil, // groups wrong reads by node and time
-	"checker/episode_text.go":  nil, // words those groups
-	"checker/explain.go":       nil, // words anomalies that have been found and counted
-	"checker/explain_brief.go": nil, // words long proofs
-	"checker/leader_change.go": nil, // counts the reads around a change of leader
-	"checker/leaders.go":       nil, // says who led when, for episodes
-	"checker/timeline.go":      nil, // arranges operations for a picture
-	"checker/visualize.go":     nil, // draws a history
+	"checker/cause.go":           nil, // says which faults may be a cause
+	"checker/cause_proof.go":     nil, // does so for anomalies
+	"checker/cause_text.go":      nil, // words those faults
+	"checker/onset.go":           nil, // finds when a node went wrong
+	"checker/replay.go":          nil, // tells a replay from a loss, for texts and warnings
+	"checker/episode.go":         nil, // groups wrong reads by node and time
+	"checker/episode_periods.go": nil, // collects the reads of each group
+	"checker/deposed.go":         nil, // finds the reads of deposed leaders
+	"checker/stranded.go":        nil, // finds who is to blame for writes that were rolled back
+	"checker/incident.go":        nil, // chooses the episode that reports begin with
+	"checker/failover.go":        nil, // measures overlaps
+	"checker/episode_text.go":    nil, // words those groups
+	"checker/explain.go":         nil, // words anomalies that have been found and counted
+	"checker/explain_brief.go":   nil, // words long proofs
+	"checker/leader_change.go":   nil, // counts the reads around a change of leader
+	"checker/leaders.go":         nil, // says who led when, for episodes
+	"checker/timeline.go":        nil, // arranges operations for a picture
+	"checker/visualize.go":       nil, // draws a history
 	// Describes faults.
 	"checker/faults.go": {"finalReads"},
 	// Suggests other options in warnings. The command can take the first values as initial ones.

@@ -1,0 +1,129 @@
+package checker
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+)
+
+// Incident is the episode that all reports begin with, together with what a run knows about it. Like
+// every episode, it explains a verdict and never changes it.
+type Incident struct {
+	Episode
+	// Quotes are the lines that the servers logged about it. The checks add none.
+	Quotes []Quote `json:"quotes,omitempty"`
+	// Why says why the system behaves so, and what a client can do. The checks add nothing.
+	Why string `json:"why,omitempty"`
+}
+
+// RankedEpisodes returns the episodes in the order in which reports show them. Those on paths with
+// the worst answer come first, and the worst of each path and kind comes before any second one. If
+// answerOf is nil, the answer of a path is whether it kept its promise.
+func (v *Verdict) RankedEpisodes(answerOf func(path string) Answer) []Episode {
+	if answerOf == nil {
+		answerOf = func(path string) Answer { return cmp.Or(v.Paths[pathName(path)], v).Kept }
+	}
+	ranks := map[string]int{}
+	for _, e := range v.Episodes {
+		if _, known := ranks[e.Path]; !known {
+			ranks[e.Path] = answerRank[answerOf(e.Path)]
+		}
+	}
+	all := slices.SortedStableFunc(slices.Values(v.Episodes), func(a, b Episode) int { return ranks[b.Path] - ranks[a.Path] })
+	type pathAndKind struct {
+		path string
+		kind EpisodeKind
+	}
+	var first, rest []Episode
+	seen := map[pathAndKind]bool{}
+	for _, e := range all {
+		if seen[pathAndKind{e.Path, e.Kind}] {
+			rest = append(rest, e)
+		} else {
+			first = append(first, e)
+		}
+		seen[pathAndKind{e.Path, e.Kind}] = true
+	}
+	return append(first, rest...)
+}
+
+// IncidentBy returns the incident of the first of the RankedEpisodes, or nil if there is none. That is
+// v.Incident, unless answerOf puts another path first.
+func (v *Verdict) IncidentBy(answerOf func(path string) Answer) *Incident {
+	ranked := v.RankedEpisodes(answerOf)
+	switch old := v.Incident; {
+	case len(ranked) == 0:
+		return nil
+	case old != nil && old.Path == ranked[0].Path && old.Node == ranked[0].Node && old.FirstEvent == ranked[0].FirstEvent:
+		return old
+	}
+	return &Incident{Episode: ranked[0]}
+}
+
+// Summary says in a clause what the node did: the deposed leader b2 served stale reads of t-4.
+func (e *Episode) Summary() string {
+	node := called(e.Node)
+	switch e.Kind {
+	case EpisodeDeposedLeader:
+		reads := "stale reads"
+		if e.StaleReads == 0 {
+			reads = "contradictory reads"
+		}
+		return "the deposed leader " + node + " served " + reads + prefixed(" of ", e.Key)
+	case EpisodeRolledBack:
+		return node + " showed writes" + prefixed(" to ", e.Key) + " that appear to have been rolled back"
+	case EpisodeContradiction:
+		return node + " gave answers that no single order explains"
+	case EpisodeFormerLeader:
+		return node + " named former leaders"
+	}
+	return node + " served stale reads"
+}
+
+// proofOf returns an anomaly that is made of the reads of a period: one that shows a contradiction if
+// it has any, and otherwise its stalest read. It is nil if there is neither.
+func (x *explainer) proofOf(p *period, v *Verdict) *Anomaly {
+	isOfPeriod := func(w Witness) bool {
+		return slices.ContainsFunc(p.contradictory, func(read int32) bool { return int(x.h.Operations[read].Invoked) == w.Index })
+	}
+	for _, a := range v.Anomalies {
+		if a.Kind.Divergent() && slices.ContainsFunc(a.Witness, isOfPeriod) {
+			return &a
+		}
+	}
+	if x.contradiction != nil && len(p.contradictory) > 0 {
+		if a := x.contradiction(p.contradictory[0]); a != nil {
+			// A run finds the causes of the anomalies that a verdict lists.
+			v.Anomalies = append(v.Anomalies, *a)
+			slices.SortStableFunc(v.Anomalies, func(a, b Anomaly) int { return a.Kind.Graver(b.Kind) })
+			return a
+		}
+	}
+	s := p.stalest
+	switch {
+	case p.StaleReads == 0:
+		return nil
+	case x.order != nil:
+		return new(x.stale(&s, KindStale))
+	}
+	read := &x.h.Operations[s.Op]
+	return &Anomaly{
+		Kind: KindStale, Key: x.key(read.Key), Node: x.h.Nodes[read.Node], Witness: x.witness(s.Op, s.Missed),
+		Text: fmt.Sprintf("%s, missed what was known from the %s", x.text(s.Op), x.text(s.Missed)),
+	}
+}
+
+// contradictionOf returns the anomaly that makes a read of a register contradictory, or nil.
+func (j *judgement) contradictionOf(x *explainer, read int32) *Anomaly {
+	for i := range j.order.Flaws {
+		if f := &j.order.Flaws[i]; slices.Contains(lastRead(j.h, f.Ops), read) {
+			return new(x.flaw(f, j.kindOf(f)))
+		}
+	}
+	for i := range j.stuck {
+		if s := &j.stuck[i]; s.Op == read {
+			return new(x.stale(&s.StaleRead, KindStuck, s.Proof...))
+		}
+	}
+	return nil
+}

@@ -1,0 +1,229 @@
+package checker
+
+import (
+	"fmt"
+	"slices"
+	"sort"
+
+	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// A leader that is being replaced may take writes that its successor never gets. This file calls them
+// stranded. They make the reads of all other nodes stale, although these have the value that lasts:
+//
+//	a leads, and is cut off
+//	write 2 at a    acknowledged, or of unknown outcome
+//	read 2 at a
+//	b leads
+//	read 1 at b     stale, but a is to blame
+//	write 3 at b
+//
+// A write is stranded if no node outside the old leader's side ever returned it or a later write of
+// that leader, and
+//
+//   - the leader showed it while it was cut off, and was replaced before the partition healed, or
+//   - the successor still lacked it a moment after it was seen to lead. Without that moment, it may only
+//     be applying its log. With versions the same may be true much later, and a loss shows as a conflict.
+//
+// That is no proof, since the write may have arrived and been overwritten unseen. So it changes who is
+// blamed, and never a verdict.
+
+// stranded are the stranded writes of one reign to one register.
+type stranded struct {
+	reign *reign
+	story *keyStory
+	// side are the nodes that were cut off together with the leader, and the leader itself.
+	side   []string
+	values map[*storyValue]bool
+	// first and last are the operations with which that side first and last showed one of the values.
+	first, last *histories.Operation
+}
+
+// strandedFinder finds the stranded writes of a history of registers.
+type strandedFinder struct {
+	h        *histories.History
+	scopes   *scopes
+	reigns   reigns
+	stories  func(key int32) *keyStory
+	versions bool
+	found    map[reignAndKey]*stranded
+}
+
+type reignAndKey struct {
+	reign *reign
+	key   int32
+}
+
+func newStrandedFinder(s *scopes, all reigns, stories func(key int32) *keyStory, versions bool) *strandedFinder {
+	return &strandedFinder{h: s.h, scopes: s, reigns: all, stories: stories, versions: versions, found: map[reignAndKey]*stranded{}}
+}
+
+// missedBy returns the stranded writes that made a read stale. It returns nil if the read missed any
+// other write.
+func (f *strandedFinder) missedBy(read, missed *histories.Operation) *stranded {
+	if missed.Node == read.Node || missed.Node == 0 || read.Node == 0 {
+		return nil
+	}
+	r := f.reigns.lastBegun(office{f.h.Nodes[missed.Node], f.scopes.of(read)}, missed.Completed)
+	if r == nil || !r.lostToFault() || (missed.Invoked > r.fault.Stop && missed.Call > r.fault.To+episodeGap) {
+		return nil
+	}
+	s := f.of(r, read.Key)
+	if !s.values[s.story.value(order.WroteOrSaw(missed))] || s.has(f.h, read) {
+		return nil
+	}
+	newer := s.story.writes[invokedBefore(s.story.writes, s.story.value(read.Result).written):]
+	for _, write := range newer[:min(nearby, invokedBefore(newer, read.Invoked))] {
+		if write.Precedes(read) && !s.values[write.value] && write.value.datum != read.Result {
+			return nil
+		}
+	}
+	return s
+}
+
+// lostToFault reports whether the reign ended after a fault had hit its node.
+func (r *reign) lostToFault() bool { return r.fault != nil && r.fault.hits(r.Node) }
+
+// has reports whether an operation was at a node on the old leader's side.
+func (s *stranded) has(h *histories.History, op *histories.Operation) bool {
+	return slices.Contains(s.side, h.Nodes[op.Node])
+}
+
+// of returns the stranded writes of a reign that was lost to a fault. There may be none.
+func (f *strandedFinder) of(r *reign, key int32) *stranded {
+	if s := f.found[reignAndKey{r, key}]; s != nil {
+		return s
+	}
+	s := &stranded{reign: r, story: f.stories(key), side: []string{r.Node}, values: map[*storyValue]bool{}}
+	f.found[reignAndKey{r, key}] = s
+	if r.cutOffUntilReplaced() {
+		s.side = r.fault.Targets
+	}
+	if s.story.repeated {
+		return s
+	}
+	end := histories.Open
+	if next := f.reigns.lastBegun(office{r.successor.Node, r.Key}, r.successor.Began.Position); next.successor != nil {
+		end = next.successor.Began.Position
+	}
+	reads := s.story.reads[invokedBefore(s.story.reads, r.Began.Position):invokedBefore(s.story.reads, end)]
+	atSuccessor := slices.DeleteFunc(slices.Clone(reads), func(read storyStep) bool { return f.h.Nodes[read.Node] != r.successor.Node })
+	shown := s.shownOnlyOnItsSide(f.h, reads, end)
+	takeover := r.successor.Began
+	first := slices.IndexFunc(shown, func(step storyStep) bool {
+		return r.showedWhileCutOff(step) || (!f.versions && lackedAfter(max(step.Return, takeover.Latest)+moment, step, atSuccessor))
+	})
+	if first < 0 {
+		return s
+	}
+	// The writes just before these are gone too, if the successor took over without them.
+	for first > 0 && lackedAfter(takeover.Earliest, shown[first-1], atSuccessor) {
+		first--
+	}
+	s.first = shown[first].Operation
+	for _, step := range shown[first:] {
+		if step.value.written > shown[first].value.begun {
+			s.values[step.value] = true
+			s.last = step.Operation
+		}
+	}
+	return s
+}
+
+// cutOffUntilReplaced reports whether a partition kept the node from its successor until that took over.
+func (r *reign) cutOffUntilReplaced() bool {
+	f := r.fault
+	return r.lostToFault() && f.Traits.Any(histories.Cuts) && !f.Leaked && !f.hits(r.successor.Node) && r.successor.Began.Position < f.Stop
+}
+
+// shownOnlyOnItsSide returns the acknowledgements and reads of the old leader's writes that no other
+// side is known to have received, in order of completion. reads are those up to the position end.
+func (s *stranded) shownOnlyOnItsSide(h *histories.History, reads []storyStep, end int32) []storyStep {
+	r := s.reign
+	isOwn := func(v *storyValue) bool {
+		w := v.write
+		return w != nil && (w.Node == 0 || s.has(h, w)) && w.Invoked > r.Began.Position && (w.Invoked < r.fault.Stop || (w.Call != histories.UnknownTime && w.Call-moment < r.fault.To))
+	}
+	arrived := map[*storyValue]bool{}
+	arrivedUpTo := int32(-1) // a node that has a write also has the leader's earlier ones
+	for _, read := range reads {
+		if s.has(h, read.Operation) || !isOwn(read.value) {
+			continue
+		}
+		arrived[read.value] = true
+		if read.value.begun < r.successor.Began.Position {
+			arrivedUpTo = max(arrivedUpTo, read.value.begun)
+		}
+	}
+	writes := s.story.writes[invokedBefore(s.story.writes, r.Began.Position):invokedBefore(s.story.writes, end)]
+	shown := slices.DeleteFunc(slices.Concat(writes, reads), func(step storyStep) bool {
+		v := step.value
+		return !s.has(h, step.Operation) || !isOwn(v) || arrived[v] || v.begun < arrivedUpTo || v.lastRead > end
+	})
+	sort.SliceStable(shown, func(i, j int) bool { return shown[i].Completed < shown[j].Completed })
+	return shown
+}
+
+// showedWhileCutOff reports whether a value was both written and shown inside the partition.
+func (r *reign) showedWhileCutOff(shown storyStep) bool {
+	f := r.fault
+	write := shown.value.write
+	return r.cutOffUntilReplaced() && write.Invoked > f.Start && write.Call >= f.From+f.Beginning && shown.Completed < f.Stop
+}
+
+// lackedAfter reports whether the first of some reads after a time returned an older value than one that
+// had been shown.
+func lackedAfter(at int64, shown storyStep, reads []storyStep) bool {
+	n := sort.Search(len(reads), func(i int) bool { return reads[i].Call > at })
+	return shown.Return != histories.UnknownTime && n < len(reads) && reads[n].value.written < shown.value.begun
+}
+
+// strandedAcknowledgements returns the stranded writes that were acknowledged, of the reigns that some
+// episodes blame. The first is the earliest.
+func strandedAcknowledgements(h *histories.History, faults []fault, episodes []Episode) (writes []*histories.Operation) {
+	var f *strandedFinder
+	for _, e := range episodes {
+		if e.Kind != EpisodeRolledBack {
+			continue
+		}
+		if f == nil {
+			all := findReigns(h, faults)
+			f = newStrandedFinder(newScopes(h, all, false), byOffice(all), storiesOnDemand(h), hasVersions(h))
+		}
+		for key, name := range f.h.Keys {
+			r := f.reigns.lastBegun(office{e.Node, f.scopes.ofKey(name)}, int32(e.FirstEvent))
+			if r == nil || !r.lostToFault() || r.keyName() != e.Key {
+				continue
+			}
+			for value := range f.of(r, int32(key)).values {
+				if value.write.Outcome == histories.Happened {
+					writes = append(writes, value.write)
+				}
+			}
+		}
+	}
+	sort.Slice(writes, func(i, j int) bool { return writes[i].Invoked < writes[j].Invoked })
+	return slices.Compact(writes)
+}
+
+// strandedText tells the part of a rolled-back episode that follows the takeover.
+func (p *period) strandedText() string {
+	return fmt.Sprintf("%s %s showed writes%s that appear to have been rolled back: the other nodes never returned them. That left %s at %s.",
+		capital(p.when()), called(p.Node), prefixed(" to ", p.Key), plural(p.StaleReads, "stale read")+prefixed(" on path ", p.Path), nodeList(p.lacking))
+}
+
+// nodeList returns "a", or "a, b and c".
+func nodeList(nodes []string) (text string) {
+	for i, node := range slices.Sorted(slices.Values(nodes)) {
+		switch {
+		case i == 0:
+		case i == len(nodes)-1:
+			text += " and "
+		default:
+			text += ", "
+		}
+		text += called(node)
+	}
+	return text
+}

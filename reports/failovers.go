@@ -1,0 +1,157 @@
+package reports
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/checker"
+)
+
+// FailoverCaption is the sentence above a FailoverTable.
+const FailoverCaption = "failovers, with the overlap of each old leader and its successor, in seconds"
+
+// FailoverTable returns a table of the first failovers of a verdict. For a run of an earlier release it
+// has the changes of leader, without paths and overlaps.
+func FailoverTable(v *checker.Verdict, limit int) *Table {
+	if v.Failovers == nil && v.Tested != nil {
+		return LeaderTable(v.Tested, limit)
+	}
+	t := NewTable("old", "new", "path", "first write", "last answer", "overlap", "asked", "answered", "stale")
+	for i, f := range v.Failovers {
+		if i == limit {
+			t.Row(fmt.Sprintf("and %d more", len(v.Failovers)-i))
+			break
+		}
+		t.Row(f.Old+prefixed(" of ", f.Key), f.New, f.Path, hundredths(f.FirstWriteMS), hundredths(f.LastAnswerMS), overlapCell(f),
+			strconv.Itoa(f.Reads), strconv.Itoa(f.Answered), strconv.Itoa(f.StaleReads))
+	}
+	if !slices.ContainsFunc(v.Failovers, func(f checker.Failover) bool { return f.Path != "" }) {
+		t.fit(0, "path")
+	}
+	return t
+}
+
+func hundredths(ms *float64) string {
+	if ms == nil {
+		return "-"
+	}
+	return strconv.FormatFloat(*ms/1000, 'f', 2, 64)
+}
+
+func overlapCell(f checker.Failover) string {
+	if f.UntilHealed {
+		return hundredths(f.OverlapMS) + "+"
+	}
+	return hundredths(f.OverlapMS)
+}
+
+// FailoverNotes returns the sentences below a FailoverTable: how to read it, the worst and the median
+// of each path, and what bounds the overlap.
+func FailoverNotes(v *checker.Verdict) []string {
+	if len(v.Failovers) == 0 {
+		return nil
+	}
+	has := func(what func(checker.Failover) bool, text string) string {
+		if slices.ContainsFunc(v.Failovers, what) {
+			return text
+		}
+		return ""
+	}
+	legend := withoutEmpty(
+		"The overlap runs from the successor's first write to the old leader's last answer. Asked and answered count the reads that were sent to the old leader after that write.",
+		has(func(f checker.Failover) bool { return f.StaleReads > f.Answered }, "Stale also counts earlier reads, which missed an earlier write."),
+		has(func(f checker.Failover) bool { return f.OverlapMS != nil && *f.OverlapMS < 0 }, "A negative overlap is the margin by which it stopped in time."),
+		has(func(f checker.Failover) bool { return f.UntilHealed }, "With +, it still answered when the fault was healed, so a longer fault may give a longer overlap."),
+	)
+	notes := []string{strings.Join(legend, " ")}
+	for _, o := range overlapsByPath(v) {
+		notes = append(notes, asSentence(o.text))
+	}
+	return withoutEmpty(append(notes, v.OverlapBound)...)
+}
+
+// leadingOverlap returns the overlaps on the path of the incident, or else on the worst one. It is empty
+// if none was measured.
+func (j *Judged) leadingOverlap() string {
+	all := overlapsByPath(j.Verdict)
+	if len(all) == 0 {
+		return ""
+	}
+	incident := j.Incident()
+	return all[max(0, slices.IndexFunc(all, func(o pathOverlap) bool { return incident != nil && o.path == incident.Path }))].text
+}
+
+type pathOverlap struct{ path, text string }
+
+// overlapsByPath says for each path on which an overlap or a margin was measured how bad it was, the
+// worst path first.
+func overlapsByPath(v *checker.Verdict) (overlaps []pathOverlap) {
+	byPath := map[string][]checker.Failover{}
+	worstFirst := func(a, b checker.Failover) int { return cmp.Compare(*b.OverlapMS, *a.OverlapMS) }
+	for _, f := range v.Failovers {
+		if f.OverlapMS != nil {
+			byPath[f.Path] = append(byPath[f.Path], f)
+		}
+	}
+	for _, all := range byPath {
+		slices.SortStableFunc(all, worstFirst)
+	}
+	paths := slices.Sorted(maps.Keys(byPath))
+	slices.SortStableFunc(paths, func(a, b string) int { return worstFirst(byPath[a][0], byPath[b][0]) })
+	for _, path := range paths {
+		all := byPath[path]
+		text := overlapText(all[0])
+		if len(all) > 1 {
+			text = fmt.Sprintf("worst %s, median %s", text, overlapText(all[(len(all)-1)/2]))
+		}
+		if path != "" {
+			text = "path " + path + ": " + text
+		}
+		overlaps = append(overlaps, pathOverlap{path, text})
+	}
+	return overlaps
+}
+
+// overlapText returns an overlap or a margin in words.
+func overlapText(f checker.Failover) string {
+	switch overlap := *f.OverlapMS; {
+	case overlap <= 0:
+		return "margin " + spanText(-overlap)
+	case f.UntilHealed:
+		return "overlap at least " + spanText(overlap)
+	}
+	return "overlap " + spanText(*f.OverlapMS)
+}
+
+// spanText formats a length of time that is given in milliseconds.
+func spanText(ms float64) string {
+	if ms < 1000 {
+		return Number(ms) + " ms"
+	}
+	return Seconds(&ms) + " s"
+}
+
+// shownFailovers is how many rows the table has, unless all are asked for.
+const shownFailovers = 15
+
+func (p *printer) failovers(v *checker.Verdict) {
+	limit := shownFailovers
+	if p.Verbose {
+		limit = -1
+	}
+	t := FailoverTable(v, limit)
+	if t.Len() == 0 {
+		return
+	}
+	t.fit(p.Width, "at s", "asked", "answered")
+	p.WriteByte('\n')
+	p.wrap("", 0, FailoverCaption)
+	p.WriteString(t.String())
+	for _, note := range FailoverNotes(v) {
+		p.wrap("", 0, note)
+	}
+}

@@ -1,0 +1,403 @@
+package html
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/reports"
+	"github.com/stalemate-io/stalemate/reports/internal/capital"
+)
+
+// WriteSVG writes the picture of the incident that the page begins with, as a file of its own. Without
+// an incident, the picture says so.
+func WriteSVG(w io.Writer, in Input) error {
+	incident := in.judged().Incident()
+	if incident == nil {
+		const text = "No node is known to have served a stale or contradictory read."
+		var empty svg
+		empty.text(figureMargin, 28, titleStyle, text)
+		_, err := io.WriteString(w, empty.document(figureWidth, 44, text))
+		return err
+	}
+	line, err := newTimeline(in)
+	if err != nil {
+		return err
+	}
+	_, err = io.WriteString(w, drawIncident(incident, line, newClock(in.History)))
+	return err
+}
+
+// The measures of the picture, in pixels.
+const (
+	figureWidth  = 1000
+	figureMargin = 16
+	figureLeft   = 150 // where time begins
+	figureRight  = figureWidth - figureMargin
+	leaderHeight = 22
+	laneHeight   = 44
+	// captionHeight is the room above the lane of the incident's node.
+	captionHeight = 36
+	mostLanes     = 5
+)
+
+var (
+	titleStyle = textStyle{size: 17, color: inkColor, bold: true}
+	nameStyle  = textStyle{size: 13, color: inkColor, bold: true}
+	plainStyle = textStyle{size: 12, color: inkColor}
+	smallStyle = textStyle{size: 11, color: softColor}
+)
+
+// incidentFigure draws an incident: who led its key, and what each node answered on its path.
+type incidentFigure struct {
+	svg
+	*clock
+	incident *checker.Incident
+	line     *checker.Timeline
+	episodeMark
+	// reads has the reads in view by node. They are of the incident's path, and of its key if it has one.
+	reads map[string][]int32
+	nodes []string
+}
+
+func drawIncident(incident *checker.Incident, line *checker.Timeline, c *clock) string {
+	f := &incidentFigure{clock: c, incident: incident, line: line, episodeMark: c.episodeMark(incident.Episode)}
+	f.collectReads()
+	title := incident.Summary()
+	if incident.DeposedLeader || incident.Node == "" { // otherwise it begins with a name
+		title = capital.Always(title)
+	}
+	if incident.Path != "" {
+		title += " on path " + incident.Path
+	}
+	f.svg.text(figureMargin, 28, titleStyle, titleStyle.fit(title, figureWidth))
+
+	const momentsY = 58.0
+	top := momentsY + 24
+	terms := f.termsInView()
+	lanesTop := top
+	if len(terms) > 0 {
+		lanesTop += leaderHeight + 10
+	}
+	bottom := lanesTop + captionHeight + float64(len(f.nodes))*laneHeight
+	f.drawAxis(top, bottom)
+	f.drawTerms(terms, top)
+	y := lanesTop
+	for _, node := range f.nodes {
+		y = f.drawLane(node, y)
+	}
+	f.drawMoments(momentsY, bottom)
+	f.drawLegend(bottom + 44)
+	return f.document(figureWidth, bottom+60, incident.Text)
+}
+
+// x returns where a time is, within the picture.
+func (f *incidentFigure) x(us float64) float64 {
+	share := (us - f.ViewFrom) / (f.ViewTo - f.ViewFrom)
+	return figureLeft + min(max(share, 0), 1)*(figureRight-figureLeft)
+}
+
+func (f *incidentFigure) keyName() string {
+	if f.Key < 0 || f.h.Keys[f.Key].IsNil() {
+		return ""
+	}
+	return show(f.h.Keys[f.Key])
+}
+
+// collectReads sets the reads, and the nodes that get a lane: those of the incident, and then others
+// that answered.
+func (f *incidentFigure) collectReads() {
+	f.reads = map[string][]int32{}
+	var answered []string
+	for i := range f.h.Operations {
+		op := &f.h.Operations[i]
+		at := f.endOf(op)
+		otherPath := f.Path >= 0 && int(op.Path) != f.Path
+		otherKey := f.incident.Key != "" && int(op.Key) != f.Key
+		if op.F != histories.Read || otherPath || otherKey || at < f.ViewFrom || at > f.ViewTo {
+			continue
+		}
+		node := f.h.Nodes[op.Node]
+		f.reads[node] = append(f.reads[node], int32(i))
+		if op.Outcome == histories.Happened && len(answered) < 2*mostLanes && !slices.Contains(answered, node) {
+			answered = append(answered, node)
+		}
+	}
+	f.nodes = []string{f.incident.Node}
+	slices.Sort(answered)
+	if next := f.incident.Successor; next != nil {
+		answered = slices.Insert(answered, 0, next.Node)
+	}
+	for _, node := range answered {
+		if len(f.nodes) < mostLanes && !slices.Contains(f.nodes, node) {
+			f.nodes = append(f.nodes, node)
+		}
+	}
+}
+
+// endOf returns when an operation returned, or else when it was called.
+func (c *clock) endOf(op *histories.Operation) float64 {
+	call, ret, over := c.span(op)
+	if over {
+		return ret
+	}
+	return call
+}
+
+func (f *incidentFigure) drawAxis(top, bottom float64) {
+	unit := 1e6
+	if !f.timed {
+		unit = perPosition
+	}
+	step := steps((f.ViewTo-f.ViewFrom)/unit, 10)[1]
+	style := textStyle{size: 11, color: softColor, anchor: "middle"}
+	for n := math.Ceil(f.ViewFrom / unit / step); n*step*unit <= f.ViewTo; n++ {
+		x := f.x(n * step * unit)
+		f.rect(x, top, 1, bottom-top+4, hairColor)
+		label := number(n*step) + " s"
+		if !f.timed {
+			label = "event " + number(n*step)
+		}
+		f.svg.text(min(x, figureWidth-style.width(label)/2), bottom+17, style, label)
+	}
+}
+
+// termsInView returns the terms of the key's leaders, or else those of the cluster's.
+func (f *incidentFigure) termsInView() []termBand {
+	all := f.terms()
+	led := -1
+	if slices.ContainsFunc(all, func(t termBand) bool { return t.Key == f.Key }) {
+		led = f.Key
+	}
+	terms := slices.DeleteFunc(all, func(t termBand) bool { return t.Key != led || t.To < f.ViewFrom || t.From > f.ViewTo })
+	// The incident dates the takeover by all evidence, and not only by when it was noticed.
+	next := f.incident.Successor
+	for i := 1; i < len(terms) && next != nil && next.FromMS != nil; i++ {
+		if at := *next.FromMS * 1000; terms[i].node == next.Node && terms[i-1].From < at && at < terms[i].From {
+			terms[i].From = at
+			terms[i-1].To = min(terms[i-1].To, at)
+		}
+	}
+	return terms
+}
+
+func (f *incidentFigure) drawTerms(terms []termBand, y float64) {
+	if len(terms) == 0 {
+		return
+	}
+	label := "leader"
+	if terms[0].Key >= 0 {
+		label += " of " + f.keyName()
+	}
+	f.svg.text(figureMargin, y+15, nameStyle, nameStyle.fit(label, figureLeft-figureMargin))
+	for _, t := range terms {
+		left := f.x(t.From)
+		width := f.x(t.To) - left - 1
+		color := leaderTintColor
+		if t.node == f.incident.Node {
+			color = lagTintColor
+		}
+		f.rect(left, y, width, leaderHeight, color)
+		if nameStyle.width(t.node)+10 < width {
+			f.svg.text(left+7, y+15, nameStyle, t.node)
+		}
+	}
+}
+
+// drawLane draws the faults of a node, its reads and the values that it returned. It returns where the
+// next lane begins.
+func (f *incidentFigure) drawLane(node string, y float64) (next float64) {
+	top := y
+	if node == f.incident.Node {
+		y += captionHeight
+	}
+	bottom := y + laneHeight - 6
+	for i := range f.line.Faults {
+		fault := &f.line.Faults[i]
+		if from, to := f.window(fault); slices.Contains(fault.Targets, node) && to >= f.ViewFrom && from <= f.ViewTo {
+			f.rect(f.x(from), top, max(f.x(to)-f.x(from), 1.5), bottom-top, faultColor)
+		}
+	}
+	if node == f.incident.Node {
+		f.drawWrongSpan(top, bottom)
+	}
+	f.svg.text(figureMargin, y+13, nameStyle, nameStyle.fit(cmp.Or(node, "all nodes"), figureLeft-figureMargin))
+	if key := f.keyName(); key != "" && len(f.reads[node]) > 0 {
+		f.svg.text(figureMargin, y+31, smallStyle, smallStyle.fit("its value of "+key, figureLeft-figureMargin))
+	}
+	f.drawValues(f.reads[node], y+19)
+	f.drawReads(f.reads[node], y+9)
+	return y + laneHeight
+}
+
+// drawWrongSpan marks the time from the incident's first wrong read to its last.
+func (f *incidentFigure) drawWrongSpan(top, bottom float64) {
+	e := f.incident
+	left := f.x(f.From) - 5
+	right := f.x(f.To) + 5
+	f.rect(left, top+captionHeight-3, right-left, bottom-top-captionHeight+3, lagTintColor)
+	f.rect(left, top+captionHeight-3, right-left, 2, lagColor)
+	style := textStyle{size: 12.5, color: lagTextColor, bold: true}
+	caption := fmt.Sprint(e.StaleReads, " ", plural(e.StaleReads, "stale read"))
+	switch {
+	case e.Kind == checker.EpisodeRolledBack:
+		caption = "shows writes that no other node has"
+	case e.ContradictoryReads > 0:
+		caption = fmt.Sprint(e.ContradictoryReads, " ", plural(e.ContradictoryReads, "contradictory read"))
+		style.color = divergenceColor
+	}
+	if e.DeposedLeader {
+		f.labelAt(left, right, top+13, style, "deposed, but still answers")
+		style.bold = false
+	}
+	if from, to := f.brief(f.From), f.brief(f.To); from == to {
+		caption += " at " + from
+	} else {
+		caption += ", " + from + " to " + to
+	}
+	f.labelAt(left, right, top+28, style, caption)
+}
+
+// labelAt writes a text that begins at left, or ends at right if it has no room there.
+func (f *incidentFigure) labelAt(left, right, y float64, style textStyle, text string) {
+	text = style.fit(text, figureRight-figureLeft)
+	x := left
+	if left+style.width(text) > figureWidth {
+		style.anchor = "end"
+		x = max(right, figureLeft+style.width(text))
+	}
+	f.svg.text(x, y, style, text)
+}
+
+// brief formats a time as the text of an episode does.
+func (c *clock) brief(us float64) string {
+	if !c.timed {
+		return c.text(us)
+	}
+	return reports.Seconds(new(us/1000)) + " s"
+}
+
+func (f *incidentFigure) markOf(i int32) readMark {
+	switch {
+	case f.h.Operations[i].Outcome != histories.Happened:
+		return failedMark
+	case f.line.Broken[i] != "":
+		return contradictoryMark
+	case f.line.Seen[i].Missed != checker.NoPlace:
+		return staleMark
+	}
+	return freshMark
+}
+
+// drawReads draws the wrong reads on top of the others, and of those that would overlap only one.
+func (f *incidentFigure) drawReads(reads []int32, y float64) {
+	const apart = 7
+	for mark := range readMarks {
+		taken := map[int]bool{}
+		for _, i := range reads {
+			x := f.x(f.endOf(&f.h.Operations[i]))
+			if column := int(x / apart); f.markOf(i) == mark && !taken[column] {
+				taken[column] = true
+				f.mark(mark, x, y)
+			}
+		}
+	}
+}
+
+// drawValues draws a box for each stretch in which a node returned one value of the key. The part in
+// which that was stale is amber.
+func (f *incidentFigure) drawValues(reads []int32, y float64) {
+	const height = 16
+	ops := f.h.Operations
+	reads = slices.DeleteFunc(slices.Clone(reads), func(i int32) bool { return int(ops[i].Key) != f.Key || ops[i].Outcome != histories.Happened })
+	slices.SortStableFunc(reads, func(a, b int32) int { return cmp.Compare(ops[a].Completed, ops[b].Completed) })
+	drawn := 0.0
+	shade := 0
+	for len(reads) > 0 {
+		n := 1
+		for n < len(reads) && ops[reads[n]].Result == ops[reads[0]].Result {
+			n++
+		}
+		run := reads[:n]
+		reads = reads[n:]
+		left := f.x(f.endOf(&ops[run[0]]))
+		right := max(f.x(f.endOf(&ops[run[n-1]])), left+2)
+		if len(reads) > 0 && f.x(f.endOf(&ops[reads[0]])) < right+laneHeight { // it was read again soon
+			right = max(right, f.x(f.endOf(&ops[reads[0]])))
+		}
+		stale := slices.IndexFunc(run, func(i int32) bool { return f.markOf(i) >= staleMark })
+		if right < drawn+1 && stale < 0 {
+			continue
+		}
+		drawn = right
+		shade = 1 - shade
+		f.rect(left, y, right-left, height, calmColors[shade])
+		value := show(f.h.Data.Unpack(ops[run[0]].Result))
+		if stale >= 0 {
+			since := min(f.x(f.endOf(&ops[run[stale]])), right-2)
+			f.rect(since, y, right-since, height, lagColor)
+			f.labelBox(since, right, y, value)
+			right = since
+		}
+		f.labelBox(left, right, y, value)
+	}
+}
+
+// labelBox writes a value into its box, if there is room.
+func (f *incidentFigure) labelBox(left, right, y float64, value string) {
+	if plainStyle.width(value)+4 <= right-left {
+		f.svg.text(left+3, y+12, plainStyle, value)
+	}
+}
+
+// drawMoments marks when the fault began, and when the successor took over.
+func (f *incidentFigure) drawMoments(y, bottom float64) {
+	if cause := f.incident.Fault; cause != nil && cause.FromMS != nil {
+		at := *cause.FromMS * 1000
+		text := strings.Join(append([]string{cause.Name}, cause.Targets...), " ")
+		for _, w := range f.line.Faults {
+			if w.Name == cause.Name && w.Effect != "" && len(w.Targets) == 1 && slices.Equal(w.Targets, cause.Targets) {
+				text = w.Targets[0] + " " + w.Effect
+			}
+		}
+		f.dashedLine(f.x(at), y-11, bottom, softColor)
+		f.labelAt(f.x(at)+5, f.x(at)-5, y, textStyle{size: 12.5, color: inkColor, bold: true}, text+" at "+f.brief(at))
+	}
+	if next := f.incident.Successor; next != nil && next.FromMS != nil {
+		at := *next.FromMS * 1000
+		when := " at "
+		if next.EarliestMS != nil && f.brief(*next.EarliestMS*1000) != f.brief(at) && *next.FromMS-*next.EarliestMS > 250 {
+			when = " by "
+		}
+		text := strings.TrimSpace(next.Node+" took over "+f.incident.Key) + when + f.brief(at)
+		f.dashedLine(f.x(at), y+6, y+24+leaderHeight+10, leaderColor)
+		f.dashedLine(f.x(at), y+24+leaderHeight+10+captionHeight, bottom, leaderColor)
+		f.labelAt(f.x(at)+5, f.x(at)-5, y+17, textStyle{size: 12.5, color: leaderColor, bold: true}, text)
+	}
+}
+
+func (f *incidentFigure) drawLegend(y float64) {
+	var used [readMarks]bool
+	for _, node := range f.nodes {
+		for _, i := range f.reads[node] {
+			used[f.markOf(i)] = true
+		}
+	}
+	x := float64(figureLeft)
+	for mark, name := range [readMarks]string{"fresh read", "read without an answer", "stale read", "contradictory read"} {
+		if used[mark] {
+			f.mark(readMark(mark), x+5, y-4)
+			f.svg.text(x+16, y, smallStyle, name)
+			x += smallStyle.width(name) + 26
+		}
+	}
+	if len(f.line.Faults) > 0 {
+		f.rect(x, y-10, 18, 12, faultColor)
+		f.svg.text(x+24, y, smallStyle, "fault on the node")
+	}
+}

@@ -1,0 +1,111 @@
+package html
+
+import (
+	"fmt"
+	"html/template"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/stalemate-io/stalemate/internal/inert"
+)
+
+// svg builds a picture from shapes that carry their own colours, so that it looks the same in the page,
+// in a README and in any viewer. Only its texts come from a history, and these are escaped.
+type svg struct{ strings.Builder }
+
+// The colours of the page in daylight.
+const (
+	paperColor      = "#ffffff"
+	inkColor        = "#1d2126"
+	softColor       = "#5d646d"
+	hairColor       = "#dcd9d1"
+	faultColor      = "#e9ebee"
+	lagColor        = "#e0a100"
+	lagTintColor    = "#fbeec6"
+	lagTextColor    = "#7d5900"
+	divergenceColor = "#b0186a"
+	leaderColor     = "#2f6f9f"
+	leaderTintColor = "#d7e6f2"
+)
+
+// calmColors alternate, so that one value can be told from the next.
+var calmColors = [2]string{"#aab7c5", "#ccd6df"}
+
+// textStyle is how a text is set.
+type textStyle struct {
+	size   float64
+	color  string
+	bold   bool
+	anchor string // start, middle or end; "" is start
+}
+
+// width estimates how wide a text is, generously, since the viewer chooses the font.
+func (s textStyle) width(text string) float64 {
+	perRune := 0.6
+	if s.bold {
+		perRune = 0.68
+	}
+	return float64(utf8.RuneCountInString(text)) * s.size * perRune
+}
+
+// fit cuts a text to a width.
+func (s textStyle) fit(text string, width float64) string {
+	if s.width(text) <= width {
+		return text
+	}
+	runes := []rune(text)
+	return string(runes[:max(0, int(float64(len(runes))*width/s.width(text))-1)]) + "…"
+}
+
+// text writes a text whose baseline is at y.
+func (p *svg) text(x, y float64, style textStyle, text string) {
+	fmt.Fprintf(p, `<text x="%.1f" y="%.1f" font-size="%g" fill="%s"`, x, y, style.size, style.color)
+	if style.bold {
+		p.WriteString(` font-weight="bold"`)
+	}
+	if style.anchor != "" {
+		fmt.Fprintf(p, ` text-anchor="%s"`, style.anchor)
+	}
+	fmt.Fprintf(p, ">%s</text>\n", template.HTMLEscapeString(inert.Text(text)))
+}
+
+func (p *svg) rect(x, y, width, height float64, color string) {
+	fmt.Fprintf(p, `<rect x="%.1f" y="%.1f" width="%.1f" height="%.1f" fill="%s"/>`+"\n", x, y, max(width, 0), height, color)
+}
+
+func (p *svg) dashedLine(x, top, bottom float64, color string) {
+	fmt.Fprintf(p, `<path d="M%.1f %.1fV%.1f" stroke="%s" stroke-width="1.5" stroke-dasharray="5 3"/>`+"\n", x, top, bottom, color)
+}
+
+// readMark is how a read is drawn.
+type readMark int
+
+const (
+	freshMark readMark = iota
+	failedMark
+	staleMark
+	contradictoryMark
+	readMarks
+)
+
+func (p *svg) mark(m readMark, x, y float64) {
+	switch m {
+	case freshMark:
+		fmt.Fprintf(p, `<circle cx="%.1f" cy="%.1f" r="2" fill="%s"/>`+"\n", x, y, softColor)
+	case failedMark:
+		fmt.Fprintf(p, `<path d="M%.1f %.1fl5 5m0 -5l-5 5" stroke="%s" stroke-opacity=".55"/>`+"\n", x-2.5, y-2.5, softColor)
+	case staleMark:
+		fmt.Fprintf(p, `<circle class="stale" cx="%.1f" cy="%.1f" r="4" fill="%s" stroke="%s" stroke-width=".8"/>`+"\n", x, y, lagColor, inkColor)
+	case contradictoryMark:
+		fmt.Fprintf(p, `<path class="contradictory" d="M%.1f %.1fl6 6l-6 6l-6 -6z" fill="%s" stroke="%s"/>`+"\n", x, y-6, divergenceColor, paperColor)
+	}
+}
+
+// document returns the shapes as an SVG element on white paper.
+func (p *svg) document(width, height float64, title string) string {
+	return fmt.Sprintf(`<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 %[1]g %[2]g" width="%[1]g" height="%[2]g" role="img" font-family="Helvetica, Arial, sans-serif">
+<title>%[3]s</title>
+<rect width="%[1]g" height="%[2]g" fill="%[4]s"/>
+%[5]s</svg>
+`, width, height, template.HTMLEscapeString(inert.Text(title)), paperColor, p.String())
+}
