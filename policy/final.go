@@ -50,7 +50,7 @@ func (r *Ruling) Deciding(v *checker.Verdict) (deciding *Finding) {
 		if f.Answer != checker.Violated || f.Level == "" {
 			return 0
 		}
-		if f.Verdict.Verdict == checker.ClassDivergent {
+		if cmp.Or(f.Verdict, v).Verdict == checker.ClassDivergent {
 			weight += 2
 		}
 		if incident != nil && incident.Path == f.Path {
@@ -111,7 +111,8 @@ func (r *Ruling) AnswerOn(path string) checker.Answer {
 		if f.Level == "" && f.About != AboutStaleness {
 			continue
 		}
-		covers := f.Path == "" || f.Path == path || (path != checker.Together && f.Path != checker.Together && slices.Contains(f.Verdict.ReadPaths, path))
+		merges := f.Verdict != nil && path != checker.Together && f.Path != checker.Together && slices.Contains(f.Verdict.ReadPaths, path)
+		covers := f.Path == "" || f.Path == path || merges
 		if covers && Worse(f.Counts(), answer) {
 			answer = f.Counts()
 		}

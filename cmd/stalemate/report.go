@@ -38,7 +38,7 @@ type reportFormat struct {
 var reportFormats = map[string]reportFormat{
 	"html":     {file: "report.html", about: "one self-contained page to look at", write: one((*reported).html)},
 	"json":     {file: runs.VerdictFile, about: "the verdict, for programs", write: one((*reported).json)},
-	"svg":      {file: "incident.svg", about: "the picture of the incident, for a README or a bug report", write: one((*reported).svg)},
+	"svg":      {file: "incident.svg", about: "a picture of the incident, such as for a bug report", write: one((*reported).svg)},
 	"junit":    {file: "junit.xml", about: "test results, as Jenkins and GitLab read them", several: true, write: junit},
 	"markdown": {file: "report.md", about: "a job summary for GitHub", several: true, write: markdown},
 	"sarif":    {file: "report.sarif", about: "results for code scanning", several: true, write: sarif},
