@@ -108,8 +108,9 @@ func (g *grouping) begin(from periodSource, node string, first *histories.Operat
 }
 
 // addStranded adds a read to the period of an old leader, if it lacks only that one's stranded writes.
+// The read may be contradictory too, since the successor goes on to show newer writes to other keys.
 func (g *grouping) addStranded(r wrongRead) (added bool) {
-	if g.stranded == nil || r.contradictory || r.origin.contradicts {
+	if g.stranded == nil || !r.stale {
 		return false
 	}
 	read := &g.h.Operations[r.Op]

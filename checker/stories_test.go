@@ -67,12 +67,18 @@ func newWorld(t *testing.T, seed uint64) (*world, *histories.History) {
 	if w.keyed {
 		w.playShard("y", 1)
 	}
-	slices.SortStableFunc(w.events, func(a, b histories.Event) int { return cmp.Compare(a.Time, b.Time) })
-	h, err := histories.FromEvents(w.events)
+	return w, w.sorted(t)
+}
+
+// sorted returns the history of the events, in the order of their times.
+func (s *scriptedCluster) sorted(t *testing.T) *histories.History {
+	t.Helper()
+	slices.SortStableFunc(s.events, func(a, b histories.Event) int { return cmp.Compare(a.Time, b.Time) })
+	h, err := histories.FromEvents(s.events)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return w, h
+	return h
 }
 
 // note records an event about the leaders of a shard.
@@ -317,6 +323,28 @@ func TestStoriesOfTheSamples(t *testing.T) {
 	}
 }
 
+// The successor shows its own write to one key, and then the value of another from before the rollback.
+func TestAForkAtTheSuccessorIsBlamedOnTheRollback(t *testing.T) {
+	w := &world{keyed: true, roles: map[worldMoment]trueRole{}}
+	w.leads(0, "x", 0, 1, 0)
+	w.leads(0, "y", 0, 1, 0)
+	w.operate("write", "x", 0, 1000, histories.OK, 1, trueRole{})
+	w.fault("isolate", 0, 2000, 8000)
+	w.operate("write", "x", 0, 3000, histories.OK, 2, trueRole{})
+	w.leads(4000, "x", 1, 2, 4000)
+	w.leads(4000, "y", 1, 2, 4000)
+	w.operate("write", "y", 1, 5000, histories.OK, 3, trueRole{})
+	w.operate("read", "y", 1, 6000, histories.OK, 3, trueRole{})
+	w.operate("read", "x", 1, 7000, histories.OK, 1, trueRole{})
+	v, err := Check(w.sorted(t), Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if e := v.Incident; v.Verdict != ClassDivergent || e.Node != "n0" || e.Kind != EpisodeRolledBack || e.Proof.Kind != KindFork {
+		t.Errorf("%s, and the incident is %+v", v.Verdict, e)
+	}
+}
+
 func TestAnAnswerThatWaitedIsNotOnlySlightlyOld(t *testing.T) {
 	s := &scriptedCluster{}
 	s.add(0, histories.Leads("n0", histories.Version{}, histories.UnknownTime))
@@ -325,12 +353,7 @@ func TestAnAnswerThatWaitedIsNotOnlySlightlyOld(t *testing.T) {
 	s.add(2000, histories.Leads("n1", histories.Version{}, histories.UnknownTime))
 	s.write(1, 2100)
 	s.do("read", 0, 2102, 5001, histories.OK, 1)
-	slices.SortStableFunc(s.events, func(a, b histories.Event) int { return cmp.Compare(a.Time, b.Time) })
-	h, err := histories.FromEvents(s.events)
-	if err != nil {
-		t.Fatal(err)
-	}
-	v, err := Check(h, Options{})
+	v, err := Check(s.sorted(t), Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
