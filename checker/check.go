@@ -39,7 +39,7 @@ func CheckContext(ctx context.Context, h *histories.History, o Options) (*Verdic
 	log := LastLists(h)
 	if log == nil {
 		v, err := checkSeen(ctx, h, o)
-		v.review(h, o)
+		v.review(h, nil, o)
 		return v, err
 	}
 	v, err := CheckWithLog(ctx, h, log, o)
@@ -58,9 +58,6 @@ func checkSeen(ctx context.Context, h *histories.History, o Options) (*Verdict, 
 	if err == nil {
 		gatherEpisodes(h, v)
 		addHints(ctx, h, o, v)
-	}
-	if err == nil && len(o.lost) == 0 { // clients saw the lost writes succeed
-		v.measureOutages(h, Model{o.modelOf(v)})
 	}
 	v.setHolds()
 	return v, err

@@ -119,8 +119,6 @@ func (v *Verdict) concludeBesidesLost(seen *Verdict) {
 		v.Verdict = seen.Verdict
 	}
 	v.Kept = worseAnswer(v.Kept, seen.Kept)
-	v.Outages = seen.Outages
-	v.LongestOutage = seen.LongestOutage
 }
 
 // concludeLoss records how many writes are lost. If any are, the reason begins with that.
@@ -151,10 +149,6 @@ func (v *Verdict) concludeProvenLoss() {
 // of its judgement if it has one, and a violation if the log contradicts what clients were told.
 func (v *Verdict) concludeLog() {
 	w := v.WithLog
-	if w.Judgement != nil { // outages are what the clients saw
-		w.Judgement.Outages = nil
-		w.Judgement.LongestOutage = nil
-	}
 	trusted := cmp.Or(w.Judgement, v)
 	w.Verdict = trusted.Verdict
 	w.Reason = trusted.Reason
@@ -204,6 +198,9 @@ func (v *Verdict) LimitOutages(limit time.Duration) *OutageLimit {
 		}
 	case longest.MostMS > allowed:
 		l.Reason = "one may have lasted " + outageLength(longest.MostMS) + ", but clients tried too seldom, or only what a healthy system may refuse too"
+		if longest.IfWritesLost {
+			l.Reason = "one may have lasted " + outageLength(longest.MostMS) + ", in which only a cut-off node acknowledged writes, and nothing shows that these lasted"
+		}
 	default:
 		l.Kept = Holds
 		l.Reason = "none was longer than " + outageLength(longest.MostMS)

@@ -8,8 +8,8 @@ import (
 )
 
 // review adds what concerns a history as a whole, after all checks and the system's own log have
-// had their say. The verdict may be nil.
-func (v *Verdict) review(h *histories.History, o Options) {
+// had their say. The verdict and the log may be nil.
+func (v *Verdict) review(h *histories.History, log *histories.Log, o Options) {
 	if v == nil {
 		return
 	}
@@ -18,9 +18,11 @@ func (v *Verdict) review(h *histories.History, o Options) {
 	if text := undone(h, d, v); text != "" {
 		v.Warn(CodeMaybeLost, text)
 	}
+	v.measureOutages(h, Model{d}, findCutOffWrites(h, log, o, v))
 	if failed := safely(func() { v.Failovers = findFailovers(h, Model{d}, v.Episodes) }); failed != "" {
 		v.Warn(CodeInternalError, "the failovers are not shown: "+failed)
 	}
+	v.KeysHaveLeaders = len(h.Terms()) > len(v.Leaders)
 	v.Incident = v.IncidentBy(nil)
 	v.warnOfUnknownNodes(h)
 	v.reviewSilentPaths(h, o, Model{d})

@@ -139,3 +139,30 @@ func (c *change) measureOverlap(f *Failover, a *oldLeaderAnswers, episodes []Epi
 		f.UntilHealed = *f.LastAnswerMS >= ms(healed-2*moment) && (c.Resigned == nil || c.Resigned.Latest >= healed)
 	}
 }
+
+// NamesLeaders reports whether the history says who led the cluster, or any key.
+func (v *Verdict) NamesLeaders() bool {
+	return len(v.Leaders) > 0 || v.KeysHaveLeaders || (v.Tested != nil && v.Tested.LeaderChanges != nil)
+}
+
+// WhyUntested says why a history with leaders could not have shown a stale-leader read. It is empty if it
+// could.
+func (v *Verdict) WhyUntested() string {
+	changes := len(v.Failovers)
+	asked := slices.ContainsFunc(v.Failovers, func(f Failover) bool { return f.Reads > 0 })
+	onlyCluster := false
+	if t := v.Tested; t != nil {
+		changes = len(t.LeaderChanges)
+		asked = slices.ContainsFunc(t.LeaderChanges, func(c LeaderChange) bool { return c.Reads > 0 })
+		onlyCluster = t.LedKeys > 0 && !slices.ContainsFunc(t.LeaderChanges, func(c LeaderChange) bool { return c.Key != "" })
+	}
+	switch {
+	case asked || slices.ContainsFunc(v.Episodes, func(e Episode) bool { return e.DeposedLeader }):
+		return ""
+	case changes == 0:
+		return "the leader never changed"
+	case onlyCluster:
+		return "the cluster's leader changed, but that of no partition or key did"
+	}
+	return "no read reached an old leader after its successor's first write"
+}

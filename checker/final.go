@@ -16,6 +16,8 @@ type Final struct {
 	Requirement string `json:"requirement,omitempty"`
 	// Policy is the name of the policy file, if there was one.
 	Policy string `json:"policy,omitempty"`
+	// Requirements are all that the flags, the policy and the promises ask.
+	Requirements []Requirement `json:"requirements"`
 }
 
 // ExitCode returns the exit code of the command stalemate for an answer.

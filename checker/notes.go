@@ -51,6 +51,7 @@ const (
 	CodeUnfinished       Code = "unfinished"
 	CodeNotRestarted     Code = "not-restarted"
 	CodeNeverResumed     Code = "never-resumed"
+	CodeStarved          Code = "starved"
 	CodeScheduleUnplayed Code = "schedule-unplayed"
 	CodeFaultLeaked      Code = "fault-leaked"
 	CodeNoFault          Code = "no-fault"

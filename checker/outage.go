@@ -13,7 +13,8 @@ import (
 // Outage is a period in which clients tried, and no write or no read succeeded on any node.
 //
 // It is what the clients saw. A write of unknown outcome does not end it, even if a later read or the
-// system's own log shows that the write took effect. An acknowledged write ends it, even if it is lost.
+// system's own log shows that the write took effect. Nor does a write that a node acknowledged while it
+// was cut off, and that is or appears lost.
 type Outage struct {
 	// Of says what did not succeed.
 	Of Service `json:"of"`
@@ -26,6 +27,8 @@ type Outage struct {
 	Faults []OutageFault `json:"faults,omitempty"`
 	// Majority is yes if one was connected all the time, and no if at some time none was.
 	Majority Majority `json:"majority_connected"`
+	// LostWrites counts the writes of that last kind.
+	LostWrites int `json:"lost_writes,omitempty"`
 	// Text describes the outage in two sentences.
 	Text string `json:"text"`
 }
@@ -58,6 +61,8 @@ type LongestOutage struct {
 	// MostMS is more if the history leaves open whether the system served, as between two failures
 	// that are a minute apart.
 	MostMS float64 `json:"most_ms"`
+	// IfWritesLost is set if MostMS assumes the loss of writes that a cut-off node acknowledged.
+	IfWritesLost bool `json:"if_writes_lost,omitempty"`
 }
 
 const (
@@ -69,16 +74,19 @@ const (
 	namedFaults = 3
 )
 
-// measureOutages sets the outages of a verdict on a history, if all its operations have times.
-func (v *Verdict) measureOutages(h *histories.History, m Model) {
-	attempts, timed := newAttempts(h, m)
+// measureOutages sets the outages of a verdict on a history, if all its operations have times. It adds a
+// doubt if the cluster was starved.
+func (v *Verdict) measureOutages(h *histories.History, m Model, cutOff cutOffWrites) {
+	attempts, timed := newAttempts(unacknowledged(h, cutOff.lost), m)
 	if !timed {
 		return
 	}
 	v.Outages = []Outage{}
 	v.LongestOutage = &LongestOutage{}
 	var cluster *membership
-	for _, meter := range attempts.measure() {
+	meters := attempts.measure()
+	starved := attempts.starvation(meters[0], meters[1])
+	for _, meter := range meters {
 		v.LongestOutage.MS = max(v.LongestOutage.MS, ms(meter.shown.longest))
 		v.LongestOutage.MostMS = max(v.LongestOutage.MostMS, v.LongestOutage.MS, ms(meter.possible.longest))
 		if len(meter.shown.found) == 0 {
@@ -87,16 +95,27 @@ func (v *Verdict) measureOutages(h *histories.History, m Model) {
 		if cluster == nil {
 			cluster = newMembership(h, m)
 		}
-		v.Outages = append(v.Outages, explainSilences(meter.service, meter.shown.found, attempts, cluster)...)
+		v.Outages = append(v.Outages, explainSilences(meter, attempts, cluster, cutOff)...)
 	}
 	slices.SortStableFunc(v.Outages, func(a, b Outage) int { return cmp.Compare(*a.FromMS, *b.FromMS) })
+	if len(cutOff.maybeLost) > len(cutOff.lost) {
+		attempts, _ = newAttempts(unacknowledged(h, cutOff.maybeLost), m)
+		if most := ms(attempts.measure()[0].possible.longest); most > v.LongestOutage.MostMS {
+			v.LongestOutage.MostMS = most
+			v.LongestOutage.IfWritesLost = true
+		}
+	}
+	if starved != "" {
+		v.Doubt(CodeStarved, starved)
+	}
 }
 
 // explainSilences turns the silences of a service, which are in order, into outages.
-func explainSilences(service Service, all []silence, attempts *attempts, cluster *membership) (outages []Outage) {
+func explainSilences(m *meter, attempts *attempts, cluster *membership, cutOff cutOffWrites) (outages []Outage) {
 	var live []*impact
+	service := m.service
 	later := cluster.impacts
-	for _, s := range all {
+	for _, s := range m.shown.found {
 		for len(later) > 0 && later[0].From < s.to {
 			live = append(live, &later[0])
 			later = later[1:]
@@ -104,6 +123,9 @@ func explainSilences(service Service, all []silence, attempts *attempts, cluster
 		live = slices.DeleteFunc(live, func(f *impact) bool { return f.To <= s.from })
 		o := Outage{Of: service, FromMS: new(ms(s.from)), ToMS: new(ms(s.to)), LengthMS: ms(s.to - s.from)}
 		o.Majority = cluster.majority(live, s.from, s.to)
+		if service == Writes {
+			o.LostWrites = cutOff.countBetween(attempts, s)
+		}
 		for _, f := range live[:min(len(live), maxOutageFaults)] {
 			o.Faults = append(o.Faults, OutageFault{
 				Fault:    Fault{Name: f.Name, Targets: f.Targets, FromMS: knownMS(f.From), ToMS: knownMS(f.To)},
@@ -136,7 +158,11 @@ func (o *Outage) Summary() string {
 	if o.Of == Reads {
 		what = "read"
 	}
-	return fmt.Sprintf("no %s succeeded for %s", what, outageLength(o.LengthMS))
+	text := fmt.Sprintf("no %s succeeded for %s", what, outageLength(o.LengthMS))
+	if o.LostWrites > 0 {
+		text += fmt.Sprintf(" (not counting %d that a cut-off node acknowledged and lost)", o.LostWrites)
+	}
+	return text
 }
 
 // outageLength formats milliseconds.

@@ -76,10 +76,7 @@ func slowStop(all []tried) int {
 func slowSilences(all []tried, service Service, pause int, possible bool) (found [][2]int) {
 	end := 0
 	for _, x := range all {
-		end = max(end, x.call)
-		if x.outcome != histories.Info {
-			end = max(end, x.until)
-		}
+		end = max(end, x.call, x.until)
 	}
 	all = slices.DeleteFunc(slices.Clone(all), func(x tried) bool { return (x.f == "read") != (service == Reads) })
 	stop := math.MaxInt
@@ -147,7 +144,7 @@ func TestOutagesAgreeWithTheDefinition(t *testing.T) {
 			t.Fatal(err)
 		}
 		v := &Verdict{}
-		v.measureOutages(h, Model{})
+		v.measureOutages(h, Model{}, cutOffWrites{})
 		var got, want []string
 		var longest LongestOutage
 		for _, o := range v.Outages {
@@ -276,7 +273,7 @@ func TestMajoritiesAgreeWithTheLinks(t *testing.T) {
 			t.Fatal(err)
 		}
 		v := &Verdict{}
-		v.measureOutages(h, Model{})
+		v.measureOutages(h, Model{}, cutOffWrites{})
 		truth := MajorityYes
 		for at := from; at < to; at++ {
 			if !hasMajority(len(nodes), faults, at) {

@@ -57,6 +57,9 @@ type attempts struct {
 	hasSystemWrites bool
 	// end is when clients stopped, not counting the final reads.
 	end int64
+	// lastEvent is the time of the last event of any kind before the final reads. A request that was never
+	// answered has waited until then.
+	lastEvent int64
 	// overtaken is, for each operation, when it or a later one of its service first succeeded.
 	overtaken []int64
 }
@@ -78,6 +81,12 @@ func newAttempts(h *histories.History, m Model) (_ *attempts, timed bool) {
 		a.ops = slices.Clone(a.ops)
 		sort.SliceStable(a.ops, func(i, j int) bool { return a.ops[i].Call < a.ops[j].Call })
 		a.lookAhead()
+	}
+	final := finalReads(h)
+	for _, e := range h.Faults {
+		if e.Index <= int(final) {
+			a.lastEvent = max(a.lastEvent, e.Time)
+		}
 	}
 	return a, timed
 }
@@ -105,6 +114,9 @@ func (a *attempts) lookAhead() (timed, sorted bool) {
 			a.end = max(a.end, op.Call)
 			if op.Completed <= final { // a run adds later ones for the moves that never took effect
 				a.end = max(a.end, last)
+			}
+			if op.Return == histories.OpenTime && a.h.WaitedUntil(op) != histories.OpenTime {
+				a.lastEvent = max(a.lastEvent, a.h.WaitedUntil(op))
 			}
 		}
 		if !acknowledged(op) {
@@ -158,6 +170,19 @@ func (a *attempts) asks(service Service, op *histories.Operation) bool {
 	return a.roles.reads(op)
 }
 
+// declined reports whether an operation failed as it may in a healthy system.
+func (a *attempts) declined(op *histories.Operation) bool {
+	return op.Outcome == histories.Failed && a.mayDecline[op.F]
+}
+
+// calledBetween returns the operations that were called at or after one time, and before another.
+func (a *attempts) calledBetween(from, to int64) []histories.Operation {
+	calledBefore := func(at int64) int {
+		return sort.Search(len(a.ops), func(i int) bool { return a.ops[i].Call >= at })
+	}
+	return a.ops[calledBefore(from):calledBefore(max(from, to))]
+}
+
 // acknowledged reports whether a client was told that an operation succeeded.
 func acknowledged(op *histories.Operation) bool {
 	return op.Outcome == histories.Happened && op.Return != histories.OpenTime
@@ -166,8 +191,12 @@ func acknowledged(op *histories.Operation) bool {
 // waitedUntil returns when the client of an operation ceased to wait.
 func (a *attempts) waitedUntil(op *histories.Operation) int64 {
 	until := a.h.WaitedUntil(op)
-	if until == histories.OpenTime {
+	switch {
+	case until != histories.OpenTime:
+	case a.hasSystemWrites && op.Node == 0: // no client waits for a change of leader
 		until = a.end
+	default:
+		until = max(a.end, a.lastEvent)
 	}
 	return max(op.Call, until)
 }
@@ -223,8 +252,7 @@ func (a *attempts) measure() []*meter {
 		if op.Call <= m.stopped {
 			until = min(until, m.stopped)
 		}
-		declined := op.Outcome == histories.Failed && a.mayDecline[op.F]
-		if !declined && !a.isSystemWrite(op) {
+		if !a.declined(op) && !a.isSystemWrite(op) {
 			m.shown.try(op.Call, until, ok)
 		}
 	}
@@ -243,25 +271,20 @@ func (a *attempts) measure() []*meter {
 // end as much too early, if nothing succeeds before the fault heals.
 func (a *attempts) failedThroughout(service Service, s silence, f *impact) bool {
 	from := f.inForce
-	to := min(f.healing, a.end)
+	to := min(f.healing, max(a.end, s.to))
 	slack := min(max(int64(time.Second), (to-from)/10), (to-from)/4)
 	if to <= from || s.from > from+slack || s.to < to-slack {
 		return false
 	}
-	i := sort.Search(len(a.ops), func(i int) bool { return a.ops[i].Call >= from })
-	for ; i < len(a.ops) && a.ops[i].Call < to; i++ {
-		if op := &a.ops[i]; acknowledged(op) && s.to <= op.Return && op.Return < to && a.asks(service, op) {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(a.calledBetween(from, to), func(op histories.Operation) bool {
+		return acknowledged(&op) && s.to <= op.Return && op.Return < to && a.asks(service, &op)
+	})
 }
 
 // triedOnly reports whether clients began attempts between two times, and all of them at some nodes.
 func (a *attempts) triedOnly(nodes []string, service Service, from, to int64) (tried bool) {
-	i := sort.Search(len(a.ops), func(i int) bool { return a.ops[i].Call >= from })
-	for ; i < len(a.ops) && a.ops[i].Call < to; i++ {
-		if op := &a.ops[i]; a.asks(service, op) {
+	for _, op := range a.calledBetween(from, to) {
+		if a.asks(service, &op) {
 			if !slices.Contains(nodes, a.h.Nodes[op.Node]) {
 				return false
 			}

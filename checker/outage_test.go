@@ -104,7 +104,7 @@ func TestAnOutageNeedsClientsThatTry(t *testing.T) {
 		"both nodes are slow":       {served + "150 2 invoke read n2; 200 1 invoke read n1; 5000 1 ok read n1", Register, Violated},
 		"n2 served long ago":        {served + "2000 1 invoke read n1; 5000 1 ok read n1", Register, Violated},
 		"a client writes on":        {served + "200 2 invoke read n2; 5000 3 invoke write n1; 5001 3 ok write n1", Leadership, Violated},
-		"a move fails last":         {served + "150 3 invoke write n1; 200 2 invoke read n2; 4000 \"nemesis\" info final-reads; 5000 3 fail write n1", Leadership, Undecided},
+		"a move fails last":         {served + "150 3 invoke write n1; 200 2 invoke read n2; 400 \"nemesis\" info final-reads; 5000 3 fail write n1", Leadership, Undecided},
 		"a change is seen late":     {served + "200 3 invoke write; 5000 3 ok write", Leadership, Undecided},
 		"only the system writes on": {served + "200 2 invoke read n2; 5000 3 invoke write; 5001 3 ok write", Leadership, Holds},
 	} {
@@ -155,6 +155,6 @@ func BenchmarkOutages(b *testing.B) {
 		h.Operations = append(h.Operations, histories.Operation{Call: n * 1000, Return: n*1000 + n*7919%20000, F: histories.Func(n * 7919 % 13 % 2), Outcome: histories.Happened})
 	}
 	for b.Loop() {
-		new(Verdict).measureOutages(h, Model{})
+		new(Verdict).measureOutages(h, Model{}, cutOffWrites{})
 	}
 }

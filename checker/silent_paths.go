@@ -30,6 +30,8 @@ func (v *Verdict) reviewSilentPaths(h *histories.History, o Options, m Model) {
 		broken := failed >= brokenPathReads
 		if broken {
 			v.SilentPaths = append(v.SilentPaths, name)
+		} else {
+			v.HardlyTriedPaths = append(v.HardlyTriedPaths, name)
 		}
 		asked := cmp.Or(o.Promises[name], o.Promise, None) != None || o.MaxStaleness > 0
 		if broken && asked {

@@ -36,24 +36,11 @@ import (
 
 // undone returns a warning if acknowledged writes appear to be lost, and the verdict does not count them.
 func undone(h *histories.History, d *descriptor, v *Verdict) string {
-	faults := findFaults(h)
-	if v.Lost != nil || len(faults) == 0 || !d.object.Register || d.leaders {
+	if v.Lost != nil || !d.object.Register || d.leaders {
 		return ""
 	}
-	strandedWrites := strandedAcknowledgements(h, faults, v.Episodes)
-	lost := map[*histories.Operation]bool{}
-	for _, write := range strandedWrites {
-		lost[write] = true
-	}
-	var first setback
-	for _, s := range lastingSetbacks(h, faults, v) {
-		if first.read == nil || s.read.Invoked < first.read.Invoked {
-			first = s
-		}
-		for _, write := range s.writes {
-			lost[write] = true
-		}
-	}
+	loss := findApparentLoss(h, v)
+	lost := loss.writes
 	if len(lost) == 0 {
 		return ""
 	}
@@ -62,14 +49,42 @@ func undone(h *histories.History, d *descriptor, v *Verdict) string {
 		count = "1 acknowledged write appears"
 	}
 	var example string
-	if len(strandedWrites) > 0 {
-		write := strandedWrites[0]
+	if write := loss.firstStranded; write != nil {
 		example = fmt.Sprintf("At %s, %s acknowledged the first that its successor never returned", momentText(write.Return, write.Completed), called(h.Nodes[write.Node]))
 	} else {
+		first := loss.firstSetback
 		example = fmt.Sprintf("At %.1f s, %s went back from %s to %s, and the newer values were never read again",
 			float64(first.read.Return)/1e9, h.Keys[first.read.Key], h.Data.Unpack(first.from.Result), h.Data.Unpack(first.read.Result))
 	}
 	return count + " to be lost. " + example + ". To prove a loss, add elements to a set (--workload set)"
+}
+
+// apparentLoss is the writes to registers that appear to be lost, with an example of each way to see that.
+type apparentLoss struct {
+	writes        map[*histories.Operation]bool
+	firstStranded *histories.Operation
+	firstSetback  setback
+}
+
+func findApparentLoss(h *histories.History, v *Verdict) apparentLoss {
+	loss := apparentLoss{writes: map[*histories.Operation]bool{}}
+	faults := findFaults(h)
+	if len(faults) == 0 {
+		return loss
+	}
+	for _, write := range strandedAcknowledgements(h, faults, v.Episodes) {
+		loss.firstStranded = cmp.Or(loss.firstStranded, write)
+		loss.writes[write] = true
+	}
+	for _, s := range lastingSetbacks(h, faults, v) {
+		if first := loss.firstSetback.read; first == nil || s.read.Invoked < first.Invoked {
+			loss.firstSetback = s
+		}
+		for _, write := range s.writes {
+			loss.writes[write] = true
+		}
+	}
+	return loss
 }
 
 // lastingSetbacks returns the setbacks that look like losses. On a path that keeps its promise, clients

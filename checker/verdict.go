@@ -88,6 +88,8 @@ type Verdict struct {
 	Episodes     []Episode `json:"episodes,omitzero"`
 	MoreEpisodes int       `json:"more_episodes,omitempty"`
 	Leaders      []Term    `json:"leaders,omitempty"`
+	// KeysHaveLeaders is set if the history names the leader of some key. Leaders has only those of the cluster.
+	KeysHaveLeaders bool `json:"keys_have_leaders,omitempty"`
 	// Failovers has each change of leader once for each read path, if the history has times.
 	Failovers []Failover `json:"failovers,omitempty"`
 	// OverlapBound names the setting that bounds the overlap of a failover, for known systems. The checks
@@ -142,6 +144,8 @@ type Verdict struct {
 	ReadPaths []string `json:"read_paths,omitempty"`
 	// SilentPaths names the paths on which none of ten or more reads succeeded. They have no verdict.
 	SilentPaths []string `json:"silent_paths,omitempty"`
+	// HardlyTriedPaths is like SilentPaths for paths with fewer reads.
+	HardlyTriedPaths []string `json:"hardly_tried_paths,omitempty"`
 	// Within compares the paths of each node that answered over several.
 	Within []Within `json:"within,omitempty"`
 	// Holds is a copy of Kept.

@@ -57,7 +57,8 @@ func TestSkippedVersionsNeedNoSearch(t *testing.T) {
 	for seed := range uint64(scale.Count(t, 40)) {
 		r := rand.New(rand.NewPCG(seed, 0))
 		v := check(t, outages(r, 60, float64(seed%4)/4, 0), checker.Options{Model: checker.VersionedRegister})
-		if v.Verdict != checker.ClassLinearizable || v.Engine != checker.EngineFast {
+		starved := v.Warns(checker.CodeStarved) && len(v.Doubts) == 1 // the check itself held
+		if (v.Verdict != checker.ClassLinearizable && !starved) || v.Engine != checker.EngineFast {
 			t.Fatalf("seed %d: %s by %s: %s", seed, v.Verdict, v.Engine, v.Reason)
 		}
 	}

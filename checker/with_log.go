@@ -80,7 +80,7 @@ func CheckWithLog(ctx context.Context, h *histories.History, log *histories.Log,
 	}
 	v.WithLog.contradict(h, r)
 	v.concludeLog()
-	v.review(h, o)
+	v.review(h, log, o)
 	v.setHolds()
 	return v, nil
 }

@@ -29,11 +29,8 @@ func (j *judge) reasons(kinds []checker.Kind, names []string) string {
 	for _, kind := range kinds {
 		switch a := j.allowance(kind, names); {
 		case a == nil:
-		case a.Expired(j.now):
-			note := fmt.Sprintf("%s:%d: %s was allowed until %s (%s), and no longer is", j.policy.Name, a.Line, kind, a.Expires.Format(time.DateOnly), a.Reason)
-			if !slices.Contains(j.ruling.Notes, note) {
-				j.ruling.Notes = append(j.ruling.Notes, note)
-			}
+		case a.Expired(j.Now):
+			j.note(fmt.Sprintf("%s: %s was allowed until %s (%s), and no longer is", j.policy.place(a.Line), kind, a.Expires.Format(time.DateOnly), a.Reason))
 		default:
 			reasons = append(reasons, fmt.Sprintf("%s is allowed until %s: %s", kind, a.Expires.Format(time.DateOnly), a.Reason))
 		}
@@ -51,7 +48,7 @@ func (j *judge) allowance(kind checker.Kind, names []string) (last *Allowance) {
 	}
 	for i := range j.policy.Allow {
 		a := &j.policy.Allow[i]
-		covers := func(path string) bool { return a.covers(kind, j.system, path) }
+		covers := func(path string) bool { return a.covers(kind, j.System, path) }
 		if slices.ContainsFunc(names, covers) && (last == nil || a.Expires.After(last.Expires)) {
 			last = a
 		}
@@ -63,7 +60,7 @@ func (j *judge) allowance(kind checker.Kind, names []string) (last *Allowance) {
 func (j *judge) allowedKinds(names []string) []checker.Kind {
 	return slices.DeleteFunc(checker.Kinds(), func(k checker.Kind) bool {
 		a := j.allowance(k, names)
-		return a == nil || a.Expired(j.now)
+		return a == nil || a.Expired(j.Now)
 	})
 }
 
@@ -83,7 +80,7 @@ func (j *judge) excuseLevel(f *Finding, p *part) {
 	allows := func(k checker.Kind) bool { return slices.Contains(allowed, k) }
 	var kinds []checker.Kind
 	for _, k := range f.Kinds {
-		if n := slices.IndexFunc(specialCases[k], allows); n >= 0 && !allows(k) && v.MayHide && j.recheck != nil {
+		if n := slices.IndexFunc(specialCases[k], allows); n >= 0 && !allows(k) && v.MayHide && j.Recheck != nil {
 			k = specialCases[k][n]
 		}
 		if !slices.Contains(kinds, k) {

@@ -20,7 +20,7 @@ func (r *Ruling) Applied(v *checker.Verdict) *checker.Verdict {
 		return v
 	}
 	if limit := r.OutageLimit(); limit != nil { // an outage breaks no promise of a path
-		whole := r.WithoutOutages().Applied(v)
+		whole := r.WithoutAdded().Applied(v)
 		whole.OutageLimit = limit
 		return whole
 	}
@@ -67,7 +67,7 @@ func (r *Ruling) Applied(v *checker.Verdict) *checker.Verdict {
 	for _, p := range paths {
 		p.Holds = p.Kept
 	}
-	if f := r.Deciding(v); f != nil && f.About == AboutReads { // its path has no verdict to take the reason from
+	if f := r.Deciding(v); f != nil && f.About == checker.AboutReads { // its path has no verdict to take the reason from
 		whole.Reason = f.Why
 		whole.Doubts = []checker.Note{{Code: checker.CodePromiseUntested, Text: f.Why}}
 		if whole.Verdict != checker.ClassDivergent { // a divergence stays proven

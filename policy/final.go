@@ -11,7 +11,7 @@ import (
 // exit code follows from it.
 func (r *Ruling) Final(v *checker.Verdict) checker.Final {
 	basis := r.Basis(v)
-	final := checker.Final{Answer: r.Answer, ExitCode: r.Answer.ExitCode(), Class: basis.Verdict, Reason: basis.Reason, Policy: r.Policy}
+	final := checker.Final{Answer: r.Answer, ExitCode: r.Answer.ExitCode(), Class: basis.Verdict, Reason: basis.Reason, Policy: r.Policy, Requirements: r.Requirements()}
 	if basis != v {
 		final.Reason = byLogPrefix + basis.Reason
 	}
@@ -24,6 +24,20 @@ func (r *Ruling) Final(v *checker.Verdict) checker.Final {
 		final.Class = checker.ClassDivergent
 	}
 	return final
+}
+
+// Requirements lists the findings, and then what was not applied.
+func (r *Ruling) Requirements() []checker.Requirement {
+	all := make([]checker.Requirement, 0, len(r.Findings)+len(r.Unapplied))
+	statuses := map[checker.Answer]checker.Status{checker.Holds: checker.StatusMet, checker.Violated: checker.StatusBroken}
+	for i := range r.Findings {
+		f := &r.Findings[i]
+		all = append(all, checker.Requirement{
+			Path: f.Path, Asked: f.Asked, About: f.About, Limit: f.Limit, From: f.From,
+			Status: cmp.Or(statuses[f.Answer], checker.StatusNotChecked), Answer: f.Counts(), Why: cmp.Or(f.Excused, f.Why),
+		})
+	}
+	return append(all, r.Unapplied...)
 }
 
 // byLogPrefix begins a reason that holds only if the system's own log is trusted.
@@ -45,7 +59,7 @@ func (r *Ruling) Deciding(v *checker.Verdict) (deciding *Finding) {
 	if r.Answer == checker.Holds {
 		return nil
 	}
-	incident := v.IncidentBy(r.AnswerOn)
+	incident := v.IncidentBy(r.IncidentRank)
 	weight := func(f *Finding) (weight int) {
 		if f.Answer != checker.Violated || f.Level == "" {
 			return 0
@@ -69,9 +83,9 @@ func (r *Ruling) Deciding(v *checker.Verdict) (deciding *Finding) {
 // classOf returns the class of a history, given the finding that decides its answer.
 func (f *Finding) classOf(class checker.Class) checker.Class {
 	switch {
-	case f.About == AboutLog:
+	case f.About == checker.AboutLog:
 		return checker.ClassDivergent
-	case f.About == AboutRun || f.About == AboutReads:
+	case f.About == checker.AboutRun || f.About == checker.AboutReads:
 		return checker.ClassUndecided
 	case f.Level != "" && (class == checker.ClassLinearizable || f.Verdict.Verdict == checker.ClassDivergent):
 		return f.Verdict.Verdict // paths that were checked together may show more
@@ -83,13 +97,13 @@ func (f *Finding) classOf(class checker.Class) checker.Class {
 func (r *Ruling) reasonOf(f *Finding, v *checker.Verdict) string {
 	reason := f.Why
 	switch {
-	case f.About == AboutLog && v.Kept == checker.Violated && v.Verdict == checker.ClassDivergent:
+	case f.About == checker.AboutLog && v.Kept == checker.Violated && v.Verdict == checker.ClassDivergent:
 		return v.Reason
-	case f.About == AboutLog:
+	case f.About == checker.AboutLog:
 		return cmp.Or(v.LostText(), logContradicts)
-	case f.About == AboutStaleness && f.Answer == checker.Violated:
+	case f.About.IsStaleness() && f.Answer == checker.Violated:
 		reason = f.Verdict.Reason
-	case f.About != AboutStaleness && f.Level == "":
+	case !f.About.IsStaleness() && f.Level == "":
 		return reason
 	case f.Answer == checker.Undecided && r.Policy == "" && v.Kept == checker.Undecided, reason == v.Reason:
 		return v.Reason // it also says what the other paths proved
@@ -108,7 +122,7 @@ func (r *Ruling) AnswerOn(path string) checker.Answer {
 	answer := checker.Holds
 	for i := range r.Findings {
 		f := &r.Findings[i]
-		if f.Level == "" && f.About != AboutStaleness {
+		if f.Level == "" && !f.About.IsStaleness() {
 			continue
 		}
 		merges := f.Verdict != nil && path != checker.Together && f.Path != checker.Together && slices.Contains(f.Verdict.ReadPaths, path)
@@ -118,4 +132,27 @@ func (r *Ruling) AnswerOn(path string) checker.Answer {
 		}
 	}
 	return answer
+}
+
+// IncidentRank is like AnswerOn, for choosing the incident. A path also counts as violated if it breaks a
+// requirement that adds to the promises, unless some path breaks a promise.
+func (r *Ruling) IncidentRank(path string) checker.Answer {
+	blames := func(f Finding) bool { return f.Answer == checker.Violated && f.blames(path) }
+	if slices.ContainsFunc(r.Findings, blames) && r.WithoutAdded().Answer != checker.Violated {
+		return checker.Violated
+	}
+	return r.AnswerOn(path)
+}
+
+// blames reports whether the reads over a path show what a condition or a limit on overlaps is about.
+func (f *Finding) blames(path string) bool {
+	switch f.About {
+	case checker.AboutStaleLeader:
+		return slices.ContainsFunc(f.Verdict.Episodes, func(e checker.Episode) bool { return e.DeposedLeader && e.Path == path })
+	case checker.AboutOverlap:
+		return slices.ContainsFunc(f.Verdict.Failovers, func(c checker.Failover) bool {
+			return c.Path == path && c.OverlapMS != nil && *c.OverlapMS > float64(f.Limit)/1e6
+		})
+	}
+	return false
 }

@@ -2,7 +2,6 @@ package policy
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
@@ -29,16 +28,18 @@ func AskedOfLogs(k forensics.Kind) string {
 // may allow a kind of divergence. A check that had nothing to compare was not required,
 // and gives no finding.
 func (p *Policy) JudgeLogs(r *forensics.Report, now time.Time) *Ruling {
-	j := &judge{policy: p, system: Logs, now: now, ruling: &Ruling{Answer: checker.Holds, Findings: []Finding{}}}
-	if p != nil {
-		j.ruling.Policy = p.Name
-		for path, require := range p.Require[Logs] {
-			j.ruling.Notes = append(j.ruling.Notes, fmt.Sprintf("%s:%d: the requirement for %s was not checked, because logs contain no reads; only allow applies", p.Name, require.Line, path))
+	j := newJudge(p, Request{System: Logs, Now: now})
+	for _, a := range p.asks() {
+		switch {
+		case a.system != Logs && a.system != Every:
+			j.skip(a, checker.StatusOtherSystem, "these are logs of Kafka")
+		case a.about == checker.AboutDivergence:
+			j.add(onDivergence(a, r))
+		case a.path != "":
+			j.skipForLogs(a, "the requirement for "+a.path+" was not checked, because logs contain no reads; only allow applies")
+		default:
+			j.skipForLogs(a, string(a.about)+" was not checked, because logs contain no operations of clients")
 		}
-		if l, ok := p.MaxOutage[Logs]; ok {
-			j.ruling.Notes = append(j.ruling.Notes, fmt.Sprintf("%s:%d: max-outage was not checked, because logs contain no operations of clients", p.Name, l.Line))
-		}
-		slices.Sort(j.ruling.Notes)
 	}
 	for _, k := range forensics.Kinds() {
 		if r.Compared[k] == 0 && r.Counts[k] == 0 || !k.Divergence() && k != forensics.Differ {
@@ -47,17 +48,37 @@ func (p *Policy) JudgeLogs(r *forensics.Report, now time.Time) *Ruling {
 		j.ruling.Findings = append(j.ruling.Findings, j.onKind(r, k))
 	}
 	if r.Verdict == forensics.Undecided && r.Counts[forensics.Differ] == 0 {
-		j.ruling.Findings = append(j.ruling.Findings, Finding{Asked: OneOrder, From: "promise", Answer: checker.Undecided, Why: r.Because})
+		j.ruling.Findings = append(j.ruling.Findings, Finding{Asked: OneOrder, From: Promise, Answer: checker.Undecided, Why: r.Because})
 	}
 	j.ruling.settle()
 	return j.ruling
+}
+
+// skipForLogs lists a requirement that logs cannot meet. It is worth a note if it was written for them.
+func (j *judge) skipForLogs(a ask, why string) {
+	j.skip(a, checker.StatusNotChecked, why)
+	if a.system == Logs {
+		j.note(a.from + ": " + why)
+	}
+}
+
+// onDivergence checks the condition divergence, which no allowance excuses.
+func onDivergence(a ask, r *forensics.Report) Finding {
+	f := Finding{Asked: a.text(), About: a.about, From: a.from, Answer: checker.Holds, Why: r.Because}
+	switch r.Verdict {
+	case forensics.Divergent:
+		f.Answer = checker.Violated
+	case forensics.Undecided:
+		f.Answer = checker.Undecided
+	}
+	return f
 }
 
 // onKind checks that there is no finding of a kind. Answers that differ but have no
 // epochs decide nothing; any other finding is a violation.
 func (j *judge) onKind(r *forensics.Report, k forensics.Kind) Finding {
 	f := Finding{
-		Asked: AskedOfLogs(k), From: "promise", Answer: checker.Holds,
+		Asked: AskedOfLogs(k), From: Promise, Answer: checker.Holds,
 		Why: fmt.Sprintf("%d found, comparisons: %d", r.Counts[k], r.Compared[k]),
 	}
 	switch {

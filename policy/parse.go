@@ -77,9 +77,11 @@ func (p *parser) policy(text []byte) (*Policy, error) {
 			}
 			return nil
 		},
-		"require":    func(n *yaml.Node) error { return p.require(n, out) },
-		"allow":      func(n *yaml.Node) error { return p.allow(n, out) },
-		"max-outage": func(n *yaml.Node) error { return p.maxOutage(n, out) },
+		"require":     func(n *yaml.Node) error { return p.require(n, out) },
+		"allow":       func(n *yaml.Node) error { return p.allow(n, out) },
+		"max-outage":  func(n *yaml.Node) error { return p.limits(n, &out.MaxOutage) },
+		"max-overlap": func(n *yaml.Node) error { return p.limits(n, &out.MaxOverlap) },
+		"fail-on":     func(n *yaml.Node) error { return p.failOn(n, out) },
 		"retries": func(n *yaml.Node) (err error) {
 			if out.Retries, err = strconv.Atoi(n.Value); err != nil || out.Retries < 0 || out.Retries > MaxRetries {
 				return p.fail(n, "expected a number of retries from 0 to %d, found %q", MaxRetries, n.Value)
@@ -243,6 +245,51 @@ func (p *parser) duration(n *yaml.Node, into *time.Duration) error {
 	}
 	*into = d
 	return nil
+}
+
+// bySystem reads either one value for every system, or a mapping with one for each.
+func (p *parser) bySystem(n *yaml.Node, read func(system string, value *yaml.Node) error) error {
+	if n.Kind != yaml.MappingNode || len(n.Content) == 0 {
+		return read(Every, n)
+	}
+	return p.entries(n, func(system, value *yaml.Node) error {
+		if system.Value == string(checker.Writes) || system.Value == string(checker.Reads) {
+			return p.fail(system, "expected the name of a system, found %q; one limit applies to both writes and reads", system.Value)
+		}
+		return read(system.Value, value)
+	})
+}
+
+func (p *parser) limits(n *yaml.Node, into *map[string]Limit) error {
+	*into = map[string]Limit{}
+	return p.bySystem(n, func(system string, value *yaml.Node) error {
+		l := Limit{Line: value.Line}
+		err := p.duration(value, &l.Limit)
+		(*into)[system] = l
+		return err
+	})
+}
+
+// failOn reads lists of conditions. A single one needs no brackets.
+func (p *parser) failOn(n *yaml.Node, out *Policy) error {
+	return p.bySystem(n, func(system string, list *yaml.Node) error {
+		items := list.Content
+		if list.Kind != yaml.SequenceNode {
+			items = []*yaml.Node{list}
+		}
+		for _, item := range items {
+			var name string
+			if err := p.scalar(item, "a list such as [stale-leader, untested]", &name); err != nil {
+				return err
+			}
+			about, err := ParseCondition(name)
+			if err != nil {
+				return p.fail(item, "%v", err)
+			}
+			out.FailOn = append(out.FailOn, Condition{About: about, System: system, Line: item.Line})
+		}
+		return nil
+	})
 }
 
 func (p *parser) allow(n *yaml.Node, out *Policy) error {

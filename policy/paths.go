@@ -21,7 +21,7 @@ type part struct {
 	// seen is the verdict on what the clients saw, logged the one with the system's own log,
 	// or nil.
 	seen, logged *checker.Verdict
-	required     Requirement
+	required     demand
 	// allowedAs lists the path names whose allowances apply.
 	allowedAs []string
 	// answer is the answer for the level, and excused whether it took an allowance.
@@ -30,7 +30,7 @@ type part struct {
 }
 
 // level returns the level that the part must keep.
-func (p *part) level() checker.Level { return cmp.Or(p.required.Level, p.seen.Promise) }
+func (p *part) level() checker.Level { return cmp.Or(p.required.level, p.seen.Promise) }
 
 // partsOf returns the parts of a verdict: each path alone, and several together or nil.
 func partsOf(v *checker.Verdict) (alone []*part, together *part) {
@@ -93,34 +93,89 @@ func (j *judge) parts(v *checker.Verdict) {
 		if len(p.paths) > 0 {
 			name = p.paths[0]
 		}
-		p.required, p.allowedAs = j.policy.requirement(j.system, name, Every), []string{name}
+		p.required = j.demandOf(p.seen.Promise, name, Every)
+		p.allowedAs = []string{name}
 		j.part(p)
 	}
-	named := j.policy.requirement(j.system, checker.Together)
+	named := j.demandOf("", checker.Together)
 	if together != nil {
 		members := slices.DeleteFunc(slices.Clone(alone), func(p *part) bool { return !includes(together.paths, p.paths) })
-		together.required = named
-		if named.Level == "" {
-			shared := common(members)
-			together.required.Level, together.required.Line = shared.Level, cmp.Or(named.Line, shared.Line)
+		together.required = demand{level: named.level, from: named.from}
+		if named.level == "" {
+			together.required = common(members)
 		}
 		together.allowedAs = lenders(members)
 		j.part(together)
 	}
-	if named.Level != "" {
-		j.group(v, alone, named)
+	if named.level != "" {
+		j.levelOfAll(v, alone, together, named)
+	} else {
+		j.groups(v, alone, together)
+	}
+	if len(named.limits) > 0 {
+		j.limitsOfAll(v, alone, named.limits)
+	}
+}
+
+// groups judges the paths that keep a level as one history. together may be nil.
+func (j *judge) groups(v *checker.Verdict, alone []*part, together *part) {
+	changed := slices.ContainsFunc(alone, func(q *part) bool { return q.excused || q.required.level != "" })
+	if !changed && (together == nil || !together.excused) {
 		return
 	}
 	for _, p := range alone {
 		kept := slices.DeleteFunc(slices.Clone(alone), func(q *part) bool { return q.answer != checker.Holds || !q.level().Implies(p.level()) })
-		changed := slices.ContainsFunc(alone, func(q *part) bool { return q.excused || q.required.Level != "" })
-		if changed || (together != nil && together.excused) {
-			required := Requirement{Level: p.level(), Line: p.required.Line}
-			j.group(v, kept, required)
-			j.group(v, slices.DeleteFunc(kept, func(q *part) bool { return q.excused }), required)
-		}
+		required := demand{level: p.level(), from: p.required.from}
+		j.group(v, kept, required)
+		j.group(v, slices.DeleteFunc(kept, func(q *part) bool { return q.excused }), required)
 	}
 }
+
+// levelOfAll judges the level of the entry together on the reads of all paths, even if there is only one.
+func (j *judge) levelOfAll(v *checker.Verdict, alone []*part, together *part, named demand) {
+	required := demand{level: named.level, from: named.from}
+	before := len(j.ruling.Findings)
+	if len(alone) > 1 {
+		j.group(v, alone, required)
+	} else if p := alone[0]; p.seen.Levels[named.level] != checker.Holds || (p.logged != nil && p.logged.Levels[named.level] != checker.Holds) {
+		j.part(&part{name: checker.Together, paths: p.paths, seen: p.seen, logged: p.logged, required: required, allowedAs: lenders(alone)})
+	}
+	if together == nil && len(j.ruling.Findings) == before {
+		j.add(Finding{
+			Path: checker.Together, Asked: string(named.level), About: checker.AboutLevel, From: named.from, Answer: checker.Holds,
+			Why: "all reads keep it", Verdict: v,
+		})
+	}
+}
+
+// limitsOfAll judges the limits of the entry together. A read can be staler among all reads than on its own
+// path, since one on another path may have shown the newer value earlier.
+func (j *judge) limitsOfAll(v *checker.Verdict, alone []*part, limits []ask) {
+	var all part
+	var err error
+	paths := pathsIn(alone)
+	if i := slices.IndexFunc(j.judged, func(p *part) bool { return slices.Equal(p.paths, paths) }); i >= 0 {
+		all = *j.judged[i]
+	} else if found, failed := j.again(paths, checker.None, nil); failed == nil {
+		all = *found
+	} else {
+		all.seen = v
+		err = failed
+	}
+	all.name = checker.Together
+	all.required = demand{limits: limits}
+	all.allowedAs = lenders(alone)
+	for _, f := range j.findingsOn(&all, j.limits) {
+		if err != nil {
+			f.Kinds = nil
+			f.Excused = ""
+			f.conclude(checker.Undecided, notTogether+err.Error())
+		}
+		j.add(f)
+	}
+}
+
+const notTogether = "these paths were not checked together: "
 
 // split divides paths that were checked as one history into those that the policy treats
 // alike. If they cannot be checked again, each class is judged by the whole history.
@@ -130,8 +185,11 @@ func (j *judge) split(whole *part) (classes []*part) {
 	}
 	byTerms := map[string]*part{}
 	for _, path := range whole.paths {
-		r := j.policy.requirement(j.system, path, Every)
-		terms := fmt.Sprint(cmp.Or(r.Level, whole.seen.Promise), r.MaxStaleness, r.P99Staleness, j.allowedKinds([]string{path}))
+		d := j.demandOf(whole.seen.Promise, path, Every)
+		terms := fmt.Sprint(cmp.Or(d.level, whole.seen.Promise), d.besides.level, j.allowedKinds([]string{path}))
+		for _, a := range d.limits {
+			terms += " " + a.text()
+		}
 		if byTerms[terms] == nil {
 			byTerms[terms] = &part{seen: whole.seen, logged: whole.logged}
 			classes = append(classes, byTerms[terms])
@@ -152,15 +210,15 @@ func (j *judge) split(whole *part) (classes []*part) {
 
 // common returns the strongest level that is required of each of some parts; nothing if
 // the policy sets none of their levels.
-func common(members []*part) Requirement {
-	n := slices.IndexFunc(members, func(p *part) bool { return p.required.Level != "" })
+func common(members []*part) demand {
+	n := slices.IndexFunc(members, func(p *part) bool { return p.required.level != "" })
 	if n < 0 {
-		return Requirement{}
+		return demand{}
 	}
-	r := Requirement{Level: checker.None, Line: members[n].required.Line}
+	r := demand{level: checker.None, from: members[n].required.from}
 	for _, l := range checker.Levels() {
-		if (members[n].seen.Levels[l] != "" || l == checker.Eventual) && l.Implies(r.Level) && !slices.ContainsFunc(members, func(p *part) bool { return !p.level().Implies(l) }) {
-			r.Level = l
+		if (members[n].seen.Levels[l] != "" || l == checker.Eventual) && l.Implies(r.level) && !slices.ContainsFunc(members, func(p *part) bool { return !p.level().Implies(l) }) {
+			r.level = l
 		}
 	}
 	return r
@@ -179,8 +237,8 @@ func lenders(members []*part) []string {
 }
 
 // group judges some parts as one history, unless the answer is known.
-func (j *judge) group(v *checker.Verdict, members []*part, required Requirement) {
-	paths, level := pathsIn(members), required.Level
+func (j *judge) group(v *checker.Verdict, members []*part, required demand) {
+	paths, level := pathsIn(members), required.level
 	judged := func(p *part) bool { return slices.Equal(p.paths, paths) && p.level().Implies(level) }
 	if len(paths) < 2 || level == checker.None || slices.ContainsFunc(j.judged, judged) {
 		return
@@ -190,7 +248,7 @@ func (j *judge) group(v *checker.Verdict, members []*part, required Requirement)
 	}
 	p, err := j.again(paths, level, nil)
 	if err != nil {
-		p = &part{seen: &checker.Verdict{Verdict: checker.ClassUndecided, Promise: level, Reason: "these paths were not checked together: " + err.Error()}}
+		p = &part{seen: &checker.Verdict{Verdict: checker.ClassUndecided, Promise: level, Reason: notTogether + err.Error()}}
 	}
 	p.name, p.paths, p.required, p.allowedAs = strings.Join(paths, "+"), paths, required, lenders(members)
 	j.part(p)
@@ -223,10 +281,10 @@ func shown(v *checker.Verdict, paths []string, level checker.Level) bool {
 
 // again checks the reads of some paths as one history.
 func (j *judge) again(paths []string, level checker.Level, allowed []checker.Kind) (*part, error) {
-	if j.recheck == nil {
+	if j.Recheck == nil {
 		return nil, errNoHistory
 	}
-	v, err := j.recheck(paths, level, allowed)
+	v, err := j.Recheck(paths, level, allowed)
 	if err != nil {
 		return nil, err
 	}

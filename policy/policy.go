@@ -26,6 +26,10 @@ type Policy struct {
 	Require map[string]map[string]Requirement
 	// MaxOutage limits the length of every outage, by system.
 	MaxOutage map[string]OutageLimit
+	// MaxOverlap limits the overlap of every failover, by system.
+	MaxOverlap map[string]Limit
+	// FailOn lists what fails a history besides the requirements.
+	FailOn []Condition
 	// Allow lists the known anomalies.
 	Allow []Allowance
 	// Retries is how often a run is retried if its system failed: did not start, never
@@ -79,22 +83,6 @@ func (a *Allowance) Expired(now time.Time) bool { return !now.UTC().Before(a.Exp
 // covers reports whether the allowance applies to a kind of anomaly in a system and path.
 func (a *Allowance) covers(kind checker.Kind, system, path string) bool {
 	return a.Kind == kind && (a.System == Every || a.System == system) && (a.Path == Every || a.Path == path)
-}
-
-// requirement returns the entry of this system for the first of some paths that has one,
-// else that of every system, else the zero Requirement.
-func (p *Policy) requirement(system string, paths ...string) Requirement {
-	if p == nil {
-		return Requirement{}
-	}
-	for _, s := range []string{system, Every} {
-		for _, q := range paths {
-			if r, ok := p.Require[s][q]; ok {
-				return r
-			}
-		}
-	}
-	return Requirement{}
 }
 
 // allowable lists every kind that can be allowed: those of histories and those of

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/internal/suggest"
 )
 
 // Ruling is the result of checking a verdict against a policy, or against its own
@@ -21,9 +20,14 @@ type Ruling struct {
 	// every one holds or is excused.
 	Answer   checker.Answer `json:"answer"`
 	Findings []Finding      `json:"findings"`
+	// Unapplied are the requirements that do not count for this history, such as those of other systems.
+	Unapplied []checker.Requirement `json:"unapplied,omitempty"`
 	// Notes report expired allowances and requirements for paths that the history does
 	// not have.
 	Notes []string `json:"notes,omitempty"`
+
+	hasPolicy bool
+	promised  checker.Answer // the verdict's answer to its own promises
 }
 
 // Finding is one requirement and the answer to it.
@@ -33,10 +37,12 @@ type Finding struct {
 	// Asked is the requirement: a level, or a limit such as "staleness at most 500ms".
 	Asked string `json:"asked"`
 	// About says what kind of requirement it is.
-	About About `json:"about,omitempty"`
+	About checker.About `json:"about,omitempty"`
+	// Limit is set if it limits a time.
+	Limit time.Duration `json:"limit_ns,omitempty"`
 	// Level is set if the requirement is a level.
 	Level checker.Level `json:"level,omitempty"`
-	// From is the source of the requirement: the file and line, or "promise".
+	// From is the source of the requirement: the file and line, a flag, or Promise.
 	From   string         `json:"from"`
 	Answer checker.Answer `json:"answer"`
 	// Why explains the answer in one sentence.
@@ -54,21 +60,8 @@ type Finding struct {
 	byLog bool // the answer is that of the history as completed by the log
 }
 
-// About is what a requirement is about.
-type About string
-
-// The kinds of requirements.
-const (
-	AboutLevel     About = "level"
-	AboutStaleness About = "staleness"
-	AboutOutages   About = "outages"
-	// AboutLog requires that the system's own log agrees with the clients.
-	AboutLog About = "log"
-	// AboutRun requires a complete run, and a history without doubts.
-	AboutRun About = "run"
-	// AboutReads requires that reads succeeded on a path.
-	AboutReads About = "reads"
-)
+// Promise is the source of a requirement that is neither in the policy nor from a flag.
+const Promise = "promise"
 
 // Name returns the requirement with its path: "sync: linearizable".
 func (f *Finding) Name() string {
@@ -76,6 +69,11 @@ func (f *Finding) Name() string {
 		return f.Asked
 	}
 	return f.Path + ": " + f.Asked
+}
+
+// Added reports whether the requirement adds to the promises. One that is not met breaks none of them.
+func (f *Finding) Added() bool {
+	return f.Outage != nil || f.About == checker.AboutOverlap || f.About == checker.AboutEntry || conditions[f.About] != nil
 }
 
 // Counts is the answer with excuses taken into account.
@@ -116,65 +114,109 @@ func (p *Policy) Judge(v *checker.Verdict, system string, now time.Time) *Ruling
 // JudgeWith is like Judge, but has the history checked again where the verdict does not
 // answer what the policy asks.
 func (p *Policy) JudgeWith(v *checker.Verdict, system string, now time.Time, recheck Recheck) *Ruling {
-	j := &judge{policy: p, recheck: recheck, system: system, now: now, ruling: &Ruling{Answer: checker.Holds, Findings: []Finding{}}}
-	if p != nil {
-		j.ruling.Policy = p.Name
-	}
+	return p.Rule(v, Request{System: system, Now: now, Recheck: recheck})
+}
+
+// Request is what a ruling needs besides the policy and the verdict. Every field may be empty.
+type Request struct {
+	// System, Now and Recheck are as in JudgeWith.
+	System  string
+	Now     time.Time
+	Recheck Recheck
+	Flags   Flags
+	// KnownPaths has the read paths of well-known systems. It tells a misspelt name from one that this
+	// history just does not have.
+	KnownPaths map[string][]string
+	// OneOfMany is set if it is enough that any of several histories tests stale-leader reads, and the caller
+	// sees to that.
+	OneOfMany bool
+}
+
+// Rule is like JudgeWith, for all that can be required. Each requirement of the flags, the policy and the
+// promises is in the ruling.
+func (p *Policy) Rule(v *checker.Verdict, r Request) *Ruling {
+	j := newJudge(p, r)
 	j.parts(v)
 	if v.WithLog != nil {
 		j.log(v)
 	}
 	if v.Unfinished != nil {
-		j.ruling.Findings = append(j.ruling.Findings, Finding{Asked: "a complete run", About: AboutRun, From: "promise", Answer: checker.Undecided, Why: v.Unfinished.String(), Verdict: v})
+		j.add(Finding{Asked: "a complete run", About: checker.AboutRun, From: Promise, Answer: checker.Undecided, Why: v.Unfinished.String(), Verdict: v})
 	}
-	j.silentPaths(v)
-	j.outages(v)
-	if p == nil {
-		j.ruling.Answer = v.Answer()
-		return j.ruling
+	for _, a := range slices.Concat(r.Flags.asks(v), p.asksOfWhole(r.System)) {
+		if a.about == checker.AboutUntested && r.OneOfMany {
+			j.skip(a, checker.StatusNotChecked, "it applies to all runs together")
+		} else {
+			j.add(a.measure("", v))
+		}
 	}
+	j.account(v)
+	j.ruling.promised = v.PromiseAnswer()
 	j.ruling.settle()
-	j.missing(v)
 	return j.ruling
 }
 
-// settle derives the answer from the findings: the worst that counts.
+func newJudge(p *Policy, r Request) *judge {
+	j := &judge{Request: r, policy: p, ruling: &Ruling{Findings: []Finding{}}}
+	if p != nil {
+		j.ruling.Policy = p.Name
+		j.ruling.hasPolicy = true
+	}
+	return j
+}
+
+func (j *judge) add(findings ...Finding) { j.ruling.Findings = append(j.ruling.Findings, findings...) }
+
+// note adds a note, unless the ruling has it.
+func (j *judge) note(text string) {
+	if !slices.Contains(j.ruling.Notes, text) {
+		j.ruling.Notes = append(j.ruling.Notes, text)
+	}
+}
+
+// promiseSource returns where the levels come from with which the history was checked.
+func (j *judge) promiseSource() string {
+	if j.Flags.Level != "" {
+		return "--require"
+	}
+	return Promise
+}
+
+// settle derives the answer from the findings: the worst that counts. Without a policy, the verdict itself
+// answers for its promises, since the check may have been told to allow some anomalies.
 func (r *Ruling) settle() {
+	byVerdict := !r.hasPolicy && r.promised != ""
+	r.Answer = checker.Holds
+	if byVerdict {
+		r.Answer = r.promised
+	}
 	for i := range r.Findings {
-		if f := r.Findings[i].Counts(); Worse(f, r.Answer) {
-			r.Answer = f
+		if f := &r.Findings[i]; Worse(f.Counts(), r.Answer) && (!byVerdict || f.Added() || f.About == checker.AboutRun) {
+			r.Answer = f.Counts()
 		}
 	}
 }
 
-// missing reports requirements for read paths that the history does not have, and for a system
-// whose name is nearly that of the history's.
-func (j *judge) missing(v *checker.Verdict) {
-	have := slices.Concat(paths(v), pathsIn(j.judged), v.SilentPaths, []string{Every, checker.Together})
-	for _, system := range slices.Compact([]string{j.system, Every}) {
-		for _, path := range slices.Sorted(maps.Keys(j.policy.Require[system])) {
-			if !slices.Contains(have, path) {
-				j.ruling.Notes = append(j.ruling.Notes, fmt.Sprintf("%s:%d: there were no reads on the path %s, so its requirement was not checked%s",
-					j.policy.Name, j.policy.Require[system][path].Line, path, perhaps(path, have)))
-			}
+// OutageLimit returns the limit on outages with the worst answer, or nil.
+func (r *Ruling) OutageLimit() (worst *checker.OutageLimit) {
+	for _, f := range r.Findings {
+		if f.Outage != nil && (worst == nil || Worse(f.Answer, worst.Kept)) {
+			worst = f.Outage
 		}
 	}
-	if j.policy.Require[j.system] != nil {
-		return
-	}
-	for _, system := range slices.Sorted(maps.Keys(j.policy.Require)) {
-		if question := perhaps(system, []string{j.system}); question != "" {
-			j.ruling.Notes = append(j.ruling.Notes, fmt.Sprintf("%s: the requirements of the system %s were not checked%s", j.policy.Name, system, question))
-		}
-	}
+	return worst
 }
 
-// perhaps returns the end of a note about a name that may be a slip, or "".
-func perhaps(name string, known []string) string {
-	if meant := suggest.Closest(name, known); meant != "" {
-		return "; " + suggest.Question(meant)
+// WithoutAdded returns the ruling without the findings that add to the promises.
+func (r *Ruling) WithoutAdded() *Ruling {
+	isAdded := func(f Finding) bool { return f.Added() }
+	if !slices.ContainsFunc(r.Findings, isAdded) {
+		return r
 	}
-	return ""
+	rest := *r
+	rest.Findings = slices.DeleteFunc(slices.Clone(r.Findings), isAdded)
+	rest.settle()
+	return &rest
 }
 
 // rank orders answers from best to worst.
@@ -201,31 +243,36 @@ func of(v *checker.Verdict, path string) *checker.Verdict {
 }
 
 type judge struct {
-	policy  *Policy
-	system  string
-	now     time.Time
-	ruling  *Ruling
-	recheck Recheck
-	judged  []*part
+	Request
+	policy *Policy
+	ruling *Ruling
+	judged []*part
 }
 
 // part judges the reads of a part: as the clients saw them and, if the system's own log has
 // more information, as completed by the log. Neither may hide what the other shows; what is
 // undecided without the log may be decided with it.
 func (j *judge) part(p *part) {
-	findings := j.asked(p, p.seen)
-	if p.logged != nil {
-		findings = completed(findings, j.asked(p, p.logged))
-	}
-	p.answer, p.excused = findings[0].Counts(), findings[0].Excused != ""
+	findings := j.findingsOn(p, j.asked)
+	p.answer = findings[0].Counts()
+	p.excused = findings[0].Excused != ""
 	j.judged = append(j.judged, p)
-	j.ruling.Findings = append(j.ruling.Findings, findings...)
+	j.add(findings...)
+}
+
+// findingsOn returns the findings of a part, with what the log decides.
+func (j *judge) findingsOn(p *part, check func(*part, *checker.Verdict) []Finding) []Finding {
+	findings := check(p, p.seen)
+	if p.logged != nil {
+		findings = completed(findings, check(p, p.logged))
+	}
+	return findings
 }
 
 // completed returns the findings with what the log decides.
 func completed(seen, logged []Finding) []Finding {
 	same := func(all []Finding, f Finding) int {
-		return slices.IndexFunc(all, func(g Finding) bool { return g.Asked == f.Asked })
+		return slices.IndexFunc(all, func(g Finding) bool { return g.Asked == f.Asked && g.From == f.From })
 	}
 	// A limit without a finding was kept.
 	seen = slices.DeleteFunc(seen, func(f Finding) bool { return f.Level == "" && f.Answer == checker.Undecided && same(logged, f) < 0 })
@@ -244,48 +291,66 @@ func completed(seen, logged []Finding) []Finding {
 	return seen
 }
 
-// asked returns the findings on one path's verdict. A limit that is not in the policy has
-// one only if it was not kept.
+// asked returns the findings on one path's verdict, that of its level first.
 func (j *judge) asked(p *part, v *checker.Verdict) []Finding {
-	path, from := p.name, "promise"
-	if j.policy != nil {
-		from = fmt.Sprintf("%s:%d", j.policy.Name, p.required.Line)
+	out := []Finding{j.onLevelOf(p, v, p.required.level, cmp.Or(p.required.from, j.promiseSource()))}
+	if a := p.required.besides; a.level != "" {
+		out = append(out, j.onLevelOf(p, v, a.level, a.from))
 	}
-	out := []Finding{onLevel(path, cmp.Or(p.required.Level, v.Promise), from, v)}
-	if p.required.Level == checker.Eventual && v.Levels[checker.Eventual] == "" { // it is checked only on request
+	return slices.Concat(out, j.limits(p, v), j.checkedBound(p, v))
+}
+
+// onLevelOf checks a level on one path's verdict, or its promise if the level is empty.
+func (j *judge) onLevelOf(p *part, v *checker.Verdict, level checker.Level, from string) Finding {
+	f := onLevel(p.name, cmp.Or(level, v.Promise), from, v)
+	if level == checker.Eventual && v.Levels[checker.Eventual] == "" { // it is checked only on request
 		if found, err := j.again(p.paths, checker.Eventual, nil); err != nil {
-			out[0].Why = err.Error()
+			f.Why = err.Error()
 		} else {
-			out[0] = onLevel(path, checker.Eventual, from, found.seen)
+			f = onLevel(p.name, checker.Eventual, from, found.seen)
 		}
 	}
-	if p.required.Level == "" || p.required.Line == 0 {
-		out[0].From = "promise"
-	}
-	out = append(out, bounds(path, from, p.required, v)...)
-	// A limit from the command line or the run is not in the verdict, only the fact that
-	// it was broken.
-	if n := v.AnomalyCounts[checker.KindTooStale]; n > 0 {
-		out = append(out, Finding{
-			Path: path, Asked: "the bound on staleness", About: AboutStaleness, From: "promise", Answer: checker.Violated, Verdict: v,
-			Why: fmt.Sprintf("%s staler than allowed, by as much as %s", reads(n), ms(v.StalenessMS.Max)), Kinds: []checker.Kind{checker.KindTooStale},
-		})
-	} else if v.BoundUndecided || v.Kept == checker.Undecided && v.Levels[v.Promise] == checker.Holds {
-		out = append(out, Finding{
-			Path: path, Asked: "the bound on staleness", About: AboutStaleness, From: "promise", Answer: checker.Undecided, Verdict: v,
-			Why: "staleness could not be measured of every read",
-		})
-	}
-	j.excuseLevel(&out[0], p)
-	for i := range out[1:] {
-		j.excuse(&out[1+i], p.allowedAs...)
+	j.excuseLevel(&f, p)
+	return f
+}
+
+// limits returns the findings on the policy's limits for one path's verdict.
+func (j *judge) limits(p *part, v *checker.Verdict) (out []Finding) {
+	for _, a := range p.required.limits {
+		f := a.measure(p.name, v)
+		j.excuse(&f, p.allowedAs...)
+		out = append(out, f)
 	}
 	return out
 }
 
+// checkedBound returns the finding on the limit with which one path was checked. The verdict does not have that
+// limit, only what became of it. So a limit that was kept has a finding only if the flags name it.
+func (j *judge) checkedBound(p *part, v *checker.Verdict) []Finding {
+	f := Finding{Path: p.name, Asked: "the bound on staleness", About: checker.AboutStaleness, From: Promise, Verdict: v}
+	if a := (ask{about: checker.AboutStaleness, limit: j.Flags.MaxStaleness}); a.limit > 0 {
+		f.Asked = a.text()
+		f.Limit = a.limit
+		f.From = "--max-staleness"
+	}
+	switch n := v.AnomalyCounts[checker.KindTooStale]; {
+	case n > 0:
+		f.conclude(checker.Violated, fmt.Sprintf("%s staler than allowed, by as much as %s", reads(n), ms(v.StalenessMS.Max)))
+		f.Kinds = []checker.Kind{checker.KindTooStale}
+	case v.BoundUndecided || v.Kept == checker.Undecided && v.Levels[v.Promise] == checker.Holds:
+		f.conclude(checker.Undecided, "staleness could not be measured of every read")
+	case f.Limit > 0 && len(p.paths) < 2:
+		f.conclude(checker.Holds, "it was "+ms(v.StalenessMS.Max))
+	default:
+		return nil
+	}
+	j.excuse(&f, p.allowedAs...)
+	return []Finding{f}
+}
+
 // onLevel checks whether a level held.
 func onLevel(path string, level checker.Level, from string, v *checker.Verdict) Finding {
-	f := Finding{Path: path, Asked: string(level), About: AboutLevel, Level: level, From: from, Answer: v.Levels[level], Verdict: v, Why: strings.TrimSuffix(v.Reason, ".")}
+	f := Finding{Path: path, Asked: string(level), About: checker.AboutLevel, Level: level, From: from, Answer: v.Levels[level], Verdict: v, Why: strings.TrimSuffix(v.Reason, ".")}
 	switch f.Answer {
 	case checker.Violated:
 		f.Kinds = Breaking(level, v)
@@ -296,56 +361,17 @@ func onLevel(path string, level checker.Level, from string, v *checker.Verdict) 
 	return f
 }
 
-// bounds checks whether staleness stayed within its limits. If some of it is unknown, a
-// limit that the rest keeps is undecided, and so is one that is kept only in some orders
-// of the writes.
-func bounds(path, from string, r Requirement, v *checker.Verdict) []Finding {
-	var out []Finding
-	for _, b := range []struct {
-		what  string
-		limit time.Duration
-		found func(checker.Spread) float64
-	}{
-		{"staleness at most ", r.MaxStaleness, func(s checker.Spread) float64 { return s.Max }},
-		{"p99 staleness at most ", r.P99Staleness, func(s checker.Spread) float64 { return s.P99 }},
-	} {
-		if b.limit == 0 {
-			continue
-		}
-		least, limit := b.found(v.StalenessMS), float64(b.limit)/1e6
-		most := least
-		if v.StalenessMostMS != nil {
-			most = b.found(*v.StalenessMostMS)
-		}
-		f := Finding{Path: path, Asked: b.what + b.limit.String(), About: AboutStaleness, From: from, Answer: checker.Holds, Verdict: v, Why: "it was " + ms(least)}
-		switch {
-		case (least > limit) != (most > limit):
-			f.Answer, f.Why = checker.Undecided, fmt.Sprintf("it was %s or %s, depending on the order of writes, which is open", ms(least), ms(most))
-		case least > limit:
-			f.Answer, f.Kinds = checker.Violated, []checker.Kind{checker.KindTooStale}
-		case !v.Measured:
-			f.Answer, f.Why = checker.Undecided, "staleness could not be measured on every key"
-		case v.Untimed > 0:
-			f.Answer, f.Why = checker.Undecided, "the history has no times, so nothing shows how stale its reads were"
-		case v.StaleReads == 0:
-			f.Why = "no read was stale"
-		}
-		out = append(out, f)
-	}
-	return out
-}
-
 const logContradicts = "the system's own log contradicts what clients were told"
 
 // log judges whether the system's own log contradicts what clients were told.
 func (j *judge) log(v *checker.Verdict) {
-	f := Finding{Asked: "a log that agrees with the clients", About: AboutLog, From: "promise", Answer: checker.Holds, Verdict: v, Why: "log and clients agree"}
+	f := Finding{Asked: "a log that agrees with the clients", About: checker.AboutLog, From: Promise, Answer: checker.Holds, Verdict: v, Why: "log and clients agree"}
 	if kinds := found(v.WithLog.AnomalyCounts, checker.Kind.OfLog); len(kinds) > 0 || len(v.WithLog.Anomalies) > 0 {
 		f.Answer, f.Kinds = checker.Violated, kinds
 		f.Why = logContradicts + ": " + Names(kinds, ", ")
 	}
 	j.excuse(&f)
-	j.ruling.Findings = append(j.ruling.Findings, f)
+	j.add(f)
 }
 
 // Names joins the names of some kinds.

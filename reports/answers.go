@@ -22,10 +22,10 @@ func ByPromises(name string, v *checker.Verdict) *Judged {
 func (j *Judged) Final() checker.Final { return j.Ruling.Final(j.Verdict) }
 
 // Incident returns the incident that the reports begin with, or nil.
-func (j *Judged) Incident() *checker.Incident { return j.Verdict.IncidentBy(j.Ruling.AnswerOn) }
+func (j *Judged) Incident() *checker.Incident { return j.Verdict.IncidentBy(j.Ruling.IncidentRank) }
 
 // Episodes returns the episodes in the order in which reports show them. The first is the incident's.
-func (j *Judged) Episodes() []checker.Episode { return j.Verdict.RankedEpisodes(j.Ruling.AnswerOn) }
+func (j *Judged) Episodes() []checker.Episode { return j.Verdict.RankedEpisodes(j.Ruling.IncidentRank) }
 
 // PathAnswer is what was required of the reads over a path, and the answer to that.
 type PathAnswer struct {
@@ -50,7 +50,7 @@ func (j *Judged) Paths() (all []PathAnswer) {
 		case n < 0 || !policy.Worse(answer, all[n].Answer):
 		case f.Level != "":
 			all[n] = PathAnswer{PathVerdict{f.Path, f.Verdict}, f.Level, answer}
-		case f.About == policy.AboutStaleness:
+		case f.About.IsStaleness():
 			all[n].Answer = answer
 			all[n].Verdict = f.Verdict
 		}
@@ -93,7 +93,7 @@ func (j *Judged) hasPaths() bool { return j.Paths()[0].Name != "" }
 
 // ClassWord returns the final class in words.
 func (j *Judged) ClassWord() string {
-	return classWord(j.Final().Class, j.Ruling.WithoutOutages().Answer, j.Ruling.Basis(j.Verdict))
+	return classWord(j.Final().Class, j.Ruling.WithoutAdded().Answer, j.Ruling.Basis(j.Verdict))
 }
 
 // classWord returns a class in words. A history with an answer is not called undecided only because
@@ -131,15 +131,23 @@ func (j *Judged) NothingPromised() bool {
 }
 
 // decidedBy reports whether the answer follows from a finding about something.
-func (j *Judged) decidedBy(about policy.About) bool {
+func (j *Judged) decidedBy(about checker.About) bool {
 	f := j.Ruling.Deciding(j.Verdict)
 	return f != nil && f.About == about
 }
 
-// withoutOutages returns the result as it is apart from any limit on outages.
-func (j *Judged) withoutOutages() *Judged {
+// decidingAdded returns the finding that the answer follows from, if it adds to the promises, or else nil.
+func (j *Judged) decidingAdded() *policy.Finding {
+	if f := j.Ruling.Deciding(j.Verdict); f != nil && f.Added() {
+		return f
+	}
+	return nil
+}
+
+// withoutAdded returns the result apart from what adds to the promises.
+func (j *Judged) withoutAdded() *Judged {
 	rest := *j
-	rest.Ruling = j.Ruling.WithoutOutages()
+	rest.Ruling = j.Ruling.WithoutAdded()
 	return &rest
 }
 

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/junit"
 )
 
 // CompareJUnit writes many runs as test results: a suite for each kind of trouble,
@@ -16,12 +17,12 @@ import (
 // is a case for each request instead, and the requests decide.
 func CompareJUnit(w io.Writer, c *Comparison) error {
 	rows, ruling := c.Rows, c.Ruling
-	var suites []junitSuite
-	add := func(c junitCase) {
+	var suites []junit.Suite
+	add := func(c junit.Case) {
 		if n := len(suites); n == 0 || suites[n-1].Name != c.Class {
-			suites = append(suites, junitSuite{Name: c.Class})
+			suites = append(suites, junit.Suite{Name: c.Class})
 		}
-		suites[len(suites)-1].add(c)
+		suites[len(suites)-1].Add(c)
 	}
 	if ruling != nil {
 		for i := range ruling.Answers {
@@ -31,7 +32,7 @@ func CompareJUnit(w io.Writer, c *Comparison) error {
 			if a.Counts() == checker.Holds && a.Allowed > 0 {
 				excuse = a.Excused
 			}
-			add(answeredCase(a.Trouble, a.System+" "+name, a.Counts(), excuse, "violated", junitResult{
+			add(answeredCase(a.Trouble, a.System+" "+name, a.Counts(), excuse, "violated", junit.Result{
 				Message: a.tally() + " runs",
 				Text:    clean(fmt.Sprintf("%s requires of %s under %s: %s. %s runs; %s", a.From, a.System, a.Trouble, name, a.tally(), a.worst())),
 			}))
@@ -39,7 +40,7 @@ func CompareJUnit(w io.Writer, c *Comparison) error {
 		rows = nil
 	}
 	for _, r := range rows {
-		answer, said := checker.Holds, junitResult{Text: clean(rowText(r))}
+		answer, said := checker.Holds, junit.Result{Text: clean(rowText(r))}
 		switch {
 		case r.Broken > 0:
 			answer, said.Message = checker.Violated, fmt.Sprintf("the promise was broken in %d of %d runs", r.Broken, r.Runs)
@@ -51,7 +52,7 @@ func CompareJUnit(w io.Writer, c *Comparison) error {
 	for _, missing := range c.missingCases() {
 		add(missing)
 	}
-	return writeJUnit(w, "stalemate compare", suites)
+	return junit.Write(w, "stalemate compare", suites)
 }
 
 // rowText returns everything about a row, for readers who see nothing else.

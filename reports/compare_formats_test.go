@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/junit"
 	"github.com/stalemate-io/stalemate/policy"
 )
 
@@ -23,7 +24,7 @@ func TestAComparisonAsJUnit(t *testing.T) {
 	if err := CompareJUnit(&out, &Comparison{Rows: surveyed(), Ruling: nil}); err != nil {
 		t.Fatal(err)
 	}
-	var all junitSuites
+	var all junit.Report
 	if err := xml.Unmarshal([]byte(out.String()), &all); err != nil {
 		t.Fatal(err)
 	}
@@ -74,7 +75,7 @@ func TestAComparisonHeldAgainstAPolicy(t *testing.T) {
 		if err := CompareJUnit(&out, &Comparison{Rows: surveyed(), Ruling: askedOf()}); err != nil {
 			t.Fatal(err)
 		}
-		var all junitSuites
+		var all junit.Report
 		if err := xml.Unmarshal([]byte(out.String()), &all); err != nil {
 			t.Fatal(err)
 		}

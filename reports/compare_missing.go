@@ -3,6 +3,8 @@ package reports
 import (
 	"fmt"
 	"io"
+
+	"github.com/stalemate-io/stalemate/internal/junit"
 )
 
 // CompareMissing is what a comparison has no result for, and why.
@@ -33,13 +35,13 @@ func (c *Comparison) missing() (lines []string) {
 }
 
 // missingCases returns the same as test cases.
-func (c *Comparison) missingCases() (cases []junitCase) {
+func (c *Comparison) missingCases() (cases []junit.Case) {
 	const suite = "without a result"
 	for _, m := range c.Failed {
-		cases = append(cases, junitCase{Class: suite, Name: clean(m.name()), Error: &junitResult{Type: "failed", Message: clean(m.Error)}})
+		cases = append(cases, junit.Case{Class: suite, Name: clean(m.name()), Error: &junit.Result{Type: "failed", Message: clean(m.Error)}})
 	}
 	for _, m := range c.Skipped {
-		cases = append(cases, junitCase{Class: suite, Name: clean(m.name()), Skipped: &junitResult{Message: clean(m.Error)}})
+		cases = append(cases, junit.Case{Class: suite, Name: clean(m.name()), Skipped: &junit.Result{Message: clean(m.Error)}})
 	}
 	return cases
 }

@@ -110,7 +110,7 @@ func (r *CompareRuling) table() *Table {
 	t := NewTable("trouble", "system", "asked", "by", "", "runs")
 	for i := range r.Answers {
 		a := &r.Answers[i]
-		t.Row(a.Trouble, a.System, a.name(), from(&policy.Finding{From: a.From}), a.word(), a.tally())
+		t.Row(a.Trouble, a.System, a.name(), from(a.From), a.word(), a.tally())
 	}
 	return t
 }

@@ -10,17 +10,6 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 )
 
-// worstEpisode returns the text of the worst episode on a path, or with "" on any. It is empty
-// if there is none.
-func (j *Judged) worstEpisode(path string) string {
-	for _, e := range j.Episodes() {
-		if path == "" || e.Path == path {
-			return e.Text
-		}
-	}
-	return ""
-}
-
 // Seconds formats a time of a verdict to a tenth of a second, or a shorter one to the millisecond.
 func Seconds(ms *float64) string {
 	if ms == nil {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker/forensics"
+	"github.com/stalemate-io/stalemate/internal/junit"
 	"github.com/stalemate-io/stalemate/policy"
 )
 
@@ -39,7 +40,7 @@ func TestJUnitOfHostileLogs(t *testing.T) {
 	if err := ForensicsJUnit(&out, hostileLogs()); err != nil {
 		t.Fatal(err)
 	}
-	var all junitSuites
+	var all junit.Report
 	if err := xml.Unmarshal([]byte(out.String()), &all); err != nil {
 		t.Fatal(err)
 	}
@@ -49,7 +50,7 @@ func TestJUnitOfHostileLogs(t *testing.T) {
 		t.Errorf("%d cases, %d failures, %d errors, %d skipped:\n%s", len(s.Cases), all.Failures, all.Errors, s.Skipped, out.String())
 	}
 	for _, c := range all.Suites[0].Cases {
-		for _, r := range []*junitResult{c.Failure, c.Error} {
+		for _, r := range []*junit.Result{c.Failure, c.Error} {
 			if r != nil && (r.Type == "" || !strings.Contains(r.Message, "21 found, the first: finding 0") ||
 				!strings.Contains(r.Text, ":5: ") || !strings.Contains(r.Text, "not shown") || !strings.Contains(r.Text, "stalemate check")) {
 				t.Errorf("%s: a failure that does not make sense alone: %+v", c.Name, r)

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker/forensics"
+	"github.com/stalemate-io/stalemate/internal/junit"
 	"github.com/stalemate-io/stalemate/policy"
 )
 
@@ -15,32 +16,32 @@ import (
 // are an error. Skipped are: what is allowed, what is no fault, and checks that had
 // nothing to compare, so that these do not count as passed.
 func ForensicsJUnit(w io.Writer, j *JudgedLogs) error {
-	s := junitSuite{Name: logsTitle, Properties: j.properties(), Out: clean(strings.Join(slices.Concat(j.Report.Input, j.Ruling.Notes, j.Report.Warnings), "; "))}
+	s := junit.Suite{Name: logsTitle, Properties: j.properties(), Out: clean(strings.Join(slices.Concat(j.Report.Input, j.Ruling.Notes, j.Report.Warnings), "; "))}
 	for _, k := range forensics.Kinds() {
-		s.add(j.junitCase(k))
+		s.Add(j.junitCase(k))
 	}
 	for i := range j.Ruling.Findings {
-		// The finding that nothing at all could be compared belongs to no kind.
-		if f := &j.Ruling.Findings[i]; f.Asked == policy.OneOrder {
-			s.add(j.judgedCase(f, ""))
+		// A condition, or the finding that nothing at all could be compared, belongs to no kind.
+		if f := &j.Ruling.Findings[i]; f.Asked == policy.OneOrder || f.Added() {
+			s.Add(j.judgedCase(f, ""))
 		}
 	}
-	return writeJUnit(w, "stalemate", []junitSuite{s})
+	return junit.Write(w, "stalemate", []junit.Suite{s})
 }
 
-func (j *JudgedLogs) properties() *junitProperties {
+func (j *JudgedLogs) properties() *junit.Properties {
 	lines, facts := 0, 0
 	for _, f := range j.Report.Files {
 		lines += f.Lines
 		facts += f.Facts
 	}
-	return properties([]junitProperty{
-		{"verdict", j.Report.Verdict}, {"answer", string(j.Ruling.Answer)}, {"policy", j.Ruling.Policy},
-		{"files", fmt.Sprint(len(j.Report.Files))}, {"lines", fmt.Sprint(lines)}, {"facts", fmt.Sprint(facts)},
-	})
+	return junit.NewProperties(append([]junit.Property{
+		{Name: "verdict", Value: j.Report.Verdict}, {Name: "answer", Value: string(j.Ruling.Answer)}, {Name: "policy", Value: j.Ruling.Policy},
+		{Name: "files", Value: fmt.Sprint(len(j.Report.Files))}, {Name: "lines", Value: fmt.Sprint(lines)}, {Name: "facts", Value: fmt.Sprint(facts)},
+	}, unappliedProperties(j.Ruling)...))
 }
 
-func (j *JudgedLogs) junitCase(k forensics.Kind) junitCase {
+func (j *JudgedLogs) junitCase(k forensics.Kind) junit.Case {
 	switch f := j.judged(k); {
 	case f != nil:
 		return j.judgedCase(f, k)
@@ -63,12 +64,12 @@ func (j *JudgedLogs) found(k forensics.Kind) string {
 	}
 }
 
-func (j *JudgedLogs) skipped(name, why string) junitCase {
-	return junitCase{Name: name, Class: logsTitle, Skipped: &junitResult{Message: clean(why)}}
+func (j *JudgedLogs) skipped(name, why string) junit.Case {
+	return junit.Case{Name: name, Class: logsTitle, Skipped: &junit.Result{Message: clean(why)}}
 }
 
-func (j *JudgedLogs) judgedCase(f *policy.Finding, k forensics.Kind) junitCase {
-	r := junitResult{Message: f.Why, Text: j.text(f, k)}
+func (j *JudgedLogs) judgedCase(f *policy.Finding, k forensics.Kind) junit.Case {
+	r := junit.Result{Message: f.Why, Text: j.text(f, k)}
 	if k != "" {
 		r.Message = j.found(k)
 	}

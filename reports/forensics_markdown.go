@@ -23,7 +23,7 @@ func ForensicsMarkdown(w io.Writer, j *JudgedLogs) error {
 		checks.Row(string(k), j.word(k), fmt.Sprint(j.Report.Counts[k]), comparisons(j.Report, k), logKindWords[k])
 	}
 	m.table(checks)
-	m.requests(j.Ruling)
+	m.requirements(j.Ruling)
 	m.table(heard(j.Report))
 	left := 0
 	for _, k := range forensics.Kinds() {

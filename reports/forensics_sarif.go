@@ -23,6 +23,9 @@ func ForensicsSARIF(w io.Writer, j *JudgedLogs, version string) error {
 		if f.Asked == policy.OneOrder {
 			s.result(ruleUndecided, sarifResult{Kind: "open", Level: "none", Message: sarifText{inert.SARIF(f.Why + ".")}}, f.Asked)
 		}
+		if f.Added() && f.Answer == checker.Violated {
+			s.notify("error", f.Name()+", required by "+f.From+", is broken: "+f.Why+".")
+		}
 	}
 	for _, k := range forensics.Kinds() {
 		if left := j.Report.Counts[k] - forensics.MaxFindings; left > 0 {

@@ -52,7 +52,7 @@ type headline struct {
 
 func (h *headline) opening() Opening {
 	o := Opening{
-		Result: h.result(), Sentence: "It " + h.said.String() + ".", More: strings.Join(h.more, " "),
+		Result: h.result(), Sentence: "It " + sentenceEnd(h.said.String()), More: strings.Join(h.more, " "),
 		Incident: h.Incident(), Allowed: h.allowed, Untested: h.untested,
 	}
 	if o.Incident == nil {
@@ -98,7 +98,7 @@ func (p *printer) opening(j *Judged) {
 		said = statement{lead: o.Result + ": in " + clean(j.Name) + ", " + crashClause(j.Verdict)}
 	}
 	// A line break takes the place of one space, so the parts keep their lengths.
-	text := Wrap(said.String()+".", p.TextOptions)
+	text := Wrap(sentenceEnd(said.String()), p.TextOptions)
 	from := len(Wrap(said.lead, p.TextOptions))
 	to := from + len(said.class)
 	p.result(j)
@@ -127,11 +127,8 @@ func newHeadline(j *Judged) *headline {
 		h.add("No broken promise was found")
 		h.add(asSentence(outageClause(v)))
 		h.add(j.limits())
-	case j.decidedBy(policy.AboutOutages):
-		h.said = statement{lead: j.limitClause()}
-		h.add("Apart from that, it " + j.withoutOutages().statement().String())
-		h.add(crashClause(v))
-		h.add(j.limits())
+	case j.decidingAdded() != nil:
+		h.added(j.decidingAdded())
 	case h.final.Answer == checker.Holds:
 		h.pass()
 	default:
@@ -143,6 +140,21 @@ func newHeadline(j *Judged) *headline {
 		}
 	}
 	return h
+}
+
+// added makes the headline of a history whose answer follows from a requirement besides the promises.
+func (h *headline) added(f *policy.Finding) {
+	h.said = statement{lead: h.addedClause(f)}
+	h.add("Apart from that, it " + h.withoutAdded().statement().String())
+	h.add(crashClause(h.Verdict))
+	if f.Outage == nil {
+		h.add(h.outageSentence())
+	}
+	if f.About == checker.AboutUntested && f.Answer == checker.Violated {
+		h.add(conditionText(h.Verdict))
+	} else {
+		h.add(h.limits())
+	}
 }
 
 // add adds a sentence that begins as it should, unless it is empty.
@@ -189,7 +201,7 @@ func (h *headline) finding() string {
 		return ", and lost at least " + counted(v.ProvenLosses(), "acknowledged write")
 	case divergent && incident != nil && incident.ContradictoryReads > 0 && h.hasPaths():
 		return " on path " + incident.Path + ": " + incident.Summary()
-	case divergent && (incident == nil || incident.ContradictoryReads == 0):
+	case divergent && (incident == nil || incident.ContradictoryReads == 0 || breaksStrongerLevel(v)):
 		return ": " + h.final.Reason
 	case incident != nil && (divergent || incident.DeposedLeader || !breaksStrongerLevel(v)):
 		return ": " + incident.Summary()
@@ -220,14 +232,16 @@ func (h *headline) allowance() string {
 
 // failingFlag returns how to make the finding of a pass a failure.
 func (h *headline) failingFlag() string {
-	level := checker.Linearizable
+	v := h.Verdict
 	switch {
-	case subjectOf(h.Verdict) == checker.OfMessages && h.Verdict.ProvenLosses() > 0:
-		level = checker.AtLeastOnce
+	case v.ProvenLosses() > 0 || (v.Warns(checker.CodeMaybeLost) && h.final.Class != checker.ClassDivergent && !HadDeposedLeader(v)):
+		return "--fail-on " + string(checker.AboutLostWrites)
 	case h.final.Class == checker.ClassDivergent:
-		level = checker.OrderedLag
+		return "--fail-on " + string(checker.AboutDivergence)
+	case HadDeposedLeader(v):
+		return "--fail-on " + string(checker.AboutStaleLeader)
 	}
-	return "stalemate check --require " + string(level)
+	return "stalemate check --require " + string(checker.Linearizable)
 }
 
 // reservations returns what the user must know about a pass, the gravest first.
@@ -336,10 +350,10 @@ func (j *Judged) statement() statement {
 		return j.stating(fmt.Sprintf(" and keeps its promise (%s), but %s", only.Required, final.Reason))
 	case final.Answer == checker.Holds:
 		return j.stating(j.keptClause() + ": " + final.Reason)
+	case final.Answer == checker.Violated && (j.decidedBy(checker.AboutStaleness) || j.decidedBy(checker.AboutP99Staleness)):
+		return j.stating(" and is staler than allowed: " + final.Reason)
 	case final.Answer == checker.Violated && len(j.Paths()) > 1:
 		return j.stating(" and breaks a promise: " + final.Reason)
-	case final.Answer == checker.Violated && j.decidedBy(policy.AboutStaleness):
-		return j.stating(" and is staler than allowed: " + final.Reason)
 	case final.Answer == checker.Violated:
 		return j.stating(fmt.Sprintf(" and breaks its promise (%s): %s", only.Required, final.Reason))
 	case final.Class == checker.ClassUndecided:

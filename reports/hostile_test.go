@@ -15,6 +15,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/junit"
 	"github.com/stalemate-io/stalemate/policy"
 )
 
@@ -90,7 +91,7 @@ func TestJUnitOfAHostileHistory(t *testing.T) {
 			}
 		}
 	}
-	var all junitSuites
+	var all junit.Report
 	if err := xml.Unmarshal(out.Bytes(), &all); err != nil {
 		t.Fatal(err)
 	}
@@ -98,7 +99,7 @@ func TestJUnitOfAHostileHistory(t *testing.T) {
 	for _, s := range all.Suites {
 		skipped := 0
 		for _, c := range s.Cases {
-			for _, r := range []*junitResult{c.Failure, c.Error} {
+			for _, r := range []*junit.Result{c.Failure, c.Error} {
 				if r != nil && (r.Type == "" || r.Message == "" || !strings.Contains(r.Text, "script")) {
 					t.Errorf("%s: a failure that does not make sense alone: %+v", c.Name, r)
 				}

@@ -98,13 +98,15 @@ func proofsOf(f *policy.Finding) (all []told) {
 // next.
 func findingText(j *Judged, f *policy.Finding) string {
 	p := newPrinter(TextOptions{Width: 100})
-	if text := j.worstEpisode(f.Path); text != "" && f.Outage == nil {
+	if text := j.episodeOf(f); text != "" {
 		p.wrap("", 0, text)
 		p.WriteByte('\n')
 	}
-	p.wrap("", 0, fmt.Sprintf("%s: %s, required by %s, is %s: %s.", j.Name, f.Name(), from(f), answerWord(f.Answer), f.Why))
-	for _, t := range j.withIncidentFirst(proofsOf(f), f.Path) {
-		p.anomaly(t.path, t.anomaly)
+	p.wrap("", 0, fmt.Sprintf("%s: %s, required by %s, is %s: %s.", j.Name, f.Name(), from(f.From), answerWord(f.Answer), f.Why))
+	if f.Outage == nil && f.About != checker.AboutUntested && f.About != checker.AboutEntry {
+		for _, t := range j.withIncidentFirst(proofsOf(f), f.Path) {
+			p.anomaly(t.path, t.anomaly)
+		}
 	}
 	if f.Outage != nil {
 		for _, text := range outagesBeyond(f.Verdict, f.Outage) {
@@ -114,6 +116,25 @@ func findingText(j *Judged, f *policy.Finding) string {
 	}
 	p.again(j.Again)
 	return strings.TrimRight(p.String(), "\n")
+}
+
+// episodeOf returns the text of the worst episode that bears on a finding, or "".
+func (j *Judged) episodeOf(f *policy.Finding) string {
+	for _, e := range j.Episodes() {
+		bears := f.Path == "" || e.Path == f.Path
+		switch f.About {
+		case checker.AboutOutages, checker.AboutUntested, checker.AboutEntry:
+			bears = false
+		case checker.AboutStaleLeader, checker.AboutOverlap:
+			bears = e.DeposedLeader
+		case checker.AboutDivergence, checker.AboutLostWrites:
+			bears = e.ContradictoryReads > 0 || e.Kind == checker.EpisodeRolledBack
+		}
+		if bears {
+			return e.Text
+		}
+	}
+	return ""
 }
 
 // withLogCounts returns a verdict whose counts include those of the log.
@@ -138,11 +159,11 @@ func (p *printer) again(command string) {
 }
 
 // from returns who made the request.
-func from(f *policy.Finding) string {
-	if f.From == "promise" {
+func from(source string) string {
+	if source == policy.Promise {
 		return "the promise"
 	}
-	return f.From
+	return source
 }
 
 // ShellWord quotes a word, if necessary, so that a shell reads it as one word.

@@ -1,7 +1,6 @@
 package reports
 
 import (
-	"encoding/xml"
 	"fmt"
 	"io"
 	"slices"
@@ -9,86 +8,30 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/inert"
+	"github.com/stalemate-io/stalemate/internal/junit"
 	"github.com/stalemate-io/stalemate/policy"
 )
 
-// JUnit writes the XML that Jenkins, GitLab and other pipelines read as test results:
-// a suite for each history and in it a case for each request (the level of a read
-// path, a budget for staleness) and for each level that was checked. A request that
-// was not met is a failure, an undecided one an error, since nothing is known to be
-// wrong; what was not required, or is allowed, is skipped, with the reason.
+// JUnit writes the XML that Jenkins, GitLab and other pipelines read as test results. Each history is a
+// suite. It has a case for each requirement, the deciding one first, and for each level that a requirement
+// implies. A broken requirement is a failure. An undecided one is an error, since nothing is known to be
+// wrong, and an allowed one is skipped. What was not required is in the properties.
 func JUnit(w io.Writer, all []Judged) error {
-	var suites []junitSuite
+	var suites []junit.Suite
 	for i := range all {
 		suites = append(suites, junitOf(&all[i]))
 	}
-	return writeJUnit(w, "stalemate", suites)
+	return junit.Write(w, "stalemate", suites)
 }
-
-func writeJUnit(w io.Writer, name string, suites []junitSuite) error {
-	out := junitSuites{Name: name, Suites: suites}
-	for i := range suites {
-		out.Tests += suites[i].Tests
-		out.Failures += suites[i].Failures
-		out.Errors += suites[i].Errors
-	}
-	text, err := xml.MarshalIndent(out, "", "  ")
-	if err == nil {
-		_, err = io.WriteString(w, xml.Header+string(text)+"\n")
-	}
-	return err
-}
-
-// The elements of the format that we write. Their names and the order of children are
-// those that the schema of Jenkins' xUnit plugin allows.
-type (
-	junitSuites struct {
-		XMLName  xml.Name     `xml:"testsuites"`
-		Name     string       `xml:"name,attr"`
-		Tests    int          `xml:"tests,attr"`
-		Failures int          `xml:"failures,attr"`
-		Errors   int          `xml:"errors,attr"`
-		Suites   []junitSuite `xml:"testsuite"`
-	}
-	junitSuite struct {
-		Name       string           `xml:"name,attr"`
-		Tests      int              `xml:"tests,attr"`
-		Failures   int              `xml:"failures,attr"`
-		Errors     int              `xml:"errors,attr"`
-		Skipped    int              `xml:"skipped,attr"`
-		Properties *junitProperties `xml:"properties"`
-		Cases      []junitCase      `xml:"testcase"`
-		Out        string           `xml:"system-out,omitempty"`
-	}
-	junitProperties struct {
-		All []junitProperty `xml:"property"`
-	}
-	junitProperty struct {
-		Name  string `xml:"name,attr"`
-		Value string `xml:"value,attr"`
-	}
-	junitCase struct {
-		Name    string       `xml:"name,attr"`
-		Class   string       `xml:"classname,attr"`
-		Skipped *junitResult `xml:"skipped"`
-		Error   *junitResult `xml:"error"`
-		Failure *junitResult `xml:"failure"`
-	}
-	junitResult struct {
-		Type    string `xml:"type,attr,omitempty"`
-		Message string `xml:"message,attr"`
-		Text    string `xml:",chardata"`
-	}
-)
 
 // answeredCase returns the case of a request: a failure with a type if it was violated,
 // skipped if that is allowed.
-func answeredCase(class, name string, answer checker.Answer, excuse, kind string, r junitResult) junitCase {
-	c := junitCase{Name: clean(name), Class: clean(class)}
+func answeredCase(class, name string, answer checker.Answer, excuse, kind string, r junit.Result) junit.Case {
+	c := junit.Case{Name: clean(name), Class: clean(class)}
 	r.Message = clean(r.Message)
 	switch {
 	case excuse != "":
-		c.Skipped = &junitResult{Message: clean("broken but allowed: " + excuse)}
+		c.Skipped = &junit.Result{Message: clean("broken but allowed: " + excuse)}
 	case answer == checker.Violated:
 		r.Type, c.Failure = kind, &r
 	case answer == checker.Undecided:
@@ -97,99 +40,106 @@ func answeredCase(class, name string, answer checker.Answer, excuse, kind string
 	return c
 }
 
-func (s *junitSuite) add(c junitCase) {
-	s.Tests++
-	switch {
-	case c.Failure != nil:
-		s.Failures++
-	case c.Error != nil:
-		s.Errors++
-	case c.Skipped != nil:
-		s.Skipped++
-	}
-	s.Cases = append(s.Cases, c)
-}
-
-// properties returns those that have a value.
-func properties(all []junitProperty) *junitProperties {
-	out := &junitProperties{}
-	for _, p := range all {
-		if p.Value != "" {
-			out.All = append(out.All, junitProperty{p.Name, clean(p.Value)})
-		}
-	}
-	return out
-}
-
-func junitOf(j *Judged) junitSuite {
-	s := junitSuite{Name: clean(j.title())}
+func junitOf(j *Judged) junit.Suite {
+	s := junit.Suite{Name: clean(j.title())}
 	if j.Err != nil {
-		s.add(junitCase{Name: "can be judged", Class: s.Name, Error: &junitResult{
+		s.Add(junit.Case{Name: "can be judged", Class: s.Name, Error: &junit.Result{
 			Type: "failed", Message: clean(j.Err.Error()), Text: clean(j.Name + ": " + j.Err.Error()),
 		}})
 		return s
 	}
 	v := j.Verdict
 	final := j.Final()
-	s.Properties = properties([]junitProperty{
-		{"episode", j.worstEpisode("")}, {"history", j.Name}, {"verdict", string(final.Class)}, {"answer", string(final.Answer)}, {"system", j.System}, {"model", v.Model}, {"engine", string(v.Engine)},
-		{"policy", j.Ruling.Policy}, {"operations", fmt.Sprint(v.Operations)}, {"reads", fmt.Sprint(v.Reads)}, {"stale_reads", fmt.Sprint(v.StaleReads)},
-	})
+	var incident string
+	if found := j.Incident(); found != nil {
+		incident = found.Text
+	}
+	facts := []junit.Property{
+		{Name: "episode", Value: incident}, {Name: "history", Value: j.Name}, {Name: "verdict", Value: string(final.Class)},
+		{Name: "answer", Value: string(final.Answer)}, {Name: "system", Value: j.System}, {Name: "model", Value: v.Model},
+		{Name: "engine", Value: string(v.Engine)}, {Name: "policy", Value: j.Ruling.Policy}, {Name: "operations", Value: fmt.Sprint(v.Operations)},
+		{Name: "reads", Value: fmt.Sprint(v.Reads)}, {Name: "stale_reads", Value: fmt.Sprint(v.StaleReads)},
+	}
 	if text := clean(crashText(v)); text != "" {
-		s.add(junitCase{Name: "no server crashes", Class: s.Name, Error: &junitResult{Type: "crashed", Message: Crashed + ": " + text, Text: text}})
+		s.Add(junit.Case{Name: "no server crashes", Class: s.Name, Error: &junit.Result{Type: "crashed", Message: Crashed + ": " + text, Text: text}})
 	}
-	for i := range j.Ruling.Findings {
-		f := &j.Ruling.Findings[i]
-		s.add(j.request(f))
-		if f.Level != "" {
-			for _, c := range j.levels(f) {
-				s.add(c)
-			}
+	for _, f := range j.decidingFirst() {
+		s.Add(j.request(f))
+		cases, others := j.levels(f)
+		for _, c := range cases {
+			s.Add(c)
 		}
+		facts = append(facts, others...)
 	}
+	s.Properties = junit.NewProperties(append(facts, unappliedProperties(j.Ruling)...))
 	s.Out = inert.Lines(strings.Join(slices.Concat(j.lead(), v.Input, j.Ruling.Notes, v.Warnings), "\n"))
 	return s
 }
 
-// request returns the case of a request itself.
-func (j *Judged) request(f *policy.Finding) junitCase {
-	r := junitResult{Message: f.Why}
-	if f.Excused == "" && f.Answer != checker.Holds {
+// decidingFirst returns the findings, and first the one that the answer follows from.
+func (j *Judged) decidingFirst() (all []*policy.Finding) {
+	deciding := j.Ruling.Deciding(j.Verdict)
+	for i := range j.Ruling.Findings {
+		if f := &j.Ruling.Findings[i]; f == deciding {
+			all = slices.Insert(all, 0, f)
+		} else {
+			all = append(all, f)
+		}
+	}
+	return all
+}
+
+// unappliedProperties lists the requirements that do not count for a history.
+func unappliedProperties(r *policy.Ruling) (all []junit.Property) {
+	for _, required := range r.Unapplied {
+		all = append(all, junit.Property{Name: required.Name(), Value: fmt.Sprintf("%s (%s): %s", statusWord(required), required.From, required.Why)})
+	}
+	return all
+}
+
+// request returns the case of a requirement itself. Pipelines show the message first, so that of a failure
+// begins with the episode.
+func (j *Judged) request(f *policy.Finding) junit.Case {
+	r := junit.Result{Message: f.Why}
+	if f.Counts() != checker.Holds {
 		r.Text = findingText(j, f)
+	}
+	if episode := j.episodeOf(f); episode != "" && f.Answer == checker.Violated {
+		r.Message = episode + " " + asSentence(f.Why)
 	}
 	kind := policy.Names(f.Kinds, ",")
 	if f.Outage != nil {
 		kind = "outage"
+	} else if f.Added() {
+		kind = string(f.About)
 	}
 	return answeredCase(j.title(), f.Name(), f.Answer, f.Excused, kind, r)
 }
 
-// levels returns the cases of the checks for levels other than the required one.
-// Those that it implies must hold too; for the others, the result is only reported.
-func (j *Judged) levels(f *policy.Finding) []junitCase {
-	var out []junitCase
+// levels returns what became of the other levels that were checked beside a required one: a case for each
+// that it implies, and a property for the rest.
+func (j *Judged) levels(f *policy.Finding) (implied []junit.Case, others []junit.Property) {
+	if f.Level == "" {
+		return nil, nil
+	}
 	for _, l := range checker.Levels() {
 		answer, checked := f.Verdict.Levels[l]
 		if l == f.Level || l == checker.None || !checked {
 			continue
 		}
-		g := policy.Finding{Path: f.Path, Asked: string(l), Level: l, From: f.From, Answer: answer, Why: f.Why, Verdict: f.Verdict}
-		if answer == checker.Violated {
-			g.Excused, g.Kinds = f.Excused, policy.Breaking(l, f.Verdict)
+		g := policy.Finding{Path: f.Path, Asked: string(l), Answer: answer}
+		// The policy may allow what breaks an implied level.
+		if !f.Level.Implies(l) || policy.Worse(answer, f.Counts()) {
+			others = append(others, junit.Property{Name: g.Name(), Value: "not required; it " + answerVerb(answer)})
+			continue
 		}
-		c := j.request(&g)
-		// The request shows the proof of every kind that breaks it, and so also the proof of
-		// this level.
-		if c.Failure != nil {
-			c.Failure.Text = "The proof is in " + clean(f.Name()) + "."
+		r := junit.Result{Message: f.Why, Text: "The proof is in " + clean(f.Name()) + "."}
+		if answer == checker.Undecided {
+			r.Text = clean(asSentence(f.Why) + " See " + f.Name() + ".")
 		}
-		if !f.Level.Implies(l) || policy.Worse(g.Counts(), f.Counts()) { // the policy may allow what breaks it
-			c.Failure, c.Error = nil, nil
-			c.Skipped = &junitResult{Message: clean("not required; it " + answerVerb(answer))}
-		}
-		out = append(out, c)
+		implied = append(implied, answeredCase(j.title(), g.Name(), answer, "", policy.Names(policy.Breaking(l, f.Verdict), ","), r))
 	}
-	return out
+	return implied, others
 }
 
 func answerVerb(a checker.Answer) string {

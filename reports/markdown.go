@@ -140,18 +140,20 @@ func (m *markdown) judged(j *Judged) {
 		return
 	}
 	o := j.Opening()
-	for _, text := range slices.Concat(withoutEmpty(o.Sentence, o.More), o.paragraphs()) {
-		if o.Incident != nil && text == o.Incident.Text {
-			m.part("**" + inline(text) + "**\n\n")
-		} else {
-			m.part(inline(text) + "\n\n")
-		}
+	paragraphs := o.paragraphs()
+	m.part(inline(o.Sentence) + "\n\n")
+	if o.Incident != nil {
+		m.part("**" + inline(o.Incident.Text) + "**\n\n")
+		paragraphs = paragraphs[1:]
+	}
+	for _, text := range append(withoutEmpty(o.More), paragraphs...) {
+		m.part(inline(text) + "\n\n")
 	}
 	m.input(j.Verdict.Input)
 	m.paths(j)
+	m.requirements(j.Ruling)
 	m.quotes(j)
 	m.events(j)
-	m.requests(j.Ruling)
 	if w := j.Verdict.WithLog; w != nil {
 		m.part("With the system's own log: " + inline(ClassWord(w.Verdict)+"; "+Settled(w)) + ".\n\n")
 	}
@@ -217,9 +219,12 @@ func (m *markdown) events(j *Judged) {
 	}
 }
 
-func (m *markdown) table(t *Table) {
+func (m *markdown) table(t *Table) { m.part(t.Markdown()) }
+
+// Markdown returns the table in Markdown, or nothing if it has no rows.
+func (t *Table) Markdown() string {
 	if t.Len() == 0 {
-		return
+		return ""
 	}
 	var b strings.Builder
 	for n, row := range t.rows {
@@ -231,26 +236,17 @@ func (m *markdown) table(t *Table) {
 			b.WriteString(strings.Repeat("|---", len(row)) + "|\n")
 		}
 	}
-	m.part(b.String() + "\n")
+	return b.String() + "\n"
 }
 
-// requests is the table of a policy's requests.
-func (m *markdown) requests(r *policy.Ruling) {
-	if r.Policy == "" {
+// requirements is the table of all that was required, if that is more than the promises.
+func (m *markdown) requirements(r *policy.Ruling) {
+	if !ListsRequirements(r) {
 		return
 	}
-	t := NewTable("asked", "by", "", "why")
-	for i := range r.Findings {
-		f := &r.Findings[i]
-		word, why := answerWord(f.Answer), f.Why
-		if f.Excused != "" {
-			word, why = "allowed", f.Excused
-		}
-		t.Row(f.Name(), from(f), word, why)
-	}
-	m.part("Required by the policy " + inline(r.Policy) + ":\n\n")
-	m.table(t)
-	for _, note := range r.Notes {
+	m.part("Required" + prefixed(" by the policy ", inline(r.Policy)) + ":\n\n")
+	m.table(RequirementTable(r))
+	for _, note := range RulingNotes(r) {
 		m.part("> " + inline(note) + "\n\n")
 	}
 }

@@ -2,45 +2,99 @@ package reports
 
 import (
 	"io"
+	"slices"
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/policy"
 )
 
-// Policy writes the result of a history for each request of a policy: a row for each,
-// with the excuse of those that may be violated.
+// ListsRequirements reports whether more was required than the promises, which the table of paths shows.
+func ListsRequirements(r *policy.Ruling) bool { return r.Policy != "" || r.WithoutAdded() != r }
+
+// RequirementTable returns a row for each requirement, with its source, its status and the reason.
+func RequirementTable(r *policy.Ruling) *Table {
+	t := NewTable("required", "by", "", "why")
+	for _, required := range r.Requirements() {
+		t.Row(required.Name(), from(required.From), statusWord(required), required.Why)
+	}
+	return t
+}
+
+// statusWord says what became of a requirement.
+func statusWord(r checker.Requirement) string {
+	switch {
+	case r.Status == checker.StatusOtherSystem:
+		return "other system"
+	case r.Answer == "":
+		return "not checked"
+	case r.Status == checker.StatusBroken && r.Answer == checker.Holds:
+		return "allowed"
+	}
+	return answerWord(r.Answer)
+}
+
+// RulingNotes returns the notes of a ruling that do not repeat a requirement.
+func RulingNotes(r *policy.Ruling) []string {
+	told := map[string]bool{}
+	for _, required := range r.Requirements() {
+		told[required.From+": "+required.Why] = true
+	}
+	return slices.DeleteFunc(slices.Clone(r.Notes), func(note string) bool { return told[note] })
+}
+
+// shortReason is the longest reason that a table for a terminal has room for.
+const shortReason = 28
+
+// Policy writes a row for each requirement of a ruling. Excuses and other long reasons follow the table.
 func Policy(w io.Writer, r *policy.Ruling, o TextOptions) error {
 	p := newPrinter(o)
 	p.policyHead(r.Policy, r.Answer)
 	t := NewTable("required", "by", "", "found")
 	t.Indent = "  "
-	var excuses []string
-	for i := range r.Findings {
-		f := &r.Findings[i]
-		word := answerWord(f.Answer)
-		if f.Excused != "" {
-			word = "allowed"
-			excuses = append(excuses, f.Excused)
+	var reasons []string
+	for i, required := range r.Requirements() {
+		found := ""
+		if i < len(r.Findings) && r.Findings[i].Level != "" {
+			found = VerdictWord(r.Findings[i].Verdict)
 		}
-		found := f.Why
-		if f.Level != "" {
-			found = VerdictWord(f.Verdict)
+		switch {
+		case i < len(r.Findings) && r.Findings[i].Excused != "":
+			reasons = append(reasons, required.Why)
+		case found != "", required.Status == checker.StatusOtherSystem:
+		case len(required.Why) <= shortReason:
+			found = required.Why
+		default:
+			reasons = append(reasons, required.Name()+": "+required.Why)
 		}
-		t.Row(f.Name(), from(f), word, found)
+		t.Row(required.Name(), from(required.From), statusWord(required), found)
 	}
 	t.Color = wordColor
 	p.table(t)
-	for _, said := range [][]string{unique(excuses), r.Notes} {
-		for _, s := range said {
-			p.wrap("  ", 4, s)
-		}
+	for _, s := range slices.Concat(unique(reasons), RulingNotes(r)) {
+		p.wrap("  ", 4, s)
 	}
 	return p.flush(w)
 }
 
-// policyHead writes the name of a policy, and in one word whether it was kept.
+// policyHead writes the name of a policy, if there is one, and in one word whether all requirements were met.
 func (p *printer) policyHead(name string, a checker.Answer) {
-	p.WriteString("\npolicy " + clean(name) + ": ")
+	head := "requirements"
+	if name != "" {
+		head = "policy " + clean(name)
+	}
+	p.WriteString("\n" + head + ": ")
 	p.word(answerWord(a))
 	p.WriteByte('\n')
+}
+
+// addedClause says what became of a requirement that adds to the promises and was not met. It begins with the verb.
+func (j *Judged) addedClause(f *policy.Finding) string {
+	verb := "is not shown to meet"
+	switch {
+	case f.Outage != nil:
+		return j.limitClause()
+	case f.Answer == checker.Violated:
+		verb = "breaks"
+	}
+	return verb + ` the requirement "` + f.Name() + `" (` + f.From + "): " + f.Why
 }

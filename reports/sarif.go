@@ -45,7 +45,7 @@ func (s *sarifMaker) write(w io.Writer) error {
 		Schema: "https://json.schemastore.org/sarif-2.1.0.json", Version: "2.1.0", Runs: []sarifRun{s.run},
 	}, "", "  ")
 	if err == nil {
-		_, err = w.Write(append(text, '\n'))
+		_, err = w.Write(append(inert.JSON(text), '\n'))
 	}
 	return err
 }
@@ -72,8 +72,13 @@ type (
 		Results     []sarifResult     `json:"results"`
 		// Suppressed results are not among the others, since GitHub would make alerts of them.
 		Properties struct {
-			Allowed []sarifResult `json:"allowed"`
+			Allowed      []sarifResult       `json:"allowed,omitempty"`
+			Requirements []sarifRequirements `json:"requirements,omitempty"`
 		} `json:"properties,omitzero"`
+	}
+	sarifRequirements struct {
+		History string                `json:"history"`
+		All     []checker.Requirement `json:"all"`
 	}
 	sarifTool struct {
 		Driver sarifDriver `json:"driver"`
@@ -185,9 +190,10 @@ func (s *sarifMaker) add(j *Judged) {
 	if text := Untested(v); text != "" {
 		s.notify("note", j.Name+": "+text)
 	}
+	s.run.Properties.Requirements = append(s.run.Properties.Requirements, sarifRequirements{j.Name, j.Ruling.Requirements()})
 	added := map[string]bool{} // by path and proof
 	for _, f := range j.Ruling.Findings {
-		if f.Level == "" && f.About != policy.AboutStaleness {
+		if f.Level == "" && !f.About.IsStaleness() {
 			continue
 		}
 		for i := range f.Verdict.Anomalies {
@@ -288,7 +294,7 @@ func (s *sarifMaker) anomaly(j *Judged, path string, a *checker.Anomaly) {
 // finding adds what no anomaly shows: that a request is undecided, or violated with
 // only numbers to prove it.
 func (s *sarifMaker) finding(j *Judged, f *policy.Finding) {
-	r := sarifResult{Message: sarifText{inert.SARIF(fmt.Sprintf("%s, required by %s, is %s: %s.", f.Name(), from(f), answerWord(f.Answer), f.Why))}}
+	r := sarifResult{Message: sarifText{inert.SARIF(fmt.Sprintf("%s, required by %s, is %s: %s.", f.Name(), from(f.From), answerWord(f.Answer), f.Why))}}
 	if at := j.location(-1); at != nil {
 		r.Locations = []sarifLocation{*at}
 	}

@@ -37,8 +37,8 @@ func (s statement) String() string { return s.lead + prefixed(" ", s.class) + s.
 
 // sentenceEnd ends a text with a full stop, unless it is empty.
 func sentenceEnd(s string) string {
-	if s == "" {
-		return ""
+	if s == "" || strings.HasSuffix(s, "?") {
+		return s
 	}
 	return strings.TrimSuffix(s, ".") + "."
 }

@@ -85,18 +85,10 @@ func Untested(v *checker.Verdict) string { return asSentence(untestedClause(v)) 
 
 // untestedClause is Untested as a part of a sentence.
 func untestedClause(v *checker.Verdict) string {
-	if v.Tested == nil || v.Tested.LeaderChanges == nil || HadDeposedLeader(v) {
+	if v.Tested == nil || v.Tested.LeaderChanges == nil {
 		return ""
 	}
-	why := "no read reached an old leader after its successor's first write"
-	if reads, _ := v.Tested.OldLeaderReads(); reads > 0 {
-		return ""
-	} else if len(v.Tested.LeaderChanges) == 0 {
-		why = "the leader never changed"
-	} else if v.Tested.LedKeys > 0 && !slices.ContainsFunc(v.Tested.LeaderChanges, func(c checker.LeaderChange) bool { return c.Key != "" }) {
-		why = "the cluster's leader changed, but that of no partition or key did"
-	}
-	return "stale-leader reads were not tested: " + why
+	return prefixed("stale-leader reads were not tested: ", v.WhyUntested())
 }
 
 // Caveats returns the sentences that belong beside the reason of a verdict: which servers crashed, an

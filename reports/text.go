@@ -11,7 +11,6 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/former"
-	"github.com/stalemate-io/stalemate/policy"
 )
 
 // Text writes the result as text: first in one sentence, then the incident, then the numbers of
@@ -80,8 +79,10 @@ func (j *Judged) Line(w io.Writer, o TextOptions) error {
 // listedWord is the class for a list, where it follows the result and must agree with it.
 func (j *Judged) listedWord() string {
 	switch {
-	case j.decidedBy(policy.AboutOutages):
+	case j.decidedBy(checker.AboutOutages):
 		return "outage"
+	case j.decidingAdded() != nil:
+		return string(j.decidingAdded().About)
 	case j.PassesDivergent():
 		return "divergent, which is allowed"
 	}
@@ -90,8 +91,8 @@ func (j *Judged) listedWord() string {
 
 // listedReason returns the reason that follows listedWord, and what was not tested.
 func (j *Judged) listedReason() string {
-	if j.decidedBy(policy.AboutOutages) {
-		return "it " + j.limitClause() + prefixed(". ", strings.TrimSpace(crashText(j.Verdict)+" "+j.limits()))
+	if f := j.decidingAdded(); f != nil {
+		return "it " + j.addedClause(f) + prefixed(". ", strings.TrimSpace(crashText(j.Verdict)+" "+j.limits()))
 	}
 	return j.Final().Reason + prefixed(". ", j.Caveats())
 }
@@ -210,8 +211,8 @@ func (j *Judged) endingReason() string {
 		reason = map[checker.Answer]string{checker.Violated: "a promise was broken", checker.Undecided: "a promise is undecided"}[answer]
 		reason += prefixed(": ", strings.Join(names, ", "))
 	}
-	if j.decidedBy(policy.AboutOutages) {
-		reason = "it " + j.limitClause()
+	if f := j.decidingAdded(); f != nil {
+		reason = "it " + j.addedClause(f)
 	} else {
 		reason += prefixed("; ", outageClause(v))
 	}
@@ -233,7 +234,7 @@ func (p *printer) summary(j *Judged) {
 	}
 	held := basis.StrongestHeld
 	broken := basis.WeakestBroken
-	if j.decidedBy(policy.AboutLog) && basis.Kept != checker.Violated { // the levels hold only for what clients saw
+	if j.decidedBy(checker.AboutLog) && basis.Kept != checker.Violated { // the levels hold only for what clients saw
 		held = nil
 		broken = []checker.Level{j.Paths()[0].Required}
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/formats"
+	"github.com/stalemate-io/stalemate/policy"
 )
 
 // checkFlags are the command line's settings for the checks.
@@ -186,7 +187,8 @@ func (f *checkFlags) options(c *cobra.Command, several bool) (judge.Options, for
 	o.FirstValues = f.initial == firstRead
 	read.Initial = check.Default
 	o.MaxOutage = f.maxOutage
-	read.Timed = check.MaxStaleness > 0 || boundsStaleness(o.Policy) || o.MaxOutage > 0 || o.Policy.OutageLimitOf("").Limit > 0
+	read.Timed = check.MaxStaleness > 0 || boundsStaleness(o.Policy) || o.MaxOutage > 0 || o.Policy.OutageLimitOf("").Limit > 0 ||
+		o.MaxOverlap > 0 || (o.Policy != nil && o.Policy.MaxOverlap[policy.Every].Limit > 0)
 	return o, read, err
 }
 

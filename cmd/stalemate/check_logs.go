@@ -91,6 +91,9 @@ func (f *checkFlags) fitForLogs(c *cobra.Command) error {
 		return fmt.Errorf("--report %s=%s: Kafka logs do not support this format; expected json, junit, markdown or sarif", t.format, t.file)
 	}
 	var err error
+	if c.Flags().Changed(failOnFlag) || c.Flags().Changed(maxOverlapFlag) {
+		err = errors.New("--fail-on and --max-overlap apply only to histories; Kafka logs fail on a divergence without them")
+	}
 	f.eachAsked(func(flag *pflag.Flag) {
 		err = fmt.Errorf("--%s applies only to histories, not to Kafka logs", flag.Name)
 	})

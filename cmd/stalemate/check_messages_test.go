@@ -60,7 +60,7 @@ func TestCheckJudgesLogs(t *testing.T) {
 		}{
 			{"exactly-once", exitViolated, "breaks its promise (exactly-once): an acknowledged message was lost (lost-write)"},
 			{"at-least-once", exitViolated, "to log 3 through b1, acknowledged at 0.001 s at offset 0, and it was never polled, though client 1 read past it"},
-			{"at-most-once", exitHolds, "keeps its promise"},
+			{"at-most-once", exitHolds, "lost at least 1 acknowledged write"},
 			{"serializable", exitUsage, "serializable is about transactions, and the model log is about messages"},
 		} {
 			out, code := stalemate(t, converted, "check", "-", "--require", c.require)

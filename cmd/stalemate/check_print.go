@@ -35,7 +35,7 @@ func (f *checkFlags) printVerdict(c *cobra.Command, r *reported, several bool, s
 		return nil
 	case f.json:
 		err := printJSON(out, r.Verdict)
-		if err == nil && r.Ruling.Policy != "" {
+		if err == nil && reports.ListsRequirements(r.Ruling) {
 			err = reports.Policy(c.ErrOrStderr(), r.Ruling, reports.TextOptions{})
 		}
 		return err
@@ -50,7 +50,7 @@ func (r *reported) text(out io.Writer, style reports.TextOptions) error {
 	if err := r.named().Text(out, style); err != nil {
 		return err
 	}
-	if r.Ruling.Policy == "" {
+	if !reports.ListsRequirements(r.Ruling) {
 		return nil
 	}
 	return reports.Policy(out, r.Ruling, style)

@@ -3,7 +3,6 @@ package main
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -12,7 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/cmd/internal/diff"
 	"github.com/stalemate-io/stalemate/cmd/internal/folders"
 	"github.com/stalemate-io/stalemate/cmd/internal/judge"
-	"github.com/stalemate-io/stalemate/reports"
+	"github.com/stalemate-io/stalemate/runs"
 )
 
 func newDiff() *cobra.Command {
@@ -28,7 +27,8 @@ consistency levels held, how stale reads were, and which anomalies were found.
 
 Something is worse only if it is worse than in every old run. Staleness counts as worse if it grew
 by more than --tolerance plus --floor. So does a level that broke, a new kind of anomaly, and
-the first lost write.
+the first lost write. So does a limit, or a condition of --fail-on, that was kept and is broken
+now. It may come from any of the runs, or from the policy.
 
 Real runs are never alike. In a pipeline, use five old runs and --levels-only. That leaves out
 staleness. Beyond what a path promises, it counts only that the path begins to diverge.
@@ -38,7 +38,7 @@ A new run cannot be compared if it is undecided, or tested less than the old one
 ` + exitCodes(map[int]string{
 			exitHolds: "nothing got worse", exitViolated: "something got worse",
 			exitUndecided: "something could not be compared, and nothing else got worse",
-			exitFailed:    "the comparison could not be printed",
+			exitFailed:    "the comparison or a report could not be written",
 		}),
 		Example: `  stalemate diff main/verdict.json store/latest
   stalemate diff baseline store/latest --levels-only
@@ -48,26 +48,17 @@ A new run cannot be compared if it is undecided, or tested less than the old one
 			if tolerance < 0 || floor < 0 {
 				return &exitError{exitUsage, errors.New("--tolerance and --floor must not be negative")}
 			}
-			last := len(args) - 1
-			baseline, err := baselineNamed(c, args[:last], args[last])
-			if err != nil {
-				return err
+			if t, refused := diffReports.refuse(c); refused {
+				return &exitError{exitUsage, fmt.Errorf("--report %s=%s: diff does not support this format; expected json, junit or markdown", t.format, t.file)}
 			}
-			v, err := verdictNamed(c, args[last])
+			d, err := compareNamed(c, args, diff.Options{Tolerance: diff.Tolerance{Share: tolerance / 100, Floor: floor}, LevelsOnly: levelsOnly})
 			if err != nil {
-				return err
+				return errors.Join(err, failedReports(c, c.CommandPath(), err))
 			}
-			d := diff.Against(baseline, v, diff.Options{Tolerance: diff.Tolerance{Share: tolerance / 100, Floor: floor}, LevelsOnly: levelsOnly})
-			if err := printDiff(c, d, asJSON, all); err != nil {
+			if err := printDiff(c.OutOrStdout(), d, asJSON, all); err != nil {
 				return &exitError{exitFailed, err}
 			}
-			switch d.Trend {
-			case diff.Worse:
-				return &exitError{code: exitViolated}
-			case diff.Open:
-				return &exitError{code: exitUndecided}
-			}
-			return nil
+			return diffReports.finish(c, d, d.Answer().ExitCode())
 		},
 	}
 	f := c.Flags()
@@ -78,13 +69,41 @@ A new run cannot be compared if it is undecided, or tested less than the old one
 	c.MarkFlagsMutuallyExclusive("levels-only", "floor")
 	f.BoolVar(&all, "all", false, "also show what did not change")
 	f.BoolVar(&asJSON, "json", false, "print the comparison as JSON")
+	f.Var(&policyValue{}, "policy", "file whose limits are compared too, or none (default: stalemate.yaml if it exists)")
+	f.Var(&reportTargets{}, "report", "report to write, such as junit=junit.xml; repeatable; formats: json, junit, markdown")
 	return c
+}
+
+// compareNamed compares the last of some runs or verdicts with the others.
+func compareNamed(c *cobra.Command, names []string, o diff.Options) (*diff.Diff, error) {
+	last := len(names) - 1
+	baseline, err := baselineNamed(c, names[:last], names[last])
+	if err != nil {
+		return nil, err
+	}
+	v, err := verdictNamed(c, names[last])
+	if err != nil {
+		return nil, err
+	}
+	p, err := policyOf(c)
+	if err != nil {
+		return nil, err
+	}
+	var system string
+	if run, err := runs.Open(names[last]); err == nil {
+		system = run.Info.System
+	}
+	o.Limits = p.Judge(v, system, now()).Requirements()
+	return diff.Against(baseline, v, o), nil
 }
 
 // verdictNamed reads the verdict of a run's folder or of a file.
 func verdictNamed(c *cobra.Command, name string) (*checker.Verdict, error) {
 	if folders.IsFolder(name) {
 		r, err := storedRun(c, judge.Subject{Name: name}, judge.Options{})
+		if r.StoredFinal != nil { // it has the limits that the run was given
+			r.Verdict.Final = r.StoredFinal
+		}
 		return r.Verdict, err
 	}
 	text, err := readSmall(c, name)
@@ -96,53 +115,4 @@ func verdictNamed(c *cobra.Command, name string) (*checker.Verdict, error) {
 		return nil, &exitError{exitUsage, err}
 	}
 	return v, nil
-}
-
-// trendWords describes each trend.
-var trendWords = map[diff.Trend]string{
-	diff.Worse:  "worse",
-	diff.Open:   "nothing is known to be worse, yet not all could be compared",
-	diff.Better: "better",
-	diff.Same:   "the same",
-}
-
-func printDiff(c *cobra.Command, d *diff.Diff, asJSON, all bool) error {
-	out := c.OutOrStdout()
-	if asJSON {
-		return printJSON(out, d)
-	}
-	t := reports.NewTable("path", "what", "old", "new", "")
-	for _, change := range d.Changes {
-		if all || change.Trend != diff.Same {
-			path := change.Path
-			if path == "" {
-				path = "all"
-			}
-			t.Row(path, change.What, change.Old, change.New, string(change.Trend))
-		}
-	}
-	headline := trendWords[d.Trend]
-	if d.Runs > 1 {
-		headline += fmt.Sprintf(" (baseline: %d runs)", d.Runs)
-	}
-	if _, err := fmt.Fprintln(out, headline); err != nil {
-		return err
-	}
-	if t.Len() == 0 {
-		return nil
-	}
-	_, err := fmt.Fprintf(out, "\n%s%s", t, diffAdvice(d))
-	return err
-}
-
-// diffAdvice returns what follows the table, or "".
-func diffAdvice(d *diff.Diff) string {
-	has := func(is func(diff.Change) bool) bool { return slices.ContainsFunc(d.Changes, is) }
-	switch {
-	case has(func(c diff.Change) bool { return c.Trend == diff.Unpromised }):
-		return "\nWhat is unpromised varies from run to run, and does not count.\n"
-	case d.Trend == diff.Worse && !has(func(c diff.Change) bool { return c.Trend == diff.Worse && !c.OfStaleness() }):
-		return "\nOnly staleness got worse, and it varies between real runs. To leave it out, use\n--levels-only.\n"
-	}
-	return ""
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/policy"
 	"github.com/stalemate-io/stalemate/reports"
 )
 
@@ -51,6 +52,7 @@ func randomCheck(t *testing.T, r *rand.Rand) []string {
 		{"--log", filepath.Join(dir, "log.jsonl")},
 		{"--max-outage", []string{"100ms", "1m"}[r.IntN(2)]},
 		{"--max-staleness", []string{"100ms", "1m"}[r.IntN(2)]},
+		{"--fail-on", string(policy.Conditions()[r.IntN(4)])},
 	} {
 		if r.IntN(4) == 0 {
 			args = append(args, flags...)
@@ -128,7 +130,7 @@ func TestEveryOutputAgreesWithTheExitCode(t *testing.T) {
 			"html":     strings.Contains(fileIn(t, dir, "html"), "<title>"+result+":"),
 			"junit":    answerOfJUnit(t, fileIn(t, dir, "junit")) == answer,
 			"sarif":    answerOfSARIF(t, fileIn(t, dir, "sarif")) == answer,
-			"class":    answer != checker.Violated || v.Final.Class != checker.ClassLinearizable || v.OutageLimit != nil,
+			"class":    answer != checker.Violated || v.Final.Class != checker.ClassLinearizable || v.OutageLimit != nil || slices.Contains(args, "untested"),
 			"the loss": v.ProvenLosses() == 0 || v.Final.Class == checker.ClassDivergent,
 			"the word": strings.Contains(text, "BROKEN") == (answer == checker.Violated) || v.WithLog != nil || v.OutageLimit != nil,
 		} {

@@ -133,7 +133,7 @@ func newHuntOf(x experiment.Experiment, target string) *cobra.Command {
 		if h.Shard, h.Shards, err = parseShard(*shard); err != nil {
 			return err
 		}
-		if h.Policy, err = policyOf(c); err != nil {
+		if h.Required, err = judgeOptions(c, checker.Options{}); err != nil {
 			return err
 		}
 		if err := useVersion(c, &x); err != nil {
@@ -220,7 +220,7 @@ func announceHunt(c *cobra.Command, s *hunt.State, failed error, whole, asJSON b
 	code := exitHolds
 	var all []*reported // the worst first
 	for _, dir := range s.Decisive() {
-		told, err := judgeKept(c, dir)
+		told, err := judgeKept(c, dir, s.Covered.StaleLeaderTrials > 0)
 		if err != nil {
 			failed = errors.Join(failed, err)
 		} else if next := worse(code, told.Answer().ExitCode()); next != code {
@@ -287,8 +287,9 @@ func warnOfGaps(r *reported, s *hunt.State) {
 	}
 }
 
-// judgeKept checks a run that a hunt has kept, with today's policy.
-func judgeKept(c *cobra.Command, dir string) (*reported, error) {
+// judgeKept checks a run that a hunt has kept, with today's policy. tested says whether any trial tested
+// stale-leader reads.
+func judgeKept(c *cobra.Command, dir string, tested bool) (*reported, error) {
 	run, err := runs.Open(dir)
 	if err != nil {
 		return nil, err
@@ -299,6 +300,7 @@ func judgeKept(c *cobra.Command, dir string) (*reported, error) {
 	if err != nil {
 		return nil, err
 	}
+	o.OneOfMany = tested
 	r := judge.Judge(c.Context(), judge.OfRun(run), o)
 	return reportedRun(r), cmp.Or(r.Err, r.Unkept)
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/judge"
 	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/runs"
 )
 
@@ -38,7 +39,7 @@ func announce(c *cobra.Command, x experiment.Experiment, of experiment.Result, f
 	if crashed && final.ExitCode != exitViolated {
 		final.ExitCode = exitFailed // as for every run that fails
 	}
-	if final.Policy != "" || crashed { // the stored verdict has the answer by the promises alone
+	if reports.ListsRequirements(r.Ruling) || crashed { // the stored verdict has the answer by the promises alone
 		if err := r.keepVerdict(); err != nil && failed == nil {
 			r.Unkept = err
 			final.ExitCode = r.code()

@@ -68,7 +68,8 @@ func policyOf(c *cobra.Command) (*policy.Policy, error) {
 // judgeOptions returns the options for judging with the policy of a command.
 func judgeOptions(c *cobra.Command, check checker.Options) (judge.Options, error) {
 	p, err := policyOf(c)
-	return judge.Options{Check: check, Policy: p, Now: now()}, err
+	failOn, maxOverlap := conditionsOf(c)
+	return judge.Options{Check: check, Policy: p, FailOn: failOn, MaxOverlap: maxOverlap, Now: now()}, err
 }
 
 // boundsStaleness reports whether a policy, which may be nil, limits the staleness of any history.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"maps"
 	"os"
@@ -13,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/cmd/internal/folders"
 	"github.com/stalemate-io/stalemate/cmd/internal/judge"
 	"github.com/stalemate-io/stalemate/internal/shell"
 	"github.com/stalemate-io/stalemate/policy"
@@ -81,12 +83,21 @@ func asChecked(ctx context.Context, stored *judge.Result, p *policy.Policy) judg
 
 func newPolicyCheck() *cobra.Command {
 	return &cobra.Command{
-		Use:   "check [FILE]",
+		Use:   "check [FILE] [RUN]",
 		Short: "Check a policy file, and show what it requires and allows",
 		Long: `check reads a policy file (default: ` + policy.File + `) and shows what it requires of each read
-path, and which anomalies it allows until which date. It exits with 254 if the file is invalid.`,
-		Args: arguments(0, 1),
+path, and which anomalies it allows until which date. It exits with 254 if the file is invalid.
+
+With the folder of a run, it also shows what becomes of each requirement. It warns of entries
+that have no effect on that run. Neither changes the exit code.`,
+		Example: "  stalemate policy check\n  stalemate policy check store/latest",
+		Args:    arguments(0, 2),
 		RunE: func(c *cobra.Command, args []string) error {
+			var run string
+			if last := len(args) - 1; last == 1 || (last == 0 && folders.IsFolder(args[0])) {
+				run = args[last]
+				args = args[:last]
+			}
 			name := policy.File
 			if len(args) > 0 {
 				name = args[0]
@@ -98,27 +109,68 @@ path, and which anomalies it allows until which date. It exits with 254 if the f
 			if err != nil {
 				return &exitError{exitUsage, err}
 			}
-			t := reports.NewTable("system", "path", "required", "max staleness", "p99")
-			for _, system := range slices.Sorted(maps.Keys(p.Require)) {
-				for _, path := range slices.Sorted(maps.Keys(p.Require[system])) {
-					r := p.Require[system][path]
-					t.Row(system, path, string(r.Level), bound(r.MaxStaleness), bound(r.P99Staleness))
-				}
+			printPolicy(c.OutOrStdout(), p)
+			if run == "" {
+				return nil
 			}
-			fmt.Fprintf(c.OutOrStdout(), "%s is valid.\n\n%s", name, t)
-			for _, system := range slices.Sorted(maps.Keys(p.MaxOutage)) {
-				fmt.Fprintf(c.OutOrStdout(), "\nAn outage may last %v (system %s).\n", p.MaxOutage[system].Limit, system)
-			}
-			for _, a := range p.Allow {
-				until := "until " + a.Expires.Format(time.DateOnly)
-				if a.Expired(now()) {
-					until = "no longer, since it expired on " + a.Expires.Format(time.DateOnly)
-				}
-				fmt.Fprintf(c.OutOrStdout(), "\n%s is allowed %s (system %s, path %s): %s\n", a.Kind, until, a.System, a.Path, a.Reason)
-			}
-			return nil
+			return tryPolicy(c, p, run)
 		},
 	}
+}
+
+func printPolicy(out io.Writer, p *policy.Policy) {
+	t := reports.NewTable("system", "path", "required", "max staleness", "p99")
+	for _, system := range slices.Sorted(maps.Keys(p.Require)) {
+		for _, path := range slices.Sorted(maps.Keys(p.Require[system])) {
+			r := p.Require[system][path]
+			t.Row(system, path, string(r.Level), bound(r.MaxStaleness), bound(r.P99Staleness))
+		}
+	}
+	fmt.Fprintf(out, "%s is valid.\n\n%s", p.Name, t)
+	for _, system := range slices.Sorted(maps.Keys(p.MaxOutage)) {
+		fmt.Fprintf(out, "\nAn outage may last %v (system %s).\n", p.MaxOutage[system].Limit, system)
+	}
+	for _, system := range slices.Sorted(maps.Keys(p.MaxOverlap)) {
+		fmt.Fprintf(out, "\nThe overlap of a failover may last %v (system %s).\n", p.MaxOverlap[system].Limit, system)
+	}
+	conditions := map[string]conditionsValue{}
+	for _, c := range p.FailOn {
+		conditions[c.System] = append(conditions[c.System], c.About)
+	}
+	for _, system := range slices.Sorted(maps.Keys(conditions)) {
+		fmt.Fprintf(out, "\nA run fails on %s (system %s).\n", new(conditions[system]), system)
+	}
+	for _, a := range p.Allow {
+		until := "until " + a.Expires.Format(time.DateOnly)
+		if a.Expired(now()) {
+			until = "no longer, since it expired on " + a.Expires.Format(time.DateOnly)
+		}
+		fmt.Fprintf(out, "\n%s is allowed %s (system %s, path %s): %s\n", a.Kind, until, a.System, a.Path, a.Reason)
+	}
+}
+
+// tryPolicy prints the ruling of a policy on a run, and warns of the entries that have no effect on it.
+func tryPolicy(c *cobra.Command, p *policy.Policy, run string) error {
+	stored, err := storedRun(c, judge.Subject{Name: run}, judge.Options{})
+	if err != nil {
+		return err
+	}
+	checked := asChecked(c.Context(), &stored, p)
+	out := c.OutOrStdout()
+	if err := reports.Policy(out, checked.Ruling, textStyle(out)); err != nil {
+		return &exitError{exitFailed, err}
+	}
+	idle := p.Idle(checked.Subject.System(), func(less *policy.Policy) *policy.Ruling {
+		return judge.Rule(c.Context(), checked.Subject, checked.Verdict, judge.Options{Policy: less, Now: now()}).Ruling
+	})
+	fmt.Fprintln(out)
+	for _, warning := range idle {
+		fmt.Fprintln(out, "warning:", warning)
+	}
+	if len(idle) == 0 {
+		fmt.Fprintln(out, "Every entry for this system has an effect on this run.")
+	}
+	return nil
 }
 
 func bound(d time.Duration) string {

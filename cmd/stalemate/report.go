@@ -39,7 +39,7 @@ var reportFormats = map[string]reportFormat{
 	"html":     {file: "report.html", about: "one self-contained page to look at", write: one((*reported).html)},
 	"json":     {file: runs.VerdictFile, about: "the verdict, for programs", write: one((*reported).json)},
 	"svg":      {file: "incident.svg", about: "a picture of the incident, such as for a bug report", write: one((*reported).svg)},
-	"junit":    {file: "junit.xml", about: "test results, as Jenkins and GitLab read them", several: true, write: junit},
+	"junit":    {file: "junit.xml", about: "test results, as Jenkins and GitLab read them", several: true, write: junitReport},
 	"markdown": {file: "report.md", about: "a job summary for GitHub", several: true, write: markdown},
 	"sarif":    {file: "report.sarif", about: "results for code scanning", several: true, write: sarif},
 }
@@ -80,7 +80,7 @@ func reportedRun(r judge.Result) *reported {
 
 // judged returns the result as the reports for pipelines take it.
 func (r *reported) judged() reports.Judged {
-	j := reports.Judged{Name: r.Subject.Name, Source: r.file, Lines: r.lines, Again: r.again, Verdict: r.Verdict, Ruling: r.Ruling, Err: r.Err}
+	j := reports.Judged{Name: r.Subject.Name, Source: r.file, Lines: r.lines, Again: r.againCommand(), Verdict: r.Verdict, Ruling: r.Ruling, Err: r.Err}
 	if run := r.Subject.Run; run != nil && r.Err == nil {
 		j.Name = run.Dir
 		j.Title = run.Info.Name
@@ -89,6 +89,14 @@ func (r *reported) judged() reports.Judged {
 		j.Lines = true
 	}
 	return j
+}
+
+// againCommand returns the command that judges the result again, with the conditions that flags set.
+func (r *reported) againCommand() string {
+	if r.again == "" {
+		return ""
+	}
+	return r.again + conditionWords(r.Options)
 }
 
 // named returns the result under the name that the user gave it.
@@ -108,8 +116,8 @@ func one(write func(*reported) ([]byte, error)) func([]*reported) ([]byte, error
 	}
 }
 
-func junit(all []*reported) ([]byte, error)    { return text(all, reports.JUnit) }
-func markdown(all []*reported) ([]byte, error) { return text(all, reports.Markdown) }
+func junitReport(all []*reported) ([]byte, error) { return text(all, reports.JUnit) }
+func markdown(all []*reported) ([]byte, error)    { return text(all, reports.Markdown) }
 
 func sarif(all []*reported) ([]byte, error) {
 	return text(all, func(w io.Writer, j []reports.Judged) error { return reports.SARIF(w, j, experiment.Version()) })
@@ -328,7 +336,7 @@ func leavePage(c *cobra.Command, r *reported, quiet bool) {
 func (r *reported) close(out io.Writer, file string, style reports.TextOptions) {
 	next := "stalemate serve"
 	if r.Answer() != checker.Holds && style.Brief {
-		next = "stalemate check " + shell.Word(r.Subject.Run.Dir) + " --verbose"
+		next = r.againCommand() + " --verbose"
 	}
 	if r.next != "" && r.Answer() == checker.Holds {
 		next = r.next

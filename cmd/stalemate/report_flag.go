@@ -59,6 +59,7 @@ func judging(c *cobra.Command) *cobra.Command {
 	f.Var(&policyValue{}, "policy", policyUsage)
 	f.Var(&reportTargets{}, "report", "report to write, such as junit=junit.xml; repeatable; formats: "+formatNames())
 	inGroup(f, groupCheck, "policy")
+	offerConditions(c, f)
 	inGroup(f, groupOutput, "report")
 	return c
 }

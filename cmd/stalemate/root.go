@@ -59,6 +59,7 @@ Its promise is the consistency level that it is expected to keep.
 	report := newReport()
 	inGroup(report.Flags(), groupInput, "history-format")
 	inGroup(report.Flags(), groupCheck, "policy")
+	offerConditions(report, report.Flags())
 	inGroup(report.Flags(), groupOutput, "format", "output")
 	root.AddCommand(
 		newInit(),

@@ -71,7 +71,7 @@ func TestEveryWarningHasACode(t *testing.T) {
 
 func TestOnlyTheCheckerChangesAnAnswer(t *testing.T) {
 	forbid(t, "only package checker decides; use Verdict.Doubt", assigns(`\.(Kept|Levels(\[.*\])?|Doubts)$`),
-		"checker/", "policy/ruling.go", // Ruling.Applied makes a copy for reports
+		"checker/", "policy/deprecated.go", // Ruling.Applied makes a copy
 		"cmd/internal/judge/subject.go") // whose Doubts are not those of a verdict
 }
 

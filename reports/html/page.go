@@ -37,6 +37,8 @@ type pageView struct {
 	FaultRows       [][]string // the heads first
 	FailoverRows    [][]string // likewise
 	FailoverNotes   []string
+	RequirementRows [][]string
+	RulingNotes     []string
 	NotRestarted    []checker.NotRestarted
 	Confirmed       string
 	PassesDivergent bool
@@ -179,6 +181,10 @@ func (p *pageView) sentence(in Input) {
 	j := in.judged()
 	p.Opening = j.Opening()
 	p.PromiseKept = string(j.Final().Answer)
+	if reports.ListsRequirements(j.Ruling) {
+		p.RequirementRows = reports.RequirementTable(j.Ruling).Rows()
+		p.RulingNotes = reports.RulingNotes(j.Ruling)
+	}
 	var broken, open []string
 	for _, x := range pathsOf(in) {
 		switch x.Answer {
@@ -188,7 +194,7 @@ func (p *pageView) sentence(in Input) {
 			open = append(open, x.Promised())
 		}
 	}
-	switch answer := j.Ruling.WithoutOutages().Answer; {
+	switch answer := j.Ruling.WithoutAdded().Answer; {
 	case p.Allowed != "", len(broken) == 1 && pathsOf(in)[0].Name != "": // the opening says so
 	case len(broken) > 0:
 		p.Promise = "Promise broken: " + strings.Join(broken, ", ") + "."

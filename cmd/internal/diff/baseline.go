@@ -15,6 +15,8 @@ type Options struct {
 	// LevelsOnly leaves out staleness. Levels and kinds of anomaly that chance decides become
 	// Unpromised.
 	LevelsOnly bool
+	// Limits are compared besides those in the verdicts, also with LevelsOnly. Other requirements are ignored.
+	Limits []checker.Requirement
 }
 
 // Against compares a new verdict with a baseline of at least one. Something is worse if it is worse than
@@ -24,6 +26,7 @@ func Against(baseline []*checker.Verdict, new *checker.Verdict, o Options) *Diff
 		path, what string
 		ofKind     bool // some kinds have the name of a level
 	}
+	o.Limits = limitsOf(o.Limits, append([]*checker.Verdict{new}, baseline...))
 	var subjects []subject
 	changes := map[subject][]Change{}
 	for _, old := range baseline {

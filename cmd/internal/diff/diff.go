@@ -66,6 +66,14 @@ const (
 // OfStaleness reports whether the change is one of staleness.
 func (c Change) OfStaleness() bool { return c.unit == milliseconds }
 
+// Title is What, and tells a kind of anomaly from the level with the same name.
+func (c Change) Title() string {
+	if c.ofKind {
+		return "anomaly " + c.What
+	}
+	return c.What
+}
+
 // Diff is all that was compared.
 type Diff struct {
 	// Trend is worse where anything is, else open where anything is, else
@@ -74,6 +82,17 @@ type Diff struct {
 	Changes []Change `json:"changes"`
 	// Runs counts the verdicts of the baseline.
 	Runs int `json:"baseline_runs"`
+}
+
+// Answer says whether nothing got worse.
+func (d *Diff) Answer() checker.Answer {
+	switch d.Trend {
+	case Worse:
+		return checker.Violated
+	case Open:
+		return checker.Undecided
+	}
+	return checker.Holds
 }
 
 // pair collects the changes from one verdict to another.
@@ -101,6 +120,7 @@ func between(old, new *checker.Verdict, o Options) []Change {
 	}
 	d.log(old, new)
 	d.lost(old.Lost, new.Lost)
+	d.limits(old, new)
 	return d.changes
 }
 

@@ -13,8 +13,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/stalemate-io/stalemate/cmd/internal/judge"
 	"github.com/stalemate-io/stalemate/experiment"
-	"github.com/stalemate-io/stalemate/policy"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -23,7 +23,7 @@ type Hunt struct {
 	Subject
 	// New returns the experiment that Target names, with a system of its own.
 	New           func() (experiment.Experiment, error)
-	Policy        *policy.Policy
+	Required      judge.Options // the policy, and the conditions of flags
 	Dir           string
 	Seed          int64 // 0 for that of the folder, or any
 	Shard, Shards int

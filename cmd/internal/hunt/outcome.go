@@ -79,7 +79,11 @@ func (h *Hunt) assess(ctx context.Context, o *outcome, r ended) {
 			return
 		}
 	}
-	ruling := judge.Rule(ctx, judge.OfRun(r.Run), v, judge.Options{Check: options, Policy: h.Policy, Now: time.Now()}).Ruling
+	required := h.Required
+	required.Check = options
+	required.Now = time.Now()
+	required.OneOfMany = true
+	ruling := judge.Rule(ctx, judge.OfRun(r.Run), v, required).Ruling
 	_, died := errors.AsType[*places.DiedError](r.failure)
 	o.symptoms = Symptoms(h.Target, v, ruling, died && !errors.Is(r.failure, places.ErrPortTaken))
 	if o.stalled && o.symptoms == nil {
@@ -123,6 +127,9 @@ func (o *outcome) classify(v *checker.Verdict, answer checker.Answer, leftOut co
 // cover notes what a trial has tested, and how long its failovers took.
 func (o *outcome) cover(v *checker.Verdict, x experiment.Experiment, leftOut counts) {
 	o.covered = Coverage{Operations: v.Operations, Events: v.Tested.Activity, Faults: counts{}, LeftOut: leftOut, Untested: gapsOf(v)}
+	if v.NamesLeaders() && v.WhyUntested() == "" {
+		o.covered.StaleLeaderTrials = 1
+	}
 	o.failovers, o.faulty = measure(v.Tested.Faults, v.Leaders, x.System.Describe().Usual)
 	catalog := nemesis.Catalog(settingsOf(x))
 	for _, f := range v.Tested.Faults {

@@ -150,6 +150,8 @@ type Coverage struct {
 	LeftOut counts `json:"left_out,omitempty"`
 	// Untested has what the trials say that they could not test.
 	Untested Gaps `json:"untested,omitempty"`
+	// StaleLeaderTrials counts the trials that tested stale-leader reads.
+	StaleLeaderTrials int `json:"stale_leader_trials,omitempty"`
 }
 
 // Kind counts the faults of one kind that took effect, and those that did not. Why is about the last of these.
@@ -175,6 +177,7 @@ func (c *Coverage) idle() []string {
 func (c *Coverage) add(o Coverage) {
 	c.Time += o.Time
 	c.Operations += o.Operations
+	c.StaleLeaderTrials += o.StaleLeaderTrials
 	c.Trials.add(o.Trials)
 	c.Faults.add(o.Faults)
 	c.Events.add(o.Events)

@@ -13,6 +13,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
@@ -30,6 +31,10 @@ type Options struct {
 	Policy *policy.Policy
 	// MaxOutage, if positive, limits the length of every outage, in addition to the policy.
 	MaxOutage time.Duration
+	// MaxOverlap and FailOn are as in policy.Flags, and OneOfMany as in policy.Request.
+	MaxOverlap time.Duration
+	FailOn     []checker.About
+	OneOfMany  bool
 	// Now decides which allowances of the policy have expired.
 	Now time.Time
 }
@@ -101,11 +106,11 @@ func (r Result) conclude(ctx context.Context) Result {
 
 // rule compares the verdict with the policy, or with its own promises.
 func (r *Result) rule(ctx context.Context) {
-	p := r.Options.Policy
-	if p != nil && r.Options.Check.Promise != "" {
-		p = p.WithoutLevels()
-	}
-	r.Ruling = p.JudgeWith(r.Verdict, r.Subject.System(), r.Options.Now, r.recheck(ctx))
+	o := &r.Options
+	r.Ruling = o.Policy.Rule(r.Verdict, policy.Request{
+		System: r.Subject.System(), Now: o.Now, Recheck: r.recheck(ctx), KnownPaths: knownPaths(), OneOfMany: o.OneOfMany,
+		Flags: policy.Flags{Level: o.Check.Promise, MaxStaleness: o.Check.MaxStaleness, MaxOverlap: o.MaxOverlap, FailOn: o.FailOn},
+	})
 	withhold(r.Ruling, "a check without doubts", r.Verdict, r.doubts())
 	r.Verdict.Final = new(r.Ruling.Final(r.Verdict))
 	if r.Unkept != nil && r.Answer() == checker.Holds {
@@ -114,6 +119,22 @@ func (r *Result) rule(ctx context.Context) {
 	r.chooseIncident()
 }
 
+// knownPaths returns the read paths of each built-in system.
+var knownPaths = sync.OnceValue(func() map[string][]string {
+	known := map[string][]string{}
+	for _, system := range experiment.Systems() {
+		d := system.Describe()
+		for _, workload := range d.Workloads {
+			for _, path := range workload.Paths {
+				if !slices.Contains(known[d.Name], path.Name) {
+					known[d.Name] = append(known[d.Name], path.Name)
+				}
+			}
+		}
+	}
+	return known
+})
+
 // ExitFailed is the exit code of a run that failed, or whose verdict could not be kept.
 const ExitFailed = 3
 
@@ -121,7 +142,7 @@ const ExitFailed = 3
 // its promise.
 func (r *Result) chooseIncident() {
 	v := r.Verdict
-	chosen := v.IncidentBy(r.Ruling.AnswerOn)
+	chosen := v.IncidentBy(r.Ruling.IncidentRank)
 	if chosen == v.Incident {
 		return
 	}
@@ -147,16 +168,14 @@ func (r *Result) doubts() []checker.Note {
 // withhold turns a pass into undecided if there are doubts. It looks neither at what the policy
 // requires nor at what it allows, so no policy can get around it.
 func withhold(ruling *policy.Ruling, asked string, v *checker.Verdict, doubts []checker.Note) {
-	onlyOutages := slices.ContainsFunc(ruling.Findings, func(f policy.Finding) bool { return f.Outage != nil }) &&
-		!slices.ContainsFunc(ruling.Findings, func(f policy.Finding) bool { return f.Outage == nil && f.Counts() != checker.Holds })
-	if ruling.Answer != checker.Holds && !onlyOutages { // a report must not say that all else holds
+	if ruling.WithoutAdded().Answer != checker.Holds { // otherwise a report would say that all else holds
 		return
 	}
 	for _, doubt := range doubts {
 		if ruling.Answer == checker.Holds {
 			ruling.Answer = checker.Undecided
 		}
-		ruling.Findings = append(ruling.Findings, policy.Finding{Asked: asked, About: policy.AboutRun, From: "promise", Answer: checker.Undecided, Why: doubt.Text, Verdict: v})
+		ruling.Findings = append(ruling.Findings, policy.Finding{Asked: asked, About: checker.AboutRun, From: policy.Promise, Answer: checker.Undecided, Why: doubt.Text, Verdict: v})
 	}
 }
 

@@ -24,6 +24,8 @@ type Result struct {
 	Ruling *policy.Ruling
 	// Err is why there is no verdict.
 	Err error
+	// StoredFinal is the answer that a stored verdict had before it was judged again, or nil.
+	StoredFinal *checker.Final
 	// Unkept is why the verdict of a run is not in its folder.
 	Unkept error
 

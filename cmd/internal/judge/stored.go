@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/shell"
+	"github.com/stalemate-io/stalemate/policy"
 	"github.com/stalemate-io/stalemate/runs"
 )
 
@@ -23,16 +25,20 @@ func Stored(ctx context.Context, s Subject, o Options) Result {
 	switch {
 	case err != nil:
 		return Result{Subject: s, Options: o, Err: err}
-	case v == nil, v.LongestOutage == nil && o.limitsOutages(s.System()): // earlier releases measured none
+	case v == nil, v.Final == nil && o.addsToPromises(s.System()): // earlier releases measured less
 		r := Judge(ctx, s, o)
 		r.Unkept = nil // it is made again next time
 		return r
 	}
-	return Rule(ctx, s, v, o)
+	stored := v.Final
+	r := Rule(ctx, s, v, o)
+	r.StoredFinal = stored
+	return r
 }
 
-func (o *Options) limitsOutages(system string) bool {
-	return o.MaxOutage > 0 || o.Policy.OutageLimitOf(system).Limit > 0
+func (o *Options) addsToPromises(system string) bool {
+	p := cmp.Or(o.Policy, &policy.Policy{})
+	return o.MaxOutage > 0 || o.MaxOverlap > 0 || p.OutageLimitOf(system).Limit > 0 || len(o.FailOn)+len(p.FailOn)+len(p.MaxOverlap) > 0
 }
 
 // storedVerdict returns the verdict in a run's folder, or nil if the run has to be checked.

@@ -1,0 +1,186 @@
+package checker
+
+import (
+	"maps"
+	"slices"
+	"sort"
+
+	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/checker/logs"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// A leader that is cut off may go on acknowledging writes that never leave it. These do not end an outage:
+//
+//	 1 s  n1 is cut off, and nobody takes over
+//	 2 s  write 2 at n1  ok
+//	30 s  write 9 at n1  ok
+//	31 s  the partition heals
+//	32 s  read           1; no write succeeded from 2 s to 30 s
+//
+// If the read had returned a later write, nothing would show the loss. The outage is then only possible.
+
+// cutOffWrites are writes that a node acknowledged while a partition cut it off. Both sets hold the positions
+// of invocations.
+type cutOffWrites struct {
+	// lost has those that are or appear lost. maybeLost also has those that are not known to have lasted.
+	lost, maybeLost map[int32]bool
+}
+
+// findCutOffWrites takes the losses from a verdict. The log may be nil.
+func findCutOffWrites(h *histories.History, log *histories.Log, o Options, v *Verdict) cutOffWrites {
+	found := cutOffWrites{lost: map[int32]bool{}, maybeLost: map[int32]bool{}}
+	var named map[int32]bool
+	complete := v.Lost != nil || v.Levels[AtLeastOnce] == Holds
+	showsLoss := v.ProvenLosses() > 0 || v.Warns(CodeMaybeLost)
+	if showsLoss {
+		named, complete = namedLosses(h, log, o, v)
+	}
+	roles := Model{o.modelOf(v)}.rolesIn(h)
+	for _, f := range findFaults(h) {
+		if !f.Traits.Any(histories.Cuts) || (!showsLoss && (complete || !f.cutsOffMinority(h))) {
+			continue
+		}
+		writes := f.acknowledgedWrites(h, roles)
+		inDoubt := !complete && len(writes) > 0 && (showsLoss || !f.targetsKeptTheirWrites(h, roles, writes))
+		losing := map[int16]bool{} // a node that lost a write cannot have passed on its later ones
+		for _, op := range writes {
+			if named[op.Invoked] && f.hits(h.Nodes[op.Node]) && !complete {
+				losing[op.Node] = true
+			}
+			if named[op.Invoked] || losing[op.Node] {
+				found.lost[op.Invoked] = true
+			}
+			if found.lost[op.Invoked] || inDoubt {
+				found.maybeLost[op.Invoked] = true
+			}
+		}
+	}
+	return found
+}
+
+// cutsOffMinority reports whether the targets of a partition are known to be its smaller side.
+func (f *fault) cutsOffMinority(h *histories.History) bool {
+	nodes := len(h.Nodes) - 1 // the first has no name
+	return f.acted() && !f.Leaked && (len(f.Targets) == 1 || (len(f.Targets) > 0 && 2*len(f.Targets) < nodes))
+}
+
+// invokedAfter returns the operations that began after a position.
+func invokedAfter(h *histories.History, position int32) []histories.Operation {
+	return h.Operations[sort.Search(len(h.Operations), func(i int) bool { return h.Operations[i].Invoked > position }):]
+}
+
+// acknowledgedWrites returns the writes that nodes which the fault may have hit acknowledged while it lasted.
+func (f *fault) acknowledgedWrites(h *histories.History, roles *roles) (writes []*histories.Operation) {
+	ops := invokedAfter(h, f.Start)
+	for i := 0; i < len(ops) && ops[i].Invoked < f.Stop; i++ {
+		if op := &ops[i]; acknowledged(op) && roles.writes(op) && op.Completed < f.Stop && f.mayHit(h.Nodes[op.Node]) {
+			writes = append(writes, op)
+		}
+	}
+	return writes
+}
+
+// targetsKeptTheirWrites reports whether the cluster went on from the writes of a partition's targets. That is so
+// if, after it healed, a target acknowledges the next write, or another node first returns the last of these.
+func (f *fault) targetsKeptTheirWrites(h *histories.History, roles *roles, writes []*histories.Operation) bool {
+	ops := invokedAfter(h, f.Stop)
+	for i := range ops {
+		op := &ops[i]
+		switch {
+		case !acknowledged(op):
+		case roles.writes(op):
+			return f.hits(h.Nodes[op.Node])
+		case roles.reads(op) && !f.hits(h.Nodes[op.Node]):
+			last := writes[len(writes)-1]
+			if op.Key == last.Key && op.Result == order.Written(last) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// namedLosses returns where some lost writes were invoked, and whether these are all.
+func namedLosses(h *histories.History, log *histories.Log, o Options, v *Verdict) (invoked map[int32]bool, complete bool) {
+	h = h.Fork()
+	invoked = map[int32]bool{}
+	var lost []int32
+	d, spec, err := newSpec(h, &o)
+	switch {
+	case err != nil:
+	case log != nil && log.Complete:
+		lost, _ = findLost(h, log)
+		complete = true
+	case spec.Model == model.Set:
+		lost = addsInNoFinalRead(h)
+		complete = true
+	case spec.Model.Register && !d.leaders:
+		lost = slices.Collect(maps.Keys(findRolledBack(h, &spec).lost))
+		for write := range findApparentLoss(h, v).writes {
+			invoked[write.Invoked] = true
+		}
+	}
+	for _, i := range lost {
+		invoked[h.Operations[i].Invoked] = true
+	}
+	for _, of := range append(slices.Collect(maps.Values(v.Paths)), v) {
+		for _, a := range of.Anomalies {
+			if (a.Kind == Kind(logs.LostWrite) || a.Kind == Kind(logs.OffsetReused)) && len(a.Witness) > 0 { // the lost message was sent first
+				invoked[int32(a.Witness[0].Index)] = true
+			}
+		}
+	}
+	return invoked, complete
+}
+
+// addsInNoFinalRead returns the additions to sets that were read at the end, and lacked them.
+func addsInNoFinalRead(h *histories.History) (lost []int32) {
+	final := finalReads(h)
+	elements := map[int32]map[histories.Value]bool{} // by key
+	for i := range h.Operations {
+		op := &h.Operations[i]
+		if op.F != histories.Read || op.Outcome != histories.Happened || op.Invoked <= final {
+			continue
+		}
+		if elements[op.Key] == nil {
+			elements[op.Key] = map[histories.Value]bool{}
+		}
+		h.Data.Unpack(op.Result).EachElement(func(element histories.Value) { elements[op.Key][element] = true })
+	}
+	for i := range h.Operations {
+		if op := &h.Operations[i]; op.F == histories.Add && elements[op.Key] != nil && !elements[op.Key][h.Data.Unpack(op.Argument)] {
+			lost = append(lost, int32(i))
+		}
+	}
+	return lost
+}
+
+// unacknowledged returns a history in which the outcome of some operations is unknown.
+func unacknowledged(h *histories.History, invoked map[int32]bool) *histories.History {
+	if len(invoked) == 0 {
+		return h
+	}
+	changed := *h
+	changed.Operations = slices.Clone(h.Operations)
+	for i := range changed.Operations {
+		if op := &changed.Operations[i]; invoked[op.Invoked] {
+			op.Outcome = histories.Unknown
+		}
+	}
+	return &changed
+}
+
+// countBetween counts the lost writes that were acknowledged between two times.
+func (c cutOffWrites) countBetween(a *attempts, s silence) (n int) {
+	if len(c.lost) == 0 {
+		return 0
+	}
+	for _, op := range a.calledBetween(s.from, s.to) {
+		if c.lost[op.Invoked] {
+			n++
+		}
+	}
+	return n
+}

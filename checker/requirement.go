@@ -1,0 +1,76 @@
+package checker
+
+import "time"
+
+// Requirement is one thing that a flag, a policy or a promise asks of a history, and what became of it.
+type Requirement struct {
+	// System and Path are set if it is about one system or read path.
+	System string `json:"system,omitempty"`
+	Path   string `json:"path,omitempty"`
+	// Asked is a level, or words such as "staleness at most 500ms".
+	Asked string `json:"asked"`
+	About About  `json:"about"`
+	// Limit is set if it limits a time.
+	Limit time.Duration `json:"limit_ns,omitempty"`
+	// From is the file and line of the policy, the flag, or "promise".
+	From   string `json:"from"`
+	Status Status `json:"status"`
+	// Answer is what it adds to the final answer. It is Holds for a broken requirement that the policy
+	// allows, and empty for one that does not apply to this history.
+	Answer Answer `json:"answer,omitempty"`
+	// Why explains the status.
+	Why string `json:"why"`
+}
+
+// Name returns the requirement with its system and path: "sync: linearizable".
+func (r *Requirement) Name() string {
+	name := r.Asked
+	for _, owner := range []string{r.Path, r.System} {
+		if owner != "" {
+			name = owner + ": " + name
+		}
+	}
+	return name
+}
+
+// Status is what became of a requirement.
+type Status string
+
+// The statuses.
+const (
+	StatusMet         Status = "met"
+	StatusBroken      Status = "broken"
+	StatusNotChecked  Status = "not-checked"
+	StatusOtherSystem Status = "other-system"
+)
+
+// About is the kind of a requirement.
+type About string
+
+// The kinds of requirements.
+const (
+	AboutLevel        About = "level"
+	AboutStaleness    About = "max-staleness"
+	AboutP99Staleness About = "p99-staleness"
+	AboutOutages      About = "max-outage"
+	AboutOverlap      About = "max-overlap"
+
+	// The conditions of --fail-on require that no deposed leader served stale reads, that the history is not
+	// divergent, that no write is lost, and that stale-leader reads were tested.
+	AboutStaleLeader About = "stale-leader"
+	AboutDivergence  About = "divergence"
+	AboutLostWrites  About = "lost-writes"
+	AboutUntested    About = "untested"
+
+	// AboutLog requires that the system's own log agrees with the clients.
+	AboutLog About = "log"
+	// AboutRun requires a complete run, and a history without doubts.
+	AboutRun About = "run"
+	// AboutReads requires that reads succeeded on a path.
+	AboutReads About = "reads"
+	// AboutEntry is an entry of a policy that may be meant for a history, and does not match its names.
+	AboutEntry About = "entry"
+)
+
+// IsStaleness reports whether the kind limits staleness.
+func (a About) IsStaleness() bool { return a == AboutStaleness || a == AboutP99Staleness }

@@ -1,0 +1,120 @@
+package checker
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// A cluster is starved if it hardly answers even without faults, for example because it lacks CPU time.
+// The few answers may agree, but they show nothing. Only the calm periods count, in which no fault was in
+// force or had just ended. One calm period in which the cluster worked rules starvation out, since a later
+// silence is then an outage.
+//
+// Refusals by design do not count against a run. A follower that refuses all reads leaves a leader that
+// answers them, and it refuses at once.
+
+const (
+	// recoveryTime is how long a cluster may take to serve again after a fault.
+	recoveryTime = int64(5 * time.Second)
+	// slowFailure is the time after which a failure is not taken for a refusal.
+	slowFailure = int64(500 * time.Millisecond)
+	// A starved cluster has answered fewer than one attempt in starvedShare, and starvedAttempts have failed.
+	starvedShare    = 10
+	starvedAttempts = 20
+	// workingAnswers is how many answers show that a node works, if they are half of what it was asked.
+	workingAnswers = 10
+)
+
+// tally counts attempts.
+type tally struct{ tried, answered, waited int }
+
+func (t *tally) add(other tally) {
+	t.tried += other.tried
+	t.answered += other.answered
+	t.waited += other.waited
+}
+
+// starvation says how few attempts succeeded without faults. It is empty unless the cluster was starved. If reads
+// work, they also show what became of the writes.
+func (a *attempts) starvation(writes, reads *meter) string {
+	text, works := a.starvationOf(reads)
+	if text == "" && !works {
+		text, _ = a.starvationOf(writes)
+	}
+	return text
+}
+
+// starvationOf is like starvation for one service, and reports whether that worked in some calm period.
+func (a *attempts) starvationOf(m *meter) (text string, works bool) {
+	var all tally
+	var length, silent int64
+	for _, calm := range a.calmPeriods() {
+		counted, works := a.tallyOf(m.service, calm)
+		if works {
+			return "", true
+		}
+		all.add(counted)
+		length += calm.to - calm.from
+		for _, s := range m.shown.found {
+			silent += max(0, min(s.to, calm.to)-max(s.from, calm.from))
+		}
+	}
+	if all.answered > 0 && starvedShare*all.answered >= all.tried {
+		return "", true
+	}
+	failed := all.tried - all.answered
+	if failed < starvedAttempts || (2*all.waited <= failed && (m.service == Writes || 2*silent <= length)) {
+		return "", false
+	}
+	return fmt.Sprintf("the cluster hardly answered even without faults: %d of %d %s succeeded then", all.answered, all.tried, m.service), false
+}
+
+// calmPeriods returns the times between the first call and the end of the clients in which no fault had
+// an effect.
+func (a *attempts) calmPeriods() (all []silence) {
+	from := a.ops[0].Call
+	for _, f := range findFaults(a.h) {
+		switch {
+		case !f.acted():
+			continue
+		case f.From == histories.UnknownTime || f.To == histories.UnknownTime:
+			return nil
+		}
+		all = append(all, silence{from, min(f.From, a.end)})
+		from = max(from, min(f.To, a.end)+recoveryTime)
+	}
+	return slices.DeleteFunc(append(all, silence{from, a.end}), func(s silence) bool { return s.to <= s.from })
+}
+
+// tallyOf counts the attempts of a period, and reports whether the cluster worked then: it answered half of
+// them, or at some moment one node had answered half of its own on some path.
+func (a *attempts) tallyOf(service Service, calm silence) (all tally, works bool) {
+	byVantage := map[vantage]tally{}
+	ops := a.calledBetween(calm.from, calm.to)
+	for i := range ops {
+		op := &ops[i]
+		until := a.waitedUntil(op)
+		one := tally{tried: 1}
+		switch {
+		case !a.asks(service, op) || a.declined(op) || a.isSystemWrite(op):
+			continue
+		case acknowledged(op):
+			one.answered = 1
+		case until > calm.to && calm.to < a.end && calm.to-op.Call < slowFailure: // the next fault may be to blame
+			continue
+		case until-op.Call >= slowFailure:
+			one.waited = 1
+		}
+		all.add(one)
+		at := byVantage[vantage{op.Node, op.Path}]
+		at.add(one)
+		byVantage[vantage{op.Node, op.Path}] = at
+		if at.answered >= workingAnswers && 2*at.answered >= at.tried {
+			return all, true
+		}
+	}
+	return all, all.answered > 0 && 2*all.answered >= all.tried
+}

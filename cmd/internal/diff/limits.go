@@ -1,0 +1,62 @@
+package diff
+
+import (
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/policy"
+)
+
+// A limit, or a condition of --fail-on, may be known from only one of the verdicts or from a policy. It is
+// measured on all of them, so a baseline from before the limit was set can still show that it was kept.
+
+// limitsOf returns each of some limits once, together with those by which some verdicts were judged.
+func limitsOf(given []checker.Requirement, verdicts []*checker.Verdict) (all []checker.Requirement) {
+	given = slices.Clone(given)
+	for _, v := range verdicts {
+		if v.Final != nil {
+			given = append(given, v.Final.Requirements...)
+		}
+		if v.OutageLimit != nil {
+			given = append(given, policy.OutageRequirement(v.OutageLimit.Limit))
+		}
+	}
+	for _, r := range given {
+		if r.Answer != "" && !slices.ContainsFunc(all, sameAs(r)) {
+			all = append(all, r)
+		}
+	}
+	return all
+}
+
+func sameAs(r checker.Requirement) func(checker.Requirement) bool {
+	return func(other checker.Requirement) bool {
+		return other.About == r.About && other.Path == r.Path && other.Limit == r.Limit
+	}
+}
+
+// limitAnswer returns whether a verdict keeps a limit, or "" if that is no limit of it. A stored answer comes
+// first, since the history was at hand then.
+func limitAnswer(r checker.Requirement, v *checker.Verdict) checker.Answer {
+	if v.Final != nil && r.Limit > 0 {
+		if i := slices.IndexFunc(v.Final.Requirements, sameAs(r)); i >= 0 && v.Final.Requirements[i].Answer != "" {
+			return v.Final.Requirements[i].Answer
+		}
+	}
+	return policy.Measure(r, v)
+}
+
+// limits compares whether the limits were kept. One that is kept now cannot have got worse.
+func (d *pair) limits(old, new *checker.Verdict) {
+	for _, r := range d.Limits {
+		before := limitAnswer(r, old)
+		after := limitAnswer(r, new)
+		switch {
+		case after == "":
+		case before == after, after == checker.Holds && before != checker.Violated:
+			d.add(r.Path, r.Asked, word(before), word(after), Same)
+		default:
+			d.answer(r.Path, r.Asked, before, after, true)
+		}
+	}
+}

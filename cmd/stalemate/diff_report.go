@@ -1,0 +1,114 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/cmd/internal/diff"
+	"github.com/stalemate-io/stalemate/internal/inert"
+	"github.com/stalemate-io/stalemate/internal/junit"
+	"github.com/stalemate-io/stalemate/reports"
+)
+
+// diffReports are the formats of diff --report.
+var diffReports = reportWriters[*diff.Diff]{
+	"json":     func(w io.Writer, d *diff.Diff) error { return printJSON(w, d) },
+	"junit":    diffJUnit,
+	"markdown": diffMarkdown,
+}
+
+// trendWords describes each trend.
+var trendWords = map[diff.Trend]string{
+	diff.Worse:  "worse",
+	diff.Open:   "nothing is known to be worse, yet not all could be compared",
+	diff.Better: "better",
+	diff.Same:   "the same",
+}
+
+func diffHeadline(d *diff.Diff) string {
+	if d.Runs > 1 {
+		return fmt.Sprintf("%s (baseline: %d runs)", trendWords[d.Trend], d.Runs)
+	}
+	return trendWords[d.Trend]
+}
+
+// diffTable has a row for each change, and with all also for what stayed the same.
+func diffTable(changes []diff.Change, all bool) *reports.Table {
+	t := reports.NewTable("path", "what", "old", "new", "")
+	for _, change := range changes {
+		if all || change.Trend != diff.Same {
+			t.Row(cmp.Or(change.Path, "all"), change.What, change.Old, change.New, string(change.Trend))
+		}
+	}
+	return t
+}
+
+func printDiff(out io.Writer, d *diff.Diff, asJSON, all bool) error {
+	if asJSON {
+		return printJSON(out, d)
+	}
+	text := diffHeadline(d) + "\n"
+	if t := diffTable(d.Changes, all); t.Len() > 0 {
+		text += "\n" + t.String() + diffAdvice(d)
+	}
+	_, err := io.WriteString(out, text)
+	return err
+}
+
+// diffAdvice returns what follows the table, or "".
+func diffAdvice(d *diff.Diff) string {
+	has := func(is func(diff.Change) bool) bool { return slices.ContainsFunc(d.Changes, is) }
+	switch {
+	case has(func(c diff.Change) bool { return c.Trend == diff.Unpromised }):
+		return "\nWhat is unpromised varies from run to run, and does not count.\n"
+	case d.Trend == diff.Worse && !has(func(c diff.Change) bool { return c.Trend == diff.Worse && !c.OfStaleness() }):
+		return "\nOnly staleness got worse, and it varies between real runs. To leave it out, use\n--levels-only.\n"
+	}
+	return ""
+}
+
+// worstChanges returns the changes, first those that are worse and then those that could not be compared.
+func worstChanges(d *diff.Diff) []diff.Change {
+	rank := map[diff.Trend]int{diff.Worse: -2, diff.Open: -1, diff.Same: 1}
+	return slices.SortedStableFunc(slices.Values(d.Changes), func(a, b diff.Change) int { return rank[a.Trend] - rank[b.Trend] })
+}
+
+// summarizedChanges keeps a job summary far below its limit.
+const summarizedChanges = 100
+
+func diffMarkdown(w io.Writer, d *diff.Diff) error {
+	changes := slices.DeleteFunc(worstChanges(d), func(c diff.Change) bool { return c.Trend == diff.Same })
+	shown := min(len(changes), summarizedChanges)
+	text := fmt.Sprintf("## %s: compared with earlier runs\n\nResult: %s.\n\n%s", reports.Result(d.Answer()), diffHeadline(d), diffTable(changes[:shown], true).Markdown())
+	if shown < len(changes) {
+		text += fmt.Sprintf("%d more changes are left out.\n", len(changes)-shown)
+	}
+	_, err := io.WriteString(w, text+strings.TrimPrefix(diffAdvice(d), "\n"))
+	return err
+}
+
+// diffJUnit writes a case for each thing that was compared. What does not count is in the properties.
+func diffJUnit(w io.Writer, d *diff.Diff) error {
+	const name = "stalemate diff"
+	suite := junit.Suite{Name: name, Out: diffHeadline(d) + "\n" + diffTable(d.Changes, false).String()}
+	facts := []junit.Property{{Name: "trend", Value: string(d.Trend)}, {Name: "baseline_runs", Value: fmt.Sprint(d.Runs)}}
+	for _, change := range worstChanges(d) {
+		c := junit.Case{Class: name, Name: inert.Text(cmp.Or(change.Path, "all") + ": " + change.Title())}
+		result := &junit.Result{Type: string(change.Trend), Message: inert.Text(fmt.Sprintf("before: %s; now: %s", change.Old, change.New))}
+		switch change.Trend {
+		case diff.Worse:
+			c.Failure = result
+		case diff.Open:
+			c.Error = result
+		case diff.Unpromised:
+			facts = append(facts, junit.Property{Name: c.Name, Value: "unpromised; " + result.Message})
+			continue
+		}
+		suite.Add(c)
+	}
+	suite.Properties = junit.NewProperties(facts)
+	return junit.Write(w, name, []junit.Suite{suite})
+}

@@ -1,0 +1,101 @@
+package main
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/cmd/internal/judge"
+	"github.com/stalemate-io/stalemate/internal/suggest"
+	"github.com/stalemate-io/stalemate/policy"
+)
+
+// The flags that add to the promises or the policy, in every command that judges.
+const (
+	failOnFlag     = "fail-on"
+	maxOverlapFlag = "max-overlap"
+)
+
+// offerConditions adds --fail-on and --max-overlap to some flags of a command.
+func offerConditions(c *cobra.Command, f *pflag.FlagSet) {
+	f.Var(&conditionsValue{}, failOnFlag, "also fail on any of these, separated by commas: "+suggest.Either(policy.Conditions()))
+	f.Var(new(overlapValue), maxOverlapFlag, "longest time for which an old leader may answer after its successor's first write, such as 2s")
+	inGroup(f, groupCheck, failOnFlag, maxOverlapFlag)
+	var names []string
+	for _, about := range policy.Conditions() {
+		names = append(names, string(about))
+	}
+	_ = c.RegisterFlagCompletionFunc(failOnFlag, cobra.FixedCompletions(names, cobra.ShellCompDirectiveNoFileComp))
+}
+
+// conditionsOf returns the values of the two flags, or zeros if the command does not have them.
+func conditionsOf(c *cobra.Command) (failOn []checker.About, maxOverlap time.Duration) {
+	if c.Flags().Lookup(failOnFlag) == nil {
+		return nil, 0
+	}
+	return *c.Flag(failOnFlag).Value.(*conditionsValue), time.Duration(*c.Flag(maxOverlapFlag).Value.(*overlapValue))
+}
+
+// conditionWords returns the two flags as they follow a command, as far as they are set.
+func conditionWords(o judge.Options) (text string) {
+	if len(o.FailOn) > 0 {
+		text += " --" + failOnFlag + " " + new(conditionsValue(o.FailOn)).String()
+	}
+	if o.MaxOverlap > 0 {
+		text += " --" + maxOverlapFlag + " " + o.MaxOverlap.String()
+	}
+	return text
+}
+
+// conditionsValue is the flag --fail-on, which may be given several times.
+type conditionsValue []checker.About
+
+func (v *conditionsValue) Type() string { return "list" }
+
+func (v *conditionsValue) String() string {
+	var names []string
+	for _, about := range *v {
+		names = append(names, string(about))
+	}
+	return strings.Join(names, ",")
+}
+
+// Set adds conditions.
+func (v *conditionsValue) Set(list string) error {
+	for name := range strings.SplitSeq(list, ",") {
+		about, err := policy.ParseCondition(strings.TrimSpace(name))
+		if err != nil {
+			return err
+		}
+		if !slices.Contains(*v, about) {
+			*v = append(*v, about)
+		}
+	}
+	return nil
+}
+
+// overlapValue is the flag --max-overlap. It refuses 0, which a user may mean as a limit and not as none.
+type overlapValue time.Duration
+
+func (v *overlapValue) Type() string { return "duration" }
+
+func (v *overlapValue) String() string {
+	if *v == 0 {
+		return ""
+	}
+	return time.Duration(*v).String()
+}
+
+func (v *overlapValue) Set(text string) error {
+	limit, err := time.ParseDuration(text)
+	if err != nil || limit <= 0 {
+		return errors.New("expected a duration above zero, such as 1ms or 2s")
+	}
+	*v = overlapValue(limit)
+	return nil
+}

@@ -1,0 +1,155 @@
+package policy
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/suggest"
+)
+
+// Condition is an entry of fail-on: something that fails a history, whatever was promised or is allowed.
+type Condition struct {
+	// About is one of Conditions.
+	About checker.About
+	// System may be Every.
+	System string
+	// Line of the file.
+	Line int
+}
+
+// Conditions returns what fail-on takes.
+func Conditions() []checker.About {
+	return []checker.About{checker.AboutStaleLeader, checker.AboutDivergence, checker.AboutLostWrites, checker.AboutUntested}
+}
+
+// ParseCondition returns the one of Conditions with a name.
+func ParseCondition(name string) (checker.About, error) {
+	if about := checker.About(name); slices.Contains(Conditions(), about) {
+		return about, nil
+	}
+	return "", fmt.Errorf("unknown condition %q; %s", name, suggest.Among(name, Conditions()))
+}
+
+// conditionTexts has what each condition requires.
+var conditionTexts = map[checker.About]string{
+	checker.AboutStaleLeader: "no stale-leader reads",
+	checker.AboutDivergence:  "no divergence",
+	checker.AboutLostWrites:  "no lost writes",
+	checker.AboutUntested:    "a test of stale-leader reads",
+}
+
+// conditions has the check of each. It answers Holds only if the verdict would have shown the opposite.
+var conditions = map[checker.About]func(*checker.Verdict) (_ checker.Answer, why string){
+	checker.AboutStaleLeader: noStaleLeader,
+	checker.AboutDivergence:  noDivergence,
+	checker.AboutLostWrites:  noLostWrites,
+	checker.AboutUntested:    staleLeadersTested,
+}
+
+const noLeaders = "the history names no leader"
+
+// hasTimes reports whether all operations and leaders have times, so that failovers were measured.
+func hasTimes(v *checker.Verdict) bool {
+	return v.LongestOutage != nil && !slices.ContainsFunc(v.Leaders, func(t checker.Term) bool { return t.FromMS == nil })
+}
+
+// pathVerdicts returns the verdicts of the paths, or the whole verdict if it has none.
+func pathVerdicts(v *checker.Verdict) []*checker.Verdict {
+	if len(v.Paths) == 0 {
+		return []*checker.Verdict{v}
+	}
+	return slices.Collect(maps.Values(v.Paths))
+}
+
+func noStaleLeader(v *checker.Verdict) (checker.Answer, string) {
+	if e := deposedEpisode(v); e != nil {
+		return checker.Violated, e.Summary() + onPath(e.Path)
+	}
+	unmeasured := func(p *checker.Verdict) bool { return !p.Measured && p.Levels[checker.Linearizable] != checker.Holds }
+	// Episodes of deposed leaders are listed before those of lag, so only others can crowd them out.
+	listsLag := slices.ContainsFunc(v.Episodes, func(e checker.Episode) bool { return e.ContradictoryReads == 0 })
+	switch {
+	case v.Levels[checker.Linearizable] == checker.Holds:
+		return checker.Holds, "no read was stale"
+	case !v.NamesLeaders():
+		return checker.Undecided, noLeaders + ", so stale reads may be a deposed leader's"
+	case len(v.Failovers) == 0 && hasTimes(v):
+		return checker.Holds, "the leader never changed"
+	case slices.ContainsFunc(pathVerdicts(v), unmeasured):
+		return checker.Undecided, "staleness could not be measured on every key"
+	case slices.ContainsFunc(v.Episodes, func(e checker.Episode) bool { return e.Node == "" }):
+		return checker.Undecided, "some stale reads name no node"
+	case v.Warns(checker.CodeUnknownNodes) || v.Warns(checker.CodeInternalError) || (v.MoreEpisodes > 0 && !listsLag):
+		return checker.Undecided, "not every stale read could be related to the leaders"
+	}
+	return checker.Holds, "no deposed leader served a stale read"
+}
+
+// deposedEpisode returns the worst episode of a deposed leader, or nil. The system's own log may show one
+// more, since it proves writes of unknown outcome.
+func deposedEpisode(v *checker.Verdict) *checker.Episode {
+	for _, e := range slices.Concat(v.RankedEpisodes(nil), completedByLog(v).Episodes) {
+		if e.DeposedLeader {
+			return &e
+		}
+	}
+	return nil
+}
+
+func noDivergence(v *checker.Verdict) (checker.Answer, string) {
+	for _, of := range []*checker.Verdict{v, completedByLog(v)} {
+		for _, name := range paths(of) {
+			if path := of.Paths[name]; path != nil && path.Verdict == checker.ClassDivergent {
+				return checker.Violated, "path " + name + ": " + path.Reason
+			}
+		}
+		if of.Verdict == checker.ClassDivergent || of.LostText() != "" {
+			return checker.Violated, of.Reason
+		}
+	}
+	switch logged := completedByLog(v); {
+	case v.WithLog != nil && len(v.WithLog.AnomalyCounts) > 0:
+		return checker.Violated, logContradicts
+	case logged.Verdict == checker.ClassUndecided && logged.Levels[checker.OrderedLag] != checker.Holds:
+		return checker.Undecided, "the history does not show whether one order explains it"
+	}
+	return checker.Holds, "one order explains all reads"
+}
+
+func noLostWrites(v *checker.Verdict) (checker.Answer, string) {
+	logged := completedByLog(v)
+	isLinearizable := func(p *checker.Verdict) bool { return p.Levels[checker.Linearizable] == checker.Holds }
+	switch lost := max(v.ProvenLosses(), logged.ProvenLosses()); {
+	case v.LostText() != "":
+		return checker.Violated, v.LostText()
+	case lost == 1:
+		return checker.Violated, "an acknowledged write is lost"
+	case lost > 1:
+		return checker.Violated, fmt.Sprintf("at least %d acknowledged writes are lost", lost)
+	case v.Lost != nil:
+		return checker.Holds, "the system's own log has every acknowledged write"
+	case slices.ContainsFunc(append(pathVerdicts(v), v), func(p *checker.Verdict) bool { return p.Warns(checker.CodeMaybeLost) }):
+		return checker.Undecided, "acknowledged writes appear to be lost, which the history does not prove"
+	case logged.Levels[checker.AtLeastOnce] == checker.Holds:
+		return checker.Holds, "every acknowledged message was delivered"
+	case logged.Levels[checker.AtLeastOnce] != "":
+		return checker.Undecided, "not every acknowledged message is shown to have been delivered"
+	case logged.Levels[checker.OrderedLag] == checker.Holds, logged.Verdict == checker.ClassOrderedLag, slices.ContainsFunc(pathVerdicts(logged), isLinearizable):
+		return checker.Holds, "no read shows a loss"
+	}
+	return checker.Undecided, "the history breaks the order of writes, and does not show whether any is lost"
+}
+
+func staleLeadersTested(v *checker.Verdict) (checker.Answer, string) {
+	switch {
+	case !v.NamesLeaders():
+		return checker.Violated, noLeaders
+	case v.WhyUntested() == "":
+		return checker.Holds, "reads reached an old leader after its successor's first write"
+	case !hasTimes(v):
+		return checker.Undecided, "failovers were not measured, which needs a time for every operation"
+	}
+	return checker.Violated, v.WhyUntested()
+}
