@@ -271,6 +271,7 @@ lint:
 	$(GO) run ./cmd/internal/dev/compat layers
 	$(GO) run $(ACTIONLINT)
 	$(GO) run $(ACTIONLINT) examples/hunt/github.yml examples/kubernetes/github.yml
+	sed -n '/^name: consistency/,/^```/p' docs/ci.md | sed '$$d' | $(GO) run $(ACTIONLINT) -
 
 # Fails on an incompatible change of the Go API, on a removed command or flag, on an import that points up, and on what gofmt,
 # staticcheck and the rules of style find in files added since 148db75. It reuses what make test has compiled.

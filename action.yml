@@ -3,16 +3,16 @@ description: Test a cluster under faults, or check a recorded history, and repor
 
 inputs:
   command:
-    description: Command and arguments, such as "run experiment.yaml" or "check histories/*.edn". Arguments are separated by spaces; patterns like *.edn are expanded.
+    description: Command and arguments, such as "run experiment.yaml" or "check histories/*.edn". Arguments are separated by spaces; patterns like *.edn are expanded. Later steps find stalemate on their PATH, so "version" only installs it.
     required: true
   version:
-    description: Leave it empty, and the action builds stalemate from its own source; later steps keep the job's Go. A tag, or latest, downloads an archive of make release from the server that the environment variable STALEMATE_RELEASES names; there is no public one. The files must be under download/TAG/ or latest/download/ there. The action verifies the checksum.
+    description: Leave it empty, and the action builds stalemate from its own source, and caches it; later steps keep the job's Go. A tag, or latest, downloads an archive of make release from the server that the environment variable STALEMATE_RELEASES names; there is no public one. The files must be under download/TAG/ or latest/download/ there. The action verifies the checksum.
     default: ""
   reports:
-    description: Folder for junit.xml, report.sarif and summary.md.
+    description: Folder for junit.xml, report.sarif and summary.md. diff writes diff-junit.xml and diff-summary.md.
     default: stalemate-reports
   store:
-    description: Folder for the data of runs, unless the command has --store. It is uploaded together with the reports.
+    description: Folder for the data of runs, unless the command has --store. It is uploaded together with the reports, and so is the folder hunts.
     default: store
   artifact:
     description: Name of the artifact that contains the reports and the store. If the workflow already has one of that name, a suffix is added. In a matrix, give each job its own name. If empty, nothing is uploaded.
@@ -41,30 +41,74 @@ outputs:
 runs:
   using: composite
   steps:
-    - name: Find the job's Go
-      id: job
-      if: ${{ inputs.version == '' }}
-      shell: bash
-      run: echo "goroot=$(GOTOOLCHAIN=local go env GOROOT 2>/dev/null)" >>"$GITHUB_OUTPUT"
-    # From v6 on it also sets GOTOOLCHAIN for the rest of the job.
-    - uses: actions/setup-go@v5
-      if: ${{ inputs.version == '' }}
-      with:
-        go-version-file: ${{ github.action_path }}/go.mod
-        cache-dependency-path: ${{ github.action_path }}/go.sum
-    - name: Build or download stalemate
+    # The file "key" beside the program says what it was made from. An earlier use in this job may have left both.
+    - name: Name the program
+      id: program
       shell: bash
       env:
         VERSION: ${{ inputs.version }}
         SOURCE: ${{ github.action_path }}
         BIN: ${{ runner.temp }}/stalemate-bin
       run: |
-        if [ -n "$VERSION" ]; then
-          "$SOURCE/scripts/fetch-release" "$VERSION" "$BIN"
-        else
-          unset GOROOT GOFLAGS GOOS GOARCH # which are for the job's own code
-          CGO_ENABLED=0 GOWORK=off go build -C "$SOURCE" -o "$BIN/stalemate" ./cmd/stalemate
+        key=stalemate-$RUNNER_OS-$RUNNER_ARCH-$("$SOURCE/scripts/source-hash")
+        echo "key=$key" >>"$GITHUB_OUTPUT"
+        if [ -z "$VERSION" ] && [ "$(cat "$BIN/key" 2>/dev/null)" != "$key" ]; then echo "missing=yes" >>"$GITHUB_OUTPUT"; fi
+    - uses: actions/cache/restore@v4
+      if: ${{ steps.program.outputs.missing == 'yes' }}
+      with:
+        path: ${{ runner.temp }}/stalemate-bin
+        key: ${{ steps.program.outputs.key }}
+    - name: Find the job's Go, if the program has to be built
+      id: job
+      if: ${{ steps.program.outputs.missing == 'yes' }}
+      shell: bash
+      env:
+        KEY: ${{ steps.program.outputs.key }}
+        BIN: ${{ runner.temp }}/stalemate-bin
+      run: |
+        if [ "$(cat "$BIN/key" 2>/dev/null)" != "$KEY" ]; then
+          echo "build=yes" >>"$GITHUB_OUTPUT"
+          echo "goroot=$(GOTOOLCHAIN=local go env GOROOT 2>/dev/null)" >>"$GITHUB_OUTPUT"
         fi
+    # From v6 on it also sets GOTOOLCHAIN for the rest of the job. Its cache cannot depend on a file of an action.
+    - uses: actions/setup-go@v5
+      if: ${{ steps.job.outputs.build == 'yes' }}
+      with:
+        go-version-file: ${{ github.action_path }}/go.mod
+        cache: false
+    - name: Build stalemate
+      id: build
+      if: ${{ steps.job.outputs.build == 'yes' }}
+      shell: bash
+      env:
+        KEY: ${{ steps.program.outputs.key }}
+        SOURCE: ${{ github.action_path }}
+        BIN: ${{ runner.temp }}/stalemate-bin
+      run: |
+        unset GOROOT GOFLAGS GOOS GOARCH # which are for the job's own code
+        CGO_ENABLED=0 GOWORK=off go build -C "$SOURCE" -o "$BIN/" ./cmd/stalemate
+        echo "$KEY" >"$BIN/key"
+    # It is saved at once, because actions/cache saves nothing in a job that fails.
+    - uses: actions/cache/save@v4
+      if: ${{ steps.job.outputs.build == 'yes' }}
+      with:
+        path: ${{ runner.temp }}/stalemate-bin
+        key: ${{ steps.program.outputs.key }}
+    - name: Download stalemate
+      if: ${{ inputs.version != '' }}
+      shell: bash
+      env:
+        VERSION: ${{ inputs.version }}
+        SOURCE: ${{ github.action_path }}
+        BIN: ${{ runner.temp }}/stalemate-bin
+      run: |
+        rm -f "$BIN/key"
+        "$SOURCE/scripts/fetch-release" "$VERSION" "$BIN"
+    - name: Put it on the PATH of later steps
+      shell: bash
+      env:
+        BIN: ${{ runner.temp }}/stalemate-bin
+      run: echo "$BIN" >>"$GITHUB_PATH"
     # The folder that was added last comes first in PATH.
     - name: Give the job its Go back
       if: ${{ always() && steps.job.outputs.goroot != '' }}
@@ -107,6 +151,7 @@ runs:
         path: |
           ${{ inputs.reports }}
           ${{ inputs.store }}
+          hunts
         if-no-files-found: ignore
     - name: Keep them under another name
       id: second
@@ -117,6 +162,7 @@ runs:
         path: |
           ${{ inputs.reports }}
           ${{ inputs.store }}
+          hunts
         if-no-files-found: ignore
     - name: Say which name it has
       id: kept

@@ -63,7 +63,7 @@ func Policy(w io.Writer, r *policy.Ruling, o TextOptions) error {
 		case found != "", required.Status == checker.StatusOtherSystem:
 		case len(required.Why) <= shortReason:
 			found = required.Why
-		default:
+		case required.Status != checker.StatusMet || required.Limit > 0:
 			reasons = append(reasons, required.Name()+": "+required.Why)
 		}
 		t.Row(required.Name(), from(required.From), statusWord(required), found)

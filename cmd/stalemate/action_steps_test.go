@@ -38,11 +38,21 @@ type runner struct {
 
 	path      []string        // what steps have put before PATH, the first in front
 	artifacts map[string]bool // of the workflow, by name
+	caches    string          // a folder with those of the repository, by key
 }
 
 // use does what other actions do to later steps, and reports whether it succeeded.
-func (r *runner) use(action, id, name string) bool {
+func (r *runner) use(action, id string, with map[string]string) bool {
+	name := r.fill(with["name"])
+	folder := r.fill(with["path"])
+	cache := filepath.Join(r.caches, r.fill(with["key"]))
 	switch action {
+	case "actions/cache/restore@v4":
+		if _, err := os.Stat(cache); err == nil {
+			return os.CopyFS(folder, os.DirFS(cache)) == nil
+		}
+	case "actions/cache/save@v4":
+		return os.CopyFS(cache, os.DirFS(folder)) == nil
 	case "actions/setup-go@v5":
 		r.path = slices.Insert(r.path, 0, filepath.Join(r.context["runner.temp"], "another-go"))
 	case "actions/upload-artifact@v4":
@@ -106,7 +116,7 @@ func (r *runner) run(a *action) (outputs map[string]string, summary string) {
 		}
 		if s.Uses != "" {
 			r.used = append(r.used, s.Uses+" "+r.fill(s.With["path"]))
-			if !r.use(s.Uses, s.ID, r.fill(s.With["name"])) {
+			if !r.use(s.Uses, s.ID, s.With) {
 				if r.context["steps."+s.ID+".outcome"] = "failure"; !s.ContinueOnError {
 					r.failed = cmp.Or(r.failed, 1)
 				}
@@ -163,6 +173,16 @@ func (r *runner) run(a *action) (outputs map[string]string, summary string) {
 	return outputs, summary
 }
 
+// expectNoBuild uses an action again, and fails unless it passes without Go.
+func (r *runner) expectNoBuild(a *action, inputs map[string]string) {
+	before := len(r.used)
+	r.give(a, inputs)
+	outputs, _ := r.run(a)
+	if outputs["exit-code"] != "0" || slices.ContainsFunc(r.used[before:], func(s string) bool { return strings.HasPrefix(s, "actions/setup-go@") }) {
+		r.t.Errorf("used %q with the outputs %v, expected the program to be at hand", r.used[before:], outputs)
+	}
+}
+
 // TestTheStepsOfTheAction runs the action as a job would, with a binary built by
 // its own step.
 func TestTheStepsOfTheAction(t *testing.T) {
@@ -180,8 +200,8 @@ func TestTheStepsOfTheAction(t *testing.T) {
 	built := *a
 	built.Runs.Steps = slices.Clone(a.Runs.Steps)
 	for i, s := range built.Runs.Steps {
-		if s.Env["BIN"] != "" {
-			built.Runs.Steps[i].Run = `mkdir "$BIN" && ln -s "$BUILT" "$BIN/stalemate"`
+		if s.ID == "build" {
+			built.Runs.Steps[i].Run = `mkdir "$BIN" && ln "$BUILT" "$BIN/stalemate" || cp "$BUILT" "$BIN/stalemate"`
 		}
 	}
 	program, err := build()
@@ -204,6 +224,8 @@ func TestTheStepsOfTheAction(t *testing.T) {
 		"latest/download": {archive: released},
 	})
 	env := []string{"RUNNER_OS=Linux", "RUNNER_ARCH=X64", "STALEMATE_RELEASES=" + releases, "BUILT=" + program}
+	verdict := filepath.Join(t.TempDir(), "verdict.json")
+	stalemate(t, lagging, "check", "-", "--report", "json="+verdict)
 	reports := map[string]string{"junit": "stalemate-reports/junit.xml", "sarif": "stalemate-reports/report.sarif"}
 	for _, test := range []struct {
 		name   string
@@ -248,6 +270,15 @@ func TestTheStepsOfTheAction(t *testing.T) {
 		{name: "a comparison has no lines to point at",
 			inputs:  map[string]string{"command": "compare --seeds 1 --load 5s --settle 5s"},
 			outputs: map[string]string{"exit-code": "0", "answer": "held", "sarif": ""}, summary: "every promise held", kept: "stalemate-reports\nstore\n"},
+		{name: "a diff has reports of its own",
+			inputs:  map[string]string{"command": "diff " + verdict + " " + verdict},
+			outputs: map[string]string{"exit-code": "0", "answer": "held", "junit": "stalemate-reports/diff-junit.xml", "sarif": ""}, summary: "Result: the same", kept: "stalemate-reports\nstore\n"},
+		{name: "a hunt",
+			inputs: map[string]string{"command": "hunt own.yaml --time 1s --faults pause --seed 1"}, runs: "hunts",
+			outputs: map[string]string{"exit-code": "0", "answer": "held"}, summary: "## PASS", kept: "stalemate-reports\nstore\n"},
+		{name: "any other command has no reports",
+			inputs:  map[string]string{"command": "version"},
+			outputs: map[string]string{"exit-code": "0", "answer": "held", "junit": "", "sarif": ""}, kept: "stalemate-reports\nstore\n"},
 		{name: "a released version", released: true,
 			inputs:  map[string]string{"command": "check good.jsonl --require ordered-lag", "version": "v1.2.3"},
 			outputs: map[string]string{"exit-code": "0", "answer": "held"}, summary: "## PASS: ", kept: "stalemate-reports\nstore\n"},
@@ -273,7 +304,7 @@ func TestTheStepsOfTheAction(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			r := &runner{t: t, dir: dir, env: env, artifacts: map[string]bool{}, context: map[string]string{"github.action_path": source, "runner.temp": t.TempDir()}}
+			r := &runner{t: t, dir: dir, env: env, caches: t.TempDir(), artifacts: map[string]bool{}, context: map[string]string{"github.action_path": source, "runner.temp": t.TempDir()}}
 			a := a
 			if !test.builds && !test.released {
 				a = &built
@@ -305,13 +336,21 @@ func TestTheStepsOfTheAction(t *testing.T) {
 			if !test.released && r.path[0] != strings.TrimSpace(string(goroot))+"/bin" {
 				t.Errorf("later steps have %q before their PATH, expected the job's Go first", r.path)
 			}
+			if bin := filepath.Join(r.context["runner.temp"], "stalemate-bin"); outputs["exit-code"] != "" && !slices.Contains(r.path, bin) {
+				t.Errorf("later steps have %q before their PATH, expected the program", r.path)
+			}
+			if test.builds {
+				r.expectNoBuild(a, test.inputs)
+				r.context["runner.temp"] = t.TempDir() // the next job
+				r.expectNoBuild(a, test.inputs)
+			}
 			if test.runs != "" {
 				if _, err := os.Stat(filepath.Join(dir, test.runs)); err != nil {
 					t.Error(err)
 				}
 			}
 			kept := slices.IndexFunc(r.used, func(s string) bool { return strings.HasPrefix(s, "actions/upload-artifact@") })
-			if (kept >= 0) != (test.kept != "") || kept >= 0 && !strings.HasSuffix(r.used[kept], " "+test.kept) {
+			if (kept >= 0) != (test.kept != "") || kept >= 0 && !strings.HasSuffix(r.used[kept], " "+test.kept+"hunts\n") {
 				t.Errorf("used %q, expected to keep %q", r.used, test.kept)
 			}
 			if _, err := os.Stat(filepath.Join(dir, "hacked")); err == nil {

@@ -1,0 +1,101 @@
+package main
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/stalemate-io/stalemate/places/docker/dockertest"
+)
+
+// manualBlock returns the YAML in docs/ci.md that begins with a line.
+func manualBlock(t *testing.T, first string) string {
+	t.Helper()
+	_, rest, found := strings.Cut(fileIn(t, root, "docs/ci.md"), "```yaml\n"+first+"\n")
+	if !found {
+		t.Fatalf("docs/ci.md has no block that begins with %q", first)
+	}
+	block, _, _ := strings.Cut(rest, "```")
+	return first + "\n" + block
+}
+
+// manualPipelines returns the commands that the manual gives to the action, and the script of its job for GitLab.
+func manualPipelines(t *testing.T) (commands, script []string) {
+	var github struct {
+		Jobs map[string]struct {
+			Steps []struct{ With struct{ Command string } }
+		}
+	}
+	var gitlab struct{ Consistency struct{ Script []string } }
+	if err := yaml.Unmarshal([]byte(manualBlock(t, "name: consistency")), &github); err != nil {
+		t.Fatal(err)
+	}
+	if err := yaml.Unmarshal([]byte(manualBlock(t, "consistency:")), &gitlab); err != nil {
+		t.Fatal(err)
+	}
+	for _, step := range github.Jobs["zookeeper"].Steps {
+		if step.With.Command != "" {
+			commands = append(commands, step.With.Command)
+		}
+	}
+	return commands, gitlab.Consistency.Script
+}
+
+// It needs the image of scripts/zookeeper-image, and takes some minutes.
+func TestThePipelinesOfTheManualInContainers(t *testing.T) {
+	dockertest.Need(t)
+	binary, err := build()
+	if err != nil {
+		t.Fatal(err)
+	}
+	runInCI, err := filepath.Abs(filepath.Join(root, "scripts/run-in-ci"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir := folderWith(t, map[string]string{"docker-compose.yml": fileIn(t, root, "examples/zookeeper/docker-compose.yml")})
+	expect := func(code int, says, script string) {
+		t.Helper()
+		c := exec.CommandContext(t.Context(), "sh", "-ec", script)
+		c.Dir = dir
+		c.Env = append(os.Environ(), "ZOOKEEPER_IMAGE=stalemate-zookeeper", "PATH="+filepath.Dir(binary)+string(os.PathListSeparator)+os.Getenv("PATH"))
+		out, _ := c.CombinedOutput()
+		t.Logf("%s\n%s", script, out)
+		if c.ProcessState.ExitCode() != code || !strings.Contains(strings.Join(strings.Fields(string(out)), " "), says) {
+			t.Errorf("exit code %d, want %d and %q", c.ProcessState.ExitCode(), code, says)
+		}
+	}
+	action := func(command string) string { return "STALEMATE_COMMAND='" + command + "' " + runInCI }
+	commands, script := manualPipelines(t)
+	job := strings.Join(script[1:], "\n") // the first line builds the program
+
+	expect(exitHolds, "PASS", job) // which leaves a baseline
+	expect(exitHolds, "PASS", action(commands[0]))
+	expect(exitHolds, "the same", action(commands[1]))
+	expect(exitViolated, "still answered as leader", action(strings.Replace(commands[0], "--read check", "--read sync", 1)))
+	expect(exitViolated, "the leader never changed", action(strings.Replace(commands[0], "isolate-leader", "isolate-follower --time 15s", 1)))
+}
+
+func TestEveryEntryOfTheManualsPolicyHasAnEffect(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	run := filepath.Join(dir, storeAgain(t, dir, "testdata/tutorial/zookeeper/20261226T060101.015Z"))
+	text := strings.ReplaceAll(manualBlock(t, "version: 1"), "2027-", "2999-")
+	// That run read only get, sync and check.
+	entries := slices.DeleteFunc(strings.SplitAfter(text, "\n"), func(line string) bool { return strings.Contains(line, `"*"`) })
+	file := policyFile(t, strings.Join(entries[1:], ""))
+	if out, code := stalemate(t, "", "policy", "check", file, run); code != exitHolds || !strings.Contains(out, ": held") || strings.Contains(out, "warning") {
+		t.Errorf("exit code %d:\n%s", code, out)
+	}
+	idle := policyFile(t, strings.Replace(strings.Join(entries[1:], ""), "sync: linearizable", "sync: ordered-lag\n    watch: none", 1))
+	out, _ := stalemate(t, "", "policy", "check", idle, run)
+	for _, want := range []string{"the entry for the path watch has no effect", "allowing stale has no effect", "allowing not-linearizable has no effect"} {
+		if !strings.Contains(out, want) {
+			t.Errorf("want %q in\n%s", want, out)
+		}
+	}
+}
