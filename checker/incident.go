@@ -19,6 +19,9 @@ type Incident struct {
 // RankedEpisodes returns the episodes in the order in which reports show them. Those on paths with
 // the worst answer come first, and the worst of each path and kind comes before any second one. If
 // answerOf is nil, the answer of a path is whether it kept its promise.
+//
+// Of the paths that hold, those with a promise and a deposed leader come first. So a brief contradiction that
+// is allowed on another path does not push the stale leader aside.
 func (v *Verdict) RankedEpisodes(answerOf func(path string) Answer) []Episode {
 	if answerOf == nil {
 		answerOf = func(path string) Answer { return cmp.Or(v.Paths[pathName(path)], v).Kept }
@@ -26,7 +29,10 @@ func (v *Verdict) RankedEpisodes(answerOf func(path string) Answer) []Episode {
 	ranks := map[string]int{}
 	for _, e := range v.Episodes {
 		if _, known := ranks[e.Path]; !known {
-			ranks[e.Path] = answerRank[answerOf(e.Path)]
+			ranks[e.Path] = 2 * answerRank[answerOf(e.Path)]
+		}
+		if e.DeposedLeader && cmp.Or(v.Paths[pathName(e.Path)], v).Promise != None {
+			ranks[e.Path] = max(ranks[e.Path], 2*answerRank[Holds]+1)
 		}
 	}
 	all := slices.SortedStableFunc(slices.Values(v.Episodes), func(a, b Episode) int { return ranks[b.Path] - ranks[a.Path] })

@@ -345,6 +345,20 @@ func TestAForkAtTheSuccessorIsBlamedOnTheRollback(t *testing.T) {
 	}
 }
 
+func TestADeposedLeaderComesBeforeAContradictionThatIsAllowed(t *testing.T) {
+	v := &Verdict{
+		Episodes: []Episode{{Path: "role", Kind: EpisodeContradiction}, {Path: "fetch", Kind: EpisodeDeposedLeader, DeposedLeader: true}},
+		Paths:    map[string]*Verdict{"role": {Promise: None, Kept: Holds}, "fetch": {Promise: OrderedLag, Kept: Holds}},
+	}
+	if first := v.IncidentBy(nil); first.Path != "fetch" {
+		t.Errorf("the incident of a pass is %+v", first)
+	}
+	v.Paths["role"] = &Verdict{Promise: OrderedLag, Kept: Violated}
+	if first := v.IncidentBy(nil); first.Path != "role" {
+		t.Errorf("the incident of a failure is %+v", first)
+	}
+}
+
 func TestAnAnswerThatWaitedIsNotOnlySlightlyOld(t *testing.T) {
 	s := &scriptedCluster{}
 	s.add(0, histories.Leads("n0", histories.Version{}, histories.UnknownTime))

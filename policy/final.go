@@ -149,6 +149,10 @@ func (f *Finding) blames(path string) bool {
 	switch f.About {
 	case checker.AboutStaleLeader:
 		return slices.ContainsFunc(f.Verdict.Episodes, func(e checker.Episode) bool { return e.DeposedLeader && e.Path == path })
+	case checker.AboutDivergence, checker.AboutLostWrites:
+		return slices.ContainsFunc(f.Verdict.Episodes, func(e checker.Episode) bool {
+			return e.Path == path && (e.ContradictoryReads > 0 || e.Kind == checker.EpisodeRolledBack)
+		})
 	case checker.AboutOverlap:
 		return slices.ContainsFunc(f.Verdict.Failovers, func(c checker.Failover) bool {
 			return c.Path == path && c.OverlapMS != nil && *c.OverlapMS > float64(f.Limit)/1e6

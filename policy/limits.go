@@ -2,6 +2,7 @@ package policy
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
@@ -138,7 +139,7 @@ func overlaps(v *checker.Verdict, limit time.Duration) (checker.Answer, string) 
 	case worst == nil || *worst.OverlapMS <= 0:
 		return checker.Holds, "no old leader answered as leader after its successor's first write"
 	}
-	why := fmt.Sprintf("%s still answered%s %s after the first write under %s", worst.Old, onPath(worst.Path), ms(*worst.OverlapMS), worst.New)
+	why := fmt.Sprintf("%s still answered%s %s after the first write under %s", worst.Old, onPath(worst.Path), ms(math.Ceil(*worst.OverlapMS)), worst.New)
 	switch {
 	case *worst.OverlapMS > float64(limit)/1e6:
 		return checker.Violated, why

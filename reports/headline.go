@@ -20,8 +20,8 @@ type Opening struct {
 	// Incident may be nil. Why says why it happened, if that is known.
 	Incident *checker.Incident
 	Why      string
-	// Deposed is the worst episode of a deposed leader, if the incident is of another kind.
-	Deposed string
+	// Besides is the worst episode of a deposed leader or, if the incident is that, of a contradiction.
+	Besides string
 	// Allowed says why a finding is no failure, and how to make it one.
 	Allowed string
 	// Untested says that stale-leader reads were not tested, unless Sentence does.
@@ -63,8 +63,12 @@ func (h *headline) opening() Opening {
 		o.Why = "Cause: " + sentenceEnd(proof.Cause)
 	}
 	episodes := h.Episodes()
-	if i := slices.IndexFunc(episodes, func(e checker.Episode) bool { return e.DeposedLeader }); i > 0 {
-		o.Deposed = episodes[i].Text
+	deposed := slices.IndexFunc(episodes, func(e checker.Episode) bool { return e.DeposedLeader })
+	contradiction := slices.IndexFunc(episodes, func(e checker.Episode) bool { return e.ContradictoryReads > 0 })
+	if deposed > 0 {
+		o.Besides = episodes[deposed].Text
+	} else if deposed == 0 && contradiction > 0 {
+		o.Besides = episodes[contradiction].Text
 	}
 	return o
 }
@@ -74,7 +78,7 @@ func (o Opening) paragraphs() []string {
 	if o.Incident == nil {
 		return withoutEmpty(o.Closing())
 	}
-	return withoutEmpty(o.Incident.Text, o.Why, o.Deposed, o.Closing())
+	return withoutEmpty(o.Incident.Text, o.Why, o.Besides, o.Closing())
 }
 
 // Closing returns Allowed and Untested as one paragraph.
@@ -144,16 +148,24 @@ func newHeadline(j *Judged) *headline {
 
 // added makes the headline of a history whose answer follows from a requirement besides the promises.
 func (h *headline) added(f *policy.Finding) {
+	v := h.Verdict
 	h.said = statement{lead: h.addedClause(f)}
-	h.add("Apart from that, it " + h.withoutAdded().statement().String())
-	h.add(crashClause(h.Verdict))
+	switch rest := h.withoutAdded(); {
+	case rest.answer() != checker.Holds || rest.Excused() || f.Outage != nil:
+		h.add("Apart from that, it " + rest.statement().String())
+	case !rest.NothingPromised():
+		h.add("No promise was broken")
+	}
+	h.add(crashClause(v))
 	if f.Outage == nil {
 		h.add(h.outageSentence())
 	}
-	if f.About == checker.AboutUntested && f.Answer == checker.Violated {
-		h.add(conditionText(h.Verdict))
-	} else {
-		h.add(h.limits())
+	h.add(conditionText(v))
+	if v.Unfinished != nil {
+		h.add(asSentence(v.Unfinished.String()))
+	}
+	if f.About != checker.AboutUntested {
+		h.untested = Untested(v)
 	}
 }
 
@@ -201,12 +213,24 @@ func (h *headline) finding() string {
 		return ", and lost at least " + counted(v.ProvenLosses(), "acknowledged write")
 	case divergent && incident != nil && incident.ContradictoryReads > 0 && h.hasPaths():
 		return " on path " + incident.Path + ": " + incident.Summary()
+	case divergent && incident != nil && incident.DeposedLeader && h.divergentPath() != nil:
+		return " on path " + h.divergentPath().Name + ", and " + incident.Summary()
 	case divergent && (incident == nil || incident.ContradictoryReads == 0 || breaksStrongerLevel(v)):
 		return ": " + h.final.Reason
 	case incident != nil && (divergent || incident.DeposedLeader || !breaksStrongerLevel(v)):
 		return ": " + incident.Summary()
 	}
 	return ""
+}
+
+// divergentPath returns the first named path that is divergent, or nil.
+func (j *Judged) divergentPath() *PathAnswer {
+	for _, p := range j.Paths() {
+		if p.Name != "" && p.Verdict.Verdict == checker.ClassDivergent {
+			return &p
+		}
+	}
+	return nil
 }
 
 // allowance says why a finding is no failure, and which flag would make it one.
@@ -216,7 +240,6 @@ func (h *headline) allowance() string {
 	}
 	text := "The promises allow this"
 	paths := h.Paths()
-	diverged := slices.IndexFunc(paths, func(p PathAnswer) bool { return p.Verdict.Verdict == checker.ClassDivergent })
 	switch {
 	case h.NothingPromised():
 		text = "Nothing was promised"
@@ -224,8 +247,8 @@ func (h *headline) allowance() string {
 		text = "The policy allows this"
 	case !h.hasPaths():
 		text = fmt.Sprintf("The promise (%s) allows this", paths[0].Required)
-	case diverged >= 0:
-		text += ": " + paths[diverged].Promised()
+	case h.divergentPath() != nil:
+		text += ": " + h.divergentPath().Promised()
 	}
 	return fmt.Sprintf("%s. To fail on it, use %s.", text, h.failingFlag())
 }
@@ -233,15 +256,17 @@ func (h *headline) allowance() string {
 // failingFlag returns how to make the finding of a pass a failure.
 func (h *headline) failingFlag() string {
 	v := h.Verdict
-	switch {
-	case v.ProvenLosses() > 0 || (v.Warns(checker.CodeMaybeLost) && h.final.Class != checker.ClassDivergent && !HadDeposedLeader(v)):
-		return "--fail-on " + string(checker.AboutLostWrites)
-	case h.final.Class == checker.ClassDivergent:
-		return "--fail-on " + string(checker.AboutDivergence)
-	case HadDeposedLeader(v):
-		return "--fail-on " + string(checker.AboutStaleLeader)
+	var conditions []string
+	if HadDeposedLeader(v) {
+		conditions = append(conditions, string(checker.AboutStaleLeader))
 	}
-	return "stalemate check --require " + string(checker.Linearizable)
+	if v.ProvenLosses() > 0 || v.Warns(checker.CodeMaybeLost) {
+		conditions = append(conditions, string(checker.AboutLostWrites))
+	}
+	if h.final.Class == checker.ClassDivergent && v.ProvenLosses() == 0 {
+		conditions = append(conditions, string(checker.AboutDivergence))
+	}
+	return cmp.Or(prefixed("--fail-on ", strings.Join(conditions, ",")), "stalemate check --require "+string(checker.Linearizable))
 }
 
 // reservations returns what the user must know about a pass, the gravest first.

@@ -1,6 +1,7 @@
 package reports
 
 import (
+	"cmp"
 	"io"
 	"slices"
 
@@ -60,6 +61,7 @@ func Policy(w io.Writer, r *policy.Ruling, o TextOptions) error {
 		switch {
 		case i < len(r.Findings) && r.Findings[i].Excused != "":
 			reasons = append(reasons, required.Why)
+			found = cmp.Or(found, r.Findings[i].Why)
 		case found != "", required.Status == checker.StatusOtherSystem:
 		case len(required.Why) <= shortReason:
 			found = required.Why

@@ -195,7 +195,7 @@ func (p *pageView) sentence(in Input) {
 		}
 	}
 	switch answer := j.Ruling.WithoutAdded().Answer; {
-	case p.Allowed != "", len(broken) == 1 && pathsOf(in)[0].Name != "": // the opening says so
+	case p.Allowed != "", answer != j.Ruling.Answer, len(broken) == 1 && pathsOf(in)[0].Name != "": // the opening says so
 	case len(broken) > 0:
 		p.Promise = "Promise broken: " + strings.Join(broken, ", ") + "."
 	case answer == checker.Violated:
