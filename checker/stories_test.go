@@ -278,7 +278,7 @@ func checkProof(t *testing.T, seed uint64, incident *Incident) {
 		return
 	}
 	isOwn := func(w Witness) bool {
-		return w.Node == incident.Node && (w.ReturnMS == nil || *w.ReturnMS >= *incident.FromMS && *w.ReturnMS <= *incident.ToMS)
+		return w.Node == incident.Node && (w.ReturnMS == nil || (*w.ReturnMS >= *incident.FromMS && *w.ReturnMS <= *incident.ToMS))
 	}
 	if incident.Proof == nil || !slices.ContainsFunc(incident.Proof.Witness, isOwn) || (incident.Key != "" && incident.Proof.Key != incident.Key) {
 		t.Fatalf("seed %d: %s is proven by %+v", seed, incident.Text, incident.Proof)

@@ -27,22 +27,22 @@ func Write(w io.Writer, name string, suites []Suite) error {
 // those that the schema of Jenkins' xUnit plugin allows.
 type (
 	Report struct {
-		XMLName  xml.Name     `xml:"testsuites"`
-		Name     string       `xml:"name,attr"`
-		Tests    int          `xml:"tests,attr"`
-		Failures int          `xml:"failures,attr"`
-		Errors   int          `xml:"errors,attr"`
-		Suites   []Suite `xml:"testsuite"`
+		XMLName  xml.Name `xml:"testsuites"`
+		Name     string   `xml:"name,attr"`
+		Tests    int      `xml:"tests,attr"`
+		Failures int      `xml:"failures,attr"`
+		Errors   int      `xml:"errors,attr"`
+		Suites   []Suite  `xml:"testsuite"`
 	}
 	Suite struct {
-		Name       string           `xml:"name,attr"`
-		Tests      int              `xml:"tests,attr"`
-		Failures   int              `xml:"failures,attr"`
-		Errors     int              `xml:"errors,attr"`
-		Skipped    int              `xml:"skipped,attr"`
+		Name       string      `xml:"name,attr"`
+		Tests      int         `xml:"tests,attr"`
+		Failures   int         `xml:"failures,attr"`
+		Errors     int         `xml:"errors,attr"`
+		Skipped    int         `xml:"skipped,attr"`
 		Properties *Properties `xml:"properties"`
 		Cases      []Case      `xml:"testcase"`
-		Out        string           `xml:"system-out,omitempty"`
+		Out        string      `xml:"system-out,omitempty"`
 	}
 	Properties struct {
 		All []Property `xml:"property"`
@@ -52,8 +52,8 @@ type (
 		Value string `xml:"value,attr"`
 	}
 	Case struct {
-		Name    string       `xml:"name,attr"`
-		Class   string       `xml:"classname,attr"`
+		Name    string  `xml:"name,attr"`
+		Class   string  `xml:"classname,attr"`
 		Skipped *Result `xml:"skipped"`
 		Error   *Result `xml:"error"`
 		Failure *Result `xml:"failure"`
