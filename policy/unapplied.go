@@ -119,7 +119,7 @@ func (j *judge) ofOtherSystem(a ask, v *checker.Verdict, read []string) {
 		j.suspect(a, v, "the requirements of the system "+a.system+" were not checked; "+suggest.Question(j.System))
 		return
 	case j.System == "" && slices.Contains(read, a.path) && a.path != "" && breaks(a, cmp.Or(v.Paths[a.path], v)):
-		j.suspect(a, v, fmt.Sprintf("the history names no system, and breaks this if it is one of %s; only entries under %q apply to it", a.system, Every))
+		j.suspect(a, v, fmt.Sprintf("the history would break this entry for %s, but names no system; only entries under %q apply to it", a.system, Every))
 		return
 	}
 	j.skip(a, checker.StatusOtherSystem, "this history is not one of "+a.system)

@@ -41,8 +41,8 @@ func TestAFileIsRunAndJudged(t *testing.T) {
 		{"writes overtake each other", "n1: ", "n1: BUG=reorder ", []string{"--faults=none", "--time=1m", "--stop-on-violation", "--settle=3s"}, exitViolated, "is divergent"},
 		{"a client that ends is started again", "client well", "client crashing", []string{"--faults=none", "--rate=300", "--time=3s", "--verbose"}, exitHolds, "of unknown outcome"},
 		{"no client program is needed for HTTP", "client: " + owntest.Program + " client well ${address}",
-			"client: {read: 'GET /${key}', write: 'PUT /${key}', version: header Version}", []string{"--faults=none", "--rate=200", "--time=2s"}, exitHolds, "keeps its promise"},
-		{"other text on the client's output is left alone", "client well", "client noisy", []string{"--faults=none", "--rate=200", "--time=2s"}, exitHolds, "keeps its promise"},
+			"client: {read: 'GET /${key}', write: 'PUT /${key}', version: header Version}", []string{"--faults=none", "--rate=200", "--time=2s"}, exitHolds, "ordered-lag held"},
+		{"other text on the client's output is left alone", "client well", "client noisy", []string{"--faults=none", "--rate=200", "--time=2s"}, exitHolds, "ordered-lag held"},
 	} {
 		t.Run(test.rule, func(t *testing.T) {
 			if i >= 2 { // after one pass and one violation

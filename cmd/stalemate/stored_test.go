@@ -239,7 +239,8 @@ func TestStoredPoliciesAreReadAndHoldForTheirRuns(t *testing.T) {
 func TestStoredMappingsGiveTheSameVerdict(t *testing.T) {
 	for _, dir := range stored(t, "mapping") {
 		want := readVerdict(t, dir)
-		out, code := stalemate(t, "", "check", filepath.Join(dir, "ops.jsonl"), "--mapping", filepath.Join(dir, "mapping.yaml"), "--json")
+		history, _ := filepath.Glob(filepath.Join(dir, "ops.*"))
+		out, code := stalemate(t, "", "check", history[0], "--mapping", filepath.Join(dir, "mapping.yaml"), "--json")
 		got, err := checker.ParseVerdict([]byte(out), dir)
 		if err != nil || code != want.Answer().ExitCode() {
 			t.Fatalf("%s: exit code %d, %v: %s", dir, code, err, out)
