@@ -4,10 +4,14 @@
 // system and read path, limits on staleness and outages, and the known anomalies that are
 // allowed for a while, each with a reason and an end date.
 //
-// A policy does not change verdicts. Judge turns a verdict into a Ruling: what was
+// A policy does not change verdicts. [Policy.Rule] turns a verdict into a Ruling: what was
 // required, whether each requirement was met, and what an allowance excuses. Without a
 // policy file the ruling is based on the verdict's own promises, so every report is made
 // from a Ruling.
+//
+// The flags and the policy become one list (asks.go). Levels are checked for each path and
+// for paths together (paths.go). Limits and the conditions of fail-on need only a verdict
+// (limits.go, conditions.go). What is left over gets a status too (unapplied.go).
 //
 // Nothing is allowed implicitly: an allowance without a reason or an end date is an
 // error, an expired one excuses nothing, and a violation is excused only if every kind of
