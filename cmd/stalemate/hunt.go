@@ -260,7 +260,7 @@ func announceHunt(c *cobra.Command, s *hunt.State, failed error, whole, asJSON b
 		if result == "" && s.Crashed() {
 			word = reports.Crashed
 		}
-		_, err = fmt.Fprintf(out, "%s: %s", word, s.Summary(textStyle(out)))
+		_, err = fmt.Fprintf(out, "%s: %s", word, s.Summary(textStyle(out))+unmetByHunt(all[0], textStyle(out)))
 	}
 	for _, t := range reportsOf(c) {
 		format := reportFormats[t.format]
@@ -277,6 +277,19 @@ func announceHunt(c *cobra.Command, s *hunt.State, failed error, whole, asJSON b
 		return nil
 	}
 	return &exitError{code, errors.Join(failed, err)}
+}
+
+// unmetByHunt names the condition or limit that decides the result of a hunt, if one does. It need not be a
+// finding, for example if no trial tested stale-leader reads.
+func unmetByHunt(worst *reported, style reports.TextOptions) string {
+	if worst.Err != nil {
+		return ""
+	}
+	f := worst.Ruling.Deciding(worst.Verdict)
+	if f == nil || !f.Added() {
+		return ""
+	}
+	return "\n" + reports.Wrap(fmt.Sprintf("The requirement %q (%s) is not met: %s.", f.Name(), f.From, f.Why), style)
 }
 
 // warnOfGaps adds what a hunt could not test to a run that stands for it in reports.
