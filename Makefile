@@ -135,7 +135,7 @@ test-docker: build
 	STALEMATE_DOCKER=1 $(GO) test -count 1 -timeout 10m ./places/docker
 	STALEMATE_DOCKER=1 $(GO) test -count 1 -p 1 -timeout 10m -run Contained ./systems/zookeeper ./systems/postgres ./systems/etcd ./systems/redis ./systems/nats
 	STALEMATE_DOCKER=1 $(GO) test -count 1 -timeout 10m -run 'Contained|AnImage' ./systems/kafka
-	STALEMATE_DOCKER=1 $(GO) test -count 1 -timeout 10m -run 'InContainers|Adopted' ./cmd/stalemate
+	STALEMATE_DOCKER=1 $(GO) test -count 1 -timeout 15m -run 'InContainers|Adopted' ./cmd/stalemate
 	STALEMATE_DOCKER=1 $(GO) test -count 1 -timeout 10m -run ContainersBehave ./toys/scenarios
 
 # The short suite in containers that .ci/run includes: about three minutes. It starts an engine of

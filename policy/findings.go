@@ -99,7 +99,7 @@ func (j *judge) checkedBound(p *part, v *checker.Verdict) []Finding {
 	case n > 0:
 		f.conclude(checker.Violated, fmt.Sprintf("%s staler than allowed, by as much as %s", reads(n), ms(v.StalenessMS.Max)))
 		f.Kinds = []checker.Kind{checker.KindTooStale}
-	case v.BoundUndecided || v.Kept == checker.Undecided && v.Levels[v.Promise] == checker.Holds:
+	case v.BoundUndecided || (v.Kept == checker.Undecided && v.Levels[v.Promise] == checker.Holds):
 		f.conclude(checker.Undecided, "staleness could not be measured of every read")
 	case f.Limit > 0 && len(p.paths) < 2:
 		f.conclude(checker.Holds, "it was "+ms(v.StalenessMS.Max))

@@ -46,9 +46,11 @@ func manualPipelines(t *testing.T) (commands, script []string) {
 	return commands, gitlab.Consistency.Script
 }
 
-// It needs the image of scripts/zookeeper-image, and takes some minutes.
 func TestThePipelinesOfTheManualInContainers(t *testing.T) {
 	dockertest.Need(t)
+	if exec.CommandContext(t.Context(), "docker", "image", "inspect", "stalemate-zookeeper").Run() != nil {
+		t.Skip("the image stalemate-zookeeper is missing: see make images")
+	}
 	binary, err := build()
 	if err != nil {
 		t.Fatal(err)
