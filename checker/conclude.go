@@ -158,6 +158,15 @@ func (v *Verdict) concludeLog() {
 	}
 }
 
+// CompletedByLog returns the verdict with the outcomes that the system's own log tells. That is v itself
+// if there is no log, or if it told none.
+func (v *Verdict) CompletedByLog() *Verdict {
+	if v.WithLog != nil && v.WithLog.Judgement != nil {
+		return v.WithLog.Judgement
+	}
+	return v
+}
+
 // Answer reports whether the promise held, considering everything known: it is violated
 // if it is with or without the system's log, since neither may hide what the other shows.
 // What is undecided without the log may be decided with it. A limit on outages counts too.

@@ -36,11 +36,22 @@ type Failover struct {
 	StaleReads int `json:"stale_reads"`
 }
 
+// WorstFailover returns the failover with the longest overlap, or nil if none was measured.
+func (v *Verdict) WorstFailover() (worst *Failover) {
+	for i := range v.Failovers {
+		if f := &v.Failovers[i]; f.OverlapMS != nil && (worst == nil || *f.OverlapMS > *worst.OverlapMS) {
+			worst = f
+		}
+	}
+	return worst
+}
+
 // findFailovers returns the failovers of a history with times, in order. episodes are those of its verdict.
 func findFailovers(h *histories.History, m Model, episodes []Episode) (all []Failover) {
 	faults := findFaults(h)
 	reigns := findReigns(h, faults)
 	s := newScopes(h, reigns, m.d.leaders)
+	roles := m.rolesIn(h)
 	for _, c := range findChanges(s, reigns, faults) {
 		if c.successor.Began.Latest == histories.UnknownTime {
 			continue
@@ -49,7 +60,7 @@ func findFailovers(h *histories.History, m Model, episodes []Episode) (all []Fai
 		var answers map[int16]*oldLeaderAnswers
 		if c.firstWrite != nil {
 			change.FirstWriteMS = knownMS(c.firstWrite.Return)
-			answers = c.lastAnswers(s, m.rolesIn(h))
+			answers = c.lastAnswers(s, roles)
 		}
 		if len(answers) == 0 {
 			all = append(all, change)

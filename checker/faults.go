@@ -20,6 +20,11 @@ type Fault struct {
 	ToMS   *float64 `json:"to_ms,omitempty"`
 }
 
+// Label returns the name of the fault and its targets.
+func (f *Fault) Label() string {
+	return strings.Join(append([]string{f.Name}, f.Targets...), " ")
+}
+
 // fault is one fault in the system.
 type fault struct {
 	histories.FaultSpan

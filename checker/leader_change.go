@@ -170,9 +170,9 @@ func (r *reign) readsAfter(s *scopes, faults []fault, write *histories.Operation
 		}
 	}
 	asked := map[int16]readCounts{}
-	ops := h.Operations
+	ops := invokedAfter(h, write.Completed)
 	roles := Model{}.rolesIn(h)
-	for i := sort.Search(len(ops), func(i int) bool { return ops[i].Invoked > write.Completed }); i < len(ops); i++ {
+	for i := range ops {
 		op := &ops[i]
 		if op.Invoked > until || !r.inDoubt(op) {
 			break

@@ -173,11 +173,6 @@ func outageLength(ms float64) string {
 	return fmt.Sprintf("%.1f s", ms/1000)
 }
 
-// Label returns the name of the fault and its targets.
-func (f *OutageFault) Label() string {
-	return strings.Join(append([]string{f.Name}, f.Targets...), " ")
-}
-
 func (o *Outage) describe() string {
 	var faults []string
 	for i := range o.Faults {

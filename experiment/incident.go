@@ -1,10 +1,8 @@
 package experiment
 
 import (
-	"cmp"
 	"errors"
 	"io/fs"
-	"slices"
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/serverlog"
@@ -41,11 +39,10 @@ func failoverOf(info *runs.Info, key string) systems.Failover {
 
 // overlapBound names what bounds the worst overlap of a run, or is empty if none was measured.
 func overlapBound(info *runs.Info, v *checker.Verdict) string {
-	measured := slices.DeleteFunc(slices.Clone(v.Failovers), func(f checker.Failover) bool { return f.OverlapMS == nil })
-	if len(measured) == 0 {
+	worst := v.WorstFailover()
+	if worst == nil {
 		return ""
 	}
-	worst := slices.MaxFunc(measured, func(a, b checker.Failover) int { return cmp.Compare(*a.OverlapMS, *b.OverlapMS) })
 	return failoverOf(info, worst.Key).Bound
 }
 

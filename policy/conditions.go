@@ -90,7 +90,7 @@ func noStaleLeader(v *checker.Verdict) (checker.Answer, string) {
 // deposedEpisode returns the worst episode of a deposed leader, or nil. The system's own log may show one
 // more, since it proves writes of unknown outcome.
 func deposedEpisode(v *checker.Verdict) *checker.Episode {
-	for _, e := range slices.Concat(v.RankedEpisodes(nil), completedByLog(v).Episodes) {
+	for _, e := range slices.Concat(v.RankedEpisodes(nil), v.CompletedByLog().Episodes) {
 		if e.DeposedLeader {
 			return &e
 		}
@@ -99,7 +99,7 @@ func deposedEpisode(v *checker.Verdict) *checker.Episode {
 }
 
 func noDivergence(v *checker.Verdict) (checker.Answer, string) {
-	for _, of := range []*checker.Verdict{v, completedByLog(v)} {
+	for _, of := range []*checker.Verdict{v, v.CompletedByLog()} {
 		for _, name := range paths(of) {
 			if path := of.Paths[name]; path != nil && path.Verdict == checker.ClassDivergent {
 				return checker.Violated, "path " + name + ": " + path.Reason
@@ -109,7 +109,7 @@ func noDivergence(v *checker.Verdict) (checker.Answer, string) {
 			return checker.Violated, of.Reason
 		}
 	}
-	switch logged := completedByLog(v); {
+	switch logged := v.CompletedByLog(); {
 	case v.WithLog != nil && len(v.WithLog.AnomalyCounts) > 0:
 		return checker.Violated, logContradicts
 	case logged.Verdict == checker.ClassUndecided && logged.Levels[checker.OrderedLag] != checker.Holds:
@@ -119,7 +119,7 @@ func noDivergence(v *checker.Verdict) (checker.Answer, string) {
 }
 
 func noLostWrites(v *checker.Verdict) (checker.Answer, string) {
-	logged := completedByLog(v)
+	logged := v.CompletedByLog()
 	isLinearizable := func(p *checker.Verdict) bool { return p.Levels[checker.Linearizable] == checker.Holds }
 	switch lost := max(v.ProvenLosses(), logged.ProvenLosses()); {
 	case v.LostText() != "":

@@ -46,8 +46,8 @@ const byLogPrefix = "with the system's own log: "
 // Basis returns the verdict that the ruling rests on: v, or the one that the system's own log completed
 // if that answered a requirement.
 func (r *Ruling) Basis(v *checker.Verdict) *checker.Verdict {
-	if v.WithLog != nil && v.WithLog.Judgement != nil && slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.byLog }) {
-		return v.WithLog.Judgement
+	if slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.byLog }) {
+		return v.CompletedByLog()
 	}
 	return v
 }
@@ -117,8 +117,8 @@ func (r *Ruling) reasonOf(f *Finding, v *checker.Verdict) string {
 	return reason
 }
 
-// AnswerOn returns the worst answer to what is required of the reads over a path.
-func (r *Ruling) AnswerOn(path string) checker.Answer {
+// answerOn returns the worst answer to what is required of the reads over a path.
+func (r *Ruling) answerOn(path string) checker.Answer {
 	answer := checker.Holds
 	for i := range r.Findings {
 		f := &r.Findings[i]
@@ -134,29 +134,38 @@ func (r *Ruling) AnswerOn(path string) checker.Answer {
 	return answer
 }
 
-// IncidentRank is like AnswerOn, for choosing the incident. A path also counts as violated if it breaks a
+// IncidentRank is like answerOn, for choosing the incident. A path also counts as violated if it breaks a
 // requirement that adds to the promises, unless some path breaks a promise.
 func (r *Ruling) IncidentRank(path string) checker.Answer {
 	blames := func(f Finding) bool { return f.Answer == checker.Violated && f.blames(path) }
 	if slices.ContainsFunc(r.Findings, blames) && r.WithoutAdded().Answer != checker.Violated {
 		return checker.Violated
 	}
-	return r.AnswerOn(path)
+	return r.answerOn(path)
 }
 
 // blames reports whether the reads over a path show what a condition or a limit on overlaps is about.
 func (f *Finding) blames(path string) bool {
 	switch f.About {
-	case checker.AboutStaleLeader:
-		return slices.ContainsFunc(f.Verdict.Episodes, func(e checker.Episode) bool { return e.DeposedLeader && e.Path == path })
-	case checker.AboutDivergence, checker.AboutLostWrites:
-		return slices.ContainsFunc(f.Verdict.Episodes, func(e checker.Episode) bool {
-			return e.Path == path && (e.ContradictoryReads > 0 || e.Kind == checker.EpisodeRolledBack)
-		})
+	case checker.AboutStaleLeader, checker.AboutDivergence, checker.AboutLostWrites:
+		return slices.ContainsFunc(f.Verdict.Episodes, func(e checker.Episode) bool { return e.Path == path && f.Concerns(&e) })
 	case checker.AboutOverlap:
 		return slices.ContainsFunc(f.Verdict.Failovers, func(c checker.Failover) bool {
 			return c.Path == path && c.OverlapMS != nil && *c.OverlapMS > float64(f.Limit)/1e6
 		})
 	}
 	return false
+}
+
+// Concerns reports whether an episode is of the kind that a finding is about.
+func (f *Finding) Concerns(e *checker.Episode) bool {
+	switch f.About {
+	case checker.AboutOutages, checker.AboutUntested, checker.AboutEntry:
+		return false
+	case checker.AboutStaleLeader, checker.AboutOverlap:
+		return e.DeposedLeader
+	case checker.AboutDivergence, checker.AboutLostWrites:
+		return e.ContradictoryReads > 0 || e.Kind == checker.EpisodeRolledBack
+	}
+	return f.Path == "" || e.Path == f.Path
 }

@@ -78,18 +78,10 @@ func (f *Finding) conclude(answer checker.Answer, why string) {
 // heedDoubts takes back a finding that rests on not having seen something, if the history shows less than it
 // seems to. A run that failed is not to blame for what it left untested, either.
 func (f *Finding) heedDoubts() {
-	v := completedByLog(f.Verdict)
+	v := f.Verdict.CompletedByLog()
 	if v.Levels[checker.None] == checker.Undecided && (f.Answer == checker.Holds || f.About == checker.AboutUntested) {
 		f.conclude(checker.Undecided, "the run did not go as it should; see the warnings")
 	}
-}
-
-// completedByLog returns the verdict as the system's own log completes it, if it does.
-func completedByLog(v *checker.Verdict) *checker.Verdict {
-	if v.WithLog != nil && v.WithLog.Judgement != nil {
-		return v.WithLog.Judgement
-	}
-	return v
 }
 
 // measureStaleness checks whether a quantile of staleness stayed within the limit. If some of it is
@@ -121,12 +113,7 @@ func (f *Finding) measureStaleness(quantile func(checker.Spread) float64) {
 
 // overlaps checks whether every old leader stopped answering within a time after its successor's first write.
 func overlaps(v *checker.Verdict, limit time.Duration) (checker.Answer, string) {
-	var worst *checker.Failover
-	for i := range v.Failovers {
-		if f := &v.Failovers[i]; f.OverlapMS != nil && (worst == nil || *f.OverlapMS > *worst.OverlapMS) {
-			worst = f
-		}
-	}
+	worst := v.WorstFailover()
 	switch {
 	case !hasTimes(v):
 		return checker.Undecided, "overlaps were not measured, which needs a time for every operation"

@@ -25,8 +25,7 @@ type Ruling struct {
 	// not have.
 	Notes []string `json:"notes,omitempty"`
 
-	hasPolicy bool
-	promised  checker.Answer // the verdict's answer to its own promises
+	promised checker.Answer // the verdict's answer to its own promises; empty if a policy replaces them
 }
 
 // Finding is one requirement and the answer to it.
@@ -64,10 +63,7 @@ const Promise = "promise"
 
 // Name returns the requirement with its path: "sync: linearizable".
 func (f *Finding) Name() string {
-	if f.Path == "" {
-		return f.Asked
-	}
-	return f.Path + ": " + f.Asked
+	return (&checker.Requirement{Path: f.Path, Asked: f.Asked}).Name()
 }
 
 // Added reports whether the requirement adds to the promises. One that is not met breaks none of them.
@@ -150,7 +146,9 @@ func (p *Policy) Rule(v *checker.Verdict, r Request) *Ruling {
 		}
 	}
 	j.account(v)
-	j.ruling.promised = v.PromiseAnswer()
+	if p == nil {
+		j.ruling.promised = v.PromiseAnswer()
+	}
 	j.ruling.settle()
 	return j.ruling
 }
@@ -159,7 +157,6 @@ func newJudge(p *Policy, r Request) *judge {
 	j := &judge{Request: r, policy: p, ruling: &Ruling{Findings: []Finding{}}}
 	if p != nil {
 		j.ruling.Policy = p.Name
-		j.ruling.hasPolicy = true
 	}
 	return j
 }
@@ -184,7 +181,7 @@ func (j *judge) promiseSource() string {
 // settle derives the answer from the findings: the worst that counts. Without a policy, the verdict itself
 // answers for its promises, since the check may have been told to allow some anomalies.
 func (r *Ruling) settle() {
-	byVerdict := !r.hasPolicy && r.promised != ""
+	byVerdict := r.promised != ""
 	r.Answer = checker.Holds
 	if byVerdict {
 		r.Answer = r.promised

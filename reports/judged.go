@@ -121,16 +121,7 @@ func findingText(j *Judged, f *policy.Finding) string {
 // episodeOf returns the text of the worst episode that bears on a finding, or "".
 func (j *Judged) episodeOf(f *policy.Finding) string {
 	for _, e := range j.Episodes() {
-		bears := f.Path == "" || e.Path == f.Path
-		switch f.About {
-		case checker.AboutOutages, checker.AboutUntested, checker.AboutEntry:
-			bears = false
-		case checker.AboutStaleLeader, checker.AboutOverlap:
-			bears = e.DeposedLeader
-		case checker.AboutDivergence, checker.AboutLostWrites:
-			bears = e.ContradictoryReads > 0 || e.Kind == checker.EpisodeRolledBack
-		}
-		if bears {
+		if f.Concerns(&e) {
 			return e.Text
 		}
 	}

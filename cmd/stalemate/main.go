@@ -11,16 +11,18 @@ import (
 	"os/signal"
 	"runtime/debug"
 	"syscall"
+
+	"github.com/stalemate-io/stalemate/cmd/internal/judge"
 )
 
 // The exit codes. The first three are Jepsen's. 255 is avoided because ssh uses
 // it for its own failures.
 const (
-	exitHolds     = 0   // every promise held
-	exitViolated  = 1   // some promise was broken; has priority over everything else
-	exitUndecided = 2   // some answer ran out of time, memory or knowledge
-	exitFailed    = 3   // the run itself failed: no result
-	exitUsage     = 254 // bad usage or bad input
+	exitHolds     = 0                // every promise held
+	exitViolated  = 1                // some promise was broken; has priority over everything else
+	exitUndecided = 2                // some answer ran out of time, memory or knowledge
+	exitFailed    = judge.ExitFailed // the run itself failed: no result
+	exitUsage     = 254              // bad usage or bad input
 )
 
 // exitError passes an exit code to main. A nil err means that everything was already

@@ -359,7 +359,7 @@ func (f *incidentFigure) labelBox(left, right, y float64, value string) {
 func (f *incidentFigure) drawMoments(y, bottom float64) {
 	if cause := f.incident.Fault; cause != nil && cause.FromMS != nil {
 		at := *cause.FromMS * 1000
-		text := strings.Join(append([]string{cause.Name}, cause.Targets...), " ")
+		text := cause.Label()
 		for _, w := range f.line.Faults {
 			if w.Name == cause.Name && w.Effect != "" && len(w.Targets) == 1 && slices.Equal(w.Targets, cause.Targets) {
 				text = w.Targets[0] + " " + w.Effect

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
@@ -31,7 +30,7 @@ var quoteLabels = map[checker.QuoteKind]string{
 func (p *picture) outline(e checker.Episode, quotes []checker.Quote) []outlineRow {
 	rows := []outlineRow{}
 	for _, f := range e.Faults() {
-		name := strings.Join(append([]string{f.Name}, f.Targets...), " ")
+		name := f.Label()
 		if f.FromMS != nil {
 			rows = append(rows, outlineRow{At: *f.FromMS * 1000, Text: "fault begins: " + name, Class: "fault"})
 		}

@@ -319,7 +319,7 @@ func (d *pair) lost(old, new *checker.Lost) {
 // log compares how the system's own log contradicts the clients, and which levels hold with
 // the outcomes that it tells.
 func (d *pair) log(old, new *checker.Verdict) {
-	a, b := completed(old), completed(new)
+	a, b := old.CompletedByLog(), new.CompletedByLog()
 	if a != old || b != new {
 		olds, news := paths(a), paths(b)
 		for _, name := range slices.Sorted(maps.Keys(olds)) {
@@ -339,15 +339,6 @@ func (d *pair) log(old, new *checker.Verdict) {
 	default:
 		d.kinds("", old.WithLog.AnomalyCounts, new.WithLog.AnomalyCounts, sides{old, new})
 	}
-}
-
-// completed returns the verdict with the outcomes from the system's own log, which is the
-// same one if the log told none.
-func completed(v *checker.Verdict) *checker.Verdict {
-	if v.WithLog != nil && v.WithLog.Judgement != nil {
-		return v.WithLog.Judgement
-	}
-	return v
 }
 
 func (d *Diff) worst() Trend {

@@ -107,10 +107,14 @@ func (r Result) conclude(ctx context.Context) Result {
 // rule compares the verdict with the policy, or with its own promises.
 func (r *Result) rule(ctx context.Context) {
 	o := &r.Options
-	r.Ruling = o.Policy.Rule(r.Verdict, policy.Request{
-		System: r.Subject.System(), Now: o.Now, Recheck: r.recheck(ctx), KnownPaths: knownPaths(), OneOfMany: o.OneOfMany,
+	request := policy.Request{
+		System: r.Subject.System(), Now: o.Now, Recheck: r.recheck(ctx), OneOfMany: o.OneOfMany,
 		Flags: policy.Flags{Level: o.Check.Promise, MaxStaleness: o.Check.MaxStaleness, MaxOverlap: o.MaxOverlap, FailOn: o.FailOn},
-	})
+	}
+	if o.Policy != nil { // only a policy names systems and paths
+		request.KnownPaths = knownPaths()
+	}
+	r.Ruling = o.Policy.Rule(r.Verdict, request)
 	withhold(r.Ruling, "a check without doubts", r.Verdict, r.doubts())
 	r.Verdict.Final = new(r.Ruling.Final(r.Verdict))
 	if r.Unkept != nil && r.Answer() == checker.Holds {
@@ -155,10 +159,7 @@ func (r *Result) chooseIncident() {
 // doubts returns the reasons not to pass under any policy: those of the subject, or else those that
 // the verdict already had, such as a run that failed. The latter leave even the level none undecided.
 func (r *Result) doubts() []checker.Note {
-	v := r.Verdict
-	if v.WithLog != nil && v.WithLog.Judgement != nil { // the log may settle what the history leaves open
-		v = v.WithLog.Judgement
-	}
+	v := r.Verdict.CompletedByLog() // the log may settle what the history leaves open
 	if len(r.Subject.Doubts) == 0 && v.Levels[checker.None] == checker.Undecided {
 		return []checker.Note{{Code: checker.CodeNotDecided, Text: "the history shows less than it seems to; see the warnings"}}
 	}
