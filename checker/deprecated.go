@@ -117,3 +117,20 @@ func (v *Verdict) ReasonParts() (lost, found string) {
 	}
 	return lost, found
 }
+
+// addReasonBesidesLoss completes all parts of a stored verdict, which may be nil, if it is from a release
+// that had only Reason.
+func (v *Verdict) addReasonBesidesLoss() {
+	if v == nil {
+		return
+	}
+	if v.LostText() != "" && v.ReasonBesidesLoss == "" {
+		_, v.ReasonBesidesLoss = v.ReasonParts()
+	}
+	for _, p := range v.Paths {
+		p.addReasonBesidesLoss()
+	}
+	if v.WithLog != nil {
+		v.WithLog.Judgement.addReasonBesidesLoss()
+	}
+}

@@ -225,6 +225,7 @@ func ParseVerdict(text []byte, name string) (*Verdict, error) {
 		return nil, fmt.Errorf("%s: expected a verdict of format %d or lower, found %d", name, Format, v.Format)
 	}
 	v.addCodes(nil)
+	v.addReasonBesidesLoss()
 	v.setHolds()
 	return v, nil
 }

@@ -45,3 +45,18 @@ func TestAPathThatMayContradictOthersIsNamed(t *testing.T) {
 		t.Errorf("%v; want %q:\n%s", err, want, b.String())
 	}
 }
+
+// Earlier releases stored the count of lost writes and the rest of the reason as one text.
+func TestAStoredVerdictKeepsItsReasonBesidesTheLoss(t *testing.T) {
+	const path = `"verdict": "divergent", "kept": "violated", "lost": {"writes": 1, "acknowledged": 9},
+		"reason": "1 of 9 acknowledged writes is lost; a read went back"`
+	v, err := checker.ParseVerdict([]byte(`{"format": 1, `+path+`, "paths": {"get": {`+path+`}}}`), "verdict.json")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, of := range []*checker.Verdict{v, v.Paths["get"]} {
+		if got := WithoutLost(of); got != "a read went back" {
+			t.Errorf("got %q, want the rest of %q", got, of.Reason)
+		}
+	}
+}
