@@ -15,32 +15,12 @@ import (
 	"github.com/stalemate-io/stalemate/toys"
 )
 
-// addCauses adds to a run's anomalies the causes that only the traces of its nodes
-// show, if there are such traces. Without them the verdict is just as good: it
-// has the causes that were stored with the run, or says why it names none.
-func addCauses(ctx context.Context, run *runs.Run, v *checker.Verdict) {
-	found := len(v.Anomalies)
-	for _, path := range v.Paths {
-		found += len(path.Anomalies)
-	}
-	if found == 0 {
-		return
-	}
-	explain := explainLeft
+// explainAnomalies gives the anomalies of a run the causes that the traces of its nodes show.
+func explainAnomalies(ctx context.Context, run *runs.Run, v *checker.Verdict) error {
 	if run.Info.Deployment == string(systems.Simulator) {
-		explain = explainSimulated
+		return explainSimulated(ctx, run, v)
 	}
-	err := explain(ctx, run, v)
-	if inherited := inheritCauses(run, v); err != nil && inherited {
-		v.Warn(checker.CodeCausesUnchecked, "the causes of anomalies are those of the stored verdict: "+err.Error())
-	} else if err != nil {
-		v.Warn(checker.CodeCausesUnchecked, "the causes of anomalies are unknown: "+err.Error())
-	}
-	for _, e := range v.Episodes {
-		if e.Proof != nil { // the incident shares it
-			e.Proof.Cause = causeIn(v, e.Proof)
-		}
-	}
+	return explainLeft(ctx, run, v)
 }
 
 // explaining is a System that can explain anomalies from what its nodes left

@@ -61,7 +61,7 @@ func (e *evidence) create(info runs.Info, alarm string, file func(*runs.Run) (*o
 	}
 	info.Name, info.Deployment = e.name, string(systems.Connected)
 	info.Versions = map[string]string{"stalemate": Version(), "go": runtime.Version()}
-	info.Warn(note(checker.CodeAlarm, "alarm of stalemate watch: "+alarm))
+	info.Warn(checker.Note{Code: checker.CodeAlarm, Text: "alarm of stalemate watch: " + alarm})
 	run, err := runs.Create(e.store, info)
 	if err != nil {
 		return nil, err

@@ -2,13 +2,10 @@ package experiment
 
 import (
 	"context"
-	"strings"
 	"testing"
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/workloads"
 )
 
@@ -34,27 +31,5 @@ func TestAnInterruptedRunCanFailButCannotPass(t *testing.T) {
 				}
 			}
 		})
-	}
-}
-
-func TestHowFarARunGot(t *testing.T) {
-	h := &histories.History{Operations: []histories.Operation{{Call: 1e9}, {Call: 7.1e9}}}
-	for _, test := range []struct {
-		outcome runs.Outcome
-		planned string
-		began   time.Duration
-		want    string
-	}{
-		{runs.Interrupted, "30s", 3e9, "the run was interrupted after 4.1 s of 30 s"},
-		{runs.Interrupted, "30s", 0, "the run was interrupted after 6.1 s of 30 s"},
-		{runs.Interrupted, "4s", 3e9, "the run was interrupted after 4 s of 4 s, before its final steps were done"},
-		{runs.Running, "1m0s", 3e9, "the run was killed after 4.1 s of 60 s, unless it is still in progress"},
-		{runs.Finished, "30s", 3e9, ""},
-		{runs.Running, "", 0, ""}, // of a watch
-	} {
-		info := &runs.Info{Outcome: test.outcome, LoadBegan: test.began, Settings: map[string]string{"time": test.planned}}
-		if got := strings.Join(histories.Texts(doubts(info, h)), "; "); got != test.want {
-			t.Errorf("%+v: %q", test, got)
-		}
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/stalemate-io/stalemate/experiment/internal/place/simulator"
 	"github.com/stalemate-io/stalemate/experiment/internal/plan"
 	"github.com/stalemate-io/stalemate/experiment/internal/run"
+	"github.com/stalemate-io/stalemate/internal/runcheck"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/systems"
@@ -31,6 +32,8 @@ type Watch struct {
 	Skipped func(nemesis.Step, error)
 	// Overdue is asked whether to wait as long again, when a schedule has awaited a recovery in vain.
 	Overdue func() (again bool)
+	// Enough is asked whether to leave out the rest of a schedule, whenever that has reached a recovery.
+	Enough func() bool
 	// Started receives what now runs, for callers that may have to end it at once.
 	Started func(io.Closer)
 }
@@ -55,6 +58,31 @@ type Result struct {
 // failed, whose folder is in the result if there is one. An error together with a
 // verdict says why the verdict is not in the folder.
 func Run(ctx context.Context, x Experiment, w Watch) (Result, error) {
+	r, err := x.record(ctx, w)
+	if err != nil {
+		return r, err
+	}
+	if ctx.Err() != nil {
+		ctx = context.WithoutCancel(ctx) // what was recorded is judged
+	}
+	r.Verdict, err = Judge(ctx, r.Run, checker.Options{Timeout: x.CheckTimeout, Engine: x.Engine})
+	if err == nil && ctx.Err() == nil && x.Engine != "" && x.Engine != checker.EngineAuto {
+		err = runcheck.Keep(r.Run, r.Verdict) // Judge takes it for a second opinion
+	}
+	return r, err
+}
+
+// Record is like Run, but does not judge. It lets package stalemate run an experiment as the command does, so
+// a Load that has its default is fitted to the faults.
+func (x Experiment) Record(ctx context.Context) (*runs.Run, error) {
+	if x.Load == x.System.Describe().Usual.Load {
+		x.FitLoad()
+	}
+	r, err := x.record(ctx, Watch{})
+	return r.Run, err
+}
+
+func (x Experiment) record(ctx context.Context, w Watch) (Result, error) {
 	if _, err := x.FindPods(ctx); err != nil {
 		return Result{}, err
 	}
@@ -68,16 +96,6 @@ func Run(ctx context.Context, x Experiment, w Watch) (Result, error) {
 	r := Result{Run: recorded.Run, Counts: recorded.Counts, OffsetsBehind: recorded.OffsetsBehind}
 	if _, refused := errors.AsType[*plan.RefusedError](err); refused {
 		return r, &RefusedError{err}
-	}
-	if err != nil {
-		return r, err
-	}
-	if ctx.Err() != nil {
-		ctx = context.WithoutCancel(ctx) // what was recorded is judged
-	}
-	r.Verdict, err = Judge(ctx, r.Run, checker.Options{Timeout: x.CheckTimeout, Engine: x.Engine})
-	if err == nil && ctx.Err() == nil && x.Engine != "" && x.Engine != checker.EngineAuto {
-		err = keep(r.Run, r.Verdict) // Judge takes it for a second opinion
 	}
 	return r, err
 }

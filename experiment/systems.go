@@ -1,8 +1,8 @@
 package experiment
 
 import (
-	"runtime/debug"
-
+	"github.com/stalemate-io/stalemate/internal/runcheck"
+	"github.com/stalemate-io/stalemate/internal/version"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/etcd"
 	"github.com/stalemate-io/stalemate/systems/kafka"
@@ -30,21 +30,8 @@ func Systems() []systems.System {
 }
 
 // Named returns the system with a name, or nil if there is none.
-func Named(name string) systems.System {
-	for _, s := range Systems() {
-		if s.Describe().Name == name {
-			return s
-		}
-	}
-	return nil
-}
+func Named(name string) systems.System { return runcheck.Named(name) }
 
 // Version is the version that the go command recorded: that of the tag or commit
 // from which the binary was built.
-func Version() string {
-	info, ok := debug.ReadBuildInfo()
-	if !ok || info.Main.Version == "" || info.Main.Version == "(devel)" {
-		return "devel"
-	}
-	return info.Main.Version
-}
+func Version() string { return version.String() }

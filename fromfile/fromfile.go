@@ -6,10 +6,6 @@ package fromfile
 
 import (
 	"context"
-	"errors"
-	"fmt"
-	"io"
-	"os"
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
@@ -40,17 +36,7 @@ func Read(ctx context.Context, name string, o Options) (*histories.History, erro
 	if err != nil {
 		return nil, err
 	}
-	text, file, err := open(ctx, name)
-	if err != nil {
-		return nil, err
-	}
-	defer file.Close()
-	defer text.Close()
-	source := formats.Source{Name: name, Text: text}
-	if info, err := os.Lstat(name); err == nil && info.Mode().IsRegular() {
-		source.Reopen = func() (*histories.Plaintext, io.Closer, error) { return open(ctx, name) }
-	}
-	got, err := formats.Read(options, source)
+	got, err := formats.ReadFile(ctx, name, options)
 	if err != nil {
 		return nil, err
 	}
@@ -71,40 +57,5 @@ func (o Options) forReading() (formats.Options, error) {
 	if o.ByTime {
 		options.Order = formats.ByTime
 	}
-	if o.Mapping == "" {
-		return options, nil
-	}
-	text, err := os.ReadFile(o.Mapping)
-	if err != nil {
-		return options, err
-	}
-	if options.Mapping, err = formats.ParseMapping(text); err != nil {
-		return options, fmt.Errorf("%s: %w", o.Mapping, err)
-	}
-	return options, nil
-}
-
-func open(ctx context.Context, name string) (*histories.Plaintext, io.Closer, error) {
-	file, err := os.Open(name)
-	if err != nil {
-		return nil, nil, err
-	}
-	text, err := histories.Decompress(interruptible{file, ctx})
-	if err != nil {
-		return nil, nil, errors.Join(fmt.Errorf("%s: %w", name, err), file.Close())
-	}
-	return text, file, nil
-}
-
-// interruptible is a file whose reading ends when ctx is done.
-type interruptible struct {
-	*os.File
-	ctx context.Context
-}
-
-func (f interruptible) Read(b []byte) (int, error) {
-	if err := f.ctx.Err(); err != nil {
-		return 0, err
-	}
-	return f.File.Read(b)
+	return options.WithMappingFile(o.Mapping)
 }

@@ -44,6 +44,9 @@ type Nemesis struct {
 	Writes Writes
 	// Overdue, if not nil, is asked whether to await Recovered for another time limit.
 	Overdue func() (again bool)
+	// Enough, if not nil, is asked whenever the script has reached Recovered and no fault is in force. If
+	// it returns true, or that is the last line, the script ends there and awaits no more events.
+	Enough func() bool
 	// Played, if not nil, is called when a fault ends, with the step that repeats it. Missed, if
 	// not nil, is told about each line of a script that was not carried out.
 	Played func(Step)
@@ -58,7 +61,7 @@ type Nemesis struct {
 func (n *Nemesis) Run(ctx context.Context) error {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
-	p := &player{Nemesis: n, start: time.Now(), stop: stop}
+	p := &player{Nemesis: n, start: time.Now(), stop: stop, beginning: make(chan struct{}, 1)}
 	if n.Script != nil {
 		p.playScript(ctx)
 	} else {

@@ -37,7 +37,10 @@ func (p *player) playScript(ctx context.Context) {
 		origin = p.start
 		open   = map[int]*injected{}
 	)
-	for _, m := range p.Script.moments() {
+	cues, dropCues := context.WithCancel(context.Background())
+	defer dropCues()
+	moments := p.Script.moments()
+	for i, m := range moments {
 		step, due := p.Script[m.step], sleepUntil(ctx, origin.Add(m.at))
 		switch {
 		case m.ends:
@@ -54,7 +57,7 @@ func (p *player) playScript(ctx context.Context) {
 				origin = time.Now().Add(-m.at)
 			}
 		case step.on != nil:
-			wait.Go(func() { p.playOnCue(ctx, step) })
+			wait.Go(func() { p.playOnCue(ctx, cues, step) })
 		default:
 			for p.recovering(step) && sleepUntil(ctx, time.Now().Add(leaderPoll)) {
 			}
@@ -66,6 +69,10 @@ func (p *player) playScript(ctx context.Context) {
 				open[m.step] = f
 			}
 		}
+		if due && step.awaits == Recovered && len(open) == 0 && p.Enough != nil && (i+1 == len(moments) || p.Enough()) {
+			dropCues()
+			break
+		}
 	}
 	for _, f := range open {
 		<-ctx.Done()
@@ -74,10 +81,12 @@ func (p *player) playScript(ctx context.Context) {
 	wait.Wait()
 }
 
-// playOnCue carries out a step that waits for an event. It delays no other step.
-func (p *player) playOnCue(ctx context.Context, step Step) {
+// playOnCue carries out a step that waits for an event. It delays no other step. It is left out if
+// wanted is over first.
+func (p *player) playOnCue(ctx, wanted context.Context, step Step) {
 	waiting, cancel := context.WithTimeout(ctx, cmp.Or(step.on.within, longestTime))
 	defer cancel()
+	defer context.AfterFunc(wanted, cancel)()
 	node, release, err := p.await(waiting, step.on)
 	if err != nil && waiting.Err() != nil && ctx.Err() == nil {
 		return // the line allows that

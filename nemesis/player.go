@@ -37,7 +37,9 @@ type player struct {
 	// are stored for windows leave it out.
 	stood time.Duration
 
-	beginning sync.Mutex // held while a fault chooses its targets and begins
+	// beginning is full while a fault chooses its targets and begins. That takes time, and waiting for
+	// a mutex would stop the clock of testing/synctest.
+	beginning chan struct{}
 
 	mu      sync.Mutex
 	live    []*injected // not healed yet
@@ -63,8 +65,8 @@ var errRunEnded = errors.New("the run ended before it")
 
 // begin begins a step of a script. event is the node at which its cue occurred, if it has one.
 func (p *player) begin(ctx context.Context, step Step, event string) (*injected, error) {
-	p.beginning.Lock()
-	defer p.beginning.Unlock()
+	p.beginning <- struct{}{}
+	defer func() { <-p.beginning }()
 	f, err := p.plan(ctx, step, event)
 	if err == nil {
 		p.inject(ctx, f)

@@ -26,6 +26,10 @@ const (
 	LogFile = "log.jsonl"
 	// ServersFile has the lines that the nodes printed, merged, with their times in the history.
 	ServersFile = "servers.tsv"
+	// ScheduleFile has the faults that were injected, in the form of a schedule.
+	ScheduleFile = "schedule.txt"
+	// NodesDir has a folder for each node.
+	NodesDir = "nodes"
 )
 
 // Run is a run's folder, <store>/<name>/<start>, which contains run.json, history.jsonl,

@@ -15,7 +15,11 @@ const (
 	Processes  Place = "local"   // processes on this machine
 	Containers Place = "docker"  // containers of the Docker engine that the environment names
 	Connected  Place = "connect" // run by somebody else: can be used, but not broken
+	InProcess  Place = "test"    // in virtual time, in the process of a Go test: see package inprocess
 )
+
+// LogsAtOnce reports whether a line that a node prints can be read before the node has done much more.
+func (p Place) LogsAtOnce() bool { return p == Processes || p == InProcess }
 
 // System is a system under test with its settings: everything that experiments, and
 // the code that displays them, know about it. No other code distinguishes systems by

@@ -10,12 +10,11 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/cmd/internal/folders"
-	"github.com/stalemate-io/stalemate/cmd/internal/judge"
 	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/folders"
 	"github.com/stalemate-io/stalemate/internal/formats"
-	"github.com/stalemate-io/stalemate/policy"
+	"github.com/stalemate-io/stalemate/internal/judge"
 )
 
 // checkFlags are the command line's settings for the checks.
@@ -187,8 +186,7 @@ func (f *checkFlags) options(c *cobra.Command, several bool) (judge.Options, for
 	o.FirstValues = f.initial == firstRead
 	read.Initial = check.Default
 	o.MaxOutage = f.maxOutage
-	read.Timed = check.MaxStaleness > 0 || boundsStaleness(o.Policy) || o.MaxOutage > 0 || o.Policy.OutageLimitOf("").Limit > 0 ||
-		o.MaxOverlap > 0 || (o.Policy != nil && o.Policy.MaxOverlap[policy.Every].Limit > 0)
+	read.Timed = o.NeedsTimes()
 	return o, read, err
 }
 

@@ -13,9 +13,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/cmd/internal/hunt"
-	"github.com/stalemate-io/stalemate/cmd/internal/judge"
 	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/hunt"
+	"github.com/stalemate-io/stalemate/internal/hunt/servers"
+	"github.com/stalemate-io/stalemate/internal/judge"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/runs"
@@ -66,7 +67,8 @@ func huntable(p systems.Place) bool { return p == systems.Processes || p == syst
 // newHuntOf returns the command that hunts a target: the name or the file of x.
 func newHuntOf(x experiment.Experiment, target string) *cobra.Command {
 	d := x.System.Describe()
-	h := hunt.Hunt{Subject: hunt.Subject{Target: target}}
+	var trials servers.Lab
+	h := hunt.Hunt{Subject: hunt.Subject{Target: target}, Lab: &trials}
 	c := &cobra.Command{
 		Use: d.Name, Short: "Search " + d.Name + " for bugs", Long: huntAbout(d.Name), Args: arguments(0, 0),
 		Example: strings.ReplaceAll(`  # Search for an hour, with every fault that the servers should survive.
@@ -108,7 +110,7 @@ func newHuntOf(x experiment.Experiment, target string) *cobra.Command {
 	inGroup(f, groupSearch, "time", "faults", "shrink-for", "repeat", "seed", "shard", "parallel", "stop-on-violation")
 	usual(f, "time", "faults")
 	inGroup(f, groupOutput, "out", "json")
-	h.New = func() (experiment.Experiment, error) {
+	trials.New = func() (experiment.Experiment, error) {
 		if isExperiment(target) {
 			return experiment.ReadFile(target)
 		}
@@ -152,7 +154,7 @@ func newHuntOf(x experiment.Experiment, target string) *cobra.Command {
 			return err
 		}
 		if x.Pods != "" {
-			end, err := huntInPods(c, &h, x)
+			end, err := huntInPods(c, &h, &trials, x)
 			if end == nil {
 				return err
 			}
@@ -171,7 +173,7 @@ func newHuntOf(x experiment.Experiment, target string) *cobra.Command {
 		guard := newGuard(report)
 		defer guard.release()
 		h.Say = report.say
-		h.Hold = guard.holdsFor
+		trials.Hold = guard.holdsFor
 		s, err := h.Run(c.Context())
 		return announceHunt(c, s, err, s != nil && s.Finished, *asJSON)
 	}

@@ -7,8 +7,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/cmd/internal/judge"
 	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/hunt"
+	"github.com/stalemate-io/stalemate/internal/judge"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/runs"
 )
@@ -87,7 +88,7 @@ func storedRun(c *cobra.Command, s judge.Subject, o judge.Options) (r judge.Resu
 // one, that of bad usage.
 func failureCode(err error) int {
 	var refused *experiment.RefusedError
-	if errors.As(err, &refused) {
+	if errors.As(err, &refused) || errors.As(err, new(*hunt.RefusedError)) {
 		return exitUsage
 	}
 	return exitFailed

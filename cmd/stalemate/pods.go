@@ -10,8 +10,9 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/stalemate-io/stalemate/cmd/internal/hunt"
 	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/hunt"
+	"github.com/stalemate-io/stalemate/internal/hunt/servers"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/places/kubernetes"
 	"github.com/stalemate-io/stalemate/systems"
@@ -49,10 +50,11 @@ func allowRunInPods(c *cobra.Command, x *experiment.Experiment) (goOn bool, err 
 
 // huntInPods makes all trials of a hunt use the same pods and helpers, until end is called. end is nil if the
 // hunt may not begin.
-func huntInPods(c *cobra.Command, h *hunt.Hunt, x experiment.Experiment) (end func(), err error) {
+func huntInPods(c *cobra.Command, h *hunt.Hunt, trials *servers.Lab, x experiment.Experiment) (end func(), err error) {
 	x.Faults = "none"
 	x.Schedule = ""
-	faults, err := h.PossibleFaults(x)
+	shapes := experiment.Shapes(x.System) // the last is that of pods, before these were seen
+	faults, err := h.PossibleFaults(shapes[len(shapes)-1])
 	if err != nil {
 		return nil, err
 	}
@@ -74,8 +76,8 @@ func huntInPods(c *cobra.Command, h *hunt.Hunt, x experiment.Experiment) (end fu
 		_, err := fmt.Fprintf(c.OutOrStdout(), "for %v, trials choose from these faults, as far as the cluster can have them: %s\n", h.For, strings.Join(kinds, ", "))
 		return nil, err
 	}
-	fresh := h.New
-	h.New = func() (experiment.Experiment, error) {
+	fresh := trials.New
+	trials.New = func() (experiment.Experiment, error) {
 		trial, err := fresh()
 		trial.UsePods(pods)
 		return trial, err

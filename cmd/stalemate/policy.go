@@ -3,18 +3,17 @@ package main
 import (
 	"errors"
 	"fmt"
-	"io/fs"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/cmd/internal/judge"
+	"github.com/stalemate-io/stalemate/internal/judge"
 	"github.com/stalemate-io/stalemate/policy"
 )
 
 // noPolicy is the value of --policy for no policy.
-const noPolicy = "none"
+const noPolicy = judge.NoPolicy
 
 // policyValue is the flag --policy: the file's name, and its policy once it was read.
 type policyValue struct {
@@ -37,18 +36,9 @@ func (p *policyValue) load() error {
 		return nil
 	}
 	var err error
-	switch p.name {
-	case noPolicy:
-	case "":
-		p.policy, err = policy.Read(policy.File)
-		if errors.Is(err, fs.ErrNotExist) {
-			err = nil
-		}
-	default:
-		p.policy, err = policy.Read(p.name)
-	}
+	p.policy, err = judge.ReadPolicy(p.name)
 	if err != nil {
-		return &exitError{exitUsage, fmt.Errorf("the policy: %w", err)}
+		return &exitError{exitUsage, err}
 	}
 	p.read = true
 	return nil
@@ -70,19 +60,6 @@ func judgeOptions(c *cobra.Command, check checker.Options) (judge.Options, error
 	p, err := policyOf(c)
 	failOn, maxOverlap := conditionsOf(c)
 	return judge.Options{Check: check, Policy: p, FailOn: failOn, MaxOverlap: maxOverlap, Now: now()}, err
-}
-
-// boundsStaleness reports whether a policy, which may be nil, limits the staleness of any history.
-func boundsStaleness(p *policy.Policy) bool {
-	if p == nil {
-		return false
-	}
-	for _, r := range p.Require[policy.Every] {
-		if r.MaxStaleness > 0 || r.P99Staleness > 0 {
-			return true
-		}
-	}
-	return false
 }
 
 // retry makes commands repeat a run that itself failed, as often as the policy says.

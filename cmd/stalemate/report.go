@@ -14,9 +14,9 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/cmd/internal/judge"
 	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/internal/inert"
+	"github.com/stalemate-io/stalemate/internal/judge"
 	"github.com/stalemate-io/stalemate/internal/shell"
 	"github.com/stalemate-io/stalemate/internal/suggest"
 	"github.com/stalemate-io/stalemate/reports"
@@ -292,28 +292,8 @@ func (r *reported) writeTo(c *cobra.Command, f reportFormat, out string) error {
 	return err
 }
 
-func (r *reported) html() ([]byte, error) { return r.drawn(html.Write) }
-func (r *reported) svg() ([]byte, error)  { return r.drawn(html.WriteSVG) }
-
-// drawn returns a report that is drawn from the history.
-func (r *reported) drawn(write func(io.Writer, html.Input) error) ([]byte, error) {
-	h, err := r.Subject.ReadHistory()
-	if err != nil {
-		return nil, err
-	}
-	options, err := r.CheckOptions()
-	if err != nil {
-		return nil, err
-	}
-	in := html.Input{Name: r.Subject.Name, History: h, Verdict: r.Verdict, Ruling: r.Ruling, Options: options, Version: experiment.Version()}
-	if run := r.Subject.Run; run != nil {
-		in.Name, in.Info = run.Info.Name, &run.Info
-		in.Files = r.Subject.Files()
-	}
-	var out bytes.Buffer
-	err = write(&out, in)
-	return out.Bytes(), err
-}
+func (r *reported) html() ([]byte, error) { return r.Drawn(html.Write) }
+func (r *reported) svg() ([]byte, error)  { return r.Drawn(html.WriteSVG) }
 
 // leavePage writes report.html to the folder of a run that has been judged, and
 // prints where it is. If the page cannot be written, the verdict stays the same.

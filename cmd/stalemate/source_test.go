@@ -72,7 +72,7 @@ func TestEveryWarningHasACode(t *testing.T) {
 func TestOnlyTheCheckerChangesAnAnswer(t *testing.T) {
 	forbid(t, "only package checker decides; use Verdict.Doubt", assigns(`\.(Kept|Levels(\[.*\])?|Doubts)$`),
 		"checker/", "policy/deprecated.go", // Ruling.Applied makes a copy
-		"cmd/internal/judge/subject.go") // whose Doubts are not those of a verdict
+		"internal/judge/subject.go") // whose Doubts are not those of a verdict
 }
 
 func TestNoCodeActsOnTheWordingOfAMessage(t *testing.T) {

@@ -98,6 +98,12 @@ func link(target, path string) error {
 	return os.Rename(next, path)
 }
 
+var skipsSyncs bool
+
+// SkipSyncs is called at the start of a process that makes many runs a second, and keeps next to none. Its
+// files are still replaced atomically, but may not survive a power loss.
+func SkipSyncs() { skipsSyncs = true }
+
 // WriteFile writes a file of the run atomically: readers see the old content or the new,
 // and after a crash one of the two is complete.
 func WriteFile(dir, name string, content []byte) error {
@@ -123,7 +129,7 @@ func WriteWith(dir, name string, write func(io.Writer) error) (err error) {
 	if err == nil {
 		err = f.Chmod(0o666 &^ umask)
 	}
-	if err == nil {
+	if err == nil && !skipsSyncs {
 		err = f.Sync()
 	}
 	if err = errors.Join(err, f.Close()); err != nil {

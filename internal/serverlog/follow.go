@@ -47,6 +47,7 @@ type Follower struct {
 	zero    time.Duration
 	begun   bool
 	waiting []arrival
+	printed []Line // with times of clock.Now
 	err     error
 }
 
@@ -59,9 +60,33 @@ type arrival struct {
 
 // Follow begins to follow the logs in the nodes' folders in dir, which need not exist yet.
 func Follow(dir string, out io.Writer, o Options) *Follower {
-	f := &Follower{dir: dir, options: o, out: bufio.NewWriterSize(out, 64<<10), zero: clock.Now(), stop: make(chan struct{})}
+	f := Merge(out, o)
+	f.dir = dir
 	f.running.Go(f.run)
 	return f
+}
+
+// Merge returns a Follower that follows no files, and is given each line by Print.
+func Merge(out io.Writer, o Options) *Follower {
+	return &Follower{options: o, out: bufio.NewWriterSize(out, 64<<10), zero: clock.Now(), stop: make(chan struct{})}
+}
+
+// Print adds a line that a node prints now. It must not be called after Close.
+func (f *Follower) Print(node, text string) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.printed = append(f.printed, Line{At: clock.Now(), Node: node, Text: text})
+	if f.begun {
+		f.writePrinted()
+	}
+}
+
+func (f *Follower) writePrinted() {
+	for _, line := range f.printed {
+		f.write(line.Node, line.At, line.Text)
+	}
+	f.printed = f.printed[:0]
+	_ = f.out.Flush() // it keeps its error for Close
 }
 
 func (f *Follower) run() {
@@ -88,6 +113,7 @@ func (f *Follower) Begin(zero time.Duration) {
 	defer f.mu.Unlock()
 	f.zero = zero
 	f.begun = true
+	f.writePrinted()
 }
 
 // Close copies the rest. The nodes should have ended.
@@ -95,11 +121,12 @@ func (f *Follower) Close() error {
 	close(f.stop)
 	f.running.Wait()
 	f.begun = true
+	f.writePrinted()
 	now := clock.Now()
 	f.search(f.dir, 2)
 	f.poll(now)
 	for _, file := range f.files {
-		file.finish(func(text string) { f.write(file, now, text) })
+		file.finish(func(text string) { f.write(file.node, now, text) })
 	}
 	return errors.Join(f.err, f.out.Flush())
 }
@@ -162,7 +189,7 @@ func (f *Follower) poll(now time.Duration) {
 		return
 	}
 	for _, a := range f.waiting {
-		err := a.file.readTo(a.size, func(text string) { f.write(a.file, a.at, text) })
+		err := a.file.readTo(a.size, func(text string) { f.write(a.file.node, a.at, text) })
 		f.err = cmp.Or(f.err, err)
 	}
 	f.waiting = f.waiting[:0]
@@ -172,14 +199,14 @@ func (f *Follower) poll(now time.Duration) {
 // colours matches what a server prints to colour its lines.
 var colours = regexp.MustCompile("\x1b\\[[0-9;]*m")
 
-func (f *Follower) write(from *file, at time.Duration, text string) {
+func (f *Follower) write(node string, at time.Duration, text string) {
 	if strings.Contains(text, "\x1b") {
 		text = colours.ReplaceAllString(text, "")
 	}
 	if f.options.Mask != nil {
 		text = f.options.Mask(text)
 	}
-	line := Line{At: at - f.zero, Node: from.node, Text: cut(text, longestLine)}
+	line := Line{At: at - f.zero, Node: node, Text: cut(text, longestLine)}
 	line.Mark, line.Key = f.markOf(line.Text)
 	_, _ = f.out.Write(line.Append(f.out.AvailableBuffer())) // it keeps its error for Close
 }

@@ -16,6 +16,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/functions"
+	"github.com/stalemate-io/stalemate/internal/keyops"
 	"github.com/stalemate-io/stalemate/places/local"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -54,7 +55,7 @@ func (r *registers) conn(node, path string) (conn, error) {
 	case r.http != nil:
 		return secretsOf(string(r.text)).guard(r.http.open(r.address(node), r.dial)), nil
 	case r.client == redisClient:
-		return r.newRedis(node, r.model), nil
+		return r.newRedis(node, r.Model), nil
 	}
 	command, err := fill(r.client, r.clientValues(node, path, r.address, r.proxy))
 	if err != nil {
@@ -101,8 +102,8 @@ func (c *client) begin(ctx context.Context, refusals chan<- struct{}) error {
 		if patience.Err() == nil { // a try that was cut short explains nothing
 			c.tried = out
 		}
-		if out.Type == histories.OK && op.F == c.of.words.read {
-			if err := c.of.expected(out.Value); err != nil {
+		if out.Type == histories.OK && op.F == c.of.Read {
+			if err := c.of.Impossible(out.Value); err != nil {
 				return c.of.misread(out, err)
 			}
 		}
@@ -152,7 +153,7 @@ func (c *client) noteStart(began time.Time, broke error) {
 
 // first returns the operation that begin does.
 func (c *client) first() operation {
-	op, other := operation{F: c.of.words.read, Key: c.of.someKey(), Path: c.path}, c.of.prefix+"first"
+	op, other := operation{F: c.of.Read, Key: c.of.someKey(), Path: c.path}, c.of.prefix+"first"
 	if op.F == "txn" {
 		steps := []histories.TxnStep{{F: "r", Key: histories.String(other)}}
 		if c.path == "" {
@@ -162,9 +163,9 @@ func (c *client) first() operation {
 		return op
 	}
 	if c.path == "" {
-		op.F = c.of.words.write
+		op.F = c.of.Write
 	}
-	if op.F == c.of.words.write || op.F == "poll" { // from the first message on
+	if op.F == c.of.Write || op.F == "poll" { // from the first message on
 		op.Value = histories.Int(0)
 	}
 	if c.path == "" || op.F == "dequeue" || op.F == "poll" {
@@ -255,15 +256,15 @@ func (w words) outcome(op operation, a answer, err error) systems.Outcome {
 				o.Conflict = true
 			}
 		case "txn":
-			if o.Value, o.Err = answered(op.Value, a.Value); o.Err != nil {
+			if o.Value, o.Err = keyops.Answered(op.Value, a.Value); o.Err != nil {
 				o.Type = histories.Info
 			}
 		case "poll":
 			if o.Value, o.Err = messages(a.Value); o.Err != nil {
 				o.Type = histories.Info
 			}
-		case w.read:
-			if o.Value = w.value(a.Value); a.silent {
+		case w.Read:
+			if o.Value = w.Normal(a.Value); a.silent {
 				o.Type, o.Err = histories.Info, fmt.Errorf("the client answered a %s without a value: expected what was read, or null if there was nothing", op.F)
 			}
 		}
@@ -288,77 +289,22 @@ func (w words) outcome(op operation, a answer, err error) systems.Outcome {
 }
 
 // words are the operations of clients on the keys of a model.
-type words struct{ model, write, read string }
+type words struct{ keyops.Words }
 
-func wordsOf(model string) words {
-	switch model {
-	case "set", "counter":
-		return words{model, "add", "read"}
-	case "queue":
-		return words{model, "enqueue", "dequeue"}
-	case "list-append":
-		return words{model, "txn", "txn"}
-	case "log":
-		return words{model, "send", "poll"}
-	}
-	return words{model, "write", "read"}
-}
+func wordsOf(model string) words { return words{keyops.Of(model)} }
 
 // sentFunctions lists the functions that the clients of some workload call.
 func sentFunctions() []string {
 	sent := functions.Names(functions.Read, functions.Write, functions.CAS)
-	for _, w := range offered {
-		words := wordsOf(w.model)
-		for _, name := range []string{words.write, words.read} {
+	for _, w := range keyops.Workloads() {
+		words := wordsOf(w.Model)
+		for _, name := range []string{words.Write, words.Read} {
 			if !slices.Contains(sent, name) {
 				sent = append(sent, name)
 			}
 		}
 	}
 	return sent
-}
-
-// value converts what was read to the form that a history has: numbers as numbers, the
-// elements of a set in order, and for a key that does not exist, what a new one holds.
-// Anything else stays as it is: nobody wrote it, and the verdict has to say so.
-func (w words) value(v histories.Value) histories.Value {
-	if text, ok := v.AsString(); ok {
-		v = number(text)
-	}
-	switch {
-	case w.model == "counter" && v.IsNil():
-		return histories.Int(0)
-	case (w.model == "set" || w.model == "log") && v.IsNil():
-		return histories.List()
-	case w.model != "set":
-		return v
-	}
-	elements, _ := v.Elements()
-	for i := range elements {
-		elements[i] = words{}.value(elements[i])
-	}
-	slices.SortFunc(elements, func(a, b histories.Value) int {
-		x, _ := a.AsInt()
-		y, _ := b.AsInt()
-		return cmp.Compare(x, y)
-	})
-	if v.Kind() == histories.ListKind {
-		v = histories.List(elements...)
-	}
-	return v
-}
-
-// expected returns what is wrong with a value that no system should return. It is used for
-// the first read, in which such a value means that the client is wrong.
-func (w words) expected(v histories.Value) error {
-	_, isNumber := v.AsInt()
-	switch {
-	case w.model == "set" && v.Kind() != histories.ListKind:
-		return fmt.Errorf("the client read %s: expected a list of the set's elements", v.EDN())
-	case w.model == "set", w.model == "list-append", w.model == "log", isNumber, v.IsNil():
-		return nil
-	}
-	return fmt.Errorf("the client read %s: expected a number, or null where there is no such key", v.EDN())
 }
 
 // registers are the keys of one run.
@@ -392,7 +338,7 @@ func (r *registers) Create(ctx context.Context, node, key string, value historie
 		return systems.Outcome{Type: histories.Fail, Err: systems.Lasting(err)}
 	}
 	r.created(key)
-	return r.first.Invoke(ctx, systems.Op{F: r.write, Key: key, Value: value})
+	return r.first.Invoke(ctx, systems.Op{F: r.Write, Key: key, Value: value})
 }
 
 // created records a key that clients can read when they begin.

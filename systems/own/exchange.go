@@ -41,3 +41,11 @@ func (e exchange) doubtful() bool { return e.claimsSuccess() && e.answer.errorLi
 
 // misfit reports whether the answer claims success and does not fit its request.
 func (e exchange) misfit() bool { return e.claimsSuccess() && !e.doubtful() && e.Err != nil }
+
+// Result, AskedNode and LooksLikeError implement preflight.Exchange.
+func (e exchange) Result() systems.Outcome { return e.Outcome }
+func (e exchange) AskedNode() string       { return e.node }
+
+func (e exchange) LooksLikeError() (doubtful, empty bool) {
+	return e.doubtful(), e.answer.Value.IsNil()
+}

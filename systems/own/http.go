@@ -18,6 +18,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/functions"
+	"github.com/stalemate-io/stalemate/internal/keyops"
 	"github.com/stalemate-io/stalemate/internal/suggest"
 )
 
@@ -99,7 +100,7 @@ func requestValues(op operation) map[string]string {
 	values := map[string]string{"key": op.Key, "value": op.Value.String(), "path": op.Path, "expected": ""}
 	switch expected, next, ok := op.Value.AsPair(); {
 	case op.F == "txn":
-		values["value"] = asJSON(op.Value)
+		values["value"] = keyops.AsJSON(op.Value)
 	case ok:
 		values["expected"], values["value"] = expected.String(), next.String()
 	}

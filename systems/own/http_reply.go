@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/keyops"
 )
 
 // reply is what a server sent over HTTP.
@@ -43,7 +44,7 @@ func isPlace(text string) bool {
 func (r *reply) at(place string) histories.Value {
 	place = r.fill(place)
 	if name, ok := strings.CutPrefix(place, "header "); ok {
-		return number(r.header.Get(name))
+		return keyops.Number(r.header.Get(name))
 	}
 	at := r.json
 	if !r.isJSON {
@@ -53,7 +54,7 @@ func (r *reply) at(place string) histories.Value {
 		at = within(at, name)
 	}
 	if text, ok := at.AsString(); ok {
-		return number(text)
+		return keyops.Number(text)
 	}
 	return at
 }
@@ -61,7 +62,7 @@ func (r *reply) at(place string) histories.Value {
 // part is like at, but takes the whole body if no place is given or the body has no parts.
 func (r *reply) part(place string) histories.Value {
 	if (place == "" && !strings.HasPrefix(r.body, "[")) || (strings.HasPrefix(place, ".") && !r.isJSON) {
-		return number(r.body)
+		return keyops.Number(r.body)
 	}
 	return r.at(place)
 }
@@ -102,17 +103,4 @@ func within(v histories.Value, name string) histories.Value {
 		return elements[i]
 	}
 	return histories.Nil
-}
-
-// number parses a number, with or without quotes. An empty text is nil, any other text
-// stays a text.
-func number(text string) histories.Value {
-	text = strings.Trim(strings.TrimSpace(text), `"`)
-	if text == "" || text == "null" {
-		return histories.Nil
-	}
-	if n, err := strconv.ParseInt(text, 10, 64); err == nil {
-		return histories.Int(n)
-	}
-	return histories.String(text)
 }

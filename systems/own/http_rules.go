@@ -10,6 +10,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/keyops"
 	"github.com/stalemate-io/stalemate/internal/suggest"
 )
 
@@ -141,7 +142,7 @@ func (f *file) ruleKey(u *rule, key, value *yaml.Node) error {
 		}
 		u.require(func(r *reply) bool {
 			v := r.at(name)
-			return !v.IsNil() && strings.EqualFold(v.String(), number(r.fill(text)).String())
+			return !v.IsNil() && strings.EqualFold(v.String(), keyops.Number(r.fill(text)).String())
 		})
 		return f.requestText(value, "the value at "+name+" (for none, write lacks: "+name+")", &text)
 	}

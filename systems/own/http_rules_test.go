@@ -11,6 +11,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/preflight"
 )
 
 // served returns the keys of a file whose nodes are handlers. Its client begins in line 2.
@@ -136,7 +137,7 @@ func TestAChangeIsSentOnce(t *testing.T) {
 		})).newClient("a", "")
 		must(t, err)
 		for _, want := range []histories.Type{histories.OK, histories.Info, histories.OK} {
-			if e := c.exchange(t.Context(), operation{F: "add", Value: sample}); e.Type != want {
+			if e := c.exchange(t.Context(), operation{F: "add", Value: preflight.Sample}); e.Type != want {
 				t.Errorf("%s: %v after %d requests, want %v", client, e.Type, received.Load(), want)
 			}
 		}

@@ -76,7 +76,7 @@ func TestThePreflightAsksForTheLeader(t *testing.T) {
 			l := startLed(t, test.serving, test.line+"\n")
 			err := l.keys.begin(t.Context(), "n1")
 			if err == nil {
-				err = (&preflight{registers: l.keys}).findLeaders(t.Context())
+				err = l.keys.findLeaders(t.Context(), l.keys.checks(Preflight{}), Preflight{})
 			}
 			if test.want == "" {
 				must(t, err)

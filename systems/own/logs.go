@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/keyops"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -90,14 +91,14 @@ func logName(i int) string { return fmt.Sprint("k", i) }
 func messages(answer histories.Value) (histories.Value, error) {
 	all, isList := answer.Elements()
 	if !isList && !answer.IsNil() {
-		return answer, fmt.Errorf("the client answered a poll with the value %s: expected a list of messages, each as [offset, message]", asJSON(answer))
+		return answer, fmt.Errorf("the client answered a poll with the value %s: expected a list of messages, each as [offset, message]", keyops.AsJSON(answer))
 	}
 	for i := range all {
 		offset, value, isPair := all[i].AsPair()
-		offset, value = words{}.value(offset), words{}.value(value)
+		offset, value = keyops.Words{}.Normal(offset), keyops.Words{}.Normal(value)
 		_, hasOffset := offset.AsInt()
 		if _, isNumber := value.AsInt(); !isPair || !isNumber || !hasOffset && !offset.IsNil() {
-			return answer, fmt.Errorf("the client answered a poll with the message %s: expected [offset, message], such as [12, 7], or [null, 7] if the offset is unknown", asJSON(all[i]))
+			return answer, fmt.Errorf("the client answered a poll with the message %s: expected [offset, message], such as [12, 7], or [null, 7] if the offset is unknown", keyops.AsJSON(all[i]))
 		}
 		all[i] = histories.List(offset, value)
 	}

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/keyops"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -27,8 +28,8 @@ func TestAnswersToPolls(t *testing.T) {
 		var a histories.Value
 		must(t, json.Unmarshal([]byte(test.answer), &a))
 		o := wordsOf("log").outcome(operation{F: "poll", Value: histories.Int(12)}, answer{Type: "ok", Value: a}, nil)
-		if test.odd == "" && (o.Type != histories.OK || asJSON(o.Value) != test.polled) || test.odd != "" && (o.Type != histories.Fail || !strings.Contains(o.Err.Error(), test.odd)) {
-			t.Errorf("%s is %v, %s, %v", test.answer, o.Type, asJSON(o.Value), o.Err)
+		if test.odd == "" && (o.Type != histories.OK || keyops.AsJSON(o.Value) != test.polled) || test.odd != "" && (o.Type != histories.Fail || !strings.Contains(o.Err.Error(), test.odd)) {
+			t.Errorf("%s is %v, %s, %v", test.answer, o.Type, keyops.AsJSON(o.Value), o.Err)
 		}
 	}
 }

@@ -188,8 +188,8 @@ func TestWhatIsReadIsInTheFormOfAHistory(t *testing.T) {
 		{"queue", histories.Nil, histories.Nil, ""},
 	} {
 		w := wordsOf(test.model)
-		got := w.value(test.read)
-		odd := w.expected(got)
+		got := w.Normal(test.read)
+		odd := w.Impossible(got)
 		if got != test.want || (odd == nil) != (test.odd == "") || odd != nil && !strings.Contains(odd.Error(), test.odd) {
 			t.Errorf("a %s read as %v is %v, %v", test.model, test.read, got, odd)
 		}

@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/keyops"
+	"github.com/stalemate-io/stalemate/internal/preflight"
 )
 
 // PreflightError reports an operation that does not work before any fault. The likely cause is a
@@ -63,7 +65,7 @@ func (e exchange) takenAs() string {
 	case e.Type == histories.OK && e.answer.Value.IsNil():
 		return "absent"
 	case e.Type == histories.OK:
-		return "the value " + asJSON(e.Value)
+		return "the value " + keyops.AsJSON(e.Value)
 	}
 	taken := "unknown"
 	if e.Type == histories.Fail {
@@ -121,11 +123,46 @@ func (r *registers) misread(e exchange, problem error) *PreflightError {
 			return r.mistake(e, problem, "value", fmt.Sprintf("what was written is at %q", place))
 		}
 	}
-	requests := fmt.Sprintf("check that client.%s stores ${value} under the ${key} that client.%s asks for", r.write, r.read)
-	m := r.mistake(e, problem, r.read, requests)
+	requests := fmt.Sprintf("check that client.%s stores ${value} under the ${key} that client.%s asks for", r.Write, r.Read)
+	m := r.mistake(e, problem, r.Read, requests)
 	if reply != nil && byStatus(reply.status) == meansDone {
 		m = r.mistake(e, problem, "value", "say where the answer has the value; if it has none, "+requests)
 	}
-	m.stale = e.Type == histories.OK && r.expected(e.Value) == nil
+	m.stale = e.Type == histories.OK && r.Impossible(e.Value) == nil
 	return m
 }
+
+// again returns the error as that of a check which is worth another round.
+func (e *PreflightError) again() *preflight.Mistake {
+	return &preflight.Mistake{Err: e, Unserved: e.Unserved, Stale: e.stale}
+}
+
+// explainCheck says what to change in the file if a check has failed.
+func (r *registers) explainCheck(kind preflight.Kind, e exchange, problem error) *preflight.Mistake {
+	var key, remedy string
+	switch kind {
+	case preflight.Refused:
+		return r.unsuccessful(e, problem).again()
+	case preflight.Misread:
+		return r.misread(e, problem).again()
+	case preflight.NotAdded:
+		key = r.Write
+		remedy = "check that the request adds to what the key holds"
+	case preflight.NotSwapped:
+		key = "cas"
+		remedy = "check that the request compares with ${expected} and stores ${value}"
+	case preflight.AlwaysSwapped:
+		key = "answers"
+		remedy = "add a rule by which this answer to a cas means failed, or check that client.cas sends ${expected}"
+	case preflight.NotAbsent:
+		key = "answers"
+		remedy = "add a rule by which this answer means absent, or check client." + r.Read + " and its ${key}"
+	case preflight.OffsetIgnored:
+		key = "poll"
+		remedy = "send the offset as ${value}"
+	}
+	return r.mistake(e, problem, key, remedy).again()
+}
+
+// isSample reports whether a part of an answer is what the first check wrote.
+func (r *registers) isSample(v histories.Value) bool { return preflight.ShowsSample(r.Words, v) }

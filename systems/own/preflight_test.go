@@ -13,6 +13,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/internal/preflight"
 	"github.com/stalemate-io/stalemate/internal/testing/owntest"
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/systems"
@@ -147,7 +148,7 @@ func TestThePreflightOfAProgram(t *testing.T) {
 
 func TestDoubtfulAnswersAreCounted(t *testing.T) {
 	r := served(t, "register", "write: GET /oops/x", &shelf{})
-	if o := r.Create(t.Context(), "a", "k", sample); o.Err == nil || !containsAll(r.DoubtfulAnswers(), "1 in all", "no user x") {
+	if o := r.Create(t.Context(), "a", "k", preflight.Sample); o.Err == nil || !containsAll(r.DoubtfulAnswers(), "1 in all", "no user x") {
 		t.Errorf("%v: %s", o.Type, r.DoubtfulAnswers())
 	}
 }

@@ -10,6 +10,7 @@ import (
 	redigo "github.com/gomodule/redigo/redis"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/keyops"
 )
 
 // redisClient is the client setting for a built-in client that speaks the Redis
@@ -212,7 +213,7 @@ func replied(reply any) histories.Value {
 	case string:
 		return histories.String(r)
 	case []byte:
-		return number(string(r))
+		return keyops.Number(string(r))
 	case []any:
 		var all []histories.Value
 		for _, v := range r {

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/keyops"
 )
 
 // shortestSecret is the length below which a value would be found in texts by chance.
@@ -76,7 +77,7 @@ func (s secrets) hideIn(v histories.Value) histories.Value {
 		return histories.List(elements...)
 	}
 	text := v.String()
-	if hidden := s.hide(text); hidden != text && !v.IsNil() && number(text).Kind() != histories.IntKind {
+	if hidden := s.hide(text); hidden != text && !v.IsNil() && keyops.Number(text).Kind() != histories.IntKind {
 		return histories.String(hidden)
 	}
 	return v

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/keyops"
 	"github.com/stalemate-io/stalemate/places/docker"
 	"github.com/stalemate-io/stalemate/places/local"
 	"github.com/stalemate-io/stalemate/systems"
@@ -79,9 +80,9 @@ func (s *System) Describe() systems.Description {
 		place = systems.Containers
 	}
 	var workloads []systems.Workload
-	for _, w := range offered {
-		followed := s.keyLeader != "" && w.model != "list-append" // whose keys come and go
-		workloads = append(workloads, systems.Workload{Name: w.name, Model: w.model, Paths: s.reads, Writers: s.writes, KeyLeaders: followed})
+	for _, w := range keyops.Workloads() {
+		followed := s.keyLeader != "" && w.Model != "list-append" // whose keys come and go
+		workloads = append(workloads, systems.Workload{Name: w.Name, Model: w.Model, Paths: s.reads, Writers: s.writes, KeyLeaders: followed})
 	}
 	leader, keyLeader := s.failovers(place)
 	return systems.Description{
@@ -199,6 +200,7 @@ func (s *System) Shape(systems.Place) systems.Shape {
 	if s.pods != nil && s.foundPods == nil {
 		shape.Nodes = enoughNodes
 	}
+	shape.FixedLeader = s.keyLeader == "" && slices.Contains(s.members(), s.leader)
 	s.addRoles(&shape)
 	switch {
 	case s.contained():
@@ -246,9 +248,3 @@ func (f *file) names() (names []string) {
 
 // folder returns the folder of the file, in which its commands run.
 func (f *file) folder() (string, error) { return filepath.Abs(filepath.Dir(f.path)) }
-
-// offered are the workloads of every system in a file, with their models.
-var offered = []struct{ name, model string }{
-	{"register", "register"}, {"cas", "cas-register"}, {"set", "set"}, {"counter", "counter"}, {"queue", "queue"},
-	{"list-append", "list-append"}, {"log", "log"},
-}

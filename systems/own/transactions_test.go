@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/keyops"
 )
 
 func TestAnswersToTransactions(t *testing.T) {
@@ -27,8 +28,8 @@ func TestAnswersToTransactions(t *testing.T) {
 		must(t, json.Unmarshal([]byte(asked), &op))
 		must(t, json.Unmarshal([]byte(test.answer), &a))
 		o := wordsOf("list-append").outcome(operation{F: "txn", Value: op}, answer{Type: "ok", Value: a}, nil)
-		if test.odd == "" && (o.Type != histories.OK || asJSON(o.Value) != test.read) || test.odd != "" && (o.Type != histories.Info || !strings.Contains(o.Err.Error(), test.odd)) {
-			t.Errorf("%s is %v, %s, %v", test.answer, o.Type, asJSON(o.Value), o.Err)
+		if test.odd == "" && (o.Type != histories.OK || keyops.AsJSON(o.Value) != test.read) || test.odd != "" && (o.Type != histories.Info || !strings.Contains(o.Err.Error(), test.odd)) {
+			t.Errorf("%s is %v, %s, %v", test.answer, o.Type, keyops.AsJSON(o.Value), o.Err)
 		}
 	}
 }
@@ -62,7 +63,7 @@ func TestTheBuiltInClientsDoTransactions(t *testing.T) {
 		t.Errorf("Redis is sent %q", got)
 	}
 	lists := histories.List(histories.List(), histories.List(histories.Int(3)))
-	if got := asJSON(withLists(txn, lists)); got != `[["append","a",7],["r","b",[3]]]` {
+	if got := keyops.AsJSON(withLists(txn, lists)); got != `[["append","a",7],["r","b",[3]]]` {
 		t.Errorf("Redis answers %s", got)
 	}
 	if got := requestValues(op)["value"]; got != `[["append","a",7],["r","b",null]]` {

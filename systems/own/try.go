@@ -11,6 +11,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/crash"
+	"github.com/stalemate-io/stalemate/internal/preflight"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -57,33 +58,35 @@ func (s *System) TryWith(ctx context.Context, place systems.Place, workload stri
 		if err := r.Preflight(ctx, o); err != nil {
 			return err
 		}
-		return (&preflight{registers: r, options: o}).tour(ctx, w)
+		return r.tour(ctx, w, o)
 	})
 }
 
 // tour prints a write, and a read along each path of each node.
-func (p *preflight) tour(ctx context.Context, w io.Writer) error {
+func (r *registers) tour(ctx context.Context, w io.Writer, o Preflight) error {
 	const key = "k0"
-	if err := p.begin(ctx, p.writers()[0]); err != nil {
+	if err := r.begin(ctx, r.writers()[0]); err != nil {
 		return err
 	}
-	if err := systems.Patiently(ctx, func() error { return p.do(ctx, p.first, p.writing(sample).on(key)).Err }); err != nil {
+	checks := r.checks(o)
+	write := func() error { return checks.Do(ctx, checks.Writer, r.Writing(key, preflight.Sample)).Err }
+	if err := systems.Patiently(ctx, write); err != nil {
 		return err
 	}
-	p.created(key)
-	p.first.show(w, p.write)
-	for _, node := range p.readers() {
-		for _, path := range p.reads {
-			c, err := p.open(ctx, node, path.Name)
+	r.created(key)
+	r.first.show(w, r.Write)
+	for _, node := range r.readers() {
+		for _, path := range r.reads {
+			c, err := r.open(ctx, node, path.Name)
 			if err != nil {
 				return err
 			}
-			arrived := p.arrives(ctx, c, key)
-			p.idle.put(c)
+			arrived := arrives(ctx, checks, c, key)
+			r.idle.put(c)
 			if ctx.Err() != nil {
 				return context.Cause(ctx)
 			}
-			c.show(w, p.read+" by "+path.Name)
+			c.show(w, r.Read+" by "+path.Name)
 			if !arrived {
 				fmt.Fprintf(w, "  No read through %s returned the write within %v. Does the node receive the writes of other nodes, and does the client return what it read?\n", node, arriveTime)
 			}
@@ -94,10 +97,10 @@ func (p *preflight) tour(ctx context.Context, w io.Writer) error {
 
 // arrives repeats a read until it returns something, and reports whether it did. A queue may have
 // been emptied through another node.
-func (p *preflight) arrives(ctx context.Context, c *client, key string) bool {
+func arrives(ctx context.Context, checks *preflight.Checks[exchange], c *client, key string) bool {
 	for deadline := time.Now().Add(arriveTime); time.Now().Before(deadline) && ctx.Err() == nil; time.Sleep(100 * time.Millisecond) {
-		e := p.do(ctx, c, p.reading(key, c.path))
-		if e.Type == histories.OK && (p.model == "queue" || p.content(e.Value) != p.nothing()) {
+		e := checks.Do(ctx, c.invoke, checks.Reading(key, c.path))
+		if e.Type == histories.OK && (checks.Model == "queue" || checks.Content(e.Value) != checks.Nothing()) {
 			return true
 		}
 	}

@@ -62,8 +62,19 @@ func (w *Watch) AwaitWrite(ctx context.Context, part float64) {
 	// A write on one machine may take less time than a timer is late.
 	at := time.Now().Add(delay)
 	if await(ctx, nil, nil, delay-timerError) {
-		for time.Now().Before(at) {
-			runtime.Gosched()
+		spinUntil(at)
+	}
+}
+
+// spinUntil waits without a timer, unless the clock stands meanwhile, as that of testing/synctest does.
+func spinUntil(at time.Time) {
+	for now := time.Now(); now.Before(at); {
+		before := now
+		runtime.Gosched()
+		now = time.Now()
+		if now.Equal(before) {
+			time.Sleep(at.Sub(now))
+			return
 		}
 	}
 }

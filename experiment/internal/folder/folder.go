@@ -11,8 +11,8 @@ import (
 const (
 	BeginningFile = "beginning.json"
 	ClientsFile   = "clients.jsonl"
-	NodesDir      = "nodes"
-	ScheduleFile  = "schedule.txt"
+	NodesDir      = runs.NodesDir
+	ScheduleFile  = runs.ScheduleFile
 )
 
 // Notes gives several warnings the same code.

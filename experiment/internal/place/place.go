@@ -6,6 +6,7 @@
 //	containers  containers of the user
 //	pods        pods of the user
 //	simulator   the toys in virtual time
+//	virtual     the user's Go code in virtual time
 //
 // Package guest has what containers and pods share. CONTRIBUTING.md says how to add a place.
 package place
@@ -43,6 +44,8 @@ type Needs struct {
 	Accepts func(systems.Shape) error
 	// Say, if not nil, is told what the user should know at once.
 	Say func(text string)
+	// Print, if not nil, takes each line that a node prints, in a place that HandsOverLines.
+	Print func(node, line string)
 }
 
 // NeedsOf returns the needs of a plan, without Dir and Say.

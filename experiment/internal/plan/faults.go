@@ -63,7 +63,7 @@ func (p *Plan) NemesisSettings() nemesis.Settings {
 	shape := p.Site.Shape
 	return nemesis.Settings{
 		Delay: p.Delay, Hold: p.FaultFor, Own: p.Site.OwnFaults, Shape: &shape,
-		Signs: p.Signs(), LateLogs: p.Site.Kind != systems.Processes || shape.OneFault,
+		Signs: p.Signs(), LateLogs: !p.Site.Kind.LogsAtOnce() || shape.OneFault,
 	}
 }
 

@@ -67,6 +67,8 @@ type Site struct {
 	// Remote is true if the nodes are only connected to. They may be some of a larger cluster, which
 	// serves others too.
 	Remote bool
+	// HandsOverLines is true if the nodes give what they print to Needs.Print, so that their files need not be followed.
+	HandsOverLines bool
 }
 
 // SiteOf describes a system in one of the places that it names itself.

@@ -34,7 +34,8 @@ func (r *recording) loadUnderFaults(ctx context.Context, w load.Work) (missed []
 	n := &nemesis.Nemesis{
 		Cluster: r.cluster.ClusterWithAbilities, Windows: r.Windows, Healthy: r.Healthy, Rand: workloads.Rand(uint64(r.Seed), "fault targets"),
 		Succession: r.succession(ctx), Script: r.Script, Elections: &r.elections, Log: r.logOf, Played: schedule.add,
-		Writes: r.failovers, KeyLeaders: r.failovers.KeyLeaders, Overdue: r.watch.Overdue, RestartWithin: r.restartLimit(),
+		Writes: r.failovers, KeyLeaders: r.failovers.KeyLeaders, Overdue: r.watch.Overdue, Enough: r.watch.Enough,
+		RestartWithin: r.restartLimit(),
 		Skipped: func(step nemesis.Step, why error) {
 			if errors.Is(why, nemesis.ErrNotRecovered) {
 				r.stalled = true

@@ -45,7 +45,11 @@ func (r *recording) followLogs() (end func() error, err error) {
 	if err != nil {
 		return nil, err
 	}
-	r.logs = serverlog.Follow(r.run.Path(folder.NodesDir), file, o)
+	if r.Site.HandsOverLines {
+		r.logs = serverlog.Merge(file, o)
+	} else {
+		r.logs = serverlog.Follow(r.run.Path(folder.NodesDir), file, o)
+	}
 	return func() error {
 		if err := errors.Join(r.logs.Close(), file.Close()); err != nil {
 			return err

@@ -117,6 +117,7 @@ func (r *recording) record(ctx context.Context, needs place.Needs) (outcome runs
 		return outcome, err
 	}
 	defer func() { err = errors.Join(err, endLogs()) }()
+	needs.Print = r.logs.Print
 	if err := r.startCluster(ctx, needs); err != nil {
 		return outcome, err
 	}

@@ -17,6 +17,7 @@ type Watch struct {
 	Load    func(elapsed, length time.Duration, c workloads.Counts)
 	Skipped func(nemesis.Step, error)
 	Overdue func() (again bool)
+	Enough  func() bool
 	Started func(io.Closer)
 }
 

@@ -18,11 +18,14 @@ const modulePath = "github.com/stalemate-io/stalemate/"
 var layers = []string{
 	"cmd/internal/dev/...",
 	"cmd/...",
+	"internal/hunt/servers",
 	"experiment/... internal/testing/accesstest internal/testing/owntest",
-	"toys/... fromfile fromporcupine",
+	". internal/hunt",
+	"internal/judge internal/hunt/lab",
+	"toys/... fromfile fromporcupine internal/runcheck internal/folders",
 	"systems/... reports/...",
-	"workloads/... nemesis policy internal/formats internal/release internal/serverlog",
-	"places/...",
+	"workloads/... nemesis policy internal/formats internal/release internal/serverlog internal/preflight",
+	"places/... internal/keyops",
 	"systems checker/... runs",
 	"systems/clock systems/protocol internal/former internal/repeat internal/testing/reference",
 	"histories/...",
@@ -31,11 +34,20 @@ var layers = []string{
 
 // keptFrom has the parts that a package must not import, not even through other packages. A run knows no
 // place, so that a new place is one package, and compiles without the clients of the others.
+// Who only checks histories, or only tests in virtual time, compiles no such client either.
 var keptFrom = map[string][]string{
+	".":                    clientPackages,
+	"experiment/inprocess": clientPackages,
 	"experiment/internal/run": {
 		"places/docker", "places/kubernetes", "toys", "systems/own",
 		"experiment/internal/place/started", "experiment/internal/place/connected", "experiment/internal/place/guest",
 	},
+}
+
+// clientPackages import the clients of Docker and of the built-in systems.
+var clientPackages = []string{
+	"places/docker", "places/kubernetes", "toys", "systems/own",
+	"systems/etcd", "systems/kafka", "systems/nats", "systems/postgres", "systems/redis", "systems/zookeeper",
 }
 
 // forbiddenImport returns a chain of imports from a package to one of some directories, or nil. seen has
@@ -92,7 +104,7 @@ func misplaced(dir string) (problems []string, err error) {
 			problems = append(problems, name+": its package is in no layer")
 			continue
 		}
-		top, _, _ := strings.Cut(name, "/")
+		top, _, _ := strings.Cut(path.Dir(name), "/")
 		for _, spec := range f.Imports {
 			pkg, ours := strings.CutPrefix(strings.Trim(spec.Path.Value, `"`), modulePath)
 			if !ours || pkg == path.Dir(name) {

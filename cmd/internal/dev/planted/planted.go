@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 )
 
 // Bug is a value of the variable BUG.
@@ -52,3 +53,6 @@ func install(ctx context.Context, folder, program, file string, experiment []byt
 	}
 	return file, os.WriteFile(file, experiment, 0o644)
 }
+
+// OfRaft lists all bugs of the Raft store.
+func OfRaft() []Bug { return slices.Concat(Given, Known, HeldOut) }

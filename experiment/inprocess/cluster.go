@@ -1,0 +1,223 @@
+package inprocess
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log"
+	"maps"
+	"net"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/afero"
+
+	"github.com/stalemate-io/stalemate"
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual"
+	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual/memnet"
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/hunt/lab"
+	"github.com/stalemate-io/stalemate/internal/keyops"
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// Cluster describes the system under test. S is whatever a running node is to you. Only Start and Do are required.
+type Cluster[S any] struct {
+	// Start starts a node, and returns without waiting for the others. It is called again after each crash.
+	// ctx is over when the node has crashed, and all its goroutines must then end.
+	Start func(ctx context.Context, node *Node) (S, error)
+	// Do does one operation at a node, and returns what was read. It must not repeat a write. Any error
+	// means that the outcome is unknown, unless it wraps [ErrRefused] or [ErrConflict].
+	Do func(ctx context.Context, s S, op Op) (string, error)
+	// Leads reports whether a node takes itself for the leader, and in which term. Without it, the leader is
+	// the one node that accepts writes. So it is needed if followers pass writes on.
+	Leads func(s S) (term uint64, leads bool)
+
+	// Nodes are the names of the nodes that serve clients. The default is n1, n2 and n3.
+	Nodes []string
+	// Controllers are further nodes that serve no clients, and choose the leader among the others.
+	Controllers []string
+	// Workload is register, cas, set, counter, queue or list-append. The default is register. See [Op].
+	Workload string
+	// Reads names the ways to read, each with the level that it promises. The default is one that is
+	// linearizable, named get.
+	Reads map[string]stalemate.Level
+	// Faults are those that a hunt chooses from, separated by commas. The default is all that a
+	// cluster should survive.
+	Faults string
+	// Settings has further settings, such as "keys" or "latency". A hunt does not vary these.
+	Settings map[string]string
+}
+
+// Node is what a node has in place of a machine. All of it stops working when the node crashes.
+type Node struct {
+	// Name is also the node's address. Peers are the names of all other nodes.
+	Name  string
+	Peers []string
+	// Listener accepts the connections to the node. Dial connects to a node by its name, with any port or none.
+	Listener net.Listener
+	Dial     func(ctx context.Context, network, address string) (net.Conn, error)
+	// Packets sends messages of any size to an [Addr]. They may be lost, and overtake each other.
+	Packets net.PacketConn
+	// Files are the node's disk, which outlasts a crash. A power loss drops what was not synced.
+	Files afero.Fs
+	// Log writes to the node's log, which reports show beside the history.
+	Log *log.Logger
+}
+
+// Addr is the address of the node with a name, for [Node.Packets].
+type Addr = memnet.Addr
+
+// Op is an operation of a client. Values are text: a number such as 7, or JSON for several.
+//
+//	workload     F        Value                              Do returns
+//	register     write    7
+//	             read                                        7, or "" if the key does not exist
+//	cas          cas      7, if the key has Expected         ErrConflict if it has not
+//	set          add      7
+//	             read                                        [3,7]
+//	counter      add      1
+//	             read                                        the sum
+//	queue        enqueue  7
+//	             dequeue                                     7, or "" if the queue is empty
+//	list-append  txn      [["append","a",7],["r","b",null]]  [["append","a",7],["r","b",[3,5]]]
+//
+// The workload cas also writes and reads. A txn has its keys in its steps.
+type Op struct {
+	F, Key, Value, Expected string
+	// Path names the way to read: see [Cluster.Reads]. It is empty for a write.
+	Path string
+}
+
+var (
+	// ErrRefused says that an operation certainly did not happen and never will, as at a node that does not
+	// lead. A write that a leader has appended to its log may still happen after that leader was deposed.
+	ErrRefused = errors.New("refused")
+	// ErrConflict says that a cas found another value, or that a transaction was aborted.
+	ErrConflict = errors.New("conflict")
+)
+
+// validName matches what can be the name of a host and of a folder, and a word in a schedule.
+var validName = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9_-]*$`)
+
+// store returns the cluster as its place takes it.
+func (c Cluster[S]) store() (virtual.Store, error) {
+	store := virtual.Store{Nodes: c.Nodes, Controllers: c.Controllers, Claims: c.Leads != nil}
+	if len(store.Nodes) == 0 {
+		store.Nodes = []string{"n1", "n2", "n3"}
+	}
+	if c.Start == nil || c.Do == nil {
+		return store, errors.New("expected the functions Start and Do")
+	}
+	all := slices.Concat(store.Nodes, store.Controllers)
+	for i, name := range all {
+		if !validName.MatchString(name) || slices.Contains(all[:i], name) {
+			return store, fmt.Errorf("the node %q: expected a name of its own, made of letters, digits, - and _", name)
+		}
+	}
+	var err error
+	if store.Paths, err = paths(c.Reads); err != nil {
+		return store, err
+	}
+	words := keyops.Of(c.model())
+	store.StartNode = func(ctx context.Context, m virtual.Machine) (virtual.Server, error) {
+		s, err := c.Start(ctx, &Node{
+			Name: m.Name, Peers: slices.DeleteFunc(slices.Clone(all), func(name string) bool { return name == m.Name }),
+			Listener: m.Sockets.Listener(), Dial: m.Sockets.Dial, Packets: m.Sockets.PacketConn(),
+			Files: m.Files, Log: log.New(m.Output, "", 0),
+		})
+		return virtual.Server{
+			Do: func(ctx context.Context, op systems.Op) systems.Outcome {
+				answer, err := c.Do(ctx, s, Op{F: op.F, Key: op.Key, Value: text(op.Value), Expected: text(op.Expected), Path: op.Path})
+				return outcome(words, op, answer, err)
+			},
+			Leads: func() (uint64, bool) { return c.Leads(s) },
+		}, err
+	}
+	return store, nil
+}
+
+// model returns that of the workload, or "" for a workload that the plan of a run will refuse.
+func (c Cluster[S]) model() string {
+	name := cmp.Or(c.Settings["workload"], c.Workload)
+	for _, w := range keyops.Workloads() {
+		if w.Name == name {
+			return w.Model
+		}
+	}
+	return ""
+}
+
+// flags returns the settings that the user has given.
+func (c Cluster[S]) flags() (flags []lab.Flag) {
+	if c.Workload != "" {
+		flags = []lab.Flag{{Name: "workload", Value: c.Workload}}
+	}
+	for _, name := range slices.Sorted(maps.Keys(c.Settings)) {
+		flags = append(flags, lab.Flag{Name: name, Value: c.Settings[name]})
+	}
+	return flags
+}
+
+// paths returns the read paths. The final reads use the first, so one with the strongest promise comes first.
+func paths(reads map[string]stalemate.Level) (all []systems.Path, err error) {
+	if len(reads) == 0 {
+		reads = map[string]stalemate.Level{"get": checker.Linearizable}
+	}
+	for _, name := range slices.Sorted(maps.Keys(reads)) {
+		level, err := checker.ParseLevel(string(reads[name]))
+		if err != nil {
+			return nil, fmt.Errorf("the read path %q: %w", name, err)
+		}
+		if !validName.MatchString(name) || name == "all" {
+			return nil, fmt.Errorf("the read path %q: expected a name of letters, digits, - and _, other than all", name)
+		}
+		all = append(all, systems.Path{Name: name, Promise: string(level)})
+		if first := checker.Level(all[0].Promise); level.Implies(first) && !first.Implies(level) {
+			all[0], all[len(all)-1] = all[len(all)-1], all[0]
+		}
+	}
+	return all, nil
+}
+
+// text returns a value as an Op has it.
+func text(v histories.Value) string {
+	if n, ok := v.AsInt(); ok {
+		return strconv.FormatInt(n, 10)
+	}
+	if v.IsNil() {
+		return ""
+	}
+	return keyops.AsJSON(v)
+}
+
+// outcome says what the result of Do means.
+func outcome(words keyops.Words, op systems.Op, answer string, err error) systems.Outcome {
+	switch {
+	case errors.Is(err, ErrConflict):
+		return systems.Outcome{Type: histories.Fail, Err: err, Conflict: true}
+	case errors.Is(err, ErrRefused):
+		return systems.Outcome{Type: histories.Fail, Err: err}
+	case err != nil:
+		return systems.Outcome{Type: histories.Info, Err: err}
+	case op.F != words.Read:
+		return systems.Outcome{Type: histories.OK}
+	}
+	value := keyops.Number(answer)
+	var list histories.Value
+	if strings.HasPrefix(strings.TrimSpace(answer), "[") && json.Unmarshal([]byte(answer), &list) == nil {
+		value = list
+	}
+	if op.F != "txn" {
+		return systems.Outcome{Type: histories.OK, Value: words.Normal(value)}
+	}
+	if value, err = keyops.Answered(op.Value, value); err != nil {
+		return systems.Outcome{Type: histories.Info, Err: err}
+	}
+	return systems.Outcome{Type: histories.OK, Value: value}
+}

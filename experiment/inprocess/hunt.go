@@ -1,0 +1,306 @@
+package inprocess
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"flag"
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stalemate-io/stalemate"
+	"github.com/stalemate-io/stalemate/experiment/internal/bubble"
+	"github.com/stalemate-io/stalemate/internal/hunt"
+	"github.com/stalemate-io/stalemate/internal/hunt/lab"
+	"github.com/stalemate-io/stalemate/internal/judge"
+	"github.com/stalemate-io/stalemate/internal/testreports"
+	"github.com/stalemate-io/stalemate/reports"
+	"github.com/stalemate-io/stalemate/runs"
+)
+
+// The flags of go test.
+var (
+	timeFlag     = flag.Duration("stalemate.time", 0, "how long each hunt searches, in place of its budget")
+	seedFlag     = flag.Int64("stalemate.seed", 0, "seed for the faults and settings of each hunt (default: random)")
+	shrinkFlag   = flag.Bool("stalemate.shrink", true, "shrink and repeat what a hunt finds")
+	scheduleFlag = flag.String("stalemate.schedule", "", "play the schedule in this `file`, in place of each hunt")
+)
+
+// Outcome is what a hunt has found and covered.
+type Outcome struct {
+	Findings []Finding
+	// Trials counts the runs of the search, Faults those that took effect in them, and Failovers the changes of leader.
+	Trials, Faults, Failovers, Operations int
+	// Time is how long the search took.
+	Time time.Duration
+	// Summary says all that in a few lines, and what could not be tested.
+	Summary string
+}
+
+// Finding is a broken promise, a node that crashed by itself, or a cluster that did not recover.
+type Finding struct {
+	// Symptom names it in a few words, such as "lost writes".
+	Symptom string
+	// After is how long the search had taken when it first showed.
+	After time.Duration
+	// Dir is the folder of a run that shows it, and Result the answer about that run. Result is nil if a node
+	// crashed before there was anything to check.
+	Dir    string
+	Result *stalemate.Result `json:"-"`
+	// Schedule is a file with the faults that it needs, for [Cluster.Replay].
+	Schedule string
+	// Text tells what happened, how often the schedule fails, where the report is, and how to play it.
+	Text string
+}
+
+// Hunt searches for a bug, and fails the test if it finds one. It does random trials on all processors, for
+// a budget of real time.
+//
+// It stops at the first finding. It then takes up to half of the budget to remove the faults that are not
+// needed, and up to a quarter to count how often the rest fails. It keeps a report and the schedule, where
+// [stalemate.Require] would. Of trials that pass, it keeps nothing.
+func (c Cluster[S]) Hunt(t *testing.T, budget time.Duration) {
+	t.Helper()
+	o, again := c.search(t, budget, *scheduleFlag)
+	report(t, o, again)
+}
+
+// Search is like Hunt, but returns what it finds. It fails the test only if it could not search.
+func (c Cluster[S]) Search(t *testing.T, budget time.Duration) Outcome {
+	t.Helper()
+	o, _ := c.search(t, budget, *scheduleFlag)
+	return o
+}
+
+// A schedule is played until it fails, but only so often and for so long.
+const (
+	mostPlays = 100
+	playTime  = 10 * time.Second
+)
+
+// Replay is a regression test. It plays each schedule that a pattern of files matches, such as
+// "testdata/*.txt", and fails the test if one shows a finding. Most bugs need luck, so it plays each up to a
+// hundred times, for at most ten seconds.
+func (c Cluster[S]) Replay(t *testing.T, pattern string) {
+	t.Helper()
+	files, err := filepath.Glob(pattern)
+	if err != nil || len(files) == 0 {
+		t.Fatalf("stalemate: %v", cmp.Or(err, fmt.Errorf("no schedule matches %s", pattern)))
+	}
+	for _, file := range files {
+		o, again := c.search(t, playTime, file)
+		report(t, o, again)
+	}
+}
+
+// report fails a test with its findings, unless the test's own process has done that.
+func report(t *testing.T, o Outcome, again bool) {
+	t.Helper()
+	if again {
+		return
+	}
+	for _, f := range o.Findings {
+		t.Errorf("\n%s", f.Text)
+	}
+	t.Log(o.Summary)
+}
+
+// enter calls do with a lab whose survey has passed, and ends the test after an error. See bubble.Enter.
+func (c Cluster[S]) enter(t *testing.T, do func(*bubble.Lab) (string, error)) (result string, again bool) {
+	t.Helper()
+	store, err := c.store()
+	if err != nil {
+		t.Fatalf("stalemate: %v", err)
+	}
+	result, again = bubble.Enter(t, store, c.flags(), func(l *bubble.Lab) (result string) {
+		if err = l.Survey(t.Context()); err == nil {
+			result, err = do(l)
+		}
+		return result
+	})
+	if err != nil {
+		t.Fatalf("stalemate: %v", err)
+	}
+	return result, again
+}
+
+// search hunts, or plays a schedule unless that is "".
+func (c Cluster[S]) search(t *testing.T, budget time.Duration, schedule string) (o Outcome, again bool) {
+	t.Helper()
+	text, again := c.enter(t, func(l *bubble.Lab) (string, error) {
+		h, err := c.newHunt(t, l, cmp.Or(*timeFlag, budget), schedule)
+		if err != nil {
+			return "", err
+		}
+		found, err := run(t, l, h)
+		text, _ := json.Marshal(found) // its types can be encoded
+		return string(text), err
+	})
+	if err := json.Unmarshal([]byte(text), &o); err != nil {
+		t.Fatalf("stalemate: %v", err)
+	}
+	for i, f := range o.Findings {
+		o.Findings[i].Result, _ = stalemate.CheckFile(t.Context(), f.Dir, stalemate.Options{Timeout: checkTime}) // see Finding.Result
+	}
+	return o, again
+}
+
+const (
+	// checkTime limits the check of a trial, so that one hard history cannot take a whole hunt.
+	checkTime = 5 * time.Second
+	repeats   = 20
+)
+
+func (c Cluster[S]) newHunt(t *testing.T, l *bubble.Lab, budget time.Duration, schedule string) (*hunt.Hunt, error) {
+	if budget <= 0 {
+		return nil, fmt.Errorf("a budget of %v: expected a positive duration", budget)
+	}
+	if deadline, ok := t.Deadline(); ok && time.Until(deadline) < budget {
+		return nil, fmt.Errorf("go test ends in %v, before a hunt of %v would; raise its flag -timeout", time.Until(deadline).Round(time.Second), budget)
+	}
+	p, err := judge.ReadPolicy("")
+	if err != nil {
+		return nil, err
+	}
+	h := &hunt.Hunt{
+		Subject: hunt.Subject{Target: t.Name(), Flags: c.flags(), Faults: cmp.Or(c.Settings["faults"], c.Faults)},
+		Lab:     l, Required: judge.Options{Policy: p}, Replay: replay{t.Name()},
+		Seed: cmp.Or(*seedFlag, 1+int64(rand.Uint32())), Shards: 1, For: budget, CheckTimeout: checkTime,
+		Parallel: runtime.GOMAXPROCS(0), StopOnViolation: true, Say: func(string, ...any) {},
+	}
+	if schedule != "" {
+		h.Plays = mostPlays
+		if *timeFlag > 0 {
+			h.Plays = math.MaxInt
+		}
+		h.Given, err = readSchedule(schedule, l)
+	} else if *shrinkFlag {
+		h.ShrinkFor = min(budget/2, time.Minute)
+		h.Repeat = repeats
+		h.RepeatFor = budget / 4
+	}
+	return h, err
+}
+
+// run does a hunt in the folder for the test's reports. It removes that folder unless there is something to see.
+func run(t *testing.T, l *bubble.Lab, h *hunt.Hunt) (o Outcome, err error) {
+	dir, err := testreports.NewDir(t)
+	if err != nil {
+		return o, err
+	}
+	h.Dir = filepath.Join(dir, "hunt")
+	s, err := h.Run(t.Context())
+	if s == nil {
+		return o, errors.Join(err, testreports.Remove(dir))
+	}
+	o = Outcome{Failovers: s.Covered.Events["election"], Operations: s.Covered.Operations, Time: s.Covered.Time}
+	o.Trials, o.Faults = s.Covered.Totals()
+	o.Summary = summary(o, s, l.Remarks())
+	page := dir // of the first finding
+	for _, f := range s.Findings {
+		o.Findings = append(o.Findings, finding(t.Context(), s, f, h.Replay, page))
+		page = ""
+	}
+	wholly, inPart := s.Covered.Passed()
+	mistake, isMistake := errors.AsType[*bubble.Mistake](err)
+	switch {
+	case o.Findings != nil:
+		return o, nil
+	case isMistake && mistake.Schedule != "":
+		file := filepath.Join(dir, runs.ScheduleFile)
+		unkept := os.WriteFile(file, []byte(h.Replay.Header(mistake.Flags)+mistake.Schedule), 0o666)
+		return o, errors.Join(fmt.Errorf("%w\nplay  %s", err, h.Replay.Command(file)), unkept)
+	case err != nil:
+		return o, err
+	case wholly == 0 && (inPart == 0 || h.Given == nil):
+		return o, fmt.Errorf("no trial has passed with all of its faults, so the hunt is undecided\n%s", s.Summary(reports.TextOptions{Width: 100}))
+	}
+	return o, testreports.Remove(dir)
+}
+
+func summary(o Outcome, s *hunt.State, remarks []string) string {
+	first := fmt.Sprintf("%d failovers, %d faults and %d operations in %v, with seed %d. Trials: %v.",
+		o.Failovers, o.Faults, o.Operations, o.Time.Round(time.Second/10), s.Seed, s.Covered.Trials)
+	return strings.Join(slices.Concat([]string{first}, s.Covered.NotTested(), remarks), "\n")
+}
+
+// finding describes what a hunt has found. It writes the report to a folder, or with "" to that of the run.
+func finding(ctx context.Context, s *hunt.State, f *hunt.Finding, replay hunt.Replay, page string) Finding {
+	_, dir := s.Replay(f)
+	found := Finding{Symptom: f.Symptom.String(), After: f.After, Dir: dir, Schedule: s.Schedule(f)}
+	page = filepath.Join(cmp.Or(page, dir), testreports.PageFile)
+	story, err := tell(ctx, dir, page)
+	if err != nil {
+		page = "none: " + strings.Join(strings.Fields(err.Error()), " ")
+	}
+	found.Text = fmt.Sprintf("found: %s\n\n%s\n%s\n%s\nreport    %s\nrun       %s\nschedule  %s\nplay      %s",
+		found.Symptom, story, f.Standing(), f.ShortSchedule(), page, dir, found.Schedule, replay.Command(found.Schedule))
+	return found
+}
+
+// tell checks a run, writes its verdict and its report, and says what happened.
+func tell(ctx context.Context, dir, page string) (story string, err error) {
+	run, err := runs.Open(dir)
+	if err != nil {
+		return "", err
+	}
+	if run.Info.Crashes != nil && run.Info.Error != "" {
+		story = run.Info.Error + "\n"
+	}
+	result, err := stalemate.Run(ctx, recorded{run}, stalemate.Options{Timeout: checkTime})
+	if err != nil {
+		return story, err
+	}
+	var html bytes.Buffer
+	if err = result.WriteReport(&html); err == nil {
+		err = os.WriteFile(page, html.Bytes(), 0o666)
+	}
+	return result.String() + story, err
+}
+
+// recorded is an experiment that has been done.
+type recorded struct{ run *runs.Run }
+
+func (r recorded) Record(context.Context) (*runs.Run, error) {
+	if r.run.Info.Outcome == runs.Broken {
+		return r.run, errors.New(r.run.Info.Error)
+	}
+	return r.run, nil
+}
+
+// Run does one run with some faults, such as "isolate-leader,kill-node", and returns the answer. The faults come
+// one after another for a minute of virtual time. [stalemate.Require] fails a test with the result:
+//
+//	stalemate.Require(t, cluster.Run(t, "isolate-leader"), nil)
+//
+// The run's folder lasts as long as the test.
+func (c Cluster[S]) Run(t *testing.T, faults string) *stalemate.Result {
+	t.Helper()
+	dir, _ := c.enter(t, func(l *bubble.Lab) (string, error) {
+		chosen := []lab.Flag{{Name: "seed", Value: fmt.Sprint(cmp.Or(*seedFlag, int64(rand.Uint32())))}, {Name: "faults", Value: cmp.Or(faults, "none")}}
+		ended := l.Record(t.Context(), t.TempDir(), slices.Concat(chosen, c.flags()))
+		if ended.Run == nil {
+			return "", ended.Failure
+		}
+		return ended.Run.Dir, nil
+	})
+	run, err := runs.Open(dir)
+	if err != nil {
+		t.Fatalf("stalemate: %v", err)
+	}
+	result, err := stalemate.Run(t.Context(), recorded{run}, stalemate.Options{})
+	if err != nil {
+		t.Fatalf("stalemate: %v", err)
+	}
+	return result
+}

@@ -1,0 +1,159 @@
+package bubble
+
+import (
+	"fmt"
+	"runtime"
+	"sync"
+	"time"
+
+	"github.com/stalemate-io/stalemate/experiment/internal/load"
+	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual"
+	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual/memnet"
+	"github.com/stalemate-io/stalemate/experiment/internal/plan"
+	"github.com/stalemate-io/stalemate/internal/hunt/lab"
+	"github.com/stalemate-io/stalemate/internal/suggest"
+	"github.com/stalemate-io/stalemate/internal/version"
+	"github.com/stalemate-io/stalemate/nemesis"
+	"github.com/stalemate-io/stalemate/runs"
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// experiment is a store with the settings of one run.
+type experiment struct {
+	store *virtual.Store
+	plan.Settings
+	conditions    virtual.Conditions
+	skipPreflight bool
+}
+
+// newExperiment returns the default experiment on a copy of a store, changed by flags.
+func newExperiment(store virtual.Store, flags []lab.Flag) (*experiment, error) {
+	d := store.Describe()
+	usual := d.Usual
+	x := &experiment{
+		store: &store,
+		Settings: plan.Settings{
+			Options: load.Options{
+				Workload: d.Workloads[0].Name, Clients: usual.Clients, SpareClients: 2, Read: "all", Rate: usual.Rate,
+				Keys: usual.Keys, Settle: usual.Settle, Timeout: usual.Timeout, Seed: 1,
+			},
+			Load: usual.Load, Faults: usual.Faults, FaultsAtOnce: 1, Delay: nemesis.DefaultDelay,
+		},
+		conditions: virtual.Conditions{Conditions: memnet.Conditions{Latency: 5 * time.Millisecond, LateBy: time.Second}, SyncTime: time.Millisecond},
+	}
+	settings := x.settings()
+	for _, f := range flags {
+		if _, ok := lab.Find(settings, f.Name); !ok {
+			var names []string
+			for _, s := range settings {
+				names = append(names, s.Name)
+			}
+			return nil, fmt.Errorf("no setting %q; %s", f.Name, suggest.Among(f.Name, names))
+		}
+	}
+	return x, lab.Apply(settings, flags)
+}
+
+// settings have the names of the flags of stalemate run, apart from those of the conditions.
+func (x *experiment) settings() []systems.Setting {
+	c := &x.conditions
+	return []systems.Setting{
+		{Name: "seed", To: &x.Seed},
+		{Name: "workload", To: &x.Workload},
+		{Name: "time", To: &x.Load},
+		{Name: "settle", To: &x.Settle},
+		{Name: "read", To: &x.Read},
+		{Name: "rate", To: &x.Rate},
+		{Name: "clients", To: &x.Clients},
+		{Name: "spare-clients", To: &x.SpareClients},
+		{Name: "keys", To: &x.Keys},
+		{Name: "op-timeout", To: &x.Timeout},
+		{Name: "write-once", To: &x.WriteOnce},
+		{Name: "skip-preflight", To: &x.skipPreflight},
+
+		{Name: "faults", To: &x.Faults},
+		{Name: "schedule", To: &x.Schedule},
+		{Name: "fault-every", To: &x.FaultEvery},
+		{Name: "fault-for", To: &x.FaultFor},
+		{Name: "fault-rest", To: &x.Healthy},
+		{Name: "faults-at-once", To: &x.FaultsAtOnce},
+		{Name: "depose-within", To: &x.DeposeWithin},
+		{Name: "delay", To: &x.Delay},
+
+		{Name: "latency", To: &c.Latency},
+		{Name: "late", To: &c.Late},
+		{Name: "late-by", To: &c.LateBy},
+		{Name: "loss", To: &c.Loss},
+		{Name: "sync-time", To: &c.SyncTime},
+	}
+}
+
+// choices returns what a hunt varies, for a store whose failover takes some time. Small loads are the most
+// likely, since a trial costs as much as its operations.
+func choices(failover time.Duration, overwrites bool) []systems.Choice {
+	times := func(setting string, shares ...float64) systems.Choice {
+		c := systems.Choice{Setting: setting}
+		for _, share := range shares {
+			c.Values = append(c.Values, roughly(time.Duration(share*float64(failover))).String())
+		}
+		return c
+	}
+	rates := systems.Choice{Setting: "rate"}
+	for _, operations := range []float64{5, 10, 10, 20, 20, 40, 100} { // in the time of a failover
+		rates.Values = append(rates.Values, fmt.Sprintf("%.0f", max(1, operations/roughly(failover).Seconds())))
+	}
+	all := []systems.Choice{
+		rates,
+		systems.OneOf("keys", "2", "5", "10", "30"),
+		systems.OneOf("clients", "1", "1", "2", "4"),
+		systems.OneOf("spare-clients", "1", "1", "2"),
+		times("op-timeout", 0.5, 1, 1, 4),
+		times("latency", 0.02, 0.05, 0.05, 0.1),
+		times("sync-time", 0.002, 0.01, 0.05),
+		systems.OneOf("late", "0", "0.03", "0.2"),
+		times("late-by", 1, 2, 5),
+		systems.OneOf("loss", "0", "0.03", "0.2"),
+	}
+	if overwrites {
+		all = append(all, systems.OneOf("write-once", "", "true"))
+	}
+	return all
+}
+
+// roughly rounds a time to one digit, so that a hunt draws from few values.
+func roughly(d time.Duration) time.Duration {
+	unit := time.Microsecond
+	for d >= 10*unit {
+		unit *= 10
+	}
+	return d.Round(unit)
+}
+
+// plan checks the experiment. supervisor may be nil unless it is going to run.
+func (x *experiment) plan(supervisor virtual.Supervisor) (*plan.Plan, virtual.Place, error) {
+	in := virtual.Place{Store: x.store, Conditions: x.conditions, Seed: x.Seed, Supervisor: supervisor}
+	settings := x.Settings
+	if x.Load == x.store.Describe().Usual.Load {
+		settings = plan.Fit(settings, in)
+	}
+	p, err := plan.Make(settings, in)
+	return p, in, err
+}
+
+// info returns what run.json says about a plan of the experiment.
+func (x experiment) info(name string, p *plan.Plan) runs.Info {
+	x.Settings = p.Recorded()
+	values := map[string]string{}
+	for _, s := range x.settings() {
+		if s.To != &x.Seed {
+			values[s.Name] = s.String()
+		}
+	}
+	return runs.Info{
+		Name: name, System: virtual.Name, Deployment: string(systems.InProcess), Settings: values, Seed: x.Seed,
+		Model: p.Work.Offer.Model, Promises: systems.Promises(p.Work.Offer.Paths, x.Keys),
+		Versions: map[string]string{"stalemate": ourVersion(), "go": runtime.Version()},
+	}
+}
+
+var ourVersion = sync.OnceValue(version.String)

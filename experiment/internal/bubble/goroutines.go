@@ -1,0 +1,145 @@
+package bubble
+
+import (
+	"fmt"
+	"path"
+	"regexp"
+	"runtime"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual"
+)
+
+// goroutine is one of a dump, which is the only way to learn what a goroutine waits for:
+//
+//	goroutine 7 [sync.Mutex.Lock, synctest bubble 1 labels:{"stalemate.node": "n1", "stalemate.start": "3"}]:
+//	example.com/store.(*Node).Put(0xc000123456)
+//		/src/store/node.go:17 +0x45
+type goroutine struct {
+	state    string
+	inBubble bool
+	start    virtual.Start // zero if it belongs to no node
+	// frames have a function and its line each. The last one says where the goroutine was created.
+	frames []string
+}
+
+var (
+	goroutineHeader = regexp.MustCompile(`(?m)^goroutine \d+ .*?\[([^,\]]+)(.*)\]:$`)
+	nodeLabel       = regexp.MustCompile(regexp.QuoteMeta(virtual.NodeLabel) + `"?: "?([^",}]+)`)
+	numberLabel     = regexp.MustCompile(regexp.QuoteMeta(virtual.NumberLabel) + `"?: "?(\d+)`)
+	frameText       = regexp.MustCompile(`(?m)^(\S.*?)(?:\([^()]*\)| in goroutine \d+)?\n\t(.*?)(?: \+0x[0-9a-f]+)?$`)
+)
+
+// parseGoroutine reads the first goroutine in a text.
+func parseGoroutine(text string) (g goroutine) {
+	header := goroutineHeader.FindStringSubmatchIndex(text)
+	if header == nil {
+		return g
+	}
+	g.state = text[header[2]:header[3]]
+	details := text[header[4]:header[5]]
+	g.inBubble = strings.Contains(details, "synctest bubble")
+	node := nodeLabel.FindStringSubmatch(details)
+	number := numberLabel.FindStringSubmatch(details)
+	if node != nil && number != nil {
+		g.start.Node = node[1]
+		g.start.Number, _ = strconv.ParseInt(number[1], 10, 64) // it has only digits
+	}
+	stack, _, _ := strings.Cut(text[header[1]:], "\n\n")
+	for _, frame := range frameText.FindAllStringSubmatch(stack, -1) {
+		g.frames = append(g.frames, frame[1]+"\n\t"+frame[2])
+	}
+	return g
+}
+
+// allGoroutines returns those of the bubble.
+func allGoroutines() (all []goroutine) {
+	dump := make([]byte, 1<<20)
+	for {
+		size := runtime.Stack(dump, true)
+		if size < len(dump) {
+			dump = dump[:size]
+			break
+		}
+		dump = make([]byte, 4*len(dump))
+	}
+	for text := range strings.SplitSeq(string(dump), "\n\n") {
+		if g := parseGoroutine(text); g.inBubble {
+			all = append(all, g)
+		}
+	}
+	return all
+}
+
+// letsTimePass reports whether the goroutine waits for something within the bubble.
+func (g goroutine) letsTimePass() bool { return strings.HasSuffix(g.state, "(durable)") }
+
+// packageOf returns the path of a function's package.
+func packageOf(function string) string {
+	function, _, _ = strings.Cut(function, "\n")
+	function, _, _ = strings.Cut(function, "[") // type arguments have paths too
+	dir, name := path.Split(function)
+	name, _, _ = strings.Cut(name, ".")
+	return dir + name
+}
+
+// plumbing are the packages through which every wait goes.
+var plumbing = []string{"runtime", "internal/sync", "internal/poll", "sync", "time"}
+
+// ownFrames returns the frames from the first one that is not plumbing.
+func (g goroutine) ownFrames() []string {
+	first := slices.IndexFunc(g.frames, func(frame string) bool { return !slices.Contains(plumbing, packageOf(frame)) })
+	return g.frames[max(0, first):]
+}
+
+func (g goroutine) String() string {
+	const mostFrames = 8
+	frames := g.ownFrames()
+	if len(frames) > mostFrames {
+		frames = slices.Concat(frames[:mostFrames-1], frames[len(frames)-1:])
+	}
+	title := "a goroutine"
+	if g.start.Node != "" {
+		title += " of " + g.start.Node
+	}
+	text := fmt.Sprintf("%s, in %s:\n%s", title, strings.TrimSuffix(g.state, " (durable)"), strings.Join(frames, "\n"))
+	return strings.ReplaceAll(text, "\n", "\n    ")
+}
+
+// listed returns the first few goroutines that differ in their frames.
+func listed(all []goroutine) string {
+	const most = 4
+	var texts, seen []string
+	for _, g := range all {
+		if stack := strings.Join(g.frames, "\n"); !slices.Contains(seen, stack) && len(texts) < most {
+			seen = append(seen, stack)
+			texts = append(texts, "  "+g.String())
+		}
+	}
+	return strings.Join(texts, "\n")
+}
+
+// whatDidNotStop describes the goroutines that nodes have left, or returns "". A library may start one
+// goroutine for the whole process. So they count only if the same statement has left some for two starts.
+func whatDidNotStop(all []goroutine) string {
+	firstStart := map[string]virtual.Start{} // by the frame that created a goroutine
+	var left []goroutine
+	for _, g := range all {
+		if g.start.Node == "" || len(g.frames) == 0 {
+			continue
+		}
+		creator := g.frames[len(g.frames)-1]
+		if first, seen := firstStart[creator]; !seen {
+			firstStart[creator] = g.start
+		} else if first != g.start {
+			left = append(left, g)
+		}
+	}
+	if left == nil {
+		return ""
+	}
+	return fmt.Sprintf("%s did not stop: goroutines were left %v of virtual time after the context of Start was over.\n"+
+		"Make them end with that context, for example by context.AfterFunc(ctx, server.Close).\n%s", left[0].start.Node, stopTime, listed(left))
+}

@@ -1,0 +1,244 @@
+package bubble
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"os"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual"
+	"github.com/stalemate-io/stalemate/internal/hunt/lab"
+	"github.com/stalemate-io/stalemate/internal/runcheck"
+	"github.com/stalemate-io/stalemate/runs"
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// Lab does the runs of one call of Enter. It implements lab.Lab.
+type Lab struct {
+	store      virtual.Store
+	flags      []lab.Flag // the user's
+	assignment assignment
+	dir        string // for temporary files
+
+	mu    sync.Mutex
+	idle  []*process
+	known knowledge
+	// failover is the shortest that a hunt has measured. The settings that follow from it slow a cluster
+	// down, so the latest measurement would grow without end.
+	failover time.Duration
+}
+
+// Mistake is something wrong with a test, which no other run would get past.
+type Mistake struct {
+	Text string
+	// Schedule and Flags are those of the run that showed it. The schedule may be empty.
+	Schedule string
+	Flags    []lab.Flag
+}
+
+func (m *Mistake) Error() string { return m.Text }
+
+// Survey does a short run without faults. It has the preflight, and finds out what later runs need to know.
+func (l *Lab) Survey(ctx context.Context) error {
+	flags := slices.Concat(l.flags, []lab.Flag{{Name: "faults", Value: "none"}, {Name: "schedule", Value: ""}, {Name: "time", Value: "1s"}})
+	ended := l.Record(ctx, l.dir, flags)
+	if ended.Failure != nil && ended.Run != nil { // whose folder is about to go
+		return errors.New(ended.Run.Info.Error)
+	}
+	return ended.Failure
+}
+
+// Remarks says how the store's nodes were spared what the runs have shown that they cannot take.
+func (l *Lab) Remarks() (all []string) {
+	if l.knowledge().LocksDisk {
+		all = append(all, "The nodes hold a mutex while they use their disks, so no call of a disk can take virtual time. A slow disk holds back its node's messages instead.")
+	}
+	return all
+}
+
+func (l *Lab) knowledge() knowledge {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.known
+}
+
+func (l *Lab) learn(change func(*knowledge)) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	change(&l.known)
+}
+
+func (l *Lab) Prepare(flags []lab.Flag) (lab.Experiment, error) {
+	store := l.store
+	store.Facts = l.knowledge().Facts
+	flags = slices.Concat(flags, l.flags, []lab.Flag{{Name: "faults", Value: "none"}})
+	x, err := newExperiment(store, flags)
+	if err != nil {
+		return lab.Experiment{}, err
+	}
+	return lab.Experiment{
+		System: x.store, Place: systems.InProcess, Workload: x.Workload, Clients: x.Clients, Rate: x.Rate,
+		Load: x.Load, Settle: x.Settle, Timeout: x.Timeout, UsualTimeout: store.Describe().Usual.Timeout, Settings: x.settings(),
+		Open: func(string) bool { return true },
+		Choices: func(failover time.Duration, overwrites bool) []systems.Choice {
+			return choices(l.shortest(failover), overwrites)
+		},
+		Check: func() error {
+			_, _, err := x.plan(nil)
+			return err
+		},
+		Shape:    func(context.Context) (systems.Shape, error) { return systems.ShapeIn(x.store, systems.InProcess), nil },
+		HasDisks: func(context.Context) bool { return true },
+		Run:      func(ctx context.Context, job lab.Job) lab.Ended { return l.trial(ctx, flags, job) },
+	}, nil
+}
+
+func (l *Lab) shortest(failover time.Duration) time.Duration {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.failover = min(cmp.Or(l.failover, failover), failover)
+	return l.failover
+}
+
+// Clean does nothing, since nodes end with their worker.
+func (*Lab) Clean(string) error { return nil }
+
+// trial records and checks a trial of a hunt.
+func (l *Lab) trial(ctx context.Context, flags []lab.Flag, job lab.Job) lab.Ended {
+	length := job.Load
+	if job.Schedule != "" {
+		length = l.store.Describe().Usual.Load // which is fitted to the schedule
+	}
+	r := request{Store: job.Store, Hunted: true, Flags: slices.Concat(flags, []lab.Flag{
+		{Name: "schedule", Value: job.Schedule}, {Name: "time", Value: length.String()},
+		{Name: "settle", Value: job.Settle.String()}, {Name: "op-timeout", Value: job.Timeout.String()},
+	})}
+	if job.Healthy > 0 {
+		r.Flags = append(r.Flags, lab.Flag{Name: "fault-rest", Value: job.Healthy.String()})
+	}
+	ended := l.record(ctx, r, job.Schedule, job.Enough)
+	if m, ok := errors.AsType[*Mistake](ended.Failure); ok {
+		text, _ := os.ReadFile(job.Schedule) // a trial without faults has none
+		m.Schedule = string(text)
+		m.Flags = flags[:len(flags)-1]
+	}
+	if ended.Failure == nil {
+		ended.Verdict, ended.Failure = runcheck.JudgeWithoutKeeping(ctx, ended.Run, checker.Options{Timeout: job.CheckTimeout})
+	}
+	return ended
+}
+
+// Record does one run in a store, and does not check it.
+func (l *Lab) Record(ctx context.Context, store string, flags []lab.Flag) lab.Ended {
+	return l.record(ctx, request{Store: store, Flags: flags}, "", nil)
+}
+
+// mostPanicsWhileStopping is how often a run is tried if a node panics after it was told to stop. Libraries
+// have rare races there, which a process that is killed never meets.
+const mostPanicsWhileStopping = 3
+
+// record sends a request, and again if the worker's end has only taught something about the store.
+func (l *Lab) record(ctx context.Context, r request, schedule string, enough func() bool) lab.Ended {
+	for panics := 0; ; {
+		r.knowledge = l.knowledge()
+		r.Now = time.Now()
+		a, err := l.attempt(ctx, r, enough)
+		if err != nil {
+			return lab.Ended{Failure: err}
+		}
+		if a.done != nil {
+			return l.finished(a)
+		}
+		d := a.death()
+		call := a.fatalCall(d)
+		switch {
+		case !a.ready:
+			return mistaken("the test ended before it reached this call again. It is run from its beginning in further processes, so it must do the same each time. It printed:\n" + a.tail())
+		case a.stalled != nil && a.stalled.OnDisk:
+			l.learn(func(k *knowledge) { k.LocksDisk = true })
+		case a.stalled != nil:
+			return mistaken(a.stalled.Why)
+		case a.dir == "":
+			return mistaken("a worker ended between two runs:\n" + d.text)
+		case call != "":
+			l.learn(func(k *knowledge) { k.FatalCalls = append(slices.Clip(k.FatalCalls), call) })
+		case !a.crashed[d.start]:
+			run, failure := a.finish(d, schedule)
+			return lab.Ended{Run: run, Failure: failure, Progress: lab.Progress{Started: true}}
+		case panics+1 == mostPanicsWhileStopping:
+			return mistaken(d.start.Node + " ended the process after it was told to stop. Once the context of Start is over, its sockets are closed, and their errors are no reason to exit:\n" + d.text)
+		default:
+			panics++
+		}
+		if err := os.RemoveAll(a.dir); err != nil {
+			return lab.Ended{Failure: err}
+		}
+	}
+}
+
+func mistaken(text string) lab.Ended { return lab.Ended{Failure: &Mistake{Text: text}} }
+
+// finished returns a run that its worker has ended in order.
+func (l *Lab) finished(a *attempt) lab.Ended {
+	if a.done.TestFailed {
+		return mistaken("a node has failed the test:\n" + a.tail())
+	}
+	if a.done.Mistake != "" {
+		return mistaken(a.done.Mistake)
+	}
+	l.learn(func(k *knowledge) {
+		k.Surveyed = a.done.Facts.Surveyed
+		k.LeaderOnly = a.done.Facts.LeaderOnly
+	})
+	ended := lab.Ended{Progress: a.done.Progress}
+	if a.done.Failure != "" {
+		ended.Failure = errors.New(a.done.Failure)
+	}
+	if a.dir != "" {
+		var err error
+		ended.Run, err = runs.Open(a.dir)
+		ended.Failure = cmp.Or(ended.Failure, err)
+	}
+	return ended
+}
+
+// attempt has an idle or a new worker do a request.
+func (l *Lab) attempt(ctx context.Context, r request, enough func() bool) (*attempt, error) {
+	p, isNew, err := l.worker()
+	if err != nil {
+		return nil, err
+	}
+	a := p.do(ctx, r, enough)
+	a.ready = a.ready || !isNew
+	if a.done != nil && ctx.Err() != nil { // it may have been killed since
+		_ = p.stop()
+	} else if a.done != nil {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		l.idle = append(l.idle, p)
+	}
+	return a, ctx.Err()
+}
+
+func (l *Lab) worker() (p *process, isNew bool, err error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if last := len(l.idle) - 1; last >= 0 {
+		p = l.idle[last]
+		l.idle = l.idle[:last]
+		return p, false, nil
+	}
+	p, err = startProcess(l.assignment, l.dir)
+	return p, true, err
+}
+
+// close ends the workers. No run may be in progress.
+func (l *Lab) close() {
+	for _, p := range l.idle {
+		_ = p.stop() // its runs have been reported
+	}
+}

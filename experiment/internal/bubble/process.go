@@ -1,0 +1,181 @@
+package bubble
+
+import (
+	"bufio"
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual"
+	"github.com/stalemate-io/stalemate/internal/testreports"
+)
+
+// process is a worker, as the test's own process sees it.
+type process struct {
+	cmd    *exec.Cmd
+	input  io.WriteCloser
+	output *bufio.Reader
+	pipe   *os.File // from which output reads
+}
+
+// passedOn are the flags of package testing that a worker gets too.
+var passedOn = []string{"test.short", "test.gocoverdir"}
+
+// startProcess starts a worker whose temporary files go to a folder.
+func startProcess(a assignment, dir string) (*process, error) {
+	program, err := os.Executable()
+	if err != nil {
+		return nil, err
+	}
+	assigned, err := json.Marshal(a)
+	if err != nil {
+		return nil, err
+	}
+	cmd := exec.Command(program, "-test.run="+Pattern(a.Test), "-test.v=true")
+	flag.Visit(func(f *flag.Flag) {
+		if !strings.HasPrefix(f.Name, "test.") || slices.Contains(passedOn, f.Name) {
+			cmd.Args = append(cmd.Args, "-"+f.Name+"="+f.Value.String())
+		}
+	})
+	cmd.Args = append(cmd.Args, flag.Args()...)
+	cmd.Dir = testreports.PackageDir
+	cmd.Env = append(os.Environ(),
+		workerVariable+"="+string(assigned),
+		"GODEBUG="+strings.TrimPrefix(os.Getenv("GODEBUG")+",tracebacklabels=1", ","),
+		"GORACE="+os.Getenv("GORACE")+" halt_on_error=1 atexit_sleep_ms=0",
+		testreports.Variable+"="+dir, "GOTMPDIR="+dir)
+	return start(cmd)
+}
+
+func start(cmd *exec.Cmd) (*process, error) {
+	reader, writer, err := os.Pipe()
+	if err != nil {
+		return nil, err
+	}
+	defer writer.Close()
+	cmd.Stdout = writer
+	cmd.Stderr = writer
+	input, err := cmd.StdinPipe()
+	if err == nil {
+		err = cmd.Start()
+	}
+	if err != nil {
+		return nil, errors.Join(fmt.Errorf("starting the test as a worker: %w", err), reader.Close())
+	}
+	return &process{cmd: cmd, input: input, output: bufio.NewReader(reader), pipe: reader}, nil
+}
+
+// attempt is what became of a request.
+type attempt struct {
+	// ready is set if the worker has reached its call, and dir if the run has begun.
+	ready   bool
+	dir     string
+	crashed map[virtual.Start]bool
+	// erred has the calls that got an injected error, in their order.
+	erred   []erredCall
+	exiting *exiting
+	stalled *stalled
+	done    *done
+	// printed is the end of all else that the worker printed.
+	printed []byte
+	// exit is how the worker ended, if the run is not done.
+	exit error
+}
+
+// askEvery is how often the test asks whether a run should end early.
+const askEvery = 100 * time.Millisecond
+
+// do sends a request, and reads until it is done or the worker has ended. enough may be nil.
+func (p *process) do(ctx context.Context, r request, enough func() bool) *attempt {
+	defer context.AfterFunc(ctx, p.kill)()
+	p.send(r)
+	var asking sync.WaitGroup
+	defer asking.Wait()
+	ended := make(chan struct{})
+	defer close(ended)
+	if enough != nil {
+		asking.Go(func() { p.endEarly(enough, ended) })
+	}
+	a := &attempt{crashed: map[virtual.Start]bool{}}
+	for a.done == nil {
+		line, err := p.output.ReadBytes('\n')
+		a.take(line)
+		if err != nil {
+			a.exit = p.stop()
+			break
+		}
+	}
+	return a
+}
+
+func (p *process) send(r request) {
+	_ = json.NewEncoder(p.input).Encode(r) // if the worker is gone, its output says why
+}
+
+func (p *process) endEarly(enough func() bool, ended <-chan struct{}) {
+	for !enough() {
+		select {
+		case <-time.After(askEvery):
+		case <-ended:
+			return
+		}
+	}
+	p.send(request{Enough: true})
+}
+
+// mostPrinted is how many bytes of a worker's output are kept at least.
+const mostPrinted = 256 << 10
+
+func (a *attempt) take(line []byte) {
+	printed, text, isNote := bytes.Cut(line, []byte(noteMark))
+	if len(a.printed) > 2*mostPrinted {
+		a.printed = slices.Delete(a.printed, 0, mostPrinted)
+	}
+	a.printed = append(a.printed, printed...)
+	var n note
+	if !isNote || json.Unmarshal(text, &n) != nil { // the worker may have ended within a note
+		return
+	}
+	a.ready = true
+	a.dir = cmp.Or(n.Dir, a.dir)
+	a.exiting = cmp.Or(n.Exiting, a.exiting)
+	a.stalled = cmp.Or(n.Stalled, a.stalled)
+	a.done = n.Done
+	if n.Ready {
+		a.printed = nil
+	}
+	if n.Crashed != nil {
+		a.crashed[*n.Crashed] = true
+	}
+	if n.Erred != nil {
+		a.erred = append(a.erred, *n.Erred)
+	}
+}
+
+func (p *process) kill() {
+	_ = p.cmd.Process.Kill() // it may have ended
+	_ = p.pipe.Close()       // a process that the worker has started may hold it open
+}
+
+// endTime is how long a worker has for the rest of its test, such as writing its coverage.
+const endTime = 5 * time.Second
+
+// stop ends the worker, and returns how it ended.
+func (p *process) stop() error {
+	defer time.AfterFunc(endTime, p.kill).Stop()
+	_ = p.input.Close()                  // it may have ended
+	_, _ = io.Copy(io.Discard, p.output) // so that it does not wait to print
+	_ = p.pipe.Close()
+	return p.cmd.Wait()
+}

@@ -1,0 +1,84 @@
+package bubble
+
+import (
+	"time"
+
+	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual"
+	"github.com/stalemate-io/stalemate/internal/hunt/lab"
+)
+
+// The test sends requests to a worker's standard input, as lines of JSON. The worker's notes share one pipe
+// with all that it prints, so that they keep their order. Each is a line of JSON after noteMark.
+const noteMark = "\x00stalemate "
+
+// workerVariable is in the environment of a worker, and holds its assignment as JSON.
+const workerVariable = "STALEMATE_WORKER"
+
+// assignment says which call of Enter a worker serves.
+type assignment struct {
+	Test string
+	// Earlier has the results of the calls before it, by the names of the test and of those above it.
+	Earlier map[string][]string
+}
+
+// request asks for a run, or with Enough for an early end of the one in progress.
+type request struct {
+	Enough bool
+
+	Store string
+	Flags []lab.Flag
+	// Hunted is set for a trial of a hunt.
+	Hunted bool
+	// Now is the real time.
+	Now time.Time
+	knowledge
+}
+
+// knowledge is what earlier runs have shown.
+type knowledge struct {
+	virtual.Facts
+	// FatalCalls are the places in the source at which an injected error has ended the process.
+	FatalCalls []string
+}
+
+// note has one of its fields set.
+type note struct {
+	// Ready says that the worker has reached its call.
+	Ready bool `json:",omitempty"`
+	// Dir is the folder of the run that has begun.
+	Dir     string         `json:",omitempty"`
+	Crashed *virtual.Start `json:",omitempty"`
+	Erred   *erredCall     `json:",omitempty"`
+	Exiting *exiting       `json:",omitempty"`
+	Stalled *stalled       `json:",omitempty"`
+	Done    *done          `json:",omitempty"`
+}
+
+// erredCall is about to get an injected error.
+type erredCall struct {
+	virtual.Start
+	Call string
+}
+
+// exiting is a node that has called log.Fatal.
+type exiting struct {
+	virtual.Start
+	Line string
+}
+
+// stalled says that the clock has stopped. The worker then exits.
+type stalled struct {
+	Why string
+	// OnDisk is set if some call waited for a disk.
+	OnDisk bool
+}
+
+// done is the end of a run.
+type done struct {
+	lab.Progress
+	Facts virtual.Facts
+	// Failure is why the run failed, if it did. Mistake is what is wrong with the test, if anything is.
+	Failure, Mistake string
+	// TestFailed is set if a node has called a method such as Error of the test.
+	TestFailed bool
+}

@@ -1,0 +1,105 @@
+package bubble
+
+import (
+	"fmt"
+	"io"
+	"iter"
+	"os"
+	"reflect"
+	"runtime"
+	"slices"
+	"strings"
+	"sync/atomic"
+
+	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual"
+	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual/memdisk"
+)
+
+// This file tells the test's own process what it needs to know if a node ends the worker.
+
+func (w *worker) DiskWaits() *atomic.Int64 { return &w.diskWaits }
+
+func (w *worker) Crashed(s virtual.Start) { send(note{Crashed: &s}) }
+
+func (w *worker) Began(s virtual.Start, log io.Writer) io.Writer {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.outputs[s] = nodeOutput{s, log}
+	return w.outputs[s]
+}
+
+func (w *worker) MayFail(s virtual.Start) bool {
+	call := callerOfDisk()
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if slices.Contains(w.fatalCalls, call) {
+		return false
+	}
+	send(note{Erred: &erredCall{s, call}})
+	return true
+}
+
+// callers yields the frames of the calling goroutine, the innermost first.
+func callers(most int) iter.Seq[runtime.Frame] {
+	addresses := make([]uintptr, most)
+	frames := runtime.CallersFrames(addresses[:runtime.Callers(3, addresses)])
+	return func(yield func(runtime.Frame) bool) {
+		for more := true; more; {
+			var frame runtime.Frame
+			frame, more = frames.Next()
+			if !yield(frame) {
+				return
+			}
+		}
+	}
+}
+
+// callerOfDisk returns the lines that lead to a call of the disk. The innermost may be in a library, such as
+// bufio, whose other callers treat an error differently.
+func callerOfDisk() string {
+	const mostLines = 3
+	diskPackage := reflect.TypeFor[memdisk.Disk]().PkgPath()
+	var lines []string
+	for frame := range callers(20) {
+		if packageOf(frame.Function) == diskPackage {
+			lines = nil
+		} else {
+			lines = append(lines, fmt.Sprintf("%s:%d", frame.File, frame.Line))
+		}
+	}
+	return strings.Join(lines[:min(len(lines), mostLines)], " ")
+}
+
+// nodeOutput is what a node logs to. It notices a line after which package log exits.
+type nodeOutput struct {
+	start virtual.Start
+	log   io.Writer
+}
+
+var exitsAfterLogging = []string{
+	"log.Fatal", "log.Fatalf", "log.Fatalln", "log.(*Logger).Fatal", "log.(*Logger).Fatalf", "log.(*Logger).Fatalln",
+}
+
+func (o nodeOutput) Write(b []byte) (int, error) {
+	for frame := range callers(5) {
+		if slices.Contains(exitsAfterLogging, frame.Function) {
+			send(note{Exiting: &exiting{o.start, strings.TrimSpace(string(b))}})
+		}
+	}
+	return o.log.Write(b)
+}
+
+// standardLog gives each line of the standard logger to the node whose goroutine prints it.
+type standardLog struct{ w *worker }
+
+func (l standardLog) Write(b []byte) (int, error) {
+	header := make([]byte, 512)
+	self := parseGoroutine(string(header[:runtime.Stack(header, false)]))
+	l.w.mu.Lock()
+	output := l.w.outputs[self.start]
+	l.w.mu.Unlock()
+	if output == nil {
+		return os.Stderr.Write(b)
+	}
+	return output.Write(b)
+}

@@ -1,0 +1,197 @@
+package bubble
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+	"log"
+	"os"
+	"path/filepath"
+	"runtime"
+	"runtime/debug"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stalemate-io/stalemate/experiment/internal/load"
+	"github.com/stalemate-io/stalemate/experiment/internal/place"
+	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual"
+	"github.com/stalemate-io/stalemate/experiment/internal/plan"
+	"github.com/stalemate-io/stalemate/experiment/internal/run"
+	"github.com/stalemate-io/stalemate/internal/hunt/lab"
+	"github.com/stalemate-io/stalemate/internal/runfolder"
+	"github.com/stalemate-io/stalemate/internal/testreports"
+	"github.com/stalemate-io/stalemate/runs"
+)
+
+// worker does the runs that the test's own process asks for. It implements virtual.Supervisor.
+type worker struct {
+	t     *testing.T
+	store virtual.Store
+	// busy is set during a run, and enough once that is to end early.
+	busy, enough atomic.Bool
+	// ticks advances with the virtual clock.
+	ticks, diskWaits atomic.Int64
+
+	mu         sync.Mutex
+	outputs    map[virtual.Start]io.Writer
+	fatalCalls []string
+}
+
+// serve returns when the test's own process has no more requests.
+func serve(t *testing.T, store virtual.Store) {
+	runtime.GOMAXPROCS(1)
+	if os.Getenv("GOGC") == "" {
+		debug.SetGCPercent(400)
+	}
+	runfolder.SkipSyncs()
+	w := &worker{t: t, store: store}
+	log.SetOutput(standardLog{w})
+	requests := make(chan request)
+	go w.read(requests)
+	go w.watch()
+	now := time.Now()
+	send(note{Ready: true})
+	defer func() { _ = recover() }() // synctest panics if goroutines are left, which the runs have looked at
+	synctest.Test(t, func(*testing.T) {
+		time.Sleep(time.Until(now)) // from the year 2000, so that certificates are valid
+		for r := range requests {
+			w.busy.Store(true)
+			result := w.do(r)
+			w.busy.Store(false)
+			send(note{Done: &result})
+		}
+	})
+}
+
+// read passes on the requests. A run in progress is abandoned if the test's own process is gone.
+func (w *worker) read(requests chan<- request) {
+	defer close(requests)
+	for input := json.NewDecoder(os.Stdin); ; {
+		var r request
+		err := input.Decode(&r)
+		if err != nil && w.busy.Load() {
+			os.Exit(1)
+		}
+		if err != nil {
+			return
+		}
+		w.enough.Store(r.Enough)
+		if !r.Enough {
+			requests <- r
+		}
+	}
+}
+
+// notes is the standard output before any test has replaced it.
+var notes = os.Stdout
+
+func send(n note) {
+	text, _ := json.Marshal(n)                               // its types can be encoded
+	_, _ = notes.WriteString(noteMark + string(text) + "\n") // if the reader is gone, so is the input
+}
+
+// do records a run, and waits until its nodes have stopped.
+func (w *worker) do(r request) (result done) {
+	w.mu.Lock()
+	w.outputs = map[virtual.Start]io.Writer{}
+	w.fatalCalls = r.FatalCalls
+	w.mu.Unlock()
+	failedBefore := w.t.Failed()
+	stopTicking := w.tick()
+	defer stopTicking()
+	goroutines := runtime.NumGoroutine()
+	err := w.record(r, &result)
+	if err != nil {
+		result.Failure = err.Error()
+	}
+	if errors.As(err, new(*plan.RefusedError)) || errors.As(err, new(*virtual.PreflightError)) {
+		result.Mistake = result.Failure
+	}
+	if !awaitGoroutines(goroutines) {
+		result.Mistake = cmp.Or(result.Mistake, whatDidNotStop(allGoroutines()))
+	}
+	result.TestFailed = w.t.Failed() && !failedBefore
+	return result
+}
+
+func (w *worker) record(r request, result *done) error {
+	store := w.store
+	store.Facts = r.Facts
+	x, err := newExperiment(store, r.Flags)
+	if err != nil {
+		return &plan.RefusedError{Err: err}
+	}
+	p, in, err := x.plan(w)
+	if err != nil {
+		return err
+	}
+	job := run.Job{
+		Plan: p, Place: announced{in}, Store: r.Store, Watch: w.watchOf(r, x.Settle, &result.Progress),
+		Info: func(p *plan.Plan) runs.Info {
+			info := x.info(testreports.Name(w.t), p)
+			info.Started = r.Now
+			return info
+		},
+	}
+	if !r.Surveyed {
+		job.Preflight = func(ctx context.Context, data load.Data) error {
+			return virtual.Survey(ctx, data, p.Work, x.skipPreflight)
+		}
+	}
+	ahead := time.Since(r.Now)
+	recorded, err := run.Record(context.Background(), job)
+	result.Facts = x.store.Facts
+	if recorded.Run == nil {
+		return err
+	}
+	info := recorded.Run.Info // with times as if the run had begun at the real time
+	info.Ended = info.Ended.Add(-ahead)
+	if !info.HistoryBegan.IsZero() {
+		info.HistoryBegan = info.HistoryBegan.Add(-ahead)
+	}
+	return errors.Join(err, recorded.Run.SetInfo(info))
+}
+
+// watchOf returns what follows the progress of a run. In virtual time no machine is overloaded, so a recovery
+// is simply awaited until settle has passed.
+func (w *worker) watchOf(r request, settle time.Duration, progress *lab.Progress) run.Watch {
+	var changed atomic.Int64 // when the faults last did
+	changed.Store(time.Now().UnixNano())
+	watch := run.Watch{
+		Load: progress.Loaded, Skipped: progress.Skipped,
+		Started: func(io.Closer) { progress.Started = true },
+		Fault:   func(string) { changed.Store(time.Now().UnixNano()) },
+		Overdue: func() bool { return time.Since(time.Unix(0, changed.Load())) < settle },
+	}
+	if r.Hunted {
+		watch.Enough = w.enough.Load
+	}
+	return watch
+}
+
+// announced is a place that names the run's folder before any node can end the process.
+type announced struct{ virtual.Place }
+
+func (a announced) Start(ctx context.Context, needs place.Needs) (*place.Cluster, error) {
+	send(note{Dir: filepath.Dir(needs.Dir)})
+	return a.Place.Start(ctx, needs)
+}
+
+// stopTime is how long a node may take to stop, in virtual time.
+const stopTime = 5 * time.Minute
+
+// awaitGoroutines reports whether the number of goroutines has fallen to what it was.
+func awaitGoroutines(before int) bool {
+	for pause := time.Millisecond; runtime.NumGoroutine() > before; pause *= 2 {
+		if pause > stopTime {
+			return false
+		}
+		time.Sleep(pause)
+	}
+	return true
+}

@@ -1,0 +1,230 @@
+package virtual
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/keyops"
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// keys implements systems.Registers. A cluster serves one run, so its keys need no prefix.
+type keys struct {
+	cluster *cluster
+	keyops.Words
+	creator *client
+	probing map[string]*atomic.Bool // by node
+
+	mu sync.Mutex
+	// seen has the value that a client last saw under each key. A cas expects it.
+	seen map[string]histories.Value
+}
+
+var (
+	_ systems.Routed  = (*keys)(nil)
+	_ systems.Probing = (*keys)(nil)
+)
+
+func newKeys(c *cluster, model string) *keys {
+	k := &keys{cluster: c, Words: keyops.Of(model), probing: map[string]*atomic.Bool{}, seen: map[string]histories.Value{}}
+	for _, node := range k.Nodes() {
+		k.probing[node] = new(atomic.Bool)
+	}
+	return k
+}
+
+func (k *keys) Nodes() []string            { return slices.Clone(k.cluster.place.Store.Nodes) }
+func (*keys) Remove(context.Context) error { return nil }
+func (*keys) Close() error                 { return nil }
+
+// ErrDown is the error of an operation at a node that does not run.
+var ErrDown = errors.New("the node is down")
+
+var errCrashed = errors.New("the node crashed before it answered")
+
+// leastTravel is how long the request of a client takes at least. So a client cannot stop the clock.
+const leastTravel = 100 * time.Microsecond
+
+// ask does an operation at a node. It plays the part of the client's connection: a request takes time, waits
+// at a node that is paused, and gets no answer from one that has crashed.
+func (k *keys) ask(ctx context.Context, name string, op systems.Op) systems.Outcome {
+	sent := time.Now()
+	time.Sleep(max(leastTravel, upTo(k.cluster.place.Conditions.Latency)))
+	o := k.deliver(ctx, k.cluster.nodes[name], op)
+	o.Node = name
+	switch changes := keyops.Changes(op.F, op.Value); {
+	case !changes && o.Type == histories.Info:
+		o.Type = histories.Fail
+	case op.Path != "": // a dequeue
+	case o.Type == histories.OK, o.Conflict:
+		k.cluster.writer.accept(name, sent)
+	case o.Type == histories.Fail:
+		k.cluster.writer.refuse(name, sent)
+	}
+	return o
+}
+
+func (k *keys) deliver(ctx context.Context, n *node, op systems.Op) systems.Outcome {
+	p := n.serving()
+	if p == nil {
+		return systems.Outcome{Type: histories.Fail, Err: ErrDown}
+	}
+	answer := make(chan systems.Outcome, 1)
+	p.spawn(func() {
+		n.gate.pass(p.ctx)
+		if p.crashed.Load() {
+			return
+		}
+		o := p.server.Do(ctx, op)
+		n.gate.pass(p.ctx)
+		if !p.crashed.Load() {
+			answer <- o
+		}
+	})
+	select {
+	case o := <-answer:
+		return o
+	case <-p.ctx.Done():
+		return systems.Outcome{Type: histories.Info, Err: errCrashed}
+	case <-ctx.Done():
+		return systems.Outcome{Type: histories.Info, Err: ctx.Err()}
+	}
+}
+
+// probeKey is written to see whether a node accepts writes, for at most probeTime. No history has it.
+const (
+	probeKey  = "probe"
+	probeTime = time.Second
+)
+
+// Accepts implements systems.Probing.
+func (k *keys) Accepts(ctx context.Context, node string) bool {
+	if !k.probing[node].CompareAndSwap(false, true) {
+		return false
+	}
+	defer k.probing[node].Store(false)
+	ctx, cancel := context.WithTimeout(ctx, probeTime)
+	defer cancel()
+	return k.ask(ctx, node, k.Writing(probeKey, histories.Int(1))).Type == histories.OK
+}
+
+// Create gives up sooner than a workload would, since a node may drop what it gets before the first election.
+func (k *keys) Create(ctx context.Context, node, key string, value histories.Value) systems.Outcome {
+	if k.creator == nil {
+		k.creator = k.newClient(node, "")
+		k.awaitWrites(ctx)
+	}
+	return k.creator.Invoke(ctx, k.Writing(key, value))
+}
+
+// electionTime is how long the first election may take, and electionPause the pause between two tries meanwhile.
+const (
+	electionTime  = time.Minute
+	electionPause = 20 * time.Millisecond
+)
+
+// awaitWrites waits until the creator is at a node that accepts writes, if one does in time.
+func (k *keys) awaitWrites(ctx context.Context) {
+	for began := time.Now(); time.Since(began) < electionTime && ctx.Err() == nil; time.Sleep(electionPause) {
+		for _, node := range k.Nodes() {
+			if k.Accepts(ctx, node) {
+				k.creator.home = node
+				k.creator.node = node
+				return
+			}
+		}
+	}
+}
+
+func (k *keys) Open(_ context.Context, node, path string) (systems.Client, error) {
+	return k.newClient(node, path), nil
+}
+
+// OpenAt implements systems.Routed.
+func (k *keys) OpenAt(_ context.Context, node, path string) (systems.Client, error) {
+	return &client{keys: k, home: node, node: node, path: path}, nil
+}
+
+func (k *keys) newClient(node, path string) *client {
+	follows := slices.Contains(k.cluster.place.Store.Facts.LeaderOnly, path)
+	return &client{keys: k, home: node, node: node, path: path, follows: follows}
+}
+
+// client implements systems.Client.
+type client struct {
+	keys             *keys
+	home, node, path string
+	// follows is set if it goes to the leader when its home refuses. A deposed leader thus keeps its own clients.
+	follows bool
+	moves   int
+	left    time.Time // its home
+}
+
+// homesick is after how long a writer tries its home again. That is how a new leader is found.
+const homesick = 200 * time.Millisecond
+
+// route chooses the node of the next operation. refused says whether the present one has just done that.
+func (c *client) route(refused bool) {
+	if !c.follows || (c.node == c.home && !refused) {
+		return
+	}
+	if c.node == c.home {
+		c.left = time.Now()
+	}
+	next := c.node
+	switch leader := c.keys.cluster.writer.node(); {
+	case c.path == "" && time.Since(c.left) > homesick:
+		next = c.home
+	case leader != "" && leader != c.node && slices.Contains(c.keys.cluster.place.Store.Facts.LeaderOnly, ""):
+		next = leader
+	case refused:
+		nodes := c.keys.cluster.place.Store.Nodes
+		next = nodes[(slices.Index(nodes, c.node)+1)%len(nodes)]
+	}
+	if next != c.node {
+		c.node = next
+		c.moves++
+	}
+}
+
+// Identity changes with the node, which promises nothing about what another one has shown.
+func (c *client) Identity() string {
+	c.route(false)
+	return strconv.Itoa(c.moves)
+}
+
+func (c *client) Prepare(_ context.Context, op *systems.Op) error {
+	c.keys.mu.Lock()
+	defer c.keys.mu.Unlock()
+	op.Expected = c.keys.seen[op.Key]
+	return nil
+}
+
+func (c *client) Invoke(ctx context.Context, op systems.Op) systems.Outcome {
+	o := c.keys.ask(ctx, c.node, op)
+	if o.Type == histories.OK && c.keys.Model == "cas-register" {
+		c.keys.see(op, o)
+	}
+	c.route(o.Type != histories.OK && !o.Conflict && ctx.Err() == nil)
+	return o
+}
+
+func (k *keys) see(op systems.Op, o systems.Outcome) {
+	value := op.Value
+	if op.F == k.Read {
+		value = o.Value
+	}
+	if !value.IsNil() {
+		k.mu.Lock()
+		defer k.mu.Unlock()
+		k.seen[op.Key] = value
+	}
+}
+
+func (*client) Close() error { return nil }

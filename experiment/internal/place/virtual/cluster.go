@@ -1,0 +1,105 @@
+package virtual
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/stalemate-io/stalemate/experiment/internal/place"
+	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual/memnet"
+	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/workloads"
+)
+
+// cluster implements systems.Running.
+type cluster struct {
+	place   Place
+	network *memnet.Network
+	nodes   map[string]*node
+	writer  writer
+}
+
+// newCluster returns a cluster whose nodes are down. It has to be closed even if there is an error.
+func newCluster(p Place, needs place.Needs) (*cluster, error) {
+	members := p.Store.members()
+	c := &cluster{place: p, nodes: map[string]*node{}, writer: writer{refused: map[string]time.Time{}}}
+	c.network = memnet.New(members, p.Conditions.Conditions, workloads.Rand(uint64(p.Seed), "network"))
+	for _, name := range members {
+		n, err := newNode(c, name, needs)
+		if err != nil {
+			return c, err
+		}
+		c.nodes[name] = n
+		c.writer.refuse(name, time.Now())
+	}
+	return c, nil
+}
+
+func (c *cluster) abilities() systems.ClusterAbilities {
+	store := c.place.Store
+	can := systems.ClusterAbilities{
+		Registers:  func(_, model string) systems.Registers { return newKeys(c, model) },
+		Lists:      func(string) systems.Keys { return newKeys(c, "list-append") },
+		Machine:    func(node string) systems.Machine { return c.nodes[node].disk },
+		NoteFaults: c.network.SetTroubled,
+	}
+	if store.Claims {
+		can.Claim = c.claim
+	} else {
+		can.LongestReign = c.writer.longestReign
+	}
+	if len(store.Controllers) > 0 {
+		roles := map[systems.NodeRole][]string{systems.Broker: store.Nodes, systems.Controller: store.Controllers}
+		can.NodesOf = func(role systems.NodeRole) []string { return slices.Clone(roles[role]) }
+		can.BrokerLeads = func() bool { return true }
+	}
+	return can
+}
+
+// warnings says what happened to messages and disks besides the faults of the history.
+func (c *cluster) warnings() (all []string) {
+	conditions := c.place.Conditions
+	if conditions.Late > 0 && conditions.LateBy > 0 {
+		all = append(all, fmt.Sprintf("while any fault was in force, %.3g %% of all messages were up to %v late", 100*conditions.Late, conditions.LateBy))
+	}
+	if conditions.Loss > 0 && c.network.CarriedPackets() {
+		all = append(all, fmt.Sprintf("while any fault was in force, %.3g %% of all packets were lost", 100*conditions.Loss))
+	}
+	return all
+}
+
+func (c *cluster) Nodes() []string           { return c.place.Store.members() }
+func (c *cluster) Links() systems.Links      { return c.network }
+func (*cluster) Versions() map[string]string { return nil }
+func (c *cluster) Close() error              { return systems.Each(c.nodes, (*node).close) }
+
+func (c *cluster) Died() (err error) {
+	for _, name := range c.Nodes() {
+		err = errors.Join(err, c.nodes[name].failure())
+	}
+	return err
+}
+
+// on calls do for the node with a name.
+func (c *cluster) on(name string, do func(*node) error) error {
+	if n := c.nodes[name]; n != nil {
+		return do(n)
+	}
+	return fmt.Errorf("no node %q: expected one of %v", name, c.Nodes())
+}
+
+func (c *cluster) Start(ctx context.Context, name string) error {
+	return c.on(name, func(n *node) error { return n.start(ctx) })
+}
+
+func (c *cluster) Kill(_ context.Context, name string) error   { return c.on(name, (*node).kill) }
+func (c *cluster) Pause(_ context.Context, name string) error  { return c.on(name, (*node).pause) }
+func (c *cluster) Resume(_ context.Context, name string) error { return c.on(name, (*node).resume) }
+
+// upTo draws a time between a tenth of the longest and all of it.
+func upTo(longest time.Duration) time.Duration {
+	return time.Duration((0.1 + 0.9*rand.Float64()) * float64(longest))
+}

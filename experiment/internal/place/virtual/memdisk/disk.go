@@ -1,0 +1,193 @@
+// Package memdisk is a disk in memory, for a node in a bubble of testing/synctest. It knows what was synced,
+// so it can lose power. It can also be slow, stall, fail and be full.
+//
+// A goroutine cannot be killed. So a node that has crashed keeps a private copy of its files, on which all
+// calls succeed and nothing has an effect. It meets no error that it would never have seen as a process.
+package memdisk
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// Options connect a disk with its node.
+type Options struct {
+	Node string
+	// SyncTime returns how long a sync takes on an intact disk.
+	SyncTime func() time.Duration
+	// Waiting counts the calls that wait.
+	Waiting *atomic.Int64
+	// Freeze, if not nil, is for a node that holds a mutex while it uses the disk. Such a call must not wait,
+	// since that would stop the clock. So it returns at once, and Freeze holds the node's network for as long
+	// as it would have waited. Other nodes and clients see much the same.
+	Freeze func() (thaw func())
+	// MayFail is asked before a call gets an injected error. If it returns false, it has crashed the node.
+	MayFail func() bool
+}
+
+// Disk outlasts the starts of its node. It implements systems.Machine. One lock guards it, its volumes and their files.
+type Disk struct {
+	options Options
+
+	mu sync.Mutex
+	// names is what the node sees, and syncedNames what it saw at its last sync. On ext4, any sync makes all
+	// earlier changes of names durable.
+	names, syncedNames tree
+	renamed            bool // since that sync
+	used               bool
+	mounted            *Volume // nil while the node is down
+
+	faults  []*fault
+	watches []*watch
+	// healed is closed and replaced when a fault ends.
+	healed chan struct{}
+}
+
+// New returns an empty disk.
+func New(o Options) *Disk {
+	d := &Disk{options: o, healed: make(chan struct{})}
+	d.empty()
+	return d
+}
+
+func (d *Disk) empty() {
+	d.names = newTree()
+	d.syncedNames = maps.Clone(d.names)
+	d.renamed = false
+}
+
+// Mount returns the files for a start of the node.
+func (d *Disk) Mount() *Volume {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.mounted = &Volume{disk: d, names: d.names, detached: make(chan struct{})}
+	return d.mounted
+}
+
+// Detach ends the effect of a volume, as the end of a process does. The disk keeps what was written, synced or not.
+func (v *Volume) Detach() {
+	d := v.disk
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.mounted != v {
+		return
+	}
+	d.mounted = nil
+	close(v.detached)
+	copies := map[*inode]*inode{}
+	d.names = d.names.copyWith(copies)
+	d.syncedNames = d.syncedNames.copyWith(copies)
+}
+
+func (d *Disk) DiskUsed() bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.used
+}
+
+func (d *Disk) Flush() {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for _, n := range d.names {
+		n.sync(n.changes)
+	}
+	d.syncNames()
+}
+
+func (d *Disk) syncNames() {
+	if d.renamed {
+		d.syncedNames = maps.Clone(d.names)
+		d.renamed = false
+	}
+}
+
+var errMounted = errors.New("the node is running")
+
+func (d *Disk) Wipe() error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.mounted != nil {
+		return errMounted
+	}
+	d.empty()
+	return nil
+}
+
+// ErrOneClock is why no node's clock can be changed.
+var ErrOneClock = errors.New("in virtual time, all nodes share one clock")
+
+func (d *Disk) SkewClock(time.Duration, float64) (func() error, error) { return nil, ErrOneClock }
+
+func (d *Disk) DropUnsynced(ctx context.Context) error {
+	_, err := d.LosePower(ctx, systems.PowerCut{})
+	return err
+}
+
+// LosePower implements systems.Powered.
+func (d *Disk) LosePower(_ context.Context, cut systems.PowerCut) (histories.DiskLoss, error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	loss := histories.DiskLoss{Node: d.options.Node}
+	if d.mounted != nil {
+		return loss, errMounted
+	}
+	if cut.Names {
+		d.revertNames(&loss.Reverted)
+	}
+	d.syncNames()
+	for _, name := range slices.Sorted(maps.Keys(d.names)) {
+		if n := d.names[name]; len(n.unsynced) > 0 {
+			n.losePower(name, cut, &loss)
+		}
+	}
+	return loss, nil
+}
+
+func (d *Disk) revertNames(reverted *histories.FileCount) {
+	all := maps.Clone(d.names)
+	maps.Copy(all, d.syncedNames)
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		if d.names[name] != d.syncedNames[name] {
+			tally(reverted, name, 0)
+		}
+	}
+	d.names = maps.Clone(d.syncedNames)
+}
+
+func (n *inode) losePower(name string, cut systems.PowerCut, loss *histories.DiskLoss) {
+	dropped := 0
+	for _, c := range n.unsynced {
+		dropped += len(c.data)
+	}
+	tally(&loss.Dropped, name, dropped)
+	switch last := n.lastTearable(); {
+	case cut.Tear && last >= 0:
+		n.unsynced[last] = n.unsynced[last].torn(cut.Seed)
+		tally(&loss.Torn, name, len(n.unsynced[last].data))
+		n.sync(n.changes - len(n.unsynced) + last + 1)
+	case n.replaces:
+		tally(&loss.Ext4Keeps, name, dropped)
+	case len(n.synced) == 0 && !cut.Names:
+		tally(&loss.LeftEmpty, name, dropped)
+	}
+	n.data = slices.Clone(n.synced)
+	n.unsynced = nil
+	n.replaces = false
+}
+
+func tally(c *histories.FileCount, name string, bytes int) {
+	const mostNames = 3
+	c.Files++
+	c.Bytes += int64(bytes)
+	if len(c.Names) < mostNames {
+		c.Names = append(c.Names, name[len(root):])
+	}
+}

@@ -1,0 +1,209 @@
+package memdisk
+
+import (
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"path"
+	"slices"
+	"syscall"
+)
+
+// file is an open file or directory. It implements afero.File.
+type file struct {
+	volume    *Volume
+	inode     *inode
+	name, key string
+	flag      int
+	// offset counts bytes, or the entries of a directory that were read.
+	offset int
+	closed bool
+}
+
+func (f *file) Name() string     { return f.name }
+func (f *file) isWritable() bool { return f.flag&(os.O_WRONLY|os.O_RDWR) != 0 }
+
+// do calls step with the lock held.
+func (f *file) do(op string, step func() error) error {
+	f.volume.disk.mu.Lock()
+	defer f.volume.disk.mu.Unlock()
+	err := fs.ErrClosed
+	if !f.closed {
+		err = step()
+	}
+	if err == nil || errors.Is(err, io.EOF) {
+		return err
+	}
+	return &fs.PathError{Op: op, Path: f.name, Err: err}
+}
+
+func (f *file) Close() error {
+	return f.do("close", func() error {
+		f.closed = true
+		return nil
+	})
+}
+
+func (f *file) Stat() (info fs.FileInfo, err error) {
+	err = f.do("stat", func() error {
+		info = f.inode.info(f.key)
+		return nil
+	})
+	return info, err
+}
+
+func (f *file) Read(b []byte) (n int, err error) {
+	err = f.do("read", func() (err error) {
+		n, err = f.readAt(b, f.offset)
+		f.offset += n
+		if n > 0 {
+			return nil
+		}
+		return err
+	})
+	return n, err
+}
+
+func (f *file) ReadAt(b []byte, offset int64) (n int, err error) {
+	err = f.do("read", func() (err error) {
+		n, err = f.readAt(b, int(offset))
+		return err
+	})
+	return n, err
+}
+
+func (f *file) readAt(b []byte, offset int) (int, error) {
+	switch {
+	case f.inode.mode.IsDir():
+		return 0, syscall.EISDIR
+	case f.flag&os.O_WRONLY != 0:
+		return 0, syscall.EBADF
+	case offset < 0:
+		return 0, syscall.EINVAL
+	}
+	n := copy(b, f.inode.data[min(offset, len(f.inode.data)):])
+	if n < len(b) {
+		return n, io.EOF
+	}
+	return n, nil
+}
+
+func (f *file) WriteString(s string) (int, error) { return f.Write([]byte(s)) }
+
+func (f *file) Write(b []byte) (int, error) {
+	return f.write(b, func() int {
+		if f.flag&os.O_APPEND != 0 {
+			f.offset = len(f.inode.data)
+		}
+		f.offset += len(b)
+		return f.offset - len(b)
+	})
+}
+
+func (f *file) WriteAt(b []byte, offset int64) (int, error) {
+	if offset < 0 || f.flag&os.O_APPEND != 0 {
+		return 0, &fs.PathError{Op: "write", Path: f.name, Err: syscall.EINVAL}
+	}
+	return f.write(b, func() int { return int(offset) })
+}
+
+// write asks for the offset once the disk is ready, since other writes may come first.
+func (f *file) write(b []byte, offset func() int) (int, error) {
+	err := f.do("write", func() error {
+		if !f.isWritable() {
+			return syscall.EBADF
+		}
+		if len(b) == 0 {
+			return nil
+		}
+		if err := f.volume.beforeWrite(); err != nil {
+			return err
+		}
+		f.volume.disk.used = true
+		f.inode.change(change{offset: offset(), data: slices.Clone(b)})
+		if f.flag&os.O_SYNC != 0 {
+			return f.sync()
+		}
+		return nil
+	})
+	if err != nil {
+		return 0, err
+	}
+	return len(b), nil
+}
+
+func (f *file) Truncate(size int64) error {
+	return f.do("truncate", func() error {
+		if !f.isWritable() || size < 0 {
+			return syscall.EINVAL
+		}
+		f.inode.change(change{offset: int(size)})
+		return nil
+	})
+}
+
+func (f *file) Sync() error { return f.do("sync", f.sync) }
+
+// sync makes durable what was written before it began. What others write while it waits is not.
+func (f *file) sync() error {
+	changes := f.inode.changes
+	if err := f.volume.beforeSync(f.key, f.inode); err != nil {
+		return err
+	}
+	f.inode.sync(changes)
+	if d := f.volume.disk; d.mounted == f.volume {
+		d.syncNames()
+	}
+	return nil
+}
+
+func (f *file) Seek(offset int64, whence int) (int64, error) {
+	err := f.do("seek", func() error {
+		switch whence {
+		case io.SeekCurrent:
+			offset += int64(f.offset)
+		case io.SeekEnd:
+			offset += int64(len(f.inode.data))
+		}
+		if offset < 0 {
+			return syscall.EINVAL
+		}
+		f.offset = int(offset)
+		return nil
+	})
+	if err != nil {
+		return 0, err
+	}
+	return offset, nil
+}
+
+func (f *file) Readdir(count int) (entries []fs.FileInfo, err error) {
+	err = f.do("readdir", func() error {
+		if !f.inode.mode.IsDir() {
+			return syscall.ENOTDIR
+		}
+		keys := slices.DeleteFunc(f.volume.below(f.key), func(key string) bool { return path.Dir(key) != f.key })
+		keys = keys[min(f.offset, len(keys)):]
+		if count > 0 && len(keys) == 0 {
+			return io.EOF
+		}
+		if count > 0 {
+			keys = keys[:min(count, len(keys))]
+		}
+		f.offset += len(keys)
+		for _, key := range keys {
+			entries = append(entries, f.volume.names[key].info(key))
+		}
+		return nil
+	})
+	return entries, err
+}
+
+func (f *file) Readdirnames(count int) (names []string, err error) {
+	entries, err := f.Readdir(count)
+	for _, e := range entries {
+		names = append(names, e.Name())
+	}
+	return names, err
+}

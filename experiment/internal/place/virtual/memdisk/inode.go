@@ -1,0 +1,126 @@
+package memdisk
+
+import (
+	"io/fs"
+	"path"
+	"slices"
+	"time"
+)
+
+// inode is a file or a directory.
+type inode struct {
+	mode     fs.FileMode
+	modified time.Time
+	// data is what reads return, and synced what is left after a power loss. unsynced leads from synced to data.
+	data, synced []byte
+	unsynced     []change
+	// changes counts all changes so far, the unsynced ones too.
+	changes int
+	// replaces is set if the unsynced content has taken the place of other content, by a rename or a truncation.
+	replaces bool
+}
+
+// change writes data at an offset. Without data, it sets the size of the file to the offset.
+type change struct {
+	offset int
+	data   []byte
+}
+
+func (c change) applyTo(content []byte) []byte {
+	end := c.offset + len(c.data)
+	if end > len(content) {
+		content = append(content, make([]byte, end-len(content))...)
+	}
+	if c.data == nil {
+		return content[:end]
+	}
+	copy(content[c.offset:], c.data)
+	return content
+}
+
+// sector is how many bytes a disk writes atomically.
+const sector = 512
+
+// canTear reports whether a power loss may keep only a part of the change.
+func (c change) canTear() bool { return c.offset%sector+len(c.data) > sector }
+
+// torn returns the part of a change up to one of the ends of sectors within it.
+func (c change) torn(seed uint64) change {
+	first := sector - c.offset%sector
+	ends := (len(c.data) - first + sector - 1) / sector
+	c.data = c.data[:first+int(seed%uint64(ends))*sector]
+	return c
+}
+
+func (n *inode) change(c change) {
+	n.data = c.applyTo(n.data)
+	n.unsynced = append(n.unsynced, c)
+	n.changes++
+	n.modified = time.Now()
+}
+
+// sync makes the first so many of all changes durable.
+func (n *inode) sync(changes int) {
+	count := max(0, len(n.unsynced)-(n.changes-changes))
+	for _, c := range n.unsynced[:count] {
+		n.synced = c.applyTo(n.synced)
+	}
+	n.unsynced = slices.Delete(n.unsynced, 0, count)
+	n.replaces = n.replaces && len(n.unsynced) > 0
+}
+
+// lastTearable returns the index of the last unsynced change that can tear, or -1.
+func (n *inode) lastTearable() int {
+	for i, c := range slices.Backward(n.unsynced) {
+		if c.canTear() {
+			return i
+		}
+	}
+	return -1
+}
+
+// tree has the files and directories of a disk by their clean, absolute paths.
+type tree map[string]*inode
+
+const root = "/"
+
+func newTree() tree { return tree{root: {mode: fs.ModeDir | 0o755}} }
+
+// absolute returns the key of a name. The root is also the working directory.
+func absolute(name string) string { return path.Clean(root + name) }
+
+// copyWith returns a tree with copies of the inodes. copies has those that were made before, so that two
+// trees go on sharing theirs.
+func (t tree) copyWith(copies map[*inode]*inode) tree {
+	other := make(tree, len(t))
+	for name, n := range t {
+		if copies[n] == nil {
+			twin := *n
+			twin.data = slices.Clone(n.data)
+			twin.synced = slices.Clone(n.synced)
+			twin.unsynced = slices.Clone(n.unsynced)
+			copies[n] = &twin
+		}
+		other[name] = copies[n]
+	}
+	return other
+}
+
+// info implements fs.FileInfo.
+type info struct {
+	name     string
+	size     int
+	mode     fs.FileMode
+	modified time.Time
+}
+
+func (n *inode) info(name string) fs.FileInfo {
+	return info{name: path.Base(name), size: len(n.data), mode: n.mode, modified: n.modified}
+}
+
+func (i info) Name() string       { return i.name }
+func (i info) Size() int64        { return int64(i.size) }
+func (i info) Mode() fs.FileMode  { return i.mode }
+func (i info) ModTime() time.Time { return i.modified }
+func (i info) IsDir() bool        { return i.mode.IsDir() }
+func (i info) Sys() any           { return nil }

@@ -1,0 +1,211 @@
+package memdisk
+
+import (
+	"io/fs"
+	"maps"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/spf13/afero"
+)
+
+// Volume is the files as one start of a node sees them. It has no links, owners or permissions.
+type Volume struct {
+	disk     *Disk
+	names    tree
+	detached chan struct{}
+}
+
+var _ afero.Fs = (*Volume)(nil)
+
+func (*Volume) Name() string { return "memdisk" }
+
+// do calls f with the lock held, and with the key of a name.
+func (v *Volume) do(op, name string, f func(key string) error) error {
+	v.disk.mu.Lock()
+	defer v.disk.mu.Unlock()
+	if err := f(absolute(filepath.ToSlash(name))); err != nil {
+		return &fs.PathError{Op: op, Path: name, Err: err}
+	}
+	return nil
+}
+
+// doOn is like do for a name that must exist.
+func (v *Volume) doOn(op, name string, f func(key string, n *inode) error) error {
+	return v.do(op, name, func(key string) error {
+		if v.names[key] == nil {
+			return syscall.ENOENT
+		}
+		return f(key, v.names[key])
+	})
+}
+
+// link gives an inode a name, or with nil removes the name.
+func (v *Volume) link(key string, n *inode) {
+	if n == nil {
+		delete(v.names, key)
+	} else {
+		v.names[key] = n
+	}
+	if v.disk.mounted == v {
+		v.disk.renamed = true
+	}
+}
+
+// checkParent returns why nothing can be created under a key.
+func (v *Volume) checkParent(key string) error {
+	switch parent := v.names[path.Dir(key)]; {
+	case parent == nil:
+		return syscall.ENOENT
+	case !parent.mode.IsDir():
+		return syscall.ENOTDIR
+	}
+	return nil
+}
+
+func (v *Volume) create(key string, mode fs.FileMode) error {
+	if v.names[key] != nil {
+		return syscall.EEXIST
+	}
+	if err := v.checkParent(key); err != nil {
+		return err
+	}
+	v.link(key, &inode{mode: mode, modified: time.Now()})
+	return nil
+}
+
+// below returns the keys of all that is in a directory, at any depth.
+func (v *Volume) below(dir string) []string {
+	prefix := strings.TrimSuffix(dir, "/") + "/"
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(v.names)), func(key string) bool { return key == dir || !strings.HasPrefix(key, prefix) })
+}
+
+func (v *Volume) Create(name string) (afero.File, error) {
+	return v.OpenFile(name, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o666)
+}
+
+func (v *Volume) Open(name string) (afero.File, error) { return v.OpenFile(name, os.O_RDONLY, 0) }
+
+func (v *Volume) OpenFile(name string, flag int, perm fs.FileMode) (afero.File, error) {
+	f := &file{volume: v, name: name, flag: flag}
+	err := v.do("open", name, func(key string) error {
+		if flag&os.O_CREATE != 0 && (v.names[key] == nil || flag&os.O_EXCL != 0) {
+			if err := v.create(key, perm.Perm()); err != nil {
+				return err
+			}
+		}
+		f.key = key
+		f.inode = v.names[key]
+		switch {
+		case f.inode == nil:
+			return syscall.ENOENT
+		case f.inode.mode.IsDir() && f.isWritable():
+			return syscall.EISDIR
+		case flag&os.O_TRUNC != 0 && f.isWritable() && len(f.inode.data) > 0:
+			f.inode.change(change{})
+			f.inode.replaces = true
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	return f, nil
+}
+
+func (v *Volume) Mkdir(name string, perm fs.FileMode) error {
+	return v.do("mkdir", name, func(key string) error { return v.create(key, fs.ModeDir|perm.Perm()) })
+}
+
+func (v *Volume) MkdirAll(name string, perm fs.FileMode) error {
+	return v.do("mkdir", name, func(key string) error { return v.createAll(key, fs.ModeDir|perm.Perm()) })
+}
+
+func (v *Volume) createAll(key string, mode fs.FileMode) error {
+	switch n := v.names[key]; {
+	case n != nil && n.mode.IsDir():
+		return nil
+	case n != nil:
+		return syscall.ENOTDIR
+	}
+	if err := v.createAll(path.Dir(key), mode); err != nil {
+		return err
+	}
+	return v.create(key, mode)
+}
+
+func (v *Volume) Remove(name string) error {
+	return v.doOn("remove", name, func(key string, n *inode) error {
+		if key == root || (n.mode.IsDir() && len(v.below(key)) > 0) {
+			return syscall.ENOTEMPTY
+		}
+		v.link(key, nil)
+		return nil
+	})
+}
+
+func (v *Volume) RemoveAll(name string) error {
+	return v.do("remove", name, func(key string) error {
+		for _, inside := range append(v.below(key), key) {
+			if inside != root {
+				v.link(inside, nil)
+			}
+		}
+		return nil
+	})
+}
+
+func (v *Volume) Rename(oldName, newName string) error {
+	to := absolute(filepath.ToSlash(newName))
+	return v.doOn("rename", oldName, func(from string, n *inode) error {
+		if err := v.checkParent(to); err != nil || from == to {
+			return err
+		}
+		switch old := v.names[to]; {
+		case from == root || strings.HasPrefix(to, from+"/"):
+			return syscall.EINVAL
+		case old != nil && old.mode.IsDir():
+			return syscall.EEXIST // as os.Rename has it
+		case old != nil && n.mode.IsDir():
+			return syscall.ENOTDIR
+		case old != nil:
+			n.replaces = len(n.unsynced) > 0
+		}
+		for _, key := range append(v.below(from), from) {
+			v.link(to+key[len(from):], v.names[key])
+			v.link(key, nil)
+		}
+		return nil
+	})
+}
+
+func (v *Volume) Stat(name string) (info fs.FileInfo, err error) {
+	err = v.doOn("stat", name, func(key string, n *inode) error {
+		info = n.info(key)
+		return nil
+	})
+	return info, err
+}
+
+func (v *Volume) Chmod(name string, mode fs.FileMode) error {
+	return v.doOn("chmod", name, func(_ string, n *inode) error {
+		n.mode = n.mode.Type() | mode.Perm()
+		return nil
+	})
+}
+
+func (v *Volume) Chown(name string, _, _ int) error {
+	return v.doOn("chown", name, func(string, *inode) error { return nil })
+}
+
+func (v *Volume) Chtimes(name string, _, modified time.Time) error {
+	return v.doOn("chtimes", name, func(_ string, n *inode) error {
+		n.modified = modified
+		return nil
+	})
+}

@@ -1,0 +1,217 @@
+// Package memnet is a network in memory, for nodes in a bubble of testing/synctest. It has connections and
+// packets, and its links can be cut, slowed and held.
+//
+// Only reading and accepting wait. Dialling and writing return at once, so a node may hold a mutex meanwhile.
+// No goroutine carries the data: each message has a time at which it is due, and its reader sleeps until then.
+package memnet
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"net"
+	"sync"
+	"time"
+
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// Conditions say how messages travel on links that are intact.
+type Conditions struct {
+	// Latency is the longest time that a message usually takes. The shortest is a tenth of that.
+	Latency time.Duration
+	// While the network is troubled, the share Late of all messages takes up to LateBy longer, and the
+	// share Loss of all packets is lost. A connection loses nothing, and keeps its order.
+	Late, Loss float64
+	LateBy     time.Duration
+}
+
+// Network connects some hosts. It implements systems.Links. One lock guards it and all that belongs to it.
+type Network struct {
+	mu         sync.Mutex
+	began      time.Time
+	rng        *rand.Rand
+	conditions Conditions
+	troubled   bool
+	hadPackets bool
+	hosts      map[string]*Host
+	links      map[systems.Link]*link
+	// blocked are the pipes that hold something back.
+	blocked []*pipe
+}
+
+// link carries what one host sends to another, or to itself.
+type link struct {
+	from, to *Host
+	cut      bool
+	delay    time.Duration
+	// hindered counts the messages that a cut or a delay has hit.
+	hindered int64
+	// hold is not nil while it keeps back the next messages.
+	hold *hold
+}
+
+// New returns a network of hosts that are all down.
+func New(names []string, c Conditions, rng *rand.Rand) *Network {
+	n := &Network{began: time.Now(), rng: rng, conditions: c, hosts: map[string]*Host{}, links: map[systems.Link]*link{}}
+	for _, name := range names {
+		n.hosts[name] = &Host{network: n, addr: Addr(name)}
+	}
+	for _, from := range names {
+		for _, to := range names {
+			n.links[systems.Link{From: from, To: to}] = &link{from: n.hosts[from], to: n.hosts[to]}
+		}
+	}
+	return n
+}
+
+// Addr is the address of a host, which is its name.
+type Addr string
+
+func (Addr) Network() string  { return "memory" }
+func (a Addr) String() string { return string(a) }
+
+// Host returns the host with a name.
+func (n *Network) Host(name string) *Host { return n.hosts[name] }
+
+// linkTo returns the link from a host to an address, whose port does not matter.
+func (n *Network) linkTo(from *Host, address string) (*link, error) {
+	if l := n.links[systems.Link{From: string(from.addr), To: address}]; l != nil {
+		return l, nil
+	}
+	name, _, _ := net.SplitHostPort(address) // an address without a port has no name here
+	if l := n.links[systems.Link{From: string(from.addr), To: name}]; l != nil {
+		return l, nil
+	}
+	return nil, &net.DNSError{Err: "no such node", Name: address, IsNotFound: true}
+}
+
+// SetTroubled switches late messages and lost packets on or off.
+func (n *Network) SetTroubled(troubled bool) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.troubled = troubled
+}
+
+// now is the clock by which messages are due.
+func (n *Network) now() time.Duration { return time.Since(n.began) }
+
+// loopbackLatency is how long a message takes from a host to itself.
+const loopbackLatency = 20 * time.Microsecond
+
+// arrival draws when a message arrives that is sent on a link now. It is always later than now, so that
+// nodes which answer each other at once cannot stop the clock.
+func (n *Network) arrival(l *link) time.Duration {
+	if l.from == l.to {
+		return n.now() + loopbackLatency
+	}
+	c := n.conditions
+	took := l.delay + max(time.Microsecond, time.Duration((0.1+0.9*n.rng.Float64())*float64(c.Latency)))
+	if n.troubled && n.rng.Float64() < c.Late {
+		took += time.Duration(n.rng.Float64() * float64(c.LateBy))
+	}
+	return n.now() + took
+}
+
+// count notes a message that is sent on a link.
+func (l *link) count() {
+	if l.cut || l.delay > 0 {
+		l.hindered++
+	}
+}
+
+// change applies a change to a link, and lets through what no longer has to wait.
+func (n *Network) change(from, to string, apply func(*link)) error {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	l := n.links[systems.Link{From: from, To: to}]
+	if l == nil || from == to {
+		return fmt.Errorf("there is no link from %s to %s", from, to)
+	}
+	apply(l)
+	n.unblock()
+	return nil
+}
+
+// Cut drops the packets on a link. Connections keep their data until Heal, as TCP does by sending it again.
+func (n *Network) Cut(from, to string) error {
+	return n.change(from, to, func(l *link) { l.cut = true })
+}
+
+func (n *Network) Delay(from, to string, d time.Duration) error {
+	return n.change(from, to, func(l *link) { l.delay = d })
+}
+
+func (n *Network) Heal(from, to string) error {
+	return n.change(from, to, func(l *link) {
+		l.cut = false
+		l.delay = 0
+	})
+}
+
+// Held implements systems.Counting.
+func (n *Network) Held(from, to string) (hindered int64) {
+	_ = n.change(from, to, func(l *link) { hindered = l.hindered }) // a link that does not exist has held nothing
+	return hindered
+}
+
+// Reset implements systems.Connections.
+func (n *Network) Reset(a, b string) (count int, err error) {
+	err = n.change(a, b, func(l *link) {
+		for _, c := range l.from.connsTo(l.to) {
+			c.in.reset()
+			c.out.reset()
+			count++
+		}
+	})
+	return count, err
+}
+
+// hold keeps messages back until it is released.
+type hold struct {
+	released bool
+	caught   int
+	packets  []packet
+}
+
+// mostHeldPackets is how many packets a hold catches. Later ones overtake them.
+const mostHeldPackets = 3
+
+// Hold implements systems.Connections. It catches the next message on each open connection, and the next
+// few packets.
+func (n *Network) Hold(from, to string) (held func() int, release func(), err error) {
+	h := new(hold)
+	err = n.change(from, to, func(l *link) {
+		l.hold = h
+		for _, c := range l.from.connsTo(l.to) {
+			c.trap = h
+		}
+	})
+	held = func() int {
+		n.mu.Lock()
+		defer n.mu.Unlock()
+		return h.caught
+	}
+	release = func() {
+		_ = n.change(from, to, func(l *link) { // the link exists
+			h.released = true
+			for _, p := range h.packets {
+				n.transmit(l, p)
+			}
+			h.packets = nil
+		})
+	}
+	return held, release, err
+}
+
+// unblock sends what was held back on pipes that are open again.
+func (n *Network) unblock() {
+	pipes := n.blocked
+	n.blocked = nil
+	for _, p := range pipes {
+		if p.isBlocked() {
+			n.blocked = append(n.blocked, p)
+		} else {
+			p.sendWaiting()
+		}
+	}
+}

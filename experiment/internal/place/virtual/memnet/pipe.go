@@ -1,0 +1,144 @@
+package memnet
+
+import (
+	"slices"
+	"time"
+)
+
+// pipe is one direction of a connection.
+type pipe struct {
+	network *Network
+	link    *link
+	back    *pipe // the other direction
+
+	// sent are under way or have arrived, and waiting are held back by the sender's side.
+	sent, waiting []segment
+	size          int // of both
+	isListed      bool
+	// hold keeps all that is waiting, until it is released.
+	hold *hold
+	// unaccepted is the far end, if the dial has not reached its host yet.
+	unaccepted *conn
+
+	// resetAt is when the reader learns that the connection is broken.
+	resetAt time.Duration
+	// unread is set once the reader has closed its end.
+	unread bool
+	alarm  alarm
+}
+
+// segment is what one call has written. Without data, it is the end of the stream.
+type segment struct {
+	data []byte
+	due  time.Duration
+}
+
+func (p *pipe) isBlocked() bool {
+	if p.unaccepted != nil && p.back.link.cut { // a handshake needs both directions
+		return true
+	}
+	return p.link.cut || p.link.from.frozen > 0 || (p.hold != nil && !p.hold.released)
+}
+
+// block makes the network look at the pipe again when something heals.
+func (p *pipe) block() {
+	if !p.isListed {
+		p.isListed = true
+		p.network.blocked = append(p.network.blocked, p)
+	}
+}
+
+// write takes over some data, or with nil ends the stream.
+func (p *pipe) write(data []byte) {
+	p.link.count()
+	p.size += len(data)
+	p.waiting = append(p.waiting, segment{data: data})
+	if p.isBlocked() {
+		p.block()
+	} else if !p.isListed {
+		p.sendWaiting()
+	}
+}
+
+// sendWaiting sends what was held back.
+func (p *pipe) sendWaiting() {
+	n := p.network
+	p.isListed = false
+	if p.unaccepted != nil && !p.link.to.accept(p.unaccepted) {
+		p.unread = true
+		p.back.resetIn(n.arrival(p.back.link))
+	}
+	p.unaccepted = nil
+	for _, s := range p.waiting {
+		s.due = n.arrival(p.link)
+		if p.unread {
+			p.size -= len(s.data)
+			p.back.resetIn(s.due)
+			continue
+		}
+		if last := len(p.sent) - 1; last >= 0 {
+			s.due = max(s.due, p.sent[last].due)
+		}
+		p.sent = append(p.sent, s)
+		p.alarm.ringAt(n.now(), s.due)
+	}
+	clear(p.waiting)
+	p.waiting = p.waiting[:0]
+}
+
+// resetIn tells the reader that the connection is broken, at a time. It first gets all that is under way.
+func (p *pipe) resetIn(at time.Duration) {
+	if last := len(p.sent) - 1; last >= 0 {
+		at = max(at, p.sent[last].due)
+	}
+	if !p.link.cut {
+		p.resetAt = min(p.resetAt, at)
+		p.alarm.ringAt(p.network.now(), at)
+	}
+}
+
+// reset breaks the pipe now.
+func (p *pipe) reset() {
+	p.dropUnarrived()
+	p.resetAt = min(p.resetAt, p.network.now())
+	p.alarm.ring()
+}
+
+// dropUnarrived loses all that has not arrived yet, unless a hold has it.
+func (p *pipe) dropUnarrived() {
+	if p.hold != nil {
+		return
+	}
+	p.waiting = nil
+	p.sent = slices.DeleteFunc(p.sent, func(s segment) bool { return s.due > p.network.now() })
+	p.size = 0
+	for _, s := range p.sent {
+		p.size += len(s.data)
+	}
+}
+
+// read copies what has arrived by now. ended reports that nothing else will follow.
+func (p *pipe) read(b []byte, now time.Duration) (n int, ended bool) {
+	for len(p.sent) > 0 && p.sent[0].due <= now && n < len(b) {
+		head := &p.sent[0]
+		if head.data == nil {
+			return n, n == 0
+		}
+		copied := copy(b[n:], head.data)
+		n += copied
+		p.size -= copied
+		head.data = head.data[copied:]
+		if len(head.data) == 0 {
+			p.sent = slices.Delete(p.sent, 0, 1)
+		}
+	}
+	return n, false
+}
+
+// next returns when the reader has something to do.
+func (p *pipe) next() time.Duration {
+	if len(p.sent) > 0 {
+		return min(p.sent[0].due, p.resetAt)
+	}
+	return p.resetAt
+}

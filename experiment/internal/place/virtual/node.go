@@ -1,0 +1,245 @@
+package virtual
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"runtime/pprof"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/stalemate-io/stalemate/experiment/internal/place"
+	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual/memdisk"
+	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual/memnet"
+	"github.com/stalemate-io/stalemate/places/local"
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// node is a machine, on which the user's code is started again and again.
+type node struct {
+	cluster *cluster
+	name    string
+	host    *memnet.Host
+	disk    *memdisk.Disk
+	log     *logFile
+	gate    gate
+
+	mu      sync.Mutex
+	current *process // nil while it is down
+	died    error    // why its last start failed
+	unpause func()   // nil unless it is paused
+}
+
+// process is one start of a node.
+type process struct {
+	Start
+	// ctx has the labels of the start, and is over once it has crashed.
+	ctx     context.Context
+	cancel  context.CancelFunc
+	sockets *memnet.Sockets
+	files   *memdisk.Volume
+	crashed atomic.Bool
+	// erred is set once it has got an injected error, after which it may give up.
+	erred  atomic.Bool
+	server *Server // nil until it has started; the node's lock guards it
+}
+
+func newNode(c *cluster, name string, needs place.Needs) (*node, error) {
+	n := &node{cluster: c, name: name, host: c.network.Host(name)}
+	options := memdisk.Options{
+		Node: name, Waiting: c.place.Supervisor.DiskWaits(), MayFail: n.mayFail,
+		SyncTime: func() time.Duration { return upTo(c.place.Conditions.SyncTime) },
+	}
+	if c.place.Store.Facts.LocksDisk {
+		options.Freeze = n.freeze
+	}
+	n.disk = memdisk.New(options)
+	var err error
+	n.log, err = createLog(name, needs)
+	return n, err
+}
+
+var starts atomic.Int64
+
+// startTime is how long the user's function may take to start a node.
+const startTime = time.Minute
+
+// start returns once the node runs, or has been killed again.
+func (n *node) start(ctx context.Context) error {
+	p, err := n.boot()
+	if err != nil {
+		return err
+	}
+	output := n.cluster.place.Supervisor.Began(p.Start, &output{log: n.log, muted: &p.crashed})
+	started := make(chan error, 1)
+	p.spawn(func() {
+		server, err := n.cluster.place.Store.StartNode(p.ctx, Machine{Name: n.name, Sockets: p.sockets, Files: p.files, Output: output})
+		if err == nil {
+			n.mu.Lock()
+			p.server = &server
+			n.mu.Unlock()
+		}
+		started <- err
+	})
+	timeout := time.NewTimer(startTime)
+	defer timeout.Stop()
+	select {
+	case err := <-started:
+		return n.afterStart(p, err)
+	case <-p.ctx.Done():
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-timeout.C:
+		return fmt.Errorf("the function Start has not returned for %s within %v of virtual time; it should serve in goroutines, and return", n.name, startTime)
+	}
+}
+
+func (n *node) boot() (*process, error) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.current != nil {
+		return nil, fmt.Errorf("%s is running", n.name)
+	}
+	p := &process{Start: Start{Node: n.name, Number: starts.Add(1)}, sockets: n.host.Boot(), files: n.disk.Mount()}
+	labels := pprof.Labels(NodeLabel, n.name, NumberLabel, strconv.FormatInt(p.Number, 10))
+	p.ctx, p.cancel = context.WithCancel(pprof.WithLabels(context.Background(), labels))
+	n.current = p
+	return p, nil
+}
+
+// spawn runs the user's code. The goroutines that it starts inherit the labels.
+func (p *process) spawn(f func()) {
+	go func() {
+		pprof.SetGoroutineLabels(p.ctx)
+		f()
+	}()
+}
+
+// afterStart treats an error of the user's function as the exit of a process.
+func (n *node) afterStart(p *process, err error) error {
+	if err == nil || p.crashed.Load() {
+		return nil
+	}
+	line := strings.Join(strings.Fields(err.Error()), " ")
+	n.log.print("Start failed: " + line)
+	n.crash(p)
+	if p.erred.Load() { // the fault of the disk starts it again
+		return nil
+	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.died = &local.DiedError{Node: n.name, Exit: errors.New("its start failed"), Line: line, Log: n.log.path, Tail: local.Tail(n.log.path, tailLines)}
+	return n.died
+}
+
+// tailLines is how much of its log the error of a node has.
+const tailLines = 20
+
+func (n *node) failure() error {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.died
+}
+
+func (n *node) running() *process {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.current
+}
+
+// serving returns the process if it has started, and otherwise nil.
+func (n *node) serving() *process {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.current == nil || n.current.server == nil {
+		return nil
+	}
+	return n.current
+}
+
+func (n *node) kill() error {
+	if p := n.running(); p != nil {
+		n.crash(p)
+	}
+	return nil
+}
+
+// crash fences a process, and then tells it to stop. The order matters. On the detached disk, every sync
+// succeeds without an effect. So by then, no node and no client may hear from the process any more.
+func (n *node) crash(p *process) {
+	n.mu.Lock()
+	if n.current != p {
+		n.mu.Unlock()
+		return
+	}
+	p.crashed.Store(true)
+	n.cluster.place.Supervisor.Crashed(p.Start)
+	p.sockets.Crash()
+	p.files.Detach()
+	n.current = nil
+	n.mu.Unlock()
+	n.cluster.writer.refuse(n.name, time.Now())
+	p.spawn(p.cancel) // so that the goroutines of context.AfterFunc have the labels too
+}
+
+// mayFail is that of memdisk.Options.
+func (n *node) mayFail() bool {
+	p := n.running()
+	if p == nil {
+		return false
+	}
+	if n.cluster.place.Supervisor.MayFail(p.Start) {
+		p.erred.Store(true)
+		return true
+	}
+	n.log.print("stalemate: the node ends here, as it did before when its disk returned an error to this call")
+	n.crash(p)
+	return false
+}
+
+// freeze keeps other nodes and clients from the node, until thaw is called once.
+func (n *node) freeze() (thaw func()) {
+	thawHost := n.host.Freeze()
+	n.gate.close()
+	return func() {
+		thawHost()
+		n.gate.open()
+	}
+}
+
+// pause holds the node's network and disk. Its timers cannot be stopped.
+func (n *node) pause() error {
+	if n.cluster.place.Store.Facts.LocksDisk {
+		n.setPaused(n.freeze())
+		return nil
+	}
+	thaw := n.freeze()
+	_, heal, err := n.disk.BreakDisk(systems.DiskFault{Off: true})
+	n.setPaused(func() {
+		heal()
+		thaw()
+	})
+	return err
+}
+
+func (n *node) resume() error {
+	n.setPaused(nil)
+	return nil
+}
+
+// setPaused ends the present pause, if there is one, and notes how to end the next.
+func (n *node) setPaused(unpause func()) {
+	n.mu.Lock()
+	before := n.unpause
+	n.unpause = unpause
+	n.mu.Unlock()
+	if before != nil {
+		before()
+	}
+}
+
+func (n *node) close() error { return errors.Join(n.kill(), n.resume(), n.log.close()) }

@@ -1,0 +1,135 @@
+package virtual
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/stalemate-io/stalemate/experiment/internal/load"
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/keyops"
+	"github.com/stalemate-io/stalemate/internal/preflight"
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// Survey finds out what only the leader serves, and notes that in the store's facts. Then it does the
+// preflight, unless that is skipped. It is meant for run.Job.Preflight.
+func Survey(ctx context.Context, data load.Data, spec load.Spec, skipPreflight bool) error {
+	k := data.(*keys)
+	store := k.cluster.place.Store
+	k.creator = k.newClient(store.Nodes[0], "")
+	k.awaitWrites(ctx)
+	tries := []systems.Op{k.Writing(probeKey, histories.Int(1))}
+	for _, path := range store.Paths {
+		tries = append(tries, k.Reading(probeKey, path.Name))
+	}
+	for _, op := range tries {
+		only, unclear := k.onlyOneServes(ctx, op)
+		if only {
+			store.Facts.LeaderOnly = append(store.Facts.LeaderOnly, op.Path)
+		}
+		if unclear != nil && !skipPreflight {
+			return &PreflightError{unclear}
+		}
+	}
+	store.Facts.Surveyed = true
+	k.creator = k.newClient(k.creator.node, "")
+	if skipPreflight {
+		return nil
+	}
+	checks := &preflight.Checks[exchange]{
+		Words: k.Words, FinalPath: store.Paths[0].Name, Timeout: arriveTime, Settle: spec.Settle, ArriveTime: arriveTime,
+		Writer: k.creator.exchange, Readers: k.Nodes(), Explain: explain,
+		OpenReader: func(_ context.Context, node, path, _ string) (preflight.Sender[exchange], func(), error) {
+			return k.newClient(node, path).exchange, func() {}, nil
+		},
+	}
+	return checks.Run(ctx, spec.Paths)
+}
+
+// arriveTime is that of preflight.Checks.
+const arriveTime = 5 * time.Second
+
+// A survey asks all nodes so many times, with this pause. Followers have found their leader by then.
+const (
+	surveyRounds = 10
+	surveyPause  = 500 * time.Millisecond
+)
+
+// onlyOneServes reports whether several nodes never did an operation at the same time. The error says that
+// the others leave the outcome of a write open.
+func (k *keys) onlyOneServes(ctx context.Context, op systems.Op) (only bool, unclear error) {
+	nodes := k.Nodes()
+	for range surveyRounds {
+		time.Sleep(surveyPause)
+		limited, cancel := context.WithTimeout(ctx, arriveTime)
+		outcomes := make([]systems.Outcome, len(nodes))
+		var wait sync.WaitGroup
+		for i, node := range nodes {
+			wait.Go(func() { outcomes[i] = k.ask(limited, node, op) })
+		}
+		wait.Wait()
+		cancel()
+		served := 0
+		unclear = nil
+		for _, o := range outcomes {
+			if o.Type == histories.OK {
+				served++
+			} else if o.Type == histories.Info {
+				unclear = fmt.Errorf("one node accepts writes, but a %s at %s has an unknown outcome: %w\n"+
+					"Do should return ErrRefused at once if its node does not lead", op.F, o.Node, o.Err)
+			}
+		}
+		if served > 1 {
+			return false, nil
+		}
+		if served == 0 {
+			unclear = nil // the preflight reports that
+		}
+	}
+	return true, unclear
+}
+
+// PreflightError reports an operation that does not work before any fault.
+type PreflightError struct{ Err error }
+
+func (e *PreflightError) Unwrap() error { return e.Err }
+
+func (e *PreflightError) Error() string {
+	return "preflight: " + e.Err.Error() + "\nIf the test is right and the store is wrong, use the setting skip-preflight."
+}
+
+// exchange implements preflight.Exchange.
+type exchange struct {
+	op      systems.Op
+	outcome systems.Outcome
+}
+
+func (c *client) exchange(ctx context.Context, op systems.Op) exchange {
+	return exchange{op, c.Invoke(ctx, op)}
+}
+
+func (e exchange) Result() systems.Outcome              { return e.outcome }
+func (e exchange) AskedNode() string                    { return e.outcome.Node }
+func (exchange) LooksLikeError() (doubtful, empty bool) { return false, false }
+
+var remedies = map[preflight.Kind]string{
+	preflight.Refused:       "Do the nodes reach each other through Node.Dial or Node.Packets, and does Do know this operation?",
+	preflight.Misread:       "Check that Do stores Op.Value under Op.Key, and that a read returns it.",
+	preflight.NotAdded:      "Check that Do adds to what the key holds.",
+	preflight.NotSwapped:    "Check that a cas compares with Op.Expected, and stores Op.Value.",
+	preflight.AlwaysSwapped: "Do should return ErrConflict if the key does not have Op.Expected.",
+	preflight.NotAbsent:     `Do should return "" and no error for a key that does not exist.`,
+}
+
+func explain(kind preflight.Kind, e exchange, problem error) *preflight.Mistake {
+	answer := "the value " + keyops.AsJSON(e.outcome.Value)
+	if e.outcome.Err != nil {
+		answer = "the error " + e.outcome.Err.Error()
+	}
+	asked := strings.TrimSuffix(fmt.Sprintf("%s %s %s", e.op.F, e.op.Key, keyops.AsJSON(e.op.Value)), " null")
+	err := fmt.Errorf("%w\n  asked     %s at %s\n  answered  %s\n%s", problem, asked, e.outcome.Node, answer, remedies[kind])
+	return &preflight.Mistake{Err: &PreflightError{err}, Unserved: kind == preflight.Refused, Stale: kind == preflight.Misread}
+}

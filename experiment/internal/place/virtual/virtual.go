@@ -1,0 +1,185 @@
+// Package virtual is the place of nodes that are Go code in this process. They run in a bubble of
+// testing/synctest, whose clock jumps whenever all goroutines wait. Their network is package memnet, and
+// their disks are package memdisk. Package bubble provides the bubble, and survives what nodes do to it.
+package virtual
+
+import (
+	"context"
+	"errors"
+	"io"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/spf13/afero"
+
+	"github.com/stalemate-io/stalemate/experiment/internal/load"
+	"github.com/stalemate-io/stalemate/experiment/internal/place"
+	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual/memdisk"
+	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual/memnet"
+	"github.com/stalemate-io/stalemate/experiment/internal/plan"
+	"github.com/stalemate-io/stalemate/internal/keyops"
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// Store is the user's code. It implements systems.System.
+type Store struct {
+	// Nodes serve clients. If there are Controllers too, Nodes have the role broker.
+	Nodes, Controllers []string
+	Paths              []systems.Path
+	// StartNode returns once the node runs. ctx is over when the node has to stop.
+	StartNode func(context.Context, Machine) (Server, error)
+	// Claims is set if servers have Leads.
+	Claims bool
+	Facts  Facts
+}
+
+// Machine is what one start of a node may use.
+type Machine struct {
+	Name    string
+	Sockets *memnet.Sockets
+	Files   afero.Fs
+	Output  io.Writer
+}
+
+// Server is a node that runs.
+type Server struct {
+	Do    func(context.Context, systems.Op) systems.Outcome
+	Leads func() (term uint64, leads bool)
+}
+
+// Facts are what earlier runs have shown of a store.
+type Facts struct {
+	// Surveyed is set once LeaderOnly is known. That has the read paths which only the leader serves, and ""
+	// for writes.
+	Surveyed   bool
+	LeaderOnly []string
+	// LocksDisk is set if a node holds a mutex while it uses its disk: see memdisk.Options.Freeze.
+	LocksDisk bool
+}
+
+// Name is that of every store, in run.json and in policies.
+const Name = "in-process"
+
+// Describe offers each workload on keys. That of logs needs more than one function can give.
+func (s *Store) Describe() systems.Description {
+	d := systems.Description{
+		Name: Name, Places: []systems.Place{systems.InProcess},
+		Usual: systems.Usual{
+			Clients: 1, Keys: 5, Rate: 100, Load: time.Minute, Settle: 30 * time.Second, Timeout: 5 * time.Second,
+			Faults: "none", FaultFor: 4 * time.Second, Healthy: 2 * time.Second,
+		},
+		Failover: systems.Failover{Fault: "isolate-leader"},
+	}
+	for _, w := range keyops.Workloads() {
+		if load.Named(w.Name).Subject == load.Keys {
+			d.Workloads = append(d.Workloads, systems.Workload{Name: w.Name, Model: w.Model, Paths: s.Paths})
+		}
+	}
+	return d
+}
+
+func (*Store) Settings() []systems.Setting               { return nil }
+func (*Store) Bear(time.Duration)                        {}
+func (*Store) Check(systems.Place) error                 { return nil }
+func (*Store) Find(context.Context, systems.Place) error { return nil }
+
+func (*Store) Start(context.Context, systems.Place, string) (systems.Running, error) {
+	return nil, errors.New("only its place can start a store in virtual time")
+}
+
+// Lacks implements systems.Equipped.
+func (*Store) Lacks(_ systems.Place, h systems.Hardware) error {
+	if h&systems.Clocks != 0 {
+		return memdisk.ErrOneClock
+	}
+	return nil
+}
+
+func (s *Store) Shape(systems.Place) systems.Shape {
+	shape := systems.Shape{Nodes: len(s.members()), Links: systems.CutAndSlowed}
+	shape.Leaderless = !s.Claims && s.Facts.Surveyed && !slices.Contains(s.Facts.LeaderOnly, "")
+	if len(s.Controllers) > 0 {
+		shape.Roles = systems.RoleSizes{Controllers: len(s.Controllers), Brokers: len(s.Nodes)}
+		shape.BrokerLeads = true
+	}
+	return shape
+}
+
+func (s *Store) members() []string { return slices.Concat(s.Nodes, s.Controllers) }
+
+// Conditions are those of the network and the disks, while no fault breaks them.
+type Conditions struct {
+	// Messages are late or lost only while some fault is in force, so that the cluster can recover in between.
+	memnet.Conditions
+	// SyncTime is the longest time that a sync takes.
+	SyncTime time.Duration
+}
+
+// Start names one start of a node. Its goroutines carry it as the labels NodeLabel and NumberLabel of
+// runtime/pprof. The number is unique in the process.
+type Start struct {
+	Node   string
+	Number int64
+}
+
+// The labels.
+const (
+	NodeLabel   = "stalemate.node"
+	NumberLabel = "stalemate.start"
+)
+
+// Supervisor is told what the process must have reported before a node can end it.
+type Supervisor interface {
+	// Began returns the output that the node is given, which passes its lines on to log.
+	Began(s Start, log io.Writer) io.Writer
+	// Crashed is called before the node is told to stop.
+	Crashed(Start)
+	// MayFail is called by a goroutine that is about to get an injected error from its disk. If it returns
+	// false, the node crashes instead.
+	MayFail(Start) bool
+	// DiskWaits counts the calls that wait for a disk.
+	DiskWaits() *atomic.Int64
+}
+
+// Place implements place.Place. It must be started in a bubble.
+type Place struct {
+	Store      *Store
+	Conditions Conditions
+	Seed       int64
+	Supervisor Supervisor
+}
+
+var _ place.Place = Place{}
+
+func (p Place) Describe() plan.Site {
+	site := plan.SiteOf(p.Store, systems.InProcess)
+	site.Where = "in virtual time"
+	site.HandsOverLines = true
+	return site
+}
+
+func (p Place) Check() error {
+	c := p.Conditions
+	if min(c.Latency, c.LateBy, c.SyncTime) < 0 {
+		return errors.New("latency, late-by and sync-time: expected 0 or more")
+	}
+	if !(c.Late >= 0 && c.Late <= 1 && c.Loss >= 0 && c.Loss <= 1) {
+		return errors.New("late and loss: expected a share from 0 to 1")
+	}
+	return nil
+}
+
+func (Place) Schedule(run *plan.Plan) error           { return run.DrawFaults() }
+func (Place) Find(context.Context, place.Needs) error { return nil }
+
+func (p Place) Start(ctx context.Context, needs place.Needs) (*place.Cluster, error) {
+	c, err := newCluster(p, needs)
+	if err == nil {
+		err = systems.Each(c.nodes, func(n *node) error { return n.start(ctx) })
+	}
+	if err != nil {
+		return nil, errors.Join(err, c.Close())
+	}
+	return &place.Cluster{ClusterWithAbilities: systems.ClusterWithAbilities{Running: c, Can: c.abilities()}, Warnings: c.warnings}, nil
+}

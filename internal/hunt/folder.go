@@ -1,0 +1,205 @@
+package hunt
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/internal/runfolder"
+	"github.com/stalemate-io/stalemate/places/local"
+	"github.com/stalemate-io/stalemate/runs"
+)
+
+// What the folder of a hunt holds.
+const (
+	stateFile   = "hunt.json"
+	lockFile    = "hunt.lock"
+	scratchDir  = "trial"
+	runsDir     = "runs"
+	findingsDir = "findings"
+	reportFile  = "report.md"
+)
+
+var errNoHunt = errors.New("expected the folder of a hunt, found no " + stateFile)
+
+// claim creates and locks a folder. A hunt deletes files there, so it must hold nothing else.
+func claim(dir string) (*os.File, error) {
+	entries, _ := os.ReadDir(dir)
+	if len(entries) > 0 && !slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == stateFile || e.Name() == lockFile }) {
+		return nil, refuse("--out %s: expected an empty folder or that of a hunt", dir)
+	}
+	if err := os.MkdirAll(dir, 0o777); err != nil {
+		return nil, err
+	}
+	f, err := os.OpenFile(filepath.Join(dir, lockFile), os.O_CREATE|os.O_RDWR, 0o666)
+	if err != nil {
+		return nil, err
+	}
+	if ours, err := local.Lock(f); !ours {
+		return nil, errors.Join(refuse("another hunt is using %s: choose another --out", dir), err, f.Close())
+	}
+	return f, nil
+}
+
+// Read returns the hunt in a folder.
+func Read(dir string) (*State, error) {
+	file := filepath.Join(dir, stateFile)
+	text, err := os.ReadFile(file)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, refuse("%s: %w", dir, errNoHunt)
+	} else if err != nil {
+		return nil, refuse("%w", err)
+	}
+	s := &State{dir: dir}
+	switch err := json.Unmarshal([]byte(strings.TrimPrefix(string(text), "\ufeff")), s); {
+	case err != nil:
+		return nil, refuse("%s: expected the JSON of a hunt: %w", file, err)
+	case s.Format != format:
+		return nil, refuse("%s: expected format %d, found %d; a later stalemate may read it", file, format, s.Format)
+	case len(s.Shards) == 0 || slices.Min(s.Shards) < 0 || slices.Max(s.Shards) >= s.Of:
+		return nil, refuse("%s: expected shards from 0 to n-1, found %v of %d", file, s.Shards, s.Of)
+	case slices.Contains(s.Findings, nil) || slices.ContainsFunc(s.runs(), func(run string) bool { return !filepath.IsLocal(run) || run != filepath.Base(run) }):
+		return nil, refuse("%s: expected each finding and sample to name a folder in %s", file, runsDir)
+	}
+	return s, nil
+}
+
+func (s *State) runDir(name string) string { return filepath.Join(s.dir, runsDir, name) }
+
+func (s *State) findingDir(f *Finding) string { return filepath.Join(s.dir, findingsDir, f.name()) }
+
+// keep saves the state, and before it the run of an outcome if the state names it. The nodes' data
+// is left out: etcd alone reserves 128 MB for each.
+func (s *State) keep(o outcome) error {
+	if slices.Contains(s.runs(), o.name()) {
+		files, _ := fs.Glob(os.DirFS(o.dir), runs.NodesDir+"/*/*")
+		for _, file := range files {
+			path := filepath.Join(o.dir, file)
+			if info, err := os.Lstat(path); err == nil && !info.Mode().IsRegular() {
+				if err := os.RemoveAll(path); err != nil {
+					return err
+				}
+			}
+		}
+		if err := errors.Join(os.MkdirAll(s.runDir(""), 0o777), os.Rename(o.dir, s.runDir(o.name()))); err != nil {
+			return err
+		}
+	}
+	return s.save()
+}
+
+// save writes the state and the reports. Runs are removed only once the state on disk no longer
+// names them, so the program may be killed at any point.
+func (s *State) save() error {
+	text, err := json.MarshalIndent(s, "", "  ")
+	if err == nil {
+		err = update(s.dir, stateFile, string(text)+"\n")
+	}
+	if err != nil {
+		return err
+	}
+	for _, f := range s.Findings {
+		dir := s.findingDir(f)
+		err = errors.Join(err, os.MkdirAll(dir, 0o777),
+			update(dir, runs.ScheduleFile, s.scheduleFile(f)),
+			update(dir, reportFile, s.report(f)))
+		for _, v := range f.Variants { // which may have been a finding
+			if v.name() != "" && !slices.ContainsFunc(s.Findings, func(g *Finding) bool { return g.name() == v.name() }) {
+				err = errors.Join(err, os.RemoveAll(filepath.Join(s.dir, findingsDir, v.name())))
+			}
+		}
+	}
+	entries, _ := os.ReadDir(s.runDir(""))
+	for _, e := range entries {
+		if !slices.Contains(s.runs(), e.Name()) {
+			err = errors.Join(err, os.RemoveAll(s.runDir(e.Name())))
+		}
+	}
+	return err
+}
+
+// writeFile is replaced by tests, which would spend their time on syncs.
+var writeFile = runfolder.WriteFile
+
+// update writes a file atomically, unless it has the text already.
+func update(dir, name, text string) error {
+	if old, err := os.ReadFile(filepath.Join(dir, name)); err == nil && string(old) == text {
+		return nil
+	}
+	return writeFile(dir, name, []byte(text))
+}
+
+// Merge joins the shards of a hunt in a new folder.
+func Merge(out string, dirs []string) (*State, error) {
+	var all *State
+	sources := map[string]string{}
+	for _, dir := range dirs {
+		s, err := Read(dir)
+		if err != nil {
+			return nil, err
+		}
+		if all == nil {
+			all = &State{Format: format, Subject: s.Subject, Seed: s.Seed, Of: s.Of, Finished: true, dir: out}
+		}
+		if s.Subject.String() != all.Subject.String() || s.Of != all.Of {
+			return nil, refuse("%s: expected a hunt of %v in %s, found one of %v in %d", dir, all.Subject, count(all.Of, "shard"), s.Subject, s.Of)
+		}
+		for _, n := range s.Shards {
+			if slices.Contains(all.Shards, n) {
+				return nil, refuse("%s: expected each shard once, found %d/%d again", dir, n, s.Of)
+			}
+			all.Shards = append(all.Shards, n)
+		}
+		all.merge(s, func(run string) string {
+			name := fmt.Sprintf("%s-%d", run, s.Shards[0])
+			sources[name] = s.runDir(run)
+			return name
+		})
+	}
+	slices.Sort(all.Shards)
+	lock, err := claim(out)
+	if err != nil {
+		return nil, err
+	}
+	defer lock.Close()
+	if _, err := Read(out); !errors.Is(err, errNoHunt) {
+		return nil, refuse("--out %s holds a hunt already: expected a new folder", out)
+	}
+	for _, name := range all.runs() {
+		if err := errors.Join(os.RemoveAll(all.runDir(name)), os.CopyFS(all.runDir(name), os.DirFS(sources[name]))); err != nil {
+			return nil, fmt.Errorf("copying %s: %w", sources[name], err)
+		}
+	}
+	return all, all.save()
+}
+
+// merge adds a shard, whose runs get new names. Of two examples it prefers one that failed again,
+// and then the shorter.
+func (s *State) merge(shard *State, rename func(string) string) {
+	s.Finished = s.Finished && shard.Finished
+	s.Covered.add(shard.Covered)
+	for result, run := range shard.Samples {
+		s.sample(result, rename(run))
+	}
+	for _, f := range shard.Findings {
+		f.Run = rename(f.Run)
+		for i, v := range f.Variants {
+			f.Variants[i].Run = rename(v.Run)
+		}
+		old := s.add(f)
+		better := f.Failures > 0
+		if better == (old.Failures > 0) {
+			better = f.Trial.faults() < old.Trial.faults()
+		}
+		if better && old.like(f.Symptom) && old.sameCulprit(f.Symptom) && slices.Equal(f.Paths, old.Paths) {
+			f.Seen = old.Seen
+			f.Variants = old.Variants
+			*old = *f
+		}
+	}
+}

@@ -1,0 +1,134 @@
+// Package lab says what a hunt needs from the place in which its trials run. Package servers implements it
+// for processes, containers and pods, and package inprocess for virtual time. So a hunt imports no system.
+package lab
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/shell"
+	"github.com/stalemate-io/stalemate/nemesis"
+	"github.com/stalemate-io/stalemate/runs"
+	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/workloads"
+)
+
+// Lab makes the experiments of a hunt.
+type Lab interface {
+	// Prepare returns an experiment without faults, with a system of its own. It ignores flags that are no
+	// settings.
+	Prepare([]Flag) (Experiment, error)
+	// Clean undoes what the runs in a store have left, if they were killed.
+	Clean(store string) error
+}
+
+// Flag is a flag of the command run. Its name is that of the setting, which files keep.
+type Flag struct {
+	Name  string `json:"name"`
+	Value string `json:"value"`
+}
+
+func (f Flag) String() string { return "--" + f.Name + "=" + shell.Word(f.Value) }
+
+// Find returns the setting with a name.
+func Find(settings []systems.Setting, name string) (systems.Setting, bool) {
+	for _, s := range settings {
+		if s.Name == name {
+			return s, true
+		}
+	}
+	return systems.Setting{}, false
+}
+
+// Apply sets the settings that flags name.
+func Apply(settings []systems.Setting, flags []Flag) error {
+	for _, f := range flags {
+		if s, ok := Find(settings, f.Name); ok {
+			if err := s.Set(f.Value); err != nil {
+				return fmt.Errorf("%v: %w", f, err)
+			}
+		}
+	}
+	return nil
+}
+
+// Experiment is what a trial does besides its faults. Fields without a comment are as in experiment.Experiment.
+type Experiment struct {
+	System                systems.System
+	Place                 systems.Place
+	Adopts                bool
+	Workload              string
+	Clients               int
+	Rate                  float64
+	Load, Settle, Timeout time.Duration
+	// UsualTimeout is the default of Timeout.
+	UsualTimeout time.Duration
+
+	Settings []systems.Setting
+	// Open reports whether a hunt may vary a setting of the load. It may not if an experiment file gives it.
+	Open func(setting string) bool
+	// Choices, if not nil, returns the settings to vary besides those of the system, given how long a failover
+	// takes and whether the workload overwrites values. They replace the usual ones of the load.
+	Choices func(failover time.Duration, overwrites bool) []systems.Choice
+
+	Check func() error
+	Shape func(context.Context) (systems.Shape, error)
+	// HasDisks reports whether this machine can break the disks of the nodes.
+	HasDisks func(context.Context) bool
+	Run      func(context.Context, Job) Ended
+}
+
+// Job is one run of an experiment.
+type Job struct {
+	// Store is a folder of its own, and Schedule a file in it. The run lasts as long as that needs. Without
+	// a schedule, it lasts for Load.
+	Store, Schedule string
+	Load            time.Duration
+	// Settle and Timeout replace those of the experiment, and so does Healthy unless it is 0.
+	Settle, Timeout, Healthy time.Duration
+	CheckTimeout             time.Duration
+
+	// These are as in experiment.Watch. A lab in virtual time calls only Enough, since its cluster is never
+	// overloaded.
+	Fault   func(what string)
+	Overdue func() (again bool)
+	Enough  func() bool
+}
+
+// Ended is a run that is over. Run, Verdict and Failure are what experiment.Run returns.
+type Ended struct {
+	Run     *runs.Run
+	Verdict *checker.Verdict
+	Failure error
+	// Mistaken is set if the failure is a mistake in the description of the system.
+	Mistaken bool
+	Progress
+}
+
+// Progress is what became of a run's schedule.
+type Progress struct {
+	// Started is set if the cluster came up, and Length is for how long clients worked.
+	Started bool
+	Length  time.Duration
+	// LeftOut counts why faults were not played. Stalled is set if the schedule ended with nemesis.ErrNotRecovered.
+	LeftOut map[string]int
+	Stalled bool
+}
+
+// Loaded is meant for experiment.Watch.Load.
+func (p *Progress) Loaded(elapsed, _ time.Duration, _ workloads.Counts) { p.Length = elapsed }
+
+// Skipped is meant for experiment.Watch.Skipped.
+func (p *Progress) Skipped(_ nemesis.Step, why error) {
+	if errors.Is(why, nemesis.ErrNoLeader) {
+		why = nemesis.ErrNoLeader // without what each node answered, so that reasons can be counted
+	}
+	if p.LeftOut == nil {
+		p.LeftOut = map[string]int{}
+	}
+	p.LeftOut[why.Error()]++
+	p.Stalled = errors.Is(why, nemesis.ErrNotRecovered)
+}

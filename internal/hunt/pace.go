@@ -1,0 +1,151 @@
+package hunt
+
+import (
+	"slices"
+	"time"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/nemesis"
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+const (
+	// A trial injects faults for worthStarting times as long as it needs to start and end, within limits.
+	worthStarting                 = 4
+	shortestFaults, longestFaults = 10 * time.Second, time.Minute
+	firstMoves                    = 6 // of a trial before anything is measured
+	fewestMoves, mostMoves        = 3, 32
+	remembered                    = 15 // measurements of each kind
+)
+
+// pace is what a hunt has measured of a system.
+type pace struct {
+	// failovers are fractions of Usual.FaultFor, which follows the timeouts that a trial draws.
+	failovers []float64
+	// stretches say how many times as long as it was written a schedule took. Awaits and restarts add to it.
+	stretches []float64
+	// overheads are the seconds that a trial took without faults.
+	overheads []float64
+	// These sum up those of the outcomes.
+	leaderChanges, vainFailovers int
+}
+
+// mostVainFailovers is after how many failovers that did not come a leader is taken to be fixed.
+const mostVainFailovers = 2
+
+// fixedLeader reports whether the system seems never to replace its leader.
+func (p *pace) fixedLeader() bool {
+	return p.leaderChanges == 0 && p.vainFailovers >= mostVainFailovers
+}
+
+// awaitedInVain returns how often a run awaited a failover, if faults at its leader never led to one.
+func awaitedInVain(played []Fault, t *checker.Tested) (n int) {
+	stayed := func(f checker.TestedFault) bool {
+		return f.AimedAtLeader && f.TookEffect && f.LeaderChanged != nil && !*f.LeaderChanged
+	}
+	if len(t.LeaderChanges) > 0 || !slices.ContainsFunc(t.Faults, stayed) {
+		return 0
+	}
+	for _, line := range played {
+		if line.What == nemesis.FailedOver.Await() {
+			n++
+		}
+	}
+	return n
+}
+
+func remember(all []float64, more ...float64) []float64 {
+	all = append(all, more...)
+	return all[max(0, len(all)-remembered):]
+}
+
+func median(all []float64) float64 { return slices.Sorted(slices.Values(all))[len(all)/2] }
+
+// learn takes the measurements of a trial.
+func (p *pace) learn(t Trial, o outcome, took time.Duration) {
+	p.leaderChanges += o.leaderChanges
+	p.vainFailovers += o.vainFailovers
+	p.failovers = remember(p.failovers, o.failovers...)
+	if o.faulty > 0 {
+		p.stretches = remember(p.stretches, o.faulty.Seconds()/max(step, end(t.Faults)).Seconds())
+		p.overheads = remember(p.overheads, (took - o.faulty).Seconds())
+	}
+}
+
+// A size limits a schedule. Moves differ too much for their number alone to say how long they take.
+type size struct {
+	moves  int
+	length time.Duration // as written; 0 for any
+}
+
+// full reports whether a schedule with so many moves has room for only one more.
+func (s size) full(moves int, lines []Fault) bool {
+	return moves+1 >= s.moves || (s.length > 0 && moves+1 >= fewestMoves && end(lines)+end(lines)/time.Duration(moves) >= s.length)
+}
+
+// sizeOfTrial returns the size of the next trial, if so much time is left.
+func (p *pace) sizeOfTrial(left time.Duration) size {
+	if p.stretches == nil {
+		return size{moves: firstMoves}
+	}
+	length := min(max(worthStarting*median(p.overheads), shortestFaults.Seconds()), longestFaults.Seconds())
+	length = min(length, left.Seconds()-median(p.overheads))
+	return size{mostMoves, max(step, time.Duration(length/median(p.stretches)*float64(time.Second)))}
+}
+
+// failover returns how long a system with these defaults is expected to have no leader or no writes
+// after it has lost its leader.
+func (p *pace) failover(usual systems.Usual) time.Duration {
+	share := 0.25
+	if p.failovers != nil {
+		share = min(median(p.failovers), 1)
+	}
+	return max(10*step, time.Duration(share*float64(usual.FaultFor)).Round(step))
+}
+
+// writeLimit returns how long a system with these defaults may take until it accepts writes again.
+func writeLimit(usual systems.Usual) time.Duration {
+	return 2 * (max(usual.FaultFor, usual.Takeover) + usual.Healthy)
+}
+
+// setTimes gives a drawer the times of the system.
+func (p *pace) setTimes(d *drawer, usual systems.Usual) {
+	d.failover = p.failover(usual)
+	d.longest = usual.FaultFor
+	d.electionLimit = max(usual.FaultFor, usual.Takeover)
+	d.writeLimit = writeLimit(usual)
+	if p.failovers != nil {
+		d.electionLimit = 5 * d.failover
+	}
+}
+
+// measure returns the failovers of a run, as pace keeps them, and the time from its first fault to the
+// end of its last. Faults that overlap with others say nothing about a failover.
+func measure(faults []checker.TestedFault, leaders []checker.Term, usual systems.Usual) (failovers []float64, faulty time.Duration) {
+	var last float64
+	for i, f := range faults {
+		if f.FromMS == nil || f.ToMS == nil {
+			continue
+		}
+		alone := *f.FromMS >= last && (i+1 == len(faults) || (faults[i+1].FromMS != nil && *faults[i+1].FromMS >= *f.ToMS))
+		last = max(last, *f.ToMS)
+		if alone && f.AimedAtLeader && f.LeaderChanged != nil && *f.LeaderChanged && usual.FaultFor > 0 {
+			failovers = append(failovers, duration(max(f.WritesUnavailableMS, leaderless(*f.FromMS, leaders))).Seconds()/usual.FaultFor.Seconds())
+		}
+	}
+	if last > 0 && faults[0].FromMS != nil {
+		faulty = duration(last - *faults[0].FromMS)
+	}
+	return failovers, faulty
+}
+
+// leaderless returns for how many milliseconds after a moment no new leader had taken over. Writes
+// may succeed meanwhile: Kafka's brokers take messages without a controller.
+func leaderless(fromMS float64, leaders []checker.Term) float64 {
+	for _, t := range leaders {
+		if t.FromMS != nil && *t.FromMS > fromMS {
+			return *t.FromMS - fromMS
+		}
+	}
+	return 0
+}

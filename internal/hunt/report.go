@@ -1,0 +1,207 @@
+package hunt
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/stalemate-io/stalemate/internal/inert"
+	"github.com/stalemate-io/stalemate/reports"
+	"github.com/stalemate-io/stalemate/runs"
+)
+
+func count(n int, thing string) string {
+	if n != 1 {
+		thing += "s"
+	}
+	return fmt.Sprint(n, " ", thing)
+}
+
+func (c counts) String() string {
+	var all []string
+	for _, name := range slices.Sorted(maps.Keys(c)) {
+		all = append(all, fmt.Sprintf("%s (%d)", name, c[name]))
+	}
+	return cmp.Or(strings.Join(all, ", "), "none")
+}
+
+// pairs lists versions or settings, except those that the schedule replaces.
+func pairs(m map[string]string) (text string) {
+	for _, key := range slices.Sorted(maps.Keys(m)) {
+		if m[key] != "" && !strings.HasPrefix(key, "fault") && !slices.Contains([]string{"schedule", "time", "depose-within"}, key) {
+			text += key + ": " + strings.ReplaceAll(m[key], "\n", " ") + "\n"
+		}
+	}
+	return text
+}
+
+// section returns a heading and a block of code that no text can leave.
+func section(title, text string) string {
+	fence := "```"
+	for strings.Contains(text, fence) {
+		fence += "`"
+	}
+	return fmt.Sprintf("\n## %s\n\n%stext\n%s\n%s\n", inert.Text(title), fence, inert.Lines(strings.TrimRight(text, "\n")), fence)
+}
+
+// Replay returns the flags of run that play a finding, and the folder of the run that showed it.
+func (s *State) Replay(f *Finding) (flags []Flag, run string) {
+	return s.flags(f, s.findingDir(f)), s.runDir(f.Run)
+}
+
+// Schedule returns the file with the schedule of a finding.
+func (s *State) Schedule(f *Finding) string { return filepath.Join(s.findingDir(f), runs.ScheduleFile) }
+
+// flags returns the flags that play a finding whose schedule is in dir.
+func (s *State) flags(f *Finding, dir string) []Flag {
+	faults := Flag{Name: "schedule", Value: filepath.Join(dir, runs.ScheduleFile)}
+	if len(f.Trial.Faults) == 0 {
+		faults = Flag{Name: "faults", Value: "none"}
+	}
+	return slices.Concat(f.Trial.Flags, s.Subject.Flags, f.Length, []Flag{faults})
+}
+
+// Replay says how findings are played, if not by the command run.
+type Replay interface {
+	// Command returns the command that plays a schedule in a file.
+	Command(schedule string) string
+	// Header returns the first lines of that file, from which the command takes the flags.
+	Header([]Flag) string
+}
+
+// scheduleFile returns the content of a finding's schedule.
+func (s *State) scheduleFile(f *Finding) string {
+	if s.replay == nil {
+		return f.Trial.schedule()
+	}
+	return s.replay.Header(slices.Concat(f.Trial.Flags, f.Length)) + f.Trial.schedule()
+}
+
+func (s *State) command(f *Finding, dir string) string {
+	if s.replay != nil {
+		return s.replay.Command(filepath.Join(dir, runs.ScheduleFile))
+	}
+	return "stalemate run " + reports.ShellWord(s.Subject.Target) + spelt(s.Subject.Target, s.flags(f, dir))
+}
+
+// Standing says how far a finding was shrunk, and how often it repeats.
+func (f *Finding) Standing() string {
+	text := fmt.Sprintf("Seen in %s, first after %v. ", count(f.Seen, "trial"), f.After.Round(time.Second))
+	if f.Known {
+		return text + "This is known behaviour, so it was not shrunk."
+	}
+	text += fmt.Sprintf("The schedule keeps %d of %s", f.Trial.faults(), count(f.Drawn, "fault"))
+	if f.Trial.Rounds > 1 {
+		text += fmt.Sprintf(", played %d times in a row", f.Trial.Rounds)
+	}
+	if !f.Minimal {
+		text += " (shrinking did not finish)"
+	}
+	if f.Repeats == 0 {
+		return text + ", and was not repeated."
+	}
+	return text + fmt.Sprintf(", and failed in %d of %s.", f.Failures, count(f.Repeats, "repeat"))
+}
+
+// report returns a finding as Markdown, for the system's bug tracker.
+func (s *State) report(f *Finding) string {
+	title := strings.ReplaceAll(inert.Text(s.Subject.Target+": "+f.String()), "`", "'")
+	return "# `" + title + "`\n\nFound by stalemate, which runs clients against a cluster, injects faults and checks what the clients saw.\n" +
+		f.Standing() + "\n" + section("Command", s.command(f, "")) +
+		section("Faults, as "+runs.ScheduleFile, cmp.Or(s.scheduleFile(f), "none")) + f.Evidence + s.untestedSection()
+}
+
+// untestedSection returns the end of a report, if the trials left something untested.
+func (s *State) untestedSection() string {
+	lines := s.Covered.Gaps()
+	if len(lines) == 0 {
+		return ""
+	}
+	return section("What the hunt did not test", strings.Join(lines, "\n"))
+}
+
+// mostShown is how many lines of a schedule a summary has.
+const mostShown = 12
+
+// ShortSchedule returns the first lines of a finding's schedule, indented.
+func (f *Finding) ShortSchedule() string {
+	var b strings.Builder
+	shown := f.Trial.Faults[:min(len(f.Trial.Faults), mostShown)]
+	for line := range strings.Lines(Trial{Faults: shown}.schedule()) {
+		b.WriteString("    " + line)
+	}
+	if more := len(f.Trial.Faults) - len(shown); more > 0 {
+		fmt.Fprintf(&b, "    and %s\n", count(more, "more line"))
+	}
+	return b.String()
+}
+
+// NotTested returns sentences about what the trials could not test, and about the faults without effect.
+func (c *Coverage) NotTested() (lines []string) {
+	for _, line := range c.Gaps() {
+		lines = append(lines, strings.TrimSuffix(line, ".")+".")
+	}
+	idle := c.idle()
+	if len(idle) > 0 {
+		lines = append(lines, "These faults never took effect, so they were not tested:")
+	}
+	for _, name := range idle {
+		lines = append(lines, fmt.Sprintf("%s, in %s: %s.", name, count(c.Kinds[name].Idle, "attempt"), c.Kinds[name].Why))
+	}
+	return lines
+}
+
+// Summary returns the findings and what was covered, for a terminal.
+func (s *State) Summary(style reports.TextOptions) string {
+	var b strings.Builder
+	say := func(format string, a ...any) {
+		fmt.Fprintln(&b, strings.TrimRight(reports.Wrap(fmt.Sprintf(format, a...), style), "\n"))
+	}
+	c := s.Covered
+	fmt.Fprintf(&b, "%s in %s of %s, in %v", count(len(s.Findings), "finding"), count(c.Trials.sum(), "trial"), s.Subject.Target, c.Time.Round(time.Second))
+	untested := c.NotTested()
+	if len(s.Findings) == 0 && len(untested) > 0 {
+		b.WriteString(", but not all was tested")
+	}
+	b.WriteString("\n")
+	for _, line := range untested {
+		say("%s", line)
+	}
+	for _, f := range s.Findings {
+		fmt.Fprintf(&b, "\n%v\n", f.Symptom)
+		say("%s", f.Standing())
+		if !f.Known {
+			b.WriteString(f.ShortSchedule())
+		}
+		dir := s.findingDir(f)
+		fmt.Fprintf(&b, "  report  %s\n  run     %s\n  play    %s\n", filepath.Join(dir, reportFile), s.runDir(f.Run), s.command(f, dir))
+		for _, v := range f.Variants {
+			say("%v", v)
+			fmt.Fprintf(&b, "  run     %s\n", s.runDir(v.Run))
+		}
+	}
+	b.WriteString("\n")
+	say("Trials: %v; %s checked.", c.Trials, count(c.Operations, "operation"))
+	say("Faults that took effect, %.0f a minute: %v.", float64(c.Faults.sum())/max(c.Time, time.Second).Minutes(), c.Faults)
+	if len(c.LeftOut) > 0 {
+		say("Faults were left out because %v.", c.LeftOut)
+	}
+	say("Events: %v.", c.Events)
+	say("Settings drawn: %v.", c.Settings)
+	for _, result := range []string{undecided, misread, failed} {
+		if run := s.Samples[result]; run != "" {
+			fmt.Fprintf(&b, "Last trial, %s: %s\n", result, s.runDir(run))
+		}
+	}
+	if len(s.Shards) < s.Of {
+		say("Of %d shards, this covers only %v.", s.Of, s.Shards)
+	}
+	if !s.Finished {
+		say("The hunt did not finish. The command that began it resumes it.")
+	}
+	return b.String()
+}

@@ -1,0 +1,251 @@
+package hunt
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// job is a trial of the search.
+type job struct {
+	Trial
+	number  int
+	crowded bool // others ran beside it
+	// doubted is set if it repeats a trial that did not recover. It runs alone, and waits longer.
+	doubted bool
+
+	outcome
+	took time.Duration
+	err  error
+}
+
+// searcher runs trials side by side, and notes their results one at a time.
+type searcher struct {
+	*Hunt
+	throttle  *throttle
+	running   []*job
+	doubted   []*job // that wait for the others to end
+	done      chan *job
+	failures  int // in a row
+	unchecked int // trials in a row whose crash left nothing to check
+	earlier   int // findings from before a resume
+}
+
+func (h *Hunt) search(ctx context.Context) (err error) {
+	trials, stop := context.WithCancel(ctx)
+	defer stop()
+	r := &searcher{Hunt: h, throttle: newThrottle(h.sideBySide()), done: make(chan *job), earlier: len(h.state.Findings)}
+	var look <-chan time.Time
+	if r.throttle.read != nil {
+		ticker := time.NewTicker(lookEvery)
+		defer ticker.Stop()
+		look = ticker.C
+	}
+	for last := h.now(); ; {
+		if trials.Err() == nil {
+			if err = r.begin(trials); err != nil {
+				stop()
+			}
+		}
+		if len(r.running) == 0 {
+			return err
+		}
+		var j *job
+		select {
+		case j = <-r.done:
+		case <-look:
+			r.throttle.look(len(r.running))
+		}
+		now := h.now()
+		h.state.Spent += now.Sub(last)
+		h.state.Covered.Time += now.Sub(last)
+		last = now
+		if j != nil {
+			r.running = slices.DeleteFunc(r.running, func(other *job) bool { return other == j })
+			if err = cmp.Or(err, r.end(trials, j), r.clearStore(j.store)); err != nil || r.foundEnough() {
+				stop()
+			}
+		}
+	}
+}
+
+// foundEnough reports whether StopOnViolation ends the search, or a crash that no trial gets past.
+func (r *searcher) foundEnough() bool {
+	if r.unchecked >= mostFailures {
+		return true
+	}
+	return r.StopOnViolation && slices.ContainsFunc(r.state.Findings[r.earlier:], func(f *Finding) bool { return !f.Known })
+}
+
+// sideBySide returns how many trials run at once; 0 for as many as the machine has room for.
+func (h *Hunt) sideBySide() int {
+	x, err := h.experiment(nil)
+	sharesMachine := systems.SystemAbilitiesOf(x.System).SharesMachine
+	if err != nil || x.Adopts || (h.Parallel == 0 && sharesMachine != nil && !sharesMachine()) {
+		return 1
+	}
+	return h.Parallel
+}
+
+// begin begins as many trials as may run now.
+func (r *searcher) begin(ctx context.Context) error {
+	s := r.state
+	reported := s.finding(Symptom{What: noRecovery}) != nil
+	r.stalls.setReported(reported)
+	if reported {
+		r.doubted = nil // they would show the same
+	}
+	if r.stalls.pending() {
+		return nil
+	}
+	if len(r.doubted) > 0 && len(r.running) == 0 {
+		r.Say("trial %d again, alone and with more patience", r.doubted[0].number)
+		r.start(ctx, r.doubted[0])
+		r.doubted = r.doubted[1:]
+	}
+	for len(r.doubted) == 0 && r.wantsMore() && len(r.running) < r.throttle.limit && (len(r.running) == 0 || !r.running[0].doubted) {
+		s.Begun = max(s.Begun, s.Covered.Trials.sum())
+		j := &job{number: s.Begun*r.Shards + r.Shard}
+		var err error
+		if j.Trial, err = r.draw(ctx, s.Seed, j.number, r.sizeOfTrial(), s.Begun > 0 && r.failures == 0); err != nil {
+			return err
+		}
+		s.Begun++
+		deadline := r.now().Add(r.For - s.Spent)
+		j.enough = func() bool { return r.Given == nil && !r.now().Before(deadline) }
+		r.Say("%v of %v, trial %d: %s%s", s.Spent.Round(time.Second), r.For, j.number, count(j.faults(), "fault"), spelt(r.Target, j.Flags[1:]))
+		r.start(ctx, j)
+	}
+	return nil
+}
+
+// wantsMore reports whether another trial is to begin.
+func (r *searcher) wantsMore() bool {
+	return r.state.Spent < r.For && (r.Given == nil || r.state.Begun < r.Plays)
+}
+
+// sizeOfTrial returns the size of the next trial. In virtual time, that does not depend on the time that is left.
+func (r *searcher) sizeOfTrial() size {
+	if r.virtual && r.pace.stretches != nil {
+		return size{moves: mostMoves}
+	}
+	return r.pace.sizeOfTrial(r.For - r.state.Spent)
+}
+
+func (r *searcher) start(ctx context.Context, j *job) {
+	r.running = append(r.running, j)
+	for _, other := range r.running {
+		other.crowded = other.crowded || len(r.running) > 1
+	}
+	go func() {
+		start := r.now()
+		j.outcome, j.err = r.play(ctx, j.Trial, j.doubted)
+		j.took = r.now().Sub(start)
+		r.done <- j
+	}()
+}
+
+// end takes the result of a trial.
+func (r *searcher) end(ctx context.Context, j *job) error {
+	if ctx.Err() != nil { // only what is proven counts
+		if j.symptoms = slices.DeleteFunc(j.symptoms, Symptom.unproven); len(j.symptoms) == 0 {
+			return nil
+		}
+	}
+	if j.err != nil {
+		return j.err
+	}
+	s := r.state
+	if stuck := (Symptom{What: noRecovery}); !j.doubted && !j.stuck && s.finding(stuck) == nil && slices.ContainsFunc(j.symptoms, stuck.like) {
+		again := Trial{Flags: j.Flags, Faults: j.Faults}
+		if j.stalled {
+			again.Faults = retrial(j.played)
+		}
+		r.doubted = append(r.doubted, &job{Trial: again, number: j.number, doubted: true})
+		if j.symptoms = slices.DeleteFunc(j.symptoms, stuck.like); len(j.symptoms) == 0 {
+			j.result = undecided
+			j.why = "it did not recover in time"
+		}
+	}
+	if !j.doubted && !j.stalled {
+		r.pace.learn(j.Trial, j.outcome, j.took)
+	}
+	j.covered.Trials = counts{j.result: 1}
+	j.covered.Settings = counts{}
+	for _, f := range j.Flags[1:] {
+		j.covered.Settings[f.Name+"="+f.Value]++
+		if j.result == failed || j.result == undecided {
+			r.spoilt[f.String()]++
+		} else {
+			r.useful[f.String()]++
+		}
+	}
+	s.Covered.add(j.covered)
+	if err := r.note(j); err != nil {
+		return err
+	}
+	if j.unchecked {
+		r.unchecked++
+	} else {
+		r.unchecked = 0
+	}
+	switch {
+	case j.result != failed:
+		r.failures = 0
+	case j.mistaken && s.Covered.Trials.sum() == s.Covered.Trials[failed]:
+		return errors.New(j.why)
+	case j.crowded && !r.virtual: // they may have been in each other's way
+		r.throttle.most = max(1, min(r.throttle.most, len(r.running)))
+		r.throttle.limit = max(1, min(r.throttle.limit, len(r.running)))
+	default:
+		if r.failures++; r.failures == mostFailures {
+			return fmt.Errorf("%d trials in a row failed to run: %s\n(the last is in %s)", r.failures, j.why, s.runDir(s.Samples[failed]))
+		}
+	}
+	return nil
+}
+
+// saveEvery is how often a search in virtual time saves its state while trials pass. It keeps none of their runs.
+const saveEvery = time.Second
+
+// note saves the outcome of a trial.
+func (r *searcher) note(j *job) error {
+	s := r.state
+	if len(j.symptoms) == 0 {
+		why := j.why
+		if end := strings.IndexAny(why, ";\n"); end > 0 && j.result == failed {
+			why = why[:end] // the end of a log may follow
+		}
+		r.Say("  trial %d %s", j.number, strings.TrimSuffix(j.result+": "+why, ": "))
+		if !r.virtual || (j.result != passed && j.result != partly) {
+			s.sample(j.result, j.name())
+		} else if r.now().Sub(r.saved) < saveEvery {
+			return nil
+		}
+	}
+	t := Trial{Flags: j.Flags, Faults: j.played}
+	for _, symptom := range j.symptoms {
+		f := &Finding{Symptom: s.unseen(symptom), Seen: 1, After: s.Covered.Time, Drawn: t.faults()}
+		if len(f.Paths) == 0 { // all were seen
+			f.Symptom = symptom
+		}
+		f.show(t, j.outcome)
+		if n := len(f.Suspects); n > 0 && f.Moment > 0 { // later moves came after the proof
+			f.Trial.Faults = upTo(t.Faults, f.Suspects[n-1])
+		}
+		if s.add(f) == f {
+			r.Say("  trial %d found: %v", j.number, f.Symptom)
+		} else {
+			r.Say("  trial %d again: %v", j.number, symptom)
+			r.blame(f)
+		}
+	}
+	r.saved = r.now()
+	return s.keep(j.outcome)
+}

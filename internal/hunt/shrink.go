@@ -1,0 +1,207 @@
+package hunt
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/ddmin"
+	"github.com/stalemate-io/stalemate/nemesis"
+)
+
+// Most bugs need luck besides the right faults, so a few faults that are played once would rarely fail.
+// A smaller schedule is therefore played several times in a row, with about as many faults as the
+// trial had.
+
+const (
+	mostRounds = 8
+	lastFaults = 3 // before the first anomaly, which are tried first
+	longestGap = 500 * time.Millisecond
+)
+
+// mostAttempts returns how often a smaller schedule is played before it counts as passing.
+func (h *Hunt) mostAttempts() int {
+	if h.virtual {
+		return 12
+	}
+	return 3
+}
+
+// shrinker removes the faults and server settings that a finding does not need.
+type shrinker struct {
+	*Hunt
+	*Finding
+	ctx      context.Context
+	settings nemesis.Settings
+	misses   counts // by trial
+	attempts int    // that each trial gets
+	err      error
+}
+
+func (h *Hunt) shrink(ctx context.Context, f *Finding) error {
+	s := &shrinker{Hunt: h, Finding: f, ctx: ctx, misses: counts{}}
+	if f.Minimal || !s.more() {
+		return nil
+	}
+	x, err := h.experiment(f.Trial.Flags)
+	if err != nil {
+		return err
+	}
+	s.settings = settingsOf(x)
+	h.Say("shrinking %v: %s, for up to %v", f.Symptom, count(f.Trial.faults(), "fault"), s.left())
+	// Servers do not fail every time, so what passed is tried again in later rounds.
+	for s.attempts = 1; s.attempts <= h.mostAttempts(); s.attempts++ {
+		lines := f.Trial.Faults
+		with := func(faults []Fault) bool { return s.with(lines, faults) }
+		if suspects := f.Suspects; len(suspects) > 0 && !with(likeliest(lines, suspects)) {
+			with(suspects)
+		}
+		lines = f.Trial.Faults
+		ddmin.Reduce(slices.DeleteFunc(slices.Clone(lines), Fault.awaits), with)
+		for i, flag := range slices.Backward(f.Trial.Flags) {
+			if flag.Name == "set" {
+				t := f.Trial
+				t.Flags = slices.Delete(slices.Clone(t.Flags), i, i+1)
+				s.try(t)
+			}
+		}
+	}
+	f.Minimal = s.more()
+	return s.err
+}
+
+// likeliest returns the last few suspects, and the others of the move in which these begin.
+func likeliest(lines, suspects []Fault) []Fault {
+	first := suspects[max(0, len(suspects)-lastFaults)].At
+	for _, line := range slices.Backward(lines) {
+		if line.awaitsRecovery() && line.At <= first {
+			first = line.At
+			break
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(suspects), func(f Fault) bool { return f.At < first })
+}
+
+func (s *shrinker) more() bool {
+	return s.err == nil && s.ctx.Err() == nil && s.Shrinking < s.ShrinkFor
+}
+
+func (s *shrinker) left() time.Duration { return max(0, s.ShrinkFor-s.Shrinking).Round(time.Second) }
+
+// with tries some of the faults of a schedule, and reports whether they show the finding.
+func (s *shrinker) with(lines, faults []Fault) bool {
+	if len(faults) >= s.Trial.faults() || !s.mayFail(faults) {
+		return false
+	}
+	t := Trial{Flags: s.Trial.Flags, Faults: closeGaps(only(lines, faults), longestGap)}
+	if len(faults) > 0 {
+		t.Rounds = min(max(s.Drawn/len(faults), 1), mostRounds)
+	}
+	return s.try(t)
+}
+
+// mayFail reports whether it is worth a run to see if some faults show the finding.
+func (s *shrinker) mayFail(faults []Fault) bool {
+	switch {
+	case len(faults) == 0:
+		return s.attempts == 1 && s.What != noRecovery && s.What != notRestarted
+	case s.What != notRestarted:
+		return true
+	}
+	steps, _ := nemesis.ParseSteps([]byte(Trial{Faults: faults}.schedule()), "", s.settings) // a run reports the error
+	return steps == nil || slices.ContainsFunc(steps, func(step nemesis.Step) bool {
+		f := step.Fault()
+		return f.Traits().Any(histories.Restarts) || (f.Family() != nemesis.Network && !f.Traits().Any(histories.Pauses))
+	})
+}
+
+// try plays a trial until it shows the finding, or has missed it in all attempts. A trial that shows it
+// becomes its example.
+func (s *shrinker) try(t Trial) bool {
+	key := words(t.Flags) + t.schedule()
+	for s.more() && s.misses[key] < s.attempts {
+		start := s.now()
+		limited, cancel := context.WithTimeout(s.ctx, s.ShrinkFor-s.Shrinking)
+		o, err := s.play(limited, t, s.What == noRecovery)
+		cutShort := limited.Err() != nil
+		cancel()
+		if s.ctx.Err() != nil {
+			return false
+		}
+		s.Shrinking += s.now().Sub(start)
+		if cutShort {
+			s.Shrinking = max(s.Shrinking, s.ShrinkFor)
+			s.err = s.clearStore(o.store)
+			return false
+		}
+		if err != nil {
+			s.err = err
+			return false
+		}
+		shown := slices.ContainsFunc(o.symptoms, s.shownBy)
+		result := "still fails"
+		if shown {
+			s.show(t, o)
+			s.Suspects = nil // they were for the first trial
+		} else {
+			s.misses[key]++
+			result = "not seen"
+		}
+		s.Say("  %s: %s; %d of %d kept, %v left", count(t.faults(), "fault"), result, s.Trial.faults(), s.Drawn, s.left())
+		s.err = cmp.Or(s.state.keep(o), s.clearStore(o.store))
+		if shown {
+			return true
+		}
+	}
+	return false
+}
+
+// only returns a schedule without the faults that are not kept, and without the lines that await
+// something for those only.
+func only(lines, kept []Fault) (rest []Fault) {
+	for _, line := range lines {
+		if line.awaits() || slices.Contains(kept, line) {
+			rest = append(rest, line)
+		}
+	}
+	needed := func(i int) bool {
+		line := rest[i]
+		inForce := slices.ContainsFunc(rest[:i], func(f Fault) bool { return !f.awaits() && f.At+f.For > line.At })
+		if line.What == nemesis.Elected.Await() || line.What == nemesis.FailedOver.Await() {
+			return inForce
+		}
+		if line.awaitsRecovery() { // the first one after a fault
+			return slices.ContainsFunc(lastMove(rest[:i+1]), func(f Fault) bool { return !f.awaits() })
+		}
+		return !line.awaits() || (i+1 == len(rest) && len(kept) > 0) || (i+1 < len(rest) && !rest[i+1].awaits())
+	}
+	for i := len(rest) - 1; i >= 0; i-- {
+		if !needed(i) {
+			rest = slices.Delete(rest, i, i+1)
+		}
+	}
+	return rest
+}
+
+// repeat measures how often a finding's schedule fails. The run that selected it does not count.
+func (h *Hunt) repeat(ctx context.Context, f *Finding) error {
+	began := h.now()
+	hasTime := func() bool { return h.RepeatFor == 0 || h.now().Sub(began) < h.RepeatFor }
+	for f.Repeats < h.Repeat && hasTime() && ctx.Err() == nil {
+		o, err := h.play(ctx, f.Trial, f.What == noRecovery)
+		if err != nil || ctx.Err() != nil {
+			return err
+		}
+		f.Repeats++
+		if slices.ContainsFunc(o.symptoms, f.shownBy) {
+			f.Failures++
+		}
+		h.Say("repeating %v: it failed in %d of %d, %d to go", f.Symptom, f.Failures, f.Repeats, h.Repeat-f.Repeats)
+		if err := cmp.Or(h.state.save(), h.clearStore(o.store)); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,216 @@
+package hunt
+
+import (
+	"cmp"
+	"maps"
+	"regexp"
+	"slices"
+	"time"
+)
+
+// format is the version of hunt.json.
+const format = 1
+
+// Subject is what is hunted. Only hunts of the same subject resume and merge.
+type Subject struct {
+	Target string `json:"target"` // a system's name or an experiment file
+	Flags  []Flag `json:"flags"`  // that the user gave
+	Faults string `json:"faults"` // to draw from, if not all
+}
+
+func (s Subject) String() string {
+	if s.Faults == "" {
+		return s.Target + spelt(s.Target, s.Flags)
+	}
+	return s.Target + spelt(s.Target, s.Flags) + words([]Flag{{Name: "faults", Value: s.Faults}})
+}
+
+// State is the content of hunt.json.
+type State struct {
+	Format  int     `json:"format"`
+	Subject Subject `json:"subject"`
+	Seed    int64   `json:"seed"`
+	Shards  []int   `json:"shards"`
+	Of      int     `json:"of"`
+	// Spent is how long it has searched since it last finished.
+	Spent    time.Duration `json:"spent_ns"`
+	Finished bool          `json:"finished"`
+	// Begun counts the trials that were drawn. A kill loses those in progress.
+	Begun    int        `json:"begun,omitempty"`
+	Covered  Coverage   `json:"covered"`
+	Findings []*Finding `json:"findings,omitempty"`
+	// Samples names the last run of each result other than a finding.
+	Samples map[string]string `json:"samples,omitempty"`
+
+	dir     string
+	replay  Replay
+	virtual bool
+}
+
+// Finding is a symptom and the smallest trial that has shown it.
+type Finding struct {
+	Symptom
+	// Seen counts the trials of the search that showed it. The first ended After so long, and had
+	// Drawn faults.
+	Seen  int           `json:"seen"`
+	After time.Duration `json:"after_ns"`
+	Drawn int           `json:"drawn"`
+	// Variants are other symptoms that probably have the same cause.
+	Variants []Variant `json:"variants,omitempty"`
+
+	Trial  Trial  `json:"trial"`
+	Length []Flag `json:"length,omitempty"`
+	Run    string `json:"run"`
+	// Unchecked is set if the run has no history that could be checked.
+	Unchecked bool          `json:"unchecked,omitempty"`
+	Evidence  string        `json:"evidence"`
+	Moment    time.Duration `json:"moment_ns"` // of the first anomaly in the run, if known
+	// Suspects are the faults of Trial that took effect before that, until it is shrunk.
+	Suspects []Fault `json:"suspects,omitempty"`
+
+	Shrinking time.Duration `json:"shrinking_ns"`
+	Minimal   bool          `json:"minimal"`
+	Repeats   int           `json:"repeats"`
+	Failures  int           `json:"failures"`
+}
+
+// show makes a trial the finding's example.
+func (f *Finding) show(t Trial, o outcome) {
+	f.Trial, f.Length, f.Run, f.Repeats, f.Failures = t, o.length, o.name(), 0, 0
+	f.Unchecked = o.unchecked
+	f.Evidence, f.Moment, f.Suspects = o.evidence(f.Symptom)
+}
+
+var notInName = regexp.MustCompile(`[^\pL\pN]+`)
+
+func (s Symptom) name() string { return notInName.ReplaceAllString(s.label(), "-") }
+
+// unseen returns the symptom without the paths that findings have.
+func (s *State) unseen(symptom Symptom) Symptom {
+	symptom.Paths = slices.DeleteFunc(slices.Clone(symptom.Paths), func(path string) bool {
+		return slices.ContainsFunc(s.Findings, func(f *Finding) bool {
+			return f.What == symptom.What && f.Cause == symptom.Cause && slices.Contains(f.Paths, path)
+		})
+	})
+	return symptom
+}
+
+// finding returns the finding that a symptom repeats, or nil if any of it is new.
+func (s *State) finding(symptom Symptom) *Finding {
+	i := slices.IndexFunc(s.Findings, func(f *Finding) bool { return f.like(symptom) && f.Cause == symptom.Cause })
+	if i < 0 || len(s.unseen(symptom).Paths) > 0 {
+		return nil
+	}
+	return s.Findings[i]
+}
+
+func (s *State) sample(result, run string) {
+	if s.Samples == nil {
+		s.Samples = map[string]string{}
+	}
+	s.Samples[result] = run
+}
+
+// runs names the runs that are kept.
+func (s *State) runs() []string {
+	names := slices.Collect(maps.Values(s.Samples))
+	for _, f := range s.Findings {
+		names = append(names, f.Run)
+		for _, v := range f.Variants {
+			names = append(names, v.Run)
+		}
+	}
+	return names
+}
+
+// Decisive returns the folders of the runs that stand for the hunt in reports and in its exit
+// code: those of the findings that can be checked, or else one of the best result. But a trial whose
+// answers may have been misread comes first, since all others have the same client.
+func (s *State) Decisive() (dirs []string) {
+	for _, f := range s.Findings {
+		if dir := s.runDir(f.Run); !f.Unchecked && !slices.Contains(dirs, dir) {
+			dirs = append(dirs, dir)
+		}
+	}
+	if best := cmp.Or(s.Samples[misread], s.Samples[passed], s.Samples[partly], s.Samples[undecided]); len(s.Findings) == 0 && best != "" {
+		return []string{s.runDir(best)}
+	}
+	return dirs
+}
+
+// Coverage sums up the trials of a search.
+type Coverage struct {
+	Time       time.Duration `json:"time_ns"`
+	Operations int           `json:"operations"`
+	Trials     counts        `json:"trials"` // by result
+	Faults     counts        `json:"faults"` // that took effect
+	Events     counts        `json:"events"`
+	Settings   counts        `json:"settings"`
+	// Kinds has the faults by their names without a target.
+	Kinds map[string]Kind `json:"kinds,omitempty"`
+	// LeftOut counts why lines of schedules were not carried out.
+	LeftOut counts `json:"left_out,omitempty"`
+	// Untested has what the trials say that they could not test.
+	Untested Gaps `json:"untested,omitempty"`
+	// StaleLeaderTrials counts the trials that tested stale-leader reads.
+	StaleLeaderTrials int `json:"stale_leader_trials,omitempty"`
+}
+
+// Kind counts the faults of one kind that took effect, and those that did not. Why is about the last of these.
+type Kind struct {
+	Effective int    `json:"effective"`
+	Idle      int    `json:"idle"`
+	Why       string `json:"why,omitempty"`
+}
+
+func (c *Coverage) addKind(name string, k Kind) {
+	if c.Kinds == nil {
+		c.Kinds = map[string]Kind{}
+	}
+	old := c.Kinds[name]
+	c.Kinds[name] = Kind{old.Effective + k.Effective, old.Idle + k.Idle, cmp.Or(k.Why, old.Why)}
+}
+
+// idle returns the kinds of faults that were tried and never took effect.
+func (c *Coverage) idle() []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(c.Kinds)), func(name string) bool { return c.Kinds[name].Effective > 0 })
+}
+
+func (c *Coverage) add(o Coverage) {
+	c.Time += o.Time
+	c.Operations += o.Operations
+	c.StaleLeaderTrials += o.StaleLeaderTrials
+	c.Trials.add(o.Trials)
+	c.Faults.add(o.Faults)
+	c.Events.add(o.Events)
+	c.Settings.add(o.Settings)
+	c.LeftOut.add(o.LeftOut)
+	c.Untested.add(o.Untested)
+	for name, k := range o.Kinds {
+		c.addKind(name, k)
+	}
+}
+
+type counts map[string]int
+
+func (c *counts) add(o counts) {
+	if *c == nil {
+		*c = counts{}
+	}
+	for name, n := range o {
+		(*c)[name] += n
+	}
+}
+
+func (c counts) sum() (sum int) {
+	for _, n := range c {
+		sum += n
+	}
+	return sum
+}
+
+// Passed counts the trials that passed, with all of their faults or without some.
+func (c *Coverage) Passed() (wholly, inPart int) { return c.Trials[passed], c.Trials[partly] }
+
+// Totals counts all trials, and all faults that took effect.
+func (c *Coverage) Totals() (trials, faults int) { return c.Trials.sum(), c.Faults.sum() }

@@ -1,0 +1,30 @@
+package judge
+
+import (
+	"bytes"
+	"io"
+
+	"github.com/stalemate-io/stalemate/internal/version"
+	"github.com/stalemate-io/stalemate/reports/html"
+)
+
+// Drawn returns a report that is drawn from the history, such as that of html.Write.
+func (r *Result) Drawn(write func(io.Writer, html.Input) error) ([]byte, error) {
+	h, err := r.Subject.ReadHistory()
+	if err != nil {
+		return nil, err
+	}
+	options, err := r.CheckOptions()
+	if err != nil {
+		return nil, err
+	}
+	in := html.Input{Name: r.Subject.Name, History: h, Verdict: r.Verdict, Ruling: r.Ruling, Options: options, Version: version.String()}
+	if run := r.Subject.Run; run != nil {
+		in.Name = run.Info.Name
+		in.Info = &run.Info
+		in.Files = r.Subject.Files()
+	}
+	var out bytes.Buffer
+	err = write(&out, in)
+	return out.Bytes(), err
+}

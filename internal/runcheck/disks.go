@@ -1,0 +1,82 @@
+package runcheck
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/nemesis"
+)
+
+// sparedBecause explains the reasons for which a power loss spares something.
+var sparedBecause = map[histories.SpareReason]string{
+	histories.SparedMmap:        "written through mmap",
+	histories.SparedMsync:       "msync synced another part of the file",
+	histories.SparedSyncWrite:   "the file also has writes with O_SYNC or O_DSYNC",
+	histories.SparedSyncfs:      "syncfs may have synced it",
+	histories.SparedOrder:       "its folder was not synced, but a later sync of another file keeps the name on ext4",
+	histories.SparedAge:         "old enough for the kernel to have written it",
+	histories.SparedLimit:       "too much was unsynced",
+	histories.SparedUnreadable:  "the node's memory or the file could not be read",
+	histories.SparedPermission:  "stalemate may not open the file",
+	histories.SparedUnsupported: "changed by a call that cannot be undone",
+}
+
+// diskWarnings says where the power losses of a run were milder than they could have been, and,
+// unless it has passed, where they were harsher than ext4.
+func diskWarnings(t *checker.Tested, passed bool) (warnings []checker.Note) {
+	var (
+		reasons          []histories.SpareReason
+		spared           []string // an example for each reason
+		emptied, fresh   string
+		shouldTear, tore bool
+	)
+	for _, f := range t.Faults {
+		shouldTear = shouldTear || (f.TookEffect && f.Traits.Any(histories.Tears))
+		for _, d := range f.Disks {
+			tore = tore || d.Torn.Files > 0
+			if d.Ext4Keeps.Files > 0 {
+				emptied = cmp.Or(emptied, filesOn(d.Node, d.Ext4Keeps))
+			}
+			if d.LeftEmpty.Files > 0 {
+				fresh = cmp.Or(fresh, filesOn(d.Node, d.LeftEmpty))
+			}
+			for _, s := range d.Spared {
+				if !slices.Contains(reasons, s.Reason) {
+					reasons = append(reasons, s.Reason)
+					spared = append(spared, filesOn(d.Node, s.FileCount)+" ("+cmp.Or(sparedBecause[s.Reason], string(s.Reason))+")")
+				}
+			}
+		}
+	}
+	if len(spared) > 0 {
+		warnings = append(warnings, note(checker.CodePowerLossMild, "a power loss spared what was not synced, so its loss was not tested: "+strings.Join(spared, "; ")))
+	}
+	if shouldTear && !tore {
+		warnings = append(warnings, note(checker.CodePowerLossMild, nemesis.TornPowerLoss+" dropped unsynced writes, but none was long enough to tear"))
+	}
+	if emptied != "" && !passed {
+		warnings = append(warnings, note(checker.CodePowerLossHarsh, "a power loss dropped the content of "+emptied+
+			", which was renamed over another file, or truncated and written again, without a sync; "+
+			"POSIX allows that, but by default ext4 writes such a file early, at the rename or when it is closed (auto_da_alloc)"))
+	}
+	if fresh != "" && !passed {
+		warnings = append(warnings, note(checker.CodePowerLossHarsh, "a power loss left "+fresh+" empty; "+
+			"ext4 would lose the content too, but usually also the name if the file is new, as folder-power-loss does"))
+	}
+	return warnings
+}
+
+// filesOn returns "log and 2 more on n1".
+func filesOn(node string, c histories.FileCount) string {
+	switch {
+	case len(c.Names) == 0:
+		return "files on " + node
+	case c.Files > 1:
+		return fmt.Sprintf("%s and %d more on %s", c.Names[0], c.Files-1, node)
+	}
+	return c.Names[0] + " on " + node
+}

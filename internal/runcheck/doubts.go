@@ -1,0 +1,57 @@
+package runcheck
+
+import (
+	"cmp"
+	"strings"
+	"time"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/runs"
+)
+
+// note returns a warning or a doubt.
+func note(code checker.Code, text string) checker.Note { return checker.Note{Code: code, Text: text} }
+
+// doubts returns why a run did not reach its end, if it did not.
+func doubts(info *runs.Info, h *histories.History) []checker.Note {
+	if u := unfinished(info, h); u != nil {
+		return []checker.Note{note(checker.CodeUnfinished, u.String())}
+	}
+	if info.Outcome != runs.Broken {
+		return nil
+	}
+	reason := info.Error // the end of a log may follow it
+	if end := strings.IndexAny(reason, ";\n"); end > 0 {
+		reason = reason[:end]
+	}
+	return []checker.Note{note(checker.CodeRunFailed, "the run failed: "+reason)}
+}
+
+// unfinished returns how far a run got that was interrupted or killed, or nil. The runs that a watch
+// writes have no planned length, and are never unfinished.
+func unfinished(info *runs.Info, h *histories.History) *checker.Unfinished {
+	planned, err := time.ParseDuration(info.Settings["time"])
+	if err != nil || info.Outcome != runs.Interrupted && info.Outcome != runs.Running {
+		return nil
+	}
+	var ran time.Duration
+	if n := len(h.Operations); n > 0 {
+		began := cmp.Or(info.LoadBegan, time.Duration(h.Operations[0].Call))
+		ran = max(0, min(planned, time.Duration(h.Operations[n-1].Call)-began))
+	}
+	return &checker.Unfinished{Killed: info.Outcome == runs.Running, RanMS: float64(ran.Milliseconds()), PlannedMS: float64(planned.Milliseconds())}
+}
+
+// unguarded returns a warning if a run had guards switched off.
+func unguarded(info *runs.Info) []checker.Note {
+	off := info.GuardsOff
+	switch len(off) {
+	case 0:
+		return nil
+	case 1:
+		return []checker.Note{note(checker.CodeGuardsOff, "the guard "+off[0]+" was switched off")}
+	}
+	last := len(off) - 1
+	return []checker.Note{note(checker.CodeGuardsOff, "the guards "+strings.Join(off[:last], ", ")+" and "+off[last]+" were switched off")}
+}

@@ -1,0 +1,60 @@
+package runcheck
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/runs"
+)
+
+// A kill empties the tmpfs of a container, and a pod keeps only its volumes. No system promises to survive
+// that, so whatever goes wrong in such a run is not held against it.
+
+// firstWipe describes the first fault of a run that emptied a tmpfs or a pod, or returns "".
+func firstWipe(info *runs.Info, h *histories.History) string {
+	inPods := info.Settings["pods"] != ""
+	if len(info.Tmpfs) == 0 && !inPods {
+		return ""
+	}
+	for _, f := range h.FaultSpans() {
+		if inPods && f.Traits.Any(histories.Wipes) && !f.Failed {
+			return fmt.Sprintf("%s erased the data of %s", f.Name, strings.Join(f.Targets, " and "))
+		}
+		i := slices.IndexFunc(f.Targets, func(node string) bool { return info.Tmpfs[node] != nil })
+		if i >= 0 && f.Traits.Any(histories.Kills) {
+			return fmt.Sprintf("%s emptied the tmpfs %s of %s", f.Name, strings.Join(info.Tmpfs[f.Targets[i]], " and "), f.Targets[i])
+		}
+	}
+	return ""
+}
+
+const tmpfsRemedy = "keep the data in a persistent volume, or use faults that pause or partition"
+
+// afterWipe returns the verdict of a run in which a tmpfs was emptied. Only a pass stands.
+func afterWipe(v *checker.Verdict, wipe string) *checker.Verdict {
+	lost := v.Lost != nil && v.Lost.Writes > 0
+	if v.Answer() == checker.Holds && v.Verdict != checker.ClassDivergent && !lost && len(v.Tested.Crashes) == 0 {
+		v.Warn(checker.CodeTmpfsEmptied, wipe+", so a restart with the data on disk was not tested; "+tmpfsRemedy)
+		return v
+	}
+	var then string
+	switch {
+	case len(v.Tested.NotRestarted) > 0:
+		then = v.Tested.NotRestarted[0].Node + " did not come back"
+	case len(v.Tested.Crashes) > 0:
+		then = v.Tested.Crashes[0].Node + " ended"
+	case lost:
+		then = "writes were lost"
+	default:
+		then = "the run did not pass"
+	}
+	w := v.Withdrawn(checker.CodeTmpfsEmptied, wipe+", which may be why "+then+"; "+tmpfsRemedy)
+	tested := *v.Tested
+	tested.Crashes = nil
+	tested.NotRestarted = nil
+	w.Tested = &tested
+	return w
+}

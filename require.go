@@ -1,0 +1,27 @@
+package stalemate
+
+import (
+	"testing"
+
+	"github.com/stalemate-io/stalemate/internal/testreports"
+)
+
+// Require fails a test unless a result holds. It takes what Check, CheckFile and Run return.
+//
+// The message tells what happened, and names report.html. That is in a folder that outlives the test:
+// stalemate-reports/NAME-OF-THE-TEST beside the test's source. The variable STALEMATE_REPORTS, or the flag
+// -artifacts of go test, chooses another. The folder of a run is copied there too.
+func Require(t testing.TB, r *Result, err error) {
+	t.Helper()
+	if r == nil {
+		t.Fatalf("stalemate has no answer: %v", err)
+		return
+	}
+	if err != nil {
+		t.Errorf("stalemate: %v", err)
+	}
+	if r.Answer == Holds {
+		return
+	}
+	t.Errorf("\n%v%s", r, testreports.Keep(t, r.Dir, r.WriteReport))
+}

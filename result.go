@@ -1,0 +1,79 @@
+package stalemate
+
+import (
+	"io"
+	"reflect"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/judge"
+	"github.com/stalemate-io/stalemate/reports"
+	"github.com/stalemate-io/stalemate/reports/html"
+)
+
+// Answer says whether all that is required holds.
+type Answer = checker.Answer
+
+// The answers. The command prints them as PASS, FAIL and UNDECIDED.
+const (
+	Holds     = checker.Holds
+	Violated  = checker.Violated
+	Undecided = checker.Undecided
+)
+
+// Incident is a time in which a node served stale or contradictory reads. Its Text tells it in a few sentences.
+type Incident = checker.Incident
+
+// Result is the final answer about a history or a run.
+type Result struct {
+	Answer Answer
+	// Reason explains the answer in one sentence.
+	Reason string
+	// ExitCode is that of the command.
+	ExitCode int
+	// Incidents are in the order of the reports, the worst first. A result that holds may have some, on read
+	// paths that are allowed to lag.
+	Incidents []Incident
+	// Verdict has all that the checks found. It is verdict.json.
+	Verdict *checker.Verdict
+	// Dir is the folder of the run, if there is one.
+	Dir string
+
+	judged judge.Result
+}
+
+func resultOf(r judge.Result, dir string) (*Result, error) {
+	if r.Err != nil {
+		return nil, r.Err
+	}
+	final := r.Verdict.Final
+	result := &Result{Answer: final.Answer, Reason: final.Reason, ExitCode: final.ExitCode, Verdict: r.Verdict, Dir: dir, judged: r}
+	first := r.Verdict.Incident
+	if first != nil {
+		result.Incidents = []Incident{*first}
+	}
+	for _, e := range r.Verdict.RankedEpisodes(r.Ruling.IncidentRank) {
+		if first == nil || !reflect.DeepEqual(e, first.Episode) {
+			result.Incidents = append(result.Incidents, Incident{Episode: e})
+		}
+	}
+	return result, r.Unkept
+}
+
+// String returns the text that the command prints after a run: the answer, and what happened.
+func (r *Result) String() string {
+	var text strings.Builder
+	judged := reports.Judged{Name: r.judged.Subject.Name, Verdict: r.Verdict, Ruling: r.judged.Ruling}
+	_ = judged.Text(&text, reports.TextOptions{Width: 100, Brief: true}) // a Builder does not fail
+	return text.String()
+}
+
+// WriteReport writes the report as one page of HTML.
+func (r *Result) WriteReport(w io.Writer) error {
+	page, err := r.judged.Drawn(html.Write)
+	if err != nil {
+		return err
+	}
+	_, err = w.Write(page)
+	return err
+}

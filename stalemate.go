@@ -1,0 +1,137 @@
+package stalemate
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"time"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/folders"
+	"github.com/stalemate-io/stalemate/internal/formats"
+	"github.com/stalemate-io/stalemate/internal/judge"
+	"github.com/stalemate-io/stalemate/internal/runcheck"
+	"github.com/stalemate-io/stalemate/runs"
+)
+
+// Options say what is required. The zero value requires what a run promises, and of any other history
+// that it is linearizable. Each field is the flag of the same name of stalemate check.
+type Options struct {
+	// Model is detected if it is zero. Package checker has the built-in ones, and package fromporcupine
+	// adapts yours.
+	Model checker.Model
+	// Require is a consistency level, such as "ordered-lag" or "serializable".
+	Require Level
+	// Initial is the value of every key before its first write.
+	Initial histories.Value
+	// MaxStaleness limits how old the answer to a read may be, and MaxOutage for how long no write, or
+	// no read, may succeed.
+	MaxStaleness, MaxOutage time.Duration
+	// Timeout limits the check. The default is five minutes.
+	Timeout time.Duration
+	// Policy is a file with requirements, or "none". The default is stalemate.yaml in the working
+	// directory, if that exists.
+	Policy string
+	// Mapping is a file that says how CheckFile reads a history in another format.
+	Mapping string
+}
+
+// Level is a consistency level.
+type Level = checker.Level
+
+func (o Options) forJudging() (judge.Options, error) {
+	check := checker.Options{Model: o.Model, Default: o.Initial, MaxStaleness: o.MaxStaleness, Timeout: o.Timeout}
+	if min(o.MaxStaleness, o.MaxOutage, o.Timeout) < 0 {
+		return judge.Options{}, errors.New("MaxStaleness, MaxOutage and Timeout must not be negative")
+	}
+	if o.Require != "" {
+		level, err := checker.ParseLevel(string(o.Require))
+		if err != nil {
+			return judge.Options{}, fmt.Errorf("the option Require: %w", err)
+		}
+		check.Promise = level
+	}
+	p, err := judge.ReadPolicy(o.Policy)
+	return judge.Options{Check: check, Policy: p, MaxOutage: o.MaxOutage, Now: time.Now()}, err
+}
+
+// Check checks a history, such as that of a [histories.Recorder]. There is an error if nothing could be
+// checked. A broken promise is no error, but the answer of the result.
+func Check(ctx context.Context, h *histories.History, o Options) (*Result, error) {
+	required, err := o.forJudging()
+	if err != nil {
+		return nil, err
+	}
+	if h == nil {
+		return nil, errors.New("expected a history, found nil")
+	}
+	return resultOf(judge.Judge(ctx, judge.Subject{Name: "the history", History: h}, required), "")
+}
+
+// CheckFile is like Check for a history in a file, in any format that the command reads. The name may
+// also be the folder of a run. It changes no file.
+func CheckFile(ctx context.Context, name string, o Options) (*Result, error) {
+	required, err := o.forJudging()
+	if err != nil {
+		return nil, err
+	}
+	if folders.IsFolder(name) {
+		return checkRun(ctx, name, required)
+	}
+	options, err := formats.Options{Initial: o.Initial, Timed: required.NeedsTimes()}.WithMappingFile(o.Mapping)
+	if err != nil {
+		return nil, err
+	}
+	read, err := formats.ReadFile(ctx, name, options)
+	if err != nil {
+		return nil, err
+	}
+	return resultOf(judge.Files(ctx, judge.Subject{Name: name}, read, required), "")
+}
+
+func checkRun(ctx context.Context, dir string, required judge.Options) (*Result, error) {
+	if !folders.IsRun(dir) {
+		return nil, fmt.Errorf("%s: expected a file or the folder of a run; the command stalemate check searches other folders", dir)
+	}
+	subject, err := judge.ReadRun(dir, os.DirFS(dir))
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", dir, err)
+	}
+	r := judge.Judge(ctx, subject, required)
+	if r.Err == nil {
+		runcheck.ExplainIncident(&subject.Run.Info, subject.Files(), r.Verdict)
+	}
+	return resultOf(r, dir)
+}
+
+// Experiment is something that can be run, such as an [github.com/stalemate-io/stalemate/experiment.Experiment].
+type Experiment interface {
+	// Record does the experiment, and returns its folder without a verdict. If the run has failed, it returns
+	// the folder together with the error, if there is one.
+	Record(context.Context) (*runs.Run, error)
+}
+
+// Run does an experiment and checks it. If ctx is over before the end, it heals the system and checks what
+// was recorded until then. A node that crashed is a result, which does not hold. Other failures of the run
+// are errors.
+func Run(ctx context.Context, x Experiment, o Options) (*Result, error) {
+	required, err := o.forJudging()
+	if err != nil {
+		return nil, err
+	}
+	run, failure := x.Record(ctx)
+	if failure != nil && (run == nil || run.Info.Crashes == nil) {
+		return nil, failure
+	}
+	r := judge.Judge(context.WithoutCancel(ctx), judge.OfRun(run), required)
+	if r.Err != nil {
+		return nil, cmp.Or(failure, r.Err)
+	}
+	if failure != nil && r.Answer() != checker.Violated {
+		r.Verdict.Final.ExitCode = judge.ExitFailed
+	}
+	return resultOf(r, run.Dir)
+}
