@@ -59,6 +59,7 @@ type injected struct {
 	ended    time.Time     // when healing began; guarded by mu, like disturbed
 	// disturbed is true if another fault was in force while it was being healed.
 	disturbed bool
+	healed    chan struct{} // closed when it is no longer live
 }
 
 var errRunEnded = errors.New("the run ended before it")
@@ -119,7 +120,7 @@ func (p *player) plan(ctx context.Context, step Step, event string) (_ *injected
 	}
 	step.what = d.What
 	d.Deposes = d.Deposes || (d.DeposesKeys && p.leadsKey(d.Targets))
-	return &injected{Disruption: d, step: step, record: d.recorded(step.fault), planning: time.Since(asked)}, nil
+	return &injected{Disruption: d, step: step, record: d.recorded(step.fault), planning: time.Since(asked), healed: make(chan struct{})}, nil
 }
 
 // knownLeader returns the last leader, even if it leads no more.
@@ -203,6 +204,7 @@ func (p *player) end(ctx context.Context, f *injected) (heal func()) {
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		p.live = slices.DeleteFunc(p.live, func(other *injected) bool { return other == f })
+		close(f.healed)
 		if err == nil {
 			p.watch()
 		}

@@ -3,7 +3,6 @@ package nemesis
 import (
 	"context"
 	"errors"
-	"slices"
 	"time"
 )
 
@@ -18,8 +17,11 @@ func (p *player) awaitRecovery(ctx context.Context, limit time.Duration) bool {
 	}
 	for ctx.Err() == nil {
 		before, busy := p.activity()
-		if busy {
-			sleepUntil(ctx, time.Now().Add(eventPoll))
+		if busy != nil {
+			select {
+			case <-busy:
+			case <-ctx.Done():
+			}
 			continue
 		}
 		limited, cancel := context.WithTimeout(ctx, limit)
@@ -36,12 +38,15 @@ func (p *player) awaitRecovery(ctx context.Context, limit time.Duration) bool {
 	return true // the run has ended, which says nothing about the cluster
 }
 
-// activity returns how many faults have begun, and whether one is about to be healed although the
-// script's clock stands.
-func (p *player) activity() (begun int, busy bool) {
+// activity returns how many faults have begun. If one is about to be healed although the script's clock
+// stands, busy is closed when that has happened. Otherwise it is nil.
+func (p *player) activity() (begun int, busy <-chan struct{}) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.begun, slices.ContainsFunc(p.live, func(f *injected) bool {
-		return !f.ended.IsZero() || (f.step.on != nil && f.step.length > 0)
-	})
+	for _, f := range p.live {
+		if !f.ended.IsZero() || (f.step.on != nil && f.step.length > 0) {
+			return p.begun, f.healed
+		}
+	}
+	return p.begun, nil
 }

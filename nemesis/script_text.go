@@ -56,13 +56,13 @@ func ParseSteps(text []byte, name string, s Settings) (script Script, err error)
 	if text, _, err = transform.Bytes(unicode.BOMOverride(transform.Nop), text); err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
-	catalog := Catalog(s)
+	basic := All(s)
 	for i, line := range lineEnd.Split(string(text), -1) {
 		w := words(strings.Fields(comment.ReplaceAllString(line, "")))
 		if len(w) == 0 {
 			continue
 		}
-		step, err := s.parseStep(w, catalog)
+		step, err := s.parseStep(w, basic)
 		step.place = fmt.Sprintf("%s:%d", name, i+1)
 		step.line = i + 1
 		if err != nil {
@@ -102,7 +102,8 @@ func (w *words) time(least time.Duration) (time.Duration, error) {
 	return d, nil
 }
 
-func (s Settings) parseStep(w words, catalog []Fault) (step Step, err error) {
+// parseStep reads a line. basic is All(s). The whole catalog would take longer to copy than a line to read.
+func (s Settings) parseStep(w words, basic []Fault) (step Step, err error) {
 	if w.peek() != "at" {
 		return step, fmt.Errorf("expected a line such as \"at 3s for 5s kill-leader\", found %.40q", w.peek())
 	}
@@ -113,7 +114,10 @@ func (s Settings) parseStep(w words, catalog []Fault) (step Step, err error) {
 		return step, err
 	}
 	name := w.next()
-	fault, ok := named(name, catalog)
+	fault, ok := named(name, basic)
+	if !ok {
+		fault, ok = named(name, combinations())
+	}
 	if !ok && name == awaitWord {
 		return s.parseAwait(step, w)
 	} else if !ok {

@@ -211,7 +211,6 @@ func run(t *testing.T, l *bubble.Lab, h *hunt.Hunt) (o Outcome, err error) {
 		o.Findings = append(o.Findings, finding(t.Context(), s, f, h.Replay, page))
 		page = ""
 	}
-	wholly, inPart := s.Covered.Passed()
 	mistake, isMistake := errors.AsType[*bubble.Mistake](err)
 	switch {
 	case o.Findings != nil:
@@ -222,8 +221,11 @@ func run(t *testing.T, l *bubble.Lab, h *hunt.Hunt) (o Outcome, err error) {
 		return o, errors.Join(fmt.Errorf("%w\nplay  %s", err, h.Replay.Command(file)), unkept)
 	case err != nil:
 		return o, err
-	case wholly == 0 && (inPart == 0 || h.Given == nil):
-		return o, fmt.Errorf("no trial has passed with all of its faults, so the hunt is undecided\n%s", s.Summary(reports.TextOptions{Width: 100}))
+	case s.Covered.Passed() == 0:
+		return o, fmt.Errorf("no trial has passed, so the hunt is undecided\n%s", s.Summary(reports.TextOptions{Width: 100}))
+	case s.Troubled() != nil:
+		o.Summary += "\n" + strings.Join(s.Troubled(), "\n")
+		return o, nil
 	}
 	return o, testreports.Remove(dir)
 }

@@ -30,6 +30,7 @@ type drawer struct {
 	settings nemesis.Settings
 	disks    bool // can have faults
 	syncs    bool // can be awaited
+	virtual  bool // is the time of the trial
 	possible []nemesis.Fault
 	pool     []nemesis.Fault // of this trial
 	tried    counts          // faults that were covered, and kinds in pools

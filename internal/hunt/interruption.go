@@ -40,7 +40,7 @@ func (d *drawer) shortChain(i interruption) []Fault {
 	c := d.newChain()
 	c.begin(c.weighted(c.deposersFor(i)), thisAct)
 	c.at += step
-	crash := Fault{c.at, step, c.weighted(wanted(c.stoppers(i.party), recovers)).Name()}
+	crash := Fault{c.at, step, c.weighted(c.crashes(i.party)).Name()}
 	if i.cued {
 		crash = c.atFirst(crash, groupOf(i.party), c.syncAt(1), systems.CatchUp, election)
 	}

@@ -13,7 +13,8 @@ const (
 	// A trial injects faults for worthStarting times as long as it needs to start and end, within limits.
 	worthStarting                 = 4
 	shortestFaults, longestFaults = 10 * time.Second, time.Minute
-	firstMoves                    = 6 // of a trial before anything is measured
+	firstMoves                    = 6  // of a trial before anything is measured
+	virtualMoves                  = 12 // of a later trial in virtual time, where a new cluster costs little
 	fewestMoves, mostMoves        = 3, 32
 	remembered                    = 15 // measurements of each kind
 )

@@ -155,6 +155,16 @@ func (c *Coverage) NotTested() (lines []string) {
 	return lines
 }
 
+// Troubled names the last run of each result that is neither a pass nor a finding.
+func (s *State) Troubled() (lines []string) {
+	for _, result := range []string{undecided, misread, failed} {
+		if run := s.Samples[result]; run != "" {
+			lines = append(lines, fmt.Sprintf("Last trial, %s: %s", result, s.runDir(run)))
+		}
+	}
+	return lines
+}
+
 // Summary returns the findings and what was covered, for a terminal.
 func (s *State) Summary(style reports.TextOptions) string {
 	var b strings.Builder
@@ -192,10 +202,8 @@ func (s *State) Summary(style reports.TextOptions) string {
 	}
 	say("Events: %v.", c.Events)
 	say("Settings drawn: %v.", c.Settings)
-	for _, result := range []string{undecided, misread, failed} {
-		if run := s.Samples[result]; run != "" {
-			fmt.Fprintf(&b, "Last trial, %s: %s\n", result, s.runDir(run))
-		}
+	for _, line := range s.Troubled() {
+		b.WriteString(line + "\n")
 	}
 	if len(s.Shards) < s.Of {
 		say("Of %d shards, this covers only %v.", s.Of, s.Shards)

@@ -117,8 +117,10 @@ func (r *searcher) begin(ctx context.Context) error {
 			return err
 		}
 		s.Begun++
-		deadline := r.now().Add(r.For - s.Spent)
-		j.enough = func() bool { return r.Given == nil && !r.now().Before(deadline) }
+		if r.Given == nil {
+			deadline := r.now().Add(r.For - s.Spent)
+			j.enough = func() bool { return !r.now().Before(deadline) }
+		}
 		r.Say("%v of %v, trial %d: %s%s", s.Spent.Round(time.Second), r.For, j.number, count(j.faults(), "fault"), spelt(r.Target, j.Flags[1:]))
 		r.start(ctx, j)
 	}
@@ -133,7 +135,7 @@ func (r *searcher) wantsMore() bool {
 // sizeOfTrial returns the size of the next trial. In virtual time, that does not depend on the time that is left.
 func (r *searcher) sizeOfTrial() size {
 	if r.virtual && r.pace.stretches != nil {
-		return size{moves: mostMoves}
+		return size{moves: virtualMoves}
 	}
 	return r.pace.sizeOfTrial(r.For - r.state.Spent)
 }

@@ -210,7 +210,7 @@ func (c counts) sum() (sum int) {
 }
 
 // Passed counts the trials that passed, with all of their faults or without some.
-func (c *Coverage) Passed() (wholly, inPart int) { return c.Trials[passed], c.Trials[partly] }
+func (c *Coverage) Passed() int { return c.Trials[passed] + c.Trials[partly] }
 
 // Totals counts all trials, and all faults that took effect.
 func (c *Coverage) Totals() (trials, faults int) { return c.Trials.sum(), c.Faults.sum() }

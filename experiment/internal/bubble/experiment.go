@@ -99,19 +99,19 @@ func choices(failover time.Duration, overwrites bool) []systems.Choice {
 		return c
 	}
 	rates := systems.Choice{Setting: "rate"}
-	for _, operations := range []float64{5, 10, 10, 20, 20, 40, 100} { // in the time of a failover
+	for _, operations := range []float64{10, 10, 20, 40, 100} { // in the time of a failover
 		rates.Values = append(rates.Values, fmt.Sprintf("%.0f", max(1, operations/roughly(failover).Seconds())))
 	}
 	all := []systems.Choice{
 		rates,
 		systems.OneOf("keys", "2", "5", "10", "30"),
 		systems.OneOf("clients", "1", "1", "2", "4"),
-		systems.OneOf("spare-clients", "1", "1", "2"),
+		systems.OneOf("spare-clients", "0", "1"),
 		times("op-timeout", 0.5, 1, 1, 4),
 		times("latency", 0.02, 0.05, 0.05, 0.1),
 		times("sync-time", 0.002, 0.01, 0.05),
-		systems.OneOf("late", "0", "0.03", "0.2"),
-		times("late-by", 1, 2, 5),
+		systems.OneOf("late", "0", "0.03", "0.2", "0.5"),
+		times("late-by", 0.3, 1, 4),
 		systems.OneOf("loss", "0", "0.03", "0.2"),
 	}
 	if overwrites {

@@ -113,7 +113,7 @@ func (l *Lab) trial(ctx context.Context, flags []lab.Flag, job lab.Job) lab.Ende
 	if job.Schedule != "" {
 		length = l.store.Describe().Usual.Load // which is fitted to the schedule
 	}
-	r := request{Store: job.Store, Hunted: true, Flags: slices.Concat(flags, []lab.Flag{
+	r := request{Store: job.Store, Searching: job.Enough != nil, Flags: slices.Concat(flags, []lab.Flag{
 		{Name: "schedule", Value: job.Schedule}, {Name: "time", Value: length.String()},
 		{Name: "settle", Value: job.Settle.String()}, {Name: "op-timeout", Value: job.Timeout.String()},
 	})}

@@ -27,8 +27,9 @@ type request struct {
 
 	Store string
 	Flags []lab.Flag
-	// Hunted is set for a trial of a hunt.
-	Hunted bool
+	// Searching is set for a trial of a hunt's search, which may be told that it is enough. Few of those are
+	// kept, so they write their histories in batches.
+	Searching bool
 	// Now is the real time.
 	Now time.Time
 	knowledge

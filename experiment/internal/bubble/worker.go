@@ -54,6 +54,7 @@ func serve(t *testing.T, store virtual.Store) {
 	requests := make(chan request)
 	go w.read(requests)
 	go w.watch()
+	go holdStack(startingStacks)
 	now := time.Now()
 	send(note{Ready: true})
 	defer func() { _ = recover() }() // synctest panics if goroutines are left, which the runs have looked at
@@ -131,7 +132,7 @@ func (w *worker) record(r request, result *done) error {
 		return err
 	}
 	job := run.Job{
-		Plan: p, Place: announced{in}, Store: r.Store, Watch: w.watchOf(r, x.Settle, &result.Progress),
+		Plan: p, Place: announced{in}, Store: r.Store, WritesInBatches: r.Searching, Watch: w.watchOf(r, x.Settle, &result.Progress),
 		Info: func(p *plan.Plan) runs.Info {
 			info := x.info(testreports.Name(w.t), p)
 			info.Started = r.Now
@@ -168,7 +169,7 @@ func (w *worker) watchOf(r request, settle time.Duration, progress *lab.Progress
 		Fault:   func(string) { changed.Store(time.Now().UnixNano()) },
 		Overdue: func() bool { return time.Since(time.Unix(0, changed.Load())) < settle },
 	}
-	if r.Hunted {
+	if r.Searching {
 		watch.Enough = w.enough.Load
 	}
 	return watch
@@ -194,4 +195,19 @@ func awaitGoroutines(before int) bool {
 		time.Sleep(pause)
 	}
 	return true
+}
+
+// startingStacks is the depth of holdStack that gives about a megabyte.
+const startingStacks = 16
+
+// holdStack blocks for ever on a large stack. Go starts each goroutine with the average size of all stacks, and
+// a cluster starts a goroutine for almost every message. With this one in the average they need not grow theirs,
+// which would take a tenth of the time.
+func holdStack(depth int) {
+	var frame [64 << 10]byte
+	if depth == 0 {
+		select {}
+	}
+	holdStack(depth - 1)
+	runtime.KeepAlive(&frame)
 }

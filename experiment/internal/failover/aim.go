@@ -142,10 +142,12 @@ func (a *aim) drive(ctx context.Context, stop <-chan struct{}, s *spare) {
 // await waits for a pause or a change. It reports false if the clients are to stop.
 func await(ctx context.Context, stop, changed <-chan struct{}, pause time.Duration) bool {
 	if pause > 0 {
-		timer := time.NewTimer(pause)
-		defer timer.Stop()
+		var over <-chan time.Time
+		if pause != idle {
+			over = time.After(pause)
+		}
 		select {
-		case <-timer.C:
+		case <-over:
 		case <-changed:
 		case <-stop:
 		case <-ctx.Done():

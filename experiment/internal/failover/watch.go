@@ -2,6 +2,7 @@ package failover
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -19,7 +20,7 @@ type Watch struct {
 	mu     sync.Mutex
 	timing timing
 
-	faults []histories.Event // since none was in force
+	faults []histories.Event // of the kinds that are in force
 	hit    []string          // the targets of those in force
 	alert  time.Time         // until when clients may still wait for a node that was hit
 
@@ -111,15 +112,21 @@ func (w *Watch) eachWritten(e *histories.Event, do func(s *scope, key string)) {
 func (w *Watch) disrupt(e histories.Event, now time.Time) {
 	w.faults = append(w.faults, e)
 	before := w.hit
-	inForce := false
 	w.hit = nil
-	for _, f := range histories.FaultSpans(w.faults) {
+	spans := histories.FaultSpans(w.faults)
+	inForce := map[string]bool{} // by name
+	for _, f := range spans {
 		if f.Stop == histories.Open {
 			w.hit = append(w.hit, f.Targets...)
-			inForce = true
+			inForce[f.Name] = true
 		}
 	}
-	if !inForce {
+	for _, f := range spans { // or a long row of overlapping faults would be read again and again
+		if !inForce[f.Name] {
+			w.faults = slices.DeleteFunc(w.faults, func(e histories.Event) bool { return e.F == "start-"+f.Name || e.F == "stop-"+f.Name })
+		}
+	}
+	if len(inForce) == 0 {
 		w.faults = nil
 	}
 	w.alert = now.Add(w.timeout)

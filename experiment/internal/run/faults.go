@@ -54,6 +54,7 @@ func (r *recording) loadUnderFaults(ctx context.Context, w load.Work) (missed []
 		},
 		Watch: func(what string) {
 			seen.fault(what)
+			_ = r.batches.flush() // the next write returns the error too
 			if r.cluster.Can.NoteFaults != nil {
 				r.cluster.Can.NoteFaults(what != "")
 			}

@@ -45,6 +45,9 @@ type Job struct {
 	Info func(*plan.Plan) runs.Info
 	// Preflight is that of load.Env.
 	Preflight func(context.Context, load.Data) error
+	// WritesInBatches makes the history reach its file only when the faults change, and at the end. That
+	// saves a tenth of a run in virtual time. If the process dies, the operations since then are lost.
+	WritesInBatches bool
 	// Judge checks the history so far, for Settings.StopOnViolation.
 	Judge func(context.Context, *runs.Info, *histories.History, *histories.Log, checker.Options) (*checker.Verdict, error)
 }
@@ -68,6 +71,7 @@ type recording struct {
 	startTook time.Duration
 	clients   *load.Env
 	rec       *histories.Recorder
+	batches *batches // nil unless the job WritesInBatches
 	logs      *serverlog.Follower
 	start     atomic.Pointer[clock.Moment] // of the load; nil until then
 
@@ -154,6 +158,10 @@ func (r *recording) recordHistory(ctx context.Context) (outcome runs.Outcome, er
 	}
 	defer func() { err = errors.Join(err, file.Close()) }()
 	r.rec = histories.NewRecorderAt(file, r.now)
+	if r.job.WritesInBatches {
+		r.batches = newBatches(file)
+		r.rec = histories.NewRecorderAt(r.batches, r.now)
+	}
 	if aliases := r.cluster.Can.Aliases; aliases != nil {
 		r.rec.Alias(aliases())
 	}
@@ -179,7 +187,7 @@ func (r *recording) recordHistory(ctx context.Context) (outcome runs.Outcome, er
 	if err == nil && r.cluster.LateCrashes != nil && r.notRestarted == nil {
 		err = r.cluster.LateCrashes(ctx)
 	}
-	if err = errors.Join(err, unobserve(), r.rec.Close()); err != nil {
+	if err = errors.Join(err, unobserve(), r.rec.Close(), r.batches.flush()); err != nil {
 		return outcome, err
 	}
 	r.result.Counts = w.Counts()

@@ -69,9 +69,9 @@ const startTime = time.Minute
 
 // start returns once the node runs, or has been killed again.
 func (n *node) start(ctx context.Context) error {
-	p, err := n.boot()
-	if err != nil {
-		return err
+	p := n.boot()
+	if p == nil { // two faults have ended the same start
+		return nil
 	}
 	output := n.cluster.place.Supervisor.Began(p.Start, &output{log: n.log, muted: &p.crashed})
 	started := make(chan error, 1)
@@ -98,17 +98,18 @@ func (n *node) start(ctx context.Context) error {
 	}
 }
 
-func (n *node) boot() (*process, error) {
+// boot returns a new process, or nil if the node has one.
+func (n *node) boot() *process {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.current != nil {
-		return nil, fmt.Errorf("%s is running", n.name)
+		return nil
 	}
 	p := &process{Start: Start{Node: n.name, Number: starts.Add(1)}, sockets: n.host.Boot(), files: n.disk.Mount()}
 	labels := pprof.Labels(NodeLabel, n.name, NumberLabel, strconv.FormatInt(p.Number, 10))
 	p.ctx, p.cancel = context.WithCancel(pprof.WithLabels(context.Background(), labels))
 	n.current = p
-	return p, nil
+	return p
 }
 
 // spawn runs the user's code. The goroutines that it starts inherit the labels.

@@ -25,7 +25,6 @@ var (
 	Done     = Answer{Status: http.StatusOK}
 	Absent   = Answer{http.StatusNotFound, "no such key"}
 	Mismatch = Answer{http.StatusPreconditionFailed, "another value"}
-	Refused  = Answer{http.StatusMisdirectedRequest, "not the leader"}
 	Unknown  = Answer{http.StatusGatewayTimeout, "outcome unknown"}
 )
 

@@ -73,6 +73,8 @@ type broker struct {
 	waiting    map[int]chan host.Answer
 }
 
+var refused = host.Answer{Status: http.StatusMisdirectedRequest, Body: "not the leader, or too few replicas in sync"}
+
 // StartBroker starts a broker with the state on its disk. It returns what clients and peers may call.
 func StartBroker(h *host.Host) (host.Store, host.Methods) {
 	b := &broker{server: server{h}, state: map[string]string{}, waiting: map[int]chan host.Answer{}, endEpoch: func() {}}
@@ -188,7 +190,7 @@ func (b *broker) adopt(m metadata) {
 	if m.Epoch != old.Epoch {
 		b.endEpoch()
 		for _, r := range b.queue {
-			r.done <- host.Refused
+			r.done <- refused
 		}
 		for _, done := range b.waiting {
 			done <- host.Unknown
@@ -371,11 +373,11 @@ func (b *broker) submit(e entry) chan host.Answer {
 	done := make(chan host.Answer, 1)
 	switch {
 	case !b.leads():
-		done <- host.Refused
+		done <- refused
 	case e.Op == "get" && time.Now().Before(b.leaseUntil) && (b.hw > b.epochStart || b.bug("early-read")):
 		done <- b.apply(e)
 	case len(b.meta.ISR) < minISR:
-		done <- host.Refused
+		done <- refused
 	default:
 		e.Epoch = b.meta.Epoch
 		b.queue = append(b.queue, request{e, done})

@@ -192,7 +192,7 @@ func (n *node) follow(term int) {
 	}
 	n.role = follower
 	for _, r := range n.reads {
-		r.done <- host.Refused
+		r.done <- notLeader
 	}
 	n.reads = nil
 }
@@ -444,7 +444,7 @@ func (n *node) apply(upTo int) {
 		}
 		if w, waits := n.writes[n.commit]; waits {
 			if w.term != e.Term {
-				res = host.Refused
+				res = notLeader
 			}
 			w.done <- res
 			delete(n.writes, n.commit)
@@ -465,13 +465,15 @@ func (n *node) lookUp(key string) host.Answer {
 
 // Clients
 
+var notLeader = host.Answer{Status: http.StatusServiceUnavailable, Body: "not the leader"}
+
 // write proposes an entry. The channel gets at most one result.
 func (n *node) write(e entry) chan host.Answer {
 	done := make(chan host.Answer, 1)
 	n.Lock()
 	defer n.Unlock()
 	if n.role != leader {
-		done <- host.Refused
+		done <- notLeader
 		return done
 	}
 	if old, waits := n.writes[n.last()+1]; waits {
@@ -489,7 +491,7 @@ func (n *node) read(key string) chan host.Answer {
 	defer n.Unlock()
 	switch {
 	case n.role != leader:
-		done <- host.Refused
+		done <- notLeader
 	case n.Bug == planted.LeaseRead && n.commitTerm == n.term:
 		if !n.heardMajority(minElection) {
 			n.Bit("reads although another node may lead")

@@ -59,9 +59,8 @@ func do(ctx context.Context, s host.Store, op inprocess.Op) (string, error) {
 		return "", nil
 	case host.Mismatch.Status:
 		return "", inprocess.ErrConflict
-	case host.Refused.Status, http.StatusConflict:
-		return "", inprocess.ErrRefused
-	default:
+	case host.Unknown.Status:
 		return "", errors.New(a.Body)
 	}
+	return "", inprocess.ErrRefused
 }

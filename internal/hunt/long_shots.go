@@ -1,0 +1,67 @@
+package hunt
+
+import (
+	"slices"
+	"time"
+
+	"github.com/stalemate-io/stalemate/nemesis"
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+const bridge = "bridge"
+
+// longShots returns the moves that the cluster allows among those that need hundreds of tries.
+func (d *drawer) longShots() (kinds []func() []Fault) {
+	if !d.syncs || !d.failsOver() || len(d.crashes(nemesis.AtNode)) == 0 {
+		return nil
+	}
+	hasBridge := slices.ContainsFunc(d.possible, func(f nemesis.Fault) bool { return f.Name() == bridge })
+	if hasBridge && !d.settings.Shape.BrokerLeads && len(d.crashes(nemesis.AtAll)) > 0 {
+		kinds = append(kinds, d.contest, d.contest)
+	}
+	if len(d.absences()) > 0 && len(d.crashes(nemesis.AtLeader)) > 0 {
+		kinds = append(kinds, d.rejoin, d.rejoin)
+	}
+	return kinds
+}
+
+// contest holds elections between candidates that do not see each other, so that the node in the middle decides.
+// All nodes restart, which makes their timers run out at about the same time. Then the node that has got
+// furthest crashes, and must remember what it has promised.
+func (d *drawer) contest() []Fault {
+	move := []Fault{d.opening(), {What: bridge}}
+	at := step
+	for range 1 + d.rng.IntN(4) {
+		move = append(move,
+			Fault{at, step, d.weighted(d.crashes(nemesis.AtAll)).Name()},
+			d.atSync(Fault{at + 2*step, step, d.weighted(d.crashes(nemesis.AtNode)).Name()}, "*"))
+		at += d.time(1.2, 2.5)
+	}
+	move[1].For = at
+	return move
+}
+
+// crashes returns the faults after which a target recovers from its disk.
+func (d *drawer) crashes(target nemesis.Target) []nemesis.Fault {
+	return wanted(d.stoppers(target), recovers)
+}
+
+// rejoin lets a follower return just when the leader crashes, at a write that was acknowledged without that
+// follower. The successor then has to take it in, while it knows little itself. It crashes too, at a step of
+// that follower or of a controller.
+func (d *drawer) rejoin() []Fault {
+	followers := d.followers()
+	watched := followers[0]
+	if d.settings.Shape.BrokerLeads {
+		watched = string(systems.Controller)
+	}
+	downtime := func() time.Duration { return pick(d.rng, []time.Duration{step, d.time(1, 2)}) }
+	back := d.time(0.2, 1.2)
+	return []Fault{
+		d.opening(),
+		{0, back + step, d.weighted(d.absences()).Name() + " " + followers[0]},
+		{back, 3 * d.failover, nemesis.Written.Await()},
+		{back, downtime(), d.weighted(d.crashes(nemesis.AtLeader)).Name()},
+		d.atSync(Fault{back, downtime(), d.weighted(d.crashes(nemesis.AtNode)).Name() + " " + followers[1]}, watched),
+	}
+}

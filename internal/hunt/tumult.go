@@ -1,0 +1,83 @@
+package hunt
+
+import (
+	"slices"
+	"time"
+
+	"github.com/stalemate-io/stalemate/nemesis"
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// tumult is many faults in quick succession, with no plan and no rest. The other moves each aim at one kind of
+// bug. This one reaches the orders of events that nobody has thought of, but needs thousands of tries for that.
+// So it is for virtual time.
+//
+// Each tumult has its own character: a few kinds of faults, how closely they follow each other, how long they
+// last, and how many wait for a sync. A mix of everything would be the same every time.
+func (d *drawer) tumult() []Fault {
+	faults := d.tumultFaults()
+	if len(faults) == 0 {
+		return d.single(d.any())
+	}
+	gap := pick(d.rng, []float64{0.2, 0.5, 1})
+	length := pick(d.rng, []float64{0.3, 1, 3})
+	cued := pick(d.rng, []float64{0, 0.3, 0.7})
+	brief := pick(d.rng, []float64{0.3, 0.9}) // of the crashes
+	move := []Fault{d.opening()}
+	var at time.Duration
+	for range 8 + d.rng.IntN(16) {
+		f := pick(d.rng, pick(d.rng, faults))
+		line := Fault{at, d.time(0, length), f.Name()}
+		if recovers(f) && (wide(f) || d.rng.Float64() < brief) {
+			line.For = step
+		}
+		if d.rng.Float64() < cued && f.Target() != "" {
+			line = d.atSync(line, groupOf(pick(d.rng, append(d.parties(), nemesis.AtNode))))
+		}
+		move = append(move, line)
+		at += d.time(0, gap)
+	}
+	return move
+}
+
+// tumultFaults returns the faults of a tumult by their kinds: one that restarts nodes, one on the network, and
+// perhaps another of the trial's pool.
+func (d *drawer) tumultFaults() (kinds [][]nemesis.Fault) {
+	usable := wanted(d.possible, func(f nemesis.Fault) bool { return d.overlaps(f) && (!wide(f) || recovers(f)) })
+	inPool := func(f nemesis.Fault) bool {
+		return slices.ContainsFunc(d.pool, func(g nemesis.Fault) bool { return kindOf(g) == kindOf(f) })
+	}
+	for _, test := range []func(nemesis.Fault) bool{recovers, onNetwork, pick(d.rng, []func(nemesis.Fault) bool{inPool, recovers, onNetwork})} {
+		some := wanted(usable, test)
+		if len(some) == 0 {
+			continue
+		}
+		kind := kindOf(d.weighted(some))
+		var targets []nemesis.Fault
+		for _, f := range wanted(some, func(f nemesis.Fault) bool { return kindOf(f) == kind }) {
+			targets = append(targets, slices.Repeat([]nemesis.Fault{f}, weightInTumult(f))...)
+		}
+		kinds = append(kinds, targets)
+	}
+	return kinds
+}
+
+// weightInTumult prefers the target node, since roles are often unknown in a tumult.
+func weightInTumult(f nemesis.Fault) int {
+	switch f.Target() {
+	case nemesis.AtNode, nemesis.Target(systems.Broker):
+		return 8
+	case nemesis.AtLeader:
+		return 4
+	}
+	return 1
+}
+
+// atSync makes a fault wait briefly for one of the next syncs at a node, or in a group.
+func (d drawer) atSync(f Fault, node string) Fault {
+	d.writeLimit = 2 * d.failover
+	if cued, ok := d.onEvent(f, node, d.sync(4)); ok {
+		return cued
+	}
+	return f
+}
