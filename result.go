@@ -64,6 +64,9 @@ func resultOf(r judge.Result, dir string) (*Result, error) {
 func (r *Result) String() string {
 	var text strings.Builder
 	judged := reports.Judged{Name: r.judged.Subject.Name, Verdict: r.Verdict, Ruling: r.judged.Ruling}
+	if run := r.judged.Subject.Run; run != nil {
+		judged.Name = run.Info.Name
+	}
 	_ = judged.Text(&text, reports.TextOptions{Width: 100, Brief: true}) // a Builder does not fail
 	return text.String()
 }

@@ -3,6 +3,7 @@ package inprocess
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"strings"
 
 	"github.com/stalemate-io/stalemate/experiment/internal/bubble"
@@ -24,7 +25,10 @@ const settingPrefix = "# set "
 type replay struct{ test string }
 
 func (r replay) Command(schedule string) string {
-	return fmt.Sprintf("go test -C %s -run %s -stalemate.schedule %s", shell.Word(testreports.PackageDir), shell.Word(bubble.Pattern(r.test)), shell.Word(schedule))
+	if short, err := filepath.Rel(testreports.PackageDir, schedule); err == nil && filepath.IsLocal(short) {
+		schedule = short
+	}
+	return fmt.Sprintf("go test -C %s -run %s -stalemate.schedule=%s", shell.Word(testreports.PackageDir), shell.Word(bubble.Pattern(r.test)), shell.Word(schedule))
 }
 
 func (replay) Header(flags []lab.Flag) string {

@@ -6,6 +6,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
@@ -69,10 +70,26 @@ func (d *drawer) findFaults(x lab.Experiment, shape systems.Shape, list string, 
 		if d.possible, err = nemesis.Parse(list, d.settings); err != nil {
 			return fmt.Errorf("--faults: %w", err)
 		}
+		if err := d.checkAsked(list); err != nil && d.virtual { // elsewhere, a trial may draw a cluster that can have it
+			return err
+		}
 	}
 	d.possible = slices.DeleteFunc(d.possible, func(f nemesis.Fault) bool { return f.Available(shape) != nil })
 	if rest := wanted(d.possible, func(f nemesis.Fault) bool { return !useless(kindOf(f)) }); len(rest) > 0 {
 		d.possible = rest
+	}
+	return nil
+}
+
+// checkAsked returns why one of the faults in a list is impossible, with each of its targets.
+func (d *drawer) checkAsked(list string) error {
+	for word := range strings.SplitSeq(list, ",") {
+		meant, _ := nemesis.Parse(word, d.settings) // the whole list has been parsed
+		possible := func(f nemesis.Fault) bool { return f.Available(*d.settings.Shape) == nil }
+		if len(meant) > 0 && !slices.ContainsFunc(meant, possible) {
+			last := meant[len(meant)-1] // which needs no leader
+			return fmt.Errorf("the fault %s: %w", last.Name(), last.Available(*d.settings.Shape))
+		}
 	}
 	return nil
 }

@@ -110,7 +110,7 @@ func (g goroutine) String() string {
 
 // listed returns the first few goroutines that differ in their frames.
 func listed(all []goroutine) string {
-	const most = 4
+	const most = 3
 	var texts, seen []string
 	for _, g := range all {
 		if stack := strings.Join(g.frames, "\n"); !slices.Contains(seen, stack) && len(texts) < most {
@@ -140,6 +140,6 @@ func whatDidNotStop(all []goroutine) string {
 	if left == nil {
 		return ""
 	}
-	return fmt.Sprintf("%s did not stop: goroutines were left %v of virtual time after the context of Start was over.\n"+
-		"Make them end with that context, for example by context.AfterFunc(ctx, server.Close).\n%s", left[0].start.Node, stopTime, listed(left))
+	return fmt.Sprintf("%s did not stop: goroutines were left %v of virtual time after the context of Start was over.\n%s",
+		left[0].start.Node, stopTime, listed(left))
 }

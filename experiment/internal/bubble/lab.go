@@ -43,19 +43,25 @@ type Mistake struct {
 func (m *Mistake) Error() string { return m.Text }
 
 // Survey does a short run without faults. It has the preflight, and finds out what later runs need to know.
+//
+// A node that does not stop here is a mistake. Under faults it is only remarked on, since libraries have rare
+// races in their shutdown.
 func (l *Lab) Survey(ctx context.Context) error {
 	flags := slices.Concat(l.flags, []lab.Flag{{Name: "faults", Value: "none"}, {Name: "schedule", Value: ""}, {Name: "time", Value: "1s"}})
 	ended := l.Record(ctx, l.dir, flags)
-	if ended.Failure != nil && ended.Run != nil { // whose folder is about to go
-		return errors.New(ended.Run.Info.Error)
+	if left := l.knowledge().left; left != "" && ended.Failure == nil {
+		return errors.New(left + "\nMake them end with that context, for example by context.AfterFunc(ctx, server.Close).")
 	}
 	return ended.Failure
 }
 
-// Remarks says how the store's nodes were spared what the runs have shown that they cannot take.
+// Remarks says what the runs have shown that is no finding.
 func (l *Lab) Remarks() (all []string) {
 	if l.knowledge().LocksDisk {
 		all = append(all, "The nodes hold a mutex while they use their disks, so no call of a disk can take virtual time. A slow disk holds back its node's messages instead.")
+	}
+	if left := l.knowledge().left; left != "" {
+		all = append(all, "In some trials, "+left)
 	}
 	return all
 }
@@ -137,13 +143,13 @@ func (l *Lab) Record(ctx context.Context, store string, flags []lab.Flag) lab.En
 	return l.record(ctx, request{Store: store, Flags: flags}, "", nil)
 }
 
-// mostPanicsWhileStopping is how often a run is tried if a node panics after it was told to stop. Libraries
+// mostTriesToStop is how often a run is tried if a node panics or hangs after it was told to stop. Libraries
 // have rare races there, which a process that is killed never meets.
-const mostPanicsWhileStopping = 3
+const mostTriesToStop = 3
 
 // record sends a request, and again if the worker's end has only taught something about the store.
 func (l *Lab) record(ctx context.Context, r request, schedule string, enough func() bool) lab.Ended {
-	for panics := 0; ; {
+	for tries := 1; ; {
 		r.knowledge = l.knowledge()
 		r.Now = time.Now()
 		a, err := l.attempt(ctx, r, enough)
@@ -160,6 +166,8 @@ func (l *Lab) record(ctx context.Context, r request, schedule string, enough fun
 			return mistaken("the test ended before it reached this call again. It is run from its beginning in further processes, so it must do the same each time. It printed:\n" + a.tail())
 		case a.stalled != nil && a.stalled.OnDisk:
 			l.learn(func(k *knowledge) { k.LocksDisk = true })
+		case a.stalled != nil && a.crashed[a.stalled.Start] && tries < mostTriesToStop:
+			tries++
 		case a.stalled != nil:
 			return mistaken(a.stalled.Why)
 		case a.dir == "":
@@ -169,10 +177,10 @@ func (l *Lab) record(ctx context.Context, r request, schedule string, enough fun
 		case !a.crashed[d.start]:
 			run, failure := a.finish(d, schedule)
 			return lab.Ended{Run: run, Failure: failure, Progress: lab.Progress{Started: true}}
-		case panics+1 == mostPanicsWhileStopping:
+		case tries == mostTriesToStop:
 			return mistaken(d.start.Node + " ended the process after it was told to stop. Once the context of Start is over, its sockets are closed, and their errors are no reason to exit:\n" + d.text)
 		default:
-			panics++
+			tries++
 		}
 		if err := os.RemoveAll(a.dir); err != nil {
 			return lab.Ended{Failure: err}
@@ -193,6 +201,7 @@ func (l *Lab) finished(a *attempt) lab.Ended {
 	l.learn(func(k *knowledge) {
 		k.Surveyed = a.done.Facts.Surveyed
 		k.LeaderOnly = a.done.Facts.LeaderOnly
+		k.left = cmp.Or(k.left, a.done.Left)
 	})
 	ended := lab.Ended{Progress: a.done.Progress}
 	if a.done.Failure != "" {
@@ -214,7 +223,7 @@ func (l *Lab) attempt(ctx context.Context, r request, enough func() bool) (*atte
 	}
 	a := p.do(ctx, r, enough)
 	a.ready = a.ready || !isNew
-	if a.done != nil && ctx.Err() != nil { // it may have been killed since
+	if a.done != nil && (a.done.Left != "" || ctx.Err() != nil) { // what is left would slow it, or it may have been killed
 		_ = p.stop()
 	} else if a.done != nil {
 		l.mu.Lock()

@@ -40,6 +40,8 @@ type knowledge struct {
 	virtual.Facts
 	// FatalCalls are the places in the source at which an injected error has ended the process.
 	FatalCalls []string
+	// left is the first done.Left, which no worker needs.
+	left string
 }
 
 // note has one of its fields set.
@@ -70,6 +72,8 @@ type exiting struct {
 // stalled says that the clock has stopped. The worker then exits.
 type stalled struct {
 	Why string
+	// Start is that of a goroutine to blame, if it has one.
+	Start virtual.Start
 	// OnDisk is set if some call waited for a disk.
 	OnDisk bool
 }
@@ -80,6 +84,8 @@ type done struct {
 	Facts virtual.Facts
 	// Failure is why the run failed, if it did. Mistake is what is wrong with the test, if anything is.
 	Failure, Mistake string
+	// Left describes the goroutines that nodes have left, if there are any.
+	Left string
 	// TestFailed is set if a node has called a method such as Error of the test.
 	TestFailed bool
 }

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual"
 )
 
 const (
@@ -63,7 +65,8 @@ func (w *worker) watch() {
 		stuck := waits && slices.ContainsFunc(all, func(g goroutine) bool { return !g.letsTimePass() })
 		onDisk := stuck && w.diskWaits.Load() > 0
 		if onDisk || (stuck && looks >= stuckLooks) || looks >= busyLooks {
-			send(note{Stalled: &stalled{Why: whyStalled(all), OnDisk: onDisk}})
+			why, blamed := whyStalled(all)
+			send(note{Stalled: &stalled{Why: why, Start: blamed, OnDisk: onDisk}})
 			os.Exit(1)
 		}
 	}
@@ -101,10 +104,10 @@ var stallTexts = map[wait]string{
 }
 
 // whyStalled says which goroutines stop the clock, and what to do.
-func whyStalled(all []goroutine) string {
+func whyStalled(all []goroutine) (string, virtual.Start) {
 	awake := slices.DeleteFunc(slices.Clone(all), goroutine.letsTimePass)
 	if len(awake) == 0 {
-		return "virtual time stands still: goroutines keep waking each other, and none waits for a time"
+		return "virtual time stands still: goroutines keep waking each other, and none waits for a time", virtual.Start{}
 	}
 	blamed := waitOf(slices.MinFunc(awake, func(a, b goroutine) int { return cmp.Compare(waitOf(a), waitOf(b)) }))
 	if slices.ContainsFunc(awake, func(g goroutine) bool { return waitOf(g) == noWait }) {
@@ -115,7 +118,7 @@ func whyStalled(all []goroutine) string {
 	if holders := possibleHolders(all, awake[0]); blamed == onMutex && len(holders) > 0 {
 		text += "\nThe holder may be:\n" + listed(holders)
 	}
-	return text
+	return text, awake[0].start
 }
 
 // possibleHolders returns the goroutines of a node that wait within the package which wants a mutex. Those

@@ -108,13 +108,13 @@ func (w *worker) do(r request) (result done) {
 	goroutines := runtime.NumGoroutine()
 	err := w.record(r, &result)
 	if err != nil {
-		result.Failure = err.Error()
+		result.Failure = cmp.Or(result.Failure, err.Error())
 	}
 	if errors.As(err, new(*plan.RefusedError)) || errors.As(err, new(*virtual.PreflightError)) {
 		result.Mistake = result.Failure
 	}
 	if !awaitGoroutines(goroutines) {
-		result.Mistake = cmp.Or(result.Mistake, whatDidNotStop(allGoroutines()))
+		result.Left = whatDidNotStop(allGoroutines())
 	}
 	result.TestFailed = w.t.Failed() && !failedBefore
 	return result
@@ -150,7 +150,8 @@ func (w *worker) record(r request, result *done) error {
 	if recorded.Run == nil {
 		return err
 	}
-	info := recorded.Run.Info // with times as if the run had begun at the real time
+	result.Failure = recorded.Run.Info.Error // err also names the folder, which is about to go
+	info := recorded.Run.Info                // with times as if the run had begun at the real time
 	info.Ended = info.Ended.Add(-ahead)
 	if !info.HistoryBegan.IsZero() {
 		info.HistoryBegan = info.HistoryBegan.Add(-ahead)

@@ -128,6 +128,8 @@ func explain(kind preflight.Kind, e exchange, problem error) *preflight.Mistake 
 	answer := "the value " + keyops.AsJSON(e.outcome.Value)
 	if e.outcome.Err != nil {
 		answer = "the error " + e.outcome.Err.Error()
+	} else if e.outcome.Value.IsNil() {
+		answer = "no value and no error"
 	}
 	asked := strings.TrimSuffix(fmt.Sprintf("%s %s %s", e.op.F, e.op.Key, keyops.AsJSON(e.op.Value)), " null")
 	err := fmt.Errorf("%w\n  asked     %s at %s\n  answered  %s\n%s", problem, asked, e.outcome.Node, answer, remedies[kind])

@@ -1,6 +1,7 @@
 package memdisk
 
 import (
+	"cmp"
 	"io/fs"
 	"maps"
 	"os"
@@ -39,7 +40,7 @@ func (v *Volume) do(op, name string, f func(key string) error) error {
 func (v *Volume) doOn(op, name string, f func(key string, n *inode) error) error {
 	return v.do(op, name, func(key string) error {
 		if v.names[key] == nil {
-			return syscall.ENOENT
+			return cmp.Or[error](v.checkParent(key), syscall.ENOENT)
 		}
 		return f(key, v.names[key])
 	})
@@ -61,7 +62,7 @@ func (v *Volume) link(key string, n *inode) {
 func (v *Volume) checkParent(key string) error {
 	switch parent := v.names[path.Dir(key)]; {
 	case parent == nil:
-		return syscall.ENOENT
+		return cmp.Or[error](v.checkParent(path.Dir(key)), syscall.ENOENT)
 	case !parent.mode.IsDir():
 		return syscall.ENOTDIR
 	}
@@ -103,7 +104,7 @@ func (v *Volume) OpenFile(name string, flag int, perm fs.FileMode) (afero.File, 
 		f.inode = v.names[key]
 		switch {
 		case f.inode == nil:
-			return syscall.ENOENT
+			return cmp.Or[error](v.checkParent(key), syscall.ENOENT)
 		case f.inode.mode.IsDir() && f.isWritable():
 			return syscall.EISDIR
 		case flag&os.O_TRUNC != 0 && f.isWritable() && len(f.inode.data) > 0:

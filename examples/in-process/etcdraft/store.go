@@ -1,0 +1,319 @@
+// Package etcdraft is a key-value store on go.etcd.io/raft. It knows nothing of stalemate.
+package etcdraft
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log"
+	"math/rand/v2"
+	"net"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/spf13/afero"
+	"go.etcd.io/raft/v3"
+
+	"example.com/in-process/journal"
+)
+
+// Config is where a node runs.
+type Config struct {
+	Name    string
+	Peers   []string
+	Packets net.PacketConn
+	Addr    func(name string) net.Addr
+	Files   afero.Fs
+	Log     *log.Logger
+}
+
+const (
+	tickEvery     = 100 * time.Millisecond
+	electionTicks = 10
+	snapshotEvery = 50 // entries
+)
+
+// Store is one node. The goroutine of run owns all but the last two fields.
+type Store struct {
+	Config
+	names   []string // the node with the id 1 first
+	ids     []uint64
+	node    *raft.RawNode
+	storage *raft.MemoryStorage
+	journal *journal.Journal[record]
+
+	data                       map[string]string
+	applied, appliedTerm, term uint64
+	snapshotted                uint64
+	leads                      bool
+	waiting                    map[string]*request // by id
+
+	calls chan func()
+	// leading is the term in which it leads, or 0.
+	leading atomic.Uint64
+}
+
+// record is what one Ready has to make durable.
+type record struct {
+	Snapshot  *snapshot  `json:",omitempty"`
+	Entries   []entry    `json:",omitempty"`
+	HardState *hardState `json:",omitempty"`
+}
+
+// request is a client's operation that waits.
+type request struct {
+	ctx  context.Context
+	key  string
+	done chan answer
+	// A read is answered once index is applied. That is 0 until the leader has named it.
+	isRead bool
+	index  uint64
+}
+
+type answer struct {
+	value string
+	err   error
+}
+
+type command struct{ ID, Key, Value string }
+
+// ErrNotServed says that an operation has not happened.
+var ErrNotServed = errors.New("the node cannot serve this now")
+
+// Open starts a node, which runs until ctx is over.
+func Open(ctx context.Context, c Config) (s *Store, err error) {
+	s = &Store{Config: c, storage: raft.NewMemoryStorage(), waiting: map[string]*request{}, calls: make(chan func())}
+	s.names = slices.Sorted(slices.Values(append([]string{c.Name}, c.Peers...)))
+	for i := range s.names {
+		s.ids = append(s.ids, uint64(i+1))
+	}
+	if err := s.load(record{Snapshot: new(firstSnapshot(s.ids))}); err != nil {
+		return nil, err
+	}
+	if s.journal, err = journal.Open(c.Files, "journal", s.load); err != nil {
+		return nil, err
+	}
+	s.node, err = newNode(&raft.Config{
+		ID: s.ids[slices.Index(s.names, c.Name)], ElectionTick: electionTicks, HeartbeatTick: 1, CheckQuorum: true,
+		Storage: s.storage, Applied: s.applied, MaxSizePerMsg: 256, MaxInflightMsgs: 16, Logger: &raft.DefaultLogger{Logger: c.Log},
+	})
+	if err != nil {
+		return nil, err
+	}
+	go s.run(ctx)
+	go s.receive(ctx)
+	return s, nil
+}
+
+// load puts a record that is durable into memory.
+func (s *Store) load(r record) (err error) {
+	if r.Snapshot != nil {
+		s.data = map[string]string{}
+		s.applied = indexOf(*r.Snapshot)
+		s.snapshotted = s.applied
+		err = errors.Join(s.storage.ApplySnapshot(*r.Snapshot), json.Unmarshal((*r.Snapshot).Data, &s.data))
+	}
+	if r.HardState != nil {
+		s.term = termOf(*r.HardState)
+		err = errors.Join(err, s.storage.SetHardState(*r.HardState))
+	}
+	return errors.Join(err, s.storage.Append(r.Entries))
+}
+
+func (s *Store) receive(ctx context.Context) {
+	for buffer := make([]byte, 64<<10); ; {
+		n, _, err := s.Packets.ReadFrom(buffer)
+		if err != nil {
+			return
+		}
+		var m message
+		must(json.Unmarshal(buffer[:n], &m))
+		select {
+		case s.calls <- func() { _ = s.node.Step(m) }: // a message may be dropped
+		case <-ctx.Done():
+		}
+	}
+}
+
+func (s *Store) run(ctx context.Context) {
+	ticks := time.NewTicker(tickEvery)
+	defer ticks.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case call := <-s.calls:
+			call()
+		case <-ticks.C:
+			s.node.Tick()
+			s.askAgain()
+		}
+		for s.node.HasReady() {
+			s.handle(s.node.Ready())
+		}
+	}
+}
+
+// askAgain repeats the reads that have no index yet, since their messages may be lost.
+func (s *Store) askAgain() {
+	for id, r := range s.waiting {
+		if r.ctx.Err() != nil {
+			delete(s.waiting, id)
+		} else if r.isRead && r.index == 0 {
+			s.node.ReadIndex([]byte(id))
+		}
+	}
+}
+
+func (s *Store) handle(ready raft.Ready) {
+	s.save(ready)
+	if ready.SoftState != nil {
+		s.leads = ready.RaftState == raft.StateLeader
+	}
+	if s.leads {
+		s.leading.Store(s.term)
+	} else {
+		s.leading.Store(0)
+	}
+	for _, e := range ready.CommittedEntries {
+		s.apply(e)
+	}
+	for _, state := range ready.ReadStates {
+		if r := s.waiting[string(state.RequestCtx)]; r != nil && r.index == 0 {
+			r.index = state.Index
+		}
+	}
+	for id, r := range s.waiting {
+		if r.index != 0 && r.index <= s.applied {
+			s.answer(id)
+		}
+	}
+	s.node.Advance(ready)
+	for _, m := range ready.Messages {
+		s.send(m)
+	}
+	s.compact()
+}
+
+func (s *Store) save(ready raft.Ready) {
+	r := record{Entries: ready.Entries}
+	if !raft.IsEmptySnap(ready.Snapshot) {
+		r.Snapshot = &ready.Snapshot
+	}
+	if !raft.IsEmptyHardState(ready.HardState) {
+		r.HardState = &ready.HardState
+	}
+	if r.Snapshot != nil || r.HardState != nil || len(r.Entries) > 0 {
+		must(s.journal.Add(r))
+		must(s.load(r))
+	}
+}
+
+func (s *Store) send(m message) {
+	text, err := json.Marshal(m)
+	must(err)
+	to, isSnapshot := addressOf(m)
+	_, _ = s.Packets.WriteTo(text, s.Addr(s.names[to-1])) // a message may be lost
+	if isSnapshot {
+		s.node.ReportSnapshot(to, raft.SnapshotFinish)
+	}
+}
+
+func (s *Store) apply(e entry) {
+	s.applied, s.appliedTerm = positionOf(e)
+	if len(e.Data) == 0 { // a new leader's first entry
+		return
+	}
+	var c command
+	must(json.Unmarshal(e.Data, &c))
+	s.data[c.Key] = c.Value
+	s.answer(c.ID)
+}
+
+func (s *Store) answer(id string) {
+	if r := s.waiting[id]; r != nil {
+		r.done <- answer{value: s.data[r.key]}
+		delete(s.waiting, id)
+	}
+}
+
+// compact shortens the log in memory, so that followers that are far behind get a snapshot.
+func (s *Store) compact() {
+	if s.applied < s.snapshotted+snapshotEvery {
+		return
+	}
+	text, err := json.Marshal(s.data)
+	must(err)
+	_, err = s.storage.CreateSnapshot(s.applied, members(s.ids), text)
+	must(errors.Join(err, s.storage.Compact(s.applied)))
+	s.snapshotted = s.applied
+}
+
+func must(err error) {
+	if err != nil {
+		panic(err)
+	}
+}
+
+// do has the goroutine of run begin a request, and waits for its answer.
+func (s *Store) do(r *request, begin func(id string) error) (string, error) {
+	r.done = make(chan answer, 1)
+	call := func() {
+		id := fmt.Sprint(rand.Uint64())
+		s.waiting[id] = r
+		if err := begin(id); err != nil {
+			r.done <- answer{err: fmt.Errorf("%w: %w", ErrNotServed, err)}
+			delete(s.waiting, id)
+		}
+	}
+	select {
+	case s.calls <- call:
+	case <-r.ctx.Done():
+		return "", ErrNotServed
+	}
+	select {
+	case a := <-r.done:
+		return a.value, a.err
+	case <-r.ctx.Done():
+		return "", r.ctx.Err()
+	}
+}
+
+// Leads reports whether the node takes itself for the leader, and in which term.
+func (s *Store) Leads() (term uint64, leads bool) {
+	term = s.leading.Load()
+	return term, term != 0
+}
+
+// Put writes a value. A follower passes that on to its leader.
+func (s *Store) Put(ctx context.Context, key, value string) error {
+	_, err := s.do(&request{ctx: ctx, key: key}, func(id string) error {
+		text, err := json.Marshal(command{id, key, value})
+		must(err)
+		return s.node.Propose(text)
+	})
+	return err
+}
+
+// Get reads once a majority has confirmed the leader, and this node has applied what that had committed. That
+// is linearizable at every node.
+func (s *Store) Get(ctx context.Context, key string) (string, error) {
+	return s.do(&request{ctx: ctx, key: key, isRead: true}, func(id string) error {
+		s.node.ReadIndex([]byte(id))
+		return nil
+	})
+}
+
+// GetIfLeader reads at a leader that has applied an entry of its term, and asks nobody. That is tempting, since
+// CheckQuorum makes a leader step down without a majority. But it is wrong: the others may elect a successor sooner.
+func (s *Store) GetIfLeader(ctx context.Context, key string) (string, error) {
+	return s.do(&request{ctx: ctx, key: key}, func(id string) error {
+		if !s.leads || s.appliedTerm != s.term {
+			return errors.New("it does not lead")
+		}
+		s.answer(id)
+		return nil
+	})
+}

@@ -1,0 +1,156 @@
+package inprocess_test
+
+import (
+	"context"
+	"errors"
+	"log"
+	"net"
+	"net/http"
+	"os"
+	"os/exec"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/stalemate-io/stalemate"
+	"github.com/stalemate-io/stalemate/experiment/inprocess"
+	"github.com/stalemate-io/stalemate/internal/testreports"
+)
+
+// A mistake changes a correct test, which must then fail with some words.
+type mistake struct {
+	change func(*testing.T, *inprocess.Cluster[*primary])
+	want   []string
+	slow   bool
+}
+
+// atStart returns a change that does something more when a node starts.
+func atStart(more func(context.Context, *inprocess.Node)) func(*testing.T, *inprocess.Cluster[*primary]) {
+	return func(_ *testing.T, c *inprocess.Cluster[*primary]) {
+		start := c.Start
+		c.Start = func(ctx context.Context, n *inprocess.Node) (*primary, error) {
+			more(ctx, n)
+			return start(ctx, n)
+		}
+	}
+}
+
+func sleepWithLock(ctx context.Context, mu *sync.Mutex) {
+	for ctx.Err() == nil {
+		mu.Lock()
+		time.Sleep(time.Second)
+		mu.Unlock()
+	}
+}
+
+var madeOutside = make(chan struct{})
+
+var mistakes = map[string]mistake{
+	"a real socket": {want: []string{"waits for a real socket", "Node.Listener", "mistakes_test.go"}, change: atStart(func(context.Context, *inprocess.Node) {
+		l, _ := net.Listen("tcp", "127.0.0.1:0")
+		go func() { _, _ = l.Accept() }()
+	})},
+	"a mutex across a sleep": {want: []string{"waits for a mutex", "The holder may be", "sleepWithLock"}, change: atStart(func(ctx context.Context, _ *inprocess.Node) {
+		mu := new(sync.Mutex)
+		go sleepWithLock(ctx, mu)
+		go sleepWithLock(ctx, mu)
+	})},
+	"a channel from outside": {want: []string{"made outside of Start"}, change: atStart(func(context.Context, *inprocess.Node) {
+		go func() { <-madeOutside }()
+	})},
+	"a loop that never waits": {slow: true, want: []string{"has not waited"}, change: atStart(func(ctx context.Context, _ *inprocess.Node) {
+		go func() {
+			for ctx.Err() == nil {
+			}
+		}()
+	})},
+	"a node that does not stop": {want: []string{"did not stop", "mistakes_test.go"}, change: atStart(func(context.Context, *inprocess.Node) {
+		go func() {
+			for range time.Tick(time.Second) {
+			}
+		}()
+	})},
+	"a start that does not return": {want: []string{"Start has not returned"}, change: atStart(func(ctx context.Context, _ *inprocess.Node) { <-ctx.Done() })},
+	"an exit at the stop": {want: []string{"after it was told to stop"}, change: atStart(func(_ context.Context, n *inprocess.Node) {
+		go func() { log.Fatal(http.Serve(stopping{n}, nil)) }()
+	})},
+	"a start that fails": {want: []string{"node n1 ended by itself", "no licence"}, change: func(_ *testing.T, c *inprocess.Cluster[*primary]) {
+		c.Start = func(context.Context, *inprocess.Node) (*primary, error) { return nil, errors.New("no licence") }
+	}},
+	"a node that fails the test": {want: []string{"a node has failed the test", "an invariant is broken"}, change: func(t *testing.T, c *inprocess.Cluster[*primary]) {
+		atStart(func(context.Context, *inprocess.Node) { t.Error("an invariant is broken") })(t, c)
+	}},
+	"a read that returns nothing": {want: []string{"preflight: after the write of 7, no read by get returns 7", "skip-preflight"}, change: func(_ *testing.T, c *inprocess.Cluster[*primary]) {
+		c.Do = func(context.Context, *primary, inprocess.Op) (string, error) { return "", nil }
+	}},
+	"a follower that does not refuse": {want: []string{"should return ErrRefused"}, change: func(_ *testing.T, c *inprocess.Cluster[*primary]) {
+		c.Do = func(_ context.Context, p *primary, op inprocess.Op) (string, error) {
+			if p.node.Name != "n1" {
+				return "", errors.New("not the leader")
+			}
+			return p.do("register", op)
+		}
+	}},
+	"a fault of the clock": {want: []string{"all nodes share one clock"}, change: func(t *testing.T, c *inprocess.Cluster[*primary]) { c.Run(t, "clock-ahead-node") }},
+	"a hunt of the clock":  {want: []string{"all nodes share one clock"}, change: func(_ *testing.T, c *inprocess.Cluster[*primary]) { c.Faults = "kill,clock-ahead" }},
+	"an unknown setting": {want: []string{`no setting "key"`, "keys"}, change: func(_ *testing.T, c *inprocess.Cluster[*primary]) {
+		c.Settings = map[string]string{"key": "3"}
+	}},
+	"an unknown level": {want: []string{`the read path "get"`, "linearizable"}, change: func(_ *testing.T, c *inprocess.Cluster[*primary]) {
+		c.Reads = map[string]stalemate.Level{"get": "linearisable"}
+	}},
+	"a test that differs in its workers": {want: []string{"must do the same each time"}, change: func(t *testing.T, _ *inprocess.Cluster[*primary]) {
+		if os.Getenv("STALEMATE_WORKER") != "" {
+			t.Skip()
+		}
+	}},
+	"a bug": {want: []string{"FAIL: TestWithAMistake", "power-loss", "report.html", "-run '^TestWithAMistake$' -stalemate.schedule="}, change: func(_ *testing.T, c *inprocess.Cluster[*primary]) {
+		*c = unsynced()
+	}},
+}
+
+// stopping is a listener that accepts nothing, and fails when its node crashes.
+type stopping struct{ *inprocess.Node }
+
+func (s stopping) Addr() net.Addr { return s.Listener.Addr() }
+func (s stopping) Close() error   { return nil }
+
+func (s stopping) Accept() (net.Conn, error) {
+	_, _, err := s.Packets.ReadFrom(nil)
+	return nil, err
+}
+
+func TestWithAMistake(t *testing.T) {
+	m, ok := mistakes[os.Getenv("MISTAKE")]
+	if !ok {
+		t.Skip("TestMistakesGetAMessage runs it")
+	}
+	c := primaries("register", true)
+	m.change(t, &c)
+	c.Hunt(t, 10*time.Second)
+}
+
+func TestMistakesGetAMessage(t *testing.T) {
+	program, err := os.Executable()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, m := range mistakes {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			if m.slow && os.Getenv("STALEMATE_SCALE") == "10" {
+				t.Skip("it takes ten seconds")
+			}
+			cmd := exec.CommandContext(t.Context(), program, "-test.run=^TestWithAMistake$", "-stalemate.shrink=false")
+			cmd.Env = append(cmd.Environ(), "MISTAKE="+name, testreports.Variable+"="+t.TempDir())
+			out, _ := cmd.CombinedOutput()
+			for _, want := range m.want {
+				if cmd.ProcessState.ExitCode() != 1 || !strings.Contains(string(out), want) {
+					t.Fatalf("expected a failure with %q, found %v:\n%s", want, cmd.ProcessState, out)
+				}
+			}
+			t.Logf("%s", out)
+		})
+	}
+}
