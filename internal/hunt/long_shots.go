@@ -17,10 +17,13 @@ func (d *drawer) longShots() (kinds []func() []Fault) {
 	}
 	hasBridge := slices.ContainsFunc(d.possible, func(f nemesis.Fault) bool { return f.Name() == bridge })
 	if hasBridge && !d.settings.Shape.BrokerLeads && len(d.crashes(nemesis.AtAll)) > 0 {
-		kinds = append(kinds, d.contest, d.contest)
+		kinds = append(kinds, d.contest)
 	}
 	if len(d.absences()) > 0 && len(d.crashes(nemesis.AtLeader)) > 0 {
-		kinds = append(kinds, d.rejoin, d.rejoin)
+		kinds = append(kinds, d.rejoin)
+		if slices.ContainsFunc(d.stoppers(nemesis.AtLeader), onNetwork) {
+			kinds = append(kinds, d.homecoming)
+		}
 	}
 	return kinds
 }
@@ -64,4 +67,21 @@ func (d *drawer) rejoin() []Fault {
 		{back, downtime(), d.weighted(d.crashes(nemesis.AtLeader)).Name()},
 		d.atSync(Fault{back, downtime(), d.weighted(d.crashes(nemesis.AtNode)).Name() + " " + followers[1]}, watched),
 	}
+}
+
+// homecoming crashes a leader that has writes which nobody else has got. It returns after a successor has
+// written, and that is then deposed. If the old leader wins, clients see how well it has repaired its log.
+func (d *drawer) homecoming() []Fault {
+	cuts := wanted(d.stoppers(nemesis.AtLeader), onNetwork)
+	crashAt := d.time(0.1, 0.6)
+	back := crashAt + d.time(0.2, 1)
+	again := back + d.time(0.5, 1.5)
+	return inOrder([]Fault{
+		d.opening(),
+		{0, crashAt + step, d.weighted(cuts).Name()},
+		{crashAt, back - crashAt, d.weighted(d.crashes(nemesis.AtLeader)).Name()},
+		d.await(crashAt+step, nemesis.FailedOver),
+		{again, step + d.time(0.5, 2), d.weighted(cuts).Name()},
+		d.await(again+step, nemesis.FailedOver),
+	})
 }

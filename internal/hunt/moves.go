@@ -45,8 +45,7 @@ func (d *drawer) kindsOfMoves() []func() []Fault {
 		kinds = append(kinds, slices.Repeat([]func() []Fault{d.chain}, chains)...)
 	}
 	if d.virtual {
-		kinds = append(kinds, slices.Repeat(d.longShots(), max(1, len(kinds)/20))...)
-		kinds = append(kinds, slices.Repeat([]func() []Fault{d.tumult}, len(kinds)*pick(d.rng, []int{0, 1, 1, 4}))...)
+		return d.withCheapMoves(kinds)
 	}
 	return kinds
 }

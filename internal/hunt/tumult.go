@@ -8,6 +8,22 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
+// withCheapMoves adds the moves that need many tries to the others of a trial in virtual time. Each trial has
+// its own mix, as it has its own kinds of faults.
+func (d *drawer) withCheapMoves(kinds []func() []Fault) []func() []Fault {
+	tumults := []func() []Fault{d.tumult}
+	longShots := d.longShots()
+	switch d.rng.IntN(4) {
+	case 0:
+		return kinds
+	case 1:
+		return slices.Concat(kinds, slices.Repeat(tumults, len(kinds)), longShots)
+	case 2:
+		return slices.Concat(kinds, slices.Repeat(tumults, 4*len(kinds)))
+	}
+	return slices.Concat(kinds, slices.Repeat(longShots, 2*len(kinds)))
+}
+
 // tumult is many faults in quick succession, with no plan and no rest. The other moves each aim at one kind of
 // bug. This one reaches the orders of events that nobody has thought of, but needs thousands of tries for that.
 // So it is for virtual time.

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"reflect"
 	"strings"
 	"testing"
 	"time"
@@ -34,7 +35,7 @@ func TestOnlyNewFailuresCount(t *testing.T) {
 			t.Fatal(err)
 		}
 		want.Searched, want.Trials, want.Faults = 9, 3, 7
-		if got := (try{}).with(&state, subject{excused: zookeeper2354}); got != want {
+		if got := (try{}).with(&state, subject{excused: zookeeper2354}); !reflect.DeepEqual(got, want) {
 			t.Errorf("%s: got %+v, want %+v", findings, got, want)
 		}
 	}
@@ -87,7 +88,7 @@ func TestAShortMissIsTriedAgainAndTheLatestTryCounts(t *testing.T) {
 		}
 	}
 	all, err := readResults(file)
-	if got := all.of(s); err != nil || len(got) != 1 || got[0] != miss {
+	if got := all.of(s); err != nil || len(got) != 1 || !reflect.DeepEqual(got[0], miss) {
 		t.Errorf("got %+v, %v; want only %+v", got, err, miss)
 	}
 	if got, want := tables(subjects()[:2], all), "Found: 0 of 2. Not run: 1 of 2."; !strings.Contains(got, want) {

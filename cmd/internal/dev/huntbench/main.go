@@ -43,13 +43,14 @@ func main() {
 	flag.StringVar(&o.program, "program", "bin/stalemate", "`file` of the program that hunts")
 	flag.StringVar(&o.results, "results", published, "`folder` of "+resultsFile+" and "+pageFile)
 	flag.StringVar(&o.store, "store", "", "`folder` in which the hunts are kept (default store/hunt-bench, or hunts in the folder of -results)")
-	flag.StringVar(&o.only, "only", "", "hunt only the subjects that match this `pattern`; they begin with given/, known/, held-out/, isr/, toy/ or correct/")
+	flag.StringVar(&o.only, "only", "", "hunt only the subjects that match this `pattern`; they begin with given/, known/, held-out/, isr/, toy/, correct/ or virtual-")
 	flag.IntVar(&o.seeds, "seeds", 3, "try the seeds from 1 to this; 0 only writes the tables")
 	flag.DurationVar(&o.bugFor, "for", 3*time.Minute, "how long to hunt for a bug, with each seed")
+	flag.DurationVar(&o.virtualFor, "virtual-for", time.Minute, "the same in virtual time")
 	flag.DurationVar(&o.correctFor, "correct-for", 20*time.Minute, "how long to hunt on a correct system, with each seed")
 	flag.BoolVar(&o.anew, "anew", false, "repeat tries that have a result")
 	flag.Parse()
-	if flag.NArg() > 0 || o.seeds < 0 || o.bugFor <= 0 || o.correctFor <= 0 {
+	if flag.NArg() > 0 || o.seeds < 0 || o.bugFor <= 0 || o.virtualFor <= 0 || o.correctFor <= 0 {
 		flag.Usage()
 		os.Exit(2)
 	}

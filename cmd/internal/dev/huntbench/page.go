@@ -50,7 +50,7 @@ func tables(subjects []subject, all results) string {
 		fmt.Fprintf(&text, "\n## %s\n\n%s\n\n| subject | result | %s | by seed | symptom | no recovery | faults a minute |\n|---|---|--:|---|---|--:|--:|\n%s",
 			g.title, sum, measure, rows.String())
 	}
-	return text.String()
+	return text.String() + costs(subjects, all)
 }
 
 // median returns the median time to the finding, if most tries found one. A miss counts as longer
@@ -125,6 +125,11 @@ func outcome(s subject, t try) string {
 	return fmt.Sprintf("%s, past the limit of %s", seconds(t.After), seconds(t.Limit))
 }
 
-func seconds(d time.Duration) string { return fmt.Sprintf("%.0f s", d.Seconds()) }
+func seconds(d time.Duration) string {
+	if d < 5*time.Second {
+		return fmt.Sprintf("%.1f s", d.Seconds())
+	}
+	return fmt.Sprintf("%.0f s", d.Seconds())
+}
 
 func perMinute(n int, d time.Duration) float64 { return float64(n) / max(d, time.Second).Minutes() }

@@ -23,6 +23,9 @@ type try struct {
 	Searched time.Duration `json:"searched_ns"`
 	Trials   int           `json:"trials"`
 	Faults   int           `json:"faults"` // that took effect
+	// CPU is the time of the hunt, its checks and its nodes. MemoryMB is their mean in each minute, in virtual time.
+	CPU      time.Duration `json:"cpu_ns,omitempty"`
+	MemoryMB []int         `json:"memory_mb,omitempty"`
 	// Symptom is the first finding that counts, if there is one. Its trial ended After so long.
 	Symptom string        `json:"symptom,omitempty"`
 	After   time.Duration `json:"after_ns,omitempty"`

@@ -19,6 +19,7 @@ import (
 type runner struct {
 	program, sum string
 	zoo, isr     string // the experiment files of the planted stores
+	virtual      string // their test in virtual time
 	store        string
 }
 
@@ -37,6 +38,10 @@ func newRunner(ctx context.Context, program, store, scratch string) (*runner, er
 	if r.isr, err = planted.BuildISR(ctx, store); err != nil {
 		return nil, err
 	}
+	r.virtual = filepath.Join(scratch, "virtual.test")
+	if err := buildVirtual(ctx, r.virtual); err != nil {
+		return nil, err
+	}
 	r.zoo, err = planted.Build(ctx, store)
 	return r, err
 }
@@ -50,6 +55,9 @@ func (r *runner) try(ctx context.Context, s subject, seed int, limit time.Durati
 	}
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return t, err
+	}
+	if s.group.virtual {
+		return r.tryVirtual(ctx, s, t, dir)
 	}
 	policy := "none"
 	if s.policy != "" {
@@ -65,10 +73,11 @@ func (r *runner) try(ctx context.Context, s subject, seed int, limit time.Durati
 		target = []string{r.zoo}
 	}
 	args := slices.Concat([]string{"hunt"}, target, []string{"--seed", strconv.Itoa(seed), "--shrink-for", "0", "--repeat", "0", "--policy", policy, "--time", limit.String()})
-	state, err := r.hunt(ctx, s, dir, args)
+	state, cpu, err := r.hunt(ctx, s, dir, args)
 	if err != nil {
 		return t, err
 	}
+	t.CPU = cpu
 	if t = t.with(state, s); t.Trials == 0 {
 		return t, fmt.Errorf("no trial has a result: see %s", dir)
 	}
@@ -76,10 +85,10 @@ func (r *runner) try(ctx context.Context, s subject, seed int, limit time.Durati
 }
 
 // hunt runs the program, with its hunt and its output in dir. It interrupts it at the first finding that counts.
-func (r *runner) hunt(ctx context.Context, s subject, dir string, args []string) (*hunt.State, error) {
+func (r *runner) hunt(ctx context.Context, s subject, dir string, args []string) (_ *hunt.State, cpu time.Duration, _ error) {
 	output, err := os.Create(filepath.Join(dir, "output.txt"))
 	if err != nil {
-		return nil, err
+		return nil, 0, err
 	}
 	defer output.Close()
 	out := filepath.Join(dir, "hunt")
@@ -99,7 +108,11 @@ func (r *runner) hunt(ctx context.Context, s subject, dir string, args []string)
 	c.Stderr = output
 	err = c.Run()
 	if code := c.ProcessState.ExitCode(); ctx.Err() == nil && (code < 0 || code > 2) { // 0 to 2 are verdicts
-		return nil, fmt.Errorf("%w: see %s", err, output.Name())
+		return nil, 0, fmt.Errorf("%w: see %s", err, output.Name())
 	}
-	return hunt.Read(out)
+	if c.ProcessState == nil {
+		return nil, 0, err
+	}
+	state, err := hunt.Read(out)
+	return state, cpuTime(c), err
 }

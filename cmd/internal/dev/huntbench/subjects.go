@@ -18,6 +18,8 @@ type group struct {
 	name, title string
 	// correct is true if the subjects have no bug, so that a finding is a false alarm.
 	correct bool
+	// virtual is true if they are hunted in virtual time.
+	virtual bool
 }
 
 var (
@@ -28,7 +30,11 @@ var (
 	guards  = group{name: "toy", title: "Toys without a guard"}
 	correct = group{name: "correct", title: "False alarms", correct: true}
 
-	groups = []group{given, known, heldOut, inSync, guards, correct}
+	virtualRaft    = group{name: "virtual-raft", title: "The Raft store in virtual time", virtual: true}
+	virtualInSync  = group{name: "virtual-isr", title: "The store of Kafka's design in virtual time", virtual: true}
+	virtualCorrect = group{name: "virtual-correct", title: "False alarms in virtual time", virtual: true, correct: true}
+
+	groups = []group{given, known, heldOut, inSync, guards, correct, virtualRaft, virtualInSync, virtualCorrect}
 )
 
 // A subject is something to hunt.
@@ -88,10 +94,18 @@ func subjects() []subject {
 	for _, b := range planted.ISR {
 		all = append(all, subject{group: inSync, name: string(b), bug: b, isr: true})
 	}
+	for _, b := range planted.OfRaft() {
+		all = append(all, subject{group: virtualRaft, name: string(b), bug: b})
+	}
+	for _, b := range planted.ISR {
+		all = append(all, subject{group: virtualInSync, name: string(b), bug: b, isr: true})
+	}
 	for _, g := range toys.VisibleGuards() {
 		all = append(all, toy(g))
 	}
 	return append(all,
+		subject{group: virtualCorrect, name: "planted"},
+		subject{group: virtualCorrect, name: "isr", isr: true},
 		subject{group: correct, name: "planted"},
 		subject{group: correct, name: "isr", isr: true},
 		// Distributions have versions with published bugs, which a hunt finds.
@@ -129,13 +143,16 @@ func requiring(system, path string, level checker.Level) string {
 
 // A plan says which tries are wanted.
 type plan struct {
-	seeds              int
-	bugFor, correctFor time.Duration
+	seeds                          int
+	bugFor, virtualFor, correctFor time.Duration
 }
 
 func (p plan) limit(s subject) time.Duration {
 	if s.group.correct {
 		return p.correctFor
+	}
+	if s.group.virtual {
+		return p.virtualFor
 	}
 	return p.bugFor
 }

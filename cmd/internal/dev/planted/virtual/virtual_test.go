@@ -2,12 +2,44 @@ package virtual
 
 import (
 	"encoding/json"
+	"flag"
+	"log"
 	"os"
 	"testing"
 	"time"
 
+	"github.com/stalemate-io/stalemate"
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/planted"
+	"github.com/stalemate-io/stalemate/cmd/internal/dev/planted/host"
+	"github.com/stalemate-io/stalemate/experiment/inprocess"
+	"github.com/stalemate-io/stalemate/internal/testreports"
 )
+
+func TestABugOfEachStoreIsFound(t *testing.T) {
+	for name, cluster := range map[string]inprocess.Cluster[host.Store]{"raft": Raft(planted.LeaseRead), "isr": ISR("early-shrink")} {
+		t.Run(name, func(t *testing.T) {
+			t.Setenv(testreports.Variable, t.TempDir())
+			o := cluster.Search(t, 2*time.Minute)
+			if len(o.Findings) == 0 || o.Findings[0].Result.Answer != stalemate.Violated {
+				t.Fatalf("%+v", o)
+			}
+		})
+	}
+}
+
+func TestTheCorrectStoresPass(t *testing.T) {
+	t.Setenv(testreports.Variable, t.TempDir())
+	Raft(planted.None).Hunt(t, 2*time.Second)
+	ISR(planted.None).Hunt(t, 2*time.Second)
+}
+
+// TestMain leaves shrinking to the tests of package inprocess.
+func TestMain(m *testing.M) {
+	if err := flag.Set("stalemate.shrink", "false"); err != nil {
+		log.Fatal(err)
+	}
+	os.Exit(m.Run())
+}
 
 // TestOneTry is how make hunt-bench hunts in virtual time. The flags of package inprocess give the time and the seed.
 func TestOneTry(t *testing.T) {
