@@ -14,7 +14,7 @@ GET := $(BIN) doctor --get
 # Packages whose tests simulate, and others whose tests mostly compute. All other tests mostly
 # wait for real servers.
 SIMULATED := ./toys ./toys/explore ./toys/kraft/... ./toys/push ./toys/sim
-COMPUTED := ./cmd/stalemate ./cmd/internal/... ./experiment/internal/... ./checker ./checker/internal/... ./checker/isolation ./internal/... ./reports/html ./toys/scenarios ./workloads/leadership
+COMPUTED := . ./experiment/inprocess ./cmd/stalemate ./cmd/internal/... ./experiment/internal/... ./checker ./checker/internal/... ./checker/isolation ./internal/... ./reports/html ./toys/scenarios ./workloads/leadership
 # The slowest of these start first, so that no processor is idle while they end.
 SLOWEST := ./systems/zookeeper ./experiment ./systems/etcd
 LIVE = $(SLOWEST) $(filter-out $(shell $(GO) list $(SIMULATED) $(COMPUTED) $(SLOWEST)),$(shell $(GO) list ./...))
@@ -203,6 +203,17 @@ hunt-bench: build
 	$(GET) java,zookeeper,etcd
 	$(GO) run ./cmd/internal/dev/huntbench $(HUNT)
 
+# The example of tests in virtual time, which is a module of its own.
+.PHONY: test-in-process
+test-in-process: export CGO_ENABLED = 0
+test-in-process:
+	$(GO) test -C examples/in-process -count 1 -p 1 -v ./...
+
+# The libraries of docs/results/track-record.md, for TIME each. ONLY=etcd-3.1.0 does one.
+.PHONY: hunt-libraries
+hunt-libraries:
+	scripts/hunt-libraries $(TIME) $(or $(ONLY),hashicorp hashicorp-with-gaps etcd-3.7.0 etcd-3.6.0 etcd-3.1.11 etcd-3.1.0)
+
 # One failover of real Kafka: about half a minute.
 .PHONY: test-kafka-short
 test-kafka-short: export CGO_ENABLED = 0
@@ -264,7 +275,7 @@ bench:
 	CGO_ENABLED=0 $(GO) run ./cmd/internal/dev/bench $(BENCH)
 
 lint:
-	@unformatted=$$(gofmt -l cmd checker experiment fromfile fromporcupine histories internal nemesis places policy reports runs systems toys workloads); \
+	@unformatted=$$(gofmt -l *.go cmd checker experiment fromfile fromporcupine histories internal nemesis places policy reports runs systems toys workloads); \
 	if [ -n "$$unformatted" ]; then echo "gofmt would change:"; echo "$$unformatted"; exit 1; fi
 	$(GO) vet ./...
 	$(GO) run $(STATICCHECK) ./...
@@ -343,4 +354,4 @@ clean:
 
 help:
 	@sed -n '1,3s/^# //p' Makefile
-	@echo "make build, atlas, compare, test-long, race, examples, test-examples, platforms, scenarios, scenarios-docker, unit, test-browser, images, kafka-images, test-containers, test-compose, test-kubernetes, test-docker, kafka, test-kafka, test-kafka-short, test-versions, track-record, detection, hunt-bench, cycles, cycles-docker, endurance, endurance-watch, bench, lint, compat, fuzz, mutants, guards, picture, release, release-check, clean"
+	@echo "make build, atlas, compare, test-long, race, examples, test-examples, platforms, scenarios, scenarios-docker, unit, test-browser, images, kafka-images, test-containers, test-compose, test-kubernetes, test-docker, kafka, test-kafka, test-kafka-short, test-versions, track-record, detection, hunt-bench, hunt-libraries, test-in-process, cycles, cycles-docker, endurance, endurance-watch, bench, lint, compat, fuzz, mutants, guards, picture, release, release-check, clean"

@@ -6,7 +6,9 @@
 //	x := experiment.New(experiment.Named("kraft"))
 //	x.Place, x.Faults = systems.Processes, "kill-leader"
 //	r, err := experiment.Run(ctx, x, experiment.Watch{})
-//	if err == nil && r.Verdict.Answer() != checker.Holds { … }
+//	if err != nil || r.Verdict.Answer() != checker.Holds { … }
+//
+// [github.com/stalemate-io/stalemate.Run] also applies a policy, and its result can write a report.
 //
 // Judge judges the folder of a run again, also of one that was killed. The systems are
 // listed once, in systems.go: a further one is a package that has a systems.System, and
@@ -14,17 +16,18 @@
 //
 // # For those who change it
 //
-// This package turns an Experiment into a place and a plan (plan.go), and judges the run. The rest is in
-// the packages of internal:
+// This package turns an Experiment into a place and a plan (plan.go). The module's internal/runcheck
+// judges the run, and the rest is in the packages of internal:
 //
 //	place   what a place is, and below it one package for each
 //	plan    checks the settings, and draws the faults
 //	run     starts, loads, heals and settles
 //	load    the clients of each workload, and what they leave in a cluster
 //	folder  the files of a run that only experiments have
+//	bubble  runs in virtual time, for package inprocess
 //
 // A run reports when it did not do what was requested. If a node exits by itself, the run
-// fails. If a run failed, never settled or tested nothing (untested.go), "holds" becomes
+// fails. If a run failed, never settled or tested nothing, "holds" becomes
 // "undecided". A missed request rate and a fault that never happened are warnings in run.json
 // and in the verdict.
 //

@@ -104,9 +104,7 @@ func (p *player) awaitState(ctx context.Context, step Step) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	elects := systems.AbilitiesOf(p.Cluster).Elects
 	switch {
-	case step.awaits.OfLeader() && elects != nil && !elects() && !p.ownFaultsMayPromote():
 	case step.awaits == Elected:
 		_, _ = p.Elections.await(ctx, p.Cluster.Nodes(), 1)
 	case p.Writes == nil:
@@ -121,12 +119,6 @@ func (p *player) awaitState(ctx context.Context, step Step) {
 			p.Writes.AwaitWrite(ctx, writingPart)
 		}
 	}
-}
-
-// ownFaultsMayPromote reports whether the script has one of the system's own faults. Such a fault may make a
-// leader where no election would, as the failover of PostgreSQL does.
-func (p *player) ownFaultsMayPromote() bool {
-	return slices.ContainsFunc(p.Script, func(s Step) bool { return s.awaits == "" && s.fault.Family() == Own })
 }
 
 // deposing returns the leader whose failover a script awaits. That is the cluster's, unless the latest

@@ -47,3 +47,28 @@ func TestAScriptEndsIfTheClusterDoesNotRecover(t *testing.T) {
 		})
 	}
 }
+
+func TestAScriptEndsAtARecoveryOnceItIsEnough(t *testing.T) {
+	const text = "at 0s for 1s pause-node n1\nat 0s for 1s kill-node on n3 election within 1m\nat 2s await recovery\n" +
+		"at 3s for 1s kill-node n2\nat 5s await recovery\n"
+	for enough, want := range map[bool]string{true: "2s, 1 faults, []", false: "5s, 2 faults, []"} {
+		synctest.Test(t, func(t *testing.T) {
+			script, err := ParseScript([]byte(text), "s", Settings{})
+			if err != nil {
+				t.Fatal(err)
+			}
+			var events []histories.Event
+			var missed []string
+			start := time.Now()
+			n := &Nemesis{
+				Cluster: newFake(3), Script: script, Rand: rand.New(rand.NewPCG(1, 2)), Enough: func() bool { return enough },
+				Note:   func(e histories.Event) { events = append(events, e) },
+				Missed: func(why string) { missed = append(missed, why) },
+			}
+			err = n.Run(t.Context())
+			if got := fmt.Sprintf("%v, %d faults, %v", time.Since(start), len(histories.FaultSpans(events)), missed); got != want || err != nil {
+				t.Errorf("got %s and %v, want %s", got, err, want)
+			}
+		})
+	}
+}

@@ -75,7 +75,7 @@ type Shape struct {
 	Foreign bool
 	// Leaderless is a cluster whose leader cannot be found out.
 	Leaderless bool
-	// FixedLeader is a cluster in which no other node ever takes the leader's place.
+	// FixedLeader is a cluster in which no other node takes the leader's place by itself.
 	FixedLeader bool
 	// WhyUnbreakable says why links cannot be cut, and what to change, if the system knows.
 	WhyUnbreakable string

@@ -11,6 +11,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	rootpackage "github.com/stalemate-io/stalemate"
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/fromfile"
 	"github.com/stalemate-io/stalemate/histories"
@@ -132,6 +133,21 @@ func TestTheCorpusOfVerdictsGetsItsExitCodes(t *testing.T) {
 		out, code := stalemate(t, "", append([]string{"check", row[0]}, strings.Fields(row[1])...)...)
 		if !slices.Contains(strings.Fields(row[2]), strconv.Itoa(code)) {
 			t.Errorf("%s %s: exit code %d, want one of %s:\n%s", row[0], row[1], code, row[2], out)
+		}
+	}
+}
+
+func TestTheRootPackageGivesTheAnswersOfTheCommand(t *testing.T) {
+	t.Parallel()
+	files := []string{"../../examples/stale-leader.jsonl", "../../examples/operations.csv"}
+	more, _ := filepath.Glob(corpus + "/verdicts-6/*/*.jsonl") // which need not be there
+	for _, file := range append(files, more[:min(len(more), 30)]...) {
+		for _, level := range []rootpackage.Level{"linearizable", "ordered-lag"} {
+			_, want := stalemate(t, "", "check", file, "--require", string(level))
+			r, err := rootpackage.CheckFile(t.Context(), file, rootpackage.Options{Require: level})
+			if refused := want > exitUndecided; refused != (err != nil) || (err == nil && r.ExitCode != want) {
+				t.Errorf("%s, %s: the command exits with %d, and the library gives %v, %v", file, level, want, r, err)
+			}
 		}
 	}
 }

@@ -213,6 +213,9 @@ func run(t *testing.T, l *bubble.Lab, h *hunt.Hunt) (o Outcome, err error) {
 	}
 	mistake, isMistake := errors.AsType[*bubble.Mistake](err)
 	switch {
+	case o.Findings != nil && err != nil:
+		o.Summary += "\nThe hunt ended early: " + err.Error()
+		return o, nil
 	case o.Findings != nil:
 		return o, nil
 	case isMistake && mistake.Schedule != "":

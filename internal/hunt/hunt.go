@@ -47,7 +47,6 @@ type Hunt struct {
 	containers   *systems.Shape // of the user, once they were seen
 	stores       atomic.Int64   // folders of trials so far
 	virtual      bool           // trials run in virtual time, so that they are cheap and many
-	saved        time.Time      // when the search last saved its state
 	pace         pace
 	stalls       stalls
 	tried, moves counts // see drawer
@@ -133,7 +132,6 @@ func (h *Hunt) open() error {
 		s.Spent = 0
 	}
 	s.replay = h.Replay
-	s.virtual = h.virtual
 	h.state = s
 	return s.save()
 }

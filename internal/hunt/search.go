@@ -32,9 +32,10 @@ type searcher struct {
 	running   []*job
 	doubted   []*job // that wait for the others to end
 	done      chan *job
-	failures  int // in a row
-	unchecked int // trials in a row whose crash left nothing to check
-	earlier   int // findings from before a resume
+	failures  int       // in a row
+	unchecked int       // trials in a row whose crash left nothing to check
+	earlier   int       // findings from before a resume
+	saved     time.Time // when the state last was
 }
 
 func (h *Hunt) search(ctx context.Context) (err error) {
@@ -127,9 +128,13 @@ func (r *searcher) begin(ctx context.Context) error {
 	return nil
 }
 
-// wantsMore reports whether another trial is to begin.
+// wantsMore reports whether another trial is to begin. None does that would only have the time to start and end.
 func (r *searcher) wantsMore() bool {
-	return r.state.Spent < r.For && (r.Given == nil || r.state.Begun < r.Plays)
+	left := r.For - r.state.Spent
+	if !r.virtual && r.pace.overheads != nil {
+		left -= time.Duration(median(r.pace.overheads) * float64(time.Second))
+	}
+	return left > 0 && (r.Given == nil || r.state.Begun < r.Plays)
 }
 
 // sizeOfTrial returns the size of the next trial. In virtual time, that does not depend on the time that is left.

@@ -42,9 +42,8 @@ type State struct {
 	// Samples names the last run of each result other than a finding.
 	Samples map[string]string `json:"samples,omitempty"`
 
-	dir     string
-	replay  Replay
-	virtual bool
+	dir    string
+	replay Replay
 }
 
 // Finding is a symptom and the smallest trial that has shown it.

@@ -173,7 +173,7 @@ func (s *System) Shape(p systems.Place) systems.Shape {
 	if p == systems.Connected {
 		return systems.Shape{Nodes: len(s.Addresses), Foreign: true}
 	}
-	return systems.Shape{Nodes: 1 + s.Standbys, Links: places.LinkFaults(p, false)}
+	return systems.Shape{Nodes: 1 + s.Standbys, Links: places.LinkFaults(p, false), FixedLeader: true}
 }
 
 // Start launches the servers, or connects to them.

@@ -85,6 +85,7 @@ func (x *experiment) settings() []systems.Setting {
 		{Name: "late-by", To: &c.LateBy},
 		{Name: "loss", To: &c.Loss},
 		{Name: "sync-time", To: &c.SyncTime},
+		{Name: "calm-after", To: &c.CalmAfter},
 	}
 }
 
@@ -113,6 +114,7 @@ func choices(failover time.Duration, overwrites bool) []systems.Choice {
 		systems.OneOf("late", "0", "0.03", "0.2", "0.5"),
 		times("late-by", 0.3, 1, 4),
 		systems.OneOf("loss", "0", "0.03", "0.2"),
+		systems.OneOf("calm-after", "5s"),
 	}
 	if overwrites {
 		all = append(all, systems.OneOf("write-once", "", "true"))

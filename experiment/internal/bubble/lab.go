@@ -57,6 +57,9 @@ func (l *Lab) Survey(ctx context.Context) error {
 
 // Remarks says what the runs have shown that is no finding.
 func (l *Lab) Remarks() (all []string) {
+	if !l.store.Claims && !slices.Contains(l.knowledge().LeaderOnly, "") {
+		all = append(all, "Several nodes accept writes, so the leader is not known and no fault was aimed at it. If there is one, set Cluster.Leads.")
+	}
 	if l.knowledge().LocksDisk {
 		all = append(all, "The nodes hold a mutex while they use their disks, so no call of a disk can take virtual time. A slow disk holds back its node's messages instead.")
 	}

@@ -71,7 +71,7 @@ type recording struct {
 	startTook time.Duration
 	clients   *load.Env
 	rec       *histories.Recorder
-	batches *batches // nil unless the job WritesInBatches
+	batches   *batches // nil unless the job WritesInBatches
 	logs      *serverlog.Follower
 	start     atomic.Pointer[clock.Moment] // of the load; nil until then
 

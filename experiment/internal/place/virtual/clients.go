@@ -55,13 +55,13 @@ const leastTravel = 100 * time.Microsecond
 // at a node that is paused, and gets no answer from one that has crashed.
 func (k *keys) ask(ctx context.Context, name string, op systems.Op) systems.Outcome {
 	sent := time.Now()
-	time.Sleep(max(leastTravel, upTo(k.cluster.place.Conditions.Latency)))
+	time.Sleep(max(leastTravel, k.cluster.weather.upTo(k.cluster.place.Conditions.Latency)))
 	o := k.deliver(ctx, k.cluster.nodes[name], op)
 	o.Node = name
 	switch changes := keyops.Changes(op.F, op.Value); {
 	case !changes && o.Type == histories.Info:
 		o.Type = histories.Fail
-	case op.Path != "": // a dequeue
+	case !changes, op.Path != "": // a read or a dequeue, which any node may serve
 	case o.Type == histories.OK, o.Conflict:
 		k.cluster.writer.accept(name, sent)
 	case o.Type == histories.Fail:

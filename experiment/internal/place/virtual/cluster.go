@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"time"
 
@@ -20,6 +19,7 @@ type cluster struct {
 	network *memnet.Network
 	nodes   map[string]*node
 	writer  writer
+	weather weather
 }
 
 // newCluster returns a cluster whose nodes are down. It has to be closed even if there is an error.
@@ -27,6 +27,8 @@ func newCluster(p Place, needs place.Needs) (*cluster, error) {
 	members := p.Store.members()
 	c := &cluster{place: p, nodes: map[string]*node{}, writer: writer{refused: map[string]time.Time{}}}
 	c.network = memnet.New(members, p.Conditions.Conditions, workloads.Rand(uint64(p.Seed), "network"))
+	c.weather.network = c.network
+	c.weather.calmAfter = p.Conditions.CalmAfter
 	for _, name := range members {
 		n, err := newNode(c, name, needs)
 		if err != nil {
@@ -44,7 +46,7 @@ func (c *cluster) abilities() systems.ClusterAbilities {
 		Registers:  func(_, model string) systems.Registers { return newKeys(c, model) },
 		Lists:      func(string) systems.Keys { return newKeys(c, "list-append") },
 		Machine:    func(node string) systems.Machine { return c.nodes[node].disk },
-		NoteFaults: c.network.SetTroubled,
+		NoteFaults: c.weather.noteFaults,
 	}
 	if store.Claims {
 		can.Claim = c.claim
@@ -98,8 +100,3 @@ func (c *cluster) Start(ctx context.Context, name string) error {
 func (c *cluster) Kill(_ context.Context, name string) error   { return c.on(name, (*node).kill) }
 func (c *cluster) Pause(_ context.Context, name string) error  { return c.on(name, (*node).pause) }
 func (c *cluster) Resume(_ context.Context, name string) error { return c.on(name, (*node).resume) }
-
-// upTo draws a time between a tenth of the longest and all of it.
-func upTo(longest time.Duration) time.Duration {
-	return time.Duration((0.1 + 0.9*rand.Float64()) * float64(longest))
-}

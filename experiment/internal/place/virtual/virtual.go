@@ -114,6 +114,9 @@ type Conditions struct {
 	memnet.Conditions
 	// SyncTime is the longest time that a sync takes.
 	SyncTime time.Duration
+	// CalmAfter, unless it is 0, is for how long after a fault Latency and SyncTime last. Then both are brief
+	// until the next fault. So a store that cannot work with them is not blamed for failing to recover.
+	CalmAfter time.Duration
 }
 
 // Start names one start of a node. Its goroutines carry it as the labels NodeLabel and NumberLabel of
@@ -161,8 +164,8 @@ func (p Place) Describe() plan.Site {
 
 func (p Place) Check() error {
 	c := p.Conditions
-	if min(c.Latency, c.LateBy, c.SyncTime) < 0 {
-		return errors.New("latency, late-by and sync-time: expected 0 or more")
+	if min(c.Latency, c.LateBy, c.SyncTime, c.CalmAfter) < 0 {
+		return errors.New("latency, late-by, sync-time and calm-after: expected 0 or more")
 	}
 	if !(c.Late >= 0 && c.Late <= 1 && c.Loss >= 0 && c.Loss <= 1) {
 		return errors.New("late and loss: expected a share from 0 to 1")

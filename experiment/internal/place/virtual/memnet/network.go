@@ -31,7 +31,7 @@ type Network struct {
 	began      time.Time
 	rng        *rand.Rand
 	conditions Conditions
-	troubled   bool
+	state      State
 	hadPackets bool
 	hosts      map[string]*Host
 	links      map[systems.Link]*link
@@ -85,11 +85,23 @@ func (n *Network) linkTo(from *Host, address string) (*link, error) {
 	return nil, &net.DNSError{Err: "no such node", Name: address, IsNotFound: true}
 }
 
-// SetTroubled switches late messages and lost packets on or off.
-func (n *Network) SetTroubled(troubled bool) {
+// State says which of the conditions apply.
+type State int
+
+// The states.
+const (
+	Usual    State = iota
+	Troubled       // messages are also late or lost
+	Calm           // the latency is at most CalmLatency
+)
+
+// CalmLatency is that of a local network.
+const CalmLatency = time.Millisecond
+
+func (n *Network) SetState(s State) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.troubled = troubled
+	n.state = s
 }
 
 // now is the clock by which messages are due.
@@ -105,8 +117,11 @@ func (n *Network) arrival(l *link) time.Duration {
 		return n.now() + loopbackLatency
 	}
 	c := n.conditions
+	if n.state == Calm {
+		c.Latency = min(c.Latency, CalmLatency)
+	}
 	took := l.delay + max(time.Microsecond, time.Duration((0.1+0.9*n.rng.Float64())*float64(c.Latency)))
-	if n.troubled && n.rng.Float64() < c.Late {
+	if n.state == Troubled && n.rng.Float64() < c.Late {
 		took += time.Duration(n.rng.Float64() * float64(c.LateBy))
 	}
 	return n.now() + took

@@ -142,7 +142,7 @@ func TestAStreamHasNoGapsAndKeepsItsOrder(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			rng := rand.New(rand.NewPCG(seed, 1))
 			p := newPair(Conditions{Latency: 5 * time.Millisecond, Late: 0.3, Loss: 0.5, LateBy: 50 * time.Millisecond}, seed)
-			p.SetTroubled(true)
+			p.SetState(Troubled)
 			near, far, err := p.connect()
 			must(t, err)
 			var sent, got []byte
@@ -210,14 +210,14 @@ func TestPacketsAreLostOnlyInTroubleOrAtACut(t *testing.T) {
 		if got := exchange(); len(got) != 200 || slices.IsSorted(got) {
 			t.Errorf("on an intact link, %v arrived", got)
 		}
-		p.SetTroubled(true)
+		p.SetState(Troubled)
 		if got := len(exchange()); got < 60 || got > 140 {
 			t.Errorf("%d of 200 arrived, of which half are lost", got)
 		}
 		must(t, p.Cut("a", "b"))
 		during := exchange()
 		must(t, p.Heal("a", "b"))
-		p.SetTroubled(false)
+		p.SetState(Usual)
 		if after := exchange(); len(during) != 0 || len(after) != 200 {
 			t.Errorf("%d arrived during a cut, and %d after it", len(during), len(after))
 		}
