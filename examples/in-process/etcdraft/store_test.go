@@ -41,15 +41,18 @@ func TestReadIndexIsLinearizable(t *testing.T) {
 
 // With Hunt in place of Search, this test would fail with the same text.
 func TestADeposedLeaderServesStaleReads(t *testing.T) {
-	outcome := cluster("if-leader", (*Store).GetIfLeader).Search(t, 20*time.Second)
-	t.Log(outcome.Summary)
-	if len(outcome.Findings) == 0 {
-		t.Fatal("the hunt found nothing")
-	}
-	found := outcome.Findings[0]
-	t.Log(found.Text)
+	c := cluster("if-leader", (*Store).GetIfLeader)
 	isDeposed := func(i stalemate.Incident) bool { return i.DeposedLeader }
-	if found.Result == nil || !slices.ContainsFunc(found.Result.Incidents, isDeposed) {
-		t.Error("expected a deposed leader")
+	// A hunt stops at its first violation. That can be too small to name a node, so this goes on to one that does.
+	for range 8 {
+		outcome := c.Search(t, 15*time.Second)
+		t.Log(outcome.Summary)
+		for _, found := range outcome.Findings {
+			t.Log(found.Text)
+			if found.Result != nil && slices.ContainsFunc(found.Result.Incidents, isDeposed) {
+				return
+			}
+		}
 	}
+	t.Error("no hunt showed a deposed leader")
 }

@@ -41,15 +41,17 @@ func TestReadsAfterABarrierAreLinearizable(t *testing.T) {
 func TestADeposedLeaderServesStaleReads(t *testing.T) {
 	c := cluster("if-leader", (*Store).GetIfLeader)
 	c.Faults = "isolate-leader,stall-disk-leader" // among all faults, these two meet rarely
-	outcome := c.Search(t, 20*time.Second)
-	t.Log(outcome.Summary)
-	if len(outcome.Findings) == 0 {
-		t.Fatal("the hunt found nothing")
-	}
-	found := outcome.Findings[0]
-	t.Log(found.Text)
 	isDeposed := func(i stalemate.Incident) bool { return i.DeposedLeader }
-	if found.Result == nil || !slices.ContainsFunc(found.Result.Incidents, isDeposed) {
-		t.Error("expected a deposed leader")
+	// A hunt stops at its first violation. That can be too small to name a node, so this goes on to one that does.
+	for range 8 {
+		outcome := c.Search(t, 15*time.Second)
+		t.Log(outcome.Summary)
+		for _, found := range outcome.Findings {
+			t.Log(found.Text)
+			if found.Result != nil && slices.ContainsFunc(found.Result.Incidents, isDeposed) {
+				return
+			}
+		}
 	}
+	t.Error("no hunt showed a deposed leader")
 }

@@ -97,6 +97,9 @@ func (c *conn) tryWrite(b []byte) (full bool, err error) {
 		return false, net.ErrClosed
 	case c.writeDeadline <= now:
 		return false, os.ErrDeadlineExceeded
+	case c.in.resetAt <= now && c.sockets.host.frozen > 0:
+		// The writer must not learn of the reset before the reader does. gRPC would retry in a busy loop until then.
+		return false, nil
 	case c.in.resetAt <= now:
 		return false, syscall.EPIPE
 	case c.out.size > mostUnread:

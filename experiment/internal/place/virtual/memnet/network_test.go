@@ -223,3 +223,22 @@ func TestPacketsAreLostOnlyInTroubleOrAtACut(t *testing.T) {
 		}
 	})
 }
+
+func TestAFrozenHostLearnsOfAResetOnlyWhenItGoesOn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newPair(Conditions{}, 1)
+		near, far, err := p.connect()
+		must(t, err)
+		must(t, far.Close())
+		_, err = near.Write([]byte("answered by a reset"))
+		must(t, err)
+		time.Sleep(time.Second)
+		thaw := p.Host("a").Freeze()
+		_, err = near.Write([]byte("x"))
+		must(t, err)
+		thaw()
+		if _, err := near.Write([]byte("x")); !errors.Is(err, syscall.EPIPE) {
+			t.Errorf("a write after the pause gives %v", err)
+		}
+	})
+}
