@@ -212,7 +212,7 @@ test-in-process:
 # The libraries of docs/results/track-record.md, for TIME each. ONLY=etcd-3.1.0 does one.
 .PHONY: hunt-libraries
 hunt-libraries:
-	scripts/hunt-libraries $(TIME) $(or $(ONLY),hashicorp hashicorp-with-gaps etcd-3.7.0 etcd-3.6.0 etcd-3.1.11 etcd-3.1.0)
+	scripts/hunt-libraries $(TIME) $(or $(ONLY),hashicorp hashicorp-monotonic hashicorp-with-gaps etcd-3.7.0 etcd-3.6.0 etcd-3.1.11 etcd-3.1.0)
 
 # One failover of real Kafka: about half a minute.
 .PHONY: test-kafka-short

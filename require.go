@@ -1,8 +1,10 @@
 package stalemate
 
 import (
+	"fmt"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/internal/inert"
 	"github.com/stalemate-io/stalemate/internal/testreports"
 )
 
@@ -14,14 +16,14 @@ import (
 func Require(t testing.TB, r *Result, err error) {
 	t.Helper()
 	if r == nil {
-		t.Fatalf("stalemate has no answer: %v", err)
+		t.Fatalf("stalemate has no answer: %s", inert.Lines(fmt.Sprint(err)))
 		return
 	}
 	if err != nil {
-		t.Errorf("stalemate: %v", err)
+		t.Errorf("stalemate: %s", inert.Lines(err.Error()))
 	}
 	if r.Answer == Holds {
 		return
 	}
-	t.Errorf("\n%v%s", r, testreports.Keep(t, r.Dir, r.WriteReport))
+	t.Errorf("\n%s%s", inert.Lines(r.String()), testreports.Keep(t, r.Dir, r.WriteReport))
 }

@@ -12,9 +12,6 @@ import (
 	"github.com/stalemate-io/stalemate/policy"
 )
 
-// noPolicy is the value of --policy for no policy.
-const noPolicy = judge.NoPolicy
-
 // policyValue is the flag --policy: the file's name, and its policy once it was read.
 type policyValue struct {
 	name   string

@@ -22,6 +22,7 @@ import (
 	"github.com/stalemate-io/stalemate/experiment/internal/bubble"
 	"github.com/stalemate-io/stalemate/internal/hunt"
 	"github.com/stalemate-io/stalemate/internal/hunt/lab"
+	"github.com/stalemate-io/stalemate/internal/inert"
 	"github.com/stalemate-io/stalemate/internal/judge"
 	"github.com/stalemate-io/stalemate/internal/testreports"
 	"github.com/stalemate-io/stalemate/reports"
@@ -95,7 +96,7 @@ func (c Cluster[S]) Replay(t *testing.T, pattern string) {
 	t.Helper()
 	files, err := filepath.Glob(pattern)
 	if err != nil || len(files) == 0 {
-		t.Fatalf("stalemate: %v", cmp.Or(err, fmt.Errorf("no schedule matches %s", pattern)))
+		fatal(t, cmp.Or(err, fmt.Errorf("no schedule matches %s", pattern)))
 	}
 	for _, file := range files {
 		o, again := c.search(t, playTime, file)
@@ -110,9 +111,9 @@ func report(t *testing.T, o Outcome, again bool) {
 		return
 	}
 	for _, f := range o.Findings {
-		t.Errorf("\n%s", f.Text)
+		t.Errorf("\n%s", inert.Lines(f.Text))
 	}
-	t.Log(o.Summary)
+	t.Log(inert.Lines(o.Summary))
 }
 
 // enter calls do with a lab whose survey has passed, and ends the test after an error. See bubble.Enter.
@@ -120,7 +121,7 @@ func (c Cluster[S]) enter(t *testing.T, do func(*bubble.Lab) (string, error)) (r
 	t.Helper()
 	store, err := c.store()
 	if err != nil {
-		t.Fatalf("stalemate: %v", err)
+		fatal(t, err)
 	}
 	result, again = bubble.Enter(t, store, c.flags(), func(l *bubble.Lab) (result string) {
 		if err = l.Survey(t.Context()); err == nil {
@@ -129,7 +130,7 @@ func (c Cluster[S]) enter(t *testing.T, do func(*bubble.Lab) (string, error)) (r
 		return result
 	})
 	if err != nil {
-		t.Fatalf("stalemate: %v", err)
+		fatal(t, err)
 	}
 	return result, again
 }
@@ -147,7 +148,7 @@ func (c Cluster[S]) search(t *testing.T, budget time.Duration, schedule string) 
 		return string(text), err
 	})
 	if err := json.Unmarshal([]byte(text), &o); err != nil {
-		t.Fatalf("stalemate: %v", err)
+		fatal(t, err)
 	}
 	for i, f := range o.Findings {
 		o.Findings[i].Result, _ = stalemate.CheckFile(t.Context(), f.Dir, stalemate.Options{Timeout: checkTime}) // see Finding.Result
@@ -301,11 +302,17 @@ func (c Cluster[S]) Run(t *testing.T, faults string) *stalemate.Result {
 	})
 	run, err := runs.Open(dir)
 	if err != nil {
-		t.Fatalf("stalemate: %v", err)
+		fatal(t, err)
 	}
 	result, err := stalemate.Run(t.Context(), recorded{run}, stalemate.Options{})
 	if err != nil {
-		t.Fatalf("stalemate: %v", err)
+		fatal(t, err)
 	}
 	return result
+}
+
+// fatal ends a test with an error, which may quote a node.
+func fatal(t *testing.T, err error) {
+	t.Helper()
+	t.Fatal("stalemate: " + inert.Lines(err.Error()))
 }

@@ -122,9 +122,23 @@ func (s *storage) Set(key, value []byte) error { return s.store(change{Key: key,
 
 func (s *storage) SetUint64(key []byte, n uint64) error { return s.store(change{Key: key, Number: &n}) }
 
-// IsMonotonic makes the library drop the whole log when it installs a snapshot. Otherwise entries of a deposed
-// leader stay, and that node is sent snapshots for ever: see issue 697 of hashicorp/raft.
-func (s *storage) IsMonotonic() bool { return true }
+// IsMonotonic is asked when the library installs a snapshot. If it is true, the whole log is dropped. Raft wants that
+// only if the log does not continue the snapshot, and a constant answer goes wrong in the other case. See
+// "Libraries in virtual time" in docs/results/track-record.md.
+func (s *storage) IsMonotonic() bool { return !s.logContinuesSnapshot() }
+
+func (s *storage) logContinuesSnapshot() bool {
+	last := s.snapshot.Load()
+	if last == nil {
+		return true
+	}
+	var entry raft.Log
+	if s.GetLog(last.Meta.Index, &entry) == nil {
+		return entry.Term == last.Meta.Term
+	}
+	first, _ := s.ends()
+	return first == last.Meta.Index+1
+}
 
 func (s *storage) Create(version raft.SnapshotVersion, index, term uint64, members raft.Configuration, membersIndex uint64, _ raft.Transport) (raft.SnapshotSink, error) {
 	id := fmt.Sprint(term, "-", index)
