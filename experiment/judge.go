@@ -16,13 +16,25 @@ import (
 
 func init() {
 	runcheck.Register(runcheck.BuiltIn{
-		Systems: Systems, CompleteHistory: finish, ExplainAnomalies: explainAnomalies,
+		Systems: Systems, CompleteHistory: completeHistory, ExplainAnomalies: explainAnomalies,
 		CauseOfDivergence: causeOfDivergence, HasFixedWriters: hasFixedWriters,
 	})
 }
 
 // UnfinishedError is a run whose history is not complete, and cannot be completed now.
-type UnfinishedError = runcheck.UnfinishedError
+type UnfinishedError struct{ Err error }
+
+func (e *UnfinishedError) Error() string { return e.Err.Error() }
+func (e *UnfinishedError) Unwrap() error { return e.Err }
+
+// completeHistory is that of runcheck.BuiltIn.
+func completeHistory(ctx context.Context, run *runs.Run) (bool, error) {
+	finished, err := finish(ctx, run)
+	if err != nil {
+		return false, &UnfinishedError{err}
+	}
+	return finished, nil
+}
 
 // Judge checks a run as its folder describes it and writes the verdict there. The
 // options take precedence; a promise that they name applies to every read path.

@@ -82,7 +82,7 @@ func Answered(asked, answer histories.Value) (histories.Value, error) {
 		s := &steps[i]
 		step := histories.List(histories.String(s.F), s.Key, s.Value)
 		parts, _ := all[i].Elements()
-		if len(parts) != 3 || parts[0] != histories.String(s.F) || parts[1] != s.Key || s.Changes() && (Words{}).Normal(parts[2]) != s.Value {
+		if len(parts) != 3 || parts[0] != histories.String(s.F) || parts[1] != s.Key || (s.Changes() && (Words{}).Normal(parts[2]) != s.Value) {
 			return answer, fmt.Errorf("the client answered %s to the step %s: expected the same step, and only the value of an r changed", AsJSON(all[i]), AsJSON(step))
 		}
 		if s.Changes() {

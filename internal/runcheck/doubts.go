@@ -32,7 +32,7 @@ func doubts(info *runs.Info, h *histories.History) []checker.Note {
 // writes have no planned length, and are never unfinished.
 func unfinished(info *runs.Info, h *histories.History) *checker.Unfinished {
 	planned, err := time.ParseDuration(info.Settings["time"])
-	if err != nil || info.Outcome != runs.Interrupted && info.Outcome != runs.Running {
+	if err != nil || (info.Outcome != runs.Interrupted && info.Outcome != runs.Running) {
 		return nil
 	}
 	var ran time.Duration

@@ -27,12 +27,6 @@ import (
 const connectAbout = "what the system committed is not known, so a leader counts from when a client first saw it: " +
 	"real lags may be longer, and changes that no client saw are not checked"
 
-// UnfinishedError is a run whose history is not complete, and cannot be completed now.
-type UnfinishedError struct{ Err error }
-
-func (e *UnfinishedError) Error() string { return e.Err.Error() }
-func (e *UnfinishedError) Unwrap() error { return e.Err }
-
 // Judge checks a run as its folder describes it and writes the verdict there. The
 // options take precedence; a promise that they name applies to every read path.
 // Such a verdict is not the run's own and is not written, nor is one that was
@@ -43,7 +37,7 @@ func (e *UnfinishedError) Unwrap() error { return e.Err }
 func Judge(ctx context.Context, run *runs.Run, o checker.Options) (*checker.Verdict, error) {
 	finished, err := builtIn.CompleteHistory(ctx, run)
 	if err != nil {
-		return nil, &UnfinishedError{err}
+		return nil, err
 	}
 	h, err := run.History()
 	if err != nil {

@@ -73,12 +73,7 @@ func lint(dir, list string, staticcheck []string) (problems []string, err error)
 		if err != nil {
 			return nil, err
 		}
-		module := dir
-		pattern := folder
-		if _, err := os.Stat(filepath.Join(dir, folder, "go.mod")); err == nil { // such as an example
-			module = filepath.Join(dir, folder)
-			pattern = "."
-		}
+		module, pattern := moduleOf(dir, path.Dir(name))
 		if built && !strings.Contains(folder+"/", "/testdata/") && !slices.Contains(folders[module], pattern) {
 			folders[module] = append(folders[module], pattern)
 		}
@@ -99,6 +94,17 @@ func lint(dir, list string, staticcheck []string) (problems []string, err error)
 		}
 	}
 	return problems, nil
+}
+
+// moduleOf returns the module of a folder below dir, and the folder's name in it. An example may be a module of its own.
+func moduleOf(dir, folder string) (module, pattern string) {
+	for root := folder; root != "."; root = path.Dir(root) {
+		module = filepath.Join(dir, root)
+		if _, err := os.Stat(filepath.Join(module, "go.mod")); err == nil {
+			return module, "." + strings.TrimPrefix(folder, root)
+		}
+	}
+	return dir, "./" + folder
 }
 
 // findingsIn returns the findings of staticcheck that are about some files below dir, or that
