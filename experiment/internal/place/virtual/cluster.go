@@ -29,6 +29,7 @@ func newCluster(p Place, needs place.Needs) (*cluster, error) {
 	c.network = memnet.New(members, p.Conditions.Conditions, workloads.Rand(uint64(p.Seed), "network"))
 	c.weather.network = c.network
 	c.weather.calmAfter = p.Conditions.CalmAfter
+	c.weather.noteFaults(false)
 	for _, name := range members {
 		n, err := newNode(c, name, needs)
 		if err != nil {
