@@ -10,10 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
-
 	"github.com/stalemate-io/stalemate/internal/suggest"
+	"github.com/stalemate-io/stalemate/internal/textlines"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -26,10 +24,7 @@ const withinWord = "within"
 // longestTime keeps sums of times far from overflowing.
 const longestTime = 10000 * time.Hour
 
-var (
-	lineEnd = regexp.MustCompile(`\r\n?|\n`)
-	comment = regexp.MustCompile(`^\s*#.*|\s#(\D.*|$)`)
-)
+var comment = regexp.MustCompile(`^\s*#.*|\s#(\D.*|$)`)
 
 // ParseScript reads a script. Errors begin with name and the line. Each line is a fault, in the
 // notation of the simulator:
@@ -53,11 +48,12 @@ func ParseScript(text []byte, name string, s Settings) (Script, error) {
 // ParseSteps is like ParseScript for a script that is only looked at. It may be empty, and any of its
 // faults may overlap.
 func ParseSteps(text []byte, name string, s Settings) (script Script, err error) {
-	if text, _, err = transform.Bytes(unicode.BOMOverride(transform.Nop), text); err != nil {
+	lines, err := textlines.Split(text)
+	if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
 	basic := All(s)
-	for i, line := range lineEnd.Split(string(text), -1) {
+	for i, line := range lines {
 		w := words(strings.Fields(comment.ReplaceAllString(line, "")))
 		if len(w) == 0 {
 			continue

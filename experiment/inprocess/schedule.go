@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 
 	"github.com/stalemate-io/stalemate/experiment/internal/bubble"
@@ -11,6 +12,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/hunt/lab"
 	"github.com/stalemate-io/stalemate/internal/shell"
 	"github.com/stalemate-io/stalemate/internal/testreports"
+	"github.com/stalemate-io/stalemate/internal/textlines"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -20,6 +22,8 @@ import (
 //	# set keys=5
 //	at 0s for 1s isolate-leader
 const settingPrefix = "# set "
+
+var settingLine = regexp.MustCompile(`^#\s*set\s+([\w-]+)\s*=\s*(.*)$`)
 
 // replay implements hunt.Replay for the test with a name.
 type replay struct{ test string }
@@ -45,14 +49,17 @@ func readSchedule(file string, l *bubble.Lab) (*hunt.Trial, error) {
 	if err != nil {
 		return nil, err
 	}
+	lines, err := textlines.Split(text)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", file, err)
+	}
 	trial := &hunt.Trial{Flags: []lab.Flag{{Name: "seed", Value: "1"}}}
-	for i, line := range strings.Split(strings.TrimPrefix(string(text), "\ufeff"), "\n") {
-		setting, isSetting := strings.CutPrefix(strings.TrimSpace(line), settingPrefix)
-		name, value, hasValue := strings.Cut(setting, "=")
-		if !isSetting || !hasValue {
+	for i, line := range lines {
+		setting := settingLine.FindStringSubmatch(strings.TrimSpace(line))
+		if setting == nil {
 			continue
 		}
-		f := lab.Flag{Name: strings.TrimSpace(name), Value: strings.TrimSpace(value)}
+		f := lab.Flag{Name: setting[1], Value: setting[2]}
 		if _, err := l.Prepare([]lab.Flag{f}); err != nil {
 			return nil, fmt.Errorf("%s:%d: %w", file, i+1, err)
 		}
