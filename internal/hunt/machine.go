@@ -6,6 +6,8 @@ import (
 	"runtime"
 	"strings"
 	"time"
+
+	"github.com/stalemate-io/stalemate/internal/cputime"
 )
 
 const (
@@ -24,16 +26,12 @@ type usage struct {
 
 // readUsage asks Linux.
 func readUsage() (u usage, err error) {
-	stat, err := os.ReadFile("/proc/stat")
+	ticks, err := cputime.Read()
 	if err != nil {
 		return u, err
 	}
-	var user, nice, system, idle, waiting, hard, soft, stolen int64
-	if _, err := fmt.Sscan(string(stat), new(string), &user, &nice, &system, &idle, &waiting, &hard, &soft, &stolen); err != nil {
-		return u, err
-	}
-	u.busy = user + nice + system + hard + soft + stolen
-	u.all = u.busy + idle + waiting
+	u.busy = ticks.Busy
+	u.all = ticks.All
 	memory, err := os.ReadFile("/proc/meminfo")
 	sizes := map[string]float64{}
 	for line := range strings.Lines(string(memory)) {

@@ -10,6 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/experiment/internal/plan"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/cputime"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/workloads"
 )
@@ -17,7 +18,7 @@ import (
 // observed is what happened under load, to be compared with what was asked for.
 type observed struct {
 	counts     func() workloads.Counts
-	processors processorTime // at the beginning
+	processors cputime.Ticks // at the beginning
 
 	mu     sync.Mutex
 	events []histories.Event // of the nemesis
@@ -32,7 +33,8 @@ type observed struct {
 }
 
 func newObserved(counts func() workloads.Counts) *observed {
-	return &observed{counts: counts, processors: readProcessorTime(), since: time.Now(), first: counts()}
+	processors, _ := cputime.Read() // unknown ones are never busy
+	return &observed{counts: counts, processors: processors, since: time.Now(), first: counts()}
 }
 
 // event records an event of the nemesis.
@@ -116,7 +118,7 @@ func (o *observed) missed(p *plan.Plan) (missed []checker.Note) {
 		missed = append(missed, checker.Note{Code: checker.CodeRateMissed, Text: fmt.Sprintf("the rate of %.0f operations per second was not reached. Without faults, %.0f per second completed. Clients skipped %d operations while they waited for answers",
 			p.Rate, rate, c.Shed)})
 		advice := "to reach the rate, use more --clients"
-		if readProcessorTime().busySince(o.processors) {
+		if now, _ := cputime.Read(); now.BusySince(o.processors) {
 			advice = "the machine is overloaded, so use a lower --rate"
 		}
 		missed = append(missed, checker.Note{Code: checker.CodeTryLoad, Text: advice})
