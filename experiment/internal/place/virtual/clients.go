@@ -43,8 +43,8 @@ func (k *keys) Nodes() []string            { return slices.Clone(k.cluster.place
 func (*keys) Remove(context.Context) error { return nil }
 func (*keys) Close() error                 { return nil }
 
-// ErrDown is the error of an operation at a node that does not run.
-var ErrDown = errors.New("the node is down")
+// errDown is the error of an operation at a node that does not run.
+var errDown = errors.New("the node is down")
 
 var errCrashed = errors.New("the node crashed before it answered")
 
@@ -55,7 +55,7 @@ const leastTravel = 100 * time.Microsecond
 // at a node that is paused, and gets no answer from one that has crashed.
 func (k *keys) ask(ctx context.Context, name string, op systems.Op) systems.Outcome {
 	sent := time.Now()
-	time.Sleep(max(leastTravel, k.cluster.weather.upTo(k.cluster.place.Conditions.Latency)))
+	time.Sleep(max(leastTravel, k.cluster.network.UpTo(k.cluster.place.Conditions.Latency)))
 	o := k.deliver(ctx, k.cluster.nodes[name], op)
 	o.Node = name
 	switch changes := keyops.Changes(op.F, op.Value); {
@@ -73,7 +73,7 @@ func (k *keys) ask(ctx context.Context, name string, op systems.Op) systems.Outc
 func (k *keys) deliver(ctx context.Context, n *node, op systems.Op) systems.Outcome {
 	p := n.serving()
 	if p == nil {
-		return systems.Outcome{Type: histories.Fail, Err: ErrDown}
+		return systems.Outcome{Type: histories.Fail, Err: errDown}
 	}
 	answer := make(chan systems.Outcome, 1)
 	p.spawn(func() {

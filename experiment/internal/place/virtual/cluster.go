@@ -19,7 +19,6 @@ type cluster struct {
 	network *memnet.Network
 	nodes   map[string]*node
 	writer  writer
-	weather weather
 }
 
 // newCluster returns a cluster whose nodes are down. It has to be closed even if there is an error.
@@ -27,9 +26,6 @@ func newCluster(p Place, needs place.Needs) (*cluster, error) {
 	members := p.Store.members()
 	c := &cluster{place: p, nodes: map[string]*node{}, writer: writer{refused: map[string]time.Time{}}}
 	c.network = memnet.New(members, p.Conditions.Conditions, workloads.Rand(uint64(p.Seed), "network"))
-	c.weather.network = c.network
-	c.weather.calmAfter = p.Conditions.CalmAfter
-	c.weather.noteFaults(false)
 	for _, name := range members {
 		n, err := newNode(c, name, needs)
 		if err != nil {
@@ -47,7 +43,7 @@ func (c *cluster) abilities() systems.ClusterAbilities {
 		Registers:  func(_, model string) systems.Registers { return newKeys(c, model) },
 		Lists:      func(string) systems.Keys { return newKeys(c, "list-append") },
 		Machine:    func(node string) systems.Machine { return c.nodes[node].disk },
-		NoteFaults: c.weather.noteFaults,
+		NoteFaults: c.network.SetTroubled,
 	}
 	if store.Claims {
 		can.Claim = c.claim

@@ -51,7 +51,7 @@ func newNode(c *cluster, name string, needs place.Needs) (*node, error) {
 	n := &node{cluster: c, name: name, host: c.network.Host(name)}
 	options := memdisk.Options{
 		Node: name, Waiting: c.place.Supervisor.DiskWaits(), MayFail: n.mayFail,
-		SyncTime: func() time.Duration { return c.weather.upTo(c.place.Conditions.SyncTime) },
+		SyncTime: func() time.Duration { return c.network.UpTo(c.place.Conditions.SyncTime) },
 	}
 	if c.place.Store.Facts.LocksDisk {
 		options.Freeze = n.freeze

@@ -114,9 +114,6 @@ type Conditions struct {
 	memnet.Conditions
 	// SyncTime is the longest time that a sync takes.
 	SyncTime time.Duration
-	// CalmAfter, unless it is 0, is for how long after the start or a fault Latency and SyncTime last. Then both are
-	// brief until the next fault. So a store that cannot work with them is not blamed for failing to recover.
-	CalmAfter time.Duration
 }
 
 // Start names one start of a node. Its goroutines carry it as the labels NodeLabel and NumberLabel of

@@ -23,6 +23,9 @@ type Conditions struct {
 	// share Loss of all packets is lost. A connection loses nothing, and keeps its order.
 	Late, Loss float64
 	LateBy     time.Duration
+	// CalmAfter, unless it is 0, is for how long after the start or a trouble the times of UpTo last. Then they
+	// are brief until the next trouble. So a store that cannot work with them is not blamed for failing to recover.
+	CalmAfter time.Duration
 }
 
 // Network connects some hosts. It implements systems.Links. One lock guards it and all that belongs to it.
@@ -31,7 +34,8 @@ type Network struct {
 	began      time.Time
 	rng        *rand.Rand
 	conditions Conditions
-	state      State
+	troubled   bool
+	switched   time.Duration // when troubled was last set
 	hadPackets bool
 	hosts      map[string]*Host
 	links      map[systems.Link]*link
@@ -85,23 +89,29 @@ func (n *Network) linkTo(from *Host, address string) (*link, error) {
 	return nil, &net.DNSError{Err: "no such node", Name: address, IsNotFound: true}
 }
 
-// State says which of the conditions apply.
-type State int
-
-// The states.
-const (
-	Usual    State = iota
-	Troubled       // messages are also late or lost
-	Calm           // the latency is at most CalmLatency
-)
-
-// CalmLatency is that of a local network.
-const CalmLatency = time.Millisecond
-
-func (n *Network) SetState(s State) {
+// SetTroubled switches late messages and lost packets on or off.
+func (n *Network) SetTroubled(troubled bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.state = s
+	n.troubled = troubled
+	n.switched = n.now()
+}
+
+// calmLatency is that of a local network.
+const calmLatency = time.Millisecond
+
+// UpTo draws how long a message or a sync takes: between a tenth of the longest time and all of it.
+func (n *Network) UpTo(longest time.Duration) time.Duration {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.upTo(longest)
+}
+
+func (n *Network) upTo(longest time.Duration) time.Duration {
+	if after := n.conditions.CalmAfter; !n.troubled && after > 0 && n.now()-n.switched >= after {
+		longest = min(longest, calmLatency)
+	}
+	return time.Duration((0.1 + 0.9*n.rng.Float64()) * float64(longest))
 }
 
 // now is the clock by which messages are due.
@@ -117,11 +127,8 @@ func (n *Network) arrival(l *link) time.Duration {
 		return n.now() + loopbackLatency
 	}
 	c := n.conditions
-	if n.state == Calm {
-		c.Latency = min(c.Latency, CalmLatency)
-	}
-	took := l.delay + max(time.Microsecond, time.Duration((0.1+0.9*n.rng.Float64())*float64(c.Latency)))
-	if n.state == Troubled && n.rng.Float64() < c.Late {
+	took := l.delay + max(time.Microsecond, n.upTo(c.Latency))
+	if n.troubled && n.rng.Float64() < c.Late {
 		took += time.Duration(n.rng.Float64() * float64(c.LateBy))
 	}
 	return n.now() + took

@@ -142,7 +142,7 @@ func TestAStreamHasNoGapsAndKeepsItsOrder(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			rng := rand.New(rand.NewPCG(seed, 1))
 			p := newPair(Conditions{Latency: 5 * time.Millisecond, Late: 0.3, Loss: 0.5, LateBy: 50 * time.Millisecond}, seed)
-			p.SetState(Troubled)
+			p.SetTroubled(true)
 			near, far, err := p.connect()
 			must(t, err)
 			var sent, got []byte
@@ -210,14 +210,14 @@ func TestPacketsAreLostOnlyInTroubleOrAtACut(t *testing.T) {
 		if got := exchange(); len(got) != 200 || slices.IsSorted(got) {
 			t.Errorf("on an intact link, %v arrived", got)
 		}
-		p.SetState(Troubled)
+		p.SetTroubled(true)
 		if got := len(exchange()); got < 60 || got > 140 {
 			t.Errorf("%d of 200 arrived, of which half are lost", got)
 		}
 		must(t, p.Cut("a", "b"))
 		during := exchange()
 		must(t, p.Heal("a", "b"))
-		p.SetState(Usual)
+		p.SetTroubled(false)
 		if after := exchange(); len(during) != 0 || len(after) != 200 {
 			t.Errorf("%d arrived during a cut, and %d after it", len(during), len(after))
 		}
@@ -239,6 +239,29 @@ func TestAFrozenHostLearnsOfAResetOnlyWhenItGoesOn(t *testing.T) {
 		thaw()
 		if _, err := near.Write([]byte("x")); !errors.Is(err, syscall.EPIPE) {
 			t.Errorf("a write after the pause gives %v", err)
+		}
+	})
+}
+
+func TestItIsCalmOnlyAWhileAfterTheLastTrouble(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newPair(Conditions{CalmAfter: 5 * time.Second}, 1)
+		for i, step := range []struct {
+			troubled bool
+			lasts    time.Duration
+			calm     bool
+		}{
+			{false, 6 * time.Second, true},
+			{true, time.Minute, false},
+			{false, 4 * time.Second, false},
+			{true, 2 * time.Second, false},
+			{false, 6 * time.Second, true},
+		} {
+			p.SetTroubled(step.troubled)
+			time.Sleep(step.lasts)
+			if took := p.UpTo(time.Second); (took <= calmLatency) != step.calm {
+				t.Errorf("after step %d a sync takes %v", i, took)
+			}
 		}
 	})
 }

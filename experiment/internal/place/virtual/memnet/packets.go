@@ -50,7 +50,7 @@ func (n *Network) CarriedPackets() bool {
 func (n *Network) transmit(l *link, p packet) {
 	l.count()
 	to := l.to
-	lost := n.state == Troubled && l.from != to && n.rng.Float64() < n.conditions.Loss
+	lost := n.troubled && l.from != to && n.rng.Float64() < n.conditions.Loss
 	if l.cut || lost || len(to.inbox) >= mostQueued {
 		return
 	}
