@@ -1,7 +1,6 @@
 package inprocess
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -24,6 +23,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/hunt/lab"
 	"github.com/stalemate-io/stalemate/internal/inert"
 	"github.com/stalemate-io/stalemate/internal/judge"
+	"github.com/stalemate-io/stalemate/internal/runfolder"
 	"github.com/stalemate-io/stalemate/internal/testreports"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/runs"
@@ -80,6 +80,9 @@ func (c Cluster[S]) Hunt(t *testing.T, budget time.Duration) {
 func (c Cluster[S]) Search(t *testing.T, budget time.Duration) Outcome {
 	t.Helper()
 	o, _ := c.search(t, budget, *scheduleFlag)
+	for i, f := range o.Findings {
+		o.Findings[i].Result, _ = stalemate.CheckFile(t.Context(), f.Dir, stalemate.Options{Timeout: checkTime}) // see Finding.Result
+	}
 	return o
 }
 
@@ -150,9 +153,6 @@ func (c Cluster[S]) search(t *testing.T, budget time.Duration, schedule string) 
 	if err := json.Unmarshal([]byte(text), &o); err != nil {
 		fatal(t, err)
 	}
-	for i, f := range o.Findings {
-		o.Findings[i].Result, _ = stalemate.CheckFile(t.Context(), f.Dir, stalemate.Options{Timeout: checkTime}) // see Finding.Result
-	}
 	return o, again
 }
 
@@ -207,10 +207,10 @@ func run(t *testing.T, l *bubble.Lab, h *hunt.Hunt) (o Outcome, err error) {
 	o = Outcome{Failovers: s.Covered.Events["election"], Operations: s.Covered.Operations, Time: s.Covered.Time}
 	o.Trials, o.Faults = s.Covered.Totals()
 	o.Summary = summary(o, s, l.Remarks())
-	page := dir // of the first finding
+	pageDir := dir // of the first finding
 	for _, f := range s.Findings {
-		o.Findings = append(o.Findings, finding(t.Context(), s, f, h.Replay, page))
-		page = ""
+		o.Findings = append(o.Findings, finding(t.Context(), s, f, h.Replay, pageDir))
+		pageDir = ""
 	}
 	mistake, isMistake := errors.AsType[*bubble.Mistake](err)
 	switch {
@@ -241,11 +241,12 @@ func summary(o Outcome, s *hunt.State, remarks []string) string {
 }
 
 // finding describes what a hunt has found. It writes the report to a folder, or with "" to that of the run.
-func finding(ctx context.Context, s *hunt.State, f *hunt.Finding, replay hunt.Replay, page string) Finding {
+func finding(ctx context.Context, s *hunt.State, f *hunt.Finding, replay hunt.Replay, pageDir string) Finding {
 	_, dir := s.Replay(f)
 	found := Finding{Symptom: f.Symptom.String(), After: f.After, Dir: dir, Schedule: s.Schedule(f)}
-	page = filepath.Join(cmp.Or(page, dir), testreports.PageFile)
-	story, err := tell(ctx, dir, page)
+	pageDir = cmp.Or(pageDir, dir)
+	page := filepath.Join(pageDir, testreports.PageFile)
+	story, err := tell(ctx, dir, pageDir)
 	if err != nil {
 		page = "none: " + strings.Join(strings.Fields(err.Error()), " ")
 	}
@@ -255,7 +256,7 @@ func finding(ctx context.Context, s *hunt.State, f *hunt.Finding, replay hunt.Re
 }
 
 // tell checks a run, writes its verdict and its report, and says what happened.
-func tell(ctx context.Context, dir, page string) (story string, err error) {
+func tell(ctx context.Context, dir, pageDir string) (story string, err error) {
 	run, err := runs.Open(dir)
 	if err != nil {
 		return "", err
@@ -267,11 +268,7 @@ func tell(ctx context.Context, dir, page string) (story string, err error) {
 	if err != nil {
 		return story, err
 	}
-	var html bytes.Buffer
-	if err = result.WriteReport(&html); err == nil {
-		err = os.WriteFile(page, html.Bytes(), 0o666)
-	}
-	return result.String() + story, err
+	return result.String() + story, runfolder.WriteWith(pageDir, testreports.PageFile, result.WriteReport)
 }
 
 // recorded is an experiment that has been done.

@@ -79,9 +79,6 @@ func assignmentOf(t *testing.T) assignment {
 	a := assignment{Test: t.Name(), Earlier: map[string][]string{}}
 	for name := t.Name(); name != "."; name = path.Dir(name) {
 		a.Earlier[name] = slices.Clone(calls[name])
-		if name == "/" {
-			break
-		}
 	}
 	return a
 }
