@@ -10,6 +10,25 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
+// playOnThree has a nemesis play a script on three nodes. It returns how long that took, the number of faults,
+// and the lines that were missed.
+func playOnThree(t *testing.T, text string, n *Nemesis) (string, error) {
+	script, err := ParseScript([]byte(text), "s", Settings{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var events []histories.Event
+	var missed []string
+	n.Cluster = newFake(3)
+	n.Script = script
+	n.Rand = rand.New(rand.NewPCG(1, 2))
+	n.Note = func(e histories.Event) { events = append(events, e) }
+	n.Missed = func(why string) { missed = append(missed, why) }
+	start := time.Now()
+	err = n.Run(t.Context())
+	return fmt.Sprintf("%v, %d faults, %v", time.Since(start), len(histories.FaultSpans(events)), missed), err
+}
+
 func TestAScriptEndsIfTheClusterDoesNotRecover(t *testing.T) {
 	const text = "at 0s for 1s pause-node n1\nat 2s for 5s await recovery\nat 3s for 1s kill-node n2\n"
 	const stalled = "1 faults, [s:2: await recovery: no write succeeded after the faults had ended]"
@@ -24,24 +43,12 @@ func TestAScriptEndsIfTheClusterDoesNotRecover(t *testing.T) {
 		{time.Hour, 2, "17s, " + stalled},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			script, err := ParseScript([]byte(text), "s", Settings{})
-			if err != nil {
-				t.Fatal(err)
+			overdue := func() bool {
+				c.again--
+				return c.again >= 0
 			}
-			var events []histories.Event
-			var missed []string
-			start := time.Now()
-			n := &Nemesis{
-				Cluster: newFake(3), Script: script, Rand: rand.New(rand.NewPCG(1, 2)), Writes: slowWrites{write: start.Add(c.write)},
-				Note:   func(e histories.Event) { events = append(events, e) },
-				Missed: func(why string) { missed = append(missed, why) },
-				Overdue: func() bool {
-					c.again--
-					return c.again >= 0
-				},
-			}
-			err = n.Run(t.Context())
-			if got := fmt.Sprintf("%v, %d faults, %v", time.Since(start), len(histories.FaultSpans(events)), missed); got != c.want || err != nil {
+			got, err := playOnThree(t, text, &Nemesis{Writes: slowWrites{write: time.Now().Add(c.write)}, Overdue: overdue})
+			if got != c.want || err != nil {
 				t.Errorf("got %s and %v, want %s", got, err, c.want)
 			}
 		})
@@ -53,20 +60,8 @@ func TestAScriptEndsAtARecoveryOnceItIsEnough(t *testing.T) {
 		"at 3s for 1s kill-node n2\nat 5s await recovery\n"
 	for enough, want := range map[bool]string{true: "2s, 1 faults, []", false: "5s, 2 faults, []"} {
 		synctest.Test(t, func(t *testing.T) {
-			script, err := ParseScript([]byte(text), "s", Settings{})
-			if err != nil {
-				t.Fatal(err)
-			}
-			var events []histories.Event
-			var missed []string
-			start := time.Now()
-			n := &Nemesis{
-				Cluster: newFake(3), Script: script, Rand: rand.New(rand.NewPCG(1, 2)), Enough: func() bool { return enough },
-				Note:   func(e histories.Event) { events = append(events, e) },
-				Missed: func(why string) { missed = append(missed, why) },
-			}
-			err = n.Run(t.Context())
-			if got := fmt.Sprintf("%v, %d faults, %v", time.Since(start), len(histories.FaultSpans(events)), missed); got != want || err != nil {
+			got, err := playOnThree(t, text, &Nemesis{Enough: func() bool { return enough }})
+			if got != want || err != nil {
 				t.Errorf("got %s and %v, want %s", got, err, want)
 			}
 		})
