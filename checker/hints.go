@@ -28,6 +28,8 @@ func addHints(ctx context.Context, h *histories.History, o Options, v *Verdict) 
 		v.Warn(CodeTryInitial, hint)
 	} else if hint := initialZero(ctx, h, d, o, v); hint != "" {
 		v.Warn(CodeTryInitial, hint)
+	} else if hint := initialExpected(ctx, h, o, v); hint != "" {
+		v.Warn(CodeTryInitial, hint)
 	} else if hint := nilReads(ctx, h, d, o, v); hint != "" {
 		v.Warn(CodeTryInitial, hint)
 	}
@@ -199,6 +201,21 @@ func initialZero(ctx context.Context, h *histories.History, d *descriptor, o Opt
 		return ""
 	}
 	return fmt.Sprintf("if every key held 0 at first, the verdict is %s; try --initial 0", again.Verdict)
+}
+
+// initialExpected suggests the value that the first change expected, if that is a cas. A later write of the
+// same value keeps it from being a phantom.
+func initialExpected(ctx context.Context, h *histories.History, o Options, v *Verdict) string {
+	first := slices.IndexFunc(h.Operations, func(op histories.Operation) bool { return op.F != histories.Read && op.Outcome == histories.Happened })
+	if v.Verdict != ClassDivergent || !o.Default.IsNil() || len(o.Initial) > 0 || first < 0 || h.Operations[first].F != histories.CAS || h.Operations[first].Argument == nilDatum {
+		return ""
+	}
+	o.Default = h.Data.Unpack(h.Operations[first].Argument)
+	again, err := checkOnce(ctx, h, o)
+	if err != nil || ctx.Err() != nil || again.Verdict == ClassUndecided || rankOf[again.Verdict] >= rankOf[v.Verdict] {
+		return ""
+	}
+	return fmt.Sprintf("if every key held %s at first, the verdict is %s; try --initial %s", o.Default, again.Verdict, shell.Quoted(o.Default.EDN()))
 }
 
 // isPhantom reports whether a verdict rests on a value that no client wrote.

@@ -111,6 +111,9 @@ func (z *Zones) linkChains() *ZoneViolation {
 			if s := z.clusters[up].source; s != initialSource {
 				v.ops = append(v.ops, s)
 				v.AsWrite = append(v.AsWrite, s)
+				if ops := z.h.Operations; ops[source].Precedes(&ops[s]) || ops[z.clusters[other].source].Precedes(&ops[s]) {
+					v.Kind = violationFuture
+				}
 			}
 			return v
 		}

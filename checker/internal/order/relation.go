@@ -245,6 +245,10 @@ func (r *resolver) relateCAS(reg *keyOrder, rel *relation, expected map[int32]in
 	for _, s := range sortedKeys(expected) {
 		i := reg.states[s].Op
 		before := expected[s]
+		if write := reg.states[before].Op; write != noOp && r.v.History.Operations[i].Precedes(&r.v.History.Operations[write]) {
+			reg.flaw(kindConflict, "a compare-and-set succeeded on a value that was written only later", i, write)
+			continue
+		}
 		if other, taken := next[before]; taken {
 			reg.flaw(kindConflict, "two compare-and-sets succeeded on one value", reg.states[other].Op, i)
 			continue

@@ -91,7 +91,7 @@ func TestTheOrderByValues(t *testing.T) {
 		{"so is a read that was over before its value was written",
 			"read 1 0-1; write 1 2-3", "phantom [0 1]: the read was over before the write was invoked"},
 		{"a compare-and-set that was is in conflict with the write",
-			"cas [1,2] 0-1; write 1 2-3", "conflict [0 1]: the writes cannot be put in one order"},
+			"cas [1,2] 0-1; write 1 2-3", "conflict [0 1]: a compare-and-set succeeded on a value that was written only later"},
 		{"two compare-and-sets that expect each other's value are in conflict",
 			"cas [2,1] 0-3; cas [1,2] 1-2", "conflict [0 1]: the writes cannot be put in one order"},
 		{"as are two that succeeded on one value",
