@@ -177,6 +177,14 @@ atlas: build kafka
 	GOBIN=$(CURDIR)/bin/servers CGO_ENABLED=0 $(GO) install $(NATS)
 	PATH=$(CURDIR)/bin/servers:$$PATH $(GO) run ./cmd/internal/dev/atlas $(ATLAS)
 
+# Compares the answers with those of releases, which it builds from their commits: the last one on the
+# corpus and 10,000 generated files, and the one before on the corpus. About eight minutes.
+.PHONY: test-answers
+test-answers: export CGO_ENABLED = 0
+test-answers:
+	$(GO) run ./cmd/internal/dev/answers 6310ccad
+	$(GO) run ./cmd/internal/dev/answers -files 0 986379e9
+
 # The oldest and newest version of each server. It needs micromamba and Maven. ONLY=etcd does a part.
 .PHONY: test-versions
 test-versions: build
@@ -354,4 +362,4 @@ clean:
 
 help:
 	@sed -n '1,3s/^# //p' Makefile
-	@echo "make build, atlas, compare, test-long, race, examples, test-examples, platforms, scenarios, scenarios-docker, unit, test-browser, images, kafka-images, test-containers, test-compose, test-kubernetes, test-docker, kafka, test-kafka, test-kafka-short, test-versions, track-record, detection, hunt-bench, hunt-libraries, test-in-process, cycles, cycles-docker, endurance, endurance-watch, bench, lint, compat, fuzz, mutants, guards, picture, release, release-check, clean"
+	@echo "make build, atlas, compare, test-long, race, examples, test-examples, platforms, scenarios, scenarios-docker, unit, test-browser, images, kafka-images, test-containers, test-compose, test-kubernetes, test-docker, kafka, test-kafka, test-kafka-short, test-answers, test-versions, track-record, detection, hunt-bench, hunt-libraries, test-in-process, cycles, cycles-docker, endurance, endurance-watch, bench, lint, compat, fuzz, mutants, guards, picture, release, release-check, clean"

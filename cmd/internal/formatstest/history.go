@@ -18,16 +18,27 @@ type Case struct {
 	Holds bool
 	// Style describes how it was saved.
 	Style string
+	// Mapping is a mapping file that explains the random names of the file, and ignores its further fields.
+	Mapping string
 }
 
-// New returns the case for a seed.
-func New(seed uint64) Case {
-	r := rand.New(rand.NewPCG(seed, 57))
+// New returns the case for a seed. Its names and words are those that programs use.
+func New(seed uint64) Case { return newCase(rand.New(rand.NewPCG(seed, 57)), false) }
+
+// Obscure is like New, but some names and words are random strings, so that no list can have them. The
+// file also has further fields of any kind.
+func Obscure(seed uint64) Case { return newCase(rand.New(rand.NewPCG(seed, 76)), true) }
+
+func newCase(r *rand.Rand, isObscure bool) Case {
 	for {
 		s := randomStyle(r)
+		if isObscure {
+			s.obscure(r)
+		}
 		ops := randomOperations(r, s)
 		if s.keepsAllOf(ops) && isWorthChecking(ops) {
-			return Case{Text: s.save(r, ops), Holds: holds(s.object, ops), Style: fmt.Sprintf("%+v", *s)}
+			text := s.save(r, ops)
+			return Case{Text: text, Holds: holds(s.object, ops), Style: fmt.Sprintf("%+v", *s), Mapping: s.mapping(text)}
 		}
 	}
 }
@@ -68,6 +79,7 @@ const (
 const none = -1
 
 type operation struct {
+	serial          int // from 0, in the order of the calls
 	client, key     int
 	f               function
 	value, expected int // value is what is written or returned
@@ -157,7 +169,7 @@ func randomOperations(r *rand.Rand, s *style) (ops []operation) {
 		}
 		begun++
 		written++
-		op := &operation{client: c, key: r.IntN(keys), f: randomFunction(r, s.object), value: written, call: now}
+		op := &operation{serial: begun - 1, client: c, key: r.IntN(keys), f: randomFunction(r, s.object), value: written, call: now}
 		if s.repeatsValues {
 			op.value = s.firstValue + r.IntN(3)
 		}

@@ -3,7 +3,6 @@ package formatstest
 import (
 	"cmp"
 	"encoding/csv"
-	"fmt"
 	"math/rand/v2"
 	"slices"
 	"strconv"
@@ -171,11 +170,8 @@ func (s *style) addOutcome(all *fields, op *operation, notFound bool) {
 // context returns the fields that say who sent an operation, and those that mean nothing.
 func (s *style) context(r *rand.Rand, op *operation) (all fields) {
 	all.add(s.names.client, strconv.Itoa(op.client))
-	for _, name := range s.noise {
-		all.add(name, map[string]string{
-			"latency_ms": strconv.FormatInt(op.done-op.call, 10), "server": fmt.Sprintf(`"n%d"`, r.IntN(3)), "attempt": strconv.Itoa(1 + r.IntN(2)),
-			"request_id": fmt.Sprintf(`"r-%d"`, op.call), "dc": fmt.Sprintf(`"dc%d"`, 1+op.client%2), "retried": s.flagOf(r.IntN(4) == 0), "note": `"nightly run"`,
-		}[name])
+	for _, n := range s.noise {
+		all.add(n.name, s.noiseOf(r, n.kind, op))
 	}
 	return all
 }
@@ -223,9 +219,12 @@ type row struct {
 func (s *style) save(r *rand.Rand, ops []operation) string {
 	var rows []row
 	for i := range ops {
-		if s.shape >= flatEvents {
+		switch {
+		case s.shape == ownEvents:
+			rows = append(rows, s.ownEvents(r, &ops[i])...)
+		case s.shape >= flatEvents:
 			rows = append(rows, s.events(r, &ops[i], i)...)
-		} else {
+		default:
 			rows = append(rows, s.operation(r, &ops[i]))
 		}
 	}
@@ -320,6 +319,27 @@ func (s *style) events(r *rand.Rand, op *operation, id int) []row {
 		return []row{{op.call, call}}
 	}
 	return []row{{op.call, call}, {op.done, done}}
+}
+
+// ownEvents is like events for stalemate's own format.
+func (s *style) ownEvents(r *rand.Rand, op *operation) []row {
+	f := map[function]string{get: "read", put: "write", cas: "cas", incr: "add-and-get", acquire: "acquire", release: "release"}[op.f]
+	written := s.valueOf(op.value)
+	argument := cmp.Or(map[function]string{put: written, cas: "[" + s.valueOf(op.expected) + "," + written + "]", incr: "1"}[op.f], "null")
+	result := argument
+	if op.ending == succeeded && (op.f == get || op.f == incr) && op.value != none {
+		result = written
+	}
+	context := s.context(r, op)
+	context.add(s.names.key, strconv.Quote([]string{"x", "y"}[op.key]))
+	event := func(at int64, kind, value string) row {
+		return row{at, slices.Concat(context, fields{{"time", strconv.FormatInt(at*1e6, 10)}, {"type", strconv.Quote(kind)}, {"f", strconv.Quote(f)}, {"value", value}})}
+	}
+	call := event(op.call, "invoke", argument)
+	if op.ending == neverReturned {
+		return []row{call}
+	}
+	return []row{call, event(op.done, map[ending]string{succeeded: "ok", mismatched: "fail", rejected: "fail", timedOut: "info"}[op.ending], result)}
 }
 
 // table returns rows as CSV.

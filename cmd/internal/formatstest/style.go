@@ -24,7 +24,9 @@ type style struct {
 	byCall bool // records are in the order of their calls, and not of their returns
 	names  names
 	words  words
-	noise  []string
+	noise  []noise
+	// secrets has the names and words that are random strings.
+	secrets []secret
 }
 
 type shape uint8
@@ -38,6 +40,7 @@ const (
 	flatEvents
 	tableOfEvents
 	porcupineEvents
+	ownEvents // as stalemate records them
 	shapes
 )
 
@@ -110,9 +113,9 @@ func randomStyle(r *rand.Rand) *style {
 	if s.isTable() || r.IntN(5) == 0 {
 		s.flag = pick(r, [2]string{"true", "false"}, [2]string{"TRUE", "FALSE"}, [2]string{"1", "0"}, [2]string{"t", "f"}, [2]string{"Y", "N"}, [2]string{"yes", "no"}, [2]string{"Y", ""})
 	}
-	for _, name := range []string{"latency_ms", "server", "attempt", "request_id", "dc", "retried", "note"} {
+	for _, n := range usualNoise {
 		if r.IntN(8) == 0 {
-			s.noise = append(s.noise, name)
+			s.noise = append(s.noise, n)
 		}
 	}
 	s.reconcile(r)
@@ -124,6 +127,14 @@ func (s *style) reconcile(r *rand.Rand) {
 	if s.object == counter || s.object == lock {
 		s.textValues = false
 		s.absence = asNull
+	}
+	if s.shape == ownEvents {
+		s.scheme = statusWord
+		s.absence = asNull
+		s.zeros = onlyUsed
+		s.pascal = false
+		s.names.client = "process"
+		s.names.key = pick(r, "key", "")
 	}
 	if s.isTagged() {
 		s.zeros = onlyUsed

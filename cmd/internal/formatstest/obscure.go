@@ -1,0 +1,92 @@
+package formatstest
+
+import (
+	"encoding/json"
+	"fmt"
+	"math/rand/v2"
+	"strings"
+)
+
+// A secret is a name or a word that is a random string, and what a mapping has to say about it.
+type secret struct {
+	text string
+	// Either role or meaning is set.
+	role, meaning string
+}
+
+// randomName returns letters that are no word, since there is no vowel among them.
+func randomName(r *rand.Rand) string {
+	const consonants = "bcdfghjklmnpqrstvwxz"
+	name := make([]byte, 6+r.IntN(3))
+	for i := range name {
+		name[i] = consonants[r.IntN(len(consonants))]
+	}
+	return string(name)
+}
+
+// obscure replaces about a third of the names and a sixth of the words, and adds further fields.
+func (s *style) obscure(r *rand.Rand) {
+	hide := func(text *string, oneIn int, what secret) {
+		if *text != "" && *text != "value" && r.IntN(oneIn) == 0 {
+			what.text = randomName(r)
+			*text = what.text
+			s.secrets = append(s.secrets, what)
+		}
+	}
+	n := &s.names
+	hide(&n.key, 2, secret{role: "key"})
+	if s.shape != ownEvents {
+		for _, f := range []struct {
+			name *string
+			role string
+		}{
+			{&n.client, "process"}, {&n.result, "output"}, {&n.expected, "expected"}, {&n.status, "outcome"}, {&n.swapped, "outcome"},
+			{&n.ok, "outcome"}, {&n.code, "outcome"}, {&n.timedOut, "unknown"}, {&n.err, "error"}, {&n.found, "found"},
+		} {
+			hide(f.name, 3, secret{role: f.role})
+		}
+		w := &s.words
+		for _, f := range []struct {
+			word    *string
+			meaning string
+		}{
+			{&w.mismatch, "fail"}, {&w.rejected, "fail"}, {&w.timeout, "unknown"}, {&w.notFound, "absent"},
+			{&w.errRejected, "fail"}, {&w.errTimeout, "unknown"}, {&w.errNotFound, "absent"},
+		} {
+			hide(f.word, 6, secret{meaning: f.meaning})
+		}
+	}
+	s.noise = nil
+	for range r.IntN(3) {
+		s.noise = append(s.noise, noise{randomName(r), noiseKind(r.IntN(int(noiseKinds)))})
+	}
+}
+
+// mapping returns a mapping file for the secrets and the further fields of a text.
+func (s *style) mapping(text string) string {
+	var m struct {
+		Field  map[string]string `json:"field"`
+		Word   map[string]string `json:"word"`
+		Ignore []string          `json:"ignore"`
+	}
+	m.Field = map[string]string{}
+	m.Word = map[string]string{}
+	anywhere := func(name string) string { return fmt.Sprintf("%s|*.%[1]s|*.*.%[1]s", s.spell(name)) }
+	for _, hidden := range s.secrets {
+		switch {
+		case hidden.meaning != "":
+			m.Word[hidden.text] = hidden.meaning
+		case strings.Contains(text, s.spell(hidden.text)):
+			m.Field[hidden.role] = strings.TrimPrefix(m.Field[hidden.role]+"|"+anywhere(hidden.text), "|")
+		}
+	}
+	m.Ignore = []string{"seed"}
+	for _, n := range s.noise {
+		m.Ignore = append(m.Ignore, s.spell(n.name))
+	}
+	file, err := json.Marshal(m)
+	if err != nil {
+		panic(err)
+	}
+	return string(file)
+}
