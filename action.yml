@@ -3,7 +3,7 @@ description: Test a cluster under faults, or check a recorded history, and repor
 
 inputs:
   command:
-    description: Command and arguments, such as "run experiment.yaml" or "check histories/*.edn". Arguments are separated by spaces; patterns like *.edn are expanded. Later steps find stalemate on their PATH, so "version" only installs it.
+    description: Command and arguments, such as "run experiment.yaml" or "check --strict-input histories/*.edn". Arguments are separated by spaces; patterns like *.edn are expanded. Later steps find stalemate on their PATH, so "version" only installs it.
     required: true
   version:
     description: Leave it empty, and the action builds stalemate from its own source, and caches it; later steps keep the job's Go. A tag, or latest, downloads an archive of make release from the server that the environment variable STALEMATE_RELEASES names; there is no public one. The files must be under download/TAG/ or latest/download/ there. The action verifies the checksum.

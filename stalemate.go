@@ -37,6 +37,8 @@ type Options struct {
 	Policy string
 	// Mapping is a file that says how CheckFile reads a history in another format.
 	Mapping string
+	// StrictInput makes CheckFile refuse what has no standard name and is not in the mapping.
+	StrictInput bool
 }
 
 // Level is a consistency level.
@@ -81,7 +83,7 @@ func CheckFile(ctx context.Context, name string, o Options) (*Result, error) {
 	if folders.IsFolder(name) {
 		return checkRun(ctx, name, required)
 	}
-	options, err := formats.Options{Initial: o.Initial, Timed: required.NeedsTimes()}.WithMappingFile(o.Mapping)
+	options, err := required.Reading(formats.Options{Strict: o.StrictInput}).WithMappingFile(o.Mapping)
 	if err != nil {
 		return nil, err
 	}

@@ -29,6 +29,7 @@ const (
 	CodeTryInitial     Code = "try-initial"
 	CodeTryModel       Code = "try-model"
 	CodeTryMerge       Code = "try-merge"
+	CodeAssumed        Code = "assumed"
 	CodeFilesUnread    Code = "files-unread"
 	CodeNoFinalReads   Code = "no-final-reads"
 	CodeMaybeLost      Code = "maybe-lost"

@@ -6,6 +6,7 @@ package fromfile
 
 import (
 	"context"
+	"slices"
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
@@ -23,7 +24,9 @@ type Options struct {
 	Keyed *bool
 	// ByTime orders the events by their times, and not as they stand in the file.
 	ByTime bool
-	// Note is called for each thing that was detected, ignored or left out. It may be nil.
+	// Strict refuses what has no standard name and is not in the mapping, as --strict-input does.
+	Strict bool
+	// Note is called for each thing that was assumed, detected, ignored or left out. It may be nil.
 	Note func(text string)
 }
 
@@ -44,7 +47,7 @@ func Read(ctx context.Context, name string, o Options) (*histories.History, erro
 	if err != nil {
 		return nil, err
 	}
-	for _, note := range append(got.Notes, agreement) {
+	for _, note := range slices.Concat(got.Notes, agreement.Assumptions, []string{agreement.Note}) {
 		if o.Note != nil && note != "" {
 			o.Note(note)
 		}
@@ -53,7 +56,7 @@ func Read(ctx context.Context, name string, o Options) (*histories.History, erro
 }
 
 func (o Options) forReading() (formats.Options, error) {
-	options := formats.Options{Keyed: o.Keyed, Initial: o.Check.Default, Timed: o.Check.MaxStaleness > 0}
+	options := formats.Options{Keyed: o.Keyed, Strict: o.Strict}.ForCheck(o.Check)
 	if o.ByTime {
 		options.Order = formats.ByTime
 	}

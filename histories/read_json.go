@@ -34,7 +34,7 @@ func (p *jsonParser) event(e *Event) error {
 // readJSON reads one array of objects, or objects one after another, over any
 // number of lines.
 func readJSON(w *window, s *stream) (ending, error) {
-	return readObjects(w, "", func(p *jsonParser, line int) error {
+	return readObjects(w, ScanOptions{}, func(p *jsonParser, line int) error {
 		e, err := s.slot(line)
 		if err != nil {
 			return err
@@ -46,26 +46,30 @@ func readJSON(w *window, s *stream) (ending, error) {
 	})
 }
 
-// skipTo skips the fields of an object up to the array in the field list, or to the object's end.
-func (p *jsonParser) skipTo(list string, first bool) (found bool, err error) {
+// skipTo skips the fields of an object up to an array of records, or to the object's end.
+func (p *jsonParser) skipTo(o ScanOptions, first bool) (found bool, err error) {
 	for ; ; first = false {
 		name, more, err := p.field(first)
 		if err != nil || !more {
 			return false, err
 		}
-		if c, _ := p.skip(); c == '[' && list != "" && string(name) == list {
+		member := Field{Name: string(name)}
+		if c, _ := p.skip(); c == '[' && (member.Name == o.List || (o.IsList != nil && o.IsList(member.Name))) {
 			p.pos++
 			return true, nil
 		}
-		if _, err := p.value(); err != nil {
+		if member.Value, err = p.value(); err != nil {
 			return false, err
+		}
+		if o.Member != nil {
+			o.Member(member)
 		}
 	}
 }
 
-// readObjects is readJSON with a function that reads each object. If list is set, an object with an
+// readObjects is readJSON with a function that reads each object. If o.List is set, an object with an
 // array in that field stands for the array.
-func readObjects(w *window, list string, read func(p *jsonParser, line int) error) (ending, error) {
+func readObjects(w *window, o ScanOptions, read func(p *jsonParser, line int) error) (ending, error) {
 	p := jsonParser{intern: new(interner), raw: w.raw}
 	var end ending
 	const (
@@ -113,9 +117,9 @@ func readObjects(w *window, list string, read func(p *jsonParser, line int) erro
 			continue
 		}
 		var err error
-		if state == closed && wrapped || list != "" && c == '{' && !wrapped {
+		if state == closed && wrapped || o.List != "" && c == '{' && !wrapped {
 			start, found := p.pos, false
-			if found, err = p.skipTo(list, !wrapped); err == nil && (found || wrapped) {
+			if found, err = p.skipTo(o, !wrapped); err == nil && (found || wrapped) {
 				if wrapped = found; found {
 					state = opened
 				}

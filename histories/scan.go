@@ -10,6 +10,10 @@ type ScanOptions struct {
 	ReadOptions
 	// List names the field that holds the records, if a JSON object wraps them.
 	List string
+	// IsList reports whether another array in that object holds records too. Member is called with the
+	// object's other fields, perhaps more than once. Both may be nil.
+	IsList func(name string) bool
+	Member func(Field)
 	// Opens reports whether the caller wants only the entries of the object in a field. These may
 	// then follow as fields with names such as input.key, and the field itself holds an empty map.
 	Opens func(name string) bool
@@ -29,7 +33,7 @@ func ScanRecords(r io.Reader, o ScanOptions, take func(line int, fields []Field)
 	}
 	defer src.Close()
 	records := &jsonRecords{ScanOptions: o, take: take}
-	end, err := readObjects(newWindow(src), o.List, records.read)
+	end, err := readObjects(newWindow(src), o, records.read)
 	end.of(src)
 	return Summary{o.Format, records.count, end.whole, Texts(end.notes), end.notes}, nameInput(err, o.Name)
 }

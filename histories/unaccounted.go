@@ -33,7 +33,7 @@ func (hints fieldHints) check(e *Event, line int) error {
 			hints[f.Name] = hint
 		}
 		switch {
-		case f.Value.IsNil() || f.Value == e.Value || f.Name == "error" || hint == lexicon.Measure || hint == lexicon.Place:
+		case f.Value.IsNil() || f.Value == e.Value || f.Name == "error" || hint == lexicon.Measure:
 		case hint == lexicon.Result && ((isRead && e.Value.IsNil()) || f.Value == Bool(false)):
 			return &InputError{Line: line, Message: fmt.Sprintf("expected the result in the field value, found %s in %s%s", shown(f.Value), quoteShort(f.Name), orLiteral)}
 		case saysFailure(f, hint):

@@ -32,6 +32,7 @@ func First(v *checker.Verdict, system string) string {
 		}
 		fmt.Fprintf(&b, "    %s: %s # %s\n", yamlName(name), level, why)
 	}
+	b.WriteString("\n# Recorded histories in other formats need a mapping for all that has no standard name.\nstrict-input: true\n")
 	return b.String()
 }
 

@@ -82,6 +82,12 @@ func (p *parser) policy(text []byte) (*Policy, error) {
 		"max-outage":  func(n *yaml.Node) error { return p.limits(n, &out.MaxOutage) },
 		"max-overlap": func(n *yaml.Node) error { return p.limits(n, &out.MaxOverlap) },
 		"fail-on":     func(n *yaml.Node) error { return p.failOn(n, out) },
+		"strict-input": func(n *yaml.Node) error {
+			if n.Tag != "!!bool" || n.Decode(&out.StrictInput) != nil {
+				return p.fail(n, "expected true or false, found %s", kindWord(n))
+			}
+			return nil
+		},
 		"retries": func(n *yaml.Node) (err error) {
 			if out.Retries, err = strconv.Atoi(n.Value); err != nil || out.Retries < 0 || out.Retries > MaxRetries {
 				return p.fail(n, "expected a number of retries from 0 to %d, found %q", MaxRetries, n.Value)

@@ -35,6 +35,8 @@ type Policy struct {
 	// Retries is how often a run is retried if its system failed: did not start, never
 	// answered. A violation is never retried.
 	Retries int
+	// StrictInput refuses recorded histories that leave anything to be guessed, as --strict-input does.
+	StrictInput bool
 }
 
 // WithoutLevels returns the policy without the levels that it requires, so that verdicts

@@ -40,7 +40,7 @@ func (j *Judged) runWarnings() []string {
 	reason := j.firstDoubt()
 	inOpening := func(n checker.Note) bool {
 		isReason := reason != nil && n == *reason
-		return isReason || isCondition(n) || n.Code == checker.CodeMaybeLost || (n.Code == checker.CodeUnfinished && v.Unfinished != nil)
+		return isReason || isCondition(n) || IsInOpening(n) || (n.Code == checker.CodeUnfinished && v.Unfinished != nil)
 	}
 	return histories.Texts(slices.DeleteFunc(distinct(former.Notes(v.Warnings, v.Notes)), inOpening))
 }

@@ -143,7 +143,23 @@ func newHeadline(j *Judged) *headline {
 			h.add(asSentence(n.Text))
 		}
 	}
+	h.more = append(assumptions(v), h.more...)
 	return h
+}
+
+// IsInOpening reports whether the opening of every report has a warning.
+func IsInOpening(n checker.Note) bool {
+	return n.Code == checker.CodeMaybeLost || n.Code == checker.CodeAssumed
+}
+
+// assumptions returns a sentence for each thing that a pass assumes about its files.
+func assumptions(v *checker.Verdict) (sentences []string) {
+	for _, n := range v.Notes {
+		if n.Code == checker.CodeAssumed {
+			sentences = append(sentences, asSentence(n.Text))
+		}
+	}
+	return sentences
 }
 
 // added makes the headline of a history whose answer follows from a requirement besides the promises.

@@ -210,7 +210,7 @@ func (s *sarifMaker) add(j *Judged) {
 		}
 	}
 	for _, n := range v.Notes {
-		if n.Code == checker.CodeMaybeLost {
+		if IsInOpening(n) {
 			s.notify("warning", j.Name+": "+asSentence(n.Text))
 		}
 	}

@@ -91,11 +91,11 @@ func untestedClause(v *checker.Verdict) string {
 	return prefixed("stale-leader reads were not tested: ", v.WhyUntested())
 }
 
-// Caveats returns the sentences that belong beside the reason of a verdict: which servers crashed, an
-// outage that a headline names, that the run did not reach its end, unless that is the reason, and
-// what it did not test.
+// Caveats returns the sentences that belong beside the reason of a verdict: what a pass assumes, which
+// servers crashed, an outage that a headline names, that the run did not reach its end, unless that is
+// the reason, and what it did not test.
 func (j *Judged) Caveats() string {
-	return strings.Join(withoutEmpty(crashText(j.Verdict), j.outageSentence(), j.limits()), " ")
+	return strings.Join(withoutEmpty(append(assumptions(j.Verdict), crashText(j.Verdict), j.outageSentence(), j.limits())...), " ")
 }
 
 // limits is Caveats without the crashes and the outage.

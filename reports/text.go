@@ -322,6 +322,7 @@ func warnings(v *checker.Verdict) []string {
 	if v.Warns(checker.CodeMaybeLost) { // the opening has it
 		all = slices.DeleteFunc(all, func(n checker.Note) bool { return n.Code == checker.CodeMaybeLost })
 	}
+	all = slices.DeleteFunc(all, func(n checker.Note) bool { return n.Code == checker.CodeAssumed })
 	return histories.Texts(distinct(all))
 }
 

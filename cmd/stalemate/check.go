@@ -22,7 +22,7 @@ type checkFlags struct {
 	model, initial, format, require, engine string
 	log                                     string
 	saveMapping                             string
-	merge, json, verbose, explain           bool
+	merge, json, verbose, explain, strict   bool
 	maxStaleness, maxOutage, timeout        time.Duration
 	memory                                  int
 	read                                    readFlags
@@ -99,15 +99,16 @@ func (f *checkFlags) bind(command *pflag.FlagSet) {
 	flags.StringVar(&f.initial, "initial", "nil", "initial value of every key, as EDN; "+firstRead+" takes the first value read before any write")
 	flags.StringVar(&f.log, "log", "", "the system's own log of writes, as JSONL (not for runs, which include it)")
 	f.read.bind(flags)
+	flags.BoolVar(&f.strict, "strict-input", false, "guess nothing: refuse fields, words and files that have no standard name and are not in the mapping")
 	flags.StringVar(&f.require, "require", "", "consistency level to require, such as ordered-lag or serializable; see docs/verdict.md (default: linearizable, or the promises of the run)")
 	flags.DurationVar(&f.maxStaleness, "max-staleness", 0, "maximum staleness of a read, such as 500ms")
 	flags.DurationVar(&f.maxOutage, "max-outage", 0, "longest time in which no write, or no read, may succeed, such as 10s")
 	flags.StringVar(&f.engine, "engine", "auto", "search engine for linearizability: auto, fast, windowed or porcupine")
 	flags.DurationVar(&f.timeout, "timeout", 0, "time limit for reading and checking a history (default: 5m for the check, none for reading)")
 	flags.IntVar(&f.memory, "memory", 0, "memory limit of the search, in MB (default: 2048)")
-	inGroup(flags, groupInput, "model", "initial", "log")
+	inGroup(flags, groupInput, "model", "initial", "log", "strict-input")
 	inGroup(flags, groupCheck, "require", "max-staleness", "max-outage", "engine", "timeout", "memory")
-	usual(flags, "model", "require", "max-staleness")
+	usual(flags, "model", "strict-input", "require", "max-staleness")
 	f.asked = flags
 	command.AddFlagSet(flags)
 }
@@ -184,10 +185,9 @@ func (f *checkFlags) options(c *cobra.Command, several bool) (judge.Options, for
 	}
 	o, err := judgeOptions(c, check)
 	o.FirstValues = f.initial == firstRead
-	read.Initial = check.Default
 	o.MaxOutage = f.maxOutage
-	read.Timed = o.NeedsTimes()
-	return o, read, err
+	read.Strict = f.strict
+	return o, o.Reading(read), err
 }
 
 // checkOptions converts the flags to the checker's options.

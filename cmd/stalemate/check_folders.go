@@ -26,8 +26,10 @@ type source struct {
 	// from passing.
 	accounts []string
 	doubts   []checker.Note
-	searched bool  // it was found in a folder
-	err      error // why a folder has nothing to check
+	// unexplained names the files beside it that strict input does not accept.
+	unexplained string
+	searched    bool  // it was found in a folder
+	err         error // why a folder has nothing to check
 }
 
 // subject returns what is known of a source before it is read.
@@ -125,7 +127,7 @@ func (f *checkFlags) sources(args []string) (all []source) {
 // sourcesIn returns what was found in a folder. The first has the account for all.
 func sourcesIn(found *folders.Found, whole bool) (all []source) {
 	for _, h := range found.Histories {
-		all = append(all, source{History: h, doubts: doubtsOf(found), searched: true})
+		all = append(all, source{History: h, doubts: doubtsOf(found), unexplained: found.Unexplained(), searched: true})
 	}
 	if len(all) > 0 {
 		all[0].accounts = []string{found.Account(whole)}

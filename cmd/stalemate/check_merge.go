@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/formats"
 	"github.com/stalemate-io/stalemate/internal/judge"
@@ -31,6 +33,7 @@ func merged(all []source) source {
 		}
 		one.Files = append(one.Files, s.Files...)
 		one.accounts = append(one.accounts, s.accounts...)
+		one.unexplained = cmp.Or(one.unexplained, s.unexplained)
 		one.doubts = append(one.doubts, s.doubts...)
 	}
 	one.Name = fmt.Sprintf("%s with %d more", one.Files[0], len(one.Files)-1)
@@ -45,8 +48,8 @@ type fileGroups struct {
 	sources []source
 	options judge.Options
 	read    formats.Options
-	// of has the group of each source, by its index. It is nil until it is needed.
-	of map[int]*fileGroup
+	// of has the groups of each source, by its index. It is nil until it is needed.
+	of map[int][]*fileGroup
 }
 
 type fileGroup struct {
@@ -67,25 +70,26 @@ func (g *fileGroups) amend(index int, r judge.Result) judge.Result {
 	if g.of == nil {
 		g.find()
 	}
-	group := g.of[index]
-	if group == nil {
-		return r
+	for _, group := range g.of[index] {
+		if r.Err == nil && r.Verdict.Warns(checker.CodeTryMerge) {
+			break
+		}
+		whole := group.whole()
+		in := newInputs(g.c, g.flags.timeout) // for its clock
+		r = r.AsPartOf(in.context(), whole, group.Group, found)
+		in.close()
 	}
-	whole := group.whole()
-	in := newInputs(g.c, g.flags.timeout) // for its clock
-	defer in.close()
-	// Who names files says that each is a history of its own.
-	return r.AsPartOf(in.context(), whole, found && group.Distinct)
+	return r
 }
 
 // find divides the sources into groups.
 func (g *fileGroups) find() {
-	clients := make([]judge.Clients, len(g.sources))
+	files := make([]judge.Part, len(g.sources))
 	for i, s := range g.sources {
-		clients[i] = g.clientsOf(s)
+		files[i] = g.partOf(s)
 	}
-	g.of = map[int]*fileGroup{}
-	for _, group := range judge.Groups(clients) {
+	g.of = map[int][]*fileGroup{}
+	for _, group := range judge.Groups(files) {
 		if len(group.Files) < 2 {
 			continue
 		}
@@ -95,27 +99,27 @@ func (g *fileGroups) find() {
 		}
 		whole := sync.OnceValue(func() judge.Result { return g.judgeMerged(parts) })
 		for _, i := range group.Files {
-			g.of[i] = &fileGroup{group, whole}
+			g.of[i] = append(g.of[i], &fileGroup{group, whole})
 		}
 	}
 }
 
-// clientsOf returns the clients of a source, or nil if it cannot be merged with others.
-func (g *fileGroups) clientsOf(s source) judge.Clients {
+// partOf describes a source. The result is zero if it cannot be merged with others.
+func (g *fileGroups) partOf(s source) judge.Part {
 	info, err := os.Stat(s.Name)
 	if err != nil || !info.Mode().IsRegular() || s.Test.Promises() { // a pipe cannot be read again
-		return nil
+		return judge.Part{}
 	}
 	in := newInputs(g.c, g.flags.timeout)
 	defer in.close()
 	got, err := in.history(s.Files, g.read)
 	if errors.Is(err, judge.ErrInterrupted) { // it may belong to any group
-		return judge.Clients{s.Name: true}
+		return judge.Part{Clients: judge.Clients{s.Name: true}}
 	}
 	if err != nil || !hasTimes(got.History) {
-		return nil
+		return judge.Part{}
 	}
-	return judge.ClientsOf(s.Name, got)
+	return judge.PartOf(s.Name, got)
 }
 
 func hasTimes(h *histories.History) bool {

@@ -20,6 +20,9 @@ func (f *checkFlags) one(in *inputs, s source, o judge.Options, read formats.Opt
 	if s.err != nil {
 		return &reported{Result: judge.Failed(s.Name, s.err)}
 	}
+	if read.Strict && s.unexplained != "" {
+		return &reported{Result: judge.Failed(s.Name, errors.New(s.unexplained))}
+	}
 	var r *reported
 	if len(s.Files) == 0 {
 		r = f.oneRun(in, s, o, read)
@@ -57,6 +60,7 @@ func (s *source) readOptions(read formats.Options) formats.Options {
 	if s.Test.Keyed && read.Keyed == nil {
 		read.Keyed = &s.Test.Keyed
 	}
+	read.BySession = read.BySession || s.Test.Level != ""
 	return read
 }
 

@@ -1,7 +1,10 @@
 package main
 
 import (
+	"cmp"
+	"maps"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -73,8 +76,17 @@ docs/verdict.md explains them.` + section("Kinds of anomaly", lines)
 }
 
 func listRoles() string {
+	table := func(entries map[string][]string) (lines []string) {
+		for _, name := range slices.Sorted(maps.Keys(entries)) {
+			lines = append(lines, listed(name, cmp.Or(strings.Join(entries[name], ", "), "(only with --field)"), len("  condition  ")))
+		}
+		return lines
+	}
 	return `--field ROLE=NAME, and "field" in a mapping file, say which field has a role.
-docs/check-a-history.md explains them.` + section("Roles", onePerLine(formats.Roles()))
+docs/check-a-history.md explains them. --strict-input needs no mapping for the
+names and words below. Case and all but letters and digits do not count.` +
+		section("Roles, and the standard names of their fields", table(formats.StandardNames())) +
+		section("Meanings and functions, and their standard words", table(formats.StandardWords()))
 }
 
 func listGuards() string {

@@ -140,6 +140,9 @@ func printPolicy(out io.Writer, p *policy.Policy) {
 	for _, system := range slices.Sorted(maps.Keys(conditions)) {
 		fmt.Fprintf(out, "\nA run fails on %s (system %s).\n", new(conditions[system]), system)
 	}
+	if p.StrictInput {
+		fmt.Fprint(out, "\nRecorded histories are read as with --strict-input.\n")
+	}
 	for _, a := range p.Allow {
 		until := "until " + a.Expires.Format(time.DateOnly)
 		if a.Expired(now()) {

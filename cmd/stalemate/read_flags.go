@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"os"
 	"slices"
 	"strings"
 	"time"
@@ -25,6 +24,7 @@ type readFlags struct {
 	fields, functions pairsValue
 	words, returns    pairsValue
 	ignore, skip      []string
+	ignoreFiles       []string
 	mapping           string
 	set               *pflag.FlagSet
 	// otherFormats are those that the command reads, although they are not histories.
@@ -42,25 +42,21 @@ func (f *readFlags) bind(command *pflag.FlagSet) {
 	f.set.Var(&f.words, "word", "what words for events and outcomes mean: call, return, ok, fail, unknown or absent, such as 503=unknown, or cas:won:false=fail for one field of one function")
 	f.set.Var(&f.returns, "returns", "which value a change returns: old, new or none, such as append=old")
 	f.set.StringSliceVar(&f.ignore, "ignore", nil, "fields that do not affect the verdict")
+	f.set.StringSliceVar(&f.ignoreFiles, "ignore-files", nil, "files in a folder that are no histories, such as *.md")
 	f.set.StringSliceVar(&f.skip, "skip", nil, "leave out the operations in which one of these fields is set")
-	f.set.StringVar(&f.mapping, "mapping", "", "YAML file with what --field, --function, --word, --returns, --ignore, --skip and --time-unit would say")
-	inGroup(f.set, groupInput, "keyed", "time-unit", "order", "clock-error", "field", "function", "word", "returns", "ignore", "skip", "mapping")
+	f.set.StringVar(&f.mapping, "mapping", "", "YAML file with what --field, --function, --word, --returns, --ignore, --ignore-files, --skip and --time-unit would say")
+	inGroup(f.set, groupInput, "keyed", "time-unit", "order", "clock-error", "field", "function", "word", "returns", "ignore", "ignore-files", "skip", "mapping")
 	command.AddFlagSet(f.set)
 }
 
 func (f *readFlags) options(format string) (o formats.Options, err error) {
 	o = formats.Options{CSV: format == "csv", Order: formats.Order(f.order), ClockError: f.clockError}
-	if f.mapping != "" {
-		text, err := os.ReadFile(f.mapping)
-		if err == nil {
-			o.Mapping, err = formats.ParseMapping(text)
-		}
-		if err != nil {
-			return o, fmt.Errorf("--mapping %s: %w", f.mapping, err)
-		}
+	if o, err = o.WithMappingFile(f.mapping); err != nil {
+		return o, fmt.Errorf("--mapping %w", err)
 	}
 	o.Mapping = o.With(formats.Mapping{
 		Fields: f.fields.byName(), Functions: f.functions.byName(), Words: f.words.byName(), Returns: f.returns.byName(), Ignore: f.ignore, Skip: f.skip,
+		IgnoreFiles: f.ignoreFiles,
 	})
 	if f.set.Changed("keyed") {
 		o.Keyed = &f.keyed

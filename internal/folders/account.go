@@ -14,26 +14,29 @@ type reason string
 
 // What was left for these reasons is known not to be another history, or not to be asked for.
 const (
-	unknown       reason = "not recognized as a history or a log of Kafka"
-	empty         reason = "empty"
-	special       reason = "not a regular file"
-	repeated      reason = "reached twice through links"
-	deadLink      reason = "a link to nothing"
-	sameHistory   reason = "the same events in another form"
-	incomplete    reason = "only some of the same events, or none"
-	lacksPolls    reason = "Maelstrom leaves the last polls out of it"
-	partOfRun     reason = "made from the history beside it"
-	otherRun      reason = "not the latest run; name it to check it"
-	copyOfRun     reason = "the same run in another folder"
-	notOperations reason = "only operations are checked"
-	besideHistory reason = "Kafka's logs; check them with --format kafka-logs"
-	notLogs       reason = "a history, not a log of Kafka"
-	zooKeeperLog  reason = "ZooKeeper's own log, which shows no leaders of partitions; bring state-change.log and controller.log of each Kafka broker"
+	unknown        reason = "not recognized as a history or a log of Kafka"
+	empty          reason = "empty"
+	ignored        reason = "ignored as asked"
+	versionControl reason = "kept by version control"
+	aReport        reason = "a report"
+	special        reason = "not a regular file"
+	repeated       reason = "reached twice through links"
+	deadLink       reason = "a link to nothing"
+	sameHistory    reason = "the same events in another form"
+	incomplete     reason = "only some of the same events, or none"
+	lacksPolls     reason = "Maelstrom leaves the last polls out of it"
+	partOfRun      reason = "made from the history beside it"
+	otherRun       reason = "not the latest run; name it to check it"
+	copyOfRun      reason = "the same run in another folder"
+	notOperations  reason = "only operations are checked"
+	besideHistory  reason = "Kafka's logs; check them with --format kafka-logs"
+	notLogs        reason = "a history, not a log of Kafka"
+	zooKeeperLog   reason = "ZooKeeper's own log, which shows no leaders of partitions; bring state-change.log and controller.log of each Kafka broker"
 )
 
 // harmless lists the reasons above. Any other keeps a folder from passing.
 var harmless = []reason{
-	unknown, empty, special, repeated, deadLink, sameHistory, incomplete, lacksPolls, partOfRun, otherRun, copyOfRun,
+	unknown, aReport, ignored, versionControl, empty, special, repeated, deadLink, sameHistory, incomplete, lacksPolls, partOfRun, otherRun, copyOfRun,
 	notOperations, besideHistory, notLogs, zooKeeperLog,
 }
 
@@ -94,6 +97,20 @@ func (f *Found) Doubt() string {
 		return ""
 	}
 	return fmt.Sprintf("not all of %s was checked: %s; to do without, name the other files", f.Folder, f.grouped(open, false))
+}
+
+// Unexplained names what strict input does not accept: all that was not read for want of a known format,
+// except in the folders of Jepsen's runs. It is "" if there is nothing.
+func (f *Found) Unexplained() string {
+	open := slices.DeleteFunc(slices.Clone(f.left), func(e entry) bool {
+		isOfJepsen := slices.ContainsFunc(f.jepsenRuns, func(run string) bool { return within(e.path, run) })
+		return slices.Contains(harmless, e.why) && (e.why != unknown || isOfJepsen)
+	})
+	if len(open) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("strict input needs a mapping for files in %s: %s; if they are no histories, list them in a file for --mapping, as in\n\nignore-files: [%q]",
+		f.Folder, f.grouped(open, false), f.names([]string{open[0].path}, true))
 }
 
 // grouped lists entries by their reasons.

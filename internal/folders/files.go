@@ -178,6 +178,7 @@ func (s *search) adoptTexts() {
 // length. It takes or leaves the file if it finds operations, or cannot tell.
 func (s *search) searchToEnd(path string) {
 	if head, _ := begin(path); isReport(path, head) {
+		s.leave(path, aReport)
 		return
 	}
 	found, err := s.find(path, new(operationFinder).see)

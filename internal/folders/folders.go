@@ -11,6 +11,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -33,10 +34,11 @@ type History struct {
 
 // Found is what a folder holds. At most one of Histories and Logs is set.
 type Found struct {
-	Folder    string
-	Histories []History
-	Logs      []string // of Kafka
-	left      []entry
+	Folder     string
+	Histories  []History
+	Logs       []string // of Kafka
+	left       []entry
+	jepsenRuns []string
 }
 
 // Options say what to search for.
@@ -148,6 +150,8 @@ func (s *search) visit(path string) error {
 	real := resolved(path)
 	info, err := os.Stat(path)
 	switch name := filepath.Base(path); {
+	case path != s.Folder && s.isIgnored(path):
+		s.leave(path, ignored)
 	case err != nil && slices.Contains(storeLinks, name):
 		s.leave(path, deadLink)
 	case err != nil:
@@ -155,7 +159,7 @@ func (s *search) visit(path string) error {
 	case s.seen[real], real != s.root && within(s.root, real):
 		s.leave(path, repeated)
 	case info.IsDir() && path != s.Folder && slices.Contains([]string{".git", ".hg", ".svn"}, name):
-		s.leave(path, unknown)
+		s.leave(path, versionControl)
 	case info.IsDir():
 		s.seen[real] = true
 		return s.folder(path)
@@ -164,6 +168,16 @@ func (s *search) visit(path string) error {
 		s.file(path)
 	}
 	return s.ctx.Err()
+}
+
+// isIgnored reports whether the mapping has a pattern for the name of an entry, or for its path in the folder.
+func (s *search) isIgnored(file string) bool {
+	inFolder := filepath.ToSlash(s.names([]string{file}, true))
+	return slices.ContainsFunc(s.Read.IgnoreFiles, func(pattern string) bool {
+		byName, _ := path.Match(pattern, filepath.Base(file)) // a bad pattern matches nothing
+		byPath, _ := path.Match(pattern, inFolder)
+		return byName || byPath
+	})
 }
 
 // folder searches a folder that has not been seen before.

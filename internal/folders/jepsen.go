@@ -36,6 +36,7 @@ func isNamedByJepsen(path string) bool {
 
 // jepsenRun takes the history of a run, and searches the rest of its folder like any other.
 func (s *search) jepsenRun(dir string, paths []string) error {
+	s.jepsenRuns = append(s.jepsenRuns, dir)
 	test := TestIn(dir)
 	forms := s.formsIn(dir, paths, test)
 	for _, path := range paths {

@@ -45,11 +45,55 @@ const recordBytes = 400
 type operationFinder struct {
 	position int64
 	expires  [roles]int64 // the position up to which each role counts as seen
+	// functions has the functions that the rows of a table had, by their column.
+	functions map[int]function
+}
+
+// function is a set of the two kinds of function.
+type function uint8
+
+const (
+	reading function = 1 << iota
+	writing
+)
+
+var functionWords = map[string]function{
+	"get": reading, "read": reading, "put": writing, "set": writing, "write": writing, "cas": writing, "add": writing, "incr": writing, "append": writing,
+}
+
+// seeRow reports whether a line completes a table of operations, whatever its header says: its rows have
+// at least two numbers, and one of its columns has both reads and writes.
+func (f *operationFinder) seeRow(line []byte) bool {
+	if len(line) >= recordBytes {
+		return false
+	}
+	column := 0
+	numbers := 0
+	found := -1
+	var kind function
+	for cell := range bytes.FieldsFuncSeq(line, func(c rune) bool { return c == ',' || c == ';' || c == '|' || c == '\t' }) {
+		cell = bytes.Trim(cell, "\" \r\n")
+		if len(cell) > 0 && isDigit(cell[0]) {
+			numbers++
+		} else if len(cell) <= len("append") && kind == 0 {
+			kind = functionWords[string(bytes.ToLower(cell))]
+			found = column
+		}
+		column++
+	}
+	if kind == 0 || numbers < 2 {
+		return false
+	}
+	if f.functions == nil {
+		f.functions = map[int]function{}
+	}
+	f.functions[found] |= kind
+	return f.functions[found] == reading|writing
 }
 
 // see looks at the next line, and reports whether it completes an operation.
 func (f *operationFinder) see(line []byte) bool {
-	if isTextEvent(line) {
+	if isTextEvent(line) || f.seeRow(line) {
 		return true
 	}
 	isHeader := len(line) < recordBytes && bytes.IndexByte(line, ':') < 0 && bytes.ContainsAny(line, ",;|\t") && header.Match(line)

@@ -100,7 +100,7 @@ func (f *file) askAboutZero() {
 		about: "zero", field: f.result.name, example: f.example(), text: "it is not clear whether a read returns 0 for a key without a value",
 		choices: []choice{
 			{text: "0 is only ever a value that was written", Mapping: Mapping{Words: literal}},
-			{text: "0 also stands for no value", Mapping: Mapping{Words: isNone}, isExcuse: true},
+			{text: "0 also stands for no value", Mapping: Mapping{Words: isNone}, support: excuse},
 		},
 	})
 }

@@ -2,6 +2,7 @@ package formats
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -33,6 +34,26 @@ func (r *reading) noteIdleFields() {
 		list += fmt.Sprintf(" and %d more", len(names)-mostListed)
 	}
 	r.note("ignored fields: %s; --field gives one a role", list)
+}
+
+// noteIdleEntries lists what the mapping says about functions, words and fields that the files do not have.
+func (r *reading) noteIdleEntries() {
+	idle := r.With(Mapping{})
+	idle.Fields = nil
+	idle.TimeUnit = ""
+	isInFiles := func(pattern string) bool {
+		return slices.ContainsFunc(r.names, func(name string) bool { return relate(pattern, name) != 0 })
+	}
+	maps.DeleteFunc(idle.Functions, func(name, _ string) bool { return r.usedFunctions[name] })
+	maps.DeleteFunc(idle.Words, func(key, _ string) bool { return r.usedWords[key] })
+	maps.DeleteFunc(idle.Returns, func(name, _ string) bool {
+		return r.usedFunctions[name] || r.usedFunctions[synonymOf(fold(name))] || (name == "add" && r.hasSteps())
+	})
+	idle.Ignore = slices.DeleteFunc(idle.Ignore, isInFiles)
+	idle.Skip = slices.DeleteFunc(idle.Skip, isInFiles)
+	if idle.IsSet() {
+		r.note("nothing in the input matches %s", idle.flags())
+	}
 }
 
 // A reason is the value of a field for which an operation did not simply succeed.

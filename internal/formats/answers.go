@@ -18,11 +18,12 @@ const (
 	undecided      Answer = "UNDECIDED"
 	nothingChecked Answer = "NOTHING TO CHECK"
 	refusedInput   Answer = "AN ERROR"
+	notTried       Answer = "NOT TRIED"
 )
 
-// A Judge checks one reading. It returns "" if no model can check the reading. It returns an
-// error only if it was interrupted.
-type Judge func(*histories.History) (Answer, error)
+// A Judge checks one reading, in which keys begin with the value initial. It returns "" if no model can
+// check the reading. It returns an error only if it was interrupted.
+type Judge func(h *histories.History, initial histories.Value) (Answer, error)
 
 // AnswerOf returns the answer of a check that may have failed.
 func AnswerOf(a checker.Answer, err error) Answer {
@@ -39,9 +40,19 @@ func AnswerOf(a checker.Answer, err error) Answer {
 	return undecided
 }
 
+// ForCheck returns the options with what a check needs to know about the files.
+func (o Options) ForCheck(check checker.Options) Options {
+	o.Initial = check.Default
+	o.Timed = check.MaxStaleness > 0
+	o.BySession = check.Promise != "" && !check.Promise.Implies(checker.Linearizable)
+	o.Tokens = check.Model == checker.FencedLock
+	return o
+}
+
 // Checking returns the judge that only checks a history, without a policy.
 func Checking(ctx context.Context, o checker.Options) Judge {
-	return func(h *histories.History) (Answer, error) {
+	return func(h *histories.History, initial histories.Value) (Answer, error) {
+		o.Default = initial
 		v, err := checker.CheckWithLog(ctx, h, nil, o)
 		if err != nil {
 			return AnswerOf("", err), ctx.Err()
@@ -51,13 +62,13 @@ func Checking(ctx context.Context, o checker.Options) Judge {
 }
 
 // ConfirmWith is like Confirm, but checks the first reading too, if there are others.
-func (r Result) ConfirmWith(judge Judge) (note string, err error) {
+func (r Result) ConfirmWith(judge Judge) (Agreement, error) {
 	if len(r.questions) == 0 {
-		return "", nil
+		return Agreement{}, nil
 	}
-	first, err := judge(r.History)
+	first, err := judge(r.History, r.initial)
 	if err != nil {
-		return "", err
+		return Agreement{}, err
 	}
 	return r.Confirm(first, judge)
 }

@@ -3,6 +3,7 @@ package formats
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"encoding/csv"
 	"errors"
 	"fmt"
@@ -119,7 +120,7 @@ func (r *reading) rows(s text, t table, take func(record) error) error {
 	in := &rowReader{table: t, limited: io.LimitedReader{R: s.Plaintext}}
 	in.buffered = bufio.NewReaderSize(&in.limited, 1<<16)
 	in.quoted = t.reader(in.buffered)
-	var header []string
+	var header, names []string
 	var rec record
 	at := item{file: s.name}
 	for {
@@ -151,13 +152,16 @@ func (r *reading) rows(s text, t table, take func(record) error) error {
 			if err := distinctColumns(header); err != nil {
 				return at.placed(err)
 			}
+			for i, name := range header {
+				names = append(names, cmp.Or(name, fmt.Sprintf("column %d", i+1)))
+			}
 		case len(row) == 0 || slices.Equal(row, header) || (cells == 1 && row[0][0] == '#'):
 		case cells < len(header) || len(row) > len(header):
 			return at.fail("expected %d columns as in the header, found %d", len(header), cells)
 		default:
 			first := rec.line == 0
 			rec = record{at.line, rec.fields[:0]}
-			for i, name := range header {
+			for i, name := range names {
 				if i < len(row) && row[i] != "" {
 					rec.fields = append(rec.fields, histories.Field{Name: name, Value: cell(row[i])})
 				} else if first { // the first record names all columns
@@ -206,7 +210,7 @@ func cell(text string) (v histories.Value) {
 	switch {
 	case is("true") || is("false"):
 		return histories.Bool(is("true"))
-	case is("null") || is("nil") || is("<nil>"):
+	case is("null") || is("nil") || is("<nil>") || text == `\N`:
 		return histories.Nil
 	case text[0] == '[' || text[0] == '{':
 		if v.UnmarshalJSON([]byte(text)) == nil {

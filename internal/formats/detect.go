@@ -15,6 +15,8 @@ var (
 	contents = []string{"data", "c", "content", "args", "params", "payload", "body", "fields"}
 	// results are the names under which an answer has its value.
 	results = []string{"value", "val", "result", "values"}
+	// tags are the names under which an enum has its variant.
+	tags = []string{"type", "kind", "t", "tag"}
 )
 
 // eventFields finds the fields of events. A file with our own names may use other fields for
@@ -52,8 +54,15 @@ func (l *layout) eventFields(s *sample, kind string) error {
 	if id := l.find("id", rest); l.pairs(s, kind, id) {
 		l.set("id", id)
 	}
+	if number := (Mapping{}).find("f", rest); l.first("id") == "" && !l.assigned(number) && l.numbersCalls(s, kind, number) {
+		l.set("id", number)
+		l.set("f")
+	}
 	// Porcupine has the request and the answer in one field. With the function beside it, that is a value.
 	value := cmp.Or(Mapping{}.find("value", only(rest, func(name string) bool { return !s.isEntry(name) })), l.first("value"))
+	if value == "" && (l.first("f") == "" || strings.Contains(l.first("f"), ".")) {
+		value = cmp.Or(only(rest, func(name string) bool { return isCalled(name, contents...) && s.some(name, isMap) })...)
+	}
 	input := l.find("input", rest)
 	output := l.find("output", rest)
 	if (l.first("f") == "" || strings.HasPrefix(l.first("f"), value+".")) && s.some(value, isMap) {
@@ -90,6 +99,20 @@ func (l *layout) pairs(s *sample, kind, id string) bool {
 	return true
 }
 
+// numbersCalls reports whether a field pairs calls and returns, and has another number in each call. It is then
+// no function, although it is called op.
+func (l *layout) numbersCalls(s *sample, kind, name string) bool {
+	calls := 0
+	numbers := map[histories.Value]bool{}
+	for _, rec := range s.records[:s.first] {
+		if l.meaning(rec.get(kind)) == called {
+			calls++
+			numbers[rec.get(name)] = true
+		}
+	}
+	return len(l.Functions) == 0 && s.all(name, isNumber) && !s.all(name, isFlag) && len(numbers) == calls && l.pairs(s, kind, name)
+}
+
 // operationFields finds the fields of whole operations.
 func (l *layout) operationFields(s *sample) error {
 	if patterns, given := l.asked("type"); given { // there it is the outcome
@@ -114,10 +137,13 @@ func (l *layout) operationFields(s *sample) error {
 
 // open opens the request and the answer, and the objects in them that only wrap their fields.
 func (l *layout) open(s *sample, input, output string) {
-	if f := l.find("f", s.names); input == "" && s.some(f, isMap) {
+	f := l.find("f", s.names)
+	if input == "" && s.some(f, isMap) {
 		input = f
 	} else if input == "" {
-		input = cmp.Or(only(s.names, func(name string) bool { return isCalled(name, "args", "params", "req") && s.some(name, isMap) })...)
+		input = cmp.Or(only(s.names, func(name string) bool {
+			return (isCalled(name, "args", "params", "req") || (f == "" && isCalled(name, tags...))) && s.some(name, isMap)
+		})...)
 	}
 	l.input = input
 	l.output = output
@@ -215,7 +241,7 @@ func (l *layout) znodes(s *sample) {
 
 // functionField finds the function: in a field, or as the one name in the request.
 func (l *layout) functionField(s *sample, asked []string) {
-	name := cmp.Or(only(l.findAll("f", asked), func(name string) bool { return !s.some(name, isMap) })...)
+	name := cmp.Or(only(l.findAll("f", asked), func(name string) bool { return !s.some(name, isMap) && name != l.first("id") })...)
 	for _, other := range []string{l.input + ".type", l.input + ".kind", l.input + ".t", l.input + ".tag", "type", "kind"} {
 		if _, given := l.Fields["f"]; name == "" && !given {
 			name = cmp.Or(only(asked, func(name string) bool { return relate(other, name) == same })...)

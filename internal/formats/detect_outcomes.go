@@ -23,7 +23,7 @@ func (l *layout) outcomeFields(s *sample, answered []string) {
 	}
 	free := only(answered, l.isExtra)
 	var found []string
-	if name := l.find("type", free); l.intervals && name != "" {
+	if name := l.find("type", free); l.intervals && name != "" && name != l.input {
 		found = append(found, name)
 	}
 	for _, name := range slices.Concat(l.findAll("outcome", free), free) {

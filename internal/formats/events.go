@@ -25,6 +25,8 @@ type namedFunction struct {
 func (f *file) nameFunction(v histories.Value) *namedFunction {
 	name := word(v)
 	meant := f.layout.function(v)
+	f.usedFunctions[name] = true
+	f.usedFunctions[meant] = true
 	named := &namedFunction{name: meant, bit: f.cols.shapes.bit(meant)}
 	switch _, asked := f.layout.Functions[name]; {
 	case asked || meant == name || name == "get" || name == "put": // the builder knows these

@@ -73,6 +73,10 @@ func Explain(o Options, sources ...Source) (*Explanation, error) {
 	if err := in.keep(); err != nil {
 		return nil, err
 	}
+	return in.explain(o)
+}
+
+func (in *input) explain(o Options) (*Explanation, error) {
 	in.head = nil // only records show their fields
 	in.isObserved = true
 	got, r, err := in.history(o)
@@ -97,7 +101,7 @@ func (r *reading) explanation() *Explanation {
 		e.Records = "operations"
 	}
 	slices.SortStableFunc(e.Words, func(a, b Word) int { return cmp.Or(cmp.Compare(a.Field, b.Field), cmp.Compare(a.Function, b.Function)) })
-	for _, q := range r.questions {
+	for _, q := range openQuestions(r.questions) {
 		open := Question{Text: q.text, Line: q.example.line}
 		for _, c := range q.choices {
 			open.Choices = append(open.Choices, Choice{c.text, c.flags()})

@@ -55,8 +55,14 @@ func (f *file) opens(name string) bool {
 	return col != nil && col.opened && !col.whole
 }
 
+// errEnough ends a pass that is to read only the first records.
+var errEnough = errors.New("enough records")
+
 // add takes the next record.
 func (f *file) add(rec record) error {
+	if f.layout != nil && f.input.records != wholeFiles && f.converted >= f.input.records {
+		return errEnough
+	}
 	if f.layout != nil {
 		return f.next(rec)
 	}
@@ -108,7 +114,7 @@ func (r *reading) onlySurveys() bool { return r.outdated || r.failure != nil }
 // checkAsked returns an error if a field that the user named is not among some.
 func (r *reading) checkAsked(at *item, names []string) error {
 	for _, role := range slices.Sorted(maps.Keys(r.Fields)) {
-		if r.Fields[role] != none && r.find(role, names) == "" {
+		if r.Fields[role] != none && r.find(role, slices.Concat(names, r.lists)) == "" {
 			return at.fail("%s: found no such field among %s", fieldFlag(role, r.Fields[role]), some(names))
 		}
 	}
@@ -164,10 +170,13 @@ func (f *file) detect() (*layout, *sample, error) {
 // adopt makes a layout the file's.
 func (f *file) adopt(l *layout, s *sample) {
 	f.layout = l
+	l.consulted = f.usedWords
 	f.shareSignals(s)
+	f.explainFields(l, s)
 	f.cols = compile(l, s.names)
 	f.values.blanks = f.values.blanks || !l.explicit
 	f.explicit = l.explicit
+	f.functionField = l.first("f")
 	f.ownNames = l.explicit && l.first("type") == "type" && (l.first("process") == "process" || l.first("process") == "")
 	f.hasKeys = f.hasKeys || len(l.of["key"]) > 0
 	f.ignored = append(slices.Clip(f.ignored), l.Ignore...)

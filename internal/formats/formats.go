@@ -18,7 +18,8 @@
 //
 // What the data leaves open is a question, whose choices are mappings. Read takes the first choice of
 // each, and Result.Confirm checks the other combinations. So a new kind of doubt needs no rule that
-// resolves it, only a list of what it could mean.
+// resolves it, only a list of what it could mean. A name may give a field its role, but only the values
+// can rule a role out.
 package formats
 
 import (
@@ -28,6 +29,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/lexicon"
 )
 
 // Options settle what a file leaves open. The zero value detects everything.
@@ -40,6 +42,12 @@ type Options struct {
 	Unit time.Duration
 	// Timed is set if a verdict depends on durations, so that their unit must be certain.
 	Timed bool
+	// BySession is set if a verdict may depend on which client asked and which node answered.
+	BySession bool
+	// Tokens is set if the model needs the token that an acquire returns, even if it looks like a flag.
+	Tokens bool
+	// Strict refuses whatever has no standard name, unless the mapping explains it.
+	Strict bool
 	// Initial is the initial value of the keys. It is a value, even if it looks like none.
 	Initial histories.Value
 	Order   Order
@@ -59,10 +67,30 @@ type Result struct {
 	ClientNames []string
 	// Anonymous is set if the operations do not say whose they are.
 	Anonymous bool
+	// IsLinearizable may be set before Confirm. It then does not matter who asked and who answered.
+	IsLinearizable bool
 
+	initial   histories.Value
+	origin    int64 // the time in the files from which those of the history count
+	isStrict  bool  // no pass may rest on an assumption
 	questions []*question
-	// again reads the files with further choices. It is nil if that is impossible.
-	again func(Mapping) (Result, error)
+	// again reads the first records of each file with further choices. It is nil if that is impossible.
+	again func(choices Mapping, records int) (Result, error)
+}
+
+// wholeFiles is the number of records that stands for all.
+const wholeFiles = 0
+
+// UnixTimes returns the times of the first and the last call in nanoseconds since 1970. ok is false if the
+// clock of the files has another origin.
+func (r Result) UnixTimes() (first, last int64, ok bool) {
+	ops := r.History.Operations
+	if len(ops) == 0 {
+		return 0, 0, false
+	}
+	first = ops[0].Call + r.origin
+	last = max(ops[len(ops)-1].Call, ops[len(ops)-1].Return) + r.origin
+	return first, last, lexicon.UnixUnit(first, first, 1) == time.Nanosecond
 }
 
 // Read reads one history. Several sources are merged by time.
@@ -74,7 +102,10 @@ func Read(o Options, sources ...Source) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	got, _, err := in.history(o)
+	got, r, err := in.history(o)
+	if err == nil && o.Strict {
+		err = r.refuseUnexplained()
+	}
 	return got, err
 }
 

@@ -326,7 +326,7 @@ func TestAnInitialValueThatLooksLikeNone(t *testing.T) {
 func refusal(t *testing.T, o Options, text string) error {
 	t.Helper()
 	got, err := read(o, text)
-	if err == nil && len(got.questions) > 0 {
+	if err == nil && len(openQuestions(got.questions)) > 0 {
 		return got.refuseAll("open")
 	}
 	return err

@@ -1,6 +1,7 @@
 package formats
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"time"
@@ -20,6 +21,7 @@ type input struct {
 	// signals are those of all sources. One client's file may lack a flag that is omitted if false.
 	signals    []roleOfField
 	isObserved bool // see Explain
+	records    int  // how many of each source are read, or wholeFiles
 }
 
 func newInput(o Options, sources []Source) (*input, error) {
@@ -37,7 +39,7 @@ func newInput(o Options, sources []Source) (*input, error) {
 
 // mayBeReadAgain reports whether a history may need a second pass, or have a second reading.
 func (in *input) mayBeReadAgain(o Options) bool {
-	return !in.needsNoChange(o) || in.head.hasIdleFields() || in.head.values.appends || o.Timed
+	return !in.needsNoChange(o) || in.head.hasIdleFields() || in.head.values.appends || o.Timed || o.Strict
 }
 
 // keep makes all sources ones that can be read again.
@@ -87,6 +89,7 @@ func (in *input) history(o Options) (Result, *reading, error) {
 		return Result{}, r, r.advised(err)
 	}
 	r.askAboutIdleFields(h)
+	r.askAboutMembers()
 	r.askAboutAppends(h, in.sources[0].Name)
 	r.askAboutUnit(h, in.sources[0].Name)
 	if err := errors.Join(r.unchecked, r.checkOrder(h)); err != nil {
@@ -97,12 +100,19 @@ func (in *input) history(o Options) (Result, *reading, error) {
 }
 
 func (in *input) result(o Options, h *histories.History, r *reading, direct bool) Result {
-	got := Result{History: h, Notes: r.notes, Direct: direct, ClientNames: r.clients, Anonymous: r.anonymous, questions: r.questions}
+	got := Result{
+		History: h, Notes: r.notes, Direct: direct, ClientNames: r.clients, Anonymous: r.anonymous,
+		initial: o.Initial, origin: r.clock.origin, isStrict: o.Strict && !r.isJepsen(), questions: r.questions,
+	}
 	if in.sources[0].Reopen != nil {
-		got.again = func(choices Mapping) (Result, error) {
+		got.again = func(choices Mapping, records int) (Result, error) {
 			other := o
 			other.Mapping = o.With(choices)
-			again := &input{sources: in.sources, head: in.head, survey: in.survey, late: in.late}
+			other.Initial = cmp.Or(choices.initial, o.Initial)
+			again := &input{sources: in.sources, survey: in.survey, late: in.late, records: records}
+			if records == wholeFiles {
+				again.head = in.head
+			}
 			got, _, err := again.history(other)
 			return got, err
 		}
@@ -121,15 +131,16 @@ func (in *input) confirm(o Options, judge Judge) (notes []string, err error) {
 		return nil, r.advised(err)
 	}
 	r.askAboutIdleFields(nil)
-	if len(r.questions) == 0 || judge == nil {
+	r.askAboutMembers()
+	if len(openQuestions(r.questions)) == 0 || judge == nil {
 		return nil, nil
 	}
 	got, _, err := in.history(o)
 	if err != nil {
 		return nil, err
 	}
-	note, err := got.ConfirmWith(judge)
-	if note != "" {
+	agreement, err := got.ConfirmWith(judge)
+	if agreement.Note != "" {
 		notes = []string{"several readings are plausible, and a check without flags gives one answer for all; see check --explain-input"}
 	}
 	return notes, err
@@ -160,6 +171,7 @@ func (in *input) untilSettled(o Options, pass func(*reading) error) (r *reading,
 func (in *input) newDirectReading(o Options) *reading {
 	r := in.newReading(o)
 	r.unread = in.head.unread
+	r.format = in.head.format
 	r.notes = slices.Clone(in.head.notes)
 	r.indexed = in.head.indexed
 	r.keyed = in.head.keyed || (o.Keyed != nil && *o.Keyed)

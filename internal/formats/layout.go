@@ -16,7 +16,7 @@ import (
 var roles = map[string][]string{
 	"process":   {"process", "client", "clientid", "processid", "thread", "threadid", "worker", "workerid"},
 	"type":      {"type", "kind", "event", "eventtype", "outcome", "status", "ok", "success"},
-	"outcome":   {"outcome", "status", "ok", "success", "succeeded", "type", "kind"},
+	"outcome":   {"outcome", "status", "ok", "success", "succeeded", "type", "kind", "code", "swapped", "applied"},
 	"id":        {"id", "opid", "operationid", "callid", "requestid"},
 	"f":         {"f", "op", "operation", "optype", "function", "action", "method", "command", "cmd"},
 	"key":       {"key", "k", "keyname", "register", "reg", "znode"},
@@ -32,10 +32,11 @@ var roles = map[string][]string{
 	"condition": {},
 	"scope":     {},
 	"each":      {},
+	"list":      {"operations", "ops", "history", "events"},
 	"time":      {"time", "timestamp", "ts"},
 	"call":      {"call", "calltime", "start", "starttime", "invoke", "invoketime", "begin"},
 	"return":    {"return", "returntime", "end", "endtime", "complete", "completetime", "finish", "ret"},
-	"error":     {"error", "err"},
+	"error":     {"error", "err", "errno"},
 	"index":     {"index"},
 	"node":      {"node"},
 	"path":      {"path"},
@@ -266,6 +267,9 @@ func detect(m Mapping, raw, late []record) (*layout, *sample, error) {
 	kind := l.kindField(s)
 	l.intervals = l.find("call", s.names) != "" && l.find("return", s.names) != "" && !s.some(kind, l.means(called))
 	for role := range l.Fields {
+		if role == "list" { // which is no field of the records
+			continue
+		}
 		l.set(role)
 		if role != "each" && role != "f" && role != "input" && role != "type" && role != "outcome" {
 			l.wholes = append(l.wholes, l.of[role]...)
@@ -278,6 +282,9 @@ func detect(m Mapping, raw, late []record) (*layout, *sample, error) {
 	case kind == "":
 		l.changed = !slices.Contains(s.names, "process")
 		err = fmt.Errorf("expected the field type, or call and return, found %s; name them with --field, such as --field call=NAME,return=NAME", some(s.names))
+		if list := cmp.Or(only(s.names, func(name string) bool { return s.some(name, isListOfObjects) })...); list != "" {
+			err = fmt.Errorf("%w; if %s has the records, set %s", err, list, fieldFlag("list", list))
+		}
 	default:
 		err = l.eventFields(s, kind)
 	}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"path"
 	"reflect"
 	"slices"
 	"strings"
@@ -40,6 +41,13 @@ type Mapping struct {
 	Skip []string `yaml:"skip,omitempty"`
 	// TimeUnit is the name of the unit of times that are numbers. Options.Unit takes precedence.
 	TimeUnit string `yaml:"time-unit,omitempty"`
+	// IgnoreFiles has patterns for the files in a folder that are no histories, as for path.Match.
+	IgnoreFiles []string `yaml:"ignore-files,omitempty"`
+
+	// initial is the initial value of the keys. Only a choice has one.
+	initial histories.Value
+	// consulted receives the keys of the Words that were found. It may be nil.
+	consulted map[string]bool
 }
 
 // none unsets a part of a mapping.
@@ -53,7 +61,7 @@ func ParseMapping(text []byte) (m Mapping, err error) {
 		if unknown := unknownKey(text); unknown != nil {
 			return m, unknown
 		}
-		return m, fmt.Errorf("expected the maps field, function, word and returns, the lists ignore and skip, and time-unit: %w", err)
+		return m, fmt.Errorf("expected the maps field, function, word and returns, the lists ignore, skip and ignore-files, and time-unit: %w", err)
 	}
 	return m, m.check()
 }
@@ -62,8 +70,9 @@ func ParseMapping(text []byte) (m Mapping, err error) {
 func unknownKey(text []byte) error {
 	var known []string
 	for field := range reflect.TypeFor[Mapping]().Fields() {
-		key, _, _ := strings.Cut(field.Tag.Get("yaml"), ",")
-		known = append(known, key)
+		if key, _, ok := strings.Cut(field.Tag.Get("yaml"), ","); ok {
+			known = append(known, key)
+		}
 	}
 	var file yaml.Node
 	if yaml.Unmarshal(text, &file) != nil || len(file.Content) == 0 || file.Content[0].Kind != yaml.MappingNode {
@@ -92,8 +101,9 @@ func (m Mapping) With(other Mapping) Mapping {
 		return all
 	}
 	return Mapping{
-		both(m.Fields, other.Fields), both(m.Functions, other.Functions), both(m.Words, other.Words), both(m.Returns, other.Returns),
-		slices.Concat(m.Ignore, other.Ignore), slices.Concat(m.Skip, other.Skip), cmp.Or(other.TimeUnit, m.TimeUnit),
+		Fields: both(m.Fields, other.Fields), Functions: both(m.Functions, other.Functions), Words: both(m.Words, other.Words), Returns: both(m.Returns, other.Returns),
+		Ignore: slices.Concat(m.Ignore, other.Ignore), Skip: slices.Concat(m.Skip, other.Skip), IgnoreFiles: slices.Concat(m.IgnoreFiles, other.IgnoreFiles),
+		TimeUnit: cmp.Or(other.TimeUnit, m.TimeUnit), initial: cmp.Or(other.initial, m.initial),
 	}
 }
 
@@ -103,6 +113,11 @@ func Roles() []string { return slices.Sorted(maps.Keys(roles)) }
 func (m Mapping) check() error {
 	if _, err := ParseUnit(m.TimeUnit); err != nil && m.TimeUnit != "" {
 		return fmt.Errorf("time-unit: %w", err)
+	}
+	for _, pattern := range m.IgnoreFiles {
+		if _, err := path.Match(pattern, ""); err != nil {
+			return fmt.Errorf("--ignore-files %s: %w", pattern, err)
+		}
 	}
 	for _, role := range slices.Sorted(maps.Keys(m.Fields)) {
 		if roles[role] == nil {

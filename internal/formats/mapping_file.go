@@ -2,6 +2,7 @@ package formats
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -17,12 +18,13 @@ import (
 // mappingFile returns the text of a mapping that says what was detected. It settles no open question.
 func (r *reading) mappingFile(got Result) ([]byte, error) {
 	detected := r.detectedMapping()
+	open := openQuestions(r.questions)
 	// A role that is given is taken more literally than one that is detected. For example, a field
 	// that is sometimes a word and sometimes an object is then always the whole result. So the mapping
 	// is tried out, and leaves to detection what it cannot say.
 	for _, role := range []string{"output", "outcome", "value", "f", "key", ""} {
-		again, err := got.again(detected)
-		if err == nil && len(again.questions) == len(got.questions) && sameOperations(got.History, again.History) {
+		again, err := got.again(detected, wholeFiles)
+		if err == nil && len(openQuestions(again.questions)) <= len(open) && sameOperations(got.History, again.History) {
 			break
 		}
 		delete(detected.Fields, role)
@@ -37,7 +39,7 @@ func (r *reading) mappingFile(got Result) ([]byte, error) {
 	if err := encoder.Encode(detected.With(r.Mapping)); err != nil {
 		return nil, err
 	}
-	for _, q := range r.questions {
+	for _, q := range open {
 		fmt.Fprintf(&text, "\n# Open: %s. Add one of these lines to the entries above.\n", oneLine(q.text))
 		for _, c := range q.choices {
 			fmt.Fprintf(&text, "#   If %s:\n#     %s\n", oneLine(c.text), c.flowYAML())
@@ -49,7 +51,7 @@ func (r *reading) mappingFile(got Result) ([]byte, error) {
 // detectedMapping returns the roles, functions and words that were detected, except where a question is open.
 func (r *reading) detectedMapping() Mapping {
 	seen := r.observer
-	m := Mapping{Fields: map[string]string{}, Functions: map[string]string{}, Words: map[string]string{}}
+	m := Mapping{Fields: map[string]string{}, Functions: map[string]string{}, Words: map[string]string{}, Returns: map[string]string{}}
 	for role, names := range seen.roles {
 		if !r.isOpen(role, names) {
 			m.Fields[role] = strings.Join(names, " | ")
@@ -65,20 +67,33 @@ func (r *reading) detectedMapping() Mapping {
 			m.Words[name] = meant
 		}
 	}
-	for _, name := range r.idleNames() {
+	for key, meant := range r.unexplained.Words {
+		if !slices.ContainsFunc(openQuestions(r.questions), func(q *question) bool { return q.about == key }) {
+			m.Words[key] = meant
+		}
+	}
+	for function, how := range r.unexplained.Returns {
+		if !r.isAsked("returns " + function) {
+			m.Returns[function] = how
+		}
+	}
+	for _, name := range slices.Concat(r.idleNames(), r.idleMembers()) {
 		if !r.isOpen("", []string{name}) && !slices.Contains(r.Ignore, name) {
 			m.Ignore = append(m.Ignore, name)
 		}
 	}
-	if unit := max(seen.unit, r.Unit); unit > time.Nanosecond || r.Unit != 0 {
+	if unit := max(seen.unit, r.Unit); (unit > time.Nanosecond || r.Unit != 0) && !r.isAsked("unit") {
 		m.TimeUnit = map[time.Duration]string{time.Nanosecond: "ns", time.Microsecond: "us", time.Millisecond: "ms", time.Second: "s"}[unit]
+	}
+	if !r.isAsked("unit") && r.Strict {
+		m.TimeUnit = cmp.Or(m.TimeUnit, r.unexplained.TimeUnit)
 	}
 	return m
 }
 
 // isOpen reports whether a question is about a role, or about one of some fields.
 func (r *reading) isOpen(role string, fields []string) bool {
-	return slices.ContainsFunc(r.questions, func(q *question) bool {
+	return slices.ContainsFunc(openQuestions(r.questions), func(q *question) bool {
 		return relates(fields, q.field, same|within) || slices.ContainsFunc(q.choices, func(c choice) bool { return c.Fields[role] != "" })
 	})
 }
@@ -112,6 +127,9 @@ func (m Mapping) flowYAML() string {
 	}
 	if len(m.Ignore) > 0 {
 		return "ignore: [" + strconv.Quote(m.Ignore[0]) + "]"
+	}
+	if !m.initial.IsNil() {
+		return "no line, but the flag " + m.flags()
 	}
 	return "time-unit: " + m.TimeUnit
 }

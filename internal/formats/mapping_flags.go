@@ -28,6 +28,9 @@ func (m Mapping) flags() string {
 	if m.TimeUnit != "" {
 		add("time-unit", []string{m.TimeUnit})
 	}
+	if !m.initial.IsNil() {
+		add("initial", []string{m.initial.EDN()})
+	}
 	return strings.Join(all, " ")
 }
 

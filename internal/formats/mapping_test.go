@@ -104,7 +104,7 @@ func TestFieldsThatAppearLate(t *testing.T) {
 		`"input":{"op":"put","key":"a","value":0},"timed_out":"Y"`:            "write a 0 unknown",
 	} {
 		got, err := read(Options{}, operations(append(early, late)...))
-		if err == nil && len(got.questions) > 0 {
+		if err == nil && len(openQuestions(got.questions)) > 0 {
 			err = got.refuseAll("open")
 		}
 		if (err == nil && !strings.HasSuffix(described(got.History), want)) || (err != nil && !strings.Contains(err.Error(), want)) {

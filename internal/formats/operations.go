@@ -95,7 +95,7 @@ func (f *file) request(call *item) error {
 		}
 	}
 	if !l.intervals {
-		f.surveyRecord(call.F, true, tally{all: 1})
+		f.surveyRecord(call, true, tally{all: 1})
 	}
 	f.surveyChange(call)
 	return nil
@@ -145,13 +145,14 @@ func (f *file) answer(call, done *item, kind meaning) error {
 			record.nothing = 1
 		}
 	}
-	f.surveyRecord(function, false, record)
+	f.surveyRecord(done, false, record)
 	switch {
 	case done.Type != histories.OK:
 	case function == "read":
 		done.Value = f.resultOfRead(done.Value)
 	case function == "delete" || signOf(function) != 0 || (changes && !call.Value.IsNil()):
 		return f.returned(call, done, output)
+	case function == "acquire" && f.Tokens && isNumber(output) && f.tellsOutcomeOf(function):
 	case isConditional(function) && f.result != nil && f.isOutcome(f.cols.signalOf(outputRole, f.result.name), utterance{function: function, value: output}):
 		done.Value = histories.Nil // it is no token
 	}

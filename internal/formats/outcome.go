@@ -85,7 +85,7 @@ func (f *file) outcome(done *item, kind meaning) {
 		doubtful := says(e.weight, refused, uncertain) // as in status=failed, error=timeout
 		e.statement = &doubtful
 	}
-	if len(e.others) > 0 {
+	if len(e.others) > 0 || e.unlikely != 0 {
 		f.askMeaning(e)
 	}
 	if e.signal != nil {
@@ -101,13 +101,19 @@ func (f *file) outcome(done *item, kind meaning) {
 // askMeaning asks what the value of a signal means.
 func (f *file) askMeaning(e ending) {
 	scope := scopedWord(e.function, e.signal.name, word(e.value))
-	if f.isAsked(scope) {
+	if len(f.questions) == 2*mostQuestions || f.isAsked(scope) {
 		return
 	}
 	q := &question{about: scope, field: e.signal.name, example: f.example()}
 	q.text = fmt.Sprintf("it is not clear how %s ended if %s", article(e.function), describeValue(e.signal.name, e.value))
+	offer := func(m meaning, s support) {
+		q.choices = append(q.choices, choice{text: describeMeaning(m), support: s, Mapping: Mapping{Words: map[string]string{scope: meaningNames[m]}}})
+	}
 	for _, m := range slices.Concat([]meaning{e.meaning}, e.others) {
-		q.choices = append(q.choices, choice{text: describeMeaning(m), Mapping: Mapping{Words: map[string]string{scope: meaningNames[m]}}})
+		offer(m, supported)
+	}
+	if e.unlikely != 0 {
+		offer(e.unlikely, unsupported)
 	}
 	f.ask(q)
 }

@@ -12,29 +12,29 @@ type fact struct {
 // A factTest says which statement a fact makes. See factTests.
 type factTest uint8
 
-// assumptions are the facts on which the conversion of records has relied so far.
+// premises are the facts on which the conversion of records has relied so far.
 //
 // A record is converted before the later ones are known. So facts are taken from an earlier survey:
 // at first from that of the first records. If all records together contradict one of them, the history
 // is read again with the whole survey.
-type assumptions struct {
+type premises struct {
 	earlier *survey
 	taken   map[fact]bool
 }
 
 // holds reports whether a fact holds in the earlier survey.
-func (a *assumptions) holds(f fact) bool {
-	result, ok := a.taken[f]
+func (p *premises) holds(f fact) bool {
+	result, ok := p.taken[f]
 	if !ok {
-		result = factTests[f.test](a.earlier, f)
-		a.taken[f] = result
+		result = factTests[f.test](p.earlier, f)
+		p.taken[f] = result
 	}
 	return result
 }
 
 // confirmedBy reports whether all facts that were relied on hold in another survey too.
-func (a *assumptions) confirmedBy(s *survey) bool {
-	for f, result := range a.taken {
+func (p *premises) confirmedBy(s *survey) bool {
+	for f, result := range p.taken {
 		if factTests[f.test](s, f) != result {
 			return false
 		}

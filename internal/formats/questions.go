@@ -16,6 +16,8 @@ type question struct {
 	text    string
 	example example
 	choices []choice
+	// isAboutRole is set if the field has no role, and the first choice leaves it so.
+	isAboutRole bool
 }
 
 // A choice is one answer to a question.
@@ -23,12 +25,33 @@ type choice struct {
 	text string
 	// Mapping selects the choice. With it, the question does not come up.
 	Mapping
-	// isExcuse is set if the choice matters only where the first one does not pass.
-	isExcuse bool
+	support support
 	// mayNotFit is set if the choice is wrong where the records or the models do not accept it.
 	mayNotFit bool
-	// implausible reports whether the history of this choice shows that it is wrong. It may be nil.
-	implausible func(first, this *histories.History) bool
+	// isRefuted reports whether the history of this choice shows that it is unsupported after all. It may be nil.
+	isRefuted func(first, this *histories.History) bool
+}
+
+// support says how well the values in a file bear out a choice. If a supported choice changes the answer,
+// the file is refused. If an unsupported one does, the answer stands, and states its assumption.
+type support uint8
+
+const (
+	supported support = iota
+	// excuse is supported if the first choice does not pass. Otherwise that pass rules it out.
+	excuse
+	// weakExcuse is like excuse, but a pass only makes it unsupported.
+	weakExcuse
+	unsupported
+)
+
+// isOpen reports whether the values may support a second choice.
+func (q *question) isOpen() bool {
+	return slices.ContainsFunc(q.choices[1:], func(c choice) bool { return c.support != unsupported })
+}
+
+func openQuestions(all []*question) []*question {
+	return slices.DeleteFunc(slices.Clone(all), func(q *question) bool { return !q.isOpen() })
 }
 
 // An example is a record that a message shows.
@@ -47,16 +70,21 @@ func (e example) String() string {
 	return strings.Join(parts, " ")
 }
 
-// mostQuestions limits the questions about one history. Far fewer already give too many readings.
+// mostQuestions limits the open questions about one history, and likewise the others. Far fewer open
+// ones already give too many readings.
 const mostQuestions = 20
 
 // isAsked reports whether a question need not be asked again.
 func (r *reading) isAsked(about string) bool {
-	return len(r.questions) == mostQuestions || slices.ContainsFunc(r.questions, func(q *question) bool { return q.about == about })
+	return slices.ContainsFunc(r.questions, func(q *question) bool { return q.about == about })
 }
 
 func (r *reading) ask(q *question) {
-	if q != nil && !r.isAsked(q.about) {
+	alike := len(openQuestions(r.questions))
+	if !q.isOpen() {
+		alike = len(r.questions) - alike
+	}
+	if alike < mostQuestions && !r.isAsked(q.about) {
 		r.questions = append(r.questions, q)
 	}
 }

@@ -31,10 +31,10 @@ func (o Options) WithMappingFile(name string) (Options, error) {
 		return o, nil
 	}
 	text, err := os.ReadFile(name)
-	if err != nil {
-		return o, err
+	if err == nil {
+		o.Mapping, err = ParseMapping(text)
 	}
-	if o.Mapping, err = ParseMapping(text); err != nil {
+	if err != nil {
 		return o, fmt.Errorf("%s: %w", name, err)
 	}
 	return o, nil

@@ -2,6 +2,7 @@ package formats
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -23,6 +24,7 @@ type reading struct {
 	indexed   bool     // the file numbers its events
 	touching  bool     // see FromIntervals
 	unitKnown bool     // of the times
+	fractions bool     // the times are read as seconds because they have some
 	intervals bool     // records are whole operations
 	explicit  bool     // records are events whose type says the outcome
 	ownNames  bool     // and their fields have our names
@@ -41,14 +43,20 @@ type reading struct {
 	inputs, answers []string // the objects with the request, and with the answer
 	outputs         []string // the fields with results
 	valueFields     []string
+	functionField   string
 	ignored         []string // see Mapping.Ignore
 	idle            []*idleField
 	idleByName      map[string]*idleField
 	pathOrKey       string // see layout.placeOrKey
+	document
+
+	// For the account of the mapping: what it says about these had an effect, and it says nothing about unexplained.
+	usedFunctions, usedWords map[string]bool
+	unexplained              Mapping
 
 	// What the records show, and what they leave open.
 	survey *survey
-	assumptions
+	premises
 	questions []*question
 	endings   endings
 	omitted   omissions
@@ -89,7 +97,15 @@ func (r *reading) forget() {
 	r.idleByName = map[string]*idleField{}
 	r.questions = nil
 	r.endings = nil
+	r.usedFunctions = map[string]bool{}
+	r.usedWords = map[string]bool{}
+	r.unexplained = Mapping{}
 	r.absences = memo[histories.Value, bool]{}
+}
+
+// isJepsen reports whether the files are in Jepsen's format, whose events may have any further fields.
+func (r *reading) isJepsen() bool {
+	return r.ownNames && (r.format == histories.EDN.String() || r.format == histories.Text.String())
 }
 
 func (r *reading) note(format string, a ...any) {
@@ -112,7 +128,7 @@ func (r *reading) events(sources []Source) error {
 	for i := range sources {
 		f := &file{reading: r, name: sources[i].Name, number: i}
 		err := sources[i].read(func(t text) error { return r.records(t, f) })
-		if err == nil {
+		if err == nil || errors.Is(err, errEnough) {
 			err = f.end()
 		}
 		if err != nil {
@@ -123,11 +139,13 @@ func (r *reading) events(sources []Source) error {
 	if r.failure != nil || r.isProvisional() {
 		return r.failure
 	}
+	r.noteMembers()
 	slices.Sort(r.names)
 	if err := r.checkAsked(&item{file: sources[0].Name}, slices.Compact(r.names)); err != nil {
 		return err
 	}
 	r.noteIdleFields()
+	r.noteIdleEntries()
 	r.noteEndings()
 	if r.timeline == nil {
 		return nil

@@ -10,7 +10,7 @@ import (
 )
 
 // A reading of a history is one choice for each of its questions. An answer counts only if all
-// plausible readings give it.
+// readings give it that the values support.
 
 // CodeDoubtful is the code of the error about a history whose answer depends on its reading.
 const CodeDoubtful histories.Code = "doubtful"
@@ -21,40 +21,52 @@ func IsDoubtful(err error) bool {
 	return ok && bad.Code == CodeDoubtful
 }
 
-// mostReadings limits how often one history is read and checked.
+// mostReadings limits how often one history is read and checked for supported choices, and likewise for
+// the others.
 const mostReadings = 32
 
-// Confirm checks the other plausible readings. first is the answer for r.History. If all give that
-// answer, Confirm returns a note that says so, or "" if there is only one reading. Otherwise it
-// returns an error that names the flags which select a reading.
-func (r Result) Confirm(first Answer, judge Judge) (note string, err error) {
+// An Agreement is what remains to be said about an answer that all supported readings give.
+type Agreement struct {
+	// Note says how many readings these are. It is "" if there is only one.
+	Note string
+	// Assumptions has a sentence for each question whose unsupported choices give another answer, or may do so.
+	Assumptions []string
+}
+
+// Confirm checks the other readings. first is the answer for r.History. If a supported reading gives
+// another answer, the error names the flags which select a reading.
+func (r Result) Confirm(first Answer, judge Judge) (Agreement, error) {
 	search := readingSearch{first: r, answer: cmp.Or(first, refusedInput), judge: judge, tried: 1, agreed: 1}
 	queue := []branch{{questions: r.questions}}
 	for i := 0; i < len(queue); i++ {
 		more, err := search.vary(queue[i])
 		if err != nil {
-			return "", err
+			return Agreement{}, err
 		}
 		queue = append(queue, more...)
 	}
-	if search.agreed == 1 {
-		return "", nil
+	agreement := Agreement{Assumptions: describeAssumptions(search.assumed)}
+	if search.agreed > 1 {
+		agreement.Note = fmt.Sprintf("%d readings are plausible, and all give this answer; --explain-input shows what is open", search.agreed)
 	}
-	return fmt.Sprintf("%d readings are plausible, and all give this answer; --explain-input shows what is open", search.agreed), nil
+	return agreement, nil
 }
 
 // A branch is a reading that gave the first answer, and the questions that it left open.
 type branch struct {
-	chosen    Mapping // all choices so far
-	departing Mapping // those of them that are not the first of their question
-	questions []*question
+	chosen        Mapping // all choices so far
+	departing     Mapping // those of them that are not the first of their question
+	isUnsupported bool    // some choice is
+	questions     []*question
 }
 
 type readingSearch struct {
-	first         Result
-	answer        Answer
-	judge         Judge
-	tried, agreed int
+	first  Result
+	answer Answer
+	judge  Judge
+	// tried and agreed count supported readings.
+	tried, agreed, triedUnsupported int
+	assumed                         []assumption
 }
 
 // vary tries the other choices of each question of a branch. The questions before it keep their first
@@ -64,21 +76,25 @@ func (s *readingSearch) vary(b branch) (agreeing []branch, err error) {
 		answers := []Answer{s.answer}
 		differs := false
 		for _, c := range q.choices[1:] {
-			next := branch{chosen: b.chosen.With(c.Mapping), departing: b.departing.With(c.Mapping)}
+			next := branch{chosen: b.chosen.With(c.Mapping), departing: b.departing.With(c.Mapping), isUnsupported: b.isUnsupported}
 			answer, err := s.try(&next, c)
 			if err != nil {
 				return nil, err
 			}
-			answers = append(answers, answer)
-			if answer == "" {
-				continue
-			}
-			if answer == s.answer {
-				s.agreed++
+			switch {
+			case answer == "":
+			case answer == s.answer:
 				agreeing = append(agreeing, next)
-			} else {
+			case next.isUnsupported && !(s.first.isStrict && s.answer == passes):
+				s.assume(q, c, answer, next.departing)
+				answer = ""
+			default:
 				differs = true
 			}
+			if answer == s.answer && !next.isUnsupported {
+				s.agreed++
+			}
+			answers = append(answers, answer)
 		}
 		if differs {
 			return nil, q.refusal(answers, b.departing)
@@ -88,31 +104,66 @@ func (s *readingSearch) vary(b branch) (agreeing []branch, err error) {
 	return agreeing, nil
 }
 
-// try returns the answer for a branch, and sets its questions. The answer is "" if the branch is not plausible.
+// try returns the answer for a branch, and completes the branch. The answer is "" if the branch is ruled out.
 func (s *readingSearch) try(b *branch, c choice) (Answer, error) {
-	if c.isExcuse && s.answer == passes {
+	passed := s.answer == passes
+	isAboutSessions := c.Fields["node"] != "" || c.Fields["process"] != ""
+	if (c.support == excuse && passed) || (isAboutSessions && s.first.IsLinearizable) {
 		return "", nil
 	}
-	if s.tried == mostReadings {
-		return "", s.first.refuseAll(fmt.Sprintf("there are more than %d plausible readings", mostReadings))
+	b.isUnsupported = b.isUnsupported || c.support == unsupported || (c.support == weakExcuse && passed) || s.isRefutedEarly(b, c)
+	if b.isUnsupported && !s.mayTryUnsupported() {
+		return notTried, nil
 	}
-	s.tried++
 	if s.first.again == nil {
 		return "", s.first.refuseAll("the input cannot be read a second time")
 	}
-	got, err := s.first.again(b.chosen)
-	if _, isAboutContent := errors.AsType[*histories.InputError](err); isAboutContent {
-		return c.unfit(), nil
-	}
-	if err != nil {
+	got, err := s.first.again(b.chosen, wholeFiles)
+	_, isUnfit := errors.AsType[*histories.InputError](err)
+	if err != nil && !isUnfit {
 		return "", err
 	}
-	if c.implausible != nil && c.implausible(s.first.History, got.History) {
-		return "", nil
+	b.isUnsupported = b.isUnsupported || (!isUnfit && c.isRefuted != nil && c.isRefuted(s.first.History, got.History))
+	switch {
+	case b.isUnsupported && !s.mayTryUnsupported():
+		return notTried, nil
+	case b.isUnsupported:
+		s.triedUnsupported++
+	case s.tried == mostReadings:
+		return "", s.first.refuseAll(fmt.Sprintf("there are more than %d plausible readings", mostReadings))
+	default:
+		s.tried++
+	}
+	if isUnfit {
+		return c.unfit(), nil
 	}
 	b.questions = got.questions
-	answer, err := s.judge(got.History)
+	answer, err := s.judge(got.History, got.initial)
 	return cmp.Or(answer, c.unfit()), err
+}
+
+// isLong reports whether a history is so long that it is read again only if the answer may depend on that.
+func (s *readingSearch) isLong() bool { return len(s.first.History.Operations) > sampleSize }
+
+func (s *readingSearch) mayTryUnsupported() bool {
+	isAffordable := !s.isLong() || (s.first.isStrict && s.answer == passes)
+	return isAffordable && s.first.again != nil && s.triedUnsupported < mostReadings
+}
+
+// isRefutedEarly reports whether the beginning of a long history refutes a choice. If the rows are not in
+// the order of time, the beginning lacks the writes that its reads saw, and cannot refute a key.
+func (s *readingSearch) isRefutedEarly(b *branch, c choice) bool {
+	if c.isRefuted == nil || !s.isLong() || s.first.again == nil {
+		return false
+	}
+	first, firstErr := s.first.again(Mapping{}, sampleSize)
+	this, err := s.first.again(b.chosen, sampleSize)
+	if firstErr != nil || err != nil {
+		return false
+	}
+	stale, unwritten := surprises(first.History)
+	makesSense := stale+unwritten <= sampleSize/50
+	return (makesSense || c.Fields["key"] == "") && c.isRefuted(first.History, this.History)
 }
 
 // unfit returns the answer for a choice with which a history cannot be read or checked. That rules a
@@ -149,13 +200,14 @@ func (r Result) refuseAll(why string) error {
 	const mostShown = 5
 	var text strings.Builder
 	fmt.Fprintf(&text, "%s; settle these questions with their flags, or see --explain-input", why)
-	for _, q := range r.questions[:min(len(r.questions), mostShown)] {
+	open := openQuestions(r.questions)
+	for _, q := range open[:min(len(open), mostShown)] {
 		fmt.Fprintf(&text, "\n%s", q.text)
 		q.writeExample(&text)
 		for _, c := range q.choices {
 			fmt.Fprintf(&text, "\n  if %s:\n    %s", c.text, c.flags())
 		}
 	}
-	first := r.questions[0].example
+	first := open[0].example
 	return &histories.InputError{File: first.file, Line: first.line, Message: text.String(), Code: CodeDoubtful}
 }

@@ -22,7 +22,7 @@ func answer(t *testing.T, o Options, texts ...string) Answer {
 		t.Fatalf("%v\n%s", err, texts)
 	}
 	judge := Checking(t.Context(), checker.Options{})
-	first, _ := judge(got.History)
+	first, _ := judge(got.History, o.Initial)
 	if _, err := got.Confirm(first, judge); IsDoubtful(err) {
 		return "REFUSED"
 	} else if err != nil {
@@ -38,7 +38,7 @@ func TestFlagsAsPeopleWriteThem(t *testing.T) {
 			"put,a,0,,,,-,1,2\nput,a,5,,,,+,3,4\ncas,a,6,0,+,,-,5,6\ncas,a,7,0,-,,-,7,8\nget,a,6,,,+,-,9,10\nget,b,0,,,-,-,11,12\n")
 		got, err := read(Options{}, text)
 		const want = "write a 0 ok; write a 5 unknown; cas a 0>6 ok; cas a 0>7 fail; read a 6 ok; read b nil ok"
-		if err != nil || described(got.History) != want || len(got.questions) > 0 {
+		if err != nil || described(got.History) != want || len(openQuestions(got.questions)) > 0 {
 			t.Errorf("%s: got %+v, %v", pair, got, err)
 		}
 	}

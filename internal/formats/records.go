@@ -2,10 +2,8 @@ package formats
 
 import (
 	"bytes"
-	"encoding/json"
 	"fmt"
 	"io"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -107,28 +105,6 @@ func uncommented(text *histories.Plaintext) (*histories.Plaintext, error) {
 	return histories.Decompress(io.MultiReader(bytes.NewReader(empty), text))
 }
 
-// wrapper returns the name of the list of records, if a text begins like {"operations": [{.
-func wrapper(head []byte) string {
-	d := json.NewDecoder(bytes.NewReader(head))
-	if t, _ := d.Token(); t != json.Delim('{') {
-		return ""
-	}
-	for d.More() {
-		t, _ := d.Token()
-		name, _ := t.(string)
-		if slices.Contains([]string{"operations", "ops", "history", "events"}, fold(name)) {
-			if t, _ := d.Token(); t == json.Delim('[') {
-				return name
-			}
-			break
-		}
-		if name == "type" || name == "process" || d.Decode(new(json.RawMessage)) != nil {
-			break
-		}
-	}
-	return ""
-}
-
 // records passes the records of a source to a file.
 func (r *reading) records(s text, f *file) error {
 	t, ok := r.findTable(s.Head())
@@ -142,7 +118,8 @@ func (r *reading) records(s text, f *file) error {
 	case r.CSV:
 		return &histories.InputError{File: s.name, Message: "expected a header with the columns call and return, or process and type; name others with --field, such as --field call=begin,return=done"}
 	}
-	o := histories.ScanOptions{ReadOptions: histories.ReadOptions{Format: r.Format, Name: s.name}, List: wrapper(s.Head()), Opens: f.opens}
+	o := histories.ScanOptions{ReadOptions: histories.ReadOptions{Format: r.Format, Name: s.name}, Opens: f.opens}
+	r.unwrap(s, &o)
 	r.changed = r.changed || o.List != ""
 	closed, count := int64(-1), int64(0) // the events that closing lines count, and those found
 	summary, err := histories.ScanRecords(s.Plaintext, o, func(line int, fields []histories.Field) error {

@@ -1,6 +1,12 @@
 package formats
 
-import "github.com/stalemate-io/stalemate/histories"
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
 
 // This file tries out the first records of a file, before they are converted for good.
 
@@ -25,6 +31,12 @@ func (f *file) try() error {
 	if name := first.onlyResultField(); name != "" && f.Fields["output"] == "" {
 		f.change("results are in the field %s", name)
 		f.found = f.withOutput(name)
+	} else if entry := entryWithValue(t.items); entry != "" && len(f.layout.of["output"]) == 0 && f.Fields["value"] == "" {
+		field := f.layout.first("value")
+		f.change("reads return records, of which only the entry %s counts", entry)
+		f.found = Mapping{Fields: map[string]string{"value": field + "." + entry + "|" + field}}
+	}
+	if f.found.IsSet() {
 		l, s, err := f.detect()
 		if err != nil {
 			return f.at(f.raw[0]).placed(err)
@@ -70,13 +82,13 @@ func (f *file) rehearse() (*trial, *reading) {
 func (r *reading) onlyResultField() string {
 	var found []string
 	for _, idle := range r.idle {
-		_, isPlausible := r.resultOfReads(idle, nil)
-		if !isPlausible || idle.isIgnored || r.isInRequests(idle.name) {
+		reads := r.valuesOfReads(idle.name)
+		if len(reads) == 0 || idle.isIgnored || r.isInRequests(idle.name) || slices.ContainsFunc(reads, func(c *valueCount) bool { return c.results > 0 }) {
 			continue
 		}
 		isNamed := r.find("output", []string{idle.name}) != ""
-		wasWritten := r.survey.usage("read", idle.name).has(func(v histories.Value) bool { return isSet(v) && !isFlag(v) && r.survey.written[v] })
-		if isNamed || (wasWritten && !r.explicit && !factTests[readsHaveResults](r.survey, fact{})) {
+		wasWritten := slices.ContainsFunc(reads, func(c *valueCount) bool { return !isFlag(c.value) && r.survey.written[c.value] })
+		if isNamed || (wasWritten && !r.explicit && !r.isOfChanges(idle.name) && !factTests[readsHaveResults](r.survey, fact{})) {
 			found = append(found, idle.name)
 		}
 	}
@@ -84,4 +96,35 @@ func (r *reading) onlyResultField() string {
 		return ""
 	}
 	return found[0]
+}
+
+// entryWithValue returns the one entry that has written values, if writes have plain values and reads return
+// records such as {"value": "red", "version": 7}. Otherwise it returns "".
+func entryWithValue(items []item) string {
+	written := map[histories.Value]bool{}
+	for _, it := range items {
+		if it.Type == histories.Invoke && it.F == "write" {
+			if isMap(it.Value) {
+				return ""
+			}
+			written[it.Value] = true
+		}
+	}
+	fits := map[string]bool{}
+	for _, it := range items {
+		pairs, _ := it.Value.Pairs()
+		for _, p := range pairs {
+			if it.F == "read" && !p.Value.IsNil() {
+				name := word(p.Key)
+				soFar, seen := fits[name]
+				fits[name] = (soFar || !seen) && written[p.Value]
+			}
+		}
+	}
+	maps.DeleteFunc(fits, func(_ string, does bool) bool { return !does })
+	names := slices.Sorted(maps.Keys(fits))
+	if len(names) > 1 {
+		names = only(names, func(name string) bool { return isCalled(name, results...) })
+	}
+	return cmp.Or(names...)
 }

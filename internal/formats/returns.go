@@ -24,12 +24,15 @@ func returnable(f string) []string {
 
 // returned handles what a change returned.
 func (f *file) returned(call, done *item, output histories.Value) error {
+	if f.isEcho && f.cols.has(outputRole) && output == call.Value && isNumber(output) {
+		f.askAboutEcho(call.F)
+	}
 	if len(f.layout.returns) == 0 && !f.layout.steps && (f.isEcho || !isFilled(output)) {
 		return nil
 	}
 	if signOf(call.F) != 0 || (call.F == "add" && f.layout.returns["add"] != "") {
 		how := f.sumReturned(call.F)
-		if how != none && f.layout.returns[fold(call.F)] == "" {
+		if how != none && f.layout.statedSum(call.F) == "" {
 			f.askSum(call.F)
 		}
 		f.askAboutAmount(call)
@@ -112,9 +115,43 @@ func (f *file) returnedSum(call, done *item, output histories.Value, how string)
 	}
 }
 
+// statedSum returns what the mapping says that an addition or an increment returns, or "".
+func (l *layout) statedSum(function string) string {
+	return cmp.Or(l.returns[fold(function)], l.returns["add"])
+}
+
+// askAboutEcho asks what additions return if that is always their amount. It is also what they return if
+// each was the first, because all others were lost.
+func (f *file) askAboutEcho(function string) {
+	isAddition := function == "add" || signOf(function) != 0
+	if !isAddition || f.layout.statedSum(function) != "" || f.isAsked("echo") || f.sumReturned(function) != none {
+		return
+	}
+	sum := returnsChoice(function, "new")
+	sum.mayNotFit = true
+	sum.isRefuted = readsOtherSums
+	f.ask(&question{
+		about: "echo", field: f.result.name, example: f.example(), text: fmt.Sprintf("it is not clear what %s returns in %s", function, f.result.name),
+		choices: []choice{returnsChoice(function, none), sum},
+	})
+}
+
+// readsOtherSums reports whether a read returned a sum that no addition did.
+func readsOtherSums(_, h *histories.History) bool {
+	sums := map[keyedValue]bool{}
+	for i := range h.Operations {
+		if op := &h.Operations[i]; op.F != histories.Read {
+			sums[keyedValue{op.Key, op.Result}] = true
+		}
+	}
+	return slices.ContainsFunc(h.Operations, func(op histories.Operation) bool {
+		return returnsValue(h, &op) && h.Data.Unpack(op.Result) != zero && !sums[keyedValue{op.Key, op.Result}]
+	})
+}
+
 // sumReturned returns which sum an addition or an increment returns: old, new or none.
 func (f *file) sumReturned(function string) string {
-	if how := f.layout.returns[fold(function)]; how != "" {
+	if how := f.layout.statedSum(function); how != "" {
 		return how
 	}
 	field := cmp.Or(f.layout.first("output"), f.layout.first("value"))
@@ -170,9 +207,9 @@ func (f *file) askSum(function string) {
 	}
 	old := returnsChoice(function, "old")
 	unchecked := returnsChoice(function, none)
-	old.isExcuse = true
-	unchecked.isExcuse = true
-	unchecked.implausible = func(first, _ *histories.History) bool { return sumsAreReachable(first) }
+	old.support = excuse
+	unchecked.support = excuse
+	unchecked.isRefuted = func(first, _ *histories.History) bool { return sumsAreReachable(first) }
 	f.ask(&question{
 		about: "returns " + function, field: f.result.name, example: f.example(), text: fmt.Sprintf("it is not clear what %s returns in %s", function, f.result.name),
 		choices: []choice{returnsChoice(function, "new"), old, unchecked},
@@ -192,7 +229,7 @@ func (f *file) askAboutAmount(call *item) {
 		about: "amount", field: field, example: f.example(), text: fmt.Sprintf("it is not clear what %s has in %s", article(call.F), field),
 		choices: []choice{
 			{text: "it is the amount", Mapping: Mapping{Fields: map[string]string{"value": field}}},
-			{text: "it is the new sum", Mapping: asSum, isExcuse: true, mayNotFit: true},
+			{text: "it is the new sum", Mapping: asSum, support: excuse, mayNotFit: true},
 		},
 	})
 }

@@ -39,19 +39,30 @@ func understandAbsence(u utterance, certain bool) statement {
 	return noObjection
 }
 
+// statusCodes has the codes of HTTP whose meaning is certain.
+var statusCodes = map[int64]meaning{
+	200: happened, 201: happened, 204: happened, 404: absent, 409: refused, 412: refused,
+	408: uncertain, 500: uncertain, 502: uncertain, 503: uncertain, 504: uncertain,
+}
+
+// accepted is the code of HTTP for a request that may be carried out later.
+const accepted = 202
+
 // understandNewWord reads an outcome that is none of the usual words.
 func (f *file) understandNewWord(s *signal, u utterance) statement {
 	text := word(u.value)
 	code, _ := u.value.AsInt()
 	isRead := answers(u.function)
 	switch {
+	case code == accepted && !isRead:
+		return says(weightOfWord, happened, uncertain)
 	case code >= 200 && code < 300:
 		return noObjection
-	case code == 404:
+	case statusCodes[code] == absent:
 		return understandAbsence(u, true)
-	case code == 409 || code == 412:
-		return says(weightOfWord, refused)
-	case code == 408 || (code >= 500 && code < 600):
+	case statusCodes[code] != 0:
+		return says(weightOfWord, statusCodes[code])
+	case code >= 500 && code < 600:
 		return says(weightOfWord, uncertain)
 	case isRead && lexicon.MayBeAbsence(text):
 		return says(weightOfWord, absent, uncertain)

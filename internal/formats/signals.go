@@ -34,6 +34,8 @@ type statement struct {
 	weight  weight
 	// others are the meanings that it could have as well.
 	others []meaning
+	// unlikely is a further meaning that nothing speaks for, or 0.
+	unlikely meaning
 	// stated is set if the mapping gives the meaning.
 	stated bool
 }
@@ -85,6 +87,7 @@ func (f *file) understand(s *signal, u utterance) *statement {
 	if m := f.layout.scopedMeaning(u.function, s.name, u.value); m != 0 {
 		st = statement{meaning: m, weight: cmp.Or(st.weight, weightOfFlag), stated: true}
 	}
+	f.explainWord(s, u, &st)
 	return &st
 }
 
@@ -147,7 +150,15 @@ func (f *file) understandError(s *signal, u utterance) statement {
 	case u.function == "cas" && lexicon.MayBeAbsence(text):
 		return says(weightOfError, uncertain, refused)
 	}
-	return says(weightOfError, uncertain)
+	st := says(weightOfError, uncertain)
+	switch {
+	case lexicon.MayBeFailure(text) || u.hasResult:
+	case answers(u.function):
+		st.unlikely = absent
+	default:
+		st.unlikely = refused
+	}
+	return st
 }
 
 // understandErrorFlag reads an error that is only a flag. Its name says what happened, as in aborted=true.

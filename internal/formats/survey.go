@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/lexicon"
 )
 
 // A survey counts what the records of a history have in each field, separately for each function.
@@ -38,6 +37,7 @@ type tally struct {
 	results  int // of all: reads that returned more than nil, 0 or ""
 	nothing  int // of happened: reads that returned nil
 	sums     int // of all: increments that returned a number other than 0 and their amount
+	echoes   int // of all, in a usage: the field repeats the operation's result
 }
 
 // usage is what one group has in one field. A record in which it is null does not count.
@@ -68,10 +68,11 @@ func (t *tally) add(other tally) {
 	t.results += other.results
 	t.nothing += other.nothing
 	t.sums += other.sums
+	t.echoes += other.echoes
 }
 
 func (t tally) minus(other tally) tally {
-	return tally{t.all - other.all, t.happened - other.happened, t.refused - other.refused, t.results - other.results, t.nothing - other.nothing, t.sums - other.sums}
+	return tally{t.all - other.all, t.happened - other.happened, t.refused - other.refused, t.results - other.results, t.nothing - other.nothing, t.sums - other.sums, 0}
 }
 
 func newSurvey() *survey {
@@ -105,7 +106,7 @@ func (s *survey) count(function string, calls bool, record tally) *group {
 }
 
 // countField adds a field of a record. It calls show if the value is new.
-func (s *survey) countField(g *group, f *histories.Field, hint lexicon.Hint, record tally, show func() example) {
+func (s *survey) countField(g *group, f *histories.Field, record tally, show func() example) {
 	u := g.recent.get(f.Name, func(name string) *usage {
 		if g.fields[name] == nil && len(s.known) < mostNames {
 			g.fields[name] = new(usage)
@@ -124,7 +125,7 @@ func (s *survey) countField(g *group, f *histories.Field, hint lexicon.Hint, rec
 		}
 	}
 	room := len(u.values) < fewValues
-	if !room && len(u.values) < 2*fewValues && hint != lexicon.Measure && hint != lexicon.Place {
+	if !room && len(u.values) < 2*fewValues {
 		room = looksLikeOutcome(f.Value)
 	}
 	if room {

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/lexicon"
 )
 
 // suspectCondition returns the suspicion that a field is the value that a write expected.
@@ -15,24 +14,22 @@ func (r *reading) suspectCondition(idle *idleField, _ *histories.History) (s sus
 		return s
 	}
 	u := g.fields[idle.name]
-	if at := slices.IndexFunc(u.values, func(c *valueCount) bool { return c.value == yes }); at >= 0 && lexicon.MayRequireAbsence(lastPart(idle.name)) {
-		c := askCondition(idle.name, example{}, Mapping{}).choices[1]
-		c.text = "the write is a cas that expected no value"
-		return suspicion{"a condition", u.values[at].first, []choice{c}}
-	}
-	at := slices.IndexFunc(u.values, func(c *valueCount) bool { return isFilled(c.value) && !isBool(c.value) })
+	at := slices.IndexFunc(u.values, func(c *valueCount) bool { return isFilled(c.value) })
 	reads := r.survey.find("read", !r.intervals)
 	if at < 0 || (reads != nil && reads.fields[idle.name] != nil && reads.fields[idle.name].has(isFilled)) {
 		return s
 	}
-	hasOtherValues := u.has(func(v histories.Value) bool { return isFilled(v) && !r.survey.written[v] })
-	isUnnamed := idle.hint == lexicon.NoHint && !r.explicit && !hasOtherValues
-	if idle.hint != lexicon.Condition && !isUnnamed {
-		return s
-	}
 	c := askCondition(idle.name, example{}, Mapping{}).choices[1]
-	if isUnnamed {
-		c.implausible = expectsItsOwnValue
+	switch {
+	case u.only(isBool):
+		c.text = "the write is a cas that expected no value"
+		if !isCalled(idle.name, "ifabsent", "ifnotexists", "nx", "createonly") {
+			c.support = unsupported
+		}
+	case u.has(func(v histories.Value) bool { return isFilled(v) && !r.survey.written[v] && v != r.Initial }):
+		return s
+	default:
+		c.isRefuted = expectsItsOwnValue
 	}
 	return suspicion{"a condition", u.values[at].first, []choice{c}}
 }
@@ -60,9 +57,6 @@ func expectsItsOwnValue(_, h *histories.History) bool {
 func askCondition(field string, e example, ignore Mapping) *question {
 	return &question{
 		about: "condition", field: field, example: e, text: fmt.Sprintf("the field %s may be a condition of a write", field),
-		choices: []choice{
-			{text: "it is no condition", Mapping: ignore},
-			{text: "the write is a cas that expected this value", mayNotFit: true, Mapping: Mapping{Fields: map[string]string{"condition": field}}},
-		},
+		choices: []choice{{text: "it is no condition", Mapping: ignore}, withRole("the write is a cas that expected this value", "condition", field)},
 	}
 }

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/lexicon"
 )
 
 // partitions reports whether some fields together divide the operations as a key does: all have one of
@@ -46,31 +45,65 @@ func (r *reading) partitions(names []string, h *histories.History) (e example, o
 	return e, having == all && len(counts) > 1 && repeats
 }
 
+// scopeNames are the folded names that make a field a likely part of the key.
+var scopeNames = []string{"table", "bucket", "namespace", "collection", "tenant", "database", "db"}
+
 // suspectKey returns the suspicion that a field is the key, or a part of it.
 func (r *reading) suspectKey(idle *idleField, h *histories.History) (s suspicion) {
 	hasKeys := r.hasKeys || r.keyed || (h != nil && !h.Keys[0].IsNil())
-	isUnnamed := idle.hint == lexicon.NoHint && !hasKeys && !r.explicit
-	if !isUnnamed && (idle.hint != lexicon.Key || (hasKeys && r.explicit)) {
-		return s
-	}
 	names := r.variantsOf(idle.name)
 	e, ok := r.partitions(names, h)
-	if !ok || names[0] != idle.name {
+	if !ok || names[0] != idle.name || (hasKeys && r.explicit) {
 		return s
 	}
-	c := choice{text: "it is the key", mayNotFit: true, Mapping: Mapping{Fields: map[string]string{"key": strings.Join(names, "|")}}}
+	c := withRole("it is the key", "key", names...)
 	if hasKeys {
-		c.text = "it is a part of the key"
-		c.Fields = map[string]string{"scope": c.Fields["key"]}
+		c = withRole("it is a part of the key", "scope", names...)
+	}
+	// A file that has keys, or a place for them, needs more than the absence of contradictions.
+	witnesses := 0
+	switch {
+	case hasKeys && isCalled(idle.name, scopeNames...):
+		return suspicion{"the key", e, []choice{c}}
+	case hasKeys && r.survey.usage("read", idle.name).many:
+		return s
+	case hasKeys:
+		witnesses = 8
+	case r.explicit:
+		witnesses = 2
+	}
+	tolerated := 0
+	if !hasKeys && r.isArgument(idle.name) { // what a request has beside its value is rarely anything else
+		tolerated = 8
 	}
 	switch {
-	case isUnnamed && r.isArgument(idle.name): // what a request has beside its value is rarely anything else
-	case isUnnamed && factTests[hasRegisters](r.survey, fact{}):
-		c.implausible = scattersReads
-	case isUnnamed:
-		c.isExcuse = true // several counters or locks hardly pass for one
+	case factTests[hasRegisters](r.survey, fact{}):
+		c.isRefuted = func(first, keyed *histories.History) bool {
+			return scattersReads(first, keyed, tolerated) || !isWitnessed(keyed, witnesses)
+		}
+	case hasKeys:
+		c.support = unsupported
+	case tolerated == 0:
+		c.support = weakExcuse // several counters or locks hardly pass for one
 	}
 	return suspicion{"the key", e, []choice{c}}
+}
+
+// isWitnessed reports whether at least n reads returned a value, and did so for more than one key.
+func isWitnessed(h *histories.History, n int) bool {
+	keys := map[int32]bool{}
+	reads := 0
+	for i := 0; i < len(h.Operations) && (reads < n || len(keys) < 2); i++ {
+		if op := &h.Operations[i]; returnsValue(h, op) {
+			keys[op.Key] = true
+			reads++
+		}
+	}
+	return reads >= n && len(keys) >= min(n, 2)
+}
+
+func returnsValue(h *histories.History, op *histories.Operation) bool {
+	return op.F == histories.Read && op.Outcome == histories.Happened && !h.Data.Unpack(op.Result).IsNil()
 }
 
 // variantsOf returns the fields without a role that are the same as one in other variants of a request,
@@ -95,24 +128,40 @@ func (r *reading) askWhetherPathIsKey(name string) {
 	if !ok {
 		return
 	}
+	asKey := withRole("it is the key", "key", name)
+	asKey.isRefuted = func(first, keyed *histories.History) bool { return scattersReads(first, keyed, 0) }
 	r.ask(&question{
 		about: "field " + name, field: name, example: e, text: fmt.Sprintf("the field %s may be the key", name),
-		choices: []choice{
-			{text: "it is the way in which a client reads", Mapping: Mapping{Fields: map[string]string{"path": name}}},
-			{text: "it is the key", mayNotFit: true, Mapping: Mapping{Fields: map[string]string{"key": name}}, implausible: scattersReads},
-		},
+		choices: []choice{withRole("it is the way in which a client reads", "path", name), asKey},
 	})
 }
 
 // scattersReads reports whether the keys of a history separate reads from the writes that they saw.
 // That happens if a field such as the server is taken for the key. A true key does the opposite.
-func scattersReads(first, keyed *histories.History) bool {
-	before := surprises(first)
-	tolerated := before / 4
-	if sharesValues(keyed) && sharesClients(keyed) { // a write to one key may then have hidden a stale read of another
-		tolerated++
+func scattersReads(first, keyed *histories.History, tolerated int) bool {
+	staleBefore, unwrittenBefore := surprises(first)
+	stale, unwritten := surprises(keyed)
+	mayHide := sharesValues(keyed) && !groupsClients(keyed)
+	if mayHide { // a write to one key may have hidden a stale read of another
+		staleBefore++
 	}
-	return surprises(keyed) > before+tolerated
+	return unwritten > unwrittenBefore+tolerated || stale > staleBefore+staleBefore/4+tolerated
+}
+
+// groupsClients reports whether the keys of a history only put its clients into groups, as a data center
+// does. That is not so if a client uses two keys, or if each reads its own.
+func groupsClients(h *histories.History) bool {
+	keyOf := map[int32]int32{}
+	keys := map[int32]bool{}
+	for i := range h.Operations {
+		op := &h.Operations[i]
+		if key, ok := keyOf[op.Process]; ok && key != op.Key {
+			return false
+		}
+		keyOf[op.Process] = op.Key
+		keys[op.Key] = true
+	}
+	return len(keys) < len(keyOf) || !isWitnessed(h, 2)
 }
 
 // sharesValues reports whether some value was written to two keys.
@@ -131,19 +180,6 @@ func sharesValues(h *histories.History) bool {
 	return false
 }
 
-// sharesClients reports whether some client used two keys. If none did, the field may describe the client.
-func sharesClients(h *histories.History) bool {
-	keyOf := map[int32]int32{}
-	for i := range h.Operations {
-		op := &h.Operations[i]
-		if key, ok := keyOf[op.Process]; ok && key != op.Key {
-			return true
-		}
-		keyOf[op.Process] = op.Key
-	}
-	return false
-}
-
 // writtenBy returns the value that a write or a cas leaves.
 func writtenBy(op *histories.Operation) histories.Datum {
 	if op.F == histories.CAS {
@@ -152,14 +188,15 @@ func writtenBy(op *histories.Operation) histories.Datum {
 	return op.Argument
 }
 
-// surprises counts the reads that did not return a recent value of their key. A value that was never
-// written to the key counts twice. This is an estimate, and no check.
-func surprises(h *histories.History) (n int) {
+type keyedValue struct {
+	key   int32
+	value histories.Datum
+}
+
+// surprises counts the reads that returned an old value of their key, and those that returned one that was
+// never written to it. This is an estimate, and no check.
+func surprises(h *histories.History) (stale, unwritten int) {
 	const mostRecent = 64
-	type keyedValue struct {
-		key   int32
-		value histories.Datum
-	}
 	changes := make([][]*histories.Operation, len(h.Keys))
 	written := map[keyedValue]bool{}
 	for i := range h.Operations {
@@ -170,11 +207,11 @@ func surprises(h *histories.History) (n int) {
 	}
 	for i := range h.Operations {
 		read := &h.Operations[i]
-		if read.F != histories.Read || read.Outcome != histories.Happened || h.Data.Unpack(read.Result).IsNil() {
+		if !returnsValue(h, read) {
 			continue
 		}
 		if !written[keyedValue{read.Key, read.Result}] {
-			n += 2
+			unwritten++
 			continue
 		}
 		begun, _ := slices.BinarySearchFunc(changes[read.Key], read.Completed, func(op *histories.Operation, at int32) int { return cmp.Compare(op.Invoked, at) })
@@ -186,8 +223,8 @@ func surprises(h *histories.History) (n int) {
 			}
 		}
 		if !isRecent {
-			n++
+			stale++
 		}
 	}
-	return n
+	return stale, unwritten
 }

@@ -23,7 +23,7 @@ type oddValue struct {
 // suspectOutcome returns the suspicion that a field says how operations ended. Only operations that
 // otherwise count as successful matter for that.
 func (r *reading) suspectOutcome(idle *idleField, _ *histories.History) (s suspicion) {
-	if idle.hint == lexicon.Measure || idle.hint == lexicon.Place || idle.hint == lexicon.Key || r.isInRequests(idle.name) {
+	if r.isInRequests(idle.name) {
 		return s
 	}
 	s.role = "an outcome"
@@ -234,13 +234,13 @@ func (r *reading) suspectRefusals(s *suspicion, idle *idleField) {
 	isFalseOfReads := r.survey.usage("read", idle.name).has(isFalse)
 	for _, g := range r.survey.groups {
 		u := g.fields[idle.name]
-		if u == nil || g.calls || !isConditional(g.function) || u.happened == 0 || u.has(isSet) || !u.has(isFalse) || (idle.hint != lexicon.NoHint && idle.hint != lexicon.Result) {
+		if u == nil || g.calls || !isConditional(g.function) || u.happened == 0 || u.has(isSet) || !u.has(isFalse) {
 			continue
 		}
 		s.add(idle.name, []oddValue{{function: g.function, valueCount: u.values[0]}})
-		for i := range s.choices {
-			// If many seem to have succeeded and the history passes, the flag is about something else.
-			s.choices[i].isExcuse = isFalseOfReads && u.happened >= frequent
+		// If many seem to have succeeded and the history passes, the flag is about something else.
+		for i := 0; i < len(s.choices) && isFalseOfReads && u.happened >= frequent; i++ {
+			s.choices[i].support = weakExcuse
 		}
 	}
 }

@@ -14,15 +14,62 @@ func (r *reading) suspectResult(idle *idleField, h *histories.History) (s suspic
 	if _, given := r.Fields["output"]; given || r.isInRequests(idle.name) {
 		return s
 	}
-	first, ok := r.resultOfReads(idle, h)
-	if !ok && (!r.ownNames || isCalled(idle.name, roles["output"]...)) {
-		first, ok = r.resultOfChanges(idle)
+	c := choice{text: "it is the result", Mapping: r.withOutput(idle.name)}
+	reads := r.valuesOfReads(idle.name)
+	hasResults := factTests[readsHaveResults](r.survey, fact{}) || (h != nil && someReadHasResult(h))
+	isBesideResults := slices.ContainsFunc(reads, func(c *valueCount) bool { return c.results > 0 })
+	isWritten := func(c *valueCount) bool { return r.survey.written[c.value] || c.value == r.Initial }
+	switch u := r.survey.usage("read", idle.name); {
+	case len(reads) == 0:
+	case isBesideResults: // which may be only what the client hoped for
+		if r.isOfChanges(idle.name) || u.echoes == u.all || slices.ContainsFunc(reads, func(c *valueCount) bool { return !isWritten(c) }) {
+			break
+		}
+		if u.echoes+1 < u.all-u.echoes { // a client mostly gets what it hoped for
+			c.support = unsupported
+		}
+		return suspicion{"a result", reads[0].first, []choice{c}}
+	case idle.hint == lexicon.Result,
+		!r.isOfChanges(idle.name) && (!hasResults || slices.ContainsFunc(reads, isWritten) || (r.explicit && len(reads) > 1)):
+		return suspicion{"a result", reads[0].first, []choice{c}}
 	}
-	if !ok {
-		return s
+	if first, ok := r.resultOfChanges(idle); ok && (!r.ownNames || isCalled(idle.name, roles["output"]...)) {
+		return suspicion{"a result", first, []choice{c}}
 	}
-	return suspicion{"a result", first, []choice{{text: "it is the result", Mapping: r.withOutput(idle.name)}}}
+	return s
 }
+
+// isValue reports whether what a field has could be the value of a key.
+func (r *reading) isValue(v histories.Value) bool {
+	return isFilled(v) && (r.survey.written[v] || isNumber(v) || !looksLikeOutcome(v))
+}
+
+// valuesOfReads returns what successful reads have in a field, if it could be their result.
+func (r *reading) valuesOfReads(field string) (values []*valueCount) {
+	for _, g := range r.survey.groups {
+		for _, c := range g.cases(field) {
+			isZeroResult := c.value == zero && c.results == 0 && (r.survey.written[zero] || r.hasSteps())
+			if !g.calls && answers(g.function) && c.happened > 0 && (isZeroResult || r.isValue(c.value)) {
+				values = append(values, c)
+			}
+		}
+	}
+	return values
+}
+
+// isOfChanges reports whether changes have more in a field than the value that they wrote, a word or a sum.
+func (r *reading) isOfChanges(field string) bool {
+	readsHaveWritten := r.survey.usage("read", field).has(func(v histories.Value) bool { return r.survey.written[v] })
+	return slices.ContainsFunc(r.survey.groups, func(g *group) bool {
+		return !g.calls && !answers(g.function) && slices.ContainsFunc(g.cases(field), func(c *valueCount) bool {
+			isWord := isMessage(c.value) && !r.survey.written[c.value] && readsHaveWritten
+			return r.isValue(c.value) && c.echoes < c.all && !isWord && !(g.lacksSums() && isNumber(c.value))
+		})
+	})
+}
+
+// lacksSums reports whether a group has increments, none of which returned a sum.
+func (g *group) lacksSums() bool { return signOf(g.function) != 0 && g.sums == 0 }
 
 // withOutput returns the mapping in which one more field has results.
 func (r *reading) withOutput(name string) Mapping {
@@ -31,41 +78,6 @@ func (r *reading) withOutput(name string) Mapping {
 		fields["value"] = strings.Join(r.valueFields, "|") // a field that is given one role is not detected for another
 	}
 	return Mapping{Fields: fields}
-}
-
-// resultOfReads reports whether a field stands where reads have no result, and could be theirs.
-func (r *reading) resultOfReads(idle *idleField, h *histories.History) (first example, ok bool) {
-	if idle.hint == lexicon.Measure || idle.hint == lexicon.Place {
-		return first, false
-	}
-	var values []*valueCount
-	inChanges := false
-	for _, g := range r.survey.groups {
-		u := g.fields[idle.name]
-		if u == nil || g.calls {
-			continue
-		}
-		for _, c := range u.values {
-			isZeroResult := c.value == zero && answers(g.function) && c.results == 0 && (r.survey.written[zero] || r.hasSteps())
-			isValue := isZeroResult || (isFilled(c.value) && (r.survey.written[c.value] || isNumber(c.value) || !looksLikeOutcome(c.value)))
-			switch {
-			case !isValue:
-			case !answers(g.function):
-				inChanges = true
-			case c.results > 0:
-				return first, false
-			case c.happened > 0:
-				values = append(values, c)
-			}
-		}
-	}
-	if len(values) == 0 {
-		return first, false
-	}
-	wasWritten := slices.ContainsFunc(values, func(c *valueCount) bool { return r.survey.written[c.value] })
-	hasResults := factTests[readsHaveResults](r.survey, fact{}) || (h != nil && someReadHasResult(h))
-	isPeculiar := !inChanges && (wasWritten || !hasResults || (r.explicit && len(values) > 1))
-	return values[0].first, idle.hint == lexicon.Result || isPeculiar || (!hasResults && (wasWritten || (r.hasSteps() && isNumber(values[0].value))))
 }
 
 // hasSteps reports whether some function is an increment or a decrement.
@@ -86,20 +98,11 @@ func (r *reading) resultOfChanges(idle *idleField) (first example, ok bool) {
 		if u == nil || g.calls || answers(g.function) {
 			continue
 		}
-		isStep := signOf(g.function) != 0
-		isSum := isStep && (idle.hint == lexicon.NoHint || isCalled(idle.name, "count"))
-		isInAnswer := relates(r.answers, idle.name, within) && idle.hint == lexicon.NoHint
+		isNamed := idle.hint == lexicon.Result && (len(u.values) > 1 || (!r.explicit && signOf(g.function) != 0) || g.function == "append")
 		for _, c := range u.values {
-			isValue := c.happened > 0 && isFilled(c.value) && !isMap(c.value) && (isNumber(c.value) || !looksLikeOutcome(c.value))
-			switch {
-			case idle.hint == lexicon.Result && !r.explicit && c.happened > 0 && (len(u.values) > 1 || isStep):
-				return c.first, true
-			case !isValue:
-			case isSum && isNumber(c.value) && (len(u.values) > 1 || r.survey.usage("read", idle.name).results == 0):
-				return c.first, true
-			case isInAnswer && r.survey.written[c.value] && !isFlag(c.value):
-				return c.first, true
-			case idle.hint == lexicon.Result && (len(u.values) > 1 || g.function == "append"):
+			isSum := g.lacksSums() && isNumber(c.value) && (len(u.values) > 1 || r.survey.usage("read", idle.name).results == 0)
+			isOldValue := relates(r.answers, idle.name, within) && r.survey.written[c.value] && !isFlag(c.value) && r.survey.usage("read", idle.name).results == 0
+			if c.happened > 0 && ((isNamed && !r.explicit) || (r.isValue(c.value) && !isMap(c.value) && (isNamed || isSum || isOldValue))) {
 				return c.first, true
 			}
 		}

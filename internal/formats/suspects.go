@@ -6,27 +6,35 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/lexicon"
 )
 
-// A field without a role could be a key, a condition, a result or an outcome. For each of these, a function
-// decides from the survey whether it is plausible. Together they make one question about the field.
+// A field without a role could be a key, a result, an outcome, a condition, a client or a node. For each of
+// these, a function decides from its values whether that is possible. Together they make one question
+// about the field.
+
+// These names give a field its role, although it is not detected: the field is a measurement, or the node.
+// A name with a unit of time is that of a measurement too.
+var (
+	measurementNames = []string{"latency", "duration", "elapsed", "attempt", "attempts", "retries", "retried"}
+	serverNames      = []string{"server", "replica", "host", "endpoint"}
+)
+
+// isRemark reports whether a field is one that stalemate or Jepsen adds to its events for people to read.
+func (r *reading) isRemark(name string) bool {
+	return r.ownNames && slices.Contains([]string{"expect", "final", "offset", "request", "target", "op-index"}, name)
+}
 
 // askAboutIdleFields asks what the fields without a role are. h is nil if no history was built.
 func (r *reading) askAboutIdleFields(h *histories.History) {
-	suspects := []func(*idleField, *histories.History) suspicion{r.suspectKey, r.suspectResult, r.suspectOutcome, r.suspectCondition}
-	if r.ownNames {
-		// Our own format and Jepsen's say what the key and the function are. Further fields are the
-		// recorder's business, unless they contradict the event.
-		suspects = suspects[1:3]
-	}
 	for _, idle := range r.idle {
 		if idle.isIgnored || idle.hasWords || !r.survey.known[idle.name] {
 			continue
 		}
 		ignore := Mapping{Ignore: r.variantsOf(idle.name)}
-		q := &question{about: "field " + idle.name, field: idle.name, choices: []choice{{text: "it does not matter", Mapping: ignore}}}
+		q := &question{about: "field " + idle.name, field: idle.name, isAboutRole: true, choices: []choice{{text: "it does not matter", Mapping: ignore}}}
 		var roles []string
-		for _, suspect := range suspects {
+		for _, suspect := range r.suspectsFor(idle.name) {
 			s := suspect(idle, h)
 			if len(s.choices) == 0 {
 				continue
@@ -47,11 +55,30 @@ func (r *reading) askAboutIdleFields(h *histories.History) {
 	}
 }
 
+// A suspect finds out whether a field could have one role.
+type suspect func(*idleField, *histories.History) suspicion
+
 // A suspicion is a role that a field could have. The zero value is none.
 type suspicion struct {
 	role    string // as in "the key"
 	example example
 	choices []choice
+}
+
+func (r *reading) suspectsFor(name string) []suspect {
+	isMeasurement := isCalled(name, measurementNames...) || lexicon.Unit(lastPart(name)) != 0
+	isLabel := r.numbersRecords(name) && lexicon.HintOf(lastPart(name)) != lexicon.Result
+	switch {
+	case isMeasurement || isLabel || r.isRemark(name):
+		return nil
+	case r.isJepsen(): // which has its keys in the values
+		return []suspect{r.suspectResult, r.suspectOutcome}
+	case isCalled(name, serverNames...):
+		return []suspect{r.suspectNode}
+	case r.ownNames:
+		return []suspect{r.suspectKey, r.suspectResult, r.suspectOutcome, r.suspectNode}
+	}
+	return []suspect{r.suspectKey, r.suspectResult, r.suspectOutcome, r.suspectCondition, r.suspectClient, r.suspectNode}
 }
 
 // isArgument reports whether a field stands in the object that is the request.
@@ -62,4 +89,28 @@ func (r *reading) isInRequests(name string) bool {
 	return (r.intervals && r.isArgument(name)) || slices.ContainsFunc(r.survey.groups, func(g *group) bool {
 		return g.calls && g.fields[name] != nil && g.fields[name].has(isSet)
 	})
+}
+
+// withRole returns the choice in which some fields have a role.
+func withRole(text, role string, fields ...string) choice {
+	return choice{text: text, mayNotFit: true, Mapping: Mapping{Fields: map[string]string{role: strings.Join(fields, "|")}}}
+}
+
+// numbersRecords reports whether every operation has its own value in a field, as with a row number or a
+// unique label.
+func (r *reading) numbersRecords(field string) bool {
+	seen := map[histories.Value]bool{}
+	for _, g := range r.survey.groups {
+		for _, c := range g.cases(field) {
+			code, _ := c.value.AsInt()
+			if g.calls {
+				break
+			}
+			if c.all > 1 || seen[c.value] || isMessage(c.value) || statusCodes[code] != 0 {
+				return false
+			}
+			seen[c.value] = true
+		}
+	}
+	return len(seen) > 3 || (len(seen) == 3 && !seen[histories.Nil]) // a 0 may be left out
 }

@@ -228,7 +228,11 @@ func (r *reading) unitOf(stamps []placedStamp) (unit time.Duration, found bool) 
 			fractions = fractions || at.part != 0
 		}
 	}
-	switch unit = unixUnit(numbers); {
+	unit = unixUnit(numbers)
+	if r.Unit == 0 && len(numbers) > 0 && (!r.ownNames || fractions || unit > time.Nanosecond) {
+		r.unexplained.TimeUnit = "ns"
+	}
+	switch {
 	case r.Unit != 0 || len(numbers) == 0:
 		return r.Unit, true
 	case unit > time.Nanosecond:
@@ -236,6 +240,7 @@ func (r *reading) unitOf(stamps []placedStamp) (unit time.Duration, found bool) 
 		return unit, true
 	case fractions && unit == 0:
 		r.change("times have fractions, and are read as seconds; if not, set --time-unit")
+		r.fractions = true
 		return time.Second, true
 	}
 	return time.Nanosecond, unit != 0
@@ -361,10 +366,10 @@ func (f *file) setTime(it *item, s stamp) error {
 	return err
 }
 
-// askAboutUnit doubts times that count as nanoseconds only by default, if operations would take a usual
-// time in a larger unit. It asks if the verdict depends on durations.
+// askAboutUnit doubts times that count as nanoseconds or seconds only by default, if operations would take
+// a usual time in another unit. It asks if the verdict depends on durations.
 func (r *reading) askAboutUnit(h *histories.History, file string) {
-	if r.Unit != 0 || r.unitKnown || (r.indexed && h.Whole) { // a recorder wrote it
+	if r.Unit != 0 || (r.unitKnown && !r.fractions) || (r.indexed && h.Whole && !r.fractions) { // a recorder wrote it
 		return
 	}
 	var took []int64
@@ -379,26 +384,36 @@ func (r *reading) askAboutUnit(h *histories.History, file string) {
 	slices.Sort(took)
 	typical := took[len(took)/2]
 	const (
-		fasterThanNetworks = 10_000  // nanoseconds
-		slowInMicroseconds = 200_000 // our own format has nanoseconds, so this is for the others
+		fasterThanNetworks = 10_000 // nanoseconds
+		slowInMicroseconds = 200_000
 		slowInSeconds      = 10
 	)
 	if !r.Timed {
-		if typical < fasterThanNetworks && !r.indexed {
+		if typical < fasterThanNetworks && !r.indexed && !r.fractions {
 			r.note("times are read as nanoseconds, though a typical operation then took only %d; if not, set --time-unit", typical)
 		}
 		return
 	}
-	q := &question{about: "unit", example: example{file: file}, text: fmt.Sprintf("the unit of the times is not known (a typical operation took %d)", typical)}
-	offer := func(name string, isPlausible bool) {
-		if isPlausible {
-			q.choices = append(q.choices, choice{text: "times are " + unitNames[lexicon.Units[name]], Mapping: Mapping{TimeUnit: name}})
+	q := &question{about: "unit", example: example{file: file}}
+	offer := func(name string, s support, isPossible bool) {
+		if isPossible {
+			q.choices = append(q.choices, choice{text: "times are " + unitNames[lexicon.Units[name]], support: s, Mapping: Mapping{TimeUnit: name}})
 		}
 	}
-	offer("ns", true)
-	offer("us", typical < fasterThanNetworks || (typical < slowInMicroseconds && !r.ownNames))
-	offer("ms", typical < fasterThanNetworks)
-	offer("s", typical < slowInSeconds)
+	asWritten := float64(typical)
+	if r.fractions {
+		asWritten /= 1e9
+		offer("s", supported, true)
+		offer("ms", supported, asWritten >= 1)
+		offer("ms", unsupported, asWritten < 1 && asWritten >= 0.01)
+		offer("us", supported, asWritten >= slowInSeconds)
+	} else {
+		offer("ns", supported, true)
+		offer("us", supported, typical < slowInMicroseconds && !(r.isJepsen() && typical >= fasterThanNetworks))
+		offer("ms", supported, typical < fasterThanNetworks)
+		offer("s", supported, typical < slowInSeconds)
+	}
+	q.text = fmt.Sprintf("the unit of the times is not known (a typical operation took %v)", asWritten)
 	if len(q.choices) > 1 {
 		r.ask(q)
 	}

@@ -9,10 +9,10 @@ import (
 
 // This file enters records and events into the survey.
 
-// surveyRecord counts the present record, which is a call or a return of a function.
-func (f *file) surveyRecord(function string, calls bool, record tally) {
+// surveyRecord counts the present record, which is a call or a return.
+func (f *file) surveyRecord(it *item, calls bool, record tally) {
 	c := f.cols
-	g := f.survey.count(function, calls, record)
+	g := f.survey.count(it.F, calls, record)
 	for _, col := range c.watched {
 		switch {
 		case col.value.IsNil():
@@ -20,9 +20,9 @@ func (f *file) surveyRecord(function string, calls bool, record tally) {
 		case col.isResult && (col != f.result || f.isEcho || record.results > 0):
 		case col.idle && hasMeaningInEvents(col.name) && !f.layout.intervals:
 		case col.idle:
-			f.surveyIdle(g, histories.Field{Name: col.name, Value: col.value}, f.now[0].Value, record, f.example)
+			f.surveyIdle(g, histories.Field{Name: col.name, Value: col.value}, it.Value, record, f.example)
 		default:
-			f.survey.countField(g, &histories.Field{Name: col.name, Value: col.value}, col.hint, record, f.example)
+			f.survey.countField(g, &histories.Field{Name: col.name, Value: col.value}, record, f.example)
 		}
 	}
 }
@@ -48,8 +48,12 @@ func (r *reading) surveyIdle(g *group, f histories.Field, value histories.Value,
 	if idle.isIgnored || (idle.hint == lexicon.Result && f.Value == value) {
 		return
 	}
-	r.survey.countField(g, &f, idle.hint, record, show)
-	if isMap(f.Value) && idle.hint != lexicon.Measure && len(f.Value.EDN()) < longestWatched {
+	counted := record
+	if f.Value == value {
+		counted.echoes = 1
+	}
+	r.survey.countField(g, &f, counted, show)
+	if isMap(f.Value) && len(f.Value.EDN()) < longestWatched {
 		for _, entry := range withEntries(nil, f) {
 			if !entry.Value.IsNil() {
 				r.idleField(entry.Name).isEntry = true

@@ -75,12 +75,21 @@ var usualWords = func() map[string]meaning {
 	return all
 }()
 
+// stated returns the meaning that the mapping gives a word, or 0.
+func (m *Mapping) stated(key string) meaning {
+	stated := meanings[m.Words[key]]
+	if stated != 0 && m.consulted != nil {
+		m.consulted[key] = true
+	}
+	return stated
+}
+
 // meaning returns what a value says.
 func (m *Mapping) meaning(v histories.Value) meaning {
 	if _, isName := v.Name(); !isName && len(m.Words) == 0 {
 		return 0
 	}
-	return cmp.Or(meanings[m.Words[word(v)]], usualWords[fold(word(v))])
+	return cmp.Or(m.stated(word(v)), usualWords[fold(word(v))])
 }
 
 // eventMeaning is meaning for the type of an event. There a word such as done need not mean success.
@@ -129,8 +138,8 @@ func (m *Mapping) scopedMeaning(function, field string, v histories.Value) meani
 		words = append(words, anyWord)
 	}
 	for _, w := range words {
-		if name := cmp.Or(m.Words[scopedWord(function, field, w)], m.Words[field+":"+w]); meanings[name] >= happened {
-			return meanings[name]
+		if stated := cmp.Or(m.stated(scopedWord(function, field, w)), m.stated(field+":"+w)); stated >= happened {
+			return stated
 		}
 	}
 	return 0

@@ -105,7 +105,7 @@ func TestNoPolicyPassesASubjectInDoubt(t *testing.T) {
 		results := map[string]Result{
 			"a history beside an unread file":    Judge(t.Context(), Subject{History: h, Doubts: []checker.Note{unread}}, o),
 			"a stored run beside an unread file": Stored(t.Context(), besideUnread, o),
-			"a part of a history that is unread": Judge(t.Context(), Subject{History: h}, o).AsPartOf(t.Context(), Failed("all", ErrInterrupted), true),
+			"a part of a history that is unread": Judge(t.Context(), Subject{History: h}, o).AsPartOf(t.Context(), Failed("all", ErrInterrupted), Group{Distinct: true}, true),
 		}
 		for _, outcome := range []runs.Outcome{runs.Broken, runs.Interrupted, runs.Running} {
 			files := runFiles(text, outcome)
@@ -177,25 +177,33 @@ func TestAStoredVerdictCountsUnlessItIsOutOfDate(t *testing.T) {
 }
 
 func TestGroups(t *testing.T) {
+	distinct := func(files ...int) Group { return Group{Files: files, Distinct: true} }
 	for _, c := range []struct {
-		files string // the clients of each
+		files string  // the clients of each
+		began []int64 // if the times count from 1970; each file lasts 10
 		want  []Group
 	}{
-		{"a b,c d", []Group{{[]int{0, 1, 2}, true}}},
-		{"a b a b", []Group{{[]int{0, 1}, true}, {[]int{2, 3}, true}}},
-		{"0,1 0,1", []Group{{[]int{0}, true}, {[]int{1}, true}}},
-		{"0 0 0", []Group{{[]int{0, 1, 2}, false}}},
-		{", a b", []Group{{[]int{1, 2}, true}}},
+		{"a b,c d", nil, []Group{distinct(0, 1, 2)}},
+		{"a b a b", nil, []Group{distinct(0, 1), distinct(2, 3)}},
+		{"0,1 0,1", nil, []Group{distinct(0), distinct(1)}},
+		{"0 0 0", nil, []Group{{Files: []int{0, 1, 2}}}},
+		{", a b", nil, []Group{distinct(1, 2)}},
+		{"0,1 0,1 0,1 0,1", []int64{108, 200, 100, 116}, []Group{{Files: []int{0, 2, 3}, Simultaneous: true}, distinct(0), distinct(1), distinct(2), distinct(3)}},
+		{"a b", []int64{100, 105}, []Group{{Files: []int{0, 1}, Simultaneous: true}}},
 	} {
-		var files []Clients
-		for file := range strings.FieldsSeq(c.files) {
-			clients := Clients{}
+		var parts []Part
+		for i, file := range strings.Fields(c.files) {
+			p := Part{Clients: Clients{}}
 			for client := range strings.FieldsFuncSeq(file, func(r rune) bool { return r == ',' }) {
-				clients[client] = true
+				p.Clients[client] = true
 			}
-			files = append(files, clients)
+			if c.began != nil {
+				p.first = c.began[i]
+				p.last = p.first + 10
+			}
+			parts = append(parts, p)
 		}
-		if got := Groups(files); !reflect.DeepEqual(got, c.want) {
+		if got := Groups(parts); !reflect.DeepEqual(got, c.want) {
 			t.Errorf("%s: got %v, want %v", c.files, got, c.want)
 		}
 	}

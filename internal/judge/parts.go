@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -23,10 +24,27 @@ import (
 // Clients is the set of the clients in a file, by name or by number.
 type Clients map[string]bool
 
-// ClientsOf returns the clients of a file. A history has only numbers, which begin at 0 in every
+// A Part is what tells whether a file belongs with others.
+type Part struct {
+	Clients Clients
+	// first and last limit its times since 1970. Both are 0 if its clock has another origin.
+	first, last int64
+}
+
+// PartOf describes a file.
+func PartOf(file string, read formats.Result) Part {
+	p := Part{Clients: clientsOf(file, read)}
+	if first, last, ok := read.UnixTimes(); ok {
+		p.first = first
+		p.last = last
+	}
+	return p
+}
+
+// clientsOf returns the clients of a file. A history has only numbers, which begin at 0 in every
 // file whose clients have names or are not given. So the names count instead, and a single client
 // without any is known by its file.
-func ClientsOf(file string, read formats.Result) Clients {
+func clientsOf(file string, read formats.Result) Clients {
 	clients := Clients{}
 	for _, name := range read.ClientNames {
 		clients[name] = true
@@ -79,33 +97,62 @@ type Group struct {
 	Files []int
 	// Distinct is set if no two of the files have a client in common.
 	Distinct bool
+	// Simultaneous is set if the files were recorded at the same time.
+	Simultaneous bool
 }
 
-// Groups divides files into those that may be one history. Files that have a client in common are
-// from different tests, so a file joins the first group that has none of its clients. If each file
-// has the same single client, that may be only what every program calls itself, and all are one
-// group that is not distinct. Files without clients are in no group.
-func Groups(files []Clients) (groups []Group) {
-	var members []int
-	for i, clients := range files {
-		if len(clients) > 0 {
-			members = append(members, i)
+// Groups returns the sets of files that may be one history. Files that were recorded at the same time are
+// a group, since each machine may number its clients from 0. So are files of different clients. A file
+// may be in one group of each kind.
+func Groups(parts []Part) (groups []Group) {
+	var dated, all []int
+	for i, p := range parts {
+		if p.first != 0 {
+			dated = append(dated, i)
+		}
+		if len(p.Clients) > 0 {
+			all = append(all, i)
 		}
 	}
-	differs := func(i int) bool { return len(files[i]) > 1 || !maps.Equal(files[i], files[members[0]]) }
+	slices.SortStableFunc(dated, func(a, b int) int { return cmp.Compare(parts[a].first, parts[b].first) })
+	for len(dated) > 0 {
+		n := 1
+		for last := parts[dated[0]].last; n < len(dated) && parts[dated[n]].first <= last; n++ {
+			last = max(last, parts[dated[n]].last)
+		}
+		if n > 1 {
+			groups = append(groups, Group{Files: slices.Sorted(slices.Values(dated[:n])), Simultaneous: true})
+		}
+		dated = dated[n:]
+	}
+	for _, g := range groupsByClients(parts, all) {
+		if !slices.ContainsFunc(groups, func(known Group) bool { return slices.Equal(known.Files, g.Files) }) {
+			groups = append(groups, g)
+		}
+	}
+	return groups
+}
+
+// groupsByClients divides some files. Those that have a client in common are from different tests, so a
+// file joins the first group that has none of its clients. If each file has the same single client, that
+// may be only what every program calls itself, and all are one group that is not distinct.
+func groupsByClients(parts []Part, members []int) (groups []Group) {
+	differs := func(i int) bool {
+		return len(parts[i].Clients) > 1 || !maps.Equal(parts[i].Clients, parts[members[0]].Clients)
+	}
 	if len(members) > 0 && !slices.ContainsFunc(members, differs) {
 		return []Group{{Files: members}}
 	}
 	var taken []Clients // by group
 	for _, i := range members {
-		group := slices.IndexFunc(taken, func(c Clients) bool { return !c.overlap(files[i]) })
+		group := slices.IndexFunc(taken, func(c Clients) bool { return !c.overlap(parts[i].Clients) })
 		if group < 0 {
 			group = len(groups)
 			groups = append(groups, Group{Distinct: true})
 			taken = append(taken, Clients{})
 		}
 		groups[group].Files = append(groups[group].Files, i)
-		maps.Copy(taken[group], files[i])
+		maps.Copy(taken[group], parts[i].Clients)
 	}
 	return groups
 }
@@ -118,7 +165,7 @@ func (r *Result) MayBePart(found bool) bool {
 		return true
 	case r.Err != nil, r.Subject.Run != nil:
 		return false
-	case found, r.hasPhantom():
+	case found, r.hasPhantom(), r.Subject.isDated:
 		return true
 	}
 	return len(numberedClients(r.Subject.History)) == 1
@@ -129,8 +176,14 @@ func (r *Result) hasPhantom() bool {
 }
 
 // AsPartOf returns the result for a file, given the result for its whole group. It suggests --merge
-// if that changes the answer. If binding is set, the file does not pass unless its group does.
-func (r Result) AsPartOf(ctx context.Context, whole Result, binding bool) Result {
+// if that changes the answer. The file does not pass unless its group does, if all were recorded at the
+// same time, or if it was found in a folder beside those of other clients.
+func (r Result) AsPartOf(ctx context.Context, whole Result, group Group, found bool) Result {
+	binding := group.Simultaneous || (found && group.Distinct)
+	apart := "name the files"
+	if group.Simultaneous {
+		apart = "check them in separate commands"
+	}
 	class := checker.ClassUndecided
 	if whole.Err == nil {
 		class = whole.Verdict.Verdict
@@ -148,7 +201,7 @@ func (r Result) AsPartOf(ctx context.Context, whole Result, binding bool) Result
 	switch {
 	case passes && !wholePasses && binding:
 		r.Remark(hint)
-		doubt := checker.Note{Code: checker.CodeTryMerge, Text: hint + ", or name the files if they are unrelated"}
+		doubt := checker.Note{Code: checker.CodeTryMerge, Text: hint + ", or " + apart + " if they are unrelated"}
 		r.Subject.AddDoubt(doubt)
 		r.Subject.doubt(v)
 	case passes && whole.Answer() == checker.Violated:

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 
+	"github.com/stalemate-io/stalemate/internal/formats"
 	"github.com/stalemate-io/stalemate/policy"
 )
 
@@ -28,13 +29,16 @@ func ReadPolicy(name string) (*policy.Policy, error) {
 	return p, nil
 }
 
-// NeedsTimes reports whether a requirement depends on the times in a history, and not only on its order.
-func (o *Options) NeedsTimes() bool {
-	if o.Check.MaxStaleness > 0 || o.MaxOutage > 0 || o.MaxOverlap > 0 {
-		return true
+// Reading completes the options for reading files with what the requirements need.
+func (o *Options) Reading(read formats.Options) formats.Options {
+	read = read.ForCheck(o.Check)
+	read.Timed = read.Timed || o.MaxOutage > 0 || o.MaxOverlap > 0
+	if p := o.Policy; p != nil {
+		read.Timed = read.Timed || boundsStaleness(p) || p.OutageLimitOf("").Limit > 0 || p.MaxOverlap[policy.Every].Limit > 0
+		read.BySession = true
+		read.Strict = read.Strict || p.StrictInput
 	}
-	p := o.Policy
-	return p != nil && (boundsStaleness(p) || p.OutageLimitOf("").Limit > 0 || p.MaxOverlap[policy.Every].Limit > 0)
+	return read
 }
 
 // boundsStaleness reports whether a policy limits the staleness of any history.

@@ -36,6 +36,8 @@ type Subject struct {
 
 	// readOnly is set for a run whose folder must not change. See ReadRun.
 	readOnly fs.FS
+	// isDated is set if the times in its files count from 1970.
+	isDated bool
 }
 
 // OfRun returns a run as a subject.

@@ -1,6 +1,7 @@
 package lexicon
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -11,30 +12,25 @@ type Hint uint8
 
 // The hints.
 const (
-	NoHint    Hint = iota
-	Measure        // when or how long an operation ran, or how large it was: latency_ms
-	Place          // where it ran, or who sent it: server, request_id
-	Success        // a flag that is set if it happened: applied
-	Failure        // something that is set if it may not have happened: is_timeout
-	Code           // a code or a word for its outcome: http_status
-	Result         // what it returned: read_value
-	Key            // its key, or a part of it: table
-	Condition      // the value that it expected: if_value
+	NoHint  Hint = iota
+	Measure      // when or how long an operation ran, or how large it was: latency_ms
+	Success      // a flag that is set if it happened: applied
+	Failure      // something that is set if it may not have happened: is_timeout
+	Code         // a code or a word for its outcome: http_status
+	Result       // what it returned: read_value
 )
 
 var (
 	measureWords = newVocabulary(`time timestamp ts latency duration elapsed term epoch index revision rev offset version seq round
 		count attempt attempts retries retried retry size bytes len length phase final etag zxid lsn`)
-	placeWords = newVocabulary(`server host hostname node replica leader region zone endpoint addr address port peer member target
-		shard partition client thread worker session conn connection trace span request req op operation txn tx`)
 	successWords = newVocabulary(`ok success succeeded successful applied committed acked ack acknowledged accepted swapped matched
 		completed done granted acquired written stored`)
 	failureWords = newVocabulary(`error err errno errcode errmsg exception exc failed fail failure aborted rejected timeout timedout
 		unknown indeterminate ambiguous maybe conflict mismatch`)
-	codeWords      = newVocabulary(`outcome status code rc retcode state sqlstate verdict reason cause http`)
-	resultWords    = newVocabulary(`output result res reply resp response returned returnvalue readvalue retval got observed`)
-	keyWords       = newVocabulary(`key path znode name register reg object obj item row table bucket namespace collection db database tenant account file lock queue counter topic`)
-	conditionWords = newVocabulary(`expected expect old prev previous if cond condition compare cmp before`)
+	codeWords   = newVocabulary(`outcome status code rc retcode state sqlstate verdict reason cause http`)
+	resultWords = newVocabulary(`output result res reply resp response returned returnvalue readvalue retval got observed`)
+	// resultParts are the other words that the name of a result may have, as in cas_result.
+	resultParts = newVocabulary(`value val data body read return get put cas op`)
 )
 
 // HintOf returns what a name suggests. The last word tells a measure, so timeout_ms is no failure.
@@ -56,14 +52,8 @@ func HintOf(name string) Hint {
 		return Code
 	case successWords.in(words):
 		return Success
-	case placeWords[last]:
-		return Place
-	case conditionWords.in(words):
-		return Condition
-	case resultWords.in(words):
+	case resultWords.in(words) && !slices.ContainsFunc(words, func(w string) bool { return !resultWords[w] && !resultParts[w] }):
 		return Result
-	case keyWords.in(words):
-		return Key
 	}
 	return NoHint
 }
@@ -132,8 +122,3 @@ func UnixUnit(first, last int64, n int) time.Duration {
 	}
 	return 0
 }
-
-var absentOnlyWords = newVocabulary(`nx absent notexist notexists createonly nonematch`)
-
-// MayRequireAbsence reports whether a flag with this name may let a write happen only if its key has no value.
-func MayRequireAbsence(name string) bool { return absentOnlyWords.in(Words(name)) }

@@ -89,7 +89,7 @@ var (
 	troubleWords    = newVocabulary(`err error exception fail failed failure refused econnrefused unavailable unreachable busy
 		overloaded notleader noleader wrongleader`)
 	absenceWords = newVocabulary(`notfound nokey nonode nosuch notexist notexists nonexistent missing enoent noent norows nil null
-		404 absent novalue nodata miss empty unset unknownkey keyerror`)
+		404 absent novalue nodata nodocument nodocuments norecord norecords noentry noitem miss empty unset unknownkey keyerror`)
 	serverWords = newVocabulary(`leader host server route session peer quorum member replica connection response reply`)
 )
 

@@ -172,7 +172,7 @@ func (p *pageView) policy() template.HTMLAttr {
 // warningsBesidesOpening returns the warnings of a verdict that the opening does not have.
 func warningsBesidesOpening(v *checker.Verdict) []string {
 	notes := slices.Clone(former.Notes(v.Warnings, v.Notes))
-	return histories.Texts(slices.DeleteFunc(notes, func(n checker.Note) bool { return n.Code == checker.CodeMaybeLost }))
+	return histories.Texts(slices.DeleteFunc(notes, reports.IsInOpening))
 }
 
 // sentence sets the headline, and whether the promises were kept.

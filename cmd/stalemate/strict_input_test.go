@@ -1,0 +1,159 @@
+package main
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stalemate-io/stalemate/cmd/internal/formatstest"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
+)
+
+// statesAssumption reports whether the paragraph below the headline says what a pass assumes, with a flag.
+func statesAssumption(out string) bool {
+	paragraphs := strings.Split(out, "\n\n")
+	below := strings.Join(strings.Fields(paragraphs[min(1, len(paragraphs)-1)]), " ")
+	return strings.Contains(below, "answer assumes") && strings.Contains(below, "(--")
+}
+
+// At full scale there are 100,000 files.
+func TestRandomNamesGiveNoWrongAnswerIfStrictAndNoSilentPass(t *testing.T) {
+	t.Parallel()
+	const shards = 2
+	cases := scale.Count(t, 1250)
+	if scale.Full(t) {
+		cases *= 40
+	}
+	for shard := range shards {
+		t.Run(fmt.Sprint(shard), func(t *testing.T) { checkObscureFiles(t, uint64(shard*cases), cases) })
+	}
+}
+
+func checkObscureFiles(t *testing.T, firstSeed uint64, cases int) {
+	t.Parallel()
+	mapping := filepath.Join(t.TempDir(), "mapping.yaml")
+	counts := map[string]int{}
+	for seed := firstSeed; seed < firstSeed+uint64(cases); seed++ {
+		c := formatstest.Obscure(seed)
+		right, wrong := exitViolated, exitHolds
+		if c.Holds {
+			right, wrong = wrong, right
+		}
+		if err := os.WriteFile(mapping, []byte(c.Mapping), 0o666); err != nil {
+			t.Fatal(err)
+		}
+		for _, flags := range []string{"", "--strict-input", "--strict-input --mapping"} {
+			args := strings.Fields("check - " + flags)
+			if strings.HasSuffix(flags, "mapping") {
+				args = append(args, mapping)
+			}
+			out, code := stalemate(t, c.Text, args...)
+			counts[fmt.Sprintf("%q: %s", flags, map[int]string{right: "right", wrong: "wrong"}[code])]++
+			isTolerated := flags == "" && (code == exitViolated || statesAssumption(out))
+			if code == wrong && !isTolerated {
+				t.Errorf("seed %d, %s %s:\n%s%s", seed, flags, c.Mapping, c.Text, out)
+			}
+		}
+	}
+	t.Logf("of %d: %v", cases, counts)
+	if 3*counts[`"--strict-input --mapping": right`] < cases || 100*counts[`"": wrong`] > cases+200 {
+		t.Errorf("of %d: %v", cases, counts)
+	}
+}
+
+// The mapping that is saved for a file satisfies strict input, unless a question is open.
+func TestASavedMappingSatisfiesStrictInput(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	cases := scale.Count(t, 1000)
+	answered := 0
+	for seed := range uint64(cases) {
+		c := formatstest.New(seed)
+		file := filepath.Join(dir, fmt.Sprint(seed))
+		stalemate(t, c.Text, "check", "-", "--strict-input", "--save-mapping", file)
+		out, code := stalemate(t, c.Text, "check", "-", "--strict-input", "--mapping", file)
+		if (code == exitHolds && !c.Holds) || (code == exitViolated && c.Holds) {
+			t.Errorf("seed %d:\n%s%s", seed, c.Text, out)
+		}
+		if code <= exitViolated {
+			answered++
+		}
+	}
+	t.Logf("%d of %d are answered", answered, cases)
+	if 4*answered < 3*cases {
+		t.Errorf("only %d of %d are answered", answered, cases)
+	}
+}
+
+func TestOwnFormatAndJepsensNeedNoMapping(t *testing.T) {
+	t.Parallel()
+	store := t.TempDir()
+	stalemate(t, "", "run", "kraft", "--time", "10s", "--store", store, "--report", "junit="+filepath.Join(store, "junit.xml"))
+	stored, _ := filepath.Glob("testdata/stored/*/*/history.jsonl*")
+	jepsen := folderWith(t, map[string]string{
+		"history.edn": deeds("0", "ok", ":sent-to \"n1\"", "write|1;read|nil|1"), "results.edn": "{:valid? true}", "n1.log": "started\n",
+	})
+	for _, name := range append(stored, store, filepath.Join(store, "latest", "history.jsonl"), jepsen) {
+		_, want := stalemate(t, "", "check", name)
+		if out, got := stalemate(t, "", "check", name, "--strict-input"); got != want {
+			t.Errorf("%s: exit code %d, want %d:\n%s", name, got, want, out)
+		}
+	}
+}
+
+func TestThePolicyMakesInputStrict(t *testing.T) {
+	t.Parallel()
+	const text = "client,op,key,value,error,start_ms,end_ms\n0,put,k,1,,1,2\n1,get,k,1,,3,4\n1,get,k,,it went wrong,5,6\n"
+	for key, want := range map[string]string{"true": "mapping for the word read:error:it went wrong", "false": "PASS", "yes please": "expected true or false"} {
+		if out, _ := stalemate(t, text, "check", "-", "--policy", policyFile(t, "strict-input: "+key)); !strings.Contains(out, want) {
+			t.Errorf("%s: want %s, got\n%s", key, want, out)
+		}
+	}
+}
+
+// A long history is not read again for a field that its beginning rules out as the key. A true key is still found.
+func TestKeysInLongHistories(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		keys     int
+		byClient bool // the rows of each client stand together
+		want     string
+	}{
+		{1, false, "if it is the key, the history may fail (--field key=qzx)"},
+		{3, false, "PASS if it is the key"},
+		{3, true, "PASS if it is the key"},
+	} {
+		random := rand.New(rand.NewPCG(1, 2))
+		var values [3]int
+		rows := make([]string, 4)
+		for i := range 6000 {
+			label := random.IntN(3)
+			client := random.IntN(len(rows))
+			f := "get"
+			if i < 30 || random.IntN(2) == 0 {
+				f = "put"
+				values[label%c.keys] = i + 1
+			}
+			block := 0
+			if c.byClient {
+				block = client
+			}
+			rows[block] += fmt.Sprintf("%d,%s,k%d,%d,%d,%d\n", client, f, label, values[label%c.keys], 10*i, 10*i+5)
+		}
+		out, _ := stalemate(t, "client,op,qzx,value,start_ms,end_ms\n"+strings.Join(rows, ""), "check", "-")
+		if !strings.Contains(strings.Join(strings.Fields(out), " "), c.want) {
+			t.Errorf("%+v:\n%s", c, out)
+		}
+	}
+}
+
+func TestAColumnWithoutANameIsListed(t *testing.T) {
+	t.Parallel()
+	const text = ",client,op,value,start_ms,end_ms\n0,0,put,1,1,2\n1,0,put,2,3,4\n2,1,get,2,5,6\n"
+	if out, code := stalemate(t, text, "check", "-"); code != exitHolds || !strings.Contains(out, "ignored fields: column 1;") {
+		t.Errorf("exit code %d:\n%s", code, out)
+	}
+}

@@ -1,0 +1,111 @@
+package formats
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// document is what a JSON object has beside its records, as in {"seed": 1, "operations": […]}.
+type document struct {
+	lists   []string // the members with records
+	members []member // the others
+}
+
+type member struct {
+	histories.Field // of a list, only the first element is kept
+	file            string
+}
+
+// initialNames are the folded names of a member with the initial value of the keys.
+var initialNames = []string{"initial", "init", "initialvalue", "initialstate", "startvalue"}
+
+// unwrap makes a scan read the lists of records, if a text begins like {"operations": [{.
+func (r *reading) unwrap(t text, o *histories.ScanOptions) {
+	isList := func(name string) bool { return r.find("list", []string{name}) != "" }
+	d := json.NewDecoder(bytes.NewReader(t.Head()))
+	if first, _ := d.Token(); first != json.Delim('{') {
+		return
+	}
+	for d.More() && o.List == "" {
+		token, _ := d.Token()
+		name, _ := token.(string)
+		if isList(name) {
+			if next, _ := d.Token(); next != json.Delim('[') {
+				return
+			}
+			o.List = name
+			r.lists = append(r.lists, name)
+		} else if name == "type" || name == "process" || d.Decode(new(json.RawMessage)) != nil {
+			return
+		}
+	}
+	if _, given := r.Fields["list"]; given {
+		o.IsList = isList
+	}
+	o.Member = func(f histories.Field) {
+		if isListOfObjects(f.Value) {
+			elements, _ := f.Value.Elements()
+			f.Value = histories.List(elements[0])
+		}
+		if len(r.members) < mostColumns && !slices.ContainsFunc(r.members, func(m member) bool { return m.Name == f.Name }) {
+			r.members = append(r.members, member{f, t.name})
+		}
+	}
+}
+
+// idleMembers returns the names of the members that have no effect.
+func (r *reading) idleMembers() (names []string) {
+	for _, m := range r.members {
+		if !m.Value.IsNil() && !(isCalled(m.Name, initialNames...) && m.Value == r.Initial) {
+			names = append(names, m.Name)
+		}
+	}
+	return names
+}
+
+func (r *reading) noteMembers() {
+	for _, m := range r.members {
+		r.names = append(r.names, m.Name)
+	}
+	if names := r.idleMembers(); len(names) > 0 {
+		r.note("ignored beside the list %s: %s", r.lists[0], some(names))
+	}
+}
+
+// askAboutMembers asks whether a member has further records, or the initial value.
+func (r *reading) askAboutMembers() {
+	for _, m := range r.members {
+		var c choice
+		switch elements, _ := m.Value.Elements(); {
+		case m.Value.IsNil() || relates(r.Ignore, m.Name, same):
+			continue
+		case len(elements) > 0 && r.isRecord(elements[0]):
+			c = choice{text: "it has further operations", Mapping: Mapping{Fields: map[string]string{"list": strings.Join(append(slices.Clip(r.lists), m.Name), "|")}}}
+		case isCalled(m.Name, initialNames...) && r.Initial.IsNil():
+			c = choice{text: "it is the initial value of the keys", mayNotFit: true, Mapping: Mapping{initial: m.Value}}
+		default:
+			continue
+		}
+		r.ask(&question{
+			about: "member " + m.Name, field: m.Name, text: fmt.Sprintf("%s stands beside the list %s", m.Name, r.lists[0]), example: example{file: m.file},
+			choices: []choice{{text: "it does not matter", Mapping: Mapping{Ignore: []string{m.Name}}}, c},
+		})
+	}
+}
+
+// isRecord reports whether a value has the field in which the records have their function.
+func (r *reading) isRecord(v histories.Value) bool {
+	outermost, _, _ := strings.Cut(r.functionField, ".")
+	pairs, _ := v.Pairs()
+	return slices.ContainsFunc(pairs, func(p histories.Pair) bool { return word(p.Key) == outermost })
+}
+
+func isListOfObjects(v histories.Value) bool {
+	elements, _ := v.Elements()
+	return len(elements) > 0 && isMap(elements[0])
+}
