@@ -157,3 +157,37 @@ func TestAColumnWithoutANameIsListed(t *testing.T) {
 		t.Errorf("exit code %d:\n%s", code, out)
 	}
 }
+
+// No field here has a name that says what it is.
+func TestFieldsAreJudgedByTheirValues(t *testing.T) {
+	t.Parallel()
+	table := func(header, rows string) string {
+		text := "start_ms,end_ms," + header + "\n"
+		for i, row := range strings.Fields(rows) {
+			text += fmt.Sprintf("%d,%d,%s\n", 10*i, 10*i+5, row)
+		}
+		return text
+	}
+	with := func(field, operations string) string { return deeds("0", "ok", field, operations) }
+	const lag = "--require ordered-lag"
+	for _, c := range []struct{ text, flags, want string }{
+		{table("client,op,zq,value", "1,put,a,1 1,put,a,2 2,put,b,1 3,get,a,1"), "", "FAIL if it is the key"},
+		{with(`:zq "a"`, "write|1;write|2") + with(`:zq "b"`, "write|1") + with(`:zq "a"`, "read|nil|1"), "", "FAIL if it is the key"},
+		{table("client,op,value,zq", "1,put,1,1 1,put,2,1 2,get,2,2 3,get,1,2"), lag, "FAIL if it is the node"},
+		{table("zq,op,key,value", "a,put,k,1 a,put,k,2 b,get,k,2 b,get,k,1"), lag, "FAIL if it is the client"},
+		{table("client,op,value,zq", "1,put,1, 2,get,1,1 1,put,2, 2,get,2,"), "", "FAIL if it is the result"},
+		{table("client,op,value,zq", "1,put,1, 2,get,1,1 1,put,2, 2,get,2,9"), "", "FAIL if it is the result"},
+		{`{"process":0,"type":"invoke","f":"write","value":1} {"process":0,"type":"ok","f":"write"} {"process":0,"type":"invoke","f":"write","value":2}
+		  {"process":0,"type":"ok","f":"write"} {"process":0,"type":"invoke","f":"read"} {"process":0,"type":"ok","f":"read","value":2,"zq":1}`, "", "FAIL if it is the result"},
+		{table("client,op,value,old,new,zq", "1,put,1,,, 1,cas,,1,2,0 2,get,2,,,"), "", "FAIL if it did not happen"},
+		{table("client,op,value,zq", "1,put,1,abc-def 2,put,2,bcd-efa 1,get,1,cde-fab"), "", "FAIL: "},
+		{table("client,op,value,error", "1,put,1, 2,get,1, 2,get,,zq"), "", "if it found no value, the history fails (--word read:error:zq=absent)"},
+		{`{"zq":40,"ops":[{"op":"add","value":2,"call":1,"return":2},{"op":"read","output":2,"call":3,"return":4}]}`, "", "the history fails (--initial 40)"},
+		{`{"zq":[{"op":"put","value":2,"call":1,"return":2}]}`, "", "set --field list=zq"},
+	} {
+		out, _ := stalemate(t, c.text, strings.Fields("check - "+c.flags)...)
+		if !strings.Contains(strings.Join(strings.Fields(out), " "), c.want) {
+			t.Errorf("%s\nwant %s, got\n%s", c.text, c.want, out)
+		}
+	}
+}

@@ -80,14 +80,17 @@ func (r *reading) noteMembers() {
 // askAboutMembers asks whether a member has further records, or the initial value.
 func (r *reading) askAboutMembers() {
 	for _, m := range r.members {
-		var c choice
+		c := choice{text: "it is the initial value of the keys", mayNotFit: true, Mapping: Mapping{initial: m.Value}}
 		switch elements, _ := m.Value.Elements(); {
 		case m.Value.IsNil() || relates(r.Ignore, m.Name, same):
 			continue
 		case len(elements) > 0 && r.isRecord(elements[0]):
 			c = choice{text: "it has further operations", Mapping: Mapping{Fields: map[string]string{"list": strings.Join(append(slices.Clip(r.lists), m.Name), "|")}}}
-		case isCalled(m.Name, initialNames...) && r.Initial.IsNil():
-			c = choice{text: "it is the initial value of the keys", mayNotFit: true, Mapping: Mapping{initial: m.Value}}
+		case !r.Initial.IsNil():
+			continue
+		case isCalled(m.Name, initialNames...):
+		case isNumber(m.Value) && (r.hasSteps() || r.survey.returns("add").all > 0): // no read of a counter shows where it began
+			c.support = unsupported
 		default:
 			continue
 		}
@@ -98,11 +101,11 @@ func (r *reading) askAboutMembers() {
 	}
 }
 
-// isRecord reports whether a value has the field in which the records have their function.
+// isRecord reports whether a value has a field in which the records have their function, value or result.
 func (r *reading) isRecord(v histories.Value) bool {
-	outermost, _, _ := strings.Cut(r.functionField, ".")
+	telling := slices.Concat([]string{r.functionField}, r.valueFields, r.outputs)
 	pairs, _ := v.Pairs()
-	return slices.ContainsFunc(pairs, func(p histories.Pair) bool { return word(p.Key) == outermost })
+	return slices.ContainsFunc(pairs, func(p histories.Pair) bool { return relates(telling, word(p.Key), same|around) })
 }
 
 func isListOfObjects(v histories.Value) bool {

@@ -172,6 +172,7 @@ func (in *input) newDirectReading(o Options) *reading {
 	r := in.newReading(o)
 	r.unread = in.head.unread
 	r.format = in.head.format
+	r.survey.written = in.head.survey.written // only events with further fields are going to be surveyed
 	r.notes = slices.Clone(in.head.notes)
 	r.indexed = in.head.indexed
 	r.keyed = in.head.keyed || (o.Keyed != nil && *o.Keyed)

@@ -152,7 +152,7 @@ func (f *file) understandError(s *signal, u utterance) statement {
 	}
 	st := says(weightOfError, uncertain)
 	switch {
-	case lexicon.MayBeFailure(text) || u.hasResult:
+	case lexicon.BlamesServer(text) || m != 0 || u.hasResult:
 	case answers(u.function):
 		st.unlikely = absent
 	default:

@@ -79,7 +79,8 @@ func (r *reading) suspectKey(idle *idleField, h *histories.History) (s suspicion
 	switch {
 	case factTests[hasRegisters](r.survey, fact{}):
 		c.isRefuted = func(first, keyed *histories.History) bool {
-			return scattersReads(first, keyed, tolerated) || !isWitnessed(keyed, witnesses)
+			mayHide := !hasKeys && sharesValues(keyed)
+			return scattersReads(first, keyed, tolerated) || !(mayHide || isWitnessed(keyed, witnesses))
 		}
 	case hasKeys:
 		c.support = unsupported
@@ -141,27 +142,10 @@ func (r *reading) askWhetherPathIsKey(name string) {
 func scattersReads(first, keyed *histories.History, tolerated int) bool {
 	staleBefore, unwrittenBefore := surprises(first)
 	stale, unwritten := surprises(keyed)
-	mayHide := sharesValues(keyed) && !groupsClients(keyed)
-	if mayHide { // a write to one key may have hidden a stale read of another
+	if sharesValues(keyed) { // a write to one key may have hidden a stale read of another
 		staleBefore++
 	}
 	return unwritten > unwrittenBefore+tolerated || stale > staleBefore+staleBefore/4+tolerated
-}
-
-// groupsClients reports whether the keys of a history only put its clients into groups, as a data center
-// does. That is not so if a client uses two keys, or if each reads its own.
-func groupsClients(h *histories.History) bool {
-	keyOf := map[int32]int32{}
-	keys := map[int32]bool{}
-	for i := range h.Operations {
-		op := &h.Operations[i]
-		if key, ok := keyOf[op.Process]; ok && key != op.Key {
-			return false
-		}
-		keyOf[op.Process] = op.Key
-		keys[op.Key] = true
-	}
-	return len(keys) < len(keyOf) || !isWitnessed(h, 2)
 }
 
 // sharesValues reports whether some value was written to two keys.

@@ -35,7 +35,10 @@ func (r *reading) suspectOutcome(idle *idleField, _ *histories.History) (s suspi
 		s.add(idle.name, odd)
 		return s
 	}
-	if r.explicit {
+	if r.explicit { // the type of an event says the outcome, unless a cas changed nothing
+		if u := r.survey.usage("cas", idle.name); !r.isJepsen() && u.only(isFlag) && !r.survey.anywhere(writes, idle.name, isFalse) {
+			r.suspectRefusals(&s, idle)
+		}
 		return s
 	}
 	varying := r.varyingGroups(idle)

@@ -22,10 +22,15 @@ func (r *reading) suspectResult(idle *idleField, h *histories.History) (s suspic
 	switch u := r.survey.usage("read", idle.name); {
 	case len(reads) == 0:
 	case isBesideResults: // which may be only what the client hoped for
-		if r.isOfChanges(idle.name) || u.echoes == u.all || slices.ContainsFunc(reads, func(c *valueCount) bool { return !isWritten(c) }) {
+		differing := r.survey.returns("read").results - u.echoes
+		if r.isOfChanges(idle.name) || differing == 0 || !slices.ContainsFunc(reads, isWritten) {
 			break
 		}
-		if u.echoes+1 < u.all-u.echoes { // a client mostly gets what it hoped for
+		if slices.Equal(r.outputs, r.valueFields) {
+			c.Fields["output"] = idle.name // even where it is empty
+		}
+		hasOthers := slices.ContainsFunc(reads, func(c *valueCount) bool { return !isWritten(c) })
+		if differing > u.echoes+1 || (hasOthers && u.echoes == 0) { // a client mostly gets what it hoped for
 			c.support = unsupported
 		}
 		return suspicion{"a result", reads[0].first, []choice{c}}

@@ -44,8 +44,8 @@ func (r *reading) suspectNode(idle *idleField, h *histories.History) (s suspicio
 
 // tellsOperationsApart reports whether a field has several values, or only reads have it.
 func (r *reading) tellsOperationsApart(field string) bool {
-	first := r.survey.usage("read", field).values
-	return len(first) != 1 || r.survey.usage("write", field).of(first[0].value).all < r.survey.returns("write").all
+	ofReads := r.survey.usage("read", field).values
+	return len(ofReads) != 1 || r.survey.usage("write", field).of(ofReads[0].value).all < max(1, r.survey.returns("write").all)
 }
 
 // everyoneGoesBack reports whether the reads of several clients or nodes all step back to an older write at

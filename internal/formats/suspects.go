@@ -17,7 +17,7 @@ import (
 // A name with a unit of time is that of a measurement too.
 var (
 	measurementNames = []string{"latency", "duration", "elapsed", "attempt", "attempts", "retries", "retried"}
-	serverNames      = []string{"server", "replica", "host", "endpoint"}
+	serverNames      = []string{"server", "replica", "host", "endpoint", "dc", "datacenter"}
 )
 
 // isRemark reports whether a field is one that stalemate or Jepsen adds to its events for people to read.
@@ -71,8 +71,6 @@ func (r *reading) suspectsFor(name string) []suspect {
 	switch {
 	case isMeasurement || isLabel || r.isRemark(name):
 		return nil
-	case r.isJepsen(): // which has its keys in the values
-		return []suspect{r.suspectResult, r.suspectOutcome}
 	case isCalled(name, serverNames...):
 		return []suspect{r.suspectNode}
 	case r.ownNames:
@@ -99,6 +97,9 @@ func withRole(text, role string, fields ...string) choice {
 // numbersRecords reports whether every operation has its own value in a field, as with a row number or a
 // unique label.
 func (r *reading) numbersRecords(field string) bool {
+	if r.explicit && !r.survey.anywhere(replaces, field, isFilled) { // the survey lacks the events without further fields
+		return false
+	}
 	seen := map[histories.Value]bool{}
 	for _, g := range r.survey.groups {
 		for _, c := range g.cases(field) {
@@ -106,11 +107,11 @@ func (r *reading) numbersRecords(field string) bool {
 			if g.calls {
 				break
 			}
-			if c.all > 1 || seen[c.value] || isMessage(c.value) || statusCodes[code] != 0 {
+			if c.all > 1 || seen[c.value] || (looksLikeOutcome(c.value) && !isNumber(c.value)) || statusCodes[code] != 0 {
 				return false
 			}
 			seen[c.value] = true
 		}
 	}
-	return len(seen) > 3 || (len(seen) == 3 && !seen[histories.Nil]) // a 0 may be left out
+	return isCalled(field, roles["id"]...) || len(seen) > 3 || (len(seen) == 3 && !seen[histories.Nil]) // a 0 may be left out
 }

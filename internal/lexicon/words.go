@@ -86,10 +86,10 @@ var (
 		rolledback nack nomatch`)
 	// These speak of a condition. That suggests a refusal only in a text that is known to be an error.
 	comparisonWords = newVocabulary(`compare comparison cas version serialization serialize expected`)
-	troubleWords    = newVocabulary(`err error exception fail failed failure refused econnrefused unavailable unreachable busy
-		overloaded notleader noleader wrongleader`)
-	absenceWords = newVocabulary(`notfound nokey nonode nosuch notexist notexists nonexistent missing enoent noent norows nil null
-		404 absent novalue nodata nodocument nodocuments norecord norecords noentry noitem miss empty unset unknownkey keyerror`)
+	troubleWords    = newVocabulary(`err error exception fail failed failure`)
+	outageWords     = newVocabulary(`refused econnrefused unavailable unreachable busy overloaded notleader noleader wrongleader`)
+	absenceWords    = newVocabulary(`notfound nokey nonode nosuch notexist notexists nonexistent missing enoent noent norows nil null
+		404 absent novalue nodata nodocument nodocuments norecord norecords noentry noitem noresult noresults miss empty unset unknownkey keyerror`)
 	serverWords = newVocabulary(`leader host server route session peer quorum member replica connection response reply`)
 )
 
@@ -117,5 +117,11 @@ func MayBeFailure(text string) bool {
 		return false
 	}
 	words := Words(text)
-	return lateWords.in(words) || refusalWords.in(words) || troubleWords.in(words)
+	return lateWords.in(words) || refusalWords.in(words) || troubleWords.in(words) || outageWords.in(words)
+}
+
+// BlamesServer reports whether an error is about the server or the way to it, and not about a key.
+func BlamesServer(text string) bool {
+	words := Words(text)
+	return lateWords.in(words) || outageWords.in(words) || serverWords.in(words)
 }
