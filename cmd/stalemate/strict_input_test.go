@@ -177,8 +177,7 @@ func TestFieldsAreJudgedByTheirValues(t *testing.T) {
 		{table("zq,op,key,value", "a,put,k,1 a,put,k,2 b,get,k,2 b,get,k,1"), lag, "FAIL if it is the client"},
 		{table("client,op,value,zq", "1,put,1, 2,get,1,1 1,put,2, 2,get,2,"), "", "FAIL if it is the result"},
 		{table("client,op,value,zq", "1,put,1, 2,get,1,1 1,put,2, 2,get,2,9"), "", "FAIL if it is the result"},
-		{`{"process":0,"type":"invoke","f":"write","value":1} {"process":0,"type":"ok","f":"write"} {"process":0,"type":"invoke","f":"write","value":2}
-		  {"process":0,"type":"ok","f":"write"} {"process":0,"type":"invoke","f":"read"} {"process":0,"type":"ok","f":"read","value":2,"zq":1}`, "", "FAIL if it is the result"},
+		{with("", "write|1;write|2") + "{:process 0 :type :invoke :f :read}\n{:process 0 :type :ok :f :read :value 2 :zq 1}\n", "", "FAIL if it is the result"},
 		{table("client,op,value,old,new,zq", "1,put,1,,, 1,cas,,1,2,0 2,get,2,,,"), "", "FAIL if it did not happen"},
 		{table("client,op,value,zq", "1,put,1,abc-def 2,put,2,bcd-efa 1,get,1,cde-fab"), "", "FAIL: "},
 		{table("client,op,value,error", "1,put,1, 2,get,1, 2,get,,zq"), "", "if it found no value, the history fails (--word read:error:zq=absent)"},
