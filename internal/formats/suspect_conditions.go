@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/lexicon"
 )
 
 // suspectCondition returns the suspicion that a field is the value that a write expected.
@@ -23,9 +24,10 @@ func (r *reading) suspectCondition(idle *idleField, _ *histories.History) (s sus
 	switch {
 	case u.only(isBool):
 		c.text = "the write is a cas that expected no value"
-		if !isCalled(idle.name, "ifabsent", "ifnotexists", "nx", "createonly") {
+		if idle.hint != lexicon.Condition {
 			c.support = unsupported
 		}
+	case idle.hint == lexicon.Condition:
 	case u.has(func(v histories.Value) bool { return isFilled(v) && !r.survey.written[v] && v != r.Initial }):
 		return s
 	default:

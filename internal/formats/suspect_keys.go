@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/lexicon"
 )
 
 // partitions reports whether some fields together divide the operations as a key does: all have one of
@@ -45,9 +46,6 @@ func (r *reading) partitions(names []string, h *histories.History) (e example, o
 	return e, having == all && len(counts) > 1 && repeats
 }
 
-// scopeNames are the folded names that make a field a likely part of the key.
-var scopeNames = []string{"table", "bucket", "namespace", "collection", "tenant", "database", "db"}
-
 // suspectKey returns the suspicion that a field is the key, or a part of it.
 func (r *reading) suspectKey(idle *idleField, h *histories.History) (s suspicion) {
 	hasKeys := r.hasKeys || r.keyed || (h != nil && !h.Keys[0].IsNil())
@@ -63,7 +61,7 @@ func (r *reading) suspectKey(idle *idleField, h *histories.History) (s suspicion
 	// A file that has keys, or a place for them, needs more than the absence of contradictions.
 	witnesses := 0
 	switch {
-	case hasKeys && isCalled(idle.name, scopeNames...):
+	case idle.hint == lexicon.Key && !r.ownNames:
 		return suspicion{"the key", e, []choice{c}}
 	case hasKeys && r.survey.usage("read", idle.name).many:
 		return s

@@ -16,7 +16,7 @@ func TestWordsOfNames(t *testing.T) {
 func TestHintsOfNames(t *testing.T) {
 	for name, want := range map[string]Hint{
 		"timeout_ms": Measure, "commitIndex": Measure, "is_timeout": Failure, "TimedOut": Failure, "cas_ok": Success, "http_status": Code,
-		"reply_node": NoHint, "expected_result": NoHint, "cas_result": Result, "read_value": Result, "token": NoHint, "stokes": NoHint,
+		"reply_node": NoHint, "expected_result": Condition, "account_id": Key, "db_host": NoHint, "cas_result": Result, "read_value": Result, "token": NoHint, "stokes": NoHint,
 	} {
 		if got := HintOf(name); got != want {
 			t.Errorf("%s: got %d, want %d", name, got, want)

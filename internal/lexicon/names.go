@@ -7,17 +7,19 @@ import (
 	"time"
 )
 
-// A Hint is what the name of a field suggests about its values.
+// A Hint is the role that the name of a field suggests. It never rules out another one.
 type Hint uint8
 
 // The hints.
 const (
-	NoHint  Hint = iota
-	Measure      // when or how long an operation ran, or how large it was: latency_ms
-	Success      // a flag that is set if it happened: applied
-	Failure      // something that is set if it may not have happened: is_timeout
-	Code         // a code or a word for its outcome: http_status
-	Result       // what it returned: read_value
+	NoHint    Hint = iota
+	Measure        // when or how long an operation ran, or how large it was: latency_ms
+	Success        // a flag that is set if it happened: applied
+	Failure        // something that is set if it may not have happened: is_timeout
+	Code           // a code or a word for its outcome: http_status
+	Result         // what it returned: read_value
+	Key            // its key, or a part of it: table
+	Condition      // what a write expected: if_value
 )
 
 var (
@@ -27,8 +29,10 @@ var (
 		completed done granted acquired written stored`)
 	failureWords = newVocabulary(`error err errno errcode errmsg exception exc failed fail failure aborted rejected timeout timedout
 		unknown indeterminate ambiguous maybe conflict mismatch`)
-	codeWords   = newVocabulary(`outcome status code rc retcode state sqlstate verdict reason cause http`)
-	resultWords = newVocabulary(`output result res reply resp response returned returnvalue readvalue retval got observed`)
+	codeWords      = newVocabulary(`outcome status code rc retcode state sqlstate verdict reason cause http`)
+	resultWords    = newVocabulary(`output result res reply resp response returned returnvalue readvalue retval got observed`)
+	keyWords       = newVocabulary(`key path znode name register reg object obj item row table bucket namespace collection db database tenant account file lock queue counter topic`)
+	conditionWords = newVocabulary(`expected expect old prev previous if cond condition compare cmp before nx absent notexists createonly nonematch`)
 	// resultParts are the other words that the name of a result may have, as in cas_result.
 	resultParts = newVocabulary(`value val data body read return get put cas op`)
 )
@@ -52,6 +56,10 @@ func HintOf(name string) Hint {
 		return Code
 	case successWords.in(words):
 		return Success
+	case conditionWords.in(words):
+		return Condition
+	case keyWords[last]:
+		return Key
 	case resultWords.in(words) && !slices.ContainsFunc(words, func(w string) bool { return !resultWords[w] && !resultParts[w] }):
 		return Result
 	}
