@@ -180,6 +180,7 @@ func TestFieldsAreJudgedByTheirValues(t *testing.T) {
 		{with("", "write|1;write|2") + "{:process 0 :type :invoke :f :read}\n{:process 0 :type :ok :f :read :value 2 :zq 1}\n", "", "FAIL if it is the result"},
 		{table("client,op,value,old,new,zq", "1,put,1,,, 1,cas,,1,2,0 2,get,2,,,"), "", "FAIL if it did not happen"},
 		{table("client,op,value,zq", "1,put,1,abc-def 2,put,2,bcd-efa 1,get,1,cde-fab"), "", "FAIL: "},
+		{table("client,op,value,attempt", "1,put,1,1 1,put,2,2 2,get,,2"), "", "FAIL: "},
 		{table("client,op,value,error", "1,put,1, 2,get,1, 2,get,,zq"), "", "if it found no value, the history fails (--word read:error:zq=absent)"},
 		{`{"zq":40,"ops":[{"op":"add","value":2,"call":1,"return":2},{"op":"read","output":2,"call":3,"return":4}]}`, "", "the history fails (--initial 40)"},
 		{`{"zq":[{"op":"put","value":2,"call":1,"return":2}]}`, "", "set --field list=zq"},

@@ -83,7 +83,7 @@ func (r *reading) onlyResultField() string {
 	var found []string
 	for _, idle := range r.idle {
 		reads := r.valuesOfReads(idle.name)
-		if len(reads) == 0 || idle.isIgnored || r.isInRequests(idle.name) || slices.ContainsFunc(reads, func(c *valueCount) bool { return c.results > 0 }) {
+		if len(reads) == 0 || idle.isIgnored || isMeasurement(idle.name) || r.isInRequests(idle.name) || slices.ContainsFunc(reads, func(c *valueCount) bool { return c.results > 0 }) {
 			continue
 		}
 		isNamed := r.find("output", []string{idle.name}) != ""

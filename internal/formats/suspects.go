@@ -20,6 +20,10 @@ var (
 	serverNames      = []string{"server", "replica", "host", "endpoint", "dc", "datacenter"}
 )
 
+func isMeasurement(name string) bool {
+	return isCalled(name, measurementNames...) || lexicon.Unit(lastPart(name)) != 0
+}
+
 // isRemark reports whether a field is one that stalemate or Jepsen adds to its events for people to read.
 func (r *reading) isRemark(name string) bool {
 	return r.ownNames && slices.Contains([]string{"expect", "final", "offset", "request", "target", "op-index"}, name)
@@ -66,10 +70,9 @@ type suspicion struct {
 }
 
 func (r *reading) suspectsFor(name string) []suspect {
-	isMeasurement := isCalled(name, measurementNames...) || lexicon.Unit(lastPart(name)) != 0
 	isLabel := r.numbersRecords(name) && lexicon.HintOf(lastPart(name)) != lexicon.Result
 	switch {
-	case isMeasurement || isLabel || r.isRemark(name):
+	case isMeasurement(name) || isLabel || r.isRemark(name):
 		return nil
 	case isCalled(name, serverNames...):
 		return []suspect{r.suspectNode}
