@@ -32,6 +32,10 @@ func (c *check) apartFrom(promise Level) isolation.Apart {
 	switch promise {
 	case Linearizable:
 		a.Level = isolation.StrictSerializable
+	case Sequential:
+		a.Level = isolation.StrongSessionSerializable
+	case Causal, CausalConvergent:
+		a.Level = isolation.ReadAtomic
 	case OrderedLag:
 		a.Level = ""
 	}
@@ -65,7 +69,7 @@ func (c *check) apart(ctx context.Context, path int16, promise Level) (*Verdict,
 	if err != nil {
 		return nil, err
 	}
-	f := j.findings(promise)
+	f := j.findings(ctx, promise)
 	f.apart = &findingsApart{}
 	f.apart.promise, f.apart.reason = j.keptApart(f.evidence)
 	if !c.allows(KindTooStale) {
@@ -84,6 +88,8 @@ func (j *judgement) keptApart(evidence *Verdict) (_ Answer, reason string) {
 		return Violated, ""
 	case evidence.Warns(CodeInternalError): // so some were not counted
 		return Undecided, ""
+	case promise.isCausal() && j.answers[promise] == Violated && !j.allows(Kind(promise)):
+		return Undecided, "the allowed anomaly may hide others"
 	case !promise.Implies(OrderedLag) || !j.mayHide():
 		if j.answers[promise] == Undecided {
 			return Undecided, ""

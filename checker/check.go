@@ -217,7 +217,7 @@ func (c *check) path(ctx context.Context, path int16, promise Level) (*Verdict, 
 	if err != nil {
 		return nil, err
 	}
-	return conclude(j.findings(promise)), nil
+	return conclude(j.findings(ctx, promise)), nil
 }
 
 // judge runs all checks on one read path.
@@ -302,6 +302,7 @@ func (j *judgement) judgeRegister(ctx context.Context) {
 	j.findStuck(ctx)
 	j.findTooStale()
 	j.byVersions(ctx)
+	j.byRevisions()
 	if j.linear.Answer == linear.Undecided {
 		j.reason = j.linear.Reason
 	}
@@ -352,6 +353,29 @@ func (j *judgement) byVersions(ctx context.Context) {
 	j.linear = linear.Summarize(keys)
 	if j.answers[Linearizable] != Violated {
 		j.answers[Linearizable] = Answer(j.linear.Answer)
+	}
+}
+
+// byRevisions finds a write that has a lower revision than one of another key, which had ended before it began.
+func (j *judgement) byRevisions() {
+	if !j.h.Revisions {
+		return
+	}
+	var writes []int32
+	for i, op := range j.view.Operations {
+		if op.F != histories.Read && op.Outcome == histories.Happened && op.Version != histories.UnknownVersion {
+			writes = append(writes, i)
+		}
+	}
+	ops := j.h.Operations
+	slices.SortStableFunc(writes, func(a, b int32) int { return cmp.Compare(ops[a].Version, ops[b].Version) })
+	lastInvoked := noOp
+	for _, i := range writes {
+		if lastInvoked != noOp && ops[i].Precedes(&ops[lastInvoked]) && ops[i].Key != ops[lastInvoked].Key {
+			j.flaw(KindConflict, "the revisions order two writes against real time", i, lastInvoked)
+			return
+		}
+		lastInvoked = max(lastInvoked, i)
 	}
 }
 

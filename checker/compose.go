@@ -2,6 +2,7 @@ package checker
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"maps"
 	"slices"
@@ -15,7 +16,7 @@ import (
 )
 
 // findings combines the results of the checks.
-func (j *judgement) findings(promise Level) findings {
+func (j *judgement) findings(ctx context.Context, promise Level) findings {
 	reason := ""
 	if promise == Eventual {
 		reason = j.judgeEventual()
@@ -46,10 +47,14 @@ func (j *judgement) findings(promise Level) findings {
 	if failed := safely(func() { j.explain(v, x) }); failed != "" {
 		v.Warn(CodeInternalError, "some anomalies are not shown: "+failed)
 	}
+	limited := j.linear.Answer == linear.Undecided
+	if promise.isCausal() {
+		reason, limited = j.addCausal(ctx, v, j.decideCausal)
+	}
 	j.setEpisodes(v, x)
 	j.warn(v)
 	describe := func(v *Verdict) string { return cmp.Or(reason, j.sentence(v)) }
-	return findings{evidence: v, describe: describe, bound: j.bound(), limited: j.linear.Answer == linear.Undecided}
+	return findings{evidence: v, describe: describe, bound: j.bound(), limited: limited}
 }
 
 // safely runs a step that a verdict does not depend on: a bug in an explanation or a

@@ -114,7 +114,8 @@ func (c *check) unearned() error {
 // adds a warning to the verdict instead.
 func (c *check) unused(v *Verdict) error {
 	s := &c.spec
-	if c.versions && !s.Model.Register {
+	isOfWholeTransactions := c.model.ordersByVersion && !c.h.Data.HasStepVersions()
+	if c.versions && !s.Model.Register && !isOfWholeTransactions {
 		if i := c.oddVersion(); i != noOp && !c.model.users {
 			if v.Kept != Violated {
 				return model.Malformed(c.h, i, "expected no field version, which the model %s cannot check, found %d, which is not newer than an earlier one; remove it", s.Model, c.h.Operations[i].Version)

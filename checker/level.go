@@ -34,6 +34,15 @@ const (
 	// changes explain. It needs such reads, so no other level implies it, and it is checked only
 	// if it is the promise.
 	Eventual Level = "eventual"
+	// Sequential: one order of all operations, over all keys, keeps the order of each client and explains
+	// every read (Lamport 1979). Real time does not count. This level and the next two are checked only if
+	// one of them is the promise.
+	Sequential Level = "sequential"
+	// CausalConvergent is Causal with one order of the writes, in which each read returns the last one in its past.
+	CausalConvergent Level = "causal-convergent"
+	// Causal: no read returns a write that another in its past has overwritten. The past of an operation is
+	// what its client did before, what that read, and so on (Bouajjani et al. 2017).
+	Causal Level = "causal"
 	// None requires nothing; only malformed histories fail it.
 	None Level = "none"
 )
@@ -101,6 +110,11 @@ func (f Subject) levels() []Level {
 // may be about something else.
 func (m Model) Ask(l Level) error {
 	about := m.Subject()
+	if l.isCausal() && (about == OfTransactions || m.described().causal) {
+		return nil
+	} else if l.isCausal() {
+		return fmt.Errorf("%s is about registers and transactions; the levels of the model %s are %s", l, m, names(about.levels()))
+	}
 	if l == Eventual && m.described().end != nil {
 		return nil
 	} else if l == Eventual {
@@ -120,7 +134,7 @@ func (m Model) Ask(l Level) error {
 // Levels lists every level: those of objects, strongest first, then those of transactions
 // and of messages.
 func Levels() []Level {
-	return slices.Concat(objectLevels, []Level{Eventual}, OfTransactions.levels(), []Level{ExactlyOnce, AtLeastOnce, AtMostOnce})
+	return slices.Concat(objectLevels, []Level{Sequential, CausalConvergent, Causal, Eventual}, OfTransactions.levels(), []Level{ExactlyOnce, AtLeastOnce, AtMostOnce})
 }
 
 // implied maps each level to those that directly follow from it. Ordered lag does not
@@ -128,7 +142,10 @@ func Levels() []Level {
 // older data there. It does imply the other two, since its order of writes agrees with
 // real time and no observer is ahead of it.
 var implied = map[Level][]Level{
-	Linearizable:      {OrderedLag, MonotonicReads, ReadYourWrites, StrictSerializable},
+	Linearizable:      {OrderedLag, MonotonicReads, ReadYourWrites, StrictSerializable, Sequential},
+	Sequential:        {Level(isolation.StrongSessionSerializable)},
+	CausalConvergent:  {Causal},
+	Causal:            {ReadAtomic, Level(isolation.StrongSessionReadCommitted)},
 	OrderedLag:        {MonotonicWrites, WritesFollowReads, PrefixConsistent},
 	Eventual:          {None},
 	MonotonicReads:    {None},
@@ -151,8 +168,13 @@ func (l Level) Implies(weaker Level) bool {
 	of := isolation.Level(l)
 	return of.Implies(isolation.Level(weaker)) ||
 		of.Implies(isolation.StrongPrefixConsistent) && OrderedLag.Implies(weaker) ||
+		(of.Implies(isolation.StrongSessionSerializable) && weaker == Sequential) ||
+		(of.Implies(isolation.StrongSessionPrefixConsistent) && CausalConvergent.Implies(weaker)) ||
 		of.Implies(isolation.ReadUncommitted) && weaker == None
 }
+
+// IsOnRequest reports whether a verdict has an answer for a level only if that is the promise.
+func (l Level) IsOnRequest() bool { return l == Eventual || l.isCausal() }
 
 // levelsCommand lists the levels.
 const levelsCommand = "stalemate help levels"
@@ -180,12 +202,12 @@ func names[T any](all []T) string {
 // edges returns the two boundaries of what a history satisfied: the strongest levels that
 // hold (none stronger holds) and the weakest that are broken (none weaker is broken). For
 // transactions they include strict serializability, not linearizability, which means the
-// same there.
+// same there. Likewise, sequential means strong session serializable.
 func edges(answers map[Level]Answer) (strongest, weakest []Level) {
 	strongest, weakest = []Level{}, []Level{}
 	all := Levels()
 	if answers[StrictSerializable] != "" {
-		all = slices.DeleteFunc(all, func(l Level) bool { return l == Linearizable })
+		all = slices.DeleteFunc(all, func(l Level) bool { return l == Linearizable || l == Sequential })
 	}
 	for _, l := range all {
 		covers := func(m Level) bool { return m != l && answers[m] == Holds && m.Implies(l) }

@@ -52,7 +52,7 @@ func (m Model) IsRegister() bool { return m.described().object.Register }
 // described returns the descriptor. The zero Model may turn out to be any object.
 func (m Model) described() *descriptor {
 	if m.d == nil {
-		return &descriptor{object: &model.Model{}, subject: OfObjects, end: endOfRegister}
+		return &descriptor{object: &model.Model{}, subject: OfObjects, causal: true, end: endOfRegister}
 	}
 	return m.d
 }

@@ -18,7 +18,7 @@ var (
 	Register          = Model{objects(model.Register, register)}
 	CASRegister       = Model{objects(model.CASRegister, register)}
 	VersionedRegister = Model{objects(model.VersionedRegister, register)}
-	Leadership        = Model{objects(model.Register, descriptor{name: "leadership", leaders: true, end: endOfRegister})}
+	Leadership        = Model{objects(model.Register, descriptor{name: "leadership", leaders: true, causal: true, end: endOfRegister})}
 	Mutex             = Model{objects(model.Mutex, descriptor{ambiguous: fallingTokens})}
 	Counter           = Model{objects(model.Counter, descriptor{growth: sums{}, end: endOfCounter, withSums: objects(model.CounterWithSums, descriptor{end: endOfCounter})})}
 	Set               = Model{objects(model.Set, descriptor{growth: elements{}, end: endOfSet, invariant: (*judgement).judgeElements, leaveOut: (*check).forgetLostElements})}
@@ -31,7 +31,7 @@ var (
 	KeyValue = Model{objects(model.KeyValue, descriptor{mayBeZero: true})}
 	// Registers is all keys of a store together. An operation is a txn: a list of reads
 	// [:r key value] and writes [:w key value] that take effect at one moment.
-	Registers = Model{objects(model.Registers, descriptor{firstState: firstOfSteps})}
+	Registers = Model{objects(model.Registers, descriptor{firstState: firstOfSteps, causal: true})}
 	// FencedLock is a lock that its holder can lose, as when a lease expires. Each acquire
 	// returns a token, an integer greater than all before, so that a store can reject
 	// earlier holders of the lock. To check whether two clients ever held it at once, use
@@ -48,7 +48,7 @@ var (
 	// ListAppend is lists to which transactions append.
 	ListAppend = Model{whole("list-append", OfTransactions, (*check).judgeLists, nil, functions.Txn)}
 	// RWRegister is registers that transactions write; no value is written to a key twice.
-	RWRegister = Model{whole("rw-register", OfTransactions, (*check).judgeRegisters, Registers.d, functions.Txn)}
+	RWRegister = Model{versioned(whole("rw-register", OfTransactions, (*check).judgeRegisters, Registers.d, functions.Txn))}
 	// Log is logs that clients send messages to and poll them from.
 	Log = Model{whole("log", OfMessages, (*check).judgeLogs, nil,
 		functions.Send, functions.Batch, functions.Poll, functions.Txn, functions.Assign, functions.Subscribe, functions.Crash, functions.DebugTopicPartitions)}
@@ -72,7 +72,7 @@ var models = []Model{
 // Models lists the built-in models.
 func Models() []Model { return slices.Clone(models) }
 
-var register = descriptor{mayBeZero: true, end: endOfRegister}
+var register = descriptor{mayBeZero: true, causal: true, end: endOfRegister}
 
 // descriptor says how the histories of a model are checked.
 type descriptor struct {
@@ -91,6 +91,8 @@ type descriptor struct {
 	leaders bool
 	// growth is set if an object may only grow, which decides its weaker levels without a search.
 	growth growth
+	// causal lets the model be checked against Sequential and the causal levels.
+	causal bool
 	// end lets the model be checked against Eventual.
 	end func(initial histories.Value, sure, open []histories.Value) endState
 	// invariant checks what is true of every state, however old.
@@ -113,6 +115,13 @@ type descriptor struct {
 	judgeWhole func(*check, context.Context, Level) (*Verdict, error)
 	// searched is the model to try if this one was only detected, and refuses the history.
 	searched *descriptor
+	// ordersByVersion is set if the version of a transaction is that of all its writes.
+	ordersByVersion bool
+}
+
+func versioned(d *descriptor) *descriptor {
+	d.ordersByVersion = true
+	return d
 }
 
 // objects completes the descriptor of a model in which every key is a separate object.

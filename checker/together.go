@@ -20,7 +20,7 @@ func (c *check) together(ctx context.Context, paths []int16, alone map[string]*V
 	unbounded, o := *c, *c.options
 	o.MaxStaleness, unbounded.options = 0, &o // a limit on staleness is for each path alone
 	var judged []int16
-	for _, promise := range []Level{Linearizable, OrderedLag, Eventual, None} {
+	for _, promise := range []Level{Linearizable, OrderedLag, Sequential, CausalConvergent, Causal, Eventual, None} {
 		var group []int16
 		var promises []Level
 		for _, p := range paths {
@@ -28,7 +28,7 @@ func (c *check) together(ctx context.Context, paths []int16, alone map[string]*V
 				group, promises = append(group, p), append(promises, l)
 			}
 		}
-		if len(group) < 2 || slices.Equal(group, judged) {
+		if len(group) < 2 || slices.Equal(group, judged) || (promise.isCausal() && !slices.Contains(promises, promise)) {
 			continue
 		}
 		judged = group

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/stalemate-io/stalemate/checker/internal/causal"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/isolation"
@@ -95,7 +96,16 @@ func (c *check) judgeTransactions(ctx context.Context, promise Level, of transac
 	x.wrong = sync.OnceValue(func() []wrongRead { return c.wrongReads(stale, contradictory) })
 	c.setEpisodes(v, x)
 	slices.SortStableFunc(v.Anomalies, func(a, b Anomaly) int { return a.Kind.Graver(b.Kind) })
-	describe := func(v *Verdict) string { return isolationSentence(v, found.Reason) }
+	reason := ""
+	if promise == Sequential {
+		v.Levels[Sequential] = v.Levels[Level(isolation.StrongSessionSerializable)]
+	} else if promise.isCausal() {
+		reason, _ = c.addCausal(ctx, v, func(_ causal.Level, stop causal.Stop) causal.Result { return causal.CheckTransactions(c.h, stop) })
+	}
+	if v.Reads == 0 && !v.breaksAnyLevel() {
+		return nil, errNothingRead
+	}
+	describe := func(v *Verdict) string { return cmp.Or(reason, isolationSentence(v, found.Reason)) }
 	return conclude(findings{evidence: v, describe: describe, limited: limited.Load()}), nil
 }
 
@@ -164,8 +174,10 @@ func (c *check) countTransactions(v *Verdict) error {
 		}
 		v.Operations++
 	}
-	if v.Reads == 0 {
-		return fmt.Errorf("%w: no transaction returned anything that it read", ErrNothingChecked)
+	if v.Reads == 0 && !c.versions && !c.h.Data.HasStepVersions() { // versions may contradict each other
+		return errNothingRead
 	}
 	return nil
 }
+
+var errNothingRead = fmt.Errorf("%w: no transaction returned anything that it read", ErrNothingChecked)

@@ -76,7 +76,7 @@ func TestAVerdictOutlivesItsExplanation(t *testing.T) {
 		t.Fatal(err)
 	}
 	j.flaws = append(j.flaws, objectFlaw{kind: KindStale}) // without operations, so it cannot be shown
-	if v := conclude(j.findings(Linearizable)); v.Kept != Violated || !v.Warns(CodeInternalError) {
+	if v := conclude(j.findings(t.Context(), Linearizable)); v.Kept != Violated || !v.Warns(CodeInternalError) {
 		t.Errorf("got %s with the warnings %q", v.Kept, v.Warnings)
 	}
 	if got := (&judgement{}).divergence(&Verdict{}); got != "a weaker level is broken" {

@@ -65,11 +65,11 @@ func (j *judge) asked(p *part, v *checker.Verdict) []Finding {
 // onLevelOf checks a level on one path's verdict, or its promise if the level is empty.
 func (j *judge) onLevelOf(p *part, v *checker.Verdict, level checker.Level, from string) Finding {
 	f := onLevel(p.name, cmp.Or(level, v.Promise), from, v)
-	if level == checker.Eventual && v.Levels[checker.Eventual] == "" { // it is checked only on request
-		if found, err := j.again(p.paths, checker.Eventual, nil); err != nil {
+	if level.IsOnRequest() && v.Levels[level] == "" {
+		if found, err := j.again(p.paths, level, nil); err != nil {
 			f.Why = err.Error()
 		} else {
-			f = onLevel(p.name, checker.Eventual, from, found.seen)
+			f = onLevel(p.name, level, from, found.seen)
 		}
 	}
 	j.excuseLevel(&f, p)

@@ -216,8 +216,11 @@ func common(members []*part) demand {
 		return demand{}
 	}
 	r := demand{level: checker.None, from: members[n].required.from}
+	isRequiredOnRequest := func(l checker.Level) bool {
+		return l.IsOnRequest() && slices.ContainsFunc(members, func(p *part) bool { return p.level() == l })
+	}
 	for _, l := range checker.Levels() {
-		if (members[n].seen.Levels[l] != "" || l == checker.Eventual) && l.Implies(r.level) && !slices.ContainsFunc(members, func(p *part) bool { return !p.level().Implies(l) }) {
+		if (members[n].seen.Levels[l] != "" || isRequiredOnRequest(l)) && l.Implies(r.level) && !slices.ContainsFunc(members, func(p *part) bool { return !p.level().Implies(l) }) {
 			r.level = l
 		}
 	}

@@ -157,13 +157,31 @@ func (j *judgement) levels() {
 		}
 	}
 	if j.Levels[ReadAtomic] == "" && j.isPartial() {
-		j.Levels[ReadAtomic] = Undecided
+		j.settle(ReadAtomic, j.readAtomicWithoutOrder())
 	}
 	if j.Levels[ReadAtomic] == "" {
 		j.Levels[ReadAtomic] = j.readAtomic()
 	}
 	// Reads are by key, so these two cannot be distinguished.
 	j.Levels[RepeatableRead], j.circles[RepeatableRead] = j.Levels[Serializable], j.circles[Serializable]
+}
+
+// readAtomicWithoutOrder decides read atomic for registers whose order of writes is not known, as in R. Biswas,
+// C. Enea: On the complexity of checking transactional consistency, OOPSLA 2019. A reader of two writers has
+// the newer value of each key that both wrote. So it holds if these orders have no cycle, and no reader has
+// the initial value of a key that one of its writers wrote.
+func (j *judgement) readAtomicWithoutOrder() Answer {
+	if answer := j.readAtomic(); answer != Holds || j.leave.allows(FracturedRead) {
+		return answer
+	}
+	if c := j.components(&atomic, j.cycles); len(c.Cycles) > 0 {
+		j.circles[ReadAtomic] = j.shortest(&atomic, c)
+		return Violated
+	}
+	if !j.registers.compared || j.Levels[ReadCommitted] == Violated {
+		return Undecided
+	}
+	return Holds
 }
 
 func ruleOf(l Level) *rule {

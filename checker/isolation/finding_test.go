@@ -203,8 +203,8 @@ func TestLevelsOfRegistersWithoutVersions(t *testing.T) {
 	}{
 		// The writes to x have an order only against real time.
 		{`[:w x 2] [:r y 1] | [:w x 1] [:w y 1]`, isolation.Serializable, isolation.Holds},
-		// The read is fractured in either order of the writes, but nothing says which it was.
-		{`[:w x 1] [:w y 1]; [:w x 2] [:w y 2]; [:r x 2] [:r y 1]`, isolation.ReadAtomic, isolation.Undecided},
+		// The read is fractured in either order of the writes.
+		{`[:w x 1] [:w y 1]; [:w x 2] [:w y 2]; [:r x 2] [:r y 1]`, isolation.ReadAtomic, isolation.Violated},
 	} {
 		r, err := isolation.CheckRegisters(atOnce(t, c.history), nil)
 		if err != nil || r.Levels[c.level] != c.want {

@@ -68,6 +68,7 @@ func from(a, b int8) route { return route{true, a, b} }
 var (
 	uncommitted = rule{ww: from(commit, commit)}
 	committed   = rule{ww: from(commit, commit), wr: from(commit, commit)}
+	atomic      = rule{ww: from(commit, commit), wr: from(commit, commit), older: from(commit, commit)}
 	prefix      = rule{ww: from(commit, commit), wr: from(commit, snapshot), rw: from(snapshot, commit), older: from(commit, commit)}
 	isolated    = rule{ww: from(commit, snapshot), wr: from(commit, snapshot), rw: from(snapshot, commit), older: from(commit, snapshot)}
 	serial      = rule{ww: from(commit, snapshot), wr: from(commit, snapshot), rw: from(commit, snapshot), older: from(commit, snapshot)}

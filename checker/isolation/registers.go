@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -39,6 +40,8 @@ type registers struct {
 	next []olderWrite
 	// writers are those of history.writers, for each key in order of invocation.
 	writers []int32
+	// compared is set if compareWrites has looked at all reads.
+	compared bool
 }
 
 // olderWrite means that writer wrote a key before by did.
@@ -256,6 +259,7 @@ func (h *history) compareWrites() {
 			}
 		}
 	}
+	h.registers.compared = looks < mostLooks
 }
 
 // registerJoiner matches the values that were read with the writes that made them.
@@ -342,7 +346,7 @@ func (j *registerJoiner) numberStates(key int32, steps []place) {
 		if step := j.Data.Step(p.step); step.Changes() && j.taken[p.op] {
 			j.values.number(step.Value)
 			j.writes, known = append(j.writes, p), append(known, j.Operations[p.op].Completed)
-			j.versions = append(j.versions, j.Data.StepVersion(p.step))
+			j.versions = append(j.versions, model.WrittenVersion(j.History, p.op, p.step))
 		}
 	}
 	last := int32(nobody)
@@ -477,6 +481,9 @@ func (j *registerJoiner) followVersions(key int32, initial place, order []int) {
 			continue
 		}
 		before := j.writes[byVersion[i-1]]
+		if before.op == by.op && !j.Data.HasStepVersions() { // both have the version of their transaction
+			continue
+		}
 		if j.versions[byVersion[i-1]] == j.versions[n] {
 			j.found.add(finding{VersionConflict, before.op, key, 0, by.op})
 		}

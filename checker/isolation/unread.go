@@ -167,7 +167,7 @@ func (j *judgement) missed(writer, i int32, seen []stamp) (finding, bool) {
 	from, to, _ := j.steps(writer)
 	for s := from; s < to; s++ {
 		key, changes := j.Data.StepKey(s)
-		if at := seen[key]; changes && at.op == i+1 && j.graph.at[s] > at.state {
+		if at := seen[key]; changes && at.op == i+1 && j.graph.at[s] > at.state && (at.state == 0 || !j.isPartial()) {
 			return finding{kind: FracturedRead, key: key, state: j.graph.at[s]}, true
 		}
 	}

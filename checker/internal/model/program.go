@@ -256,3 +256,12 @@ func ReturnedRead(h *histories.History, op *histories.Operation) bool {
 	}
 	return false
 }
+
+// WrittenVersion returns the version that a step of a transaction wrote. If no step in the history has
+// one, that is the version of the whole transaction.
+func WrittenVersion(h *histories.History, op int32, step uint32) histories.Version {
+	if version := h.Operations[op].Version; version != histories.UnknownVersion && !h.Data.HasStepVersions() {
+		return histories.At(version)
+	}
+	return h.Data.StepVersion(step)
+}

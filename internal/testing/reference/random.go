@@ -22,6 +22,8 @@ type Mixture struct {
 	// Unknown that of writes of unknown outcome, Wrong that of answers that are
 	// made up.
 	Lag, Unknown, Wrong float64
+	// Revisions makes the versions of all keys rise together.
+	Revisions bool
 }
 
 // RandomMixture draws a mixture: information that is there, missing, or there in
@@ -33,6 +35,22 @@ func RandomMixture(r *rand.Rand) Mixture {
 		Values: []int{0, 0, 2, 3}[r.IntN(4)], CAS: []float64{0, 0, 0.5}[r.IntN(3)],
 		WriteVersions: share(), ReadVersions: share(), Named: share(),
 		Lag: []float64{0, 0.3, 1}[r.IntN(3)], Unknown: []float64{0, 0.2, 0.5}[r.IntN(3)], Wrong: []float64{0, 0.1, 0.3}[r.IntN(3)],
+	}
+	return m
+}
+
+// LaggingMixture draws a mixture of several keys, in which many reads are behind.
+func LaggingMixture(r *rand.Rand) Mixture {
+	m := RandomMixture(r)
+	m.Keys = 1 + r.IntN(3)
+	m.Operations = 4 + r.IntN(6)
+	m.Paths = 1
+	m.Lag = 1
+	m.Wrong = []float64{0, 0.2, 0.6}[r.IntN(3)]
+	m.Revisions = r.IntN(4) == 0
+	if r.IntN(2) == 0 {
+		m.WriteVersions = 0
+		m.ReadVersions = 0
 	}
 	return m
 }
@@ -123,6 +141,9 @@ func (m Mixture) Events(r *rand.Rand) ([]histories.Event, *histories.Log) {
 			e.Type = histories.Info // and it did not happen
 		default:
 			seen = change{wants[c][1], newest.version + 1 + int64(r.IntN(5)/4)}
+			if m.Revisions {
+				seen.version = int64(len(own.Writes)) + 2
+			}
 			*log = append(*log, seen)
 			own.Writes = append(own.Writes, histories.LogWrite{
 				Order: int64(len(own.Writes)), Key: e.Key, Value: value(seen.value), Version: histories.At(seen.version),

@@ -29,6 +29,9 @@ type Question struct {
 	Final int32
 	// Counted asks that each change makes the version one larger, not just larger.
 	Counted bool
+	// Sequential asks only for the order of each client, and not for real time. Versions only order
+	// the writes that have one: the others need no number between them.
+	Sequential bool
 	// Path leaves out the reads of other paths, unless it is negative.
 	Path int
 }
@@ -41,7 +44,13 @@ type Question struct {
 // compare-and-set is always a change.
 // Operations of unknown outcome may be left out.
 func Holds(h *histories.History, q Question) bool {
-	s := search{h: h, lag: q.Lag, maxLag: q.MaxLag, final: q.Final, counted: q.Counted, failed: map[string]bool{}}
+	s, start := newSearch(h, q)
+	return s.from(0, start)
+}
+
+// newSearch returns the search of the operations that count, and the state of each key before them.
+func newSearch(h *histories.History, q Question) (*search, []register) {
+	s := &search{h: h, lag: q.Lag, maxLag: q.MaxLag, final: q.Final, counted: q.Counted, sequential: q.Sequential, failed: map[string]bool{}}
 	initial, _ := h.Data.Find(q.Initial)
 	for i := range h.Operations {
 		op := &h.Operations[i]
@@ -62,7 +71,7 @@ func Holds(h *histories.History, q Question) bool {
 		// Version 0 is made by the first change where there was nothing before it.
 		start[k] = register{value: initial, version: untold, least: -1, most: math.MaxInt64}
 	}
-	return s.from(0, start)
+	return s, start
 }
 
 // register is the state of one key: its value, the version that somebody was told
@@ -81,7 +90,9 @@ type search struct {
 	maxLag  int64
 	final   int32
 	counted bool
-	failed  map[string]bool // sets of operations and states that lead nowhere
+	// sequential is set if real time does not count.
+	sequential bool
+	failed     map[string]bool // sets of operations and states that lead nowhere
 }
 
 // from reports whether the operations that are not placed can follow.
@@ -125,13 +136,25 @@ func (s *search) waits(placed uint64, op *histories.Operation) bool {
 		if placed>>i&1 == 0 && other.Outcome == histories.Happened && other.Completed < op.Invoked && s.ordered(other, op) {
 			return true
 		}
+		if placed>>i&1 == 0 && s.sequential && s.isEarlierRevision(other, op) {
+			return true
+		}
 	}
 	return false
+}
+
+// isEarlierRevision reports whether the revisions of the whole store put one write before another.
+func (s *search) isEarlierRevision(first, second *histories.Operation) bool {
+	areWrites := first.F != histories.Read && second.F != histories.Read
+	return s.h.Revisions && areWrites && first.Version != untold && first.Version < second.Version
 }
 
 // ordered reports whether an operation that was over before another began has to
 // come before it.
 func (s *search) ordered(first, second *histories.Operation) bool {
+	if s.sequential {
+		return first.Process == second.Process
+	}
 	if !s.lag || second.F != histories.Read {
 		return true
 	}
@@ -165,11 +188,14 @@ func (s *search) after(r register, op *histories.Operation) []register {
 		value = op.Result
 	}
 	changed := register{value: value, version: untold, least: r.least + 1, most: math.MaxInt64}
+	if s.sequential && r.version == untold {
+		changed.least = r.least
+	}
 	if s.counted && r.most != math.MaxInt64 {
 		changed.most = r.most + 1
 	}
 	out := changed.tell(told)
-	if value == r.value && op.F != histories.CAS {
+	if value == r.value && (op.F != histories.CAS || s.sequential) {
 		out = append(out, r.tell(told)...)
 	}
 	return out

@@ -1,0 +1,119 @@
+package checker
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stalemate-io/stalemate/checker/internal/modeltest"
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/reference"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
+)
+
+// A levelComparison compares the answers for promises with those of trying every order.
+type levelComparison struct {
+	*testing.T
+	counts map[string]int
+}
+
+// compare checks one history against each promise in want. Together, the answers must respect all implications.
+func (c levelComparison) compare(seed int, h *histories.History, m Model, want map[Level]bool, mayBeUndecided bool) {
+	c.Helper()
+	fail := func(format string, args ...any) {
+		c.Helper()
+		c.Errorf("seed %d, revisions %v: %s\n%s", seed, h.Revisions, fmt.Sprintf(format, args...), modeltest.Show(h))
+		if c.counts["failures"]++; c.counts["failures"] > 3 {
+			c.FailNow()
+		}
+	}
+	answers := map[Level]Answer{}
+	for _, promise := range slices.Sorted(maps.Keys(want)) {
+		v, err := Check(h, Options{Model: m, Promise: promise})
+		if errors.Is(err, ErrNothingChecked) {
+			return
+		} else if err != nil {
+			c.Fatal(err)
+		}
+		c.counts[fmt.Sprint(promise, " ", v.Kept)]++
+		isWrong := v.Kept != Undecided && want[promise] != (v.Kept == Holds)
+		if isWrong || (v.Kept == Undecided && !mayBeUndecided) || v.Warns(CodeInternalError) || strings.Contains(v.Reason, "internal error") {
+			fail("%s is %s (%s), and trying every order says %v", promise, v.Kept, v.Reason, want[promise])
+			return
+		}
+		for l, answer := range v.Levels {
+			if before := answers[l]; answer != Undecided && before != "" && before != answer {
+				fail("%s is %s with the promise %s, and otherwise %s", l, answer, promise, before)
+			} else if answer != Undecided {
+				answers[l] = answer
+			}
+		}
+	}
+	for l, answer := range answers {
+		for weaker, other := range answers {
+			if answer == Holds && other == Violated && l.Implies(weaker) {
+				fail("%s holds, and %s does not", l, weaker)
+			}
+		}
+	}
+}
+
+func (c levelComparison) requireCases(inFull int, cases ...string) {
+	c.Helper()
+	c.Log(c.counts)
+	for _, name := range cases {
+		if c.counts[name] < scale.Floor(c, inFull) {
+			c.Errorf("only %d histories are %s", c.counts[name], name)
+		}
+	}
+}
+
+func TestCausalLevelsOfRegistersAgreeWithTheDefinitions(t *testing.T) {
+	t.Parallel()
+	c := levelComparison{t, map[string]int{}}
+	for seed := range scale.Count(t, 20_000) {
+		r := rand.New(rand.NewPCG(uint64(seed), 77))
+		m := reference.LaggingMixture(r)
+		events, _ := m.Events(r)
+		h, err := reference.Build(events)
+		if err != nil {
+			t.Fatal(err)
+		}
+		h.Revisions = m.Revisions
+		want := map[Level]bool{
+			Causal:           reference.IsCausal(h, false),
+			CausalConvergent: reference.IsCausal(h, true),
+			Sequential:       reference.Holds(h, reference.Question{Sequential: true, Path: -1}),
+		}
+		c.counts[fmt.Sprint("causal, convergent, sequential: ", want[Causal], want[CausalConvergent], want[Sequential])]++
+		c.compare(seed, h, CASRegister, want, m.Values > 0 && m.WriteVersions+m.ReadVersions > 0)
+	}
+	c.requireCases(50, "causal violated", "sequential holds",
+		"causal, convergent, sequential: true false false", "causal, convergent, sequential: true true false")
+}
+
+func TestCausalLevelsOfTransactionsAgreeWithTheDefinitions(t *testing.T) {
+	t.Parallel()
+	c := levelComparison{t, map[string]int{}}
+	for seed := range scale.Count(t, 20_000) {
+		transactions := reference.RandomTransactions(rand.New(rand.NewPCG(uint64(seed), 78)))
+		h, err := reference.Build(transactions.Events())
+		if err != nil {
+			t.Fatal(err)
+		}
+		m := RWRegister
+		if transactions.OnLists {
+			m = ListAppend
+		}
+		want := map[Level]bool{ReadAtomic: transactions.IsReadAtomic(), Causal: transactions.IsCausal()}
+		want[CausalConvergent] = want[Causal]
+		c.counts[fmt.Sprint(m, ", read atomic, causal: ", want[ReadAtomic], want[Causal])]++
+		c.compare(seed, h, m, want, false)
+	}
+	c.requireCases(200, "causal holds", "read-atomic violated",
+		"rw-register, read atomic, causal: true false", "list-append, read atomic, causal: true false")
+}

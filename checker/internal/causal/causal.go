@@ -1,0 +1,177 @@
+package causal
+
+import (
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// Level is a consistency level. A larger one implies the smaller ones.
+type Level int
+
+// The levels.
+const (
+	None Level = iota
+	Causal
+	Convergent
+	Sequential
+)
+
+// Stop returns why a check has to stop, or "" while it may go on. held is how many bytes it has collected.
+type Stop func(held int64) string
+
+// Result says which levels a history keeps, up to the one that was asked for.
+type Result struct {
+	// Held is the strongest level that is known to hold.
+	Held Level
+	// Flaw breaks the weakest level that is known to be broken. It may be nil.
+	Flaw *Flaw
+	// Undecided says why the level that was asked for is neither.
+	Undecided string
+}
+
+// CheckTransactions decides the causal levels for transactions that are read atomic.
+func CheckTransactions(h *histories.History, stop Stop) Result {
+	r, _ := checkCausal(joinTransactions(h), stop)
+	if r.Flaw != nil {
+		r.Held = None
+		r.Flaw.Breaks = Causal
+	}
+	return r.confirmed(h, nil)
+}
+
+// CheckRegisters decides a level, and the weaker ones, for reads, writes and compare-and-sets.
+func CheckRegisters(v *order.View, spec *model.Spec, level Level, stop Stop) Result {
+	r := joinRegisters(v, spec)
+	result := r.check(level, stop, searchSteps+100*len(v.History.Operations))
+	if r.stuckAt != none && (result.Flaw == nil || result.Flaw.Ops == nil) {
+		if ops := r.partWithoutOrder(stop); ops != nil {
+			result.Flaw = &Flaw{Breaks: Sequential, Shape: NoOrderOfAll, Ops: ops}
+		}
+	}
+	return result.confirmed(v.History, spec)
+}
+
+// confirmed returns the result if independent code agrees with its flaw.
+func (r Result) confirmed(h *histories.History, spec *model.Spec) Result {
+	if r.Flaw == nil || r.Flaw.IsOneOfMany || r.Flaw.Ops == nil || confirmFlaw(h, spec, r.Flaw) {
+		return r
+	}
+	return Result{Undecided: "internal error: the proof of a violation does not hold; please report this history"}
+}
+
+// check is CheckRegisters, except that a flaw which a search has found has no operations.
+func (r *registers) check(level Level, stop Stop, steps int) Result {
+	r.stuckAt = none
+	d, unexplained := r.dependencies()
+	if unexplained != nil {
+		return Result{Flaw: unexplained}
+	}
+	if level == Sequential && r.version != nil {
+		if g := d.withOverwrites(nil); !g.hasCycle() && r.isSequential(g.sorted(), d) {
+			return Result{Held: Sequential}
+		}
+	}
+	result, passedOver := checkCausal(d, stop)
+	isAmbiguous := len(r.candidates) > 0
+	if isAmbiguous && result.Held > None && (result.Flaw == nil || result.Flaw.Breaks > level) {
+		result = r.tryChoices(min(level, Convergent), stop)
+	} else if isAmbiguous {
+		result.Held = None
+	}
+	isSettled := result.Held >= level || (result.Flaw != nil && result.Flaw.Breaks <= level)
+	if isSettled || stop(0) != "" {
+		return result
+	}
+	// A sequential order settles the weaker levels too.
+	g := d.withOverwrites(passedOver)
+	if g.hasCycle() {
+		if level == Sequential {
+			result.Flaw = d.newFlaw(Sequential, NoOrderOfAll, g.shortCycle())
+		}
+		return result
+	}
+	found, isExhausted := r.searchOrder(g, steps, stop)
+	switch {
+	case found != nil && r.isSequential(found, nil):
+		return Result{Held: Sequential}
+	case level < Sequential:
+		r.stuckAt = none
+	case isExhausted:
+		result.Flaw = &Flaw{Breaks: Sequential, Shape: NoOrderOfAll}
+	case found != nil:
+		result.Undecided = "the order that was found contradicts some versions; write each value once, and record the version of each write"
+	default:
+		result.Undecided = "the search for one order of all operations reached its limit; record the version of each write"
+	}
+	return result
+}
+
+// isSequential reports whether an order explains the history. It passes over the operations that do not count in d,
+// unless that is nil.
+func (r *registers) isSequential(ops []int32, d *dependencies) bool {
+	if d != nil {
+		ops = slices.DeleteFunc(ops, func(i int32) bool {
+			return len(d.writesOf(i)) == 0 && (r.source[i] == noRead || r.operation(i).F != histories.Read)
+		})
+	}
+	return confirmOrder(r.view, r.spec, ops)
+}
+
+// checkCausal decides the first two levels. It also returns the order of writes that follows from the reads.
+func checkCausal(d *dependencies, stop Stop) (_ Result, passedOver []edge) {
+	causes := newGraph(d)
+	if causes.hasCycle() {
+		return Result{Flaw: d.newFlaw(Causal, CircularReads, causes.shortCycle())}, nil
+	}
+	w := newWalk(d)
+	if why := w.run(causes.sorted(), stop); why != "" {
+		return Result{Undecided: why}, nil
+	}
+	// The initial value is older than any write, and a list has all elements that its state has in its past.
+	if at := slices.IndexFunc(w.passedOver, func(e edge) bool { return e.to == none || !d.isOperation(e.to) }); at >= 0 {
+		return Result{Flaw: causes.missedWrite(w.passedOver[at])}, nil
+	}
+	writes := newGraph(d, w.passedOver, d.ordered, d.acrossKeys)
+	if !writes.hasCycle() && d.isOrderIncomplete {
+		return Result{Held: Causal, Undecided: "some writes share a version, and others have none; record the version of each write"}, w.passedOver
+	}
+	if !writes.hasCycle() {
+		return Result{Held: Convergent}, w.passedOver
+	}
+	onCycles := slices.DeleteFunc(w.passedOver, func(e edge) bool { return writes.parts.Of[e.from] != writes.parts.Of[e.to] })
+	overwritten, why := causes.findOverwritten(onCycles, stop)
+	if overwritten != nil {
+		return Result{Flaw: causes.missedWrite(*overwritten)}, nil
+	}
+	result := Result{Held: Causal, Flaw: d.newFlaw(Convergent, NoOrderOfWrites, writes.shortCycle()), Undecided: why}
+	if why != "" {
+		result.Held = None
+	}
+	return result, nil
+}
+
+// findOverwritten returns a read whose source is in the past of a write that it passed over, or nil.
+func (g *graph) findOverwritten(passedOver []edge, stop Stop) (found *edge, stopped string) {
+	byWrite := map[int32][]edge{}
+	places := map[int32]place{}
+	for _, e := range passedOver {
+		byWrite[e.from] = append(byWrite[e.from], e)
+		places[e.to] = place{}
+	}
+	w := newWalk(g.dependencies)
+	w.onWrite = func(op int32, at place, past clock) {
+		if _, isSource := places[op]; isSource {
+			places[op] = at
+		}
+		for _, e := range byWrite[op] {
+			if source := places[e.to]; found == nil && source.number > 0 && past.at(source.chain) >= source.number {
+				found = &e
+			}
+		}
+	}
+	stopped = w.run(g.sorted(), stop)
+	return found, stopped
+}

@@ -1,0 +1,400 @@
+package causal
+
+import (
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// This file checks answers again. It follows the definitions in the plainest way, and uses nothing that
+// the other files have found, except the order or the operations that it is given.
+
+const noVersion = histories.UnknownVersion
+
+// A register is the state of a key.
+type register struct {
+	value histories.Datum
+	// newest is the highest version so far. If isNewest is set, the value has it. If mayBeNewest is set, it had,
+	// and the writes since then repeated it, and so may have changed nothing.
+	newest                int64
+	isNewest, mayBeNewest bool
+}
+
+// after returns the state after an operation, and whether the operation is possible.
+func (r register) after(op *histories.Operation) (register, bool) {
+	if (op.F == histories.Read && op.Result != r.value) || (op.F == histories.CAS && op.Argument != r.value) {
+		return r, false
+	}
+	if op.F != histories.Read {
+		r.isNewest = false
+		r.mayBeNewest = r.mayBeNewest && order.Written(op) == r.value
+		r.value = order.Written(op)
+	}
+	if op.Version == noVersion {
+		return r, true
+	}
+	isPossible := (op.Version == r.newest && r.mayBeNewest) || (op.Version > r.newest && !r.isNewest)
+	return register{r.value, op.Version, true, true}, isPossible
+}
+
+// confirmOrder reports whether an order has all that happened, keeps the order of each client, and explains
+// each read.
+func confirmOrder(v *order.View, spec *model.Spec, ops []int32) bool {
+	h := v.History
+	keys := make([]register, len(h.Keys))
+	for key := range keys {
+		keys[key] = register{value: spec.Start(int32(key)), newest: -1}
+	}
+	places := make([]int32, len(h.Operations)) // from 1
+	revision := noVersion
+	for at, i := range ops {
+		op := &h.Operations[i]
+		next, ok := keys[op.Key].after(op)
+		if h.Revisions && op.Version != noVersion && op.F != histories.Read {
+			ok = ok && op.Version >= revision
+			revision = op.Version
+		}
+		if !ok || places[i] != 0 || op.Outcome == histories.Failed {
+			return false
+		}
+		keys[op.Key] = next
+		places[i] = int32(at) + 1
+	}
+	last := map[int32]int32{} // by client
+	for i, op := range v.Operations {
+		isRequired := op.Outcome == histories.Happened && (op.F != histories.Read || !model.SkipsRead(spec, op, model.ActRead))
+		if (isRequired || places[i] != 0) && places[i] <= last[op.Process] {
+			return false
+		}
+		if isRequired {
+			last[op.Process] = places[i]
+		}
+	}
+	return true
+}
+
+// An access is a read or a write of one key.
+type access struct {
+	op      int32
+	key     int32
+	isWrite bool
+	// values has one value, or the elements of a list that was read.
+	values  []histories.Datum
+	isList  bool
+	version int64
+}
+
+func accessesOf(h *histories.History, i int32, visit func(access)) {
+	op := &h.Operations[i]
+	switch {
+	case op.Outcome == histories.Failed || (op.F == histories.Read && op.Outcome != histories.Happened):
+		return
+	case op.F == histories.Read:
+		visit(access{op: i, key: op.Key, values: []histories.Datum{op.Result}, version: op.Version})
+	case op.F == histories.CAS:
+		visit(access{op: i, key: op.Key, values: []histories.Datum{op.Argument}, version: noVersion})
+		fallthrough
+	case op.F == histories.Write:
+		visit(access{op: i, key: op.Key, isWrite: true, values: []histories.Datum{order.Written(op)}, version: op.Version})
+	}
+	from, to, isAnswered := h.Data.Steps(op.Result)
+	if !isAnswered {
+		from, to, _ = h.Data.Steps(op.Argument)
+	}
+	for n := from; n < to; n++ {
+		step := h.Data.Step(n)
+		a := access{op: i, key: step.Key, isWrite: step.Changes(), values: []histories.Datum{step.Value}, version: noVersion}
+		a.isList = step.Kind == histories.StepList || step.Kind == histories.StepAppend
+		told := h.Data.StepVersion(n)
+		if a.isWrite {
+			told = model.WrittenVersion(h, i, n)
+		}
+		if version, ok := told.Get(); ok && !a.isList {
+			a.version = version
+		}
+		if step.Kind == histories.StepList {
+			a.values = []histories.Datum{histories.Datum(step.List), histories.Datum(step.Length)} // see elementsOf
+		}
+		if a.isWrite || isAnswered {
+			visit(a)
+		}
+	}
+}
+
+// A proof is the operations of a flaw, with what the whole history says about their keys.
+type proof struct {
+	h    *histories.History
+	spec *model.Spec // nil for transactions
+	ops  []int32
+	// own has the accesses of ops, and all those of the history to the same keys.
+	own, all []access
+}
+
+// confirmFlaw reports whether the operations of a flaw break its level by themselves.
+func confirmFlaw(h *histories.History, spec *model.Spec, f *Flaw) bool {
+	const mostOperations = 300
+	if len(f.Ops) > mostOperations {
+		return true
+	}
+	p := &proof{h: h, spec: spec, ops: f.Ops}
+	keys := map[int32]bool{}
+	for _, i := range f.Ops {
+		accessesOf(h, i, func(a access) {
+			p.own = append(p.own, a)
+			keys[a.key] = true
+		})
+	}
+	for i := range int32(len(h.Operations)) {
+		accessesOf(h, i, func(a access) {
+			if keys[a.key] && (a.isWrite || a.version != noVersion || a.isList) {
+				p.all = append(p.all, a)
+			}
+		})
+	}
+	if f.Shape == UnexplainedRead {
+		return slices.ContainsFunc(p.own, func(a access) bool { return a.op == f.Read && !a.isWrite && p.isUnexplained(a) })
+	}
+	return p.hasBadPattern(f.Breaks) || (f.Breaks == Sequential && !p.hasOrder())
+}
+
+// elementsOf returns the values that a read returned.
+func (p *proof) elementsOf(read access) (elements []histories.Datum) {
+	if !read.isList {
+		return read.values
+	}
+	p.h.Data.EachOfList(uint32(read.values[0]), func(element histories.Datum, _ bool, length uint32) {
+		if length <= uint32(read.values[1]) {
+			elements = append(elements, element)
+		}
+	})
+	return elements
+}
+
+// versionOf returns the place of a write in the order of its key, which may be unknown.
+func (p *proof) versionOf(write access) int64 {
+	if write.isList {
+		var longest access
+		for _, a := range p.all {
+			if a.key == write.key && a.isList && !a.isWrite && (longest.values == nil || a.values[1] > longest.values[1]) {
+				longest = a
+			}
+		}
+		if at := slices.Index(p.elementsOf(longest), write.values[0]); at >= 0 {
+			return int64(at)
+		}
+		return math.MaxInt64
+	}
+	isAlike := func(a access) bool { return a.key == write.key && a.values[0] == write.values[0] }
+	isRepeated := slices.ContainsFunc(p.all, func(a access) bool { return isAlike(a) && a.isWrite && a.op != write.op && a.version == noVersion })
+	for _, a := range p.all {
+		isOfOther := func(other access) bool { return other.isWrite && isAlike(other) && other.version == a.version }
+		if write.version == noVersion && !isRepeated && isAlike(a) && !a.isWrite && a.version != noVersion && !slices.ContainsFunc(p.all, isOfOther) {
+			return a.version
+		}
+	}
+	return write.version
+}
+
+// sources returns the operations that can have written the value which a read returned. none is the initial value.
+func (p *proof) sources(read access) (ops []int32) {
+	initial := model.NilDatum
+	if p.spec != nil {
+		initial = p.spec.Start(read.key)
+	}
+	if read.values[0] == initial {
+		ops = append(ops, none)
+	}
+	for _, a := range p.all {
+		if a.isWrite && a.key == read.key && a.values[0] == read.values[0] && (a.op != read.op || p.spec == nil) {
+			if version := p.versionOf(a); version == noVersion || read.version == noVersion || version == read.version || p.mayRepeat(a) {
+				ops = append(ops, a.op)
+			}
+		}
+	}
+	return ops
+}
+
+// isUnexplained reports whether nobody wrote what a read returned, or another operation contradicts its version.
+func (p *proof) isUnexplained(read access) bool {
+	sources := p.sources(read)
+	contradicts := func(a access) bool {
+		if a.key != read.key || a.version == noVersion || read.version == noVersion {
+			return false
+		}
+		if !a.isWrite && slices.Equal(p.sources(a), sources) {
+			return a.version != read.version
+		}
+		return sources[0] == none && (a.version < read.version || (a.version == read.version && a.values[0] != read.values[0]))
+	}
+	return len(sources) == 0 || (len(sources) == 1 && slices.ContainsFunc(p.own, contradicts))
+}
+
+// mayRepeat reports whether a write without a version has a value that another write or the beginning has too.
+func (p *proof) mayRepeat(write access) bool {
+	isTwin := func(a access) bool {
+		return a.isWrite && a.op != write.op && a.key == write.key && a.values[0] == write.values[0]
+	}
+	return write.version == noVersion && p.spec != nil && (p.spec.Start(write.key) == write.values[0] || slices.ContainsFunc(p.all, isTwin))
+}
+
+// A relation says for each operation of a proof which ones come after it.
+type relation map[[2]int32]bool
+
+func (p *proof) close(r relation) {
+	for _, middle := range p.ops {
+		for _, first := range p.ops {
+			for i := 0; i < len(p.ops) && r[[2]int32{first, middle}]; i++ {
+				if r[[2]int32{middle, p.ops[i]}] {
+					r[[2]int32{first, p.ops[i]}] = true
+				}
+			}
+		}
+	}
+}
+
+// A view is a read, and the operations of a proof whose writes it returned. There are none for the initial value.
+type view struct {
+	access
+	writers []int32
+}
+
+// views returns the reads whose writers are certain. One of a register is left out if its writer is not in the proof.
+func (p *proof) views() (views []view) {
+	for _, read := range p.own {
+		if read.isWrite {
+			continue
+		}
+		v := view{access: read}
+		if read.isList {
+			elements := p.elementsOf(read)
+			for _, a := range p.own {
+				if a.isWrite && a.key == read.key && a.op != read.op && slices.Contains(elements, a.values[0]) {
+					v.writers = append(v.writers, a.op)
+				}
+			}
+			views = append(views, v)
+		} else if sources := p.sources(read); slices.Equal(sources, []int32{none}) {
+			views = append(views, v)
+		} else if len(sources) == 1 && sources[0] != read.op && slices.Contains(p.ops, sources[0]) {
+			views = append(views, view{read, sources})
+		}
+	}
+	return views
+}
+
+// hasBadPattern reports whether the order that a level demands has a cycle, or a read missed a write in its past.
+func (p *proof) hasBadPattern(level Level) bool {
+	views := p.views()
+	past := relation{}
+	for n, first := range p.ops {
+		for _, later := range p.ops[n+1:] {
+			op := &p.h.Operations[first]
+			past[[2]int32{first, later}] = op.Process == p.h.Operations[later].Process && op.Outcome == histories.Happened
+		}
+	}
+	for _, v := range views {
+		for _, writer := range v.writers {
+			past[[2]int32{writer, v.op}] = true
+		}
+	}
+	p.close(past)
+	total := maps.Clone(past)
+	for _, write := range p.own {
+		for _, v := range views {
+			if !write.isWrite || write.key != v.key || !past[[2]int32{write.op, v.op}] || slices.Contains(v.writers, write.op) {
+				continue
+			}
+			if v.isList || len(v.writers) == 0 || past[[2]int32{v.writers[0], write.op}] {
+				return true
+			}
+			total[[2]int32{write.op, v.writers[0]}] = true
+		}
+	}
+	if level == Causal && p.spec != nil {
+		total = past
+	} else {
+		p.addVersions(total)
+		p.close(total)
+	}
+	for _, v := range views {
+		for _, write := range p.own {
+			isLater := len(v.writers) == 0 || (total[[2]int32{v.writers[0], write.op}] && write.op != v.writers[0])
+			if level == Sequential && write.isWrite && write.key == v.key && write.op != v.op && isLater {
+				total[[2]int32{v.op, write.op}] = true
+			}
+		}
+	}
+	p.close(total)
+	return slices.ContainsFunc(p.ops, func(i int32) bool { return total[[2]int32{i, i}] })
+}
+
+func (p *proof) addVersions(r relation) {
+	writes := slices.DeleteFunc(slices.Clone(p.own), func(a access) bool { return !a.isWrite })
+	for n := range writes {
+		writes[n].version = p.versionOf(writes[n])
+	}
+	for _, a := range writes {
+		for _, b := range writes {
+			isConflict := a.key == b.key && a.version == b.version && !a.isList && a.values[0] != b.values[0]
+			if a.op != b.op && a.version != noVersion && (isConflict || (a.version < b.version && (a.key == b.key || p.h.Revisions))) {
+				r[[2]int32{a.op, b.op}] = true
+			}
+		}
+	}
+}
+
+// hasOrder tries the orders of a proof's operations on registers. It gives up, and says no, if there are too many.
+func (p *proof) hasOrder() bool {
+	var ops []histories.Operation
+	keys := map[int32]register{}
+	for _, i := range p.ops {
+		op := p.h.Operations[i]
+		isBlind := slices.ContainsFunc(p.own, func(a access) bool {
+			return a.op == i && !a.isWrite && slices.ContainsFunc(p.sources(a), func(source int32) bool { return source != none && !slices.Contains(p.ops, source) })
+		})
+		if isBlind && op.F == histories.CAS {
+			op.F = histories.Write
+			op.Argument = op.Result
+		}
+		if !isBlind || op.F != histories.Read {
+			ops = append(ops, op)
+		}
+		keys[op.Key] = register{value: p.spec.Start(op.Key), newest: -1}
+	}
+	const mostStates = 1 << 16
+	tried := map[string]bool{}
+	var completes func(left []histories.Operation, revision int64) bool
+	completes = func(left []histories.Operation, revision int64) bool {
+		state := fmt.Sprint(keys, revision)
+		for _, op := range left {
+			state += fmt.Sprint(" ", op.Invoked)
+		}
+		if tried[state] || len(tried) == mostStates {
+			return false
+		}
+		tried[state] = true
+		for n, op := range left {
+			before := keys[op.Key]
+			next, ok := before.after(&op)
+			newest := revision
+			if p.h.Revisions && op.F != histories.Read && op.Version != noVersion {
+				newest = op.Version
+			}
+			waits := slices.ContainsFunc(left[:n], func(other histories.Operation) bool {
+				return other.Process == op.Process && other.Outcome == histories.Happened
+			})
+			keys[op.Key] = next
+			if ok && !waits && newest >= revision && completes(slices.Delete(slices.Clone(left), n, n+1), newest) {
+				return true
+			}
+			keys[op.Key] = before
+		}
+		return !slices.ContainsFunc(left, func(op histories.Operation) bool { return op.Outcome == histories.Happened })
+	}
+	return completes(ops, noVersion)
+}

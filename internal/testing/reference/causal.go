@@ -1,0 +1,205 @@
+package reference
+
+import (
+	"slices"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// IsCausal reports whether a history of registers is CC or, if convergent is set, CCv (Bouajjani et al. 2017).
+// It tries every choice of the writes that reads saw, and every order. Versions say which write a read saw.
+// For CCv they also rise along the order.
+func IsCausal(h *histories.History, convergent bool) bool {
+	s, start := newSearch(h, Question{Sequential: true, Path: -1})
+	c := &causes{search: s, start: start, convergent: convergent, source: make([]int, len(s.ops))}
+	for happened := range uint64(1) << len(s.ops) {
+		c.happened = happened
+		if c.hasAllThatHappened() && c.chooseSources(0) {
+			return true
+		}
+	}
+	return false
+}
+
+// causes are one guess at which operations happened, and at the write that each read saw.
+type causes struct {
+	*search
+	start      []register
+	convergent bool
+	happened   uint64
+	source     []int    // by operation; initialValue, or the operation itself if it reads nothing
+	past       []uint64 // by operation
+}
+
+const initialValue = -1
+
+func has(set uint64, i int) bool { return set>>i&1 == 1 }
+
+func (c *causes) hasAllThatHappened() bool {
+	for i, op := range c.ops {
+		if op.Outcome == histories.Happened && !has(c.happened, i) {
+			return false
+		}
+	}
+	return true
+}
+
+func valuesOf(op *histories.Operation) (seen, written histories.Datum) {
+	if op.F == histories.CAS {
+		return op.Argument, op.Result
+	}
+	return op.Result, op.Argument
+}
+
+func (c *causes) chooseSources(i int) bool {
+	if i == len(c.ops) {
+		return c.explains()
+	}
+	op := c.ops[i]
+	if op.F == histories.Write || !has(c.happened, i) {
+		c.source[i] = i
+		return c.chooseSources(i + 1)
+	}
+	seen, _ := valuesOf(op)
+	c.source[i] = initialValue
+	if seen == c.start[op.Key].value && c.chooseSources(i+1) {
+		return true
+	}
+	for w, write := range c.ops {
+		_, written := valuesOf(write)
+		c.source[i] = w
+		if w != i && c.writes(w, op.Key) && written == seen && c.chooseSources(i+1) {
+			return true
+		}
+	}
+	return false
+}
+
+func (c *causes) writes(i int, key int32) bool {
+	return has(c.happened, i) && c.ops[i].F != histories.Read && c.ops[i].Key == key
+}
+
+func (c *causes) explains() bool {
+	c.past = closure(len(c.ops), func(first, second int) bool {
+		isSession := first < second && c.ops[first].Process == c.ops[second].Process
+		return has(c.happened, first) && has(c.happened, second) && first != second && (isSession || c.source[second] == first)
+	})
+	if !c.agreeOnVersions() {
+		return false
+	}
+	if c.convergent {
+		return someOrder(c.happened, c.past, func(order []int) bool {
+			return c.versionsRise(order) && !slices.ContainsFunc(order, func(i int) bool { return !c.sawLast(i, order) })
+		})
+	}
+	for i := range c.ops {
+		if has(c.past[i], i) || !someOrder(c.past[i], c.past, func(order []int) bool { return c.sawLast(i, order) }) {
+			return false
+		}
+	}
+	return true
+}
+
+// sawLast reports whether an operation saw the last write to its key that is in its past.
+func (c *causes) sawLast(i int, order []int) bool {
+	last := initialValue
+	for _, w := range order {
+		if has(c.past[i], w) && c.writes(w, c.ops[i].Key) {
+			last = w
+		}
+	}
+	return c.source[i] == i || c.source[i] == last
+}
+
+// toldVersions returns the versions that a write and its readers were told, each once.
+func (c *causes) toldVersions(write int, key int32) (versions []int64) {
+	for i, op := range c.ops {
+		isReader := op.F == histories.Read && c.source[i] == write && op.Key == key
+		if (i == write || isReader) && op.Version != untold && !slices.Contains(versions, op.Version) {
+			versions = append(versions, op.Version)
+		}
+	}
+	return versions
+}
+
+// agreeOnVersions reports whether each write has one version, and the initial value one that is older.
+func (c *causes) agreeOnVersions() bool {
+	for i, op := range c.ops {
+		initial := c.toldVersions(initialValue, op.Key)
+		if len(initial) > 1 {
+			return false
+		}
+		if !c.writes(i, op.Key) {
+			continue
+		}
+		own := c.toldVersions(i, op.Key)
+		_, written := valuesOf(op)
+		switch {
+		case len(own) > 1:
+			return false
+		case len(own) == 0 || len(initial) == 0:
+		case own[0] < initial[0], own[0] == initial[0] && written != c.start[op.Key].value:
+			return false
+		}
+	}
+	return true
+}
+
+// versionsRise reports whether the writes can have their versions in an order.
+func (c *causes) versionsRise(order []int) bool {
+	states := make([][]register, len(c.start))
+	for key, start := range c.start {
+		states[key] = start.tell(append(c.toldVersions(initialValue, int32(key)), untold)[0])
+	}
+	for n, i := range order {
+		write := *c.ops[i]
+		if write.F == histories.Read {
+			continue
+		}
+		if slices.ContainsFunc(order[n:], func(later int) bool { return c.isEarlierRevision(c.ops[later], &write) }) {
+			return false
+		}
+		_, write.Argument = valuesOf(&write)
+		write.F = histories.Write
+		write.Outcome = histories.Happened
+		write.Version = append(c.toldVersions(i, write.Key), untold)[0]
+		var next []register
+		for _, state := range states[write.Key] {
+			next = append(next, c.after(state, &write)...)
+		}
+		if len(next) == 0 {
+			return false
+		}
+		states[write.Key] = next
+	}
+	return true
+}
+
+// closure returns for each of n things the set of those that come before it, directly or through others.
+func closure(n int, isDirectlyBefore func(first, second int) bool) []uint64 {
+	past := make([]uint64, n)
+	for range n {
+		for first := range n {
+			for second := range n {
+				if isDirectlyBefore(first, second) {
+					past[second] |= past[first] | 1<<first
+				}
+			}
+		}
+	}
+	return past
+}
+
+// someOrder reports whether a test passes for an order of a set in which each member follows its past.
+func someOrder(set uint64, past []uint64, passes func(order []int) bool) bool {
+	var extend func(order []int, left uint64) bool
+	extend = func(order []int, left uint64) bool {
+		for i := range past {
+			if has(left, i) && past[i]&left == 0 && extend(append(order, i), left&^(1<<i)) {
+				return true
+			}
+		}
+		return left == 0 && passes(order)
+	}
+	return extend(make([]int, 0, len(past)), set)
+}
