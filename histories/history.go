@@ -21,7 +21,7 @@ type History struct {
 	// Whole is true if the source is known to be complete: from its closing line, or from
 	// a format that cannot be cut off unnoticed.
 	Whole bool
-	// Revisions is true if the versions of writes are in one order for all keys, as those of etcd are.
+	// Revisions is true if the versions of writes are in one order for all keys; see UseRevisions.
 	Revisions bool
 	// Warnings describe what was odd but not wrong: time running backwards, a process
 	// used again after an unknown outcome, a truncated last line.

@@ -58,6 +58,8 @@ func (c Cycle) kind() Kind {
 	}
 	kind := Skew
 	switch {
+	case c.count(older) > 0 && c.count(older)+c.count(ww)+c.count(wr) == len(c):
+		return FracturedRead
 	case reads == 0 && c.count(older) > 0:
 		kind = ManySnapshots
 	case reads == 0 && c.count(wr) == 0:
@@ -245,6 +247,13 @@ func (t *teller) cycle(kind Kind, c Cycle) Anomaly {
 	for _, r := range told {
 		a.Ops = append(a.Ops, r.Op)
 	}
+	shownBy := make([]olderWrite, len(told))
+	for n, r := range told {
+		if r.edge == older {
+			shownBy[n] = t.registers.findOlder(r.Op, c[(n+1)%len(c)].Op)
+			a.Ops = append(a.Ops, shownBy[n].reader)
+		}
+	}
 	slices.Sort(a.Ops)
 	a.Ops = slices.Compact(a.Ops)
 	var all []string
@@ -256,6 +265,9 @@ func (t *teller) cycle(kind Kind, c Cycle) Anomaly {
 		if n == len(told)-1 && len(told) < len(c) {
 			more := fmt.Sprintf("%d more transactions", len(c)-len(told))
 			l = Link{From: from, To: to, Label: "then, after " + more, Text: fmt.Sprintf("T%d comes before %s in the same way, and the last of these before T%d", from+1, more, to+1)}
+		} else if r.edge == older {
+			l = Link{From: from, To: to, Label: "is followed by", Text: fmt.Sprintf("T%d wrote %s before T%d did, since T%d saw T%d and read the value of T%d",
+				from+1, t.key(shownBy[n].key), to+1, slices.Index(a.Ops, shownBy[n].reader)+1, from+1, to+1)}
 		} else {
 			l = t.link(r.Op, next, r.edge, from, to)
 		}
@@ -287,10 +299,6 @@ func (t *teller) link(a, b int32, e edge, from, to int) Link {
 		return l
 	case observed:
 		l.Label, l.Text = "then, at the same node", fmt.Sprintf("%s was over before %s asked the same observer", first, second)
-		return l
-	}
-	if e == older {
-		l.Label, l.Text = "is followed by", fmt.Sprintf("%s wrote a key before %s, whose value was read by one who had seen %s", first, second, first)
 		return l
 	}
 	key, element := t.fact(a, b, e)

@@ -44,8 +44,13 @@ type registers struct {
 	compared bool
 }
 
-// olderWrite means that writer wrote a key before by did.
-type olderWrite struct{ writer, by int32 }
+// olderWrite means that writer wrote a key before by did. A reader shows that, unless versions do.
+type olderWrite struct{ writer, by, key, reader int32 }
+
+// findOlder returns the result of compareWrites about two transactions. There must be one.
+func (r *registers) findOlder(writer, by int32) olderWrite {
+	return r.older[slices.IndexFunc(r.older, func(o olderWrite) bool { return o.writer == writer && o.by == by })]
+}
 
 // after returns some transactions that wrote a key after a state.
 func (r *registers) after(number uint32) []int32 {
@@ -252,7 +257,7 @@ func (h *history) compareWrites() {
 						if !slices.Contains(h.registers.replaced[n], r.op) {
 							h.held += entryBytes
 							h.registers.replaced[n] = append(h.registers.replaced[n], r.op)
-							h.registers.older = append(h.registers.older, olderWrite{seen.op, r.op})
+							h.registers.older = append(h.registers.older, olderWrite{seen.op, r.op, step.Key, int32(i)})
 						}
 					}
 				}
@@ -491,7 +496,7 @@ func (j *registerJoiner) followVersions(key int32, initial place, order []int) {
 			j.held += entryBytes
 			state := j.number(key, j.at[before.step])
 			j.registers.replaced[state] = append(j.registers.replaced[state], by.op)
-			j.registers.next = append(j.registers.next, olderWrite{before.op, by.op})
+			j.registers.next = append(j.registers.next, olderWrite{before.op, by.op, key, nobody})
 		}
 	}
 }

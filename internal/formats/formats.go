@@ -136,6 +136,9 @@ func Events(o Options, s Source, judge Judge, take func(*histories.Event) error)
 		return take(&it.Event)
 	}
 	err = r.events(in.sources)
+	if o.hasRevisions() {
+		r.note("revisions are written as versions; check the result with %s", fieldFlag("revision", "version"))
+	}
 	return append(r.notes, agreement...), histories.Texts(r.warnings), err
 }
 

@@ -88,6 +88,7 @@ func (in *input) history(o Options) (Result, *reading, error) {
 	if err != nil {
 		return Result{}, r, r.advised(err)
 	}
+	r.resolveRevisions(h, in.sources[0].Name)
 	r.askAboutIdleFields(h)
 	r.askAboutMembers()
 	r.askAboutAppends(h, in.sources[0].Name)

@@ -41,6 +41,7 @@ var roles = map[string][]string{
 	"node":      {"node"},
 	"path":      {"path"},
 	"version":   {"version"},
+	"revision":  {},
 }
 
 // find returns the best name that has a role, or "".
@@ -261,7 +262,7 @@ func (l *layout) set(role string, names ...string) {
 // detect fills in a mapping from the first records of a file, and some later ones. The layout is never nil.
 func detect(m Mapping, raw, late []record) (*layout, *sample, error) {
 	l := &layout{preset: presetFor(raw[0]), of: map[string][]string{}, returns: map[string]string{}}
-	l.Mapping = l.preset.With(m)
+	l.Mapping = l.preset.With(m).withRevisionAsVersion()
 	s := &sample{raw: slices.Concat(raw, late), first: len(raw)}
 	l.flatten(s)
 	kind := l.kindField(s)
