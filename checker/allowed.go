@@ -88,7 +88,7 @@ func (j *judgement) keptApart(evidence *Verdict) (_ Answer, reason string) {
 		return Violated, ""
 	case evidence.Warns(CodeInternalError): // so some were not counted
 		return Undecided, ""
-	case promise.isCausal() && j.answers[promise] == Violated && !j.allows(Kind(promise)):
+	case promise.IsAboutSessions() && j.answers[promise] == Violated && !j.allows(Kind(promise)):
 		return Undecided, "the allowed anomaly may hide others"
 	case !promise.Implies(OrderedLag) || !j.mayHide():
 		if j.answers[promise] == Undecided {

@@ -16,7 +16,8 @@ import (
 // causalLevels are these levels, each at its number in package causal.
 var causalLevels = []Level{causal.None: None, causal.Causal: Causal, causal.Convergent: CausalConvergent, causal.Sequential: Sequential}
 
-func (l Level) isCausal() bool { return l != None && slices.Contains(causalLevels, l) }
+// IsAboutSessions reports whether a level is Sequential or causal. These follow each client across all keys.
+func (l Level) IsAboutSessions() bool { return l != None && slices.Contains(causalLevels, l) }
 
 // addCausal completes the evidence about a promise that is a causal level. decide is called unless the other
 // levels settle it. The reason is "" if the usual one will do.

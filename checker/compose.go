@@ -48,7 +48,7 @@ func (j *judgement) findings(ctx context.Context, promise Level) findings {
 		v.Warn(CodeInternalError, "some anomalies are not shown: "+failed)
 	}
 	limited := j.linear.Answer == linear.Undecided
-	if promise.isCausal() {
+	if promise.IsAboutSessions() {
 		reason, limited = j.addCausal(ctx, v, j.decideCausal)
 	}
 	j.setEpisodes(v, x)

@@ -93,6 +93,10 @@ func (v *Verdict) concludePaths() {
 			v.Levels[l] = worseAnswer(a, v.Levels[l])
 		}
 	}
+	maps.DeleteFunc(v.Levels, func(l Level, a Answer) bool { // which were checked only for some paths
+		isUnchecked := func(name string) bool { return impliedAnswer(v.Paths[name].Levels, l) != Holds }
+		return l.IsAboutSessions() && a == Holds && slices.ContainsFunc(names, isUnchecked)
+	})
 	v.StrongestHeld, v.WeakestBroken = edges(v.Levels)
 	v.Verdict = v.Paths[decisive].Verdict
 	v.Reason = v.reasonOfPaths(names, decisive)

@@ -110,9 +110,9 @@ func (f Subject) levels() []Level {
 // may be about something else.
 func (m Model) Ask(l Level) error {
 	about := m.Subject()
-	if l.isCausal() && (about == OfTransactions || m.described().causal) {
+	if l.IsAboutSessions() && (about == OfTransactions || m.described().causal) {
 		return nil
-	} else if l.isCausal() {
+	} else if l.IsAboutSessions() {
 		return fmt.Errorf("%s is about registers and transactions; the levels of the model %s are %s", l, m, names(about.levels()))
 	}
 	if l == Eventual && m.described().end != nil {
@@ -128,7 +128,8 @@ func (m Model) Ask(l Level) error {
 			return fmt.Errorf("%s is about %s, and the model %s is about %s; the levels of these are %s", l, other, m, about, names(about.levels()))
 		}
 	}
-	return fmt.Errorf("unknown level %q; %s", l, suggest.Listed(string(l), about.levels(), levelsCommand))
+	possible := slices.DeleteFunc(Levels(), func(known Level) bool { return m.Ask(known) != nil })
+	return fmt.Errorf("unknown level %q; %s", l, suggest.Listed(string(l), possible, levelsCommand))
 }
 
 // Levels lists every level: those of objects, strongest first, then those of transactions
@@ -174,7 +175,7 @@ func (l Level) Implies(weaker Level) bool {
 }
 
 // IsOnRequest reports whether a verdict has an answer for a level only if that is the promise.
-func (l Level) IsOnRequest() bool { return l == Eventual || l.isCausal() }
+func (l Level) IsOnRequest() bool { return l == Eventual || l.IsAboutSessions() }
 
 // levelsCommand lists the levels.
 const levelsCommand = "stalemate help levels"

@@ -28,7 +28,7 @@ func (c *check) together(ctx context.Context, paths []int16, alone map[string]*V
 				group, promises = append(group, p), append(promises, l)
 			}
 		}
-		if len(group) < 2 || slices.Equal(group, judged) || (promise.isCausal() && !slices.Contains(promises, promise)) {
+		if len(group) < 2 || slices.Equal(group, judged) || (promise.IsAboutSessions() && !slices.Contains(promises, promise)) {
 			continue
 		}
 		judged = group

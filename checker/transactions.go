@@ -99,7 +99,7 @@ func (c *check) judgeTransactions(ctx context.Context, promise Level, of transac
 	reason := ""
 	if promise == Sequential {
 		v.Levels[Sequential] = v.Levels[Level(isolation.StrongSessionSerializable)]
-	} else if promise.isCausal() {
+	} else if promise.IsAboutSessions() {
 		reason, _ = c.addCausal(ctx, v, func(_ causal.Level, stop causal.Stop) causal.Result { return causal.CheckTransactions(c.h, stop) })
 	}
 	if v.Reads == 0 && !v.breaksAnyLevel() {

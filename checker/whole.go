@@ -145,7 +145,7 @@ func (c *check) common(promises []Level) Level {
 		return promises[0]
 	}
 	strongest := None
-	for _, l := range slices.Concat(c.model.subject.levels(), slices.DeleteFunc(slices.Clone(promises), func(l Level) bool { return !l.isCausal() })) {
+	for _, l := range slices.Concat(c.model.subject.levels(), slices.DeleteFunc(slices.Clone(promises), func(l Level) bool { return !l.IsAboutSessions() })) {
 		if l.Implies(strongest) && !slices.ContainsFunc(promises, func(p Level) bool { return !p.Implies(l) }) {
 			strongest = l
 		}

@@ -37,6 +37,9 @@ type Experiment struct {
 	Timeout, Think time.Duration
 	// WriteOnce makes writers take the registers in turn, so that none is overwritten until all were written.
 	WriteOnce bool
+	// Require takes the place of the promises of the read paths. A cache in the client keeps its own, unless
+	// Read names it.
+	Require string
 
 	// Faults are the kinds of faults to inject, as in nemesis.Parse: one in each
 	// period FaultEvery, for FaultFor, with the system left alone for Healthy
@@ -150,7 +153,8 @@ func (x *Experiment) Settings() []systems.Setting {
 	}
 	ofWorkload := x.workloadSettings(does[0])
 	for i := range ofWorkload {
-		ofWorkload[i].Group, ofWorkload[i].Usual = systems.GroupLoad, ofWorkload[i].To != &x.WriteOnce
+		ofWorkload[i].Group = systems.GroupLoad
+		ofWorkload[i].Usual = ofWorkload[i].To != &x.WriteOnce && ofWorkload[i].To != &x.Require
 	}
 	return slices.Concat(all, x.adoptionSettings(), x.podSettings(), x.faultSettings(d), ofWorkload, x.preflightSettings(), x.System.Settings())
 }
@@ -236,7 +240,7 @@ func (x *Experiment) effective() map[string]string {
 		if x.Place == systems.Simulator && !x.SimulateFaults && s.Group == systems.GroupFaults && s.To != &x.Trouble {
 			continue
 		}
-		if s.To == &x.RestartWithin && x.RestartWithin == 0 {
+		if (s.To == &x.RestartWithin && x.RestartWithin == 0) || (s.To == &x.Require && x.Require == "") {
 			continue
 		}
 		if !elsewhere && (s.Places == nil || slices.Contains(s.Places, x.Place) || s.Unless != nil && x.Adopts()) {

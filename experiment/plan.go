@@ -61,7 +61,7 @@ func (x Experiment) planSettings() plan.Settings {
 	usual := New(x.System)
 	s := plan.Settings{
 		Options: load.Options{
-			Workload: x.Workload, Clients: x.Clients, SpareClients: x.SpareClients, Read: x.Read, Rate: x.Rate, Keys: x.Keys,
+			Workload: x.Workload, Clients: x.Clients, SpareClients: x.SpareClients, Read: x.Read, Require: x.Require, Rate: x.Rate, Keys: x.Keys,
 			Settle: x.Settle, Timeout: x.Timeout, Think: x.Think, WriteOnce: x.WriteOnce, Seed: x.Seed,
 			RateChosen: x.Rate != usual.Rate, TimeoutChosen: x.flagged.timeout || x.Timeout != usual.Timeout,
 		},

@@ -105,7 +105,7 @@ func (x Experiment) info(p *plan.Plan) runs.Info {
 	x = x.planned(p)
 	return runs.Info{
 		Name: x.name(), System: x.System.Describe().Name, Deployment: string(x.Place),
-		Settings: x.effective(), Seed: x.Seed, Model: p.Work.Offer.Model, Promises: systems.Promises(p.Work.Offer.Paths, x.Keys),
+		Settings: x.effective(), Seed: x.Seed, Model: p.Work.CheckedAs(), Promises: systems.Promises(p.Work.Offer.Paths, x.Keys),
 		Versions: map[string]string{"stalemate": Version(), "go": runtime.Version()},
 		Command:  slices.Clone(os.Args),
 

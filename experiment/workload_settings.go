@@ -26,6 +26,7 @@ func workloadTexts(names []string) (texts []string) {
 func keySettings(x *Experiment) []systems.Setting {
 	return []systems.Setting{
 		{Name: "read", To: &x.Read, Usage: "read paths to test, separated by commas, or all: " + pathTexts(x.System.Describe().Workloads[0].Paths)},
+		{Name: "require", To: &x.Require, Usage: "consistency `level` to require of the read paths, such as sequential (default: the promise of each)"},
 		{Name: "rate", To: &x.Rate, Usage: "operations per second of all clients together"},
 		{Name: "clients", To: &x.Clients, Usage: "writers for each node, and readers for each node and path"},
 		{Name: "keys", To: &x.Keys, Usage: "number of registers, folders or logs, or of lists that transactions use at a time"},

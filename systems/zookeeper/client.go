@@ -109,6 +109,29 @@ func (c *client) Identity() string { return identity(c.session.Conn) }
 // Close ends the session.
 func (c *client) Close() error { return c.session.Close() }
 
+// roamingClient is a client whose session may be with any server.
+type roamingClient struct {
+	systems.Client
+	session *Session
+	servers []Server
+}
+
+// Invoke does op once, and says which server answered. A read fails if that is not certain.
+func (c roamingClient) Invoke(ctx context.Context, op systems.Op) systems.Outcome {
+	before := c.session.Server()
+	o := c.Client.Invoke(ctx, op)
+	after := c.session.Server()
+	if op.F == "read" && o.Type == histories.OK && before != after {
+		o = systems.Outcome{Type: histories.Fail, Err: errors.New("the session moved during the read")}
+	}
+	for _, server := range c.servers {
+		if server.Address == after {
+			o.Node = server.Name
+		}
+	}
+	return o
+}
+
 // watcher reads from the watch-fed cache of a server. All watchers of a server share
 // one cache, so the cache counts as the client.
 type watcher struct {

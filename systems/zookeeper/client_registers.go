@@ -160,6 +160,32 @@ func (r *Registers) Open(ctx context.Context, node, path string) (systems.Client
 	if err != nil {
 		return nil, err
 	}
+	return r.clientOf(ctx, s, node, path)
+}
+
+// OpenRoaming is like Open, for a session that moves to the next server whenever it loses its connection.
+func (r *Registers) OpenRoaming(ctx context.Context, node, path string) (systems.Client, error) {
+	first := slices.Index(r.Nodes(), node)
+	if first < 0 || path == PathWatch {
+		return r.Open(ctx, node, path)
+	}
+	var addresses []string
+	for _, server := range slices.Concat(r.servers[first:], r.servers[:first]) {
+		addresses = append(addresses, server.Address)
+	}
+	s, err := openSession(addresses, r.access, nil, r.timeout, nil)
+	if err != nil {
+		return nil, err
+	}
+	c, err := r.clientOf(ctx, s, node, path)
+	if err != nil {
+		return nil, err
+	}
+	return roamingClient{c, s, r.servers}, nil
+}
+
+// clientOf returns the client that uses a new session, once it is ready.
+func (r *Registers) clientOf(ctx context.Context, s *Session, node, path string) (systems.Client, error) {
 	c := &client{registers: r, node: node, session: s}
 	if err := s.ready(ctx); err != nil {
 		return nil, errors.Join(err, c.Close())

@@ -58,6 +58,9 @@ By default, three servers run as processes on this machine.
   # Compare all read paths under two kinds of faults, with a short tick time.
   stalemate run zookeeper --read all --faults isolate-leader,slow-link --tick-time 1s
 
+  # Test ZooKeeper's own guarantee, across keys and reconnections.
+  stalemate run zookeeper --require sequential --faults kill-leader,pause-leader
+
   # Test ephemeral nodes, watches and leader election.
   stalemate run zookeeper --workload coordination --faults kill,isolate-leader
 

@@ -21,6 +21,9 @@ type Options struct {
 	// OneWriter gives each register a single writer if the system returns no versions:
 	// the order of several writers' values could not be determined.
 	OneWriter bool
+	// WritersRead has the paths on which writers read too, so that a read can depend on its client's writes.
+	// Each writer uses one of them.
+	WritersRead []string
 	// InTurn makes writers take the keys in turn, so that no write is overwritten until all keys have
 	// been written. Half of the reads then ask for a key that was written lately.
 	InTurn bool
@@ -79,4 +82,19 @@ func (o Options) nextWrite(i, among int) func(*rand.Rand) systems.Op {
 		}
 		return op
 	}
+}
+
+// alsoReading returns a writer that reads as often as it writes.
+func (o Options) alsoReading(writer workloads.Agent, path string) workloads.Agent {
+	write := writer.Next
+	read := o.nextRead(path)
+	writer.Path = path
+	writer.Weight *= 2
+	writer.Next = func(rng *rand.Rand) systems.Op {
+		if rng.IntN(2) == 0 {
+			return read(rng)
+		}
+		return write(rng)
+	}
+	return writer
 }

@@ -26,6 +26,11 @@ type System interface {
 	Open(ctx context.Context, node, path string) (systems.Client, error)
 }
 
+// A roaming system has sessions that move to another node if theirs fails. The outcomes say which node answered.
+type roaming interface {
+	OpenRoaming(ctx context.Context, node, path string) (systems.Client, error)
+}
+
 // Workload is one run of the registers on one system. Its methods are the
 // phases of a run: Setup, Load, Settle, Final, Close.
 type Workload struct {
@@ -118,14 +123,22 @@ func (w *Workload) create(ctx context.Context, count int) error {
 
 // open opens all clients.
 func (w *Workload) open(ctx context.Context) error {
-	w.agents = append(w.writers(), w.options.ReadingAgents(w.readingNodes(), w.options.nextRead)...)
+	writers := w.writers()
+	w.agents = append(writers, w.options.ReadingAgents(w.readingNodes(), w.options.nextRead)...)
 	load := len(w.agents)
 	for _, node := range w.readingNodes() {
 		for _, path := range w.finalPaths() {
 			w.agents = append(w.agents, workloads.Agent{Node: node, Path: path})
 		}
 	}
-	err := workloads.Connect(ctx, w.system.Open, w.agents)
+	openWriter := w.system.Open
+	if system, ok := w.system.(roaming); ok && len(w.options.WritersRead) > 0 {
+		openWriter = system.OpenRoaming
+	}
+	err := workloads.Connect(ctx, openWriter, w.agents[:len(writers)])
+	if err == nil {
+		err = workloads.Connect(ctx, w.system.Open, w.agents[len(writers):])
+	}
 	w.agents, w.finals = w.agents[:load], w.agents[load:]
 	return err
 }
@@ -151,12 +164,16 @@ func (w *Workload) writers() []workloads.Agent {
 	if alone {
 		count = min(count, o.Keys)
 	}
-	return o.WritingAgents(count, w.writingNodes(), func(i int) func(*rand.Rand) systems.Op {
+	writers := o.WritingAgents(count, w.writingNodes(), func(i int) func(*rand.Rand) systems.Op {
 		if alone {
 			return o.nextWrite(i, count)
 		}
 		return o.nextWrite(0, 1)
 	})
+	for i := 0; i < count && len(o.WritersRead) > 0; i++ {
+		writers[i] = o.alsoReading(writers[i], o.WritersRead[i%len(o.WritersRead)])
+	}
+	return writers
 }
 
 // finalPaths lists the paths of the final reads.

@@ -153,7 +153,7 @@ func (x experiment) info(name string, p *plan.Plan) runs.Info {
 	}
 	return runs.Info{
 		Name: name, System: virtual.Name, Deployment: string(systems.InProcess), Settings: values, Seed: x.Seed,
-		Model: p.Work.Offer.Model, Promises: systems.Promises(p.Work.Offer.Paths, x.Keys),
+		Model: p.Work.CheckedAs(), Promises: systems.Promises(p.Work.Offer.Paths, x.Keys),
 		Versions: map[string]string{"stalemate": ourVersion(), "go": runtime.Version()},
 	}
 }

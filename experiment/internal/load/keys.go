@@ -46,6 +46,8 @@ func (s *Spec) registerOptions() register.Options {
 		o.OneWriter = o.OneWriter || (s.Offer.Model == "register" && path.Promise != string(checker.Linearizable))
 		if path.Cached {
 			o.Caches = append(o.Caches, path.Name)
+		} else if checker.Level(path.Promise).IsAboutSessions() {
+			o.WritersRead = append(o.WritersRead, path.Name)
 		}
 	}
 	return o
@@ -74,9 +76,12 @@ func checkPaths(s *Spec) (err error) {
 	if s.Paths, err = systems.ParsePaths(s.Read, s.Offer.Paths); err != nil {
 		return fmt.Errorf("--read: %w", err)
 	}
-	model, err := checker.ParseModel(s.Offer.Model)
+	model, err := checker.ParseModel(s.CheckedAs())
 	if err != nil {
 		return err
+	}
+	if err := model.Ask(checker.Level(s.Require)); err != nil && s.Require != "" {
+		return fmt.Errorf("--require: %w", err)
 	}
 	for _, path := range s.Paths {
 		if err := model.Ask(checker.Level(path.Promise)); err != nil {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/suggest"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -14,7 +15,7 @@ import (
 type Options struct {
 	Workload               string
 	Clients, SpareClients  int
-	Read                   string
+	Read, Require          string
 	Rate                   float64
 	Keys                   int
 	Settle, Timeout, Think time.Duration
@@ -57,18 +58,22 @@ func Find(o Options, s systems.System, place systems.Place) (Spec, error) {
 			continue
 		}
 		if w.Name == o.Workload {
-			return Spec{Options: o, System: s, Offer: withPromises(w, o.Promises)}, nil
+			return Spec{Options: o, System: s, Offer: o.withPromises(w)}, nil
 		}
 		others = append(others, w.Name)
 	}
 	return Spec{}, fmt.Errorf("--workload %s --on %s: %s", o.Workload, place, suggest.Among(o.Workload, others))
 }
 
-// withPromises returns a workload whose read paths have other promises.
-func withPromises(w systems.Workload, promises map[string]string) systems.Workload {
+// withPromises returns a workload whose read paths have the promises that the options give them.
+func (o Options) withPromises(w systems.Workload) systems.Workload {
 	w.Paths = slices.Clone(w.Paths)
 	for i, path := range w.Paths {
-		if promise := promises[path.Name]; promise != "" && promise != path.Promise {
+		promise := o.Promises[path.Name]
+		if o.Require != "" && (!path.Cached || o.Read != "all") {
+			promise = o.Require
+		}
+		if promise != "" && promise != path.Promise {
 			w.Paths[i].Promise = promise
 			w.Paths[i].Across = ""
 		}
@@ -78,6 +83,17 @@ func withPromises(w systems.Workload, promises map[string]string) systems.Worklo
 
 // Check returns what is wrong with the settings, and sets Paths.
 func (s *Spec) Check() error { return Named(s.Workload).check(s) }
+
+// CheckedAs returns the model that checks the history. That of a queue depends on what it promises.
+func (s *Spec) CheckedAs() string {
+	isAboutMessages := func(path systems.Path) bool {
+		return checker.MessageQueue.Ask(checker.Level(path.Promise)) == nil && checker.Queue.Ask(checker.Level(path.Promise)) != nil
+	}
+	if s.Offer.Model == checker.Queue.String() && slices.ContainsFunc(s.Offer.Paths, isAboutMessages) {
+		return checker.MessageQueue.String()
+	}
+	return s.Offer.Model
+}
 
 // HasRate reports whether the system's clients share a rate, rather than pause between operations. A
 // system has the settings of its first workload.

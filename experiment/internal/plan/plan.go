@@ -192,7 +192,7 @@ func (p *Plan) checkTimes() error {
 // checkEngine refuses an engine that could not check the run.
 func (p *Plan) checkEngine() error {
 	engines := checker.Engines()
-	if m, _ := checker.ParseModel(p.Work.Offer.Model); m.Subject() != checker.OfObjects {
+	if m, _ := checker.ParseModel(p.Work.CheckedAs()); m.Subject() != checker.OfObjects {
 		engines = []checker.Engine{checker.EngineAuto, checker.EngineFast}
 	}
 	if p.Engine != "" && !slices.Contains(engines, p.Engine) {

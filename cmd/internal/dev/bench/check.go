@@ -81,7 +81,8 @@ func (r fileRow) check(binary, file string) (cost, error) {
 func (b *bench) checkFiles() error {
 	rows := slices.DeleteFunc(fileRows(), func(r fileRow) bool { return !b.only.MatchString("file " + r.name) })
 	formats := slices.DeleteFunc(slices.Clone(spellings[1:]), func(s spelling) bool { return !b.only.MatchString("format " + s.name) })
-	if len(rows)+len(formats) == 0 {
+	levels := slices.DeleteFunc(slices.Clone(levelRows), func(r levelRow) bool { return !b.only.MatchString("level " + r.name) })
+	if len(rows)+len(formats)+len(levels) == 0 {
 		return nil
 	}
 	dir, err := os.MkdirTemp("", "stalemate-bench")
@@ -92,6 +93,9 @@ func (b *bench) checkFiles() error {
 	binary := filepath.Join(dir, "stalemate")
 	if out, err := exec.Command("go", "build", "-o", binary, "./cmd/stalemate").CombinedOutput(); err != nil {
 		return fmt.Errorf("building the command: %w\n%s", err, out)
+	}
+	if err := b.checkLevels(binary, dir, levels); err != nil {
+		return err
 	}
 	if err := b.checkFormats(binary, dir, formats); err != nil {
 		return err

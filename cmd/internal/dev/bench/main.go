@@ -6,7 +6,7 @@
 //
 //	go run ./cmd/internal/dev/bench [-only regexp] [-operations 10000] [-limit 5s] [-sizes 1000000]
 //
-// A row is named by its table (model, format, file or overhead) and its first column, as in
+// A row is named by its table (model, level, format, file or overhead) and its first column, as in
 // -only 'model bank|file .*spaces'.
 package main
 
