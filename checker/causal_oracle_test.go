@@ -96,6 +96,23 @@ func TestCausalLevelsOfRegistersAgreeWithTheDefinitions(t *testing.T) {
 		"causal, convergent, sequential: true false false", "causal, convergent, sequential: true true false")
 }
 
+// In longer histories with many unknown outcomes, sessions continue each other's chains of writes.
+func TestCausalLevelsOfManySessionsAgreeWithTheBadPatterns(t *testing.T) {
+	t.Parallel()
+	c := levelComparison{t, map[string]int{}}
+	for seed := range scale.Count(t, 4000) {
+		r := rand.New(rand.NewPCG(uint64(seed), 79))
+		m := reference.Mixture{Clients: 2 + r.IntN(8), Nodes: 3, Keys: 1 + r.IntN(4), Paths: 1, Operations: reference.Most, Lag: 0.3, Unknown: 0.6 * r.Float64()}
+		events, _ := m.Events(r)
+		h, err := reference.Build(events)
+		if err != nil {
+			t.Fatal(err)
+		}
+		c.compare(seed, h, Register, map[Level]bool{Causal: reference.HasNoBadPattern(h, false), CausalConvergent: reference.HasNoBadPattern(h, true)}, false)
+	}
+	c.requireCases(500, "causal violated", "causal-convergent holds")
+}
+
 func TestCausalLevelsOfTransactionsAgreeWithTheDefinitions(t *testing.T) {
 	t.Parallel()
 	c := levelComparison{t, map[string]int{}}

@@ -156,18 +156,13 @@ func checkCausal(d *dependencies, stop Stop) (_ Result, passedOver []edge) {
 // findOverwritten returns a read whose source is in the past of a write that it passed over, or nil.
 func (g *graph) findOverwritten(passedOver []edge, stop Stop) (found *edge, stopped string) {
 	byWrite := map[int32][]edge{}
-	places := map[int32]place{}
 	for _, e := range passedOver {
 		byWrite[e.from] = append(byWrite[e.from], e)
-		places[e.to] = place{}
 	}
 	w := newWalk(g.dependencies)
-	w.onWrite = func(op int32, at place, past clock) {
-		if _, isSource := places[op]; isSource {
-			places[op] = at
-		}
+	w.onWrite = func(op int32, past clock) {
 		for _, e := range byWrite[op] {
-			if source := places[e.to]; found == nil && source.number > 0 && past.at(source.chain) >= source.number {
+			if found == nil && past.has(w.placeOf[e.to]) {
 				found = &e
 			}
 		}

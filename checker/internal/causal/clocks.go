@@ -20,13 +20,17 @@ func (c clock) at(chain int32) int32 {
 	return c[chain]
 }
 
+func (c clock) has(write place) bool { return write.number > 0 && c.at(write.chain) >= write.number }
+
 // A place is that of a write in its chain, counted from 1.
 type place struct{ chain, number int32 }
 
 // chainWrites are the writes of one chain to one key.
 type chainWrites struct {
-	chain  int32
-	writes []numberedWrite
+	chain, lastNumber int32
+	// overwrittenBy is a write to the key that has them all in its past. Its number is 0 if none is known.
+	overwrittenBy place
+	writes        []numberedWrite
 }
 
 type numberedWrite struct{ number, op int32 }
@@ -36,6 +40,7 @@ type walk struct {
 	*dependencies
 	waiting []int32 // by node: how many that depend on it are still to be visited
 	slotOf  []int32 // by node: where its clock is
+	placeOf []place // by node, if it writes
 	clocks  []clock
 	unused  []int32 // slots
 	bytes   int64
@@ -50,12 +55,12 @@ type walk struct {
 	// write, to the source, via the read. The source may be none.
 	passedOver []edge
 	// onWrite is called for each write, with its past. It may be nil.
-	onWrite func(op int32, at place, past clock)
+	onWrite func(op int32, past clock)
 }
 
 func newWalk(d *dependencies) *walk {
 	w := &walk{
-		dependencies: d, waiting: make([]int32, d.nodes()), slotOf: make([]int32, d.nodes()),
+		dependencies: d, waiting: make([]int32, d.nodes()), slotOf: make([]int32, d.nodes()), placeOf: make([]place, d.nodes()),
 		chainOf: map[int32]int32{}, lastWriteOf: map[int32]int32{}, writesPerKey: make([][]chainWrites, d.keys),
 	}
 	for n, previous := range d.previous {
@@ -157,18 +162,26 @@ func (w *walk) widen(slot int32, chains int) clock {
 	return w.clocks[slot]
 }
 
-// findPassedOver looks at the last write of each chain that a read has in its past. The earlier ones come before it anyway.
+// findPassedOver looks at the last write of each chain that a read has in its past. The earlier ones come
+// before it anyway, and so do those that another write in that past has overwritten.
 func (w *walk) findPassedOver(n int32, r read) {
 	past := w.pastOf(n)
 	ofSource := w.pastOf(r.source)
-	for _, c := range w.writesPerKey[r.key] {
-		seen := past.at(c.chain)
-		known := ofSource.at(c.chain)
-		last := len(c.writes) - 1
-		if seen <= known || c.writes[last].number <= known {
+	for at := range w.writesPerKey[r.key] {
+		c := &w.writesPerKey[r.key][at]
+		if past.has(c.overwrittenBy) {
 			continue
 		}
-		if c.writes[last].number > seen {
+		seen := past.at(c.chain)
+		known := ofSource.at(c.chain)
+		if c.lastNumber <= known && c.overwrittenBy.number == 0 && w.placeOf[r.source].chain != c.chain {
+			c.overwrittenBy = w.placeOf[r.source]
+		}
+		if min(seen, c.lastNumber) <= known {
+			continue
+		}
+		last := len(c.writes) - 1
+		if c.lastNumber > seen {
 			after, _ := slices.BinarySearchFunc(c.writes, seen+1, func(write numberedWrite, number int32) int { return cmp.Compare(write.number, number) })
 			last = after - 1
 		}
@@ -188,6 +201,7 @@ func (w *walk) addWrite(n int32) {
 	}
 	w.lengths[chain]++
 	number := w.lengths[chain]
+	w.placeOf[n] = place{chain, number}
 	w.widen(w.slotOf[n], int(chain)+1)[chain] = number
 	if w.lastWriteOf[client] == n {
 		w.ended = append(w.ended, chain)
@@ -200,9 +214,11 @@ func (w *walk) addWrite(n int32) {
 		}
 		c := &w.writesPerKey[key][at]
 		c.writes = append(c.writes, numberedWrite{number, n})
+		c.lastNumber = number
+		c.overwrittenBy = place{}
 	}
 	if w.onWrite != nil {
-		w.onWrite(n, place{chain, number}, w.pastOf(n))
+		w.onWrite(n, w.pastOf(n))
 	}
 }
 

@@ -79,11 +79,15 @@ func (c *causes) writes(i int, key int32) bool {
 	return has(c.happened, i) && c.ops[i].F != histories.Read && c.ops[i].Key == key
 }
 
-func (c *causes) explains() bool {
+func (c *causes) findPasts() {
 	c.past = closure(len(c.ops), func(first, second int) bool {
 		isSession := first < second && c.ops[first].Process == c.ops[second].Process
 		return has(c.happened, first) && has(c.happened, second) && first != second && (isSession || c.source[second] == first)
 	})
+}
+
+func (c *causes) explains() bool {
+	c.findPasts()
 	if !c.agreeOnVersions() {
 		return false
 	}
@@ -178,12 +182,17 @@ func (c *causes) versionsRise(order []int) bool {
 // closure returns for each of n things the set of those that come before it, directly or through others.
 func closure(n int, isDirectlyBefore func(first, second int) bool) []uint64 {
 	past := make([]uint64, n)
-	for range n {
-		for first := range n {
-			for second := range n {
-				if isDirectlyBefore(first, second) {
-					past[second] |= past[first] | 1<<first
-				}
+	for first := range n {
+		for second := range n {
+			if isDirectlyBefore(first, second) {
+				past[second] |= 1 << first
+			}
+		}
+	}
+	for middle := range n {
+		for last := range n {
+			if has(past[last], middle) {
+				past[last] |= past[middle]
 			}
 		}
 	}
@@ -202,4 +211,45 @@ func someOrder(set uint64, past []uint64, passes func(order []int) bool) bool {
 		return left == 0 && passes(order)
 	}
 	return extend(make([]int, 0, len(past)), set)
+}
+
+// HasNoBadPattern is IsCausal for longer histories, in which each value is written once, and nothing has a
+// version. It looks for the bad patterns of the same paper.
+func HasNoBadPattern(h *histories.History, convergent bool) bool {
+	s, start := newSearch(h, Question{Sequential: true, Path: -1})
+	c := &causes{search: s, start: start, source: make([]int, len(s.ops))}
+	for i, op := range slices.Backward(c.ops) {
+		c.source[i] = i
+		if op.Outcome == histories.Happened {
+			c.happened |= 1 << i
+		}
+		if op.F != histories.Read {
+			continue
+		}
+		c.source[i] = slices.IndexFunc(c.ops, func(w *histories.Operation) bool { return w.F == histories.Write && w.Argument == op.Result })
+		if c.source[i] != initialValue {
+			c.happened |= 1 << c.source[i]
+		}
+	}
+	c.findPasts()
+	older := make([]uint64, len(c.ops)) // by write: those that its readers passed over
+	for i, op := range c.ops {
+		for w := range c.ops {
+			if source := c.source[i]; source != i && source != w && has(c.past[i], w) && c.writes(w, op.Key) {
+				if source == initialValue || has(c.past[w], source) {
+					return false
+				}
+				older[source] |= 1 << w
+			}
+		}
+	}
+	order := closure(len(c.ops), func(first, second int) bool {
+		return has(c.past[second], first) || (convergent && has(older[second], first))
+	})
+	for i := range order {
+		if has(order[i], i) {
+			return false
+		}
+	}
+	return true
 }
