@@ -126,7 +126,7 @@ func TestAnomaliesOfRegistersHaveTheirNames(t *testing.T) {
 		{`[:w x 1]; [:w y 1]; [:r x 1] [:r y nil]; [:r x nil] [:r y 1]`, map[isolation.Kind]int{"long-fork": 1}},
 		// Who reads y of the first has seen its x too, so that the second wrote x later; and the
 		// other way round.
-		{`[:w x 1] [:w y 1]; [:w x 2] [:w y 2]; [:r x 2] [:r y 1]`, map[isolation.Kind]int{"G-nonadjacent": 1}},
+		{`[:w x 1] [:w y 1]; [:w x 2] [:w y 2]; [:r x 2] [:r y 1]`, map[isolation.Kind]int{"fractured-read": 1}},
 		// Only real time says that 2 replaced 1.
 		{`[:w x 1] | [:w x 2] | [:r x 1]`, map[isolation.Kind]int{"G-single-realtime": 1}},
 		// With versions.

@@ -336,6 +336,10 @@ func (j *registerJoiner) read(key int32, steps []place) error {
 		default:
 			j.taken[by.op] = true
 			j.reads = append(j.reads, readOf{p.step, by.step})
+			// A transaction that only reads may have the version 0 for none.
+			if own := j.Operations[p.op].Version; own > 0 && own < j.Operations[by.op].Version && !j.Data.HasStepVersions() {
+				j.found.add(finding{VersionConflict, p.op, key, 0, by.op})
+			}
 		}
 	}
 	return nil

@@ -35,13 +35,9 @@ func TestTheProgramAgreesWithTheDefinitions(t *testing.T) {
 		for ; seed < count && len(given) < batch; seed++ {
 			r := rand.New(rand.NewPCG(uint64(seed), 51))
 			events, _ := reference.RandomMixture(r).Events(r)
-			h, err := reference.Build(events)
-			if err != nil {
-				t.Fatal(err)
-			}
-			valued := slices.ContainsFunc(events, func(e histories.Event) bool { return !e.Value.IsNil() })
-			if _, err := checker.Check(h, checker.Options{Model: checker.CASRegister}); err != nil || !valued {
-				continue // it holds nothing to check, or looks as if its values had been forgotten
+			h, ok := checkableHistory(t, events)
+			if !ok {
+				continue
 			}
 			file := filepath.Join(dir, strconv.Itoa(seed))
 			if err := os.WriteFile(file, written(t, events, seed), 0o666); err != nil {
@@ -64,6 +60,19 @@ func TestTheProgramAgreesWithTheDefinitions(t *testing.T) {
 		}
 	}
 	t.Log(classes)
+}
+
+// checkableHistory returns the history of some events. ok is false if it holds nothing to check, or looks as
+// if its values had been forgotten.
+func checkableHistory(t *testing.T, events []histories.Event) (h *histories.History, ok bool) {
+	t.Helper()
+	h, err := reference.Build(events)
+	if err != nil {
+		t.Fatal(err)
+	}
+	valued := slices.ContainsFunc(events, func(e histories.Event) bool { return e.F != "read" && !e.Value.IsNil() })
+	_, err = checker.Check(h, checker.Options{Model: checker.CASRegister})
+	return h, err == nil && valued
 }
 
 // written writes events in one of the formats, every other time compressed.

@@ -156,10 +156,10 @@ func (f *file) mayOmitExpectedZero() bool {
 }
 
 // askAboutExpectedZero asks what a cas expects with a 0 that nobody wrote, in a file whose reads have
-// another way to say that there is no value.
+// another way to say that there is no value. With strict input it asks in any file.
 func (f *file) askAboutExpectedZero() {
 	c := f.cols
-	if !f.tellsZeroFromNone() || !c.has(expectedRole) || f.isAsked("expected zero") {
+	if (!f.tellsZeroFromNone() && !f.Strict) || !c.has(expectedRole) || f.isAsked("expected zero") {
 		return
 	}
 	field := c.columnOf(expectedRole).name

@@ -174,7 +174,7 @@ func (h Transactions) hasCommitOrder(isCausal bool) bool {
 				return false
 			}
 		}
-		return followVersions(commits)
+		return h.followVersions(commits)
 	})
 }
 
@@ -206,14 +206,15 @@ func (h Transactions) explains(t Transaction, visible, commits []Transaction) bo
 	return true
 }
 
-// followVersions reports whether the writers of each key commit in the order of their versions.
-func followVersions(commits []Transaction) bool {
+// followVersions reports whether the writers of each key commit in the order of their versions, and nobody
+// read from a later version.
+func (h Transactions) followVersions(commits []Transaction) bool {
 	for n, first := range commits {
 		for _, second := range commits[n+1:] {
 			shareKey := slices.ContainsFunc(first.Steps, func(step Step) bool {
 				return step.Written != 0 && writtenTo(step.Key, []Transaction{second}) != nil
 			})
-			if shareKey && second.Version != 0 && first.Version >= second.Version {
+			if (shareKey || h.readsFrom(second, first)) && second.Version != 0 && first.Version >= second.Version {
 				return false
 			}
 		}

@@ -1,0 +1,131 @@
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/testing/reference"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
+)
+
+// oneByOne returns a table of operations that do not overlap. Each is "client,op,key,value", perhaps with a revision.
+func oneByOne(operations ...string) string {
+	text := "call,return,client,op,key,value"
+	if strings.Count(operations[0], ",") == 4 {
+		text += ",rev"
+	}
+	for n, op := range operations {
+		text += fmt.Sprintf("\n%d,%d,%s", 10*n, 10*n+5, op)
+	}
+	return text + "\n"
+}
+
+// allAtOnce returns transactions that overlap. Each is the rest of its completion, after ":value".
+func allAtOnce(transactions ...string) string {
+	var begun, ended string
+	for client, t := range transactions {
+		steps, _, _ := strings.Cut(t, " :version")
+		begun += fmt.Sprintf("{:process %d :type :invoke :f :txn :value %s}\n", client, steps)
+		ended += fmt.Sprintf("{:process %d :type :ok :f :txn :value %s}\n", client, t)
+	}
+	return begun + ended
+}
+
+func TestSequentialAndCausalLevelsAndRevisions(t *testing.T) {
+	t.Parallel()
+	missed := oneByOne("1,write,x,1", "1,write,y,2", "2,read,y,2", "2,read,x,null")
+	crossed := oneByOne("1,write,x,1", "2,write,y,2", "1,read,y,null", "2,read,x,null")
+	disputed := oneByOne("1,write,x,1", "2,write,x,2", "1,read,x,2", "2,read,x,1")
+	reordered := oneByOne("1,write,x,1", "2,write,x,2", "3,read,x,2", "3,read,x,1")
+	revised := oneByOne("1,write,x,1,7", "2,write,y,2,8", "3,read,x,1,8", "3,read,z,null,8")
+	for _, c := range []struct {
+		history, flags string
+		code           int
+		says           string
+	}{
+		{missed, "--require causal", exitViolated, "client 1 wrote x=1, then y=2; client 2 read y=2, then x=nil"},
+		{crossed, "--require ordered-lag", exitHolds, ""},
+		{crossed, "--require causal-convergent", exitHolds, ""},
+		{crossed, "--require sequential", exitViolated, "client 1 wrote x=1, then read y=nil; client 2 wrote y=2, then read x=nil"},
+		{disputed, "--require causal", exitHolds, ""},
+		{disputed, "--require causal-convergent", exitViolated, "no order of these writes"},
+		{reordered, "--require sequential", exitHolds, "divergent"},
+		{reordered, "--require ordered-lag", exitViolated, ""},
+		{oneByOne("1,add,x,1", "1,read,x,1"), "--require causal --model counter", exitUsage, "is about registers and transactions"},
+		{revised, "--field revision=rev", exitHolds, "revisions of the whole store"},
+		{revised, "--field version=rev", exitUsage, "--field revision=rev"},
+		{revised, "--field version=rev,revision=none", exitViolated, "conflict"},
+		{oneByOne("1,write,x,1,7", "1,write,x,2,8", "2,read,x,1,9"), "--field revision=rev --require causal", exitViolated, ""},
+		{oneByOne("1,write,x,1,8", "2,write,y,2,7", "2,read,y,2,8"), "--field revision=rev", exitViolated, "revisions order two writes against real time"},
+		{oneByOne("1,write,x,1,8", "1,write,y,2,7", "2,read,y,2,8"), "--field revision=rev --require sequential", exitViolated, "follows the versions"},
+		{allAtOnce("[[:w :p 1] [:w :q 1]]", "[[:w :p 2] [:w :q 2]]", "[[:r :p 2] [:r :q 1]]"), "--require read-atomic", exitViolated, "fractured-read"},
+		{allAtOnce("[[:w :p 1]]", "[[:r :p 1] [:w :q 2]]", "[[:r :q 2] [:r :p nil]]"), "--require read-atomic", exitHolds, ""},
+		{allAtOnce("[[:w :p 1]]", "[[:r :p 1] [:w :q 2]]", "[[:r :q 2] [:r :p nil]]"), "--require causal", exitViolated, "missed that client 0 wrote :p=1"},
+		{allAtOnce("[[:w :p 1 5] [:w :q 1 6]]", "[[:w :p 2 6] [:w :q 2 5]]"), "--require read-uncommitted", exitViolated, "G0"},
+		{allAtOnce("[[:w :p 1]] :version 5", "[[:w :p 2]] :version 6") + allAtOnce("[[:r :p 1]] :version 7"), "", exitViolated, "stale"},
+		{allAtOnce("[[:w :p 1]] :version 6", "[[:w :p 2]] :version 5") + allAtOnce("[[:r :p 1]] :version 7"), "", exitHolds, ""},
+	} {
+		out, code := stalemate(t, c.history, append([]string{"check", "-"}, strings.Fields(c.flags)...)...)
+		if code != c.code || !strings.Contains(strings.Join(strings.Fields(out), " "), c.says) {
+			t.Errorf("%s: exit code %d, want %d and %q:\n%s%s", c.flags, code, c.code, c.says, c.history, out)
+		}
+	}
+}
+
+func TestAPolicyCanRequireACausalLevel(t *testing.T) {
+	t.Parallel()
+	crossed := oneByOne("1,write,x,1", "2,write,y,2", "1,read,y,null", "2,read,x,null")
+	for level, want := range map[string]int{"causal": exitHolds, "sequential": exitViolated} {
+		policy := filepath.Join(t.TempDir(), "stalemate.yaml")
+		if err := os.WriteFile(policy, []byte("version: 1\nrequire:\n  \"*\": {\"*\": "+level+"}\n"), 0o666); err != nil {
+			t.Fatal(err)
+		}
+		if out, code := stalemate(t, crossed, "check", "-", "--policy", policy); code != want {
+			t.Errorf("%s: exit code %d, want %d:\n%s", level, code, want, out)
+		}
+	}
+}
+
+func TestTheProgramAgreesWithTheDefinitionsOfCausalLevels(t *testing.T) {
+	t.Parallel()
+	const batch = 100
+	for first := 0; first < scale.Count(t, 1000); first += batch {
+		var files []string
+		wanted := map[checker.Level][]bool{}
+		dir := t.TempDir()
+		for seed := first; seed < first+batch; seed++ {
+			r := rand.New(rand.NewPCG(uint64(seed), 77))
+			events, _ := reference.LaggingMixture(r).Events(r)
+			h, ok := checkableHistory(t, events)
+			if !ok {
+				continue
+			}
+			files = append(files, filepath.Join(dir, fmt.Sprint(seed)))
+			if err := os.WriteFile(files[len(files)-1], written(t, events, seed), 0o666); err != nil {
+				t.Fatal(err)
+			}
+			wanted[checker.Causal] = append(wanted[checker.Causal], reference.IsCausal(h, false))
+			wanted[checker.CausalConvergent] = append(wanted[checker.CausalConvergent], reference.IsCausal(h, true))
+			wanted[checker.Sequential] = append(wanted[checker.Sequential], reference.Holds(h, reference.Question{Sequential: true, Path: -1}))
+		}
+		for level, holds := range wanted {
+			out, said, _ := outcome(t, program(t, append([]string{"check", "--json", "--model", "cas-register", "--require", string(level)}, files...)...))
+			verdicts := json.NewDecoder(strings.NewReader(out))
+			for n, file := range files {
+				var v checker.Verdict
+				if err := verdicts.Decode(&v); err != nil {
+					t.Fatalf("%s: %v\n%s", file, err, said)
+				}
+				if answer := v.Answer(); answer != checker.Undecided && holds[n] != (answer == checker.Holds) {
+					t.Fatalf("seed %s: %s is %s, and trying every order says %v", filepath.Base(file), level, answer, holds[n])
+				}
+			}
+		}
+	}
+}
