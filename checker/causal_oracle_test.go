@@ -113,6 +113,20 @@ func TestCausalLevelsOfManySessionsAgreeWithTheBadPatterns(t *testing.T) {
 	c.requireCases(500, "causal violated", "causal-convergent holds")
 }
 
+// These histories lead the search into deadlocks.
+func TestTheSearchForASequentialOrderAgreesWithTheDefinition(t *testing.T) {
+	t.Parallel()
+	c := levelComparison{t, map[string]int{}}
+	for seed := range scale.Count(t, 1000) {
+		h, err := reference.Build(reference.NearlySequential(rand.New(rand.NewPCG(uint64(seed), 80)), 32))
+		if err != nil {
+			t.Fatal(err)
+		}
+		c.compare(seed, h, CASRegister, map[Level]bool{Sequential: reference.Holds(h, reference.Question{Sequential: true, Path: -1})}, false)
+	}
+	c.requireCases(200, "sequential violated", "sequential holds")
+}
+
 func TestCausalLevelsOfTransactionsAgreeWithTheDefinitions(t *testing.T) {
 	t.Parallel()
 	c := levelComparison{t, map[string]int{}}

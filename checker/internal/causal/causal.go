@@ -69,13 +69,11 @@ func (r *registers) check(level Level, stop Stop, steps int) Result {
 	if unexplained != nil {
 		return Result{Flaw: unexplained}
 	}
-	if level == Sequential && r.version != nil {
-		if g := d.withOverwrites(nil); !g.hasCycle() && r.isSequential(g.sorted(), d) {
-			return Result{Held: Sequential}
-		}
+	isAmbiguous := len(r.candidates) > 0
+	if (level == Sequential || isAmbiguous) && r.version != nil && r.isSequentialByVersions(d) {
+		return Result{Held: Sequential}
 	}
 	result, passedOver := checkCausal(d, stop)
-	isAmbiguous := len(r.candidates) > 0
 	if isAmbiguous && result.Held > None && (result.Flaw == nil || result.Flaw.Breaks > level) {
 		result = r.tryChoices(min(level, Convergent), stop)
 	} else if isAmbiguous {
@@ -95,7 +93,7 @@ func (r *registers) check(level Level, stop Stop, steps int) Result {
 	}
 	found, isExhausted := r.searchOrder(g, steps, stop)
 	switch {
-	case found != nil && r.isSequential(found, nil):
+	case found != nil && confirmOrder(r.view, r.spec, found):
 		return Result{Held: Sequential}
 	case level < Sequential:
 		r.stuckAt = none
@@ -107,17 +105,6 @@ func (r *registers) check(level Level, stop Stop, steps int) Result {
 		result.Undecided = "the search for one order of all operations reached its limit; record the version of each write"
 	}
 	return result
-}
-
-// isSequential reports whether an order explains the history. It passes over the operations that do not count in d,
-// unless that is nil.
-func (r *registers) isSequential(ops []int32, d *dependencies) bool {
-	if d != nil {
-		ops = slices.DeleteFunc(ops, func(i int32) bool {
-			return len(d.writesOf(i)) == 0 && (r.source[i] == noRead || r.operation(i).F != histories.Read)
-		})
-	}
-	return confirmOrder(r.view, r.spec, ops)
 }
 
 // checkCausal decides the first two levels. It also returns the order of writes that follows from the reads.

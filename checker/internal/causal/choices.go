@@ -5,18 +5,20 @@ import (
 	"maps"
 	"slices"
 	"sort"
+
+	"github.com/stalemate-io/stalemate/histories"
 )
 
 // choiceSteps limits the operations that are visited for all choices together.
 const choiceSteps = 1 << 20
 
 // tryChoices decides a causal level for a history with ambiguous reads. It tries the combinations of their
-// sources, as many as it can. The first has the latest write that began before each read had ended.
+// sources, as many as it can, beginning with the most likely.
 func (r *registers) tryChoices(level Level, stop Stop) (best Result) {
-	reads := slices.Sorted(maps.Keys(r.candidates))
+	reads, likely := r.likelyChoice()
 	turns := make([]int, len(reads))
 	for steps := 0; steps < choiceSteps && stop(0) == ""; steps += len(r.source) {
-		result := r.tryChoice(reads, turns, stop)
+		result := r.withChoice(reads, likely, turns).checkChoice(stop)
 		if result.Held >= level {
 			return Result{Held: result.Held}
 		}
@@ -42,18 +44,67 @@ func (r *registers) tryChoices(level Level, stop Stop) (best Result) {
 		r.view.History.Data.Unpack(seenBy(first)), first.Invoked, len(reads))}
 }
 
-// tryChoice checks one combination. A turn counts the candidates of a read, backwards from its first choice.
-func (r *registers) tryChoice(reads []int32, turns []int, stop Stop) Result {
-	sources := make([]int32, len(reads))
-	for at, i := range reads {
-		all := r.candidates[i]
-		latest := sort.Search(len(all), func(n int) bool { return all[n] != none && r.operation(i).Precedes(r.operation(all[n])) }) - 1
-		sources[at] = all[(latest-turns[at]+2*len(all))%len(all)]
+// likelyChoice returns the ambiguous reads, and for each the place of its most likely source among its
+// candidates. That is the write with its version, or else the latest that began before the read had ended.
+func (r *registers) likelyChoice() (reads []int32, likely []int) {
+	type state struct {
+		key     int32
+		version int64
 	}
-	d, unexplained := r.withSources(reads, sources).dependencies()
+	reads = slices.Sorted(maps.Keys(r.candidates))
+	likely = make([]int, len(reads))
+	chosen := map[state]int{}
+	for n, i := range reads {
+		all := r.candidates[i]
+		op := r.operation(i)
+		seen := state{op.Key, op.Version}
+		hasVersion := op.F == histories.Read && op.Version != histories.UnknownVersion
+		if at, ok := chosen[seen]; hasVersion && (ok || r.versionOf(all[0]) == op.Version) {
+			likely[n] = at
+			continue
+		}
+		likely[n] = max(0, sort.Search(len(all), func(at int) bool { return all[at] != none && op.Precedes(r.operation(all[at])) })-1)
+		if hasVersion {
+			chosen[seen] = likely[n]
+		}
+	}
+	return reads, likely
+}
+
+// withChoice returns a copy in which the ambiguous reads have a source. A turn counts the candidates of a read,
+// backwards from the likely one.
+func (r *registers) withChoice(reads []int32, likely, turns []int) *registers {
+	chosen := *r
+	chosen.source = slices.Clone(r.source)
+	chosen.version = slices.Clone(r.version)
+	chosen.toldBy = maps.Clone(r.toldBy)
+	chosen.initialToldBy = maps.Clone(r.initialToldBy)
+	chosen.contradictedBy = maps.Clone(r.contradictedBy)
+	for n, i := range reads {
+		all := r.candidates[i]
+		chosen.setSource(i, all[(likely[n]-turns[n]+len(all))%len(all)])
+	}
+	chosen.checkInitialVersions()
+	return &chosen
+}
+
+func (r *registers) checkChoice(stop Stop) Result {
+	d, unexplained := r.dependencies()
 	if unexplained != nil {
 		return Result{Flaw: unexplained}
 	}
 	result, _ := checkCausal(d, stop)
 	return result
+}
+
+// isSequentialByVersions reports whether the order of the versions explains the history, with the likely sources.
+func (r *registers) isSequentialByVersions(d *dependencies) bool {
+	if reads, likely := r.likelyChoice(); len(reads) > 0 {
+		r = r.withChoice(reads, likely, make([]int, len(reads)))
+		d, _ = r.dependencies()
+	}
+	g := d.withOverwrites(nil)
+	return !g.hasCycle() && confirmOrder(r.view, r.spec, slices.DeleteFunc(g.sorted(), func(i int32) bool {
+		return len(d.writesOf(i)) == 0 && (r.source[i] == noRead || r.operation(i).F != histories.Read)
+	}))
 }

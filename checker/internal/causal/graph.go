@@ -15,7 +15,7 @@ type graph struct {
 }
 
 func newGraph(d *dependencies, further ...[]edge) *graph {
-	g := &graph{dependencies: d, furtherTo: indexEdges(d.nodes(), func(e edge) int32 { return e.to }, further...)}
+	g := &graph{dependencies: d, furtherTo: indexEdges(d.nodes(), endOf, further...)}
 	g.parts = cycle.FindComponents(int(d.nodes()), nil, g.before)
 	return g
 }
@@ -45,6 +45,7 @@ func indexEdges(nodes int32, end func(edge) int32, lists ...[]edge) func(n int32
 }
 
 func startOf(e edge) int32 { return e.from }
+func endOf(e edge) int32   { return e.to }
 
 // before returns the nodes directly before n, one at a time; see cycle.FindComponents.
 func (g *graph) before(n int32, at uint32) (int32, uint32) {

@@ -210,21 +210,6 @@ func (r *registers) checkInitialVersions() {
 	}
 }
 
-// withSources returns a copy in which some ambiguous reads have a source.
-func (r *registers) withSources(reads, sources []int32) *registers {
-	chosen := *r
-	chosen.source = slices.Clone(r.source)
-	chosen.version = slices.Clone(r.version)
-	chosen.toldBy = maps.Clone(r.toldBy)
-	chosen.initialToldBy = maps.Clone(r.initialToldBy)
-	chosen.contradictedBy = maps.Clone(r.contradictedBy)
-	for at, i := range reads {
-		chosen.setSource(i, sources[at])
-	}
-	chosen.checkInitialVersions()
-	return &chosen
-}
-
 // mostCandidates is far more sources of one read than can be tried.
 const mostCandidates = 1 << 12
 

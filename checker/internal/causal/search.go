@@ -13,7 +13,8 @@ import (
 //
 // Most steps are safe: if there is any order, there is one that takes them now. That is so for a read, and
 // for a write whose readers can all follow at once. Only the other writes are choices. The search takes the
-// one that was known first, and remembers the states that led nowhere.
+// one that was known first, or one that this waits for, and remembers the states that led nowhere.
+// deadlock.go finds out why they did.
 
 // searchSteps limits the search of a short history.
 const searchSteps = 1 << 24
@@ -23,20 +24,28 @@ type search struct {
 	stop  Stop
 	steps int
 
-	after       func(n int32) []edge
+	// The edges from and to an operation, and from the readers of a source to that.
+	after, before, readersOf func(n int32) []edge
+
 	unmet       []int32 // by operation: how many that must come before it are not done
 	known       []int32 // by operation: when its effect was first seen
 	readers     []int32 // by source, see stateOf: those that are not done
 	isOptional  []bool  // by operation: it is of unknown outcome, and only ambiguous reads may have seen it
 	isAmbiguous []bool  // by key
 
-	ready    []int32
+	// An operation that is ready is in safe, or in choices. These are sorted, and the first to be tried is last.
+	safe, choices []int32
+
 	current  []int32 // by key: the last write
 	done     []move
-	required int // operations that are not done
+	doneAt   []int32 // by operation: its number in done, from 1, or 0
+	required int     // operations that are not done
 	hash     uint64
 	failed   map[uint64]bool
 	deepest  int
+	// deadlockAt is the number of moves from which on no order can be completed.
+	deadlockAt int
+	lessons    map[int32][]lesson // by the first writes of their pairs
 }
 
 // A move is an operation that is done, and the write that was current before it.
@@ -63,11 +72,13 @@ func (r *registers) newSearch(g *graph) *search {
 	s := &search{
 		registers: r, unmet: make([]int32, n), known: make([]int32, n), readers: make([]int32, int(n)+g.keys), isOptional: make([]bool, n),
 		isAmbiguous: make([]bool, g.keys), current: slices.Repeat([]int32{none}, g.keys), failed: map[uint64]bool{},
+		doneAt: make([]int32, n), deadlockAt: noDeadlock, lessons: map[int32][]lesson{},
 	}
 	for i := range r.candidates {
 		s.isAmbiguous[r.operation(i).Key] = true
 	}
 	var edges []edge
+	var ready []int32
 	lastOfClient := map[int32]int32{}
 	for i, op := range r.view.Operations {
 		isRequired := len(g.writesOf(i)) > 0 || (op.F == histories.Read && r.source[i] != noRead)
@@ -86,21 +97,28 @@ func (r *registers) newSearch(g *graph) *search {
 		s.unmet[i] = int32(len(edges) - from)
 		s.known[i] = op.Completed
 		if s.unmet[i] == 0 {
-			s.ready = append(s.ready, i)
+			ready = append(ready, i)
 		}
 		if isRequired {
 			s.required++
 		}
 	}
+	var reads []edge
 	for i := range n {
 		for _, read := range g.readsOf(i) {
+			reads = append(reads, plainEdge(i, s.stateOf(read.key, read.source)))
 			s.readers[s.stateOf(read.key, read.source)]++
 			if read.source != none {
 				s.known[read.source] = min(s.known[read.source], r.operation(i).Completed)
 			}
 		}
 	}
+	for _, i := range slices.Backward(ready) {
+		s.addReady(i)
+	}
 	s.after = indexEdges(n, startOf, edges)
+	s.before = indexEdges(n, endOf, edges)
+	s.readersOf = indexEdges(int32(len(s.readers)), endOf, reads)
 	return s
 }
 
@@ -120,7 +138,7 @@ func (s *search) run() bool {
 		return true
 	}
 	if hash := s.hash; !s.failed[hash] {
-		for write := s.nextChoice(none); write != none && s.steps > 0; write = s.nextChoice(write) {
+		for write := range s.eachChoice {
 			before := len(s.done)
 			s.do(write)
 			s.takeSafeSteps()
@@ -130,9 +148,10 @@ func (s *search) run() bool {
 				return true
 			}
 			s.undoTo(before)
-			if wasSafe {
+			if (wasSafe && s.deadlockAt == noDeadlock) || s.deadlockAt <= before || s.steps <= 0 {
 				break
 			}
+			s.deadlockAt = noDeadlock
 		}
 		s.noteFailure(hash)
 	}
@@ -143,9 +162,9 @@ func (s *search) run() bool {
 func (s *search) noteFailure(hash uint64) {
 	const entryBytes = 40
 	s.failed[hash] = true
-	if len(s.done) >= s.deepest && len(s.ready) > 0 {
+	if len(s.done) >= s.deepest && len(s.safe)+len(s.choices) > 0 {
 		s.deepest = len(s.done) + 1
-		s.stuckAt = slices.Min(s.ready)
+		s.stuckAt = slices.Min(slices.Concat(s.safe, s.choices))
 	}
 	if len(s.failed)%1024 == 0 && s.stop(entryBytes*int64(len(s.failed))) != "" {
 		s.steps = 0
@@ -166,7 +185,11 @@ func (s *search) isPossible(i int32) bool {
 	case op.F == histories.Read && op.Version != histories.UnknownVersion && s.versionOf(current) != histories.UnknownVersion:
 		return op.Version == s.versionOf(current)
 	}
-	return op.F == histories.Read || readers == 0
+	if op.F == histories.Read || readers > 0 {
+		return op.F == histories.Read
+	}
+	against, _ := s.lessonAgainst(i)
+	return against == nil
 }
 
 // hasOneSource reports whether an operation is among the readers of a state.
@@ -175,13 +198,9 @@ func (s *search) hasOneSource(i int32) bool { return s.source[i] >= none && !s.i
 func (s *search) takeSafeSteps() {
 	for before := -1; before < len(s.done); {
 		before = len(s.done)
-		for at := 0; at < len(s.ready); {
+		for at := 0; at < len(s.safe); {
 			s.steps--
-			i := s.ready[at]
-			op := s.operation(i)
-			// A compare-and-set has to be the next write of its key in any case.
-			isSafe := op.F == histories.Read || (!s.isAmbiguous[op.Key] && (op.F == histories.CAS || s.readers[i] == 0))
-			if isSafe && s.isPossible(i) {
+			if i := s.safe[at]; s.isPossible(i) {
 				s.do(i)
 			} else {
 				at++
@@ -190,28 +209,59 @@ func (s *search) takeSafeSteps() {
 	}
 }
 
-// nextChoice returns the possible write that follows another in the order in which they became known, or none.
-func (s *search) nextChoice(after int32) int32 {
-	compare := func(a, b int32) int { return cmp.Or(cmp.Compare(s.known[a], s.known[b]), cmp.Compare(a, b)) }
-	next := none
-	for _, i := range s.ready {
-		s.steps--
-		if (after == none || compare(i, after) > 0) && (next == none || compare(i, next) < 0) && s.isPossible(i) {
-			next = i
+// isSafe reports whether an operation that is not done can be taken as soon as it is possible.
+func (s *search) isSafe(i int32) bool {
+	op := s.operation(i)
+	return op.F == histories.Read || (!s.isAmbiguous[op.Key] && s.readers[i] == 0)
+}
+
+// placeAmongChoices returns where a write is in choices, or would be.
+func (s *search) placeAmongChoices(i int32) int {
+	at, _ := slices.BinarySearchFunc(s.choices, i, func(a, b int32) int { return cmp.Or(cmp.Compare(s.known[b], s.known[a]), cmp.Compare(b, a)) })
+	return at
+}
+
+// eachChoice yields the possible writes, the needed one first. A lesson may make another one needed.
+func (s *search) eachChoice(yield func(int32) bool) {
+	tried := none
+	for needed := s.neededWrite(); needed != none && needed != tried; needed = s.neededWrite() {
+		if s.steps <= 0 || !yield(needed) {
+			return
+		}
+		tried = needed
+	}
+	for write := s.nextChoice(none); write != none && s.deadlockAt == noDeadlock; write = s.nextChoice(write) {
+		if write != tried && !yield(write) {
+			return
 		}
 	}
-	return next
+}
+
+// nextChoice returns the possible write that follows another in the order in which they became known, or none.
+func (s *search) nextChoice(after int32) int32 {
+	left := s.choices
+	if after != none {
+		left = left[:s.placeAmongChoices(after)]
+	}
+	for _, i := range slices.Backward(left) {
+		s.steps--
+		if s.isPossible(i) {
+			return i
+		}
+	}
+	return none
 }
 
 func (s *search) do(i int32) {
 	op := s.operation(i)
 	m := move{i, s.current[op.Key]}
 	s.done = append(s.done, m)
+	s.doneAt[i] = int32(len(s.done))
 	s.dropReady(i)
 	for _, e := range s.after(i) {
 		s.unmet[e.to]--
 		if s.unmet[e.to] == 0 {
-			s.ready = append(s.ready, e.to)
+			s.addReady(e.to)
 		}
 	}
 	s.count(m, -1)
@@ -228,8 +278,9 @@ func (s *search) undoTo(length int) {
 			}
 			s.unmet[e.to]++
 		}
-		s.ready = append(s.ready, m.op)
+		s.doneAt[m.op] = 0
 		s.count(m, 1)
+		s.addReady(m.op)
 		s.current[s.operation(m.op).Key] = m.replaced
 	}
 	s.done = s.done[:length]
@@ -251,10 +302,23 @@ func (s *search) count(m move, change int32) {
 	}
 }
 
+func (s *search) addReady(i int32) {
+	if s.isSafe(i) {
+		s.safe = append(s.safe, i)
+	} else {
+		s.choices = slices.Insert(s.choices, s.placeAmongChoices(i), i)
+	}
+}
+
 func (s *search) dropReady(i int32) {
-	last := len(s.ready) - 1
-	s.ready[slices.Index(s.ready, i)] = s.ready[last]
-	s.ready = s.ready[:last]
+	if s.isSafe(i) {
+		last := len(s.safe) - 1
+		s.safe[slices.Index(s.safe, i)] = s.safe[last]
+		s.safe = s.safe[:last]
+	} else {
+		at := s.placeAmongChoices(i)
+		s.choices = slices.Delete(s.choices, at, at+1)
+	}
 }
 
 // scramble is the output function of SplitMix64.

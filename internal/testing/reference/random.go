@@ -169,6 +169,48 @@ func (m Mixture) Events(r *rand.Rand) ([]histories.Event, *histories.Log) {
 	return events, own
 }
 
+// NearlySequential makes a history whose times say nothing about its order. It is sequential, except that
+// some reads return the value before the last.
+func NearlySequential(r *rand.Rand, operations int) (events []histories.Event) {
+	sessions := make([][]histories.Event, 3+r.IntN(3))
+	logs := make([][2]histories.Value, 2+r.IntN(2)) // by key: the last two values
+	for n := range operations {
+		key := r.IntN(len(logs))
+		client := r.IntN(len(sessions))
+		e := histories.Event{Time: histories.UnknownTime, Process: histories.Process{Client: client}, Key: histories.Int(int64(key))}
+		written := histories.Int(int64(n) + 1)
+		switch draw := r.IntN(20); {
+		case draw < 12:
+			e.F = "read"
+			e.Value = logs[key][min(draw, 1)]
+		case draw < 19:
+			e.F = "write"
+			e.Value = written
+		default:
+			e.F = "cas"
+			e.Value = histories.List(logs[key][1], written)
+		}
+		if e.F != "read" {
+			logs[key] = [2]histories.Value{logs[key][1], written}
+		}
+		sessions[client] = append(sessions[client], e)
+	}
+	for len(events) < 2*operations {
+		client := r.IntN(len(sessions))
+		if len(sessions[client]) == 0 {
+			continue
+		}
+		for _, kind := range []histories.Type{histories.Invoke, histories.OK} {
+			e := sessions[client][0]
+			e.Index = len(events)
+			e.Type = kind
+			events = append(events, e)
+		}
+		sessions[client] = sessions[client][1:]
+	}
+	return events
+}
+
 // Build makes a history of events.
 func Build(events []histories.Event) (*histories.History, error) {
 	var b histories.Builder
