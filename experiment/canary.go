@@ -117,7 +117,8 @@ func (x Experiment) Canary(ctx context.Context, o CanaryOptions, say func(string
 	for _, path := range p.Work.Paths {
 		level := checker.Level(promises[path.Name])
 		c.Paths = append(c.Paths, canary.Path{Name: path.Name, Promise: string(level), Breaks: func(k canary.Kind) bool {
-			return checker.Kind(k).Breaks(level)
+			breaksSession := k == canary.Backwards || k == canary.Phantom // which is all that one writer's register shows
+			return checker.Kind(k).Breaks(level) || (level.IsAboutSessions() && breaksSession)
 		}})
 	}
 	return c, c.begin(ctx, p.Work.KeyOptions(canaryWrites))

@@ -121,6 +121,30 @@ func TestEveryWorkloadFindsItsBug(t *testing.T) {
 	}
 }
 
+func TestARunChecksTheLevelThatIsRequired(t *testing.T) {
+	t.Parallel()
+	for _, test := range []struct {
+		workload, bug, level string
+		want                 int
+	}{
+		{"register", "", "sequential", exitHolds},
+		{"queue", "queue", "at-least-once", exitHolds}, // it delivers some elements twice
+		{"queue", "queue", "at-most-once", exitViolated},
+		{"counter", "", "causal", exitUsage},
+	} {
+		t.Run(test.level, func(t *testing.T) {
+			t.Parallel()
+			c := program(t, "run", "objects.yaml", "--seed=1", "--workload", test.workload, "--require", test.level)
+			c.Env = append(os.Environ(), "BUG="+test.bug, "WORKLOAD="+test.workload)
+			write(t, c.Dir, "objects.yaml", objectsFile)
+			out, said, code := outcome(t, c)
+			if code != test.want || (code != exitHolds && !strings.Contains(out+said, test.level)) {
+				t.Errorf("exit code %d, want %d\n%s\n%s", code, test.want, out, said)
+			}
+		})
+	}
+}
+
 func write(t *testing.T, dir, name, text string) {
 	t.Helper()
 	if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o666); err != nil {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/owntest"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/runs"
@@ -311,5 +312,34 @@ func TestSettingsThatAreRefusedBeforeAnythingStarts(t *testing.T) {
 				t.Error("a run was begun all the same")
 			}
 		})
+	}
+}
+
+func TestZooKeeperIsSequentialWhileSessionsMove(t *testing.T) {
+	scale.Long(t)
+	needZooKeeper(t)
+	c := start(t, "--require", "sequential", "--read", "get", "--clients", "3", "--faults", "kill-leader", "--time", "15s")
+	c.end(t, 2*time.Minute)
+	if code := c.ProcessState.ExitCode(); code != exitHolds {
+		t.Fatalf("exit code %d:\n%s", code, &c.output)
+	}
+	run, err := runs.Open(filepath.Join(c.store, "latest"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	h, err := run.History()
+	if err != nil {
+		t.Fatal(err)
+	}
+	servers := map[int32]int16{} // by client
+	hasMoved := slices.ContainsFunc(h.Operations, func(op histories.Operation) bool {
+		before, ok := servers[op.Process]
+		if op.Outcome == histories.Happened {
+			servers[op.Process] = op.Node
+		}
+		return ok && servers[op.Process] != before
+	})
+	if !hasMoved {
+		t.Error("no session was answered by two servers")
 	}
 }
