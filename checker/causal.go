@@ -2,16 +2,13 @@ package checker
 
 import (
 	"context"
-	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/stalemate-io/stalemate/checker/internal/causal"
-	"github.com/stalemate-io/stalemate/histories"
 )
 
 // Package causal decides the levels that ignore real time. This file asks it, if such a level is the
-// promise, and puts its flaws into words.
+// promise.
 
 // causalLevels are these levels, each at its number in package causal.
 var causalLevels = []Level{causal.None: None, causal.Causal: Causal, causal.Convergent: CausalConvergent, causal.Sequential: Sequential}
@@ -76,112 +73,4 @@ func (j *judgement) decideCausal(level causal.Level, stop causal.Stop) causal.Re
 		return causal.Result{Undecided: "transactions that write a value twice are checked only for linearizability; write each value once"}
 	}
 	return causal.CheckRegisters(j.view, &j.spec, level, stop)
-}
-
-// causalAnomaly tells what each client of a flaw did, and what follows from that.
-func (c *check) causalAnomaly(f *causal.Flaw) Anomaly {
-	x := &explainer{h: c.h, faults: c.faults}
-	a := Anomaly{Kind: Kind(causalLevels[f.Breaks]), Witness: x.witness(slices.Clone(f.Ops)...)}
-	byVersions := ""
-	if c.h.Data.HasStepVersions() || slices.ContainsFunc(a.Witness, func(w Witness) bool { return w.Version != nil }) {
-		byVersions = " that follows the versions"
-	}
-	var conclusion string
-	switch f.Shape {
-	case causal.UnexplainedRead:
-		conclusion = "no write that may have happened explains the read of client " + fmt.Sprint(c.h.Operations[f.Read].Process)
-	case causal.CircularReads:
-		conclusion = "so a read comes before the write that it returned"
-	case causal.MissedWrite:
-		conclusion = fmt.Sprintf("so client %d missed that client %d %s", c.h.Operations[f.Read].Process, c.h.Operations[f.Missed].Process, c.didText(f.Missed))
-	case causal.NoOrderOfWrites:
-		conclusion = "no order of these writes" + byVersions + " makes each read return the last one in its past"
-	case causal.NoOrderOfAll:
-		conclusion = "no order of these operations" + byVersions + " keeps that of each client, and makes each read return the last write"
-	}
-	if f.IsOneOfMany {
-		conclusion += "; values repeat, and it is no better if the reads saw other writes of them"
-	}
-	a.Text = "a search has tried every order of the operations that keeps that of each client, and in none does each read return the last write"
-	if f.Ops != nil {
-		a.Text = c.chainText(f.Ops) + "; " + conclusion
-	}
-	return a
-}
-
-// chainText lists operations by client, as in "client 1 wrote x=1, then y=2; client 2 read y=2, then x=nil".
-func (c *check) chainText(ops []int32) string {
-	const mostTold = 24
-	var clients []int32
-	told := map[int32]string{}
-	lastVerb := map[int32]string{}
-	for _, i := range ops[:min(len(ops), mostTold)] {
-		client := c.h.Operations[i].Process
-		did := c.didText(i)
-		verb, rest, _ := strings.Cut(did, " ")
-		switch {
-		case told[client] == "":
-			clients = append(clients, client)
-			told[client] = fmt.Sprintf("client %d %s", client, did)
-		case verb == lastVerb[client] && !c.h.Operations[i].F.HasSteps():
-			told[client] += ", then " + rest
-		default:
-			told[client] += ", then " + did
-		}
-		lastVerb[client] = verb
-	}
-	var parts []string
-	for _, client := range clients {
-		parts = append(parts, told[client])
-	}
-	if len(ops) > mostTold {
-		parts = append(parts, plural(len(ops)-mostTold, "more operation")+" follow")
-	}
-	return strings.Join(parts, "; ")
-}
-
-// didText says what an operation or a transaction did, as in "wrote x=1".
-func (c *check) didText(i int32) string {
-	h := c.h
-	op := &h.Operations[i]
-	assignment := func(key histories.Value, value string) string {
-		if key.IsNil() {
-			return value
-		}
-		return short(key) + "=" + value
-	}
-	show := func(x histories.Datum) string { return assignment(h.Keys[op.Key], short(h.Data.Unpack(x))) }
-	var text string
-	switch op.F {
-	case histories.Read:
-		text = "read " + show(op.Result)
-	case histories.Write:
-		text = "wrote " + show(op.Argument)
-	case histories.CAS:
-		text = "changed " + show(op.Argument) + " to " + short(h.Data.Unpack(op.Result))
-	default:
-		const mostSteps = 6
-		steps, _ := (&explainer{h: h}).value(op).Elements()
-		var parts []string
-		for _, step := range steps[:min(len(steps), mostSteps)] {
-			part, _ := step.Elements()
-			name, _ := part[0].Name()
-			switch {
-			case name == "append":
-				parts = append(parts, "appended "+short(part[2])+" to "+short(part[1]))
-			case name[0] == 'w':
-				parts = append(parts, "wrote "+assignment(part[1], short(part[2])))
-			case op.Outcome == histories.Happened:
-				parts = append(parts, "read "+assignment(part[1], short(part[2])))
-			}
-		}
-		if len(steps) > mostSteps {
-			parts = append(parts, "took "+plural(len(steps)-mostSteps, "more step"))
-		}
-		text = strings.Join(parts, " and ")
-	}
-	if op.Version != histories.UnknownVersion {
-		text += fmt.Sprintf(" (version %d)", op.Version)
-	}
-	return text
 }

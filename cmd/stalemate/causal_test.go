@@ -66,7 +66,7 @@ func TestSequentialAndCausalLevelsAndRevisions(t *testing.T) {
 		{oneByOne("1,write,x,1,8", "1,write,y,2,7", "2,read,y,2,8"), "--field revision=rev --require sequential", exitViolated, "follows the versions"},
 		{allAtOnce("[[:w :p 1] [:w :q 1]]", "[[:w :p 2] [:w :q 2]]", "[[:r :p 2] [:r :q 1]]"), "--require read-atomic", exitViolated, "fractured-read"},
 		{allAtOnce("[[:w :p 1]]", "[[:r :p 1] [:w :q 2]]", "[[:r :q 2] [:r :p nil]]"), "--require read-atomic", exitHolds, ""},
-		{allAtOnce("[[:w :p 1]]", "[[:r :p 1] [:w :q 2]]", "[[:r :q 2] [:r :p nil]]"), "--require causal", exitViolated, "missed that client 0 wrote :p=1"},
+		{allAtOnce("[[:w :p 1 4]]", "[[:r :p 1 4] [:w :q 2 5]]", "[[:r :q 2 5] [:r :p nil]]"), "--require causal", exitViolated, "missed that client 0 wrote :p=1"},
 		{allAtOnce("[[:w :p 1 5] [:w :q 1 6]]", "[[:w :p 2 6] [:w :q 2 5]]"), "--require read-uncommitted", exitViolated, "G0"},
 		{allAtOnce("[[:w :p 1]] :version 5", "[[:w :p 2]] :version 6") + allAtOnce("[[:r :p 1]] :version 7"), "", exitViolated, "stale"},
 		{allAtOnce("[[:w :p 1]] :version 6", "[[:w :p 2]] :version 5") + allAtOnce("[[:r :p 1]] :version 7"), "", exitHolds, ""},

@@ -1,0 +1,125 @@
+package checker
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/checker/internal/causal"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// causalAnomaly tells what each client of a flaw did, and what follows from that.
+func (c *check) causalAnomaly(f *causal.Flaw) Anomaly {
+	x := &explainer{h: c.h, faults: c.faults}
+	a := Anomaly{Kind: Kind(causalLevels[f.Breaks]), Witness: x.witness(slices.Clone(f.Ops)...)}
+	byVersions := ""
+	if c.h.Data.HasStepVersions() || slices.ContainsFunc(a.Witness, func(w Witness) bool { return w.Version != nil }) {
+		byVersions = " that follows the versions"
+	}
+	var conclusion string
+	switch f.Shape {
+	case causal.UnexplainedRead:
+		conclusion = "no write that may have happened explains the read of client " + fmt.Sprint(c.h.Operations[f.Read].Process)
+	case causal.CircularReads:
+		conclusion = "so a read comes before the write that it returned"
+	case causal.MissedWrite:
+		conclusion = fmt.Sprintf("so client %d missed that client %d %s", c.h.Operations[f.Read].Process, c.h.Operations[f.Missed].Process, c.didText(&c.h.Operations[f.Missed]))
+	case causal.NoOrderOfWrites:
+		conclusion = "no order of these writes" + byVersions + " makes each read return the last one in its past"
+	case causal.NoOrderOfAll:
+		conclusion = "no order of these operations" + byVersions + " keeps that of each client, and makes each read return the last write"
+	}
+	if f.IsOneOfMany {
+		conclusion += "; values repeat, and it is no better if the reads saw other writes of them"
+	}
+	a.Text = "a search has tried every order of the operations that keeps that of each client, and in none does each read return the last write"
+	if f.Ops != nil {
+		a.Text = c.chainText(f.Ops) + "; " + conclusion
+	}
+	return a
+}
+
+// chainText lists operations by client, as in "client 1 wrote x=1, then y=2; client 2 read y=2, then x=nil".
+func (c *check) chainText(ops []int32) string {
+	const mostTold = 24
+	var clients []int32
+	told := map[int32]string{}
+	last := map[int32]*histories.Operation{}
+	for _, i := range ops[:min(len(ops), mostTold)] {
+		op := &c.h.Operations[i]
+		switch before := last[op.Process]; {
+		case before == nil:
+			clients = append(clients, op.Process)
+			told[op.Process] = fmt.Sprintf("client %d %s", op.Process, c.didText(op))
+		case before.F == op.F:
+			told[op.Process] += ", then " + c.objectText(op)
+		default:
+			told[op.Process] += ", then " + c.didText(op)
+		}
+		last[op.Process] = op
+	}
+	var parts []string
+	for _, client := range clients {
+		parts = append(parts, told[client])
+	}
+	if len(ops) > mostTold {
+		parts = append(parts, plural(len(ops)-mostTold, "more operation")+" follow")
+	}
+	return strings.Join(parts, "; ")
+}
+
+// pastVerbs say what the functions on registers did. The steps of a transaction have their own verbs.
+var pastVerbs = map[histories.Func]string{histories.Read: "read ", histories.Write: "wrote ", histories.CAS: "changed "}
+
+// didText says what an operation or a transaction did, as in "wrote x=1".
+func (c *check) didText(op *histories.Operation) string { return pastVerbs[op.F] + c.objectText(op) }
+
+// objectText is what follows the verb in didText.
+func (c *check) objectText(op *histories.Operation) (text string) {
+	key := c.h.Keys[op.Key]
+	switch op.F {
+	case histories.Read:
+		text = assignmentText(key, c.h.Data.Unpack(op.Result))
+	case histories.Write:
+		text = assignmentText(key, c.h.Data.Unpack(op.Argument))
+	case histories.CAS:
+		text = assignmentText(key, c.h.Data.Unpack(op.Argument)) + " to " + short(c.h.Data.Unpack(op.Result))
+	default:
+		text = c.transactionText(op)
+	}
+	if op.Version != histories.UnknownVersion {
+		text += fmt.Sprintf(" (version %d)", op.Version)
+	}
+	return text
+}
+
+func (c *check) transactionText(op *histories.Operation) string {
+	const mostSteps = 6
+	steps, _ := (&explainer{h: c.h}).value(op).Elements()
+	var parts []string
+	for _, value := range steps[:min(len(steps), mostSteps)] {
+		fields, _ := value.Elements() // a fourth is the version
+		function, _ := fields[0].Name()
+		step := histories.TxnStep{F: function, Key: fields[1], Value: fields[2]}
+		switch {
+		case step.F == "append":
+			parts = append(parts, "appended "+short(step.Value)+" to "+short(step.Key))
+		case step.Changes():
+			parts = append(parts, "wrote "+assignmentText(step.Key, step.Value))
+		case op.Outcome == histories.Happened:
+			parts = append(parts, "read "+assignmentText(step.Key, step.Value))
+		}
+	}
+	if len(steps) > mostSteps {
+		parts = append(parts, "took "+plural(len(steps)-mostSteps, "more step"))
+	}
+	return strings.Join(parts, " and ")
+}
+
+func assignmentText(key, value histories.Value) string {
+	if key.IsNil() {
+		return short(value)
+	}
+	return short(key) + "=" + short(value)
+}
