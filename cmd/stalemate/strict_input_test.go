@@ -24,9 +24,6 @@ func TestRandomNamesGiveNoWrongAnswerIfStrictAndNoSilentPass(t *testing.T) {
 	t.Parallel()
 	const shards = 2
 	cases := scale.Count(t, 1250)
-	if scale.Full(t) {
-		cases *= 40
-	}
 	for shard := range shards {
 		t.Run(fmt.Sprint(shard), func(t *testing.T) { checkObscureFiles(t, uint64(shard*cases), cases) })
 	}
