@@ -19,7 +19,7 @@ func statesAssumption(out string) bool {
 	return strings.Contains(below, "answer assumes") && strings.Contains(below, "(--")
 }
 
-// At full scale there are 100,000 files.
+// With STALEMATE_SCALE=4000 there are 100,000 files.
 func TestRandomNamesGiveNoWrongAnswerIfStrictAndNoSilentPass(t *testing.T) {
 	t.Parallel()
 	const shards = 2
