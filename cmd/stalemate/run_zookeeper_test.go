@@ -105,6 +105,20 @@ func (c *command) end(t *testing.T, within time.Duration) {
 	t.Logf("ended %v after the interrupt, exit code %d", time.Since(begin).Round(time.Millisecond), c.ProcessState.ExitCode())
 }
 
+// history reads what the command has recorded.
+func (c *command) history(t *testing.T) *histories.History {
+	t.Helper()
+	run, err := runs.Open(filepath.Join(c.store, "latest"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	h, err := run.History()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return h
+}
+
 // servers lists the processes whose command line names the command's store.
 func (c *command) servers(t *testing.T) []string {
 	t.Helper()
@@ -208,14 +222,7 @@ func TestAKilledRunLeavesNoServerAndAHistoryUpToItsLastLine(t *testing.T) {
 		}
 		time.Sleep(20 * time.Millisecond) // there is nothing to wait on: they are nobody's children now
 	}
-	run, err := runs.Open(filepath.Join(c.store, "latest"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	h, err := run.History()
-	if err != nil {
-		t.Fatal(err)
-	}
+	h := c.history(t)
 	if h.Whole || len(h.Warnings) == 0 || len(h.Operations) < 100 {
 		t.Errorf("whole %v, %d operations, warnings %q", h.Whole, len(h.Operations), h.Warnings)
 	}
@@ -323,14 +330,7 @@ func TestZooKeeperIsSequentialWhileSessionsMove(t *testing.T) {
 	if code := c.ProcessState.ExitCode(); code != exitHolds {
 		t.Fatalf("exit code %d:\n%s", code, &c.output)
 	}
-	run, err := runs.Open(filepath.Join(c.store, "latest"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	h, err := run.History()
-	if err != nil {
-		t.Fatal(err)
-	}
+	h := c.history(t)
 	servers := map[int32]int16{} // by client
 	hasMoved := slices.ContainsFunc(h.Operations, func(op histories.Operation) bool {
 		before, ok := servers[op.Process]

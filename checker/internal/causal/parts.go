@@ -33,7 +33,7 @@ func (r *registers) around(i, reach int32) []int32 {
 	const mostSources = 16
 	ops := map[int32]bool{}
 	for n := max(0, i-reach); n < min(i+reach, int32(len(r.source))); n++ {
-		if r.source[n] != noRead || mayWrite(r.operation(n)) {
+		if r.source[n] != noRead || order.Writes(r.operation(n)) {
 			ops[n] = true
 		}
 		for _, source := range append([]int32{r.source[n]}, r.candidates[n][:min(len(r.candidates[n]), mostSources)]...) {

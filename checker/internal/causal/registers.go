@@ -41,10 +41,6 @@ func seenBy(op *histories.Operation) histories.Datum {
 	return op.Result
 }
 
-func mayWrite(op *histories.Operation) bool {
-	return op.F != histories.Read && op.Outcome != histories.Failed
-}
-
 func (r *registers) operation(i int32) *histories.Operation { return &r.view.History.Operations[i] }
 
 func joinRegisters(v *order.View, spec *model.Spec) *registers {
@@ -98,7 +94,7 @@ func (r *registers) joinKey(key int32, ops []int32, writers *writersByValue) {
 	writers.repeated = map[histories.Datum][]int32{}
 	writers.once[r.spec.Start(key)] = none
 	for _, i := range ops {
-		if op := r.operation(i); mayWrite(op) {
+		if op := r.operation(i); order.Writes(op) {
 			writers.add(order.Written(op), i)
 			if r.version != nil && op.Outcome == histories.Happened {
 				r.version[i] = op.Version

@@ -82,7 +82,7 @@ func (r *registers) newSearch(g *graph) *search {
 	lastOfClient := map[int32]int32{}
 	for i, op := range r.view.Operations {
 		isRequired := len(g.writesOf(i)) > 0 || (op.F == histories.Read && r.source[i] != noRead)
-		s.isOptional[i] = !isRequired && mayWrite(op) && s.isAmbiguous[op.Key]
+		s.isOptional[i] = !isRequired && order.Writes(op) && s.isAmbiguous[op.Key]
 		if !isRequired && !s.isOptional[i] {
 			continue
 		}

@@ -172,18 +172,13 @@ func (b *bench) checkFormats(binary, dir string, formats []spelling) error {
 			if err != nil {
 				return err
 			}
-			var costs [2][]cost
-			for n := range 2 * rounds {
-				c, err := measure(binary, append([]string{"check"}, [][]string{ours, other}[n%2]...)...)
-				if err != nil {
-					return fmt.Errorf("%s: %w", s.name, err)
-				}
-				costs[n%2] = append(costs[n%2], c)
+			base, c, err := inTurns(rounds,
+				func() (cost, error) { return measure(binary, append([]string{"check"}, ours...)...) },
+				func() (cost, error) { return measure(binary, append([]string{"check"}, other...)...) })
+			if err != nil {
+				return fmt.Errorf("%s: %w", s.name, err)
 			}
-			base := median(costs[0])
-			c := median(costs[1])
-			t.row(s.name, operations, size>>20, c.cpu.Round(10*time.Millisecond), c.bytes>>20,
-				fmt.Sprintf("%.1f", float64(c.cpu)/float64(base.cpu)), fmt.Sprintf("%.1f", float64(c.bytes)/float64(base.bytes)))
+			t.row(s.name, operations, size>>20, c.cpu.Round(10*time.Millisecond), c.bytes>>20, ratio(c.cpu, base.cpu), ratio(c.bytes, base.bytes))
 			all = append(all, base)
 			if os.RemoveAll(otherDir) != nil {
 				return fmt.Errorf("cannot remove %s", otherDir)
@@ -200,3 +195,20 @@ func median(costs []cost) cost {
 	slices.SortFunc(costs, func(a, b cost) int { return cmp.Compare(a.cpu, b.cpu) })
 	return costs[len(costs)/2]
 }
+
+// inTurns measures two commands in turns, and returns the median cost of each.
+func inTurns(rounds int, first, second func() (cost, error)) (ofFirst, ofSecond cost, err error) {
+	var costs [2][]cost
+	for range rounds {
+		for n, run := range []func() (cost, error){first, second} {
+			c, err := run()
+			if err != nil {
+				return cost{}, cost{}, err
+			}
+			costs[n] = append(costs[n], c)
+		}
+	}
+	return median(costs[0]), median(costs[1]), nil
+}
+
+func ratio[N ~int64](n, base N) string { return fmt.Sprintf("%.1f", float64(n)/float64(base)) }

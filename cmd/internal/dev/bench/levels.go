@@ -4,11 +4,9 @@ package main
 
 import (
 	"bufio"
-	"errors"
 	"fmt"
 	"math/rand/v2"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"time"
@@ -118,23 +116,13 @@ func (b *bench) checkLevels(binary, dir string, rows []levelRow) error {
 			if err := generator(r.store.write).toFile(file, operations); err != nil {
 				return err
 			}
-			var ofLinearizable, ofLevel []cost
-			for range rounds {
-				base, err := measure(binary, "check", file)
-				if exit, ok := errors.AsType[*exec.ExitError](err); !ok || exit.ExitCode() != 1 {
-					return errors.Join(fmt.Errorf("%s: expected a history that is not linearizable", r.name), err)
-				}
-				c, err := measure(binary, "check", file, "--require", string(r.level))
-				if err != nil {
-					return fmt.Errorf("%s: %w", r.name, err)
-				}
-				ofLinearizable = append(ofLinearizable, base)
-				ofLevel = append(ofLevel, c)
+			base, c, err := inTurns(rounds,
+				func() (cost, error) { return fileRow{holds: violated}.check(binary, file) },
+				func() (cost, error) { return fileRow{holds: string(r.level)}.check(binary, file) })
+			if err != nil {
+				return fmt.Errorf("%s: %w", r.name, err)
 			}
-			base := median(ofLinearizable)
-			c := median(ofLevel)
-			t.row(r.name, operations, c.cpu.Round(10*time.Millisecond), c.bytes>>20,
-				fmt.Sprintf("%.1f", float64(c.cpu)/float64(base.cpu)), fmt.Sprintf("%.1f", float64(c.bytes)/float64(base.bytes)))
+			t.row(r.name, operations, c.cpu.Round(10*time.Millisecond), c.bytes>>20, ratio(c.cpu, base.cpu), ratio(c.bytes, base.bytes))
 		}
 	}
 	return nil
