@@ -11,8 +11,11 @@ import (
 
 // suspectClient returns the suspicion that a field is the client, in a file that names none.
 func (r *reading) suspectClient(idle *idleField, h *histories.History) (s suspicion) {
+	if !r.BySession || !r.anonymous {
+		return s
+	}
 	e, ok := r.partitions([]string{idle.name}, h)
-	if !r.BySession || !r.anonymous || !ok {
+	if !ok {
 		return s
 	}
 	c := withRole("it is the client", "process", idle.name)

@@ -105,11 +105,11 @@ func (r *reading) numbersRecords(field string) bool {
 	}
 	seen := map[histories.Value]bool{}
 	for _, g := range r.survey.groups {
+		if g.calls {
+			continue
+		}
 		for _, c := range g.cases(field) {
 			code, _ := c.value.AsInt()
-			if g.calls {
-				break
-			}
 			if c.all > 1 || seen[c.value] || (looksLikeOutcome(c.value) && !isNumber(c.value)) || statusCodes[code] != 0 {
 				return false
 			}

@@ -131,16 +131,16 @@ func (w *Workload) open(ctx context.Context) error {
 			w.agents = append(w.agents, workloads.Agent{Node: node, Path: path})
 		}
 	}
-	openWriter := w.system.Open
+	unconnected := w.agents
+	w.finals = w.agents[load:]
+	w.agents = w.agents[:load]
 	if system, ok := w.system.(roaming); ok && len(w.options.WritersRead) > 0 {
-		openWriter = system.OpenRoaming
+		if err := workloads.Connect(ctx, system.OpenRoaming, unconnected[:len(writers)]); err != nil {
+			return err
+		}
+		unconnected = unconnected[len(writers):]
 	}
-	err := workloads.Connect(ctx, openWriter, w.agents[:len(writers)])
-	if err == nil {
-		err = workloads.Connect(ctx, w.system.Open, w.agents[len(writers):])
-	}
-	w.agents, w.finals = w.agents[:load], w.agents[load:]
-	return err
+	return workloads.Connect(ctx, w.system.Open, unconnected)
 }
 
 // writingNodes and readingNodes are the nodes that clients connect to.

@@ -80,8 +80,10 @@ func checkPaths(s *Spec) (err error) {
 	if err != nil {
 		return err
 	}
-	if err := model.Ask(checker.Level(s.Require)); err != nil && s.Require != "" {
-		return fmt.Errorf("--require: %w", err)
+	if s.Require != "" {
+		if err := model.Ask(checker.Level(s.Require)); err != nil {
+			return fmt.Errorf("--require: %w", err)
+		}
 	}
 	for _, path := range s.Paths {
 		if err := model.Ask(checker.Level(path.Promise)); err != nil {
