@@ -28,12 +28,12 @@ func (c *check) causalAnomaly(f *causal.Flaw) Anomaly {
 	case causal.NoOrderOfWrites:
 		conclusion = "no order of these writes" + byVersions + " makes each read return the last one in its past"
 	case causal.NoOrderOfAll:
-		conclusion = "no order of these operations" + byVersions + " keeps that of each client, and makes each read return the last write"
+		conclusion = "no order of these operations" + byVersions + " keeps each client's order, and makes each read return the last write"
 	}
 	if f.IsOneOfMany {
 		conclusion += "; values repeat, and it is no better if the reads saw other writes of them"
 	}
-	a.Text = "a search has tried every order of the operations that keeps that of each client, and in none does each read return the last write"
+	a.Text = "no order of all operations keeps each client's order, and makes each read return the last write; a search has tried them all"
 	if f.Ops != nil {
 		a.Text = c.chainText(f.Ops) + "; " + conclusion
 	}

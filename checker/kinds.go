@@ -66,7 +66,7 @@ var kinds = slices.Concat([]kindRow{
 	{KindLogUnwritten, "In the system's log, but written by no client", "The system's own log contains a write that no client made.", "", false, true},
 	{Kind(Causal), "A client missed a write in its past", "A read missed a write that its client had made or seen, directly or through others.", Causal, false, false},
 	{Kind(CausalConvergent), "Clients disagree on the order of writes", "No order of the writes makes each read return the last one in its past.", CausalConvergent, false, false},
-	{Kind(Sequential), "No order keeps that of each client", "No order of all operations keeps that of each client, and explains every read.", Sequential, false, false},
+	{Kind(Sequential), "The clients' operations fit no single order", "No order of all operations keeps each client's order, and explains every read.", Sequential, false, false},
 	{KindTooStale, "A read staler than allowed", "A read was staler than is allowed.", "", false, false},
 	{Kind(MonotonicReads), "A client read an older value after a newer one", "A client read an older value after a newer one.", MonotonicReads, false, false},
 	{Kind(ReadYourWrites), "A client missed its own write", "A client did not read what it had written.", ReadYourWrites, false, false},
