@@ -10,16 +10,13 @@ import (
 	"github.com/stalemate-io/stalemate/histories/kafkalogs"
 )
 
-// Forensics writes what Kafka's logs show as text: the verdict in one sentence, the
-// nodes that appear in the files, each finding with the lines that show it, and how
-// the files were understood.
+// Forensics writes what Kafka's logs show as text: the verdict in one sentence, each
+// finding with the lines that show it, the nodes that appear in the files, how the
+// files were understood, and what they cannot show.
 func Forensics(w io.Writer, r *forensics.Report, o TextOptions) error {
 	p := newPrinter(o)
 	p.forensicsHead(r)
 	p.input(r.Input)
-	if t := heard(r); t.Len() > 0 {
-		p.WriteString("\n" + t.String())
-	}
 	shown, left := map[forensics.Kind]int{}, 0
 	for _, f := range r.Findings {
 		if shown[f.Kind]++; shown[f.Kind] > p.each(f.Kind) {
@@ -36,13 +33,22 @@ func Forensics(w io.Writer, r *forensics.Report, o TextOptions) error {
 	} else if left > 0 {
 		fmt.Fprintf(p, "\nto see %s, add --verbose or --json\n", counted(left, "more finding"))
 	}
+	if t := heard(r); t.Len() > 0 {
+		p.WriteString("\n" + t.String())
+	}
 	p.WriteByte('\n')
 	p.files(r.Files)
 	for _, text := range r.Warnings {
 		p.wrap("warning: ", 9, text)
 	}
+	for _, text := range r.NotChecked {
+		p.wrap(notChecked, 2, text)
+	}
 	return p.flush(w)
 }
+
+// notChecked introduces something that the files cannot show.
+const notChecked = "not checked: "
 
 // heard returns a table with a row for each node that appears in the files.
 func heard(r *forensics.Report) *Table {

@@ -20,7 +20,7 @@ func hostileLogs() *JudgedLogs {
 	r := &forensics.Report{
 		Verdict: forensics.Divergent, Counts: map[forensics.Kind]int{}, Compared: map[forensics.Kind]int{},
 		Observers: []forensics.Observer{{Name: evil, Partitions: 1, Changes: 2}},
-		Files:     []forensics.File{{Name: evil, Lines: 3, Facts: 2}}, Warnings: []string{evil},
+		Files:     []forensics.File{{Name: evil, Lines: 3, Facts: 2}}, Warnings: []string{evil}, NotChecked: []string{evil},
 	}
 	for _, k := range forensics.Kinds() {
 		r.Counts[k], r.Compared[k] = forensics.MaxFindings+1, 100
@@ -45,8 +45,8 @@ func TestJUnitOfHostileLogs(t *testing.T) {
 		t.Fatal(err)
 	}
 	// Conflict, zombie and regress fail, answers that differ are an error; the fork
-	// is allowed and the other four kinds are no faults.
-	if s := all.Suites[0]; len(s.Cases) != 9 || all.Tests != 9 || all.Failures != 3 || all.Errors != 1 || s.Skipped != 5 {
+	// is allowed and the other five kinds are no faults.
+	if s := all.Suites[0]; len(s.Cases) != 10 || all.Tests != 10 || all.Failures != 3 || all.Errors != 1 || s.Skipped != 6 {
 		t.Errorf("%d cases, %d failures, %d errors, %d skipped:\n%s", len(s.Cases), all.Failures, all.Errors, s.Skipped, out.String())
 	}
 	for _, c := range all.Suites[0].Cases {
@@ -65,7 +65,7 @@ func TestMarkdownOfHostileLogs(t *testing.T) {
 		t.Fatal(err)
 	}
 	text := out.String()
-	if !strings.HasPrefix(text, "## FAIL: ") || !strings.Contains(text, "172 more findings") {
+	if !strings.HasPrefix(text, "## FAIL: ") || !strings.Contains(text, "190 more findings") {
 		t.Errorf("the answer or what is left out is not told:\n%s", text)
 	}
 	outside := fence.ReplaceAllString(text, "")
@@ -94,8 +94,8 @@ func TestSARIFOfHostileLogs(t *testing.T) {
 		t.Fatal(err)
 	}
 	run := log.Runs[0]
-	if i := run.Invocations[0]; !i.Successful || len(i.Notifications) != 9 {
-		t.Errorf("expected to be told of each kind of which there are more, found %+v", i)
+	if i := run.Invocations[0]; !i.Successful || len(i.Notifications) != 11 {
+		t.Errorf("expected to be told of each kind of which there are more, and of what was not checked, found %+v", i)
 	}
 	seen := map[string]bool{}
 	levels := map[string]string{}
@@ -116,7 +116,7 @@ func TestSARIFOfHostileLogs(t *testing.T) {
 			seen[id] = true
 		}
 	}
-	if got := fmt.Sprint(levels); got != "map[behind:note conflict:error differ:none fenced:note fork:note never-received:note refused:note regress:error zombie:error]" {
+	if got := fmt.Sprint(levels); got != "map[behind:note conflict:error deposed-leader:note differ:none fenced:note fork:note never-received:note refused:note regress:error zombie:error]" {
 		t.Errorf("levels %s", got)
 	}
 }

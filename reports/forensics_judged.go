@@ -30,13 +30,14 @@ const logsTitle = "Kafka's logs"
 // logKindWords describes what happened for each kind of finding in Kafka's logs; see
 // docs/production.md for more.
 var logKindWords = map[forensics.Kind]string{
-	forensics.Conflict: "Two leaders have the same leader epoch, two ISRs the same partition epoch, two controllers the same controller epoch, or two records the same offset in the metadata log.",
+	forensics.Conflict: "Two leaders have the same leader epoch, two ISRs the same partition epoch, two controllers the same controller epoch, two records the same offset in the metadata log, or two states of ZooKeeper the same zxid.",
 	forensics.Zombie:   "A node obeyed a controller with an older epoch after one with a newer epoch.",
 	forensics.Regress:  "A node went back to an older leader epoch.",
 	forensics.Fork:     "Nodes saw changes of several partitions in opposite orders.",
+	forensics.Deposed:  "A broker went on leading a partition after its successor began, and then truncated records.",
 	forensics.Differ:   "Nodes gave different answers, and it is unknown which one is newer.",
 	forensics.Lost:     "A broker never received a state that was sent to it, but received later ones.",
-	forensics.Behind:   "A node's log ends with an older state than another's, or with a leader that acts on a replaced state.",
+	forensics.Behind:   "A node had an older state than another for more than a moment, or when its log ends.",
 	forensics.Fenced:   "A node refused a request from a replaced controller, or from a leader with a replaced state.",
 	forensics.Refused:  "A node refused a state that is older than its own.",
 }
@@ -53,6 +54,14 @@ func (j *JudgedLogs) judged(k forensics.Kind) *policy.Finding {
 
 // askedOfLogs reports whether a ruling contains a kind: the others are no faults.
 func askedOfLogs(k forensics.Kind) bool { return k.Divergence() || k == forensics.Differ }
+
+// blindSpots returns a clause for each thing that the files cannot show.
+func (j *JudgedLogs) blindSpots() (clauses []string) {
+	for _, text := range j.Report.NotChecked {
+		clauses = append(clauses, notChecked+text)
+	}
+	return clauses
+}
 
 // word returns the result for a kind, in a word or a few.
 func (j *JudgedLogs) word(k forensics.Kind) string {
@@ -84,7 +93,7 @@ func (j *JudgedLogs) left(k forensics.Kind) int { return j.Report.Counts[k] - le
 
 // mostFindings returns how many findings of a kind are shown if not all are.
 func mostFindings(k forensics.Kind) int {
-	if k.Divergence() {
+	if k.Divergence() || k == forensics.Deposed {
 		return 3
 	}
 	return 1
@@ -118,9 +127,14 @@ func logsVerdict(r *forensics.Report) (word, why string) {
 	case forensics.Divergent:
 		return string(checker.ClassDivergent), "no single order of changes explains what these nodes wrote"
 	case forensics.OrderedLag:
+		if len(r.Findings) > 0 && r.Findings[0].DeposedLeader != nil {
+			d := r.Findings[0].DeposedLeader
+			return ClassWord(checker.ClassOrderedLag), fmt.Sprintf("broker %d was a deposed leader of %s, and truncated %s",
+				d.Broker, r.Findings[0].Partition, counted(int(d.DroppedRecords), "record"))
+		}
 		return ClassWord(checker.ClassOrderedLag), "one order of changes explains what these nodes wrote, and some were behind"
 	case forensics.OneOrder:
-		return "one order", "it explains what these nodes wrote, and none is known to have been behind"
+		return "one order", "it explains what these nodes wrote; they may still have been behind in ways that these files do not show"
 	}
 	return "undecided", r.Because
 }

@@ -41,16 +41,19 @@ func ForensicsMarkdown(w io.Writer, j *JudgedLogs) error {
 	for _, warning := range j.Report.Warnings {
 		m.part("> warning: " + inline(warning) + "\n\n")
 	}
+	for _, text := range j.blindSpots() {
+		m.part("> " + inline(text) + "\n\n")
+	}
 	if j.Again != "" {
 		m.part("To check them again: " + code(j.Again) + "\n\n")
 	}
 	return m.write(w, "parts", "The JSON report contains everything.")
 }
 
-// comparisons returns how much a check could compare; empty for kinds that a single
-// line shows.
+// comparisons returns how much a check could compare; empty for kinds that the lines
+// of a single node show.
 func comparisons(r *forensics.Report, k forensics.Kind) string {
-	if k == forensics.Fenced || k == forensics.Refused {
+	if k == forensics.Fenced || k == forensics.Refused || k == forensics.Deposed {
 		return ""
 	}
 	return fmt.Sprint(r.Compared[k])

@@ -32,6 +32,9 @@ func ForensicsSARIF(w io.Writer, j *JudgedLogs, version string) error {
 			s.notify("note", fmt.Sprintf("%s of the kind %s more found; up to %d of each kind are shown.", counted(left, "finding"), k, forensics.MaxFindings))
 		}
 	}
+	for _, text := range j.blindSpots() {
+		s.notify("note", sentence(text)+".")
+	}
 	return s.write(w)
 }
 

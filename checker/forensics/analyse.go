@@ -13,25 +13,37 @@ import (
 // Judge judges the facts of some files. The facts of one file must be in its order; files
 // may be in any order. If nothing can be judged, the error is ErrNothing.
 func Judge(facts []kafkalogs.Fact, files []kafkalogs.Reading) (*Report, error) {
+	a := newAnalysis(files)
 	if !slices.ContainsFunc(facts, evidence) {
-		a := newAnalysis(files)
-		if slices.ContainsFunc(files, func(f kafkalogs.Reading) bool { return f.ZooKeeper }) {
-			a.left = append(a.left, insteadOfZooKeeper)
-		}
-		if a.left != nil {
-			return &a.report, fmt.Errorf("%w\n%s", ErrNothing, strings.Join(a.left, "\n"))
-		}
-		return &a.report, ErrNothing
+		return &a.report, a.nothingToJudge(files)
 	}
 	facts = inOrder(distinct(facts))
+	var servers []kafkalogs.Fact
+	for i := range facts {
+		if facts[i].Server != nil {
+			servers = append(servers, facts[i])
+		}
+	}
+	facts = slices.DeleteFunc(facts, func(f kafkalogs.Fact) bool { return f.Server != nil })
+	a.ensemble(servers)
+	a.timelines = timelinesOf(facts)
+	a.laggingBrokers()
+	a.deposedLeaders(facts)
+	a.warnOfUnregistered()
+	a.listBlindSpots(facts, servers)
+	for _, t := range a.timelines {
+		t.facts = nil // they are about to move
+	}
+	facts = slices.DeleteFunc(facts, func(f kafkalogs.Fact) bool { return ofReplication(f.Kind) })
+
 	sorted, moved := byClock(facts)
-	a := newAnalysis(files)
 	if len(moved) == 0 {
 		return a.judge(sorted), nil
 	}
+	unsorted := a.clone()
 	a.note("times fall in %s, so each node's lines were sorted by its own clock", some(moved))
 	if r := a.judge(sorted); r.Verdict == Divergent {
-		if other := newAnalysis(files).judge(facts); other.Verdict != Divergent {
+		if other := unsorted.judge(facts); other.Verdict != Divergent {
 			other.Verdict, other.Because = Undecided, fmt.Sprintf("times fall in %s, and only the order of the times shows a divergence (%s); unless a clock was set back, sort the lines",
 				some(moved), r.Findings[0].Text)
 			return other, nil
@@ -40,25 +52,48 @@ func Judge(facts []kafkalogs.Fact, files []kafkalogs.Reading) (*Report, error) {
 	return &a.report, nil
 }
 
+// nothingToJudge returns ErrNothing, with the reasons and what to bring instead.
+func (a *analysis) nothingToJudge(files []kafkalogs.Reading) error {
+	if slices.ContainsFunc(files, func(f kafkalogs.Reading) bool { return f.ZooKeeper }) {
+		a.left = append(a.left, insteadOfZooKeeper)
+	}
+	if advice := insteadOfClients(files); advice != "" {
+		a.left = append(a.left, advice)
+	}
+	if a.left != nil {
+		return fmt.Errorf("%w\n%s", ErrNothing, strings.Join(a.left, "\n"))
+	}
+	return ErrNothing
+}
+
+// clone returns an analysis that goes on independently. No cluster may have been judged yet.
+func (a *analysis) clone() *analysis {
+	c := *a
+	c.findings = slices.Clone(a.findings)
+	c.report.Counts = map[Kind]int{}
+	c.report.Compared = maps.Clone(a.report.Compared)
+	c.report.Input = slices.Clone(a.report.Input)
+	c.report.Warnings = slices.Clone(a.report.Warnings)
+	return &c
+}
+
 // evidence reports whether a fact says more than how to understand other facts.
 func evidence(f kafkalogs.Fact) bool {
 	switch f.Kind {
-	case kafkalogs.Joined, kafkalogs.Following, kafkalogs.Resigned, kafkalogs.Opened, kafkalogs.Accepted:
+	case kafkalogs.Joined, kafkalogs.Following, kafkalogs.Resigned, kafkalogs.Opened, kafkalogs.Accepted,
+		kafkalogs.Leading, kafkalogs.LogCreated, kafkalogs.Truncated, kafkalogs.FetcherRemoved, kafkalogs.Disconnected, kafkalogs.Registered:
 		return false
 	}
 	return true
 }
 
-// insteadOfZooKeeper is the advice for somebody who has only the logs of its servers.
-const insteadOfZooKeeper = "ZooKeeper's logs say neither who leads a partition nor what clients read. For Kafka, bring state-change.log and controller.log of each broker, " +
-	"or the output of `get /brokers/topics/T/partitions/N/state` in ZooKeeper's shell. For ZooKeeper itself, bring a history of its clients, or use `stalemate watch zookeeper`"
-
 // newAnalysis begins a report with what is known of the files.
 func newAnalysis(files []kafkalogs.Reading) *analysis {
-	a := &analysis{report: Report{Counts: map[Kind]int{}, Compared: map[Kind]int{}}}
+	a := &analysis{report: Report{Counts: map[Kind]int{}, Compared: map[Kind]int{}}, lastTimes: map[string]string{}}
 	notes, told := map[string][]string{}, map[string]bool{}
 	for _, f := range files {
 		a.report.Files = append(a.report.Files, File{f.File, f.Lines, f.Facts, f.Others, f.Cut})
+		a.lastTimes[f.File] = f.LastTime
 		if f.Cut {
 			a.warn("%s is compressed and ends too early: what it held after line %d is missing", f.File, f.Lines)
 		}
@@ -67,6 +102,9 @@ func newAnalysis(files []kafkalogs.Reading) *analysis {
 		}
 		if f.ZooKeeper {
 			f.Skipped = "it is the log of a ZooKeeper server"
+		}
+		if f.Client != nil {
+			f.Skipped = "it is the log of a producer or consumer"
 		}
 		note := "read as " + f.Layout
 		if f.Skipped != "" || f.Facts == 0 && f.Lines > 0 {
@@ -124,6 +162,9 @@ func (a *analysis) cluster(facts []kafkalogs.Fact) {
 // analysis is the state of a judgement.
 type analysis struct {
 	report Report
+	// timelines has what each broker logged about itself, and lastTimes when each file ends.
+	timelines map[int32]*brokerTimeline
+	lastTimes map[string]string
 	// seen holds every leader epoch that is known of each partition, with one fact that
 	// names its leader.
 	seen map[string]map[int32]*kafkalogs.Fact
@@ -206,14 +247,17 @@ func inOrder(facts []kafkalogs.Fact) []kafkalogs.Fact {
 			first[f.File] = f.Time
 		}
 	}
-	sorted := slices.Clone(facts)
-	slices.SortStableFunc(sorted, func(a, b kafkalogs.Fact) int {
-		if a.File == b.File {
-			return 0
+	var runs [][]kafkalogs.Fact // of one file each; facts are large, so they are not sorted one by one
+	for from, to := 0, 0; from < len(facts); from = to {
+		for to < len(facts) && facts[to].File == facts[from].File {
+			to++
 		}
-		return cmp.Or(cmp.Compare(first[a.File], first[b.File]), cmp.Compare(a.File, b.File))
+		runs = append(runs, facts[from:to])
+	}
+	slices.SortStableFunc(runs, func(a, b []kafkalogs.Fact) int {
+		return cmp.Or(cmp.Compare(first[a[0].File], first[b[0].File]), cmp.Compare(a[0].File, b[0].File))
 	})
-	return sorted
+	return slices.Concat(runs...)
 }
 
 // recreated records partitions whose epochs started over: dropped by a broker, deleted by
@@ -449,8 +493,8 @@ func (a *analysis) lost(facts []kafkalogs.Fact) {
 			case got[key{to, f.Partition, f.State.LeaderEpoch, f.ControllerEpoch}]:
 				later[s] = true
 			case later[s]:
-				found = append(found, Finding{Lost, f.Partition, fmt.Sprintf("controller %s sent leader epoch %d of %s (%s) to broker %d, which never cached it, though it did what was sent later",
-					id(f.Controller), f.State.LeaderEpoch, f.Partition, leader(&f), to), []Quote{quote(&f)}})
+				found = append(found, newFinding(Lost, f.Partition, fmt.Sprintf("controller %s sent leader epoch %d of %s (%s) to broker %d, which never cached it, though it did what was sent later",
+					id(f.Controller), f.State.LeaderEpoch, f.Partition, leader(&f), to), &f))
 			}
 		}
 	}
@@ -477,11 +521,15 @@ func (a *analysis) behind() {
 }
 
 func (a *analysis) find(k Kind, partition, text string, facts ...*kafkalogs.Fact) {
+	a.findings = append(a.findings, newFinding(k, partition, text, facts...))
+}
+
+func newFinding(k Kind, partition, text string, facts ...*kafkalogs.Fact) Finding {
 	f := Finding{Kind: k, Partition: partition, Text: text}
 	for _, fact := range facts {
 		f.Lines = append(f.Lines, quote(fact))
 	}
-	a.findings = append(a.findings, f)
+	return f
 }
 
 // compared counts the comparisons that a check made.
@@ -545,7 +593,7 @@ func (a *analysis) finish() *Report {
 		r.Verdict, r.Because = Undecided, cmp.Or(a.unmatched, "no two lines tell of the same thing, so nothing could be compared")
 	case r.Counts[Differ] > 0:
 		r.Verdict, r.Because = Undecided, "nodes answered differently, and without leader epochs nothing tells whether one of them was only late"
-	case r.Counts[Lost]+r.Counts[Behind] > 0:
+	case r.Counts[Deposed]+r.Counts[Lost]+r.Counts[Behind] > 0:
 		r.Verdict = OrderedLag
 	}
 	return r

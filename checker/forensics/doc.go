@@ -1,12 +1,12 @@
 // Package forensics judges what Kafka's nodes logged about an incident: the facts of
 // package kafkalogs, from several files of several brokers.
 //
-// Clocks of different machines are not compared. The judgement uses only the order of
-// lines within one node's files, and the epochs in them:
+// A divergence is shown without comparing the clocks of different machines, only by the order
+// of lines within one node's files, and the epochs in them:
 //
 //   - a conflict: one leader epoch of a partition with two leaders, one
 //     partition epoch with two ISRs, one epoch with two controllers, one offset
-//     of the metadata log with two records;
+//     of the metadata log with two records, one zxid of ZooKeeper with two states;
 //   - a regress: a node went from a leader epoch back to an older one;
 //   - a zombie: a node obeyed a controller of an older epoch after one of a
 //     newer;
@@ -18,6 +18,10 @@
 // Any of these is a divergence. Anything that one order explains is lag: nodes that were
 // behind the newest known state when their log ends, and changes that were sent to a
 // broker whose log never shows their receipt.
+//
+// A deposed leader is shown by offsets: its log ended past the offset at which its successor began,
+// and it then truncated that log. Clocks only say how long that lasted, after they are aligned by
+// the changes that both brokers logged.
 //
 // A leader that cannot change the ISR because its state was replaced is behind, or was
 // fenced if it got a newer state afterwards. Answers of tools have no epochs, so they can

@@ -20,6 +20,13 @@ func clock(f *kafkalogs.Fact) (time.Time, bool) {
 	return t, err == nil
 }
 
+// timeBetween returns the time from one line to another, by the clocks of those who wrote them.
+func timeBetween(first, last *kafkalogs.Fact) (time.Duration, bool) {
+	from, timed := clock(first)
+	to, timedToo := clock(last)
+	return to.Sub(from), timed && timedToo
+}
+
 // replica is a partition on one broker.
 type replica struct {
 	broker    int32
@@ -251,6 +258,9 @@ func (a *analysis) byTopicID(facts []kafkalogs.Fact) {
 // firstLives judges the partitions that were deleted or created anew, up to the first sign of that.
 // Only clocks show which lines these are, so a divergence among them leaves the verdict undecided.
 func (a *analysis) firstLives(facts []kafkalogs.Fact) {
+	if len(a.ends) == 0 {
+		return
+	}
 	early := slices.DeleteFunc(slices.Clone(facts), func(f kafkalogs.Fact) bool {
 		ends := a.ends[f.Partition]
 		if len(ends) == 0 || f.Kind == kafkalogs.Replayed {

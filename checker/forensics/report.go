@@ -9,7 +9,7 @@ import (
 
 // ErrNothing is returned if no file contains anything that can be judged.
 var ErrNothing = errors.New("no line tells of leadership: expected state-change.log, controller.log or server.log of Kafka, " +
-	"the output of kafka-dump-log --cluster-metadata-decoder, kafka-topics --describe or kcat -L, or partition states from ZooKeeper")
+	"the output of kafka-dump-log --cluster-metadata-decoder, kafka-topics --describe or kcat -L, partition states from ZooKeeper, or its answers to srvr")
 
 // The verdicts.
 const (
@@ -46,6 +46,8 @@ type Report struct {
 	Input []string `json:"input,omitempty"`
 	// Warnings are the limits of this judgement.
 	Warnings []string `json:"warnings,omitempty"`
+	// NotChecked lists what these files cannot show, so that no verdict is taken for an all-clear.
+	NotChecked []string `json:"not_checked,omitempty"`
 }
 
 // MaxFindings is the maximum number of findings of a kind in a Report.
@@ -60,13 +62,16 @@ const (
 	Regress  Kind = "regress"
 	Zombie   Kind = "zombie"
 	Fork     Kind = "fork"
+	// Deposed: a broker went on leading a partition after its successor began, and then truncated records.
+	// Runs report the same incident as checker.EpisodeDeposedLeader.
+	Deposed Kind = "deposed-leader"
 	// Differ: two nodes answered differently, in no known order.
 	Differ Kind = "differ"
 	// Lost: a broker never received a state that was sent to it, although it received
 	// later ones.
 	Lost Kind = "never-received"
 	// Behind: a node's log ends with an older state than another's, or with a leader
-	// that acts on a replaced state.
+	// that acts on a replaced state. Or a node lacked the newest state for more than a moment.
 	Behind Kind = "behind"
 	// Fenced and Refused: a safeguard worked as intended.
 	Fenced  Kind = "fenced"
@@ -74,7 +79,7 @@ const (
 )
 
 // kinds lists them in the order used in a report.
-var kinds = []Kind{Conflict, Zombie, Regress, Fork, Differ, Lost, Behind, Fenced, Refused}
+var kinds = []Kind{Conflict, Zombie, Regress, Fork, Deposed, Differ, Lost, Behind, Fenced, Refused}
 
 // Divergence reports whether findings of this kind are a divergence.
 func (k Kind) Divergence() bool {
@@ -113,6 +118,8 @@ type Finding struct {
 	Partition string  `json:"partition,omitempty"`
 	Text      string  `json:"text"`
 	Lines     []Quote `json:"lines"`
+	// DeposedLeader is set if the kind is Deposed.
+	DeposedLeader *DeposedLeader `json:"deposed_leader,omitempty"`
 }
 
 // Quote is a line of a file.

@@ -71,7 +71,13 @@ func (a *analysis) staleLeaders(facts []kafkalogs.Fact) {
 			text += "; no line shows that it got a newer state"
 			a.compared(Behind)
 		}
-		a.find(kind, l.first.Partition, text, lines...)
+		why := a.timelines[broker].stillUnregistered()
+		if own {
+			from, _ := clock(l.first)
+			to, _ := clock(l.last)
+			why = a.timelines[broker].causeOf(from, to)
+		}
+		a.find(kind, l.first.Partition, text+why.String(), append(lines, why...)...)
 		a.unmatched = "a leader acted on a state that had been replaced; to see who led meanwhile, add state-change.log of each broker and the controllers' logs"
 	}
 }
@@ -84,10 +90,9 @@ func newer(s, old kafkalogs.State) bool {
 
 // lasted describes the time between two lines of one node.
 func lasted(first, last *kafkalogs.Fact) string {
-	from, timed := clock(first)
-	to, timedToo := clock(last)
-	if !timed || !timedToo {
+	d, timed := timeBetween(first, last)
+	if !timed {
 		return ""
 	}
-	return " in " + to.Sub(from).String()
+	return " in " + d.String()
 }

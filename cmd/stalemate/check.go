@@ -53,8 +53,9 @@ with the model and the level that Jepsen or Maelstrom recorded.
 check also reads logs and dumps from Apache Kafka's brokers and controllers:
 state-change.log, controller.log, server.log, partition states from ZooKeeper,
 and the output of kafka-dump-log --cluster-metadata-decoder and kafka-topics
---describe. Pass the files of all nodes together. The result lists the
-partitions and epochs on which nodes disagreed, and updates that never arrived.
+--describe. Pass the files of all nodes together. The result lists deposed
+leaders, the partitions and epochs on which nodes disagreed, and updates that
+never arrived. Likewise it compares what ZooKeeper's servers answered to srvr.
 See docs/production.md.
 
 For several histories, check prints one line each, then the details of those that

@@ -77,7 +77,7 @@ func (f *checkFlags) logs(in *inputs, args []string) bool {
 		return f.format == kafkaLogs
 	}
 	return slices.ContainsFunc(args, func(name string) bool {
-		return (f.found[name] != nil && len(f.found[name].Logs) > 0) || in.isLog(name) || in.ofZooKeeper(name)
+		return (f.found[name] != nil && len(f.found[name].Logs) > 0) || in.isLog(name) || in.isRelatedLog(name)
 	}) && !slices.ContainsFunc(args, func(name string) bool {
 		return (f.found[name] != nil && len(f.found[name].Histories) > 0) || in.isHistory(name)
 	})

@@ -35,14 +35,14 @@ var logReports = reportWriters[*reports.JudgedLogs]{
 	},
 }
 
-// ofZooKeeper reports whether an input begins like the log of a ZooKeeper server. It is read like
-// Kafka's, so that the error can say what to bring instead.
-func (all *inputs) ofZooKeeper(name string) bool {
+// isRelatedLog reports whether an input begins like the log of a ZooKeeper server or of a client of Kafka.
+// It is read like a broker's, so that the error can say what to bring instead.
+func (all *inputs) isRelatedLog(name string) bool {
 	if folders.IsFolder(name) {
 		return false
 	}
 	in, err := all.look(name)
-	return err == nil && kafkalogs.OfZooKeeper(in.Head())
+	return err == nil && (kafkalogs.OfZooKeeper(in.Head()) || kafkalogs.OfClient(in.Head()))
 }
 
 // isHistory reports whether an input is a run or begins like a history.

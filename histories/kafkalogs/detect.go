@@ -35,14 +35,6 @@ func Detect(head []byte) bool {
 	return found
 }
 
-// zooKeeperLine matches the layouts of ZooKeeper's own releases, of the one in Kafka's, and of Hadoop's.
-var zooKeeperLine = pattern(`\[myid:\d*\] - |(\(|INFO +|WARN +)org\.apache\.zookeeper\.server\.|:o\.a\.z\.s\.[\w.$]+@\d+\]|` +
-	`:(QuorumPeer\w*|ZooKeeperServer\w*|FastLeaderElection|NIOServerCnxn\w*|PrepRequestProcessor)(@\d+)?\]`)
-
-// OfZooKeeper reports whether a text begins like the log of a ZooKeeper server. Such a log
-// does not say what ZooKeeper stores, so it has no facts.
-func OfZooKeeper(head []byte) bool { return zooKeeperLine().Match(head) }
-
 func ofKafka(logger string) bool {
 	return logger == "state.change.logger" || strings.HasPrefix(logger, "kafka.") || strings.HasPrefix(logger, "org.apache.kafka.")
 }

@@ -12,10 +12,13 @@
 //   - the same files: the records that KRaft's controllers replayed, leaders
 //     that could not change the ISR because their state was old, and the id of
 //     the cluster;
+//   - server.log: what followers fetch and truncate, and whether a broker is registered;
 //   - what kafka-dump-log prints with --cluster-metadata-decoder (KIP-631);
 //   - what kafka-topics --describe and kcat -L print, the latter also with -J;
 //   - the JSON of /brokers/topics/T/partitions/N/state, as ZooKeeper's shell
-//     prints it.
+//     prints it;
+//   - what ZooKeeper and ClickHouse Keeper answer to srvr, stat and mntr, and the lines of their
+//     logs about digests that do not match and clients that have seen a newer zxid.
 //
 // Lines of other kinds are counted by kind, so that nothing is silently dropped.
 package kafkalogs

@@ -64,6 +64,29 @@ const (
 	// Joined: a broker starts as a member of this Cluster. If that is empty, a KRaft node
 	// starts, and names its cluster later or never.
 	Joined
+	// Fetching: a broker begins to copy a partition from the leader in State. It is told only
+	// if the file lacks the broker's roles. Leading: a broker acts as leader, in an unknown epoch.
+	Fetching
+	Leading
+	// LogCreated: a broker gets its first copy of a partition. Truncated: it drops the records of a partition from LogOffset on.
+	LogCreated
+	Truncated
+	// LeaderBehind and FollowerBehind: the leader in State refused a fetch, since its own leader epoch
+	// is older (UNKNOWN_LEADER_EPOCH) or the follower's is (FENCED_LEADER_EPOCH). FetcherRemoved: the
+	// follower then gave up, or got a new role.
+	LeaderBehind
+	FollowerBehind
+	FetcherRemoved
+	// Disconnected: a broker lost contact with ZooKeeper or the controller. Unregistered: it failed
+	// to register there. Registered: it succeeded.
+	Disconnected
+	Unregistered
+	Registered
+	// Counted: a Server of ZooKeeper has a number of znodes. Mismatched: the digest of its data is
+	// not the one that its leader computed. ClientAhead: it refused a client that had seen a newer zxid.
+	Counted
+	Mismatched
+	ClientAhead
 )
 
 var kindNames = [...]string{
@@ -71,7 +94,9 @@ var kindNames = [...]string{
 	Received: "received LeaderAndIsr", Handling: "handles LeaderAndIsr", Role: "became", Cached: "cached", Dropped: "dropped from the cache",
 	Commanded: "obeyed", Fenced: "fenced", Refused: "refused", Elected: "elected", Shown: "shown",
 	Listed: "listed", Listing: "lists all topics", Replayed: "replayed", Following: "following", Resigned: "resigned", Opened: "opened",
-	Stale: "stale", Accepted: "accepted", Joined: "joined",
+	Stale: "stale", Accepted: "accepted", Joined: "joined", Fetching: "fetching", Leading: "leading", LogCreated: "log created", Truncated: "truncated",
+	LeaderBehind: "leader behind", FollowerBehind: "follower behind", FetcherRemoved: "fetcher removed", Disconnected: "disconnected",
+	Unregistered: "unregistered", Registered: "registered", Counted: "counted", Mismatched: "mismatched", ClientAhead: "client ahead",
 }
 
 // String returns the kind in a word or two.
@@ -125,6 +150,9 @@ type Fact struct {
 	Correlation     int32
 	// Offset is the offset in the metadata log, -1 elsewhere.
 	Offset int64
+	// LogOffset is an offset in the partition's own log: its end when a broker took a Role or began
+	// Fetching, or after it was Truncated. It is -1 if the line has none.
+	LogOffset int64
 	// Partition is topic-number, empty if the fact is not about one.
 	Partition string
 	State     State
@@ -135,10 +163,12 @@ type Fact struct {
 	New bool
 	// To are the brokers that something is sent to.
 	To []int32
-	// Why is the reason for a rejection.
+	// Why is the reason for a rejection or a failure.
 	Why string
 	// Topic and Partitions belong to Listed, Cluster to Joined.
 	Topic      string
 	Partitions int
 	Cluster    string
+	// Server is set in the facts about ZooKeeper's servers, and only there.
+	Server *Server
 }

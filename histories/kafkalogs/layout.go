@@ -28,7 +28,19 @@ var (
 )
 
 // speakers are the beginnings of messages about leadership.
-var speakers = []string{"[Broker id=", "[Controller ", "[Partition ", "[RaftManager ", "[QuorumController ", "[BrokerLifecycleManager ", "[SharedServer ", "Partition [", "Cluster ID = "}
+var speakers = []string{
+	"[Broker id=", "[Controller ", "[Partition ", "[RaftManager ", "[QuorumController ", "[BrokerLifecycleManager ", "[SharedServer ",
+	"[ReplicaFetcher ", "[ReplicaFetcherManager ", "[Log partition=", "[ZooKeeperClient",
+	"Partition [", "Cluster ID = ", "Error while creating ephemeral ", "Registered broker ",
+}
+
+// beginsSpeaker is true for the first two bytes of each speaker. Most places in a line fail that test.
+var beginsSpeaker = func() (pairs [128][128]bool) {
+	for _, name := range speakers {
+		pairs[name[0]][name[1]] = true
+	}
+	return pairs
+}()
 
 // plain removes colours, the byte order mark of an appended file, and space around a line.
 func plain(s string) string {
@@ -55,8 +67,8 @@ func anyLayout(s string) (l line, layout string, ok bool) {
 
 // speakerAt returns where the first speaker is named, or -1.
 func speakerAt(s string) int {
-	for i := range len(s) {
-		if strings.IndexByte("[PC", s[i]) >= 0 && slices.ContainsFunc(speakers, func(name string) bool { return strings.HasPrefix(s[i:], name) }) {
+	for i := range len(s) - 1 {
+		if beginsSpeaker[s[i]%128][s[i+1]%128] && slices.ContainsFunc(speakers, func(name string) bool { return strings.HasPrefix(s[i:], name) }) {
 			return i
 		}
 	}
@@ -147,14 +159,20 @@ func unixTime(fields map[string]json.RawMessage) string {
 
 // telling counts the messages in a line that could show a divergence, by their words alone.
 func telling(s string) (n int) {
-	for _, words := range []string{
-		"starts at leader epoch", "starts at Leader Epoch", "ached leader info", "as the controller. Epoch", "the active controller at epoch",
-		"eplayed PartitionRecord for ", "ached zkVersion ",
-	} {
-		n += strings.Count(s, words)
+	// Each group is searched only if the line has what its words share.
+	if strings.Contains(s, "poch") {
+		for _, words := range []string{"starts at leader epoch", "starts at Leader Epoch", "as the controller. Epoch", "the active controller at epoch"} {
+			n += strings.Count(s, words)
+		}
+		if strings.Contains(s, "leaderEpoch: ") {
+			n += strings.Count(s, "partition change for ")
+		}
 	}
-	if strings.Contains(s, "leaderEpoch: ") {
-		n += strings.Count(s, "partition change for ")
+	if strings.Contains(s, "hed ") {
+		n += strings.Count(s, "ached leader info") + strings.Count(s, "ached zkVersion ")
+	}
+	if strings.Contains(s, "Record for ") {
+		n += strings.Count(s, "eplayed PartitionRecord for ")
 	}
 	if strings.Contains(s, " with topic ID ") {
 		n += strings.Count(s, "Created partition ")

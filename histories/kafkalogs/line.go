@@ -32,30 +32,38 @@ func splitLine(s string) (l line, ok bool) {
 // speaker is the sender that a message names.
 type speaker struct {
 	role      string // Controller, Broker, Partition, RaftManager, …; as written
+	name      string // all that is between the brackets
 	id, epoch int32
-	partition string // if the role is Partition
+	leader    int32  // if it is a fetcher
+	partition string // if it is a partition or its log
 }
 
 // splitSpeaker removes the sender: "[Broker id=2] …", "[Controller id=1 epoch=7] …", and
 // before 1.0 "Broker 2 …", "Controller 1 epoch 7 …", "[Controller 1]: …" and "Partition [t,0] on
 // broker 2: …". The rest begins with a small letter, so that one pattern works for all versions.
 func splitSpeaker(message string) (speaker, string) {
-	s := speaker{id: Unknown, epoch: Unknown}
+	s := speaker{id: Unknown, epoch: Unknown, leader: Unknown}
 	rest := message
 	if inner, after, ok := strings.Cut(strings.TrimPrefix(message, "["), "]"); ok && message[0] == '[' {
 		rest = strings.TrimLeft(strings.TrimPrefix(after, ":"), " ")
-		words := strings.Fields(inner)
-		for i, w := range words {
-			switch key, value, ok := strings.Cut(w, "="); {
+		s.name = inner
+		i := -1
+		for w := range strings.FieldsSeq(inner) {
+			i++
+			switch key, value, ok := strings.Cut(strings.TrimSuffix(w, ","), "="); {
 			case i == 0:
 				s.role = w
-			case ok && (key == "id" || key == "controllerId" || key == "broker" || key == "nodeId"):
+			case ok && (key == "id" || key == "controllerId" || key == "broker" || key == "nodeId" || key == "replicaId"):
 				s.id = number(value)
+			case ok && key == "leaderId":
+				s.leader = number(value)
+			case ok && key == "partition":
+				s.partition = partition(value)
 			case ok && key == "epoch":
 				s.epoch = number(value)
 			case i == 1 && s.role == "Partition":
 				s.partition = partition(w)
-			case !ok && i == 1 && s.id == Unknown:
+			case !ok && s.id == Unknown && (i == 1 || s.role == managerRole):
 				s.id = number(w)
 			}
 		}

@@ -84,7 +84,7 @@ var rules = []rule{
 		return f.ControllerEpoch != Unknown
 	}},
 	{"leader * starts at leader epoch * from offset *", func(s speaker, v []string, f *Fact) bool {
-		ok := became(s.id, v[0], v[1], f)
+		ok := became(s.id, v[0], v[1], v[2], f)
 		if more, told := match(v[2], "* with partition epoch *, high watermark *, ISR [*]*"); told { // from 3.3
 			f.State.PartitionEpoch, f.State.ISR = number(more[1]), numbers(more[3])
 		}
@@ -96,13 +96,13 @@ var rules = []rule{
 			id, _, _ := strings.Cut(after, ".")
 			leader = number(id)
 		}
-		return became(leader, v[0], v[1], f)
+		return became(leader, v[0], v[1], v[2], f)
 	}},
 	{"* starts at Leader Epoch * from offset *", func(s speaker, v []string, f *Fact) bool { // 0.11 to 2.4, server.log
-		return s.role == "Partition" && became(s.id, s.partition, v[1], f)
+		return s.role == "Partition" && became(s.id, s.partition, v[1], v[2], f)
 	}},
 	{"* starts at leader epoch * from offset *", func(s speaker, v []string, f *Fact) bool { // 2.5
-		return s.role == "Partition" && became(s.id, s.partition, v[1], f)
+		return s.role == "Partition" && became(s.id, s.partition, v[1], v[2], f)
 	}},
 
 	{"creating new partition * with topic id *", func(_ speaker, v []string, f *Fact) bool {
@@ -159,6 +159,44 @@ var rules = []rule{
 		return f.Partition != ""
 	}},
 
+	// What followers and their fetchers do. Up to 3.0 only the log itself tells that it is truncated.
+	{"truncating partition * with TruncationState(offset=*", func(s speaker, v []string, f *Fact) bool {
+		return s.role == fetcherRole && truncated(v[0], v[1], f)
+	}},
+	{"truncating to offset *", func(s speaker, v []string, f *Fact) bool { return s.role == "Log" && truncated(s.partition, v[0], f) }},
+	{"retrying leaderEpoch request for partition * as the leader reported an error: UNKNOWN_LEADER_EPOCH*", func(s speaker, v []string, f *Fact) bool {
+		return fetchRefused(LeaderBehind, s, v[0], f)
+	}},
+	{"retrying leaderEpoch request for partition * as the leader reported an error: FENCED_LEADER_EPOCH*", func(s speaker, v []string, f *Fact) bool {
+		return fetchRefused(FollowerBehind, s, v[0], f)
+	}},
+	{"partition * has an older epoch (*) than the current leader*", func(s speaker, v []string, f *Fact) bool {
+		f.State.LeaderEpoch = number(v[1])
+		return fetchRefused(FollowerBehind, s, v[0], f)
+	}},
+	{"created log for partition * in *", func(_ speaker, v []string, f *Fact) bool {
+		f.Kind = LogCreated
+		f.Partition = partition(v[0])
+		return f.Partition != ""
+	}},
+	{"shrinking ISR from *", func(s speaker, _ []string, f *Fact) bool {
+		f.Kind = Leading
+		f.Partition = s.partition
+		return f.Partition != "" && s.id != Unknown
+	}},
+
+	// Whether a broker is registered, with ZooKeeper and with KRaft.
+	{"session expired.*", sessionExpired},
+	{"error while creating ephemeral at /brokers/ids/*", func(_ speaker, v []string, f *Fact) bool {
+		return unregistered(v[0], "it could not register in ZooKeeper", f)
+	}},
+	{"registered broker * at path /brokers/ids/*", registered},
+	{"unable to send a heartbeat because *", heartbeatFailed},
+	{"unable to register broker * because the controller returned error *", func(_ speaker, v []string, f *Fact) bool {
+		return unregistered(v[0], "it could not register with the controller, which answered "+v[1], f)
+	}},
+	{"successfully registered broker * with broker epoch *", registered},
+
 	// Which cluster a broker belongs to, with ZooKeeper and with KRaft.
 	{"cluster ID = *", func(_ speaker, v []string, f *Fact) bool { return joined(v[0], f) }},
 	{"starting SharedServer*", func(s speaker, _ []string, f *Fact) bool {
@@ -192,6 +230,15 @@ var rules = []rule{
 	{"renouncing the leadership *", resigned},
 	{"*. Renouncing leadership and reverting *", resigned},
 }
+
+// beginnings has the text before the first star of each rule.
+var beginnings = func() (all []string) {
+	for _, r := range rules {
+		text, _, _ := strings.Cut(r.pattern, "*")
+		all = append(all, text)
+	}
+	return all
+}()
 
 // changeMessage has the state of a partition before and after a change.
 const changeMessage = "partition change for * with topic ID *: *"
@@ -237,7 +284,8 @@ func sent(k Kind, s speaker, rendering, to, name string, f *Fact) bool {
 	return about(rendering, name, f)
 }
 
-func became(leader int32, name, epoch string, f *Fact) bool {
+func became(leader int32, name, epoch, from string, f *Fact) bool {
+	f.LogOffset = offset(from)
 	name, _, _ = strings.Cut(name, " with topic id ")
 	f.Kind, f.Partition, f.State = Role, partition(name), unknownState()
 	f.State.Leader, f.State.LeaderEpoch = leader, number(epoch)
@@ -288,13 +336,12 @@ func before(message string, f Fact) (Fact, bool) {
 	return f, f.State.Leader != Unknown
 }
 
-// said builds a fact from a message; ok is false if the message does not concern
+// said builds a fact from a speaker and the rest of its message; ok is false if the message does not concern
 // leadership.
-func said(message string, f *Fact) bool {
-	s, rest := splitSpeaker(message)
+func said(s speaker, rest string, f *Fact) bool {
 	f.Node = s.id
-	for _, r := range rules {
-		if first := r.pattern[0]; first != '*' && (rest == "" || rest[0] != first) {
+	for i, r := range rules {
+		if !strings.HasPrefix(rest, beginnings[i]) {
 			continue // most rules fail here, which is much faster than to match them
 		}
 		v, ok := match(rest, r.pattern)

@@ -31,6 +31,10 @@ type Reading struct {
 	Skipped string
 	// ZooKeeper is set if the file is the log of a ZooKeeper server.
 	ZooKeeper bool
+	// Client is set if the file is the log of a producer or consumer.
+	Client *Client
+	// LastTime is the time of the last line that has one, as in Fact.Time.
+	LastTime string
 }
 
 // Other is a kind of line without information about leadership.
@@ -59,6 +63,9 @@ func Read(r io.Reader, name string, each func(*Fact)) (*Reading, error) {
 	defer text.Close()
 	reader := newReader(name, each)
 	head := slices.Clone(text.Head())
+	if OfClient(head) {
+		reader.client = new(Client)
+	}
 	in := bufio.NewReaderSize(text, 1<<16)
 	for {
 		l, err := readLine(in)
@@ -133,17 +140,24 @@ type reader struct {
 	kcat   kcatText
 	answer kcatJSON
 	time   string // of the last line that had one
+
+	fetchers fetchers
+	statuses statuses
+	client   *Client // nil unless the file begins like a client's log
 }
 
 func newReader(name string, each func(*Fact)) *reader {
-	return &reader{name: name, each: each, others: map[string]*Other{}, kcat: kcatText{broker: Unknown}}
+	return &reader{
+		name: name, each: each, others: map[string]*Other{}, kcat: kcatText{broker: Unknown},
+		fetchers: fetchers{hasRoles: map[int32]bool{}, refused: map[replica]bool{}}, statuses: statuses{},
+	}
 }
 
 // blank returns a fact of the current line that says nothing yet.
 func (r *reader) blank() Fact {
 	return Fact{
 		File: r.name, Line: r.lines, Node: Unknown, Controller: Unknown, ControllerEpoch: Unknown, Correlation: Unknown,
-		Offset: -1, State: unknownState(),
+		Offset: -1, LogOffset: -1, State: unknownState(),
 	}
 }
 
@@ -174,7 +188,13 @@ func (r *reader) line(text string) {
 	}
 	if l, layout, ok := anyLayout(text); ok {
 		f.Time, r.time = l.time, cmp.Or(l.time, r.time)
-		if said(l.message, &f) {
+		s, message := splitSpeaker(l.message)
+		if s.role == managerRole && r.tellAll(r.fetchers.facts(s, message, f), text) {
+			r.layout = cmp.Or(r.layout, layout)
+			return
+		}
+		if said(s, message, &f) {
+			r.fetchers.note(&f)
 			r.layout = cmp.Or(r.layout, layout)
 			if r.unread == 0 && layout != "" && telling(l.message) > 1 {
 				r.unread = r.lines
@@ -186,17 +206,17 @@ func (r *reader) line(text string) {
 			r.tell(f, text)
 			return
 		}
-		_, message := splitSpeaker(l.message)
 		kind = general(message)
 	} else {
 		trimmed := strings.TrimSpace(text)
 		known, told := r.log.entry(text, &f)
 		listed, damaged := r.kcat.line(text, &f)
-		if damaged {
+		counted, garbled := r.statuses.line(text, &f)
+		if damaged || garbled {
 			r.unread = cmp.Or(r.unread, r.lines)
 		}
 		switch {
-		case told || listed || r.topics.shown(text, &f) || r.znodes.state(trimmed, &f):
+		case told || listed || counted || r.topics.shown(text, &f) || r.znodes.state(trimmed, &f):
 			r.tell(f, text)
 			return
 		case known:
@@ -205,6 +225,8 @@ func (r *reader) line(text string) {
 			kind = logBatches
 		case r.znodes.asked(trimmed):
 			kind = "ZooKeeper: paths"
+		case ofStatus(trimmed):
+			kind = "ZooKeeper: other lines of srvr and mntr"
 		case trimmed == "":
 			kind = "empty lines"
 		case strings.HasPrefix(trimmed, "at ") || strings.HasPrefix(trimmed, "Caused by: "):
@@ -212,6 +234,14 @@ func (r *reader) line(text string) {
 		default:
 			kind = general(trimmed)
 		}
+	}
+	if f = r.blank(); zooKeeperSaid(text, &f) {
+		f.Time = lastTime(text)
+		r.tell(f, text)
+		return
+	}
+	if r.client != nil {
+		r.client.line(text)
 	}
 	if r.unread == 0 && telling(text) > 0 {
 		r.unread = r.lines
@@ -223,6 +253,21 @@ func (r *reader) tell(f Fact, text string) {
 	f.Text = shortened(text)
 	r.facts++
 	r.each(&f)
+}
+
+// tellAll tells the facts of one line, and reports whether there are any.
+func (r *reader) tellAll(facts []Fact, text string) bool {
+	if len(facts) == 0 {
+		return false
+	}
+	text = shortened(text)
+	for i := range facts {
+		facts[i].Text = text
+		facts[i].Part = i
+		r.each(&facts[i])
+	}
+	r.facts++
+	return true
 }
 
 func shortened(text string) string {
@@ -249,7 +294,10 @@ func (r *reader) other(kind string) {
 }
 
 func (r *reader) reading(cut bool) *Reading {
-	out := &Reading{File: r.name, Lines: r.lines, Facts: r.facts, Cut: cut, Layout: r.layout, Unread: r.unread}
+	out := &Reading{File: r.name, Lines: r.lines, Facts: r.facts, Cut: cut, Layout: r.layout, Unread: r.unread, LastTime: r.time}
+	if r.facts == 0 {
+		out.Client = r.client
+	}
 	for _, o := range r.others {
 		out.Others = append(out.Others, *o)
 	}
@@ -261,13 +309,13 @@ func (r *reader) reading(cut bool) *Reading {
 // from line to line.
 func general(message string) string {
 	const most = 8
-	var words []string
+	words := make([]string, 0, most+1)
 	for w := range strings.FieldsSeq(message) {
 		if len(words) == most {
 			words = append(words, "…")
 			break
 		}
-		if strings.ContainsAny(w, "0123456789") {
+		if strings.ContainsFunc(w, func(r rune) bool { return '0' <= r && r <= '9' }) {
 			w = "…"
 		}
 		if w == "…" && len(words) > 0 && words[len(words)-1] == w {

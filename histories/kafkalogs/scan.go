@@ -41,6 +41,9 @@ func number(s string) int32 {
 	return int32(n)
 }
 
+// leadingDigits returns the digits with which a text begins.
+func leadingDigits(s string) string { return s[:len(s)-len(strings.TrimLeft(s, "0123456789"))] }
+
 // numbers reads all numbers of a list, ignoring any text around and between them.
 func numbers(s string) []int32 {
 	var out []int32

@@ -31,13 +31,14 @@ const (
 	notOperations  reason = "only operations are checked"
 	besideHistory  reason = "Kafka's logs; check them with --format kafka-logs"
 	notLogs        reason = "a history, not a log of Kafka"
+	clientLog      reason = "the log of a producer or consumer; name it to get the command that watches its topic"
 	zooKeeperLog   reason = "ZooKeeper's own log, which shows no leaders of partitions; bring state-change.log and controller.log of each Kafka broker"
 )
 
 // harmless lists the reasons above. Any other keeps a folder from passing.
 var harmless = []reason{
 	unknown, aReport, ignored, versionControl, empty, special, repeated, deadLink, sameHistory, incomplete, lacksPolls, partOfRun, otherRun, copyOfRun,
-	notOperations, besideHistory, notLogs, zooKeeperLog,
+	notOperations, besideHistory, notLogs, clientLog, zooKeeperLog,
 }
 
 // What was left for these reasons may hold a violation.

@@ -242,6 +242,8 @@ func scanLog(text io.Reader, path string) reason {
 		return notUnderstood
 	case r.ZooKeeper:
 		return zooKeeperLog
+	case r.Client != nil:
+		return clientLog
 	}
 	return unknown
 }

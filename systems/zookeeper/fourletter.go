@@ -1,15 +1,14 @@
 package zookeeper
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
 	"io"
-	"strconv"
 	"strings"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/fourletter"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -116,29 +115,12 @@ func parseStatus(answer string) (Status, error) {
 	if strings.Contains(answer, "not in the whitelist") {
 		return Status{}, errNotAllowed
 	}
-	var s Status
-	lines := bufio.NewScanner(strings.NewReader(answer))
-	for lines.Scan() {
-		key, value, ok := strings.Cut(lines.Text(), ": ")
-		if !ok {
-			continue
-		}
-		switch key {
-		case "Mode":
-			s.Mode = value
-		case "Zxid":
-			zxid, err := strconv.ParseUint(value, 0, 64)
-			if err != nil {
-				return Status{}, fmt.Errorf("answer to srvr: Zxid is %q: expected a number", value)
-			}
-			s.Zxid = zxid
-		case "Zookeeper version":
-			version, _, _ := strings.Cut(value, ",")
-			s.Version, _, _ = strings.Cut(version, "-")
-		}
+	s, err := fourletter.Parse(answer)
+	if err != nil {
+		return Status{}, fmt.Errorf("answer to srvr: %w", err)
 	}
 	if s.Mode == "" {
 		return Status{}, fmt.Errorf("answer to srvr has no line \"Mode: …\"; it begins %.60q", answer)
 	}
-	return s, nil
+	return Status{Mode: s.Mode, Zxid: uint64(max(s.Zxid, 0)), Version: s.Version}, nil
 }

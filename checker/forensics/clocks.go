@@ -1,0 +1,83 @@
+package forensics
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/stalemate-io/stalemate/histories/kafkalogs"
+)
+
+// epochOf names one change of a partition's leadership.
+type epochOf struct {
+	partition string
+	epoch     int32
+}
+
+// roles returns the first line of the broker about each epoch. It leaves out those that may have come late: the roles
+// that it took when it started, and all of a second in which it took one for which it had to truncate its log.
+func (t *brokerTimeline) roles() map[epochOf]*kafkalogs.Fact {
+	if t.firstRoles != nil {
+		return t.firstRoles
+	}
+	t.firstRoles = map[epochOf]*kafkalogs.Fact{}
+	second := func(f *kafkalogs.Fact) string { return f.Time[:min(len(f.Time), len(time.DateTime))] }
+	late := map[string]bool{}
+	last := map[string]*kafkalogs.Fact{} // the role of each partition since the broker started
+	restarted := false
+	for _, f := range t.facts {
+		switch role := last[f.Partition]; {
+		case f.Kind == kafkalogs.Joined:
+			clear(last)
+			restarted = true
+		case f.Kind == kafkalogs.Truncated && role != nil && f.LogOffset < role.LogOffset:
+			late[second(role)] = true
+		case namesRole(f):
+			if restarted && role == nil && f.State.LeaderEpoch > 0 {
+				late[second(f)] = true
+			}
+			k := epochOf{f.Partition, f.State.LeaderEpoch}
+			t.firstRoles[k] = cmp.Or(t.firstRoles[k], f)
+			last[f.Partition] = f
+		}
+	}
+	maps.DeleteFunc(t.firstRoles, func(_ epochOf, f *kafkalogs.Fact) bool { return late[second(f)] })
+	return t.firstRoles
+}
+
+// mostChangesCompared limits the work of clockAhead.
+const mostChangesCompared = 100
+
+// clockAhead estimates how far the broker's clock is ahead of another's, from the changes that both logged up
+// to an index of its timeline. If they logged one at the same time, or share none, the clocks are taken to agree.
+// Otherwise the difference that most changes show counts, since either broker may have heard of some late.
+func (t *brokerTimeline) clockAhead(other *brokerTimeline, upTo int) (ahead time.Duration) {
+	var differences []time.Duration
+	for _, f := range slices.Backward(t.facts[:upTo+1]) {
+		k := epochOf{f.Partition, f.State.LeaderEpoch}
+		theirs := other.roles()[k]
+		if theirs == nil || t.roles()[k] != f {
+			continue
+		}
+		d, timed := timeBetween(theirs, f)
+		if !timed || d.Abs() < shortestOverlap {
+			return 0
+		}
+		differences = append(differences, d)
+		if len(differences) == mostChangesCompared {
+			break
+		}
+	}
+	slices.Sort(differences)
+	most := 0
+	for _, d := range differences {
+		from, _ := slices.BinarySearch(differences, d-shortestOverlap)
+		to, _ := slices.BinarySearch(differences, d+shortestOverlap)
+		if to-from > most || (to-from == most && d.Abs() < ahead.Abs()) {
+			most = to - from
+			ahead = d
+		}
+	}
+	return ahead
+}

@@ -1,0 +1,134 @@
+package forensics
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/stalemate-io/stalemate/histories/kafkalogs"
+)
+
+// briefRefusal is how long a leader may refuse a follower's fetches during an ordinary change of leader.
+const briefRefusal = 10 * time.Second
+
+// refusals are the lines in which one leader refuses the fetches of one replica for one reason.
+type refusals struct {
+	lines []*kafkalogs.Fact
+	// end is the follower's next line that shows a new role, or nil.
+	end *kafkalogs.Fact
+}
+
+// refusedFetches returns the refusals in a timeline.
+func (t *brokerTimeline) refusedFetches() (all []*refusals) {
+	open := map[string]*refusals{}
+	for _, f := range t.facts {
+		r := open[f.Partition]
+		switch f.Kind {
+		case kafkalogs.LeaderBehind, kafkalogs.FollowerBehind:
+			if r != nil && (r.lines[0].Kind != f.Kind || r.lines[0].State.Leader != f.State.Leader || r.lines[0].State.LeaderEpoch != f.State.LeaderEpoch) {
+				r.end = r.lines[len(r.lines)-1] // the line that ended them is missing
+				r = nil
+			}
+			if r == nil {
+				r = new(refusals)
+				open[f.Partition] = r
+				all = append(all, r)
+			}
+			r.lines = append(r.lines, f)
+		case kafkalogs.Role, kafkalogs.Fetching, kafkalogs.Truncated, kafkalogs.FetcherRemoved:
+			if r != nil {
+				r.end = f
+				delete(open, f.Partition)
+			}
+		case kafkalogs.Joined:
+			for _, r := range open {
+				r.end = r.lines[len(r.lines)-1] // the broker may have been down for long
+			}
+			clear(open)
+		}
+	}
+	return all
+}
+
+// longestRetries returns the longest run of lines that come at a steady pace. A fetcher retries at a fixed
+// interval, so a much longer pause shows that it succeeded in between. Two lines show no pace.
+func longestRetries(lines []*kafkalogs.Fact) (run []*kafkalogs.Fact, lasted time.Duration) {
+	pauses := make([]time.Duration, len(lines))
+	var pace time.Duration
+	for i := 1; i < len(lines); i++ {
+		pauses[i], _ = timeBetween(lines[i-1], lines[i])
+		if pauses[i] > 0 && (pace == 0 || pauses[i] < pace) {
+			pace = pauses[i]
+		}
+	}
+	from := 0
+	for i := range lines {
+		if pauses[i] > max(20*pace, briefRefusal) {
+			from = i
+		}
+		if d, timed := timeBetween(lines[from], lines[i]); timed && i-from >= 2 && d > lasted {
+			run = lines[from : i+1]
+			lasted = d
+		}
+	}
+	return run, lasted
+}
+
+// laggingBrokers reports the leaders and followers that lacked the current leader epoch for more than a moment.
+// The longest come first.
+func (a *analysis) laggingBrokers() {
+	type lag struct {
+		Finding
+		lasted time.Duration
+	}
+	var found []lag
+	for _, t := range a.sortedTimelines() {
+		for _, r := range t.refusedFetches() {
+			if f, lasted := a.describeRefusals(t, r); lasted >= briefRefusal {
+				found = append(found, lag{f, lasted})
+			}
+		}
+	}
+	slices.SortStableFunc(found, func(x, y lag) int { return int((y.lasted - x.lasted).Milliseconds()) })
+	for _, f := range found {
+		a.findings = append(a.findings, f.Finding)
+		a.compared(Behind)
+		a.unmatched = "a broker lacked the current leader epoch; to see who led meanwhile, add server.log and state-change.log of each broker"
+	}
+}
+
+// describeRefusals returns a finding if the refusals lasted for more than a moment.
+func (a *analysis) describeRefusals(t *brokerTimeline, r *refusals) (_ Finding, lasted time.Duration) {
+	first := r.lines[0]
+	lines, lasted := longestRetries(r.lines)
+	howLong := ""
+	switch {
+	case first.State.LeaderEpoch == kafkalogs.Unknown:
+		if lines != nil {
+			lines = []*kafkalogs.Fact{lines[0], lines[len(lines)-1]}
+		}
+	case r.end != nil: // a fenced follower says so once, and waits
+		lines = []*kafkalogs.Fact{first, r.end}
+		lasted, _ = timeBetween(first, r.end)
+	default:
+		lines = []*kafkalogs.Fact{first}
+		lasted, _ = timeBetween(first, &kafkalogs.Fact{Time: a.lastTimes[first.File]})
+		howLong = ", until its log ends"
+	}
+	if lasted < briefRefusal {
+		return Finding{}, 0
+	}
+	howLong = fmt.Sprint(rounded(lasted), howLong)
+	leader, follower := nodeName(first.State.Leader), nodeName(t.broker)
+	if first.Kind == kafkalogs.LeaderBehind {
+		why := a.timelines[first.State.Leader].stillUnregistered()
+		text := fmt.Sprintf("%s did not know the leader epoch of %s that its follower %s had, for %s: it refused fetches with UNKNOWN_LEADER_EPOCH%s",
+			leader, first.Partition, follower, howLong, why)
+		return newFinding(Behind, first.Partition, text, append(lines, why...)...), lasted
+	}
+	from, _ := clock(lines[0])
+	why := t.causeOf(from, from.Add(lasted))
+	text := fmt.Sprintf("%s had an old leader epoch of %s, and could not copy it for %s: %s refused its fetches with FENCED_LEADER_EPOCH%s",
+		follower, first.Partition, howLong, leader, why)
+	return newFinding(Behind, first.Partition, text, append(lines, why...)...), lasted
+}

@@ -1,0 +1,69 @@
+package kafkalogs
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+)
+
+// Client is what the log of a producer or consumer names.
+type Client struct {
+	// Topics are the first few topics in its lines. Those in lines about an error come first.
+	Topics []string
+	// Bootstrap is the host:port of a broker, or empty.
+	Bootstrap string
+
+	troubled int // how many of the topics are from lines about an error
+}
+
+// mostTopics is the maximum length of Client.Topics.
+const mostTopics = 5
+
+var (
+	// clientLine matches the lines of the Java client, of librdkafka and of Sarama, and brokerLine those that
+	// only a broker writes. A broker may have clients in it, for example to report metrics.
+	clientLine = pattern(`\[(Producer|Consumer) (instanceId=\S+ )?clientId=|(Producer|Consumer)Config values:|#(producer|consumer)-\d+\||\[[sS]arama\] `)
+	brokerLine = pattern(`[ (]kafka\.(server|controller|log|cluster|zk|network|coordinator)\.|KafkaConfig values:`)
+
+	// partitionNamed matches "topic-partition orders-2", "orders [2]" and Sarama's "producer/leader/orders/2".
+	partitionNamed = pattern(`[pP]artition(?:\(s\))?:? \[?([\w.-]+)-\d+\b|record\(s\) for ([\w.-]+)-\d+:|([\w.-]+) \[\d+\]|(?:producer/leader|consumer)/([\w.-]+)/\d+\b`)
+	clientError    = pattern(`NOT_LEADER|LEADER_EPOCH|LEADER_NOT_AVAILABLE|NotLeader|[nN]ot (the )?leader|Expiring \d+ record`)
+	bootstrap      = pattern(`bootstrap\.servers = \[(?:\w+://)?([\w.-]+:\d+)`)
+)
+
+// OfClient reports whether a text begins like the log of a producer or consumer of Kafka. Such a log shows
+// errors, but not what each broker believed, so it has no facts.
+func OfClient(head []byte) bool {
+	named := slices.ContainsFunc([]string{"roducer", "onsumer", "arama"}, func(word string) bool { return bytes.Contains(head, []byte(word)) })
+	ofTest := bytes.Contains(head, []byte("jepsen.")) // its history may follow
+	return named && !ofTest && !bytes.Contains(head, []byte("(kafka.")) && clientLine().Match(head) && !brokerLine().Match(head)
+}
+
+// line notes what a line of the log names.
+func (c *Client) line(text string) {
+	if c.Bootstrap == "" && strings.Contains(text, "bootstrap.servers") {
+		if m := bootstrap().FindStringSubmatch(text); m != nil {
+			c.Bootstrap = m[1]
+		}
+	}
+	troubled := mayBeError(text) && clientError().MatchString(text)
+	if c.troubled == mostTopics || (!troubled && (len(c.Topics) > 0 || !strings.Contains(text, "artition"))) {
+		return
+	}
+	m := partitionNamed().FindStringSubmatch(text)
+	if m == nil {
+		return
+	}
+	topic := strings.Join(m[1:], "")
+	if troubled && !slices.Contains(c.Topics[:c.troubled], topic) {
+		c.Topics = append(c.Topics[:c.troubled], topic)
+		c.troubled++
+	} else if !troubled {
+		c.Topics = []string{topic}
+	}
+}
+
+// mayBeError is true for every line that clientError matches, and much faster.
+func mayBeError(text string) bool {
+	return strings.Contains(text, "LEADER") || strings.Contains(text, "eader") || strings.Contains(text, "Expiring")
+}

@@ -1,0 +1,29 @@
+package kafkalogs
+
+// A broker registers with ZooKeeper or with KRaft's controller, and then keeps in contact. Otherwise the
+// controller takes it for dead, gives its partitions to other brokers, and cannot tell it so.
+
+func unregistered(broker, why string, f *Fact) bool {
+	f.Kind = Unregistered
+	f.Node = number(leadingDigits(broker))
+	f.Why = why
+	return f.Node != Unknown
+}
+
+func registered(_ speaker, v []string, f *Fact) bool {
+	f.Kind = Registered
+	f.Node = number(v[0])
+	return f.Node != Unknown
+}
+
+func sessionExpired(s speaker, _ []string, f *Fact) bool {
+	f.Kind = Disconnected
+	f.Why = "its session with ZooKeeper expired"
+	return s.name == "ZooKeeperClient" || s.name == "ZooKeeperClient Kafka server" // the authorizer has another session
+}
+
+func heartbeatFailed(s speaker, _ []string, f *Fact) bool {
+	f.Kind = Disconnected
+	f.Why = "its heartbeats did not reach the controller"
+	return s.id != Unknown
+}

@@ -1,0 +1,114 @@
+package kafkalogs
+
+import (
+	"strconv"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/internal/fourletter"
+)
+
+// Server is what a line says about a server of ZooKeeper or ClickHouse Keeper. A number that it does not
+// have is -1.
+type Server struct {
+	// Name is the word before the line, as pdsh and Compose put it there. It is empty if there is none.
+	Name string
+	// Version is such as "3.8.0", and Mode such as "follower".
+	Version, Mode string
+	// Zxid is the id of the last transaction that the server applied, and ClientZxid that of the last one
+	// that a refused client had seen.
+	Zxid, ClientZxid int64
+	// Znodes is the number of znodes, and Outstanding that of the requests in progress.
+	Znodes, Outstanding int64
+}
+
+func serverOf(name string, s fourletter.Status) *Server {
+	return &Server{Name: name, Version: s.Version, Mode: s.Mode, Zxid: s.Zxid, ClientZxid: fourletter.Unknown, Znodes: s.Znodes, Outstanding: s.Outstanding}
+}
+
+// statuses reads the saved output of srvr, stat and mntr. It holds the incomplete answer of each server.
+type statuses map[string]fourletter.Status
+
+// line reads a line of an answer. The number of znodes completes a fact, since all else comes before it.
+func (all statuses) line(text string, f *Fact) (told, damaged bool) {
+	name := ""
+	field, value := fourletter.Split(text)
+	if field == fourletter.None {
+		var rest string
+		name, rest, _ = strings.Cut(text, " ")
+		field, value = fourletter.Split(strings.TrimLeft(rest, " |"))
+	}
+	if field == fourletter.None {
+		return false, false
+	}
+	name = strings.Trim(name, "[]:|")
+	s, begun := all[name]
+	if !begun || field == fourletter.Version {
+		s = fourletter.NewStatus()
+	}
+	err := s.Set(field, value)
+	all[name] = s
+	switch {
+	case err != nil:
+		return false, field != fourletter.Outstanding // other programs use that word too
+	case field == fourletter.Znodes:
+		delete(all, name)
+		f.Kind = Counted
+	case field == fourletter.DigestMismatches && s.DigestMismatches > 0:
+		f.Kind = Mismatched
+	default:
+		return false, false
+	}
+	f.Server = serverOf(name, s)
+	return true, false
+}
+
+// ofStatus reports whether a line is part of an answer.
+func ofStatus(text string) bool {
+	field, _ := fourletter.Split(text)
+	return field != fourletter.None || strings.HasPrefix(text, "zk_")
+}
+
+// The messages of ZooKeeper's DataTree and ZooKeeperServer, and of Keeper's KeeperStateMachine.
+var (
+	digestMismatch = pattern(`Digests are not matching\. Value is Zxid\.(?: (?:Value|Last value):(\d+))?|` +
+		`First digest mismatch on txn: (?:-?\d+,-?\d+,(\d+),)?|Digest for nodes is not matching after `)
+	clientAhead = pattern(`Refusing session .*as it has seen zxid 0x([0-9a-f]+) our last zxid is 0x([0-9a-f]+)`)
+)
+
+// zooKeeperSaid reads a line of a server's log, in any layout.
+func zooKeeperSaid(text string, f *Fact) bool {
+	if strings.Contains(text, "igest") {
+		if m := digestMismatch().FindStringSubmatch(text); m != nil {
+			f.Kind = Mismatched
+			f.Server = serverOf("", fourletter.NewStatus())
+			f.Server.Zxid = zxid(m[1]+m[2], 10)
+			return true
+		}
+	}
+	if strings.Contains(text, "seen zxid") {
+		if m := clientAhead().FindStringSubmatch(text); m != nil {
+			f.Kind = ClientAhead
+			f.Server = serverOf("", fourletter.NewStatus())
+			f.Server.ClientZxid = zxid(m[1], 16)
+			f.Server.Zxid = zxid(m[2], 16)
+			return true
+		}
+	}
+	return false
+}
+
+func zxid(digits string, base int) int64 {
+	n, err := strconv.ParseInt(digits, base, 64)
+	if err != nil {
+		return fourletter.Unknown
+	}
+	return n
+}
+
+// zooKeeperLine matches the layouts of ZooKeeper's own releases, of the one in Kafka's, and of Hadoop's.
+var zooKeeperLine = pattern(`\[myid:\d*\] - |(\(|INFO +|WARN +)org\.apache\.zookeeper\.server\.|:o\.a\.z\.s\.[\w.$]+@\d+\]|` +
+	`:(QuorumPeer\w*|ZooKeeperServer\w*|FastLeaderElection|NIOServerCnxn\w*|PrepRequestProcessor)(@\d+)?\]`)
+
+// OfZooKeeper reports whether a text begins like the log of a ZooKeeper server. Such a log
+// does not say what ZooKeeper stores, so most have no facts.
+func OfZooKeeper(head []byte) bool { return zooKeeperLine().Match(head) }
