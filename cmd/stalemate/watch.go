@@ -140,11 +140,18 @@ func (f *watchFlags) watch(c *cobra.Command) error {
 	if err != nil || !f.ends() {
 		return err
 	}
-	wrong, open := story.Verdict()
-	if f.once {
-		wrong, open = last.Verdict()
+	v := watchVerdict{
+		holds:      []string{fmt.Sprintf("%d brokers agree on who leads; partitions: %d", len(last.Brokers), last.Partitions)},
+		notChecked: []string{"the records in the partitions, and topics that this user may not describe"},
 	}
-	return conclude(c, fmt.Sprintf("%d brokers agree on who leads; partitions: %d", len(last.Brokers), last.Partitions), wrong, open)
+	if f.topics != "" {
+		v.notChecked = append(v.notChecked, "topics that do not match "+f.topics)
+	}
+	v.wrong, v.open = story.Verdict()
+	if f.once {
+		v.wrong, v.open = last.Verdict()
+	}
+	return v.conclude(c)
 }
 
 // noticeOf returns what a user's command is told about an alarm.

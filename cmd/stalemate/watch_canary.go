@@ -2,9 +2,11 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -13,6 +15,7 @@ import (
 	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/own"
+	"github.com/stalemate-io/stalemate/systems/zookeeper"
 	"github.com/stalemate-io/stalemate/workloads/canary"
 )
 
@@ -37,6 +40,12 @@ func newWatchOf(x *experiment.Experiment) *cobra.Command {
 	var maxStaleness time.Duration
 	d := x.System.Describe()
 	x.Rate = watchedRate
+	var compare *dataComparison
+	moreHelp := ""
+	if ensemble, ok := x.System.(*zookeeper.System); ok {
+		compare = &dataComparison{system: ensemble}
+		moreHelp = dataComparisonHelp
+	}
 	c := &cobra.Command{
 		Use:   d.Name + " --addr HOST:PORT,…",
 		Short: "Watch whether clients of " + d.Name + " read the newest value",
@@ -46,17 +55,20 @@ every node and read path. A node that does not answer yet is watched once it doe
 An alarm is raised if a read breaks the promise of its path, or if acknowledged
 writes are lost. A stale read on a path that allows it is shown, but is no alarm.
 
-` + watchEnds + exitCodes(map[int]string{
-			exitHolds: "every promise was kept", exitViolated: "a promise was broken",
+` + moreHelp + watchEnds + exitCodes(map[int]string{
+			exitHolds: "every promise was kept", exitViolated: "a promise was broken, or nodes hold different data",
 			exitUndecided: "undecided", exitFailed: "the cluster could not be used",
 		}),
 		Args: arguments(0, 0),
-		RunE: func(c *cobra.Command, _ []string) error { return f.canary(c, *x, maxStaleness) },
+		RunE: func(c *cobra.Command, _ []string) error { return f.watchStore(c, *x, maxStaleness, compare) },
 	}
 	bindSettings(c.Flags(), nil, x.CanarySettings())
 	c.Flags().DurationVar(&maxStaleness, "max-staleness", 0, "raise an alarm if a read is more stale than this, whatever its path promises")
 	inGroup(c.Flags(), groupWatch, "max-staleness")
 	f.bind(c)
+	if compare != nil {
+		compare.bind(c)
+	}
 	return c
 }
 
@@ -79,62 +91,146 @@ func newWatchOfFile(x experiment.Experiment) *cobra.Command {
 	return c
 }
 
-// canary watches a system by a key that it writes itself.
-func (f *watching) canary(c *cobra.Command, x experiment.Experiment, maxStaleness time.Duration) error {
-	system := x.System.Describe().Name
-	w, err := x.Canary(c.Context(), experiment.CanaryOptions{MaxStaleness: maxStaleness, Store: f.store}, func(text string) { fmt.Fprintln(c.OutOrStdout(), text) })
-	if err != nil {
-		return &exitError{failureCode(err), err}
-	}
-	err = f.follow(c, func(ctx context.Context, next func(step) bool) {
-		stop, ended := make(chan struct{}), make(chan struct{})
-		go func() {
-			w.Run(ctx, stop)
-			close(ended)
-		}()
-		for ticker := time.NewTicker(time.Second); ctx.Err() == nil; {
-			select {
-			case <-ctx.Done():
-			case <-ticker.C:
-				now := step{
-					ready: w.Ready(),
-					screen: func(lasted time.Duration) string {
-						return fmt.Sprintf("\n%s, watched for %v\n%s", system, lasted.Round(time.Second), w.Screen())
-					},
-					metrics: func(to io.Writer) error { return w.WriteMetrics(to, system) },
-				}
-				changes := w.Changes()
-				folders, err := w.Record(ctx, changes)
-				for _, change := range changes {
-					now.lines = append(now.lines, change.Text)
-					if change.Alarm || change.Unknown {
-						now.tell(noticeOfCanary(system, change), folders)
-					}
-				}
-				if err != nil {
-					now.lines = append(now.lines, "--store failed: "+err.Error())
-				}
-				if next(now) {
-					ticker.Stop()
-					close(stop)
-					<-ended
-					return
-				}
-			}
+// probe is one part of the watch of a store.
+type probe interface {
+	Run(ctx context.Context, stop <-chan struct{})
+	Ready() bool
+	Changes() []canary.Change
+	Screen() string
+	WriteMetrics(to io.Writer, system string) error
+	Headline() string
+	Verdict() (wrong, open []string)
+	NotChecked() []string
+}
+
+// keyProbe watches a store by a key that it writes itself. It records the minutes around its alarms.
+type keyProbe struct{ *experiment.Canary }
+
+func (keyProbe) NotChecked() []string {
+	return []string{"stale reads of other keys than the watch's own"}
+}
+
+// watchStore watches a system with registers. compare is nil unless that is ZooKeeper.
+func (f *watching) watchStore(c *cobra.Command, x experiment.Experiment, maxStaleness time.Duration, compare *dataComparison) error {
+	var probes []probe
+	var key *experiment.Canary
+	if compare != nil {
+		if err := compare.check(c); err != nil {
+			return &exitError{exitUsage, err}
 		}
-		<-ended
+		f.patient = compare.subtree != ""
+	}
+	if compare == nil || compare.subtree == "" {
+		var err error
+		key, err = x.Canary(c.Context(), experiment.CanaryOptions{MaxStaleness: maxStaleness, Store: f.store}, func(text string) { fmt.Fprintln(c.OutOrStdout(), text) })
+		if err != nil {
+			return &exitError{failureCode(err), err}
+		}
+		probes = append(probes, keyProbe{key})
+	}
+	if compare != nil {
+		data, err := compare.open(c.Context())
+		if err != nil {
+			closeCanary(c, key)
+			return &exitError{failureCode(err), err}
+		}
+		probes = append(probes, data)
+	}
+	err := f.follow(c, func(ctx context.Context, next func(step) bool) {
+		runProbes(ctx, x.System.Describe().Name, probes, next)
 	})
-	if failed := w.EndRecords(context.WithoutCancel(c.Context())); failed != nil {
-		fmt.Fprintln(c.ErrOrStderr(), "--store failed:", failed)
-	}
-	if left := w.Close(); left != nil {
-		fmt.Fprintln(c.ErrOrStderr(), left)
-	}
+	closeCanary(c, key)
 	if err != nil || !f.ends() {
 		return err
 	}
-	wrong, open := w.Verdict()
-	return conclude(c, w.Headline(), wrong, open)
+	var all watchVerdict
+	for _, p := range probes {
+		wrong, open := p.Verdict()
+		all.wrong = append(all.wrong, wrong...)
+		all.open = append(all.open, open...)
+		all.notChecked = append(all.notChecked, p.NotChecked()...)
+		if text := p.Headline(); text != "" {
+			all.holds = append(all.holds, text)
+		}
+	}
+	if compare == nil {
+		all.notChecked = append(all.notChecked, "whether the nodes hold the same data in other keys")
+	}
+	return all.conclude(c)
+}
+
+// closeCanary ends its records and removes its key. It may be nil.
+func closeCanary(c *cobra.Command, key *experiment.Canary) {
+	if key == nil {
+		return
+	}
+	if failed := key.EndRecords(context.WithoutCancel(c.Context())); failed != nil {
+		fmt.Fprintln(c.ErrOrStderr(), "--store failed:", failed)
+	}
+	if left := key.Close(); left != nil {
+		fmt.Fprintln(c.ErrOrStderr(), left)
+	}
+}
+
+// runProbes runs the probes, and calls next once a second until that returns true or ctx is over.
+func runProbes(ctx context.Context, system string, probes []probe, next func(step) bool) {
+	stop := make(chan struct{})
+	var running sync.WaitGroup
+	defer running.Wait()
+	for _, p := range probes {
+		running.Go(func() { p.Run(ctx, stop) })
+	}
+	ticker := time.NewTicker(time.Second)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-ticker.C:
+			if next(stepOf(ctx, system, probes)) {
+				close(stop)
+				return
+			}
+		}
+	}
+}
+
+// stepOf returns what the probes show now.
+func stepOf(ctx context.Context, system string, probes []probe) step {
+	now := step{
+		ready: !slices.ContainsFunc(probes, func(p probe) bool { return !p.Ready() }),
+		screen: func(lasted time.Duration) string {
+			text := fmt.Sprintf("\n%s, watched for %v", system, lasted.Round(time.Second))
+			for _, p := range probes {
+				text += "\n" + p.Screen()
+			}
+			return text
+		},
+		metrics: func(to io.Writer) (err error) {
+			for _, p := range probes {
+				err = errors.Join(err, p.WriteMetrics(to, system))
+			}
+			return err
+		},
+	}
+	for _, p := range probes {
+		changes := p.Changes()
+		var folders map[string]string
+		var err error
+		if key, records := p.(keyProbe); records {
+			folders, err = key.Record(ctx, changes)
+		}
+		for _, change := range changes {
+			now.lines = append(now.lines, change.Text)
+			if change.Alarm || change.Unknown {
+				now.tell(noticeOfCanary(system, change), folders)
+			}
+		}
+		if err != nil {
+			now.lines = append(now.lines, "--store failed: "+err.Error())
+		}
+	}
+	return now
 }
 
 // noticeOfCanary returns what a user's command is told about a change.

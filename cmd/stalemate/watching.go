@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/http"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -23,6 +24,8 @@ type watching struct {
 	store  string
 	once   bool
 	length time.Duration
+	// patient makes --once wait for an answer, however long that takes.
+	patient bool
 }
 
 // step is what a watch shows after each round.
@@ -105,7 +108,7 @@ func (f *watching) follow(c *cobra.Command, run func(ctx context.Context, next f
 		latest.Store(&s)
 		lasted := time.Since(began)
 		if f.once {
-			return s.ready || lasted >= onceAtMost
+			return s.ready || (lasted >= onceAtMost && !f.patient)
 		}
 		for _, line := range s.lines {
 			say(line)
@@ -126,21 +129,27 @@ func (f *watching) follow(c *cobra.Command, run func(ctx context.Context, next f
 	return nil
 }
 
-// conclude prints a verdict, and returns its exit code as an error: what is wrong, else what
-// is unknown, else what holds.
-func conclude(c *cobra.Command, holds string, wrong, open []string) error {
+// watchVerdict is the result of a watch that ends by itself.
+type watchVerdict struct{ holds, wrong, open, notChecked []string }
+
+// conclude prints what is wrong, else what is unknown, else what holds, and then what the watch could not
+// see. It returns the exit code as an error.
+func (v watchVerdict) conclude(c *cobra.Command) error {
 	if c.Context().Err() != nil {
-		open = append(open, "interrupted before the time was over")
+		v.open = append(v.open, "interrupted before the time was over")
 	}
-	code, result, why := exitHolds, "PASS", []string{holds}
+	code, result, why := exitHolds, "PASS", []string{strings.Join(v.holds, "; ")}
 	switch {
-	case len(wrong) > 0:
-		code, result, why = exitViolated, "FAIL", wrong
-	case len(open) > 0:
-		code, result, why = exitUndecided, "UNDECIDED", open
+	case len(v.wrong) > 0:
+		code, result, why = exitViolated, "FAIL", v.wrong
+	case len(v.open) > 0:
+		code, result, why = exitUndecided, "UNDECIDED", v.open
 	}
 	for _, text := range why {
 		fmt.Fprintf(c.OutOrStdout(), "%s: %s\n", result, text)
+	}
+	for _, text := range v.notChecked {
+		fmt.Fprintln(c.OutOrStdout(), "not checked:", text)
 	}
 	if code != exitHolds {
 		return &exitError{code: code}

@@ -31,6 +31,8 @@ type Session struct {
 	access login
 	hosts  *hosts
 	done   <-chan zk.Event // closed once the library's loop has ended
+	// answerLimit is the size of the largest answer; 0 for any.
+	answerLimit int
 	// wrapper, if it is set, stands between the library and each socket.
 	wrapper interface{ wrap(net.Conn) net.Conn }
 
@@ -65,7 +67,7 @@ func openSession(addresses []string, access login, shared *turns, timeout time.D
 }
 
 func newSession(addresses []string, access login) *Session {
-	return &Session{access: access, hosts: newHosts(addresses...), first: make(chan struct{}), denied: make(chan struct{})}
+	return &Session{access: access, hosts: newHosts(addresses...), answerLimit: packetSize, first: make(chan struct{}), denied: make(chan struct{})}
 }
 
 func (s *Session) connect(timeout time.Duration, events func(zk.Event)) error {
@@ -84,7 +86,7 @@ func (s *Session) connect(timeout time.Duration, events func(zk.Event)) error {
 		zk.WithEventCallback(observe),
 		zk.WithLogger(silent{}),
 		zk.WithLogInfo(false),
-		zk.WithMaxBufferSize(packetSize),
+		zk.WithMaxBufferSize(s.answerLimit),
 		zk.WithMaxConnBufferSize(packetSize),
 	)
 	if err != nil {

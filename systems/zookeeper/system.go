@@ -187,7 +187,11 @@ func (s *System) Start(ctx context.Context, p systems.Place, dir string) (system
 	o.Dir, o.underTest = dir, true
 	switch p {
 	case systems.Connected:
-		return s.connect(ctx)
+		r, err := s.connect(ctx)
+		if err != nil {
+			return nil, err
+		}
+		return r, nil
 	case systems.Containers:
 		c, err := LaunchContained(ctx, o, s.Image)
 		if err != nil {
@@ -216,7 +220,7 @@ func (s *System) credentials() (*systems.Credentials, error) {
 	return access, err
 }
 
-func (s *System) connect(ctx context.Context) (systems.Running, error) {
+func (s *System) connect(ctx context.Context) (*running, error) {
 	addresses, path := s.addresses()
 	access, err := s.credentials()
 	if err != nil {

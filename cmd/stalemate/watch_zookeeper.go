@@ -1,0 +1,73 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path"
+
+	"github.com/spf13/cobra"
+
+	"github.com/stalemate-io/stalemate/cmd/internal/zkcompare"
+	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/systems/zookeeper"
+)
+
+// dataComparison has the settings with which a watch compares the data of ZooKeeper's servers.
+type dataComparison struct {
+	system  *zookeeper.System
+	subtree string
+	rate    float64
+}
+
+// dataComparisonHelp is added to the help of the watch.
+const dataComparisonHelp = `Servers at the same zxid must hold the same data, so the watch also compares
+their digests, or else their numbers of znodes. With --compare it writes no key.
+It reads a subtree on every server instead, and names the znodes that differ.
+
+`
+
+func (f *dataComparison) bind(c *cobra.Command) {
+	fs := c.Flags()
+	fs.StringVar(&f.subtree, "compare", "", "only read: compare the znodes at and below this `path` on all servers")
+	fs.Float64Var(&f.rate, "compare-rate", 2500, "most znodes per second that --compare reads on each server")
+	inGroup(fs, groupWatch, "compare", "compare-rate")
+	usual(fs, "compare")
+	for _, ofTheKey := range []string{"store", "max-staleness", "read", "rate"} {
+		c.MarkFlagsMutuallyExclusive("compare", ofTheKey)
+	}
+}
+
+// check returns what is wrong with the flags.
+func (f *dataComparison) check(c *cobra.Command) error {
+	switch {
+	case !c.Flags().Changed("compare") && c.Flags().Changed("compare-rate"):
+		return errors.New("--compare-rate needs --compare")
+	case !c.Flags().Changed("compare"):
+		return nil
+	case !path.IsAbs(f.subtree):
+		return fmt.Errorf("--compare %s: expected the path of a znode, such as / or /brokers", f.subtree)
+	case !(f.rate >= 1):
+		return errors.New("--compare-rate must be at least 1")
+	case len(f.system.Addresses) < 2:
+		return errors.New("--compare needs the address of each server: --addr HOST:PORT,HOST:PORT,…")
+	}
+	return f.system.Check(systems.Connected)
+}
+
+// open connects to the servers.
+func (f *dataComparison) open(ctx context.Context) (*zkcompare.Watch, error) {
+	servers, err := f.system.Inspect(ctx)
+	if err != nil {
+		return nil, err
+	}
+	e := zkcompare.Ensemble{
+		Servers: servers.Servers(), Send: servers.Send,
+		Open: func(ctx context.Context, server string) (zkcompare.Session, error) { return servers.Open(ctx, server) },
+	}
+	subtree := f.subtree
+	if subtree != "" {
+		subtree = path.Join("/", servers.Root(), subtree)
+	}
+	return zkcompare.NewWatch(e, subtree, f.rate), nil
+}
