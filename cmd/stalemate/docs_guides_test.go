@@ -44,7 +44,7 @@ var guideScenes = map[string]map[string]guideScene{
 		"stalemate check store/my-test/latest/history.edn --require snapshot-isolation":     {guideFiles("elle"), "", passes},
 		"stalemate check store/g-counter":                                                   {guideFiles("maelstrom"), "", passes},
 		"stalemate check client-*.jsonl --merge --clock-error 5ms":                          {guideFiles("clients"), "", passes},
-		"stalemate check broker-*/state-change.log controller.log":                          {guideFiles("kafka"), "", `(?m)^divergent: `},
+		"stalemate check broker-*/*.log controller.log":                                     {guideFiles("kafka"), "", `(?m)^divergent: `},
 	},
 	"servers": {
 		"stalemate doctor --get etcd": {says: `Ready to use: etcd`},
@@ -56,6 +56,7 @@ var guideScenes = map[string]map[string]guideScene{
 
 		"stalemate watch kafka --addr broker1:9092":                                                                {brokers, "--time 3s", passes},
 		"stalemate watch etcd --addr etcd1:2379,etcd2:2379,etcd3:2379":                                             {guideCluster("etcd", "etcd%d:2379"), "--time 3s", passes},
+		"stalemate watch zookeeper --addr zk1:2181,zk2:2181,zk3:2181 --compare / --once":                           {guideCluster("zookeeper", "zk%d:2181"), "", passes},
 		"stalemate watch experiment.yaml --addr redis1:6379,redis2:6379":                                           {guideCluster("redis", "redis%d:6379"), "--time 3s", passes},
 		"stalemate watch kafka --addr broker1:9092 --notify 'curl -fsS --json @- https://hooks.example.com/kafka'": {brokers, "--time 3s", passes},
 
