@@ -7,6 +7,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/isolation"
 	"github.com/stalemate-io/stalemate/histories"
 )
@@ -26,7 +27,7 @@ func (c *check) allows(kind Kind) bool { return slices.Contains(c.options.Allowe
 // apartFrom returns the same question for transactions.
 func (c *check) apartFrom(promise Level) isolation.Apart {
 	a := isolation.Apart{Level: isolation.Level(promise)}
-	if final := finalReads(c.h); final != histories.Open && !c.allows(KindStuck) {
+	if final := recorded.FinalReads(c.h); final != histories.Open && !c.allows(KindStuck) {
 		a.Final = final
 	}
 	switch promise {

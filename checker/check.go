@@ -8,9 +8,11 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/stalemate-io/stalemate/checker/internal/incident"
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -70,8 +72,8 @@ func checkOnce(ctx context.Context, h *histories.History, o Options) (*Verdict, 
 	if err != nil {
 		return nil, err
 	}
-	c := &check{h: h, model: d, spec: s, options: &o, faults: findFaults(h), versions: hasVersions(h)}
-	c.scopes = sync.OnceValue(func() *scopes { return newScopes(h, findReigns(h, nil), d.leaders) })
+	c := &check{h: h, model: d, spec: s, options: &o, faults: recorded.Faults(h), versions: hasVersions(h)}
+	c.scopes = sync.OnceValue(func() *incident.Scopes { return incident.ScopesOf(h, d.leaders) })
 	if err := cmp.Or(c.askable(), twinKeys(h, o.Default)); err != nil {
 		return nil, err
 	}
@@ -189,8 +191,8 @@ type check struct {
 	model   *descriptor
 	spec    model.Spec
 	options *Options
-	faults  []fault
-	scopes  func() *scopes
+	faults  []recorded.Fault
+	scopes  func() *incident.Scopes
 	// versions reports whether the system returned any.
 	versions bool
 	// partial is set if the reads of some paths are left out of transactions.
@@ -314,7 +316,7 @@ func (j *judgement) judgeRegister(ctx context.Context) {
 
 // findOrder looks for one order of all writes, and derives what follows from it.
 func (j *judgement) findOrder(ctx context.Context) {
-	j.order = order.FindContext(ctx, j.view, &j.spec, finalReads(j.h))
+	j.order = order.FindContext(ctx, j.view, &j.spec, recorded.FinalReads(j.h))
 	j.stale = order.MeasureStaleness(j.order)
 	j.sessions = order.CheckSessions(j.order)
 }

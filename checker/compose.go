@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/stalemate-io/stalemate/checker/internal/incident"
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
@@ -42,7 +43,7 @@ func (j *judgement) findings(ctx context.Context, promise Level) findings {
 		v.Elements = &j.set.Elements
 	}
 	x := &explainer{h: j.h, faults: j.faults, order: j.order, gone: j.options.lost}
-	x.wrong = sync.OnceValue(func() []wrongRead { return j.wrongReads(j.stale.Stale, j.contradictoryReads()) })
+	x.wrong = sync.OnceValue(func() []incident.WrongRead { return j.cluster().WrongReads(j.stale.Stale, j.contradictoryReads()) })
 	x.contradiction = func(read int32) *Anomaly { return j.contradictionOf(x, read) }
 	if failed := safely(func() { j.explain(v, x) }); failed != "" {
 		v.Warn(CodeInternalError, "some anomalies are not shown: "+failed)
@@ -163,7 +164,7 @@ func (c *check) namesLeaders(ops []int32) bool {
 	if !c.model.leaders || len(ops) == 0 {
 		return c.model.leaders
 	}
-	return c.scopes().namesLeaders(&c.h.Operations[ops[0]])
+	return c.scopes().NamesLeaders(&c.h.Operations[ops[0]])
 }
 
 // worstByNode returns the read of each node that lagged most, the worst first.
@@ -281,13 +282,6 @@ func (j *judgement) divergence(v *Verdict) string {
 		return j.linear.Failures[0].Kind
 	}
 	return "a weaker level is broken"
-}
-
-func plural(n int, what string) string {
-	if n == 1 {
-		return "1 " + what
-	}
-	return fmt.Sprintf("%d %ss", n, what)
 }
 
 // worst returns the verdict over several paths, with the sums of their numbers.

@@ -146,7 +146,7 @@ func (c *check) oddVersion() int32 {
 		if op.Version == histories.UnknownVersion {
 			continue
 		}
-		last, changes := newest[op.Key], roles.writes(op)
+		last, changes := newest[op.Key], roles.Writes(op)
 		if last != nil && ((last.Precedes(op) && op.Version < last.Version) || (changes && op.Version == last.Version)) {
 			return int32(i)
 		}

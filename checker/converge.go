@@ -2,6 +2,7 @@ package checker
 
 import (
 	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -16,14 +17,14 @@ type Convergence struct {
 }
 
 // convergence measures the time for every healed fault, in a history with times.
-func convergence(h *histories.History, faults []fault, stale []order.StaleRead) []Convergence {
+func convergence(h *histories.History, faults []recorded.Fault, stale []order.StaleRead) []Convergence {
 	var out []Convergence
 	for k := range faults {
 		f := &faults[k]
 		if f.Stop == histories.Open || f.To == histories.UnknownTime {
 			continue
 		}
-		until := nextStart(faults, f.Stop)
+		until := recorded.NextFaultStart(faults, f.Stop)
 		c := Convergence{Fault: f.String(), HealedMS: ms(f.To)}
 		for i := range stale {
 			op := &h.Operations[stale[i].Op]
@@ -35,6 +36,3 @@ func convergence(h *histories.History, faults []fault, stale []order.StaleRead) 
 	}
 	return out
 }
-
-// ms converts nanoseconds to milliseconds, with microsecond precision.
-func ms(ns int64) float64 { return float64(ns/1000) / 1000 }

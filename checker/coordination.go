@@ -9,7 +9,9 @@ import (
 	"sync"
 
 	"github.com/stalemate-io/stalemate/checker/internal/coordination"
+	"github.com/stalemate-io/stalemate/checker/internal/incident"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -21,7 +23,7 @@ func (c *check) judgeCoordination(_ context.Context, promise Level) (*Verdict, e
 	if paths := readPaths(c.h); len(paths) > 1 {
 		return nil, fmt.Errorf("model %s: expected one read path, found %d", c.model.name, len(paths))
 	}
-	found, err := coordination.Check(c.h, finalReads(c.h))
+	found, err := coordination.Check(c.h, recorded.FinalReads(c.h))
 	if err != nil {
 		return nil, err
 	}
@@ -57,7 +59,7 @@ func (c *check) judgeCoordination(_ context.Context, promise Level) (*Verdict, e
 			continue
 		}
 		if kind.Divergent() {
-			contradictory = append(contradictory, lastRead(c.h, a.Ops[len(a.Ops)-1:])...)
+			contradictory = append(contradictory, incident.LastRead(c.h, a.Ops[len(a.Ops)-1:])...)
 		}
 		if v.AnomalyCounts[kind]++; v.AnomalyCounts[kind] <= maxAnomalies {
 			v.Anomalies = append(v.Anomalies, x.coordination(a))
@@ -76,7 +78,7 @@ func (c *check) judgeCoordination(_ context.Context, promise Level) (*Verdict, e
 	v.StaleReads = len(stale)
 	v.measure(stale)
 	v.Nodes, v.Keys = byNode(&all, stale), byKey(&all, stale)
-	x.wrong = sync.OnceValue(func() []wrongRead { return c.wrongReads(stale, contradictory) })
+	x.wrong = sync.OnceValue(func() []incident.WrongRead { return c.cluster().WrongReads(stale, contradictory) })
 	c.setEpisodes(v, x)
 	slices.SortStableFunc(v.Anomalies, func(a, b Anomaly) int { return a.Kind.Graver(b.Kind) })
 	v.MayHide = open != "" && v.breaksAnyLevel()
@@ -87,7 +89,7 @@ func (c *check) judgeCoordination(_ context.Context, promise Level) (*Verdict, e
 		return cmp.Or(open, fmt.Sprintf("one order explains %s, %s among clients, the ends of %s and %s that fired",
 			plural(found.Changes, "change"), plural(found.Elections, "election"), plural(found.Ended, "session"), watches(found.Watches)))
 	}
-	if finalReads(c.h) == histories.Open {
+	if recorded.FinalReads(c.h) == histories.Open {
 		v.Warn(CodeNoFinalReads, "without final reads, an ephemeral node that never goes is found only if other answers show that its session has ended")
 	}
 	return conclude(findings{evidence: v, describe: describe}), nil

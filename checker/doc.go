@@ -31,10 +31,11 @@
 //   - resolve.go settles unknown outcomes with the system's own log, and with_log.go gives the
 //     verdicts with and without it. lost.go counts acknowledged writes that the log lacks.
 //     Without a log, last_lists.go and rolled_back.go use the final reads.
-//   - episode.go groups stale and contradictory reads, and leaders.go decides which came from a
-//     deposed leader.
 //   - compose.go builds the verdict, explain.go puts it into words, and hints.go suggests what to
 //     try first. kinds.go describes the kinds of anomalies; a new kind is one row.
+//
+// What only describes is apart from what decides. Package internal/incident finds episodes, deposed leaders,
+// causes and failovers, and internal/outage measures outages. Neither can see a verdict or a level.
 //
 // # Staleness without versions
 //

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/incident"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -19,7 +21,7 @@ func (v *Verdict) review(h *histories.History, log *histories.Log, o Options) {
 		v.Warn(CodeMaybeLost, text)
 	}
 	v.measureOutages(h, Model{d}, findCutOffWrites(h, log, o, v))
-	if failed := safely(func() { v.Failovers = findFailovers(h, Model{d}, v.Episodes) }); failed != "" {
+	if failed := safely(func() { v.Failovers = findFailovers(h, Model{d}, v) }); failed != "" {
 		v.Warn(CodeInternalError, "the failovers are not shown: "+failed)
 	}
 	v.KeysHaveLeaders = len(h.Terms()) > len(v.Leaders)
@@ -30,7 +32,7 @@ func (v *Verdict) review(h *histories.History, log *histories.Log, o Options) {
 		v.Doubt(CodeUnsettled, "the system had not settled before the final reads")
 	}
 	// Clients of this model ask every node at the end.
-	if final := finalReads(h); final != histories.Open && d.leaders {
+	if final := recorded.FinalReads(h); final != histories.Open && d.leaders {
 		for _, why := range unanswered(h, final) {
 			v.Doubt(CodeNoFinalAnswer, why)
 		}
@@ -41,7 +43,7 @@ func (v *Verdict) review(h *histories.History, log *histories.Log, o Options) {
 // it, over a path on which others did. Reads without an answer are not in a history. Only its leader
 // answers for a key with data, and that may be another node by then.
 func unanswered(h *histories.History, final int32) (why []string) {
-	scopes := newScopes(h, findReigns(h, nil), true)
+	scopes := incident.ScopesOf(h, true)
 	type asked struct{ path, node int16 }
 	before := map[asked]bool{}
 	after := map[asked]bool{}
@@ -49,7 +51,7 @@ func unanswered(h *histories.History, final int32) (why []string) {
 	for i := range h.Operations {
 		op := &h.Operations[i]
 		switch at := (asked{op.Path, op.Node}); {
-		case op.F != histories.Read || op.Outcome != histories.Happened || !scopes.namesLeaders(op):
+		case op.F != histories.Read || op.Outcome != histories.Happened || !scopes.NamesLeaders(op):
 		case op.Invoked < final:
 			before[at] = true
 		default:

@@ -1,13 +1,13 @@
 package checker
 
 import (
-	"cmp"
+	"fmt"
 	"maps"
 	"slices"
-	"time"
 
-	"github.com/stalemate-io/stalemate/checker/internal/model"
-	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/checker/internal/incident"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -17,16 +17,16 @@ type EpisodeKind string
 // The kinds of episodes.
 const (
 	// EpisodeDeposedLeader is a leader that still answers after another has taken over.
-	EpisodeDeposedLeader EpisodeKind = "deposed-leader"
+	EpisodeDeposedLeader = EpisodeKind(incident.DeposedLeader)
 	// EpisodeContradiction is any other node whose answers no single order explains.
-	EpisodeContradiction EpisodeKind = "contradiction"
+	EpisodeContradiction = EpisodeKind(incident.Contradiction)
 	// EpisodeRolledBack is a leader that showed writes which its successor never got. The stale reads
 	// are those of the other nodes, which lack these writes.
-	EpisodeRolledBack EpisodeKind = "rolled-back"
+	EpisodeRolledBack = EpisodeKind(incident.RolledBack)
 	// EpisodeFormerLeader is a broker that names a partition's former leader.
-	EpisodeFormerLeader EpisodeKind = "former-leader"
+	EpisodeFormerLeader = EpisodeKind(incident.FormerLeader)
 	// EpisodeLag is any other node that is behind.
-	EpisodeLag EpisodeKind = "lag"
+	EpisodeLag = EpisodeKind(incident.Lag)
 )
 
 // Episode is a period in which one node served stale or contradictory reads over one path.
@@ -81,60 +81,98 @@ func (e *Episode) Faults() []Fault {
 	return nil
 }
 
-const (
-	// episodeGap is for how long a node must not be seen behind for its episode to end.
-	episodeGap = int64(time.Second)
-	// maxEpisodes is how many episodes a verdict lists for one path.
-	maxEpisodes = 200
-)
+// maxEpisodes is how many episodes a verdict lists for one path.
+const maxEpisodes = 200
 
-// wrongRead is a read that is stale, contradictory or both.
-type wrongRead struct {
-	order.StaleRead      // if it is not stale, missed is the read itself
-	stale, contradictory bool
-	origin               *origin
+// clusterOf returns what package incident needs to describe the changes of leader in a history.
+func clusterOf(h *histories.History, m Model) *incident.Cluster {
+	return &incident.Cluster{History: h, Faults: recorded.Faults(h), Roles: m.rolesIn(h), ValuesAreLeaders: m.described().leaders}
 }
 
-// wrongReads merges stale and contradictory reads, in order of invocation, and finds their origins. A
-// read that is still stale after the system has settled is both.
-func (c *check) wrongReads(stale []order.StaleRead, contradictory []int32) []wrongRead {
-	h := c.h
-	all := make([]wrongRead, 0, len(stale)+len(contradictory))
-	final := finalReads(h)
-	for _, s := range stale {
-		all = append(all, wrongRead{s, true, h.Operations[s.Op].Invoked > final, nil})
+// cluster returns what package incident needs to describe wrong reads.
+func (c *check) cluster() *incident.Cluster {
+	return &incident.Cluster{
+		History: c.h, Faults: c.faults, Roles: Model{c.model}.rolesIn(c.h), ValuesAreLeaders: c.model.leaders,
+		OfRegisters: c.spec.Model != nil && c.spec.Model.Register, HasVersions: c.versions,
 	}
-	for _, op := range contradictory {
-		all = append(all, wrongRead{order.StaleRead{Op: op, Missed: op, Lag: -1}, false, true, nil})
-	}
-	slices.SortFunc(all, func(a, b wrongRead) int {
-		return cmp.Or(cmp.Compare(a.Op, b.Op), trueFirst(a.stale, b.stale), cmp.Compare(b.Lag, a.Lag))
+}
+
+// setEpisodes sets the episodes of a verdict on one path. x has to have its wrong reads.
+func (c *check) setEpisodes(v *Verdict, x *explainer) {
+	failed := safely(func() {
+		cluster := c.cluster()
+		periods := cluster.Periods(x.wrong())
+		v.MoreEpisodes = max(0, len(periods)-maxEpisodes)
+		proven := map[string]bool{} // by path
+		for _, p := range periods[:len(periods)-v.MoreEpisodes] {
+			p.LowerBounds = v.LowerBounds && p.StaleReads > 0
+			e := episodeOf(p, cluster.Tell(p))
+			if !proven[p.Path] {
+				e.Proof = x.proofOf(p, v)
+			}
+			proven[p.Path] = true
+			v.Episodes = append(v.Episodes, e)
+		}
 	})
-	merged := all[:0]
-	for _, r := range all {
-		if n := len(merged) - 1; n >= 0 && merged[n].Op == r.Op {
-			merged[n].contradictory = merged[n].contradictory || r.contradictory
-		} else {
-			merged = append(merged, r)
-		}
+	if failed != "" {
+		v.Warn(CodeInternalError, "some episodes are not shown: "+failed)
 	}
-	c.traceOrigins(merged)
-	return merged
 }
 
-// lastRead returns the last of the operations of a contradiction that returned a read: the one
-// that counts as contradictory. It returns none if there are only writes.
-func lastRead(h *histories.History, ops []int32) []int32 {
-	last := noOp
-	for _, i := range ops {
-		if op := &h.Operations[i]; op.Outcome == histories.Happened && (op.F == histories.Read || model.ReturnedRead(h, op)) {
-			last = max(last, i)
-		}
+func episodeOf(p *incident.Period, story incident.Story) Episode {
+	e := Episode{
+		Node: p.Node, Path: p.Path, Kind: EpisodeKind(p.Kind), DeposedLeader: p.Kind == incident.DeposedLeader, Key: p.Key,
+		StaleReads: p.StaleReads, ContradictoryReads: p.ContradictoryReads, VersionsBehind: p.VersionsBehind,
+		FromMS: p.FromMS, ToMS: p.ToMS, StalenessMS: p.StalenessMS, AnsweredAfterMS: p.AnsweredAfterMS, LowerBounds: p.LowerBounds,
+		FirstEvent: p.FirstEvent, LastEvent: p.LastEvent, Text: story.Text,
 	}
-	if last == noOp {
-		return nil
+	if story.Successor != nil {
+		e.Successor = new(newTerm(story.Successor))
 	}
-	return []int32{last}
+	var faults []Fault
+	for _, f := range story.Candidates {
+		faults = append(faults, faultOf(&f.FaultSpan))
+	}
+	if len(faults) == 1 {
+		e.Fault = &faults[0]
+	} else if len(faults) > 1 {
+		e.Candidates = &faults
+	}
+	return e
+}
+
+// bare returns an episode without its story and proof.
+func (e *Episode) bare() *incident.Episode {
+	return &incident.Episode{
+		Node: e.Node, Path: e.Path, Kind: incident.Kind(e.Kind), Key: e.Key, StaleReads: e.StaleReads, ContradictoryReads: e.ContradictoryReads,
+		FromMS: e.FromMS, ToMS: e.ToMS, StalenessMS: e.StalenessMS, LowerBounds: e.LowerBounds, FirstEvent: e.FirstEvent, LastEvent: e.LastEvent,
+	}
+}
+
+func (v *Verdict) bareEpisodes() (all []incident.Episode) {
+	for i := range v.Episodes {
+		all = append(all, *v.Episodes[i].bare())
+	}
+	return all
+}
+
+// staleClause tells the worst episode of a verdict that has stale reads, and how many others there
+// are. It is empty if there is none.
+func staleClause(v *Verdict) string {
+	i := slices.IndexFunc(v.Episodes, func(e Episode) bool { return e.StaleReads > 0 && e.Kind != EpisodeRolledBack })
+	if i < 0 {
+		return ""
+	}
+	e := &v.Episodes[i]
+	text := words.Node(e.Node)
+	if e.DeposedLeader {
+		text += ", a deposed leader,"
+	}
+	text += " served " + plural(e.StaleReads, "stale read") + " " + e.bare().When() + e.bare().Age()
+	if more := v.StaleReads - e.StaleReads; more > 0 {
+		text += fmt.Sprintf(", and other episodes have %d more", more)
+	}
+	return text
 }
 
 // contradictoryReads returns the reads that contradict one order of a register's writes.
@@ -143,32 +181,12 @@ func (j *judgement) contradictoryReads() (reads []int32) {
 		return nil
 	}
 	for i := range j.order.Flaws {
-		reads = append(reads, lastRead(j.h, j.order.Flaws[i].Ops)...)
+		reads = append(reads, incident.LastRead(j.h, j.order.Flaws[i].Ops)...)
 	}
 	for _, s := range j.stuck {
 		reads = append(reads, s.Op)
 	}
 	return reads
-}
-
-// worseEpisode orders episodes: contradictions, then deposed leaders, then writes that were rolled
-// back, then the oldest answers.
-func worseEpisode(a, b *Episode) int {
-	var none float64
-	return cmp.Or(
-		trueFirst(a.ContradictoryReads > 0, b.ContradictoryReads > 0), trueFirst(a.DeposedLeader, b.DeposedLeader),
-		trueFirst(a.Kind == EpisodeRolledBack, b.Kind == EpisodeRolledBack),
-		cmp.Compare(*cmp.Or(b.StalenessMS, &none), *cmp.Or(a.StalenessMS, &none)), cmp.Compare(b.StaleReads, a.StaleReads))
-}
-
-func trueFirst(a, b bool) int {
-	switch {
-	case a == b:
-		return 0
-	case a:
-		return -1
-	}
-	return 1
 }
 
 // gatherEpisodes moves the episodes of a verdict's paths to the verdict, and adds who led. All
@@ -198,5 +216,5 @@ func gatherEpisodes(h *histories.History, v *Verdict) {
 			v.Episodes = append(v.Episodes, e)
 		}
 	}
-	slices.SortStableFunc(v.Episodes, func(a, b Episode) int { return worseEpisode(&a, &b) })
+	slices.SortStableFunc(v.Episodes, func(a, b Episode) int { return incident.WorseFirst(a.bare(), b.bare()) })
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -15,7 +16,7 @@ import (
 // explain, and returns the reason for the answer. If the history does not say which reads are
 // final, the last ones can show convergence, but not its absence.
 func (j *judgement) judgeEventual() string {
-	hasFinalReads := finalReads(j.h) != histories.Open
+	hasFinalReads := recorded.FinalReads(j.h) != histories.Open
 	doubt := ""
 	broken := ""
 	readAt := j.lastReadsOfNodes()
@@ -100,7 +101,7 @@ func (j *judgement) lastReadsOfNodes() map[replica]int32 {
 // finalReadsAndChanges returns the final reads of a key, and the changes that may have happened. If
 // some final read is missing, it also says which.
 func (j *judgement) finalReadsAndChanges(ops []int32, readAt map[replica]int32) (reads, changes []int32, missing string) {
-	h, from, quiet := j.h, finalReads(j.h), int32(-1)
+	h, from, quiet := j.h, recorded.FinalReads(j.h), int32(-1)
 	last := map[order.Observer]int32{} // read, or noOp if one is due
 	for _, i := range ops {
 		op := &h.Operations[i]

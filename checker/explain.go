@@ -1,14 +1,15 @@
 package checker
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/stalemate-io/stalemate/checker/internal/incident"
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/functions"
 )
@@ -17,10 +18,10 @@ import (
 // what contradicts it, and which faults may have caused it.
 type explainer struct {
 	h      *histories.History
-	faults []fault
+	faults []recorded.Fault
 	order  *order.Result
 	// wrong, if it is set, returns the stale and contradictory reads.
-	wrong func() []wrongRead
+	wrong func() []incident.WrongRead
 	gone  []int32 // lost writes, see Options
 	// contradiction, if it is set, returns the anomaly that makes a read contradictory, or nil.
 	contradiction func(read int32) *Anomaly
@@ -184,27 +185,6 @@ func (x *explainer) key(key int32) string {
 	return ""
 }
 
-func prefixed(prefix, s string) string {
-	if s == "" {
-		return ""
-	}
-	return prefix + s
-}
-
-// maxShown is the length in bytes at which long values are cut.
-const maxShown = 60
-
-func short(v histories.Value) string {
-	return cutShort(cmp.Or(v.String(), `""`))
-}
-
-func cutShort(s string) string {
-	if len(s) <= maxShown {
-		return s
-	}
-	return strings.ToValidUTF8(s[:maxShown], "") + "…"
-}
-
 // at describes a time if the history has one, else the position in the history.
 func (x *explainer) at(prefix string, ns int64, position int32) string {
 	if ns == histories.UnknownTime || ns == histories.OpenTime {
@@ -252,16 +232,6 @@ func (x *explainer) stale(s *order.StaleRead, kind Kind, proof ...int32) Anomaly
 		}
 	}
 	return Anomaly{Kind: kind, Key: x.key(read.Key), Node: h.Nodes[read.Node], Text: b.String(), Witness: x.witness(ops...)}
-}
-
-func milliseconds(ns int64) string {
-	if ns > 0 && ns < 1000 {
-		return fmt.Sprintf("%d ns", ns)
-	}
-	if ns < 10_000_000 {
-		return fmt.Sprintf("%.3g ms", float64(ns)/1e6)
-	}
-	return fmt.Sprintf("%.0f ms", float64(ns)/1e6)
 }
 
 // flaw describes a violation of one order.
@@ -414,7 +384,7 @@ func (x *explainer) lost(e element) Anomaly {
 	return Anomaly{
 		Kind: KindLost, Key: x.key(missed.Key), Node: x.h.Nodes[missed.Node],
 		Text: fmt.Sprintf("an element was there and is gone: %s; a read by client %d%s did not return it, nor did any later one%s",
-			x.text(e.known), missed.Process, x.at(", asked at ", missed.Call, missed.Invoked), causeClause(loss.candidates(x.faults), missed)),
+			x.text(e.known), missed.Process, x.at(", asked at ", missed.Call, missed.Invoked), incident.CauseClause(loss.Candidates(x.faults), missed)),
 		Witness: x.witness(ops...),
 	}
 }

@@ -1,10 +1,7 @@
 package checker
 
 import (
-	"cmp"
-	"maps"
 	"slices"
-	"sort"
 
 	"github.com/stalemate-io/stalemate/histories"
 )
@@ -36,6 +33,14 @@ type Failover struct {
 	StaleReads int `json:"stale_reads"`
 }
 
+// findFailovers returns the failovers of a history with times, in order. v has its episodes.
+func findFailovers(h *histories.History, m Model, v *Verdict) (all []Failover) {
+	for _, f := range clusterOf(h, m).Failovers(v.bareEpisodes()) {
+		all = append(all, Failover(f))
+	}
+	return all
+}
+
 // WorstFailover returns the failover with the longest overlap, or nil if none was measured.
 func (v *Verdict) WorstFailover() (worst *Failover) {
 	for i := range v.Failovers {
@@ -44,111 +49,6 @@ func (v *Verdict) WorstFailover() (worst *Failover) {
 		}
 	}
 	return worst
-}
-
-// findFailovers returns the failovers of a history with times, in order. episodes are those of its verdict.
-func findFailovers(h *histories.History, m Model, episodes []Episode) (all []Failover) {
-	faults := findFaults(h)
-	reigns := findReigns(h, faults)
-	s := newScopes(h, reigns, m.d.leaders)
-	roles := m.rolesIn(h)
-	for _, c := range findChanges(s, reigns, faults) {
-		if c.successor.Began.Latest == histories.UnknownTime {
-			continue
-		}
-		change := Failover{Old: c.Node, New: c.successor.Node, Key: c.keyName()}
-		var answers map[int16]*oldLeaderAnswers
-		if c.firstWrite != nil {
-			change.FirstWriteMS = knownMS(c.firstWrite.Return)
-			answers = c.lastAnswers(s, roles)
-		}
-		if len(answers) == 0 {
-			all = append(all, change)
-		}
-		for _, path := range slices.SortedFunc(maps.Keys(answers), func(a, b int16) int { return cmp.Compare(h.Paths[a], h.Paths[b]) }) {
-			f := change
-			f.Path = h.Paths[path]
-			f.Reads = c.asked[path].reads
-			f.Answered = c.asked[path].answered
-			c.measureOverlap(&f, answers[path], episodes)
-			all = append(all, f)
-		}
-	}
-	return all
-}
-
-// oldLeaderAnswers is what became of the reads at an old leader over one path.
-type oldLeaderAnswers struct {
-	// last is the last read that it answered without knowing of its successor, or nil.
-	last *histories.Operation
-	// stopped is set if it left a later read unanswered, which was sent right after that one or before the
-	// successor's first write.
-	stopped bool
-}
-
-// lastAnswers follows the reads at the old leader by path, from shortly before its trouble began.
-func (c *change) lastAnswers(s *scopes, roles *roles) map[int16]*oldLeaderAnswers {
-	h := s.h
-	since := c.successor.Began.Earliest
-	if c.fault != nil {
-		since = min(since, c.fault.From)
-	}
-	ops := h.Operations
-	first := sort.Search(len(ops), func(i int) bool { return ops[i].Call >= since-2*episodeGap && ops[i].Invoked > c.Began.Position })
-	answers := map[int16]*oldLeaderAnswers{}
-	for i := first; i < len(ops) && (ops[i].Invoked < c.firstWrite.Completed || c.inDoubt(&ops[i])); i++ {
-		op := &ops[i]
-		if h.Nodes[op.Node] != c.Node || !roles.reads(op) || !s.covers(c.Key, op) || (op.Outcome == histories.Happened && c.mayLeadAgain(op)) {
-			continue
-		}
-		if answers[op.Path] == nil {
-			answers[op.Path] = &oldLeaderAnswers{}
-		}
-		a := answers[op.Path]
-		resigned := c.Resigned != nil && op.Return > c.Resigned.Latest
-		inTime := op.Completed < c.firstWrite.Completed
-		cutOff := c.cutOffUntilReplaced() && op.Return < c.fault.To-c.fault.Healing && (c.Resigned == nil || op.Call < c.Resigned.Earliest)
-		switch {
-		case op.Outcome == histories.Happened && !resigned && (inTime || cutOff):
-			if a.last == nil || op.Completed > a.last.Completed {
-				a.last = op
-				a.stopped = false
-			}
-		case (op.Invoked < c.firstWrite.Completed || (a.last != nil && op.Call < a.last.Return+2*moment)) && (resigned || op.Outcome != histories.Happened || op.Return-op.Call > moment):
-			a.stopped = true
-		}
-	}
-	return answers
-}
-
-// measureOverlap completes a failover. After the first write, an answer counts only if it is known not
-// to be that of a follower: the old leader was still cut off, or the answer is in one of its episodes.
-func (c *change) measureOverlap(f *Failover, a *oldLeaderAnswers, episodes []Episode) {
-	if a.last != nil {
-		f.LastAnswerMS = knownMS(a.last.Return)
-	}
-	for _, e := range episodes {
-		inReign := e.FirstEvent > int(c.Began.Position) && (c.next == nil || e.FirstEvent < int(c.next.Began.Position))
-		if !e.DeposedLeader || e.Node != f.Old || e.Key != f.Key || e.Path != f.Path || !inReign || e.ToMS == nil {
-			continue
-		}
-		f.StaleReads += e.StaleReads
-		if f.LastAnswerMS == nil || *e.ToMS > *f.LastAnswerMS {
-			f.LastAnswerMS = e.ToMS
-		}
-	}
-	if f.LastAnswerMS == nil || f.FirstWriteMS == nil {
-		return
-	}
-	overlap := ms(int64((*f.LastAnswerMS - *f.FirstWriteMS) * 1e6))
-	if overlap <= 0 && !a.stopped {
-		return
-	}
-	f.OverlapMS = &overlap
-	if overlap > 0 && c.cutOffUntilReplaced() && c.fault.To != histories.OpenTime {
-		healed := c.fault.To - c.fault.Healing
-		f.UntilHealed = *f.LastAnswerMS >= ms(healed-2*moment) && (c.Resigned == nil || c.Resigned.Latest >= healed)
-	}
 }
 
 // NamesLeaders reports whether the history says who led the cluster, or any key.

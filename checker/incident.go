@@ -4,6 +4,9 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+
+	"github.com/stalemate-io/stalemate/checker/internal/incident"
+	"github.com/stalemate-io/stalemate/checker/internal/words"
 )
 
 // Incident is the episode that all reports begin with, together with what a run knows about it. Like
@@ -68,7 +71,7 @@ func (v *Verdict) IncidentBy(answerOf func(path string) Answer) *Incident {
 
 // Summary says in a clause what the node did: the deposed leader b2 served stale reads of t-4.
 func (e *Episode) Summary() string {
-	node := called(e.Node)
+	node := words.Node(e.Node)
 	switch e.Kind {
 	case EpisodeDeposedLeader:
 		reads := "stale reads"
@@ -88,24 +91,24 @@ func (e *Episode) Summary() string {
 
 // proofOf returns an anomaly that is made of the reads of a period: one that shows a contradiction if
 // it has any, and otherwise its stalest read. It is nil if there is neither.
-func (x *explainer) proofOf(p *period, v *Verdict) *Anomaly {
+func (x *explainer) proofOf(p *incident.Period, v *Verdict) *Anomaly {
 	isOfPeriod := func(w Witness) bool {
-		return slices.ContainsFunc(p.contradictory, func(read int32) bool { return int(x.h.Operations[read].Invoked) == w.Index })
+		return slices.ContainsFunc(p.Contradictory, func(read int32) bool { return int(x.h.Operations[read].Invoked) == w.Index })
 	}
 	for _, a := range v.Anomalies {
 		if a.Kind.Divergent() && slices.ContainsFunc(a.Witness, isOfPeriod) {
 			return &a
 		}
 	}
-	if x.contradiction != nil && len(p.contradictory) > 0 {
-		if a := x.contradiction(p.contradictory[0]); a != nil {
+	if x.contradiction != nil && len(p.Contradictory) > 0 {
+		if a := x.contradiction(p.Contradictory[0]); a != nil {
 			// A run finds the causes of the anomalies that a verdict lists.
 			v.Anomalies = append(v.Anomalies, *a)
 			slices.SortStableFunc(v.Anomalies, func(a, b Anomaly) int { return a.Kind.Graver(b.Kind) })
 			return a
 		}
 	}
-	s := p.stalest
+	s := p.Stalest
 	switch {
 	case p.StaleReads == 0:
 		return nil
@@ -122,7 +125,7 @@ func (x *explainer) proofOf(p *period, v *Verdict) *Anomaly {
 // contradictionOf returns the anomaly that makes a read of a register contradictory, or nil.
 func (j *judgement) contradictionOf(x *explainer, read int32) *Anomaly {
 	for i := range j.order.Flaws {
-		if f := &j.order.Flaws[i]; slices.Contains(lastRead(j.h, f.Ops), read) {
+		if f := &j.order.Flaws[i]; slices.Contains(incident.LastRead(j.h, f.Ops), read) {
 			return new(x.flaw(f, j.kindOf(f)))
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -17,7 +18,7 @@ import (
 // if the history does not record when the system had settled, or if no list was returned by
 // every node after that.
 func LastLists(h *histories.History) *histories.Log {
-	final := finalReads(h)
+	final := recorded.FinalReads(h)
 	if final == histories.Open || chooseTransactions(h) != ListAppend {
 		return nil
 	}
@@ -55,7 +56,7 @@ func lastReads(h *histories.History) map[int32][]int32 {
 	if !settled(h) {
 		return nil
 	}
-	final, last, nodes := finalReads(h), map[int32][]int32{}, map[int16]bool{}
+	final, last, nodes := recorded.FinalReads(h), map[int32][]int32{}, map[int16]bool{}
 	for i := range h.Operations {
 		op := &h.Operations[i]
 		if op.Outcome == histories.Happened || op.Outcome == histories.Unknown && op.Node != 0 { // a node that is not known never answered

@@ -1,11 +1,7 @@
 package checker
 
 import (
-	"slices"
-	"sort"
-	"strings"
-
-	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -24,23 +20,14 @@ type Term struct {
 }
 
 func newTerm(t *histories.Term) Term {
-	out := Term{Node: t.Node, EarliestMS: knownMS(t.Began.Earliest), FromMS: knownMS(t.Began.Latest)}
+	out := Term{Node: t.Node, EarliestMS: words.KnownMS(t.Began.Earliest), FromMS: words.KnownMS(t.Began.Latest)}
 	if epoch, known := t.Epoch.Get(); known {
 		out.Epoch = &epoch
 	}
 	if t.Resigned != nil {
-		out.ResignedMS = knownMS(t.Resigned.Latest)
+		out.ResignedMS = words.KnownMS(t.Resigned.Latest)
 	}
 	return out
-}
-
-// knownMS converts a time to milliseconds; nil if there is no such time.
-func knownMS(ns int64) *float64 {
-	if ns == histories.UnknownTime || ns == histories.OpenTime {
-		return nil
-	}
-	at := ms(ns)
-	return &at
 }
 
 // clusterTerms returns who led the whole cluster.
@@ -53,157 +40,30 @@ func clusterTerms(h *histories.History) (terms []Term) {
 	return terms
 }
 
-// reign is a term, and how it ended.
-type reign struct {
-	*histories.Term
-	successor *histories.Term // nil if no other node followed
-	fault     *fault          // the one that deposed it, if any
-	restart   *fault          // the first that ended its process since then, if any
-	succeeds  bool            // another node led before
-	next      *reign          // the node's next one in this office, if any
+// LeaderChange is one change of leader, and how hard the old leader was asked for stale reads.
+// Its times are milliseconds since the start of the run, and absent if the history has none.
+type LeaderChange struct {
+	Old string `json:"old"`
+	New string `json:"new"`
+	// Key is the key or log whose leader changed. It is empty for the leader of the cluster.
+	Key string `json:"key,omitempty"`
+	// AtMS is when New had taken over at the latest.
+	AtMS *float64 `json:"at_ms,omitempty"`
+	// FirstWriteEvent is the position at which the first write under New was acknowledged, and
+	// FirstWriteMS its time. They are absent if there was none.
+	FirstWriteEvent *int     `json:"first_write_event,omitempty"`
+	FirstWriteMS    *float64 `json:"first_write_ms,omitempty"`
+	// Reads counts the reads that were sent to Old after that write, while it may still have taken
+	// itself for the leader. Answered counts those of them that returned a result.
+	Reads    int `json:"reads"`
+	Answered int `json:"answered"`
 }
 
-// office is a node as the leader of a key, or with Nil of the cluster.
-type office struct {
-	node string
-	key  histories.Value
-}
-
-// reigns lists the terms of each office, in order.
-type reigns map[office][]*reign
-
-// findReigns returns all terms, in the order in which they began.
-func findReigns(h *histories.History, faults []fault) (all []*reign) {
-	last := map[histories.Value]*reign{}
-	lastHeld := map[office]*reign{}
-	for _, t := range h.Terms() {
-		r := last[t.Key]
-		succeeds := r != nil && r.Node != t.Node
-		if succeeds {
-			r.successor = &t
-			r.fault = r.deposedBy(faults, t.Began)
-			r.restart = r.restartedBy(faults)
-		}
-		last[t.Key] = &reign{Term: &t, succeeds: succeeds}
-		all = append(all, last[t.Key])
-		if earlier := lastHeld[office{t.Node, t.Key}]; earlier != nil {
-			earlier.next = last[t.Key]
-		}
-		lastHeld[office{t.Node, t.Key}] = last[t.Key]
+// OldLeaderReads returns the sums of Reads and Answered over all changes of leader.
+func (t *Tested) OldLeaderReads() (reads, answered int) {
+	for _, c := range t.LeaderChanges {
+		reads += c.Reads
+		answered += c.Answered
 	}
-	return all
-}
-
-// keyName returns what was led, as verdicts name it. It is empty for the cluster.
-func (r *reign) keyName() string {
-	if r.Key.IsNil() {
-		return ""
-	}
-	return short(r.Key)
-}
-
-// mayLeadAgain reports whether the node may have been elected again when it answered an operation.
-func (r *reign) mayLeadAgain(op *histories.Operation) bool {
-	if r.next == nil {
-		return false
-	}
-	elected := r.next.Began
-	return op.Completed > elected.Position || (op.Return != histories.UnknownTime && op.Return > elected.Earliest)
-}
-
-// lastBegun returns the last reign in an office that had begun at a position, or nil.
-func (all reigns) lastBegun(at office, position int32) *reign {
-	held := all[at]
-	n := sort.Search(len(held), func(i int) bool { return held[i].Began.Position > position })
-	if n == 0 {
-		return nil
-	}
-	return held[n-1]
-}
-
-func byOffice(list []*reign) reigns {
-	all := reigns{}
-	for _, r := range list {
-		at := office{r.Node, r.Key}
-		all[at] = append(all[at], r)
-	}
-	return all
-}
-
-// tookOverAt reports whether a node replaced another leader within a moment of a time.
-func (all reigns) tookOverAt(of office, at int64) bool {
-	held := all[of]
-	n := sort.Search(len(held), func(i int) bool { return held[i].Began.Latest >= at-moment })
-	return at != histories.UnknownTime && n < len(held) && held[n].succeeds && held[n].Began.Earliest <= at && held[n].Began.Latest <= at+moment
-}
-
-// deposedBy returns the fault that ended a reign, among those that began before a takeover; nil if
-// none can have.
-func (r *reign) deposedBy(faults []fault, takeover histories.Moment) *fault {
-	election := stretch{r.Began.Position, takeover.Position, r.successor.Began.Earliest - episodeGap, takeover.Latest}
-	return weightiest(faults, r.Node, election, func(f *fault) bool {
-		return f.mayHit(r.Node) && f.overlaps(election.from, election.to) && f.To >= election.since
-	})
-}
-
-// candidates returns the faults that may have cost a node the lead. The takeover is the first bad
-// observation. An election takes time, so the last good one is a second before the node was last seen
-// to lead, or its last write since then. But a node may acknowledge writes while it is being replaced,
-// so that write counts only if it leaves a candidate.
-func (r *reign) candidates(h *histories.History, faults []fault, takeover histories.Moment) []*fault {
-	since := func(good int32) []*fault {
-		o := between(good, takeover.Position, r.Node)
-		found := o.candidates(faults)
-		return slices.DeleteFunc(slices.Clone(found), func(f *fault) bool {
-			return f.To < r.successor.Began.Earliest-episodeGap || slices.ContainsFunc(found, func(later *fault) bool { return r.outlasted(f, later) })
-		})
-	}
-	if found := since(r.lastWrite(h, takeover.Position)); len(found) > 0 {
-		return found
-	}
-	return since(r.Began.Position)
-}
-
-// outlasted reports whether a fault was too short to cost the node the lead: it was still seen to lead
-// after a later fault had kept it away for longer. A kill is never too short.
-func (r *reign) outlasted(f, later *fault) bool {
-	away := min(later.To, r.successor.Began.Earliest) - later.From
-	return f.lasts() && !f.kills() && f.Stop < later.Start && later.verb() != "" && later.hits(r.Node) && away > f.To-f.From
-}
-
-// lastWrite returns where the last write before a position began that the node must have committed: it
-// acknowledged it, or was still seen to lead afterwards. Without a recent one, it returns the beginning
-// of the reign.
-func (r *reign) lastWrite(h *histories.History, before int32) int32 {
-	ops := h.Operations
-	led := r.successor.Began.Earliest
-	for i := sort.Search(len(ops), func(i int) bool { return ops[i].Invoked > before }) - 1; i >= 0; i-- {
-		op := &ops[i]
-		if op.Invoked < r.Began.Position || op.Call < led-episodeGap {
-			break
-		}
-		if order.Writes(op) && op.Outcome == histories.Happened && op.Completed < before &&
-			(op.Return < led || h.Nodes[op.Node] == r.Node) && (r.Key.IsNil() || r.Key == h.Keys[op.Key]) {
-			return op.Invoked
-		}
-	}
-	return r.Began.Position
-}
-
-// restartedBy returns the first fault that killed the node and had not ended at the takeover, or nil.
-// It need not be the one that deposed it.
-func (r *reign) restartedBy(faults []fault) *fault {
-	for i := range faults {
-		if f := &faults[i]; f.Stop > r.successor.Began.Position && f.acted() && f.kills() && f.hits(r.Node) {
-			return f
-		}
-	}
-	return nil
-}
-
-// namedLeader returns the leader in a value of the model Leadership: b2 for "b2/5".
-func namedLeader(h *histories.History, op *histories.Operation) string {
-	value, _ := h.Data.Unpack(order.WroteOrSaw(op)).AsString()
-	leader, _, _ := strings.Cut(value, "/")
-	return leader
+	return reads, answered
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -47,7 +48,7 @@ func (c *check) addLostAppends(x *explainer, v *Verdict) {
 	if v.Unknown == 0 {
 		return
 	}
-	h, final, last := c.h, finalReads(c.h), lastReads(c.h)
+	h, final, last := c.h, recorded.FinalReads(c.h), lastReads(c.h)
 	if len(last) == 0 {
 		return
 	}

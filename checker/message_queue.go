@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/incident"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/logs"
 	"github.com/stalemate-io/stalemate/histories"
@@ -206,7 +207,7 @@ func (x *explainer) queueCause(kind Kind, ops []int32) string {
 		return x.during(last, ops...)
 	}
 	o := x.onsetOf([]int32{last, int32(len(x.h.Operations) - 1)})
-	return causeClause(o.candidates(x.faults), &x.h.Operations[last])
+	return incident.CauseClause(o.Candidates(x.faults), &x.h.Operations[last])
 }
 
 // absent is a message that was acknowledged but never taken, with the operation that

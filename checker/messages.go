@@ -7,7 +7,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stalemate-io/stalemate/checker/internal/incident"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/logs"
 	"github.com/stalemate-io/stalemate/histories"
 )
@@ -83,7 +85,7 @@ func (c *check) judgeMessages(promise Level, follow func(*Verdict) (*account, er
 
 // sends reports whether an operation sends messages, or tried to.
 func (c *check) sends(op histories.Operation) bool {
-	return op.F == histories.Send || op.F == histories.Batch || model.FunctionName(c.h, op.F) == "enqueue" || op.F == histories.Txn && !onlyReads(c.h, &op)
+	return op.F == histories.Send || op.F == histories.Batch || model.FunctionName(c.h, op.F) == "enqueue" || op.F == histories.Txn && !recorded.OnlyReads(c.h, &op)
 }
 
 // messageSentence describes in one sentence what became of the messages: what breaks the
@@ -235,15 +237,15 @@ func (x *messenger) meanwhile(a, b logs.Message) string {
 	}
 	o := x.onsetOf([]int32{a.Op, b.Op})
 	if len(leaders) > 0 {
-		o.sources = leaders
+		o.Sources = leaders
 	}
-	switch candidates := o.candidates(x.faults); len(candidates) {
+	switch candidates := o.Candidates(x.faults); len(candidates) {
 	case 0:
 		return text
 	case 1:
 		return text + "; fault meanwhile: " + candidates[0].String()
 	default:
-		return text + "; faults meanwhile: " + faultList(candidates)
+		return text + "; faults meanwhile: " + incident.FaultList(candidates)
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/isolation"
 	"github.com/stalemate-io/stalemate/histories"
 )
@@ -105,7 +106,7 @@ func (j *judgement) judgeElements(context.Context) {
 	if len(s.lost) == 0 || (j.allows(KindStuck) && j.allows(KindLost)) {
 		return
 	}
-	final := finalReads(j.h)
+	final := recorded.FinalReads(j.h)
 	if slices.ContainsFunc(s.lost, func(e element) bool { return j.h.Operations[e.lastAbsent].Invoked > final }) {
 		j.answers[OrderedLag] = Violated
 	}

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/stalemate-io/stalemate/checker/internal/outage"
+	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -23,7 +25,7 @@ type Outage struct {
 	ToMS   *float64 `json:"to_ms"`
 	// LengthMS is the time between the two.
 	LengthMS float64 `json:"length_ms"`
-	// Faults are those that were in force for some of the time, at most maxOutageFaults of them.
+	// Faults are those that were in force for some of the time, at most 32 of them.
 	Faults []OutageFault `json:"faults,omitempty"`
 	// Majority is yes if one was connected all the time, and no if at some time none was.
 	Majority Majority `json:"majority_connected"`
@@ -32,15 +34,6 @@ type Outage struct {
 	// Text describes the outage in two sentences.
 	Text string `json:"text"`
 }
-
-// Service is what an outage denies to clients.
-type Service string
-
-// The services.
-const (
-	Writes Service = "writes"
-	Reads  Service = "reads"
-)
 
 // OutageFault is a fault that was in force during an outage.
 type OutageFault struct {
@@ -65,80 +58,69 @@ type LongestOutage struct {
 	IfWritesLost bool `json:"if_writes_lost,omitempty"`
 }
 
+// Service is what an outage denies to clients.
+type Service string
+
+// The services.
 const (
-	// shortestOutage is the length from which an outage is listed.
-	shortestOutage = int64(time.Second)
-	// maxOutageFaults keeps a history whose faults never end from taking quadratic time.
-	maxOutageFaults = 32
-	// namedFaults is how many faults the text of an outage names.
-	namedFaults = 3
+	Writes = Service(outage.Writes)
+	Reads  = Service(outage.Reads)
 )
+
+// Majority says whether more than half of the nodes were running, and reached each other.
+type Majority string
+
+// The answers. If nodes have roles, yes and no are true of each role.
+const (
+	MajorityYes     = Majority(outage.MajorityYes)
+	MajorityNo      = Majority(outage.MajorityNo)
+	MajorityUnknown = Majority(outage.MajorityUnknown)
+)
+
+// doubted returns the answer if more may have been broken than is known.
+func (m Majority) doubted() Majority {
+	if m == MajorityNo {
+		return m
+	}
+	return MajorityUnknown
+}
+
+// namedFaults is how many faults the text of an outage names.
+const namedFaults = 3
 
 // measureOutages sets the outages of a verdict on a history, if all its operations have times. It adds a
 // doubt if the cluster was starved.
 func (v *Verdict) measureOutages(h *histories.History, m Model, cutOff cutOffWrites) {
-	attempts, timed := newAttempts(unacknowledged(h, cutOff.lost), m)
+	d := m.described()
+	cluster := outage.Cluster{History: h, Roles: m.rolesIn(h), ValuesAreLeaders: d.leaders, HasBrokers: d.leaders || d.subject == OfMessages}
+	found, timed := cluster.Measure(cutOff.lost)
 	if !timed {
 		return
 	}
 	v.Outages = []Outage{}
-	v.LongestOutage = &LongestOutage{}
-	var cluster *membership
-	meters := attempts.measure()
-	starved := attempts.starvation(meters[0], meters[1])
-	for _, meter := range meters {
-		v.LongestOutage.MS = max(v.LongestOutage.MS, ms(meter.shown.longest))
-		v.LongestOutage.MostMS = max(v.LongestOutage.MostMS, v.LongestOutage.MS, ms(meter.possible.longest))
-		if len(meter.shown.found) == 0 {
-			continue
-		}
-		if cluster == nil {
-			cluster = newMembership(h, m)
-		}
-		v.Outages = append(v.Outages, explainSilences(meter, attempts, cluster, cutOff)...)
+	for _, p := range found.Periods {
+		v.Outages = append(v.Outages, outageOf(&p))
 	}
 	slices.SortStableFunc(v.Outages, func(a, b Outage) int { return cmp.Compare(*a.FromMS, *b.FromMS) })
+	v.LongestOutage = &LongestOutage{MS: ms(found.Longest), MostMS: ms(found.LongestPossible)}
 	if len(cutOff.maybeLost) > len(cutOff.lost) {
-		attempts, _ = newAttempts(unacknowledged(h, cutOff.maybeLost), m)
-		if most := ms(attempts.measure()[0].possible.longest); most > v.LongestOutage.MostMS {
+		if most := ms(cluster.LongestPossibleOfWrites(cutOff.maybeLost)); most > v.LongestOutage.MostMS {
 			v.LongestOutage.MostMS = most
 			v.LongestOutage.IfWritesLost = true
 		}
 	}
-	if starved != "" {
-		v.Doubt(CodeStarved, starved)
+	if found.Starved != "" {
+		v.Doubt(CodeStarved, found.Starved)
 	}
 }
 
-// explainSilences turns the silences of a service, which are in order, into outages.
-func explainSilences(m *meter, attempts *attempts, cluster *membership, cutOff cutOffWrites) (outages []Outage) {
-	var live []*impact
-	service := m.service
-	later := cluster.impacts
-	for _, s := range m.shown.found {
-		for len(later) > 0 && later[0].From < s.to {
-			live = append(live, &later[0])
-			later = later[1:]
-		}
-		live = slices.DeleteFunc(live, func(f *impact) bool { return f.To <= s.from })
-		o := Outage{Of: service, FromMS: new(ms(s.from)), ToMS: new(ms(s.to)), LengthMS: ms(s.to - s.from)}
-		o.Majority = cluster.majority(live, s.from, s.to)
-		if service == Writes {
-			o.LostWrites = cutOff.countBetween(attempts, s)
-		}
-		for _, f := range live[:min(len(live), maxOutageFaults)] {
-			o.Faults = append(o.Faults, OutageFault{
-				Fault:    Fault{Name: f.Name, Targets: f.Targets, FromMS: knownMS(f.From), ToMS: knownMS(f.To)},
-				Whole:    attempts.failedThroughout(service, s, f),
-				Majority: cluster.majority(live, max(s.from, f.From), min(s.to, f.To)),
-
-				OnlyTargetsAsked: attempts.triedOnly(f.Targets, service, max(s.from, f.inForce), min(s.to, f.healing)),
-			})
-		}
-		o.Text = o.describe()
-		outages = append(outages, o)
+func outageOf(p *outage.Period) Outage {
+	o := Outage{Of: Service(p.Service), FromMS: new(ms(p.From)), ToMS: new(ms(p.To)), LengthMS: ms(p.To - p.From), Majority: Majority(p.Majority), LostWrites: p.LostWrites}
+	for _, f := range p.Faults {
+		o.Faults = append(o.Faults, OutageFault{Fault: faultOf(&f.FaultSpan), Whole: f.Whole, OnlyTargetsAsked: f.OnlyTargetsAsked, Majority: Majority(f.Majority)})
 	}
-	return outages
+	o.Text = o.describe()
+	return o
 }
 
 // Unexplained returns a fault for the whole of which no write succeeded, although a majority was
@@ -192,7 +174,7 @@ func (o *Outage) describe() string {
 	case MajorityYes:
 		majority = "A majority was connected."
 		if i := slices.IndexFunc(o.Faults, func(f OutageFault) bool { return f.OnlyTargetsAsked }); i >= 0 {
-			majority = fmt.Sprintf("A majority was connected, but nobody asked it: under that fault, all %s went to %s.", o.Of, nodeList(o.Faults[i].Targets))
+			majority = fmt.Sprintf("A majority was connected, but nobody asked it: under that fault, all %s went to %s.", o.Of, words.Nodes(o.Faults[i].Targets))
 		}
 	case MajorityNo:
 		majority = "For some or all of that time, no majority was connected."
@@ -209,10 +191,10 @@ func (v *Verdict) doubtMajorities(code Code) {
 	v.Outages = slices.Clone(v.Outages)
 	for i := range v.Outages {
 		o := &v.Outages[i]
-		o.Majority = o.Majority.and(MajorityUnknown)
+		o.Majority = o.Majority.doubted()
 		o.Faults = slices.Clone(o.Faults)
 		for k := range o.Faults {
-			o.Faults[k].Majority = o.Faults[k].Majority.and(MajorityUnknown)
+			o.Faults[k].Majority = o.Faults[k].Majority.doubted()
 		}
 		o.Text = o.describe()
 	}

@@ -3,10 +3,10 @@ package checker
 import (
 	"maps"
 	"slices"
-	"sort"
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/logs"
 	"github.com/stalemate-io/stalemate/histories"
 )
@@ -38,15 +38,15 @@ func findCutOffWrites(h *histories.History, log *histories.Log, o Options, v *Ve
 		named, complete = namedLosses(h, log, o, v)
 	}
 	roles := Model{o.modelOf(v)}.rolesIn(h)
-	for _, f := range findFaults(h) {
-		if !f.Traits.Any(histories.Cuts) || (!showsLoss && (complete || !f.cutsOffMinority(h))) {
+	for _, f := range recorded.Faults(h) {
+		if !f.Traits.Any(histories.Cuts) || (!showsLoss && (complete || !cutsOffMinority(&f, h))) {
 			continue
 		}
-		writes := f.acknowledgedWrites(h, roles)
-		inDoubt := !complete && len(writes) > 0 && (showsLoss || !f.targetsKeptTheirWrites(h, roles, writes))
+		writes := acknowledgedWrites(&f, h, roles)
+		inDoubt := !complete && len(writes) > 0 && (showsLoss || !targetsKeptTheirWrites(&f, h, roles, writes))
 		losing := map[int16]bool{} // a node that lost a write cannot have passed on its later ones
 		for _, op := range writes {
-			if named[op.Invoked] && f.hits(h.Nodes[op.Node]) && !complete {
+			if named[op.Invoked] && f.Hits(h.Nodes[op.Node]) && !complete {
 				losing[op.Node] = true
 			}
 			if named[op.Invoked] || losing[op.Node] {
@@ -61,21 +61,16 @@ func findCutOffWrites(h *histories.History, log *histories.Log, o Options, v *Ve
 }
 
 // cutsOffMinority reports whether the targets of a partition are known to be its smaller side.
-func (f *fault) cutsOffMinority(h *histories.History) bool {
+func cutsOffMinority(f *recorded.Fault, h *histories.History) bool {
 	nodes := len(h.Nodes) - 1 // the first has no name
-	return f.acted() && !f.Leaked && (len(f.Targets) == 1 || (len(f.Targets) > 0 && 2*len(f.Targets) < nodes))
-}
-
-// invokedAfter returns the operations that began after a position.
-func invokedAfter(h *histories.History, position int32) []histories.Operation {
-	return h.Operations[sort.Search(len(h.Operations), func(i int) bool { return h.Operations[i].Invoked > position }):]
+	return f.Acted() && !f.Leaked && (len(f.Targets) == 1 || (len(f.Targets) > 0 && 2*len(f.Targets) < nodes))
 }
 
 // acknowledgedWrites returns the writes that nodes which the fault may have hit acknowledged while it lasted.
-func (f *fault) acknowledgedWrites(h *histories.History, roles *roles) (writes []*histories.Operation) {
-	ops := invokedAfter(h, f.Start)
+func acknowledgedWrites(f *recorded.Fault, h *histories.History, roles *recorded.Roles) (writes []*histories.Operation) {
+	ops := recorded.InvokedAfter(h, f.Start)
 	for i := 0; i < len(ops) && ops[i].Invoked < f.Stop; i++ {
-		if op := &ops[i]; acknowledged(op) && roles.writes(op) && op.Completed < f.Stop && f.mayHit(h.Nodes[op.Node]) {
+		if op := &ops[i]; recorded.Acknowledged(op) && roles.Writes(op) && op.Completed < f.Stop && f.MayHit(h.Nodes[op.Node]) {
 			writes = append(writes, op)
 		}
 	}
@@ -84,15 +79,15 @@ func (f *fault) acknowledgedWrites(h *histories.History, roles *roles) (writes [
 
 // targetsKeptTheirWrites reports whether the cluster went on from the writes of a partition's targets. That is so
 // if, after it healed, a target acknowledges the next write, or another node first returns the last of these.
-func (f *fault) targetsKeptTheirWrites(h *histories.History, roles *roles, writes []*histories.Operation) bool {
-	ops := invokedAfter(h, f.Stop)
+func targetsKeptTheirWrites(f *recorded.Fault, h *histories.History, roles *recorded.Roles, writes []*histories.Operation) bool {
+	ops := recorded.InvokedAfter(h, f.Stop)
 	for i := range ops {
 		op := &ops[i]
 		switch {
-		case !acknowledged(op):
-		case roles.writes(op):
-			return f.hits(h.Nodes[op.Node])
-		case roles.reads(op) && !f.hits(h.Nodes[op.Node]):
+		case !recorded.Acknowledged(op):
+		case roles.Writes(op):
+			return f.Hits(h.Nodes[op.Node])
+		case roles.Reads(op) && !f.Hits(h.Nodes[op.Node]):
 			last := writes[len(writes)-1]
 			if op.Key == last.Key && op.Result == order.Written(last) {
 				return true
@@ -118,7 +113,7 @@ func namedLosses(h *histories.History, log *histories.Log, o Options, v *Verdict
 		complete = true
 	case spec.Model.Register && !d.leaders:
 		lost = slices.Collect(maps.Keys(findRolledBack(h, &spec).lost))
-		for write := range findApparentLoss(h, v).writes {
+		for write := range findApparentLoss(h, v).Writes {
 			invoked[write.Invoked] = true
 		}
 	}
@@ -137,7 +132,7 @@ func namedLosses(h *histories.History, log *histories.Log, o Options, v *Verdict
 
 // addsInNoFinalRead returns the additions to sets that were read at the end, and lacked them.
 func addsInNoFinalRead(h *histories.History) (lost []int32) {
-	final := finalReads(h)
+	final := recorded.FinalReads(h)
 	elements := map[int32]map[histories.Value]bool{} // by key
 	for i := range h.Operations {
 		op := &h.Operations[i]
@@ -155,32 +150,4 @@ func addsInNoFinalRead(h *histories.History) (lost []int32) {
 		}
 	}
 	return lost
-}
-
-// unacknowledged returns a history in which the outcome of some operations is unknown.
-func unacknowledged(h *histories.History, invoked map[int32]bool) *histories.History {
-	if len(invoked) == 0 {
-		return h
-	}
-	changed := *h
-	changed.Operations = slices.Clone(h.Operations)
-	for i := range changed.Operations {
-		if op := &changed.Operations[i]; invoked[op.Invoked] {
-			op.Outcome = histories.Unknown
-		}
-	}
-	return &changed
-}
-
-// countBetween counts the lost writes that were acknowledged between two times.
-func (c cutOffWrites) countBetween(a *attempts, s silence) (n int) {
-	if len(c.lost) == 0 {
-		return 0
-	}
-	for _, op := range a.calledBetween(s.from, s.to) {
-		if c.lost[op.Invoked] {
-			n++
-		}
-	}
-	return n
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -82,9 +83,6 @@ type valueFate struct {
 	lastRead, lastReadElsewhere int32
 	lastSwap                    int32 // when the last compare-and-set that succeeded on it began
 }
-
-// vantage is a node as one read path shows it.
-type vantage struct{ node, path int16 }
 
 func findRolledBack(h *histories.History, s *model.Spec) *rollbacks {
 	r := &rollbacks{h: h, writes: make([][]int32, len(h.Keys)), lost: map[int32]int32{}}
@@ -162,7 +160,7 @@ func (r *rollbacks) followValues(s *model.Spec, key int32, ops []int32) {
 // findDisruptions lists for each node the moments at which it may have lost its memory, or begun to
 // answer for another leader. Earliest is the earliest time of a moment and of all later ones.
 func (r *rollbacks) findDisruptions() {
-	faults := findFaults(r.h)
+	faults := recorded.Faults(r.h)
 	terms := r.h.Terms()
 	for _, node := range r.h.Nodes {
 		var all []histories.Moment
@@ -170,11 +168,11 @@ func (r *rollbacks) findDisruptions() {
 			all = append(all, t.Began)
 		}
 		for _, f := range faults {
-			if !f.mayHit(node) {
+			if !f.MayHit(node) {
 				continue
 			}
 			end := histories.Moment{Earliest: f.To, Position: f.Stop}
-			if f.mayKill() && f.hits(node) {
+			if f.MayKill() && f.Hits(node) {
 				end.Earliest = f.From
 			}
 			all = append(all, histories.Moment{Earliest: f.From, Position: f.Start}, end)
@@ -199,13 +197,13 @@ func (r *rollbacks) keptStateBetween(first int32, second *histories.Operation) b
 // progress holds, for each vantage, the read that returned the latest write since its node was last
 // disrupted. A node applies writes in order, so it is past all writes that were acknowledged before
 // that write began.
-type progress map[vantage]int32
+type progress map[recorded.NodeAndPath]int32
 
 // appliedBefore returns the position before which a node had applied all writes when it answered a
 // read, or 0 if nothing shows that. It then notes the read as progress if counts is set.
 func (r *rollbacks) appliedBefore(p progress, read int32, counts bool) (position int32) {
 	op := &r.h.Operations[read]
-	at := vantage{op.Node, op.Path}
+	at := recorded.NodeAndPath{Node: op.Node, Path: op.Path}
 	proof, some := p[at]
 	some = some && r.keptStateBetween(proof, op)
 	if some && r.h.Operations[proof].Precedes(op) {
@@ -253,13 +251,13 @@ func (r *rollbacks) findLostAtNextLeader() {
 	terms := slices.DeleteFunc(r.h.Terms(), func(t histories.Term) bool { return !t.Key.IsNil() })
 	now, proofs := 0, progress{} // reads of the leader's own latest write
 	type register struct {
-		vantage
+		recorded.NodeAndPath
 		key int32
 	}
 	shown := map[register]int32{} // when the newest write began that was returned
 	for _, i := range r.reads {
 		op, f := &r.h.Operations[i], r.fateOf(i)
-		at := register{vantage{op.Node, op.Path}, op.Key}
+		at := register{recorded.NodeAndPath{Node: op.Node, Path: op.Path}, op.Key}
 		newest := shown[at]
 		if f.began > newest {
 			shown[at] = f.began
@@ -293,9 +291,9 @@ func (r *rollbacks) findLostAtNextLeader() {
 // read of y, a might still be replaying its log.
 func (r *rollbacks) findLostAfterFault() {
 	type register struct {
-		last   map[vantage]int32 // reads
-		back   int32             // the position at which a node last went back; 0 if none did
-		passed map[vantage]int32 // of the last reads
+		last   map[recorded.NodeAndPath]int32 // reads
+		back   int32                          // the position at which a node last went back; 0 if none did
+		passed map[recorded.NodeAndPath]int32 // of the last reads
 	}
 	faults := r.h.FaultSpans()
 	registers := make([]register, len(r.h.Keys))
@@ -303,10 +301,10 @@ func (r *rollbacks) findLostAfterFault() {
 	for _, i := range r.reads {
 		op := &r.h.Operations[i]
 		reg := &registers[op.Key]
-		at := vantage{op.Node, op.Path}
+		at := recorded.NodeAndPath{Node: op.Node, Path: op.Path}
 		if reg.last == nil {
-			reg.last = map[vantage]int32{}
-			reg.passed = map[vantage]int32{}
+			reg.last = map[recorded.NodeAndPath]int32{}
+			reg.passed = map[recorded.NodeAndPath]int32{}
 		}
 		if last, some := reg.last[at]; some && r.h.Operations[last].Precedes(op) {
 			had := r.fateOf(last)
@@ -354,7 +352,7 @@ func (r *rollbacks) findLostAtFinalReads() {
 	if !settled(r.h) {
 		return
 	}
-	final := finalReads(r.h)
+	final := recorded.FinalReads(r.h)
 	newest := map[int32]int32{}
 	for _, i := range r.reads {
 		if op := &r.h.Operations[i]; op.Invoked > final {

@@ -3,14 +3,17 @@ package checker
 import (
 	"fmt"
 
+	"github.com/stalemate-io/stalemate/checker/internal/incident"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
 // lostAdds counts the acknowledged adds to sets or counters that no final read of a settled
 // system includes. For counters it is the smallest number that explains what is missing.
 func lostAdds(h *histories.History, s *model.Spec, g growth) (lost Lost) {
-	final := finalReads(h)
+	final := recorded.FinalReads(h)
 	if final == histories.Open || !settled(h) {
 		return lost
 	}
@@ -47,7 +50,7 @@ func lostAdds(h *histories.History, s *model.Spec, g growth) (lost Lost) {
 func lostAddsByNode(h *histories.History) (texts []string) {
 	var firsts []*histories.Operation
 	counts := map[int16]int{}
-	final := finalReads(h)
+	final := recorded.FinalReads(h)
 	for _, i := range addsInNoFinalRead(h) {
 		op := &h.Operations[i]
 		if op.Outcome != histories.Happened || op.Completed > final || op.Node == 0 {
@@ -58,13 +61,13 @@ func lostAddsByNode(h *histories.History) (texts []string) {
 		}
 		counts[op.Node]++
 	}
-	faults := findFaults(h)
-	for _, add := range firsts[:min(len(firsts), maxNamed)] {
+	faults := recorded.Faults(h)
+	for _, add := range firsts[:min(len(firsts), incident.MaxNamed)] {
 		node := h.Nodes[add.Node]
 		missed := firstMiss(h, add, final)
-		at := between(add.Invoked, missed, node)
+		at := incident.Between(add.Invoked, missed, node)
 		texts = append(texts, fmt.Sprintf("%s acknowledged %d of the lost writes, the first at %s%s",
-			called(node), counts[add.Node], momentText(add.Return, add.Completed), lossCause(at.candidates(faults), add)))
+			words.Node(node), counts[add.Node], words.Moment(add.Return, add.Completed), lossCause(at.Candidates(faults), add)))
 	}
 	return texts
 }
@@ -72,7 +75,7 @@ func lostAddsByNode(h *histories.History) (texts []string) {
 // firstMiss returns where the node of an addition was first seen to lack its element, and otherwise end.
 func firstMiss(h *histories.History, add *histories.Operation, end int32) int32 {
 	element := h.Data.Unpack(add.Argument)
-	later := invokedAfter(h, add.Completed)
+	later := recorded.InvokedAfter(h, add.Completed)
 	for i := range later {
 		read := &later[i]
 		if read.F != histories.Read || read.Outcome != histories.Happened || read.Key != add.Key || read.Node != add.Node {
@@ -87,10 +90,10 @@ func firstMiss(h *histories.History, add *histories.Operation, end int32) int32 
 	return end
 }
 
-// lossCause is causeClause for a write, which a later fault may undo.
-func lossCause(candidates []*fault, write *histories.Operation) string {
+// lossCause is incident.CauseClause for a write, which a later fault may undo.
+func lossCause(candidates []*recorded.Fault, write *histories.Operation) string {
 	if len(candidates) == 1 && candidates[0].Start > write.Completed {
-		return "; before " + candidates[0].phrase()
+		return "; before " + candidates[0].Phrase()
 	}
-	return causeClause(candidates, write)
+	return incident.CauseClause(candidates, write)
 }

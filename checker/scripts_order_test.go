@@ -8,6 +8,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 )
 
 // A cycle across keys is a fork only if each of its steps is certain.
@@ -94,7 +95,7 @@ func orderOf(t *testing.T, script string) *order.Result {
 	t.Helper()
 	c := checkOf(t, script, Options{})
 	v := order.NewView(c.h, order.EveryPath)
-	return order.Find(&v, &c.spec, finalReads(c.h))
+	return order.Find(&v, &c.spec, recorded.FinalReads(c.h))
 }
 
 func TestReadsThatAreStaleByTheirValues(t *testing.T) {

@@ -52,11 +52,11 @@ func readsOfSilentPaths(h *histories.History, m Model) []int {
 	for i := 0; i < len(h.Operations) && silent > 0; i++ {
 		switch op := &h.Operations[i]; {
 		case op.Path == 0 || answered[op.Path]:
-		case op.Outcome == histories.Happened && (roles.reads(op) || op.F.HasSteps()):
+		case op.Outcome == histories.Happened && (roles.Reads(op) || op.F.HasSteps()):
 			answered[op.Path] = true
 			failed[op.Path] = 0
 			silent--
-		case roles.reads(op):
+		case roles.Reads(op):
 			failed[op.Path]++
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -14,7 +15,7 @@ import (
 // settled. Lag that never ends is not lag: there may be one order of writes, but an
 // observer that never reaches its end has diverged.
 func (j *judgement) findStuck(ctx context.Context) {
-	from := finalReads(j.h)
+	from := recorded.FinalReads(j.h)
 	for _, s := range j.stale.Stale {
 		if j.h.Operations[s.Op].Invoked > from {
 			j.stuck = append(j.stuck, order.Stuck{StaleRead: s})
@@ -32,7 +33,7 @@ func (j *judgement) findStuck(ctx context.Context) {
 // judgeFinalReads checks that the reads after the system had settled are not old, for
 // objects other than registers.
 func (j *judgement) judgeFinalReads(ctx context.Context) {
-	final := finalReads(j.h)
+	final := recorded.FinalReads(j.h)
 	if final == histories.Open || j.answers[OrderedLag] == Violated || j.allows(KindStuck) {
 		return
 	}
@@ -52,7 +53,7 @@ func (j *judgement) judgeFinalReads(ctx context.Context) {
 // Ordered lag requires the changes and the final reads to agree with real time. Leaving out the other
 // reads only allows more orders, so a violation among the rest is one of ordered lag.
 func (j *judgement) refuteFinalReads(ctx context.Context) {
-	final := finalReads(j.h)
+	final := recorded.FinalReads(j.h)
 	acts := j.spec.Actions(j.h)
 	reads := func(i int32) bool { f := j.h.Operations[i].F; return f == histories.Read || acts[f] == model.ActRead }
 	fresh := make([][]int32, len(j.view.Keys))

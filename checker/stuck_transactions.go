@@ -3,6 +3,7 @@ package checker
 import (
 	"fmt"
 
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/isolation"
 	"github.com/stalemate-io/stalemate/histories"
 )
@@ -87,7 +88,7 @@ func (c *check) neverSettled() (stuck []isolation.Stale) {
 	fates := map[keyedDatum]*fate{}
 	newest := map[int32]keyedDatum{}
 	finalRead := map[int32]sight{}
-	final := finalReads(h)
+	final := recorded.FinalReads(h)
 	previous := map[int32]sight{}
 	if final == histories.Open {
 		return nil

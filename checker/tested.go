@@ -3,6 +3,7 @@ package checker
 import (
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -118,40 +119,38 @@ func NewTested(h *histories.History) *Tested { return Model{}.Tested(h) }
 // is no read at a leader, even if that broker is the controller.
 func (m Model) Tested(h *histories.History) *Tested {
 	writes := availability{end: histories.Open}
-	reads := availability{end: finalReads(h)}
+	reads := availability{end: recorded.FinalReads(h)}
 	roles := m.rolesIn(h)
 	for i := range h.Operations {
 		op := &h.Operations[i]
-		if roles.writes(op) {
+		if roles.Writes(op) {
 			writes.add(op)
-		} else if roles.reads(op) {
+		} else if roles.Reads(op) {
 			reads.add(op)
 		}
 	}
 	slices.Sort(writes.successes)
 	slices.Sort(reads.successes)
-	faults := findFaults(h)
-	reigns := findReigns(h, faults)
-	scopes := newScopes(h, reigns, m.d != nil && m.d.leaders)
+	cluster := clusterOf(h, m)
+	faults := cluster.Faults
+	leaders := cluster.Leaders()
 	t := &Tested{Writes: writes.Outcomes, Reads: reads.Outcomes, Faults: []TestedFault{}, Stalled: writes.stall(faults)}
-	t.LeaderChanges = leaderChanges(scopes, reigns, faults)
-	t.LedKeys = len(scopes.led)
+	if leaders.Changes != nil {
+		t.LeaderChanges = []LeaderChange{}
+	}
+	for _, c := range leaders.Changes {
+		t.LeaderChanges = append(t.LeaderChanges, LeaderChange(c))
+	}
+	t.LedKeys = leaders.LedKeys
 	for i := range faults {
 		f := &faults[i]
 		t.Faults = append(t.Faults, TestedFault{
-			Fault: *f.public(), HealingMS: ms(f.Healing), Traits: f.Traits, TookEffect: f.NoEffect == "", Why: f.NoEffect, Leaked: f.Leaked, Disks: f.Disks, AimedAtLeader: f.Deposes,
-			LeaderChanged:       leaderChanged(reigns, f.Start, nextStart(faults, f.Stop)),
+			Fault: faultOf(&f.FaultSpan), HealingMS: ms(f.Healing), Traits: f.Traits, TookEffect: f.NoEffect == "", Why: f.NoEffect, Leaked: f.Leaked, Disks: f.Disks, AimedAtLeader: f.Deposes,
+			LeaderChanged:       leaders.ChangedBetween(f.Start, recorded.NextFaultStart(faults, f.Stop)),
 			WritesUnavailableMS: ms(writes.unavailable(f)), ReadsUnavailableMS: ms(reads.unavailable(f)),
 		})
 	}
 	return t
-}
-
-func leaderChanged(reigns []*reign, from, to int32) *bool {
-	if len(reigns) == 0 {
-		return nil
-	}
-	return new(slices.ContainsFunc(reigns, func(r *reign) bool { return r.succeeds && from < r.Began.Position && r.Began.Position < to }))
 }
 
 // availability counts the outcomes of either the reads or the writes of a history. It also keeps their
@@ -188,7 +187,7 @@ func (s *availability) add(op *histories.Operation) {
 }
 
 // unavailable returns the longest time without a success that overlaps a fault.
-func (s *availability) unavailable(f *fault) (longest int64) {
+func (s *availability) unavailable(f *recorded.Fault) (longest int64) {
 	i, _ := slices.BinarySearch(s.successes, f.From)
 	since := s.first
 	if i > 0 {
@@ -205,7 +204,7 @@ func (s *availability) unavailable(f *fault) (longest int64) {
 }
 
 // stall returns the time after the last success, if clients went on trying.
-func (s *availability) stall(faults []fault) *Stall {
+func (s *availability) stall(faults []recorded.Fault) *Stall {
 	since := s.first
 	if n := len(s.successes); n > 0 {
 		since = s.successes[n-1]

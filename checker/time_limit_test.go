@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker/internal/modeltest"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -120,7 +121,7 @@ func TestLongProofsAreToldInAFewLines(t *testing.T) {
 
 func TestAFaultWithoutANameIsAFault(t *testing.T) {
 	for want, f := range map[string]histories.Fault{"a fault": {Name: "fault"}, "a fault on n1": {Name: "fault", Targets: []string{"n1"}}, "the fault kill n1": {Name: "kill", Targets: []string{"n1"}}} {
-		if got := (&fault{FaultSpan: histories.FaultSpan{Fault: f, From: histories.UnknownTime}}).phrase(); got != want {
+		if got := (&recorded.Fault{FaultSpan: histories.FaultSpan{Fault: f, From: histories.UnknownTime}}).Phrase(); got != want {
 			t.Errorf("%q, want %q", got, want)
 		}
 	}

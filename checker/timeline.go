@@ -3,6 +3,7 @@ package checker
 import (
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -90,8 +91,8 @@ func NewTimeline(h *histories.History, o Options) (*Timeline, error) {
 	for i := range t.Seen {
 		t.Seen[i] = Sighting{Place: NoPlace, Missed: NoPlace, Lag: -1}
 	}
-	for _, f := range findFaults(h) {
-		t.Faults = append(t.Faults, FaultWindow{f.Name, f.Targets, f.From, f.To, f.Start, f.Stop, f.String(), f.verb()})
+	for _, f := range recorded.Faults(h) {
+		t.Faults = append(t.Faults, FaultWindow{f.Name, f.Targets, f.From, f.To, f.Start, f.Stop, f.String(), f.Verb()})
 	}
 	if !s.Model.Register {
 		return t, nil
@@ -147,7 +148,7 @@ func (t *Timeline) measure(h *histories.History, s *model.Spec, path int16) {
 	for _, r := range order.MeasureStaleness(found).Stale {
 		t.Seen[r.Op].Missed, t.Seen[r.Op].Lag, t.Seen[r.Op].Behind = r.Missed, r.Lag, r.Behind
 	}
-	from := finalReads(h)
+	from := recorded.FinalReads(h)
 	for i := range t.Seen {
 		if op := &h.Operations[i]; t.Seen[i].Missed != NoPlace && op.Invoked > from {
 			t.Broken[int32(i)] = KindStuck

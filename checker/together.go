@@ -6,6 +6,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -105,8 +106,8 @@ func (c *check) answeredPaths() []string {
 			if op.Outcome != histories.Happened || listed[op.Path] {
 				continue
 			}
-			readInSteps := model.ReturnedRead(c.h, op) && (op.Path != 0 || onlyReads(c.h, op))
-			if readInSteps || (!op.F.HasSteps() && roles.observes(op)) {
+			readInSteps := model.ReturnedRead(c.h, op) && (op.Path != 0 || recorded.OnlyReads(c.h, op))
+			if readInSteps || (!op.F.HasSteps() && roles.Observes(op)) {
 				paths, listed[op.Path] = append(paths, op.Path), true
 			}
 		}

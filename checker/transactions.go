@@ -10,8 +10,10 @@ import (
 	"sync/atomic"
 
 	"github.com/stalemate-io/stalemate/checker/internal/causal"
+	"github.com/stalemate-io/stalemate/checker/internal/incident"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/isolation"
 	"github.com/stalemate-io/stalemate/histories"
 )
@@ -65,7 +67,7 @@ func (c *check) judgeTransactions(ctx context.Context, promise Level, of transac
 	var contradictory []int32
 	for _, a := range found.Anomalies {
 		if Kind(a.Kind).Divergent() {
-			contradictory = append(contradictory, lastRead(c.h, a.Ops)...)
+			contradictory = append(contradictory, incident.LastRead(c.h, a.Ops)...)
 		}
 		told := Anomaly{Kind: Kind(a.Kind), Text: a.Text, Witness: x.witness(a.Ops...)}
 		for _, l := range a.Cycle {
@@ -93,7 +95,7 @@ func (c *check) judgeTransactions(ctx context.Context, promise Level, of transac
 		v.Warn(CodeMaybeLost, "a final read missed a write; that counts as lost only if every node returned the key at the end, and none had the write")
 	}
 	v.MayHide = len(v.Anomalies) > 0
-	x.wrong = sync.OnceValue(func() []wrongRead { return c.wrongReads(stale, contradictory) })
+	x.wrong = sync.OnceValue(func() []incident.WrongRead { return c.cluster().WrongReads(stale, contradictory) })
 	c.setEpisodes(v, x)
 	slices.SortStableFunc(v.Anomalies, func(a, b Anomaly) int { return a.Kind.Graver(b.Kind) })
 	reason := ""
@@ -113,7 +115,7 @@ func (c *check) judgeTransactions(ctx context.Context, promise Level, of transac
 func (c *check) measureTransactions(x *explainer, v *Verdict, found []isolation.Stale) (stale []order.StaleRead) {
 	for _, s := range found {
 		stale = append(stale, order.StaleRead{Op: s.Op, Missed: s.Missed, Lag: order.Lag(c.h, s.Missed, s.Op), Behind: s.Behind})
-		if c.h.Operations[s.Op].Invoked > finalReads(c.h) {
+		if c.h.Operations[s.Op].Invoked > recorded.FinalReads(c.h) {
 			c.addStuck(x, v, s)
 		}
 	}

@@ -3,36 +3,11 @@ package checker
 import (
 	"cmp"
 	"fmt"
-	"slices"
-	"sort"
 
-	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/checker/internal/incident"
+	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/histories"
 )
-
-// A write to a register counts as lost only if the history proves that. Often it cannot,
-// since the next write replaces the value before every node was asked. This file finds what a loss
-// looks like until then:
-//
-//   - after a fault has begun, a node or a client goes back from a newer value to an older one,
-//   - none of the writes that were acknowledged in between is ever read again,
-//   - no other old value appears, unlike on a node that replays its log,
-//   - if the node had restarted, no other is known to have kept the writes (see replay.go), and
-//   - once a later write has been read, the older value is gone too, unlike on a node that is stuck.
-//
-// Here the writes of 2 and 3 appear to be lost:
-//
-//	write 1 at a
-//	a fault begins
-//	write 2 at a
-//	write 3 at a
-//	read 3 at b
-//	read 1 at b
-//	write 4 at a
-//	read 4 at b
-//
-// That is no proof, since a may have held 3 until the write of 4. So it gives only a warning, and
-// never changes whether a promise was kept. The warning also counts the writes of stranded.go.
 
 // undone returns a warning if acknowledged writes appear to be lost, and the verdict does not count them.
 func undone(h *histories.History, d *descriptor, v *Verdict) string {
@@ -40,7 +15,7 @@ func undone(h *histories.History, d *descriptor, v *Verdict) string {
 		return ""
 	}
 	loss := findApparentLoss(h, v)
-	lost := loss.writes
+	lost := loss.Writes
 	if len(lost) == 0 {
 		return ""
 	}
@@ -49,272 +24,21 @@ func undone(h *histories.History, d *descriptor, v *Verdict) string {
 		count = "1 acknowledged write appears"
 	}
 	var example string
-	if write := loss.firstStranded; write != nil {
-		example = fmt.Sprintf("At %s, %s acknowledged the first that its successor never returned", momentText(write.Return, write.Completed), called(h.Nodes[write.Node]))
+	if write := loss.FirstStranded; write != nil {
+		example = fmt.Sprintf("At %s, %s acknowledged the first that its successor never returned", words.Moment(write.Return, write.Completed), words.Node(h.Nodes[write.Node]))
 	} else {
-		first := loss.firstSetback
+		first := loss.FirstSetback
 		example = fmt.Sprintf("At %.1f s, %s went back from %s to %s, and the newer values were never read again",
-			float64(first.read.Return)/1e9, h.Keys[first.read.Key], h.Data.Unpack(first.from.Result), h.Data.Unpack(first.read.Result))
+			float64(first.Read.Return)/1e9, h.Keys[first.Read.Key], h.Data.Unpack(first.From.Result), h.Data.Unpack(first.Read.Result))
 	}
 	return count + " to be lost. " + example + ". To prove a loss, add elements to a set (--workload set)"
 }
 
-// apparentLoss is the writes to registers that appear to be lost, with an example of each way to see that.
-type apparentLoss struct {
-	writes        map[*histories.Operation]bool
-	firstStranded *histories.Operation
-	firstSetback  setback
-}
-
-func findApparentLoss(h *histories.History, v *Verdict) apparentLoss {
-	loss := apparentLoss{writes: map[*histories.Operation]bool{}}
-	faults := findFaults(h)
-	if len(faults) == 0 {
-		return loss
+// findApparentLoss returns the writes to registers that appear to be lost, by what a verdict has found.
+func findApparentLoss(h *histories.History, v *Verdict) incident.ApparentLoss {
+	var brokePromise func(path string) bool
+	if wentBack := v.Levels[Linearizable] != Holds && (v.Levels[OrderedLag] != Holds || v.Levels[MonotonicReads] != Holds); wentBack {
+		brokePromise = func(path string) bool { return cmp.Or(v.Paths[path], v).Kept == Violated }
 	}
-	for _, write := range strandedAcknowledgements(h, faults, v.Episodes) {
-		loss.firstStranded = cmp.Or(loss.firstStranded, write)
-		loss.writes[write] = true
-	}
-	for _, s := range lastingSetbacks(h, faults, v) {
-		if first := loss.firstSetback.read; first == nil || s.read.Invoked < first.Invoked {
-			loss.firstSetback = s
-		}
-		for _, write := range s.writes {
-			loss.writes[write] = true
-		}
-	}
-	return loss
-}
-
-// lastingSetbacks returns the setbacks that look like losses. On a path that keeps its promise, clients
-// may go back whenever they change nodes. There a setback counts only if a node went back, or if a node
-// that was cut off had the newer value and the one without it went on to take the writes.
-func lastingSetbacks(h *histories.History, faults []fault, v *Verdict) (all []setback) {
-	if v.Levels[Linearizable] == Holds || (v.Levels[OrderedLag] == Holds && v.Levels[MonotonicReads] == Holds) { // no node or client went back
-		return nil
-	}
-	leaders := newLeadership(h)
-	for _, story := range keyStories(h) {
-		counts := func(from, read *storyStep) bool {
-			switch {
-			case read.Completed <= faults[0].Start:
-				return false
-			case cmp.Or(v.Paths[h.Paths[read.Path]], v).Kept == Violated, read.Node != 0 && from.place == read.place:
-				return true
-			}
-			later := story.writes[invokedBefore(story.writes, read.Completed):]
-			return len(later) > 0 && later[0].Node == read.Node && !wasCutOff(h, faults, later[0].Operation) && wasCutOff(h, faults, from.value.write)
-		}
-		for _, s := range story.setbacks(counts) {
-			if story.keeper(h, faults, leaders, s.read) == "" {
-				all = append(all, s)
-			}
-		}
-	}
-	return all
-}
-
-// setback is a read that returned an older value than the read from, and the writes that it undid.
-type setback struct {
-	from, read *histories.Operation
-	writes     []*histories.Operation
-}
-
-// keyStory is the successful reads and writes of one register, in order of invocation.
-type keyStory struct {
-	reads, writes []storyStep
-	// oldest has, for each read, the two oldest values that it or a later read returned.
-	oldest [][2]*storyValue
-
-	values   map[histories.Datum]*storyValue
-	last     *storyValue
-	repeated bool // a value was written twice
-}
-
-// storyStep is an operation, and the value that it wrote or returned.
-type storyStep struct {
-	*histories.Operation
-	value *storyValue
-	// These are copied, since most operations then need not be loaded again.
-	client, place int32 // place is the node and path, or -1
-}
-
-type storyValue struct {
-	datum histories.Datum
-	write *histories.Operation // also one of unknown outcome; nil if there is none
-	// The positions at which the write began and completed, or -1, and at which the last read began.
-	begun, written, lastRead int32
-	tried                    bool // as the value of a setback
-}
-
-// keyStories returns the story of each key.
-func keyStories(h *histories.History) []keyStory {
-	stories := make([]keyStory, len(h.Keys))
-	reads := make([]int, len(h.Keys))
-	writes := make([]int, len(h.Keys))
-	for i := range h.Operations {
-		if op := &h.Operations[i]; op.F == histories.Read {
-			reads[op.Key]++
-		} else {
-			writes[op.Key]++
-		}
-	}
-	for key := range stories {
-		stories[key] = keyStory{
-			reads: make([]storyStep, 0, reads[key]), writes: make([]storyStep, 0, writes[key]),
-			values: make(map[histories.Datum]*storyValue, writes[key]),
-		}
-	}
-	for i := range h.Operations {
-		op := &h.Operations[i]
-		stories[op.Key].add(h, op)
-	}
-	return stories
-}
-
-// add appends an operation, unless it failed or read nothing.
-func (k *keyStory) add(h *histories.History, op *histories.Operation) {
-	switch {
-	case op.F != histories.Read && op.Outcome != histories.Failed:
-		k.addWrite(op)
-	case op.Outcome == histories.Happened:
-		place := int32(op.Node-1)*int32(len(h.Paths)) + int32(op.Path)
-		value := k.value(op.Result)
-		k.reads = append(k.reads, storyStep{op, value, op.Process, max(place, -1)})
-		value.lastRead = op.Invoked
-	}
-}
-
-func (k *keyStory) value(datum histories.Datum) *storyValue {
-	if k.last == nil || k.last.datum != datum { // most reads repeat the value before them
-		if k.last = k.values[datum]; k.last == nil {
-			k.last = &storyValue{datum: datum, begun: -1, written: -1}
-			k.values[datum] = k.last
-		}
-	}
-	return k.last
-}
-
-func (k *keyStory) addWrite(op *histories.Operation) {
-	value := k.value(order.Written(op))
-	k.repeated = k.repeated || value.write != nil
-	value.write = op
-	value.begun = op.Invoked
-	value.written = op.Completed
-	if op.Outcome == histories.Happened {
-		k.writes = append(k.writes, storyStep{Operation: op, value: value})
-	}
-}
-
-// readsSoFar has the last read of each client, or at each place. Small numbers avoid the map.
-type readsSoFar struct {
-	few  [128]*storyStep
-	more map[int32]*storyStep
-}
-
-// swap notes a read, and returns the one before it, or nil. It ignores negative numbers.
-func (l *readsSoFar) swap(n int32, read *storyStep) (last *storyStep) {
-	switch {
-	case n < 0:
-	case int(n) < len(l.few):
-		last = l.few[n]
-		l.few[n] = read
-	case l.more == nil:
-		l.more = map[int32]*storyStep{n: read}
-	default:
-		last = l.more[n]
-		l.more[n] = read
-	}
-	return last
-}
-
-// setbacks returns the first setback to each value, among the reads that count. It returns none if a
-// value was written twice.
-func (k *keyStory) setbacks(counts func(from, read *storyStep) bool) (all []setback) {
-	if k.repeated {
-		return nil
-	}
-	var atNode, ofClient readsSoFar
-	for i := range k.reads {
-		read := &k.reads[i]
-		old := read.value
-		for _, from := range [...]*storyStep{atNode.swap(read.place, read), ofClient.swap(read.client, read)} {
-			if from == nil || old.write == nil || old.written >= from.value.begun || old.tried ||
-				!from.Precedes(read.Operation) || !counts(from, read) {
-				continue
-			}
-			old.tried = true
-			if from.value.lastRead >= read.Completed || k.looksLikeReplay(from, old) {
-				continue
-			}
-			if writes := k.undoneWrites(old.write, read.Operation); len(writes) > 0 && !k.looksStuck(i) {
-				all = append(all, setback{from.Operation, read.Operation, writes})
-			}
-		}
-	}
-	return all
-}
-
-// undoneWrites returns the writes that are newer than old and were acknowledged before a read. It
-// returns none if one of them was read after it.
-func (k *keyStory) undoneWrites(old, read *histories.Operation) (writes []*histories.Operation) {
-	first := sort.Search(len(k.writes), func(i int) bool { return old.Precedes(k.writes[i].Operation) })
-	for _, write := range k.writes[first:] {
-		switch {
-		case write.Invoked > read.Invoked:
-			return writes
-		case !write.Precedes(read):
-		case write.value.lastRead > read.Completed:
-			return nil
-		default:
-			writes = append(writes, write.Operation)
-		}
-	}
-	return writes
-}
-
-// looksLikeReplay reports whether a value other than old, and older than that of from, was returned
-// after from. After the writes of 1, 2 and 3, a node that returns 3, 1, 2 may be replaying its log.
-func (k *keyStory) looksLikeReplay(from *storyStep, old *storyValue) bool {
-	if k.oldest == nil {
-		k.findOldest()
-	}
-	oldest := k.oldest[sort.Search(len(k.reads), func(i int) bool { return from.Precedes(k.reads[i].Operation) })]
-	other := oldest[0]
-	if other == old {
-		other = oldest[1]
-	}
-	return other != nil && other.written < from.value.begun
-}
-
-func (k *keyStory) findOldest() {
-	k.oldest = make([][2]*storyValue, len(k.reads)+1)
-	for i, read := range slices.Backward(k.reads) {
-		v := read.value
-		two := k.oldest[i+1]
-		switch {
-		case two[0] == nil || v.written < two[0].written:
-			two = [2]*storyValue{v, two[0]}
-		case v != two[0] && (two[1] == nil || v.written < two[1].written):
-			two[1] = v
-		}
-		k.oldest[i] = two
-	}
-}
-
-// looksStuck reports whether the value of the read at index i was returned again after a later write
-// had been read. Then some node stays at the old value while the system goes on.
-func (k *keyStory) looksStuck(i int) bool {
-	read := k.reads[i]
-	last := read.value.lastRead
-	for _, later := range k.reads[i:] {
-		if later.Invoked >= last {
-			break
-		}
-		if write := later.value.write; write != nil && read.Precedes(write) && later.Completed < last {
-			return true
-		}
-	}
-	return false
+	return incident.FindApparentLoss(h, hasVersions(h), v.bareEpisodes(), brokePromise)
 }

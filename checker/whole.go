@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/suggest"
 )
@@ -52,7 +53,7 @@ func (c *check) judgeWhole(ctx context.Context, promise Level) (*Verdict, error)
 func (c *check) wholePaths(ctx context.Context) (*Verdict, error) {
 	byPath := map[int16]bool{}
 	for i := range c.h.Operations {
-		if op := &c.h.Operations[i]; len(c.h.Paths) > 1 && model.ReturnedRead(c.h, op) && (c.h.Paths[op.Path] != "" || onlyReads(c.h, op)) {
+		if op := &c.h.Operations[i]; len(c.h.Paths) > 1 && model.ReturnedRead(c.h, op) && (c.h.Paths[op.Path] != "" || recorded.OnlyReads(c.h, op)) {
 			byPath[op.Path] = true
 		}
 	}
@@ -102,7 +103,7 @@ func (c *check) over(paths []int16) *check {
 	taken := pathSet(c.h, paths)
 	for _, op := range c.h.Operations {
 		other := op.F.HasSteps() && !taken[op.Path]
-		if other && onlyReads(c.h, &op) {
+		if other && recorded.OnlyReads(c.h, &op) {
 			part.partial = true
 			continue
 		}
@@ -113,20 +114,6 @@ func (c *check) over(paths []int16) *check {
 	}
 	part.h = &h
 	return &part
-}
-
-// onlyReads reports whether a transaction reads without changing anything.
-func onlyReads(h *histories.History, op *histories.Operation) bool {
-	from, to, told := h.Data.Steps(op.Result)
-	if !told {
-		from, to, _ = h.Data.Steps(op.Argument)
-	}
-	for s := from; s < to; s++ {
-		if h.Data.Step(s).Changes() {
-			return false
-		}
-	}
-	return from < to
 }
 
 // promiseOfAll returns the promise of a history in which no read took a path: the one common to

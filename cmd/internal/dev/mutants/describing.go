@@ -10,34 +10,35 @@ import (
 // them changes no answer, class or exit code. Each has the names of its functions that do decide
 // something, and are mutated like any other. So is every file that is not listed.
 var describing = map[string][]string{
-	"checker/cause.go":           nil, // says which faults may be a cause
-	"checker/cause_proof.go":     nil, // does so for anomalies
-	"checker/cause_text.go":      nil, // words those faults
-	"checker/onset.go":           nil, // finds when a node went wrong
-	"checker/replay.go":          nil, // tells a replay from a loss, for texts and warnings
-	"checker/episode.go":         nil, // groups wrong reads by node and time
-	"checker/episode_periods.go": nil, // collects the reads of each group
-	"checker/deposed.go":         nil, // finds the reads of deposed leaders
-	"checker/stranded.go":        nil, // finds who is to blame for writes that were rolled back
-	"checker/incident.go":        nil, // chooses the episode that reports begin with
-	"checker/failover.go":        nil, // measures overlaps
-	"checker/episode_text.go":    nil, // words those groups
-	"checker/explain.go":         nil, // words anomalies that have been found and counted
-	"checker/explain_brief.go":   nil, // words long proofs
-	"checker/leader_change.go":   nil, // counts the reads around a change of leader
-	"checker/leaders.go":         nil, // says who led when, for episodes
-	"checker/timeline.go":        nil, // arranges operations for a picture
-	"checker/visualize.go":       nil, // draws a history
+	"checker/episode.go":       nil, // turns the results of package incident into episodes
+	"checker/incident.go":      nil, // chooses the episode that reports begin with
+	"checker/leaders.go":       nil, // says who led when
+	"checker/failover.go":      nil, // says whether stale leaders were tested
+	"checker/explain.go":       nil, // words anomalies that have been found and counted
+	"checker/explain_brief.go": nil, // words long proofs
+	"checker/explain_cause.go": nil, // adds their causes
+	"checker/timeline.go":      nil, // arranges operations for a picture
+	"checker/visualize.go":     nil, // draws a history
 	// Describes faults.
-	"checker/faults.go": {"finalReads"},
+	"checker/internal/recorded/faults.go": {"FinalReads"},
 	// Suggests other options in warnings. The command can take the first values as initial ones.
 	"checker/hints.go": {"FirstValues"},
 	// Words anomalies of transactions. Their kinds decide what a policy allows.
 	"checker/isolation/explain.go": {"kind", "explain", "tellCircles"},
 }
 
+// describingPackages are like describing, with all their files but those that are named. Policies count the writes
+// that appear lost, and scopes say which keys have leaders as values.
+var describingPackages = map[string][]string{
+	"checker/internal/incident": {"setbacks.go", "key_story.go", "scope.go"},
+	"checker/internal/words":    nil,
+}
+
 // onlyDescribes reports whether a mutant is in code that decides nothing.
 func (m *mutant) onlyDescribes() bool {
+	if deciding, listed := describingPackages[path.Dir(m.file)]; listed {
+		return !slices.Contains(deciding, path.Base(m.file))
+	}
 	deciding, listed := describing[m.file]
 	return listed && !slices.Contains(deciding, m.function)
 }

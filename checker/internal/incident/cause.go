@@ -1,9 +1,10 @@
-package checker
+package incident
 
 import (
 	"slices"
 	"sort"
 
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -21,33 +22,33 @@ import (
 //	read 1 at b
 //
 // If several remain, a history cannot tell them apart, and all are listed. This file has the rule.
-// onset.go finds the observations for wrong reads, and cause_proof.go for other anomalies.
+// origins.go finds the observations for wrong reads, and cause_proof.go for other anomalies.
 
-// An onset is where and when something went wrong. Its numbers are positions.
-type onset struct {
+// Onset is where and when something went wrong. Its numbers are positions.
+type Onset struct {
 	// nodes went wrong between good and bad. An empty name stands for any node.
 	nodes     []string
 	good, bad int32
-	// sources are the nodes from which they get their data, such as the leader. These were still
+	// Sources are the nodes from which they get their data, such as the leader. These were still
 	// well at fed.
-	sources []string
+	Sources []string
 	fed     int32
 	// posted is from when a lost or late message counts. It is recorded when it is sent, and only its
 	// arrival has to lie between the two observations.
 	posted int32
 }
 
-// between returns the onset at some nodes between two positions.
-func between(good, bad int32, nodes ...string) onset {
-	return onset{nodes: nodes, good: good, bad: bad, fed: good, posted: good}
+// Between returns the onset at some nodes between two positions.
+func Between(good, bad int32, nodes ...string) Onset {
+	return Onset{nodes: nodes, good: good, bad: bad, fed: good, posted: good}
 }
 
-// candidates returns the faults that may be the cause, in the order in which they began.
-func (o *onset) candidates(faults []fault) (found []*fault) {
+// Candidates returns the faults that may be the cause, in the order in which they began.
+func (o *Onset) Candidates(faults []recorded.Fault) (found []*recorded.Fault) {
 	from := min(o.good, o.fed, o.posted)
-	first := sort.Search(len(faults), func(k int) bool { return faults[k].reach > from })
+	first := sort.Search(len(faults), func(k int) bool { return faults[k].Reach > from })
 	for k := first; k < len(faults) && faults[k].Start < o.bad; k++ {
-		if f := &faults[k]; f.acted() && o.touchedBy(f) {
+		if f := &faults[k]; f.Acted() && o.touchedBy(f) {
 			found = append(found, f)
 		}
 	}
@@ -57,28 +58,28 @@ func (o *onset) candidates(faults []fault) (found []*fault) {
 // touchedBy reports whether a fault touched what is concerned, at a time that fits. A fault that names
 // no targets, as many of Jepsen's do, may have touched any node. A partition names the nodes that
 // it cuts off, so the others are touched only if they depend on one of these.
-func (o *onset) touchedBy(f *fault) bool {
+func (o *Onset) touchedBy(f *recorded.Fault) bool {
 	good := o.good
-	if f.ofMessage() {
+	if f.OfMessage() {
 		good = o.posted
-	} else if !f.lasts() {
+	} else if !f.Lasts() {
 		good = min(good, o.fed) // it acts afterwards, on the write that is missed
 	}
 	switch {
 	case len(f.Targets) == 0 || slices.Contains(o.nodes, ""):
-		return f.overlaps(good, o.bad)
-	case f.ofMessage():
-		return f.overlaps(good, o.bad) && o.dependsOnLink(f.Targets[0], f.Targets[1])
-	case slices.ContainsFunc(o.nodes, f.hits):
-		return f.overlaps(good, o.bad)
+		return f.Overlaps(good, o.bad)
+	case f.OfMessage():
+		return f.Overlaps(good, o.bad) && o.dependsOnLink(f.Targets[0], f.Targets[1])
+	case slices.ContainsFunc(o.nodes, f.Hits):
+		return f.Overlaps(good, o.bad)
 	}
-	return f.overlaps(o.fed, o.bad) && slices.ContainsFunc(o.sources, f.hits)
+	return f.Overlaps(o.fed, o.bad) && slices.ContainsFunc(o.Sources, f.Hits)
 }
 
 // dependsOnLink reports whether a message between two nodes is of concern. What a leader sends to one
 // follower does not concern the others.
-func (o *onset) dependsOnLink(from, to string) bool {
-	return slices.Contains(o.nodes, to) || (slices.Contains(o.nodes, from) && slices.Contains(o.sources, to))
+func (o *Onset) dependsOnLink(from, to string) bool {
+	return slices.Contains(o.nodes, to) || (slices.Contains(o.nodes, from) && slices.Contains(o.Sources, to))
 }
 
 // leadership lists the terms of each key, and under Nil those of the cluster, in order.
@@ -137,9 +138,9 @@ func begunBy(terms []histories.Term, at int32) int {
 }
 
 // wasCutOff reports whether a partition separated the node of an operation from the others.
-func wasCutOff(h *histories.History, faults []fault, op *histories.Operation) bool {
-	at := between(op.Invoked, op.Completed, h.Nodes[op.Node])
-	return slices.ContainsFunc(at.candidates(faults), func(f *fault) bool {
-		return f.Traits.Any(histories.Cuts) && f.hits(h.Nodes[op.Node])
+func wasCutOff(h *histories.History, faults []recorded.Fault, op *histories.Operation) bool {
+	at := Between(op.Invoked, op.Completed, h.Nodes[op.Node])
+	return slices.ContainsFunc(at.Candidates(faults), func(f *recorded.Fault) bool {
+		return f.Traits.Any(histories.Cuts) && f.Hits(h.Nodes[op.Node])
 	})
 }

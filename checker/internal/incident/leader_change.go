@@ -1,44 +1,23 @@
-package checker
+package incident
 
 import (
 	"cmp"
 	"slices"
 	"sort"
-	"time"
 
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// LeaderChange is one change of leader, and how hard the old leader was asked for stale reads.
-// Its times are milliseconds since the start of the run, and absent if the history has none.
+// LeaderChange converts to checker.LeaderChange, which explains its fields.
 type LeaderChange struct {
-	Old string `json:"old"`
-	New string `json:"new"`
-	// Key is the key or log whose leader changed. It is empty for the leader of the cluster.
-	Key string `json:"key,omitempty"`
-	// AtMS is when New had taken over at the latest.
-	AtMS *float64 `json:"at_ms,omitempty"`
-	// FirstWriteEvent is the position at which the first write under New was acknowledged, and
-	// FirstWriteMS its time. They are absent if there was none.
-	FirstWriteEvent *int     `json:"first_write_event,omitempty"`
-	FirstWriteMS    *float64 `json:"first_write_ms,omitempty"`
-	// Reads counts the reads that were sent to Old after that write, while it may still have taken
-	// itself for the leader. Answered counts those of them that returned a result.
-	Reads    int `json:"reads"`
-	Answered int `json:"answered"`
+	Old, New, Key   string
+	AtMS            *float64
+	FirstWriteEvent *int
+	FirstWriteMS    *float64
+	Reads, Answered int
 }
-
-// OldLeaderReads returns the sums of Reads and Answered over all changes of leader.
-func (t *Tested) OldLeaderReads() (reads, answered int) {
-	for _, c := range t.LeaderChanges {
-		reads += c.Reads
-		answered += c.Answered
-	}
-	return reads, answered
-}
-
-// moment is about how long nodes take to feel that a fault has begun or ended.
-const moment = int64(100 * time.Millisecond)
 
 // A change is a reign that ended, and what clients did around its end.
 type change struct {
@@ -52,7 +31,7 @@ type change struct {
 type readCounts struct{ reads, answered int }
 
 // findChanges returns the changes of leader in order.
-func findChanges(s *scopes, all []*reign, faults []fault) []change {
+func findChanges(s *Scopes, all []*reign, faults []recorded.Fault) []change {
 	ended := slices.DeleteFunc(slices.Clone(all), func(r *reign) bool { return r.successor == nil })
 	if len(ended) == 0 {
 		return nil
@@ -72,19 +51,45 @@ func findChanges(s *scopes, all []*reign, faults []fault) []change {
 	return changes
 }
 
+// Leaders is what a history shows about who led.
+type Leaders struct {
+	// Changes is nil if the history names no leader.
+	Changes []LeaderChange
+	// LedKeys counts the keys that have leaders of their own.
+	LedKeys int
+
+	reigns []*reign
+}
+
+// Leaders returns who led the cluster and its keys.
+func (c *Cluster) Leaders() Leaders {
+	reigns := findReigns(c.History, c.Faults)
+	scopes := newScopes(c.History, reigns, c.ValuesAreLeaders)
+	return Leaders{Changes: leaderChanges(scopes, reigns, c.Faults), LedKeys: len(scopes.led), reigns: reigns}
+}
+
+// ChangedBetween reports whether some leader was replaced between two positions. It returns nil if the history
+// names no leader.
+func (l Leaders) ChangedBetween(from, to int32) *bool {
+	if len(l.reigns) == 0 {
+		return nil
+	}
+	return new(slices.ContainsFunc(l.reigns, func(r *reign) bool { return r.succeeds && from < r.Began.Position && r.Began.Position < to }))
+}
+
 // leaderChanges returns the changes of leader in order, or nil if the history names no leader.
-func leaderChanges(s *scopes, all []*reign, faults []fault) []LeaderChange {
+func leaderChanges(s *Scopes, all []*reign, faults []recorded.Fault) []LeaderChange {
 	if len(all) == 0 {
 		return nil
 	}
 	changes := []LeaderChange{}
 	for _, found := range findChanges(s, all, faults) {
 		takeover := found.successor.Began
-		c := LeaderChange{Old: found.Node, New: found.successor.Node, Key: found.keyName(), AtMS: knownMS(takeover.Latest)}
+		c := LeaderChange{Old: found.Node, New: found.successor.Node, Key: found.keyName(), AtMS: words.KnownMS(takeover.Latest)}
 		if write := found.firstWrite; write != nil {
 			c.FirstWriteEvent = new(int(write.Completed))
-			c.FirstWriteMS = knownMS(write.Return)
-			c.AtMS = knownMS(min(takeover.Latest, write.Return))
+			c.FirstWriteMS = words.KnownMS(write.Return)
+			c.AtMS = words.KnownMS(min(takeover.Latest, write.Return))
 		}
 		for _, counts := range found.asked {
 			c.Reads += counts.reads
@@ -97,9 +102,9 @@ func leaderChanges(s *scopes, all []*reign, faults []fault) []LeaderChange {
 
 // acknowledgements returns the acknowledged writes in order of completion.
 func acknowledgements(h *histories.History) (acks []*histories.Operation) {
-	roles := Model{}.rolesIn(h)
+	roles := recorded.RolesIn(h, nil, nil)
 	for i := range h.Operations {
-		if op := &h.Operations[i]; op.Outcome == histories.Happened && roles.writes(op) {
+		if op := &h.Operations[i]; op.Outcome == histories.Happened && roles.Writes(op) {
 			acks = append(acks, op)
 		}
 	}
@@ -118,7 +123,7 @@ func (r *reign) over(h *histories.History, write *histories.Operation) bool {
 	case write.Return <= takeover.Earliest:
 		return false
 	case r.fault != nil:
-		return write.Return > r.fault.From+moment
+		return write.Return > r.fault.From+recorded.Reaction
 	}
 	return h.Nodes[write.Node] == r.successor.Node
 }
@@ -126,7 +131,7 @@ func (r *reign) over(h *histories.History, write *histories.Operation) bool {
 // firstWriteAfter returns the first write that was acknowledged under the successor, or nil. next is
 // the successor's reign if that ended too. The write may have gone through any node but the old
 // leader, or be the system's own.
-func (r *reign) firstWriteAfter(s *scopes, acks []*histories.Operation, next *reign) *histories.Operation {
+func (r *reign) firstWriteAfter(s *Scopes, acks []*histories.Operation, next *reign) *histories.Operation {
 	h := s.h
 	takeover := r.successor.Began
 	from := sort.Search(len(acks), func(i int) bool {
@@ -147,7 +152,7 @@ func (r *reign) firstWriteAfter(s *scopes, acks []*histories.Operation, next *re
 
 // readsAfter counts the reads that reached the old leader after a write, by path,
 // while the question was open whether it would still answer as the leader.
-func (r *reign) readsAfter(s *scopes, faults []fault, write *histories.Operation) map[int16]readCounts {
+func (r *reign) readsAfter(s *Scopes, faults []recorded.Fault, write *histories.Operation) map[int16]readCounts {
 	h := s.h
 	until := histories.Open
 	if r.next != nil {
@@ -155,29 +160,29 @@ func (r *reign) readsAfter(s *scopes, faults []fault, write *histories.Operation
 	}
 	// A node that was killed is not reached while it is down. It comes back as a follower,
 	// unless it is seen to claim its old role.
-	var kills []*fault
+	var kills []*recorded.Fault
 	for i := range faults {
 		f := &faults[i]
-		if !f.acted() || !f.hits(r.Node) || !f.overlaps(r.Began.Position, until) || !f.kills() {
+		if !f.Acted() || !f.Hits(r.Node) || !f.Overlaps(r.Began.Position, until) || !f.Kills() {
 			continue
 		}
 		if f != r.fault && f.Stop < r.successor.Began.Position {
 			continue // it went on leading after that
 		}
 		kills = append(kills, f)
-		if r.Resigned == nil || r.Resigned.Earliest <= max(f.From+moment, r.successor.Began.Earliest) {
+		if r.Resigned == nil || r.Resigned.Earliest <= max(f.From+recorded.Reaction, r.successor.Began.Earliest) {
 			until = min(until, f.Start)
 		}
 	}
 	asked := map[int16]readCounts{}
-	ops := invokedAfter(h, write.Completed)
-	roles := Model{}.rolesIn(h)
+	ops := recorded.InvokedAfter(h, write.Completed)
+	roles := recorded.RolesIn(h, nil, nil)
 	for i := range ops {
 		op := &ops[i]
 		if op.Invoked > until || !r.inDoubt(op) {
 			break
 		}
-		if h.Nodes[op.Node] != r.Node || !s.covers(r.Key, op) || !roles.reads(op) {
+		if h.Nodes[op.Node] != r.Node || !s.covers(r.Key, op) || !roles.Reads(op) {
 			continue
 		}
 		counts := asked[op.Path]
@@ -186,7 +191,7 @@ func (r *reign) readsAfter(s *scopes, faults []fault, write *histories.Operation
 		case op.Outcome == histories.Happened:
 			counts.reads++
 			counts.answered++
-		case !slices.ContainsFunc(kills, func(f *fault) bool { return f.overlaps(op.Invoked, op.Invoked) }):
+		case !slices.ContainsFunc(kills, func(f *recorded.Fault) bool { return f.Overlaps(op.Invoked, op.Invoked) }):
 			counts.reads++
 		}
 		asked[op.Path] = counts
@@ -198,7 +203,7 @@ func (r *reign) readsAfter(s *scopes, faults []fault, write *histories.Operation
 // began: it had not yet resigned, or had only just been replaced or healed.
 func (r *reign) inDoubt(op *histories.Operation) bool {
 	within := func(position int32, at int64) bool {
-		return op.Invoked < position || (at != histories.UnknownTime && op.Call-moment < at)
+		return op.Invoked < position || (at != histories.UnknownTime && op.Call-recorded.Reaction < at)
 	}
 	switch {
 	case r.fault != nil && within(r.fault.Stop, r.fault.To):

@@ -1,4 +1,4 @@
-package checker
+package outage
 
 // chain joins attempts to silences. It is told of attempts and successes in the order of time.
 type chain struct {

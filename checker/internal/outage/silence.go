@@ -1,4 +1,4 @@
-package checker
+package outage
 
 import (
 	"math"
@@ -6,6 +6,7 @@ import (
 	"sort"
 	"time"
 
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/functions"
 )
@@ -49,7 +50,7 @@ type silence struct{ from, to int64 }
 type attempts struct {
 	h     *histories.History
 	ops   []histories.Operation
-	roles *roles
+	roles *recorded.Roles
 	// mayDecline tells the functions that fail in a healthy system.
 	mayDecline [math.MaxUint8 + 1]bool
 	// hasSystemWrites is true if an acknowledged write without a node is a change of leader that the
@@ -64,12 +65,13 @@ type attempts struct {
 	overtaken []int64
 }
 
-// newAttempts returns the attempts of a history, and whether all of them have times.
-func newAttempts(h *histories.History, m Model) (_ *attempts, timed bool) {
-	a := &attempts{h: h, ops: h.Operations, roles: m.rolesIn(h), hasSystemWrites: m.d != nil && m.d.leaders}
+// newAttempts returns the attempts of a history, and whether all of them have times. lost is as in Measure.
+func (c Cluster) newAttempts(lost map[int32]bool) (_ *attempts, timed bool) {
+	h := unacknowledged(c.History, lost)
+	a := &attempts{h: h, ops: h.Operations, roles: c.Roles, hasSystemWrites: c.ValuesAreLeaders}
 	for f, name := range h.Functions {
 		// A request for another leader is recorded as failed, even if it is granted.
-		movesLeader := a.hasSystemWrites && a.roles.byFunction[f].writes
+		movesLeader := a.hasSystemWrites && a.roles.IsWrite(f)
 		a.mayDecline[f] = movesLeader || functions.Named(name).MayDecline()
 	}
 	if len(a.ops) == 0 || a.ops[0].Call == histories.UnknownTime {
@@ -82,7 +84,7 @@ func newAttempts(h *histories.History, m Model) (_ *attempts, timed bool) {
 		sort.SliceStable(a.ops, func(i, j int) bool { return a.ops[i].Call < a.ops[j].Call })
 		a.lookAhead()
 	}
-	final := finalReads(h)
+	final := recorded.FinalReads(h)
 	for _, e := range h.Faults {
 		if e.Index <= int(final) {
 			a.lastEvent = max(a.lastEvent, e.Time)
@@ -94,7 +96,7 @@ func newAttempts(h *histories.History, m Model) (_ *attempts, timed bool) {
 // lookAhead sets end and overtaken. It reports whether all operations have times, and whether they
 // are in the order of these. All is done in one pass, since reading the operations takes most of the time.
 func (a *attempts) lookAhead() (timed, sorted bool) {
-	final := finalReads(a.h)
+	final := recorded.FinalReads(a.h)
 	firstWrite := histories.OpenTime
 	firstRead := histories.OpenTime
 	next := histories.OpenTime
@@ -119,13 +121,13 @@ func (a *attempts) lookAhead() (timed, sorted bool) {
 				a.lastEvent = max(a.lastEvent, a.h.WaitedUntil(op))
 			}
 		}
-		if !acknowledged(op) {
+		if !recorded.Acknowledged(op) {
 			last = histories.OpenTime
 		}
-		if a.roles.writes(op) {
+		if a.roles.Writes(op) {
 			firstWrite = min(firstWrite, last)
 			a.overtaken[i] = firstWrite
-		} else if a.roles.reads(op) {
+		} else if a.roles.Reads(op) {
 			firstRead = min(firstRead, last)
 			a.overtaken[i] = firstRead
 		}
@@ -134,14 +136,14 @@ func (a *attempts) lookAhead() (timed, sorted bool) {
 }
 
 func (a *attempts) isSystemWrite(op *histories.Operation) bool {
-	return a.hasSystemWrites && op.Node == 0 && a.roles.writes(op) && acknowledged(op)
+	return a.hasSystemWrites && op.Node == 0 && a.roles.Writes(op) && recorded.Acknowledged(op)
 }
 
 // stoppedWhileServed looks for a node that served when clients stopped: its last attempt succeeded, within
 // shortestOutage of the last call before the final reads. It returns the later of that call and that
 // success, or OpenTime if there is no such node.
 func (a *attempts) stoppedWhileServed(service Service) int64 {
-	final := finalReads(a.h)
+	final := recorded.FinalReads(a.h)
 	lastCall := histories.OpenTime
 	askedLater := map[int16]bool{}
 	for i := len(a.ops) - 1; i >= 0; i-- {
@@ -155,7 +157,7 @@ func (a *attempts) stoppedWhileServed(service Service) int64 {
 		if op.Node == 0 || lastCall-op.Call >= shortestOutage { // without a name, it may be any node
 			break
 		}
-		if !askedLater[op.Node] && acknowledged(op) && op.Return-lastCall < shortestOutage {
+		if !askedLater[op.Node] && recorded.Acknowledged(op) && op.Return-lastCall < shortestOutage {
 			return max(lastCall, op.Return)
 		}
 		askedLater[op.Node] = true
@@ -165,9 +167,9 @@ func (a *attempts) stoppedWhileServed(service Service) int64 {
 
 func (a *attempts) asks(service Service, op *histories.Operation) bool {
 	if service == Writes {
-		return a.roles.writes(op)
+		return a.roles.Writes(op)
 	}
-	return a.roles.reads(op)
+	return a.roles.Reads(op)
 }
 
 // declined reports whether an operation failed as it may in a healthy system.
@@ -181,11 +183,6 @@ func (a *attempts) calledBetween(from, to int64) []histories.Operation {
 		return sort.Search(len(a.ops), func(i int) bool { return a.ops[i].Call >= at })
 	}
 	return a.ops[calledBefore(from):calledBefore(max(from, to))]
-}
-
-// acknowledged reports whether a client was told that an operation succeeded.
-func acknowledged(op *histories.Operation) bool {
-	return op.Outcome == histories.Happened && op.Return != histories.OpenTime
 }
 
 // waitedUntil returns when the client of an operation ceased to wait.
@@ -236,13 +233,13 @@ func (a *attempts) measure() []*meter {
 	for i := range a.ops {
 		op := &a.ops[i]
 		m := reads
-		if a.roles.writes(op) {
+		if a.roles.Writes(op) {
 			m = writes
-		} else if !a.roles.reads(op) {
+		} else if !a.roles.Reads(op) {
 			continue
 		}
 		m.advance(op.Call)
-		ok := acknowledged(op)
+		ok := recorded.Acknowledged(op)
 		until := a.waitedUntil(op)
 		if ok {
 			m.due.push(until)
@@ -277,7 +274,7 @@ func (a *attempts) failedThroughout(service Service, s silence, f *impact) bool 
 		return false
 	}
 	return !slices.ContainsFunc(a.calledBetween(from, to), func(op histories.Operation) bool {
-		return acknowledged(&op) && s.to <= op.Return && op.Return < to && a.asks(service, &op)
+		return recorded.Acknowledged(&op) && s.to <= op.Return && op.Return < to && a.asks(service, &op)
 	})
 }
 

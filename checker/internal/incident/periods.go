@@ -1,21 +1,27 @@
-package checker
+package incident
 
 import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
 // This file groups wrong reads into episodes.
 
-// period is an episode while its reads are collected.
-type period struct {
+// Period is an episode while its reads are collected.
+type Period struct {
 	Episode
+	VersionsBehind  int
+	AnsweredAfterMS *float64 // as in checker.Episode
+	// Stalest is its stalest read, and Contradictory has its first contradictory ones.
+	Stalest       order.StaleRead
+	Contradictory []int32
+
 	from, to      int64
-	stalest       order.StaleRead
-	answeredAfter int64            // as in Episode
-	contradictory []int32          // its first such reads
+	answeredAfter int64            // AnsweredAfterMS in nanoseconds
 	reign         *reign           // that it had lost
 	takeover      histories.Moment // that ended the reign
 	origin        *origin          // of its first read
@@ -26,27 +32,6 @@ type period struct {
 	onlyAsLeader  bool             // nodes answer such reads only as leaders
 }
 
-// setEpisodes sets the episodes of a verdict on one path. x has to have its wrong reads.
-func (c *check) setEpisodes(v *Verdict, x *explainer) {
-	failed := safely(func() {
-		stories := storiesOnDemand(c.h)
-		periods := c.periods(x.wrong(), stories)
-		v.MoreEpisodes = max(0, len(periods)-maxEpisodes)
-		proven := map[string]bool{} // by path
-		for _, p := range periods[:len(periods)-v.MoreEpisodes] {
-			p.LowerBounds = v.LowerBounds && p.StaleReads > 0
-			if !proven[p.Path] {
-				p.Proof = x.proofOf(p, v)
-			}
-			proven[p.Path] = true
-			v.Episodes = append(v.Episodes, c.explained(p, stories))
-		}
-	})
-	if failed != "" {
-		v.Warn(CodeInternalError, "some episodes are not shown: "+failed)
-	}
-}
-
 // periodSource says which reads may be in one period.
 type periodSource struct {
 	node, path    int16
@@ -55,27 +40,27 @@ type periodSource struct {
 	stranded      *reign          // whose stranded writes the reads lack
 	// Answers that contradict earlier ones are apart from lag, and from those with other candidates.
 	contradicts bool
-	first, last *fault
+	first, last *recorded.Fault
 }
 
 // grouping puts the wrong reads of a history into periods.
 type grouping struct {
-	*check
-	roles    *roles
+	*Cluster
 	deposed  *deposedFinder
 	stranded *strandedFinder // nil unless the history is one of registers
-	open     map[periodSource]*period
-	periods  []*period
+	open     map[periodSource]*Period
+	periods  []*Period
 }
 
-// periods groups reads, and returns the worst group first.
-func (c *check) periods(reads []wrongRead, stories func(key int32) *keyStory) []*period {
-	all := findReigns(c.h, c.faults)
-	d := &deposedFinder{scopes: newScopes(c.h, all, c.model.leaders), reigns: byOffice(all)}
-	g := &grouping{check: c, roles: Model{c.model}.rolesIn(c.h), deposed: d, open: map[periodSource]*period{}}
-	if c.ofRegisters() && len(all) > 1 && !c.model.leaders {
-		d.stories = stories
-		g.stranded = newStrandedFinder(d.scopes, d.reigns, stories, c.versions)
+// Periods groups reads, and returns the worst group first.
+func (c *Cluster) Periods(reads []WrongRead) []*Period {
+	c.stories = storiesOnDemand(c.History)
+	all := findReigns(c.History, c.Faults)
+	d := &deposedFinder{scopes: newScopes(c.History, all, c.ValuesAreLeaders), reigns: byOffice(all)}
+	g := &grouping{Cluster: c, deposed: d, open: map[periodSource]*Period{}}
+	if c.OfRegisters && len(all) > 1 && !c.ValuesAreLeaders {
+		d.stories = c.stories
+		g.stranded = newStrandedFinder(d.scopes, d.reigns, c.stories, c.HasVersions)
 	}
 	for _, r := range reads {
 		if !g.addStranded(r) {
@@ -92,15 +77,15 @@ func (c *check) periods(reads []wrongRead, stories func(key int32) *keyStory) []
 		p.takeover = takeovers[p.reign]
 		p.classify()
 	}
-	slices.SortStableFunc(g.periods, func(a, b *period) int { return worseEpisode(&a.Episode, &b.Episode) })
+	slices.SortStableFunc(g.periods, func(a, b *Period) int { return WorseFirst(&a.Episode, &b.Episode) })
 	return g.periods
 }
 
 // begin opens a period of a node with the operation that it first showed.
-func (g *grouping) begin(from periodSource, node string, first *histories.Operation, r wrongRead) *period {
-	p := &period{
-		Episode: Episode{Node: node, Path: g.h.Paths[from.path], FirstEvent: int(first.Completed)},
-		from:    first.Return, to: first.Return, stalest: r.StaleRead, origin: r.origin,
+func (g *grouping) begin(from periodSource, node string, first *histories.Operation, r WrongRead) *Period {
+	p := &Period{
+		Episode: Episode{Node: node, Path: g.History.Paths[from.path], FirstEvent: int(first.Completed)},
+		from:    first.Return, to: first.Return, Stalest: r.StaleRead, origin: r.origin,
 	}
 	g.open[from] = p
 	g.periods = append(g.periods, p)
@@ -109,12 +94,12 @@ func (g *grouping) begin(from periodSource, node string, first *histories.Operat
 
 // addStranded adds a read to the period of an old leader, if it lacks only that one's stranded writes.
 // The read may be contradictory too, since the successor goes on to show newer writes to other keys.
-func (g *grouping) addStranded(r wrongRead) (added bool) {
+func (g *grouping) addStranded(r WrongRead) (added bool) {
 	if g.stranded == nil || !r.stale {
 		return false
 	}
-	read := &g.h.Operations[r.Op]
-	s := g.stranded.missedBy(read, &g.h.Operations[r.Missed])
+	read := &g.History.Operations[r.Op]
+	s := g.stranded.missedBy(read, &g.History.Operations[r.Missed])
 	if s == nil {
 		return false
 	}
@@ -125,18 +110,18 @@ func (g *grouping) addStranded(r wrongRead) (added bool) {
 		p.reign = s.reign
 		p.takeover = s.reign.successor.Began
 	}
-	p.count(r, g.h)
+	p.count(r, g.History)
 	p.extendTo(s.first)
 	p.extendTo(s.last)
-	if node := g.h.Nodes[read.Node]; !slices.Contains(p.lacking, node) {
+	if node := g.History.Nodes[read.Node]; !slices.Contains(p.lacking, node) {
 		p.lacking = append(p.lacking, node)
 	}
 	return true
 }
 
 // add adds a read to a period of its own node.
-func (g *grouping) add(r wrongRead) {
-	h := g.h
+func (g *grouping) add(r WrongRead) {
+	h := g.History
 	read := &h.Operations[r.Op]
 	missed := &h.Operations[r.Missed]
 	node := h.Nodes[read.Node]
@@ -178,7 +163,7 @@ func (g *grouping) add(r wrongRead) {
 	if lost != nil {
 		// A takeover is noticed late. It came before the stale read, and before the successor's write.
 		p.tookOverBefore(read)
-		if h.Nodes[missed.Node] == lost.successor.Node && g.roles.writes(missed) && lost.over(h, missed) {
+		if h.Nodes[missed.Node] == lost.successor.Node && g.Roles.Writes(missed) && lost.over(h, missed) {
 			p.tookOverBefore(missed)
 		}
 	}
@@ -190,18 +175,18 @@ func (g *grouping) add(r wrongRead) {
 	}
 	p.count(r, h)
 	p.extendTo(read)
-	p.former = p.former || (g.model.leaders && r.stale && namedLeader(h, read) != namedLeader(h, missed))
+	p.former = p.former || (g.ValuesAreLeaders && r.stale && namedLeader(h, read) != namedLeader(h, missed))
 }
 
 // continuedBy reports whether a read belongs to the period. The read's answer has been outdated
 // since a time and position. lost is as in a period, and candidates are those of the read.
-func (p *period) continuedBy(since int64, outdated int32, lost *reign, candidates []*fault) bool {
-	hits := func(f *fault) bool { return f.hits(p.Node) }
-	shared := func(f *fault) bool { return slices.Contains(p.origin.candidates, f) }
+func (p *Period) continuedBy(since int64, outdated int32, lost *reign, candidates []*recorded.Fault) bool {
+	hits := func(f *recorded.Fault) bool { return f.Hits(p.Node) }
+	shared := func(f *recorded.Fault) bool { return slices.Contains(p.origin.candidates, f) }
 	switch {
 	case lost != nil:
 		return lost == p.reign
-	case slices.ContainsFunc(candidates, func(f *fault) bool { return hits(f) && shared(f) }):
+	case slices.ContainsFunc(candidates, func(f *recorded.Fault) bool { return hits(f) && shared(f) }):
 		return true
 	case len(candidates) == 0 || slices.ContainsFunc(candidates, shared):
 		return since <= p.to+episodeGap
@@ -211,28 +196,28 @@ func (p *period) continuedBy(since int64, outdated int32, lost *reign, candidate
 }
 
 // recovered reports whether the node caught up on everything on which it went back.
-func (p *period) recovered() bool {
+func (p *Period) recovered() bool {
 	return !slices.ContainsFunc(p.setbacks, func(o *origin) bool { return !o.over })
 }
 
-func (p *period) tookOverBefore(op *histories.Operation) {
+func (p *Period) tookOverBefore(op *histories.Operation) {
 	p.takeover.Latest = min(p.takeover.Latest, op.Return)
 	p.takeover.Position = min(p.takeover.Position, op.Completed)
 }
 
 // count adds a read to the numbers of a period.
-func (p *period) count(r wrongRead, h *histories.History) {
+func (p *Period) count(r WrongRead, h *histories.History) {
 	if r.contradictory {
 		p.ContradictoryReads++
 	}
-	if r.contradictory && len(p.contradictory) < nearby {
-		p.contradictory = append(p.contradictory, r.Op)
+	if r.contradictory && len(p.Contradictory) < nearby {
+		p.Contradictory = append(p.Contradictory, r.Op)
 	}
 	if !r.stale {
 		return
 	}
-	if p.StaleReads == 0 || r.Lag > p.stalest.Lag {
-		p.stalest = r.StaleRead
+	if p.StaleReads == 0 || r.Lag > p.Stalest.Lag {
+		p.Stalest = r.StaleRead
 	}
 	p.StaleReads++
 	p.VersionsBehind = max(p.VersionsBehind, int(r.Behind))
@@ -242,7 +227,7 @@ func (p *period) count(r wrongRead, h *histories.History) {
 }
 
 // extendTo makes a period include the return of an operation.
-func (p *period) extendTo(op *histories.Operation) {
+func (p *Period) extendTo(op *histories.Operation) {
 	p.from = min(p.from, op.Return)
 	p.FirstEvent = min(p.FirstEvent, int(op.Completed))
 	p.to = max(p.to, op.Return)
@@ -250,27 +235,26 @@ func (p *period) extendTo(op *histories.Operation) {
 }
 
 // classify sets what episodes are ranked by.
-func (p *period) classify() {
-	p.FromMS = knownMS(p.from)
-	p.ToMS = knownMS(p.to)
-	p.StalenessMS = knownMS(p.stalest.Lag)
-	if lag := p.stalest.Lag; p.answeredAfter > lag+max(2*moment, lag/2) {
-		p.AnsweredAfterMS = knownMS(p.answeredAfter)
+func (p *Period) classify() {
+	p.FromMS = words.KnownMS(p.from)
+	p.ToMS = words.KnownMS(p.to)
+	p.StalenessMS = words.KnownMS(p.Stalest.Lag)
+	if lag := p.Stalest.Lag; p.answeredAfter > lag+max(2*recorded.Reaction, lag/2) {
+		p.AnsweredAfterMS = words.KnownMS(p.answeredAfter)
 	}
 	if p.reign != nil {
 		p.Key = p.reign.keyName()
 	}
 	switch {
 	case p.lacking != nil:
-		p.Kind = EpisodeRolledBack
+		p.Kind = RolledBack
 	case p.reign != nil:
-		p.Kind = EpisodeDeposedLeader
-		p.DeposedLeader = true
+		p.Kind = DeposedLeader
 	case p.ContradictoryReads > 0:
-		p.Kind = EpisodeContradiction
+		p.Kind = Contradiction
 	case p.former:
-		p.Kind = EpisodeFormerLeader
+		p.Kind = FormerLeader
 	default:
-		p.Kind = EpisodeLag
+		p.Kind = Lag
 	}
 }

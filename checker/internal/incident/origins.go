@@ -1,10 +1,11 @@
-package checker
+package incident
 
 import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -15,7 +16,7 @@ type origin struct {
 	// from is the read from whose value the node went back, or nil if it only fell behind.
 	from *histories.Operation
 	// candidates are the faults that may be the cause.
-	candidates []*fault
+	candidates []*recorded.Fault
 	// slight is set if the lag was no more than is usual without a fault.
 	slight bool
 	// contradicts is set if it is more than lag: the node went back, never caught up, or fits no order.
@@ -56,7 +57,7 @@ type habit struct {
 // An inquiry finds the origins of the wrong reads of a history, in one pass.
 type inquiry struct {
 	h         *histories.History
-	faults    []fault
+	faults    []recorded.Fault
 	leaders   leadership
 	registers bool
 	messages  bool      // some fault befell one
@@ -65,18 +66,18 @@ type inquiry struct {
 }
 
 // traceOrigins sets the origin of each wrong read. They are in order of invocation.
-func (c *check) traceOrigins(wrong []wrongRead) {
-	if len(c.faults) == 0 && !slices.ContainsFunc(wrong, func(r wrongRead) bool { return r.contradictory }) {
+func (c *Cluster) traceOrigins(wrong []WrongRead) {
+	if len(c.Faults) == 0 && !slices.ContainsFunc(wrong, func(r WrongRead) bool { return r.contradictory }) {
 		calm := &origin{}
 		for n := range wrong {
 			wrong[n].origin = calm
 		}
 		return
 	}
-	h := c.h
+	h := c.History
 	q := &inquiry{
-		h: h, faults: c.faults, leaders: newLeadership(h), registers: c.ofRegisters(),
-		messages: slices.ContainsFunc(c.faults, func(f fault) bool { return f.ofMessage() }),
+		h: h, faults: c.Faults, leaders: newLeadership(h), registers: c.OfRegisters,
+		messages: slices.ContainsFunc(c.Faults, func(f recorded.Fault) bool { return f.OfMessage() }),
 		habits:   make([]*habit, len(h.Nodes)*len(h.Paths)),
 	}
 	for _, r := range wrong {
@@ -94,9 +95,6 @@ func (c *check) traceOrigins(wrong []wrongRead) {
 		}
 	}
 }
-
-// ofRegisters reports whether each read returns the value of one key.
-func (c *check) ofRegisters() bool { return c.spec.Model != nil && c.spec.Model.Register }
 
 func (q *inquiry) place(op *histories.Operation) int {
 	return int(op.Node)*len(q.h.Paths) + int(op.Path)
@@ -151,7 +149,7 @@ func (q *inquiry) sawRight(read *histories.Operation) {
 	t.add(sighting{Operation: read}, habit)
 }
 
-func (q *inquiry) sawWrong(r *wrongRead) {
+func (q *inquiry) sawWrong(r *WrongRead) {
 	read := &q.h.Operations[r.Op]
 	missed := &q.h.Operations[r.Missed]
 	habit := q.habits[q.place(read)]
@@ -161,7 +159,7 @@ func (q *inquiry) sawWrong(r *wrongRead) {
 	}
 	t := habit.trailOf(read, key)
 	last := t.before(read)
-	slight := !r.contradictory && r.Lag >= 0 && r.Lag <= max(moment, 2*habit.usual)
+	slight := !r.contradictory && r.Lag >= 0 && r.Lag <= max(recorded.Reaction, 2*habit.usual)
 	same := last.origin != nil && last.Result == read.Result
 	switch {
 	case !r.stale && last.origin != nil && last.origin.from != nil && !same:
@@ -196,7 +194,7 @@ func (q *inquiry) sawWrong(r *wrongRead) {
 }
 
 // wentBack reports whether a wrong read returned an older value than the last one.
-func (q *inquiry) wentBack(last sighting, r *wrongRead) bool {
+func (q *inquiry) wentBack(last sighting, r *WrongRead) bool {
 	read := &q.h.Operations[r.Op]
 	missed := &q.h.Operations[r.Missed]
 	switch {
@@ -211,7 +209,7 @@ func (q *inquiry) wentBack(last sighting, r *wrongRead) bool {
 }
 
 // ofSetback returns the candidates for a node that went back from the value of another read.
-func (q *inquiry) ofSetback(r *wrongRead, from *histories.Operation) []*fault {
+func (q *inquiry) ofSetback(r *WrongRead, from *histories.Operation) []*recorded.Fault {
 	read := &q.h.Operations[r.Op]
 	missed := &q.h.Operations[r.Missed]
 	good := from.Invoked
@@ -219,21 +217,21 @@ func (q *inquiry) ofSetback(r *wrongRead, from *histories.Operation) []*fault {
 		// What a node acknowledged while it was cut off was doomed, however long it went on showing it.
 		good = min(good, missed.Invoked)
 	}
-	o := between(good, read.Completed, q.h.Nodes[read.Node])
-	o.sources = q.leaders.during(q.h.Keys[read.Key], good, o.bad)
+	o := Between(good, read.Completed, q.h.Nodes[read.Node])
+	o.Sources = q.leaders.during(q.h.Keys[read.Key], good, o.bad)
 	if old := q.leaders.replaced(q.h.Keys[read.Key], good); old != nil && old.Resigned != nil {
-		o.sources = append(o.sources, old.Node) // it still took itself for the leader
+		o.Sources = append(o.Sources, old.Node) // it still took itself for the leader
 	}
 	if old, takeover := q.leaders.predecessor(q.h.Keys[read.Key], good); old != "" && q.writeOf(from, r.Op, takeover) == nil {
-		o.sources = append(o.sources, old) // the value that is gone was written under it
+		o.Sources = append(o.Sources, old) // the value that is gone was written under it
 	}
 	o.posted = min(good, q.posted(r))
-	return o.candidates(q.faults)
+	return o.Candidates(q.faults)
 }
 
 // posted returns from when a late message can have set a node back to the value of a read. Such a
 // message has that value, so it may have been sent at any time since that was written.
-func (q *inquiry) posted(r *wrongRead) int32 {
+func (q *inquiry) posted(r *WrongRead) int32 {
 	if !q.messages || !q.registers {
 		return histories.Open
 	}
@@ -250,10 +248,10 @@ func (q *inquiry) posted(r *wrongRead) int32 {
 // A right answer shows that the node was well if it is about that register, or came before the write.
 // A later one about another register does not, since that may not have changed. The wrong answer shows
 // something too: the node still got the value that it returned.
-func (q *inquiry) ofLag(r *wrongRead, last sighting, habit *habit, unwatched bool) []*fault {
+func (q *inquiry) ofLag(r *WrongRead, last sighting, habit *habit, unwatched bool) []*recorded.Fault {
 	read := &q.h.Operations[r.Op]
 	missed := &q.h.Operations[r.Missed]
-	o := between(-1, read.Completed, q.h.Nodes[read.Node])
+	o := Between(-1, read.Completed, q.h.Nodes[read.Node])
 	if n, _ := slices.BinarySearch(habit.well, missed.Invoked); n > 0 {
 		o.good = habit.well[n-1]
 	}
@@ -265,15 +263,15 @@ func (q *inquiry) ofLag(r *wrongRead, last sighting, habit *habit, unwatched boo
 	if unwatched {
 		o.posted = min(o.posted, q.posted(r))
 	}
-	o.sources = q.sources(r)
+	o.Sources = q.sources(r)
 	if old := q.stillFollowed(r, habit); old != "" {
-		o.sources = append(o.sources, old)
+		o.Sources = append(o.Sources, old)
 	}
-	found := slices.DeleteFunc(o.candidates(q.faults), func(f *fault) bool { return q.endedUnrecorded(f, r) })
-	if q.registers && slices.ContainsFunc(found, func(f *fault) bool { return f.Stop < missed.Invoked }) {
+	found := slices.DeleteFunc(o.Candidates(q.faults), func(f *recorded.Fault) bool { return q.endedUnrecorded(f, r) })
+	if q.registers && slices.ContainsFunc(found, func(f *recorded.Fault) bool { return f.Stop < missed.Invoked }) {
 		if write := q.writeOf(read, r.Missed, o.good); write != nil {
 			o.good = write.Invoked
-			return slices.DeleteFunc(o.candidates(q.faults), func(f *fault) bool { return q.endedUnrecorded(f, r) })
+			return slices.DeleteFunc(o.Candidates(q.faults), func(f *recorded.Fault) bool { return q.endedUnrecorded(f, r) })
 		}
 	}
 	return found
@@ -281,19 +279,19 @@ func (q *inquiry) ofLag(r *wrongRead, last sighting, habit *habit, unwatched boo
 
 // endedUnrecorded reports whether a partition without an end must have healed before a read: the node
 // that it cut off returned a write that was made at another node long after the partition began.
-func (q *inquiry) endedUnrecorded(f *fault, r *wrongRead) bool {
+func (q *inquiry) endedUnrecorded(f *recorded.Fault, r *WrongRead) bool {
 	read := &q.h.Operations[r.Op]
-	if !q.registers || f.Stop != histories.Open || !f.Traits.Any(histories.Cuts) || !f.hits(q.h.Nodes[read.Node]) {
+	if !q.registers || f.Stop != histories.Open || !f.Traits.Any(histories.Cuts) || !f.Hits(q.h.Nodes[read.Node]) {
 		return false
 	}
 	write := q.writeOf(read, r.Missed, f.Start)
-	return write != nil && write.Node != 0 && !f.hits(q.h.Nodes[write.Node]) && write.Call > f.From+f.Beginning+episodeGap
+	return write != nil && write.Node != 0 && !f.Hits(q.h.Nodes[write.Node]) && write.Call > f.From+f.Beginning+episodeGap
 }
 
 // sources returns the nodes from which a write should have reached the node of a read: the leaders.
 // The node that acknowledged it may only have passed it on. It counts if no leader is known, or if it
 // may still have taken itself for one.
-func (q *inquiry) sources(r *wrongRead) []string {
+func (q *inquiry) sources(r *WrongRead) []string {
 	read := &q.h.Operations[r.Op]
 	write := &q.h.Operations[r.Missed]
 	key := q.h.Keys[read.Key]
@@ -314,7 +312,7 @@ func (q *inquiry) sources(r *wrongRead) []string {
 
 // stillFollowed returns the former leader, if the node of a read is not known to have received anything
 // since that was replaced. It may not have found the successor yet. Otherwise it returns "".
-func (q *inquiry) stillFollowed(r *wrongRead, habit *habit) string {
+func (q *inquiry) stillFollowed(r *WrongRead, habit *habit) string {
 	read := &q.h.Operations[r.Op]
 	old, takeover := q.leaders.predecessor(q.h.Keys[read.Key], q.h.Operations[r.Missed].Invoked)
 	if old == "" || !q.registers || habit.fed > takeover || q.writeOf(read, r.Missed, takeover) != nil {

@@ -1,4 +1,4 @@
-package checker
+package incident
 
 import (
 	"fmt"
@@ -6,6 +6,8 @@ import (
 	"sort"
 
 	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -43,7 +45,7 @@ type stranded struct {
 // strandedFinder finds the stranded writes of a history of registers.
 type strandedFinder struct {
 	h        *histories.History
-	scopes   *scopes
+	scopes   *Scopes
 	reigns   reigns
 	stories  func(key int32) *keyStory
 	versions bool
@@ -55,7 +57,7 @@ type reignAndKey struct {
 	key   int32
 }
 
-func newStrandedFinder(s *scopes, all reigns, stories func(key int32) *keyStory, versions bool) *strandedFinder {
+func newStrandedFinder(s *Scopes, all reigns, stories func(key int32) *keyStory, versions bool) *strandedFinder {
 	return &strandedFinder{h: s.h, scopes: s, reigns: all, stories: stories, versions: versions, found: map[reignAndKey]*stranded{}}
 }
 
@@ -83,7 +85,7 @@ func (f *strandedFinder) missedBy(read, missed *histories.Operation) *stranded {
 }
 
 // lostToFault reports whether the reign ended after a fault had hit its node.
-func (r *reign) lostToFault() bool { return r.fault != nil && r.fault.hits(r.Node) }
+func (r *reign) lostToFault() bool { return r.fault != nil && r.fault.Hits(r.Node) }
 
 // has reports whether an operation was at a node on the old leader's side.
 func (s *stranded) has(h *histories.History, op *histories.Operation) bool {
@@ -112,7 +114,7 @@ func (f *strandedFinder) of(r *reign, key int32) *stranded {
 	shown := s.shownOnlyOnItsSide(f.h, reads, end)
 	takeover := r.successor.Began
 	first := slices.IndexFunc(shown, func(step storyStep) bool {
-		return r.showedWhileCutOff(step) || (!f.versions && lackedAfter(max(step.Return, takeover.Latest)+moment, step, atSuccessor))
+		return r.showedWhileCutOff(step) || (!f.versions && lackedAfter(max(step.Return, takeover.Latest)+recorded.Reaction, step, atSuccessor))
 	})
 	if first < 0 {
 		return s
@@ -134,7 +136,7 @@ func (f *strandedFinder) of(r *reign, key int32) *stranded {
 // cutOffUntilReplaced reports whether a partition kept the node from its successor until that took over.
 func (r *reign) cutOffUntilReplaced() bool {
 	f := r.fault
-	return r.lostToFault() && f.Traits.Any(histories.Cuts) && !f.Leaked && !f.hits(r.successor.Node) && r.successor.Began.Position < f.Stop
+	return r.lostToFault() && f.Traits.Any(histories.Cuts) && !f.Leaked && !f.Hits(r.successor.Node) && r.successor.Began.Position < f.Stop
 }
 
 // shownOnlyOnItsSide returns the acknowledgements and reads of the old leader's writes that no other
@@ -143,7 +145,7 @@ func (s *stranded) shownOnlyOnItsSide(h *histories.History, reads []storyStep, e
 	r := s.reign
 	isOwn := func(v *storyValue) bool {
 		w := v.write
-		return w != nil && (w.Node == 0 || s.has(h, w)) && w.Invoked > r.Began.Position && (w.Invoked < r.fault.Stop || (w.Call != histories.UnknownTime && w.Call-moment < r.fault.To))
+		return w != nil && (w.Node == 0 || s.has(h, w)) && w.Invoked > r.Began.Position && (w.Invoked < r.fault.Stop || (w.Call != histories.UnknownTime && w.Call-recorded.Reaction < r.fault.To))
 	}
 	arrived := map[*storyValue]bool{}
 	arrivedUpTo := int32(-1) // a node that has a write also has the leader's earlier ones
@@ -181,15 +183,15 @@ func lackedAfter(at int64, shown storyStep, reads []storyStep) bool {
 
 // strandedAcknowledgements returns the stranded writes that were acknowledged, of the reigns that some
 // episodes blame. The first is the earliest.
-func strandedAcknowledgements(h *histories.History, faults []fault, episodes []Episode) (writes []*histories.Operation) {
+func strandedAcknowledgements(h *histories.History, faults []recorded.Fault, versions bool, episodes []Episode) (writes []*histories.Operation) {
 	var f *strandedFinder
 	for _, e := range episodes {
-		if e.Kind != EpisodeRolledBack {
+		if e.Kind != RolledBack {
 			continue
 		}
 		if f == nil {
 			all := findReigns(h, faults)
-			f = newStrandedFinder(newScopes(h, all, false), byOffice(all), storiesOnDemand(h), hasVersions(h))
+			f = newStrandedFinder(newScopes(h, all, false), byOffice(all), storiesOnDemand(h), versions)
 		}
 		for key, name := range f.h.Keys {
 			r := f.reigns.lastBegun(office{e.Node, f.scopes.ofKey(name)}, int32(e.FirstEvent))
@@ -208,22 +210,7 @@ func strandedAcknowledgements(h *histories.History, faults []fault, episodes []E
 }
 
 // strandedText tells the part of a rolled-back episode that follows the takeover.
-func (p *period) strandedText() string {
+func (p *Period) strandedText() string {
 	return fmt.Sprintf("%s %s showed writes%s that appear to have been rolled back: the other nodes never returned them. That left %s at %s.",
-		capital(p.when()), called(p.Node), prefixed(" to ", p.Key), plural(p.StaleReads, "stale read")+prefixed(" on path ", p.Path), nodeList(p.lacking))
-}
-
-// nodeList returns "a", or "a, b and c".
-func nodeList(nodes []string) (text string) {
-	for i, node := range slices.Sorted(slices.Values(nodes)) {
-		switch {
-		case i == 0:
-		case i == len(nodes)-1:
-			text += " and "
-		default:
-			text += ", "
-		}
-		text += called(node)
-	}
-	return text
+		words.Capitalized(p.When()), words.Node(p.Node), words.Prefixed(" to ", p.Key), words.Plural(p.StaleReads, "stale read")+words.Prefixed(" on path ", p.Path), words.Nodes(p.lacking))
 }

@@ -1,9 +1,10 @@
-package checker
+package outage
 
 import (
 	"cmp"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -68,15 +69,15 @@ func (f *impact) takesOut(at int64) bool {
 	return (stops || cuts) && f.inForce <= at && at < f.healing
 }
 
-func newMembership(h *histories.History, m Model) *membership {
+func newMembership(h *histories.History, hasBrokers bool) *membership {
 	c := &membership{alike: map[string]bool{}, settled: histories.OpenTime}
-	c.findGroups(h, m)
-	for _, s := range findFaults(h) {
+	c.findGroups(h, hasBrokers)
+	for _, s := range recorded.Faults(h) {
 		if s.From == histories.UnknownTime || s.To == histories.UnknownTime {
 			c.groups = nil // it may have been in force at any time
 			continue
 		}
-		if !s.acted() {
+		if !s.Acted() {
 			continue
 		}
 		c.impacts = append(c.impacts, impact{FaultSpan: s.FaultSpan, inForce: s.From + s.Beginning, healing: s.To - s.Healing})
@@ -92,7 +93,7 @@ func newMembership(h *histories.History, m Model) *membership {
 	return c
 }
 
-func (c *membership) findGroups(h *histories.History, m Model) {
+func (c *membership) findGroups(h *histories.History, hasBrokers bool) {
 	var used []string
 	for _, node := range h.Nodes {
 		if node != "" {
@@ -105,7 +106,7 @@ func (c *membership) findGroups(h *histories.History, m Model) {
 	if len(declared) == 0 {
 		// Brokers, and what leads them, differ in their roles.
 		ledByOthers := slices.ContainsFunc(terms, func(t histories.Term) bool { return !t.Key.IsNil() || !c.alike[t.Node] })
-		if d := m.described(); len(used) > 0 && !ledByOthers && !d.leaders && d.subject != OfMessages {
+		if len(used) > 0 && !ledByOthers && !hasBrokers {
 			c.groups = [][]string{used}
 		}
 		return

@@ -1,10 +1,11 @@
-package checker
+package outage
 
 import (
 	"fmt"
 	"slices"
 	"time"
 
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -76,9 +77,9 @@ func (a *attempts) starvationOf(m *meter) (text string, works bool) {
 // an effect.
 func (a *attempts) calmPeriods() (all []silence) {
 	from := a.ops[0].Call
-	for _, f := range findFaults(a.h) {
+	for _, f := range recorded.Faults(a.h) {
 		switch {
-		case !f.acted():
+		case !f.Acted():
 			continue
 		case f.From == histories.UnknownTime || f.To == histories.UnknownTime:
 			return nil
@@ -92,7 +93,7 @@ func (a *attempts) calmPeriods() (all []silence) {
 // tallyOf counts the attempts of a period, and reports whether the cluster worked then: it answered half of
 // them, or at some moment one node had answered half of its own on some path.
 func (a *attempts) tallyOf(service Service, calm silence) (all tally, works bool) {
-	byVantage := map[vantage]tally{}
+	byNodeAndPath := map[recorded.NodeAndPath]tally{}
 	ops := a.calledBetween(calm.from, calm.to)
 	for i := range ops {
 		op := &ops[i]
@@ -101,7 +102,7 @@ func (a *attempts) tallyOf(service Service, calm silence) (all tally, works bool
 		switch {
 		case !a.asks(service, op) || a.declined(op) || a.isSystemWrite(op):
 			continue
-		case acknowledged(op):
+		case recorded.Acknowledged(op):
 			one.answered = 1
 		case until > calm.to && calm.to < a.end && calm.to-op.Call < slowFailure: // the next fault may be to blame
 			continue
@@ -109,9 +110,9 @@ func (a *attempts) tallyOf(service Service, calm silence) (all tally, works bool
 			one.waited = 1
 		}
 		all.add(one)
-		at := byVantage[vantage{op.Node, op.Path}]
+		at := byNodeAndPath[recorded.NodeAndPath{Node: op.Node, Path: op.Path}]
 		at.add(one)
-		byVantage[vantage{op.Node, op.Path}] = at
+		byNodeAndPath[recorded.NodeAndPath{Node: op.Node, Path: op.Path}] = at
 		if at.answered >= workingAnswers && 2*at.answered >= at.tried {
 			return all, true
 		}

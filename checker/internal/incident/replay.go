@@ -1,12 +1,11 @@
-package checker
+package incident
 
 import (
 	"iter"
 	"slices"
 	"sort"
-	"sync"
 
-	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -25,11 +24,11 @@ import (
 
 // restartBefore returns the last fault that restarted the node of a read, since a position and before
 // the read ended. It returns nil if there is none.
-func restartBefore(h *histories.History, faults []fault, since int32, read *histories.Operation) *fault {
+func restartBefore(h *histories.History, faults []recorded.Fault, since int32, read *histories.Operation) *recorded.Fault {
 	node := h.Nodes[read.Node]
-	o := between(since, read.Completed, node)
-	for _, f := range slices.Backward(o.candidates(faults)) {
-		if f.kills() && f.hits(node) {
+	o := Between(since, read.Completed, node)
+	for _, f := range slices.Backward(o.Candidates(faults)) {
+		if f.Kills() && f.Hits(node) {
 			return f
 		}
 	}
@@ -38,7 +37,7 @@ func restartBefore(h *histories.History, faults []fault, since int32, read *hist
 
 // keeper returns a node that still had the writes which a read missed after a restart of its own node.
 // It returns "" if there was no restart, or no node is known to have had them.
-func (k *keyStory) keeper(h *histories.History, faults []fault, leaders leadership, read *histories.Operation) string {
+func (k *keyStory) keeper(h *histories.History, faults []recorded.Fault, leaders leadership, read *histories.Operation) string {
 	old := k.value(read.Result)
 	restart := restartBefore(h, faults, old.begun, read)
 	if restart == nil || k.repeated {
@@ -68,8 +67,8 @@ func (k *keyStory) keeper(h *histories.History, faults []fault, leaders leadersh
 			if s == nil || int16(node) == read.Node || !kept(s.value) || (next[node] != nil && next[node].value.written < s.value.begun) {
 				continue
 			}
-			since := between(s.Invoked, read.Completed, h.Nodes[node])
-			if !slices.ContainsFunc(since.candidates(faults), (*fault).mayCostWrites) {
+			since := Between(s.Invoked, read.Completed, h.Nodes[node])
+			if !slices.ContainsFunc(since.Candidates(faults), mayCostWrites) {
 				return h.Nodes[node]
 			}
 		}
@@ -78,7 +77,7 @@ func (k *keyStory) keeper(h *histories.History, faults []fault, leaders leadersh
 }
 
 // mayCostWrites reports whether a fault may leave a target without writes that it had.
-func (f *fault) mayCostWrites() bool { return f.mayKill() || f.Traits.Any(histories.Cuts) }
+func mayCostWrites(f *recorded.Fault) bool { return f.MayKill() || f.Traits.Any(histories.Cuts) }
 
 // invokedBefore counts the steps that began before a position.
 func invokedBefore(steps []storyStep, position int32) int {
@@ -104,40 +103,23 @@ func firstAtEachNode(steps iter.Seq2[int, storyStep], nodes int) []*storyStep {
 	return first
 }
 
-// replayText says that the node of a period only replayed its log, or is empty. stories returns the
-// story of a key.
-func (c *check) replayText(p *period, stories func(key int32) *keyStory) string {
-	if len(p.setbacks) == 0 || p.Kind != EpisodeContradiction || c.model.leaders || !p.recovered() {
+// replayText says that the node of a period only replayed its log, or is empty.
+func (c *Cluster) replayText(p *Period) string {
+	if len(p.setbacks) == 0 || p.Kind != Contradiction || c.ValuesAreLeaders || !p.recovered() {
 		return ""
 	}
 	from := p.setbacks[0].from
 	read := p.setbacks[0].first
-	if restartBefore(c.h, c.faults, from.Invoked, read) == nil {
+	if restartBefore(c.History, c.Faults, from.Invoked, read) == nil {
 		return ""
 	}
 	const text = "It had restarted, and went back only until it had caught up, as a replica does that replays its log."
-	story := stories(read.Key)
-	if keeper := story.keeper(c.h, c.faults, newLeadership(c.h), read); keeper != "" {
+	story := c.stories(read.Key)
+	if keeper := story.keeper(c.History, c.Faults, newLeadership(c.History), read); keeper != "" {
 		return text + " " + subject(keeper) + " still had the newer writes."
 	}
 	if !story.repeated && story.value(from.Result).lastRead > read.Completed {
 		return text // the newer value came back
 	}
 	return ""
-}
-
-// storiesOnDemand returns a function that gives the story of a key, and makes each only once.
-func storiesOnDemand(h *histories.History) func(key int32) *keyStory {
-	keys := sync.OnceValue(func() [][]int32 { return order.NewView(h, order.EveryPath).Keys })
-	stories := map[int32]*keyStory{}
-	return func(key int32) *keyStory {
-		if stories[key] == nil {
-			k := &keyStory{values: map[histories.Datum]*storyValue{}}
-			for _, i := range keys()[key] {
-				k.add(h, &h.Operations[i])
-			}
-			stories[key] = k
-		}
-		return stories[key]
-	}
 }

@@ -1,4 +1,4 @@
-package checker
+package incident
 
 import (
 	"slices"
@@ -16,8 +16,8 @@ import (
 // b1 is a deposed leader, but not of t-0. The read neither makes an episode of a deposed leader, nor
 // tests for one.
 
-// scopes says whose business an operation is.
-type scopes struct {
+// Scopes says whose business an operation is.
+type Scopes struct {
 	h *histories.History
 	// led are the keys that have leaders of their own.
 	led map[histories.Value]bool
@@ -25,8 +25,13 @@ type scopes struct {
 	ofLeaders bool
 }
 
-func newScopes(h *histories.History, all []*reign, ofLeaders bool) *scopes {
-	s := &scopes{h: h, led: map[histories.Value]bool{}, ofLeaders: ofLeaders}
+// ScopesOf returns the scopes of a history. ofLeaders is set for the model Leadership.
+func ScopesOf(h *histories.History, ofLeaders bool) *Scopes {
+	return newScopes(h, findReigns(h, nil), ofLeaders)
+}
+
+func newScopes(h *histories.History, all []*reign, ofLeaders bool) *Scopes {
+	s := &Scopes{h: h, led: map[histories.Value]bool{}, ofLeaders: ofLeaders}
 	for _, r := range all {
 		if !r.Key.IsNil() {
 			s.led[r.Key] = true
@@ -37,15 +42,15 @@ func newScopes(h *histories.History, all []*reign, ofLeaders bool) *scopes {
 
 // asBroker reports whether an operation asks a broker who leads. A controller that is also a broker
 // answers that as any other broker does.
-func (s *scopes) asBroker(op *histories.Operation) bool {
+func (s *Scopes) asBroker(op *histories.Operation) bool {
 	path := s.h.Paths[op.Path]
 	return s.ofLeaders && (path == "broker" || path == "role")
 }
 
 // of returns what the node that answers a read of one key has to lead: that key, or with Nil the cluster.
-func (s *scopes) of(read *histories.Operation) histories.Value { return s.ofKey(s.h.Keys[read.Key]) }
+func (s *Scopes) of(read *histories.Operation) histories.Value { return s.ofKey(s.h.Keys[read.Key]) }
 
-func (s *scopes) ofKey(key histories.Value) histories.Value {
+func (s *Scopes) ofKey(key histories.Value) histories.Value {
 	if len(s.led) > 0 && s.led[key] {
 		return key
 	}
@@ -53,7 +58,7 @@ func (s *scopes) ofKey(key histories.Value) histories.Value {
 }
 
 // covers reports whether an operation is the business of the leader of a key, or with Nil of the cluster.
-func (s *scopes) covers(key histories.Value, op *histories.Operation) bool {
+func (s *Scopes) covers(key histories.Value, op *histories.Operation) bool {
 	switch {
 	case s.asBroker(op):
 		return false
@@ -77,6 +82,6 @@ func (s *scopes) covers(key histories.Value, op *histories.Operation) bool {
 	return slices.Contains(led, key)
 }
 
-// namesLeaders reports whether the values of an operation's key are leaders. The model Leadership also
+// NamesLeaders reports whether the values of an operation's key are leaders. The model Leadership also
 // allows keys with data, which then have leaders of their own.
-func (s *scopes) namesLeaders(op *histories.Operation) bool { return s.ofLeaders && s.of(op).IsNil() }
+func (s *Scopes) NamesLeaders(op *histories.Operation) bool { return s.ofLeaders && s.of(op).IsNil() }

@@ -1,6 +1,7 @@
-package checker
+package incident
 
 import (
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -9,7 +10,7 @@ import (
 
 // deposedFinder finds the reads of deposed leaders.
 type deposedFinder struct {
-	scopes *scopes
+	scopes *Scopes
 	reigns reigns
 	// stories is nil unless the history is one of registers.
 	stories func(key int32) *keyStory
@@ -87,12 +88,12 @@ func (d *deposedFinder) onlyLeadersAnswer(r *reign, path int16) bool {
 func (d *deposedFinder) findFollowersAnswer() {
 	const fewOf = 50
 	h := d.scopes.h
-	roles := Model{}.rolesIn(h)
+	roles := recorded.RolesIn(h, nil, nil)
 	all := make([]int, len(h.Paths))
 	byFollowers := make([]int, len(h.Paths))
 	for i := range h.Operations {
 		op := &h.Operations[i]
-		if op.Outcome != histories.Happened || op.Node == 0 || !roles.reads(op) || d.scopes.of(op).IsNil() {
+		if op.Outcome != histories.Happened || op.Node == 0 || !roles.Reads(op) || d.scopes.of(op).IsNil() {
 			continue
 		}
 		all[op.Path]++
@@ -111,8 +112,8 @@ func (d *deposedFinder) findFollowersAnswer() {
 // old role afterwards.
 func (r *reign) forgotBefore(read *histories.Operation) bool {
 	f := r.restart
-	return f != nil && !r.killed() && read.Invoked > f.Start && (read.Call == histories.UnknownTime || read.Call > f.From+moment) &&
-		(r.Resigned == nil || r.Resigned.Earliest <= f.From+moment)
+	return f != nil && !r.killed() && read.Invoked > f.Start && (read.Call == histories.UnknownTime || read.Call > f.From+recorded.Reaction) &&
+		(r.Resigned == nil || r.Resigned.Earliest <= f.From+recorded.Reaction)
 }
 
 // claimedAt reports whether a node was seen to claim its role until about some time. One that has not
@@ -126,4 +127,4 @@ func (r *reign) claimedAt(at int64) bool {
 }
 
 // killed reports whether the reign ended with the node's process.
-func (r *reign) killed() bool { return r.lostToFault() && r.fault.kills() }
+func (r *reign) killed() bool { return r.lostToFault() && r.fault.Kills() }

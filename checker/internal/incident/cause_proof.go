@@ -1,0 +1,107 @@
+package incident
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// This file finds the candidates for an anomaly from the operations that prove it.
+
+// CausesOfRead returns the candidates for an operation, if it is among some wrong reads and their origin is known.
+func CausesOfRead(reads []WrongRead, op int32) (candidates []*recorded.Fault, known bool) {
+	n, found := slices.BinarySearchFunc(reads, op, func(r WrongRead, i int32) int { return cmp.Compare(r.Op, i) })
+	if !found || (!reads[n].stale && reads[n].origin.from == nil) {
+		return nil, false
+	}
+	return reads[n].origin.candidates, true
+}
+
+// OnsetOfProof returns the onset of what some operations prove together. All their nodes are concerned, and
+// the leaders, from the first operation to the end of the last.
+func OnsetOfProof(h *histories.History, proof []int32) Onset {
+	ops := h.Operations
+	proof = slices.Compact(slices.Sorted(slices.Values(proof)))
+	first := &ops[proof[0]]
+	switch {
+	case len(proof) == 1:
+		first = previousAtNode(h, proof[0])
+	case len(proof) > 2 && (first.F == histories.Write || first.F == histories.CAS) && first.Precedes(&ops[proof[1]]):
+		// It only set the value that the others began with.
+		proof = proof[1:]
+		first = &ops[proof[0]]
+	}
+	o := Between(-1, 0)
+	if first != nil {
+		o = Between(first.Invoked, 0)
+	}
+	for _, i := range proof {
+		op := &ops[i]
+		o.bad = max(o.bad, op.Invoked)
+		if op.Completed != histories.Open {
+			o.bad = max(o.bad, op.Completed)
+		}
+		if op.Node != 0 {
+			o.nodes = append(o.nodes, h.Nodes[op.Node])
+		}
+	}
+	last := &ops[proof[len(proof)-1]]
+	o.nodes = append(o.nodes, h.Nodes[last.Node])
+	o.Sources = newLeadership(h).during(h.Keys[last.Key], o.good, o.bad)
+	return o
+}
+
+// previousAtNode returns the last operation that succeeded before another one, at the same node and on
+// the same key. It returns nil if there is none.
+func previousAtNode(h *histories.History, i int32) *histories.Operation {
+	op := &h.Operations[i]
+	for i--; i >= 0; i-- {
+		if other := &h.Operations[i]; other.Node == op.Node && other.Key == op.Key && other.Outcome == histories.Happened && other.Precedes(op) {
+			return other
+		}
+	}
+	return nil
+}
+
+// LostElement is an element of a set that disappeared. Its numbers are indexes of operations, or -1.
+type LostElement struct {
+	// Add added it, and Known is the operation whose completion made it known.
+	Add, Known int32
+	// LastPresent and LastAbsent are the last reads with and without it.
+	LastPresent, LastAbsent int32
+}
+
+// OnsetOfLoss returns the onset of the loss of an element. The last good observation is the last read that
+// had it, unless that node was cut off, and else its add. The first bad one is the next read at one of
+// these nodes or at the leader. Any other node may only lag.
+func OnsetOfLoss(h *histories.History, faults []recorded.Fault, e LostElement) Onset {
+	ops := h.Operations
+	seen := max(e.Known, e.LastPresent)
+	had := []string{h.Nodes[ops[seen].Node]}
+	good := &ops[seen]
+	if e.Add != noOp && (e.LastPresent == noOp || wasCutOff(h, faults, good)) {
+		good = &ops[e.Add]
+		had = append(had, h.Nodes[good.Node])
+	}
+	key := h.Keys[good.Key]
+	leaders := newLeadership(h)
+	bad := &ops[e.LastAbsent]
+	for i := seen; i < e.LastAbsent; i++ {
+		op := &ops[i]
+		if op.F != histories.Read || op.Outcome != histories.Happened || op.Key != good.Key || !ops[seen].Precedes(op) {
+			continue
+		}
+		node := h.Nodes[op.Node]
+		if (node != "" && slices.Contains(had, node)) || slices.Contains(leaders.during(key, op.Invoked, op.Invoked), node) ||
+			order.Lag(h, seen, i) > episodeGap {
+			bad = op
+			break
+		}
+	}
+	o := Between(good.Invoked, bad.Completed, append(had, h.Nodes[bad.Node])...)
+	o.Sources = leaders.during(key, o.good, o.bad)
+	return o
+}

@@ -1,0 +1,51 @@
+package incident
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// MaxNamed is how many candidates a text names.
+const MaxNamed = 5
+
+// CauseClause names the candidates for what an operation showed, as a separate clause. It is empty if
+// there are none.
+func CauseClause(candidates []*recorded.Fault, op *histories.Operation) string {
+	switch {
+	case len(candidates) == 0:
+		return ""
+	case len(candidates) > 1:
+		return "; " + anyOfFaults(candidates)
+	case candidates[0].Stop > op.Invoked:
+		return "; during " + candidates[0].Phrase()
+	}
+	return "; after " + candidates[0].Phrase()
+}
+
+// anyOfFaults says that there are several candidates, and which.
+func anyOfFaults(candidates []*recorded.Fault) string {
+	if len(candidates) == 2 {
+		return "either of two faults may be the cause: " + FaultList(candidates)
+	}
+	return fmt.Sprintf("any of %d faults may be the cause: %s", len(candidates), FaultList(candidates))
+}
+
+// FaultList describes the first few of some faults: pause a (1.000 s - 2.000 s), kill b (3.000 s).
+func FaultList(faults []*recorded.Fault) string {
+	var names []string
+	for _, f := range faults[:min(len(faults), MaxNamed)] {
+		name := f.Title()
+		if times := f.Times(); times != "" {
+			name += " (" + times + ")"
+		}
+		names = append(names, name)
+	}
+	text := strings.Join(names, ", ")
+	if more := len(faults) - len(names); more > 0 {
+		text += fmt.Sprintf(" and %d more", more)
+	}
+	return text
+}

@@ -1,0 +1,210 @@
+package incident
+
+import (
+	"cmp"
+	"slices"
+	"sort"
+
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// A write to a register counts as lost only if the history proves that. Often it cannot,
+// since the next write replaces the value before every node was asked. This file finds what a loss
+// looks like until then:
+//
+//   - after a fault has begun, a node or a client goes back from a newer value to an older one,
+//   - none of the writes that were acknowledged in between is ever read again,
+//   - no other old value appears, unlike on a node that replays its log,
+//   - if the node had restarted, no other is known to have kept the writes (see replay.go), and
+//   - once a later write has been read, the older value is gone too, unlike on a node that is stuck.
+//
+// Here the writes of 2 and 3 appear to be lost:
+//
+//	write 1 at a
+//	a fault begins
+//	write 2 at a
+//	write 3 at a
+//	read 3 at b
+//	read 1 at b
+//	write 4 at a
+//	read 4 at b
+//
+// That is no proof, since a may have held 3 until the write of 4. So it gives only a warning, and
+// never changes whether a promise was kept. The warning also counts the writes of stranded.go.
+
+// ApparentLoss is the writes to registers that appear to be lost, with an example of each way to see that.
+type ApparentLoss struct {
+	Writes        map[*histories.Operation]bool
+	FirstStranded *histories.Operation
+	FirstSetback  Setback
+}
+
+// FindApparentLoss looks for such writes. episodes are those of the verdict. brokePromise says that of a read path; it
+// is nil if no node or client went back.
+func FindApparentLoss(h *histories.History, versions bool, episodes []Episode, brokePromise func(path string) bool) ApparentLoss {
+	loss := ApparentLoss{Writes: map[*histories.Operation]bool{}}
+	faults := recorded.Faults(h)
+	if len(faults) == 0 {
+		return loss
+	}
+	for _, write := range strandedAcknowledgements(h, faults, versions, episodes) {
+		loss.FirstStranded = cmp.Or(loss.FirstStranded, write)
+		loss.Writes[write] = true
+	}
+	for _, s := range lastingSetbacks(h, faults, brokePromise) {
+		if first := loss.FirstSetback.Read; first == nil || s.Read.Invoked < first.Invoked {
+			loss.FirstSetback = s
+		}
+		for _, write := range s.writes {
+			loss.Writes[write] = true
+		}
+	}
+	return loss
+}
+
+// lastingSetbacks returns the setbacks that look like losses. On a path that keeps its promise, clients
+// may go back whenever they change nodes. There a setback counts only if a node went back, or if a node
+// that was cut off had the newer value and the one without it went on to take the writes.
+func lastingSetbacks(h *histories.History, faults []recorded.Fault, brokePromise func(path string) bool) (all []Setback) {
+	if brokePromise == nil {
+		return nil
+	}
+	leaders := newLeadership(h)
+	for _, story := range keyStories(h) {
+		counts := func(from, read *storyStep) bool {
+			switch {
+			case read.Completed <= faults[0].Start:
+				return false
+			case brokePromise(h.Paths[read.Path]), read.Node != 0 && from.place == read.place:
+				return true
+			}
+			later := story.writes[invokedBefore(story.writes, read.Completed):]
+			return len(later) > 0 && later[0].Node == read.Node && !wasCutOff(h, faults, later[0].Operation) && wasCutOff(h, faults, from.value.write)
+		}
+		for _, s := range story.setbacks(counts) {
+			if story.keeper(h, faults, leaders, s.Read) == "" {
+				all = append(all, s)
+			}
+		}
+	}
+	return all
+}
+
+// Setback is a read that returned an older value than the read from, and the writes that it undid.
+type Setback struct {
+	From, Read *histories.Operation
+	writes     []*histories.Operation
+}
+
+// readsSoFar has the last read of each client, or at each place. Small numbers avoid the map.
+type readsSoFar struct {
+	few  [128]*storyStep
+	more map[int32]*storyStep
+}
+
+// swap notes a read, and returns the one before it, or nil. It ignores negative numbers.
+func (l *readsSoFar) swap(n int32, read *storyStep) (last *storyStep) {
+	switch {
+	case n < 0:
+	case int(n) < len(l.few):
+		last = l.few[n]
+		l.few[n] = read
+	case l.more == nil:
+		l.more = map[int32]*storyStep{n: read}
+	default:
+		last = l.more[n]
+		l.more[n] = read
+	}
+	return last
+}
+
+// setbacks returns the first setback to each value, among the reads that count. It returns none if a
+// value was written twice.
+func (k *keyStory) setbacks(counts func(from, read *storyStep) bool) (all []Setback) {
+	if k.repeated {
+		return nil
+	}
+	var atNode, ofClient readsSoFar
+	for i := range k.reads {
+		read := &k.reads[i]
+		old := read.value
+		for _, from := range [...]*storyStep{atNode.swap(read.place, read), ofClient.swap(read.client, read)} {
+			if from == nil || old.write == nil || old.written >= from.value.begun || old.tried ||
+				!from.Precedes(read.Operation) || !counts(from, read) {
+				continue
+			}
+			old.tried = true
+			if from.value.lastRead >= read.Completed || k.looksLikeReplay(from, old) {
+				continue
+			}
+			if writes := k.undoneWrites(old.write, read.Operation); len(writes) > 0 && !k.looksStuck(i) {
+				all = append(all, Setback{from.Operation, read.Operation, writes})
+			}
+		}
+	}
+	return all
+}
+
+// undoneWrites returns the writes that are newer than old and were acknowledged before a read. It
+// returns none if one of them was read after it.
+func (k *keyStory) undoneWrites(old, read *histories.Operation) (writes []*histories.Operation) {
+	first := sort.Search(len(k.writes), func(i int) bool { return old.Precedes(k.writes[i].Operation) })
+	for _, write := range k.writes[first:] {
+		switch {
+		case write.Invoked > read.Invoked:
+			return writes
+		case !write.Precedes(read):
+		case write.value.lastRead > read.Completed:
+			return nil
+		default:
+			writes = append(writes, write.Operation)
+		}
+	}
+	return writes
+}
+
+// looksLikeReplay reports whether a value other than old, and older than that of from, was returned
+// after from. After the writes of 1, 2 and 3, a node that returns 3, 1, 2 may be replaying its log.
+func (k *keyStory) looksLikeReplay(from *storyStep, old *storyValue) bool {
+	if k.oldest == nil {
+		k.findOldest()
+	}
+	oldest := k.oldest[sort.Search(len(k.reads), func(i int) bool { return from.Precedes(k.reads[i].Operation) })]
+	other := oldest[0]
+	if other == old {
+		other = oldest[1]
+	}
+	return other != nil && other.written < from.value.begun
+}
+
+func (k *keyStory) findOldest() {
+	k.oldest = make([][2]*storyValue, len(k.reads)+1)
+	for i, read := range slices.Backward(k.reads) {
+		v := read.value
+		two := k.oldest[i+1]
+		switch {
+		case two[0] == nil || v.written < two[0].written:
+			two = [2]*storyValue{v, two[0]}
+		case v != two[0] && (two[1] == nil || v.written < two[1].written):
+			two[1] = v
+		}
+		k.oldest[i] = two
+	}
+}
+
+// looksStuck reports whether the value of the read at index i was returned again after a later write
+// had been read. Then some node stays at the old value while the system goes on.
+func (k *keyStory) looksStuck(i int) bool {
+	read := k.reads[i]
+	last := read.value.lastRead
+	for _, later := range k.reads[i:] {
+		if later.Invoked >= last {
+			break
+		}
+		if write := later.value.write; write != nil && read.Precedes(write) && later.Completed < last {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,173 @@
+package incident
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/checker/internal/words"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// Story is what is told about a period.
+type Story struct {
+	// Candidates are the faults that may be the cause.
+	Candidates []*recorded.Fault
+	// Successor is who had taken over from its node, or nil.
+	Successor *histories.Term
+	Text      string
+}
+
+// Tell returns the story of one of the Periods.
+func (c *Cluster) Tell(p *Period) Story {
+	var successor *histories.Term
+	var story []string
+	candidates := p.origin.candidates
+	if p.reign != nil {
+		candidates = p.reign.candidates(c.History, c.Faults, p.takeover)
+	}
+	if len(candidates) == 1 {
+		story = append(story, faultSentence(candidates[0], p.Node))
+	}
+	if p.reign != nil {
+		next := *p.reign.successor
+		next.Began = p.takeover
+		if len(candidates) > 0 { // it came after its cause
+			next.Began.Earliest = max(next.Began.Earliest, candidates[0].From)
+		}
+		next.Began.Earliest = min(next.Began.Earliest, next.Began.Latest)
+		successor = &next
+		story = append(story, takeoverText(&next))
+	}
+	story = append(story, p.deedText())
+	if p.AnsweredAfterMS != nil && p.Kind != RolledBack {
+		story = append(story, fmt.Sprintf("Reads had to wait, so an answer came %s after the write that it missed.", words.Moment(p.answeredAfter, 0)))
+	}
+	if p.elected {
+		story = append(story, "It had just been elected.")
+	}
+	if len(candidates) > 1 {
+		story = append(story, words.Capitalized(anyOfFaults(candidates))+".")
+	}
+	if text := c.replayText(p); text != "" {
+		story = append(story, text)
+	}
+	return Story{Candidates: candidates, Successor: successor, Text: strings.Join(story, " ")}
+}
+
+// deedText says what the node of a period did when.
+func (p *Period) deedText() string {
+	did := "was behind"
+	switch p.Kind {
+	case RolledBack:
+		return p.strandedText()
+	case DeposedLeader:
+		switch {
+		case p.onlyAsLeader || p.reign.claimedAt(p.to):
+			did = "still answered as leader" + words.Prefixed(" of ", p.Key)
+		default:
+			did = "still answered" + words.Prefixed(" for ", p.Key)
+		}
+	case Contradiction:
+		did = "gave answers that no single order explains"
+	case FormerLeader:
+		did = "named former leaders"
+	}
+	return fmt.Sprintf("%s %s %s: %s.", words.Capitalized(p.When()), words.Node(p.Node), did, p.counts())
+}
+
+// takeoverText says when a term began. It gives both bounds unless they are close.
+func takeoverText(t *histories.Term) string {
+	text := subject(t.Node) + " took over"
+	if !t.Key.IsNil() {
+		text += " " + words.Short(t.Key)
+	}
+	return text + " " + boundsText(t.Began.Earliest, t.Began.Latest, words.Moment(t.Began.Latest, t.Began.Position)) + "."
+}
+
+// boundsText says that something happened between two times, or at one moment if they are close.
+func boundsText(earliest, latest int64, moment string) string {
+	if latest-earliest > episodeGap/4 {
+		return "between " + words.Moment(earliest, 0) + " and " + words.Moment(latest, 0)
+	}
+	return "at " + moment
+}
+
+func (p *Period) counts() string {
+	var counts []string
+	if p.ContradictoryReads > 0 {
+		counts = append(counts, words.Plural(p.ContradictoryReads, "contradictory read"))
+	}
+	if p.StaleReads > 0 {
+		counts = append(counts, words.Plural(p.StaleReads, "stale read"))
+	}
+	text := strings.Join(counts, " and ")
+	if p.Path != "" {
+		text += " on path " + p.Path
+	}
+	return text + p.Age()
+}
+
+// Age says in a clause how old the answers were. It is empty if that is not known.
+func (e *Episode) Age() string {
+	if e.StalenessMS == nil || *e.StalenessMS == 0 {
+		return ""
+	}
+	lag := int64(math.Round(*e.StalenessMS * 1e6))
+	age := words.Milliseconds(lag)
+	if lag >= 1e9 && !e.LowerBounds { // a bound must not be rounded up
+		age = words.Moment(lag, 0)
+	}
+	switch {
+	case e.LowerBounds && e.StaleReads == 1:
+		return ", at least " + age + " old"
+	case e.LowerBounds:
+		return ", the oldest at least " + age + " old"
+	case e.StaleReads == 1:
+		return ", " + age + " old"
+	}
+	return ", up to " + age + " old"
+}
+
+// When says from when to when an episode lasted.
+func (e *Episode) When() string {
+	at := func(ms *float64, position int) string {
+		if ms == nil {
+			return words.Moment(histories.UnknownTime, int32(position))
+		}
+		return words.Moment(int64(math.Round(*ms*1e6)), 0)
+	}
+	from, to := at(e.FromMS, e.FirstEvent), at(e.ToMS, e.LastEvent)
+	if from == to {
+		return "at " + from
+	}
+	return "from " + from + " to " + to
+}
+
+// subject names a node at the beginning of a sentence. A name keeps its spelling.
+func subject(node string) string {
+	if name := words.Node(node); name != node {
+		return words.Capitalized(name)
+	}
+	return node
+}
+
+// faultSentence says in a sentence when a fault began, in the episode of a node.
+func faultSentence(f *recorded.Fault, node string) string {
+	when := boundsText(f.From, f.From+f.Beginning, words.Moment(f.From, f.Start))
+	switch verb := f.Verb(); {
+	case verb != "" && slices.Contains(f.Targets, node):
+		return fmt.Sprintf("%s %s %s.", subject(node), verb, when)
+	case verb != "" && len(f.Targets) == 1:
+		return fmt.Sprintf("%s %s %s.", subject(f.Targets[0]), verb, when)
+	case len(f.Targets) > 0 && f.Unnamed():
+		return fmt.Sprintf("A fault hit %s %s.", strings.Join(f.Targets, " and "), when)
+	case len(f.Targets) > 0:
+		return fmt.Sprintf("The fault %s hit %s %s.", f.Name, strings.Join(f.Targets, " and "), when)
+	case f.Unnamed():
+		return "A fault began " + when + "."
+	}
+	return fmt.Sprintf("The fault %s began %s.", f.Name, when)
+}

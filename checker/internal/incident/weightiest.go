@@ -1,0 +1,70 @@
+package incident
+
+import (
+	"cmp"
+
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// A stretch is a part of a history: its first and last position, and their times.
+type stretch struct {
+	from, to     int32
+	since, until int64
+}
+
+// shareOf returns for which part of the stretch a fault was in force, from 0 to 1.
+func (s stretch) shareOf(f *recorded.Fault) float64 {
+	from, to, start, stop := s.since, s.until, f.From, f.To
+	if start == histories.UnknownTime || to == histories.UnknownTime {
+		from, to, start, stop = int64(s.from), int64(s.to), int64(f.Start), int64(f.Stop)
+	}
+	switch {
+	case !f.Lasts():
+		return 0
+	case from < to:
+		return float64(max(0, min(to, stop)-max(from, start))) / float64(to-from)
+	case f.Overlaps(s.to, s.to):
+		return 1
+	}
+	return 0
+}
+
+// weightiest returns the fault, among those that fit, that a node felt most in a stretch; nil if none
+// fits. That is one that takes a node out of the cluster, if it was in force at the end or for most of
+// the stretch, and otherwise the one that was in force for longest. It says for how long a deposed
+// leader may have been away, and is never named as a cause: see cause.go.
+func weightiest(faults []recorded.Fault, node string, s stretch, fits func(*recorded.Fault) bool) (found *recorded.Fault) {
+	takesOut := func(f *recorded.Fault) bool { return f.Kills() || f.Verb() != "" }
+	toTheEnd := func(f *recorded.Fault) bool { return takesOut(f) && f.Overlaps(s.to, s.to) }
+	mostly := func(f *recorded.Fault) bool { return takesOut(f) && s.shareOf(f) >= 0.5 }
+	for i := range faults {
+		f := &faults[i]
+		if !f.Acted() || !fits(f) {
+			continue
+		}
+		if found == nil || cmp.Or(
+			TrueFirst(f.MayHit(node), found.MayHit(node)),
+			TrueFirst(f.Lasts(), found.Lasts()),
+			TrueFirst(toTheEnd(f), toTheEnd(found)),
+			TrueFirst(mostly(f), mostly(found)),
+			cmp.Compare(s.shareOf(found), s.shareOf(f)),
+			TrueFirst(found.Stop < f.Start, false), // one that had healed gives way
+			TrueFirst(f.Hits(node), found.Hits(node)),
+		) < 0 {
+			found = f
+		}
+	}
+	return found
+}
+
+// TrueFirst orders true before false.
+func TrueFirst(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case a:
+		return -1
+	}
+	return 1
+}

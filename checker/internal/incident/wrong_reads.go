@@ -1,0 +1,60 @@
+package incident
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// WrongRead is a read that is stale, contradictory or both.
+type WrongRead struct {
+	order.StaleRead      // if it is not stale, missed is the read itself
+	stale, contradictory bool
+	origin               *origin
+}
+
+// WrongReads merges stale and contradictory reads, in order of invocation, and finds their origins. A
+// read that is still stale after the system has settled is both.
+func (c *Cluster) WrongReads(stale []order.StaleRead, contradictory []int32) []WrongRead {
+	h := c.History
+	all := make([]WrongRead, 0, len(stale)+len(contradictory))
+	final := recorded.FinalReads(h)
+	for _, s := range stale {
+		all = append(all, WrongRead{s, true, h.Operations[s.Op].Invoked > final, nil})
+	}
+	for _, op := range contradictory {
+		all = append(all, WrongRead{order.StaleRead{Op: op, Missed: op, Lag: -1}, false, true, nil})
+	}
+	slices.SortFunc(all, func(a, b WrongRead) int {
+		return cmp.Or(cmp.Compare(a.Op, b.Op), TrueFirst(a.stale, b.stale), cmp.Compare(b.Lag, a.Lag))
+	})
+	merged := all[:0]
+	for _, r := range all {
+		if n := len(merged) - 1; n >= 0 && merged[n].Op == r.Op {
+			merged[n].contradictory = merged[n].contradictory || r.contradictory
+		} else {
+			merged = append(merged, r)
+		}
+	}
+	c.traceOrigins(merged)
+	return merged
+}
+
+// LastRead returns the last of the operations of a contradiction that returned a read: the one
+// that counts as contradictory. It returns none if there are only writes.
+func LastRead(h *histories.History, ops []int32) []int32 {
+	last := noOp
+	for _, i := range ops {
+		if op := &h.Operations[i]; op.Outcome == histories.Happened && (op.F == histories.Read || model.ReturnedRead(h, op)) {
+			last = max(last, i)
+		}
+	}
+	if last == noOp {
+		return nil
+	}
+	return []int32{last}
+}

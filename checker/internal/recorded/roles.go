@@ -1,0 +1,62 @@
+package recorded
+
+import (
+	"math"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/functions"
+)
+
+// Roles tells the reads of a history from its writes.
+type Roles struct {
+	h          *histories.History
+	byFunction [math.MaxUint8 + 1]role
+}
+
+// role is what the operations of one function count as. Some are neither reads nor writes, such as
+// the closing of a session.
+type role struct{ reads, writes, observes bool }
+
+// RolesIn returns the roles of the functions of a history. reads and updates are the functions that a user's own
+// model declares, if any. A function that nobody declares counts as a read.
+func RolesIn(h *histories.History, reads, updates []string) *Roles {
+	r := &Roles{h: h}
+	for f, name := range h.Functions {
+		r.byFunction[f] = roleOf(name, reads, updates)
+	}
+	return r
+}
+
+func roleOf(name string, reads, updates []string) role {
+	f := functions.Named(name)
+	switch {
+	case f.Known() && !slices.Contains(reads, name):
+		return role{reads: f.Reads(), writes: f.Writes(), observes: f.Observes()}
+	case slices.Contains(updates, name):
+		return role{writes: true, observes: true}
+	}
+	return role{reads: true, observes: true}
+}
+
+// IsWrite reports whether the operations of a function are writes, whatever their steps.
+func (r *Roles) IsWrite(f int) bool { return r.byFunction[f].writes }
+
+// Writes reports whether an operation is a write, or a transaction that does more than read.
+func (r *Roles) Writes(op *histories.Operation) bool {
+	if op.F == histories.Txn {
+		return !OnlyReads(r.h, op)
+	}
+	return r.byFunction[op.F].writes
+}
+
+// Reads reports whether an operation gets something from a server, and is no write.
+func (r *Roles) Reads(op *histories.Operation) bool {
+	if op.F == histories.Txn {
+		return OnlyReads(r.h, op)
+	}
+	return r.byFunction[op.F].reads
+}
+
+// Observes reports whether the success of an operation shows something about the state.
+func (r *Roles) Observes(op *histories.Operation) bool { return r.byFunction[op.F].observes }

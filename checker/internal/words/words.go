@@ -1,0 +1,120 @@
+// Package words formats times, values and nodes for the texts of a verdict.
+package words
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// MS converts nanoseconds to milliseconds, with microsecond precision.
+func MS(ns int64) float64 { return float64(ns/1000) / 1000 }
+
+// KnownMS converts a time to milliseconds; nil if there is no such time.
+func KnownMS(ns int64) *float64 {
+	if ns == histories.UnknownTime || ns == histories.OpenTime {
+		return nil
+	}
+	at := MS(ns)
+	return &at
+}
+
+// Milliseconds formats a short duration.
+func Milliseconds(ns int64) string {
+	if ns > 0 && ns < 1000 {
+		return fmt.Sprintf("%d ns", ns)
+	}
+	if ns < 10_000_000 {
+		return fmt.Sprintf("%.3g ms", float64(ns)/1e6)
+	}
+	return fmt.Sprintf("%.0f ms", float64(ns)/1e6)
+}
+
+// Seconds formats a time since the start of a run: to the millisecond, but more precisely
+// within the first second, where whole in-memory runs may lie.
+func Seconds(ns int64) string {
+	switch {
+	case ns >= 1_000_000_000 || ns%1_000_000 == 0:
+		return fmt.Sprintf("%.3f s", float64(ns)/1e9)
+	case ns >= 1_000_000:
+		return strings.TrimRight(fmt.Sprintf("%.6f", float64(ns)/1e9), "0") + " s"
+	case ns >= 1_000:
+		return fmt.Sprintf("%.4g µs", float64(ns)/1e3)
+	}
+	return fmt.Sprintf("%d ns", ns)
+}
+
+// Moment formats a time to a tenth of a second, or the position if there is no time.
+func Moment(ns int64, position int32) string {
+	switch {
+	case ns == histories.UnknownTime:
+		return fmt.Sprintf("event %d", position)
+	case ns < 1e8:
+		return Milliseconds(ns)
+	}
+	return fmt.Sprintf("%.1f s", float64(ns)/1e9)
+}
+
+// Plural returns a number with the name of what is counted.
+func Plural(n int, what string) string {
+	if n == 1 {
+		return "1 " + what
+	}
+	return fmt.Sprintf("%d %ss", n, what)
+}
+
+// Prefixed returns a text after a prefix, or "" if the text is empty.
+func Prefixed(prefix, s string) string {
+	if s == "" {
+		return ""
+	}
+	return prefix + s
+}
+
+// maxShown is the length in bytes at which long values are cut.
+const maxShown = 60
+
+// Short formats a value, and cuts it if it is long.
+func Short(v histories.Value) string {
+	return CutShort(cmp.Or(v.String(), `""`))
+}
+
+// CutShort cuts a text if it is long.
+func CutShort(s string) string {
+	if len(s) <= maxShown {
+		return s
+	}
+	return strings.ToValidUTF8(s[:maxShown], "") + "…"
+}
+
+// Capitalized returns a text with its first letter in upper case.
+func Capitalized(s string) string { return strings.ToUpper(s[:1]) + s[1:] }
+
+// Node returns how a sentence names a node. A bare number would read as a count.
+func Node(node string) string {
+	switch {
+	case node == "":
+		return "the system"
+	case strings.Trim(node, "0123456789") == "":
+		return "node " + node
+	}
+	return node
+}
+
+// Nodes returns "a", or "a, b and c".
+func Nodes(nodes []string) (text string) {
+	for i, node := range slices.Sorted(slices.Values(nodes)) {
+		switch {
+		case i == 0:
+		case i == len(nodes)-1:
+			text += " and "
+		default:
+			text += ", "
+		}
+		text += Node(node)
+	}
+	return text
+}

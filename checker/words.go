@@ -1,0 +1,14 @@
+package checker
+
+import "github.com/stalemate-io/stalemate/checker/internal/words"
+
+// The texts of this package use these all the time.
+var (
+	ms           = words.MS
+	milliseconds = words.Milliseconds
+	seconds      = words.Seconds
+	plural       = words.Plural
+	prefixed     = words.Prefixed
+	short        = words.Short
+	cutShort     = words.CutShort
+)
