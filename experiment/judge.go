@@ -8,7 +8,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/runcheck"
+	"github.com/stalemate-io/stalemate/internal/pipeline/runcheck"
 	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/systems/own"
 	"github.com/stalemate-io/stalemate/toys"

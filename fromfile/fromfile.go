@@ -10,7 +10,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/formats"
+	"github.com/stalemate-io/stalemate/internal/pipeline/formats"
 )
 
 // Options settle what a file leaves open. The zero value detects everything.

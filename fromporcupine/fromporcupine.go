@@ -18,7 +18,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/formats"
+	"github.com/stalemate-io/stalemate/internal/pipeline/formats"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/reports/html"
 )

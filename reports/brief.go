@@ -7,7 +7,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/former"
+	"github.com/stalemate-io/stalemate/internal/pipeline/former"
 )
 
 // brief writes what follows the opening on one screen: one table, what was

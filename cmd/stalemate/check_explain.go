@@ -9,8 +9,8 @@ import (
 	"strings"
 	"text/tabwriter"
 
-	"github.com/stalemate-io/stalemate/internal/formats"
 	"github.com/stalemate-io/stalemate/internal/inert"
+	"github.com/stalemate-io/stalemate/internal/pipeline/formats"
 	"github.com/stalemate-io/stalemate/internal/shell"
 )
 

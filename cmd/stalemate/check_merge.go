@@ -12,8 +12,8 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/formats"
-	"github.com/stalemate-io/stalemate/internal/judge"
+	"github.com/stalemate-io/stalemate/internal/pipeline/formats"
+	"github.com/stalemate-io/stalemate/internal/pipeline/judge"
 )
 
 var errMergedRun = errors.New("--merge applies to histories in files, not to a run")

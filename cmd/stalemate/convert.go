@@ -11,8 +11,8 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/formats"
 	"github.com/stalemate-io/stalemate/internal/inert"
+	"github.com/stalemate-io/stalemate/internal/pipeline/formats"
 	"github.com/stalemate-io/stalemate/internal/suggest"
 )
 

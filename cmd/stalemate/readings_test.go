@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/cmd/internal/formatstest"
-	"github.com/stalemate-io/stalemate/internal/formats"
+	"github.com/stalemate-io/stalemate/internal/pipeline/formats"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 

@@ -18,7 +18,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/functions"
-	"github.com/stalemate-io/stalemate/internal/keyops"
+	"github.com/stalemate-io/stalemate/internal/pipeline/keyops"
 	"github.com/stalemate-io/stalemate/internal/suggest"
 )
 

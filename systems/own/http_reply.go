@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/keyops"
+	"github.com/stalemate-io/stalemate/internal/pipeline/keyops"
 )
 
 // reply is what a server sent over HTTP.

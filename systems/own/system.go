@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/stalemate-io/stalemate/internal/keyops"
+	"github.com/stalemate-io/stalemate/internal/pipeline/keyops"
 	"github.com/stalemate-io/stalemate/places/docker"
 	"github.com/stalemate-io/stalemate/places/local"
 	"github.com/stalemate-io/stalemate/systems"

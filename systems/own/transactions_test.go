@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/keyops"
+	"github.com/stalemate-io/stalemate/internal/pipeline/keyops"
 )
 
 func TestAnswersToTransactions(t *testing.T) {

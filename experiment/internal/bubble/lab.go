@@ -11,8 +11,8 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual"
-	"github.com/stalemate-io/stalemate/internal/hunt/lab"
-	"github.com/stalemate-io/stalemate/internal/runcheck"
+	"github.com/stalemate-io/stalemate/internal/pipeline/hunt/lab"
+	"github.com/stalemate-io/stalemate/internal/pipeline/runcheck"
 	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/systems"
 )

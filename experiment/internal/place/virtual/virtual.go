@@ -18,7 +18,7 @@ import (
 	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual/memdisk"
 	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual/memnet"
 	"github.com/stalemate-io/stalemate/experiment/internal/plan"
-	"github.com/stalemate-io/stalemate/internal/keyops"
+	"github.com/stalemate-io/stalemate/internal/pipeline/keyops"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
