@@ -61,7 +61,7 @@ func (c *check) apart(ctx context.Context, path int16, promise Level) (*Verdict,
 	rest.h = without(c.h, nil)
 	if c.spec.Model.Register {
 		v := order.NewView(rest.h, path)
-		for n := 0; n < mostRounds && ctx.Err() == nil && rest.forget(order.FindContext(ctx, &v, &c.spec, histories.Open).Flaws); n++ {
+		for n := 0; n < mostRounds && ctx.Err() == nil && rest.withoutAllowedResults(order.FindContext(ctx, &v, &c.spec, histories.Open).Flaws); n++ {
 		}
 	} else if c.model.leaveOut != nil {
 		c.model.leaveOut(&rest, path)
@@ -103,9 +103,9 @@ func (j *judgement) keptApart(evidence *Verdict) (_ Answer, reason string) {
 	return Holds, ""
 }
 
-// forget drops the result of one operation of each allowed flaw, a read if it has one. It
+// withoutAllowedResults drops the result of one operation of each allowed flaw, a read if it has one. It
 // reports whether there was any, and none that is not allowed.
-func (c *check) forget(flaws []order.Flaw) (some bool) {
+func (c *check) withoutAllowedResults(flaws []order.Flaw) (some bool) {
 	for _, f := range flaws {
 		if !c.allows(c.kindOf(&f)) || f.Key == order.NoKey {
 			return false

@@ -32,10 +32,10 @@ func (c *check) addCausal(ctx context.Context, v *Verdict, decide func(causal.Le
 	}); failed != "" {
 		return failed, false
 	}
-	settle(v.Levels, causalLevels[result.Held], Holds)
+	spreadAnswer(v.Levels, causalLevels[result.Held], Holds)
 	if result.Flaw != nil && result.Flaw.Breaks <= asked {
 		broken := causalLevels[result.Flaw.Breaks]
-		settle(v.Levels, broken, Violated)
+		spreadAnswer(v.Levels, broken, Violated)
 		a := c.causalAnomaly(result.Flaw)
 		v.Anomalies = slices.Insert(v.Anomalies, 0, a)
 		v.AnomalyCounts[a.Kind]++
@@ -58,8 +58,8 @@ func impliedAnswer(answers map[Level]Answer, l Level) Answer {
 	return Undecided
 }
 
-// settle gives an answer to a level, and to the undecided ones for which that follows.
-func settle(answers map[Level]Answer, l Level, a Answer) {
+// spreadAnswer gives an answer to a level, and to the undecided ones for which that follows.
+func spreadAnswer(answers map[Level]Answer, l Level, a Answer) {
 	for other, answer := range answers {
 		if answer == Undecided && ((a == Holds && l.Implies(other)) || (a == Violated && other.Implies(l))) {
 			answers[other] = a

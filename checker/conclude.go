@@ -229,7 +229,7 @@ func (v *Verdict) Doubt(code Code, text string) {
 		v.Warn(code, text)
 	}
 	v.Final = nil
-	v.unsettle(Note{Code: code, Text: text})
+	v.markUnsettled(Note{Code: code, Text: text})
 	v.doubtMajorities(code)
 	v.setHolds()
 }
@@ -258,7 +258,7 @@ func (v *Verdict) Withdrawn(code Code, text string) *Verdict {
 	return w
 }
 
-func (v *Verdict) unsettle(why Note) {
+func (v *Verdict) markUnsettled(why Note) {
 	for level, answer := range v.Levels {
 		if answer == Holds {
 			v.Levels[level] = Undecided
@@ -282,7 +282,7 @@ func (v *Verdict) unsettle(why Note) {
 		v.Doubts = append(slices.Clip(v.Doubts), why) // a path may share them with the whole
 	}
 	for _, path := range v.Paths {
-		path.unsettle(why)
+		path.markUnsettled(why)
 	}
 	w := v.WithLog
 	if w == nil {
@@ -294,7 +294,7 @@ func (v *Verdict) unsettle(why Note) {
 		w.Verdict = ClassUndecided
 	}
 	if w.Judgement != nil {
-		w.Judgement.unsettle(why)
+		w.Judgement.markUnsettled(why)
 	}
 }
 

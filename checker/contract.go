@@ -75,8 +75,8 @@ func checkable(h *histories.History, s *model.Spec, named bool) error {
 	return nil
 }
 
-// evidence returns what an operation that happened reveals.
-func (c *check) evidence(op *histories.Operation, act model.Action) model.Evidence {
+// revealedBy returns what an operation that happened reveals.
+func (c *check) revealedBy(op *histories.Operation, act model.Action) model.Evidence {
 	s := &c.spec
 	switch {
 	case model.SkipsRead(s, op, act):
@@ -101,7 +101,7 @@ func (c *check) unearned() error {
 	sums := make([]model.Evidence, len(c.h.Keys))
 	for i := range c.h.Operations {
 		if op := &c.h.Operations[i]; op.Outcome == histories.Happened {
-			if sums[op.Key] += c.evidence(op, acts[op.F]); sums[op.Key] >= model.FullEvidence {
+			if sums[op.Key] += c.revealedBy(op, acts[op.F]); sums[op.Key] >= model.FullEvidence {
 				return nil
 			}
 		}

@@ -18,8 +18,8 @@ import (
 // Package coordination checks nodes, sessions, watches and elections. This file turns its findings
 // into a verdict.
 
-// judgeCoordination is judgeWhole for a coordination service.
-func (c *check) judgeCoordination(_ context.Context, promise Level) (*Verdict, error) {
+// checkCoordination is checkWholeHistory for a coordination service.
+func (c *check) checkCoordination(_ context.Context, promise Level) (*Verdict, error) {
 	if paths := readPaths(c.h); len(paths) > 1 {
 		return nil, fmt.Errorf("model %s: expected one read path, found %d", c.model.name, len(paths))
 	}
@@ -62,7 +62,7 @@ func (c *check) judgeCoordination(_ context.Context, promise Level) (*Verdict, e
 			contradictory = append(contradictory, incident.LastRead(c.h, a.Ops[len(a.Ops)-1:])...)
 		}
 		if v.AnomalyCounts[kind]++; v.AnomalyCounts[kind] <= maxAnomalies {
-			v.Anomalies = append(v.Anomalies, x.coordination(a))
+			v.Anomalies = append(v.Anomalies, x.coordinationAnomaly(a))
 		}
 		for l := range v.Levels {
 			if kind.Breaks(l) {
@@ -87,7 +87,7 @@ func (c *check) judgeCoordination(_ context.Context, promise Level) (*Verdict, e
 			return messageSentence(v, open, 0)
 		}
 		return cmp.Or(open, fmt.Sprintf("one order explains %s, %s among clients, the ends of %s and %s that fired",
-			plural(found.Changes, "change"), plural(found.Elections, "election"), plural(found.Ended, "session"), watches(found.Watches)))
+			plural(found.Changes, "change"), plural(found.Elections, "election"), plural(found.Ended, "session"), pluralWatches(found.Watches)))
 	}
 	if recorded.FinalReads(c.h) == histories.Open {
 		v.Warn(CodeNoFinalReads, "without final reads, an ephemeral node that never goes is found only if other answers show that its session has ended")
@@ -95,14 +95,14 @@ func (c *check) judgeCoordination(_ context.Context, promise Level) (*Verdict, e
 	return conclude(findings{evidence: v, describe: describe}), nil
 }
 
-func watches(n int) string {
+func pluralWatches(n int) string {
 	if n == 1 {
 		return "1 watch"
 	}
 	return fmt.Sprint(n, " watches")
 }
 
-func (x *explainer) coordination(found coordination.Anomaly) Anomaly {
+func (x *explainer) coordinationAnomaly(found coordination.Anomaly) Anomaly {
 	last := found.Ops[len(found.Ops)-1]
 	var steps []string
 	for _, i := range found.Ops {

@@ -17,7 +17,7 @@ func (v *Verdict) review(h *histories.History, log *histories.Log, o Options) {
 	}
 	v.alignDoubts()
 	d := o.modelOf(v)
-	if text := undone(h, d, v); text != "" {
+	if text := apparentLossWarning(h, d, v); text != "" {
 		v.Warn(CodeMaybeLost, text)
 	}
 	v.measureOutages(h, Model{d}, findCutOffWrites(h, log, o, v))
@@ -33,16 +33,16 @@ func (v *Verdict) review(h *histories.History, log *histories.Log, o Options) {
 	}
 	// Clients of this model ask every node at the end.
 	if final := recorded.FinalReads(h); final != histories.Open && d.leaders {
-		for _, why := range unanswered(h, final) {
+		for _, why := range nodesWithoutFinalAnswer(h, final) {
 			v.Doubt(CodeNoFinalAnswer, why)
 		}
 	}
 }
 
-// unanswered names the nodes that answered before a position in the history but not after
+// nodesWithoutFinalAnswer names the nodes that answered before a position in the history but not after
 // it, over a path on which others did. Reads without an answer are not in a history. Only its leader
 // answers for a key with data, and that may be another node by then.
-func unanswered(h *histories.History, final int32) (why []string) {
+func nodesWithoutFinalAnswer(h *histories.History, final int32) (why []string) {
 	scopes := incident.ScopesOf(h, true)
 	type asked struct{ path, node int16 }
 	before := map[asked]bool{}

@@ -141,8 +141,8 @@ func episodeOf(p *incident.Period, story incident.Story) Episode {
 	return e
 }
 
-// bare returns an episode without its story and proof.
-func (e *Episode) bare() *incident.Episode {
+// withoutStory returns an episode without its story and proof.
+func (e *Episode) withoutStory() *incident.Episode {
 	return &incident.Episode{
 		Node: e.Node, Path: e.Path, Kind: incident.Kind(e.Kind), Key: e.Key, StaleReads: e.StaleReads, ContradictoryReads: e.ContradictoryReads,
 		FromMS: e.FromMS, ToMS: e.ToMS, StalenessMS: e.StalenessMS, LowerBounds: e.LowerBounds, FirstEvent: e.FirstEvent, LastEvent: e.LastEvent,
@@ -151,7 +151,7 @@ func (e *Episode) bare() *incident.Episode {
 
 func (v *Verdict) bareEpisodes() (all []incident.Episode) {
 	for i := range v.Episodes {
-		all = append(all, *v.Episodes[i].bare())
+		all = append(all, *v.Episodes[i].withoutStory())
 	}
 	return all
 }
@@ -168,7 +168,7 @@ func staleClause(v *Verdict) string {
 	if e.DeposedLeader {
 		text += ", a deposed leader,"
 	}
-	text += " served " + plural(e.StaleReads, "stale read") + " " + e.bare().When() + e.bare().Age()
+	text += " served " + plural(e.StaleReads, "stale read") + " " + e.withoutStory().When() + e.withoutStory().Age()
 	if more := v.StaleReads - e.StaleReads; more > 0 {
 		text += fmt.Sprintf(", and other episodes have %d more", more)
 	}
@@ -216,5 +216,5 @@ func gatherEpisodes(h *histories.History, v *Verdict) {
 			v.Episodes = append(v.Episodes, e)
 		}
 	}
-	slices.SortStableFunc(v.Episodes, func(a, b Episode) int { return incident.WorseFirst(a.bare(), b.bare()) })
+	slices.SortStableFunc(v.Episodes, func(a, b Episode) int { return incident.WorseFirst(a.withoutStory(), b.withoutStory()) })
 }

@@ -65,17 +65,17 @@ func (j *judgement) lagOfGrowing(ctx context.Context, final int32) []Answer {
 		if j.linear.Outcomes[key].Answer() == linear.Holds {
 			answers[key] = Holds
 		} else if j.grows(int32(key), ops) {
-			if pairs := j.regresses(ops); len(pairs) > 0 {
+			if pairs := j.shrinkingReads(ops); len(pairs) > 0 {
 				j.model.growth.showRegresses(j, int32(key), pairs)
 				answers[key] = Violated
 				return answers
 			}
-			early.add(j, int32(key), ops, final)
+			early.addKey(j, int32(key), ops, final)
 		}
 	}
 	o := j.searchOptions()
 	o.Engine = linear.EngineFast
-	h, keys := early.history(j.h)
+	h, keys := early.buildHistory(j.h)
 	found := linear.Check(ctx, h, keys, j.spec, o)
 	for key := range found.Outcomes {
 		if a := found.Outcomes[key].Answer(); a == linear.Holds || a == linear.Violated {
@@ -83,7 +83,7 @@ func (j *judgement) lagOfGrowing(ctx context.Context, final int32) []Answer {
 		}
 	}
 	if len(found.Failures) > 0 && final == histories.Open {
-		j.model.growth.showDivergence(j, early.original(found.Failures[0]))
+		j.model.growth.showDivergence(j, early.inOriginalHistory(found.Failures[0]))
 	}
 	return answers
 }
@@ -93,8 +93,8 @@ func (j *judgement) grows(key int32, ops []int32) bool {
 	return j.model.growth != nil && j.model.growth.grows(j, key, ops)
 }
 
-// number returns the value of an integer, and 0 for nil.
-func (c *check) number(x histories.Datum) int64 {
+// integerOrZero returns the value of an integer, and 0 for nil.
+func (c *check) integerOrZero(x histories.Datum) int64 {
 	n, _ := c.h.Data.Unpack(x).AsInt()
 	return n
 }
@@ -104,8 +104,8 @@ func (j *judgement) isRead(op *histories.Operation) bool {
 	return op.F == histories.Read && !model.SkipsRead(&j.spec, op, model.ActRead)
 }
 
-// regresses returns pairs of reads of one observer, of which the later returned less.
-func (j *judgement) regresses(ops []int32) (pairs [][]int32) {
+// shrinkingReads returns pairs of reads of one observer, of which the later returned less.
+func (j *judgement) shrinkingReads(ops []int32) (pairs [][]int32) {
 	type sized struct {
 		op   int32
 		size int64
@@ -146,8 +146,8 @@ type earlyEvent struct {
 	ends         bool
 }
 
-// add adds the operations of a key.
-func (e *earlyHistory) add(j *judgement, key int32, ops []int32, final int32) {
+// addKey adds the operations of a key.
+func (e *earlyHistory) addKey(j *judgement, key int32, ops []int32, final int32) {
 	earliest := j.model.growth.earliest(j, key, ops)
 	for _, i := range ops {
 		op := &j.h.Operations[i]
@@ -162,8 +162,8 @@ func (e *earlyHistory) add(j *judgement, key int32, ops []int32, final int32) {
 	}
 }
 
-// history returns the history, and its operations by key.
-func (e *earlyHistory) history(of *histories.History) (*histories.History, [][]int32) {
+// buildHistory returns the history, and its operations by key.
+func (e *earlyHistory) buildHistory(of *histories.History) (*histories.History, [][]int32) {
 	slices.SortStableFunc(e.events, func(a, b earlyEvent) int { return cmp.Compare(a.position, b.position) })
 	h := *of
 	keys := make([][]int32, len(of.Keys))
@@ -184,8 +184,8 @@ func (e *earlyHistory) history(of *histories.History) (*histories.History, [][]i
 	return &h, keys
 }
 
-// original returns a failure of this history with the operations of the real one.
-func (e *earlyHistory) original(f linear.Failure) linear.Failure {
+// inOriginalHistory returns a failure of this history with the operations of the real one.
+func (e *earlyHistory) inOriginalHistory(f linear.Failure) linear.Failure {
 	for _, ops := range [][]int32{f.Witness, f.Loose} {
 		for n, i := range ops {
 			ops[n] = e.source[i]

@@ -11,47 +11,47 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// sums is the growth of a counter, whose size is its sum.
-type sums struct{}
+// counterGrowth is the growth of a counter, whose size is its sum.
+type counterGrowth struct{}
 
-func (sums) grows(j *judgement, key int32, ops []int32) bool {
-	sum := max(j.number(j.spec.Start(key)), 0)
+func (counterGrowth) grows(j *judgement, key int32, ops []int32) bool {
+	sum := max(j.integerOrZero(j.spec.Start(key)), 0)
 	return !slices.ContainsFunc(ops, func(i int32) bool {
-		n := j.number(j.h.Operations[i].Argument)
+		n := j.integerOrZero(j.h.Operations[i].Argument)
 		sum += n
 		return n < 0 || sum < 0 // a sum that overflows goes down
 	})
 }
 
-func (sums) shrinks(added histories.Value) bool {
+func (counterGrowth) shrinks(added histories.Value) bool {
 	n, _ := added.AsInt()
 	return n < 0
 }
 
-func (sums) sizes(j *judgement, _ []int32) func(read int32) int64 {
-	return func(read int32) int64 { return j.number(j.h.Operations[read].Result) }
+func (counterGrowth) sizes(j *judgement, _ []int32) func(read int32) int64 {
+	return func(read int32) int64 { return j.integerOrZero(j.h.Operations[read].Result) }
 }
 
 // If reads began before everything, the rule would have too many choices. So a read begins once
 // enough additions have begun.
-func (sums) earliest(j *judgement, key int32, ops []int32) func(*histories.Operation) int32 {
+func (counterGrowth) earliest(j *judgement, key int32, ops []int32) func(*histories.Operation) int32 {
 	totals := []int64{0}
 	begun := []int32{-1}
 	for _, i := range ops {
 		if op := &j.h.Operations[i]; op.F == histories.Add && op.Outcome != histories.Failed {
-			totals = append(totals, totals[len(totals)-1]+j.number(op.Argument))
+			totals = append(totals, totals[len(totals)-1]+j.integerOrZero(op.Argument))
 			begun = append(begun, op.Invoked)
 		}
 	}
 	return func(read *histories.Operation) int32 {
-		added := j.number(read.Result) - j.number(j.spec.Start(key))
+		added := j.integerOrZero(read.Result) - j.integerOrZero(j.spec.Start(key))
 		return begun[sort.Search(len(totals)-1, func(n int) bool { return totals[n] >= added })]
 	}
 }
 
 // near returns the calls of a growing counter with only the reads whose results are close to
 // that of one. The additions that all of them must have seen become one, and later ones are left out.
-func (sums) near(calls []model.Call, initial uint64, read model.Call) (near []model.Call) {
+func (counterGrowth) near(calls []model.Call, initial uint64, read model.Call) (near []model.Call) {
 	const beside = 16
 	reads := slices.DeleteFunc(slices.Clone(calls), func(c model.Call) bool { return !c.IsRead() })
 	slices.SortStableFunc(reads, func(a, b model.Call) int { return cmp.Compare(int64(a.Res), int64(b.Res)) })
@@ -85,18 +85,18 @@ func (sums) near(calls []model.Call, initial uint64, read model.Call) (near []mo
 	return near
 }
 
-func (sums) showRegresses(j *judgement, _ int32, pairs [][]int32) {
+func (counterGrowth) showRegresses(j *judgement, _ int32, pairs [][]int32) {
 	for _, pair := range pairs {
 		j.flaw(KindRegress, "a node or client returned less than before, though nothing was subtracted", pair...)
 	}
 }
 
-func (sums) showDivergence(j *judgement, f linear.Failure) {
+func (counterGrowth) showDivergence(j *judgement, f linear.Failure) {
 	j.showNoOrder(f.Key, slices.DeleteFunc(f.Witness, func(i int32) bool { return j.h.Operations[i].F != histories.Read }))
 }
 
 // A sum does not show whose additions it has, so only violations are certain.
-func (sums) judgeSessions(j *judgement) {
+func (counterGrowth) judgeSessions(j *judgement) {
 	for key, ops := range j.view.Keys {
 		j.sessionsOfCounter(int32(key), ops)
 	}
@@ -109,18 +109,18 @@ func (j *judgement) sessionsOfCounter(key int32, ops []int32) {
 	for _, session := range j.byClient(ops) {
 		read := noOp
 		add := noOp
-		own := j.number(j.spec.Start(key))
+		own := j.integerOrZero(j.spec.Start(key))
 		for _, i := range session {
 			op := &j.h.Operations[i]
 			if op.F == histories.Add {
 				add = i
-				own += j.number(op.Argument)
+				own += j.integerOrZero(op.Argument)
 				continue
 			}
-			if read != noOp && j.number(op.Result) < j.number(j.h.Operations[read].Result) {
+			if read != noOp && j.integerOrZero(op.Result) < j.integerOrZero(j.h.Operations[read].Result) {
 				j.flaw(Kind(MonotonicReads), "a client read less than before, though nothing was subtracted", read, i)
 			}
-			if add != noOp && j.number(op.Result) < own {
+			if add != noOp && j.integerOrZero(op.Result) < own {
 				j.flaw(Kind(ReadYourWrites), fmt.Sprintf("a client read less than the %d that its own additions make", own), add, i)
 			}
 			read = i
@@ -128,7 +128,7 @@ func (j *judgement) sessionsOfCounter(key int32, ops []int32) {
 	}
 }
 
-func (sums) missing(start histories.Value, adds, finals []histories.Value) int {
+func (counterGrowth) missing(start histories.Value, adds, finals []histories.Value) int {
 	sum, _ := start.AsInt()
 	highest := sum
 	largest := int64(1)

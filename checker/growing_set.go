@@ -8,40 +8,40 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// elements is the growth of a set, whose size is the number of its different elements.
-type elements struct{}
+// setGrowth is the growth of a set, whose size is the number of its different elements.
+type setGrowth struct{}
 
-func (elements) grows(*judgement, int32, []int32) bool              { return true }
-func (elements) shrinks(histories.Value) bool                       { return false }
-func (elements) near([]model.Call, uint64, model.Call) []model.Call { return nil }
+func (setGrowth) grows(*judgement, int32, []int32) bool              { return true }
+func (setGrowth) shrinks(histories.Value) bool                       { return false }
+func (setGrowth) near([]model.Call, uint64, model.Call) []model.Call { return nil }
 
-func (elements) sizes(j *judgement, ops []int32) func(read int32) int64 {
+func (setGrowth) sizes(j *judgement, ops []int32) func(read int32) int64 {
 	s := j.newSightings(ops)
 	return func(read int32) int64 {
-		size, _ := s.record(read, noOp)
+		size, _ := s.recordRead(read, noOp)
 		return int64(size)
 	}
 }
 
 // A read of a set begins before everything.
-func (elements) earliest(*judgement, int32, []int32) func(*histories.Operation) int32 {
+func (setGrowth) earliest(*judgement, int32, []int32) func(*histories.Operation) int32 {
 	return func(*histories.Operation) int32 { return -1 }
 }
 
 // For a set, regresses are not a kind of their own: they may be due to lost elements, which a policy
 // can allow.
-func (e elements) showRegresses(j *judgement, key int32, pairs [][]int32) {
+func (e setGrowth) showRegresses(j *judgement, key int32, pairs [][]int32) {
 	e.showDivergence(j, linear.Failure{Key: key, Kind: "element missing from a later read of the same node or client", Witness: pairs[0], Anchor: noOp})
 }
 
 // The proof is also one against linearizability, and says more than one of mere lag.
-func (elements) showDivergence(j *judgement, f linear.Failure) {
+func (setGrowth) showDivergence(j *judgement, f linear.Failure) {
 	if n := slices.IndexFunc(j.linear.Failures, func(other linear.Failure) bool { return other.Key == f.Key }); n >= 0 {
 		j.linear.Failures = slices.Insert(slices.Delete(j.linear.Failures, n, n+1), 0, f)
 	}
 }
 
-func (elements) judgeSessions(j *judgement) {
+func (setGrowth) judgeSessions(j *judgement) {
 	j.answers[MonotonicReads] = Holds
 	j.answers[ReadYourWrites] = Holds
 	for _, ops := range j.view.Keys {
@@ -49,14 +49,14 @@ func (elements) judgeSessions(j *judgement) {
 	}
 }
 
-// sightings records which read of a set last returned each element.
-type sightings struct {
+// lastReadOfElements records which read of a set last returned each element.
+type lastReadOfElements struct {
 	h     *histories.History
 	index *model.ElementIndex
 	by    []int32
 }
 
-func (j *judgement) newSightings(ops []int32) *sightings {
+func (j *judgement) newSightings(ops []int32) *lastReadOfElements {
 	var added []histories.Datum
 	for _, i := range ops {
 		if op := &j.h.Operations[i]; op.F == histories.Add {
@@ -64,11 +64,11 @@ func (j *judgement) newSightings(ops []int32) *sightings {
 		}
 	}
 	index, _ := model.NewElementIndex(j.h, added)
-	return &sightings{j.h, index, slices.Repeat([]int32{noOp}, len(added))}
+	return &lastReadOfElements{j.h, index, slices.Repeat([]int32{noOp}, len(added))}
 }
 
-// record returns how many different elements a read has, and how many of these the read before it had.
-func (s *sightings) record(read, before int32) (size, shared int) {
+// recordRead returns how many different elements a read has, and how many of these the read before it had.
+func (s *lastReadOfElements) recordRead(read, before int32) (size, shared int) {
 	s.h.Data.Unpack(s.h.Operations[read].Result).EachElement(func(v histories.Value) {
 		n := s.index.Number(v)
 		for int(n) >= len(s.by) {
@@ -96,7 +96,7 @@ func (j *judgement) sessionsOfSet(ops []int32) {
 				adds = append(adds, i)
 				continue
 			}
-			size, shared := seen.record(i, before)
+			size, shared := seen.recordRead(i, before)
 			if shared < had {
 				j.flaw(Kind(MonotonicReads), "a client missed an element that it had read before", before, i)
 			}
@@ -109,7 +109,7 @@ func (j *judgement) sessionsOfSet(ops []int32) {
 	}
 }
 
-func (elements) missing(_ histories.Value, adds, finals []histories.Value) (missing int) {
+func (setGrowth) missing(_ histories.Value, adds, finals []histories.Value) (missing int) {
 	there := map[histories.Value]bool{}
 	for _, set := range finals {
 		set.EachElement(func(e histories.Value) { there[e] = true })

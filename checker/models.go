@@ -20,8 +20,8 @@ var (
 	VersionedRegister = Model{objects(model.VersionedRegister, register)}
 	Leadership        = Model{objects(model.Register, descriptor{name: "leadership", leaders: true, causal: true, end: endOfRegister})}
 	Mutex             = Model{objects(model.Mutex, descriptor{ambiguous: fallingTokens})}
-	Counter           = Model{objects(model.Counter, descriptor{growth: sums{}, end: endOfCounter, withSums: objects(model.CounterWithSums, descriptor{end: endOfCounter})})}
-	Set               = Model{objects(model.Set, descriptor{growth: elements{}, end: endOfSet, invariant: (*judgement).judgeElements, leaveOut: (*check).forgetLostElements})}
+	Counter           = Model{objects(model.Counter, descriptor{growth: counterGrowth{}, end: endOfCounter, withSums: objects(model.CounterWithSums, descriptor{end: endOfCounter})})}
+	Set               = Model{objects(model.Set, descriptor{growth: setGrowth{}, end: endOfSet, invariant: (*judgement).followSetElements, leaveOut: (*check).forgetLostElements})}
 	Queue             = Model{objects(model.Queue, descriptor{unordered: objects(model.UnorderedQueue, descriptor{})})}
 	UnorderedQueue    = Model{objects(model.UnorderedQueue, descriptor{})}
 	PriorityQueue     = Model{objects(model.PriorityQueue, descriptor{})}
@@ -44,22 +44,22 @@ var (
 	// :amount n}, and a read of all balances, as in Jepsen's bank workload. So the total
 	// never changes. An account cannot go below 0. If no initial balances are given, the
 	// first read and the transfers before it show them.
-	Bank = Model{objects(model.Bank, descriptor{invariant: (*judgement).judgeTotals})}
+	Bank = Model{objects(model.Bank, descriptor{invariant: (*judgement).findImpossibleBalances})}
 	// ListAppend is lists to which transactions append.
-	ListAppend = Model{whole("list-append", OfTransactions, (*check).judgeLists, nil, functions.Txn)}
+	ListAppend = Model{checkedAsWhole("list-append", OfTransactions, (*check).judgeLists, nil, functions.Txn)}
 	// RWRegister is registers that transactions write; no value is written to a key twice.
-	RWRegister = Model{versioned(whole("rw-register", OfTransactions, (*check).judgeRegisters, Registers.d, functions.Txn))}
+	RWRegister = Model{withVersions(checkedAsWhole("rw-register", OfTransactions, (*check).judgeRegisters, Registers.d, functions.Txn))}
 	// Log is logs that clients send messages to and poll them from.
-	Log = Model{whole("log", OfMessages, (*check).judgeLogs, nil,
+	Log = Model{checkedAsWhole("log", OfMessages, (*check).judgeLogs, nil,
 		functions.Send, functions.Batch, functions.Poll, functions.Txn, functions.Assign, functions.Subscribe, functions.Crash, functions.DebugTopicPartitions)}
 	// MessageQueue is queues that deliver each message to one consumer, in any order.
-	MessageQueue = Model{whole("message-queue", OfMessages, (*check).judgeQueues, nil,
+	MessageQueue = Model{checkedAsWhole("message-queue", OfMessages, (*check).judgeQueues, nil,
 		functions.Enqueue, functions.Dequeue, functions.Drain, functions.Ack)}
 	// UniqueIDs hands out ids: each generate returns one that no other returned. The initial
 	// value lists the ids that are already taken.
 	UniqueIDs = Model{objects(model.UniqueIDs, descriptor{})}
 	// Coordination is folders of nodes, with sessions, watches and an election.
-	Coordination = Model{whole("coordination", OfCoordination, (*check).judgeCoordination, nil,
+	Coordination = Model{checkedAsWhole("coordination", OfCoordination, (*check).checkCoordination, nil,
 		functions.Create, functions.Delete, functions.Elect, functions.Read, functions.Close)}
 )
 
@@ -119,7 +119,7 @@ type descriptor struct {
 	ordersByVersion bool
 }
 
-func versioned(d *descriptor) *descriptor {
+func withVersions(d *descriptor) *descriptor {
 	d.ordersByVersion = true
 	return d
 }
@@ -133,8 +133,8 @@ func objects(object *model.Model, d descriptor) *descriptor {
 	return &d
 }
 
-// whole returns the descriptor of a model whose histories are judged as a whole.
-func whole(name string, of Subject, judge func(*check, context.Context, Level) (*Verdict, error), searched *descriptor, has ...functions.Function) *descriptor {
+// checkedAsWhole returns the descriptor of a model whose histories are judged as a whole.
+func checkedAsWhole(name string, of Subject, judge func(*check, context.Context, Level) (*Verdict, error), searched *descriptor, has ...functions.Function) *descriptor {
 	return &descriptor{
 		name: name, subject: of, object: &model.Model{Name: name}, judge: (*check).wholeHistory,
 		functions: functions.Names(has...), judgeWhole: judge, searched: searched,

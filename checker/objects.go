@@ -28,16 +28,16 @@ func (j *judgement) judgeObject(ctx context.Context) {
 		switch {
 		case j.hasReads():
 			j.answers[OrderedLag] = Violated
-			if !j.judgeInvented() {
+			if !j.recordInventedReads() {
 				j.answers[OrderedLag] = j.lagOfObjects(ctx, histories.Open)
 			}
-			j.judgeFinalReads(ctx)
+			j.checkFinalReads(ctx)
 			if j.model.growth != nil {
 				j.model.growth.judgeSessions(j)
 			}
 		case !j.spec.Model.HiddenReads:
 			j.answers[OrderedLag] = Violated // all operations are updates, so none may be old
-		case j.judgeInvented():
+		case j.recordInventedReads():
 			j.answers[OrderedLag] = Violated
 		}
 	}
@@ -47,9 +47,9 @@ func (j *judgement) judgeObject(ctx context.Context) {
 	closeAnswers(j.answers)
 }
 
-// judgeInvented records the reads that the rules of the model found to be more than old, and
+// recordInventedReads records the reads that the rules of the model found to be more than old, and
 // reports whether there are any.
-func (j *judgement) judgeInvented() (some bool) {
+func (j *judgement) recordInventedReads() (some bool) {
 	for _, f := range j.linear.Failures {
 		some = some || f.Invented
 		if f.Invented && f.Final && len(f.Witness) == 1 {
@@ -96,8 +96,8 @@ func (j *judgement) explainObjects(v *Verdict) {
 	}
 }
 
-// judgeElements follows the elements of sets. No level holds while one of them is missing.
-func (j *judgement) judgeElements(context.Context) {
+// followSetElements follows the elements of sets. No level holds while one of them is missing.
+func (j *judgement) followSetElements(context.Context) {
 	s := accountSet(j.view, &j.spec)
 	j.set = &s
 	for _, read := range s.repeating {
@@ -118,8 +118,8 @@ func (j *judgement) judgeElements(context.Context) {
 	}
 }
 
-// judgeTotals finds reads of balances that a bank never had, however old they are.
-func (j *judgement) judgeTotals(ctx context.Context) {
+// findImpossibleBalances finds reads of balances that a bank never had, however old they are.
+func (j *judgement) findImpossibleBalances(ctx context.Context) {
 	if j.linear.Answer == linear.Holds {
 		return
 	}
@@ -143,5 +143,5 @@ func (j *judgement) judgeTotals(ctx context.Context) {
 			}
 		}
 	}
-	j.judgeFinalReads(ctx)
+	j.checkFinalReads(ctx)
 }

@@ -77,8 +77,8 @@ const (
 	MajorityUnknown = Majority(outage.MajorityUnknown)
 )
 
-// doubted returns the answer if more may have been broken than is known.
-func (m Majority) doubted() Majority {
+// afterDoubt returns the answer if more may have been broken than is known.
+func (m Majority) afterDoubt() Majority {
 	if m == MajorityNo {
 		return m
 	}
@@ -119,7 +119,7 @@ func outageOf(p *outage.Period) Outage {
 	for _, f := range p.Faults {
 		o.Faults = append(o.Faults, OutageFault{Fault: faultOf(&f.FaultSpan), Whole: f.Whole, OnlyTargetsAsked: f.OnlyTargetsAsked, Majority: Majority(f.Majority)})
 	}
-	o.Text = o.describe()
+	o.Text = o.sentences()
 	return o
 }
 
@@ -155,7 +155,7 @@ func outageLength(ms float64) string {
 	return fmt.Sprintf("%.1f s", ms/1000)
 }
 
-func (o *Outage) describe() string {
+func (o *Outage) sentences() string {
 	var faults []string
 	for i := range o.Faults {
 		if label := o.Faults[i].Label(); !slices.Contains(faults, label) {
@@ -191,12 +191,12 @@ func (v *Verdict) doubtMajorities(code Code) {
 	v.Outages = slices.Clone(v.Outages)
 	for i := range v.Outages {
 		o := &v.Outages[i]
-		o.Majority = o.Majority.doubted()
+		o.Majority = o.Majority.afterDoubt()
 		o.Faults = slices.Clone(o.Faults)
 		for k := range o.Faults {
-			o.Faults[k].Majority = o.Faults[k].Majority.doubted()
+			o.Faults[k].Majority = o.Faults[k].Majority.afterDoubt()
 		}
-		o.Text = o.describe()
+		o.Text = o.sentences()
 	}
 }
 

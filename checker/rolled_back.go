@@ -28,7 +28,7 @@ func (c *check) nameRolledBack(v *Verdict) {
 	case c.spec.Model.Register:
 		if r := findRolledBack(c.h, &c.spec); len(r.lost) > 0 {
 			lost = Lost{len(r.lost), r.acknowledged}
-			v.Warn(CodeRolledBack, r.example())
+			v.Warn(CodeRolledBack, r.describeFirstLoss())
 		}
 	}
 	if lost.Writes > 0 {
@@ -40,8 +40,8 @@ func (c *check) nameRolledBack(v *Verdict) {
 // countsEachLoss reports whether final reads show every write that is missing, as those of a set do.
 func (c *check) countsEachLoss() bool { return c.spec.Model == model.Set }
 
-// example describes the first lost write.
-func (r *rollbacks) example() string {
+// describeFirstLoss describes the first lost write.
+func (r *rollbackFinder) describeFirstLoss() string {
 	first := histories.Open
 	for write := range r.lost {
 		first = min(first, write)
@@ -54,7 +54,7 @@ func (r *rollbacks) example() string {
 		h.Data.Unpack(order.Written(write)), write.Completed, read.Completed, h.Data.Unpack(read.Result))
 }
 
-// rollbacks finds writes to registers that were rolled back. An old value alone may be lag, a cache,
+// rollbackFinder finds writes to registers that were rolled back. An old value alone may be lag, a cache,
 // or a node that has yet to replay its log. That the newer value never comes back proves nothing
 // either, since it may have been overwritten. It is a rollback if it never comes back, and
 //
@@ -64,36 +64,36 @@ func (r *rollbacks) example() string {
 //     compare-and-set has succeeded on the older value, or
 //   - a later leader does so, which has never returned a newer value, although it has already
 //     returned a later write of its own.
-type rollbacks struct {
+type rollbackFinder struct {
 	h            *histories.History
-	writes       [][]int32    // the acknowledged ones, by key
-	reads        []int32      // of values whose write is known
-	fates        []*valueFate // of these reads and of the writes, by index into History.Operations
+	writes       [][]int32        // the acknowledged ones, by key
+	reads        []int32          // of values whose write is known
+	lifetimes    []*valueLifetime // of these reads and of the writes, by index into History.Operations
 	acknowledged int
 	lost         map[int32]int32      // for each write, a read that shows its loss
 	disruptions  [][]histories.Moment // by node
 }
 
-// valueFate is what became of one value of a register. Its numbers are positions.
-type valueFate struct {
-	write *histories.Operation // nil for the initial value
-	began int32
-	known int32 // by when it had certainly taken effect
+// valueLifetime is what became of one value of a register. Its numbers are positions.
+type valueLifetime struct {
+	write       *histories.Operation // nil for the initial value
+	began       int32
+	effectiveBy int32 // by when it had certainly taken effect
 	// When the last read of it began, and the last one at another node than the write's.
 	lastRead, lastReadElsewhere int32
 	lastSwap                    int32 // when the last compare-and-set that succeeded on it began
 }
 
-func findRolledBack(h *histories.History, s *model.Spec) *rollbacks {
-	r := &rollbacks{h: h, writes: make([][]int32, len(h.Keys)), lost: map[int32]int32{}}
+func findRolledBack(h *histories.History, s *model.Spec) *rollbackFinder {
+	r := &rollbackFinder{h: h, writes: make([][]int32, len(h.Keys)), lost: map[int32]int32{}}
 	if len(h.Faults) == 0 {
 		return r
 	}
-	r.fates = make([]*valueFate, len(h.Operations))
+	r.lifetimes = make([]*valueLifetime, len(h.Operations))
 	for key, ops := range order.NewView(h, order.EveryPath).Keys {
 		r.followValues(s, int32(key), ops)
 	}
-	for i, f := range r.fates {
+	for i, f := range r.lifetimes {
 		if f != nil && h.Operations[i].F == histories.Read {
 			r.reads = append(r.reads, int32(i))
 		}
@@ -105,8 +105,8 @@ func findRolledBack(h *histories.History, s *model.Spec) *rollbacks {
 	return r
 }
 
-// followValues sets the fates of the operations on a key. If a value repeats, its reads get none.
-func (r *rollbacks) followValues(s *model.Spec, key int32, ops []int32) {
+// followValues sets the lifetimes of the operations on a key. If a value repeats, its reads get none.
+func (r *rollbackFinder) followValues(s *model.Spec, key int32, ops []int32) {
 	values := []histories.Datum{s.Start(key)}
 	var writes []int32
 	for _, i := range ops {
@@ -116,15 +116,15 @@ func (r *rollbacks) followValues(s *model.Spec, key int32, ops []int32) {
 		}
 	}
 	placeOf := model.FirstPlaces(values)
-	fates := make([]valueFate, len(values))
-	fates[0] = valueFate{began: -1, known: -1}
+	lifetimes := make([]valueLifetime, len(values))
+	lifetimes[0] = valueLifetime{began: -1, effectiveBy: -1}
 	repeats := false
 	for n, i := range writes {
 		op := &r.h.Operations[i]
 		place := int32(n + 1)
 		repeats = repeats || placeOf(values[place]) != place
-		fates[place] = valueFate{write: op, began: op.Invoked, known: op.Completed}
-		r.fates[i] = &fates[place]
+		lifetimes[place] = valueLifetime{write: op, began: op.Invoked, effectiveBy: op.Completed}
+		r.lifetimes[i] = &lifetimes[place]
 		if op.Outcome == histories.Happened {
 			r.acknowledged++
 			r.writes[key] = append(r.writes[key], i)
@@ -137,7 +137,7 @@ func (r *rollbacks) followValues(s *model.Spec, key int32, ops []int32) {
 		op := &r.h.Operations[i]
 		if op.F == histories.CAS && op.Outcome == histories.Happened {
 			if place := placeOf(op.Argument); place >= 0 {
-				fates[place].lastSwap = op.Invoked
+				lifetimes[place].lastSwap = op.Invoked
 			}
 		}
 		if op.F != histories.Read || model.SkipsRead(s, op, model.ActRead) {
@@ -147,9 +147,9 @@ func (r *rollbacks) followValues(s *model.Spec, key int32, ops []int32) {
 		if place < 0 {
 			continue
 		}
-		f := &fates[place]
-		r.fates[i] = f
-		f.known = min(f.known, max(f.began, op.Completed))
+		f := &lifetimes[place]
+		r.lifetimes[i] = f
+		f.effectiveBy = min(f.effectiveBy, max(f.began, op.Completed))
 		f.lastRead = op.Invoked
 		if f.write != nil && f.write.Node != op.Node {
 			f.lastReadElsewhere = op.Invoked
@@ -159,7 +159,7 @@ func (r *rollbacks) followValues(s *model.Spec, key int32, ops []int32) {
 
 // findDisruptions lists for each node the moments at which it may have lost its memory, or begun to
 // answer for another leader. Earliest is the earliest time of a moment and of all later ones.
-func (r *rollbacks) findDisruptions() {
+func (r *rollbackFinder) findDisruptions() {
 	faults := recorded.Faults(r.h)
 	terms := r.h.Terms()
 	for _, node := range r.h.Nodes {
@@ -187,45 +187,45 @@ func (r *rollbacks) findDisruptions() {
 
 // keptStateBetween reports whether nothing disrupted a node between two of its reads, so that at the
 // second it still had what it showed at the first.
-func (r *rollbacks) keptStateBetween(first int32, second *histories.Operation) bool {
+func (r *rollbackFinder) keptStateBetween(first int32, second *histories.Operation) bool {
 	all := r.disruptions[second.Node]
 	from := r.h.Operations[first].Invoked
 	n := sort.Search(len(all), func(i int) bool { return all[i].Position > from })
 	return second.Node != 0 && (n == len(all) || (all[n].Position > second.Completed && all[n].Earliest >= second.Return))
 }
 
-// progress holds, for each vantage, the read that returned the latest write since its node was last
+// newestReads holds, for each node and path, the read that returned the latest write since its node was last
 // disrupted. A node applies writes in order, so it is past all writes that were acknowledged before
 // that write began.
-type progress map[recorded.NodeAndPath]int32
+type newestReads map[recorded.NodeAndPath]int32
 
 // appliedBefore returns the position before which a node had applied all writes when it answered a
 // read, or 0 if nothing shows that. It then notes the read as progress if counts is set.
-func (r *rollbacks) appliedBefore(p progress, read int32, counts bool) (position int32) {
+func (r *rollbackFinder) appliedBefore(p newestReads, read int32, counts bool) (position int32) {
 	op := &r.h.Operations[read]
 	at := recorded.NodeAndPath{Node: op.Node, Path: op.Path}
 	proof, some := p[at]
 	some = some && r.keptStateBetween(proof, op)
 	if some && r.h.Operations[proof].Precedes(op) {
-		position = max(0, r.fateOf(proof).began)
+		position = max(0, r.lifetimeOf(proof).began)
 	}
-	if counts && (!some || r.fateOf(read).began > r.fateOf(proof).began) {
+	if counts && (!some || r.lifetimeOf(read).began > r.lifetimeOf(proof).began) {
 		p[at] = read
 	}
 	return position
 }
 
-// fateOf returns the fate of the value that an operation wrote or read.
-func (r *rollbacks) fateOf(i int32) *valueFate { return r.fates[i] }
+// lifetimeOf returns the lifetime of the value that an operation wrote or read.
+func (r *rollbackFinder) lifetimeOf(i int32) *valueLifetime { return r.lifetimes[i] }
 
 // markLost records the writes that are certainly newer than what a read returned, and were
 // acknowledged before a position. It goes backwards, and stops at one that survived, which may
 // have overwritten the earlier ones.
-func (r *rollbacks) markLost(read, before int32, survived func(*valueFate) bool) {
-	all, known := r.writes[r.h.Operations[read].Key], r.fateOf(read).known
+func (r *rollbackFinder) markLost(read, before int32, survived func(*valueLifetime) bool) {
+	all, known := r.writes[r.h.Operations[read].Key], r.lifetimeOf(read).effectiveBy
 	n := sort.Search(len(all), func(i int) bool { return r.h.Operations[all[i]].Invoked > before })
 	for _, write := range slices.Backward(all[:n]) {
-		f := r.fateOf(write)
+		f := r.lifetimeOf(write)
 		if _, done := r.lost[write]; done || f.began <= known || survived(f) {
 			return
 		}
@@ -247,16 +247,16 @@ func (r *rollbacks) markLost(read, before int32, survived func(*valueFate) bool)
 //
 // The read of y shows that b has applied its own write, which comes after every write of a that it
 // will ever apply. So the write of 2 is lost. Without the read of y, b might only lag.
-func (r *rollbacks) findLostAtNextLeader() {
+func (r *rollbackFinder) findLostAtNextLeader() {
 	terms := slices.DeleteFunc(r.h.Terms(), func(t histories.Term) bool { return !t.Key.IsNil() })
-	now, proofs := 0, progress{} // reads of the leader's own latest write
+	now, proofs := 0, newestReads{} // reads of the leader's own latest write
 	type register struct {
 		recorded.NodeAndPath
 		key int32
 	}
 	shown := map[register]int32{} // when the newest write began that was returned
 	for _, i := range r.reads {
-		op, f := &r.h.Operations[i], r.fateOf(i)
+		op, f := &r.h.Operations[i], r.lifetimeOf(i)
 		at := register{recorded.NodeAndPath{Node: op.Node, Path: op.Path}, op.Key}
 		newest := shown[at]
 		if f.began > newest {
@@ -268,8 +268,8 @@ func (r *rollbacks) findLostAtNextLeader() {
 		if now == 0 || r.h.Nodes[op.Node] != terms[now].Node || terms[now-1].Node == terms[now].Node {
 			continue
 		}
-		if passed := r.appliedBefore(proofs, i, f.write != nil && f.write.Node == op.Node); passed > 0 && (newest == 0 || newest <= f.known) {
-			r.markLost(i, passed, func(f *valueFate) bool {
+		if passed := r.appliedBefore(proofs, i, f.write != nil && f.write.Node == op.Node); passed > 0 && (newest == 0 || newest <= f.effectiveBy) {
+			r.markLost(i, passed, func(f *valueLifetime) bool {
 				return r.h.Nodes[f.write.Node] != terms[now-1].Node || f.lastReadElsewhere > op.Invoked
 			})
 		}
@@ -289,7 +289,7 @@ func (r *rollbacks) findLostAtNextLeader() {
 //
 // The read of y shows that a is past the write of 2, and yet a no longer has that value. Without the
 // read of y, a might still be replaying its log.
-func (r *rollbacks) findLostAfterFault() {
+func (r *rollbackFinder) findLostAfterFault() {
 	type register struct {
 		last   map[recorded.NodeAndPath]int32 // reads
 		back   int32                          // the position at which a node last went back; 0 if none did
@@ -297,7 +297,7 @@ func (r *rollbacks) findLostAfterFault() {
 	}
 	faults := r.h.FaultSpans()
 	registers := make([]register, len(r.h.Keys))
-	proofs := progress{}
+	proofs := newestReads{}
 	for _, i := range r.reads {
 		op := &r.h.Operations[i]
 		reg := &registers[op.Key]
@@ -307,8 +307,8 @@ func (r *rollbacks) findLostAfterFault() {
 			reg.passed = map[recorded.NodeAndPath]int32{}
 		}
 		if last, some := reg.last[at]; some && r.h.Operations[last].Precedes(op) {
-			had := r.fateOf(last)
-			if r.fateOf(i).known < had.began && had.write.Node == op.Node &&
+			had := r.lifetimeOf(last)
+			if r.lifetimeOf(i).effectiveBy < had.began && had.write.Node == op.Node &&
 				slices.ContainsFunc(faults, func(f histories.FaultSpan) bool { return f.Start < op.Completed && had.began < f.Stop }) {
 				reg.back = op.Invoked
 			}
@@ -322,18 +322,18 @@ func (r *rollbacks) findLostAfterFault() {
 		passed := int32(0)
 		for at, read := range reg.last {
 			passed = max(passed, reg.passed[at])
-			newest = r.newer(newest, read)
+			newest = r.maybeNewerRead(newest, read)
 			all = all && r.h.Operations[read].Invoked >= reg.back
 		}
 		if all {
-			r.markLost(newest, min(reg.back, max(passed, r.fateOf(newest).lastSwap)), func(f *valueFate) bool { return f.lastRead > op.Invoked })
+			r.markLost(newest, min(reg.back, max(passed, r.lifetimeOf(newest).lastSwap)), func(f *valueLifetime) bool { return f.lastRead > op.Invoked })
 		}
 	}
 }
 
-// newer returns the one of two reads whose value may be the newer.
-func (r *rollbacks) newer(a, b int32) int32 {
-	if cmp.Or(cmp.Compare(r.fateOf(a).known, r.fateOf(b).known), cmp.Compare(b, a)) > 0 {
+// maybeNewerRead returns the one of two reads whose value may be the newer.
+func (r *rollbackFinder) maybeNewerRead(a, b int32) int32 {
+	if cmp.Or(cmp.Compare(r.lifetimeOf(a).effectiveBy, r.lifetimeOf(b).effectiveBy), cmp.Compare(b, a)) > 0 {
 		return a
 	}
 	return b
@@ -348,7 +348,7 @@ func (r *rollbacks) newer(a, b int32) int32 {
 //
 // Nothing lags once the system has settled. No write can have replaced 2 by 1 either, since 1 was
 // written only once, and before 2.
-func (r *rollbacks) findLostAtFinalReads() {
+func (r *rollbackFinder) findLostAtFinalReads() {
 	if !settled(r.h) {
 		return
 	}
@@ -357,12 +357,12 @@ func (r *rollbacks) findLostAtFinalReads() {
 	for _, i := range r.reads {
 		if op := &r.h.Operations[i]; op.Invoked > final {
 			if other, some := newest[op.Key]; some {
-				i = r.newer(i, other)
+				i = r.maybeNewerRead(i, other)
 			}
 			newest[op.Key] = i
 		}
 	}
 	for _, read := range newest {
-		r.markLost(read, final+1, func(*valueFate) bool { return false })
+		r.markLost(read, final+1, func(*valueLifetime) bool { return false })
 	}
 }

@@ -113,7 +113,7 @@ func TestAValueThatWasReadTooEarlyIsNotLost(t *testing.T) {
 func TestWhatUpsetsANodeBetweenTwoReads(t *testing.T) {
 	const reads = "2 read a x; 3 read a x"
 	steady := func(h *histories.History) bool {
-		r := &rollbacks{h: h}
+		r := &rollbackFinder{h: h}
 		r.findDisruptions()
 		return r.keptStateBetween(0, &h.Operations[1])
 	}

@@ -189,7 +189,7 @@ func TestAdditionsBeforeTheNearReadsBecomeOne(t *testing.T) {
 		t.Fatal(err)
 	}
 	var added []uint64
-	for _, call := range (sums{}).near(p.Calls, p.Machine.Start(), p.Calls[5]) {
+	for _, call := range (counterGrowth{}).near(p.Calls, p.Machine.Start(), p.Calls[5]) {
 		if !call.IsRead() {
 			added = append(added, call.Arg)
 		}

@@ -30,9 +30,9 @@ func (j *judgement) findStuck(ctx context.Context) {
 	}
 }
 
-// judgeFinalReads checks that the reads after the system had settled are not old, for
+// checkFinalReads checks that the reads after the system had settled are not old, for
 // objects other than registers.
-func (j *judgement) judgeFinalReads(ctx context.Context) {
+func (j *judgement) checkFinalReads(ctx context.Context) {
 	final := recorded.FinalReads(j.h)
 	if final == histories.Open || j.answers[OrderedLag] == Violated || j.allows(KindStuck) {
 		return

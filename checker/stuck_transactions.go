@@ -32,8 +32,8 @@ func (c *check) addStuck(x *explainer, v *Verdict, s isolation.Stale) {
 	v.Anomalies = append(v.Anomalies, Anomaly{Kind: KindStuck, Key: key, Node: c.h.Nodes[read.Node], Witness: x.witness(s.Op, s.Missed), Text: text})
 }
 
-// sights yields the values of registers that transactions read or wrote.
-func (c *check) sights(yield func(sight) bool) {
+// registerValuesSeen yields the values of registers that transactions read or wrote.
+func (c *check) registerValuesSeen(yield func(valueSeen) bool) {
 	for i := range c.h.Operations {
 		op := &c.h.Operations[i]
 		from, to, told := c.h.Data.Steps(op.Result)
@@ -42,15 +42,15 @@ func (c *check) sights(yield func(sight) bool) {
 		}
 		for n := from; n < to && op.Outcome != histories.Failed; n++ {
 			s := c.h.Data.Step(n)
-			if (told || s.Changes()) && !yield(sight{int32(i), keyedDatum{s.Key, s.Value}, s.Changes()}) {
+			if (told || s.Changes()) && !yield(valueSeen{int32(i), keyedDatum{s.Key, s.Value}, s.Changes()}) {
 				return
 			}
 		}
 	}
 }
 
-// sight is one value of a key that an operation read or wrote.
-type sight struct {
+// valueSeen is one value of a key that an operation read or wrote.
+type valueSeen struct {
 	op     int32
 	at     keyedDatum
 	writes bool
@@ -87,13 +87,13 @@ func (c *check) neverSettled() (stuck []isolation.Stale) {
 	h := c.h
 	fates := map[keyedDatum]*fate{}
 	newest := map[int32]keyedDatum{}
-	finalRead := map[int32]sight{}
+	finalRead := map[int32]valueSeen{}
 	final := recorded.FinalReads(h)
-	previous := map[int32]sight{}
+	previous := map[int32]valueSeen{}
 	if final == histories.Open {
 		return nil
 	}
-	for s := range c.sights {
+	for s := range c.registerValuesSeen {
 		f := fates[s.at]
 		if f == nil {
 			f = &fate{writer: noOp, known: noOp, replacer: noOp}
@@ -110,12 +110,12 @@ func (c *check) neverSettled() (stuck []isolation.Stale) {
 			f.known = s.op
 		}
 	}
-	for s := range c.sights {
+	for s := range c.registerValuesSeen {
 		if s.writes && fates[s.at].known != noOp {
 			newest[s.at.key] = s.at // by invocation
 		}
 	}
-	for s := range c.sights {
+	for s := range c.registerValuesSeen {
 		f := fates[s.at]
 		if s.writes || f.writer == s.op || h.Operations[s.op].Invoked < final {
 			continue

@@ -134,7 +134,7 @@ func (m Model) Tested(h *histories.History) *Tested {
 	cluster := clusterOf(h, m)
 	faults := cluster.Faults
 	leaders := cluster.Leaders()
-	t := &Tested{Writes: writes.Outcomes, Reads: reads.Outcomes, Faults: []TestedFault{}, Stalled: writes.stall(faults)}
+	t := &Tested{Writes: writes.Outcomes, Reads: reads.Outcomes, Faults: []TestedFault{}, Stalled: writes.timeAfterLastSuccess(faults)}
 	if leaders.Changes != nil {
 		t.LeaderChanges = []LeaderChange{}
 	}
@@ -147,7 +147,7 @@ func (m Model) Tested(h *histories.History) *Tested {
 		t.Faults = append(t.Faults, TestedFault{
 			Fault: faultOf(&f.FaultSpan), HealingMS: ms(f.Healing), Traits: f.Traits, TookEffect: f.NoEffect == "", Why: f.NoEffect, Leaked: f.Leaked, Disks: f.Disks, AimedAtLeader: f.Deposes,
 			LeaderChanged:       leaders.ChangedBetween(f.Start, recorded.NextFaultStart(faults, f.Stop)),
-			WritesUnavailableMS: ms(writes.unavailable(f)), ReadsUnavailableMS: ms(reads.unavailable(f)),
+			WritesUnavailableMS: ms(writes.longestWithoutSuccess(f)), ReadsUnavailableMS: ms(reads.longestWithoutSuccess(f)),
 		})
 	}
 	return t
@@ -186,8 +186,8 @@ func (s *availability) add(op *histories.Operation) {
 	}
 }
 
-// unavailable returns the longest time without a success that overlaps a fault.
-func (s *availability) unavailable(f *recorded.Fault) (longest int64) {
+// longestWithoutSuccess returns the longest time without a success that overlaps a fault.
+func (s *availability) longestWithoutSuccess(f *recorded.Fault) (longest int64) {
 	i, _ := slices.BinarySearch(s.successes, f.From)
 	since := s.first
 	if i > 0 {
@@ -203,8 +203,8 @@ func (s *availability) unavailable(f *recorded.Fault) (longest int64) {
 	return max(longest, s.last-since)
 }
 
-// stall returns the time after the last success, if clients went on trying.
-func (s *availability) stall(faults []recorded.Fault) *Stall {
+// timeAfterLastSuccess returns the time after the last success, if clients went on trying.
+func (s *availability) timeAfterLastSuccess(faults []recorded.Fault) *Stall {
 	since := s.first
 	if n := len(s.successes); n > 0 {
 		since = s.successes[n-1]

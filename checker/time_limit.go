@@ -35,7 +35,7 @@ func (c *check) eachPath(ctx context.Context, paths []int16, judge func(context.
 		name := pathName(c.h.Paths[p])
 		promise := c.promise(c.h.Paths[p])
 		if why := c.searchOptions().Exceeded(ctx, 0); why != "" && last != nil {
-			all[name] = unreached(last, promise, why)
+			all[name] = unexaminedVerdict(last, promise, why)
 			continue
 		}
 		share, cancel := halfLeft(ctx, time.Now())
@@ -50,8 +50,8 @@ func (c *check) eachPath(ctx context.Context, paths []int16, judge func(context.
 	return all, nil
 }
 
-// unreached returns the verdict on a path that was not examined, with the levels of another one.
-func unreached(like *Verdict, promise Level, why string) *Verdict {
+// unexaminedVerdict returns the verdict on a path that was not examined, with the levels of another one.
+func unexaminedVerdict(like *Verdict, promise Level, why string) *Verdict {
 	v := newEvidence(like.Model, promise, "")
 	for l := range like.Levels {
 		v.Levels[l] = Undecided

@@ -36,13 +36,13 @@ func (c *check) wholeHistory(ctx context.Context) (*Verdict, error) {
 		return nil, err
 	}
 	if len(c.options.Paths) > 0 {
-		return c.over(c.selected()).judgeWhole(ctx, c.promiseOfAll())
+		return c.onlyReadsOver(c.selected()).checkWholeHistory(ctx, c.promiseOfAll())
 	}
 	return c.wholePaths(ctx)
 }
 
-// judgeWhole judges all operations of the history as one.
-func (c *check) judgeWhole(ctx context.Context, promise Level) (*Verdict, error) {
+// checkWholeHistory judges all operations of the history as one.
+func (c *check) checkWholeHistory(ctx context.Context, promise Level) (*Verdict, error) {
 	return c.model.judgeWhole(c, ctx, promise)
 }
 
@@ -64,17 +64,17 @@ func (c *check) wholePaths(ctx context.Context) (*Verdict, error) {
 	}
 	switch len(paths) {
 	case 0:
-		return c.judgeWhole(ctx, c.promiseOfAll())
+		return c.checkWholeHistory(ctx, c.promiseOfAll())
 	case 1:
-		return c.judgeWhole(ctx, c.promise(c.h.Paths[paths[0]]))
+		return c.checkWholeHistory(ctx, c.promise(c.h.Paths[paths[0]]))
 	}
 	if c.onlyTogether(paths) {
-		v, err := c.judgeWhole(ctx, c.promise(c.h.Paths[paths[0]]))
+		v, err := c.checkWholeHistory(ctx, c.promise(c.h.Paths[paths[0]]))
 		v.warnOfPaths(paths)
 		return v, err
 	}
 	all, err := c.eachPath(ctx, paths, func(ctx context.Context, p int16, promise Level) (*Verdict, error) {
-		return c.over([]int16{p}).judgeWhole(ctx, promise)
+		return c.onlyReadsOver([]int16{p}).checkWholeHistory(ctx, promise)
 	})
 	if err != nil {
 		return nil, err
@@ -83,7 +83,7 @@ func (c *check) wholePaths(ctx context.Context) (*Verdict, error) {
 	for _, p := range paths {
 		promises = append(promises, c.promise(c.h.Paths[p]))
 	}
-	whole, err := c.judgeWhole(ctx, cmp.Or(c.options.Promises[Together], c.common(promises)))
+	whole, err := c.checkWholeHistory(ctx, cmp.Or(c.options.Promises[Together], c.common(promises)))
 	if err != nil {
 		return nil, err
 	}
@@ -95,8 +95,8 @@ func (c *check) wholePaths(ctx context.Context) (*Verdict, error) {
 	return v, nil
 }
 
-// over returns a check of the history without what was read over other paths.
-func (c *check) over(paths []int16) *check {
+// onlyReadsOver returns a check of the history without what was read over other paths.
+func (c *check) onlyReadsOver(paths []int16) *check {
 	part := *c
 	h := *c.h
 	h.Operations = nil

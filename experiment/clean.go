@@ -152,7 +152,7 @@ func removeLeftover(ctx context.Context, in place.Place, l load.Leftover, w io.W
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Minute) // Redis has to look at all keys
 	defer cancel()
 	system := in.Describe().System.Describe().Name
-	return visit(ctx, in, place.Needs{}, func(c *place.Cluster) error {
+	return withRunningSystem(ctx, in, place.Needs{}, func(c *place.Cluster) error {
 		if c.Can.RemoveData == nil {
 			return fmt.Errorf("%s cannot remove data", system)
 		}

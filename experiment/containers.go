@@ -69,12 +69,12 @@ func (x Experiment) namedContainers() (in containers.Place, err error) {
 		return in, fmt.Errorf("%s cannot run in containers that it did not start", x.System.Describe().Name)
 	case x.Compose != "" && x.Containers != "":
 		return in, errors.New("--compose and --containers cannot be used together; --services chooses among the services of a Compose file")
-	case slices.Contains(listed(x.Containers), "") || slices.Contains(listed(x.Services), ""):
+	case slices.Contains(splitList(x.Containers), "") || slices.Contains(splitList(x.Services), ""):
 		return in, errors.New("--containers and --services: expected names that are separated by single commas")
 	}
 	choice := docker.Choice{
-		Services: listed(x.Services), Containers: listed(x.Containers),
-		Project: x.ProjectName, Profiles: listed(strings.ReplaceAll(x.Profiles, "\n", ",")), EnvFiles: linesOf(x.EnvFiles),
+		Services: splitList(x.Services), Containers: splitList(x.Containers),
+		Project: x.ProjectName, Profiles: splitList(strings.ReplaceAll(x.Profiles, "\n", ",")), EnvFiles: linesOf(x.EnvFiles),
 	}
 	if files := linesOf(x.Compose); files != nil {
 		choice.Compose = files[0]
@@ -94,8 +94,8 @@ func linesOf(text string) []string {
 	return strings.Split(text, "\n")
 }
 
-// listed splits names that are separated by commas.
-func listed(names string) []string {
+// splitList splits names that are separated by commas.
+func splitList(names string) []string {
 	if names == "" {
 		return nil
 	}

@@ -30,19 +30,19 @@ func (x Experiment) KillsEmptyTmpfs(ctx context.Context) (docker.Tmpfs, error) {
 
 // killedContainers returns the user's containers of a run, and whether it may kill one.
 func (x Experiment) killedContainers() (_ docker.Choice, kills bool, _ error) {
-	in, err := x.place()
+	in, err := x.chosenPlace()
 	if err != nil {
 		return docker.Choice{}, false, &RefusedError{err}
 	}
 	contained, ok := in.(containers.Place)
-	if !ok || !x.kills() {
+	if !ok || !x.killsNodes() {
 		return docker.Choice{}, false, nil
 	}
 	return contained.Choice(), true, nil
 }
 
-// kills reports whether a fault that is asked for kills a node.
-func (x Experiment) kills() bool {
+// killsNodes reports whether a fault that is asked for kills a node.
+func (x Experiment) killsNodes() bool {
 	var faults []nemesis.Fault
 	if x.Schedule == "" {
 		faults, _ = nemesis.Parse(x.Faults, nemesis.Settings{Own: nemesis.OwnFaultsOf(x.System)}) // a run reports the error

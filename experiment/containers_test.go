@@ -106,7 +106,7 @@ func TestAFaultKillsByItsTraitsWhateverItsName(t *testing.T) {
 	} {
 		x := New(Named("postgres"))
 		x.Faults = faults
-		if got := x.kills(); got != want {
+		if got := x.killsNodes(); got != want {
 			t.Errorf("%s: kills is %v, want %v", faults, got, want)
 		}
 	}

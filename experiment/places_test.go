@@ -22,7 +22,7 @@ func passesTheSuite(t *testing.T, x Experiment) {
 	x.Rate = 100
 	_, err := x.FindPods(t.Context())
 	must(t, err)
-	in, err := x.place()
+	in, err := x.chosenPlace()
 	must(t, err)
 	placetest.Run(t, in, x.planSettings())
 }

@@ -28,7 +28,7 @@ func (x Experiment) Check() error {
 
 // plan checks the experiment for its place. Its error is a RefusedError.
 func (x Experiment) plan() (*plan.Plan, place.Place, error) {
-	in, err := x.place()
+	in, err := x.chosenPlace()
 	if err != nil {
 		return nil, nil, &RefusedError{err}
 	}
@@ -39,8 +39,8 @@ func (x Experiment) plan() (*plan.Plan, place.Place, error) {
 	return p, in, nil
 }
 
-// place returns the place that the settings choose. No other code knows all places.
-func (x Experiment) place() (place.Place, error) {
+// chosenPlace returns the place that the settings choose. No other code knows all places.
+func (x Experiment) chosenPlace() (place.Place, error) {
 	if x.Pods != "" {
 		return x.podsPlace()
 	}
@@ -97,7 +97,7 @@ func (x Experiment) planned(p *plan.Plan) Experiment {
 // FitLoad lengthens Load until each requested fault has room once, if the system takes long to
 // replace its leader. A run with a schedule lasts as long as that needs.
 func (x *Experiment) FitLoad() {
-	in, err := x.place()
+	in, err := x.chosenPlace()
 	if err != nil { // which a run reports
 		return
 	}

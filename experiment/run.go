@@ -58,7 +58,7 @@ type Result struct {
 // failed, whose folder is in the result if there is one. An error together with a
 // verdict says why the verdict is not in the folder.
 func Run(ctx context.Context, x Experiment, w Watch) (Result, error) {
-	r, err := x.record(ctx, w)
+	r, err := x.recordRun(ctx, w)
 	if err != nil {
 		return r, err
 	}
@@ -78,11 +78,11 @@ func (x Experiment) Record(ctx context.Context) (*runs.Run, error) {
 	if x.Load == x.System.Describe().Usual.Load {
 		x.FitLoad()
 	}
-	r, err := x.record(ctx, Watch{})
+	r, err := x.recordRun(ctx, Watch{})
 	return r.Run, err
 }
 
-func (x Experiment) record(ctx context.Context, w Watch) (Result, error) {
+func (x Experiment) recordRun(ctx context.Context, w Watch) (Result, error) {
 	if _, err := x.FindPods(ctx); err != nil {
 		return Result{}, err
 	}
@@ -91,7 +91,7 @@ func (x Experiment) record(ctx context.Context, w Watch) (Result, error) {
 		return Result{}, err
 	}
 	recorded, err := run.Record(ctx, run.Job{
-		Plan: p, Place: in, Store: x.Store, Watch: run.Watch(w), Info: x.info, Preflight: x.preflightFor(p), Judge: JudgeHistory,
+		Plan: p, Place: in, Store: x.Store, Watch: run.Watch(w), Info: x.runInfo, Preflight: x.preflightFor(p), Judge: JudgeHistory,
 	})
 	r := Result{Run: recorded.Run, Counts: recorded.Counts, OffsetsBehind: recorded.OffsetsBehind}
 	if _, refused := errors.AsType[*plan.RefusedError](err); refused {
@@ -100,8 +100,8 @@ func (x Experiment) record(ctx context.Context, w Watch) (Result, error) {
 	return r, err
 }
 
-// info returns what run.json says about a plan of the experiment.
-func (x Experiment) info(p *plan.Plan) runs.Info {
+// runInfo returns what run.json says about a plan of the experiment.
+func (x Experiment) runInfo(p *plan.Plan) runs.Info {
 	x = x.planned(p)
 	return runs.Info{
 		Name: x.name(), System: x.System.Describe().Name, Deployment: string(x.Place),

@@ -36,13 +36,13 @@ func (x Experiment) Shape(ctx context.Context) (systems.Shape, error) {
 	if _, err := x.FindPods(ctx); err != nil {
 		return systems.Shape{}, err
 	}
-	in, err := x.place()
+	in, err := x.chosenPlace()
 	if err != nil {
 		return systems.Shape{}, err
 	}
 	shape := in.Describe().Shape
 	if x.Adopts() {
-		err = visit(ctx, in, place.Needs{Hardware: systems.Dials}, func(c *place.Cluster) error {
+		err = withRunningSystem(ctx, in, place.Needs{Hardware: systems.Dials}, func(c *place.Cluster) error {
 			if c.Shape != nil {
 				shape = *c.Shape
 			}
@@ -52,8 +52,8 @@ func (x Experiment) Shape(ctx context.Context) (systems.Shape, error) {
 	return plan.ShapeUnder(x.Workload, x.System, shape), err
 }
 
-// visit starts a system outside of a run, calls use, and ends it.
-func visit(ctx context.Context, in place.Place, needs place.Needs, use func(*place.Cluster) error) error {
+// withRunningSystem starts a system outside of a run, calls use, and ends it.
+func withRunningSystem(ctx context.Context, in place.Place, needs place.Needs, use func(*place.Cluster) error) error {
 	dir, err := os.MkdirTemp("", "stalemate-visit-")
 	if err != nil {
 		return err

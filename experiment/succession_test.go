@@ -30,7 +30,7 @@ func TestGivenTimesKeepTheirMeaning(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := x.info(p).Settings; p.Pace != nil != test.paced || got["fault-for"] != test.lasts || got["fault-rest"] != test.rest {
+		if got := x.runInfo(p).Settings; p.Pace != nil != test.paced || got["fault-for"] != test.lasts || got["fault-rest"] != test.rest {
 			t.Errorf("%s given: pace %v, settings %v", test.name, p.Pace, got)
 		}
 	}

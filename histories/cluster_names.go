@@ -41,7 +41,7 @@ func (h *History) Terms() []Term {
 		if e.F != fLeads && e.F != fResigns {
 			continue
 		}
-		if meant := nodes.of(e.Node); len(meant) == 1 {
+		if meant := nodes.nodesOnHostOf(e.Node); len(meant) == 1 {
 			e.Node = meant[0]
 		}
 		if !e.Key.IsNil() && keys == nil {
@@ -87,9 +87,9 @@ func newNodeSpellings(h *History) nodeSpellings {
 	return s
 }
 
-// of returns the nodes that have the host of a name and no other port. If there are none, it returns
+// nodesOnHostOf returns the nodes that have the host of a name and no other port. If there are none, it returns
 // the name.
-func (s nodeSpellings) of(name string) []string {
+func (s nodeSpellings) nodesOnHostOf(name string) []string {
 	if s.used[name] {
 		return []string{name}
 	}
@@ -106,7 +106,7 @@ func (s nodeSpellings) of(name string) []string {
 
 func (s nodeSpellings) ofAll(names []string) (nodes []string) {
 	for _, name := range names {
-		nodes = append(nodes, s.of(name)...)
+		nodes = append(nodes, s.nodesOnHostOf(name)...)
 	}
 	return nodes
 }

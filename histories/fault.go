@@ -42,12 +42,12 @@ const (
 
 // Begin calls inject, unless it is nil, between the two events that start the fault.
 func (f Fault) Begin(note func(Event), inject func() error) error {
-	return f.around("start-", note, inject)
+	return f.recordAround("start-", note, inject)
 }
 
 // End calls heal, unless it is nil, between the two events that stop the fault.
 func (f Fault) End(note func(Event), heal func() error) error {
-	return f.around("stop-", note, heal)
+	return f.recordAround("stop-", note, heal)
 }
 
 // Instant records a fault that takes no time, such as a lost message.
@@ -56,7 +56,7 @@ func (f Fault) Instant(note func(Event)) {
 	_ = f.End(note, nil)
 }
 
-func (f Fault) around(prefix string, note func(Event), do func() error) (err error) {
+func (f Fault) recordAround(prefix string, note func(Event), do func() error) (err error) {
 	note(f.Event(prefix+f.Name, nil))
 	if do != nil {
 		err = do()

@@ -49,12 +49,12 @@ func FaultSpans(events []Event) []FaultSpan {
 		}
 		switch {
 		case len(p.live[name]) == 0 && (healsAny(e.F) || (e.F == "stop" && !starts)):
-			p.heal(e)
+			p.healUnnamed(e)
 		case name == "":
 		case ends:
-			p.stop(faultOf(name, e), e)
+			p.stopFault(faultOf(name, e), e)
 		default:
-			p.start(faultOf(name, e), e)
+			p.startFault(faultOf(name, e), e)
 		}
 	}
 	spans := make([]FaultSpan, len(p.all))
@@ -104,15 +104,15 @@ type liveSpan struct {
 // describedBy reports whether nothing in an event's fault contradicts the span.
 func (s *liveSpan) describedBy(f Fault) bool {
 	return (s.What == "" || f.What == "" || s.What == f.What) &&
-		(len(s.Targets) == 0 || len(f.Targets) == 0 || (len(s.Targets) == len(f.Targets) && s.within(f.Targets)))
+		(len(s.Targets) == 0 || len(f.Targets) == 0 || (len(s.Targets) == len(f.Targets) && s.targetsWithin(f.Targets)))
 }
 
-// within reports whether all targets are among the nodes.
-func (s *liveSpan) within(nodes []string) bool {
+// targetsWithin reports whether all targets are among the nodes.
+func (s *liveSpan) targetsWithin(nodes []string) bool {
 	return !slices.ContainsFunc(s.Targets, func(t string) bool { return !slices.Contains(nodes, t) })
 }
 
-func (p *spanPairing) start(f Fault, e *Event) {
+func (p *spanPairing) startFault(f Fault, e *Event) {
 	// If a fault begins again, its earlier end was recorded only once.
 	live := slices.DeleteFunc(p.live[f.Name], func(s *liveSpan) bool { return s.stops > 0 && s.describedBy(f) })
 	i := slices.IndexFunc(live, func(s *liveSpan) bool {
@@ -147,7 +147,7 @@ func (p *spanPairing) start(f Fault, e *Event) {
 	p.live[f.Name] = live
 }
 
-func (p *spanPairing) stop(f Fault, e *Event) {
+func (p *spanPairing) stopFault(f Fault, e *Event) {
 	for _, s := range endedBy(f, p.live[f.Name]) {
 		if s.stops == 1 && s.To != UnknownTime && e.Time != UnknownTime {
 			s.Healing = e.Time - s.To
@@ -164,9 +164,9 @@ func (p *spanPairing) stop(f Fault, e *Event) {
 	p.live[f.Name] = slices.DeleteFunc(p.live[f.Name], func(s *liveSpan) bool { return s.stops >= min(s.starts, 2) })
 }
 
-// heal ends faults without a name to go by. To heal mostly means to repair the network, so processes
+// healUnnamed ends faults without a name to go by. To heal mostly means to repair the network, so processes
 // count as running again only if nothing else is broken.
-func (p *spanPairing) heal(e *Event) {
+func (p *spanPairing) healUnnamed(e *Event) {
 	var ofProcesses, others []string
 	for name, live := range p.live {
 		if slices.ContainsFunc(live, func(s *liveSpan) bool { return s.Traits.Any(Kills | Pauses | CutsPower) }) {
@@ -180,7 +180,7 @@ func (p *spanPairing) heal(e *Event) {
 		names = append(names, ofProcesses...)
 	}
 	for _, name := range names {
-		p.stop(faultOf(name, e), e)
+		p.stopFault(faultOf(name, e), e)
 	}
 }
 
@@ -191,7 +191,7 @@ func endedBy(f Fault, live []*liveSpan) (ended []*liveSpan) {
 		return live[i : i+1]
 	}
 	for _, s := range live {
-		if s.healed = append(s.healed, f.Targets...); len(f.Targets) == 0 || s.within(s.healed) {
+		if s.healed = append(s.healed, f.Targets...); len(f.Targets) == 0 || s.targetsWithin(s.healed) {
 			ended = append(ended, s)
 		}
 	}

@@ -33,7 +33,7 @@ func ScanRecords(r io.Reader, o ScanOptions, take func(line int, fields []Field)
 	}
 	defer src.Close()
 	records := &jsonRecords{ScanOptions: o, take: take}
-	end, err := readObjects(newWindow(src), o, records.read)
+	end, err := readObjects(newWindow(src), o, records.readRecords)
 	end.of(src)
 	return Summary{o.Format, records.count, end.whole, Texts(end.notes), end.notes}, nameInput(err, o.Name)
 }
@@ -63,21 +63,21 @@ type jsonGuess struct {
 	name *jsonName
 }
 
-func (r *jsonRecords) read(p *jsonParser, line int) error {
+func (r *jsonRecords) readRecords(p *jsonParser, line int) error {
 	if r.names > 16*mostFields {
 		r.top = jsonName{}
 		r.names = 0
 	}
 	r.fields = r.fields[:0]
 	r.tries++
-	if err := r.object(p, &r.top); err != nil {
+	if err := r.readObject(p, &r.top); err != nil {
 		return err
 	}
 	r.count++
 	return r.take(line, r.fields)
 }
 
-func (r *jsonRecords) object(p *jsonParser, outer *jsonName) error {
+func (r *jsonRecords) readObject(p *jsonParser, outer *jsonName) error {
 	for guess := &outer.first; ; {
 		if end := p.pos + len(guess.text); guess.name != nil && end <= len(p.buf) && string(p.buf[p.pos:end]) == guess.text {
 			p.pos = end
@@ -87,7 +87,7 @@ func (r *jsonRecords) object(p *jsonParser, outer *jsonName) error {
 			if err != nil || !more {
 				return err
 			}
-			*guess = jsonGuess{string(p.buf[from:p.pos]), r.named(outer, name)}
+			*guess = jsonGuess{string(p.buf[from:p.pos]), r.namedField(outer, name)}
 		}
 		n := guess.name
 		c, _ := p.skip()
@@ -98,7 +98,7 @@ func (r *jsonRecords) object(p *jsonParser, outer *jsonName) error {
 			return p.fail("expected a record with at most %d fields, found more", mostFields)
 		case c == '{' && r.Opens != nil && r.Opens(n.path) && !strings.HasPrefix(string(p.buf[p.pos:min(p.pos+3, len(p.buf))]), `{"#`):
 			r.fields = append(r.fields, Field{n.path, Value{kind: MapKind, text: "{}"}})
-			if err := r.object(p, n); err != nil {
+			if err := r.readObject(p, n); err != nil {
 				return err
 			}
 		default:
@@ -132,8 +132,8 @@ func (p *jsonParser) usualValue(c byte) (Value, error) {
 	return v, nil
 }
 
-// named returns a field of an object.
-func (r *jsonRecords) named(outer *jsonName, name []byte) *jsonName {
+// namedField returns a field of an object.
+func (r *jsonRecords) namedField(outer *jsonName, name []byte) *jsonName {
 	n := outer.inner[string(name)]
 	if n == nil {
 		n = (&jsonName{path: string(name)})

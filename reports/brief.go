@@ -21,7 +21,7 @@ func (p *printer) brief(j *Judged) {
 	p.tables(j, p.pathTable(j))
 	if v.Tested != nil {
 		p.WriteByte('\n')
-		p.tested(j)
+		p.printTested(j)
 		p.briefOutages(v)
 		if all := v.Tested.NotRestarted; len(all) > 0 {
 			first := all[0] // the warnings name the others
@@ -47,7 +47,7 @@ func (j *Judged) runWarnings() []string {
 
 // operations says how many writes and reads there were.
 func operations(t *checker.Tested) string {
-	return outcomes(t.Writes, "write") + prefixed(", ", acceptedMoves(t.Writes)) + " and " + outcomes(t.Reads, "read")
+	return outcomesText(t.Writes, "write") + prefixed(", ", acceptedMoves(t.Writes)) + " and " + outcomesText(t.Reads, "read")
 }
 
 // worstAnomaly returns the first anomaly that the full text shows, or nil.
@@ -69,8 +69,8 @@ func (j *Judged) worstAnomaly() *checker.Anomaly {
 	return all[0].anomaly
 }
 
-// tested writes a line each on operations, faults, leaders and overlaps.
-func (p *printer) tested(j *Judged) {
+// printTested writes a line each on operations, faults, leaders and overlaps.
+func (p *printer) printTested(j *Judged) {
 	t := j.Verdict.Tested
 	item := func(name, text string) {
 		if text != "" {
@@ -78,7 +78,7 @@ func (p *printer) tested(j *Judged) {
 		}
 	}
 	item("tested", operations(t))
-	item("", harmless(t.Writes))
+	item("", harmlessFailuresText(t.Writes))
 	item("faults", effectiveFaults(t))
 	var leaks, idle []string
 	for _, f := range t.Faults {
@@ -117,8 +117,8 @@ const (
 	shownLog = 5
 )
 
-// outcomes says how many operations there were, and how many did not succeed.
-func outcomes(o checker.Outcomes, what string) string {
+// outcomesText says how many operations there were, and how many did not succeed.
+func outcomesText(o checker.Outcomes, what string) string {
 	var bad []string
 	if o.Failed > 0 {
 		bad = append(bad, fmt.Sprintf("%d failed", o.Failed))
@@ -146,14 +146,14 @@ func effectiveFaults(t *checker.Tested) string {
 			hits = append(hits, f.Name+prefixed(" ", strings.Join(f.Targets, " ")))
 		}
 	}
-	if hits = tallied(hits); len(hits) > shownHits {
-		hits = tallied(kinds)
+	if hits = namesWithCounts(hits); len(hits) > shownHits {
+		hits = namesWithCounts(kinds)
 	}
 	return fmt.Sprintf("%d of %d took effect%s", len(kinds), len(t.Faults), prefixed(": ", strings.Join(hits, ", ")))
 }
 
-// tallied lists each name once, and says how often it came: "pause n1 (2 times)".
-func tallied(names []string) (list []string) {
+// namesWithCounts lists each name once, and says how often it came: "pause n1 (2 times)".
+func namesWithCounts(names []string) (list []string) {
 	times := map[string]int{}
 	for _, name := range names {
 		times[name]++

@@ -6,10 +6,10 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 )
 
-// conditions returns the warnings without which the verdict on a run would mislead: a guard was
+// misleadingConditions returns the warnings without which the verdict on a run would mislead: a guard was
 // switched off, a fault that was asked for was not played, or a read path never answered. They belong
 // in the headline.
-func conditions(v *checker.Verdict) (texts []string) {
+func misleadingConditions(v *checker.Verdict) (texts []string) {
 	for _, n := range v.Notes {
 		if isCondition(n) {
 			texts = append(texts, n.Text)
@@ -25,7 +25,7 @@ func isCondition(n checker.Note) bool {
 // conditionText returns the conditions as sentences.
 func conditionText(v *checker.Verdict) string {
 	var sentences []string
-	for _, text := range conditions(v) {
+	for _, text := range misleadingConditions(v) {
 		sentences = append(sentences, asSentence(text))
 	}
 	return clean(strings.Join(sentences, " "))

@@ -26,7 +26,7 @@ func FailoverTable(v *checker.Verdict, limit int) *Table {
 			t.Row(fmt.Sprintf("and %d more", len(v.Failovers)-i))
 			break
 		}
-		t.Row(f.Old+prefixed(" of ", f.Key), f.New, f.Path, hundredths(f.FirstWriteMS), hundredths(f.LastAnswerMS), overlapCell(f),
+		t.Row(f.Old+prefixed(" of ", f.Key), f.New, f.Path, secondsToHundredths(f.FirstWriteMS), secondsToHundredths(f.LastAnswerMS), overlapCell(f),
 			strconv.Itoa(f.Reads), strconv.Itoa(f.Answered), strconv.Itoa(f.StaleReads))
 	}
 	if !slices.ContainsFunc(v.Failovers, func(f checker.Failover) bool { return f.Path != "" }) {
@@ -35,7 +35,7 @@ func FailoverTable(v *checker.Verdict, limit int) *Table {
 	return t
 }
 
-func hundredths(ms *float64) string {
+func secondsToHundredths(ms *float64) string {
 	if ms == nil {
 		return "-"
 	}
@@ -44,9 +44,9 @@ func hundredths(ms *float64) string {
 
 func overlapCell(f checker.Failover) string {
 	if f.UntilHealed {
-		return hundredths(f.OverlapMS) + "+"
+		return secondsToHundredths(f.OverlapMS) + "+"
 	}
-	return hundredths(f.OverlapMS)
+	return secondsToHundredths(f.OverlapMS)
 }
 
 // FailoverNotes returns the sentences below a FailoverTable: how to read it, the worst and the median

@@ -33,7 +33,7 @@ func (j *Judged) Opening() Opening {
 	h := newHeadline(j)
 	for _, c := range Crashes(j.Verdict) {
 		if c.Line != "" {
-			h.add(c.Node + ": " + c.Line)
+			h.addSentence(c.Node + ": " + c.Line)
 		}
 	}
 	return h.opening()
@@ -110,12 +110,12 @@ func (p *printer) opening(j *Judged) {
 	p.paint(wordColor(said.class), text[from:to])
 	p.WriteString(text[to:])
 	p.fatalLines(j.Verdict)
-	p.paragraphs(withoutEmpty(o.More))
+	p.printParagraphs(withoutEmpty(o.More))
 	p.input(j.Verdict.Input)
-	p.paragraphs(o.paragraphs())
+	p.printParagraphs(o.paragraphs())
 }
 
-func (p *printer) paragraphs(texts []string) {
+func (p *printer) printParagraphs(texts []string) {
 	for _, text := range texts {
 		p.WriteByte('\n')
 		p.wrap("", 0, text)
@@ -128,22 +128,22 @@ func newHeadline(j *Judged) *headline {
 	switch {
 	case j.result() == Crashed:
 		h.said = statement{lead: "had a crash: " + crashClause(v)}
-		h.add("No broken promise was found")
-		h.add(asSentence(outageClause(v)))
-		h.add(j.limits())
+		h.addSentence("No broken promise was found")
+		h.addSentence(asSentence(outageClause(v)))
+		h.addSentence(j.limits())
 	case j.decidingAdded() != nil:
-		h.added(j.decidingAdded())
+		h.forAddedRequirement(j.decidingAdded())
 	case h.final.Answer == checker.Holds:
-		h.pass()
+		h.forPass()
 	default:
 		h.failOrDoubt()
 	}
 	for _, n := range former.Notes(v.Warnings, v.Notes) {
 		if n.Code == checker.CodeMaybeLost {
-			h.add(asSentence(n.Text))
+			h.addSentence(asSentence(n.Text))
 		}
 	}
-	h.more = append(assumptions(v), h.more...)
+	h.more = append(assumptionSentences(v), h.more...)
 	return h
 }
 
@@ -152,8 +152,8 @@ func IsInOpening(n checker.Note) bool {
 	return n.Code == checker.CodeMaybeLost || n.Code == checker.CodeAssumed
 }
 
-// assumptions returns a sentence for each thing that a pass assumes about its files.
-func assumptions(v *checker.Verdict) (sentences []string) {
+// assumptionSentences returns a sentence for each thing that a pass assumes about its files.
+func assumptionSentences(v *checker.Verdict) (sentences []string) {
 	for _, n := range v.Notes {
 		if n.Code == checker.CodeAssumed {
 			sentences = append(sentences, asSentence(n.Text))
@@ -162,31 +162,31 @@ func assumptions(v *checker.Verdict) (sentences []string) {
 	return sentences
 }
 
-// added makes the headline of a history whose answer follows from a requirement besides the promises.
-func (h *headline) added(f *policy.Finding) {
+// forAddedRequirement makes the headline of a history whose answer follows from a requirement besides the promises.
+func (h *headline) forAddedRequirement(f *policy.Finding) {
 	v := h.Verdict
 	h.said = statement{lead: h.addedClause(f)}
 	switch rest := h.withoutAdded(); {
 	case rest.answer() != checker.Holds || rest.Excused() || f.Outage != nil:
-		h.add("Apart from that, it " + rest.statement().String())
+		h.addSentence("Apart from that, it " + rest.statement().String())
 	case !rest.NothingPromised():
-		h.add("No promise was broken")
+		h.addSentence("No promise was broken")
 	}
-	h.add(crashClause(v))
+	h.addSentence(crashClause(v))
 	if f.Outage == nil {
-		h.add(h.outageSentence())
+		h.addSentence(h.outageSentence())
 	}
-	h.add(conditionText(v))
+	h.addSentence(conditionText(v))
 	if v.Unfinished != nil {
-		h.add(asSentence(v.Unfinished.String()))
+		h.addSentence(asSentence(v.Unfinished.String()))
 	}
 	if f.About != checker.AboutUntested {
 		h.untested = Untested(v)
 	}
 }
 
-// add adds a sentence that begins as it should, unless it is empty.
-func (h *headline) add(sentence string) {
+// addSentence adds a sentence that begins as it should, unless it is empty.
+func (h *headline) addSentence(sentence string) {
 	if sentence != "" {
 		h.more = append(h.more, sentenceEnd(sentence))
 	}
@@ -199,19 +199,19 @@ func (h *headline) failOrDoubt() {
 	if h.final.Answer == checker.Violated && (v.Tested != nil || h.breaksOneOfSeveralPaths()) {
 		what, how := h.brokenPromises()
 		if lost := v.LostText(); lost != "" {
-			h.add(asSentence(what))
+			h.addSentence(asSentence(what))
 			what = lost
 		}
-		h.said = h.stating(" and breaks a promise" + prefixed(": ", what))
-		h.add(reasonSentence(how, v))
+		h.said = h.finalStatement(" and breaks a promise" + prefixed(": ", what))
+		h.addSentence(reasonSentence(how, v))
 	}
 	outage := outageClause(v)
 	if limit := h.Ruling.OutageLimit(); limit != nil && limit.Kept != checker.Holds {
 		outage = "it " + h.limitClause()
 	}
-	also := append([]string{crashClause(v), outage}, conditions(v)...)
+	also := append([]string{crashClause(v), outage}, misleadingConditions(v)...)
 	if h.endedEarlyIsReason() {
-		h.add(nothingUntilThen)
+		h.addSentence(nothingUntilThen)
 	} else if v.Unfinished != nil {
 		also = append(also, v.Unfinished.String())
 	}
@@ -285,21 +285,21 @@ func (j *Judged) statement() statement {
 	only := j.Paths()[0]
 	switch {
 	case final.Answer == checker.Holds && !j.hasPaths() && !j.Excused() && !j.NothingPromised() && breaksStrongerLevel(j.Verdict):
-		return j.stating(fmt.Sprintf(" and keeps its promise (%s), but %s", only.Required, final.Reason))
+		return j.finalStatement(fmt.Sprintf(" and keeps its promise (%s), but %s", only.Required, final.Reason))
 	case final.Answer == checker.Holds:
-		return j.stating(j.keptClause() + ": " + final.Reason)
+		return j.finalStatement(j.keptClause() + ": " + final.Reason)
 	case final.Answer == checker.Violated && (j.decidedBy(checker.AboutStaleness) || j.decidedBy(checker.AboutP99Staleness)):
-		return j.stating(" and is staler than allowed: " + final.Reason)
+		return j.finalStatement(" and is staler than allowed: " + final.Reason)
 	case final.Answer == checker.Violated && len(j.Paths()) > 1:
-		return j.stating(" and breaks a promise: " + final.Reason)
+		return j.finalStatement(" and breaks a promise: " + final.Reason)
 	case final.Answer == checker.Violated:
-		return j.stating(fmt.Sprintf(" and breaks its promise (%s): %s", only.Required, final.Reason))
+		return j.finalStatement(fmt.Sprintf(" and breaks its promise (%s): %s", only.Required, final.Reason))
 	case final.Class == checker.ClassUndecided:
-		return j.stating(": " + final.Reason)
+		return j.finalStatement(": " + final.Reason)
 	case j.hasPaths():
-		return j.stating(", while a promise is undecided: " + final.Reason)
+		return j.finalStatement(", while a promise is undecided: " + final.Reason)
 	}
-	return j.stating(fmt.Sprintf(", while its promise (%s) is undecided: %s", only.Required, final.Reason))
+	return j.finalStatement(fmt.Sprintf(", while its promise (%s) is undecided: %s", only.Required, final.Reason))
 }
 
 // keptClause returns what follows the class of a history that passes.
@@ -315,5 +315,7 @@ func (j *Judged) keptClause() string {
 	return " and keeps its promise"
 }
 
-// stating returns the statement that begins with the final class.
-func (j *Judged) stating(rest string) statement { return stating(j.ClassWord(), j.Final().Class, rest) }
+// finalStatement returns the statement that begins with the final class.
+func (j *Judged) finalStatement(rest string) statement {
+	return statementOf(j.ClassWord(), j.Final().Class, rest)
+}

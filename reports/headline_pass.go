@@ -8,13 +8,13 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 )
 
-// pass makes the headline of a history that keeps what is required.
-func (h *headline) pass() {
+// forPass makes the headline of a history that keeps what is required.
+func (h *headline) forPass() {
 	v := h.Verdict
-	buts := reservations(v)
-	if found := h.finding(); found != "" {
-		h.said = h.stating(found)
-		h.allowed = h.allowance()
+	buts := reservationsOfPass(v)
+	if found := h.findingClause(); found != "" {
+		h.said = h.finalStatement(found)
+		h.allowed = h.allowanceSentence()
 		if h.final.Class == checker.ClassDivergent {
 			h.untested = Untested(v)
 		} else {
@@ -28,13 +28,13 @@ func (h *headline) pass() {
 		h.said = h.statement()
 		return
 	}
-	h.said = h.stating(h.keptClause() + prefixed(", but ", strings.Join(buts, ", and ")))
-	h.add(reasonSentence(h.final.Reason, v))
+	h.said = h.finalStatement(h.keptClause() + prefixed(", but ", strings.Join(buts, ", and ")))
+	h.addSentence(reasonSentence(h.final.Reason, v))
 }
 
-// finding returns what follows the class of a history that passes although something went wrong. It is
+// findingClause returns what follows the class of a history that passes although something went wrong. It is
 // empty if nothing did.
-func (h *headline) finding() string {
+func (h *headline) findingClause() string {
 	v := h.Verdict
 	incident := h.Incident()
 	divergent := h.final.Class == checker.ClassDivergent
@@ -65,8 +65,8 @@ func (j *Judged) divergentPath() *PathAnswer {
 	return nil
 }
 
-// allowance says why a finding is no failure, and which flag would make it one.
-func (h *headline) allowance() string {
+// allowanceSentence says why a finding is no failure, and which flag would make it one.
+func (h *headline) allowanceSentence() string {
 	if h.Excused() {
 		return "It passes only because the policy allows these anomalies."
 	}
@@ -101,10 +101,10 @@ func (h *headline) failingFlag() string {
 	return cmp.Or(prefixed("--fail-on ", strings.Join(conditions, ",")), "stalemate check --require "+string(checker.Linearizable))
 }
 
-// reservations returns what the user must know about a pass, the gravest first.
-func reservations(v *checker.Verdict) (clauses []string) {
+// reservationsOfPass returns what the user must know about a pass, the gravest first.
+func reservationsOfPass(v *checker.Verdict) (clauses []string) {
 	clauses = append(clauses, crashClause(v), outageClause(v))
-	clauses = append(clauses, conditions(v)...)
+	clauses = append(clauses, misleadingConditions(v)...)
 	if v.Warns(checker.CodePowerLossMild) {
 		clauses = append(clauses, "the loss of unsynced data was not fully tested")
 	}

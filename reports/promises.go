@@ -74,7 +74,7 @@ func Promised(p PathVerdict) string { return promisedBy(p).Promised() }
 // PromisedPath returns what a path promised, and what it is.
 func PromisedPath(p PathVerdict) string {
 	v := p.Verdict
-	found := stating(VerdictWord(v), v.Verdict, ": "+Reason(v)).String()
+	found := statementOf(VerdictWord(v), v.Verdict, ": "+Reason(v)).String()
 	switch {
 	case v.Kept != checker.Violated:
 		return Promised(p) + " and " + found

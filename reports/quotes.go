@@ -29,8 +29,8 @@ func quoteLines(quotes []checker.Quote) string {
 	return b.String()
 }
 
-// quotes returns the lines about the incident, or else those about the worst finding.
-func (j *Judged) quotes() []checker.Quote {
+// incidentQuotes returns the lines about the incident, or else those about the worst finding.
+func (j *Judged) incidentQuotes() []checker.Quote {
 	if incident := j.Incident(); incident != nil && j.Verdict.Incident != nil {
 		return incident.Quotes
 	}
@@ -38,14 +38,14 @@ func (j *Judged) quotes() []checker.Quote {
 }
 
 func (p *printer) quotes(j *Judged) {
-	if quotes := j.quotes(); len(quotes) > 0 {
+	if quotes := j.incidentQuotes(); len(quotes) > 0 {
 		p.title(bold, quotesCaption)
 		p.WriteString(quoteLines(quotes))
 	}
 }
 
 func (m *markdown) quotes(j *Judged) {
-	if quotes := j.quotes(); len(quotes) > 0 {
+	if quotes := j.incidentQuotes(); len(quotes) > 0 {
 		m.fold(asSentence(quotesCaption), "", quoteLines(quotes))
 	}
 }

@@ -25,8 +25,8 @@ type statement struct {
 	rest  string
 }
 
-// stating returns the statement that begins with a class, given in words too.
-func stating(word string, class checker.Class, rest string) statement {
+// statementOf returns the statement that begins with a class, given in words too.
+func statementOf(word string, class checker.Class, rest string) statement {
 	if class == checker.ClassOrderedLag {
 		return statement{"has", word, rest}
 	}

@@ -13,7 +13,7 @@ import (
 // Tested says in a line what a run tested.
 func Tested(t *checker.Tested) string {
 	outcomes := func(o checker.Outcomes) string {
-		return fmt.Sprintf("%d ok, %d failed%s, %d unknown", o.OK, o.Failed, bracketed(harmless(o)), o.Unknown) + prefixed(", and ", acceptedMoves(o))
+		return fmt.Sprintf("%d ok, %d failed%s, %d unknown", o.OK, o.Failed, inBrackets(harmlessFailuresText(o)), o.Unknown) + prefixed(", and ", acceptedMoves(o))
 	}
 	faults := "no faults"
 	effective := 0
@@ -35,8 +35,8 @@ func Tested(t *checker.Tested) string {
 		prefixed("; ", oldLeaders(t))
 }
 
-// harmless says why some failures did no harm; "" if that is not known of any.
-func harmless(o checker.Outcomes) string {
+// harmlessFailuresText says why some failures did no harm; "" if that is not known of any.
+func harmlessFailuresText(o checker.Outcomes) string {
 	var why []string
 	for _, failures := range []struct {
 		count int
@@ -57,7 +57,7 @@ func acceptedMoves(o checker.Outcomes) string {
 	return counted(o.Accepted, "accepted move")
 }
 
-func bracketed(text string) string {
+func inBrackets(text string) string {
 	if text == "" {
 		return ""
 	}
@@ -95,7 +95,7 @@ func untestedClause(v *checker.Verdict) string {
 // servers crashed, an outage that a headline names, that the run did not reach its end, unless that is
 // the reason, and what it did not test.
 func (j *Judged) Caveats() string {
-	return strings.Join(withoutEmpty(append(assumptions(j.Verdict), crashText(j.Verdict), j.outageSentence(), j.limits())...), " ")
+	return strings.Join(withoutEmpty(append(assumptionSentences(j.Verdict), crashText(j.Verdict), j.outageSentence(), j.limits())...), " ")
 }
 
 // limits is Caveats without the crashes and the outage.

@@ -23,7 +23,7 @@ func (a *analysis) shown(facts []kafkalogs.Fact) {
 	}
 	for _, p := range partitions {
 		first := answers[p][0]
-		differ := a.differs(p, answers[p], topicOf) || a.differs(p, answers[p], leader) || a.differs(p, answers[p], isrOf)
+		differ := a.reportDifferingAnswers(p, answers[p], topicOf) || a.reportDifferingAnswers(p, answers[p], leader) || a.reportDifferingAnswers(p, answers[p], isrOf)
 		for _, f := range answers[p][1:] {
 			// A broker that agrees with itself says nothing about the others.
 			if differ || f.Node != first.Node || f.Node == kafkalogs.Unknown {
@@ -35,9 +35,9 @@ func (a *analysis) shown(facts []kafkalogs.Fact) {
 	}
 }
 
-// differs reports the first two answers that differ in a part. Answers that lack the part
+// reportDifferingAnswers reports the first two answers that differ in a part. Answers that lack the part
 // give "" for it.
-func (a *analysis) differs(about string, answers []*kafkalogs.Fact, part func(*kafkalogs.Fact) string) bool {
+func (a *analysis) reportDifferingAnswers(about string, answers []*kafkalogs.Fact, part func(*kafkalogs.Fact) string) bool {
 	var first *kafkalogs.Fact
 	for _, f := range answers {
 		switch {
@@ -46,14 +46,14 @@ func (a *analysis) differs(about string, answers []*kafkalogs.Fact, part func(*k
 			first = f
 		case part(f) != part(first):
 			a.find(Differ, about, fmt.Sprintf("%s: %s in %s, %s in %s; without leader epochs nothing tells which is newer",
-				about, part(first), source(first, "one"), part(f), source(f, "another")), first, f)
+				about, part(first), sourceOfAnswer(first, "one"), part(f), sourceOfAnswer(f, "another")), first, f)
 			return true
 		}
 	}
 	return false
 }
 
-func source(f *kafkalogs.Fact, unnamed string) string {
+func sourceOfAnswer(f *kafkalogs.Fact, unnamed string) string {
 	if f.Node == kafkalogs.Unknown {
 		return unnamed
 	}
@@ -96,7 +96,7 @@ func (a *analysis) listed(facts []kafkalogs.Fact) {
 	count := func(f *kafkalogs.Fact) string { return fmt.Sprintf("%d partitions", f.Partitions) }
 	for _, topic := range slices.Sorted(maps.Keys(answers)) {
 		lacking := slices.DeleteFunc(slices.Clone(lists), func(l *kafkalogs.Fact) bool { return has[l][topic] })
-		if a.differs(topic, append(answers[topic], lacking...), count) {
+		if a.reportDifferingAnswers(topic, append(answers[topic], lacking...), count) {
 			a.compared(Differ)
 		}
 	}

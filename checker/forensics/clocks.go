@@ -15,9 +15,9 @@ type epochOf struct {
 	epoch     int32
 }
 
-// roles returns the first line of the broker about each epoch. It leaves out those that may have come late: the roles
+// timelyRoles returns the first line of the broker about each epoch. It leaves out those that may have come late: the roles
 // that it took when it started, and all of a second in which it took one for which it had to truncate its log.
-func (t *brokerTimeline) roles() map[epochOf]*kafkalogs.Fact {
+func (t *brokerTimeline) timelyRoles() map[epochOf]*kafkalogs.Fact {
 	if t.firstRoles != nil {
 		return t.firstRoles
 	}
@@ -56,8 +56,8 @@ func (t *brokerTimeline) clockAhead(other *brokerTimeline, upTo int) (ahead time
 	var differences []time.Duration
 	for _, f := range slices.Backward(t.facts[:upTo+1]) {
 		k := epochOf{f.Partition, f.State.LeaderEpoch}
-		theirs := other.roles()[k]
-		if theirs == nil || t.roles()[k] != f {
+		theirs := other.timelyRoles()[k]
+		if theirs == nil || t.timelyRoles()[k] != f {
 			continue
 		}
 		d, timed := timeBetween(theirs, f)

@@ -10,28 +10,28 @@ import (
 	"github.com/stalemate-io/stalemate/histories/kafkalogs"
 )
 
-// joins are the lines in which brokers name their cluster, in the order of their times. Each is
+// clusterIDLines are the lines in which brokers name their cluster, in the order of their times. Each is
 // listed for its file, for its folder, and for all files.
-type joins map[scope][]*kafkalogs.Fact
+type clusterIDLines map[scope][]*kafkalogs.Fact
 
 type scope struct{ file, folder string }
 
-// scopes returns where to look for the cluster of a line, the nearest first. The id is logged
+// scopesOf returns where to look for the cluster of a line, the nearest first. The id is logged
 // in server.log, and a broker's other logs are usually beside it.
-func scopes(f *kafkalogs.Fact) []scope {
+func scopesOf(f *kafkalogs.Fact) []scope {
 	return []scope{{file: f.File}, {folder: filepath.Dir(f.File)}, {}}
 }
 
-// of returns the line that names the cluster of a fact: the last one before it, or else the
+// lineFor returns the line that names the cluster of a fact: the last one before it, or else the
 // first one after it. Without times only the lines of one file have an order, so a dump belongs
 // to the last cluster.
-func (j joins) of(f *kafkalogs.Fact) *kafkalogs.Fact {
-	_, timed := clock(f)
+func (j clusterIDLines) lineFor(f *kafkalogs.Fact) *kafkalogs.Fact {
+	_, timed := timeOf(f)
 	if own := j[scope{file: f.File}]; !timed && own != nil {
 		return own[max(sort.Search(len(own), func(i int) bool { return own[i].Line > f.Line })-1, 0)]
 	}
 	var later *kafkalogs.Fact
-	for _, s := range scopes(f) {
+	for _, s := range scopesOf(f) {
 		list := j[s]
 		if n := sort.Search(len(list), func(i int) bool { return timed && list[i].Time > f.Time }); n > 0 {
 			return list[n-1]
@@ -43,9 +43,9 @@ func (j joins) of(f *kafkalogs.Fact) *kafkalogs.Fact {
 	return later
 }
 
-// named returns the lines that name a cluster. A KRaft node may be elected before it names its
+// linesNamingCluster returns the lines that name a cluster. A KRaft node may be elected before it names its
 // cluster, so the line with which it starts counts too.
-func named(facts []kafkalogs.Fact) (lines []*kafkalogs.Fact) {
+func linesNamingCluster(facts []kafkalogs.Fact) (lines []*kafkalogs.Fact) {
 	started := map[int32]*kafkalogs.Fact{}
 	for i := range facts {
 		switch f := &facts[i]; {
@@ -68,14 +68,14 @@ func named(facts []kafkalogs.Fact) (lines []*kafkalogs.Fact) {
 // byClusterID splits the facts by the id of their cluster, since each cluster has its own
 // epochs. A broker that restarts with the same id stays in its cluster.
 func (a *analysis) byClusterID(facts []kafkalogs.Fact) [][]kafkalogs.Fact {
-	lines := named(facts)
+	lines := linesNamingCluster(facts)
 	if !slices.ContainsFunc(lines, func(f *kafkalogs.Fact) bool { return f.Cluster != lines[0].Cluster }) {
 		return [][]kafkalogs.Fact{facts}
 	}
 	slices.SortStableFunc(lines, func(a, b *kafkalogs.Fact) int { return strings.Compare(a.Time, b.Time) })
-	j := joins{}
+	j := clusterIDLines{}
 	for _, f := range lines {
-		for _, s := range scopes(f) {
+		for _, s := range scopesOf(f) {
 			j[s] = append(j[s], f)
 		}
 	}
@@ -90,14 +90,14 @@ func (a *analysis) byClusterID(facts []kafkalogs.Fact) [][]kafkalogs.Fact {
 		if f.Kind == kafkalogs.Joined {
 			continue
 		}
-		start := j.of(&f)
+		start := j.lineFor(&f)
 		if !slices.Contains(ids, start.Cluster) {
 			ids = append(ids, start.Cluster)
 			parts = append(parts, nil)
 		}
 		i := slices.Index(ids, start.Cluster)
 		parts[i] = append(parts[i], f)
-		if !obeys(&f) {
+		if !obeysController(&f) {
 			continue
 		}
 		// Another file may be another broker's, and then says little about this one.
@@ -110,18 +110,18 @@ func (a *analysis) byClusterID(facts []kafkalogs.Fact) [][]kafkalogs.Fact {
 	if len(ids) > 1 {
 		a.note("the cluster id changes, so each cluster is judged alone: %s; if nobody created the cluster again, it lost its metadata", some(ids))
 	}
-	a.overlaps(ids, parts)
+	a.doubtOverlappingClusters(ids, parts)
 	return parts
 }
 
-// overlaps doubts the verdict if a cluster went on after another one began. Its brokers may have
+// doubtOverlappingClusters doubts the verdict if a cluster went on after another one began. Its brokers may have
 // split, and the epochs of two clusters cannot be compared.
-func (a *analysis) overlaps(ids []string, parts [][]kafkalogs.Fact) {
+func (a *analysis) doubtOverlappingClusters(ids []string, parts [][]kafkalogs.Fact) {
 	first, last := make([]time.Time, len(parts)), make([]time.Time, len(parts))
 	for i, part := range parts {
 		var times []time.Time
 		for k := range part {
-			if t, timed := clock(&part[k]); timed {
+			if t, timed := timeOf(&part[k]); timed {
 				times = append(times, t)
 			}
 		}
@@ -137,7 +137,7 @@ func (a *analysis) overlaps(ids []string, parts [][]kafkalogs.Fact) {
 	}
 }
 
-// obeys reports whether a fact shows a broker that acts on a request of a known controller epoch.
-func obeys(f *kafkalogs.Fact) bool {
+// obeysController reports whether a fact shows a broker that acts on a request of a known controller epoch.
+func obeysController(f *kafkalogs.Fact) bool {
 	return f.Kind == kafkalogs.Cached || f.Kind == kafkalogs.Dropped || f.Kind == kafkalogs.Commanded
 }

@@ -40,11 +40,11 @@ type term struct {
 	ended, truncated *kafkalogs.Fact
 }
 
-// leaders has the facts that name the leader of an epoch, for each partition.
-type leaders map[string][]*kafkalogs.Fact
+// leaderLines has the facts that name the leader of an epoch, for each partition.
+type leaderLines map[string][]*kafkalogs.Fact
 
-func leadersOf(facts []kafkalogs.Fact) leaders {
-	all := leaders{}
+func leadersOf(facts []kafkalogs.Fact) leaderLines {
+	all := leaderLines{}
 	for i := range facts {
 		if f := &facts[i]; namesRole(f) && f.State.Leader >= 0 && f.Node != kafkalogs.Unknown {
 			all[f.Partition] = append(all[f.Partition], f)
@@ -60,8 +60,8 @@ func namesRole(f *kafkalogs.Fact) bool {
 	return f.Kind == kafkalogs.Role || f.Kind == kafkalogs.Fetching
 }
 
-// between returns the facts about the partition of f whose epoch is above after, and not above that of f.
-func (all leaders) between(after int32, f *kafkalogs.Fact) (found []*kafkalogs.Fact) {
+// inEpochsUpTo returns the facts about the partition of f whose epoch is above after, and not above that of f.
+func (all leaderLines) inEpochsUpTo(after int32, f *kafkalogs.Fact) (found []*kafkalogs.Fact) {
 	list := all[f.Partition]
 	first, _ := slices.BinarySearchFunc(list, int64(after)+1, func(g *kafkalogs.Fact, epoch int64) int { return cmp.Compare(int64(g.State.LeaderEpoch), epoch) })
 	for _, g := range list[first:] {
@@ -84,9 +84,9 @@ type replicaState struct {
 	term    *term           // that has just ended, while its log may still be truncated for it
 }
 
-// terms returns the terms of a broker after which it truncated its log. A restart ends a term without a
+// termsEndedByTruncation returns the terms of a broker after which it truncated its log. A restart ends a term without a
 // finding: a leader that crashed also has records that nobody copied, but it was not running meanwhile.
-func (t *brokerTimeline) terms(all leaders) (found []*term) {
+func (t *brokerTimeline) termsEndedByTruncation(all leaderLines) (found []*term) {
 	replicas := map[string]*replicaState{}
 	restarted := false
 	for i, f := range t.facts {
@@ -114,7 +114,7 @@ func (t *brokerTimeline) terms(all leaders) (found []*term) {
 			if r.leading == nil && f.Kind == kafkalogs.Fetching && (r.role != nil || r.created || !restarted) {
 				r.leading = r.namedLeader(all, f)
 			}
-			r.follow(t, i)
+			r.becomeFollower(t, i)
 		case f.Kind == kafkalogs.Leading, f.Kind == kafkalogs.Accepted, f.Kind == kafkalogs.Stale && f.To[0] == t.broker:
 			r.leading = cmp.Or(r.leading, f)
 		case f.Kind == kafkalogs.Truncated && r.term != nil && f.LogOffset < r.term.ended.LogOffset:
@@ -130,12 +130,12 @@ func (t *brokerTimeline) terms(all leaders) (found []*term) {
 }
 
 // namedLeader returns a line of another broker that followed this one since its last known role, or nil.
-func (r *replicaState) namedLeader(all leaders, f *kafkalogs.Fact) *kafkalogs.Fact {
+func (r *replicaState) namedLeader(all leaderLines, f *kafkalogs.Fact) *kafkalogs.Fact {
 	after := kafkalogs.Unknown
 	if r.role != nil {
 		after = r.role.State.LeaderEpoch
 	}
-	for _, g := range slices.Backward(all.between(after, f)) {
+	for _, g := range slices.Backward(all.inEpochsUpTo(after, f)) {
 		if g.State.Leader == f.Node && g.State.LeaderEpoch < f.State.LeaderEpoch {
 			return g
 		}
@@ -146,8 +146,8 @@ func (r *replicaState) namedLeader(all leaders, f *kafkalogs.Fact) *kafkalogs.Fa
 	return nil
 }
 
-// follow processes the line at an index, in which the broker becomes a follower.
-func (r *replicaState) follow(t *brokerTimeline, index int) {
+// becomeFollower processes the line at an index, in which the broker becomes a follower.
+func (r *replicaState) becomeFollower(t *brokerTimeline, index int) {
 	f := t.facts[index]
 	switch {
 	case r.leading != nil && r.leading.State.LeaderEpoch < f.State.LeaderEpoch:
@@ -161,9 +161,9 @@ func (r *replicaState) follow(t *brokerTimeline, index int) {
 	r.leading = nil
 }
 
-// successor returns the line that best shows when the next leader began, or nil. That is the leader's own
+// successorLine returns the line that best shows when the next leader began, or nil. That is the leader's own
 // line, or else that of a follower.
-func (m *term) successor(all leaders) (best *kafkalogs.Fact) {
+func (m *term) successorLine(all leaderLines) (best *kafkalogs.Fact) {
 	after := m.began.State.LeaderEpoch
 	if after == kafkalogs.Unknown {
 		after = m.ended.State.LeaderEpoch - 1
@@ -175,7 +175,7 @@ func (m *term) successor(all leaders) (best *kafkalogs.Fact) {
 		distance, _ = timeBetween(f, m.ended)
 		return fromFollower, distance.Abs()
 	}
-	for _, f := range all.between(after, m.ended) {
+	for _, f := range all.inEpochsUpTo(after, m.ended) {
 		if f.State.Leader == m.of.broker || f.Node == m.of.broker {
 			continue
 		}
@@ -195,8 +195,8 @@ func (m *term) successor(all leaders) (best *kafkalogs.Fact) {
 	return best
 }
 
-// overlap returns for how long the broker went on leading after the line of its successor.
-func (m *term) overlap(successor *kafkalogs.Fact, witness *brokerTimeline) (d time.Duration, known bool) {
+// overlapWith returns for how long the broker went on leading after the line of its successor.
+func (m *term) overlapWith(successor *kafkalogs.Fact, witness *brokerTimeline) (d time.Duration, known bool) {
 	if d, known = timeBetween(successor, m.ended); !known {
 		return 0, false
 	}
@@ -213,8 +213,8 @@ func (a *analysis) deposedLeaders(facts []kafkalogs.Fact) {
 	var found []Finding
 	var inFlight []string
 	for _, t := range a.sortedTimelines() {
-		for _, m := range t.terms(all) {
-			successor := m.successor(all)
+		for _, m := range t.termsEndedByTruncation(all) {
+			successor := m.successorLine(all)
 			if successor != nil && successor.Node == successor.State.Leader && successor.LogOffset >= m.ended.LogOffset {
 				continue // the successor had all its records
 			}
@@ -255,9 +255,9 @@ func (a *analysis) describeDeposed(m *term, successor *kafkalogs.Fact) (f Findin
 		d.Successor = new(successor.State.Leader)
 		next = fmt.Sprintf("%s began epoch %d", nodeName(*d.Successor), successor.State.LeaderEpoch)
 		lines = append(lines, successor)
-		overlap, known = m.overlap(successor, a.timelines[successor.Node])
+		overlap, known = m.overlapWith(successor, a.timelines[successor.Node])
 	}
-	ended, _ := clock(m.ended)
+	ended, _ := timeOf(m.ended)
 	why := m.of.causeOf(ended.Add(-max(overlap, 0)), ended)
 	epoch := ""
 	if e := m.began.State.LeaderEpoch; e != kafkalogs.Unknown {
@@ -266,17 +266,17 @@ func (a *analysis) describeDeposed(m *term, successor *kafkalogs.Fact) (f Findin
 	text := fmt.Sprintf("%s led %s%s up to offset %d, although %s at offset %d. ", nodeName(d.Broker), m.ended.Partition, epoch, m.ended.LogOffset, next, m.truncated.LogOffset)
 	if known && overlap > 0 {
 		d.OverlapMS = new(float64(overlap.Milliseconds()))
-		text += fmt.Sprintf("It stayed leader for about %v after that", rounded(overlap))
+		text += fmt.Sprintf("It stayed leader for about %v after that", roundedDuration(overlap))
 	} else {
 		text += "It stayed leader for a time that these logs do not show"
 	}
-	text += fmt.Sprintf(", and then truncated %s%s", records(d.DroppedRecords), why)
+	text += fmt.Sprintf(", and then truncated %s%s", pluralRecords(d.DroppedRecords), why)
 	f = newFinding(Deposed, m.ended.Partition, text, slices.Concat(lines, why, []*kafkalogs.Fact{m.ended, m.truncated})...)
 	f.DeposedLeader = d
 	return f, known && (overlap < shortestOverlap || (overlap < ordinaryOverlap && why == nil))
 }
 
-func records(n int64) string {
+func pluralRecords(n int64) string {
 	if n == 1 {
 		return "1 record"
 	}

@@ -118,7 +118,7 @@ func (a *analysis) describeRefusals(t *brokerTimeline, r *refusals) (_ Finding, 
 	if lasted < briefRefusal {
 		return Finding{}, 0
 	}
-	howLong = fmt.Sprint(rounded(lasted), howLong)
+	howLong = fmt.Sprint(roundedDuration(lasted), howLong)
 	leader, follower := nodeName(first.State.Leader), nodeName(t.broker)
 	if first.Kind == kafkalogs.LeaderBehind {
 		why := a.timelines[first.State.Leader].stillUnregistered()
@@ -126,7 +126,7 @@ func (a *analysis) describeRefusals(t *brokerTimeline, r *refusals) (_ Finding, 
 			leader, first.Partition, follower, howLong, why)
 		return newFinding(Behind, first.Partition, text, append(lines, why...)...), lasted
 	}
-	from, _ := clock(lines[0])
+	from, _ := timeOf(lines[0])
 	why := t.causeOf(from, from.Add(lasted))
 	text := fmt.Sprintf("%s had an old leader epoch of %s, and could not copy it for %s: %s refused its fetches with FENCED_LEADER_EPOCH%s",
 		follower, first.Partition, howLong, leader, why)

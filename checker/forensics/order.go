@@ -14,16 +14,16 @@ const jitter = time.Second
 // skew is how far the clocks of nodes are assumed to differ when a cluster begins.
 const skew = 10 * time.Second
 
-// clock returns the time of a line of a log.
-func clock(f *kafkalogs.Fact) (time.Time, bool) {
+// timeOf returns the time of a line of a log.
+func timeOf(f *kafkalogs.Fact) (time.Time, bool) {
 	t, err := time.Parse(time.DateTime, f.Time)
 	return t, err == nil
 }
 
 // timeBetween returns the time from one line to another, by the clocks of those who wrote them.
 func timeBetween(first, last *kafkalogs.Fact) (time.Duration, bool) {
-	from, timed := clock(first)
-	to, timedToo := clock(last)
+	from, timed := timeOf(first)
+	to, timedToo := timeOf(last)
 	return to.Sub(from), timed && timedToo
 }
 
@@ -33,8 +33,8 @@ type replica struct {
 	partition string
 }
 
-// timed is a fact, by its index, with the time by which it is sorted.
-type timed struct {
+// sortedFact is a fact, by its index, with the time by which it is sorted.
+type sortedFact struct {
 	fact int
 	at   time.Time
 }
@@ -42,10 +42,10 @@ type timed struct {
 // byClock puts the lines of each node in the order of its own clock. The facts of each file
 // must be together. It also returns the files whose lines were not in that order.
 func byClock(facts []kafkalogs.Fact) (sorted []kafkalogs.Fact, moved []string) {
-	nodes := map[int32][]timed{}
+	nodes := map[int32][]sortedFact{}
 	for i := range facts {
-		if t, ok := clock(&facts[i]); ok {
-			nodes[facts[i].Node] = append(nodes[facts[i].Node], timed{i, t})
+		if t, ok := timeOf(&facts[i]); ok {
+			nodes[facts[i].Node] = append(nodes[facts[i].Node], sortedFact{i, t})
 		}
 	}
 	sorted = slices.Clone(facts)
@@ -56,11 +56,11 @@ func byClock(facts []kafkalogs.Fact) (sorted []kafkalogs.Fact, moved []string) {
 			for to < len(lines) && facts[lines[to].fact].File == file {
 				to++
 			}
-			if straighten(lines[from:to]) {
+			if evenOutTimes(lines[from:to]) {
 				moved = append(moved, file)
 			}
 		}
-		slices.SortStableFunc(lines, func(a, b timed) int { return a.at.Compare(b.at) })
+		slices.SortStableFunc(lines, func(a, b sortedFact) int { return a.at.Compare(b.at) })
 		for i, l := range lines {
 			sorted[places[i].fact] = facts[l.fact]
 		}
@@ -69,9 +69,9 @@ func byClock(facts []kafkalogs.Fact) (sorted []kafkalogs.Fact, moved []string) {
 	return sorted, slices.Compact(moved)
 }
 
-// straighten prepares one node's lines in one file for sorting: it reverses an export that
+// evenOutTimes prepares one node's lines in one file for sorting: it reverses an export that
 // has the newest line first, and evens out jitter. It reports whether their order changes.
-func straighten(lines []timed) (moved bool) {
+func evenOutTimes(lines []sortedFact) (moved bool) {
 	steps := map[int]int{}
 	for i := 1; i < len(lines); i++ {
 		steps[lines[i].at.Compare(lines[i-1].at)]++
@@ -93,13 +93,13 @@ func straighten(lines []timed) (moved bool) {
 	return moved
 }
 
-// rebirths returns the facts that show a cluster whose epochs started over: a node is elected
+// epochRestarts returns the facts that show a cluster whose epochs started over: a node is elected
 // in an older epoch than it was before, or becomes the first controller after it knew another.
 // A deposed controller does neither.
 //
 // Without the controllers' logs there is a weaker sign: since it last obeyed a newer controller,
 // a broker has obeyed one of epoch 1 and has got another topic id for a partition.
-func rebirths(facts []kafkalogs.Fact) (found []*kafkalogs.Fact) {
+func epochRestarts(facts []kafkalogs.Fact) (found []*kafkalogs.Fact) {
 	type past struct {
 		knew, led, elected int32
 		since              time.Time
@@ -111,7 +111,7 @@ func rebirths(facts []kafkalogs.Fact) (found []*kafkalogs.Fact) {
 	nodes := map[int32]past{}
 	for i := range facts {
 		f := &facts[i]
-		at, ok := clock(f)
+		at, ok := timeOf(f)
 		if !ok || f.Node == kafkalogs.Unknown || !evidence(*f) || f.Kind == kafkalogs.Replayed {
 			continue
 		}
@@ -127,11 +127,11 @@ func rebirths(facts []kafkalogs.Fact) (found []*kafkalogs.Fact) {
 			p = past{since: at}
 		}
 		switch k := (replica{f.Node, f.Partition}); {
-		case obeys(f) && epoch >= p.obeyed:
+		case obeysController(f) && epoch >= p.obeyed:
 			p.obeyed = epoch
 			p.fell = nil
 			p.renamed = nil
-		case obeys(f) && epoch == 1:
+		case obeysController(f) && epoch == 1:
 			p.fell = cmp.Or(p.fell, f)
 		case f.Kind == kafkalogs.Role && f.TopicID != "":
 			if was := topics[k]; was != "" && was != f.TopicID {
@@ -159,15 +159,15 @@ func rebirths(facts []kafkalogs.Fact) (found []*kafkalogs.Fact) {
 // dumps, belong to the last cluster.
 func (a *analysis) clusters(facts []kafkalogs.Fact) (parts [][]kafkalogs.Fact) {
 	for {
-		found := rebirths(facts)
+		found := epochRestarts(facts)
 		if len(found) == 0 {
 			return append(parts, facts)
 		}
 		first := slices.MinFunc(found, func(a, b *kafkalogs.Fact) int { return cmp.Compare(a.Time, b.Time) })
-		from := restart(facts, first)
+		from := clusterStart(facts, first)
 		var old, rest []kafkalogs.Fact
 		for _, f := range facts {
-			if t, ok := clock(&f); ok && t.Before(from) {
+			if t, ok := timeOf(&f); ok && t.Before(from) {
 				old = append(old, f)
 			} else {
 				rest = append(rest, f)
@@ -178,7 +178,7 @@ func (a *analysis) clusters(facts []kafkalogs.Fact) (parts [][]kafkalogs.Fact) {
 		}
 		a.note("controller epochs start over at %s:%d, so the lines before and after %s are judged as two clusters; if nobody created the cluster again, it lost its metadata",
 			first.File, first.Line, from.Format(time.DateTime))
-		if !slices.ContainsFunc(found, func(f *kafkalogs.Fact) bool { return !obeys(f) && f.Kind != kafkalogs.Role }) {
+		if !slices.ContainsFunc(found, func(f *kafkalogs.Fact) bool { return !obeysController(f) && f.Kind != kafkalogs.Role }) {
 			a.doubt("%s went back to controller epoch 1 and got another topic id (%s:%d); that is no zombie if the cluster was created again, which its server.log shows",
 				nodeName(first.Node), first.File, first.Line)
 		}
@@ -187,14 +187,14 @@ func (a *analysis) clusters(facts []kafkalogs.Fact) (parts [][]kafkalogs.Fact) {
 	}
 }
 
-// restart returns when the cluster of a fact began: after the longest silence in the seconds
+// clusterStart returns when the cluster of a fact began: after the longest silence in the seconds
 // before it, since other nodes' clocks may be behind.
-func restart(facts []kafkalogs.Fact, first *kafkalogs.Fact) time.Time {
-	from, _ := clock(first)
+func clusterStart(facts []kafkalogs.Fact, first *kafkalogs.Fact) time.Time {
+	from, _ := timeOf(first)
 	times := []time.Time{from}
 	earliest := from.Add(-skew)
 	for i := range facts {
-		if t, ok := clock(&facts[i]); ok && t.Before(from) {
+		if t, ok := timeOf(&facts[i]); ok && t.Before(from) {
 			times = append(times, t)
 			if facts[i].ControllerEpoch > max(first.ControllerEpoch, 1) && t.After(earliest) {
 				earliest = t // still the old cluster
@@ -266,9 +266,9 @@ func (a *analysis) firstLives(facts []kafkalogs.Fact) {
 		if len(ends) == 0 || f.Kind == kafkalogs.Replayed {
 			return true
 		}
-		at, timed := clock(&f)
+		at, timed := timeOf(&f)
 		return !timed || slices.ContainsFunc(ends, func(end *kafkalogs.Fact) bool {
-			from, _ := clock(end)
+			from, _ := timeOf(end)
 			if end.Node != f.Node || f.Node == kafkalogs.Unknown {
 				from = from.Add(-skew)
 			}

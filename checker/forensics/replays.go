@@ -16,7 +16,7 @@ import (
 // may be discarded, and its successor may rightly give the epoch to another leader. Such a
 // record is tentative: if it contradicts another fact, the verdict is undecided.
 func (a *analysis) replays(facts []kafkalogs.Fact) {
-	unsure := tentative(facts)
+	unsure := maybeDiscardedRecords(facts)
 	for i := range facts {
 		if f := &facts[i]; f.Kind == kafkalogs.Replayed && !unsure[f] {
 			a.epoch(f)
@@ -53,12 +53,12 @@ func twoLeaders(one, other *kafkalogs.Fact) string {
 	return fmt.Sprintf("%s has two leaders in leader epoch %d: %d and %d", one.Partition, one.State.LeaderEpoch, one.State.Leader, other.State.Leader)
 }
 
-// tentative returns the replayed records that may have been discarded: their controller may have
+// maybeDiscardedRecords returns the replayed records that may have been discarded: their controller may have
 // been active, and the logs show that it was replaced.
 //
 // The partitions with which a topic is created are not among them. They are committed together
 // with its id, which is random, so no other line has that id if they were discarded.
-func tentative(facts []kafkalogs.Fact) map[*kafkalogs.Fact]bool {
+func maybeDiscardedRecords(facts []kafkalogs.Fact) map[*kafkalogs.Fact]bool {
 	newest := kafkalogs.Unknown
 	for _, f := range facts {
 		if f.Kind == kafkalogs.Elected || f.Kind == kafkalogs.Following {
@@ -82,7 +82,7 @@ func tentative(facts []kafkalogs.Fact) map[*kafkalogs.Fact]bool {
 			}
 			open[f.Node] = nil
 		case kafkalogs.Replayed:
-			at, _ := clock(f)
+			at, _ := timeOf(f)
 			if f.New {
 				created[f.TopicID] = at
 			}

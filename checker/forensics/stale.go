@@ -6,8 +6,8 @@ import (
 	"github.com/stalemate-io/stalemate/histories/kafkalogs"
 )
 
-// loop is a series of lines in which one leader fails to change the ISR of one partition.
-type loop struct {
+// failedISRChanges is a series of lines in which one leader fails to change the ISR of one partition.
+type failedISRChanges struct {
 	first, last *kafkalogs.Fact
 	times       int
 	// end is the broker's next line that shows it with a newer state.
@@ -21,8 +21,8 @@ func (a *analysis) staleLeaders(facts []kafkalogs.Fact) {
 		replica
 		witness int32
 	}
-	var loops []*loop
-	open := map[key]*loop{}
+	var loops []*failedISRChanges
+	open := map[key]*failedISRChanges{}
 	newest := map[replica]*kafkalogs.Fact{} // the last state that a broker took
 	for i := range facts {
 		switch f := &facts[i]; f.Kind {
@@ -33,7 +33,7 @@ func (a *analysis) staleLeaders(facts []kafkalogs.Fact) {
 				if l != nil {
 					l.end = f
 				}
-				l = &loop{first: f}
+				l = &failedISRChanges{first: f}
 				loops = append(loops, l)
 				open[k] = l
 			}
@@ -52,14 +52,14 @@ func (a *analysis) staleLeaders(facts []kafkalogs.Fact) {
 		// Another node's lines have no order with the broker's, so epochs must show the end.
 		broker := l.first.To[0]
 		own := l.first.To[0] == l.first.Node
-		if f := newest[replica{broker, l.first.Partition}]; l.end == nil && !own && f != nil && newer(f.State, l.first.State) {
+		if f := newest[replica{broker, l.first.Partition}]; l.end == nil && !own && f != nil && hasNewerEpoch(f.State, l.first.State) {
 			l.end = f
 		}
 		kind := Fenced
 		lines := []*kafkalogs.Fact{l.first}
 		text := fmt.Sprintf("%s acted as leader of %s on a state that had been replaced, and could not change the ISR: %s", nodeName(broker), l.first.Partition, l.first.Why)
 		if l.times > 1 {
-			text += fmt.Sprintf("; it tried %d times", l.times) + lasted(l.first, l.last)
+			text += fmt.Sprintf("; it tried %d times", l.times) + durationClause(l.first, l.last)
 			lines = append(lines, l.last)
 		}
 		switch {
@@ -73,8 +73,8 @@ func (a *analysis) staleLeaders(facts []kafkalogs.Fact) {
 		}
 		why := a.timelines[broker].stillUnregistered()
 		if own {
-			from, _ := clock(l.first)
-			to, _ := clock(l.last)
+			from, _ := timeOf(l.first)
+			to, _ := timeOf(l.last)
 			why = a.timelines[broker].causeOf(from, to)
 		}
 		a.find(kind, l.first.Partition, text+why.String(), append(lines, why...)...)
@@ -82,14 +82,14 @@ func (a *analysis) staleLeaders(facts []kafkalogs.Fact) {
 	}
 }
 
-// newer reports whether a state has a higher epoch of a kind that the old one has.
-func newer(s, old kafkalogs.State) bool {
+// hasNewerEpoch reports whether a state has a higher epoch of a kind that the old one has.
+func hasNewerEpoch(s, old kafkalogs.State) bool {
 	return (old.LeaderEpoch != kafkalogs.Unknown && s.LeaderEpoch > old.LeaderEpoch) ||
 		(old.PartitionEpoch != kafkalogs.Unknown && s.PartitionEpoch > old.PartitionEpoch)
 }
 
-// lasted describes the time between two lines of one node.
-func lasted(first, last *kafkalogs.Fact) string {
+// durationClause describes the time between two lines of one node.
+func durationClause(first, last *kafkalogs.Fact) string {
 	d, timed := timeBetween(first, last)
 	if !timed {
 		return ""

@@ -15,7 +15,7 @@ type brokerTimeline struct {
 	facts  []*kafkalogs.Fact
 	// contact has copies of those that are about its registration or its starts, and have a time.
 	contact []timedFact
-	// firstRoles is the result of roles, once it was called.
+	// firstRoles is the result of timelyRoles, once it was called.
 	firstRoles map[epochOf]*kafkalogs.Fact
 }
 
@@ -54,7 +54,7 @@ func timelinesOf(facts []kafkalogs.Fact) map[int32]*brokerTimeline {
 		}
 	}
 	for _, t := range all {
-		t.sort()
+		t.sortByClock()
 	}
 	return all
 }
@@ -74,14 +74,14 @@ func ofReplication(k kafkalogs.Kind) bool {
 	return false
 }
 
-func (t *brokerTimeline) sort() {
+func (t *brokerTimeline) sortByClock() {
 	if !slices.ContainsFunc(t.facts, func(f *kafkalogs.Fact) bool { return f.Time == "" }) {
 		slices.SortStableFunc(t.facts, func(a, b *kafkalogs.Fact) int { return strings.Compare(a.Time, b.Time) })
 	}
 	for _, f := range t.facts {
 		switch f.Kind {
 		case kafkalogs.Disconnected, kafkalogs.Unregistered, kafkalogs.Registered, kafkalogs.Joined:
-			if at, timed := clock(f); timed {
+			if at, timed := timeOf(f); timed {
 				t.contact = append(t.contact, timedFact{new(*f), at})
 			}
 		}
@@ -162,8 +162,8 @@ func (a *analysis) warnOfUnregistered() {
 	}
 }
 
-// rounded rounds a duration that was measured by lines of logs.
-func rounded(d time.Duration) time.Duration {
+// roundedDuration rounds a duration that was measured by lines of logs.
+func roundedDuration(d time.Duration) time.Duration {
 	if d < skew {
 		return d.Round(100 * time.Millisecond)
 	}

@@ -87,7 +87,7 @@ func (a *analysis) znodeCounts(facts []*kafkalogs.Fact) {
 	oldest, newest := byZxid[zxids[0]][0], byZxid[zxids[len(zxids)-1]][0]
 	a.compared(Behind)
 	a.find(Behind, "", fmt.Sprintf("%s was at zxid %#x, and %s at %#x; that is lag, or they were asked at different times",
-		place(oldest, facts), oldest.Server.Zxid, place(newest, facts), newest.Server.Zxid), oldest, newest)
+		distinctServerName(oldest, facts), oldest.Server.Zxid, distinctServerName(newest, facts), newest.Server.Zxid), oldest, newest)
 	a.unmatched = "the servers were at different zxids, which is lag at most; only at equal zxids can their data be compared, which `stalemate watch zookeeper` does"
 }
 
@@ -96,7 +96,7 @@ func (a *analysis) leaveUncompared(why string, facts, all []*kafkalogs.Fact) {
 	var names []string
 	for _, f := range facts {
 		if !slices.ContainsFunc(all, func(g *kafkalogs.Fact) bool { return serverName(g) == serverName(f) && g.Server.Zxid != f.Server.Zxid }) {
-			names = append(names, place(f, facts))
+			names = append(names, distinctServerName(f, facts))
 		}
 	}
 	if names != nil {
@@ -104,8 +104,8 @@ func (a *analysis) leaveUncompared(why string, facts, all []*kafkalogs.Fact) {
 	}
 }
 
-// place names the server of a fact so that it differs from those of the others.
-func place(f *kafkalogs.Fact, others []*kafkalogs.Fact) string {
+// distinctServerName names the server of a fact so that it differs from those of the others.
+func distinctServerName(f *kafkalogs.Fact, others []*kafkalogs.Fact) string {
 	if slices.ContainsFunc(others, func(g *kafkalogs.Fact) bool { return g != f && serverName(g) == serverName(f) }) {
 		return fmt.Sprintf("%s:%d", f.File, f.Line)
 	}
@@ -119,7 +119,7 @@ func (a *analysis) sameZxid(zxid int64, facts []*kafkalogs.Fact) {
 	}
 	counts := map[string]string{}
 	for _, f := range facts {
-		counts[place(f, facts)] = fmt.Sprint(f.Server.Znodes)
+		counts[distinctServerName(f, facts)] = fmt.Sprint(f.Server.Znodes)
 	}
 	kind := Differ
 	var text string
@@ -170,7 +170,7 @@ func (a *analysis) refusedClients(facts, statuses []*kafkalogs.Fact) {
 		})
 		text := fmt.Sprintf("the server of %s was at zxid %#x, and refused a client that had seen %#x", serverName(worst), worst.Server.Zxid, worst.Server.ClientZxid)
 		if len(own) > 1 {
-			text += fmt.Sprintf("; it refused %d times", len(own)) + lasted(own[0], own[len(own)-1])
+			text += fmt.Sprintf("; it refused %d times", len(own)) + durationClause(own[0], own[len(own)-1])
 		}
 		switch {
 		case slices.ContainsFunc(statuses, func(f *kafkalogs.Fact) bool { return f.Server.Zxid >= worst.Server.ClientZxid }):

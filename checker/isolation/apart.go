@@ -60,9 +60,9 @@ func (a Apart) CheckRegisters(of *histories.History, stop Stop) (r *Result, err 
 
 func (a Apart) allows(k Kind) bool { return slices.Contains(a.Allowed, k) }
 
-// rules returns the rules of the level and of all that it implies. Those that ignore clients
+// impliedRules returns the rules of the level and of all that it implies. Those that ignore clients
 // and time come first, so that a cycle is met under its most serious name.
-func (a Apart) rules() (all []*rule) {
+func (a Apart) impliedRules() (all []*rule) {
 	for _, l := range levels {
 		if r := ruleOf(l.level); r != nil && cmp.Or(a.Level, PrefixConsistent).Implies(l.level) {
 			all = append(all, r)
@@ -90,7 +90,7 @@ func (j *judgement) cutAllowed() {
 		return
 	}
 	b := breadth{graph: j.graph, from: make([]point, 2*j.nodes)}
-	for _, b.rule = range j.leave.rules() {
+	for _, b.rule = range j.leave.impliedRules() {
 		// Most cycles are short. Once they are cut the parts are small, and a search that
 		// finds nothing is cheap.
 		for steps := 64; ; {
@@ -115,7 +115,7 @@ func (b *breadth) cutWithin(steps int) (cut, starved bool) {
 		for _, p := range part {
 			for p.node() < int32(len(b.rest)) && wasted < mostSteps+512*len(part) {
 				b.steps = steps
-				if c := b.cycle(p); c == nil || !b.cut(c) {
+				if c := b.cycle(p); c == nil || !b.cutAllowedCycle(c) {
 					starved = starved || b.steps < 0
 					wasted += steps - b.steps
 					break
@@ -127,11 +127,11 @@ func (b *breadth) cutWithin(steps int) (cut, starved bool) {
 	return cut, starved
 }
 
-// cut removes a dependency of a cycle, if the cycle is allowed: a missed write if it has
+// cutAllowedCycle removes a dependency of a cycle, if the cycle is allowed: a missed write if it has
 // one, else a read, else the order of two writes.
-func (b *breadth) cut(c Cycle) bool {
+func (b *breadth) cutAllowedCycle(c Cycle) bool {
 	if n := b.lostUpdate(c); n >= 0 && b.leave.allows(LostUpdate) {
-		return b.remove(c, n)
+		return b.removeStep(c, n)
 	}
 	kind := c.kind()
 	if b.rule == &lag {
@@ -143,18 +143,18 @@ func (b *breadth) cut(c Cycle) bool {
 	}
 	for _, e := range []edge{late, rw, older, wr, ww} {
 		if n := slices.IndexFunc(c, func(r Reason) bool { return r.edge == e }); n >= 0 {
-			return b.remove(c, n)
+			return b.removeStep(c, n)
 		}
 	}
 	return false
 }
 
-// remove takes a step of a cycle out of the graph, and reports whether it was there.
-func (g *graph) remove(c Cycle, n int) (found bool) {
+// removeStep takes a step of a cycle out of the graph, and reports whether it was there.
+func (g *graph) removeStep(c Cycle, n int) (found bool) {
 	from, to := g.node[c[n].Op], g.node[c[(n+1)%len(c)].Op]
 	out := g.out[g.starts[from]:g.starts[from+1]]
 	for i, h := range out {
-		if h.edge() == c[n].edge && g.leads(h.node(), to) {
+		if h.edge() == c[n].edge && g.leadsTo(h.node(), to) {
 			out[i] = newHop(h.node(), removed)
 			found = true
 		}
@@ -162,10 +162,10 @@ func (g *graph) remove(c Cycle, n int) (found bool) {
 	return found
 }
 
-// leads reports whether a node is a transaction, or stairs that lead to it.
-func (g *graph) leads(node, to int32) bool {
+// leadsTo reports whether a node is a transaction, or stairs that lead to it.
+func (g *graph) leadsTo(node, to int32) bool {
 	return node == to || (node >= int32(len(g.rest)) &&
-		slices.ContainsFunc(g.out[g.starts[node]:g.starts[node+1]], func(h hop) bool { return g.leads(h.node(), to) }))
+		slices.ContainsFunc(g.out[g.starts[node]:g.starts[node+1]], func(h hop) bool { return g.leadsTo(h.node(), to) }))
 }
 
 // lostUpdate returns a step of a cycle between two transactions that read the same state
@@ -175,17 +175,17 @@ func (h *history) lostUpdate(c Cycle) int {
 		if r.edge != rw {
 			continue
 		}
-		theirs := h.updated(c[(n+1)%len(c)].Op)
-		if slices.ContainsFunc(h.updated(r.Op), func(state uint32) bool { return slices.Contains(theirs, state) }) {
+		theirs := h.statesReadBeforeWriting(c[(n+1)%len(c)].Op)
+		if slices.ContainsFunc(h.statesReadBeforeWriting(r.Op), func(state uint32) bool { return slices.Contains(theirs, state) }) {
 			return n
 		}
 	}
 	return -1
 }
 
-// updated returns the numbers of the states that a transaction read before it wrote their
+// statesReadBeforeWriting returns the numbers of the states that a transaction read before it wrote their
 // keys.
-func (h *history) updated(i int32) (states []uint32) {
+func (h *history) statesReadBeforeWriting(i int32) (states []uint32) {
 	read := map[int32]uint32{}
 	for s, to, _ := h.steps(i); s < to; s++ {
 		if key, state, ok := h.external(i, s); ok {

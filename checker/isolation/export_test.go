@@ -36,7 +36,7 @@ func Search(of *histories.History, steps int) (Answer, error) {
 	for i := range ops {
 		ops[i] = int32(i)
 	}
-	return newSearch(h.bounds, h.problemOf(ops)).run(unbounded, steps), nil
+	return newSearch(h.bounds, h.problemOf(ops)).findOrder(unbounded, steps), nil
 }
 
 // Verify replays the transactions at these positions, as if the search had found them.

@@ -32,9 +32,9 @@ type write struct {
 	blind      bool // the transaction had not read the key
 }
 
-// contested reports whether it can matter that the write comes before another one to its
+// orderMatters reports whether it can matter that the write comes before another one to its
 // key. If the transaction read the key, no other write can come between.
-func (w write) contested() bool { return w.blind && w.value != notRead }
+func (w write) orderMatters() bool { return w.blind && w.value != notRead }
 
 // What a problem and its search need at most, in bytes.
 const (

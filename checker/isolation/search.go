@@ -54,9 +54,9 @@ func newSearch(b *bounds, p *problem) *search {
 	return s
 }
 
-// run reports whether there is an order. It pauses with Undecided after patience steps
+// findOrder reports whether there is an order. It pauses with Undecided after patience steps
 // without getting further, or after most steps in all, and can be called again then.
-func (s *search) run(patience, most int) Answer {
+func (s *search) findOrder(patience, most int) Answer {
 	for since := s.steps; len(s.order) < len(s.txns); {
 		if s.steps-since > patience || s.steps > most {
 			return Undecided
@@ -67,7 +67,7 @@ func (s *search) run(patience, most int) Answer {
 			s.furthest = s.begun
 			since = s.steps
 		}
-		if !s.advance(s.options(first)) && !s.backtrack() {
+		if !s.tryNextOption(s.readyTransactions(first)) && !s.backtrack() {
 			return Violated
 		}
 	}
@@ -93,58 +93,58 @@ func (s *search) admitBegun() (first int32) {
 	}
 }
 
-// options returns ready transactions, one of which can be next if any can.
+// readyTransactions returns ready transactions, one of which can be next if any can.
 //
 // It collects a stubborn set (A. Valmari: Stubborn sets for reduced state space
 // generation, 1989), beginning with first. For a member that is not ready it adds one that
 // the member waits for, and for a ready one its rivals. In any order that succeeds, the
 // earliest member is thus ready now. It can be moved to the front, since nothing before it
 // replaces a value that is read from it.
-func (s *search) options(first int32) []int32 {
+func (s *search) readyTransactions(first int32) []int32 {
 	s.ready = s.ready[:0]
-	s.walk(first)
+	s.beginWalk(first)
 	for n := 0; n < len(s.queue); n++ {
 		t := s.queue[n]
 		waits := false
-		for other := range s.awaited(t) {
+		for other := range s.predecessorsOf(t) {
 			waits = true
 			if other < s.begun {
-				s.visit(other)
+				s.enqueue(other)
 			}
 			break
 		}
 		if waits {
 			continue
 		}
-		if !slices.ContainsFunc(s.txns[t].writes, write.contested) {
+		if !slices.ContainsFunc(s.txns[t].writes, write.orderMatters) {
 			return append(s.ready[:0], t)
 		}
 		s.ready = append(s.ready, t)
 		for _, other := range s.pending {
 			if s.isRival(other, t) {
-				s.visit(other)
+				s.enqueue(other)
 			}
 		}
 	}
 	return s.ready
 }
 
-// walk starts a breadth-first walk, and visit adds to its queue.
-func (s *search) walk(from int32) {
+// beginWalk starts a breadth-first walk, and visit adds to its queue.
+func (s *search) beginWalk(from int32) {
 	s.mark++
 	s.queue = s.queue[:0]
-	s.visit(from)
+	s.enqueue(from)
 }
 
-func (s *search) visit(t int32) {
+func (s *search) enqueue(t int32) {
 	if s.marks[t] != s.mark {
 		s.marks[t] = s.mark
 		s.queue = append(s.queue, t)
 	}
 }
 
-// awaited yields the transactions that have to be placed before t, apart from real time.
-func (s *search) awaited(t int32) func(yield func(int32) bool) {
+// predecessorsOf yields the transactions that have to be placed before t, apart from real time.
+func (s *search) predecessorsOf(t int32) func(yield func(int32) bool) {
 	return func(yield func(int32) bool) {
 		x := &s.txns[t]
 		s.steps += len(x.after) + len(x.writes)
@@ -176,7 +176,7 @@ func (s *search) isRival(other, t int32) bool {
 	for len(mine) > 0 && len(theirs) > 0 {
 		s.steps++
 		switch {
-		case mine[0].key == theirs[0].key && mine[0].contested():
+		case mine[0].key == theirs[0].key && mine[0].orderMatters():
 			return true
 		case mine[0].key <= theirs[0].key:
 			mine = mine[1:]
@@ -187,9 +187,9 @@ func (s *search) isRival(other, t int32) bool {
 	return false
 }
 
-// advance places the next option that was not tried, and reports whether to go on from
+// tryNextOption places the next option that was not tried, and reports whether to go on from
 // there.
-func (s *search) advance(options []int32) bool {
+func (s *search) tryNextOption(options []int32) bool {
 	if len(options) > 1 {
 		if s.tried == len(options) {
 			s.failed[string(s.placedSetKey())] = true
@@ -232,13 +232,13 @@ func (s *search) placedSetKey() []byte {
 // Once A is placed, B has to wait for C, because it would replace the value that C read. But C
 // began after B had completed. So B is trapped, and the search backtracks to the order B, A, C.
 func (s *search) isTrapped(t int32) bool {
-	s.walk(t)
+	s.beginWalk(t)
 	for n := 0; n < len(s.queue); n++ {
-		for other := range s.awaited(s.queue[n]) {
+		for other := range s.predecessorsOf(s.queue[n]) {
 			if other == t || s.txns[other].invoked > s.txns[t].due {
 				return true
 			}
-			s.visit(other)
+			s.enqueue(other)
 		}
 	}
 	return false

@@ -44,9 +44,9 @@ func (h *history) serialize() (positions, witness []int32) {
 		}
 	}
 	h.within(func() {
-		s := z.search(ops)
+		s := z.newSearch(ops)
 		for patience := firstPatience; z.left > 0 && witness == nil; patience *= 2 {
-			answer := z.run(s, patience)
+			answer := z.runWithinBudget(s, patience)
 			if answer == Holds {
 				positions = make([]int32, len(h.Operations))
 				for n, t := range s.order {
@@ -66,34 +66,34 @@ func (h *history) serialize() (positions, witness []int32) {
 	if witness != nil {
 		z.left = witnessSteps
 		h.within(func() {
-			witness = ddmin.Reduce(witness, func(part []int32) bool { return z.try(part, witnessSteps/16) == Violated })
+			witness = ddmin.Reduce(witness, func(part []int32) bool { return z.searchPart(part, witnessSteps/16) == Violated })
 		})
 	}
 	return positions, witness
 }
 
-func (z *serializer) search(ops []int32) *search {
+func (z *serializer) newSearch(ops []int32) *search {
 	p := z.problemOf(ops)
 	p.addVersions(ops, z.versions)
 	z.left -= 32 * len(ops)
 	return newSearch(z.bounds, p)
 }
 
-// run is search.run within the steps that are left.
-func (z *serializer) run(s *search, patience int) Answer {
+// runWithinBudget is search.run within the steps that are left.
+func (z *serializer) runWithinBudget(s *search, patience int) Answer {
 	before := s.steps
-	answer := s.run(patience, before+z.left)
+	answer := s.findOrder(patience, before+z.left)
 	z.left -= s.steps - before
 	return answer
 }
 
-// try searches a part of the history.
-func (z *serializer) try(ops []int32, patience int) Answer {
+// searchPart searches a part of the history.
+func (z *serializer) searchPart(ops []int32, patience int) Answer {
 	if z.left <= 0 {
 		return Undecided
 	}
 	defer func(before int64) { z.held = before }(z.held)
-	return z.run(z.search(ops), patience)
+	return z.runWithinBudget(z.newSearch(ops), patience)
 }
 
 // violationNear returns a part of ops around an index that has no order, or nil. A part leaves out
@@ -102,7 +102,7 @@ func (z *serializer) try(ops []int32, patience int) Answer {
 func (z *serializer) violationNear(ops []int32, at, patience int) []int32 {
 	for width := 8; width < len(ops); width *= 2 {
 		part := z.withSpanningReads(ops, ops[max(0, at-width):min(len(ops), at+width)])
-		switch z.try(part, patience) {
+		switch z.searchPart(part, patience) {
 		case Violated:
 			return part
 		case Undecided:

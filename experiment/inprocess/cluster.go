@@ -105,8 +105,8 @@ var (
 // validName matches what can be the name of a host and of a folder, and a word in a schedule.
 var validName = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9_-]*$`)
 
-// store returns the cluster as its place takes it.
-func (c Cluster[S]) store() (virtual.Store, error) {
+// virtualStore returns the cluster as its place takes it.
+func (c Cluster[S]) virtualStore() (virtual.Store, error) {
 	store := virtual.Store{Nodes: c.Nodes, Controllers: c.Controllers, Claims: c.Leads != nil}
 	if len(store.Nodes) == 0 {
 		store.Nodes = []string{"n1", "n2", "n3"}
@@ -121,10 +121,10 @@ func (c Cluster[S]) store() (virtual.Store, error) {
 		}
 	}
 	var err error
-	if store.Paths, err = paths(c.Reads); err != nil {
+	if store.Paths, err = readPaths(c.Reads); err != nil {
 		return store, err
 	}
-	words := keyops.Of(c.model())
+	words := keyops.Of(c.workloadModel())
 	store.StartNode = func(ctx context.Context, m virtual.Machine) (virtual.Server, error) {
 		s, err := c.Start(ctx, &Node{
 			Name: m.Name, Peers: slices.DeleteFunc(slices.Clone(all), func(name string) bool { return name == m.Name }),
@@ -133,8 +133,8 @@ func (c Cluster[S]) store() (virtual.Store, error) {
 		})
 		return virtual.Server{
 			Do: func(ctx context.Context, op systems.Op) systems.Outcome {
-				answer, err := c.Do(ctx, s, Op{F: op.F, Key: op.Key, Value: text(op.Value), Expected: text(op.Expected), Path: op.Path})
-				return outcome(words, op, answer, err)
+				answer, err := c.Do(ctx, s, Op{F: op.F, Key: op.Key, Value: valueText(op.Value), Expected: valueText(op.Expected), Path: op.Path})
+				return outcomeOf(words, op, answer, err)
 			},
 			Leads: func() (uint64, bool) { return c.Leads(s) },
 		}, err
@@ -142,8 +142,8 @@ func (c Cluster[S]) store() (virtual.Store, error) {
 	return store, nil
 }
 
-// model returns that of the workload, or "" for a workload that the plan of a run will refuse.
-func (c Cluster[S]) model() string {
+// workloadModel returns that of the workload, or "" for a workload that the plan of a run will refuse.
+func (c Cluster[S]) workloadModel() string {
 	name := cmp.Or(c.Settings["workload"], c.Workload)
 	for _, w := range keyops.Workloads() {
 		if w.Name == name {
@@ -153,8 +153,8 @@ func (c Cluster[S]) model() string {
 	return ""
 }
 
-// flags returns the settings that the user has given.
-func (c Cluster[S]) flags() (flags []lab.Flag) {
+// givenSettings returns the settings that the user has given.
+func (c Cluster[S]) givenSettings() (flags []lab.Flag) {
 	if c.Workload != "" {
 		flags = []lab.Flag{{Name: "workload", Value: c.Workload}}
 	}
@@ -164,8 +164,8 @@ func (c Cluster[S]) flags() (flags []lab.Flag) {
 	return flags
 }
 
-// paths returns the read paths. The final reads use the first, so one with the strongest promise comes first.
-func paths(reads map[string]stalemate.Level) (all []systems.Path, err error) {
+// readPaths returns the read paths. The final reads use the first, so one with the strongest promise comes first.
+func readPaths(reads map[string]stalemate.Level) (all []systems.Path, err error) {
 	if len(reads) == 0 {
 		reads = map[string]stalemate.Level{"get": checker.Linearizable}
 	}
@@ -185,8 +185,8 @@ func paths(reads map[string]stalemate.Level) (all []systems.Path, err error) {
 	return all, nil
 }
 
-// text returns a value as an Op has it.
-func text(v histories.Value) string {
+// valueText returns a value as an Op has it.
+func valueText(v histories.Value) string {
 	if n, ok := v.AsInt(); ok {
 		return strconv.FormatInt(n, 10)
 	}
@@ -196,8 +196,8 @@ func text(v histories.Value) string {
 	return keyops.AsJSON(v)
 }
 
-// outcome says what the result of Do means.
-func outcome(words keyops.Words, op systems.Op, answer string, err error) systems.Outcome {
+// outcomeOf says what the result of Do means.
+func outcomeOf(words keyops.Words, op systems.Op, answer string, err error) systems.Outcome {
 	switch {
 	case errors.Is(err, ErrConflict):
 		return systems.Outcome{Type: histories.Fail, Err: err, Conflict: true}

@@ -72,14 +72,14 @@ type Finding struct {
 // [stalemate.Require] would. Of trials that pass, it keeps nothing.
 func (c Cluster[S]) Hunt(t *testing.T, budget time.Duration) {
 	t.Helper()
-	o, again := c.search(t, budget, *scheduleFlag)
-	report(t, o, again)
+	o, again := c.huntOrPlay(t, budget, *scheduleFlag)
+	failWithFindings(t, o, again)
 }
 
 // Search is like Hunt, but returns what it finds. It fails the test only if it could not search.
 func (c Cluster[S]) Search(t *testing.T, budget time.Duration) Outcome {
 	t.Helper()
-	o, _ := c.search(t, budget, *scheduleFlag)
+	o, _ := c.huntOrPlay(t, budget, *scheduleFlag)
 	for i, f := range o.Findings {
 		o.Findings[i].Result, _ = stalemate.CheckFile(t.Context(), f.Dir, stalemate.Options{Timeout: checkTime}) // see Finding.Result
 	}
@@ -99,16 +99,16 @@ func (c Cluster[S]) Replay(t *testing.T, pattern string) {
 	t.Helper()
 	files, err := filepath.Glob(pattern)
 	if err != nil || len(files) == 0 {
-		fatal(t, cmp.Or(err, fmt.Errorf("no schedule matches %s", pattern)))
+		failWithError(t, cmp.Or(err, fmt.Errorf("no schedule matches %s", pattern)))
 	}
 	for _, file := range files {
-		o, again := c.search(t, playTime, file)
-		report(t, o, again)
+		o, again := c.huntOrPlay(t, playTime, file)
+		failWithFindings(t, o, again)
 	}
 }
 
-// report fails a test with its findings, unless the test's own process has done that.
-func report(t *testing.T, o Outcome, again bool) {
+// failWithFindings fails a test with its findings, unless the test's own process has done that.
+func failWithFindings(t *testing.T, o Outcome, again bool) {
 	t.Helper()
 	if again {
 		return
@@ -119,39 +119,39 @@ func report(t *testing.T, o Outcome, again bool) {
 	t.Log(inert.Lines(o.Summary))
 }
 
-// enter calls do with a lab whose survey has passed, and ends the test after an error. See bubble.Enter.
-func (c Cluster[S]) enter(t *testing.T, do func(*bubble.Lab) (string, error)) (result string, again bool) {
+// withLab calls do with a lab whose survey has passed, and ends the test after an error. See bubble.Enter.
+func (c Cluster[S]) withLab(t *testing.T, do func(*bubble.Lab) (string, error)) (result string, again bool) {
 	t.Helper()
-	store, err := c.store()
+	store, err := c.virtualStore()
 	if err != nil {
-		fatal(t, err)
+		failWithError(t, err)
 	}
-	result, again = bubble.Enter(t, store, c.flags(), func(l *bubble.Lab) (result string) {
+	result, again = bubble.Enter(t, store, c.givenSettings(), func(l *bubble.Lab) (result string) {
 		if err = l.Survey(t.Context()); err == nil {
 			result, err = do(l)
 		}
 		return result
 	})
 	if err != nil {
-		fatal(t, err)
+		failWithError(t, err)
 	}
 	return result, again
 }
 
-// search hunts, or plays a schedule unless that is "".
-func (c Cluster[S]) search(t *testing.T, budget time.Duration, schedule string) (o Outcome, again bool) {
+// huntOrPlay hunts, or plays a schedule unless that is "".
+func (c Cluster[S]) huntOrPlay(t *testing.T, budget time.Duration, schedule string) (o Outcome, again bool) {
 	t.Helper()
-	text, again := c.enter(t, func(l *bubble.Lab) (string, error) {
+	text, again := c.withLab(t, func(l *bubble.Lab) (string, error) {
 		h, err := c.newHunt(t, l, cmp.Or(*timeFlag, budget), schedule)
 		if err != nil {
 			return "", err
 		}
-		found, err := run(t, l, h)
+		found, err := runHunt(t, l, h)
 		text, _ := json.Marshal(found) // its types can be encoded
 		return string(text), err
 	})
 	if err := json.Unmarshal([]byte(text), &o); err != nil {
-		fatal(t, err)
+		failWithError(t, err)
 	}
 	return o, again
 }
@@ -174,7 +174,7 @@ func (c Cluster[S]) newHunt(t *testing.T, l *bubble.Lab, budget time.Duration, s
 		return nil, err
 	}
 	h := &hunt.Hunt{
-		Subject: hunt.Subject{Target: t.Name(), Flags: c.flags(), Faults: cmp.Or(c.Settings["faults"], c.Faults)},
+		Subject: hunt.Subject{Target: t.Name(), Flags: c.givenSettings(), Faults: cmp.Or(c.Settings["faults"], c.Faults)},
 		Lab:     l, Required: judge.Options{Policy: p}, Replay: replay{t.Name()},
 		Seed: cmp.Or(*seedFlag, 1+int64(rand.Uint32())), Shards: 1, For: budget, CheckTimeout: checkTime,
 		Parallel: runtime.GOMAXPROCS(0), StopOnViolation: true, Say: func(string, ...any) {},
@@ -193,8 +193,8 @@ func (c Cluster[S]) newHunt(t *testing.T, l *bubble.Lab, budget time.Duration, s
 	return h, err
 }
 
-// run does a hunt in the folder for the test's reports. It removes that folder unless there is something to see.
-func run(t *testing.T, l *bubble.Lab, h *hunt.Hunt) (o Outcome, err error) {
+// runHunt does a hunt in the folder for the test's reports. It removes that folder unless there is something to see.
+func runHunt(t *testing.T, l *bubble.Lab, h *hunt.Hunt) (o Outcome, err error) {
 	dir, err := testreports.NewDir(t)
 	if err != nil {
 		return o, err
@@ -206,10 +206,10 @@ func run(t *testing.T, l *bubble.Lab, h *hunt.Hunt) (o Outcome, err error) {
 	}
 	o = Outcome{Failovers: s.Covered.Events["election"], Operations: s.Covered.Operations, Time: s.Covered.Time}
 	o.Trials, o.Faults = s.Covered.Totals()
-	o.Summary = summary(o, s, l.Remarks())
+	o.Summary = huntSummary(o, s, l.Remarks())
 	pageDir := dir // of the first finding
 	for _, f := range s.Findings {
-		o.Findings = append(o.Findings, finding(t.Context(), s, f, h.Replay, pageDir))
+		o.Findings = append(o.Findings, describeFinding(t.Context(), s, f, h.Replay, pageDir))
 		pageDir = ""
 	}
 	mistake, isMistake := errors.AsType[*bubble.Mistake](err)
@@ -234,19 +234,19 @@ func run(t *testing.T, l *bubble.Lab, h *hunt.Hunt) (o Outcome, err error) {
 	return o, testreports.Remove(dir)
 }
 
-func summary(o Outcome, s *hunt.State, remarks []string) string {
+func huntSummary(o Outcome, s *hunt.State, remarks []string) string {
 	first := fmt.Sprintf("%d failovers, %d faults and %d operations in %v, with seed %d. Trials: %v.",
 		o.Failovers, o.Faults, o.Operations, o.Time.Round(time.Second/10), s.Seed, s.Covered.Trials)
 	return strings.Join(slices.Concat([]string{first}, s.Covered.NotTested(), remarks), "\n")
 }
 
-// finding describes what a hunt has found. It writes the report to a folder, or with "" to that of the run.
-func finding(ctx context.Context, s *hunt.State, f *hunt.Finding, replay hunt.Replay, pageDir string) Finding {
+// describeFinding describes what a hunt has found. It writes the report to a folder, or with "" to that of the run.
+func describeFinding(ctx context.Context, s *hunt.State, f *hunt.Finding, replay hunt.Replay, pageDir string) Finding {
 	_, dir := s.Replay(f)
 	found := Finding{Symptom: f.Symptom.String(), After: f.After, Dir: dir, Schedule: s.Schedule(f)}
 	pageDir = cmp.Or(pageDir, dir)
 	page := filepath.Join(pageDir, testreports.PageFile)
-	story, err := tell(ctx, dir, pageDir)
+	story, err := checkAndReport(ctx, dir, pageDir)
 	if err != nil {
 		page = "none: " + strings.Join(strings.Fields(err.Error()), " ")
 	}
@@ -255,8 +255,8 @@ func finding(ctx context.Context, s *hunt.State, f *hunt.Finding, replay hunt.Re
 	return found
 }
 
-// tell checks a run, writes its verdict and its report, and says what happened.
-func tell(ctx context.Context, dir, pageDir string) (story string, err error) {
+// checkAndReport checks a run, writes its verdict and its report, and says what happened.
+func checkAndReport(ctx context.Context, dir, pageDir string) (story string, err error) {
 	run, err := runs.Open(dir)
 	if err != nil {
 		return "", err
@@ -264,17 +264,17 @@ func tell(ctx context.Context, dir, pageDir string) (story string, err error) {
 	if run.Info.Crashes != nil && run.Info.Error != "" {
 		story = run.Info.Error + "\n"
 	}
-	result, err := stalemate.Run(ctx, recorded{run}, stalemate.Options{Timeout: checkTime})
+	result, err := stalemate.Run(ctx, finishedExperiment{run}, stalemate.Options{Timeout: checkTime})
 	if err != nil {
 		return story, err
 	}
 	return result.String() + story, runfolder.WriteWith(pageDir, testreports.PageFile, result.WriteReport)
 }
 
-// recorded is an experiment that has been done.
-type recorded struct{ run *runs.Run }
+// finishedExperiment is an experiment that has been done.
+type finishedExperiment struct{ run *runs.Run }
 
-func (r recorded) Record(context.Context) (*runs.Run, error) {
+func (r finishedExperiment) Record(context.Context) (*runs.Run, error) {
 	if r.run.Info.Outcome == runs.Broken {
 		return r.run, errors.New(r.run.Info.Error)
 	}
@@ -289,9 +289,9 @@ func (r recorded) Record(context.Context) (*runs.Run, error) {
 // The run's folder lasts as long as the test.
 func (c Cluster[S]) Run(t *testing.T, faults string) *stalemate.Result {
 	t.Helper()
-	dir, _ := c.enter(t, func(l *bubble.Lab) (string, error) {
+	dir, _ := c.withLab(t, func(l *bubble.Lab) (string, error) {
 		chosen := []lab.Flag{{Name: "seed", Value: fmt.Sprint(cmp.Or(*seedFlag, int64(rand.Uint32())))}, {Name: "faults", Value: cmp.Or(faults, "none")}}
-		ended := l.Record(t.Context(), t.TempDir(), slices.Concat(chosen, c.flags()))
+		ended := l.Record(t.Context(), t.TempDir(), slices.Concat(chosen, c.givenSettings()))
 		if ended.Run == nil {
 			return "", ended.Failure
 		}
@@ -299,17 +299,17 @@ func (c Cluster[S]) Run(t *testing.T, faults string) *stalemate.Result {
 	})
 	run, err := runs.Open(dir)
 	if err != nil {
-		fatal(t, err)
+		failWithError(t, err)
 	}
-	result, err := stalemate.Run(t.Context(), recorded{run}, stalemate.Options{})
+	result, err := stalemate.Run(t.Context(), finishedExperiment{run}, stalemate.Options{})
 	if err != nil {
-		fatal(t, err)
+		failWithError(t, err)
 	}
 	return result
 }
 
-// fatal ends a test with an error, which may quote a node.
-func fatal(t *testing.T, err error) {
+// failWithError ends a test with an error, which may quote a node.
+func failWithError(t *testing.T, err error) {
 	t.Helper()
 	t.Fatal("stalemate: " + inert.Lines(err.Error()))
 }

@@ -69,7 +69,7 @@ func (x *fetchers) facts(s speaker, message string, blank Fact) (all []Fact) {
 	if v, ok := match(message, "added fetcher to broker * for partitions *Map(*"); ok && !x.hasRoles[s.id] {
 		// An entry is such as "t-4 -> InitialFetchState(Some(id),BrokerEndPoint(id=3, host=b3:9092),1,29)".
 		for entry := range strings.SplitSeq(v[2], "), ") {
-			if f := blank; fetching(entry, &f) {
+			if f := blank; parseFetchState(entry, &f) {
 				f.State.Leader = number(v[0])
 				all = append(all, f)
 			}
@@ -89,7 +89,7 @@ func (x *fetchers) facts(s speaker, message string, blank Fact) (all []Fact) {
 	return all
 }
 
-func fetching(entry string, f *Fact) bool {
+func parseFetchState(entry string, f *Fact) bool {
 	name, state, ok := strings.Cut(entry, " -> InitialFetchState(")
 	fields := strings.Split(state, ",")
 	if !ok || len(fields) < 3 {

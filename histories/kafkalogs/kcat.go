@@ -44,7 +44,7 @@ func (k *kcatText) line(text string, f *Fact) (told, damaged bool) {
 		if m == nil {
 			return false, false
 		}
-		*k = kcatText{broker: answering(number(m[2]))}
+		*k = kcatText{broker: answeringBroker(number(m[2]))}
 		if m[1] != "all topics" {
 			return false, false
 		}
@@ -56,8 +56,8 @@ func (k *kcatText) line(text string, f *Fact) (told, damaged bool) {
 	return true, false
 }
 
-// answering returns the broker that answered. An address that was given with -b has the id -1.
-func answering(id int32) int32 {
+// answeringBroker returns the broker that answered. An address that was given with -b has the id -1.
+func answeringBroker(id int32) int32 {
 	if id < 0 {
 		return Unknown
 	}
@@ -133,7 +133,7 @@ func (k *kcatJSON) take(blank Fact) (facts []Fact, unread int) {
 
 // facts returns what an answer says. Their texts are summaries, since the line is too long to quote.
 func (a *kcatAnswer) facts(blank Fact) (facts []Fact, whole bool) {
-	blank.Node = answering(valueOr(a.From.ID, Unknown))
+	blank.Node = answeringBroker(valueOr(a.From.ID, Unknown))
 	from := "from " + a.From.Name + ": "
 	if a.Query.Topic == "*" {
 		f := blank

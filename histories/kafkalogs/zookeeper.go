@@ -81,7 +81,7 @@ func zooKeeperSaid(text string, f *Fact) bool {
 		if m := digestMismatch().FindStringSubmatch(text); m != nil {
 			f.Kind = Mismatched
 			f.Server = serverOf("", fourletter.NewStatus())
-			f.Server.Zxid = zxid(m[1]+m[2], 10)
+			f.Server.Zxid = parseZxid(m[1]+m[2], 10)
 			return true
 		}
 	}
@@ -89,15 +89,15 @@ func zooKeeperSaid(text string, f *Fact) bool {
 		if m := clientAhead().FindStringSubmatch(text); m != nil {
 			f.Kind = ClientAhead
 			f.Server = serverOf("", fourletter.NewStatus())
-			f.Server.ClientZxid = zxid(m[1], 16)
-			f.Server.Zxid = zxid(m[2], 16)
+			f.Server.ClientZxid = parseZxid(m[1], 16)
+			f.Server.Zxid = parseZxid(m[2], 16)
 			return true
 		}
 	}
 	return false
 }
 
-func zxid(digits string, base int) int64 {
+func parseZxid(digits string, base int) int64 {
 	n, err := strconv.ParseInt(digits, base, 64)
 	if err != nil {
 		return fourletter.Unknown

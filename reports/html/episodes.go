@@ -99,8 +99,8 @@ type termBand struct {
 	node string
 }
 
-// at returns when something was noticed.
-func (c *clock) at(m histories.Moment) float64 {
+// noticedAt returns when something was noticed.
+func (c *clock) noticedAt(m histories.Moment) float64 {
 	if !c.timed {
 		return float64(m.Position) * perPosition
 	}
@@ -124,16 +124,16 @@ func (c *clock) leaderChanges() []leaderChange {
 		if epoch, known := t.Epoch.Get(); known {
 			led += fmt.Sprintf(", epoch %d", epoch)
 		}
-		changes = append(changes, leaderChange{c.at(t.Began), t.Node, "is seen to lead " + led})
+		changes = append(changes, leaderChange{c.noticedAt(t.Began), t.Node, "is seen to lead " + led})
 		if t.Resigned != nil {
-			changes = append(changes, leaderChange{c.at(*t.Resigned), t.Node, "is seen to lead no more: " + led})
+			changes = append(changes, leaderChange{c.noticedAt(*t.Resigned), t.Node, "is seen to lead no more: " + led})
 		}
 	}
 	return changes
 }
 
 func (c *clock) terms() []termBand {
-	at := c.at
+	at := c.noticedAt
 	bands := []termBand{}
 	keys := map[histories.Value]int{}
 	for i, key := range c.h.Keys {

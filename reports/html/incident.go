@@ -75,7 +75,7 @@ func drawIncident(incident *checker.Incident, line *checker.Timeline, c *clock) 
 	if incident.Path != "" {
 		title += " on path " + incident.Path
 	}
-	f.svg.text(figureMargin, 28, titleStyle, titleStyle.fit(title, figureWidth))
+	f.svg.text(figureMargin, 28, titleStyle, titleStyle.cutToWidth(title, figureWidth))
 
 	const momentsY = 58.0
 	top := momentsY + 24
@@ -163,7 +163,7 @@ func (f *incidentFigure) drawAxis(top, bottom float64) {
 		if !f.timed {
 			label = "event " + number(n*step)
 		}
-		f.svg.text(min(x, figureWidth-style.width(label)/2), bottom+17, style, label)
+		f.svg.text(min(x, figureWidth-style.estimatedWidth(label)/2), bottom+17, style, label)
 	}
 }
 
@@ -194,7 +194,7 @@ func (f *incidentFigure) drawTerms(terms []termBand, y float64) {
 	if terms[0].Key >= 0 {
 		label += " of " + f.keyName()
 	}
-	f.svg.text(figureMargin, y+15, nameStyle, nameStyle.fit(label, figureLeft-figureMargin))
+	f.svg.text(figureMargin, y+15, nameStyle, nameStyle.cutToWidth(label, figureLeft-figureMargin))
 	for _, t := range terms {
 		left := f.x(t.From)
 		width := f.x(t.To) - left - 1
@@ -203,7 +203,7 @@ func (f *incidentFigure) drawTerms(terms []termBand, y float64) {
 			color = lagTintColor
 		}
 		f.rect(left, y, width, leaderHeight, color)
-		if nameStyle.width(t.node)+10 < width {
+		if nameStyle.estimatedWidth(t.node)+10 < width {
 			f.svg.text(left+7, y+15, nameStyle, t.node)
 		}
 	}
@@ -226,9 +226,9 @@ func (f *incidentFigure) drawLane(node string, y float64) (next float64) {
 	if node == f.incident.Node {
 		f.drawWrongSpan(top, bottom)
 	}
-	f.svg.text(figureMargin, y+13, nameStyle, nameStyle.fit(cmp.Or(node, "all nodes"), figureLeft-figureMargin))
+	f.svg.text(figureMargin, y+13, nameStyle, nameStyle.cutToWidth(cmp.Or(node, "all nodes"), figureLeft-figureMargin))
 	if key := f.keyName(); key != "" && len(f.reads[node]) > 0 {
-		f.svg.text(figureMargin, y+31, smallStyle, smallStyle.fit("its value of "+key, figureLeft-figureMargin))
+		f.svg.text(figureMargin, y+31, smallStyle, smallStyle.cutToWidth("its value of "+key, figureLeft-figureMargin))
 	}
 	f.drawValues(f.reads[node], y+19)
 	f.drawReads(f.reads[node], y+9)
@@ -255,7 +255,7 @@ func (f *incidentFigure) drawWrongSpan(top, bottom float64) {
 		f.labelAt(left, right, top+13, style, "deposed, but still answers")
 		style.bold = false
 	}
-	if from, to := f.brief(f.From), f.brief(f.To); from == to {
+	if from, to := f.briefTime(f.From), f.briefTime(f.To); from == to {
 		caption += " at " + from
 	} else {
 		caption += ", " + from + " to " + to
@@ -265,17 +265,17 @@ func (f *incidentFigure) drawWrongSpan(top, bottom float64) {
 
 // labelAt writes a text that begins at left, or ends at right if it has no room there.
 func (f *incidentFigure) labelAt(left, right, y float64, style textStyle, text string) {
-	text = style.fit(text, figureRight-figureLeft)
+	text = style.cutToWidth(text, figureRight-figureLeft)
 	x := left
-	if left+style.width(text) > figureWidth {
+	if left+style.estimatedWidth(text) > figureWidth {
 		style.anchor = "end"
-		x = max(right, figureLeft+style.width(text))
+		x = max(right, figureLeft+style.estimatedWidth(text))
 	}
 	f.svg.text(x, y, style, text)
 }
 
-// brief formats a time as the text of an episode does.
-func (c *clock) brief(us float64) string {
+// briefTime formats a time as the text of an episode does.
+func (c *clock) briefTime(us float64) string {
 	if !c.timed {
 		return c.text(us)
 	}
@@ -350,7 +350,7 @@ func (f *incidentFigure) drawValues(reads []int32, y float64) {
 
 // labelBox writes a value into its box, if there is room.
 func (f *incidentFigure) labelBox(left, right, y float64, value string) {
-	if plainStyle.width(value)+4 <= right-left {
+	if plainStyle.estimatedWidth(value)+4 <= right-left {
 		f.svg.text(left+3, y+12, plainStyle, value)
 	}
 }
@@ -366,15 +366,15 @@ func (f *incidentFigure) drawMoments(y, bottom float64) {
 			}
 		}
 		f.dashedLine(f.x(at), y-11, bottom, softColor)
-		f.labelAt(f.x(at)+5, f.x(at)-5, y, textStyle{size: 12.5, color: inkColor, bold: true}, text+" at "+f.brief(at))
+		f.labelAt(f.x(at)+5, f.x(at)-5, y, textStyle{size: 12.5, color: inkColor, bold: true}, text+" at "+f.briefTime(at))
 	}
 	if next := f.incident.Successor; next != nil && next.FromMS != nil {
 		at := *next.FromMS * 1000
 		when := " at "
-		if next.EarliestMS != nil && f.brief(*next.EarliestMS*1000) != f.brief(at) && *next.FromMS-*next.EarliestMS > 250 {
+		if next.EarliestMS != nil && f.briefTime(*next.EarliestMS*1000) != f.briefTime(at) && *next.FromMS-*next.EarliestMS > 250 {
 			when = " by "
 		}
-		text := strings.TrimSpace(next.Node+" took over "+f.incident.Key) + when + f.brief(at)
+		text := strings.TrimSpace(next.Node+" took over "+f.incident.Key) + when + f.briefTime(at)
 		f.dashedLine(f.x(at), y+6, y+24+leaderHeight+10, leaderColor)
 		f.dashedLine(f.x(at), y+24+leaderHeight+10+captionHeight, bottom, leaderColor)
 		f.labelAt(f.x(at)+5, f.x(at)-5, y+17, textStyle{size: 12.5, color: leaderColor, bold: true}, text)
@@ -393,7 +393,7 @@ func (f *incidentFigure) drawLegend(y float64) {
 		if used[mark] {
 			f.mark(readMark(mark), x+5, y-4)
 			f.svg.text(x+16, y, smallStyle, name)
-			x += smallStyle.width(name) + 26
+			x += smallStyle.estimatedWidth(name) + 26
 		}
 	}
 	if len(f.line.Faults) > 0 {

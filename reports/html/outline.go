@@ -67,7 +67,7 @@ func (p *picture) operationRows(e checker.Episode, which string, position int) [
 	}
 	op := &h.Operations[i]
 	_, returned, _ := p.span(op)
-	row := outlineRow{At: returned, Node: h.Nodes[op.Node], Label: which + " stale read", Text: fmt.Sprintf("client %d: %s", op.Process, deed(h, op)), Class: "stale"}
+	row := outlineRow{At: returned, Node: h.Nodes[op.Node], Label: which + " stale read", Text: fmt.Sprintf("client %d: %s", op.Process, describeResult(h, op)), Class: "stale"}
 	if path := h.Paths[op.Path]; path != "" {
 		row.Text += ", path " + path
 	}
@@ -83,8 +83,8 @@ func (p *picture) operationRows(e checker.Episode, which string, position int) [
 	return []outlineRow{row}
 }
 
-// deed returns what an operation that succeeded did: read r1 → 41.
-func deed(h *histories.History, op *histories.Operation) string {
+// describeResult returns what an operation that succeeded did: read r1 → 41.
+func describeResult(h *histories.History, op *histories.Operation) string {
 	w := checker.Witness{F: h.Functions[op.F], Value: h.Data.Unpack(op.Result), Outcome: histories.OK.String()}
 	if key := h.Keys[op.Key]; !key.IsNil() {
 		w.Key = show(key)

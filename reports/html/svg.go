@@ -39,8 +39,8 @@ type textStyle struct {
 	anchor string // start, middle or end; "" is start
 }
 
-// width estimates how wide a text is, generously, since the viewer chooses the font.
-func (s textStyle) width(text string) float64 {
+// estimatedWidth estimates how wide a text is, generously, since the viewer chooses the font.
+func (s textStyle) estimatedWidth(text string) float64 {
 	perRune := 0.6
 	if s.bold {
 		perRune = 0.68
@@ -48,13 +48,13 @@ func (s textStyle) width(text string) float64 {
 	return float64(utf8.RuneCountInString(text)) * s.size * perRune
 }
 
-// fit cuts a text to a width.
-func (s textStyle) fit(text string, width float64) string {
-	if s.width(text) <= width {
+// cutToWidth cuts a text to a width.
+func (s textStyle) cutToWidth(text string, width float64) string {
+	if s.estimatedWidth(text) <= width {
 		return text
 	}
 	runes := []rune(text)
-	return string(runes[:max(0, int(float64(len(runes))*width/s.width(text))-1)]) + "…"
+	return string(runes[:max(0, int(float64(len(runes))*width/s.estimatedWidth(text))-1)]) + "…"
 }
 
 // text writes a text whose baseline is at y.

@@ -39,31 +39,31 @@ func CheckTransactions(h *histories.History, stop Stop) Result {
 		r.Held = None
 		r.Flaw.Breaks = Causal
 	}
-	return r.confirmed(h, nil)
+	return r.ifConfirmed(h, nil)
 }
 
 // CheckRegisters decides a level, and the weaker ones, for reads, writes and compare-and-sets.
 func CheckRegisters(v *order.View, spec *model.Spec, level Level, stop Stop) Result {
 	r := joinRegisters(v, spec)
-	result := r.check(level, stop, searchSteps+100*len(v.History.Operations))
+	result := r.findFlaw(level, stop, searchSteps+100*len(v.History.Operations))
 	if r.stuckAt != none && (result.Flaw == nil || result.Flaw.Ops == nil) {
 		if ops := r.partWithoutOrder(stop); ops != nil {
 			result.Flaw = &Flaw{Breaks: Sequential, Shape: NoOrderOfAll, Ops: ops}
 		}
 	}
-	return result.confirmed(v.History, spec)
+	return result.ifConfirmed(v.History, spec)
 }
 
-// confirmed returns the result if independent code agrees with its flaw.
-func (r Result) confirmed(h *histories.History, spec *model.Spec) Result {
+// ifConfirmed returns the result if independent code agrees with its flaw.
+func (r Result) ifConfirmed(h *histories.History, spec *model.Spec) Result {
 	if r.Flaw == nil || r.Flaw.IsOneOfMany || r.Flaw.Ops == nil || confirmFlaw(h, spec, r.Flaw) {
 		return r
 	}
 	return Result{Undecided: "internal error: the proof of a violation does not hold; please report this history"}
 }
 
-// check is CheckRegisters, except that a flaw which a search has found has no operations.
-func (r *registers) check(level Level, stop Stop, steps int) Result {
+// findFlaw is CheckRegisters, except that a flaw which a search has found has no operations.
+func (r *registers) findFlaw(level Level, stop Stop, steps int) Result {
 	r.stuckAt = none
 	d, unexplained := r.dependencies()
 	if unexplained != nil {
@@ -114,7 +114,7 @@ func checkCausal(d *dependencies, stop Stop) (_ Result, passedOver []edge) {
 		return Result{Flaw: d.newFlaw(Causal, CircularReads, causes.shortCycle())}, nil
 	}
 	w := newWalk(d)
-	if why := w.run(causes.sorted(), stop); why != "" {
+	if why := w.run(causes.topologicalOrder(), stop); why != "" {
 		return Result{Undecided: why}, nil
 	}
 	// The initial value is older than any write, and a list has all elements that its state has in its past.
@@ -147,13 +147,13 @@ func (g *graph) findOverwritten(passedOver []edge, stop Stop) (found *edge, stop
 		byWrite[e.from] = append(byWrite[e.from], e)
 	}
 	w := newWalk(g.dependencies)
-	w.onWrite = func(op int32, past clock) {
+	w.onWrite = func(op int32, past vectorClock) {
 		for _, e := range byWrite[op] {
 			if found == nil && past.has(w.placeOf[e.to]) {
 				found = &e
 			}
 		}
 	}
-	stopped = w.run(g.sorted(), stop)
+	stopped = w.run(g.topologicalOrder(), stop)
 	return found, stopped
 }

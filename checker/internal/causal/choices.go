@@ -104,7 +104,7 @@ func (r *registers) isSequentialByVersions(d *dependencies) bool {
 		d, _ = r.dependencies()
 	}
 	g := d.withOverwrites(nil)
-	return !g.hasCycle() && confirmOrder(r.view, r.spec, slices.DeleteFunc(g.sorted(), func(i int32) bool {
+	return !g.hasCycle() && confirmOrder(r.view, r.spec, slices.DeleteFunc(g.topologicalOrder(), func(i int32) bool {
 		return len(d.writesOf(i)) == 0 && (r.source[i] == noRead || r.operation(i).F != histories.Read)
 	}))
 }

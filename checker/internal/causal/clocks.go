@@ -11,37 +11,39 @@ import (
 // A session continues the chain of one that has ended, if it has seen all of it. So clients that follow each
 // other need few chains. A clock is kept only until the last node that depends on it has been visited.
 
-type clock []int32
+type vectorClock []int32
 
-func (c clock) at(chain int32) int32 {
+func (c vectorClock) at(chain int32) int32 {
 	if int(chain) >= len(c) {
 		return 0
 	}
 	return c[chain]
 }
 
-func (c clock) has(write place) bool { return write.number > 0 && c.at(write.chain) >= write.number }
+func (c vectorClock) has(write chainPosition) bool {
+	return write.number > 0 && c.at(write.chain) >= write.number
+}
 
-// A place is that of a write in its chain, counted from 1.
-type place struct{ chain, number int32 }
+// chainPosition is that of a write in its chain, counted from 1.
+type chainPosition struct{ chain, number int32 }
 
 // chainWrites are the writes of one chain to one key.
 type chainWrites struct {
 	chain, lastNumber int32
 	// overwrittenBy is a write to the key that has them all in its past. Its number is 0 if none is known.
-	overwrittenBy place
+	overwrittenBy chainPosition
 	writes        []numberedWrite
 }
 
 type numberedWrite struct{ number, op int32 }
 
-// A walk visits the nodes, each after those that it depends on.
-type walk struct {
+// topologicalWalk visits the nodes, each after those that it depends on.
+type topologicalWalk struct {
 	*dependencies
-	waiting []int32 // by node: how many that depend on it are still to be visited
-	slotOf  []int32 // by node: where its clock is
-	placeOf []place // by node, if it writes
-	clocks  []clock
+	waiting []int32         // by node: how many that depend on it are still to be visited
+	slotOf  []int32         // by node: where its clock is
+	placeOf []chainPosition // by node, if it writes
+	clocks  []vectorClock
 	unused  []int32 // slots
 	bytes   int64
 
@@ -55,12 +57,12 @@ type walk struct {
 	// write, to the source, via the read. The source may be none.
 	passedOver []edge
 	// onWrite is called for each write, with its past. It may be nil.
-	onWrite func(op int32, past clock)
+	onWrite func(op int32, past vectorClock)
 }
 
-func newWalk(d *dependencies) *walk {
-	w := &walk{
-		dependencies: d, waiting: make([]int32, d.nodes()), slotOf: make([]int32, d.nodes()), placeOf: make([]place, d.nodes()),
+func newWalk(d *dependencies) *topologicalWalk {
+	w := &topologicalWalk{
+		dependencies: d, waiting: make([]int32, d.nodeCount()), slotOf: make([]int32, d.nodeCount()), placeOf: make([]chainPosition, d.nodeCount()),
 		chainOf: map[int32]int32{}, lastWriteOf: map[int32]int32{}, writesPerKey: make([][]chainWrites, d.keys),
 	}
 	for n, previous := range d.previous {
@@ -80,7 +82,7 @@ func newWalk(d *dependencies) *walk {
 }
 
 // run visits some nodes. It returns the reason why it stopped early, or "".
-func (w *walk) run(nodes []int32, stop Stop) string {
+func (w *topologicalWalk) run(nodes []int32, stop Stop) string {
 	const edgeBytes = 3 * 16 // with its copy in a graph, and room to grow
 	for i, n := range nodes {
 		if i%1024 == 0 {
@@ -93,12 +95,12 @@ func (w *walk) run(nodes []int32, stop Stop) string {
 	return ""
 }
 
-func (w *walk) visit(n int32) {
-	slot := w.inherit(w.previous[n])
+func (w *topologicalWalk) visit(n int32) {
+	slot := w.inheritClock(w.previous[n])
 	w.slotOf[n] = slot
 	for _, r := range w.readsOf(n) {
 		seen := w.pastOf(r.source)
-		past := w.widen(slot, len(seen))
+		past := w.widenClock(slot, len(seen))
 		for chain, number := range seen {
 			past[chain] = max(past[chain], number)
 		}
@@ -107,7 +109,7 @@ func (w *walk) visit(n int32) {
 		if w.isOperation(n) {
 			w.findPassedOver(n, r)
 		}
-		w.release(r.source)
+		w.releaseClock(r.source)
 	}
 	if len(w.writesOf(n)) > 0 {
 		w.addWrite(n)
@@ -117,15 +119,15 @@ func (w *walk) visit(n int32) {
 	}
 }
 
-func (w *walk) pastOf(n int32) clock {
+func (w *topologicalWalk) pastOf(n int32) vectorClock {
 	if n == none {
 		return nil
 	}
 	return w.clocks[w.slotOf[n]]
 }
 
-// release notes that one more node is done with the clock of another.
-func (w *walk) release(n int32) {
+// releaseClock notes that one more node is done with the clock of another.
+func (w *topologicalWalk) releaseClock(n int32) {
 	if n == none {
 		return
 	}
@@ -135,8 +137,8 @@ func (w *walk) release(n int32) {
 	}
 }
 
-// inherit returns a slot with the clock of a node. That is the node's own, if no other needs it.
-func (w *walk) inherit(n int32) (slot int32) {
+// inheritClock returns a slot with the clock of a node. That is the node's own, if no other needs it.
+func (w *topologicalWalk) inheritClock(n int32) (slot int32) {
 	if n != none && w.waiting[n] == 1 {
 		return w.slotOf[n]
 	}
@@ -147,16 +149,16 @@ func (w *walk) inherit(n int32) (slot int32) {
 	slot = w.unused[len(w.unused)-1]
 	w.unused = w.unused[:len(w.unused)-1]
 	w.clocks[slot] = w.clocks[slot][:0]
-	copy(w.widen(slot, len(w.pastOf(n))), w.pastOf(n))
-	w.release(n)
+	copy(w.widenClock(slot, len(w.pastOf(n))), w.pastOf(n))
+	w.releaseClock(n)
 	return slot
 }
 
-// widen returns the clock in a slot, with room for some chains.
-func (w *walk) widen(slot int32, chains int) clock {
+// widenClock returns the clock in a slot, with room for some chains.
+func (w *topologicalWalk) widenClock(slot int32, chains int) vectorClock {
 	c := w.clocks[slot]
 	if chains > len(c) {
-		w.clocks[slot] = append(c, make(clock, chains-len(c))...)
+		w.clocks[slot] = append(c, make(vectorClock, chains-len(c))...)
 		w.bytes += 4 * int64(cap(w.clocks[slot])-cap(c))
 	}
 	return w.clocks[slot]
@@ -164,7 +166,7 @@ func (w *walk) widen(slot int32, chains int) clock {
 
 // findPassedOver looks at the last write of each chain that a read has in its past. The earlier ones come
 // before it anyway, and so do those that another write in that past has overwritten.
-func (w *walk) findPassedOver(n int32, r read) {
+func (w *topologicalWalk) findPassedOver(n int32, r read) {
 	past := w.pastOf(n)
 	ofSource := w.pastOf(r.source)
 	for at := range w.writesPerKey[r.key] {
@@ -192,7 +194,7 @@ func (w *walk) findPassedOver(n int32, r read) {
 }
 
 // addWrite puts a node that writes at the end of a chain.
-func (w *walk) addWrite(n int32) {
+func (w *topologicalWalk) addWrite(n int32) {
 	client := w.history.Operations[n].Process
 	chain, ok := w.chainOf[client]
 	if !ok || w.pastOf(n).at(chain) != w.lengths[chain] {
@@ -201,8 +203,8 @@ func (w *walk) addWrite(n int32) {
 	}
 	w.lengths[chain]++
 	number := w.lengths[chain]
-	w.placeOf[n] = place{chain, number}
-	w.widen(w.slotOf[n], int(chain)+1)[chain] = number
+	w.placeOf[n] = chainPosition{chain, number}
+	w.widenClock(w.slotOf[n], int(chain)+1)[chain] = number
 	if w.lastWriteOf[client] == n {
 		w.ended = append(w.ended, chain)
 	}
@@ -215,7 +217,7 @@ func (w *walk) addWrite(n int32) {
 		c := &w.writesPerKey[key][at]
 		c.writes = append(c.writes, numberedWrite{number, n})
 		c.lastNumber = number
-		c.overwrittenBy = place{}
+		c.overwrittenBy = chainPosition{}
 	}
 	if w.onWrite != nil {
 		w.onWrite(n, w.pastOf(n))
@@ -223,7 +225,7 @@ func (w *walk) addWrite(n int32) {
 }
 
 // freeChain returns a chain that has ended within a past, or else a new one.
-func (w *walk) freeChain(past clock) int32 {
+func (w *topologicalWalk) freeChain(past vectorClock) int32 {
 	for i, chain := range slices.Backward(w.ended) {
 		if past.at(chain) == w.lengths[chain] {
 			w.ended = slices.Delete(w.ended, i, i+1)

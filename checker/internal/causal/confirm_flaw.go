@@ -136,8 +136,8 @@ func (p *proof) versionOf(write access) int64 {
 	return write.version
 }
 
-// sources returns the operations that can have written the value which a read returned. none is the initial value.
-func (p *proof) sources(read access) (ops []int32) {
+// possibleWriters returns the operations that can have written the value which a read returned. none is the initial value.
+func (p *proof) possibleWriters(read access) (ops []int32) {
 	initial := model.NilDatum
 	if p.spec != nil {
 		initial = p.spec.Start(read.key)
@@ -157,12 +157,12 @@ func (p *proof) sources(read access) (ops []int32) {
 
 // isUnexplained reports whether nobody wrote what a read returned, or another operation contradicts its version.
 func (p *proof) isUnexplained(read access) bool {
-	sources := p.sources(read)
+	sources := p.possibleWriters(read)
 	contradicts := func(a access) bool {
 		if a.key != read.key || a.version == noVersion || read.version == noVersion {
 			return false
 		}
-		if !a.isWrite && slices.Equal(p.sources(a), sources) {
+		if !a.isWrite && slices.Equal(p.possibleWriters(a), sources) {
 			return a.version != read.version
 		}
 		return sources[0] == none && (a.version < read.version || (a.version == read.version && a.values[0] != read.values[0]))
@@ -181,7 +181,7 @@ func (p *proof) mayRepeat(write access) bool {
 // A relation says for each operation of a proof which ones come after it.
 type relation map[[2]int32]bool
 
-func (p *proof) close(r relation) {
+func (p *proof) closeTransitively(r relation) {
 	for _, middle := range p.ops {
 		for _, first := range p.ops {
 			for i := 0; i < len(p.ops) && r[[2]int32{first, middle}]; i++ {
@@ -199,8 +199,8 @@ type view struct {
 	writers []int32
 }
 
-// views returns the reads whose writers are certain. One of a register is left out if its writer is not in the proof.
-func (p *proof) views() (views []view) {
+// readsWithCertainWriters returns the reads whose writers are certain. One of a register is left out if its writer is not in the proof.
+func (p *proof) readsWithCertainWriters() (views []view) {
 	for _, read := range p.own {
 		if read.isWrite {
 			continue
@@ -214,7 +214,7 @@ func (p *proof) views() (views []view) {
 				}
 			}
 			views = append(views, v)
-		} else if sources := p.sources(read); slices.Equal(sources, []int32{none}) {
+		} else if sources := p.possibleWriters(read); slices.Equal(sources, []int32{none}) {
 			views = append(views, v)
 		} else if len(sources) == 1 && sources[0] != read.op && slices.Contains(p.ops, sources[0]) {
 			views = append(views, view{read, sources})
@@ -225,7 +225,7 @@ func (p *proof) views() (views []view) {
 
 // hasBadPattern reports whether the order that a level demands has a cycle, or a read missed a write in its past.
 func (p *proof) hasBadPattern(level Level) bool {
-	views := p.views()
+	views := p.readsWithCertainWriters()
 	past := relation{}
 	for n, first := range p.ops {
 		for _, later := range p.ops[n+1:] {
@@ -238,7 +238,7 @@ func (p *proof) hasBadPattern(level Level) bool {
 			past[[2]int32{writer, v.op}] = true
 		}
 	}
-	p.close(past)
+	p.closeTransitively(past)
 	total := maps.Clone(past)
 	for _, write := range p.own {
 		for _, v := range views {
@@ -255,7 +255,7 @@ func (p *proof) hasBadPattern(level Level) bool {
 		total = past
 	} else {
 		p.addVersions(total)
-		p.close(total)
+		p.closeTransitively(total)
 	}
 	for _, v := range views {
 		for _, write := range p.own {
@@ -265,7 +265,7 @@ func (p *proof) hasBadPattern(level Level) bool {
 			}
 		}
 	}
-	p.close(total)
+	p.closeTransitively(total)
 	return slices.ContainsFunc(p.ops, func(i int32) bool { return total[[2]int32{i, i}] })
 }
 
@@ -291,7 +291,7 @@ func (p *proof) hasOrder() bool {
 	for _, i := range p.ops {
 		op := p.h.Operations[i]
 		isBlind := slices.ContainsFunc(p.own, func(a access) bool {
-			return a.op == i && !a.isWrite && slices.ContainsFunc(p.sources(a), func(source int32) bool { return source != none && !slices.Contains(p.ops, source) })
+			return a.op == i && !a.isWrite && slices.ContainsFunc(p.possibleWriters(a), func(source int32) bool { return source != none && !slices.Contains(p.ops, source) })
 		})
 		if isBlind && op.F == histories.CAS {
 			op.F = histories.Write
@@ -316,7 +316,7 @@ func (p *proof) hasOrder() bool {
 		tried[state] = true
 		for n, op := range left {
 			before := keys[op.Key]
-			next, ok := before.after(&op)
+			next, ok := before.stateAfter(&op)
 			newest := revision
 			if p.h.Revisions && op.F != histories.Read && op.Version != noVersion {
 				newest = op.Version

@@ -19,8 +19,8 @@ type register struct {
 	isNewest, mayBeNewest bool
 }
 
-// after returns the state after an operation, and whether the operation is possible.
-func (r register) after(op *histories.Operation) (register, bool) {
+// stateAfter returns the state after an operation, and whether the operation is possible.
+func (r register) stateAfter(op *histories.Operation) (register, bool) {
 	if (op.F == histories.Read && op.Result != r.value) || (op.F == histories.CAS && op.Argument != r.value) {
 		return r, false
 	}
@@ -48,7 +48,7 @@ func confirmOrder(v *order.View, spec *model.Spec, ops []int32) bool {
 	revision := noVersion
 	for at, i := range ops {
 		op := &h.Operations[i]
-		next, ok := keys[op.Key].after(op)
+		next, ok := keys[op.Key].stateAfter(op)
 		if h.Revisions && op.Version != noVersion && op.F != histories.Read {
 			ok = ok && op.Version >= revision
 			revision = op.Version

@@ -12,11 +12,11 @@ import (
 // reader of y=1, whose client first writes x=2. The search learns that "x=1 before x=2" and "y=1 before y=2"
 // are not both true. It takes back the later of x=1 and y=1, which from then on waits for its successor.
 
-// A pair says that one write comes before another.
-type pair struct{ first, second int32 }
+// writeOrder says that one write comes before another.
+type writeOrder struct{ first, second int32 }
 
-// A lesson is some pairs that are not all true in any sequential order.
-type lesson []pair
+// forbiddenOrders is some pairs that are not all true in any sequential order.
+type forbiddenOrders []writeOrder
 
 // noDeadlock is the value of search.deadlockAt while none is known.
 const noDeadlock = math.MaxInt
@@ -28,7 +28,7 @@ func (s *search) neededWrite() int32 {
 		return none
 	}
 	var waiting []int32
-	var reasons [][]pair
+	var reasons [][]writeOrder
 	for write := s.choices[len(s.choices)-1]; ; {
 		if s.isPossible(write) {
 			return write
@@ -37,7 +37,7 @@ func (s *search) neededWrite() int32 {
 			return none
 		}
 		if from := slices.Index(waiting, write); from >= 0 {
-			s.learn(slices.Concat(reasons[from:]...))
+			s.learnFromDeadlock(slices.Concat(reasons[from:]...))
 			return none
 		}
 		waiting = append(waiting, write)
@@ -50,13 +50,13 @@ func (s *search) neededWrite() int32 {
 }
 
 // awaitedBy returns an operation that must come before a write which is ready and not possible, if some pairs are true.
-func (s *search) awaitedBy(write int32) (op int32, because []pair) {
+func (s *search) awaitedBy(write int32) (op int32, because []writeOrder) {
 	if l, at := s.lessonAgainst(write); l != nil {
 		return l[at].second, slices.Concat(l[:at], l[at+1:])
 	}
 	key := s.operation(write).Key
 	if s.current[key] != none {
-		because = []pair{{s.current[key], write}}
+		because = []writeOrder{{s.current[key], write}}
 	}
 	return s.firstNotDone(s.readersOf(s.stateOf(key, s.current[key])), write), because
 }
@@ -72,8 +72,8 @@ func (s *search) firstNotDone(edges []edge, passOver int32) int32 {
 }
 
 // lessonAgainst returns a lesson whose last open pair would become true with a write, and the place of that pair.
-func (s *search) lessonAgainst(write int32) (lesson, int) {
-	isOpen := func(p pair) bool {
+func (s *search) lessonAgainst(write int32) (forbiddenOrders, int) {
+	isOpen := func(p writeOrder) bool {
 		return s.doneAt[p.first] == 0 || (s.doneAt[p.second] != 0 && s.doneAt[p.second] < s.doneAt[p.first])
 	}
 	for _, l := range s.lessons[write] {
@@ -86,9 +86,9 @@ func (s *search) lessonAgainst(write int32) (lesson, int) {
 	return nil, 0
 }
 
-// learn notes the pairs of a deadlock, which are all true now.
-func (s *search) learn(pairs []pair) {
-	var l lesson
+// learnFromDeadlock notes the pairs of a deadlock, which are all true now.
+func (s *search) learnFromDeadlock(pairs []writeOrder) {
+	var l forbiddenOrders
 	s.deadlockAt = 0
 	for _, p := range pairs {
 		if !slices.Contains(l, p) {

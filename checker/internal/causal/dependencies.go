@@ -51,7 +51,7 @@ func newDependencies(h *histories.History, keys int) *dependencies {
 	}
 }
 
-func (d *dependencies) nodes() int32             { return int32(len(d.previous)) }
+func (d *dependencies) nodeCount() int32         { return int32(len(d.previous)) }
 func (d *dependencies) isOperation(n int32) bool { return int(n) < len(d.history.Operations) }
 func (d *dependencies) readsOf(n int32) []read   { return d.reads[d.readsFrom[n]:d.readsFrom[n+1]] }
 func (d *dependencies) writesOf(n int32) []int32 { return d.writes[d.writesFrom[n]:d.writesFrom[n+1]] }
@@ -66,13 +66,13 @@ func (d *dependencies) addNode(previous int32) {
 // addOperation is addNode for the next operation of the history. One that does not count is in no session.
 // Nothing follows one of unknown outcome, which may take effect at any later time.
 func (d *dependencies) addOperation(counts bool) {
-	op := &d.history.Operations[d.nodes()]
+	op := &d.history.Operations[d.nodeCount()]
 	previous, ok := d.lastOfClient[op.Process]
 	if !ok || !counts {
 		previous = none
 	}
 	if counts && op.Outcome == histories.Happened {
-		d.lastOfClient[op.Process] = d.nodes()
+		d.lastOfClient[op.Process] = d.nodeCount()
 	}
 	d.addNode(previous)
 }

@@ -32,10 +32,10 @@ const (
 
 // missedWrite returns the flaw of a read that passed over a write, although its source is older.
 func (g *graph) missedWrite(e edge) *Flaw {
-	edges := g.path(e.from, e.via)
+	edges := g.shortestPath(e.from, e.via)
 	ops := []int32{e.from, e.via}
 	if e.to != none && g.isOperation(e.to) {
-		edges = append(edges, g.path(e.to, e.from)...)
+		edges = append(edges, g.shortestPath(e.to, e.from)...)
 		ops = append(ops, e.to)
 	}
 	flaw := g.newFlaw(Causal, MissedWrite, edges, ops...)
@@ -56,7 +56,7 @@ func (d *dependencies) newFlaw(breaks Level, shape Shape, edges []edge, ops ...i
 			causes = newGraph(d)
 		}
 		ops = append(ops, e.via)
-		for _, step := range causes.path(e.older, e.via) {
+		for _, step := range causes.shortestPath(e.older, e.via) {
 			ops = append(ops, step.from, step.to)
 		}
 	}

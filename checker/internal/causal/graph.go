@@ -15,8 +15,8 @@ type graph struct {
 }
 
 func newGraph(d *dependencies, further ...[]edge) *graph {
-	g := &graph{dependencies: d, furtherTo: indexEdges(d.nodes(), endOf, further...)}
-	g.parts = cycle.FindComponents(int(d.nodes()), nil, g.before)
+	g := &graph{dependencies: d, furtherTo: indexEdges(d.nodeCount(), endOf, further...)}
+	g.parts = cycle.FindComponents(int(d.nodeCount()), nil, g.predecessor)
 	return g
 }
 
@@ -47,8 +47,8 @@ func indexEdges(nodes int32, end func(edge) int32, lists ...[]edge) func(n int32
 func startOf(e edge) int32 { return e.from }
 func endOf(e edge) int32   { return e.to }
 
-// before returns the nodes directly before n, one at a time; see cycle.FindComponents.
-func (g *graph) before(n int32, at uint32) (int32, uint32) {
+// predecessor returns the nodes directly before n, one at a time; see cycle.FindComponents.
+func (g *graph) predecessor(n int32, at uint32) (int32, uint32) {
 	if at == 0 && g.previous[n] != none {
 		return g.previous[n], 1
 	}
@@ -78,19 +78,19 @@ func (g *graph) edgesTo(n int32) []edge {
 
 func (g *graph) hasCycle() bool { return len(g.parts.Cycles) > 0 }
 
-// sorted returns the nodes of a graph without cycles, each after those that must come before it. It stays
+// topologicalOrder returns the nodes of a graph without cycles, each after those that must come before it. It stays
 // close to the order of the history.
-func (g *graph) sorted() []int32 {
-	nodes := make([]int32, g.nodes())
+func (g *graph) topologicalOrder() []int32 {
+	nodes := make([]int32, g.nodeCount())
 	for n, part := range g.parts.Of {
-		nodes[g.nodes()-part] = int32(n)
+		nodes[g.nodeCount()-part] = int32(n)
 	}
 	return nodes
 }
 
-// path returns the edges of a way between two nodes that leaves sessions as seldom as possible. It leaves
+// shortestPath returns the edges of a way between two nodes that leaves sessions as seldom as possible. It leaves
 // out the steps within sessions. There must be such a way.
-func (g *graph) path(from, to int32) (edges []edge) {
+func (g *graph) shortestPath(from, to int32) (edges []edge) {
 	leavesBy := map[int32]edge{} // for each node that was reached: the next edge on its way
 	arrivals := []edge{plainEdge(to, none)}
 	for i := 0; ; i++ {
@@ -124,7 +124,7 @@ func (g *graph) shortCycle() (best []edge) {
 				continue
 			}
 			tries--
-			if found := append(g.path(n, e.from), e); best == nil || len(found) < len(best) {
+			if found := append(g.shortestPath(n, e.from), e); best == nil || len(found) < len(best) {
 				best = found
 			}
 		}

@@ -9,12 +9,12 @@ func (d *dependencies) withOverwrites(passedOver []edge) *graph {
 	var direct []edge // between writes that the dependencies order
 	type session struct{ key, client int32 }
 	lastWrite := map[session]int32{}
-	isInOrder := make([]bool, d.nodes()) // the write is known to follow another one
+	isInOrder := make([]bool, d.nodeCount()) // the write is known to follow another one
 	firstWrites := make([][]int32, d.keys)
 	for _, e := range d.ordered {
 		isInOrder[e.to] = true
 	}
-	for n := range d.nodes() {
+	for n := range d.nodeCount() {
 		for _, key := range d.writesOf(n) {
 			if isInOrder[n] && len(d.readsOf(n)) == 0 {
 				continue
@@ -33,9 +33,9 @@ func (d *dependencies) withOverwrites(passedOver []edge) *graph {
 			}
 		}
 	}
-	later := indexEdges(d.nodes(), startOf, direct, d.ordered, passedOver)
+	later := indexEdges(d.nodeCount(), startOf, direct, d.ordered, passedOver)
 	var overwrites []edge
-	for n := range d.nodes() {
+	for n := range d.nodeCount() {
 		for _, r := range d.readsOf(n) {
 			if r.source == none {
 				for _, write := range firstWrites[r.key][:min(len(firstWrites[r.key]), mostOverwrites)] {

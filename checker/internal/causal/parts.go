@@ -18,18 +18,18 @@ func (r *registers) partWithoutOrder(stop Stop) []int32 {
 	tests := 0
 	hasNoOrder := func(ops []int32) bool {
 		tests++
-		return tests <= mostTests && stop(0) == "" && r.part(ops).check(Sequential, stop, partSteps).Flaw != nil
+		return tests <= mostTests && stop(0) == "" && r.historyOf(ops).findFlaw(Sequential, stop, partSteps).Flaw != nil
 	}
 	for reach := int32(16); reach <= 4096; reach *= 4 {
-		if ops := r.around(r.stuckAt, reach); hasNoOrder(ops) {
+		if ops := r.operationsNear(r.stuckAt, reach); hasNoOrder(ops) {
 			return ddmin.Reduce(ops, hasNoOrder)
 		}
 	}
 	return nil
 }
 
-// around returns the operations near one, and the writes that they may have read.
-func (r *registers) around(i, reach int32) []int32 {
+// operationsNear returns the operations near one, and the writes that they may have read.
+func (r *registers) operationsNear(i, reach int32) []int32 {
 	const mostSources = 16
 	ops := map[int32]bool{}
 	for n := max(0, i-reach); n < min(i+reach, int32(len(r.source))); n++ {
@@ -45,8 +45,8 @@ func (r *registers) around(i, reach int32) []int32 {
 	return slices.Sorted(maps.Keys(ops))
 }
 
-// part returns the history of some operations. One that may have read a write outside of it reads nothing.
-func (r *registers) part(ops []int32) *registers {
+// historyOf returns the history of some operations. One that may have read a write outside of it reads nothing.
+func (r *registers) historyOf(ops []int32) *registers {
 	h := *r.view.History
 	h.Operations = nil
 	isOutside := func(source int32) bool {

@@ -45,7 +45,7 @@ type search struct {
 	deepest  int
 	// deadlockAt is the number of moves from which on no order can be completed.
 	deadlockAt int
-	lessons    map[int32][]lesson // by the first writes of their pairs
+	lessons    map[int32][]forbiddenOrders // by the first writes of their pairs
 }
 
 // A move is an operation that is done, and the write that was current before it.
@@ -68,11 +68,11 @@ func (r *registers) searchOrder(g *graph, steps int, stop Stop) (found []int32, 
 }
 
 func (r *registers) newSearch(g *graph) *search {
-	n := g.nodes()
+	n := g.nodeCount()
 	s := &search{
 		registers: r, unmet: make([]int32, n), known: make([]int32, n), readers: make([]int32, int(n)+g.keys), isOptional: make([]bool, n),
 		isAmbiguous: make([]bool, g.keys), current: slices.Repeat([]int32{none}, g.keys), failed: map[uint64]bool{},
-		doneAt: make([]int32, n), deadlockAt: noDeadlock, lessons: map[int32][]lesson{},
+		doneAt: make([]int32, n), deadlockAt: noDeadlock, lessons: map[int32][]forbiddenOrders{},
 	}
 	for i := range r.candidates {
 		s.isAmbiguous[r.operation(i).Key] = true
@@ -140,7 +140,7 @@ func (s *search) run() bool {
 	if hash := s.hash; !s.failed[hash] {
 		for write := range s.eachChoice {
 			before := len(s.done)
-			s.do(write)
+			s.applyOperation(write)
 			s.takeSafeSteps()
 			key := s.operation(write).Key
 			wasSafe := !s.isAmbiguous[key] && s.readers[s.current[key]] == 0
@@ -201,7 +201,7 @@ func (s *search) takeSafeSteps() {
 		for at := 0; at < len(s.safe); {
 			s.steps--
 			if i := s.safe[at]; s.isPossible(i) {
-				s.do(i)
+				s.applyOperation(i)
 			} else {
 				at++
 			}
@@ -252,7 +252,7 @@ func (s *search) nextChoice(after int32) int32 {
 	return none
 }
 
-func (s *search) do(i int32) {
+func (s *search) applyOperation(i int32) {
 	op := s.operation(i)
 	m := move{i, s.current[op.Key]}
 	s.done = append(s.done, m)
@@ -264,7 +264,7 @@ func (s *search) do(i int32) {
 			s.addReady(e.to)
 		}
 	}
-	s.count(m, -1)
+	s.countRemaining(m, -1)
 	if op.F != histories.Read {
 		s.current[op.Key] = i
 	}
@@ -279,16 +279,16 @@ func (s *search) undoTo(length int) {
 			s.unmet[e.to]++
 		}
 		s.doneAt[m.op] = 0
-		s.count(m, 1)
+		s.countRemaining(m, 1)
 		s.addReady(m.op)
 		s.current[s.operation(m.op).Key] = m.replaced
 	}
 	s.done = s.done[:length]
 }
 
-// count adds a move to what is left to do, or takes it away, and changes the hash of the state. Which write
+// countRemaining adds a move to what is left to do, or takes it away, and changes the hash of the state. Which write
 // is current belongs to the state only if ambiguous reads may see it.
-func (s *search) count(m move, change int32) {
+func (s *search) countRemaining(m move, change int32) {
 	op := s.operation(m.op)
 	if !s.isOptional[m.op] {
 		s.required += int(change)
@@ -296,9 +296,9 @@ func (s *search) count(m move, change int32) {
 	if s.hasOneSource(m.op) {
 		s.readers[s.stateOf(op.Key, m.replaced)] += change
 	}
-	s.hash ^= scramble(2 * uint64(m.op))
+	s.hash ^= splitMix64(2 * uint64(m.op))
 	if s.isAmbiguous[op.Key] && op.F != histories.Read {
-		s.hash ^= scramble(2*uint64(m.op)+1) ^ scramble(2*uint64(s.stateOf(op.Key, m.replaced))+1)
+		s.hash ^= splitMix64(2*uint64(m.op)+1) ^ splitMix64(2*uint64(s.stateOf(op.Key, m.replaced))+1)
 	}
 }
 
@@ -321,8 +321,8 @@ func (s *search) dropReady(i int32) {
 	}
 }
 
-// scramble is the output function of SplitMix64.
-func scramble(x uint64) uint64 {
+// splitMix64 is the output function of SplitMix64.
+func splitMix64(x uint64) uint64 {
 	x += 0x9e3779b97f4a7c15
 	x = (x ^ (x >> 30)) * 0xbf58476d1ce4e5b9
 	x = (x ^ (x >> 27)) * 0x94d049bb133111eb

@@ -63,7 +63,7 @@ func joinTransactions(h *histories.History) *dependencies {
 	lists := t.findAppenders()
 	t.eachStep(t.noteWhatReadShows)
 	for i := range int32(len(h.Operations)) {
-		t.add(i)
+		t.addTransaction(i)
 	}
 	for _, l := range lists {
 		for n, appender := range l.appenders {
@@ -71,7 +71,7 @@ func joinTransactions(h *histories.History) *dependencies {
 			if n == 0 {
 				t.addNode(none)
 			} else {
-				t.addNode(t.nodes() - 1)
+				t.addNode(t.nodeCount() - 1)
 			}
 		}
 	}
@@ -131,16 +131,16 @@ func (t *transactions) noteWhatReadShows(i int32, number uint32, step histories.
 	}
 }
 
-func (t *transactions) counts(i int32) bool {
+func (t *transactions) tookEffect(i int32) bool {
 	_, isShown := t.shownBy[i]
 	return isShown || t.history.Operations[i].Outcome == histories.Happened
 }
 
-// add adds the node of a transaction.
-func (t *transactions) add(i int32) {
+// addTransaction adds the node of a transaction.
+func (t *transactions) addTransaction(i int32) {
 	from, to, isAnswered := stepsOf(t.history, i)
 	firstWrite := len(t.writes)
-	for s := from; s < to && t.counts(i); s++ {
+	for s := from; s < to && t.tookEffect(i); s++ {
 		step := t.history.Data.Step(s)
 		writer, isWritten := t.writers[keyedValue{step.Key, step.Value}]
 		switch {
@@ -157,7 +157,7 @@ func (t *transactions) add(i int32) {
 	}
 	slices.Sort(t.writes[firstWrite:])
 	t.writes = t.writes[:firstWrite+len(slices.Compact(t.writes[firstWrite:]))]
-	t.addOperation(t.counts(i))
+	t.addOperation(t.tookEffect(i))
 }
 
 // stateWithout returns the state that a read of some length returned, without the reader's own elements.
@@ -190,7 +190,7 @@ func (t *transactions) orderWrites(lists []*list) {
 	versioned := make([][]versionedWrite, t.keys)
 	t.eachStep(func(i int32, number uint32, step histories.Step, _ bool) {
 		switch all := longest[step.Key]; {
-		case !t.counts(i):
+		case !t.tookEffect(i):
 		case step.Kind == histories.StepAppend && len(all) > 0 && !isListed[read{step.Key, i}]:
 			t.ordered = append(t.ordered, plainEdge(all[len(all)-1], i))
 		case step.Kind == histories.StepWrite:

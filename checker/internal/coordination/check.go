@@ -64,8 +64,8 @@ func (r *Result) Describe(i int32, key string) string { return r.ops[i].describe
 type check struct {
 	Result
 	final    int32
-	early    bool  // closed sessions may not have expired by then
-	answered order // all answers that have a zxid
+	early    bool          // closed sessions may not have expired by then
+	answered answersByZxid // all answers that have a zxid
 	sessions map[string]*session
 	nodes    []*node      // that were seen and had been created
 	epochs   []begunEpoch // rising
@@ -86,7 +86,7 @@ func Check(h *histories.History, final int32) (*Result, error) {
 	byKey := make([][]*op, len(h.Keys))
 	var election *op
 	for i := range h.Operations {
-		o, err := decode(h, int32(i))
+		o, err := decodeOperation(h, int32(i))
 		if err != nil {
 			return nil, err
 		}
@@ -104,7 +104,7 @@ func Check(h *histories.History, final int32) (*Result, error) {
 	c.answered = newOrder(c.ops)
 	c.checkChanges()
 	c.findSessions()
-	orders := make([]order, len(byKey))
+	orders := make([]answersByZxid, len(byKey))
 	for key, ops := range byKey {
 		orders[key] = newOrder(ops)
 		c.compareReads(orders[key])
@@ -136,7 +136,7 @@ func Check(h *histories.History, final int32) (*Result, error) {
 	return &c.Result, nil
 }
 
-func (c *check) report(kind Kind, why string, ops ...*op) {
+func (c *check) reportAnomaly(kind Kind, why string, ops ...*op) {
 	a := Anomaly{Kind: kind, Why: why}
 	for _, o := range ops {
 		if o != nil && !slices.Contains(a.Ops, o.index) {

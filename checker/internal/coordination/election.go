@@ -9,17 +9,17 @@ import (
 
 // checkElection checks the election for the node name. Its winner leads for as long as its
 // session lives.
-func (c *check) checkElection(name string, folder order) {
+func (c *check) checkElection(name string, folder answersByZxid) {
 	var leader *op
 	for _, o := range folder.ops {
-		if leader != nil && (o.f == Elect || (o.f == Read && !o.lists(name))) {
-			switch s := c.session(leader.session); {
+		if leader != nil && (o.f == Elect || (o.f == Read && !o.listsChild(name))) {
+			switch s := c.sessionByID(leader.session); {
 			case !s.aliveAt(o.zxid):
 				s.endedBy(name, leader, o)
 			case o.f == Elect:
-				c.report(TwoLeaders, "a leader was elected while the session of the one before was alive", leader, s.alive, o)
+				c.reportAnomaly(TwoLeaders, "a leader was elected while the session of the one before was alive", leader, s.alive, o)
 			default:
-				c.report(Lost, name+" is missing while the leader's session is alive", leader, s.alive, o)
+				c.reportAnomaly(Lost, name+" is missing while the leader's session is alive", leader, s.alive, o)
 				continue
 			}
 			leader = nil
@@ -62,9 +62,9 @@ type holderSearch struct {
 }
 
 // followHolders checks that somebody can have held the node whenever it was listed.
-func (c *check) followHolders(name string, folder order) {
+func (c *check) followHolders(name string, folder answersByZxid) {
 	s := holderSearch{check: c, name: name, final: c.firstFinal(folder.ops), vacant: true, later: c.unknownElections, used: map[string]bool{}}
-	vacates := func(o *op) bool { return o.f == Elect || (o.f == Read && !o.lists(name)) }
+	vacates := func(o *op) bool { return o.f == Elect || (o.f == Read && !o.listsChild(name)) }
 	next, reported := 0, false // next is the next answer that vacates
 	for n, o := range folder.ops {
 		switch {
@@ -74,7 +74,7 @@ func (c *check) followHolders(name string, folder order) {
 			s.vacant = false
 			reported = false
 		case vacates(o):
-			s.vacant = s.vacant || !c.session(s.holder.session).aliveAt(o.zxid)
+			s.vacant = s.vacant || !c.sessionByID(s.holder.session).aliveAt(o.zxid)
 			reported = false
 		case o.f == Read && !reported:
 			for next = max(next, n); next < len(folder.ops) && !vacates(folder.ops[next]); {
@@ -93,8 +93,8 @@ func (c *check) followHolders(name string, folder order) {
 
 // candidateEnd returns the answer from whose zxid on a candidate cannot hold the node, or nil.
 func (s *holderSearch) candidateEnd(elect *op) *op {
-	session := s.session(elect.session)
-	if s.final != nil && s.expired(session) && (session.ended == nil || s.final.zxid < session.ended.zxid) {
+	session := s.sessionByID(elect.session)
+	if s.final != nil && s.mustHaveExpired(session) && (session.ended == nil || s.final.zxid < session.ended.zxid) {
 		return s.final
 	}
 	return session.ended
@@ -110,7 +110,7 @@ func zxidOf(o *op) int64 {
 
 // longerLived returns the election whose session may end later. One of them may be nil.
 func (s *holderSearch) longerLived(a, b *op) *op {
-	if a == nil || (b != nil && zxidOf(s.session(b.session).ended) > zxidOf(s.session(a.session).ended)) {
+	if a == nil || (b != nil && zxidOf(s.sessionByID(b.session).ended) > zxidOf(s.sessionByID(a.session).ended)) {
 		return b
 	}
 	return a
@@ -126,7 +126,7 @@ func (s *holderSearch) findHolder(read, end *op) bool {
 	gone := func(elect *op) bool { return s.candidateEnd(elect) != nil && s.candidateEnd(elect).zxid <= read.zxid }
 	if s.vacant || gone(s.holder) {
 		s.ready = slices.DeleteFunc(s.ready, func(o *op) bool { return s.used[o.session] || gone(o) })
-		possible := slices.DeleteFunc(slices.Clone(s.ready), func(o *op) bool { return end != nil && s.outlasts(s.session(o.session), end) })
+		possible := slices.DeleteFunc(slices.Clone(s.ready), func(o *op) bool { return end != nil && s.sessionLivedAt(s.sessionByID(o.session), end) })
 		if len(possible) == 0 {
 			return false
 		}
@@ -141,7 +141,7 @@ func (s *holderSearch) findHolder(read, end *op) bool {
 	if last == nil || last.zxid < read.zxid {
 		last = s.longerLived(last, s.longestLived)
 	}
-	read.outlives(s.session(last.session).ended)
+	read.noteOutlivedSession(s.sessionByID(last.session).ended)
 	return true
 }
 
@@ -149,18 +149,18 @@ func (s *holderSearch) findHolder(read, end *op) bool {
 func (s *holderSearch) reportUnheld(read *op) {
 	elect := cmp.Or(s.holder, s.longestLived)
 	if elect == nil {
-		s.report(Phantom, s.name+" exists, but no election can have made it", read)
+		s.reportAnomaly(Phantom, s.name+" exists, but no election can have made it", read)
 		return
 	}
-	switch session, over := s.session(elect.session), s.candidateEnd(elect); {
+	switch session, over := s.sessionByID(elect.session), s.candidateEnd(elect); {
 	case zxidOf(over) > read.zxid && s.holder == nil:
-		s.report(Lost, s.name+" goes missing later, while the session of each possible leader is alive", elect, session.alive, read)
+		s.reportAnomaly(Lost, s.name+" goes missing later, while the session of each possible leader is alive", elect, session.alive, read)
 	case zxidOf(over) > read.zxid:
-		s.report(Orphan, s.name+" exists again, and no further election can have made it", elect, read)
+		s.reportAnomaly(Orphan, s.name+" exists again, and no further election can have made it", elect, read)
 	case over == session.ended:
-		s.report(Orphan, s.name+" exists after the leader's session had ended, as the absence of "+session.gone+" shows, and no further election can have made it", elect, session.had, over, read)
+		s.reportAnomaly(Orphan, s.name+" exists after the leader's session had ended, as the absence of "+session.gone+" shows, and no further election can have made it", elect, session.had, over, read)
 	default:
-		s.report(Orphan, s.name+" exists after all candidates had closed their sessions and the system had settled", elect, session.closed, cmp.Or(s.firstFinal([]*op{read}), over))
+		s.reportAnomaly(Orphan, s.name+" exists after all candidates had closed their sessions and the system had settled", elect, session.closed, cmp.Or(s.firstFinal([]*op{read}), over))
 	}
 }
 
@@ -170,8 +170,8 @@ type begunEpoch struct {
 	epoch int64
 }
 
-// fence returns the answer with the lowest zxid that shows the end of an epoch, or nil.
-func (c *check) fence(epoch int64) *op {
+// firstAnswerAfterEpoch returns the answer with the lowest zxid that shows the end of an epoch, or nil.
+func (c *check) firstAnswerAfterEpoch(epoch int64) *op {
 	if n := sort.Search(len(c.epochs), func(n int) bool { return c.epochs[n].epoch > epoch }); epoch > 0 && n < len(c.epochs) {
 		return c.epochs[n].by
 	}
@@ -192,7 +192,7 @@ func (c *check) checkEpochs(hasElections bool) {
 		if o.f == Elect {
 			c.Elections++
 			if o.epoch <= newest.epoch {
-				c.report(DualLeader, "an election did not begin a new epoch", newest.by, o)
+				c.reportAnomaly(DualLeader, "an election did not begin a new epoch", newest.by, o)
 			}
 		}
 		epoch := o.epoch
@@ -206,14 +206,14 @@ func (c *check) checkEpochs(hasElections bool) {
 	}
 	var won int64
 	for _, o := range c.answered.ops {
-		switch fence := c.fence(o.epoch); {
+		switch fence := c.firstAnswerAfterEpoch(o.epoch); {
 		case o.f == Elect:
 			won = max(won, o.epoch)
 		case fence != nil && fence.zxid <= o.zxid:
 			o.unfenced = true
-			c.report(Unfenced, "a leader's change was accepted after its successor had been elected", fence, o)
+			c.reportAnomaly(Unfenced, "a leader's change was accepted after its successor had been elected", fence, o)
 		case hasElections && o.epoch > won && (len(c.unknownElections) == 0 || c.reachedBeforeRequest(c.unknownElections[0], o) != nil):
-			c.report(Unfenced, "a change was accepted in an epoch that nobody had won", o)
+			c.reportAnomaly(Unfenced, "a change was accepted in an epoch that nobody had won", o)
 		}
 	}
 }

@@ -31,7 +31,7 @@ func (n *node) existsAt(zxid int64) bool {
 }
 
 // followNodes follows each node of a folder from its creation to its end.
-func (c *check) followNodes(ops []*op, folder order) error {
+func (c *check) followNodes(ops []*op, folder answersByZxid) error {
 	nodes := map[string]*node{}
 	named := func(name string) *node {
 		if nodes[name] == nil {
@@ -79,7 +79,7 @@ func (c *check) followNodes(ops []*op, folder order) error {
 		case Read:
 			for i, name := range o.children {
 				if i > 0 && name == o.children[i-1] {
-					c.report(Phantom, name+" is listed twice", o)
+					c.reportAnomaly(Phantom, name+" is listed twice", o)
 				}
 				see(name, o)
 			}
@@ -113,13 +113,13 @@ func (c *check) followNodes(ops []*op, folder order) error {
 func (c *check) checkCreation(n *node) bool {
 	switch {
 	case n.create == nil:
-		c.report(Phantom, n.name+" exists, but nobody created it", n.first)
+		c.reportAnomaly(Phantom, n.name+" exists, but nobody created it", n.first)
 	case n.create.Outcome == histories.Failed:
-		c.report(Phantom, n.name+" exists, but its creation failed", n.create, n.first)
+		c.reportAnomaly(Phantom, n.name+" exists, but its creation failed", n.create, n.first)
 	case n.create.happened() && n.first != n.create:
-		c.report(Phantom, n.name+" exists before the zxid of its creation", n.create, n.first)
+		c.reportAnomaly(Phantom, n.name+" exists before the zxid of its creation", n.create, n.first)
 	case !n.create.happened() && c.reachedBeforeRequest(n.create, n.first) != nil:
-		c.report(Phantom, n.name+" exists at a zxid that had been reached before its creation was requested", c.reachedBeforeRequest(n.create, n.first), n.create, n.first)
+		c.reportAnomaly(Phantom, n.name+" exists at a zxid that had been reached before its creation was requested", c.reachedBeforeRequest(n.create, n.first), n.create, n.first)
 	default:
 		return true
 	}
@@ -139,21 +139,21 @@ func (c *check) checkCreation(n *node) bool {
 func (c *check) checkRemoval(n *node) {
 	owner := &session{}
 	if n.create.ephemeral {
-		owner = c.session(n.create.session)
+		owner = c.sessionByID(n.create.session)
 		owner.nodes = append(owner.nodes, n)
 	}
-	s := c.session(n.create.session)
+	s := c.sessionByID(n.create.session)
 	if !n.create.happened() {
 		s.shown = append(s.shown, effect{n.create, n.absent})
 	}
 	if n.deleted != nil && n.existsAt(n.deleted.zxid) {
-		c.report(Undeleted, n.name+" exists after it was deleted", n.deleted, n.last)
+		c.reportAnomaly(Undeleted, n.name+" exists after it was deleted", n.deleted, n.last)
 	}
 	switch {
 	case n.missing == nil:
 	case c.mayBeDeleted(n):
 		if n.existsAt(n.missing.zxid) {
-			c.report(Undeleted, n.name+" exists after a read had found it deleted", n.attempts[0], n.missing, n.last)
+			c.reportAnomaly(Undeleted, n.name+" exists after a read had found it deleted", n.attempts[0], n.missing, n.last)
 		}
 	case n.deleted != nil:
 		c.reportLost(n, " is missing before it was deleted", n.first, n.deleted, n.missing)
@@ -168,7 +168,7 @@ func (c *check) checkRemoval(n *node) {
 
 func (c *check) reportLost(n *node, why string, ops ...*op) {
 	n.lost = true
-	c.report(Lost, n.name+why, ops...)
+	c.reportAnomaly(Lost, n.name+why, ops...)
 }
 
 // mayBeDeleted reports whether a delete of unknown outcome was requested in time to explain why a

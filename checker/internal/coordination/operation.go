@@ -51,19 +51,19 @@ type op struct {
 
 func (o *op) happened() bool { return o.Outcome == histories.Happened }
 
-func (o *op) lists(name string) bool {
+func (o *op) listsChild(name string) bool {
 	_, found := slices.BinarySearch(o.children, name)
 	return found
 }
 
-// outlives notes that a read lists a node of a session that has ended, if ended is not nil.
-func (o *op) outlives(ended *op) {
+// noteOutlivedSession notes that a read lists a node of a session that has ended, if ended is not nil.
+func (o *op) noteOutlivedSession(ended *op) {
 	if ended != nil && ended.zxid > o.zxid && (o.outlived == nil || ended.zxid < o.outlived.zxid) {
 		o.outlived = ended
 	}
 }
 
-func decode(h *histories.History, i int32) (*op, error) {
+func decodeOperation(h *histories.History, i int32) (*op, error) {
 	o := &op{Operation: &h.Operations[i], index: i}
 	o.f = h.Functions[o.F]
 	request := h.Data.Unpack(o.Argument)
@@ -72,10 +72,10 @@ func decode(h *histories.History, i int32) (*op, error) {
 	}
 	var err error
 	if o.f != Read || !request.IsNil() {
-		err = o.take(request, fields[o.f].request)
+		err = o.decodeFields(request, fields[o.f].request)
 	}
 	if err == nil && o.happened() {
-		err = o.take(h.Data.Unpack(o.Result), fields[o.f].answer)
+		err = o.decodeFields(h.Data.Unpack(o.Result), fields[o.f].answer)
 	}
 	switch {
 	case err != nil:
@@ -99,8 +99,8 @@ func sessionIn(request histories.Value) histories.Value {
 	return histories.Nil
 }
 
-// take decodes a map with the given fields.
-func (o *op) take(v histories.Value, names []string) error {
+// decodeFields decodes a map with the given fields.
+func (o *op) decodeFields(v histories.Value, names []string) error {
 	if len(names) == 0 {
 		return nil
 	}
@@ -111,7 +111,7 @@ func (o *op) take(v histories.Value, names []string) error {
 		if !slices.Contains(names, name) {
 			return fmt.Errorf("expected only the fields %q, found %.60s", names, p.Key.EDN())
 		}
-		if !o.set(name, p.Value) {
+		if !o.setField(name, p.Value) {
 			return fmt.Errorf("the field %s cannot be %.60s", name, p.Value.EDN())
 		}
 		complete = complete || name == names[0]
@@ -122,8 +122,8 @@ func (o *op) take(v histories.Value, names []string) error {
 	return nil
 }
 
-// set sets a field, and reports whether the value has its type.
-func (o *op) set(field string, v histories.Value) (ok bool) {
+// setField sets a field, and reports whether the value has its type.
+func (o *op) setField(field string, v histories.Value) (ok bool) {
 	switch field {
 	case "name":
 		o.name, ok = v.Name()

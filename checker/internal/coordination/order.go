@@ -9,8 +9,8 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// order holds answers by zxid. A change comes before the reads that have its zxid.
-type order struct {
+// answersByZxid holds answers by zxid. A change comes before the reads that have its zxid.
+type answersByZxid struct {
 	ops []*op
 	// zxids are the different zxids. first[n] is the answer that arrived first among those
 	// with zxids[n] or higher: by then, all changes up to zxids[n] had happened.
@@ -18,7 +18,7 @@ type order struct {
 	first []*op
 }
 
-func newOrder(all []*op) (r order) {
+func newOrder(all []*op) (r answersByZxid) {
 	for _, o := range all {
 		if o.happened() && o.f != Close {
 			r.ops = append(r.ops, o)
@@ -48,14 +48,14 @@ func newOrder(all []*op) (r order) {
 	return r
 }
 
-// from returns the index of the first of zxids that is not below zxid.
-func (r *order) from(zxid int64) int {
+// firstIndexFrom returns the index of the first of zxids that is not below zxid.
+func (r *answersByZxid) firstIndexFrom(zxid int64) int {
 	n, _ := slices.BinarySearch(r.zxids, zxid)
 	return n
 }
 
-// at returns the first answer whose zxid is not below zxid, or nil.
-func (r *order) at(zxid int64) *op {
+// firstAnswerFrom returns the first answer whose zxid is not below zxid, or nil.
+func (r *answersByZxid) firstAnswerFrom(zxid int64) *op {
 	if n := sort.Search(len(r.ops), func(n int) bool { return r.ops[n].zxid >= zxid }); n < len(r.ops) {
 		return r.ops[n]
 	}
@@ -63,14 +63,14 @@ func (r *order) at(zxid int64) *op {
 }
 
 // between returns the answers from one zxid to another.
-func (r *order) between(from, to int64) []*op {
+func (r *answersByZxid) between(from, to int64) []*op {
 	ops := r.ops[:sort.Search(len(r.ops), func(n int) bool { return r.ops[n].zxid > to })]
 	return ops[sort.Search(len(ops), func(n int) bool { return ops[n].zxid >= from }):]
 }
 
 // reachedBefore returns an answer with the highest zxid that had arrived when an operation began,
 // or nil.
-func (r *order) reachedBefore(o *op) *op {
+func (r *answersByZxid) reachedBefore(o *op) *op {
 	if n := sort.Search(len(r.first), func(n int) bool { return !r.first[n].Precedes(o.Operation) }); n > 0 {
 		return r.first[n-1]
 	}
@@ -81,7 +81,7 @@ func (r *order) reachedBefore(o *op) *op {
 // requested. Zxids only rise, so the change then has a higher zxid, and seen cannot include it.
 // It returns nil if there is no such answer.
 func (c *check) reachedBeforeRequest(change, seen *op) *op {
-	if first := c.answered.first[c.answered.from(seen.zxid)]; first.Precedes(change.Operation) {
+	if first := c.answered.first[c.answered.firstIndexFrom(seen.zxid)]; first.Precedes(change.Operation) {
 		return first
 	}
 	return nil
@@ -102,16 +102,16 @@ func (c *check) checkChanges() {
 		}
 		c.Changes++
 		if last != nil && last.zxid == o.zxid {
-			c.report(Conflict, "two changes have one zxid", last, o)
+			c.reportAnomaly(Conflict, "two changes have one zxid", last, o)
 		} else if earlier := c.reachedBeforeRequest(o, o); earlier != nil {
-			c.report(Conflict, "a change has a zxid that had been reached before it was requested", earlier, o)
+			c.reportAnomaly(Conflict, "a change has a zxid that had been reached before it was requested", earlier, o)
 		}
 		last = o
 	}
 }
 
 // compareReads checks that the reads of a folder with the same zxid returned the same.
-func (c *check) compareReads(folder order) {
+func (c *check) compareReads(folder answersByZxid) {
 	var first, detailed *op
 	var reported int64 = -1
 	for _, o := range folder.ops {
@@ -130,7 +130,7 @@ func (c *check) compareReads(folder order) {
 			why = differentStats(detailed.stats, o.stats)
 		}
 		if why != "" {
-			c.report(Conflict, "two reads of one zxid differ: "+why, other, o)
+			c.reportAnomaly(Conflict, "two reads of one zxid differ: "+why, other, o)
 			reported = o.zxid
 		}
 	}
@@ -142,9 +142,9 @@ func differentChildren(a, b *op) string {
 	}
 	for _, name := range slices.Concat(a.children, b.children) {
 		switch {
-		case !a.lists(name):
+		case !a.listsChild(name):
 			return "only the second has " + name
-		case !b.lists(name):
+		case !b.listsChild(name):
 			return "only the first has " + name
 		}
 	}

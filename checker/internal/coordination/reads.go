@@ -30,16 +30,16 @@ type snapshot struct {
 // lifetimes has the zxid up to which a snapshot must have lasted, where that is higher than its own.
 type lifetimes map[snapshot]int64
 
-// extend notes that what a read shows still held at the zxid of an answer, which may be nil.
-func (l lifetimes) extend(read, until *op) {
+// extendTo notes that what a read shows still held at the zxid of an answer, which may be nil.
+func (l lifetimes) extendTo(read, until *op) {
 	if at := (snapshot{read.Key, read.zxid}); until != nil && until.zxid > max(l[at], read.zxid) {
 		l[at] = until.zxid
 	}
 }
 
-// latest returns a read as if it had the last zxid of its lifetime. It leaves other answers and nil
+// atLastZxid returns a read as if it had the last zxid of its lifetime. It leaves other answers and nil
 // as they are.
-func (l lifetimes) latest(o *op) *op {
+func (l lifetimes) atLastZxid(o *op) *op {
 	if o == nil || o.f != Read || l[snapshot{o.Key, o.zxid}] == 0 {
 		return o
 	}
@@ -50,7 +50,7 @@ func (l lifetimes) latest(o *op) *op {
 
 // followReads compares each read with what its session, and anybody, had seen before it began. It
 // returns how long snapshots lasted if reads may lag in order, and if they are all current.
-func (c *check) followReads(folders []order) (ordered, current lifetimes) {
+func (c *check) followReads(folders []answersByZxid) (ordered, current lifetimes) {
 	type watch struct {
 		session string
 		key     int32
@@ -75,7 +75,7 @@ func (c *check) followReads(folders []order) (ordered, current lifetimes) {
 			continue
 		}
 		folder := &folders[o.Key]
-		next := folder.at(o.zxid + 1)
+		next := folder.firstAnswerFrom(o.zxid + 1)
 		if zxidOf(o.outlived) < zxidOf(next) {
 			next = o.outlived
 		}
@@ -84,23 +84,23 @@ func (c *check) followReads(folders []order) (ordered, current lifetimes) {
 			if o.session == "" {
 				who = "its node or client"
 			}
-			c.report(Regress, "a read lacks a change, although "+who+" had seen that zxid or a higher one", next, seen, o)
+			c.reportAnomaly(Regress, "a read lacks a change, although "+who+" had seen that zxid or a higher one", next, seen, o)
 		} else {
-			ordered.extend(o, seen)
-			current.extend(o, seen)
+			ordered.extendTo(o, seen)
+			current.extendTo(o, seen)
 		}
 		if c.checkFreshness(o, next, folder) {
 			known := c.answered.reachedBefore(o)
-			current.extend(o, known)
+			current.extendTo(o, known)
 			if o.Invoked > c.final {
-				ordered.extend(o, known)
+				ordered.extendTo(o, known)
 			}
 		}
 		w := watch{o.session, o.Key}
 		if set := watches[w]; set != nil && o.watched && set.zxid < o.zxid {
 			c.Watches++
 			if !o.notified {
-				c.report(MissedWatch, "the first read set a watch, and the second saw a change before the watch had fired", set, o)
+				c.reportAnomaly(MissedWatch, "the first read set a watch, and the second saw a change before the watch had fired", set, o)
 			}
 		}
 		watches[w] = o
@@ -149,8 +149,8 @@ func (c *check) seenBefore() []*op {
 
 // checkFreshness reports whether a read may be current. next shows the first change that it lacks,
 // or is nil.
-func (c *check) checkFreshness(read, next *op, folder *order) bool {
-	newer := folder.first[folder.from(read.zxid+1):]
+func (c *check) checkFreshness(read, next *op, folder *answersByZxid) bool {
+	newer := folder.first[folder.firstIndexFrom(read.zxid+1):]
 	behind, _ := slices.BinarySearchFunc(newer, read.Invoked, func(o *op, at int32) int { return cmp.Compare(o.Completed, at) })
 	var missed, known *op
 	what := "a change"
@@ -170,9 +170,9 @@ func (c *check) checkFreshness(read, next *op, folder *order) bool {
 	}
 	c.Stale = append(c.Stale, StaleRead{read.index, known.index, int32(behind)})
 	if read.Invoked > c.final {
-		c.report(Stuck, "a read lacks "+what+" after the system had settled", missed, known, read)
+		c.reportAnomaly(Stuck, "a read lacks "+what+" after the system had settled", missed, known, read)
 	} else {
-		c.report(Stale, "a read lacks "+what+" that was known before it began", missed, known, read)
+		c.reportAnomaly(Stale, "a read lacks "+what+" that was known before it began", missed, known, read)
 	}
 	return false
 }

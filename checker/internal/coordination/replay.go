@@ -81,19 +81,19 @@ type replay struct {
 // in order.
 func (c *check) explainAll(election *op, ordered, current lifetimes) {
 	if !slices.ContainsFunc(c.Anomalies, func(a Anomaly) bool { return a.Kind == Stale }) {
-		o := c.unexplained(election, current)
+		o := c.firstUnexplainedAnswer(election, current)
 		if o == nil {
 			return
 		}
 		c.MaybeStale = o.index
 	}
-	if o := c.unexplained(election, ordered); o != nil {
+	if o := c.firstUnexplainedAnswer(election, ordered); o != nil {
 		c.Unexplained = o.index
 	}
 }
 
-// unexplained returns the answer beyond which no replay was found, or nil if there is an order.
-func (c *check) unexplained(election *op, l lifetimes) *op {
+// firstUnexplainedAnswer returns the answer beyond which no replay was found, or nil if there is an order.
+func (c *check) firstUnexplainedAnswer(election *op, l lifetimes) *op {
 	r := replay{check: c, lifetimes: l, hasElections: election != nil, demands: c.collectDemands(election, l)}
 	r.steps = 1_000_000 + 100*len(r.demands)
 	if r.playFrom(&serviceState{ended: map[*session]bool{}, changed: map[*node]bool{}}, 0) {
@@ -108,7 +108,7 @@ func (c *check) unexplained(election *op, l lifetimes) *op {
 func (c *check) collectDemands(election *op, l lifetimes) (all []demand) {
 	answers := c.answered.ops
 	allow := func(change *op, n *node, unchanged *op) {
-		unchanged = l.latest(unchanged)
+		unchanged = l.atLastZxid(unchanged)
 		if i := sort.Search(len(answers), func(i int) bool { return c.showsLater(change, unchanged, answers[i]) == nil }); i < len(answers) {
 			all = append(all, demand{answers[i], changePossible, change, n})
 		}
@@ -135,10 +135,10 @@ func (c *check) collectDemands(election *op, l lifetimes) (all []demand) {
 			all = append(all, demand{by: o, kind: epochValid})
 		case o.f == Read && election != nil && o.Key == election.Key:
 			kind := leaderGone
-			if o.lists(election.name) {
+			if o.listsChild(election.name) {
 				kind = leaderListed
 			}
-			for _, by := range slices.Compact([]*op{o, l.latest(o)}) {
+			for _, by := range slices.Compact([]*op{o, l.atLastZxid(o)}) {
 				if by.zxid != zxidOf(elected) {
 					all = append(all, demand{by: by, kind: kind})
 				}
@@ -156,22 +156,22 @@ func (r *replay) playFrom(s *serviceState, from int) bool {
 		if r.steps--; r.steps < 0 {
 			return false
 		}
-		if satisfied, needsElection := r.satisfy(s, r.demands[i]); !satisfied {
+		if satisfied, needsElection := r.satisfyDemand(s, r.demands[i]); !satisfied {
 			return needsElection && r.tryCandidates(s, i)
 		}
 	}
 	return true
 }
 
-// satisfy changes s so that a demand holds. If it cannot, it reports whether an election of unknown
+// satisfyDemand changes s so that a demand holds. If it cannot, it reports whether an election of unknown
 // outcome might help.
-func (r *replay) satisfy(s *serviceState, d demand) (satisfied, needsElection bool) {
+func (r *replay) satisfyDemand(s *serviceState, d demand) (satisfied, needsElection bool) {
 	switch d.kind {
 	case changePossible:
 		s.waiting = append(s.waiting, d)
 		r.applyWaiting(s)
 	case nodeCreated, nodeGone:
-		if !s.changed[d.node] && (d.kind == nodeCreated || !d.node.create.ephemeral || !r.endSession(s, r.session(d.node.create.session), d.by)) {
+		if !s.changed[d.node] && (d.kind == nodeCreated || !d.node.create.ephemeral || !r.endSession(s, r.sessionByID(d.node.create.session), d.by)) {
 			i := slices.IndexFunc(s.waiting, func(w demand) bool { return w.node == d.node })
 			if i < 0 {
 				return false, false
@@ -191,7 +191,7 @@ func (r *replay) satisfy(s *serviceState, d demand) (satisfied, needsElection bo
 		if d.by.epoch <= s.epoch || !r.endSession(s, s.holder, d.by) {
 			return false, false
 		}
-		s.holder = r.session(d.by.session)
+		s.holder = r.sessionByID(d.by.session)
 		s.epoch = d.by.epoch
 		s.epochMayBeHigher = false
 		r.applyWaiting(s)
@@ -203,14 +203,14 @@ func (r *replay) satisfy(s *serviceState, d demand) (satisfied, needsElection bo
 // session was closed before the system settled, and the read is a final one. An earlier read may
 // still list the session's nodes, since a closed session takes time to expire.
 func (r *replay) expiredBefore(s *session, read *op) bool {
-	return read.Invoked > r.final && r.expired(s)
+	return read.Invoked > r.final && r.mustHaveExpired(s)
 }
 
 // applyWaiting makes the changes that can be made now, and forgets those that never can.
 func (r *replay) applyWaiting(s *serviceState) {
 	s.waiting = slices.DeleteFunc(s.waiting, func(d demand) bool {
 		switch epoch := d.change.epoch; {
-		case s.ended[r.session(d.change.session)], epoch > 0 && epoch < s.epoch:
+		case s.ended[r.sessionByID(d.change.session)], epoch > 0 && epoch < s.epoch:
 		case epoch > s.epoch:
 			return false
 		default:
@@ -249,7 +249,7 @@ func (r *replay) endSession(s *serviceState, who *session, by *op) bool {
 	if who == nil || s.ended[who] {
 		return true
 	}
-	if who.aliveAt(by.zxid) || slices.ContainsFunc(who.nodes, func(n *node) bool { return !n.orphan && r.latest(n.last).zxid >= by.zxid }) {
+	if who.aliveAt(by.zxid) || slices.ContainsFunc(who.nodes, func(n *node) bool { return !n.orphan && r.atLastZxid(n.last).zxid >= by.zxid }) {
 		return false
 	}
 	s.ended[who] = true
@@ -269,7 +269,7 @@ func (r *replay) tryCandidates(s *serviceState, at int) bool {
 	}
 	var candidates []*session
 	for _, o := range slices.Backward(r.unknownElections) {
-		if who := r.session(o.session); !s.ended[who] && r.reachedBeforeRequest(o, by) == nil && !slices.Contains(candidates, who) {
+		if who := r.sessionByID(o.session); !s.ended[who] && r.reachedBeforeRequest(o, by) == nil && !slices.Contains(candidates, who) {
 			candidates = append(candidates, who)
 		}
 	}

@@ -18,7 +18,7 @@ type session struct {
 	had, ended *op
 }
 
-func (c *check) session(id string) *session {
+func (c *check) sessionByID(id string) *session {
 	if c.sessions[id] == nil {
 		c.sessions[id] = &session{}
 	}
@@ -27,9 +27,9 @@ func (c *check) session(id string) *session {
 
 func (s *session) aliveAt(zxid int64) bool { return s.alive != nil && s.alive.zxid >= zxid }
 
-// outlasts reports whether a change or a node shows that a session lived at the zxid of an answer,
+// sessionLivedAt reports whether a change or a node shows that a session lived at the zxid of an answer,
 // or later.
-func (c *check) outlasts(s *session, o *op) bool {
+func (c *check) sessionLivedAt(s *session, o *op) bool {
 	return s.aliveAt(o.zxid) || slices.ContainsFunc(s.nodes, func(n *node) bool { return n.last.zxid >= o.zxid }) ||
 		slices.ContainsFunc(s.shown, func(e effect) bool { return c.showsLater(e.change, e.unchanged, o) != nil })
 }
@@ -42,8 +42,8 @@ func (s *session) endedBy(gone string, had, ended *op) {
 	}
 }
 
-// expired reports whether the session must be over when a final read begins.
-func (c *check) expired(s *session) bool {
+// mustHaveExpired reports whether the session must be over when a final read begins.
+func (c *check) mustHaveExpired(s *session) bool {
 	return !c.early && s.closed != nil && s.closed.Completed < c.final
 }
 
@@ -58,12 +58,12 @@ func (c *check) firstFinal(answers []*op) *op {
 func (c *check) findSessions() {
 	for _, o := range c.answered.ops {
 		if o.f != Read {
-			c.session(o.session).alive = o
+			c.sessionByID(o.session).alive = o
 		}
 	}
 	for _, o := range c.ops {
 		if o.f == Close && o.happened() {
-			c.session(o.session).closed = o
+			c.sessionByID(o.session).closed = o
 		}
 	}
 }
@@ -77,7 +77,7 @@ func (c *check) findSessions() {
 //
 // Nobody deleted a, so s had ended by zxid 3. The end of a session is one change that removes all its
 // nodes, so b is an orphan. Had the last read returned zxid 2, it would only be stale.
-func (c *check) findOrphans(folders []order) {
+func (c *check) findOrphans(folders []answersByZxid) {
 	for _, id := range slices.Sorted(maps.Keys(c.sessions)) {
 		s := c.sessions[id]
 		if s.ended != nil {
@@ -86,17 +86,17 @@ func (c *check) findOrphans(folders []order) {
 		for _, n := range s.nodes {
 			if s.ended != nil {
 				for _, o := range folders[n.first.Key].between(n.first.zxid, n.last.zxid) {
-					if o.lists(n.name) {
-						o.outlives(s.ended)
+					if o.listsChild(n.name) {
+						o.noteOutlivedSession(s.ended)
 					}
 				}
 			}
 			switch {
-			case n.final != nil && c.expired(s):
-				c.report(Orphan, n.name+" exists after its session was closed and the system had settled", n.create, s.closed, n.final)
+			case n.final != nil && c.mustHaveExpired(s):
+				c.reportAnomaly(Orphan, n.name+" exists after its session was closed and the system had settled", n.create, s.closed, n.final)
 			case s.ended != nil && n.last.zxid >= s.ended.zxid:
 				n.orphan = true
-				c.report(Orphan, fmt.Sprintf("%s exists after its session had ended, as the absence of %s shows", n.name, s.gone), n.create, s.had, s.ended, n.last)
+				c.reportAnomaly(Orphan, fmt.Sprintf("%s exists after its session had ended, as the absence of %s shows", n.name, s.gone), n.create, s.had, s.ended, n.last)
 			}
 		}
 	}

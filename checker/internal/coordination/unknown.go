@@ -41,7 +41,7 @@ func (c *check) showsLater(change, unchanged, other *op) *op {
 
 // obstacleTo returns what forbids a change that took effect after the answer unchanged.
 func (c *check) obstacleTo(change, unchanged *op) (o obstacle, found bool) {
-	for _, o := range []obstacle{{fenced: true, over: c.fence(change.epoch)}, {over: c.session(change.session).ended}} {
+	for _, o := range []obstacle{{fenced: true, over: c.firstAnswerAfterEpoch(change.epoch)}, {over: c.sessionByID(change.session).ended}} {
 		if o.over == nil {
 			continue
 		}
@@ -62,7 +62,7 @@ func (c *check) possibleDeletes(n *node) []*op {
 
 // mayHaveExpired reports whether the end of its session can explain why a node is missing.
 func (c *check) mayHaveExpired(n *node) bool {
-	return n.create.ephemeral && !c.outlasts(c.session(n.create.session), n.missing)
+	return n.create.ephemeral && !c.sessionLivedAt(c.sessionByID(n.create.session), n.missing)
 }
 
 // explainAbsence notes what follows for sessions if there is only one way in which a node can have
@@ -74,9 +74,9 @@ func (c *check) explainAbsence(n *node) {
 	}
 	switch deletes, expired := c.possibleDeletes(n), c.mayHaveExpired(n); {
 	case len(deletes) == 0 && expired:
-		c.session(n.create.session).endedBy(n.name, n.first, n.missing)
+		c.sessionByID(n.create.session).endedBy(n.name, n.first, n.missing)
 	case len(deletes) == 1 && !expired:
-		s := c.session(deletes[0].session)
+		s := c.sessionByID(deletes[0].session)
 		s.shown = append(s.shown, effect{deletes[0], n.last})
 	}
 }
@@ -86,16 +86,16 @@ func (c *check) checkUnknownChanges(n *node) {
 	if !n.create.happened() {
 		switch o, found := c.obstacleTo(n.create, n.absent); {
 		case o.fenced:
-			c.report(Unfenced, n.name+" was created by a leader after its successor had been elected", n.create, o.over, o.since, n.first)
+			c.reportAnomaly(Unfenced, n.name+" was created by a leader after its successor had been elected", n.create, o.over, o.since, n.first)
 		case found && !n.create.ephemeral: // which is an orphan
-			c.report(Phantom, n.name+" was created after the session that asked for it had ended", n.create, o.over, o.since, n.first)
+			c.reportAnomaly(Phantom, n.name+" was created after the session that asked for it had ended", n.create, o.over, o.since, n.first)
 		}
 	}
 	if !c.mayBeDeleted(n) || n.existsAt(n.missing.zxid) || c.mayHaveExpired(n) || len(c.possibleDeletes(n)) > 0 {
 		return
 	}
 	if o, _ := c.obstacleTo(n.attempts[0], n.last); o.fenced {
-		c.report(Unfenced, n.name+" was deleted by a leader after its successor had been elected", n.attempts[0], o.over, o.since, n.missing)
+		c.reportAnomaly(Unfenced, n.name+" was deleted by a leader after its successor had been elected", n.attempts[0], o.over, o.since, n.missing)
 	} else {
 		c.reportLost(n, " is missing, and the session that asked to delete it had ended before", n.attempts[0], o.over, o.since, n.missing)
 	}

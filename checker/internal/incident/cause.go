@@ -82,20 +82,20 @@ func (o *Onset) dependsOnLink(from, to string) bool {
 	return slices.Contains(o.nodes, to) || (slices.Contains(o.nodes, from) && slices.Contains(o.Sources, to))
 }
 
-// leadership lists the terms of each key, and under Nil those of the cluster, in order.
-type leadership map[histories.Value][]histories.Term
+// termsByKey lists the terms of each key, and under Nil those of the cluster, in order.
+type termsByKey map[histories.Value][]histories.Term
 
-func newLeadership(h *histories.History) leadership {
-	l := leadership{}
+func newLeadership(h *histories.History) termsByKey {
+	l := termsByKey{}
 	for _, t := range h.Terms() {
 		l[t.Key] = append(l[t.Key], t)
 	}
 	return l
 }
 
-// during returns the nodes that led a key at some time between two positions. A key without leaders
+// leadersDuring returns the nodes that led a key at some time between two positions. A key without leaders
 // of its own has those of the cluster.
-func (l leadership) during(key histories.Value, from, to int32) (nodes []string) {
+func (l termsByKey) leadersDuring(key histories.Value, from, to int32) (nodes []string) {
 	terms := l.termsOf(key)
 	for _, t := range terms[max(0, begunBy(terms, from)-1):begunBy(terms, to)] {
 		nodes = append(nodes, t.Node)
@@ -103,9 +103,9 @@ func (l leadership) during(key histories.Value, from, to int32) (nodes []string)
 	return nodes
 }
 
-// replaced returns the term before the one that was current at a position. It returns nil if there is
+// unresignedPreviousTerm returns the term before the one that was current at a position. It returns nil if there is
 // none, or if its node had resigned by then.
-func (l leadership) replaced(key histories.Value, at int32) *histories.Term {
+func (l termsByKey) unresignedPreviousTerm(key histories.Value, at int32) *histories.Term {
 	terms := l.termsOf(key)
 	n := begunBy(terms, at) - 2
 	if n < 0 || (terms[n].Resigned != nil && terms[n].Resigned.Position < at) {
@@ -114,9 +114,9 @@ func (l leadership) replaced(key histories.Value, at int32) *histories.Term {
 	return &terms[n]
 }
 
-// predecessor returns the node that led before the leader at a position, and where it was replaced. The
+// previousLeader returns the node that led before the leader at a position, and where it was replaced. The
 // name is empty if there is none.
-func (l leadership) predecessor(key histories.Value, at int32) (node string, takeover int32) {
+func (l termsByKey) previousLeader(key histories.Value, at int32) (node string, takeover int32) {
 	terms := l.termsOf(key)
 	n := begunBy(terms, at) - 1
 	if n < 1 {
@@ -125,7 +125,7 @@ func (l leadership) predecessor(key histories.Value, at int32) (node string, tak
 	return terms[n-1].Node, terms[n].Began.Position
 }
 
-func (l leadership) termsOf(key histories.Value) []histories.Term {
+func (l termsByKey) termsOf(key histories.Value) []histories.Term {
 	if terms, led := l[key]; led {
 		return terms
 	}

@@ -50,7 +50,7 @@ func OnsetOfProof(h *histories.History, proof []int32) Onset {
 	}
 	last := &ops[proof[len(proof)-1]]
 	o.nodes = append(o.nodes, h.Nodes[last.Node])
-	o.Sources = newLeadership(h).during(h.Keys[last.Key], o.good, o.bad)
+	o.Sources = newLeadership(h).leadersDuring(h.Keys[last.Key], o.good, o.bad)
 	return o
 }
 
@@ -95,13 +95,13 @@ func OnsetOfLoss(h *histories.History, faults []recorded.Fault, e LostElement) O
 			continue
 		}
 		node := h.Nodes[op.Node]
-		if (node != "" && slices.Contains(had, node)) || slices.Contains(leaders.during(key, op.Invoked, op.Invoked), node) ||
+		if (node != "" && slices.Contains(had, node)) || slices.Contains(leaders.leadersDuring(key, op.Invoked, op.Invoked), node) ||
 			order.Lag(h, seen, i) > episodeGap {
 			bad = op
 			break
 		}
 	}
 	o := Between(good.Invoked, bad.Completed, append(had, h.Nodes[bad.Node])...)
-	o.Sources = leaders.during(key, o.good, o.bad)
+	o.Sources = leaders.leadersDuring(key, o.good, o.bad)
 	return o
 }

@@ -11,17 +11,17 @@ import (
 // deposedFinder finds the reads of deposed leaders.
 type deposedFinder struct {
 	scopes *Scopes
-	reigns reigns
+	terms  termsByNodeAndKey
 	// stories is nil unless the history is one of registers.
 	stories func(key int32) *keyStory
 	// followersAnswer is nil until it is needed; see onlyLeadersAnswer.
 	followersAnswer []bool
 }
 
-// lostReign returns the term that a node had lost when it answered a read, if it still acted on
+// lostTerm returns the term that a node had lost when it answered a read, if it still acted on
 // it, and otherwise nil. missed is the operation that outdated the answer.
-func (d *deposedFinder) lostReign(read, missed *histories.Operation) *reign {
-	r := d.reigns.lastBegun(office{d.scopes.h.Nodes[read.Node], d.scopes.of(read)}, read.Invoked)
+func (d *deposedFinder) lostTerm(read, missed *histories.Operation) *leaderTerm {
+	r := d.terms.lastBegun(nodeAndKey{d.scopes.h.Nodes[read.Node], d.scopes.ledKeyOf(read)}, read.Invoked)
 	if r == nil || r.successor == nil || !r.wasReplaced(read, missed) || r.mayLeadAgain(read) || !d.stillActed(r, read, missed) {
 		return nil
 	}
@@ -30,7 +30,7 @@ func (d *deposedFinder) lostReign(read, missed *histories.Operation) *reign {
 
 // wasReplaced reports whether the successor had taken over when a read was answered. Before that was
 // seen, only the write that the read missed can show it.
-func (r *reign) wasReplaced(read, missed *histories.Operation) bool {
+func (r *leaderTerm) wasReplaced(read, missed *histories.Operation) bool {
 	takeover := r.successor.Began
 	if read.Completed > takeover.Position {
 		return true
@@ -39,7 +39,7 @@ func (r *reign) wasReplaced(read, missed *histories.Operation) bool {
 }
 
 // stillActed reports whether a node that had been replaced answered a read as if it still led.
-func (d *deposedFinder) stillActed(r *reign, read, missed *histories.Operation) bool {
+func (d *deposedFinder) stillActed(r *leaderTerm, read, missed *histories.Operation) bool {
 	takeover := r.successor.Began
 	onlyLeaders := d.onlyLeadersAnswer(r, read.Path)
 	switch {
@@ -49,7 +49,7 @@ func (d *deposedFinder) stillActed(r *reign, read, missed *histories.Operation) 
 		return false
 	case r.Resigned != nil:
 		// A node that was killed is a leader afterwards only if it said so.
-		return read.Invoked < r.Resigned.Position && (!r.killed() || r.Resigned.Earliest >= takeover.Earliest)
+		return read.Invoked < r.Resigned.Position && (!r.endedByKill() || r.Resigned.Earliest >= takeover.Earliest)
 	case d.returnedWriteOfSuccessor(r, read):
 		return false
 	case onlyLeaders:
@@ -57,25 +57,25 @@ func (d *deposedFinder) stillActed(r *reign, read, missed *histories.Operation) 
 	case r.fault != nil:
 		// It is not known when it resigned. It is deposed for as long as it lacks what
 		// happened while it was away, and a follower after that.
-		return !r.killed() && missed.Completed < r.fault.Stop
+		return !r.endedByKill() && missed.Completed < r.fault.Stop
 	}
 	return missed.Return <= takeover.Latest+episodeGap
 }
 
 // returnedWriteOfSuccessor reports whether a read shows that its node has heard from the successor.
-func (d *deposedFinder) returnedWriteOfSuccessor(r *reign, read *histories.Operation) bool {
+func (d *deposedFinder) returnedWriteOfSuccessor(r *leaderTerm, read *histories.Operation) bool {
 	if d.stories == nil {
 		return false
 	}
 	story := d.stories(read.Key)
-	write := story.value(read.Result).write
+	write := story.valueOf(read.Result).write
 	return !story.repeated && write != nil && d.scopes.h.Nodes[write.Node] == r.successor.Node && write.Invoked > r.successor.Began.Position
 }
 
-// onlyLeadersAnswer reports whether a reign is over a key, and nodes answer for keys on a path only as
+// onlyLeadersAnswer reports whether a term is over a key, and nodes answer for keys on a path only as
 // their leaders, as Kafka's brokers do. A few answers by nodes that never led do not count, since a
 // short term may have been missed.
-func (d *deposedFinder) onlyLeadersAnswer(r *reign, path int16) bool {
+func (d *deposedFinder) onlyLeadersAnswer(r *leaderTerm, path int16) bool {
 	if r.Key.IsNil() {
 		return false
 	}
@@ -93,11 +93,11 @@ func (d *deposedFinder) findFollowersAnswer() {
 	byFollowers := make([]int, len(h.Paths))
 	for i := range h.Operations {
 		op := &h.Operations[i]
-		if op.Outcome != histories.Happened || op.Node == 0 || !roles.Reads(op) || d.scopes.of(op).IsNil() {
+		if op.Outcome != histories.Happened || op.Node == 0 || !roles.Reads(op) || d.scopes.ledKeyOf(op).IsNil() {
 			continue
 		}
 		all[op.Path]++
-		held := d.reigns[office{h.Nodes[op.Node], d.scopes.of(op)}]
+		held := d.terms[nodeAndKey{h.Nodes[op.Node], d.scopes.ledKeyOf(op)}]
 		if len(held) == 0 || (held[0].succeeds && op.Completed < held[0].Began.Position && op.Return <= held[0].Began.Earliest) {
 			byFollowers[op.Path]++
 		}
@@ -110,15 +110,15 @@ func (d *deposedFinder) findFollowersAnswer() {
 
 // forgotBefore reports whether the node had been killed before a read, and was not seen to claim its
 // old role afterwards.
-func (r *reign) forgotBefore(read *histories.Operation) bool {
+func (r *leaderTerm) forgotBefore(read *histories.Operation) bool {
 	f := r.restart
-	return f != nil && !r.killed() && read.Invoked > f.Start && (read.Call == histories.UnknownTime || read.Call > f.From+recorded.Reaction) &&
+	return f != nil && !r.endedByKill() && read.Invoked > f.Start && (read.Call == histories.UnknownTime || read.Call > f.From+recorded.Reaction) &&
 		(r.Resigned == nil || r.Resigned.Earliest <= f.From+recorded.Reaction)
 }
 
 // claimedAt reports whether a node was seen to claim its role until about some time. One that has not
 // been heard for long may have restarted as a follower, unless it was paused.
-func (r *reign) claimedAt(at int64) bool {
+func (r *leaderTerm) claimedAt(at int64) bool {
 	if r.Claimed != nil && r.Claimed.Position > r.successor.Began.Position && r.Claimed.Latest >= at-2*episodeGap {
 		return true
 	}
@@ -126,5 +126,5 @@ func (r *reign) claimedAt(at int64) bool {
 	return r.Resigned != nil && (paused || r.Resigned.Earliest >= at-2*episodeGap)
 }
 
-// killed reports whether the reign ended with the node's process.
-func (r *reign) killed() bool { return r.lostToFault() && r.fault.Kills() }
+// endedByKill reports whether the term ended with the node's process.
+func (r *leaderTerm) endedByKill() bool { return r.lostToFault() && r.fault.Kills() }

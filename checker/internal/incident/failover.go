@@ -23,9 +23,9 @@ type Failover struct {
 func (c *Cluster) Failovers(episodes []Episode) (all []Failover) {
 	h := c.History
 	roles := c.Roles
-	reigns := findReigns(h, c.Faults)
-	s := newScopes(h, reigns, c.ValuesAreLeaders)
-	for _, found := range findChanges(s, reigns, c.Faults) {
+	terms := findTerms(h, c.Faults)
+	s := newScopes(h, terms, c.ValuesAreLeaders)
+	for _, found := range findChanges(s, terms, c.Faults) {
 		if found.successor.Began.Latest == histories.UnknownTime {
 			continue
 		}
@@ -60,7 +60,7 @@ type oldLeaderAnswers struct {
 }
 
 // lastAnswers follows the reads at the old leader by path, from shortly before its trouble began.
-func (c *change) lastAnswers(s *Scopes, roles *recorded.Roles) map[int16]*oldLeaderAnswers {
+func (c *leaderHandover) lastAnswers(s *Scopes, roles *recorded.Roles) map[int16]*oldLeaderAnswers {
 	h := s.h
 	since := c.successor.Began.Earliest
 	if c.fault != nil {
@@ -96,13 +96,13 @@ func (c *change) lastAnswers(s *Scopes, roles *recorded.Roles) map[int16]*oldLea
 
 // measureOverlap completes a failover. After the first write, an answer counts only if it is known not
 // to be that of a follower: the old leader was still cut off, or the answer is in one of its episodes.
-func (c *change) measureOverlap(f *Failover, a *oldLeaderAnswers, episodes []Episode) {
+func (c *leaderHandover) measureOverlap(f *Failover, a *oldLeaderAnswers, episodes []Episode) {
 	if a.last != nil {
 		f.LastAnswerMS = words.KnownMS(a.last.Return)
 	}
 	for _, e := range episodes {
-		inReign := e.FirstEvent > int(c.Began.Position) && (c.next == nil || e.FirstEvent < int(c.next.Began.Position))
-		if e.Kind != DeposedLeader || e.Node != f.Old || e.Key != f.Key || e.Path != f.Path || !inReign || e.ToMS == nil {
+		inTerm := e.FirstEvent > int(c.Began.Position) && (c.next == nil || e.FirstEvent < int(c.next.Began.Position))
+		if e.Kind != DeposedLeader || e.Node != f.Old || e.Key != f.Key || e.Path != f.Path || !inTerm || e.ToMS == nil {
 			continue
 		}
 		f.StaleReads += e.StaleReads

@@ -54,25 +54,25 @@ func keyStories(h *histories.History) []keyStory {
 	}
 	for i := range h.Operations {
 		op := &h.Operations[i]
-		stories[op.Key].add(h, op)
+		stories[op.Key].addOperation(h, op)
 	}
 	return stories
 }
 
-// add appends an operation, unless it failed or read nothing.
-func (k *keyStory) add(h *histories.History, op *histories.Operation) {
+// addOperation appends an operation, unless it failed or read nothing.
+func (k *keyStory) addOperation(h *histories.History, op *histories.Operation) {
 	switch {
 	case op.F != histories.Read && op.Outcome != histories.Failed:
 		k.addWrite(op)
 	case op.Outcome == histories.Happened:
 		place := int32(op.Node-1)*int32(len(h.Paths)) + int32(op.Path)
-		value := k.value(op.Result)
+		value := k.valueOf(op.Result)
 		k.reads = append(k.reads, storyStep{op, value, op.Process, max(place, -1)})
 		value.lastRead = op.Invoked
 	}
 }
 
-func (k *keyStory) value(datum histories.Datum) *storyValue {
+func (k *keyStory) valueOf(datum histories.Datum) *storyValue {
 	if k.last == nil || k.last.datum != datum { // most reads repeat the value before them
 		if k.last = k.values[datum]; k.last == nil {
 			k.last = &storyValue{datum: datum, begun: -1, written: -1}
@@ -83,7 +83,7 @@ func (k *keyStory) value(datum histories.Datum) *storyValue {
 }
 
 func (k *keyStory) addWrite(op *histories.Operation) {
-	value := k.value(order.Written(op))
+	value := k.valueOf(order.Written(op))
 	k.repeated = k.repeated || value.write != nil
 	value.write = op
 	value.begun = op.Invoked
@@ -101,7 +101,7 @@ func storiesOnDemand(h *histories.History) func(key int32) *keyStory {
 		if stories[key] == nil {
 			k := &keyStory{values: map[histories.Datum]*storyValue{}}
 			for _, i := range keys()[key] {
-				k.add(h, &h.Operations[i])
+				k.addOperation(h, &h.Operations[i])
 			}
 			stories[key] = k
 		}

@@ -19,9 +19,9 @@ type LeaderChange struct {
 	Reads, Answered int
 }
 
-// A change is a reign that ended, and what clients did around its end.
-type change struct {
-	*reign
+// leaderHandover is a term that ended, and what clients did around its end.
+type leaderHandover struct {
+	*leaderTerm
 	// firstWrite is the first that was acknowledged under the successor, or nil.
 	firstWrite *histories.Operation
 	// asked counts the reads at the old leader after that write, by path.
@@ -31,17 +31,17 @@ type change struct {
 type readCounts struct{ reads, answered int }
 
 // findChanges returns the changes of leader in order.
-func findChanges(s *Scopes, all []*reign, faults []recorded.Fault) []change {
-	ended := slices.DeleteFunc(slices.Clone(all), func(r *reign) bool { return r.successor == nil })
+func findChanges(s *Scopes, all []*leaderTerm, faults []recorded.Fault) []leaderHandover {
+	ended := slices.DeleteFunc(slices.Clone(all), func(r *leaderTerm) bool { return r.successor == nil })
 	if len(ended) == 0 {
 		return nil
 	}
-	slices.SortFunc(ended, func(a, b *reign) int { return cmp.Compare(a.successor.Began.Position, b.successor.Began.Position) })
-	changes := make([]change, len(ended))
-	acks := acknowledgements(s.h)
-	next := map[histories.Value]*reign{} // the reign of the successor, if that ended too
+	slices.SortFunc(ended, func(a, b *leaderTerm) int { return cmp.Compare(a.successor.Began.Position, b.successor.Began.Position) })
+	changes := make([]leaderHandover, len(ended))
+	acks := acknowledgedWrites(s.h)
+	next := map[histories.Value]*leaderTerm{} // the term of the successor, if that ended too
 	for i, r := range slices.Backward(ended) {
-		c := change{reign: r, firstWrite: r.firstWriteAfter(s, acks, next[r.Key])}
+		c := leaderHandover{leaderTerm: r, firstWrite: r.firstWriteAfter(s, acks, next[r.Key])}
 		if c.firstWrite != nil {
 			c.asked = r.readsAfter(s, faults, c.firstWrite)
 		}
@@ -58,27 +58,27 @@ type Leaders struct {
 	// LedKeys counts the keys that have leaders of their own.
 	LedKeys int
 
-	reigns []*reign
+	terms []*leaderTerm
 }
 
 // Leaders returns who led the cluster and its keys.
 func (c *Cluster) Leaders() Leaders {
-	reigns := findReigns(c.History, c.Faults)
-	scopes := newScopes(c.History, reigns, c.ValuesAreLeaders)
-	return Leaders{Changes: leaderChanges(scopes, reigns, c.Faults), LedKeys: len(scopes.led), reigns: reigns}
+	terms := findTerms(c.History, c.Faults)
+	scopes := newScopes(c.History, terms, c.ValuesAreLeaders)
+	return Leaders{Changes: leaderChanges(scopes, terms, c.Faults), LedKeys: len(scopes.led), terms: terms}
 }
 
 // ChangedBetween reports whether some leader was replaced between two positions. It returns nil if the history
 // names no leader.
 func (l Leaders) ChangedBetween(from, to int32) *bool {
-	if len(l.reigns) == 0 {
+	if len(l.terms) == 0 {
 		return nil
 	}
-	return new(slices.ContainsFunc(l.reigns, func(r *reign) bool { return r.succeeds && from < r.Began.Position && r.Began.Position < to }))
+	return new(slices.ContainsFunc(l.terms, func(r *leaderTerm) bool { return r.succeeds && from < r.Began.Position && r.Began.Position < to }))
 }
 
 // leaderChanges returns the changes of leader in order, or nil if the history names no leader.
-func leaderChanges(s *Scopes, all []*reign, faults []recorded.Fault) []LeaderChange {
+func leaderChanges(s *Scopes, all []*leaderTerm, faults []recorded.Fault) []LeaderChange {
 	if len(all) == 0 {
 		return nil
 	}
@@ -100,8 +100,8 @@ func leaderChanges(s *Scopes, all []*reign, faults []recorded.Fault) []LeaderCha
 	return changes
 }
 
-// acknowledgements returns the acknowledged writes in order of completion.
-func acknowledgements(h *histories.History) (acks []*histories.Operation) {
+// acknowledgedWrites returns the acknowledged writes in order of completion.
+func acknowledgedWrites(h *histories.History) (acks []*histories.Operation) {
 	roles := recorded.RolesIn(h, nil, nil)
 	for i := range h.Operations {
 		if op := &h.Operations[i]; op.Outcome == histories.Happened && roles.Writes(op) {
@@ -112,10 +112,10 @@ func acknowledgements(h *histories.History) (acks []*histories.Operation) {
 	return acks
 }
 
-// over reports whether the reign is known to have been over when a write was acknowledged. A
+// endedBefore reports whether the term is known to have been over when a write was acknowledged. A
 // takeover is noticed late, so that may be before its event. But any node may forward writes to the
 // old leader until a fault has stopped that one.
-func (r *reign) over(h *histories.History, write *histories.Operation) bool {
+func (r *leaderTerm) endedBefore(h *histories.History, write *histories.Operation) bool {
 	takeover := r.successor.Began
 	switch {
 	case write.Completed > takeover.Position:
@@ -129,9 +129,9 @@ func (r *reign) over(h *histories.History, write *histories.Operation) bool {
 }
 
 // firstWriteAfter returns the first write that was acknowledged under the successor, or nil. next is
-// the successor's reign if that ended too. The write may have gone through any node but the old
+// the successor's term if that ended too. The write may have gone through any node but the old
 // leader, or be the system's own.
-func (r *reign) firstWriteAfter(s *Scopes, acks []*histories.Operation, next *reign) *histories.Operation {
+func (r *leaderTerm) firstWriteAfter(s *Scopes, acks []*histories.Operation, next *leaderTerm) *histories.Operation {
 	h := s.h
 	takeover := r.successor.Began
 	from := sort.Search(len(acks), func(i int) bool {
@@ -142,8 +142,8 @@ func (r *reign) firstWriteAfter(s *Scopes, acks []*histories.Operation, next *re
 		switch {
 		case next != nil && write.Completed > next.successor.Began.Position:
 			return nil
-		case next != nil && node != next.Node && next.over(h, write):
-		case node != r.Node && s.covers(r.Key, write) && r.over(h, write):
+		case next != nil && node != next.Node && next.endedBefore(h, write):
+		case node != r.Node && s.covers(r.Key, write) && r.endedBefore(h, write):
 			return write
 		}
 	}
@@ -152,7 +152,7 @@ func (r *reign) firstWriteAfter(s *Scopes, acks []*histories.Operation, next *re
 
 // readsAfter counts the reads that reached the old leader after a write, by path,
 // while the question was open whether it would still answer as the leader.
-func (r *reign) readsAfter(s *Scopes, faults []recorded.Fault, write *histories.Operation) map[int16]readCounts {
+func (r *leaderTerm) readsAfter(s *Scopes, faults []recorded.Fault, write *histories.Operation) map[int16]readCounts {
 	h := s.h
 	until := histories.Open
 	if r.next != nil {
@@ -201,7 +201,7 @@ func (r *reign) readsAfter(s *Scopes, faults []recorded.Fault, write *histories.
 
 // inDoubt reports whether the old leader may not have known of its successor when an operation
 // began: it had not yet resigned, or had only just been replaced or healed.
-func (r *reign) inDoubt(op *histories.Operation) bool {
+func (r *leaderTerm) inDoubt(op *histories.Operation) bool {
 	within := func(position int32, at int64) bool {
 		return op.Invoked < position || (at != histories.UnknownTime && op.Call-recorded.Reaction < at)
 	}

@@ -25,27 +25,27 @@ type origin struct {
 	over bool
 }
 
-// A trail is what one node has answered about one register, over one path.
-type trail struct {
+// registerAnswers is what one node has answered about one register, over one path.
+type registerAnswers struct {
 	// Two reads, of which older ended before last began.
-	last, older sighting
+	last, older observedRead
 	// lag is the greatest without a candidate since the answer last changed.
 	lag int64
 }
 
-// A sighting is a read. It was right if it has no origin.
-type sighting struct {
+// observedRead is a read. It was right if it has no origin.
+type observedRead struct {
 	*histories.Operation
 	missed *histories.Operation
 	origin *origin
 }
 
-// trailName identifies a trail of one node and path. If a history names no nodes, each client stands for one.
-type trailName struct{ key, client int32 }
+// keyAndClient identifies a register among the answers of one node and path. If a history names no nodes, each client stands for one.
+type keyAndClient struct{ key, client int32 }
 
-// A habit is how one node answers over one path.
-type habit struct {
-	trails map[trailName]*trail
+// nodeAnswers is how one node answers over one path.
+type nodeAnswers struct {
+	registers map[keyAndClient]*registerAnswers
 	// well has the positions at which the reads began that were right, or only slightly stale.
 	well []int32
 	// fed is a position after which the node has received a write.
@@ -54,15 +54,15 @@ type habit struct {
 	usual int64
 }
 
-// An inquiry finds the origins of the wrong reads of a history, in one pass.
-type inquiry struct {
+// originFinder finds the origins of the wrong reads of a history, in one pass.
+type originFinder struct {
 	h         *histories.History
 	faults    []recorded.Fault
-	leaders   leadership
+	leaders   termsByKey
 	registers bool
-	messages  bool      // some fault befell one
-	writes    [][]int32 // by key; nil until it is needed
-	habits    []*habit  // by node and path; nil without a wrong read
+	messages  bool           // some fault befell one
+	writes    [][]int32      // by key; nil until it is needed
+	answers   []*nodeAnswers // by node and path; nil without a wrong read
 }
 
 // traceOrigins sets the origin of each wrong read. They are in order of invocation.
@@ -75,14 +75,14 @@ func (c *Cluster) traceOrigins(wrong []WrongRead) {
 		return
 	}
 	h := c.History
-	q := &inquiry{
+	q := &originFinder{
 		h: h, faults: c.Faults, leaders: newLeadership(h), registers: c.OfRegisters,
 		messages: slices.ContainsFunc(c.Faults, func(f recorded.Fault) bool { return f.OfMessage() }),
-		habits:   make([]*habit, len(h.Nodes)*len(h.Paths)),
+		answers:  make([]*nodeAnswers, len(h.Nodes)*len(h.Paths)),
 	}
 	for _, r := range wrong {
-		if at := q.place(&h.Operations[r.Op]); q.habits[at] == nil {
-			q.habits[at] = &habit{trails: map[trailName]*trail{}}
+		if at := q.nodeAndPathIndex(&h.Operations[r.Op]); q.answers[at] == nil {
+			q.answers[at] = &nodeAnswers{registers: map[keyAndClient]*registerAnswers{}}
 		}
 	}
 	for i := range h.Operations {
@@ -90,40 +90,40 @@ func (c *Cluster) traceOrigins(wrong []WrongRead) {
 		case len(wrong) > 0 && wrong[0].Op == int32(i):
 			q.sawWrong(&wrong[0])
 			wrong = wrong[1:]
-		case q.habits[q.place(op)] != nil && model.ReturnedRead(h, op):
+		case q.answers[q.nodeAndPathIndex(op)] != nil && model.ReturnedRead(h, op):
 			q.sawRight(op)
 		}
 	}
 }
 
-func (q *inquiry) place(op *histories.Operation) int {
+func (q *originFinder) nodeAndPathIndex(op *histories.Operation) int {
 	return int(op.Node)*len(q.h.Paths) + int(op.Path)
 }
 
-// trailOf returns the trail of a read. key is the register, or what stands for one.
-func (node *habit) trailOf(read *histories.Operation, key int32) *trail {
-	name := trailName{key: key}
+// answersAbout returns the answers about the register of a read. key is the register, or what stands for one.
+func (node *nodeAnswers) answersAbout(read *histories.Operation, key int32) *registerAnswers {
+	name := keyAndClient{key: key}
 	if read.Node == 0 {
 		name.client = read.Process
 	}
-	t := node.trails[name]
+	t := node.registers[name]
 	if t == nil {
-		t = &trail{}
-		node.trails[name] = t
+		t = &registerAnswers{}
+		node.registers[name] = t
 	}
 	return t
 }
 
-// before returns the latest sighting that ended before a read began. It may be empty.
-func (t *trail) before(read *histories.Operation) sighting {
+// lastReadBefore returns the latest read that ended before a read began. It may be empty.
+func (t *registerAnswers) lastReadBefore(read *histories.Operation) observedRead {
 	if t.last.Operation != nil && t.last.Precedes(read) {
 		return t.last
 	}
 	return t.older
 }
 
-// add notes a read, unless it overlaps the last one. Then it is not known which was answered first.
-func (t *trail) add(s sighting, node *habit) {
+// addRead notes a read, unless it overlaps the last one. Then it is not known which was answered first.
+func (t *registerAnswers) addRead(s observedRead, node *nodeAnswers) {
 	if t.last.Operation != nil && !t.last.Precedes(s.Operation) {
 		return
 	}
@@ -136,30 +136,30 @@ func (t *trail) add(s sighting, node *habit) {
 	t.last = s
 }
 
-func (q *inquiry) sawRight(read *histories.Operation) {
-	habit := q.habits[q.place(read)]
-	habit.well = append(habit.well, read.Invoked)
+func (q *originFinder) sawRight(read *histories.Operation) {
+	node := q.answers[q.nodeAndPathIndex(read)]
+	node.well = append(node.well, read.Invoked)
 	if !q.registers {
 		return
 	}
-	t := habit.trailOf(read, read.Key)
-	if o := t.before(read).origin; o != nil {
+	t := node.answersAbout(read, read.Key)
+	if o := t.lastReadBefore(read).origin; o != nil {
 		o.over = true
 	}
-	t.add(sighting{Operation: read}, habit)
+	t.addRead(observedRead{Operation: read}, node)
 }
 
-func (q *inquiry) sawWrong(r *WrongRead) {
+func (q *originFinder) sawWrong(r *WrongRead) {
 	read := &q.h.Operations[r.Op]
 	missed := &q.h.Operations[r.Missed]
-	habit := q.habits[q.place(read)]
+	node := q.answers[q.nodeAndPathIndex(read)]
 	key := read.Key
 	if !q.registers {
 		key = r.Missed // a transaction reads many keys, so only those that missed the same write compare
 	}
-	t := habit.trailOf(read, key)
-	last := t.before(read)
-	slight := !r.contradictory && r.Lag >= 0 && r.Lag <= max(recorded.Reaction, 2*habit.usual)
+	t := node.answersAbout(read, key)
+	last := t.lastReadBefore(read)
+	slight := !r.contradictory && r.Lag >= 0 && r.Lag <= max(recorded.Reaction, 2*node.usual)
 	same := last.origin != nil && last.Result == read.Result
 	switch {
 	case !r.stale && last.origin != nil && last.origin.from != nil && !same:
@@ -173,7 +173,7 @@ func (q *inquiry) sawWrong(r *WrongRead) {
 		r.origin = last.origin // it lacked that write then already
 	default:
 		// Slight lag is no bad observation yet, so a fault that began after it still counts.
-		candidates := q.ofLag(r, last, habit, !slight && !same)
+		candidates := q.ofLag(r, last, node, !slight && !same)
 		r.origin = last.origin
 		if !same || !slices.Equal(candidates, last.origin.candidates) {
 			r.origin = &origin{first: read, candidates: candidates}
@@ -185,16 +185,16 @@ func (q *inquiry) sawWrong(r *WrongRead) {
 	}
 	r.origin.contradicts = r.origin.contradicts || r.contradictory || r.origin.from != nil
 	if r.origin.slight {
-		habit.well = append(habit.well, read.Invoked)
+		node.well = append(node.well, read.Invoked)
 	}
 	if len(r.origin.candidates) == 0 && r.Lag <= episodeGap/2 {
 		t.lag = max(t.lag, r.Lag)
 	}
-	t.add(sighting{read, missed, r.origin}, habit)
+	t.addRead(observedRead{read, missed, r.origin}, node)
 }
 
 // wentBack reports whether a wrong read returned an older value than the last one.
-func (q *inquiry) wentBack(last sighting, r *WrongRead) bool {
+func (q *originFinder) wentBack(last observedRead, r *WrongRead) bool {
 	read := &q.h.Operations[r.Op]
 	missed := &q.h.Operations[r.Missed]
 	switch {
@@ -209,7 +209,7 @@ func (q *inquiry) wentBack(last sighting, r *WrongRead) bool {
 }
 
 // ofSetback returns the candidates for a node that went back from the value of another read.
-func (q *inquiry) ofSetback(r *WrongRead, from *histories.Operation) []*recorded.Fault {
+func (q *originFinder) ofSetback(r *WrongRead, from *histories.Operation) []*recorded.Fault {
 	read := &q.h.Operations[r.Op]
 	missed := &q.h.Operations[r.Missed]
 	good := from.Invoked
@@ -218,20 +218,20 @@ func (q *inquiry) ofSetback(r *WrongRead, from *histories.Operation) []*recorded
 		good = min(good, missed.Invoked)
 	}
 	o := Between(good, read.Completed, q.h.Nodes[read.Node])
-	o.Sources = q.leaders.during(q.h.Keys[read.Key], good, o.bad)
-	if old := q.leaders.replaced(q.h.Keys[read.Key], good); old != nil && old.Resigned != nil {
+	o.Sources = q.leaders.leadersDuring(q.h.Keys[read.Key], good, o.bad)
+	if old := q.leaders.unresignedPreviousTerm(q.h.Keys[read.Key], good); old != nil && old.Resigned != nil {
 		o.Sources = append(o.Sources, old.Node) // it still took itself for the leader
 	}
-	if old, takeover := q.leaders.predecessor(q.h.Keys[read.Key], good); old != "" && q.writeOf(from, r.Op, takeover) == nil {
+	if old, takeover := q.leaders.previousLeader(q.h.Keys[read.Key], good); old != "" && q.writeOf(from, r.Op, takeover) == nil {
 		o.Sources = append(o.Sources, old) // the value that is gone was written under it
 	}
-	o.posted = min(good, q.posted(r))
+	o.posted = min(good, q.earliestLateMessage(r))
 	return o.Candidates(q.faults)
 }
 
-// posted returns from when a late message can have set a node back to the value of a read. Such a
+// earliestLateMessage returns from when a late message can have set a node back to the value of a read. Such a
 // message has that value, so it may have been sent at any time since that was written.
-func (q *inquiry) posted(r *WrongRead) int32 {
+func (q *originFinder) earliestLateMessage(r *WrongRead) int32 {
 	if !q.messages || !q.registers {
 		return histories.Open
 	}
@@ -248,12 +248,12 @@ func (q *inquiry) posted(r *WrongRead) int32 {
 // A right answer shows that the node was well if it is about that register, or came before the write.
 // A later one about another register does not, since that may not have changed. The wrong answer shows
 // something too: the node still got the value that it returned.
-func (q *inquiry) ofLag(r *WrongRead, last sighting, habit *habit, unwatched bool) []*recorded.Fault {
+func (q *originFinder) ofLag(r *WrongRead, last observedRead, node *nodeAnswers, unwatched bool) []*recorded.Fault {
 	read := &q.h.Operations[r.Op]
 	missed := &q.h.Operations[r.Missed]
 	o := Between(-1, read.Completed, q.h.Nodes[read.Node])
-	if n, _ := slices.BinarySearch(habit.well, missed.Invoked); n > 0 {
-		o.good = habit.well[n-1]
+	if n, _ := slices.BinarySearch(node.well, missed.Invoked); n > 0 {
+		o.good = node.well[n-1]
 	}
 	if last.Operation != nil && last.origin == nil {
 		o.good = max(o.good, last.Invoked)
@@ -261,10 +261,10 @@ func (q *inquiry) ofLag(r *WrongRead, last sighting, habit *habit, unwatched boo
 	o.fed = missed.Invoked
 	o.posted = missed.Invoked
 	if unwatched {
-		o.posted = min(o.posted, q.posted(r))
+		o.posted = min(o.posted, q.earliestLateMessage(r))
 	}
-	o.Sources = q.sources(r)
-	if old := q.stillFollowed(r, habit); old != "" {
+	o.Sources = q.sourcesOfWrite(r)
+	if old := q.stillFollowed(r, node); old != "" {
 		o.Sources = append(o.Sources, old)
 	}
 	found := slices.DeleteFunc(o.Candidates(q.faults), func(f *recorded.Fault) bool { return q.endedUnrecorded(f, r) })
@@ -279,7 +279,7 @@ func (q *inquiry) ofLag(r *WrongRead, last sighting, habit *habit, unwatched boo
 
 // endedUnrecorded reports whether a partition without an end must have healed before a read: the node
 // that it cut off returned a write that was made at another node long after the partition began.
-func (q *inquiry) endedUnrecorded(f *recorded.Fault, r *WrongRead) bool {
+func (q *originFinder) endedUnrecorded(f *recorded.Fault, r *WrongRead) bool {
 	read := &q.h.Operations[r.Op]
 	if !q.registers || f.Stop != histories.Open || !f.Traits.Any(histories.Cuts) || !f.Hits(q.h.Nodes[read.Node]) {
 		return false
@@ -288,15 +288,15 @@ func (q *inquiry) endedUnrecorded(f *recorded.Fault, r *WrongRead) bool {
 	return write != nil && write.Node != 0 && !f.Hits(q.h.Nodes[write.Node]) && write.Call > f.From+f.Beginning+episodeGap
 }
 
-// sources returns the nodes from which a write should have reached the node of a read: the leaders.
+// sourcesOfWrite returns the nodes from which a write should have reached the node of a read: the leaders.
 // The node that acknowledged it may only have passed it on. It counts if no leader is known, or if it
 // may still have taken itself for one.
-func (q *inquiry) sources(r *WrongRead) []string {
+func (q *originFinder) sourcesOfWrite(r *WrongRead) []string {
 	read := &q.h.Operations[r.Op]
 	write := &q.h.Operations[r.Missed]
 	key := q.h.Keys[read.Key]
-	nodes := q.leaders.during(key, write.Invoked, read.Completed)
-	old := q.leaders.replaced(key, write.Invoked)
+	nodes := q.leaders.leadersDuring(key, write.Invoked, read.Completed)
+	old := q.leaders.unresignedPreviousTerm(key, write.Invoked)
 	if write.F == histories.Read && q.registers && r.stale && len(nodes) == 0 {
 		// A read saw the newer value before its write was acknowledged.
 		write = q.writeOf(write, r.Missed, -1)
@@ -312,10 +312,10 @@ func (q *inquiry) sources(r *WrongRead) []string {
 
 // stillFollowed returns the former leader, if the node of a read is not known to have received anything
 // since that was replaced. It may not have found the successor yet. Otherwise it returns "".
-func (q *inquiry) stillFollowed(r *WrongRead, habit *habit) string {
+func (q *originFinder) stillFollowed(r *WrongRead, node *nodeAnswers) string {
 	read := &q.h.Operations[r.Op]
-	old, takeover := q.leaders.predecessor(q.h.Keys[read.Key], q.h.Operations[r.Missed].Invoked)
-	if old == "" || !q.registers || habit.fed > takeover || q.writeOf(read, r.Missed, takeover) != nil {
+	old, takeover := q.leaders.previousLeader(q.h.Keys[read.Key], q.h.Operations[r.Missed].Invoked)
+	if old == "" || !q.registers || node.fed > takeover || q.writeOf(read, r.Missed, takeover) != nil {
 		return ""
 	}
 	return old
@@ -323,7 +323,7 @@ func (q *inquiry) stillFollowed(r *WrongRead, habit *habit) string {
 
 // writeOf returns the last write of the value that a read returned. It looks back from an operation to
 // a position, and returns nil if the write is not among the nearby ones of that key.
-func (q *inquiry) writeOf(read *histories.Operation, from, limit int32) *histories.Operation {
+func (q *originFinder) writeOf(read *histories.Operation, from, limit int32) *histories.Operation {
 	ops := q.h.Operations
 	if q.writes == nil {
 		q.writes = make([][]int32, len(q.h.Keys))

@@ -22,8 +22,8 @@ type Period struct {
 
 	from, to      int64
 	answeredAfter int64            // AnsweredAfterMS in nanoseconds
-	reign         *reign           // that it had lost
-	takeover      histories.Moment // that ended the reign
+	lostTerm      *leaderTerm      // that it had lost
+	takeover      histories.Moment // that ended the term
 	origin        *origin          // of its first read
 	setbacks      []*origin        // of the reads with which the node went back
 	lacking       []string         // the nodes that lacked its stranded writes, if it is about these
@@ -37,7 +37,7 @@ type periodSource struct {
 	node, path    int16
 	deposed, calm bool
 	led           histories.Value // by a deposed leader
-	stranded      *reign          // whose stranded writes the reads lack
+	stranded      *leaderTerm     // whose stranded writes the reads lack
 	// Answers that contradict earlier ones are apart from lag, and from those with other candidates.
 	contradicts bool
 	first, last *recorded.Fault
@@ -55,34 +55,34 @@ type grouping struct {
 // Periods groups reads, and returns the worst group first.
 func (c *Cluster) Periods(reads []WrongRead) []*Period {
 	c.stories = storiesOnDemand(c.History)
-	all := findReigns(c.History, c.Faults)
-	d := &deposedFinder{scopes: newScopes(c.History, all, c.ValuesAreLeaders), reigns: byOffice(all)}
+	all := findTerms(c.History, c.Faults)
+	d := &deposedFinder{scopes: newScopes(c.History, all, c.ValuesAreLeaders), terms: groupByNodeAndKey(all)}
 	g := &grouping{Cluster: c, deposed: d, open: map[periodSource]*Period{}}
 	if c.OfRegisters && len(all) > 1 && !c.ValuesAreLeaders {
 		d.stories = c.stories
-		g.stranded = newStrandedFinder(d.scopes, d.reigns, c.stories, c.HasVersions)
+		g.stranded = newStrandedFinder(d.scopes, d.terms, c.stories, c.HasVersions)
 	}
 	for _, r := range reads {
 		if !g.addStranded(r) {
-			g.add(r)
+			g.addRead(r)
 		}
 	}
-	takeovers := map[*reign]histories.Moment{} // the earliest bound that any period has found
+	takeovers := map[*leaderTerm]histories.Moment{} // the earliest bound that any period has found
 	for _, p := range g.periods {
-		if known, some := takeovers[p.reign]; !some || p.takeover.Position < known.Position {
-			takeovers[p.reign] = p.takeover
+		if known, some := takeovers[p.lostTerm]; !some || p.takeover.Position < known.Position {
+			takeovers[p.lostTerm] = p.takeover
 		}
 	}
 	for _, p := range g.periods {
-		p.takeover = takeovers[p.reign]
+		p.takeover = takeovers[p.lostTerm]
 		p.classify()
 	}
 	slices.SortStableFunc(g.periods, func(a, b *Period) int { return WorseFirst(&a.Episode, &b.Episode) })
 	return g.periods
 }
 
-// begin opens a period of a node with the operation that it first showed.
-func (g *grouping) begin(from periodSource, node string, first *histories.Operation, r WrongRead) *Period {
+// beginPeriod opens a period of a node with the operation that it first showed.
+func (g *grouping) beginPeriod(from periodSource, node string, first *histories.Operation, r WrongRead) *Period {
 	p := &Period{
 		Episode: Episode{Node: node, Path: g.History.Paths[from.path], FirstEvent: int(first.Completed)},
 		from:    first.Return, to: first.Return, Stalest: r.StaleRead, origin: r.origin,
@@ -103,14 +103,14 @@ func (g *grouping) addStranded(r WrongRead) (added bool) {
 	if s == nil {
 		return false
 	}
-	from := periodSource{path: read.Path, stranded: s.reign}
+	from := periodSource{path: read.Path, stranded: s.term}
 	p := g.open[from]
 	if p == nil {
-		p = g.begin(from, s.reign.Node, s.first, r)
-		p.reign = s.reign
-		p.takeover = s.reign.successor.Began
+		p = g.beginPeriod(from, s.term.Node, s.first, r)
+		p.lostTerm = s.term
+		p.takeover = s.term.successor.Began
 	}
-	p.count(r, g.History)
+	p.countRead(r, g.History)
 	p.extendTo(s.first)
 	p.extendTo(s.last)
 	if node := g.History.Nodes[read.Node]; !slices.Contains(p.lacking, node) {
@@ -119,17 +119,17 @@ func (g *grouping) addStranded(r WrongRead) (added bool) {
 	return true
 }
 
-// add adds a read to a period of its own node.
-func (g *grouping) add(r WrongRead) {
+// addRead adds a read to a period of its own node.
+func (g *grouping) addRead(r WrongRead) {
 	h := g.History
 	read := &h.Operations[r.Op]
 	missed := &h.Operations[r.Missed]
 	node := h.Nodes[read.Node]
 	scopes := g.deposed.scopes
 	asBroker := scopes.asBroker(read)
-	var lost *reign
-	if len(g.deposed.reigns) > 0 && !asBroker {
-		lost = g.deposed.lostReign(read, missed)
+	var lost *leaderTerm
+	if len(g.deposed.terms) > 0 && !asBroker {
+		lost = g.deposed.lostTerm(read, missed)
 	}
 	since := min(missed.Return, read.Call)
 	outdated := min(missed.Completed, read.Invoked)
@@ -151,19 +151,19 @@ func (g *grouping) add(r WrongRead) {
 	}
 	p := g.open[from]
 	if p == nil || !p.continuedBy(since, outdated, lost, candidates) {
-		p = g.begin(from, node, read, r)
-		p.reign = lost
+		p = g.beginPeriod(from, node, read, r)
+		p.lostTerm = lost
 		if lost != nil {
 			p.takeover = lost.successor.Began
 			p.onlyAsLeader = g.deposed.onlyLeadersAnswer(lost, read.Path)
 		} else if !asBroker {
-			p.elected = g.deposed.reigns.tookOverAt(office{node, scopes.of(read)}, read.Return)
+			p.elected = g.deposed.terms.tookOverAt(nodeAndKey{node, scopes.ledKeyOf(read)}, read.Return)
 		}
 	}
 	if lost != nil {
 		// A takeover is noticed late. It came before the stale read, and before the successor's write.
 		p.tookOverBefore(read)
-		if h.Nodes[missed.Node] == lost.successor.Node && g.Roles.Writes(missed) && lost.over(h, missed) {
+		if h.Nodes[missed.Node] == lost.successor.Node && g.Roles.Writes(missed) && lost.endedBefore(h, missed) {
 			p.tookOverBefore(missed)
 		}
 	}
@@ -173,19 +173,19 @@ func (g *grouping) add(r WrongRead) {
 	if int(read.Completed) < p.FirstEvent {
 		p.origin = r.origin
 	}
-	p.count(r, h)
+	p.countRead(r, h)
 	p.extendTo(read)
 	p.former = p.former || (g.ValuesAreLeaders && r.stale && namedLeader(h, read) != namedLeader(h, missed))
 }
 
 // continuedBy reports whether a read belongs to the period. The read's answer has been outdated
 // since a time and position. lost is as in a period, and candidates are those of the read.
-func (p *Period) continuedBy(since int64, outdated int32, lost *reign, candidates []*recorded.Fault) bool {
+func (p *Period) continuedBy(since int64, outdated int32, lost *leaderTerm, candidates []*recorded.Fault) bool {
 	hits := func(f *recorded.Fault) bool { return f.Hits(p.Node) }
 	shared := func(f *recorded.Fault) bool { return slices.Contains(p.origin.candidates, f) }
 	switch {
 	case lost != nil:
-		return lost == p.reign
+		return lost == p.lostTerm
 	case slices.ContainsFunc(candidates, func(f *recorded.Fault) bool { return hits(f) && shared(f) }):
 		return true
 	case len(candidates) == 0 || slices.ContainsFunc(candidates, shared):
@@ -195,8 +195,8 @@ func (p *Period) continuedBy(since int64, outdated int32, lost *reign, candidate
 	return slices.ContainsFunc(candidates, hits) == slices.ContainsFunc(p.origin.candidates, hits) && int(outdated) < p.LastEvent
 }
 
-// recovered reports whether the node caught up on everything on which it went back.
-func (p *Period) recovered() bool {
+// caughtUpAgain reports whether the node caught up on everything on which it went back.
+func (p *Period) caughtUpAgain() bool {
 	return !slices.ContainsFunc(p.setbacks, func(o *origin) bool { return !o.over })
 }
 
@@ -205,8 +205,8 @@ func (p *Period) tookOverBefore(op *histories.Operation) {
 	p.takeover.Position = min(p.takeover.Position, op.Completed)
 }
 
-// count adds a read to the numbers of a period.
-func (p *Period) count(r WrongRead, h *histories.History) {
+// countRead adds a read to the numbers of a period.
+func (p *Period) countRead(r WrongRead, h *histories.History) {
 	if r.contradictory {
 		p.ContradictoryReads++
 	}
@@ -242,13 +242,13 @@ func (p *Period) classify() {
 	if lag := p.Stalest.Lag; p.answeredAfter > lag+max(2*recorded.Reaction, lag/2) {
 		p.AnsweredAfterMS = words.KnownMS(p.answeredAfter)
 	}
-	if p.reign != nil {
-		p.Key = p.reign.keyName()
+	if p.lostTerm != nil {
+		p.Key = p.lostTerm.keyName()
 	}
 	switch {
 	case p.lacking != nil:
 		p.Kind = RolledBack
-	case p.reign != nil:
+	case p.lostTerm != nil:
 		p.Kind = DeposedLeader
 	case p.ContradictoryReads > 0:
 		p.Kind = Contradiction

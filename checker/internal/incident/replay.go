@@ -35,10 +35,10 @@ func restartBefore(h *histories.History, faults []recorded.Fault, since int32, r
 	return nil
 }
 
-// keeper returns a node that still had the writes which a read missed after a restart of its own node.
+// nodeThatKeptWrites returns a node that still had the writes which a read missed after a restart of its own node.
 // It returns "" if there was no restart, or no node is known to have had them.
-func (k *keyStory) keeper(h *histories.History, faults []recorded.Fault, leaders leadership, read *histories.Operation) string {
-	old := k.value(read.Result)
+func (k *keyStory) nodeThatKeptWrites(h *histories.History, faults []recorded.Fault, leaders termsByKey, read *histories.Operation) string {
+	old := k.valueOf(read.Result)
 	restart := restartBefore(h, faults, old.begun, read)
 	if restart == nil || k.repeated {
 		return ""
@@ -59,7 +59,7 @@ func (k *keyStory) keeper(h *histories.History, faults []recorded.Fault, leaders
 			return h.Nodes[node]
 		}
 	}
-	if slices.Contains(leaders.during(h.Keys[read.Key], read.Invoked, read.Completed), h.Nodes[read.Node]) {
+	if slices.Contains(leaders.leadersDuring(h.Keys[read.Key], read.Invoked, read.Completed), h.Nodes[read.Node]) {
 		return "" // the others will follow it
 	}
 	for _, steps := range [][]storyStep{k.reads, k.writes} {
@@ -105,7 +105,7 @@ func firstAtEachNode(steps iter.Seq2[int, storyStep], nodes int) []*storyStep {
 
 // replayText says that the node of a period only replayed its log, or is empty.
 func (c *Cluster) replayText(p *Period) string {
-	if len(p.setbacks) == 0 || p.Kind != Contradiction || c.ValuesAreLeaders || !p.recovered() {
+	if len(p.setbacks) == 0 || p.Kind != Contradiction || c.ValuesAreLeaders || !p.caughtUpAgain() {
 		return ""
 	}
 	from := p.setbacks[0].from
@@ -115,10 +115,10 @@ func (c *Cluster) replayText(p *Period) string {
 	}
 	const text = "It had restarted, and went back only until it had caught up, as a replica does that replays its log."
 	story := c.stories(read.Key)
-	if keeper := story.keeper(c.History, c.Faults, newLeadership(c.History), read); keeper != "" {
-		return text + " " + subject(keeper) + " still had the newer writes."
+	if keeper := story.nodeThatKeptWrites(c.History, c.Faults, newLeadership(c.History), read); keeper != "" {
+		return text + " " + nodeAsSubject(keeper) + " still had the newer writes."
 	}
-	if !story.repeated && story.value(from.Result).lastRead > read.Completed {
+	if !story.repeated && story.valueOf(from.Result).lastRead > read.Completed {
 		return text // the newer value came back
 	}
 	return ""

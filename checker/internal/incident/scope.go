@@ -27,10 +27,10 @@ type Scopes struct {
 
 // ScopesOf returns the scopes of a history. ofLeaders is set for the model Leadership.
 func ScopesOf(h *histories.History, ofLeaders bool) *Scopes {
-	return newScopes(h, findReigns(h, nil), ofLeaders)
+	return newScopes(h, findTerms(h, nil), ofLeaders)
 }
 
-func newScopes(h *histories.History, all []*reign, ofLeaders bool) *Scopes {
+func newScopes(h *histories.History, all []*leaderTerm, ofLeaders bool) *Scopes {
 	s := &Scopes{h: h, led: map[histories.Value]bool{}, ofLeaders: ofLeaders}
 	for _, r := range all {
 		if !r.Key.IsNil() {
@@ -47,8 +47,10 @@ func (s *Scopes) asBroker(op *histories.Operation) bool {
 	return s.ofLeaders && (path == "broker" || path == "role")
 }
 
-// of returns what the node that answers a read of one key has to lead: that key, or with Nil the cluster.
-func (s *Scopes) of(read *histories.Operation) histories.Value { return s.ofKey(s.h.Keys[read.Key]) }
+// ledKeyOf returns what the node that answers a read of one key has to lead: that key, or with Nil the cluster.
+func (s *Scopes) ledKeyOf(read *histories.Operation) histories.Value {
+	return s.ofKey(s.h.Keys[read.Key])
+}
 
 func (s *Scopes) ofKey(key histories.Value) histories.Value {
 	if len(s.led) > 0 && s.led[key] {
@@ -63,7 +65,7 @@ func (s *Scopes) covers(key histories.Value, op *histories.Operation) bool {
 	case s.asBroker(op):
 		return false
 	case len(s.led) == 0 || !op.F.HasSteps():
-		return s.of(op) == key
+		return s.ledKeyOf(op) == key
 	}
 	// Messages go to their logs, which the steps name.
 	from, to, told := s.h.Data.Steps(op.Result)
@@ -84,4 +86,6 @@ func (s *Scopes) covers(key histories.Value, op *histories.Operation) bool {
 
 // NamesLeaders reports whether the values of an operation's key are leaders. The model Leadership also
 // allows keys with data, which then have leaders of their own.
-func (s *Scopes) NamesLeaders(op *histories.Operation) bool { return s.ofLeaders && s.of(op).IsNil() }
+func (s *Scopes) NamesLeaders(op *histories.Operation) bool {
+	return s.ofLeaders && s.ledKeyOf(op).IsNil()
+}

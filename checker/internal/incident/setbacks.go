@@ -82,8 +82,8 @@ func lastingSetbacks(h *histories.History, faults []recorded.Fault, brokePromise
 			later := story.writes[invokedBefore(story.writes, read.Completed):]
 			return len(later) > 0 && later[0].Node == read.Node && !wasCutOff(h, faults, later[0].Operation) && wasCutOff(h, faults, from.value.write)
 		}
-		for _, s := range story.setbacks(counts) {
-			if story.keeper(h, faults, leaders, s.Read) == "" {
+		for _, s := range story.firstSetbacks(counts) {
+			if story.nodeThatKeptWrites(h, faults, leaders, s.Read) == "" {
 				all = append(all, s)
 			}
 		}
@@ -119,9 +119,9 @@ func (l *readsSoFar) swap(n int32, read *storyStep) (last *storyStep) {
 	return last
 }
 
-// setbacks returns the first setback to each value, among the reads that count. It returns none if a
+// firstSetbacks returns the first setback to each value, among the reads that count. It returns none if a
 // value was written twice.
-func (k *keyStory) setbacks(counts func(from, read *storyStep) bool) (all []Setback) {
+func (k *keyStory) firstSetbacks(counts func(from, read *storyStep) bool) (all []Setback) {
 	if k.repeated {
 		return nil
 	}

@@ -31,9 +31,9 @@ import (
 // That is no proof, since the write may have arrived and been overwritten unseen. So it changes who is
 // blamed, and never a verdict.
 
-// stranded are the stranded writes of one reign to one register.
-type stranded struct {
-	reign *reign
+// strandedWrites are the stranded writes of one term to one register.
+type strandedWrites struct {
+	term  *leaderTerm
 	story *keyStory
 	// side are the nodes that were cut off together with the leader, and the leader itself.
 	side   []string
@@ -46,36 +46,36 @@ type stranded struct {
 type strandedFinder struct {
 	h        *histories.History
 	scopes   *Scopes
-	reigns   reigns
+	terms    termsByNodeAndKey
 	stories  func(key int32) *keyStory
 	versions bool
-	found    map[reignAndKey]*stranded
+	found    map[termAndKey]*strandedWrites
 }
 
-type reignAndKey struct {
-	reign *reign
-	key   int32
+type termAndKey struct {
+	term *leaderTerm
+	key  int32
 }
 
-func newStrandedFinder(s *Scopes, all reigns, stories func(key int32) *keyStory, versions bool) *strandedFinder {
-	return &strandedFinder{h: s.h, scopes: s, reigns: all, stories: stories, versions: versions, found: map[reignAndKey]*stranded{}}
+func newStrandedFinder(s *Scopes, all termsByNodeAndKey, stories func(key int32) *keyStory, versions bool) *strandedFinder {
+	return &strandedFinder{h: s.h, scopes: s, terms: all, stories: stories, versions: versions, found: map[termAndKey]*strandedWrites{}}
 }
 
 // missedBy returns the stranded writes that made a read stale. It returns nil if the read missed any
 // other write.
-func (f *strandedFinder) missedBy(read, missed *histories.Operation) *stranded {
+func (f *strandedFinder) missedBy(read, missed *histories.Operation) *strandedWrites {
 	if missed.Node == read.Node || missed.Node == 0 || read.Node == 0 {
 		return nil
 	}
-	r := f.reigns.lastBegun(office{f.h.Nodes[missed.Node], f.scopes.of(read)}, missed.Completed)
+	r := f.terms.lastBegun(nodeAndKey{f.h.Nodes[missed.Node], f.scopes.ledKeyOf(read)}, missed.Completed)
 	if r == nil || !r.lostToFault() || (missed.Invoked > r.fault.Stop && missed.Call > r.fault.To+episodeGap) {
 		return nil
 	}
-	s := f.of(r, read.Key)
-	if !s.values[s.story.value(order.WroteOrSaw(missed))] || s.has(f.h, read) {
+	s := f.strandedIn(r, read.Key)
+	if !s.values[s.story.valueOf(order.WroteOrSaw(missed))] || s.onOldLeadersSide(f.h, read) {
 		return nil
 	}
-	newer := s.story.writes[invokedBefore(s.story.writes, s.story.value(read.Result).written):]
+	newer := s.story.writes[invokedBefore(s.story.writes, s.story.valueOf(read.Result).written):]
 	for _, write := range newer[:min(nearby, invokedBefore(newer, read.Invoked))] {
 		if write.Precedes(read) && !s.values[write.value] && write.value.datum != read.Result {
 			return nil
@@ -84,21 +84,21 @@ func (f *strandedFinder) missedBy(read, missed *histories.Operation) *stranded {
 	return s
 }
 
-// lostToFault reports whether the reign ended after a fault had hit its node.
-func (r *reign) lostToFault() bool { return r.fault != nil && r.fault.Hits(r.Node) }
+// lostToFault reports whether the term ended after a fault had hit its node.
+func (r *leaderTerm) lostToFault() bool { return r.fault != nil && r.fault.Hits(r.Node) }
 
-// has reports whether an operation was at a node on the old leader's side.
-func (s *stranded) has(h *histories.History, op *histories.Operation) bool {
+// onOldLeadersSide reports whether an operation was at a node on the old leader's side.
+func (s *strandedWrites) onOldLeadersSide(h *histories.History, op *histories.Operation) bool {
 	return slices.Contains(s.side, h.Nodes[op.Node])
 }
 
-// of returns the stranded writes of a reign that was lost to a fault. There may be none.
-func (f *strandedFinder) of(r *reign, key int32) *stranded {
-	if s := f.found[reignAndKey{r, key}]; s != nil {
+// strandedIn returns the stranded writes of a term that was lost to a fault. There may be none.
+func (f *strandedFinder) strandedIn(r *leaderTerm, key int32) *strandedWrites {
+	if s := f.found[termAndKey{r, key}]; s != nil {
 		return s
 	}
-	s := &stranded{reign: r, story: f.stories(key), side: []string{r.Node}, values: map[*storyValue]bool{}}
-	f.found[reignAndKey{r, key}] = s
+	s := &strandedWrites{term: r, story: f.stories(key), side: []string{r.Node}, values: map[*storyValue]bool{}}
+	f.found[termAndKey{r, key}] = s
 	if r.cutOffUntilReplaced() {
 		s.side = r.fault.Targets
 	}
@@ -106,7 +106,7 @@ func (f *strandedFinder) of(r *reign, key int32) *stranded {
 		return s
 	}
 	end := histories.Open
-	if next := f.reigns.lastBegun(office{r.successor.Node, r.Key}, r.successor.Began.Position); next.successor != nil {
+	if next := f.terms.lastBegun(nodeAndKey{r.successor.Node, r.Key}, r.successor.Began.Position); next.successor != nil {
 		end = next.successor.Began.Position
 	}
 	reads := s.story.reads[invokedBefore(s.story.reads, r.Began.Position):invokedBefore(s.story.reads, end)]
@@ -134,23 +134,23 @@ func (f *strandedFinder) of(r *reign, key int32) *stranded {
 }
 
 // cutOffUntilReplaced reports whether a partition kept the node from its successor until that took over.
-func (r *reign) cutOffUntilReplaced() bool {
+func (r *leaderTerm) cutOffUntilReplaced() bool {
 	f := r.fault
 	return r.lostToFault() && f.Traits.Any(histories.Cuts) && !f.Leaked && !f.Hits(r.successor.Node) && r.successor.Began.Position < f.Stop
 }
 
 // shownOnlyOnItsSide returns the acknowledgements and reads of the old leader's writes that no other
 // side is known to have received, in order of completion. reads are those up to the position end.
-func (s *stranded) shownOnlyOnItsSide(h *histories.History, reads []storyStep, end int32) []storyStep {
-	r := s.reign
+func (s *strandedWrites) shownOnlyOnItsSide(h *histories.History, reads []storyStep, end int32) []storyStep {
+	r := s.term
 	isOwn := func(v *storyValue) bool {
 		w := v.write
-		return w != nil && (w.Node == 0 || s.has(h, w)) && w.Invoked > r.Began.Position && (w.Invoked < r.fault.Stop || (w.Call != histories.UnknownTime && w.Call-recorded.Reaction < r.fault.To))
+		return w != nil && (w.Node == 0 || s.onOldLeadersSide(h, w)) && w.Invoked > r.Began.Position && (w.Invoked < r.fault.Stop || (w.Call != histories.UnknownTime && w.Call-recorded.Reaction < r.fault.To))
 	}
 	arrived := map[*storyValue]bool{}
 	arrivedUpTo := int32(-1) // a node that has a write also has the leader's earlier ones
 	for _, read := range reads {
-		if s.has(h, read.Operation) || !isOwn(read.value) {
+		if s.onOldLeadersSide(h, read.Operation) || !isOwn(read.value) {
 			continue
 		}
 		arrived[read.value] = true
@@ -161,14 +161,14 @@ func (s *stranded) shownOnlyOnItsSide(h *histories.History, reads []storyStep, e
 	writes := s.story.writes[invokedBefore(s.story.writes, r.Began.Position):invokedBefore(s.story.writes, end)]
 	shown := slices.DeleteFunc(slices.Concat(writes, reads), func(step storyStep) bool {
 		v := step.value
-		return !s.has(h, step.Operation) || !isOwn(v) || arrived[v] || v.begun < arrivedUpTo || v.lastRead > end
+		return !s.onOldLeadersSide(h, step.Operation) || !isOwn(v) || arrived[v] || v.begun < arrivedUpTo || v.lastRead > end
 	})
 	sort.SliceStable(shown, func(i, j int) bool { return shown[i].Completed < shown[j].Completed })
 	return shown
 }
 
 // showedWhileCutOff reports whether a value was both written and shown inside the partition.
-func (r *reign) showedWhileCutOff(shown storyStep) bool {
+func (r *leaderTerm) showedWhileCutOff(shown storyStep) bool {
 	f := r.fault
 	write := shown.value.write
 	return r.cutOffUntilReplaced() && write.Invoked > f.Start && write.Call >= f.From+f.Beginning && shown.Completed < f.Stop
@@ -181,7 +181,7 @@ func lackedAfter(at int64, shown storyStep, reads []storyStep) bool {
 	return shown.Return != histories.UnknownTime && n < len(reads) && reads[n].value.written < shown.value.begun
 }
 
-// strandedAcknowledgements returns the stranded writes that were acknowledged, of the reigns that some
+// strandedAcknowledgements returns the stranded writes that were acknowledged, of the terms that some
 // episodes blame. The first is the earliest.
 func strandedAcknowledgements(h *histories.History, faults []recorded.Fault, versions bool, episodes []Episode) (writes []*histories.Operation) {
 	var f *strandedFinder
@@ -190,15 +190,15 @@ func strandedAcknowledgements(h *histories.History, faults []recorded.Fault, ver
 			continue
 		}
 		if f == nil {
-			all := findReigns(h, faults)
-			f = newStrandedFinder(newScopes(h, all, false), byOffice(all), storiesOnDemand(h), versions)
+			all := findTerms(h, faults)
+			f = newStrandedFinder(newScopes(h, all, false), groupByNodeAndKey(all), storiesOnDemand(h), versions)
 		}
 		for key, name := range f.h.Keys {
-			r := f.reigns.lastBegun(office{e.Node, f.scopes.ofKey(name)}, int32(e.FirstEvent))
+			r := f.terms.lastBegun(nodeAndKey{e.Node, f.scopes.ofKey(name)}, int32(e.FirstEvent))
 			if r == nil || !r.lostToFault() || r.keyName() != e.Key {
 				continue
 			}
-			for value := range f.of(r, int32(key)).values {
+			for value := range f.strandedIn(r, int32(key)).values {
 				if value.write.Outcome == histories.Happened {
 					writes = append(writes, value.write)
 				}

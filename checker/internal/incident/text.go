@@ -25,14 +25,14 @@ func (c *Cluster) Tell(p *Period) Story {
 	var successor *histories.Term
 	var story []string
 	candidates := p.origin.candidates
-	if p.reign != nil {
-		candidates = p.reign.candidates(c.History, c.Faults, p.takeover)
+	if p.lostTerm != nil {
+		candidates = p.lostTerm.possibleCauses(c.History, c.Faults, p.takeover)
 	}
 	if len(candidates) == 1 {
 		story = append(story, faultSentence(candidates[0], p.Node))
 	}
-	if p.reign != nil {
-		next := *p.reign.successor
+	if p.lostTerm != nil {
+		next := *p.lostTerm.successor
 		next.Began = p.takeover
 		if len(candidates) > 0 { // it came after its cause
 			next.Began.Earliest = max(next.Began.Earliest, candidates[0].From)
@@ -65,7 +65,7 @@ func (p *Period) deedText() string {
 		return p.strandedText()
 	case DeposedLeader:
 		switch {
-		case p.onlyAsLeader || p.reign.claimedAt(p.to):
+		case p.onlyAsLeader || p.lostTerm.claimedAt(p.to):
 			did = "still answered as leader" + words.Prefixed(" of ", p.Key)
 		default:
 			did = "still answered" + words.Prefixed(" for ", p.Key)
@@ -75,12 +75,12 @@ func (p *Period) deedText() string {
 	case FormerLeader:
 		did = "named former leaders"
 	}
-	return fmt.Sprintf("%s %s %s: %s.", words.Capitalized(p.When()), words.Node(p.Node), did, p.counts())
+	return fmt.Sprintf("%s %s %s: %s.", words.Capitalized(p.When()), words.Node(p.Node), did, p.countsText())
 }
 
 // takeoverText says when a term began. It gives both bounds unless they are close.
 func takeoverText(t *histories.Term) string {
-	text := subject(t.Node) + " took over"
+	text := nodeAsSubject(t.Node) + " took over"
 	if !t.Key.IsNil() {
 		text += " " + words.Short(t.Key)
 	}
@@ -95,7 +95,7 @@ func boundsText(earliest, latest int64, moment string) string {
 	return "at " + moment
 }
 
-func (p *Period) counts() string {
+func (p *Period) countsText() string {
 	var counts []string
 	if p.ContradictoryReads > 0 {
 		counts = append(counts, words.Plural(p.ContradictoryReads, "contradictory read"))
@@ -146,8 +146,8 @@ func (e *Episode) When() string {
 	return "from " + from + " to " + to
 }
 
-// subject names a node at the beginning of a sentence. A name keeps its spelling.
-func subject(node string) string {
+// nodeAsSubject names a node at the beginning of a sentence. A name keeps its spelling.
+func nodeAsSubject(node string) string {
 	if name := words.Node(node); name != node {
 		return words.Capitalized(name)
 	}
@@ -159,9 +159,9 @@ func faultSentence(f *recorded.Fault, node string) string {
 	when := boundsText(f.From, f.From+f.Beginning, words.Moment(f.From, f.Start))
 	switch verb := f.Verb(); {
 	case verb != "" && slices.Contains(f.Targets, node):
-		return fmt.Sprintf("%s %s %s.", subject(node), verb, when)
+		return fmt.Sprintf("%s %s %s.", nodeAsSubject(node), verb, when)
 	case verb != "" && len(f.Targets) == 1:
-		return fmt.Sprintf("%s %s %s.", subject(f.Targets[0]), verb, when)
+		return fmt.Sprintf("%s %s %s.", nodeAsSubject(f.Targets[0]), verb, when)
 	case len(f.Targets) > 0 && f.Unnamed():
 		return fmt.Sprintf("A fault hit %s %s.", strings.Join(f.Targets, " and "), when)
 	case len(f.Targets) > 0:

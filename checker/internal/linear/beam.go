@@ -36,25 +36,25 @@ type beam struct {
 	// trouble is the last completion at which nothing was left, and level how often the
 	// search went back because of it.
 	trouble, level int
-	points         []point
+	points         []checkpoint
 }
 
-// point is a moment to return to, with its lists of open calls.
-type point struct {
+// checkpoint is a moment to return to, with its lists of open calls.
+type checkpoint struct {
 	moment
 	lists [][]int32
 }
 
-// expansions returns how many configurations may be expanded for one completion.
-func (b *beam) expansions() int {
+// mostExpansions returns how many configurations may be expanded for one completion.
+func (b *beam) mostExpansions() int {
 	if b.width == everything {
 		return math.MaxInt
 	}
 	return 8 * b.width
 }
 
-// chain returns how many open compare-and-sets may lead to a value that a call needs.
-func (b *beam) chain() int {
+// longestCASChain returns how many open compare-and-sets may lead to a value that a call needs.
+func (b *beam) longestCASChain() int {
 	switch b.width {
 	case everything:
 		return math.MaxInt
@@ -66,22 +66,22 @@ func (b *beam) chain() int {
 
 // windowedKey searches one key.
 func windowedKey(ctx context.Context, p *model.Program, b *budget) keyResult {
-	return newWindow(p, b, allReductions, beamWidth).run(ctx)
+	return newWindow(p, b, allReductions, beamWidth).walkHistory(ctx)
 }
 
-// run walks through the history.
-func (w *window) run(ctx context.Context) keyResult {
+// walkHistory walks through the history.
+func (w *window) walkHistory(ctx context.Context) keyResult {
 	for w.completions < len(w.returns) {
 		if w.completions%pointEvery == 0 {
-			if why := w.exceeded(ctx); why != "" {
-				return w.stop(why)
+			if why := w.reasonToStop(ctx); why != "" {
+				return w.giveUp(why)
 			}
-			w.rest()
+			w.recordCheckpoint()
 		}
 		if w.completions > w.beam.trouble+pointEvery {
 			w.beam.width = w.beam.base
 		}
-		if r := w.advance(ctx); r.answer != "" {
+		if r := w.passNextCompletion(ctx); r.answer != "" {
 			return r
 		}
 		if len(w.now) > 0 {
@@ -90,21 +90,21 @@ func (w *window) run(ctx context.Context) keyResult {
 		if !w.cut {
 			return keyResult{answer: Violated, failedAt: w.p.Calls[w.returns[w.completions-1]].Completed}
 		}
-		if at, refuted := w.mend(ctx); refuted {
+		if at, refuted := w.retryWithWiderBeam(ctx); refuted {
 			return keyResult{answer: Violated, failedAt: at}
 		}
 	}
 	return keyResult{answer: Holds}
 }
 
-// stop ends a search without an answer, and reports how far it got.
-func (w *window) stop(why string) keyResult {
+// giveUp ends a search without an answer, and reports how far it got.
+func (w *window) giveUp(why string) keyResult {
 	return keyResult{answer: Undecided, reason: fmt.Sprintf("%s, at operation %d of %d", why, w.completions+1, len(w.returns))}
 }
 
-// choose keeps as many configurations as the beam is wide: the best of each state in
+// keepBestConfigurations keeps as many configurations as the beam is wide: the best of each state in
 // turn, since a missing state is the likeliest reason to fail.
-func (w *window) choose(all []configuration) []configuration {
+func (w *window) keepBestConfigurations(all []configuration) []configuration {
 	if w.beam.width == everything || len(all) <= w.beam.width {
 		return all
 	}
@@ -115,7 +115,7 @@ func (w *window) choose(all []configuration) []configuration {
 	}
 	list := make([]ranked, len(all))
 	for i, c := range all {
-		list[i] = ranked{configuration: c, cost: w.cost(&c)}
+		list[i] = ranked{configuration: c, cost: w.costOf(&c)}
 	}
 	slices.SortStableFunc(list, func(a, b ranked) int {
 		return cmp.Or(cmp.Compare(a.state, b.state), cmp.Compare(a.cost, b.cost))
@@ -135,10 +135,10 @@ func (w *window) choose(all []configuration) []configuration {
 	return all
 }
 
-// cost returns how much a configuration has used up that it may need later: mainly open
+// costOf returns how much a configuration has used up that it may need later: mainly open
 // calls, which cost more the fewer are left, and writes that could still be hidden.
 // Completed reads and compare-and-sets need nothing more.
-func (w *window) cost(c *configuration) int {
+func (w *window) costOf(c *configuration) int {
 	cost := 4*bits.OnesCount64(c.done&w.blind) - 4*bits.OnesCount64(c.done&^w.blind) - 2*bits.OnesCount64(c.free)
 	for _, class := range w.open.lists.lists[c.open] {
 		cost += 8 + 32/int(1+w.supply[class])
@@ -146,22 +146,22 @@ func (w *window) cost(c *configuration) int {
 	return cost
 }
 
-// rest records a point to return to.
-func (w *window) rest() {
-	w.rebase()
+// recordCheckpoint records a point to return to.
+func (w *window) recordCheckpoint() {
+	w.subtractCommonUse()
 	w.open.left = slices.DeleteFunc(w.open.left, func(class int32) bool { return w.supply[class] == 0 })
 	if w.beam.base == everything {
 		return
 	}
-	p := point{w.moment, w.open.lists.lists}
+	p := checkpoint{w.moment, w.open.lists.lists}
 	p.now = slices.Clone(w.now)
 	p.supply = slices.Clone(w.supply)
 	w.beam.points = append(w.beam.points, p)
-	w.beam.thin()
+	w.beam.thinCheckpoints()
 }
 
-// thin drops points, so that older ones are further apart.
-func (b *beam) thin() {
+// thinCheckpoints drops points, so that older ones are further apart.
+func (b *beam) thinCheckpoints() {
 	last := b.points[len(b.points)-1].completions
 	for i := len(b.points) - 2; i > 0; i-- {
 		before, after := b.points[i-1].completions, b.points[i+1].completions
@@ -171,9 +171,9 @@ func (b *beam) thin() {
 	}
 }
 
-// mend goes back to a point before the trouble, with a wider beam. If that was not enough
+// retryWithWiderBeam goes back to a point before the trouble, with a wider beam. If that was not enough
 // before, it first checks whether anything can get through at all.
-func (w *window) mend(ctx context.Context) (failedAt int32, refuted bool) {
+func (w *window) retryWithWiderBeam(ctx context.Context) (failedAt int32, refuted bool) {
 	b := &w.beam
 	if w.completions > b.trouble+2*pointEvery {
 		b.level = 0
@@ -192,14 +192,14 @@ func (w *window) mend(ctx context.Context) (failedAt int32, refuted bool) {
 	}
 	from := b.points[len(b.points)-1]
 	if b.level > 0 {
-		if failedAt, refuted = w.refute(ctx, &from); refuted {
+		if failedAt, refuted = w.proveDeadEnd(ctx, &from); refuted {
 			return failedAt, true
 		}
 	}
 	b.points = b.points[:len(b.points)-1] // rest records it again, and renumbers the lists
 	w.moment = from.moment
 	w.open.lists.lists = from.lists
-	w.count()
+	w.listRemainingClasses()
 	b.width = width
 	return 0, false
 }

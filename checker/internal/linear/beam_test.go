@@ -17,9 +17,9 @@ import (
 // certified runs a search, and checks the order that it found.
 func certified(t *testing.T, h *histories.History, ops []int32, s *model.Spec, w *window) Answer {
 	t.Helper()
-	r := w.run(context.Background())
+	r := w.walkHistory(context.Background())
 	if r.answer == Holds {
-		if err := model.Certify(h, ops, s, 0, w.certificate()); err != nil {
+		if err := model.Certify(h, ops, s, 0, w.finalOrder()); err != nil {
 			t.Fatalf("%+v: the search found an order that is none: %v", w.use, err)
 		}
 	}
@@ -186,7 +186,7 @@ func TestOracleRefuted(t *testing.T) {
 		}
 		want := Holds
 		if spoiled > 0 {
-			want = newWindow(&p, &budget{memory: 1 << 20}, allReductions, everything).run(context.Background()).answer
+			want = newWindow(&p, &budget{memory: 1 << 20}, allReductions, everything).walkHistory(context.Background()).answer
 		}
 		if want == Undecided {
 			continue
@@ -197,7 +197,7 @@ func TestOracleRefuted(t *testing.T) {
 		}
 		for _, width := range []int{1, 2, beamWidth} {
 			w := newWindow(&p, &budget{memory: DefaultMemory}, allReductions, width)
-			if got := w.run(context.Background()); got.answer != want {
+			if got := w.walkHistory(context.Background()); got.answer != want {
 				t.Fatalf("seed %d: %v (%s) with width %d, want %v", seed, got.answer, got.reason, width, want)
 			}
 			if want == Violated && w.cut {
@@ -224,12 +224,12 @@ func TestRefuteLeavesOpenCallsToWhatWasLeftOut(t *testing.T) {
 	} {
 		w := newWindow(timedProgram(t, model.Register, c.history), &budget{memory: DefaultMemory}, allReductions, beamWidth)
 		for range 2 {
-			w.advance(context.Background())
+			w.passNextCompletion(context.Background())
 		}
-		from := point{moment: w.moment}
+		from := checkpoint{moment: w.moment}
 		from.supply = make([]uint32, len(w.supply)) // all used
 		w.beam.trouble = len(w.returns)
-		if _, got := w.refute(context.Background(), &from); got != c.want {
+		if _, got := w.proveDeadEnd(context.Background(), &from); got != c.want {
 			t.Errorf("%s: refuted %v, want %v", c.history, got, c.want)
 		}
 	}

@@ -88,7 +88,7 @@ func lastWindow(ctx context.Context, h *histories.History, m *model.Model, p *mo
 	began := map[int32][]uint64{} // for each pending call, the states when it was invoked
 	var last int32
 	for len(w.now) > 0 {
-		if w.completions == len(w.returns) || w.exceeded(ctx) != "" {
+		if w.completions == len(w.returns) || w.reasonToStop(ctx) != "" {
 			return nil
 		}
 		var states []uint64
@@ -103,10 +103,10 @@ func lastWindow(ctx context.Context, h *histories.History, m *model.Model, p *mo
 			}
 		}
 		if w.completions%pointEvery == 0 {
-			w.rest()
+			w.recordCheckpoint()
 		}
 		b.steps += briefCallSteps
-		if w.advance(ctx).answer != "" {
+		if w.passNextCompletion(ctx).answer != "" {
 			return nil
 		}
 	}

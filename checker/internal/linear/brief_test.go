@@ -154,7 +154,7 @@ func TestAViolationOutlivesTheTimeForItsProof(t *testing.T) {
 	for asked := range 40 {
 		ctx := &calledOff{t.Context(), asked}
 		k := keyCheck{ctx: ctx, h: h, ops: ops, spec: &s, engine: EngineWindowed, memory: DefaultMemory, share: 1}
-		out := k.run()
+		out := k.decideKey()
 		if out.answer == Holds || (violated && out.answer != Violated) || ctx.left < -12 {
 			t.Fatalf("cancelled at question %d: %s, and %d more questions", asked, out.answer, -ctx.left)
 		}
@@ -190,7 +190,7 @@ func TestReducingEndsWhenItIsOfNoUse(t *testing.T) {
 		counted := &countedMachine{Machine: p.Machine}
 		p.Machine = counted
 		m := minimizer{ctx: t.Context(), p: p, budget: &b, anchor: noAnchor}
-		m.forget(p.Calls)
+		m.dropNeedlessCalls(p.Calls)
 		return counted.searches
 	}
 	if with, without := searches(budget{memory: DefaultMemory}), searches(budget{memory: DefaultMemory, steps: 1, taken: 2}); with == 0 || without != 0 {
@@ -201,7 +201,7 @@ func TestReducingEndsWhenItIsOfNoUse(t *testing.T) {
 func TestWhatIsForgottenOfAReadIsLeftOut(t *testing.T) {
 	p := timedProgram(t, model.CASRegister, "read nil 0-5; write 1 1-2; read 2 3-4; write 3 6-7")
 	m := minimizer{ctx: t.Context(), p: p, budget: &budget{memory: DefaultMemory}}
-	for name, calls := range map[string][]model.Call{"cut": m.cut(p.Calls, 4), "after": after(p.Calls, &p.Calls[1])} {
+	for name, calls := range map[string][]model.Call{"cut": m.cutAfterFailure(p.Calls, 4), "after": remainderAfter(p.Calls, &p.Calls[1])} {
 		if calls[0].Op != 1 {
 			t.Errorf("%s: %+v, want the first read to be gone", name, calls)
 		}
@@ -216,32 +216,32 @@ func TestShortcutsForRegistersLeaveOtherModelsAlone(t *testing.T) {
 		t.Fatal(err)
 	}
 	m := minimizer{ctx: t.Context(), p: &p, budget: &budget{memory: DefaultMemory}}
-	if _, anchor := m.anchored(p.Calls); anchor != noAnchor {
+	if _, anchor := m.fromLatestWrite(p.Calls); anchor != noAnchor {
 		t.Errorf("a legal history of a counter is illegal from %d on", anchor)
 	}
 	w := newWindow(&p, m.budget, allReductions, beamWidth)
-	w.rest()
+	w.recordCheckpoint()
 	w.beam.trouble = 0
-	if at, refuted := w.refute(t.Context(), &w.beam.points[0]); refuted {
+	if at, refuted := w.proveDeadEnd(t.Context(), &w.beam.points[0]); refuted {
 		t.Errorf("a legal history of a counter is refuted at %d", at)
 	}
 	m.p = timedProgram(t, model.RisingRegister, modeltest.InTime("write 1; lost cas [1,2]; read 2"))
-	if n := m.loose(m.p.Calls); n != 1 {
+	if n := m.countUncertainCalls(m.p.Calls); n != 1 {
 		t.Errorf("%d loose calls in a register with versions, want 1", n)
 	}
 }
 
 func TestOpenCallsAreTriedAfterGoingBack(t *testing.T) {
 	w := window{moment: moment{supply: []uint32{0, 2, 0, 1}}}
-	w.count()
+	w.listRemainingClasses()
 	if !slices.Contains(w.open.left, 1) || !slices.Contains(w.open.left, 3) {
 		t.Errorf("classes %v, want 1 and 3 among them", w.open.left)
 	}
 }
 
 func TestWhatPorcupineKnowsAlreadyTakesNoMemory(t *testing.T) {
-	var g guard
-	if !g.seen(true) || g.seen(false) || g.known != 1 {
+	var g memoryGuard
+	if !g.countMemoHit(true) || g.countMemoHit(false) || g.known != 1 {
 		t.Errorf("%d known configurations, want 1", g.known)
 	}
 }

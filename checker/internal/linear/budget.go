@@ -32,30 +32,30 @@ const (
 	witnessSteps = 2_000_000
 )
 
-// exceeded returns the reason to stop, or "" while a search that uses this many bytes may
+// reasonToStop returns the reason to stop, or "" while a search that uses this many bytes may
 // continue. A quarter of the memory is left for garbage and for tables while they grow.
-func (b *budget) exceeded(ctx context.Context, held int64) string {
+func (b *budget) reasonToStop(ctx context.Context, held int64) string {
 	if held > b.memory-b.memory/4 {
 		b.full = true
 		return fmt.Sprintf("the search needs more than its %d MB of memory", b.memory>>20)
 	}
-	if b.spent() {
+	if b.noStepsLeft() {
 		return fmt.Sprintf("the search gave up after %d million steps", b.steps/1e6)
 	}
 	if err := ctx.Err(); err != nil {
-		return stopped(err)
+		return whyContextEnded(err)
 	}
 	return ""
 }
 
-// exhausted reports whether a search needed more than its budget.
-func (b *budget) exhausted() bool { return b.full || b.spent() }
+// wasExceeded reports whether a search needed more than its budget.
+func (b *budget) wasExceeded() bool { return b.full || b.noStepsLeft() }
 
-// spent reports whether no steps are left.
-func (b *budget) spent() bool { return b.steps > 0 && b.taken > b.steps }
+// noStepsLeft reports whether no steps are left.
+func (b *budget) noStepsLeft() bool { return b.steps > 0 && b.taken > b.steps }
 
-// stopped explains why a context ended.
-func stopped(err error) string {
+// whyContextEnded explains why a context ended.
+func whyContextEnded(err error) string {
 	if errors.Is(err, context.DeadlineExceeded) {
 		return "the search ran out of time"
 	}

@@ -28,17 +28,17 @@ type keyCheck struct {
 	source   []int32
 }
 
-// allow returns a budget of the given steps, with this key's share of the memory.
-func (k *keyCheck) allow(steps int64) *budget {
+// newBudget returns a budget of the given steps, with this key's share of the memory.
+func (k *keyCheck) newBudget(steps int64) *budget {
 	return &budget{memory: k.memory / k.share, steps: steps}
 }
 
-// run decides the key. With engine auto it tries zones first, if they support the model,
+// decideKey decides the key. With engine auto it tries zones first, if they support the model,
 // then other rules and the windowed search if written values repeat, and porcupine if too
 // many calls are pending at once for that.
-func (k *keyCheck) run() keyOutcome {
+func (k *keyCheck) decideKey() keyOutcome {
 	if k.ctx.Err() != nil {
-		return keyOutcome{keyResult: keyResult{answer: Undecided, reason: stopped(k.ctx.Err())}}
+		return keyOutcome{keyResult: keyResult{answer: Undecided, reason: whyContextEnded(k.ctx.Err())}}
 	}
 	if rules := k.engine == EngineAuto || k.engine == EngineFast; rules && k.spec.Model.Narrow != nil {
 		all := len(k.ops)
@@ -50,13 +50,13 @@ func (k *keyCheck) run() keyOutcome {
 			return out
 		}
 	} else if rules && k.share == firstShare { // what they leave open stays open
-		if out, done := k.fast(); done {
+		if out, done := k.tryFastEngines(); done {
 			return out
 		}
 	}
 	p, err := model.Compile(k.h, k.ops, k.spec, k.key)
 	if err != nil {
-		return k.refused(err)
+		return k.uncheckedOutcome(err)
 	}
 	if out, done := k.beforeSearch(&p); done {
 		return out
@@ -64,29 +64,29 @@ func (k *keyCheck) run() keyOutcome {
 	out := keyOutcome{operations: len(p.Calls)}
 	second := k.engine == EnginePorcupine
 	if !second {
-		b := k.allow(windowedSteps / k.share)
+		b := k.newBudget(windowedSteps / k.share)
 		b.steps += windowedCallSteps * int64(len(p.Calls))
 		search := newWindow(&p, b, allReductions, beamWidth)
-		out.keyResult = search.run(k.ctx)
-		out.engine, out.starved = EngineWindowed, b.exhausted()
+		out.keyResult = search.walkHistory(k.ctx)
+		out.engine, out.starved = EngineWindowed, b.wasExceeded()
 		if out.answer == Holds {
-			if err := k.confirm(EngineWindowed, search.certificate()); err != nil {
-				return k.refused(err)
+			if err := k.confirmOrder(EngineWindowed, search.finalOrder()); err != nil {
+				return k.uncheckedOutcome(err)
 			}
 		}
 		second = k.engine == EngineAuto && out.crowded
 	}
 	if second {
-		b := k.allow(porcupineSteps / k.share)
+		b := k.newBudget(porcupineSteps / k.share)
 		if k.engine == EnginePorcupine && k.share == 1 {
 			b.steps = 0 // limited by time only
 		}
 		out.keyResult = porcupineKey(k.ctx, &p, b)
-		out.engine, out.starved = EnginePorcupine, b.exhausted()
+		out.engine, out.starved = EnginePorcupine, b.wasExceeded()
 		if out.answer == Violated && k.engine == EnginePorcupine {
 			// porcupine does not report where it failed; the windowed search does, unless
 			// too many calls were pending for it.
-			found := windowedKey(k.ctx, &p, k.allow(windowedSteps/k.share))
+			found := windowedKey(k.ctx, &p, k.newBudget(windowedSteps/k.share))
 			if found.answer == Holds {
 				out.answer = Undecided
 				out.reason = EnginesDisagree
@@ -100,27 +100,27 @@ func (k *keyCheck) run() keyOutcome {
 	}
 	out.kind = k.spec.Model.Violation
 	out.fails = p.Calls
-	k.show(&out, &p)
+	k.buildProof(&out, &p)
 	return out
 }
 
-// show builds the proof of a violation. The verdict does not depend on it: a bug there
+// buildProof builds the proof of a violation. The verdict does not depend on it: a bug there
 // does not cost the answer.
-func (k *keyCheck) show(out *keyOutcome, p *model.Program) {
+func (k *keyCheck) buildProof(out *keyOutcome, p *model.Program) {
 	out.failure.Key = k.key
 	out.failure.Kind = cmp.Or(out.kind, model.ViolationOrder)
 	out.failure.Anchor = noAnchor
 	out.failure.failedAt = out.failedAt
 	defer func() { _ = recover() }()
-	k.prove(out, p)
+	k.buildConfirmedWitness(out, p)
 }
 
-// fast tries the zones, or the rule of the model; done is false if they do not apply and
+// tryFastEngines tries the zones, or the rule of the model; done is false if they do not apply and
 // another engine may be tried.
-func (k *keyCheck) fast() (out keyOutcome, done bool) {
+func (k *keyCheck) tryFastEngines() (out keyOutcome, done bool) {
 	out.engine = EngineFast
 	if !k.spec.Model.Zones {
-		return k.rule()
+		return k.applyRule()
 	}
 	violation, err := k.zones.Check(k.h, k.ops, k.spec, k.key)
 	var notUnique *model.NotUniqueError
@@ -128,10 +128,10 @@ func (k *keyCheck) fast() (out keyOutcome, done bool) {
 		return out, false
 	}
 	if err == nil && violation == nil {
-		err = k.confirm(EngineFast, k.zones.Order())
+		err = k.confirmOrder(EngineFast, k.zones.Order())
 	}
 	if err != nil {
-		return k.refused(err), true
+		return k.uncheckedOutcome(err), true
 	}
 	out.operations = k.zones.Counted
 	if violation == nil {
@@ -141,36 +141,36 @@ func (k *keyCheck) fast() (out keyOutcome, done bool) {
 	out.answer = Violated
 	out.kind = violation.Kind
 	p := model.Program{Machine: model.RegisterMachine{Initial: uint64(k.spec.Start(k.key))}}
-	out.fails = k.evidence(violation, &p)
-	k.show(&out, &p)
+	out.fails = k.reducedZoneViolation(violation, &p)
+	k.buildProof(&out, &p)
 	return out, true
 }
 
-// evidence returns the operations of a violation that zones found, reduced to as few as
+// reducedZoneViolation returns the operations of a violation that zones found, reduced to as few as
 // still are a violation. Treating a compare-and-set as a write allows more orders, which
 // can be too many; then it is kept as it is.
-func (k *keyCheck) evidence(v *model.ZoneViolation, p *model.Program) []model.Call {
-	m := minimizer{ctx: k.ctx, p: p, budget: k.allow(witnessSteps)}
+func (k *keyCheck) reducedZoneViolation(v *model.ZoneViolation, p *model.Program) []model.Call {
+	m := minimizer{ctx: k.ctx, p: p, budget: k.newBudget(witnessSteps)}
 	for {
 		calls := k.zones.Calls(v)
-		if len(v.AsWrite) == 0 || m.illegal(calls) {
+		if len(v.AsWrite) == 0 || m.fitsNoOrder(calls) {
 			return calls
 		}
 		v.AsWrite = nil
 	}
 }
 
-// refused returns the outcome for a key that could not be checked.
-func (k *keyCheck) refused(err error) keyOutcome {
+// uncheckedOutcome returns the outcome for a key that could not be checked.
+func (k *keyCheck) uncheckedOutcome(err error) keyOutcome {
 	return keyOutcome{keyResult: keyResult{answer: Undecided, reason: err.Error()}}
 }
 
-// rule applies the rule of the model; done is false if it cannot decide this key, and
+// applyRule applies the rule of the model; done is false if it cannot decide this key, and
 // another engine may be tried.
-func (k *keyCheck) rule() (out keyOutcome, done bool) {
+func (k *keyCheck) applyRule() (out keyOutcome, done bool) {
 	calls, err := model.CompileCalls(k.h, k.ops, k.spec)
 	if err != nil {
-		return k.refused(err), true
+		return k.uncheckedOutcome(err), true
 	}
 	r, err := model.Rule(k.ctx, k.h, calls, k.spec, k.key)
 	var beyond model.BeyondError
@@ -178,13 +178,13 @@ func (k *keyCheck) rule() (out keyOutcome, done bool) {
 		return out, false
 	}
 	if err != nil {
-		return k.refused(err), true
+		return k.uncheckedOutcome(err), true
 	}
-	return k.conclude(&r, len(calls)), true
+	return k.outcomeOfRule(&r, len(calls)), true
 }
 
-// conclude turns the result of a rule into the answer for a key.
-func (k *keyCheck) conclude(r *model.Ruling, operations int) keyOutcome {
+// outcomeOfRule turns the result of a rule into the answer for a key.
+func (k *keyCheck) outcomeOfRule(r *model.Ruling, operations int) keyOutcome {
 	out := keyOutcome{operations: operations}
 	out.engine = EngineFast
 	out.answer = Holds
@@ -198,8 +198,8 @@ func (k *keyCheck) conclude(r *model.Ruling, operations int) keyOutcome {
 	if k.spec.Model.Uncertified {
 		return out
 	}
-	if err := k.confirm(EngineFast, r.Order); err != nil {
-		return k.refused(err)
+	if err := k.confirmOrder(EngineFast, r.Order); err != nil {
+		return k.uncheckedOutcome(err)
 	}
 	return out
 }
@@ -213,11 +213,11 @@ func (k *keyCheck) proveRuling(out *keyOutcome, r *model.Ruling) {
 		out.failure.Anchor = noAnchor
 		out.failure.Final = true
 		out.failure.Omitted = r.Omitted
-		k.present(out, r.Final, r.Final.Calls)
+		k.setWitness(out, r.Final, r.Final.Calls)
 	} else {
 		p := r.Program(k.h, k.spec.Model)
 		out.fails = p.Calls
-		k.show(out, &p)
+		k.buildProof(out, &p)
 	}
 	if r.Anchor != model.NoOp {
 		f := &out.failure
@@ -227,11 +227,11 @@ func (k *keyCheck) proveRuling(out *keyOutcome, r *model.Ruling) {
 	}
 }
 
-// confirm checks the order by which an engine proves that a key is linearizable. An error
+// confirmOrder checks the order by which an engine proves that a key is linearizable. An error
 // means a bug in the engine.
-func (k *keyCheck) confirm(engine Engine, order []int32) error {
+func (k *keyCheck) confirmOrder(engine Engine, order []int32) error {
 	if k.original != nil {
-		return k.original.confirm(engine, translated(order, k.source))
+		return k.original.confirmOrder(engine, lookUpAll(order, k.source))
 	}
 	if err := model.Certify(k.h, k.ops, k.spec, k.key, order); err != nil {
 		return fmt.Errorf("internal error: the engine %s has no proof that a %s is linearizable; please report this history: %w", engine, k.spec.Model, err)
@@ -244,14 +244,14 @@ func (k *keyCheck) confirm(engine Engine, order []int32) error {
 func (k *keyCheck) asRegister() (out keyOutcome, done bool) {
 	calls, err := model.CompileCalls(k.h, k.ops, k.spec)
 	if err != nil {
-		return k.refused(err), true
+		return k.uncheckedOutcome(err), true
 	}
 	r, ruling, err := k.spec.Model.Rewrite(k.h, calls, k.spec, k.key)
 	if err != nil {
 		return out, false
 	}
 	if r == nil {
-		return k.conclude(&ruling, len(calls)), true
+		return k.outcomeOfRule(&ruling, len(calls)), true
 	}
 	register := *k
 	register.h = r.History
@@ -262,23 +262,23 @@ func (k *keyCheck) asRegister() (out keyOutcome, done bool) {
 	for i := range register.ops {
 		register.ops[i] = int32(i)
 	}
-	out = register.run()
+	out = register.decideKey()
 	f := &out.failure
-	seen := slices.DeleteFunc(translated(f.Witness, r.Seen), func(i int32) bool { return i == model.NoOp })
+	seen := slices.DeleteFunc(lookUpAll(f.Witness, r.Seen), func(i int32) bool { return i == model.NoOp })
 	if len(seen) > 0 && model.NeedsCAS(f.Kind) {
 		f.Kind = model.ViolationOrder
 	}
-	f.Witness = slices.Compact(slices.Sorted(slices.Values(append(translated(f.Witness, r.Source), seen...))))
-	f.Loose = slices.DeleteFunc(translated(f.Loose, r.Source), func(i int32) bool { return slices.Contains(seen, i) })
-	f.AsWrite = translated(f.AsWrite, r.Source)
+	f.Witness = slices.Compact(slices.Sorted(slices.Values(append(lookUpAll(f.Witness, r.Source), seen...))))
+	f.Loose = slices.DeleteFunc(lookUpAll(f.Loose, r.Source), func(i int32) bool { return slices.Contains(seen, i) })
+	f.AsWrite = lookUpAll(f.AsWrite, r.Source)
 	if out.answer == Violated && f.Anchor != noAnchor {
 		f.Anchor = r.Source[f.Anchor]
 	}
 	return out, true
 }
 
-// translated looks up each index in a table.
-func translated(indexes, table []int32) []int32 {
+// lookUpAll looks up each index in a table.
+func lookUpAll(indexes, table []int32) []int32 {
 	out := make([]int32, len(indexes))
 	for n, i := range indexes {
 		out[n] = table[i]

@@ -209,7 +209,7 @@ func TestWitnessesOfTransactionsOnRegisters(t *testing.T) {
 				t.Fatal(err)
 			}
 			m := minimizer{ctx: context.Background(), p: p.FromAnywhere(), budget: &budget{memory: DefaultMemory}}
-			if _, anchor := m.anchored(p.Calls); anchor != noAnchor {
+			if _, anchor := m.fromLatestWrite(p.Calls); anchor != noAnchor {
 				t.Errorf("seed %d: what follows operation %d of a linearizable history is illegal", seed, anchor)
 			}
 		}

@@ -27,8 +27,10 @@ const (
 	EngineVersions  Engine = "versions"  // no search: versions give the one possible order
 )
 
-// engines lists the engines that can be requested.
-func engines() []Engine { return []Engine{EngineAuto, EngineFast, EngineWindowed, EnginePorcupine} }
+// requestableEngines lists the engines that can be requested.
+func requestableEngines() []Engine {
+	return []Engine{EngineAuto, EngineFast, EngineWindowed, EnginePorcupine}
+}
 
 // EnginesDisagree is the reason for an undecided key if two engines contradict each
 // other, which is a bug in one of them.
@@ -150,7 +152,7 @@ func Check(ctx context.Context, h *histories.History, byKey [][]int32, spec mode
 						ctx: ctx, h: h, ops: byKey[key], spec: &spec, key: int32(key),
 						engine: o.Engine, memory: o.Memory, share: int64(share), zones: &zones,
 					}
-					outcomes[key] = k.run()
+					outcomes[key] = k.decideKey()
 				}
 			})
 		}
@@ -182,13 +184,13 @@ func (o Options) withDefaults() Options {
 // Exceeded returns the reason why a check that uses this many bytes has to stop, or "".
 func (o Options) Exceeded(ctx context.Context, held int64) string {
 	b := budget{memory: o.withDefaults().Memory}
-	return b.exceeded(ctx, held)
+	return b.reasonToStop(ctx, held)
 }
 
 // validate returns an error for options that no engine supports.
 func (o Options) validate() error {
-	if !slices.Contains(engines(), o.Engine) {
-		return fmt.Errorf("unknown engine %q; %s", o.Engine, suggest.Among(string(o.Engine), engines()))
+	if !slices.Contains(requestableEngines(), o.Engine) {
+		return fmt.Errorf("unknown engine %q; %s", o.Engine, suggest.Among(string(o.Engine), requestableEngines()))
 	}
 	return nil
 }

@@ -17,8 +17,8 @@ type openCalls struct {
 	classes []openClass
 	classOf []int32            // class of each call, or forgotten
 	leaving map[uint64][]int32 // classes by the value that their calls leave; registers only
-	left    []int32            // classes that may have a call left; see count
-	awaited []int32            // see await
+	left    []int32            // classes that may have a call left; see listRemainingClasses
+	awaited []int32            // see listPromisingClasses
 	wanted  []uint64
 	lists   openLists
 	endless bool // open calls are never used up, see refute.go
@@ -62,10 +62,10 @@ func (o *openCalls) init(p *model.Program, use reductions) {
 	}
 }
 
-func (o *openCalls) bytes() int64 { return o.lists.held }
+func (o *openCalls) memoryUsed() int64 { return o.lists.held }
 
-// count lists the classes with any call left, which are few in a long history.
-func (w *window) count() {
+// listRemainingClasses lists the classes with any call left, which are few in a long history.
+func (w *window) listRemainingClasses() {
 	w.open.left = w.open.left[:0]
 	for n, left := range w.supply {
 		if left > 0 {
@@ -76,21 +76,21 @@ func (w *window) count() {
 
 // canUse reports whether a configuration has a call of a class left.
 func (w *window) canUse(c *configuration, class int32) bool {
-	return w.open.lists.used(c.open, class) < w.supply[class]
+	return w.open.lists.callsUsed(c.open, class) < w.supply[class]
 }
 
 // useOpen records that a configuration has used a call of a class.
 func (w *window) useOpen(c *configuration, class int32) {
 	if !w.open.endless {
-		c.open = w.open.lists.use(c.open, class)
+		c.open = w.open.lists.withOneMoreCall(c.open, class)
 	}
 }
 
-// await lists the classes that are worth trying now. In a register, an open update can
+// listPromisingClasses lists the classes that are worth trying now. In a register, an open update can
 // wait until a pending call needs its value: a read or cas, or an open cas that leads to
 // such a value. Any other update placed between the update and the first call that sees
 // it would hide it. The beam limits how many open cas may follow one another.
-func (w *window) await() {
+func (w *window) listPromisingClasses() {
 	o := &w.open
 	o.awaited = o.awaited[:0]
 	o.wanted = o.wanted[:0]
@@ -99,9 +99,9 @@ func (w *window) await() {
 		return
 	}
 	for left := w.pending &^ w.blind; left != 0; left &= left - 1 {
-		o.want(w.call(bits.TrailingZeros64(left)))
+		o.recordNeededValue(w.pendingCall(bits.TrailingZeros64(left)))
 	}
-	for from, chain := 0, w.beam.chain(); from < len(o.wanted); chain-- {
+	for from, chain := 0, w.beam.longestCASChain(); from < len(o.wanted); chain-- {
 		to := len(o.wanted)
 		for _, value := range o.wanted[from:to] {
 			for _, n := range o.leaving[value] {
@@ -113,15 +113,15 @@ func (w *window) await() {
 					return
 				}
 				o.awaited = append(o.awaited, n)
-				o.want(&w.p.Calls[o.classes[n].first])
+				o.recordNeededValue(&w.p.Calls[o.classes[n].first])
 			}
 		}
 		from = to
 	}
 }
 
-// want records the value that a call of a register needs.
-func (o *openCalls) want(c *model.Call) {
+// recordNeededValue records the value that a call of a register needs.
+func (o *openCalls) recordNeededValue(c *model.Call) {
 	if value, needs := c.Needs(); needs && !slices.Contains(o.wanted, value) {
 		o.wanted = append(o.wanted, value)
 	}
@@ -146,8 +146,8 @@ func (l *openLists) init() {
 	*l = openLists{lists: [][]int32{nil}, index: map[string]uint32{"": 0}, after: map[use]uint32{}}
 }
 
-// used returns how many calls of a class a list has used.
-func (l *openLists) used(list uint32, class int32) (n uint32) {
+// callsUsed returns how many calls of a class a list has used.
+func (l *openLists) callsUsed(list uint32, class int32) (n uint32) {
 	for _, c := range l.lists[list] {
 		if c == class {
 			n++
@@ -156,44 +156,44 @@ func (l *openLists) used(list uint32, class int32) (n uint32) {
 	return n
 }
 
-// use returns the list that has used one more call of a class.
-func (l *openLists) use(list uint32, class int32) uint32 {
+// withOneMoreCall returns the list that has used one more call of a class.
+func (l *openLists) withOneMoreCall(list uint32, class int32) uint32 {
 	step := use{list, class}
 	n, ok := l.after[step]
 	if !ok {
 		old := l.lists[list]
 		at, _ := slices.BinarySearch(old, class)
-		n = l.number(slices.Insert(slices.Clip(old), at, class))
+		n = l.numberOfList(slices.Insert(slices.Clip(old), at, class))
 		l.after[step] = n
 		l.held += 24
 	}
 	return n
 }
 
-// rebase subtracts from the supply of a class what all configurations have used of it.
+// subtractCommonUse subtracts from the supply of a class what all configurations have used of it.
 // This keeps lists short, and drops those that are no longer needed.
-func (w *window) rebase() {
+func (w *window) subtractCommonUse() {
 	if len(w.supply) == 0 {
 		return
 	}
 	old := w.open.lists.lists
 	common := old[w.now[0].open]
 	for _, c := range w.now[1:] {
-		common, _ = split(common, old[c.open])
+		common, _ = splitShared(common, old[c.open])
 	}
 	for _, class := range common {
 		w.supply[class]--
 	}
 	w.open.lists.init()
 	for i := range w.now {
-		_, own := split(old[w.now[i].open], common)
-		w.now[i].open = w.open.lists.number(own)
+		_, own := splitShared(old[w.now[i].open], common)
+		w.now[i].open = w.open.lists.numberOfList(own)
 	}
 }
 
-// split divides a sorted list into the elements shared with another one, counting
+// splitShared divides a sorted list into the elements shared with another one, counting
 // repeats, and the rest.
-func split(list, other []int32) (shared, rest []int32) {
+func splitShared(list, other []int32) (shared, rest []int32) {
 	for _, n := range list {
 		at, found := slices.BinarySearch(other, n)
 		other = other[at:]
@@ -207,7 +207,7 @@ func split(list, other []int32) (shared, rest []int32) {
 	return shared, rest
 }
 
-func (l *openLists) number(list []int32) uint32 {
+func (l *openLists) numberOfList(list []int32) uint32 {
 	key := make([]byte, 0, 64)
 	for _, n := range list {
 		key = append(key, byte(n), byte(n>>8), byte(n>>16), byte(n>>24))

@@ -204,8 +204,8 @@ func checkMinimal(t *testing.T, h *histories.History, s model.Spec, engine Engin
 			t.Fatal(err)
 		}
 		m := minimizer{p: &p}
-		loose := m.loose(p.Calls)
-		p.Calls = m.settle(p.Calls)
+		loose := m.countUncertainCalls(p.Calls)
+		p.Calls = m.markCertainCAS(p.Calls)
 		answer := porcupineKey(context.Background(), &p, &budget{memory: DefaultMemory}).answer
 		if len(p.Calls) <= 7 && everyOrder(&p) != (answer == Holds) {
 			t.Errorf("%s: all orders and porcupine disagree on witness %+v", engine, f)

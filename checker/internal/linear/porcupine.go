@@ -33,17 +33,17 @@ func porcupineKey(ctx context.Context, p *model.Program, b *budget) keyResult {
 			history[i].Return = math.MaxInt64
 		}
 	}
-	g := guard{ctx: ctx, budget: b, machine: p.Machine, entry: int64(len(history)/7 + 128)}
+	g := memoryGuard{ctx: ctx, budget: b, machine: p.Machine, entry: int64(len(history)/7 + 128)}
 	ok := porcupine.CheckOperations(porcupine.Model{
 		Init: func() any { return p.Machine.Start() },
 		Step: func(state, input, _ any) (bool, any) {
-			if !g.allows() {
+			if !g.mayContinue() {
 				return false, state
 			}
 			next, ok := p.Machine.Step(state.(uint64), input.(*model.Call))
 			return ok, next
 		},
-		Equal: func(a, b any) bool { return g.seen(a.(uint64) == b.(uint64)) },
+		Equal: func(a, b any) bool { return g.countMemoHit(a.(uint64) == b.(uint64)) },
 		Hash:  func(state any) uint64 { g.accepted++; return model.Mix(state.(uint64)) },
 	}, history)
 	if g.tripped != "" {
@@ -55,8 +55,8 @@ func porcupineKey(ctx context.Context, p *model.Program, b *budget) keyResult {
 	return keyResult{answer: Violated}
 }
 
-// guard counts the memory that porcupine uses and ends its search.
-type guard struct {
+// memoryGuard counts the memory that porcupine uses and ends its search.
+type memoryGuard struct {
 	ctx      context.Context
 	budget   *budget
 	machine  model.Machine
@@ -66,23 +66,23 @@ type guard struct {
 	tripped  string
 }
 
-// seen counts the memo's hits: it compares states only if the rest of a configuration is
+// countMemoHit counts the memo's hits: it compares states only if the rest of a configuration is
 // already equal.
-func (g *guard) seen(equal bool) bool {
+func (g *memoryGuard) countMemoHit(equal bool) bool {
 	if equal {
 		g.known++
 	}
 	return equal
 }
 
-// allows reports whether the search may continue.
-func (g *guard) allows() bool {
+// mayContinue reports whether the search may continue.
+func (g *memoryGuard) mayContinue() bool {
 	if g.tripped != "" {
 		return false
 	}
 	g.budget.taken++
 	if g.budget.taken%256 == 0 {
-		g.tripped = g.budget.exceeded(g.ctx, (g.accepted-g.known)*g.entry+g.machine.Bytes())
+		g.tripped = g.budget.reasonToStop(g.ctx, (g.accepted-g.known)*g.entry+g.machine.Bytes())
 	}
 	return g.tripped == ""
 }

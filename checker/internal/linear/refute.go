@@ -22,9 +22,9 @@ const (
 	refuteCAS   = 8       // more pending compare-and-sets have too many choices
 )
 
-// refute reports whether nothing gets from a point past the trouble, and the completion
+// proveDeadEnd reports whether nothing gets from a point past the trouble, and the completion
 // that shows it.
-func (w *window) refute(ctx context.Context, from *point) (failedAt int32, refuted bool) {
+func (w *window) proveDeadEnd(ctx context.Context, from *checkpoint) (failedAt int32, refuted bool) {
 	cas := from.pending &^ (from.reads | from.blind)
 	if _, register := w.p.Machine.(model.RegisterMachine); !register || bits.OnesCount64(cas) > refuteCAS {
 		return 0, false
@@ -39,10 +39,10 @@ func (w *window) refute(ctx context.Context, from *point) (failedAt int32, refut
 	r.cut = false
 	r.open.endless = true
 	r.open.lists.init()
-	r.supply, r.open.left = r.open.begun(from), nil // the search keeps its own
-	r.count()
+	r.supply, r.open.left = r.open.invokedBefore(from), nil // the search keeps its own
+	r.listRemainingClasses()
 	r.now = nil
-	for _, value := range w.needed(from, until) {
+	for _, value := range w.neededValues(from, until) {
 		for done := cas; ; done = (done - 1) & cas {
 			r.now = append(r.now, configuration{state: value, done: from.reads | done, free: from.blind})
 			if done == 0 {
@@ -51,7 +51,7 @@ func (w *window) refute(ctx context.Context, from *point) (failedAt int32, refut
 		}
 	}
 	for most := w.budget.taken + refuteSteps<<min(w.beam.level, 20); r.completions < until && w.budget.taken < most && !r.cut; {
-		if r.advance(ctx).answer != "" {
+		if r.passNextCompletion(ctx).answer != "" {
 			break
 		}
 		if len(r.now) == 0 && !r.cut {
@@ -63,10 +63,10 @@ func (w *window) refute(ctx context.Context, from *point) (failedAt int32, refut
 	return failedAt, refuted
 }
 
-// begun returns one call for each class with any call invoked before a point. The supply
+// invokedBefore returns one call for each class with any call invoked before a point. The supply
 // at that point would be wrong: it lacks what the kept configurations had used, but
 // others may not have used it.
-func (o *openCalls) begun(from *point) []uint32 {
+func (o *openCalls) invokedBefore(from *checkpoint) []uint32 {
 	supply := make([]uint32, len(o.classes))
 	for n := range o.classes {
 		if int(o.classes[n].first) < from.invocations {
@@ -76,19 +76,19 @@ func (o *openCalls) begun(from *point) []uint32 {
 	return supply
 }
 
-// needed lists the values that some call has to find between a point and a completion,
+// neededValues lists the values that some call has to find between a point and a completion,
 // plus one that none needs, which represents all others.
-func (w *window) needed(from *point, until int) []uint64 {
+func (w *window) neededValues(from *checkpoint, until int) []uint64 {
 	var needs openCalls
 	for left := from.pending &^ from.blind; left != 0; left &= left - 1 {
-		needs.want(&w.p.Calls[from.slots[bits.TrailingZeros64(left)]])
+		needs.recordNeededValue(&w.p.Calls[from.slots[bits.TrailingZeros64(left)]])
 	}
 	for n := range w.open.classes {
-		needs.want(&w.p.Calls[w.open.classes[n].first])
+		needs.recordNeededValue(&w.p.Calls[w.open.classes[n].first])
 	}
 	end := w.p.Calls[w.returns[until-1]].Completed
 	for i := from.invocations; i < len(w.p.Calls) && w.p.Calls[i].Invoked < end; i++ {
-		needs.want(&w.p.Calls[i])
+		needs.recordNeededValue(&w.p.Calls[i])
 	}
 	other := uint64(0)
 	for slices.Contains(needs.wanted, other) {

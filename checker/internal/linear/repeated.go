@@ -8,18 +8,18 @@ func (k *keyCheck) beforeSearch(p *model.Program) (out keyOutcome, done bool) {
 	if k.engine != EngineAuto || !k.spec.Model.Zones || k.share != firstShare {
 		return out, false
 	}
-	if out, done := k.refuted(p); done {
+	if out, done := k.witnessOfRefutation(p); done {
 		return out, true
 	}
 	order := model.OrderByVersions(k.ctx, k.h, p.Calls, k.spec, k.key)
 	if order == nil {
 		return out, false
 	}
-	return k.conclude(&model.Ruling{Order: order}, len(p.Calls)), true
+	return k.outcomeOfRule(&model.Ruling{Order: order}, len(p.Calls)), true
 }
 
-// refuted builds the witness for a violation that model.Refute finds; done is false if it finds none.
-func (k *keyCheck) refuted(p *model.Program) (out keyOutcome, done bool) {
+// witnessOfRefutation builds the witness for a violation that model.Refute finds; done is false if it finds none.
+func (k *keyCheck) witnessOfRefutation(p *model.Program) (out keyOutcome, done bool) {
 	r := model.Refute(k.h, k.ops, p.Calls, k.spec.Start(k.key))
 	// In a short history, the search's witness of a stale read also shows where the old value came from.
 	if r == nil || (r.Overwriter != nil && len(p.Calls) <= model.FewCalls) {
@@ -34,8 +34,8 @@ func (k *keyCheck) refuted(p *model.Program) (out keyOutcome, done bool) {
 	if r.Overwriter != nil {
 		// Every source of the read was over before the overwriter began, so that is an anchor.
 		out.failure.Anchor = r.Overwriter.Op
-		witness = after([]model.Call{*r.Overwriter, *r.Read}, r.Overwriter)
+		witness = remainderAfter([]model.Call{*r.Overwriter, *r.Read}, r.Overwriter)
 	}
-	k.present(&out, &model.Program{Calls: witness, Machine: p.Machine}, witness)
+	k.setWitness(&out, &model.Program{Calls: witness, Machine: p.Machine}, witness)
 	return out, true
 }

@@ -17,9 +17,9 @@ type step struct {
 	completion int32 // at which it took effect
 }
 
-// certificate returns the order that led to one of the final configurations, as indexes
+// finalOrder returns the order that led to one of the final configurations, as indexes
 // into History.Operations.
-func (w *window) certificate() []int32 {
+func (w *window) finalOrder() []int32 {
 	calls := w.p.Calls
 	r := retrace{
 		window: w, order: make([]int32, 0, len(calls)), state: w.p.Machine.Start(),
@@ -45,7 +45,7 @@ func (w *window) certificate() []int32 {
 		}
 		r.takeReads()
 		for ; len(trail) > 0 && trail[len(trail)-1].completion == int32(n); trail = trail[:len(trail)-1] {
-			r.take(trail[len(trail)-1].call)
+			r.applyCall(trail[len(trail)-1].call)
 		}
 	}
 	return r.order
@@ -60,8 +60,8 @@ type retrace struct {
 	open    [][]int32     // by class: the open calls that have not taken effect
 }
 
-// take lets a call of the trail take effect, together with the writes that it hides.
-func (r *retrace) take(number int32) {
+// applyCall lets a call of the trail take effect, together with the writes that it hides.
+func (r *retrace) applyCall(number int32) {
 	c := &r.p.Calls[number]
 	op := r.p.Calls[number].Op
 	if class := r.window.open.classOf[number]; class != forgotten {
@@ -69,7 +69,7 @@ func (r *retrace) take(number int32) {
 		r.open[class] = r.open[class][1:]
 	}
 	if r.use.hiddenWrites && r.p.IsBlind(c) {
-		r.place(func(other *model.Call) bool { return !other.IsRead() })
+		r.placePending(func(other *model.Call) bool { return !other.IsRead() })
 	}
 	r.state, _ = r.p.Machine.Step(r.state, c)
 	r.order = append(r.order, op)
@@ -78,11 +78,11 @@ func (r *retrace) take(number int32) {
 
 // takeReads lets the pending reads that fit the state take effect.
 func (r *retrace) takeReads() {
-	r.place(func(c *model.Call) bool { return c.IsRead() && r.matches(r.state, c) })
+	r.placePending(func(c *model.Call) bool { return c.IsRead() && r.readFits(r.state, c) })
 }
 
-// place adds some of the pending calls to the order.
-func (r *retrace) place(some func(*model.Call) bool) {
+// placePending adds some of the pending calls to the order.
+func (r *retrace) placePending(some func(*model.Call) bool) {
 	left := r.pending[:0]
 	for _, c := range r.pending {
 		if some(c) {

@@ -77,7 +77,7 @@ type reductions struct {
 	matchingReads, hiddenWrites, equalOpen, dominated bool
 
 	unseenOpen   bool // see observable
-	awaitedOpen  bool // see await
+	awaitedOpen  bool // see listPromisingClasses
 	equalPending bool
 }
 
@@ -104,7 +104,7 @@ type window struct {
 	moment
 	p   *model.Program
 	use reductions
-	// telling is set if reads can change a state, see matches.
+	// telling is set if reads can change a state, see readFits.
 	telling bool
 	returns []int32 // the calls that complete, in order of completion
 	open    openCalls
@@ -133,9 +133,9 @@ func newWindow(p *model.Program, b *budget, use reductions, width int) *window {
 	return w
 }
 
-// advance moves the search past the next completion. A result with an answer ends the
+// passNextCompletion moves the search past the next completion. A result with an answer ends the
 // search.
-func (w *window) advance(ctx context.Context) keyResult {
+func (w *window) passNextCompletion(ctx context.Context) keyResult {
 	w.budget.taken++
 	last := w.returns[w.completions]
 	done := &w.p.Calls[last]
@@ -156,17 +156,17 @@ func (w *window) advance(ctx context.Context) keyResult {
 				reason: "more than 64 operations on one key were pending at once, which is more than the engine windowed holds; the engine porcupine has no such bound",
 			}
 		}
-		w.invoke(slot, int32(w.invocations))
+		w.admitCall(slot, int32(w.invocations))
 	}
-	if why := w.complete(ctx, w.slotOf(last)); why != "" {
-		return w.stop(why)
+	if why := w.completeCall(ctx, w.slotOf(last)); why != "" {
+		return w.giveUp(why)
 	}
 	w.completions++
 	return keyResult{}
 }
 
-// call returns the pending call in a slot.
-func (w *window) call(slot int) *model.Call { return &w.p.Calls[w.slots[slot]] }
+// pendingCall returns the pending call in a slot.
+func (w *window) pendingCall(slot int) *model.Call { return &w.p.Calls[w.slots[slot]] }
 
 // slotOf returns the slot of a pending call.
 func (w *window) slotOf(call int32) int {
@@ -177,21 +177,21 @@ func (w *window) slotOf(call int32) int {
 	return bits.TrailingZeros64(left)
 }
 
-// invoke puts a call into a slot, and lets it take effect if it is a matching read.
-func (w *window) invoke(slot int, number int32) {
+// admitCall puts a call into a slot, and lets it take effect if it is a matching read.
+func (w *window) admitCall(slot int, number int32) {
 	bit := uint64(1) << slot
 	c := &w.p.Calls[number]
 	w.slots[slot] = number
 	w.sooner[slot] = 0
 	if w.use.equalPending && !c.IsRead() {
-		w.rank(slot)
+		w.rankAmongEqualUpdates(slot)
 	}
 	w.pending |= bit
 	switch {
 	case c.IsRead():
 		w.reads |= bit
 		for i := range w.now {
-			if w.use.matchingReads && w.matches(w.now[i].state, c) {
+			if w.use.matchingReads && w.readFits(w.now[i].state, c) {
 				w.now[i].done |= bit
 			}
 		}
@@ -200,12 +200,12 @@ func (w *window) invoke(slot int, number int32) {
 	}
 }
 
-// rank compares a new update with the pending ones that are equal to it.
-func (w *window) rank(slot int) {
-	c := w.call(slot)
+// rankAmongEqualUpdates compares a new update with the pending ones that are equal to it.
+func (w *window) rankAmongEqualUpdates(slot int) {
+	c := w.pendingCall(slot)
 	for left := w.pending &^ w.reads; left != 0; left &= left - 1 {
 		n := bits.TrailingZeros64(left)
-		switch other := w.call(n); {
+		switch other := w.pendingCall(n); {
 		case other.Action != c.Action || other.Arg != c.Arg || other.Res != c.Res || other.Version != c.Version:
 		case other.Completed < c.Completed:
 			w.sooner[slot] |= 1 << n
@@ -215,17 +215,17 @@ func (w *window) rank(slot int) {
 	}
 }
 
-// matches reports whether a read fits a state and leaves it unchanged. A read that
+// readFits reports whether a read fits a state and leaves it unchanged. A read that
 // reveals the version of a state whose version was open changes the state, and is tried
 // like an update.
-func (w *window) matches(state uint64, read *model.Call) bool {
+func (w *window) readFits(state uint64, read *model.Call) bool {
 	next, ok := w.p.Machine.Step(state, read)
 	return ok && next == state
 }
 
-// complete removes the call in a slot from the window: by now it must have taken effect
+// completeCall removes the call in a slot from the window: by now it must have taken effect
 // in every configuration.
-func (w *window) complete(ctx context.Context, slot int) (why string) {
+func (w *window) completeCall(ctx context.Context, slot int) (why string) {
 	x := uint64(1) << slot
 	w.next = w.next[:0]
 	w.queue = w.queue[:0]
@@ -243,52 +243,52 @@ func (w *window) complete(ctx context.Context, slot int) (why string) {
 		w.queue = append(w.queue, c)
 	}
 	if len(w.queue) > 0 {
-		if why := w.search(ctx, x); why != "" {
+		if why := w.searchUntilEffect(ctx, x); why != "" {
 			return why
 		}
 	}
-	w.leave(slot)
-	w.next = w.choose(w.undominated(w.next))
+	w.emptySlot(slot)
+	w.next = w.keepBestConfigurations(w.dropDominated(w.next))
 	w.now, w.next = w.next, w.now
 	return ""
 }
 
-// search follows the configurations in the queue until x has taken effect.
-func (w *window) search(ctx context.Context, x uint64) (why string) {
+// searchUntilEffect follows the configurations in the queue until x has taken effect.
+func (w *window) searchUntilEffect(ctx context.Context, x uint64) (why string) {
 	if len(w.met) > 0 {
 		clear(w.met)
 	}
-	w.await()
-	most := w.beam.expansions()
+	w.listPromisingClasses()
+	most := w.beam.mostExpansions()
 	for i := 0; i < len(w.queue); i++ {
 		if i == most {
 			w.cut = true
 			break
 		}
 		if i%256 == 255 {
-			if why := w.exceeded(ctx); why != "" {
+			if why := w.reasonToStop(ctx); why != "" {
 				return why
 			}
 		}
-		w.expand(w.queue[i], x)
+		w.tryNextCalls(w.queue[i], x)
 	}
 	return ""
 }
 
-// exceeded returns the reason to stop, or "" while the search may continue.
-func (w *window) exceeded(ctx context.Context) string {
+// reasonToStop returns the reason to stop, or "" while the search may continue.
+func (w *window) reasonToStop(ctx context.Context) string {
 	const listed, inTable = 40 + 16, 88 // bytes of a configuration with its step, and in a table that has just grown
 	kept := cap(w.next) + cap(w.now) + cap(w.queue)
 	for i := range w.beam.points {
 		kept += len(w.beam.points[i].now)
 	}
 	w.mostMet = max(w.mostMet, len(w.met))
-	held := int64(kept)*listed + int64(w.mostMet)*inTable + w.p.Machine.Bytes() + w.open.bytes()
-	return w.budget.exceeded(ctx, held)
+	held := int64(kept)*listed + int64(w.mostMet)*inTable + w.p.Machine.Bytes() + w.open.memoryUsed()
+	return w.budget.reasonToStop(ctx, held)
 }
 
-// leave empties a slot.
-func (w *window) leave(slot int) {
+// emptySlot empties a slot.
+func (w *window) emptySlot(slot int) {
 	x := uint64(1) << slot
 	w.pending &^= x
 	w.reads &^= x
@@ -298,8 +298,8 @@ func (w *window) leave(slot int) {
 	}
 }
 
-// expand tries every call that may take effect next in c on the way to x.
-func (w *window) expand(c configuration, x uint64) {
+// tryNextCalls tries every call that may take effect next in c on the way to x.
+func (w *window) tryNextCalls(c configuration, x uint64) {
 	alone := w.p.Pure && w.reads&^c.done == 0
 	for left := w.pending &^ c.done; left != 0; left &= left - 1 {
 		bit := left & -left
@@ -313,7 +313,7 @@ func (w *window) expand(c configuration, x uint64) {
 		if w.sooner[slot]&^c.done != 0 {
 			continue
 		}
-		call := w.call(slot)
+		call := w.pendingCall(slot)
 		if w.starves != nil && w.tooSoon(&c, w.slots[slot]) {
 			continue
 		}
@@ -328,7 +328,7 @@ func (w *window) expand(c configuration, x uint64) {
 		if bit&w.blind != 0 {
 			after.free |= w.blind &^ after.done
 		}
-		w.reach(after, w.slots[slot], x, bit&w.blind != 0 && bit != x)
+		w.recordConfiguration(after, w.slots[slot], x, bit&w.blind != 0 && bit != x)
 	}
 	if alone {
 		return
@@ -348,7 +348,7 @@ func (w *window) expand(c configuration, x uint64) {
 		if class.blind {
 			after.free |= w.blind &^ after.done
 		}
-		w.reach(after, class.first, x, class.blind)
+		w.recordConfiguration(after, class.first, x, class.blind)
 	}
 }
 
@@ -363,14 +363,14 @@ func (w *window) tooSoon(c *configuration, call int32) bool {
 	return slices.ContainsFunc(w.starved, func(other int32) bool { return int(other) >= w.invocations })
 }
 
-// reach records a configuration that a call led to on the way to x. If that call was a
+// recordConfiguration records a configuration that a call led to on the way to x. If that call was a
 // blind write other than x, it does so only if something could see the write.
-func (w *window) reach(c configuration, by int32, x uint64, mustBeSeen bool) {
+func (w *window) recordConfiguration(c configuration, by int32, x uint64, mustBeSeen bool) {
 	w.budget.taken++
 	seen := false
 	for left := w.reads & w.pending &^ c.done; left != 0; left &= left - 1 {
 		bit := left & -left
-		switch next, ok := w.p.Machine.Step(c.state, w.call(bits.TrailingZeros64(bit))); {
+		switch next, ok := w.p.Machine.Step(c.state, w.pendingCall(bits.TrailingZeros64(bit))); {
 		case !ok:
 		case next == c.state && w.use.matchingReads:
 			c.done |= bit
@@ -400,7 +400,7 @@ func (w *window) reach(c configuration, by int32, x uint64, mustBeSeen bool) {
 func (w *window) isNew(c configuration) bool {
 	const few = 16
 	if len(w.queue) <= few {
-		return !slices.ContainsFunc(w.queue, func(other configuration) bool { return same(other, c) })
+		return !slices.ContainsFunc(w.queue, func(other configuration) bool { return sameConfiguration(other, c) })
 	}
 	if len(w.met) == 0 {
 		for _, other := range w.queue {
@@ -414,9 +414,9 @@ func (w *window) isNew(c configuration) bool {
 	return len(w.met) > before
 }
 
-// same reports whether two configurations are equal, regardless of how the search reached
+// sameConfiguration reports whether two configurations are equal, regardless of how the search reached
 // them.
-func same(a, b configuration) bool {
+func sameConfiguration(a, b configuration) bool {
 	a.trail = b.trail
 	return a == b
 }
@@ -424,7 +424,7 @@ func same(a, b configuration) bool {
 // canFollow reports whether an update that is not blind can take effect in c.
 func (w *window) canFollow(c configuration) bool {
 	for left := w.pending &^ (c.done | w.blind | w.reads); left != 0; left &= left - 1 {
-		if _, ok := w.p.Machine.Step(c.state, w.call(bits.TrailingZeros64(left))); ok {
+		if _, ok := w.p.Machine.Step(c.state, w.pendingCall(bits.TrailingZeros64(left))); ok {
 			return true
 		}
 	}
@@ -440,8 +440,8 @@ func (w *window) canFollow(c configuration) bool {
 	return false
 }
 
-// undominated sorts configurations and drops those that another one dominates.
-func (w *window) undominated(all []configuration) []configuration {
+// dropDominated sorts configurations and drops those that another one dominates.
+func (w *window) dropDominated(all []configuration) []configuration {
 	if len(all) < 2 {
 		return all
 	}
@@ -460,7 +460,7 @@ func (w *window) undominated(all []configuration) []configuration {
 		return cmp.Compare(b.done, a.done)
 	})
 	if !w.use.dominated {
-		return slices.CompactFunc(all, same)
+		return slices.CompactFunc(all, sameConfiguration)
 	}
 	kept := all[:0]
 	group := 0 // start of the group of the last one kept

@@ -119,7 +119,7 @@ func TestTheWindowedSearchStopsWhenTold(t *testing.T) {
 // A single completion can take more than all the steps there are.
 func TestTheWindowedSearchStopsBetweenCompletions(t *testing.T) {
 	p := timedProgram(t, model.Counter, atOnce(append([]string{"read 1000"}, each(24, func(i int) string { return fmt.Sprint("add ", i) })...)...))
-	got := newWindow(p, &budget{memory: DefaultMemory, steps: 100_000}, allReductions, everything).run(context.Background())
+	got := newWindow(p, &budget{memory: DefaultMemory, steps: 100_000}, allReductions, everything).walkHistory(context.Background())
 	if got.answer != Undecided || got.reason != "the search gave up after 0 million steps, at operation 1 of 25" {
 		t.Errorf("%v (%s)", got.answer, got.reason)
 	}
@@ -155,10 +155,10 @@ func TestTheDominatedAreDropped(t *testing.T) {
 	)
 	w := window{use: reductions{dominated: true}, moment: moment{pending: reads | blind | fixed1 | fixed2, reads: reads, blind: blind}}
 	w.open.lists.init()
-	one, other := w.open.lists.use(0, 0), w.open.lists.use(0, 1)
+	one, other := w.open.lists.withOneMoreCall(0, 0), w.open.lists.withOneMoreCall(0, 1)
 	used := [][2]int{{0, 0}, {1, 0}, {0, 1}, {1, 1}}
-	both := w.open.lists.use(other, 0)
-	if one != 1 || other != 2 || both != 3 || w.open.lists.use(one, 1) != both {
+	both := w.open.lists.withOneMoreCall(other, 0)
+	if one != 1 || other != 2 || both != 3 || w.open.lists.withOneMoreCall(one, 1) != both {
 		t.Fatalf("lists are numbered %d, %d, %d", one, other, both)
 	}
 	dominates := func(a, b configuration) bool {
@@ -193,7 +193,7 @@ func TestTheDominatedAreDropped(t *testing.T) {
 			}
 		}
 		given := slices.Clone(all)
-		kept := w.undominated(all)
+		kept := w.dropDominated(all)
 		for _, c := range kept {
 			if !want[c] {
 				t.Fatalf("of %+v:\nkept %+v, among them the dominated %+v", given, kept, c)
@@ -205,7 +205,7 @@ func TestTheDominatedAreDropped(t *testing.T) {
 	}
 	w.use.dominated = false
 	some := []configuration{{state: 1}, {state: 1, free: blind}, {state: 1}}
-	if kept := w.undominated(slices.Clone(some)); len(kept) != 2 {
+	if kept := w.dropDominated(slices.Clone(some)); len(kept) != 2 {
 		t.Errorf("the plain search kept %+v of %+v; want each once", kept, some)
 	}
 }

@@ -32,28 +32,28 @@ import (
 // finds none.
 func Witness(ctx context.Context, h *histories.History, p *model.Program) []int32 {
 	k := keyCheck{ctx: ctx, h: h, memory: DefaultMemory, share: firstShare}
-	out := keyOutcome{keyResult: windowedKey(ctx, p, k.allow(witnessSteps))}
+	out := keyOutcome{keyResult: windowedKey(ctx, p, k.newBudget(witnessSteps))}
 	if out.answer != Violated {
 		return nil
 	}
 	out.fails = p.Calls
-	k.show(&out, p)
+	k.buildProof(&out, p)
 	if !out.confirmed {
 		return nil
 	}
 	return out.failure.Witness
 }
 
-// prove builds the witness of a violation and has porcupine confirm it.
-func (k *keyCheck) prove(out *keyOutcome, p *model.Program) {
+// buildConfirmedWitness builds the witness of a violation and has porcupine confirm it.
+func (k *keyCheck) buildConfirmedWitness(out *keyOutcome, p *model.Program) {
 	// The verdict is already certain. If time runs out, the witness stays as long as it is by then.
-	m := minimizer{ctx: k.ctx, p: p, budget: k.allow(witnessSteps), anchor: noAnchor}
-	calls := m.cut(out.fails, out.failedAt)
+	m := minimizer{ctx: k.ctx, p: p, budget: k.newBudget(witnessSteps), anchor: noAnchor}
+	calls := m.cutAfterFailure(out.fails, out.failedAt)
 	out.failure.Anchor = noAnchor
 	if open := p.FromAnywhere(); len(calls) > unanchored || (open != nil && len(calls) > model.MaxLoose) {
 		late := m
 		late.p = cmp.Or(open, p)
-		if cut, anchor := late.anchored(calls); anchor != noAnchor {
+		if cut, anchor := late.fromLatestWrite(calls); anchor != noAnchor {
 			m = late
 			p = late.p
 			calls = cut
@@ -62,10 +62,10 @@ func (k *keyCheck) prove(out *keyOutcome, p *model.Program) {
 		}
 	}
 	whole := calls
-	calls, minimal := m.forget(whole)
-	if m.loose(calls) > model.MaxLoose {
+	calls, minimal := m.dropNeedlessCalls(whole)
+	if m.countUncertainCalls(calls) > model.MaxLoose {
 		m.limited = true
-		calls, _ = m.forget(whole)
+		calls, _ = m.dropNeedlessCalls(whole)
 		minimal = false
 	}
 	out.failure.Key = k.key
@@ -79,11 +79,11 @@ func (k *keyCheck) prove(out *keyOutcome, p *model.Program) {
 		}
 	}
 	out.fails = nil
-	k.present(out, &model.Program{Calls: m.settle(calls), Machine: p.Machine, Pure: p.Pure}, calls)
+	k.setWitness(out, &model.Program{Calls: m.markCertainCAS(calls), Machine: p.Machine, Pure: p.Pure}, calls)
 }
 
-// present makes calls the witness, and has porcupine confirm their program if it has a machine.
-func (k *keyCheck) present(out *keyOutcome, p *model.Program, calls []model.Call) {
+// setWitness makes calls the witness, and has porcupine confirm their program if it has a machine.
+func (k *keyCheck) setWitness(out *keyOutcome, p *model.Program, calls []model.Call) {
 	for i := range calls {
 		out.failure.Witness = append(out.failure.Witness, calls[i].Op)
 		if !calls[i].Known {
@@ -96,7 +96,7 @@ func (k *keyCheck) present(out *keyOutcome, p *model.Program, calls []model.Call
 	if p.Machine == nil || (k.ctx.Err() != nil && len(calls) > model.MostShown) {
 		return
 	}
-	switch porcupineKey(k.ctx, p, k.allow(witnessSteps)).answer {
+	switch porcupineKey(k.ctx, p, k.newBudget(witnessSteps)).answer {
 	case Violated:
 		out.confirmed = true
 	case Holds:
@@ -119,25 +119,25 @@ type minimizer struct {
 	doubtful bool
 }
 
-// stopped reports whether the steps or the time have run out.
-func (m *minimizer) stopped() bool { return m.budget.spent() || m.ctx.Err() != nil }
+// outOfBudget reports whether the steps or the time have run out.
+func (m *minimizer) outOfBudget() bool { return m.budget.noStepsLeft() || m.ctx.Err() != nil }
 
-// illegal reports whether calls certainly fit no legal order.
-func (m *minimizer) illegal(calls []model.Call) bool {
+// fitsNoOrder reports whether calls certainly fit no legal order.
+func (m *minimizer) fitsNoOrder(calls []model.Call) bool {
 	q := model.Program{Calls: calls, Machine: m.p.Machine, Pure: m.p.Pure}
 	width := beamWidth
 	if _, register := m.p.Machine.(model.RegisterMachine); !register {
 		width = everything // nothing else proves a violation
 	}
-	answer := newWindow(&q, m.budget, allReductions, width).run(m.ctx).answer
+	answer := newWindow(&q, m.budget, allReductions, width).walkHistory(m.ctx).answer
 	m.doubtful = m.doubtful || answer == Undecided
 	return answer == Violated
 }
 
-// cut leaves out what was invoked after the search failed at a completion, and
+// cutAfterFailure leaves out what was invoked after the search failed at a completion, and
 // forgets what completed after it. The search knew what pending operations
 // would later return, so the cut may have to come after those as well.
-func (m *minimizer) cut(calls []model.Call, end int32) []model.Call {
+func (m *minimizer) cutAfterFailure(calls []model.Call, end int32) []model.Call {
 	if end <= 0 {
 		return calls
 	}
@@ -157,7 +157,7 @@ func (m *minimizer) cut(calls []model.Call, end int32) []model.Call {
 			}
 			trial = append(trial, c)
 		}
-		if m.illegal(trial) {
+		if m.fitsNoOrder(trial) {
 			return trial
 		}
 		end = later
@@ -175,30 +175,30 @@ const unanchored = 48
 // anchors is how many operations are tried as the anchor, latest first.
 const anchors = 128
 
-// anchored looks for the latest write after which the rest is illegal by itself, in
+// fromLatestWrite looks for the latest write after which the rest is illegal by itself, in
 // registers and keys. What took effect before a write does not matter after it. So operations that
 // completed before the write began are left out, and those that overlap it are forgotten,
 // as they may have taken effect before or after it: reads among them could return values
 // that are left out. It returns noAnchor if there is no such write among the last few.
-func (m *minimizer) anchored(calls []model.Call) ([]model.Call, int32) {
+func (m *minimizer) fromLatestWrite(calls []model.Call) ([]model.Call, int32) {
 	if _, register := m.p.Machine.(model.RegisterMachine); !register && m.p.Resets == nil {
 		return nil, noAnchor
 	}
 	order := model.ByCompletion(calls)
-	for n := len(order) - 1; n >= 0 && n >= len(order)-anchors && !m.stopped(); n-- {
+	for n := len(order) - 1; n >= 0 && n >= len(order)-anchors && !m.outOfBudget(); n-- {
 		a := &calls[order[n]]
 		if a.Action == model.ActRead || (m.p.Resets != nil && !m.p.Resets(a)) {
 			continue
 		}
-		if cut := after(calls, a); m.illegal(cut) {
+		if cut := remainderAfter(calls, a); m.fitsNoOrder(cut) {
 			return cut, a.Op
 		}
 	}
 	return nil, noAnchor
 }
 
-// after returns what remains of a history once it is known that a took effect.
-func after(calls []model.Call, a *model.Call) []model.Call {
+// remainderAfter returns what remains of a history once it is known that a took effect.
+func remainderAfter(calls []model.Call, a *model.Call) []model.Call {
 	var out []model.Call
 	for _, c := range calls {
 		switch {
@@ -220,10 +220,10 @@ func after(calls []model.Call, a *model.Call) []model.Call {
 	return out
 }
 
-// forget forgets operations until forgetting any one more makes the rest linearizable:
+// dropNeedlessCalls forgets operations until forgetting any one more makes the rest linearizable:
 // first in halves, quarters and so on, then one by one. It reports whether it finished
 // within its steps, with no doubt about the last round.
-func (m *minimizer) forget(calls []model.Call) ([]model.Call, bool) {
+func (m *minimizer) dropNeedlessCalls(calls []model.Call) ([]model.Call, bool) {
 	m.doubtful = false
 	calls = model.Sweep(m.p.Machine, calls)
 	// Once more parts are needed than can be shown, a brief will replace the witness. But its reads
@@ -237,14 +237,14 @@ func (m *minimizer) forget(calls []model.Call) ([]model.Call, bool) {
 		needed := 0
 		m.doubtful = false
 		for from := 0; from < len(calls); {
-			if m.stopped() || needed > most {
+			if m.outOfBudget() || needed > most {
 				return calls, false
 			}
 			trial, forgot := model.ForgetRange(calls, from, min(from+size, len(calls)), m.anchor)
 			if m.limited {
 				trial = model.Sweep(m.p.Machine, trial)
 			}
-			if forgot && (!m.limited || m.loose(trial) <= model.MaxLoose) && m.illegal(trial) {
+			if forgot && (!m.limited || m.countUncertainCalls(trial) <= model.MaxLoose) && m.fitsNoOrder(trial) {
 				// A forgotten read is removed, so the next range begins earlier by as
 				// many.
 				from += size - (len(calls) - len(trial))
@@ -264,14 +264,14 @@ func (m *minimizer) forget(calls []model.Call) ([]model.Call, bool) {
 			size = 2 // again one by one, until nothing changes
 		}
 	}
-	return model.Sweep(m.p.Machine, calls), !m.doubtful && !m.budget.spent()
+	return model.Sweep(m.p.Machine, calls), !m.doubtful && !m.budget.noStepsLeft()
 }
 
-// settle marks the loose cas of a register that must have happened: those whose value was
+// markCertainCAS marks the loose cas of a register that must have happened: those whose value was
 // returned or expected by a call that happened, and which nothing else could have left.
 // They may still take effect at any time, so this changes no answer, but it saves the
 // search the orders in which they do not.
-func (m *minimizer) settle(calls []model.Call) []model.Call {
+func (m *minimizer) markCertainCAS(calls []model.Call) []model.Call {
 	machine, register := m.p.Machine.(model.RegisterMachine)
 	if !register {
 		return calls
@@ -309,10 +309,10 @@ func (m *minimizer) settle(calls []model.Call) []model.Call {
 	return calls
 }
 
-// loose counts the calls that may or may not have happened.
-func (m *minimizer) loose(calls []model.Call) int {
+// countUncertainCalls counts the calls that may or may not have happened.
+func (m *minimizer) countUncertainCalls(calls []model.Call) int {
 	n := 0
-	for _, c := range m.settle(calls) {
+	for _, c := range m.markCertainCAS(calls) {
 		if !c.Known {
 			n++
 		}

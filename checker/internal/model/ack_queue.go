@@ -9,8 +9,8 @@ import (
 )
 
 // AckQueue is a queue that removes a message once it is acknowledged.
-var AckQueue = defined(&ackQueueModel, Model{
-	Ignored: RepeatedAcks, rule: direct(ruleAckQueue),
+var AckQueue = completeDefinition(&ackQueueModel, Model{
+	Ignored: RepeatedAcks, rule: uninterruptible(ruleAckQueue),
 	object: func(h *histories.History, initial histories.Datum) (object, error) {
 		first, _ := h.Data.Unpack(initial).Elements()
 		return newPlainAckQueue(&h.Data, first), nil
@@ -21,7 +21,7 @@ var ackQueueModel = Definition[ackQueue]{
 	Name:    "ack-queue",
 	Updates: functions.Names(functions.Enqueue, functions.Dequeue, functions.Ack),
 	Start: func(v histories.Value) (q ackQueue, err error) {
-		if !v.IsNil() && !v.EachElement(func(message histories.Value) { q, _ = q.count(message, 1, 0) }) {
+		if !v.IsNil() && !v.EachElement(func(message histories.Value) { q, _ = q.adjustCounts(message, 1, 0) }) {
 			err = fmt.Errorf("expected a list of messages, found %v", v)
 		}
 		return q, err
@@ -29,23 +29,23 @@ var ackQueueModel = Definition[ackQueue]{
 	Step: func(q ackQueue, op Op) (ackQueue, bool) {
 		switch {
 		case op.F == "enqueue":
-			return q.count(op.Input, 1, 0)
+			return q.adjustCounts(op.Input, 1, 0)
 		case op.F == "ack":
-			if next, ok := q.count(op.Input, 0, -1); ok || q.lost == 0 {
+			if next, ok := q.adjustCounts(op.Input, 0, -1); ok || q.lost == 0 {
 				return next, ok
 			}
 			q.lost--
-			return q.count(op.Input, -1, 0) // a client received it whose answer is unknown
+			return q.adjustCounts(op.Input, -1, 0) // a client received it whose answer is unknown
 		case !op.Known:
 			q.lost++
 			return q, true
 		case op.Output.IsNil():
-			return q.deliver(), q.fresh <= q.lost
+			return q.markAllDelivered(), q.fresh <= q.lost
 		}
-		if next, ok := q.count(op.Output, -1, 1); ok {
+		if next, ok := q.adjustCounts(op.Output, -1, 1); ok {
 			return next, true
 		}
-		_, again := q.count(op.Output, 0, -1)
+		_, again := q.adjustCounts(op.Output, 0, -1)
 		return q, again
 	},
 }
@@ -58,8 +58,8 @@ type ackQueue struct {
 	fresh, lost int64
 }
 
-// deliver counts all messages as delivered, to clients that never received them.
-func (q ackQueue) deliver() ackQueue {
+// markAllDelivered counts all messages as delivered, to clients that never received them.
+func (q ackQueue) markAllDelivered() ackQueue {
 	if q.fresh == 0 {
 		return q
 	}
@@ -73,8 +73,8 @@ func (q ackQueue) deliver() ackQueue {
 	return ackQueue{histories.Map(pairs...), 0, q.lost - q.fresh}
 }
 
-// count adds to the numbers of a value, unless one would fall below 0.
-func (q ackQueue) count(message histories.Value, fresh, delivered int64) (ackQueue, bool) {
+// adjustCounts adds to the numbers of a value, unless one would fall below 0.
+func (q ackQueue) adjustCounts(message histories.Value, fresh, delivered int64) (ackQueue, bool) {
 	pairs, _ := q.messages.Pairs()
 	at := slices.IndexFunc(pairs, func(p histories.Pair) bool { return p.Key == message })
 	if at < 0 {

@@ -27,8 +27,8 @@ import (
 // delivery counts as well, but only if every order needs it. To prove a violation, it counts if
 // some order may need it.
 
-// acked is what a history says about one message.
-type acked struct {
+// messageHistory is what a history says about one message.
+type messageHistory struct {
 	key                int32
 	copies, deliveries int
 	// It waited at least between these positions, unless a dequeue of unknown outcome took it.
@@ -46,13 +46,13 @@ func RepeatedAcks(h *histories.History, s *Spec, lenient bool) (repeated []int32
 		value histories.Datum
 	}
 	numbers := map[name]int{}
-	var messages []acked
-	about := func(key int32, value histories.Datum) *acked {
+	var messages []messageHistory
+	about := func(key int32, value histories.Datum) *messageHistory {
 		n, ok := numbers[name{key, value}]
 		if !ok {
 			n = len(messages)
 			numbers[name{key, value}] = n
-			messages = append(messages, acked{key: key, from: -1, to: histories.Open, earliest: -1, latest: histories.Open})
+			messages = append(messages, messageHistory{key: key, from: -1, to: histories.Open, earliest: -1, latest: histories.Open})
 		}
 		return &messages[n]
 	}
@@ -84,11 +84,11 @@ func RepeatedAcks(h *histories.History, s *Spec, lenient bool) (repeated []int32
 		}
 	}
 	byEnd := func(a, b int32) int { return cmp.Compare(h.Operations[a].Completed, h.Operations[b].Completed) }
-	messages = slices.DeleteFunc(messages, func(m acked) bool { return m.copies != 1 || len(m.acks) < 2 })
+	messages = slices.DeleteFunc(messages, func(m messageHistory) bool { return m.copies != 1 || len(m.acks) < 2 })
 	for _, m := range messages {
 		slices.SortFunc(m.acks, byEnd)
 	}
-	slices.SortFunc(messages, func(a, b acked) int { return byEnd(a.acks[0], b.acks[0]) })
+	slices.SortFunc(messages, func(a, b messageHistory) int { return byEnd(a.acks[0], b.acks[0]) })
 	begun := make([][]int32, len(h.Keys)) // the dequeues of unknown outcome that are still unused
 	for _, m := range messages {
 		key := m.key
@@ -108,7 +108,7 @@ func RepeatedAcks(h *histories.History, s *Spec, lenient bool) (repeated []int32
 }
 
 // mayBeMissedBy reports whether one of the dequeues that found nothing may lie within the wait.
-func (m *acked) mayBeMissedBy(empty []*histories.Operation) bool {
+func (m *messageHistory) mayBeMissedBy(empty []*histories.Operation) bool {
 	n := sort.Search(len(empty), func(n int) bool { return empty[n].Invoked > m.latest })
 	for _, op := range slices.Backward(empty[:n]) {
 		if op.Completed > m.earliest {
@@ -119,7 +119,7 @@ func (m *acked) mayBeMissedBy(empty []*histories.Operation) bool {
 }
 
 // missedBy reports whether one of the dequeues that found nothing lies within the wait.
-func (m *acked) missedBy(empty []*histories.Operation) bool {
+func (m *messageHistory) missedBy(empty []*histories.Operation) bool {
 	n := sort.Search(len(empty), func(n int) bool { return empty[n].Invoked > m.from })
 	for ; n < len(empty) && empty[n].Invoked < m.to; n++ {
 		if empty[n].Completed < m.to {

@@ -51,8 +51,8 @@ type delivery struct {
 	enter, leave, proof int32
 }
 
-// need is a message that a dequeue of unknown outcome must have taken by the end of a call.
-type need struct {
+// neededDequeue is a message that a dequeue of unknown outcome must have taken by the end of a call.
+type neededDequeue struct {
 	message *delivery
 	by      int32 // the call
 	moment  int32
@@ -82,14 +82,14 @@ func ruleAckQueue(o *subject) (Ruling, error) {
 		return Ruling{}, BeyondError("the fast engine needs each message to be enqueued only once")
 	}
 	slices.SortStableFunc(q.messages, func(a, b *delivery) int { return cmp.Compare(a.enter, b.enter) })
-	slices.SortStableFunc(q.empty, func(a, b int32) int { return cmp.Compare(q.last(a), q.last(b)) })
+	slices.SortStableFunc(q.empty, func(a, b int32) int { return cmp.Compare(q.lastMoment(a), q.lastMoment(b)) })
 	at, needs := q.placeEmpty()
 	short := q.unmetNeeds(needs)
 	if short == nil {
-		return Ruling{Order: q.order(at)}, nil
+		return Ruling{Order: q.sortByMoments(at)}, nil
 	}
-	if first := short[0]; len(short) == 1 && q.isEmpty(first.by) && (len(q.unknownDequeues) == 0 || q.unknownDequeues[0] > q.last(first.by)) {
-		return q.violated(violationWaiting, q.proveWaiting(first.by)...), nil
+	if first := short[0]; len(short) == 1 && q.isEmpty(first.by) && (len(q.unknownDequeues) == 0 || q.unknownDequeues[0] > q.lastMoment(first.by)) {
+		return q.violationOf(violationWaiting, q.proveWaiting(first.by)...), nil
 	}
 	if short = q.unmetNeeds(q.certainNeeds()); short == nil {
 		return Ruling{}, BeyondError("the fast engine cannot tell what the dequeues of unknown outcome took")
@@ -102,13 +102,13 @@ func ruleAckQueue(o *subject) (Ruling, error) {
 		}
 	}
 	if q.isEmpty(short[len(short)-1].by) {
-		return q.violated(violationWaiting, proof...), nil
+		return q.violationOf(violationWaiting, proof...), nil
 	}
-	return q.violated(violationUndelivered, proof...), nil
+	return q.violationOf(violationUndelivered, proof...), nil
 }
 
-// last returns the last moment of a call.
-func (q *ackRule) last(i int32) int32 { return q.moments.moment(q.calls[i].Completed) - 1 }
+// lastMoment returns the last moment of a call.
+func (q *ackRule) lastMoment(i int32) int32 { return q.moments.firstFrom(q.calls[i].Completed) - 1 }
 
 func (q *ackRule) isEmpty(i int32) bool {
 	op := &q.h.Operations[q.calls[i].Op]
@@ -157,15 +157,15 @@ func (q *ackRule) checkMessage(m *delivery) Ruling {
 	m.leave = end
 	m.proof = noCall
 	if m.enqueue != noCall && q.calls[m.enqueue].Known {
-		m.enter = q.last(m.enqueue)
+		m.enter = q.lastMoment(m.enqueue)
 		m.proof = m.enqueue
 	}
 	for _, i := range slices.Concat(m.dequeues, m.acks) {
 		if m.copies == 0 {
-			return q.violated(violationUnsent, q.calls[i])
+			return q.violationOf(violationUnsent, q.calls[i])
 		}
-		if last := q.last(i); last < m.enqueue {
-			return q.violated(violationUnsent, q.calls[i], q.calls[m.enqueue])
+		if last := q.lastMoment(i); last < m.enqueue {
+			return q.violationOf(violationUnsent, q.calls[i], q.calls[m.enqueue])
 		} else if last < m.enter {
 			m.enter = last
 			m.proof = i
@@ -183,10 +183,10 @@ func (q *ackRule) checkMessage(m *delivery) Ruling {
 		for _, i := range slices.Concat(m.dequeues, m.acks) {
 			proof = append(proof, q.calls[i])
 		}
-		return q.violated(violationAckedTwice, proof...)
+		return q.violationOf(violationAckedTwice, proof...)
 	}
-	if n := len(m.dequeues); n > 0 && len(m.acks) > 0 && m.dequeues[n-1] > q.last(m.acks[0]) {
-		return q.violated(violationAfterAck, append(q.appendWaitProof(nil, m), q.calls[m.acks[0]], q.calls[m.dequeues[n-1]])...)
+	if n := len(m.dequeues); n > 0 && len(m.acks) > 0 && m.dequeues[n-1] > q.lastMoment(m.acks[0]) {
+		return q.violationOf(violationAfterAck, append(q.appendWaitProof(nil, m), q.calls[m.acks[0]], q.calls[m.dequeues[n-1]])...)
 	}
 	return Ruling{}
 }
@@ -202,29 +202,29 @@ func (q *ackRule) appendWaitProof(proof []Call, m *delivery) []Call {
 }
 
 // placeEmpty chooses a moment for each empty dequeue, and returns what that needs.
-func (q *ackRule) placeEmpty() (at []int32, needs []need) {
+func (q *ackRule) placeEmpty() (at []int32, needs []neededDequeue) {
 	waiting := newCounts(len(q.calls))
 	for _, m := range q.messages {
 		if m.enter < m.leave {
-			waiting.add(m.enter+1, m.leave, 1)
+			waiting.addToRange(m.enter+1, m.leave, 1)
 		}
 	}
 	moment := noPlace
 	next := 0
 	for _, e := range q.empty {
 		for most := int32(0); moment < e; most++ {
-			moment = waiting.last(e, q.last(e)+1, most)
+			moment = waiting.lastAtMost(e, q.lastMoment(e)+1, most)
 		}
 		at = append(at, moment)
 		for ; next < len(q.messages) && q.messages[next].enter < moment; next++ {
 			if m := q.messages[next]; moment < m.leave {
-				waiting.add(m.enter+1, m.leave, -1)
-				needs = append(needs, q.withAckNeed(need{m, e, moment}))
+				waiting.addToRange(m.enter+1, m.leave, -1)
+				needs = append(needs, q.withAckNeed(neededDequeue{m, e, moment}))
 			}
 		}
 	}
 	for _, m := range q.messages[next:] {
-		if n := q.withAckNeed(need{m, noCall, histories.Open}); n.by != noCall {
+		if n := q.withAckNeed(neededDequeue{m, noCall, histories.Open}); n.by != noCall {
 			needs = append(needs, n)
 		}
 	}
@@ -232,15 +232,15 @@ func (q *ackRule) placeEmpty() (at []int32, needs []need) {
 }
 
 // certainNeeds returns what every order needs.
-func (q *ackRule) certainNeeds() (needs []need) {
+func (q *ackRule) certainNeeds() (needs []neededDequeue) {
 	next := 0 // the first empty dequeue to end, of those that begin after a message entered
 	for _, m := range q.messages {
 		for next < len(q.empty) && q.empty[next] <= m.enter {
 			next++
 		}
-		n := need{m, noCall, histories.Open}
-		if next < len(q.empty) && q.last(q.empty[next]) < m.leave {
-			n.by, n.moment = q.empty[next], q.last(q.empty[next])
+		n := neededDequeue{m, noCall, histories.Open}
+		if next < len(q.empty) && q.lastMoment(q.empty[next]) < m.leave {
+			n.by, n.moment = q.empty[next], q.lastMoment(q.empty[next])
 		}
 		if n = q.withAckNeed(n); n.by != noCall {
 			needs = append(needs, n)
@@ -251,17 +251,17 @@ func (q *ackRule) certainNeeds() (needs []need) {
 
 // withAckNeed returns n, unless its message was acknowledged earlier without a known delivery. The
 // message must then have been taken by the end of that ack, and withAckNeed returns that need.
-func (q *ackRule) withAckNeed(n need) need {
-	if m := n.message; len(m.dequeues) == 0 && len(m.acks) > 0 && q.last(m.acks[0]) < n.moment {
-		return need{m, m.acks[0], q.last(m.acks[0])}
+func (q *ackRule) withAckNeed(n neededDequeue) neededDequeue {
+	if m := n.message; len(m.dequeues) == 0 && len(m.acks) > 0 && q.lastMoment(m.acks[0]) < n.moment {
+		return neededDequeue{m, m.acks[0], q.lastMoment(m.acks[0])}
 	}
 	return n
 }
 
 // unmetNeeds returns the needs up to the first for which no dequeue of unknown outcome is left. It
 // returns nil if all can be met.
-func (q *ackRule) unmetNeeds(needs []need) []need {
-	slices.SortStableFunc(needs, func(a, b need) int { return cmp.Compare(a.moment, b.moment) })
+func (q *ackRule) unmetNeeds(needs []neededDequeue) []neededDequeue {
+	slices.SortStableFunc(needs, func(a, b neededDequeue) int { return cmp.Compare(a.moment, b.moment) })
 	for n := range needs {
 		if n == len(q.unknownDequeues) || q.unknownDequeues[n] > needs[n].moment {
 			return needs[:n+1]
@@ -274,7 +274,7 @@ func (q *ackRule) unmetNeeds(needs []need) []need {
 func (q *ackRule) proveWaiting(e int32) (proof []Call) {
 	longest := q.messages[0]
 	next := 0
-	for moment := e; moment <= q.last(e); moment = longest.leave {
+	for moment := e; moment <= q.lastMoment(e); moment = longest.leave {
 		for ; next < len(q.messages) && q.messages[next].enter < moment; next++ {
 			if q.messages[next].leave > longest.leave {
 				longest = q.messages[next]
@@ -285,8 +285,8 @@ func (q *ackRule) proveWaiting(e int32) (proof []Call) {
 	return append(proof, q.calls[e])
 }
 
-// order sorts the calls by their moments, given those of the empty dequeues.
-func (q *ackRule) order(at []int32) []int32 {
+// sortByMoments sorts the calls by their moments, given those of the empty dequeues.
+func (q *ackRule) sortByMoments(at []int32) []int32 {
 	const taker, delivered, empty, enqueued, deliveredAtOnce, acked = 0, 1, 2, 3, 4, 5 // within a moment
 	words := make([]uint64, 0, len(q.calls))
 	put := func(i, moment int32, turn uint64) { words = append(words, uint64(moment)<<34|turn<<31|uint64(i)) }
@@ -308,7 +308,7 @@ func (q *ackRule) order(at []int32) []int32 {
 			}
 		}
 		for _, i := range m.acks {
-			put(i, q.last(i), acked)
+			put(i, q.lastMoment(i), acked)
 		}
 	}
 	slices.Sort(words)

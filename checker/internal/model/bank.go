@@ -8,14 +8,14 @@ import (
 )
 
 // Bank is a set of accounts between which money is moved.
-var Bank = defined(&bank, Model{
+var Bank = completeDefinition(&bank, Model{
 	HiddenReads: true, rule: ruleBank,
 	object: func(h *histories.History, initial histories.Datum) (object, error) {
 		all, known := Balances(h.Data.Unpack(initial))
 		return &plainBank{data: &h.Data, balances: all, known: known}, nil
 	},
 	Evidence: func(h *histories.History, op *histories.Operation, started bool) Evidence {
-		return evidence(op.F == histories.Read && h.Data.Unpack(op.Result) != histories.Map(), started)
+		return evidenceOf(op.F == histories.Read && h.Data.Unpack(op.Result) != histories.Map(), started)
 	},
 	Lacking: "no two reads of the balances to compare; read them before the first transfer too, or set --initial",
 })
@@ -41,7 +41,7 @@ var bank = Definition[accounts]{
 		case !ok:
 			return accounts{}, fmt.Errorf("expected a map of accounts and balances, found %v", v)
 		}
-		return accounts{ledger(all), true}, nil
+		return accounts{accountsOfBalances(all), true}, nil
 	},
 	Refuse: func(op Op) error {
 		if _, ok := newTransfer(op.Input); op.F == "transfer" && !ok {
@@ -58,7 +58,7 @@ var bank = Definition[accounts]{
 				return held, true
 			}
 			all, _ := Balances(op.Output)
-			found := accounts{ledger(all), true}
+			found := accounts{accountsOfBalances(all), true}
 			if held.known || Overdrawn(all) {
 				return found, held == found && !Overdrawn(all)
 			}
@@ -77,12 +77,12 @@ var bank = Definition[accounts]{
 		}
 		all[t.from] -= t.amount
 		all[t.to] += t.amount
-		return accounts{ledger(all), held.known}, !Overdrawn(all) // also if a balance overflows
+		return accounts{accountsOfBalances(all), held.known}, !Overdrawn(all) // also if a balance overflows
 	},
 }
 
-// ledger is the reverse of balances.
-func ledger(all map[histories.Value]int64) histories.Value {
+// accountsOfBalances is the reverse of balances.
+func accountsOfBalances(all map[histories.Value]int64) histories.Value {
 	var pairs []histories.Pair
 	for account, balance := range all {
 		pairs = append(pairs, histories.Pair{Key: account, Value: histories.Int(balance)})

@@ -40,7 +40,7 @@ func ruleBank(ctx context.Context, o *subject) (Ruling, error) {
 		}
 		list := make([]int64, len(accounts))
 		for name, balance := range all {
-			if n, ok := accounts[name]; ok && s.small(balance) {
+			if n, ok := accounts[name]; ok && s.cannotOverflow(balance) {
 				list[n] = balance
 			} else {
 				beyond = irregular
@@ -67,13 +67,13 @@ func ruleBank(ctx context.Context, o *subject) (Ruling, error) {
 		all, _ := Balances(o.h.Data.Unpack(histories.Datum(c.Res)))
 		switch {
 		case Overdrawn(all):
-			return o.violated(violationNegative, c), nil
+			return o.violationOf(violationNegative, c), nil
 		case !known:
 			first = all
 			known = true
 			proof = []Call{c}
 		case Total(all) != Total(first):
-			return o.violated(violationTotal, append(proof, c)...), nil
+			return o.violationOf(violationTotal, append(proof, c)...), nil
 		}
 		s.seen[i] = inOrder(all)
 	}
@@ -87,7 +87,7 @@ func ruleBank(ctx context.Context, o *subject) (Ruling, error) {
 		to, hasTo := accounts[t.to]
 		if !hasFrom || !hasTo {
 			beyond = irregular
-		} else if !s.small(t.amount) {
+		} else if !s.cannotOverflow(t.amount) {
 			beyond = tooLarge
 		}
 		s.changes[i] = newChange(from, to, t.amount)

@@ -24,7 +24,7 @@ func Certify(h *histories.History, ops []int32, s *Spec, key int32, order []int3
 	if err != nil {
 		return err
 	}
-	stands, err := placed(ops, key, order)
+	stands, err := placedOperations(ops, key, order)
 	if err != nil {
 		return err
 	}
@@ -54,9 +54,9 @@ func Certify(h *histories.History, ops []int32, s *Spec, key int32, order []int3
 	return nil
 }
 
-// placed returns which operations of a key are in an order, and an error unless each is
+// placedOperations returns which operations of a key are in an order, and an error unless each is
 // there at most once and no others are.
-func placed(ops []int32, key int32, order []int32) ([]bool, error) {
+func placedOperations(ops []int32, key int32, order []int32) ([]bool, error) {
 	stands := make([]bool, len(ops))
 	n := -1 // most operations are near those invoked next to them
 	for place, i := range order {
@@ -87,8 +87,8 @@ func newObject(h *histories.History, s *Spec, key int32) (object, error) {
 	return s.Model.object(h, s.Start(key))
 }
 
-// found returns the error for an operation that met something other than it returned.
-func found(met, returned any) error {
+// mismatchError returns the error for an operation that met something other than it returned.
+func mismatchError(met, returned any) error {
 	return fmt.Errorf("found %v there, and returned %v", met, returned)
 }
 
@@ -108,13 +108,13 @@ func (r *plainRegister) take(op *histories.Operation) error {
 	switch op.F {
 	case histories.Read:
 		if op.Result != r.value {
-			return found(r.data.Unpack(r.value), r.data.Unpack(op.Result))
+			return mismatchError(r.data.Unpack(r.value), r.data.Unpack(op.Result))
 		}
-		return r.agree(op)
+		return r.checkVersion(op)
 	case histories.CAS:
 		if op.Argument != r.value {
 			if happened {
-				return found(r.data.Unpack(r.value), r.data.Unpack(op.Argument))
+				return mismatchError(r.data.Unpack(r.value), r.data.Unpack(op.Argument))
 			}
 			return nil
 		}
@@ -131,14 +131,14 @@ func (r *plainRegister) take(op *histories.Operation) error {
 	}
 	r.value = left
 	if happened {
-		return r.agree(op)
+		return r.checkVersion(op)
 	}
 	return nil
 }
 
-// agree compares the version that an operation returned with the versions that the object
+// checkVersion compares the version that an operation returned with the versions that the object
 // can have.
-func (r *plainRegister) agree(op *histories.Operation) error {
+func (r *plainRegister) checkVersion(op *histories.Operation) error {
 	if !r.versions || op.Version == histories.UnknownVersion {
 		return nil
 	}
@@ -147,7 +147,7 @@ func (r *plainRegister) agree(op *histories.Operation) error {
 		if r.least != r.most {
 			met = fmt.Sprintf("a version from %d to %d", r.least, r.most)
 		}
-		return found(met, fmt.Sprint("version ", op.Version))
+		return mismatchError(met, fmt.Sprint("version ", op.Version))
 	}
 	r.least, r.most = op.Version, op.Version
 	return nil
@@ -186,7 +186,7 @@ func (c *plainCounter) take(op *histories.Operation) error {
 	// An absent counter reads as nil: nothing was added yet.
 	value := c.data.Unpack(op.Result)
 	if n, ok := value.AsInt(); (!ok && !value.IsNil()) || n != c.sum {
-		return found(c.sum, value)
+		return mismatchError(c.sum, value)
 	}
 	return nil
 }
@@ -222,7 +222,7 @@ func (s *plainSet) take(op *histories.Operation) error {
 		}
 	}
 	if different != len(s.seen) {
-		return found(fmt.Sprint(len(s.seen), " elements"), fmt.Sprint(different, " of them"))
+		return mismatchError(fmt.Sprint(len(s.seen), " elements"), fmt.Sprint(different, " of them"))
 	}
 	return nil
 }

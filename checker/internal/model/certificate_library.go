@@ -123,7 +123,7 @@ func (b *plainBank) take(op *histories.Operation) error {
 		b.known = true
 	}
 	if !maps.Equal(all, b.balances) {
-		return found(ledger(b.balances), ledger(all))
+		return mismatchError(accountsOfBalances(b.balances), accountsOfBalances(all))
 	}
 	return nil
 }

@@ -36,7 +36,7 @@ func (q *plainQueue) take(op *histories.Operation) error {
 	next, some := q.next()
 	switch {
 	case !some && happened && !returned.IsNil():
-		return found("an empty queue", returned)
+		return mismatchError("an empty queue", returned)
 	case !some:
 		return nil
 	case happened && !returned.IsNil() && q.in[returned] > 0:
@@ -44,7 +44,7 @@ func (q *plainQueue) take(op *histories.Operation) error {
 		q.taken[returned]++
 		return nil
 	case happened && (returned.IsNil() || returned != next):
-		return found(next, returned)
+		return mismatchError(next, returned)
 	}
 	q.drop()
 	return nil

@@ -38,7 +38,7 @@ type counterMachine struct{ initial uint64 }
 func newCounterMachine(h *histories.History, initial histories.Datum, calls []Call) (counterMachine, error) {
 	var m counterMachine
 	if initial != NilDatum {
-		n, err := integer(h, initial)
+		n, err := unpackInteger(h, initial)
 		if err != nil {
 			return m, fmt.Errorf("initial value of a counter: %w", err)
 		}
@@ -54,18 +54,18 @@ func newCounterMachine(h *histories.History, initial histories.Datum, calls []Ca
 				continue
 			}
 		}
-		n, err := integer(h, histories.Datum(*word))
+		n, err := unpackInteger(h, histories.Datum(*word))
 		if err != nil {
 			return m, Malformed(h, c.Op, "%w", err)
 		}
 		*word = n
 	}
-	return m, m.overflow(h, calls)
+	return m, m.checkOverflow(h, calls)
 }
 
-// overflow returns an error if some of the additions lead beyond 64 bits. The sum would wrap
+// checkOverflow returns an error if some of the additions lead beyond 64 bits. The sum would wrap
 // around, and might then agree with a wrong read.
-func (m counterMachine) overflow(h *histories.History, calls []Call) error {
+func (m counterMachine) checkOverflow(h *histories.History, calls []Call) error {
 	least, most := int64(m.initial), int64(m.initial)
 	for i := range calls {
 		n := int64(calls[i].Arg)
@@ -92,8 +92,8 @@ func (m counterMachine) Step(state uint64, c *Call) (uint64, bool) {
 	return state + c.Arg, true
 }
 
-// integer unpacks an integer.
-func integer(h *histories.History, d histories.Datum) (uint64, error) {
+// unpackInteger unpacks an integer.
+func unpackInteger(h *histories.History, d histories.Datum) (uint64, error) {
 	v := h.Data.Unpack(d)
 	n, ok := v.AsInt()
 	if !ok {

@@ -9,7 +9,7 @@ import (
 
 // CounterWithSums is a counter whose additions may return the new sum. The exact rule of Counter knows
 // nothing of these results. They leave a search few choices, since each fixes the place of its addition.
-var CounterWithSums = defined(&counterWithSums, Model{})
+var CounterWithSums = completeDefinition(&counterWithSums, Model{})
 
 var counterWithSums = Definition[int64]{
 	Name:    Counter.Name,

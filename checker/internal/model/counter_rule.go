@@ -53,15 +53,15 @@ func ruleCounter(ctx context.Context, o *subject) (Ruling, error) {
 		sum := int64(calls[i].Res - c.initial)
 		step := int64(c.step)
 		if sum%step != 0 || sum/step < 0 {
-			return c.invented(violationNoSum, int32(i)), nil
+			return c.inventedReadViolation(violationNoSum, int32(i)), nil
 		}
 		if sum/step > int64(len(calls)) {
-			return c.invented(violationTooMuch, int32(i)), nil
+			return c.inventedReadViolation(violationTooMuch, int32(i)), nil
 		}
 		c.reads = append(c.reads, uint64(sum/step)<<32|uint64(i))
 	}
 	c.reads, _ = sortByHigh(c.reads, nil)
-	if r := c.place(); r.Kind != "" {
+	if r := c.assignStages(); r.Kind != "" {
 		return r, nil
 	}
 	order, over, began := inStages(calls, c.stages)
@@ -76,7 +76,7 @@ func ruleCounter(ctx context.Context, o *subject) (Ruling, error) {
 func (c *counterRule) findStep() bool {
 	additions := int64(0)
 	for i := range c.calls {
-		if !c.adds(i) {
+		if !c.changesCounter(i) {
 			continue
 		}
 		if additions++; additions > 1 && c.calls[i].Arg != c.step {
@@ -92,16 +92,18 @@ func (c *counterRule) findStep() bool {
 	return -most <= step && step <= most
 }
 
-// adds reports whether a call changes the counter.
-func (c *counterRule) adds(i int) bool { return c.calls[i].Action == actAdd && c.calls[i].Arg != 0 }
+// changesCounter reports whether a call changes the counter.
+func (c *counterRule) changesCounter(i int) bool {
+	return c.calls[i].Action == actAdd && c.calls[i].Arg != 0
+}
 
-// place assigns a stage to every call.
-func (c *counterRule) place() Ruling {
+// assignStages assigns a stage to every call.
+func (c *counterRule) assignStages() Ruling {
 	for i := range c.calls {
 		// Additions that no read needs come after all reads, and an addition of nothing
 		// at any time.
 		c.stages[i].later = true
-		if c.adds(i) {
+		if c.changesCounter(i) {
 			c.stages[i] = stage{level: int32(2 * len(c.reads))}
 		}
 	}
@@ -111,7 +113,7 @@ func (c *counterRule) place() Ruling {
 	placed := 0                 // additions
 	for n, word := range c.reads {
 		for ; next < len(c.calls) && c.calls[next].Invoked < c.calls[first[n]].Completed; next++ {
-			if !c.adds(next) {
+			if !c.changesCounter(next) {
 				continue
 			}
 			addition := uint64(c.calls[next].Completed)<<32 | uint64(next)
@@ -129,7 +131,7 @@ func (c *counterRule) place() Ruling {
 			}
 		}
 		if placed < int(word>>32) {
-			return c.invented(violationTooMuch, first[n])
+			return c.inventedReadViolation(violationTooMuch, first[n])
 		}
 		c.stages[uint32(word)] = stage{level: int32(2*n + 1)}
 	}
@@ -158,7 +160,7 @@ func (c *counterRule) tooFew(read int32) Ruling {
 	var between []int32
 	since := func(sum uint64, position, anchor int32) Ruling {
 		for ; next > 0 && c.calls[next-1].Invoked > position; next-- {
-			if c.adds(int(next-1)) && c.calls[next-1].Completed < r.Invoked {
+			if c.changesCounter(int(next-1)) && c.calls[next-1].Completed < r.Invoked {
 				between = append(between, next-1)
 			}
 		}
@@ -169,11 +171,11 @@ func (c *counterRule) tooFew(read int32) Ruling {
 		if enough > 2*MaxLoose {
 			// Too many to follow. One is a violation if the others alone make up what was
 			// read.
-			return c.violated(violationTooFew, r.Res, between[0], read)
+			return c.violationOf(violationTooFew, r.Res, between[0], read)
 		}
-		v := c.violated(violationBack, sum, read)
+		v := c.violationOf(violationBack, sum, read)
 		if enough > 0 {
-			v = c.violated(violationTooFew, sum, append(between[:enough], read)...)
+			v = c.violationOf(violationTooFew, sum, append(between[:enough], read)...)
 		}
 		v.Anchor = anchor
 		return v
@@ -188,9 +190,9 @@ func (c *counterRule) tooFew(read int32) Ruling {
 	return since(c.initial, -1, NoOp)
 }
 
-// violated returns the violation that some calls form by themselves, if the counter
+// violationOf returns the violation that some calls form by themselves, if the counter
 // starts with what the others added to it.
-func (c *counterRule) violated(kind string, initial uint64, calls ...int32) Ruling {
+func (c *counterRule) violationOf(kind string, initial uint64, calls ...int32) Ruling {
 	r := Ruling{Kind: kind, Part: Part{Initial: histories.Int(int64(initial))}, Anchor: NoOp}
 	for _, i := range calls {
 		r.Proof = append(r.Proof, c.calls[i].Op)
@@ -198,9 +200,9 @@ func (c *counterRule) violated(kind string, initial uint64, calls ...int32) Ruli
 	return r
 }
 
-// invented returns the violation of a read that the additions begun so far cannot explain.
-func (c *counterRule) invented(kind string, read int32) Ruling {
-	r := c.violated(kind, c.initial, read)
+// inventedReadViolation returns the violation of a read that the additions begun so far cannot explain.
+func (c *counterRule) inventedReadViolation(kind string, read int32) Ruling {
+	r := c.violationOf(kind, c.initial, read)
 	r.Invented = true
 	return r
 }

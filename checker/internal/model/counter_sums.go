@@ -42,7 +42,7 @@ func ruleSums(ctx context.Context, o *subject, initial int64) (Ruling, error) {
 			s.seen[i] = []int64{int64(c.Res), -int64(c.Res)}
 			reads = append(reads, int32(i))
 		}
-		if !s.small(n) || !s.small(initial) {
+		if !s.cannotOverflow(n) || !s.cannotOverflow(initial) {
 			return Ruling{}, tooLarge
 		}
 		s.changes[i] = newChange(1, 0, n)
@@ -55,7 +55,7 @@ func ruleSums(ctx context.Context, o *subject, initial int64) (Ruling, error) {
 	begun := momentsOf(o.calls)
 	for _, i := range reads {
 		c := o.calls[i]
-		n := begun.moment(c.Completed)
+		n := begun.firstFrom(c.Completed)
 		value := int64(c.Res)
 		kind := violationNoSum
 		if value > initial+up[n] {
@@ -63,7 +63,7 @@ func ruleSums(ctx context.Context, o *subject, initial int64) (Ruling, error) {
 		} else if value >= initial+down[n] && (value-initial)%max(divisor, 1) == 0 {
 			continue
 		}
-		r := final(kind, []Call{c})
+		r := provenViolation(kind, []Call{c})
 		r.Final.Machine, r.Part.Initial, r.Invented = counterMachine{uint64(initial)}, histories.Int(initial), true
 		return r, nil
 	}
@@ -79,7 +79,7 @@ func ruleSums(ctx context.Context, o *subject, initial int64) (Ruling, error) {
 			sum += s.changes[ends[0]].amount
 		}
 		if s.spare[i] = s.seen[i][0] - sum; s.spare[i] < 0 {
-			return s.refute([]int32{i}, 0), nil
+			return s.refuteByEarlierReads([]int32{i}, 0), nil
 		}
 	}
 	slices.SortStableFunc(reads, func(a, b int32) int { return cmp.Compare(s.seen[a][0], s.seen[b][0]) })

@@ -10,10 +10,10 @@ import (
 )
 
 // FencedLock is a lock whose acquires return rising tokens.
-var FencedLock = defined(&fencedLockModel, Model{
-	rule: direct(ruleFencedLock),
+var FencedLock = completeDefinition(&fencedLockModel, Model{
+	rule: uninterruptible(ruleFencedLock),
 	Evidence: func(_ *histories.History, op *histories.Operation, started bool) Evidence {
-		return evidence(op.F == histories.Acquire || op.Argument != NilDatum, started)
+		return evidenceOf(op.F == histories.Acquire || op.Argument != NilDatum, started)
 	},
 	Lacking: "no two tokens of one lock to compare; set --initial to the last token before the history",
 })

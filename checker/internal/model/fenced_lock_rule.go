@@ -37,7 +37,7 @@ type lockUse struct {
 
 // ruleFencedLock decides the calls of one lock in O(n log n) time.
 func ruleFencedLock(o *subject) (Ruling, error) {
-	first, err := fencedLockModel.start(o.h, o.initial)
+	first, err := fencedLockModel.initialState(o.h, o.initial)
 	if err != nil {
 		return Ruling{}, err
 	}
@@ -76,14 +76,14 @@ func ruleFencedLock(o *subject) (Ruling, error) {
 	for _, use := range uses {
 		switch {
 		case use.token < first.last, use.token == first.last && use.releases == 0:
-			return o.violated(violationTokenBack, use.call), nil
+			return o.violationOf(violationTokenBack, use.call), nil
 		case use.token == last && use.releases == 0:
-			return o.violated(violationTokenTwice, acquired[len(acquired)-1], use.call), nil
+			return o.violationOf(violationTokenTwice, acquired[len(acquired)-1], use.call), nil
 		case use.token == last:
 		case use.releases == 0:
 			acquired = append(acquired, use.call)
 		case len(unknown) == 0:
-			return o.violated(violationTokenEarly, append(orphans, use.call)...), nil
+			return o.violationOf(violationTokenEarly, append(orphans, use.call)...), nil
 		default:
 			acquired = append(acquired, unknown[0])
 			orphans = append(orphans, use.call, unknown[0])
@@ -116,9 +116,9 @@ func ruleFencedLock(o *subject) (Ruling, error) {
 	switch {
 	case !calls[began].Known: // the earlier unknown acquires are needed for lower tokens
 		n := slices.Index(orphans, calls[began])
-		return o.violated(violationTokenEarly, append(orphans[:n:n], proof...)...), nil
+		return o.violationOf(violationTokenEarly, append(orphans[:n:n], proof...)...), nil
 	case high == low:
-		return o.violated(violationTokenEarly, proof...), nil
+		return o.violationOf(violationTokenEarly, proof...), nil
 	}
-	return o.violated(violationTokenBack, proof...), nil
+	return o.violationOf(violationTokenBack, proof...), nil
 }

@@ -10,10 +10,10 @@ import (
 )
 
 // UniqueIDs hands out ids, each once.
-var UniqueIDs = defined(&uniqueIDs, Model{
+var UniqueIDs = completeDefinition(&uniqueIDs, Model{
 	Narrow: RepeatedID, Violation: "an id was handed out twice",
 	Evidence: func(_ *histories.History, _ *histories.Operation, started bool) Evidence {
-		return evidence(true, started)
+		return evidenceOf(true, started)
 	},
 	Lacking: "no two ids to compare",
 })

@@ -8,10 +8,10 @@ import (
 )
 
 // KeyValue is a value that can be read, written, deleted and appended to.
-var KeyValue = defined(&keyValue, Model{
+var KeyValue = completeDefinition(&keyValue, Model{
 	Erases: "delete", resets: []string{"write", "delete"}, Rewrite: AsRegister,
 	Evidence: func(_ *histories.History, op *histories.Operation, _ bool) Evidence {
-		return evidence(op.F == histories.Read || op.F == histories.CAS, true)
+		return evidenceOf(op.F == histories.Read || op.F == histories.CAS, true)
 	},
 })
 
@@ -27,7 +27,7 @@ var keyValue = Definition[stored]{
 			expected, replacement, _ := op.Input.AsPair()
 			return stored{value: replacement}, s.is(expected)
 		case "append":
-			return s.with(op.Input), true
+			return s.appended(op.Input), true
 		case "delete":
 			return stored{}, true
 		}
@@ -55,8 +55,8 @@ func (s stored) is(v histories.Value) bool {
 	return !s.garbled && (v == s.value || (v == s.other && !v.IsNil()))
 }
 
-// with returns a value with another one added at its end.
-func (s stored) with(more histories.Value) stored {
+// appended returns a value with another one added at its end.
+func (s stored) appended(more histories.Value) stored {
 	if s.garbled {
 		return s
 	}

@@ -47,26 +47,26 @@ type Rewritten struct {
 	Source, Seen []int32
 }
 
-// spelling finds the ways to make values. Lists are spelled as texts too.
-type spelling struct {
+// valueParser finds the ways to make values. Lists are spelled as texts too.
+type valueParser struct {
 	*subject
 	lists    bool
 	elements map[histories.Value]uint32
 	numbers  map[histories.Value]histories.Datum // the register's value for each written one
 
-	written, appended lexicon
+	written, appended textIndex
 	starts            []histories.Datum // by entry of written
 	appends           []int32           // by entry of appended: the call
 }
 
-// lexicon holds texts, each with the numbers of its entries.
-type lexicon struct {
+// textIndex holds texts, each with the numbers of its entries.
+type textIndex struct {
 	entries map[string][]int32
 	lengths []int
 	size    int32
 }
 
-func (l *lexicon) add(text string) {
+func (l *textIndex) add(text string) {
 	if l.entries == nil {
 		l.entries = map[string][]int32{}
 	}
@@ -77,8 +77,8 @@ func (l *lexicon) add(text string) {
 	l.size++
 }
 
-// prefixes calls found for each text with which another one begins.
-func (l *lexicon) prefixes(text string, found func(length int, entries []int32)) {
+// eachPrefixOf calls found for each text with which another one begins.
+func (l *textIndex) eachPrefixOf(text string, found func(length int, entries []int32)) {
 	for _, n := range l.lengths {
 		if n > len(text) {
 			return
@@ -92,7 +92,7 @@ func (l *lexicon) prefixes(text string, found func(length int, entries []int32))
 // AsRegister rewrites the calls of one key of the model KeyValue. If a value cannot have been
 // made, it returns a violation instead, and if that is ambiguous, a BeyondError.
 func AsRegister(h *histories.History, calls []Call, s *Spec, key int32) (*Rewritten, Ruling, error) {
-	sp := spelling{subject: &subject{h, calls, s, s.Start(key)}}
+	sp := valueParser{subject: &subject{h, calls, s, s.Start(key)}}
 	ambiguous := BeyondError("the fast engine needs only one way to make each value")
 	if !sp.collectParts() {
 		return nil, Ruling{}, ambiguous
@@ -110,7 +110,7 @@ func AsRegister(h *histories.History, calls []Call, s *Spec, key int32) (*Rewrit
 		case "cas":
 			op.Result = sp.numbers[h.Data.Unpack(op.Result)]
 		case "append":
-			op.F, op.Argument = histories.Write, numbered(len(sp.numbers)+i)
+			op.F, op.Argument = histories.Write, numberedValue(len(sp.numbers)+i)
 		default:
 			op.F, op.Argument = histories.Write, sp.numbers[sp.valueAfter(&op)]
 		}
@@ -129,14 +129,14 @@ func AsRegister(h *histories.History, calls []Call, s *Spec, key int32) (*Rewrit
 			}
 			value, ok := made[saw]
 			if !ok {
-				ways, start, appends := sp.spell(h.Data.Unpack(saw))
+				ways, start, appends := sp.countWays(h.Data.Unpack(saw))
 				switch value = start; {
 				case ways == 0 && known:
-					v := sp.violated(violationPhantom, c)
+					v := sp.violationOf(violationPhantom, c)
 					v.Invented = true
 					return nil, v, nil
 				case ways == 0:
-					value = numbered(len(sp.numbers) + len(calls))
+					value = numberedValue(len(sp.numbers) + len(calls))
 				case ways > 1:
 					err = ambiguous
 				}
@@ -147,7 +147,7 @@ func AsRegister(h *histories.History, calls []Call, s *Spec, key int32) (*Rewrit
 						return nil, Ruling{}, ambiguous
 					case op.F == histories.CAS:
 						other := slices.IndexFunc(calls, func(c Call) bool { return c.Op == r.Seen[a] })
-						v := sp.violated(violationAppendedTwice, calls[a], calls[other], c)
+						v := sp.violationOf(violationAppendedTwice, calls[a], calls[other], c)
 						v.Final.Machine, v.Invented = nil, true // without the other parts, any read is illegal
 						return nil, v, nil
 					default:
@@ -167,8 +167,8 @@ func AsRegister(h *histories.History, calls []Call, s *Spec, key int32) (*Rewrit
 	return r, Ruling{}, err
 }
 
-// numbered returns a value of the register: an integer, which needs no table.
-func numbered(n int) histories.Datum {
+// numberedValue returns a value of the register: an integer, which needs no table.
+func numberedValue(n int) histories.Datum {
 	var none histories.Data
 	return none.Pack(histories.Int(int64(n)))
 }
@@ -182,7 +182,7 @@ func seenBy(op *histories.Operation) (value histories.Datum, sees bool) {
 }
 
 // valueAfter returns the value after a write, a cas or a delete.
-func (sp *spelling) valueAfter(op *histories.Operation) histories.Value {
+func (sp *valueParser) valueAfter(op *histories.Operation) histories.Value {
 	if op.F == histories.Write || op.F == histories.CAS {
 		return sp.h.Data.Unpack(valueLeft(op))
 	}
@@ -191,9 +191,9 @@ func (sp *spelling) valueAfter(op *histories.Operation) histories.Value {
 
 // collectParts collects what was written and appended. It reports false if appends meet both strings
 // and lists, or other values, or add nothing.
-func (sp *spelling) collectParts() bool {
+func (sp *valueParser) collectParts() bool {
 	sp.elements = map[histories.Value]uint32{}
-	sp.numbers = map[histories.Value]histories.Datum{sp.h.Data.Unpack(sp.initial): numbered(0)}
+	sp.numbers = map[histories.Value]histories.Datum{sp.h.Data.Unpack(sp.initial): numberedValue(0)}
 	texts := false
 	for i, c := range sp.calls {
 		op := &sp.h.Operations[c.Op]
@@ -206,14 +206,14 @@ func (sp *spelling) collectParts() bool {
 			sp.appends = append(sp.appends, int32(i))
 			sp.lists = sp.lists || sp.h.Data.Unpack(op.Argument).Kind() != histories.StringKind
 		} else if v := sp.valueAfter(op); op.F != histories.Read && sp.numbers[v] == NilDatum {
-			sp.numbers[v] = numbered(len(sp.numbers))
+			sp.numbers[v] = numberedValue(len(sp.numbers))
 		}
 	}
 	if len(sp.appends) == 0 {
 		return true
 	}
 	for v := range sp.numbers {
-		text, ok := sp.text(v)
+		text, ok := sp.textOf(v)
 		if !ok && !v.IsNil() {
 			return false
 		}
@@ -224,7 +224,7 @@ func (sp *spelling) collectParts() bool {
 		v := sp.h.Data.Unpack(histories.Datum(sp.calls[i].Arg))
 		text, _ := v.AsString()
 		if sp.lists {
-			text = string(sp.element(nil, v))
+			text = string(sp.appendElement(nil, v))
 		}
 		if text == "" {
 			return false
@@ -234,17 +234,17 @@ func (sp *spelling) collectParts() bool {
 	return !texts || !sp.lists
 }
 
-// text spells a value that appends can make.
-func (sp *spelling) text(v histories.Value) (string, bool) {
+// textOf spells a value that appends can make.
+func (sp *valueParser) textOf(v histories.Value) (string, bool) {
 	if !sp.lists {
 		return v.AsString()
 	}
 	var text []byte
-	ok := v.Kind() == histories.ListKind && v.EachElement(func(e histories.Value) { text = sp.element(text, e) })
+	ok := v.Kind() == histories.ListKind && v.EachElement(func(e histories.Value) { text = sp.appendElement(text, e) })
 	return string(text), ok
 }
 
-func (sp *spelling) element(text []byte, v histories.Value) []byte {
+func (sp *valueParser) appendElement(text []byte, v histories.Value) []byte {
 	n, ok := sp.elements[v]
 	if !ok {
 		n = uint32(len(sp.elements))
@@ -253,10 +253,10 @@ func (sp *spelling) element(text []byte, v histories.Value) []byte {
 	return binary.BigEndian.AppendUint32(text, n)
 }
 
-// spell counts the ways to make a value, up to 2. If there is one, it returns the written value
+// countWays counts the ways to make a value, up to 2. If there is one, it returns the written value
 // and the appends.
-func (sp *spelling) spell(v histories.Value) (ways int, start histories.Datum, appends []int32) {
-	text, ok := sp.text(v)
+func (sp *valueParser) countWays(v histories.Value) (ways int, start histories.Datum, appends []int32) {
+	text, ok := sp.textOf(v)
 	if !ok || text == "" || len(sp.appends) == 0 {
 		if start = sp.numbers[v]; start == NilDatum {
 			return 0, start, nil
@@ -268,10 +268,10 @@ func (sp *spelling) spell(v histories.Value) (ways int, start histories.Datum, a
 		from, entry int32 // from is -1 if the entry was written
 	}
 	to := make([]way, len(text)+1) // by the length of a prefix
-	sp.written.prefixes(text, func(n int, entries []int32) { to[n] = way{min(len(entries), 2), -1, entries[0]} })
+	sp.written.eachPrefixOf(text, func(n int, entries []int32) { to[n] = way{min(len(entries), 2), -1, entries[0]} })
 	for at := range len(text) {
 		if to[at].count > 0 {
-			sp.appended.prefixes(text[at:], func(n int, entries []int32) {
+			sp.appended.eachPrefixOf(text[at:], func(n int, entries []int32) {
 				to[at+n] = way{min(to[at+n].count+to[at].count*len(entries), 2), int32(at), entries[0]}
 			})
 		}

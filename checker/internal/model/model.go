@@ -99,8 +99,8 @@ const (
 	FullEvidence
 )
 
-// evidence returns the evidence of an operation that may reveal something, alone or with another.
-func evidence(reveals, alone bool) Evidence {
+// evidenceOf returns the evidence of an operation that may reveal something, alone or with another.
+func evidenceOf(reveals, alone bool) Evidence {
 	switch {
 	case !reveals:
 		return NoEvidence

@@ -130,7 +130,7 @@ func tooMany(h *histories.History, same, others []Call, last Call, state uint64)
 	for n := range others {
 		others[n].Forget()
 	}
-	r := final(kind, slices.Concat(same, others, []Call{last}))
+	r := provenViolation(kind, slices.Concat(same, others, []Call{last}))
 	r.Part.Initial = h.Data.Unpack(histories.Datum(state))
 	if r.Omitted > 0 {
 		r.Kind += fmt.Sprintf(counted, len(same), len(others))

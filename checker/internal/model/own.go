@@ -17,8 +17,8 @@ type Definition[S comparable] struct {
 	Step           func(state S, op Op) (next S, ok bool)
 }
 
-// defined completes a model that is written as a Definition.
-func defined[S comparable](d *Definition[S], m Model) *Model {
+// completeDefinition completes a model that is written as a Definition.
+func completeDefinition[S comparable](d *Definition[S], m Model) *Model {
 	m.Name = d.Name
 	m.Own = d
 	return &m
@@ -70,7 +70,7 @@ func (d *Definition[S]) Actions(h *histories.History) *actionTable {
 	return acts
 }
 
-func (d *Definition[S]) start(h *histories.History, initial histories.Datum) (state S, err error) {
+func (d *Definition[S]) initialState(h *histories.History, initial histories.Datum) (state S, err error) {
 	if d.Start == nil {
 		return state, nil
 	}
@@ -80,9 +80,9 @@ func (d *Definition[S]) start(h *histories.History, initial histories.Datum) (st
 	return state, err
 }
 
-// step is Step with the guarantees that the searches rely on: reads change nothing, and
+// guardedStep is Step with the guarantees that the searches rely on: reads change nothing, and
 // an operation of unknown outcome fits everywhere, as it may not have happened.
-func (d *Definition[S]) step(state S, op Op, a Action) (S, bool) {
+func (d *Definition[S]) guardedStep(state S, op Op, a Action) (S, bool) {
 	next, ok := d.Step(state, op)
 	if !ok || a == ActRead {
 		return state, ok || !op.Known
@@ -121,7 +121,7 @@ type ownStep struct {
 const refused = ^uint64(0)
 
 func (d *Definition[S]) machine(h *histories.History, initial histories.Datum, calls []Call) (Machine, error) {
-	first, err := d.start(h, initial)
+	first, err := d.initialState(h, initial)
 	if err != nil {
 		return nil, err
 	}
@@ -166,7 +166,7 @@ func (m *ownMachine[S]) take(at ownStep, a Action) uint64 {
 		op.Known = false
 		op.Output = histories.Nil
 	}
-	next, ok := m.d.step(m.states[at.state], op, a)
+	next, ok := m.d.guardedStep(m.states[at.state], op, a)
 	if !ok {
 		return refused
 	}
@@ -209,7 +209,7 @@ type ownObject[S comparable] struct {
 }
 
 func (d *Definition[S]) object(h *histories.History, initial histories.Datum) (object, error) {
-	first, err := d.start(h, initial)
+	first, err := d.initialState(h, initial)
 	if err != nil {
 		return nil, err
 	}
@@ -217,7 +217,7 @@ func (d *Definition[S]) object(h *histories.History, initial histories.Datum) (o
 }
 
 func (o *ownObject[S]) take(op *histories.Operation) error {
-	next, ok := o.d.step(o.state, newOp(o.h, op, op.Outcome == histories.Happened), o.acts[op.F])
+	next, ok := o.d.guardedStep(o.state, newOp(o.h, op, op.Outcome == histories.Happened), o.acts[op.F])
 	if !ok {
 		return fmt.Errorf("cannot have returned %v in state %v", o.h.Data.Unpack(op.Result), o.state)
 	}

@@ -48,8 +48,8 @@ func newQueue(takes discipline) *Model {
 			}
 			return newPlainQueue(&h.Data, takes, first)
 		},
-		rule:  direct(func(o *subject) (Ruling, error) { return ruleQueue(o.h, takes, o.initial, o.calls) }),
-		Count: takes.count,
+		rule:  uninterruptible(func(o *subject) (Ruling, error) { return ruleQueue(o.h, takes, o.initial, o.calls) }),
+		Count: takes.refutingCount,
 		part: func(h *histories.History, p Part, calls []Call) Machine {
 			first, _ := p.Initial.Elements()
 			return newQueueMachine(h, takes, first, calls)
@@ -91,7 +91,7 @@ func newQueueMachine(h *histories.History, kind discipline, initial []histories.
 		return n
 	}
 	for _, x := range initial {
-		m.enter(number(x))
+		m.addElement(number(x))
 	}
 	for i := range calls {
 		c := &calls[i]
@@ -102,7 +102,7 @@ func newQueueMachine(h *histories.History, kind discipline, initial []histories.
 			c.Res = number(h.Data.Unpack(histories.Datum(c.Res)))
 		}
 	}
-	m.number()
+	m.numberOfNext()
 	return m
 }
 
@@ -114,7 +114,7 @@ func (m *queueMachine) Describe(state uint64) string {
 	var all []histories.Value
 	m.next = append(m.next[:0], m.states[state]...)
 	for at := 0; at < len(m.next); at += 4 {
-		all = append(all, m.values[m.element(at)])
+		all = append(all, m.values[m.elementAt(at)])
 	}
 	if m.takes == newestFirst {
 		slices.Reverse(all)
@@ -123,31 +123,31 @@ func (m *queueMachine) Describe(state uint64) string {
 	return histories.List(all...).String()
 }
 
-// element returns the element that begins at a place in next.
-func (m *queueMachine) element(at int) uint64 {
+// elementAt returns the element that begins at a place in next.
+func (m *queueMachine) elementAt(at int) uint64 {
 	return uint64(binary.LittleEndian.Uint32(m.next[at:]))
 }
 
-// enter adds an element to next. A priority queue is kept sorted, all others in order of
+// addElement adds an element to next. A priority queue is kept sorted, all others in order of
 // arrival.
-func (m *queueMachine) enter(x uint64) {
+func (m *queueMachine) addElement(x uint64) {
 	at := len(m.next)
-	for m.takes == leastFirst && at > 0 && m.priority[m.element(at-4)] > m.priority[x] {
+	for m.takes == leastFirst && at > 0 && m.priority[m.elementAt(at-4)] > m.priority[x] {
 		at -= 4
 	}
 	m.next = slices.Insert(m.next, at, 0, 0, 0, 0)
 	binary.LittleEndian.PutUint32(m.next[at:], uint32(x))
 }
 
-// taken returns the place in next of the element that a dequeue takes from a queue that is not
+// placeOfDequeued returns the place in next of the element that a dequeue takes from a queue that is not
 // empty. Which element an unknown dequeue takes from an unordered queue does not matter: it can
 // always wait until everything that is left has to go.
-func (m *queueMachine) taken(c *Call) (at int) {
+func (m *queueMachine) placeOfDequeued(c *Call) (at int) {
 	last := len(m.next) - 4
 	if m.takes == newestFirst {
 		return last
 	}
-	for m.takes == anyFirst && c.Known && at < last && m.element(at) != c.Res {
+	for m.takes == anyFirst && c.Known && at < last && m.elementAt(at) != c.Res {
 		at += 4
 	}
 	return at
@@ -156,18 +156,18 @@ func (m *queueMachine) taken(c *Call) (at int) {
 func (m *queueMachine) Step(state uint64, c *Call) (uint64, bool) {
 	m.next = append(m.next[:0], m.states[state]...)
 	if c.Action == actEnqueue {
-		m.enter(c.Arg)
-		return m.number(), true
+		m.addElement(c.Arg)
+		return m.numberOfNext(), true
 	}
 	if len(m.next) == 0 { // here an unknown dequeue does nothing
 		return state, !c.Known || c.Res == 0
 	}
-	at := m.taken(c)
-	if c.Known && m.element(at) != c.Res {
+	at := m.placeOfDequeued(c)
+	if c.Known && m.elementAt(at) != c.Res {
 		return state, false
 	}
 	m.next = slices.Delete(m.next, at, at+4)
-	return m.number(), true
+	return m.numberOfNext(), true
 }
 
 // queueElements lists the initial elements of a queue. It rejects elements that a

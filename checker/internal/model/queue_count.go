@@ -57,8 +57,8 @@ func upTo(positions []int32, position int32) int {
 // mostCountSteps limits the comparisons of dequeues with elements that they may have passed over.
 const mostCountSteps = 1 << 22
 
-// count returns the count that refutes the earliest dequeue, or nil.
-func (takes discipline) count(h *histories.History, ops []int32, s *Spec, key int32) *Count {
+// refutingCount returns the count that refutes the earliest dequeue, or nil.
+func (takes discipline) refutingCount(h *histories.History, ops []int32, s *Spec, key int32) *Count {
 	calls, err := CompileCalls(h, ops, s)
 	first, invalid := initialElements(h, s.Start(key), string(takes))
 	if err != nil || invalid != nil {
@@ -100,7 +100,7 @@ func (takes discipline) count(h *histories.History, ops []int32, s *Spec, key in
 		}
 		t.delivered = append(t.delivered, c.Completed)
 		if offered := t.initial + upTo(t.offered, c.Completed); !t.element.IsNil() && len(t.delivered) > offered {
-			return (&Count{Element: t.element, Dequeue: c.Op, More: len(t.delivered), Fewer: offered}).show(h, calls, c)
+			return (&Count{Element: t.element, Dequeue: c.Op, More: len(t.delivered), Fewer: offered}).withOperations(h, calls, c)
 		}
 		if steps > mostCountSteps || (takes != leastFirst && !t.element.IsNil()) {
 			continue
@@ -113,7 +113,7 @@ func (takes discipline) count(h *histories.History, ops []int32, s *Spec, key in
 			}
 			in, out := other.initial+upTo(other.entered, c.Invoked), upTo(other.sought, c.Completed)+upTo(unknown, c.Completed)
 			if in > out {
-				return (&Count{Element: other.element, Dequeue: c.Op, PassedOver: true, More: in, Fewer: out}).show(h, calls, c)
+				return (&Count{Element: other.element, Dequeue: c.Op, PassedOver: true, More: in, Fewer: out}).withOperations(h, calls, c)
 			}
 		}
 	}
@@ -128,8 +128,8 @@ func elementOf(h *histories.History, c *Call) histories.Value {
 	return h.Data.Unpack(histories.Datum(c.Res))
 }
 
-// show sets the operations that are shown, and returns the count.
-func (n *Count) show(h *histories.History, calls []Call, dequeue *Call) *Count {
+// withOperations sets the operations that are shown, and returns the count.
+func (n *Count) withOperations(h *histories.History, calls []Call, dequeue *Call) *Count {
 	n.Shown = []int32{dequeue.Op}
 	for _, c := range slices.Backward(calls) {
 		counted := c.Invoked < dequeue.Completed

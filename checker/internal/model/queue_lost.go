@@ -10,7 +10,7 @@ import (
 // giveLost assigns lost elements to unknown dequeues: those that had to be gone first to
 // the dequeues that began first.
 func (q *queueRule) giveLost() {
-	lost := q.deadlines()
+	lost := q.findDeadlines()
 	slices.SortFunc(lost, func(a, b *lifetime) int {
 		return cmp.Or(cmp.Compare(a.deadline, b.deadline), cmp.Compare(a.enterBy, b.enterBy))
 	})
@@ -20,10 +20,10 @@ func (q *queueRule) giveLost() {
 	}
 }
 
-// deadlines finds when each lost element had to be gone, as far as the known dequeues
+// findDeadlines finds when each lost element had to be gone, as far as the known dequeues
 // show it: before the end of each dequeue that began when the element was in, and that
 // requires it to be out.
-func (q *queueRule) deadlines() (lost []*lifetime) {
+func (q *queueRule) findDeadlines() (lost []*lifetime) {
 	m := momentsOf(q.calls)
 	ends := newSoonest(len(m))
 	for _, i := range q.empty {
@@ -31,7 +31,7 @@ func (q *queueRule) deadlines() (lost []*lifetime) {
 	}
 	var others []*lifetime
 	for n := range q.elements {
-		if e := &q.elements[n]; e.lost() {
+		if e := &q.elements[n]; e.neverDequeued() {
 			lost = append(lost, e)
 		} else if q.takes != anyFirst {
 			others = append(others, e)
@@ -42,39 +42,39 @@ func (q *queueRule) deadlines() (lost []*lifetime) {
 	over := func(e *lifetime) int64 { return int64(e.enterFrom) }
 	under := func(e *lifetime) int64 { return int64(e.enterBy) }
 	if q.takes == leastFirst {
-		over = func(e *lifetime) int64 { return -q.size(e) }
+		over = func(e *lifetime) int64 { return -q.priorityOf(e) }
 		under = over
 	}
 	slices.SortFunc(lost, func(a, b *lifetime) int { return cmp.Compare(over(a), over(b)) })
 	slices.SortFunc(others, func(a, b *lifetime) int { return cmp.Compare(under(a), under(b)) })
 	for _, e := range lost {
 		for ; len(others) > 0 && under(others[0]) < over(e); others = others[1:] {
-			ends.add(m.moment(others[0].leaveFrom), others[0].leaveBy)
+			ends.add(m.firstFrom(others[0].leaveFrom), others[0].leaveBy)
 		}
-		e.deadline = ends.from(m.moment(e.enterBy))
+		e.deadline = ends.earliestFrom(m.firstFrom(e.enterBy))
 	}
 	return lost
 }
 
-// soonest finds the earliest end among calls that began at a moment or later. It is a
+// earliestEnds finds the earliest end among calls that began at a moment or later. It is a
 // Fenwick tree.
-type soonest []int32
+type earliestEnds []int32
 
-func newSoonest(moments int) soonest {
-	s := make(soonest, moments+2)
+func newSoonest(moments int) earliestEnds {
+	s := make(earliestEnds, moments+2)
 	for i := range s {
 		s[i] = histories.Open
 	}
 	return s
 }
 
-func (s soonest) add(began, end int32) {
+func (s earliestEnds) add(began, end int32) {
 	for i := began + 1; i > 0; i &= i - 1 {
 		s[i] = min(s[i], end)
 	}
 }
 
-func (s soonest) from(moment int32) int32 {
+func (s earliestEnds) earliestFrom(moment int32) int32 {
 	end := histories.Open
 	for i := moment + 1; int(i) < len(s); i += i & -i {
 		end = min(end, s[i])

@@ -15,8 +15,8 @@ func momentsOf(calls []Call) moments {
 	return m
 }
 
-// moment returns the first moment from a position on.
-func (m moments) moment(position int32) int32 {
+// firstFrom returns the first moment from a position on.
+func (m moments) firstFrom(position int32) int32 {
 	n, _ := slices.BinarySearch(m, position)
 	return int32(n)
 }
@@ -37,8 +37,8 @@ func newCounts(n int) *counts {
 	return &counts{int32(width), make([]int32, 2*width), make([]int32, 2*width)}
 }
 
-// add changes the counts of the moments from one up to another.
-func (c *counts) add(from, to, change int32) { c.addBelow(1, 0, c.width, from, to, change) }
+// addToRange changes the counts of the moments from one up to another.
+func (c *counts) addToRange(from, to, change int32) { c.addBelow(1, 0, c.width, from, to, change) }
 
 func (c *counts) addBelow(node, low, high, from, to, change int32) {
 	if to <= low || high <= from {
@@ -55,18 +55,18 @@ func (c *counts) addBelow(node, low, high, from, to, change int32) {
 	c.least[node] = min(c.least[2*node], c.least[2*node+1]) + c.added[node]
 }
 
-// first finds the first moment from one up to another whose count is no more than most,
+// firstAtMost finds the first moment from one up to another whose count is no more than most,
 // and last the last one. They return noPlace if there is none.
-func (c *counts) first(from, to, most int32) int32 {
-	return c.find(1, 0, c.width, from, to, most, 0)
+func (c *counts) firstAtMost(from, to, most int32) int32 {
+	return c.findAtMost(1, 0, c.width, from, to, most, 0)
 }
 
-func (c *counts) last(from, to, most int32) int32 {
-	return c.find(1, 0, c.width, from, to, most, 1)
+func (c *counts) lastAtMost(from, to, most int32) int32 {
+	return c.findAtMost(1, 0, c.width, from, to, most, 1)
 }
 
-// find searches the lower half of a node first if side is 0, else the upper half.
-func (c *counts) find(node, low, high, from, to, most, side int32) int32 {
+// findAtMost searches the lower half of a node first if side is 0, else the upper half.
+func (c *counts) findAtMost(node, low, high, from, to, most, side int32) int32 {
 	if to <= low || high <= from || c.least[node] > most {
 		return noPlace
 	}
@@ -80,7 +80,7 @@ func (c *counts) find(node, low, high, from, to, most, side int32) int32 {
 		if half == 1 {
 			l, h = middle, high
 		}
-		if at := c.find(2*node+half, l, h, from, to, most, side); at != noPlace {
+		if at := c.findAtMost(2*node+half, l, h, from, to, most, side); at != noPlace {
 			return at
 		}
 	}

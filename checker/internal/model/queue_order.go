@@ -2,10 +2,10 @@ package model
 
 import "github.com/stalemate-io/stalemate/histories"
 
-// order returns the order in which everything took effect. The elements pass through the
+// effectOrder returns the order in which everything took effect. The elements pass through the
 // queue sorted by deadline. Each enters as early as it can, after those before it, and
 // leaves as early as it can.
-func (q *queueRule) order() []int32 {
+func (q *queueRule) effectOrder() []int32 {
 	through := make([]uint64, 0, len(q.elements)+len(q.empty))
 	for n := range q.elements {
 		through = append(through, uint64(q.elements[n].deadline)<<32|uint64(n))

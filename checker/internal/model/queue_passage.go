@@ -46,32 +46,32 @@ func (q *queueRule) newPassage(m moments) *passage {
 	p := &passage{queueRule: q, moments: m, inside: newCounts(len(m))}
 	p.enters, p.leaves = make([]int32, len(q.elements)), make([]int32, len(q.elements))
 	for n := range q.elements {
-		p.count(&q.elements[n], 1)
+		p.addPresence(&q.elements[n], 1)
 	}
 	return p
 }
 
-// count adds to the moments at which an element is certainly in.
-func (p *passage) count(e *lifetime, change int32) (from, to int32) {
-	from, to = p.moment(e.enterBy), p.moment(e.leaveFrom)
-	p.inside.add(from, to, change)
+// addPresence adds to the moments at which an element is certainly in.
+func (p *passage) addPresence(e *lifetime, change int32) (from, to int32) {
+	from, to = p.firstFrom(e.enterBy), p.firstFrom(e.leaveFrom)
+	p.inside.addToRange(from, to, change)
 	return from, to
 }
 
-// through looks for an order, even if unknown dequeues may have taken elements.
-func (q *queueRule) through() (Ruling, error) {
+// findOrderWithUnknowns looks for an order, even if unknown dequeues may have taken elements.
+func (q *queueRule) findOrderWithUnknowns() (Ruling, error) {
 	if len(q.takers) > 0 {
 		q.giveLost()
 	}
-	order, violation := q.pass()
+	order, violation := q.orderOrProof()
 	if violation != nil && len(q.takers) > 0 && q.takes != anyFirst {
 		for n := range q.elements {
-			if e := &q.elements[n]; e.lost() {
+			if e := &q.elements[n]; e.neverDequeued() {
 				e.dequeue = noCall
 				e.leaveFrom = max(e.enterFrom, q.calls[q.takers[0]].Invoked)
 			}
 		}
-		if _, violation = q.pass(); violation == nil {
+		if _, violation = q.orderOrProof(); violation == nil {
 			return Ruling{}, BeyondError("the fast engine could not tell what the dequeues of unknown outcome took")
 		}
 	}
@@ -81,35 +81,35 @@ func (q *queueRule) through() (Ruling, error) {
 	return Ruling{Order: order}, nil
 }
 
-// pass returns an order or, if there is none, the proof of that.
-func (q *queueRule) pass() (order []int32, violation func() Ruling) {
+// orderOrProof returns an order or, if there is none, the proof of that.
+func (q *queueRule) orderOrProof() (order []int32, violation func() Ruling) {
 	p := q.newPassage(momentsOf(q.calls))
 	for _, i := range q.empty {
-		at := p.inside.first(i, p.moment(q.calls[i].Completed), 0)
+		at := p.inside.firstAtMost(i, p.firstFrom(q.calls[i].Completed), 0)
 		if at == noPlace {
 			return nil, func() Ruling { return q.notEmpty(i) }
 		}
 		p.found = append(p.found, at)
 	}
 	if q.takes == newestFirst {
-		if stuck := p.nested(); len(stuck) > 0 {
-			return nil, func() Ruling { return q.crossed(stuck) }
+		if stuck := p.placeInStack(); len(stuck) > 0 {
+			return nil, func() Ruling { return q.proveNoStackOrder(stuck) }
 		}
-	} else if early := p.sorted(); early != nil {
+	} else if early := p.placeByPriority(); early != nil {
 		return nil, func() Ruling { return q.notSmallest(early) }
 	}
-	return p.order(), nil
+	return p.effectOrder(), nil
 }
 
-// sorted puts the elements of a priority queue aside, the largest first. Those of an
+// placeByPriority puts the elements of a priority queue aside, the largest first. Those of an
 // unordered queue are all alike. It returns an element that could not leave, if there is
 // one.
-func (p *passage) sorted() *lifetime {
+func (p *passage) placeByPriority() *lifetime {
 	size := make([]int64, len(p.elements))
 	for n := range p.elements {
 		p.aside = append(p.aside, int32(n))
 		if p.takes == leastFirst {
-			size[n] = p.size(&p.elements[n])
+			size[n] = p.priorityOf(&p.elements[n])
 		}
 	}
 	// Elements taken by unknown dequeues come first, and so leave last: the others are
@@ -120,17 +120,17 @@ func (p *passage) sorted() *lifetime {
 	alike := 0
 	for _, n := range p.aside {
 		for ; alike < len(p.aside) && size[p.aside[alike]] == size[n]; alike++ {
-			p.count(&p.elements[p.aside[alike]], -1)
+			p.addPresence(&p.elements[p.aside[alike]], -1)
 		}
-		if !p.place(n) {
+		if !p.findEntryAndExit(n) {
 			return &p.elements[n]
 		}
 	}
 	return nil
 }
 
-// size returns the sort key of an element in a priority queue.
-func (q *queueRule) size(e *lifetime) int64 {
+// priorityOf returns the sort key of an element in a priority queue.
+func (q *queueRule) priorityOf(e *lifetime) int64 {
 	v := q.h.Data.Unpack(histories.Datum(q.calls[e.enqueue].Arg))
 	if q.calls[e.enqueue].Op == NoOp {
 		v = q.first[e.enqueue]
@@ -139,33 +139,33 @@ func (q *queueRule) size(e *lifetime) int64 {
 	return n
 }
 
-// place finds the moments at which an element enters and leaves; ok is false if it did
+// findEntryAndExit finds the moments at which an element enters and leaves; ok is false if it did
 // leave but could not have. A lost element that cannot leave stays: whatever was put
 // aside earlier had left before it entered, or else it could have left then.
-func (p *passage) place(n int32) (ok bool) {
+func (p *passage) findEntryAndExit(n int32) (ok bool) {
 	e := &p.elements[n]
-	enter, leave := p.moment(e.enterBy)-1, noPlace
+	enter, leave := p.firstFrom(e.enterBy)-1, noPlace
 	if p.takes == newestFirst {
-		enter = p.inside.last(p.moment(e.enterFrom), enter+1, 0)
+		enter = p.inside.lastAtMost(p.firstFrom(e.enterFrom), enter+1, 0)
 	}
 	switch {
 	case e.dequeue == noCall:
-	case e.lost() && p.takes == anyFirst: // the dequeue can wait until the queue is found empty
-		if at, _ := slices.BinarySearch(p.found, p.moment(e.leaveFrom)); at < len(p.found) {
+	case e.neverDequeued() && p.takes == anyFirst: // the dequeue can wait until the queue is found empty
+		if at, _ := slices.BinarySearch(p.found, p.firstFrom(e.leaveFrom)); at < len(p.found) {
 			leave = p.found[at]
 		}
 	default:
-		leave = p.inside.first(p.moment(e.leaveFrom), p.moment(e.leaveBy), 0)
+		leave = p.inside.firstAtMost(p.firstFrom(e.leaveFrom), p.firstFrom(e.leaveBy), 0)
 	}
 	if leave != noPlace {
 		enter = min(enter, leave)
 	}
 	p.enters[n], p.leaves[n] = enter, leave
-	return leave != noPlace || e.lost()
+	return leave != noPlace || e.neverDequeued()
 }
 
-// order returns the order in which everything took effect.
-func (p *passage) order() []int32 {
+// effectOrder returns the order in which everything took effect.
+func (p *passage) effectOrder() []int32 {
 	var words []uint64 // moments, and places in steps
 	var steps []int32  // elements; negative for dequeues that found nothing
 	add := func(at, step int32) {

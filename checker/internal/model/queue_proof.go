@@ -18,9 +18,9 @@ const (
 	violationNotSmallest = "dequeued while a smaller element was in the queue"
 )
 
-// violated returns the violation formed by just the calls that begin or end at some
+// violationOf returns the violation formed by just the calls that begin or end at some
 // positions.
-func (q *queueRule) violated(kind string, positions ...int32) Ruling {
+func (q *queueRule) violationOf(kind string, positions ...int32) Ruling {
 	r := Ruling{Kind: kind, Anchor: NoOp}
 	var initial []histories.Value
 	slices.Sort(positions)
@@ -62,7 +62,7 @@ func (q *queueRule) tooOften(extra int32) Ruling {
 	if len(positions) > 2*MaxLoose {
 		positions = []int32{q.calls[extra].Invoked}
 	}
-	return q.violated(violationTooOften, positions...)
+	return q.violationOf(violationTooOften, positions...)
 }
 
 // leftBehind proves that lost elements had to leave, since a later one did, and that
@@ -70,7 +70,7 @@ func (q *queueRule) tooOften(extra int32) Ruling {
 func (q *queueRule) leftBehind(later lifetime) Ruling {
 	var lost []int32 // when they were in
 	for _, e := range q.elements {
-		if e.lost() {
+		if e.neverDequeued() {
 			lost = append(lost, e.enterBy)
 		}
 	}
@@ -79,12 +79,12 @@ func (q *queueRule) leftBehind(later lifetime) Ruling {
 	few := q.takersBefore(later.leaveBy)
 	if few >= MaxLoose {
 		// Too many to follow. Without them, one lost element is enough.
-		return q.violated(violationLeft, append(positions, lost[few])...)
+		return q.violationOf(violationLeft, append(positions, lost[few])...)
 	}
 	for _, i := range q.takers[:few] {
 		positions = append(positions, q.calls[i].Invoked)
 	}
-	return q.violated(violationLeft, append(positions, lost[:few+1]...)...)
+	return q.violationOf(violationLeft, append(positions, lost[:few+1]...)...)
 }
 
 // notEmpty proves that some element was in the queue during the whole of a dequeue that
@@ -93,22 +93,22 @@ func (q *queueRule) notEmpty(dequeue int32) Ruling {
 	c := &q.calls[dequeue]
 	if q.takes == oldestFirst || q.takes == anyFirst {
 		for n := range q.elements {
-			if e := &q.elements[n]; e.lost() { // there were more of them than unknown dequeues
+			if e := &q.elements[n]; e.neverDequeued() { // there were more of them than unknown dequeues
 				e.leaveFrom = histories.Open
 			}
 		}
 	}
-	inside := q.inside(c.Invoked, c.Completed, func(*lifetime) bool { return true })
-	return q.violated(violationNotEmpty, append(inside, c.Invoked)...)
+	inside := q.proveNeverEmpty(c.Invoked, c.Completed, func(*lifetime) bool { return true })
+	return q.violationOf(violationNotEmpty, append(inside, c.Invoked)...)
 }
 
-// inside proves that some element was in the queue all the time between two positions,
+// proveNeverEmpty proves that some element was in the queue all the time between two positions,
 // using the fewest elements one after another. It returns the positions at which they had
 // entered and could leave; an unknown dequeue that came too late proves nothing.
-func (q *queueRule) inside(from, to int32, among func(*lifetime) bool) (positions []int32) {
+func (q *queueRule) proveNeverEmpty(from, to int32, among func(*lifetime) bool) (positions []int32) {
 	var inside []lifetime
 	for _, e := range q.elements {
-		if e.enterBy < to && e.leaveFrom > from && e.stays() && among(&e) {
+		if e.enterBy < to && e.leaveFrom > from && e.certainlyQueued() && among(&e) {
 			inside = append(inside, e)
 		}
 	}
@@ -121,7 +121,7 @@ func (q *queueRule) inside(from, to int32, among func(*lifetime) bool) (position
 			}
 		}
 		positions = append(positions, longest.enterBy)
-		if until = longest.leaveFrom; until < to || !longest.lost() {
+		if until = longest.leaveFrom; until < to || !longest.neverDequeued() {
 			positions = append(positions, until)
 		}
 	}
@@ -131,7 +131,7 @@ func (q *queueRule) inside(from, to int32, among func(*lifetime) bool) (position
 // notSmallest proves that some smaller element was in a priority queue whenever an
 // element could leave it.
 func (q *queueRule) notSmallest(e *lifetime) Ruling {
-	size := q.size(e)
-	smaller := q.inside(e.leaveFrom, e.leaveBy, func(other *lifetime) bool { return q.size(other) < size })
-	return q.violated(violationNotSmallest, append(smaller, e.enterFrom, e.leaveBy)...)
+	size := q.priorityOf(e)
+	smaller := q.proveNeverEmpty(e.leaveFrom, e.leaveBy, func(other *lifetime) bool { return q.priorityOf(other) < size })
+	return q.violationOf(violationNotSmallest, append(smaller, e.enterFrom, e.leaveBy)...)
 }

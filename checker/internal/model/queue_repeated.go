@@ -15,9 +15,9 @@ import "slices"
 // it is linearizable.
 func (q *queueRule) squeeze(begins []int32) (Ruling, error) {
 	ends := ByCompletion(q.calls)
-	r := q.match(begins, ends)
+	r := q.buildLifetimes(begins, ends)
 	if r.Kind == "" && len(q.takers) == 0 && q.takes != newestFirst {
-		r, _ = q.judge()
+		r, _ = q.checkLifetimes()
 	}
 	if r.Kind != "" {
 		return r, nil
@@ -28,7 +28,7 @@ func (q *queueRule) squeeze(begins []int32) (Ruling, error) {
 		}
 	}
 	middle := slices.Clone(ends)
-	slices.SortStableFunc(middle, func(a, b int32) int { return q.calls[a].middle() - q.calls[b].middle() })
+	slices.SortStableFunc(middle, func(a, b int32) int { return q.calls[a].twiceMidpoint() - q.calls[b].twiceMidpoint() })
 	for _, order := range [][]int32{ends, middle} {
 		if r, err := q.decide(order, order); err == nil && r.Kind == "" {
 			return r, nil
@@ -37,5 +37,5 @@ func (q *queueRule) squeeze(begins []int32) (Ruling, error) {
 	return r, BeyondError("some elements that were dequeued had been enqueued more than once, and the fast engine could not tell them apart")
 }
 
-// middle returns twice the midpoint between the beginning and the end of a call.
-func (c *Call) middle() int { return int(c.Invoked) + int(c.Completed) }
+// twiceMidpoint returns twice the midpoint between the beginning and the end of a call.
+func (c *Call) twiceMidpoint() int { return int(c.Invoked) + int(c.Completed) }

@@ -50,11 +50,11 @@ type lifetime struct {
 	deadline           int32 // it left before
 }
 
-// lost reports whether no known dequeue returned the element.
-func (e *lifetime) lost() bool { return e.leaveBy == histories.Open }
+// neverDequeued reports whether no known dequeue returned the element.
+func (e *lifetime) neverDequeued() bool { return e.leaveBy == histories.Open }
 
-// stays reports whether the element certainly was in the queue for some time.
-func (e *lifetime) stays() bool { return e.enterBy < e.leaveFrom }
+// certainlyQueued reports whether the element certainly was in the queue for some time.
+func (e *lifetime) certainlyQueued() bool { return e.enterBy < e.leaveFrom }
 
 const noCall int32 = -1
 
@@ -80,7 +80,7 @@ func ruleQueue(h *histories.History, m discipline, initial histories.Datum, call
 		return Ruling{}, err
 	}
 	q := queueRule{h: h, takes: m, first: first, calls: enqueueFirst(h, first, calls)}
-	if r := q.gather(); r.Kind != "" {
+	if r := q.groupCalls(); r.Kind != "" {
 		return r, nil
 	}
 	order := make([]int32, len(q.calls))
@@ -115,8 +115,8 @@ func enqueueFirst(h *histories.History, first []histories.Value, calls []Call) [
 	return all
 }
 
-// gather groups the calls by what they do, and numbers their values.
-func (q *queueRule) gather() (r Ruling) {
+// groupCalls groups the calls by what they do, and numbers their values.
+func (q *queueRule) groupCalls() (r Ruling) {
 	var enqueued []histories.Datum
 	for i := range q.calls {
 		if c := &q.calls[i]; c.Action == actEnqueue {
@@ -139,7 +139,7 @@ func (q *queueRule) gather() (r Ruling) {
 			q.empty = append(q.empty, int32(i))
 		default:
 			if q.value[i] = index.Find(histories.Datum(c.Res)); q.value[i] == noPlace {
-				return q.violated(violationNotEnqueued, c.Completed)
+				return q.violationOf(violationNotEnqueued, c.Completed)
 			}
 		}
 	}
@@ -149,30 +149,30 @@ func (q *queueRule) gather() (r Ruling) {
 
 // decide builds the lifetimes and checks whether there is an order.
 func (q *queueRule) decide(begins, ends []int32) (Ruling, error) {
-	if r := q.match(begins, ends); r.Kind != "" {
+	if r := q.buildLifetimes(begins, ends); r.Kind != "" {
 		return r, nil
 	}
-	return q.judge()
+	return q.checkLifetimes()
 }
 
-// judge checks whether elements with the given lifetimes can have passed through the
+// checkLifetimes checks whether elements with the given lifetimes can have passed through the
 // queue, and in which order.
-func (q *queueRule) judge() (Ruling, error) {
+func (q *queueRule) checkLifetimes() (Ruling, error) {
 	if q.takes != oldestFirst {
-		return q.through()
+		return q.findOrderWithUnknowns()
 	}
 	r := q.sweep()
 	if r.Kind == "" {
-		r.Order = q.order()
+		r.Order = q.effectOrder()
 	}
 	return r, nil
 }
 
-// match builds a lifetime for every element that certainly was in the queue. For equal
+// buildLifetimes builds a lifetime for every element that certainly was in the queue. For equal
 // elements, the first enqueue goes with the first dequeue, the second with the second,
 // and so on: their beginnings are counted in one order of the calls, and their ends in
 // another.
-func (q *queueRule) match(begins, ends []int32) (r Ruling) {
+func (q *queueRule) buildLifetimes(begins, ends []int32) (r Ruling) {
 	q.elements = make([]lifetime, 0, q.values)
 	first, last := make([]int32, q.values), make([]int32, q.values) // element of a value
 	next := make([]int32, q.values)                                 // after each element, the next of its value
@@ -235,7 +235,7 @@ func (q *queueRule) match(begins, ends []int32) (r Ruling) {
 		return q.tooOften(extra)
 	}
 	if early != nil {
-		return q.violated(violationEarly, early.leaveBy, early.enterFrom)
+		return q.violationOf(violationEarly, early.leaveBy, early.enterFrom)
 	}
 	// Unknown enqueues whose elements were never returned have no end.
 	q.elements = slices.DeleteFunc(q.elements, func(e lifetime) bool { return e.enterBy == histories.Open })

@@ -16,8 +16,8 @@ const (
 	finding         // a dequeue that found nothing begins
 )
 
-// events lists the events for the sweep, in order of position.
-func (q *queueRule) events() []uint64 {
+// sweepEvents lists the events for the sweep, in order of position.
+func (q *queueRule) sweepEvents() []uint64 {
 	events := make([]uint64, 0, 3*len(q.elements)+len(q.takers)+len(q.empty))
 	add := func(position int32, what, n int) {
 		events = append(events, uint64(position)<<32|uint64(what)<<29|uint64(n))
@@ -26,7 +26,7 @@ func (q *queueRule) events() []uint64 {
 		e := &q.elements[n]
 		add(e.enterFrom, entering, n)
 		add(e.enterBy, entered, n)
-		if !e.lost() && e.stays() {
+		if !e.neverDequeued() && e.certainlyQueued() {
 			add(e.leaveFrom, leaving, n)
 		}
 	}
@@ -50,11 +50,11 @@ func (q *queueRule) sweep() Ruling {
 	quiet := histories.Open // the queue can be empty just before this position
 	var proof func() Ruling // of the earliest violation so far
 	for n := range q.elements {
-		if q.elements[n].lost() {
+		if q.elements[n].neverDequeued() {
 			lost++
 		}
 	}
-	for _, event := range slices.Backward(q.events()) {
+	for _, event := range slices.Backward(q.sweepEvents()) {
 		position := int32(event >> 32)
 		n := int32(event & (1<<29 - 1))
 		if certain == 0 && lost <= takers {
@@ -70,19 +70,19 @@ func (q *queueRule) sweep() Ruling {
 			if next != noCall {
 				e.deadline = q.elements[next].leaveBy
 			}
-			if e.lost() {
+			if e.neverDequeued() {
 				if e.deadline < histories.Open && q.takersBefore(e.deadline) < lost {
 					later := q.elements[next]
 					proof = func() Ruling { return q.leftBehind(later) }
 				}
 				lost--
 			} else if e.deadline < e.leaveFrom {
-				return q.violated(violationOutOfOrder, e.enterBy, q.elements[next].enterFrom, e.deadline, e.leaveFrom)
-			} else if e.stays() {
+				return q.violationOf(violationOutOfOrder, e.enterBy, q.elements[next].enterFrom, e.deadline, e.leaveFrom)
+			} else if e.certainlyQueued() {
 				certain--
 			}
 			e.deadline = min(e.deadline, e.leaveBy, quiet)
-			if e.lost() && lost < len(q.takers) {
+			if e.neverDequeued() && lost < len(q.takers) {
 				e.dequeue = q.takers[lost]
 				e.leaveFrom = max(e.enterFrom, q.calls[e.dequeue].Invoked)
 			}

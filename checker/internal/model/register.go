@@ -99,14 +99,14 @@ const (
 // NewVersionedMachine starts with a value whose version is not known yet.
 func NewVersionedMachine(initial uint64, counted bool) *VersionedMachine {
 	m := &VersionedMachine{counted: counted, index: map[versioned]uint64{}}
-	m.number(versioned{initial, BeforeVersions, anyHigh})
+	m.numberOfState(versioned{initial, BeforeVersions, anyHigh})
 	return m
 }
 
 func (m *VersionedMachine) Start() uint64 { return 0 }
 func (m *VersionedMachine) Bytes() int64  { return int64(len(m.states)) * 80 }
 
-func (m *VersionedMachine) number(s versioned) uint64 {
+func (m *VersionedMachine) numberOfState(s versioned) uint64 {
 	n, ok := m.index[s]
 	if !ok {
 		n = uint64(len(m.states))
@@ -125,21 +125,21 @@ func (m *VersionedMachine) Step(state uint64, c *Call) (uint64, bool) {
 		if at.value != c.Res {
 			return state, false
 		}
-		return m.told(state, at, c.Version)
+		return m.withReturnedVersion(state, at, c.Version)
 	case ActCAS:
 		if at.value != c.Arg {
 			return state, !c.Known
 		}
-		return m.told(state, m.changed(at, c.Res, true), c.Version)
+		return m.withReturnedVersion(state, m.afterWrite(at, c.Res, true), c.Version)
 	default: // ActWrite
-		return m.told(state, m.changed(at, c.Arg, false), c.Version)
+		return m.withReturnedVersion(state, m.afterWrite(at, c.Arg, false), c.Version)
 	}
 }
 
-// changed returns the state after a write of value. Writing the value that is already
+// afterWrite returns the state after a write of value. Writing the value that is already
 // there may have changed nothing, as when a system recognizes a repeated request. A
 // compare-and-set that succeeds is always a change.
-func (m *VersionedMachine) changed(at versioned, value uint64, cas bool) versioned {
+func (m *VersionedMachine) afterWrite(at versioned, value uint64, cas bool) versioned {
 	if cas || value != at.value {
 		at.low++
 	}
@@ -153,14 +153,14 @@ func (m *VersionedMachine) changed(at versioned, value uint64, cas bool) version
 	return at
 }
 
-// told returns the state next with the version that was returned, if any; ok is false if
+// withReturnedVersion returns the state next with the version that was returned, if any; ok is false if
 // it cannot have that version.
-func (m *VersionedMachine) told(state uint64, next versioned, version int64) (uint64, bool) {
+func (m *VersionedMachine) withReturnedVersion(state uint64, next versioned, version int64) (uint64, bool) {
 	if version != histories.UnknownVersion {
 		if version < next.low || version > next.high {
 			return state, false
 		}
 		next.low, next.high = version, version
 	}
-	return m.number(next), true
+	return m.numberOfState(next), true
 }

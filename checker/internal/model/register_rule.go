@@ -38,10 +38,10 @@ func ruleVersions(ctx context.Context, o *subject) (Ruling, error) {
 	for _, eager := range []bool{false, true} {
 		w := newVersionWalk(o.calls, uint64(o.initial), o.spec.Model.CountsVersions)
 		w.eager = eager
-		if !w.run(ctx) {
+		if !w.placeAll(ctx) {
 			break
 		}
-		if order := w.filled(); Certify(o.h, ops, &s, 0, order) == nil {
+		if order := w.orderWithSpares(); Certify(o.h, ops, &s, 0, order) == nil {
 			return Ruling{Order: order}, nil
 		}
 	}
@@ -75,9 +75,9 @@ func OrderByVersions(ctx context.Context, h *histories.History, calls []Call, s 
 	return r.Order
 }
 
-// filled returns the order of a walk as indexes into History.Operations, with the changes that it has
+// orderWithSpares returns the order of a walk as indexes into History.Operations, with the changes that it has
 // not used in its gaps.
-func (w *versionWalk) filled() []int32 {
+func (w *versionWalk) orderWithSpares() []int32 {
 	var unused []Call
 	for i, c := range w.calls {
 		if !w.placed[i] {
@@ -96,7 +96,7 @@ func (w *versionWalk) filled() []int32 {
 	for place, i := range w.order {
 		if len(gaps) > 0 && gaps[0].place == place {
 			before := w.calls[w.order[place-1]].Left() // a gap follows some version
-			for _, c := range spare.fill(before, gaps[0].versions, deadlines[place]) {
+			for _, c := range spare.changesAfter(before, gaps[0].versions, deadlines[place]) {
 				order = append(order, c.Op)
 			}
 			gaps = gaps[1:]
@@ -106,16 +106,16 @@ func (w *versionWalk) filled() []int32 {
 	return order
 }
 
-// spares are the changes of unknown outcome. Each list is in order of invocation.
-type spares struct {
+// unknownChanges are the changes of unknown outcome. Each list is in order of invocation.
+type unknownChanges struct {
 	expecting map[uint64][]Call // by value
 	// A write is expected if a compare-and-set of unknown outcome can follow it, and otherwise lone.
 	expected, lone []Call
 	used           map[int32]bool
 }
 
-func newSpares(calls []Call) *spares {
-	s := &spares{expecting: map[uint64][]Call{}, used: map[int32]bool{}}
+func newSpares(calls []Call) *unknownChanges {
+	s := &unknownChanges{expecting: map[uint64][]Call{}, used: map[int32]bool{}}
 	for _, c := range calls {
 		if c.Action == ActCAS {
 			s.expecting[c.Arg] = append(s.expecting[c.Arg], c)
@@ -134,7 +134,7 @@ func newSpares(calls []Call) *spares {
 }
 
 // take uses up the first call of a list, if it began before the deadline.
-func (s *spares) take(list *[]Call, deadline int32) (Call, bool) {
+func (s *unknownChanges) take(list *[]Call, deadline int32) (Call, bool) {
 	for len(*list) > 0 && (*list)[0].Invoked < deadline {
 		c := (*list)[0]
 		*list = (*list)[1:]
@@ -147,16 +147,16 @@ func (s *spares) take(list *[]Call, deadline int32) (Call, bool) {
 }
 
 // takeExpecting is take for the compare-and-sets that expect a value.
-func (s *spares) takeExpecting(value uint64, deadline int32) (Call, bool) {
+func (s *unknownChanges) takeExpecting(value uint64, deadline int32) (Call, bool) {
 	list := s.expecting[value]
 	c, ok := s.take(&list, deadline)
 	s.expecting[value] = list
 	return c, ok
 }
 
-// fill returns up to n changes that can follow a value. It prefers compare-and-sets, which have no
+// changesAfter returns up to n changes that can follow a value. It prefers compare-and-sets, which have no
 // other place, and writes that make room for them.
-func (s *spares) fill(value uint64, n int64, deadline int32) (changes []Call) {
+func (s *unknownChanges) changesAfter(value uint64, n int64, deadline int32) (changes []Call) {
 	for ; n > 0; n-- {
 		c, ok := s.takeExpecting(value, deadline)
 		if !ok && n > 1 {

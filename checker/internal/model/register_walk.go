@@ -84,8 +84,8 @@ func newVersionWalk(calls []Call, initial uint64, counts bool) *versionWalk {
 		placed: make([]bool, len(calls)), order: make([]int32, 0, len(calls)),
 		steps: walkSteps + walkCallSteps*len(calls),
 	}
-	last := w.end()
-	for i := range w.end() {
+	last := w.ringEnd()
+	for i := range w.ringEnd() {
 		if !calls[i].Known {
 			continue
 		}
@@ -96,7 +96,7 @@ func newVersionWalk(calls []Call, initial uint64, counts bool) *versionWalk {
 			w.byVersion = append(w.byVersion, i)
 		}
 	}
-	w.next[last], w.previous[w.end()] = w.end(), last
+	w.next[last], w.previous[w.ringEnd()] = w.ringEnd(), last
 	// A write with the version of a compare-and-set has changed nothing, so it comes second.
 	rank := [...]int{ActCAS: 0, ActWrite: 1, ActRead: 2}
 	slices.SortFunc(w.byVersion, func(i, j int32) int {
@@ -112,7 +112,7 @@ func (w *versionWalk) listUnknown() {
 	w.leaving = map[uint64][]*equalCalls{}
 	w.expecting = map[uint64][]*equalCalls{}
 	lists := map[Shape]*equalCalls{}
-	for i := range w.end() {
+	for i := range w.ringEnd() {
 		c := &w.calls[i]
 		if c.Known {
 			continue
@@ -130,11 +130,11 @@ func (w *versionWalk) listUnknown() {
 	}
 }
 
-// end is where the ring of calls begins and ends.
-func (w *versionWalk) end() int32 { return int32(len(w.calls)) }
+// ringEnd is where the ring of calls begins and ends.
+func (w *versionWalk) ringEnd() int32 { return int32(len(w.calls)) }
 
-// run reports whether all known calls were placed.
-func (w *versionWalk) run(ctx context.Context) bool {
+// placeAll reports whether all known calls were placed.
+func (w *versionWalk) placeAll(ctx context.Context) bool {
 	type position struct {
 		hash, value uint64
 		version     int64
@@ -153,7 +153,7 @@ func (w *versionWalk) run(ctx context.Context) bool {
 		if w.completed == len(w.byCompletion) {
 			return true
 		}
-		moves = w.moves(moves[:0])
+		moves = w.appendNextCalls(moves[:0])
 		if len(moves) > 1 {
 			here := position{w.hash, w.value, w.version, w.lastWrite != int(noPlace)}
 			if !tried[here] {
@@ -161,7 +161,7 @@ func (w *versionWalk) run(ctx context.Context) bool {
 				choices = append(choices, walkChoice{w.walkPoint, len(w.order), len(w.gaps), slices.Clone(moves)})
 			}
 		} else if len(moves) == 1 {
-			w.move(moves[0])
+			w.placeChange(moves[0])
 			continue
 		}
 		if len(choices) == 0 {
@@ -169,7 +169,7 @@ func (w *versionWalk) run(ctx context.Context) bool {
 		}
 		choice := &choices[len(choices)-1]
 		w.comeBack(choice)
-		w.move(choice.others[0])
+		w.placeChange(choice.others[0])
 		choice.others = choice.others[1:]
 		if len(choice.others) == 0 {
 			choices = choices[:len(choices)-1]
@@ -178,17 +178,17 @@ func (w *versionWalk) run(ctx context.Context) bool {
 	return false
 }
 
-// horizon returns the position before which the next call must have begun.
-func (w *versionWalk) horizon() int32 {
+// latestNextInvoke returns the position before which the next call must have begun.
+func (w *versionWalk) latestNextInvoke() int32 {
 	if w.completed == len(w.byCompletion) {
 		return histories.Open
 	}
 	return w.calls[w.byCompletion[w.completed]].Completed
 }
 
-// pending yields the known calls that are not placed, and began early enough to be next.
-func (w *versionWalk) pending(yield func(int32, *Call) bool) {
-	for i := w.next[w.end()]; i != w.end() && w.calls[i].Invoked < w.horizon(); i = w.next[i] {
+// readyCalls yields the known calls that are not placed, and began early enough to be next.
+func (w *versionWalk) readyCalls(yield func(int32, *Call) bool) {
+	for i := w.next[w.ringEnd()]; i != w.ringEnd() && w.calls[i].Invoked < w.latestNextInvoke(); i = w.next[i] {
 		if !yield(i, &w.calls[i]) {
 			return
 		}
@@ -198,19 +198,19 @@ func (w *versionWalk) pending(yield func(int32, *Call) bool) {
 // placeUnchanging places the reads that fit, and the writes that were acknowledged with the current
 // value and version. That takes nothing from any other call.
 func (w *versionWalk) placeUnchanging() {
-	for i, c := range w.pending {
+	for i, c := range w.readyCalls {
 		if c.Action == ActCAS || c.Left() != w.value {
 			continue
 		}
 		sameVersion := w.exact && c.Version == w.version
 		if sameVersion || (c.IsRead() && c.Version == histories.UnknownVersion) {
-			w.place(i)
+			w.appendToOrder(i)
 		}
 	}
 }
 
-// moves appends the calls that can be next, the likeliest first.
-func (w *versionWalk) moves(moves []int32) []int32 {
+// appendNextCalls appends the calls that can be next, the likeliest first.
+func (w *versionWalk) appendNextCalls(moves []int32) []int32 {
 	versioned := noCall
 	room := int64(math.MaxInt64) // for changes before it
 	if w.versioned < len(w.byVersion) {
@@ -223,7 +223,7 @@ func (w *versionWalk) moves(moves []int32) []int32 {
 	if room > 0 && w.eager {
 		moves = w.neededChanges(moves, noCall)
 	}
-	if versioned != noCall && w.reaches(&w.calls[versioned], room) {
+	if versioned != noCall && w.canSkipTo(&w.calls[versioned], room) {
 		moves = append(moves, versioned)
 	}
 	if room > 0 {
@@ -245,8 +245,8 @@ func (w *versionWalk) skippedBy(c *Call) int64 {
 	return skipped
 }
 
-// fits reports whether a call accepts the current value.
-func (w *versionWalk) fits(c *Call) bool {
+// acceptsValue reports whether a call accepts the current value.
+func (w *versionWalk) acceptsValue(c *Call) bool {
 	value, needs := c.Needs()
 	return !needs || value == w.value
 }
@@ -255,10 +255,10 @@ func (w *versionWalk) fits(c *Call) bool {
 // lies before the first version that was returned does not count.
 func (w *versionWalk) mustFill() bool { return w.counts && w.versioned > 0 }
 
-// reaches reports whether a call with a version can be next, although it skips some versions.
-func (w *versionWalk) reaches(c *Call, skipped int64) bool {
+// canSkipTo reports whether a call with a version can be next, although it skips some versions.
+func (w *versionWalk) canSkipTo(c *Call, skipped int64) bool {
 	switch {
-	case skipped < 0 || c.Invoked > w.horizon() || !w.fits(c):
+	case skipped < 0 || c.Invoked > w.latestNextInvoke() || !w.acceptsValue(c):
 		return false
 	case c.IsRead() && w.exact:
 		return false // a new version needs a change
@@ -279,8 +279,8 @@ func (w *versionWalk) likelyChanges(moves []int32) []int32 {
 		}
 	}
 	from := len(moves)
-	for i, c := range w.pending {
-		if !c.IsRead() && c.Version == histories.UnknownVersion && w.fits(c) {
+	for i, c := range w.readyCalls {
+		if !c.IsRead() && c.Version == histories.UnknownVersion && w.acceptsValue(c) {
 			moves = append(moves, i)
 		}
 	}
@@ -304,7 +304,7 @@ func (w *versionWalk) neededChanges(moves []int32, versioned int32) []int32 {
 	if versioned != noCall {
 		note(&w.calls[versioned])
 	}
-	for _, c := range w.pending {
+	for _, c := range w.readyCalls {
 		if c.Version == histories.UnknownVersion {
 			note(c)
 		}
@@ -319,7 +319,7 @@ func (w *versionWalk) neededChanges(moves []int32, versioned int32) []int32 {
 			case i == noCall || slices.Contains(moves, i):
 			case w.calls[i].Action == ActWrite:
 				write = i
-			case w.fits(&w.calls[i]):
+			case w.acceptsValue(&w.calls[i]):
 				moves = append(moves, i)
 			default:
 				note(&w.calls[i])
@@ -335,7 +335,7 @@ func (w *versionWalk) neededChanges(moves []int32, versioned int32) []int32 {
 // latestOf returns the last of some equal calls that can be next, or noCall. The earlier ones can go
 // wherever it can, and into earlier gaps too.
 func (w *versionWalk) latestOf(list equalCalls) int32 {
-	begun, _ := slices.BinarySearchFunc(list, w.horizon(), func(i, position int32) int {
+	begun, _ := slices.BinarySearchFunc(list, w.latestNextInvoke(), func(i, position int32) int {
 		return cmp.Compare(w.calls[i].Invoked, position)
 	})
 	for _, i := range slices.Backward(list[:begun]) {
@@ -347,8 +347,8 @@ func (w *versionWalk) latestOf(list equalCalls) int32 {
 	return noCall
 }
 
-// move places a call that changes the value or shows its version.
-func (w *versionWalk) move(i int32) {
+// placeChange places a call that changes the value or shows its version.
+func (w *versionWalk) placeChange(i int32) {
 	c := &w.calls[i]
 	if c.Action == ActWrite {
 		w.lastWrite = len(w.order)
@@ -364,11 +364,11 @@ func (w *versionWalk) move(i int32) {
 	} else {
 		w.version++
 	}
-	w.place(i)
+	w.appendToOrder(i)
 }
 
-// place adds a call to the order.
-func (w *versionWalk) place(i int32) {
+// appendToOrder adds a call to the order.
+func (w *versionWalk) appendToOrder(i int32) {
 	w.placed[i] = true
 	w.order = append(w.order, i)
 	if !w.calls[i].Known {

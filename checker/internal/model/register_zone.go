@@ -170,9 +170,9 @@ func (z *Zones) gatherWrites() (hasCAS bool, err error) {
 	return hasCAS, nil
 }
 
-// returned returns the value that an operation saw and left unchanged; ok is false if it
+// valueSeen returns the value that an operation saw and left unchanged; ok is false if it
 // is not such an operation or its outcome is unknown.
-func (z *Zones) returned(op *histories.Operation) (histories.Datum, bool) {
+func (z *Zones) valueSeen(op *histories.Operation) (histories.Datum, bool) {
 	if op.Outcome != histories.Happened {
 		return 0, false
 	}
@@ -191,7 +191,7 @@ func (z *Zones) gatherReads() *ZoneViolation {
 	z.read = z.read[:0]
 	for _, i := range z.ops {
 		op := &z.h.Operations[i]
-		value, ok := z.returned(op)
+		value, ok := z.valueSeen(op)
 		if !ok {
 			z.read = append(z.read, noCluster)
 			continue
@@ -199,7 +199,7 @@ func (z *Zones) gatherReads() *ZoneViolation {
 		z.Counted++
 		n := z.values.Find(value)
 		if n == noCluster {
-			return &ZoneViolation{Kind: unwritten(z.h, z.ops, value), ops: []int32{i}}
+			return &ZoneViolation{Kind: unwrittenValueName(z.h, z.ops, value), ops: []int32{i}}
 		}
 		c := &z.clusters[n]
 		if c.source != initialSource && op.Completed < z.h.Operations[c.source].Invoked {
@@ -226,7 +226,7 @@ func (z *Zones) compareZones() *ZoneViolation {
 	for i := 1; i < len(z.zones); i++ {
 		a, b := zoneOf(z.zones[i-1]), zoneOf(z.zones[i])
 		if b.first < a.last {
-			return z.conflict(a, b)
+			return z.mutualOrderViolation(a, b)
 		}
 	}
 	at := -1 // clusters come by invocation of their write, so zones are near the last one found
@@ -242,7 +242,7 @@ func (z *Zones) compareZones() *ZoneViolation {
 			continue
 		}
 		if a := zoneOf(z.zones[at]); c.first < a.last {
-			return z.conflict(a, *c)
+			return z.mutualOrderViolation(a, *c)
 		}
 	}
 	return nil

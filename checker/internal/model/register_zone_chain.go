@@ -30,8 +30,8 @@ func (c *chains) reset(n int) {
 	}
 }
 
-// after returns the cluster that a cas made from the value of this one, or noCluster.
-func (c *chains) after(n int32) int32 {
+// clusterAfterCAS returns the cluster that a cas made from the value of this one, or noCluster.
+func (c *chains) clusterAfterCAS(n int32) int32 {
 	if len(c.next) == 0 {
 		return noCluster
 	}
@@ -62,9 +62,9 @@ func (z *Zones) isCAS(n int32) bool {
 	return s != initialSource && z.h.Operations[s].F == histories.CAS
 }
 
-// happened reports whether the cas that made a cluster is known to have happened, by its
+// casHappened reports whether the cas that made a cluster is known to have happened, by its
 // own result or because its value was seen.
-func (z *Zones) happened(n int32) bool {
+func (z *Zones) casHappened(n int32) bool {
 	return z.h.Operations[z.clusters[n].source].Outcome == histories.Happened || z.chain.seen[n]
 }
 
@@ -77,8 +77,8 @@ func (z *Zones) markSeen() {
 	for i := int32(0); int(i) < len(z.clusters); i++ {
 		// Walk up while a cas is newly known to have happened. Each walk ends
 		// at a value already seen, so all walks together are linear.
-		for n := i; z.isCAS(n) && z.happened(n); {
-			up := z.expected(n)
+		for n := i; z.isCAS(n) && z.casHappened(n); {
+			up := z.expectedCluster(n)
 			if up == noCluster || z.chain.seen[up] {
 				break
 			}
@@ -88,8 +88,8 @@ func (z *Zones) markSeen() {
 	}
 }
 
-// expected returns the cluster of the value that a cluster's cas expected.
-func (z *Zones) expected(n int32) int32 {
+// expectedCluster returns the cluster of the value that a cluster's cas expected.
+func (z *Zones) expectedCluster(n int32) int32 {
 	return z.values.Find(z.h.Operations[z.clusters[n].source].Argument)
 }
 
@@ -97,14 +97,14 @@ func (z *Zones) expected(n int32) int32 {
 // must have been written, and can be changed only once.
 func (z *Zones) linkChains() *ZoneViolation {
 	for i := int32(1); int(i) < len(z.clusters); i++ {
-		if !z.isCAS(i) || !z.happened(i) {
+		if !z.isCAS(i) || !z.casHappened(i) {
 			continue
 		}
 		source := z.clusters[i].source
-		up := z.expected(i)
+		up := z.expectedCluster(i)
 		if up == noCluster {
 			value := z.h.Operations[source].Argument
-			return &ZoneViolation{Kind: unwritten(z.h, z.ops, value), ops: z.withReader(i)}
+			return &ZoneViolation{Kind: unwrittenValueName(z.h, z.ops, value), ops: z.withReader(i)}
 		}
 		if other := z.chain.next[up]; other != noCluster {
 			v := &ZoneViolation{Kind: violationLostUpdate, ops: append(z.withReader(i), z.withReader(other)...)}
@@ -132,20 +132,20 @@ func (z *Zones) mergeChain(root int32) *ZoneViolation {
 	for n := z.chain.next[root]; n != noCluster; n = z.chain.next[n] {
 		stage := &z.clusters[n]
 		if stage.first < whole.last {
-			return z.disorder(n)
+			return z.chainViolation(n)
 		}
 		whole.first = min(whole.first, stage.first)
 		whole.last = max(whole.last, stage.last)
-		z.dissolve(n)
+		z.excludeMerged(n)
 	}
 	z.clusters[root].first = whole.first
 	z.clusters[root].last = whole.last
 	return nil
 }
 
-// dissolve excludes a merged cluster from the comparison: its zone becomes backward and
+// excludeMerged excludes a merged cluster from the comparison: its zone becomes backward and
 // without end.
-func (z *Zones) dissolve(n int32) {
+func (z *Zones) excludeMerged(n int32) {
 	z.chain.merged[n] = true
 	z.clusters[n].first = histories.Open
 	z.clusters[n].last = histories.Open
@@ -156,7 +156,7 @@ func (z *Zones) dissolve(n int32) {
 func (z *Zones) findRing() *ZoneViolation {
 	for i := range z.clusters {
 		if z.chain.parent[i] != noCluster && !z.chain.merged[i] {
-			return z.ring(int32(i))
+			return z.ringViolation(int32(i))
 		}
 	}
 	return nil

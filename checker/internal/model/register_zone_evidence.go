@@ -17,17 +17,17 @@ const (
 	ViolationOrder      = "the operations fit no single order"
 )
 
-// counts reports whether an operation that happened has a cluster, and so ends
+// hasCluster reports whether an operation that happened has a cluster, and so ends
 // where it says it does.
-func (z *Zones) counts(i int32) bool {
+func (z *Zones) hasCluster(i int32) bool {
 	op := &z.h.Operations[i]
-	_, returned := z.returned(op)
+	_, returned := z.valueSeen(op)
 	return returned || (op.F != histories.Read && !isNoop(op))
 }
 
 // clusterOf returns the cluster of an operation that happened.
 func (z *Zones) clusterOf(op *histories.Operation) int32 {
-	if value, ok := z.returned(op); ok {
+	if value, ok := z.valueSeen(op); ok {
 		return z.values.Find(value)
 	}
 	return z.values.Find(valueLeft(op))
@@ -47,7 +47,7 @@ func (z *Zones) withReader(n int32) []int32 {
 		}
 		value := z.written[n]
 		reader := slices.IndexFunc(z.ops, func(i int32) bool {
-			got, ok := z.returned(&z.h.Operations[i])
+			got, ok := z.valueSeen(&z.h.Operations[i])
 			return ok && got == value
 		})
 		if reader >= 0 {
@@ -55,7 +55,7 @@ func (z *Zones) withReader(n int32) []int32 {
 			continue
 		}
 		for m := range z.clusters {
-			if m := int32(m); z.isCAS(m) && z.happened(m) && z.expected(m) == n && !visited[m] {
+			if m := int32(m); z.isCAS(m) && z.casHappened(m) && z.expectedCluster(m) == n && !visited[m] {
 				visited[m] = true
 				todo = append(todo, m)
 			}

@@ -27,7 +27,7 @@ func (z *Zones) Order() []int32 {
 	z.sequence = slices.Grow(z.sequence[:0], z.Counted)[:z.Counted]
 	at := int32(0)
 	for _, word := range z.zones {
-		for n := int32(uint32(word)); n != noCluster; n = z.chain.after(n) {
+		for n := int32(uint32(word)); n != noCluster; n = z.chain.clusterAfterCAS(n) {
 			c := &z.clusters[n]
 			if c.source != initialSource {
 				z.sequence[at] = c.source

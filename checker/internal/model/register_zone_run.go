@@ -9,22 +9,22 @@ import "slices"
 // common instant, or during the whole of an operation that the run leaves no room for;
 // this keeps runs short.
 
-// conflict returns the violation of two clusters that each have to come before the other,
+// mutualOrderViolation returns the violation of two clusters that each have to come before the other,
 // given the ends of their zones.
-func (z *Zones) conflict(a, b cluster) *ZoneViolation {
-	extents := z.extents()
-	first := z.shortestRun(z.stages(a), extents, b)
-	second := z.shortestRun(z.stages(b), extents, extentOf(first, extents))
+func (z *Zones) mutualOrderViolation(a, b cluster) *ZoneViolation {
+	extents := z.unmergedZones()
+	first := z.shortestRun(z.clustersOfChain(a), extents, b)
+	second := z.shortestRun(z.clustersOfChain(b), extents, extentOf(first, extents))
 	v := &ZoneViolation{Kind: ViolationOrder}
 	z.addRun(v, first, extentOf(first, extents))
 	z.addRun(v, second, extentOf(second, extents))
 	return v
 }
 
-// disorder returns the violation of a chain: some operation of the given stage completed
+// chainViolation returns the violation of a chain: some operation of the given stage completed
 // before some operation of an earlier one began.
-func (z *Zones) disorder(stage int32) *ZoneViolation {
-	extents := z.extents()
+func (z *Zones) chainViolation(stage int32) *ZoneViolation {
+	extents := z.unmergedZones()
 	run := []int32{stage}
 	for n := z.chain.parent[stage]; ; n = z.chain.parent[n] {
 		run = append(run, n)
@@ -33,20 +33,20 @@ func (z *Zones) disorder(stage int32) *ZoneViolation {
 		}
 	}
 	slices.Reverse(run)
-	return z.backward(ViolationOrder, run, extents)
+	return z.runViolation(ViolationOrder, run, extents)
 }
 
-// backward returns the violation of a run in which some operation of the last stage
+// runViolation returns the violation of a run in which some operation of the last stage
 // completed before some operation of the first one began.
-func (z *Zones) backward(kind string, run []int32, extents []cluster) *ZoneViolation {
+func (z *Zones) runViolation(kind string, run []int32, extents []cluster) *ZoneViolation {
 	v := &ZoneViolation{Kind: kind}
 	first, last := run[0], run[len(run)-1]
 	z.addRun(v, run, cluster{first: extents[last].first, last: extents[first].last})
 	return v
 }
 
-// extents returns the zone of every cluster separately, without merging chains.
-func (z *Zones) extents() []cluster {
+// unmergedZones returns the zone of every cluster separately, without merging chains.
+func (z *Zones) unmergedZones() []cluster {
 	extents := make([]cluster, len(z.clusters))
 	extents[0] = cluster{source: initialSource, first: beforeAll, last: beforeAll}
 	for i := 1; i < len(extents); i++ {
@@ -72,8 +72,8 @@ func extentOf(stages []int32, extents []cluster) cluster {
 	return whole
 }
 
-// stages lists the clusters of the chain that has a zone, from its root on.
-func (z *Zones) stages(zone cluster) []int32 {
+// clustersOfChain lists the clusters of the chain that has a zone, from its root on.
+func (z *Zones) clustersOfChain(zone cluster) []int32 {
 	n := z.clusterAt(zone)
 	if len(z.chain.parent) == 0 {
 		return []int32{n}
@@ -93,7 +93,7 @@ func (z *Zones) stages(zone cluster) []int32 {
 // or changed it.
 func (z *Zones) clusterAt(zone cluster) int32 {
 	for _, i := range z.ops {
-		if op := &z.h.Operations[i]; op.Invoked == zone.last && z.counts(i) {
+		if op := &z.h.Operations[i]; op.Invoked == zone.last && z.hasCluster(i) {
 			return z.clusterOf(op)
 		}
 	}
@@ -125,7 +125,7 @@ func (z *Zones) shortestRun(stages []int32, extents []cluster, zone cluster) []i
 func (z *Zones) addRun(v *ZoneViolation, run []int32, zone cluster) {
 	for _, i := range z.ops {
 		op := &z.h.Operations[i]
-		if (op.Completed == zone.first || op.Invoked == zone.last) && z.counts(i) {
+		if (op.Completed == zone.first || op.Invoked == zone.last) && z.hasCluster(i) {
 			v.ops = append(v.ops, i)
 		}
 	}
@@ -148,21 +148,21 @@ func (z *Zones) addRun(v *ZoneViolation, run []int32, zone cluster) {
 // how many such a proof may have.
 const maxRing = 64
 
-// ring returns the violation of a ring of stages. In a long ring some stage is likely to
+// ringViolation returns the violation of a ring of stages. In a long ring some stage is likely to
 // contradict real time with one shortly before it.
-func (z *Zones) ring(start int32) *ZoneViolation {
+func (z *Zones) ringViolation(start int32) *ZoneViolation {
 	stages := []int32{start}
 	for n := z.chain.next[start]; n != start; n = z.chain.next[n] {
 		stages = append(stages, n)
 	}
 	if len(stages) > maxRing {
-		extents := z.extents()
+		extents := z.unmergedZones()
 		around := append(stages, stages[:maxRing]...) // a run may pass the entry of the ring
 		for length := 2; length <= maxRing; length++ {
 			for i := range stages {
 				run := around[i : i+length]
 				if extents[run[length-1]].first < extents[run[0]].last {
-					return z.backward(violationRing, run, extents)
+					return z.runViolation(violationRing, run, extents)
 				}
 			}
 		}

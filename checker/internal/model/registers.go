@@ -9,13 +9,13 @@ import (
 )
 
 // Registers is all keys of a store together, which transactions read and write.
-var Registers = defined(&registers, Model{
-	HiddenReads: true, rule: direct(ruleRegisters),
+var Registers = completeDefinition(&registers, Model{
+	HiddenReads: true, rule: uninterruptible(ruleRegisters),
 	machine: func(h *histories.History, initial histories.Datum, calls []Call) (Machine, error) {
 		return newRegistersMachine(h, initial, calls)
 	},
 	Evidence: func(h *histories.History, op *histories.Operation, _ bool) Evidence {
-		return evidence(ReturnedRead(h, op), true)
+		return evidenceOf(ReturnedRead(h, op), true)
 	},
 })
 

@@ -34,7 +34,7 @@ const (
 // numbering gives values the numbers from 0.
 type numbering[T comparable] map[T]uint32
 
-func (n numbering[T]) of(v T) uint32 {
+func (n numbering[T]) numberOf(v T) uint32 {
 	i, ok := n[v]
 	if !ok {
 		i = uint32(len(n))
@@ -45,7 +45,7 @@ func (n numbering[T]) of(v T) uint32 {
 
 // newRegistersMachine numbers the transactions of the calls. Those that only read become reads.
 func newRegistersMachine(h *histories.History, initial histories.Datum, calls []Call) (*registersMachine, error) {
-	first, err := registers.start(h, initial)
+	first, err := registers.initialState(h, initial)
 	if err != nil {
 		return nil, err
 	}
@@ -56,12 +56,12 @@ func newRegistersMachine(h *histories.History, initial histories.Datum, calls []
 	for i := range calls {
 		c := &calls[i]
 		op := newOp(h, &h.Operations[c.Op], c.Known)
-		if c.Arg, c.Res = uint64(txns.of(op)), 0; c.Arg == uint64(len(m.txns)) {
+		if c.Arg, c.Res = uint64(txns.numberOf(op)), 0; c.Arg == uint64(len(m.txns)) {
 			var txn []cellStep
 			steps, _ := txnSteps(op)
 			for _, s := range steps {
 				if s.write || !op.Output.IsNil() {
-					txn = append(txn, cellStep{s.write, 4 * int(keys.of(s.key)), values.of(s.value)})
+					txn = append(txn, cellStep{s.write, 4 * int(keys.numberOf(s.key)), values.numberOf(s.value)})
 				}
 			}
 			m.txns = append(m.txns, txn)
@@ -77,10 +77,10 @@ func newRegistersMachine(h *histories.History, initial histories.Datum, calls []
 	pairs, _ := first.Pairs()
 	for _, p := range pairs {
 		if key, used := keys[p.Key]; used {
-			binary.BigEndian.PutUint32(m.next[4*key:], values.of(p.Value))
+			binary.BigEndian.PutUint32(m.next[4*key:], values.numberOf(p.Value))
 		}
 	}
-	m.number()
+	m.numberOfNext()
 	return m, nil
 }
 
@@ -118,7 +118,7 @@ func (m *registersMachine) Step(state uint64, c *Call) (uint64, bool) {
 	if c.IsRead() {
 		return state, true
 	}
-	return m.number(), true
+	return m.numberOfNext(), true
 }
 
 // Describe returns a state as text, without the values that nobody reads.
@@ -126,7 +126,7 @@ func (m *registersMachine) Describe(state uint64) string {
 	var pairs []histories.Pair
 	for key, at := range m.keys {
 		for value, n := range m.values {
-			if !value.IsNil() && m.cell(state, 4*int(at)).value == n {
+			if !value.IsNil() && m.valueAt(state, 4*int(at)).value == n {
 				pairs = append(pairs, histories.Pair{Key: key, Value: value})
 			}
 		}
@@ -134,8 +134,8 @@ func (m *registersMachine) Describe(state uint64) string {
 	return histories.Map(pairs...).String()
 }
 
-// cell returns the value at a place in a state.
-func (m *registersMachine) cell(state uint64, at int) cellStep {
+// valueAt returns the value at a place in a state.
+func (m *registersMachine) valueAt(state uint64, at int) cellStep {
 	return cellStep{at: at, value: binary.BigEndian.Uint32([]byte(m.states[state][at : at+4]))}
 }
 
@@ -166,7 +166,7 @@ func (p *Program) FromAnywhere() *Program {
 	for at := 0; at < len(open.next); at += 4 {
 		binary.BigEndian.PutUint32(open.next[at:], anyValue)
 	}
-	open.number()
+	open.numberOfNext()
 	return &Program{Calls: p.Calls, Machine: &open, Resets: func(*Call) bool { return true }}
 }
 
@@ -181,7 +181,7 @@ func (p *Program) Starves() func(state uint64, c *Call, calls []int32) []int32 {
 	readers := map[cellStep][]int32{}
 	sources := map[cellStep]int{}
 	for at := 0; at < len(m.next); at += 4 {
-		sources[m.cell(0, at)]++
+		sources[m.valueAt(0, at)]++
 	}
 	for i, c := range p.Calls {
 		txn := m.txns[c.Arg]
@@ -197,7 +197,7 @@ func (p *Program) Starves() func(state uint64, c *Call, calls []int32) []int32 {
 	return func(state uint64, c *Call, calls []int32) []int32 {
 		for _, s := range m.txns[c.Arg] {
 			if s.write {
-				calls = append(calls, readers[m.cell(state, s.at)]...)
+				calls = append(calls, readers[m.valueAt(state, s.at)]...)
 			}
 		}
 		return calls

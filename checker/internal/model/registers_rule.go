@@ -18,7 +18,7 @@ func ruleRegisters(o *subject) (Ruling, error) {
 	}
 	written := newSources[cellStep](calls, len(m.next)/4)
 	for at := 0; at < len(m.next); at += 4 {
-		written.last[m.cell(0, at)] = noCall
+		written.last[m.valueAt(0, at)] = noCall
 	}
 	var stale Ruling
 	begun := int32(0)
@@ -26,25 +26,25 @@ func ruleRegisters(o *subject) (Ruling, error) {
 		for ; int(begun) < len(calls) && calls[begun].Invoked < calls[i].Completed; begun++ {
 			for _, s := range m.txns[calls[begun].Arg] {
 				if s.write {
-					written.begin(begun, cellStep{at: s.at, value: s.value})
+					written.noteInvoked(begun, cellStep{at: s.at, value: s.value})
 				}
 			}
 		}
 		for _, s := range m.txns[calls[i].Arg] {
 			register := int(s.at / 4)
 			if s.write {
-				written.complete(i, register)
+				written.noteCompleted(i, register)
 				continue
 			}
 			source, some := written.last[s]
 			if !some {
-				r := o.violated(violationUnwritten, o.calls[i])
+				r := o.violationOf(violationUnwritten, o.calls[i])
 				r.Invented = true
 				return r, nil
 			}
-			next := written.overwriter(source, i, register)
+			next := written.writeBetween(source, i, register)
 			if next != noCall && stale.Kind == "" {
-				stale = overwritten(calls, source, next, i)
+				stale = staleReadProof(calls, source, next, i)
 			}
 		}
 	}
@@ -54,8 +54,8 @@ func ruleRegisters(o *subject) (Ruling, error) {
 	return Ruling{}, BeyondError("the fast engine finds only reads of registers that are invented or stale")
 }
 
-// overwritten returns the proof of a stale read, on a register for its key alone.
-func overwritten(calls []Call, writer, next, read int32) Ruling {
+// staleReadProof returns the proof of a stale read, on a register for its key alone.
+func staleReadProof(calls []Call, writer, next, read int32) Ruling {
 	const old, other = 0, 1
 	proof := []Call{calls[next], calls[read]}
 	proof[0].Action = ActWrite
@@ -67,7 +67,7 @@ func overwritten(calls []Call, writer, next, read int32) Ruling {
 		proof[2].Action = ActWrite
 		proof[2].Arg = old
 	}
-	r := final(ViolationStale, proof)
+	r := provenViolation(ViolationStale, proof)
 	r.Final.Machine = RegisterMachine{old}
 	return r
 }

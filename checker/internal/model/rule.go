@@ -62,8 +62,8 @@ func Rule(ctx context.Context, h *histories.History, calls []Call, s *Spec, key 
 	return s.Model.rule(ctx, &subject{h, calls, s, s.Start(key)})
 }
 
-// direct adapts a rule that searches nothing, and so cannot be interrupted.
-func direct(rule func(*subject) (Ruling, error)) func(context.Context, *subject) (Ruling, error) {
+// uninterruptible adapts a rule that searches nothing, and so cannot be interrupted.
+func uninterruptible(rule func(*subject) (Ruling, error)) func(context.Context, *subject) (Ruling, error) {
 	return func(_ context.Context, o *subject) (Ruling, error) { return rule(o) }
 }
 
@@ -81,9 +81,9 @@ const FewCalls = 256
 // A proof of more than MostShown operations shows only its last few.
 const MostShown, LastShown = 24, 6
 
-// final returns a violation with a proof that has no machine yet. The last of the calls is
+// provenViolation returns a violation with a proof that has no machine yet. The last of the calls is
 // always shown.
-func final(kind string, calls []Call) Ruling {
+func provenViolation(kind string, calls []Call) Ruling {
 	last := calls[len(calls)-1]
 	calls = slices.Compact(slices.SortedFunc(slices.Values(calls), byInvocation))
 	r := Ruling{Kind: kind, Anchor: NoOp}
@@ -97,9 +97,9 @@ func final(kind string, calls []Call) Ruling {
 	return r
 }
 
-// violated returns the violation that some calls form by themselves.
-func (o *subject) violated(kind string, calls ...Call) Ruling {
-	r := final(kind, calls)
+// violationOf returns the violation that some calls form by themselves.
+func (o *subject) violationOf(kind string, calls ...Call) Ruling {
+	r := provenViolation(kind, calls)
 	if r.Omitted == 0 {
 		s := Spec{Model: o.spec.Model, Fallback: o.initial}
 		if p, err := NewProgram(o.h, r.Final.Calls, &s, 0); err == nil {

@@ -148,7 +148,7 @@ func TestAProofOfSumsKeepsToItsSteps(t *testing.T) {
 	for n := range 60 {
 		s.changes[n] = newChange(1, 0, int64(2*(n+1)))
 	}
-	if r := s.refute([]int32{60}, 16_000); r.Kind != "" {
+	if r := s.refuteByEarlierReads([]int32{60}, 16_000); r.Kind != "" {
 		t.Errorf("got %+v from a search that was cut short", r)
 	}
 }
@@ -160,7 +160,7 @@ func TestALongProofShowsItsEndAndTheCallThatItIsAbout(t *testing.T) {
 			calls = append(calls, Call{Op: i, Invoked: i})
 		}
 		about := calls[c.about]
-		r := final(ViolationOrder, append(calls, about))
+		r := provenViolation(ViolationOrder, append(calls, about))
 		if shown := r.Final.Calls; len(shown) != c.shown || r.Omitted != c.calls-c.shown || !slices.Contains(shown, about) {
 			t.Errorf("%+v: %v are shown, and %d omitted", c, shown, r.Omitted)
 		}

@@ -34,7 +34,7 @@ var Set = &Model{
 		return set, err
 	},
 	pure: true,
-	rule: direct(func(o *subject) (Ruling, error) { return ruleSet(o.h, o.initial, o.calls) }),
+	rule: uninterruptible(func(o *subject) (Ruling, error) { return ruleSet(o.h, o.initial, o.calls) }),
 	part: func(h *histories.History, p Part, calls []Call) Machine {
 		first, _ := p.Initial.Elements()
 		m, _ := newSetMachine(h, first, calls, p.Elements...)
@@ -63,17 +63,17 @@ func newSetMachine(h *histories.History, initial []histories.Value, calls []Call
 	members := make([][]uint32, len(calls))
 	var start []uint32
 	for _, v := range initial {
-		start = append(start, m.number(v))
+		start = append(start, m.numberOfElement(v))
 	}
 	for i := range calls {
 		c := &calls[i]
 		if c.Action == actAdd {
-			c.Arg = uint64(m.number(h.Data.Unpack(histories.Datum(c.Arg))))
+			c.Arg = uint64(m.numberOfElement(h.Data.Unpack(histories.Datum(c.Arg))))
 			continue
 		}
 		err := eachReturned(h, c, func(v histories.Value) {
 			if len(only) == 0 || slices.Contains(only, v) {
-				members[i] = append(members[i], m.number(v))
+				members[i] = append(members[i], m.numberOfElement(v))
 			}
 		})
 		if err != nil {
@@ -85,17 +85,17 @@ func newSetMachine(h *histories.History, initial []histories.Value, calls []Call
 	for level := range m.index {
 		m.index[level] = map[[2]uint32]uint32{}
 	}
-	m.initial = m.of(start)
+	m.initial = m.stateOf(start)
 	for i := range calls {
 		if calls[i].Action == ActRead {
-			calls[i].Res = m.of(members[i])
+			calls[i].Res = m.stateOf(members[i])
 		}
 	}
 	return m, nil
 }
 
-// number returns the number of an element.
-func (m *setMachine) number(element histories.Value) uint32 {
+// numberOfElement returns the number of an element.
+func (m *setMachine) numberOfElement(element histories.Value) uint32 {
 	n, ok := m.element[element]
 	if !ok {
 		n = uint32(len(m.element))
@@ -113,19 +113,19 @@ func eachReturned(h *histories.History, c *Call, visit func(histories.Value)) er
 	return nil
 }
 
-// of returns the state of a set with the given members. Node 0 is its own child, so it is the
+// stateOf returns the state of a set with the given members. Node 0 is its own child, so it is the
 // empty set at every level.
-func (m *setMachine) of(members []uint32) uint64 {
+func (m *setMachine) stateOf(members []uint32) uint64 {
 	root := uint32(0)
 	for _, e := range members {
-		root = m.add(root, m.depth, e)
+		root = m.withElement(root, m.depth, e)
 	}
 	return uint64(root)
 }
 
-// node returns the one node of a level that has these children. Each level has its own
+// uniqueNode returns the one node of a level that has these children. Each level has its own
 // index, so that a node is never found at a level above its own.
-func (m *setMachine) node(level int, children [2]uint32) uint32 {
+func (m *setMachine) uniqueNode(level int, children [2]uint32) uint32 {
 	n, ok := m.index[level][children]
 	if !ok {
 		n = uint32(len(m.nodes))
@@ -135,20 +135,20 @@ func (m *setMachine) node(level int, children [2]uint32) uint32 {
 	return n
 }
 
-// add returns the node of the set below at, a node of the given level, with element e
+// withElement returns the node of the set below at, a node of the given level, with element e
 // added.
-func (m *setMachine) add(at uint32, level int, e uint32) uint32 {
+func (m *setMachine) withElement(at uint32, level int, e uint32) uint32 {
 	if level == 0 {
 		return 1
 	}
 	side := e >> (level - 1) & 1
 	children := m.nodes[at]
-	below := m.add(children[side], level-1, e)
+	below := m.withElement(children[side], level-1, e)
 	if below == children[side] {
 		return at
 	}
 	children[side] = below
-	return m.node(level, children)
+	return m.uniqueNode(level, children)
 }
 
 func (m *setMachine) Start() uint64 { return m.initial }
@@ -158,5 +158,5 @@ func (m *setMachine) Step(state uint64, c *Call) (uint64, bool) {
 	if c.Action == ActRead {
 		return state, state == c.Res
 	}
-	return uint64(m.add(uint32(state), m.depth, uint32(c.Arg))), true
+	return uint64(m.withElement(uint32(state), m.depth, uint32(c.Arg))), true
 }

@@ -15,9 +15,9 @@ const (
 	violationCrossed  = "two reads that each miss an element of the other"
 )
 
-// violated returns the violation formed by some calls alone, with only some of the
+// violationOf returns the violation formed by some calls alone, with only some of the
 // elements considered.
-func (s *setRule) violated(kind string, elements []histories.Value, calls ...int32) Ruling {
+func (s *setRule) violationOf(kind string, elements []histories.Value, calls ...int32) Ruling {
 	r := Ruling{Kind: kind, Anchor: NoOp, Invented: kind == violationNotAdded || kind == violationNotYet}
 	var initial []histories.Value
 	for _, i := range calls {
@@ -34,26 +34,26 @@ func (s *setRule) violated(kind string, elements []histories.Value, calls ...int
 	return r
 }
 
-// value returns the element of a member.
-func (s *setRule) value(n int32) histories.Value {
+// elementOf returns the element of a member.
+func (s *setRule) elementOf(n int32) histories.Value {
 	if add := s.members[n].add; add != noCall {
 		return s.h.Data.Unpack(histories.Datum(s.calls[add].Arg))
 	}
 	return s.first[slices.IndexFunc(s.first, func(v histories.Value) bool { return s.index.Find(v) == n })]
 }
 
-// missing proves that a member is missing from some read: one that began when the member
+// proveMissing proves that a member is missing from some read: one that began when the member
 // was known to be there or, if there is none, one that contains something not in the
 // smallest read with the member.
-func (s *setRule) missing(n int32) Ruling {
-	m, v := &s.members[n], s.value(n)
+func (s *setRule) proveMissing(n int32) Ruling {
+	m, v := &s.members[n], s.elementOf(n)
 	known, by := histories.Open, noCall // when it became known, and from which call
 	if m.add == noCall {
 		known = -1
 	}
 	for i := range s.calls {
 		c := &s.calls[i]
-		if c.Completed < known && ((c.Action == actAdd && s.place[i] == n) || (c.Action == ActRead && s.holds(int32(i), n))) {
+		if c.Completed < known && ((c.Action == actAdd && s.place[i] == n) || (c.Action == ActRead && s.readContains(int32(i), n))) {
 			known = c.Completed
 			by = int32(i)
 		}
@@ -62,42 +62,42 @@ func (s *setRule) missing(n int32) Ruling {
 	without := noCall
 	for _, i := range s.reads {
 		switch {
-		case s.holds(i, n):
+		case s.readContains(i, n):
 			if s.place[i] == m.smallest {
 				smallest = i
 			}
 		case s.calls[i].Invoked > known:
-			return s.violated(violationMissing, []histories.Value{v}, m.add, by, i)
+			return s.violationOf(violationMissing, []histories.Value{v}, m.add, by, i)
 		case s.place[i] >= m.smallest:
 			without = i
 		}
 	}
-	w := s.difference(without, smallest)
-	return s.violated(violationCrossed, []histories.Value{v, w}, m.add, s.members[s.index.Find(w)].add, smallest, without)
+	w := s.elementOnlyIn(without, smallest)
+	return s.violationOf(violationCrossed, []histories.Value{v, w}, m.add, s.members[s.index.Find(w)].add, smallest, without)
 }
 
-// late proves that a call which completed before another began belongs after it.
-func (s *setRule) late(over, began int32) Ruling {
+// proveWrongOrder proves that a call which completed before another began belongs after it.
+func (s *setRule) proveWrongOrder(over, began int32) Ruling {
 	a, b := &s.calls[over], &s.calls[began]
 	switch {
 	case a.Action == ActRead && b.Action == ActRead:
-		v := s.difference(over, began)
-		return s.violated(violationMissing, []histories.Value{v}, s.members[s.index.Find(v)].add, over, began)
+		v := s.elementOnlyIn(over, began)
+		return s.violationOf(violationMissing, []histories.Value{v}, s.members[s.index.Find(v)].add, over, began)
 	case b.Action == ActRead:
-		return s.violated(violationMissing, []histories.Value{s.value(s.place[over])}, over, began)
+		return s.violationOf(violationMissing, []histories.Value{s.elementOf(s.place[over])}, over, began)
 	case a.Action == ActRead:
-		return s.violated(violationNotYet, []histories.Value{s.value(s.place[began])}, over, began)
+		return s.violationOf(violationNotYet, []histories.Value{s.elementOf(s.place[began])}, over, began)
 	}
 	// Two adds: some read contains the element of the second but not that of the first.
 	read := s.reads[slices.IndexFunc(s.reads, func(i int32) bool { return s.place[i] == s.members[s.place[began]].smallest })]
-	return s.violated(violationSkipped, []histories.Value{s.value(s.place[over]), s.value(s.place[began])}, over, began, read)
+	return s.violationOf(violationSkipped, []histories.Value{s.elementOf(s.place[over]), s.elementOf(s.place[began])}, over, began, read)
 }
 
-// difference returns an element that one read contains and another does not.
-func (s *setRule) difference(with, without int32) (element histories.Value) {
+// elementOnlyIn returns an element that one read contains and another does not.
+func (s *setRule) elementOnlyIn(with, without int32) (element histories.Value) {
 	missed := map[int32]bool{}
-	s.each(without, func(_ histories.Value, n int32) { missed[n] = true })
-	s.each(with, func(v histories.Value, n int32) {
+	s.eachElementOf(without, func(_ histories.Value, n int32) { missed[n] = true })
+	s.eachElementOf(with, func(v histories.Value, n int32) {
 		if !missed[n] {
 			element = v
 		}
@@ -105,8 +105,8 @@ func (s *setRule) difference(with, without int32) (element histories.Value) {
 	return element
 }
 
-// holds reports whether a read returned a member.
-func (s *setRule) holds(read, member int32) (yes bool) {
-	s.each(read, func(_ histories.Value, n int32) { yes = yes || n == member })
+// readContains reports whether a read returned a member.
+func (s *setRule) readContains(read, member int32) (yes bool) {
+	s.eachElementOf(read, func(_ histories.Value, n int32) { yes = yes || n == member })
 	return yes
 }

@@ -46,21 +46,21 @@ func ruleSet(h *histories.History, initial histories.Datum, calls []Call) (Rulin
 		return Ruling{}, err
 	}
 	s := setRule{h: h, calls: calls, first: first, place: make([]int32, len(calls))}
-	s.gather()
-	if r, err := s.measure(); err != nil || r.Kind != "" {
+	s.buildMembers()
+	if r, err := s.measureReads(); err != nil || r.Kind != "" {
 		return r, err
 	}
 	for n := range s.members {
 		m := &s.members[n]
-		if (m.reads > 0 && int(m.reads) < len(s.reads)-s.smaller(m.smallest)) || (m.add == noCall && int(m.reads) < len(s.reads)) {
-			return s.missing(int32(n)), nil
+		if (m.reads > 0 && int(m.reads) < len(s.reads)-s.countSmallerReads(m.smallest)) || (m.add == noCall && int(m.reads) < len(s.reads)) {
+			return s.proveMissing(int32(n)), nil
 		}
 	}
-	return s.order(), nil
+	return s.sortByLevel(), nil
 }
 
-// gather builds the members.
-func (s *setRule) gather() {
+// buildMembers builds the members.
+func (s *setRule) buildMembers() {
 	var added []histories.Datum
 	for i := range s.calls {
 		if c := &s.calls[i]; c.Action == ActRead {
@@ -88,20 +88,20 @@ func (s *setRule) gather() {
 	}
 }
 
-// each visits the elements that a read returned, with their members, or noPlace.
-func (s *setRule) each(read int32, visit func(v histories.Value, n int32)) error {
+// eachElementOf visits the elements that a read returned, with their members, or noPlace.
+func (s *setRule) eachElementOf(read int32, visit func(v histories.Value, n int32)) error {
 	return eachReturned(s.h, &s.calls[read], func(v histories.Value) { visit(v, s.index.Find(v)) })
 }
 
-// measure finds the size of every read, and for every member the reads that contain it.
-func (s *setRule) measure() (r Ruling, err error) {
+// measureReads finds the size of every read, and for every member the reads that contain it.
+func (s *setRule) measureReads() (r Ruling, err error) {
 	var in []*member
 	for _, i := range s.reads {
 		in = in[:0]
-		err := s.each(i, func(v histories.Value, n int32) {
+		err := s.eachElementOf(i, func(v histories.Value, n int32) {
 			if n == noPlace {
 				if r.Kind == "" {
-					r = s.violated(violationNotAdded, []histories.Value{v}, i)
+					r = s.violationOf(violationNotAdded, []histories.Value{v}, i)
 				}
 			} else if m := &s.members[n]; m.met != i {
 				m.met = i
@@ -124,29 +124,29 @@ func (s *setRule) measure() (r Ruling, err error) {
 	return r, nil
 }
 
-// smaller counts the reads that are smaller than a size.
-func (s *setRule) smaller(size int32) int {
+// countSmallerReads counts the reads that are smaller than a size.
+func (s *setRule) countSmallerReads(size int32) int {
 	n, _ := slices.BinarySearch(s.sizes, size)
 	return n
 }
 
-// order sorts everything by level, or finds two calls in the opposite order in real time.
-func (s *setRule) order() Ruling {
+// sortByLevel sorts everything by level, or finds two calls in the opposite order in real time.
+func (s *setRule) sortByLevel() Ruling {
 	stages := make([]stage, len(s.calls))
 	for i := range s.calls {
 		if s.calls[i].Action == ActRead {
-			stages[i].level = int32(2*s.smaller(s.place[i]) + 1)
+			stages[i].level = int32(2*s.countSmallerReads(s.place[i]) + 1)
 			continue
 		}
 		m := &s.members[s.place[i]]
 		stages[i] = stage{level: int32(2 * len(s.reads)), later: m.add != int32(i)}
 		if m.reads > 0 {
-			stages[i].level = int32(2 * s.smaller(m.smallest))
+			stages[i].level = int32(2 * s.countSmallerReads(m.smallest))
 		}
 	}
 	order, over, began := inStages(s.calls, stages)
 	if over != noCall {
-		return s.late(over, began)
+		return s.proveWrongOrder(over, began)
 	}
 	return Ruling{Order: order}
 }

@@ -42,24 +42,24 @@ func newSources[V comparable](calls []Call, registers int) *sources[V] {
 	return &sources[V]{calls: calls, last: map[V]int32{}, newest: make([][]int32, registers)}
 }
 
-// begin notes that a write of a value was invoked.
-func (s *sources[V]) begin(write int32, value V) {
+// noteInvoked notes that a write of a value was invoked.
+func (s *sources[V]) noteInvoked(write int32, value V) {
 	other, some := s.last[value]
 	if !some || other == noCall || s.calls[other].Completed < s.calls[write].Completed {
 		s.last[value] = write
 	}
 }
 
-// complete notes that a write to a register has completed.
-func (s *sources[V]) complete(write int32, register int) {
+// noteCompleted notes that a write to a register has completed.
+func (s *sources[V]) noteCompleted(write int32, register int) {
 	writes := s.newest[register]
 	if len(writes) == 0 || writes[len(writes)-1] < write {
 		s.newest[register] = append(writes, write)
 	}
 }
 
-// overwriter returns a write that came after a source and before a read, or noCall.
-func (s *sources[V]) overwriter(source, read int32, register int) int32 {
+// writeBetween returns a write that came after a source and before a read, or noCall.
+func (s *sources[V]) writeBetween(source, read int32, register int) int32 {
 	if source != noCall && s.calls[source].Completed > s.calls[read].Invoked {
 		return noCall
 	}
@@ -90,11 +90,11 @@ func Refute(h *histories.History, ops []int32, calls []Call, initial histories.D
 		c := &calls[i]
 		for ; int(begun) < len(calls) && calls[begun].Invoked < c.Completed; begun++ {
 			if !calls[begun].IsRead() {
-				s.begin(begun, calls[begun].Left())
+				s.noteInvoked(begun, calls[begun].Left())
 			}
 		}
 		if !c.IsRead() {
-			s.complete(i, 0)
+			s.noteCompleted(i, 0)
 		}
 		value, needs := c.Needs()
 		if !needs {
@@ -102,9 +102,9 @@ func Refute(h *histories.History, ops []int32, calls []Call, initial histories.D
 		}
 		source, some := s.last[value]
 		if !some {
-			return &Refutation{Kind: unwritten(h, ops, histories.Datum(value)), Read: c}
+			return &Refutation{Kind: unwrittenValueName(h, ops, histories.Datum(value)), Read: c}
 		}
-		next := s.overwriter(source, i, 0)
+		next := s.writeBetween(source, i, 0)
 		if next != noCall && stale == nil {
 			stale = &Refutation{Kind: ViolationOrder, Read: c, Overwriter: &calls[next]}
 			if c.IsRead() {
@@ -115,8 +115,8 @@ func Refute(h *histories.History, ops []int32, calls []Call, initial histories.D
 	return stale
 }
 
-// unwritten names the violation of a read whose value no write had offered.
-func unwritten(h *histories.History, ops []int32, value histories.Datum) string {
+// unwrittenValueName names the violation of a read whose value no write had offered.
+func unwrittenValueName(h *histories.History, ops []int32, value histories.Datum) string {
 	kind := violationPhantom
 	for _, i := range ops {
 		op := &h.Operations[i]

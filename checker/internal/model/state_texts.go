@@ -9,8 +9,8 @@ type stateTexts struct {
 	size   int64 // bytes of all states
 }
 
-// number returns the number of the state in next.
-func (t *stateTexts) number() uint64 {
+// numberOfNext returns the number of the state in next.
+func (t *stateTexts) numberOfNext() uint64 {
 	n, ok := t.index[string(t.next)]
 	if !ok {
 		if t.index == nil {

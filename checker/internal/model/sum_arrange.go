@@ -15,21 +15,21 @@ type arrangement struct {
 	until int // the last step
 }
 
-// arrange puts updates into an order that agrees with real time and overdraws nothing. Those of
+// orderWithoutOverdraft puts updates into an order that agrees with real time and overdraws nothing. Those of
 // unknown outcome may be left out unless all is set.
-func (s *sumSearch) arrange(from []int64, updates []int32, all bool) (order []int32, found bool) {
+func (s *sumSearch) orderWithoutOverdraft(from []int64, updates []int32, all bool) (order []int32, found bool) {
 	slices.Sort(updates)
 	if !s.floor || len(updates) == 0 {
 		return updates, true
 	}
 	a := arrangement{s, slices.Clone(from), make([]int32, 0, len(updates)+1), all, s.steps + len(updates) + s.effort()/16}
-	found = a.complete(make([]int32, 0, len(updates)), updates)
+	found = a.orderRest(make([]int32, 0, len(updates)), updates)
 	return a.order, found
 }
 
-// complete orders the updates that can come next, and those that begin later. It tries the first
+// orderRest orders the updates that can come next, and those that begin later. It tries the first
 // to complete, then those that pay into the account from which that one takes, then the others.
-func (a *arrangement) complete(ready, later []int32) bool {
+func (a *arrangement) orderRest(ready, later []int32) bool {
 	first := noCall
 	end := histories.Open
 	for n := 0; n < len(ready) || (len(later) > 0 && a.calls[later[0]].Invoked < end); n++ {
@@ -65,7 +65,7 @@ func (a *arrangement) complete(ready, later []int32) bool {
 			c.apply(a.at, 1)
 			moved := ready[last]
 			ready[n], a.order = moved, append(a.order, i)
-			if a.complete(ready[:last], later) {
+			if a.orderRest(ready[:last], later) {
 				return true
 			}
 			c.apply(a.at, -1)

@@ -77,8 +77,8 @@ func (s *sumSearch) prepare() {
 	}
 }
 
-// list adds the moves of the next higher costs to a node.
-func (s *sumSearch) list(t *searchNode) {
+// addCostlierMoves adds the moves of the next higher costs to a node.
+func (s *sumSearch) addCostlierMoves(t *searchNode) {
 	began := s.steps
 	s.from = t
 	s.least = t.cost
@@ -95,13 +95,13 @@ func (s *sumSearch) list(t *searchNode) {
 			continue
 		}
 		if t.at == nil {
-			t.moves = append(t.moves, move{[]int32{i}, t.waiting[:s.over(0, i)]})
+			t.moves = append(t.moves, move{[]int32{i}, t.waiting[:s.completedBefore(0, i)]})
 			continue
 		}
-		s.aim(t, i)
-		due := s.over(0, i)
-		s.force(0, due, 1)
-		s.extend(due, 0)
+		s.beginMoveTo(t, i)
+		due := s.completedBefore(0, i)
+		s.applyWaiting(0, due, 1)
+		s.listMoves(due, 0)
 		if len(t.moves) > 0 && len(t.moves[0].calls) == 1 && t.early < s.calls[t.waiting[0]].Invoked {
 			s.more = false // a read that fits as it is loses nothing
 			break
@@ -112,8 +112,8 @@ func (s *sumSearch) list(t *searchNode) {
 	t.exhausted = !s.more
 }
 
-// aim begins a move to a read.
-func (s *sumSearch) aim(t *searchNode, read int32) {
+// beginMoveTo begins a move to a read.
+func (s *sumSearch) beginMoveTo(t *searchNode, read int32) {
 	s.from = t
 	s.read = read
 	s.unknown = t.unknown
@@ -124,8 +124,8 @@ func (s *sumSearch) aim(t *searchNode, read int32) {
 	s.marks = append(s.marks[:0], make([]uint8, len(t.waiting))...)
 }
 
-// over returns how many waiting calls completed before a call began, and at least due.
-func (s *sumSearch) over(due int, i int32) int {
+// completedBefore returns how many waiting calls completed before a call began, and at least due.
+func (s *sumSearch) completedBefore(due int, i int32) int {
 	for w := s.from.waiting; !s.anyMove && due < len(w) && s.calls[w[due]].Completed < s.calls[i].Invoked; {
 		due++
 	}
@@ -135,9 +135,9 @@ func (s *sumSearch) over(due int, i int32) int {
 // mayBeEarly reports whether an update can have come before the first read.
 func (s *sumSearch) mayBeEarly(i int32) bool { return s.calls[i].Invoked < s.from.early }
 
-// force takes a range of the waiting updates, or gives them back if sign is -1. It leaves alone
+// applyWaiting takes a range of the waiting updates, or gives them back if sign is -1. It leaves alone
 // those that were chosen, and returns how many others there are.
-func (s *sumSearch) force(from, to int, sign int64) (count int) {
+func (s *sumSearch) applyWaiting(from, to int, sign int64) (count int) {
 	for n := from; n < to; n++ {
 		if i := s.from.waiting[n]; s.marks[n] != taken && !s.mayBeEarly(i) {
 			s.changes[i].apply(s.missing, -sign)
@@ -147,14 +147,14 @@ func (s *sumSearch) force(from, to int, sign int64) (count int) {
 	return count
 }
 
-// open reports whether a waiting call is an update that can still be chosen.
-func (s *sumSearch) open(n, due int) bool {
+// canBeChosen reports whether a waiting call is an update that can still be chosen.
+func (s *sumSearch) canBeChosen(n, due int) bool {
 	i := s.from.waiting[n]
 	return s.marks[n] == undecided && s.changes[i].amount > 0 && (n >= due || s.mayBeEarly(i))
 }
 
-// extend lists the moves that have the first due waiting updates and the chosen ones.
-func (s *sumSearch) extend(due, cost int) {
+// listMoves lists the moves that have the first due waiting updates and the chosen ones.
+func (s *sumSearch) listMoves(due, cost int) {
 	if s.steps++; s.steps > s.until || cost > s.most || s.fits {
 		s.more = true
 		return
@@ -171,7 +171,7 @@ func (s *sumSearch) extend(due, cost int) {
 	switch {
 	case short == 0:
 		if cost >= s.least {
-			s.record(due)
+			s.recordMove(due)
 		}
 		// Updates that cancel out can wait until after the read, unless that overdraws an account.
 		if !s.floor || s.level == 0 || s.anyMove {
@@ -181,16 +181,16 @@ func (s *sumSearch) extend(due, cost int) {
 		s.more = true
 		return
 	default:
-		if side = s.narrowest(due, cost); side < 0 {
+		if side = s.mostConstrainedSide(due, cost); side < 0 {
 			return
 		}
 	}
 
 	var tried []int
 	for n, i := range s.from.waiting {
-		if c := s.changes[i]; s.open(n, due) && (side < 0 || side == 2*c.to || side == 2*c.from+1) {
+		if c := s.changes[i]; s.canBeChosen(n, due) && (side < 0 || side == 2*c.to || side == 2*c.from+1) {
 			s.marks[n] = taken
-			s.choose(i, due, cost+1)
+			s.chooseUpdate(i, due, cost+1)
 			s.marks[n] = barred
 			tried = append(tried, n)
 		}
@@ -198,12 +198,12 @@ func (s *sumSearch) extend(due, cost int) {
 	known := len(tried)
 	if side >= 0 {
 		for _, n := range s.paying[side] {
-			if c := &s.classes[n]; s.usable(c) {
+			if c := &s.classes[n]; s.canUseClass(c) {
 				i := c.calls[c.used]
 				c.used++
 				s.chosen = append(s.chosen, i)
 				s.unknown += s.changes[i].amount
-				s.choose(i, due, cost+unknownCost)
+				s.chooseUpdate(i, due, cost+unknownCost)
 				c.used--
 				s.chosen = s.chosen[:len(s.chosen)-1]
 				s.unknown -= s.changes[i].amount
@@ -220,8 +220,8 @@ func (s *sumSearch) extend(due, cost int) {
 	}
 }
 
-// usable reports whether the next update of a class can be in the move.
-func (s *sumSearch) usable(c *class) bool {
+// canUseClass reports whether the next update of a class can be in the move.
+func (s *sumSearch) canUseClass(c *class) bool {
 	if c.barred || c.used == len(c.calls) {
 		return false
 	}
@@ -229,14 +229,14 @@ func (s *sumSearch) usable(c *class) bool {
 	return s.calls[i].Invoked < s.from.limit && (!s.rising || s.anyMove || s.unknown+s.changes[i].amount <= s.spare[s.read])
 }
 
-// narrowest returns the side of an account, as in paying, that needs an update and has the fewest
+// mostConstrainedSide returns the side of an account, as in paying, that needs an update and has the fewest
 // to choose from. It returns -1 if some account cannot be balanced.
-func (s *sumSearch) narrowest(due, cost int) int {
+func (s *sumSearch) mostConstrainedSide(due, cost int) int {
 	clear(s.ways)
 	clear(s.amounts)
 	s.steps += (len(s.from.waiting) + s.size) / 64
 	for n, i := range s.from.waiting {
-		if s.open(n, due) {
+		if s.canBeChosen(n, due) {
 			c := s.changes[i]
 			for _, side := range [2]int{2 * c.to, 2*c.from + 1} {
 				s.ways[side]++
@@ -254,7 +254,7 @@ func (s *sumSearch) narrowest(due, cost int) int {
 			amount = -amount
 		}
 		if s.amounts[side] < amount {
-			if !slices.ContainsFunc(s.paying[side], func(n int) bool { return s.usable(&s.classes[n]) }) {
+			if !slices.ContainsFunc(s.paying[side], func(n int) bool { return s.canUseClass(&s.classes[n]) }) {
 				return -1
 			}
 			if cost+unknownCost > s.most {
@@ -269,27 +269,27 @@ func (s *sumSearch) narrowest(due, cost int) int {
 	return best
 }
 
-// choose goes on with an update, unless it needs one that is barred. It also skips an update if
+// chooseUpdate goes on with an update, unless it needs one that is barred. It also skips an update if
 // an equal one that completes sooner is barred: the moves with that one are at least as good.
-func (s *sumSearch) choose(i int32, due, cost int) {
-	then := s.over(due, i)
+func (s *sumSearch) chooseUpdate(i int32, due, cost int) {
+	then := s.completedBefore(due, i)
 	for n, other := range s.from.waiting {
 		if s.marks[n] != barred || s.mayBeEarly(other) {
 			continue
 		}
-		if n < then || (s.changes[other] == s.changes[i] && s.calls[other].Completed <= s.calls[i].Completed && s.over(then, other) == then) {
+		if n < then || (s.changes[other] == s.changes[i] && s.calls[other].Completed <= s.calls[i].Completed && s.completedBefore(then, other) == then) {
 			return
 		}
 	}
 	s.changes[i].apply(s.missing, -1)
-	s.extend(then, cost+s.force(due, then, 1))
-	s.force(due, then, -1)
+	s.listMoves(then, cost+s.applyWaiting(due, then, 1))
+	s.applyWaiting(due, then, -1)
 	s.changes[i].apply(s.missing, 1)
 }
 
-// record adds the move that has been built, if its updates have an order. A move is left out if
+// recordMove adds the move that has been built, if its updates have an order. A move is left out if
 // it passes the read of an earlier one, which is as good unless accounts run empty.
-func (s *sumSearch) record(due int) {
+func (s *sumSearch) recordMove(due int) {
 	t := s.from
 	if s.fits = s.anyMove; s.fits {
 		return
@@ -316,7 +316,7 @@ func (s *sumSearch) record(due int) {
 			return
 		}
 	}
-	if order, found := s.arrange(t.at, m.calls, true); found {
+	if order, found := s.orderWithoutOverdraft(t.at, m.calls, true); found {
 		t.moves = append(t.moves, move{append(order, s.read), m.before})
 	}
 }

@@ -39,8 +39,8 @@ const (
 // sumAnchors is how many earlier reads a suspect is compared with.
 const sumAnchors = 64
 
-// between holds the updates that can come after one read, the anchor, and before another.
-type between struct {
+// updatesBetweenReads holds the updates that can come after one read, the anchor, and before another.
+type updatesBetweenReads struct {
 	anchor, read      int32 // anchor is noCall for the start
 	from              []int64
 	certain, possible []int32
@@ -67,13 +67,15 @@ func (s *sumSearch) suspectReads(t *searchNode) (reads []int32) {
 	return reads
 }
 
-// refute compares reads with those before them: first each account by itself, then all together.
-func (s *sums) refute(reads []int32, steps int) Ruling {
-	var pairs []between
+// refuteByEarlierReads compares reads with those before them: first each account by itself, then all together.
+func (s *sums) refuteByEarlierReads(reads []int32, steps int) Ruling {
+	var pairs []updatesBetweenReads
 	for _, read := range reads[:min(len(reads), sumAnchors)] {
 		pairs = append(pairs, s.pairsWithEarlierReads(read)...)
 	}
-	slices.SortStableFunc(pairs, func(a, b between) int { return len(a.certain) + len(a.possible) - len(b.certain) - len(b.possible) })
+	slices.SortStableFunc(pairs, func(a, b updatesBetweenReads) int {
+		return len(a.certain) + len(a.possible) - len(b.certain) - len(b.possible)
+	})
 	for _, b := range pairs {
 		for account := range s.size {
 			if r := s.outOfRange(&b, account); r.Kind != "" {
@@ -94,23 +96,23 @@ func (s *sums) refute(reads []int32, steps int) Ruling {
 			s.changes[i].apply(t.at, 1)
 		}
 		t.waiting = slices.DeleteFunc(slices.Clone(b.possible), func(i int32) bool { return !s.calls[i].Known })
-		p.aim(&t, b.read)
+		p.beginMoveTo(&t, b.read)
 		p.fits = false
 		p.until = p.steps + steps/16
-		p.extend(0, 0)
+		p.listMoves(0, 0)
 		if !p.fits && p.steps <= p.until {
 			o := *s.subject
 			if b.anchor != noCall {
 				o.initial = s.h.Operations[s.calls[b.anchor].Op].Result
 			}
-			return s.anchored(o.violated(violationNoChanges, s.proof(&b)...), &b)
+			return s.fromEarlierRead(o.violationOf(violationNoChanges, s.proofOf(&b)...), &b)
 		}
 	}
 	return Ruling{}
 }
 
 // pairsWithEarlierReads pairs a read with each of the last reads before it, and with the start.
-func (s *sums) pairsWithEarlierReads(read int32) (pairs []between) {
+func (s *sums) pairsWithEarlierReads(read int32) (pairs []updatesBetweenReads) {
 	r := &s.calls[read]
 	var anchors []int32
 	for i := read - 1; i >= 0 && len(anchors) < sumAnchors; i-- {
@@ -126,11 +128,11 @@ func (s *sums) pairsWithEarlierReads(read int32) (pairs []between) {
 	}
 	near := s.updatesBetween(read, first)
 	for _, anchor := range anchors {
-		pairs = append(pairs, s.between(anchor, read, near))
+		pairs = append(pairs, s.sortUpdatesBefore(anchor, read, near))
 	}
 	if s.rising {
 		if anchor, found := s.anchorAhead(read); found {
-			pairs = append(pairs, s.between(anchor, read, s.updatesBetween(read, -1)))
+			pairs = append(pairs, s.sortUpdatesBefore(anchor, read, s.updatesBetween(read, -1)))
 		}
 	}
 	return pairs
@@ -170,9 +172,9 @@ func (s *sums) anchorAhead(read int32) (anchor int32, found bool) {
 	return noCall, s.start[0]+since[0] > s.seen[read][0]
 }
 
-// between sorts some updates that began before the end of a read.
-func (s *sums) between(anchor, read int32, updates []int32) between {
-	b := between{anchor: anchor, read: read, from: s.start}
+// sortUpdatesBefore sorts some updates that began before the end of a read.
+func (s *sums) sortUpdatesBefore(anchor, read int32, updates []int32) updatesBetweenReads {
+	b := updatesBetweenReads{anchor: anchor, read: read, from: s.start}
 	a := Call{Invoked: -1, Completed: -1}
 	if anchor != noCall {
 		b.from = s.seen[anchor]
@@ -191,7 +193,7 @@ func (s *sums) between(anchor, read int32, updates []int32) between {
 // outOfRange returns a violation if a read shows less in an account than it must have, or more
 // than it can have. Its proof treats the account as a counter, and has only the updates that
 // matter.
-func (s *sums) outOfRange(b *between, account int) Ruling {
+func (s *sums) outOfRange(b *updatesBetweenReads, account int) Ruling {
 	for _, sign := range []int64{1, -1} {
 		adds := func(i int32) int64 {
 			switch c := s.changes[i]; account {
@@ -231,27 +233,27 @@ func (s *sums) outOfRange(b *between, account int) Ruling {
 		if s.rising && sign == 1 && kind != violationMissed {
 			kind = violationBack
 		}
-		proof := s.proof(&part)
+		proof := s.proofOf(&part)
 		for n, i := range slices.Concat(part.certain, part.possible) {
 			proof[n].Action, proof[n].Arg = actAdd, uint64(sign*adds(i))
 		}
 		last := &proof[len(proof)-1]
 		last.Action = ActRead
 		last.Res = uint64(s.seen[b.read][account])
-		r := final(kind, proof)
+		r := provenViolation(kind, proof)
 		if r.Omitted == 0 {
 			r.Final.Machine = counterMachine{uint64(b.from[account])}
 			r.Final.Pure = true
 		} else {
 			r.Kind += fmt.Sprintf(" (a sum went from %d to %d, and the updates lead no closer than %d)", b.from[account], s.seen[b.read][account], nearest)
 		}
-		return s.anchored(r, b)
+		return s.fromEarlierRead(r, b)
 	}
 	return Ruling{}
 }
 
-// proof returns the certain updates, the possible ones without their outcomes, and the read.
-func (s *sums) proof(b *between) (calls []Call) {
+// proofOf returns the certain updates, the possible ones without their outcomes, and the read.
+func (s *sums) proofOf(b *updatesBetweenReads) (calls []Call) {
 	for n, i := range slices.Concat(b.certain, b.possible, []int32{b.read}) {
 		c := s.calls[i]
 		op := &s.h.Operations[c.Op]
@@ -264,8 +266,8 @@ func (s *sums) proof(b *between) (calls []Call) {
 	return calls
 }
 
-// anchored makes a proof begin with the earlier read.
-func (s *sums) anchored(r Ruling, b *between) Ruling {
+// fromEarlierRead makes a proof begin with the earlier read.
+func (s *sums) fromEarlierRead(r Ruling, b *updatesBetweenReads) Ruling {
 	r.Part.Initial = s.h.Data.Unpack(s.initial)
 	if b.anchor != noCall {
 		r.Anchor = s.calls[b.anchor].Op
@@ -274,8 +276,8 @@ func (s *sums) anchored(r Ruling, b *between) Ruling {
 	return r
 }
 
-// small reports whether sums of a number for each call cannot overflow.
-func (s *sums) small(n int64) bool {
+// cannotOverflow reports whether sums of a number for each call cannot overflow.
+func (s *sums) cannotOverflow(n int64) bool {
 	most := math.MaxInt64 / int64(len(s.calls)+4)
 	return -most < n && n < most
 }

@@ -89,14 +89,14 @@ func (o *sums) decide(ctx context.Context) (Ruling, error) {
 	s := &sumSearch{sums: o, failed: map[uint64]bool{}}
 	s.prepare()
 	root := searchNode{at: o.start, early: -1}
-	s.admit(&root)
+	s.admitCalls(&root)
 	s.path = append(s.path, root)
 	furthest := root
 	depth := 1
 	trouble := 0
 	since := 0
 	for turn := 0; turn%64 != 0 || ctx.Err() == nil; turn++ {
-		if order, found := s.advance(); found {
+		if order, found := s.stepOrBacktrack(); found {
 			return Ruling{Order: order}, nil
 		}
 		if len(s.path) > depth {
@@ -113,7 +113,7 @@ func (o *sums) decide(ctx context.Context) (Ruling, error) {
 			continue
 		}
 		if s.level > 0 {
-			if r := s.refute(s.suspectReads(&furthest), patience); r.Kind != "" {
+			if r := s.refuteByEarlierReads(s.suspectReads(&furthest), patience); r.Kind != "" {
 				return r, nil
 			}
 		}
@@ -121,7 +121,7 @@ func (o *sums) decide(ctx context.Context) (Ruling, error) {
 			break
 		}
 		for len(s.path) > max(depth-s.backtrackLimit(), 1) {
-			s.retreat()
+			s.undoMove()
 		}
 		if len(s.path) == 0 {
 			s.path = append(s.path, root)
@@ -143,8 +143,8 @@ func (o *sums) decide(ctx context.Context) (Ruling, error) {
 func (s *sumSearch) effort() int         { return sumEffort << (2 * s.level) }
 func (s *sumSearch) backtrackLimit() int { return sumBack << (2 * s.level) }
 
-// advance makes one move, or takes one back.
-func (s *sumSearch) advance() (order []int32, found bool) {
+// stepOrBacktrack makes one move, or takes one back.
+func (s *sumSearch) stepOrBacktrack() (order []int32, found bool) {
 	s.steps++
 	top := &s.path[len(s.path)-1]
 	if top.limit == histories.Open {
@@ -154,11 +154,11 @@ func (s *sumSearch) advance() (order []int32, found bool) {
 		top.exhausted = true
 	}
 	for top.tried == len(top.moves) && !top.exhausted && top.steps < s.effort() {
-		s.list(top)
+		s.addCostlierMoves(top)
 	}
 	if top.tried == len(top.moves) {
 		s.failed[top.hash] = true
-		s.retreat()
+		s.undoMove()
 		return nil, false
 	}
 	m := &top.moves[top.tried]
@@ -179,16 +179,16 @@ func (s *sumSearch) advance() (order []int32, found bool) {
 		}
 	}
 	to.waiting = slices.DeleteFunc(slices.Clone(top.waiting), func(i int32) bool { return s.gone[i] })
-	s.admit(&to)
+	s.admitCalls(&to)
 	s.path = append(s.path, to)
 	if s.failed[to.hash] {
-		s.retreat()
+		s.undoMove()
 	}
 	return nil, false
 }
 
-// retreat takes back the last move.
-func (s *sumSearch) retreat() {
+// undoMove takes back the last move.
+func (s *sumSearch) undoMove() {
 	if s.path = s.path[:len(s.path)-1]; len(s.path) == 0 {
 		return
 	}
@@ -205,8 +205,8 @@ func (s *sumSearch) retreat() {
 	}
 }
 
-// admit adds the calls that begin before any waiting read has completed.
-func (s *sumSearch) admit(t *searchNode) {
+// admitCalls adds the calls that begin before any waiting read has completed.
+func (s *sumSearch) admitCalls(t *searchNode) {
 	t.limit = histories.Open
 	if n := slices.IndexFunc(t.waiting, func(i int32) bool { return s.seen[i] != nil }); n >= 0 {
 		t.limit = s.calls[t.waiting[n]].Completed
@@ -230,7 +230,7 @@ func (s *sumSearch) finishOrder(last *searchNode) (order []int32, found bool) {
 		rest = append(rest, class.calls[class.used:]...)
 	}
 	s.steps += len(s.calls) / 8
-	if rest, found = s.arrange(last.at, rest, false); !found {
+	if rest, found = s.orderWithoutOverdraft(last.at, rest, false); !found {
 		return nil, false
 	}
 	var before []int32
@@ -247,7 +247,7 @@ func (s *sumSearch) finishOrder(last *searchNode) (order []int32, found bool) {
 		if slices.Min(start) < 0 {
 			return nil, false
 		}
-		if before, found = s.arrange(start, before, true); !found {
+		if before, found = s.orderWithoutOverdraft(start, before, true); !found {
 			return nil, false
 		}
 	}

@@ -60,7 +60,7 @@ func (x *valueIndex) build(values []histories.Datum) (repeated int32) {
 	repeated = noPlace
 	for i := 1; i < len(values); i++ {
 		v := values[i]
-		slot := x.slot(v)
+		slot := x.slotOf(v)
 		if x.table[slot] != noPlace || v == values[0] {
 			repeated = int32(i)
 			continue
@@ -70,9 +70,9 @@ func (x *valueIndex) build(values []histories.Datum) (repeated int32) {
 	return repeated
 }
 
-// slot returns where a value is or would be; if the index is dense, the value must be in
+// slotOf returns where a value is or would be; if the index is dense, the value must be in
 // range.
-func (x *valueIndex) slot(v histories.Datum) uint64 {
+func (x *valueIndex) slotOf(v histories.Datum) uint64 {
 	if x.dense {
 		return (uint64(v) - x.low) >> x.stride
 	}
@@ -97,7 +97,7 @@ func (x *valueIndex) Find(v histories.Datum) int32 {
 			return noPlace
 		}
 	}
-	return x.table[x.slot(v)]
+	return x.table[x.slotOf(v)]
 }
 
 // FirstPlaces returns a function that finds the first place of a value in a list, or -1. The list must

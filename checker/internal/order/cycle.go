@@ -8,14 +8,14 @@ import (
 	"github.com/stalemate-io/stalemate/internal/cycle"
 )
 
-// cycle returns a short cycle among the operations that could not be sorted (there must
+// shortCycle returns a short cycle among the operations that could not be sorted (there must
 // be some), in the order in which each has to come before the next. It is the shortest of
 // the cycles through maxCycleStarts operations that are known to lie on one, where every
 // chain of states of one key and every chain in time counts as a single step.
-func (g *graph) cycle() []int32 {
+func (g *graph) shortCycle() []int32 {
 	starts, last := g.onOneCycle()
 	s := newCycleSearch(g, last+cycleMargin)
-	search := cycle.NewSearch(len(g.sorted), s.unreached, func(i int32) int32 { return i })
+	search := cycle.NewSearch(len(g.sorted), s.unvisitedFollowers, func(i int32) int32 { return i })
 	for _, start := range starts {
 		clear(s.low)
 		search.Through(start)
@@ -41,7 +41,7 @@ type cycleSearch struct {
 	byWatcher map[Observer][]int32 // reads in order of invocation
 	byTime    []int32              // writes in order of invocation
 	low       map[suffix]int       // how much of each list has not been reached
-	found     []int32              // reused by unreached
+	found     []int32              // reused by unvisitedFollowers
 }
 
 // suffix identifies a list of followers.
@@ -80,7 +80,7 @@ func newCycleSearch(g *graph, last int32) *cycleSearch {
 				s.byTime = append(s.byTime, i)
 			}
 		}
-		slices.SortFunc(s.byKey[int32(k)], func(a, b int32) int { return cmp.Compare(s.rank(a), s.rank(b)) })
+		slices.SortFunc(s.byKey[int32(k)], func(a, b int32) int { return cmp.Compare(s.rankInKey(a), s.rankInKey(b)) })
 	}
 	slices.Sort(s.byTime)
 	for _, list := range s.byWatcher {
@@ -89,9 +89,9 @@ func newCycleSearch(g *graph, last int32) *cycleSearch {
 	return s
 }
 
-// rank returns an operation's place among those of its key: the write of a state, then
+// rankInKey returns an operation's place among those of its key: the write of a state, then
 // its reads.
-func (s *cycleSearch) rank(i int32) int32 {
+func (s *cycleSearch) rankInKey(i int32) int32 {
 	r := 2 * s.g.r.seen[i]
 	if s.g.r.v.History.Operations[i].F == histories.Read {
 		r++
@@ -99,15 +99,15 @@ func (s *cycleSearch) rank(i int32) int32 {
 	return r
 }
 
-// followers calls do for each list suffix that has to come after operation i.
-func (s *cycleSearch) followers(i int32, do func(suffix, []int32, int)) {
+// eachFollowerList calls do for each list suffix that has to come after operation i.
+func (s *cycleSearch) eachFollowerList(i int32, do func(suffix, []int32, int)) {
 	op := &s.g.r.v.History.Operations[i]
 	ops := s.g.r.v.History.Operations
 	// A write is followed by the reads of its state and all newer states, a read by the
 	// newer states.
 	list := s.byKey[op.Key]
-	from := s.rank(i) + 1
-	at, _ := slices.BinarySearchFunc(list, from, func(j, r int32) int { return cmp.Compare(s.rank(j), r) })
+	from := s.rankInKey(i) + 1
+	at, _ := slices.BinarySearchFunc(list, from, func(j, r int32) int { return cmp.Compare(s.rankInKey(j), r) })
 	do(suffix{keyList, int64(op.Key)}, list, at)
 	after := func(list []int32) int {
 		at, _ := slices.BinarySearchFunc(list, op.Completed, func(j, p int32) int { return cmp.Compare(ops[j].Invoked, p) })
@@ -171,7 +171,7 @@ func (g *graph) waitsFor(n node) node {
 		if s := g.r.seen[n.op]; !g.stateDone[g.base[op.Key]+s] {
 			return g.stateNode(op.Key, s)
 		}
-		return g.nodeOf(g.observers[ObserverOf(g.r.v.History, op)].stuck())
+		return g.nodeOf(g.observers[ObserverOf(g.r.v.History, op)].awaitedOperation())
 	}
 	// A state other than the initial one, which waits for nothing.
 	before := g.base[n.key] + n.state - 1
@@ -183,17 +183,17 @@ func (g *graph) waitsFor(n node) node {
 			return g.nodeOf(i)
 		}
 	}
-	return g.nodeOf(g.everyone.stuck())
+	return g.nodeOf(g.everyone.awaitedOperation())
 }
 
-// stuck returns the operation that a walker waits for.
-func (w *walker) stuck() int32 { return ^w.events[w.at] }
+// awaitedOperation returns the operation that a walker waits for.
+func (w *walker) awaitedOperation() int32 { return ^w.events[w.at] }
 
-// unreached returns the followers of an operation, without the ends of lists that this
+// unvisitedFollowers returns the followers of an operation, without the ends of lists that this
 // search has already visited.
-func (s *cycleSearch) unreached(i int32) []int32 {
+func (s *cycleSearch) unvisitedFollowers(i int32) []int32 {
 	s.found = s.found[:0]
-	s.followers(i, func(name suffix, list []int32, at int) {
+	s.eachFollowerList(i, func(name suffix, list []int32, at int) {
 		end, ok := s.low[name]
 		if !ok {
 			end = len(list)

@@ -22,9 +22,9 @@ import (
 // Without the read at b, the order 2, 1 leaves no read stale. With it, one of the two reads is stale
 // whichever write comes last.
 
-// settle returns an order of a key in which no final read is stale. If it finds none, it returns
+// orderWithFreshFinalReads returns an order of a key in which no final read is stale. If it finds none, it returns
 // the given order, with the proof or with the reason why there is no proof.
-func (r *resolver) settle(reg *keyOrder, final int32) *keyOrder {
+func (r *resolver) orderWithFreshFinalReads(reg *keyOrder, final int32) *keyOrder {
 	isFinal := func(s StaleRead) bool { return r.v.History.Operations[s.Op].Invoked > final }
 	if final == histories.Open || !reg.chosen || reg.Undecided != "" || len(reg.Flaws) > 0 || slices.ContainsFunc(reg.byRules().stale, isFinal) {
 		return reg
@@ -41,10 +41,10 @@ func (r *resolver) settle(reg *keyOrder, final int32) *keyOrder {
 	}
 	retry := *r
 	retry.final = final
-	retry.unsee(reg.key)
-	fresh := retry.resolve(reg.key)
+	retry.forgetStates(reg.key)
+	fresh := retry.resolveKey(reg.key)
 	retry.checkKey(fresh)
-	fresh = retry.search(fresh)
+	fresh = retry.searchOrder(fresh)
 	switch why := cmp.Or(fresh.Undecided, fresh.unplaced, fresh.doubt); {
 	case len(fresh.Flaws) > 0:
 		reg.stuck = r.stuckIn(fresh.Flaws[0].Ops, stale[first], final)

@@ -64,12 +64,12 @@ func newGraph(r *resolver, registers []*keyOrder) *graph {
 	for s := range g.first {
 		g.first[s] = noOp
 	}
-	g.link()
+	g.countDependencies()
 	return g
 }
 
-// link counts what each state waits for and lists the events.
-func (g *graph) link() {
+// countDependencies counts what each state waits for and lists the events.
+func (g *graph) countDependencies() {
 	h := g.r.v.History
 	at := make([]int32, h.Events)
 	for p := range at {
@@ -137,26 +137,26 @@ func (g *graph) link() {
 
 const noEvent int32 = -1 << 31
 
-// sort sorts as much as it can and reports whether that is everything.
-func (g *graph) sort() bool {
+// sortTopologically sorts as much as it can and reports whether that is everything.
+func (g *graph) sortTopologically() bool {
 	for k, reg := range g.registers {
 		if reg != nil {
-			g.release(int32(k), 0, 0)
+			g.releaseState(int32(k), 0, 0)
 		}
 	}
 	for _, id := range sortedKeys(g.observers) {
-		g.walk(g.observers[id], false)
+		g.advanceWalker(g.observers[id], false)
 	}
-	g.walk(&g.everyone, true)
+	g.advanceWalker(&g.everyone, true)
 	for len(g.todo) > 0 {
 		i := g.todo[len(g.todo)-1]
 		g.todo = g.todo[:len(g.todo)-1]
 		op := &g.r.v.History.Operations[i]
 		if op.F == histories.Read {
-			g.release(op.Key, g.r.seen[i]+1, 1)
-			g.walk(g.observers[ObserverOf(g.r.v.History, op)], false)
+			g.releaseState(op.Key, g.r.seen[i]+1, 1)
+			g.advanceWalker(g.observers[ObserverOf(g.r.v.History, op)], false)
 		}
-		g.walk(&g.everyone, true)
+		g.advanceWalker(&g.everyone, true)
 	}
 	return g.unsorted == 0
 }
@@ -170,9 +170,9 @@ func (g *graph) takesPart(i int32) bool {
 	return reg != nil && s != noState && (op.F == histories.Read || reg.states[s].Op == i)
 }
 
-// release removes a number of reasons to wait from a state of a key. Once the state waits
+// releaseState removes a number of reasons to wait from a state of a key. Once the state waits
 // for nothing, release sorts it, its reads that are ready and then what follows.
-func (g *graph) release(key, s, reasons int32) {
+func (g *graph) releaseState(key, s, reasons int32) {
 	reg := g.registers[key]
 	for ; int(s) < len(reg.states); s++ {
 		id := g.base[key] + s
@@ -182,19 +182,19 @@ func (g *graph) release(key, s, reasons int32) {
 		g.stateDone[id] = true
 		g.unsorted--
 		if op := reg.states[s].Op; op != noOp {
-			g.finish(op)
+			g.markSorted(op)
 		}
 		for i := g.first[id]; i != noOp; i = g.next[i] {
 			if g.ready[i] {
-				g.finish(i)
+				g.markSorted(i)
 			}
 		}
 		reasons = 1
 	}
 }
 
-// finish marks an operation as sorted and leaves its consequences for later.
-func (g *graph) finish(i int32) {
+// markSorted marks an operation as sorted and leaves its consequences for later.
+func (g *graph) markSorted(i int32) {
 	if !g.sorted[i] {
 		g.sorted[i] = true
 		g.unsorted--
@@ -202,8 +202,8 @@ func (g *graph) finish(i int32) {
 	}
 }
 
-// walk moves a walker forward while the completed operations are sorted.
-func (g *graph) walk(w *walker, everyone bool) {
+// advanceWalker moves a walker forward while the completed operations are sorted.
+func (g *graph) advanceWalker(w *walker, everyone bool) {
 	for ; w.at < len(w.events); w.at++ {
 		e := w.events[w.at]
 		if e < 0 {
@@ -214,12 +214,12 @@ func (g *graph) walk(w *walker, everyone bool) {
 		}
 		op := &g.r.v.History.Operations[e]
 		if everyone {
-			g.release(op.Key, g.r.seen[e], 1)
+			g.releaseState(op.Key, g.r.seen[e], 1)
 			continue
 		}
 		g.ready[e] = true
 		if g.stateDone[g.base[op.Key]+g.r.seen[e]] {
-			g.finish(e)
+			g.markSorted(e)
 		}
 	}
 }

@@ -38,11 +38,11 @@ func (r *resolver) checkRealTime(reg *keyOrder) {
 		early := reg.known[s]
 		switch read := h.Operations[early].F == histories.Read; {
 		case read && made && r.seen[early] == s:
-			reg.flaw(kindPhantom, readTooEarly, i, early)
+			reg.addFlaw(kindPhantom, readTooEarly, i, early)
 		case read:
-			reg.flaw(kindConflict, "the read had seen a later version before this write was invoked", early, i)
+			reg.addFlaw(kindConflict, "the read had seen a later version before this write was invoked", early, i)
 		default:
-			reg.flaw(kindConflict, "the versions order two writes against real time", early, i)
+			reg.addFlaw(kindConflict, "the versions order two writes against real time", early, i)
 		}
 	}
 }
@@ -51,7 +51,7 @@ func (r *resolver) checkRealTime(reg *keyOrder) {
 // one observer do not constrain each other.
 func (r *resolver) checkForward(reg *keyOrder) {
 	h := r.v.History
-	observers := make(map[Observer]*watcher)
+	observers := make(map[Observer]*observerOfKey)
 	for _, i := range r.v.Keys[reg.key] {
 		op := &h.Operations[i]
 		if op.F != histories.Read || r.seen[i] == noState {
@@ -60,10 +60,10 @@ func (r *resolver) checkForward(reg *keyOrder) {
 		id := ObserverOf(h, op)
 		w := observers[id]
 		if w == nil {
-			w = &watcher{newest: noOp}
+			w = &observerOfKey{newest: noOp}
 			observers[id] = w
 		}
-		w.advance(r, op.Invoked)
+		w.dropCompletedReads(r, op.Invoked)
 		if w.newest != noOp && r.seen[w.newest] > r.seen[i] {
 			reg.Flaws = append(reg.Flaws, Flaw{Kind: kindRegress, Ops: []int32{w.newest, i}, Key: reg.key, Observer: id})
 		}
@@ -71,14 +71,14 @@ func (r *resolver) checkForward(reg *keyOrder) {
 	}
 }
 
-// watcher records what one observer has seen of one key.
-type watcher struct {
+// observerOfKey records what one observer has seen of one key.
+type observerOfKey struct {
 	pending []int32 // reads that have not completed; as many as are concurrent
 	newest  int32   // the completed read that saw the newest state
 }
 
-// advance removes from pending the reads that completed before a position.
-func (w *watcher) advance(r *resolver, position int32) {
+// dropCompletedReads removes from pending the reads that completed before a position.
+func (w *observerOfKey) dropCompletedReads(r *resolver, position int32) {
 	kept := w.pending[:0]
 	for _, i := range w.pending {
 		if r.v.History.Operations[i].Completed >= position {

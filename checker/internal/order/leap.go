@@ -46,8 +46,8 @@ type floor struct {
 	reads       int
 }
 
-// began returns the position at which the floor began. Before the first one, even the initial value is in reach.
-func (f floor) began() int32 {
+// startPosition returns the position at which the floor began. Before the first one, even the initial value is in reach.
+func (f floor) startPosition() int32 {
 	if f.write == nil {
 		return -1
 	}
@@ -75,7 +75,7 @@ func findLeap(calls []model.Call, initial uint64, observerOf func(*model.Call) O
 	for i := range calls {
 		c := &calls[i]
 		for ; len(returns) > 0 && calls[returns[0]].Completed < c.Invoked; returns = returns[1:] {
-			if f := floorAfter[returns[0]]; f.read != nil && f.began() > floors[observerOf(f.read)].began() {
+			if f := floorAfter[returns[0]]; f.read != nil && f.startPosition() > floors[observerOf(f.read)].startPosition() {
 				floors[observerOf(f.read)] = f
 			}
 		}
@@ -85,7 +85,7 @@ func findLeap(calls []model.Call, initial uint64, observerOf func(*model.Call) O
 		}
 		begun := sort.Search(len(writes[c.Res]), func(n int) bool { return writes[c.Res][n].Invoked > c.Completed })
 		ends := lastToEnd[c.Res][:begun]
-		if n := sort.Search(begun, func(n int) bool { return ends[n].Completed > f.began() }); n < begun {
+		if n := sort.Search(begun, func(n int) bool { return ends[n].Completed > f.startPosition() }); n < begun {
 			floorAfter[i] = floor{ends[n], c, f.reads + 1}
 		} else if f.write != nil {
 			leap := &Leap{Observer: observerOf(c), Read: c.Op, Floor: f.write.Op, Earlier: f.read.Op, Reads: f.reads, Last: noOp}
@@ -98,7 +98,7 @@ func findLeap(calls []model.Call, initial uint64, observerOf func(*model.Call) O
 	return nil
 }
 
-// ops returns the operations that a leap names. Its read comes last.
-func (l *Leap) ops() []int32 {
+// namedOperations returns the operations that a leap names. Its read comes last.
+func (l *Leap) namedOperations() []int32 {
 	return slices.DeleteFunc([]int32{l.Last, l.Floor, l.Earlier, l.Read}, func(i int32) bool { return i == noOp })
 }

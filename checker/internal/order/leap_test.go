@@ -81,7 +81,7 @@ func TestTheInitialValueIsInReachUntilAWriteWasSeen(t *testing.T) {
 	for history, want := range map[string]bool{"write 1; 7: read 1; 7: read nil": true, "write 1; write nil; 7: read nil; 7: read 1": false} {
 		v := NewView(resolveLines(t, timed(t, modeltest.InTime(history))), EveryPath)
 		r := newResolver(&v, &model.Spec{Model: model.Register, NilReads: model.NilAbsent})
-		if l := findLeap(r.callsOf(&keyOrder{}), 0, r.observer); (l != nil) != want {
+		if l := findLeap(r.callsOf(&keyOrder{}), 0, r.observerOf); (l != nil) != want {
 			t.Errorf("%s: %+v", history, l)
 		}
 	}

@@ -88,7 +88,7 @@ func TestOneOrderWithWritesThatTellNoVersionAgreesWithEveryOrder(t *testing.T) {
 				byVersion = byVersion && reg.relation == nil && reg.Undecided == ""
 				for _, i := range v.Keys[k] {
 					op := &h.Operations[i]
-					without = without || (Writes(op) && op.Outcome == histories.Happened && !acknowledged(op))
+					without = without || (Writes(op) && op.Outcome == histories.Happened && !isVersionedWrite(op))
 				}
 			}
 			if got.Answer == linear.Undecided || !byVersion {
@@ -209,7 +209,7 @@ func TestGraphOfFreshKeysSorts(t *testing.T) {
 				continue
 			}
 			fresh++
-			if !newGraph(res.resolver, res.Registers).sort() {
+			if !newGraph(res.resolver, res.Registers).sortTopologically() {
 				t.Fatalf("no read is stale, and yet there is a cycle:\n%s", modeltest.Show(h))
 			}
 		}

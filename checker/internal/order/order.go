@@ -39,11 +39,11 @@ func FindContext(ctx context.Context, v *View, s *model.Spec, final int32) *Resu
 	r.ctx = ctx
 	res := &Result{Answer: linear.Holds, resolver: r, Registers: make([]*keyOrder, len(v.Keys))}
 	v.eachKey(func(key int32) {
-		reg := r.resolve(key)
+		reg := r.resolveKey(key)
 		r.checkKey(reg)
 		// Done here, while the key's operations are in the processor's cache.
 		reg.stale, reg.sessions = r.staleReads(reg), r.sessionsOnKey(reg)
-		res.Registers[key] = r.settle(r.search(reg), final)
+		res.Registers[key] = r.orderWithFreshFinalReads(r.searchOrder(reg), final)
 	})
 	busy := 0
 	for _, reg := range res.Registers {
@@ -83,19 +83,19 @@ func (res *Result) acrossKeys() {
 	if !allFresh(registers) {
 		g = newGraph(res.resolver, registers)
 	}
-	if g == nil || g.sort() {
+	if g == nil || g.sortTopologically() {
 		if res.Reason != "" {
 			res.Answer = linear.Undecided
 		}
 		return
 	}
-	cycle := g.cycle()
+	cycle := g.shortCycle()
 	if len(cycle) == 0 {
 		res.Answer = linear.Undecided
 		res.Reason = "internal error: what cannot be sorted lies on no cycle; please report this history"
 		return
 	}
-	if pair := res.guessed(cycle); pair != "" {
+	if pair := res.describeUncertainStep(cycle); pair != "" {
 		res.Answer = linear.Undecided
 		res.Reason = pair
 		return
@@ -114,10 +114,10 @@ func allFresh(registers []*keyOrder) bool {
 	})
 }
 
-// guessed describes the step of a cycle that is not certain: two writes whose order was
+// describeUncertainStep describes the step of a cycle that is not certain: two writes whose order was
 // chosen, or a write that may have changed nothing; it is empty if the whole cycle is
 // certain.
-func (res *Result) guessed(cycle []int32) string {
+func (res *Result) describeUncertainStep(cycle []int32) string {
 	h := res.resolver.v.History
 	for n, i := range cycle {
 		j := cycle[(n+1)%len(cycle)]
@@ -131,7 +131,7 @@ func (res *Result) guessed(cycle []int32) string {
 			return fmt.Sprintf("the order of writes is not decided: whether the write of event %d changed anything nothing shows, since %s may have been there%s",
 				a.Invoked, h.Data.Unpack(reg.states[from].Value), OnKey(h, a.Key))
 		}
-		if reg.before == nil && (!reg.chosen || from >= to || reg.relation.forced(from, to)) {
+		if reg.before == nil && (!reg.chosen || from >= to || reg.relation.certainlyBefore(from, to)) {
 			continue
 		}
 		return fmt.Sprintf("the order of writes is not decided: %s, and whether %s was overwritten by %s or the other way round%s nothing shows",
@@ -158,7 +158,7 @@ func (res *Result) Proof(f *Flaw) []int32 {
 	r := res.resolver
 	for _, i := range f.Ops {
 		if s := r.seen[i]; s != noState {
-			ops = append(ops, r.evidence(res.Registers[r.v.History.Operations[i].Key], s)...)
+			ops = append(ops, r.proofOfVersion(res.Registers[r.v.History.Operations[i].Key], s)...)
 		}
 	}
 	return ops
@@ -170,7 +170,7 @@ func (res *Result) ByVersions(key int32) (answer linear.Answer, versioned bool) 
 	switch reg := res.Registers[key]; {
 	case reg == nil || !reg.told:
 		return linear.Undecided, false
-	case !reg.exact(res.resolver.spec.Model):
+	case !reg.isExact(res.resolver.spec.Model):
 		return linear.Undecided, true
 	case len(reg.Flaws) > 0 || len(reg.stale) > 0:
 		return linear.Violated, true
@@ -184,7 +184,7 @@ func (res *Result) ByVersions(key int32) (answer linear.Answer, versioned bool) 
 func Place(v *View, s *model.Spec, do func(key int32, states []State, known []int32, undecided string)) (seen []int32) {
 	r := newResolver(v, s)
 	v.eachKey(func(key int32) {
-		reg := r.resolve(key)
+		reg := r.resolveKey(key)
 		do(key, reg.states, reg.known, reg.Undecided)
 	})
 	return r.seen

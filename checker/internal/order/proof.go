@@ -28,8 +28,8 @@ func (r *resolver) noOrder(reg *keyOrder, failed *Search) Flaw {
 	}
 	proof := r.shrinkProof(reg, calls)
 	if len(proof) > model.MostShown {
-		if f.Leap = findLeap(failed.calls, uint64(r.spec.Start(reg.key)), r.observer); f.Leap != nil {
-			f.Ops = f.Leap.ops()
+		if f.Leap = findLeap(failed.calls, uint64(r.spec.Start(reg.key)), r.observerOf); f.Leap != nil {
+			f.Ops = f.Leap.namedOperations()
 			return f
 		}
 	}
@@ -39,8 +39,8 @@ func (r *resolver) noOrder(reg *keyOrder, failed *Search) Flaw {
 	return f
 }
 
-// observer returns the observer of a call.
-func (r *resolver) observer(c *model.Call) Observer {
+// observerOf returns the observer of a call.
+func (r *resolver) observerOf(c *model.Call) Observer {
 	return ObserverOf(r.v.History, &r.v.History.Operations[c.Op])
 }
 

@@ -48,9 +48,9 @@ func (r *resolver) byRelation(reg *keyOrder) {
 	r.relateReads(reg, rel)
 	r.relateVersions(reg, rel)
 	r.relateFinal(reg, rel)
-	rel.seal()
-	nodes, waiting := r.arrange(reg, rel, next)
-	if cycle := rel.cycle(waiting); cycle != nil {
+	rel.sortEdges()
+	nodes, waiting := r.orderNodes(reg, rel, next)
+	if cycle := rel.shortCycle(waiting); cycle != nil {
 		reg.Flaws = append(reg.Flaws, r.describeCycle(reg, cycle))
 	}
 	order := rel.statesOf(nodes)
@@ -84,7 +84,7 @@ func (r *resolver) statesByValue(reg *keyOrder) (expected map[int32]int32, ok bo
 			if n := values.number(Written(op)); values.isRepeated(n) {
 				values.leftBy(i, Written(op))
 			} else {
-				values.state(n, Written(op))
+				values.stateOf(n, Written(op))
 			}
 		case r.isSeen(op):
 			if w, ok := told[change{op.Result, op.Version}]; ok && ops[w].Invoked < op.Completed {
@@ -96,9 +96,9 @@ func (r *resolver) statesByValue(reg *keyOrder) (expected map[int32]int32, ok bo
 				reg.Undecided = r.writtenTwice(reg, op.Result)
 				return nil, false
 			}
-			s := values.state(n, op.Result)
+			s := values.stateOf(n, op.Result)
 			if s == noState {
-				reg.flaw(kindPhantom, "", i)
+				reg.addFlaw(kindPhantom, "", i)
 			}
 			r.seen[i] = s
 		}
@@ -116,14 +116,14 @@ func (r *resolver) statesByValue(reg *keyOrder) (expected map[int32]int32, ok bo
 			reg.Undecided = r.writtenTwice(reg, ops[i].Argument)
 			return nil, false
 		}
-		before := values.state(n, ops[i].Argument)
+		before := values.stateOf(n, ops[i].Argument)
 		if before == noState {
-			reg.flaw(kindPhantom, expectedUnwritten, i)
+			reg.addFlaw(kindPhantom, expectedUnwritten, i)
 			continue
 		}
 		expected[int32(s)] = before
 	}
-	r.adopt(reg)
+	r.assignUnknownWrites(reg)
 	return expected, true
 }
 
@@ -142,8 +142,8 @@ func newValueStates(reg *keyOrder) *valueStates {
 	return w
 }
 
-// state returns the state with a value that was written once; noState if nobody wrote it.
-func (w *valueStates) state(number int32, v histories.Datum) int32 {
+// stateOf returns the state with a value that was written once; noState if nobody wrote it.
+func (w *valueStates) stateOf(number int32, v histories.Datum) int32 {
 	if number == noValue {
 		return noState
 	}
@@ -186,7 +186,7 @@ func (r *resolver) toldTwice(reg *keyOrder) map[change]int32 {
 		}
 		op := &r.v.History.Operations[i]
 		c := change{Written(op), op.Version}
-		if _, again := told[c]; again || !acknowledged(op) {
+		if _, again := told[c]; again || !isVersionedWrite(op) {
 			vague[c.value] = true
 		}
 		told[c] = i
@@ -246,11 +246,11 @@ func (r *resolver) relateCAS(reg *keyOrder, rel *relation, expected map[int32]in
 		i := reg.states[s].Op
 		before := expected[s]
 		if write := reg.states[before].Op; write != noOp && r.v.History.Operations[i].Precedes(&r.v.History.Operations[write]) {
-			reg.flaw(kindConflict, "a compare-and-set succeeded on a value that was written only later", i, write)
+			reg.addFlaw(kindConflict, "a compare-and-set succeeded on a value that was written only later", i, write)
 			continue
 		}
 		if other, taken := next[before]; taken {
-			reg.flaw(kindConflict, "two compare-and-sets succeeded on one value", reg.states[other].Op, i)
+			reg.addFlaw(kindConflict, "two compare-and-sets succeeded on one value", reg.states[other].Op, i)
 			continue
 		}
 		next[before] = s
@@ -328,8 +328,8 @@ func (r *resolver) relateReads(reg *keyOrder, rel *relation) {
 	}
 }
 
-// seal sorts the edges by source.
-func (rel *relation) seal() {
+// sortEdges sorts the edges by source.
+func (rel *relation) sortEdges() {
 	rel.index = make([]int32, rel.nodes+1)
 	for i := range rel.edges {
 		rel.index[rel.edges[i].from+1]++
@@ -346,19 +346,19 @@ func (rel *relation) seal() {
 	rel.edges = sorted
 }
 
-// from returns the edges that leave a node.
-func (rel *relation) from(n int32) []edge { return rel.edges[rel.index[n]:rel.index[n+1]] }
+// edgesFrom returns the edges that leave a node.
+func (rel *relation) edgesFrom(n int32) []edge { return rel.edges[rel.index[n]:rel.index[n+1]] }
 
-// arrange returns an order of the nodes that agrees with the relation, and how many
+// orderNodes returns an order of the nodes that agrees with the relation, and how many
 // reasons to wait remain for each node: more than 0 if it is on a cycle or depends on
 // one. If the relation leaves a choice, a compare-and-set directly follows what it
 // expected, and otherwise the state that was known sooner is older.
-func (r *resolver) arrange(reg *keyOrder, rel *relation, next map[int32]int32) (nodes, waiting []int32) {
+func (r *resolver) orderNodes(reg *keyOrder, rel *relation, next map[int32]int32) (nodes, waiting []int32) {
 	waiting = make([]int32, rel.nodes)
 	for i := range rel.edges {
 		waiting[rel.edges[i].to]++
 	}
-	ready := &readyStates{urgency: r.urgency(reg, rel)}
+	ready := &readyStates{urgency: r.whenFirstKnown(reg, rel)}
 	for n := range rel.nodes {
 		if waiting[n] == 0 {
 			heap.Push(ready, int32(n))
@@ -371,7 +371,7 @@ func (r *resolver) arrange(reg *keyOrder, rel *relation, next map[int32]int32) (
 			// As soon as nothing else blocks it.
 			ready.urgency[made] = -1
 		}
-		for _, e := range rel.from(n) {
+		for _, e := range rel.edgesFrom(n) {
 			if waiting[e.to]--; waiting[e.to] > 0 {
 				continue
 			}
@@ -381,8 +381,8 @@ func (r *resolver) arrange(reg *keyOrder, rel *relation, next map[int32]int32) (
 	return nodes, waiting
 }
 
-// urgency returns when each state was first known; moments are placed at once.
-func (r *resolver) urgency(reg *keyOrder, rel *relation) []int32 {
+// whenFirstKnown returns when each state was first known; moments are placed at once.
+func (r *resolver) whenFirstKnown(reg *keyOrder, rel *relation) []int32 {
 	u := make([]int32, rel.nodes)
 	for s := range rel.states {
 		u[s] = histories.Open
@@ -429,7 +429,7 @@ func (r *resolver) adoptOrder(reg *keyOrder, order []int32) {
 		}
 	}
 	reg.relation.renumber(rank)
-	reg.chosen = !reg.relation.total()
+	reg.chosen = !reg.relation.isTotal()
 	for s := 1; s < len(states); s++ {
 		op := &r.v.History.Operations[states[s].Op]
 		if op.F == histories.CAS && states[s-1].Value != op.Argument {
@@ -451,29 +451,29 @@ func (rel *relation) renumber(rank []int32) {
 			e.to = rank[e.to]
 		}
 	}
-	rel.seal()
+	rel.sortEdges()
 }
 
-// total reports whether every state certainly comes before the next one, so
+// isTotal reports whether every state certainly comes before the next one, so
 // that no other order is possible.
-func (rel *relation) total() bool {
+func (rel *relation) isTotal() bool {
 	for s := 0; s+1 < rel.states; s++ {
-		if !rel.forced(int32(s), int32(s+1)) {
+		if !rel.certainlyBefore(int32(s), int32(s+1)) {
 			return false
 		}
 	}
 	return true
 }
 
-// forced reports whether state a certainly comes before state b, which comes
+// certainlyBefore reports whether state a certainly comes before state b, which comes
 // later in the order.
-func (rel *relation) forced(a, b int32) bool {
+func (rel *relation) certainlyBefore(a, b int32) bool {
 	if a == 0 {
 		return true // see relateInitial
 	}
 	visited := map[int32]bool{a: true}
 	for queue := []int32{a}; len(queue) > 0 && len(visited) < maxForced; queue = queue[1:] {
-		for _, e := range rel.from(queue[0]) {
+		for _, e := range rel.edgesFrom(queue[0]) {
 			if e.to == b {
 				return true
 			}
@@ -491,10 +491,10 @@ func (rel *relation) forced(a, b int32) bool {
 // counts as open.
 const maxForced = 256
 
-// cycle returns a short cycle among the nodes that are still waiting, or nil if none is.
+// shortCycle returns a short cycle among the nodes that are still waiting, or nil if none is.
 // Each waits for another waiting one: following these links back ends in a cycle. The
 // result is the shortest cycle through the states on it.
-func (rel *relation) cycle(waiting []int32) []edge {
+func (rel *relation) shortCycle(waiting []int32) []edge {
 	before := make([]int32, rel.nodes)
 	last := int32(-1)
 	for i := range rel.edges {
@@ -515,7 +515,7 @@ func (rel *relation) cycle(waiting []int32) []edge {
 			starts = append(starts, n)
 		}
 		if before[n] == last || len(starts) == maxCycleStarts {
-			return cycle.Shortest(rel.nodes, starts, rel.from, func(e edge) int32 { return e.to })
+			return cycle.Shortest(rel.nodes, starts, rel.edgesFrom, func(e edge) int32 { return e.to })
 		}
 	}
 }

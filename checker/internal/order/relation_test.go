@@ -150,11 +150,11 @@ func said(t *testing.T, history string, reg *keyOrder) string {
 func TestAChainOfReasonsIsFollowed(t *testing.T) {
 	const writes = "write 1 0-9; write 2 1-10; write 3 2-11; "
 	reg := related(t, writes+"7: read 1 3-4; 7: read 2 5-6; 7: read 3 7-8")
-	if reg.chosen || !reg.relation.forced(0, 3) || !reg.relation.forced(1, 3) {
+	if reg.chosen || !reg.relation.certainlyBefore(0, 3) || !reg.relation.certainlyBefore(1, 3) {
 		t.Errorf("the reads tell the whole order; said %+v", reg)
 	}
 	reg = related(t, writes+"7: read 1 3-4; 7: read 3 5-6; read 2 7-8")
-	if !reg.chosen || !reg.relation.forced(1, 2) || reg.relation.forced(1, 3) || reg.relation.forced(2, 3) {
+	if !reg.chosen || !reg.relation.certainlyBefore(1, 2) || reg.relation.certainlyBefore(1, 3) || reg.relation.certainlyBefore(2, 3) {
 		t.Errorf("nothing tells where between them the third value was written; said %+v", reg)
 	}
 }

@@ -40,8 +40,8 @@ type Search struct {
 	unknown     map[uint64][]int32 // of unknown outcome, by the value they leave; 0 if not a register
 	reads       []observedReads
 	spots       []readSpot           // by call, for reads
-	waiting     []int32              // see ready
-	triedShapes map[model.Shape]bool // see candidates
+	waiting     []int32              // see readyReads
+	triedShapes map[model.Shape]bool // see nextCalls
 
 	placed []uint64 // a set of calls
 	order  []int32  // of the calls that are placed
@@ -138,9 +138,9 @@ func (s *Search) extendOrder(state uint64, over, next int, unseen bool) bool {
 	for next < len(s.updates) && s.isPlaced(s.updates[next]) {
 		next++
 	}
-	key := s.key(state)
+	key := s.memoKey(state)
 	if !s.failed[key] {
-		for _, i := range s.candidates(s.calls[s.returns[over]].Completed, next) {
+		for _, i := range s.nextCalls(s.calls[s.returns[over]].Completed, next) {
 			c := &s.calls[i]
 			after, ok := s.machine.Step(state, c)
 			if !ok || (!c.Known && after == state) || (unseen && c.Action == model.ActWrite) {
@@ -151,14 +151,14 @@ func (s *Search) extendOrder(state uint64, over, next int, unseen bool) bool {
 			if s.extendOrder(after, over, next, !c.Known && s.register) {
 				return true
 			}
-			s.undo(here)
+			s.undoSince(here)
 		}
 		if s.held += len(key) + 48; s.held > orderMemo {
 			s.failed, s.held = map[string]bool{}, 0 // it only saves steps
 		}
 		s.failed[key] = true
 	}
-	s.undo(mark)
+	s.undoSince(mark)
 	return false
 }
 
@@ -168,7 +168,7 @@ func (s *Search) placeFittingReads(state uint64) (some bool) {
 	for n := range s.reads {
 		for changed := true; changed; {
 			changed = false
-			for _, i := range s.ready(&s.reads[n]) {
+			for _, i := range s.readyReads(&s.reads[n]) {
 				if after, ok := s.machine.Step(state, &s.calls[i]); ok && after == state {
 					s.place(i)
 					changed = true
@@ -180,9 +180,9 @@ func (s *Search) placeFittingReads(state uint64) (some bool) {
 	return some
 }
 
-// ready returns the reads of an observer that do not have to wait for its earlier reads.
+// readyReads returns the reads of an observer that do not have to wait for its earlier reads.
 // They are valid until the next call.
-func (s *Search) ready(o *observedReads) []int32 {
+func (s *Search) readyReads(o *observedReads) []int32 {
 	for o.next < len(o.list) && s.isPlaced(o.list[o.next]) {
 		o.next++
 	}
@@ -212,10 +212,10 @@ func (s *Search) hasUnplacedBefore(position int32) bool {
 	return false
 }
 
-// candidates returns the calls that can come next and may change the state: reads that
+// nextCalls returns the calls that can come next and may change the state: reads that
 // return a version, the updates invoked before a position, in order of completion, and
 // those of unknown outcome whose value some call needs.
-func (s *Search) candidates(until int32, next int) []int32 {
+func (s *Search) nextCalls(until int32, next int) []int32 {
 	var first, updates, last []int32
 	var wanted []uint64
 	want := func(v uint64) {
@@ -227,7 +227,7 @@ func (s *Search) candidates(until int32, next int) []int32 {
 		want(0)
 	}
 	for n := range s.reads {
-		for _, i := range s.ready(&s.reads[n]) {
+		for _, i := range s.readyReads(&s.reads[n]) {
 			want(s.calls[i].Res)
 			if s.calls[i].Version != histories.UnknownVersion {
 				first = append(first, i)
@@ -276,8 +276,8 @@ func (s *Search) place(i int32) {
 	}
 }
 
-// undo reverts what was placed since a mark.
-func (s *Search) undo(mark int) {
+// undoSince reverts what was placed since a mark.
+func (s *Search) undoSince(mark int) {
 	for _, i := range s.order[mark:] {
 		s.placed[i/64] &^= 1 << (i % 64)
 		if s.calls[i].Known {
@@ -291,10 +291,10 @@ func (s *Search) undo(mark int) {
 	s.order = s.order[:mark]
 }
 
-// key identifies a position of the search: what remains depends on nothing else. It does
+// memoKey identifies a position of the search: what remains depends on nothing else. It does
 // not include whether the state must still be seen: what can follow without seeing it can
 // also follow if the update that left it is left out.
-func (s *Search) key(state uint64) string {
+func (s *Search) memoKey(state uint64) string {
 	b := binary.LittleEndian.AppendUint64(make([]byte, 0, 256), state)
 	before := uint64(0)
 	for n, w := range s.placed {
@@ -316,15 +316,15 @@ const (
 	orderMemo  = 16 << 20
 )
 
-// search looks for an order of a key if the rules left something open. It returns what is
+// searchOrder looks for an order of a key if the rules left something open. It returns what is
 // known afterwards.
-func (r *resolver) search(reg *keyOrder) *keyOrder {
+func (r *resolver) searchOrder(reg *keyOrder) *keyOrder {
 	if len(reg.Flaws) > 0 || (reg.Undecided == "" && reg.unplaced == "" && reg.doubt == "") {
 		return reg
 	}
 	found := &keyOrder{key: reg.key, told: reg.told, chosen: true, before: reg}
-	if order := r.linearization(reg); order != nil {
-		r.unsee(reg.key)
+	if order := r.quickLinearization(reg); order != nil {
+		r.forgetStates(reg.key)
 		r.adoptFound(found, order)
 		return found
 	}
@@ -334,22 +334,22 @@ func (r *resolver) search(reg *keyOrder) *keyOrder {
 	s := r.orderSearch(reg, r.callsOf(reg))
 	switch s.Run(Steps) {
 	case linear.Holds:
-		r.unsee(reg.key)
-		r.adoptFound(found, s.found())
+		r.forgetStates(reg.key)
+		r.adoptFound(found, s.foundOrder())
 	case linear.Violated:
 		found.Undecided = "no order of the writes agrees with what was observed" + OnKey(r.v.History, reg.key)
 		found.Flaws = []Flaw{r.noOrder(reg, s)}
-		r.unsee(reg.key)
+		r.forgetStates(reg.key)
 	default:
 		return reg
 	}
 	return found
 }
 
-// linearization returns an order in which a key is linearizable, if a rule finds one much sooner than
+// quickLinearization returns an order in which a key is linearizable, if a rule finds one much sooner than
 // the search would. Otherwise it returns nil. Such an order keeps real time among all operations, and so
 // all that ordered lag asks for: among writes, and among the reads of each observer.
-func (r *resolver) linearization(reg *keyOrder) []int32 {
+func (r *resolver) quickLinearization(reg *keyOrder) []int32 {
 	h := r.v.History
 	ops := r.v.Keys[reg.key]
 	if reg.told {
@@ -399,7 +399,7 @@ func (r *resolver) orderSearch(reg *keyOrder, calls []model.Call) *Search {
 	if reg.told {
 		m = model.NewVersionedMachine(initial, false)
 	}
-	s := NewSearch(m, calls, r.observer)
+	s := NewSearch(m, calls, r.observerOf)
 	s.Final = r.final
 	s.Full = func(int64) bool { return r.ctx.Err() != nil }
 	return s
@@ -412,7 +412,7 @@ func (r *resolver) adoptFound(reg *keyOrder, order []int32) {
 	for _, i := range order {
 		if op := &r.v.History.Operations[i]; op.F != histories.Read {
 			state := State{Written(op), histories.UnknownVersion, i}
-			if acknowledged(op) {
+			if isVersionedWrite(op) {
 				state.Version = op.Version
 			}
 			reg.states = append(reg.states, state)
@@ -421,19 +421,19 @@ func (r *resolver) adoptFound(reg *keyOrder, order []int32) {
 	}
 	reg.relation = &relation{states: len(reg.states), nodes: len(reg.states)}
 	r.relateInitial(reg, reg.relation)
-	reg.relation.seal()
+	reg.relation.sortEdges()
 	r.findKnown(reg)
 }
 
-// unsee forgets which state each operation of a key wrote or saw.
-func (r *resolver) unsee(key int32) {
+// forgetStates forgets which state each operation of a key wrote or saw.
+func (r *resolver) forgetStates(key int32) {
 	for _, i := range r.v.Keys[key] {
 		r.seen[i] = noState
 	}
 }
 
-// found returns the order that the search found, as indexes into History.Operations.
-func (s *Search) found() []int32 {
+// foundOrder returns the order that the search found, as indexes into History.Operations.
+func (s *Search) foundOrder() []int32 {
 	order := make([]int32, len(s.order))
 	for place, n := range s.order {
 		order[place] = s.calls[n].Op

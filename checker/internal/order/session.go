@@ -87,13 +87,13 @@ func (r *resolver) sessionsOnKey(reg *keyOrder) keySessions {
 			clients[op.Process] = c
 		}
 		if op.F == histories.Read {
-			r.follow(reg, &out, monotonicReads, c.read, i)
-			r.follow(reg, &out, readYourWrites, c.write, i)
-			c.read = r.newer(c.read, i)
+			r.checkSessionOrder(reg, &out, monotonicReads, c.read, i)
+			r.checkSessionOrder(reg, &out, readYourWrites, c.write, i)
+			c.read = r.newerOperation(c.read, i)
 		} else {
-			r.follow(reg, &out, writesFollowReads, c.read, i)
-			r.follow(reg, &out, monotonicWrites, c.write, i)
-			c.write = r.newer(c.write, i)
+			r.checkSessionOrder(reg, &out, writesFollowReads, c.read, i)
+			r.checkSessionOrder(reg, &out, monotonicWrites, c.write, i)
+			c.write = r.newerOperation(c.write, i)
 		}
 	}
 	if reg.unplaced != "" {
@@ -102,20 +102,20 @@ func (r *resolver) sessionsOnKey(reg *keyOrder) keySessions {
 	return out
 }
 
-// follow checks that a client's operation is not older than an earlier one.
-func (r *resolver) follow(reg *keyOrder, out *keySessions, l Guarantee, first, second int32) {
+// checkSessionOrder checks that a client's operation is not older than an earlier one.
+func (r *resolver) checkSessionOrder(reg *keyOrder, out *keySessions, l Guarantee, first, second int32) {
 	if first == noOp || r.seen[first] <= r.seen[second] {
 		return
 	}
-	if reg.chosen && !reg.relation.forced(r.seen[second], r.seen[first]) {
+	if reg.chosen && !reg.relation.certainlyBefore(r.seen[second], r.seen[first]) {
 		out.open = append(out.open, l)
 		return
 	}
 	out.flaws = append(out.flaws, SessionFlaw{l, first, second})
 }
 
-// newer returns the operation of the two that reached the newer state.
-func (r *resolver) newer(a, b int32) int32 {
+// newerOperation returns the operation of the two that reached the newer state.
+func (r *resolver) newerOperation(a, b int32) int32 {
 	if a == noOp || r.seen[b] >= r.seen[a] {
 		return b
 	}

@@ -54,14 +54,14 @@ func (res *Result) MeasureByValue(key int32) bool {
 		invoked[n] = ops[i].Invoked
 	}
 	for n := len(all) - 2; n >= 0; n-- {
-		soonest[n] = sooner(h, soonest[n], soonest[n+1])
+		soonest[n] = firstCompleted(h, soonest[n], soonest[n+1])
 	}
 	for _, i := range r.v.Keys[key] {
 		op := &ops[i]
 		if !r.isSeen(op) {
 			continue
 		}
-		v := values.of(op.Result)
+		v := values.recordOf(op.Result)
 		if v == nil {
 			continue
 		}
@@ -71,7 +71,7 @@ func (res *Result) MeasureByValue(key int32) bool {
 		}
 		missed := v.replaced
 		if n, _ := slices.BinarySearch(invoked, since); n < len(all) {
-			missed = sooner(h, missed, soonest[n])
+			missed = firstCompleted(h, missed, soonest[n])
 		}
 		if missed != noOp && ops[missed].Precedes(op) {
 			reg.stale = append(reg.stale, StaleRead{Op: i, Missed: missed, Lag: Lag(h, missed, i), Behind: 1})
@@ -98,8 +98,8 @@ type valueRecords struct {
 	began, ended []int32
 }
 
-// of returns the record of a value, or nil if nobody wrote it.
-func (values *valueRecords) of(value histories.Datum) *valueRecord {
+// recordOf returns the record of a value, or nil if nobody wrote it.
+func (values *valueRecords) recordOf(value histories.Datum) *valueRecord {
 	n := values.number(value)
 	if n == noValue {
 		return nil
@@ -140,12 +140,12 @@ func (r *resolver) recordValues(reg *keyOrder) *valueRecords {
 		if op.Outcome != histories.Happened || (!Writes(op) && !r.isSeen(op)) {
 			continue
 		}
-		v := values.of(WroteOrSaw(op))
+		v := values.recordOf(WroteOrSaw(op))
 		if v == nil || v == &values.records[0] { // the initial value is known from the start
 			continue
 		}
 		if op.Completed > values.began[v.from] {
-			v.known = sooner(h, v.known, i)
+			v.known = firstCompleted(h, v.known, i)
 		}
 	}
 	return values
@@ -159,7 +159,7 @@ func (values *valueRecords) addSuccessors(h *histories.History, reg *keyOrder) {
 	}
 	ofState := make([]*valueRecord, len(reg.states))
 	for s := range reg.states {
-		ofState[s] = values.of(reg.states[s].Value)
+		ofState[s] = values.recordOf(reg.states[s].Value)
 	}
 	for _, e := range reg.relation.edges {
 		if int(max(e.from, e.to)) >= reg.relation.states {
@@ -167,7 +167,7 @@ func (values *valueRecords) addSuccessors(h *histories.History, reg *keyOrder) {
 		}
 		older, newer := ofState[e.from], ofState[e.to]
 		if older.writers == 1 && newer.writers == 1 {
-			older.replaced = sooner(h, older.replaced, newer.known)
+			older.replaced = firstCompleted(h, older.replaced, newer.known)
 		}
 	}
 }
@@ -185,8 +185,8 @@ func (values *valueRecords) inEffectBy(h *histories.History, v *valueRecord, rea
 	return values.ended[int(v.from)+n-1], true
 }
 
-// sooner returns the one of two operations that completed first. Either may be noOp.
-func sooner(h *histories.History, a, b int32) int32 {
+// firstCompleted returns the one of two operations that completed first. Either may be noOp.
+func firstCompleted(h *histories.History, a, b int32) int32 {
 	if a == noOp || (b != noOp && h.Operations[b].Completed < h.Operations[a].Completed) {
 		return b
 	}

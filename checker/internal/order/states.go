@@ -108,16 +108,16 @@ func newResolver(v *View, s *model.Spec) *resolver {
 	return r
 }
 
-// resolve finds the states of a key and their order: by version if the system gave
+// resolveKey finds the states of a key and their order: by version if the system gave
 // versions, else from real time, compare-and-sets and reads.
-func (r *resolver) resolve(key int32) *keyOrder {
+func (r *resolver) resolveKey(key int32) *keyOrder {
 	reg := &keyOrder{key: key}
 	ordered := false
-	if reg.told, ordered = r.versioned(key); ordered {
+	if reg.told, ordered = r.hasVersions(key); ordered {
 		r.byVersion(reg)
 		r.findKnown(reg)
 		if retries := r.findRetries(reg); len(retries) > 0 {
-			r.unsee(key)
+			r.forgetStates(key)
 			reg = &keyOrder{key: key, told: true, retries: retries}
 			r.byVersion(reg)
 			r.findKnown(reg)
@@ -145,7 +145,7 @@ func (r *resolver) findRetries(reg *keyOrder) map[int32]bool {
 			retries = make(map[int32]bool)
 		}
 		for _, i := range r.v.Keys[reg.key] {
-			if op := &h.Operations[i]; acknowledged(op) && op.Version == st.Version && Written(op) == st.Value {
+			if op := &h.Operations[i]; isVersionedWrite(op) && op.Version == st.Version && Written(op) == st.Value {
 				retries[i] = true
 			}
 		}
@@ -159,12 +159,12 @@ func (r *resolver) findRetries(reg *keyOrder) map[int32]bool {
 func (r *resolver) otherMaker(reg *keyOrder, s int32) bool {
 	h := r.v.History
 	st := &reg.states[s]
-	if st.Op == noOp || !acknowledged(&h.Operations[st.Op]) || swaps(h, st.Op) {
+	if st.Op == noOp || !isVersionedWrite(&h.Operations[st.Op]) || isCAS(h, st.Op) {
 		return false
 	}
 	return (s == 1 && st.Value == reg.states[0].Value) || slices.ContainsFunc(r.v.Keys[reg.key], func(i int32) bool {
 		op := &h.Operations[i]
-		return Writes(op) && !acknowledged(op) && Written(op) == st.Value
+		return Writes(op) && !isVersionedWrite(op) && Written(op) == st.Value
 	})
 }
 
@@ -194,9 +194,9 @@ func (r *resolver) isSeen(op *histories.Operation) bool {
 	return op.F == histories.Read && !model.SkipsRead(r.spec, op, model.ActRead)
 }
 
-// exact reports whether versions give the one order that the states can have, and
+// isExact reports whether versions give the one order that the states can have, and
 // the place of every operation in it.
-func (reg *keyOrder) exact(m *model.Model) bool {
+func (reg *keyOrder) isExact(m *model.Model) bool {
 	if reg.relation != nil || reg.Undecided != "" || reg.unplaced != "" || reg.doubt != "" {
 		return false
 	}
@@ -209,10 +209,10 @@ func (reg *keyOrder) exact(m *model.Model) bool {
 	return true
 }
 
-// versioned reports whether some operation on a key returned a version, and whether
+// hasVersions reports whether some operation on a key returned a version, and whether
 // versions give the key's order: every acknowledged write has one, or is the only write
 // of its value and was read with one.
-func (r *resolver) versioned(key int32) (some, ordered bool) {
+func (r *resolver) hasVersions(key int32) (some, ordered bool) {
 	ops := r.v.History.Operations
 	if !slices.ContainsFunc(r.v.Keys[key], func(i int32) bool { return hasVersion(&ops[i]) }) {
 		return false, false
@@ -252,9 +252,9 @@ func (r *resolver) versioned(key int32) (some, ordered bool) {
 	return true, len(told) == len(without)
 }
 
-// acknowledged reports whether an operation is a write whose version is known
+// isVersionedWrite reports whether an operation is a write whose version is known
 // from its own answer.
-func acknowledged(op *histories.Operation) bool {
+func isVersionedWrite(op *histories.Operation) bool {
 	return Writes(op) && hasVersion(op)
 }
 
@@ -272,12 +272,12 @@ func (r *resolver) byVersion(reg *keyOrder) {
 	reg.states = make([]State, 1, len(list)/2+1)
 	reg.states[0] = State{r.spec.Start(reg.key), histories.UnknownVersion, noOp}
 	for _, i := range list {
-		if op := &ops[i]; acknowledged(op) && !reg.retries[i] {
+		if op := &ops[i]; isVersionedWrite(op) && !reg.retries[i] {
 			reg.states = append(reg.states, State{Written(op), op.Version, i})
 		}
 	}
 	reg.sortStates(r.v.History)
-	if missing := r.foreign(reg); len(missing) > 0 {
+	if missing := r.statesWithoutAcknowledgedWrite(reg); len(missing) > 0 {
 		reg.states = append(reg.states, missing...)
 		reg.sortStates(r.v.History)
 	}
@@ -286,11 +286,11 @@ func (r *resolver) byVersion(reg *keyOrder) {
 	for _, i := range list {
 		op := &ops[i]
 		switch {
-		case acknowledged(op):
-			hint, _ = reg.find(op.Version, hint)
+		case isVersionedWrite(op):
+			hint, _ = reg.stateWithVersion(op.Version, hint)
 			r.seen[i] = int32(hint)
-			if maker := reg.states[hint].Op; Written(op) != reg.states[hint].Value || (maker != i && swaps(r.v.History, i)) {
-				reg.flaw(kindConflict, "two writes were acknowledged with one version", append(r.evidence(reg, int32(hint)), i)...)
+			if maker := reg.states[hint].Op; Written(op) != reg.states[hint].Value || (maker != i && isCAS(r.v.History, i)) {
+				reg.addFlaw(kindConflict, "two writes were acknowledged with one version", append(r.proofOfVersion(reg, int32(hint)), i)...)
 			}
 		case r.isSeen(op) && op.Version == histories.UnknownVersion:
 			if values == nil {
@@ -299,37 +299,37 @@ func (r *resolver) byVersion(reg *keyOrder) {
 			s, ok := values[op.Result]
 			switch {
 			case !ok:
-				reg.flaw(kindPhantom, "", i)
+				reg.addFlaw(kindPhantom, "", i)
 			case s == noState && reg.unplaced == "":
 				reg.unplaced = fmt.Sprintf("a read tells no version (event %d), and what it returned may have been written more than once%s", op.Invoked, OnKey(r.v.History, reg.key))
 			default:
 				r.seen[i] = s
 			}
 		case r.isSeen(op):
-			hint, _ = reg.find(op.Version, hint) // else the initial value's, as foreign saw
-			r.seen[i] = int32(hint)              // by its version, even if the value is another one
+			hint, _ = reg.stateWithVersion(op.Version, hint) // else the initial value's, as foreign saw
+			r.seen[i] = int32(hint)                          // by its version, even if the value is another one
 			if st := &reg.states[hint]; st.Value != op.Result {
-				r.mismatch(reg, st.Op, i)
+				r.recordWrongValue(reg, st.Op, i)
 			}
 		}
 	}
-	r.adopt(reg)
+	r.assignUnknownWrites(reg)
 	r.checkExpected(reg)
 }
 
-// mismatch records a read that returned a value that does not belong to its version,
+// recordWrongValue records a read that returned a value that does not belong to its version,
 // given the write that was acknowledged with it or else the first read that returned it.
-func (r *resolver) mismatch(reg *keyOrder, writer, read int32) {
+func (r *resolver) recordWrongValue(reg *keyOrder, writer, read int32) {
 	ops := r.v.History.Operations
-	if writer != noOp && acknowledged(&ops[writer]) {
-		reg.flaw(kindConflict, "the read returned the version of the write, but another value", writer, read)
+	if writer != noOp && isVersionedWrite(&ops[writer]) {
+		reg.addFlaw(kindConflict, "the read returned the version of the write, but another value", writer, read)
 		return
 	}
-	reg.flaw(kindConflict, "two reads tell one version and two values", r.teller(reg.key, ops[read].Version), read)
+	reg.addFlaw(kindConflict, "two reads tell one version and two values", r.firstWithVersion(reg.key, ops[read].Version), read)
 }
 
-// teller returns the first operation that returned a version, or noOp.
-func (r *resolver) teller(key int32, version int64) int32 {
+// firstWithVersion returns the first operation that returned a version, or noOp.
+func (r *resolver) firstWithVersion(key int32, version int64) int32 {
 	for _, i := range r.v.Keys[key] {
 		if op := &r.v.History.Operations[i]; op.Outcome == histories.Happened && op.Version == version {
 			return i
@@ -338,17 +338,17 @@ func (r *resolver) teller(key int32, version int64) int32 {
 	return noOp
 }
 
-// evidence returns what shows that a state has its version: its write or, if that
+// proofOfVersion returns what shows that a state has its version: its write or, if that
 // returned none, the first read that did. The initial state needs no evidence if it has
 // no version.
-func (r *resolver) evidence(reg *keyOrder, s int32) []int32 {
+func (r *resolver) proofOfVersion(reg *keyOrder, s int32) []int32 {
 	st := &reg.states[s]
 	var proof []int32
 	if st.Op != noOp {
 		proof = append(proof, st.Op)
 	}
-	if st.Version != histories.UnknownVersion && (st.Op == noOp || !acknowledged(&r.v.History.Operations[st.Op])) {
-		if i := r.teller(reg.key, st.Version); i != noOp {
+	if st.Version != histories.UnknownVersion && (st.Op == noOp || !isVersionedWrite(&r.v.History.Operations[st.Op])) {
+		if i := r.firstWithVersion(reg.key, st.Version); i != noOp {
 			proof = append(proof, i)
 		}
 	}
@@ -363,7 +363,7 @@ func (reg *keyOrder) sortStates(h *histories.History) {
 		if c := cmp.Compare(a.Version, b.Version); c != 0 {
 			return c
 		}
-		if x, y := swaps(h, a.Op), swaps(h, b.Op); x != y {
+		if x, y := isCAS(h, a.Op), isCAS(h, b.Op); x != y {
 			if x {
 				return -1
 			}
@@ -377,15 +377,15 @@ func (reg *keyOrder) sortStates(h *histories.History) {
 	reg.states = slices.CompactFunc(reg.states, func(a, b State) bool { return a.Version == b.Version })
 }
 
-// swaps reports whether an operation is a compare-and-set. Each is a change, so
+// isCAS reports whether an operation is a compare-and-set. Each is a change, so
 // no two of them can have made the same version.
-func swaps(h *histories.History, i int32) bool {
+func isCAS(h *histories.History, i int32) bool {
 	return i != noOp && h.Operations[i].F == histories.CAS
 }
 
-// find returns the state with a version, other than the initial one; hint is where to
+// stateWithVersion returns the state with a version, other than the initial one; hint is where to
 // look first.
-func (reg *keyOrder) find(version int64, hint int) (int, bool) {
+func (reg *keyOrder) stateWithVersion(version int64, hint int) (int, bool) {
 	// If versions count up by one, as they mostly do, their difference is the distance
 	// between the states.
 	if i := hint + int(version-reg.states[hint].Version); i >= 1 && i < len(reg.states) && reg.states[i].Version == version {
@@ -405,10 +405,10 @@ func (reg *keyOrder) find(version int64, hint int) (int, bool) {
 	return at + 1, true
 }
 
-// foreign returns states for the versions that were read but not made by any acknowledged
+// statesWithoutAcknowledgedWrite returns states for the versions that were read but not made by any acknowledged
 // write: the initial value with its version, writes of unknown outcome that took effect,
 // and values that no client wrote.
-func (r *resolver) foreign(reg *keyOrder) []State {
+func (r *resolver) statesWithoutAcknowledgedWrite(reg *keyOrder) []State {
 	ops := r.v.History.Operations
 	readers := make(map[int64]int32) // the first read of each such version
 	hint := 0
@@ -417,7 +417,7 @@ func (r *resolver) foreign(reg *keyOrder) []State {
 		if !r.isSeen(op) || op.Version == histories.UnknownVersion {
 			continue
 		}
-		if at, ok := reg.find(op.Version, hint); ok {
+		if at, ok := reg.stateWithVersion(op.Version, hint); ok {
 			hint = at
 		} else if _, again := readers[op.Version]; !again {
 			readers[op.Version] = i
@@ -450,17 +450,17 @@ func (r *resolver) foreign(reg *keyOrder) []State {
 			found = append(found, State{value, version, w})
 			unknown[value] = writers[1:]
 		default:
-			r.unwritten(reg, found, readers, i)
+			r.recordUnwrittenVersion(reg, found, readers, i)
 			found = append(found, State{value, version, noOp})
 		}
 	}
 	return found
 }
 
-// unwritten records a read of a version that no remaining write can have made: the writes
+// recordUnwrittenVersion records a read of a version that no remaining write can have made: the writes
 // of its value, if any, made the versions that they were acknowledged with and that
 // others read.
-func (r *resolver) unwritten(reg *keyOrder, found []State, readers map[int64]int32, read int32) {
+func (r *resolver) recordUnwrittenVersion(reg *keyOrder, found []State, readers map[int64]int32, read int32) {
 	ops := r.v.History.Operations
 	value := ops[read].Result
 	var proof []int32
@@ -470,10 +470,10 @@ func (r *resolver) unwritten(reg *keyOrder, found []State, readers map[int64]int
 		}
 	}
 	if value == reg.states[0].Value {
-		proof = append(proof, older(reg, readers))
+		proof = append(proof, withOldestVersion(reg, readers))
 	}
 	if len(proof) == 0 {
-		reg.flaw(kindPhantom, "", read)
+		reg.addFlaw(kindPhantom, "", read)
 		return
 	}
 	for _, s := range found {
@@ -481,12 +481,12 @@ func (r *resolver) unwritten(reg *keyOrder, found []State, readers map[int64]int
 			proof = append(proof, readers[s.Version])
 		}
 	}
-	reg.flaw(kindConflict, "no write of the value can have the version that the last of these reads tells", append(proof, read)...)
+	reg.addFlaw(kindConflict, "no write of the value can have the version that the last of these reads tells", append(proof, read)...)
 }
 
-// older returns the operation that returned the oldest version: it comes before
+// withOldestVersion returns the operation that returned the oldest version: it comes before
 // everything that does not have the initial value.
-func older(reg *keyOrder, readers map[int64]int32) int32 {
+func withOldestVersion(reg *keyOrder, readers map[int64]int32) int32 {
 	oldest := slices.Min(slices.Collect(maps.Keys(readers)))
 	if len(reg.states) > 1 && reg.states[1].Version < oldest {
 		return reg.states[1].Op
@@ -504,15 +504,15 @@ func (r *resolver) unknownWrites(key int32) map[histories.Datum][]int32 {
 	m := make(map[histories.Datum][]int32)
 	for _, i := range r.v.Keys[key] {
 		op := &r.v.History.Operations[i]
-		if Writes(op) && !acknowledged(op) {
+		if Writes(op) && !isVersionedWrite(op) {
 			m[Written(op)] = append(m[Written(op)], i)
 		}
 	}
 	return m
 }
 
-// adopt assigns to unknown writes that were seen the state that they made.
-func (r *resolver) adopt(reg *keyOrder) {
+// assignUnknownWrites assigns to unknown writes that were seen the state that they made.
+func (r *resolver) assignUnknownWrites(reg *keyOrder) {
 	for s := range reg.states {
 		if op := reg.states[s].Op; op != noOp {
 			r.seen[op] = int32(s)
@@ -573,12 +573,12 @@ func (r *resolver) checkExpected(reg *keyOrder) {
 				ops[w].Invoked, ops[i].Invoked, OnKey(r.v.History, reg.key))
 			continue
 		}
-		proof = append(proof, r.evidence(reg, int32(s-1))...)
-		reg.flaw(kindConflict, "the compare-and-set succeeded on another value than the one it expected", append(proof, i)...)
+		proof = append(proof, r.proofOfVersion(reg, int32(s-1))...)
+		reg.addFlaw(kindConflict, "the compare-and-set succeeded on another value than the one it expected", append(proof, i)...)
 	}
 }
 
-func (reg *keyOrder) flaw(kind Kind, why string, ops ...int32) {
+func (reg *keyOrder) addFlaw(kind Kind, why string, ops ...int32) {
 	reg.Flaws = append(reg.Flaws, Flaw{Kind: kind, Why: why, Ops: ops, Key: reg.key, Observer: noObserver})
 }
 

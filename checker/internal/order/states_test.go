@@ -162,7 +162,7 @@ func TestVersionsAreExactWhereNothingIsOpen(t *testing.T) {
 		{keyOrder{unplaced: "which"}, false, false},
 		{keyOrder{doubt: "which"}, false, false},
 	} {
-		if rising, counted := c.order.exact(model.CASRegister), c.order.exact(model.VersionedRegister); rising != c.rising || counted != c.counted {
+		if rising, counted := c.order.isExact(model.CASRegister), c.order.isExact(model.VersionedRegister); rising != c.rising || counted != c.counted {
 			t.Errorf("%+v is exact: %v, where versions count changes %v; want %v and %v", c.order, rising, counted, c.rising, c.counted)
 		}
 	}

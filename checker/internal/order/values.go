@@ -72,9 +72,9 @@ func (r *resolver) findPhantoms(reg *keyOrder) {
 		}
 		n := reg.values.number(value)
 		if n == noValue {
-			reg.flaw(kindPhantom, never, i)
+			reg.addFlaw(kindPhantom, never, i)
 		} else if first := reg.values.writes[n]; first != noOp && op.Precedes(&ops[first]) {
-			reg.flaw(kindPhantom, later, first, i)
+			reg.addFlaw(kindPhantom, later, first, i)
 		}
 	}
 }

@@ -29,7 +29,7 @@ func (r *resolver) relateVersions(reg *keyOrder, rel *relation) {
 			teller[s] = i
 			reg.states[s].Version = version
 		} else if reg.states[s].Version != version {
-			reg.flaw(kindConflict, "one write has two versions", first, i)
+			reg.addFlaw(kindConflict, "one write has two versions", first, i)
 		}
 	}
 	told := sortedKeys(teller)
@@ -40,7 +40,7 @@ func (r *resolver) relateVersions(reg *keyOrder, rel *relation) {
 		case reg.states[a].Version < reg.states[b].Version:
 			rel.edges = append(rel.edges, edge{a, b, [2]int32{teller[a], teller[b]}})
 		case reg.states[a].Value != reg.states[b].Value:
-			reg.flaw(kindConflict, "one version has two values", teller[a], teller[b])
+			reg.addFlaw(kindConflict, "one version has two values", teller[a], teller[b])
 		}
 	}
 }
@@ -54,12 +54,12 @@ func (r *resolver) fitVersions(reg *keyOrder, rel *relation, nodes []int32) []in
 	if reg.roomFor(order) {
 		return order
 	}
-	if s := reg.repeated(); s != noState {
+	if s := reg.stateWithRepeatedValue(); s != noState {
 		reg.Undecided = fmt.Sprintf("the order of writes is not decided: %s, and whether a second write of %s changed anything nothing shows%s",
 			r.whyRelated(reg.key), r.v.History.Data.Unpack(reg.states[s].Value), OnKey(r.v.History, reg.key))
 		return order
 	}
-	room := rel.room(reg.states, nodes)
+	room := rel.possibleVersions(reg.states, nodes)
 	byDate := func(date []int64) []int32 {
 		sorted := slices.Clone(order)
 		slices.SortStableFunc(sorted, func(a, b int32) int { return cmp.Compare(date[a], date[b]) })
@@ -90,9 +90,9 @@ func (r *resolver) fitVersions(reg *keyOrder, rel *relation, nodes []int32) []in
 	return done
 }
 
-// repeated returns a state whose value an older one also has, if there is one: writing
+// stateWithRepeatedValue returns a state whose value an older one also has, if there is one: writing
 // the current value again may make no version.
-func (reg *keyOrder) repeated() int32 {
+func (reg *keyOrder) stateWithRepeatedValue() int32 {
 	met := make(map[histories.Datum]bool)
 	for s := range reg.states {
 		if met[reg.states[s].Value] {
@@ -123,18 +123,18 @@ func (reg *keyOrder) roomFor(order []int32) bool {
 	return true
 }
 
-// room holds the range of versions for each node: not before what must precede it, and
+// versionRanges holds the range of versions for each node: not before what must precede it, and
 // not after what must follow it. after and before are the edges that prove the limits, by
 // their number plus 1; 0 if there is none.
-type room struct {
+type versionRanges struct {
 	low, high     []int64
 	after, before []int32
 }
 
-// room follows the edges forward and back. The nodes are in an order that agrees with the
+// possibleVersions follows the edges forward and back. The nodes are in an order that agrees with the
 // relation.
-func (rel *relation) room(states []State, nodes []int32) room {
-	r := room{make([]int64, rel.nodes), make([]int64, rel.nodes), make([]int32, rel.nodes), make([]int32, rel.nodes)}
+func (rel *relation) possibleVersions(states []State, nodes []int32) versionRanges {
+	r := versionRanges{make([]int64, rel.nodes), make([]int64, rel.nodes), make([]int32, rel.nodes), make([]int32, rel.nodes)}
 	first, last := int64(math.MaxInt64), int64(math.MinInt64)
 	for _, s := range states {
 		if s.Version != histories.UnknownVersion {
@@ -169,7 +169,7 @@ func (rel *relation) room(states []State, nodes []int32) room {
 // noRoom records that the last of some states came too late, since those before it took
 // every version that it could have. The proof consists of these, and of what limits the
 // versions of each.
-func (r *resolver) noRoom(reg *keyOrder, rel *relation, room room, crowd []int32) {
+func (r *resolver) noRoom(reg *keyOrder, rel *relation, room versionRanges, crowd []int32) {
 	last := len(crowd) - 1
 	from := last
 	for from > 0 && room.high[crowd[from-1]] <= room.high[crowd[last]] {
@@ -184,7 +184,7 @@ func (r *resolver) noRoom(reg *keyOrder, rel *relation, room room, crowd []int32
 		}
 	}
 	for _, s := range crowd[from:] {
-		note(r.evidence(reg, s)...)
+		note(r.proofOfVersion(reg, s)...)
 		for n := s; room.after[n] > 0; {
 			e := &rel.edges[room.after[n]-1]
 			note(e.ops[:]...)
@@ -197,5 +197,5 @@ func (r *resolver) noRoom(reg *keyOrder, rel *relation, room room, crowd []int32
 		}
 	}
 	slices.Sort(proof)
-	reg.flaw(kindConflict, "more writes stand between two versions than there is room for", slices.Compact(proof)...)
+	reg.addFlaw(kindConflict, "more writes stand between two versions than there is room for", slices.Compact(proof)...)
 }

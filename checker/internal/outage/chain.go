@@ -1,7 +1,7 @@
 package outage
 
-// chain joins attempts to silences. It is told of attempts and successes in the order of time.
-type chain struct {
+// silenceChain joins attempts to silences. It is told of attempts and successes in the order of time.
+type silenceChain struct {
 	// pause is the longest one that a silence goes on over, and listed the shortest silence in found.
 	pause, listed int64
 	found         []silence
@@ -15,15 +15,15 @@ type chain struct {
 	failingUntil int64
 }
 
-// try adds an attempt. ok says whether it will succeed.
-func (c *chain) try(from, until int64, ok bool) {
+// addAttempt adds an attempt. ok says whether it will succeed.
+func (c *silenceChain) addAttempt(from, until int64, ok bool) {
 	if pause := from - c.current.to; c.open && pause > 0 {
 		allowed := c.pause
 		if ok {
 			allowed = min(allowed, until-from)
 		}
 		if !c.failing || pause > allowed {
-			c.finish()
+			c.closeSilence()
 		}
 	}
 	if !c.open {
@@ -38,14 +38,14 @@ func (c *chain) try(from, until int64, ok bool) {
 	}
 }
 
-// succeed ends the open silence. Attempts that still wait begin the next one.
-func (c *chain) succeed(at int64) {
+// addSuccess ends the open silence. Attempts that still wait begin the next one.
+func (c *silenceChain) addSuccess(at int64) {
 	if !c.open {
 		return
 	}
 	until := c.current.to
 	c.current.to = min(until, at)
-	c.finish()
+	c.closeSilence()
 	if until > at {
 		c.open = true
 		c.current = silence{from: at, to: until}
@@ -53,7 +53,7 @@ func (c *chain) succeed(at int64) {
 	}
 }
 
-func (c *chain) finish() {
+func (c *silenceChain) closeSilence() {
 	if !c.open {
 		return
 	}

@@ -52,18 +52,18 @@ type membership struct {
 	// settled is the time until which nothing but the faults in force is known to have changed.
 	settled int64
 	// impacts are the faults that may have had an effect, in the order in which they began.
-	impacts []impact
+	impacts []faultInForce
 }
 
-// impact is a fault, with the times between which it was certainly in force.
-type impact struct {
+// faultInForce is a fault, with the times between which it was certainly in force.
+type faultInForce struct {
 	histories.FaultSpan
 	inForce, healing int64
 }
 
 // takesOut reports whether the targets of a fault certainly belong to no majority at a moment. A cut
 // that is only guessed from a name may have the larger side as its targets.
-func (f *impact) takesOut(at int64) bool {
+func (f *faultInForce) takesOut(at int64) bool {
 	stops := f.Traits.Any(histories.Kills | histories.CutsPower | histories.Pauses)
 	cuts := f.Declared && f.Traits.Any(histories.Cuts) && !f.Leaked
 	return (stops || cuts) && f.inForce <= at && at < f.healing
@@ -80,8 +80,8 @@ func newMembership(h *histories.History, hasBrokers bool) *membership {
 		if !s.Acted() {
 			continue
 		}
-		c.impacts = append(c.impacts, impact{FaultSpan: s.FaultSpan, inForce: s.From + s.Beginning, healing: s.To - s.Healing})
-		stranger := func(node string) bool { return c.listed && !c.has(node) }
+		c.impacts = append(c.impacts, faultInForce{FaultSpan: s.FaultSpan, inForce: s.From + s.Beginning, healing: s.To - s.Healing})
+		stranger := func(node string) bool { return c.listed && !c.isMember(node) }
 		if s.Traits.Any(histories.Removes) || slices.ContainsFunc(s.Targets, stranger) {
 			c.settled = min(c.settled, s.From) // the members change
 		}
@@ -89,7 +89,7 @@ func newMembership(h *histories.History, hasBrokers bool) *membership {
 			c.settled = min(c.settled, s.To-s.Healing) // it may not have ended
 		}
 	}
-	slices.SortStableFunc(c.impacts, func(a, b impact) int { return cmp.Compare(a.From, b.From) })
+	slices.SortStableFunc(c.impacts, func(a, b faultInForce) int { return cmp.Compare(a.From, b.From) })
 	return c
 }
 
@@ -130,7 +130,7 @@ func (c *membership) findGroups(h *histories.History, hasBrokers bool) {
 	}
 }
 
-func (c *membership) has(node string) bool {
+func (c *membership) isMember(node string) bool {
 	return slices.ContainsFunc(c.groups, func(group []string) bool { return slices.Contains(group, node) })
 }
 
@@ -143,8 +143,8 @@ func eventsFrom(events []histories.Event, position int32) []histories.Event {
 	return events[i:]
 }
 
-// majority returns the answer for a period. faults includes all that overlap it.
-func (c *membership) majority(faults []*impact, from, to int64) Majority {
+// majorityDuring returns the answer for a period. faults includes all that overlap it.
+func (c *membership) majorityDuring(faults []*faultInForce, from, to int64) Majority {
 	if len(c.groups) == 0 || len(faults) > maxOutageFaults {
 		return MajorityUnknown
 	}
@@ -163,7 +163,7 @@ func (c *membership) majority(faults []*impact, from, to int64) Majority {
 }
 
 // majorityAt returns the answer for a moment.
-func (c *membership) majorityAt(faults []*impact, at int64) Majority {
+func (c *membership) majorityAt(faults []*faultInForce, at int64) Majority {
 	if at >= c.settled {
 		return MajorityUnknown
 	}

@@ -69,8 +69,8 @@ func (c Cluster) Measure(lost map[int32]bool) (r Result, timed bool) {
 		return r, false
 	}
 	var members *membership
-	meters := attempts.measure()
-	r.Starved = attempts.starvation(meters[0], meters[1])
+	meters := attempts.measureServices()
+	r.Starved = attempts.describeStarvation(meters[0], meters[1])
 	for _, meter := range meters {
 		r.Longest = max(r.Longest, meter.shown.longest)
 		r.LongestPossible = max(r.LongestPossible, r.Longest, meter.possible.longest)
@@ -88,20 +88,20 @@ func (c Cluster) Measure(lost map[int32]bool) (r Result, timed bool) {
 // LongestPossibleOfWrites is like Result.LongestPossible for writes alone. All operations must have times.
 func (c Cluster) LongestPossibleOfWrites(lost map[int32]bool) int64 {
 	attempts, _ := c.newAttempts(lost)
-	return attempts.measure()[0].possible.longest
+	return attempts.measureServices()[0].possible.longest
 }
 
 // explainSilences turns the silences of a service, which are in order, into outages.
 func (a *attempts) explainSilences(m *meter, members *membership, lost map[int32]bool) (periods []Period) {
-	var live []*impact
+	var live []*faultInForce
 	later := members.impacts
 	for _, s := range m.shown.found {
 		for len(later) > 0 && later[0].From < s.to {
 			live = append(live, &later[0])
 			later = later[1:]
 		}
-		live = slices.DeleteFunc(live, func(f *impact) bool { return f.To <= s.from })
-		p := Period{Service: m.service, From: s.from, To: s.to, Majority: members.majority(live, s.from, s.to)}
+		live = slices.DeleteFunc(live, func(f *faultInForce) bool { return f.To <= s.from })
+		p := Period{Service: m.service, From: s.from, To: s.to, Majority: members.majorityDuring(live, s.from, s.to)}
 		if m.service == Writes {
 			p.LostWrites = a.countLost(lost, s)
 		}
@@ -109,7 +109,7 @@ func (a *attempts) explainSilences(m *meter, members *membership, lost map[int32
 			p.Faults = append(p.Faults, Fault{
 				FaultSpan: f.FaultSpan,
 				Whole:     a.failedThroughout(m.service, s, f),
-				Majority:  members.majority(live, max(s.from, f.From), min(s.to, f.To)),
+				Majority:  members.majorityDuring(live, max(s.from, f.From), min(s.to, f.To)),
 
 				OnlyTargetsAsked: a.triedOnly(f.Targets, m.service, max(s.from, f.inForce), min(s.to, f.healing)),
 			})
@@ -132,8 +132,8 @@ func (a *attempts) countLost(lost map[int32]bool, s silence) (n int) {
 	return n
 }
 
-// unacknowledged returns a history in which the outcome of some operations is unknown.
-func unacknowledged(h *histories.History, invoked map[int32]bool) *histories.History {
+// withUnknownOutcomes returns a history in which the outcome of some operations is unknown.
+func withUnknownOutcomes(h *histories.History, invoked map[int32]bool) *histories.History {
 	if len(invoked) == 0 {
 		return h
 	}

@@ -67,7 +67,7 @@ type attempts struct {
 
 // newAttempts returns the attempts of a history, and whether all of them have times. lost is as in Measure.
 func (c Cluster) newAttempts(lost map[int32]bool) (_ *attempts, timed bool) {
-	h := unacknowledged(c.History, lost)
+	h := withUnknownOutcomes(c.History, lost)
 	a := &attempts{h: h, ops: h.Operations, roles: c.Roles, hasSystemWrites: c.ValuesAreLeaders}
 	for f, name := range h.Functions {
 		// A request for another leader is recorded as failed, even if it is granted.
@@ -148,7 +148,7 @@ func (a *attempts) stoppedWhileServed(service Service) int64 {
 	askedLater := map[int16]bool{}
 	for i := len(a.ops) - 1; i >= 0; i-- {
 		op := &a.ops[i]
-		if op.Invoked > final || !a.asks(service, op) || a.isSystemWrite(op) {
+		if op.Invoked > final || !a.usesService(service, op) || a.isSystemWrite(op) {
 			continue
 		}
 		if lastCall == histories.OpenTime {
@@ -165,15 +165,15 @@ func (a *attempts) stoppedWhileServed(service Service) int64 {
 	return histories.OpenTime
 }
 
-func (a *attempts) asks(service Service, op *histories.Operation) bool {
+func (a *attempts) usesService(service Service, op *histories.Operation) bool {
 	if service == Writes {
 		return a.roles.Writes(op)
 	}
 	return a.roles.Reads(op)
 }
 
-// declined reports whether an operation failed as it may in a healthy system.
-func (a *attempts) declined(op *histories.Operation) bool {
+// failedAsItMay reports whether an operation failed as it may in a healthy system.
+func (a *attempts) failedAsItMay(op *histories.Operation) bool {
 	return op.Outcome == histories.Failed && a.mayDecline[op.F]
 }
 
@@ -201,7 +201,7 @@ func (a *attempts) waitedUntil(op *histories.Operation) int64 {
 // meter measures a service twice: for what the history shows, and for what it allows.
 type meter struct {
 	service         Service
-	shown, possible chain
+	shown, possible silenceChain
 	// due has the times at which the attempts so far will succeed.
 	due timeHeap
 	// stopped is the result of stoppedWhileServed.
@@ -212,22 +212,22 @@ func (a *attempts) newMeter(service Service) *meter {
 	return &meter{
 		service:  service,
 		stopped:  a.stoppedWhileServed(service),
-		shown:    chain{pause: retryPause, listed: shortestOutage},
-		possible: chain{pause: math.MaxInt64, listed: math.MaxInt64},
+		shown:    silenceChain{pause: retryPause, listed: shortestOutage},
+		possible: silenceChain{pause: math.MaxInt64, listed: math.MaxInt64},
 	}
 }
 
-// advance takes the successes until a time.
-func (m *meter) advance(now int64) {
+// takeSuccessesUntil takes the successes until a time.
+func (m *meter) takeSuccessesUntil(now int64) {
 	for len(m.due) > 0 && m.due[0] <= now {
 		at := m.due.pop()
-		m.shown.succeed(at)
-		m.possible.succeed(at)
+		m.shown.addSuccess(at)
+		m.possible.addSuccess(at)
 	}
 }
 
-// measure returns the finished meters of the writes and of the reads.
-func (a *attempts) measure() []*meter {
+// measureServices returns the finished meters of the writes and of the reads.
+func (a *attempts) measureServices() []*meter {
 	writes := a.newMeter(Writes)
 	reads := a.newMeter(Reads)
 	for i := range a.ops {
@@ -238,26 +238,26 @@ func (a *attempts) measure() []*meter {
 		} else if !a.roles.Reads(op) {
 			continue
 		}
-		m.advance(op.Call)
+		m.takeSuccessesUntil(op.Call)
 		ok := recorded.Acknowledged(op)
 		until := a.waitedUntil(op)
 		if ok {
 			m.due.push(until)
 		}
 		until = min(until, a.overtaken[i])
-		m.possible.try(op.Call, until, ok)
+		m.possible.addAttempt(op.Call, until, ok)
 		if op.Call <= m.stopped {
 			until = min(until, m.stopped)
 		}
-		if !a.declined(op) && !a.isSystemWrite(op) {
-			m.shown.try(op.Call, until, ok)
+		if !a.failedAsItMay(op) && !a.isSystemWrite(op) {
+			m.shown.addAttempt(op.Call, until, ok)
 		}
 	}
 	meters := []*meter{writes, reads}
 	for _, m := range meters {
-		m.advance(histories.OpenTime)
-		m.shown.finish()
-		m.possible.finish()
+		m.takeSuccessesUntil(histories.OpenTime)
+		m.shown.closeSilence()
+		m.possible.closeSilence()
 	}
 	return meters
 }
@@ -266,7 +266,7 @@ func (a *attempts) measure() []*meter {
 // acknowledge writes until it notices, and clients do not try at every moment. So the silence may
 // begin a little late: by a second or a tenth of the fault, but never by more than a quarter. It may
 // end as much too early, if nothing succeeds before the fault heals.
-func (a *attempts) failedThroughout(service Service, s silence, f *impact) bool {
+func (a *attempts) failedThroughout(service Service, s silence, f *faultInForce) bool {
 	from := f.inForce
 	to := min(f.healing, max(a.end, s.to))
 	slack := min(max(int64(time.Second), (to-from)/10), (to-from)/4)
@@ -274,14 +274,14 @@ func (a *attempts) failedThroughout(service Service, s silence, f *impact) bool 
 		return false
 	}
 	return !slices.ContainsFunc(a.calledBetween(from, to), func(op histories.Operation) bool {
-		return recorded.Acknowledged(&op) && s.to <= op.Return && op.Return < to && a.asks(service, &op)
+		return recorded.Acknowledged(&op) && s.to <= op.Return && op.Return < to && a.usesService(service, &op)
 	})
 }
 
 // triedOnly reports whether clients began attempts between two times, and all of them at some nodes.
 func (a *attempts) triedOnly(nodes []string, service Service, from, to int64) (tried bool) {
 	for _, op := range a.calledBetween(from, to) {
-		if a.asks(service, &op) {
+		if a.usesService(service, &op) {
 			if !slices.Contains(nodes, a.h.Nodes[op.Node]) {
 				return false
 			}

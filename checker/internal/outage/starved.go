@@ -38,9 +38,9 @@ func (t *tally) add(other tally) {
 	t.waited += other.waited
 }
 
-// starvation says how few attempts succeeded without faults. It is empty unless the cluster was starved. If reads
+// describeStarvation says how few attempts succeeded without faults. It is empty unless the cluster was starved. If reads
 // work, they also show what became of the writes.
-func (a *attempts) starvation(writes, reads *meter) string {
+func (a *attempts) describeStarvation(writes, reads *meter) string {
 	text, works := a.starvationOf(reads)
 	if text == "" && !works {
 		text, _ = a.starvationOf(writes)
@@ -48,7 +48,7 @@ func (a *attempts) starvation(writes, reads *meter) string {
 	return text
 }
 
-// starvationOf is like starvation for one service, and reports whether that worked in some calm period.
+// starvationOf is like describeStarvation for one service, and reports whether that worked in some calm period.
 func (a *attempts) starvationOf(m *meter) (text string, works bool) {
 	var all tally
 	var length, silent int64
@@ -100,7 +100,7 @@ func (a *attempts) tallyOf(service Service, calm silence) (all tally, works bool
 		until := a.waitedUntil(op)
 		one := tally{tried: 1}
 		switch {
-		case !a.asks(service, op) || a.declined(op) || a.isSystemWrite(op):
+		case !a.usesService(service, op) || a.failedAsItMay(op) || a.isSystemWrite(op):
 			continue
 		case recorded.Acknowledged(op):
 			one.answered = 1

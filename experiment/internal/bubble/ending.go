@@ -29,7 +29,7 @@ type death struct {
 // fatalStart matches the first line of what the runtime prints when it ends a program.
 var fatalStart = regexp.MustCompile(`(?m)^(panic: |fatal error: |WARNING: DATA RACE)`)
 
-func (a *attempt) death() death {
+func (a *attempt) causeOfDeath() death {
 	printed := string(a.printed)
 	if found := fatalStart.FindAllStringIndex(printed, -1); found != nil {
 		text := printed[found[len(found)-1][0]:]
@@ -41,10 +41,10 @@ func (a *attempt) death() death {
 	if a.exiting != nil {
 		return death{a.exiting.Start, a.exiting.Line, a.exiting.Line}
 	}
-	return death{line: crash.Line(printed, crash.Status(a.exit)), text: a.tail()}
+	return death{line: crash.Line(printed, crash.Status(a.exit)), text: a.outputTail()}
 }
 
-func (a *attempt) tail() string {
+func (a *attempt) outputTail() string {
 	const mostLines = 40
 	return crash.Tail(string(a.printed), mostLines)
 }
@@ -62,9 +62,9 @@ func (a *attempt) fatalCall(d death) string {
 // unknownNode stands for the node of a goroutine without labels, such as that of time.AfterFunc.
 const unknownNode = "a node"
 
-// finish completes the folder of a run that a death has cut off, as that of any run in which a node ended
+// completeRunFolder completes the folder of a run that a death has cut off, as that of any run in which a node ended
 // by itself. It returns the run and its failure.
-func (a *attempt) finish(d death, schedule string) (*runs.Run, error) {
+func (a *attempt) completeRunFolder(d death, schedule string) (*runs.Run, error) {
 	run, err := runs.Open(a.dir)
 	if err != nil {
 		return nil, err

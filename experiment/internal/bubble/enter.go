@@ -33,7 +33,7 @@ func Enter(t *testing.T, store virtual.Store, flags []lab.Flag, do func(*Lab) st
 		l := &Lab{store: store, flags: flags, assignment: assignmentOf(t), dir: t.TempDir()}
 		defer l.close()
 		result = do(l)
-		remember(t, result)
+		rememberResult(t, result)
 		return result, false
 	}
 	var a assignment
@@ -41,11 +41,11 @@ func Enter(t *testing.T, store virtual.Store, flags []lab.Flag, do func(*Lab) st
 		t.Fatalf("%s: %v", workerVariable, err)
 	}
 	if earlier := a.Earlier[t.Name()]; number < len(earlier) {
-		remember(t, earlier[number])
+		rememberResult(t, earlier[number])
 		return earlier[number], true
 	}
 	if t.Name() == a.Test {
-		serve(t, store)
+		serveRequests(t, store)
 	}
 	t.SkipNow()
 	return "", true
@@ -67,7 +67,7 @@ func countCalls(t *testing.T) int {
 	return len(results)
 }
 
-func remember(t *testing.T, result string) {
+func rememberResult(t *testing.T, result string) {
 	callsMu.Lock()
 	defer callsMu.Unlock()
 	calls[t.Name()] = append(calls[t.Name()], result)

@@ -89,19 +89,19 @@ func (x *experiment) settings() []systems.Setting {
 	}
 }
 
-// choices returns what a hunt varies, for a store whose failover takes some time. Small loads are the most
+// huntChoices returns what a hunt varies, for a store whose failover takes some time. Small loads are the most
 // likely, since a trial costs as much as its operations.
-func choices(failover time.Duration, overwrites bool) []systems.Choice {
+func huntChoices(failover time.Duration, overwrites bool) []systems.Choice {
 	times := func(setting string, shares ...float64) systems.Choice {
 		c := systems.Choice{Setting: setting}
 		for _, share := range shares {
-			c.Values = append(c.Values, roughly(time.Duration(share*float64(failover))).String())
+			c.Values = append(c.Values, roundToOneDigit(time.Duration(share*float64(failover))).String())
 		}
 		return c
 	}
 	rates := systems.Choice{Setting: "rate"}
 	for _, operations := range []float64{10, 10, 20, 40, 100} { // in the time of a failover
-		rates.Values = append(rates.Values, fmt.Sprintf("%.0f", max(1, operations/roughly(failover).Seconds())))
+		rates.Values = append(rates.Values, fmt.Sprintf("%.0f", max(1, operations/roundToOneDigit(failover).Seconds())))
 	}
 	all := []systems.Choice{
 		rates,
@@ -122,8 +122,8 @@ func choices(failover time.Duration, overwrites bool) []systems.Choice {
 	return all
 }
 
-// roughly rounds a time to one digit, so that a hunt draws from few values.
-func roughly(d time.Duration) time.Duration {
+// roundToOneDigit rounds a time to one digit, so that a hunt draws from few values.
+func roundToOneDigit(d time.Duration) time.Duration {
 	unit := time.Microsecond
 	for d >= 10*unit {
 		unit *= 10
@@ -131,8 +131,8 @@ func roughly(d time.Duration) time.Duration {
 	return d.Round(unit)
 }
 
-// plan checks the experiment. supervisor may be nil unless it is going to run.
-func (x *experiment) plan(supervisor virtual.Supervisor) (*plan.Plan, virtual.Place, error) {
+// checkedPlan checks the experiment. supervisor may be nil unless it is going to run.
+func (x *experiment) checkedPlan(supervisor virtual.Supervisor) (*plan.Plan, virtual.Place, error) {
 	in := virtual.Place{Store: x.store, Conditions: x.conditions, Seed: x.Seed, Supervisor: supervisor}
 	settings := x.Settings
 	if x.Load == x.store.Describe().Usual.Load {
@@ -142,8 +142,8 @@ func (x *experiment) plan(supervisor virtual.Supervisor) (*plan.Plan, virtual.Pl
 	return p, in, err
 }
 
-// info returns what run.json says about a plan of the experiment.
-func (x experiment) info(name string, p *plan.Plan) runs.Info {
+// runInfo returns what run.json says about a plan of the experiment.
+func (x experiment) runInfo(name string, p *plan.Plan) runs.Info {
 	x.Settings = p.Recorded()
 	values := map[string]string{}
 	for _, s := range x.settings() {

@@ -108,8 +108,8 @@ func (g goroutine) String() string {
 	return strings.ReplaceAll(text, "\n", "\n    ")
 }
 
-// listed returns the first few goroutines that differ in their frames.
-func listed(all []goroutine) string {
+// distinctGoroutines returns the first few goroutines that differ in their frames.
+func distinctGoroutines(all []goroutine) string {
 	const most = 3
 	var texts, seen []string
 	for _, g := range all {
@@ -141,5 +141,5 @@ func whatDidNotStop(all []goroutine) string {
 		return ""
 	}
 	return fmt.Sprintf("%s did not stop: goroutines were left %v of virtual time after the context of Start was over.\n%s",
-		left[0].start.Node, stopTime, listed(left))
+		left[0].start.Node, stopTime, distinctGoroutines(left))
 }

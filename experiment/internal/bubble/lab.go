@@ -49,7 +49,7 @@ func (m *Mistake) Error() string { return m.Text }
 func (l *Lab) Survey(ctx context.Context) error {
 	flags := slices.Concat(l.flags, []lab.Flag{{Name: "faults", Value: "none"}, {Name: "schedule", Value: ""}, {Name: "time", Value: "1s"}})
 	ended := l.Record(ctx, l.dir, flags)
-	if left := l.knowledge().left; left != "" && ended.Failure == nil {
+	if left := l.currentKnowledge().left; left != "" && ended.Failure == nil {
 		return errors.New(left + "\nMake them end with that context, for example by context.AfterFunc(ctx, server.Close).")
 	}
 	return ended.Failure
@@ -57,25 +57,25 @@ func (l *Lab) Survey(ctx context.Context) error {
 
 // Remarks says what the runs have shown that is no finding.
 func (l *Lab) Remarks() (all []string) {
-	if !l.store.Claims && !slices.Contains(l.knowledge().LeaderOnly, "") {
+	if !l.store.Claims && !slices.Contains(l.currentKnowledge().LeaderOnly, "") {
 		all = append(all, "Several nodes accept writes, so the leader is not known and no fault was aimed at it. If there is one, set Cluster.Leads.")
 	}
-	if l.knowledge().LocksDisk {
+	if l.currentKnowledge().LocksDisk {
 		all = append(all, "The nodes hold a mutex while they use their disks, so no call of a disk can take virtual time. A slow disk holds back its node's messages instead.")
 	}
-	if left := l.knowledge().left; left != "" {
+	if left := l.currentKnowledge().left; left != "" {
 		all = append(all, "In some trials, "+left)
 	}
 	return all
 }
 
-func (l *Lab) knowledge() knowledge {
+func (l *Lab) currentKnowledge() knowledge {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.known
 }
 
-func (l *Lab) learn(change func(*knowledge)) {
+func (l *Lab) updateKnowledge(change func(*knowledge)) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	change(&l.known)
@@ -83,7 +83,7 @@ func (l *Lab) learn(change func(*knowledge)) {
 
 func (l *Lab) Prepare(flags []lab.Flag) (lab.Experiment, error) {
 	store := l.store
-	store.Facts = l.knowledge().Facts
+	store.Facts = l.currentKnowledge().Facts
 	flags = slices.Concat(flags, l.flags, []lab.Flag{{Name: "faults", Value: "none"}})
 	x, err := newExperiment(store, flags)
 	if err != nil {
@@ -94,15 +94,15 @@ func (l *Lab) Prepare(flags []lab.Flag) (lab.Experiment, error) {
 		Load: x.Load, Settle: x.Settle, Timeout: x.Timeout, UsualTimeout: store.Describe().Usual.Timeout, Settings: x.settings(),
 		Open: func(string) bool { return true },
 		Choices: func(failover time.Duration, overwrites bool) []systems.Choice {
-			return choices(l.shortest(failover), overwrites)
+			return huntChoices(l.shortest(failover), overwrites)
 		},
 		Check: func() error {
-			_, _, err := x.plan(nil)
+			_, _, err := x.checkedPlan(nil)
 			return err
 		},
 		Shape:    func(context.Context) (systems.Shape, error) { return systems.ShapeIn(x.store, systems.InProcess), nil },
 		HasDisks: func(context.Context) bool { return true },
-		Run:      func(ctx context.Context, job lab.Job) lab.Ended { return l.trial(ctx, flags, job) },
+		Run:      func(ctx context.Context, job lab.Job) lab.Ended { return l.runTrial(ctx, flags, job) },
 	}, nil
 }
 
@@ -116,8 +116,8 @@ func (l *Lab) shortest(failover time.Duration) time.Duration {
 // Clean does nothing, since nodes end with their worker.
 func (*Lab) Clean(string) error { return nil }
 
-// trial records and checks a trial of a hunt.
-func (l *Lab) trial(ctx context.Context, flags []lab.Flag, job lab.Job) lab.Ended {
+// runTrial records and checks a trial of a hunt.
+func (l *Lab) runTrial(ctx context.Context, flags []lab.Flag, job lab.Job) lab.Ended {
 	length := job.Load
 	if job.Schedule != "" {
 		length = l.store.Describe().Usual.Load // which is fitted to the schedule
@@ -129,7 +129,7 @@ func (l *Lab) trial(ctx context.Context, flags []lab.Flag, job lab.Job) lab.Ende
 	if job.Healthy > 0 {
 		r.Flags = append(r.Flags, lab.Flag{Name: "fault-rest", Value: job.Healthy.String()})
 	}
-	ended := l.record(ctx, r, job.Schedule, job.Enough)
+	ended := l.recordWithRetries(ctx, r, job.Schedule, job.Enough)
 	if m, ok := errors.AsType[*Mistake](ended.Failure); ok {
 		text, _ := os.ReadFile(job.Schedule) // a trial without faults has none
 		m.Schedule = string(text)
@@ -143,45 +143,45 @@ func (l *Lab) trial(ctx context.Context, flags []lab.Flag, job lab.Job) lab.Ende
 
 // Record does one run in a store, and does not check it.
 func (l *Lab) Record(ctx context.Context, store string, flags []lab.Flag) lab.Ended {
-	return l.record(ctx, request{Store: store, Flags: flags}, "", nil)
+	return l.recordWithRetries(ctx, request{Store: store, Flags: flags}, "", nil)
 }
 
 // mostTriesToStop is how often a run is tried if a node panics or hangs after it was told to stop. Libraries
 // have rare races there, which a process that is killed never meets.
 const mostTriesToStop = 3
 
-// record sends a request, and again if the worker's end has only taught something about the store.
-func (l *Lab) record(ctx context.Context, r request, schedule string, enough func() bool) lab.Ended {
+// recordWithRetries sends a request, and again if the worker's end has only taught something about the store.
+func (l *Lab) recordWithRetries(ctx context.Context, r request, schedule string, enough func() bool) lab.Ended {
 	for tries := 1; ; {
-		r.knowledge = l.knowledge()
+		r.knowledge = l.currentKnowledge()
 		r.Now = time.Now()
-		a, err := l.attempt(ctx, r, enough)
+		a, err := l.attemptOnWorker(ctx, r, enough)
 		if err != nil {
 			return lab.Ended{Failure: err}
 		}
 		if a.done != nil {
-			return l.finished(a)
+			return l.finishedRun(a)
 		}
-		d := a.death()
+		d := a.causeOfDeath()
 		call := a.fatalCall(d)
 		switch {
 		case !a.ready:
-			return mistaken("the test ended before it reached this call again. It is run from its beginning in further processes, so it must do the same each time. It printed:\n" + a.tail())
+			return endedByMistake("the test ended before it reached this call again. It is run from its beginning in further processes, so it must do the same each time. It printed:\n" + a.outputTail())
 		case a.stalled != nil && a.stalled.OnDisk:
-			l.learn(func(k *knowledge) { k.LocksDisk = true })
+			l.updateKnowledge(func(k *knowledge) { k.LocksDisk = true })
 		case a.stalled != nil && a.crashed[a.stalled.Start] && tries < mostTriesToStop:
 			tries++
 		case a.stalled != nil:
-			return mistaken(a.stalled.Why)
+			return endedByMistake(a.stalled.Why)
 		case a.dir == "":
-			return mistaken("a worker ended between two runs:\n" + d.text)
+			return endedByMistake("a worker ended between two runs:\n" + d.text)
 		case call != "":
-			l.learn(func(k *knowledge) { k.FatalCalls = append(slices.Clip(k.FatalCalls), call) })
+			l.updateKnowledge(func(k *knowledge) { k.FatalCalls = append(slices.Clip(k.FatalCalls), call) })
 		case !a.crashed[d.start]:
-			run, failure := a.finish(d, schedule)
+			run, failure := a.completeRunFolder(d, schedule)
 			return lab.Ended{Run: run, Failure: failure, Progress: lab.Progress{Started: true}}
 		case tries == mostTriesToStop:
-			return mistaken(d.start.Node + " ended the process after it was told to stop. Once the context of Start is over, its sockets are closed, and their errors are no reason to exit:\n" + d.text)
+			return endedByMistake(d.start.Node + " ended the process after it was told to stop. Once the context of Start is over, its sockets are closed, and their errors are no reason to exit:\n" + d.text)
 		default:
 			tries++
 		}
@@ -191,17 +191,17 @@ func (l *Lab) record(ctx context.Context, r request, schedule string, enough fun
 	}
 }
 
-func mistaken(text string) lab.Ended { return lab.Ended{Failure: &Mistake{Text: text}} }
+func endedByMistake(text string) lab.Ended { return lab.Ended{Failure: &Mistake{Text: text}} }
 
-// finished returns a run that its worker has ended in order.
-func (l *Lab) finished(a *attempt) lab.Ended {
+// finishedRun returns a run that its worker has ended in order.
+func (l *Lab) finishedRun(a *attempt) lab.Ended {
 	if a.done.TestFailed {
-		return mistaken("a node has failed the test:\n" + a.tail())
+		return endedByMistake("a node has failed the test:\n" + a.outputTail())
 	}
 	if a.done.Mistake != "" {
-		return mistaken(a.done.Mistake)
+		return endedByMistake(a.done.Mistake)
 	}
-	l.learn(func(k *knowledge) {
+	l.updateKnowledge(func(k *knowledge) {
 		k.Surveyed = a.done.Facts.Surveyed
 		k.LeaderOnly = a.done.Facts.LeaderOnly
 		k.left = cmp.Or(k.left, a.done.Left)
@@ -218,13 +218,13 @@ func (l *Lab) finished(a *attempt) lab.Ended {
 	return ended
 }
 
-// attempt has an idle or a new worker do a request.
-func (l *Lab) attempt(ctx context.Context, r request, enough func() bool) (*attempt, error) {
-	p, isNew, err := l.worker()
+// attemptOnWorker has an idle or a new worker do a request.
+func (l *Lab) attemptOnWorker(ctx context.Context, r request, enough func() bool) (*attempt, error) {
+	p, isNew, err := l.idleOrNewWorker()
 	if err != nil {
 		return nil, err
 	}
-	a := p.do(ctx, r, enough)
+	a := p.serveRequest(ctx, r, enough)
 	a.ready = a.ready || !isNew
 	if a.done != nil && (a.done.Left != "" || ctx.Err() != nil) { // what is left would slow it, or it may have been killed
 		_ = p.stop()
@@ -236,7 +236,7 @@ func (l *Lab) attempt(ctx context.Context, r request, enough func() bool) (*atte
 	return a, ctx.Err()
 }
 
-func (l *Lab) worker() (p *process, isNew bool, err error) {
+func (l *Lab) idleOrNewWorker() (p *process, isNew bool, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if last := len(l.idle) - 1; last >= 0 {

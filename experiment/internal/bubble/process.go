@@ -55,10 +55,10 @@ func startProcess(a assignment, dir string) (*process, error) {
 		"GODEBUG="+strings.TrimPrefix(os.Getenv("GODEBUG")+",tracebacklabels=1", ","),
 		"GORACE="+os.Getenv("GORACE")+" halt_on_error=1 atexit_sleep_ms=0",
 		testreports.Variable+"="+dir, "GOTMPDIR="+dir)
-	return start(cmd)
+	return startWorker(cmd)
 }
 
-func start(cmd *exec.Cmd) (*process, error) {
+func startWorker(cmd *exec.Cmd) (*process, error) {
 	reader, writer, err := os.Pipe()
 	if err != nil {
 		return nil, err
@@ -96,8 +96,8 @@ type attempt struct {
 // askEvery is how often the test asks whether a run should end early.
 const askEvery = 100 * time.Millisecond
 
-// do sends a request, and reads until it is done or the worker has ended. enough may be nil.
-func (p *process) do(ctx context.Context, r request, enough func() bool) *attempt {
+// serveRequest sends a request, and reads until it is done or the worker has ended. enough may be nil.
+func (p *process) serveRequest(ctx context.Context, r request, enough func() bool) *attempt {
 	defer context.AfterFunc(ctx, p.kill)()
 	p.send(r)
 	var asking sync.WaitGroup
@@ -110,7 +110,7 @@ func (p *process) do(ctx context.Context, r request, enough func() bool) *attemp
 	a := &attempt{crashed: map[virtual.Start]bool{}}
 	for a.done == nil {
 		line, err := p.output.ReadBytes('\n')
-		a.take(line)
+		a.takeLine(line)
 		if err != nil {
 			a.exit = p.stop()
 			break
@@ -137,7 +137,7 @@ func (p *process) endEarly(enough func() bool, ended <-chan struct{}) {
 // mostPrinted is how many bytes of a worker's output are kept at least.
 const mostPrinted = 256 << 10
 
-func (a *attempt) take(line []byte) {
+func (a *attempt) takeLine(line []byte) {
 	printed, text, isNote := bytes.Cut(line, []byte(noteMark))
 	if len(a.printed) > 2*mostPrinted {
 		a.printed = slices.Delete(a.printed, 0, mostPrinted)

@@ -19,7 +19,7 @@ import (
 
 func (w *worker) DiskWaits() *atomic.Int64 { return &w.diskWaits }
 
-func (w *worker) Crashed(s virtual.Start) { send(note{Crashed: &s}) }
+func (w *worker) Crashed(s virtual.Start) { sendNote(note{Crashed: &s}) }
 
 func (w *worker) Began(s virtual.Start, log io.Writer) io.Writer {
 	w.mu.Lock()
@@ -35,12 +35,12 @@ func (w *worker) MayFail(s virtual.Start) bool {
 	if slices.Contains(w.fatalCalls, call) {
 		return false
 	}
-	send(note{Erred: &erredCall{s, call}})
+	sendNote(note{Erred: &erredCall{s, call}})
 	return true
 }
 
-// callers yields the frames of the calling goroutine, the innermost first.
-func callers(most int) iter.Seq[runtime.Frame] {
+// callerFrames yields the frames of the calling goroutine, the innermost first.
+func callerFrames(most int) iter.Seq[runtime.Frame] {
 	addresses := make([]uintptr, most)
 	frames := runtime.CallersFrames(addresses[:runtime.Callers(3, addresses)])
 	return func(yield func(runtime.Frame) bool) {
@@ -60,7 +60,7 @@ func callerOfDisk() string {
 	const mostLines = 3
 	diskPackage := reflect.TypeFor[memdisk.Disk]().PkgPath()
 	var lines []string
-	for frame := range callers(20) {
+	for frame := range callerFrames(20) {
 		if packageOf(frame.Function) == diskPackage {
 			lines = nil
 		} else {
@@ -81,9 +81,9 @@ var exitsAfterLogging = []string{
 }
 
 func (o nodeOutput) Write(b []byte) (int, error) {
-	for frame := range callers(5) {
+	for frame := range callerFrames(5) {
 		if slices.Contains(exitsAfterLogging, frame.Function) {
-			send(note{Exiting: &exiting{o.start, strings.TrimSpace(string(b))}})
+			sendNote(note{Exiting: &exiting{o.start, strings.TrimSpace(string(b))}})
 		}
 	}
 	return o.log.Write(b)

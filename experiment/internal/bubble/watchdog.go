@@ -23,8 +23,8 @@ const (
 	busyLooks  = 512
 )
 
-// tick shows the watchdog that the virtual clock advances, until stop is called.
-func (w *worker) tick() (stop func()) {
+// signalClockAdvances shows the watchdog that the virtual clock advances, until stop is called.
+func (w *worker) signalClockAdvances() (stop func()) {
 	stopped := make(chan struct{})
 	var running sync.WaitGroup
 	running.Go(func() {
@@ -45,9 +45,9 @@ func (w *worker) tick() (stop func()) {
 	}
 }
 
-// watch runs outside the bubble, and ends the process if the virtual clock has stopped. It counts its own
+// watchForStoppedClock runs outside the bubble, and ends the process if the virtual clock has stopped. It counts its own
 // looks rather than time, so a machine that is overloaded or suspended does not alarm it.
-func (w *worker) watch() {
+func (w *worker) watchForStoppedClock() {
 	var ticks int64
 	looks := 0 // since the last tick
 	for {
@@ -66,7 +66,7 @@ func (w *worker) watch() {
 		onDisk := stuck && w.diskWaits.Load() > 0
 		if onDisk || (stuck && looks >= stuckLooks) || looks >= busyLooks {
 			why, blamed := whyStalled(all)
-			send(note{Stalled: &stalled{Why: why, Start: blamed, OnDisk: onDisk}})
+			sendNote(note{Stalled: &stalled{Why: why, Start: blamed, OnDisk: onDisk}})
 			os.Exit(1)
 		}
 	}
@@ -114,9 +114,9 @@ func whyStalled(all []goroutine) (string, virtual.Start) {
 		blamed = noWait
 	}
 	awake = slices.DeleteFunc(awake, func(g goroutine) bool { return waitOf(g) != blamed })
-	text := fmt.Sprintf("virtual time stands still: %s %s\n%s", cmp.Or(awake[0].start.Node, "a goroutine"), stallTexts[blamed], listed(awake))
+	text := fmt.Sprintf("virtual time stands still: %s %s\n%s", cmp.Or(awake[0].start.Node, "a goroutine"), stallTexts[blamed], distinctGoroutines(awake))
 	if holders := possibleHolders(all, awake[0]); blamed == onMutex && len(holders) > 0 {
-		text += "\nThe holder may be:\n" + listed(holders)
+		text += "\nThe holder may be:\n" + distinctGoroutines(holders)
 	}
 	return text, awake[0].start
 }

@@ -42,8 +42,8 @@ type worker struct {
 	fatalCalls []string
 }
 
-// serve returns when the test's own process has no more requests.
-func serve(t *testing.T, store virtual.Store) {
+// serveRequests returns when the test's own process has no more requests.
+func serveRequests(t *testing.T, store virtual.Store) {
 	runtime.GOMAXPROCS(1)
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(400)
@@ -52,25 +52,25 @@ func serve(t *testing.T, store virtual.Store) {
 	w := &worker{t: t, store: store}
 	log.SetOutput(standardLog{w})
 	requests := make(chan request)
-	go w.read(requests)
-	go w.watch()
+	go w.forwardRequests(requests)
+	go w.watchForStoppedClock()
 	go holdStack(startingStacks)
 	now := time.Now()
-	send(note{Ready: true})
+	sendNote(note{Ready: true})
 	defer func() { _ = recover() }() // synctest panics if goroutines are left, which the runs have looked at
 	synctest.Test(t, func(*testing.T) {
 		time.Sleep(time.Until(now)) // from the year 2000, so that certificates are valid
 		for r := range requests {
 			w.busy.Store(true)
-			result := w.do(r)
+			result := w.recordAndAwaitNodes(r)
 			w.busy.Store(false)
-			send(note{Done: &result})
+			sendNote(note{Done: &result})
 		}
 	})
 }
 
-// read passes on the requests. A run in progress is abandoned if the test's own process is gone.
-func (w *worker) read(requests chan<- request) {
+// forwardRequests passes on the requests. A run in progress is abandoned if the test's own process is gone.
+func (w *worker) forwardRequests(requests chan<- request) {
 	defer close(requests)
 	for input := json.NewDecoder(os.Stdin); ; {
 		var r request
@@ -91,22 +91,22 @@ func (w *worker) read(requests chan<- request) {
 // notes is the standard output before any test has replaced it.
 var notes = os.Stdout
 
-func send(n note) {
+func sendNote(n note) {
 	text, _ := json.Marshal(n)                               // its types can be encoded
 	_, _ = notes.WriteString(noteMark + string(text) + "\n") // if the reader is gone, so is the input
 }
 
-// do records a run, and waits until its nodes have stopped.
-func (w *worker) do(r request) (result done) {
+// recordAndAwaitNodes records a run, and waits until its nodes have stopped.
+func (w *worker) recordAndAwaitNodes(r request) (result done) {
 	w.mu.Lock()
 	w.outputs = map[virtual.Start]io.Writer{}
 	w.fatalCalls = r.FatalCalls
 	w.mu.Unlock()
 	failedBefore := w.t.Failed()
-	stopTicking := w.tick()
+	stopTicking := w.signalClockAdvances()
 	defer stopTicking()
 	goroutines := runtime.NumGoroutine()
-	err := w.record(r, &result)
+	err := w.recordRun(r, &result)
 	if err != nil {
 		result.Failure = cmp.Or(result.Failure, err.Error())
 	}
@@ -120,21 +120,21 @@ func (w *worker) do(r request) (result done) {
 	return result
 }
 
-func (w *worker) record(r request, result *done) error {
+func (w *worker) recordRun(r request, result *done) error {
 	store := w.store
 	store.Facts = r.Facts
 	x, err := newExperiment(store, r.Flags)
 	if err != nil {
 		return &plan.RefusedError{Err: err}
 	}
-	p, in, err := x.plan(w)
+	p, in, err := x.checkedPlan(w)
 	if err != nil {
 		return err
 	}
 	job := run.Job{
-		Plan: p, Place: announced{in}, Store: r.Store, WritesInBatches: r.Searching, Watch: w.watchOf(r, x.Settle, &result.Progress),
+		Plan: p, Place: announcingPlace{in}, Store: r.Store, WritesInBatches: r.Searching, Watch: w.watchOf(r, x.Settle, &result.Progress),
 		Info: func(p *plan.Plan) runs.Info {
-			info := x.info(testreports.Name(w.t), p)
+			info := x.runInfo(testreports.Name(w.t), p)
 			info.Started = r.Now
 			return info
 		},
@@ -176,11 +176,11 @@ func (w *worker) watchOf(r request, settle time.Duration, progress *lab.Progress
 	return watch
 }
 
-// announced is a place that names the run's folder before any node can end the process.
-type announced struct{ virtual.Place }
+// announcingPlace is a place that names the run's folder before any node can end the process.
+type announcingPlace struct{ virtual.Place }
 
-func (a announced) Start(ctx context.Context, needs place.Needs) (*place.Cluster, error) {
-	send(note{Dir: filepath.Dir(needs.Dir)})
+func (a announcingPlace) Start(ctx context.Context, needs place.Needs) (*place.Cluster, error) {
+	sendNote(note{Dir: filepath.Dir(needs.Dir)})
 	return a.Place.Start(ctx, needs)
 }
 

@@ -59,8 +59,8 @@ func (w *Workload) newClient(a workloads.Agent, role tree.Role) *client {
 	return c
 }
 
-// await opens a session if there is none, and waits for its connection.
-func (c *client) await(ctx context.Context) (expired bool, err error) {
+// awaitSession opens a session if there is none, and waits for its connection.
+func (c *client) awaitSession(ctx context.Context) (expired bool, err error) {
 	if c.session == nil {
 		if c.session, err = c.w.tree.Open(c.Node, c.role); err != nil {
 			return false, err
@@ -68,13 +68,13 @@ func (c *client) await(ctx context.Context) (expired bool, err error) {
 	}
 	c.id, expired = c.session.Await(ctx)
 	if expired && (c.role != tree.Member || c.id == "") { // it owns no nodes
-		c.end(false)
-		return c.await(ctx)
+		c.endSession(false)
+		return c.awaitSession(ctx)
 	}
 	return expired, nil
 }
 
-func (c *client) end(orderly bool) {
+func (c *client) endSession(orderly bool) {
 	if c.session != nil {
 		c.session.End(orderly)
 	}
@@ -85,60 +85,60 @@ func (c *client) end(orderly bool) {
 
 // Prepare connects, and chooses the operation unless it is given.
 func (c *client) Prepare(ctx context.Context, op *systems.Op) error {
-	expired, err := c.await(ctx)
+	expired, err := c.awaitSession(ctx)
 	switch {
 	case err != nil:
 		return err
 	case expired:
-		*op = c.closing(false)
+		*op = c.closeOperation(false)
 	case op.F == "":
-		*op = c.draw(ctx.Err() == nil)
+		*op = c.drawOperation(ctx.Err() == nil)
 	}
 	op.Conditional = false
 	return nil
 }
 
-// draw chooses an operation. A session that is not connected is kept, so that it may outlast a fault.
-func (c *client) draw(connected bool) systems.Op {
+// drawOperation chooses an operation. A session that is not connected is kept, so that it may outlast a fault.
+func (c *client) drawOperation(connected bool) systems.Op {
 	folders := c.w.folders
 	if c.role == tree.Observer {
-		return c.reading(folders[c.rng.IntN(len(folders))])
+		return c.readOperation(folders[c.rng.IntN(len(folders))])
 	}
 	folder := folders[c.rng.IntN(len(folders)-1)]
 	switch n := c.rng.IntN(10); {
 	case connected && c.rng.IntN(sessionLength) == 0:
-		return c.closing(c.rng.IntN(abandonEvery) > 0)
+		return c.closeOperation(c.rng.IntN(abandonEvery) > 0)
 	case c.vacant || c.rng.IntN(sessionLength) == 0:
 		c.vacant = false
-		return c.changing("elect", tree.Change{Folder: tree.Election, Name: leader, Ephemeral: true, Elect: true})
+		return c.changeOperation("elect", tree.Change{Folder: tree.Election, Name: leader, Ephemeral: true, Elect: true})
 	case n == 0:
-		return c.reading(tree.Election)
+		return c.readOperation(tree.Election)
 	case n == 1:
-		return c.reading(folder)
+		return c.readOperation(folder)
 	case c.rng.IntN(2*nodesPerFolder*len(folders)) < len(c.nodes):
 		i := c.rng.IntN(len(c.nodes))
 		node := c.nodes[i]
 		if connected {
 			c.nodes = slices.Delete(c.nodes, i, i+1)
 		}
-		return c.changing("delete", tree.Change{Folder: node.Folder, Name: node.Name, Delete: true, Epoch: c.epoch})
+		return c.changeOperation("delete", tree.Change{Folder: node.Folder, Name: node.Name, Delete: true, Epoch: c.epoch})
 	}
 	c.created++
 	kind := []string{persistent, ephemeral}[c.rng.IntN(2)]
 	name := fmt.Sprintf("%s%d-%d", kind, c.number, c.created)
-	return c.changing("create", tree.Change{Folder: folder, Name: name, Ephemeral: kind == ephemeral, Epoch: c.epoch})
+	return c.changeOperation("create", tree.Change{Folder: folder, Name: name, Ephemeral: kind == ephemeral, Epoch: c.epoch})
 }
 
-func (c *client) reading(folder string) systems.Op {
+func (c *client) readOperation(folder string) systems.Op {
 	return systems.Op{F: "read", Key: folder, Path: c.w.options.Paths[0], Conditional: true}
 }
 
-func (c *client) closing(orderly bool) systems.Op {
+func (c *client) closeOperation(orderly bool) systems.Op {
 	c.orderly = orderly
 	return systems.Op{F: "close", Key: "sessions", Value: histories.Map(c.inSession()...)}
 }
 
-func (c *client) changing(f string, change tree.Change) systems.Op {
+func (c *client) changeOperation(f string, change tree.Change) systems.Op {
 	c.change = change
 	request := append(c.inSession(), field("name", histories.String(change.Name)))
 	if change.Ephemeral && !change.Elect {
@@ -165,12 +165,12 @@ func (c *client) inSession() []histories.Pair {
 func (c *client) Invoke(ctx context.Context, op systems.Op) systems.Outcome {
 	switch {
 	case op.F == "close":
-		c.end(c.orderly)
+		c.endSession(c.orderly)
 		return systems.Outcome{Type: histories.OK}
 	case c.id == "":
 		return systems.Outcome{Type: histories.Fail, Err: errors.New("no server has begun the session")}
 	case op.F == "read":
-		return c.read(ctx, op.Key)
+		return c.readFolder(ctx, op.Key)
 	}
 	zxid, epoch, err := c.session.Change(ctx, c.change)
 	o := systems.Outcome{Type: histories.Info, Node: c.session.Server(), Err: err}
@@ -195,7 +195,7 @@ func (c *client) Invoke(ctx context.Context, op systems.Op) systems.Outcome {
 	return o
 }
 
-func (c *client) read(ctx context.Context, folder string) systems.Outcome {
+func (c *client) readFolder(ctx context.Context, folder string) systems.Outcome {
 	read := c.session.Read
 	if c.inspects {
 		read = c.session.Inspect
@@ -227,11 +227,11 @@ func (c *client) read(ctx context.Context, folder string) systems.Outcome {
 	return systems.Outcome{Type: histories.OK, Node: server, Value: histories.Map(answer...)}
 }
 
-// peek lists a folder without recording it.
-func (c *client) peek(ctx context.Context, folder string) (tree.Listing, error) {
+// listUnrecorded lists a folder without recording it.
+func (c *client) listUnrecorded(ctx context.Context, folder string) (tree.Listing, error) {
 	ctx, cancel := context.WithTimeout(ctx, c.w.load.Patience())
 	defer cancel()
-	if _, err := c.await(ctx); err != nil {
+	if _, err := c.awaitSession(ctx); err != nil {
 		return tree.Listing{}, err
 	}
 	return c.session.Read(ctx, folder)
@@ -242,6 +242,6 @@ func (c *client) Identity() string { return c.id }
 
 // Close ends the session.
 func (c *client) Close() error {
-	c.end(true)
+	c.endSession(true)
 	return nil
 }

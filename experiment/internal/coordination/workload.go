@@ -56,10 +56,10 @@ func (w *Workload) Counts() workloads.Counts { return w.tally.Counts() }
 // Setup creates the folders. Clients open their sessions when they need them.
 func (w *Workload) Setup(ctx context.Context) error {
 	o, nodes := w.options, w.tree.Nodes()
-	for _, a := range o.WritingAgents(max(len(nodes), fewestMembers)*o.Clients, nodes, func(int) func(*rand.Rand) systems.Op { return undrawn }) {
+	for _, a := range o.WritingAgents(max(len(nodes), fewestMembers)*o.Clients, nodes, func(int) func(*rand.Rand) systems.Op { return undrawnOperation }) {
 		w.clients = append(w.clients, w.newClient(a, tree.Member))
 	}
-	for _, a := range o.ReadingAgents(nodes, func(string) func(*rand.Rand) systems.Op { return undrawn }) {
+	for _, a := range o.ReadingAgents(nodes, func(string) func(*rand.Rand) systems.Op { return undrawnOperation }) {
 		w.clients = append(w.clients, w.newClient(a, tree.Observer))
 	}
 	for _, node := range nodes {
@@ -68,8 +68,8 @@ func (w *Workload) Setup(ctx context.Context) error {
 	return systems.Patiently(ctx, func() error { return w.tree.Create(ctx, w.folders) })
 }
 
-// undrawn returns an operation that the client chooses when it is due, in Prepare.
-func undrawn(*rand.Rand) systems.Op { return systems.Op{Conditional: true} }
+// undrawnOperation returns an operation that the client chooses when it is due, in Prepare.
+func undrawnOperation(*rand.Rand) systems.Op { return systems.Op{Conditional: true} }
 
 // Load sends operations until stop is closed. When ctx is done it abandons those in progress.
 func (w *Workload) Load(ctx context.Context, stop <-chan struct{}) {
@@ -85,19 +85,19 @@ func (w *Workload) Load(ctx context.Context, stop <-chan struct{}) {
 func (w *Workload) Settle(ctx context.Context) error {
 	for _, c := range w.clients {
 		if c.role == tree.Member && c.id != "" {
-			c.Sender.Send(ctx, c.closing(true))
+			c.Sender.Send(ctx, c.closeOperation(true))
 		}
 	}
 	o := w.options
 	o.Settle += w.tree.Expiry()
-	return o.AwaitAgreement(ctx, w.agree)
+	return o.AwaitAgreement(ctx, w.awaitAgreement)
 }
 
-func (w *Workload) agree(ctx context.Context) error {
+func (w *Workload) awaitAgreement(ctx context.Context) error {
 	for _, folder := range w.folders {
 		var first tree.Listing
 		for i, c := range w.auditors {
-			l, err := c.peek(ctx, folder)
+			l, err := c.listUnrecorded(ctx, folder)
 			if err != nil {
 				return fmt.Errorf("%s on %s: %w", folder, c.Node, err)
 			}
@@ -143,7 +143,7 @@ func (w *Workload) readAll(ctx context.Context, clients []*client, marks ...hist
 	for _, c := range clients {
 		wait.Go(func() {
 			for i, failed := 0, 0; i < len(w.folders) && failed < finalTries; {
-				if c.Sender.Send(ctx, c.reading(w.folders[i]), marks...).Type == histories.OK {
+				if c.Sender.Send(ctx, c.readOperation(w.folders[i]), marks...).Type == histories.OK {
 					i++
 					failed = 0
 				} else {

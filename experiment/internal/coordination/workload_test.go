@@ -24,7 +24,7 @@ func play(t *testing.T, s *store, seed uint64, operations int) (h *histories.His
 		t.Fatal(err)
 	}
 	for range operations {
-		w.clients[s.rng.IntN(len(w.clients))].Sender.Send(ctx, undrawn(nil))
+		w.clients[s.rng.IntN(len(w.clients))].Sender.Send(ctx, undrawnOperation(nil))
 	}
 	s.heal()
 	settled = w.Settle(ctx) == nil

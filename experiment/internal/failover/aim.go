@@ -76,7 +76,7 @@ type spare struct {
 // Aim drives the clients until stop is closed, and waits for the operations in flight. If ctx is
 // over before that, they are abandoned. probe may be nil.
 func (w *Watch) Aim(ctx context.Context, stop <-chan struct{}, clients []Client, probe Probe) {
-	aims := w.aims(clients)
+	aims := w.aimsOfKeys(clients)
 	type kind struct{ key, node, path string }
 	alike := map[kind]*int{}
 	spares := make([]spare, len(clients))
@@ -90,22 +90,22 @@ func (w *Watch) Aim(ctx context.Context, stop <-chan struct{}, clients []Client,
 	}
 	var wait sync.WaitGroup
 	for i := range spares {
-		wait.Go(func() { aims[spares[i].Key].drive(ctx, stop, &spares[i]) })
+		wait.Go(func() { aims[spares[i].Key].driveClient(ctx, stop, &spares[i]) })
 	}
 	if a := aims[wholeCluster]; a != nil && probe != nil {
-		a.probe(ctx, stop, probe)
+		a.probeCandidates(ctx, stop, probe)
 	}
 	wait.Wait()
 }
 
-// aims returns an aim for each key that clients follow.
-func (w *Watch) aims(clients []Client) map[string]*aim {
+// aimsOfKeys returns an aim for each key that clients follow.
+func (w *Watch) aimsOfKeys(clients []Client) map[string]*aim {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	aims := map[string]*aim{}
 	for _, c := range clients {
 		if aims[c.Key] == nil {
-			aims[c.Key] = &aim{scope: w.scope(c.Key), writers: map[string]int{}}
+			aims[c.Key] = &aim{scope: w.scopeOf(c.Key), writers: map[string]int{}}
 		}
 		if c.Path == "" {
 			aims[c.Key].writers[c.Node]++
@@ -114,11 +114,11 @@ func (w *Watch) aims(clients []Client) map[string]*aim {
 	return aims
 }
 
-// drive sends the operations of one client.
-func (a *aim) drive(ctx context.Context, stop <-chan struct{}, s *spare) {
+// driveClient sends the operations of one client.
+func (a *aim) driveClient(ctx context.Context, stop <-chan struct{}, s *spare) {
 	for {
-		key, pause, changed := a.next(s)
-		if !await(ctx, stop, changed, pause) {
+		key, pause, changed := a.nextKey(s)
+		if !awaitPauseOrChange(ctx, stop, changed, pause) {
 			return
 		}
 		if pause > 0 {
@@ -139,8 +139,8 @@ func (a *aim) drive(ctx context.Context, stop <-chan struct{}, s *spare) {
 	}
 }
 
-// await waits for a pause or a change. It reports false if the clients are to stop.
-func await(ctx context.Context, stop, changed <-chan struct{}, pause time.Duration) bool {
+// awaitPauseOrChange waits for a pause or a change. It reports false if the clients are to stop.
+func awaitPauseOrChange(ctx context.Context, stop, changed <-chan struct{}, pause time.Duration) bool {
 	if pause > 0 {
 		var over <-chan time.Time
 		if pause != idle {
@@ -161,9 +161,9 @@ func await(ctx context.Context, stop, changed <-chan struct{}, pause time.Durati
 	}
 }
 
-// next returns the key of a client's next operation, or for how long it has none unless the
+// nextKey returns the key of a client's next operation, or for how long it has none unless the
 // channel is closed.
-func (a *aim) next(s *spare) (key string, pause time.Duration, changed <-chan struct{}) {
+func (a *aim) nextKey(s *spare) (key string, pause time.Duration, changed <-chan struct{}) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	now := time.Now()
@@ -185,11 +185,11 @@ func (a *aim) next(s *spare) (key string, pause time.Duration, changed <-chan st
 	if pause = a.nextWrite(s, now); pause <= 0 {
 		a.tried = now
 	}
-	return a.inheritance().pick(0), pause, a.changed.next()
+	return a.inheritedKeys().keyForRead(0), pause, a.changed.next()
 }
 
-// inheritance returns the keys that a new leader must have from its predecessor.
-func (a *aim) inheritance() recent {
+// inheritedKeys returns the keys that a new leader must have from its predecessor.
+func (a *aim) inheritedKeys() recent {
 	var last *departure
 	for _, d := range a.leaving {
 		if last == nil || d.began.After(last.began) {
@@ -206,41 +206,43 @@ func (a *aim) inheritance() recent {
 func (a *aim) nextRead(s *spare, now time.Time) (key string, pause time.Duration) {
 	if d := a.leaving[s.Node]; d != nil && !d.replaced.IsZero() {
 		if s.done.Before(d.replaced) {
-			return d.missed.pick(s.rank), 0
+			return d.missed.keyForRead(s.rank), 0
 		}
-		return d.missed.pick(s.sent + s.rank), within(now.Sub(d.replaced)/leaderParts, time.Millisecond, longestPause) * time.Duration(*s.of)
+		return d.missed.keyForRead(s.sent + s.rank), clamp(now.Sub(d.replaced)/leaderParts, time.Millisecond, longestPause) * time.Duration(*s.of)
 	}
 	if slices.Contains(a.hit, s.Node) {
 		return "", idle
 	}
-	keys := a.inheritance()
+	keys := a.inheritedKeys()
 	last := s.rank == *s.of-1
 	switch {
-	case s.Node == a.heir && last && s.sent < keys.round() && a.heirs > 1:
+	case s.Node == a.heir && last && s.sent < keys.readsPerRound() && a.heirs > 1:
 		// The first reader may be waiting for an answer from before the election.
-		return keys.pick(s.sent), 0
-	case a.vacant && s.rank == 0 && s.succeeded > 0 && s.succeeded < keys.round():
-		return keys.pick(s.sent), 0 // it may just have won
+		return keys.keyForRead(s.sent), 0
+	case a.vacant && s.rank == 0 && s.succeeded > 0 && s.succeeded < keys.readsPerRound():
+		return keys.keyForRead(s.sent), 0 // it may just have won
 	case a.vacant && s.rank == 0 && (s.succeeded > 0 || a.leaderServes(now)):
-		return keys.pick(s.sent), easyPause
+		return keys.keyForRead(s.sent), easyPause
 	case a.vacant && s.rank == 0:
-		return keys.pick(s.sent), within(now.Sub(a.since)/candidateParts, shortestPause, easyPause)
+		return keys.keyForRead(s.sent), clamp(now.Sub(a.since)/candidateParts, shortestPause, easyPause)
 	case s.Node == a.heir && last && len(a.leaving) > 0:
-		return a.keys.pick(s.sent), easyPause // the ordinary readers may all wait for the old leader
+		return a.keys.keyForRead(s.sent), easyPause // the ordinary readers may all wait for the old leader
 	case s.Node == a.leader && a.led && !a.vacant && (s.done.Before(a.elected) || s.done.Before(a.since)):
-		return a.keys.pick(s.rank), 0 // this opens the connection, which a paused node would not accept
+		return a.keys.keyForRead(s.rank), 0 // this opens the connection, which a paused node would not accept
 	}
 	return "", idle
 }
 
 // leaderServes reports whether writes succeed although the leader is under a fault.
-func (a *aim) leaderServes(now time.Time) bool { return a.acked.After(a.since) && !a.stalled(now) }
+func (a *aim) leaderServes(now time.Time) bool {
+	return a.acked.After(a.since) && !a.writesStalled(now)
+}
 
 // nextWrite returns how long a writer waits.
 func (a *aim) nextWrite(s *spare, now time.Time) time.Duration {
 	// If clients cannot write at the heir, the other nodes pass writes on to it.
 	reaches := s.Node == a.heir || (a.writers[a.heir] == 0 && a.leaving[s.Node] == nil)
-	if !reaches || a.heir == "" || slices.Contains(a.hit, a.heir) || slices.Contains(a.hit, s.Node) || (!a.alerted(now) && len(a.leaving) == 0) {
+	if !reaches || a.heir == "" || slices.Contains(a.hit, a.heir) || slices.Contains(a.hit, s.Node) || (!a.faultStillFelt(now) && len(a.leaving) == 0) {
 		return idle
 	}
 	var retry time.Duration
@@ -257,11 +259,11 @@ func (a *aim) nextWrite(s *spare, now time.Time) time.Duration {
 		}
 		return max(retry, hedge-now.Sub(a.tried))
 	}
-	return max(retry, max(hedge, reliefGaps*a.gap())-min(now.Sub(a.acked), now.Sub(a.tried)))
+	return max(retry, max(hedge, reliefGaps*a.meanWriteGap())-min(now.Sub(a.acked), now.Sub(a.tried)))
 }
 
-// probe tries the nodes that could be elected, until one accepts writes.
-func (a *aim) probe(ctx context.Context, stop <-chan struct{}, probe Probe) {
+// probeCandidates tries the nodes that could be elected, until one accepts writes.
+func (a *aim) probeCandidates(ctx context.Context, stop <-chan struct{}, probe Probe) {
 	var wait sync.WaitGroup
 	defer wait.Wait()
 	ctx, cancel := context.WithCancel(ctx)
@@ -276,16 +278,16 @@ func (a *aim) probe(ctx context.Context, stop <-chan struct{}, probe Probe) {
 				changed = nil
 				wait.Go(func() {
 					if probe(ctx, node) {
-						a.accepts(node)
+						a.noteAcceptedProbe(node)
 					}
 				})
 			}
 		}
 		a.mu.Unlock()
-		if !await(ctx, stop, changed, pause) {
+		if !awaitPauseOrChange(ctx, stop, changed, pause) {
 			return
 		}
 	}
 }
 
-func within(d, least, most time.Duration) time.Duration { return min(max(d, least), most) }
+func clamp(d, least, most time.Duration) time.Duration { return min(max(d, least), most) }

@@ -12,10 +12,10 @@ func acknowledgesWrite(e *histories.Event) bool {
 	if e.Type != histories.OK {
 		return e.Error == leadership.Accepted
 	}
-	return writes(e)
+	return isWrite(e)
 }
 
-func writes(e *histories.Event) bool {
+func isWrite(e *histories.Event) bool {
 	if e.F != "txn" {
 		return functions.Named(e.F).Writes()
 	}

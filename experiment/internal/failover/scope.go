@@ -58,14 +58,14 @@ type departure struct {
 // recent are keys, the one that was written last first.
 type recent []string
 
-func (r recent) with(key string) recent {
+func (r recent) withWritten(key string) recent {
 	older := slices.DeleteFunc(slices.Clone(r), func(k string) bool { return k == key })
 	return append(recent{key}, older[:min(len(older), recentKeys-1)]...)
 }
 
-// pick returns the key for the n-th read. Every second one is the newest, which is the most likely
+// keyForRead returns the key for the n-th read. Every second one is the newest, which is the most likely
 // to be missing.
-func (r recent) pick(n int) string {
+func (r recent) keyForRead(n int) string {
 	switch {
 	case len(r) == 0:
 		return ""
@@ -75,16 +75,16 @@ func (r recent) pick(n int) string {
 	return r[1+n/2%(len(r)-1)]
 }
 
-// round returns how many reads in a row include every key.
-func (r recent) round() int { return 2 * len(r) }
+// readsPerRound returns how many reads in a row include every key.
+func (r recent) readsPerRound() int { return 2 * len(r) }
 
 func newScope(w *Watch) *scope {
 	now := time.Now()
 	return &scope{Watch: w, acked: now, since: now, leaving: map[string]*departure{}}
 }
 
-// elect takes a new leader.
-func (s *scope) elect(node string, now time.Time) {
+// setLeader takes a new leader.
+func (s *scope) setLeader(node string, now time.Time) {
 	if s.leader != "" && s.leaving[s.leader] == nil {
 		s.leaving[s.leader] = &departure{began: now, healed: now, own: s.keys}
 	}
@@ -97,30 +97,30 @@ func (s *scope) elect(node string, now time.Time) {
 	s.elected = now
 	s.led = false
 	if node != s.heir {
-		s.name(node, now)
+		s.nameHeir(node, now)
 	}
-	s.announce(now)
+	s.wakeClients(now)
 }
 
 // inOffice reports whether the leader has shown that it serves, as far as clients can show that.
 func (s *scope) inOffice() bool { return s.led || !s.written }
 
-func (s *scope) name(heir string, now time.Time) {
+func (s *scope) nameHeir(heir string, now time.Time) {
 	s.heir = heir
 	s.heirs++
 	s.inherited = now
 	s.served = false
 }
 
-// accepts records that a node has accepted a probe.
-func (s *scope) accepts(node string) {
+// noteAcceptedProbe records that a node has accepted a probe.
+func (s *scope) noteAcceptedProbe(node string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	// If nodes pass writes on, all accept them, and the first one is as good as any.
 	if s.vacant && s.inherited.Before(s.since) {
 		now := time.Now()
-		s.name(node, now)
-		s.announce(now)
+		s.nameHeir(node, now)
+		s.wakeClients(now)
 	}
 }
 
@@ -138,14 +138,14 @@ func (s *scope) faultsChanged(before []string, now time.Time) {
 			d.healed = now
 		}
 	}
-	s.announce(now)
+	s.wakeClients(now)
 }
 
-// acknowledge takes a write of a key that a node has acknowledged. The node may be unknown.
-func (s *scope) acknowledge(by, key string, sent, now time.Time) {
+// noteAcknowledgedWrite takes a write of a key that a node has acknowledged. The node may be unknown.
+func (s *scope) noteAcknowledgedWrite(by, key string, sent, now time.Time) {
 	s.acked = now
-	s.keys = s.keys.with(key)
-	if !s.alerted(now) {
+	s.keys = s.keys.withWritten(key)
+	if !s.faultStillFelt(now) {
 		s.writes++
 	}
 	news := !s.led && !sent.Before(s.elected) && (by == "" || by != s.former)
@@ -156,7 +156,7 @@ func (s *scope) acknowledge(by, key string, sent, now time.Time) {
 	for node, d := range s.leaving {
 		switch {
 		case by != node && !sent.Before(d.began):
-			d.missed = d.missed.with(key)
+			d.missed = d.missed.withWritten(key)
 			if d.replaced.IsZero() {
 				d.replaced = now
 				news = true
@@ -166,26 +166,26 @@ func (s *scope) acknowledge(by, key string, sent, now time.Time) {
 		}
 	}
 	if news {
-		s.announce(now)
+		s.wakeClients(now)
 	}
 }
 
-// gap returns the mean time between two acknowledged writes of a healthy cluster.
-func (s *scope) gap() time.Duration {
+// meanWriteGap returns the mean time between two acknowledged writes of a healthy cluster.
+func (s *scope) meanWriteGap() time.Duration {
 	if s.writes < recentKeys {
 		return usualGap
 	}
 	return s.quiet / time.Duration(s.writes)
 }
 
-// stalled reports whether writes have ceased to succeed.
-func (s *scope) stalled(now time.Time) bool {
-	return s.written && now.Sub(s.acked) > max(shortestStall, stallGaps*s.gap())
+// writesStalled reports whether writes have ceased to succeed.
+func (s *scope) writesStalled(now time.Time) bool {
+	return s.written && now.Sub(s.acked) > max(shortestStall, stallGaps*s.meanWriteGap())
 }
 
-// ended reports whether a departure has come to its end: the leader was replaced, or writes have
+// departureEnded reports whether a departure has come to its end: the leader was replaced, or writes have
 // succeeded since it was healed.
-func (s *scope) ended(d *departure) bool {
+func (s *scope) departureEnded(d *departure) bool {
 	if !d.replaced.IsZero() {
 		return true
 	}
@@ -195,15 +195,15 @@ func (s *scope) ended(d *departure) bool {
 // isVacant reports whether a leader may be elected at any moment.
 func (s *scope) isVacant(now time.Time) bool {
 	for _, d := range s.leaving {
-		if !s.ended(d) {
+		if !s.departureEnded(d) {
 			return true
 		}
 	}
-	return s.alerted(now) && s.stalled(now)
+	return s.faultStillFelt(now) && s.writesStalled(now)
 }
 
-// announce wakes the clients.
-func (s *scope) announce(now time.Time) {
+// wakeClients wakes the clients.
+func (s *scope) wakeClients(now time.Time) {
 	if vacant := s.isVacant(now); vacant != s.vacant {
 		s.vacant = vacant
 		s.since = now
@@ -211,13 +211,13 @@ func (s *scope) announce(now time.Time) {
 	s.changed.fire()
 }
 
-// age takes what has changed with time alone.
-func (s *scope) age(now time.Time) {
+// applyPassedTime takes what has changed with time alone.
+func (s *scope) applyPassedTime(now time.Time) {
 	leaving := len(s.leaving)
 	maps.DeleteFunc(s.leaving, func(_ string, d *departure) bool {
-		return !d.healed.IsZero() && now.Sub(d.healed) > linger && s.ended(d)
+		return !d.healed.IsZero() && now.Sub(d.healed) > linger && s.departureEnded(d)
 	})
 	if len(s.leaving) != leaving || s.isVacant(now) != s.vacant {
-		s.announce(now)
+		s.wakeClients(now)
 	}
 }

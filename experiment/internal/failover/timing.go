@@ -16,23 +16,23 @@ const (
 	timerError = 2 * time.Millisecond
 )
 
-// timing is what a Watch knows of the course of writes.
-type timing struct {
+// writeTiming is what a Watch knows of the course of writes.
+type writeTiming struct {
 	writing, written signal
 	awaited          time.Time       // since when written is waited for
 	took             []time.Duration // the last acknowledged writes
 }
 
-// acknowledge takes a write that ended while so many other operations were in flight.
-func (t *timing) acknowledge(sent, now time.Time, others int) {
+// noteAcknowledgedWrite takes a write that ended while so many other operations were in flight.
+func (t *writeTiming) noteAcknowledgedWrite(sent, now time.Time, others int) {
 	t.took = append(t.took[max(0, len(t.took)+1-timedWrites):], now.Sub(sent))
 	if others == 0 || now.Sub(t.awaited) > lullWait {
 		t.written.fire()
 	}
 }
 
-// usual returns the median time of a write.
-func (t *timing) usual() time.Duration {
+// medianWriteTime returns the median time of a write.
+func (t *writeTiming) medianWriteTime() time.Duration {
 	if len(t.took) == 0 {
 		return 0
 	}
@@ -47,7 +47,7 @@ func (t *timing) usual() time.Duration {
 func (w *Watch) AwaitWrite(ctx context.Context, part float64) {
 	w.mu.Lock()
 	next := w.timing.writing.next()
-	delay := time.Duration(part * float64(w.timing.usual()))
+	delay := time.Duration(part * float64(w.timing.medianWriteTime()))
 	if part == 1 {
 		next = w.timing.written.next()
 		delay = 0
@@ -61,7 +61,7 @@ func (w *Watch) AwaitWrite(ctx context.Context, part float64) {
 	}
 	// A write on one machine may take less time than a timer is late.
 	at := time.Now().Add(delay)
-	if await(ctx, nil, nil, delay-timerError) {
+	if awaitPauseOrChange(ctx, nil, nil, delay-timerError) {
 		spinUntil(at)
 	}
 }
@@ -89,6 +89,6 @@ func (w *Watch) AwaitTick(ctx context.Context, tick time.Duration) {
 	w.mu.Unlock()
 	if seen && tick > 0 {
 		const margin = 20 // parts of a tick, by one of which the leader's timer may be late
-		await(ctx, nil, nil, tick-(time.Since(elected)+tick-tick/margin)%tick)
+		awaitPauseOrChange(ctx, nil, nil, tick-(time.Since(elected)+tick-tick/margin)%tick)
 	}
 }

@@ -9,16 +9,16 @@ import (
 )
 
 func TestTheUsualTimeOfAWriteIgnoresOldAndSlowOnes(t *testing.T) {
-	var timed timing
+	var timed writeTiming
 	now := time.Now()
 	for i := range 1000 {
 		took := time.Second
 		if i > 900 && i%3 > 0 {
 			took = 2 * ms
 		}
-		timed.acknowledge(now, now.Add(took), 0)
+		timed.noteAcknowledgedWrite(now, now.Add(took), 0)
 	}
-	if got := timed.usual(); got != 2*ms || len(timed.took) != timedWrites {
+	if got := timed.medianWriteTime(); got != 2*ms || len(timed.took) != timedWrites {
 		t.Errorf("got %v from %d writes", got, len(timed.took))
 	}
 }

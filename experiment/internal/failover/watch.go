@@ -18,7 +18,7 @@ type Watch struct {
 	timeout time.Duration
 
 	mu     sync.Mutex
-	timing timing
+	timing writeTiming
 
 	faults []histories.Event // of the kinds that are in force
 	hit    []string          // the targets of those in force
@@ -38,12 +38,12 @@ const wholeCluster = ""
 // NewWatch returns a Watch for clients that wait for an answer for at most timeout.
 func NewWatch(timeout time.Duration) *Watch {
 	w := &Watch{timeout: timeout, sent: map[histories.Process]time.Time{}, scopes: map[string]*scope{}}
-	w.scope(wholeCluster)
+	w.scopeOf(wholeCluster)
 	return w
 }
 
-// scope returns the leadership of a key, and begins to follow it if it is new.
-func (w *Watch) scope(key string) *scope {
+// scopeOf returns the leadership of a key, and begins to follow it if it is new.
+func (w *Watch) scopeOf(key string) *scope {
 	if w.scopes[key] == nil {
 		w.scopes[key] = newScope(w)
 	}
@@ -58,13 +58,13 @@ func (w *Watch) Observe(e histories.Event) {
 	switch {
 	case e.Process == histories.Cluster:
 		if len(histories.Terms([]histories.Event{e})) > 0 {
-			w.leads(keyName(e.Key), e.Node, now)
+			w.noteTerm(keyName(e.Key), e.Node, now)
 		}
 	case !e.Process.IsClient():
-		w.disrupt(e, now)
+		w.noteFaultEvent(e, now)
 	case e.Type == histories.Invoke:
 		w.sent[e.Process] = now
-		if writes(&e) {
+		if isWrite(&e) {
 			w.timing.writing.fire()
 			w.eachWritten(&e, func(s *scope, _ string) { s.written = true })
 		}
@@ -72,20 +72,20 @@ func (w *Watch) Observe(e histories.Event) {
 		sent := w.sent[e.Process]
 		delete(w.sent, e.Process)
 		if acknowledgesWrite(&e) {
-			w.timing.acknowledge(sent, now, len(w.sent))
-			w.eachWritten(&e, func(s *scope, key string) { s.acknowledge(e.Node, key, sent, now) })
+			w.timing.noteAcknowledgedWrite(sent, now, len(w.sent))
+			w.eachWritten(&e, func(s *scope, key string) { s.noteAcknowledgedWrite(e.Node, key, sent, now) })
 		}
 	}
 }
 
-// leads takes the beginning of a term.
-func (w *Watch) leads(key, node string, now time.Time) {
-	s := w.scope(key)
+// noteTerm takes the beginning of a term.
+func (w *Watch) noteTerm(key, node string, now time.Time) {
+	s := w.scopeOf(key)
 	if key != wholeCluster && s.leader == "" {
 		w.scopes[wholeCluster].written = false // the writes so far may have been of this key
 	}
 	if node != s.leader {
-		s.elect(node, now)
+		s.setLeader(node, now)
 	}
 }
 
@@ -108,8 +108,8 @@ func (w *Watch) eachWritten(e *histories.Event, do func(s *scope, key string)) {
 	}
 }
 
-// disrupt takes an event of the nemesis.
-func (w *Watch) disrupt(e histories.Event, now time.Time) {
+// noteFaultEvent takes an event of the nemesis.
+func (w *Watch) noteFaultEvent(e histories.Event, now time.Time) {
 	w.faults = append(w.faults, e)
 	before := w.hit
 	w.hit = nil
@@ -135,8 +135,8 @@ func (w *Watch) disrupt(e histories.Event, now time.Time) {
 	}
 }
 
-// alerted reports whether a fault is in force, or clients may still be held up by one.
-func (w *Watch) alerted(now time.Time) bool { return w.faults != nil || now.Before(w.alert) }
+// faultStillFelt reports whether a fault is in force, or clients may still be held up by one.
+func (w *Watch) faultStillFelt(now time.Time) bool { return w.faults != nil || now.Before(w.alert) }
 
 // Follow keeps the Watch up to date between events, until ctx is over.
 func (w *Watch) Follow(ctx context.Context) {
@@ -150,11 +150,11 @@ func (w *Watch) Follow(ctx context.Context) {
 		}
 		w.mu.Lock()
 		now := time.Now()
-		if !w.alerted(now) {
+		if !w.faultStillFelt(now) {
 			w.quiet += now.Sub(last)
 		}
 		for _, s := range w.scopes {
-			s.age(now)
+			s.applyPassedTime(now)
 		}
 		last = now
 		w.mu.Unlock()

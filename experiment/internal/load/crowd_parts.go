@@ -19,23 +19,23 @@ func beginLeadership(ctx context.Context, e *Env) (Work, error) {
 	if err != nil {
 		return nil, err
 	}
-	c.divide(len(c.options.Partitions))
+	c.dividePartitions(len(c.options.Partitions))
 	return c, nil
 }
 
-// producing is a crowd whose clients do all the writing: there is nothing to add to
+// producerCrowd is a crowd whose clients do all the writing: there is nothing to add to
 // what they saw.
-type producing struct{ *crowd }
+type producerCrowd struct{ *crowd }
 
-func (producing) Committed(context.Context) (map[string]int64, error) { return nil, nil }
+func (producerCrowd) Committed(context.Context) (map[string]int64, error) { return nil, nil }
 
 func beginData(ctx context.Context, e *Env) (Work, error) {
 	c, err := newCrowd(ctx, e, false)
 	if err != nil {
 		return nil, err
 	}
-	c.divide(0)
-	return producing{c}, nil
+	c.dividePartitions(0)
+	return producerCrowd{c}, nil
 }
 
 func beginMixed(ctx context.Context, e *Env) (Work, error) {
@@ -43,12 +43,12 @@ func beginMixed(ctx context.Context, e *Env) (Work, error) {
 	if err != nil {
 		return nil, err
 	}
-	c.divide((len(c.options.Partitions) + 1) / 2)
+	c.dividePartitions((len(c.options.Partitions) + 1) / 2)
 	return c, nil
 }
 
-// divide gives so many partitions to the clients that move leaders, and the rest to those that produce.
-func (c *crowd) divide(moved int) {
+// dividePartitions gives so many partitions to the clients that move leaders, and the rest to those that produce.
+func (c *crowd) dividePartitions(moved int) {
 	c.moved = c.options.Partitions[:moved]
 	c.produced = c.options.Partitions[moved:]
 	// Each part names its working clients, and then its final readers.

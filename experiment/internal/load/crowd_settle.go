@@ -23,7 +23,7 @@ func (c *crowd) Settle(ctx context.Context) error {
 	if c.Env.Settle == 0 {
 		return nil
 	}
-	observers := c.observers()
+	observers := c.newObservers()
 	defer func() {
 		for _, o := range observers {
 			_ = o.caller.Close() // it has only read
@@ -40,7 +40,7 @@ func (c *crowd) Settle(ctx context.Context) error {
 				return err
 			}
 		}
-		now, err := agreement(ctx, observers, c.options.Partitions)
+		now, err := agreedLeaders(ctx, observers, c.options.Partitions)
 		if err != nil {
 			last = nil
 			return err
@@ -67,8 +67,8 @@ type observer struct {
 // answer is the leader of a partition with its epoch, as in leadership.Text.
 type answer string
 
-// observers returns one for each path and each node that may answer on it.
-func (c *crowd) observers() (all []observer) {
+// newObservers returns one for each path and each node that may answer on it.
+func (c *crowd) newObservers() (all []observer) {
 	for _, path := range c.options.Paths {
 		nodes := c.options.Controllers
 		if path.OfBroker() {
@@ -81,9 +81,9 @@ func (c *crowd) observers() (all []observer) {
 	return all
 }
 
-// ask returns what the node says of each partition. Only on the path broker must it know them all: it
+// askLeaders returns what the node says of each partition. Only on the path broker must it know them all: it
 // may have no replica of a partition, or not be the controller.
-func (o observer) ask(ctx context.Context, partitions []protocol.Partition) (map[protocol.Partition]answer, error) {
+func (o observer) askLeaders(ctx context.Context, partitions []protocol.Partition) (map[protocol.Partition]answer, error) {
 	answers := map[protocol.Partition]answer{}
 	for _, p := range partitions {
 		m, err := o.caller.Call(ctx, o.node, &protocol.MetadataRequest{Partition: p, Path: o.path}, o.timeout)
@@ -100,13 +100,13 @@ func (o observer) ask(ctx context.Context, partitions []protocol.Partition) (map
 	return answers, nil
 }
 
-// agreement returns the leaders of the partitions, or the first difference between two observers.
-func agreement(ctx context.Context, observers []observer, partitions []protocol.Partition) (map[protocol.Partition]answer, error) {
+// agreedLeaders returns the leaders of the partitions, or the first difference between two observers.
+func agreedLeaders(ctx context.Context, observers []observer, partitions []protocol.Partition) (map[protocol.Partition]answer, error) {
 	answers := make([]map[protocol.Partition]answer, len(observers))
 	errs := make([]error, len(observers))
 	var wait sync.WaitGroup
 	for i, o := range observers {
-		wait.Go(func() { answers[i], errs[i] = o.ask(ctx, partitions) })
+		wait.Go(func() { answers[i], errs[i] = o.askLeaders(ctx, partitions) })
 	}
 	wait.Wait()
 	// Without an answer from the controller, brokers that agree may all be behind.

@@ -26,15 +26,15 @@ type Spares struct {
 	Probe   failover.Probe
 }
 
-// sparing is a workload on keys that has spare clients.
-type sparing interface {
+// workloadWithSpares is a workload on keys that has spare clients.
+type workloadWithSpares interface {
 	Spares(ctx context.Context, count int, paths []string, open workloads.Opener) ([]workloads.Agent, error)
 }
 
 // openSpares opens the spare clients of a workload on keys. A cache has none, since its reads do not
 // reach a node.
 func (k *onKeys) openSpares(ctx context.Context) error {
-	w, ok := k.clients.(sparing)
+	w, ok := k.clients.(workloadWithSpares)
 	if !ok || !k.NeedsSpares {
 		return nil
 	}
@@ -101,7 +101,7 @@ func (c *crowd) addSpares() {
 				continue
 			}
 			for range c.SpareClients {
-				c.Spares.Clients = append(c.Spares.Clients, c.spare(node, path))
+				c.Spares.Clients = append(c.Spares.Clients, c.spareClient(node, path))
 			}
 		}
 	}
@@ -116,8 +116,8 @@ func (c *crowd) addSpares() {
 	}
 }
 
-// performer returns a function that has a spare client do an operation, and the client's source of chance.
-func (c *crowd) performer(newClient func(leadership.Recording) leadership.Performer) (func(context.Context, leadership.Op) histories.Type, *rand.Rand) {
+// sparePerformer returns a function that has a spare client do an operation, and the client's source of chance.
+func (c *crowd) sparePerformer(newClient func(leadership.Recording) leadership.Performer) (func(context.Context, leadership.Op) histories.Type, *rand.Rand) {
 	v := c.visitor(c.newName())
 	c.callers = append(c.callers, v.caller)
 	var outcome histories.Type
@@ -131,11 +131,11 @@ func (c *crowd) performer(newClient func(leadership.Recording) leadership.Perfor
 	}, v.rand
 }
 
-// spare returns a client that asks a node who leads a partition, or moves leaders there if path is
+// spareClient returns a client that asks a node who leads a partition, or moves leaders there if path is
 // empty.
-func (c *crowd) spare(node protocol.ID, path protocol.ReadPath) failover.Client {
+func (c *crowd) spareClient(node protocol.ID, path protocol.ReadPath) failover.Client {
 	o := c.loadOptions()
-	do, rng := c.performer(func(r leadership.Recording) leadership.Performer { return leadership.NewPerformer(o, r) })
+	do, rng := c.sparePerformer(func(r leadership.Recording) leadership.Performer { return leadership.NewPerformer(o, r) })
 	return failover.Client{Node: c.nodeNamed(string(node)), Path: string(path), Do: func(ctx context.Context, key string) histories.Type {
 		op := leadership.Op{Do: leadership.Ask, Node: node, Path: path}
 		at := slices.IndexFunc(c.moved, func(p protocol.Partition) bool { return p.String() == key })
@@ -151,7 +151,7 @@ func (c *crowd) spare(node protocol.ID, path protocol.ReadPath) failover.Client 
 
 // dataSpare returns a client that produces to a partition, or fetches from it, at one broker.
 func (c *crowd) dataSpare(node protocol.ID, p protocol.Partition, action leadership.Action) failover.Client {
-	do, _ := c.performer(func(r leadership.Recording) leadership.Performer {
+	do, _ := c.sparePerformer(func(r leadership.Recording) leadership.Performer {
 		return data.NewDirectPerformer(c.loadOptions(), r, c.named)
 	})
 	client := failover.Client{Node: c.nodeNamed(string(node)), Key: p.String(), Do: func(ctx context.Context, _ string) histories.Type {

@@ -55,7 +55,7 @@ func (p *Plan) DrawFaults() error {
 		return err
 	}
 	p.keepPace(given, faults)
-	return p.overlap(faults)
+	return p.addOverlappingFaults(faults)
 }
 
 // NemesisSettings returns what the faults of the experiment depend on.
@@ -128,8 +128,8 @@ func (p *Plan) keepPace(given Settings, faults []nemesis.Fault) {
 	}
 }
 
-// overlap adds faults to each window, if several are to be in force at once.
-func (p *Plan) overlap(faults []nemesis.Fault) (err error) {
+// addOverlappingFaults adds faults to each window, if several are to be in force at once.
+func (p *Plan) addOverlappingFaults(faults []nemesis.Fault) (err error) {
 	switch {
 	case p.FaultsAtOnce < 0 || p.FaultsAtOnce > mostAtOnce:
 		err = fmt.Errorf("expected 1 to %d", mostAtOnce)

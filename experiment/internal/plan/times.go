@@ -24,7 +24,7 @@ func fitAt(s Settings, in Place, site Site) Settings {
 	s.Fitted = true
 	usual := s.Usual(site.System)
 	if s.FaultFor == 0 && usual.Session > 0 {
-		s.Load = max(s.Load, outlasting(usual.Session)+2*cmp.Or(s.Healthy, usual.Healthy))
+		s.Load = max(s.Load, silenceThatLosesSession(usual.Session)+2*cmp.Or(s.Healthy, usual.Healthy))
 	}
 	p, err := makeAt(s, in, site)
 	if err != nil || usual.Takeover == 0 || p.DeposeWithin == 0 {
@@ -61,16 +61,16 @@ func (s Settings) Usual(system systems.System) systems.Usual {
 	if s.FaultEvery != 0 {
 		room = min(room, s.FaultEvery-2*cmp.Or(s.Healthy, usual.Healthy))
 	}
-	usual.FaultFor = max(usual.FaultFor, min(outlasting(usual.Session), room))
+	usual.FaultFor = max(usual.FaultFor, min(silenceThatLosesSession(usual.Session), room))
 	return usual
 }
 
-// outlasting returns how long a node has to be silent to be sure of losing a session.
-func outlasting(session time.Duration) time.Duration { return session * 3 / 2 }
+// silenceThatLosesSession returns how long a node has to be silent to be sure of losing a session.
+func silenceThatLosesSession(session time.Duration) time.Duration { return session * 3 / 2 }
 
 // DeposeLimit returns the default of DeposeWithin.
 func DeposeLimit(usual systems.Usual) time.Duration {
-	return max(20*time.Second, 2*usual.FaultFor, outlasting(usual.Takeover))
+	return max(20*time.Second, 2*usual.FaultFor, silenceThatLosesSession(usual.Takeover))
 }
 
 // Recorded returns the settings as run.json has them. Times that follow the cluster are zero.

@@ -6,22 +6,24 @@ import (
 	"sync"
 )
 
-// batches is a buffered writer that one goroutine may flush while another writes.
-type batches struct {
+// lockedBuffer is a buffered writer that one goroutine may flush while another writes.
+type lockedBuffer struct {
 	mu     sync.Mutex
 	buffer *bufio.Writer
 }
 
-func newBatches(w io.Writer) *batches { return &batches{buffer: bufio.NewWriterSize(w, 64<<10)} }
+func newBatches(w io.Writer) *lockedBuffer {
+	return &lockedBuffer{buffer: bufio.NewWriterSize(w, 64<<10)}
+}
 
-func (b *batches) Write(line []byte) (int, error) {
+func (b *lockedBuffer) Write(line []byte) (int, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.buffer.Write(line)
 }
 
 // flush does nothing if b is nil.
-func (b *batches) flush() error {
+func (b *lockedBuffer) flush() error {
 	if b == nil {
 		return nil
 	}

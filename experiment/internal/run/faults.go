@@ -26,14 +26,14 @@ func (r *recording) loadUnderFaults(ctx context.Context, w load.Work) (missed []
 	breaking, heal := context.WithCancel(ctx)
 	defer heal()
 	seen := newObserved(w.Counts)
-	schedule := &played{r: r}
+	schedule := &playedSchedule{r: r}
 	r.failovers = failover.NewWatch(r.Timeout)
 	if r.HasFaults() { // it works on every event, under the recorder's lock
 		r.rec.Observe(r.failovers.Observe)
 	}
 	n := &nemesis.Nemesis{
 		Cluster: r.cluster.ClusterWithAbilities, Windows: r.Windows, Healthy: r.Healthy, Rand: workloads.Rand(uint64(r.Seed), "fault targets"),
-		Succession: r.succession(ctx), Script: r.Script, Elections: &r.elections, Log: r.logOf, Played: schedule.add,
+		Succession: r.awaitSuccession(ctx), Script: r.Script, Elections: &r.elections, Log: r.logOf, Played: schedule.add,
 		Writes: r.failovers, KeyLeaders: r.failovers.KeyLeaders, Overdue: r.watch.Overdue, Enough: r.watch.Enough,
 		RestartWithin: r.restartLimit(),
 		Skipped: func(step nemesis.Step, why error) {
@@ -82,7 +82,7 @@ func (r *recording) loadUnderFaults(ctx context.Context, w load.Work) (missed []
 			cancel(nil)
 		}
 	})
-	wait.Go(func() { r.follow(done, w, cancel) })
+	wait.Go(func() { r.reportProgress(done, w, cancel) })
 	start := time.Now()
 	if r.StopOnViolation {
 		wait.Go(func() { r.stopEarly(breaking, func() { cancel(errStopped) }) })
@@ -107,9 +107,9 @@ func (r *recording) restartLimit() time.Duration {
 	return cmp.Or(r.RestartWithin, max(nemesis.DefaultRestartWithin, (2*r.startTook).Round(time.Second)))
 }
 
-// follow reports the progress of the load once a second, and cancels the load if the
+// reportProgress reports the progress of the load once a second, and cancels the load if the
 // history can no longer be written.
-func (r *recording) follow(done <-chan struct{}, w load.Work, cancel context.CancelCauseFunc) {
+func (r *recording) reportProgress(done <-chan struct{}, w load.Work, cancel context.CancelCauseFunc) {
 	start, ticker := time.Now(), time.NewTicker(time.Second)
 	defer ticker.Stop()
 	for {

@@ -12,8 +12,8 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// masker returns the function that hides the system's secrets in a text.
-func (r *recording) masker() func(string) string {
+// secretMasker returns the function that hides the system's secrets in a text.
+func (r *recording) secretMasker() func(string) string {
 	if masker := systems.SystemAbilitiesOf(r.Site.System).Masker; masker != nil {
 		return masker()
 	}
@@ -23,7 +23,7 @@ func (r *recording) masker() func(string) string {
 // followLogs writes the run's merged log until end is called. A run whose nodes print nothing here, as
 // those of somebody else's cluster do, is left without the file.
 func (r *recording) followLogs() (end func() error, err error) {
-	o := serverlog.Options{Mask: r.masker(), Phrases: map[checker.QuoteKind][]*regexp.Regexp{}}
+	o := serverlog.Options{Mask: r.secretMasker(), Phrases: map[checker.QuoteKind][]*regexp.Regexp{}}
 	if known := systems.SystemAbilitiesOf(r.Site.System).Phrases; known != nil {
 		phrases := known()
 		byMark := map[checker.QuoteKind][]string{
@@ -61,11 +61,11 @@ func (r *recording) followLogs() (end func() error, err error) {
 	}, nil
 }
 
-// masked is an error that may quote the log of a node.
-type masked struct {
+// maskedError is an error that may quote the log of a node.
+type maskedError struct {
 	error
 	mask func(string) string
 }
 
-func (m masked) Error() string { return m.mask(m.error.Error()) }
-func (m masked) Unwrap() error { return m.error }
+func (m maskedError) Error() string { return m.mask(m.error.Error()) }
+func (m maskedError) Unwrap() error { return m.error }

@@ -45,19 +45,19 @@ func (r *recording) followLeaders(ctx context.Context) {
 		r.rec.Note(e)
 		r.elections.Observe(e)
 	}
-	l := &leaders{note: note, now: r.now, leading: map[string]bool{}}
+	l := &leaders{note: note, now: r.historyTime, leading: map[string]bool{}}
 	var least time.Duration
 	if r.Site.Remote {
 		least = foreignEvery
 	}
 	claim := r.cluster.Can.Claim
 	if claim == nil {
-		r.poll(ctx, max(reignEvery, least), l.clusterAsker(r.cluster.ClusterWithAbilities))
+		r.pollUntilDone(ctx, max(reignEvery, least), l.clusterAsker(r.cluster.ClusterWithAbilities))
 		return
 	}
 	var wait sync.WaitGroup
 	for _, node := range r.cluster.Nodes() {
-		wait.Go(func() { r.poll(ctx, max(claimEvery, least), l.nodeAsker(claim, node)) })
+		wait.Go(func() { r.pollUntilDone(ctx, max(claimEvery, least), l.nodeAsker(claim, node)) })
 	}
 	wait.Wait()
 }
@@ -82,8 +82,8 @@ func (r *recording) noteMembers() {
 	}
 }
 
-// poll calls ask until ctx is over, or until asking is of no use.
-func (r *recording) poll(ctx context.Context, every time.Duration, ask func(context.Context) error) {
+// pollUntilDone calls ask until ctx is over, or until asking is of no use.
+func (r *recording) pollUntilDone(ctx context.Context, every time.Duration, ask func(context.Context) error) {
 	for ctx.Err() == nil {
 		asked := time.Now()
 		limited, cancel := context.WithTimeout(ctx, askLimit)
@@ -126,9 +126,9 @@ func (l *leaders) nodeAsker(claim func(context.Context, string) (epoch int64, le
 		case err != nil:
 			return err
 		case leads:
-			l.leads(node, histories.At(epoch), unchanged)
+			l.recordTerm(node, histories.At(epoch), unchanged)
 		default:
-			l.follows(node, unchanged)
+			l.recordFollower(node, unchanged)
 		}
 		unchanged = asked
 		return nil
@@ -140,7 +140,7 @@ func (l *leaders) clusterAsker(c systems.ClusterWithAbilities) func(context.Cont
 	var unchanged int64
 	return func(ctx context.Context) error {
 		asked := l.now()
-		node, epoch, err := reign(ctx, c)
+		node, epoch, err := askLeaderAndEpoch(ctx, c)
 		if err != nil {
 			return err
 		}
@@ -148,13 +148,13 @@ func (l *leaders) clusterAsker(c systems.ClusterWithAbilities) func(context.Cont
 		if c.Can.LongestReign != nil {
 			earliest = max(0, l.now()-int64(c.Can.LongestReign(histories.Nil, node)))
 		}
-		l.leads(node, epoch, earliest)
+		l.recordTerm(node, epoch, earliest)
 		unchanged = asked
 		return nil
 	}
 }
 
-func reign(ctx context.Context, c systems.ClusterWithAbilities) (string, histories.Version, error) {
+func askLeaderAndEpoch(ctx context.Context, c systems.ClusterWithAbilities) (string, histories.Version, error) {
 	if c.Can.Reign != nil {
 		node, epoch, err := c.Can.Reign(ctx)
 		return node, histories.At(epoch), err
@@ -165,7 +165,7 @@ func reign(ctx context.Context, c systems.ClusterWithAbilities) (string, histori
 
 // currentLeader returns the leader of a cluster, with its epoch if that can be known.
 func currentLeader(ctx context.Context, c systems.ClusterWithAbilities) (string, histories.Version, error) {
-	node, epoch, err := reign(ctx, c)
+	node, epoch, err := askLeaderAndEpoch(ctx, c)
 	if c.Can.Claim != nil && err == nil {
 		if n, leads, _ := c.Can.Claim(ctx, node); leads {
 			epoch = histories.At(n)
@@ -174,11 +174,11 @@ func currentLeader(ctx context.Context, c systems.ClusterWithAbilities) (string,
 	return node, epoch, err
 }
 
-// leads records a new term. The claim of a deposed leader is none: its epoch is old.
+// recordTerm records a new term. The claim of a deposed leader is none: its epoch is old.
 //
 // Two terms can have one epoch. A standby of PostgreSQL that never heard of timeline 2 also takes
 // that number when it is promoted. So a follower that begins to lead in the present epoch counts too.
-func (l *leaders) leads(node string, epoch histories.Version, earliest int64) {
+func (l *leaders) recordTerm(node string, epoch histories.Version, earliest int64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	n, known := epoch.Get()
@@ -192,7 +192,7 @@ func (l *leaders) leads(node string, epoch histories.Version, earliest int64) {
 	}
 }
 
-func (l *leaders) follows(node string, earliest int64) {
+func (l *leaders) recordFollower(node string, earliest int64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.leader != "" {

@@ -17,7 +17,7 @@ import (
 // nemesis, and died that of the cluster. It returns nil unless these nodes explain both.
 func notRestarted(broken, died error) (found []runs.NotRestarted) {
 	var restarts []*nemesis.RestartError
-	for _, err := range joined(broken) {
+	for _, err := range unjoinErrors(broken) {
 		failed, ok := errors.AsType[*nemesis.RestartError](err)
 		if !ok {
 			return nil
@@ -35,7 +35,7 @@ func notRestarted(broken, died error) (found []runs.NotRestarted) {
 	if died == nil {
 		return silent
 	}
-	for _, err := range joined(died) {
+	for _, err := range unjoinErrors(died) {
 		dead, ok := errors.AsType[*local.DiedError](err)
 		i := slices.IndexFunc(silent, func(n runs.NotRestarted) bool { return ok && n.Node == dead.Node })
 		if i < 0 || errors.Is(err, local.ErrPortTaken) {
@@ -52,10 +52,10 @@ func exitOf(dead *local.DiedError) string {
 	return cmp.Or(dead.Exit, errors.New("exit status 0")).Error()
 }
 
-// crashes returns the nodes that an error says have ended by themselves, each once. A port that was
+// crashedNodes returns the nodes that an error says have ended by themselves, each once. A port that was
 // taken is no doing of its node.
-func crashes(err error, down []runs.NotRestarted) (all []runs.Crash) {
-	for _, dead := range deaths(err) {
+func crashedNodes(err error, down []runs.NotRestarted) (all []runs.Crash) {
+	for _, dead := range diedErrors(err) {
 		if errors.Is(dead, local.ErrPortTaken) || slices.ContainsFunc(all, func(c runs.Crash) bool { return c.Node == dead.Node }) {
 			continue
 		}
@@ -68,23 +68,23 @@ func crashes(err error, down []runs.NotRestarted) (all []runs.Crash) {
 	return all
 }
 
-// deaths returns every DiedError that err wraps.
-func deaths(err error) (all []*local.DiedError) {
-	for _, part := range joined(err) {
+// diedErrors returns every DiedError that err wraps.
+func diedErrors(err error) (all []*local.DiedError) {
+	for _, part := range unjoinErrors(err) {
 		if dead, ok := part.(*local.DiedError); ok {
 			all = append(all, dead)
 		} else {
-			all = append(all, deaths(errors.Unwrap(part))...)
+			all = append(all, diedErrors(errors.Unwrap(part))...)
 		}
 	}
 	return all
 }
 
-// joined is the inverse of errors.Join.
-func joined(err error) (all []error) {
+// unjoinErrors is the inverse of errors.Join.
+func unjoinErrors(err error) (all []error) {
 	if several, ok := err.(interface{ Unwrap() []error }); ok {
 		for _, e := range several.Unwrap() {
-			all = append(all, joined(e)...)
+			all = append(all, unjoinErrors(e)...)
 		}
 	} else if err != nil {
 		all = []error{err}
@@ -99,7 +99,7 @@ func (e oneLog) Unwrap() error { return e.error }
 
 func (e oneLog) Error() string {
 	text := e.error.Error()
-	for _, err := range joined(e.error) {
+	for _, err := range unjoinErrors(e.error) {
 		dead, ok := errors.AsType[*local.DiedError](err)
 		if !ok {
 			continue

@@ -34,7 +34,7 @@ func TestTheLastFaultThatStartedANodeIsNamedInItsCrash(t *testing.T) {
 		fmt.Errorf("power-loss: %w", &nemesis.RestartError{Fault: "power-loss", Nodes: []string{"e1"}, Waited: 2, Err: dead}),
 	), dead)
 	taken := &local.DiedError{Node: "e2", Tail: "address already in use"}
-	if got := crashes(errors.Join(dead, taken, dead), down); len(got) != 1 || got[0].Fault != "power-loss" || got[0].Line != dead.Line {
+	if got := crashedNodes(errors.Join(dead, taken, dead), down); len(got) != 1 || got[0].Fault != "power-loss" || got[0].Line != dead.Line {
 		t.Errorf("got %+v", got)
 	}
 }

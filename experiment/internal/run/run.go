@@ -71,7 +71,7 @@ type recording struct {
 	startTook time.Duration
 	clients   *load.Env
 	rec       *histories.Recorder
-	batches   *batches // nil unless the job WritesInBatches
+	batches   *lockedBuffer // nil unless the job WritesInBatches
 	logs      *serverlog.Follower
 	start     atomic.Pointer[clock.Moment] // of the load; nil until then
 
@@ -98,9 +98,9 @@ func Record(ctx context.Context, job Job) (Result, error) {
 	r.watch.say("run %s, seed %d", created.Dir, r.Seed)
 	needs.Dir = created.Path(folder.NodesDir)
 	needs.Say = job.Watch.Say
-	outcome, err := r.record(ctx, needs)
+	outcome, err := r.startAndRun(ctx, needs)
 	if err != nil {
-		err = masked{oneLog{err}, r.masker()}
+		err = maskedError{oneLog{err}, r.secretMasker()}
 	}
 	if err = errors.Join(err, created.End(outcome, err)); err != nil {
 		return r.result, fmt.Errorf("%w\n(partial results are in %s)", err, created.Dir)
@@ -108,9 +108,9 @@ func Record(ctx context.Context, job Job) (Result, error) {
 	return r.result, nil
 }
 
-// record starts the system, does the experiment on it and ends it. The outcome counts only
+// startAndRun starts the system, does the experiment on it and ends it. The outcome counts only
 // without an error.
-func (r *recording) record(ctx context.Context, needs place.Needs) (outcome runs.Outcome, err error) {
+func (r *recording) startAndRun(ctx context.Context, needs place.Needs) (outcome runs.Outcome, err error) {
 	stopWatchdog, err := place.StartWatchdog(r.Site, r.run.Dir)
 	if err != nil {
 		return outcome, err
@@ -141,7 +141,7 @@ func (r *recording) record(ctx context.Context, needs place.Needs) (outcome runs
 
 func (r *recording) startCluster(ctx context.Context, needs place.Needs) (err error) {
 	if r.Site.Starting != "" {
-		done := r.watch.during(r.Site.Starting + " " + r.Site.System.Describe().Name)
+		done := r.watch.sayWhileBusy(r.Site.Starting + " " + r.Site.System.Describe().Name)
 		defer done()
 	}
 	began := time.Now()
@@ -157,10 +157,10 @@ func (r *recording) recordHistory(ctx context.Context) (outcome runs.Outcome, er
 		return outcome, err
 	}
 	defer func() { err = errors.Join(err, file.Close()) }()
-	r.rec = histories.NewRecorderAt(file, r.now)
+	r.rec = histories.NewRecorderAt(file, r.historyTime)
 	if r.job.WritesInBatches {
 		r.batches = newBatches(file)
-		r.rec = histories.NewRecorderAt(r.batches, r.now)
+		r.rec = histories.NewRecorderAt(r.batches, r.historyTime)
 	}
 	if aliases := r.cluster.Can.Aliases; aliases != nil {
 		r.rec.Alias(aliases())
@@ -173,7 +173,7 @@ func (r *recording) recordHistory(ctx context.Context) (outcome runs.Outcome, er
 	unobserve := r.observePlace()
 	w, err := r.clients.Begin(ctx)
 	if err == nil {
-		err = r.phases(ctx, w)
+		err = r.runPhases(ctx, w)
 		outcome = runs.Finished
 		if ctx.Err() != nil { // an interrupt after this point takes nothing from the history
 			outcome = runs.Interrupted
@@ -239,9 +239,9 @@ func (r *recording) startClock() error {
 	return r.run.SetInfo(info)
 }
 
-// now returns the time of the history. It is 0 until the load begins, so that it agrees with the times of
+// historyTime returns the time of the history. It is 0 until the load begins, so that it agrees with the times of
 // schedules and of the progress. What happens before then is ordered by its position alone.
-func (r *recording) now() int64 {
+func (r *recording) historyTime() int64 {
 	start := r.start.Load()
 	if start == nil {
 		return 0
@@ -252,9 +252,9 @@ func (r *recording) now() int64 {
 // errNothingSucceeded reports a run that shows nothing about the system.
 var errNothingSucceeded = errors.New("no operation succeeded, so there is nothing to check")
 
-// phases does the experiment. When ctx is over it heals, and returns without an error
+// runPhases does the experiment. When ctx is over it heals, and returns without an error
 // if something was recorded.
-func (r *recording) phases(ctx context.Context, w load.Work) error {
+func (r *recording) runPhases(ctx context.Context, w load.Work) error {
 	if err := w.Setup(ctx); err != nil {
 		return errors.Join(r.cluster.Died(), err)
 	}

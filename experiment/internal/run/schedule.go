@@ -27,16 +27,16 @@ func awaitService(ctx context.Context, counts func() workloads.Counts, period ti
 	}
 }
 
-// played is the schedule that a run carries out. Its file grows with each fault that ends, so
+// playedSchedule is the schedule that a run carries out. Its file grows with each fault that ends, so
 // that a killed run has one too.
-type played struct {
+type playedSchedule struct {
 	r     *recording
 	steps nemesis.Script
 	file  *os.File
 }
 
 // add ignores errors, since close writes everything again.
-func (p *played) add(step nemesis.Step) {
+func (p *playedSchedule) add(step nemesis.Step) {
 	p.steps = append(p.steps, step)
 	if p.file == nil {
 		p.file, _ = os.Create(p.r.run.Path(folder.ScheduleFile))
@@ -45,7 +45,7 @@ func (p *played) add(step nemesis.Step) {
 }
 
 // close puts the file in order of time.
-func (p *played) close() error {
+func (p *playedSchedule) close() error {
 	if p.steps == nil {
 		return nil
 	}

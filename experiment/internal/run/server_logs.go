@@ -28,8 +28,8 @@ func (r *recording) logOf(node string) string {
 // of. They must have ended, or the last lines of containers may be missing.
 func (r *recording) readServerLogs(failure error) error {
 	info := r.run.Info
-	info.Crashes = crashes(errors.Join(r.died, failure), r.notRestarted)
-	mask := r.masker()
+	info.Crashes = crashedNodes(errors.Join(r.died, failure), r.notRestarted)
+	mask := r.secretMasker()
 	for i := range info.Crashes {
 		info.Crashes[i].Line = mask(info.Crashes[i].Line)
 	}

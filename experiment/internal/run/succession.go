@@ -6,9 +6,9 @@ import (
 	"github.com/stalemate-io/stalemate/nemesis"
 )
 
-// succession returns what makes a fault last until it has deposed the leader, or nil if faults
+// awaitSuccession returns what makes a fault last until it has deposed the leader, or nil if faults
 // have a fixed length.
-func (r *recording) succession(ctx context.Context) *nemesis.Succession {
+func (r *recording) awaitSuccession(ctx context.Context) *nemesis.Succession {
 	can := r.cluster.Can
 	if r.DeposeWithin == 0 || (can.Elects != nil && !can.Elects()) || len(r.cluster.Nodes()) < 2 {
 		return nil

@@ -30,8 +30,8 @@ func (w *Watch) say(format string, a ...any) {
 // stillEvery is how often a slow step says that it goes on.
 const stillEvery = 5 * time.Second
 
-// during says what is being done, and repeats that until done is called.
-func (w *Watch) during(what string) (done func()) {
+// sayWhileBusy says what is being done, and repeats that until done is called.
+func (w *Watch) sayWhileBusy(what string) (done func()) {
 	w.say("%s", what)
 	var wait sync.WaitGroup
 	ended := make(chan struct{})

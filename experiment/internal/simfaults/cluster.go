@@ -45,15 +45,15 @@ var (
 	_ systems.Machines    = (*cluster)(nil)
 )
 
-func (c *cluster) ask(f sim.Fault) error {
+func (c *cluster) requestFault(f sim.Fault) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.asked = append(c.asked, f)
 	return nil
 }
 
-// parts returns what was asked, in an order that does not depend on who asked first.
-func (c *cluster) parts() []sim.Fault {
+// requestedParts returns what was asked, in an order that does not depend on who asked first.
+func (c *cluster) requestedParts() []sim.Fault {
 	return slices.SortedFunc(slices.Values(c.asked), func(a, b sim.Fault) int { return strings.Compare(a.String(), b.String()) })
 }
 
@@ -88,27 +88,27 @@ func (c *cluster) Leader(context.Context) (string, error) {
 }
 
 func (c *cluster) Kill(_ context.Context, name string) error {
-	return c.ask(sim.Fault{Kind: "kill-node", Nodes: ids(name)})
+	return c.requestFault(sim.Fault{Kind: "kill-node", Nodes: toIDs(name)})
 }
 
 func (c *cluster) Pause(_ context.Context, name string) error {
-	return c.ask(sim.Fault{Kind: "pause-node", Nodes: ids(name)})
+	return c.requestFault(sim.Fault{Kind: "pause-node", Nodes: toIDs(name)})
 }
 
 func (c *cluster) Cut(from, to string) error {
-	return c.ask(sim.Fault{Kind: "cut-one-way", Nodes: ids(from), Peers: ids(to)})
+	return c.requestFault(sim.Fault{Kind: "cut-one-way", Nodes: toIDs(from), Peers: toIDs(to)})
 }
 
 func (c *cluster) Delay(from, to string, d time.Duration) error {
-	return c.ask(sim.Fault{Kind: "slow-link", Amount: d, Nodes: ids(from), Peers: ids(to)})
+	return c.requestFault(sim.Fault{Kind: "slow-link", Amount: d, Nodes: toIDs(from), Peers: toIDs(to)})
 }
 
 func (c *cluster) HoldPush(to string, d time.Duration) error {
-	return c.ask(sim.Fault{Kind: "delay-message", Message: "UpdateMetadata", Nth: 1, Amount: d, Nodes: c.of.Controllers, Peers: ids(to)})
+	return c.requestFault(sim.Fault{Kind: "delay-message", Message: "UpdateMetadata", Nth: 1, Amount: d, Nodes: c.of.Controllers, Peers: toIDs(to)})
 }
 
 func (c *cluster) Links() systems.Links                 { return c }
-func (c *cluster) Machine(name string) systems.Machine  { return machine{c, ids(name)} }
+func (c *cluster) Machine(name string) systems.Machine  { return machine{c, toIDs(name)} }
 func (c *cluster) Start(context.Context, string) error  { return errors.ErrUnsupported }
 func (c *cluster) Resume(context.Context, string) error { return errors.ErrUnsupported }
 func (c *cluster) Heal(string, string) error            { return errors.ErrUnsupported }
@@ -124,7 +124,7 @@ func (m machine) BreakDisk(f systems.DiskFault) (hits func() int, heal func(), e
 	switch f {
 	case systems.DiskFault{Off: true}: // before a power loss, which takes no time here
 	case systems.DiskFault{Delay: f.Delay}:
-		err = m.cluster.ask(sim.Fault{Kind: "slow-disk", Amount: f.Delay, Nodes: m.node})
+		err = m.cluster.requestFault(sim.Fault{Kind: "slow-disk", Amount: f.Delay, Nodes: m.node})
 	default:
 		err = errors.ErrUnsupported
 	}
@@ -136,9 +136,9 @@ func (m machine) SkewClock(offset time.Duration, rate float64) (heal func() erro
 	case offset < 0:
 		return nil, errors.ErrUnsupported
 	case offset > 0:
-		return nil, m.cluster.ask(sim.Fault{Kind: "clock-jump", Amount: offset, Nodes: m.node})
+		return nil, m.cluster.requestFault(sim.Fault{Kind: "clock-jump", Amount: offset, Nodes: m.node})
 	}
-	return nil, m.cluster.ask(sim.Fault{Kind: "clock-drift", PerMille: int(math.Round((rate - 1) * 1000)), Nodes: m.node})
+	return nil, m.cluster.requestFault(sim.Fault{Kind: "clock-drift", PerMille: int(math.Round((rate - 1) * 1000)), Nodes: m.node})
 }
 
 // DropUnsynced has nothing to do: the simulator goes by the traits of the fault that kills the node.
@@ -152,7 +152,7 @@ func (machine) AwaitSync(context.Context, string, int) (release func(), err erro
 	return nil, errors.ErrUnsupported
 }
 
-func ids(names ...string) (all []node.ID) {
+func toIDs(names ...string) (all []node.ID) {
 	for _, name := range names {
 		all = append(all, node.ID(name))
 	}

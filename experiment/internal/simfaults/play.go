@@ -51,27 +51,27 @@ type Player struct {
 func (p *Player) Start(k *toys.Cluster) {
 	p.cluster = k
 	p.needed = map[string]time.Duration{}
-	p.schedule(p.Windows, 0)
+	p.playWindows(p.Windows, 0)
 }
 
-// schedule plays the first of the windows, but not before a time, and then the others.
-func (p *Player) schedule(windows []nemesis.Window, earliest time.Duration) {
+// playWindows plays the first of the windows, but not before a time, and then the others.
+func (p *Player) playWindows(windows []nemesis.Window, earliest time.Duration) {
 	if len(windows) > 0 {
-		p.cluster.At(max(p.From+windows[0].Start, earliest), func() { p.begin(windows) })
+		p.cluster.At(max(p.From+windows[0].Start, earliest), func() { p.beginWindows(windows) })
 	}
 }
 
-func (p *Player) begin(windows []nemesis.Window) {
+func (p *Player) beginWindows(windows []nemesis.Window) {
 	k := p.cluster
 	w := windows[0]
 	length := w.End - w.Start
 	if k.Now()+max(length, p.needed[w.Fault.Name()]) > p.Until {
-		p.schedule(windows[1:], 0)
+		p.playWindows(windows[1:], 0)
 		return
 	}
-	whole, parts, err := p.plan(w.Fault)
+	whole, parts, err := p.planFault(w.Fault)
 	if errors.Is(err, nemesis.ErrNoLeader) {
-		p.schedule(windows, k.Now()+poll)
+		p.playWindows(windows, k.Now()+poll)
 		return
 	}
 	if err != nil {
@@ -87,8 +87,8 @@ func (p *Player) begin(windows []nemesis.Window) {
 	}
 }
 
-// plan chooses the targets of a fault, and returns what the simulator has to do to them.
-func (p *Player) plan(f nemesis.Fault) (whole histories.Fault, parts []sim.Fault, err error) {
+// planFault chooses the targets of a fault, and returns what the simulator has to do to them.
+func (p *Player) planFault(f nemesis.Fault) (whole histories.Fault, parts []sim.Fault, err error) {
 	// No leader can be elected while virtual time stands still, so the fault must not wait for one.
 	over, cancel := context.WithCancel(context.Background())
 	cancel()
@@ -101,7 +101,7 @@ func (p *Player) plan(f nemesis.Fault) (whole histories.Fault, parts []sim.Fault
 		return whole, nil, err
 	}
 	whole = histories.Fault{Name: f.Name(), Targets: d.Targets, What: d.What, Deposes: d.Deposes, Traits: f.Traits(), Declared: true}
-	return whole, c.parts(), nil
+	return whole, c.requestedParts(), nil
 }
 
 // inForce is a fault that has begun.
@@ -144,7 +144,7 @@ func (f *inForce) isReplaced() bool {
 	}
 	if f.writer == nil {
 		f.writer = &spare{cluster: f.cluster}
-		f.Err = errors.Join(f.Err, f.writer.join(node.ID(fmt.Sprintf("spare%d", len(f.Played)+1))))
+		f.Err = errors.Join(f.Err, f.writer.joinCluster(node.ID(fmt.Sprintf("spare%d", len(f.Played)+1))))
 	}
 	return f.writer.acknowledged
 }
@@ -155,6 +155,6 @@ func (f *inForce) end() {
 	if f.writer != nil {
 		f.writer.stopped = true
 	}
-	f.Played = append(f.Played, sim.Fault{At: f.begun, For: now - f.begun, Kind: f.whole.Name, Nodes: ids(f.whole.Targets...)})
-	f.schedule(f.later, now+f.Healthy)
+	f.Played = append(f.Played, sim.Fault{At: f.begun, For: now - f.begun, Kind: f.whole.Name, Nodes: toIDs(f.whole.Targets...)})
+	f.playWindows(f.later, now+f.Healthy)
 }

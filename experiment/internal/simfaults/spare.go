@@ -21,8 +21,8 @@ type spare struct {
 	stopped      bool
 }
 
-// join adds the client to the cluster.
-func (s *spare) join(id node.ID) error {
+// joinCluster adds the client to the cluster.
+func (s *spare) joinCluster(id node.ID) error {
 	return s.cluster.AddClient(node.Client(protocol.Client{ID: id, Start: s.work}))
 }
 

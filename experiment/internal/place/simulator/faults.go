@@ -62,7 +62,7 @@ func drawPlayable(p *plan.Plan) error {
 	var names, unplayed []string
 	for word := range strings.SplitSeq(p.Faults, ",") {
 		word = strings.TrimSpace(word)
-		some, err := playable(p, word)
+		some, err := playableFaults(p, word)
 		if err != nil {
 			unplayed = append(unplayed, notTested(word, err))
 		}
@@ -94,9 +94,9 @@ func drawPlayable(p *plan.Plan) error {
 	return nil
 }
 
-// playable returns the names of the faults that a word stands for and that the simulator can play.
+// playableFaults returns the names of the faults that a word stands for and that the simulator can play.
 // If there are none, the error says why.
-func playable(p *plan.Plan, word string) (names []string, err error) {
+func playableFaults(p *plan.Plan, word string) (names []string, err error) {
 	settings := p.NemesisSettings()
 	faults, err := nemesis.Parse(word, settings)
 	if err != nil {

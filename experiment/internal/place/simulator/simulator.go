@@ -31,10 +31,10 @@ type Place struct{ System systems.System }
 
 var _ place.Place = Place{}
 
-// simulated is a system that the simulator supports.
-type simulated interface{ Simulated() toys.Config }
+// simulatedSystem is a system that the simulator supports.
+type simulatedSystem interface{ Simulated() toys.Config }
 
-var _ simulated = (*toys.System)(nil)
+var _ simulatedSystem = (*toys.System)(nil)
 
 func (p Place) Describe() plan.Site { return plan.SiteOf(p.System, systems.Simulator) }
 func (p Place) Check() error        { return p.System.Check(systems.Simulator) }
@@ -60,7 +60,7 @@ const warmup = 6 * time.Second
 // newTrial returns the experiment for the simulator, in which a player plays the faults.
 func newTrial(p *plan.Plan, player *simfaults.Player) toys.Trial {
 	t := toys.Trial{
-		Config: p.Site.System.(simulated).Simulated(), Workload: p.Workload,
+		Config: p.Site.System.(simulatedSystem).Simulated(), Workload: p.Workload,
 		Warmup: warmup, Load: p.Load, Settle: p.Settle, Clients: p.Clients, Think: p.Think,
 	}
 	t.Seed = uint64(p.Seed)
@@ -110,7 +110,7 @@ func simulate(ctx context.Context, p *plan.Plan, run *runs.Run, say func(string)
 
 // GuardsOff returns the guards that the settings or the trouble switch off in a toy, in any place.
 func GuardsOff(p *plan.Plan) []string {
-	toy, ok := p.Site.System.(simulated)
+	toy, ok := p.Site.System.(simulatedSystem)
 	if !ok || p.Site.Kind == systems.Connected { // where the nodes have their own settings
 		return nil
 	}

@@ -51,38 +51,38 @@ var errCrashed = errors.New("the node crashed before it answered")
 // leastTravel is how long the request of a client takes at least. So a client cannot stop the clock.
 const leastTravel = 100 * time.Microsecond
 
-// ask does an operation at a node. It plays the part of the client's connection: a request takes time, waits
+// askNode does an operation at a node. It plays the part of the client's connection: a request takes time, waits
 // at a node that is paused, and gets no answer from one that has crashed.
-func (k *keys) ask(ctx context.Context, name string, op systems.Op) systems.Outcome {
+func (k *keys) askNode(ctx context.Context, name string, op systems.Op) systems.Outcome {
 	sent := time.Now()
 	time.Sleep(max(leastTravel, k.cluster.network.UpTo(k.cluster.place.Conditions.Latency)))
-	o := k.deliver(ctx, k.cluster.nodes[name], op)
+	o := k.deliverToNode(ctx, k.cluster.nodes[name], op)
 	o.Node = name
 	switch changes := keyops.Changes(op.F, op.Value); {
 	case !changes && o.Type == histories.Info:
 		o.Type = histories.Fail
 	case !changes, op.Path != "": // a read or a dequeue, which any node may serve
 	case o.Type == histories.OK, o.Conflict:
-		k.cluster.writer.accept(name, sent)
+		k.cluster.writer.noteAccepted(name, sent)
 	case o.Type == histories.Fail:
-		k.cluster.writer.refuse(name, sent)
+		k.cluster.writer.noteRefused(name, sent)
 	}
 	return o
 }
 
-func (k *keys) deliver(ctx context.Context, n *node, op systems.Op) systems.Outcome {
-	p := n.serving()
+func (k *keys) deliverToNode(ctx context.Context, n *node, op systems.Op) systems.Outcome {
+	p := n.servingProcess()
 	if p == nil {
 		return systems.Outcome{Type: histories.Fail, Err: errDown}
 	}
 	answer := make(chan systems.Outcome, 1)
-	p.spawn(func() {
-		n.gate.pass(p.ctx)
+	p.runUserCode(func() {
+		n.gate.awaitOpen(p.ctx)
 		if p.crashed.Load() {
 			return
 		}
 		o := p.server.Do(ctx, op)
-		n.gate.pass(p.ctx)
+		n.gate.awaitOpen(p.ctx)
 		if !p.crashed.Load() {
 			answer <- o
 		}
@@ -111,7 +111,7 @@ func (k *keys) Accepts(ctx context.Context, node string) bool {
 	defer k.probing[node].Store(false)
 	ctx, cancel := context.WithTimeout(ctx, probeTime)
 	defer cancel()
-	return k.ask(ctx, node, k.Writing(probeKey, histories.Int(1))).Type == histories.OK
+	return k.askNode(ctx, node, k.Writing(probeKey, histories.Int(1))).Type == histories.OK
 }
 
 // Create gives up sooner than a workload would, since a node may drop what it gets before the first election.
@@ -169,8 +169,8 @@ type client struct {
 // homesick is after how long a writer tries its home again. That is how a new leader is found.
 const homesick = 200 * time.Millisecond
 
-// route chooses the node of the next operation. refused says whether the present one has just done that.
-func (c *client) route(refused bool) {
+// chooseNode chooses the node of the next operation. refused says whether the present one has just done that.
+func (c *client) chooseNode(refused bool) {
 	if !c.follows || (c.node == c.home && !refused) {
 		return
 	}
@@ -178,7 +178,7 @@ func (c *client) route(refused bool) {
 		c.left = time.Now()
 	}
 	next := c.node
-	switch leader := c.keys.cluster.writer.node(); {
+	switch leader := c.keys.cluster.writer.currentNode(); {
 	case c.path == "" && time.Since(c.left) > homesick:
 		next = c.home
 	case leader != "" && leader != c.node && slices.Contains(c.keys.cluster.place.Store.Facts.LeaderOnly, ""):
@@ -195,7 +195,7 @@ func (c *client) route(refused bool) {
 
 // Identity changes with the node, which promises nothing about what another one has shown.
 func (c *client) Identity() string {
-	c.route(false)
+	c.chooseNode(false)
 	return strconv.Itoa(c.moves)
 }
 
@@ -207,15 +207,15 @@ func (c *client) Prepare(_ context.Context, op *systems.Op) error {
 }
 
 func (c *client) Invoke(ctx context.Context, op systems.Op) systems.Outcome {
-	o := c.keys.ask(ctx, c.node, op)
+	o := c.keys.askNode(ctx, c.node, op)
 	if o.Type == histories.OK && c.keys.Model == "cas-register" {
-		c.keys.see(op, o)
+		c.keys.noteOutcome(op, o)
 	}
-	c.route(o.Type != histories.OK && !o.Conflict && ctx.Err() == nil)
+	c.chooseNode(o.Type != histories.OK && !o.Conflict && ctx.Err() == nil)
 	return o
 }
 
-func (k *keys) see(op systems.Op, o systems.Outcome) {
+func (k *keys) noteOutcome(op systems.Op, o systems.Outcome) {
 	value := op.Value
 	if op.F == k.Read {
 		value = o.Value

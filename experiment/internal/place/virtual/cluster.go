@@ -18,13 +18,13 @@ type cluster struct {
 	place   Place
 	network *memnet.Network
 	nodes   map[string]*node
-	writer  writer
+	writer  writeFollower
 }
 
 // newCluster returns a cluster whose nodes are down. It has to be closed even if there is an error.
 func newCluster(p Place, needs place.Needs) (*cluster, error) {
 	members := p.Store.members()
-	c := &cluster{place: p, nodes: map[string]*node{}, writer: writer{refused: map[string]time.Time{}}}
+	c := &cluster{place: p, nodes: map[string]*node{}, writer: writeFollower{refused: map[string]time.Time{}}}
 	c.network = memnet.New(members, p.Conditions.Conditions, workloads.Rand(uint64(p.Seed), "network"))
 	for _, name := range members {
 		n, err := newNode(c, name, needs)
@@ -32,7 +32,7 @@ func newCluster(p Place, needs place.Needs) (*cluster, error) {
 			return c, err
 		}
 		c.nodes[name] = n
-		c.writer.refuse(name, time.Now())
+		c.writer.noteRefused(name, time.Now())
 	}
 	return c, nil
 }
@@ -46,7 +46,7 @@ func (c *cluster) abilities() systems.ClusterAbilities {
 		NoteFaults: c.network.SetTroubled,
 	}
 	if store.Claims {
-		can.Claim = c.claim
+		can.Claim = c.askClaim
 	} else {
 		can.LongestReign = c.writer.longestReign
 	}
@@ -82,8 +82,8 @@ func (c *cluster) Died() (err error) {
 	return err
 }
 
-// on calls do for the node with a name.
-func (c *cluster) on(name string, do func(*node) error) error {
+// withNode calls do for the node with a name.
+func (c *cluster) withNode(name string, do func(*node) error) error {
 	if n := c.nodes[name]; n != nil {
 		return do(n)
 	}
@@ -91,9 +91,11 @@ func (c *cluster) on(name string, do func(*node) error) error {
 }
 
 func (c *cluster) Start(ctx context.Context, name string) error {
-	return c.on(name, func(n *node) error { return n.start(ctx) })
+	return c.withNode(name, func(n *node) error { return n.start(ctx) })
 }
 
-func (c *cluster) Kill(_ context.Context, name string) error   { return c.on(name, (*node).kill) }
-func (c *cluster) Pause(_ context.Context, name string) error  { return c.on(name, (*node).pause) }
-func (c *cluster) Resume(_ context.Context, name string) error { return c.on(name, (*node).resume) }
+func (c *cluster) Kill(_ context.Context, name string) error  { return c.withNode(name, (*node).kill) }
+func (c *cluster) Pause(_ context.Context, name string) error { return c.withNode(name, (*node).pause) }
+func (c *cluster) Resume(_ context.Context, name string) error {
+	return c.withNode(name, (*node).resume)
+}

@@ -31,16 +31,16 @@ func (g *gate) open() {
 	}
 }
 
-// opening returns a channel that is closed when the gate opens, or nil if it is open.
-func (g *gate) opening() <-chan struct{} {
+// whenOpened returns a channel that is closed when the gate opens, or nil if it is open.
+func (g *gate) whenOpened() <-chan struct{} {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.opened
 }
 
-// pass waits until the gate is open, or ctx is over.
-func (g *gate) pass(ctx context.Context) {
-	if opened := g.opening(); opened != nil {
+// awaitOpen waits until the gate is open, or ctx is over.
+func (g *gate) awaitOpen(ctx context.Context) {
+	if opened := g.whenOpened(); opened != nil {
 		select {
 		case <-opened:
 		case <-ctx.Done():

@@ -11,16 +11,16 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// claim asks a node whether it leads.
-func (c *cluster) claim(_ context.Context, name string) (term int64, leads bool, err error) {
+// askClaim asks a node whether it leads.
+func (c *cluster) askClaim(_ context.Context, name string) (term int64, leads bool, err error) {
 	n := c.nodes[name]
-	p := n.serving()
-	if p == nil || n.gate.opening() != nil || !slices.Contains(c.place.Store.Nodes, name) {
+	p := n.servingProcess()
+	if p == nil || n.gate.whenOpened() != nil || !slices.Contains(c.place.Store.Nodes, name) {
 		return 0, false, errSilent
 	}
 	claimed, leads := p.server.Leads()
 	if leads {
-		c.writer.claim(name, claimed)
+		c.writer.noteClaim(name, claimed)
 	}
 	return int64(min(claimed, math.MaxInt64)), leads, nil
 }
@@ -30,14 +30,14 @@ var errSilent = errors.New("the node does not answer")
 // Leader returns the node that claims the highest term, or else the one that last began to accept writes.
 func (c *cluster) Leader(ctx context.Context) (leader string, err error) {
 	if !c.place.Store.Claims {
-		if leader = c.writer.node(); leader == "" {
+		if leader = c.writer.currentNode(); leader == "" {
 			return "", errors.New("no node accepts writes")
 		}
 		return leader, nil
 	}
 	highest := int64(-1)
 	for _, name := range c.place.Store.Nodes {
-		if term, leads, _ := c.claim(ctx, name); leads && term > highest { // a node that is silent does not lead
+		if term, leads, _ := c.askClaim(ctx, name); leads && term > highest { // a node that is silent does not lead
 			leader = name
 			highest = term
 		}
@@ -48,8 +48,8 @@ func (c *cluster) Leader(ctx context.Context) (leader string, err error) {
 	return leader, nil
 }
 
-// writer follows the node that accepts writes, in a cluster where only the leader does.
-type writer struct {
+// writeFollower follows the node that accepts writes, in a cluster where only the leader does.
+type writeFollower struct {
 	mu   sync.Mutex
 	name string
 	// sent is when the newest write was sent that it has accepted, and term the highest that any node has claimed.
@@ -59,14 +59,14 @@ type writer struct {
 	refused map[string]time.Time
 }
 
-func (w *writer) node() string {
+func (w *writeFollower) currentNode() string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.name
 }
 
-// accept ignores a late answer of an earlier leader.
-func (w *writer) accept(node string, sent time.Time) {
+// noteAccepted ignores a late answer of an earlier leader.
+func (w *writeFollower) noteAccepted(node string, sent time.Time) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if sent.After(w.sent) && !sent.Before(w.refused[node]) {
@@ -75,7 +75,7 @@ func (w *writer) accept(node string, sent time.Time) {
 	}
 }
 
-func (w *writer) refuse(node string, sent time.Time) {
+func (w *writeFollower) noteRefused(node string, sent time.Time) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if sent.After(w.refused[node]) {
@@ -86,8 +86,8 @@ func (w *writer) refuse(node string, sent time.Time) {
 	}
 }
 
-// claim takes a node's word, so that clients find a new leader before they happen to try it.
-func (w *writer) claim(node string, term uint64) {
+// noteClaim takes a node's word, so that clients find a new leader before they happen to try it.
+func (w *writeFollower) noteClaim(node string, term uint64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if term > w.term {
@@ -98,7 +98,7 @@ func (w *writer) claim(node string, term uint64) {
 }
 
 // longestReign is that of systems.Dating.
-func (w *writer) longestReign(_ histories.Value, node string) time.Duration {
+func (w *writeFollower) longestReign(_ histories.Value, node string) time.Duration {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return time.Since(w.refused[node])

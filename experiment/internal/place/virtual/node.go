@@ -69,13 +69,13 @@ const startTime = time.Minute
 
 // start returns once the node runs, or has been killed again.
 func (n *node) start(ctx context.Context) error {
-	p := n.boot()
+	p := n.newProcess()
 	if p == nil { // two faults have ended the same start
 		return nil
 	}
 	output := n.cluster.place.Supervisor.Began(p.Start, &output{log: n.log, muted: &p.crashed})
 	started := make(chan error, 1)
-	p.spawn(func() {
+	p.runUserCode(func() {
 		server, err := n.cluster.place.Store.StartNode(p.ctx, Machine{Name: n.name, Sockets: p.sockets, Files: p.files, Output: output})
 		if err == nil {
 			n.mu.Lock()
@@ -98,8 +98,8 @@ func (n *node) start(ctx context.Context) error {
 	}
 }
 
-// boot returns a new process, or nil if the node has one.
-func (n *node) boot() *process {
+// newProcess returns a new process, or nil if the node has one.
+func (n *node) newProcess() *process {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.current != nil {
@@ -112,8 +112,8 @@ func (n *node) boot() *process {
 	return p
 }
 
-// spawn runs the user's code. The goroutines that it starts inherit the labels.
-func (p *process) spawn(f func()) {
+// runUserCode runs the user's code. The goroutines that it starts inherit the labels.
+func (p *process) runUserCode(f func()) {
 	go func() {
 		pprof.SetGoroutineLabels(p.ctx)
 		f()
@@ -146,14 +146,14 @@ func (n *node) failure() error {
 	return n.died
 }
 
-func (n *node) running() *process {
+func (n *node) runningProcess() *process {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.current
 }
 
-// serving returns the process if it has started, and otherwise nil.
-func (n *node) serving() *process {
+// servingProcess returns the process if it has started, and otherwise nil.
+func (n *node) servingProcess() *process {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.current == nil || n.current.server == nil {
@@ -163,7 +163,7 @@ func (n *node) serving() *process {
 }
 
 func (n *node) kill() error {
-	if p := n.running(); p != nil {
+	if p := n.runningProcess(); p != nil {
 		n.crash(p)
 	}
 	return nil
@@ -183,13 +183,13 @@ func (n *node) crash(p *process) {
 	p.files.Detach()
 	n.current = nil
 	n.mu.Unlock()
-	n.cluster.writer.refuse(n.name, time.Now())
-	p.spawn(p.cancel) // so that the goroutines of context.AfterFunc have the labels too
+	n.cluster.writer.noteRefused(n.name, time.Now())
+	p.runUserCode(p.cancel) // so that the goroutines of context.AfterFunc have the labels too
 }
 
 // mayFail is that of memdisk.Options.
 func (n *node) mayFail() bool {
-	p := n.running()
+	p := n.runningProcess()
 	if p == nil {
 		return false
 	}

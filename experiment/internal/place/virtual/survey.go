@@ -41,7 +41,7 @@ func Survey(ctx context.Context, data load.Data, spec load.Spec, skipPreflight b
 	}
 	checks := &preflight.Checks[exchange]{
 		Words: k.Words, FinalPath: store.Paths[0].Name, Timeout: arriveTime, Settle: spec.Settle, ArriveTime: arriveTime,
-		Writer: k.creator.exchange, Readers: k.Nodes(), Explain: explain,
+		Writer: k.creator.exchange, Readers: k.Nodes(), Explain: explainMistake,
 		OpenReader: func(_ context.Context, node, path, _ string) (preflight.Sender[exchange], func(), error) {
 			return k.newClient(node, path).exchange, func() {}, nil
 		},
@@ -68,7 +68,7 @@ func (k *keys) onlyOneServes(ctx context.Context, op systems.Op) (only bool, unc
 		outcomes := make([]systems.Outcome, len(nodes))
 		var wait sync.WaitGroup
 		for i, node := range nodes {
-			wait.Go(func() { outcomes[i] = k.ask(limited, node, op) })
+			wait.Go(func() { outcomes[i] = k.askNode(limited, node, op) })
 		}
 		wait.Wait()
 		cancel()
@@ -124,7 +124,7 @@ var remedies = map[preflight.Kind]string{
 	preflight.NotAbsent:     `Do should return "" and no error for a key that does not exist.`,
 }
 
-func explain(kind preflight.Kind, e exchange, problem error) *preflight.Mistake {
+func explainMistake(kind preflight.Kind, e exchange, problem error) *preflight.Mistake {
 	answer := "the value " + keyops.AsJSON(e.outcome.Value)
 	if e.outcome.Err != nil {
 		answer = "the error " + e.outcome.Err.Error()

@@ -156,7 +156,7 @@ func (d *Disk) revertNames(reverted *histories.FileCount) {
 	maps.Copy(all, d.syncedNames)
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		if d.names[name] != d.syncedNames[name] {
-			tally(reverted, name, 0)
+			countFile(reverted, name, 0)
 		}
 	}
 	d.names = maps.Clone(d.syncedNames)
@@ -167,23 +167,23 @@ func (n *inode) losePower(name string, cut systems.PowerCut, loss *histories.Dis
 	for _, c := range n.unsynced {
 		dropped += len(c.data)
 	}
-	tally(&loss.Dropped, name, dropped)
+	countFile(&loss.Dropped, name, dropped)
 	switch last := n.lastTearable(); {
 	case cut.Tear && last >= 0:
-		n.unsynced[last] = n.unsynced[last].torn(cut.Seed)
-		tally(&loss.Torn, name, len(n.unsynced[last].data))
+		n.unsynced[last] = n.unsynced[last].tornPart(cut.Seed)
+		countFile(&loss.Torn, name, len(n.unsynced[last].data))
 		n.sync(n.changes - len(n.unsynced) + last + 1)
 	case n.replaces:
-		tally(&loss.Ext4Keeps, name, dropped)
+		countFile(&loss.Ext4Keeps, name, dropped)
 	case len(n.synced) == 0 && !cut.Names:
-		tally(&loss.LeftEmpty, name, dropped)
+		countFile(&loss.LeftEmpty, name, dropped)
 	}
 	n.data = slices.Clone(n.synced)
 	n.unsynced = nil
 	n.replaces = false
 }
 
-func tally(c *histories.FileCount, name string, bytes int) {
+func countFile(c *histories.FileCount, name string, bytes int) {
 	const mostNames = 3
 	c.Files++
 	c.Bytes += int64(bytes)

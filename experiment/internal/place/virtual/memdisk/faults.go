@@ -44,8 +44,8 @@ func (d *Disk) BreakDisk(what systems.DiskFault) (hits func() int, heal func(), 
 	return hits, heal, nil
 }
 
-// hit returns the first fault in force that passes a test, and counts the call that it affects.
-func (v *Volume) hit(test func(*fault) bool) *fault {
+// firstMatchingFault returns the first fault in force that passes a test, and counts the call that it affects.
+func (v *Volume) firstMatchingFault(test func(*fault) bool) *fault {
 	d := v.disk
 	i := slices.IndexFunc(d.faults, test)
 	if i < 0 || d.mounted != v {
@@ -60,8 +60,8 @@ func (v *Volume) hit(test func(*fault) bool) *fault {
 // beforeWrite returns the error of a write.
 func (v *Volume) beforeWrite() error {
 	v.waitWhile(func(f *fault) bool { return f.Off })
-	if v.hit(func(f *fault) bool { return f.Full }) != nil {
-		return v.fail(syscall.ENOSPC)
+	if v.firstMatchingFault(func(f *fault) bool { return f.Full }) != nil {
+		return v.injectedError(syscall.ENOSPC)
 	}
 	return nil
 }
@@ -70,12 +70,12 @@ func (v *Volume) beforeWrite() error {
 func (v *Volume) beforeSync(name string, n *inode) error {
 	v.showSync(name, n)
 	v.waitWhile(func(f *fault) bool { return f.Off || f.Stalled })
-	if v.hit(func(f *fault) bool { return f.Failing }) != nil {
-		return v.fail(syscall.EIO)
+	if v.firstMatchingFault(func(f *fault) bool { return f.Failing }) != nil {
+		return v.injectedError(syscall.EIO)
 	}
 	o := v.disk.options
 	var delay time.Duration
-	if slow := v.hit(func(f *fault) bool { return f.Delay > 0 }); slow != nil {
+	if slow := v.firstMatchingFault(func(f *fault) bool { return f.Delay > 0 }); slow != nil {
 		delay = slow.Delay
 	}
 	switch {
@@ -88,8 +88,8 @@ func (v *Volume) beforeSync(name string, n *inode) error {
 	return nil
 }
 
-// fail returns an injected error, or nil if the node has crashed in its place.
-func (v *Volume) fail(err error) error {
+// injectedError returns an injected error, or nil if the node has crashed in its place.
+func (v *Volume) injectedError(err error) error {
 	v.disk.mu.Unlock()
 	defer v.disk.mu.Lock()
 	if v.disk.options.MayFail() {
@@ -100,9 +100,9 @@ func (v *Volume) fail(err error) error {
 
 func (v *Volume) waitWhile(test func(*fault) bool) {
 	d := v.disk
-	for f := v.hit(test); f != nil; f = v.hit(test) {
+	for f := v.firstMatchingFault(test); f != nil; f = v.firstMatchingFault(test) {
 		if d.options.Freeze == nil {
-			v.wait(d.healed, nil)
+			v.awaitEither(d.healed, nil)
 			continue
 		}
 		if f.thaw == nil {
@@ -116,12 +116,12 @@ func (v *Volume) sleep(length time.Duration) {
 	if length > 0 {
 		timer := time.NewTimer(length)
 		defer timer.Stop()
-		v.wait(nil, timer.C)
+		v.awaitEither(nil, timer.C)
 	}
 }
 
-// wait waits for one of two channels, or for the end of the node.
-func (v *Volume) wait(healed <-chan struct{}, timeout <-chan time.Time) {
+// awaitEither waits for one of two channels, or for the end of the node.
+func (v *Volume) awaitEither(healed <-chan struct{}, timeout <-chan time.Time) {
 	d := v.disk
 	d.options.Waiting.Add(1)
 	defer d.options.Waiting.Add(-1)
@@ -146,7 +146,7 @@ func (d *Disk) AwaitSync(ctx context.Context, pattern string, nth int) (release 
 	if _, err := path.Match(pattern, ""); err != nil {
 		return nil, err
 	}
-	return d.await(ctx, func(name string, _ *inode) bool {
+	return d.awaitSync(ctx, func(name string, _ *inode) bool {
 		if matches, _ := path.Match(pattern, path.Base(name)); matches || pattern == "*" {
 			nth--
 		}
@@ -156,10 +156,10 @@ func (d *Disk) AwaitSync(ctx context.Context, pattern string, nth int) (release 
 
 // AwaitTear implements systems.Powered.
 func (d *Disk) AwaitTear(ctx context.Context) (release func(), err error) {
-	return d.await(ctx, func(_ string, n *inode) bool { return n.lastTearable() >= 0 })
+	return d.awaitSync(ctx, func(_ string, n *inode) bool { return n.lastTearable() >= 0 })
 }
 
-func (d *Disk) await(ctx context.Context, matches func(string, *inode) bool) (release func(), err error) {
+func (d *Disk) awaitSync(ctx context.Context, matches func(string, *inode) bool) (release func(), err error) {
 	w := &watch{matches: matches, reached: make(chan struct{})}
 	release = func() { w.released.Store(true) }
 	d.mu.Lock()

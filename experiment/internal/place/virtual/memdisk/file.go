@@ -24,8 +24,8 @@ type file struct {
 func (f *file) Name() string     { return f.name }
 func (f *file) isWritable() bool { return f.flag&(os.O_WRONLY|os.O_RDWR) != 0 }
 
-// do calls step with the lock held.
-func (f *file) do(op string, step func() error) error {
+// withLock calls step with the lock held.
+func (f *file) withLock(op string, step func() error) error {
 	f.volume.disk.mu.Lock()
 	defer f.volume.disk.mu.Unlock()
 	err := fs.ErrClosed
@@ -39,14 +39,14 @@ func (f *file) do(op string, step func() error) error {
 }
 
 func (f *file) Close() error {
-	return f.do("close", func() error {
+	return f.withLock("close", func() error {
 		f.closed = true
 		return nil
 	})
 }
 
 func (f *file) Stat() (info fs.FileInfo, err error) {
-	err = f.do("stat", func() error {
+	err = f.withLock("stat", func() error {
 		info = f.inode.info(f.key)
 		return nil
 	})
@@ -54,7 +54,7 @@ func (f *file) Stat() (info fs.FileInfo, err error) {
 }
 
 func (f *file) Read(b []byte) (n int, err error) {
-	err = f.do("read", func() (err error) {
+	err = f.withLock("read", func() (err error) {
 		n, err = f.readAt(b, f.offset)
 		f.offset += n
 		if n > 0 {
@@ -66,7 +66,7 @@ func (f *file) Read(b []byte) (n int, err error) {
 }
 
 func (f *file) ReadAt(b []byte, offset int64) (n int, err error) {
-	err = f.do("read", func() (err error) {
+	err = f.withLock("read", func() (err error) {
 		n, err = f.readAt(b, int(offset))
 		return err
 	})
@@ -110,7 +110,7 @@ func (f *file) WriteAt(b []byte, offset int64) (int, error) {
 
 // write asks for the offset once the disk is ready, since other writes may come first.
 func (f *file) write(b []byte, offset func() int) (int, error) {
-	err := f.do("write", func() error {
+	err := f.withLock("write", func() error {
 		if !f.isWritable() {
 			return syscall.EBADF
 		}
@@ -121,7 +121,7 @@ func (f *file) write(b []byte, offset func() int) (int, error) {
 			return err
 		}
 		f.volume.disk.used = true
-		f.inode.change(change{offset: offset(), data: slices.Clone(b)})
+		f.inode.applyChange(change{offset: offset(), data: slices.Clone(b)})
 		if f.flag&os.O_SYNC != 0 {
 			return f.sync()
 		}
@@ -134,16 +134,16 @@ func (f *file) write(b []byte, offset func() int) (int, error) {
 }
 
 func (f *file) Truncate(size int64) error {
-	return f.do("truncate", func() error {
+	return f.withLock("truncate", func() error {
 		if !f.isWritable() || size < 0 {
 			return syscall.EINVAL
 		}
-		f.inode.change(change{offset: int(size)})
+		f.inode.applyChange(change{offset: int(size)})
 		return nil
 	})
 }
 
-func (f *file) Sync() error { return f.do("sync", f.sync) }
+func (f *file) Sync() error { return f.withLock("sync", f.sync) }
 
 // sync makes durable what was written before it began. What others write while it waits is not.
 func (f *file) sync() error {
@@ -159,7 +159,7 @@ func (f *file) sync() error {
 }
 
 func (f *file) Seek(offset int64, whence int) (int64, error) {
-	err := f.do("seek", func() error {
+	err := f.withLock("seek", func() error {
 		switch whence {
 		case io.SeekCurrent:
 			offset += int64(f.offset)
@@ -179,11 +179,11 @@ func (f *file) Seek(offset int64, whence int) (int64, error) {
 }
 
 func (f *file) Readdir(count int) (entries []fs.FileInfo, err error) {
-	err = f.do("readdir", func() error {
+	err = f.withLock("readdir", func() error {
 		if !f.inode.mode.IsDir() {
 			return syscall.ENOTDIR
 		}
-		keys := slices.DeleteFunc(f.volume.below(f.key), func(key string) bool { return path.Dir(key) != f.key })
+		keys := slices.DeleteFunc(f.volume.keysBelow(f.key), func(key string) bool { return path.Dir(key) != f.key })
 		keys = keys[min(f.offset, len(keys)):]
 		if count > 0 && len(keys) == 0 {
 			return io.EOF

@@ -44,15 +44,15 @@ const sector = 512
 // canTear reports whether a power loss may keep only a part of the change.
 func (c change) canTear() bool { return c.offset%sector+len(c.data) > sector }
 
-// torn returns the part of a change up to one of the ends of sectors within it.
-func (c change) torn(seed uint64) change {
+// tornPart returns the part of a change up to one of the ends of sectors within it.
+func (c change) tornPart(seed uint64) change {
 	first := sector - c.offset%sector
 	ends := (len(c.data) - first + sector - 1) / sector
 	c.data = c.data[:first+int(seed%uint64(ends))*sector]
 	return c
 }
 
-func (n *inode) change(c change) {
+func (n *inode) applyChange(c change) {
 	n.data = c.applyTo(n.data)
 	n.unsynced = append(n.unsynced, c)
 	n.changes++
@@ -86,8 +86,8 @@ const root = "/"
 
 func newTree() tree { return tree{root: {mode: fs.ModeDir | 0o755}} }
 
-// absolute returns the key of a name. The root is also the working directory.
-func absolute(name string) string { return path.Clean(root + name) }
+// absoluteKey returns the key of a name. The root is also the working directory.
+func absoluteKey(name string) string { return path.Clean(root + name) }
 
 // copyWith returns a tree with copies of the inodes. copies has those that were made before, so that two
 // trees go on sharing theirs.

@@ -26,19 +26,19 @@ var _ afero.Fs = (*Volume)(nil)
 
 func (*Volume) Name() string { return "memdisk" }
 
-// do calls f with the lock held, and with the key of a name.
-func (v *Volume) do(op, name string, f func(key string) error) error {
+// withLockAndKey calls f with the lock held, and with the key of a name.
+func (v *Volume) withLockAndKey(op, name string, f func(key string) error) error {
 	v.disk.mu.Lock()
 	defer v.disk.mu.Unlock()
-	if err := f(absolute(filepath.ToSlash(name))); err != nil {
+	if err := f(absoluteKey(filepath.ToSlash(name))); err != nil {
 		return &fs.PathError{Op: op, Path: name, Err: err}
 	}
 	return nil
 }
 
-// doOn is like do for a name that must exist.
+// doOn is like withLockAndKey for a name that must exist.
 func (v *Volume) doOn(op, name string, f func(key string, n *inode) error) error {
-	return v.do(op, name, func(key string) error {
+	return v.withLockAndKey(op, name, func(key string) error {
 		if v.names[key] == nil {
 			return cmp.Or[error](v.checkParent(key), syscall.ENOENT)
 		}
@@ -80,8 +80,8 @@ func (v *Volume) create(key string, mode fs.FileMode) error {
 	return nil
 }
 
-// below returns the keys of all that is in a directory, at any depth.
-func (v *Volume) below(dir string) []string {
+// keysBelow returns the keys of all that is in a directory, at any depth.
+func (v *Volume) keysBelow(dir string) []string {
 	prefix := strings.TrimSuffix(dir, "/") + "/"
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(v.names)), func(key string) bool { return key == dir || !strings.HasPrefix(key, prefix) })
 }
@@ -94,7 +94,7 @@ func (v *Volume) Open(name string) (afero.File, error) { return v.OpenFile(name,
 
 func (v *Volume) OpenFile(name string, flag int, perm fs.FileMode) (afero.File, error) {
 	f := &file{volume: v, name: name, flag: flag}
-	err := v.do("open", name, func(key string) error {
+	err := v.withLockAndKey("open", name, func(key string) error {
 		if flag&os.O_CREATE != 0 && (v.names[key] == nil || flag&os.O_EXCL != 0) {
 			if err := v.create(key, perm.Perm()); err != nil {
 				return err
@@ -108,7 +108,7 @@ func (v *Volume) OpenFile(name string, flag int, perm fs.FileMode) (afero.File, 
 		case f.inode.mode.IsDir() && f.isWritable():
 			return syscall.EISDIR
 		case flag&os.O_TRUNC != 0 && f.isWritable() && len(f.inode.data) > 0:
-			f.inode.change(change{})
+			f.inode.applyChange(change{})
 			f.inode.replaces = true
 		}
 		return nil
@@ -120,11 +120,11 @@ func (v *Volume) OpenFile(name string, flag int, perm fs.FileMode) (afero.File, 
 }
 
 func (v *Volume) Mkdir(name string, perm fs.FileMode) error {
-	return v.do("mkdir", name, func(key string) error { return v.create(key, fs.ModeDir|perm.Perm()) })
+	return v.withLockAndKey("mkdir", name, func(key string) error { return v.create(key, fs.ModeDir|perm.Perm()) })
 }
 
 func (v *Volume) MkdirAll(name string, perm fs.FileMode) error {
-	return v.do("mkdir", name, func(key string) error { return v.createAll(key, fs.ModeDir|perm.Perm()) })
+	return v.withLockAndKey("mkdir", name, func(key string) error { return v.createAll(key, fs.ModeDir|perm.Perm()) })
 }
 
 func (v *Volume) createAll(key string, mode fs.FileMode) error {
@@ -142,7 +142,7 @@ func (v *Volume) createAll(key string, mode fs.FileMode) error {
 
 func (v *Volume) Remove(name string) error {
 	return v.doOn("remove", name, func(key string, n *inode) error {
-		if key == root || (n.mode.IsDir() && len(v.below(key)) > 0) {
+		if key == root || (n.mode.IsDir() && len(v.keysBelow(key)) > 0) {
 			return syscall.ENOTEMPTY
 		}
 		v.link(key, nil)
@@ -151,8 +151,8 @@ func (v *Volume) Remove(name string) error {
 }
 
 func (v *Volume) RemoveAll(name string) error {
-	return v.do("remove", name, func(key string) error {
-		for _, inside := range append(v.below(key), key) {
+	return v.withLockAndKey("remove", name, func(key string) error {
+		for _, inside := range append(v.keysBelow(key), key) {
 			if inside != root {
 				v.link(inside, nil)
 			}
@@ -162,7 +162,7 @@ func (v *Volume) RemoveAll(name string) error {
 }
 
 func (v *Volume) Rename(oldName, newName string) error {
-	to := absolute(filepath.ToSlash(newName))
+	to := absoluteKey(filepath.ToSlash(newName))
 	return v.doOn("rename", oldName, func(from string, n *inode) error {
 		if err := v.checkParent(to); err != nil || from == to {
 			return err
@@ -177,7 +177,7 @@ func (v *Volume) Rename(oldName, newName string) error {
 		case old != nil:
 			n.replaces = len(n.unsynced) > 0
 		}
-		for _, key := range append(v.below(from), from) {
+		for _, key := range append(v.keysBelow(from), from) {
 			v.link(to+key[len(from):], v.names[key])
 			v.link(key, nil)
 		}

@@ -54,8 +54,8 @@ func (a *alarm) ring() {
 	}
 }
 
-// deadline converts a deadline of package net to the clock of the network.
-func (n *Network) deadline(t time.Time) time.Duration {
+// toNetworkClock converts a deadline of package net to the clock of the network.
+func (n *Network) toNetworkClock(t time.Time) time.Duration {
 	if t.IsZero() {
 		return never
 	}

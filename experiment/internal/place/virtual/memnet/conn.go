@@ -35,7 +35,7 @@ func newConnection(there, back *link) (near, far *conn) {
 func (c *conn) LocalAddr() net.Addr  { return c.out.link.from.addr }
 func (c *conn) RemoteAddr() net.Addr { return c.out.link.to.addr }
 
-func (c *conn) failure(op string, err error) error {
+func (c *conn) opError(op string, err error) error {
 	return &net.OpError{Op: op, Net: c.LocalAddr().Network(), Source: c.LocalAddr(), Addr: c.RemoteAddr(), Err: err}
 }
 
@@ -48,9 +48,9 @@ func (c *conn) Read(b []byte) (int, error) {
 		now := n.now()
 		switch {
 		case c.closed:
-			return 0, c.failure("read", net.ErrClosed)
+			return 0, c.opError("read", net.ErrClosed)
 		case c.readDeadline <= now:
-			return 0, c.failure("read", os.ErrDeadlineExceeded)
+			return 0, c.opError("read", os.ErrDeadlineExceeded)
 		case len(b) == 0:
 			return 0, nil
 		case c.sockets.host.frozen > 0:
@@ -63,9 +63,9 @@ func (c *conn) Read(b []byte) (int, error) {
 		case ended:
 			return 0, io.EOF
 		case c.in.resetAt <= now:
-			return 0, c.failure("read", syscall.ECONNRESET)
+			return 0, c.opError("read", syscall.ECONNRESET)
 		}
-		c.in.alarm.sleep(&n.mu, now, min(c.readDeadline, c.in.next()))
+		c.in.alarm.sleep(&n.mu, now, min(c.readDeadline, c.in.nextReadTime()))
 	}
 }
 
@@ -79,7 +79,7 @@ func (c *conn) Write(b []byte) (int, error) {
 	for {
 		full, err := c.tryWrite(b)
 		if err != nil {
-			return 0, c.failure("write", err)
+			return 0, c.opError("write", err)
 		}
 		if !full {
 			return len(b), nil
@@ -110,7 +110,7 @@ func (c *conn) tryWrite(b []byte) (full bool, err error) {
 	if c.trap != nil && !c.trap.released {
 		c.trap.caught++
 		c.out.hold = c.trap
-		c.in.resetIn(n.arrival(c.in.link))
+		c.in.resetIn(n.drawArrival(c.in.link))
 	}
 	c.trap = nil
 	c.out.write(slices.Clone(b))
@@ -121,7 +121,7 @@ func (c *conn) Close() error {
 	c.network.mu.Lock()
 	defer c.network.mu.Unlock()
 	if c.closed {
-		return c.failure("close", net.ErrClosed)
+		return c.opError("close", net.ErrClosed)
 	}
 	c.close()
 	return nil
@@ -159,9 +159,9 @@ func (c *conn) setDeadline(deadline *time.Duration, t time.Time) error {
 	c.network.mu.Lock()
 	defer c.network.mu.Unlock()
 	if c.closed {
-		return c.failure("set", net.ErrClosed)
+		return c.opError("set", net.ErrClosed)
 	}
-	*deadline = c.network.deadline(t)
+	*deadline = c.network.toNetworkClock(t)
 	if deadline == &c.readDeadline {
 		c.in.alarm.ring()
 	}

@@ -17,7 +17,7 @@ type Host struct {
 	frozen int
 	// inbox has the packets that are under way to it, by their time. outbox has those that it sent while frozen.
 	inbox  []packet
-	outbox []unsent
+	outbox []frozenPacket
 }
 
 // Sockets are those of one start of a node.
@@ -90,7 +90,7 @@ func (h *Host) wake() {
 		n.send(u.link, u.packet)
 	}
 	h.outbox = nil
-	n.unblock()
+	n.releaseOpenPipes()
 	if s := h.sockets; s != nil {
 		s.listener.alarm.ring()
 		s.packets.alarm.ring()
@@ -168,17 +168,17 @@ func (s *Sockets) connect(ctx context.Context, address string) (*conn, error) {
 	back, _ := n.linkTo(there.to, string(s.host.addr)) // links exist in both directions
 	near, far := newConnection(there, back)
 	if near.out.isBlocked() || back.cut {
-		there.count()
+		there.countMessage()
 		near.out.unaccepted = far
-		near.out.block()
+		near.out.waitForHeal()
 	} else if !there.to.accept(far) {
 		return nil, syscall.ECONNREFUSED
 	}
-	s.adopt(near)
+	s.adoptConn(near)
 	return near, nil
 }
 
-func (s *Sockets) adopt(c *conn) {
+func (s *Sockets) adoptConn(c *conn) {
 	c.sockets = s
 	s.conns = append(s.conns, c)
 }
@@ -189,7 +189,7 @@ func (h *Host) accept(c *conn) bool {
 	if s == nil || s.listener.closed {
 		return false
 	}
-	s.adopt(c)
+	s.adoptConn(c)
 	s.listener.backlog = append(s.listener.backlog, c)
 	s.listener.alarm.ring()
 	return true

@@ -120,9 +120,9 @@ func (n *Network) now() time.Duration { return time.Since(n.began) }
 // loopbackLatency is how long a message takes from a host to itself.
 const loopbackLatency = 20 * time.Microsecond
 
-// arrival draws when a message arrives that is sent on a link now. It is always later than now, so that
+// drawArrival draws when a message arrives that is sent on a link now. It is always later than now, so that
 // nodes which answer each other at once cannot stop the clock.
-func (n *Network) arrival(l *link) time.Duration {
+func (n *Network) drawArrival(l *link) time.Duration {
 	if l.from == l.to {
 		return n.now() + loopbackLatency
 	}
@@ -134,15 +134,15 @@ func (n *Network) arrival(l *link) time.Duration {
 	return n.now() + took
 }
 
-// count notes a message that is sent on a link.
-func (l *link) count() {
+// countMessage notes a message that is sent on a link.
+func (l *link) countMessage() {
 	if l.cut || l.delay > 0 {
 		l.hindered++
 	}
 }
 
-// change applies a change to a link, and lets through what no longer has to wait.
-func (n *Network) change(from, to string, apply func(*link)) error {
+// changeLink applies a change to a link, and lets through what no longer has to wait.
+func (n *Network) changeLink(from, to string, apply func(*link)) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	l := n.links[systems.Link{From: from, To: to}]
@@ -150,21 +150,21 @@ func (n *Network) change(from, to string, apply func(*link)) error {
 		return fmt.Errorf("there is no link from %s to %s", from, to)
 	}
 	apply(l)
-	n.unblock()
+	n.releaseOpenPipes()
 	return nil
 }
 
 // Cut drops the packets on a link. Connections keep their data until Heal, as TCP does by sending it again.
 func (n *Network) Cut(from, to string) error {
-	return n.change(from, to, func(l *link) { l.cut = true })
+	return n.changeLink(from, to, func(l *link) { l.cut = true })
 }
 
 func (n *Network) Delay(from, to string, d time.Duration) error {
-	return n.change(from, to, func(l *link) { l.delay = d })
+	return n.changeLink(from, to, func(l *link) { l.delay = d })
 }
 
 func (n *Network) Heal(from, to string) error {
-	return n.change(from, to, func(l *link) {
+	return n.changeLink(from, to, func(l *link) {
 		l.cut = false
 		l.delay = 0
 	})
@@ -172,13 +172,13 @@ func (n *Network) Heal(from, to string) error {
 
 // Held implements systems.Counting.
 func (n *Network) Held(from, to string) (hindered int64) {
-	_ = n.change(from, to, func(l *link) { hindered = l.hindered }) // a link that does not exist has held nothing
+	_ = n.changeLink(from, to, func(l *link) { hindered = l.hindered }) // a link that does not exist has held nothing
 	return hindered
 }
 
 // Reset implements systems.Connections.
 func (n *Network) Reset(a, b string) (count int, err error) {
-	err = n.change(a, b, func(l *link) {
+	err = n.changeLink(a, b, func(l *link) {
 		for _, c := range l.from.connsTo(l.to) {
 			c.in.reset()
 			c.out.reset()
@@ -202,7 +202,7 @@ const mostHeldPackets = 3
 // few packets.
 func (n *Network) Hold(from, to string) (held func() int, release func(), err error) {
 	h := new(hold)
-	err = n.change(from, to, func(l *link) {
+	err = n.changeLink(from, to, func(l *link) {
 		l.hold = h
 		for _, c := range l.from.connsTo(l.to) {
 			c.trap = h
@@ -214,7 +214,7 @@ func (n *Network) Hold(from, to string) (held func() int, release func(), err er
 		return h.caught
 	}
 	release = func() {
-		_ = n.change(from, to, func(l *link) { // the link exists
+		_ = n.changeLink(from, to, func(l *link) { // the link exists
 			h.released = true
 			for _, p := range h.packets {
 				n.transmit(l, p)
@@ -225,8 +225,8 @@ func (n *Network) Hold(from, to string) (held func() int, release func(), err er
 	return held, release, err
 }
 
-// unblock sends what was held back on pipes that are open again.
-func (n *Network) unblock() {
+// releaseOpenPipes sends what was held back on pipes that are open again.
+func (n *Network) releaseOpenPipes() {
 	pipes := n.blocked
 	n.blocked = nil
 	for _, p := range pipes {

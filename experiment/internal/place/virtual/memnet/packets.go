@@ -15,8 +15,8 @@ type packet struct {
 	due  time.Duration
 }
 
-// unsent is a packet of a frozen host.
-type unsent struct {
+// frozenPacket is a packet of a frozen host.
+type frozenPacket struct {
 	link *link
 	packet
 }
@@ -30,7 +30,7 @@ func (n *Network) send(l *link, p packet) {
 	switch h := l.hold; {
 	case l.from.frozen > 0:
 		if len(l.from.outbox) < mostQueued {
-			l.from.outbox = append(l.from.outbox, unsent{l, p})
+			l.from.outbox = append(l.from.outbox, frozenPacket{l, p})
 		}
 	case h != nil && !h.released && len(h.packets) < mostHeldPackets:
 		h.caught++
@@ -48,13 +48,13 @@ func (n *Network) CarriedPackets() bool {
 }
 
 func (n *Network) transmit(l *link, p packet) {
-	l.count()
+	l.countMessage()
 	to := l.to
 	lost := n.troubled && l.from != to && n.rng.Float64() < n.conditions.Loss
 	if l.cut || lost || len(to.inbox) >= mostQueued {
 		return
 	}
-	p.due = n.arrival(l)
+	p.due = n.drawArrival(l)
 	place := sort.Search(len(to.inbox), func(i int) bool { return to.inbox[i].due > p.due })
 	to.inbox = slices.Insert(to.inbox, place, p)
 	if to.sockets != nil {
@@ -71,7 +71,7 @@ type packetConn struct {
 
 func (c *packetConn) LocalAddr() net.Addr { return c.host.addr }
 
-func (c *packetConn) failure(op string, err error) error {
+func (c *packetConn) opError(op string, err error) error {
 	return &net.OpError{Op: op, Net: c.host.addr.Network(), Source: c.host.addr, Err: err}
 }
 
@@ -90,9 +90,9 @@ func (c *packetConn) ReadFrom(b []byte) (int, net.Addr, error) {
 		}
 		switch {
 		case c.closed:
-			return 0, nil, c.failure("read", net.ErrClosed)
+			return 0, nil, c.opError("read", net.ErrClosed)
 		case c.readDeadline <= now:
-			return 0, nil, c.failure("read", os.ErrDeadlineExceeded)
+			return 0, nil, c.opError("read", os.ErrDeadlineExceeded)
 		case next <= now:
 			p := h.inbox[0]
 			h.inbox = slices.Delete(h.inbox, 0, 1)
@@ -107,11 +107,11 @@ func (c *packetConn) WriteTo(b []byte, to net.Addr) (int, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if c.closed {
-		return 0, c.failure("write", net.ErrClosed)
+		return 0, c.opError("write", net.ErrClosed)
 	}
 	l, err := n.linkTo(c.host, to.String())
 	if err != nil {
-		return 0, c.failure("write", err)
+		return 0, c.opError("write", err)
 	}
 	n.send(l, packet{from: c.host.addr, data: slices.Clone(b)})
 	return len(b), nil
@@ -138,7 +138,7 @@ func (c *packetConn) SetReadDeadline(t time.Time) error {
 	n := c.host.network
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	c.readDeadline = n.deadline(t)
+	c.readDeadline = n.toNetworkClock(t)
 	c.alarm.ring()
 	return nil
 }

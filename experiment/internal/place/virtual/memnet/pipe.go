@@ -40,8 +40,8 @@ func (p *pipe) isBlocked() bool {
 	return p.link.cut || p.link.from.frozen > 0 || (p.hold != nil && !p.hold.released)
 }
 
-// block makes the network look at the pipe again when something heals.
-func (p *pipe) block() {
+// waitForHeal makes the network look at the pipe again when something heals.
+func (p *pipe) waitForHeal() {
 	if !p.isListed {
 		p.isListed = true
 		p.network.blocked = append(p.network.blocked, p)
@@ -50,11 +50,11 @@ func (p *pipe) block() {
 
 // write takes over some data, or with nil ends the stream.
 func (p *pipe) write(data []byte) {
-	p.link.count()
+	p.link.countMessage()
 	p.size += len(data)
 	p.waiting = append(p.waiting, segment{data: data})
 	if p.isBlocked() {
-		p.block()
+		p.waitForHeal()
 	} else if !p.isListed {
 		p.sendWaiting()
 	}
@@ -66,11 +66,11 @@ func (p *pipe) sendWaiting() {
 	p.isListed = false
 	if p.unaccepted != nil && !p.link.to.accept(p.unaccepted) {
 		p.unread = true
-		p.back.resetIn(n.arrival(p.back.link))
+		p.back.resetIn(n.drawArrival(p.back.link))
 	}
 	p.unaccepted = nil
 	for _, s := range p.waiting {
-		s.due = n.arrival(p.link)
+		s.due = n.drawArrival(p.link)
 		if p.unread {
 			p.size -= len(s.data)
 			p.back.resetIn(s.due)
@@ -135,8 +135,8 @@ func (p *pipe) read(b []byte, now time.Duration) (n int, ended bool) {
 	return n, false
 }
 
-// next returns when the reader has something to do.
-func (p *pipe) next() time.Duration {
+// nextReadTime returns when the reader has something to do.
+func (p *pipe) nextReadTime() time.Duration {
 	if len(p.sent) > 0 {
 		return min(p.sent[0].due, p.resetAt)
 	}

@@ -9,8 +9,8 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// undone returns a warning if acknowledged writes appear to be lost, and the verdict does not count them.
-func undone(h *histories.History, d *descriptor, v *Verdict) string {
+// apparentLossWarning returns a warning if acknowledged writes appear to be lost, and the verdict does not count them.
+func apparentLossWarning(h *histories.History, d *descriptor, v *Verdict) string {
 	if v.Lost != nil || !d.object.Register || d.leaders {
 		return ""
 	}

@@ -11,29 +11,29 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// reign is a term, and how it ended.
-type reign struct {
+// leaderTerm is a term, and how it ended.
+type leaderTerm struct {
 	*histories.Term
 	successor *histories.Term // nil if no other node followed
 	fault     *recorded.Fault // the one that deposed it, if any
 	restart   *recorded.Fault // the first that ended its process since then, if any
 	succeeds  bool            // another node led before
-	next      *reign          // the node's next one in this office, if any
+	next      *leaderTerm     // the node's next one over the same key, if any
 }
 
-// office is a node as the leader of a key, or with Nil of the cluster.
-type office struct {
+// nodeAndKey is a node as the leader of a key, or with Nil of the cluster.
+type nodeAndKey struct {
 	node string
 	key  histories.Value
 }
 
-// reigns lists the terms of each office, in order.
-type reigns map[office][]*reign
+// termsByNodeAndKey lists the terms of each node and key, in order.
+type termsByNodeAndKey map[nodeAndKey][]*leaderTerm
 
-// findReigns returns all terms, in the order in which they began.
-func findReigns(h *histories.History, faults []recorded.Fault) (all []*reign) {
-	last := map[histories.Value]*reign{}
-	lastHeld := map[office]*reign{}
+// findTerms returns all terms, in the order in which they began.
+func findTerms(h *histories.History, faults []recorded.Fault) (all []*leaderTerm) {
+	last := map[histories.Value]*leaderTerm{}
+	lastHeld := map[nodeAndKey]*leaderTerm{}
 	for _, t := range h.Terms() {
 		r := last[t.Key]
 		succeeds := r != nil && r.Node != t.Node
@@ -42,18 +42,18 @@ func findReigns(h *histories.History, faults []recorded.Fault) (all []*reign) {
 			r.fault = r.deposedBy(faults, t.Began)
 			r.restart = r.restartedBy(faults)
 		}
-		last[t.Key] = &reign{Term: &t, succeeds: succeeds}
+		last[t.Key] = &leaderTerm{Term: &t, succeeds: succeeds}
 		all = append(all, last[t.Key])
-		if earlier := lastHeld[office{t.Node, t.Key}]; earlier != nil {
+		if earlier := lastHeld[nodeAndKey{t.Node, t.Key}]; earlier != nil {
 			earlier.next = last[t.Key]
 		}
-		lastHeld[office{t.Node, t.Key}] = last[t.Key]
+		lastHeld[nodeAndKey{t.Node, t.Key}] = last[t.Key]
 	}
 	return all
 }
 
 // keyName returns what was led, as verdicts name it. It is empty for the cluster.
-func (r *reign) keyName() string {
+func (r *leaderTerm) keyName() string {
 	if r.Key.IsNil() {
 		return ""
 	}
@@ -61,7 +61,7 @@ func (r *reign) keyName() string {
 }
 
 // mayLeadAgain reports whether the node may have been elected again when it answered an operation.
-func (r *reign) mayLeadAgain(op *histories.Operation) bool {
+func (r *leaderTerm) mayLeadAgain(op *histories.Operation) bool {
 	if r.next == nil {
 		return false
 	}
@@ -69,8 +69,8 @@ func (r *reign) mayLeadAgain(op *histories.Operation) bool {
 	return op.Completed > elected.Position || (op.Return != histories.UnknownTime && op.Return > elected.Earliest)
 }
 
-// lastBegun returns the last reign in an office that had begun at a position, or nil.
-func (all reigns) lastBegun(at office, position int32) *reign {
+// lastBegun returns the last term of a node and key that had begun at a position, or nil.
+func (all termsByNodeAndKey) lastBegun(at nodeAndKey, position int32) *leaderTerm {
 	held := all[at]
 	n := sort.Search(len(held), func(i int) bool { return held[i].Began.Position > position })
 	if n == 0 {
@@ -79,41 +79,41 @@ func (all reigns) lastBegun(at office, position int32) *reign {
 	return held[n-1]
 }
 
-func byOffice(list []*reign) reigns {
-	all := reigns{}
+func groupByNodeAndKey(list []*leaderTerm) termsByNodeAndKey {
+	all := termsByNodeAndKey{}
 	for _, r := range list {
-		at := office{r.Node, r.Key}
+		at := nodeAndKey{r.Node, r.Key}
 		all[at] = append(all[at], r)
 	}
 	return all
 }
 
 // tookOverAt reports whether a node replaced another leader within a moment of a time.
-func (all reigns) tookOverAt(of office, at int64) bool {
+func (all termsByNodeAndKey) tookOverAt(of nodeAndKey, at int64) bool {
 	held := all[of]
 	n := sort.Search(len(held), func(i int) bool { return held[i].Began.Latest >= at-recorded.Reaction })
 	return at != histories.UnknownTime && n < len(held) && held[n].succeeds && held[n].Began.Earliest <= at && held[n].Began.Latest <= at+recorded.Reaction
 }
 
-// deposedBy returns the fault that ended a reign, among those that began before a takeover; nil if
+// deposedBy returns the fault that ended a term, among those that began before a takeover; nil if
 // none can have.
-func (r *reign) deposedBy(faults []recorded.Fault, takeover histories.Moment) *recorded.Fault {
+func (r *leaderTerm) deposedBy(faults []recorded.Fault, takeover histories.Moment) *recorded.Fault {
 	election := stretch{r.Began.Position, takeover.Position, r.successor.Began.Earliest - episodeGap, takeover.Latest}
-	return weightiest(faults, r.Node, election, func(f *recorded.Fault) bool {
+	return mostFeltFault(faults, r.Node, election, func(f *recorded.Fault) bool {
 		return f.MayHit(r.Node) && f.Overlaps(election.from, election.to) && f.To >= election.since
 	})
 }
 
-// candidates returns the faults that may have cost a node the lead. The takeover is the first bad
+// possibleCauses returns the faults that may have cost a node the lead. The takeover is the first bad
 // observation. An election takes time, so the last good one is a second before the node was last seen
 // to lead, or its last write since then. But a node may acknowledge writes while it is being replaced,
 // so that write counts only if it leaves a candidate.
-func (r *reign) candidates(h *histories.History, faults []recorded.Fault, takeover histories.Moment) []*recorded.Fault {
+func (r *leaderTerm) possibleCauses(h *histories.History, faults []recorded.Fault, takeover histories.Moment) []*recorded.Fault {
 	since := func(good int32) []*recorded.Fault {
 		o := Between(good, takeover.Position, r.Node)
 		found := o.Candidates(faults)
 		return slices.DeleteFunc(slices.Clone(found), func(f *recorded.Fault) bool {
-			return f.To < r.successor.Began.Earliest-episodeGap || slices.ContainsFunc(found, func(later *recorded.Fault) bool { return r.outlasted(f, later) })
+			return f.To < r.successor.Began.Earliest-episodeGap || slices.ContainsFunc(found, func(later *recorded.Fault) bool { return r.wasTooShort(f, later) })
 		})
 	}
 	if found := since(r.lastWrite(h, takeover.Position)); len(found) > 0 {
@@ -122,17 +122,17 @@ func (r *reign) candidates(h *histories.History, faults []recorded.Fault, takeov
 	return since(r.Began.Position)
 }
 
-// outlasted reports whether a fault was too short to cost the node the lead: it was still seen to lead
+// wasTooShort reports whether a fault was too short to cost the node the lead: it was still seen to lead
 // after a later fault had kept it away for longer. A kill is never too short.
-func (r *reign) outlasted(f, later *recorded.Fault) bool {
+func (r *leaderTerm) wasTooShort(f, later *recorded.Fault) bool {
 	away := min(later.To, r.successor.Began.Earliest) - later.From
 	return f.Lasts() && !f.Kills() && f.Stop < later.Start && later.Verb() != "" && later.Hits(r.Node) && away > f.To-f.From
 }
 
 // lastWrite returns where the last write before a position began that the node must have committed: it
 // acknowledged it, or was still seen to lead afterwards. Without a recent one, it returns the beginning
-// of the reign.
-func (r *reign) lastWrite(h *histories.History, before int32) int32 {
+// of the term.
+func (r *leaderTerm) lastWrite(h *histories.History, before int32) int32 {
 	ops := h.Operations
 	led := r.successor.Began.Earliest
 	for i := sort.Search(len(ops), func(i int) bool { return ops[i].Invoked > before }) - 1; i >= 0; i-- {
@@ -150,7 +150,7 @@ func (r *reign) lastWrite(h *histories.History, before int32) int32 {
 
 // restartedBy returns the first fault that killed the node and had not ended at the takeover, or nil.
 // It need not be the one that deposed it.
-func (r *reign) restartedBy(faults []recorded.Fault) *recorded.Fault {
+func (r *leaderTerm) restartedBy(faults []recorded.Fault) *recorded.Fault {
 	for i := range faults {
 		if f := &faults[i]; f.Stop > r.successor.Began.Position && f.Acted() && f.Kills() && f.Hits(r.Node) {
 			return f

@@ -61,7 +61,7 @@ func TestWritesThatAppearToBeLost(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			got := undone(h, Register.d, &Verdict{Kept: Violated, Model: "register"})
+			got := apparentLossWarning(h, Register.d, &Verdict{Kept: Violated, Model: "register"})
 			if !strings.HasPrefix(got, test.want) || (got == "") != (test.want == "") {
 				t.Error(got)
 			}
@@ -79,7 +79,7 @@ func TestOnlyPathsThatWentBackAppearToLoseWrites(t *testing.T) {
 		{Holds, Holds, Violated, false}, {Holds, Violated, Violated, true}, {Violated, Holds, Violated, true}, {Violated, Violated, Holds, false},
 	} {
 		v := &Verdict{Kept: Violated, Levels: map[Level]Answer{OrderedLag: c.lag, MonotonicReads: c.monotonic}, Paths: map[string]*Verdict{"p": {Kept: c.path}}}
-		if got := undone(scripted(t, script), Register.d, v); (got != "") != c.warns {
+		if got := apparentLossWarning(scripted(t, script), Register.d, v); (got != "") != c.warns {
 			t.Errorf("%+v: got %q", c, got)
 		}
 	}

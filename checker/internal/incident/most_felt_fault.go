@@ -30,11 +30,11 @@ func (s stretch) shareOf(f *recorded.Fault) float64 {
 	return 0
 }
 
-// weightiest returns the fault, among those that fit, that a node felt most in a stretch; nil if none
+// mostFeltFault returns the fault, among those that fit, that a node felt most in a stretch; nil if none
 // fits. That is one that takes a node out of the cluster, if it was in force at the end or for most of
 // the stretch, and otherwise the one that was in force for longest. It says for how long a deposed
 // leader may have been away, and is never named as a cause: see cause.go.
-func weightiest(faults []recorded.Fault, node string, s stretch, fits func(*recorded.Fault) bool) (found *recorded.Fault) {
+func mostFeltFault(faults []recorded.Fault, node string, s stretch, fits func(*recorded.Fault) bool) (found *recorded.Fault) {
 	takesOut := func(f *recorded.Fault) bool { return f.Kills() || f.Verb() != "" }
 	toTheEnd := func(f *recorded.Fault) bool { return takesOut(f) && f.Overlaps(s.to, s.to) }
 	mostly := func(f *recorded.Fault) bool { return takesOut(f) && s.shareOf(f) >= 0.5 }
