@@ -72,7 +72,7 @@ func listAnomalies() string {
 		lines = append(lines, listed(string(kind), kind.Title(), nameColumn))
 	}
 	return `Verdicts name anomalies by their kind, and so does "allow" in a policy.
-docs/verdict.md explains them.` + section("Kinds of anomaly", lines)
+docs/verdict.md says which level each breaks.` + section("Kinds of anomaly", lines)
 }
 
 func listRoles() string {
