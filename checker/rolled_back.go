@@ -200,16 +200,16 @@ func (r *rollbackFinder) keptStateBetween(first int32, second *histories.Operati
 type newestReads map[recorded.NodeAndPath]int32
 
 // appliedBefore returns the position before which a node had applied all writes when it answered a
-// read, or 0 if nothing shows that. It then notes the read as progress if counts is set.
+// read, or 0 if nothing shows that. It then notes the read in p, if counts is set.
 func (r *rollbackFinder) appliedBefore(p newestReads, read int32, counts bool) (position int32) {
 	op := &r.h.Operations[read]
 	at := recorded.NodeAndPath{Node: op.Node, Path: op.Path}
-	proof, some := p[at]
-	some = some && r.keptStateBetween(proof, op)
-	if some && r.h.Operations[proof].Precedes(op) {
+	proof, known := p[at]
+	stillValid := known && r.keptStateBetween(proof, op)
+	if stillValid && r.h.Operations[proof].Precedes(op) {
 		position = max(0, r.lifetimeOf(proof).began)
 	}
-	if counts && (!some || r.lifetimeOf(read).began > r.lifetimeOf(proof).began) {
+	if counts && (!stillValid || r.lifetimeOf(read).began > r.lifetimeOf(proof).began) {
 		p[at] = read
 	}
 	return position
@@ -249,7 +249,8 @@ func (r *rollbackFinder) markLost(read, before int32, survived func(*valueLifeti
 // will ever apply. So the write of 2 is lost. Without the read of y, b might only lag.
 func (r *rollbackFinder) findLostAtNextLeader() {
 	terms := slices.DeleteFunc(r.h.Terms(), func(t histories.Term) bool { return !t.Key.IsNil() })
-	now, proofs := 0, newestReads{} // reads of the leader's own latest write
+	now := 0
+	proofs := newestReads{} // reads of the leader's own latest write
 	type register struct {
 		recorded.NodeAndPath
 		key int32
@@ -268,7 +269,9 @@ func (r *rollbackFinder) findLostAtNextLeader() {
 		if now == 0 || r.h.Nodes[op.Node] != terms[now].Node || terms[now-1].Node == terms[now].Node {
 			continue
 		}
-		if passed := r.appliedBefore(proofs, i, f.write != nil && f.write.Node == op.Node); passed > 0 && (newest == 0 || newest <= f.effectiveBy) {
+		readsOwnWrite := f.write != nil && f.write.Node == op.Node
+		neverShowedNewer := newest == 0 || newest <= f.effectiveBy
+		if passed := r.appliedBefore(proofs, i, readsOwnWrite); passed > 0 && neverShowedNewer {
 			r.markLost(i, passed, func(f *valueLifetime) bool {
 				return r.h.Nodes[f.write.Node] != terms[now-1].Node || f.lastReadElsewhere > op.Invoked
 			})
@@ -306,14 +309,16 @@ func (r *rollbackFinder) findLostAfterFault() {
 			reg.last = map[recorded.NodeAndPath]int32{}
 			reg.passed = map[recorded.NodeAndPath]int32{}
 		}
-		if last, some := reg.last[at]; some && r.h.Operations[last].Precedes(op) {
+		if last, known := reg.last[at]; known && r.h.Operations[last].Precedes(op) {
 			had := r.lifetimeOf(last)
-			if r.lifetimeOf(i).effectiveBy < had.began && had.write.Node == op.Node &&
-				slices.ContainsFunc(faults, func(f histories.FaultSpan) bool { return f.Start < op.Completed && had.began < f.Stop }) {
+			undidOwnWrite := r.lifetimeOf(i).effectiveBy < had.began && had.write.Node == op.Node
+			meanwhile := func(f histories.FaultSpan) bool { return f.Start < op.Completed && had.began < f.Stop }
+			if undidOwnWrite && slices.ContainsFunc(faults, meanwhile) {
 				reg.back = op.Invoked
 			}
 		}
-		reg.last[at], reg.passed[at] = i, r.appliedBefore(proofs, i, true)
+		reg.last[at] = i
+		reg.passed[at] = r.appliedBefore(proofs, i, true)
 		if reg.back == 0 {
 			continue
 		}

@@ -25,7 +25,7 @@ import (
 // reads the source, and relies on the compiler for the assertions that it finds there.
 
 // declaredElsewhere are the abilities that adapters.go only names.
-var declaredElsewhere = []string{"nemesis.Faulting", "tree.System", "experiment.explaining", "simulator.simulated"}
+var declaredElsewhere = []string{"nemesis.Faulting", "tree.System", "experiment.explaining", "simulator.simulatedSystem"}
 
 // namesakes are methods that have the name of an ability's, and nothing to do with it.
 var namesakes = []string{
@@ -184,7 +184,7 @@ func promised(s systems.System) map[string]string {
 		shape := s.Shape(p)
 		for ability, needed := range map[string]bool{
 			"systems.Dependent": shape.Servers > 0, "systems.Pushing": shape.Pushed > 0,
-			"systems.Reconfiguring": shape.Reconfigurable, "simulator.simulated": p == systems.Simulator,
+			"systems.Reconfiguring": shape.Reconfigurable, "simulator.simulatedSystem": p == systems.Simulator,
 		} {
 			if needed {
 				need[ability] = "its shape --on " + string(p)

@@ -71,8 +71,8 @@ func (r *registers) likelyChoice() (reads []int32, likely []int) {
 	return reads, likely
 }
 
-// withChoice returns a copy in which the ambiguous reads have a source. A turn counts the candidates of a read,
-// backwards from the likely one.
+// withChoice returns a copy in which the ambiguous reads have a source. turns says which: for each read, 0
+// chooses its likely candidate, 1 the candidate before that, and so on.
 func (r *registers) withChoice(reads []int32, likely, turns []int) *registers {
 	chosen := *r
 	chosen.source = slices.Clone(r.source)

@@ -12,7 +12,7 @@ import (
 
 // WrongRead is a read that is stale, contradictory or both.
 type WrongRead struct {
-	order.StaleRead      // if it is not stale, missed is the read itself
+	order.StaleRead      // if it is not stale, Missed is the read itself
 	stale, contradictory bool
 	origin               *origin
 }
@@ -24,10 +24,10 @@ func (c *Cluster) WrongReads(stale []order.StaleRead, contradictory []int32) []W
 	all := make([]WrongRead, 0, len(stale)+len(contradictory))
 	final := recorded.FinalReads(h)
 	for _, s := range stale {
-		all = append(all, WrongRead{s, true, h.Operations[s.Op].Invoked > final, nil})
+		all = append(all, WrongRead{StaleRead: s, stale: true, contradictory: h.Operations[s.Op].Invoked > final})
 	}
 	for _, op := range contradictory {
-		all = append(all, WrongRead{order.StaleRead{Op: op, Missed: op, Lag: -1}, false, true, nil})
+		all = append(all, WrongRead{StaleRead: order.StaleRead{Op: op, Missed: op, Lag: -1}, contradictory: true})
 	}
 	slices.SortFunc(all, func(a, b WrongRead) int {
 		return cmp.Or(cmp.Compare(a.Op, b.Op), TrueFirst(a.stale, b.stale), cmp.Compare(b.Lag, a.Lag))
@@ -44,8 +44,8 @@ func (c *Cluster) WrongReads(stale []order.StaleRead, contradictory []int32) []W
 	return merged
 }
 
-// LastRead returns the last of the operations of a contradiction that returned a read: the one
-// that counts as contradictory. It returns none if there are only writes.
+// LastRead returns the read that counts as contradictory, which is the last one among the operations of a
+// contradiction. The list has that one read, or is empty if there are only writes.
 func LastRead(h *histories.History, ops []int32) []int32 {
 	last := noOp
 	for _, i := range ops {

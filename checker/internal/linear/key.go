@@ -40,7 +40,7 @@ func (k *keyCheck) decideKey() keyOutcome {
 	if k.ctx.Err() != nil {
 		return keyOutcome{keyResult: keyResult{answer: Undecided, reason: whyContextEnded(k.ctx.Err())}}
 	}
-	if rules := k.engine == EngineAuto || k.engine == EngineFast; rules && k.spec.Model.Narrow != nil {
+	if mayUseRules := k.engine == EngineAuto || k.engine == EngineFast; mayUseRules && k.spec.Model.Narrow != nil {
 		all := len(k.ops)
 		if k.ops = k.spec.Model.Narrow(k.h, k.ops, k.spec.Start(k.key)); k.ops == nil {
 			return keyOutcome{keyResult: keyResult{answer: Holds, engine: EngineFast}, operations: all}
@@ -49,7 +49,7 @@ func (k *keyCheck) decideKey() keyOutcome {
 		if out, done := k.asRegister(); done {
 			return out
 		}
-	} else if rules && k.share == firstShare { // what they leave open stays open
+	} else if mayUseRules && k.share == firstShare { // only on the first attempt, since a larger budget does not help them
 		if out, done := k.tryFastEngines(); done {
 			return out
 		}
@@ -62,8 +62,8 @@ func (k *keyCheck) decideKey() keyOutcome {
 		return out
 	}
 	out := keyOutcome{operations: len(p.Calls)}
-	second := k.engine == EnginePorcupine
-	if !second {
+	usePorcupine := k.engine == EnginePorcupine
+	if !usePorcupine {
 		b := k.newBudget(windowedSteps / k.share)
 		b.steps += windowedCallSteps * int64(len(p.Calls))
 		search := newWindow(&p, b, allReductions, beamWidth)
@@ -74,9 +74,9 @@ func (k *keyCheck) decideKey() keyOutcome {
 				return k.uncheckedOutcome(err)
 			}
 		}
-		second = k.engine == EngineAuto && out.crowded
+		usePorcupine = k.engine == EngineAuto && out.crowded
 	}
-	if second {
+	if usePorcupine {
 		b := k.newBudget(porcupineSteps / k.share)
 		if k.engine == EnginePorcupine && k.share == 1 {
 			b.steps = 0 // limited by time only

@@ -8,13 +8,17 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 )
 
-// A failed narrow search proves nothing by itself: what it left out could have continued.
-// This file proves that nothing can. It starts at a point before the trouble with
-// configurations that are at least as good as any real one: each value that some call
-// will need, pending reads done, pending writes free, each choice of the pending
-// compare-and-sets done, and open calls that are never used up. If these die out too, and
-// none was left out, the history is violated, whatever came before. The proof holds only
-// for registers, where a state is a value.
+// A search with a narrow beam proves nothing when it fails, since a configuration that it left out could have
+// continued. This file proves that none can. It starts again at a checkpoint before the failure, from
+// configurations that are at least as good as any real one:
+//
+//   - the register has any value that some call will need,
+//   - all pending reads are done, and all pending writes are free (see windowed.go),
+//   - any subset of the pending compare-and-sets is done, and
+//   - open calls are never used up.
+//
+// If these die out too, and none was left out, the history is violated, whatever came before. The proof holds
+// only for registers, where a state is a value.
 
 const (
 	refuteWidth = 1024
@@ -22,8 +26,8 @@ const (
 	refuteCAS   = 8       // more pending compare-and-sets have too many choices
 )
 
-// proveDeadEnd reports whether nothing gets from a point past the trouble, and the completion
-// that shows it.
+// proveDeadEnd reports whether no configuration gets from a checkpoint past the failure, and returns
+// the completion that shows it.
 func (w *window) proveDeadEnd(ctx context.Context, from *checkpoint) (failedAt int32, refuted bool) {
 	cas := from.pending &^ (from.reads | from.blind)
 	if _, register := w.p.Machine.(model.RegisterMachine); !register || bits.OnesCount64(cas) > refuteCAS {

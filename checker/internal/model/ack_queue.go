@@ -54,8 +54,16 @@ var ackQueueModel = Definition[ackQueue]{
 // ones delivered but not acknowledged. Of the undelivered ones, up to lost may have been
 // delivered to clients that never received them.
 type ackQueue struct {
-	messages    histories.Value // a map of lists of two numbers
+	messages    histories.Value // maps each value to its two counts; see countsOf
 	fresh, lost int64
+}
+
+// countsOf unpacks an entry of ackQueue.messages.
+func countsOf(entry histories.Value) (waiting, unacknowledged int64) {
+	first, second, _ := entry.AsPair()
+	waiting, _ = first.AsInt()
+	unacknowledged, _ = second.AsInt()
+	return waiting, unacknowledged
 }
 
 // markAllDelivered counts all messages as delivered, to clients that never received them.
@@ -65,10 +73,8 @@ func (q ackQueue) markAllDelivered() ackQueue {
 	}
 	pairs, _ := q.messages.Pairs()
 	for i := range pairs {
-		first, second, _ := pairs[i].Value.AsPair()
-		a, _ := first.AsInt()
-		b, _ := second.AsInt()
-		pairs[i].Value = histories.List(histories.Int(0), histories.Int(a+b))
+		waiting, unacknowledged := countsOf(pairs[i].Value)
+		pairs[i].Value = histories.List(histories.Int(0), histories.Int(waiting+unacknowledged))
 	}
 	return ackQueue{histories.Map(pairs...), 0, q.lost - q.fresh}
 }
@@ -81,14 +87,14 @@ func (q ackQueue) adjustCounts(message histories.Value, fresh, delivered int64) 
 		at = len(pairs)
 		pairs = append(pairs, histories.Pair{Key: message, Value: histories.List(histories.Int(0), histories.Int(0))})
 	}
-	first, second, _ := pairs[at].Value.AsPair()
-	a, _ := first.AsInt()
-	b, _ := second.AsInt()
-	if a, b = a+fresh, b+delivered; a < 0 || b < 0 {
+	waiting, unacknowledged := countsOf(pairs[at].Value)
+	waiting += fresh
+	unacknowledged += delivered
+	if waiting < 0 || unacknowledged < 0 {
 		return q, false
 	}
-	pairs[at].Value = histories.List(histories.Int(a), histories.Int(b))
-	if a+b == 0 {
+	pairs[at].Value = histories.List(histories.Int(waiting), histories.Int(unacknowledged))
+	if waiting+unacknowledged == 0 {
 		pairs = slices.Delete(pairs, at, at+1)
 	}
 	q.messages = histories.Map(pairs...)

@@ -102,20 +102,20 @@ func ruleFencedLock(o *subject) (Ruling, error) {
 		level, named := levels[calls[i].Op]
 		stages[i] = stage{level, !named}
 	}
-	order, over, began := inStages(calls, stages)
-	if over == noCall {
+	order, endedFirst, beganLater := inStages(calls, stages)
+	if endedFirst == noCall {
 		return Ruling{Order: order}, nil
 	}
-	proof := []Call{calls[over], calls[began]}
-	high, low := stages[over].level/2, stages[began].level/2
+	proof := []Call{calls[endedFirst], calls[beganLater]}
+	high, low := stages[endedFirst].level/2, stages[beganLater].level/2
 	for _, token := range []int32{high, low} {
 		if token > 0 {
 			proof = append(proof, acquired[token])
 		}
 	}
 	switch {
-	case !calls[began].Known: // the earlier unknown acquires are needed for lower tokens
-		n := slices.Index(orphans, calls[began])
+	case !calls[beganLater].Known: // the earlier unknown acquires are needed for lower tokens
+		n := slices.Index(orphans, calls[beganLater])
 		return o.violationOf(violationTokenEarly, append(orphans[:n:n], proof...)...), nil
 	case high == low:
 		return o.violationOf(violationTokenEarly, proof...), nil

@@ -171,7 +171,7 @@ func (g *graph) takesPart(i int32) bool {
 }
 
 // releaseState removes a number of reasons to wait from a state of a key. Once the state waits
-// for nothing, release sorts it, its reads that are ready and then what follows.
+// for nothing, it is sorted, and so are its reads that are ready and the states that follow.
 func (g *graph) releaseState(key, s, reasons int32) {
 	reg := g.registers[key]
 	for ; int(s) < len(reg.states); s++ {

@@ -31,11 +31,11 @@ func (f *Fault) String() string { return f.Title() + words.Prefixed(", ", f.Time
 
 // Title is the name of the fault, and its targets.
 func (f *Fault) Title() string {
-	words := []string{f.Name}
+	parts := []string{f.Name}
 	if f.Unnamed() && len(f.Targets) > 0 {
-		words = append(words, "on")
+		parts = append(parts, "on")
 	}
-	return strings.Join(append(words, f.Targets...), " ")
+	return strings.Join(append(parts, f.Targets...), " ")
 }
 
 // Times says when the fault was in force. It is empty if the history has no times.

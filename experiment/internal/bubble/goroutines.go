@@ -12,7 +12,7 @@ import (
 	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual"
 )
 
-// goroutine is one of a dump, which is the only way to learn what a goroutine waits for:
+// goroutine is an entry in a dump of all stacks. A dump is the only way to learn what a goroutine waits for:
 //
 //	goroutine 7 [sync.Mutex.Lock, synctest bubble 1 labels:{"stalemate.node": "n1", "stalemate.start": "3"}]:
 //	example.com/store.(*Node).Put(0xc000123456)
@@ -108,7 +108,7 @@ func (g goroutine) String() string {
 	return strings.ReplaceAll(text, "\n", "\n    ")
 }
 
-// distinctGoroutines returns the first few goroutines that differ in their frames.
+// distinctGoroutines describes the first few goroutines that differ in their frames.
 func distinctGoroutines(all []goroutine) string {
 	const most = 3
 	var texts, seen []string

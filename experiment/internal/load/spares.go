@@ -17,7 +17,7 @@ import (
 	"github.com/stalemate-io/stalemate/workloads/leadership"
 )
 
-// keyDraws is how often a spare writer draws a key to avoid the one that it is told.
+// keyDraws is how often a spare writer draws its operation again, to avoid the key that readers check for a loss.
 const keyDraws = 5
 
 // Spares are the clients of a run that work only while the leader changes.
