@@ -24,10 +24,11 @@ var notRun = map[string]map[string]string{
 		"stalemate doctor --get kafka": "downloads Kafka",
 	},
 	"docs/tutorial.md": {
-		"make build":                 "the test builds the program itself",
-		"export PATH=$PWD/bin:$PATH": "the test sets PATH itself",
-		"stalemate serve":            "runs until it is stopped",
-		"go build -C examples/raft":  "make test-examples runs it",
+		"make build":                            "the test builds the program itself",
+		"export PATH=$PWD/bin:$PATH":            "the test sets PATH itself",
+		"stalemate doctor --get java,zookeeper": "make test has done that",
+		"stalemate serve":                       "runs until it is stopped",
+		"go build -C examples/raft":             "make test-examples runs it",
 	},
 	"docs/own-system.md": {
 		"stalemate run experiment.yaml": "takes half a minute; TestWhatInitWritesRunsAtOnce tries the file",
@@ -44,6 +45,7 @@ var notRun = map[string]map[string]string{
 var kept = map[string]string{
 	"stalemate run kafka-kraft": pictured,
 	"stalemate run zookeeper --compose examples/zookeeper/docker-compose.yml --faults isolate-leader --read get,sync,check --rate 50 --keys 2": "testdata/tutorial/zookeeper/20261226T060101.015Z",
+	"stalemate run zookeeper --faults isolate-leader --read get,sync,check --rate 50 --keys 2":                                                 "testdata/tutorial/zookeeper/20261229T124918.778Z",
 	"stalemate run examples/raft/raft.yaml --read local --faults isolate-leader --time 15s --rate 100 --keys 2":                                "testdata/tutorial/raft/20261226T015317.319Z",
 }
 
