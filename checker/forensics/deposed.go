@@ -168,13 +168,11 @@ func (m *term) successorLine(all leaderLines) (best *kafkalogs.Fact) {
 	if after == kafkalogs.Unknown {
 		after = m.ended.State.LeaderEpoch - 1
 	}
-	rank := func(f *kafkalogs.Fact) (fromFollower int, distance time.Duration) {
-		if f.Node != f.State.Leader {
-			fromFollower = 1
-		}
-		distance, _ = timeBetween(f, m.ended)
-		return fromFollower, distance.Abs()
+	distance := func(f *kafkalogs.Fact) time.Duration {
+		d, _ := timeBetween(f, m.ended)
+		return d.Abs()
 	}
+	ofLeader := func(f *kafkalogs.Fact) bool { return f.Node == f.State.Leader }
 	for _, f := range all.inEpochsUpTo(after, m.ended) {
 		if f.State.Leader == m.of.broker || f.Node == m.of.broker {
 			continue
@@ -185,10 +183,9 @@ func (m *term) successorLine(all leaderLines) (best *kafkalogs.Fact) {
 		if f.State.LeaderEpoch > best.State.LeaderEpoch {
 			break
 		}
-		// Of two such lines of a node, one is from after a restart, or from another cluster.
-		kind, distance := rank(f)
-		bestKind, bestDistance := rank(best)
-		if kind < bestKind || (kind == bestKind && f.Node == best.Node && f.Time <= m.ended.Time && best.Time > m.ended.Time && distance < bestDistance) {
+		// A node logs an epoch twice if the topic or the cluster was created again.
+		nearer := f.Node == best.Node && f.Kind == best.Kind && distance(f) < distance(best)
+		if nearer || (ofLeader(f) && !ofLeader(best)) {
 			best = f
 		}
 	}

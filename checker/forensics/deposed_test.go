@@ -56,6 +56,10 @@ func TestDeposedLeaders(t *testing.T) {
 	play(t, []scene{
 		{"both logs", stepsDown("20m"), found, "broker 1 led t-0 in epoch 3 up to offset 190, although broker 2 began epoch 4 at offset 120&about 10m0s&70 records&!cause"},
 		{"its own log", stepsDown("20m")[:1], found, "broker 2 began epoch 4&do not show&70 records&missing: broker 2"},
+		{"in a topic's second life", []*log{
+			timeline("b1", leaderFrom(1, 3, 100), "10m|"+followerFrom(1, 2, 4, 120), "5h|"+leaderFrom(1, 3, 100), "5h10m30s|"+followerFrom(1, 2, 4, 190), "5h10m30s|"+truncates(1, 120)),
+			timeline("b2", followerFrom(2, 1, 3, 100), "10m|"+leaderFrom(2, 4, 120), "5h10m|"+leaderFrom(2, 4, 120)),
+		}, "divergent regress:1 deposed-leader:1", "about 30s"},
 		{"an ordinary change", stepsDown("10m0.4s"), OneOrder, "in flight&70 of t-0"},
 		{"brief, but cut off", stepsDown("10m0.4s", "9m58s|"+noHeartbeats), found, "about 400ms&heartbeats did not reach"},
 		{"very brief, after a lost heartbeat", stepsDown("10m0.05s", "9m58s|"+noHeartbeats), OneOrder, "in flight"},

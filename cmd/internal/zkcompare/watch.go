@@ -117,8 +117,8 @@ func (w *Watch) compareCounts(ctx context.Context) {
 
 func (w *Watch) compareSubtree(ctx context.Context) {
 	result := w.ensemble.walk(ctx, w.subtree, w.rate)
-	if ctx.Err() != nil {
-		return
+	if ctx.Err() != nil && len(result.differences) == 0 {
+		return // an interrupted walk counts only for what it found
 	}
 	found := slices.Clone(result.differences[:min(len(result.differences), mostDifferences)])
 	if result.stopped || len(result.differences) > mostDifferences {

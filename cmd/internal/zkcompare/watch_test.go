@@ -233,6 +233,18 @@ func TestAWalkKeepsItsRate(t *testing.T) {
 	}
 }
 
+func TestAnInterruptedWalkKeepsWhatItFound(t *testing.T) {
+	paths := []string{"/odd", "/wide"}
+	for i := range 300 {
+		paths = append(paths, fmt.Sprint("/wide/n", i))
+	}
+	e := newFake(1, paths...)
+	e.servers["a"].tree["/odd"] = fakeZnode{}
+	if said := e.watch(t, "/", time.Second); !strings.Contains(said, "/odd has") {
+		t.Error(said)
+	}
+}
+
 func TestMismatchesCountOnlyWhileTheyGrow(t *testing.T) {
 	s := newSummaries()
 	for i, step := range []struct {
