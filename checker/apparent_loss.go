@@ -40,5 +40,5 @@ func findApparentLoss(h *histories.History, v *Verdict) incident.ApparentLoss {
 	if wentBack := v.Levels[Linearizable] != Holds && (v.Levels[OrderedLag] != Holds || v.Levels[MonotonicReads] != Holds); wentBack {
 		brokePromise = func(path string) bool { return cmp.Or(v.Paths[path], v).Kept == Violated }
 	}
-	return incident.FindApparentLoss(h, hasVersions(h), v.bareEpisodes(), brokePromise)
+	return incident.FindApparentLoss(h, v.episodesWithoutStory(), brokePromise)
 }

@@ -72,7 +72,7 @@ func checkOnce(ctx context.Context, h *histories.History, o Options) (*Verdict, 
 	if err != nil {
 		return nil, err
 	}
-	c := &check{h: h, model: d, spec: s, options: &o, faults: recorded.Faults(h), versions: hasVersions(h)}
+	c := &check{h: h, model: d, spec: s, options: &o, faults: recorded.Faults(h), versions: recorded.HasVersions(h)}
 	c.scopes = sync.OnceValue(func() *incident.Scopes { return incident.ScopesOf(h, d.leaders) })
 	if err := cmp.Or(c.askable(), twinKeys(h, o.Default)); err != nil {
 		return nil, err
@@ -414,11 +414,4 @@ func (j *judgement) findTooStale() {
 			j.boundOpen = cmp.Or(j.boundOpen, "in some orders of the writes a read was too stale")
 		}
 	}
-}
-
-// hasVersions reports whether the system returned versions.
-func hasVersions(h *histories.History) bool {
-	return slices.ContainsFunc(h.Operations, func(op histories.Operation) bool {
-		return op.Version != histories.UnknownVersion
-	})
 }

@@ -149,7 +149,7 @@ func (e *Episode) withoutStory() *incident.Episode {
 	}
 }
 
-func (v *Verdict) bareEpisodes() (all []incident.Episode) {
+func (v *Verdict) episodesWithoutStory() (all []incident.Episode) {
 	for i := range v.Episodes {
 		all = append(all, *v.Episodes[i].withoutStory())
 	}

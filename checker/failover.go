@@ -35,7 +35,7 @@ type Failover struct {
 
 // findFailovers returns the failovers of a history with times, in order. v has its episodes.
 func findFailovers(h *histories.History, m Model, v *Verdict) (all []Failover) {
-	for _, f := range clusterOf(h, m).Failovers(v.bareEpisodes()) {
+	for _, f := range clusterOf(h, m).Failovers(v.episodesWithoutStory()) {
 		all = append(all, Failover(f))
 	}
 	return all

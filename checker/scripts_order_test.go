@@ -88,7 +88,7 @@ func checkOf(t *testing.T, script string, o Options) *check {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &check{h: h, model: d, spec: s, options: &o, versions: hasVersions(h)}
+	return &check{h: h, model: d, spec: s, options: &o, versions: recorded.HasVersions(h)}
 }
 
 func orderOf(t *testing.T, script string) *order.Result {

@@ -12,6 +12,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/modeltest"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/reference"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
@@ -91,7 +92,7 @@ func TestOrderedLagIsDecidedWithoutASearchIfAValueHasNoSource(t *testing.T) {
 			t.Fatalf("seed %d: ordered lag is said to be %s, trying every order says %v:\n%s", seed, found.Answer, holds, modeltest.Show(h))
 		}
 		r := model.Refute(h, view.Keys[0], callsOf(t, view, s), model.NilDatum)
-		if r == nil || r.Overwriter != nil || hasVersions(h) {
+		if r == nil || r.Overwriter != nil || recorded.HasVersions(h) {
 			return
 		}
 		phantoms++

@@ -33,7 +33,7 @@ func ForensicsSARIF(w io.Writer, j *JudgedLogs, version string) error {
 		}
 	}
 	for _, text := range j.blindSpots() {
-		s.notify("note", sentence(text)+".")
+		s.notify("note", asSentence(text))
 	}
 	return s.write(w)
 }

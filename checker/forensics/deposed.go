@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/histories/kafkalogs"
 )
 
@@ -267,15 +268,8 @@ func (a *analysis) describeDeposed(m *term, successor *kafkalogs.Fact) (f Findin
 	} else {
 		text += "It stayed leader for a time that these logs do not show"
 	}
-	text += fmt.Sprintf(", and then truncated %s%s", pluralRecords(d.DroppedRecords), why)
+	text += fmt.Sprintf(", and then truncated %s%s", words.Plural(int(d.DroppedRecords), "record"), why)
 	f = newFinding(Deposed, m.ended.Partition, text, slices.Concat(lines, why, []*kafkalogs.Fact{m.ended, m.truncated})...)
 	f.DeposedLeader = d
 	return f, known && (overlap < shortestOverlap || (overlap < ordinaryOverlap && why == nil))
-}
-
-func pluralRecords(n int64) string {
-	if n == 1 {
-		return "1 record"
-	}
-	return fmt.Sprintf("%d records", n)
 }

@@ -8,12 +8,12 @@ import (
 
 // Client is what the log of a producer or consumer names.
 type Client struct {
-	// Topics are the first few topics in its lines. Those in lines about an error come first.
+	// Topics are the first few topics in lines about an error. Without such lines, it has the first topic of any line.
 	Topics []string
 	// Bootstrap is the host:port of a broker, or empty.
 	Bootstrap string
 
-	troubled int // how many of the topics are from lines about an error
+	fromErrors bool // the topics are from lines about an error
 }
 
 // mostTopics is the maximum length of Client.Topics.
@@ -46,20 +46,21 @@ func (c *Client) line(text string) {
 			c.Bootstrap = m[1]
 		}
 	}
-	troubled := mayBeError(text) && clientError().MatchString(text)
-	if c.troubled == mostTopics || (!troubled && (len(c.Topics) > 0 || !strings.Contains(text, "artition"))) {
+	isError := mayBeError(text) && clientError().MatchString(text)
+	wantsAnyTopic := len(c.Topics) == 0 && strings.Contains(text, "artition")
+	if len(c.Topics) == mostTopics || (!isError && !wantsAnyTopic) {
 		return
 	}
 	m := partitionNamed().FindStringSubmatch(text)
 	if m == nil {
 		return
 	}
-	topic := strings.Join(m[1:], "")
-	if troubled && !slices.Contains(c.Topics[:c.troubled], topic) {
-		c.Topics = append(c.Topics[:c.troubled], topic)
-		c.troubled++
-	} else if !troubled {
-		c.Topics = []string{topic}
+	if isError && !c.fromErrors {
+		c.fromErrors = true
+		c.Topics = nil
+	}
+	if topic := strings.Join(m[1:], ""); !slices.Contains(c.Topics, topic) {
+		c.Topics = append(c.Topics, topic)
 	}
 }
 

@@ -1,7 +1,6 @@
 package kafkalogs
 
 import (
-	"strconv"
 	"strings"
 )
 
@@ -15,13 +14,7 @@ const (
 )
 
 // offset reads the number with which a text begins, or returns -1.
-func offset(s string) int64 {
-	n, err := strconv.ParseInt(leadingDigits(s), 10, 64)
-	if err != nil {
-		return -1
-	}
-	return n
-}
+func offset(s string) int64 { return parseInt64(leadingDigits(s), 10) }
 
 func truncated(name, target string, f *Fact) bool {
 	f.Kind = Truncated

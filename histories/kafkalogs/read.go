@@ -235,7 +235,10 @@ func (r *reader) line(text string) {
 			kind = general(trimmed)
 		}
 	}
-	if f = r.blank(); zooKeeperSaid(text, &f) {
+	if k, server := zooKeeperSaid(text); server != nil {
+		f = r.blank()
+		f.Kind = k
+		f.Server = server
 		f.Time = lastTime(text)
 		r.tell(f, text)
 		return

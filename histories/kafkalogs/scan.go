@@ -41,6 +41,15 @@ func number(s string) int32 {
 	return int32(n)
 }
 
+// parseInt64 reads an offset or a zxid, or returns -1.
+func parseInt64(digits string, base int) int64 {
+	n, err := strconv.ParseInt(digits, base, 64)
+	if err != nil {
+		return -1
+	}
+	return n
+}
+
 // leadingDigits returns the digits with which a text begins.
 func leadingDigits(s string) string { return s[:len(s)-len(strings.TrimLeft(s, "0123456789"))] }
 

@@ -1,7 +1,6 @@
 package kafkalogs
 
 import (
-	"strconv"
 	"strings"
 
 	"github.com/stalemate-io/stalemate/internal/fourletter"
@@ -75,34 +74,24 @@ var (
 	clientAhead = pattern(`Refusing session .*as it has seen zxid 0x([0-9a-f]+) our last zxid is 0x([0-9a-f]+)`)
 )
 
-// zooKeeperSaid reads a line of a server's log, in any layout.
-func zooKeeperSaid(text string, f *Fact) bool {
+// zooKeeperSaid reads a line of a server's log, in any layout. The server is nil if the line has no fact.
+func zooKeeperSaid(text string) (Kind, *Server) {
 	if strings.Contains(text, "igest") {
 		if m := digestMismatch().FindStringSubmatch(text); m != nil {
-			f.Kind = Mismatched
-			f.Server = serverOf("", fourletter.NewStatus())
-			f.Server.Zxid = parseZxid(m[1]+m[2], 10)
-			return true
+			s := serverOf("", fourletter.NewStatus())
+			s.Zxid = parseInt64(m[1]+m[2], 10)
+			return Mismatched, s
 		}
 	}
 	if strings.Contains(text, "seen zxid") {
 		if m := clientAhead().FindStringSubmatch(text); m != nil {
-			f.Kind = ClientAhead
-			f.Server = serverOf("", fourletter.NewStatus())
-			f.Server.ClientZxid = parseZxid(m[1], 16)
-			f.Server.Zxid = parseZxid(m[2], 16)
-			return true
+			s := serverOf("", fourletter.NewStatus())
+			s.ClientZxid = parseInt64(m[1], 16)
+			s.Zxid = parseInt64(m[2], 16)
+			return ClientAhead, s
 		}
 	}
-	return false
-}
-
-func parseZxid(digits string, base int) int64 {
-	n, err := strconv.ParseInt(digits, base, 64)
-	if err != nil {
-		return fourletter.Unknown
-	}
-	return n
+	return 0, nil
 }
 
 // zooKeeperLine matches the layouts of ZooKeeper's own releases, of the one in Kafka's, and of Hadoop's.

@@ -183,7 +183,7 @@ func lackedAfter(at int64, shown storyStep, reads []storyStep) bool {
 
 // strandedAcknowledgements returns the stranded writes that were acknowledged, of the terms that some
 // episodes blame. The first is the earliest.
-func strandedAcknowledgements(h *histories.History, faults []recorded.Fault, versions bool, episodes []Episode) (writes []*histories.Operation) {
+func strandedAcknowledgements(h *histories.History, faults []recorded.Fault, episodes []Episode) (writes []*histories.Operation) {
 	var f *strandedFinder
 	for _, e := range episodes {
 		if e.Kind != RolledBack {
@@ -191,7 +191,7 @@ func strandedAcknowledgements(h *histories.History, faults []recorded.Fault, ver
 		}
 		if f == nil {
 			all := findTerms(h, faults)
-			f = newStrandedFinder(newScopes(h, all, false), groupByNodeAndKey(all), storiesOnDemand(h), versions)
+			f = newStrandedFinder(newScopes(h, all, false), groupByNodeAndKey(all), storiesOnDemand(h), recorded.HasVersions(h))
 		}
 		for key, name := range f.h.Keys {
 			r := f.terms.lastBegun(nodeAndKey{e.Node, f.scopes.ofKey(name)}, int32(e.FirstEvent))

@@ -1,6 +1,7 @@
 package recorded
 
 import (
+	"slices"
 	"sort"
 
 	"github.com/stalemate-io/stalemate/histories"
@@ -32,3 +33,10 @@ func InvokedAfter(h *histories.History, position int32) []histories.Operation {
 
 // NodeAndPath is a node as one read path shows it.
 type NodeAndPath struct{ Node, Path int16 }
+
+// HasVersions reports whether any operation returned a version.
+func HasVersions(h *histories.History) bool {
+	return slices.ContainsFunc(h.Operations, func(op histories.Operation) bool {
+		return op.Version != histories.UnknownVersion
+	})
+}
