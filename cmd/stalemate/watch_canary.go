@@ -42,9 +42,11 @@ func newWatchOf(x *experiment.Experiment) *cobra.Command {
 	x.Rate = watchedRate
 	var compare *dataComparison
 	moreHelp := ""
+	violated := "a promise was broken"
 	if ensemble, ok := x.System.(*zookeeper.System); ok {
 		compare = &dataComparison{system: ensemble}
 		moreHelp = dataComparisonHelp
+		violated += ", or the servers hold different data"
 	}
 	c := &cobra.Command{
 		Use:   d.Name + " --addr HOST:PORT,…",
@@ -56,7 +58,7 @@ An alarm is raised if a read breaks the promise of its path, or if acknowledged
 writes are lost. A stale read on a path that allows it is shown, but is no alarm.
 
 ` + moreHelp + watchEnds + exitCodes(map[int]string{
-			exitHolds: "every promise was kept", exitViolated: "a promise was broken, or nodes hold different data",
+			exitHolds: "every promise was kept", exitViolated: violated,
 			exitUndecided: "undecided", exitFailed: "the cluster could not be used",
 		}),
 		Args: arguments(0, 0),
@@ -107,7 +109,7 @@ type probe interface {
 type keyProbe struct{ *experiment.Canary }
 
 func (keyProbe) NotChecked() []string {
-	return []string{"stale reads of other keys than the watch's own"}
+	return []string{"stale reads of keys other than the watch's own"}
 }
 
 // watchStore watches a system with registers. compare is nil unless that is ZooKeeper.

@@ -29,8 +29,8 @@ It reads a subtree on every server instead, and names the znodes that differ.
 
 func (f *dataComparison) bind(c *cobra.Command) {
 	fs := c.Flags()
-	fs.StringVar(&f.subtree, "compare", "", "only read: compare the znodes at and below this `path` on all servers")
-	fs.Float64Var(&f.rate, "compare-rate", 2500, "most znodes per second that --compare reads on each server")
+	fs.StringVar(&f.subtree, "compare", "", "compare the znodes at and below this `path` on all servers, and write no key")
+	fs.Float64Var(&f.rate, "compare-rate", 2500, "maximum number of znodes per second that --compare reads on each server")
 	inGroup(fs, groupWatch, "compare", "compare-rate")
 	usual(fs, "compare")
 	for _, ofTheKey := range []string{"store", "max-staleness", "read", "rate"} {
