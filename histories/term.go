@@ -31,6 +31,7 @@ type Moment struct {
 
 const (
 	fLeads        = "leads"
+	fClaims       = "claims"
 	fResigns      = "resigns"
 	fieldEpoch    = "epoch"
 	fieldEarliest = "earliest"
@@ -49,6 +50,10 @@ func Leads(node string, epoch Version, earliest int64) Event {
 // Resigns returns the event that says that a node no longer takes itself for the leader.
 // earliest is as in Leads.
 func Resigns(node string, earliest int64) Event { return termEvent(fResigns, node, earliest) }
+
+// Claims returns the event that says that a node takes itself for the leader, without a new election.
+// It said so at some time from earliest on, which is when it was asked.
+func Claims(node string, earliest int64) Event { return termEvent(fClaims, node, earliest) }
 
 func termEvent(f, node string, earliest int64) Event {
 	e := Event{Process: Cluster, Type: Info, F: f, Node: node}
