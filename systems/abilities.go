@@ -53,6 +53,8 @@ type ClusterAbilities struct {
 
 	// Who leads, and when.
 
+	Leadership   func() Leadership                                                           // Governed
+	LeaderOnly   func() histories.LeaderOnly                                                 // Restricted
 	Claim        func(ctx context.Context, node string) (epoch int64, leads bool, err error) // Claiming
 	Reign        func(context.Context) (leader string, epoch int64, err error)               // Reigning
 	LongestReign func(key histories.Value, node string) time.Duration                        // Dating
@@ -102,15 +104,17 @@ func WithAbilities(r Running) ClusterWithAbilities {
 
 // DataAbilities are those of what the clients of a run work on: Keys, Logs or Brokers.
 type DataAbilities struct {
-	OpenAt       func(ctx context.Context, node, path string) (Client, error) // Routed
-	Accepts      func(ctx context.Context, node string) bool                  // Probing
-	KeyLeaders   func(ctx context.Context, keys []string) ([]string, error)   // Sharded
-	LogLeaders   func(context.Context) ([]string, error)                      // Led
-	LongestReign func(key histories.Value, node string) time.Duration         // Dating
-	Forget       func()                                                       // Recorded
-	Growth       func(writesPerSecond float64) string                         // Growing
-	Remarks      func() []string                                              // Remarking
-	Remove       func(context.Context) error                                  // Removable
+	OpenAt        func(ctx context.Context, node, path string) (Client, error) // Routed
+	Accepts       func(ctx context.Context, node string) bool                  // Probing
+	KeyLeadership func(keys []string) Leadership                               // GovernedKeys
+	LogLeadership func() Leadership                                            // GovernedLogs
+	KeyLeaders    func(ctx context.Context, keys []string) ([]string, error)   // Sharded
+	LogLeaders    func(context.Context) ([]string, error)                      // Led
+	LongestReign  func(key histories.Value, node string) time.Duration         // Dating
+	Forget        func()                                                       // Recorded
+	Growth        func(writesPerSecond float64) string                         // Growing
+	Remarks       func() []string                                              // Remarking
+	Remove        func(context.Context) error                                  // Removable
 	// DoubtfulAnswers describes the answers that looked like errors and were taken for values, or returns "".
 	DoubtfulAnswers func() string
 }

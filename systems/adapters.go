@@ -135,7 +135,29 @@ type Remarking interface {
 }
 
 // 2. Leaders: who leads when, which a test of stale-leader reads has to know. A run uses the first of
-// Claiming, Reigning and Cluster.Leader that the cluster has.
+// Governed, Claiming, Reigning and Cluster.Leader that the cluster has.
+
+// Governed is a Cluster that can both name its leader and ask each node for its own role, or in which
+// the settings decide what can be asked.
+type Governed interface {
+	Leadership() Leadership
+}
+
+// GovernedKeys is like Governed for Registers. A run prefers it to Sharded.
+type GovernedKeys interface {
+	KeyLeadership(keys []string) Leadership
+}
+
+// GovernedLogs is like Governed for Logs. A run prefers it to Led.
+type GovernedLogs interface {
+	LogLeadership() Leadership
+}
+
+// Restricted is a Cluster that finds out what only its leaders serve, besides Workload.LeaderOnly.
+type Restricted interface {
+	// LeaderOnly is called when the clients have ended.
+	LeaderOnly() histories.LeaderOnly
+}
 
 // Claiming is a Cluster in which each node can be asked whether it leads. This shows for how
 // long a deposed leader keeps its role.
@@ -511,6 +533,12 @@ func (can *ClusterAbilities) addWorkloads(c Cluster) {
 }
 
 func (can *ClusterAbilities) addLeaders(c Cluster) {
+	if has, ok := c.(Governed); ok {
+		can.Leadership = has.Leadership
+	}
+	if has, ok := c.(Restricted); ok {
+		can.LeaderOnly = has.LeaderOnly
+	}
 	if has, ok := c.(Claiming); ok {
 		can.Claim = has.Claim
 	}
@@ -573,6 +601,12 @@ func DataAbilitiesOf(data interface{ Nodes() []string }) (can DataAbilities) {
 	}
 	if has, ok := data.(Probing); ok {
 		can.Accepts = has.Accepts
+	}
+	if has, ok := data.(GovernedKeys); ok {
+		can.KeyLeadership = has.KeyLeadership
+	}
+	if has, ok := data.(GovernedLogs); ok {
+		can.LogLeadership = has.LogLeadership
 	}
 	if has, ok := data.(Sharded); ok {
 		can.KeyLeaders = has.LeadersOf

@@ -14,6 +14,8 @@ type Topic struct {
 	Paths                []protocol.ReadPath
 	// Leaders, if not nil, is like Led.Leaders for the partitions.
 	Leaders func(context.Context) ([]string, error)
+	// Leadership may be set besides Leaders. It returns better questions about some of the partitions.
+	Leadership func([]protocol.Partition) Leadership
 	// ReadTimeout is how long clients should wait for the answer to a read, going by how fast the cluster
 	// was found to be. It counts if it is longer than the default of 1 s, and the user has set no timeout.
 	ReadTimeout time.Duration

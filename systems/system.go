@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"time"
+
+	"github.com/stalemate-io/stalemate/histories"
 )
 
 // Place is where the nodes of a system run, in the words of run.json.
@@ -126,6 +128,8 @@ type Workload struct {
 	// KeyLeaders is set if each key has a leader of its own, which the run can follow: see Led and
 	// Topic.Leaders.
 	KeyLeaders bool
+	// LeaderOnly is what only leaders serve. Clients must record the node that served it. See also Restricted.
+	LeaderOnly histories.LeaderOnly
 	// Takeover takes the place of Usual.Takeover, if these clients are served again only later.
 	Takeover time.Duration
 	// Extends names a workload whose clients this one has too. If this one is the default, the runs

@@ -41,8 +41,9 @@ type Workload struct {
 	tally   workloads.Tally
 	value   atomic.Int64
 
-	versions bool // the system returns them
-	keys     int  // that were created
+	versions bool   // the system returns them
+	keys     int    // that were created
+	unfollow func() // ends followLeaders
 
 	agents []workloads.Agent
 	// finals read each node at the end. They are open from the start, so that settling
@@ -190,7 +191,9 @@ func (w *Workload) finalPaths() []string {
 // Load sends operations until stop is closed. When ctx is done it abandons those in
 // progress.
 func (w *Workload) Load(ctx context.Context, stop <-chan struct{}) {
-	defer w.followLeaders()()
+	if w.unfollow == nil {
+		w.unfollow = w.followLeaders()
+	}
 	w.load.Run(ctx, stop, w.agents)
 }
 
@@ -304,6 +307,9 @@ func (w *Workload) Final(ctx context.Context, settled bool) {
 
 // Close closes every client.
 func (w *Workload) Close() error {
+	if w.unfollow != nil {
+		w.unfollow()
+	}
 	return errors.Join(workloads.Disconnect(w.agents), workloads.Disconnect(w.finals), workloads.Disconnect(w.spares))
 }
 

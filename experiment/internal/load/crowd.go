@@ -44,7 +44,7 @@ type crowd struct {
 
 	// moved and produced are the partitions of its two parts, in this order: see divide.
 	moved, produced []protocol.Partition
-	leaders         func(context.Context) ([]string, error) // of all partitions; nil if they are not known
+	topic           systems.Topic
 	unfollow        func()
 	named           int // how many names clients have taken
 
@@ -78,7 +78,7 @@ func newCrowd(ctx context.Context, e *Env, moving bool) (*crowd, error) {
 		t.Paths = slices.DeleteFunc(t.Paths, func(path protocol.ReadPath) bool { return e.Promises[string(path)] == "" })
 	}
 	var produced atomic.Int64
-	return &crowd{Env: e, leaders: t.Leaders, loadTimeout: e.readTimeout(t), options: leadership.Options{
+	return &crowd{Env: e, topic: t, loadTimeout: e.readTimeout(t), options: leadership.Options{
 		Brokers: t.Brokers, Controllers: t.Controllers, Partitions: t.Partitions, Paths: t.Paths, Clients: e.Clients, Think: e.Think,
 		Timeout:   max(time.Second, e.readTimeout(t)),
 		NextValue: func() int64 { return produced.Add(1) },

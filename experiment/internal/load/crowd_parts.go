@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/pipeline/roles"
 	"github.com/stalemate-io/stalemate/systems/protocol"
-	"github.com/stalemate-io/stalemate/workloads"
 	"github.com/stalemate-io/stalemate/workloads/data"
 	"github.com/stalemate-io/stalemate/workloads/leadership"
 )
@@ -97,18 +97,12 @@ func (c *crowd) newName() protocol.ID {
 // followPartitions records who leads the partitions that clients produce to, until end is called. The
 // leaders of the others are what their clients write.
 func (c *crowd) followPartitions() (end func()) {
-	if c.leaders == nil || len(c.produced) == 0 {
+	if len(c.produced) == 0 {
 		return func() {}
 	}
 	var keys []histories.Value
 	for _, p := range c.produced {
 		keys = append(keys, histories.String(p.String()))
 	}
-	return workloads.FollowLeaders(c.Recorder, keys, func(ctx context.Context) ([]string, error) {
-		all, err := c.leaders(ctx)
-		if err != nil {
-			return nil, err
-		}
-		return all[len(c.moved):], nil
-	})
+	return roles.FollowKeys(c.Recorder, keys, roles.OfTopic(c.topic, len(c.moved)))
 }

@@ -105,7 +105,7 @@ func (c *crowd) addSpares() {
 			}
 		}
 	}
-	if c.leaders == nil {
+	if c.topic.Leaders == nil {
 		return
 	}
 	// Kafka gives its brokers the partitions in turn, so that each leads two of these at first.

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/experiment/internal/failover"
 	"github.com/stalemate-io/stalemate/experiment/internal/folder"
 	"github.com/stalemate-io/stalemate/experiment/internal/load"
 	"github.com/stalemate-io/stalemate/histories"
@@ -27,10 +26,6 @@ func (r *recording) loadUnderFaults(ctx context.Context, w load.Work) (missed []
 	defer heal()
 	seen := newObserved(w.Counts)
 	schedule := &playedSchedule{r: r}
-	r.failovers = failover.NewWatch(r.Timeout)
-	if r.HasFaults() { // it works on every event, under the recorder's lock
-		r.rec.Observe(r.failovers.Observe)
-	}
 	n := &nemesis.Nemesis{
 		Cluster: r.cluster.ClusterWithAbilities, Windows: r.Windows, Healthy: r.Healthy, Rand: workloads.Rand(uint64(r.Seed), "fault targets"),
 		Succession: r.awaitSuccession(ctx), Script: r.Script, Elections: &r.elections, Log: r.logOf, Played: schedule.add,
@@ -68,7 +63,6 @@ func (r *recording) loadUnderFaults(ctx context.Context, w load.Work) (missed []
 		broken error
 		done   = make(chan struct{})
 	)
-	wait.Go(func() { r.followLeaders(breaking) })
 	wait.Go(func() { r.failovers.Follow(breaking) })
 	wait.Go(func() { r.failovers.Aim(ctx, breaking.Done(), r.clients.Spares.Clients, r.clients.Spares.Probe) })
 	wait.Go(func() {

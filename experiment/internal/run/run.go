@@ -262,6 +262,17 @@ func (r *recording) runPhases(ctx context.Context, w load.Work) error {
 	if err := r.startClock(); err != nil {
 		return err
 	}
+	r.failovers = failover.NewWatch(r.Timeout)
+	if r.HasFaults() { // it works on every event, under the recorder's lock
+		r.rec.Observe(r.failovers.Observe)
+	}
+	r.noteMembers()
+	r.noteLeaderOnly(r.Work.Offer.LeaderOnly)
+	if found := r.cluster.Can.LeaderOnly; found != nil {
+		defer func() { r.noteLeaderOnly(found()) }()
+	}
+	unfollow := r.followLeaders()
+	defer unfollow()
 	before := w.Counts().OK
 	missed, err := r.loadUnderFaults(ctx, w)
 	if r.notRestarted != nil { // final reads would only show that it is missing

@@ -25,7 +25,7 @@ var layers = []string{
 	"toys/... fromfile fromporcupine internal/pipeline/runcheck internal/pipeline/folders",
 	"systems/... reports/...",
 	"workloads/... nemesis policy internal/pipeline/formats internal/pipeline/release internal/pipeline/serverlog internal/pipeline/preflight",
-	"places/... internal/pipeline/keyops",
+	"places/... internal/pipeline/keyops internal/pipeline/roles",
 	"systems checker/... runs",
 	"systems/clock systems/protocol internal/pipeline/former internal/pipeline/repeat internal/testing/reference",
 	"histories/...",

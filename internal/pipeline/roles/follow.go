@@ -1,0 +1,216 @@
+// Package roles records who leads a cluster or its keys, and for how long a replaced leader keeps its role.
+//
+// follow.go asks the questions of a systems.Leadership again and again, and office.go turns the answers into
+// the events "leads", "claims" and "resigns". A question that fails only leaves a gap. sources.go finds the
+// questions among a system's abilities.
+package roles
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+const (
+	usualEvery = 100 * time.Millisecond
+	// hurriedEvery is the time between questions whose answer is about to change.
+	hurriedEvery = 15 * time.Millisecond
+	askLimit     = 2 * time.Second
+)
+
+// Options say what to follow, and where to record it.
+type Options struct {
+	systems.Leadership
+	// Keys are those that the answers are about. The cluster is histories.Nil.
+	Keys []histories.Value
+	Note func(histories.Event)
+	Now  func() int64 // the history's time
+	// LeadersEvery and RolesEvery are the usual times between two questions, if longer than 100 ms.
+	LeadersEvery, RolesEvery time.Duration
+	// AskFirst makes Follow ask for the leaders once before it returns.
+	AskFirst bool
+	// Electing, if not nil, reports whether a new leader is expected. The channel is closed when that may have changed.
+	Electing func() (bool, <-chan struct{})
+}
+
+type follower struct {
+	Options
+	questions []*question
+
+	mu      sync.Mutex
+	offices []*office
+}
+
+// A question is asked again and again, by a goroutine of its own.
+type question struct {
+	ask   func(context.Context) error
+	every time.Duration
+	// urgent reports whether an office expects the answer to change soon.
+	urgent func(*office) bool
+	// hurried is set while any does, under the follower's lock. wake tells of a change.
+	hurried bool
+	wake    chan struct{}
+}
+
+// FollowKeys is like Follow for the keys of a workload.
+func FollowKeys(rec *histories.Recorder, keys []histories.Value, l systems.Leadership) (end func()) {
+	return Follow(Options{Leadership: l, Keys: keys, Note: rec.Note, Now: rec.Now, AskFirst: true})
+}
+
+// Follow records roles until end is called.
+func Follow(o Options) (end func()) {
+	ctx, cancel := context.WithCancel(context.Background())
+	f := newFollower(o)
+	if o.AskFirst && o.Leaders != nil {
+		askOnce(ctx, f.askLeaders)
+	}
+	var wait sync.WaitGroup
+	for _, q := range f.questions {
+		wait.Go(func() { f.poll(ctx, q) })
+	}
+	return func() {
+		cancel()
+		wait.Wait()
+		f.recordLastClaims()
+	}
+}
+
+func newFollower(o Options) *follower {
+	f := &follower{Options: o}
+	for _, key := range o.Keys {
+		f.offices = append(f.offices, &office{key: key, note: o.Note, named: o.Leaders != nil})
+	}
+	if o.Leaders != nil {
+		f.addQuestion(f.askLeaders, o.LeadersEvery, (*office).awaitsName)
+	}
+	if o.Roles == nil {
+		return f
+	}
+	for _, node := range o.Nodes {
+		ask := func(ctx context.Context) error { return f.askNode(ctx, node) }
+		f.addQuestion(ask, o.RolesEvery, func(o *office) bool { return o.lingers(node) })
+	}
+	return f
+}
+
+func (f *follower) addQuestion(ask func(context.Context) error, every time.Duration, urgent func(*office) bool) {
+	f.questions = append(f.questions, &question{ask: ask, every: max(every, usualEvery), urgent: urgent, wake: make(chan struct{}, 1)})
+}
+
+func (f *follower) poll(ctx context.Context, q *question) {
+	for ctx.Err() == nil {
+		asked := time.Now()
+		if !askOnce(ctx, q.ask) {
+			return
+		}
+		f.awaitTurn(ctx, q, asked)
+	}
+}
+
+// askOnce reports whether it is of any use to ask again.
+func askOnce(ctx context.Context, ask func(context.Context) error) bool {
+	ctx, cancel := context.WithTimeout(ctx, askLimit)
+	defer cancel()
+	return !isFinal(ask(ctx))
+}
+
+func isFinal(err error) bool {
+	_, denied := errors.AsType[*systems.DeniedError](err)
+	return denied || errors.Is(err, errors.ErrUnsupported)
+}
+
+// awaitTurn waits until a question that has just been answered is due again.
+func (f *follower) awaitTurn(ctx context.Context, q *question, asked time.Time) {
+	// A question may be a command that keeps a processor busy.
+	short := min(q.every, max(hurriedEvery, 2*time.Since(asked)))
+	for {
+		pause := q.every
+		hurried, changed := f.isHurried(q)
+		if hurried {
+			pause = short
+		}
+		select {
+		case <-changed:
+		case <-q.wake:
+		case <-time.After(pause - time.Since(asked)):
+			return
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+func (f *follower) isHurried(q *question) (hurried bool, changed <-chan struct{}) {
+	if f.Electing != nil {
+		hurried, changed = f.Electing()
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return hurried || q.hurried, changed
+}
+
+// updatePace must be called with the lock held.
+func (f *follower) updatePace() {
+	for _, q := range f.questions {
+		urgent := slices.ContainsFunc(f.offices, q.urgent)
+		if urgent && !q.hurried && len(q.wake) == 0 {
+			q.wake <- struct{}{}
+		}
+		q.hurried = urgent
+	}
+}
+
+func (f *follower) askLeaders(ctx context.Context) error {
+	asked := f.Now()
+	leaders, err := f.Leaders(ctx)
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for i, o := range f.offices {
+		switch {
+		case isFinal(err):
+			o.named = false
+		case err == nil && i < len(leaders) && leaders[i].Node != "":
+			o.takeLeader(leaders[i], asked, f.earliestTakeover(o, leaders[i].Node))
+		}
+	}
+	f.updatePace()
+	return err
+}
+
+// earliestTakeover returns a time before which a node that has just been named did not lead, if it is new.
+func (f *follower) earliestTakeover(o *office, node string) int64 {
+	if f.LongestReign == nil {
+		return o.confirmed
+	}
+	return max(0, f.Now()-int64(f.LongestReign(o.key, node)))
+}
+
+func (f *follower) askNode(ctx context.Context, node string) error {
+	asked := f.Now()
+	roles, err := f.Roles(ctx, node)
+	now := f.Now()
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for i, o := range f.offices {
+		var role systems.OwnRole
+		if err == nil && i < len(roles) {
+			role = roles[i]
+		}
+		o.takeRole(node, role, asked, now)
+	}
+	f.updatePace()
+	return err
+}
+
+func (f *follower) recordLastClaims() {
+	for _, o := range f.offices {
+		for _, m := range o.members {
+			o.recordLastClaim(m)
+		}
+	}
+}

@@ -1,0 +1,224 @@
+package roles
+
+import (
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// office turns the answers about one leadership into events. Times are those of the history. An answer
+// shows how things were at some moment after its question was sent, which is the time called asked.
+type office struct {
+	key  histories.Value
+	note func(histories.Event)
+
+	// named is set while the system can be asked to name its leader, and numbered once a node has told an epoch.
+	named, numbered bool
+
+	leader    *member
+	term      int               // how many have begun
+	epoch     histories.Version // of this term
+	highest   histories.Version // of all terms
+	confirmed int64             // when the last question was sent that named the leader
+	members   []*member
+}
+
+// member is what one node has said about an office.
+type member struct {
+	name string
+	// holds is set if the history says that it has the role, and heard if it has said so itself since its election.
+	holds, heard bool
+	silent       bool // it did not answer the last question
+	// answered, claimed and followed are when the last question was sent that it answered at all, with
+	// yes, and with no.
+	answered, claimed, followed int64
+	followedIn                  int // the term of that no
+	// announced is set if the history has a claim since it was replaced, and unrecorded if it lacks the last one.
+	announced, unrecorded bool
+	// pending is its first claim, while the system may yet name it as the winner of an election.
+	pending *claim
+}
+
+type claim struct{ asked, answered int64 }
+
+func (o *office) member(name string) *member {
+	for _, m := range o.members {
+		if m.name == name {
+			return m
+		}
+	}
+	m := &member{name: name}
+	o.members = append(o.members, m)
+	return m
+}
+
+func (o *office) record(e histories.Event) {
+	e.Key = o.key
+	o.note(e)
+}
+
+// isNewest reports whether an epoch is known, and higher than all before.
+func (o *office) isNewest(epoch histories.Version) bool {
+	n, known := epoch.Get()
+	highest, compared := o.highest.Get()
+	return known && (!compared || n > highest)
+}
+
+func isKnown(epoch histories.Version) bool {
+	_, known := epoch.Get()
+	return known
+}
+
+func (o *office) setEpoch(epoch histories.Version) {
+	o.epoch = epoch
+	if isKnown(epoch) {
+		o.highest = epoch
+	}
+}
+
+// learnEpoch gives a term that began without an epoch the one that its leader turns out to have.
+func (o *office) learnEpoch(m *member, epoch histories.Version) {
+	if m == o.leader && m.holds && !isKnown(o.epoch) && o.isNewest(epoch) {
+		o.setEpoch(epoch)
+	}
+}
+
+func (o *office) elect(m *member, epoch histories.Version, earliest int64) {
+	m.pending = nil
+	if m.claimed <= earliest { // a later claim may belong to the new term
+		o.recordLastClaim(m)
+	}
+	o.leader = m
+	o.term++
+	o.setEpoch(epoch)
+	m.holds = true
+	m.heard = false
+	m.silent = false
+	m.announced = false
+	m.unrecorded = false
+	m.claimed = max(m.claimed, earliest)
+	o.record(histories.Leads(m.name, epoch, earliest))
+}
+
+// takeLeader takes the leader that the system has named. If it is new, it took over after earliest.
+func (o *office) takeLeader(l systems.Leader, asked, earliest int64) {
+	m := o.member(l.Node)
+	o.learnEpoch(m, l.Epoch)
+	// A name alone may be older than what the nodes have said with epochs.
+	if o.isNewest(l.Epoch) || (m != o.leader && !isKnown(l.Epoch) && !o.numbered) {
+		claimedFirst := m.pending != nil
+		if claimedFirst { // so the system is slow to name its leaders
+			earliest = 0
+		}
+		o.elect(m, l.Epoch, max(earliest, m.followed))
+		m.heard = claimedFirst
+	}
+	if m != o.leader {
+		return
+	}
+	o.confirmed = asked
+	for _, other := range o.members {
+		if other.pending != nil && other.pending.answered < asked {
+			o.recordPending(other)
+		}
+	}
+}
+
+// takeRole takes what a node has said about itself.
+func (o *office) takeRole(node string, role systems.OwnRole, asked, now int64) {
+	m := o.member(node)
+	switch {
+	case !role.Known:
+		o.recordLastClaim(m)
+		m.silent = true
+		return
+	case role.Leads:
+		o.takeClaim(m, role.Epoch, claim{asked, now})
+	default:
+		o.takeDenial(m, asked)
+	}
+	m.silent = false
+	m.answered = asked
+}
+
+func (o *office) takeClaim(m *member, epoch histories.Version, c claim) {
+	o.numbered = o.numbered || isKnown(epoch)
+	o.learnEpoch(m, epoch)
+	replaced := m != o.leader
+	switch {
+	case o.showsElection(m, epoch):
+		o.elect(m, epoch, m.answered)
+	case m.pending != nil:
+		m.unrecorded = true
+	case !m.holds && o.named && !isKnown(epoch):
+		m.pending = &c
+	case !m.holds || m.silent || (replaced && !m.announced): // a node that was silent may have restarted
+		o.recordClaim(m, c.asked)
+	default:
+		m.unrecorded = replaced
+	}
+	m.heard = true
+	m.claimed = c.asked
+}
+
+// showsElection reports whether a node's claim begins a term.
+//
+// Two terms can have one epoch. A standby of PostgreSQL that never heard of timeline 2 also takes
+// that number when it is promoted. So a follower that begins to lead in the present epoch counts too.
+func (o *office) showsElection(m *member, epoch histories.Version) bool {
+	switch {
+	case !isKnown(epoch):
+		return !o.named && !m.holds
+	case o.isNewest(epoch):
+		return isKnown(o.epoch) || !m.holds // or else it may be the epoch of its old term
+	}
+	return epoch == o.epoch && m != o.leader && m.followedIn == o.term
+}
+
+func (o *office) takeDenial(m *member, asked int64) {
+	o.recordPending(m)
+	m.followed = asked
+	m.followedIn = o.term
+	uninformed := m == o.leader && !m.heard // others may learn of an election before its winner
+	if m.holds && !uninformed {
+		m.holds = false
+		m.unrecorded = false
+		o.record(histories.Resigns(m.name, m.claimed))
+	}
+}
+
+func (o *office) recordClaim(m *member, asked int64) {
+	m.holds = true
+	m.announced = m != o.leader
+	m.unrecorded = m.announced && asked < m.claimed
+	o.record(histories.Claims(m.name, asked))
+}
+
+func (o *office) recordPending(m *member) {
+	if m.pending != nil {
+		o.recordClaim(m, m.pending.asked)
+		m.pending = nil
+	}
+}
+
+func (o *office) recordLastClaim(m *member) {
+	o.recordPending(m)
+	if m.unrecorded {
+		o.recordClaim(m, m.claimed)
+	}
+}
+
+// lingers reports whether a node has been replaced, still answers, and has not resigned.
+func (o *office) lingers(node string) bool {
+	m := o.member(node)
+	return m.holds && m != o.leader && !m.silent
+}
+
+// awaitsName reports whether a node may have won an election that the system has not told of.
+func (o *office) awaitsName() bool {
+	for _, m := range o.members {
+		if m.pending != nil {
+			return true
+		}
+	}
+	return false
+}
