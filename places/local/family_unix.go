@@ -40,24 +40,39 @@ func signalGroup(leader int, m mark, s signal) (outside []int, err error) {
 	return outside, err
 }
 
-// family lists the descendants of a process that are in other groups. Those that have lost their
-// parent are children of this program, and are known by their group or their mark.
+// family lists the descendants of a process that are in other groups.
 func family(leader int, m mark) (outside []int) {
-	children := map[int][]int{}
-	for pid, parent := range allProcesses.parents() {
-		children[parent] = append(children[parent], pid)
-	}
+	return slices.DeleteFunc(descendants(leader, m), func(pid int) bool {
+		group, err := syscall.Getpgid(pid)
+		return err != nil || group == leader
+	})
+}
+
+// descendants lists those of a group's leader, including the ones that have lost their parent.
+func descendants(leader int, m mark) []int {
+	children := childrenByParent()
 	all := slices.Clone(children[leader])
 	for _, pid := range children[os.Getpid()] {
-		if group, _ := syscall.Getpgid(pid); pid != leader && (group == leader || m.on(pid)) {
+		if isOrphanOf(pid, leader, m) {
 			all = append(all, pid)
 		}
 	}
 	for i := 0; i < len(all); i++ {
-		if group, err := syscall.Getpgid(all[i]); err == nil && group != leader {
-			outside = append(outside, all[i])
-		}
 		all = append(all, children[all[i]]...)
 	}
-	return outside
+	return all
+}
+
+// isOrphanOf reports whether a child of this program descends from a group's leader.
+func isOrphanOf(pid, leader int, m mark) bool {
+	group, _ := syscall.Getpgid(pid)
+	return pid != leader && (group == leader || m.on(pid))
+}
+
+func childrenByParent() map[int][]int {
+	children := map[int][]int{}
+	for pid, parent := range allProcesses.parents() {
+		children[parent] = append(children[parent], pid)
+	}
+	return children
 }

@@ -143,6 +143,7 @@ func (p *Process) supervise(started chan<- error, c Command) {
 	if err := g.watch(p.Pid(), p.mark); err != nil {
 		p.signal(signalKill)
 		p.reap()
+		close(p.done)
 		started <- fmt.Errorf("guard against outliving this program: %w", err)
 		return
 	}

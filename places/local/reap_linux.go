@@ -16,6 +16,9 @@ var adopt = sync.OnceFunc(func() { _ = unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1
 // reap waits until the process has ended and, while no other process can have its id,
 // ends what it left behind.
 func (p *Process) reap() {
+	if p.mark != 0 {
+		go p.tendOrphans()
+	}
 	for {
 		err := unix.Waitid(unix.P_PID, p.Pid(), nil, unix.WEXITED|unix.WNOWAIT, nil)
 		if !errors.Is(err, unix.EINTR) {

@@ -1,0 +1,94 @@
+package local
+
+import (
+	"fmt"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+// orphansEvery is how often a node's orphans are looked for.
+const orphansEvery = 100 * time.Millisecond
+
+// tendOrphans reaps the processes of a node that have lost their parent, until the node has ended.
+// Otherwise a daemon that was stopped would keep its id, and the node would wait for it for ever.
+//
+// It never waits for just any child, since that would take exit statuses from os/exec.
+func (p *Process) tendOrphans() {
+	p.markDescendants()
+	ticker := time.NewTicker(orphansEvery)
+	defer ticker.Stop()
+	var owned map[int]bool
+	for {
+		select {
+		case <-ticker.C:
+			owned = p.reapOrphans(owned)
+		case <-p.done:
+			return
+		}
+	}
+}
+
+// markDescendants marks the processes that the node started before it was marked itself. They have
+// the mark only in their environment, which is gone once they have ended.
+func (p *Process) markDescendants() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.exited {
+		return
+	}
+	for _, pid := range descendants(p.Pid(), p.mark) {
+		p.mark.put(pid)
+	}
+}
+
+// reapOrphans reaps the node's orphans that have ended. For each other child of this program, it
+// returns whether it is an orphan of the node. before is the result of the last call.
+func (p *Process) reapOrphans(before map[int]bool) (owned map[int]bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.exited {
+		return nil
+	}
+	owned = map[int]bool{}
+	for _, pid := range possibleOrphans() {
+		ended := hasEnded(pid)
+		ours, seen := before[pid]
+		if !ours && (!seen || ended) {
+			ours = isOrphanOf(pid, p.Pid(), p.mark)
+		}
+		if !ours || !ended {
+			owned[pid] = ours
+			continue
+		}
+		bury(pid)
+		p.outside = slices.DeleteFunc(p.outside, func(other int) bool { return other == pid })
+	}
+	return owned
+}
+
+// hasEnded reports whether a child waits to be reaped.
+func hasEnded(pid int) bool {
+	var info unix.Siginfo
+	err := unix.Waitid(unix.P_PID, pid, &info, unix.WEXITED|unix.WNOHANG|unix.WNOWAIT, nil)
+	return err == nil && info.Signo != 0
+}
+
+// possibleOrphans lists children of this program, including all that it has adopted. Linux gives those
+// to the main thread.
+func possibleOrphans() (pids []int) {
+	text, err := os.ReadFile(fmt.Sprintf("/proc/self/task/%d/children", os.Getpid()))
+	if err != nil { // not every kernel has the file
+		return childrenByParent()[os.Getpid()]
+	}
+	for word := range strings.FieldsSeq(string(text)) {
+		if pid, err := strconv.Atoi(word); err == nil {
+			pids = append(pids, pid)
+		}
+	}
+	return pids
+}
