@@ -365,6 +365,9 @@ func (r *registers) begin(ctx context.Context, node string) error {
 	if err != nil {
 		return err
 	}
+	if routed, ok := c.conn.(*router); ok {
+		routed.creates = true
+	}
 	r.startup = min(time.Since(begun), scoutTime)
 	if r.first != nil {
 		err = r.first.Close()
@@ -401,9 +404,9 @@ func (r *registers) open(ctx context.Context, node, path string) (*client, error
 	if c.scout, err = r.scoutOf(ctx, path); err != nil {
 		return nil, err
 	}
-	if c.scout != nil && r.keyLeader != "" {
+	if r.keyLeader != "" && (c.scout != nil || path == "") {
 		_ = c.conn.Close() // it was not used
-		c.conn = r.newRouter(node, path)
+		c.conn = r.newRouter(node, path, c.scout == nil)
 		c.scout = nil
 	}
 	if c.scout != nil {

@@ -23,8 +23,9 @@ type keyLeaders struct {
 
 type keyLeader struct {
 	leadership
-	node  string    // the last one that was named
-	asked time.Time // for the last time
+	node  string          // the last one that was named
+	asked time.Time       // for the last time
+	homes map[string]bool // of the clients that write the key
 }
 
 // keyValues returns the placeholders of the command key-leader.
@@ -40,7 +41,7 @@ func (l *keyLeaders) entry(key string) *keyLeader {
 		l.byKey = map[string]*keyLeader{}
 	}
 	if l.byKey[key] == nil {
-		l.byKey[key] = new(keyLeader)
+		l.byKey[key] = &keyLeader{homes: map[string]bool{}}
 	}
 	return l.byKey[key]
 }
@@ -51,6 +52,20 @@ func (l *keyLeaders) known(key string) (node string, age time.Duration) {
 	defer l.mu.Unlock()
 	e := l.entry(key)
 	return e.node, time.Since(e.asked)
+}
+
+// noteWriter records that a client which belongs to a node writes a key.
+func (l *keyLeaders) noteWriter(key, home string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.entry(key).homes[home] = true
+}
+
+// writerHomes returns to how many nodes the writers of a key belong.
+func (l *keyLeaders) writerHomes(key string) int {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return len(l.entry(key).homes)
 }
 
 // askForKey runs the command key-leader.
