@@ -10,12 +10,16 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/systems"
 )
 
 // A claim is a node that takes itself for the leader.
 type claim struct {
-	node  string
-	epoch int64 // 0 if the command printed none
+	node     string
+	epoch    int64 // 0 if the command printed none
+	numbered bool  // it printed one
 }
 
 // parseClaims reads what a command printed: names of nodes, each perhaps followed by its epoch.
@@ -27,6 +31,7 @@ func parseClaims(out string, nodes []string) (claims []claim, err error) {
 			switch {
 			case named && err == nil:
 				claims[len(claims)-1].epoch = epoch
+				claims[len(claims)-1].numbered = epoch >= 0
 				named = false
 			case slices.Contains(nodes, word):
 				claims = append(claims, claim{node: word})
@@ -42,7 +47,8 @@ func parseClaims(out string, nodes []string) (claims []claim, err error) {
 	return claims, nil
 }
 
-// claimGrace is for how long the newest claimant may be missing before an older one counts again.
+// claimGrace is for how long the newest claimant may be missing before an older one counts again, if
+// no fault is in force.
 const claimGrace = time.Second
 
 // claimants finds the newest of the nodes that claim one leadership. That is the one with the highest
@@ -58,16 +64,32 @@ type claimants struct {
 	mu        sync.Mutex
 	since     map[string]time.Time // when each began to claim
 	leader    claim
-	confirmed time.Time // when the last question was asked that named the leader
+	confirmed time.Time         // when the last question was asked that named the leader
+	shared    histories.Version // an epoch in which two nodes have led, so that it tells nothing
+}
+
+// current returns the leader. It must be called with the lock held.
+func (c *claimants) current() systems.Leader {
+	if !c.leader.numbered || histories.At(c.leader.epoch) == c.shared {
+		return systems.Leader{Node: c.leader.node}
+	}
+	return systems.Leader{Node: c.leader.node, Epoch: histories.At(c.leader.epoch)}
+}
+
+// leaderSince returns when the leader began to claim.
+func (c *claimants) leaderSince() time.Time {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.since[c.leader.node]
 }
 
 // newest takes the answer to a question that was asked at some time. A node that is asleep cannot
 // answer, and may wake up with its old claim.
-func (c *claimants) newest(claims []claim, asked time.Time, asleep func(node string) bool) (string, error) {
+func (c *claimants) newest(claims []claim, asked time.Time, duringFault bool, asleep func(node string) bool) (systems.Leader, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if asked.Before(c.confirmed) { // a later question has overtaken it
-		return c.leader.node, nil
+		return c.current(), nil
 	}
 	if c.since == nil {
 		c.since = map[string]time.Time{}
@@ -81,18 +103,21 @@ func (c *claimants) newest(claims []claim, asked time.Time, asleep func(node str
 		return cmp.Or(cmp.Compare(a.epoch, b.epoch), c.since[a.node].Compare(c.since[b.node]))
 	}
 	best := slices.MaxFunc(claims, byAge)
-	if best.node != c.leader.node && byAge(best, c.leader) < 0 && asked.Sub(c.confirmed) < claimGrace {
-		return "", fmt.Errorf("only %s claims to lead, which %s has replaced", best.node, c.leader.node)
+	if best.node != c.leader.node && byAge(best, c.leader) < 0 && (duringFault || asked.Sub(c.confirmed) < claimGrace) {
+		return systems.Leader{}, fmt.Errorf("only %s claims to lead, which %s has replaced", best.node, c.leader.node)
 	}
 	maps.DeleteFunc(c.since, func(node string, _ time.Time) bool {
 		return !asleep(node) && !slices.ContainsFunc(claims, func(one claim) bool { return one.node == node })
 	})
+	if c.leader.numbered && best.node != c.leader.node && best.epoch == c.leader.epoch {
+		c.shared = histories.At(best.epoch)
+	}
 	c.leader = best
 	c.confirmed = asked
-	return best.node, nil
+	return c.current(), nil
 }
 
-// sleepers knows which nodes are paused.
+// sleepers knows which nodes cannot answer, since they are paused or killed.
 type sleepers struct {
 	mu   sync.Mutex
 	woke map[string]time.Time // zero while the node is paused

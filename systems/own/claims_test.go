@@ -23,11 +23,11 @@ func TestTheNewestClaimantLeads(t *testing.T) {
 			now = now.Add(300 * time.Millisecond)
 			claims, err := parseClaims(out, []string{"n1", "n2", "n3"})
 			must(t, err)
-			node, err := known.newest(claims, now, func(node string) bool { return node == c.asleep })
+			leader, err := known.newest(claims, now, false, func(node string) bool { return node == c.asleep })
 			if err != nil {
-				node = "-"
+				leader.Node = "-"
 			}
-			got = append(got, node)
+			got = append(got, leader.Node)
 		}
 		if strings.Join(got, " ") != c.want {
 			t.Errorf("%s: got %v, want %s", c.name, got, c.want)

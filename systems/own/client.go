@@ -151,9 +151,12 @@ func (c *client) noteStart(began time.Time, broke error) {
 	}
 }
 
+// firstKey is the key of writes that are not recorded.
+const firstKey = "first"
+
 // first returns the operation that begin does.
 func (c *client) first() operation {
-	op, other := operation{F: c.of.Read, Key: c.of.someKey(), Path: c.path}, c.of.prefix+"first"
+	op, other := operation{F: c.of.Read, Key: c.of.someKey(), Path: c.path}, c.of.prefix+firstKey
 	if op.F == "txn" {
 		steps := []histories.TxnStep{{F: "r", Key: histories.String(other)}}
 		if c.path == "" {
@@ -209,7 +212,7 @@ func (c *client) invoke(ctx context.Context, op systems.Op) exchange {
 	if c.scout != nil {
 		o.Node = cmp.Or(o.Node, c.node)
 		if c.path != "" && ctx.Err() == nil { // a write may fail for other reasons than the node's role
-			c.scout.saw(c.node, o.Type == histories.OK)
+			c.scout.saw(attempt{node: c.node, served: o.Type == histories.OK})
 		}
 	}
 	if op.F == "txn" && o.Type == histories.OK {
@@ -323,6 +326,8 @@ type registers struct {
 	surveying sync.Mutex
 	scouts    map[string]scouting // by read path; "" for writes
 
+	roleClients systems.PerNode[chan *roleClient] // each holds one while that is not in use
+
 	probes  systems.PerNode[chan *client] // the clients of Accepts that are not in use
 	startup time.Duration                 // how long a client takes to start and do a write
 }
@@ -404,7 +409,7 @@ func (r *registers) open(ctx context.Context, node, path string) (*client, error
 	if c.scout, err = r.scoutOf(ctx, path); err != nil {
 		return nil, err
 	}
-	if r.keyLeader != "" && (c.scout != nil || path == "") {
+	if r.sharded() && (c.scout != nil || path == "") {
 		_ = c.conn.Close() // it was not used
 		c.conn = r.newRouter(node, path, c.scout == nil)
 		c.scout = nil
@@ -437,8 +442,8 @@ func (r *registers) Close() (err error) {
 	if wrong := r.wrong.Load(); wrong != nil {
 		err = errors.Join(*wrong, err)
 	}
-	if r.first == nil {
-		return err
+	if r.first != nil {
+		err = errors.Join(err, r.first.Close())
 	}
-	return errors.Join(err, r.first.Close())
+	return errors.Join(err, r.closeRoleClients())
 }

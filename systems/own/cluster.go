@@ -36,14 +36,18 @@ type cluster struct {
 	proxy   string          // see systems.HostAbilities
 	network *places.Network // nil unless they are processes with their own addresses
 
-	peerPorts    map[string]string     // the placeholders of the first process, for setup
-	writeScout   atomic.Pointer[scout] // nil unless only the leader accepts writes
-	hangs        atomic.Int64          // how often the command leader did not end in time
-	listsAll     atomic.Bool           // it has printed several claimants at once
+	peerPorts    map[string]string         // the placeholders of the first process, for setup
+	writeScout   atomic.Pointer[scout]     // nil unless only the leader accepts writes
+	hangs        atomic.Int64              // how often the command leader did not end in time
+	listsAll     atomic.Bool               // it has printed several claimants at once
+	printsTerms  atomic.Bool               // it did so when the writeScout began
+	asker        atomic.Pointer[registers] // see roleAsker
+	misreadRole  atomic.Pointer[string]    // a warning about the first answer that was no role
 	leadership   leadership
 	faultPeriods faultPeriods
 	keyLeaders   keyLeaders
-	sleepers     sleepers
+	sleepers     sleepers // paused
+	killed       sleepers
 }
 
 // Start starts the nodes, and returns once they are set up and ready. The first operation of each
@@ -119,12 +123,22 @@ func (c *cluster) Links() systems.Links {
 }
 
 // Close heals what a command broke, and ends the nodes that were started.
-func (c *cluster) Close() error { return errors.Join(c.healNow(), c.hosts().Close()) }
+func (c *cluster) Close() error {
+	return errors.Join(c.healNow(), c.roleAsker().Close(), c.hosts().Close())
+}
 
 // Died reports the nodes that have ended by themselves.
 func (c *cluster) Died() error { return c.hosts().Died() }
 
-func (c *cluster) Kill(ctx context.Context, node string) error { return c.hosts().Kill(ctx, node) }
+func (c *cluster) Kill(ctx context.Context, node string) error {
+	c.killed.set(node, time.Time{})
+	return c.hosts().Kill(ctx, node)
+}
+
+// wasAway reports whether a node was paused or killed at some time after a moment.
+func (c *cluster) wasAway(node string, moment time.Time) bool {
+	return c.sleepers.after(moment)(node) || c.killed.after(moment)(node)
+}
 
 func (c *cluster) Pause(ctx context.Context, node string) error {
 	c.sleepers.set(node, time.Time{})
@@ -138,6 +152,7 @@ func (c *cluster) Resume(ctx context.Context, node string) error {
 
 // Start restarts a node and returns once it listens and is ready.
 func (c *cluster) Start(ctx context.Context, node string) error {
+	defer func() { c.killed.set(node, time.Now()) }()
 	if err := c.hosts().Start(ctx, node); err != nil {
 		return err
 	}
@@ -151,6 +166,9 @@ func (c *cluster) Start(ctx context.Context, node string) error {
 func (c *cluster) Warnings() (all []string) {
 	if c.hangs.Load() > 0 {
 		all = append(all, c.leaderHangs()+". Leader changes may have been noticed late, or not at all")
+	}
+	if warning := c.misreadRole.Load(); warning != nil {
+		all = append(all, *warning)
 	}
 	if c.breaksLinks && c.Proxied() && c.network == nil && !c.SeesDials() {
 		all = append(all, "on this machine, nodes may have gone around the proxies without being noticed; check in their logs that they were separated")

@@ -15,7 +15,7 @@ func (s *System) failovers(p systems.Place) (leader, keyLeader systems.Failover)
 	if !s.leaderless() && !slices.Contains(s.names(), s.leader) {
 		leader.Fault = "isolate-leader"
 	}
-	if s.keyLeader != "" {
+	if s.sharded() {
 		keyLeader.Fault = "isolate-key-leader"
 	}
 	return leader, keyLeader

@@ -22,6 +22,8 @@
 // answers their meaning, and doubtful.go notices errors that are reported as successes.
 //
 // roles.go gives nodes their roles. claims.go finds the newest of several nodes that claim to lead.
+// role_setting.go reads how a node is asked whether it leads, role_asker.go asks it, and role_book.go finds the
+// leader from the answers. Without these, succession.go tells elections from writes, and takeover.go dates them.
 // key_leader.go asks who leads a key, and router.go sends operations there.
 //
 // For the Redis client, an error means fail if Redis returns it before it changes anything, such as

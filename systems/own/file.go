@@ -37,10 +37,12 @@ type file struct {
 	client       string    // the command of a client, or redisClient
 	http         *requests // instead of a client
 	reads        []systems.Path
-	writes       []string // nodes
-	leader       string   // a node, or a command that prints one
-	leaderWrites bool     // writes: leader
-	keyLeader    string   // a command that prints the leader of a key
+	writes       []string      // nodes
+	leader       string        // a node, or a command that prints one
+	leaderWrites bool          // writes: leader
+	keyLeader    string        // a command that prints the leader of a key
+	role         *roleQuestion // nil unless nodes are asked whether they lead
+	leaderOnly   []string      // read paths
 	roles        map[systems.NodeRole]cast
 	serves       []string // roles
 	setup, ready string   // commands
@@ -151,8 +153,10 @@ var keys = map[string]func(*file, *yaml.Node) error{
 	"key-leader": func(f *file, n *yaml.Node) error {
 		return f.scalar(n, "a command that prints the leader of ${key}", &f.keyLeader)
 	},
-	"roles":  (*file).readRoles,
-	"serves": func(f *file, n *yaml.Node) error { return f.words(n, "a role", &f.serves) },
+	"role":        (*file).readRole,
+	"leader-only": func(f *file, n *yaml.Node) error { return f.words(n, "a read path", &f.leaderOnly) },
+	"roles":       (*file).readRoles,
+	"serves":      func(f *file, n *yaml.Node) error { return f.words(n, "a role", &f.serves) },
 	"leader": func(f *file, n *yaml.Node) error {
 		return f.scalar(n, "a node, or a command that prints one", &f.leader)
 	},

@@ -22,6 +22,7 @@ type scout struct {
 	mu      sync.Mutex
 	serving []string        // in the order in which they began to; a node that is silent stays
 	homes   map[string]bool // of the clients that follow this scout
+	terms   *succession     // nil for reads
 }
 
 const (
@@ -38,33 +39,35 @@ const (
 )
 
 // saw records whether a node served.
-func (s *scout) saw(node string, served bool) {
+func (s *scout) saw(a attempt) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	switch i := slices.Index(s.serving, node); {
-	case served && i < 0:
-		s.serving = append(s.serving, node)
-	case !served && i >= 0:
+	switch i := slices.Index(s.serving, a.node); {
+	case a.served && i < 0:
+		s.serving = append(s.serving, a.node)
+	case !a.served && i >= 0:
 		s.serving = slices.Delete(s.serving, i, i+1)
 	}
-}
-
-// elect records that a node served while a new leader was expected. It is the newest one then, even
-// if it has been silent since an earlier term.
-func (s *scout) elect(node string) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.serving = append(slices.DeleteFunc(s.serving, func(n string) bool { return n == node }), node)
-}
-
-// newest returns the node that began to serve last, "" if none serves, and whether all do.
-func (s *scout) newest() (node string, all bool) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if n := len(s.serving); n > 0 {
-		return s.serving[n-1], n == len(s.nodes)
+	if s.terms != nil {
+		s.terms.note(a)
 	}
-	return "", false
+}
+
+// newest returns the node that was elected last, or "" if it accepts no writes, and since when it leads.
+func (s *scout) newest() (node string, since time.Time) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !slices.Contains(s.serving, s.terms.leader) {
+		return "", since
+	}
+	return s.terms.leader, s.terms.elected
+}
+
+// servers lists the nodes that serve.
+func (s *scout) servers() []string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Clone(s.serving)
 }
 
 // guide returns the node that a client is to use: its home until that refuses, so that a
@@ -75,6 +78,9 @@ func (s *scout) guide(home string) string {
 	defer s.mu.Unlock()
 	if len(s.serving) == 0 || (len(s.homes) > 1 && slices.Contains(s.serving, home)) {
 		return home
+	}
+	if s.terms != nil && slices.Contains(s.serving, s.terms.leader) {
+		return s.terms.leader
 	}
 	return s.serving[len(s.serving)-1]
 }
@@ -88,16 +94,16 @@ func (s *scout) join(home string) {
 
 // watch tries the node of a client until ctx is over.
 func (s *scout) watch(ctx context.Context, c *client) {
-	for op := c.first(); ctx.Err() == nil; {
+	for ctx.Err() == nil {
 		c.Identity()
 		limited, cancel := context.WithTimeout(ctx, scoutTime)
-		a, err := c.try(limited, op)
+		a, err := c.try(limited)
 		if limited.Err() == nil {
-			s.saw(c.node, c.of.outcome(op, a, err).Type == histories.OK)
+			s.saw(a)
 		}
 		cancel()
 		pause := scoutPause
-		if leader, _ := s.newest(); leader == c.node || c.of.foreign || err != nil {
+		if slices.Equal(s.servers(), []string{c.node}) || c.of.foreign || err != nil {
 			pause = leisurelyPause
 		}
 		select {
@@ -107,14 +113,20 @@ func (s *scout) watch(ctx context.Context, c *client) {
 	}
 }
 
-// try does an operation that only a leader serves. A node that refuses a write does not lead the cluster yet.
-func (c *client) try(ctx context.Context, op operation) (answer, error) {
-	asked := time.Now()
+// try does the first operation, which only a leader serves. A node that refuses a write does not lead
+// the cluster yet. The error is that of conn.ask.
+func (c *client) try(ctx context.Context) (attempt, error) {
+	op := c.first()
+	tried := attempt{node: c.node, asked: time.Now()}
 	a, err := c.ask(ctx, op)
+	tried.served = c.of.outcome(op, a, err).Type == histories.OK
+	tried.duringFault = c.of.faultPeriods.inForceAt(time.Now())
+	// A client also answers with an error if it cannot reach its node.
+	tried.refused = err == nil && !tried.served && ctx.Err() == nil && !c.of.wasAway(c.node, tried.asked)
 	if err == nil && a.Type == "fail" && op.changes() {
-		c.of.leadership.takeovers.noteRefusal(c.node, asked)
+		c.of.leadership.takeovers.noteRefusal(c.node, tried.asked)
 	}
-	return a, err
+	return tried, err
 }
 
 // scouting is the result of a survey. It has no scout if several nodes serve.
@@ -124,11 +136,11 @@ type scouting struct {
 }
 
 // scoutOf returns the scout for a read path, or for writes if path is empty; nil if clients
-// stay at their nodes. Reads can only be the leader's if writes are.
+// stay at their nodes. Reads can only be the leader's if writes are, or if the file says so.
 func (r *registers) scoutOf(ctx context.Context, path string) (*scout, error) {
 	nodes := r.Nodes()
 	if path != "" {
-		if s, err := r.scoutOf(ctx, ""); s == nil {
+		if s, err := r.scoutOf(ctx, ""); err != nil || (s == nil && !slices.Contains(r.leaderOnly, path)) {
 			return nil, err
 		}
 	} else if len(r.writes) > 0 {
@@ -147,7 +159,8 @@ func (r *registers) scoutOf(ctx context.Context, path string) (*scout, error) {
 	if found.err == nil || ctx.Err() == nil {
 		r.scouts[path] = found
 	}
-	if path == "" && r.keyLeader == "" {
+	if path == "" && !r.sharded() {
+		r.printsTerms.Store(found.scout != nil && r.findsTerms(ctx))
 		r.writeScout.Store(found.scout)
 	}
 	return found.scout, found.err
@@ -164,7 +177,7 @@ func (r *registers) survey(ctx context.Context, nodes []string, path string) (*s
 	}
 	required := path == "" && r.leaderWrites
 	patience := aloneTime + crashTime
-	if required { // the run cannot go on without an answer, and programs may be slow to start
+	if required || slices.Contains(r.leaderOnly, path) { // the run cannot go on without an answer, and programs may be slow to start
 		patience = beginTime
 	}
 	leader, err := onlyServer(ctx, clients, patience)
@@ -180,10 +193,13 @@ func (r *registers) survey(ctx context.Context, nodes []string, path string) (*s
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	var wait sync.WaitGroup
 	s := &scout{nodes: nodes, serving: []string{leader}, homes: map[string]bool{}, stop: func() { cancel(); wait.Wait() }}
+	if path == "" {
+		s.terms = &succession{leader: leader, refused: map[string]bool{}}
+	}
 	for _, c := range clients {
 		wait.Go(func() {
 			defer c.Close()
-			if r.keyLeader == "" { // otherwise it would only find the leader of its own key
+			if !r.sharded() { // otherwise it would only find the leader of its own key
 				s.watch(ctx, c)
 			}
 		})

@@ -193,7 +193,7 @@ func (c *caller) request(ctx context.Context, op operation) (*http.Request, erro
 	values := requestValues(op)
 	part := request.FindStringSubmatch(text)
 	method, target, body := part[1], "http://"+c.address+part[2], part[3]
-	if body == "" && method != http.MethodGet {
+	if body == "" && method != http.MethodGet && op.F != roleFunction {
 		body = "${value}"
 	}
 	var err error

@@ -8,12 +8,14 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/stalemate-io/stalemate/systems"
 )
 
-// mostQuestions is how many commands key-leader run at once for a look at all keys.
+// mostQuestions is how many questions are asked at once for a look at all keys.
 const mostQuestions = 8
 
-// keyLeaders is what the command key-leader has said.
+// keyLeaders is what is known about the leaders of keys.
 type keyLeaders struct {
 	listsAll atomic.Bool // it has printed several claimants at once
 
@@ -68,50 +70,114 @@ func (l *keyLeaders) writerHomes(key string) int {
 	return len(l.entry(key).homes)
 }
 
-// askForKey runs the command key-leader.
-func (c *cluster) askForKey(ctx context.Context, key string) (string, error) {
-	l := &c.keyLeaders
-	l.mu.Lock()
-	e := l.entry(key)
-	e.asked = time.Now()
-	l.mu.Unlock()
-	node, err := c.askWhoLeads(ctx, c.keyLeader, c.keyValues(key, c.address, c.proxy), &e.leadership, &l.listsAll)
-	if err != nil {
-		return "", fmt.Errorf("%s:%d: key-leader: %w", c.path, c.line["key-leader"], err)
-	}
+// asking records that a key's leader is being asked for, and returns what is known about it.
+func (l *keyLeaders) asking(key string) *leadership {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	e.node = node
-	return node, nil
+	e := l.entry(key)
+	e.asked = time.Now()
+	return &e.leadership
 }
 
-// LeadersOf implements systems.Sharded. If there is no time for all keys, chance decides which are
-// asked for.
-func (r *registers) LeadersOf(ctx context.Context, keys []string) ([]string, error) {
+func (l *keyLeaders) set(key, node string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.entry(key).node = node
+}
+
+// askForKey runs the command key-leader. If there is none, it asks the nodes for their roles.
+func (r *registers) askForKey(ctx context.Context, key string) (leader systems.Leader, err error) {
+	known := r.keyLeaders.asking(key)
 	if r.keyLeader == "" {
-		return nil, errors.ErrUnsupported
+		leader, err = r.leaderByRoles(ctx, key, &known.roles)
+	} else {
+		leader, err = r.keyLeaderByCommand(ctx, key, known)
 	}
-	leaders := make([]string, len(keys))
-	room := make(chan struct{}, mostQuestions)
+	if err == nil {
+		r.keyLeaders.set(key, leader.Node)
+	}
+	return leader, err
+}
+
+func (c *cluster) keyLeaderByCommand(ctx context.Context, key string, known *leadership) (systems.Leader, error) {
+	leader, err := c.askWhoLeads(ctx, c.keyLeader, c.keyValues(key, c.address, c.proxy), known, &c.keyLeaders.listsAll)
+	if err != nil {
+		return leader, fmt.Errorf("%s:%d: key-leader: %w", c.path, c.line["key-leader"], err)
+	}
+	return leader, nil
+}
+
+// askForKeyRole asks a node whether it leads a key.
+func (r *registers) askForKeyRole(ctx context.Context, node, key string) systems.OwnRole {
+	book := &r.keyLeaders.asking(key).roles
+	role := r.noteRole(ctx, node, key, book)
+	if leader, err := book.newest(); err == nil && r.keyLeader == "" {
+		r.keyLeaders.set(key, leader.Node)
+	}
+	return role
+}
+
+// askAbout returns an answer for each key. If there is no time for all, chance decides which are asked about.
+func askAbout[A any](ctx context.Context, keys []string, atOnce int, ask func(key string) A) []A {
+	answers := make([]A, len(keys))
+	room := make(chan struct{}, atOnce)
 	var wait sync.WaitGroup
 	for _, i := range rand.Perm(len(keys)) {
 		room <- struct{}{}
 		wait.Go(func() {
 			defer func() { <-room }()
 			if ctx.Err() == nil {
-				leaders[i], _ = r.askForKey(ctx, r.prefix+keys[i]) // a key may have none
+				answers[i] = ask(keys[i])
 			}
 		})
 	}
 	wait.Wait()
-	return leaders, nil
+	return answers
 }
 
-// Leaders implements systems.Led.
-func (l *logs) Leaders(ctx context.Context) ([]string, error) {
-	keys := make([]string, l.count)
-	for i := range keys {
-		keys[i] = logName(i)
+func (r *registers) askForKeys(ctx context.Context, keys []string) []systems.Leader {
+	return askAbout(ctx, keys, mostQuestions, func(key string) systems.Leader {
+		leader, _ := r.askForKey(ctx, r.prefix+key) // a key may have none
+		return leader
+	})
+}
+
+// KeyLeadership implements systems.GovernedKeys.
+func (r *registers) KeyLeadership(keys []string) (l systems.Leadership) {
+	if r.keyLeader != "" {
+		l.LongestReign = r.LongestReign
+		l.Leaders = func(ctx context.Context) ([]systems.Leader, error) { return r.askForKeys(ctx, keys), nil }
 	}
-	return l.LeadersOf(ctx, keys)
+	if r.asksKeyRoles() {
+		l.Nodes = r.candidates()
+		l.Roles = func(ctx context.Context, node string) ([]systems.OwnRole, error) {
+			return askAbout(ctx, keys, 1, func(key string) systems.OwnRole { return r.askForKeyRole(ctx, node, r.prefix+key) }), nil
+		}
+	}
+	return l
+}
+
+// LeadersOf implements systems.Sharded.
+func (r *registers) LeadersOf(ctx context.Context, keys []string) (nodes []string, err error) {
+	if !r.sharded() {
+		return nil, errors.ErrUnsupported
+	}
+	for _, leader := range r.askForKeys(ctx, keys) {
+		nodes = append(nodes, leader.Node)
+	}
+	return nodes, nil
+}
+
+// LogLeadership implements systems.GovernedLogs.
+func (l *logs) LogLeadership() systems.Leadership { return l.KeyLeadership(l.logNames()) }
+
+// Leaders implements systems.Led.
+func (l *logs) Leaders(ctx context.Context) ([]string, error) { return l.LeadersOf(ctx, l.logNames()) }
+
+func (l *logs) logNames() []string {
+	names := make([]string, l.count)
+	for i := range names {
+		names[i] = logName(i)
+	}
+	return names
 }

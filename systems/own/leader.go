@@ -7,56 +7,120 @@ import (
 	"slices"
 	"sync/atomic"
 	"time"
+
+	"github.com/stalemate-io/stalemate/systems"
 )
 
 // Elects reports whether another node can be seen to lead the cluster, or a key.
 func (c *cluster) Elects() bool {
-	return c.keyLeader != "" || (!c.leaderless() && !slices.Contains(c.Nodes(), c.leader))
+	return c.sharded() || (!c.leaderless() && !slices.Contains(c.Nodes(), c.leader))
 }
 
-// Leader returns the node that the file names, else the one that last began to accept writes if
-// not all do, else the one that the file's command prints.
-func (c *cluster) Leader(ctx context.Context) (string, error) {
-	if slices.Contains(c.Nodes(), c.leader) {
-		return c.leader, nil
-	}
-	began := time.Now()
-	if s := c.writeScout.Load(); s != nil {
-		switch node, all := s.newest(); {
-		case node == "":
-			return "", errors.New("no node accepts writes")
-		case !all || c.leader == "":
-			c.leadership.takeovers.noteLeader(node, began, false, &c.faultPeriods)
-			return node, nil
+// Leadership implements systems.Governed. What nodes say about themselves replaces what their writes show.
+func (c *cluster) Leadership() (l systems.Leadership) {
+	if c.asksClusterRoles() {
+		l.Nodes = c.candidates()
+		l.Roles = func(ctx context.Context, node string) ([]systems.OwnRole, error) {
+			return []systems.OwnRole{c.roleAsker().noteRole(ctx, node, "", &c.leadership.roles)}, nil
 		}
 	}
-	if c.leader == "" {
-		return "", errors.New("the leader is not known")
+	if c.leader != "" || !c.asksClusterRoles() {
+		l.LongestReign = c.LongestReign
+		l.Leaders = func(ctx context.Context) ([]systems.Leader, error) {
+			leader, err := c.findLeader(ctx)
+			return []systems.Leader{leader}, err
+		}
 	}
-	node, err := c.askWhoLeads(ctx, c.leader, c.clientValues("", "", c.address, c.proxy), &c.leadership, &c.listsAll)
+	return l
+}
+
+// Leader returns the newest leader of the cluster.
+func (c *cluster) Leader(ctx context.Context) (string, error) {
+	leader, err := c.findLeader(ctx)
+	return leader.Node, err
+}
+
+func (c *cluster) findLeader(ctx context.Context) (systems.Leader, error) {
+	s := c.writeScout.Load()
+	switch {
+	case slices.Contains(c.Nodes(), c.leader):
+		return systems.Leader{Node: c.leader}, nil
+	case c.leader == "" && c.asksClusterRoles():
+		return c.roleAsker().leaderByRoles(ctx, "", &c.leadership.roles)
+	case c.leader != "" && (s == nil || len(s.servers()) == len(s.nodes)):
+		return c.leaderByCommand(ctx)
+	case s == nil:
+		return systems.Leader{}, errors.New("the leader is not known")
+	case c.printsTerms.Load():
+		return c.leaderByTerms(ctx, s)
+	}
+	return c.leaderByWrites(s)
+}
+
+// leaderByTerms prefers the command leader, unless that has missed an election which the scout saw.
+func (c *cluster) leaderByTerms(ctx context.Context, s *scout) (systems.Leader, error) {
+	asked := time.Now()
+	named, err := c.leaderByCommand(ctx)
+	writer, since := s.newest()
+	if writer != named.Node && since.After(c.leadership.claimants.leaderSince()) && asked.Sub(since) > claimGrace {
+		return c.leaderByWrites(s)
+	}
+	return named, err
+}
+
+func (c *cluster) leaderByWrites(s *scout) (systems.Leader, error) {
+	asked := time.Now()
+	node, _ := s.newest()
+	if node == "" {
+		return systems.Leader{}, errors.New("no node accepts writes")
+	}
+	c.leadership.takeovers.noteLeader(node, asked, false, &c.faultPeriods)
+	return systems.Leader{Node: node}, nil
+}
+
+func (c *cluster) leaderByCommand(ctx context.Context) (systems.Leader, error) {
+	began := time.Now()
+	leader, err := c.askWhoLeads(ctx, c.leader, c.clientValues("", "", c.address, c.proxy), &c.leadership, &c.listsAll)
 	if errors.Is(err, context.DeadlineExceeded) && time.Since(began) >= hangTime {
 		c.hangs.Add(1)
-		return "", errors.New(c.leaderHangs())
+		return leader, errors.New(c.leaderHangs())
 	}
 	if err != nil {
-		return "", fmt.Errorf("leader: %w", err)
+		return leader, fmt.Errorf("leader: %w", err)
 	}
-	return node, nil
+	return leader, nil
+}
+
+// findsTerms reports whether there is a command leader that prints terms. The cluster must have a leader.
+func (c *cluster) findsTerms(ctx context.Context) bool {
+	const tries = 3
+	if c.leader == "" || slices.Contains(c.Nodes(), c.leader) {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(ctx, scoutTime)
+	defer cancel()
+	for range tries {
+		if claims, err := c.askForClaims(ctx, c.leader, c.clientValues("", "", c.address, c.proxy)); err == nil {
+			return claims[0].numbered
+		}
+	}
+	return false
 }
 
 // leadership is what is known about the leaders of the cluster, or of one key.
 type leadership struct {
 	claimants claimants
 	takeovers takeovers
+	roles     roleBook
 }
 
 // askWhoLeads runs a command, and returns the newest of the claimants that it prints. listsAll is
 // set once the command has printed several nodes, which one that passes on what a single node says never does.
-func (c *cluster) askWhoLeads(ctx context.Context, command string, values map[string]string, known *leadership, listsAll *atomic.Bool) (string, error) {
+func (c *cluster) askWhoLeads(ctx context.Context, command string, values map[string]string, known *leadership, listsAll *atomic.Bool) (systems.Leader, error) {
 	asked := time.Now()
 	claims, err := c.askForClaims(ctx, command, values)
 	if err != nil {
-		return "", err
+		return systems.Leader{}, err
 	}
 	return c.weighClaims(claims, asked, known, listsAll)
 }
@@ -73,14 +137,14 @@ func (c *cluster) askForClaims(ctx context.Context, command string, values map[s
 }
 
 // weighClaims returns the newest of the claimants in the answer to a question that was asked at some time.
-func (c *cluster) weighClaims(claims []claim, asked time.Time, known *leadership, listsAll *atomic.Bool) (string, error) {
+func (c *cluster) weighClaims(claims []claim, asked time.Time, known *leadership, listsAll *atomic.Bool) (systems.Leader, error) {
 	if slices.ContainsFunc(claims, func(one claim) bool { return one.node != claims[0].node }) {
 		listsAll.Store(true)
 	}
 	asleep := c.sleepers.after(asked)
-	leader, err := known.claimants.newest(claims, asked, asleep)
+	leader, err := known.claimants.newest(claims, asked, c.faultPeriods.inForceAt(asked), asleep)
 	if err == nil {
-		known.takeovers.noteLeader(leader, asked, listsAll.Load(), &c.faultPeriods)
+		known.takeovers.noteLeader(leader.Node, asked, listsAll.Load(), &c.faultPeriods)
 	}
 	for _, node := range c.names() {
 		if !asleep(node) && !slices.ContainsFunc(claims, func(one claim) bool { return one.node == node }) {

@@ -112,7 +112,7 @@ func (r *registers) noOnlyWriter(clients []*client) error {
 	switch {
 	case accepted > 1:
 		remedy = "\nSeveral nodes accept writes. If they pass them on, remove this line"
-		if r.leader == "" && r.keyLeader == "" {
+		if r.leader == "" && r.role == nil && !r.sharded() {
 			remedy += ", and set leader to a command that prints the leader"
 		}
 	case crashed != nil:

@@ -71,6 +71,11 @@ func TestMistakesInAFileAreNamedWithTheirLine(t *testing.T) {
 		{"a fault on a leader that nobody tells", aNode + aClient + aRead + "faults: [{name: cut, break: x, heal: y, on: leader}]\n", "fault cut: on: leader needs the setting leader"},
 		{"a fault that there is already", aNode + aClient + aRead + "faults: [{name: kill-node, break: x, heal: y}]\n", "there is a fault kill-node already"},
 		{"a Compose file", "services:\n  db:\n    image: redis\n", "redis.yaml:1: this is a Compose file, not an experiment"},
+		{"role for roles", "role: {broker: n1}\n", "redis.yaml:1: role says how to ask a node whether it leads; did you mean roles?"},
+		{"a role without a request", "role: {value: .state}\n", "redis.yaml:1: role: expected a request"},
+		{"an unknown placeholder of role", aNode + aClient + aRead + "role: x ${adress}\n", "redis.yaml:5: ${adress} is not known here"},
+		{"an unknown path for leaders", aNode + aClient + aRead + "leader-only: got\n", `redis.yaml:5: leader-only: no read path "got"`},
+		{"a path for leaders without one", aNode + aClient + aRead + "leader-only: get\n", "redis.yaml:5: leader-only needs a way to find the leader"},
 		{"writes to nobody", aNode + aClient + aRead + "writes: n2\n", `redis.yaml:5: no node "n2": expected n1`},
 	} {
 		t.Run(test.rule, func(t *testing.T) {

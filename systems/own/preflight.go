@@ -63,14 +63,7 @@ func (r *registers) Preflight(ctx context.Context, o Preflight) error {
 	if err := r.hasRequests(); err != nil {
 		return err
 	}
-	if err := r.begin(ctx, r.writers()[0]); err != nil {
-		return err
-	}
-	checks := r.checks(o)
-	err := checks.Run(ctx, paths)
-	if err == nil {
-		err = r.findLeaders(ctx, checks, o)
-	}
+	err := r.runChecks(ctx, paths, o)
 	if m, ok := errors.AsType[*preflight.Mistake](err); ok {
 		wrong, _ := errors.AsType[*PreflightError](m.Err)
 		wrong.Unserved = m.Unserved
@@ -78,6 +71,34 @@ func (r *registers) Preflight(ctx context.Context, o Preflight) error {
 		return r.explain(wrong)
 	}
 	return err
+}
+
+func (r *registers) runChecks(ctx context.Context, paths []systems.Path, o Preflight) error {
+	if err := r.tryRouting(ctx, o); err != nil {
+		return err
+	}
+	if err := r.begin(ctx, r.writers()[0]); err != nil {
+		return err
+	}
+	checks := r.checks(o)
+	if err := checks.Run(ctx, paths); err != nil {
+		return err
+	}
+	if err := r.findLeaders(ctx, checks, o); err != nil {
+		return err
+	}
+	if err := r.tryRoles(ctx, checks, checks.WrittenKey()); err != nil {
+		return err
+	}
+	for _, path := range paths {
+		if !slices.Contains(r.leaderOnly, path.Name) {
+			continue
+		}
+		if err := r.tryLeaderOnly(ctx, checks, path.Name); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // findLeaders checks that the commands leader and key-leader name a node, if the run uses them.

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"time"
 
-	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -59,16 +58,14 @@ func (r *registers) Accepts(ctx context.Context, node string) bool {
 	if r, ok := c.conn.(*redis); ok {
 		r.stays = true // a node that redirects a write does not accept it
 	}
-	op := c.first()
-	a, err := c.try(ctx, op)
+	a, err := c.try(ctx)
 	if errors.Is(err, errSilent) {
 		_ = c.Close() // the next operation starts it again
 	}
-	accepted := r.outcome(op, a, err).Type == histories.OK
-	if s := r.writeScout.Load(); s != nil && accepted {
-		s.elect(node)
+	if s := r.writeScout.Load(); s != nil && (a.served || a.refused) {
+		s.saw(a)
 	}
-	return accepted
+	return a.served
 }
 
 func (r *registers) newProbes(node string) (chan *client, error) {

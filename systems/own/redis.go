@@ -146,6 +146,9 @@ func (c *redis) follow(ctx context.Context, words []string) (reply any, node str
 
 // ask does an operation, which is executed at most once.
 func (c *redis) ask(ctx context.Context, op operation) (a answer, err error) {
+	if op.F == roleFunction {
+		return c.askRole(ctx, op.Key)
+	}
 	words := tagged(command(c.model, op), c.tag)
 	c.asked, c.answered = strings.Join(words, " "), ""
 	reply, node, err := c.follow(ctx, words)

@@ -136,7 +136,7 @@ func (r *registers) Nodes() []string { return r.servers() }
 // brokerLeads reports whether the leader is the one broker that leads all keys. If keys have leaders
 // of their own, the leader is a controller, as in Kafka.
 func (f *file) brokerLeads() bool {
-	return len(f.NodesOf(systems.Broker)) > 0 && f.keyLeader == "" && !f.has(f.leader, systems.Controller) &&
+	return len(f.NodesOf(systems.Broker)) > 0 && !f.sharded() && !f.has(f.leader, systems.Controller) &&
 		(f.serves == nil || slices.Contains(f.serves, string(systems.Broker)))
 }
 

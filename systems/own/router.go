@@ -110,7 +110,7 @@ func (r *router) askAgain(ctx context.Context, key string) {
 }
 
 // firstRoute returns the route of a key that the router has not used yet.
-func (r *router) firstRoute(ctx context.Context, key string) (_ *route, err error) {
+func (r *router) firstRoute(ctx context.Context, key string) (*route, error) {
 	if !r.creates && r.path == "" {
 		r.of.keyLeaders.noteWriter(key, r.home)
 	}
@@ -119,9 +119,13 @@ func (r *router) firstRoute(ctx context.Context, key string) (_ *route, err erro
 		return &route{node: r.home, leader: leader}, nil
 	}
 	if leader == "" {
-		leader, err = r.of.askForKey(ctx, key)
+		named, err := r.of.askForKey(ctx, key)
+		if err != nil {
+			return nil, err
+		}
+		leader = named.Node
 	}
-	return &route{node: leader, leader: leader}, err
+	return &route{node: leader, leader: leader}, nil
 }
 
 // clientFor returns the client of the node to which a key is routed.

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/pipeline/keyops"
 	"github.com/stalemate-io/stalemate/places/docker"
 	"github.com/stalemate-io/stalemate/places/local"
@@ -81,8 +82,11 @@ func (s *System) Describe() systems.Description {
 	}
 	var workloads []systems.Workload
 	for _, w := range keyops.Workloads() {
-		followed := s.keyLeader != "" && w.Model != "list-append" // whose keys come and go
-		workloads = append(workloads, systems.Workload{Name: w.Name, Model: w.Model, Paths: s.reads, Writers: s.writes, KeyLeaders: followed})
+		followed := s.sharded() && w.Model != "list-append" // whose keys come and go
+		workloads = append(workloads, systems.Workload{
+			Name: w.Name, Model: w.Model, Paths: s.reads, Writers: s.writes, KeyLeaders: followed,
+			LeaderOnly: histories.LeaderOnly{Paths: s.leaderOnly, Writes: s.leaderWrites},
+		})
 	}
 	leader, keyLeader := s.failovers(place)
 	return systems.Description{
@@ -132,7 +136,7 @@ func (s *System) Check(systems.Place) error {
 			return s.fail(s.line["writes"], "no node %q: expected %s", w, systems.Either(names))
 		}
 	}
-	if err := s.checkRoles(); err != nil {
+	if err := cmp.Or(s.checkRoles(), s.checkRole(), s.checkLeaderOnly()); err != nil {
 		return err
 	}
 	nowhere := func(string) string { return "" }
@@ -200,7 +204,7 @@ func (s *System) Shape(systems.Place) systems.Shape {
 	if s.pods != nil && s.foundPods == nil {
 		shape.Nodes = enoughNodes
 	}
-	shape.FixedLeader = s.keyLeader == "" && slices.Contains(s.members(), s.leader)
+	shape.FixedLeader = !s.sharded() && slices.Contains(s.members(), s.leader)
 	s.addRoles(&shape)
 	switch {
 	case s.contained():
@@ -236,7 +240,9 @@ func (f *file) namesPeer(command string) bool {
 }
 
 // leaderless reports whether the file gives no way to find the leader of the cluster.
-func (f *file) leaderless() bool { return f.leader == "" && (!f.leaderWrites || f.keyLeader != "") }
+func (f *file) leaderless() bool {
+	return f.leader == "" && !f.asksClusterRoles() && (!f.leaderWrites || f.sharded())
+}
 
 // names lists the names of the nodes.
 func (f *file) names() (names []string) {

@@ -13,13 +13,6 @@ import (
 // fault, only the successor itself shows that: it refuses a write, or it is missing from the output of a
 // command that prints all claimants.
 
-const (
-	// catchUpTime is how long a deposed leader needs at least to learn of its successor once all faults
-	// have ended, and settleTime how long it may need.
-	catchUpTime = time.Second
-	settleTime  = 5 * time.Second
-)
-
 // faultPeriods knows when faults were in force.
 type faultPeriods struct {
 	mu sync.Mutex
@@ -35,20 +28,15 @@ func (f *faultPeriods) note(inForce bool, at time.Time) {
 	}
 }
 
-// unaffected reports whether no fault has a bearing on an answer to a question that was asked at some
-// time. If the next fault has begun since then, the nodes have had all the rest that they get.
-func (f *faultPeriods) unaffected(asked time.Time) bool {
+// unaffected reports whether no fault has a bearing on an answer that was asked for between faults, and
+// whose leader was first named at some time. Any fault since then may have deposed it unnoticed. A leader
+// that a fault has brought in counts once it has lasted until the next one.
+func (f *faultPeriods) unaffected(named, asked time.Time) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	before, _ := slices.BinarySearchFunc(f.changes, asked, time.Time.Compare)
-	if before == 0 {
-		return true
-	}
-	if before%2 == 1 {
-		return false
-	}
-	rest := asked.Sub(f.changes[before-1])
-	return rest >= settleTime || (rest >= catchUpTime && before < len(f.changes))
+	first, _ := slices.BinarySearchFunc(f.changes, named, time.Time.Compare)
+	last, _ := slices.BinarySearchFunc(f.changes, asked, time.Time.Compare)
+	return last == first || (last == first+1 && last < len(f.changes))
 }
 
 // inForceAt reports whether a fault was in force at some time.
@@ -64,6 +52,7 @@ func (f *faultPeriods) inForceAt(at time.Time) bool {
 type takeovers struct {
 	mu     sync.Mutex
 	leader string
+	named  time.Time // when it first was
 	// healthy is the last answer while no fault was in force. No successor can have taken over before sure.
 	healthy, sure time.Time
 	// refused and unlisted have when each node last refused a write, and was last missing from the claimants.
@@ -104,7 +93,7 @@ func (t *takeovers) noteUnlisted(node string, asked time.Time) {
 func (t *takeovers) noteLeader(node string, asked time.Time, listsAll bool, faults *faultPeriods) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if faults.unaffected(t.healthy) {
+	if faults.unaffected(t.named, t.healthy) {
 		t.sure = later(t.sure, t.healthy)
 	}
 	if node != t.leader {
@@ -116,6 +105,7 @@ func (t *takeovers) noteLeader(node string, asked time.Time, listsAll bool, faul
 			t.sure = followed
 		}
 		t.leader = node
+		t.named = asked
 		t.healthy = time.Time{}
 		setTime(&t.earliest, node, t.sure)
 	}

@@ -62,7 +62,7 @@ func (s *System) TryWith(ctx context.Context, place systems.Place, workload stri
 	})
 }
 
-// tour prints a write, and a read along each path of each node.
+// tour prints a write, a read along each path of each node, and the roles.
 func (r *registers) tour(ctx context.Context, w io.Writer, o Preflight) error {
 	const key = "k0"
 	if err := r.begin(ctx, r.writers()[0]); err != nil {
@@ -91,6 +91,9 @@ func (r *registers) tour(ctx context.Context, w io.Writer, o Preflight) error {
 				fmt.Fprintf(w, "  No read through %s returned the write within %v. Does the node receive the writes of other nodes, and does the client return what it read?\n", node, arriveTime)
 			}
 		}
+	}
+	if r.role != nil {
+		fmt.Fprint(w, r.showRoles(r.currentRoles(ctx, key)))
 	}
 	return nil
 }

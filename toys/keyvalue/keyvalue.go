@@ -3,8 +3,9 @@
 //
 // This package serves the stalemate command, and is not meant to be imported.
 //
-//	GET /KEY  returns the value of a key, or 404
-//	PUT /KEY  sets it to the body
+//	GET /KEY    returns the value of a key, or 404
+//	PUT /KEY    sets it to the body
+//	GET /?role  returns leader if the node has followers, and otherwise follower
 //
 // A node with followers sends them every write, in order. So reads of followers may be
 // behind, but never go back. Everything is in memory: a node that is killed forgets what it
@@ -80,6 +81,10 @@ func Serve(ctx context.Context, o Options) error {
 
 func (n *node) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	key := r.URL.Path
+	if key == "/" && r.URL.Query().Has("role") {
+		fmt.Fprint(w, n.role())
+		return
+	}
 	switch r.Method {
 	case http.MethodGet:
 		n.mu.Lock()
@@ -101,6 +106,13 @@ func (n *node) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	default:
 		http.Error(w, "expected GET or PUT", http.StatusMethodNotAllowed)
 	}
+}
+
+func (n *node) role() string {
+	if len(n.Followers) > 0 {
+		return "leader"
+	}
+	return "follower"
 }
 
 // write sets a key and returns its version.

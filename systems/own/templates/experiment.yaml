@@ -12,8 +12,12 @@ processes: NODES
 # The nodes that accept writes (default: all).
 writes: n1
 
-# The leader, or a command that prints its name. Needed only for faults of the leader.
+# The leader, if it never changes. Remove this line if your nodes elect one.
 leader: n1
+
+# How to ask a node whether it leads: a request, or a command such as ./admin ${address} role.
+# The answer is "leader" or "follower". It tells a deposed leader from a follower that lags.
+role: GET /?role
 
 # The client program. It is started several times for each node.
 client: CLIENT
@@ -22,6 +26,9 @@ client: CLIENT
 # ordered-lag (values may be old, but never go back).
 reads:
   get: ordered-lag
+
+# The read paths that followers refuse.
+leader-only: []
 
 # What clients do: register (write and read), cas, set, counter, queue, list-append (transactions)
 # or log (send and poll messages). docs/own-system.md describes the requests of each.
