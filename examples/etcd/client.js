@@ -5,7 +5,7 @@ const encode = text => Buffer.from(String(text)).toString('base64')
 const decode = text => Number(Buffer.from(text, 'base64').toString())
 
 async function ask (what, body) {
-  const answer = await fetch(`http://${process.argv[2]}/v3/kv/${what}`, { method: 'POST', body: JSON.stringify(body) })
+  const answer = await fetch(`http://${process.argv[2]}/v3/${what}`, { method: 'POST', body: JSON.stringify(body) })
   const text = await answer.text()
   if (!answer.ok) throw new Error(text)
   return JSON.parse(text)
@@ -13,15 +13,18 @@ async function ask (what, body) {
 
 async function perform (op) {
   const key = encode(op.key)
-  if (op.f === 'read') {
-    const { kvs } = await ask('range', { key, serializable: op.path === 'serializable' })
+  if (op.f === 'role') {
+    const status = await ask('maintenance/status', {})
+    op.value = status.leader === status.header.member_id ? `leader ${status.raftTerm}` : 'follower'
+  } else if (op.f === 'read') {
+    const { kvs } = await ask('kv/range', { key, serializable: op.path === 'serializable' })
     op.value = kvs ? decode(kvs[0].value) : null
     if (kvs) op.version = Number(kvs[0].mod_revision)
   } else if (op.f === 'write') {
-    op.version = Number((await ask('put', { key, value: encode(op.value) })).header.revision)
+    op.version = Number((await ask('kv/put', { key, value: encode(op.value) })).header.revision)
   } else {
     const [expected, next] = op.value
-    const done = await ask('txn', {
+    const done = await ask('kv/txn', {
       compare: [{ key, target: 'VALUE', value: encode(expected) }],
       success: [{ requestPut: { key, value: encode(next) } }]
     })

@@ -11,7 +11,7 @@ processes:
     --initial-cluster e1=http://127.0.0.1:${e1.peer},e2=http://127.0.0.1:${e2.peer},e3=http://127.0.0.1:${e3.peer}
   e2: *member
   e3: *member
-leader: node leader.js ${nodes}
+role: client
 client: node client.js ${address}
 workload: cas
 reads:

@@ -19,4 +19,5 @@ reads:
   verified: linearizable
   local: linearizable
   state: linearizable
+leader-only: [verified, local, state]
 faults: [isolate-leader, pause-leader]

@@ -16,4 +16,6 @@ ready: valkey-cli -h ${ip} cluster info | grep -q cluster_state:ok
 client: redis
 reads: {get: linearizable}
 writes: leader
+role: client
+leader-only: get
 faults: [isolate-leader]
