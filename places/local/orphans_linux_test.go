@@ -28,7 +28,8 @@ func TestADaemonThatEndsIsReapedWhileItsNodeRuns(t *testing.T) {
 			if err := m.Died(); err != nil {
 				t.Error(err)
 			}
-			if err := bystander.Wait(); bystander.ProcessState.ExitCode() != 7 {
+			err := bystander.Wait()
+			if bystander.ProcessState.ExitCode() != 7 {
 				t.Errorf("the other child lost its exit status: %v", err)
 			}
 		})
