@@ -34,7 +34,7 @@ var descriptions = map[string]string{
 	"halves":      "partitions a minority from the other nodes",
 	"bridge":      "partitions two sides, which both reach one node between them",
 	"slow-link":   "delays what the leader sends to one follower by --delay",
-	"late-push":   "delivers an update from Kafka's controller after later ones",
+	"late-push":   "delays an update from Kafka's controller, so that later ones overtake it; between processes of kafka-zk, that needs --push-timeout 3s",
 
 	"reset-connections": "resets its connections with the other servers, twice a second",
 	"hold-connections":  "delivers what it sends next only after it has reconnected and gone on",

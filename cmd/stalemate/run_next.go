@@ -13,6 +13,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/shell"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/systems/kafka"
 )
 
 // experimentFile is the annotation of a command that runs a file, and has the name of that file.
@@ -51,6 +52,24 @@ func staleLeaderCommand(c *cobra.Command, x experiment.Experiment, v *checker.Ve
 	if fault == "" || x.Check() != nil {
 		return ""
 	}
+	return changedCommand(c, leftOut, added)
+}
+
+// reorderingCommand returns the command with which late pushes are overtaken, if a run's controller waited for
+// them. A schedule has delays of its own, for which the run's warning names the timeout.
+func reorderingCommand(c *cobra.Command, x experiment.Experiment, v *checker.Verdict) string {
+	k, isKafka := x.System.(*kafka.System)
+	if !isKafka || x.Place != systems.Processes || x.Schedule != "" || x.FaultFor > k.PushTimeout || !v.Warns(checker.CodeSystemRemark) {
+		return ""
+	}
+	if !slices.ContainsFunc(v.Tested.Faults, func(f checker.TestedFault) bool { return f.Name == "late-push" }) {
+		return ""
+	}
+	return changedCommand(c, []string{"name", "report", "push-timeout"}, []string{"--push-timeout", (x.FaultFor / 2).String()})
+}
+
+// changedCommand returns the command of a run without some flags, and with some more words.
+func changedCommand(c *cobra.Command, leftOut, added []string) string {
 	words := []string{"stalemate", "run", shell.Word(cmp.Or(c.Annotations[experimentFile], c.Name()))}
 	c.Flags().Visit(func(f *pflag.Flag) {
 		if !slices.Contains(leftOut, f.Name) {

@@ -14,8 +14,9 @@ import (
 
 // holds are the pushes to hold back, by the broker that they are for.
 type holds struct {
-	mu   sync.Mutex
-	next map[protocol.ID]time.Duration // until the push is sent
+	mu      sync.Mutex
+	next    map[protocol.ID]time.Duration // until the push is sent
+	longest time.Duration                 // of all so far
 
 	traps traps // instead, between containers
 }
@@ -48,7 +49,20 @@ func (c *Cluster) HoldPush(to string, d time.Duration) error {
 		c.holds.next = map[protocol.ID]time.Duration{}
 	}
 	c.holds.next[protocol.ID(to)] = d
+	c.holds.longest = max(c.holds.longest, d)
 	return nil
+}
+
+// Warnings implements systems.Warner. It says if no push was late enough to be overtaken.
+func (c *Cluster) Warnings() []string {
+	c.holds.mu.Lock()
+	defer c.holds.mu.Unlock()
+	late := c.holds.longest
+	if late == 0 || late > c.options.PushTimeout || c.options.Set.Value("request.timeout.ms") != "" {
+		return nil
+	}
+	return []string{fmt.Sprintf("late-push could not reorder updates: they were %v late, and the controller waits %v before it sends the next; use --push-timeout %v",
+		late, c.options.PushTimeout, late/2)}
 }
 
 // PushHeld implements systems.PushCounting.

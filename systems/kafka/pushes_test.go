@@ -1,6 +1,7 @@
 package kafka
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -38,6 +39,12 @@ func TestOnePushIsHeldBack(t *testing.T) {
 	must(t, c.HoldPush("b2", 0))
 	if got := late("b2", keyUpdateMetadata); got != 0 {
 		t.Errorf("a hold that was taken back: held for %v", got)
+	}
+	for timeout, warns := range map[time.Duration]bool{time.Millisecond: false, time.Minute: true} {
+		c.options.PushTimeout = timeout
+		if got := strings.Join(c.Warnings(), ""); strings.Contains(got, "--push-timeout 500ms") != warns {
+			t.Errorf("with a timeout of %v, the warning is %q", timeout, got)
+		}
 	}
 	if c.HoldPush("b3", time.Second) == nil {
 		t.Error("a push to nobody is held back")
