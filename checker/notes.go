@@ -67,6 +67,7 @@ const (
 	CodeUnsent          Code = "unsent"
 	CodeLeaderUnchanged Code = "leader-unchanged"
 	CodeNoRecoverySeen  Code = "no-recovery-seen"
+	CodeNodesDown       Code = "nodes-down"
 	CodePowerLossMild   Code = "power-loss-mild"
 	CodePowerLossHarsh  Code = "power-loss-harsh"
 	CodeStoppedEarly    Code = "stopped-early"

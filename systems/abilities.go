@@ -81,6 +81,7 @@ type ClusterAbilities struct {
 
 	// What the nodes say, and what they leave.
 
+	ClientAddr   func(node string) string                                      // Hosts
 	ListWarnings func() []string                                               // Warner
 	LogFile      func(node string) string                                      // Logged
 	DataOf       func(run string) string                                       // Tidy

@@ -498,6 +498,9 @@ func AbilitiesOf(c Cluster) (can ClusterAbilities) {
 	can.addWorkloads(c)
 	can.addLeaders(c)
 	can.addFaults(c)
+	if has, ok := c.(Hosts); ok {
+		can.ClientAddr = has.ClientAddr
+	}
 	if has, ok := c.(Warner); ok {
 		can.ListWarnings = has.Warnings
 	}

@@ -68,6 +68,8 @@ type Cluster struct {
 	// Observe makes record the function that is told what the place itself does to a node, such as a
 	// restart by Kubernetes. Nil ends that.
 	Observe func(record func(histories.Fault))
+	// Listens returns an error unless a node accepts connections of clients.
+	Listens func(ctx context.Context, node string) error
 	// LateCrashes waits until the place has shown all nodes that have ended, and returns how they did.
 	LateCrashes func(context.Context) error
 	// Warnings returns what the verdict should say about the place.

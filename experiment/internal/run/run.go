@@ -2,7 +2,7 @@
 // nemesis injects faults, heals, waits for the system to settle, and has everything read once more. It
 // knows a place only as a place.Place, and make lint checks that it imports none.
 //
-// While clients work, leaders.go asks who leads and records each change. Package failover watches the
+// Up to the final reads, leaders.go has package roles record who leads. Package failover watches the
 // history for the new leader's first write. That ends a fault aimed at the old one (succession.go), and
 // tells the spare clients what to send.
 //
@@ -16,6 +16,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -258,6 +259,7 @@ func (r *recording) runPhases(ctx context.Context, w load.Work) error {
 	if err := w.Setup(ctx); err != nil {
 		return errors.Join(r.cluster.Died(), err)
 	}
+	signs := r.signsOfLife(ctx)
 	systems.FlushDisks(r.cluster.ClusterWithAbilities, systems.Breakable(r.cluster.ClusterWithAbilities))
 	if err := r.startClock(); err != nil {
 		return err
@@ -271,7 +273,7 @@ func (r *recording) runPhases(ctx context.Context, w load.Work) error {
 	if found := r.cluster.Can.LeaderOnly; found != nil {
 		defer func() { r.noteLeaderOnly(found()) }()
 	}
-	unfollow := r.followLeaders()
+	unfollow := sync.OnceFunc(r.followLeaders())
 	defer unfollow()
 	before := w.Counts().OK
 	missed, err := r.loadUnderFaults(ctx, w)
@@ -305,7 +307,9 @@ func (r *recording) runPhases(ctx context.Context, w load.Work) error {
 	if settled != nil {
 		r.watch.say("%v", settled)
 	}
-	return errors.Join(w.Final(ctx, settled == nil), r.cluster.Died(), r.rec.Err())
+	err = w.Final(ctx, settled == nil)
+	unfollow() // a node is asked one question at a time
+	return errors.Join(err, folder.Warn(r.run, nodesDown(ctx, signs)), r.cluster.Died(), r.rec.Err())
 }
 
 // warn records in the run what was asked for and not done. The verdict shows it.

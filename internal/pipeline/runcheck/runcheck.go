@@ -118,7 +118,7 @@ func JudgeHistory(ctx context.Context, info *runs.Info, h *histories.History, lo
 	v.Tested, v.Unfinished = o.Model.Tested(h), unfinished(info, h)
 	addHarmless(&v.Tested.Writes, info)
 	recorded := former.Notes(info.Warnings, info.Notes)
-	for _, n := range slices.Concat(unguarded(info), recorded, undeposed(info, v.Tested), unrecovered(info, v.Tested)) {
+	for _, n := range slices.Concat(unguarded(info), recorded, undeposed(info, v.Tested), unrecovered(info, v.Tested), nodesDown(info, h)) {
 		v.Warn(n.Code, n.Text)
 	}
 	if Named(info.System) == nil && v.Warns(checker.CodeSystemRemark) && v.Warns(checker.CodeTryLoad) {

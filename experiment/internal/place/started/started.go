@@ -4,6 +4,7 @@ package started
 import (
 	"context"
 	"errors"
+	"net"
 
 	"github.com/stalemate-io/stalemate/experiment/internal/place"
 	"github.com/stalemate-io/stalemate/experiment/internal/plan"
@@ -51,5 +52,17 @@ func (p Place) Start(ctx context.Context, needs place.Needs) (*place.Cluster, er
 	if err != nil {
 		return nil, err
 	}
-	return &place.Cluster{ClusterWithAbilities: systems.WithAbilities(running)}, nil
+	c := &place.Cluster{ClusterWithAbilities: systems.WithAbilities(running)}
+	if address := c.Can.ClientAddr; address != nil {
+		c.Listens = func(ctx context.Context, node string) error { return listens(ctx, address(node)) }
+	}
+	return c, nil
+}
+
+func listens(ctx context.Context, address string) error {
+	conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+	if err != nil {
+		return err
+	}
+	return conn.Close()
 }

@@ -1,0 +1,88 @@
+package run
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/experiment/internal/folder"
+	"github.com/stalemate-io/stalemate/internal/pipeline/roles"
+)
+
+// A node is down if a sign of life is missing so many times. Each is waited for for at most signLimit.
+const (
+	signTries = 3
+	signPause = 500 * time.Millisecond
+	signLimit = 2 * time.Second
+)
+
+// A signOfLife is something that a node does in any role. That its process runs is none, since that
+// may only supervise the server.
+type signOfLife struct {
+	node string
+	look func(ctx context.Context, node string) error
+}
+
+// signsOfLife returns those that the nodes give now: they accept connections, and tell their roles.
+func (r *recording) signsOfLife(ctx context.Context) []signOfLife {
+	if r.Site.Remote {
+		return nil
+	}
+	var all []signOfLife
+	if r.cluster.Listens != nil {
+		for _, node := range r.cluster.Nodes() {
+			all = append(all, signOfLife{node, r.cluster.Listens})
+		}
+	}
+	if l := roles.OfCluster(r.cluster.ClusterWithAbilities); l.Roles != nil {
+		for _, node := range l.Nodes {
+			all = append(all, signOfLife{node, func(ctx context.Context, node string) error {
+				_, err := l.Roles(ctx, node)
+				return err
+			}})
+		}
+	}
+	given, _ := lookFor(ctx, all)
+	return given
+}
+
+func lookFor(ctx context.Context, signs []signOfLife) (given, missing []signOfLife) {
+	ctx, cancel := context.WithTimeout(ctx, signLimit)
+	defer cancel()
+	errs := make([]error, len(signs))
+	var wait sync.WaitGroup
+	for i, s := range signs {
+		wait.Go(func() { errs[i] = s.look(ctx, s.node) })
+	}
+	wait.Wait()
+	for i, s := range signs {
+		if errs[i] == nil {
+			given = append(given, s)
+		} else {
+			missing = append(missing, s)
+		}
+	}
+	return given, missing
+}
+
+// nodesDown returns a warning if nodes no longer give some signs of life.
+func nodesDown(ctx context.Context, signs []signOfLife) []checker.Note {
+	for try := range signTries {
+		if try > 0 {
+			time.Sleep(signPause)
+		}
+		_, signs = lookFor(ctx, signs)
+		if len(signs) == 0 || ctx.Err() != nil {
+			return nil
+		}
+	}
+	var nodes []string
+	for _, s := range signs {
+		nodes = append(nodes, s.node)
+	}
+	slices.Sort(nodes)
+	return folder.Notes(checker.CodeNodesDown, "down at the end, with no fault in force: "+strings.Join(slices.Compact(nodes), ", ")+"; look in the nodes' logs for why")
+}
