@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/systems/protocol"
 )
 
@@ -23,7 +24,7 @@ type Topic struct {
 
 // BrokerWorkloads returns the workloads of a system with these read paths, each with a
 // promise. The workload data, which has places of its own, only has to keep one order,
-// since a deposed leader serves what it has.
+// since a deposed leader serves what it has. Only leaders may serve its operations.
 func BrokerWorkloads(paths []protocol.ReadPath, promise func(protocol.ReadPath) string, dataIn ...Place) []Workload {
 	leaders := Workload{Name: "leadership", Model: "leadership"}
 	for _, p := range paths {
@@ -37,5 +38,6 @@ func BrokerWorkloads(paths []protocol.ReadPath, promise func(protocol.ReadPath) 
 			Name: protocol.FetchPath, Promise: "ordered-lag",
 			Advice: "Remember the highest offset that was read, and refuse a leader that has less.",
 		}},
+		LeaderOnly: histories.LeaderOnly{Paths: []string{protocol.FetchPath}, Writes: true},
 	}}
 }

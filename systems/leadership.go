@@ -19,7 +19,7 @@ type Leadership struct {
 	// LongestReign is that of Dating, for the answers of Leaders.
 	LongestReign func(key histories.Value, node string) time.Duration
 	// Roles asks one of Nodes what it takes itself for. The answer must be the node's own. It is called
-	// for several nodes at once.
+	// for several nodes at once, but only once at a time for each, and with a deadline.
 	Roles func(ctx context.Context, node string) ([]OwnRole, error)
 	Nodes []string
 }
@@ -33,6 +33,8 @@ type Leader struct {
 // OwnRole is what a node says about itself. The zero value means that it did not say.
 type OwnRole struct {
 	Known, Leads bool
+	// Unelected is set if it leads only because it was started as a leader.
+	Unelected bool
 	// Epoch is that in which it leads, if it tells.
 	Epoch histories.Version
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/places/docker"
 	"github.com/stalemate-io/stalemate/systems"
@@ -90,6 +91,7 @@ injected. What the cluster committed is known only from its answers to clients.`
 			systems.Workload{
 				Name: "log", Model: "log", Places: []systems.Place{systems.Processes, systems.Containers},
 				Paths: []systems.Path{{Name: protocol.FetchPath, Promise: string(delivery)}}, KeyLeaders: true,
+				LeaderOnly: histories.LeaderOnly{Paths: []string{protocol.FetchPath}, Writes: true},
 			}),
 		Choices:     choices,
 		Failover:    deposedControllers[t.Cluster.System],

@@ -20,6 +20,8 @@ var (
 	_ nemesis.Faulting   = (*System)(nil)
 
 	_ systems.Brokers      = (*Cluster)(nil)
+	_ systems.Warner       = (*Cluster)(nil)
+	_ systems.Governed     = (*Cluster)(nil)
 	_ systems.CatchingUp   = (*Cluster)(nil)
 	_ systems.Dependent    = (*Cluster)(nil)
 	_ systems.Logged       = (*Cluster)(nil)
@@ -31,6 +33,7 @@ var (
 	_ systems.Specialized  = (*Cluster)(nil)
 
 	_ systems.Aliased      = (*adopted)(nil)
+	_ systems.Governed     = (*adopted)(nil)
 	_ systems.Brokers      = (*adopted)(nil)
 	_ systems.CatchingUp   = (*adopted)(nil)
 	_ systems.Messaging    = (*adopted)(nil)
@@ -42,6 +45,7 @@ var (
 	_ systems.Tidy         = (*adopted)(nil)
 
 	_ systems.Reigning = (*adoptedQuorum)(nil)
+	_ systems.Governed = (*adoptedQuorum)(nil)
 
 	_ systems.Brokers    = (*existing)(nil)
 	_ systems.CatchingUp = (*existing)(nil)
@@ -50,9 +54,11 @@ var (
 	_ systems.Removable  = (*existing)(nil)
 	_ systems.Tidy       = (*existing)(nil)
 
-	_ systems.Led = (*logs)(nil)
+	_ systems.Led          = (*logs)(nil)
+	_ systems.GovernedLogs = (*logs)(nil)
 
-	_ systems.Led       = (*ownTopic)(nil)
-	_ systems.Remarking = (*ownTopic)(nil)
-	_ systems.Removable = (*ownTopic)(nil)
+	_ systems.Led          = (*ownTopic)(nil)
+	_ systems.GovernedLogs = (*ownTopic)(nil)
+	_ systems.Remarking    = (*ownTopic)(nil)
+	_ systems.Removable    = (*ownTopic)(nil)
 )

@@ -40,6 +40,7 @@ type adopted struct {
 	// stores has the advertised address of each server of ZooKeeper, by its container.
 	stores map[string]string
 
+	askers askers
 	pushes traps
 	// encrypted is set if TLS hides which requests of the controller are pushes.
 	encrypted bool
@@ -72,7 +73,7 @@ func (k *Existing) adopt(ctx context.Context, hosts systems.Adopted) (systems.Ru
 	config, _ := a.config(ctx, slices.Min(slices.Collect(maps.Keys(a.at)))) // without it, Kafka's defaults count
 	k.timeouts = timeoutsIn(config, k.Mode)
 	if k.Mode == KRaft {
-		q := &adoptedQuorum{adopted: a, files: map[string]string{}}
+		q := &adoptedQuorum{adopted: a, files: map[string]string{}, voters: map[string]string{}}
 		q.unknown = q.find(ctx)
 		return q, nil
 	}
@@ -89,7 +90,10 @@ func (k *Existing) adopt(ctx context.Context, hosts systems.Adopted) (systems.Ru
 }
 
 // Close ends the connections, and leaves the containers as they were found.
-func (a *adopted) Close() error { return errors.Join(a.existing.Close(), a.Adopted.Close()) }
+func (a *adopted) Close() error {
+	a.askers.close()
+	return errors.Join(a.existing.Close(), a.Adopted.Close())
+}
 
 // Nodes lists the containers of the brokers, and then those of the other controllers.
 func (a *adopted) Nodes() []string { return slices.Clone(a.nodes) }
@@ -140,6 +144,9 @@ type adoptedQuorum struct {
 	*adopted
 	files   map[string]string // the quorum-state of each broker's container
 	unknown error             // why the leader cannot be found
+	// voters has the address of each controller, by its container. plainVoters is set if these need no login or TLS.
+	voters      map[string]string
+	plainVoters bool
 	// unanswered counts the failures of reportedState, after each of which it asks another broker.
 	unanswered atomic.Int64
 }
@@ -158,6 +165,8 @@ func (q *adoptedQuorum) find(ctx context.Context) error {
 	}
 	b := q.broker(ids[0])
 	defer b.Close()
+	listener, _, _ := strings.Cut(config["controller.listener.names"], ",")
+	q.plainVoters = !slices.Contains([]string{"SSL", "SASL_SSL", "SASL_PLAINTEXT"}, securityOf(strings.TrimSpace(listener), config))
 	voters := b.voters(ctx, config)
 	for _, id := range slices.Sorted(maps.Keys(voters)) {
 		if name := q.site.Locate(voters[id]); name != "" && q.containers[id] == "" {
@@ -166,6 +175,7 @@ func (q *adoptedQuorum) find(ctx context.Context) error {
 		}
 		if name := q.containers[id]; name != "" {
 			q.controllers[name] = answersAt(voters[id])
+			q.voters[name] = voters[id]
 		}
 	}
 	return nil

@@ -24,6 +24,11 @@ func answersAt(address string) systems.Pattern {
 // encryptsPushes reports whether a controller with ZooKeeper reaches a broker with these settings over TLS.
 func encryptsPushes(config map[string]string) bool {
 	listener := cmp.Or(config["control.plane.listener.name"], config["inter.broker.listener.name"], config["security.inter.broker.protocol"])
+	return strings.HasSuffix(securityOf(listener, config), "SSL")
+}
+
+// securityOf returns the protocol of a listener.
+func securityOf(listener string, config map[string]string) string {
 	security := listener // a listener that the map lacks has the name of its protocol
 	for entry := range strings.SplitSeq(config["listener.security.protocol.map"], ",") {
 		name, value, _ := strings.Cut(entry, ":")
@@ -31,7 +36,7 @@ func encryptsPushes(config map[string]string) bool {
 			security = strings.TrimSpace(value)
 		}
 	}
-	return strings.HasSuffix(strings.ToUpper(security), "SSL")
+	return strings.ToUpper(security)
 }
 
 // errEncrypted is why no push of such a controller can be held back.

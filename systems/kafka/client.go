@@ -107,7 +107,7 @@ type asking func(protocol.Message) (protocol.Message, error)
 
 // latest reads the last value below the high watermark: it first asks where that is,
 // which a leader that does not know it yet refuses to answer (KIP-207), and then
-// fetches from there.
+// fetches from there. Followers refuse the first request too, so only leaders serve this read.
 func latest(ask asking, r protocol.FetchRequest) (protocol.Message, error) {
 	m, err := ask(&latestRequest{r.Partition, r.LeaderEpoch})
 	if err != nil {

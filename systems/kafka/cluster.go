@@ -33,6 +33,7 @@ type Cluster struct {
 	clocks       io.Closer
 	topicID      [16]byte
 	holds        holds
+	askers       askers
 	unanswered   atomic.Int64 // counts the reads of the store that failed; see readStore
 	watched      *logs        // whose leaders Topic tells
 }
@@ -151,6 +152,7 @@ func (c *Cluster) Start(ctx context.Context, name string) error {
 
 // Close kills every node, closes the links, and removes the containers.
 func (c *Cluster) Close() error {
+	c.askers.close()
 	errs := []error{c.Group.Close()}
 	if c.watched != nil {
 		errs = append(errs, c.watched.Close())

@@ -416,6 +416,7 @@ func (e *existing) Topic(ctx context.Context, run string, partitions int, moved 
 	}
 	e.topic = t
 	topic.Leaders = t.Leaders
+	topic.Leadership = t.leadershipOf
 	topic.Brokers, topic.Controllers, topic.Partitions = t.brokers, t.brokers, protocol.Partitions(t.topic, partitions)
 	return topic, nil
 }

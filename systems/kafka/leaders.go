@@ -9,6 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/protocol"
 )
@@ -23,16 +24,18 @@ type leaderWatch struct {
 	brokers map[protocol.ID]*broker
 	asking  sync.WaitGroup
 
-	mu      sync.Mutex
-	busy    map[protocol.ID]bool // has not answered the last question yet
-	leaders []string
-	epochs  []int32
+	mu   sync.Mutex
+	busy map[protocol.ID]bool // has not answered the last question yet
+	// leaders have the epoch in which each was first seen, since a change of the replicas raises it too.
+	leaders []systems.Leader
+	epochs  []int32 // the newest
+	vacant  []bool  // it has had no leader since
 }
 
 func newLeaderWatch(l *logs) *leaderWatch {
 	w := &leaderWatch{
 		topic: l.topic, brokers: map[protocol.ID]*broker{}, busy: map[protocol.ID]bool{},
-		leaders: make([]string, l.count), epochs: make([]int32, l.count),
+		leaders: make([]systems.Leader, l.count), vacant: make([]bool, l.count), epochs: make([]int32, l.count),
 	}
 	for _, id := range l.brokers {
 		w.brokers[id] = &broker{newRequests(l.at, l.access, "watcher"), id, l.access.limit(askTimeout)}
@@ -41,7 +44,7 @@ func newLeaderWatch(l *logs) *leaderWatch {
 }
 
 // current returns the leader of each partition. It fails if no broker answers.
-func (w *leaderWatch) current(ctx context.Context) ([]string, error) {
+func (w *leaderWatch) current(ctx context.Context) ([]systems.Leader, error) {
 	answers, asked := w.ask(context.WithoutCancel(ctx))
 	var enough <-chan time.Time // nil until a broker has answered
 	failed := errors.New("no broker says who leads")
@@ -96,10 +99,15 @@ func (w *leaderWatch) learn(r *kmsg.MetadataResponse) {
 	for _, t := range r.Topics {
 		for _, p := range t.Partitions {
 			i := int(p.Partition)
-			if i < 0 || i >= len(w.leaders) || p.Leader < 0 || p.LeaderEpoch < w.epochs[i] {
+			if i < 0 || i >= len(w.leaders) || p.LeaderEpoch < w.epochs[i] {
 				continue
 			}
-			w.leaders[i] = brokerName(p.Leader)
+			if p.Leader < 0 { // in the same epoch, a broker says so of a leader whose address it lacks
+				w.vacant[i] = w.vacant[i] || p.LeaderEpoch > w.epochs[i]
+			} else if node := brokerName(p.Leader); node != w.leaders[i].Node || w.vacant[i] {
+				w.leaders[i] = systems.Leader{Node: node, Epoch: histories.At(int64(p.LeaderEpoch))}
+				w.vacant[i] = false
+			}
 			w.epochs[i] = p.LeaderEpoch
 		}
 	}

@@ -99,6 +99,7 @@ type logs struct {
 	settings Messages
 	noGroups bool // the cluster has no coordinator for them
 	watching *leaderWatch
+	askers   askers
 	closing  sync.WaitGroup // of clients
 
 	mu sync.Mutex
@@ -121,11 +122,18 @@ func (l *logs) Nodes() []string { return protocol.Names(l.brokers) }
 // Close ends the connections.
 func (l *logs) Close() error {
 	l.closing.Wait()
+	l.askers.close()
 	return l.watching.close()
 }
 
 // Leaders asks all brokers, and uses the answers with the newest leader epoch.
-func (l *logs) Leaders(ctx context.Context) ([]string, error) { return l.watching.current(ctx) }
+func (l *logs) Leaders(ctx context.Context) (nodes []string, err error) {
+	leaders, err := l.watching.current(ctx)
+	for _, leader := range leaders {
+		nodes = append(nodes, leader.Node)
+	}
+	return nodes, err
+}
 
 func brokerName(id int32) string { return fmt.Sprint("b", id) }
 

@@ -324,14 +324,7 @@ func (b *broker) versions(ctx context.Context) (*kmsg.ApiVersionsResponse, error
 }
 
 func (b *broker) latest(ctx context.Context, m *latestRequest) (protocol.Message, error) {
-	q := kmsg.NewPtrListOffsetsRequest()
-	q.Version, q.ReplicaID = 6, -1
-	p := kmsg.NewListOffsetsRequestTopicPartition()
-	p.Partition, p.CurrentLeaderEpoch, p.Timestamp = m.partition.Index, m.leaderEpoch, -1 // the end of the log
-	t := kmsg.NewListOffsetsRequestTopic()
-	t.Topic, t.Partitions = m.partition.Topic, append(t.Partitions, p)
-	q.Topics = append(q.Topics, t)
-	r, err := q.RequestWith(ctx, b)
+	r, err := listEnds(m.partition.Topic, m.leaderEpoch, m.partition).RequestWith(ctx, b)
 	if err != nil {
 		return nil, err
 	}

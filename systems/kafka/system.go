@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/places/docker"
 	"github.com/stalemate-io/stalemate/systems"
@@ -50,6 +51,7 @@ func (m Mode) brokerWorkloads() (leaders, data, mixed systems.Workload) {
 	data.KeyLeaders = true
 	mixed = systems.Workload{
 		Name: "mixed", Model: leaders.Model, Paths: slices.Concat(leaders.Paths, data.Paths), KeyLeaders: true, Extends: leaders.Name,
+		LeaderOnly: histories.LeaderOnly{Paths: data.LeaderOnly.Paths}, // any broker takes the writes that move leaders
 	}
 	return leaders, data, mixed
 }
@@ -155,7 +157,7 @@ func (k *System) Settings() []systems.Setting {
 	}
 	if k.Mode == ZooKeeper {
 		all = append(all, zookeeper.ImageSetting(&k.StoreImage),
-			systems.Setting{Name: "push-timeout", Group: systems.GroupCluster, To: &k.PushTimeout, Usage: "how long the controller waits for a broker to confirm an update"})
+			systems.Setting{Name: "push-timeout", Group: systems.GroupCluster, To: &k.PushTimeout, Usage: "how long the controller waits for a broker to confirm an update; between processes, late-push reorders updates only if this is shorter than the fault"})
 	}
 	return append(all, k.Options.messageSettings()...)
 }
@@ -245,7 +247,10 @@ func (c *Cluster) Topic(context.Context, string, int, bool) (systems.Topic, erro
 	if c.watched == nil {
 		c.watched = c.watch()
 	}
-	return systems.Topic{Brokers: o.BrokerIDs(), Controllers: o.BrokerIDs(), Partitions: o.TopicPartitions(), Paths: Paths(), Leaders: c.watched.Leaders}, nil
+	return systems.Topic{
+		Brokers: o.BrokerIDs(), Controllers: o.BrokerIDs(), Partitions: o.TopicPartitions(), Paths: Paths(),
+		Leaders: c.watched.Leaders, Leadership: c.watched.leadershipOf,
+	}, nil
 }
 
 // readTimeout limits how long it may take to read what a cluster committed.

@@ -12,10 +12,7 @@ const probeTime = 150 * time.Millisecond
 
 // Accepts implements systems.Probing. Every server passes writes on once it reaches a leader.
 func (r *registers) Accepts(ctx context.Context, node string) bool {
-	js, err := r.probes.Get(node, func() (jetstream.JetStream, error) {
-		_, js, err := r.dial(node)
-		return js, err
-	})
+	js, err := r.probeOf(node)
 	if err != nil {
 		return false
 	}
@@ -23,4 +20,12 @@ func (r *registers) Accepts(ctx context.Context, node string) bool {
 	defer cancel()
 	stream, err := js.Stream(ctx, r.stream())
 	return err == nil && stream.CachedInfo().Cluster != nil && stream.CachedInfo().Cluster.Leader != ""
+}
+
+// probeOf returns the connection over which a server is asked about the leader.
+func (r *registers) probeOf(node string) (jetstream.JetStream, error) {
+	return r.probes.Get(node, func() (jetstream.JetStream, error) {
+		_, js, err := r.dial(node)
+		return js, err
+	})
 }

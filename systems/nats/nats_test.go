@@ -89,6 +89,8 @@ func killLeader(t *testing.T, place systems.Place) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	questions := c.Leadership()
+	awaitRoles(ctx, t, c, questions)
 	if err := c.Kill(ctx, leader); err != nil {
 		t.Fatal(err)
 	}
@@ -125,6 +127,7 @@ func killLeader(t *testing.T, place systems.Place) {
 			}
 		}
 	}
+	awaitRoles(ctx, t, c, questions)
 	if err := keys.Close(); err != nil {
 		t.Error(err)
 	}
@@ -134,5 +137,23 @@ func killLeader(t *testing.T, place systems.Place) {
 	}
 	if n := len(log.Writes); !log.Complete || n < 3 || log.Writes[0].Value != histories.Int(0) || log.Writes[n-1].Value != histories.Int(value) {
 		t.Errorf("the log is %+v, want one from 0 to %d", log, value)
+	}
+}
+
+// awaitRoles waits until the leader says that it leads, and all others that they do not.
+func awaitRoles(ctx context.Context, t *testing.T, c *cluster, questions systems.Leadership) {
+	t.Helper()
+	err := systems.Await(ctx, c, "each server to tell its role", func() error {
+		leader, err := c.Leader(ctx)
+		for _, node := range questions.Nodes {
+			role, err := questions.Roles(ctx, node)
+			if err != nil || role[0] != (systems.OwnRole{Known: true, Leads: node == leader}) {
+				return fmt.Errorf("%s leads, and %s says %+v, %v", leader, node, role, err)
+			}
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
 	}
 }

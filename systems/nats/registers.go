@@ -28,7 +28,7 @@ type registers struct {
 	made   bool
 	remark string // if the bucket has fewer copies than a user expects
 	caches systems.PerNode[*cache]
-	probes systems.PerNode[jetstream.JetStream] // the connections of Accepts
+	probes systems.PerNode[jetstream.JetStream] // see probeOf
 
 	// What the bucket held at the end.
 	log    *histories.Log

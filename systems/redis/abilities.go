@@ -12,16 +12,20 @@ var (
 	_ systems.Logging    = (*System)(nil)
 
 	_ systems.Registering = (*adopted)(nil)
+	_ systems.Governed    = (*adopted)(nil)
 	_ systems.Tidy        = (*adopted)(nil)
 	_ systems.Warner      = (*adopted)(nil)
 
 	_ systems.Dependent   = (*cluster)(nil)
+	_ systems.Governed    = (*cluster)(nil)
+	_ systems.Restricted  = (*cluster)(nil)
 	_ systems.Machines    = (*cluster)(nil)
 	_ systems.Registering = (*cluster)(nil)
 	_ systems.Reigning    = (*cluster)(nil)
 	_ systems.Tidy        = (*cluster)(nil)
 
 	_ systems.Registering = (*foreign)(nil)
+	_ systems.Governed    = (*foreign)(nil)
 	_ systems.Tidy        = (*foreign)(nil)
 
 	_ systems.Probing   = (*registers)(nil)

@@ -166,6 +166,13 @@ func cutOff(t *testing.T, place systems.Place) {
 		t.Fatal(err)
 	}
 	leader, _ := c.Leader(ctx)
+	for _, node := range c.Nodes() {
+		role, err := c.Leadership().Roles(ctx, node)
+		leads := node == "r1" || node == leader
+		if err != nil || !role[0].Known || role[0].Leads != leads || (leads && role[0].Unelected != (node == "r1")) {
+			t.Errorf("%s has replaced r1, and %s says %+v, %v", leader, node, role, err)
+		}
+	}
 	if o := write("r1", 2); o.Type != histories.OK || o.Node != "r1" {
 		t.Errorf("at the old master a write is %+v", o)
 	}

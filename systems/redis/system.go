@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"time"
 
+	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/places/packages"
 	"github.com/stalemate-io/stalemate/systems"
@@ -105,7 +106,7 @@ still reach the old master keep using it until it is demoted.`,
   # The same with TLS and a user.
   stalemate run redis --on connect --addr redis1:6379 --tls-ca ca.pem --user alice`,
 		Places:    []systems.Place{systems.Processes, systems.Containers, systems.Connected},
-		Workloads: []systems.Workload{{Name: "register", Model: "versioned-register", Paths: paths, Lost: adviceForLost}},
+		Workloads: []systems.Workload{{Name: "register", Model: "versioned-register", Paths: paths, Lost: adviceForLost, LeaderOnly: histories.LeaderOnly{Writes: true}}},
 		Choices:   []systems.Choice{systems.OneOf("keys", "3", "20", "100")},
 		Failover:  deposedLeader,
 		Usual: systems.Usual{

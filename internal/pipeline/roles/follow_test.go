@@ -14,8 +14,8 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// play gives a follower one answer at each of the times 1, 2 and so on. In a script, "a+" is a claim of a,
-// "a-" a denial, "a?" no answer, and with "a!" the system names a. An epoch may follow. It returns the
+// play gives a follower one answer at each of the seconds 1, 2 and so on. In a script, "a+" is a claim of a,
+// "a-" a denial, "a?" no answer, "a*" an unelected claim, and with "a!" the system names a. An epoch may follow. It returns the
 // events, each with the bounds on its time.
 func play(t *testing.T, script string, l systems.Leadership) string {
 	var now int64
@@ -33,10 +33,11 @@ func play(t *testing.T, script string, l systems.Leadership) string {
 		}
 	}
 	l.Roles = func(context.Context, string) ([]systems.OwnRole, error) {
-		return []systems.OwnRole{{Known: answer[1] != '?', Leads: answer[1] == '+', Epoch: epoch()}}, nil
+		return []systems.OwnRole{{Known: answer[1] != '?', Leads: answer[1] != '-', Unelected: answer[1] == '*', Epoch: epoch()}}, nil
 	}
-	f := newFollower(Options{Leadership: l, Keys: []histories.Value{histories.Nil}, Now: func() int64 { return now }, Note: func(e histories.Event) {
-		events = append(events, fmt.Sprintf("%s %s %v-%d", e.Node, e.F, e.Extra[0].Value, now))
+	f := newFollower(Options{Leadership: l, Keys: []histories.Value{histories.Nil}, Now: func() int64 { return now * 1e9 }, Note: func(e histories.Event) {
+		earliest, _ := e.Extra[0].Value.AsInt()
+		events = append(events, fmt.Sprintf("%s %s %v-%d", e.Node, e.F, earliest/1e9, now))
 	}})
 	for _, answer = range strings.Fields(script) {
 		now++
@@ -58,6 +59,8 @@ func TestAnswersBecomeEvents(t *testing.T) {
 		{"elected again", "a+1 b+2 a+1 a+1 a+3", "b leads 0-2, a claims 3-3, a claims 4-5, a leads 4-5"},
 		{"two terms in one epoch", "a+1 b+2 a- a+2 b+2", "b leads 0-2, a resigns 1-3, a leads 3-4, b claims 5-5"},
 		{"only roles", "a+ b- b+ a+ a- a+", "b leads 2-3, a claims 4-4, a resigns 4-5, a leads 5-6"},
+		{"started as a leader", "a* b- b+ a- a? a* a-", "b leads 2-3, a resigns 1-4, a claims 6-6, a resigns 6-7"},
+		{"named late", "a! b- a! b!", "b leads 2-4"},
 		{"only names", "a! a! b! b!", "b leads 2-3"},
 		{"an old name", "a!1 b!2 a!1 c!3", "b leads 1-2, c leads 2-4"},
 		{"a name behind the epochs", "a! a+1 b- b+2 a! b!", "b leads 3-4"},
@@ -75,7 +78,7 @@ func TestAnswersBecomeEvents(t *testing.T) {
 }
 
 func TestASystemThatNamesOldLeadersDatesItsTakeovers(t *testing.T) {
-	l := systems.Leadership{LongestReign: func(histories.Value, string) time.Duration { return 3 }}
+	l := systems.Leadership{LongestReign: func(histories.Value, string) time.Duration { return 3 * time.Second }}
 	if got := play(t, "a! a! a! a! b!", l); got != "a leads 0-1, b leads 2-5" {
 		t.Error(got)
 	}

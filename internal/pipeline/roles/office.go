@@ -1,6 +1,8 @@
 package roles
 
 import (
+	"time"
+
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -39,6 +41,9 @@ type member struct {
 }
 
 type claim struct{ asked, answered int64 }
+
+// namingTime is for how long a system may go on naming the old leader after the new one has claimed the role.
+const namingTime = int64(500 * time.Millisecond)
 
 func (o *office) member(name string) *member {
 	for _, m := range o.members {
@@ -106,7 +111,8 @@ func (o *office) takeLeader(l systems.Leader, asked, earliest int64) {
 	// A name alone may be older than what the nodes have said with epochs.
 	if o.isNewest(l.Epoch) || (m != o.leader && !isKnown(l.Epoch) && !o.numbered) {
 		claimedFirst := m.pending != nil
-		if claimedFirst { // so the system is slow to name its leaders
+		justFollowed := m.followedIn == o.term && !m.silent && !m.holds
+		if claimedFirst || justFollowed { // the node knows better than those who name it
 			earliest = 0
 		}
 		o.elect(m, l.Epoch, max(earliest, m.followed))
@@ -117,7 +123,7 @@ func (o *office) takeLeader(l systems.Leader, asked, earliest int64) {
 	}
 	o.confirmed = asked
 	for _, other := range o.members {
-		if other.pending != nil && other.pending.answered < asked {
+		if other.pending != nil && asked-other.pending.answered > namingTime {
 			o.recordPending(other)
 		}
 	}
@@ -132,7 +138,7 @@ func (o *office) takeRole(node string, role systems.OwnRole, asked, now int64) {
 		m.silent = true
 		return
 	case role.Leads:
-		o.takeClaim(m, role.Epoch, claim{asked, now})
+		o.takeClaim(m, role, claim{asked, now})
 	default:
 		o.takeDenial(m, asked)
 	}
@@ -140,12 +146,13 @@ func (o *office) takeRole(node string, role systems.OwnRole, asked, now int64) {
 	m.answered = asked
 }
 
-func (o *office) takeClaim(m *member, epoch histories.Version, c claim) {
+func (o *office) takeClaim(m *member, role systems.OwnRole, c claim) {
+	epoch := role.Epoch
 	o.numbered = o.numbered || isKnown(epoch)
 	o.learnEpoch(m, epoch)
 	replaced := m != o.leader
 	switch {
-	case o.showsElection(m, epoch):
+	case o.showsElection(m, epoch) && (!role.Unelected || o.leader == nil):
 		o.elect(m, epoch, m.answered)
 	case m.pending != nil:
 		m.unrecorded = true

@@ -98,7 +98,7 @@ func simulate(ctx context.Context, p *plan.Plan, run *runs.Run, say func(string)
 	if err != nil {
 		return nil, err
 	}
-	if err := errors.Join(histories.WriteEvents(file, o.Events), file.Close()); err != nil {
+	if err := errors.Join(histories.WriteEvents(file, withLeaderOnly(p, o.Events)), file.Close()); err != nil {
 		return nil, err
 	}
 	var faults strings.Builder
@@ -106,6 +106,18 @@ func simulate(ctx context.Context, p *plan.Plan, run *runs.Run, say func(string)
 		faults.WriteString(f.String() + "\n")
 	}
 	return leadership.OffsetsBehind(o.Events, o.Truth), run.WriteFile("faults.txt", []byte(faults.String()))
+}
+
+// withLeaderOnly adds what only leaders serve. It comes last, so that all events keep their positions.
+func withLeaderOnly(p *plan.Plan, events []histories.Event) []histories.Event {
+	l := p.Work.Offer.LeaderOnly
+	if len(events) == 0 || (!l.Writes && len(l.Paths) == 0) {
+		return events
+	}
+	e := l.Event()
+	e.Index = len(events)
+	e.Time = events[len(events)-1].Time
+	return append(events, e)
 }
 
 // GuardsOff returns the guards that the settings or the trouble switch off in a toy, in any place.
@@ -138,7 +150,7 @@ func Explain(ctx context.Context, p *plan.Plan, run *runs.Run, v *checker.Verdic
 	if err != nil {
 		return err
 	}
-	same, err := repeat.Matches(o.Events, recorded)
+	same, err := repeat.Matches(withLeaderOnly(p, o.Events), recorded)
 	if err != nil {
 		return err
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/experiment/internal/place"
 	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual/memnet"
+	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/workloads"
 )
@@ -44,6 +45,7 @@ func (c *cluster) abilities() systems.ClusterAbilities {
 		Lists:      func(string) systems.Keys { return newKeys(c, "list-append") },
 		Machine:    func(node string) systems.Machine { return c.nodes[node].disk },
 		NoteFaults: c.network.SetTroubled,
+		LeaderOnly: c.leaderOnly,
 	}
 	if store.Claims {
 		can.Claim = c.askClaim
@@ -56,6 +58,22 @@ func (c *cluster) abilities() systems.ClusterAbilities {
 		can.BrokerLeads = func() bool { return true }
 	}
 	return can
+}
+
+// leaderOnly returns what the survey has found. A path that one node serves says nothing about the leader
+// of a store that has none.
+func (c *cluster) leaderOnly() (l histories.LeaderOnly) {
+	if c.place.Store.Shape("").Leaderless {
+		return l
+	}
+	for _, path := range c.place.Store.Facts.LeaderOnly {
+		if path == "" {
+			l.Writes = true
+		} else {
+			l.Paths = append(l.Paths, path)
+		}
+	}
+	return l
 }
 
 // warnings says what happened to messages and disks besides the faults of the history.

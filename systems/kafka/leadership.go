@@ -1,0 +1,96 @@
+package kafka
+
+import (
+	"context"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/systems/protocol"
+)
+
+// LogLeadership implements systems.GovernedLogs.
+func (l *logs) LogLeadership() systems.Leadership {
+	return l.leadershipOf(protocol.Partitions(l.topic, l.count))
+}
+
+// leadershipOf returns the questions about some partitions of the topic.
+func (l *logs) leadershipOf(partitions []protocol.Partition) systems.Leadership {
+	return systems.Leadership{
+		Nodes: l.Nodes(),
+		Leaders: func(ctx context.Context) (leaders []systems.Leader, err error) {
+			all, err := l.watching.current(ctx)
+			if err != nil {
+				return nil, err
+			}
+			for _, p := range partitions {
+				leaders = append(leaders, all[p.Index])
+			}
+			return leaders, nil
+		},
+		Roles: func(ctx context.Context, node string) ([]systems.OwnRole, error) {
+			return l.askers.of(protocol.ID(node), l.at[protocol.ID(node)], l.access).partitionRoles(ctx, l.topic, partitions)
+		},
+	}
+}
+
+// partitionRoles asks a broker where some partitions end. It tells a consumer only of those that it serves as
+// leader, whatever its metadata says.
+func (b *broker) partitionRoles(ctx context.Context, topic string, partitions []protocol.Partition) ([]systems.OwnRole, error) {
+	r, err := listEnds(topic, -1, partitions...).RequestWith(ctx, b)
+	if err != nil {
+		return nil, err
+	}
+	roles := make([]systems.OwnRole, len(partitions))
+	for _, t := range r.Topics {
+		for _, p := range t.Partitions {
+			i := slices.Index(partitions, protocol.Partition{Topic: t.Topic, Index: p.Partition})
+			if i < 0 {
+				continue
+			}
+			switch p.ErrorCode {
+			case 0, kerr.OffsetNotAvailable.Code: // a new leader does not know the end yet
+				roles[i] = systems.OwnRole{Known: true, Leads: true}
+			case kerr.NotLeaderForPartition.Code, kerr.UnknownTopicOrPartition.Code:
+				roles[i] = systems.OwnRole{Known: true}
+			}
+		}
+	}
+	return roles, nil
+}
+
+// listEnds returns the request for the high watermarks of some partitions. The leader epoch -1 stands for any.
+func listEnds(topic string, leaderEpoch int32, partitions ...protocol.Partition) *kmsg.ListOffsetsRequest {
+	t := kmsg.NewListOffsetsRequestTopic()
+	t.Topic = topic
+	for _, partition := range partitions {
+		p := kmsg.NewListOffsetsRequestTopicPartition()
+		p.Partition = partition.Index
+		p.CurrentLeaderEpoch = leaderEpoch
+		p.Timestamp = -1 // the end of the log
+		t.Partitions = append(t.Partitions, p)
+	}
+	q := kmsg.NewPtrListOffsetsRequest()
+	q.Version = 6
+	q.ReplicaID = -1
+	q.Topics = append(q.Topics, t)
+	return q
+}
+
+// askers keep a connection to each node that is asked for its role.
+type askers struct{ byNode systems.PerNode[*broker] }
+
+func (a *askers) of(id protocol.ID, address string, access *Access) *broker {
+	b, _ := a.byNode.Get(string(id), func() (*broker, error) {
+		return &broker{newRequests(map[protocol.ID]string{id: address}, access, watcherName), id, access.limit(askTimeout)}, nil
+	})
+	return b
+}
+
+func (a *askers) close() {
+	for _, b := range a.byNode.Take() {
+		_ = b.Close() // it cannot fail
+	}
+}
