@@ -74,6 +74,7 @@ func checkOnce(ctx context.Context, h *histories.History, o Options) (*Verdict, 
 	}
 	c := &check{h: h, model: d, spec: s, options: &o, faults: recorded.Faults(h), versions: recorded.HasVersions(h)}
 	c.scopes = sync.OnceValue(func() *incident.Scopes { return incident.ScopesOf(h, d.leaders) })
+	c.account = sync.OnceValue(func() *incident.Account { return Model{d}.accountOf(h, c.faults) })
 	if err := cmp.Or(c.askable(), twinKeys(h, o.Default)); err != nil {
 		return nil, err
 	}
@@ -193,6 +194,7 @@ type check struct {
 	options *Options
 	faults  []recorded.Fault
 	scopes  func() *incident.Scopes
+	account func() *incident.Account
 	// versions reports whether the system returned any.
 	versions bool
 	// partial is set if the reads of some paths are left out of transactions.

@@ -38,6 +38,10 @@ type Episode struct {
 	Kind EpisodeKind `json:"kind"`
 	// DeposedLeader is true if Kind is EpisodeDeposedLeader.
 	DeposedLeader bool `json:"deposed_leader"`
+	// Evidence is set for a deposed leader.
+	Evidence Evidence `json:"evidence,omitempty"`
+	// Open is set if the node may have been a deposed leader. It is the last of the episode's reads.
+	Open *OpenRead `json:"open,omitempty"`
 	// Key is the key or partition that a deposed leader had led. It is empty if it had led the cluster.
 	Key string `json:"key,omitempty"`
 	// A read may count both as stale and as contradictory.
@@ -84,15 +88,15 @@ func (e *Episode) Faults() []Fault {
 // maxEpisodes is how many episodes a verdict lists for one path.
 const maxEpisodes = 200
 
-// clusterOf returns what package incident needs to describe the changes of leader in a history.
-func clusterOf(h *histories.History, m Model) *incident.Cluster {
-	return &incident.Cluster{History: h, Faults: recorded.Faults(h), Roles: m.rolesIn(h), ValuesAreLeaders: m.described().leaders}
+// accountOf returns who acted as leader when in a history of the model.
+func (m Model) accountOf(h *histories.History, faults []recorded.Fault) *incident.Account {
+	return incident.NewAccount(h, faults, m.rolesIn(h), m.described().leaders)
 }
 
 // cluster returns what package incident needs to describe wrong reads.
 func (c *check) cluster() *incident.Cluster {
 	return &incident.Cluster{
-		History: c.h, Faults: c.faults, Roles: Model{c.model}.rolesIn(c.h), ValuesAreLeaders: c.model.leaders,
+		History: c.h, Faults: c.faults, Account: c.account, Roles: Model{c.model}.rolesIn(c.h), ValuesAreLeaders: c.model.leaders,
 		OfRegisters: c.spec.Model != nil && c.spec.Model.Register, HasVersions: c.versions,
 	}
 }
@@ -124,7 +128,7 @@ func episodeOf(p *incident.Period, story incident.Story) Episode {
 		Node: p.Node, Path: p.Path, Kind: EpisodeKind(p.Kind), DeposedLeader: p.Kind == incident.DeposedLeader, Key: p.Key,
 		StaleReads: p.StaleReads, ContradictoryReads: p.ContradictoryReads, VersionsBehind: p.VersionsBehind,
 		FromMS: p.FromMS, ToMS: p.ToMS, StalenessMS: p.StalenessMS, AnsweredAfterMS: p.AnsweredAfterMS, LowerBounds: p.LowerBounds,
-		FirstEvent: p.FirstEvent, LastEvent: p.LastEvent, Text: story.Text,
+		FirstEvent: p.FirstEvent, LastEvent: p.LastEvent, Text: story.Text, Evidence: Evidence(p.Evidence), Open: (*OpenRead)(p.Open),
 	}
 	if story.Successor != nil {
 		e.Successor = new(newTerm(story.Successor))
@@ -146,6 +150,7 @@ func (e *Episode) withoutStory() *incident.Episode {
 	return &incident.Episode{
 		Node: e.Node, Path: e.Path, Kind: incident.Kind(e.Kind), Key: e.Key, StaleReads: e.StaleReads, ContradictoryReads: e.ContradictoryReads,
 		FromMS: e.FromMS, ToMS: e.ToMS, StalenessMS: e.StalenessMS, LowerBounds: e.LowerBounds, FirstEvent: e.FirstEvent, LastEvent: e.LastEvent,
+		Open: (*incident.OpenRead)(e.Open),
 	}
 }
 
@@ -167,6 +172,8 @@ func staleClause(v *Verdict) string {
 	text := words.Node(e.Node)
 	if e.DeposedLeader {
 		text += ", a deposed leader,"
+	} else if e.Open != nil {
+		text += ", which may have been a deposed leader,"
 	}
 	text += " served " + plural(e.StaleReads, "stale read") + " " + e.withoutStory().When() + e.withoutStory().Age()
 	if more := v.StaleReads - e.StaleReads; more > 0 {
@@ -212,7 +219,7 @@ func gatherEpisodes(h *histories.History, v *Verdict) {
 	none, agree := len(v.Episodes) == 0, !slices.ContainsFunc(v.Episodes, contradicts)
 	for _, e := range together {
 		e.Path = Together
-		if none || (agree && contradicts(e)) {
+		if none || (agree && contradicts(e)) || e.addsBlame(v.Episodes) {
 			v.Episodes = append(v.Episodes, e)
 		}
 	}

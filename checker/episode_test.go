@@ -54,7 +54,7 @@ func TestEpisodesTellWhoWasStaleWhen(t *testing.T) {
 		{
 			"a leader that is not seen to resign",
 			begun + "4 start-pause a; 6 leads b; 7 write b y; 8 stop-pause a; 9 read a x; 10 read a y; 20 write b z; 25 read a y",
-			"deposed-leader lag", "a was paused at 4.0 s. b took over at 6.0 s. At 9.0 s a still answered: 1 stale read, 2.0 s old.",
+			"lag lag", "a was paused at 4.0 s. At 9.0 s a was behind: 1 stale read, 2.0 s old. It may have been a deposed leader: b had taken over, and nothing shows when a gave up the lead.",
 		},
 		{
 			"a new leader that answers before it has applied its log",
@@ -95,7 +95,7 @@ func TestEpisodesTellWhoWasStaleWhen(t *testing.T) {
 			"2 write a x; 3 write a y; 3 start-delay b; 3 stop-delay b; 4 read b x; 4.2 start-drop b; 4.2 stop-drop b; 4.5 read b x",
 			"lag", "The fault delay hit b at 3.0 s. From 4.0 s to 4.5 s b was behind: 2 stale reads, up to 1.5 s old.",
 		},
-		{"a leader that still leads", begun + "3 write b y; 4 read a x; 6 leads b", "lag", "At 4.0 s a was behind: 1 stale read, 1.0 s old."},
+		{"a leader that still leads", begun + "3 write b y; 4 read a x; 6 leads a", "lag", "At 4.0 s a was behind: 1 stale read, 1.0 s old."},
 		{
 			"two periods without leaders", "2 write a x; 3 write a y; 4 read b x; 8 read b x; 20 write a z; 21 read b y",
 			"lag lag", "From 4.0 s to 8.0 s b was behind: 2 stale reads, up to 5.0 s old.",

@@ -62,8 +62,8 @@ func TestANodeAnswersAsLeaderOnlyIfItWasSeenToClaimThat(t *testing.T) {
 		want          string
 	}{
 		{fault: "isolate", lastClaim: 19, want: "a still answered as leader:"},
-		{fault: "isolate", lastClaim: 4, want: "a still answered:"},
-		{fault: "pause", lastClaim: 3, want: "a still answered as leader:"},
+		{fault: "isolate", lastClaim: 4, want: "may have been a deposed leader: b had taken over, and a was seen to resign only at 20.0 s."},
+		{fault: "pause", lastClaim: 3, want: "may have been a deposed leader"},
 		{fault: "power-loss", fields: `,"no-effect":"only a kill"`, lastClaim: 3, want: "a was behind:"},
 	} {
 		h, err := histories.ReadHistory(strings.NewReader(fmt.Sprintf(`

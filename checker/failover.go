@@ -1,8 +1,10 @@
 package checker
 
 import (
+	"cmp"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -17,11 +19,11 @@ type Failover struct {
 	Path string `json:"path,omitempty"`
 	// FirstWriteMS is when the first write under New was acknowledged. It is absent if there was none.
 	FirstWriteMS *float64 `json:"first_write_ms,omitempty"`
-	// LastAnswerMS is when Old last answered a read without knowing of New.
+	// LastAnswerMS is when Old last answered a read as leader, or before that write.
 	LastAnswerMS *float64 `json:"last_answer_ms,omitempty"`
 	// OverlapMS is the time from the first write to the last answer. If it is negative, Old stopped in
 	// time, with that margin. It is absent if Old was not seen to stop: clients may have left it, or it
-	// may have gone on as a follower.
+	// may have gone on as a follower. There is no margin either if a read is Open.
 	OverlapMS *float64 `json:"overlap_ms,omitempty"`
 	// UntilHealed is set if Old still answered when its fault was healed. A longer fault may give a longer overlap.
 	UntilHealed bool `json:"until_healed,omitempty"`
@@ -31,14 +33,25 @@ type Failover struct {
 	// StaleReads are those of the episodes in which Old is the deposed leader. They may include reads
 	// that were sent before the first write, and missed an earlier one.
 	StaleReads int `json:"stale_reads"`
+	// Open is set if the overlap may have been longer than OverlapMS.
+	Open *OpenRead `json:"open,omitempty"`
 }
 
-// findFailovers returns the failovers of a history with times, in order. v has its episodes.
-func findFailovers(h *histories.History, m Model, v *Verdict) (all []Failover) {
-	for _, f := range clusterOf(h, m).Failovers(v.episodesWithoutStory()) {
-		all = append(all, Failover(f))
+// setFailovers adds the failovers of a history with times, in order. v has its episodes.
+func (v *Verdict) setFailovers(h *histories.History, m Model) {
+	isMeasured := func(path string) bool {
+		p := cmp.Or(v.Paths[pathName(path)], v)
+		return p.Measured || p.Levels[Linearizable] == Holds
 	}
-	return all
+	account := m.accountOf(h, recorded.Faults(h))
+	v.MissingLeader = account.MissingLeader()
+	v.Failovers = nil
+	for _, f := range account.Failovers(v.episodesWithoutStory(), isMeasured) {
+		v.Failovers = append(v.Failovers, Failover{
+			Old: f.Old, New: f.New, Key: f.Key, Path: f.Path, FirstWriteMS: f.FirstWriteMS, LastAnswerMS: f.LastAnswerMS, OverlapMS: f.OverlapMS,
+			UntilHealed: f.UntilHealed, Reads: f.Reads, Answered: f.Answered, StaleReads: f.StaleReads, Open: (*OpenRead)(f.Open),
+		})
+	}
 }
 
 // WorstFailover returns the failover with the longest overlap, or nil if none was measured.
@@ -70,6 +83,10 @@ func (v *Verdict) WhyUntested() string {
 	switch {
 	case asked || slices.ContainsFunc(v.Episodes, func(e Episode) bool { return e.DeposedLeader }):
 		return ""
+	case v.MissingLeader != "":
+		return v.MissingLeader
+	case slices.ContainsFunc(v.Episodes, func(e Episode) bool { return e.Open != nil }):
+		return "the history does not show whether a read reached a deposed leader"
 	case changes == 0:
 		return "the leader never changed"
 	case onlyCluster:

@@ -75,6 +75,7 @@ func TestAnAnomalyNamesTheFaultAtItsNode(t *testing.T) {
 }
 
 func TestEpisodesFollowTraitsAndNotNames(t *testing.T) {
+	const open EpisodeKind = "open"
 	const cutOff, hit = "Node 1 was cut off at 2.0 s.", "The fault kill-switch hit 1 at 2.0 s."
 	for _, test := range []struct {
 		fields, begins string
@@ -83,11 +84,11 @@ func TestEpisodesFollowTraitsAndNotNames(t *testing.T) {
 		{`"f":"start-isolate","value":[1]`, cutOff, EpisodeDeposedLeader},
 		{`"f":"start-partition","value":["isolated",{"1":[2,3],"2":[1],"3":[1]}]`, cutOff, EpisodeDeposedLeader},
 		{`"f":"start-kill-switch","value":[1],"traits":["cuts"]`, cutOff, EpisodeDeposedLeader},
-		{`"f":"start-kill-switch","value":[1],"traits":[]`, hit, EpisodeDeposedLeader},
+		{`"f":"start-kill-switch","value":[1],"traits":[]`, hit, open},
 		{`"f":"start-kill-switch","node":1,"traits":["restarts"]`, hit, EpisodeLag},
 		{`"f":"start-kill-switch","value":[1]`, "Node 1 was killed", EpisodeLag},
 		{`"f":"start-boom","value":[1],"traits":["kills"]`, "Node 1 was killed", EpisodeLag},
-		{`"f":"start-skill-test","value":[1]`, "The fault skill-test hit 1", EpisodeDeposedLeader},
+		{`"f":"start-skill-test","value":[1]`, "The fault skill-test hit 1", open},
 	} {
 		h, err := histories.ReadHistory(strings.NewReader(`{"time":0,"process":"cluster","type":"info","f":"leads","node":1}
 {"time":500000000,"process":0,"type":"invoke","f":"write","value":1,"node":1}
@@ -102,7 +103,11 @@ func TestEpisodesFollowTraitsAndNotNames(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if e, _ := worstEpisode(t, h); !strings.HasPrefix(e.Text, test.begins) || e.Kind != test.kind {
+		e, _ := worstEpisode(t, h)
+		if e.Open != nil {
+			e.Kind = open
+		}
+		if !strings.HasPrefix(e.Text, test.begins) || e.Kind != test.kind {
 			t.Errorf("%s: expected %s, %q; found %s, %q", test.fields, test.kind, test.begins, e.Kind, e.Text)
 		}
 	}

@@ -86,6 +86,9 @@ func (e *Episode) Summary() string {
 	case EpisodeFormerLeader:
 		return node + " named former leaders"
 	}
+	if e.Open != nil {
+		return node + " served stale reads, and may have been a deposed leader"
+	}
 	return node + " served stale reads"
 }
 

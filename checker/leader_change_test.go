@@ -123,6 +123,9 @@ func (s *scriptedCluster) failover(old int, at int64, resigns bool) int {
 	if resigns {
 		s.add(healed+50, histories.Resigns(s.name(old), f.from*1e6))
 	}
+	if f.fault != "kill" {
+		s.add(healed+10, histories.Claims(s.name(old), histories.UnknownTime))
+	}
 	for call := f.from + 10; call < healed-10; call += 7 + s.Int64N(100) {
 		end, ret := []histories.Type{histories.OK, histories.Fail, histories.Info}[s.IntN(3)], call+2
 		switch f.fault {

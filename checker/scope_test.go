@@ -64,7 +64,7 @@ func TestALeaderIsDeposedOnlyForWhatItLed(t *testing.T) {
 		var episodes, changes []string
 		for _, e := range v.Episodes {
 			episodes = append(episodes, fmt.Sprintf("%s %s %s %d", e.Node, e.Key, e.Kind, e.StaleReads))
-			if e.Key != "" && !strings.Contains(e.Text, "a still answered as leader of "+e.Key) {
+			if e.Key != "" && !strings.Contains(e.Text, "a still answered for "+e.Key) {
 				t.Errorf("%s: the text is %q", test.name, e.Text)
 			}
 		}

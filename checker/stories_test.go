@@ -1,9 +1,7 @@
 package checker
 
 import (
-	"cmp"
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
@@ -11,181 +9,6 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
-
-// A world is a replicated store whose true story is known. Each of its shards has a leader, which is
-// deposed again and again. Times are milliseconds, and an operation takes one.
-type world struct {
-	scriptedCluster
-	// keyed is set if each key is a shard with leaders of its own.
-	keyed bool
-	// These say what the nodes do, and what the history records.
-	followersAnswer, recordsResignations, recordsEpochs bool
-	failovers                                           []*trueFailover
-	// roles has the true role of the node of each read and write, by when it returned.
-	roles map[worldMoment]trueRole
-}
-
-type worldMoment struct {
-	node string
-	at   int64
-}
-
-type trueRole struct {
-	name string // leader, follower or deposed
-	of   *trueFailover
-	// rolledBack is set if the value was.
-	rolledBack bool
-}
-
-// trueFailover is what really happened in a change of leader.
-type trueFailover struct {
-	key, old, next, fault string
-	// The fault begins, the successor is elected, the old leader stops answering, and the fault ends.
-	began, elected, stopped, healed int64
-	// takesWrites is how the old leader answers writes while it is cut off.
-	takesWrites histories.Type
-
-	firstWrite, lastAnswer int64
-	staleReads, lostAcks   int
-}
-
-const (
-	worldStep  = 20
-	worldRound = 4000
-	worldNodes = 3
-)
-
-func newWorld(t *testing.T, seed uint64) (*world, *histories.History) {
-	t.Helper()
-	w := &world{roles: map[worldMoment]trueRole{}}
-	w.Rand = rand.New(rand.NewPCG(seed, 3))
-	w.keyed = w.IntN(2) == 0
-	w.followersAnswer = w.IntN(2) == 0
-	w.recordsResignations = w.IntN(2) == 0
-	w.recordsEpochs = w.IntN(2) == 0
-	w.playShard("x", 0)
-	if w.keyed {
-		w.playShard("y", 1)
-	}
-	return w, w.sorted(t)
-}
-
-// sorted returns the history of the events, in the order of their times.
-func (s *scriptedCluster) sorted(t *testing.T) *histories.History {
-	t.Helper()
-	slices.SortStableFunc(s.events, func(a, b histories.Event) int { return cmp.Compare(a.Time, b.Time) })
-	h, err := histories.FromEvents(s.events)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return h
-}
-
-// note records an event about the leaders of a shard.
-func (w *world) note(at int64, key string, e histories.Event) {
-	if w.keyed {
-		e.Key = histories.String(key)
-	}
-	w.add(at, e)
-}
-
-func (w *world) leads(at int64, key string, node, epoch int, earliest int64) {
-	version := histories.Version{}
-	if w.recordsEpochs {
-		version = histories.At(int64(epoch))
-	}
-	w.note(at, key, histories.Leads(w.name(node), version, earliest*1e6))
-}
-
-// operate records an operation on a key, and the true role of its node.
-func (w *world) operate(f, key string, node int, at int64, end histories.Type, value int64, role trueRole) {
-	w.do(f, node, at, at+1, end, value)
-	w.events[len(w.events)-2].Key = histories.String(key)
-	w.events[len(w.events)-1].Key = histories.String(key)
-	w.roles[worldMoment{w.name(node), at + 1}] = role
-}
-
-// playShard plays some failovers on the nth group of nodes. The faults of the shards overlap, and a
-// leader is often elected again.
-func (w *world) playShard(key string, n int) {
-	base := n * worldNodes
-	leader := base
-	w.leads(0, key, leader, 1, 0)
-	for round := range 3 {
-		next := base + (leader-base+1+w.IntN(2))%worldNodes
-		w.playRound(key, leader, next, 3*base+3-leader-next, round)
-		leader = next
-	}
-}
-
-// playRound deposes a leader. The third node is a bystander.
-func (w *world) playRound(key string, old, next, third, round int) {
-	start := int64(round * worldRound)
-	f := &trueFailover{key: key, old: w.name(old), next: w.name(next), fault: []string{"isolate", "isolate", "kill"}[w.IntN(3)]}
-	f.began = start + 1010 + worldStep*w.Int64N(20)
-	f.elected = f.began + 600 + worldStep*w.Int64N(20)
-	f.healed = f.elected + 1000
-	f.stopped = min(f.healed, f.elected-300+worldStep*w.Int64N(80))
-	f.takesWrites = []histories.Type{histories.Fail, histories.OK, histories.Info}[w.IntN(3)]
-	if f.fault == "kill" {
-		f.stopped = f.began
-	}
-	w.failovers = append(w.failovers, f)
-	w.fault(f.fault, old, f.began, f.healed)
-	if w.IntN(2) == 0 {
-		w.fault("slow", third, f.began-300+w.Int64N(900), f.healed)
-	}
-	w.leads(f.elected+w.Int64N(400), key, next, round+2, f.elected-w.Int64N(400))
-	if w.recordsResignations && f.fault != "kill" {
-		w.note(f.stopped+1, key, histories.Resigns(f.old, (f.stopped-worldStep)*1e6))
-	} else if w.recordsEpochs && f.stopped > f.elected+500 {
-		w.leads(f.elected+450, key, old, round+1, f.elected+450)
-	}
-	firstWrite := f.elected + worldStep*w.Int64N(10)
-	var committed, atOld int64
-	for at := start; at < start+worldRound; at += worldStep {
-		acting := f.began < at && at < f.stopped
-		if writes := at%(5*worldStep) == 0; writes && at < f.began {
-			w.value++
-			committed = w.value
-			atOld = w.value
-			w.operate("write", key, old, at, histories.OK, w.value, trueRole{name: "leader"})
-		} else if writes && at > firstWrite {
-			w.value++
-			committed = w.value
-			f.firstWrite = cmp.Or(f.firstWrite, at+1)
-			w.operate("write", key, next, at, histories.OK, w.value, trueRole{name: "leader"})
-		} else if writes && acting && f.takesWrites != histories.Fail {
-			w.value++
-			atOld = w.value
-			if f.takesWrites == histories.OK {
-				f.lostAcks++
-			}
-			w.operate("write", key, old, at, f.takesWrites, w.value, trueRole{name: "leader", of: f, rolledBack: true})
-		}
-		switch {
-		case at < f.stopped:
-			role := trueRole{name: "leader", of: f, rolledBack: acting && f.takesWrites != histories.Fail}
-			if at > f.elected {
-				role.name = "deposed"
-			}
-			if f.firstWrite != 0 {
-				f.staleReads++
-			}
-			f.lastAnswer = at + 3
-			w.operate("read", key, old, at+2, histories.OK, atOld, role)
-		case at > f.healed+200 && w.followersAnswer:
-			w.operate("read", key, old, at+2, histories.OK, committed, trueRole{name: "follower"})
-		default:
-			w.operate("read", key, old, at+2, histories.Fail, 0, trueRole{})
-		}
-		if at > f.elected {
-			w.operate("read", key, next, at+4, histories.OK, committed, trueRole{name: "leader"})
-		} else if w.followersAnswer {
-			w.operate("read", key, next, at+4, histories.OK, committed, trueRole{name: "follower"})
-		}
-	}
-}
 
 // untrue returns what is wrong about an episode, or "".
 func (w *world) untrue(e Episode) string {
@@ -197,6 +20,10 @@ func (w *world) untrue(e Episode) string {
 		return "it was no deposed leader for all that time"
 	case e.Kind == EpisodeRolledBack && (!first.rolledBack || !last.rolledBack || last.of != f):
 		return "it did not show writes that were rolled back for all that time"
+	case e.Open != nil && w.recordsResignations && e.Open.Missing == "role":
+		return "its resignation is recorded"
+	case e.Open != nil:
+		return ""
 	case e.Kind == EpisodeLag:
 		return "no node ever lacks a write that lasts, unless it is deposed"
 	case e.Kind == EpisodeContradiction:
@@ -231,7 +58,7 @@ func TestEveryStoryIsTrue(t *testing.T) {
 		for _, f := range w.failovers {
 			lost += f.lostAcks
 			names := func(e Episode) bool {
-				return e.DeposedLeader && e.Node == f.old && *e.ToMS == float64(f.lastAnswer)
+				return (e.DeposedLeader || e.Open != nil) && e.Node == f.old && *e.ToMS == float64(f.lastAnswer)
 			}
 			if f.staleReads > 0 && !slices.ContainsFunc(v.Episodes, names) {
 				t.Fatalf("seed %d: no episode tells of %+v", seed, *f)
@@ -251,7 +78,8 @@ func (w *world) checkOverlap(t *testing.T, seed uint64, f *trueFailover, all []F
 	i := slices.IndexFunc(all, func(got Failover) bool {
 		return got.Old == f.old && got.FirstWriteMS != nil && *got.FirstWriteMS == float64(f.firstWrite)
 	})
-	if i < 0 || all[i].OverlapMS == nil || *all[i].OverlapMS != float64(f.lastAnswer-f.firstWrite) || all[i].New != f.next {
+	isTrue := func(overlap *float64) bool { return overlap != nil && *overlap == float64(f.lastAnswer-f.firstWrite) }
+	if i < 0 || all[i].New != f.next || !(isTrue(all[i].OverlapMS) || (!w.recordsResignations && all[i].Open != nil && isTrue(all[i].Open.OverlapMS))) {
 		t.Fatalf("seed %d: no failover agrees with %+v", seed, *f)
 	}
 }
@@ -325,7 +153,7 @@ func TestStoriesOfTheSamples(t *testing.T) {
 
 // The successor shows its own write to one key, and then the value of another from before the rollback.
 func TestAForkAtTheSuccessorIsBlamedOnTheRollback(t *testing.T) {
-	w := &world{keyed: true, roles: map[worldMoment]trueRole{}}
+	w := &world{worldRules: worldRules{keyed: true}, roles: map[worldMoment]trueRole{}}
 	w.leads(0, "x", 0, 1, 0)
 	w.leads(0, "y", 0, 1, 0)
 	w.operate("write", "x", 0, 1000, histories.OK, 1, trueRole{})

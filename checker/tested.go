@@ -131,17 +131,17 @@ func (m Model) Tested(h *histories.History) *Tested {
 	}
 	slices.Sort(writes.successes)
 	slices.Sort(reads.successes)
-	cluster := clusterOf(h, m)
-	faults := cluster.Faults
-	leaders := cluster.Leaders()
+	faults := recorded.Faults(h)
+	leaders := m.accountOf(h, faults)
+	changes := leaders.Changes()
 	t := &Tested{Writes: writes.Outcomes, Reads: reads.Outcomes, Faults: []TestedFault{}, Stalled: writes.timeAfterLastSuccess(faults)}
-	if leaders.Changes != nil {
+	if changes != nil {
 		t.LeaderChanges = []LeaderChange{}
 	}
-	for _, c := range leaders.Changes {
+	for _, c := range changes {
 		t.LeaderChanges = append(t.LeaderChanges, LeaderChange(c))
 	}
-	t.LedKeys = leaders.LedKeys
+	t.LedKeys = leaders.LedKeys()
 	for i := range faults {
 		f := &faults[i]
 		t.Faults = append(t.Faults, TestedFault{

@@ -90,6 +90,8 @@ type Verdict struct {
 	Leaders      []Term    `json:"leaders,omitempty"`
 	// KeysHaveLeaders is set if the history names the leader of some key. Leaders has only those of the cluster.
 	KeysHaveLeaders bool `json:"keys_have_leaders,omitempty"`
+	// MissingLeader says which leader a history leaves out, such as the first one. It is empty if none is known to be missing.
+	MissingLeader string `json:"missing_leader,omitempty"`
 	// Failovers has each change of leader once for each read path, if the history has times.
 	Failovers []Failover `json:"failovers,omitempty"`
 	// OverlapBound names the setting that bounds the overlap of a failover, for known systems. The checks

@@ -57,6 +57,7 @@ type Builder struct {
 	backwards, reused, strays, answers oddity
 	pairs                              pairs
 	final                              finalReads
+	shards                             shardTable
 }
 
 // oddity counts something odd and remembers its first occurrence.
@@ -157,6 +158,7 @@ func (b *Builder) add(e *Event, line int, d *draft) error {
 	b.valued = b.valued || !e.Value.IsNil()
 	if len(e.Extra) > 0 {
 		b.final.see(e, int32(position))
+		b.shards.see(e, int32(position))
 	}
 	client := b.clients.get(e.Process.Client)
 	switch e.Type {
@@ -484,6 +486,7 @@ func (b *Builder) History() (*History, error) {
 	if err := namedOperation(h); err != nil {
 		return nil, err
 	}
+	h.shards = b.shards.ledIn(h)
 	h.Notes = append(b.warnings(), b.final.addEvent(h)...)
 	h.Warnings = Texts(h.Notes)
 	*b = Builder{built: true}

@@ -33,26 +33,35 @@ func (h *History) Groups() []Group {
 }
 
 // Terms is like the function of that name for h.Faults.
-func (h *History) Terms() []Term {
+func (h *History) Terms() []Term { return termsOf(h.RoleReports()) }
+
+// RoleReports returns all that h.Faults says about the roles of nodes, in order. Each election among them begins one
+// of the Terms.
+func (h *History) RoleReports() (reports []RoleReport) {
 	nodes := newNodeSpellings(h)
 	var keys map[Value]Value
-	var events []Event
-	for _, e := range h.Faults {
-		if e.F != fLeads && e.F != fResigns {
+	for i := range h.Faults {
+		e := &h.Faults[i]
+		r, ok := roleReportOf(e)
+		if !ok {
 			continue
 		}
-		if meant := nodes.nodesOnHostOf(e.Node); len(meant) == 1 {
-			e.Node = meant[0]
+		if meant := nodes.nodesOnHostOf(r.Node); len(meant) == 1 {
+			r.Node = meant[0]
 		}
-		if !e.Key.IsNil() && keys == nil {
+		if !r.Key.IsNil() && keys == nil {
 			keys = h.keySpellings()
 		}
-		if key, used := keys[LogKey(e.Key)]; used {
-			e.Key = key
+		if key, used := keys[LogKey(r.Key)]; used {
+			r.Key = key
 		}
-		events = append(events, e)
+		if r.Key.IsNil() {
+			r.Key = shardKey(e.extraField(fieldShard))
+		}
+		reports = append(reports, r)
 	}
-	return Terms(events)
+	markRepeatedClaims(reports, h.FaultSpans)
+	return reports
 }
 
 // keySpellings returns the keys of operations and of their steps, by their LogKey.

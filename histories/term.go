@@ -8,7 +8,7 @@ var Cluster = Process{Name: "cluster"}
 // successor's "leads": in between, two nodes took themselves for the leader.
 type Term struct {
 	Node string
-	// Key is the key or log that it led; Nil if it led the cluster.
+	// Key is the key, log or shard that it led; Nil if it led the cluster.
 	Key Value
 	// Epoch is the system's number for the term, if it has one.
 	Epoch Version
@@ -70,39 +70,15 @@ func termEvent(f, node string, earliest int64) Event {
 //	n1 leads in epoch 1
 //	n2 leads in epoch 2
 //	n1 leads in epoch 1    n1 has not noticed that it was deposed
+//
+// Without an epoch, it begins none if the node is known to have kept its role since its last one.
 func Terms(events []Event) (terms []Term) {
-	type role struct {
-		node string
-		key  Value
-	}
-	last := map[role]int{}
-	newest := map[Value]int64{} // epoch, by key
+	var reports []RoleReport
 	for i := range events {
-		e := &events[i]
-		at := Moment{e.Time, e.Time, int32(e.Index)}
-		if earliest, ok := e.extraField(fieldEarliest).AsInt(); ok {
-			at.Earliest = min(max(earliest, 0), e.Time)
-		}
-		n, led := last[role{e.Node, e.Key}]
-		unresigned := led && terms[n].Resigned == nil
-		epoch, hasEpoch := e.extraField(fieldEpoch).AsInt()
-		highest, hadEpoch := newest[e.Key]
-		switch {
-		case e.F == fResigns && unresigned:
-			terms[n].Resigned = &at
-		case e.F != fLeads || e.Node == "":
-		case hasEpoch && unresigned && terms[n].Epoch == At(epoch):
-			terms[n].Claimed = &at
-		case hasEpoch && hadEpoch && epoch < highest:
-		default:
-			t := Term{Node: e.Node, Key: e.Key, Began: at}
-			if hasEpoch {
-				t.Epoch = At(epoch)
-				newest[e.Key] = epoch
-			}
-			last[role{e.Node, e.Key}] = len(terms)
-			terms = append(terms, t)
+		if r, ok := roleReportOf(&events[i]); ok {
+			reports = append(reports, r)
 		}
 	}
-	return terms
+	markRepeatedClaims(reports, func() []FaultSpan { return FaultSpans(events) })
+	return termsOf(reports)
 }

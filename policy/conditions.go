@@ -48,54 +48,12 @@ var conditions = map[checker.About]func(*checker.Verdict) (_ checker.Answer, why
 	checker.AboutUntested:    staleLeadersTested,
 }
 
-const noLeaders = "the history names no leader"
-
-// hasTimes reports whether all operations and leaders have times, so that failovers were measured.
-func hasTimes(v *checker.Verdict) bool {
-	return v.LongestOutage != nil && !slices.ContainsFunc(v.Leaders, func(t checker.Term) bool { return t.FromMS == nil })
-}
-
 // pathVerdicts returns the verdicts of the paths, or the whole verdict if it has none.
 func pathVerdicts(v *checker.Verdict) []*checker.Verdict {
 	if len(v.Paths) == 0 {
 		return []*checker.Verdict{v}
 	}
 	return slices.Collect(maps.Values(v.Paths))
-}
-
-func noStaleLeader(v *checker.Verdict) (checker.Answer, string) {
-	if e := deposedEpisode(v); e != nil {
-		return checker.Violated, e.Summary() + onPath(e.Path)
-	}
-	unmeasured := func(p *checker.Verdict) bool { return !p.Measured && p.Levels[checker.Linearizable] != checker.Holds }
-	// Episodes of deposed leaders are listed before those of lag, so only others can crowd them out.
-	listsLag := slices.ContainsFunc(v.Episodes, func(e checker.Episode) bool { return e.ContradictoryReads == 0 })
-	switch {
-	case v.Levels[checker.Linearizable] == checker.Holds:
-		return checker.Holds, "no read was stale"
-	case !v.NamesLeaders():
-		return checker.Undecided, noLeaders + ", so stale reads may be a deposed leader's"
-	case len(v.Failovers) == 0 && hasTimes(v):
-		return checker.Holds, "the leader never changed"
-	case slices.ContainsFunc(pathVerdicts(v), unmeasured):
-		return checker.Undecided, "staleness could not be measured on every key"
-	case slices.ContainsFunc(v.Episodes, func(e checker.Episode) bool { return e.Node == "" }):
-		return checker.Undecided, "some stale reads name no node"
-	case v.Warns(checker.CodeUnknownNodes) || v.Warns(checker.CodeInternalError) || (v.MoreEpisodes > 0 && !listsLag):
-		return checker.Undecided, "not every stale read could be related to the leaders"
-	}
-	return checker.Holds, "no deposed leader served a stale read"
-}
-
-// deposedEpisode returns the worst episode of a deposed leader, or nil. The system's own log may show one
-// more, since it proves writes of unknown outcome.
-func deposedEpisode(v *checker.Verdict) *checker.Episode {
-	for _, e := range slices.Concat(v.RankedEpisodes(nil), v.CompletedByLog().Episodes) {
-		if e.DeposedLeader {
-			return &e
-		}
-	}
-	return nil
 }
 
 func noDivergence(v *checker.Verdict) (checker.Answer, string) {
@@ -140,16 +98,4 @@ func noLostWrites(v *checker.Verdict) (checker.Answer, string) {
 		return checker.Holds, "no read shows a loss"
 	}
 	return checker.Undecided, "the history breaks the order of writes, and does not show whether any is lost"
-}
-
-func staleLeadersTested(v *checker.Verdict) (checker.Answer, string) {
-	switch {
-	case !v.NamesLeaders():
-		return checker.Violated, noLeaders
-	case v.WhyUntested() == "":
-		return checker.Holds, "reads reached an old leader after its successor's first write"
-	case !hasTimes(v):
-		return checker.Undecided, "failovers were not measured, which needs a time for every operation"
-	}
-	return checker.Violated, v.WhyUntested()
 }

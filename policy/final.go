@@ -163,7 +163,7 @@ func (f *Finding) Concerns(e *checker.Episode) bool {
 	case checker.AboutOutages, checker.AboutUntested, checker.AboutEntry:
 		return false
 	case checker.AboutStaleLeader, checker.AboutOverlap:
-		return e.DeposedLeader
+		return e.DeposedLeader || (e.Open != nil && f.Answer == checker.Undecided)
 	case checker.AboutDivergence, checker.AboutLostWrites:
 		return e.ContradictoryReads > 0 || e.Kind == checker.EpisodeRolledBack
 	}

@@ -2,7 +2,6 @@ package policy
 
 import (
 	"fmt"
-	"math"
 	"slices"
 	"time"
 
@@ -109,36 +108,4 @@ func (f *Finding) measureStaleness(quantile func(checker.Spread) float64) {
 	case v.StaleReads == 0:
 		f.Why = "no read was stale"
 	}
-}
-
-// overlaps checks whether every old leader stopped answering within a time after its successor's first write.
-func overlaps(v *checker.Verdict, limit time.Duration) (checker.Answer, string) {
-	worst := v.WorstFailover()
-	switch {
-	case !hasTimes(v):
-		return checker.Undecided, "overlaps were not measured, which needs a time for every operation"
-	case !v.NamesLeaders():
-		return checker.Undecided, noLeaders
-	case len(v.Failovers) == 0:
-		return checker.Holds, "the leader never changed"
-	case worst == nil && v.WhyUntested() != "":
-		return checker.Undecided, v.WhyUntested()
-	case worst == nil || *worst.OverlapMS <= 0:
-		return checker.Holds, "no old leader answered as leader after its successor's first write"
-	}
-	why := fmt.Sprintf("%s still answered%s %s after the first write under %s", worst.Old, onPath(worst.Path), ms(math.Ceil(*worst.OverlapMS)), worst.New)
-	switch {
-	case *worst.OverlapMS > float64(limit)/1e6:
-		return checker.Violated, why
-	case slices.ContainsFunc(v.Failovers, func(f checker.Failover) bool { return f.UntilHealed }):
-		return checker.Holds, why + "; a longer fault may give a longer overlap"
-	}
-	return checker.Holds, why
-}
-
-func onPath(path string) string {
-	if path == "" {
-		return ""
-	}
-	return " on path " + path
 }

@@ -42,7 +42,7 @@ func (j *Judged) episodeTable(limit int) (caption string, t *Table) {
 		return "", t
 	}
 	for _, e := range all[:min(limit, len(all))] {
-		t.Row(cmp.Or(e.Node, "(unknown)")+prefixed(" of ", e.Key), e.Path, strings.ReplaceAll(string(e.Kind), "-", " "), Seconds(e.FromMS), Seconds(e.ToMS),
+		t.Row(cmp.Or(e.Node, "(unknown)")+prefixed(" of ", e.Key), e.Path, kindCell(&e), Seconds(e.FromMS), Seconds(e.ToMS),
 			strconv.Itoa(e.StaleReads), Oldest(&e), faultNames(&e))
 	}
 	caption = "episodes of stale reads"
@@ -53,6 +53,13 @@ func (j *Judged) episodeTable(limit int) (caption string, t *Table) {
 		caption += ", with lower bounds on their age"
 	}
 	return caption, t
+}
+
+func kindCell(e *checker.Episode) string {
+	if e.Open != nil && e.Kind == checker.EpisodeLag {
+		return "maybe deposed"
+	}
+	return strings.ReplaceAll(string(e.Kind), "-", " ")
 }
 
 // faultNames names the faults that may have caused an episode, each name once.
@@ -97,6 +104,8 @@ func Leaders(v *checker.Verdict) string {
 	}
 	text := strings.Join(terms, ", ")
 	switch n := len(v.Leaders); {
+	case n == 1 && (v.MissingLeader != "" || slices.ContainsFunc(v.Episodes, func(e checker.Episode) bool { return e.Open != nil })):
+		text += "; no other is recorded"
 	case n == 1 && v.Tested != nil && v.Tested.LedKeys > 0:
 		text += "; the cluster's leader never changed"
 	case n == 1:

@@ -42,7 +42,15 @@ func secondsToHundredths(ms *float64) string {
 	return strconv.FormatFloat(*ms/1000, 'f', 2, 64)
 }
 
+// isWideOpen reports whether an open read could change the overlap by more than a tenth.
+func isWideOpen(f checker.Failover) bool {
+	return f.Open != nil && f.Open.OverlapMS != nil && (f.OverlapMS == nil || *f.Open.OverlapMS > *f.OverlapMS*1.1)
+}
+
 func overlapCell(f checker.Failover) string {
+	if isWideOpen(f) {
+		return secondsToHundredths(cmp.Or(f.OverlapMS, new(0.0))) + " to " + secondsToHundredths(f.Open.OverlapMS)
+	}
 	if f.UntilHealed {
 		return secondsToHundredths(f.OverlapMS) + "+"
 	}
@@ -65,7 +73,8 @@ func FailoverNotes(v *checker.Verdict) []string {
 		"The overlap runs from the successor's first write to the old leader's last answer. Asked and answered count the reads that were sent to the old leader after that write.",
 		has(func(f checker.Failover) bool { return f.StaleReads > f.Answered }, "Stale also counts earlier reads, which missed an earlier write."),
 		has(func(f checker.Failover) bool { return f.OverlapMS != nil && *f.OverlapMS < 0 }, "A negative overlap is the margin by which it stopped in time."),
-		has(func(f checker.Failover) bool { return f.UntilHealed }, "With +, it still answered when the fault was healed, so a longer fault may give a longer overlap."),
+		has(func(f checker.Failover) bool { return f.UntilHealed && !isWideOpen(f) }, "With +, it still answered when the fault was healed, so a longer fault may give a longer overlap."),
+		has(isWideOpen, "A range ends at an answer that may have been a deposed leader's."),
 	)
 	notes := []string{strings.Join(legend, " ")}
 	for _, o := range overlapsByPath(v) {
@@ -97,6 +106,12 @@ func overlapsByPath(v *checker.Verdict) (overlaps []pathOverlap) {
 			byPath[f.Path] = append(byPath[f.Path], f)
 		}
 	}
+	for _, f := range v.Failovers {
+		hasOverlap := slices.ContainsFunc(byPath[f.Path], func(known checker.Failover) bool { return *known.OverlapMS > 0 })
+		if f.Open != nil && !hasOverlap { // no margin is the worst, then
+			delete(byPath, f.Path)
+		}
+	}
 	for _, all := range byPath {
 		slices.SortStableFunc(all, worstFirst)
 	}
@@ -121,7 +136,7 @@ func overlapText(f checker.Failover) string {
 	switch overlap := *f.OverlapMS; {
 	case overlap <= 0:
 		return "margin " + spanText(-overlap)
-	case f.UntilHealed:
+	case f.UntilHealed || isWideOpen(f):
 		return "overlap at least " + spanText(overlap)
 	}
 	return "overlap " + spanText(*f.OverlapMS)

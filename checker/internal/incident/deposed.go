@@ -1,130 +1,154 @@
 package incident
 
 import (
-	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"maps"
+	"slices"
+
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// A node is named as a deposed leader only if the history shows three things about one of its wrong
-// reads: it had been replaced, it cannot have been elected again, and it still acted on its old term.
+// A wrong read is a deposed leader's if its node had been replaced, and still acted as leader when it got the read. It is
+// not if the account rules out either. Otherwise it is open.
 
-// deposedFinder finds the reads of deposed leaders.
-type deposedFinder struct {
-	scopes *Scopes
-	terms  termsByNodeAndKey
-	// stories is nil unless the history is one of registers.
-	stories func(key int32) *keyStory
-	// followersAnswer is nil until it is needed; see onlyLeadersAnswer.
-	followersAnswer []bool
+// blame is the answer about one wrong read. It is zero if the read is not a deposed leader's.
+type blame struct {
+	// lost is the term that the node still acted on, and evidence what shows that.
+	lost     *leaderTerm
+	evidence Evidence
+	// doubt is set if the read is open.
+	doubt doubt
 }
 
-// lostTerm returns the term that a node had lost when it answered a read, if it still acted on
-// it, and otherwise nil. missed is the operation that outdated the answer.
-func (d *deposedFinder) lostTerm(read, missed *histories.Operation) *leaderTerm {
-	r := d.terms.lastBegun(nodeAndKey{d.scopes.h.Nodes[read.Node], d.scopes.ledKeyOf(read)}, read.Invoked)
-	if r == nil || r.successor == nil || !r.wasReplaced(read, missed) || r.mayLeadAgain(read) || !d.stillActed(r, read, missed) {
-		return nil
+func openFor(missing Missing, r *leaderTerm) blame { return blame{doubt: doubt{missing, r}} }
+
+// blameFor returns whether a wrong read is a deposed leader's. missed is the operation that outdated its answer.
+func (a *Account) blameFor(read, missed *histories.Operation) (worst blame) {
+	if len(a.terms) == 0 {
+		return blame{}
 	}
-	return r
+	var room [4]histories.Value
+	led := a.scopes.appendLedKeys(room[:0], read)
+	for _, key := range led {
+		b := a.blameUnder(key, read, missed)
+		if len(led) > 1 && b != (blame{}) {
+			b = a.narrowToKey(b, key, read, missed)
+		}
+		if b.lost != nil {
+			return b
+		}
+		if worst == (blame{}) {
+			worst = b
+		}
+	}
+	return worst
 }
 
-// wasReplaced reports whether the successor had taken over when a read was answered. Before that was
-// seen, only the write that the read missed can show it.
-func (r *leaderTerm) wasReplaced(read, missed *histories.Operation) bool {
-	takeover := r.successor.Began
-	if read.Completed > takeover.Position {
-		return true
+// narrowToKey corrects the blame for a transaction with several leaders, which may have been stale only under another.
+func (a *Account) narrowToKey(b blame, key histories.Value, read, missed *histories.Operation) blame {
+	if a.lacksWriteUnder(key, read) {
+		return b
 	}
-	return read.Return > takeover.Earliest && missed.Return > takeover.Earliest && missed.Node != read.Node
+	if !slices.Contains(a.scopes.appendLedKeys(nil, missed), key) {
+		return blame{}
+	}
+	if b.lost != nil {
+		return openFor(MissingShard, b.lost)
+	}
+	return b
 }
 
-// stillActed reports whether a node that had been replaced answered a read as if it still led.
-func (d *deposedFinder) stillActed(r *leaderTerm, read, missed *histories.Operation) bool {
-	takeover := r.successor.Began
-	onlyLeaders := d.onlyLeadersAnswer(r, read.Path)
-	switch {
-	case r.Claimed != nil && read.Completed < r.Claimed.Position:
-		return true
-	case !onlyLeaders && r.forgotBefore(read):
-		return false
-	case r.Resigned != nil:
-		// A node that was killed is a leader afterwards only if it said so.
-		return read.Invoked < r.Resigned.Position && (!r.endedByKill() || r.Resigned.Earliest >= takeover.Earliest)
-	case d.returnedWriteOfSuccessor(r, read):
-		return false
-	case onlyLeaders:
-		return true
-	case r.fault != nil:
-		// It is not known when it resigned. It is deposed for as long as it lacks what
-		// happened while it was away, and a follower after that.
-		return !r.endedByKill() && missed.Completed < r.fault.Stop
-	}
-	return missed.Return <= takeover.Latest+episodeGap
-}
-
-// returnedWriteOfSuccessor reports whether a read shows that its node has heard from the successor.
-func (d *deposedFinder) returnedWriteOfSuccessor(r *leaderTerm, read *histories.Operation) bool {
-	if d.stories == nil {
-		return false
-	}
-	story := d.stories(read.Key)
-	write := story.valueOf(read.Result).write
-	return !story.repeated && write != nil && d.scopes.h.Nodes[write.Node] == r.successor.Node && write.Invoked > r.successor.Began.Position
-}
-
-// onlyLeadersAnswer reports whether a term is over a key, and nodes answer for keys on a path only as
-// their leaders, as Kafka's brokers do. A few answers by nodes that never led do not count, since a
-// short term may have been missed.
-func (d *deposedFinder) onlyLeadersAnswer(r *leaderTerm, path int16) bool {
-	if r.Key.IsNil() {
-		return false
-	}
-	if d.followersAnswer == nil {
-		d.findFollowersAnswer()
-	}
-	return !d.followersAnswer[path]
-}
-
-func (d *deposedFinder) findFollowersAnswer() {
-	const fewOf = 50
-	h := d.scopes.h
-	roles := recorded.RolesIn(h, nil, nil)
-	all := make([]int, len(h.Paths))
-	byFollowers := make([]int, len(h.Paths))
-	for i := range h.Operations {
-		op := &h.Operations[i]
-		if op.Outcome != histories.Happened || op.Node == 0 || !roles.Reads(op) || d.scopes.ledKeyOf(op).IsNil() {
+// lacksWriteUnder reports whether a transaction returned an overwritten value for a key with some leader.
+func (a *Account) lacksWriteUnder(key histories.Value, txn *histories.Operation) bool {
+	for read := range accessesOf(a.h, txn) {
+		if read.Changes() || a.scopes.ledKeyFor(read.key) != key {
 			continue
 		}
-		all[op.Path]++
-		held := d.terms[nodeAndKey{h.Nodes[op.Node], d.scopes.ledKeyOf(op)}]
-		if len(held) == 0 || (held[0].succeeds && op.Completed < held[0].Began.Position && op.Return <= held[0].Began.Earliest) {
-			byFollowers[op.Path]++
+		written := int32(-1)
+		if source := a.written().sourceOf(read); source != nil {
+			written = source.Completed
+		}
+		overwrites := func(write *histories.Operation) bool { return write.Invoked > written }
+		if slices.ContainsFunc(completedBetween(a.written().acks[read.key], written, txn.Invoked), overwrites) {
+			return true
 		}
 	}
-	d.followersAnswer = make([]bool, len(h.Paths))
-	for path := range all {
-		d.followersAnswer[path] = byFollowers[path]*fewOf > all[path]
+	return false
+}
+
+// blameUnder is blameFor for one leadership: a key, a shard, or with Nil the cluster.
+func (a *Account) blameUnder(key histories.Value, read, missed *histories.Operation) blame {
+	l := a.leaderships[key]
+	switch {
+	case key.IsNil() && a.scopes.ledAreShards:
+		return openFor(MissingShard, nil)
+	case l == nil && a.scopes.ofLeaders:
+		return blame{}
+	case l == nil:
+		return openFor(MissingLeader, nil)
+	case read.Node != 0:
+		return a.blameNode(l, a.nodeOf(read), read, missed)
 	}
+	for _, node := range append(slices.Collect(maps.Keys(l.nodes)), "") {
+		if a.blameNode(l, node, read, missed) != (blame{}) {
+			return openFor(MissingNode, nil)
+		}
+	}
+	return blame{}
 }
 
-// forgotBefore reports whether the node had been killed before a read, and was not seen to claim its
-// old role afterwards.
-func (r *leaderTerm) forgotBefore(read *histories.Operation) bool {
-	f := r.restart
-	return f != nil && !r.endedByKill() && read.Invoked > f.Start && (read.Call == histories.UnknownTime || read.Call > f.From+recorded.Reaction) &&
-		(r.Resigned == nil || r.Resigned.Earliest <= f.From+recorded.Reaction)
+// blameNode is blameUnder if the read was answered by some node.
+func (a *Account) blameNode(l *leadership, node string, read, missed *histories.Operation) blame {
+	n := l.nodes[node]
+	if n == nil {
+		n = &nodeRecord{name: node, of: l}
+	}
+	role, evidence := a.roleFor(n, read)
+	r, next := termsAround(n.terms, read.Invoked)
+	switch {
+	case role == following && !a.mayLeadUnrecorded(n, read):
+		return blame{}
+	case role == following || r == nil:
+		return openFor(MissingLeader, nil)
+	case r.successor == nil || read.Completed < r.successor.knownFrom():
+		return a.blameLeader(r, read, missed)
+	case r.successor.mayBeOldClaim:
+		return openFor(MissingEpoch, nil)
+	case n.mayHaveLedUnrecorded(r.successor.Began.Position, read):
+		return openFor(MissingLeader, r)
+	case role == unknownRole || read.Completed > next.recordedAt():
+		return openFor(MissingRole, r)
+	}
+	return blame{lost: r, evidence: evidence}
 }
 
-// claimedAt reports whether a node was seen to claim its role until about some time. One that has not
-// been heard for long may have restarted as a follower, unless it was paused.
-func (r *leaderTerm) claimedAt(at int64) bool {
-	if r.Claimed != nil && r.Claimed.Position > r.successor.Began.Position && r.Claimed.Latest >= at-2*episodeGap {
+// mayLeadUnrecorded reports whether a node that seems to follow may have answered a read in a term that is not recorded.
+func (a *Account) mayLeadUnrecorded(n *nodeRecord, read *histories.Operation) bool {
+	_, next := termsAround(n.terms, read.Invoked)
+	if a.paths[read.Path].declared && read.Node != 0 && a.roles.Reads(read) && !next.mayHaveBegun(read) {
 		return true
 	}
-	paused := r.fault != nil && r.fault.Traits.Any(histories.Pauses)
-	return r.Resigned != nil && (paused || r.Resigned.Earliest >= at-2*episodeGap)
+	lastSign := int32(-1)
+	if i := n.signsUpTo(a.returned(read)); i > 0 {
+		lastSign = n.signs[i-1].at.position
+	}
+	return n.mayHaveLedUnrecorded(lastSign, read)
 }
 
-// endedByKill reports whether the term ended with the node's process.
-func (r *leaderTerm) endedByKill() bool { return r.lostToFault() && r.fault.Kills() }
+// blameLeader is blameNode for the leader of a term that is not known to be over. It may have had a successor already if
+// another node knew more than it did.
+func (a *Account) blameLeader(r *leaderTerm, read, missed *histories.Operation) blame {
+	hasGap := slices.ContainsFunc(r.of.gaps, func(g gap) bool { return g.after == r && g.from < read.Completed })
+	switch {
+	case a.nodeOf(missed) == r.Node:
+		return blame{}
+	case r.mayBeOldClaim:
+		return openFor(MissingEpoch, nil)
+	case missed.Completed < r.Began.Position || a.wasAtLeader(r.of, missed):
+		return blame{}
+	case r.successor.mayHaveBegun(read):
+		return openFor(MissingTakeover, r)
+	case hasGap || !a.excludesOtherTerms(r):
+		return openFor(MissingTakeover, nil)
+	}
+	return blame{}
+}

@@ -4,46 +4,44 @@ import (
 	"cmp"
 	"maps"
 	"slices"
-	"sort"
 
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// Failover converts to checker.Failover, which explains its fields.
+// Failover has the fields of checker.Failover, which explains them.
 type Failover struct {
 	Old, New, Key, Path                   string
 	FirstWriteMS, LastAnswerMS, OverlapMS *float64
 	UntilHealed                           bool
 	Reads, Answered, StaleReads           int
+	Open                                  *OpenRead
 }
 
-// Failovers returns the failovers of a history with times, in order. episodes are those of its verdict.
-func (c *Cluster) Failovers(episodes []Episode) (all []Failover) {
-	h := c.History
-	roles := c.Roles
-	terms := findTerms(h, c.Faults)
-	s := newScopes(h, terms, c.ValuesAreLeaders)
-	for _, found := range findChanges(s, terms, c.Faults) {
-		if found.successor.Began.Latest == histories.UnknownTime {
+// Failovers returns the failovers of a history with times, in order. episodes are those of its verdict, and isMeasured
+// reports whether they have all stale reads of a path.
+func (a *Account) Failovers(episodes []Episode, isMeasured func(path string) bool) (all []Failover) {
+	paths := a.h.Paths
+	for _, r := range a.replacedTerms() {
+		if r.successor.Began.Latest == histories.UnknownTime {
 			continue
 		}
-		change := Failover{Old: found.Node, New: found.successor.Node, Key: found.keyName()}
-		var answers map[int16]*oldLeaderAnswers
-		if found.firstWrite != nil {
-			change.FirstWriteMS = words.KnownMS(found.firstWrite.Return)
-			answers = found.lastAnswers(s, roles)
+		change := Failover{Old: r.Node, New: r.successor.Node, Key: r.keyName()}
+		if r.firstWrite != nil {
+			change.FirstWriteMS = words.KnownMS(r.firstWrite.Return)
 		}
+		answers := a.lastAnswers(r, episodes, isMeasured)
 		if len(answers) == 0 {
 			all = append(all, change)
 		}
-		for _, path := range slices.SortedFunc(maps.Keys(answers), func(a, b int16) int { return cmp.Compare(h.Paths[a], h.Paths[b]) }) {
+		asked := a.testsOf(r)
+		for _, path := range slices.SortedFunc(maps.Keys(answers), func(a, b int16) int { return cmp.Compare(paths[a], paths[b]) }) {
 			f := change
-			f.Path = h.Paths[path]
-			f.Reads = found.asked[path].reads
-			f.Answered = found.asked[path].answered
-			found.measureOverlap(&f, answers[path], episodes)
+			f.Path = paths[path]
+			f.Reads = asked[path].reads
+			f.Answered = asked[path].answered
+			r.measureOverlap(&f, answers[path])
 			all = append(all, f)
 		}
 	}
@@ -52,74 +50,143 @@ func (c *Cluster) Failovers(episodes []Episode) (all []Failover) {
 
 // oldLeaderAnswers is what became of the reads at an old leader over one path.
 type oldLeaderAnswers struct {
-	// last is the last read that it answered without knowing of its successor, or nil.
-	last *histories.Operation
-	// stopped is set if it left a later read unanswered, which was sent right after that one or before the
+	// last is the last read that it answered as leader, or before the successor's first write. open is the last one
+	// that it may have answered as leader. Either may be nil.
+	last, open *histories.Operation
+	// stopped is set if it did not answer a later read as leader, which was sent right after last or before the
 	// successor's first write.
-	stopped bool
+	stopped    bool
+	staleReads int
 }
 
 // lastAnswers follows the reads at the old leader by path, from shortly before its trouble began.
-func (c *leaderHandover) lastAnswers(s *Scopes, roles *recorded.Roles) map[int16]*oldLeaderAnswers {
-	h := s.h
-	since := c.successor.Began.Earliest
-	if c.fault != nil {
-		since = min(since, c.fault.From)
+func (a *Account) lastAnswers(r *leaderTerm, episodes []Episode, isMeasured func(path string) bool) map[int16]*oldLeaderAnswers {
+	write := cmp.Or(r.firstWrite, r.earliestWrite)
+	if write == nil {
+		return nil
 	}
-	ops := h.Operations
-	first := sort.Search(len(ops), func(i int) bool { return ops[i].Call >= since-2*episodeGap && ops[i].Invoked > c.Began.Position })
+	since := min(r.successor.Began.Earliest, write.Return)
+	if r.fault != nil {
+		since = min(since, r.fault.From)
+	}
+	endingAt := r.episodesByLastRead(episodes)
 	answers := map[int16]*oldLeaderAnswers{}
-	for i := first; i < len(ops) && (ops[i].Invoked < c.firstWrite.Completed || c.inDoubt(&ops[i])); i++ {
-		op := &ops[i]
-		if h.Nodes[op.Node] != c.Node || !roles.Reads(op) || !s.covers(c.Key, op) || (op.Outcome == histories.Happened && c.mayLeadAgain(op)) {
+	for _, op := range r.operationsAfter(r.Began.Position) {
+		e := endingAt[op.Completed]
+		if e == nil && (op.Call < since-2*episodeGap || !a.roles.Reads(op)) {
 			continue
 		}
-		if answers[op.Path] == nil {
+		role := a.roleInOverlap(r, op, e, isMeasured)
+		isEarly := op.Invoked < write.Completed
+		if answers[op.Path] == nil && (isEarly || role != following || a.tests(r, op)) {
 			answers[op.Path] = &oldLeaderAnswers{}
 		}
-		a := answers[op.Path]
-		resigned := c.Resigned != nil && op.Return > c.Resigned.Latest
-		inTime := op.Completed < c.firstWrite.Completed
-		cutOff := c.cutOffUntilReplaced() && op.Return < c.fault.To-c.fault.Healing && (c.Resigned == nil || op.Call < c.Resigned.Earliest)
-		switch {
-		case op.Outcome == histories.Happened && !resigned && (inTime || cutOff):
-			if a.last == nil || op.Completed > a.last.Completed {
-				a.last = op
-				a.stopped = false
-			}
-		case (op.Invoked < c.firstWrite.Completed || (a.last != nil && op.Call < a.last.Return+2*recorded.Reaction)) && (resigned || op.Outcome != histories.Happened || op.Return-op.Call > recorded.Reaction):
-			a.stopped = true
+		switch of := answers[op.Path]; {
+		case of == nil:
+		case role == unknownRole:
+			of.open = lastToReturn(of.open, op)
+		case role == leading:
+			of.last = lastToReturn(of.last, op)
+			of.stopped = of.stopped && of.last != op
+		case isEarly || (of.last != nil && op.Call < of.last.Return+2*recorded.Reaction):
+			of.stopped = of.stopped || a.showsStop(r, op)
+		}
+		if e != nil && e.Kind == DeposedLeader {
+			answers[op.Path].staleReads += e.StaleReads
 		}
 	}
 	return answers
 }
 
-// measureOverlap completes a failover. After the first write, an answer counts only if it is known not
-// to be that of a follower: the old leader was still cut off, or the answer is in one of its episodes.
-func (c *leaderHandover) measureOverlap(f *Failover, a *oldLeaderAnswers, episodes []Episode) {
-	if a.last != nil {
-		f.LastAnswerMS = words.KnownMS(a.last.Return)
+// episodesByLastRead returns the episodes in which the node of a term was or may have been a deposed leader, by the
+// position at which their last read returned.
+func (r *leaderTerm) episodesByLastRead(episodes []Episode) map[int32]*Episode {
+	found := map[int32]*Episode{}
+	for i := range episodes {
+		if e := &episodes[i]; e.Node == r.Node && (e.Open != nil || (e.Kind == DeposedLeader && e.Key == r.keyName())) {
+			found[int32(e.LastEvent)] = e
+		}
 	}
-	for _, e := range episodes {
-		inTerm := e.FirstEvent > int(c.Began.Position) && (c.next == nil || e.FirstEvent < int(c.next.Began.Position))
-		if e.Kind != DeposedLeader || e.Node != f.Old || e.Key != f.Key || e.Path != f.Path || !inTerm || e.ToMS == nil {
-			continue
+	return found
+}
+
+// roleInOverlap returns whether a read counts as answered by the leader of a term. ends is the episode of
+// which it is the last read, or nil. An answer that is up to date is not open, whoever gave it.
+func (a *Account) roleInOverlap(r *leaderTerm, read *histories.Operation, ends *Episode, isMeasured func(path string) bool) role {
+	switch {
+	case read.Outcome != histories.Happened:
+		return following
+	case ends != nil && ends.Kind == DeposedLeader:
+		return leading
+	}
+	n := r.record()
+	sent, from := a.roleFor(n, read)
+	if sent == following || (ends == nil && (r.next.seemsBegun(read) || a.showsLaterTerm(r, read))) {
+		return following
+	}
+	returned, _ := n.roleAt(a.returned(read))
+	servedAsLeader := sent == leading && (returned == leading || a.paths[read.Path].isLeaderOnly() || (from == CutOff && r.wasCutOffUntil(read)))
+	switch {
+	case r.firstWrite == nil || read.Completed < r.firstWrite.Completed:
+		if returned == following && !servedAsLeader {
+			return following
 		}
-		f.StaleReads += e.StaleReads
-		if f.LastAnswerMS == nil || *e.ToMS > *f.LastAnswerMS {
-			f.LastAnswerMS = e.ToMS
-		}
+		return leading
+	case servedAsLeader && !r.successor.mayBeOldClaim && !n.mayHaveLedUnrecorded(r.successor.Began.Position, read):
+		return leading
+	case servedAsLeader || ends != nil || (r.wasCutOffUntil(read) && returned != following):
+		return unknownRole
+	}
+	changedBefore := func(position int32) bool { return a.changedElsewhere(r.of, read, r.firstWrite.Completed-1, position) }
+	if changedBefore(read.Completed) && !(changedBefore(read.Invoked) && isMeasured(a.h.Paths[read.Path])) {
+		return unknownRole
+	}
+	return following
+}
+
+// showsStop reports whether a read that was not answered as leader shows that the node had stopped doing so.
+func (a *Account) showsStop(r *leaderTerm, read *histories.Operation) bool {
+	return read.Outcome != histories.Happened || read.Return-read.Call > recorded.Reaction || (r.Resigned != nil && read.Completed > r.Resigned.Position)
+}
+
+func lastToReturn(a, b *histories.Operation) *histories.Operation {
+	if a == nil || (b != nil && b.Completed > a.Completed) {
+		return b
+	}
+	return a
+}
+
+// measureOverlap completes a failover. There is no margin if there may have been an overlap.
+func (r *leaderTerm) measureOverlap(f *Failover, answers *oldLeaderAnswers) {
+	f.StaleReads = answers.staleReads
+	f.Open = r.openOverlap(answers)
+	if answers.last != nil {
+		f.LastAnswerMS = words.KnownMS(answers.last.Return)
 	}
 	if f.LastAnswerMS == nil || f.FirstWriteMS == nil {
 		return
 	}
-	overlap := words.MS(int64((*f.LastAnswerMS - *f.FirstWriteMS) * 1e6))
-	if overlap <= 0 && !a.stopped {
+	overlap := words.MS(answers.last.Return - r.firstWrite.Return)
+	if overlap <= 0 && (!answers.stopped || f.Open != nil) {
 		return
 	}
 	f.OverlapMS = &overlap
-	if overlap > 0 && c.cutOffUntilReplaced() && c.fault.To != histories.OpenTime {
-		healed := c.fault.To - c.fault.Healing
-		f.UntilHealed = *f.LastAnswerMS >= words.MS(healed-2*recorded.Reaction) && (c.Resigned == nil || c.Resigned.Latest >= healed)
+	if overlap > 0 && r.cutOffUntilReplaced() && r.fault.To != histories.OpenTime {
+		healed := r.fault.To - r.fault.Healing
+		f.UntilHealed = *f.LastAnswerMS >= words.MS(healed-2*recorded.Reaction) && (r.Resigned == nil || r.Resigned.Latest >= healed)
 	}
+}
+
+// openOverlap returns the read that may make the overlap longer than it is known to be, or nil.
+func (r *leaderTerm) openOverlap(answers *oldLeaderAnswers) *OpenRead {
+	switch read := lastToReturn(answers.last, answers.open); {
+	case read == nil || read.Completed < r.earliestWrite.Completed:
+	case read == answers.open && r.successor.mayBeOldClaim:
+		return doubt{MissingEpoch, r}.about(read, r.Node)
+	case read == answers.open:
+		return doubt{MissingRole, r}.about(read, r.Node)
+	case r.earliestWrite != r.firstWrite:
+		return doubt{MissingTakeover, r}.about(read, r.Node)
+	}
+	return nil
 }

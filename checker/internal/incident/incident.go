@@ -1,6 +1,6 @@
 // Package incident describes what happened around the wrong reads of a history: which node gave them when, whether it
-// was a deposed leader, which faults may be the cause, and how changes of leader went. It decides nothing. A mistake
-// here changes what a verdict says, but never whether a promise was kept.
+// was a deposed leader, which faults may be the cause, and how changes of leader went. A mistake here never changes
+// whether a promise was kept. But the conditions on stale leaders and overlaps rest on its [Account] of who led.
 //
 // It works in steps. [Cluster.WrongReads] finds the origin of each wrong read (origins.go). [Cluster.Periods] groups
 // the reads, and blames deposed leaders (deposed.go) or writes that a successor never got (stranded.go). [Cluster.Tell]
@@ -20,6 +20,8 @@ type Cluster struct {
 	History *histories.History
 	Faults  []recorded.Fault
 	Roles   *recorded.Roles
+	// Account returns that of the whole history, also if History has only some of its paths.
+	Account func() *Account
 	// ValuesAreLeaders is set for the model Leadership, and OfRegisters if each read returns the value of one key.
 	ValuesAreLeaders, OfRegisters bool
 	// HasVersions is set if the system returned any.
@@ -47,6 +49,7 @@ type Episode struct {
 	StaleReads, ContradictoryReads int
 	FromMS, ToMS, StalenessMS      *float64
 	LowerBounds                    bool
+	Open                           *OpenRead
 	FirstEvent, LastEvent          int
 }
 
@@ -57,11 +60,11 @@ const episodeGap = int64(time.Second)
 const noOp = int32(-1)
 
 // WorseFirst orders episodes: contradictions, then deposed leaders, then writes that were rolled
-// back, then the oldest answers.
+// back, then nodes that may have been deposed leaders, then the oldest answers.
 func WorseFirst(a, b *Episode) int {
 	var none float64
 	return cmp.Or(
 		TrueFirst(a.ContradictoryReads > 0, b.ContradictoryReads > 0), TrueFirst(a.Kind == DeposedLeader, b.Kind == DeposedLeader),
-		TrueFirst(a.Kind == RolledBack, b.Kind == RolledBack),
+		TrueFirst(a.Kind == RolledBack, b.Kind == RolledBack), TrueFirst(a.Open != nil, b.Open != nil),
 		cmp.Compare(*cmp.Or(b.StalenessMS, &none), *cmp.Or(a.StalenessMS, &none)), cmp.Compare(b.StaleReads, a.StaleReads))
 }

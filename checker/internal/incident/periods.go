@@ -16,20 +16,23 @@ type Period struct {
 	Episode
 	VersionsBehind  int
 	AnsweredAfterMS *float64 // as in checker.Episode
+	// Evidence is what shows that a deposed leader still acted as leader at its last read.
+	Evidence Evidence
 	// Stalest is its stalest read, and Contradictory has its first contradictory ones.
 	Stalest       order.StaleRead
 	Contradictory []int32
 
 	from, to      int64
-	answeredAfter int64            // AnsweredAfterMS in nanoseconds
-	lostTerm      *leaderTerm      // that it had lost
-	takeover      histories.Moment // that ended the term
-	origin        *origin          // of its first read
-	setbacks      []*origin        // of the reads with which the node went back
-	lacking       []string         // the nodes that lacked its stranded writes, if it is about these
-	former        bool             // it named a former leader
-	elected       bool             // the node took over when the period began
-	onlyAsLeader  bool             // nodes answer such reads only as leaders
+	answeredAfter int64                // AnsweredAfterMS in nanoseconds
+	lostTerm      *leaderTerm          // that it had lost
+	takeover      histories.Moment     // that ended the term
+	doubt         doubt                // about its reads, if they are open
+	lastOpen      *histories.Operation // the last of them
+	origin        *origin              // of its first read
+	setbacks      []*origin            // of the reads with which the node went back
+	lacking       []string             // the nodes that lacked its stranded writes, if it is about these
+	former        bool                 // it named a former leader
+	elected       bool                 // the node took over when the period began
 }
 
 // periodSource says which reads may be in one period.
@@ -37,7 +40,8 @@ type periodSource struct {
 	node, path    int16
 	deposed, calm bool
 	led           histories.Value // by a deposed leader
-	stranded      *leaderTerm     // whose stranded writes the reads lack
+	doubt         doubt
+	stranded      *leaderTerm // whose stranded writes the reads lack
 	// Answers that contradict earlier ones are apart from lag, and from those with other candidates.
 	contradicts bool
 	first, last *recorded.Fault
@@ -46,7 +50,7 @@ type periodSource struct {
 // grouping puts the wrong reads of a history into periods.
 type grouping struct {
 	*Cluster
-	deposed  *deposedFinder
+	account  *Account
 	stranded *strandedFinder // nil unless the history is one of registers
 	open     map[periodSource]*Period
 	periods  []*Period
@@ -54,17 +58,19 @@ type grouping struct {
 
 // Periods groups reads, and returns the worst group first.
 func (c *Cluster) Periods(reads []WrongRead) []*Period {
+	if len(reads) == 0 {
+		return nil
+	}
 	c.stories = storiesOnDemand(c.History)
-	all := findTerms(c.History, c.Faults)
-	d := &deposedFinder{scopes: newScopes(c.History, all, c.ValuesAreLeaders), terms: groupByNodeAndKey(all)}
-	g := &grouping{Cluster: c, deposed: d, open: map[periodSource]*Period{}}
-	if c.OfRegisters && len(all) > 1 && !c.ValuesAreLeaders {
-		d.stories = c.stories
-		g.stranded = newStrandedFinder(d.scopes, d.terms, c.stories, c.HasVersions)
+	a := c.Account()
+	g := &grouping{Cluster: c, account: a, open: map[periodSource]*Period{}}
+	if c.OfRegisters && len(a.terms) > 1 && !c.ValuesAreLeaders {
+		g.stranded = newStrandedFinder(a, c.stories, c.HasVersions)
 	}
 	for _, r := range reads {
-		if !g.addStranded(r) {
-			g.addRead(r)
+		b := a.blameFor(&c.History.Operations[r.Op], &c.History.Operations[r.Missed])
+		if b.lost != nil || !g.addStranded(r) {
+			g.addRead(r, b)
 		}
 	}
 	takeovers := map[*leaderTerm]histories.Moment{} // the earliest bound that any period has found
@@ -76,6 +82,9 @@ func (c *Cluster) Periods(reads []WrongRead) []*Period {
 	for _, p := range g.periods {
 		p.takeover = takeovers[p.lostTerm]
 		p.classify()
+		if p.lastOpen != nil {
+			p.Open = p.doubt.about(p.lastOpen, p.Node)
+		}
 	}
 	slices.SortStableFunc(g.periods, func(a, b *Period) int { return WorseFirst(&a.Episode, &b.Episode) })
 	return g.periods
@@ -120,21 +129,17 @@ func (g *grouping) addStranded(r WrongRead) (added bool) {
 }
 
 // addRead adds a read to a period of its own node.
-func (g *grouping) addRead(r WrongRead) {
+func (g *grouping) addRead(r WrongRead, b blame) {
 	h := g.History
 	read := &h.Operations[r.Op]
 	missed := &h.Operations[r.Missed]
 	node := h.Nodes[read.Node]
-	scopes := g.deposed.scopes
-	asBroker := scopes.asBroker(read)
-	var lost *leaderTerm
-	if len(g.deposed.terms) > 0 && !asBroker {
-		lost = g.deposed.lostTerm(read, missed)
-	}
+	scopes := g.account.scopes
+	lost := b.lost
 	since := min(missed.Return, read.Call)
 	outdated := min(missed.Completed, read.Invoked)
 	candidates := r.origin.candidates
-	from := periodSource{node: read.Node, path: read.Path, deposed: lost != nil, calm: lost == nil && len(candidates) == 0}
+	from := periodSource{node: read.Node, path: read.Path, deposed: lost != nil, doubt: b.doubt, calm: lost == nil && len(candidates) == 0}
 	switch {
 	case lost != nil:
 		from.led = lost.Key
@@ -155,17 +160,21 @@ func (g *grouping) addRead(r WrongRead) {
 		p.lostTerm = lost
 		if lost != nil {
 			p.takeover = lost.successor.Began
-			p.onlyAsLeader = g.deposed.onlyLeadersAnswer(lost, read.Path)
-		} else if !asBroker {
-			p.elected = g.deposed.terms.tookOverAt(nodeAndKey{node, scopes.ledKeyOf(read)}, read.Return)
+		} else if !scopes.asBroker(read) {
+			p.elected = g.account.held.tookOverAt(nodeAndKey{node, scopes.ledKeyOf(read)}, read.Return)
 		}
 	}
 	if lost != nil {
 		// A takeover is noticed late. It came before the stale read, and before the successor's write.
 		p.tookOverBefore(read)
-		if h.Nodes[missed.Node] == lost.successor.Node && g.Roles.Writes(missed) && lost.endedBefore(h, missed) {
+		if h.Nodes[missed.Node] == lost.successor.Node && g.Roles.Writes(missed) && g.account.endedBefore(lost, missed) {
 			p.tookOverBefore(missed)
 		}
+	}
+	p.Evidence = b.evidence
+	if b.doubt.missing != "" && int(read.Completed) > p.LastEvent {
+		p.lastOpen = read
+		p.doubt = b.doubt
 	}
 	if r.origin.from != nil && r.origin.first == read {
 		p.setbacks = append(p.setbacks, r.origin)

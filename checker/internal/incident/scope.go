@@ -1,12 +1,13 @@
 package incident
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// A leader leads the cluster, or a key. A key that has leaders of its own is not the business of the
+// A leader leads the cluster, a key or a shard. A key that has leaders of its own is not the business of the
 // cluster's leader:
 //
 //	b1 leads the cluster, and b2 leads the key t-0
@@ -21,6 +22,10 @@ type Scopes struct {
 	h *histories.History
 	// led are the keys that have leaders of their own.
 	led map[histories.Value]bool
+	// ofKey and ofStepKey have what leads each key of operations and of their steps, by its index.
+	ofKey, ofStepKey []histories.Value
+	// ledAreShards is set if something is led, and none of it is a key. An operation may then belong to any of it.
+	ledAreShards bool
 	// ofLeaders is set if the values of registers are leaders, as in the model Leadership.
 	ofLeaders bool
 }
@@ -35,9 +40,46 @@ func newScopes(h *histories.History, all []*leaderTerm, ofLeaders bool) *Scopes 
 	for _, r := range all {
 		if !r.Key.IsNil() {
 			s.led[r.Key] = true
+			s.ledAreShards = !ofLeaders
 		}
 	}
+	if len(s.led) == 0 {
+		return s
+	}
+	for _, key := range h.Keys {
+		s.ofKey = append(s.ofKey, s.placeKey(key))
+	}
+	for _, key := range h.Data.StepKeys() {
+		s.ofStepKey = append(s.ofStepKey, s.placeKey(h.Data.Unpack(key)))
+	}
+	for i := 0; h.HasShards() && i < len(h.Operations); i++ {
+		s.placeInShard(&h.Operations[i])
+	}
 	return s
+}
+
+// placeInShard notes the shard of an operation's keys, for the operations that name none.
+func (s *Scopes) placeInShard(op *histories.Operation) {
+	for a := range accessesOf(s.h, op) {
+		led := s.entryOf(a.key)
+		*led = cmp.Or(*led, s.h.ShardOf(op))
+	}
+}
+
+func (s *Scopes) entryOf(key keyID) *histories.Value {
+	if key < 0 {
+		return &s.ofStepKey[^key]
+	}
+	return &s.ofKey[key]
+}
+
+// placeKey returns a key if it has leaders of its own, and otherwise Nil.
+func (s *Scopes) placeKey(key histories.Value) histories.Value {
+	if !s.led[key] {
+		return histories.Nil
+	}
+	s.ledAreShards = false
+	return key
 }
 
 // asBroker reports whether an operation asks a broker who leads. A controller that is also a broker
@@ -47,41 +89,45 @@ func (s *Scopes) asBroker(op *histories.Operation) bool {
 	return s.ofLeaders && (path == "broker" || path == "role")
 }
 
-// ledKeyOf returns what the node that answers a read of one key has to lead: that key, or with Nil the cluster.
+// ledKeyOf returns what the node that answers a read of one key has to lead: that key, its shard, or with Nil the cluster.
 func (s *Scopes) ledKeyOf(read *histories.Operation) histories.Value {
-	return s.ofKey(s.h.Keys[read.Key])
-}
-
-func (s *Scopes) ofKey(key histories.Value) histories.Value {
-	if len(s.led) > 0 && s.led[key] {
-		return key
+	if shard := s.h.ShardOf(read); !shard.IsNil() {
+		return shard
 	}
-	return histories.Nil
+	return s.ledKeyFor(keyID(read.Key))
 }
 
-// covers reports whether an operation is the business of the leader of a key, or with Nil of the cluster.
-func (s *Scopes) covers(key histories.Value, op *histories.Operation) bool {
+func (s *Scopes) ledKeyFor(key keyID) histories.Value {
+	if len(s.led) == 0 {
+		return histories.Nil
+	}
+	return *s.entryOf(key)
+}
+
+// appendLedKeys is like ledKeyOf for any operation. The steps of one may have several leaders.
+func (s *Scopes) appendLedKeys(led []histories.Value, op *histories.Operation) []histories.Value {
 	switch {
 	case s.asBroker(op):
-		return false
-	case len(s.led) == 0 || !op.F.HasSteps():
-		return s.ledKeyOf(op) == key
+		return led
+	case len(s.led) == 0 || !op.F.HasSteps() || !s.h.ShardOf(op).IsNil():
+		return append(led, s.ledKeyOf(op))
 	}
-	// Messages go to their logs, which the steps name.
-	from, to, told := s.h.Data.Steps(op.Result)
-	if !told {
-		from, to, _ = s.h.Data.Steps(op.Argument)
-	}
-	var led []histories.Value
-	for n := from; n < to; n++ {
-		index, _ := s.h.Data.StepKey(n)
-		log := s.h.Data.Unpack(s.h.Data.StepKeys()[index])
-		if !s.led[log] {
-			log = histories.Nil
+	for a := range accessesOf(s.h, op) {
+		if key := s.ledKeyFor(a.key); !slices.Contains(led, key) {
+			led = append(led, key)
 		}
-		led = append(led, log)
 	}
-	return slices.Contains(led, key)
+	return led
+}
+
+// changes reports whether a write changes something under one of its leaders. A transaction may only read there.
+func (s *Scopes) changes(write *histories.Operation, led histories.Value) bool {
+	for a := range accessesOf(s.h, write) {
+		if a.Changes() && s.ledKeyFor(a.key) == led {
+			return true
+		}
+	}
+	return false
 }
 
 // NamesLeaders reports whether the values of an operation's key are leaders. The model Leadership also

@@ -44,9 +44,7 @@ type strandedWrites struct {
 
 // strandedFinder finds the stranded writes of a history of registers.
 type strandedFinder struct {
-	h        *histories.History
-	scopes   *Scopes
-	terms    termsByNodeAndKey
+	*Account
 	stories  func(key int32) *keyStory
 	versions bool
 	found    map[termAndKey]*strandedWrites
@@ -57,8 +55,8 @@ type termAndKey struct {
 	key  int32
 }
 
-func newStrandedFinder(s *Scopes, all termsByNodeAndKey, stories func(key int32) *keyStory, versions bool) *strandedFinder {
-	return &strandedFinder{h: s.h, scopes: s, terms: all, stories: stories, versions: versions, found: map[termAndKey]*strandedWrites{}}
+func newStrandedFinder(a *Account, stories func(key int32) *keyStory, versions bool) *strandedFinder {
+	return &strandedFinder{Account: a, stories: stories, versions: versions, found: map[termAndKey]*strandedWrites{}}
 }
 
 // missedBy returns the stranded writes that made a read stale. It returns nil if the read missed any
@@ -67,8 +65,8 @@ func (f *strandedFinder) missedBy(read, missed *histories.Operation) *strandedWr
 	if missed.Node == read.Node || missed.Node == 0 || read.Node == 0 {
 		return nil
 	}
-	r := f.terms.lastBegun(nodeAndKey{f.h.Nodes[missed.Node], f.scopes.ledKeyOf(read)}, missed.Completed)
-	if r == nil || !r.lostToFault() || (missed.Invoked > r.fault.Stop && missed.Call > r.fault.To+episodeGap) {
+	r := f.held.lastBegun(nodeAndKey{f.h.Nodes[missed.Node], f.scopes.ledKeyOf(read)}, missed.Completed)
+	if r == nil || !r.lostToFault() || (missed.Invoked > r.fault.Stop && missed.Call > r.fault.To+episodeGap && !f.wasAtLeader(r.of, missed)) {
 		return nil
 	}
 	s := f.strandedIn(r, read.Key)
@@ -106,12 +104,12 @@ func (f *strandedFinder) strandedIn(r *leaderTerm, key int32) *strandedWrites {
 		return s
 	}
 	end := histories.Open
-	if next := f.terms.lastBegun(nodeAndKey{r.successor.Node, r.Key}, r.successor.Began.Position); next.successor != nil {
+	if next := r.successor; next.successor != nil {
 		end = next.successor.Began.Position
 	}
 	reads := s.story.reads[invokedBefore(s.story.reads, r.Began.Position):invokedBefore(s.story.reads, end)]
 	atSuccessor := slices.DeleteFunc(slices.Clone(reads), func(read storyStep) bool { return f.h.Nodes[read.Node] != r.successor.Node })
-	shown := s.shownOnlyOnItsSide(f.h, reads, end)
+	shown := s.shownOnlyOnItsSide(f.Account, reads, end)
 	takeover := r.successor.Began
 	first := slices.IndexFunc(shown, func(step storyStep) bool {
 		return r.showedWhileCutOff(step) || (!f.versions && lackedAfter(max(step.Return, takeover.Latest)+recorded.Reaction, step, atSuccessor))
@@ -141,11 +139,16 @@ func (r *leaderTerm) cutOffUntilReplaced() bool {
 
 // shownOnlyOnItsSide returns the acknowledgements and reads of the old leader's writes that no other
 // side is known to have received, in order of completion. reads are those up to the position end.
-func (s *strandedWrites) shownOnlyOnItsSide(h *histories.History, reads []storyStep, end int32) []storyStep {
+func (s *strandedWrites) shownOnlyOnItsSide(a *Account, reads []storyStep, end int32) []storyStep {
+	h := a.h
 	r := s.term
 	isOwn := func(v *storyValue) bool {
 		w := v.write
-		return w != nil && (w.Node == 0 || s.onOldLeadersSide(h, w)) && w.Invoked > r.Began.Position && (w.Invoked < r.fault.Stop || (w.Call != histories.UnknownTime && w.Call-recorded.Reaction < r.fault.To))
+		if w == nil || (w.Node != 0 && !s.onOldLeadersSide(h, w)) || w.Invoked < r.Began.Position {
+			return false
+		}
+		inFault := w.Invoked < r.fault.Stop || (w.Call != histories.UnknownTime && w.Call-recorded.Reaction < r.fault.To)
+		return inFault || (w.Invoked < r.next.recordedAt() && a.wasAtLeader(r.of, w))
 	}
 	arrived := map[*storyValue]bool{}
 	arrivedUpTo := int32(-1) // a node that has a write also has the leader's earlier ones
@@ -190,11 +193,10 @@ func strandedAcknowledgements(h *histories.History, faults []recorded.Fault, epi
 			continue
 		}
 		if f == nil {
-			all := findTerms(h, faults)
-			f = newStrandedFinder(newScopes(h, all, false), groupByNodeAndKey(all), storiesOnDemand(h), recorded.HasVersions(h))
+			f = newStrandedFinder(NewAccount(h, faults, recorded.RolesIn(h, nil, nil), false), storiesOnDemand(h), recorded.HasVersions(h))
 		}
-		for key, name := range f.h.Keys {
-			r := f.terms.lastBegun(nodeAndKey{e.Node, f.scopes.ofKey(name)}, int32(e.FirstEvent))
+		for key := range f.h.Keys {
+			r := f.held.lastBegun(nodeAndKey{e.Node, f.scopes.ledKeyFor(keyID(key))}, int32(e.FirstEvent))
 			if r == nil || !r.lostToFault() || r.keyName() != e.Key {
 				continue
 			}

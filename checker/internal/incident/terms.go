@@ -14,11 +14,22 @@ import (
 // leaderTerm is a term, and how it ended.
 type leaderTerm struct {
 	*histories.Term
-	successor *histories.Term // nil if no other node followed
-	fault     *recorded.Fault // the one that deposed it, if any
-	restart   *recorded.Fault // the first that ended its process since then, if any
-	succeeds  bool            // another node led before
-	next      *leaderTerm     // the node's next one over the same key, if any
+	// dated is set if the history says how early it may have begun. Otherwise it may have been noticed late.
+	dated         bool
+	before, after *leaderTerm     // over the same key, if any
+	successor     *leaderTerm     // after, unless that is of the same node
+	fault         *recorded.Fault // the one that deposed it, if any
+	succeeds      bool            // another node led before
+	next          *leaderTerm     // the node's next one over the same key, if any
+
+	// The rest is set only in an Account.
+
+	of *leadership
+	// firstWrite is the first that is known to have been acknowledged under the successor, and earliestWrite the
+	// first that may have been. Either may be nil.
+	firstWrite, earliestWrite *histories.Operation
+	// mayBeOldClaim is set if the node may only have repeated its claim to an earlier term.
+	mayBeOldClaim bool
 }
 
 // nodeAndKey is a node as the leader of a key, or with Nil of the cluster.
@@ -34,20 +45,23 @@ type termsByNodeAndKey map[nodeAndKey][]*leaderTerm
 func findTerms(h *histories.History, faults []recorded.Fault) (all []*leaderTerm) {
 	last := map[histories.Value]*leaderTerm{}
 	lastHeld := map[nodeAndKey]*leaderTerm{}
-	for _, t := range h.Terms() {
-		r := last[t.Key]
-		succeeds := r != nil && r.Node != t.Node
-		if succeeds {
-			r.successor = &t
-			r.fault = r.deposedBy(faults, t.Began)
-			r.restart = r.restartedBy(faults)
+	elections := slices.DeleteFunc(h.RoleReports(), func(r histories.RoleReport) bool { return r.Kind != histories.ElectionReport })
+	for i, t := range h.Terms() {
+		old := last[t.Key]
+		r := &leaderTerm{Term: &t, dated: elections[i].Dated, before: old, succeeds: old != nil && old.Node != t.Node}
+		if old != nil {
+			old.after = r
 		}
-		last[t.Key] = &leaderTerm{Term: &t, succeeds: succeeds}
-		all = append(all, last[t.Key])
+		if r.succeeds {
+			old.successor = r
+			old.fault = old.deposedBy(faults, t.Began)
+		}
 		if earlier := lastHeld[nodeAndKey{t.Node, t.Key}]; earlier != nil {
-			earlier.next = last[t.Key]
+			earlier.next = r
 		}
-		lastHeld[nodeAndKey{t.Node, t.Key}] = last[t.Key]
+		last[t.Key] = r
+		lastHeld[nodeAndKey{t.Node, t.Key}] = r
+		all = append(all, r)
 	}
 	return all
 }
@@ -60,14 +74,48 @@ func (r *leaderTerm) keyName() string {
 	return words.Short(r.Key)
 }
 
-// mayLeadAgain reports whether the node may have been elected again when it answered an operation.
-func (r *leaderTerm) mayLeadAgain(op *histories.Operation) bool {
-	if r.next == nil {
+// mayHaveBegun reports whether the term may have begun when an operation returned. r may be nil. A term that is not
+// dated began after the fault that took out the last leader, or else at any time in that one's term.
+func (r *leaderTerm) mayHaveBegun(op *histories.Operation) bool {
+	switch {
+	case r == nil:
 		return false
+	case r.before == nil || op.Completed > r.Began.Position:
+		return true
+	case r.dated && op.Return != histories.UnknownTime:
+		return op.Return > r.Began.Earliest
+	case r.before.wasTakenOut():
+		return op.Completed > r.before.fault.Start
 	}
-	elected := r.next.Began
-	return op.Completed > elected.Position || (op.Return != histories.UnknownTime && op.Return > elected.Earliest)
+	return op.Completed > r.before.Began.Position
 }
+
+// seemsBegun is like mayHaveBegun, but takes a term to be recorded in time if nothing bounds its beginning.
+func (r *leaderTerm) seemsBegun(op *histories.Operation) bool {
+	return r.mayHaveBegun(op) && (r.hasLowerBound() || op.Completed > r.Began.Position)
+}
+
+func (r *leaderTerm) hasLowerBound() bool {
+	return r.dated || r.before == nil || r.before.wasTakenOut()
+}
+
+// knownFrom returns the position from which the term is known to have begun. Its first write may show that
+// before it is noticed.
+func (r *leaderTerm) knownFrom() int32 {
+	if r.succeeds && r.before.firstWrite != nil {
+		return min(r.Began.Position, r.before.firstWrite.Completed)
+	}
+	return r.Began.Position
+}
+
+// wasTakenOut reports whether the term ended after its node was killed, paused or cut off.
+// A fault from before the term cannot have done that, even if its end is not recorded.
+func (r *leaderTerm) wasTakenOut() bool {
+	return r.lostToFault() && takesOut(r.fault) && r.fault.Start > r.Began.Position
+}
+
+// takesOut reports whether the targets of a fault cannot commit anything.
+func takesOut(f *recorded.Fault) bool { return f.Acted() && !f.Leaked && f.Verb() != "" }
 
 // lastBegun returns the last term of a node and key that had begun at a position, or nil.
 func (all termsByNodeAndKey) lastBegun(at nodeAndKey, position int32) *leaderTerm {
@@ -146,17 +194,6 @@ func (r *leaderTerm) lastWrite(h *histories.History, before int32) int32 {
 		}
 	}
 	return r.Began.Position
-}
-
-// restartedBy returns the first fault that killed the node and had not ended at the takeover, or nil.
-// It need not be the one that deposed it.
-func (r *leaderTerm) restartedBy(faults []recorded.Fault) *recorded.Fault {
-	for i := range faults {
-		if f := &faults[i]; f.Stop > r.successor.Began.Position && f.Acted() && f.Kills() && f.Hits(r.Node) {
-			return f
-		}
-	}
-	return nil
 }
 
 // namedLeader returns the leader in a value of the model Leadership: b2 for "b2/5".

@@ -32,7 +32,7 @@ func (c *Cluster) Tell(p *Period) Story {
 		story = append(story, faultSentence(candidates[0], p.Node))
 	}
 	if p.lostTerm != nil {
-		next := *p.lostTerm.successor
+		next := *p.lostTerm.successor.Term
 		next.Began = p.takeover
 		if len(candidates) > 0 { // it came after its cause
 			next.Began.Earliest = max(next.Began.Earliest, candidates[0].From)
@@ -45,7 +45,9 @@ func (c *Cluster) Tell(p *Period) Story {
 	if p.AnsweredAfterMS != nil && p.Kind != RolledBack {
 		story = append(story, fmt.Sprintf("Reads had to wait, so an answer came %s after the write that it missed.", words.Moment(p.answeredAfter, 0)))
 	}
-	if p.elected {
+	if p.Open != nil {
+		story = append(story, "It may have been a deposed leader: "+p.Open.Why+".")
+	} else if p.elected {
 		story = append(story, "It had just been elected.")
 	}
 	if len(candidates) > 1 {
@@ -65,7 +67,7 @@ func (p *Period) deedText() string {
 		return p.strandedText()
 	case DeposedLeader:
 		switch {
-		case p.onlyAsLeader || p.lostTerm.claimedAt(p.to):
+		case p.Evidence != CutOff:
 			did = "still answered as leader" + words.Prefixed(" of ", p.Key)
 		default:
 			did = "still answered" + words.Prefixed(" for ", p.Key)

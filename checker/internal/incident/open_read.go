@@ -1,0 +1,71 @@
+package incident
+
+import (
+	"fmt"
+
+	"github.com/stalemate-io/stalemate/checker/internal/words"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// Missing is what a history lacks to decide whether a read was a deposed leader's.
+type Missing = string
+
+// checker.OpenRead explains the values.
+const (
+	MissingRole     Missing = "role"
+	MissingTakeover Missing = "takeover"
+	MissingEpoch    Missing = "epoch"
+	MissingLeader   Missing = "leader"
+	MissingShard    Missing = "shard"
+	MissingNode     Missing = "node"
+)
+
+// OpenRead converts to checker.OpenRead, which explains its fields.
+type OpenRead struct {
+	Event           int
+	AtMS, OverlapMS *float64
+	Missing         Missing
+	Why, Remedy     string
+}
+
+// doubt is why a read is open.
+type doubt struct {
+	missing Missing
+	// term is the one that the node may have acted on, if its successor is known.
+	term *leaderTerm
+}
+
+// about describes an open read at a node.
+func (d doubt) about(read *histories.Operation, node string) *OpenRead {
+	open := &OpenRead{Event: int(read.Completed), AtMS: words.KnownMS(read.Return), Missing: d.missing}
+	if r := d.term; r != nil && r.earliestWrite != nil && read.Return != histories.UnknownTime {
+		open.OverlapMS = new(words.MS(read.Return - r.earliestWrite.Return))
+	}
+	open.Why, open.Remedy = d.explain(words.Node(node))
+	return open
+}
+
+func (d doubt) explain(node string) (why, remedy string) {
+	switch d.missing {
+	case MissingRole:
+		replaced := words.Node(d.term.successor.Node) + " had taken over" + words.Prefixed(" ", d.term.keyName())
+		if at := d.term.Resigned; at != nil {
+			return fmt.Sprintf("%s, and %s was seen to resign only at %s", replaced, node, words.Moment(at.Latest, at.Position)),
+				"ask the nodes for their roles more often, or declare a path that only leaders serve as leader-only"
+		}
+		return replaced + ", and nothing shows when " + node + " gave up the lead",
+			"record when nodes resign (the event resigns, or role in an experiment file), or declare a path that only leaders serve as leader-only"
+	case MissingTakeover:
+		if d.term != nil && d.term.successor.dated {
+			return "its successor was noticed too late to tell", "ask the nodes for their roles more often"
+		}
+		return "another node may have taken over before that was recorded", "record every leader with the fields epoch and earliest, and the last one again at the end"
+	case MissingEpoch:
+		return "two nodes said that they led, and nothing shows which was elected last", "record the epoch of each leader"
+	case MissingShard:
+		return "nothing shows which leader's data was stale", "give each operation the field shard"
+	case MissingNode:
+		return "the read names no node", "give each read the field node"
+	}
+	return "not every leader is recorded", "record every leader, also the first"
+}

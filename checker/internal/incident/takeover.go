@@ -1,0 +1,89 @@
+package incident
+
+import (
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// A takeover is noticed late, so the successor may have acknowledged writes before its event. But any node may
+// also have forwarded them to the old leader. This file finds the bounds on the first write of a term.
+
+// endedBefore reports whether a term is known to have been over when a write was acknowledged.
+func (a *Account) endedBefore(r *leaderTerm, write *histories.Operation) bool {
+	switch {
+	case write.Completed > r.successor.Began.Position:
+		return true
+	case !r.successor.seemsBegun(write):
+		return false
+	case !r.successor.dated:
+		return a.bypassed(r.fault, write)
+	case r.fault != nil:
+		return write.Return > r.fault.From+recorded.Reaction
+	}
+	return a.nodeOf(write) == r.successor.Node && !a.forwardsWrites()
+}
+
+// bypassed reports whether a write succeeded without the targets of a fault that took them out.
+func (a *Account) bypassed(f *recorded.Fault, write *histories.Operation) bool {
+	isInForce := write.Invoked > f.Start && write.Completed < f.Stop &&
+		(!a.timed || (write.Call > f.From+f.Beginning+recorded.Reaction && write.Return < f.To-f.Healing))
+	mayHaveHealed := f.Stop == histories.Open && a.forwardsWrites()
+	return isInForce && !mayHaveHealed && takesOut(f) && write.Node != 0 && !f.Hits(a.nodeOf(write))
+}
+
+// firstWriteAfter returns the first write that is known to have been acknowledged under the successor, or nil. It
+// may have gone through any node but a deposed leader, or be the system's own.
+func (a *Account) firstWriteAfter(r *leaderTerm) *histories.Operation {
+	last := r.successor // of its terms in a row
+	for last.successor == nil && last.after != nil {
+		last = last.after
+	}
+	for _, write := range completedBetween(r.of.acks, r.Began.Position, last.after.recordedAt()) {
+		switch node := a.nodeOf(write); {
+		case node == r.Node || !a.endedBefore(r, write):
+		case node == last.Node:
+			return write
+		case last.successor != nil && a.endedBefore(last, write):
+		case !a.wasAtLeader(r.of, write):
+			return write
+		}
+	}
+	return nil
+}
+
+// earliestWriteAfter returns the first write that may have been acknowledged under another leader, or nil. If nothing
+// bounds the takeover, that is where the old leader was last the one to get the writes.
+func (a *Account) earliestWriteAfter(r *leaderTerm) *histories.Operation {
+	if i := slices.IndexFunc(r.of.gaps, func(g gap) bool { return g.after == r }); i >= 0 {
+		return r.of.gaps[i].write
+	}
+	first := r.firstWrite
+	since := r.successor.Began.Latest
+	for _, write := range slices.Backward(completedBetween(r.of.acks, r.Began.Position, r.successor.knownFrom())) {
+		switch {
+		case !r.successor.mayHaveBegun(write):
+			return first
+		case a.nodeOf(write) != r.Node:
+			first = write
+			since = write.Return
+		case !r.successor.hasLowerBound() && write.Return < since-episodeGap:
+			return first
+		}
+	}
+	return first
+}
+
+// changedElsewhere reports whether another node acknowledged a write between two positions, to a key of a leadership
+// that an operation reads.
+func (a *Account) changedElsewhere(l *leadership, op *histories.Operation, from, to int32) bool {
+	isElsewhere := func(write *histories.Operation) bool { return write.Node != op.Node }
+	for read := range accessesOf(a.h, op) {
+		isRead := !read.Changes() || !op.F.HasSteps()
+		if isRead && a.isUnder(l, read.key) && slices.ContainsFunc(completedBetween(a.written().acks[read.key], from, to), isElsewhere) {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,44 @@
+package checker
+
+import (
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker/internal/incident"
+)
+
+// Evidence is what shows that a deposed leader still acted as leader when it got a read.
+type Evidence string
+
+// The kinds of evidence.
+const (
+	// EvidenceClaimed is a node that said so afterwards, or resigned only afterwards.
+	EvidenceClaimed = Evidence(incident.Claimed)
+	// EvidenceLeaderOnly is a node that served, then or afterwards, something that only leaders serve.
+	EvidenceLeaderOnly = Evidence(incident.LeaderOnly)
+	// EvidenceCutOff is a node that was cut off since it led and never stopped serving, on a path on which no follower
+	// is seen to answer.
+	EvidenceCutOff = Evidence(incident.CutOff)
+	// EvidencePaused is a node that was paused since it led.
+	EvidencePaused = Evidence(incident.Paused)
+)
+
+// OpenRead is a read that may have been a deposed leader's. The history neither shows that nor rules it out.
+type OpenRead struct {
+	// Event is the position at which it returned, and AtMS the time.
+	Event int      `json:"event"`
+	AtMS  *float64 `json:"at_ms,omitempty"`
+	// OverlapMS is the longest overlap that it would make. It is absent if nothing bounds that.
+	OverlapMS *float64 `json:"overlap_ms,omitempty"`
+	// Missing is what the history lacks: the node's "role", the time of the "takeover", an "epoch", a whole term of a
+	// "leader", or the read's "shard" or "node".
+	Missing string `json:"missing"`
+	// Why says the same in a clause, and Remedy says what to record.
+	Why    string `json:"why"`
+	Remedy string `json:"remedy"`
+}
+
+// addsBlame reports whether an episode says more about deposed leaders than some others do.
+func (e *Episode) addsBlame(others []Episode) bool {
+	saysAsMuch := func(other Episode) bool { return other.DeposedLeader || (other.Open != nil && !e.DeposedLeader) }
+	return (e.DeposedLeader || e.Open != nil) && !slices.ContainsFunc(others, saysAsMuch)
+}

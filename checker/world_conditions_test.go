@@ -1,0 +1,64 @@
+package checker_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/policy"
+)
+
+// A complete history gives the true answer about stale leaders and overlaps. Any part of it gives that or undecided.
+func TestForgettingNeverGivesAWrongAnswerAboutLeaders(t *testing.T) {
+	answers := map[checker.Answer]int{}
+	for seed := range uint64(scale.Count(t, 10000)) {
+		w := checker.NewForgetfulWorld(t, seed)
+		complete := verdictOfWorld(t, seed, w.Complete)
+		partial := verdictOfWorld(t, seed, w.Partial)
+		limit := time.Duration(1+seed%4*250) * time.Millisecond
+		for r, isBroken := range map[checker.Requirement]bool{
+			{About: checker.AboutStaleLeader}:           w.HadStaleLeader,
+			{About: checker.AboutOverlap, Limit: limit}: w.Overlap > limit,
+		} {
+			truth := map[bool]checker.Answer{false: checker.Holds, true: checker.Violated}[isBroken]
+			if got := policy.Measure(r, complete); got != truth {
+				t.Errorf("seed %d: complete %s: got %s, want %s; %s", seed, r.About, got, truth, w.About)
+			}
+			got := policy.Measure(r, partial)
+			answers[got]++
+			if got != truth && got != checker.Undecided {
+				t.Errorf("seed %d: partial %s: got %s, want %s; %s\n%s", seed, r.About, got, truth, w.About, faultsAndLeaders(w.Events))
+			}
+		}
+	}
+	t.Logf("answers about partial histories: %v", answers)
+	if least := scale.Floor(t, 3000); min(answers[checker.Holds], answers[checker.Violated], answers[checker.Undecided]) < least {
+		t.Errorf("too few answers of some kind: %v", answers)
+	}
+}
+
+func verdictOfWorld(t *testing.T, seed uint64, h *histories.History) *checker.Verdict {
+	t.Helper()
+	v, err := checker.Check(h, checker.Options{Promise: checker.None})
+	if err != nil {
+		t.Fatalf("seed %d: %v", seed, err)
+	}
+	if v.Warns(checker.CodeInternalError) {
+		t.Fatalf("seed %d: %q", seed, v.Warnings)
+	}
+	return v
+}
+
+func faultsAndLeaders(events []histories.Event) string {
+	var lines []string
+	for _, e := range events {
+		if !e.Process.IsClient() {
+			lines = append(lines, fmt.Sprint(e.Time/1e6, " ", e.F, " ", e.Node, " ", e.Value, e.Extra))
+		}
+	}
+	return strings.Join(lines, "; ")
+}

@@ -1,0 +1,136 @@
+package histories
+
+import (
+	"slices"
+	"sync"
+)
+
+// Many recorders write "leads" whenever a node says so, also if it has been deposed. This file tells such
+// claims from elections. With epochs that is easy. Without them, n1 has not been elected again here:
+//
+//	1 s  n1 leads
+//	2 s  n1 leads              so somebody asks every second
+//	3 s  n2 leads, n1 leads    and n1 has never stopped saying so
+//
+// Where nothing shows that, the event counts as an election.
+
+// markRepeatedClaims changes the kind of the reports that only seem to be elections.
+func markRepeatedClaims(reports []RoleReport, faults func() []FaultSpan) {
+	byKey := map[Value][]*RoleReport{}
+	for i := range reports {
+		byKey[reports[i].Key] = append(byKey[reports[i].Key], &reports[i])
+	}
+	faults = sync.OnceValue(faults)
+	for _, ofKey := range byKey {
+		c := claimants{faults: faults, pollEvery: pollInterval(ofKey), unresigned: map[string]*claimant{}}
+		for i, r := range ofKey {
+			c.follow(r, ofKey[i+1:])
+		}
+	}
+}
+
+// claimants follows the reports about the cluster, or about one key.
+type claimants struct {
+	faults     func() []FaultSpan
+	pollEvery  int64
+	unresigned map[string]*claimant
+	newest     *RoleReport // election
+	highest    Version
+}
+
+// claimant is a node that was elected, and has not resigned.
+type claimant struct {
+	epoch     Version
+	lastClaim Moment
+}
+
+func (c *claimants) follow(r *RoleReport, later []*RoleReport) {
+	if r.Kind == ElectionReport && c.isRepeated(r, later) {
+		r.Kind = ClaimReport
+		r.At.Earliest = r.At.Latest // it was a bound on the election
+	}
+	switch known := c.unresigned[r.Node]; {
+	case r.Kind == ResignationReport:
+		delete(c.unresigned, r.Node)
+	case r.Kind == ElectionReport:
+		c.unresigned[r.Node] = &claimant{r.Epoch, r.At}
+		c.newest = r
+		if r.Epoch != (Version{}) {
+			c.highest = r.Epoch
+		}
+	case known != nil:
+		known.lastClaim = r.At
+	}
+}
+
+// isRepeated reports whether an event "leads" is known to be no election.
+func (c *claimants) isRepeated(r *RoleReport, later []*RoleReport) bool {
+	known := c.unresigned[r.Node]
+	if epoch, hasEpoch := r.Epoch.Get(); hasEpoch {
+		highest, hadEpoch := c.highest.Get()
+		return (known != nil && known.epoch == r.Epoch) || (hadEpoch && epoch < highest)
+	}
+	switch {
+	case known == nil:
+		return false
+	case c.isNextPoll(known.lastClaim.Latest, r):
+		return true
+	case r.Node == c.newest.Node:
+		// A bound after its last claim says that something new began.
+		return !r.Dated || r.At.Earliest <= known.lastClaim.Latest
+	}
+	away := c.absenceAtTakeover(r.Node)
+	if away == nil || c.unresigned[c.newest.Node] == nil || c.faultBeganBetween(c.newest, r) {
+		return false
+	}
+	return r.At.Position < away.Stop || c.isNextPoll(away.To, r) || c.isTakenBack(r, later)
+}
+
+// isNextPoll reports whether a report is the answer to the first question after some time.
+func (c *claimants) isNextPoll(after int64, r *RoleReport) bool {
+	return c.pollEvery > 0 && r.At.Latest-after <= c.pollEvery+c.pollEvery/2
+}
+
+// isTakenBack reports whether a recorder only wavered between two claimants. It could not date a report after the
+// newest election, and then named that leader again, with no fault in between.
+func (c *claimants) isTakenBack(r *RoleReport, later []*RoleReport) bool {
+	next := slices.IndexFunc(later, func(l *RoleReport) bool { return l.Node != r.Node })
+	return r.Dated && r.At.Earliest <= c.newest.At.Latest &&
+		next >= 0 && later[next].Node == c.newest.Node && later[next].Kind == ElectionReport && !c.faultBeganBetween(r, later[next])
+}
+
+// absenceAtTakeover returns the fault that had cut off or paused a node when the newest leader was noticed. It
+// returns nil if there is none, or if its end is not recorded.
+func (c *claimants) absenceAtTakeover(node string) *FaultSpan {
+	faults := c.faults()
+	at := c.newest.At.Position
+	for i := range faults {
+		f := &faults[i]
+		if f.Start < at && at < f.Stop && f.Stop != Open && f.NoEffect == "" && f.Traits.Any(Cuts|Pauses) && slices.Contains(f.Targets, node) {
+			return f
+		}
+	}
+	return nil
+}
+
+func (c *claimants) faultBeganBetween(first, second *RoleReport) bool {
+	return slices.ContainsFunc(c.faults(), func(f FaultSpan) bool { return first.At.Position < f.Start && f.Start < second.At.Position })
+}
+
+// pollInterval returns the usual time after which the only claimant is recorded again. It is 0 if only changes
+// are recorded.
+func pollInterval(reports []*RoleReport) int64 {
+	const fewest = 3
+	var intervals []int64
+	for i, r := range reports[1:] {
+		before := reports[i]
+		if r.Kind == ElectionReport && before.Kind == ElectionReport && r.Node == before.Node && r.Epoch == before.Epoch {
+			intervals = append(intervals, r.At.Latest-before.At.Latest)
+		}
+	}
+	if len(intervals) < fewest {
+		return 0
+	}
+	slices.Sort(intervals)
+	return intervals[len(intervals)/2]
+}

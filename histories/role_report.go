@@ -1,0 +1,71 @@
+package histories
+
+// RoleReport is what one event "leads", "claims" or "resigns" says about a node.
+type RoleReport struct {
+	Kind RoleReportKind
+	Node string
+	// Key and Epoch are as in Term.
+	Key   Value
+	Epoch Version
+	At    Moment
+	// Dated is set if the event has the field "earliest". Otherwise both bounds of At are its time.
+	Dated bool
+}
+
+// RoleReportKind is what a node did.
+type RoleReportKind uint8
+
+// The kinds of reports.
+const (
+	ElectionReport    RoleReportKind = iota // it began a term
+	ClaimReport                             // it took itself for the leader, without a new election
+	ResignationReport                       // it no longer did
+)
+
+// roleReportKinds has the kind of each function, before repeated claims are told from elections.
+var roleReportKinds = map[string]RoleReportKind{fLeads: ElectionReport, fClaims: ClaimReport, fResigns: ResignationReport}
+
+// roleHolder is a node as the leader of a key, or with Nil of the cluster.
+type roleHolder struct {
+	node string
+	key  Value
+}
+
+func (r *RoleReport) holder() roleHolder { return roleHolder{r.Node, r.Key} }
+
+// roleReportOf returns what an event says if it is read alone.
+func roleReportOf(e *Event) (r RoleReport, ok bool) {
+	kind, ok := roleReportKinds[e.F]
+	if !ok || e.Node == "" {
+		return r, false
+	}
+	r = RoleReport{Kind: kind, Node: e.Node, Key: e.Key, At: Moment{e.Time, e.Time, int32(e.Index)}}
+	if earliest, ok := e.extraField(fieldEarliest).AsInt(); ok {
+		r.At.Earliest = min(max(earliest, 0), e.Time)
+		r.Dated = true
+	}
+	if epoch, ok := e.extraField(fieldEpoch).AsInt(); ok {
+		r.Epoch = At(epoch)
+	}
+	return r, true
+}
+
+// termsOf returns the terms that some reports begin.
+func termsOf(reports []RoleReport) (terms []Term) {
+	unresigned := map[roleHolder]int{}
+	for _, r := range reports {
+		n, leads := unresigned[r.holder()]
+		switch {
+		case r.Kind == ElectionReport:
+			unresigned[r.holder()] = len(terms)
+			terms = append(terms, Term{Node: r.Node, Key: r.Key, Epoch: r.Epoch, Began: r.At})
+		case !leads:
+		case r.Kind == ClaimReport:
+			terms[n].Claimed = new(r.At)
+		default:
+			terms[n].Resigned = new(r.At)
+			delete(unresigned, r.holder())
+		}
+	}
+	return terms
+}
