@@ -50,7 +50,7 @@ func announce(c *cobra.Command, x experiment.Experiment, of experiment.Result, f
 			final.ExitCode = r.code()
 		}
 	}
-	r.next = cmp.Or(reorderingCommand(c, x, v), staleLeaderCommand(c, x, v))
+	r.next = cmp.Or(reorderingCommand(c, &run.Info, v), staleLeaderCommand(c, x, v))
 	f := checkFlags{json: asJSON}
 	if err := f.print(c, r, false, runStyle(c)); err != nil {
 		return &exitError{worse(r.code(), exitFailed), err}

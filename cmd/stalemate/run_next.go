@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -12,8 +13,8 @@ import (
 	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/internal/shell"
 	"github.com/stalemate-io/stalemate/reports"
+	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/systems"
-	"github.com/stalemate-io/stalemate/systems/kafka"
 )
 
 // experimentFile is the annotation of a command that runs a file, and has the name of that file.
@@ -57,15 +58,16 @@ func staleLeaderCommand(c *cobra.Command, x experiment.Experiment, v *checker.Ve
 
 // reorderingCommand returns the command with which late pushes are overtaken, if a run's controller waited for
 // them. A schedule has delays of its own, for which the run's warning names the timeout.
-func reorderingCommand(c *cobra.Command, x experiment.Experiment, v *checker.Verdict) string {
-	k, isKafka := x.System.(*kafka.System)
-	if !isKafka || x.Place != systems.Processes || x.Schedule != "" || x.FaultFor > k.PushTimeout || !v.Warns(checker.CodeSystemRemark) {
+func reorderingCommand(c *cobra.Command, info *runs.Info, v *checker.Verdict) string {
+	late, _ := time.ParseDuration(info.Settings["fault-for"])
+	timeout, _ := time.ParseDuration(info.Settings["push-timeout"])
+	if late == 0 || late > timeout || info.Settings["schedule"] != "" || !v.Warns(checker.CodeSystemRemark) {
 		return ""
 	}
 	if !slices.ContainsFunc(v.Tested.Faults, func(f checker.TestedFault) bool { return f.Name == "late-push" }) {
 		return ""
 	}
-	return changedCommand(c, []string{"name", "report", "push-timeout"}, []string{"--push-timeout", (x.FaultFor / 2).String()})
+	return changedCommand(c, []string{"name", "report", "push-timeout"}, []string{"--push-timeout", (late / 2).String()})
 }
 
 // changedCommand returns the command of a run without some flags, and with some more words.
