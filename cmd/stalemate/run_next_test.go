@@ -10,7 +10,8 @@ import (
 )
 
 func TestNextNamesTheTimeoutThatLetsPushesOvertake(t *testing.T) {
-	v := &checker.Verdict{Tested: &checker.Tested{Faults: []checker.TestedFault{{Name: "late-push"}}}}
+	v := &checker.Verdict{Tested: &checker.Tested{Faults: make([]checker.TestedFault, 1)}}
+	v.Tested.Faults[0].Name = "late-push"
 	v.Warn(checker.CodeSystemRemark, "a remark")
 	for timeout, want := range map[string]string{"30s": "stalemate run kafka-zk --push-timeout 3s", "3s": "", "": ""} {
 		info := &runs.Info{Settings: map[string]string{"fault-for": "6s", "push-timeout": timeout}}
