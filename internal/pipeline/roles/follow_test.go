@@ -58,6 +58,7 @@ func TestAnswersBecomeEvents(t *testing.T) {
 		{"claims to the end", "a+1 b+2 a+1 a+1 b+2", "b leads 0-2, a claims 3-3, a claims 4-5"},
 		{"elected again", "a+1 b+2 a+1 a+1 a+3", "b leads 0-2, a claims 3-3, a claims 4-5, a leads 4-5"},
 		{"two terms in one epoch", "a+1 b+2 a- a+2 b+2", "b leads 0-2, a resigns 1-3, a leads 3-4, b claims 5-5"},
+		{"an epoch that catches up", "a+1 b- b+1 b+2 b+3", "b leads 2-3, b leads 4-5"},
 		{"only roles", "a+ b- b+ a+ a- a+", "b leads 2-3, a claims 4-4, a resigns 4-5, a leads 5-6"},
 		{"started as a leader", "a* b- b+ a- a? a* a-", "b leads 2-3, a resigns 1-4, a claims 6-6, a resigns 6-7"},
 		{"named late", "a! b- a! b!", "b leads 2-4"},

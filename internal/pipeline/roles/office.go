@@ -19,6 +19,7 @@ type office struct {
 	leader    *member
 	term      int               // how many have begun
 	epoch     histories.Version // of this term
+	shared    bool              // the term before had that epoch too
 	highest   histories.Version // of all terms
 	confirmed int64             // when the last question was sent that named the leader
 	members   []*member
@@ -74,15 +75,18 @@ func isKnown(epoch histories.Version) bool {
 }
 
 func (o *office) setEpoch(epoch histories.Version) {
+	o.shared = epoch == o.epoch
 	o.epoch = epoch
 	if isKnown(epoch) {
 		o.highest = epoch
 	}
 }
 
-// learnEpoch gives a term that began without an epoch the one that its leader turns out to have.
+// learnEpoch gives a term that began without an epoch of its own the one that its leader turns out to have.
+// A new leader of etcd tells the old one until it has applied an entry.
 func (o *office) learnEpoch(m *member, epoch histories.Version) {
-	if m == o.leader && m.holds && !isKnown(o.epoch) && o.isNewest(epoch) {
+	unsure := !isKnown(o.epoch) || (o.shared && !m.silent)
+	if m == o.leader && m.holds && unsure && o.isNewest(epoch) {
 		o.setEpoch(epoch)
 	}
 }
