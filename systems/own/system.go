@@ -133,7 +133,7 @@ func (s *System) Check(systems.Place) error {
 	}
 	for _, w := range s.writes {
 		if !slices.Contains(names, w) {
-			return s.fail(s.line["writes"], "no node %q: expected %s", w, systems.Either(names))
+			return s.fail(s.line["writes"], "no node %q: expected %s, or only the word leader", w, systems.Either(names))
 		}
 	}
 	if err := cmp.Or(s.checkRoles(), s.checkRole(), s.checkLeaderOnly()); err != nil {
