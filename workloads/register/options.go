@@ -21,6 +21,8 @@ type Options struct {
 	// OneWriter gives each register a single writer if the system returns no versions:
 	// the order of several writers' values could not be determined.
 	OneWriter bool
+	// NoSpareWriters makes Spares open only readers, and create no registers.
+	NoSpareWriters bool
 	// WritersRead has the paths on which writers read too, so that a read can depend on its client's writes.
 	// Each writer uses one of them.
 	WritersRead []string

@@ -18,13 +18,17 @@ func (w *Workload) Spares(ctx context.Context, count int, paths []string, open w
 	o, writing := w.options.Options, w.writingNodes()
 	o.Clients = count
 	o.Paths = paths
+	writers := count * len(writing)
+	if w.options.NoSpareWriters {
+		writers = 0
+	}
 	alone := w.oneWriter()
 	if alone {
-		if err := w.create(ctx, count*len(writing)); err != nil {
+		if err := w.create(ctx, writers); err != nil {
 			return nil, err
 		}
 	}
-	w.spares = o.WritingAgents(count*len(writing), writing, func(i int) func(*rand.Rand) systems.Op {
+	w.spares = o.WritingAgents(writers, writing, func(i int) func(*rand.Rand) systems.Op {
 		next := w.options.nextKey(0, 1)
 		return func(rng *rand.Rand) systems.Op {
 			key := o.Keys + i

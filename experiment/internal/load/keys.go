@@ -50,6 +50,8 @@ func (s *Spec) registerOptions() register.Options {
 			o.WritersRead = append(o.WritersRead, path.Name)
 		}
 	}
+	// A register of its own would have another leader than the one that a spare writer follows.
+	o.NoSpareWriters = o.OneWriter && s.Offer.KeyLeaders
 	return o
 }
 

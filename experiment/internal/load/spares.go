@@ -62,9 +62,6 @@ func (k *onKeys) openSpares(ctx context.Context) error {
 	for _, a := range agents {
 		followed := ""
 		if k.Offer.KeyLeaders { // the clients of a node follow the first keys, one each
-			if a.Path == "" && k.registerOptions().OneWriter {
-				continue
-			}
 			at := [2]string{a.Node, a.Path}
 			followed = workloads.KeyName(followers[at] % k.Keys)
 			followers[at]++
