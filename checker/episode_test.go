@@ -95,7 +95,7 @@ func TestEpisodesTellWhoWasStaleWhen(t *testing.T) {
 			"2 write a x; 3 write a y; 3 start-delay b; 3 stop-delay b; 4 read b x; 4.2 start-drop b; 4.2 stop-drop b; 4.5 read b x",
 			"lag", "The fault delay hit b at 3.0 s. From 4.0 s to 4.5 s b was behind: 2 stale reads, up to 1.5 s old.",
 		},
-		{"a leader that still leads", begun + "3 write b y; 4 read a x; 6 leads a", "lag", "At 4.0 s a was behind: 1 stale read, 1.0 s old."},
+		{"a leader that still leads", begun + "3 write b y; 4 read a x; 5 leads a; 6 leads a; 7 leads a", "lag", "At 4.0 s a was behind: 1 stale read, 1.0 s old."},
 		{
 			"two periods without leaders", "2 write a x; 3 write a y; 4 read b x; 8 read b x; 20 write a z; 21 read b y",
 			"lag lag", "From 4.0 s to 8.0 s b was behind: 2 stale reads, up to 5.0 s old.",

@@ -45,6 +45,7 @@ func (v *Verdict) setFailovers(h *histories.History, m Model) {
 	}
 	account := m.accountOf(h, recorded.Faults(h))
 	v.MissingLeader = account.MissingLeader()
+	v.LateAnswer = (*OpenRead)(account.LateAnswer())
 	v.Failovers = nil
 	for _, f := range account.Failovers(v.episodesWithoutStory(), isMeasured) {
 		v.Failovers = append(v.Failovers, Failover{

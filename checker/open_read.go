@@ -24,6 +24,8 @@ const (
 
 // OpenRead is a read that may have been a deposed leader's. The history neither shows that nor rules it out.
 type OpenRead struct {
+	Node string `json:"node,omitempty"`
+	Path string `json:"path,omitempty"`
 	// Event is the position at which it returned, and AtMS the time.
 	Event int      `json:"event"`
 	AtMS  *float64 `json:"at_ms,omitempty"`

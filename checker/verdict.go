@@ -94,6 +94,8 @@ type Verdict struct {
 	MissingLeader string `json:"missing_leader,omitempty"`
 	// Failovers has each change of leader once for each read path, if the history has times.
 	Failovers []Failover `json:"failovers,omitempty"`
+	// LateAnswer is an open read that had to wait, and may be part of an overlap that Failovers lacks.
+	LateAnswer *OpenRead `json:"late_answer,omitempty"`
 	// OverlapBound names the setting that bounds the overlap of a failover, for known systems. The checks
 	// add nothing.
 	OverlapBound string `json:"overlap_bound,omitempty"`

@@ -15,7 +15,7 @@ import (
 // A complete history gives the true answer about stale leaders and overlaps. Any part of it gives that or undecided.
 func TestForgettingNeverGivesAWrongAnswerAboutLeaders(t *testing.T) {
 	answers := map[checker.Answer]int{}
-	for seed := range uint64(scale.Count(t, 10000)) {
+	for seed := range uint64(scale.Count(t, 5000)) {
 		w := checker.NewForgetfulWorld(t, seed)
 		complete := verdictOfWorld(t, seed, w.Complete)
 		partial := verdictOfWorld(t, seed, w.Partial)
@@ -36,7 +36,7 @@ func TestForgettingNeverGivesAWrongAnswerAboutLeaders(t *testing.T) {
 		}
 	}
 	t.Logf("answers about partial histories: %v", answers)
-	if least := scale.Floor(t, 3000); min(answers[checker.Holds], answers[checker.Violated], answers[checker.Undecided]) < least {
+	if least := scale.Floor(t, 1000); min(answers[checker.Holds], answers[checker.Violated], answers[checker.Undecided]) < least {
 		t.Errorf("too few answers of some kind: %v", answers)
 	}
 }

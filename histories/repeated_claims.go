@@ -1,6 +1,7 @@
 package histories
 
 import (
+	"cmp"
 	"slices"
 	"sync"
 )
@@ -60,6 +61,7 @@ func (c *claimants) follow(r *RoleReport, later []*RoleReport) {
 		}
 	case known != nil:
 		known.lastClaim = r.At
+		known.epoch = cmp.Or(known.epoch, r.Epoch)
 	}
 }
 
@@ -68,7 +70,9 @@ func (c *claimants) isRepeated(r *RoleReport, later []*RoleReport) bool {
 	known := c.unresigned[r.Node]
 	if epoch, hasEpoch := r.Epoch.Get(); hasEpoch {
 		highest, hadEpoch := c.highest.Get()
-		return (known != nil && known.epoch == r.Epoch) || (hadEpoch && epoch < highest)
+		if isOld := hadEpoch && epoch < highest; isOld || known == nil || known.epoch != (Version{}) {
+			return isOld || (known != nil && known.epoch == r.Epoch)
+		}
 	}
 	switch {
 	case known == nil:

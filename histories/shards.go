@@ -2,6 +2,7 @@ package histories
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 )
 
@@ -64,14 +65,10 @@ func (t *shardTable) ledIn(h *History) *shardTable {
 
 // shardKey returns the Term.Key of a shard. The shard 7 is not the key 7.
 func shardKey(name Value) Value {
-	if name.IsNil() {
-		return Nil
+	if number, isNumber := LogKey(name).AsInt(); isNumber {
+		return String(fmt.Sprint("shard ", number))
 	}
-	text, isName := name.Name()
-	if !isName {
-		text = name.String()
-	}
-	return String("shard " + text)
+	return name
 }
 
 // HasShards reports whether operations name shards that have leaders.

@@ -120,6 +120,13 @@ func convertUnixTimes(h *History) {
 	if unit <= time.Nanosecond || !fasterThanNetworks(h) {
 		return
 	}
+	for _, e := range h.Faults {
+		for i, f := range e.Extra {
+			if t, ok := f.Value.AsInt(); ok && f.Name == fieldEarliest && t > first/2 && t <= e.Time {
+				e.Extra[i].Value = Int((t - first) * int64(unit))
+			}
+		}
+	}
 	for invoked := range h.waits {
 		h.waits[invoked] *= int64(unit)
 	}

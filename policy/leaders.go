@@ -33,7 +33,7 @@ func noStaleLeader(v *checker.Verdict) (checker.Answer, string) {
 		return checker.Violated, episodes[i].Summary() + onPath(episodes[i].Path)
 	}
 	if i := slices.IndexFunc(episodes, isOpen); i >= 0 {
-		return checker.Undecided, openReadText(episodes[i].Open, episodes[i].Node, episodes[i].Path, "")
+		return checker.Undecided, openReadText(episodes[i].Open, "")
 	}
 	unmeasured := func(p *checker.Verdict) bool { return !p.Measured && p.Levels[checker.Linearizable] != checker.Holds }
 	// Episodes of deposed leaders and open ones are listed before those of lag, so only others can crowd them out.
@@ -56,16 +56,16 @@ func noStaleLeader(v *checker.Verdict) (checker.Answer, string) {
 }
 
 // openReadText says which read is open, and what to record. effect is a clause about what it would mean, or "".
-func openReadText(read *checker.OpenRead, node, path, effect string) string {
+func openReadText(read *checker.OpenRead, effect string) string {
 	text := "the read"
-	if node != "" {
-		text += " at " + node
+	if read.Node != "" {
+		text += " at " + read.Node
 	}
 	when := fmt.Sprintf("event %d", read.Event)
 	if read.AtMS != nil {
 		when = fmt.Sprintf("%.3f s (%s)", *read.AtMS/1000, when)
 	}
-	return fmt.Sprintf("%s%s that returned at %s may have been a deposed leader's%s; to decide it, %s", text, onPath(path), when, effect, read.Remedy)
+	return fmt.Sprintf("%s%s that returned at %s may have been a deposed leader's%s; to decide it, %s", text, onPath(read.Path), when, effect, read.Remedy)
 }
 
 func staleLeadersTested(v *checker.Verdict) (checker.Answer, string) {
@@ -120,24 +120,20 @@ func overlapText(f *checker.Failover) string {
 
 // openOverlap describes an open read that may break a limit on overlaps. It is empty if there is none.
 func openOverlap(v *checker.Verdict, limitMS float64) string {
-	describe := func(read *checker.OpenRead, node, path string) string {
+	var reads []*checker.OpenRead
+	for _, f := range v.Failovers {
+		reads = append(reads, f.Open)
+	}
+	for _, e := range allEpisodes(v) {
+		reads = append(reads, e.Open)
+	}
+	for _, read := range append(reads, v.LateAnswer) {
 		switch {
 		case read == nil:
 		case read.OverlapMS == nil:
-			return openReadText(read, node, path, "")
+			return openReadText(read, "")
 		case *read.OverlapMS > limitMS:
-			return openReadText(read, node, path, ", with an overlap of up to "+ms(math.Ceil(*read.OverlapMS)))
-		}
-		return ""
-	}
-	for _, f := range v.Failovers {
-		if text := describe(f.Open, f.Old, f.Path); text != "" {
-			return text
-		}
-	}
-	for _, e := range allEpisodes(v) {
-		if text := describe(e.Open, e.Node, e.Path); text != "" {
-			return text
+			return openReadText(read, ", with an overlap of up to "+ms(math.Ceil(*read.OverlapMS)))
 		}
 	}
 	return ""

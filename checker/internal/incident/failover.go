@@ -41,6 +41,7 @@ func (a *Account) Failovers(episodes []Episode, isMeasured func(path string) boo
 			f.Path = paths[path]
 			f.Reads = asked[path].reads
 			f.Answered = asked[path].answered
+			f.Open = a.openOverlap(r, answers[path])
 			r.measureOverlap(&f, answers[path])
 			all = append(all, f)
 		}
@@ -137,7 +138,9 @@ func (a *Account) roleInOverlap(r *leaderTerm, read *histories.Operation, ends *
 	case servedAsLeader || ends != nil || (r.wasCutOffUntil(read) && returned != following):
 		return unknownRole
 	}
-	changedBefore := func(position int32) bool { return a.changedElsewhere(r.of, read, r.firstWrite.Completed-1, position) }
+	changedBefore := func(position int32) bool {
+		return a.changeElsewhere(r.of, read, r.firstWrite.Completed-1, position) != nil
+	}
 	if changedBefore(read.Completed) && !(changedBefore(read.Invoked) && isMeasured(a.h.Paths[read.Path])) {
 		return unknownRole
 	}
@@ -159,7 +162,6 @@ func lastToReturn(a, b *histories.Operation) *histories.Operation {
 // measureOverlap completes a failover. There is no margin if there may have been an overlap.
 func (r *leaderTerm) measureOverlap(f *Failover, answers *oldLeaderAnswers) {
 	f.StaleReads = answers.staleReads
-	f.Open = r.openOverlap(answers)
 	if answers.last != nil {
 		f.LastAnswerMS = words.KnownMS(answers.last.Return)
 	}
@@ -178,15 +180,15 @@ func (r *leaderTerm) measureOverlap(f *Failover, answers *oldLeaderAnswers) {
 }
 
 // openOverlap returns the read that may make the overlap longer than it is known to be, or nil.
-func (r *leaderTerm) openOverlap(answers *oldLeaderAnswers) *OpenRead {
+func (a *Account) openOverlap(r *leaderTerm, answers *oldLeaderAnswers) *OpenRead {
 	switch read := lastToReturn(answers.last, answers.open); {
 	case read == nil || read.Completed < r.earliestWrite.Completed:
 	case read == answers.open && r.successor.mayBeOldClaim:
-		return doubt{MissingEpoch, r}.about(read, r.Node)
+		return doubt{MissingEpoch, r}.about(a.h, read)
 	case read == answers.open:
-		return doubt{MissingRole, r}.about(read, r.Node)
+		return doubt{MissingRole, r}.about(a.h, read)
 	case r.earliestWrite != r.firstWrite:
-		return doubt{MissingTakeover, r}.about(read, r.Node)
+		return doubt{MissingTakeover, r}.about(a.h, read)
 	}
 	return nil
 }

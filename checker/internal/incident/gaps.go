@@ -79,12 +79,23 @@ func (a *Account) gapsBefore(first *leaderTerm) []gap {
 }
 
 // excludesOtherTerms reports whether no term can be missing between one and the next. Either their epochs are
-// consecutive, or somebody kept asking the nodes: a recorder that lists all members and dates their terms, or one that heard
-// the leader again after the last write.
+// consecutive, or somebody kept asking the nodes, as a recorder does that lists all members and dates their terms.
 func (a *Account) excludesOtherTerms(r *leaderTerm) bool {
-	isPolled := r.Claimed != nil && len(completedBetween(r.of.acks, r.Claimed.Position, r.after.recordedAt())) == 0
-	return r.epochsUntilNext() == 1 || (r.dated && a.listsMembers) || isPolled
+	switch {
+	case r.epochsUntilNext() == 1 || (r.dated && a.listsMembers):
+		return true
+	case len(r.claims) == 0:
+		return false
+	case r.after != nil:
+		return r.wasPolled() && r.after.wasPolled()
+	}
+	last := r.claims[len(r.claims)-1]
+	isSameTerm := r.wasPolled() || (r.Epoch != histories.Version{} && last.Epoch == r.Epoch)
+	return isSameTerm && len(completedBetween(r.of.acks, last.At.Position, histories.Open)) == 0
 }
+
+// wasPolled reports whether the node was asked for its role again and again.
+func (r *leaderTerm) wasPolled() bool { return len(r.claims) >= 3 }
 
 // epochsUntilNext returns by how much the epoch of the next term is higher, or 0 if that is not known.
 func (r *leaderTerm) epochsUntilNext() int64 {
@@ -103,36 +114,33 @@ func (a *Account) isUnexplained(r *leaderTerm, write *histories.Operation) bool 
 	return node != r.Node && !mayBeNext && !a.wasAtLeader(r.of, write)
 }
 
-// afterLastAt returns the writes that follow the last one at a node.
-func (a *Account) afterLastAt(node string, acks []*histories.Operation) []*histories.Operation {
-	n := len(acks)
-	for n > 0 && a.nodeOf(acks[n-1]) != node {
-		n--
-	}
-	return acks[n:]
-}
-
-// gapsWithoutLeader returns a gap if the writes of a term went on although its leader was out, or without it before
+// gapsWithoutLeader returns a gap if the writes of a term went on although its leader was out, or at other nodes before
 // an epoch that is left out.
-func (a *Account) gapsWithoutLeader(r *leaderTerm, acks []*histories.Operation) []gap {
+func (a *Account) gapsWithoutLeader(r *leaderTerm, acks []*histories.Operation) (gaps []gap) {
 	mayMissTerms := !a.excludesOtherTerms(r)
-	withoutIt := len(acks) - len(a.afterLastAt(r.Node, acks))
-	for i, write := range acks {
-		if !a.isUnexplained(r, write) || (write.Node == 0 && (!mayMissTerms || a.scopes.ofLeaders)) {
+	for _, write := range acks {
+		if a.nodeOf(write) == r.Node || (write.Node == 0 && (!mayMissTerms || a.scopes.ofLeaders)) {
 			continue
 		}
-		isSure := !r.after.mayHaveBegun(write) && a.wasOutDuring(r, write)
-		if isSure || (mayMissTerms && r.epochsUntilNext() > 1 && i >= withoutIt) {
-			return []gap{{from: write.Invoked, to: r.after.recordedAt(), after: r, write: write, isSure: isSure}}
+		g := gap{from: write.Invoked, to: r.after.recordedAt(), after: r, write: write}
+		g.isSure = a.wasOutDuring(r, write) && !r.after.mayHaveBegun(write) && a.isUnexplained(r, write)
+		switch {
+		case g.isSure:
+			return append(gaps, g)
+		case gaps == nil && mayMissTerms && r.epochsUntilNext() > 1:
+			gaps = []gap{g}
 		}
 	}
-	return nil
+	return gaps
 }
 
 // gapsWhereWritesMoved returns a gap for each other node that took the writes of a term: at all if only leaders do, alone for
 // a while, or from the leader's last one until the next term.
 func (a *Account) gapsWhereWritesMoved(r *leaderTerm, acks []*histories.Operation) (gaps []gap) {
-	withoutIt := len(acks) - len(a.afterLastAt(r.Node, acks))
+	withoutIt := len(acks) // the index from which no write is at the leader
+	for withoutIt > 0 && a.nodeOf(acks[withoutIt-1]) != r.Node {
+		withoutIt--
+	}
 	firstAt := map[string]int{}       // the index of each node's first write
 	var runStart *histories.Operation // of the writes in a row at one node
 	for i, write := range acks {

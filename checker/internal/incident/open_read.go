@@ -3,6 +3,7 @@ package incident
 import (
 	"fmt"
 
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/histories"
 )
@@ -22,6 +23,7 @@ const (
 
 // OpenRead converts to checker.OpenRead, which explains its fields.
 type OpenRead struct {
+	Node, Path      string
 	Event           int
 	AtMS, OverlapMS *float64
 	Missing         Missing
@@ -35,13 +37,13 @@ type doubt struct {
 	term *leaderTerm
 }
 
-// about describes an open read at a node.
-func (d doubt) about(read *histories.Operation, node string) *OpenRead {
-	open := &OpenRead{Event: int(read.Completed), AtMS: words.KnownMS(read.Return), Missing: d.missing}
+// about describes an open read.
+func (d doubt) about(h *histories.History, read *histories.Operation) *OpenRead {
+	open := &OpenRead{Node: h.Nodes[read.Node], Path: h.Paths[read.Path], Event: int(read.Completed), AtMS: words.KnownMS(read.Return), Missing: d.missing}
 	if r := d.term; r != nil && r.earliestWrite != nil && read.Return != histories.UnknownTime {
 		open.OverlapMS = new(words.MS(read.Return - r.earliestWrite.Return))
 	}
-	open.Why, open.Remedy = d.explain(words.Node(node))
+	open.Why, open.Remedy = d.explain(words.Node(open.Node))
 	return open
 }
 
@@ -59,7 +61,7 @@ func (d doubt) explain(node string) (why, remedy string) {
 		if d.term != nil && d.term.successor.dated {
 			return "its successor was noticed too late to tell", "ask the nodes for their roles more often"
 		}
-		return "another node may have taken over before that was recorded", "record every leader with the fields epoch and earliest, and the last one again at the end"
+		return "another node may have taken over before that was recorded", "record every leader with the field earliest, and list the nodes in the event members"
 	case MissingEpoch:
 		return "two nodes said that they led, and nothing shows which was elected last", "record the epoch of each leader"
 	case MissingShard:
@@ -67,5 +69,26 @@ func (d doubt) explain(node string) (why, remedy string) {
 	case MissingNode:
 		return "the read names no node", "give each read the field node"
 	}
-	return "not every leader is recorded", "record every leader, also the first"
+	return "not every leader is recorded", "record every leader, also the first, with the field earliest, and list the nodes in the event members"
+}
+
+// LateAnswer returns the worst open read that no failover accounts for, among those that had to wait while their key
+// changed. Such a read is not stale, so no episode has it either. The result is nil if there is none.
+func (a *Account) LateAnswer() (worst *OpenRead) {
+	for i := 0; a.timed && i < len(a.h.Operations); i++ {
+		read := &a.h.Operations[i]
+		if read.Outcome != histories.Happened || read.Return-read.Call <= recorded.Reaction || !a.roles.Reads(read) {
+			continue
+		}
+		write := a.changeElsewhere(nil, read, read.Invoked, read.Completed)
+		if write == nil {
+			continue
+		}
+		d := a.blameFor(read, write).doubt
+		if overlap := words.MS(read.Return - write.Return); d.missing != "" && d.term == nil && (worst == nil || overlap > *worst.OverlapMS) {
+			worst = d.about(a.h, read)
+			worst.OverlapMS = &overlap
+		}
+	}
+	return worst
 }

@@ -69,7 +69,8 @@ func (c *Cluster) Periods(reads []WrongRead) []*Period {
 	}
 	for _, r := range reads {
 		b := a.blameFor(&c.History.Operations[r.Op], &c.History.Operations[r.Missed])
-		if b.lost != nil || !g.addStranded(r) {
+		// Stranded writes explain why another node knew more than the leader.
+		if mayBeDeposed := b != (blame{}) && b.doubt.missing != MissingTakeover; mayBeDeposed || !g.addStranded(r) {
 			g.addRead(r, b)
 		}
 	}
@@ -83,7 +84,7 @@ func (c *Cluster) Periods(reads []WrongRead) []*Period {
 		p.takeover = takeovers[p.lostTerm]
 		p.classify()
 		if p.lastOpen != nil {
-			p.Open = p.doubt.about(p.lastOpen, p.Node)
+			p.Open = p.doubt.about(c.History, p.lastOpen)
 		}
 	}
 	slices.SortStableFunc(g.periods, func(a, b *Period) int { return WorseFirst(&a.Episode, &b.Episode) })

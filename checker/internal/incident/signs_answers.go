@@ -111,7 +111,7 @@ func (a *Account) addAnswersAndRefusals(n *nodeRecord) {
 type answerWatch struct {
 	*Account
 	term *leaderTerm
-	// serving has the services whose last operation succeeded, and failed those with a failure since the term's fault began.
+	// serving has the services whose last operation succeeded, and failed those with a failure since the trouble began.
 	serving, failed map[*service]bool
 	// stopped is set from a sign of a refusal until the node serves again, and hasRefused from then on.
 	stopped, hasRefused bool
@@ -134,7 +134,7 @@ func (w *answerWatch) signOf(op *histories.Operation) (_ sign, ok bool) {
 		return sign{w.sent(op), unknownRole, LeaderOnly}, w.hasRefused && s.isLeaderOnly() && !r.next.seemsBegun(op)
 	}
 	delete(w.serving, s)
-	if op.Outcome == histories.Failed && r.fault != nil && op.Invoked > r.fault.Start {
+	if op.Outcome == histories.Failed && ((r.fault != nil && op.Invoked > r.fault.Start) || r.successor.seemsBegun(op)) {
 		w.failed[s] = true
 	}
 	// A leader without a majority refuses some things too. But this one serves nothing, although no fault hinders it.
@@ -156,9 +156,8 @@ func (w *answerWatch) evidenceOfAnswer(op *histories.Operation, s *service) Evid
 	}
 	role, from := n.roleAt(w.sent(op))
 	isCutOff := r.wasCutOffUntil(op)
-	mayLeadAgain := from == hadNewWrite || (r.next.mayHaveBegun(op) && !(isCutOff && r.fault.Stop < r.next.recordedAt())) || n.mayHaveLedUnrecorded(r.successor.Began.Position, op)
 	switch {
-	case mayLeadAgain || r.next.seemsBegun(op):
+	case from == hadNewWrite || w.mayLeadAgain(op, w.failed[s] || role == following):
 		return ""
 	case s.declared || (s.isLeaderOnly() && (!w.failed[s] || !isCutOff)):
 		return LeaderOnly
@@ -168,6 +167,19 @@ func (w *answerWatch) evidenceOfAnswer(op *histories.Operation, s *service) Evid
 		return CutOff
 	}
 	return ""
+}
+
+// mayLeadAgain reports whether the node may have been elected again when it answered. After a break in its service,
+// that may also be in a term that is not recorded.
+func (w *answerWatch) mayLeadAgain(op *histories.Operation, hadBreak bool) bool {
+	r := w.term
+	switch {
+	case r.next.seemsBegun(op) || r.record().mayHaveLedUnrecorded(r.successor.Began.Position, op):
+		return true
+	case r.wasTakenOut() && op.Invoked < r.fault.Stop && r.fault.Stop < r.next.recordedAt():
+		return false
+	}
+	return r.next.mayHaveBegun(op) || (hadBreak && !w.excludesOtherTerms(r.of.termAt(op.Completed)))
 }
 
 // wasCutOffUntil reports whether the partition that ended the term was still in force when an operation returned.

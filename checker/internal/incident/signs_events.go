@@ -14,6 +14,9 @@ func (a *Account) addReports(reports []histories.RoleReport) {
 		if l := a.leaderships[r.Key]; l != nil {
 			n := a.ensureRecord(l, r.Node)
 			n.signs = append(n.signs, a.signsOf(r, n)...)
+			if held, _ := termsAround(n.terms, r.At.Position); held != nil && r.Kind == histories.ClaimReport {
+				held.claims = append(held.claims, r)
+			}
 		}
 	}
 }
@@ -93,5 +96,6 @@ func (a *Account) mayBeOldClaim(r *leaderTerm) bool {
 	}
 	isDatedLater := r.dated && r.Began.Earliest > old.Began.Latest
 	hadResigned := old.Resigned != nil && old.Resigned.Position < r.Began.Position
-	return !isDatedLater && !hadResigned && !old.lostToFault()
+	hadFault := old.lostToFault() && old.fault.Start > old.Began.Position
+	return !isDatedLater && !hadResigned && !hadFault
 }

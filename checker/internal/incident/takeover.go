@@ -18,7 +18,7 @@ func (a *Account) endedBefore(r *leaderTerm, write *histories.Operation) bool {
 	case !r.successor.seemsBegun(write):
 		return false
 	case !r.successor.dated:
-		return a.bypassed(r.fault, write)
+		return r.fault.Stop != histories.Open && write.Node != 0 && a.bypassed(r.fault, write)
 	case r.fault != nil:
 		return write.Return > r.fault.From+recorded.Reaction
 	}
@@ -29,8 +29,7 @@ func (a *Account) endedBefore(r *leaderTerm, write *histories.Operation) bool {
 func (a *Account) bypassed(f *recorded.Fault, write *histories.Operation) bool {
 	isInForce := write.Invoked > f.Start && write.Completed < f.Stop &&
 		(!a.timed || (write.Call > f.From+f.Beginning+recorded.Reaction && write.Return < f.To-f.Healing))
-	mayHaveHealed := f.Stop == histories.Open && a.forwardsWrites()
-	return isInForce && !mayHaveHealed && takesOut(f) && write.Node != 0 && !f.Hits(a.nodeOf(write))
+	return isInForce && takesOut(f) && !f.Hits(a.nodeOf(write))
 }
 
 // firstWriteAfter returns the first write that is known to have been acknowledged under the successor, or nil. It
@@ -75,15 +74,19 @@ func (a *Account) earliestWriteAfter(r *leaderTerm) *histories.Operation {
 	return first
 }
 
-// changedElsewhere reports whether another node acknowledged a write between two positions, to a key of a leadership
-// that an operation reads.
-func (a *Account) changedElsewhere(l *leadership, op *histories.Operation, from, to int32) bool {
-	isElsewhere := func(write *histories.Operation) bool { return write.Node != op.Node }
+// changeElsewhere returns the first write that another node may have acknowledged between two positions, to a key of a
+// leadership that an operation reads. It returns nil if there is none. If l is nil, all keys count.
+func (a *Account) changeElsewhere(l *leadership, op *histories.Operation, from, to int32) (first *histories.Operation) {
+	isElsewhere := func(write *histories.Operation) bool { return write.Node != op.Node || write.Node == 0 }
 	for read := range accessesOf(a.h, op) {
-		isRead := !read.Changes() || !op.F.HasSteps()
-		if isRead && a.isUnder(l, read.key) && slices.ContainsFunc(completedBetween(a.written().acks[read.key], from, to), isElsewhere) {
-			return true
+		if (read.Changes() && op.F.HasSteps()) || (l != nil && !a.isUnder(l, read.key)) {
+			continue
+		}
+		writes := completedBetween(a.written().acks[read.key], from, to)
+		if i := slices.IndexFunc(writes, isElsewhere); i >= 0 {
+			first = writes[i]
+			to = first.Completed
 		}
 	}
-	return false
+	return first
 }

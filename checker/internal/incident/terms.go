@@ -25,6 +25,8 @@ type leaderTerm struct {
 	// The rest is set only in an Account.
 
 	of *leadership
+	// claims are those that its node repeated.
+	claims []histories.RoleReport
 	// firstWrite is the first that is known to have been acknowledged under the successor, and earliestWrite the
 	// first that may have been. Either may be nil.
 	firstWrite, earliestWrite *histories.Operation

@@ -24,16 +24,22 @@ func (r *reading) idleNames() (names []string) {
 func (r *reading) hasIdleFields() bool { return len(r.idle) > 0 }
 
 func (r *reading) noteIdleFields() {
+	if text := r.idleFieldsNote(); text != "" {
+		r.note("%s", text)
+	}
+}
+
+func (r *reading) idleFieldsNote() string {
 	const mostListed = 100
 	names := r.idleNames()
 	if len(names) == 0 {
-		return
+		return ""
 	}
 	list := strings.Join(names[:min(len(names), mostListed)], ", ")
 	if len(names) > mostListed {
 		list += fmt.Sprintf(" and %d more", len(names)-mostListed)
 	}
-	r.note("ignored fields: %s; --field gives one a role", list)
+	return "ignored fields: " + list + "; --field gives one a role"
 }
 
 // noteIdleEntries lists what the mapping says about functions, words and fields that the files do not have.

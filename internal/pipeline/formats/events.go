@@ -155,6 +155,9 @@ func (f *file) event(skip string) (n int, err error) {
 			it.Extra = append(it.Extra, histories.Field{Name: "error", Value: failure})
 		}
 	}
+	if !it.Process.IsClient() {
+		f.convertEarliest(it)
+	}
 	if !it.Process.IsClient() && strings.EqualFold(it.Process.Name, histories.Nemesis.Name) {
 		it.Process, it.F, it.Extra = histories.Nemesis, word(c.get(fRole)), slices.Clone(it.Extra)
 		return 1, nil

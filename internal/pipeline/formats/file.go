@@ -325,7 +325,7 @@ func (f *file) emit(it *item) error {
 		return it.fail("expected a time, by which the events are ordered, found none")
 	case f.timeline != nil:
 		isRegister := it.F == "read" || it.F == "write"
-		return f.timeline.add(it, len(it.Extra) > 0 && (f.converts || !isRegister || slices.Contains(it.Extra, finalMark)))
+		return f.timeline.add(it, len(it.Extra) > 0 && (f.converts || !isRegister || slices.ContainsFunc(it.Extra, mattersForRegisters)))
 	case it.Index >= 0 && it.Index <= f.lastIndex:
 		return it.fail("expected an index above %d, found %d; sort the file by them, or set --order time", f.lastIndex, it.Index)
 	}

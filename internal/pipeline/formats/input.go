@@ -89,6 +89,7 @@ func (in *input) history(o Options) (Result, *reading, error) {
 		return Result{}, r, r.advised(err)
 	}
 	r.resolveRevisions(h, in.sources[0].Name)
+	r.acceptShards(h)
 	r.askAboutIdleFields(h)
 	r.askAboutMembers()
 	r.askAboutAppends(h, in.sources[0].Name)
