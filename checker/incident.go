@@ -46,12 +46,16 @@ func (v *Verdict) RankedEpisodes(answerOf func(path string) Answer) []Episode {
 	var first, rest []Episode
 	seen := map[pathAndKind]bool{}
 	for _, e := range all {
-		if seen[pathAndKind{e.Path, e.Kind}] {
+		group := pathAndKind{e.Path, e.Kind}
+		if e.Open != nil && e.Kind == EpisodeLag {
+			group.kind = EpisodeDeposedLeader
+		}
+		if seen[group] {
 			rest = append(rest, e)
 		} else {
 			first = append(first, e)
 		}
-		seen[pathAndKind{e.Path, e.Kind}] = true
+		seen[group] = true
 	}
 	return append(first, rest...)
 }

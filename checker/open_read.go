@@ -29,7 +29,7 @@ type OpenRead struct {
 	// Event is the position at which it returned, and AtMS the time.
 	Event int      `json:"event"`
 	AtMS  *float64 `json:"at_ms,omitempty"`
-	// OverlapMS is the longest overlap that it would make. It is absent if nothing bounds that.
+	// OverlapMS is the longest overlap that it would make. Both are absent without times.
 	OverlapMS *float64 `json:"overlap_ms,omitempty"`
 	// Missing is what the history lacks: the node's "role", the time of the "takeover", an "epoch", a whole term of a
 	// "leader", or the read's "shard" or "node".

@@ -96,7 +96,7 @@ func overlaps(v *checker.Verdict, limit time.Duration) (checker.Answer, string) 
 		return checker.Violated, overlapText(worst)
 	case open != "":
 		return checker.Undecided, open
-	case v.MissingLeader != "":
+	case v.MissingLeader != "" && worst == nil:
 		return checker.Undecided, v.MissingLeader
 	case v.Warns(checker.CodeInternalError):
 		return checker.Undecided, "not every read could be related to the leaders"
@@ -128,11 +128,7 @@ func openOverlap(v *checker.Verdict, limitMS float64) string {
 		reads = append(reads, e.Open)
 	}
 	for _, read := range append(reads, v.LateAnswer) {
-		switch {
-		case read == nil:
-		case read.OverlapMS == nil:
-			return openReadText(read, "")
-		case *read.OverlapMS > limitMS:
+		if read != nil && read.OverlapMS != nil && *read.OverlapMS > limitMS {
 			return openReadText(read, ", with an overlap of up to "+ms(math.Ceil(*read.OverlapMS)))
 		}
 	}

@@ -154,8 +154,8 @@ func TestEveryOutputAgreesWithTheExitCode(t *testing.T) {
 
 func TestSamplesTellTheirTrueStories(t *testing.T) {
 	for _, test := range []struct{ args, want, unwanted string }{
-		{"story-old-claim.jsonl", "n1 was cut off at 2.0 s. n2 took over at 4.0 s. From 5.0 s to 6.5 s n1 still answered as leader", "behind"},
-		{"story-key-type.jsonl", "n1 still answered as leader of 7", "behind"},
+		{"story-old-claim.jsonl", "It may have been a deposed leader: n2 had taken over", "n1 (epoch 1) from"},
+		{"story-key-type.jsonl", "n1 still answered for 7", "behind"},
 		{"story-host-and-port.jsonl", "Either of two faults may be the cause: partition n2:2379", "warning: faults"},
 		{"story-heal.jsonl", "From 21.0 s to 22.5 s n2 was behind", "cut off"},
 		{"story-majority-not-asked.jsonl", "while all writes went to n1", "although a majority"},

@@ -24,13 +24,11 @@ type Account struct {
 	scopes *Scopes
 	// timed is set if all operations and all events of interest have times.
 	timed bool
-	// listsMembers is set if the recorder knew all nodes.
-	listsMembers bool
-	// unledWrite is the first acknowledged write to something without any recorded leader, or nil.
-	unledWrite  *histories.Operation
-	terms       []*leaderTerm
-	held        termsByNodeAndKey
-	leaderships map[histories.Value]*leadership
+	// knowsMembers is set if the recorder knew all nodes, and asksNodes if it saw any of them resign.
+	knowsMembers, asksNodes bool
+	terms                   []*leaderTerm
+	held                    termsByNodeAndKey
+	leaderships             map[histories.Value]*leadership
 	// faultsOn has the faults that acted on each node.
 	faultsOn map[string][]*recorded.Fault
 	// paths has what is known about the reads of each path, and writes the same about writes.
@@ -72,7 +70,8 @@ func NewAccount(h *histories.History, faults []recorded.Fault, roles *recorded.R
 	}
 	reports := h.RoleReports()
 	a.timed = hasAllTimes(h, faults, reports)
-	a.listsMembers = len(h.Groups()) > 0
+	a.knowsMembers = len(h.Groups()) > 0 || ofLeaders
+	a.asksNodes = slices.ContainsFunc(terms, func(r *leaderTerm) bool { return r.Resigned != nil })
 	a.fileFaults()
 	a.fileTerms()
 	a.fileOperations()
@@ -118,6 +117,7 @@ func (a *Account) fileTerms() {
 		if r.before == nil {
 			a.leaderships[r.Key] = &leadership{nodes: map[string]*nodeRecord{}}
 		}
+		r.dated = r.dated || a.scopes.ofLeaders // that model rests on exact records of who led
 		r.of = a.leaderships[r.Key]
 		r.of.terms = append(r.of.terms, r)
 		n := a.ensureRecord(r.of, r.Node)
@@ -133,9 +133,6 @@ func (a *Account) fileOperations() {
 		led = a.scopes.appendLedKeys(led[:0], op)
 		for _, key := range led {
 			l := a.leaderships[key]
-			if isAck && !a.scopes.ofLeaders && (l == nil || (key.IsNil() && a.scopes.ledAreShards)) {
-				a.unledWrite = cmp.Or(a.unledWrite, op)
-			}
 			if l == nil {
 				continue
 			}

@@ -79,10 +79,10 @@ func (a *Account) gapsBefore(first *leaderTerm) []gap {
 }
 
 // excludesOtherTerms reports whether no term can be missing between one and the next. Either their epochs are
-// consecutive, or somebody kept asking the nodes, as a recorder does that lists all members and dates their terms.
+// consecutive, or somebody kept asking the nodes.
 func (a *Account) excludesOtherTerms(r *leaderTerm) bool {
 	switch {
-	case r.epochsUntilNext() == 1 || (r.dated && a.listsMembers):
+	case r.epochsUntilNext() == 1 || a.isWatched(r):
 		return true
 	case len(r.claims) == 0:
 		return false
@@ -93,6 +93,9 @@ func (a *Account) excludesOtherTerms(r *leaderTerm) bool {
 	isSameTerm := r.wasPolled() || (r.Epoch != histories.Version{} && last.Epoch == r.Epoch)
 	return isSameTerm && len(completedBetween(r.of.acks, last.At.Position, histories.Open)) == 0
 }
+
+// isWatched reports whether the recorder of a term watched all nodes: it lists them, and dates their terms.
+func (a *Account) isWatched(r *leaderTerm) bool { return r.dated && a.knowsMembers }
 
 // wasPolled reports whether the node was asked for its role again and again.
 func (r *leaderTerm) wasPolled() bool { return len(r.claims) >= 3 }
@@ -119,11 +122,11 @@ func (a *Account) isUnexplained(r *leaderTerm, write *histories.Operation) bool 
 func (a *Account) gapsWithoutLeader(r *leaderTerm, acks []*histories.Operation) (gaps []gap) {
 	mayMissTerms := !a.excludesOtherTerms(r)
 	for _, write := range acks {
-		if a.nodeOf(write) == r.Node || (write.Node == 0 && (!mayMissTerms || a.scopes.ofLeaders)) {
+		if a.nodeOf(write) == r.Node || (write.Node == 0 && !mayMissTerms) {
 			continue
 		}
 		g := gap{from: write.Invoked, to: r.after.recordedAt(), after: r, write: write}
-		g.isSure = a.wasOutDuring(r, write) && !r.after.mayHaveBegun(write) && a.isUnexplained(r, write)
+		g.isSure = write.Invoked > r.Began.Position && a.wasOutDuring(r, write) && !r.after.mayHaveBegun(write) && a.isUnexplained(r, write)
 		switch {
 		case g.isSure:
 			return append(gaps, g)
@@ -195,8 +198,8 @@ func (a *Account) MissingLeader() string {
 			}
 		}
 	}
-	if write := a.unledWrite; write != nil {
-		return "the history names no leader for the key or shard of the write at " + words.Moment(write.Return, write.Completed)
+	if a.scopes.ledAreShards && !a.h.HasShards() {
+		return "the history names leaders, but no operation has one of their keys or shards"
 	}
 	return ""
 }

@@ -40,8 +40,12 @@ type doubt struct {
 // about describes an open read.
 func (d doubt) about(h *histories.History, read *histories.Operation) *OpenRead {
 	open := &OpenRead{Node: h.Nodes[read.Node], Path: h.Paths[read.Path], Event: int(read.Completed), AtMS: words.KnownMS(read.Return), Missing: d.missing}
-	if r := d.term; r != nil && r.earliestWrite != nil && read.Return != histories.UnknownTime {
-		open.OverlapMS = new(words.MS(read.Return - r.earliestWrite.Return))
+	since := h.Operations[0].Call
+	if r := d.term; r != nil && r.earliestWrite != nil {
+		since = r.earliestWrite.Return
+	}
+	if read.Return != histories.UnknownTime {
+		open.OverlapMS = new(words.MS(read.Return - since))
 	}
 	open.Why, open.Remedy = d.explain(words.Node(open.Node))
 	return open
@@ -53,13 +57,13 @@ func (d doubt) explain(node string) (why, remedy string) {
 		replaced := words.Node(d.term.successor.Node) + " had taken over" + words.Prefixed(" ", d.term.keyName())
 		if at := d.term.Resigned; at != nil {
 			return fmt.Sprintf("%s, and %s was seen to resign only at %s", replaced, node, words.Moment(at.Latest, at.Position)),
-				"ask the nodes for their roles more often, or declare a path that only leaders serve as leader-only"
+				"record roles more often, or read on a path that is declared leader-only"
 		}
 		return replaced + ", and nothing shows when " + node + " gave up the lead",
 			"record when nodes resign (the event resigns, or role in an experiment file), or declare a path that only leaders serve as leader-only"
 	case MissingTakeover:
 		if d.term != nil && d.term.successor.dated {
-			return "its successor was noticed too late to tell", "ask the nodes for their roles more often"
+			return "its successor was noticed too late to tell", "record each node's own role, and more often"
 		}
 		return "another node may have taken over before that was recorded", "record every leader with the field earliest, and list the nodes in the event members"
 	case MissingEpoch:

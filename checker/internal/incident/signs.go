@@ -146,6 +146,7 @@ func (r *leaderTerm) sleptThrough(op *histories.Operation) bool {
 		return false
 	}
 	woke := f.To - f.Healing
-	waited := op.Call <= woke && (op.Completed > f.Stop || op.Return > max(0, woke-recorded.Reaction))
+	// The end of a pause may be recorded a little late. But a quick answer before it came from the client's cache.
+	waited := op.Call <= woke && (op.Completed > f.Stop || op.Return > woke || op.Return > max(woke-recorded.Reaction, op.Call+recorded.Reaction))
 	return waited && !slices.ContainsFunc(r.record().faults, func(other *recorded.Fault) bool { return other.Overlaps(f.Start, f.Start) })
 }

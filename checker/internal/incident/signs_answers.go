@@ -115,6 +115,7 @@ type answerWatch struct {
 	serving, failed map[*service]bool
 	// stopped is set from a sign of a refusal until the node serves again, and hasRefused from then on.
 	stopped, hasRefused bool
+	lastServed          int64
 }
 
 func (w *answerWatch) signOf(op *histories.Operation) (_ sign, ok bool) {
@@ -127,6 +128,7 @@ func (w *answerWatch) signOf(op *histories.Operation) (_ sign, ok bool) {
 	if op.Outcome == histories.Happened {
 		w.serving[s] = true
 		w.stopped = false
+		w.lastServed = max(w.lastServed, op.Return)
 		if from := w.evidenceOfAnswer(op, s); from != "" {
 			return sign{w.sent(op), leading, from}, true
 		}
@@ -137,8 +139,7 @@ func (w *answerWatch) signOf(op *histories.Operation) (_ sign, ok bool) {
 	if op.Outcome == histories.Failed && ((r.fault != nil && op.Invoked > r.fault.Start) || r.successor.seemsBegun(op)) {
 		w.failed[s] = true
 	}
-	// A leader without a majority refuses some things too. But this one serves nothing, although no fault hinders it.
-	if w.stopped || len(w.serving) > 0 || !s.isLeaderOnly() || op.Invoked < r.successor.knownFrom() || op.Completed > r.next.recordedAt() || !w.isRefusal(n, op) {
+	if w.stopped || op.Invoked < r.successor.knownFrom() || op.Completed > r.next.recordedAt() || !w.hasShutDown(op, s) {
 		return sign{}, false
 	}
 	w.stopped = true
@@ -147,11 +148,23 @@ func (w *answerWatch) signOf(op *histories.Operation) (_ sign, ok bool) {
 	return sign{w.returned(op), following, refused}, role == unknownRole
 }
 
+// hasShutDown reports whether a failure shows that the node serves nothing, although no fault hinders it. One refusal
+// does not, since a leader without a majority refuses some things too. So it must have refused all, down to what only
+// leaders serve. Or it was silent for long, and had resigned when it was next heard.
+func (w *answerWatch) hasShutDown(op *histories.Operation, s *service) bool {
+	r := w.term
+	refusedAll := len(w.serving) == 0 && s.isLeaderOnly()
+	fellSilent := w.isWatched(r) && r.Resigned != nil && op.Call-episodeGap > max(w.lastServed, r.Resigned.Earliest)
+	return (refusedAll || fellSilent) && w.isRefusal(r.record(), op)
+}
+
 // evidenceOfAnswer returns how an operation that succeeded shows that its node still acted on the term, or "".
 func (w *answerWatch) evidenceOfAnswer(op *histories.Operation, s *service) Evidence {
 	r := w.term
 	n := r.record()
-	if (s.followerServed && !s.declared) || !r.successor.mayHaveBegun(op) || w.showsLaterTerm(r, op) {
+	// A recorder that asks each node would have noted it if this one had given up while it was cut off.
+	neverResigned := w.asksNodes && w.isWatched(r) && r.Resigned == nil && r.claims == nil && r.next == nil
+	if (s.followerServed && !s.declared && !neverResigned) || !r.successor.mayHaveBegun(op) || w.showsLaterTerm(r, op) {
 		return ""
 	}
 	role, from := n.roleAt(w.sent(op))

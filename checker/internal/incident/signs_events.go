@@ -56,7 +56,7 @@ func (a *Account) addKills(n *nodeRecord) {
 	var signs []sign
 	for _, f := range n.faults {
 		if r, _ := termsAround(n.terms, f.Start); f.Kills() && (r == nil || r.endedWith(f)) {
-			signs = append(signs, sign{a.instant(min(f.From+f.Beginning+recorded.Reaction, f.To-f.Healing), f.Start), following, killed})
+			signs = append(signs, sign{a.instant(min(feltAt(f), f.To-f.Healing), f.Start), following, killed})
 		}
 	}
 	n.addSigns(signs)

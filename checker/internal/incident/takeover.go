@@ -20,15 +20,18 @@ func (a *Account) endedBefore(r *leaderTerm, write *histories.Operation) bool {
 	case !r.successor.dated:
 		return r.fault.Stop != histories.Open && write.Node != 0 && a.bypassed(r.fault, write)
 	case r.fault != nil:
-		return write.Return > r.fault.From+recorded.Reaction
+		return write.Return > feltAt(r.fault)
 	}
 	return a.nodeOf(write) == r.successor.Node && !a.forwardsWrites()
 }
 
+// feltAt returns the time from which the targets of a fault surely felt it.
+func feltAt(f *recorded.Fault) int64 { return f.From + f.Beginning + recorded.Reaction }
+
 // bypassed reports whether a write succeeded without the targets of a fault that took them out.
 func (a *Account) bypassed(f *recorded.Fault, write *histories.Operation) bool {
 	isInForce := write.Invoked > f.Start && write.Completed < f.Stop &&
-		(!a.timed || (write.Call > f.From+f.Beginning+recorded.Reaction && write.Return < f.To-f.Healing))
+		(!a.timed || (write.Call > feltAt(f) && write.Return < f.To-f.Healing))
 	return isInForce && takesOut(f) && !f.Hits(a.nodeOf(write))
 }
 
@@ -62,7 +65,7 @@ func (a *Account) earliestWriteAfter(r *leaderTerm) *histories.Operation {
 	since := r.successor.Began.Latest
 	for _, write := range slices.Backward(completedBetween(r.of.acks, r.Began.Position, r.successor.knownFrom())) {
 		switch {
-		case !r.successor.mayHaveBegun(write):
+		case !r.successor.mayHaveBegun(write) || (r.wasTakenOut() && write.Return <= feltAt(r.fault)):
 			return first
 		case a.nodeOf(write) != r.Node:
 			first = write

@@ -150,7 +150,7 @@ func Explain(ctx context.Context, p *plan.Plan, run *runs.Run, v *checker.Verdic
 	if err != nil {
 		return err
 	}
-	same, err := repeat.Matches(withLeaderOnly(p, o.Events), recorded)
+	same, err := repeat.Matches(o.Events, recorded)
 	if err != nil {
 		return err
 	}
