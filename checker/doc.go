@@ -68,7 +68,7 @@
 // also has the reads that show where its appends took effect. A witness that is cut to its last
 // six operations is not confirmed by porcupine.
 //
-// The episode of a deposed leader ends when the node steps down. Other episodes end when the node has
+// The episode of a deposed leader ends at the last sign that it led. Other episodes end when the node has
 // caught up with the writes that it missed during a fault. Without such a fault, they end after a
 // second without a stale read. Answers that contradict earlier ones begin a new episode.
 //

@@ -24,11 +24,11 @@ type Account struct {
 	scopes *Scopes
 	// timed is set if all operations and all events of interest have times.
 	timed bool
-	// knowsMembers is set if the recorder knew all nodes, and asksNodes if it saw any of them resign.
-	knowsMembers, asksNodes bool
-	terms                   []*leaderTerm
-	held                    termsByNodeAndKey
-	leaderships             map[histories.Value]*leadership
+	// knowsMembers is set if the recorder knew all nodes.
+	knowsMembers bool
+	terms        []*leaderTerm
+	held         termsByNodeAndKey
+	leaderships  map[histories.Value]*leadership
 	// faultsOn has the faults that acted on each node.
 	faultsOn map[string][]*recorded.Fault
 	// paths has what is known about the reads of each path, and writes the same about writes.
@@ -71,7 +71,6 @@ func NewAccount(h *histories.History, faults []recorded.Fault, roles *recorded.R
 	reports := h.RoleReports()
 	a.timed = hasAllTimes(h, faults, reports)
 	a.knowsMembers = len(h.Groups()) > 0 || ofLeaders
-	a.asksNodes = slices.ContainsFunc(terms, func(r *leaderTerm) bool { return r.Resigned != nil })
 	a.fileFaults()
 	a.fileTerms()
 	a.fileOperations()

@@ -162,9 +162,7 @@ func (w *answerWatch) hasShutDown(op *histories.Operation, s *service) bool {
 func (w *answerWatch) evidenceOfAnswer(op *histories.Operation, s *service) Evidence {
 	r := w.term
 	n := r.record()
-	// A recorder that asks each node would have noted it if this one had given up while it was cut off.
-	neverResigned := w.asksNodes && w.isWatched(r) && r.Resigned == nil && r.claims == nil && r.next == nil
-	if (s.followerServed && !s.declared && !neverResigned) || !r.successor.mayHaveBegun(op) || w.showsLaterTerm(r, op) {
+	if (s.followerServed && !s.declared) || !r.successor.mayHaveBegun(op) || w.showsLaterTerm(r, op) {
 		return ""
 	}
 	role, from := n.roleAt(w.sent(op))
