@@ -38,6 +38,7 @@ func Check(h *histories.History, o Options) (*Verdict, error) {
 func CheckContext(ctx context.Context, h *histories.History, o Options) (*Verdict, error) {
 	ctx, cancel := o.limited(ctx)
 	defer cancel()
+	o.account = &sharedAccount{h: h}
 	log := LastLists(h)
 	if log == nil {
 		v, err := checkSeen(ctx, h, o)
@@ -67,6 +68,7 @@ func checkSeen(ctx context.Context, h *histories.History, o Options) (*Verdict, 
 
 // checkOnce judges a history with exactly the given options.
 func checkOnce(ctx context.Context, h *histories.History, o Options) (*Verdict, error) {
+	given := h
 	h = h.Fork()
 	d, s, err := newSpec(h, &o)
 	if err != nil {
@@ -74,7 +76,7 @@ func checkOnce(ctx context.Context, h *histories.History, o Options) (*Verdict, 
 	}
 	c := &check{h: h, model: d, spec: s, options: &o, faults: recorded.Faults(h), versions: recorded.HasVersions(h)}
 	c.scopes = sync.OnceValue(func() *incident.Scopes { return incident.ScopesOf(h, d.leaders) })
-	c.account = sync.OnceValue(func() *incident.Account { return Model{d}.accountOf(h, c.faults) })
+	c.account = sync.OnceValue(func() *incident.Account { return o.account.of(given, Model{d}) })
 	if err := cmp.Or(c.askable(), twinKeys(h, o.Default)); err != nil {
 		return nil, err
 	}

@@ -21,7 +21,7 @@ func (v *Verdict) review(h *histories.History, log *histories.Log, o Options) {
 		v.Warn(CodeMaybeLost, text)
 	}
 	v.measureOutages(h, Model{d}, findCutOffWrites(h, log, o, v))
-	if failed := safely(func() { v.setFailovers(h, Model{d}) }); failed != "" {
+	if failed := safely(func() { v.setFailovers(o.account.of(h, Model{d})) }); failed != "" {
 		v.Warn(CodeInternalError, "the failovers are not shown: "+failed)
 	}
 	v.KeysHaveLeaders = len(h.Terms()) > len(v.Leaders)

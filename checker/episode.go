@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/incident"
-	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/histories"
 )
@@ -87,11 +86,6 @@ func (e *Episode) Faults() []Fault {
 
 // maxEpisodes is how many episodes a verdict lists for one path.
 const maxEpisodes = 200
-
-// accountOf returns who acted as leader when in a history of the model.
-func (m Model) accountOf(h *histories.History, faults []recorded.Fault) *incident.Account {
-	return incident.NewAccount(h, faults, m.rolesIn(h), m.described().leaders)
-}
 
 // cluster returns what package incident needs to describe wrong reads.
 func (c *check) cluster() *incident.Cluster {

@@ -4,8 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker/internal/recorded"
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/checker/internal/incident"
 )
 
 // Failover is one change of leader as one read path shows it. Its times are milliseconds since the
@@ -38,12 +37,11 @@ type Failover struct {
 }
 
 // setFailovers adds the failovers of a history with times, in order. v has its episodes.
-func (v *Verdict) setFailovers(h *histories.History, m Model) {
+func (v *Verdict) setFailovers(account *incident.Account) {
 	isMeasured := func(path string) bool {
 		p := cmp.Or(v.Paths[pathName(path)], v)
 		return p.Measured || p.Levels[Linearizable] == Holds
 	}
-	account := m.accountOf(h, recorded.Faults(h))
 	v.MissingLeader = account.MissingLeader()
 	v.LateAnswer = (*OpenRead)(account.LateAnswer())
 	v.Failovers = nil

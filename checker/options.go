@@ -41,6 +41,7 @@ type Options struct {
 	Timeout  time.Duration
 	MemoryMB int
 
-	logged bool    // the system's own log may contradict the history
-	lost   []int32 // writes that count as failed because they were lost, in order
+	logged  bool    // the system's own log may contradict the history
+	lost    []int32 // writes that count as failed because they were lost, in order
+	account *sharedAccount
 }

@@ -132,7 +132,7 @@ func (m Model) Tested(h *histories.History) *Tested {
 	slices.Sort(writes.successes)
 	slices.Sort(reads.successes)
 	faults := recorded.Faults(h)
-	leaders := m.accountOf(h, faults)
+	leaders := m.accountOf(h)
 	changes := leaders.Changes()
 	t := &Tested{Writes: writes.Outcomes, Reads: reads.Outcomes, Faults: []TestedFault{}, Stalled: writes.timeAfterLastSuccess(faults)}
 	if changes != nil {

@@ -49,6 +49,7 @@ func CheckWithLog(ctx context.Context, h *histories.History, log *histories.Log,
 	ctx, cancel := o.limited(ctx)
 	defer cancel()
 	o.logged = true
+	o.account = &sharedAccount{h: h}
 	v, err := checkSeen(ctx, h, o)
 	if err != nil {
 		return nil, err

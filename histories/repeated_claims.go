@@ -56,12 +56,13 @@ func (c *claimants) follow(r *RoleReport, later []*RoleReport) {
 	case r.Kind == ElectionReport:
 		c.unresigned[r.Node] = &claimant{r.Epoch, r.At}
 		c.newest = r
-		if r.Epoch != (Version{}) {
-			c.highest = r.Epoch
-		}
+		c.highest = cmp.Or(r.Epoch, c.highest)
 	case known != nil:
 		known.lastClaim = r.At
 		known.epoch = cmp.Or(known.epoch, r.Epoch)
+		if r.Node == c.newest.Node {
+			c.highest = cmp.Or(known.epoch, c.highest)
+		}
 	}
 }
 
@@ -110,7 +111,8 @@ func (c *claimants) absenceAtTakeover(node string) *FaultSpan {
 	at := c.newest.At.Position
 	for i := range faults {
 		f := &faults[i]
-		if f.Start < at && at < f.Stop && f.Stop != Open && f.NoEffect == "" && f.Traits.Any(Cuts|Pauses) && slices.Contains(f.Targets, node) {
+		wasInForce := f.Start < at && at < f.Stop && f.From+f.Beginning <= c.newest.At.Latest
+		if wasInForce && f.Stop != Open && f.NoEffect == "" && f.Traits.Any(Cuts|Pauses) && slices.Contains(f.Targets, node) {
 			return f
 		}
 	}

@@ -117,24 +117,41 @@ func (a *Account) isUnexplained(r *leaderTerm, write *histories.Operation) bool 
 	return node != r.Node && !mayBeNext && !a.wasAtLeader(r.of, write)
 }
 
-// gapsWithoutLeader returns a gap if the writes of a term went on although its leader was out, or at other nodes before
-// an epoch that is left out.
+// gapsWithoutLeader returns a gap from where the writes of a term may have gone on without its leader, and one from where
+// they must have.
 func (a *Account) gapsWithoutLeader(r *leaderTerm, acks []*histories.Operation) (gaps []gap) {
 	mayMissTerms := !a.excludesOtherTerms(r)
+	trouble := a.firstTrouble(r)
 	for _, write := range acks {
-		if a.nodeOf(write) == r.Node || (write.Node == 0 && !mayMissTerms) {
-			continue
-		}
+		isElsewhere := a.nodeOf(write) != r.Node && (write.Node != 0 || mayMissTerms)
 		g := gap{from: write.Invoked, to: r.after.recordedAt(), after: r, write: write}
-		g.isSure = write.Invoked > r.Began.Position && a.wasOutDuring(r, write) && !r.after.mayHaveBegun(write) && a.isUnexplained(r, write)
-		switch {
-		case g.isSure:
+		g.isSure = isElsewhere && write.Invoked > r.Began.Position && a.wasOutDuring(r, write) && !r.after.mayHaveBegun(write) && a.isUnexplained(r, write)
+		if g.isSure {
 			return append(gaps, g)
-		case gaps == nil && mayMissTerms && r.epochsUntilNext() > 1:
+		}
+		mayBeForOther := isElsewhere || a.forwardsWrites()
+		skipsEpoch := r.epochsUntilNext() > 1 && (mayBeForOther || r.successor == nil)
+		outlastsTrouble := write.Invoked > trouble && mayBeForOther && (r.after == nil || write.Return < r.after.Began.Earliest-episodeGap)
+		if gaps == nil && mayMissTerms && (skipsEpoch || outlastsTrouble) {
 			gaps = []gap{g}
 		}
 	}
 	return gaps
+}
+
+// firstTrouble returns the position from which the leader of a term may have been out, or histories.Open.
+func (a *Account) firstTrouble(r *leaderTerm) int32 {
+	first := histories.Open
+	if r.Resigned != nil {
+		first = r.Resigned.Position
+	}
+	during := Between(r.Began.Position, min(first, r.after.recordedAt()), r.Node)
+	for _, f := range during.Candidates(a.faults) {
+		if f.Start > r.Began.Position && takesOut(f) {
+			return f.Start
+		}
+	}
+	return first
 }
 
 // gapsWhereWritesMoved returns a gap for each other node that took the writes of a term: at all if only leaders do, alone for

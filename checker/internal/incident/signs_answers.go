@@ -31,7 +31,7 @@ func (a *Account) addNewsOfSuccessors(n *nodeRecord) {
 				signs = append(signs, sign{a.returned(op), following, hadNewWrite})
 			}
 		}
-		if s := a.serviceOf(op); s != nil && newest.isAfter(own) && !next.seemsBegun(op) {
+		if s := a.serviceOf(op); s != nil && !s.oldLeaderServed && newest.isAfter(own) && !next.seemsBegun(op) {
 			s.oldLeaderServed = true
 		}
 	}
@@ -68,7 +68,7 @@ func (a *Account) termShownBy(n *nodeRecord, op *histories.Operation) (latest *l
 		if r != nil && r.firstWrite == write {
 			r = r.successor
 		}
-		if r.isAfter(latest) && r.Node != n.name && a.wentToLeader(write, r) {
+		if r.isAfter(latest) && r.Node != n.name && a.wentToLeader(write, r) && !n.mayHaveLedUnrecorded(write.Invoked, write) {
 			latest = r
 		}
 	}
@@ -98,7 +98,11 @@ func (a *Account) addAnswersAndRefusals(n *nodeRecord) {
 			continue
 		}
 		w := answerWatch{Account: a, term: r, serving: map[*service]bool{}, failed: map[*service]bool{}}
+		heard := r.heardOfSuccessorAt()
 		for _, op := range r.operationsAfter(r.Began.Position) {
+			if op.Invoked > heard {
+				break
+			}
 			if s, ok := w.signOf(op); ok {
 				signs = append(signs, s)
 			}
@@ -107,7 +111,18 @@ func (a *Account) addAnswersAndRefusals(n *nodeRecord) {
 	n.addSigns(signs)
 }
 
-// answerWatch follows the operations at a node from the beginning of one term to that of its next.
+// heardOfSuccessorAt returns the position at which the node first returned a write of a later term, or histories.Open.
+// If it serves as leader after that, it has been elected again.
+func (r *leaderTerm) heardOfSuccessorAt() int32 {
+	for _, s := range r.record().signs {
+		if s.from == hadNewWrite && s.at.position > r.Began.Position {
+			return s.at.position
+		}
+	}
+	return histories.Open
+}
+
+// answerWatch follows the operations at a node from the beginning of one term until it hears of a later one.
 type answerWatch struct {
 	*Account
 	term *leaderTerm
@@ -165,10 +180,10 @@ func (w *answerWatch) evidenceOfAnswer(op *histories.Operation, s *service) Evid
 	if (s.followerServed && !s.declared) || !r.successor.mayHaveBegun(op) || w.showsLaterTerm(r, op) {
 		return ""
 	}
-	role, from := n.roleAt(w.sent(op))
+	role, _ := n.roleAt(w.sent(op))
 	isCutOff := r.wasCutOffUntil(op)
 	switch {
-	case from == hadNewWrite || w.mayLeadAgain(op, w.failed[s] || role == following):
+	case w.mayLeadAgain(op, w.failed[s] || role == following):
 		return ""
 	case s.declared || (s.isLeaderOnly() && (!w.failed[s] || !isCutOff)):
 		return LeaderOnly

@@ -86,10 +86,10 @@ func (n *nodeRecord) wasDead(op *histories.Operation) bool {
 func (a *Account) mayBeOldClaim(r *leaderTerm) bool {
 	n := r.record()
 	earlier, _ := termsAround(n.terms, r.Began.Position-1)
-	role, _ := n.roleAt(a.instant(r.Began.Latest, r.Began.Position-1))
+	role, from := n.roleAt(a.instant(r.Began.Latest, r.Began.Position-1))
 	old := r.before
 	switch {
-	case earlier == nil || role == following || (r.Epoch != histories.Version{} && old.Epoch != histories.Version{}):
+	case earlier == nil || (role == following && from != refused) || (r.Epoch != histories.Version{} && old.Epoch != histories.Version{}):
 		return false
 	case old.mayBeOldClaim:
 		return true

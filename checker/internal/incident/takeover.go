@@ -48,11 +48,25 @@ func (a *Account) firstWriteAfter(r *leaderTerm) *histories.Operation {
 		case node == last.Node:
 			return write
 		case last.successor != nil && a.endedBefore(last, write):
+		case write.Node == 0 && !a.scopes.NamesLeaders(write) && a.showsNext(r, write) && !a.showsNext(r.successor, write):
+			// The old leader may have accepted it.
 		case !a.wasAtLeader(r.of, write):
 			return write
 		}
 	}
 	return nil
+}
+
+// showsNext reports whether the node of a term returned a write when it next read that key, without being known to follow.
+func (a *Account) showsNext(r *leaderTerm, write *histories.Operation) bool {
+	for _, op := range r.operationsAfter(write.Completed) {
+		if op.Outcome != histories.Happened || a.changeElsewhere(r.of, op, write.Completed-1, write.Completed+1) == nil {
+			continue
+		}
+		isOfWrite := func(read access) bool { return a.written().sourceOf(read) == write }
+		return slices.ContainsFunc(slices.Collect(accessesOf(a.h, op)), isOfWrite) && a.roleWhenSent(r.of, op) != following
+	}
+	return false
 }
 
 // earliestWriteAfter returns the first write that may have been acknowledged under another leader, or nil. If nothing
@@ -63,10 +77,15 @@ func (a *Account) earliestWriteAfter(r *leaderTerm) *histories.Operation {
 	}
 	first := r.firstWrite
 	since := r.successor.Began.Latest
-	for _, write := range slices.Backward(completedBetween(r.of.acks, r.Began.Position, r.successor.knownFrom())) {
+	until := r.successor.after.recordedAt()
+	if first != nil {
+		until = first.Completed
+	}
+	for _, write := range slices.Backward(completedBetween(r.of.acks, r.Began.Position, until)) {
 		switch {
-		case !r.successor.mayHaveBegun(write) || (r.wasTakenOut() && write.Return <= feltAt(r.fault)):
+		case !r.successor.mayHaveBegun(write) || (r.wasTakenOut() && write.Return <= r.fault.From+recorded.Reaction):
 			return first
+		case write.Node != 0 && write.Completed > r.successor.Began.Position: // it was at another deposed leader
 		case a.nodeOf(write) != r.Node:
 			first = write
 			since = write.Return

@@ -59,7 +59,7 @@ type keyAndValue struct {
 }
 
 func newWriteIndex(h *histories.History, roles *recorded.Roles) *writeIndex {
-	x := &writeIndex{byValue: map[keyAndValue]*histories.Operation{}, lastElements: map[histories.Prefix]histories.Datum{}, acks: map[keyID][]*histories.Operation{}}
+	x := &writeIndex{byValue: make(map[keyAndValue]*histories.Operation, len(h.Operations)/4), lastElements: map[histories.Prefix]histories.Datum{}, acks: map[keyID][]*histories.Operation{}}
 	for i := range h.Operations {
 		if op := &h.Operations[i]; op.Outcome != histories.Failed && roles.Writes(op) {
 			x.addWrite(h, op)
