@@ -121,7 +121,10 @@ func (a *Account) isUnexplained(r *leaderTerm, write *histories.Operation) bool 
 // they must have.
 func (a *Account) gapsWithoutLeader(r *leaderTerm, acks []*histories.Operation) (gaps []gap) {
 	mayMissTerms := !a.excludesOtherTerms(r)
-	trouble := a.firstTrouble(r)
+	trouble := histories.Open
+	if mayMissTerms {
+		trouble = a.firstTrouble(r)
+	}
 	for _, write := range acks {
 		isElsewhere := a.nodeOf(write) != r.Node && (write.Node != 0 || mayMissTerms)
 		g := gap{from: write.Invoked, to: r.after.recordedAt(), after: r, write: write}
@@ -141,9 +144,9 @@ func (a *Account) gapsWithoutLeader(r *leaderTerm, acks []*histories.Operation) 
 
 // firstTrouble returns the position from which the leader of a term may have been out, or histories.Open.
 func (a *Account) firstTrouble(r *leaderTerm) int32 {
-	first := histories.Open
+	first := r.firstOutage()
 	if r.Resigned != nil {
-		first = r.Resigned.Position
+		first = min(first, r.Resigned.Position)
 	}
 	during := Between(r.Began.Position, min(first, r.after.recordedAt()), r.Node)
 	for _, f := range during.Candidates(a.faults) {
@@ -152,6 +155,22 @@ func (a *Account) firstTrouble(r *leaderTerm) int32 {
 		}
 	}
 	return first
+}
+
+// firstOutage returns the position from which the leader of a term first served nothing for a while, or histories.Open.
+func (r *leaderTerm) firstOutage() int32 {
+	var first *histories.Operation // of the failures in a row
+	for _, op := range r.operationsAfter(r.Began.Position) {
+		switch {
+		case op.Outcome == histories.Happened:
+			first = nil
+		case first == nil:
+			first = op
+		case op.Call-first.Call > episodeGap:
+			return first.Invoked
+		}
+	}
+	return histories.Open
 }
 
 // gapsWhereWritesMoved returns a gap for each other node that took the writes of a term: at all if only leaders do, alone for
