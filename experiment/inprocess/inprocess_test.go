@@ -52,6 +52,7 @@ func TestAHuntThatFindsNothingKeepsNothingAndKeepsToItsBudget(t *testing.T) {
 	reports := keepReportsAside(t)
 	c := primaries("register", false)
 	c.Leads = func(p *primary) (uint64, bool) { return 1, p.node.Name == "n1" }
+	c.Faults = "pause-follower" // which always takes effect; a hunt keeps a trial that is undecided
 	o := c.Search(t, time.Second)
 	if left, _ := os.ReadDir(reports); len(o.Findings) > 0 || o.Trials == 0 || o.Faults == 0 || len(left) > 0 {
 		t.Errorf("%+v, and %v is left", o, left)
@@ -95,6 +96,10 @@ func TestAFindingIsShrunkAndItsScheduleIsARegressionTest(t *testing.T) {
 	mended := primaries("register", false)
 	mended.Nodes = []string{"n1"}
 	mended.Settings = map[string]string{"rate": "5"}
+	// The hunt may have kept a torn write. The mended store has none to tear, which would leave the replay undecided.
+	if err := os.WriteFile(f.Schedule, []byte(strings.ReplaceAll(string(schedule), "torn-power-loss", "power-loss")), 0o600); err != nil {
+		t.Fatal(err)
+	}
 	mended.Replay(t, f.Schedule)
 }
 

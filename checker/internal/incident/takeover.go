@@ -69,12 +69,20 @@ func (a *Account) showsNext(r *leaderTerm, write *histories.Operation) bool {
 	return false
 }
 
-// earliestWriteAfter returns the first write that may have been acknowledged under another leader, or nil. If nothing
-// bounds the takeover, that is where the old leader was last the one to get the writes.
+// earliestWriteAfter returns the first write that may have been acknowledged under another leader, or nil.
 func (a *Account) earliestWriteAfter(r *leaderTerm) *histories.Operation {
-	if i := slices.IndexFunc(r.of.gaps, func(g gap) bool { return g.after == r }); i >= 0 {
-		return r.of.gaps[i].write
+	first := a.earliestWriteOfSuccessor(r)
+	for _, g := range r.of.gaps {
+		if g.after == r && (first == nil || g.write.Completed < first.Completed) {
+			first = g.write
+		}
 	}
+	return first
+}
+
+// earliestWriteOfSuccessor is like earliestWriteAfter if no term is missing. If nothing bounds the takeover, it goes back
+// to where the old leader was last the one to get the writes.
+func (a *Account) earliestWriteOfSuccessor(r *leaderTerm) *histories.Operation {
 	first := r.firstWrite
 	since := r.successor.Began.Latest
 	until := r.successor.after.recordedAt()
