@@ -3,9 +3,12 @@ package experiment
 import (
 	"context"
 	"errors"
+	"os"
+	"strings"
 	"testing"
 	"time"
 
+	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -58,6 +61,11 @@ func TestTimesCountFromTheStartOfTheLoad(t *testing.T) {
 	info := r.Run.Info
 	if info.HistoryBegan.Before(s.running.connected) || info.LoadBegan != 0 {
 		t.Errorf("clients connected at %v, the history began at %v, and the load %v later", s.running.connected, info.HistoryBegan, info.LoadBegan)
+	}
+	text, err := os.ReadFile(r.Run.Path(runs.InfoFile))
+	must(t, err)
+	if !strings.Contains(string(text), `"load_began_ns": 0`) {
+		t.Errorf("run.json lacks load_began_ns: %s", text)
 	}
 	h, err := r.Run.History()
 	must(t, err)

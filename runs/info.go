@@ -46,7 +46,7 @@ type Info struct {
 	HistoryBegan time.Time `json:"history_began,omitzero"`
 	// LoadBegan is the time in the history at which clients began to work. That is 0, except in runs of
 	// earlier releases, whose histories count the time in which clients connect.
-	LoadBegan time.Duration `json:"load_began_ns,omitempty"`
+	LoadBegan time.Duration `json:"load_began_ns"`
 	// Ended is zero while the run is in progress, or if it was killed.
 	Ended   time.Time `json:"ended,omitzero"`
 	Outcome Outcome   `json:"outcome"`
