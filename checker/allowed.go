@@ -35,7 +35,7 @@ func (c *check) apartFrom(promise Level) isolation.Apart {
 		a.Level = isolation.StrictSerializable
 	case Sequential:
 		a.Level = isolation.StrongSessionSerializable
-	case Causal, CausalConvergent:
+	case Causal, CausalConvergent, StrongSessionReadAtomic:
 		a.Level = isolation.ReadAtomic
 	case OrderedLag:
 		a.Level = ""

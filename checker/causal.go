@@ -1,73 +1,115 @@
 package checker
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/causal"
+	"github.com/stalemate-io/stalemate/checker/isolation"
 )
 
 // Package causal decides the levels that ignore real time. This file asks it, if such a level is the
-// promise.
+// promise, or if it may break a stronger one that is still open.
 
 // causalLevels are these levels, each at its number in package causal.
-var causalLevels = []Level{causal.None: None, causal.Causal: Causal, causal.Convergent: CausalConvergent, causal.Sequential: Sequential}
+var causalLevels = []Level{
+	causal.None: None, causal.ReadAtomic: StrongSessionReadAtomic, causal.Causal: Causal, causal.Convergent: CausalConvergent, causal.Sequential: Sequential,
+}
 
-// IsAboutSessions reports whether a level is Sequential or causal. These follow each client across all keys.
+// IsAboutSessions reports whether a level is Sequential, causal or StrongSessionReadAtomic. These follow each client across all keys.
 func (l Level) IsAboutSessions() bool { return l != None && slices.Contains(causalLevels, l) }
 
+// A causalCheck decides a level of package causal for one history.
+type causalCheck func(causal.Level, causal.Stop) causal.Result
+
 // addCausal completes the evidence about a promise that is a causal level. decide is called unless the other
-// levels settle it. The reason is "" if the usual one will do.
-func (c *check) addCausal(ctx context.Context, v *Verdict, decide func(causal.Level, causal.Stop) causal.Result) (reason string, limited bool) {
+// levels settle it, and imply applies the implications to v. The reason is "" if the usual one will do.
+func (c *check) addCausal(ctx context.Context, v *Verdict, decide causalCheck, imply func()) (reason string, limited bool) {
 	asked := causal.Level(slices.Index(causalLevels, v.Promise))
-	for _, l := range causalLevels[causal.Causal : asked+1] {
-		v.Levels[l] = impliedAnswer(v.Levels, l)
+	for _, l := range causalLevels[min(causal.Causal, asked) : asked+1] {
+		v.Levels[l] = Undecided
 	}
+	imply()
 	if v.Levels[v.Promise] != Undecided {
 		return "", false
 	}
-	var result causal.Result
-	if failed := safely(func() {
-		result = decide(asked, func(held int64) string { return c.searchOptions().Exceeded(ctx, held) })
-	}); failed != "" {
-		return failed, false
+	result := c.askCausal(ctx, asked, decide)
+	if held := causalLevels[min(result.Held, asked)]; v.Levels[held] == Undecided {
+		v.Levels[held] = Holds
 	}
-	spreadAnswer(v.Levels, causalLevels[result.Held], Holds)
 	if result.Flaw != nil && result.Flaw.Breaks <= asked {
-		broken := causalLevels[result.Flaw.Breaks]
-		spreadAnswer(v.Levels, broken, Violated)
-		a := c.causalAnomaly(result.Flaw)
-		v.Anomalies = slices.Insert(v.Anomalies, 0, a)
-		v.AnomalyCounts[a.Kind]++
-		v.MayHide = true
-		return a.Text, false
+		reason = c.addCausalFlaw(v, result.Flaw)
 	}
-	if v.Levels[v.Promise] == Holds {
+	imply()
+	if v.Levels[v.Promise] != Undecided {
+		return reason, false
+	}
+	return result.Undecided, !result.IsBug
+}
+
+// askCausal runs a check within the limits of time and memory.
+func (c *check) askCausal(ctx context.Context, level causal.Level, decide causalCheck) (result causal.Result) {
+	stop := func(held int64) string { return c.searchOptions().Exceeded(ctx, held) }
+	if failed := safely(func() { result = decide(level, stop) }); failed != "" {
+		return causal.Result{Undecided: failed, IsBug: true}
+	}
+	return result
+}
+
+// addCausalFlaw adds the anomaly of a flaw and the level that it breaks. It returns the text of the anomaly.
+func (c *check) addCausalFlaw(v *Verdict, flaw *causal.Flaw) string {
+	a := c.causalAnomaly(flaw)
+	v.Levels[causalLevels[flaw.Breaks]] = Violated
+	v.Anomalies = slices.Insert(v.Anomalies, 0, a)
+	v.AnomalyCounts[a.Kind]++
+	v.MayHide = true
+	return a.Text
+}
+
+// addUnaskedFlaw adds a flaw, which may be nil, in a level that is not the promise. The reason is "" unless
+// nothing else breaks the promise.
+func (c *check) addUnaskedFlaw(v *Verdict, flaw *causal.Flaw, imply func()) (reason string) {
+	if flaw == nil {
+		return ""
+	}
+	before := v.Levels[v.Promise]
+	text := c.addCausalFlaw(v, flaw)
+	imply()
+	if v.Levels[v.Promise] != before {
+		return text
+	}
+	v.Anomalies = append(v.Anomalies[1:], v.Anomalies[0]) // the others say more about the promise
+	return ""
+}
+
+// addCausalOfTransactions completes the levels of transactions. Its results are those of addCausal.
+func (c *check) addCausalOfTransactions(ctx context.Context, v *Verdict) (reason string, limited bool) {
+	imply := func() { applyImplications(v.Levels) }
+	decide := func(level causal.Level, stop causal.Stop) causal.Result {
+		result := causal.CheckTransactions(c.h, level, stop)
+		if level == causal.ReadAtomic && v.Levels[ReadAtomic] != Holds { // which that check takes for granted
+			result.Held = causal.None
+			result.Undecided = cmp.Or(result.Undecided, "the check of read-atomic reached its limit")
+		}
+		return result
+	}
+	if v.Promise == Sequential {
+		v.Levels[Sequential] = Undecided
+	} else if v.Promise.IsAboutSessions() {
+		return c.addCausal(ctx, v, decide, imply)
+	}
+	imply()
+	// All isolation levels that imply causal also imply this one. A flaw may be an allowed anomaly under another name.
+	if v.Levels[Level(isolation.StrongSessionPrefixConsistent)] != Undecided || len(c.options.Allowed) > 0 {
 		return "", false
 	}
-	return result.Undecided, true
+	result := c.askCausal(ctx, causal.Causal, decide)
+	isStopped := result.Held == causal.None && result.Flaw == nil && !result.IsBug
+	return c.addUnaskedFlaw(v, result.Flaw, imply), isStopped && v.Promise.Implies(Causal)
 }
 
-// impliedAnswer returns the answer for a level that follows from those for others.
-func impliedAnswer(answers map[Level]Answer, l Level) Answer {
-	for other, answer := range answers {
-		if (answer == Holds && other.Implies(l)) || (answer == Violated && l.Implies(other)) {
-			return answer
-		}
-	}
-	return Undecided
-}
-
-// spreadAnswer gives an answer to a level, and to the undecided ones for which that follows.
-func spreadAnswer(answers map[Level]Answer, l Level, a Answer) {
-	for other, answer := range answers {
-		if answer == Undecided && ((a == Holds && l.Implies(other)) || (a == Violated && other.Implies(l))) {
-			answers[other] = a
-		}
-	}
-}
-
-// decideCausal is the argument of addCausal for objects.
+// decideCausal is the causalCheck for objects.
 func (j *judgement) decideCausal(level causal.Level, stop causal.Stop) causal.Result {
 	if !j.spec.Model.Register {
 		return causal.Result{Undecided: "transactions that write a value twice are checked only for linearizability; write each value once"}

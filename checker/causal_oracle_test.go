@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker/internal/modeltest"
+	"github.com/stalemate-io/stalemate/checker/isolation"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/reference"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
@@ -41,7 +42,7 @@ func (c levelComparison) compare(seed int, h *histories.History, m Model, want m
 		}
 		c.counts[fmt.Sprint(promise, " ", v.Kept)]++
 		isWrong := v.Kept != Undecided && want[promise] != (v.Kept == Holds)
-		if isWrong || (v.Kept == Undecided && !mayBeUndecided) || v.Warns(CodeInternalError) || strings.Contains(v.Reason, "internal error") {
+		if isWrong || (v.Kept == Undecided && !mayBeUndecided && !(want[promise] && v.Doubts[0].Code == CodeNoClients)) || v.Warns(CodeInternalError) || strings.Contains(v.Reason, "internal error") {
 			fail("%s is %s (%s), and trying every order says %v", promise, v.Kept, v.Reason, want[promise])
 			return
 		}
@@ -142,9 +143,15 @@ func TestCausalLevelsOfTransactionsAgreeWithTheDefinitions(t *testing.T) {
 		}
 		want := map[Level]bool{ReadAtomic: transactions.IsReadAtomic(), Causal: transactions.IsCausal()}
 		want[CausalConvergent] = want[Causal]
-		c.counts[fmt.Sprint(m, ", read atomic, causal: ", want[ReadAtomic], want[Causal])]++
+		want[StrongSessionReadAtomic] = transactions.IsSessionReadAtomic()
+		if !want[Causal] {
+			want[Sequential] = false
+			want[Level(isolation.StrongSessionPrefixConsistent)] = false
+		}
+		c.counts[fmt.Sprint(m, ", read atomic, with sessions, causal: ", want[ReadAtomic], want[StrongSessionReadAtomic], want[Causal])]++
 		c.compare(seed, h, m, want, false)
 	}
 	c.requireCases(200, "causal holds", "read-atomic violated",
-		"rw-register, read atomic, causal: true false", "list-append, read atomic, causal: true false")
+		"rw-register, read atomic, with sessions, causal: true false false", "list-append, read atomic, with sessions, causal: true false false")
+	c.requireCases(50, "rw-register, read atomic, with sessions, causal: true true false", "list-append, read atomic, with sessions, causal: true true false")
 }

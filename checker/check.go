@@ -75,6 +75,7 @@ func checkOnce(ctx context.Context, h *histories.History, o Options) (*Verdict, 
 		return nil, err
 	}
 	c := &check{h: h, model: d, spec: s, options: &o, faults: recorded.Faults(h), versions: recorded.HasVersions(h)}
+	c.clients = recorded.ClientOrderOf(h)
 	c.scopes = sync.OnceValue(func() *incident.Scopes { return incident.ScopesOf(h, d.leaders) })
 	c.account = sync.OnceValue(func() *incident.Account { return o.account.of(given, Model{d}) })
 	if err := cmp.Or(c.askable(), twinKeys(h, o.Default)); err != nil {
@@ -100,6 +101,7 @@ func (c *check) finish(v *Verdict) (*Verdict, error) {
 		return nil, err
 	}
 	c.nameRolledBack(v)
+	c.warnOfObservers(v)
 	if len(v.Paths) == 0 {
 		v.ReadPaths = c.answeredPaths()
 	}
@@ -197,6 +199,8 @@ type check struct {
 	faults  []recorded.Fault
 	scopes  func() *incident.Scopes
 	account func() *incident.Account
+	// clients is about the whole history. Its indexes do not fit a part.
+	clients recorded.ClientOrder
 	// versions reports whether the system returned any.
 	versions bool
 	// partial is set if the reads of some paths are left out of transactions.
@@ -235,7 +239,10 @@ func (c *check) judge(ctx context.Context, path int16) (*judgement, error) {
 		// The order of versions is needed whatever the search finds, so both run at once.
 		found.Go(func() { j.findOrder(ctx) })
 	}
-	j.linear = linear.Check(ctx, c.h, v.Keys, c.searched(), c.searchOptions())
+	if overlap := len(c.clients.Overlaps) > 0; !overlap || !j.searchInTurns(ctx) {
+		j.lacksClientOrder = overlap
+		j.linear = linear.Check(ctx, c.h, v.Keys, c.searched(), c.searchOptions())
+	}
 	found.Wait()
 	if j.linear.Err != nil {
 		return nil, j.linear.Err
@@ -245,6 +252,9 @@ func (c *check) judge(ctx context.Context, path int16) (*judgement, error) {
 		j.judgeRegister(ctx)
 	} else {
 		j.judgeObject(ctx)
+	}
+	if j.lacksClientOrder {
+		j.followOverlappingClients(ctx)
 	}
 	j.abridge(ctx)
 	return j, nil
@@ -269,6 +279,10 @@ type judgement struct {
 	linear  linear.Result
 	answers map[Level]Answer
 	reason  string // why something is undecided
+	// lacksClientOrder is set if the search has taken some operations of one client for concurrent.
+	lacksClientOrder bool
+	// valuesFitTurns is set if searchInTurns has succeeded.
+	valuesFitTurns bool
 
 	order     *order.Result
 	stale     order.Staleness
@@ -284,7 +298,7 @@ type judgement struct {
 // every weaker level and has no stale read, so these checks are skipped, unless there are
 // versions, which must agree too.
 func (j *judgement) judgeRegister(ctx context.Context) {
-	if j.linear.Answer == linear.Holds && !j.versions {
+	if j.linear.Answer == linear.Holds && !j.versions && !j.lacksClientOrder {
 		for _, l := range objectLevels {
 			j.answers[l] = Holds
 		}
@@ -315,7 +329,7 @@ func (j *judgement) judgeRegister(ctx context.Context) {
 	if j.order.Answer == linear.Undecided {
 		j.reason = strings.TrimPrefix(j.reason+"; "+j.order.Reason, "; ")
 	}
-	closeAnswers(j.answers)
+	j.applyImplications()
 }
 
 // findOrder looks for one order of all writes, and derives what follows from it.

@@ -615,6 +615,7 @@ func TestStalenessIsNotMeasuredWhereTheOrderOfAKeyIsNotKnown(t *testing.T) {
 		12 1 invoke read y nil
 		13 1 ok read y 2
 `, checker.Options{})
+	v.Unwarn(checker.CodeNoNodes)
 	if v.Unwarn(checker.CodeTryInitial); v.Measured || len(v.Warnings) != 1 || !strings.Contains(v.Warnings[0], "key x") {
 		t.Errorf("measured: %v, warnings %q; want the reason of the first key", v.Measured, v.Warnings)
 	}

@@ -50,12 +50,14 @@ func (j *judgement) findings(ctx context.Context, promise Level) findings {
 	}
 	limited := j.linear.Answer == linear.Undecided
 	if promise.IsAboutSessions() {
-		reason, limited = j.addCausal(ctx, v, j.decideCausal)
+		reason, limited = j.addCausal(ctx, v, j.decideCausal, j.applyImplications)
+	} else if j.lacksClientOrder {
+		reason = cmp.Or(reason, j.addSequentialOrder(ctx, v))
 	}
 	j.setEpisodes(v, x)
 	j.warn(v)
 	describe := func(v *Verdict) string { return cmp.Or(reason, j.sentence(v)) }
-	return findings{evidence: v, describe: describe, bound: j.bound(), limited: limited}
+	return findings{evidence: v, describe: describe, bound: j.bound(), limited: limited, hasNoClients: !j.clients.IsShown}
 }
 
 // safely runs a step that a verdict does not depend on: a bug in an explanation or a
@@ -127,7 +129,7 @@ func (j *judgement) explain(v *Verdict, x *explainer) {
 		show(KindStuck, len(j.stuck), len(j.stuck), func(i int) Anomaly { return x.stale(&j.stuck[i].StaleRead, KindStuck, j.stuck[i].Proof...) })
 		worst := worstByNode(j.h, j.tooStale)
 		show(KindTooStale, len(j.tooStale), len(worst), func(i int) Anomaly { return x.stale(&worst[i], KindTooStale) })
-		for _, l := range []Level{MonotonicReads, ReadYourWrites, MonotonicWrites, WritesFollowReads} {
+		for _, l := range sessionGuarantees {
 			var flaws []order.SessionFlaw
 			for _, f := range j.sessions.Flaws {
 				if Level(f.Level) == l {
@@ -197,6 +199,9 @@ func (j *judgement) warn(v *Verdict) {
 	}
 	if j.boundOpen != "" {
 		v.Warn(CodeBoundUndecided, "the bound on staleness is not decided: "+j.boundOpen)
+	}
+	if j.lacksClientOrder && v.Levels[OrderedLag] != Violated && !v.Promise.IsAboutSessions() {
+		v.Warn(CodeClientsOverlap, clientsOverlap)
 	}
 	if v.Reads == v.Operations {
 		v.Warn(CodeNoWrite, "the history has no write, so nothing could be stale")

@@ -127,6 +127,7 @@ linearizable violated, by fast
 5 operations, 3 reads, 0 stale, 2 unknown
 counted {"not-linearizable":1}, shown not-linearizable@d
 warning: the order of some writes is open, as there are no versions; the real lags and numbers of versions may be higher
+warning: the history names no clients, or each has only one operation, so a client that goes back or misses its own write is not noticed; record the client of each operation
 `},
 		{"some writes tell versions", open + "7 0:a ok write x 1\n8 1:a ok write x 2\n" + at(10, "0:a", "write", "x 3", "x 3 @7"), checker.Options{}, `
 linearizable: every read saw the newest acknowledged write

@@ -39,6 +39,9 @@ func worseAnswer(a, b Answer) Answer {
 // conclude returns the verdict that follows from the findings on one path.
 func conclude(f findings) *Verdict {
 	v := f.evidence
+	if f.hasNoClients {
+		withholdClientLevels(v.Levels)
+	}
 	v.concludeLevels()
 	v.Kept = worseAnswer(v.Kept, f.bound)
 	v.Reason = f.describe(v)
@@ -48,6 +51,11 @@ func conclude(f findings) *Verdict {
 	if f.apart != nil {
 		v.Kept = worseAnswer(f.apart.promise, f.apart.bound)
 		v.Reason = cmp.Or(f.apart.reason, v.Reason)
+	}
+	if f.hasNoClients && v.Promise.needsClients() && v.Levels[v.Promise] == Undecided && v.Kept != Violated {
+		v.Kept = Undecided
+		v.Reason = fmt.Sprintf("%s is about the order within each client, but %s; %s", v.Promise, noClients, recordClients)
+		v.doubtBy(CodeNoClients)
 	}
 	return v
 }
@@ -94,12 +102,17 @@ func (v *Verdict) concludePaths() {
 		}
 	}
 	maps.DeleteFunc(v.Levels, func(l Level, a Answer) bool { // which were checked only for some paths
-		isUnchecked := func(name string) bool { return impliedAnswer(v.Paths[name].Levels, l) != Holds }
+		isUnchecked := func(name string) bool { return !v.Paths[name].shows(l) }
 		return l.IsAboutSessions() && a == Holds && slices.ContainsFunc(names, isUnchecked)
 	})
 	v.StrongestHeld, v.WeakestBroken = edges(v.Levels)
 	v.Verdict = v.Paths[decisive].Verdict
 	v.Reason = v.reasonOfPaths(names, decisive)
+}
+
+// shows reports whether a level holds, even if v has no answer for it.
+func (v *Verdict) shows(l Level) bool {
+	return slices.ContainsFunc(v.StrongestHeld, func(held Level) bool { return held.Implies(l) })
 }
 
 // isWorseThan reports whether v has a worse class than another verdict, or lags more.
@@ -313,8 +326,8 @@ func (v *Verdict) alignDoubts() {
 	code := CodeNotDecided
 	for _, path := range v.Paths {
 		path.alignDoubts()
-		if len(path.Doubts) > 0 && path.Doubts[0].Code == CodeSearchLimit {
-			code = CodeSearchLimit
+		if len(path.Doubts) > 0 && code != CodeNoClients && slices.Contains([]Code{CodeSearchLimit, CodeNoClients}, path.Doubts[0].Code) {
+			code = path.Doubts[0].Code
 		}
 	}
 	if len(v.Doubts) > 0 {

@@ -15,6 +15,8 @@ type findings struct {
 	describe func(*Verdict) string
 	// limited is set if a search ran out of steps, time or memory.
 	limited bool
+	// hasNoClients is set if no client has two operations, so that no check of their order could fail.
+	hasNoClients bool
 	// bound is whether reads stayed within Options.MaxStaleness. It is "" if there is no such limit.
 	bound Answer
 	// apart is set if Options.Allowed has anomalies that the levels of the evidence still count.

@@ -64,6 +64,7 @@ var kinds = slices.Concat([]kindRow{
 	{KindLogVersion, "A different version than in the system's log", "A write or read has a different version or value than in the system's own log.", "", false, true},
 	{KindLogTwice, "Written once, but twice in the system's log", "A write that was requested once is in the system's own log twice.", "", false, true},
 	{KindLogUnwritten, "In the system's log, but written by no client", "The system's own log contains a write that no client made.", "", false, true},
+	{Kind(StrongSessionReadAtomic), "A transaction missed a write that it had to see", "No order of commits lets each transaction see the earlier ones of its client, and those that it read from.", StrongSessionReadAtomic, false, false},
 	{Kind(Causal), "A client missed a write in its past", "A read missed a write that its client had made or seen, directly or through others.", Causal, false, false},
 	{Kind(CausalConvergent), "Clients disagree on the order of writes", "No order of the writes makes each read return the last one in its past.", CausalConvergent, false, false},
 	{Kind(Sequential), "The clients' operations fit no single order", "No order of all operations keeps each client's order, and explains every read.", Sequential, false, false},

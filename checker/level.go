@@ -6,7 +6,9 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 
+	"github.com/stalemate-io/stalemate/checker/internal/implication"
 	"github.com/stalemate-io/stalemate/checker/isolation"
 	"github.com/stalemate-io/stalemate/internal/suggest"
 )
@@ -58,6 +60,10 @@ const (
 	ReadAtomic         = Level(isolation.ReadAtomic)
 	ReadCommitted      = Level(isolation.ReadCommitted)
 	ReadUncommitted    = Level(isolation.ReadUncommitted)
+
+	// StrongSessionReadAtomic is ReadAtomic, where a transaction also sees the earlier ones of its client. That
+	// is the read atomic of Biswas and Enea (2019). It is checked only if it is the promise.
+	StrongSessionReadAtomic Level = "strong-session-read-atomic"
 )
 
 // The levels of messages: how often each acknowledged message is delivered.
@@ -110,6 +116,9 @@ func (f Subject) levels() []Level {
 // may be about something else.
 func (m Model) Ask(l Level) error {
 	about := m.Subject()
+	if l == StrongSessionReadAtomic && about != OfTransactions {
+		return m.refuseLevelOf(OfTransactions, l)
+	}
 	if l.IsAboutSessions() && (about == OfTransactions || m.described().causal) {
 		return nil
 	} else if l.IsAboutSessions() {
@@ -125,17 +134,24 @@ func (m Model) Ask(l Level) error {
 	}
 	for _, other := range []Subject{OfObjects, OfTransactions, OfMessages} {
 		if slices.Contains(other.levels(), l) {
-			return fmt.Errorf("%s is about %s, and the model %s is about %s; the levels of these are %s", l, other, m, about, names(about.levels()))
+			return m.refuseLevelOf(other, l)
 		}
 	}
 	possible := slices.DeleteFunc(Levels(), func(known Level) bool { return m.Ask(known) != nil })
 	return fmt.Errorf("unknown level %q; %s", l, suggest.Listed(string(l), possible, levelsCommand))
 }
 
+// refuseLevelOf returns the error for a level of another subject.
+func (m Model) refuseLevelOf(other Subject, l Level) error {
+	return fmt.Errorf("%s is about %s, and the model %s is about %s; the levels of these are %s", l, other, m, m.Subject(), names(m.Subject().levels()))
+}
+
 // Levels lists every level: those of objects, strongest first, then those of transactions
 // and of messages.
 func Levels() []Level {
-	return slices.Concat(objectLevels, []Level{Sequential, CausalConvergent, Causal, Eventual}, OfTransactions.levels(), []Level{ExactlyOnce, AtLeastOnce, AtMostOnce})
+	ofTransactions := OfTransactions.levels()
+	ofTransactions = slices.Insert(ofTransactions, slices.Index(ofTransactions, ReadAtomic), StrongSessionReadAtomic)
+	return slices.Concat(objectLevels, []Level{Sequential, CausalConvergent, Causal, Eventual}, ofTransactions, []Level{ExactlyOnce, AtLeastOnce, AtMostOnce})
 }
 
 // implied maps each level to those that directly follow from it. Ordered lag does not
@@ -146,7 +162,7 @@ var implied = map[Level][]Level{
 	Linearizable:      {OrderedLag, MonotonicReads, ReadYourWrites, StrictSerializable, Sequential},
 	Sequential:        {Level(isolation.StrongSessionSerializable)},
 	CausalConvergent:  {Causal},
-	Causal:            {ReadAtomic, Level(isolation.StrongSessionReadCommitted)},
+	Causal:            {StrongSessionReadAtomic},
 	OrderedLag:        {MonotonicWrites, WritesFollowReads, PrefixConsistent},
 	Eventual:          {None},
 	MonotonicReads:    {None},
@@ -156,25 +172,42 @@ var implied = map[Level][]Level{
 	ExactlyOnce:       {AtLeastOnce, AtMostOnce},
 	AtLeastOnce:       {OrderedLag},
 	AtMostOnce:        {OrderedLag},
+
+	// Package isolation has the implications among its own levels.
+	StrongSessionReadAtomic:                        {ReadAtomic, Level(isolation.StrongSessionReadCommitted)},
+	Level(isolation.StrongPrefixConsistent):        {OrderedLag},
+	Level(isolation.StrongSessionSerializable):     {Sequential},
+	Level(isolation.StrongSessionPrefixConsistent): {CausalConvergent},
+	ReadUncommitted:                                {None},
 }
 
 // Implies reports whether a history that satisfies l also satisfies weaker.
-func (l Level) Implies(weaker Level) bool {
-	if l == weaker {
-		return true
+func (l Level) Implies(weaker Level) bool { return l == weaker || weakerLevels()[l][weaker] }
+
+// weakerLevels returns all that follows from each level, directly or through others.
+var weakerLevels = sync.OnceValue(func() map[Level]map[Level]bool {
+	all := map[Level]map[Level]bool{}
+	for _, l := range Levels() {
+		all[l] = map[Level]bool{}
+		l.addWithWeaker(all[l])
 	}
-	if slices.ContainsFunc(implied[l], func(next Level) bool { return next.Implies(weaker) }) {
-		return true
+	return all
+})
+
+func (l Level) addWithWeaker(set map[Level]bool) {
+	if set[l] {
+		return
 	}
-	of := isolation.Level(l)
-	return of.Implies(isolation.Level(weaker)) ||
-		of.Implies(isolation.StrongPrefixConsistent) && OrderedLag.Implies(weaker) ||
-		(of.Implies(isolation.StrongSessionSerializable) && weaker == Sequential) ||
-		(of.Implies(isolation.StrongSessionPrefixConsistent) && CausalConvergent.Implies(weaker)) ||
-		of.Implies(isolation.ReadUncommitted) && weaker == None
+	set[l] = true
+	for _, next := range implied[l] {
+		next.addWithWeaker(set)
+	}
+	for _, next := range isolation.Level(l).Next() {
+		Level(next).addWithWeaker(set)
+	}
 }
 
-// IsOnRequest reports whether a verdict has an answer for a level only if that is the promise.
+// IsOnRequest reports whether a verdict may lack an answer for a level that is not the promise.
 func (l Level) IsOnRequest() bool { return l == Eventual || l.IsAboutSessions() }
 
 // levelsCommand lists the levels.
@@ -223,25 +256,8 @@ func edges(answers map[Level]Answer) (strongest, weakest []Level) {
 	return strongest, weakest
 }
 
-// closeAnswers applies implication to the answers about objects: if a level holds, so
-// does everything weaker; if one is broken, so is everything stronger. A proof of a
-// violation is never withdrawn.
-func closeAnswers(answers map[Level]Answer) {
-	for _, l := range objectLevels {
-		for _, m := range objectLevels {
-			if l.Implies(m) && answers[m] == Violated {
-				answers[l] = Violated
-			}
-		}
-	}
-	for _, l := range objectLevels {
-		for _, m := range objectLevels {
-			if l.Implies(m) && answers[l] == Holds {
-				answers[m] = Holds
-			}
-		}
-	}
-}
+// applyImplications completes some answers with all that follows from them.
+func applyImplications(answers map[Level]Answer) { implication.Apply(answers, Level.Implies) }
 
 // sortedKeys returns the keys of a map in sorted order, so that results do not depend on
 // map order.

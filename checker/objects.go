@@ -44,7 +44,7 @@ func (j *judgement) judgeObject(ctx context.Context) {
 	if j.model.invariant != nil {
 		j.model.invariant(j, ctx)
 	}
-	closeAnswers(j.answers)
+	j.applyImplications()
 }
 
 // recordInventedReads records the reads that the rules of the model found to be more than old, and

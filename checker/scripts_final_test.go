@@ -187,7 +187,7 @@ func TestAViolationWithOrWithoutTheLogWins(t *testing.T) {
 
 func TestLevelsAndKindsImplyEachOther(t *testing.T) {
 	answers := map[Level]Answer{MonotonicWrites: Violated, OrderedLag: Undecided, Linearizable: Undecided, MonotonicReads: Holds}
-	closeAnswers(answers)
+	applyImplications(answers)
 	if answers[OrderedLag] != Violated || answers[Linearizable] != Violated || answers[MonotonicReads] != Holds {
 		t.Errorf("without monotonic writes: %v", answers)
 	}

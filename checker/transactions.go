@@ -9,7 +9,6 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/stalemate-io/stalemate/checker/internal/causal"
 	"github.com/stalemate-io/stalemate/checker/internal/incident"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
@@ -98,17 +97,12 @@ func (c *check) judgeTransactions(ctx context.Context, promise Level, of transac
 	x.wrong = sync.OnceValue(func() []incident.WrongRead { return c.cluster().WrongReads(stale, contradictory) })
 	c.setEpisodes(v, x)
 	slices.SortStableFunc(v.Anomalies, func(a, b Anomaly) int { return a.Kind.Graver(b.Kind) })
-	reason := ""
-	if promise == Sequential {
-		v.Levels[Sequential] = v.Levels[Level(isolation.StrongSessionSerializable)]
-	} else if promise.IsAboutSessions() {
-		reason, _ = c.addCausal(ctx, v, func(_ causal.Level, stop causal.Stop) causal.Result { return causal.CheckTransactions(c.h, stop) })
-	}
+	reason, isCausalLimited := c.addCausalOfTransactions(ctx, v)
 	if v.Reads == 0 && !v.breaksAnyLevel() {
 		return nil, errNothingRead
 	}
 	describe := func(v *Verdict) string { return cmp.Or(reason, isolationSentence(v, found.Reason)) }
-	return conclude(findings{evidence: v, describe: describe, limited: limited.Load()}), nil
+	return conclude(findings{evidence: v, describe: describe, limited: limited.Load() || isCausalLimited, hasNoClients: !c.clients.IsShown}), nil
 }
 
 // measureTransactions adds how stale the reads were, and returns the stale ones.

@@ -23,6 +23,9 @@ type History struct {
 	Whole bool
 	// Revisions is true if the versions of writes are in one order for all keys; see UseRevisions.
 	Revisions bool
+	// ClientsOverlap is true if operations of one client may overlap, because the events were ordered by clocks that
+	// are coarse or may differ. The client still made them one after another, in the order of Invoked.
+	ClientsOverlap bool
 	// Warnings describe what was odd but not wrong: time running backwards, a process
 	// used again after an unknown outcome, a truncated last line.
 	Warnings []string

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/implication"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -63,7 +64,7 @@ func (h *history) result(r *Result) error {
 			if err := h.replay(sorted); err != nil {
 				return err
 			}
-			r.settle(StrictSerializable, Holds)
+			r.record(StrictSerializable, Holds)
 			r.Lag, r.Measured = Holds, true
 			return nil
 		}
@@ -99,21 +100,22 @@ func (h *history) count() (n int) {
 	return n
 }
 
-// settle records an answer and everything that follows from it.
-func (r *Result) settle(l Level, a Answer) {
+// record sets the answer for a level, and for all that follow from it.
+func (r *Result) record(l Level, a Answer) {
 	for i := range levels {
-		other := levels[i].level
-		if other == l || a == Holds && l.Implies(other) || a == Violated && other.Implies(l) {
-			r.Levels[other] = a
+		if _, isListed := r.Levels[levels[i].level]; !isListed {
+			r.Levels[levels[i].level] = ""
 		}
 	}
+	r.Levels[l] = a
+	implication.Apply(r.Levels, Level.Implies)
 }
 
 // Decide sets the answer to whether the history is strict serializable, found by other
 // means.
 func (r *Result) Decide(a Answer) {
 	if a != Undecided {
-		r.settle(StrictSerializable, a)
+		r.record(StrictSerializable, a)
 	}
 	if a == Holds {
 		r.Lag, r.Measured = Holds, true // nothing is stale
@@ -132,7 +134,7 @@ type judgement struct {
 // findings derives answers from single transactions and keys.
 func (j *judgement) findings() {
 	for kind := range j.found.counts {
-		j.settle(excludes[kind], Violated)
+		j.record(excludes[kind], Violated)
 	}
 	j.beyondLag()
 }
@@ -153,11 +155,11 @@ var first = []Level{StrongSnapshotIsolation, Serializable, SnapshotIsolation, St
 func (j *judgement) levels() {
 	for _, l := range slices.Concat(first, Levels()) {
 		if r := ruleOf(l); r != nil && j.Levels[l] == "" {
-			j.settle(l, j.level(l, r))
+			j.record(l, j.level(l, r))
 		}
 	}
 	if j.Levels[ReadAtomic] == "" && j.isPartial() {
-		j.settle(ReadAtomic, j.readAtomicWithoutOrder())
+		j.record(ReadAtomic, j.readAtomicWithoutOrder())
 	}
 	if j.Levels[ReadAtomic] == "" {
 		j.Levels[ReadAtomic] = j.readAtomic()
@@ -166,8 +168,8 @@ func (j *judgement) levels() {
 	j.Levels[RepeatableRead], j.circles[RepeatableRead] = j.Levels[Serializable], j.circles[Serializable]
 }
 
-// readAtomicWithoutOrder decides read atomic for registers whose order of writes is not known, as in R. Biswas,
-// C. Enea: On the complexity of checking transactional consistency, OOPSLA 2019. A reader of two writers has
+// readAtomicWithoutOrder decides read atomic for registers whose order of writes is not known. Unlike that of
+// Biswas and Enea (2019), this level ignores sessions. A reader of two writers has
 // the newer value of each key that both wrote. So it holds if these orders have no cycle, and no reader has
 // the initial value of a key that one of its writers wrote.
 func (j *judgement) readAtomicWithoutOrder() Answer {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -27,6 +28,8 @@ type history struct {
 	// middle holds, for each state, whether its writer wrote the key again afterwards.
 	middle []bool
 	found  findings
+	// overlaps has the order of clients, where real time lacks it.
+	overlaps []recorded.Turn
 }
 
 const (
@@ -87,7 +90,7 @@ type place struct {
 func newHistory(all *histories.History, b *bounds) *history {
 	b.hold(4*int64(all.Data.StepCount()) + int64(len(all.Operations)) + 16*int64(len(all.Data.StepKeys())))
 	return &history{
-		History: all, bounds: b,
+		History: all, bounds: b, overlaps: recorded.ClientOrderOf(all).Overlaps,
 		at:    make([]uint32, all.Data.StepCount()),
 		taken: make([]bool, len(all.Operations)),
 		keys:  make([]list, len(all.Data.StepKeys())),

@@ -1,6 +1,9 @@
 package isolation
 
-import "slices"
+import (
+	"slices"
+	"sync"
+)
 
 // Level is an isolation level.
 type Level string
@@ -145,8 +148,22 @@ func (l Level) Next() []Level {
 
 // Implies reports whether a history that satisfies l also satisfies weaker.
 func (l Level) Implies(weaker Level) bool {
-	return l == weaker || slices.ContainsFunc(l.Next(), func(next Level) bool { return next.Implies(weaker) })
+	return l == weaker || slices.Contains(weakerLevels()[l], weaker)
 }
+
+// weakerLevels returns all that follows from each level, directly or through others.
+var weakerLevels = sync.OnceValue(func() map[Level][]Level {
+	all := map[Level][]Level{}
+	for _, l := range levels {
+		weaker := slices.Clone(l.implies)
+		for _, next := range l.implies {
+			weaker = append(weaker, all[next]...)
+		}
+		slices.Sort(weaker)
+		all[l.level] = slices.Compact(weaker)
+	}
+	return all
+})
 
 // Answer is what is known about a level.
 type Answer string

@@ -36,6 +36,9 @@ type serializer struct {
 // both are nil.
 func (h *history) serialize() (positions, witness []int32) {
 	z := serializer{history: h, versions: slices.Clone(h.registers.next), left: searchSteps + stepsPerTransaction*len(h.Operations)}
+	for _, t := range h.overlaps { // the order of a client binds as that of versions does
+		z.versions = append(z.versions, olderWrite{writer: t.Earlier, by: t.Later})
+	}
 	slices.SortStableFunc(z.versions, func(a, b olderWrite) int { return cmp.Compare(a.by, b.by) })
 	var ops []int32
 	for i, taken := range h.taken {
@@ -149,7 +152,7 @@ func (r *Result) addNoOrder(h *history, ops []int32) {
 	if len(h.registers.next) > 0 {
 		text += ", if versions give the order of writes"
 	}
-	r.settle(StrictSerializable, Violated)
+	r.record(StrictSerializable, Violated)
 	r.Anomalies = append(r.Anomalies, Anomaly{Kind: noOrder, Ops: ops, Text: text})
 	r.Counts[noOrder]++
 }

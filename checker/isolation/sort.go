@@ -1,6 +1,7 @@
 package isolation
 
 import (
+	"cmp"
 	"errors"
 	"math"
 	"slices"
@@ -13,7 +14,7 @@ import (
 //
 //   - for the writers of the states that it read,
 //   - before it makes a state, for the state before and all other readers of that,
-//   - for everything that completed before it began.
+//   - for everything that completed before it began, and for the one before it of its client.
 //
 // It waits for one of these at a time, and is checked again when that has changed,
 // continuing from there. So time and memory are linear. The sort requires that judge
@@ -60,7 +61,7 @@ func (h *history) sort() []int32 {
 		history: h,
 		wants:   make([]want, 0, h.Data.StepCount()),
 		begins:  make([]uint32, len(h.Operations)+1),
-		states:  make([]status, len(h.writers)+len(h.keys)),
+		states:  make([]status, len(h.writers)+len(h.keys)+2*len(h.overlaps)),
 		behind:  make([]int32, len(h.Operations)),
 		order:   make([]int32, 0, len(h.Operations)),
 	}
@@ -112,6 +113,7 @@ func (s *sorter) prepare() {
 		s.states[s.number(int32(key), 0)].readers = 0
 	}
 	seen := make([]stamp, len(s.keys))
+	ofClients := s.wantsOfClients()
 	for i := range s.Operations {
 		s.look()
 		i := int32(i)
@@ -140,8 +142,29 @@ func (s *sorter) prepare() {
 			}
 			s.wants = append(s.wants, want{s.number(key, before), readers})
 		}
+		for ; len(ofClients) > 0 && ofClients[0].op == i; ofClients = ofClients[1:] {
+			s.wants = append(s.wants, ofClients[0].want)
+		}
 		s.begins[i+1] = uint32(len(s.wants))
 	}
+}
+
+// A clientWant is a want of one transaction.
+type clientWant struct {
+	op int32
+	want
+}
+
+// wantsOfClients returns the wants that order the overlapping transactions of each client, sorted by transaction.
+// Each such turn is like a key of its own, which the earlier one writes and the later one reads.
+func (s *sorter) wantsOfClients() (all []clientWant) {
+	for n, t := range s.overlaps {
+		before := uint32(len(s.writers) + len(s.keys) + 2*n)
+		s.states[before+1].readers++
+		all = append(all, clientWant{t.Earlier, want{before, math.MaxUint32}}, clientWant{t.Later, want{before + 1, anyReaders}})
+	}
+	slices.SortFunc(all, func(a, b clientWant) int { return cmp.Compare(a.op, b.op) })
+	return all
 }
 
 // before returns the state that certainly came before another.

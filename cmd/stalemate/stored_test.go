@@ -245,6 +245,10 @@ func TestStoredMappingsGiveTheSameVerdict(t *testing.T) {
 		if err != nil || code != want.Answer().ExitCode() {
 			t.Fatalf("%s: exit code %d, %v: %s", dir, code, err, out)
 		}
+		if got.Warns(checker.CodeNoClients) { // releases said that these held, although they could not have failed
+			want.Levels[checker.MonotonicReads] = checker.Undecided
+			want.Levels[checker.ReadYourWrites] = checker.Undecided
+		}
 		if diff := cmp.Diff(essence(want), essence(got)); diff != "" {
 			t.Errorf("%s (-then +now):\n%s", dir, diff)
 		}

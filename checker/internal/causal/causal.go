@@ -13,7 +13,8 @@ type Level int
 
 // The levels.
 const (
-	None Level = iota
+	None       Level = iota
+	ReadAtomic       // only for transactions
 	Causal
 	Convergent
 	Sequential
@@ -30,14 +31,20 @@ type Result struct {
 	Flaw *Flaw
 	// Undecided says why the level that was asked for is neither.
 	Undecided string
+	// IsBug is set if that reason is an internal error.
+	IsBug bool
 }
 
-// CheckTransactions decides the causal levels for transactions that are read atomic.
-func CheckTransactions(h *histories.History, stop Stop) Result {
-	r, _ := checkCausal(joinTransactions(h), stop)
+// CheckTransactions decides ReadAtomic or the causal levels, for transactions that are read atomic apart from their sessions.
+func CheckTransactions(h *histories.History, level Level, stop Stop) (r Result) {
+	if d := joinTransactions(h); level == ReadAtomic {
+		r = checkReadAtomic(d, stop)
+	} else {
+		r, _ = checkCausal(d, stop)
+	}
 	if r.Flaw != nil {
 		r.Held = None
-		r.Flaw.Breaks = Causal
+		r.Flaw.Breaks = min(level, Causal)
 	}
 	return r.ifConfirmed(h, nil)
 }
@@ -59,7 +66,7 @@ func (r Result) ifConfirmed(h *histories.History, spec *model.Spec) Result {
 	if r.Flaw == nil || r.Flaw.IsOneOfMany || r.Flaw.Ops == nil || confirmFlaw(h, spec, r.Flaw) {
 		return r
 	}
-	return Result{Undecided: "internal error: the proof of a violation does not hold; please report this history"}
+	return Result{Undecided: "internal error: the proof of a violation does not hold; please report this history", IsBug: true}
 }
 
 // findFlaw is CheckRegisters, except that a flaw which a search has found has no operations.
@@ -107,7 +114,7 @@ func (r *registers) findFlaw(level Level, stop Stop, steps int) Result {
 	return result
 }
 
-// checkCausal decides the first two levels. It also returns the order of writes that follows from the reads.
+// checkCausal decides Causal and Convergent. It also returns the order of writes that follows from the reads.
 func checkCausal(d *dependencies, stop Stop) (_ Result, passedOver []edge) {
 	causes := newGraph(d)
 	if causes.hasCycle() {
@@ -117,8 +124,7 @@ func checkCausal(d *dependencies, stop Stop) (_ Result, passedOver []edge) {
 	if why := w.run(causes.topologicalOrder(), stop); why != "" {
 		return Result{Undecided: why}, nil
 	}
-	// The initial value is older than any write, and a list has all elements that its state has in its past.
-	if at := slices.IndexFunc(w.passedOver, func(e edge) bool { return e.to == none || !d.isOperation(e.to) }); at >= 0 {
+	if at := slices.IndexFunc(w.passedOver, d.isMissedWrite); at >= 0 {
 		return Result{Flaw: causes.missedWrite(w.passedOver[at])}, nil
 	}
 	writes := newGraph(d, w.passedOver, d.ordered, d.acrossKeys)
@@ -138,6 +144,12 @@ func checkCausal(d *dependencies, stop Stop) (_ Result, passedOver []edge) {
 		result.Held = None
 	}
 	return result, nil
+}
+
+// isMissedWrite reports whether no order of writes lets a read pass over a write. The initial value is older than
+// any write, and a list has all elements that its state has in its past.
+func (d *dependencies) isMissedWrite(passedOver edge) bool {
+	return passedOver.to == none || !d.isOperation(passedOver.to)
 }
 
 // findOverwritten returns a read whose source is in the past of a write that it passed over, or nil.

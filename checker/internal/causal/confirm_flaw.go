@@ -238,7 +238,9 @@ func (p *proof) hasBadPattern(level Level) bool {
 			past[[2]int32{writer, v.op}] = true
 		}
 	}
-	p.closeTransitively(past)
+	if level > ReadAtomic {
+		p.closeTransitively(past)
+	}
 	total := maps.Clone(past)
 	for _, write := range p.own {
 		for _, v := range views {

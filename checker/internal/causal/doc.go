@@ -10,7 +10,8 @@
 //
 // The first two are CC and CCv of A. Bouajjani, C. Enea, R. Guerraoui, J. Hamza: On verifying causal
 // consistency, POPL 2017. For transactions both mean the causal consistency of R. Biswas, C. Enea: On the
-// complexity of checking transactional consistency, OOPSLA 2019, which has one order of commits.
+// complexity of checking transactional consistency, OOPSLA 2019, which has one order of commits. read_atomic.go
+// decides the read atomic of that paper.
 //
 // registers.go and transactions.go find the write behind each read. clocks.go finds the writes that a
 // read has passed over, and graph.go the cycles that follow from these and from versions. If there is none,

@@ -70,6 +70,7 @@ type reading struct {
 	absences  memo[histories.Value, bool]
 	zeroAsNil bool              // the present cas has an expected value, which may have been read as none
 	timeline  *timeline         // nil while the order is that of the file
+	sessions  []int32           // see rejoinClients
 	take      func(*item) error // receives the events in their final order
 	converts  bool              // take needs all additional fields
 	observer  *observer         // set for Explain
@@ -190,6 +191,7 @@ func (r *reading) build(read func() error) (*histories.History, error) {
 	if err != nil {
 		return nil, err
 	}
+	r.rejoinClients(h)
 	r.clock.rebase(h)
 	h.Whole = !r.partial
 	h.Notes = append(r.warnings, h.Notes...)

@@ -24,7 +24,7 @@ type handover struct {
 //	client 0: put x ends at 5, get x begins at 5
 //
 // Here put y comes before get x. That is harmless, since no check compares a change with a read of
-// another key. A client for which it is not harmless loses its order, and continues under a new number.
+// another key. A client for which it is not harmless overlaps itself instead; see byTime.
 func (t *timeline) breakTie(edges []edge, touching bool) {
 	var kept []handover
 	if !touching {
@@ -45,6 +45,29 @@ func (t *timeline) breakTie(edges []edge, touching bool) {
 		return last
 	}
 	slices.SortStableFunc(edges, func(a, b edge) int { return cmp.Compare(rank(a), rank(b)) })
+	t.keepTurns(edges)
+}
+
+// keepTurns puts the calls of each client in its own order, among some events of the same time. Rows may have another.
+func (t *timeline) keepTurns(edges []edge) {
+	var places []int
+	for at, e := range edges {
+		if e.id >= 0 && e.id%2 == 0 && t.clients[t.span(int32(e.id/2)).client].isReordered {
+			places = append(places, at)
+		}
+	}
+	spanOf := func(e edge) *span { return t.span(int32(e.id / 2)) }
+	slices.SortStableFunc(places, func(a, b int) int { return cmp.Compare(spanOf(edges[a]).client, spanOf(edges[b]).client) })
+	calls := make([]edge, len(places))
+	for n, at := range places {
+		calls[n] = edges[at]
+	}
+	slices.SortFunc(calls, func(a, b edge) int {
+		return cmp.Or(cmp.Compare(spanOf(a).client, spanOf(b).client), cmp.Compare(spanOf(a).turn, spanOf(b).turn))
+	})
+	for n, at := range places {
+		edges[at] = calls[n]
+	}
 }
 
 // keptHandovers returns the handovers among some events of the same time that can all keep their order.

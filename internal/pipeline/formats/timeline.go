@@ -49,13 +49,16 @@ type half struct {
 
 // client is a process of one file.
 type client struct {
-	file     string
-	index    int32
-	label    int // its number in its file
-	spans    []int32
-	open     int   // while the file is read: whether its last operation is; later: how many are
-	parallel bool  // its operations overlap, so it is no session
-	free     []int // its numbers that have no open operation
+	file        string
+	index       int32
+	label       int // its number in its file
+	spans       []int32
+	open        int   // while the file is read: whether its last operation is; later: how many are
+	parallel    bool  // its operations overlap, so it is no session
+	session     int32 // its number in the history, or noSession
+	retired     int32 // the numbers of the turns before this one are not used again
+	isReordered bool  // its turns are not in the order of its file
+	free        []int // its numbers that have no open operation
 }
 
 // An edgeID names an event: twice the number of its span, plus one for the completion. Faults
@@ -86,7 +89,7 @@ func (t *timeline) begin(file string) {
 func (t *timeline) client(number int) *client {
 	c := t.byNumber[number]
 	if c == nil {
-		c = (&client{file: t.file, index: int32(len(t.clients)), label: number, parallel: number == nobody.Client})
+		c = (&client{file: t.file, index: int32(len(t.clients)), label: number, session: noSession, parallel: number == nobody.Client})
 		if !t.taken[number] {
 			c.free = []int{number}
 		}
@@ -211,6 +214,7 @@ func (t *timeline) takeTurns(c *client, rows bool) {
 		_, overlap = number()
 	}
 	c.parallel = c.parallel || overlap
+	c.isReordered = !sorted && !c.parallel
 	c.open = 0
 }
 
@@ -260,8 +264,8 @@ func sortEdges(from []edge) []edge {
 }
 
 // byTime passes on the events in the order of their times. An operation precedes another only if
-// it returned more than the clock error before the other's call. A client whose own operations
-// become concurrent in this way continues under a second number.
+// it returned more than the clock error before the other's call. Events cannot say that two operations of
+// a client overlap, so it continues under a second number. rejoinClients takes that back in the history.
 func (r *reading) byTime() error {
 	t := r.timeline
 	for _, c := range t.clients {
@@ -276,14 +280,18 @@ func (r *reading) byTime() error {
 			t.breakTie(edges[from:to], r.touching)
 		}
 	}
-	blurred := 0
+	split := 0
+	sessions := make([]int32, 0, t.n)
 	it := new(item)
 	for _, e := range edges {
 		if e.id < 0 {
 			*it = t.faults[-1-e.id]
 		} else {
 			if t.number(e) {
-				blurred++
+				split++
+			}
+			if e.id%2 == 0 {
+				sessions = append(sessions, t.sessionOf(t.span(int32(e.id/2))))
 			}
 			t.event(it, e)
 			r.present(it)
@@ -300,10 +308,43 @@ func (r *reading) byTime() error {
 	} else {
 		r.note("ordered by time, as from one clock; for several, set --clock-error")
 	}
-	if blurred > 0 {
-		r.note("operations that count as concurrent with their client's previous one, and have a new client number: %d", blurred)
+	switch {
+	case split == 0:
+	case r.converts || r.touching:
+		r.note("operations that count as concurrent with their client's previous one, and have a new client number: %d", split)
+	default:
+		r.sessions = sessions
 	}
 	return nil
+}
+
+const noSession = -1
+
+// sessionOf returns the client of a call as if no client were split. After an unknown outcome, it is a new one.
+func (t *timeline) sessionOf(s *span) int32 {
+	c := t.clients[s.client]
+	if c.parallel {
+		return s.number
+	}
+	if c.session == noSession {
+		c.session = s.number
+	}
+	session := c.session
+	if s.outcome == histories.Info || s.outcome == 0 {
+		c.session = noSession
+		c.free = nil
+		c.retired = s.turn + 1
+	}
+	return session
+}
+
+// rejoinClients gives each operation the number of its client, if byTime had to split some.
+func (r *reading) rejoinClients(h *histories.History) {
+	for i, session := range r.sessions {
+		h.Operations[i].Process = session
+	}
+	h.ClientsOverlap = len(r.sessions) > 0
+	r.sessions = nil
 }
 
 // number gives a call a client number without an open operation, and takes it back at the
@@ -313,7 +354,7 @@ func (t *timeline) number(e edge) (split bool) {
 	c := t.clients[s.client]
 	if e.id%2 == 1 {
 		c.open--
-		if s.outcome != histories.Info && !c.parallel {
+		if s.turn >= c.retired && !c.parallel {
 			c.free = append(c.free, int(s.number))
 		}
 		return false

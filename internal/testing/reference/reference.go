@@ -133,7 +133,8 @@ func (s *search) from(placed uint64, now []register) bool {
 // waits reports whether something that is not placed has to come before op.
 func (s *search) waits(placed uint64, op *histories.Operation) bool {
 	for i, other := range s.ops {
-		if placed>>i&1 == 0 && other.Outcome == histories.Happened && other.Completed < op.Invoked && s.ordered(other, op) {
+		isEarlier := other.Completed < op.Invoked || (s.h.ClientsOverlap && other.Process == op.Process && other.Invoked < op.Invoked)
+		if placed>>i&1 == 0 && other.Outcome == histories.Happened && isEarlier && s.ordered(other, op) {
 			return true
 		}
 		if placed>>i&1 == 0 && s.sequential && s.isEarlierRevision(other, op) {

@@ -139,13 +139,16 @@ func (h Transactions) stepValue(step Step, isAnswered bool) histories.Value {
 
 // IsReadAtomic reports whether there is an order of commits in which each transaction saw all of those that it
 // read from.
-func (h Transactions) IsReadAtomic() bool { return h.hasCommitOrder(false) }
+func (h Transactions) IsReadAtomic() bool { return h.hasCommitOrder(false, false) }
+
+// IsSessionReadAtomic is IsReadAtomic, where a transaction must also see those before it in its session.
+func (h Transactions) IsSessionReadAtomic() bool { return h.hasCommitOrder(true, false) }
 
 // IsCausal is IsReadAtomic, where a transaction must also see those before it in its session, and all that
 // they saw (Biswas and Enea 2019).
-func (h Transactions) IsCausal() bool { return h.hasCommitOrder(true) }
+func (h Transactions) IsCausal() bool { return h.hasCommitOrder(true, true) }
 
-func (h Transactions) hasCommitOrder(isCausal bool) bool {
+func (h Transactions) hasCommitOrder(hasSessions, isCausal bool) bool {
 	var committed uint64
 	for i, t := range h.All {
 		isRead := slices.ContainsFunc(h.All, func(reader Transaction) bool { return h.readsFrom(reader, t) })
@@ -154,7 +157,7 @@ func (h Transactions) hasCommitOrder(isCausal bool) bool {
 		}
 	}
 	sees := func(first, second int) bool {
-		isSession := isCausal && first < second && h.All[first].Client == h.All[second].Client
+		isSession := hasSessions && first < second && h.All[first].Client == h.All[second].Client
 		return has(committed, first) && has(committed, second) && first != second && (isSession || h.readsFrom(h.All[second], h.All[first]))
 	}
 	past := closure(len(h.All), sees)

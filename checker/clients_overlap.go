@@ -1,0 +1,155 @@
+package checker
+
+import (
+	"context"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker/internal/causal"
+	"github.com/stalemate-io/stalemate/checker/internal/implication"
+	"github.com/stalemate-io/stalemate/checker/internal/linear"
+	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// If clocks are coarse or may differ, two operations of a client can overlap, although their order is
+// certain. Positions cannot express that:
+//
+//	client 1: a, then b
+//	client 2: c, then d     all within the clock error
+//
+// Wherever a ends before b begins and c before d, a also ends before d begins, or c before b. The engines for
+// objects know only positions. So such a history is first checked with each operation ended before its client's
+// next. That asks too much, and only a pass counts. Otherwise it is checked as it is, which asks too little,
+// and the checks that follow clients add their violations.
+
+// searchInTurns looks for a linearization that keeps the order of overlapping clients. If it finds one, it sets
+// the result of the search.
+func (j *judgement) searchInTurns(ctx context.Context) (found bool) {
+	result := linear.Check(ctx, inTurns(j.h, recorded.ClientOrderOf(j.h).Overlaps), j.view.Keys, j.searched(), j.searchOptions())
+	if result.Err != nil || result.Answer != linear.Holds {
+		return false
+	}
+	j.linear = result
+	j.valuesFitTurns = true
+	j.lacksClientOrder = j.versions && j.spec.Model.Register // versions may demand another order than values
+	return true
+}
+
+// inTurns returns a history in which the earlier operation of each turn ends just before the later one begins.
+func inTurns(h *histories.History, turns []recorded.Turn) *histories.History {
+	tight := *h
+	tight.Operations = slices.Clone(h.Operations)
+	ops := tight.Operations
+	inserted := make([]int32, h.Events) // by position: how many completions move to before it
+	for _, t := range turns {
+		inserted[ops[t.Later].Invoked]++
+	}
+	for at := 1; at < len(inserted); at++ {
+		inserted[at] += inserted[at-1]
+	}
+	tight.Events += len(turns)
+	for i := range ops {
+		ops[i].Invoked += inserted[ops[i].Invoked]
+		if ops[i].Completed != histories.Open {
+			ops[i].Completed += inserted[ops[i].Completed]
+		}
+	}
+	for _, t := range turns {
+		if earlier := &ops[t.Earlier]; earlier.Completed != histories.Open {
+			earlier.Completed = min(earlier.Completed, ops[t.Later].Invoked-1)
+		}
+	}
+	return &tight
+}
+
+// undisturbedTurns returns the overlapping turns on one key that positions can express: no other client
+// begins an operation on that key during the overlap.
+func (j *judgement) undisturbedTurns() (turns []recorded.Turn) {
+	ops := j.h.Operations
+	for _, onKey := range j.view.Keys {
+		next := map[int32]int{}                // by client: the place of its next operation in onKey
+		disturbed := make([]int32, len(onKey)) // by place: when another client begins its next operation
+		for at, i := range slices.Backward(onKey) {
+			op := &ops[i]
+			switch {
+			case at == len(onKey)-1:
+				disturbed[at] = histories.Open
+			case ops[onKey[at+1]].Process == op.Process:
+				disturbed[at] = disturbed[at+1]
+			default:
+				disturbed[at] = ops[onKey[at+1]].Invoked
+			}
+			if later, ok := next[op.Process]; ok && op.Completed < disturbed[later] && !op.Precedes(&ops[onKey[later]]) {
+				turns = append(turns, recorded.Turn{Earlier: i, Later: onKey[later]})
+			}
+			next[op.Process] = at
+		}
+	}
+	return turns
+}
+
+// followOverlappingClients adds what the order of clients shows, if the search did not keep it.
+func (j *judgement) followOverlappingClients(ctx context.Context) {
+	for _, f := range j.sessions.Flaws {
+		first := &j.h.Operations[f.First]
+		second := &j.h.Operations[f.Second]
+		if Level(f.Level) == MonotonicReads && j.answers[OrderedLag] != Violated && order.ObserverOf(j.h, first) == order.ObserverOf(j.h, second) {
+			j.flaw(KindRegress, "a client read an older value after a newer one", f.First, f.Second)
+		}
+	}
+	if j.spec.Model.Register && (j.answers[MonotonicWrites] == Undecided || j.answers[WritesFollowReads] == Undecided) {
+		for _, l := range sessionGuarantees { // the order of writes that was chosen contradicts a client
+			j.answers[l] = worseAnswer(j.answers[l], Undecided)
+		}
+	}
+	if j.linear.Answer == linear.Holds && j.model.growth != nil {
+		j.model.growth.judgeSessions(j)
+	}
+	j.applyImplications()
+	if j.answers[Linearizable] != Holds || j.valuesFitTurns {
+		return
+	}
+	if turns := j.undisturbedTurns(); len(turns) > 0 {
+		for _, f := range linear.Check(ctx, inTurns(j.h, turns), j.view.Keys, j.searched(), j.searchOptions()).Failures {
+			if len(f.Witness) > 0 {
+				j.flaw(KindNotLinearizable, "no order of the operations keeps both real time and the order of each client, up to", f.Witness...)
+			}
+		}
+	}
+	if j.answers[Linearizable] == Violated && !j.hasReads() {
+		j.answers[OrderedLag] = Undecided
+	}
+}
+
+// addSequentialOrder looks for one order of all operations on registers that keeps each client's. Without one,
+// they are not linearizable. The reason is "" unless that breaks the promise.
+func (j *judgement) addSequentialOrder(ctx context.Context, v *Verdict) (reason string) {
+	isOpen := func(l Level) bool { return v.Levels[l] == Undecided }
+	if !j.spec.Model.Register || (v.Levels[Linearizable] != Holds && !slices.ContainsFunc(sessionGuarantees, isOpen)) {
+		return ""
+	}
+	result := j.askCausal(ctx, causal.Sequential, j.decideCausal)
+	if result.Held == causal.Sequential && v.Levels[OrderedLag] == Holds {
+		for _, l := range sessionGuarantees {
+			if isOpen(l) {
+				v.Levels[l] = Holds
+			}
+		}
+	}
+	if v.Levels[Linearizable] != Holds {
+		return ""
+	}
+	return j.addUnaskedFlaw(v, result.Flaw, j.applyImplications)
+}
+
+// applyImplications is like the function, except that real time says nothing for clients whose order it lacks.
+func (j *judgement) applyImplications() {
+	implication.Apply(j.answers, func(stronger, weaker Level) bool {
+		isUnfounded := j.lacksClientOrder && j.answers[weaker] != Violated && weaker.needsClients() && !stronger.needsClients()
+		return stronger.Implies(weaker) && !isUnfounded
+	})
+}
+
+// clientsOverlap is the text of CodeClientsOverlap.
+const clientsOverlap = "some operations of one client are closer than the clocks can tell; a violation that takes both their order and real time to show may be missed"

@@ -1,0 +1,37 @@
+// Package implication draws the conclusions that follow from the order of consistency levels.
+package implication
+
+// The answers that say something about other levels.
+const (
+	holds    = "holds"
+	violated = "violated"
+)
+
+// Apply completes the answers for some levels. A broken level breaks all stronger ones, whatever their
+// answers were. A level that still holds then makes all weaker ones hold. It adds no level to the map.
+// implies must be transitive.
+func Apply[Level comparable, Answer ~string](answers map[Level]Answer, implies func(stronger, weaker Level) bool) {
+	spread(answers, violated, func(known, other Level) bool { return implies(other, known) })
+	spread(answers, holds, implies)
+}
+
+// spread gives an answer to each level for which it follows from a level that has it.
+func spread[Level comparable, Answer ~string](answers map[Level]Answer, answer Answer, follows func(known, other Level) bool) {
+	known := make([]Level, 0, len(answers))
+	for level, given := range answers {
+		if given == answer {
+			known = append(known, level)
+		}
+	}
+	for other, given := range answers {
+		if given == answer || given == violated {
+			continue
+		}
+		for _, level := range known {
+			if follows(level, other) {
+				answers[other] = answer
+				break
+			}
+		}
+	}
+}

@@ -1,0 +1,145 @@
+package formats
+
+import (
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/reference"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
+)
+
+// A blurredHistory is one history, as it happened and as a bad clock shows it.
+type blurredHistory struct {
+	*testing.T
+	exact, blurred *histories.History
+	about          string
+}
+
+// blur reads events with a clock error, or with times so coarse that many are equal.
+func blur(t *testing.T, random *rand.Rand, events []histories.Event) blurredHistory {
+	t.Helper()
+	exact, err := histories.FromEvents(events)
+	if err != nil {
+		t.Fatal(err)
+	}
+	o := Options{Order: ByTime, ClockError: time.Duration(random.IntN(8)) * time.Millisecond}
+	perTick := 1 + random.IntN(4)
+	for i := range events {
+		events[i].Time = int64(i/perTick) * 1e6
+	}
+	var text strings.Builder
+	if err := histories.WriteEvents(&text, events); err != nil {
+		t.Fatal(err)
+	}
+	got, err := read(o, text.String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return blurredHistory{t, exact, got.History, fmt.Sprintf("clock error %v\n%s", o.ClockError, &text)}
+}
+
+// check returns the verdicts on both histories, or nil. What holds for the exact one is never violated.
+func (b blurredHistory) check(m checker.Model, promise checker.Level) (exact, blurred *checker.Verdict) {
+	b.Helper()
+	o := checker.Options{Model: m, Promise: promise}
+	exact, exactErr := checker.Check(b.exact, o)
+	blurred, err := checker.Check(b.blurred, o)
+	if err = errors.Join(exactErr, err); errors.Is(err, checker.ErrNothingChecked) {
+		return nil, nil
+	} else if err != nil {
+		b.Fatalf("%v; %s", err, b.about)
+	}
+	if (exact.Kept == checker.Holds && blurred.Kept == checker.Violated) || blurred.Warns(checker.CodeInternalError) {
+		b.Fatalf("%s holds, but is %s: %s %q; %s", promise, blurred.Kept, blurred.Reason, blurred.Warnings, b.about)
+	}
+	return exact, blurred
+}
+
+// ignoresClock requires that a violation of a level is found with any clock. It returns 1 if that took the order of a client.
+func (b blurredHistory) ignoresClock(m checker.Model, promise checker.Level) (found int) {
+	b.Helper()
+	exact, blurred := b.check(m, promise)
+	if exact == nil || exact.Kept != checker.Violated || !b.blurred.ClientsOverlap {
+		return 0
+	}
+	if blurred.Kept != checker.Violated {
+		b.Fatalf("%s is violated, but is %s: %s; %s", promise, blurred.Kept, blurred.Reason, b.about)
+	}
+	return 1
+}
+
+func TestAClientOfRegistersKeepsItsOrderWithAnyClock(t *testing.T) {
+	t.Parallel()
+	var found, missed, broken int
+	for seed := range uint64(scale.Count(t, 5000)) {
+		random := rand.New(rand.NewPCG(seed, 87))
+		m := reference.LaggingMixture(random)
+		m.Values = 0
+		events, _ := m.Events(random)
+		b := blur(t, random, events)
+		found += b.ignoresClock(checker.CASRegister, checker.Causal)
+		found += b.ignoresClock(checker.CASRegister, checker.Sequential)
+		b.check(checker.CASRegister, checker.ReadYourWrites)
+		for _, level := range []checker.Level{checker.Linearizable, checker.OrderedLag} {
+			_, v := b.check(checker.CASRegister, level)
+			holds := reference.Holds(b.blurred, reference.Question{Lag: level == checker.OrderedLag, Path: -1})
+			switch {
+			case v == nil:
+			case v.Kept == checker.Violated && holds, v.Kept == checker.Holds && !holds && !v.Warns(checker.CodeClientsOverlap):
+				t.Fatalf("%s is %s (%s), and trying every order says %v; %s", level, v.Kept, v.Reason, holds, b.about)
+			case v.Kept == checker.Holds && !holds:
+				missed++
+			case !holds:
+				broken++
+			}
+		}
+	}
+	t.Logf("%d violations of client levels; of real time, %d do not pass, and %d pass with a warning", found, broken, missed)
+	if found < scale.Floor(t, 1000) {
+		t.Errorf("only %d violations", found)
+	}
+}
+
+func TestAClientOfTransactionsKeepsItsOrderWithAnyClock(t *testing.T) {
+	t.Parallel()
+	found := 0
+	for seed := range uint64(scale.Count(t, 3000)) {
+		random := rand.New(rand.NewPCG(seed, 88))
+		transactions := reference.RandomTransactions(random)
+		m := checker.RWRegister
+		if transactions.OnLists {
+			m = checker.ListAppend
+		}
+		b := blur(t, random, transactions.Events())
+		for _, level := range []checker.Level{checker.StrongSessionReadAtomic, checker.Causal, checker.Sequential} {
+			found += b.ignoresClock(m, level)
+		}
+		exact, blurred := b.check(m, checker.StrictSerializable)
+		if exact != nil && (blurred.Kept == checker.Undecided || (blurred.Kept == checker.Holds && !transactions.IsCausal())) {
+			t.Fatalf("strict-serializable is %s; %s", blurred.Kept, b.about)
+		}
+	}
+	if found < scale.Floor(t, 1000) {
+		t.Errorf("only %d violations", found)
+	}
+}
+
+func TestAClientOfOtherObjectsKeepsItsOrderWithinTheClockError(t *testing.T) {
+	for rows, want := range map[string]checker.Answer{
+		"1,enqueue,1,0,1\n1,enqueue,2,2,3\n1,dequeue,2,50,51\n1,dequeue,1,70,71\n": checker.Violated,
+		"1,enqueue,1,0,1\n2,enqueue,2,2,3\n1,dequeue,2,50,51\n1,dequeue,1,70,71\n": checker.Holds,
+		"1,add,1,0,1\n1,read,0,2,3\n2,read,0,3,4\n2,read,1,50,51\n":                checker.Violated,
+		"1,read,1,2,3\n1,write,1,2,2\n":                                            checker.Holds,
+	} {
+		v := verdict(t, spelling{Options{ClockError: 5 * time.Millisecond}, []string{"client,op,value,call_ms,return_ms\n" + rows}})
+		if v.Kept != want {
+			t.Errorf("got %s (%s), want %s for\n%s", v.Kept, v.Reason, want, rows)
+		}
+	}
+}
