@@ -28,8 +28,12 @@ func apparentLossWarning(h *histories.History, d *descriptor, v *Verdict) string
 		example = fmt.Sprintf("At %s, %s acknowledged the first that its successor never returned", words.Moment(write.Return, write.Completed), words.Node(h.Nodes[write.Node]))
 	} else {
 		first := loss.FirstSetback
+		subject := "the value"
+		if key := h.Keys[first.Read.Key]; !key.IsNil() {
+			subject = key.String()
+		}
 		example = fmt.Sprintf("At %.1f s, %s went back from %s to %s, and the newer values were never read again",
-			float64(first.Read.Return)/1e9, h.Keys[first.Read.Key], h.Data.Unpack(first.From.Result), h.Data.Unpack(first.Read.Result))
+			float64(first.Read.Return)/1e9, subject, h.Data.Unpack(first.From.Result), h.Data.Unpack(first.Read.Result))
 	}
 	return count + " to be lost. " + example + ". To prove a loss, add elements to a set (--workload set)"
 }

@@ -42,7 +42,7 @@ func CheckContext(ctx context.Context, h *histories.History, o Options) (*Verdic
 	log := LastLists(h)
 	if log == nil {
 		v, err := checkSeen(ctx, h, o)
-		v.review(h, nil, o)
+		v.review(ctx, h, nil, o)
 		return v, err
 	}
 	v, err := CheckWithLog(ctx, h, log, o)

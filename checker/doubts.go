@@ -1,6 +1,7 @@
 package checker
 
 import (
+	"context"
 	"fmt"
 	"slices"
 
@@ -11,7 +12,7 @@ import (
 
 // review adds what concerns a history as a whole, after all checks and the system's own log have
 // had their say. The verdict and the log may be nil.
-func (v *Verdict) review(h *histories.History, log *histories.Log, o Options) {
+func (v *Verdict) review(ctx context.Context, h *histories.History, log *histories.Log, o Options) {
 	if v == nil {
 		return
 	}
@@ -28,6 +29,10 @@ func (v *Verdict) review(h *histories.History, log *histories.Log, o Options) {
 	v.Incident = v.IncidentBy(nil)
 	v.warnOfUnknownNodes(h)
 	v.reviewSilentPaths(h, o, Model{d})
+	end := newEnding(h, d, o, v)
+	if text := end.unseenWriteWarning(ctx, v); text != "" {
+		v.Warn(CodeMaybeLost, text)
+	}
 	if !settled(h) {
 		v.Doubt(CodeUnsettled, "the system had not settled before the final reads")
 	}
@@ -37,11 +42,12 @@ func (v *Verdict) review(h *histories.History, log *histories.Log, o Options) {
 			v.Doubt(CodeNoFinalAnswer, why)
 		}
 	}
+	end.reviewUnreadNodes(ctx, v)
 }
 
 // nodesWithoutFinalAnswer names the nodes that answered before a position in the history but not after
 // it, over a path on which others did. Reads without an answer are not in a history. Only its leader
-// answers for a key with data, and that may be another node by then.
+// answers for a key with data or on a path of controllers, and that may be another node by then.
 func nodesWithoutFinalAnswer(h *histories.History, final int32) (why []string) {
 	scopes := incident.ScopesOf(h, true)
 	type asked struct{ path, node int16 }
@@ -62,8 +68,9 @@ func nodesWithoutFinalAnswer(h *histories.History, final int32) (why []string) {
 	if len(paths) == 0 {
 		return []string{"no node answered the final reads"}
 	}
+	ofLeaders := pathsOfLeaders(h, true)
 	for at := range before {
-		if paths[at.path] && !after[at] {
+		if paths[at.path] && !after[at] && !ofLeaders[at.path] {
 			why = append(why, fmt.Sprintf("%s answered none of the final reads over the path %s", h.Nodes[at.node], h.Paths[at.path]))
 		}
 	}

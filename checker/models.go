@@ -21,7 +21,7 @@ var (
 	Leadership        = Model{objects(model.Register, descriptor{name: "leadership", leaders: true, causal: true, end: endOfRegister})}
 	Mutex             = Model{objects(model.Mutex, descriptor{ambiguous: fallingTokens})}
 	Counter           = Model{objects(model.Counter, descriptor{growth: counterGrowth{}, end: endOfCounter, withSums: objects(model.CounterWithSums, descriptor{end: endOfCounter})})}
-	Set               = Model{objects(model.Set, descriptor{growth: setGrowth{}, end: endOfSet, invariant: (*judgement).followSetElements, leaveOut: (*check).forgetLostElements})}
+	Set               = Model{objects(model.Set, descriptor{growth: setGrowth{}, collects: true, end: endOfSet, invariant: (*judgement).followSetElements, leaveOut: (*check).forgetLostElements})}
 	Queue             = Model{objects(model.Queue, descriptor{unordered: objects(model.UnorderedQueue, descriptor{})})}
 	UnorderedQueue    = Model{objects(model.UnorderedQueue, descriptor{})}
 	PriorityQueue     = Model{objects(model.PriorityQueue, descriptor{})}
@@ -46,7 +46,7 @@ var (
 	// first read and the transfers before it show them.
 	Bank = Model{objects(model.Bank, descriptor{invariant: (*judgement).findImpossibleBalances})}
 	// ListAppend is lists to which transactions append.
-	ListAppend = Model{checkedAsWhole("list-append", OfTransactions, (*check).judgeLists, nil, functions.Txn)}
+	ListAppend = Model{collecting(checkedAsWhole("list-append", OfTransactions, (*check).judgeLists, nil, functions.Txn))}
 	// RWRegister is registers that transactions write; no value is written to a key twice.
 	RWRegister = Model{withVersions(checkedAsWhole("rw-register", OfTransactions, (*check).judgeRegisters, Registers.d, functions.Txn))}
 	// Log is logs that clients send messages to and poll them from.
@@ -82,6 +82,8 @@ type descriptor struct {
 	// OfObjects, it has only the name.
 	object *model.Model
 	judge  func(*check, context.Context) (*Verdict, error)
+	// collects is set if each change adds an element, and a read returns them all.
+	collects bool
 
 	// The next fields are for objects, and all are optional.
 
@@ -117,6 +119,11 @@ type descriptor struct {
 	searched *descriptor
 	// ordersByVersion is set if the version of a transaction is that of all its writes.
 	ordersByVersion bool
+}
+
+func collecting(d *descriptor) *descriptor {
+	d.collects = true
+	return d
 }
 
 func withVersions(d *descriptor) *descriptor {

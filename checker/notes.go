@@ -70,6 +70,7 @@ const (
 	CodeUnsent          Code = "unsent"
 	CodeLeaderUnchanged Code = "leader-unchanged"
 	CodeNoRecoverySeen  Code = "no-recovery-seen"
+	CodeSettledLate     Code = "settled-late"
 	CodeNodesDown       Code = "nodes-down"
 	CodePowerLossMild   Code = "power-loss-mild"
 	CodePowerLossHarsh  Code = "power-loss-harsh"

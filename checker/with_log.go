@@ -81,7 +81,7 @@ func CheckWithLog(ctx context.Context, h *histories.History, log *histories.Log,
 	}
 	v.WithLog.contradict(h, r)
 	v.concludeLog()
-	v.review(h, log, o)
+	v.review(ctx, h, log, o)
 	v.setHolds()
 	return v, nil
 }

@@ -16,13 +16,14 @@ import (
 //   - after a fault has begun, a node or a client goes back from a newer value to an older one,
 //   - none of the writes that were acknowledged in between is ever read again,
 //   - no other old value appears, unlike on a node that replays its log,
+//   - the node that acknowledged them has not simply gone on, unlike beside a replica that lags,
 //   - if the node had restarted, no other is known to have kept the writes (see replay.go), and
 //   - once a later write has been read, the older value is gone too, unlike on a node that is stuck.
 //
 // Here the writes of 2 and 3 appear to be lost:
 //
 //	write 1 at a
-//	a fault begins
+//	a fault hits a
 //	write 2 at a
 //	write 3 at a
 //	read 3 at b
@@ -83,12 +84,39 @@ func lastingSetbacks(h *histories.History, faults []recorded.Fault, brokePromise
 			return len(later) > 0 && later[0].Node == read.Node && !wasCutOff(h, faults, later[0].Operation) && wasCutOff(h, faults, from.value.write)
 		}
 		for _, s := range story.firstSetbacks(counts) {
-			if story.nodeThatKeptWrites(h, faults, leaders, s.Read) == "" {
+			if story.nodeThatKeptWrites(h, faults, leaders, s.Read) == "" && !story.writerKeptWrites(h, faults, leaders, s) {
 				all = append(all, s)
 			}
 		}
 	}
 	return all
+}
+
+// writerKeptWrites reports whether a setback concerns only a replica. Another node acknowledged the last of
+// the writes and also the next one, and never went back. In between, it was not cut off, no node was
+// killed, and no leader changed.
+func (k *keyStory) writerKeptWrites(h *histories.History, faults []recorded.Fault, leaders termsByKey, s Setback) bool {
+	last := s.writes[len(s.writes)-1]
+	writer := last.Node
+	if writer == 0 || s.Read.Node == 0 || writer == s.Read.Node {
+		return false
+	}
+	laterWrites := k.writes[invokedBefore(k.writes, s.Read.Invoked):]
+	next := firstAtEachNode(slices.All(laterWrites), len(h.Nodes))[writer]
+	if next == nil || next.value.lastRead < 0 {
+		return false
+	}
+	led := leaders.leadersDuring(h.Keys[last.Key], last.Invoked, next.Completed)
+	if len(led) > 1 || slices.Contains(led, h.Nodes[s.Read.Node]) {
+		return false
+	}
+	mayHaveCostIt := func(f recorded.Fault) bool {
+		return f.Overlaps(last.Invoked, next.Completed) && (f.MayKill() || f.MayHit(h.Nodes[writer]))
+	}
+	old := k.valueOf(s.Read.Result)
+	wentBack := func(read storyStep) bool { return read.value == old && read.Node == writer }
+	sinceLast := k.reads[invokedBefore(k.reads, last.Completed):invokedBefore(k.reads, old.lastRead+1)]
+	return !slices.ContainsFunc(faults, mayHaveCostIt) && !slices.ContainsFunc(sinceLast, wentBack)
 }
 
 // Setback is a read that returned an older value than the read from, and the writes that it undid.

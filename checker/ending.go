@@ -1,0 +1,204 @@
+package checker
+
+import (
+	"context"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker/internal/linear"
+	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// ending tells whether the last reads of a history were stale, over all paths and in any model of objects or
+// transactions. Such a read is lag only if the lag ended, which the history then does not show. See
+// ending_unread.go for nodes that may be stuck, and ending_unseen.go for writes that may be lost.
+type ending struct {
+	*check
+	final int32
+	keys  []keyAccesses
+	work  int // see mostEndingWork
+}
+
+// keyAccesses has the successful reads of a key, and its changes that did not fail, in order of invocation.
+type keyAccesses struct {
+	index          int32
+	name           histories.Value
+	reads, changes []keyAccess
+}
+
+// keyAccess is an operation, and what it wrote to a key or read there.
+type keyAccess struct {
+	op    int32
+	state keyState
+}
+
+// keyState is a value, or a list that a transaction read.
+type keyState struct {
+	value histories.Datum
+	list  histories.Prefix
+}
+
+// newEnding returns an ending without keys if no read can have been stale.
+func newEnding(h *histories.History, d *descriptor, o Options, v *Verdict) *ending {
+	e := &ending{check: &check{h: h, model: d, options: &o}, final: recorded.FinalReads(h)}
+	if v.Verdict == ClassLinearizable || (d.subject != OfObjects && d.subject != OfTransactions) {
+		return e
+	}
+	o.Model = Model{d}
+	e.h = h.Fork()
+	var err error
+	if e.model, e.spec, err = newSpec(e.h, &o); err != nil {
+		return e
+	}
+	e.faults = recorded.Faults(h)
+	if e.hasSteps() {
+		e.addSteps()
+	} else {
+		e.addOperations()
+	}
+	return e
+}
+
+// hasSteps reports whether the keys are those of the steps of transactions.
+func (e *ending) hasSteps() bool {
+	return e.model.subject == OfTransactions || e.spec.Model == model.Registers
+}
+
+func (e *ending) addOperations() {
+	for key, name := range e.h.Keys {
+		e.keys = append(e.keys, keyAccesses{index: int32(key), name: name})
+	}
+	acts := e.spec.Actions(e.h)
+	for i := range e.h.Operations {
+		op := &e.h.Operations[i]
+		k := &e.keys[op.Key]
+		switch {
+		case op.Outcome == histories.Failed:
+		case op.F != histories.Read && acts[op.F] != model.ActRead:
+			k.changes = append(k.changes, keyAccess{int32(i), keyState{value: order.Written(op)}})
+		case op.Outcome == histories.Happened && !model.SkipsRead(&e.spec, op, model.ActRead):
+			k.reads = append(k.reads, keyAccess{int32(i), keyState{value: op.Result}})
+		}
+	}
+}
+
+func (e *ending) addSteps() {
+	for key, name := range e.h.Data.StepKeys() {
+		e.keys = append(e.keys, keyAccesses{index: int32(key), name: e.h.Data.Unpack(name)})
+	}
+	for i := range e.h.Operations {
+		op := &e.h.Operations[i]
+		_, _, answered := e.h.Data.Steps(op.Result)
+		for n, to := stepsOf(e.h, op); n < to && op.Outcome != histories.Failed; n++ {
+			s := e.h.Data.Step(n)
+			k := &e.keys[s.Key]
+			access := keyAccess{int32(i), keyState{s.Value, s.Prefix}}
+			if s.Changes() {
+				k.changes = append(k.changes, access)
+			} else if answered {
+				k.reads = append(k.reads, access)
+			}
+		}
+	}
+}
+
+func (e *ending) operation(a keyAccess) *histories.Operation { return &e.h.Operations[a.op] }
+
+// wasDue reports whether a change was acknowledged before a read began.
+func (e *ending) wasDue(change, read keyAccess) bool {
+	return e.operation(change).Outcome == histories.Happened && e.operation(change).Precedes(e.operation(read))
+}
+
+// missedBy returns the first change that was due and that a read lacks, or noOp if the read may be fresh. If
+// the model does not tell which one it lacks, it returns the last that was due.
+func (e *ending) missedBy(ctx context.Context, k *keyAccesses, read keyAccess) int32 {
+	switch {
+	case e.model.collects:
+		return e.firstAbsent(k, read)
+	case e.namesMissedWrite():
+		return e.firstNewer(k, read)
+	case e.fitsChanges(ctx, k, read):
+		return noOp
+	}
+	for _, change := range slices.Backward(k.changes) {
+		if e.wasDue(change, read) {
+			return change.op
+		}
+	}
+	return noOp
+}
+
+// namesMissedWrite reports whether a stale read shows which write it lacks, as a sum does not.
+func (e *ending) namesMissedWrite() bool {
+	return e.model.collects || e.hasSteps() || e.spec.Model.Register
+}
+
+// firstAbsent is missedBy for sets and lists.
+func (e *ending) firstAbsent(k *keyAccesses, read keyAccess) int32 {
+	has := make(map[histories.Datum]bool, len(k.changes))
+	if list := read.state.list; list.Length > 0 {
+		e.h.Data.EachOfList(list.List, func(element histories.Datum, known bool, length uint32) {
+			if known && length <= list.Length {
+				has[element] = true
+			}
+		})
+	} else {
+		e.h.Data.Unpack(read.state.value).EachElement(func(v histories.Value) { has[e.h.Data.Pack(v)] = true })
+	}
+	for _, change := range k.changes {
+		if e.wasDue(change, read) && !has[change.state.value] {
+			return change.op
+		}
+	}
+	return noOp
+}
+
+// firstNewer is missedBy for registers.
+func (e *ending) firstNewer(k *keyAccesses, read keyAccess) int32 {
+	written := int32(-1)
+	for _, change := range k.changes {
+		if change.state == read.state && !e.operation(read).Precedes(e.operation(change)) {
+			written = max(written, e.operation(change).Completed)
+		}
+	}
+	for _, change := range k.changes {
+		if e.operation(change).Invoked > written && e.wasDue(change, read) {
+			return change.op
+		}
+	}
+	return noOp
+}
+
+// mostEndingWork limits the searches of fitsChanges. Each counts as the keys of the history and the changes of one.
+const mostEndingWork = 1 << 22
+
+// fitsChanges reports whether a read may be linearizable with the changes alone.
+func (e *ending) fitsChanges(ctx context.Context, k *keyAccesses, read keyAccess) bool {
+	if e.work > mostEndingWork {
+		return true
+	}
+	e.work += len(e.keys) + len(k.changes)
+	ops := []int32{read.op}
+	first := k.reads[0] // may be all that shows the initial state
+	if first != read && !slices.ContainsFunc(k.changes, func(change keyAccess) bool { return e.wasDue(change, first) }) {
+		ops = append(ops, first.op)
+	}
+	for _, change := range k.changes {
+		ops = append(ops, change.op)
+	}
+	slices.Sort(ops)
+	byKey := make([][]int32, len(e.keys))
+	byKey[k.index] = ops
+	failures := linear.Check(ctx, e.h, byKey, e.searched(), e.searchOptions()).Failures
+	return len(failures) == 0 || !slices.Contains(failures[0].Witness, read.op) // changes may contradict each other
+}
+
+// ofKey returns words such as " of k0", or none if the history has no keys.
+func (k *keyAccesses) ofKey() string {
+	if k.name.IsNil() {
+		return ""
+	}
+	return " of " + short(k.name)
+}

@@ -1,0 +1,152 @@
+package checker
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/checker/internal/words"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// A node looks stuck if it missed a write for so long with no fault in force.
+const looksStuckAfter = int64(5 * time.Second)
+
+// mostUnreadNamed is how many nodes a warning names.
+const mostUnreadNamed = 6
+
+// reviewUnreadNodes reports the nodes that the final reads left out, although they were stale:
+//
+//	write 1 at a
+//	read nil at b
+//	the system settles
+//	read 1 at a
+//
+// Nothing shows that b caught up. That is a warning, and a doubt if b looks stuck on a path that promises to
+// catch up.
+func (e *ending) reviewUnreadNodes(ctx context.Context, v *Verdict) {
+	if e.final == histories.Open || len(e.keys) == 0 || v.Warns(CodeNoFinalAnswer) {
+		return
+	}
+	ofLeaders := pathsOfLeaders(e.h, false)
+	var lagging, stuck []string
+	for n := range e.keys {
+		k := &e.keys[n]
+		for _, read := range e.lastReadsBeforeFinal(k, ofLeaders) {
+			op := e.operation(read)
+			path := e.h.Paths[op.Path]
+			if len(e.options.Paths) > 0 && !slices.Contains(e.options.Paths, path) {
+				continue
+			}
+			name := cmp.Or(e.h.Nodes[op.Node], "a client") + words.Prefixed(" on path ", path)
+			switch missed := e.missedBy(ctx, k, read); {
+			case missed == noOp:
+			case e.calmTimeBetween(&e.h.Operations[missed], op) >= looksStuckAfter && e.promise(path).Implies(OrderedLag) && !e.allows(KindStuck):
+				stuck = append(stuck, name)
+			default:
+				lagging = append(lagging, name)
+			}
+		}
+	}
+	const text = "no final read shows whether %s caught up after %s"
+	switch {
+	case len(stuck) > 0:
+		v.Doubt(CodeNoFinalAnswer, fmt.Sprintf(text, someOf(stuck), "being stale for seconds with no fault in force"))
+	case len(lagging) > 0:
+		v.Warn(CodeNoFinalReads, fmt.Sprintf(text, someOf(lagging), "a last read that was stale"))
+	}
+}
+
+func someOf(names []string) string {
+	slices.Sort(names)
+	names = slices.Compact(names)
+	if more := len(names) - mostUnreadNamed; more > 0 {
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:mostUnreadNamed], ", "), more)
+	}
+	return words.Nodes(names)
+}
+
+// lastReadsBeforeFinal returns the last read of a key on each node and path that has no final read of it. On a
+// path of leaders, only the last node counts.
+func (e *ending) lastReadsBeforeFinal(k *keyAccesses, ofLeaders []bool) (reads []keyAccess) {
+	seen := map[recorded.NodeAndPath]bool{}
+	for _, read := range slices.Backward(k.reads) {
+		op := e.operation(read)
+		at := recorded.NodeAndPath{Node: op.Node, Path: op.Path}
+		if ofLeaders[op.Path] {
+			at.Node = 0
+		}
+		if seen[at] {
+			continue
+		}
+		seen[at] = true
+		if op.Invoked <= e.final {
+			reads = append(reads, read)
+		}
+	}
+	return reads
+}
+
+// calmTimeBetween returns how long before a read both a write and all faults had ended. It is at most 0
+// without times.
+func (e *ending) calmTimeBetween(write, read *histories.Operation) int64 {
+	if write.Return == histories.UnknownTime || read.Call == histories.UnknownTime {
+		return 0
+	}
+	since := write.Return
+	for _, f := range e.faults {
+		if f.Start < read.Completed {
+			since = max(since, min(f.To, read.Call))
+		}
+	}
+	return read.Call - since
+}
+
+// pathsOfLeaders reports for each path whether only leaders serve it, so that a former one owes no final
+// read. Either the history says so, or all nodes that answered on it have led, and no two of them served a
+// key together before the first fault or in the final reads. If ofCluster is set, leaders of keys do not count.
+func pathsOfLeaders(h *histories.History, ofCluster bool) []bool {
+	hasLed := make([]bool, len(h.Nodes))
+	for _, t := range h.Terms() {
+		if node := slices.Index(h.Nodes, t.Node); node > 0 && (t.Key.IsNil() || !ofCluster) {
+			hasLed[node] = true
+		}
+	}
+	final := recorded.FinalReads(h)
+	firstFault := recorded.NextFaultStart(recorded.Faults(h), -1)
+	type service struct {
+		key     int32
+		path    int16
+		isFinal bool
+	}
+	servers := map[service][]int16{} // in the order in which they began
+	roles := recorded.RolesIn(h, nil, nil)
+	only := slices.Repeat([]bool{true}, len(h.Paths))
+	for i := range h.Operations {
+		op := &h.Operations[i]
+		if !only[op.Path] || op.Outcome != histories.Happened || !roles.Reads(op) {
+			continue
+		}
+		only[op.Path] = hasLed[op.Node]
+		s := service{op.Key, op.Path, op.Invoked > final}
+		if op.Invoked > firstFault && !s.isFinal {
+			continue
+		}
+		switch nodes := servers[s]; {
+		case len(nodes) > 0 && nodes[len(nodes)-1] == op.Node:
+		case len(nodes) > 0 && s.isFinal, slices.Contains(nodes, op.Node):
+			only[op.Path] = false
+		default:
+			servers[s] = append(nodes, op.Node)
+		}
+	}
+	declared := h.LeaderOnly().Paths
+	for path, name := range h.Paths {
+		only[path] = only[path] || slices.Contains(declared, name)
+	}
+	return only
+}

@@ -1,0 +1,124 @@
+package checker
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/checker/internal/words"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// A write that is lost before anybody builds on it looks like lag that has not ended yet:
+//
+//	add 1 at a
+//	a is killed
+//	read 0 at a
+//	read 0 at b
+//
+// Without final reads, one order explains this. But the history must not count as one in which nothing was
+// lost. So there is a warning if the last reads of a key are stale, unless that is ordinary lag. It is if the
+// node that last had the write was not disturbed, and also
+//
+//   - that node has returned the write, or
+//   - only one read is stale, at another node, or
+//   - the reads were stale only for the last moment of the history.
+
+// The last moment is shorter than lastMoment, and than this part of the history.
+const (
+	lastMoment     = int64(time.Second)
+	lastMomentPart = 10
+)
+
+// mostStatesTried is how many different results at the end of a key are looked at.
+const mostStatesTried = 16
+
+// unseenWriteWarning returns that warning, if the verdict does not fail or tell of a loss anyway.
+func (e *ending) unseenWriteWarning(ctx context.Context, v *Verdict) string {
+	if e.model.leaders || v.Kept != Holds || v.Lost != nil || v.ProvenLosses() > 0 || v.Warns(CodeMaybeLost) {
+		return ""
+	}
+	terms := e.h.Terms()
+	for n := range e.keys {
+		k := &e.keys[n]
+		tail := e.staleTailOf(ctx, k)
+		if len(tail.reads) == 0 || e.isOrdinaryLag(k, tail, terms) {
+			continue
+		}
+		first := e.operation(tail.reads[0])
+		text := fmt.Sprintf("an acknowledged write may be lost, or only late: every read%s from %s on was stale", k.ofKey(), words.Moment(first.Call, first.Invoked))
+		if e.final == histories.Open {
+			text += ". To tell, record the event final-reads, and read again after it"
+		}
+		return text
+	}
+	return ""
+}
+
+// staleTail is the stale reads with which a key ends.
+type staleTail struct {
+	reads []keyAccess
+	// missed is a write that the last of them may lack, and fresh the read before them, or noOp.
+	missed, fresh int32
+	// isLonger is set if earlier reads may be stale too.
+	isLonger bool
+}
+
+func (e *ending) staleTailOf(ctx context.Context, k *keyAccesses) staleTail {
+	tail := staleTail{missed: noOp, fresh: noOp}
+	missedBy := map[keyState]int32{}
+	tries := 0
+	for n, read := range slices.Backward(k.reads) {
+		missed, known := missedBy[read.state]
+		if !known || !e.h.Operations[missed].Precedes(e.operation(read)) {
+			if tries == mostStatesTried {
+				tail.isLonger = true
+				break
+			}
+			tries++
+			missed = e.missedBy(ctx, k, read)
+			missedBy[read.state] = missed
+		}
+		if missed == noOp {
+			tail.fresh = read.op
+			break
+		}
+		tail.reads = k.reads[n:]
+		if tail.missed == noOp || !e.namesMissedWrite() {
+			tail.missed = missed
+		}
+	}
+	return tail
+}
+
+func (e *ending) isOrdinaryLag(k *keyAccesses, tail staleTail, terms []histories.Term) bool {
+	if tail.isLonger && !e.namesMissedWrite() {
+		return false
+	}
+	lastRead := tail.reads[len(tail.reads)-1]
+	last := e.operation(lastRead)
+	holder := &e.h.Operations[tail.missed]
+	wasReturned := tail.fresh != noOp && holder.Precedes(&e.h.Operations[tail.fresh])
+	if wasReturned {
+		holder = &e.h.Operations[tail.fresh]
+	}
+	node := e.h.Nodes[holder.Node]
+	disturbs := func(f recorded.Fault) bool {
+		return f.Overlaps(holder.Invoked, last.Completed) && (node == "" || f.MayHit(node))
+	}
+	replaces := func(t histories.Term) bool {
+		return t.Began.Position > holder.Invoked && t.Node != node && (t.Key.IsNil() || t.Key == k.name)
+	}
+	switch {
+	case slices.ContainsFunc(e.faults, disturbs), slices.ContainsFunc(terms, replaces):
+		return false
+	case wasReturned, len(tail.reads) == 1 && last.Node != holder.Node:
+		return true
+	}
+	lag := order.Lag(e.h, tail.missed, lastRead.op)
+	length := last.Call - e.h.Operations[0].Call
+	return lag >= 0 && lag < min(lastMoment, length/lastMomentPart)
+}
