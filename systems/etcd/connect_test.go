@@ -3,7 +3,6 @@ package etcd
 import (
 	"errors"
 	"testing"
-	"time"
 
 	"github.com/stalemate-io/stalemate/internal/testing/accesstest"
 	"github.com/stalemate-io/stalemate/places/local"
@@ -23,7 +22,7 @@ func TestForeignMembersWithTLSAndUsers(t *testing.T) {
 		"--data-dir=" + t.TempDir(), "--listen-client-urls=https://" + at[0], "--advertise-client-urls=https://" + at[0],
 		"--listen-peer-urls=http://" + at[1], "--initial-advertise-peer-urls=http://" + at[1], "--initial-cluster=default=http://" + at[1],
 		"--cert-file=" + c.Server, "--key-file=" + c.ServerKey, "--trusted-ca-file=" + c.CA, "--client-cert-auth",
-		"--auth-token-ttl=1",
+		"--bcrypt-cost=4", "--unsafe-no-fsync", // or a login takes seconds on a busy machine
 	}})
 	as := func(user, password string) *System {
 		s := NewSystem()
@@ -69,9 +68,14 @@ func TestForeignMembersWithTLSAndUsers(t *testing.T) {
 	}
 	err = ask()
 	first := client.token
-	for end := time.Now().Add(time.Minute); client.token == first && err == nil && time.Now().Before(end); time.Sleep(3 * time.Second) {
-		err = errors.Join(err, ask())
+	root, rootErr := as("root", "secret").access.Credentials()
+	if rootErr != nil {
+		t.Fatal(rootErr)
 	}
+	admin := newMember("root", at[0], root)
+	defer admin.close()
+	ended := admin.call(t.Context(), "auth/user/changepw", some{"name": "alice", "password": "secret"}, &some{})
+	err = errors.Join(err, ended, ask())
 	if err != nil || client.token == first {
 		t.Errorf("the token %s became %s: %v", first, client.token, err)
 	}
