@@ -3,6 +3,7 @@ package experiment
 import (
 	"context"
 	"errors"
+	"math"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -20,6 +21,7 @@ type fake struct {
 	hangs   bool          // a node that was killed never serves again
 	stale   bool          // reads of the path sync miss the newest write
 
+	frozen  atomic.Bool // reads of the path sync at n3 miss all writes
 	silent  atomic.Bool // n3 answers no more
 	started atomic.Int64
 }
@@ -130,6 +132,8 @@ func (c *fakeClient) Invoke(_ context.Context, op systems.Op) systems.Outcome {
 		return systems.Outcome{Type: histories.Fail, Err: errors.New("no answer")}
 	case op.F != "read":
 		return c.write(op.Key, op.Value)
+	case c.frozen.Load() && op.Path == "sync" && c.node == "n3":
+		return c.read(op.Key, math.MaxInt)
 	case c.stale && op.Path == "sync":
 		return c.read(op.Key, 1)
 	}

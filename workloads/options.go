@@ -101,13 +101,14 @@ const askAgain = 50 * time.Millisecond
 func (o Options) AwaitAgreement(ctx context.Context, agree func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(ctx, o.Settle)
 	defer cancel()
+	deadline, _ := ctx.Deadline() // a connection may notice it before ctx does
 	var err error
 	for {
 		now := agree(ctx)
 		if now == nil {
 			return nil
 		}
-		if err == nil || ctx.Err() == nil { // otherwise it was only interrupted
+		if err == nil || (ctx.Err() == nil && time.Now().Before(deadline)) { // otherwise it was only interrupted
 			err = now
 		}
 		select {

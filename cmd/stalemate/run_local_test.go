@@ -57,7 +57,7 @@ func runForReal(t *testing.T, system, on string) {
 	c := newRun(experiment.Systems())
 	c.SilenceUsage, c.SilenceErrors = true, true
 	c.SetArgs([]string{system, "--on=" + on, "--store", store, "--brokers=3", "--partitions=4", "--clients=9",
-		"--faults=kill-leader", "--fault-for=1s", "--time=3s", "--settle=2s", "--seed=3"})
+		"--faults=kill-leader", "--fault-for=1s", "--time=3s", "--settle=1m", "--seed=3"})
 	c.SetOut(io.Discard)
 	c.SetErr(io.Discard)
 	if err := c.ExecuteContext(t.Context()); err != nil {

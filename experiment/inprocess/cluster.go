@@ -164,7 +164,7 @@ func (c Cluster[S]) givenSettings() (flags []lab.Flag) {
 	return flags
 }
 
-// readPaths returns the read paths. The final reads use the first, so one with the strongest promise comes first.
+// readPaths returns the read paths. All nodes must agree on the first before the load, so it has the strongest promise.
 func readPaths(reads map[string]stalemate.Level) (all []systems.Path, err error) {
 	if len(reads) == 0 {
 		reads = map[string]stalemate.Level{"get": checker.Linearizable}

@@ -222,15 +222,27 @@ func (w *Workload) readUp(ctx context.Context, sender *workloads.Sender, reader 
 	return nil
 }
 
-// Final makes a new reader read every log from its first message to its last one.
+// Final makes a new reader at each node read every log from its first message to its last one.
 // settled reports whether Settle succeeded.
 func (w *Workload) Final(ctx context.Context, settled bool) {
 	w.load.Recorder.Note(workloads.FinalReads(settled))
+	nodes := w.logs.Nodes()
+	if w.options.Roles == nil { // the crew is that of brokers, whose readers all go to a log's leader
+		nodes = nodes[:1]
+	}
+	for _, node := range nodes {
+		if err := w.readAllAt(ctx, node); err != nil && !settled {
+			return // the history shows what was not read, and cannot pass
+		}
+	}
+}
+
+func (w *Workload) readAllAt(ctx context.Context, node string) error {
 	ctx, cancel := context.WithTimeout(ctx, w.options.Settle)
 	defer cancel()
-	reader := &client{logs: w.logs, node: w.logs.Nodes()[0], role: systems.Reader, known: w.known}
+	reader := &client{logs: w.logs, node: node, role: systems.Reader, known: w.known}
 	w.agents = append(w.agents, workloads.Agent{Client: reader}) // to be closed
-	_ = w.readUp(ctx, w.load.Sender(reader, ""), reader)         // the history shows what was not read
+	return w.readUp(ctx, w.load.Sender(reader, ""), reader)
 }
 
 // Close closes every client.

@@ -24,6 +24,6 @@
 //
 // The keys are created before the clients start, and recorded as the first writes, so
 // that a history can be checked without further information. After the last fault the
-// workload waits until all nodes agree, and reads every key on every node once more:
+// workload waits until all nodes agree, and reads every key on every node and path once more:
 // these reads are marked "final", and follow the nemesis event "final-reads".
 package register

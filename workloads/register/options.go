@@ -15,9 +15,12 @@ type Options struct {
 	// Model is the type of the keys, in the terms of package checker: a register of some
 	// kind, a set, a counter or a queue.
 	Model string
-	// The final reads use the path Final, and each path of Caches that is also in Paths.
+	// The final reads use all of Paths, and the path Final. That, and each path of Caches that is also in
+	// Paths, must work on every node before the load.
 	Final  string
 	Caches []string
+	// Unpromised has those of the other paths on which the nodes need never agree.
+	Unpromised []string
 	// OneWriter gives each register a single writer if the system returns no versions:
 	// the order of several writers' values could not be determined.
 	OneWriter bool

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -45,11 +44,14 @@ type Workload struct {
 	keys     int    // that were created
 	unfollow func() // ends followLeaders
 
-	agents []workloads.Agent
+	agents      []workloads.Agent
+	firstReader int // in agents
 	// finals read each node at the end. They are open from the start, so that settling
 	// requires nothing that only a healthy system can do, such as opening a session.
 	finals []workloads.Agent
-	spares []workloads.Agent
+	// borrowed are readers of the load, which do the same on the remaining paths.
+	borrowed []workloads.Agent
+	spares   []workloads.Agent
 }
 
 // New returns a workload that records into rec.
@@ -85,6 +87,7 @@ func (w *Workload) Setup(ctx context.Context) error {
 	if err := w.Settle(ctx); err != nil {
 		return fmt.Errorf("the nodes disagree before any fault: %w", err)
 	}
+	w.borrowReaders()
 	return nil
 }
 
@@ -125,6 +128,7 @@ func (w *Workload) create(ctx context.Context, count int) error {
 // open opens all clients.
 func (w *Workload) open(ctx context.Context) error {
 	writers := w.writers()
+	w.firstReader = len(writers)
 	w.agents = append(writers, w.options.ReadingAgents(w.readingNodes(), w.options.nextRead)...)
 	load := len(w.agents)
 	for _, node := range w.readingNodes() {
@@ -177,7 +181,7 @@ func (w *Workload) writers() []workloads.Agent {
 	return writers
 }
 
-// finalPaths lists the paths of the final reads.
+// finalPaths lists the paths that have clients of their own for the final reads.
 func (w *Workload) finalPaths() []string {
 	paths := []string{w.options.Final}
 	for _, p := range w.options.Caches {
@@ -195,114 +199,6 @@ func (w *Workload) Load(ctx context.Context, stop <-chan struct{}) {
 		w.unfollow = w.followLeaders()
 	}
 	w.load.Run(ctx, stop, w.agents)
-}
-
-// Settle reads every register on every node until all return the same version, or the
-// same value if there are no versions. If the time is up, it returns the remaining
-// difference.
-func (w *Workload) Settle(ctx context.Context) error { return w.options.AwaitAgreement(ctx, w.agree) }
-
-// state is what a read shows about the progress of a node: a version, or a value if the
-// system has no versions.
-type state struct {
-	version histories.Version
-	value   histories.Value
-}
-
-func stateOf(o systems.Outcome) state {
-	if _, known := o.Version.Get(); known {
-		return state{version: o.Version}
-	}
-	return state{value: o.Value}
-}
-
-func (s state) String() string {
-	if _, known := s.version.Get(); known {
-		return "version " + s.version.String()
-	}
-	return "value " + s.value.String()
-}
-
-// agree queries every node once and returns the difference. Elements that can only be
-// removed are removed, until nothing is left.
-func (w *Workload) agree(ctx context.Context) error {
-	if w.kind.consumes {
-		return w.drain(ctx)
-	}
-	seen := make([]map[string]state, len(w.finals))
-	errs := make([]error, len(w.finals))
-	var wait sync.WaitGroup
-	for i, f := range w.finals {
-		wait.Go(func() {
-			seen[i] = map[string]state{}
-			for k := range w.keys {
-				o := w.readFinal(ctx, f, k)
-				if o.Type != histories.OK && k > 0 { // the node has answered before, so its answers are kept
-					o = w.readFinal(ctx, f, k)
-				}
-				if o.Type != histories.OK {
-					errs[i] = fmt.Errorf("%s of %s on %s: %w", f.Path, workloads.KeyName(k), f.Node, o.Err)
-					return
-				}
-				seen[i][workloads.KeyName(k)] = stateOf(o)
-			}
-		})
-	}
-	wait.Wait()
-	if err := errors.Join(errs...); err != nil {
-		return err
-	}
-	for i, f := range w.finals[1:] {
-		for k := range w.keys {
-			key, first := workloads.KeyName(k), w.finals[0]
-			if a, b := seen[0][key], seen[i+1][key]; a != b {
-				return fmt.Errorf("%s of %s is at %v on %s, %s at %v on %s",
-					first.Path, key, a, first.Node, f.Path, b, f.Node)
-			}
-		}
-	}
-	return nil
-}
-
-// readFinal reads a register without recording that.
-func (w *Workload) readFinal(ctx context.Context, f workloads.Agent, k int) systems.Outcome {
-	ctx, cancel := context.WithTimeout(ctx, w.load.Patience())
-	defer cancel()
-	return f.Client.Invoke(ctx, systems.Op{F: w.kind.read, Key: workloads.KeyName(k), Path: f.Path})
-}
-
-// drain removes everything that is left, and records it.
-func (w *Workload) drain(ctx context.Context) error {
-	f := w.finals[0]
-	sender := w.load.Sender(f.Client, f.Node)
-	for k := range w.keys {
-		for {
-			o := sender.Send(ctx, systems.Op{F: w.kind.read, Key: workloads.KeyName(k), Path: f.Path})
-			if o.Type != histories.OK {
-				return fmt.Errorf("taking what is left of %s on %s: %w", workloads.KeyName(k), f.Node, o.Err)
-			}
-			if o.Value.IsNil() {
-				break
-			}
-		}
-	}
-	return nil
-}
-
-// Final reads every register on every node and records these as the run's last
-// operations. settled reports whether Settle succeeded.
-func (w *Workload) Final(ctx context.Context, settled bool) {
-	w.load.Recorder.Note(workloads.FinalReads(settled))
-	var wait sync.WaitGroup
-	for _, f := range w.finals {
-		wait.Go(func() {
-			sender := w.load.Sender(f.Client, f.Node)
-			for k := range w.keys {
-				sender.Send(ctx, systems.Op{F: w.kind.read, Key: workloads.KeyName(k), Path: f.Path}, workloads.Final)
-			}
-		})
-	}
-	wait.Wait()
 }
 
 // Close closes every client.

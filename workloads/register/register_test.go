@@ -30,7 +30,7 @@ func options() Options {
 type log struct{ strings.Builder }
 
 // whole runs all phases on f for a while and gives the events.
-func whole(t *testing.T, f *fake, o Options, length time.Duration) []histories.Event {
+func whole(t *testing.T, f System, o Options, length time.Duration) []histories.Event {
 	t.Helper()
 	var out log
 	rec := histories.NewRecorder(&out)

@@ -46,7 +46,8 @@ type crowd struct {
 	moved, produced []protocol.Partition
 	topic           systems.Topic
 	unfollow        func()
-	named           int // how many names clients have taken
+	named           int   // how many names clients have taken
+	difference      error // with which Settle last ended
 
 	callers             []protocol.Caller // of the spare clients
 	ok, failed, unknown atomic.Int64
@@ -144,11 +145,43 @@ func (c *crowd) Load(ctx context.Context, length time.Duration) error {
 	return c.visit(ctx, clients)
 }
 
-// Final asks every broker once more. The history shows which ones did not
-// answer.
-func (c *crowd) Final(ctx context.Context, _ bool) error {
-	c.Recorder.Note(leadership.FinalReads())
-	return c.visit(ctx, c.last(c.options, c.record))
+// Final asks every node once more. The history shows which ones did not answer or never agreed, so its
+// event only has to say if they agreed too late. That does not concern fetches, which leaders serve.
+func (c *crowd) Final(ctx context.Context, settled bool) error {
+	event := leadership.FinalReads()
+	switch {
+	case settled || len(c.moved) == 0:
+	case c.difference == nil:
+		event = workloads.FinalReads(false)
+	case errors.Is(c.difference, errNoController): // brokers could not catch up, and would look stuck
+		c.Recorder.Note(workloads.FinalReads(false))
+		return nil
+	}
+	c.Recorder.Note(event)
+	clients := c.last(c.options, c.record)
+	ofControllers, err := leadership.Script(c.finalReadsOfControllers(), func(int) leadership.Performer {
+		return leadership.NewPerformer(c.options, c.record())
+	})
+	if err != nil {
+		return err
+	}
+	return c.visit(ctx, append(clients, ofControllers...))
+}
+
+// finalReadsOfControllers returns the reads on the paths that leadership.NewFinalClients leaves out.
+func (c *crowd) finalReadsOfControllers() (reads []leadership.Op) {
+	for _, path := range c.options.Paths {
+		if path.OfBroker() {
+			continue
+		}
+		for _, node := range c.options.Controllers {
+			client := c.newName()
+			for _, p := range c.moved {
+				reads = append(reads, leadership.Op{Client: client, Do: leadership.Ask, Node: node, Partition: p, Path: path, Final: true})
+			}
+		}
+	}
+	return reads
 }
 
 // Close ends the spare clients and removes what was created. The other clients end with the phase

@@ -1,6 +1,7 @@
 package load
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,24 +18,27 @@ import (
 // would make a broker that is merely late look stuck.
 const stillFor = time.Second
 
+var (
+	errJustChanged  = errors.New("the leaders have only just changed")
+	errNoController = errors.New("no controller answers")
+)
+
 // Settle waits until all nodes name the same leader and epoch for each partition. Its questions are
 // not recorded. If the time is up, the final reads show who differs.
 func (c *crowd) Settle(ctx context.Context) error {
-	if c.Env.Settle == 0 {
-		return nil
-	}
 	observers := c.newObservers()
 	defer func() {
 		for _, o := range observers {
 			_ = o.caller.Close() // it has only read
 		}
 	}()
+	still := min(stillFor, c.Env.Settle/2)
 	caughtUp := c.Cluster.Can.CaughtUp
 	var (
 		last  map[protocol.Partition]answer
 		since time.Time // when the nodes began to agree on that
 	)
-	return workloads.Options{Settle: c.Env.Settle}.AwaitAgreement(ctx, func(ctx context.Context) error {
+	agree := func(ctx context.Context) error {
 		if caughtUp != nil && last == nil {
 			if err := caughtUp(ctx); err != nil {
 				return err
@@ -42,18 +46,34 @@ func (c *crowd) Settle(ctx context.Context) error {
 		}
 		now, err := agreedLeaders(ctx, observers, c.options.Partitions)
 		if err != nil {
-			last = nil
+			if ctx.Err() == nil { // otherwise the round was only cut short
+				last = nil
+			}
 			return err
 		}
 		if !maps.Equal(now, last) {
 			last = now
 			since = time.Now()
 		}
-		if time.Since(since) < min(stillFor, c.Env.Settle/2) {
-			return errors.New("the leaders have only just changed")
+		if time.Since(since) < still {
+			return errJustChanged
 		}
 		return nil
-	})
+	}
+	var err error
+	if c.Env.Settle == 0 {
+		err = agree(ctx)
+	} else {
+		err = workloads.Options{Settle: c.Env.Settle}.AwaitAgreement(ctx, agree)
+	}
+	if errors.Is(err, errJustChanged) && ctx.Err() == nil { // they agreed in time, if it lasts
+		time.Sleep(still - time.Since(since))
+		err = agree(ctx)
+	}
+	if err == nil || ctx.Err() == nil { // a wait that was cut short may have got no answers
+		c.difference = err
+	}
+	return err
 }
 
 // observer asks one node on one path.
@@ -112,15 +132,15 @@ func agreedLeaders(ctx context.Context, observers []observer, partitions []proto
 	// Without an answer from the controller, brokers that agree may all be behind.
 	answered := map[protocol.ReadPath]bool{}
 	for i, o := range observers {
-		if errs[i] != nil {
-			return nil, errs[i]
-		}
 		answered[o.path] = answered[o.path] || o.path.OfBroker() || len(answers[i]) > 0
 	}
 	for path, some := range answered {
 		if !some {
-			return nil, fmt.Errorf("no controller answers on the path %s", path)
+			return nil, fmt.Errorf("%w on the path %s", errNoController, path)
 		}
+	}
+	if err := cmp.Or(errs...); err != nil {
+		return nil, err
 	}
 	agreed := map[protocol.Partition]answer{}
 	for _, p := range partitions {

@@ -2,6 +2,7 @@ package load
 
 import (
 	"context"
+	"errors"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -49,6 +50,26 @@ func TestReadsWaitAsLongAsTheUserOrTheClusterSays(t *testing.T) {
 		o := Options{Timeout: test.timeout, TimeoutChosen: test.chosen}
 		if got := o.readTimeout(systems.Topic{ReadTimeout: test.measured}); got != test.want {
 			t.Errorf("%+v: got %v", test, got)
+		}
+	}
+}
+
+func TestFinalReadsSayIfBrokersHadTooLittleTime(t *testing.T) {
+	for _, test := range []struct {
+		difference error
+		unsettled  bool
+		reads      int
+	}{{nil, true, 2}, {errNoController, true, 0}, {errors.New("b1 is behind"), false, 2}} {
+		c, history := recorded(&answering{answer: &protocol.MetadataResponse{Leader: 1}}, 1, time.Minute)
+		c.moved = protocol.Partitions("t", 1)
+		c.options.Controllers = []protocol.ID{"c1"}
+		c.options.Paths = []protocol.ReadPath{protocol.ReadQuorum}
+		c.difference = test.difference
+		must(t, errors.Join(c.Load(t.Context(), time.Second), c.Final(t.Context(), false)))
+		h, err := history()
+		must(t, err)
+		if unsettled := len(h.Faults[0].Extra) > 0; unsettled != test.unsettled || len(h.Operations) != 1+test.reads {
+			t.Errorf("%+v: %d operations, %+v", test, len(h.Operations), h.Faults)
 		}
 	}
 }

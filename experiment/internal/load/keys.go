@@ -38,12 +38,14 @@ func (s *Spec) KeyOptions(writes float64) workloads.Options {
 	return o
 }
 
-// registerOptions returns the settings of the registers. The last reads use the
-// first path, and every cache.
+// registerOptions returns the settings of the registers.
 func (s *Spec) registerOptions() register.Options {
 	o := register.Options{Options: s.KeyOptions(writeShare), Final: s.Offer.Paths[0].Name, Model: s.Offer.Model, InTurn: s.WriteOnce}
 	for _, path := range s.Paths {
 		o.OneWriter = o.OneWriter || (s.Offer.Model == "register" && path.Promise != string(checker.Linearizable))
+		if path.Promise == string(checker.None) {
+			o.Unpromised = append(o.Unpromised, path.Name)
+		}
 		if path.Cached {
 			o.Caches = append(o.Caches, path.Name)
 		} else if checker.Level(path.Promise).IsAboutSessions() {

@@ -299,15 +299,11 @@ func (r *recording) runPhases(ctx context.Context, w load.Work) error {
 		r.watch.say("%v; the history ends here", nemesis.ErrNotRecovered)
 		return nil
 	}
-	r.watch.say("waiting until all nodes agree, for at most %s", r.Settle)
-	settled := w.Settle(ctx)
-	if ctx.Err() != nil {
-		return nil
+	settled, err := r.settle(ctx, w)
+	if err != nil || ctx.Err() != nil {
+		return err
 	}
-	if settled != nil {
-		r.watch.say("%v", settled)
-	}
-	err = w.Final(ctx, settled == nil)
+	err = w.Final(ctx, settled)
 	unfollow() // a node is asked one question at a time
 	return errors.Join(err, folder.Warn(r.run, nodesDown(ctx, signs)), r.cluster.Died(), r.rec.Err())
 }

@@ -58,7 +58,7 @@ type Sender[E Exchange] func(context.Context, systems.Op) E
 // Checks are the checks of one client.
 type Checks[E Exchange] struct {
 	keyops.Words
-	// FinalPath is the read path of the final reads.
+	// FinalPath is the read path on which all nodes must agree before the load, and before the final reads.
 	FinalPath string
 	// Timeout limits an operation, and Settle the wait for a write on a path that may lag.
 	Timeout, Settle time.Duration
@@ -175,7 +175,7 @@ func (c *Checks[E]) readBack(ctx context.Context, path systems.Path, s script) e
 	if path.Promise == string(checker.Linearizable) {
 		lag = 0
 	}
-	// The path of the final reads has to show writes, whatever it promises.
+	// FinalPath has to show writes, whatever it promises.
 	mayMiss := path.Promise == string(checker.None) && path.Name != c.FinalPath
 	const mostKeys = 16
 	var written []string

@@ -1,0 +1,81 @@
+package register
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/workloads"
+)
+
+// rewriting is a fake whose answers on the path second are changed.
+type rewriting struct {
+	*fake
+	rewrite func(*rewritingClient, *systems.Outcome)
+}
+
+type rewritingClient struct {
+	systems.Client
+	system rewriting
+	node   string
+	opened time.Time
+	asked  int
+}
+
+func (r rewriting) Open(ctx context.Context, node, path string) (systems.Client, error) {
+	c, err := r.fake.Open(ctx, node, path)
+	return &rewritingClient{Client: c, system: r, node: node, opened: time.Now()}, err
+}
+
+func (c *rewritingClient) Invoke(ctx context.Context, op systems.Op) systems.Outcome {
+	o := c.Client.Invoke(ctx, op)
+	if op.Path == "second" {
+		c.asked++
+		c.system.rewrite(c, &o)
+	}
+	return o
+}
+
+func TestASecondPathIsReadWhereverItIsServed(t *testing.T) {
+	refusal := systems.Outcome{Type: histories.Fail, Err: errors.New("not a replica")}
+	for _, test := range []struct {
+		name    string
+		rewrite func(*rewritingClient, *systems.Outcome)
+		nodes   int
+		waits   bool
+	}{
+		{"without versions", func(_ *rewritingClient, o *systems.Outcome) { o.Version = histories.Version{} }, 3, false},
+		{"nodes in turn", func(c *rewritingClient, o *systems.Outcome) { o.Node = c.system.Nodes()[c.asked%3] }, 3, false},
+		{"only the leader", func(_ *rewritingClient, o *systems.Outcome) { o.Node = "n1" }, 1, false},
+		{"only replicas", func(c *rewritingClient, o *systems.Outcome) {
+			if c.node == "n1" {
+				*o = refusal
+			}
+		}, 2, false},
+		{"a replica is promoted", func(c *rewritingClient, o *systems.Outcome) {
+			if c.node == "n1" && time.Since(c.opened) > time.Second {
+				*o = refusal
+			}
+		}, 2, true},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			o := options()
+			o.Paths = []string{"get", "second"}
+			began := time.Now()
+			read := map[string]bool{}
+			for _, e := range whole(t, rewriting{newFake(), test.rewrite}, o, 2*time.Second) {
+				if e.Type == histories.OK && e.Path == "second" && slices.Contains(e.Extra, workloads.Final) {
+					read[e.Node+" "+e.Key.String()] = true
+				}
+			}
+			if took := time.Since(began); len(read) != test.nodes*o.Keys || (took > o.Settle) != test.waits {
+				t.Errorf("%s: read %v after %v", test.name, read, took)
+			}
+		})
+	}
+}

@@ -1,0 +1,154 @@
+package register
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/workloads"
+)
+
+// errTolerable is a difference that is waited out, but may stay in a system that has settled. A path may
+// promise nothing, and a node may refuse a path in its new role.
+var errTolerable = errors.New("some reads are refused, or differ on a path that promises nothing")
+
+// Settle reads every register on every node and path until all return the same version, or the
+// same value if there are no versions. If the time is up, it returns the remaining
+// difference.
+func (w *Workload) Settle(ctx context.Context) error {
+	err := w.options.AwaitAgreement(ctx, w.agree)
+	if errors.Is(err, errTolerable) {
+		return ctx.Err()
+	}
+	return err
+}
+
+// state is what a read shows about the progress of a node.
+type state struct {
+	version histories.Version
+	value   histories.Value
+}
+
+// equals compares versions, or values if a path returns no versions.
+func (s state) equals(other state) bool {
+	_, known := s.version.Get()
+	_, otherKnown := other.version.Get()
+	if known && otherKnown {
+		return s.version == other.version
+	}
+	return s.value == other.value
+}
+
+func (s state) String() string {
+	if _, known := s.version.Get(); known {
+		return "version " + s.version.String()
+	}
+	return "value " + s.value.String()
+}
+
+// view is what one reader sees.
+type view struct {
+	workloads.Agent
+	states map[int]state // by key
+	err    error         // why some are missing
+}
+
+// agree queries every node once and returns the difference. Elements that can only be
+// removed are removed, until nothing is left.
+func (w *Workload) agree(ctx context.Context) error {
+	if w.kind.consumes {
+		return w.drain(ctx)
+	}
+	readers := w.finalReaders()
+	views := make([]view, len(readers))
+	var wait sync.WaitGroup
+	for i, reader := range readers {
+		wait.Go(func() { views[i] = w.look(ctx, reader) })
+	}
+	wait.Wait()
+	var failures []error
+	var firstDifference, tolerated error
+	for i, v := range views {
+		difference := w.compare(views[0], v)
+		mayDiffer := i >= len(w.finals) && slices.Contains(w.options.Unpromised, v.Path)
+		switch {
+		case v.err == nil && difference == nil:
+		case mayDiffer, errors.Is(v.err, errTolerable) && difference == nil:
+			tolerated = errTolerable
+		case v.err == nil, errors.Is(v.err, errTolerable):
+			firstDifference = cmp.Or(firstDifference, difference)
+		default:
+			failures = append(failures, v.err)
+		}
+	}
+	return cmp.Or(errors.Join(failures...), firstDifference, tolerated)
+}
+
+// compare returns the first difference among the registers that both readers have seen.
+func (w *Workload) compare(first, second view) error {
+	for k := range w.keys {
+		a, inFirst := first.states[k]
+		b, inSecond := second.states[k]
+		if inFirst && inSecond && !a.equals(b) {
+			return fmt.Errorf("%s of %s is at %v on %s, %s at %v on %s", first.Path, workloads.KeyName(k), a, first.Node, second.Path, b, second.Node)
+		}
+	}
+	return nil
+}
+
+// look reads every register without recording that.
+func (w *Workload) look(ctx context.Context, reader workloads.Agent) view {
+	v := view{Agent: reader, states: map[int]state{}}
+	borrowed, isBorrowed := reader.Client.(*borrowedClient)
+	timedOut := false
+	send := func(op systems.Op) systems.Outcome {
+		ctx, cancel := context.WithTimeout(ctx, w.load.Patience())
+		defer cancel()
+		o := reader.Client.Invoke(ctx, op)
+		deadline, _ := ctx.Deadline() // a connection may notice it before ctx does
+		timedOut = time.Until(deadline) <= 0
+		return o
+	}
+	for k := range w.keys {
+		o := w.readAtHome(reader, k, send)
+		if o.Type != histories.OK && k > 0 { // the node has answered before, so its answers are kept
+			o = w.readAtHome(reader, k, send)
+		}
+		switch {
+		case o.Type == histories.OK:
+			v.states[k] = state{o.Version, o.Value}
+		case wasNeverServed(reader.Client):
+			return v
+		case !isBorrowed || timedOut:
+			v.err = fmt.Errorf("%s of %s on %s: %w", reader.Path, workloads.KeyName(k), reader.Node, o.Err)
+			return v
+		case borrowed.served[workloads.KeyName(k)]:
+			v.err = errTolerable
+		}
+	}
+	return v
+}
+
+// drain removes everything that is left, and records it.
+func (w *Workload) drain(ctx context.Context) error {
+	f := w.finals[0]
+	sender := w.load.Sender(f.Client, f.Node)
+	for k := range w.keys {
+		for {
+			o := sender.Send(ctx, systems.Op{F: w.kind.read, Key: workloads.KeyName(k), Path: f.Path})
+			if o.Type != histories.OK {
+				return fmt.Errorf("taking what is left of %s on %s: %w", workloads.KeyName(k), f.Node, o.Err)
+			}
+			if o.Value.IsNil() {
+				break
+			}
+		}
+	}
+	return nil
+}
