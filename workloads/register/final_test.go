@@ -79,3 +79,57 @@ func TestASecondPathIsReadWhereverItIsServed(t *testing.T) {
 		})
 	}
 }
+
+func TestABrokenReplicaDoesNotSettleInEitherOrderOfThePaths(t *testing.T) {
+	for _, first := range []string{"get", "second"} {
+		for _, dies := range []bool{false, true} {
+			synctest.Test(t, func(t *testing.T) {
+				o := options()
+				o.Paths = []string{"get", "second"}
+				o.Final = first
+				s := leaderFirst{rewriting{newFake(), func(c *rewritingClient, o *systems.Outcome) {
+					switch {
+					case c.node != "n2":
+					case !dies:
+						o.Version = histories.At(-1)
+					case time.Since(c.opened) > time.Second:
+						*o = systems.Outcome{Type: histories.Fail, Err: errors.New("connection refused")}
+					}
+				}}}
+				w, err := New(s, histories.NewRecorder(new(log)), o)
+				if err != nil {
+					t.Fatal(err)
+				}
+				defer w.Close()
+				if err := w.Setup(t.Context()); err != nil {
+					t.Fatal(err)
+				}
+				stop := make(chan struct{})
+				time.AfterFunc(2*time.Second, func() { close(stop) })
+				w.Load(t.Context(), stop)
+				if w.Settle(t.Context()) == nil {
+					t.Errorf("settled with %s first, dies: %v", first, dies)
+				}
+			})
+		}
+	}
+}
+
+// leaderFirst serves the path get at n1.
+type leaderFirst struct{ rewriting }
+
+type clientOfLeader struct{ systems.Client }
+
+func (l leaderFirst) Open(ctx context.Context, node, path string) (systems.Client, error) {
+	c, err := l.rewriting.Open(ctx, node, path)
+	if path == "get" {
+		c = clientOfLeader{c}
+	}
+	return c, err
+}
+
+func (c clientOfLeader) Invoke(ctx context.Context, op systems.Op) systems.Outcome {
+	o := c.Client.Invoke(ctx, op)
+	o.Node = "n1"
+	return o
+}

@@ -16,7 +16,7 @@ type Options struct {
 	// kind, a set, a counter or a queue.
 	Model string
 	// The final reads use all of Paths, and the path Final. That, and each path of Caches that is also in
-	// Paths, must work on every node before the load.
+	// Paths, must be served by every node before the load.
 	Final  string
 	Caches []string
 	// Unpromised has those of the other paths on which the nodes need never agree.

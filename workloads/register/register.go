@@ -84,10 +84,11 @@ func (w *Workload) Setup(ctx context.Context) error {
 	if err := w.open(ctx); err != nil {
 		return err
 	}
-	if err := w.Settle(ctx); err != nil {
+	err := w.Settle(ctx)
+	w.borrowReaders()
+	if err != nil && !w.agreeOnAnotherPath(ctx) {
 		return fmt.Errorf("the nodes disagree before any fault: %w", err)
 	}
-	w.borrowReaders()
 	return nil
 }
 

@@ -15,7 +15,7 @@ import (
 )
 
 // errTolerable is a difference that is waited out, but may stay in a system that has settled. A path may
-// promise nothing, and a node may refuse a path in its new role.
+// promise nothing, and a node that serves one path may refuse another in its new role.
 var errTolerable = errors.New("some reads are refused, or differ on a path that promises nothing")
 
 // Settle reads every register on every node and path until all return the same version, or the
@@ -55,8 +55,10 @@ func (s state) String() string {
 // view is what one reader sees.
 type view struct {
 	workloads.Agent
-	states map[int]state // by key
-	err    error         // why some are missing
+	states  map[int]state // by key
+	servers []string      // the nodes that answered
+	// failure and refusal are why states are missing. A refusal came at once, on the path of a borrowed reader.
+	failure, refusal error
 }
 
 // agree queries every node once and returns the difference. Elements that can only be
@@ -65,6 +67,47 @@ func (w *Workload) agree(ctx context.Context) error {
 	if w.kind.consumes {
 		return w.drain(ctx)
 	}
+	views := w.lookEverywhere(ctx)
+	var failures []error
+	var firstDifference, tolerated error
+	for i, v := range views {
+		difference := w.compare(views[0], v)
+		mayDiffer := i >= len(w.finals) && slices.Contains(w.options.Unpromised, v.Path)
+		isUp := slices.ContainsFunc(views, func(other view) bool { return slices.Contains(other.servers, v.Node) })
+		switch {
+		case cmp.Or(v.failure, v.refusal, difference) == nil:
+		case mayDiffer:
+			tolerated = errTolerable
+		case v.failure != nil, v.refusal != nil && !isUp:
+			failures = append(failures, cmp.Or(v.failure, v.refusal))
+		case difference != nil:
+			firstDifference = cmp.Or(firstDifference, difference)
+		default:
+			tolerated = errTolerable
+		}
+	}
+	return cmp.Or(errors.Join(failures...), firstDifference, tolerated)
+}
+
+// agreeOnAnotherPath reports whether all nodes answer, and agree on the path of some borrowed readers. The
+// cluster then works, and a replica that is behind is for the run to judge, whichever path comes first.
+func (w *Workload) agreeOnAnotherPath(ctx context.Context) bool {
+	if w.kind.consumes || len(w.borrowed) == 0 {
+		return false
+	}
+	views := w.lookEverywhere(ctx)
+	isIncomplete := func(v view) bool { return len(v.states) < w.keys }
+	borrowed := views[len(w.finals):]
+	othersAgree := func(first view) bool {
+		return !slices.ContainsFunc(borrowed, func(v view) bool {
+			return v.Path == first.Path && (isIncomplete(v) || w.compare(first, v) != nil)
+		})
+	}
+	return !slices.ContainsFunc(views[:len(w.finals)], isIncomplete) && slices.ContainsFunc(borrowed, othersAgree)
+}
+
+// lookEverywhere returns the views of finalReaders.
+func (w *Workload) lookEverywhere(ctx context.Context) []view {
 	readers := w.finalReaders()
 	views := make([]view, len(readers))
 	var wait sync.WaitGroup
@@ -72,22 +115,7 @@ func (w *Workload) agree(ctx context.Context) error {
 		wait.Go(func() { views[i] = w.look(ctx, reader) })
 	}
 	wait.Wait()
-	var failures []error
-	var firstDifference, tolerated error
-	for i, v := range views {
-		difference := w.compare(views[0], v)
-		mayDiffer := i >= len(w.finals) && slices.Contains(w.options.Unpromised, v.Path)
-		switch {
-		case v.err == nil && difference == nil:
-		case mayDiffer, errors.Is(v.err, errTolerable) && difference == nil:
-			tolerated = errTolerable
-		case v.err == nil, errors.Is(v.err, errTolerable):
-			firstDifference = cmp.Or(firstDifference, difference)
-		default:
-			failures = append(failures, v.err)
-		}
-	}
-	return cmp.Or(errors.Join(failures...), firstDifference, tolerated)
+	return views
 }
 
 // compare returns the first difference among the registers that both readers have seen.
@@ -120,16 +148,20 @@ func (w *Workload) look(ctx context.Context, reader workloads.Agent) view {
 		if o.Type != histories.OK && k > 0 { // the node has answered before, so its answers are kept
 			o = w.readAtHome(reader, k, send)
 		}
-		switch {
-		case o.Type == histories.OK:
+		if o.Type == histories.OK {
 			v.states[k] = state{o.Version, o.Value}
+			v.servers = append(v.servers, cmp.Or(o.Node, reader.Node))
+			continue
+		}
+		err := fmt.Errorf("%s of %s on %s: %w", reader.Path, workloads.KeyName(k), reader.Node, o.Err)
+		switch {
 		case wasNeverServed(reader.Client):
 			return v
 		case !isBorrowed || timedOut:
-			v.err = fmt.Errorf("%s of %s on %s: %w", reader.Path, workloads.KeyName(k), reader.Node, o.Err)
+			v.failure = err
 			return v
 		case borrowed.served[workloads.KeyName(k)]:
-			v.err = errTolerable
+			v.refusal = err
 		}
 	}
 	return v
