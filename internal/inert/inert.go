@@ -5,6 +5,7 @@ package inert
 
 import (
 	"bytes"
+	"encoding/xml"
 	"fmt"
 	"strings"
 	"unicode"
@@ -44,6 +45,13 @@ var links = strings.NewReplacer("](", "] (", "://", "[:]//", "www.", "www[.]", "
 
 // SARIF returns the text of a message, in which viewers would follow links.
 func SARIF(s string) string { return links.Replace(Text(s)) }
+
+// XML returns the content of an element or an attribute. Characters that XML forbids are replaced.
+func XML(s string) string {
+	var escaped strings.Builder
+	_ = xml.EscapeText(&escaped, []byte(Text(s))) // a Builder never fails
+	return escaped.String()
+}
 
 // HTML returns a page without the characters that reorder text, which html/template keeps.
 func HTML(page []byte) []byte {

@@ -2,7 +2,6 @@ package html
 
 import (
 	"fmt"
-	"html/template"
 	"strings"
 	"unicode/utf8"
 
@@ -66,7 +65,7 @@ func (p *svg) text(x, y float64, style textStyle, text string) {
 	if style.anchor != "" {
 		fmt.Fprintf(p, ` text-anchor="%s"`, style.anchor)
 	}
-	fmt.Fprintf(p, ">%s</text>\n", template.HTMLEscapeString(inert.Text(text)))
+	fmt.Fprintf(p, ">%s</text>\n", inert.XML(text))
 }
 
 func (p *svg) rect(x, y, width, height float64, color string) {
@@ -107,5 +106,5 @@ func (p *svg) document(width, height float64, title string) string {
 <title>%[3]s</title>
 <rect width="%[1]g" height="%[2]g" fill="%[4]s"/>
 %[5]s</svg>
-`, width, height, template.HTMLEscapeString(inert.Text(title)), paperColor, p.String())
+`, width, height, inert.XML(title), paperColor, p.String())
 }
