@@ -75,7 +75,7 @@ func (p *project) refuseDoubt(servers []container.InspectResponse) error {
 	case len(unclear) == 0 || anyRuns(servers):
 		return nil
 	case len(p.needs.Servers) == 0:
-		return fmt.Errorf("no service looks like a node of this system, so nothing was started; check the system's name, or name the nodes with --services: there are %s",
+		return fmt.Errorf("no service looks like a node of this system, and some may be jobs, so nothing was started; check the system's name, or name the nodes with --services: there are %s",
 			strings.Join(unclear, ", "))
 	}
 	return fmt.Errorf("%s may be a node or a job, so nothing was started; use --services %s, and add it there if it is a node",

@@ -17,7 +17,8 @@ type Needs struct {
 	Core []string
 	// All has Core and the servers of the system's partners, with what those need.
 	All []string
-	// Doubtful are not in All, and may be servers as well as jobs. If no server is recognised, all are.
+	// Doubtful are not in All, and may be servers as well as jobs. If no server is recognised and some
+	// service looks like a job, all are.
 	Doubtful []string
 	// Omitted are not in All, although they look like servers.
 	Omitted []string
@@ -45,7 +46,11 @@ func (c *Config) Needs(named []string, m systems.Marks) Needs {
 	case len(m.Ports)+len(m.Variables)+len(m.Programs)+len(m.Names) == 0:
 		return Needs{All: c.closure(active, nil)}
 	case len(servers) == 0:
-		return Needs{Doubtful: active}
+		all := c.closure(active, nil)
+		if slices.ContainsFunc(all, func(name string) bool { return c.suggestsJob(name, m) }) {
+			return Needs{Doubtful: active}
+		}
+		return Needs{All: all}
 	}
 	all := c.closure(slices.Concat(servers, partners), likely)
 	unclear := c.where(func(name string) bool { return roles[name] == doubtful && slices.Contains(active, name) })
@@ -152,12 +157,6 @@ func (c *Config) Awaited(service, condition string) bool {
 		}
 	}
 	return false
-}
-
-// MayBeJob reports whether nothing says that a service is meant to keep running.
-func (c *Config) MayBeJob(service string) bool {
-	s := c.Services[service]
-	return len(s.Ports)+len(s.Expose) == 0 && s.Restart != "always" && s.Restart != "unless-stopped" && !c.Awaited(service, Healthy)
 }
 
 // Depth returns the length of the longest chain of dependencies below a service. Compose refuses cycles.

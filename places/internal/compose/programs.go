@@ -34,6 +34,9 @@ func (s *Service) programsOf(command []string) programs {
 	return p
 }
 
+// ownPrograms returns what the Compose file tells a service to run.
+func (s *Service) ownPrograms() programs { return s.programsOf(slices.Concat(s.Entrypoint, s.Command)) }
+
 func (d Defaults) programs() programs { return new(Service).programsOf(d.Command) }
 
 func (p *programs) follow(s *Service, words []string) {

@@ -36,13 +36,13 @@ func (c *Config) roles(m systems.Marks) map[string]role {
 // one that it is built from, so those count only if it has no others.
 func (c *Config) roleOf(service string, m systems.Marks, servers []string) role {
 	s := c.Services[service]
-	runs := s.programsOf(slices.Concat(s.Entrypoint, s.Command))
+	runs := s.ownPrograms()
 	asImage := s.runsImage(runs)
 	if asImage {
 		runs.paths = append(runs.paths, s.Defaults.programs().paths...)
 	}
 	inheritsPort := len(s.Defaults.Ports) > 0 && allIn(s.Defaults.Ports, m.Ports)
-	hasUsualName := slices.Contains(m.Names, strings.TrimRight(service, "0123456789-_"))
+	hasUsualName := slices.Contains(m.Names, withoutNumber(service))
 	isMarked := s.hasMarks(m) || hasUsualName || c.HasImageOf(service, servers) || (inheritsPort && s.Build == nil)
 	hasIdentity := c.hasOwnValue(service, m.Variables)
 	isOpaque := runs.hides(m.Tools)
