@@ -1,11 +1,9 @@
 package formats
 
 import (
-	"bytes"
 	"cmp"
 	_ "embed"
 	"fmt"
-	"io"
 	"maps"
 	"path"
 	"reflect"
@@ -53,38 +51,50 @@ type Mapping struct {
 // none unsets a part of a mapping.
 const none = "none"
 
-// ParseMapping reads a mapping from YAML or JSON.
+// ParseMapping reads a mapping from YAML or JSON. A key may be repeated, like its flag, so that the answer to an
+// open question is one more line.
 func ParseMapping(text []byte) (m Mapping, err error) {
-	d := yaml.NewDecoder(bytes.NewReader(text))
-	d.KnownFields(true)
-	if err := d.Decode(&m); err != nil && err != io.EOF {
-		if unknown := unknownKey(text); unknown != nil {
-			return m, unknown
+	const expected = "expected the maps field, function, word and returns, the lists ignore, skip and ignore-files, and time-unit: %w"
+	var file yaml.Node
+	if err := yaml.Unmarshal(text, &file); err != nil {
+		return m, fmt.Errorf(expected, err)
+	}
+	if len(file.Content) == 0 {
+		return m, nil
+	}
+	parts, err := splitEntries(file.Content[0])
+	if err != nil {
+		return m, err
+	}
+	for _, part := range parts {
+		var more Mapping
+		if err := part.Decode(&more); err != nil {
+			return m, fmt.Errorf(expected, err)
 		}
-		return m, fmt.Errorf("expected the maps field, function, word and returns, the lists ignore, skip and ignore-files, and time-unit: %w", err)
+		m = m.With(more)
 	}
 	return m, m.check()
 }
 
-// unknownKey returns an error about the first key of a mapping file that is not known, or nil.
-func unknownKey(text []byte) error {
+// splitEntries returns each entry of a mapping file as a map of its own. It refuses unknown keys.
+func splitEntries(root *yaml.Node) (parts []*yaml.Node, err error) {
+	if root.Kind != yaml.MappingNode {
+		return []*yaml.Node{root}, nil
+	}
 	var known []string
 	for field := range reflect.TypeFor[Mapping]().Fields() {
 		if key, _, ok := strings.Cut(field.Tag.Get("yaml"), ","); ok {
 			known = append(known, key)
 		}
 	}
-	var file yaml.Node
-	if yaml.Unmarshal(text, &file) != nil || len(file.Content) == 0 || file.Content[0].Kind != yaml.MappingNode {
-		return nil
-	}
-	for entry := range slices.Chunk(file.Content[0].Content, 2) {
+	for entry := range slices.Chunk(root.Content, 2) {
 		key := entry[0]
-		if !slices.Contains(known, key.Value) {
-			return fmt.Errorf("line %d: no key %q; %s", key.Line, key.Value, suggest.Among(key.Value, known))
+		if !slices.Contains(known, key.Value) && key.Tag != "!!merge" {
+			return nil, fmt.Errorf("line %d: no key %q; %s", key.Line, key.Value, suggest.Among(key.Value, known))
 		}
+		parts = append(parts, &yaml.Node{Kind: yaml.MappingNode, Content: entry})
 	}
-	return nil
+	return parts, nil
 }
 
 // IsSet reports whether a mapping says anything about fields or words.

@@ -34,15 +34,17 @@ func (r *reading) mappingFile(got Result) ([]byte, error) {
 	}
 	var text bytes.Buffer
 	text.WriteString("# For stalemate check --mapping. What this file does not say is detected.\n")
-	encoder := yaml.NewEncoder(&text)
-	encoder.SetIndent(2)
-	if err := encoder.Encode(detected.With(r.Mapping)); err != nil {
-		return nil, err
+	if all := detected.With(r.Mapping); all.IsSet() || all.TimeUnit != "" || len(all.IgnoreFiles) > 0 { // no line can follow {}
+		encoder := yaml.NewEncoder(&text)
+		encoder.SetIndent(2)
+		if err := encoder.Encode(all); err != nil {
+			return nil, err
+		}
 	}
 	for _, q := range open {
-		fmt.Fprintf(&text, "\n# Open: %s. Add one of these lines to the entries above.\n", oneLine(q.text))
+		fmt.Fprintf(&text, "\n# Open: %s. Remove the # below one choice.\n", oneLine(q.text))
 		for _, c := range q.choices {
-			fmt.Fprintf(&text, "#   If %s:\n#     %s\n", oneLine(c.text), c.flowYAML())
+			c.writeAsComment(&text)
 		}
 	}
 	return text.Bytes(), nil
@@ -111,28 +113,44 @@ func sameOperations(a, b *histories.History) bool {
 	})
 }
 
-// flowYAML returns a choice as one line of a mapping file.
-func (m Mapping) flowYAML() string {
+// writeAsComment writes a choice so that it takes effect once the # before its entries is removed.
+func (c choice) writeAsComment(text *bytes.Buffer) {
+	lines := c.flowYAML()
+	if len(lines) == 0 {
+		fmt.Fprintf(text, "# If %s, set %s.\n", oneLine(c.text), oneLine(c.flags()))
+		return
+	}
+	fmt.Fprintf(text, "# If %s:\n#%s\n", oneLine(c.text), strings.Join(lines, "\n#"))
+}
+
+// flowYAML returns a choice as lines of a mapping file. There are none if only a flag selects it.
+func (m Mapping) flowYAML() (lines []string) {
 	for _, part := range []struct {
 		name    string
 		entries map[string]string
-	}{{"field", m.Fields}, {"word", m.Words}, {"returns", m.Returns}} {
+	}{{"field", m.Fields}, {"function", m.Functions}, {"word", m.Words}, {"returns", m.Returns}} {
 		var entries []string
 		for _, key := range slices.Sorted(maps.Keys(part.entries)) {
 			entries = append(entries, strconv.Quote(key)+": "+strconv.Quote(part.entries[key]))
 		}
 		if len(entries) > 0 {
-			return part.name + ": {" + strings.Join(entries, ", ") + "}"
+			lines = append(lines, part.name+": {"+strings.Join(entries, ", ")+"}")
 		}
 	}
-	if len(m.Ignore) > 0 {
-		return "ignore: [" + strconv.Quote(m.Ignore[0]) + "]"
+	var ignored []string
+	for _, name := range m.Ignore {
+		ignored = append(ignored, strconv.Quote(name))
 	}
-	if !m.initial.IsNil() {
-		return "no line, but the flag " + m.flags()
+	if len(ignored) > 0 {
+		lines = append(lines, "ignore: ["+strings.Join(ignored, ", ")+"]")
 	}
-	return "time-unit: " + m.TimeUnit
+	if m.TimeUnit != "" {
+		lines = append(lines, "time-unit: "+m.TimeUnit)
+	}
+	return lines
 }
 
-// oneLine keeps the names of a file's fields from ending a comment.
-func oneLine(text string) string { return strings.Join(strings.Fields(text), " ") }
+// oneLine keeps the names of a file's fields from ending a comment, and from adding characters that YAML forbids.
+func oneLine(text string) string {
+	return strings.Join(strings.FieldsFunc(strings.ToValidUTF8(text, "?"), func(r rune) bool { return r == ' ' || !strconv.IsPrint(r) }), " ")
+}
