@@ -121,6 +121,7 @@ type sample struct {
 	raw, records []record
 	first        int // how many of them are the beginning of the file; the others came later
 	names        []string
+	values       map[string][]histories.Value // see valuesOf
 }
 
 // flatten brings a sample up to date with the fields that the layout opens.
@@ -144,11 +145,30 @@ func (l *layout) flatten(s *sample) {
 		s.records[i].fields = fields
 	}
 	s.names = fieldNames(s.records)
+	s.values = nil
+}
+
+// valuesOf returns what the records have in a field, without nil and immediate repetitions. All fields are
+// collected at once, since a search for each takes quadratic time in a wide table.
+func (s *sample) valuesOf(name string) []histories.Value {
+	if s.values != nil {
+		return s.values[name]
+	}
+	s.values = map[string][]histories.Value{}
+	for _, rec := range s.records {
+		for _, f := range rec.fields {
+			known := s.values[f.Name]
+			if !f.Value.IsNil() && (len(known) == 0 || known[len(known)-1] != f.Value) {
+				s.values[f.Name] = append(known, f.Value)
+			}
+		}
+	}
+	return s.values[name]
 }
 
 // some reports whether a field has such a value in some record.
 func (s *sample) some(name string, such func(histories.Value) bool) bool {
-	return name != "" && slices.ContainsFunc(s.records, func(rec record) bool { v := rec.get(name); return !v.IsNil() && such(v) })
+	return name != "" && slices.ContainsFunc(s.valuesOf(name), such)
 }
 
 // all reports whether a field has values, and only such ones.

@@ -61,10 +61,13 @@ type example struct {
 	fields []histories.Field
 }
 
+// mostShownFields limits the fields of an example. The survey keeps several examples for each field.
+const mostShownFields = 30
+
 func (e example) String() string {
-	const longestValue, mostFields = 60, 30
+	const longestValue = 60
 	var parts []string
-	for _, f := range e.fields[:min(len(e.fields), mostFields)] {
+	for _, f := range e.fields[:min(len(e.fields), mostShownFields)] {
 		parts = append(parts, fmt.Sprintf("%s=%.*s", f.Name, longestValue, f.Value.EDN()))
 	}
 	return strings.Join(parts, " ")

@@ -108,11 +108,12 @@ func returnsValue(h *histories.History, op *histories.Operation) bool {
 // variantsOf returns the fields without a role that are the same as one in other variants of a request,
 // such as input.Put.name and input.Get.name. It includes the field itself.
 func (r *reading) variantsOf(name string) (names []string) {
-	pattern := name
-	if parts := strings.Split(name, "."); len(parts) > 2 {
-		parts[1] = "*"
-		pattern = strings.Join(parts, ".")
+	parts := strings.Split(name, ".")
+	if len(parts) <= 2 {
+		return []string{name}
 	}
+	parts[1] = "*"
+	pattern := strings.Join(parts, ".")
 	for _, idle := range r.idle {
 		if idle.name == name || (pattern != name && relate(pattern, idle.name) == same) {
 			names = append(names, idle.name)

@@ -128,13 +128,16 @@ func fieldsOf(e *histories.Event) []histories.Field {
 		{Name: "key", Value: e.Key},
 		{Name: "value", Value: e.Value},
 	}
-	return slices.DeleteFunc(append(fields, e.Extra...), func(f histories.Field) bool { return f.Value.IsNil() })
+	return slices.DeleteFunc(append(fields, e.Extra[:min(len(e.Extra), mostShownFields)]...), func(f histories.Field) bool { return f.Value.IsNil() })
 }
 
 // example returns the present record.
 func (f *file) example() example {
 	e := example{file: f.name, line: f.now[0].line}
 	for _, col := range f.cols.inTurn[:f.cols.filled] {
+		if len(e.fields) == mostShownFields {
+			break
+		}
 		if !col.value.IsNil() {
 			e.fields = append(e.fields, histories.Field{Name: col.name, Value: col.value})
 		}
