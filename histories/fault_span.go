@@ -3,7 +3,8 @@ package histories
 import (
 	"cmp"
 	"slices"
-	"strings"
+
+	"github.com/stalemate-io/stalemate/internal/lexicon"
 )
 
 // FaultSpan is a fault from the first event that reports its start to the last one that
@@ -34,21 +35,21 @@ func FaultSpans(events []Event) []FaultSpan {
 	// "start" begins a fault in Jepsen's simple tests, and restarts nodes in the others.
 	var starts, stops, named bool
 	for i := range events {
-		name, _ := faultMoment(events[i].F)
+		name, _ := lexicon.FaultMoment(events[i].F)
 		starts = starts || events[i].F == "start"
 		stops = stops || events[i].F == "stop"
-		named = named || (name != "" && name != unnamedFault && !healsAny(events[i].F))
+		named = named || (name != "" && name != lexicon.UnnamedFault && !lexicon.HealsAny(events[i].F))
 	}
 	p := spanPairing{live: map[string][]*liveSpan{}}
 	for i := range events {
 		e := &events[i]
-		name, ends := faultMoment(e.F)
+		name, ends := lexicon.FaultMoment(e.F)
 		if e.F == "start" && ((named && !stops) || len(p.live["kill"]) > 0) {
 			name = "kill"
 			ends = true
 		}
 		switch {
-		case len(p.live[name]) == 0 && (healsAny(e.F) || (e.F == "stop" && !starts)):
+		case len(p.live[name]) == 0 && (lexicon.HealsAny(e.F) || (e.F == "stop" && !starts)):
 			p.healUnnamed(e)
 		case name == "":
 		case ends:
@@ -62,32 +63,6 @@ func FaultSpans(events []Event) []FaultSpan {
 		spans[i] = s.FaultSpan
 	}
 	return spans
-}
-
-const unnamedFault = "fault"
-
-// faultMoment returns the fault that a function begins or ends; "" if it does neither.
-func faultMoment(f string) (name string, ends bool) {
-	switch f {
-	case "start", "stop":
-		return unnamedFault, f == "stop"
-	case "kill", "restart", "recover":
-		return "kill", f != "kill"
-	case "pause", "resume":
-		return "pause", f == "resume"
-	case "bump-clock", "strobe-clock", "reset-clock":
-		return "clock", f == "reset-clock"
-	}
-	if verb, name, _ := strings.Cut(f, "-"); slices.Contains([]string{"start", "stop", "heal"}, verb) {
-		return name, verb != "start"
-	}
-	return "", false
-}
-
-// healsAny reports whether a function undoes faults, whatever their names are.
-func healsAny(f string) bool {
-	verb, _, _ := strings.Cut(f, "-")
-	return verb == "heal" || f == "stop-all"
 }
 
 type spanPairing struct {

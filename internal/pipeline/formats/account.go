@@ -11,10 +11,10 @@ import (
 
 // The notes of this file account for the fields and the records that do not count.
 
-// idleNames returns the fields without a role.
+// idleNames returns the fields without a role, except the remarks of our own format.
 func (r *reading) idleNames() (names []string) {
 	for _, idle := range r.idle {
-		if !idle.isEntry && !idle.hasWords {
+		if !idle.isEntry && !idle.hasWords && !r.isRemark(idle.name) {
 			names = append(names, idle.name)
 		}
 	}

@@ -89,6 +89,9 @@ func (f *file) half(it *item, m meaning, skip string) (n int, err error) {
 	if asked.skipped {
 		return 0, nil
 	}
+	if !ok && it.F == none && !it.Process.IsClient() {
+		return f.nameEvent(it), nil
+	}
 	if ok && byID {
 		it.Process = asked.process
 		c.busy.take(c.byClient(asked.process))

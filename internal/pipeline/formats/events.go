@@ -159,8 +159,8 @@ func (f *file) event(skip string) (n int, err error) {
 		f.convertEarliest(it)
 	}
 	if !it.Process.IsClient() && strings.EqualFold(it.Process.Name, histories.Nemesis.Name) {
-		it.Process, it.F, it.Extra = histories.Nemesis, word(c.get(fRole)), slices.Clone(it.Extra)
-		return 1, nil
+		it.Process = histories.Nemesis
+		return f.nameEvent(it), nil
 	}
 	it.F = f.function()
 	if !it.Process.IsClient() && !f.byName {

@@ -119,7 +119,7 @@ type observer struct {
 	words    []Word
 	examples []Example
 	shown    map[string]bool // the kinds of records that have an example
-	ofFaults map[string]bool // the additional fields of events that are no operations
+	ofFaults map[string]bool // the additional fields that checks read in events that are no operations
 	// For the mapping file: the fields of each role, and the words for functions and types.
 	roles            map[string][]string
 	functions, kinds map[string]string
@@ -159,7 +159,8 @@ func (o *observer) sawRecord(f *file, events []item) {
 	}
 	if !events[0].Process.IsClient() {
 		for _, field := range events[0].Extra {
-			o.ofFaults[field.Name] = true
+			_, isRead := fieldsOfEvent(events[0].F)[field.Name]
+			o.ofFaults[field.Name] = o.ofFaults[field.Name] || isRead
 		}
 		return
 	}

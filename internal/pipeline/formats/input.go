@@ -90,6 +90,7 @@ func (in *input) history(o Options) (Result, *reading, error) {
 	}
 	r.resolveRevisions(h, in.sources[0].Name)
 	r.acceptShards(h)
+	r.noteIdleParts()
 	r.askAboutIdleFields(h)
 	r.askAboutMembers()
 	r.askAboutAppends(h, in.sources[0].Name)
@@ -191,8 +192,14 @@ func (r *reading) readDirect(s *Source) (h *histories.History, err error) {
 		})
 		return err
 	})
+	if err != nil {
+		return nil, err
+	}
+	for _, e := range h.Faults {
+		r.findIdleParts(&item{Event: e, file: s.Name})
+	}
 	r.noteIdleFields()
-	return h, err
+	return h, nil
 }
 
 func (in *input) directEvents(o Options, take func(*histories.Event) error) (notes, warnings []string, err error) {

@@ -41,6 +41,9 @@ func (r *reading) mappingFile(got Result) ([]byte, error) {
 			return nil, err
 		}
 	}
+	for _, p := range r.unexplainedParts() {
+		open = append(open, p.question())
+	}
 	for _, q := range open {
 		fmt.Fprintf(&text, "\n# Open: %s. Remove the # below one choice.\n", oneLine(q.text))
 		for _, c := range q.choices {

@@ -47,6 +47,7 @@ type reading struct {
 	ignored         []string // see Mapping.Ignore
 	idle            []*idleField
 	idleByName      map[string]*idleField
+	idleParts       []idlePart
 	pathOrKey       string // see layout.placeOrKey
 	document
 
@@ -175,6 +176,9 @@ func (r *reading) build(read func() error) (*histories.History, error) {
 			return it.placed(err)
 		}
 		position++
+		if !it.Process.IsClient() {
+			r.findIdleParts(it)
+		}
 		if !valued && writes(it.F) {
 			valued = !it.Value.IsNil()
 			write = *it

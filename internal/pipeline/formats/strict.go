@@ -57,13 +57,34 @@ func (f *file) explainWord(s *signal, u utterance, st *statement) {
 	code, _ := u.value.AsInt()
 	isStandard := isFlagOrEmpty(u.value) || f.meaning(u.value) != 0 || (s.role == errorRole && isSuccess(u.value)) || (s.role == outcomeRole && statusCodes[code] != 0)
 	isResult := s.role == outputRole && st.meaning == happened && len(st.others) == 0
+	if tellsWhetherKeyExisted(s, u, st) && !st.stated && f.layout.preset.Name == "" {
+		f.dropResult(u.function, s.name)
+	}
 	switch {
 	case st.stated || isStandard || f.layout.preset.Name != "" || len(f.unexplained.Words) == mostWords:
 	case !isResult || (isMessage(u.value) && isConditional(u.function) && f.layout.returns[u.function] == ""):
 		f.unexplained = f.unexplained.With(Mapping{Words: map[string]string{scopedWord(u.function, s.name, word(u.value)): meaningNames[st.meaning]}})
-	case slices.Contains([]string{"write", "cas", "delete", "append"}, u.function) && !f.ownNames && f.layout.returns[u.function] == "" && f.unexplained.Returns[u.function] == "":
-		f.unexplained = f.unexplained.With(Mapping{Returns: map[string]string{u.function: none}})
+	case slices.Contains([]string{"write", "cas", "delete", "append"}, u.function):
+		f.dropResult(u.function, s.name)
 	}
+}
+
+// tellsWhetherKeyExisted reports whether a delete returned a count, a flag or a word that says so.
+func tellsWhetherKeyExisted(s *signal, u utterance, st *statement) bool {
+	if u.function != "delete" || u.value.IsNil() || (st.meaning != happened && st.meaning != absent) {
+		return false
+	}
+	isResult := s.role == outputRole && (isNumber(u.value) || isFalse(u.value) || usualWords[fold(word(u.value))] == absent)
+	return isResult || st.meaning == absent || s.role == foundRole || s.role == missingRole
+}
+
+// dropResult lists a result of a change that no check looks at. In our own format, a change may have any answer.
+func (f *file) dropResult(function, field string) {
+	if f.ownNames || f.layout.returns[function] != "" || f.unexplained.Returns[function] != "" {
+		return
+	}
+	f.note("what %s returns in %s is not checked", function, field)
+	f.unexplained = f.unexplained.With(Mapping{Returns: map[string]string{function: none}})
 }
 
 // refuseUnexplained returns an error that lists what a pass had to guess, and has a mapping file for it.
@@ -74,7 +95,7 @@ func (r *reading) refuseUnexplained() error {
 	}
 	for _, name := range r.idleNames() {
 		isInCertainEvents := r.explicit && !r.survey.known[name] // which failed, or whose outcome is unknown
-		if !r.idleByName[name].isIgnored && !r.isJepsen() && !r.isRemark(name) && !isInCertainEvents {
+		if !r.idleByName[name].isIgnored && !r.isJepsen() && !isInCertainEvents {
 			open = append(open, "the field "+name)
 		}
 	}
@@ -89,7 +110,7 @@ func (r *reading) refuseUnexplained() error {
 		open = append(open, "the unit of the times")
 	}
 	if len(open) == 0 {
-		return nil
+		return r.refuseIdleParts()
 	}
 	e, err := r.input.explain(r.Options)
 	if err != nil {

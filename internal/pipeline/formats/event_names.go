@@ -1,0 +1,93 @@
+package formats
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/lexicon"
+	"github.com/stalemate-io/stalemate/internal/suggest"
+)
+
+// This file lists the events that are no operations, and the additional fields that checks read in them.
+
+// eventFields has the form that each field must have to take effect.
+type eventFields map[string]valueForm
+
+type valueForm struct {
+	name string
+	fits func(histories.Value) bool
+}
+
+var (
+	flagForm    = valueForm{"true or false", isBool}
+	integerForm = valueForm{"an integer", func(v histories.Value) bool { return v.Kind() == histories.IntKind }}
+	textForm    = valueForm{"text", func(v histories.Value) bool { _, ok := v.Name(); return ok }}
+	listForm    = valueForm{"a list", func(v histories.Value) bool { _, ok := v.Elements(); return ok }}
+	freeForm    = valueForm{"a value", func(histories.Value) bool { return true }}
+
+	faultFields = eventFields{"what": textForm, "traits": listForm, "deposes": flagForm, "no-effect": textForm, "leaked": flagForm, "disks": freeForm}
+	roleFields  = eventFields{epochField: integerForm, earliestField: integerForm, shardField: freeForm}
+
+	namedEvents = map[string]eventFields{
+		"leads":       roleFields,
+		"claims":      roleFields,
+		"resigns":     roleFields,
+		membersEvent:  {"role": textForm},
+		"leader-only": {"writes": flagForm},
+		finalReads:    {"settled": flagForm, "expired": flagForm, finalMark.Name: flagForm},
+	}
+)
+
+const (
+	membersEvent = "members"
+	epochField   = "epoch"
+)
+
+// otherNames has what people call events and their fields instead, folded.
+var otherNames = map[string][]string{
+	"leads":    {"elected", "election", "leader", "newleader", "leaderchange", "leaderelected", "becameleader", "promoted", "primary"},
+	"resigns":  {"stepdown", "stepsdown", "steppeddown", "demoted", "resigned"},
+	epochField: {"term", "generation", "ballot", "view", "leaderepoch", "version"},
+	shardField: {"partition", "range", "group"},
+}
+
+// fieldsOfEvent returns nil if no check reads events with this function.
+func fieldsOfEvent(function string) eventFields {
+	if name, _ := lexicon.FaultMoment(function); name != "" || lexicon.HealsAny(function) {
+		return faultFields
+	}
+	return namedEvents[function]
+}
+
+// reportsRole reports whether an event says who leads.
+func reportsRole(function string) bool {
+	_, hasEpoch := namedEvents[function][epochField]
+	return hasEpoch
+}
+
+// likelyEvent returns the event that an unknown function may stand for, or "".
+func likelyEvent(function string) string {
+	if hyphenated := strings.Join(lexicon.Words(function), "-"); fieldsOfEvent(hyphenated) != nil {
+		return hyphenated
+	}
+	if verb, name, ok := strings.Cut(function, "-"); ok {
+		if meant := suggest.Closest(verb, []string{"start", "stop"}); meant != "" && name != "" {
+			return meant + "-" + name
+		}
+	}
+	return cmp.Or(likelyName(function, namedEvents), suggest.Closest(function, []string{"kill", "restart", "pause", "resume", "heal"}))
+}
+
+// likelyName returns the key that a name may stand for, or "".
+func likelyName[V any](name string, known map[string]V) string {
+	names := slices.Sorted(maps.Keys(known))
+	for _, meant := range names {
+		if slices.Contains(otherNames[meant], fold(name)) {
+			return meant
+		}
+	}
+	return suggest.Closest(name, names)
+}
