@@ -43,10 +43,7 @@ func HintOf(name string) Hint {
 	if len(words) == 0 {
 		return NoHint
 	}
-	last := words[len(words)-1]
-	if len(words) > 1 && (last == "id" || last == "name") {
-		last = words[len(words)-2]
-	}
+	last := subjectOf(words)
 	switch {
 	case measureWords[last] || (len(words) > 1 && Unit(name) != 0):
 		return Measure

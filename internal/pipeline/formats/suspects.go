@@ -76,10 +76,15 @@ func (r *reading) suspectsFor(name string) []suspect {
 		return nil
 	case isCalled(name, serverNames...):
 		return []suspect{r.suspectNode}
-	case r.ownNames:
-		return []suspect{r.suspectKey, r.suspectResult, r.suspectOutcome, r.suspectNode}
 	}
-	return []suspect{r.suspectKey, r.suspectResult, r.suspectOutcome, r.suspectCondition, r.suspectClient, r.suspectNode}
+	isCircumstance := r.isCircumstance(name)
+	result := unlikelyIf(isCircumstance && r.hasResultsBeside(name), r.suspectResult)
+	outcome := unlikelyIf(isCircumstance, r.suspectOutcome)
+	node := unlikelyIf(isCircumstance && !lexicon.NamesMachine(lastPart(name)), r.suspectNode)
+	if r.ownNames {
+		return []suspect{r.suspectKey, result, outcome, node}
+	}
+	return []suspect{r.suspectKey, result, outcome, unlikelyIf(isCircumstance, r.suspectCondition), r.suspectClient, node}
 }
 
 // isArgument reports whether a field stands in the object that is the request.

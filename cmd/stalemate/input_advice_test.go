@@ -1,0 +1,78 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/stalemate-io/stalemate/cmd/internal/formatstest"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
+)
+
+func TestAHarmlessColumnIsAnAssumption(t *testing.T) {
+	t.Parallel()
+	const header = "client,op,key,value,start_ms,end_ms,"
+	const fresh = "\n1,put,k,1,0,5,a\n1,put,k,2,10,15,b\n2,get,k,2,20,25,a\n"
+	const lagging = fresh + "3,get,k,1,30,35,a\n"
+	for _, c := range []struct {
+		text, flags string
+		want        int
+	}{
+		{"zone" + fresh, "", exitHolds},
+		{"zone" + fresh, "--strict-input", exitUsage},
+		{"zq" + fresh, "", exitUsage},
+		{"zone" + strings.Replace(fresh, ",b", ",aborted", 1), "", exitUsage},
+		{"shard" + lagging, "--require ordered-lag", exitHolds},
+		{"peer" + lagging, "--require ordered-lag", exitUsage},
+	} {
+		out, code := stalemate(t, header+c.text, strings.Fields("check - "+c.flags)...)
+		if code != c.want || (code == exitHolds && !statesAssumption(out)) {
+			t.Errorf("%s%s: exit code %d, want %d:\n%s", c.text, c.flags, code, c.want, out)
+		}
+	}
+}
+
+func TestEveryChoiceInASavedMappingSettlesItsQuestion(t *testing.T) {
+	t.Parallel()
+	commentedChoice := regexp.MustCompile(`(\n#[a-z].*)+`)
+	followed := 0
+	for seed := range uint64(100 + scale.Count(t, 400)) {
+		text := formatstest.Obscure(seed / 2).Text
+		if seed%2 == 0 {
+			text = formatstest.New(seed).Text
+		}
+		file := filepath.Join(t.TempDir(), "mapping.yaml")
+		stalemate(t, text, "check", "-", "--save-mapping", file)
+		saved, _ := os.ReadFile(file)
+		for _, choice := range commentedChoice.FindAllString(string(saved), -1) {
+			edited := strings.Replace(string(saved), choice, strings.ReplaceAll(choice, "\n#", "\n"), 1)
+			if err := os.WriteFile(file, []byte(edited), 0o666); err != nil {
+				t.Fatal(err)
+			}
+			next := filepath.Join(t.TempDir(), "next.yaml")
+			out, code := stalemate(t, text, "check", "-", "--mapping", file, "--save-mapping", next)
+			remaining, _ := os.ReadFile(next)
+			if code != exitHolds || strings.Contains(string(remaining), choice) {
+				t.Errorf("seed %d:\n%s%s%s%s", seed, text, edited, out, remaining)
+			}
+			followed++
+		}
+	}
+	if followed == 0 {
+		t.Error("no question was open")
+	}
+}
+
+func TestNothingIsIgnoredInOurOwnHistories(t *testing.T) {
+	t.Parallel()
+	store := t.TempDir()
+	stalemate(t, "", "run", "kraft", "--time", "10s", "--store", store)
+	stored, _ := filepath.Glob("testdata/stored/*/*/history.jsonl*")
+	for _, name := range append(stored, filepath.Join(store, "latest", "history.jsonl")) {
+		if out, code := stalemate(t, "", "check", name, "--strict-input"); code == exitUsage || strings.Contains(out, "ignored") {
+			t.Errorf("%s: exit code %d:\n%s", name, code, out)
+		}
+	}
+}

@@ -1,0 +1,32 @@
+package lexicon
+
+import "slices"
+
+var (
+	machineWords = newVocabulary(`server host hostname node replica leader endpoint addr address port peer member target`)
+	settingWords = newVocabulary(`region zone az rack env shard partition client thread worker session conn connection trace span request req txn tx`)
+)
+
+// subjectOf returns the word that says what a name is about: trace in parent_trace_id.
+func subjectOf(words []string) string {
+	if len(words) == 0 {
+		return ""
+	}
+	last := words[len(words)-1]
+	if len(words) > 1 && (last == "id" || last == "name") {
+		return words[len(words)-2]
+	}
+	return last
+}
+
+// NamesMachine reports whether a name suggests a server.
+func NamesMachine(name string) bool { return machineWords.in(Words(name)) }
+
+// NamesCircumstance reports whether a name suggests where, when or on what an operation ran, and nothing
+// about what it did. A count may be that of the rows that it changed.
+func NamesCircumstance(name string) bool {
+	words := Words(name)
+	subject := subjectOf(words)
+	isAboutEffect := slices.ContainsFunc([]vocabulary{failureWords, codeWords, successWords, conditionWords, resultWords}, func(v vocabulary) bool { return v.in(words) })
+	return !isAboutEffect && subject != "count" && (machineWords[subject] || settingWords[subject] || measureWords[subject] || keyWords[subject])
+}
