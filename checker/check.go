@@ -58,7 +58,10 @@ func CheckContext(ctx context.Context, h *histories.History, o Options) (*Verdic
 // checkSeen judges what clients saw, without any log.
 func checkSeen(ctx context.Context, h *histories.History, o Options) (*Verdict, error) {
 	v, err := checkOnce(ctx, h, o)
-	if err == nil {
+	if err == nil && lacksRealTime(h) {
+		v = v.withoutRealTime(h)
+		v.warnOfUnwritten(h, o)
+	} else if err == nil {
 		gatherEpisodes(h, v)
 		addHints(ctx, h, o, v)
 	}

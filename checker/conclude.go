@@ -6,6 +6,8 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"github.com/stalemate-io/stalemate/histories"
 )
 
 // This is the only file that sets the class, the answer, the reason and the doubts of a verdict.
@@ -136,6 +138,31 @@ func (v *Verdict) concludeBesidesLost(seen *Verdict) {
 		v.Verdict = seen.Verdict
 	}
 	v.Kept = worseAnswer(v.Kept, seen.Kept)
+}
+
+// concludeWithoutRealTime concludes what remains of another verdict, whose order in real time was made up.
+func (v *Verdict) concludeWithoutRealTime(timed *Verdict) {
+	v.concludeLevels()
+	if !v.Promise.needsRealTime() {
+		v.Kept = timed.Kept
+	}
+	breaking := slices.IndexFunc(v.Anomalies, func(a Anomaly) bool { return a.Kind.Breaks(v.Promise) })
+	switch {
+	case len(v.Paths) > 0:
+		v.concludePaths()
+	case v.Kept == Violated && breaking >= 0:
+		v.Reason = v.Anomalies[breaking].Text
+	case v.Kept == Holds && len(v.Anomalies) > 0:
+		v.Reason = v.Anomalies[0].Text
+	case v.Kept == Holds:
+		v.Reason = string(v.Promise) + " holds; without invokes, nothing shows whether reads were stale"
+	case v.Promise.needsRealTime():
+		v.Reason = fmt.Sprintf("%s needs real time, and the history has no invokes; require a level such as %s", v.Promise, Causal)
+		v.doubtBy(histories.CodeNoRealTime)
+	default:
+		v.Reason = timed.Reason
+		v.Doubts = timed.Doubts
+	}
 }
 
 // concludeLoss records how many writes are lost. If any are, the reason begins with that.

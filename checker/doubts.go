@@ -17,6 +17,9 @@ func (v *Verdict) review(ctx context.Context, h *histories.History, log *histori
 		return
 	}
 	v.alignDoubts()
+	if lacksRealTime(h) {
+		return
+	}
 	d := o.modelOf(v)
 	if text := apparentLossWarning(h, d, v); text != "" {
 		v.Warn(CodeMaybeLost, text)

@@ -238,16 +238,17 @@ func isPhantom(v *Verdict) bool {
 func FirstValues(h *histories.History) map[histories.Value]histories.Value {
 	overwritten := make([]int32, len(h.Keys)) // when the first write was acknowledged
 	changed := make([]int32, len(h.Keys))     // when the first other change was invoked
+	hasRealTime := !lacksRealTime(h)
 	for k := range changed {
 		overwritten[k], changed[k] = histories.Open, histories.Open
 	}
 	for i := range h.Operations {
 		switch op := &h.Operations[i]; {
 		case op.F == histories.Write || op.F == histories.CAS:
-			if op.F == histories.Write && op.Outcome == histories.Happened {
+			if op.F == histories.Write && op.Outcome == histories.Happened && hasRealTime {
 				overwritten[op.Key] = min(overwritten[op.Key], op.Completed)
 			}
-		case op.F != histories.Read && op.Outcome != histories.Failed:
+		case op.F != histories.Read && op.Outcome != histories.Failed && hasRealTime:
 			changed[op.Key] = min(changed[op.Key], op.Invoked)
 		}
 	}

@@ -15,6 +15,8 @@ const (
 	CodeOtherAnswer   Code = "other-answer"
 	CodeStrayInfo     Code = "stray-info"
 	CodeNotFinal      Code = "not-final"
+	// CodeNoRealTime marks a history in which only the order of each client is known. Checks then decide no level with real time.
+	CodeNoRealTime Code = "no-real-time"
 )
 
 // A Note is a warning or a doubt, with its code.

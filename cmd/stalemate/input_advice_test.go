@@ -76,3 +76,24 @@ func TestNothingIsIgnoredInOurOwnHistories(t *testing.T) {
 		}
 	}
 }
+
+func TestRealTimeIsNotMadeUp(t *testing.T) {
+	t.Parallel()
+	const fresh = "client,op,value\n0,put,1\n0,put,2\n1,get,2\n"
+	policy := func(level string) string { return "--policy " + policyFile(t, `require: {"*": {"*": `+level+`}}`) }
+	for flags, want := range map[string]int{
+		"--require causal":                      exitHolds,
+		policy("sequential"):                    exitHolds,
+		policy("linearizable"):                  exitUndecided,
+		policy("ordered-lag"):                   exitUndecided,
+		"":                                      exitUsage,
+		"--require causal --max-staleness 1s":   exitUsage,
+		"--require causal --fail-on divergence": exitUsage,
+	} {
+		for _, text := range []string{fresh, fresh + "2,get,1\n"} {
+			if out, code := stalemate(t, text, strings.Fields("check - "+flags)...); code != want {
+				t.Errorf("%s%s: exit code %d, want %d:\n%s", text, flags, code, want, out)
+			}
+		}
+	}
+}

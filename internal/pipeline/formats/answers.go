@@ -45,6 +45,7 @@ func (o Options) ForCheck(check checker.Options) Options {
 	o.Initial = check.Default
 	o.Timed = check.MaxStaleness > 0
 	o.BySession = check.Promise != "" && !check.Promise.Implies(checker.Linearizable)
+	o.AllowsUntimed = checker.Sequential.Implies(check.Promise)
 	o.Tokens = check.Model == checker.FencedLock
 	return o
 }

@@ -79,6 +79,7 @@ func Explain(o Options, sources ...Source) (*Explanation, error) {
 func (in *input) explain(o Options) (*Explanation, error) {
 	in.head = nil // only records show their fields
 	in.isObserved = true
+	o.AllowsUntimed = true
 	got, r, err := in.history(o)
 	if len(r.observer.fields) == 0 {
 		return nil, err

@@ -30,6 +30,7 @@ type file struct {
 	numbers                   map[string]int
 	calls                     calls
 	second                    second
+	latest                    map[histories.Process]stamp // see checkClientOrder
 	lastIndex                 int
 	converted                 int // records
 	functions                 memo[histories.Value, *namedFunction]
@@ -78,10 +79,12 @@ func (f *file) add(rec record) error {
 // explain, so it is kept until all are surveyed.
 func (f *file) next(rec record) error {
 	err := f.convert(rec)
-	if _, isAboutContent := errors.AsType[*histories.InputError](err); !isAboutContent {
+	bad, isAboutContent := errors.AsType[*histories.InputError](err)
+	if !isAboutContent {
 		return err
 	}
 	if f.failure == nil {
+		bad.Message += f.layout.untimedHint
 		f.failure = err
 		f.failed = err
 	}
@@ -131,6 +134,7 @@ func (f *file) start(all bool) error {
 	l, s, err := f.detect()
 	f.layout = l
 	f.changed = f.changed || l.changed
+	f.untimed = f.untimed || l.untimed
 	f.intervals = f.intervals || l.intervals
 	if (all && !f.merging) || err != nil {
 		if err := f.checkAsked(f.at(f.raw[0]), s.names); err != nil {
@@ -141,14 +145,18 @@ func (f *file) start(all bool) error {
 		f.explainNames(s)
 		return f.at(f.raw[0]).placed(err)
 	}
-	if l.intervals && f.Order == ByFile {
+	hasTimes := l.intervals && !l.untimed
+	if hasTimes && f.Order == ByFile {
 		return errors.New("--order file needs events, and these records are whole operations, which only their times can order")
 	}
 	f.adopt(l, s)
 	if err := f.try(); err != nil {
 		return err
 	}
-	if f.timeline == nil && (l.intervals || f.Order == ByTime) {
+	if f.untimed && (!f.AllowsUntimed || f.Timed || f.ClockError > 0) {
+		return f.at(f.raw[0]).fail(needsRealTime)
+	}
+	if f.timeline == nil && (hasTimes || f.Order == ByTime) {
 		f.timeline = new(timeline)
 	}
 	if f.timeline != nil {

@@ -42,6 +42,8 @@ type Options struct {
 	Unit time.Duration
 	// Timed is set if a verdict depends on durations, so that their unit must be certain.
 	Timed bool
+	// AllowsUntimed is set if what is required may be decided without real time, so that operations need no invokes.
+	AllowsUntimed bool
 	// BySession is set if a verdict may depend on which client asked and which node answered.
 	BySession bool
 	// Tokens is set if the model needs the token that an acquire returns, even if it looks like a flag.

@@ -112,6 +112,7 @@ func (in *input) result(o Options, h *histories.History, r *reading, direct bool
 			other := o
 			other.Mapping = o.With(choices)
 			other.Initial = cmp.Or(choices.initial, o.Initial)
+			other.Keyed = cmp.Or(choices.keyed, o.Keyed)
 			again := &input{sources: in.sources, survey: in.survey, late: in.late, records: records}
 			if records == wholeFiles {
 				again.head = in.head

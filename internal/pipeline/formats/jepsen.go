@@ -59,7 +59,9 @@ func onlyCompletions(items []item) bool {
 
 // invokeOf returns the invoke that such a transaction lacks.
 func (r *reading) invokeOf(it *item) item {
-	r.change("there are only completions, so each transaction counts as running alone, in the order of the file; levels with real time, such as the default, rest on that")
+	if !r.untimed {
+		r.change("there are only completions, so each transaction counts as running alone, in the order of the file; levels with real time, such as the default, rest on that")
+	}
 	call := *it
 	call.Type = histories.Invoke
 	call.Index = -1

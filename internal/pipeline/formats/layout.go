@@ -100,6 +100,7 @@ type layout struct {
 	Mapping
 	preset    preset
 	intervals bool                // each record is a whole operation
+	untimed   bool                // but has no times for its call and return
 	explicit  bool                // each record is an event whose type says the outcome
 	of        map[string][]string // the fields that have a role, the best first
 	// input and output are the fields with the request and the answer, if these may be objects.
@@ -112,6 +113,7 @@ type layout struct {
 	steps         bool                     // some function is an increment or a decrement
 	rewrites      bool                     // some function returns its old or new value
 	units         [roleCount]time.Duration // that the names of fields give, as call_ms does
+	untimedHint   string                   // how to read the file without invokes, if it may have none
 	notes         []string
 	changed       bool // package histories alone would read something else
 }
@@ -281,12 +283,42 @@ func (l *layout) set(role string, names ...string) {
 
 // detect fills in a mapping from the first records of a file, and some later ones. The layout is never nil.
 func detect(m Mapping, raw, late []record) (*layout, *sample, error) {
-	l := &layout{preset: presetFor(raw[0]), of: map[string][]string{}, returns: map[string]string{}}
+	l, s, err := detectAs(false, m, raw, late)
+	if !l.lacksCalls(s) {
+		return l, s, err
+	}
+	untimed, rows, unfit := detectAs(true, m, raw, late)
+	if unfit != nil {
+		return l, s, err
+	}
+	hasRegisters, others := untimed.findRegisters(rows)
+	switch unknown := untimed.mayShowCalls(rows); {
+	case !hasRegisters:
+	case len(others) > 0:
+		l.untimedHint = fmt.Sprintf("; only read, write, cas and delete need no invokes, and the file has %.40q", others[0])
+	case len(unknown) > 0:
+		l.untimedHint = fmt.Sprintf("; if the file has neither invokes nor times, set %.300s and a level such as --require causal", Mapping{Ignore: unknown}.flags())
+	default:
+		return untimed, rows, nil
+	}
+	if err != nil {
+		err = fmt.Errorf("%w%s", err, l.untimedHint)
+	}
+	return l, s, err
+}
+
+// detectAs is like detect, once it is decided whether the records are operations without times.
+func detectAs(untimed bool, m Mapping, raw, late []record) (*layout, *sample, error) {
+	l := &layout{untimed: untimed, preset: presetFor(raw[0]), of: map[string][]string{}, returns: map[string]string{}}
 	l.Mapping = l.preset.With(m).withRevisionAsVersion()
 	s := &sample{raw: slices.Concat(raw, late), first: len(raw)}
 	l.flatten(s)
 	kind := l.kindField(s)
 	l.intervals = l.find("call", s.names) != "" && l.find("return", s.names) != "" && !s.some(kind, l.means(called))
+	if untimed {
+		l.intervals = true
+		l.set("time", l.orderField(s))
+	}
 	for role := range l.Fields {
 		if role == "list" { // which is no field of the records
 			continue

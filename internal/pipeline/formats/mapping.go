@@ -44,6 +44,8 @@ type Mapping struct {
 
 	// initial is the initial value of the keys. Only a choice has one.
 	initial histories.Value
+	// keyed is like Options.Keyed. Only a choice has it.
+	keyed *bool
 	// consulted receives the keys of the Words that were found. It may be nil.
 	consulted map[string]bool
 }
@@ -113,7 +115,7 @@ func (m Mapping) With(other Mapping) Mapping {
 	return Mapping{
 		Fields: both(m.Fields, other.Fields), Functions: both(m.Functions, other.Functions), Words: both(m.Words, other.Words), Returns: both(m.Returns, other.Returns),
 		Ignore: slices.Concat(m.Ignore, other.Ignore), Skip: slices.Concat(m.Skip, other.Skip), IgnoreFiles: slices.Concat(m.IgnoreFiles, other.IgnoreFiles),
-		TimeUnit: cmp.Or(other.TimeUnit, m.TimeUnit), initial: cmp.Or(other.initial, m.initial),
+		TimeUnit: cmp.Or(other.TimeUnit, m.TimeUnit), initial: cmp.Or(other.initial, m.initial), keyed: cmp.Or(other.keyed, m.keyed),
 	}
 }
 

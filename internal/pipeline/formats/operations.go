@@ -11,25 +11,15 @@ import (
 
 // operation converts a record that is a whole operation into two events, or none if it is left out.
 func (f *file) operation() (n int, err error) {
+	if f.layout.untimed {
+		return f.untimedOperation()
+	}
 	call := &f.now[0]
 	done := &f.now[1]
 	c := f.cols
-	if err := f.place(&call.Event); err != nil {
+	if isWanted, err := f.beginOperation(); !isWanted || err != nil {
 		return 0, err
 	}
-	call.Type = histories.Invoke
-	call.F = f.function()
-	call.Value = c.get(valueRole)
-	if call.F == none {
-		f.omitted.count(f.unwanted())
-		return 0, nil
-	}
-	f.dropUnused(call)
-	*done = *call
-	if err := f.request(call); err != nil {
-		return 0, err
-	}
-	done.F = call.F
 	from, err := f.second.stamp(c.get(callRole), f.layout.units[callRole])
 	if err != nil {
 		return 0, err
@@ -52,6 +42,29 @@ func (f *file) operation() (n int, err error) {
 		err = cmp.Or(call.SplitKey(), done.SplitKey())
 	}
 	return 2, cmp.Or(err, f.setTime(call, from), f.setTime(done, to))
+}
+
+// beginOperation sets the call of the record, and what its completion has in common with that.
+func (f *file) beginOperation() (isWanted bool, err error) {
+	call := &f.now[0]
+	done := &f.now[1]
+	if err := f.place(&call.Event); err != nil {
+		return false, err
+	}
+	call.Type = histories.Invoke
+	call.F = f.function()
+	call.Value = f.cols.get(valueRole)
+	if call.F == none {
+		f.omitted.count(f.unwanted())
+		return false, nil
+	}
+	f.dropUnused(call)
+	*done = *call
+	if err := f.request(call); err != nil {
+		return false, err
+	}
+	done.F = call.F
+	return true, nil
 }
 
 // unwanted says why the operation of the record is left out, if the mapping has none for its function.

@@ -26,6 +26,7 @@ type reading struct {
 	unitKnown bool     // of the times
 	fractions bool     // the times are read as seconds because they have some
 	intervals bool     // records are whole operations
+	untimed   bool     // nothing shows when operations were invoked
 	explicit  bool     // records are events whose type says the outcome
 	ownNames  bool     // and their fields have our names
 	clients   []string // see Result.ClientNames
@@ -199,6 +200,9 @@ func (r *reading) build(read func() error) (*histories.History, error) {
 	r.clock.rebase(h)
 	h.Whole = !r.partial
 	h.Notes = append(r.warnings, h.Notes...)
+	if r.untimed {
+		h.Notes = append(h.Notes, noRealTime)
+	}
 	h.Warnings = histories.Texts(h.Notes)
 	return h, nil
 }

@@ -107,6 +107,9 @@ func uncommented(text *histories.Plaintext) (*histories.Plaintext, error) {
 
 // records passes the records of a source to a file.
 func (r *reading) records(s text, f *file) error {
+	if (r.Format == histories.Auto || r.Format == histories.Text) && !r.CSV && firstStep.Match(s.Head()) {
+		return r.stepLines(s, f.add)
+	}
 	t, ok := r.findTable(s.Head())
 	r.isTable = ok
 	switch {

@@ -23,7 +23,7 @@ func (f *file) try() error {
 	f.byName = onlyNames(t.items)
 	f.completes = onlyCompletions(t.items)
 	f.splits = f.Keyed != nil && *f.Keyed
-	if f.Keyed == nil && looksKeyed(t.items) {
+	if f.Keyed == nil && (looksKeyed(t.items) || (f.layout.untimed && f.askAboutPairs(t.items))) {
 		f.note("values are [key value]; if not, set --keyed=false")
 		f.splits = true
 	}

@@ -369,7 +369,7 @@ func (f *file) setTime(it *item, s stamp) error {
 // askAboutUnit doubts times that count as nanoseconds or seconds only by default, if operations would take
 // a usual time in another unit. It asks if the verdict depends on durations.
 func (r *reading) askAboutUnit(h *histories.History, file string) {
-	if r.Unit != 0 || (r.unitKnown && !r.fractions) || (r.indexed && h.Whole && !r.fractions) { // a recorder wrote it
+	if r.Unit != 0 || r.untimed || (r.unitKnown && !r.fractions) || (r.indexed && h.Whole && !r.fractions) { // a recorder wrote it
 		return
 	}
 	var took []int64

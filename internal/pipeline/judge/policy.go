@@ -37,7 +37,9 @@ func (o *Options) Reading(read formats.Options) formats.Options {
 		read.Timed = read.Timed || boundsStaleness(p) || p.OutageLimitOf("").Limit > 0 || p.MaxOverlap[policy.Every].Limit > 0
 		read.BySession = true
 		read.Strict = read.Strict || p.StrictInput
+		read.AllowsUntimed = (read.AllowsUntimed || o.Check.Promise == "") && len(p.FailOn) == 0
 	}
+	read.AllowsUntimed = read.AllowsUntimed && len(o.FailOn) == 0
 	return read
 }
 
