@@ -47,10 +47,21 @@ func (r *reading) mappingFile(got Result) ([]byte, error) {
 	for _, q := range open {
 		fmt.Fprintf(&text, "\n# Open: %s. Remove the # below one choice.\n", oneLine(q.text))
 		for _, c := range q.choices {
-			c.writeAsComment(&text)
+			if got.canBeReadWith(c) {
+				c.writeAsComment(&text)
+			}
 		}
 	}
 	return text.Bytes(), nil
+}
+
+// canBeReadWith reports whether the first records leave a choice possible.
+func (r Result) canBeReadWith(c choice) bool {
+	if !c.mayNotFit {
+		return true
+	}
+	_, err := r.again(c.Mapping, sampleSize)
+	return err == nil
 }
 
 // detectedMapping returns the roles, functions and words that were detected, except where a question is open.
