@@ -68,6 +68,9 @@ func (r *Result) String() string {
 		judged.Name = run.Info.Name
 	}
 	_ = judged.Text(&text, reports.TextOptions{Width: 100, Brief: true}) // a Builder does not fail
+	if r.judged.Notice != "" {
+		text.WriteString("\nnote: " + r.judged.Notice + "\n")
+	}
 	return text.String()
 }
 

@@ -17,8 +17,8 @@ import (
 	"github.com/stalemate-io/stalemate/runs"
 )
 
-// Options say what is required. The zero value requires what a run promises, and of any other history
-// that it is linearizable. Each field is the flag of the same name of stalemate check.
+// Options say what is required. The zero value requires of a run what was required when it was made, and
+// of any other history that it is linearizable. Each field is the flag of the same name of stalemate check.
 type Options struct {
 	// Model is detected if it is zero. Package checker has the built-in ones, and package fromporcupine
 	// adapts yours.
@@ -30,6 +30,10 @@ type Options struct {
 	// MaxStaleness limits how old the answer to a read may be, and MaxOutage for how long no write, or
 	// no read, may succeed.
 	MaxStaleness, MaxOutage time.Duration
+	// MaxOverlap limits for how long an old leader may answer after its successor's first write.
+	MaxOverlap time.Duration
+	// FailOn has further conditions, separated by commas: stale-leader, divergence, lost-writes or untested.
+	FailOn string
 	// Timeout limits the check. The default is five minutes.
 	Timeout time.Duration
 	// Policy is a file with requirements, or "none". The default is stalemate.yaml in the working
@@ -46,8 +50,8 @@ type Level = checker.Level
 
 func (o Options) forJudging() (judge.Options, error) {
 	check := checker.Options{Model: o.Model, Default: o.Initial, MaxStaleness: o.MaxStaleness, Timeout: o.Timeout}
-	if min(o.MaxStaleness, o.MaxOutage, o.Timeout) < 0 {
-		return judge.Options{}, errors.New("MaxStaleness, MaxOutage and Timeout must not be negative")
+	if min(o.MaxStaleness, o.MaxOutage, o.MaxOverlap, o.Timeout) < 0 {
+		return judge.Options{}, errors.New("MaxStaleness, MaxOutage, MaxOverlap and Timeout must not be negative")
 	}
 	if o.Require != "" {
 		level, err := checker.ParseLevel(string(o.Require))
@@ -56,8 +60,20 @@ func (o Options) forJudging() (judge.Options, error) {
 		}
 		check.Promise = level
 	}
-	p, err := judge.ReadPolicy(o.Policy)
-	return judge.Options{Check: check, Policy: p, MaxOutage: o.MaxOutage, Now: time.Now()}, err
+	required, err := judge.WithPolicy(o.Policy)
+	if err != nil {
+		return required, err
+	}
+	if o.FailOn != "" {
+		if required.FailOn, err = judge.AddConditions(nil, o.FailOn); err != nil {
+			return required, fmt.Errorf("the option FailOn: %w", err)
+		}
+	}
+	required.Check = check
+	required.MaxOutage = o.MaxOutage
+	required.MaxOverlap = o.MaxOverlap
+	required.Now = time.Now()
+	return required, nil
 }
 
 // Check checks a history, such as that of a [histories.Recorder]. There is an error if nothing could be
@@ -118,7 +134,7 @@ type Experiment interface {
 
 // Run does an experiment and checks it. If ctx is over before the end, it heals the system and checks what
 // was recorded until then. A node that crashed is a result, which does not hold. Other failures of the run
-// are errors.
+// are errors. The run's folder keeps what the options require, unless the experiment has requirements of its own.
 func Run(ctx context.Context, x Experiment, o Options) (*Result, error) {
 	required, err := o.forJudging()
 	if err != nil {
@@ -127,6 +143,9 @@ func Run(ctx context.Context, x Experiment, o Options) (*Result, error) {
 	run, failure := x.Record(ctx)
 	if failure != nil && (run == nil || run.Info.Crashes == nil) {
 		return nil, failure
+	}
+	if err := judge.Require(run, required); err != nil {
+		return nil, err
 	}
 	r := judge.Judge(context.WithoutCancel(ctx), judge.OfRun(run), required)
 	if r.Err != nil {

@@ -12,6 +12,7 @@ import (
 	"github.com/stalemate-io/stalemate/experiment/internal/plan"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/places/kubernetes"
+	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -92,6 +93,8 @@ type Experiment struct {
 	SimulateFaults bool
 	// SkipPreflight omits the checks that precede the load of an experiment file: see own.Preflight.
 	SkipPreflight bool
+	// Required, if not nil, is kept with the run, and decides its final answer together with the promises.
+	Required *runs.Required
 
 	flagged    flagged          // which of the lists for Compose a setting has replaced
 	pods       *kubernetes.Pods // once they were found

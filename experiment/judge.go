@@ -1,6 +1,7 @@
 package experiment
 
 import (
+	"cmp"
 	"context"
 	"io/fs"
 	"os"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/pipeline/judge"
 	"github.com/stalemate-io/stalemate/internal/pipeline/runcheck"
 	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/systems/own"
@@ -40,16 +42,17 @@ func completeHistory(ctx context.Context, run *runs.Run) (bool, error) {
 // options take precedence; a promise that they name applies to every read path.
 // Such a verdict is not the run's own and is not written, nor is one that was
 // interrupted. If the verdict could not be written, it is returned together with
-// the error.
+// the error. Its Final considers what was required of the run.
 //
 // The history of a run that was killed is completed first.
 func Judge(ctx context.Context, run *runs.Run, o checker.Options) (*checker.Verdict, error) {
-	return runcheck.Judge(ctx, run, o)
+	return JudgeRead(ctx, run, nil, o)
 }
 
 // JudgeRead is like Judge for a run whose history the caller has already read.
 func JudgeRead(ctx context.Context, run *runs.Run, h *histories.History, o checker.Options) (*checker.Verdict, error) {
-	return runcheck.JudgeRead(ctx, run, h, o)
+	r := judge.Judge(ctx, judge.Subject{Name: run.Dir, Run: run, History: h}, judge.Options{Check: o})
+	return r.Verdict, cmp.Or(r.Err, r.Unkept)
 }
 
 // JudgeHistory checks the history of a run as its run.json describes it, with the

@@ -108,6 +108,7 @@ func (x Experiment) runInfo(p *plan.Plan) runs.Info {
 		Settings: x.effective(), Seed: x.Seed, Model: p.Work.CheckedAs(), Promises: systems.Promises(p.Work.Offer.Paths, x.Keys),
 		Versions: map[string]string{"stalemate": Version(), "go": runtime.Version()},
 		Command:  slices.Clone(os.Args),
+		Required: x.Required,
 
 		GuardsOff: simulator.GuardsOff(p),
 	}

@@ -67,13 +67,20 @@ func noDivergence(v *checker.Verdict) (checker.Answer, string) {
 			return checker.Violated, of.Reason
 		}
 	}
+	kept, why := noLostWrites(v)
 	switch logged := v.CompletedByLog(); {
 	case v.WithLog != nil && len(v.WithLog.AnomalyCounts) > 0:
 		return checker.Violated, logContradicts
+	case kept == checker.Violated, kept == checker.Undecided && appearsToLose(v):
+		return kept, why
 	case logged.Verdict == checker.ClassUndecided && logged.Levels[checker.OrderedLag] != checker.Holds:
 		return checker.Undecided, "the history does not show whether one order explains it"
 	}
 	return checker.Holds, "one order explains all reads"
+}
+
+func appearsToLose(v *checker.Verdict) bool {
+	return slices.ContainsFunc(append(pathVerdicts(v), v), func(p *checker.Verdict) bool { return p.Warns(checker.CodeMaybeLost) })
 }
 
 func noLostWrites(v *checker.Verdict) (checker.Answer, string) {
@@ -88,7 +95,7 @@ func noLostWrites(v *checker.Verdict) (checker.Answer, string) {
 		return checker.Violated, fmt.Sprintf("at least %d acknowledged writes are lost", lost)
 	case v.Lost != nil:
 		return checker.Holds, "the system's own log has every acknowledged write"
-	case slices.ContainsFunc(append(pathVerdicts(v), v), func(p *checker.Verdict) bool { return p.Warns(checker.CodeMaybeLost) }):
+	case appearsToLose(v):
 		return checker.Undecided, "acknowledged writes appear to be lost, which the history does not prove"
 	case logged.Levels[checker.AtLeastOnce] == checker.Holds:
 		return checker.Holds, "every acknowledged message was delivered"

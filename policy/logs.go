@@ -26,7 +26,7 @@ func AskedOfLogs(k forensics.Kind) string {
 // nil. The requirement is always that one order of changes explains the logs: they
 // contain no reads and no times, so levels and limits on staleness do not apply. A policy
 // may allow a kind of divergence. A check that had nothing to compare was not required,
-// and gives no finding.
+// and gives no finding. A condition that logs cannot show, such as stale-leader, is undecided.
 func (p *Policy) JudgeLogs(r *forensics.Report, now time.Time) *Ruling {
 	j := newJudge(p, Request{System: Logs, Now: now})
 	for _, a := range p.asks() {
@@ -35,10 +35,10 @@ func (p *Policy) JudgeLogs(r *forensics.Report, now time.Time) *Ruling {
 			j.skip(a, checker.StatusOtherSystem, "these are logs of Kafka")
 		case a.about == checker.AboutDivergence:
 			j.add(onDivergence(a, r))
-		case a.path != "":
-			j.skipForLogs(a, "the requirement for "+a.path+" was not checked, because logs contain no reads; only allow applies")
+		case a.path != "" && a.system == Every: // as for any path that was not read
+			j.skip(a, checker.StatusNotChecked, "the requirement for "+a.path+" was not checked, because logs contain no reads; only allow applies")
 		default:
-			j.skipForLogs(a, string(a.about)+" was not checked, because logs contain no operations of clients")
+			j.add(beyondLogs(a))
 		}
 	}
 	for _, k := range forensics.Kinds() {
@@ -54,12 +54,14 @@ func (p *Policy) JudgeLogs(r *forensics.Report, now time.Time) *Ruling {
 	return j.ruling
 }
 
-// skipForLogs lists a requirement that logs cannot meet. It is worth a note if it was written for them.
-func (j *judge) skipForLogs(a ask, why string) {
-	j.skip(a, checker.StatusNotChecked, why)
+// beyondLogs returns the finding on a requirement that only a history can meet.
+func beyondLogs(a ask) Finding {
+	remedy := "name the systems for which it is meant, or use --policy none"
 	if a.system == Logs {
-		j.note(a.from + ": " + why)
+		remedy = "only divergence and allow apply to them"
 	}
+	why := "it was not checked, because logs contain no operations of clients; " + remedy
+	return Finding{Path: a.path, Asked: a.text(), About: a.about, Limit: a.limit, From: a.from, Answer: checker.Undecided, Why: why}
 }
 
 // onDivergence checks the condition divergence, which no allowance excuses.

@@ -154,7 +154,7 @@ func (p *Policy) Rule(v *checker.Verdict, r Request) *Ruling {
 }
 
 func newJudge(p *Policy, r Request) *judge {
-	j := &judge{Request: r, policy: p, ruling: &Ruling{Findings: []Finding{}}}
+	j := &judge{Request: r, policy: p, ruling: &Ruling{Findings: []Finding{}}, asSystem: map[string]*Ruling{}}
 	if p != nil {
 		j.ruling.Policy = p.Name
 	}
@@ -243,6 +243,8 @@ type judge struct {
 	policy *Policy
 	ruling *Ruling
 	judged []*part
+	// asSystem has the rulings on a history without a system, as if it had one. See wouldBreak.
+	asSystem map[string]*Ruling
 }
 
 const logContradicts = "the system's own log contradicts what clients were told"

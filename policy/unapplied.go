@@ -1,7 +1,6 @@
 package policy
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -33,7 +32,7 @@ func (j *judge) account(v *checker.Verdict) {
 	for _, a := range j.policy.asks() {
 		switch {
 		case a.system != j.System && a.system != Every:
-			j.ofOtherSystem(a, v, read)
+			j.ofOtherSystem(a, v)
 		case a.about == checker.AboutLevel && j.Flags.Level != "":
 			j.skip(a, checker.StatusNotChecked, "--require replaces it")
 		case slices.Contains(applied, a):
@@ -108,7 +107,7 @@ func (j *judge) ofOtherPath(a ask, v *checker.Verdict, tried []string) {
 
 // ofOtherSystem accounts for a requirement of another system than that of the history. The name of a
 // built-in system is taken as it stands.
-func (j *judge) ofOtherSystem(a ask, v *checker.Verdict, read []string) {
+func (j *judge) ofOtherSystem(a ask, v *checker.Verdict) {
 	_, builtIn := j.KnownPaths[a.system]
 	sameKey := func(b ask) bool {
 		return b.system == j.System && (b.path == "") == (a.path == "") && (a.path != "" || b.about == a.about)
@@ -118,19 +117,23 @@ func (j *judge) ofOtherSystem(a ask, v *checker.Verdict, read []string) {
 	case slipOf(a.system, []string{j.System}) != "" && !slices.ContainsFunc(j.policy.asks(), sameKey):
 		j.suspect(a, v, "the requirements of the system "+a.system+" were not checked; "+suggest.Question(j.System))
 		return
-	case j.System == "" && slices.Contains(read, a.path) && a.path != "" && breaks(a, cmp.Or(v.Paths[a.path], v)):
+	case j.System == "" && j.wouldBreak(a, v):
 		j.suspect(a, v, fmt.Sprintf("the history would break this entry for %s, but names no system; only entries under %q apply to it", a.system, Every))
 		return
 	}
 	j.skip(a, checker.StatusOtherSystem, "this history is not one of "+a.system)
 }
 
-// breaks reports whether the verdict on a path breaks a level or a limit.
-func breaks(a ask, v *checker.Verdict) bool {
-	if a.about == checker.AboutLevel {
-		return v.Levels[a.level] == checker.Violated
+// wouldBreak reports whether a history would break a requirement if it were one of the requirement's system.
+func (j *judge) wouldBreak(a ask, v *checker.Verdict) bool {
+	if j.asSystem[a.system] == nil {
+		request := j.Request
+		request.System = a.system
+		j.asSystem[a.system] = j.policy.Rule(v, request)
 	}
-	return a.measure("", v).Answer == checker.Violated
+	return slices.ContainsFunc(j.asSystem[a.system].Findings, func(f Finding) bool {
+		return f.From == a.from && f.Asked == a.text() && f.Counts() == checker.Violated
+	})
 }
 
 // slipOf returns the name of which a word is probably a misspelling, or "". Names that differ only in their

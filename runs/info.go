@@ -38,6 +38,8 @@ type Info struct {
 	Initial []InitialValue `json:"initial,omitempty"`
 	// Promises are the levels promised, by read path.
 	Promises map[string]string `json:"promises,omitempty"`
+	// Required is nil if only the promises were required, and in runs of earlier releases.
+	Required *Required `json:"required,omitempty"`
 	// MaxStaleness is how old an answer may be, whatever the path promises; 0 for any age.
 	MaxStaleness time.Duration `json:"max_staleness_ns,omitempty"`
 	Started      time.Time     `json:"started"`

@@ -23,6 +23,7 @@ type checkFlags struct {
 	log                                     string
 	saveMapping                             string
 	merge, json, verbose, explain, strict   bool
+	unrelated                               bool
 	maxStaleness, maxOutage, timeout        time.Duration
 	memory                                  int
 	read                                    readFlags
@@ -43,8 +44,9 @@ A history is a file that records what clients did and saw. It may be JSONL, JSON
 or CSV, or the history or log of Jepsen or Maelstrom. It may be compressed with
 gzip or Zstandard. "-" reads standard input. See docs/check-a-history.md.
 
-A run is a folder that "stalemate run" wrote. It contains the model and the
-promises to check. check updates its verdict.json.
+A run is a folder that "stalemate run" wrote. It contains the model, the
+promises and all else that was required. check updates its verdict.json, unless
+flags require something else.
 
 Any other folder is searched for histories, runs and Kafka's logs. The output
 says what was taken and what was left. Of a store, check takes the latest run,
@@ -80,11 +82,13 @@ failed.
 	flags.StringVar(&f.format, "format", "auto", "format of the histories: "+historyFormats+" or kafka-logs")
 	f.asked.BoolVar(&f.merge, "merge", false, "merge the files, such as one per client, into one history by time")
 	flags.AddFlagSet(f.asked)
+	flags.BoolVar(&f.unrelated, "unrelated", false, "check each file alone, even if the files look like parts of one history")
+	c.MarkFlagsMutuallyExclusive("merge", "unrelated")
 	flags.BoolVarP(&f.verbose, "verbose", "v", false, "show every anomaly in the verdict")
 	flags.BoolVar(&f.json, "json", false, "print verdict.json instead of text")
 	flags.BoolVar(&f.explain, "explain-input", false, "print how the history is read, and do not check it")
 	flags.StringVar(&f.saveMapping, "save-mapping", "", "like --explain-input, and write a new file for --mapping")
-	inGroup(flags, groupInput, "format", "merge", "explain-input", "save-mapping")
+	inGroup(flags, groupInput, "format", "merge", "unrelated", "explain-input", "save-mapping")
 	usual(flags, "format", "merge", "explain-input")
 	inGroup(flags, groupOutput, "verbose", "json")
 	return c
@@ -186,7 +190,7 @@ func (f *checkFlags) options(c *cobra.Command, several bool) (judge.Options, for
 	}
 	o, err := judgeOptions(c, check)
 	o.FirstValues = f.initial == firstRead
-	o.MaxOutage = f.maxOutage
+	o.MaxOutage = f.limit("max-outage", f.maxOutage)
 	read.Strict = f.strict
 	return o, o.Reading(read), err
 }
@@ -194,7 +198,7 @@ func (f *checkFlags) options(c *cobra.Command, several bool) (judge.Options, for
 // checkOptions converts the flags to the checker's options.
 func (f *checkFlags) checkOptions(several bool) (checker.Options, formats.Options, error) {
 	o := checker.Options{
-		MaxStaleness: f.maxStaleness,
+		MaxStaleness: f.limit("max-staleness", f.maxStaleness),
 		Engine:       checker.Engine(f.engine), Timeout: f.timeout, MemoryMB: f.memory,
 	}
 	read, err := f.read.options(f.format)
@@ -229,6 +233,15 @@ func (f *checkFlags) checkOptions(several bool) (checker.Options, formats.Option
 		read.Order = formats.ByTime
 	}
 	return o, read, nil
+}
+
+// limit returns the value of a flag that limits a time. In the options 0 stands for no limit, so a 0 that was given
+// becomes the shortest limit that there is.
+func (f *checkFlags) limit(flag string, value time.Duration) time.Duration {
+	if value == 0 && f.asked.Changed(flag) {
+		return time.Nanosecond
+	}
+	return value
 }
 
 // firstRead means that the initial value comes from the history itself.

@@ -64,7 +64,7 @@ func (f *checkFlags) fileGroups(c *cobra.Command, all []source, o judge.Options,
 // amend returns the result for the source with an index, in the light of its group.
 func (g *fileGroups) amend(index int, r judge.Result) judge.Result {
 	found := g.sources[index].searched
-	if len(g.sources) < 2 || g.read.Order == formats.ByFile || !r.MayBePart(found) {
+	if len(g.sources) < 2 || g.flags.unrelated || g.read.Order == formats.ByFile || !r.MayBePart(found) {
 		return r
 	}
 	if g.of == nil {

@@ -95,7 +95,11 @@ func (f *checkFlags) oneRun(in *inputs, s source, o judge.Options, read formats.
 		return &reported{Result: judge.Failed(s.Name, err), again: f.again(s.Name)}
 	}
 	defer limitMemory(o.Check)()
-	return &reported{Result: judge.Judge(in.context(), subject, o), again: f.again(s.Name)}
+	r := &reported{Result: judge.Judge(in.context(), subject, o), again: f.again(s.Name)}
+	if r.Revised {
+		r.Unkept = renewReports(in.c, subject.Run)
+	}
+	return r
 }
 
 // openRun opens a run, and refuses the flags that do not apply to it.

@@ -25,7 +25,7 @@ func (f *checkFlags) print(c *cobra.Command, r *reported, several bool, style re
 	if failed := cmp.Or(r.Err, r.Unkept); failed != nil {
 		return complain(c.ErrOrStderr(), named(r.Subject.Name, failed))
 	}
-	return nil
+	return r.tellNotice(c)
 }
 
 func (f *checkFlags) printVerdict(c *cobra.Command, r *reported, several bool, style reports.TextOptions) error {

@@ -13,6 +13,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/pipeline/judge"
 	"github.com/stalemate-io/stalemate/policy"
 	"github.com/stalemate-io/stalemate/reports"
+	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/toys"
 )
 
@@ -23,6 +24,8 @@ type compared struct {
 	policy *policy.Policy
 	asked  map[request]*reports.CompareAnswer
 	notes  map[string]bool
+	// required is the policy as the runs keep it.
+	required *runs.Required
 }
 
 // request is a policy's request for one read path under one kind of trouble.
@@ -30,8 +33,8 @@ type request struct{ trouble, system, path, asked, from string }
 
 // newCompared reads the policy of the command.
 func newCompared(c *cobra.Command) (*compared, error) {
-	p, err := policyOf(c)
-	return &compared{p, map[request]*reports.CompareAnswer{}, map[string]bool{}}, err
+	o, err := judgeOptions(c, checker.Options{})
+	return &compared{o.Policy, map[request]*reports.CompareAnswer{}, map[string]bool{}, o.Required()}, err
 }
 
 // addRun judges one run of a real system.

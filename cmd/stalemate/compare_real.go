@@ -167,6 +167,7 @@ func (l *realComparison) survey(ctx context.Context, all []experiment.Experiment
 		i := n % len(all)
 		x, d := all[i], all[i].System.Describe()
 		x.Seed = l.first + int64(n/len(all))
+		x.Required = l.asked.required
 		r, err := conduct(ctx, l.report, x)
 		interrupted := ctx.Err() != nil
 		if interrupted {

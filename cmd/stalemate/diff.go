@@ -69,7 +69,7 @@ A new run cannot be compared if it is undecided, or tested less than the old one
 	c.MarkFlagsMutuallyExclusive("levels-only", "floor")
 	f.BoolVar(&all, "all", false, "also show what did not change")
 	f.BoolVar(&asJSON, "json", false, "print the comparison as JSON")
-	f.Var(&policyValue{}, "policy", "file whose limits are compared too, or none (default: stalemate.yaml if it exists)")
+	f.Var(&policyValue{}, "policy", "file whose limits are compared too, or none (default: stalemate.yaml if it exists, but none with --levels-only)")
 	f.Var(&reportTargets{}, "report", "report to write, such as junit=junit.xml; repeatable; formats: json, junit, markdown")
 	return c
 }
@@ -84,6 +84,9 @@ func compareNamed(c *cobra.Command, names []string, o diff.Options) (*diff.Diff,
 	v, err := verdictNamed(c, names[last])
 	if err != nil {
 		return nil, err
+	}
+	if o.LevelsOnly && !c.Flags().Changed("policy") {
+		return diff.Against(baseline, v, o), nil
 	}
 	p, err := policyOf(c)
 	if err != nil {
@@ -101,9 +104,6 @@ func compareNamed(c *cobra.Command, names []string, o diff.Options) (*diff.Diff,
 func verdictNamed(c *cobra.Command, name string) (*checker.Verdict, error) {
 	if folders.IsFolder(name) {
 		r, err := storedRun(c, judge.Subject{Name: name}, judge.Options{})
-		if r.StoredFinal != nil { // it has the limits that the run was given
-			r.Verdict.Final = r.StoredFinal
-		}
 		return r.Verdict, err
 	}
 	text, err := readSmall(c, name)

@@ -2,7 +2,6 @@ package main
 
 import (
 	"errors"
-	"slices"
 	"strings"
 	"time"
 
@@ -11,6 +10,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/pipeline/judge"
+	"github.com/stalemate-io/stalemate/internal/shell"
 	"github.com/stalemate-io/stalemate/internal/suggest"
 	"github.com/stalemate-io/stalemate/policy"
 )
@@ -41,8 +41,11 @@ func conditionsOf(c *cobra.Command) (failOn []checker.About, maxOverlap time.Dur
 	return *c.Flag(failOnFlag).Value.(*conditionsValue), time.Duration(*c.Flag(maxOverlapFlag).Value.(*overlapValue))
 }
 
-// conditionWords returns the two flags as they follow a command, as far as they are set.
+// conditionWords returns the two flags and --policy as they follow a command, as far as they are set.
 func conditionWords(o judge.Options) (text string) {
+	if name := o.NamedPolicy(); name != "" {
+		text += " --policy " + shell.Word(name)
+	}
 	if len(o.FailOn) > 0 {
 		text += " --" + failOnFlag + " " + new(conditionsValue(o.FailOn)).String()
 	}
@@ -66,17 +69,9 @@ func (v *conditionsValue) String() string {
 }
 
 // Set adds conditions.
-func (v *conditionsValue) Set(list string) error {
-	for name := range strings.SplitSeq(list, ",") {
-		about, err := policy.ParseCondition(strings.TrimSpace(name))
-		if err != nil {
-			return err
-		}
-		if !slices.Contains(*v, about) {
-			*v = append(*v, about)
-		}
-	}
-	return nil
+func (v *conditionsValue) Set(list string) (err error) {
+	*v, err = judge.AddConditions(*v, list)
+	return err
 }
 
 // overlapValue is the flag --max-overlap. It refuses 0, which a user may mean as a limit and not as none.

@@ -300,8 +300,7 @@ func warnOfGaps(r *reported, s *hunt.State) {
 	}
 }
 
-// judgeKept checks a run that a hunt has kept, with today's policy. tested says whether any trial tested
-// stale-leader reads.
+// judgeKept checks a run that a hunt has kept. tested says whether any trial tested stale-leader reads.
 func judgeKept(c *cobra.Command, dir string, tested bool) (*reported, error) {
 	run, err := runs.Open(dir)
 	if err != nil {
@@ -313,7 +312,11 @@ func judgeKept(c *cobra.Command, dir string, tested bool) (*reported, error) {
 	if err != nil {
 		return nil, err
 	}
-	o.OneOfMany = tested
+	o.OneOfMany = true
 	r := judge.Judge(c.Context(), judge.OfRun(run), o)
+	if !tested && r.Options.OneOfMany && r.Err == nil && r.Unkept == nil { // the run answers for the whole hunt
+		r.Options.OneOfMany = false
+		r = judge.Rule(c.Context(), r.Subject, r.Verdict, r.Options)
+	}
 	return reportedRun(r), cmp.Or(r.Err, r.Unkept)
 }

@@ -11,14 +11,14 @@ import (
 	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/internal/pipeline/hunt"
 	"github.com/stalemate-io/stalemate/internal/pipeline/judge"
-	"github.com/stalemate-io/stalemate/reports"
+	"github.com/stalemate-io/stalemate/internal/pipeline/runcheck"
 	"github.com/stalemate-io/stalemate/runs"
 )
 
 // announce prints the verdict on a run, compares it with the policy, writes
 // report.html to the run's folder and writes the requested reports. failed is why
 // there is no verdict, or why it could not be written. The error has the exit code.
-func announce(c *cobra.Command, x experiment.Experiment, of experiment.Result, failed error, asJSON bool) error {
+func announce(c *cobra.Command, x experiment.Experiment, o judge.Options, of experiment.Result, failed error, asJSON bool) error {
 	run, v := of.Run, of.Verdict
 	if run != nil {
 		mentionNodeData(c.ErrOrStderr(), run.Path(experiment.NodesDir))
@@ -33,22 +33,14 @@ func announce(c *cobra.Command, x experiment.Experiment, of experiment.Result, f
 	if v == nil {
 		return &exitError{failureCode(failed), failed}
 	}
-	o, err := judgeOptions(c, checker.Options{})
-	if err != nil {
-		return err
-	}
 	r := reportedRun(judge.Rule(c.Context(), judge.OfRun(run), v, o))
+	r.IsOwn = true
 	r.Unkept = failed
 	final := r.Verdict.Final
 	final.ExitCode = r.code()
 	if crashed && final.ExitCode != exitViolated {
 		final.ExitCode = exitFailed // as for every run that fails
-	}
-	if reports.ListsRequirements(r.Ruling) || crashed { // the stored verdict has the answer by the promises alone
-		if err := r.keepVerdict(); err != nil && failed == nil {
-			r.Unkept = err
-			final.ExitCode = r.code()
-		}
+		r.Unkept = errors.Join(failed, runcheck.Keep(run, r.Verdict))
 	}
 	r.next = cmp.Or(reorderingCommand(c, &run.Info, v), staleLeaderCommand(c, x, v))
 	f := checkFlags{json: asJSON}
@@ -63,15 +55,6 @@ func announce(c *cobra.Command, x experiment.Experiment, of experiment.Result, f
 		return &exitError{code: final.ExitCode}
 	}
 	return nil
-}
-
-// keepVerdict writes the verdict of a run to its folder again.
-func (r *reported) keepVerdict() error {
-	text, err := experiment.VerdictJSON(r.Verdict)
-	if err != nil {
-		return err
-	}
-	return r.Subject.Run.WriteFile(runs.VerdictFile, text)
 }
 
 // storedRun opens the run that a subject names, and judges it by its stored verdict. The error has

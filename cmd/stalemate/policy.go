@@ -14,9 +14,9 @@ import (
 
 // policyValue is the flag --policy: the file's name, and its policy once it was read.
 type policyValue struct {
-	name   string
-	policy *policy.Policy
-	read   bool
+	name    string
+	options judge.Options
+	read    bool
 }
 
 func (p *policyValue) String() string     { return p.name }
@@ -33,7 +33,7 @@ func (p *policyValue) load() error {
 		return nil
 	}
 	var err error
-	p.policy, err = judge.ReadPolicy(p.name)
+	p.options, err = judge.WithPolicy(p.name)
 	if err != nil {
 		return &exitError{exitUsage, err}
 	}
@@ -43,20 +43,21 @@ func (p *policyValue) load() error {
 
 // policyOf returns the policy of a command; nil if there is none.
 func policyOf(c *cobra.Command) (*policy.Policy, error) {
-	f := c.Flags().Lookup("policy")
-	if f == nil {
-		return nil, nil
-	}
-	p := f.Value.(*policyValue)
-	err := p.load()
-	return p.policy, err
+	o, err := judgeOptions(c, checker.Options{})
+	return o.Policy, err
 }
 
 // judgeOptions returns the options for judging with the policy of a command.
-func judgeOptions(c *cobra.Command, check checker.Options) (judge.Options, error) {
-	p, err := policyOf(c)
-	failOn, maxOverlap := conditionsOf(c)
-	return judge.Options{Check: check, Policy: p, FailOn: failOn, MaxOverlap: maxOverlap, Now: now()}, err
+func judgeOptions(c *cobra.Command, check checker.Options) (o judge.Options, err error) {
+	if f := c.Flags().Lookup("policy"); f != nil {
+		p := f.Value.(*policyValue)
+		err = p.load()
+		o = p.options
+	}
+	o.Check = check
+	o.FailOn, o.MaxOverlap = conditionsOf(c)
+	o.Now = now()
+	return o, err
 }
 
 // retry makes commands repeat a run that itself failed, as often as the policy says.

@@ -92,9 +92,10 @@ func (r *reported) judged() reports.Judged {
 }
 
 // againCommand returns the command that judges the result again, with the conditions that flags set.
+// A run knows its own.
 func (r *reported) againCommand() string {
-	if r.again == "" {
-		return ""
+	if r.again == "" || r.IsOwn {
+		return r.again
 	}
 	return r.again + conditionWords(r.Options)
 }
@@ -148,13 +149,15 @@ func newReport() *cobra.Command {
 		Short: "Write a report of a run or a history, as HTML or for a pipeline",
 		Long: `report writes the result of a check to a file, for people or for other tools.
 
-For a run, it uses the stored verdict. If there is none, it checks the run first.
+For a run, it uses the stored verdict and what was required of the run. If there
+is no verdict, or flags require something else, it checks the run first.
 For a history, it takes the same options as "stalemate check". "-" reads standard
 input. The formats and their files are:
 
 ` + formatTable() + `
-A run's reports go to its folder, and a history's to the working directory. Use
--o to choose another file, or -o - for standard output.
+A run's reports go to its folder, unless they have another answer than the run.
+All others go to the working directory. Use -o to choose another file, or -o -
+for standard output.
 
 The exit code is 0 if the reports were written, even if a promise was broken.`,
 		Example: `  stalemate report store/latest
@@ -246,7 +249,8 @@ func (f *checkFlags) reportedFolder(c *cobra.Command, s source) (*reported, erro
 	if err != nil {
 		return nil, err
 	}
-	return reportedRun(r), nil
+	told := reportedRun(r)
+	return told, told.tellNotice(c)
 }
 
 // reportedHistory checks a history that does not belong to a run.
@@ -275,14 +279,8 @@ func (r *reported) writeTo(c *cobra.Command, f reportFormat, out string) error {
 	case "-":
 		_, err = inert.Raw(c.OutOrStdout()).Write(text)
 	case "":
-		file := f.file
-		// The doubts of a folder are not those of a run in it, and must not replace the run's own files.
-		if run := r.Subject.Run; run != nil && len(r.Subject.Doubts) == 0 {
-			file = run.Path(f.file)
-			err = run.WriteFile(f.file, text)
-		} else {
-			err = os.WriteFile(file, text, 0o666)
-		}
+		var file string
+		file, err = r.writeToUsualPlace(f.file, text)
 		if err == nil {
 			_, err = fmt.Fprintln(c.OutOrStdout(), file)
 		}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/systems"
@@ -186,8 +187,13 @@ func newRunOf(x *experiment.Experiment) *cobra.Command {
 			if goOn, err := allowRunInPods(c, x); !goOn {
 				return err
 			}
+			o, err := judgeOptions(c, checker.Options{})
+			if err != nil {
+				return err
+			}
+			x.Required = o.Required()
 			r, err := conduct(c.Context(), newProgress(c.ErrOrStderr()), *x)
-			return announce(c, *x, r, err, asJSON)
+			return announce(c, *x, o, r, err, asJSON)
 		},
 	}
 	f := c.Flags()

@@ -169,13 +169,14 @@ func (c Cluster[S]) newHunt(t *testing.T, l *bubble.Lab, budget time.Duration, s
 	if deadline, ok := t.Deadline(); ok && time.Until(deadline) < budget {
 		return nil, fmt.Errorf("go test ends in %v, before a hunt of %v would; raise its flag -timeout", time.Until(deadline).Round(time.Second), budget)
 	}
-	p, err := judge.ReadPolicy("")
+	required, err := judge.WithPolicy(policyOf(schedule))
 	if err != nil {
 		return nil, err
 	}
+	required.Now = time.Now()
 	h := &hunt.Hunt{
 		Subject: hunt.Subject{Target: t.Name(), Flags: c.givenSettings(), Faults: cmp.Or(c.Settings["faults"], c.Faults)},
-		Lab:     l, Required: judge.Options{Policy: p}, Replay: replay{t.Name()},
+		Lab:     l, Required: required, Replay: replay{t.Name()},
 		Seed: cmp.Or(*seedFlag, 1+int64(rand.Uint32())), Shards: 1, For: budget, CheckTimeout: checkTime,
 		Parallel: runtime.GOMAXPROCS(0), StopOnViolation: true, Say: func(string, ...any) {},
 	}
@@ -191,6 +192,15 @@ func (c Cluster[S]) newHunt(t *testing.T, l *bubble.Lab, budget time.Duration, s
 		h.RepeatFor = budget / 4
 	}
 	return h, err
+}
+
+// policyOf returns the policy that a hunt has kept beside a schedule, or "" for the usual one.
+func policyOf(schedule string) string {
+	kept := hunt.PolicyBeside(schedule)
+	if _, err := os.Stat(kept); schedule == "" || err != nil {
+		return ""
+	}
+	return kept
 }
 
 // runHunt does a hunt in the folder for the test's reports. It removes that folder unless there is something to see.

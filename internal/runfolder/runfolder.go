@@ -18,6 +18,10 @@ import (
 // Version is the newest version of run.json.
 const Version = 2
 
+// ClientsFile has what the clients of a run have seen so far, if only the end of the run shows what the system
+// committed. The history is then made from both.
+const ClientsFile = "clients.jsonl"
+
 // ParseInfo parses run.json into info. version points to its field for the version.
 func ParseInfo[Info any](text []byte, info *Info, version *int) error {
 	if err := json.Unmarshal(text, info); err != nil {

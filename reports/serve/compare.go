@@ -76,6 +76,8 @@ func (v *compareView) sentence() string {
 	switch {
 	case a == nil || b == nil:
 		return "One of the runs was not checked yet."
+	case a.Verdict == b.Verdict && fateOf(a) == fateOf(b) && resultOf(a).Word != resultOf(b).Word:
+		return fmt.Sprintf("Both runs are judged %s, but the result is %s on the left and %s on the right.", reports.VerdictWord(a), resultOf(a).Word, resultOf(b).Word)
 	case a.Verdict == b.Verdict && fateOf(a) == fateOf(b):
 		return fmt.Sprintf("Both runs are judged %s, and in both %s.", reports.VerdictWord(a), fateOf(a).Clause())
 	case a.Verdict == b.Verdict:

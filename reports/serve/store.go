@@ -57,6 +57,7 @@ func (e *entry) Unfinished() string {
 // summary is the part of a verdict that the list shows.
 type summary struct {
 	Badge             badge
+	Result            result
 	Fate              fate
 	Operations        int
 	Reads, StaleReads int
@@ -180,7 +181,7 @@ func summarize(v *checker.Verdict) *summary {
 	asked, _ := cmp.Or(v.Tested, &checker.Tested{}).OldLeaderReads()
 	return &summary{
 		Deposed: slices.Compact(deposed), Untested: reports.Untested(v) != "", Asked: asked, Unfinished: v.Unfinished,
-		Badge: finalBadge(v), Fate: fateOf(v), Operations: v.Operations, Reads: v.Reads, StaleReads: v.StaleReads,
+		Result: resultOf(v), Badge: finalBadge(v), Fate: fateOf(v), Operations: v.Operations, Reads: v.Reads, StaleReads: v.StaleReads,
 		Measured: v.Measured, LowerBounds: v.LowerBounds, StalenessMS: v.StalenessMS.Max, VersionsBehind: v.VersionsBehind.Max,
 	}
 }

@@ -121,6 +121,7 @@ func between(old, new *checker.Verdict, o Options) []Change {
 	d.log(old, new)
 	d.lost(old.Lost, new.Lost)
 	d.limits(old, new)
+	d.requiredLevels(old, new)
 	return d.changes
 }
 

@@ -1,6 +1,7 @@
 package diff
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker"
@@ -31,19 +32,42 @@ func limitsOf(given []checker.Requirement, verdicts []*checker.Verdict) (all []c
 
 func sameAs(r checker.Requirement) func(checker.Requirement) bool {
 	return func(other checker.Requirement) bool {
-		return other.About == r.About && other.Path == r.Path && other.Limit == r.Limit
+		return other.About == r.About && other.Path == r.Path && other.Limit == r.Limit && (r.About != checker.AboutLevel || other.Asked == r.Asked)
 	}
 }
 
 // limitAnswer returns whether a verdict keeps a limit, or "" if that is no limit of it. A stored answer comes
 // first, since the history was at hand then.
 func limitAnswer(r checker.Requirement, v *checker.Verdict) checker.Answer {
-	if v.Final != nil && r.Limit > 0 {
-		if i := slices.IndexFunc(v.Final.Requirements, sameAs(r)); i >= 0 && v.Final.Requirements[i].Answer != "" {
-			return v.Final.Requirements[i].Answer
+	measured := policy.Measure(r, v)
+	if measured == "" && r.Limit == 0 {
+		return ""
+	}
+	return cmp.Or(storedAnswer(r, v), measured)
+}
+
+// storedAnswer returns what a requirement added to the final answer of a verdict, or "" if it was not required.
+func storedAnswer(r checker.Requirement, v *checker.Verdict) checker.Answer {
+	if v.Final == nil {
+		return ""
+	}
+	if i := slices.IndexFunc(v.Final.Requirements, sameAs(r)); i >= 0 {
+		return v.Final.Requirements[i].Answer
+	}
+	return ""
+}
+
+// requiredLevels compares each level that was required of both runs, and that the new one broke. It
+// counts even if its path promises less.
+func (d *pair) requiredLevels(old, new *checker.Verdict) {
+	for _, r := range d.Limits {
+		told := slices.ContainsFunc(d.changes, func(c Change) bool { return c.Path == r.Path && c.What == r.Asked && c.Trend == Worse })
+		before := storedAnswer(r, old)
+		after := storedAnswer(r, new)
+		if r.About == checker.AboutLevel && r.From != policy.Promise && before != "" && after == checker.Violated && !told {
+			d.answer(r.Path, r.Asked+", as required", before, after, true)
 		}
 	}
-	return policy.Measure(r, v)
 }
 
 // limits compares whether the limits were kept. One that is kept now cannot have got worse.

@@ -17,7 +17,7 @@ type ordeal struct {
 // undecided or unfinished, or it lacks what most runs of the baseline went through.
 func untested(baseline []*checker.Verdict, new *checker.Verdict) (changes []Change) {
 	for _, must := range []ordeal{
-		{"the run was decided", func(v *checker.Verdict) bool { return v.Answer() != checker.Undecided }},
+		{"the run was decided", decided},
 		{"the run was finished", func(v *checker.Verdict) bool { return v.Unfinished == nil }},
 	} {
 		if !must.in(new) {
@@ -30,6 +30,11 @@ func untested(baseline []*checker.Verdict, new *checker.Verdict) (changes []Chan
 		}
 	}
 	return changes
+}
+
+// decided reports whether both the promises of a run and all else that was required of it have an answer.
+func decided(v *checker.Verdict) bool {
+	return v.Answer() != checker.Undecided && (v.Final == nil || v.Final.Answer != checker.Undecided)
 }
 
 func (o ordeal) count(baseline []*checker.Verdict) (n int) {
@@ -92,8 +97,12 @@ func effective(v *checker.Verdict) []checker.TestedFault {
 	return slices.DeleteFunc(slices.Clone(v.Tested.Faults), func(f checker.TestedFault) bool { return !f.TookEffect })
 }
 
-// deposed reports whether a fault that was aimed at a leader cost it that role.
+// deposed reports whether a fault that was aimed at a leader cost it that role. In a history that is not
+// from a run, every failover counts.
 func deposed(v *checker.Verdict) bool {
+	if v.Tested == nil {
+		return len(v.Failovers) > 0
+	}
 	return slices.ContainsFunc(effective(v), func(f checker.TestedFault) bool {
 		return f.AimedAtLeader && f.LeaderChanged != nil && *f.LeaderChanged
 	})
@@ -103,6 +112,9 @@ func deposed(v *checker.Verdict) bool {
 func readAtDeposed(v *checker.Verdict) bool {
 	if !deposed(v) {
 		return false
+	}
+	if v.Tested == nil {
+		return v.WhyUntested() == ""
 	}
 	reads, _ := v.Tested.OldLeaderReads()
 	return reads > 0

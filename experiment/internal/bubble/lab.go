@@ -135,8 +135,14 @@ func (l *Lab) runTrial(ctx context.Context, flags []lab.Flag, job lab.Job) lab.E
 		m.Schedule = string(text)
 		m.Flags = flags[:len(flags)-1]
 	}
+	if ended.Run != nil && job.Required != nil {
+		ended.Run.Info.Required = job.Required
+		if err := ended.Run.SetInfo(ended.Run.Info); err != nil {
+			return lab.Ended{Failure: err}
+		}
+	}
 	if ended.Failure == nil {
-		ended.Verdict, ended.Failure = runcheck.JudgeWithoutKeeping(ctx, ended.Run, checker.Options{Timeout: job.CheckTimeout})
+		ended.Verdict, ended.Failure = runcheck.Judge(ctx, ended.Run, checker.Options{Timeout: job.CheckTimeout})
 	}
 	return ended
 }

@@ -3,6 +3,7 @@ package folder
 
 import (
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/runfolder"
 	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/workloads"
 )
@@ -10,7 +11,7 @@ import (
 // The files. Package experiment documents them.
 const (
 	BeginningFile = "beginning.json"
-	ClientsFile   = "clients.jsonl"
+	ClientsFile   = runfolder.ClientsFile
 	NodesDir      = runs.NodesDir
 	ScheduleFile  = runs.ScheduleFile
 )

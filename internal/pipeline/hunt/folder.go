@@ -108,6 +108,9 @@ func (s *State) save() error {
 		err = errors.Join(err, os.MkdirAll(dir, 0o777),
 			update(dir, runs.ScheduleFile, s.scheduleFile(f)),
 			update(dir, reportFile, s.report(f)))
+		if text := f.policyText(); text != "" {
+			err = errors.Join(err, update(dir, PolicyBeside(runs.ScheduleFile), text))
+		}
 		for _, v := range f.Variants { // which may have been a finding
 			if v.name() != "" && !slices.ContainsFunc(s.Findings, func(g *Finding) bool { return g.name() == v.name() }) {
 				err = errors.Join(err, os.RemoveAll(filepath.Join(s.dir, findingsDir, v.name())))

@@ -12,7 +12,6 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/pipeline/hunt/lab"
 	"github.com/stalemate-io/stalemate/internal/pipeline/judge"
-	"github.com/stalemate-io/stalemate/internal/pipeline/runcheck"
 	"github.com/stalemate-io/stalemate/internal/pipeline/serverlog"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/places/local"
@@ -33,6 +32,7 @@ type outcome struct {
 	unchecked bool   // a node crashed, and left no history that could be checked
 	length    []Flag // the flag that sets the length of the run, if it needs one
 	covered   Coverage
+	required  *runs.Required
 	evidence  func(Symptom) (markdown string, moment time.Duration, suspects []Fault)
 	// See measure.
 	failovers []float64
@@ -54,25 +54,30 @@ const (
 	found     = "with a finding"
 )
 
+// ofEachTrial returns the options with which a trial is judged.
+func (h *Hunt) ofEachTrial() judge.Options {
+	o := h.Required
+	o.Check = checker.Options{Timeout: h.CheckTimeout}
+	o.OneOfMany = true
+	return o
+}
+
 // assess judges the run of a trial, and completes its outcome.
 func (h *Hunt) assess(ctx context.Context, o *outcome, x lab.Experiment, r lab.Ended) {
 	v := r.Verdict
-	options := checker.Options{Timeout: h.CheckTimeout}
+	required := h.ofEachTrial()
+	o.required = r.Run.Info.Required
 	if r.Failure != nil {
 		o.mistaken = r.Mistaken && r.Run.Info.Crashes == nil
 		o.result, o.why = failed, cmp.Or(r.Run.Info.Error, r.Failure.Error()) // the latter names the folder, which is about to move
-		var err error
-		if v, err = runcheck.Judge(ctx, r.Run, options); err != nil {
+		v = judge.Judge(ctx, judge.OfRun(r.Run), judge.Options{Check: required.Check}).Verdict
+		if v == nil {
 			if r.Started { // until then, a wrong command is more likely than a bug
 				o.addCrashes(r.Run)
 			}
 			return
 		}
 	}
-	required := h.Required
-	required.Check = options
-	required.Now = time.Now()
-	required.OneOfMany = true
 	ruling := judge.Rule(ctx, judge.OfRun(r.Run), v, required).Ruling
 	_, died := errors.AsType[*local.DiedError](r.Failure)
 	o.symptoms = Symptoms(h.Target, v, ruling, died && !errors.Is(r.Failure, local.ErrPortTaken))

@@ -34,7 +34,7 @@ func (h *Hunt) run(ctx context.Context, t Trial, patient bool) (o outcome, err e
 	defer done()
 	job := lab.Job{
 		Store: o.store, Load: margin(usual), Settle: x.Settle, Timeout: x.Timeout, CheckTimeout: h.CheckTimeout,
-		Fault: stall.faultsChanged, Overdue: stall.overdue, Enough: t.enough,
+		Fault: stall.faultsChanged, Overdue: stall.overdue, Enough: t.enough, Required: new(h.ofEachTrial()).Required(),
 	}
 	if patient {
 		t = Trial{Faults: endingInRecovery(t, writeLimit(usual))}

@@ -62,7 +62,7 @@ func (s *State) flags(f *Finding, dir string) []Flag {
 	if len(f.Trial.Faults) == 0 {
 		faults = Flag{Name: "faults", Value: "none"}
 	}
-	return slices.Concat(f.Trial.Flags, s.Subject.Flags, f.Length, []Flag{faults})
+	return slices.Concat(f.Trial.Flags, s.Subject.Flags, f.Length, []Flag{faults}, f.requiringFlags(dir))
 }
 
 // Replay says how findings are played, if not by the command run.
@@ -112,7 +112,7 @@ func (s *State) report(f *Finding) string {
 	title := strings.ReplaceAll(inert.Text(s.Subject.Target+": "+f.String()), "`", "'")
 	return "# `" + title + "`\n\nFound by stalemate, which runs clients against a cluster, injects faults and checks what the clients saw.\n" +
 		f.Standing() + "\n" + section("Command", s.command(f, "")) +
-		section("Faults, as "+runs.ScheduleFile, cmp.Or(s.scheduleFile(f), "none")) + f.Evidence + s.untestedSection()
+		section("Faults, as "+runs.ScheduleFile, cmp.Or(s.scheduleFile(f), "none")) + f.policySection() + f.Evidence + s.untestedSection()
 }
 
 // untestedSection returns the end of a report, if the trials left something untested.

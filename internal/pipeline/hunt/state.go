@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"slices"
 	"time"
+
+	"github.com/stalemate-io/stalemate/runs"
 )
 
 // format is the version of hunt.json.
@@ -60,6 +62,8 @@ type Finding struct {
 	Trial  Trial  `json:"trial"`
 	Length []Flag `json:"length,omitempty"`
 	Run    string `json:"run"`
+	// Required is that of the run. A play of the finding requires it too.
+	Required *runs.Required `json:"required,omitempty"`
 	// Unchecked is set if the run has no history that could be checked.
 	Unchecked bool          `json:"unchecked,omitempty"`
 	Evidence  string        `json:"evidence"`
@@ -76,6 +80,7 @@ type Finding struct {
 // show makes a trial the finding's example.
 func (f *Finding) show(t Trial, o outcome) {
 	f.Trial, f.Length, f.Run, f.Repeats, f.Failures = t, o.length, o.name(), 0, 0
+	f.Required = o.required
 	f.Unchecked = o.unchecked
 	f.Evidence, f.Moment, f.Suspects = o.evidence(f.Symptom)
 }

@@ -6,6 +6,8 @@
 // The three differ only in where the verdict comes from: a new check, the folder of a run, or the
 // caller. All end in the same steps. The doubts of the subject are added, the verdict is compared
 // with the policy, and a subject in doubt is kept from passing.
+//
+// A run keeps what was required of it. Judge and Stored apply that, unless the options ask another question.
 package judge
 
 import (
@@ -13,7 +15,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
@@ -37,27 +38,29 @@ type Options struct {
 	OneOfMany  bool
 	// Now decides which allowances of the policy have expired.
 	Now time.Time
+
+	// policyText is the content of the policy's file. policyFound is set if nobody named that file, and
+	// policyDeclined if the user asked for no policy.
+	policyText                  string
+	policyFound, policyDeclined bool
 }
 
-// Judge checks a subject and returns the final answer. The verdict of a run is also written to its
-// folder, as by runcheck.Judge. A deadline of ctx covers the checks that a policy needs, too.
+// Judge checks a subject and returns the final answer. If that is the answer to a run's own question, it is also
+// written to the run's folder. A deadline of ctx covers the checks that a policy needs, too.
 func Judge(ctx context.Context, s Subject, o Options) Result {
-	r := Result{Subject: s, Options: o}
-	var err error
 	if s.Run != nil {
-		r.Verdict, err = s.checkRun(ctx, o.Check)
-	} else {
-		err = r.checkHistory(ctx)
+		stored, _ := s.storedVerdict() // a new check is the remedy for a damaged one
+		return judgeRun(ctx, s, stored, o, false)
 	}
-	if r.Verdict == nil {
-		r.Err = err
+	r := Result{Subject: s, Options: o}
+	if r.Err = r.checkHistory(ctx); r.Err != nil {
 		return r
 	}
-	r.Unkept = err
 	return r.conclude(ctx)
 }
 
-// Rule is like Judge for a subject that has just been checked with o.Check. It takes over v.
+// Rule is like Judge for a subject that has just been checked with o.Check. It takes over v. It requires
+// only what the options say, and writes nothing.
 func Rule(ctx context.Context, s Subject, v *checker.Verdict, o Options) Result {
 	return Result{Subject: s, Options: o, Verdict: v}.conclude(ctx)
 }
@@ -95,8 +98,7 @@ func (r *Result) checkHistory(ctx context.Context) error {
 
 // conclude turns a result that has only a verdict into the final one.
 func (r Result) conclude(ctx context.Context) Result {
-	r.Verdict.Input = slices.Concat(r.Subject.Accounts, r.Verdict.Input)
-	r.Subject.doubt(r.Verdict)
+	r.addSubject()
 	if r.Options.MaxOutage > 0 {
 		r.Verdict.OutageLimit = r.Verdict.LimitOutages(r.Options.MaxOutage)
 	}
@@ -104,40 +106,30 @@ func (r Result) conclude(ctx context.Context) Result {
 	return r
 }
 
+// addSubject adds to the verdict what is known about its subject from outside.
+func (r *Result) addSubject() {
+	r.Verdict.Input = slices.Concat(r.Subject.Accounts, r.Verdict.Input)
+	r.Subject.doubt(r.Verdict)
+}
+
+// withoutDoubts is the requirement that a subject in doubt does not meet.
+const withoutDoubts = "a check without doubts"
+
 // rule compares the verdict with the policy, or with its own promises.
 func (r *Result) rule(ctx context.Context) {
 	o := &r.Options
 	request := policy.Request{
-		System: r.Subject.System(), Now: o.Now, Recheck: r.recheck(ctx), OneOfMany: o.OneOfMany,
+		System: r.Subject.System(), Now: o.Now, Recheck: r.recheck(ctx), OneOfMany: o.OneOfMany, KnownPaths: runcheck.BuiltInPaths,
 		Flags: policy.Flags{Level: o.Check.Promise, MaxStaleness: o.Check.MaxStaleness, MaxOverlap: o.MaxOverlap, FailOn: o.FailOn},
 	}
-	if o.Policy != nil { // only a policy names systems and paths
-		request.KnownPaths = knownPaths()
-	}
 	r.Ruling = o.Policy.Rule(r.Verdict, request)
-	withhold(r.Ruling, "a check without doubts", r.Verdict, r.doubts())
+	withhold(r.Ruling, withoutDoubts, r.Verdict, r.doubts())
 	r.Verdict.Final = new(r.Ruling.Final(r.Verdict))
 	if r.Unkept != nil && r.Answer() == checker.Holds {
 		r.Verdict.Final.ExitCode = ExitFailed
 	}
 	r.chooseIncident()
 }
-
-// knownPaths returns the read paths of each built-in system.
-var knownPaths = sync.OnceValue(func() map[string][]string {
-	known := map[string][]string{}
-	for _, system := range runcheck.Systems() {
-		d := system.Describe()
-		for _, workload := range d.Workloads {
-			for _, path := range workload.Paths {
-				if !slices.Contains(known[d.Name], path.Name) {
-					known[d.Name] = append(known[d.Name], path.Name)
-				}
-			}
-		}
-	}
-	return known
-})
 
 // ExitFailed is the exit code of a run that failed, or whose verdict could not be kept.
 const ExitFailed = 3

@@ -180,10 +180,6 @@ func (r *Result) hasPhantom() bool {
 // same time, or if it was found in a folder beside those of other clients.
 func (r Result) AsPartOf(ctx context.Context, whole Result, group Group, found bool) Result {
 	binding := group.Simultaneous || (found && group.Distinct)
-	apart := "name the files"
-	if group.Simultaneous {
-		apart = "check them in separate commands"
-	}
 	class := checker.ClassUndecided
 	if whole.Err == nil {
 		class = whole.Verdict.Verdict
@@ -201,7 +197,7 @@ func (r Result) AsPartOf(ctx context.Context, whole Result, group Group, found b
 	switch {
 	case passes && !wholePasses && binding:
 		r.Remark(hint)
-		doubt := checker.Note{Code: checker.CodeTryMerge, Text: hint + ", or " + apart + " if they are unrelated"}
+		doubt := checker.Note{Code: checker.CodeTryMerge, Text: hint + ", or --unrelated if they are not"}
 		r.Subject.AddDoubt(doubt)
 		r.Subject.doubt(v)
 	case passes && whole.Answer() == checker.Violated:

@@ -5,6 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
+
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 
 	"github.com/stalemate-io/stalemate/internal/pipeline/formats"
 	"github.com/stalemate-io/stalemate/policy"
@@ -13,20 +17,38 @@ import (
 // NoPolicy stands for no policy, in place of the name of a file.
 const NoPolicy = "none"
 
-// ReadPolicy reads the named policy. For "", that is stalemate.yaml in the working directory if it exists.
-// It returns nil if there is no policy.
-func ReadPolicy(name string) (*policy.Policy, error) {
+// WithPolicy returns options that have only the named policy. For "", that is stalemate.yaml in the working
+// directory if it exists.
+func WithPolicy(name string) (Options, error) {
 	if name == NoPolicy {
-		return nil, nil
+		return Options{policyDeclined: true}, nil
 	}
-	p, err := policy.Read(cmp.Or(name, policy.File))
+	file := cmp.Or(name, policy.File)
+	text, err := os.ReadFile(file)
 	if name == "" && errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
+		return Options{}, nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("the policy: %w", err)
+		return Options{}, fmt.Errorf("the policy: %w", err)
 	}
-	return p, nil
+	p, err := policy.Parse(file, text)
+	if err != nil {
+		return Options{}, fmt.Errorf("the policy: %w", err)
+	}
+	// YAML may be in UTF-16, which run.json cannot hold.
+	text, _, err = transform.Bytes(unicode.BOMOverride(transform.Nop), text)
+	return Options{Policy: p, policyText: string(text), policyFound: name == ""}, err
+}
+
+// NamedPolicy returns the argument that WithPolicy was given.
+func (o *Options) NamedPolicy() string {
+	switch {
+	case o.policyDeclined:
+		return NoPolicy
+	case o.Policy == nil || o.policyFound:
+		return ""
+	}
+	return o.Policy.Name
 }
 
 // Reading completes the options for reading files with what the requirements need.

@@ -24,10 +24,16 @@ type Result struct {
 	Ruling *policy.Ruling
 	// Err is why there is no verdict.
 	Err error
-	// StoredFinal is the answer that a stored verdict had before it was judged again, or nil.
-	StoredFinal *checker.Final
 	// Unkept is why the verdict of a run is not in its folder.
 	Unkept error
+
+	// IsOwn is set if this is the answer to a run's own question. Agrees is also set for another question, if
+	// the same requirement gives the same answer.
+	IsOwn, Agrees bool
+	// Revised is set if it has replaced another answer in the run's folder.
+	Revised bool
+	// Notice says how it relates to the answer in that folder, if the user should know.
+	Notice string
 
 	checked *checker.Options // of the verdict, if they differ from Options.Check
 }

@@ -1,8 +1,6 @@
 package judge
 
 import (
-	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -10,43 +8,28 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/runfolder"
 	"github.com/stalemate-io/stalemate/internal/shell"
-	"github.com/stalemate-io/stalemate/policy"
 	"github.com/stalemate-io/stalemate/runs"
+	"github.com/stalemate-io/stalemate/workloads/leadership"
 )
 
 // ErrUnreadable marks the error about a verdict.json that exists but cannot be read.
 var ErrUnreadable = errors.New("the stored verdict cannot be read")
 
-// Stored is like Judge for a run, but takes the verdict in its folder unless that is missing or out
-// of date.
-func Stored(ctx context.Context, s Subject, o Options) Result {
-	v, err := s.storedVerdict()
-	switch {
-	case err != nil:
-		return Result{Subject: s, Options: o, Err: err}
-	case v == nil, v.Final == nil && o.addsToPromises(s.System()): // earlier releases measured less
-		r := Judge(ctx, s, o)
-		r.Unkept = nil // it is made again next time
-		return r
+// isUpToDate reports whether a run's stored verdict, which may be nil, can be used without a new check.
+func (s *Subject) isUpToDate(v *checker.Verdict) bool {
+	switch outcome := s.Run.Info.Outcome; {
+	case v == nil, outcome == runs.Running: // its history may have grown since
+		return false
+	case outcome == runs.Interrupted:
+		return v.Unfinished != nil // earlier releases let such a run pass
 	}
-	stored := v.Final
-	r := Rule(ctx, s, v, o)
-	r.StoredFinal = stored
-	return r
+	return true
 }
 
-func (o *Options) addsToPromises(system string) bool {
-	p := cmp.Or(o.Policy, &policy.Policy{})
-	return o.MaxOutage > 0 || o.MaxOverlap > 0 || p.OutageLimitOf(system).Limit > 0 || len(o.FailOn)+len(p.FailOn)+len(p.MaxOverlap) > 0
-}
-
-// storedVerdict returns the verdict in a run's folder, or nil if the run has to be checked.
+// storedVerdict returns the verdict in a run's folder, or nil if there is none.
 func (s *Subject) storedVerdict() (*checker.Verdict, error) {
-	outcome := s.Run.Info.Outcome
-	if outcome == runs.Running { // its history may have grown since
-		return nil, nil
-	}
 	text, err := s.readFile(runs.VerdictFile)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
@@ -55,7 +38,7 @@ func (s *Subject) storedVerdict() (*checker.Verdict, error) {
 		return nil, fmt.Errorf("%w: %w", ErrUnreadable, err)
 	}
 	v, err := checker.ParseVerdict(text, s.Run.Path(runs.VerdictFile))
-	if outcome == runs.Interrupted && (err != nil || v.Unfinished == nil) { // earlier releases let such a run pass
+	if outcome := s.Run.Info.Outcome; err != nil && (outcome == runs.Interrupted || outcome == runs.Running) {
 		return nil, nil
 	}
 	if err != nil {
@@ -89,14 +72,11 @@ func ReadRun(name string, files fs.FS) (Subject, error) {
 	if s.Run.Info, err = runs.ParseInfo(text, runs.InfoFile); err != nil {
 		return s, err
 	}
-	history, err := files.Open(runs.HistoryFile)
-	if err != nil {
-		return s, err
+	err = s.readHistory()
+	if _, absent := fs.Stat(files, runfolder.ClientsFile); errors.Is(err, fs.ErrNotExist) && absent == nil {
+		err = s.readWhatClientsSaw()
 	}
-	defer history.Close()
-	read := s.Run.Info.ReadOptions()
-	read.Name = runs.HistoryFile
-	if s.History, err = histories.ReadHistory(history, read); err != nil {
+	if err != nil {
 		return s, err
 	}
 	log, err := files.Open(runs.LogFile)
@@ -109,4 +89,37 @@ func ReadRun(name string, files fs.FS) (Subject, error) {
 	defer log.Close()
 	s.Log, err = histories.ReadLog(log, runs.LogFile)
 	return s, err
+}
+
+func (s *Subject) readHistory() error {
+	file, err := s.readOnly.Open(runs.HistoryFile)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	read := s.Run.Info.ReadOptions()
+	read.Name = runs.HistoryFile
+	s.History, err = histories.ReadHistory(file, read)
+	return err
+}
+
+// readWhatClientsSaw makes do without the history of a run that was killed before it learned what the system had
+// committed. Only the system's own code can read that from the nodes' disks.
+func (s *Subject) readWhatClientsSaw() error {
+	file, err := s.readOnly.Open(runfolder.ClientsFile)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	var events []histories.Event
+	_, err = histories.ReadEvents(file, histories.ReadOptions{Format: histories.JSONL, Name: runfolder.ClientsFile}, func(e *histories.Event) error {
+		events = append(events, *e)
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	s.AddDoubt(checker.Note{Code: checker.CodeUnfinished, Text: "only what clients saw was checked; `stalemate check` adds what the system committed, from the disks of the nodes"})
+	s.History, err = histories.FromEvents(leadership.SoFar(events))
+	return err
 }

@@ -77,7 +77,7 @@ func (s *Subject) load() (err error) {
 	return err
 }
 
-// checkRun checks a run. There is both a verdict and an error if the verdict could not be written.
+// checkRun checks a run.
 func (s *Subject) checkRun(ctx context.Context, o checker.Options) (*checker.Verdict, error) {
 	switch {
 	case s.readOnly != nil:

@@ -8,7 +8,24 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// BuiltIn is what a check needs to know about the systems that come with stalemate.
+// BuiltInPaths has the read paths of each system that comes with stalemate. Answers depend on them, so they
+// are known whatever a program imports. A test in package experiment compares them with the systems.
+var BuiltInPaths = map[string][]string{
+	"zookeeper":   {"get", "sync", "write", "check", "watch"},
+	"postgres":    {"primary", "standby", "any"},
+	"etcd":        {"linearizable", "serializable", "any", "watch", "events"},
+	"redis":       {"master", "replica", "any"},
+	"nats":        {"get", "leader", "watch"},
+	"push":        {"broker", "leader", "fetch"},
+	"kraft":       {"broker", "leader", "quorum", "fetch"},
+	"kafka-zk":    {"broker", "role", "fetch", "poll"},
+	"kafka-kraft": {"broker", "role", "fetch", "poll"},
+	"kafka":       {"poll", "broker", "role", "fetch"},
+}
+
+func isBuiltIn(system string) bool { return BuiltInPaths[system] != nil }
+
+// BuiltIn is what only the code of those systems can do: give advice and causes, and read the disks of nodes.
 type BuiltIn struct {
 	Systems func() []systems.System
 	// CompleteHistory writes the history of a run that ended before it did so itself, and reports whether
@@ -36,12 +53,9 @@ var builtIn = BuiltIn{
 // their advice.
 func Register(b BuiltIn) { builtIn = b }
 
-// Systems returns every built-in system, each with its default settings.
-func Systems() []systems.System { return builtIn.Systems() }
-
 // Named returns the built-in system with a name, or nil if there is none.
 func Named(name string) systems.System {
-	for _, s := range Systems() {
+	for _, s := range builtIn.Systems() {
 		if s.Describe().Name == name {
 			return s
 		}

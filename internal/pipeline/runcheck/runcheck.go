@@ -27,11 +27,8 @@ import (
 const connectAbout = "what the system committed is not known, so a leader counts from when a client first saw it: " +
 	"real lags may be longer, and changes that no client saw are not checked"
 
-// Judge checks a run as its folder describes it and writes the verdict there. The
-// options take precedence; a promise that they name applies to every read path.
-// Such a verdict is not the run's own and is not written, nor is one that was
-// interrupted. If the verdict could not be written, it is returned together with
-// the error.
+// Judge checks a run as its folder describes it. The options take precedence; a promise that they name
+// applies to every read path.
 //
 // The history of a run that was killed is completed first.
 func Judge(ctx context.Context, run *runs.Run, o checker.Options) (*checker.Verdict, error) {
@@ -43,34 +40,16 @@ func Judge(ctx context.Context, run *runs.Run, o checker.Options) (*checker.Verd
 	if err != nil {
 		return nil, err
 	}
-	return judgeRead(ctx, run, h, o, finished)
+	return explained(ctx, run, h, o, finished)
 }
 
 // JudgeRead is like Judge for a run whose history the caller has already read.
 func JudgeRead(ctx context.Context, run *runs.Run, h *histories.History, o checker.Options) (*checker.Verdict, error) {
-	return judgeRead(ctx, run, h, o, false)
-}
-
-// judgeRead judges a run with its history. finished is set if that has just been completed.
-func judgeRead(ctx context.Context, run *runs.Run, h *histories.History, o checker.Options, finished bool) (*checker.Verdict, error) {
-	v, err := explained(ctx, run, h, o, finished)
-	own := o.Model == checker.Model{} && len(o.Paths)+len(o.Allowed) == 0 && o.Promise == "" && o.MaxStaleness == 0 && o.Default.IsNil() && (o.Engine == "" || o.Engine == checker.EngineAuto)
-	if err != nil || !own || ctx.Err() != nil {
-		return v, err
-	}
-	return v, Keep(run, v)
-}
-
-// JudgeWithoutKeeping is like Judge for a run that has ended, but does not write the verdict.
-func JudgeWithoutKeeping(ctx context.Context, run *runs.Run, o checker.Options) (*checker.Verdict, error) {
-	h, err := run.History()
-	if err != nil {
-		return nil, err
-	}
 	return explained(ctx, run, h, o, false)
 }
 
-// explained returns the verdict of a run, with what the other files of its folder explain.
+// explained returns the verdict of a run, with what the other files of its folder explain. finished is set if
+// the history has just been completed.
 func explained(ctx context.Context, run *runs.Run, h *histories.History, o checker.Options, finished bool) (*checker.Verdict, error) {
 	log, err := run.Log()
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -121,7 +100,7 @@ func JudgeHistory(ctx context.Context, info *runs.Info, h *histories.History, lo
 	for _, n := range slices.Concat(unguarded(info), recorded, undeposed(info, v.Tested), unrecovered(info, v.Tested), nodesDown(info, h)) {
 		v.Warn(n.Code, n.Text)
 	}
-	if Named(info.System) == nil && v.Warns(checker.CodeSystemRemark) && v.Warns(checker.CodeTryLoad) {
+	if !isBuiltIn(info.System) && v.Warns(checker.CodeSystemRemark) && v.Warns(checker.CodeTryLoad) {
 		v.Unwarn(checker.CodeTryLoad) // a file's remark, such as one on slow programs, has its own remedy
 	}
 	for _, n := range slices.Concat(addServers(v.Tested, info), doubts(info, h), untested(info, recorded, v.Tested)) {
@@ -185,7 +164,7 @@ func Options(info *runs.Info, o checker.Options) (checker.Options, error) {
 func Keep(run *runs.Run, v *checker.Verdict) error {
 	text, err := VerdictJSON(v)
 	if err == nil {
-		err = saveCauses(run, v)
+		err = saveFormer(run, v)
 	}
 	if err == nil {
 		err = run.WriteFile(runs.VerdictFile, text)

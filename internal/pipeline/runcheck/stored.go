@@ -15,7 +15,7 @@ import (
 // Some parts of a verdict cannot always be computed again, and are taken from the stored one.
 // Causes need traces that may be gone, or a simulated system that may have changed.
 
-// formerVerdictFile keeps a verdict with causes that the present one lacks.
+// formerVerdictFile keeps a verdict with another answer, or with causes that the present one lacks.
 const formerVerdictFile = "verdict.former.json"
 
 // addCauses adds to a run's anomalies the causes that only the traces of its nodes
@@ -100,13 +100,16 @@ func inheritCauses(run *runs.Run, v *checker.Verdict) (inherited bool) {
 	return inherited
 }
 
-// saveCauses copies the stored verdict if v, which is about to replace it, lacks one of its
+// saveFormer copies the stored verdict if v, which is about to replace it, has another answer or lacks one of its
 // causes. An existing copy stays: it is the one closest to the run.
-func saveCauses(run *runs.Run, v *checker.Verdict) error {
+func saveFormer(run *runs.Run, v *checker.Verdict) error {
 	if _, err := os.Stat(run.Path(formerVerdictFile)); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	stored, text := storedVerdict(run, runs.VerdictFile)
+	if stored.Final != nil && v.Final != nil && stored.Final.Answer != v.Final.Answer {
+		return run.WriteFile(formerVerdictFile, text)
+	}
 	for a := range anomalies(stored) {
 		if a.Cause != "" && causeIn(v, a) == "" {
 			return run.WriteFile(formerVerdictFile, text)

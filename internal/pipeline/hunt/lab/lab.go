@@ -90,6 +90,8 @@ type Job struct {
 	// Settle and Timeout replace those of the experiment, and so does Healthy unless it is 0.
 	Settle, Timeout, Healthy time.Duration
 	CheckTimeout             time.Duration
+	// Required goes into run.json. It may be nil.
+	Required *runs.Required
 
 	// These are as in experiment.Watch. A lab in virtual time calls only Enough, since its cluster is never
 	// overloaded.

@@ -69,6 +69,7 @@ func (l *Lab) run(ctx context.Context, x experiment.Experiment, job lab.Job) (en
 	x.Timeout = job.Timeout
 	x.Healthy = cmp.Or(job.Healthy, x.Healthy)
 	x.CheckTimeout = job.CheckTimeout
+	x.Required = job.Required
 	if job.Schedule != "" {
 		x.Load = x.System.Describe().Usual.Load
 		x.FitLoad()

@@ -1,0 +1,54 @@
+package hunt
+
+import (
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/runs"
+)
+
+// A finding may be one only because of a flag or a policy. So a play of it requires what its trial required.
+
+// PolicyBeside returns the file in which the policy of a finding is kept, given that of its schedule.
+func PolicyBeside(schedule string) string {
+	return strings.TrimSuffix(schedule, filepath.Ext(schedule)) + ".policy.yaml"
+}
+
+// policyText returns the content of the finding's policy, or "" if it had none.
+func (f *Finding) policyText() string {
+	if f.Required == nil {
+		return ""
+	}
+	return f.Required.PolicyText
+}
+
+// policySection returns the policy for the finding's report, or "".
+func (f *Finding) policySection() string {
+	if f.policyText() == "" {
+		return ""
+	}
+	return section("Policy, as "+PolicyBeside(runs.ScheduleFile), f.policyText())
+}
+
+// requiringFlags returns the flags of run for the requirements of a finding whose files are in dir.
+func (f *Finding) requiringFlags(dir string) (flags []Flag) {
+	r := f.Required
+	if r == nil {
+		return nil
+	}
+	ofWholeHunt := func(name string) bool { return checker.About(name) == checker.AboutUntested }
+	if conditions := slices.DeleteFunc(slices.Clone(r.FailOn), ofWholeHunt); len(conditions) > 0 {
+		flags = append(flags, Flag{Name: "fail-on", Value: strings.Join(conditions, ",")})
+	}
+	if r.MaxOverlap > 0 {
+		flags = append(flags, Flag{Name: "max-overlap", Value: r.MaxOverlap.String()})
+	}
+	if r.PolicyText != "" {
+		flags = append(flags, Flag{Name: "policy", Value: PolicyBeside(filepath.Join(dir, runs.ScheduleFile))})
+	} else if r.Policy != "" { // it was declined
+		flags = append(flags, Flag{Name: "policy", Value: r.Policy})
+	}
+	return flags
+}
