@@ -182,7 +182,7 @@ atlas: build kafka
 .PHONY: test-answers
 test-answers: export CGO_ENABLED = 0
 test-answers:
-	$(GO) run ./cmd/internal/dev/answers 6310ccad
+	$(GO) run ./cmd/internal/dev/answers f523b8e7 6310ccad
 	$(GO) run ./cmd/internal/dev/answers -files 0 986379e9
 
 # The oldest and newest version of each server. It needs micromamba and Maven. ONLY=etcd does a part.

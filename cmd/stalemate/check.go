@@ -190,7 +190,7 @@ func (f *checkFlags) options(c *cobra.Command, several bool) (judge.Options, for
 	}
 	o, err := judgeOptions(c, check)
 	o.FirstValues = f.initial == firstRead
-	o.MaxOutage = f.limit("max-outage", f.maxOutage)
+	o.MaxOutage = f.maxOutage
 	read.Strict = f.strict
 	return o, o.Reading(read), err
 }
@@ -198,7 +198,7 @@ func (f *checkFlags) options(c *cobra.Command, several bool) (judge.Options, for
 // checkOptions converts the flags to the checker's options.
 func (f *checkFlags) checkOptions(several bool) (checker.Options, formats.Options, error) {
 	o := checker.Options{
-		MaxStaleness: f.limit("max-staleness", f.maxStaleness),
+		MaxStaleness: f.maxStaleness,
 		Engine:       checker.Engine(f.engine), Timeout: f.timeout, MemoryMB: f.memory,
 	}
 	read, err := f.read.options(f.format)
@@ -224,6 +224,12 @@ func (f *checkFlags) checkOptions(several bool) (checker.Options, formats.Option
 	if f.maxOutage < 0 {
 		return o, read, errors.New("--max-outage must not be negative")
 	}
+	if f.maxOutage == 0 && f.asked.Changed("max-outage") {
+		return o, read, errors.New("--max-outage 0s: no history can meet that, since operations take time; for no limit, leave the flag out")
+	}
+	if f.maxStaleness == 0 && f.asked.Changed("max-staleness") {
+		o.MaxStaleness = time.Nanosecond // in the options, 0 stands for no limit
+	}
 	if f.log != "" && several {
 		return o, read, errors.New("--log applies to one history, found several")
 	}
@@ -233,15 +239,6 @@ func (f *checkFlags) checkOptions(several bool) (checker.Options, formats.Option
 		read.Order = formats.ByTime
 	}
 	return o, read, nil
-}
-
-// limit returns the value of a flag that limits a time. In the options 0 stands for no limit, so a 0 that was given
-// becomes the shortest limit that there is.
-func (f *checkFlags) limit(flag string, value time.Duration) time.Duration {
-	if value == 0 && f.asked.Changed(flag) {
-		return time.Nanosecond
-	}
-	return value
 }
 
 // firstRead means that the initial value comes from the history itself.

@@ -127,7 +127,7 @@ func (f *checkFlags) sources(args []string) (all []source) {
 // sourcesIn returns what was found in a folder. The first has the account for all.
 func sourcesIn(found *folders.Found, whole bool) (all []source) {
 	for _, h := range found.Histories {
-		all = append(all, source{History: h, doubts: doubtsOf(found), unexplained: found.Unexplained(), searched: true})
+		all = append(all, source{History: h, doubts: append(doubtsOf(found), judge.DoubtsOfOrphan(h.Name)...), unexplained: found.Unexplained(), searched: true})
 	}
 	if len(all) > 0 {
 		all[0].accounts = []string{found.Account(whole)}

@@ -33,7 +33,7 @@ func stored(t *testing.T, pattern string) []string {
 
 // storedInCorpus returns the files of the corpus that match a pattern, if it is there.
 func storedInCorpus(pattern string) (names []string) {
-	for _, release := range []string{"49b386f", "986379e", "6310cca"} {
+	for _, release := range []string{"49b386f", "986379e", "6310cca", "f523b8e"} {
 		more, _ := filepath.Glob(filepath.Join("../../../shared/corpus/stored", release, pattern))
 		names = append(names, more...)
 	}
@@ -281,9 +281,13 @@ func TestStoredSchedulesAreRead(t *testing.T) {
 }
 
 func TestStoredHuntsAreMerged(t *testing.T) {
-	for _, old := range stored(t, "hunt") {
+	for _, old := range append(stored(t, "hunt"), storedInCorpus("virtual/hunt")...) {
 		to := t.TempDir()
-		if out, code := stalemate(t, "", "hunt", "merge", copyOfRun(t, old), "--out", to); code != exitHolds {
+		want := exitHolds
+		if strings.Contains(fileIn(t, old, "hunt.json"), `"findings"`) {
+			want = exitViolated
+		}
+		if out, code := stalemate(t, "", "hunt", "merge", copyOfRun(t, old), "--out", to); code != want {
 			t.Fatalf("%s: exit code %d: %s", old, code, out)
 		}
 		fields := jsonFields("", []byte(fileIn(t, to, "hunt.json")))

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/pipeline/runcheck"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/runs"
@@ -62,8 +63,8 @@ func judgeRun(ctx context.Context, s Subject, stored *checker.Verdict, given Opt
 	if r.Err != nil {
 		return r
 	}
-	r.IsOwn = q.isOwn && len(s.Doubts) == 0
-	r.Agrees = r.IsOwn || (final != nil && len(s.Doubts) == 0 && final.Answer == r.Answer() && final.Requirement == r.Verdict.Final.Requirement)
+	r.IsOwn = q.isOwn && len(r.Subject.Doubts) == 0
+	r.Agrees = r.IsOwn || (final != nil && len(r.Subject.Doubts) == 0 && final.Answer == r.Answer() && final.Requirement == r.Verdict.Final.Requirement)
 	r.Notice = q.noticeOn(&r, final)
 	return r
 }
@@ -84,7 +85,11 @@ func (q *question) check(ctx context.Context, s Subject, stored *checker.Verdict
 	if err != nil {
 		return Result{Subject: s, Options: q.Options, Err: err}
 	}
-	if s.readOnly != nil || !q.makesOwnVerdict() || (!q.isOwn && stored != nil) {
+	lost := lostEvidence(stored, v)
+	if lost != "" && checksAsRecorded(q.Check) {
+		s.AddDoubt(checker.Note{Code: checker.CodeFilesUnread, Text: "the run did not pass, and its folder has since lost " + lost})
+	}
+	if s.readOnly != nil || lost != "" || !q.makesOwnVerdict() || (!q.isOwn && stored != nil) {
 		return Rule(ctx, s, v, q.Options)
 	}
 	// What was found beside the run's folder does not belong in it.
@@ -96,6 +101,19 @@ func (q *question) check(ctx context.Context, s Subject, stored *checker.Verdict
 		return r
 	}
 	return Result{Subject: s, Options: q.Options, Verdict: v, Unkept: r.Unkept, Revised: r.Revised}.conclude(ctx)
+}
+
+// lostEvidence names what a stored verdict that did not pass had seen, and a new one lacks. It may return "".
+func lostEvidence(stored, v *checker.Verdict) string {
+	switch {
+	case stored == nil || stored.Final == nil || stored.Final.Answer == checker.Holds:
+		return ""
+	case stored.WithLog != nil && v.WithLog == nil:
+		return runs.LogFile
+	case v.Operations < stored.Operations, v.Warns(histories.CodeCutOff) && !stored.Warns(histories.CodeCutOff):
+		return "a part of " + runs.HistoryFile
+	}
+	return ""
 }
 
 // makesOwnVerdict reports whether the checks are those of the run's own question. Another engine gives a second opinion.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"path/filepath"
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
@@ -45,6 +46,21 @@ func (s *Subject) storedVerdict() (*checker.Verdict, error) {
 		return nil, fmt.Errorf("%w; run `stalemate check %s` to create it again", err, shell.Word(s.Name))
 	}
 	return v, nil
+}
+
+// DoubtsOfOrphan returns a doubt if a file that was found in a folder is the history of a run that did not pass, and
+// has lost its run.json. Nothing else says what was required of it.
+func DoubtsOfOrphan(file string) []checker.Note {
+	if filepath.Base(file) != runs.HistoryFile {
+		return nil
+	}
+	s := OfRun(&runs.Run{Dir: filepath.Dir(file)})
+	v, _ := s.storedVerdict()
+	if v == nil || v.Tested == nil || v.Final == nil || v.Final.Answer == checker.Holds {
+		return nil
+	}
+	text := fmt.Sprintf("this is a run with the answer %s, but its %s is missing; to check the history alone, name the file", inWords(v.Final), runs.InfoFile)
+	return []checker.Note{{Code: checker.CodeFilesUnread, Text: text}}
 }
 
 // Files returns the folder of the subject's run.
