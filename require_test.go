@@ -81,7 +81,10 @@ func TestARunIsJudgedByThePolicyAndKeptWithItsReport(t *testing.T) {
 	if r.Answer != stalemate.Violated || r.ExitCode != 1 || !strings.Contains(text, "applied out of order") {
 		t.Errorf("%s with the exit code %d: %s", r.Answer, r.ExitCode, text)
 	}
-	if again, err := stalemate.CheckFile(t.Context(), dir, stalemate.Options{}); err != nil || again.Answer != stalemate.Holds {
+	if again, err := stalemate.CheckFile(t.Context(), dir, stalemate.Options{}); err != nil || again.Answer != stalemate.Violated {
+		t.Errorf("the copy of the run gives %v, %v", again, err)
+	}
+	if again, err := stalemate.CheckFile(t.Context(), dir, stalemate.Options{Policy: "none"}); err != nil || again.Answer != stalemate.Holds {
 		t.Errorf("without the policy, the copy of the run gives %v, %v", again, err)
 	}
 }

@@ -23,19 +23,19 @@ func TestJudgeLogs(t *testing.T) {
 		note            string
 	}{
 		"nothing found where there was something to compare": {"", nil, counts{conflict: 3, fork: 2}, checker.Holds, 2, ""},
-		"a divergence":                                   {"", counts{conflict: 1}, counts{conflict: 3, fork: 2}, checker.Violated, 2, ""},
-		"answers that differ decide nothing":             {"", counts{differ: 1}, counts{differ: 3}, checker.Undecided, 1, ""},
-		"nor where nothing could be compared":            {"", nil, nil, checker.Undecided, 1, ""},
-		"a divergence wins over what is undecided":       {"", counts{differ: 1, fork: 1}, counts{differ: 3, fork: 2}, checker.Violated, 2, ""},
-		"lag and guards are no faults":                   {"", counts{lost: 4, fenced: 1}, counts{lost: 9, fork: 2}, checker.Holds, 1, ""},
-		"a kind that is allowed":                         {"allow: [{anomaly: zombie, system: kafka-logs, reason: r, expires: 2027-03-31}]", counts{zombie: 1}, counts{zombie: 3}, checker.Holds, 1, ""},
-		"a kind that is allowed everywhere":              {"allow: [{anomaly: conflict, reason: r, expires: 2027-03-31}]", counts{conflict: 1}, counts{conflict: 3}, checker.Holds, 1, ""},
-		"a kind that is allowed beside one that is not":  {"allow: [{anomaly: conflict, reason: r, expires: 2027-03-31}]", counts{conflict: 1, fork: 1}, counts{conflict: 3, fork: 3}, checker.Violated, 2, ""},
-		"a kind that is allowed of another system":       {"allow: [{anomaly: conflict, system: zookeeper, reason: r, expires: 2027-03-31}]", counts{conflict: 1}, counts{conflict: 3}, checker.Violated, 1, ""},
-		"a kind that is allowed for a read path":         {"allow: [{anomaly: conflict, path: get, reason: r, expires: 2027-03-31}]", counts{conflict: 1}, counts{conflict: 3}, checker.Violated, 1, ""},
-		"a kind that was allowed":                        {"allow: [{anomaly: conflict, reason: r, expires: 2026-11-30}]", counts{conflict: 1}, counts{conflict: 3}, checker.Violated, 1, "no longer"},
-		"an allowance leaves open what is open":          {"allow: [{anomaly: conflict, reason: r, expires: 2027-03-31}]", counts{conflict: 1, differ: 1}, counts{conflict: 3, differ: 2}, checker.Undecided, 2, ""},
-		"levels are not asked of logs, and that is told": {"require: {kafka-logs: {get: linearizable}}", nil, counts{fork: 2}, checker.Holds, 1, "p.yaml:2: the requirement for get was not checked"},
+		"a divergence":                                  {"", counts{conflict: 1}, counts{conflict: 3, fork: 2}, checker.Violated, 2, ""},
+		"answers that differ decide nothing":            {"", counts{differ: 1}, counts{differ: 3}, checker.Undecided, 1, ""},
+		"nor where nothing could be compared":           {"", nil, nil, checker.Undecided, 1, ""},
+		"a divergence wins over what is undecided":      {"", counts{differ: 1, fork: 1}, counts{differ: 3, fork: 2}, checker.Violated, 2, ""},
+		"lag and guards are no faults":                  {"", counts{lost: 4, fenced: 1}, counts{lost: 9, fork: 2}, checker.Holds, 1, ""},
+		"a kind that is allowed":                        {"allow: [{anomaly: zombie, system: kafka-logs, reason: r, expires: 2027-03-31}]", counts{zombie: 1}, counts{zombie: 3}, checker.Holds, 1, ""},
+		"a kind that is allowed everywhere":             {"allow: [{anomaly: conflict, reason: r, expires: 2027-03-31}]", counts{conflict: 1}, counts{conflict: 3}, checker.Holds, 1, ""},
+		"a kind that is allowed beside one that is not": {"allow: [{anomaly: conflict, reason: r, expires: 2027-03-31}]", counts{conflict: 1, fork: 1}, counts{conflict: 3, fork: 3}, checker.Violated, 2, ""},
+		"a kind that is allowed of another system":      {"allow: [{anomaly: conflict, system: zookeeper, reason: r, expires: 2027-03-31}]", counts{conflict: 1}, counts{conflict: 3}, checker.Violated, 1, ""},
+		"a kind that is allowed for a read path":        {"allow: [{anomaly: conflict, path: get, reason: r, expires: 2027-03-31}]", counts{conflict: 1}, counts{conflict: 3}, checker.Violated, 1, ""},
+		"a kind that was allowed":                       {"allow: [{anomaly: conflict, reason: r, expires: 2026-11-30}]", counts{conflict: 1}, counts{conflict: 3}, checker.Violated, 1, "no longer"},
+		"an allowance leaves open what is open":         {"allow: [{anomaly: conflict, reason: r, expires: 2027-03-31}]", counts{conflict: 1, differ: 1}, counts{conflict: 3, differ: 2}, checker.Undecided, 2, ""},
+		"a level that is asked of logs cannot be met":   {"require: {kafka-logs: {get: linearizable}}", nil, counts{fork: 2}, checker.Undecided, 2, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var p *Policy

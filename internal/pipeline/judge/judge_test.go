@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/pipeline/runcheck"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/policy"
 	"github.com/stalemate-io/stalemate/runs"
@@ -79,7 +79,7 @@ func readRun(t *testing.T, files fstest.MapFS) Subject {
 // storeVerdict adds the verdict on a run to its files.
 func storeVerdict(t *testing.T, files fstest.MapFS) fstest.MapFS {
 	t.Helper()
-	text, err := experiment.VerdictJSON(Judge(t.Context(), readRun(t, files), Options{}).Verdict)
+	text, err := runcheck.VerdictJSON(Judge(t.Context(), readRun(t, files), Options{}).Verdict)
 	if err != nil {
 		t.Fatal(err)
 	}
