@@ -168,7 +168,7 @@ func TestWhatEachConditionFailsOn(t *testing.T) {
 		"nobody asks the old leader":  {failover(t, elected+"6 read 1 at n3"), []int{0, 0, 0, 1, 2, 2}},
 		"the leader stays":            {failover(t, "3 write 2 at n1; 4 read 1 at n3"), []int{0, 0, 0, 1, 0, 0}},
 		"a node goes back":            {failover(t, elected+"5 read 2 at n3; 6 read 1 at n3; 7 read 2 at n3; 8 refused 0 at n1"), []int{0, 1, 2, 0, 0, 0}},
-		"a write appears lost":        {failover(t, "3 write 2 at n1; 4 leads 2; 6 read 1 at n2; 7 write 3 at n2; 8 refused 0 at n1"), []int{0, 0, 2, 0, 0, 0}},
+		"a write appears lost":        {failover(t, "3 write 2 at n1; 4 leads 2; 6 read 1 at n2; 7 write 3 at n2; 8 refused 0 at n1"), []int{0, 2, 2, 0, 0, 0}},
 		"a write is lost":             {"testdata/exit-codes/set-lost-final.jsonl", []int{2, 1, 1, 1, 2, 2}},
 		"lag, and no word of leaders": {"testdata/exit-codes/one-path.jsonl", []int{2, 0, 0, 1, 2, 2}},
 	} {
