@@ -67,8 +67,14 @@ func (e *ending) hasSteps() bool {
 }
 
 func (e *ending) addOperations() {
+	reads := make([]int, len(e.h.Keys))
+	for i := range e.h.Operations {
+		if op := &e.h.Operations[i]; op.F == histories.Read {
+			reads[op.Key]++
+		}
+	}
 	for key, name := range e.h.Keys {
-		e.keys = append(e.keys, keyAccesses{index: int32(key), name: name})
+		e.keys = append(e.keys, keyAccesses{index: int32(key), name: name, reads: make([]keyAccess, 0, reads[key])})
 	}
 	acts := e.spec.Actions(e.h)
 	for i := range e.h.Operations {
