@@ -10,6 +10,7 @@ import (
 
 	"github.com/stalemate-io/stalemate"
 	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/internal/testreports"
 )
 
@@ -69,7 +70,7 @@ func TestAFolderOfTheUserIsNotReplaced(t *testing.T) {
 
 func TestARunIsJudgedByThePolicyAndKeptWithItsReport(t *testing.T) {
 	x := experiment.New(experiment.Named("push"))
-	x.Store = t.TempDir()
+	x.Store = runtest.Store(t)
 	x.Trouble = "reordered-push"
 	x.Seed = 7
 	policy := filepath.Join(t.TempDir(), "policy.yaml")

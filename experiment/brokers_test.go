@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/clock"
@@ -178,7 +179,7 @@ func runSharded(t *testing.T, workload, schedule string) (*sharded, *checker.Ver
 	t.Helper()
 	s := newSharded()
 	x := New(shardedSystem{kafka.NewKRaft(), s})
-	x.Store, x.Workload, x.Think, x.Healthy = t.TempDir(), workload, 10*time.Millisecond, 100*time.Millisecond
+	x.Store, x.Workload, x.Think, x.Healthy = runtest.Store(t), workload, 10*time.Millisecond, 100*time.Millisecond
 	if schedule == "" {
 		x.Faults, x.Load = "none", 2*time.Second
 	} else {

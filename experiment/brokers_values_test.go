@@ -7,13 +7,14 @@ import (
 
 	"github.com/stalemate-io/stalemate/experiment/internal/folder"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/systems/kafka"
 )
 
 func TestProducersAndSpareClientsShareOneCounter(t *testing.T) {
 	t.Parallel()
 	x := New(shardedSystem{kafka.NewKRaft(), newSharded()})
-	x.Store = t.TempDir()
+	x.Store = runtest.Store(t)
 	x.Workload = "mixed"
 	x.Think = 10 * time.Millisecond
 	x.Healthy = 100 * time.Millisecond

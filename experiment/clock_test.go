@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -55,7 +56,7 @@ func (r *slowRunning) isFirstUse() bool {
 func TestTimesCountFromTheStartOfTheLoad(t *testing.T) {
 	s := &slowToConnect{fake: &fake{}}
 	x := New(s)
-	x.Store = t.TempDir()
+	x.Store = runtest.Store(t)
 	r, err := Run(t.Context(), x, Watch{})
 	must(t, err)
 	info := r.Run.Info
@@ -81,7 +82,7 @@ func TestTimesCountFromTheStartOfTheLoad(t *testing.T) {
 func TestARunThatFailsBeforeItsLoadSaysWhenItsTimesBegin(t *testing.T) {
 	refusal := errors.New("no such user")
 	x := New(&slowToConnect{fake: &fake{}, refusal: systems.Lasting(refusal)})
-	x.Store = t.TempDir()
+	x.Store = runtest.Store(t)
 	r, err := Run(t.Context(), x, Watch{})
 	if !errors.Is(err, refusal) || r.Run.Info.HistoryBegan.IsZero() {
 		t.Errorf("the history began at %v: %v", r.Run.Info.HistoryBegan, err)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/runs"
@@ -53,7 +54,7 @@ func endure(t *testing.T, system string, length time.Duration) {
 	x := New(s)
 	x.Place, x.Name, x.Store = systems.Processes, "endurance-"+system, os.Getenv(enduranceStore)
 	if x.Store == "" {
-		x.Store = t.TempDir()
+		x.Store = runtest.Store(t)
 	}
 	var faults []string
 	for _, f := range nemesis.All(nemesis.Settings{}) {

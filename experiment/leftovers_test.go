@@ -14,6 +14,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/experiment/internal/load"
 	"github.com/stalemate-io/stalemate/internal/testing/accesstest"
+	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/places/local"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/redis"
@@ -45,7 +46,7 @@ func TestWhatARunLeavesIsNamedAndCleaned(t *testing.T) {
 	tell("ACL", "SETUSER", "default", "-del")
 
 	x := New(redis.NewSystem())
-	x.Place, x.Store, x.Read, x.Load, x.Timeout = systems.Connected, t.TempDir(), "master", time.Second, time.Minute
+	x.Place, x.Store, x.Read, x.Load, x.Timeout = systems.Connected, runtest.Store(t), "master", time.Second, time.Minute
 	for _, s := range x.Settings() {
 		if s.Name == "addr" {
 			_ = s.Set(at)

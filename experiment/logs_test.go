@@ -9,6 +9,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -74,7 +75,7 @@ func (c *loggingClient) Do(_ context.Context, poll bool, send []systems.Message)
 func TestLogsAreHeldToTheirPromise(t *testing.T) {
 	for _, forgets := range []bool{false, true} {
 		x := New(&logging{forgets: forgets})
-		x.Store = t.TempDir()
+		x.Store = runtest.Store(t)
 		r, err := Run(t.Context(), x, Watch{})
 		if err != nil {
 			t.Fatal(err)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -17,7 +18,7 @@ import (
 // fakeExperiment is a short one on a fake.
 func fakeExperiment(t *testing.T, f *fake) Experiment {
 	x := New(f)
-	x.Store = filepath.Join(t.TempDir(), "store")
+	x.Store = filepath.Join(runtest.Store(t), "store")
 	return x
 }
 

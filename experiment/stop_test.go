@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/toys"
 )
@@ -34,7 +35,7 @@ func TestARunOnLeadersStopsToo(t *testing.T) {
 	s := toys.NewKraft()
 	s.Cluster.Brokers, s.Cluster.Off = 3, []string{"check-quorum", "quorum-confirm"}
 	x := New(s)
-	x.Place, x.Store, x.Load, x.Settle, x.StopOnViolation = systems.Processes, t.TempDir(), 5*time.Minute, time.Second, true
+	x.Place, x.Store, x.Load, x.Settle, x.StopOnViolation = systems.Processes, runtest.Store(t), 5*time.Minute, time.Second, true
 	x.Faults, x.FaultFor, x.FaultEvery, x.Think = "isolate-leader", 8*time.Second, 10*time.Second, 30*time.Millisecond
 	r, err := Run(t.Context(), x, Watch{})
 	must(t, err)

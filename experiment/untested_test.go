@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/toys"
@@ -15,7 +16,7 @@ import (
 
 func TestTroubleThatNeverHappensIsUndecided(t *testing.T) {
 	x := New(toys.NewKraft())
-	x.Store, x.Trouble, x.Seed, x.Load, x.Engine = t.TempDir(), "cut-off-leader", 7, 4*time.Second, checker.EnginePorcupine
+	x.Store, x.Trouble, x.Seed, x.Load, x.Engine = runtest.Store(t), "cut-off-leader", 7, 4*time.Second, checker.EnginePorcupine
 	r, err := Run(t.Context(), x, Watch{})
 	must(t, err)
 	if v := r.Verdict; v.Answer() != checker.Undecided || !strings.Contains(v.Reason, "no fault was injected") || v.Engine != x.Engine {

@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"sync"
 	"testing"
+
+	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 )
 
 // Some tests run the program as it is built: what it reads are real files and
@@ -44,7 +46,7 @@ func program(t *testing.T, args ...string) *exec.Cmd {
 		t.Fatal(err)
 	}
 	c := exec.CommandContext(t.Context(), path, args...)
-	c.Dir = t.TempDir()
+	c.Dir = runtest.Store(t)
 	return c
 }
 

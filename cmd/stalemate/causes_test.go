@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/toys"
 )
@@ -93,7 +94,7 @@ func TestALaterPowerLossIsNotBlamedForAnUncleanElection(t *testing.T) {
 func TestOnlyMessagesToABrokerSetItBack(t *testing.T) {
 	receivers := regexp.MustCompile(`delay-message c\d (b\d)`)
 	for _, flags := range [][]string{{"--seed", "1", "--time", "12s"}, {"--seed", "7"}} {
-		store := t.TempDir()
+		store := runtest.Store(t)
 		out, code := stalemate(t, "", append([]string{"run", "push", "--trouble", "reordered-push", "--store", store}, flags...)...)
 		if code != exitHolds {
 			t.Fatalf("exit code %d: %s", code, out)

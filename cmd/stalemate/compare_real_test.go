@@ -8,6 +8,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/reports"
 )
 
@@ -25,7 +26,7 @@ func TestComparisonsThatAreRefusedBeforeAnythingStarts(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.rule, func(t *testing.T) {
-			store := filepath.Join(t.TempDir(), "store")
+			store := filepath.Join(runtest.Store(t), "store")
 			out, code := stalemate(t, "", append([]string{"compare", "--store", store}, test.args...)...)
 			if code != exitUsage || !strings.Contains(out, test.want) {
 				t.Errorf("exit code %d, %s", code, out)

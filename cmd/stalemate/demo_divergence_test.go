@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/runs"
@@ -17,7 +18,7 @@ import (
 
 func TestEachCommandOfTheDivergenceDemoRepeatsItsCell(t *testing.T) {
 	t.Parallel()
-	store := t.TempDir()
+	store := runtest.Store(t)
 	out, code := stalemate(t, "", "demo", divergenceScene, "--store", store)
 	if code != exitHolds {
 		t.Fatalf("exit code %d:\n%s", code, out)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 )
 
 func TestTheSceneOfKafkaSaysOnlyWhatItSaw(t *testing.T) {
@@ -41,7 +42,7 @@ func TestTheSceneOfKafkaOnRealServers(t *testing.T) {
 	if os.Getenv("STALEMATE_KAFKA") == "" {
 		t.Skip("needs Kafka: make test-kafka")
 	}
-	if out, code := stalemate(t, "", "demo", "kafka", "--store", t.TempDir()); code != exitHolds || !strings.Contains(out, "a late push set") {
+	if out, code := stalemate(t, "", "demo", "kafka", "--store", runtest.Store(t)); code != exitHolds || !strings.Contains(out, "a late push set") {
 		t.Errorf("exit code %d: %s", code, out)
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/places/docker/dockertest"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -143,7 +144,7 @@ func zooKeeperPods(t *testing.T, _ string) []string {
 func playScenes(t *testing.T, group string) {
 	for _, command := range slices.Sorted(maps.Keys(guideScenes[group])) {
 		t.Run(strings.TrimPrefix(command, "stalemate "), func(t *testing.T) {
-			scene, dir := guideScenes[group][command], t.TempDir()
+			scene, dir := guideScenes[group][command], runtest.Store(t)
 			if scene.set != nil {
 				command = strings.NewReplacer(scene.set(t, dir)...).Replace(command)
 			}

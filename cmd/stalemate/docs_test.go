@@ -15,6 +15,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/systems/own"
 )
@@ -307,7 +308,7 @@ func TestDocumentsNameEveryFieldAndFile(t *testing.T) {
 		need("docs/histories.md", "file", f.file)
 	}
 
-	store := t.TempDir()
+	store := runtest.Store(t)
 	if out, code := stalemate(t, "", "run", "push", "--time", "1s", "--settle", "1s", "--store", store); code != exitHolds {
 		t.Fatalf("exit code %d: %s", code, out)
 	}

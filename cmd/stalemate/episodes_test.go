@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -31,7 +32,7 @@ func TestEveryReportTellsTheEpisodeBeforeItsProof(t *testing.T) {
 }
 
 func TestADivergenceThatPassesComesWithItsProof(t *testing.T) {
-	store := t.TempDir()
+	store := runtest.Store(t)
 	out, code := stalemate(t, "", "run", "push", "--trouble", "reordered-push", "--seed", "7", "--partitions", "3", "--time", "14s", "--store", store)
 	if code != exitHolds || !strings.Contains(out, "but the history is DIVERGENT") {
 		t.Fatalf("exit code %d: %s", code, out)

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/policy"
 	"github.com/stalemate-io/stalemate/reports"
@@ -169,7 +170,7 @@ func TestSamplesTellTheirTrueStories(t *testing.T) {
 }
 
 func TestARunThatTestedNoStaleLeaderNamesTheCommandThatDoes(t *testing.T) {
-	store := t.TempDir()
+	store := runtest.Store(t)
 	out, _ := stalemate(t, "", "run", "kraft", "--trouble", "reordered-push", "--seed", "7", "--partitions", "3", "--time", "5s", "--store", store)
 	_, next, _ := strings.Cut(out, "\nnext    stalemate ")
 	if want := "run kraft --partitions 3 --seed 7 --store " + store + " --faults isolate-leader\n"; next != want {
@@ -182,7 +183,7 @@ func TestARunThatTestedNoStaleLeaderNamesTheCommandThatDoes(t *testing.T) {
 }
 
 func TestTheFolderOfARunHasTheAnswerOfItsPolicy(t *testing.T) {
-	store := t.TempDir()
+	store := runtest.Store(t)
 	out, code := stalemate(t, "", "run", "kraft", "--seed", "7", "--partitions", "3", "--time", "5s", "--store", store, "--policy", policyFile(t, requiring(checker.Linearizable)))
 	text, err := os.ReadFile(filepath.Join(store, "latest", "verdict.json"))
 	if err != nil {

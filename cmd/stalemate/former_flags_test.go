@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/runs"
 )
 
@@ -90,7 +91,7 @@ func TestFormerNamesAreRefusedLikeTheCurrentOnes(t *testing.T) {
 }
 
 func TestStoredRunsKeepTheFormerNames(t *testing.T) {
-	store := t.TempDir()
+	store := runtest.Store(t)
 	if out, code := stalemate(t, "", "run", "kraft", "--size", "4", "--time", "2s", "--store", store); code != exitHolds {
 		t.Fatalf("exit code %d: %s", code, out)
 	}

@@ -4,10 +4,12 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 )
 
 func TestHuntRefusesBadUsageBeforeItWritesAnything(t *testing.T) {
-	t.Chdir(t.TempDir())
+	t.Chdir(runtest.Store(t))
 	for _, line := range []string{
 		"hunt", "hunt etdc", "hunt none.yaml", "hunt kraft --on sim", "hunt etcd --on connect", "hunt etcd --for 0s",
 		"hunt etcd --repeat -1", "hunt etcd --shard 2/2", "hunt etcd --faults none", "hunt etcd --faults kil", "hunt etcd --members 2",

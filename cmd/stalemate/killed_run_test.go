@@ -16,6 +16,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/places/docker"
 	"github.com/stalemate-io/stalemate/places/docker/dockertest"
@@ -47,7 +48,7 @@ func TestRunInContainersThatWasKilledIsCompletedAndJudged(t *testing.T) {
 }
 
 func killAndCheck(t *testing.T, system, on string) {
-	store := t.TempDir()
+	store := runtest.Store(t)
 	program, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)

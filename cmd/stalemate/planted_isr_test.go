@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/planted"
+	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/systems"
@@ -17,7 +18,7 @@ func TestFaultsAtTheControllerOfAnExperimentFile(t *testing.T) {
 	if err := places.FindDisks(t.Context(), systems.Processes); err != nil {
 		t.Skip(err)
 	}
-	dir := t.TempDir()
+	dir := runtest.Store(t)
 	file, err := planted.BuildISR(t.Context(), dir)
 	if err != nil {
 		t.Fatal(err)

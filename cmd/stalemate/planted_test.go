@@ -6,6 +6,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/planted"
+	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
@@ -21,7 +22,7 @@ func TestDefaultsCatchAStaleLeaderAndBlameNoCorrectOne(t *testing.T) {
 	}
 	run := func(bug planted.Bug, flags ...string) *checker.Verdict {
 		t.Setenv("BUG", string(bug))
-		store := t.TempDir()
+		store := runtest.Store(t)
 		out, code := stalemate(t, "", append([]string{"run", file, "--faults", "isolate-leader,pause-leader", "--store", store}, flags...)...)
 		if code > exitUndecided {
 			t.Fatalf("exit code %d: %s", code, out)

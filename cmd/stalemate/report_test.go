@@ -5,10 +5,12 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 )
 
 func TestReportCommand(t *testing.T) {
-	store := t.TempDir()
+	store := runtest.Store(t)
 	if out, code := stalemate(t, "", "run", "push", "--time", "2s", "--settle", "2s", "--store", store); code != exitHolds || !strings.Contains(out, "report.html") {
 		t.Fatalf("the run does not tell of its report: exit code %d, %s", code, out)
 	}

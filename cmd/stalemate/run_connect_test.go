@@ -9,6 +9,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/toys/processes"
 )
@@ -47,7 +48,7 @@ func TestClientsVisitAClusterThatRunsAlready(t *testing.T) {
 	for _, name := range cluster.Nodes() {
 		nodes = append(nodes, name+"="+cluster.ClientAddr(name))
 	}
-	store := t.TempDir()
+	store := runtest.Store(t)
 	err := runCommand(t, "kraft", "--on=connect", "--nodes", strings.Join(nodes, ","), "--store", store,
 		"--partitions=4", "--clients=9", "--time=2s", "--settle=500ms")
 	if err != nil {
@@ -90,7 +91,7 @@ func TestConnectionsThatAreRefused(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.rule, func(t *testing.T) {
-			store := filepath.Join(t.TempDir(), "store")
+			store := filepath.Join(runtest.Store(t), "store")
 			out, code := stalemate(t, "", append([]string{"run", "kraft", "--on=connect", "--store", store}, test.args...)...)
 			if code != test.code || !strings.Contains(out, test.want) {
 				t.Errorf("exit code %d: %s", code, out)

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 )
 
 // expectDeposedBroker runs real Kafka, and fails unless it passes and names the deposed leader of a partition.
@@ -16,7 +17,7 @@ func expectDeposedBroker(t *testing.T, args ...string) {
 	if os.Getenv("STALEMATE_KAFKA") == "" {
 		t.Skip("needs Kafka: make test-kafka")
 	}
-	store := t.TempDir()
+	store := runtest.Store(t)
 	out, code := stalemate(t, "", slices.Concat([]string{"run"}, args, []string{"--store", store})...)
 	text, err := os.ReadFile(filepath.Join(store, "latest", "verdict.json"))
 	if err != nil || code != exitHolds {

@@ -9,6 +9,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/places/docker"
 	"github.com/stalemate-io/stalemate/places/docker/dockertest"
@@ -53,7 +54,7 @@ func TestToysRunInContainers(t *testing.T) {
 }
 
 func runForReal(t *testing.T, system, on string) {
-	store := t.TempDir()
+	store := runtest.Store(t)
 	c := newRun(experiment.Systems())
 	c.SilenceUsage, c.SilenceErrors = true, true
 	c.SetArgs([]string{system, "--on=" + on, "--store", store, "--brokers=3", "--partitions=4", "--clients=9",
@@ -119,7 +120,7 @@ func TestLocalSettingsThatAreRefusedBeforeAnythingStarts(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.rule, func(t *testing.T) {
-			store := filepath.Join(t.TempDir(), "store")
+			store := filepath.Join(runtest.Store(t), "store")
 			out, code := stalemate(t, "", append([]string{"run", "kraft", "--store", store}, test.args...)...)
 			if code != exitUsage || !strings.Contains(out, test.want) {
 				t.Errorf("exit code %d: %s", code, out)

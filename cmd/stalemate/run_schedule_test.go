@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/systems/etcd"
 )
@@ -124,7 +125,7 @@ func TestRealMembersChange(t *testing.T) {
 	} {
 		t.Run(system, func(t *testing.T) {
 			t.Parallel()
-			dir, last := t.TempDir(), "pause-node"
+			dir, last := runtest.Store(t), "pause-node"
 			if system == "zookeeper" {
 				scale.Long(t)
 				needZooKeeper(t)

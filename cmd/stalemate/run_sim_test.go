@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 )
 
 // runLine runs a command line and gives its output and error.
@@ -119,7 +121,7 @@ func TestSimulatedCommandsRefuse(t *testing.T) {
 func TestRunDataSaysWhoAnswered(t *testing.T) {
 	run := func(more ...string) string {
 		t.Helper()
-		args := append([]string{"run", "kraft", "--workload", "data", "--trouble", "cut-off-leader", "--verbose", "--store", t.TempDir()}, more...)
+		args := append([]string{"run", "kraft", "--workload", "data", "--trouble", "cut-off-leader", "--verbose", "--store", runtest.Store(t)}, more...)
 		out, err := runLine(t, args...)
 		if err != nil {
 			t.Fatalf("%v\n%s", err, out)
@@ -135,7 +137,7 @@ func TestRunDataSaysWhoAnswered(t *testing.T) {
 }
 
 func TestARunFitsAScreenUnlessItIsVerbose(t *testing.T) {
-	args := []string{"run", "push", "--trouble", "reordered-push", "--seed", "7", "--partitions", "3", "--time", "14s", "--store", t.TempDir()}
+	args := []string{"run", "push", "--trouble", "reordered-push", "--seed", "7", "--partitions", "3", "--time", "14s", "--store", runtest.Store(t)}
 	if out, _ := stalemate(t, "", args...); strings.Count(out, "\n") > 30 || !strings.Contains(out, "\ntested  ") || strings.Contains(out, "called s") {
 		t.Errorf("by default:\n%s", out)
 	}

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/runs"
 )
 
@@ -14,7 +15,7 @@ import (
 // run's folder.
 func smallSimulation(t *testing.T, line string) (out, run string) {
 	t.Helper()
-	store := t.TempDir()
+	store := runtest.Store(t)
 	out, code := stalemate(t, "", append(strings.Fields("run "+line+" --size 3 --partitions 2 --clients 8 --settle 4s"), "--store", store)...)
 	if code != exitHolds {
 		t.Fatalf("%s: exit code %d: %s", line, code, out)

@@ -17,6 +17,7 @@ import (
 	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/owntest"
+	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/systems/zookeeper"
@@ -60,7 +61,7 @@ type command struct {
 
 func start(t *testing.T, args ...string) *command {
 	t.Helper()
-	c := &command{store: t.TempDir()}
+	c := &command{store: runtest.Store(t)}
 	c.Cmd = exec.Command(os.Args[0], append(append([]string{"run", "zookeeper"}, args...), "--store", c.store)...)
 	c.Env = append(os.Environ(), runAsCommand+"=1")
 	c.Stdout = &c.output
@@ -230,7 +231,7 @@ func TestAKilledRunLeavesNoServerAndAHistoryUpToItsLastLine(t *testing.T) {
 
 func TestARunThroughAllPathsKeepsThePromisesOfWriteAndCheck(t *testing.T) {
 	needZooKeeper(t)
-	store := t.TempDir()
+	store := runtest.Store(t)
 	c := newRun(experiment.Systems())
 	c.SilenceUsage, c.SilenceErrors = true, true
 	c.SetArgs([]string{"zookeeper", "--store", store, "--tick-time=500ms", "--faults=pause-leader",
@@ -310,7 +311,7 @@ func TestSettingsThatAreRefusedBeforeAnythingStarts(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.rule, func(t *testing.T) {
-			store := filepath.Join(t.TempDir(), "store")
+			store := filepath.Join(runtest.Store(t), "store")
 			out, code := stalemate(t, "", append([]string{"run", "zookeeper", "--store", store}, test.args...)...)
 			if code != exitUsage || !strings.Contains(out, test.want) {
 				t.Errorf("exit code %d: %s", code, out)

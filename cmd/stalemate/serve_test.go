@@ -9,10 +9,12 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 )
 
 func TestServe(t *testing.T) {
-	store := t.TempDir()
+	store := runtest.Store(t)
 	if out, code := stalemate(t, "", "run", "push", "--time", "2s", "--settle", "2s", "--store", store); code != exitHolds {
 		t.Fatalf("exit code %d: %s", code, out)
 	}
@@ -83,7 +85,7 @@ func serving(t *testing.T, store string) (home string, get func(t *testing.T, ur
 }
 
 func TestServeRefusesAddressesThatOthersReach(t *testing.T) {
-	store := t.TempDir()
+	store := runtest.Store(t)
 	for _, listen := range []string{"0.0.0.0:0", ":0", "[::]:0", "192.168.0.1:80", "example.org:80"} {
 		if out, code := stalemate(t, "", "serve", "--store", store, "--listen", listen); code != exitUsage || !strings.Contains(out, "--beyond-loopback") {
 			t.Errorf("--listen %s: exit code %d, %s", listen, code, out)

@@ -17,6 +17,7 @@ import (
 	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/internal/pipeline/formats"
 	"github.com/stalemate-io/stalemate/internal/suggest"
+	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/runs"
@@ -201,7 +202,7 @@ func TestAPolicyNotesASlipInASystemOrAPath(t *testing.T) {
 
 func TestARunRecordsTheUsualNameOfAFault(t *testing.T) {
 	t.Parallel()
-	store := t.TempDir()
+	store := runtest.Store(t)
 	if out, code := stalemate(t, "", "run", "kraft", "--faults", "partition-leader", "--time", "10s", "--store", store); code != exitHolds {
 		t.Fatalf("exit code %d, %s", code, out)
 	}

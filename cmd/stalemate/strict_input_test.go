@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/cmd/internal/formatstest"
+	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
@@ -87,7 +88,7 @@ func TestASavedMappingSatisfiesStrictInput(t *testing.T) {
 
 func TestOwnFormatAndJepsensNeedNoMapping(t *testing.T) {
 	t.Parallel()
-	store := t.TempDir()
+	store := runtest.Store(t)
 	stalemate(t, "", "run", "kraft", "--time", "10s", "--store", store, "--report", "junit="+filepath.Join(store, "junit.xml"))
 	stored, _ := filepath.Glob("testdata/stored/*/*/history.jsonl*")
 	jepsen := folderWith(t, map[string]string{

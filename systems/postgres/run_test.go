@@ -12,6 +12,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/places/docker/dockertest"
 	"github.com/stalemate-io/stalemate/systems"
@@ -37,7 +38,7 @@ func need(t *testing.T) {
 // run does an experiment on real servers, and sees to it that they leave nothing.
 func run(t *testing.T, s *postgres.System, change func(*experiment.Experiment)) *checker.Verdict {
 	t.Helper()
-	store := t.TempDir()
+	store := runtest.Store(t)
 	// The folder is the test's own, but other users have to reach it.
 	temp, err := os.MkdirTemp(temporary, "postgres-test-")
 	if err != nil {

@@ -16,6 +16,7 @@ import (
 	"github.com/stalemate-io/stalemate/experiment/internal/plan"
 	"github.com/stalemate-io/stalemate/experiment/internal/run"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -130,7 +131,7 @@ func TestANewPlaceRunsAWholeExperiment(t *testing.T) {
 		t.Fatal(err)
 	}
 	info := func(*plan.Plan) runs.Info { return runs.Info{Name: "store", Versions: map[string]string{}} }
-	r, err := run.Record(t.Context(), run.Job{Plan: p, Place: memory{}, Store: t.TempDir(), Info: info})
+	r, err := run.Record(t.Context(), run.Job{Plan: p, Place: memory{}, Store: runtest.Store(t), Info: info})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/stalemate-io/stalemate/experiment/internal/plan"
 	"github.com/stalemate-io/stalemate/experiment/internal/run"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/systems"
@@ -124,7 +125,7 @@ func (s suite) record(ctx context.Context, t *testing.T, faults []string, length
 	info := func(p *plan.Plan) runs.Info {
 		return runs.Info{Name: "suite", Deployment: string(p.Site.Kind), Model: p.Work.Offer.Model, Versions: map[string]string{}}
 	}
-	r, err := run.Record(ctx, run.Job{Plan: p, Place: s.place, Store: t.TempDir(), Watch: watch, Info: info})
+	r, err := run.Record(ctx, run.Job{Plan: p, Place: s.place, Store: runtest.Store(t), Watch: watch, Info: info})
 	must(t, err)
 	return r
 }
