@@ -126,7 +126,8 @@ func (j *judgement) followOverlappingClients(ctx context.Context) {
 // they are not linearizable. The reason is "" unless that breaks the promise.
 func (j *judgement) addSequentialOrder(ctx context.Context, v *Verdict) (reason string) {
 	isOpen := func(l Level) bool { return v.Levels[l] == Undecided }
-	if !j.spec.Model.Register || (v.Levels[Linearizable] != Holds && !slices.ContainsFunc(sessionGuarantees, isOpen)) {
+	mayBreak := v.Levels[Linearizable] == Holds && (!j.valuesFitTurns || j.h.Revisions)
+	if !j.spec.Model.Register || (!mayBreak && !slices.ContainsFunc(sessionGuarantees, isOpen)) {
 		return ""
 	}
 	result := j.askCausal(ctx, causal.Sequential, j.decideCausal)

@@ -162,6 +162,11 @@ type sessions [][][]histories.Value
 
 func (all sessions) judged(t *testing.T) *checker.Verdict {
 	t.Helper()
+	return all.judgedBy(t, "")
+}
+
+func (all sessions) judgedBy(t *testing.T, promise checker.Level) *checker.Verdict {
+	t.Helper()
 	var b histories.Builder
 	for round, left := 0, true; left; round++ {
 		left = false
@@ -182,7 +187,7 @@ func (all sessions) judged(t *testing.T) *checker.Verdict {
 	if err != nil {
 		t.Fatal(err)
 	}
-	v, err := checker.Check(h, checker.Options{Model: checker.RWRegister})
+	v, err := checker.Check(h, checker.Options{Model: checker.RWRegister, Promise: promise})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -230,7 +235,12 @@ func TestCorpusRegistersAgreeWithAWDIT(t *testing.T) {
 		if got := v.Levels[checker.ReadAtomic]; got == checker.Violated && (level == "causal" || level == "read-atomic") {
 			t.Errorf("%s: read-atomic is %s", row.path, got)
 		}
-		if got := v.Levels["strong-session-prefix-consistent"]; got == checker.Holds && level != "causal" {
+		atomic := readAWDIT(string(text)).judgedBy(t, checker.StrongSessionReadAtomic)
+		hasNoClients := atomic.Kept == checker.Undecided && atomic.Doubts[0].Code == checker.CodeNoClients
+		if (atomic.Kept == checker.Holds || hasNoClients) != (level == "causal" || level == "read-atomic") {
+			t.Errorf("%s: strong-session-read-atomic is %s", row.path, atomic.Kept)
+		}
+		if got := v.Levels["strong-session-prefix-consistent"]; got != checker.Violated && level != "causal" {
 			t.Errorf("%s: strong-session-prefix-consistent is %s", row.path, got)
 		}
 	}

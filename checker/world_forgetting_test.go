@@ -18,6 +18,8 @@ type ForgetfulWorld struct {
 	// Events are those of Partial, and About says how they were made.
 	Events []histories.Event
 	About  string
+	// CompleteEvents are those of Complete.
+	CompleteEvents []histories.Event
 
 	HadStaleLeader bool
 	Overlap        time.Duration
@@ -43,6 +45,7 @@ func NewForgetfulWorld(t *testing.T, seed uint64) (f ForgetfulWorld) {
 	w.declareLeaderOnly()
 	w.repeatLastLeaders()
 	f.Complete = w.sorted(t)
+	f.CompleteEvents = slices.Clone(w.events)
 	style := w.recordInSomeStyle()
 	f.About = fmt.Sprintf("%+v, %s, without %s", w.worldRules, style, strings.Join(w.forget(), ", "))
 	f.Partial = w.sorted(t)

@@ -37,7 +37,8 @@ type Result struct {
 
 // CheckTransactions decides ReadAtomic or the causal levels, for transactions that are read atomic apart from their sessions.
 func CheckTransactions(h *histories.History, level Level, stop Stop) (r Result) {
-	if d := joinTransactions(h); level == ReadAtomic {
+	d := joinTransactions(h)
+	if level == ReadAtomic {
 		r = checkReadAtomic(d, stop)
 	} else {
 		r, _ = checkCausal(d, stop)
