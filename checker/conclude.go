@@ -54,12 +54,19 @@ func conclude(f findings) *Verdict {
 		v.Kept = worseAnswer(f.apart.promise, f.apart.bound)
 		v.Reason = cmp.Or(f.apart.reason, v.Reason)
 	}
-	if f.hasNoClients && v.Promise.needsClients() && v.Levels[v.Promise] == Undecided && v.Kept != Violated {
+	if f.hasNoClients {
+		v.concludeWithoutClients()
+	}
+	return v
+}
+
+// concludeWithoutClients gives the reason for a promise that withholdClientLevels has left undecided.
+func (v *Verdict) concludeWithoutClients() {
+	if v.Promise.needsClients() && v.Levels[v.Promise] == Undecided && v.Kept != Violated {
 		v.Kept = Undecided
 		v.Reason = fmt.Sprintf("%s is about the order within each client, but %s; %s", v.Promise, noClients, recordClients)
 		v.doubtBy(CodeNoClients)
 	}
-	return v
 }
 
 // concludeLevels sets what follows from the levels alone.

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -29,6 +30,10 @@ func (v *Verdict) withoutRealTime(h *histories.History) *Verdict {
 		}
 	}
 	applyImplications(w.Levels)
+	hasNoClients := !recorded.ClientOrderOf(h).IsShown
+	if hasNoClients { // their levels no longer follow from real time
+		withholdClientLevels(w.Levels)
+	}
 	for _, a := range v.Anomalies {
 		if a.Kind.Breaks(Sequential) {
 			w.Anomalies = append(w.Anomalies, a)
@@ -47,6 +52,9 @@ func (v *Verdict) withoutRealTime(h *histories.History) *Verdict {
 		w.Paths[name] = path.withoutRealTime(h)
 	}
 	w.concludeWithoutRealTime(v)
+	if hasNoClients {
+		w.concludeWithoutClients()
+	}
 	return w
 }
 

@@ -18,6 +18,7 @@ func TestLevelsAboutTheOrderOfClients(t *testing.T) {
 		{"no-clients.csv --require monotonic-writes", exitHolds, ""}, // follows from ordered lag
 		{"no-clients.csv --require ordered-lag", exitHolds, "names no clients"},
 		{"no-clients.csv --require strong-session-read-atomic", exitUsage, "is about transactions"},
+		{"no-clients-no-invokes.edn --require sequential", exitUndecided, "each has only one operation"},
 		{"clock-error --merge --clock-error 5ms --require causal", exitViolated, "wrote x=1, then y=2"},
 		{"clock-error --merge --clock-error 5s", exitViolated, "wrote x=1, then y=2"},
 		{"sequential-not-causal.jsonl --require sequential", exitViolated, ""},
