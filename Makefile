@@ -217,6 +217,14 @@ test-in-process: export CGO_ENABLED = 0
 test-in-process:
 	$(GO) test -C examples/in-process -count 1 -p 1 -v ./...
 
+# Virtual time reads the stacks of goroutines, whose form changes between versions of Go. The go command gets this one.
+NEXT_GO ?= go1.27.3
+.PHONY: test-next-go
+test-next-go: export CGO_ENABLED = 0
+test-next-go: export STALEMATE_SCALE ?= 10
+test-next-go:
+	GOTOOLCHAIN=$(NEXT_GO) $(GO) test -vet=off -count 1 ./experiment/inprocess
+
 # The libraries of docs/results/track-record.md, for TIME each. ONLY=etcd-3.1.0 does one.
 .PHONY: hunt-libraries
 hunt-libraries:

@@ -87,10 +87,10 @@ func losePower(c systems.Cluster, h hit, how systems.PowerCut, effect string) Di
 	}
 	d.NoEffect = func() string {
 		used := func(node string) bool { m := systems.MachineOf(c, node); return m != nil && m.DiskUsed() }
-		if slices.ContainsFunc(c.Nodes(), used) || slices.ContainsFunc(losses, func(l histories.DiskLoss) bool { return l.Reverted.Files > 0 }) {
+		if slices.ContainsFunc(c.Nodes(), used) || slices.ContainsFunc(losses, func(l histories.DiskLoss) bool { return l.Reverted.Files+l.Dropped.Files > 0 }) {
 			return ""
 		}
-		return "no node has written to its folder, so this was only a kill"
+		return "no node has written to its folder while it served, so nothing could be dropped, and this was only a kill"
 	}
 	return d
 }

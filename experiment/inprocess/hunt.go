@@ -146,7 +146,7 @@ func (c Cluster[S]) huntOrPlay(t *testing.T, budget time.Duration, schedule stri
 		if err != nil {
 			return "", err
 		}
-		found, err := runHunt(t, l, h)
+		found, err := runHunt(t, l, h, schedule)
 		text, _ := json.Marshal(found) // its types can be encoded
 		return string(text), err
 	})
@@ -204,13 +204,21 @@ func policyOf(schedule string) string {
 }
 
 // runHunt does a hunt in the folder for the test's reports. It removes that folder unless there is something to see.
-func runHunt(t *testing.T, l *bubble.Lab, h *hunt.Hunt) (o Outcome, err error) {
-	dir, err := testreports.NewDir(t)
+// schedule is the file that it plays, or "".
+func runHunt(t *testing.T, l *bubble.Lab, h *hunt.Hunt, schedule string) (o Outcome, err error) {
+	var dir string
+	if schedule == "" {
+		dir, err = testreports.NewDir(t)
+	} else {
+		dir, err = testreports.NewPlayDir(t, schedule)
+	}
 	if err != nil {
 		return o, err
 	}
 	h.Dir = filepath.Join(dir, "hunt")
-	s, err := h.Run(t.Context())
+	ctx, cancel := beforeTimeout(t, h.For)
+	defer cancel()
+	s, err := h.Run(ctx)
 	if s == nil {
 		return o, errors.Join(err, testreports.Remove(dir))
 	}
@@ -219,7 +227,7 @@ func runHunt(t *testing.T, l *bubble.Lab, h *hunt.Hunt) (o Outcome, err error) {
 	o.Summary = huntSummary(o, s, l.Remarks())
 	pageDir := dir // of the first finding
 	for _, f := range s.Findings {
-		o.Findings = append(o.Findings, describeFinding(t.Context(), s, f, h.Replay, pageDir))
+		o.Findings = append(o.Findings, describeFinding(t.Context(), s, f, h.Replay, cmp.Or(schedule, s.Schedule(f)), pageDir))
 		pageDir = ""
 	}
 	mistake, isMistake := errors.AsType[*bubble.Mistake](err)
@@ -244,6 +252,24 @@ func runHunt(t *testing.T, l *bubble.Lab, h *hunt.Hunt) (o Outcome, err error) {
 	return o, testreports.Remove(dir)
 }
 
+// reportTime is how long it may take to end the workers, and to describe the findings.
+const reportTime = 20 * time.Second
+
+// beforeTimeout returns a context that is cancelled before go test panics at its -timeout, but after the
+// budget. So shrinking cannot cost a late finding.
+func beforeTimeout(t *testing.T, budget time.Duration) (context.Context, func()) {
+	ctx, cancel := context.WithCancel(t.Context())
+	deadline, ok := t.Deadline()
+	if !ok {
+		return ctx, cancel
+	}
+	timer := time.AfterFunc(max(budget, time.Until(deadline)-reportTime), cancel)
+	return ctx, func() {
+		timer.Stop()
+		cancel()
+	}
+}
+
 func huntSummary(o Outcome, s *hunt.State, remarks []string) string {
 	first := fmt.Sprintf("%d failovers, %d faults and %d operations in %v, with seed %d. Trials: %v.",
 		o.Failovers, o.Faults, o.Operations, o.Time.Round(time.Second/10), s.Seed, s.Covered.Trials)
@@ -251,9 +277,9 @@ func huntSummary(o Outcome, s *hunt.State, remarks []string) string {
 }
 
 // describeFinding describes what a hunt has found. It writes the report to a folder, or with "" to that of the run.
-func describeFinding(ctx context.Context, s *hunt.State, f *hunt.Finding, replay hunt.Replay, pageDir string) Finding {
+func describeFinding(ctx context.Context, s *hunt.State, f *hunt.Finding, replay hunt.Replay, schedule, pageDir string) Finding {
 	_, dir := s.Replay(f)
-	found := Finding{Symptom: f.Symptom.String(), After: f.After, Dir: dir, Schedule: s.Schedule(f)}
+	found := Finding{Symptom: f.Symptom.String(), After: f.After, Dir: dir, Schedule: schedule}
 	pageDir = cmp.Or(pageDir, dir)
 	page := filepath.Join(pageDir, testreports.PageFile)
 	story, err := checkAndReport(ctx, dir, pageDir)

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
@@ -71,6 +72,16 @@ var mistakes = map[string]mistake{
 			}
 		}()
 	})},
+	"an outage in one play of many": {want: []string{"no recovery"}, change: func(t *testing.T, c *inprocess.Cluster[*primary]) {
+		once := filepath.Join(os.Getenv("MISTAKE_DIR"), "once")
+		atStart(func(_ context.Context, n *inprocess.Node) {
+			if _, err := n.Files.Stat("log"); err == nil && os.Mkdir(once, 0o700) == nil {
+				time.Sleep(45 * time.Second)
+			}
+		})(t, c)
+		c.Replay(t, "testdata/kill-n2.txt")
+		t.SkipNow() // in place of the hunt
+	}},
 	"a start that does not return": {want: []string{"Start has not returned"}, change: atStart(func(ctx context.Context, _ *inprocess.Node) { <-ctx.Done() })},
 	"an exit at the stop": {want: []string{"after it was told to stop"}, change: atStart(func(_ context.Context, n *inprocess.Node) {
 		go func() { log.Fatal(http.Serve(stopping{n}, nil)) }()
@@ -143,7 +154,7 @@ func TestMistakesGetAMessage(t *testing.T) {
 				t.Skip("it takes ten seconds")
 			}
 			cmd := exec.CommandContext(t.Context(), program, "-test.run=^TestWithAMistake$", "-stalemate.shrink=false")
-			cmd.Env = append(cmd.Environ(), "MISTAKE="+name, testreports.Variable+"="+t.TempDir())
+			cmd.Env = append(cmd.Environ(), "MISTAKE="+name, "MISTAKE_DIR="+t.TempDir(), testreports.Variable+"="+t.TempDir())
 			out, _ := cmd.CombinedOutput()
 			for _, want := range m.want {
 				if cmd.ProcessState.ExitCode() != 1 || !strings.Contains(string(out), want) {

@@ -37,14 +37,43 @@ var (
 func Name(t testing.TB) string { return notInName.ReplaceAllString(t.Name(), "-") }
 
 // NewDir returns an empty folder for a test. It replaces that of an earlier go test.
-func NewDir(t testing.TB) (string, error) {
-	dir := filepath.Join(root(t), Name(t))
+func NewDir(t testing.TB) (string, error) { return emptied(untaken(t, Name(t))) }
+
+// NewPlayDir is like NewDir for a test that plays a schedule. It leaves the folder of a hunt alone, and any
+// other that has the schedule.
+func NewPlayDir(t testing.TB, schedule string) (string, error) {
+	for {
+		if dir := untaken(t, Name(t)+".play"); !contains(dir, schedule) {
+			return emptied(dir)
+		}
+	}
+}
+
+// contains reports whether a file is in a folder or below it.
+func contains(dir, file string) bool {
+	wanted, _ := os.Stat(file) // os.SameFile takes nil
+	found := false
+	_ = filepath.Walk(dir, func(_ string, info fs.FileInfo, _ error) error {
+		found = found || os.SameFile(info, wanted)
+		return nil
+	})
+	return found
+}
+
+// untaken returns the path of a folder that this process has not handed out.
+func untaken(t testing.TB, name string) string {
+	dir := filepath.Join(root(t), name)
 	takenMu.Lock()
+	defer takenMu.Unlock()
 	taken[dir]++
 	if n := taken[dir]; n > 1 {
-		dir = fmt.Sprintf("%s.%d", dir, n)
+		return fmt.Sprintf("%s.%d", dir, n)
 	}
-	takenMu.Unlock()
+	return dir
+}
+
+// emptied creates or empties a folder, and returns it.
+func emptied(dir string) (string, error) {
 	marker := filepath.Join(dir, markerFile)
 	if entries, _ := os.ReadDir(dir); len(entries) > 0 {
 		if text, _ := os.ReadFile(marker); string(text) != markerText {

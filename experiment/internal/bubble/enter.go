@@ -30,6 +30,7 @@ func Enter(t *testing.T, store virtual.Store, flags []lab.Flag, do func(*Lab) st
 	number := countCalls(t)
 	text, isWorker := os.LookupEnv(workerVariable)
 	if !isWorker {
+		preventCaching()
 		l := &Lab{store: store, flags: flags, assignment: assignmentOf(t), dir: t.TempDir()}
 		defer l.close()
 		result = do(l)

@@ -78,6 +78,7 @@ func (x *experiment) settings() []systems.Setting {
 		{Name: "fault-rest", To: &x.Healthy},
 		{Name: "faults-at-once", To: &x.FaultsAtOnce},
 		{Name: "depose-within", To: &x.DeposeWithin},
+		{Name: "restart-within", To: &x.RestartWithin},
 		{Name: "delay", To: &x.Delay},
 
 		{Name: "latency", To: &c.Latency},
@@ -86,6 +87,7 @@ func (x *experiment) settings() []systems.Setting {
 		{Name: "loss", To: &c.Loss},
 		{Name: "sync-time", To: &c.SyncTime},
 		{Name: "calm-after", To: &c.CalmAfter},
+		{Name: "ports", To: &c.Ports},
 	}
 }
 

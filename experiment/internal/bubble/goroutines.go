@@ -1,10 +1,12 @@
 package bubble
 
 import (
+	"context"
 	"fmt"
 	"path"
 	"regexp"
 	"runtime"
+	"runtime/pprof"
 	"slices"
 	"strconv"
 	"strings"
@@ -17,6 +19,8 @@ import (
 //	goroutine 7 [sync.Mutex.Lock, synctest bubble 1 labels:{"stalemate.node": "n1", "stalemate.start": "3"}]:
 //	example.com/store.(*Node).Put(0xc000123456)
 //		/src/store/node.go:17 +0x45
+//
+// Go 1.27 has the labels behind the brackets, and quotes them only where it must.
 type goroutine struct {
 	state    string
 	inBubble bool
@@ -26,7 +30,7 @@ type goroutine struct {
 }
 
 var (
-	goroutineHeader = regexp.MustCompile(`(?m)^goroutine \d+ .*?\[([^,\]]+)(.*)\]:$`)
+	goroutineHeader = regexp.MustCompile(`(?m)^goroutine \d+ .*?\[([^,\]]+)(.*)[\]}]:$`)
 	nodeLabel       = regexp.MustCompile(regexp.QuoteMeta(virtual.NodeLabel) + `"?: "?([^",}]+)`)
 	numberLabel     = regexp.MustCompile(regexp.QuoteMeta(virtual.NumberLabel) + `"?: "?(\d+)`)
 	frameText       = regexp.MustCompile(`(?m)^(\S.*?)(?:\([^()]*\)| in goroutine \d+)?\n\t(.*?)(?: \+0x[0-9a-f]+)?$`)
@@ -52,6 +56,19 @@ func parseGoroutine(text string) (g goroutine) {
 		g.frames = append(g.frames, frame[1]+"\n\t"+frame[2])
 	}
 	return g
+}
+
+// checkDumps returns an error unless the dumps of this Go can be read. It is called within the bubble.
+func checkDumps() error {
+	want := virtual.Start{Node: "n1", Number: 1}
+	dump := make([]byte, 4096)
+	pprof.Do(context.Background(), pprof.Labels(virtual.NodeLabel, want.Node, virtual.NumberLabel, "1"), func(context.Context) {
+		dump = dump[:runtime.Stack(dump, false)]
+	})
+	if g := parseGoroutine(string(dump)); !g.inBubble || g.start != want {
+		return fmt.Errorf("stalemate cannot read the stacks of %s, so it cannot tell the goroutines of nodes apart; use Go 1.26 or 1.27", runtime.Version())
+	}
+	return nil
 }
 
 // allGoroutines returns those of the bubble.

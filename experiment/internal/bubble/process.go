@@ -29,9 +29,6 @@ type process struct {
 	pipe   *os.File // from which output reads
 }
 
-// passedOn are the flags of package testing that a worker gets too.
-var passedOn = []string{"test.short", "test.gocoverdir"}
-
 // startProcess starts a worker whose temporary files go to a folder.
 func startProcess(a assignment, dir string) (*process, error) {
 	program, err := os.Executable()
@@ -43,12 +40,7 @@ func startProcess(a assignment, dir string) (*process, error) {
 		return nil, err
 	}
 	cmd := exec.Command(program, "-test.run="+Pattern(a.Test), "-test.v=true")
-	flag.Visit(func(f *flag.Flag) {
-		if !strings.HasPrefix(f.Name, "test.") || slices.Contains(passedOn, f.Name) {
-			cmd.Args = append(cmd.Args, "-"+f.Name+"="+f.Value.String())
-		}
-	})
-	cmd.Args = append(cmd.Args, flag.Args()...)
+	cmd.Args = append(cmd.Args, workerArguments(flag.CommandLine, testArguments)...)
 	cmd.Dir = testreports.PackageDir
 	cmd.Env = append(os.Environ(),
 		workerVariable+"="+string(assigned),

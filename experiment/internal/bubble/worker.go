@@ -121,6 +121,9 @@ func (w *worker) recordAndAwaitNodes(r request) (result done) {
 }
 
 func (w *worker) recordRun(r request, result *done) error {
+	if err := checkDumps(); err != nil {
+		return &plan.RefusedError{Err: err}
+	}
 	store := w.store
 	store.Facts = r.Facts
 	x, err := newExperiment(store, r.Flags)

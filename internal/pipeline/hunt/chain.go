@@ -221,7 +221,7 @@ func (c *chain) heal(due func(openFault) bool) {
 // other role.
 func (d *drawer) parties() (all []nemesis.Target) {
 	shape := d.settings.Shape
-	if !shape.Leaderless {
+	if !shape.Leaderless && d.peers() > 1 {
 		all = append(all, nemesis.AtFollower)
 	}
 	for _, role := range systems.NodeRoles() {

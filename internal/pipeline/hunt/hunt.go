@@ -131,6 +131,7 @@ func (h *Hunt) open() error {
 		s.Finished = false
 		s.Spent = 0
 	}
+	s.whyOfSample = map[string]string{}
 	s.replay = h.Replay
 	h.state = s
 	return s.save()

@@ -28,7 +28,7 @@ type outcome struct {
 	played    []Fault
 	mistaken  bool   // the description of the system has a mistake
 	stalled   bool   // it ended because no write succeeded after the last move that it played
-	stuck     bool   // it stalled, and not because the clients gave up early
+	stuck     bool   // if it did not recover, neither a busy machine nor impatient clients are to blame
 	unchecked bool   // a node crashed, and left no history that could be checked
 	length    []Flag // the flag that sets the length of the run, if it needs one
 	covered   Coverage
@@ -88,6 +88,9 @@ func (h *Hunt) assess(ctx context.Context, o *outcome, x lab.Experiment, r lab.E
 	if o.stalled && x.Timeout < x.UsualTimeout {
 		history, err := r.Run.History()
 		o.stuck = err == nil && !timedOut(history, x.Timeout)
+	}
+	if h.virtual && v.Tested.Writes.OK > 0 { // no machine is busy, and the clients' timeout has been enough
+		o.stuck = true
 	}
 	o.classify(v, ruling.Answer, r.LeftOut)
 	o.cover(v, x, r.LeftOut)

@@ -161,6 +161,9 @@ func (s *State) Troubled() (lines []string) {
 		if run := s.Samples[result]; run != "" {
 			lines = append(lines, fmt.Sprintf("Last trial, %s: %s", result, s.runDir(run)))
 		}
+		if why := s.whyOfSample[result]; why != "" {
+			lines = append(lines, "  "+why)
+		}
 	}
 	return lines
 }

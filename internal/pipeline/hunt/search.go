@@ -232,6 +232,7 @@ func (r *searcher) note(j *job) error {
 		r.Say("  trial %d %s", j.number, strings.TrimSuffix(j.result+": "+why, ": "))
 		if !r.virtual || (j.result != passed && j.result != partly) {
 			s.sample(j.result, j.name())
+			s.whyOfSample[j.result] = why
 		} else if r.now().Sub(r.saved) < saveEvery {
 			return nil
 		}

@@ -44,8 +44,10 @@ type State struct {
 	// Samples names the last run of each result other than a finding.
 	Samples map[string]string `json:"samples,omitempty"`
 
-	dir    string
-	replay Replay
+	// whyOfSample has the reasons for the results of those that this process has kept.
+	whyOfSample map[string]string
+	dir         string
+	replay      Replay
 }
 
 // Finding is a symptom and the smallest trial that has shown it.

@@ -43,7 +43,7 @@ func (c *cluster) abilities() systems.ClusterAbilities {
 	can := systems.ClusterAbilities{
 		Registers:  func(_, model string) systems.Registers { return newKeys(c, model) },
 		Lists:      func(string) systems.Keys { return newKeys(c, "list-append") },
-		Machine:    func(node string) systems.Machine { return c.nodes[node].disk },
+		Machine:    func(node string) systems.Machine { return hardware{c.nodes[node].disk, c.nodes[node]} },
 		NoteFaults: c.network.SetTroubled,
 		LeaderOnly: c.leaderOnly,
 	}

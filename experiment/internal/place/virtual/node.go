@@ -26,6 +26,8 @@ type node struct {
 	disk    *memdisk.Disk
 	log     *logFile
 	gate    gate
+	// powerless is set while a power loss begins.
+	powerless atomic.Bool
 
 	mu      sync.Mutex
 	current *process // nil while it is down
@@ -78,6 +80,7 @@ func (n *node) start(ctx context.Context) error {
 	p.runUserCode(func() {
 		server, err := n.cluster.place.Store.StartNode(p.ctx, Machine{Name: n.name, Sockets: p.sockets, Files: p.files, Output: output})
 		if err == nil {
+			p.files.NoteServing()
 			n.mu.Lock()
 			p.server = &server
 			n.mu.Unlock()
@@ -179,7 +182,11 @@ func (n *node) crash(p *process) {
 	}
 	p.crashed.Store(true)
 	n.cluster.place.Supervisor.Crashed(p.Start)
-	p.sockets.Crash()
+	if n.powerless.Load() {
+		p.sockets.LosePower()
+	} else {
+		p.sockets.Crash()
+	}
 	p.files.Detach()
 	n.current = nil
 	n.mu.Unlock()

@@ -87,6 +87,14 @@ func (v *Volume) Detach() {
 	d.syncedNames = d.syncedNames.copyWith(copies)
 }
 
+// NoteServing says that the node has started. Only later writes count as a use of the disk, since a store
+// that keeps its data elsewhere may still write a small file here when it starts.
+func (v *Volume) NoteServing() {
+	v.disk.mu.Lock()
+	defer v.disk.mu.Unlock()
+	v.serving = true
+}
+
 func (d *Disk) DiskUsed() bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -144,7 +152,7 @@ func (d *Disk) LosePower(_ context.Context, cut systems.PowerCut) (histories.Dis
 	}
 	d.syncNames()
 	for _, name := range slices.Sorted(maps.Keys(d.names)) {
-		if n := d.names[name]; len(n.unsynced) > 0 {
+		if n := d.names[name]; len(n.unsynced) > 0 || n.forgotten > 0 {
 			n.losePower(name, cut, &loss)
 		}
 	}
@@ -163,7 +171,7 @@ func (d *Disk) revertNames(reverted *histories.FileCount) {
 }
 
 func (n *inode) losePower(name string, cut systems.PowerCut, loss *histories.DiskLoss) {
-	dropped := 0
+	dropped := n.forgotten
 	for _, c := range n.unsynced {
 		dropped += len(c.data)
 	}
@@ -180,6 +188,7 @@ func (n *inode) losePower(name string, cut systems.PowerCut, loss *histories.Dis
 	}
 	n.data = slices.Clone(n.synced)
 	n.unsynced = nil
+	n.forgotten = 0
 	n.replaces = false
 }
 

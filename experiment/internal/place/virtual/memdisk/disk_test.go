@@ -199,3 +199,100 @@ func TestInjectedErrors(t *testing.T) {
 	heal()
 	must(t, f.Sync())
 }
+
+// afterPowerLoss returns what is left of the file log.
+func afterPowerLoss(t *testing.T, v *Volume) string {
+	t.Helper()
+	v.Detach()
+	must(t, v.disk.DropUnsynced(t.Context()))
+	return contents(t, v.disk.Mount())["log"]
+}
+
+func TestAFileThatIsRewrittenInPlaceMayBeLeftEmpty(t *testing.T) {
+	v := newDisk(Options{}).Mount()
+	write(t, v, "log", "old", true)
+	must(t, afero.WriteFile(v, "log", []byte("new"), 0o644))
+	if got := afterPowerLoss(t, v); got != "" {
+		t.Errorf("%q is left", got)
+	}
+}
+
+func TestAllThatWasFlushedSurvivesAPowerLoss(t *testing.T) {
+	for seed := range uint64(200) {
+		d := newDisk(Options{})
+		v := d.Mount()
+		for step := range uint64(60) {
+			call(v, rand.New(rand.NewPCG(seed, step)))
+			if step%20 == 19 {
+				d.Flush()
+			}
+		}
+		for name, n := range d.names {
+			if !bytes.Equal(n.synced, n.data) {
+				t.Fatalf("seed %d: %s has %q, and the disk %q", seed, name, n.data, n.synced)
+			}
+		}
+	}
+}
+
+func TestALaterSyncDoesNotMakeUpForAFailedOne(t *testing.T) {
+	for reaction, want := range map[string]string{"sync again": "a", "write again": "ab", "restart": "ab"} {
+		d := newDisk(Options{})
+		v := d.Mount()
+		write(t, v, "log", "a", true)
+		write(t, v, "log", "b", false)
+		f, err := v.OpenFile("log", os.O_RDWR, 0)
+		must(t, err)
+		_, heal, err := d.BreakDisk(systems.DiskFault{Failing: true})
+		if err != nil || f.Sync() == nil {
+			t.Fatal("the sync has not failed:", err)
+		}
+		heal()
+		switch reaction {
+		case "write again":
+			_, err = f.WriteAt([]byte("b"), 1)
+			must(t, err)
+		case "restart":
+			v.Detach()
+			v = d.Mount()
+		}
+		write(t, v, "log", "", true)
+		if before, after := contents(t, v)["log"], afterPowerLoss(t, v); before != "ab" || after != want {
+			t.Errorf("%s: %q before the power loss, and %q after it", reaction, before, after)
+		}
+	}
+}
+
+func TestAFullDiskTakesAPartOfAnAppend(t *testing.T) {
+	d := newDisk(Options{})
+	v := d.Mount()
+	write(t, v, "log", "a", true)
+	f, err := v.OpenFile("log", os.O_WRONLY|os.O_APPEND, 0)
+	must(t, err)
+	_, _, err = d.BreakDisk(systems.DiskFault{Full: true})
+	must(t, err)
+	if n, err := f.Write(make([]byte, 600)); n != sector-1 || !errors.Is(err, syscall.ENOSPC) || len(contents(t, v)["log"]) != sector {
+		t.Errorf("wrote %d bytes: %v", n, err)
+	}
+}
+
+func TestTemporaryFilesCanBeRemovedWhileTheyAreListed(t *testing.T) {
+	v := newDisk(Options{}).Mount()
+	for range 10 {
+		_, err := afero.TempFile(v, "", "")
+		must(t, err)
+	}
+	must(t, v.RemoveAll("")) // which does nothing
+	dir, err := v.Open(os.TempDir())
+	must(t, err)
+	removed := 0
+	for names, _ := dir.Readdirnames(2); names != nil; names, _ = dir.Readdirnames(2) {
+		for _, name := range names {
+			must(t, v.Remove(os.TempDir()+"/"+name))
+			removed++
+		}
+	}
+	if removed != 10 {
+		t.Errorf("%d of 10 were listed", removed)
+	}
+}

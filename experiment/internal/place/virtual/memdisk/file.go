@@ -16,8 +16,9 @@ type file struct {
 	inode     *inode
 	name, key string
 	flag      int
-	// offset counts bytes, or the entries of a directory that were read.
-	offset int
+	offset    int
+	// listed is the key of the last entry of a directory that was read.
+	listed string
 	closed bool
 }
 
@@ -92,45 +93,46 @@ func (f *file) readAt(b []byte, offset int) (int, error) {
 func (f *file) WriteString(s string) (int, error) { return f.Write([]byte(s)) }
 
 func (f *file) Write(b []byte) (int, error) {
-	return f.write(b, func() int {
-		if f.flag&os.O_APPEND != 0 {
-			f.offset = len(f.inode.data)
-		}
-		f.offset += len(b)
-		return f.offset - len(b)
-	})
+	return f.write(b, &f.offset)
 }
 
 func (f *file) WriteAt(b []byte, offset int64) (int, error) {
 	if offset < 0 || f.flag&os.O_APPEND != 0 {
 		return 0, &fs.PathError{Op: "write", Path: f.name, Err: syscall.EINVAL}
 	}
-	return f.write(b, func() int { return int(offset) })
+	return f.write(b, new(int(offset)))
 }
 
-// write asks for the offset once the disk is ready, since other writes may come first.
-func (f *file) write(b []byte, offset func() int) (int, error) {
-	err := f.withLock("write", func() error {
+// write advances an offset. It reads that once the disk is ready, since other writes may come first.
+func (f *file) write(b []byte, offset *int) (n int, err error) {
+	err = f.withLock("write", func() error {
 		if !f.isWritable() {
 			return syscall.EBADF
 		}
 		if len(b) == 0 {
 			return nil
 		}
-		if err := f.volume.beforeWrite(); err != nil {
-			return err
+		full := f.volume.beforeWrite()
+		if f.flag&os.O_APPEND != 0 {
+			*offset = len(f.inode.data)
 		}
-		f.volume.disk.used = true
-		f.inode.applyChange(change{offset: offset(), data: slices.Clone(b)})
-		if f.flag&os.O_SYNC != 0 {
+		c := change{offset: *offset, data: slices.Clone(b)}
+		if full != nil && (!c.canTear() || c.offset < len(f.inode.data)) {
+			return full
+		}
+		if full != nil { // an append still fills the file's last sector
+			c = c.tornPart(0)
+		}
+		f.volume.disk.used = f.volume.disk.used || f.volume.serving
+		f.inode.applyChange(c)
+		n = len(c.data)
+		*offset += n
+		if full == nil && f.flag&syncFlags != 0 {
 			return f.sync()
 		}
-		return nil
+		return full
 	})
-	if err != nil {
-		return 0, err
-	}
-	return len(b), nil
+	return n, err
 }
 
 func (f *file) Truncate(size int64) error {
@@ -138,7 +140,7 @@ func (f *file) Truncate(size int64) error {
 		if !f.isWritable() || size < 0 {
 			return syscall.EINVAL
 		}
-		f.inode.applyChange(change{offset: int(size)})
+		f.inode.truncate(int(size))
 		return nil
 	})
 }
@@ -148,9 +150,12 @@ func (f *file) Sync() error { return f.withLock("sync", f.sync) }
 // sync makes durable what was written before it began. What others write while it waits is not.
 func (f *file) sync() error {
 	changes := f.inode.changes
+	failed := f.inode.failed
 	if err := f.volume.beforeSync(f.key, f.inode); err != nil {
+		f.inode.failed = changes
 		return err
 	}
+	f.inode.forget(failed)
 	f.inode.sync(changes)
 	if d := f.volume.disk; d.mounted == f.volume {
 		d.syncNames()
@@ -170,6 +175,7 @@ func (f *file) Seek(offset int64, whence int) (int64, error) {
 			return syscall.EINVAL
 		}
 		f.offset = int(offset)
+		f.listed = ""
 		return nil
 	})
 	if err != nil {
@@ -183,16 +189,15 @@ func (f *file) Readdir(count int) (entries []fs.FileInfo, err error) {
 		if !f.inode.mode.IsDir() {
 			return syscall.ENOTDIR
 		}
-		keys := slices.DeleteFunc(f.volume.keysBelow(f.key), func(key string) bool { return path.Dir(key) != f.key })
-		keys = keys[min(f.offset, len(keys)):]
+		keys := slices.DeleteFunc(f.volume.keysBelow(f.key), func(key string) bool { return path.Dir(key) != f.key || key <= f.listed })
 		if count > 0 && len(keys) == 0 {
 			return io.EOF
 		}
 		if count > 0 {
 			keys = keys[:min(count, len(keys))]
 		}
-		f.offset += len(keys)
 		for _, key := range keys {
+			f.listed = key
 			entries = append(entries, f.volume.names[key].info(key))
 		}
 		return nil

@@ -16,6 +16,8 @@ type inode struct {
 	unsynced     []change
 	// changes counts all changes so far, the unsynced ones too.
 	changes int
+	// failed is the value of changes when a sync last failed, and forgotten counts the bytes that this has cost.
+	failed, forgotten int
 	// replaces is set if the unsynced content has taken the place of other content, by a rename or a truncation.
 	replaces bool
 }
@@ -59,9 +61,33 @@ func (n *inode) applyChange(c change) {
 	n.modified = time.Now()
 }
 
+// truncate sets the size. What it cuts off is gone at once, also from the changes that are not synced.
+func (n *inode) truncate(size int) {
+	n.synced = n.synced[:min(size, len(n.synced))]
+	for i := range n.unsynced {
+		c := &n.unsynced[i]
+		c.offset = min(c.offset, size)
+		c.data = c.data[:min(len(c.data), size-c.offset)]
+	}
+	n.applyChange(change{offset: size})
+}
+
+// unsyncedAmong returns how many of the first so many changes are not synced.
+func (n *inode) unsyncedAmong(changes int) int { return max(0, len(n.unsynced)-(n.changes-changes)) }
+
+// forget drops the first so many changes, as Linux does after a failed sync. Reads still return them, and the next sync
+// succeeds without them. So they are lost with the power, unless the node has written them again.
+func (n *inode) forget(changes int) {
+	count := n.unsyncedAmong(changes)
+	for _, c := range n.unsynced[:count] {
+		n.forgotten += len(c.data)
+	}
+	n.unsynced = slices.Delete(n.unsynced, 0, count)
+}
+
 // sync makes the first so many of all changes durable.
 func (n *inode) sync(changes int) {
-	count := max(0, len(n.unsynced)-(n.changes-changes))
+	count := n.unsyncedAmong(changes)
 	for _, c := range n.unsynced[:count] {
 		n.synced = c.applyTo(n.synced)
 	}
@@ -96,6 +122,7 @@ func (t tree) copyWith(copies map[*inode]*inode) tree {
 	for name, n := range t {
 		if copies[n] == nil {
 			twin := *n
+			twin.failed = 0 // a node that ends at the error is spared
 			twin.data = slices.Clone(n.data)
 			twin.synced = slices.Clone(n.synced)
 			twin.unsynced = slices.Clone(n.unsynced)

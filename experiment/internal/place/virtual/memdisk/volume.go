@@ -20,6 +20,7 @@ type Volume struct {
 	disk     *Disk
 	names    tree
 	detached chan struct{}
+	serving  bool
 }
 
 var _ afero.Fs = (*Volume)(nil)
@@ -73,6 +74,9 @@ func (v *Volume) create(key string, mode fs.FileMode) error {
 	if v.names[key] != nil {
 		return syscall.EEXIST
 	}
+	if dir := path.Dir(key); v.names[dir] == nil && dir == absoluteKey(filepath.ToSlash(os.TempDir())) {
+		_ = v.createAll(dir, fs.ModeDir|0o777) // every machine has it; checkParent reports a failure
+	}
 	if err := v.checkParent(key); err != nil {
 		return err
 	}
@@ -108,7 +112,7 @@ func (v *Volume) OpenFile(name string, flag int, perm fs.FileMode) (afero.File, 
 		case f.inode.mode.IsDir() && f.isWritable():
 			return syscall.EISDIR
 		case flag&os.O_TRUNC != 0 && f.isWritable() && len(f.inode.data) > 0:
-			f.inode.applyChange(change{})
+			f.inode.truncate(0)
 			f.inode.replaces = true
 		}
 		return nil
@@ -151,6 +155,9 @@ func (v *Volume) Remove(name string) error {
 }
 
 func (v *Volume) RemoveAll(name string) error {
+	if name == "" { // as in package os
+		return nil
+	}
 	return v.withLockAndKey("remove", name, func(key string) error {
 		for _, inside := range append(v.keysBelow(key), key) {
 			if inside != root {

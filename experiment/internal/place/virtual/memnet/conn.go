@@ -11,10 +11,11 @@ import (
 
 // conn is one end of a connection.
 type conn struct {
-	network *Network
-	sockets *Sockets
-	in, out *pipe
-	closed  bool
+	network             *Network
+	sockets             *Sockets
+	in, out             *pipe
+	local, remote       Addr
+	closed, writeClosed bool
 	// trap catches what is written next, and then breaks this end.
 	trap *hold
 
@@ -27,13 +28,13 @@ func newConnection(there, back *link) (near, far *conn) {
 	out := &pipe{network: n, link: there, resetAt: never}
 	in := &pipe{network: n, link: back, resetAt: never, back: out}
 	out.back = in
-	near = &conn{network: n, in: in, out: out, readDeadline: never, writeDeadline: never}
-	far = &conn{network: n, in: out, out: in, readDeadline: never, writeDeadline: never}
+	near = &conn{network: n, in: in, out: out, local: there.from.addr, remote: there.to.addr, readDeadline: never, writeDeadline: never}
+	far = &conn{network: n, in: out, out: in, local: there.to.addr, remote: there.from.addr, readDeadline: never, writeDeadline: never}
 	return near, far
 }
 
-func (c *conn) LocalAddr() net.Addr  { return c.out.link.from.addr }
-func (c *conn) RemoteAddr() net.Addr { return c.out.link.to.addr }
+func (c *conn) LocalAddr() net.Addr  { return c.local }
+func (c *conn) RemoteAddr() net.Addr { return c.remote }
 
 func (c *conn) opError(op string, err error) error {
 	return &net.OpError{Op: op, Net: c.LocalAddr().Network(), Source: c.LocalAddr(), Addr: c.RemoteAddr(), Err: err}
@@ -100,7 +101,7 @@ func (c *conn) tryWrite(b []byte) (full bool, err error) {
 	case c.in.resetAt <= now && c.sockets.host.frozen > 0:
 		// The writer must not learn of the reset before the reader does. gRPC would retry in a busy loop until then.
 		return false, nil
-	case c.in.resetAt <= now:
+	case c.in.resetAt <= now, c.writeClosed:
 		return false, syscall.EPIPE
 	case c.out.size > mostUnread:
 		return true, nil
@@ -124,6 +125,18 @@ func (c *conn) Close() error {
 		return c.opError("close", net.ErrClosed)
 	}
 	c.close()
+	return nil
+}
+
+// CloseWrite ends the stream to the peer, as that of net.TCPConn does.
+func (c *conn) CloseWrite() error {
+	c.network.mu.Lock()
+	defer c.network.mu.Unlock()
+	if c.closed {
+		return c.opError("close", net.ErrClosed)
+	}
+	c.writeClosed = true
+	c.out.write(nil)
 	return nil
 }
 

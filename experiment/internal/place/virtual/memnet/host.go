@@ -1,9 +1,11 @@
 package memnet
 
 import (
+	"cmp"
 	"context"
 	"net"
 	"slices"
+	"strconv"
 	"syscall"
 	"time"
 )
@@ -18,6 +20,9 @@ type Host struct {
 	// inbox has the packets that are under way to it, by their time. outbox has those that it sent while frozen.
 	inbox  []packet
 	outbox []frozenPacket
+	// blackout is not nil while it has no power.
+	blackout *blackout
+	dials    int
 }
 
 // Sockets are those of one start of a node.
@@ -43,11 +48,11 @@ func (h *Host) Boot() *Sockets {
 	s.packets = packetConn{Sockets: s, readDeadline: never}
 	h.sockets = s
 	h.inbox = slices.DeleteFunc(h.inbox, func(p packet) bool { return p.due <= n.now() })
+	h.endBlackout()
 	return s
 }
 
-// Crash closes all sockets, and no new ones can be opened. On half of the connections, what is still under
-// way is lost, as if the node had ended before it sent that.
+// Crash closes all sockets, and no new ones can be opened.
 func (s *Sockets) Crash() {
 	n := s.host.network
 	n.mu.Lock()
@@ -55,14 +60,25 @@ func (s *Sockets) Crash() {
 	if s.host.sockets != s {
 		return
 	}
+	s.loseSomeOutput()
+	s.closeAll()
+}
+
+// loseSomeOutput drops what is still under way on half of the connections, as if the node had ended before it sent that.
+func (s *Sockets) loseSomeOutput() {
+	for _, c := range s.conns {
+		if s.host.frozen > 0 || s.host.network.rng.IntN(2) == 0 {
+			c.out.dropUnarrived()
+		}
+	}
+}
+
+func (s *Sockets) closeAll() {
 	s.host.sockets = nil
 	s.host.outbox = nil
 	s.listener.close()
 	s.packets.close()
 	for _, c := range slices.Clone(s.conns) {
-		if s.host.frozen > 0 || n.rng.IntN(2) == 0 {
-			c.out.dropUnarrived()
-		}
 		c.close()
 	}
 }
@@ -167,6 +183,9 @@ func (s *Sockets) connect(ctx context.Context, address string) (*conn, error) {
 	}
 	back, _ := n.linkTo(there.to, string(s.host.addr)) // links exist in both directions
 	near, far := newConnection(there, back)
+	if n.conditions.Ports {
+		s.host.addPorts(near, far, address)
+	}
 	if near.out.isBlocked() || back.cut {
 		there.countMessage()
 		near.out.unaccepted = far
@@ -176,6 +195,17 @@ func (s *Sockets) connect(ctx context.Context, address string) (*conn, error) {
 	}
 	s.adoptConn(near)
 	return near, nil
+}
+
+// addPorts gives a new connection the port that was dialled, and one of its own from the dynamic range.
+func (h *Host) addPorts(near, far *conn, dialled string) {
+	const firstDynamic, dynamicPorts = 49152, 16384
+	_, port, _ := net.SplitHostPort(dialled) // it need not have one
+	near.local = Addr(net.JoinHostPort(string(near.local), strconv.Itoa(firstDynamic+h.dials%dynamicPorts)))
+	near.remote = Addr(net.JoinHostPort(string(near.remote), cmp.Or(port, "0")))
+	far.local = near.remote
+	far.remote = near.local
+	h.dials++
 }
 
 func (s *Sockets) adoptConn(c *conn) {

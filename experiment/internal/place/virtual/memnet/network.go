@@ -26,6 +26,8 @@ type Conditions struct {
 	// CalmAfter, unless it is 0, is for how long after the start or a trouble the times of UpTo last. Then they
 	// are brief until the next trouble. So a store that cannot work with them is not blamed for failing to recover.
 	CalmAfter time.Duration
+	// Ports gives the addresses of connections a port, as those of TCP have.
+	Ports bool
 }
 
 // Network connects some hosts. It implements systems.Links. One lock guards it and all that belongs to it.

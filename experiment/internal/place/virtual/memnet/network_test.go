@@ -265,3 +265,48 @@ func TestItIsCalmOnlyAWhileAfterTheLastTrouble(t *testing.T) {
 		}
 	})
 }
+
+func TestPeersLearnOfAPowerLossOnlyWhenTheHostIsBack(t *testing.T) {
+	const away = time.Minute
+	for sent, want := range map[string]time.Duration{"": away + keepAlive, "before": away, "meanwhile": away} {
+		synctest.Test(t, func(t *testing.T) {
+			p := newPair(Conditions{Latency: time.Millisecond}, 1)
+			near, _, err := p.connect()
+			must(t, err)
+			if sent == "before" {
+				_, _ = near.Write([]byte("x"))
+			}
+			p.b.LosePower()
+			if sent == "meanwhile" {
+				_, _ = near.Write([]byte("x"))
+			}
+			time.AfterFunc(away, func() { p.Host("b").Boot() })
+			began := time.Now()
+			_, err = near.Read(make([]byte, 1))
+			if took := time.Since(began).Round(time.Second); err == nil || took != want {
+				t.Errorf("sent %q: %v after %v", sent, err, took)
+			}
+		})
+	}
+}
+
+func TestConnectionsCanHavePortsAndBeHalfClosed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newPair(Conditions{Ports: true}, 1)
+		for _, want := range []Addr{"a:49152", "a:49153"} {
+			near, far, err := p.connect()
+			must(t, err)
+			if far.RemoteAddr() != want || near.LocalAddr() != want || near.RemoteAddr() != Addr("b:80") {
+				t.Errorf("%v is connected to %v", far.RemoteAddr(), near.RemoteAddr())
+			}
+			must(t, near.(*conn).CloseWrite())
+			_, err = next(far)
+			must(t, err)
+			_, _ = far.Write([]byte("back"))
+			_, err = near.Write([]byte("x"))
+			if back, _ := next(near); back != "back" || !errors.Is(err, syscall.EPIPE) {
+				t.Errorf("read %q, and a write gave %v", back, err)
+			}
+		}
+	})
+}

@@ -37,7 +37,15 @@ func (p *pipe) isBlocked() bool {
 	if p.unaccepted != nil && p.back.link.cut { // a handshake needs both directions
 		return true
 	}
-	return p.link.cut || p.link.from.frozen > 0 || (p.hold != nil && !p.hold.released)
+	return p.link.cut || p.link.from.frozen > 0 || p.holdInForce() != nil
+}
+
+// holdInForce returns the pipe's hold unless that has been released, or nil.
+func (p *pipe) holdInForce() *hold {
+	if p.hold == nil || p.hold.released {
+		return nil
+	}
+	return p.hold
 }
 
 // waitForHeal makes the network look at the pipe again when something heals.
