@@ -223,7 +223,12 @@ NEXT_GO ?= go1.27.3
 test-next-go: export CGO_ENABLED = 0
 test-next-go: export STALEMATE_SCALE ?= 10
 test-next-go:
-	GOTOOLCHAIN=$(NEXT_GO) $(GO) test -vet=off -count 1 ./experiment/inprocess
+	GOTOOLCHAIN=$(NEXT_GO) $(GO) test -vet=off ./experiment/inprocess
+
+.PHONY: next-go
+next-go: export CGO_ENABLED = 0
+next-go:
+	GOTOOLCHAIN=$(NEXT_GO) GOGC=400 $(GO) build ./experiment/inprocess
 
 # The libraries of docs/results/track-record.md, for TIME each. ONLY=etcd-3.1.0 does one.
 .PHONY: hunt-libraries
