@@ -82,6 +82,13 @@ func demands() []demand {
 	return all
 }
 
+// isBrokenIn reports whether a failure is that of the demand. The final lists of all nodes can fail a history by themselves.
+func (d demand) isBrokenIn(v *checker.Verdict) bool {
+	return d.options.Check.Promise != checker.None || slices.ContainsFunc(v.Final.Requirements, func(r checker.Requirement) bool {
+		return string(r.About) == d.name && r.Status == checker.StatusBroken
+	})
+}
+
 type removalTrial struct {
 	*testing.T
 	counts map[string]int
@@ -134,7 +141,7 @@ func (t removalTrial) brokenDemand(s fullStory, file savedFile, random *rand.Ran
 		if unread := judge.Judge(t.Context(), judge.Subject{History: h}, d.options); unread.Answer() != checker.Violated {
 			continue // which saves the time of reading
 		}
-		if result := t.judgeFiles(d, file.String()); result.Answer() == checker.Violated {
+		if result := t.judgeFiles(d, file.String()); result.Answer() == checker.Violated && d.isBrokenIn(result.Verdict) {
 			t.asked[pair(d)]++
 			return d, result.Verdict
 		}
