@@ -108,6 +108,7 @@ ordered-lag: 2 of 3 reads stale by at most 17 ms and 1 version, but one order ex
 ordered-lag holds, by fast
 5 operations, 3 reads, 2 stale, 0 unknown
 counted {"not-linearizable":1,"stale":2}, shown stale@b stale@c not-linearizable@b
+warning: no final read shows whether c caught up after a last read that was stale
 `},
 		{"reads beyond the bound, of each node the worst", behind + at(32, "1:c", "read", "x nil", "x 1 @1"), checker.Options{Promise: checker.OrderedLag, MaxStaleness: 5 * time.Millisecond}, `
 ordered-lag: 3 of 4 reads stale by at most 29 ms and 1 version, but one order explains all reads

@@ -91,8 +91,25 @@ func (c *check) checkCoordination(_ context.Context, promise Level) (*Verdict, e
 	}
 	if recorded.FinalReads(c.h) == histories.Open {
 		v.Warn(CodeNoFinalReads, "without final reads, an ephemeral node that never goes is found only if other answers show that its session has ended")
+	} else if c.hasStaleNodeWithoutFinalRead(stale) {
+		v.Warn(CodeNoFinalReads, "a node was stale, and no final read shows whether it caught up")
 	}
 	return conclude(findings{evidence: v, describe: describe}), nil
+}
+
+// hasStaleNodeWithoutFinalRead reports whether the last read of some node is stale, and not a final one.
+func (c *check) hasStaleNodeWithoutFinalRead(stale []order.StaleRead) bool {
+	last := map[int16]int32{}
+	for i := range c.h.Operations {
+		if op := &c.h.Operations[i]; op.F == histories.Read && op.Outcome == histories.Happened {
+			last[op.Node] = int32(i)
+		}
+	}
+	final := recorded.FinalReads(c.h)
+	return slices.ContainsFunc(stale, func(s order.StaleRead) bool {
+		op := &c.h.Operations[s.Op]
+		return last[op.Node] == s.Op && op.Invoked < final
+	})
 }
 
 func pluralWatches(n int) string {

@@ -27,9 +27,10 @@ const mostUnreadNamed = 6
 //	read 1 at a
 //
 // Nothing shows that b caught up. That is a warning, and a doubt if b looks stuck on a path that promises to
-// catch up.
+// catch up. A pass without any final reads gets only the warning.
 func (e *ending) reviewUnreadNodes(ctx context.Context, v *Verdict) {
-	if e.final == histories.Open || len(e.keys) == 0 || v.Warns(CodeNoFinalAnswer) {
+	hasFinalReads := e.final != histories.Open
+	if (!hasFinalReads && (v.Kept != Holds || v.Warns(CodeMaybeLost))) || len(e.keys) == 0 || v.Warns(CodeNoFinalAnswer) {
 		return
 	}
 	ofLeaders := pathsOfLeaders(e.h, false)
@@ -45,7 +46,7 @@ func (e *ending) reviewUnreadNodes(ctx context.Context, v *Verdict) {
 			name := cmp.Or(e.h.Nodes[op.Node], "a client") + words.Prefixed(" on path ", path)
 			switch missed := e.missedBy(ctx, k, read); {
 			case missed == noOp:
-			case e.calmTimeBetween(&e.h.Operations[missed], op) >= looksStuckAfter && e.promise(path).Implies(OrderedLag) && !e.allows(KindStuck):
+			case hasFinalReads && e.calmTimeBetween(&e.h.Operations[missed], op) >= looksStuckAfter && e.promise(path).Implies(OrderedLag) && !e.allows(KindStuck):
 				stuck = append(stuck, name)
 			default:
 				lagging = append(lagging, name)

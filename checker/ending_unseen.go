@@ -87,7 +87,7 @@ func (e *ending) staleTailOf(ctx context.Context, k *keyAccesses) staleTail {
 			break
 		}
 		tail.reads = k.reads[n:]
-		if tail.missed == noOp || !e.namesMissedWrite() {
+		if tail.missed == noOp || (!e.namesMissedWrite() && read.state == k.reads[len(k.reads)-1].state) {
 			tail.missed = missed
 		}
 	}

@@ -177,7 +177,7 @@ func (t removalTrial) judgeRest(seed int, d demand, full *checker.Verdict, r rem
 	case tookProof, r.takesFinalReads && !hasLag(result.Verdict):
 		t.counts["not counted, without "+r.name]++
 		return
-	case isKnownGap(r, d, full):
+	case isKnownGap(r, d):
 		t.counts[fmt.Sprintf("known gap without %s: %s", r.name, d.name)]++
 		return
 	default:
@@ -192,12 +192,8 @@ func (t removalTrial) judgeRest(seed int, d demand, full *checker.Verdict, r rem
 }
 
 // isKnownGap reports whether a silent pass is one of those that docs/limits.md admits.
-func isKnownGap(r removal, d demand, full *checker.Verdict) bool {
+func isKnownGap(r removal, d demand) bool {
 	needsFaults := d.options.MaxOutage > 0 || slices.Contains(d.options.FailOn, checker.AboutUntested)
-	isStuck := func(v *checker.Verdict) bool { return v.AnomalyCounts[checker.KindStuck] > 0 }
-	if slices.Contains(r.namedBy, checker.CodeNoFinalReads) && slices.ContainsFunc(verdictAndPaths(full), isStuck) {
-		return !r.takesFinalReads || d.options.Check.Model == checker.Coordination
-	}
 	return needsFaults && r.hidesFailover
 }
 
