@@ -33,6 +33,7 @@ const (
 	CodeTryModel       Code = "try-model"
 	CodeTryMerge       Code = "try-merge"
 	CodeAssumed        Code = "assumed"
+	CodeUnrecorded     Code = "unrecorded"
 	CodeFilesUnread    Code = "files-unread"
 	CodeNoFinalReads   Code = "no-final-reads"
 	CodeMaybeLost      Code = "maybe-lost"

@@ -134,8 +134,6 @@ type removal struct {
 	takes func(savedRecord) bool
 	// takesFinalReads is set if it does. The violation counts only if it has left a trace in earlier reads.
 	takesFinalReads bool
-	// hidesFailover is set if the rest does not tell what became of an old leader.
-	hidesFailover bool
 	// isRare is set if the rest is nearly always refused, so that it is seldom worth a try.
 	isRare bool
 	// isMerged is set if each machine has a file of its own.
@@ -172,7 +170,7 @@ func (r removal) rarely() removal {
 }
 
 func (r removal) hidingFailover() removal {
-	r.hidesFailover = true
+	r.namedBy = append(r.namedBy, checker.CodeUnrecorded)
 	return r
 }
 

@@ -177,9 +177,6 @@ func (t removalTrial) judgeRest(seed int, d demand, full *checker.Verdict, r rem
 	case tookProof, r.takesFinalReads && !hasLag(result.Verdict):
 		t.counts["not counted, without "+r.name]++
 		return
-	case isKnownGap(r, d):
-		t.counts[fmt.Sprintf("known gap without %s: %s", r.name, d.name)]++
-		return
 	default:
 		kind := fmt.Sprintf("silent pass without %s: %s, %s", r.name, full.Model, d.name)
 		if t.counts[kind]++; t.counts[kind] == 1 {
@@ -189,12 +186,6 @@ func (t removalTrial) judgeRest(seed int, d demand, full *checker.Verdict, r rem
 	for _, name := range []string{countedCases, "answer " + answer, "model " + full.Model, "requirement " + d.name, "without " + r.name} {
 		t.counts[name]++
 	}
-}
-
-// isKnownGap reports whether a silent pass is one of those that docs/limits.md admits.
-func isKnownGap(r removal, d demand) bool {
-	needsFaults := d.options.MaxOutage > 0 || slices.Contains(d.options.FailOn, checker.AboutUntested)
-	return needsFaults && r.hidesFailover
 }
 
 // hasLag reports whether a history shows old reads. Consumers of messages are always behind, which is no such sign.

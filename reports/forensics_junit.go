@@ -21,8 +21,8 @@ func ForensicsJUnit(w io.Writer, j *JudgedLogs) error {
 		s.Add(j.junitCase(k))
 	}
 	for i := range j.Ruling.Findings {
-		// A condition, or the finding that nothing at all could be compared, belongs to no kind.
-		if f := &j.Ruling.Findings[i]; f.Asked == policy.OneOrder || f.Added() {
+		// An entry of the policy, or the finding that nothing at all could be compared, belongs to no kind.
+		if f := &j.Ruling.Findings[i]; f.Asked == policy.OneOrder || f.About != "" {
 			s.Add(j.judgedCase(f, ""))
 		}
 	}

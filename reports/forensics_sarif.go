@@ -23,6 +23,9 @@ func ForensicsSARIF(w io.Writer, j *JudgedLogs, version string) error {
 		if f.Asked == policy.OneOrder {
 			s.result(ruleUndecided, sarifResult{Kind: "open", Level: "none", Message: sarifText{inert.SARIF(f.Why + ".")}}, f.Asked)
 		}
+		if f.About != "" && f.Asked != policy.OneOrder && f.Answer == checker.Undecided {
+			s.result(ruleUndecided, sarifResult{Kind: "open", Level: "none", Message: sarifText{inert.SARIF(f.Name() + ": " + f.Why + ".")}}, f.Name())
+		}
 		if f.Added() && f.Answer == checker.Violated {
 			s.notify("error", f.Name()+", required by "+f.From+", is broken: "+f.Why+".")
 		}

@@ -2,6 +2,7 @@ package main
 
 import (
 	"path/filepath"
+	"strings"
 	"testing"
 )
 
@@ -30,6 +31,11 @@ func TestARequirementThatWasNotCheckedIsNotMet(t *testing.T) {
 		write(t, dir, "p.yaml", "version: 1\n"+test.policy)
 		reports := " --report junit=" + filepath.Join(dir, "j") + " --report sarif=" + filepath.Join(dir, "s") + " --report markdown=" + filepath.Join(dir, "m")
 		expectOutcome(t, "check testdata/unchecked/"+test.subject+" --policy "+filepath.Join(dir, "p.yaml")+reports, test.code, test.says)
+		for file, mark := range map[string]string{"j": "<error", "s": `"kind": "open"`, "m": "UNDECIDED"} {
+			if test.code == exitUndecided && !strings.Contains(fileIn(t, dir, file), mark) {
+				t.Errorf("%v: a report lacks %s", test, mark)
+			}
+		}
 	}
 }
 

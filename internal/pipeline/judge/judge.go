@@ -103,6 +103,7 @@ func (r Result) conclude(ctx context.Context) Result {
 		r.Verdict.OutageLimit = r.Verdict.LimitOutages(r.Options.MaxOutage)
 	}
 	r.rule(ctx)
+	r.warnOfUnrecorded()
 	return r
 }
 

@@ -1,0 +1,33 @@
+package judge
+
+import (
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/policy"
+)
+
+// warnOfUnrecorded says what the pass of a recorded history assumes about its old leaders. A run records its
+// faults and asks nodes for their roles, so it assumes neither.
+func (r *Result) warnOfUnrecorded() {
+	h := r.Subject.History
+	v := r.Verdict
+	if r.Subject.Run != nil || h == nil || r.Answer() != checker.Holds || len(v.Failovers) == 0 {
+		return
+	}
+	requires := func(about checker.About) bool {
+		return slices.ContainsFunc(r.Ruling.Findings, func(f policy.Finding) bool { return f.About == about })
+	}
+	if requires(checker.AboutOutages) && len(h.FaultSpans()) == 0 {
+		v.Warn(checker.CodeUnrecorded, "the history records no faults, so a write ends an outage even if only a cut-off node took it")
+	}
+	answered := slices.ContainsFunc(v.Failovers, func(f checker.Failover) bool { return f.Answered > 0 })
+	switch {
+	case !requires(checker.AboutUntested):
+	case len(h.FaultSpans()) == 0 && !answered:
+		v.Warn(checker.CodeUnrecorded, "the history records no faults, so the old leaders that answered no read may have been dead")
+	case !slices.ContainsFunc(h.Terms(), func(t histories.Term) bool { return t.Resigned != nil }):
+		v.Warn(checker.CodeUnrecorded, "the history records no resignations, so the old leaders that were asked may have been followers by then")
+	}
+}
