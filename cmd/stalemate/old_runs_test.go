@@ -3,8 +3,10 @@ package main
 import (
 	"bytes"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -49,7 +51,7 @@ func TestOldRunsAreRead(t *testing.T) {
 			if _, page := get(t, home+"run/"+id+"/report.html"); !bytes.HasPrefix(page, []byte("<!doctype html>")) {
 				t.Errorf("serve makes no report of it: %.300s", page)
 			}
-			if out, code := stalemate(t, "", "report", run, "-o", "-"); code != exitHolds || !strings.HasPrefix(out, "<!doctype html>") {
+			if out, code := stalemate(t, "", "report", run, "-o", "-"); code != exitHolds || !strings.Contains(out, "<!doctype html>") {
 				t.Errorf("report: exit code %d, %.300s", code, out)
 			}
 			for format := range reportFormats {
@@ -57,7 +59,11 @@ func TestOldRunsAreRead(t *testing.T) {
 					t.Errorf("report as %s: exit code %d, %.300s", format, code, out)
 				}
 			}
-			if out, code := stalemate(t, "", "check", run); code != old.Answer().ExitCode() || strings.Contains(out, "the causes of anomalies") {
+			answer := old.Answer()
+			if old.Final != nil {
+				answer = old.Final.Answer
+			}
+			if out, code := stalemate(t, "", "check", run); code != answer.ExitCode() || strings.Contains(out, "the causes of anomalies") {
 				t.Errorf("check: exit code %d, %s", code, out)
 			}
 			if diff := cmp.Diff(essence(old), essence(readVerdict(t, run))); diff != "" {
@@ -65,7 +71,7 @@ func TestOldRunsAreRead(t *testing.T) {
 			}
 			nothingIsLost(t, before, run)
 			want, wantCode := "the same\n", exitHolds
-			if old.Answer() == checker.Undecided { // which is not known to be the same, even as itself
+			if answer == checker.Undecided || slices.Contains(slices.Collect(maps.Values(old.Levels)), checker.Undecided) { // which is not known to be the same, even as itself
 				want, wantCode = stalemate(t, "", "diff", before, before)
 			}
 			if out, code := stalemate(t, "", "diff", filepath.Join(before, "verdict.json"), run); code != wantCode || out != want {

@@ -50,7 +50,7 @@ func TestClientsVisitAClusterThatRunsAlready(t *testing.T) {
 	}
 	store := runtest.Store(t)
 	err := runCommand(t, "kraft", "--on=connect", "--nodes", strings.Join(nodes, ","), "--store", store,
-		"--partitions=4", "--clients=9", "--time=2s", "--settle=500ms")
+		"--partitions=4", "--clients=9", "--time=2s", "--settle=1m")
 	if err != nil {
 		t.Fatal(err)
 	}

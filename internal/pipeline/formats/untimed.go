@@ -18,9 +18,11 @@ var noRealTime = histories.Note{Code: histories.CodeNoRealTime, Text: "operation
 const needsRealTime = "expected invokes, or the times of call and return; without them only the order of each client is known, " +
 	"so check a level without real time, such as --require causal or sequential, and set no condition or limit on time"
 
-// lacksCalls reports whether the records of a layout for events name their clients, and none is a call.
+// lacksCalls reports whether the records of a layout for events name their clients, and none is a call. An unknown
+// word may be that for a call.
 func (l *layout) lacksCalls(s *sample) bool {
-	return !l.intervals && l.find("process", s.names) != "" && !s.some(l.first("type"), l.means(called))
+	mayBeCall := func(v histories.Value) bool { return l.meaning(v) == called || l.meaning(v) == 0 }
+	return !l.intervals && l.find("process", s.names) != "" && !s.some(l.first("type"), mayBeCall)
 }
 
 // orderField returns a field that has to grow within each client, or "".
