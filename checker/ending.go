@@ -118,22 +118,24 @@ func (e *ending) wasDue(change, read keyAccess) bool {
 }
 
 // missedBy returns the first change that was due and that a read lacks, or noOp if the read may be fresh. If
-// the model does not tell which one it lacks, it returns the last that was due.
-func (e *ending) missedBy(ctx context.Context, k *keyAccesses, read keyAccess) int32 {
+// the model does not tell which one it lacks, or a search gave up, it returns the last that was due.
+func (e *ending) missedBy(ctx context.Context, k *keyAccesses, read keyAccess) (missed int32, decided bool) {
 	switch {
 	case e.model.collects:
-		return e.firstAbsent(k, read)
+		return e.firstAbsent(k, read), true
 	case e.namesMissedWrite():
-		return e.firstNewer(k, read)
-	case e.fitsChanges(ctx, k, read):
-		return noOp
+		return e.firstNewer(k, read), true
 	}
 	for _, change := range slices.Backward(k.changes) {
-		if e.wasDue(change, read) {
-			return change.op
+		if !e.wasDue(change, read) {
+			continue
 		}
+		if fits := e.fitsChanges(ctx, k, read); fits != Holds {
+			return change.op, fits == Violated
+		}
+		break
 	}
-	return noOp
+	return noOp, true
 }
 
 // namesMissedWrite reports whether a stale read shows which write it lacks, as a sum does not.
@@ -177,15 +179,15 @@ func (e *ending) firstNewer(k *keyAccesses, read keyAccess) int32 {
 	return noOp
 }
 
-// mostEndingWork limits the searches of fitsChanges. Each counts as the keys of the history and the changes of one.
+// mostEndingWork limits the searches of fitsChanges. Each counts as the changes of its key.
 const mostEndingWork = 1 << 22
 
-// fitsChanges reports whether a read may be linearizable with the changes alone.
-func (e *ending) fitsChanges(ctx context.Context, k *keyAccesses, read keyAccess) bool {
+// fitsChanges answers whether a read is linearizable with the changes alone.
+func (e *ending) fitsChanges(ctx context.Context, k *keyAccesses, read keyAccess) Answer {
 	if e.work > mostEndingWork {
-		return true
+		return Undecided
 	}
-	e.work += len(e.keys) + len(k.changes)
+	e.work += len(k.changes)
 	ops := []int32{read.op}
 	first := k.reads[0] // may be all that shows the initial state
 	if first != read && !slices.ContainsFunc(k.changes, func(change keyAccess) bool { return e.wasDue(change, first) }) {
@@ -195,10 +197,14 @@ func (e *ending) fitsChanges(ctx context.Context, k *keyAccesses, read keyAccess
 		ops = append(ops, change.op)
 	}
 	slices.Sort(ops)
-	byKey := make([][]int32, len(e.keys))
-	byKey[k.index] = ops
-	failures := linear.Check(ctx, e.h, byKey, e.searched(), e.searchOptions()).Failures
-	return len(failures) == 0 || !slices.Contains(failures[0].Witness, read.op) // changes may contradict each other
+	found := linear.CheckKey(ctx, e.h, k.index, ops, e.searched(), e.searchOptions())
+	switch {
+	case found.Answer == linear.Undecided:
+		return Undecided
+	case len(found.Failures) > 0 && slices.Contains(found.Failures[0].Witness, read.op): // changes may contradict each other
+		return Violated
+	}
+	return Holds
 }
 
 // ofKey returns words such as " of k0", or none if the history has no keys.

@@ -98,3 +98,33 @@ func TestANodeThatLooksStuckNeedsAFinalRead(t *testing.T) {
 		}
 	}
 }
+
+func TestTheLastOfManyCountersMayHaveLostAnAddition(t *testing.T) {
+	var fresh strings.Builder
+	for key := range 3000 {
+		fmt.Fprintf(&fresh, "add 1 key=%d; read 1 key=%[1]d; ", key)
+	}
+	const stale = "add 1 key=3000; nemesis start-kill a; read 0 key=3000 process=1; read 0 key=3000 process=1"
+	checkScripts(t, []scriptCase{
+		{fresh.String() + stale, Options{Promise: None}, "holds, warning maybe-lost, says every read of 3000"},
+		{fresh.String() + stale + "; read 1 key=3000 process=1", Options{Promise: None}, "holds, no warning maybe-lost"},
+	})
+}
+
+func TestALastReadThatWasNotExaminedDoesNotCountAsFresh(t *testing.T) {
+	h := scripted(t, `add 1 node="a"; read 0 node="b" process=1; read 1 node="b" process=1`)
+	o := Options{Model: Counter, Promise: OrderedLag}
+	for work, wantWarnings := range map[int]bool{0: false, mostEndingWork + 1: true} {
+		v, err := Check(h, o)
+		if err != nil {
+			t.Fatal(err)
+		}
+		e := newEnding(h, o.modelOf(v), o, v)
+		e.work = work
+		lost := e.unseenWriteWarning(t.Context(), v)
+		e.reviewUnreadNodes(t.Context(), v)
+		if (lost != "") != wantWarnings || v.Warns(CodeNoFinalReads) != wantWarnings {
+			t.Errorf("after the work %d: %q, %v", work, lost, v.Notes)
+		}
+	}
+}

@@ -35,6 +35,7 @@ func (e *ending) reviewUnreadNodes(ctx context.Context, v *Verdict) {
 	}
 	ofLeaders := pathsOfLeaders(e.h, false)
 	var lagging, stuck []string
+	stale := "stale"
 	for n := range e.keys {
 		k := &e.keys[n]
 		for _, read := range e.lastReadsBeforeFinal(k, ofLeaders) {
@@ -44,7 +45,11 @@ func (e *ending) reviewUnreadNodes(ctx context.Context, v *Verdict) {
 				continue
 			}
 			name := cmp.Or(e.h.Nodes[op.Node], "a client") + words.Prefixed(" on path ", path)
-			switch missed := e.missedBy(ctx, k, read); {
+			missed, decided := e.missedBy(ctx, k, read)
+			if !decided {
+				stale = "possibly stale"
+			}
+			switch {
 			case missed == noOp:
 			case hasFinalReads && e.calmTimeBetween(&e.h.Operations[missed], op) >= looksStuckAfter && e.promise(path).Implies(OrderedLag) && !e.allows(KindStuck):
 				stuck = append(stuck, name)
@@ -56,9 +61,9 @@ func (e *ending) reviewUnreadNodes(ctx context.Context, v *Verdict) {
 	const text = "no final read shows whether %s caught up after %s"
 	switch {
 	case len(stuck) > 0:
-		v.Doubt(CodeNoFinalAnswer, fmt.Sprintf(text, someOf(stuck), "being stale for seconds with no fault in force"))
+		v.Doubt(CodeNoFinalAnswer, fmt.Sprintf(text, someOf(stuck), "being "+stale+" for seconds with no fault in force"))
 	case len(lagging) > 0:
-		v.Warn(CodeNoFinalReads, fmt.Sprintf(text, someOf(lagging), "a last read that was stale"))
+		v.Warn(CodeNoFinalReads, fmt.Sprintf(text, someOf(lagging), "a last read that was "+stale))
 	}
 }
 

@@ -44,7 +44,10 @@ func (e *ending) unseenWriteWarning(ctx context.Context, v *Verdict) string {
 	terms := e.h.Terms()
 	for n := range e.keys {
 		k := &e.keys[n]
-		tail := e.staleTailOf(ctx, k)
+		tail, decided := e.staleTailOf(ctx, k)
+		if !decided {
+			return "an acknowledged write may be lost: a search gave up on whether the last reads" + k.ofKey() + " were stale"
+		}
 		if len(tail.reads) == 0 || e.isOrdinaryLag(k, tail, terms) {
 			continue
 		}
@@ -67,8 +70,8 @@ type staleTail struct {
 	isLonger bool
 }
 
-func (e *ending) staleTailOf(ctx context.Context, k *keyAccesses) staleTail {
-	tail := staleTail{missed: noOp, fresh: noOp}
+func (e *ending) staleTailOf(ctx context.Context, k *keyAccesses) (tail staleTail, decided bool) {
+	tail = staleTail{missed: noOp, fresh: noOp}
 	missedBy := map[keyState]int32{}
 	tries := 0
 	for n, read := range slices.Backward(k.reads) {
@@ -79,7 +82,10 @@ func (e *ending) staleTailOf(ctx context.Context, k *keyAccesses) staleTail {
 				break
 			}
 			tries++
-			missed = e.missedBy(ctx, k, read)
+			missed, decided = e.missedBy(ctx, k, read)
+			if !decided {
+				return tail, false
+			}
 			missedBy[read.state] = missed
 		}
 		if missed == noOp {
@@ -91,7 +97,7 @@ func (e *ending) staleTailOf(ctx context.Context, k *keyAccesses) staleTail {
 			tail.missed = missed
 		}
 	}
-	return tail
+	return tail, true
 }
 
 func (e *ending) isOrdinaryLag(k *keyAccesses, tail staleTail, terms []histories.Term) bool {

@@ -165,6 +165,15 @@ func Check(ctx context.Context, h *histories.History, byKey [][]int32, spec mode
 	return Summarize(outcomes)
 }
 
+// CheckKey is like Check for the operations of one key. Its cost does not depend on the number of keys.
+func CheckKey(ctx context.Context, h *histories.History, key int32, ops []int32, spec model.Spec, o Options) Result {
+	o = o.withDefaults()
+	ctx, cancel := context.WithTimeout(ctx, o.Timeout)
+	defer cancel()
+	k := keyCheck{ctx: ctx, h: h, ops: ops, spec: &spec, key: key, engine: o.Engine, memory: o.Memory, share: 1, zones: new(model.Zones)}
+	return Summarize([]keyOutcome{k.decideKey()})
+}
+
 func (o Options) withDefaults() Options {
 	if o.Engine == "" {
 		o.Engine = EngineAuto
