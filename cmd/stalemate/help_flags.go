@@ -178,6 +178,9 @@ func flagLines(flags []*pflag.Flag) (lines []string) {
 		}
 		value, usage := pflag.UnquoteUsage(f)
 		if text := defaultOf(f); text != "" {
+			if annotation(f, realDefault) != "" {
+				text += " outside the simulator"
+			}
 			usage += " (default: " + text + ")"
 		}
 		lines = append(lines, listed(strings.TrimSpace(name+" "+value), usage, flagColumn))

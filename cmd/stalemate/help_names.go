@@ -42,7 +42,7 @@ func addListsOfNames(root *cobra.Command) {
 	}
 }
 
-// nameColumn is where the descriptions of models and anomalies begin.
+// nameColumn is where the descriptions of names begin.
 const nameColumn = 26
 
 func listLevels() string {
@@ -52,7 +52,11 @@ docs/verdict.md defines them. The model of a history decides which levels apply.
 		levels := slices.DeleteFunc(checker.Levels(), func(l checker.Level) bool {
 			return !slices.ContainsFunc(checker.Models(), func(m checker.Model) bool { return m.Subject() == subject && m.Ask(l) == nil })
 		})
-		text += section("Levels of "+string(subject), onePerLine(levels))
+		meanings := maps.Clone(levelMeanings)
+		if subject == checker.OfMessages {
+			meanings[checker.OrderedLag] = orderedLagOfMessages
+		}
+		text += section("Levels of "+string(subject), withMeanings(levels, meanings))
 	}
 	return text
 }
@@ -69,7 +73,7 @@ docs/histories.md lists the operations of each.` + section("Models, and what the
 func listAnomalies() string {
 	var lines []string
 	for _, kind := range checker.Kinds() {
-		lines = append(lines, listed(string(kind), kind.Title(), nameColumn))
+		lines = append(lines, listed(string(kind), kind.Text(), nameColumn))
 	}
 	return `Verdicts name anomalies by their kind, and so does "allow" in a policy.
 docs/verdict.md says which level each breaks.` + section("Kinds of anomaly", lines)
@@ -91,14 +95,23 @@ names and words below. Case and all but letters and digits do not count.` +
 
 func listGuards() string {
 	return `--guards-off and --guards-on switch protections of the simulated control planes.
-"stalemate lab guards" shows what they prevent.` + section("Guards of push", onePerLine(push.GuardNames())) +
-		section("Guards of kraft", onePerLine(kraft.GuardNames())) + section("Optional guards of kraft", onePerLine(kraft.ExtraGuardNames()))
+"stalemate lab guards" shows what they prevent.` + section("Guards of push", withMeanings(push.GuardNames(), guardMeanings)) +
+		section("Guards of kraft", withMeanings(kraft.GuardNames(), guardMeanings)) +
+		section("Optional guards of kraft", withMeanings(kraft.ExtraGuardNames(), guardMeanings))
+}
+
+// withMeanings returns an entry for each name.
+func withMeanings[S ~string](names []S, meanings map[S]string) (lines []string) {
+	for _, name := range names {
+		lines = append(lines, listed(string(name), meanings[name], nameColumn))
+	}
+	return lines
 }
 
 // onePerLine returns a line for each name.
-func onePerLine[S ~string](names []S) (lines []string) {
+func onePerLine(names []string) (lines []string) {
 	for _, name := range names {
-		lines = append(lines, "  "+string(name))
+		lines = append(lines, "  "+name)
 	}
 	return lines
 }

@@ -65,8 +65,9 @@ func (k *Existing) Describe() systems.Description {
 	}
 	controller, partition := k.failovers()
 	return systems.Description{
-		Name: "kafka", About: "Test an existing Kafka cluster for lost and repeated messages",
-		Long: `Test an existing Kafka cluster for lost and repeated messages.
+		Name: "kafka", About: "Test your own Kafka cluster for deposed leaders and lost messages",
+		Long: `Test your own Kafka cluster for deposed leaders, and for lost and repeated
+messages.
 
 Clients send and poll messages in a topic of their own, which is removed at the
 end. The names of the topic, groups and transactions begin with "stalemate-".
