@@ -14,26 +14,30 @@ import (
 // anomalies lists what went wrong, each with the operations that prove it: the incident, then how log
 // and clients contradict each other, and then the others, the worst first.
 func (p *printer) anomalies(j *Judged) {
-	var all []told
-	left := 0
-	for _, path := range j.Paths() {
-		shown := chosen(path.Verdict, path.Answer, p.Verbose)
-		left += len(path.Verdict.Anomalies) - len(shown)
-		for i := range shown {
-			all = append(all, told{path.PathVerdict, path.Answer, &shown[i]})
-		}
-	}
-	worstFirst(all)
-	all = slices.Concat(logAnomalies(j.Verdict, p.Verbose), all)
-	if !p.Verbose {
-		all = withoutRepeats(all, j.hasTogether())
-	}
+	all, left := j.chosenAnomalies(p.Verbose)
 	for _, t := range j.withIncidentFirst(all, "") {
 		p.anomaly(t.path, t.anomaly)
 	}
 	if left > 0 {
 		fmt.Fprintf(p, "\nto see %s, add --verbose to stalemate check\n", counted(left, "more example"))
 	}
+}
+
+// chosenAnomalies returns the anomalies of the log and of all paths to show, and how many are left out.
+func (j *Judged) chosenAnomalies(verbose bool) (all []told, left int) {
+	for _, path := range j.Paths() {
+		shown := chosen(path.Verdict, path.Answer, verbose)
+		left += len(path.Verdict.Anomalies) - len(shown)
+		for i := range shown {
+			all = append(all, told{path.PathVerdict, path.Answer, &shown[i]})
+		}
+	}
+	worstFirst(all)
+	all = slices.Concat(logAnomalies(j.Verdict, verbose), all)
+	if !verbose {
+		all = withoutRepeats(all, j.hasTogether())
+	}
+	return all, left
 }
 
 // withIncidentFirst puts the proof of the incident before some others. If it is not among them, it takes
@@ -155,8 +159,16 @@ func chosen(v *checker.Verdict, answer checker.Answer, all bool) []checker.Anoma
 }
 
 func (p *printer) anomaly(path PathVerdict, a *checker.Anomaly) {
-	p.title(bold, strings.TrimSuffix(Wrap(heading(path, a), p.TextOptions), "\n"))
+	p.anomalyTitle(path, a)
 	p.wrap("  ", 2, whatHappened(a))
+	p.causeAndProof(a)
+}
+
+func (p *printer) anomalyTitle(path PathVerdict, a *checker.Anomaly) {
+	p.title(bold, strings.TrimSuffix(Wrap(heading(path, a), p.TextOptions), "\n"))
+}
+
+func (p *printer) causeAndProof(a *checker.Anomaly) {
 	if a.Cause != "" {
 		p.wrap("  cause: ", len("  cause: "), a.Cause)
 	}
@@ -213,6 +225,7 @@ func proof(a *checker.Anomaly, o TextOptions, indent string) string {
 		ops = ops[n:]
 	}
 	t := witnessTable(ops)
+	t.dropEmptyColumns()
 	t.Indent = indent
 	text := t.String()
 	if n := len(a.Witness) - len(ops); n > 0 {

@@ -7,42 +7,52 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/pipeline/former"
 )
 
-// brief writes what follows the opening on one screen: one table, what was
+// brief writes what follows the opening on one screen: one table, one proof, what was
 // tested, and the warnings.
 func (p *printer) brief(j *Judged) {
 	v := j.Verdict
-	if a := j.worstAnomaly(); a != nil && len(v.Episodes) == 0 && j.answer() == checker.Violated {
-		p.WriteByte('\n')
-		p.wrap("", 0, asSentence(a.Kind.Text())+prefixed(" Cause: ", sentenceEnd(a.Cause)))
-	}
 	p.tables(j, p.pathTable(j))
-	if v.Tested != nil {
-		p.WriteByte('\n')
-		p.printTested(j)
-		p.briefOutages(v)
-		if all := v.Tested.NotRestarted; len(all) > 0 {
-			first := all[0] // the warnings name the others
-			lines := slices.Collect(strings.Lines(first.Log))
-			first.Log = strings.Join(lines[max(0, len(lines)-shownLog):], "")
-			p.notRestarted(first)
-		}
+	p.briefProof(j)
+	p.WriteByte('\n')
+	if f := j.Ruling.Deciding(v); f != nil && f.Level == checker.Linearizable {
+		p.labelled("proof", Confirmed(v))
 	}
-	p.warn(j.runWarnings())
+	if v.Tested != nil {
+		p.printTested(j)
+	} else {
+		p.labelled("tested", checkedText(v)+"; model "+v.Model)
+	}
+	p.briefOutages(v)
+	if v.WithLog != nil && (v.Tested == nil || differs(v) || len(v.WithLog.Anomalies) > 0) {
+		p.labelled("log", withLogText(v))
+	}
+	if v.Tested != nil && len(v.Tested.NotRestarted) > 0 {
+		first := v.Tested.NotRestarted[0] // the warnings name the others
+		lines := slices.Collect(strings.Lines(first.Log))
+		first.Log = strings.Join(lines[max(0, len(lines)-shownLog):], "")
+		p.notRestarted(first)
+	}
+	p.warn(j.warningsAfterOpening())
 }
 
-// runWarnings returns the warnings of a run that its opening does not have. Those of single paths
-// are about their measurements, and do not bear on the result.
-func (j *Judged) runWarnings() []string {
+// labelled writes a text after its label, unless it is empty.
+func (p *printer) labelled(label, text string) {
+	if text != "" {
+		p.wrap(fmt.Sprintf("%-*s", labelWidth, label), labelWidth, text)
+	}
+}
+
+// warningsAfterOpening returns the warnings that the opening does not have.
+func (j *Judged) warningsAfterOpening() []string {
 	v := j.Verdict
 	reason := j.firstDoubt()
 	inOpening := func(n checker.Note) bool {
-		isReason := reason != nil && n == *reason
-		return isReason || isCondition(n) || IsInOpening(n) || (n.Code == checker.CodeUnfinished && v.Unfinished != nil)
+		isReason := reason != nil && n == *reason && j.result() != Crashed
+		return isReason || isCondition(n) || (n.Code == checker.CodeUnfinished && v.Unfinished != nil)
 	}
-	return histories.Texts(slices.DeleteFunc(distinct(former.Notes(v.Warnings, v.Notes)), inOpening))
+	return histories.Texts(slices.DeleteFunc(warningNotes(v), inOpening))
 }
 
 // operations says how many writes and reads there were.
@@ -50,36 +60,12 @@ func operations(t *checker.Tested) string {
 	return outcomesText(t.Writes, "write") + prefixed(", ", acceptedMoves(t.Writes)) + " and " + outcomesText(t.Reads, "read")
 }
 
-// worstAnomaly returns the first anomaly that the full text shows, or nil.
-func (j *Judged) worstAnomaly() *checker.Anomaly {
-	v := j.Verdict
-	if v.WithLog != nil && len(v.WithLog.Anomalies) > 0 {
-		return &v.WithLog.Anomalies[0]
-	}
-	var all []told
-	for _, path := range j.pathsWith(checker.Violated) {
-		if x := path.Verdict; len(x.Anomalies) > 0 {
-			all = append(all, told{path.PathVerdict, path.Answer, &x.Anomalies[0]})
-		}
-	}
-	worstFirst(all)
-	if len(all) == 0 {
-		return nil
-	}
-	return all[0].anomaly
-}
-
 // printTested writes a line each on operations, faults, leaders and overlaps.
 func (p *printer) printTested(j *Judged) {
 	t := j.Verdict.Tested
-	item := func(name, text string) {
-		if text != "" {
-			p.wrap(fmt.Sprintf("%-*s", labelWidth, name), labelWidth, text)
-		}
-	}
-	item("tested", operations(t))
-	item("", harmlessFailuresText(t.Writes))
-	item("faults", effectiveFaults(t))
+	p.labelled("tested", operations(t))
+	p.labelled("", harmlessFailuresText(t.Writes))
+	p.labelled("faults", effectiveFaults(t))
 	var leaks, idle []string
 	for _, f := range t.Faults {
 		switch {
@@ -96,13 +82,12 @@ func (p *printer) printTested(j *Judged) {
 		idle = append(idle[:shownIdle], fmt.Sprintf("and %d more like these", n))
 	}
 	for _, text := range idle {
-		item("", text)
+		p.labelled("", text)
 	}
 	if overlap := j.leadingOverlap(); overlap != "" {
-		item("leader", counted(len(t.LeaderChanges), "change")+"; "+overlap)
-		item("", j.Verdict.OverlapBound)
+		p.labelled("leader", counted(len(t.LeaderChanges), "change")+"; "+overlap)
 	} else if len(t.LeaderChanges) > 0 {
-		item("leader", oldLeaders(t))
+		p.labelled("leader", oldLeaders(t))
 	}
 }
 

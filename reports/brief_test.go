@@ -31,11 +31,11 @@ func TestABriefTextFitsAScreenAndKeepsWhatBearsOnTheVerdict(t *testing.T) {
 	v.Tested.Faults = append(v.Tested.Faults, checker.TestedFault{Fault: checker.Fault{Name: "halves"}, Leaked: true, Why: "a reached b"})
 	v.Warnings, v.Advice = append(v.Warnings, "some data was spared"), []string{"use sync", strings.Repeat("or wait ", 99), "or give up"}
 	text := briefText(t, v)
-	if lines := strings.Count(text, "\n"); lines > 24 {
+	if lines := strings.Count(text, "\n"); lines > 34 {
 		t.Errorf("%d lines:\n%s", lines, text)
 	}
 	for _, want := range []string{
-		"FAIL: run is not linearizable and breaks a promise: paths get and sync promised linearizable.", "a was cut off", "stale/reads",
+		"FAIL: run is not linearizable: the deposed leader a served stale reads, although paths get and sync\npromised linearizable.", "a was cut off", "stale/reads",
 		"1 of 52 took effect", "pause had no effect: reason 0", "halves did not separate the nodes: a reached b", "warning: some data was spared", "what to do: use sync. --verbose shows 2 more suggestions.",
 	} {
 		if !strings.Contains(text, want) {
@@ -86,5 +86,39 @@ func TestEveryReportSaysThatARunWasInterrupted(t *testing.T) {
 	}
 	if !strings.HasPrefix(all["markdown"], "## FAIL, interrupted") || !strings.Contains(all["junit"], `name="a complete run"`) {
 		t.Errorf("%s\n%s", all["markdown"], all["junit"])
+	}
+}
+
+func TestABriefTextHasTheWarningsOfPaths(t *testing.T) {
+	v := judgedSteps(t, staleAtOldLeader)
+	v.Paths["get"].Warn(checker.CodeLateWrite, "a write was late")
+	if text := briefText(t, v); !strings.Contains(text, "warning: a write was late") {
+		t.Error(text)
+	}
+}
+
+func TestOnlyAnOrdinaryElectionIsNotToldAsAnOutage(t *testing.T) {
+	for name, test := range map[string]struct {
+		hit              string
+		takeoverMS, toMS float64
+		isOutage         bool
+	}{
+		"ordinary":          {"a", 11_000, 13_000, false},
+		"slow takeover":     {"a", 40_000, 41_000, true},
+		"slow recovery":     {"a", 3_000, 13_000, true},
+		"a follower is hit": {"c", 11_000, 13_000, true},
+	} {
+		v := judgedSteps(t, staleAtOldLeader)
+		v.Tested.LeaderChanges[0].AtMS = &test.takeoverMS
+		fault := checker.OutageFault{Fault: checker.Fault{Name: "isolate", Targets: []string{test.hit}}, Majority: checker.MajorityYes}
+		v.Outages = []checker.Outage{{
+			Of: checker.Writes, FromMS: new(1000.0), ToMS: &test.toMS, LengthMS: test.toMS - 1000, Faults: []checker.OutageFault{fault}, Text: "its story",
+		}}
+		text := strings.Join(strings.Fields(briefText(t, v)), " ")
+		for words, want := range map[string]bool{"also, no write": test.isOutage, "outage its story": test.isOutage, "for a new leader": !test.isOutage} {
+			if strings.Contains(text, words) != want {
+				t.Errorf("%s: %q is expected: %v, in %s", name, words, want, text)
+			}
+		}
 	}
 }

@@ -79,6 +79,7 @@ func (p *printer) episodes(j *Judged) {
 		limit = len(j.Verdict.Episodes)
 	}
 	if caption, t := j.episodeTable(limit); t.Len() > 0 {
+		t.dropEmptyColumns()
 		t.fit(p.Width, "fault")
 		p.WriteString("\n" + caption + "\n" + t.String())
 	}

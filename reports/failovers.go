@@ -162,6 +162,7 @@ func (p *printer) failovers(v *checker.Verdict) {
 	if t.Len() == 0 {
 		return
 	}
+	t.dropEmptyColumns()
 	t.fit(p.Width, "at s", "asked", "answered")
 	p.WriteByte('\n')
 	p.wrap("", 0, FailoverCaption)

@@ -21,6 +21,7 @@ type Opening struct {
 	Incident *checker.Incident
 	Why      string
 	// Besides is the worst episode of a deposed leader or, if the incident is that, of a contradiction.
+	// It also counts the deposed leaders, if there were several.
 	Besides string
 	// Allowed says why a finding is no failure, and how to make it one.
 	Allowed string
@@ -30,7 +31,7 @@ type Opening struct {
 
 // Opening returns what the reports begin with. There has to be a verdict.
 func (j *Judged) Opening() Opening {
-	h := newHeadline(j)
+	h := newHeadline(j, false)
 	for _, c := range Crashes(j.Verdict) {
 		if c.Line != "" {
 			h.addSentence(c.Node + ": " + c.Line)
@@ -48,6 +49,8 @@ type headline struct {
 	said              statement
 	more              []string
 	allowed, untested string
+	// brief leaves out the reason if the incident tells it.
+	brief bool
 }
 
 func (h *headline) opening() Opening {
@@ -70,6 +73,7 @@ func (h *headline) opening() Opening {
 	} else if deposed == 0 && contradiction > 0 {
 		o.Besides = episodes[contradiction].Text
 	}
+	o.Besides = strings.Join(withoutEmpty(o.Besides, deposedLeadersSentence(h.Verdict)), " ")
 	return o
 }
 
@@ -91,7 +95,7 @@ func withoutEmpty(texts ...string) []string {
 // opening writes the result and all that explains it. Colours are added after the lines were broken,
 // since they take no space.
 func (p *printer) opening(j *Judged) {
-	h := newHeadline(j)
+	h := newHeadline(j, p.Brief)
 	o := h.opening()
 	if p.Brief && len(j.Verdict.Advice) > 0 { // which says more
 		o.Why = ""
@@ -122,8 +126,8 @@ func (p *printer) printParagraphs(texts []string) {
 	}
 }
 
-func newHeadline(j *Judged) *headline {
-	h := &headline{Judged: j, final: j.Final()}
+func newHeadline(j *Judged, brief bool) *headline {
+	h := &headline{Judged: j, final: j.Final(), brief: brief}
 	v := j.Verdict
 	switch {
 	case j.result() == Crashed:
@@ -166,6 +170,9 @@ func assumptionSentences(v *checker.Verdict) (sentences []string) {
 func (h *headline) forAddedRequirement(f *policy.Finding) {
 	v := h.Verdict
 	h.said = statement{lead: h.addedClause(f)}
+	if h.incidentIsReason() {
+		h.said.lead = "breaks " + requirementWords(f) + ": " + h.incidentClause()
+	}
 	switch rest := h.withoutAdded(); {
 	case rest.answer() != checker.Holds || rest.Excused() || f.Outage != nil:
 		h.addSentence("Apart from that, it " + rest.statement().String())
@@ -196,7 +203,9 @@ func (h *headline) addSentence(sentence string) {
 func (h *headline) failOrDoubt() {
 	v := h.Verdict
 	h.said = h.statement()
-	if h.final.Answer == checker.Violated && (v.Tested != nil || h.breaksOneOfSeveralPaths()) {
+	if h.incidentIsReason() {
+		h.forIncident()
+	} else if h.final.Answer == checker.Violated && (v.Tested != nil || h.breaksOneOfSeveralPaths()) {
 		what, how := h.brokenPromises()
 		if lost := v.LostText(); lost != "" {
 			h.addSentence(asSentence(what))
@@ -217,6 +226,19 @@ func (h *headline) failOrDoubt() {
 	}
 	h.said.rest += prefixed("; also, ", strings.Join(withoutEmpty(also...), ", and "))
 	h.untested = Untested(v)
+}
+
+// forIncident makes the headline of a history whose incident breaks a promise.
+func (h *headline) forIncident() {
+	what, how := h.brokenPromises()
+	if h.hasPaths() {
+		h.said = h.finalStatement(": " + h.incidentClause() + ", although " + what)
+	} else {
+		h.said = h.finalStatement(fmt.Sprintf(" and breaks its promise (%s): %s", h.Paths()[0].Required, h.incidentClause()))
+	}
+	if !h.brief {
+		h.addSentence(reasonSentence(how, h.Verdict))
+	}
 }
 
 func (j *Judged) breaksOneOfSeveralPaths() bool {

@@ -15,11 +15,7 @@ func (h *headline) forPass() {
 	if found := h.findingClause(); found != "" {
 		h.said = h.finalStatement(found)
 		h.allowed = h.allowanceSentence()
-		if h.final.Class == checker.ClassDivergent {
-			h.untested = Untested(v)
-		} else {
-			buts = append(buts, untestedClause(v))
-		}
+		h.untested = Untested(v)
 		h.said.rest += prefixed("; also, ", strings.Join(withoutEmpty(buts...), ", and "))
 		return
 	}
@@ -50,7 +46,7 @@ func (h *headline) findingClause() string {
 	case divergent && (incident == nil || incident.ContradictoryReads == 0 || breaksStrongerLevel(v)):
 		return ": " + h.final.Reason
 	case incident != nil && (divergent || incident.DeposedLeader || !breaksStrongerLevel(v)):
-		return ": " + incident.Summary()
+		return ": " + h.incidentClause()
 	}
 	return ""
 }
@@ -82,7 +78,7 @@ func (h *headline) allowanceSentence() string {
 	case h.divergentPath() != nil:
 		text += ": " + h.divergentPath().Promised()
 	}
-	return fmt.Sprintf("%s. To fail on it, use %s.", text, h.failingFlag())
+	return fmt.Sprintf("%s. To fail on it, %s.", text, h.failingFlag())
 }
 
 // failingFlag returns how to make the finding of a pass a failure.
@@ -98,7 +94,7 @@ func (h *headline) failingFlag() string {
 	if h.final.Class == checker.ClassDivergent && v.ProvenLosses() == 0 {
 		conditions = append(conditions, string(checker.AboutDivergence))
 	}
-	return cmp.Or(prefixed("--fail-on ", strings.Join(conditions, ",")), "stalemate check --require "+string(checker.Linearizable))
+	return cmp.Or(prefixed("use --fail-on ", strings.Join(conditions, ",")), "check it again with --require "+string(checker.Linearizable))
 }
 
 // reservationsOfPass returns what the user must know about a pass, the gravest first.

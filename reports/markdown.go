@@ -160,7 +160,7 @@ func (m *markdown) judged(j *Judged) {
 	m.anomalies(j)
 	said := warnings(j.Verdict)
 	if j.System != "" {
-		said = j.runWarnings()
+		said = j.warningsAfterOpening()
 	}
 	for _, warning := range said {
 		m.part("> warning: " + inline(warning) + "\n\n")

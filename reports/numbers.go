@@ -103,6 +103,7 @@ func (p *printer) numbers(j *Judged) {
 // pathTable is PathTable within the printer's width.
 func (p *printer) pathTable(j *Judged) *Table {
 	t := j.PathTable()
+	t.dropEmptyColumns()
 	t.fit(p.Width, "p99", "versions") // the reports have them
 	return t
 }
@@ -165,7 +166,8 @@ func (p *printer) convergence(v *checker.Verdict) {
 		}
 		t.Row(cells...)
 	}
-	if t.Len() > 0 {
+	t.dropEmptyColumns()
+	if len(t.rows[0]) > 1 {
 		p.WriteString("\nlast stale read after each heal, in ms\n" + t.String())
 	}
 }

@@ -3,6 +3,7 @@ package reports
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 
@@ -22,13 +23,13 @@ func longestFirst(v *checker.Verdict) []checker.Outage {
 
 // outageClause returns the longest outage in which a connected majority took no write for a whole
 // fault, as a part of a sentence. Otherwise it returns the longest one that is long without a known
-// excuse, or "".
+// excuse, such as an election, or "".
 func outageClause(v *checker.Verdict) string {
 	if clause := wholeFaultClause(v); clause != "" {
 		return clause
 	}
 	for _, o := range longestFirst(v) {
-		if unexcusedMS(&o) >= longOutageMS {
+		if unexcusedMS(&o) >= longOutageMS && !isElection(v, &o) {
 			return fmt.Sprintf("%s, beginning at %s s%s", o.Summary(), Seconds(o.FromMS), onlyAskedClause(&o))
 		}
 	}
@@ -47,6 +48,30 @@ func onlyAskedClause(o *checker.Outage) string {
 
 // longOutageMS is more than an election usually takes.
 const longOutageMS = 10_000
+
+const (
+	// slowestTakeoverMS leaves room for the longest default timeout of the built-in systems, Kafka's 18 s.
+	slowestTakeoverMS = 20_000
+	// takeoverSlackMS is how far from the takeover the service may resume.
+	takeoverSlackMS = 5_000
+)
+
+// isElection reports whether an outage is an ordinary failover: a fault hit a leader, another took over in
+// the usual time, and the service resumed with that.
+func isElection(v *checker.Verdict, o *checker.Outage) bool {
+	if o.FromMS == nil || o.ToMS == nil || o.Unexplained() != nil || o.Majority == checker.MajorityNo || o.LostWrites > 0 {
+		return false
+	}
+	endsIt := func(old string, takeoverMS *float64) bool {
+		wasHit := slices.ContainsFunc(o.Faults, func(f checker.OutageFault) bool { return slices.Contains(f.Targets, old) })
+		return wasHit && takeoverMS != nil && *takeoverMS > *o.FromMS && *takeoverMS-*o.FromMS <= slowestTakeoverMS &&
+			math.Abs(*o.ToMS-*takeoverMS) <= takeoverSlackMS
+	}
+	if v.Tested != nil {
+		return slices.ContainsFunc(v.Tested.LeaderChanges, func(c checker.LeaderChange) bool { return c.FirstWriteMS != nil && endsIt(c.Old, c.AtMS) })
+	}
+	return slices.ContainsFunc(v.Failovers, func(f checker.Failover) bool { return endsIt(f.Old, f.FirstWriteMS) })
+}
 
 // unexcusedMS returns for how long an outage went on after the last fault that left no majority.
 func unexcusedMS(o *checker.Outage) float64 {
@@ -153,16 +178,22 @@ func (p *printer) outages(v *checker.Verdict) {
 	p.WriteString("\n" + outageCaption + "\n" + t.String())
 }
 
-// briefOutages writes the longest outages, with a label like that of what was tested.
+// briefOutages writes how long clients waited for elections, and the longest other outages.
 func (p *printer) briefOutages(v *checker.Verdict) {
-	label := fmt.Sprintf("%-*s", labelWidth, "outage")
-	for i, o := range longestFirst(v) {
+	all := longestFirst(v)
+	elects := func(o checker.Outage) bool { return isElection(v, &o) }
+	if i := slices.IndexFunc(all, elects); i >= 0 {
+		p.labelled("", "clients waited up to "+spanText(all[i].LengthMS)+" for a new leader")
+	}
+	all = slices.DeleteFunc(all, elects)
+	label := "outage"
+	for i, o := range all {
 		if i == briefOutages {
-			p.wrap(label, labelWidth, fmt.Sprintf("and %d more, which --verbose lists", len(v.Outages)-i))
+			p.labelled("", fmt.Sprintf("and %d more, which --verbose lists", len(all)-i))
 			break
 		}
-		p.wrap(label, labelWidth, o.Text)
-		label = strings.Repeat(" ", labelWidth)
+		p.labelled(label, o.Text)
+		label = ""
 	}
 }
 

@@ -47,6 +47,7 @@ func RulingNotes(r *policy.Ruling) []string {
 const shortReason = 28
 
 // Policy writes a row for each requirement of a ruling. Excuses and other long reasons follow the table.
+// A brief one leaves out what [Judged.Text] has said: the levels that paths kept as promised, and the headline's reason.
 func Policy(w io.Writer, r *policy.Ruling, o TextOptions) error {
 	p := newPrinter(o)
 	p.policyHead(r.Policy, r.Answer)
@@ -54,6 +55,9 @@ func Policy(w io.Writer, r *policy.Ruling, o TextOptions) error {
 	t.Indent = "  "
 	var reasons []string
 	for i, required := range r.Requirements() {
+		if o.Brief && required.From == policy.Promise && required.Status == checker.StatusMet && i < len(r.Findings) && r.Findings[i].Level != "" {
+			continue
+		}
 		found := ""
 		if i < len(r.Findings) && r.Findings[i].Level != "" {
 			found = VerdictWord(r.Findings[i].Verdict)
@@ -65,11 +69,13 @@ func Policy(w io.Writer, r *policy.Ruling, o TextOptions) error {
 		case found != "", required.Status == checker.StatusOtherSystem:
 		case len(required.Why) <= shortReason:
 			found = required.Why
+		case o.Brief && isOnlyBroken(r, i):
 		case required.Status != checker.StatusMet || required.Limit > 0:
 			reasons = append(reasons, required.Name()+": "+required.Why)
 		}
 		t.Row(required.Name(), from(required.From), statusWord(required), found)
 	}
+	t.dropEmptyColumns()
 	t.Color = wordColor
 	p.table(t)
 	for _, s := range slices.Concat(unique(reasons), RulingNotes(r)) {
@@ -98,5 +104,17 @@ func (j *Judged) addedClause(f *policy.Finding) string {
 	case f.Answer == checker.Violated:
 		verb = "breaks"
 	}
-	return verb + ` the requirement "` + f.Name() + `" (` + f.From + "): " + f.Why
+	return verb + " " + requirementWords(f) + ": " + f.Why
+}
+
+// requirementWords names a requirement and its source.
+func requirementWords(f *policy.Finding) string {
+	return `the requirement "` + f.Name() + `" (` + f.From + ")"
+}
+
+// isOnlyBroken reports whether a requirement fails a history, and no other does. The headline then says why.
+func isOnlyBroken(r *policy.Ruling, n int) bool {
+	all := r.Requirements()
+	fails := func(required checker.Requirement) bool { return required.Answer == checker.Violated }
+	return slices.IndexFunc(all, fails) == n && !slices.ContainsFunc(all[n+1:], fails)
 }

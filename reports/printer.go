@@ -18,8 +18,8 @@ type TextOptions struct {
 	// Verbose shows every anomaly of the verdict. Otherwise the worst of each kind is
 	// shown if a promise was broken, and a single one if none was.
 	Verbose bool
-	// Brief makes Text fit one screen. It leaves out the proofs, and all tables but that of the read
-	// paths.
+	// Brief makes Text fit one screen. It shows one proof, and of the tables only that of the read
+	// paths. It leaves out no warning.
 	Brief bool
 }
 

@@ -103,9 +103,22 @@ func (t *Table) fit(width int, heads ...string) {
 		if c < 0 {
 			continue
 		}
-		for n, row := range t.rows {
-			t.rows[n] = slices.Delete(row, c, c+1)
+		t.dropColumn(c)
+	}
+}
+
+// dropEmptyColumns removes the columns after the first in which no row has a value.
+func (t *Table) dropEmptyColumns() {
+	for c := len(t.rows[0]) - 1; c > 0; c-- {
+		if !slices.ContainsFunc(t.rows[1:], func(row []string) bool { return row[c] != "" && row[c] != "-" && row[c] != "?" }) {
+			t.dropColumn(c)
 		}
+	}
+}
+
+func (t *Table) dropColumn(c int) {
+	for n, row := range t.rows {
+		t.rows[n] = slices.Delete(row, c, c+1)
 	}
 }
 

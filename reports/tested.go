@@ -41,7 +41,7 @@ func harmlessFailuresText(o checker.Outcomes) string {
 	for _, failures := range []struct {
 		count int
 		did   string
-	}{{o.Conflicts, "lost a race with another client"}, {o.Declined, "asked for a move that was needless or not possible"}} {
+	}{{o.Conflicts, "lost a race with another client"}, {o.Declined, "asked for a needless or impossible move of a leader"}} {
 		if failures.count > 0 {
 			why = append(why, fmt.Sprint(failures.count, " ", failures.did))
 		}
@@ -88,7 +88,21 @@ func untestedClause(v *checker.Verdict) string {
 	if v.Tested == nil || v.Tested.LeaderChanges == nil {
 		return ""
 	}
-	return prefixed("stale-leader reads were not tested: ", v.WhyUntested())
+	why := v.WhyUntested()
+	if why != "" && keptItsController(v) {
+		why = "the controller never changed"
+		if v.Tested.LedKeys > 0 {
+			why += ", nor did the leader of a partition with data"
+		}
+	}
+	return prefixed("stale-leader reads were not tested: ", why)
+}
+
+// keptItsController reports whether a run read who leads partitions, and is known to have had no failover.
+// "The leader" would be ambiguous there.
+func keptItsController(v *checker.Verdict) bool {
+	isOpen := v.MissingLeader != "" || slices.ContainsFunc(v.Episodes, func(e checker.Episode) bool { return e.Open != nil })
+	return v.Model == checker.Leadership.String() && len(v.Tested.LeaderChanges) == 0 && !isOpen
 }
 
 // Caveats returns the sentences that belong beside the reason of a verdict: what a pass assumes, which

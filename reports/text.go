@@ -241,7 +241,7 @@ func (p *printer) summary(j *Judged) {
 	p.WriteByte('\n')
 	p.item("strongest held", levelNames(held))
 	p.item("weakest broken", levelNames(broken))
-	p.item("checked", fmt.Sprintf("%s, %d of them reads, %d of unknown outcome", counted(v.Operations, "operation"), v.Reads, v.Unknown))
+	p.item("checked", checkedText(v))
 	if v.Tested != nil {
 		p.item("tested", Tested(v.Tested))
 	}
@@ -259,6 +259,11 @@ func (p *printer) summary(j *Judged) {
 	if v.Engine != "" {
 		p.item("engine", string(v.Engine)+prefixed(", ", Confirmed(v)))
 	}
+}
+
+// checkedText counts the operations of a history.
+func checkedText(v *checker.Verdict) string {
+	return fmt.Sprintf("%s, %d of them reads, %d of unknown outcome", counted(v.Operations, "operation"), v.Reads, v.Unknown)
 }
 
 // item writes one named fact.
@@ -308,7 +313,9 @@ func Paths(v *checker.Verdict) []PathVerdict {
 
 // warnings returns the warnings of a verdict and of its paths, each once. Paths share their writes,
 // so they often give the same warning with another example. One example is enough.
-func warnings(v *checker.Verdict) []string {
+func warnings(v *checker.Verdict) []string { return histories.Texts(warningNotes(v)) }
+
+func warningNotes(v *checker.Verdict) []checker.Note {
 	all := slices.Clone(former.Notes(v.Warnings, v.Notes))
 	topics := map[checker.Code]bool{}
 	for _, path := range Paths(v) {
@@ -323,7 +330,7 @@ func warnings(v *checker.Verdict) []string {
 		all = slices.DeleteFunc(all, func(n checker.Note) bool { return n.Code == checker.CodeMaybeLost })
 	}
 	all = slices.DeleteFunc(all, func(n checker.Note) bool { return n.Code == checker.CodeAssumed })
-	return histories.Texts(distinct(all))
+	return distinct(all)
 }
 
 func (p *printer) warn(all []string) {

@@ -9,19 +9,22 @@ import (
 // withLog writes what the system's own log changes: in one line if it agrees, and
 // otherwise in the sentence of the other verdict.
 func (p *printer) withLog(v *checker.Verdict) {
-	w := v.WithLog
-	if w == nil {
-		return
+	if v.WithLog != nil {
+		p.item("with its log", withLogText(v))
 	}
+}
+
+func withLogText(v *checker.Verdict) string {
+	w := v.WithLog
 	said := "the same verdict"
 	if differs(v) {
 		logged := ByPromises("", w.Judgement).statement()
 		said = logged.class + logged.rest
 	}
 	if len(w.Anomalies) > 0 {
-		said = "BROKEN: the log contradicts what clients were told (see below); apart from that, " + said
+		said = "BROKEN: the log contradicts what clients were told; apart from that, " + said
 	}
-	p.item("with its log", said+"; "+Settled(w))
+	return said + "; " + Settled(w)
 }
 
 // differs reports whether the verdict changes if the log is taken into account.

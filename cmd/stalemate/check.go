@@ -84,7 +84,7 @@ failed.
 	flags.AddFlagSet(f.asked)
 	flags.BoolVar(&f.unrelated, "unrelated", false, "check each file alone, even if the files look like parts of one history")
 	c.MarkFlagsMutuallyExclusive("merge", "unrelated")
-	flags.BoolVarP(&f.verbose, "verbose", "v", false, "show every anomaly in the verdict")
+	flags.BoolVarP(&f.verbose, "verbose", "v", false, verboseUsage)
 	flags.BoolVar(&f.json, "json", false, "print verdict.json instead of text")
 	flags.BoolVar(&f.explain, "explain-input", false, "print how the history is read, and do not check it")
 	flags.StringVar(&f.saveMapping, "save-mapping", "", "like --explain-input, and write a new file for --mapping")
@@ -148,6 +148,7 @@ func (f *checkFlags) check(c *cobra.Command, args []string) error {
 	defer setGCPercent(50)()
 	style := textStyle(c.OutOrStdout())
 	style.Verbose = f.verbose
+	style.Brief = !f.verbose
 	code := exitHolds
 	all := make([]*reported, 0, len(sources))
 	together := f.fileGroups(c, sources, o, read)
@@ -162,10 +163,15 @@ func (f *checkFlags) check(c *cobra.Command, args []string) error {
 		r.Result = together.amend(i, r.Result)
 		if several {
 			r.Release() // a report of several does not need the histories
+		} else {
+			r.again = f.again(args...) // a folder may have doubts that its one history lacks
 		}
 		code = worse(code, r.code())
 		if err := f.print(c, r, several, style); err != nil {
 			return &exitError{worse(code, exitFailed), err}
+		}
+		if !several && !f.json && !f.verbose {
+			r.suggestVerbose(c.OutOrStdout())
 		}
 		all = append(all, r)
 	}

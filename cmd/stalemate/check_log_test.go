@@ -35,7 +35,7 @@ func TestARunIsJudgedWithTheLogInItsFolder(t *testing.T) {
 			if err := run.WriteFile(runs.LogFile, []byte(c.log)); err != nil {
 				t.Fatal(err)
 			}
-			out, code := stalemate(t, "", "check", run.Dir)
+			out, code := stalemate(t, "", "check", run.Dir, "--verbose")
 			if code != c.code || !strings.Contains(out, c.want) {
 				t.Errorf("exit code %d, want %d and %q in\n%s", code, c.code, c.want, out)
 			}

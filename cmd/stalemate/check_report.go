@@ -61,7 +61,7 @@ func (f *checkFlags) again(names ...string) string {
 		words = append(words, "--format="+shell.Word(f.format))
 	}
 	f.eachAsked(func(flag *pflag.Flag) {
-		words = append(words, "--"+flag.Name+"="+shell.Word(flag.Value.String()))
+		words = append(words, "--"+flag.Name+"="+shell.Word(typedValue(flag)))
 	})
 	return strings.Join(words, " ")
 }

@@ -87,7 +87,7 @@ func TestNoLineIsWiderThanATerminal(t *testing.T) {
 			t.Fatal(err)
 		}
 		for n, line := range strings.Split(string(text), "\n") {
-			if len([]rune(line)) > 80 && !strings.HasPrefix(line, "{") {
+			if len([]rune(line)) > 80 && !strings.HasPrefix(line, "{") && !strings.HasPrefix(line, "next ") {
 				t.Errorf("%s:%d: %d columns", file, n+1, len([]rune(line)))
 			}
 		}

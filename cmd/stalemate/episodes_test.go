@@ -15,7 +15,7 @@ func TestEveryReportTellsTheEpisodeBeforeItsProof(t *testing.T) {
 		file    = "../../examples/stale-leader.jsonl"
 		episode = "n1 was cut off at 2.0 s. n2 took over at 4.0 s. From 5.0 s to 6.0 s n1 still answered as leader: 2 stale reads on path leader, up to 1.5 s old."
 	)
-	commands := [][]string{{"check", file}}
+	commands := [][]string{{"check", file, "--verbose"}}
 	for _, format := range []string{"html", "markdown", "junit", "sarif"} {
 		commands = append(commands, []string{"report", file, "--format", format, "-o", "-"})
 	}

@@ -177,7 +177,7 @@ func TestARunThatTestedNoStaleLeaderNamesTheCommandThatDoes(t *testing.T) {
 		t.Fatalf("want %s in:\n%s", want, out)
 	}
 	out, _ = stalemate(t, "", strings.Fields(next)...)
-	if strings.Contains(out, "not tested") || !strings.Contains(out, "next    stalemate serve") || !strings.Contains(out, "path leader: ") {
+	if strings.Contains(out, "not tested") || !strings.Contains(out, "next    stalemate serve --store "+store) || !strings.Contains(out, "path leader: ") {
 		t.Error(out)
 	}
 }

@@ -305,14 +305,14 @@ func leavePage(c *cobra.Command, r *reported, quiet bool) {
 	case err != nil:
 		fmt.Fprintln(c.ErrOrStderr(), "the report could not be written:", err)
 	case !quiet:
-		r.close(c.OutOrStdout(), f.file, runStyle(c))
+		r.close(c.OutOrStdout(), f.file, serveCommand(c), runStyle(c))
 	}
 }
 
 // close writes the end of the text on a run: where the report is, and which command to type next.
 // It repeats the result after a long text, and for a pass that hides a divergence.
-func (r *reported) close(out io.Writer, file string, style reports.TextOptions) {
-	next := "stalemate serve"
+func (r *reported) close(out io.Writer, file, serve string, style reports.TextOptions) {
+	next := serve
 	if r.Answer() != checker.Holds && style.Brief {
 		next = r.againCommand() + " --verbose"
 	}

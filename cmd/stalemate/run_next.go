@@ -20,8 +20,8 @@ import (
 // experimentFile is the annotation of a command that runs a file, and has the name of that file.
 const experimentFile = "experiment-file"
 
-// flagsOfFaults choose faults and their times. Left out, these follow the cluster.
-var flagsOfFaults = []string{"faults", "schedule", "trouble", "fault-every", "fault-for", "fault-rest", "faults-at-once", "depose-within", "time"}
+// flagsOfFaults choose faults and their times, besides --faults and --time. Left out, these follow the cluster.
+var flagsOfFaults = []string{"schedule", "trouble", "fault-every", "fault-for", "fault-rest", "faults-at-once", "depose-within"}
 
 // staleLeaderCommand returns the command that tests stale-leader reads on the cluster of a run that did
 // not. It is empty if the run did, if it was stopped at a violation, or if no fault can depose a leader there.
@@ -30,7 +30,7 @@ func staleLeaderCommand(c *cobra.Command, x experiment.Experiment, v *checker.Ve
 		return ""
 	}
 	d := x.System.Describe()
-	leftOut := append([]string{"name", "report"}, flagsOfFaults...)
+	leftOut := append([]string{"name", "report", "faults", "time"}, flagsOfFaults...)
 	fault := d.Failover.Fault
 	if _, own := d.Faults[fault]; own && x.Adopts() { // it needs nodes that a run has started
 		fault = "isolate-leader"
@@ -43,15 +43,18 @@ func staleLeaderCommand(c *cobra.Command, x experiment.Experiment, v *checker.Ve
 		x.Workload = d.Workloads[0].Name
 	}
 	added := []string{"--faults", fault}
-	if x.Faults == fault && x.Schedule == "" && !slices.ContainsFunc(flagsOfFaults[1:], c.Flags().Changed) {
-		added = append(added, "--time", (2 * x.Load).String())
-	}
+	// Only a longer run is left to try if the faults were the usual ones.
+	wasUsual := x.Faults == fault && x.Schedule == "" && !slices.ContainsFunc(flagsOfFaults, c.Flags().Changed)
+	load := x.Load
 	x.Faults = fault
 	x.Schedule = ""
 	x.SimulateFaults = x.Place == systems.Simulator
 	x.FitLoad()
 	if fault == "" || x.Check() != nil {
 		return ""
+	}
+	if wasUsual {
+		added = append(added, "--time", max(2*load, x.Load, d.Usual.Load).String())
 	}
 	return changedCommand(c, leftOut, added)
 }
@@ -74,20 +77,52 @@ func reorderingCommand(c *cobra.Command, info *runs.Info, v *checker.Verdict) st
 func changedCommand(c *cobra.Command, leftOut, added []string) string {
 	words := []string{"stalemate", "run", shell.Word(cmp.Or(c.Annotations[experimentFile], c.Name()))}
 	c.Flags().Visit(func(f *pflag.Flag) {
-		if !slices.Contains(leftOut, f.Name) {
+		if !slices.Contains(leftOut, meant(f).Name) {
 			words = append(words, flagWords(f)...)
 		}
 	})
 	return strings.Join(append(words, added...), " ")
 }
 
-// flagWords returns how a flag with its present value is typed.
-func flagWords(f *pflag.Flag) []string {
-	value := f.Value.String()
-	if list, ok := f.Value.(pflag.SliceValue); ok {
-		value = strings.Join(list.GetSlice(), ",")
+// serveCommand returns the command that shows the runs of a command.
+func serveCommand(c *cobra.Command) string {
+	words := []string{"stalemate", "serve"}
+	if f := c.Flags().Lookup("store"); f != nil && f.Value.String() != "store" {
+		words = append(words, flagWords(f)...)
 	}
+	return strings.Join(words, " ")
+}
+
+// typedValue returns the value of a flag as it is typed.
+func typedValue(f *pflag.Flag) string {
+	text := f.Value.String()
+	if _, isList := f.Value.(pflag.SliceValue); isList {
+		return text[1 : len(text)-1] // without the brackets
+	}
+	return text
+}
+
+// repeatedValues returns the values of a setting that is given once for each, or nil for another flag.
+func repeatedValues(f *pflag.Flag) []string {
+	setting, _ := f.Value.(systems.Setting)
+	switch to := setting.To.(type) {
+	case *systems.Repeated:
+		return *to
+	case *systems.Overrides, systems.Lines:
+		return strings.Split(setting.String(), "\n")
+	}
+	return nil
+}
+
+// flagWords returns how a flag with its present value is typed.
+func flagWords(f *pflag.Flag) (words []string) {
+	for _, value := range repeatedValues(f) {
+		words = append(words, "--"+f.Name, shell.Word(value))
+	}
+	value := typedValue(f)
 	switch {
+	case words != nil:
+		return words
 	case f.NoOptDefVal == "":
 		return []string{"--" + f.Name, shell.Word(value)}
 	case value == f.NoOptDefVal:

@@ -138,7 +138,7 @@ func TestRunDataSaysWhoAnswered(t *testing.T) {
 
 func TestARunFitsAScreenUnlessItIsVerbose(t *testing.T) {
 	args := []string{"run", "push", "--trouble", "reordered-push", "--seed", "7", "--partitions", "3", "--time", "14s", "--store", runtest.Store(t)}
-	if out, _ := stalemate(t, "", args...); strings.Count(out, "\n") > 30 || !strings.Contains(out, "\ntested  ") || strings.Contains(out, "called s") {
+	if out, _ := stalemate(t, "", args...); strings.Count(out, "\n") > 40 || !strings.Contains(out, "\ntested  ") || strings.Count(out, "called s") != 1 {
 		t.Errorf("by default:\n%s", out)
 	}
 	if out, _ := stalemate(t, "", append(args, "--verbose")...); !strings.Contains(out, "called s") || !strings.Contains(out, "what each fault did") {

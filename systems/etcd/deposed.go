@@ -7,6 +7,6 @@ var deposedLeader = systems.Failover{
 	Why: "A member answers serializable reads from its own store, even after it has given up the lead. Use " +
 		"linearizable reads, the default, which a majority has to confirm.",
 	Bound: "No setting bounds the overlap for serializable reads, which lasts until the member has caught up; " +
-		"election-timeout (--election-timeout) decides when it begins.",
+		"etcd's election-timeout decides when it begins.",
 	Fault: "isolate-leader",
 }

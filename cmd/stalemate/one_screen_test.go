@@ -1,0 +1,45 @@
+package main
+
+import (
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/toys/kraft"
+	"github.com/stalemate-io/stalemate/toys/push"
+)
+
+func TestAnAnswerFitsOneScreen(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	run := filepath.Join(dir, storeAgain(t, dir, "testdata/tutorial/zookeeper/20261226T060101.015Z"))
+	for _, test := range []struct {
+		name  string
+		lines int
+		says  string
+	}{
+		{"../../examples/stale-leader.jsonl", 24, "the deposed leader n1 served stale reads."},
+		{run, 40, "a deposed leader gave wrong answers in 3 failovers"},
+	} {
+		out, _ := stalemate(t, "", "check", test.name)
+		text := strings.Join(strings.Fields(out), " ")
+		if strings.Count(out, "\n") > test.lines || strings.Count(text, "called s") != 1 || !strings.Contains(text, test.says) {
+			t.Errorf("want at most %d lines, one proof and %q:\n%s", test.lines, test.says, out)
+		}
+	}
+}
+
+func TestHelpExplainsEveryLevelAndGuard(t *testing.T) {
+	for _, level := range checker.Levels() {
+		if levelMeanings[level] == "" {
+			t.Errorf("the level %s has no meaning", level)
+		}
+	}
+	for _, guard := range slices.Concat(push.GuardNames(), kraft.GuardNames(), kraft.ExtraGuardNames()) {
+		if guardMeanings[guard] == "" {
+			t.Errorf("the guard %s has no meaning", guard)
+		}
+	}
+}

@@ -1,0 +1,75 @@
+package reports
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/checker"
+)
+
+// incidentIsReason reports whether the incident alone shows why a history fails, and why it has its class.
+// The headline, the story and the proof are then about the same reads.
+func (j *Judged) incidentIsReason() bool {
+	v := j.Verdict
+	incident := j.Incident()
+	f := j.Ruling.Deciding(v)
+	if incident == nil || incident.Proof == nil || f == nil || f.Answer != checker.Violated {
+		return false
+	}
+	contradicts := incident.Proof.Kind.Divergent()
+	switch {
+	case f.About == checker.AboutStaleLeader:
+		return incident.DeposedLeader
+	case v.LostText() != "", v.ProvenLosses() > 0, breaksStrongerLevel(v):
+		return false
+	case f.About == checker.AboutDivergence:
+		return contradicts
+	case f.Level == "", f.Path != "" && f.Path != incident.Path:
+		return false
+	case slices.ContainsFunc(j.pathsWith(checker.Violated), func(p PathAnswer) bool { return !p.breaksLevel() }):
+		return false // a limit on staleness is broken too
+	}
+	return incident.Proof.Kind.Breaks(f.Level) && contradicts == (j.Final().Class == checker.ClassDivergent)
+}
+
+// incidentClause says what happened in the incident.
+func (j *Judged) incidentClause() string {
+	e := j.Incident().Episode
+	contradictionFails := j.incidentIsReason() && e.Proof.Kind.Divergent() && !j.decidedBy(checker.AboutStaleLeader)
+	switch {
+	case contradictionFails && e.DeposedLeader:
+		e.StaleReads = 0 // so that the summary names the others
+	case contradictionFails:
+		title := e.Proof.Kind.Title()
+		return strings.ToLower(title[:1]) + title[1:]
+	case e.Kind == checker.EpisodeFormerLeader:
+		return e.Summary() + " of partitions"
+	}
+	return e.Summary()
+}
+
+// deposedLeadersSentence counts the failovers in which a deposed leader gave wrong answers, if there are several.
+func deposedLeadersSentence(v *checker.Verdict) string {
+	type failover struct {
+		old, key, successor string
+		epoch               int64
+		atMS                float64
+	}
+	seen := map[failover]bool{}
+	for _, e := range v.Episodes {
+		if e.DeposedLeader {
+			term := cmp.Or(e.Successor, &checker.Term{})
+			seen[failover{e.Node, e.Key, term.Node, *cmp.Or(term.Epoch, new(int64)), *cmp.Or(term.FromMS, new(float64))}] = true
+		}
+	}
+	if len(seen) < 2 {
+		return ""
+	}
+	bound := ""
+	if v.MoreEpisodes > 0 {
+		bound = "at least "
+	}
+	return fmt.Sprintf("In all, a deposed leader gave wrong answers in %s%d failovers.", bound, len(seen))
+}
