@@ -111,7 +111,8 @@ func TestDocumentsShowWhatIsPrinted(t *testing.T) {
 					skipped[command] = true
 					return shown
 				}
-				if plain := strings.TrimSuffix(command, printsCode); kept[plain] != "" {
+				// A check takes the flags from --fail-on on too.
+				if plain, _, _ := strings.Cut(command, " --fail-on "); kept[plain] != "" {
 					command = "stalemate check " + storeAgain(t, dir, kept[plain]) + command[len(plain):]
 				}
 				ran++
@@ -151,6 +152,9 @@ func TestDocumentsShowWhatIsPrinted(t *testing.T) {
 func storeAgain(t *testing.T, dir, run string) string {
 	t.Helper()
 	name := filepath.Join(filepath.Base(filepath.Dir(run)), filepath.Base(run))
+	if err := os.RemoveAll(filepath.Join(dir, "store", name)); err != nil {
+		t.Fatal(err)
+	}
 	if err := os.CopyFS(filepath.Join(dir, "store", name), os.DirFS(run)); err != nil {
 		t.Fatal(err)
 	}
