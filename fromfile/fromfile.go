@@ -1,5 +1,7 @@
 // Package fromfile reads a history from a file as the command stalemate check does.
 //
+// Most programs do not need it: [github.com/stalemate-io/stalemate.CheckFile] reads a file and checks it.
+//
 // Package histories reads stalemate's own format and Jepsen's. This package also reads what other
 // programs save: CSV, porcupine's operations and events, and JSON with other names and shapes.
 package fromfile

@@ -1,5 +1,7 @@
 // Package fromporcupine gives stalemate's verdict and reports for a model and operations that
 // were written for porcupine.
+//
+// You need it only if you have such a model. Otherwise start with [github.com/stalemate-io/stalemate.Check].
 package fromporcupine
 
 import (

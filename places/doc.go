@@ -4,6 +4,8 @@
 // can be killed, paused, cut off from each other and started again in the same way
 // wherever they run.
 //
+// Most programs do not need it. Start with [github.com/stalemate-io/stalemate.Run].
+//
 // Nothing that a place starts outlives the program.
 //
 // If all nodes run the same program, Launch finds it, assigns addresses and starts the nodes.

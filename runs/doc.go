@@ -2,6 +2,8 @@
 // clients saw (history.jsonl), what the system itself recorded (log.jsonl) and the result
 // (verdict.json). The folder alone is enough to judge a run again.
 //
+// Most programs do not need it: [github.com/stalemate-io/stalemate.Run] stores a run, and CheckFile there opens one.
+//
 // The folder is store/NAME/TIME, and also contains the nodes' logs. store/latest links to the
 // newest one; on Windows only if the user may create links.
 //

@@ -1,6 +1,8 @@
 // Package toys provides two small control planes, push and kraft, as systems under test. It
 // runs them in a simulated cluster with faults and clients, and checks the history.
 //
+// Most programs do not need it. Start with [github.com/stalemate-io/stalemate.Run].
+//
 // This package serves the stalemate command, and is not meant to be imported.
 //
 // Their nodes are deterministic state machines, which use only the Env of package node: send,

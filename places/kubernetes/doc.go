@@ -1,6 +1,8 @@
 // Package kubernetes uses pods of the user as the nodes of a cluster. It calls kubectl, so it works with every
 // kubeconfig and login that kubectl does. Programs that run experiments only need experiment.Experiment.Pods.
 //
+// Most programs do not need it. Start with [github.com/stalemate-io/stalemate.Run].
+//
 // Find chooses the pods, and changes nothing. Pods.Adopt adds ephemeral containers to them, copies this
 // program into these, and talks to it through kubectl exec. There it is a helper, as beside a container of
 // Docker. A pod gets up to two:
