@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"syscall"
@@ -34,7 +35,11 @@ func TestMain(m *testing.M) {
 		main()
 	}
 	owntest.Main()
+	// Thousands of small commands run in this process. On its small heap, collecting their garbage would take half
+	// of the time. Unlike GOGC, this untouched memory does not affect the programs that tests start.
+	ballast := make([]byte, 256<<20)
 	code := m.Run()
+	runtime.KeepAlive(ballast)
 	if builtIn != "" {
 		_ = os.RemoveAll(builtIn)
 	}
