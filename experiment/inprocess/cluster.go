@@ -29,13 +29,14 @@ import (
 // Cluster describes the system under test. S is whatever a running node is to you. Only Start and Do are required.
 type Cluster[S any] struct {
 	// Start starts a node, and returns without waiting for the others. It is called again after each crash.
-	// ctx is over when the node has crashed, and all its goroutines must then end.
+	// ctx is over when the node has crashed. Without the seeded runtime, all its goroutines must then end.
 	Start func(ctx context.Context, node *Node) (S, error)
 	// Do does one operation at a node, and returns what was read. It must not repeat a write. Any error
 	// means that the outcome is unknown, unless it wraps [ErrRefused] or [ErrConflict].
 	Do func(ctx context.Context, s S, op Op) (string, error)
 	// Leads reports whether a node takes itself for the leader, and in which term. Without it, the leader is
-	// the one node that accepts writes. So it is needed if followers pass writes on.
+	// the one node that accepts writes. So it is needed if followers pass writes on. Two nodes that lead
+	// in the same term are a finding, unless that is 0.
 	Leads func(s S) (term uint64, leads bool)
 
 	// Nodes are the names of the nodes that serve clients. The default is n1, n2 and n3.
@@ -54,7 +55,8 @@ type Cluster[S any] struct {
 	Settings map[string]string
 }
 
-// Node is what a node has in place of a machine. All of it stops working when the node crashes.
+// Node is what a node has in place of a machine. All of it stops working when the node crashes. Under the
+// seeded runtime, a node may also use package net, and its standard output and error go to its log.
 type Node struct {
 	// Name is also the node's address. Peers are the names of all other nodes.
 	Name  string
@@ -66,6 +68,9 @@ type Node struct {
 	Packets net.PacketConn
 	// Files are the node's disk, which outlasts a crash. A power loss drops what was not synced.
 	Files afero.Fs
+	// Dir is a real directory on that disk, for package os and for libraries such as bbolt. It has other files
+	// than Files. Faults reach it only under the seeded runtime.
+	Dir string
 	// Log writes to the node's log, which reports show beside the history.
 	Log *log.Logger
 }
@@ -129,7 +134,7 @@ func (c Cluster[S]) virtualStore() (virtual.Store, error) {
 		s, err := c.Start(ctx, &Node{
 			Name: m.Name, Peers: slices.DeleteFunc(slices.Clone(all), func(name string) bool { return name == m.Name }),
 			Listener: m.Sockets.Listener(), Dial: m.Sockets.Dial, Packets: m.Sockets.PacketConn(),
-			Files: m.Files, Log: log.New(m.Output, "", 0),
+			Files: m.Files, Dir: m.Dir, Log: log.New(m.Output, "", 0),
 		})
 		return virtual.Server{
 			Do: func(ctx context.Context, op systems.Op) systems.Outcome {

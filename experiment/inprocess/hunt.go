@@ -68,7 +68,8 @@ type Finding struct {
 // a budget of real time.
 //
 // It stops at the first finding. It then takes up to half of the budget to remove the faults that are not
-// needed, and up to a quarter to count how often the rest fails. It keeps a report and the schedule, where
+// needed, and plays the rest twice. If the plays differ, it takes up to a quarter to count how often they fail.
+// It keeps a report and the schedule, where
 // [stalemate.Require] would. Of trials that pass, it keeps nothing.
 func (c Cluster[S]) Hunt(t *testing.T, budget time.Duration) {
 	t.Helper()
@@ -93,8 +94,8 @@ const (
 )
 
 // Replay is a regression test. It plays each schedule that a pattern of files matches, such as
-// "testdata/*.txt", and fails the test if one shows a finding. Most bugs need luck, so it plays each up to a
-// hundred times, for at most ten seconds.
+// "testdata/*.txt", and fails the test if one shows a finding. The first play has the schedule's seed. Changed code
+// may need other luck, so it plays each up to a hundred times, for at most ten seconds.
 func (c Cluster[S]) Replay(t *testing.T, pattern string) {
 	t.Helper()
 	files, err := filepath.Glob(pattern)
@@ -180,6 +181,13 @@ func (c Cluster[S]) newHunt(t *testing.T, l *bubble.Lab, budget time.Duration, s
 		Seed: cmp.Or(*seedFlag, 1+int64(rand.Uint32())), Shards: 1, For: budget, CheckTimeout: checkTime,
 		Parallel: runtime.GOMAXPROCS(0), StopOnViolation: true, Say: func(string, ...any) {},
 	}
+	if l.IsSeeded() {
+		h.Parallel *= 2 // the hunt waits for its oldest trial, and the lab runs one on each processor meanwhile
+	}
+	if *shrinkFlag && (schedule == "" || l.IsSeeded()) {
+		h.Repeat = repeats
+		h.RepeatFor = budget / 4
+	}
 	if schedule != "" {
 		h.Plays = mostPlays
 		if *timeFlag > 0 {
@@ -188,8 +196,6 @@ func (c Cluster[S]) newHunt(t *testing.T, l *bubble.Lab, budget time.Duration, s
 		h.Given, err = readSchedule(schedule, l)
 	} else if *shrinkFlag {
 		h.ShrinkFor = min(budget/2, time.Minute)
-		h.Repeat = repeats
-		h.RepeatFor = budget / 4
 	}
 	return h, err
 }

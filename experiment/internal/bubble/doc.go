@@ -10,11 +10,12 @@
 //	process.go reads the notes  ◄──   watchdog.go notices that the clock has stopped
 //	ending.go explains a death
 //
-// A worker uses one processor, since goroutines that wake each other are slower on two. It has one bubble for
-// all its runs, because a channel that a library keeps in a pool must not meet another bubble. The test checks
-// the histories itself, where time limits work.
+// A worker uses one processor, since goroutines that wake each other are slower on two. The test checks the
+// histories itself, where time limits work.
 //
-// Two kinds of death are no findings, and the run is done again with what they have shown:
+// If it can, the test builds its workers with package seeded. Otherwise a worker has one bubble of testing/synctest
+// for all its runs, because a channel that a library keeps in a pool must not meet another bubble. Two kinds of
+// death are then no findings, and the run is done again with what they have shown:
 //
 //   - The clock stopped while a call waited for the disk. The store holds a mutex meanwhile: see virtual.Facts.
 //   - A node ended the process after its disk had returned an injected error. That is a correct reaction. From

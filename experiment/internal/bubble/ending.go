@@ -39,7 +39,7 @@ func (a *attempt) causeOfDeath() death {
 		return death{parseGoroutine(text).start, line, strings.Join(lines[:min(len(lines), mostLines)], "")}
 	}
 	if a.exiting != nil {
-		return death{a.exiting.Start, a.exiting.Line, a.exiting.Line}
+		return death{a.exiting.Start, a.exiting.Line, a.exiting.Text}
 	}
 	return death{line: crash.Line(printed, crash.Status(a.exit)), text: a.outputTail()}
 }

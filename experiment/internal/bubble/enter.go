@@ -5,6 +5,7 @@ import (
 	"os"
 	"path"
 	"regexp"
+	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -31,7 +32,10 @@ func Enter(t *testing.T, store virtual.Store, flags []lab.Flag, do func(*Lab) st
 	text, isWorker := os.LookupEnv(workerVariable)
 	if !isWorker {
 		preventCaching()
-		l := &Lab{store: store, flags: flags, assignment: assignmentOf(t), dir: t.TempDir()}
+		l := &Lab{
+			store: store, flags: flags, assignment: assignmentOf(t), dir: t.TempDir(),
+			program: seededProgram(t), processors: make(chan struct{}, runtime.GOMAXPROCS(0)),
+		}
 		defer l.close()
 		result = do(l)
 		rememberResult(t, result)

@@ -24,6 +24,10 @@ type experiment struct {
 	plan.Settings
 	conditions    virtual.Conditions
 	skipPreflight bool
+	// date is the day on which the clock of the seeded runtime starts.
+	date string
+	// moves is after how many recoveries a schedule ends, or 0.
+	moves int
 }
 
 // newExperiment returns the default experiment on a copy of a store, changed by flags.
@@ -31,7 +35,7 @@ func newExperiment(store virtual.Store, flags []lab.Flag) (*experiment, error) {
 	d := store.Describe()
 	usual := d.Usual
 	x := &experiment{
-		store: &store,
+		store: &store, date: usualDate.Value,
 		Settings: plan.Settings{
 			Options: load.Options{
 				Workload: d.Workloads[0].Name, Clients: usual.Clients, SpareClients: 2, Read: "all", Rate: usual.Rate,
@@ -51,7 +55,22 @@ func newExperiment(store virtual.Store, flags []lab.Flag) (*experiment, error) {
 			return nil, fmt.Errorf("no setting %q; %s", f.Name, suggest.Among(f.Name, names))
 		}
 	}
-	return x, lab.Apply(settings, flags)
+	if err := lab.Apply(settings, flags); err != nil {
+		return nil, err
+	}
+	_, err := x.day()
+	return x, err
+}
+
+// usualDate is tomorrow. A certificate that was made today is valid then.
+var usualDate = lab.Flag{Name: "date", Value: time.Now().UTC().AddDate(0, 0, 1).Format(time.DateOnly)}
+
+func (x *experiment) day() (time.Time, error) {
+	day, err := time.Parse(time.DateOnly, x.date)
+	if err != nil || day.Year() < 2000 || day.Year() > 2099 {
+		return day, fmt.Errorf("the date %q: expected one of this century, such as 2030-01-31", x.date)
+	}
+	return day, nil
 }
 
 // settings have the names of the flags of stalemate run, apart from those of the conditions.
@@ -59,6 +78,7 @@ func (x *experiment) settings() []systems.Setting {
 	c := &x.conditions
 	return []systems.Setting{
 		{Name: "seed", To: &x.Seed},
+		{Name: "date", To: &x.date},
 		{Name: "workload", To: &x.Workload},
 		{Name: "time", To: &x.Load},
 		{Name: "settle", To: &x.Settle},
@@ -73,6 +93,7 @@ func (x *experiment) settings() []systems.Setting {
 
 		{Name: "faults", To: &x.Faults},
 		{Name: "schedule", To: &x.Schedule},
+		{Name: "moves", To: &x.moves},
 		{Name: "fault-every", To: &x.FaultEvery},
 		{Name: "fault-for", To: &x.FaultFor},
 		{Name: "fault-rest", To: &x.Healthy},

@@ -3,7 +3,6 @@ package bubble
 import (
 	"context"
 	"fmt"
-	"path"
 	"regexp"
 	"runtime"
 	"runtime/pprof"
@@ -12,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual"
+	"github.com/stalemate-io/stalemate/experiment/internal/seeded"
 )
 
 // goroutine is an entry in a dump of all stacks. A dump is the only way to learn what a goroutine waits for:
@@ -91,15 +91,19 @@ func allGoroutines() (all []goroutine) {
 }
 
 // letsTimePass reports whether the goroutine waits for something within the bubble.
-func (g goroutine) letsTimePass() bool { return strings.HasSuffix(g.state, "(durable)") }
+func (g goroutine) letsTimePass() bool {
+	if w := waitOf(g); seeded.Active() && (w == onMutex || w == onForeignChannel) {
+		return true
+	}
+	return strings.HasSuffix(g.state, "(durable)")
+}
 
-// packageOf returns the path of a function's package.
-func packageOf(function string) string {
-	function, _, _ = strings.Cut(function, "\n")
-	function, _, _ = strings.Cut(function, "[") // type arguments have paths too
-	dir, name := path.Split(function)
-	name, _, _ = strings.Cut(name, ".")
-	return dir + name
+// creator returns the frame that has started the goroutine, or "".
+func (g goroutine) creator() string {
+	if len(g.frames) == 0 {
+		return ""
+	}
+	return strings.TrimPrefix(g.frames[len(g.frames)-1], "created by ")
 }
 
 // plumbing are the packages through which every wait goes.
@@ -107,7 +111,7 @@ var plumbing = []string{"runtime", "internal/sync", "internal/poll", "sync", "ti
 
 // ownFrames returns the frames from the first one that is not plumbing.
 func (g goroutine) ownFrames() []string {
-	first := slices.IndexFunc(g.frames, func(frame string) bool { return !slices.Contains(plumbing, packageOf(frame)) })
+	first := slices.IndexFunc(g.frames, func(frame string) bool { return !slices.Contains(plumbing, seeded.PackageOf(frame)) })
 	return g.frames[max(0, first):]
 }
 
@@ -147,7 +151,7 @@ func whatDidNotStop(all []goroutine) string {
 		if g.start.Node == "" || len(g.frames) == 0 {
 			continue
 		}
-		creator := g.frames[len(g.frames)-1]
+		creator := g.creator()
 		if first, seen := firstStart[creator]; !seen {
 			firstStart[creator] = g.start
 		} else if first != g.start {

@@ -4,15 +4,20 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
+	"strconv"
 	"sync"
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual"
+	"github.com/stalemate-io/stalemate/experiment/internal/seeded"
 	"github.com/stalemate-io/stalemate/internal/pipeline/hunt/lab"
 	"github.com/stalemate-io/stalemate/internal/pipeline/runcheck"
+	"github.com/stalemate-io/stalemate/places/local"
 	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -23,6 +28,9 @@ type Lab struct {
 	flags      []lab.Flag // the user's
 	assignment assignment
 	dir        string // for temporary files
+	// program is that of seeded workers, or "". processors has a value for each of them that runs.
+	program    seeded.Program
+	processors chan struct{}
 
 	mu    sync.Mutex
 	idle  []*process
@@ -31,6 +39,9 @@ type Lab struct {
 	// down, so the latest measurement would grow without end.
 	failover time.Duration
 }
+
+// IsSeeded reports whether the workers have the seeded runtime.
+func (l *Lab) IsSeeded() bool { return l.program != "" }
 
 // Mistake is something wrong with a test, which no other run would get past.
 type Mistake struct {
@@ -52,6 +63,9 @@ func (l *Lab) Survey(ctx context.Context) error {
 	if left := l.currentKnowledge().left; left != "" && ended.Failure == nil {
 		return errors.New(left + "\nMake them end with that context, for example by context.AfterFunc(ctx, server.Close).")
 	}
+	if ended.Invariant != "" { // the trials make a finding of that
+		return nil
+	}
 	return ended.Failure
 }
 
@@ -62,6 +76,9 @@ func (l *Lab) Remarks() (all []string) {
 	}
 	if l.currentKnowledge().LocksDisk {
 		all = append(all, "The nodes hold a mutex while they use their disks, so no call of a disk can take virtual time. A slow disk holds back its node's messages instead.")
+	}
+	if l.currentKnowledge().WritesMapped {
+		all = append(all, "Not tested: "+virtual.SparedFiles+".")
 	}
 	if left := l.currentKnowledge().left; left != "" {
 		all = append(all, "In some trials, "+left)
@@ -89,8 +106,13 @@ func (l *Lab) Prepare(flags []lab.Flag) (lab.Experiment, error) {
 	if err != nil {
 		return lab.Experiment{}, err
 	}
+	var compare func(first, second string) (string, error)
+	if l.IsSeeded() {
+		compare = ComparePlays
+	}
 	return lab.Experiment{
-		System: x.store, Place: systems.InProcess, Workload: x.Workload, Clients: x.Clients, Rate: x.Rate,
+		Compare: compare,
+		System:  x.store, Place: systems.InProcess, Workload: x.Workload, Clients: x.Clients, Rate: x.Rate,
 		Load: x.Load, Settle: x.Settle, Timeout: x.Timeout, UsualTimeout: store.Describe().Usual.Timeout, Settings: x.settings(),
 		Open: func(string) bool { return true },
 		Choices: func(failover time.Duration, overwrites bool) []systems.Choice {
@@ -130,10 +152,13 @@ func (l *Lab) runTrial(ctx context.Context, flags []lab.Flag, job lab.Job) lab.E
 		r.Flags = append(r.Flags, lab.Flag{Name: "fault-rest", Value: job.Healthy.String()})
 	}
 	ended := l.recordWithRetries(ctx, r, job.Schedule, job.Enough)
+	if l.IsSeeded() && !slices.ContainsFunc(flags, func(f lab.Flag) bool { return f.Name == usualDate.Name }) {
+		ended.Chosen = append(ended.Chosen, usualDate)
+	}
 	if m, ok := errors.AsType[*Mistake](ended.Failure); ok {
 		text, _ := os.ReadFile(job.Schedule) // a trial without faults has none
 		m.Schedule = string(text)
-		m.Flags = flags[:len(flags)-1]
+		m.Flags = slices.Concat(flags[:len(flags)-1], ended.Chosen)
 	}
 	if ended.Run != nil && job.Required != nil {
 		ended.Run.Info.Required = job.Required
@@ -158,6 +183,7 @@ const mostTriesToStop = 3
 
 // recordWithRetries sends a request, and again if the worker's end has only taught something about the store.
 func (l *Lab) recordWithRetries(ctx context.Context, r request, schedule string, enough func() bool) lab.Ended {
+	r.Flags = slices.Concat([]lab.Flag{usualDate}, r.Flags) // the clock of a worker is not real
 	for tries := 1; ; {
 		r.knowledge = l.currentKnowledge()
 		r.Now = time.Now()
@@ -181,11 +207,13 @@ func (l *Lab) recordWithRetries(ctx context.Context, r request, schedule string,
 			return endedByMistake(a.stalled.Why)
 		case a.dir == "":
 			return endedByMistake("a worker ended between two runs:\n" + d.text)
+		case !r.Surveyed && !r.Ports && a.exiting != nil && a.exiting.WrongType: // as in Listener.Addr().(*net.TCPAddr)
+			l.updateKnowledge(func(k *knowledge) { k.Ports = true })
 		case call != "":
 			l.updateKnowledge(func(k *knowledge) { k.FatalCalls = append(slices.Clip(k.FatalCalls), call) })
 		case !a.crashed[d.start]:
 			run, failure := a.completeRunFolder(d, schedule)
-			return lab.Ended{Run: run, Failure: failure, Progress: lab.Progress{Started: true}}
+			return lab.Ended{Run: run, Failure: failure, Chosen: a.chosenSettings(), Progress: lab.Progress{Started: true}}
 		case tries == mostTriesToStop:
 			return endedByMistake(d.start.Node + " ended the process after it was told to stop. Once the context of Start is over, its sockets are closed, and their errors are no reason to exit:\n" + d.text)
 		default:
@@ -201,18 +229,19 @@ func endedByMistake(text string) lab.Ended { return lab.Ended{Failure: &Mistake{
 
 // finishedRun returns a run that its worker has ended in order.
 func (l *Lab) finishedRun(a *attempt) lab.Ended {
-	if a.done.TestFailed {
-		return endedByMistake("a node has failed the test:\n" + a.outputTail())
+	if a.done.TestFailed && (a.done.Invariant == "" || !l.currentKnowledge().Surveyed) {
+		return endedByMistake("a node has failed the test:\n" + cmp.Or(a.done.Invariant, a.outputTail()) + l.endsOfLogs(a))
 	}
 	if a.done.Mistake != "" {
-		return endedByMistake(a.done.Mistake)
+		return endedByMistake(a.done.Mistake + l.endsOfLogs(a))
 	}
 	l.updateKnowledge(func(k *knowledge) {
 		k.Surveyed = a.done.Facts.Surveyed
 		k.LeaderOnly = a.done.Facts.LeaderOnly
+		k.WritesMapped = k.WritesMapped || a.done.Facts.WritesMapped
 		k.left = cmp.Or(k.left, a.done.Left)
 	})
-	ended := lab.Ended{Progress: a.done.Progress}
+	ended := lab.Ended{Progress: a.done.Progress, Invariant: a.done.Invariant, Chosen: a.chosenSettings()}
 	if a.done.Failure != "" {
 		ended.Failure = errors.New(a.done.Failure)
 	}
@@ -224,39 +253,21 @@ func (l *Lab) finishedRun(a *attempt) lab.Ended {
 	return ended
 }
 
-// attemptOnWorker has an idle or a new worker do a request.
-func (l *Lab) attemptOnWorker(ctx context.Context, r request, enough func() bool) (*attempt, error) {
-	p, isNew, err := l.idleOrNewWorker()
-	if err != nil {
-		return nil, err
+// endsOfLogs returns the last lines that the nodes have logged in a run which is not kept.
+func (l *Lab) endsOfLogs(a *attempt) (text string) {
+	const mostLines = 8
+	for _, node := range slices.Concat(l.store.Nodes, l.store.Controllers) {
+		if tail := local.Tail(virtual.LogPath(filepath.Join(a.dir, runs.NodesDir), node), mostLines); tail != "" {
+			text += fmt.Sprintf("\n\nThe log of %s ends with:\n%s", node, tail)
+		}
 	}
-	a := p.serveRequest(ctx, r, enough)
-	a.ready = a.ready || !isNew
-	if a.done != nil && (a.done.Left != "" || ctx.Err() != nil) { // what is left would slow it, or it may have been killed
-		_ = p.stop()
-	} else if a.done != nil {
-		l.mu.Lock()
-		defer l.mu.Unlock()
-		l.idle = append(l.idle, p)
-	}
-	return a, ctx.Err()
+	return text
 }
 
-func (l *Lab) idleOrNewWorker() (p *process, isNew bool, err error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if last := len(l.idle) - 1; last >= 0 {
-		p = l.idle[last]
-		l.idle = l.idle[:last]
-		return p, false, nil
+// chosenSettings returns those with which a play ends where the run did.
+func (a *attempt) chosenSettings() []lab.Flag {
+	if a.cutAfter == 0 {
+		return nil
 	}
-	p, err = startProcess(l.assignment, l.dir)
-	return p, true, err
-}
-
-// close ends the workers. No run may be in progress.
-func (l *Lab) close() {
-	for _, p := range l.idle {
-		_ = p.stop() // its runs have been reported
-	}
+	return []lab.Flag{{Name: "moves", Value: strconv.Itoa(a.cutAfter)}}
 }

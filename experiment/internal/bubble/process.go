@@ -30,19 +30,15 @@ type process struct {
 }
 
 // startProcess starts a worker whose temporary files go to a folder.
-func startProcess(a assignment, dir string) (*process, error) {
-	program, err := os.Executable()
-	if err != nil {
-		return nil, err
-	}
+func startProcess(cmd *exec.Cmd, a assignment, dir string) (*process, error) {
 	assigned, err := json.Marshal(a)
 	if err != nil {
 		return nil, err
 	}
-	cmd := exec.Command(program, "-test.run="+Pattern(a.Test), "-test.v=true")
+	cmd.Args = append(cmd.Args, "-test.run="+Pattern(a.Test), "-test.v=true")
 	cmd.Args = append(cmd.Args, workerArguments(flag.CommandLine, testArguments)...)
 	cmd.Dir = testreports.PackageDir
-	cmd.Env = append(os.Environ(),
+	cmd.Env = append(cmd.Environ(),
 		workerVariable+"="+string(assigned),
 		"GODEBUG="+strings.TrimPrefix(os.Getenv("GODEBUG")+",tracebacklabels=1", ","),
 		"GORACE="+os.Getenv("GORACE")+" halt_on_error=1 atexit_sleep_ms=0",
@@ -75,10 +71,11 @@ type attempt struct {
 	dir     string
 	crashed map[virtual.Start]bool
 	// erred has the calls that got an injected error, in their order.
-	erred   []erredCall
-	exiting *exiting
-	stalled *stalled
-	done    *done
+	erred    []erredCall
+	exiting  *virtual.Exit
+	stalled  *stalled
+	done     *done
+	cutAfter int
 	// printed is the end of all else that the worker printed.
 	printed []byte
 	// exit is how the worker ended, if the run is not done.
@@ -143,6 +140,7 @@ func (a *attempt) takeLine(line []byte) {
 	a.dir = cmp.Or(n.Dir, a.dir)
 	a.exiting = cmp.Or(n.Exiting, a.exiting)
 	a.stalled = cmp.Or(n.Stalled, a.stalled)
+	a.cutAfter = cmp.Or(n.CutAfter, a.cutAfter)
 	a.done = n.Done
 	if n.Ready {
 		a.printed = nil

@@ -40,6 +40,8 @@ type knowledge struct {
 	virtual.Facts
 	// FatalCalls are the places in the source at which an injected error has ended the process.
 	FatalCalls []string
+	// Ports replaces the setting of that name if it is true.
+	Ports bool
 	// left is the first done.Left, which no worker needs.
 	left string
 }
@@ -48,11 +50,13 @@ type knowledge struct {
 type note struct {
 	// Ready says that the worker has reached its call.
 	Ready bool `json:",omitempty"`
+	// CutAfter is the number of moves after which a seeded run ends, since it was told that it is enough.
+	CutAfter int `json:",omitempty"`
 	// Dir is the folder of the run that has begun.
 	Dir     string         `json:",omitempty"`
 	Crashed *virtual.Start `json:",omitempty"`
 	Erred   *erredCall     `json:",omitempty"`
-	Exiting *exiting       `json:",omitempty"`
+	Exiting *virtual.Exit  `json:",omitempty"`
 	Stalled *stalled       `json:",omitempty"`
 	Done    *done          `json:",omitempty"`
 }
@@ -61,12 +65,6 @@ type note struct {
 type erredCall struct {
 	virtual.Start
 	Call string
-}
-
-// exiting is a node that has called log.Fatal.
-type exiting struct {
-	virtual.Start
-	Line string
 }
 
 // stalled says that the clock has stopped. The worker then exits.
@@ -88,4 +86,6 @@ type done struct {
 	Left string
 	// TestFailed is set if a node has called a method such as Error of the test.
 	TestFailed bool
+	// Invariant is the first that the nodes have broken, if any.
+	Invariant string
 }

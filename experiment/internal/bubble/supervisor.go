@@ -1,6 +1,7 @@
 package bubble
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"iter"
@@ -13,15 +14,61 @@ import (
 
 	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual"
 	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual/memdisk"
+	"github.com/stalemate-io/stalemate/experiment/internal/seeded"
 )
 
 // This file tells the test's own process what it needs to know if a node ends the worker.
 
 func (w *worker) DiskWaits() *atomic.Int64 { return &w.diskWaits }
 
-func (w *worker) Crashed(s virtual.Start) { sendNote(note{Crashed: &s}) }
+func (w *worker) Crashed(s virtual.Start) {
+	if !seeded.Active() { // there it cannot end the worker any more
+		sendNote(note{Crashed: &s})
+	}
+}
+
+func (w *worker) Exited(e virtual.Exit) {
+	_ = w.saveMessages() // the exit matters more
+	sendNote(note{Exiting: &e})
+	os.Exit(e.Status)
+}
+
+func (w *worker) Violated(invariant string) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.invariant = cmp.Or(w.invariant, invariant)
+}
+
+func (*worker) StackOfStart(s virtual.Start) string {
+	starter := reflect.TypeFor[seeded.Process]().PkgPath()
+	return distinctGoroutines(slices.DeleteFunc(allGoroutines(), func(g goroutine) bool {
+		return g.start != s || seeded.PackageOf(g.creator()) != starter
+	}))
+}
+
+func (w *worker) StandardOutput(log io.Writer) io.Writer { return testOutput{w, log} }
+
+// testOutput is the standard output of a node. It notices a line with which the node fails the test.
+type testOutput struct {
+	worker *worker
+	log    io.Writer
+}
+
+var failsTheTest = []string{"testing.(*common).Error", "testing.(*common).Errorf", "testing.(*common).Fatal", "testing.(*common).Fatalf"}
+
+func (o testOutput) Write(b []byte) (int, error) {
+	for frame := range callerFrames(32) {
+		if slices.Contains(failsTheTest, frame.Function) {
+			o.worker.Violated(strings.TrimSpace(string(b)))
+		}
+	}
+	return o.log.Write(b)
+}
 
 func (w *worker) Began(s virtual.Start, log io.Writer) io.Writer {
+	if seeded.Active() { // which notices an exit by itself
+		return log
+	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.outputs[s] = nodeOutput{s, log}
@@ -29,6 +76,9 @@ func (w *worker) Began(s virtual.Start, log io.Writer) io.Writer {
 }
 
 func (w *worker) MayFail(s virtual.Start) bool {
+	if seeded.Active() { // there a node can end alone
+		return true
+	}
 	call := callerOfDisk()
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -61,7 +111,7 @@ func callerOfDisk() string {
 	diskPackage := reflect.TypeFor[memdisk.Disk]().PkgPath()
 	var lines []string
 	for frame := range callerFrames(20) {
-		if packageOf(frame.Function) == diskPackage {
+		if seeded.PackageOf(frame.Function) == diskPackage {
 			lines = nil
 		} else {
 			lines = append(lines, fmt.Sprintf("%s:%d", frame.File, frame.Line))
@@ -83,7 +133,8 @@ var exitsAfterLogging = []string{
 func (o nodeOutput) Write(b []byte) (int, error) {
 	for frame := range callerFrames(5) {
 		if slices.Contains(exitsAfterLogging, frame.Function) {
-			sendNote(note{Exiting: &exiting{o.start, strings.TrimSpace(string(b))}})
+			line := strings.TrimSpace(string(b))
+			sendNote(note{Exiting: &virtual.Exit{Start: o.start, Line: line, Text: line}})
 		}
 	}
 	return o.log.Write(b)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual"
+	"github.com/stalemate-io/stalemate/experiment/internal/seeded"
 )
 
 const (
@@ -21,6 +22,8 @@ const (
 	diskLooks  = 2
 	stuckLooks = 32
 	busyLooks  = 512
+	// seededLooks is the least under the seeded runtime, where a dump has the goroutines of all killed nodes too.
+	seededLooks = 128
 )
 
 // signalClockAdvances shows the watchdog that the virtual clock advances, until stop is called.
@@ -60,10 +63,13 @@ func (w *worker) watchForStoppedClock() {
 		if looks < diskLooks || bits.OnesCount(uint(looks)) > 1 { // a dump stops the program, so they get rarer
 			continue
 		}
+		if seeded.Active() && looks < seededLooks {
+			continue
+		}
 		all := allGoroutines()
 		waits := !slices.ContainsFunc(all, func(g goroutine) bool { return !g.letsTimePass() && waitOf(g) == noWait })
 		stuck := waits && slices.ContainsFunc(all, func(g goroutine) bool { return !g.letsTimePass() })
-		onDisk := stuck && w.diskWaits.Load() > 0
+		onDisk := stuck && !seeded.Active() && w.diskWaits.Load() > 0
 		if onDisk || (stuck && looks >= stuckLooks) || looks >= busyLooks {
 			why, blamed := whyStalled(all)
 			sendNote(note{Stalled: &stalled{Why: why, Start: blamed, OnDisk: onDisk}})
@@ -114,7 +120,11 @@ func whyStalled(all []goroutine) (string, virtual.Start) {
 		blamed = noWait
 	}
 	awake = slices.DeleteFunc(awake, func(g goroutine) bool { return waitOf(g) != blamed })
-	text := fmt.Sprintf("virtual time stands still: %s %s\n%s", cmp.Or(awake[0].start.Node, "a goroutine"), stallTexts[blamed], distinctGoroutines(awake))
+	why := stallTexts[blamed]
+	if blamed == onSocket && seeded.Active() {
+		why = "waits for a real pipe, or for a real socket that was opened outside of Start."
+	}
+	text := fmt.Sprintf("virtual time stands still: %s %s\n%s", cmp.Or(awake[0].start.Node, "a goroutine"), why, distinctGoroutines(awake))
 	if holders := possibleHolders(all, awake[0]); blamed == onMutex && len(holders) > 0 {
 		text += "\nThe holder may be:\n" + distinctGoroutines(holders)
 	}
@@ -127,9 +137,9 @@ func possibleHolders(all []goroutine, waiter goroutine) []goroutine {
 	if len(waiter.frames) == 0 {
 		return nil
 	}
-	wanting := packageOf(waiter.ownFrames()[0])
+	wanting := seeded.PackageOf(waiter.ownFrames()[0])
 	holders := slices.DeleteFunc(slices.Clone(all), func(g goroutine) bool {
-		inPackage := slices.ContainsFunc(g.frames, func(frame string) bool { return packageOf(frame) == wanting })
+		inPackage := slices.ContainsFunc(g.frames, func(frame string) bool { return seeded.PackageOf(frame) == wanting })
 		return g.start != waiter.start || !g.letsTimePass() || !inPackage
 	})
 	rank := func(g goroutine) int {

@@ -1,16 +1,19 @@
 package bubble
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"log"
 	"os"
 	"path/filepath"
 	"runtime"
 	"runtime/debug"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -20,8 +23,10 @@ import (
 	"github.com/stalemate-io/stalemate/experiment/internal/load"
 	"github.com/stalemate-io/stalemate/experiment/internal/place"
 	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual"
+	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual/kernel"
 	"github.com/stalemate-io/stalemate/experiment/internal/plan"
 	"github.com/stalemate-io/stalemate/experiment/internal/run"
+	"github.com/stalemate-io/stalemate/experiment/internal/seeded"
 	"github.com/stalemate-io/stalemate/internal/pipeline/hunt/lab"
 	"github.com/stalemate-io/stalemate/internal/runfolder"
 	"github.com/stalemate-io/stalemate/internal/testreports"
@@ -37,7 +42,12 @@ type worker struct {
 	// ticks advances with the virtual clock.
 	ticks, diskWaits atomic.Int64
 
+	kernel *kernel.Kernel
+	// saveMessages writes the messagesFile of the run, if it has one.
+	saveMessages func() error
+
 	mu         sync.Mutex
+	invariant  string
 	outputs    map[virtual.Start]io.Writer
 	fatalCalls []string
 }
@@ -50,23 +60,45 @@ func serveRequests(t *testing.T, store virtual.Store) {
 	}
 	runfolder.SkipSyncs()
 	w := &worker{t: t, store: store}
-	log.SetOutput(standardLog{w})
 	requests := make(chan request)
 	go w.forwardRequests(requests)
 	go w.watchForStoppedClock()
 	go holdStack(startingStacks)
-	now := time.Now()
 	sendNote(note{Ready: true})
+	if seeded.Active() {
+		w.serveSeeded(requests)
+	} else {
+		w.serveInSynctest(requests)
+	}
+}
+
+func (w *worker) serveSeeded(requests <-chan request) {
+	_ = os.Setenv("NO_PROXY", "*") // no proxy is on the nodes' network
+	log.SetOutput(os.Stderr)
+	if r, ok := <-requests; ok {
+		w.kernel = new(kernel.Kernel)
+		seeded.Run(w.kernel, func() { w.serve(r) })
+	}
+}
+
+func (w *worker) serveInSynctest(requests <-chan request) {
+	log.SetOutput(standardLog{w})
+	now := time.Now()
 	defer func() { _ = recover() }() // synctest panics if goroutines are left, which the runs have looked at
-	synctest.Test(t, func(*testing.T) {
+	synctest.Test(w.t, func(*testing.T) {
 		time.Sleep(time.Until(now)) // from the year 2000, so that certificates are valid
 		for r := range requests {
-			w.busy.Store(true)
-			result := w.recordAndAwaitNodes(r)
-			w.busy.Store(false)
-			sendNote(note{Done: &result})
+			w.kernel = new(kernel.Kernel)
+			w.serve(r)
 		}
 	})
+}
+
+func (w *worker) serve(r request) {
+	w.busy.Store(true)
+	result := w.recordAndAwaitNodes(r)
+	w.busy.Store(false)
+	sendNote(note{Done: &result})
 }
 
 // forwardRequests passes on the requests. A run in progress is abandoned if the test's own process is gone.
@@ -101,7 +133,9 @@ func (w *worker) recordAndAwaitNodes(r request) (result done) {
 	w.mu.Lock()
 	w.outputs = map[virtual.Start]io.Writer{}
 	w.fatalCalls = r.FatalCalls
+	w.invariant = ""
 	w.mu.Unlock()
+	w.saveMessages = func() error { return nil }
 	failedBefore := w.t.Failed()
 	stopTicking := w.signalClockAdvances()
 	defer stopTicking()
@@ -113,7 +147,7 @@ func (w *worker) recordAndAwaitNodes(r request) (result done) {
 	if errors.As(err, new(*plan.RefusedError)) || errors.As(err, new(*virtual.PreflightError)) {
 		result.Mistake = result.Failure
 	}
-	if !awaitGoroutines(goroutines) {
+	if !seeded.Active() && !awaitGoroutines(goroutines) {
 		result.Left = whatDidNotStop(allGoroutines())
 	}
 	result.TestFailed = w.t.Failed() && !failedBefore
@@ -130,12 +164,15 @@ func (w *worker) recordRun(r request, result *done) error {
 	if err != nil {
 		return &plan.RefusedError{Err: err}
 	}
+	x.conditions.Ports = x.conditions.Ports || r.Ports
 	p, in, err := x.checkedPlan(w)
 	if err != nil {
 		return err
 	}
+	in.Kernel = w.kernel
+	in.Dir = nodesDir
 	job := run.Job{
-		Plan: p, Place: announcingPlace{in}, Store: r.Store, WritesInBatches: r.Searching, Watch: w.watchOf(r, x.Settle, &result.Progress),
+		Plan: p, Place: announcingPlace{in, w, seeded.Active() && !r.Searching}, Store: r.Store, WritesInBatches: r.Searching, Watch: w.watchOf(r, x, &result.Progress),
 		Info: func(p *plan.Plan) runs.Info {
 			info := x.runInfo(testreports.Name(w.t), p)
 			info.Started = r.Now
@@ -149,13 +186,21 @@ func (w *worker) recordRun(r request, result *done) error {
 	}
 	ahead := time.Since(r.Now)
 	recorded, err := run.Record(context.Background(), job)
+	err = errors.Join(err, w.saveMessages())
 	result.Facts = x.store.Facts
 	if recorded.Run == nil {
 		return err
 	}
-	result.Failure = recorded.Run.Info.Error // err also names the folder, which is about to go
-	info := recorded.Run.Info                // with times as if the run had begun at the real time
-	info.Ended = info.Ended.Add(-ahead)
+	info := recorded.Run.Info
+	w.mu.Lock()
+	result.Invariant = w.invariant
+	w.mu.Unlock()
+	if result.Invariant != "" {
+		info.Outcome = runs.Broken
+		info.Error = strings.TrimSpace("an invariant is broken: " + result.Invariant + "\n" + info.Error)
+	}
+	result.Failure = info.Error         // err also names the folder, which is about to go
+	info.Ended = info.Ended.Add(-ahead) // as if the run had begun at the real time
 	if !info.HistoryBegan.IsZero() {
 		info.HistoryBegan = info.HistoryBegan.Add(-ahead)
 	}
@@ -163,27 +208,58 @@ func (w *worker) recordRun(r request, result *done) error {
 }
 
 // watchOf returns what follows the progress of a run. In virtual time no machine is overloaded, so a recovery
-// is simply awaited until settle has passed.
-func (w *worker) watchOf(r request, settle time.Duration, progress *lab.Progress) run.Watch {
+// is simply awaited until the time to settle has passed.
+func (w *worker) watchOf(r request, x *experiment, progress *lab.Progress) run.Watch {
 	var changed atomic.Int64 // when the faults last did
 	changed.Store(time.Now().UnixNano())
 	watch := run.Watch{
 		Load: progress.Loaded, Skipped: progress.Skipped,
 		Started: func(io.Closer) { progress.Started = true },
 		Fault:   func(string) { changed.Store(time.Now().UnixNano()) },
-		Overdue: func() bool { return time.Since(time.Unix(0, changed.Load())) < settle },
+		Overdue: func() bool { return time.Since(time.Unix(0, changed.Load())) < x.Settle },
 	}
-	if r.Searching {
-		watch.Enough = w.enough.Load
+	if r.Searching || x.moves > 0 || (seeded.Active() && x.Schedule != "") { // a play must end as its trial did
+		watch.Enough = w.enoughAfter(x.moves)
 	}
 	return watch
 }
 
+// enoughAfter returns a run.Watch.Enough that also ends a schedule after some moves, unless that is 0.
+func (w *worker) enoughAfter(most int) func() bool {
+	moves := 0
+	return func() bool {
+		moves++
+		told := w.enough.Load()
+		if told && seeded.Active() {
+			sendNote(note{CutAfter: moves})
+		}
+		return told || moves == most
+	}
+}
+
+// nodesDir has the directories of a worker's nodes. startProcess has set the variable.
+var nodesDir = func() string {
+	if seeded.Active() {
+		return filepath.Join(ownDir, "nodes")
+	}
+	return filepath.Join(os.Getenv("GOTMPDIR"), fmt.Sprint("nodes-", os.Getpid()))
+}()
+
 // announcingPlace is a place that names the run's folder before any node can end the process.
-type announcingPlace struct{ virtual.Place }
+type announcingPlace struct {
+	virtual.Place
+	worker        *worker
+	listsMessages bool
+}
 
 func (a announcingPlace) Start(ctx context.Context, needs place.Needs) (*place.Cluster, error) {
-	sendNote(note{Dir: filepath.Dir(needs.Dir)})
+	dir := filepath.Dir(needs.Dir)
+	sendNote(note{Dir: dir})
+	if a.listsMessages {
+		list := new(bytes.Buffer)
+		a.Observer = messageLister(list)
+		a.worker.saveMessages = func() error { return os.WriteFile(filepath.Join(dir, messagesFile), list.Bytes(), 0o666) }
+	}
 	return a.Place.Start(ctx, needs)
 }
 

@@ -19,6 +19,9 @@ func pick[T any](rng *rand.Rand, from []T) T { return from[rng.IntN(len(from))] 
 // draw returns the nth trial of the seed, with a size. It depends on what the hunt has
 // tried and measured so far. Unless anyLoad is set, the load is one that the system is known to take.
 func (h *Hunt) draw(ctx context.Context, seed int64, n int, limit size, anyLoad bool) (t Trial, err error) {
+	if h.Given != nil && h.compare != nil {
+		return h.Given.withLaterSeed(n), nil
+	}
 	if h.Given != nil {
 		return *h.Given, nil
 	}

@@ -43,10 +43,11 @@ type Hunt struct {
 
 	state        *State
 	findDisks    sync.Once
-	disks        bool           // can have faults on this machine
-	containers   *systems.Shape // of the user, once they were seen
-	stores       atomic.Int64   // folders of trials so far
-	virtual      bool           // trials run in virtual time, so that they are cheap and many
+	disks        bool                                       // can have faults on this machine
+	containers   *systems.Shape                             // of the user, once they were seen
+	stores       atomic.Int64                               // folders of trials so far
+	virtual      bool                                       // trials run in virtual time, so that they are cheap and many
+	compare      func(first, second string) (string, error) // nil unless the lab is seeded
 	pace         pace
 	stalls       stalls
 	tried, moves counts // see drawer
@@ -82,6 +83,7 @@ func (h *Hunt) Run(ctx context.Context) (*State, error) {
 	h.spoilt = counts{}
 	x, err := h.experiment(nil)
 	h.virtual = err == nil && x.Place == systems.InProcess
+	h.compare = x.Compare
 	if _, err := h.draw(ctx, h.Seed, 0, size{}, false); err != nil {
 		return nil, refuse("%w", err)
 	}
@@ -98,9 +100,9 @@ func (h *Hunt) Run(ctx context.Context) (*State, error) {
 		err = h.search(ctx)
 	}
 	for _, f := range s.Findings {
-		if err == nil && !f.Known {
-			if err = h.shrink(ctx, f); err == nil {
-				err = h.repeat(ctx, f)
+		for _, step := range []func(context.Context, *Finding) error{h.playTwice, h.shrink, h.playTwice, h.repeat} {
+			if err == nil && !f.Known {
+				err = step(ctx, f)
 			}
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/crash"
 	"github.com/stalemate-io/stalemate/internal/pipeline/hunt/lab"
 	"github.com/stalemate-io/stalemate/internal/pipeline/judge"
 	"github.com/stalemate-io/stalemate/internal/pipeline/serverlog"
@@ -30,7 +31,7 @@ type outcome struct {
 	stalled   bool   // it ended because no write succeeded after the last move that it played
 	stuck     bool   // if it did not recover, neither a busy machine nor impatient clients are to blame
 	unchecked bool   // a node crashed, and left no history that could be checked
-	length    []Flag // the flag that sets the length of the run, if it needs one
+	length    []Flag // the flag that sets the length of the run, if it needs one, and those that the lab chose
 	covered   Coverage
 	required  *runs.Required
 	evidence  func(Symptom) (markdown string, moment time.Duration, suspects []Fault)
@@ -73,7 +74,7 @@ func (h *Hunt) assess(ctx context.Context, o *outcome, x lab.Experiment, r lab.E
 		v = judge.Judge(ctx, judge.OfRun(r.Run), judge.Options{Check: required.Check}).Verdict
 		if v == nil {
 			if r.Started { // until then, a wrong command is more likely than a bug
-				o.addCrashes(r.Run)
+				o.addUnchecked(r)
 			}
 			return
 		}
@@ -81,6 +82,7 @@ func (h *Hunt) assess(ctx context.Context, o *outcome, x lab.Experiment, r lab.E
 	ruling := judge.Rule(ctx, judge.OfRun(r.Run), v, required).Ruling
 	_, died := errors.AsType[*local.DiedError](r.Failure)
 	o.symptoms = Symptoms(h.Target, v, ruling, died && !errors.Is(r.Failure, local.ErrPortTaken))
+	o.symptoms = append(symptomsOfInvariant(r), o.symptoms...)
 	if o.stalled && o.symptoms == nil {
 		o.symptoms = []Symptom{{What: noRecovery}}
 	}
@@ -146,16 +148,24 @@ func (o *outcome) cover(v *checker.Verdict, x lab.Experiment, leftOut counts) {
 	}
 }
 
-// addCrashes makes findings of the crashes of a run that has no verdict.
-func (o *outcome) addCrashes(run *runs.Run) {
+func symptomsOfInvariant(r lab.Ended) []Symptom {
+	if r.Invariant == "" {
+		return nil
+	}
+	return []Symptom{{What: brokenInvariant, Line: r.Invariant, Gist: crash.Gist(r.Invariant, nil)}}
+}
+
+// addUnchecked makes findings of the crashes and the broken invariant of a run that has no verdict.
+func (o *outcome) addUnchecked(r lab.Ended) {
+	run := r.Run
 	var crashed []checker.Crash
 	for _, c := range run.Info.Crashes {
 		crashed = append(crashed, checker.Crash(c))
 	}
-	if crashed == nil {
+	o.symptoms = append(symptomsOfInvariant(r), symptomsOfCrashes(crashed, nil)...)
+	if o.symptoms == nil {
 		return
 	}
-	o.symptoms = symptomsOfCrashes(crashed, nil)
 	o.result = found
 	o.unchecked = true
 	text := circumstances(run) + section("The run left nothing to check", o.why)

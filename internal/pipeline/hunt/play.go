@@ -54,6 +54,7 @@ func (h *Hunt) run(ctx context.Context, t Trial, patient bool) (o outcome, err e
 		length := max(r.Length, end(t.lines()))*5/4 + margin(usual)
 		o.length = []Flag{{Name: "time", Value: length.Round(time.Second).String()}}
 	}
+	o.length = append(o.length, r.Chosen...)
 	if r.Run == nil {
 		return o, r.Failure
 	}

@@ -101,10 +101,18 @@ func (f *Finding) Standing() string {
 	if !f.Minimal {
 		text += " (shrinking did not finish)"
 	}
-	if f.Repeats == 0 {
-		return text + ", and was not repeated."
+	switch {
+	case f.Exact:
+		text += ". Two plays of it had the same history, logs and messages."
+	case f.Repeats == 0:
+		text += ", and was not repeated."
+	default:
+		text += fmt.Sprintf(", and failed in %d of %s.", f.Failures, count(f.Repeats, "repeat"))
 	}
-	return text + fmt.Sprintf(", and failed in %d of %s.", f.Failures, count(f.Repeats, "repeat"))
+	if f.Differs != "" {
+		text += "\nIts seed does not repeat the run:\n" + f.Differs
+	}
+	return text
 }
 
 // report returns a finding as Markdown, for the system's bug tracker.

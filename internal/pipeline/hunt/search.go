@@ -23,6 +23,7 @@ type job struct {
 	outcome
 	took time.Duration
 	err  error
+	done chan *job // gets it when it has ended
 }
 
 // searcher runs trials side by side, and notes their results one at a time.
@@ -59,7 +60,7 @@ func (h *Hunt) search(ctx context.Context) (err error) {
 		}
 		var j *job
 		select {
-		case j = <-r.done:
+		case j = <-r.running[0].done:
 		case <-look:
 			r.throttle.look(len(r.running))
 		}
@@ -146,6 +147,10 @@ func (r *searcher) sizeOfTrial() size {
 }
 
 func (r *searcher) start(ctx context.Context, j *job) {
+	j.done = r.done
+	if r.compare != nil { // results are taken in order, so that a seed always leads to the same trials
+		j.done = make(chan *job)
+	}
 	r.running = append(r.running, j)
 	for _, other := range r.running {
 		other.crowded = other.crowded || len(r.running) > 1
@@ -154,12 +159,15 @@ func (r *searcher) start(ctx context.Context, j *job) {
 		start := r.now()
 		j.outcome, j.err = r.play(ctx, j.Trial, j.doubted)
 		j.took = r.now().Sub(start)
-		r.done <- j
+		j.done <- j
 	}()
 }
 
 // end takes the result of a trial.
 func (r *searcher) end(ctx context.Context, j *job) error {
+	if r.compare != nil && r.foundEnough() { // whether it got to its end is chance
+		return nil
+	}
 	if ctx.Err() != nil { // only what is proven counts
 		if j.symptoms = slices.DeleteFunc(j.symptoms, Symptom.unproven); len(j.symptoms) == 0 {
 			return nil
@@ -246,6 +254,11 @@ func (r *searcher) note(j *job) error {
 		f.show(t, j.outcome)
 		if n := len(f.Suspects); n > 0 && f.Moment > 0 { // later moves came after the proof
 			f.Trial.Faults = upTo(t.Faults, f.Suspects[n-1])
+		}
+		if r.compare != nil { // any other schedule is another run
+			f.played = f.Trial.Faults
+			f.Trial.Faults = j.Faults
+			f.Drawn = j.faults()
 		}
 		if s.add(f) == f {
 			r.Say("  trial %d found: %v", j.number, f.Symptom)

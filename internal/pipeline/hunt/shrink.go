@@ -22,8 +22,11 @@ const (
 )
 
 // mostAttempts returns how often a smaller schedule is played before it counts as passing.
-func (h *Hunt) mostAttempts() int {
-	if h.virtual {
+func (s *shrinker) mostAttempts() int {
+	switch {
+	case s.exact:
+		return 1
+	case s.virtual:
 		return 12
 	}
 	return 3
@@ -37,11 +40,12 @@ type shrinker struct {
 	settings nemesis.Settings
 	misses   counts // by trial
 	attempts int    // that each trial gets
+	exact    bool   // the finding was, at the beginning
 	err      error
 }
 
 func (h *Hunt) shrink(ctx context.Context, f *Finding) error {
-	s := &shrinker{Hunt: h, Finding: f, ctx: ctx, misses: counts{}}
+	s := &shrinker{Hunt: h, Finding: f, ctx: ctx, misses: counts{}, attempts: 1, exact: f.Exact}
 	if f.Minimal || !s.more() {
 		return nil
 	}
@@ -51,11 +55,19 @@ func (h *Hunt) shrink(ctx context.Context, f *Finding) error {
 	}
 	s.settings = settingsOf(x)
 	h.Say("shrinking %v: %s, for up to %v", f.Symptom, count(f.Trial.faults(), "fault"), s.left())
+	played := f.played
+	if played == nil {
+		played = f.Trial.Faults
+	}
+	suspects := f.Suspects
+	if s.exact {
+		s.cutEnd()
+	}
 	// Servers do not fail every time, so what passed is tried again in later rounds.
-	for s.attempts = 1; s.attempts <= h.mostAttempts(); s.attempts++ {
-		lines := f.Trial.Faults
+	for s.attempts = 1; s.attempts <= s.mostAttempts(); s.attempts++ {
+		lines := played
 		with := func(faults []Fault) bool { return s.with(lines, faults) }
-		if suspects := f.Suspects; len(suspects) > 0 && !with(likeliest(lines, suspects)) {
+		if len(suspects) > 0 && !with(likeliest(lines, suspects)) {
 			with(suspects)
 		}
 		lines = f.Trial.Faults
@@ -67,6 +79,10 @@ func (h *Hunt) shrink(ctx context.Context, f *Finding) error {
 				s.try(t)
 			}
 		}
+		suspects = f.Suspects
+	}
+	if s.exact {
+		s.cutEnd()
 	}
 	f.Minimal = s.more()
 	return s.err
@@ -124,7 +140,7 @@ func (s *shrinker) try(t Trial) bool {
 	for s.more() && s.misses[key] < s.attempts {
 		start := s.now()
 		limited, cancel := context.WithTimeout(s.ctx, s.ShrinkFor-s.Shrinking)
-		o, err := s.play(limited, t, s.What == noRecovery)
+		o, err := s.play(limited, t, s.What == noRecovery && !s.exact)
 		cutShort := limited.Err() != nil
 		cancel()
 		if s.ctx.Err() != nil {
@@ -189,7 +205,7 @@ func only(lines, kept []Fault) (rest []Fault) {
 func (h *Hunt) repeat(ctx context.Context, f *Finding) error {
 	began := h.now()
 	hasTime := func() bool { return h.RepeatFor == 0 || h.now().Sub(began) < h.RepeatFor }
-	for f.Repeats < h.Repeat && hasTime() && ctx.Err() == nil {
+	for !f.Exact && f.Repeats < h.Repeat && hasTime() && ctx.Err() == nil {
 		o, err := h.play(ctx, f.Trial, f.What == noRecovery)
 		if err != nil || ctx.Err() != nil {
 			return err

@@ -77,11 +77,17 @@ type Finding struct {
 	Minimal   bool          `json:"minimal"`
 	Repeats   int           `json:"repeats"`
 	Failures  int           `json:"failures"`
+	// Exact is set if two plays of Trial were the same run. If they should have been, Differs says how they were not.
+	Exact   bool   `json:"exact,omitempty"`
+	Differs string `json:"differs,omitempty"`
+	// played has the faults of the first trial as its run has named them, if Trial has them as they were drawn.
+	played []Fault
 }
 
 // show makes a trial the finding's example.
 func (f *Finding) show(t Trial, o outcome) {
 	f.Trial, f.Length, f.Run, f.Repeats, f.Failures = t, o.length, o.name(), 0, 0
+	f.Exact = false
 	f.Required = o.required
 	f.Unchecked = o.unchecked
 	f.Evidence, f.Moment, f.Suspects = o.evidence(f.Symptom)

@@ -30,11 +30,12 @@ type Symptom struct {
 }
 
 const (
-	lostWrites   = "lost writes"
-	divergence   = "divergence"
-	notRestarted = "a node does not restart"
-	exited       = "a node exits"
-	noRecovery   = "no recovery"
+	lostWrites      = "lost writes"
+	divergence      = "divergence"
+	notRestarted    = "a node does not restart"
+	exited          = "a node exits"
+	brokenInvariant = "an invariant is broken"
+	noRecovery      = "no recovery"
 )
 
 // byKind lists the models in which anomalies of different kinds have different causes.
@@ -68,7 +69,11 @@ func (s Symptom) label() string {
 	if s.Line == "" {
 		return s.String()
 	}
-	return fmt.Sprintf("crash %.40s %08x", s.Gist, crc32.ChecksumIEEE([]byte(s.Gist)))
+	kind := "crash"
+	if s.What == brokenInvariant {
+		kind = "invariant"
+	}
+	return fmt.Sprintf("%s %.40s %08x", kind, s.Gist, crc32.ChecksumIEEE([]byte(s.Gist)))
 }
 
 func (s Symptom) String() string {

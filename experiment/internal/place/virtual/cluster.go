@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/stalemate-io/stalemate/experiment/internal/place"
@@ -20,6 +21,8 @@ type cluster struct {
 	network *memnet.Network
 	nodes   map[string]*node
 	writer  writeFollower
+	// wroteMapped is set if a process had that habit.
+	wroteMapped atomic.Bool
 }
 
 // newCluster returns a cluster whose nodes are down. It has to be closed even if there is an error.
@@ -27,6 +30,7 @@ func newCluster(p Place, needs place.Needs) (*cluster, error) {
 	members := p.Store.members()
 	c := &cluster{place: p, nodes: map[string]*node{}, writer: writeFollower{refused: map[string]time.Time{}}}
 	c.network = memnet.New(members, p.Conditions.Conditions, workloads.Rand(uint64(p.Seed), "network"))
+	c.network.Observe(p.Observer)
 	for _, name := range members {
 		n, err := newNode(c, name, needs)
 		if err != nil {
@@ -85,13 +89,24 @@ func (c *cluster) warnings() (all []string) {
 	if conditions.Loss > 0 && c.network.CarriedPackets() {
 		all = append(all, fmt.Sprintf("while any fault was in force, %.3g %% of all packets were lost", 100*conditions.Loss))
 	}
+	if c.wroteMapped.Load() {
+		all = append(all, SparedFiles)
+	}
 	return all
 }
+
+// SparedFiles is the warning for Facts.WritesMapped.
+const SparedFiles = "power losses drop nothing from the files that nodes have mapped into memory for writing"
 
 func (c *cluster) Nodes() []string           { return c.place.Store.members() }
 func (c *cluster) Links() systems.Links      { return c.network }
 func (*cluster) Versions() map[string]string { return nil }
-func (c *cluster) Close() error              { return systems.Each(c.nodes, (*node).close) }
+
+func (c *cluster) Close() error {
+	err := systems.Each(c.nodes, (*node).close)
+	c.place.Store.Facts.WritesMapped = c.wroteMapped.Load()
+	return err
+}
 
 func (c *cluster) Died() (err error) {
 	for _, name := range c.Nodes() {

@@ -3,6 +3,7 @@ package virtual
 import (
 	"context"
 	"errors"
+	"fmt"
 	"math"
 	"slices"
 	"sync"
@@ -11,18 +12,51 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
+// claim is what a node says of itself.
+type claim struct {
+	term  uint64
+	leads bool
+}
+
 // askClaim asks a node whether it leads.
 func (c *cluster) askClaim(_ context.Context, name string) (term int64, leads bool, err error) {
+	said, err := c.claimOf(name)
+	if said.leads {
+		c.checkRival(c.writer.noteClaim(name, said.term), name, said)
+	}
+	return int64(min(said.term, math.MaxInt64)), said.leads, err
+}
+
+// checkRival reports two nodes that lead in one term at the same time. The term 0 is that of a store without terms.
+func (c *cluster) checkRival(rival, name string, said claim) {
+	if rival == "" || rival == name || said.term == 0 {
+		return
+	}
+	if other, _ := c.claimOf(rival); other == said { // a node that is silent does not lead
+		c.place.Supervisor.Violated(fmt.Sprintf("%s and %s both lead in term %d", min(name, rival), max(name, rival), said.term))
+	}
+}
+
+// claimTime is how long a node may take to say whether it leads. It may have to wait for a mutex.
+const claimTime = 200 * time.Millisecond
+
+func (c *cluster) claimOf(name string) (claim, error) {
 	n := c.nodes[name]
 	p := n.servingProcess()
 	if p == nil || n.gate.whenOpened() != nil || !slices.Contains(c.place.Store.Nodes, name) {
-		return 0, false, errSilent
+		return claim{}, errSilent
 	}
-	claimed, leads := p.server.Leads()
-	if leads {
-		c.writer.noteClaim(name, claimed)
+	answer := make(chan claim, 1)
+	p.runUserCode(func() {
+		term, leads := p.server.Leads()
+		answer <- claim{term, leads}
+	})
+	select {
+	case said := <-answer:
+		return said, nil
+	case <-time.After(claimTime):
+		return claim{}, errSilent
 	}
-	return int64(min(claimed, math.MaxInt64)), leads, nil
 }
 
 var errSilent = errors.New("the node does not answer")
@@ -55,6 +89,8 @@ type writeFollower struct {
 	// sent is when the newest write was sent that it has accepted, and term the highest that any node has claimed.
 	sent time.Time
 	term uint64
+	// claimant is the first node that has claimed that term.
+	claimant string
 	// refused has for each node when the last write was sent that it refused.
 	refused map[string]time.Time
 }
@@ -86,15 +122,21 @@ func (w *writeFollower) noteRefused(node string, sent time.Time) {
 	}
 }
 
-// noteClaim takes a node's word, so that clients find a new leader before they happen to try it.
-func (w *writeFollower) noteClaim(node string, term uint64) {
+// noteClaim takes a node's word, so that clients find a new leader before they happen to try it. It returns
+// the first that has claimed the term, or "" if that is over.
+func (w *writeFollower) noteClaim(node string, term uint64) (first string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if term > w.term {
 		w.name = node
 		w.sent = time.Now()
 		w.term = term
+		w.claimant = node
 	}
+	if term < w.term {
+		return ""
+	}
+	return w.claimant
 }
 
 // longestReign is that of systems.Dating.

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 
 	"github.com/stalemate-io/stalemate/experiment/internal/place"
+	"github.com/stalemate-io/stalemate/experiment/internal/seeded"
 )
 
 // logFile takes what a node prints, over all its starts.
@@ -41,11 +42,13 @@ func (l *logFile) print(line string) {
 	if l.file == nil {
 		return
 	}
-	_, err := l.file.WriteString(line + "\n")
-	l.err = cmp.Or(l.err, err)
-	if l.handOver != nil {
-		l.handOver(l.node, line)
-	}
+	seeded.AsKernel(func() {
+		_, err := l.file.WriteString(line + "\n")
+		l.err = cmp.Or(l.err, err)
+		if l.handOver != nil {
+			l.handOver(l.node, line)
+		}
+	})
 }
 
 func (l *logFile) close() error {

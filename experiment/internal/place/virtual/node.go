@@ -4,8 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"runtime/pprof"
-	"strconv"
+	"os"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -14,6 +13,7 @@ import (
 	"github.com/stalemate-io/stalemate/experiment/internal/place"
 	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual/memdisk"
 	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual/memnet"
+	"github.com/stalemate-io/stalemate/experiment/internal/seeded"
 	"github.com/stalemate-io/stalemate/places/local"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -32,55 +32,43 @@ type node struct {
 	mu      sync.Mutex
 	current *process // nil while it is down
 	died    error    // why its last start failed
-	unpause func()   // nil unless it is paused
-}
-
-// process is one start of a node.
-type process struct {
-	Start
-	// ctx has the labels of the start, and is over once it has crashed.
-	ctx     context.Context
-	cancel  context.CancelFunc
-	sockets *memnet.Sockets
-	files   *memdisk.Volume
-	crashed atomic.Bool
-	// erred is set once it has got an injected error, after which it may give up.
-	erred  atomic.Bool
-	server *Server // nil until it has started; the node's lock guards it
+	dir     directory
+	unpause func() // nil unless it is paused
 }
 
 func newNode(c *cluster, name string, needs place.Needs) (*node, error) {
-	n := &node{cluster: c, name: name, host: c.network.Host(name)}
+	dir, err := makeDirectory(c.place.Dir, name)
+	if err != nil {
+		return nil, err
+	}
+	n := &node{cluster: c, name: name, dir: dir, host: c.network.Host(name)}
 	options := memdisk.Options{
-		Node: name, Waiting: c.place.Supervisor.DiskWaits(), MayFail: n.mayFail,
+		Node: name, Dir: dir.real, Waiting: c.place.Supervisor.DiskWaits(), MayFail: n.mayFail,
 		SyncTime: func() time.Duration { return c.network.UpTo(c.place.Conditions.SyncTime) },
 	}
 	if c.place.Store.Facts.LocksDisk {
 		options.Freeze = n.freeze
 	}
 	n.disk = memdisk.New(options)
-	var err error
 	n.log, err = createLog(name, needs)
 	return n, err
 }
-
-var starts atomic.Int64
 
 // startTime is how long the user's function may take to start a node.
 const startTime = time.Minute
 
 // start returns once the node runs, or has been killed again.
 func (n *node) start(ctx context.Context) error {
-	p := n.newProcess()
+	p, dir := n.boot()
 	if p == nil { // two faults have ended the same start
 		return nil
 	}
-	output := n.cluster.place.Supervisor.Began(p.Start, &output{log: n.log, muted: &p.crashed})
+	output := n.cluster.place.Supervisor.Began(p.Start, p.newOutput())
 	started := make(chan error, 1)
 	p.runUserCode(func() {
-		server, err := n.cluster.place.Store.StartNode(p.ctx, Machine{Name: n.name, Sockets: p.sockets, Files: p.files, Output: output})
+		server, err := n.cluster.place.Store.StartNode(p.ctx, Machine{Name: n.name, Sockets: p.Sockets, Files: p.Files, Dir: dir, Output: output})
 		if err == nil {
-			p.files.NoteServing()
+			p.Files.NoteServing()
 			n.mu.Lock()
 			p.server = &server
 			n.mu.Unlock()
@@ -95,32 +83,27 @@ func (n *node) start(ctx context.Context) error {
 	case <-p.ctx.Done():
 		return nil
 	case <-ctx.Done():
-		return ctx.Err()
+		return fmt.Errorf("%w\n%s", ctx.Err(), n.logStackOfStart(p))
 	case <-timeout.C:
-		return fmt.Errorf("the function Start has not returned for %s within %v of virtual time; it should serve in goroutines, and return", n.name, startTime)
+		return fmt.Errorf("the function Start has not returned for %s within %v of virtual time; it should serve in goroutines, and return\n%s", n.name, startTime, n.logStackOfStart(p))
 	}
 }
 
-// newProcess returns a new process, or nil if the node has one.
-func (n *node) newProcess() *process {
+func (n *node) logStackOfStart(p *process) string {
+	stack := n.cluster.place.Supervisor.StackOfStart(p.Start)
+	fmt.Fprintf(p.newOutput(), "stalemate: Start has not returned\n%s\n", stack)
+	return stack
+}
+
+// boot returns a new process and the path of its directory, or nil if the node has a process.
+func (n *node) boot() (p *process, dir string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.current != nil {
-		return nil
+		return nil, ""
 	}
-	p := &process{Start: Start{Node: n.name, Number: starts.Add(1)}, sockets: n.host.Boot(), files: n.disk.Mount()}
-	labels := pprof.Labels(NodeLabel, n.name, NumberLabel, strconv.FormatInt(p.Number, 10))
-	p.ctx, p.cancel = context.WithCancel(pprof.WithLabels(context.Background(), labels))
-	n.current = p
-	return p
-}
-
-// runUserCode runs the user's code. The goroutines that it starts inherit the labels.
-func (p *process) runUserCode(f func()) {
-	go func() {
-		pprof.SetGoroutineLabels(p.ctx)
-		f()
-	}()
+	n.current = newProcess(n)
+	return n.current, n.dir.shown
 }
 
 // afterStart treats an error of the user's function as the exit of a process.
@@ -183,15 +166,23 @@ func (n *node) crash(p *process) {
 	p.crashed.Store(true)
 	n.cluster.place.Supervisor.Crashed(p.Start)
 	if n.powerless.Load() {
-		p.sockets.LosePower()
+		p.Sockets.LosePower()
 	} else {
-		p.sockets.Crash()
+		p.Sockets.Crash()
 	}
-	p.files.Detach()
+	p.Files.Detach()
+	p.goroutines().Kill()
+	habits := n.cluster.place.Kernel.End(&p.Process)
+	if habits.LockedRecords {
+		n.died = errors.Join(n.died, n.dir.addPath(p.Number))
+	}
+	if habits.WroteMapped {
+		n.cluster.wroteMapped.Store(true)
+	}
 	n.current = nil
 	n.mu.Unlock()
 	n.cluster.writer.noteRefused(n.name, time.Now())
-	p.runUserCode(p.cancel) // so that the goroutines of context.AfterFunc have the labels too
+	p.endContext()
 }
 
 // mayFail is that of memdisk.Options.
@@ -219,8 +210,18 @@ func (n *node) freeze() (thaw func()) {
 	}
 }
 
-// pause holds the node's network and disk. Its timers cannot be stopped.
+// pause holds the node's network and its goroutines. Without the seeded runtime, those and their timers cannot
+// be held, so it holds the disk.
 func (n *node) pause() error {
+	if p := n.runningProcess(); p != nil && seeded.Active() {
+		thaw := n.freeze()
+		n.setPaused(func() {
+			p.goroutines().Resume()
+			thaw()
+		})
+		p.goroutines().Pause()
+		return nil
+	}
 	if n.cluster.place.Store.Facts.LocksDisk {
 		n.setPaused(n.freeze())
 		return nil
@@ -250,4 +251,6 @@ func (n *node) setPaused(unpause func()) {
 	}
 }
 
-func (n *node) close() error { return errors.Join(n.kill(), n.resume(), n.log.close()) }
+func (n *node) close() error {
+	return errors.Join(n.kill(), n.resume(), n.log.close(), os.RemoveAll(n.dir.real))
+}

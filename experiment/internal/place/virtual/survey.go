@@ -116,7 +116,7 @@ func (e exchange) AskedNode() string                    { return e.outcome.Node 
 func (exchange) LooksLikeError() (doubtful, empty bool) { return false, false }
 
 var remedies = map[preflight.Kind]string{
-	preflight.Refused:       "Do the nodes reach each other through Node.Dial or Node.Packets, and does Do know this operation?",
+	preflight.Refused:       "Do the nodes reach each other, and does Do know this operation?",
 	preflight.Misread:       "Check that Do stores Op.Value under Op.Key, and that a read returns it.",
 	preflight.NotAdded:      "Check that Do adds to what the key holds.",
 	preflight.NotSwapped:    "Check that a cas compares with Op.Expected, and stores Op.Value.",

@@ -1,6 +1,7 @@
-// Package virtual is the place of nodes that are Go code in this process. They run in a bubble of
-// testing/synctest, whose clock jumps whenever all goroutines wait. Their network is package memnet, and
-// their disks are package memdisk. Package bubble provides the bubble, and survives what nodes do to it.
+// Package virtual is the place of nodes that are Go code in this process. They run in a bubble,
+// whose clock jumps whenever all goroutines wait. Their network is package memnet, and their disks are package
+// memdisk. Under the seeded runtime, package kernel leads their system calls there.
+// Package bubble provides the bubble, and survives what nodes do to it.
 package virtual
 
 import (
@@ -15,6 +16,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/experiment/internal/load"
 	"github.com/stalemate-io/stalemate/experiment/internal/place"
+	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual/kernel"
 	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual/memdisk"
 	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual/memnet"
 	"github.com/stalemate-io/stalemate/experiment/internal/plan"
@@ -39,6 +41,7 @@ type Machine struct {
 	Name    string
 	Sockets *memnet.Sockets
 	Files   afero.Fs
+	Dir     string
 	Output  io.Writer
 }
 
@@ -56,6 +59,8 @@ type Facts struct {
 	LeaderOnly []string
 	// LocksDisk is set if a node holds a mutex while it uses its disk: see memdisk.Options.Freeze.
 	LocksDisk bool
+	// WritesMapped is set if a node has mapped a file of its directory for writing.
+	WritesMapped bool
 }
 
 // Name is that of every store, in run.json and in policies.
@@ -133,6 +138,14 @@ const (
 type Supervisor interface {
 	// Began returns the output that the node is given, which passes its lines on to log.
 	Began(s Start, log io.Writer) io.Writer
+	// StandardOutput is like Began, for what the node prints under the seeded runtime.
+	StandardOutput(log io.Writer) io.Writer
+	// Exited ends the process, since a node has ended without a reason.
+	Exited(Exit)
+	// Violated is told what the nodes have done that must never happen.
+	Violated(invariant string)
+	// StackOfStart says where the function waits that starts a node.
+	StackOfStart(Start) string
 	// Crashed is called before the node is told to stop.
 	Crashed(Start)
 	// MayFail is called by a goroutine that is about to get an injected error from its disk. If it returns
@@ -148,6 +161,11 @@ type Place struct {
 	Conditions Conditions
 	Seed       int64
 	Supervisor Supervisor
+	Kernel     *kernel.Kernel
+	// Dir is where the directories of the nodes are created.
+	Dir string
+	// Observer is that of memnet.Network.Observe, or nil.
+	Observer func(from, to memnet.Addr, data []byte)
 }
 
 var _ place.Place = Place{}

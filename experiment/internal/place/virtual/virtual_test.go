@@ -11,6 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/experiment/internal/load"
 	"github.com/stalemate-io/stalemate/experiment/internal/place/placetest"
 	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual"
+	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual/kernel"
 	"github.com/stalemate-io/stalemate/experiment/internal/plan"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/systems"
@@ -19,6 +20,10 @@ import (
 type unsupervised struct{ waits atomic.Int64 }
 
 func (*unsupervised) Began(_ virtual.Start, log io.Writer) io.Writer { return log }
+func (*unsupervised) StandardOutput(log io.Writer) io.Writer         { return log }
+func (*unsupervised) Exited(e virtual.Exit)                          { panic(e.Text) }
+func (*unsupervised) Violated(invariant string)                      { panic(invariant) }
+func (*unsupervised) StackOfStart(virtual.Start) string              { return "" }
 func (*unsupervised) Crashed(virtual.Start)                          {}
 func (*unsupervised) MayFail(virtual.Start) bool                     { return true }
 func (s *unsupervised) DiskWaits() *atomic.Int64                     { return &s.waits }
@@ -41,7 +46,7 @@ func TestThePlacePassesTheSuite(t *testing.T) {
 			return virtual.Server{Do: do, Leads: func() (uint64, bool) { return 1, m.Name == "n1" }}, nil
 		},
 	}
-	placetest.Run(t, virtual.Place{Store: store, Supervisor: new(unsupervised)}, plan.Settings{
+	placetest.Run(t, virtual.Place{Store: store, Supervisor: new(unsupervised), Kernel: new(kernel.Kernel), Dir: t.TempDir()}, plan.Settings{
 		Options: load.Options{Workload: load.Registers, Clients: 1, Read: "all", Rate: 200, Keys: 2, Timeout: time.Second, Settle: time.Minute},
 		Load:    300 * time.Millisecond, Faults: "none", Healthy: 50 * time.Millisecond,
 	})

@@ -79,6 +79,9 @@ type Experiment struct {
 	// HasDisks reports whether this machine can break the disks of the nodes.
 	HasDisks func(context.Context) bool
 	Run      func(context.Context, Job) Ended
+	// Compare is nil unless the lab is seeded: the same job should then give the same run. It says where the runs
+	// in two folders first differ, or returns "".
+	Compare func(first, second string) (string, error)
 }
 
 // Job is one run of an experiment.
@@ -107,6 +110,10 @@ type Ended struct {
 	Failure error
 	// Mistaken is set if the failure is a mistake in the description of the system.
 	Mistaken bool
+	// Invariant is set if the failure is that the nodes did something which must never happen, and says what.
+	Invariant string
+	// Chosen are the settings that the lab has chosen, and that the same run needs.
+	Chosen []Flag
 	Progress
 }
 

@@ -1,7 +1,7 @@
 // Package memdisk is a disk in memory, for a node in a bubble of testing/synctest. It knows what was synced,
 // so it can lose power. It can also be slow, stall, fail and be full.
 //
-// A goroutine cannot be killed. So a node that has crashed keeps a private copy of its files, on which all
+// Some code of a node may run after its crash. So a node that has crashed keeps a private copy of its files, on which all
 // calls succeed and nothing has an effect. It meets no error that it would never have seen as a process.
 package memdisk
 
@@ -10,6 +10,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -21,6 +22,8 @@ import (
 // Options connect a disk with its node.
 type Options struct {
 	Node string
+	// Dir is a real directory, or "". See MirrorRoot.
+	Dir string
 	// SyncTime returns how long a sync takes on an intact disk.
 	SyncTime func() time.Duration
 	// Waiting counts the calls that wait.
@@ -42,8 +45,10 @@ type Disk struct {
 	// earlier changes of names durable.
 	names, syncedNames tree
 	renamed            bool // since that sync
-	used               bool
-	mounted            *Volume // nil while the node is down
+	// keepsNames is set if a spared file is among those changes. They then stay, since it could not be put back.
+	keepsNames bool
+	used       bool
+	mounted    *Volume // nil while the node is down
 
 	faults  []*fault
 	watches []*watch
@@ -111,6 +116,7 @@ func (d *Disk) Flush() {
 }
 
 func (d *Disk) syncNames() {
+	d.keepsNames = false
 	if d.renamed {
 		d.syncedNames = maps.Clone(d.names)
 		d.renamed = false
@@ -126,7 +132,7 @@ func (d *Disk) Wipe() error {
 		return errMounted
 	}
 	d.empty()
-	return nil
+	return d.emptyDir()
 }
 
 // ErrOneClock is why no node's clock can be changed.
@@ -147,16 +153,19 @@ func (d *Disk) LosePower(_ context.Context, cut systems.PowerCut) (histories.Dis
 	if d.mounted != nil {
 		return loss, errMounted
 	}
-	if cut.Names {
+	before := d.names
+	changed := map[*inode]bool{}
+	if cut.Names && !d.keepsNames {
 		d.revertNames(&loss.Reverted)
 	}
 	d.syncNames()
 	for _, name := range slices.Sorted(maps.Keys(d.names)) {
-		if n := d.names[name]; len(n.unsynced) > 0 || n.forgotten > 0 {
+		if n := d.names[name]; !n.spared && (len(n.unsynced) > 0 || n.forgotten > 0) {
+			changed[n] = true
 			n.losePower(name, cut, &loss)
 		}
 	}
-	return loss, nil
+	return loss, d.restoreDir(before, changed)
 }
 
 func (d *Disk) revertNames(reverted *histories.FileCount) {
@@ -183,10 +192,10 @@ func (n *inode) losePower(name string, cut systems.PowerCut, loss *histories.Dis
 		n.sync(n.changes - len(n.unsynced) + last + 1)
 	case n.replaces:
 		countFile(&loss.Ext4Keeps, name, dropped)
-	case len(n.synced) == 0 && !cut.Names:
+	case n.synced.size == 0 && !cut.Names:
 		countFile(&loss.LeftEmpty, name, dropped)
 	}
-	n.data = slices.Clone(n.synced)
+	n.data = n.synced.clone()
 	n.unsynced = nil
 	n.forgotten = 0
 	n.replaces = false
@@ -197,6 +206,7 @@ func countFile(c *histories.FileCount, name string, bytes int) {
 	c.Files++
 	c.Bytes += int64(bytes)
 	if len(c.Names) < mostNames {
-		c.Names = append(c.Names, name[len(root):])
+		_, belowRoot, _ := strings.Cut(name, "/")
+		c.Names = append(c.Names, belowRoot)
 	}
 }

@@ -228,8 +228,8 @@ func TestAllThatWasFlushedSurvivesAPowerLoss(t *testing.T) {
 			}
 		}
 		for name, n := range d.names {
-			if !bytes.Equal(n.synced, n.data) {
-				t.Fatalf("seed %d: %s has %q, and the disk %q", seed, name, n.data, n.synced)
+			if n.synced.size != n.data.size || !bytes.Equal(bytes.TrimRight(n.synced.head, "\x00"), bytes.TrimRight(n.data.head, "\x00")) {
+				t.Fatalf("seed %d: %s has %v, and the disk %v", seed, name, n.data, n.synced)
 			}
 		}
 	}

@@ -83,7 +83,7 @@ func (f *file) readAt(b []byte, offset int) (int, error) {
 	case offset < 0:
 		return 0, syscall.EINVAL
 	}
-	n := copy(b, f.inode.data[min(offset, len(f.inode.data)):])
+	n := f.inode.data.readAt(b, offset)
 	if n < len(b) {
 		return n, io.EOF
 	}
@@ -114,10 +114,10 @@ func (f *file) write(b []byte, offset *int) (n int, err error) {
 		}
 		full := f.volume.beforeWrite()
 		if f.flag&os.O_APPEND != 0 {
-			*offset = len(f.inode.data)
+			*offset = f.inode.data.size
 		}
 		c := change{offset: *offset, data: slices.Clone(b)}
-		if full != nil && (!c.canTear() || c.offset < len(f.inode.data)) {
+		if full != nil && (!c.canTear() || c.offset < f.inode.data.size) {
 			return full
 		}
 		if full != nil { // an append still fills the file's last sector
@@ -169,7 +169,7 @@ func (f *file) Seek(offset int64, whence int) (int64, error) {
 		case io.SeekCurrent:
 			offset += int64(f.offset)
 		case io.SeekEnd:
-			offset += int64(len(f.inode.data))
+			offset += int64(f.inode.data.size)
 		}
 		if offset < 0 {
 			return syscall.EINVAL

@@ -12,7 +12,7 @@ type inode struct {
 	mode     fs.FileMode
 	modified time.Time
 	// data is what reads return, and synced what is left after a power loss. unsynced leads from synced to data.
-	data, synced []byte
+	data, synced content
 	unsynced     []change
 	// changes counts all changes so far, the unsynced ones too.
 	changes int
@@ -20,24 +20,14 @@ type inode struct {
 	failed, forgotten int
 	// replaces is set if the unsynced content has taken the place of other content, by a rename or a truncation.
 	replaces bool
+	// spared is set by Volume.Spare.
+	spared bool
 }
 
 // change writes data at an offset. Without data, it sets the size of the file to the offset.
 type change struct {
 	offset int
 	data   []byte
-}
-
-func (c change) applyTo(content []byte) []byte {
-	end := c.offset + len(c.data)
-	if end > len(content) {
-		content = append(content, make([]byte, end-len(content))...)
-	}
-	if c.data == nil {
-		return content[:end]
-	}
-	copy(content[c.offset:], c.data)
-	return content
 }
 
 // sector is how many bytes a disk writes atomically.
@@ -55,7 +45,7 @@ func (c change) tornPart(seed uint64) change {
 }
 
 func (n *inode) applyChange(c change) {
-	n.data = c.applyTo(n.data)
+	n.data.apply(c)
 	n.unsynced = append(n.unsynced, c)
 	n.changes++
 	n.modified = time.Now()
@@ -63,7 +53,7 @@ func (n *inode) applyChange(c change) {
 
 // truncate sets the size. What it cuts off is gone at once, also from the changes that are not synced.
 func (n *inode) truncate(size int) {
-	n.synced = n.synced[:min(size, len(n.synced))]
+	n.synced.setSize(min(size, n.synced.size))
 	for i := range n.unsynced {
 		c := &n.unsynced[i]
 		c.offset = min(c.offset, size)
@@ -89,7 +79,7 @@ func (n *inode) forget(changes int) {
 func (n *inode) sync(changes int) {
 	count := n.unsyncedAmong(changes)
 	for _, c := range n.unsynced[:count] {
-		n.synced = c.applyTo(n.synced)
+		n.synced.apply(c)
 	}
 	n.unsynced = slices.Delete(n.unsynced, 0, count)
 	n.replaces = n.replaces && len(n.unsynced) > 0
@@ -110,10 +100,17 @@ type tree map[string]*inode
 
 const root = "/"
 
-func newTree() tree { return tree{root: {mode: fs.ModeDir | 0o755}} }
+func newTree() tree {
+	return tree{root: {mode: fs.ModeDir | 0o755}, MirrorRoot: {mode: fs.ModeDir | 0o700, modified: time.Now()}}
+}
 
 // absoluteKey returns the key of a name. The root is also the working directory.
-func absoluteKey(name string) string { return path.Clean(root + name) }
+func absoluteKey(name string) string {
+	if isInMirror(name) {
+		return name
+	}
+	return path.Clean(root + name)
+}
 
 // copyWith returns a tree with copies of the inodes. copies has those that were made before, so that two
 // trees go on sharing theirs.
@@ -122,10 +119,14 @@ func (t tree) copyWith(copies map[*inode]*inode) tree {
 	for name, n := range t {
 		if copies[n] == nil {
 			twin := *n
-			twin.failed = 0 // a node that ends at the error is spared
-			twin.data = slices.Clone(n.data)
-			twin.synced = slices.Clone(n.synced)
-			twin.unsynced = slices.Clone(n.unsynced)
+			twin.failed = 0       // a node that ends at the error is spared
+			if isInMirror(name) { // which a node that has ended does not use
+				*n = inode{mode: n.mode, changes: n.changes}
+			} else {
+				twin.data = n.data.clone()
+				twin.synced = n.synced.clone()
+				twin.unsynced = slices.Clone(n.unsynced)
+			}
 			copies[n] = &twin
 		}
 		other[name] = copies[n]
@@ -142,7 +143,7 @@ type info struct {
 }
 
 func (n *inode) info(name string) fs.FileInfo {
-	return info{name: path.Base(name), size: len(n.data), mode: n.mode, modified: n.modified}
+	return info{name: path.Base(name), size: n.data.size, mode: n.mode, modified: n.modified}
 }
 
 func (i info) Name() string       { return i.name }

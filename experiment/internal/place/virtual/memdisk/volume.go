@@ -15,7 +15,7 @@ import (
 	"github.com/spf13/afero"
 )
 
-// Volume is the files as one start of a node sees them. It has no links, owners or permissions.
+// Volume is the files as one start of a node sees them. It has no symbolic links, owners or permissions.
 type Volume struct {
 	disk     *Disk
 	names    tree
@@ -49,6 +49,9 @@ func (v *Volume) doOn(op, name string, f func(key string, n *inode) error) error
 
 // link gives an inode a name, or with nil removes the name.
 func (v *Volume) link(key string, n *inode) {
+	if old := v.names[key]; (old != nil && old.spared) || (n != nil && n.spared) {
+		v.disk.keepsNames = true
+	}
 	if n == nil {
 		delete(v.names, key)
 	} else {
@@ -111,7 +114,7 @@ func (v *Volume) OpenFile(name string, flag int, perm fs.FileMode) (afero.File, 
 			return cmp.Or[error](v.checkParent(key), syscall.ENOENT)
 		case f.inode.mode.IsDir() && f.isWritable():
 			return syscall.EISDIR
-		case flag&os.O_TRUNC != 0 && f.isWritable() && len(f.inode.data) > 0:
+		case flag&os.O_TRUNC != 0 && f.isWritable() && f.inode.data.size > 0:
 			f.inode.truncate(0)
 			f.inode.replaces = true
 		}

@@ -1,21 +1,25 @@
 package memnet
 
 import (
+	"errors"
 	"io"
 	"net"
+	"net/netip"
 	"os"
 	"slices"
 	"syscall"
 	"time"
 )
 
-// conn is one end of a connection.
-type conn struct {
+// Conn is one end of a connection.
+type Conn struct {
 	network             *Network
 	sockets             *Sockets
 	in, out             *pipe
-	local, remote       Addr
+	local, remote       netip.AddrPort
 	closed, writeClosed bool
+	// needsPort is set at the far end of Sockets.Connect.
+	needsPort bool
 	// trap catches what is written next, and then breaks this end.
 	trap *hold
 
@@ -23,50 +27,81 @@ type conn struct {
 }
 
 // newConnection returns the ends of a connection on two links.
-func newConnection(there, back *link) (near, far *conn) {
+func newConnection(there, back *link, from, to netip.AddrPort) (near, far *Conn) {
 	n := there.from.network
 	out := &pipe{network: n, link: there, resetAt: never}
 	in := &pipe{network: n, link: back, resetAt: never, back: out}
 	out.back = in
-	near = &conn{network: n, in: in, out: out, local: there.from.addr, remote: there.to.addr, readDeadline: never, writeDeadline: never}
-	far = &conn{network: n, in: out, out: in, local: there.to.addr, remote: there.from.addr, readDeadline: never, writeDeadline: never}
+	near = &Conn{network: n, in: in, out: out, local: from, remote: to, readDeadline: never, writeDeadline: never}
+	far = &Conn{network: n, in: out, out: in, local: to, remote: from, readDeadline: never, writeDeadline: never}
 	return near, far
 }
 
-func (c *conn) LocalAddr() net.Addr  { return c.local }
-func (c *conn) RemoteAddr() net.Addr { return c.remote }
+// Ends returns the addresses that TCP would have.
+func (c *Conn) Ends() (local, remote netip.AddrPort) { return c.local, c.remote }
 
-func (c *conn) opError(op string, err error) error {
+func (c *Conn) LocalAddr() net.Addr  { return c.out.link.from.shownAs(c.local) }
+func (c *Conn) RemoteAddr() net.Addr { return c.out.link.to.shownAs(c.remote) }
+
+func (h *Host) shownAs(address netip.AddrPort) net.Addr {
+	if h.network.conditions.Ports {
+		return net.TCPAddrFromAddrPort(address)
+	}
+	return h.addr
+}
+
+func (c *Conn) opError(op string, err error) error {
 	return &net.OpError{Op: op, Net: c.LocalAddr().Network(), Source: c.LocalAddr(), Addr: c.RemoteAddr(), Err: err}
 }
 
-func (c *conn) Read(b []byte) (int, error) {
+func (c *Conn) Read(b []byte) (int, error) {
 	n := c.network
 	n.mu.Lock()
 	defer n.mu.Unlock()
+	now, err := c.awaitInput(len(b) > 0)
+	if err != nil && !errors.Is(err, ErrNoInput) {
+		return 0, c.opError("read", err)
+	}
+	switch count, ended := c.in.read(b, now); {
+	case count > 0, len(b) == 0:
+		return count, nil
+	case ended:
+		return 0, io.EOF
+	}
+	return 0, c.opError("read", syscall.ECONNRESET)
+}
+
+// ErrNoInput says that a socket would have to wait.
+var ErrNoInput = errors.New("nothing has arrived")
+
+// AwaitInput returns nil once Read would not wait, or else net.ErrClosed or os.ErrDeadlineExceeded. Unless wait
+// is set, it returns ErrNoInput in place of waiting.
+func (c *Conn) AwaitInput(wait bool) error {
+	c.network.mu.Lock()
+	defer c.network.mu.Unlock()
+	_, err := c.awaitInput(wait)
+	return err
+}
+
+func (c *Conn) awaitInput(wait bool) (now time.Duration, err error) {
 	defer c.in.alarm.ring()
 	for {
-		now := n.now()
+		now = c.network.now()
+		next := never
+		if c.sockets.host.frozen == 0 {
+			next = c.in.nextReadTime()
+		}
 		switch {
 		case c.closed:
-			return 0, c.opError("read", net.ErrClosed)
+			return now, net.ErrClosed
 		case c.readDeadline <= now:
-			return 0, c.opError("read", os.ErrDeadlineExceeded)
-		case len(b) == 0:
-			return 0, nil
-		case c.sockets.host.frozen > 0:
-			c.in.alarm.sleep(&n.mu, now, c.readDeadline)
-			continue
+			return now, os.ErrDeadlineExceeded
+		case next <= now:
+			return now, nil
+		case !wait:
+			return now, ErrNoInput
 		}
-		switch count, ended := c.in.read(b, now); {
-		case count > 0:
-			return count, nil
-		case ended:
-			return 0, io.EOF
-		case c.in.resetAt <= now:
-			return 0, c.opError("read", syscall.ECONNRESET)
-		}
-		c.in.alarm.sleep(&n.mu, now, min(c.readDeadline, c.in.nextReadTime()))
+		c.in.alarm.sleep(&c.network.mu, now, min(c.readDeadline, next))
 	}
 }
 
@@ -76,7 +111,7 @@ const (
 	fullPause  = time.Millisecond
 )
 
-func (c *conn) Write(b []byte) (int, error) {
+func (c *Conn) Write(b []byte) (int, error) {
 	for {
 		full, err := c.tryWrite(b)
 		if err != nil {
@@ -89,7 +124,7 @@ func (c *conn) Write(b []byte) (int, error) {
 	}
 }
 
-func (c *conn) tryWrite(b []byte) (full bool, err error) {
+func (c *Conn) tryWrite(b []byte) (full bool, err error) {
 	n := c.network
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -114,11 +149,13 @@ func (c *conn) tryWrite(b []byte) (full bool, err error) {
 		c.in.resetIn(n.drawArrival(c.in.link))
 	}
 	c.trap = nil
-	c.out.write(slices.Clone(b))
+	data := slices.Clone(b)
+	n.noteSent(c.out.link, data)
+	c.out.write(data)
 	return false, nil
 }
 
-func (c *conn) Close() error {
+func (c *Conn) Close() error {
 	c.network.mu.Lock()
 	defer c.network.mu.Unlock()
 	if c.closed {
@@ -129,7 +166,7 @@ func (c *conn) Close() error {
 }
 
 // CloseWrite ends the stream to the peer, as that of net.TCPConn does.
-func (c *conn) CloseWrite() error {
+func (c *Conn) CloseWrite() error {
 	c.network.mu.Lock()
 	defer c.network.mu.Unlock()
 	if c.closed {
@@ -140,12 +177,12 @@ func (c *conn) CloseWrite() error {
 	return nil
 }
 
-func (c *conn) close() {
+func (c *Conn) close() {
 	if c.closed {
 		return
 	}
 	c.closed = true
-	c.sockets.conns = slices.DeleteFunc(c.sockets.conns, func(other *conn) bool { return other == c })
+	c.sockets.conns = slices.DeleteFunc(c.sockets.conns, func(other *Conn) bool { return other == c })
 	c.in.unread = true
 	c.in.sent = nil
 	c.in.size = 0
@@ -153,22 +190,22 @@ func (c *conn) close() {
 	c.out.write(nil)
 }
 
-func (c *conn) SetDeadline(t time.Time) error {
+func (c *Conn) SetDeadline(t time.Time) error {
 	if err := c.SetReadDeadline(t); err != nil {
 		return err
 	}
 	return c.SetWriteDeadline(t)
 }
 
-func (c *conn) SetReadDeadline(t time.Time) error {
+func (c *Conn) SetReadDeadline(t time.Time) error {
 	return c.setDeadline(&c.readDeadline, t)
 }
 
-func (c *conn) SetWriteDeadline(t time.Time) error {
+func (c *Conn) SetWriteDeadline(t time.Time) error {
 	return c.setDeadline(&c.writeDeadline, t)
 }
 
-func (c *conn) setDeadline(deadline *time.Duration, t time.Time) error {
+func (c *Conn) setDeadline(deadline *time.Duration, t time.Time) error {
 	c.network.mu.Lock()
 	defer c.network.mu.Unlock()
 	if c.closed {
@@ -176,7 +213,8 @@ func (c *conn) setDeadline(deadline *time.Duration, t time.Time) error {
 	}
 	*deadline = c.network.toNetworkClock(t)
 	if deadline == &c.readDeadline {
-		c.in.alarm.ring()
+		now := c.network.now()
+		c.in.alarm.ringAt(now, max(now, *deadline))
 	}
 	return nil
 }

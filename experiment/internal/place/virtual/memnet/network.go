@@ -8,10 +8,10 @@ package memnet
 import (
 	"fmt"
 	"math/rand/v2"
-	"net"
 	"sync"
 	"time"
 
+	"github.com/stalemate-io/stalemate/experiment/internal/seeded"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -26,7 +26,7 @@ type Conditions struct {
 	// CalmAfter, unless it is 0, is for how long after the start or a trouble the times of UpTo last. Then they
 	// are brief until the next trouble. So a store that cannot work with them is not blamed for failing to recover.
 	CalmAfter time.Duration
-	// Ports gives the addresses of connections a port, as those of TCP have.
+	// Ports makes the addresses of Sockets.Listener and of connections those of TCP, in place of names.
 	Ports bool
 }
 
@@ -40,9 +40,13 @@ type Network struct {
 	switched   time.Duration // when troubled was last set
 	hadPackets bool
 	hosts      map[string]*Host
+	inOrder    []*Host
+	portsGiven int
 	links      map[systems.Link]*link
 	// blocked are the pipes that hold something back.
 	blocked []*pipe
+	// observer may be nil.
+	observer func(from, to Addr, data []byte)
 }
 
 // link carries what one host sends to another, or to itself.
@@ -59,8 +63,9 @@ type link struct {
 // New returns a network of hosts that are all down.
 func New(names []string, c Conditions, rng *rand.Rand) *Network {
 	n := &Network{began: time.Now(), rng: rng, conditions: c, hosts: map[string]*Host{}, links: map[systems.Link]*link{}}
-	for _, name := range names {
-		n.hosts[name] = &Host{network: n, addr: Addr(name)}
+	for i, name := range names {
+		n.hosts[name] = &Host{network: n, addr: Addr(name), ip: addressOfHost(i), everBound: map[binding]bool{}, inboxes: map[binding][]packet{}}
+		n.inOrder = append(n.inOrder, n.hosts[name])
 	}
 	for _, from := range names {
 		for _, to := range names {
@@ -79,16 +84,17 @@ func (a Addr) String() string { return string(a) }
 // Host returns the host with a name.
 func (n *Network) Host(name string) *Host { return n.hosts[name] }
 
-// linkTo returns the link from a host to an address, whose port does not matter.
-func (n *Network) linkTo(from *Host, address string) (*link, error) {
-	if l := n.links[systems.Link{From: string(from.addr), To: address}]; l != nil {
-		return l, nil
+func (h *Host) linkTo(other *Host) *link {
+	return h.network.links[systems.Link{From: string(h.addr), To: string(other.addr)}]
+}
+
+// Observe has a function called with each message that is sent. It must be called before any host is up.
+func (n *Network) Observe(observer func(from, to Addr, data []byte)) { n.observer = observer }
+
+func (n *Network) noteSent(l *link, data []byte) {
+	if n.observer != nil {
+		n.observer(l.from.addr, l.to.addr, data)
 	}
-	name, _, _ := net.SplitHostPort(address) // an address without a port has no name here
-	if l := n.links[systems.Link{From: string(from.addr), To: name}]; l != nil {
-		return l, nil
-	}
-	return nil, &net.DNSError{Err: "no such node", Name: address, IsNotFound: true}
 }
 
 // SetTroubled switches late messages and lost packets on or off.
@@ -117,7 +123,7 @@ func (n *Network) upTo(longest time.Duration) time.Duration {
 }
 
 // now is the clock by which messages are due.
-func (n *Network) now() time.Duration { return time.Since(n.began) }
+func (n *Network) now() time.Duration { return seeded.Now().Sub(n.began) }
 
 // loopbackLatency is how long a message takes from a host to itself.
 const loopbackLatency = 20 * time.Microsecond

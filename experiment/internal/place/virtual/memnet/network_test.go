@@ -293,13 +293,13 @@ func TestPeersLearnOfAPowerLossOnlyWhenTheHostIsBack(t *testing.T) {
 func TestConnectionsCanHavePortsAndBeHalfClosed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPair(Conditions{Ports: true}, 1)
-		for _, want := range []Addr{"a:49152", "a:49153"} {
+		for _, want := range []string{"10.77.0.1:49152", "10.77.0.1:49153"} {
 			near, far, err := p.connect()
 			must(t, err)
-			if far.RemoteAddr() != want || near.LocalAddr() != want || near.RemoteAddr() != Addr("b:80") {
+			if far.RemoteAddr().String() != want || near.LocalAddr().String() != want || near.RemoteAddr().String() != "10.77.0.2:80" {
 				t.Errorf("%v is connected to %v", far.RemoteAddr(), near.RemoteAddr())
 			}
-			must(t, near.(*conn).CloseWrite())
+			must(t, near.(*Conn).CloseWrite())
 			_, err = next(far)
 			must(t, err)
 			_, _ = far.Write([]byte("back"))

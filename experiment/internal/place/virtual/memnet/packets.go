@@ -2,6 +2,7 @@ package memnet
 
 import (
 	"net"
+	"net/netip"
 	"os"
 	"slices"
 	"sort"
@@ -11,8 +12,11 @@ import (
 // packet is a message that may be lost, and may overtake others.
 type packet struct {
 	from Addr
-	data []byte
-	due  time.Duration
+	// source is the address of its sender in UDP, and to where it is received.
+	source netip.AddrPort
+	to     binding
+	data   []byte
+	due    time.Duration
 }
 
 // frozenPacket is a packet of a frozen host.
@@ -21,7 +25,7 @@ type frozenPacket struct {
 	packet
 }
 
-// mostQueued is how many packets may be under way to a host, or wait there. Further ones are lost.
+// mostQueued is how many packets may be under way to a socket, or wait there. Further ones are lost.
 const mostQueued = 4096
 
 // send sends a packet, unless its sender is frozen or a hold catches it.
@@ -50,91 +54,175 @@ func (n *Network) CarriedPackets() bool {
 func (n *Network) transmit(l *link, p packet) {
 	l.countMessage()
 	to := l.to
+	inbox := to.inboxes[p.to]
 	lost := n.troubled && l.from != to && n.rng.Float64() < n.conditions.Loss
-	if l.cut || lost || len(to.inbox) >= mostQueued {
+	if l.cut || lost || len(inbox) >= mostQueued {
 		return
 	}
 	p.due = n.drawArrival(l)
-	place := sort.Search(len(to.inbox), func(i int) bool { return to.inbox[i].due > p.due })
-	to.inbox = slices.Insert(to.inbox, place, p)
-	if to.sockets != nil {
-		to.sockets.packets.alarm.ringAt(n.now(), p.due)
+	place := sort.Search(len(inbox), func(i int) bool { return inbox[i].due > p.due })
+	to.inboxes[p.to] = slices.Insert(inbox, place, p)
+	if to.sockets != nil && to.sockets.packetConns[p.to] != nil {
+		to.sockets.packetConns[p.to].alarm.ringAt(n.now(), p.due)
 	}
 }
 
-type packetConn struct {
-	*Sockets
+// PacketConn sends and receives packets.
+type PacketConn struct {
+	sockets      *Sockets
+	host         *Host
+	binding      binding
 	closed       bool
 	readDeadline time.Duration
 	alarm        alarm
 }
 
-func (c *packetConn) LocalAddr() net.Addr { return c.host.addr }
+// PacketConn receives the packets for all ports that the host has never bound.
+func (s *Sockets) PacketConn() net.PacketConn { return s.packets }
 
-func (c *packetConn) opError(op string, err error) error {
+// ListenPacket binds an address. The port 0 stands for any.
+func (s *Sockets) ListenPacket(address netip.AddrPort) (*PacketConn, error) {
+	s.host.network.mu.Lock()
+	defer s.host.network.mu.Unlock()
+	b, err := s.bind(udp, address)
+	if err != nil {
+		return nil, err
+	}
+	return s.newPacketConn(b), nil
+}
+
+// newPacketConn loses the packets that have arrived while nobody listened.
+func (s *Sockets) newPacketConn(b binding) *PacketConn {
+	h := s.host
+	now := h.network.now()
+	h.inboxes[b] = slices.DeleteFunc(h.inboxes[b], func(p packet) bool { return p.due <= now })
+	s.packetConns[b] = &PacketConn{sockets: s, host: h, binding: b, readDeadline: never}
+	return s.packetConns[b]
+}
+
+// Source returns the address from which it sends to another, or with the zero value the one that it has bound.
+func (c *PacketConn) Source(to netip.AddrPort) netip.AddrPort {
+	if !to.IsValid() {
+		return c.binding.address
+	}
+	return c.host.sourceFor(c.binding.address, asDestination(to))
+}
+
+func (c *PacketConn) LocalAddr() net.Addr { return c.host.addr }
+
+func (c *PacketConn) opError(op string, err error) error {
 	return &net.OpError{Op: op, Net: c.host.addr.Network(), Source: c.host.addr, Err: err}
 }
 
 // ReadFrom cuts a packet that is longer than b, as UDP does. Packets may have any size.
-func (c *packetConn) ReadFrom(b []byte) (int, net.Addr, error) {
+func (c *PacketConn) ReadFrom(b []byte) (int, net.Addr, error) {
+	p, err := c.receive()
+	if err != nil {
+		return 0, nil, c.opError("read", err)
+	}
+	return copy(b, p.data), p.from, nil
+}
+
+// Receive is like ReadFrom, with the addresses of UDP.
+func (c *PacketConn) Receive() (data []byte, from netip.AddrPort, err error) {
+	p, err := c.receive()
+	return p.data, p.source, err
+}
+
+func (c *PacketConn) receive() (packet, error) {
 	h := c.host
-	n := h.network
-	n.mu.Lock()
-	defer n.mu.Unlock()
+	h.network.mu.Lock()
+	defer h.network.mu.Unlock()
+	if err := c.awaitInput(true); err != nil {
+		return packet{}, err
+	}
+	p := h.inboxes[c.binding][0]
+	h.inboxes[c.binding] = slices.Delete(h.inboxes[c.binding], 0, 1)
+	return p, nil
+}
+
+// AwaitInput is like that of Conn.
+func (c *PacketConn) AwaitInput(wait bool) error {
+	c.host.network.mu.Lock()
+	defer c.host.network.mu.Unlock()
+	return c.awaitInput(wait)
+}
+
+func (c *PacketConn) awaitInput(wait bool) error {
+	n := c.host.network
 	defer c.alarm.ring()
 	for {
 		now := n.now()
 		next := never
-		if len(h.inbox) > 0 && h.frozen == 0 {
-			next = h.inbox[0].due
+		if inbox := c.host.inboxes[c.binding]; len(inbox) > 0 && c.host.frozen == 0 {
+			next = inbox[0].due
 		}
 		switch {
 		case c.closed:
-			return 0, nil, c.opError("read", net.ErrClosed)
+			return net.ErrClosed
 		case c.readDeadline <= now:
-			return 0, nil, c.opError("read", os.ErrDeadlineExceeded)
+			return os.ErrDeadlineExceeded
 		case next <= now:
-			p := h.inbox[0]
-			h.inbox = slices.Delete(h.inbox, 0, 1)
-			return copy(b, p.data), p.from, nil
+			return nil
+		case !wait:
+			return ErrNoInput
 		}
 		c.alarm.sleep(&n.mu, now, min(next, c.readDeadline))
 	}
 }
 
-func (c *packetConn) WriteTo(b []byte, to net.Addr) (int, error) {
+func (c *PacketConn) WriteTo(b []byte, to net.Addr) (int, error) {
+	address, err := c.sockets.resolve(to.String())
+	if err == nil {
+		err = c.Send(b, address)
+	}
+	if err != nil {
+		return 0, c.opError("write", err)
+	}
+	return len(b), nil
+}
+
+// Send is like WriteTo. It returns syscall.ECONNREFUSED if the address leads to no host.
+func (c *PacketConn) Send(b []byte, to netip.AddrPort) error {
 	n := c.host.network
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if c.closed {
-		return 0, c.opError("write", net.ErrClosed)
+		return net.ErrClosed
 	}
-	l, err := n.linkTo(c.host, to.String())
+	to = asDestination(to)
+	l, err := c.host.routeTo(udp, to)
 	if err != nil {
-		return 0, c.opError("write", err)
+		return err
 	}
-	n.send(l, packet{from: c.host.addr, data: slices.Clone(b)})
-	return len(b), nil
+	p := packet{from: c.host.addr, source: c.Source(to), data: slices.Clone(b)}
+	p.to, _ = l.to.bindingFor(udp, to)
+	n.noteSent(l, p.data)
+	n.send(l, p)
+	return nil
 }
 
-func (c *packetConn) Close() error {
+func (c *PacketConn) Close() error {
 	c.host.network.mu.Lock()
 	defer c.host.network.mu.Unlock()
 	c.close()
 	return nil
 }
 
-func (c *packetConn) close() {
+func (c *PacketConn) close() {
+	if !c.closed {
+		delete(c.sockets.packetConns, c.binding)
+	}
 	c.closed = true
 	c.alarm.ring()
 }
 
-func (c *packetConn) SetDeadline(t time.Time) error { return c.SetReadDeadline(t) }
+func (c *PacketConn) SetDeadline(t time.Time) error { return c.SetReadDeadline(t) }
 
 // SetWriteDeadline does nothing, since a write never waits.
-func (c *packetConn) SetWriteDeadline(time.Time) error { return nil }
+func (c *PacketConn) SetWriteDeadline(time.Time) error { return nil }
 
-func (c *packetConn) SetReadDeadline(t time.Time) error {
+func (c *PacketConn) SetReadDeadline(t time.Time) error {
 	n := c.host.network
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -18,7 +18,7 @@ type pipe struct {
 	// hold keeps all that is waiting, until it is released.
 	hold *hold
 	// unaccepted is the far end, if the dial has not reached its host yet.
-	unaccepted *conn
+	unaccepted *Conn
 
 	// resetAt is when the reader learns that the connection is broken.
 	resetAt time.Duration

@@ -1,0 +1,73 @@
+package bubble
+
+import (
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual/memnet"
+	"github.com/stalemate-io/stalemate/experiment/internal/seeded"
+	"github.com/stalemate-io/stalemate/runs"
+)
+
+// This file tells whether two plays of a trial were the same run.
+
+// messagesFile has a line for each message that a node has sent. Trials of a search do not write it.
+const messagesFile = "messages.txt"
+
+// messageLister returns an observer of the network that writes the lines of messagesFile.
+func messageLister(w io.Writer) func(from, to memnet.Addr, data []byte) {
+	began := time.Now()
+	return func(from, to memnet.Addr, data []byte) {
+		fmt.Fprintf(w, "%v after the start, %s sent %s %d bytes with the checksum %08x\n", seeded.Now().Sub(began), from, to, len(data), crc32.ChecksumIEEE(data))
+	}
+}
+
+// ComparePlays returns the first line that differs in the messages, the logs and the histories of two runs. It
+// returns "" if they are the same.
+func ComparePlays(firstDir, secondDir string) (string, error) {
+	var differences []string
+	for _, name := range []string{messagesFile, runs.ServersFile, runs.HistoryFile} {
+		first, err := readIfPresent(filepath.Join(firstDir, name))
+		second, other := readIfPresent(filepath.Join(secondDir, name))
+		if err = errors.Join(err, other); err != nil {
+			return "", err
+		}
+		if first != second {
+			differences = append(differences, name+firstDifference(first, second))
+		}
+	}
+	return strings.Join(differences, "\n"), nil
+}
+
+func readIfPresent(name string) (string, error) {
+	text, err := os.ReadFile(name)
+	if errors.Is(err, fs.ErrNotExist) {
+		return "", nil
+	}
+	return string(text), err
+}
+
+// firstDifference returns the number of the line in which two texts begin to differ, and that part of both.
+func firstDifference(first, second string) string {
+	const context = 100
+	same := 0
+	for same < min(len(first), len(second)) && first[same] == second[same] {
+		same++
+	}
+	from := max(same-context, strings.LastIndexByte(first[:same], '\n')+1)
+	excerpt := func(text string) string {
+		if from == len(text) {
+			return "(the end)"
+		}
+		line, _, _ := strings.Cut(text[from:min(len(text), same+context)], "\n")
+		return strings.ToValidUTF8(line, "")
+	}
+	return fmt.Sprintf(":%d\n  first   %s\n  second  %s", 1+strings.Count(first[:same], "\n"), excerpt(first), excerpt(second))
+}

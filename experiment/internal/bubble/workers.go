@@ -1,0 +1,141 @@
+package bubble
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"os"
+	"os/exec"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/stalemate-io/stalemate/experiment/internal/seeded"
+	"github.com/stalemate-io/stalemate/internal/testreports"
+)
+
+// This file provides a lab with workers. Those with the seeded runtime do one run each, so that nothing is left
+// of an earlier one, not even in a package variable. The others do many.
+
+var seededFlag = flag.Bool("stalemate.seeded", true, "run trials with the seeded runtime; false needs no further build")
+
+// seededBuild is done once for all tests.
+var seededBuild struct {
+	sync.Once
+	program seeded.Program
+	err     error
+}
+
+// seededProgram returns the test with the seeded runtime, or says why there is none and returns "".
+func seededProgram(t *testing.T) seeded.Program {
+	t.Helper()
+	err := errors.New("-stalemate.seeded is false")
+	if *seededFlag {
+		seededBuild.Do(func() { seededBuild.program, seededBuild.err = buildInTime(t) })
+		err = seededBuild.err
+	}
+	if err == nil {
+		return seededBuild.program
+	}
+	t.Logf("stalemate: without the seeded runtime (%v), a seed does not repeat a run, nodes must stop by themselves, and faults reach neither package net nor Node.Dir", err)
+	return ""
+}
+
+func buildInTime(t *testing.T) (seeded.Program, error) {
+	ctx := t.Context()
+	if deadline, ok := t.Deadline(); ok {
+		var cancel func()
+		ctx, cancel = context.WithTimeoutCause(ctx, time.Until(deadline)/2, errors.New("its build took half of the -timeout of go test, and goes on next time"))
+		defer cancel()
+	}
+	return seeded.Build(ctx, testreports.PackageDir, func() {
+		t.Log("stalemate: building the test with the seeded runtime; the first time, that compiles all packages again")
+	})
+}
+
+// attemptOnWorker has a worker do a request.
+func (l *Lab) attemptOnWorker(ctx context.Context, r request, enough func() bool) (*attempt, error) {
+	if l.IsSeeded() {
+		return l.attemptSeeded(ctx, r, enough)
+	}
+	p, isNew, err := l.idleOrNewWorker()
+	if err != nil {
+		return nil, err
+	}
+	a := p.serveRequest(ctx, r, enough)
+	a.ready = a.ready || !isNew
+	if a.done != nil && (a.done.Left != "" || ctx.Err() != nil) { // what is left would slow it, or it may have been killed
+		_ = p.stop()
+	} else if a.done != nil {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		l.idle = append(l.idle, p)
+	}
+	return a, ctx.Err()
+}
+
+// ownDir is the temporary directory of a seeded worker, which it inherits as a descriptor. So the paths in
+// it are the same in each play, even for workers side by side.
+const ownDir = "/proc/self/fd/3"
+
+func (l *Lab) attemptSeeded(ctx context.Context, r request, enough func() bool) (*attempt, error) {
+	x, err := newExperiment(l.store, r.Flags)
+	if err != nil {
+		return nil, err
+	}
+	day, err := x.day()
+	if err != nil {
+		return nil, err
+	}
+	select {
+	case l.processors <- struct{}{}:
+		defer func() { <-l.processors }()
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+	name, err := os.MkdirTemp(l.dir, "worker")
+	if err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(name)
+	dir, err := os.Open(name)
+	if err != nil {
+		return nil, err
+	}
+	defer dir.Close()
+	cmd := l.program.Command(x.Seed, day)
+	cmd.ExtraFiles = []*os.File{dir}
+	cmd.Env = append(cmd.Env, "TMPDIR="+ownDir)
+	p, err := startProcess(cmd, l.assignment, ownDir)
+	if err != nil {
+		return nil, err
+	}
+	a := p.serveRequest(ctx, r, enough)
+	if a.done != nil {
+		_ = p.stop() // its run has been reported
+	}
+	return a, ctx.Err()
+}
+
+func (l *Lab) idleOrNewWorker() (p *process, isNew bool, err error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if last := len(l.idle) - 1; last >= 0 {
+		p = l.idle[last]
+		l.idle = l.idle[:last]
+		return p, false, nil
+	}
+	self, err := os.Executable()
+	if err != nil {
+		return nil, true, err
+	}
+	p, err = startProcess(exec.Command(self), l.assignment, l.dir)
+	return p, true, err
+}
+
+// close ends the workers. No run may be in progress.
+func (l *Lab) close() {
+	for _, p := range l.idle {
+		_ = p.stop() // its runs have been reported
+	}
+}

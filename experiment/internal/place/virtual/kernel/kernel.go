@@ -1,0 +1,94 @@
+// Package kernel answers the system calls of nodes under the seeded runtime. Their sockets are those of package
+// memnet. Their files are real, and each change of one is also made on a disk of package memdisk, which has the
+// faults. Calls that it does not know go to the real kernel.
+//
+// Only one goroutine runs at a time, and it is not interrupted unless it waits. The locks are for the race detector.
+package kernel
+
+import (
+	"cmp"
+	"io"
+	"sync"
+
+	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual/memdisk"
+	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual/memnet"
+	"github.com/stalemate-io/stalemate/experiment/internal/seeded"
+)
+
+// Kernel implements seeded.Kernel. Its zero value has no process.
+type Kernel struct {
+	mu        sync.Mutex
+	processes map[seeded.Process]*Process
+	descriptors
+}
+
+// Process is one start of a node.
+type Process struct {
+	Hostname string
+	Sockets  *memnet.Sockets
+	// Files has the mirror of Dir, which is an absolute path without symbolic links.
+	Files *memdisk.Volume
+	Dir   string
+	// Stdout and Stderr take what it writes to these descriptors.
+	Stdout, Stderr io.Writer
+	// Exit and Panic are called by the goroutine that does that, which then never runs again.
+	Exit  func(status int)
+	Panic func(value any)
+
+	// The kernel's lock guards the rest.
+	ended bool
+	Habits
+}
+
+// Habits say how a process has used its directory.
+type Habits struct {
+	// LockedRecords is set if it has taken a lock with F_SETLK, which belongs to the whole real process.
+	LockedRecords bool
+	// WroteMapped is set if it has mapped a file for writing.
+	WroteMapped bool
+}
+
+// Add makes the system calls of some goroutines those of a process.
+func (k *Kernel) Add(id seeded.Process, p *Process) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if k.processes == nil {
+		k.processes = map[seeded.Process]*Process{}
+	}
+	k.processes[id] = p
+}
+
+// End frees the locks, files and mappings of a process, and keeps it from its directory.
+func (k *Kernel) End(p *Process) Habits {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	p.ended = true
+	seeded.AsKernel(func() { k.release(p) })
+	return p.Habits
+}
+
+// caller returns the process of the calling goroutine, or nil for stalemate itself.
+func (k *Kernel) caller() *Process {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return k.processes[seeded.Current()]
+}
+
+func (k *Kernel) Lookup(name string) (ip [4]byte, found bool) {
+	p := k.caller()
+	if p == nil {
+		return ip, false
+	}
+	address, found := p.Sockets.Lookup(cmp.Or(name, p.Hostname))
+	return address.As4(), found
+}
+
+func (k *Kernel) Exit(status int) {
+	seeded.AsKernel(func() { k.caller().Exit(status) })
+	select {}
+}
+
+func (k *Kernel) Panic(value any) {
+	seeded.AsKernel(func() { k.caller().Panic(value) })
+	select {}
+}

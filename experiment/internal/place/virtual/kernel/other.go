@@ -1,0 +1,14 @@
+//go:build !(linux && amd64)
+
+package kernel
+
+import "github.com/stalemate-io/stalemate/experiment/internal/seeded"
+
+// No program has the seeded runtime here, so no system call arrives.
+
+type descriptors struct{}
+
+func (*descriptors) release(*Process) {}
+
+func (*Kernel) SystemCall(*seeded.SystemCall) (result, errno uintptr)     { panic("unreachable") }
+func (*Kernel) Poll(seeded.PollOp, uintptr, int, int64) seeded.PollResult { panic("unreachable") }

@@ -1,0 +1,127 @@
+package virtual
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"runtime"
+	"runtime/pprof"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual/kernel"
+	"github.com/stalemate-io/stalemate/experiment/internal/seeded"
+	"github.com/stalemate-io/stalemate/internal/crash"
+	"github.com/stalemate-io/stalemate/places/local"
+)
+
+// process is one start of a node.
+type process struct {
+	Start
+	kernel.Process
+	node *node
+	// ctx has the labels of the start, and is over once it has crashed.
+	ctx     context.Context
+	cancel  context.CancelFunc
+	crashed atomic.Bool
+	// erred is set once it has got an injected error, after which it may give up.
+	erred  atomic.Bool
+	server *Server // nil until it has started; the node's lock guards it
+}
+
+var starts atomic.Int64
+
+func newProcess(n *node) *process {
+	place := n.cluster.place
+	p := &process{node: n, Start: Start{Node: n.name, Number: starts.Add(1)}}
+	p.Process = kernel.Process{
+		Hostname: n.name, Sockets: n.host.Boot(), Files: n.disk.Mount(), Dir: n.dir.real,
+		Stdout: place.Supervisor.StandardOutput(p.newOutput()), Stderr: p.newOutput(), Exit: p.exit, Panic: p.panicked,
+	}
+	labels := pprof.Labels(NodeLabel, n.name, NumberLabel, strconv.FormatInt(p.Number, 10))
+	p.ctx, p.cancel = context.WithCancel(pprof.WithLabels(context.Background(), labels))
+	place.Kernel.Add(p.goroutines(), &p.Process)
+	return p
+}
+
+func (p *process) newOutput() io.Writer { return &output{log: p.node.log, muted: &p.crashed} }
+
+func (p *process) goroutines() seeded.Process { return seeded.Process(p.Number) }
+
+// runUserCode runs the user's code. The goroutines that it starts inherit the labels.
+func (p *process) runUserCode(f func()) { p.runAmong(p.goroutines(), f) }
+
+func (p *process) runAmong(goroutines seeded.Process, f func()) {
+	goroutines.Go(func() {
+		pprof.SetGoroutineLabels(p.ctx)
+		f()
+	})
+}
+
+// cleanupTime is for how long the functions of context.AfterFunc may run, under the seeded runtime.
+const cleanupTime = 10 * time.Second
+
+// endContext ends that of a process which has crashed. A test may have asked context.AfterFunc to take the node out
+// of some package variable then. So those functions get new goroutines, which reach no other node and no disk.
+func (p *process) endContext() {
+	cleaners := seeded.Process(starts.Add(1))
+	p.node.cluster.place.Kernel.Add(cleaners, &p.Process)
+	p.runAmong(cleaners, p.cancel)
+	if seeded.Active() {
+		time.AfterFunc(cleanupTime, cleaners.Kill)
+	}
+}
+
+// Exit is the end of a node by its own doing.
+type Exit struct {
+	Start
+	Status int
+	// Line says why in one line. Text has the stack of a panic, or else the end of the log.
+	Line, Text string
+	// WrongType is set for the panic of a type assertion.
+	WrongType bool
+}
+
+func (p *process) exit(status int) {
+	tail := local.Tail(p.node.log.path, tailLines)
+	p.endByItself(Exit{Start: p.Start, Status: status, Line: crash.Line(tail, status), Text: tail})
+}
+
+func (p *process) panicked(value any) {
+	const statusOfPanic = 2
+	e := Exit{Start: p.Start, Status: statusOfPanic, Text: fmt.Sprintf("panic: %v\n%s", value, stackOfPanic())}
+	e.Line, _, _ = strings.Cut(e.Text, "\n")
+	if err, ok := value.(error); ok {
+		e.WrongType = errors.As(err, new(*runtime.TypeAssertionError))
+	}
+	fmt.Fprint(p.newOutput(), e.Text)
+	p.endByItself(e)
+}
+
+// stackOfPanic returns the calls that led to the caller's panic. It has no addresses, so all plays have the same.
+func stackOfPanic() string {
+	const mostFrames = 48
+	addresses := make([]uintptr, mostFrames)
+	frames := runtime.CallersFrames(addresses[:runtime.Callers(0, addresses)])
+	var stack strings.Builder
+	reached := false
+	for frame, more := frames.Next(); more; frame, more = frames.Next() { // the last is the runtime's
+		if reached {
+			fmt.Fprintf(&stack, "  %s()\n  \t%s:%d\n", frame.Function, frame.File, frame.Line)
+		}
+		reached = reached || frame.Function == "runtime.gopanic"
+	}
+	return stack.String()
+}
+
+// endByItself ends the run, unless the node had a reason: the fault that gave it an error starts it again.
+func (p *process) endByItself(e Exit) {
+	if p.erred.Load() || p.crashed.Load() {
+		p.node.crash(p)
+		return
+	}
+	p.node.cluster.place.Supervisor.Exited(e)
+}

@@ -1,0 +1,10 @@
+package syscall
+
+import "runtime"
+
+//go:nosplit
+//go:norace
+func seededCall(number, a1, a2, a3, a4, a5, a6 uintptr) (r1, r2 uintptr, err Errno) {
+	result, errno := runtime.SeededSystemCall(number, a1, a2, a3, a4, a5, a6)
+	return result, 0, Errno(errno)
+}

@@ -1,0 +1,135 @@
+package seeded
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"time"
+
+	"github.com/stalemate-io/stalemate/places/local"
+)
+
+// Program is the file of a test with the seeded runtime.
+type Program string
+
+// Command returns one that starts the program with a seed, on a day. Some programs seed themselves from the
+// clock, so that starts within the first second of the day, depending on the seed.
+func (p Program) Command(seed int64, day time.Time) *exec.Cmd {
+	markUsed(p)
+	start := day.Add(time.Duration(uint64(seed)%1e6) * time.Microsecond)
+	cmd := exec.Command(string(p))
+	cmd.Env = append(os.Environ(), fmt.Sprint(seedVariable, "=", uint64(seed)), fmt.Sprint(clockVariable, "=", start.UnixNano()), "GOMAXPROCS=1")
+	return cmd
+}
+
+// Build returns the running test with the seeded runtime. dir is the directory of the test's
+// package. It calls announce if the program is not in the cache. The error says why there can be none.
+func Build(ctx context.Context, dir string, announce func()) (program Program, err error) {
+	if err := checkSupported(); err != nil {
+		return "", err
+	}
+	self, err := sumOfFile("/proc/self/exe")
+	if err != nil {
+		return "", err
+	}
+	cache, err := cacheDir()
+	if err != nil {
+		return "", err
+	}
+	program = Program(filepath.Join(cache, self+programSuffix))
+	if markUsed(program) {
+		return program, nil
+	}
+	tool, err := findGo(ctx, dir)
+	if err != nil {
+		return "", err
+	}
+	announce()
+	lock, err := awaitLock(ctx, filepath.Join(cache, "lock")) // so that two tests do not both compile the standard library
+	if err != nil {
+		return "", err
+	}
+	defer lock.Close()
+	if markUsed(program) {
+		return program, nil
+	}
+	removeUnused(cache)
+	scratch := filepath.Join(cache, "scratch")
+	if err := os.MkdirAll(scratch, 0o777); err != nil {
+		return "", err
+	}
+	defer os.RemoveAll(scratch)
+	built := filepath.Join(scratch, "seeded")
+	checked := make(chan error)
+	go func() { checked <- tool.checkSource(ctx, self, filepath.Join(scratch, "plain")) }()
+	err = tool.buildSeeded(ctx, cache, built)
+	if unlike := <-checked; err == nil {
+		err = unlike
+	}
+	if err != nil {
+		return "", err
+	}
+	return program, os.Rename(built, string(program))
+}
+
+const programSuffix = ".test"
+
+// userCache is read before any test has changed the environment.
+var userCache, errNoUserCache = os.UserCacheDir()
+
+func cacheDir() (string, error) {
+	if errNoUserCache != nil {
+		return "", errNoUserCache
+	}
+	dir := filepath.Join(userCache, "stalemate", "seeded")
+	return dir, os.MkdirAll(dir, 0o777)
+}
+
+func sumOfFile(name string) (string, error) {
+	f, err := os.Open(name)
+	if err != nil {
+		return "", err
+	}
+	defer f.Close()
+	sum := sha256.New()
+	_, err = io.Copy(sum, f)
+	return fmt.Sprintf("%.16x", sum.Sum(nil)), err
+}
+
+// markUsed reports whether a program is in the cache.
+func markUsed(p Program) bool { return os.Chtimes(string(p), time.Time{}, time.Now()) == nil }
+
+// keepFor is how long a program stays in the cache after its last use. Each change of the source
+// makes a new one, and the go command keeps what it has compiled for much longer.
+const keepFor = time.Hour
+
+func removeUnused(cache string) {
+	entries, _ := os.ReadDir(cache) // the build reports a directory that cannot be used
+	for _, e := range entries {
+		if info, err := e.Info(); err == nil && filepath.Ext(e.Name()) == programSuffix && time.Since(info.ModTime()) > keepFor {
+			_ = os.Remove(filepath.Join(cache, e.Name())) // the next build tries again
+		}
+	}
+}
+
+func awaitLock(ctx context.Context, name string) (*os.File, error) {
+	f, err := os.OpenFile(name, os.O_CREATE|os.O_RDWR, 0o666)
+	if err != nil {
+		return nil, err
+	}
+	for {
+		ours, err := local.Lock(f)
+		if ours {
+			return f, nil
+		}
+		if err != nil || ctx.Err() != nil {
+			return nil, errors.Join(err, context.Cause(ctx), f.Close())
+		}
+		time.Sleep(50 * time.Millisecond)
+	}
+}

@@ -1,0 +1,18 @@
+package seeded
+
+import "syscall"
+
+// PassOn makes the call for real.
+func (c *SystemCall) PassOn() (int, error) {
+	args := c.Args
+	for i := range args { // no function is called from here on, so the stack stays where it is
+		if c.onStack[i] != nil {
+			args[i] = uintptr(c.onStack[i])
+		}
+	}
+	result, _, errno := syscall.Syscall6(c.Number, args[0], args[1], args[2], args[3], args[4], args[5])
+	if errno != 0 {
+		return 0, errno
+	}
+	return int(result), nil
+}

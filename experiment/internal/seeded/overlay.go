@@ -1,0 +1,141 @@
+package seeded
+
+import (
+	"bytes"
+	"cmp"
+	"embed"
+	"encoding/json"
+	"fmt"
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+var (
+	//go:embed all:_goroot
+	addedFiles embed.FS
+	//go:embed hooks.go
+	hooksSource []byte
+)
+
+// writeOverlay writes the overlay for an installed Go to a directory, and returns the file for the flag -overlay.
+func writeOverlay(goroot, dir string) (string, error) {
+	source := filepath.Join(goroot, "src")
+	files, err := overlayFiles(os.DirFS(source))
+	if err != nil {
+		return "", err
+	}
+	var overlay struct{ Replace map[string]string }
+	overlay.Replace = map[string]string{}
+	for name, text := range files {
+		file := filepath.Join(dir, strings.ReplaceAll(name, "/", "-"))
+		overlay.Replace[filepath.Join(source, name)] = file
+		if err := os.WriteFile(file, text, 0o666); err != nil {
+			return "", err
+		}
+	}
+	text, _ := json.Marshal(overlay) // strings can be encoded
+	file := filepath.Join(dir, "overlay.json")
+	return file, os.WriteFile(file, text, 0o666)
+}
+
+// overlayFiles returns the changed and the added files, by their paths in Go's source.
+func overlayFiles(source fs.FS) (map[string][]byte, error) {
+	files := map[string][]byte{"runtime/seeded_hooks.go": bytes.Replace(hooksSource, []byte("package seeded"), []byte("package runtime"), 1)}
+	for _, c := range changes {
+		for _, p := range c.places {
+			var err error
+			if files[p.file] == nil {
+				files[p.file], err = readWithImport(source, p.file)
+			}
+			if err == nil {
+				files[p.file], err = p.insertInto(files[p.file])
+			}
+			if err != nil {
+				return nil, fmt.Errorf("%s: %w (%s)", p.file, err, c.reason)
+			}
+		}
+	}
+	added, _ := fs.Sub(addedFiles, "_goroot") // the name is valid
+	return files, fs.WalkDir(added, ".", func(name string, entry fs.DirEntry, err error) error {
+		if err == nil && !entry.IsDir() {
+			files[name], err = fs.ReadFile(added, name)
+		}
+		return err
+	})
+}
+
+// runtimePackages cannot import the runtime, since they are a part of it.
+var runtimePackages = []string{"runtime", "internal/runtime/maps"}
+
+// readWithImport returns a file that knows the runtime by the name seeded.
+func readWithImport(source fs.FS, name string) ([]byte, error) {
+	text, err := fs.ReadFile(source, name)
+	if err != nil || slices.Contains(runtimePackages, path.Dir(name)) {
+		return text, err
+	}
+	file, err := parser.ParseFile(token.NewFileSet(), name, text, parser.PackageClauseOnly)
+	if err != nil {
+		return nil, err
+	}
+	return append(insertAt(text, file.Name.End(), `; import seeded "runtime"`), "\nvar _ seeded.Process\n"...), nil
+}
+
+// insertAt inserts code at a position in the first file of a set. It adds no line, so stacks name the right ones.
+func insertAt(text []byte, at token.Pos, code string) []byte {
+	return slices.Concat(text[:at-1], []byte(code), text[at-1:])
+}
+
+func (p place) insertInto(text []byte) ([]byte, error) {
+	file, err := parser.ParseFile(token.NewFileSet(), p.file, text, parser.SkipObjectResolution)
+	if err != nil {
+		return nil, err
+	}
+	for node := range ast.Preorder(file) {
+		if t, ok := node.(*ast.TypeSpec); ok && t.Name.Name == p.in {
+			return insertAt(text, t.End()-1, p.code), nil
+		}
+		if f, ok := node.(*ast.FuncDecl); ok && f.Body != nil && nameOfFunction(text, f) == p.in {
+			return p.insertIntoBody(text, f.Body)
+		}
+	}
+	return nil, fmt.Errorf("expected a declaration of %s", p.in)
+}
+
+func sourceOf(text []byte, node ast.Node) string { return string(text[node.Pos()-1 : node.End()-1]) }
+
+func nameOfFunction(text []byte, f *ast.FuncDecl) string {
+	if f.Recv == nil {
+		return f.Name.Name
+	}
+	return strings.TrimPrefix(sourceOf(text, f.Recv.List[0].Type), "*") + "." + f.Name.Name
+}
+
+func (p place) insertIntoBody(text []byte, body *ast.BlockStmt) ([]byte, error) {
+	wanted := cmp.Or(p.before, p.after)
+	if wanted == "" {
+		return insertAt(text, body.Lbrace+1, p.code+";"), nil
+	}
+	var last ast.Node
+	for node := range ast.Preorder(body) {
+		switch node.(type) {
+		case *ast.AssignStmt, *ast.ExprStmt, *ast.ReturnStmt:
+			if strings.Contains(sourceOf(text, node), wanted) {
+				last = node
+			}
+		}
+	}
+	switch {
+	case last == nil:
+		return nil, fmt.Errorf("expected a statement with %q in %s", wanted, p.in)
+	case p.before != "":
+		return insertAt(text, last.Pos(), p.code+";"), nil
+	}
+	return insertAt(text, last.End(), ";"+p.code), nil
+}

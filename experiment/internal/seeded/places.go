@@ -1,0 +1,107 @@
+package seeded
+
+// testedVersions are the releases of Go for which the places hold, and testedPlatform is where they are tested.
+var testedVersions = []string{"go1.26", "go1.27"}
+
+const testedPlatform = "linux/amd64"
+
+// A place is where the overlay inserts code into Go's source.
+type place struct {
+	// in names a function, a method such as timer.modify, or a struct.
+	file, in string
+	// The code goes to the end of a struct, or to the beginning of a function. If one of these is set, it goes
+	// before or after the last simple statement that has this text.
+	before, after string
+	code          string
+}
+
+// A change has the places that serve one purpose.
+type change struct {
+	reason string
+	places []place
+}
+
+// changes is all that the overlay does to Go's source. Code in other packages knows the runtime by the name seeded.
+var changes = []change{
+	{"Goroutines and timers inherit a process and a source of random numbers.", []place{
+		{file: "runtime/runtime2.go", in: "g", code: "seeded seededGoroutine"},
+		{file: "runtime/time.go", in: "timer", code: "seeded seededOrigin"},
+		{file: "runtime/proc.go", in: "newproc1", after: "newg.bubble", code: "newg.seeded = seededGoroutine{seededOrigin: callergp.seeded.heir()}"},
+		{file: "runtime/time.go", in: "timer.modify", code: "when = seededSetTimer(t, when)"},
+		{file: "runtime/time.go", in: "timer.unlockAndRun", code: "seededExpire(t)"},
+	}},
+	{"One goroutine has the turn, until it waits or ends.", []place{
+		{file: "runtime/proc.go", in: "newproc", code: "if seededOwns(getg()) { seededGo(fn, sys.GetCallerPC()); return }"},
+		{file: "runtime/proc.go", in: "ready", code: "if seededEnqueue(gp) { return }"},
+		{file: "runtime/proc.go", in: "park_m", before: "schedule()", code: "seededParked(gp)"},
+		{file: "runtime/proc.go", in: "goexit0", code: "seededEnded(gp)"},
+		{file: "runtime/proc.go", in: "Gosched", code: "if seededOwns(getg()) { seededYield(); return }"},
+		{file: "runtime/synctest.go", in: "synctestBubble.changegstatus", code: "if bubble.root == nil { return }"},
+	}},
+	{"The lock of a descriptor is a mutex of the program, not one of the runtime.", []place{
+		{file: "runtime/sema.go", in: "poll_runtime_Semacquire", code: "if seededOwns(getg()) { internal_sync_runtime_SemacquireMutex(addr, false, 0); return }"},
+	}},
+	{"The clock is the same in each play, and two readings differ. A mutex reads it to be fair.", []place{
+		{file: "runtime/time.go", in: "time_runtimeNow", code: "if getg().bubble == nil || seededOwns(getg()) { return seededNow(seededCallerOfCaller(getfp())) }"},
+		{file: "runtime/sema.go", in: "internal_sync_nanotime", code: "if seededOwns(getg()) { return seededRun.bubble.now }"},
+	}},
+	{"All random numbers follow from the seed, also those that init functions draw.", []place{
+		{file: "runtime/rand.go", in: "randinit", before: "state.Init", code: "clear(seed[:])"},
+		{file: "runtime/rand.go", in: "rand", code: "if getg().seeded.key != 0 { return getg().seeded.draw(seededOthers) }"},
+		{file: "runtime/rand.go", in: "maps_rand", code: "return seededMapRandom()"},
+		{file: "runtime/select.go", in: "selectgo", after: "cheaprandn", code: "j = uint32(gp.seeded.draw(seededSelects) % uint64(norder+1))"},
+		{file: "runtime/time.go", in: "timer.maybeAdd", after: "t.rand", code: "t.rand = uint32(t.seeded.key)"},
+		{file: "math/rand/rand.go", in: "runtimeSource.Int63", code: "return int64(seeded.SeededRandom() >> 1)"},
+		{file: "math/rand/rand.go", in: "runtimeSource.Uint64", code: "return seeded.SeededRandom()"},
+		{file: "math/rand/v2/rand.go", in: "runtimeSource.Uint64", code: "return seeded.SeededRandom()"},
+		{file: "crypto/internal/sysrand/rand.go", in: "Read", code: "for i := range b { b[i] = byte(seeded.SeededRandom()) }; return"},
+	}},
+	{"The order of a map does not depend on the addresses in its keys.", []place{
+		{file: "internal/runtime/maps/runtime.go", in: "runtime_mapassign", code: "seededPut(typ, key)"},
+		{file: "internal/runtime/maps/runtime_fast64.go", in: "runtime_mapassign_fast64ptr", code: "seededPut(typ, unsafe.Pointer(&key))"},
+		{file: "internal/runtime/maps/table.go", in: "Iter.Init", after: "it.clearSeq", code: "it.seededList()"},
+		{file: "internal/runtime/maps/table.go", in: "Iter.Next", code: "if it.dirIdx == seededListed { it.seededNext(); return }"},
+	}},
+	{"A program cannot see when garbage is collected.", []place{
+		{file: "sync/pool.go", in: "poolCleanup", code: "return"},
+		{file: "runtime/mfinal.go", in: "SetFinalizer", code: "if seededOwns(getg()) && finalizer != nil { return }"},
+		{file: "runtime/mcleanup.go", in: "AddCleanup", code: "if seededOwns(getg()) { return Cleanup{} }"},
+		{file: "runtime/mgc.go", in: "GC", code: "if seededOwns(getg()) { return }"},
+	}},
+	{"All machines look alike, and one processor is used. No real process has such an identifier.", []place{
+		{file: "runtime/debug.go", in: "GOMAXPROCS", code: "n = 0"},
+		{file: "runtime/debug.go", in: "NumCPU", code: "return 4"},
+		{file: "os/exec.go", in: "Getpid", code: "if p := seeded.SeededProcess(); p != 0 { return 5_000_000 + int(p) }"},
+	}},
+	{"A killed node takes nothing with it that others need: a value from a channel, a library's one goroutine, or a pooled connection.", []place{
+		{file: "runtime/chan.go", in: "waitq.dequeue", before: "return sgp", code: "if sgp.g.seeded.state() == processKilled { continue }"},
+		{file: "sync/once.go", in: "Once.doSlow", code: "defer seeded.SeededShare(o)()"},
+		{file: "net/http/transport.go", in: "connectMethod.key", before: "return", code: "proxyStr += fmt.Sprint(seeded.SeededProcess())"},
+	}},
+	{"An exit or a panic ends only its node.", []place{
+		{file: "os/proc.go", in: "Exit", code: "if seeded.SeededProcess() != 0 { seeded.SeededHooks.Kernel.Exit(code) }"},
+		{file: "runtime/panic.go", in: "gopanic", before: "preprintpanics(", code: "if seededInNode() { SeededHooks.Kernel.Panic(e) }"},
+	}},
+	{"System calls go to our kernel. Those of golang.org/x/sys come here too.", []place{
+		{file: "syscall/syscall_linux.go", in: "Syscall", code: "if seeded.SeededHasKernel() { return seededCall(trap, a1, a2, a3, 0, 0, 0) }"},
+		{file: "syscall/syscall_linux.go", in: "Syscall6", code: "if seeded.SeededHasKernel() { return seededCall(trap, a1, a2, a3, a4, a5, a6) }"},
+		{file: "syscall/syscall_linux.go", in: "RawSyscall6", code: "if seeded.SeededHasKernel() { return seededCall(trap, a1, a2, a3, a4, a5, a6) }"},
+	}},
+	{"Our kernel tells when its sockets are ready.", []place{
+		{file: pollFile, in: "pollDesc.init", code: "if seeded.IsSocket(uintptr(fd.Sysfd)) { pd.runtimeCtx = uintptr(fd.Sysfd); return nil }"},
+		{file: pollFile, in: "pollDesc.close", code: "if seeded.IsSocket(pd.runtimeCtx) { pd.runtimeCtx = 0 }"},
+		{file: pollFile, in: "pollDesc.evict", code: "if seeded.IsSocket(pd.runtimeCtx) { seeded.SeededPoll(seeded.PollUnblock, pd.runtimeCtx, 0, 0); return }"},
+		{file: pollFile, in: "pollDesc.prepare", code: "if seeded.IsSocket(pd.runtimeCtx) { return convertErr(seeded.SeededPoll(seeded.PollCheck, pd.runtimeCtx, mode, 0), isFile) }"},
+		{file: pollFile, in: "pollDesc.wait", code: "if seeded.IsSocket(pd.runtimeCtx) { return convertErr(seeded.SeededPoll(seeded.PollWait, pd.runtimeCtx, mode, 0), isFile) }"},
+		{file: pollFile, in: "setDeadlineImpl", before: "runtime_pollSetDeadline", code: "if seeded.IsSocket(fd.pd.runtimeCtx) { seeded.SeededPoll(seeded.PollSetDeadline, fd.pd.runtimeCtx, mode, d); return nil }"},
+	}},
+	{"Names and interfaces are those of our network. The resolver of the C library would reach the real one.", []place{
+		{file: "net/lookup.go", in: "Resolver.lookupIPAddr", code: "if seededIsName(host) { return seededLookup(host) }"},
+		{file: "net/lookup.go", in: "Resolver.LookupHost", code: "if seededIsName(host) { return seededLookupHost(host) }"},
+		{file: "net/conf.go", in: "conf.mustUseGoResolver", code: "if seeded.SeededHasKernel() { return true }"},
+		{file: "net/interface_linux.go", in: "interfaceTable", code: "if seeded.SeededHasKernel() { return seededInterfaces(), nil }"},
+		{file: "net/interface_linux.go", in: "interfaceAddrTable", code: "if seeded.SeededHasKernel() { return seededAddresses(ifi), nil }"},
+	}},
+}
+
+const pollFile = "internal/poll/fd_poll_runtime.go"

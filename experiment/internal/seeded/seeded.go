@@ -1,0 +1,80 @@
+// Package seeded builds a test with a runtime that does the same for each seed, and controls that runtime.
+//
+// [Build] passes the go command an overlay: copies of a few files of the installed Go, with calls inserted at the
+// places that places.go lists. The functions that they call are in the directory _goroot. Within [Run], such a
+// program differs from an ordinary one:
+//
+//   - One goroutine has the turn, and keeps it until it waits for another or for a time. So preemption, garbage
+//     collection and slow system calls do not change the order.
+//   - The clock jumps to the next timer when no goroutine wants the turn.
+//   - Each goroutine has random numbers of its own, so one that draws more changes nothing for the others.
+//   - Goroutines belong to a [Process], and their system calls go to a [Kernel].
+//
+// In an ordinary program, the methods of Process do nothing.
+package seeded
+
+import (
+	"runtime"
+	"time"
+	"unsafe"
+)
+
+// Active reports whether this program has the seeded runtime.
+func Active() bool { return SeededHooks.run != nil }
+
+// Run calls f in virtual time. The goroutines that are left when f returns never run again. It needs the seeded
+// runtime, and works once in a program.
+func Run(k Kernel, f func()) {
+	SeededHooks.Kernel = k
+	SeededHooks.isLogger = isLogger
+	runtime.Gosched() // goroutines from before reach their first wait
+	SeededHooks.run(f)
+}
+
+// Current returns the process of the calling goroutine. It needs the seeded runtime.
+func Current() Process { return SeededHooks.process() }
+
+// Go calls f in a new goroutine of the process.
+func (p Process) Go(f func()) {
+	if Active() {
+		defer SeededHooks.setProcess(Current())
+		SeededHooks.setProcess(p)
+	}
+	go f()
+}
+
+// Pause holds the goroutines of the process until Resume. They then see the timers that have expired meanwhile.
+func (p Process) Pause()  { p.set(processPaused) }
+func (p Process) Resume() { p.set(processRuns) }
+
+// Kill holds them for ever. If the caller is one of them, it goes on until it waits.
+func (p Process) Kill() { p.set(processKilled) }
+
+func (p Process) set(state processState) {
+	if Active() {
+		SeededHooks.setState(p, state)
+	}
+}
+
+// AsKernel calls f as if it were a part of the kernel: its system calls are real, and it reads the clock
+// without moving it.
+func AsKernel(f func()) {
+	if Active() {
+		defer SeededHooks.setInKernel(SeededHooks.setInKernel(true))
+	}
+	f()
+}
+
+// Now is like time.Now, but does not move the clock.
+func Now() (now time.Time) {
+	AsKernel(func() { now = time.Now() })
+	return now
+}
+
+// Pointer returns an argument that is an address. It may point into a stack, so it must not be stored in the heap.
+func (c *SystemCall) Pointer(i int) unsafe.Pointer {
+	if c.onStack[i] != nil {
+		return c.onStack[i]
+	}
+	return *(*unsafe.Pointer)(unsafe.Pointer(&c.Args[i]))
+}
