@@ -60,6 +60,8 @@ type Finding struct {
 	Result *stalemate.Result `json:"-"`
 	// Schedule is a file with the faults that it needs, for [Cluster.Replay].
 	Schedule string
+	// Exact is set if two plays of that schedule had the same history, logs and messages.
+	Exact bool
 	// Text tells what happened, how often the schedule fails, where the report is, and how to play it.
 	Text string
 }
@@ -285,7 +287,7 @@ func huntSummary(o Outcome, s *hunt.State, remarks []string) string {
 // describeFinding describes what a hunt has found. It writes the report to a folder, or with "" to that of the run.
 func describeFinding(ctx context.Context, s *hunt.State, f *hunt.Finding, replay hunt.Replay, schedule, pageDir string) Finding {
 	_, dir := s.Replay(f)
-	found := Finding{Symptom: f.Symptom.String(), After: f.After, Dir: dir, Schedule: schedule}
+	found := Finding{Symptom: f.Symptom.String(), After: f.After, Dir: dir, Schedule: schedule, Exact: f.Exact}
 	pageDir = cmp.Or(pageDir, dir)
 	page := filepath.Join(pageDir, testreports.PageFile)
 	story, err := checkAndReport(ctx, dir, pageDir)

@@ -3,6 +3,7 @@ package inprocess_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log"
 	"net"
 	"net/http"
@@ -24,6 +25,8 @@ type mistake struct {
 	change func(*testing.T, *inprocess.Cluster[*primary])
 	want   []string
 	slow   bool
+	// unseeded is set if it is a mistake only without the seeded runtime.
+	unseeded bool
 }
 
 // atStart returns a change that does something more when a node starts.
@@ -48,16 +51,16 @@ func sleepWithLock(ctx context.Context, mu *sync.Mutex) {
 var madeOutside = make(chan struct{})
 
 var mistakes = map[string]mistake{
-	"a real socket": {want: []string{"waits for a real socket", "Node.Listener", "mistakes_test.go"}, change: atStart(func(context.Context, *inprocess.Node) {
+	"a real socket": {unseeded: true, want: []string{"without the seeded runtime", "waits for a real socket", "Node.Listener", "mistakes_test.go"}, change: atStart(func(context.Context, *inprocess.Node) {
 		l, _ := net.Listen("tcp", "127.0.0.1:0")
 		go func() { _, _ = l.Accept() }()
 	})},
-	"a mutex across a sleep": {want: []string{"waits for a mutex", "The holder may be", "sleepWithLock"}, change: atStart(func(ctx context.Context, _ *inprocess.Node) {
+	"a mutex across a sleep": {unseeded: true, want: []string{"waits for a mutex", "The holder may be", "sleepWithLock"}, change: atStart(func(ctx context.Context, _ *inprocess.Node) {
 		mu := new(sync.Mutex)
 		go sleepWithLock(ctx, mu)
 		go sleepWithLock(ctx, mu)
 	})},
-	"a channel from outside": {want: []string{"made outside of Start"}, change: atStart(func(context.Context, *inprocess.Node) {
+	"a channel from outside": {unseeded: true, want: []string{"made outside of Start"}, change: atStart(func(context.Context, *inprocess.Node) {
 		go func() { <-madeOutside }()
 	})},
 	"a loop that never waits": {slow: true, want: []string{"has not waited"}, change: atStart(func(ctx context.Context, _ *inprocess.Node) {
@@ -66,7 +69,7 @@ var mistakes = map[string]mistake{
 			}
 		}()
 	})},
-	"a node that does not stop": {want: []string{"did not stop", "mistakes_test.go"}, change: atStart(func(context.Context, *inprocess.Node) {
+	"a node that does not stop": {unseeded: true, want: []string{"did not stop", "mistakes_test.go"}, change: atStart(func(context.Context, *inprocess.Node) {
 		go func() {
 			for range time.Tick(time.Second) {
 			}
@@ -82,8 +85,8 @@ var mistakes = map[string]mistake{
 		c.Replay(t, "testdata/kill-n2.txt")
 		t.SkipNow() // in place of the hunt
 	}},
-	"a start that does not return": {want: []string{"Start has not returned"}, change: atStart(func(ctx context.Context, _ *inprocess.Node) { <-ctx.Done() })},
-	"an exit at the stop": {want: []string{"after it was told to stop"}, change: atStart(func(_ context.Context, n *inprocess.Node) {
+	"a start that does not return": {want: []string{"Start has not returned", "mistakes_test.go"}, change: atStart(func(ctx context.Context, _ *inprocess.Node) { <-ctx.Done() })},
+	"an exit at the stop": {unseeded: true, want: []string{"after it was told to stop"}, change: atStart(func(_ context.Context, n *inprocess.Node) {
 		go func() { log.Fatal(http.Serve(stopping{n}, nil)) }()
 	})},
 	"a start that fails": {want: []string{"node n1 ended by itself", "no licence"}, change: func(_ *testing.T, c *inprocess.Cluster[*primary]) {
@@ -92,7 +95,7 @@ var mistakes = map[string]mistake{
 	"a node that fails the test": {want: []string{"a node has failed the test", "an invariant is broken"}, change: func(t *testing.T, c *inprocess.Cluster[*primary]) {
 		atStart(func(context.Context, *inprocess.Node) { t.Error("an invariant is broken") })(t, c)
 	}},
-	"a read that returns nothing": {want: []string{"preflight: after the write of 7, no read by get returns 7", "skip-preflight"}, change: func(_ *testing.T, c *inprocess.Cluster[*primary]) {
+	"a read that returns nothing": {want: []string{"preflight: after the write of 7, no read by get returns 7", "skip-preflight", "started with 0 bytes"}, change: func(_ *testing.T, c *inprocess.Cluster[*primary]) {
 		c.Do = func(context.Context, *primary, inprocess.Op) (string, error) { return "", nil }
 	}},
 	"a follower that does not refuse": {want: []string{"should return ErrRefused"}, change: func(_ *testing.T, c *inprocess.Cluster[*primary]) {
@@ -102,6 +105,9 @@ var mistakes = map[string]mistake{
 			}
 			return p.do("register", op)
 		}
+	}},
+	"two leaders in one term": {want: []string{"found: an invariant is broken: n1 and n2 both lead in term 4"}, change: func(_ *testing.T, c *inprocess.Cluster[*primary]) {
+		c.Leads = func(p *primary) (uint64, bool) { return 4, p.node.Name != "n3" }
 	}},
 	"a fault of the clock": {want: []string{"all nodes share one clock"}, change: func(t *testing.T, c *inprocess.Cluster[*primary]) { c.Run(t, "clock-ahead-node") }},
 	"a hunt of the clock":  {want: []string{"all nodes share one clock"}, change: func(_ *testing.T, c *inprocess.Cluster[*primary]) { c.Faults = "kill,clock-ahead" }},
@@ -154,6 +160,7 @@ func TestMistakesGetAMessage(t *testing.T) {
 				t.Skip("it takes ten seconds")
 			}
 			cmd := exec.CommandContext(t.Context(), program, "-test.run=^TestWithAMistake$", "-stalemate.shrink=false")
+			cmd.Args = append(cmd.Args, fmt.Sprint("-stalemate.seeded=", !m.unseeded))
 			cmd.Env = append(cmd.Environ(), "MISTAKE="+name, "MISTAKE_DIR="+t.TempDir(), testreports.Variable+"="+t.TempDir())
 			out, _ := cmd.CombinedOutput()
 			for _, want := range m.want {
@@ -163,5 +170,14 @@ func TestMistakesGetAMessage(t *testing.T) {
 			}
 			t.Logf("%s", out)
 		})
+	}
+}
+
+func TestReleasedTestsPassWithoutAGoCommand(t *testing.T) {
+	t.Parallel()
+	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.v", "-test.run=^(TestEveryWorkload|TestANodeMayEnd|TestAPanic)")
+	cmd.Env = append(cmd.Environ(), "PATH=", "XDG_CACHE_HOME="+t.TempDir())
+	if out, err := cmd.CombinedOutput(); err != nil || !strings.Contains(string(out), "without the seeded runtime") {
+		t.Errorf("%v: %s", err, out)
 	}
 }

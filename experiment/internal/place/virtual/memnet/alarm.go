@@ -37,7 +37,9 @@ func (a *alarm) sleep(mu *sync.Mutex, now, until time.Duration) {
 
 // ringAt makes a sleeper wake at a time, unless it does so earlier.
 func (a *alarm) ringAt(now, at time.Duration) {
-	if a.sleepers > 0 && at < a.at {
+	if at <= now {
+		a.ring()
+	} else if a.sleepers > 0 && at < a.at {
 		a.at = at
 		a.timer.Reset(at - now)
 	}

@@ -213,8 +213,7 @@ func (c *Conn) setDeadline(deadline *time.Duration, t time.Time) error {
 	}
 	*deadline = c.network.toNetworkClock(t)
 	if deadline == &c.readDeadline {
-		now := c.network.now()
-		c.in.alarm.ringAt(now, max(now, *deadline))
+		c.in.alarm.ringAt(c.network.now(), *deadline)
 	}
 	return nil
 }

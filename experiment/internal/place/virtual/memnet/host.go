@@ -14,6 +14,9 @@ type Host struct {
 	sockets *Sockets // nil while it is down
 	// frozen counts the reasons for which it neither sends nor receives.
 	frozen int
+	// instantMessages is how many to itself may take no time at wokeAt.
+	instantMessages int
+	wokeAt          time.Duration
 	// inboxes have the packets that are under way to it, by their time. outbox has those that it sent while frozen.
 	inboxes map[binding][]packet
 	outbox  []frozenPacket
@@ -104,9 +107,12 @@ func (h *Host) Freeze() (thaw func()) {
 	}
 }
 
-// wake lets a host go on that was frozen.
+// wake lets a host go on that was frozen. The requests of real clients would be waiting for it, and race with the
+// news from its peers. Our clients were frozen with it, so their requests now take no time.
 func (h *Host) wake() {
 	n := h.network
+	h.wokeAt = n.now()
+	h.instantMessages = 100
 	for _, u := range h.outbox {
 		n.send(u.link, u.packet)
 	}

@@ -128,9 +128,13 @@ func (n *Network) now() time.Duration { return seeded.Now().Sub(n.began) }
 // loopbackLatency is how long a message takes from a host to itself.
 const loopbackLatency = 20 * time.Microsecond
 
-// drawArrival draws when a message arrives that is sent on a link now. It is always later than now, so that
-// nodes which answer each other at once cannot stop the clock.
+// drawArrival draws when a message arrives that is sent on a link now. That is later than now, so that
+// nodes which answer each other at once cannot stop the clock. Host.wake makes a few exceptions.
 func (n *Network) drawArrival(l *link) time.Duration {
+	if h := l.from; h == l.to && h.instantMessages > 0 && h.wokeAt == n.now() {
+		h.instantMessages--
+		return h.wokeAt
+	}
 	if l.from == l.to {
 		return n.now() + loopbackLatency
 	}
