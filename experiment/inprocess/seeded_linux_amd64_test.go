@@ -77,7 +77,7 @@ func gossip(n *inprocess.Node, verbose bool) {
 	}
 	for range time.Tick(time.Second) {
 		if verbose {
-			log.Print(map[string]*int{"a": new(1)}, make([]byte, 1<<20)[:1])
+			log.Print(map[string]int{"a": 1}, make([]byte, 1<<20)[:1])
 			slog.New(slog.NewJSONHandler(os.Stdout, nil)).Info("tick", "peers", n.Peers)
 			n.Log.Print("tick")
 		}
@@ -101,7 +101,7 @@ func gossip(n *inprocess.Node, verbose bool) {
 			sum = 31*sum + len(s.String())
 		}
 		file := must(os.CreateTemp(n.Dir, ""))
-		fmt.Fprint(conn, sum, drawnAtInit, rand.Int(), cryptorand.Text(), time.Now(), pool.Get() == nil, os.Getpid(), os.TempDir(), file.Name(), must(file.Stat()).ModTime())
+		fmt.Fprint(conn, sum, &sum, drawnAtInit, rand.Int(), cryptorand.Text(), time.Now(), pool.Get() == nil, os.Getpid(), os.TempDir(), file.Name(), must(file.Stat()).ModTime())
 	}
 }
 
@@ -251,6 +251,25 @@ func TestTheGoroutinesOfLibrariesServeAllNodes(t *testing.T) {
 		log.Printf("start %d got %d", starts.Add(1), <-replies+<-replies)
 	})
 	expectLogged(t, c, "kill-all", "start 6 got 14")
+}
+
+func TestAKillReturnsTheTokensOfASharedSemaphore(t *testing.T) {
+	tokens := make(chan struct{}, 3)
+	var starts atomic.Int64
+	c := withHabit(t, func(_ context.Context, n *inprocess.Node) {
+		file := must(os.Create(filepath.Join(n.Dir, "busy")))
+		check(len(tokens) < cap(tokens), "no token is left")
+		log.Print("start ", starts.Add(1))
+		go func() {
+			for {
+				tokens <- struct{}{}
+				must(0, file.Sync())
+				<-tokens
+			}
+		}()
+	})
+	c.Settings["sync-time"] = "50ms"
+	expectLogged(t, c, "kill-all", "start 6")
 }
 
 func TestWhatNodesDoWrongIsAFindingWithItsCause(t *testing.T) {

@@ -63,7 +63,6 @@ func serveRequests(t *testing.T, store virtual.Store) {
 	requests := make(chan request)
 	go w.forwardRequests(requests)
 	go w.watchForStoppedClock()
-	go holdStack(startingStacks)
 	sendNote(note{Ready: true})
 	if seeded.Active() {
 		w.serveSeeded(requests)
@@ -83,6 +82,7 @@ func (w *worker) serveSeeded(requests <-chan request) {
 
 func (w *worker) serveInSynctest(requests <-chan request) {
 	log.SetOutput(standardLog{w})
+	go holdStack(startingStacks)
 	now := time.Now()
 	defer func() { _ = recover() }() // synctest panics if goroutines are left, which the runs have looked at
 	synctest.Test(w.t, func(*testing.T) {

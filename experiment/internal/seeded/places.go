@@ -56,7 +56,8 @@ var changes = []change{
 		{file: "math/rand/v2/rand.go", in: "runtimeSource.Uint64", code: "return seeded.SeededRandom()"},
 		{file: "crypto/internal/sysrand/rand.go", in: "Read", code: "for i := range b { b[i] = byte(seeded.SeededRandom()) }; return"},
 	}},
-	{"The order of a map does not depend on the addresses in its keys.", []place{
+	{"Addresses differ between plays, so they neither order a map nor are printed.", []place{
+		{file: "fmt/print.go", in: "pp.fmtPointer", after: "UnsafePointer()", code: "u = seeded.SeededAddress(value.UnsafePointer())"},
 		{file: "internal/runtime/maps/runtime.go", in: "runtime_mapassign", code: "seededPut(typ, key)"},
 		{file: "internal/runtime/maps/runtime_fast64.go", in: "runtime_mapassign_fast64ptr", code: "seededPut(typ, unsafe.Pointer(&key))"},
 		{file: "internal/runtime/maps/table.go", in: "Iter.Init", after: "it.clearSeq", code: "it.seededList()"},
@@ -68,13 +69,18 @@ var changes = []change{
 		{file: "runtime/mcleanup.go", in: "AddCleanup", code: "if seededOwns(getg()) { return Cleanup{} }"},
 		{file: "runtime/mgc.go", in: "GC", code: "if seededOwns(getg()) { return }"},
 	}},
+	{"Each run has a new heap, whose page faults would take a tenth of its time.", []place{
+		{file: "runtime/mem_linux.go", in: "sysMapOS", after: "setVMAName(", code: "sysHugePageOS(v, n)"},
+	}},
 	{"All machines look alike, and one processor is used. No real process has such an identifier.", []place{
 		{file: "runtime/debug.go", in: "GOMAXPROCS", code: "n = 0"},
 		{file: "runtime/debug.go", in: "NumCPU", code: "return 4"},
 		{file: "os/exec.go", in: "Getpid", code: "if p := seeded.SeededProcess(); p != 0 { return 5_000_000 + int(p) }"},
 	}},
-	{"A killed node takes nothing with it that others need: a value from a channel, a library's one goroutine, or a pooled connection.", []place{
+	{"A killed node takes nothing with it that others need: a value from a channel, a semaphore, a library's one goroutine, or a pooled connection.", []place{
 		{file: "runtime/chan.go", in: "waitq.dequeue", before: "return sgp", code: "if sgp.g.seeded.state() == processKilled { continue }"},
+		{file: "runtime/chan.go", in: "chansend1", after: "chansend(", code: "seededNoteToken(c, true)"},
+		{file: "runtime/chan.go", in: "chanrecv1", after: "chanrecv(", code: "seededNoteToken(c, false)"},
 		{file: "sync/once.go", in: "Once.doSlow", code: "defer seeded.SeededShare(o)()"},
 		{file: "net/http/transport.go", in: "connectMethod.key", before: "return", code: "proxyStr += fmt.Sprint(seeded.SeededProcess())"},
 	}},

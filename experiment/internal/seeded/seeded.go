@@ -27,7 +27,8 @@ func Active() bool { return SeededHooks.run != nil }
 func Run(k Kernel, f func()) {
 	SeededHooks.Kernel = k
 	SeededHooks.isLogger = isLogger
-	runtime.Gosched() // goroutines from before reach their first wait
+	_, _ = time.Now().Zone() // loading the zone reads the clock, which the first line of a log must not
+	runtime.Gosched()        // goroutines from before reach their first wait
 	SeededHooks.run(f)
 }
 

@@ -103,7 +103,7 @@ func measure(ctx context.Context, o options, chosen []subject, done results) (fa
 	}
 	for seed := 1; seed <= o.seeds; seed++ {
 		for _, s := range chosen {
-			if old, ok := done[s.id()][seed]; s.obstacle != "" || (ok && old.answers(o.limit(s)) && !o.anew) {
+			if old, ok := done[s.id()][seed]; s.obstacle != "" || (s.group == virtualPlays && seed > 1) || (ok && old.answers(o.limit(s)) && !o.anew) {
 				continue
 			}
 			fmt.Printf("%s %s, seed %d: ", time.Now().Format(time.TimeOnly), s.id(), seed)

@@ -50,7 +50,7 @@ func tables(subjects []subject, all results) string {
 		fmt.Fprintf(&text, "\n## %s\n\n%s\n\n| subject | result | %s | by seed | symptom | no recovery | faults a minute |\n|---|---|--:|---|---|--:|--:|\n%s",
 			g.title, sum, measure, rows.String())
 	}
-	return text.String() + costs(subjects, all)
+	return text.String() + costs(subjects, all) + samePlays(subjects, all)
 }
 
 // median returns the median time to the finding, if most tries found one. A miss counts as longer

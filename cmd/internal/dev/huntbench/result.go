@@ -26,6 +26,11 @@ type try struct {
 	// CPU is the time of the hunt, its checks and its nodes. MemoryMB is their mean in each minute, in virtual time.
 	CPU      time.Duration `json:"cpu_ns,omitempty"`
 	MemoryMB []int         `json:"memory_mb,omitempty"`
+	// LargestMB is the most memory that one process had at a look, and Start how long the shortest hunt takes.
+	LargestMB int           `json:"largest_mb,omitempty"`
+	Start     time.Duration `json:"start_ns,omitempty"`
+	// SamePlays is how many of seedsToPlay gave the same run twice.
+	SamePlays int `json:"same_plays,omitempty"`
 	// Symptom is the first finding that counts, if there is one. Its trial ended After so long.
 	Symptom string        `json:"symptom,omitempty"`
 	After   time.Duration `json:"after_ns,omitempty"`

@@ -19,7 +19,7 @@ import (
 type runner struct {
 	program, sum string
 	zoo, isr     string // the experiment files of the planted stores
-	virtual      string // their test in virtual time
+	scratch      string // has the tests in virtual time
 	store        string
 }
 
@@ -31,15 +31,11 @@ func newRunner(ctx context.Context, program, store, scratch string) (*runner, er
 		return nil, fmt.Errorf("-program: %w", err)
 	}
 	sum := sha256.Sum256(content)
-	r := &runner{program: filepath.Join(scratch, filepath.Base(program)), sum: fmt.Sprintf("%x", sum[:4]), store: store}
+	r := &runner{program: filepath.Join(scratch, filepath.Base(program)), sum: fmt.Sprintf("%x", sum[:4]), store: store, scratch: scratch}
 	if err := os.WriteFile(r.program, content, 0o755); err != nil {
 		return nil, err
 	}
 	if r.isr, err = planted.BuildISR(ctx, store); err != nil {
-		return nil, err
-	}
-	r.virtual = filepath.Join(scratch, "virtual.test")
-	if err := buildVirtual(ctx, r.virtual); err != nil {
 		return nil, err
 	}
 	r.zoo, err = planted.Build(ctx, store)

@@ -33,6 +33,7 @@ var (
 	virtualRaft    = group{name: "virtual-raft", title: "The Raft store in virtual time", virtual: true}
 	virtualInSync  = group{name: "virtual-isr", title: "The store of Kafka's design in virtual time", virtual: true}
 	virtualCorrect = group{name: "virtual-correct", title: "False alarms in virtual time", virtual: true, correct: true}
+	virtualPlays   = group{name: "virtual-plays", virtual: true} // see samePlays
 
 	groups = []group{given, known, heldOut, inSync, guards, correct, virtualRaft, virtualInSync, virtualCorrect}
 )
@@ -50,6 +51,10 @@ type subject struct {
 	// excused reports whether a symptom is that of a real bug other than the one that is hunted.
 	// It is neither a find nor a false alarm.
 	excused func(hunt.Symptom) bool
+	// example is a directory of examples/in-process, which is hunted in place of a planted store.
+	example string
+	// unseeded is set for virtual time without the seeded runtime.
+	unseeded bool
 	// obstacle says why the subject cannot be hunted, if so.
 	obstacle string
 }
@@ -105,7 +110,14 @@ func subjects() []subject {
 	}
 	return append(all,
 		subject{group: virtualCorrect, name: "planted"},
+		subject{group: virtualCorrect, name: "planted-unseeded", unseeded: true},
 		subject{group: virtualCorrect, name: "isr", isr: true},
+		subject{group: virtualCorrect, name: "kvserver", example: "kvserver"},
+		subject{group: virtualCorrect, name: "etcd", example: "etcd"},
+		subject{group: virtualCorrect, name: "nats", example: "nats"},
+		subject{group: virtualPlays, name: "kvserver", example: "kvserver"},
+		subject{group: virtualPlays, name: "etcd", example: "etcd"},
+		subject{group: virtualPlays, name: "nats", example: "nats"},
 		subject{group: correct, name: "planted"},
 		subject{group: correct, name: "isr", isr: true},
 		// Distributions have versions with published bugs, which a hunt finds.

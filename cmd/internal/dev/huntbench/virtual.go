@@ -9,19 +9,51 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/stalemate-io/stalemate/experiment/inprocess"
 	"github.com/stalemate-io/stalemate/internal/testreports"
 )
 
-// buildVirtual builds the test that hunts the planted stores in virtual time.
-func buildVirtual(ctx context.Context, program string) error {
-	build := exec.CommandContext(ctx, "go", "test", "-c", "-buildvcs=false", "-o", program, "github.com/stalemate-io/stalemate/cmd/internal/dev/planted/virtual")
-	if out, err := build.CombinedOutput(); err != nil {
-		return fmt.Errorf("building the test of the planted stores: %w\n%s", err, out)
+// packageDir returns the directory of the test that hunts a subject in virtual time.
+func (s subject) packageDir() string {
+	if s.example != "" {
+		return filepath.Join("examples", "in-process", s.example)
 	}
-	return nil
+	return filepath.Join("cmd", "internal", "dev", "planted", "virtual")
+}
+
+// buildVirtual builds that test, and has it build its seeded runtime. It also returns how long a later start takes.
+func (r *runner) buildVirtual(ctx context.Context, s subject) (program string, start time.Duration, err error) {
+	program = filepath.Join(r.scratch, filepath.Base(s.packageDir())+".test")
+	briefly := []string{program, "-test.run=^TestOneTry$", "-stalemate.time=1ns", "-stalemate.seed=1", s.seededFlag()}
+	for _, words := range [][]string{{"go", "test", "-c", "-vet=off", "-o", program}, briefly, briefly} {
+		c := exec.CommandContext(ctx, words[0], words[1:]...)
+		c.Dir = s.packageDir()
+		c.Env = append(c.Environ(), "CGO_ENABLED=0", "OUTCOME="+os.DevNull, testreports.Variable+"="+r.scratch)
+		began := time.Now()
+		if out, err := c.CombinedOutput(); err != nil {
+			return "", 0, fmt.Errorf("building the test in %s: %w\n%s", c.Dir, err, out)
+		}
+		start = time.Since(began)
+	}
+	return program, start, nil
+}
+
+func (s subject) seededFlag() string { return fmt.Sprint("-stalemate.seeded=", !s.unseeded) }
+
+const seedsToPlay = 100
+
+// keepACoreBusy does that until stop is called.
+func keepACoreBusy() (stop func()) {
+	var stopped atomic.Bool
+	go func() {
+		for !stopped.Load() {
+			continue
+		}
+	}()
+	return func() { stopped.Store(true) }
 }
 
 // tryVirtual completes a try by a hunt in virtual time, whose output and reports go to dir.
@@ -35,27 +67,40 @@ func (r *runner) tryVirtual(ctx context.Context, s subject, t try, dir string) (
 		return t, err
 	}
 	defer output.Close()
+	program, start, err := r.buildVirtual(ctx, s)
+	if err != nil {
+		return t, err
+	}
+	t.Start = start
 	store := "raft"
 	if s.isr {
 		store = "isr"
 	}
 	file := filepath.Join(dir, "outcome.json")
-	c := exec.CommandContext(ctx, r.virtual, "-test.v", "-test.run=^TestOneTry$", "-stalemate.shrink=false",
+	c := exec.CommandContext(ctx, program, s.seededFlag(), "-test.v", "-test.run=^TestOneTry$", "-stalemate.shrink=false",
 		"-stalemate.seed="+strconv.Itoa(t.Seed), "-stalemate.time="+t.Limit.String())
-	c.Dir = dir
+	c.Dir = s.packageDir()
 	c.Env = append(os.Environ(), s.bug.Env(), "STORE="+store, "OUTCOME="+file, testreports.Variable+"="+dir)
+	if s.group == virtualPlays {
+		c.Env = append(c.Env, fmt.Sprint("PLAYS=", seedsToPlay))
+		defer keepACoreBusy()()
+	}
 	c.Stdout = output
 	c.Stderr = output
-	if t.MemoryMB, err = runAndMeasure(c); err != nil {
+	if err := runAndMeasure(c, &t); err != nil {
 		return t, fmt.Errorf("%w: see %s", err, output.Name())
 	}
 	t.CPU = cpuTime(c)
-	var o inprocess.Outcome
+	var o struct {
+		inprocess.Outcome
+		SamePlays int
+	}
 	text, err := os.ReadFile(file)
 	if err == nil {
 		err = json.Unmarshal(text, &o)
 	}
 	t.Searched = o.Time
+	t.SamePlays = o.SamePlays
 	t.Trials = o.Trials
 	t.Faults = o.Faults
 	if len(o.Findings) > 0 {
@@ -70,60 +115,63 @@ func cpuTime(c *exec.Cmd) time.Duration {
 	return c.ProcessState.UserTime() + c.ProcessState.SystemTime()
 }
 
-// runAndMeasure runs a program, and returns its mean memory in each whole minute.
-func runAndMeasure(c *exec.Cmd) (memoryMB []int, err error) {
+// runAndMeasure runs a program, and notes its memory in a try.
+func runAndMeasure(c *exec.Cmd, t *try) error {
 	if err := c.Start(); err != nil {
-		return nil, err
+		return err
 	}
 	ended := make(chan error, 1)
 	go func() { ended <- c.Wait() }()
-	const looksInAMinute = 60
+	const looksInAMinute = 600
 	ticks := time.NewTicker(time.Minute / looksInAMinute)
 	defer ticks.Stop()
 	for looks, sum := 1, 0; ; looks++ {
 		select {
 		case err := <-ended:
-			return memoryMB, err
+			return err
 		case <-ticks.C:
 		}
-		sum += residentBytes(strconv.Itoa(c.Process.Pid))
+		for _, size := range residentBytes(strconv.Itoa(c.Process.Pid)) {
+			sum += size
+			t.LargestMB = max(t.LargestMB, size>>20)
+		}
 		if looks%looksInAMinute == 0 {
-			memoryMB = append(memoryMB, sum/looksInAMinute>>20)
+			t.MemoryMB = append(t.MemoryMB, sum/looksInAMinute>>20)
 			sum = 0
 		}
 	}
 }
 
-// residentBytes returns the memory of a process and all below it. It is 0 without the /proc of Linux.
-func residentBytes(pid string) int {
+// residentBytes returns the memory of a process and of each below it. It is 0 without the /proc of Linux.
+func residentBytes(pid string) []int {
 	var size, pages int
 	status, _ := os.ReadFile("/proc/" + pid + "/statm") // the process may have ended
 	_, _ = fmt.Sscan(string(status), &size, &pages)
-	sum := pages * os.Getpagesize()
+	sizes := []int{pages * os.Getpagesize()}
 	lists, _ := filepath.Glob("/proc/" + pid + "/task/*/children")
 	for _, list := range lists {
 		children, _ := os.ReadFile(list)
 		for child := range strings.FieldsSeq(string(children)) {
-			sum += residentBytes(child)
+			sizes = append(sizes, residentBytes(child)...)
 		}
 	}
-	return sum
+	return sizes
 }
 
-// costs returns a table of what the hunts of the correct planted stores cost, in both places.
+// costs returns a table of what the hunts of the correct stores in Go cost.
 func costs(subjects []subject, all results) string {
 	var rows strings.Builder
 	for _, s := range subjects {
 		var faults int
 		var cpu time.Duration
-		memory := ""
+		memory := " | | "
 		for _, t := range all.of(s) {
 			if t.CPU > 0 {
 				faults += t.Faults
 				cpu += t.CPU
 			}
 			if len(t.MemoryMB) > 0 {
-				memory = strings.Trim(fmt.Sprint(t.MemoryMB), "[]")
+				memory = fmt.Sprintf("%s | %d | %s", seconds(t.Start), t.LargestMB, strings.Trim(fmt.Sprint(t.MemoryMB), "[]"))
 			}
 		}
 		if s.group.correct && s.system == nil && cpu > 0 {
@@ -133,5 +181,19 @@ func costs(subjects []subject, all results) string {
 	if rows.Len() == 0 {
 		return ""
 	}
-	return "\n## Cost\n\n| subject | faults | CPU time | faults a CPU-minute | MB in each minute |\n|---|--:|--:|--:|---|\n" + rows.String()
+	return "\n## Cost\n\n| subject | faults | CPU time | faults a CPU-minute | shortest hunt | MB of the largest process | MB in each minute |\n|---|--:|--:|--:|--:|--:|---|\n" + rows.String()
+}
+
+// samePlays returns a table of how often two plays of a seed were the same run.
+func samePlays(subjects []subject, all results) string {
+	var rows strings.Builder
+	for _, s := range subjects {
+		if tries := all.of(s); s.group == virtualPlays && len(tries) > 0 {
+			fmt.Fprintf(&rows, "| `%s` | %d of %d |\n", s.name, tries[0].SamePlays, seedsToPlay)
+		}
+	}
+	if rows.Len() == 0 {
+		return ""
+	}
+	return "\n## The same run twice\n\n| subject | seeds with the same history, logs and messages |\n|---|--:|\n" + rows.String()
 }

@@ -1,6 +1,6 @@
 package runtime
 
-import _ "unsafe" // for go:linkname
+import "unsafe"
 
 // A goroutine has a stream of random numbers for each purpose. Each begins anew in each turn.
 type seededStream int
@@ -72,4 +72,22 @@ func seededAgeOfKey(hash uintptr) uint64 {
 	age := seededKeys.ages[hash]
 	releasem(mp)
 	return age
+}
+
+// seededAddresses has what SeededAddress has returned. It keeps its keys alive, so that none is used again.
+var seededAddresses map[unsafe.Pointer]uintptr
+
+// SeededAddress returns the number that a node prints for a pointer.
+func SeededAddress(p unsafe.Pointer) uintptr {
+	const first = 0xc000000000
+	if p == nil || !seededOwns(getg()) {
+		return uintptr(p)
+	}
+	if seededAddresses == nil {
+		seededAddresses = map[unsafe.Pointer]uintptr{}
+	}
+	if seededAddresses[p] == 0 {
+		seededAddresses[p] = first + 16*uintptr(len(seededAddresses))
+	}
+	return seededAddresses[p]
 }

@@ -31,6 +31,7 @@ type seededGoroutine struct {
 	inKernel  bool
 	// adopted is set if it was started before the run.
 	adopted bool
+	token   seededToken
 
 	// These place it in a queue, which is a skew heap. The lowest rank is next.
 	rank        uint64
@@ -38,10 +39,10 @@ type seededGoroutine struct {
 }
 
 var seededRun struct {
-	bubble       *synctestBubble // nil before and after the run
-	ready, held  guintptr        // queues
-	states       []processState  // by process
-	lastYielders uint64
+	bubble      *synctestBubble // nil before and after the run
+	ready, held guintptr        // queues
+	states      []processState  // by process
+	yields      uint64
 }
 
 func init() {
@@ -63,6 +64,9 @@ func seededNumber(variable string) (n uint64) {
 
 func seededEnter(f func()) {
 	const timeOfTheStart = 1e9
+	debug.adaptivestackstart = 0
+	debug.gcshrinkstackoff = 1
+	startingStackSize = 8 << 10 // so that few goroutines have to grow theirs
 	self := getg()
 	seededRun.bubble = &synctestBubble{id: bubbleGen.Add(1), running: 1, now: int64(seededNumber(clockVariable)) + timeOfTheStart}
 	self.bubble = seededRun.bubble
@@ -98,6 +102,9 @@ func seededSetState(p Process, state processState) {
 		seededRun.ready = seededMerge(seededRun.ready, seededRun.held)
 		seededRun.held = 0
 	})
+	if state == processKilled {
+		seededReturnTokens(p)
+	}
 }
 
 // seededMerge makes one queue of two.
@@ -238,20 +245,8 @@ func seededYield() {
 }
 
 func seededQueueLast(gp *g, _ unsafe.Pointer) bool {
-	seededRun.lastYielders++
-	gp.seeded.rank = 1<<63 + seededRun.lastYielders
+	seededRun.yields++
+	gp.seeded.rank = 1<<63 + seededRun.yields
 	seededPush(&seededRun.ready, gp)
 	return true
-}
-
-// SeededShare makes what the caller starts serve all processes, if an address is that of a package variable.
-func SeededShare[T any](address *T) (end func()) { return seededShare(unsafe.Pointer(address)) }
-
-func seededShare(address unsafe.Pointer) (end func()) {
-	s := &getg().seeded
-	if s.shared || !isGoPointerWithoutSpan(address) {
-		return func() {}
-	}
-	s.shared = true
-	return func() { getg().seeded.shared = false }
 }
