@@ -305,10 +305,13 @@ func checkAndReport(ctx context.Context, dir, pageDir string) (story string, err
 	if err != nil {
 		return "", err
 	}
-	if run.Info.Crashes != nil && run.Info.Error != "" {
+	if run.Info.Error != "" {
 		story = run.Info.Error + "\n"
 	}
 	result, err := stalemate.Run(ctx, finishedExperiment{run}, stalemate.Options{Timeout: checkTime})
+	if err != nil && run.Info.Outcome == runs.Broken { // its history may still show what led there
+		result, err = stalemate.CheckFile(ctx, dir, stalemate.Options{Timeout: checkTime})
+	}
 	if err != nil {
 		return story, err
 	}

@@ -290,7 +290,7 @@ func TestWhatNodesDoWrongIsAFindingWithItsCause(t *testing.T) {
 				}
 			})
 			c.Faults = "kill-all"
-			if o := c.Search(t, time.Minute); len(o.Findings) == 0 || !o.Findings[0].Exact || !strings.Contains(o.Findings[0].Text, want) {
+			if o := c.Search(t, time.Minute); len(o.Findings) == 0 || !o.Findings[0].Exact || !strings.Contains(o.Findings[0].Text, want) || !strings.Contains(o.Findings[0].Text, "report.html") {
 				t.Errorf("expected %q in %+v", want, o)
 			}
 		})

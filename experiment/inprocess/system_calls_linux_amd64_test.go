@@ -227,3 +227,14 @@ func TestAPowerLossSparesWhatIsWrittenThroughMemory(t *testing.T) {
 		t.Error(r)
 	}
 }
+
+func TestAPowerLossMayComeAtTheMomentOfARestart(t *testing.T) {
+	c := withHabit(t, func(context.Context, *inprocess.Node) {})
+	var lines strings.Builder
+	for second := range 15 {
+		fmt.Fprintf(&lines, "at %ds for 10ms power-loss-all\nat %[1]d.005s for 10ms power-loss-all on * fsync * #1 within 500ms\n", second)
+	}
+	c.Settings["schedule"] = filepath.Join(t.TempDir(), "schedule.txt")
+	must(0, os.WriteFile(c.Settings["schedule"], []byte(lines.String()), 0o600))
+	expectLogged(t, c, "")
+}

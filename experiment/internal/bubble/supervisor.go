@@ -41,9 +41,15 @@ func (w *worker) Violated(invariant string) {
 
 func (*worker) StackOfStart(s virtual.Start) string {
 	starter := reflect.TypeFor[seeded.Process]().PkgPath()
-	return distinctGoroutines(slices.DeleteFunc(allGoroutines(), func(g goroutine) bool {
-		return g.start != s || seeded.PackageOf(g.creator()) != starter
-	}))
+	place := reflect.TypeFor[virtual.Place]().PkgPath()
+	for _, g := range allGoroutines() {
+		ours := slices.IndexFunc(g.frames, func(frame string) bool { return seeded.PackageOf(frame) == place })
+		if g.start == s && seeded.PackageOf(g.creator()) == starter && ours > 1 {
+			g.frames = g.frames[:ours-1] // the one before is Store.StartNode
+			return "  " + g.String()
+		}
+	}
+	return ""
 }
 
 func (w *worker) StandardOutput(log io.Writer) io.Writer { return testOutput{w, log} }

@@ -17,9 +17,9 @@ func (h hardware) BreakDisk(what systems.DiskFault) (hits func() int, heal func(
 	if err != nil || !what.Off {
 		return hits, healDisk, err
 	}
-	h.node.powerless.Store(true)
+	h.node.powerLosses.Add(1)
 	return hits, func() {
-		h.node.powerless.Store(false)
+		h.node.powerLosses.Add(-1)
 		healDisk()
 	}, nil
 }

@@ -26,8 +26,8 @@ type node struct {
 	disk    *memdisk.Disk
 	log     *logFile
 	gate    gate
-	// powerless is set while a power loss begins.
-	powerless atomic.Bool
+	// powerLosses counts those that are just beginning.
+	powerLosses atomic.Int64
 
 	mu      sync.Mutex
 	current *process // nil while it is down
@@ -60,7 +60,7 @@ const startTime = time.Minute
 // start returns once the node runs, or has been killed again.
 func (n *node) start(ctx context.Context) error {
 	p, dir := n.boot()
-	if p == nil { // two faults have ended the same start
+	if p == nil { // another fault has started it, or will
 		return nil
 	}
 	output := n.cluster.place.Supervisor.Began(p.Start, p.newOutput())
@@ -95,11 +95,11 @@ func (n *node) logStackOfStart(p *process) string {
 	return stack
 }
 
-// boot returns a new process and the path of its directory, or nil if the node has a process.
+// boot returns a new process and the path of its directory, or nil if the node has a process or no power.
 func (n *node) boot() (p *process, dir string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.current != nil {
+	if n.current != nil || n.powerLosses.Load() > 0 {
 		return nil, ""
 	}
 	n.current = newProcess(n)
@@ -165,7 +165,7 @@ func (n *node) crash(p *process) {
 	}
 	p.crashed.Store(true)
 	n.cluster.place.Supervisor.Crashed(p.Start)
-	if n.powerless.Load() {
+	if n.powerLosses.Load() > 0 {
 		p.Sockets.LosePower()
 	} else {
 		p.Sockets.Crash()
