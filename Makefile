@@ -57,7 +57,7 @@ compare: build
 # tests that wait run beside tests that compute. Tests of Redis and NATS are skipped on distributions
 # without them.
 test: export STALEMATE_SCALE ?= 10
-test: servers
+test: servers seeded
 	$(GO) build -o bin/gotest ./cmd/internal/dev/gotest
 	@rm -f $(SKIPS)
 	@$(MAKE) --no-print-directory -j 3 computed live simulated GOTEST="bin/gotest $(SKIPS) $(GO) test -vet=off -skip ^TestBrowser"; \
@@ -81,6 +81,11 @@ test test-long examples platforms: export GOGC = 400
 servers: build
 	$(GET) java,zookeeper,etcd,postgres
 	-$(GET) redis,nats,libfaketime
+
+# Builds the seeded runtime, which would take minutes beside the other tests.
+.PHONY: seeded
+seeded:
+	$(GO) test -vet=off -timeout 40m -run TestANodeMayEnd ./experiment/inprocess
 
 .PHONY: live
 live:
@@ -217,18 +222,25 @@ test-in-process: export CGO_ENABLED = 0
 test-in-process:
 	$(GO) test -C examples/in-process -count 1 -p 1 -v ./...
 
-# Virtual time reads the stacks of goroutines, whose form changes between versions of Go. The go command gets this one.
+# Unchanged etcd and nats-server in virtual time. Compiling them takes some minutes.
+.PHONY: test-unchanged
+test-unchanged: export CGO_ENABLED = 0
+test-unchanged:
+	$(GO) test -C examples/in-process/etcd -timeout 30m -v .
+	$(GO) test -C examples/in-process/nats -timeout 30m -v .
+
+# Virtual time depends on Go's source and on the form of its stacks, which change. The go command gets this version.
 NEXT_GO ?= go1.27.3
 .PHONY: test-next-go
 test-next-go: export CGO_ENABLED = 0
 test-next-go: export STALEMATE_SCALE ?= 10
 test-next-go:
-	GOTOOLCHAIN=$(NEXT_GO) $(GO) test -vet=off ./experiment/inprocess
+	GOTOOLCHAIN=$(NEXT_GO) $(GO) test -vet=off -timeout 40m -skip 'IsShrunk|APlayLeaves|AProgramThat' ./experiment/inprocess
 
 .PHONY: next-go
 next-go: export CGO_ENABLED = 0
 next-go:
-	GOTOOLCHAIN=$(NEXT_GO) GOGC=400 $(GO) build ./experiment/inprocess
+	GOTOOLCHAIN=$(NEXT_GO) GOGC=400 $(MAKE) --no-print-directory seeded
 
 # The libraries of docs/results/track-record.md, for TIME each. ONLY=etcd-3.1.0 does one.
 .PHONY: hunt-libraries

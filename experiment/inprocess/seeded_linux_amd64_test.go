@@ -12,6 +12,7 @@ import (
 	"net"
 	"os"
 	"os/exec"
+	"os/signal"
 	"path/filepath"
 	"runtime"
 	"strings"
@@ -62,11 +63,12 @@ func expectLogged(t *testing.T, c inprocess.Cluster[*primary], faults string, te
 	}
 }
 
-var drawnAtInit = fmt.Sprint(rand.Int(), cryptorand.Text(), time.Now().UnixNano())
+var drawnAtInit = fmt.Sprint(rand.Int(), cryptorand.Text(), time.Now().UnixNano(), os.Getpid())
 
 // gossip sends n1 all that differs between two runs of an ordinary program.
 func gossip(n *inprocess.Node, verbose bool) {
 	conn := must(net.Dial("udp", "n1:9"))
+	signal.Notify(make(chan os.Signal, 1), syscall.SIGTERM)
 	var pool sync.Pool
 	byPointer := map[*int]bool{}
 	byInterface := map[fmt.Stringer]bool{}
@@ -275,7 +277,7 @@ func TestAKillReturnsTheTokensOfASharedSemaphore(t *testing.T) {
 func TestWhatNodesDoWrongIsAFindingWithItsCause(t *testing.T) {
 	afterRestart := map[string]func(*testing.T){
 		"a node exits: the cause": func(*testing.T) {
-			fmt.Fprintln(os.Stderr, "the cause")
+			fmt.Fprint(os.Stderr, "the cause")
 			os.Exit(3)
 		},
 		"an invariant is broken: seeded_linux_amd64_test.go": func(t *testing.T) { t.Error("too many") },

@@ -202,6 +202,19 @@ func TestAPowerLossDropsTheSameFromDirAsFromFiles(t *testing.T) {
 	expectLogged(t, c, "power-loss-all,kill-all,folder-power-loss-all", "something was dropped")
 }
 
+func TestANodeMayReplaceItsDirectoryAndLinkFiles(t *testing.T) {
+	c := withHabit(t, func(_ context.Context, n *inprocess.Node) {
+		kept, _ := os.ReadFile(n.Dir + "/current") // the first start has none
+		log.Printf("[%s]", kept)
+		must(0, errors.Join(os.RemoveAll(n.Dir), os.Mkdir(n.Dir, 0o700)))
+		file := must(os.Create(n.Dir + "/a"))
+		must(file.WriteString("synced"))
+		must(0, errors.Join(os.Link(file.Name(), n.Dir+"/b"), os.Symlink("b", n.Dir+"/current"), file.Sync()))
+		must(file.WriteString(" and more"))
+	})
+	expectLogged(t, c, "folder-power-loss-all,kill-all", "[synced]", "[synced and more]")
+}
+
 func TestFaultsOfTheDiskReachDir(t *testing.T) {
 	inDir := func(_ context.Context, n *inprocess.Node) { n.Files = afero.NewBasePathFs(afero.NewOsFs(), n.Dir) }
 	c := withHabit(t, inDir)

@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"time"
 
 	"github.com/stalemate-io/stalemate/places/local"
@@ -86,7 +87,7 @@ func cacheDir() (string, error) {
 	if errNoUserCache != nil {
 		return "", errNoUserCache
 	}
-	dir := filepath.Join(userCache, "stalemate", "seeded")
+	dir := filepath.Join(userCache, "stalemate", "seeded", runtime.Version())
 	return dir, os.MkdirAll(dir, 0o777)
 }
 

@@ -15,22 +15,14 @@ var SeededHooks struct {
 	setState    func(Process, processState)
 	setInKernel func(bool) (before bool)
 
-	// Run sets these.
-	Kernel   Kernel
-	isLogger func(pc uintptr) bool
-}
-
-// Kernel stands in for the operating system. Its methods are called on the goroutine that needs them.
-type Kernel interface {
-	// SystemCall must not keep the call, nor any pointer in it.
-	SystemCall(*SystemCall) (result, errno uintptr)
-	// Poll does for a socket what the runtime's poller would. mode is 'r', 'w' or their sum.
-	Poll(op PollOp, fd uintptr, mode int, timeout int64) PollResult
-	// Lookup returns the address of a host. The name "" stands for that of the caller.
-	Lookup(name string) (ip [4]byte, found bool)
-	// Exit and Panic end the caller's process, and do not return.
-	Exit(status int)
-	Panic(value any)
+	// Run sets these. Most are the methods of a Kernel. They are no interface, since the linker would not see
+	// that the runtime's calls are of those methods, and would drop them.
+	systemCall func(*SystemCall) (result, errno uintptr)
+	poll       func(op PollOp, fd uintptr, mode int, timeout int64) PollResult
+	Lookup     func(name string) (ip [4]byte, found bool)
+	Exit       func(status int)
+	panicked   func(value any)
+	isLogger   func(pc uintptr) bool
 }
 
 // Process is a group of goroutines that are paused and killed together. A goroutine or a timer belongs to the

@@ -72,10 +72,10 @@ var changes = []change{
 	{"Each run has a new heap, whose page faults would take a tenth of its time.", []place{
 		{file: "runtime/mem_linux.go", in: "sysMapOS", after: "setVMAName(", code: "sysHugePageOS(v, n)"},
 	}},
-	{"All machines look alike, and one processor is used. No real process has such an identifier.", []place{
+	{"All machines look alike, and one processor is used.", []place{
 		{file: "runtime/debug.go", in: "GOMAXPROCS", code: "n = 0"},
 		{file: "runtime/debug.go", in: "NumCPU", code: "return 4"},
-		{file: "os/exec.go", in: "Getpid", code: "if p := seeded.SeededProcess(); p != 0 { return 5_000_000 + int(p) }"},
+		{file: "os/exec.go", in: "Getpid", code: "return seeded.SeededPid()"},
 	}},
 	{"A killed node takes nothing with it that others need: a value from a channel, a semaphore, a library's one goroutine, or a pooled connection.", []place{
 		{file: "runtime/chan.go", in: "waitq.dequeue", before: "return sgp", code: "if sgp.g.seeded.state() == processKilled { continue }"},
@@ -85,8 +85,12 @@ var changes = []change{
 		{file: "net/http/transport.go", in: "connectMethod.key", before: "return", code: "proxyStr += fmt.Sprint(seeded.SeededProcess())"},
 	}},
 	{"An exit or a panic ends only its node.", []place{
-		{file: "os/proc.go", in: "Exit", code: "if seeded.SeededProcess() != 0 { seeded.SeededHooks.Kernel.Exit(code) }"},
-		{file: "runtime/panic.go", in: "gopanic", before: "preprintpanics(", code: "if seededInNode() { SeededHooks.Kernel.Panic(e) }"},
+		{file: "os/proc.go", in: "Exit", code: "if seeded.SeededProcess() != 0 { seeded.SeededHooks.Exit(code) }"},
+		{file: "runtime/panic.go", in: "gopanic", before: "preprintpanics(", code: "if seededInNode() { SeededHooks.panicked(e) }"},
+	}},
+	{"A node gets no signals. Waiting for real ones would stop the clock.", []place{
+		{file: "os/signal/signal.go", in: "Notify", code: "if seeded.SeededProcess() != 0 { return }"},
+		{file: "os/signal/signal.go", in: "cancel", code: "if seeded.SeededProcess() != 0 { return }"},
 	}},
 	{"System calls go to our kernel. Those of golang.org/x/sys come here too.", []place{
 		{file: "syscall/syscall_linux.go", in: "Syscall", code: "if seeded.SeededHasKernel() { return seededCall(trap, a1, a2, a3, 0, 0, 0) }"},

@@ -22,10 +22,27 @@ import (
 // Active reports whether this program has the seeded runtime.
 func Active() bool { return SeededHooks.run != nil }
 
+// Kernel stands in for the operating system. Its methods are called on the goroutine that needs them.
+type Kernel interface {
+	// SystemCall must not keep the call, nor any pointer in it.
+	SystemCall(*SystemCall) (result, errno uintptr)
+	// Poll does for a socket what the runtime's poller would. mode is 'r', 'w' or their sum.
+	Poll(op PollOp, fd uintptr, mode int, timeout int64) PollResult
+	// Lookup returns the address of a host. The name "" stands for that of the caller.
+	Lookup(name string) (ip [4]byte, found bool)
+	// Exit and Panic end the caller's process, and do not return.
+	Exit(status int)
+	Panic(value any)
+}
+
 // Run calls f in virtual time. The goroutines that are left when f returns never run again. It needs the seeded
 // runtime, and works once in a program.
 func Run(k Kernel, f func()) {
-	SeededHooks.Kernel = k
+	SeededHooks.systemCall = k.SystemCall
+	SeededHooks.poll = k.Poll
+	SeededHooks.Lookup = k.Lookup
+	SeededHooks.Exit = k.Exit
+	SeededHooks.panicked = k.Panic
 	SeededHooks.isLogger = isLogger
 	_, _ = time.Now().Zone() // loading the zone reads the clock, which the first line of a log must not
 	runtime.Gosched()        // goroutines from before reach their first wait

@@ -112,6 +112,9 @@ func (s *shrinker) with(lines, faults []Fault) bool {
 		return false
 	}
 	t := Trial{Flags: s.Trial.Flags, Faults: closeGaps(only(lines, faults), longestGap)}
+	if s.exact && s.try(t) { // one failure is enough, so rounds only give it more chances
+		return true
+	}
 	if len(faults) > 0 {
 		t.Rounds = min(max(s.Drawn/len(faults), 1), mostRounds)
 	}

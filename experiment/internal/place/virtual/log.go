@@ -18,9 +18,10 @@ type logFile struct {
 	node, path string
 	handOver   func(node, line string) // may be nil
 
-	mu   sync.Mutex
-	file *os.File // nil once it is closed
-	err  error
+	mu    sync.Mutex
+	file  *os.File // nil once it is closed
+	err   error
+	lines int
 }
 
 func createLog(node string, needs place.Needs) (*logFile, error) {
@@ -42,6 +43,7 @@ func (l *logFile) print(line string) {
 	if l.file == nil {
 		return
 	}
+	l.lines++
 	seeded.AsKernel(func() {
 		_, err := l.file.WriteString(line + "\n")
 		l.err = cmp.Or(l.err, err)
@@ -49,6 +51,12 @@ func (l *logFile) print(line string) {
 			l.handOver(l.node, line)
 		}
 	})
+}
+
+func (l *logFile) countLines() int {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.lines
 }
 
 func (l *logFile) close() error {
@@ -85,4 +93,14 @@ func (o *output) Write(b []byte) (int, error) {
 		}
 	}
 	return len(b), nil
+}
+
+// flush logs a line that has no end.
+func (o *output) flush() {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if len(o.begun) > 0 && !o.muted.Load() {
+		o.log.print(string(o.begun))
+		o.begun = nil
+	}
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"runtime"
 	"runtime/pprof"
 	"strconv"
@@ -23,6 +22,9 @@ type process struct {
 	Start
 	kernel.Process
 	node *node
+	// printed is its standard output and error. earlierLines counts those of the log before this start.
+	printed      *output
+	earlierLines int
 	// ctx has the labels of the start, and is over once it has crashed.
 	ctx     context.Context
 	cancel  context.CancelFunc
@@ -36,10 +38,11 @@ var starts atomic.Int64
 
 func newProcess(n *node) *process {
 	place := n.cluster.place
-	p := &process{node: n, Start: Start{Node: n.name, Number: starts.Add(1)}}
+	p := &process{node: n, Start: Start{Node: n.name, Number: starts.Add(1)}, earlierLines: n.log.countLines()}
+	p.printed = p.newOutput()
 	p.Process = kernel.Process{
 		Hostname: n.name, Sockets: n.host.Boot(), Files: n.disk.Mount(), Dir: n.dir.real,
-		Stdout: place.Supervisor.StandardOutput(p.newOutput()), Stderr: p.newOutput(), Exit: p.exit, Panic: p.panicked,
+		Stdout: place.Supervisor.StandardOutput(p.printed), Stderr: p.printed, Exit: p.exit, Panic: p.panicked,
 	}
 	labels := pprof.Labels(NodeLabel, n.name, NumberLabel, strconv.FormatInt(p.Number, 10))
 	p.ctx, p.cancel = context.WithCancel(pprof.WithLabels(context.Background(), labels))
@@ -47,7 +50,7 @@ func newProcess(n *node) *process {
 	return p
 }
 
-func (p *process) newOutput() io.Writer { return &output{log: p.node.log, muted: &p.crashed} }
+func (p *process) newOutput() *output { return &output{log: p.node.log, muted: &p.crashed} }
 
 func (p *process) goroutines() seeded.Process { return seeded.Process(p.Number) }
 
@@ -86,7 +89,11 @@ type Exit struct {
 }
 
 func (p *process) exit(status int) {
-	tail := local.Tail(p.node.log.path, tailLines)
+	p.printed.flush()
+	tail := ""
+	if own := p.node.log.countLines() - p.earlierLines; own > 0 {
+		tail = local.Tail(p.node.log.path, min(own, tailLines))
+	}
 	p.endByItself(Exit{Start: p.Start, Status: status, Line: crash.Line(tail, status), Text: tail})
 }
 
@@ -97,7 +104,8 @@ func (p *process) panicked(value any) {
 	if err, ok := value.(error); ok {
 		e.WrongType = errors.As(err, new(*runtime.TypeAssertionError))
 	}
-	fmt.Fprint(p.newOutput(), e.Text)
+	p.printed.flush()
+	fmt.Fprint(p.printed, e.Text)
 	p.endByItself(e)
 }
 

@@ -54,7 +54,9 @@ func (v *Volume) Spare(name string) error {
 // changed the files whose content differs.
 func (d *Disk) restoreDir(before tree, changed map[*inode]bool) (err error) {
 	for key, n := range before {
-		if isInMirror(key) && d.names[key] != n {
+		now := d.names[key]
+		stays := now == n || (now != nil && now.mode.IsDir() && n.mode.IsDir())
+		if isInMirror(key) && !stays {
 			err = errors.Join(err, os.RemoveAll(d.realName(key)))
 		}
 	}

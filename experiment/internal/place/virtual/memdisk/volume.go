@@ -163,7 +163,7 @@ func (v *Volume) RemoveAll(name string) error {
 	}
 	return v.withLockAndKey("remove", name, func(key string) error {
 		for _, inside := range append(v.keysBelow(key), key) {
-			if inside != root {
+			if inside != root && inside != MirrorRoot {
 				v.link(inside, nil)
 			}
 		}

@@ -12,7 +12,7 @@ func seededIsName(host string) bool {
 }
 
 func seededLookup(host string) ([]IPAddr, error) {
-	ip, found := runtime.SeededHooks.Kernel.Lookup(host)
+	ip, found := runtime.SeededHooks.Lookup(host)
 	if !found {
 		return nil, newDNSError(errNoSuchHost, host, "")
 	}
@@ -36,7 +36,7 @@ func seededInterfaces() []Interface {
 
 // seededAddresses returns those of an interface, or with nil of all.
 func seededAddresses(of *Interface) (all []Addr) {
-	own, _ := runtime.SeededHooks.Kernel.Lookup("")
+	own, _ := runtime.SeededHooks.Lookup("")
 	for i, ip := range []IP{IPv4(127, 0, 0, 1), IP(own[:]).To16()} {
 		if of == nil || of.Index == i+1 {
 			all = append(all, &IPNet{IP: ip, Mask: ip.DefaultMask()})

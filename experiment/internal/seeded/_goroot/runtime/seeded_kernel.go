@@ -2,7 +2,7 @@ package runtime
 
 import "unsafe"
 
-// SeededHasKernel reports whether the caller's system calls go to SeededHooks.Kernel. Those between a fork and
+// SeededHasKernel reports whether the caller's system calls go to our kernel. Those between a fork and
 // an exec do not, and the thread is locked meanwhile.
 //
 //go:nosplit
@@ -17,6 +17,12 @@ func SeededProcess() Process {
 		return 0
 	}
 	return getg().seeded.process
+}
+
+// SeededPid returns an identifier for the caller's process, which no real one has. Programs seed themselves from it.
+func SeededPid() int {
+	const first, count = 5_000_000, 1_000_000
+	return first + int(seededRun.seed%count) + int(SeededProcess())
 }
 
 func seededSetInKernel(in bool) (before bool) {
@@ -38,7 +44,7 @@ func SeededSystemCall(number, a1, a2, a3, a4, a5, a6 uintptr) (result, errno uin
 		}
 	}
 	self.seeded.inKernel = true
-	result, errno = SeededHooks.Kernel.SystemCall((*SystemCall)(noescape(unsafe.Pointer(&call))))
+	result, errno = SeededHooks.systemCall((*SystemCall)(noescape(unsafe.Pointer(&call))))
 	self.seeded.inKernel = false
 	return result, errno
 }
@@ -49,7 +55,7 @@ func SeededPoll(op PollOp, fd uintptr, mode int, timeout int64) int {
 		return int(PollClosed)
 	}
 	before := seededSetInKernel(true)
-	result := SeededHooks.Kernel.Poll(op, fd, mode, timeout)
+	result := SeededHooks.poll(op, fd, mode, timeout)
 	seededSetInKernel(before)
 	return int(result)
 }

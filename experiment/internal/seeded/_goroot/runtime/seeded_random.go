@@ -1,7 +1,5 @@
 package runtime
 
-import "unsafe"
-
 // A goroutine has a stream of random numbers for each purpose. Each begins anew in each turn.
 type seededStream int
 
@@ -47,47 +45,4 @@ func seededMapRandom() uint64 {
 	s := &getg().seeded
 	s.draws[seededMaps]++
 	return s.nth(seededMaps, s.draws[seededMaps]/repeats)
-}
-
-// seededKeys has for the hash of each key that holds an address when it was last put into a map.
-var seededKeys struct {
-	ages map[uintptr]uint64
-	puts uint64
-}
-
-//go:linkname seededNoteKey internal/runtime/maps.seededNoteKey
-func seededNoteKey(hash uintptr) {
-	mp := acquirem()
-	if seededKeys.ages == nil {
-		seededKeys.ages = map[uintptr]uint64{}
-	}
-	seededKeys.puts++
-	seededKeys.ages[hash] = seededKeys.puts
-	releasem(mp)
-}
-
-//go:linkname seededAgeOfKey internal/runtime/maps.seededAgeOfKey
-func seededAgeOfKey(hash uintptr) uint64 {
-	mp := acquirem()
-	age := seededKeys.ages[hash]
-	releasem(mp)
-	return age
-}
-
-// seededAddresses has what SeededAddress has returned. It keeps its keys alive, so that none is used again.
-var seededAddresses map[unsafe.Pointer]uintptr
-
-// SeededAddress returns the number that a node prints for a pointer.
-func SeededAddress(p unsafe.Pointer) uintptr {
-	const first = 0xc000000000
-	if p == nil || !seededOwns(getg()) {
-		return uintptr(p)
-	}
-	if seededAddresses == nil {
-		seededAddresses = map[unsafe.Pointer]uintptr{}
-	}
-	if seededAddresses[p] == 0 {
-		seededAddresses[p] = first + 16*uintptr(len(seededAddresses))
-	}
-	return seededAddresses[p]
 }

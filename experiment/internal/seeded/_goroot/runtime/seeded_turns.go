@@ -39,6 +39,8 @@ type seededGoroutine struct {
 }
 
 var seededRun struct {
+	seed        uint64
+	began       int64           // the clock of the program
 	bubble      *synctestBubble // nil before and after the run
 	ready, held guintptr        // queues
 	states      []processState  // by process
@@ -46,8 +48,10 @@ var seededRun struct {
 }
 
 func init() {
-	getg().seeded.key = seededMix(seededNumber(seedVariable))
-	seededClock.last = int64(seededNumber(clockVariable))
+	seededRun.seed = seededNumber(seedVariable)
+	getg().seeded.key = seededMix(seededRun.seed)
+	seededRun.began = int64(seededNumber(clockVariable))
+	seededClock.last = seededRun.began
 	SeededHooks.run = seededEnter
 	SeededHooks.process = func() Process { return getg().seeded.process }
 	SeededHooks.setProcess = func(p Process) { getg().seeded.process = p }
@@ -68,11 +72,11 @@ func seededEnter(f func()) {
 	debug.gcshrinkstackoff = 1
 	startingStackSize = 8 << 10 // so that few goroutines have to grow theirs
 	self := getg()
-	seededRun.bubble = &synctestBubble{id: bubbleGen.Add(1), running: 1, now: int64(seededNumber(clockVariable)) + timeOfTheStart}
+	seededRun.bubble = &synctestBubble{id: bubbleGen.Add(1), running: 1, now: seededRun.began + timeOfTheStart}
 	self.bubble = seededRun.bubble
 	self.timer = nil
 	self.seeded = seededGoroutine{}
-	self.seeded.key = seededMix(^seededNumber(seedVariable))
+	self.seeded.key = seededMix(^seededRun.seed)
 	f()
 	seededRun.bubble = nil
 	self.bubble = nil
