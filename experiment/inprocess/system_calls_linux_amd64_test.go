@@ -212,6 +212,7 @@ func TestANodeMayReplaceItsDirectoryAndLinkFiles(t *testing.T) {
 		must(0, errors.Join(os.Link(file.Name(), n.Dir+"/b"), os.Symlink("b", n.Dir+"/current"), file.Sync()))
 		must(file.WriteString(" and more"))
 	})
+	c.Settings["time"] = "40s" // what the first start writes is synced before the load
 	expectLogged(t, c, "folder-power-loss-all,kill-all", "[synced]", "[synced and more]")
 }
 

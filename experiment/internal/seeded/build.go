@@ -1,6 +1,7 @@
 package seeded
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -69,10 +70,7 @@ func Build(ctx context.Context, dir string, announce func()) (program Program, e
 	checked := make(chan error)
 	go func() { checked <- tool.checkSource(ctx, self, filepath.Join(scratch, "plain")) }()
 	err = tool.buildSeeded(ctx, cache, built)
-	if unlike := <-checked; err == nil {
-		err = unlike
-	}
-	if err != nil {
+	if err := cmp.Or(err, <-checked); err != nil {
 		return "", err
 	}
 	return program, os.Rename(built, string(program))
