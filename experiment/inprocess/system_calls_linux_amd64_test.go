@@ -14,6 +14,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -129,6 +130,18 @@ func TestPartitionsCutTheConnectionsOfPackageNet(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestASharedPoolCanDropTheConnectionsOfKilledNodes(t *testing.T) {
+	client := &http.Client{Transport: &http.Transport{MaxIdleConns: 3}}
+	var answers atomic.Int64
+	c := withHabit(t, func(_ context.Context, n *inprocess.Node) {
+		l := must(net.Listen("tcp", ":80"))
+		go func() { panic(http.Serve(l, http.NotFoundHandler())) }()
+		must(0, must(client.Head("http://"+n.Name)).Body.Close())
+		log.Print("answer ", answers.Add(1))
+	})
+	expectLogged(t, c, "kill-all", "answer 9")
 }
 
 func TestAListenerHasAnAddressOfTCPIfTheNodeNeedsOne(t *testing.T) {

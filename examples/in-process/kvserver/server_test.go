@@ -1,3 +1,5 @@
+//go:build linux && amd64
+
 package kvserver
 
 import (
@@ -40,7 +42,7 @@ var cluster = inprocess.Cluster[string]{
 
 func TestReadsThroughTheLog(t *testing.T) { cluster.Hunt(t, 3*time.Second) }
 
-func TestAPausedLeaderServesStaleReads(t *testing.T) {
+func TestReadsAtTheLeaderCanBeStale(t *testing.T) {
 	t.Setenv("STALEMATE_REPORTS", t.TempDir())
 	hasty := cluster
 	hasty.Reads = map[string]stalemate.Level{"if-leader": "linearizable"}

@@ -84,6 +84,9 @@ var changes = []change{
 		{file: "sync/once.go", in: "Once.doSlow", code: "defer seeded.SeededShare(o)()"},
 		{file: "net/http/transport.go", in: "connectMethod.key", before: "return", code: "proxyStr += fmt.Sprint(seeded.SeededProcess())"},
 	}},
+	{"Closing a socket does not wait for its reader, whose node may be killed. A shared pool closes those of all nodes.", []place{
+		{file: "internal/poll/fd_unix.go", in: "FD.Close", before: "fd.pd.evict()", code: "if seeded.IsSocket(uintptr(fd.Sysfd)) { fd.pd.evict(); return fd.decref() }"},
+	}},
 	{"An exit or a panic ends only its node.", []place{
 		{file: "os/proc.go", in: "Exit", code: "if seeded.SeededProcess() != 0 { seeded.SeededHooks.Exit(code) }"},
 		{file: "runtime/panic.go", in: "gopanic", before: "preprintpanics(", code: "if seededInNode() { SeededHooks.panicked(e) }"},
