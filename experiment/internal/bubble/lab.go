@@ -58,7 +58,10 @@ func (m *Mistake) Error() string { return m.Text }
 // A node that does not stop here is a mistake. Under faults it is only remarked on, since libraries have rare
 // races in their shutdown.
 func (l *Lab) Survey(ctx context.Context) error {
-	flags := slices.Concat(l.flags, []lab.Flag{{Name: "faults", Value: "none"}, {Name: "schedule", Value: ""}, {Name: "time", Value: "1s"}})
+	flags := slices.Concat(l.flags, []lab.Flag{
+		{Name: "faults", Value: "none"}, {Name: "schedule", Value: ""}, {Name: "time", Value: "1s"},
+		{Name: "rate", Value: "100"}, // at a low one, all operations of that second might go to followers
+	})
 	ended := l.Record(ctx, l.dir, flags)
 	if left := l.currentKnowledge().left; left != "" && ended.Failure == nil {
 		return errors.New(left + "\nMake them end with that context, for example by context.AfterFunc(ctx, server.Close).")
