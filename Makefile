@@ -220,7 +220,8 @@ hunt-bench: build
 .PHONY: test-in-process
 test-in-process: export CGO_ENABLED = 0
 test-in-process:
-	$(GO) test -C examples/in-process -count 1 -p 1 -v ./...
+	$(GO) test -C examples/in-process -count 1 -p 1 -v ./etcdraft ./hashicorp
+	$(GO) test -C examples/in-process -count 1 -v ./kvserver -stalemate.seed=1
 
 # Unchanged etcd and nats-server in virtual time. Compiling them takes some minutes.
 .PHONY: test-unchanged

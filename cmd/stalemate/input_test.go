@@ -12,6 +12,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"runtime/debug"
 	"strings"
 	"syscall"
 	"testing"
@@ -308,6 +309,9 @@ func limited(t *testing.T, kilobytes int, c *exec.Cmd) *exec.Cmd {
 
 func TestAnEventThatIsTooLargeIsRefusedAndTakesLittleMemory(t *testing.T) {
 	file := saved(t, append(packed(t, []byte(`{"index":0,"process":7,"type":"invoke","f":"read"}`+"\n"), "zstd"), largeEvents(t, 1, 80)...))
+	// Linux counts the peak memory of this process for its child too, so that is reset.
+	debug.FreeOSMemory()
+	_ = os.WriteFile("/proc/self/clear_refs", []byte("5"), 0) // other systems have no such file
 	c := program(t, "check", file)
 	_, said, code := outcome(t, c)
 	if want := file + ":2: expected an event of at most 64 MB"; code != exitUsage || !strings.Contains(said, want) {

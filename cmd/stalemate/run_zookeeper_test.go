@@ -37,7 +37,7 @@ func TestMain(m *testing.M) {
 	owntest.Main()
 	// Thousands of small commands run in this process. On its small heap, collecting their garbage would take half
 	// of the time. Unlike GOGC, this untouched memory does not affect the programs that tests start.
-	ballast := make([]byte, 256<<20)
+	ballast := make([]byte, 48<<20)
 	code := m.Run()
 	runtime.KeepAlive(ballast)
 	if builtIn != "" {

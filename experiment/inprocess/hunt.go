@@ -71,8 +71,7 @@ type Finding struct {
 //
 // It stops at the first finding. It then takes up to half of the budget to remove the faults that are not
 // needed, and plays the rest twice. If the plays differ, it takes up to a quarter to count how often they fail.
-// It keeps a report and the schedule, where
-// [stalemate.Require] would. Of trials that pass, it keeps nothing.
+// It keeps a report and the schedule, where [stalemate.Require] would. Of trials that pass, it keeps nothing.
 func (c Cluster[S]) Hunt(t *testing.T, budget time.Duration) {
 	t.Helper()
 	o, again := c.huntOrPlay(t, budget, *scheduleFlag)

@@ -2,6 +2,8 @@ package inprocess_test
 
 import (
 	"context"
+	"flag"
+	"log"
 	"os"
 	"path/filepath"
 	"slices"
@@ -13,6 +15,14 @@ import (
 	"github.com/stalemate-io/stalemate/experiment/inprocess"
 	"github.com/stalemate-io/stalemate/internal/testreports"
 )
+
+// TestMain fixes the seed, so that no test depends on the luck of a hunt.
+func TestMain(m *testing.M) {
+	if err := flag.Set("stalemate.seed", "1"); err != nil {
+		log.Fatal(err)
+	}
+	os.Exit(m.Run())
+}
 
 // keepReportsAside returns the folder to which the test's reports then go.
 func keepReportsAside(t *testing.T) string {
