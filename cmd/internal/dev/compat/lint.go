@@ -74,7 +74,9 @@ func lint(dir, list string, staticcheck []string) (problems []string, err error)
 			return nil, err
 		}
 		module, pattern := moduleOf(dir, path.Dir(name))
-		if built && !strings.Contains(folder+"/", "/testdata/") && !slices.Contains(folders[module], pattern) {
+		// The go command sees no package in these folders. The files of the seeded runtime compile only as a part of Go.
+		ignored := strings.Contains(folder+"/", "/testdata/") || strings.Contains(folder, "/_")
+		if built && !ignored && !slices.Contains(folders[module], pattern) {
 			folders[module] = append(folders[module], pattern)
 		}
 	}
