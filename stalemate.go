@@ -10,10 +10,10 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/pipeline/folders"
-	"github.com/stalemate-io/stalemate/internal/pipeline/formats"
-	"github.com/stalemate-io/stalemate/internal/pipeline/judge"
-	"github.com/stalemate-io/stalemate/internal/pipeline/runcheck"
+	"github.com/stalemate-io/stalemate/internal/judging/judge"
+	"github.com/stalemate-io/stalemate/internal/judging/runcheck"
+	"github.com/stalemate-io/stalemate/internal/reading/folders"
+	"github.com/stalemate-io/stalemate/internal/reading/formats"
 	"github.com/stalemate-io/stalemate/runs"
 )
 

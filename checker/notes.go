@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/pipeline/former"
+	"github.com/stalemate-io/stalemate/internal/stored/former"
 )
 
 // A Code names the reason for a warning or a doubt. Programs should act on codes, which

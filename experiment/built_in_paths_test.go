@@ -6,7 +6,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/stalemate-io/stalemate/internal/pipeline/runcheck"
+	"github.com/stalemate-io/stalemate/internal/judging/runcheck"
 )
 
 func TestChecksKnowThePathsOfEverySystem(t *testing.T) {

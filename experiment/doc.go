@@ -16,7 +16,7 @@
 //
 // # For those who change it
 //
-// This package turns an Experiment into a place and a plan (plan.go). The module's internal/pipeline/runcheck
+// This package turns an Experiment into a place and a plan (plan.go). The module's internal/judging/runcheck
 // judges the run, and the rest is in the packages of internal:
 //
 //	place   what a place is, and below it one package for each

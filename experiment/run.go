@@ -13,7 +13,7 @@ import (
 	"github.com/stalemate-io/stalemate/experiment/internal/place/simulator"
 	"github.com/stalemate-io/stalemate/experiment/internal/plan"
 	"github.com/stalemate-io/stalemate/experiment/internal/run"
-	"github.com/stalemate-io/stalemate/internal/pipeline/runcheck"
+	"github.com/stalemate-io/stalemate/internal/judging/runcheck"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/systems"

@@ -10,7 +10,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/pipeline/former"
+	"github.com/stalemate-io/stalemate/internal/stored/former"
 )
 
 // Text writes the result as text: first in one sentence, then the incident, then the numbers of

@@ -10,7 +10,7 @@ import (
 	"text/tabwriter"
 
 	"github.com/stalemate-io/stalemate/internal/inert"
-	"github.com/stalemate-io/stalemate/internal/pipeline/formats"
+	"github.com/stalemate-io/stalemate/internal/reading/formats"
 	"github.com/stalemate-io/stalemate/internal/shell"
 )
 

@@ -15,9 +15,9 @@ import (
 	"github.com/stalemate-io/stalemate/checker/forensics"
 	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/histories/kafkalogs"
-	"github.com/stalemate-io/stalemate/internal/pipeline/folders"
-	"github.com/stalemate-io/stalemate/internal/pipeline/formats"
-	"github.com/stalemate-io/stalemate/internal/pipeline/judge"
+	"github.com/stalemate-io/stalemate/internal/judging/judge"
+	"github.com/stalemate-io/stalemate/internal/reading/folders"
+	"github.com/stalemate-io/stalemate/internal/reading/formats"
 	"github.com/stalemate-io/stalemate/reports"
 )
 

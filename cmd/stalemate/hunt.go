@@ -14,9 +14,9 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/experiment"
-	"github.com/stalemate-io/stalemate/internal/pipeline/hunt"
-	"github.com/stalemate-io/stalemate/internal/pipeline/hunt/servers"
-	"github.com/stalemate-io/stalemate/internal/pipeline/judge"
+	"github.com/stalemate-io/stalemate/internal/hunt"
+	"github.com/stalemate-io/stalemate/internal/hunt/servers"
+	"github.com/stalemate-io/stalemate/internal/judging/judge"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/runs"

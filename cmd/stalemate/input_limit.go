@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/stalemate-io/stalemate/internal/pipeline/judge"
+	"github.com/stalemate-io/stalemate/internal/judging/judge"
 )
 
 // This file ends the reading of an input at a signal, or when the time of --timeout is over.

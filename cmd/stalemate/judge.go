@@ -9,9 +9,9 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/experiment"
-	"github.com/stalemate-io/stalemate/internal/pipeline/hunt"
-	"github.com/stalemate-io/stalemate/internal/pipeline/judge"
-	"github.com/stalemate-io/stalemate/internal/pipeline/runcheck"
+	"github.com/stalemate-io/stalemate/internal/hunt"
+	"github.com/stalemate-io/stalemate/internal/judging/judge"
+	"github.com/stalemate-io/stalemate/internal/judging/runcheck"
 	"github.com/stalemate-io/stalemate/runs"
 )
 

@@ -11,8 +11,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/stalemate-io/stalemate/experiment"
-	"github.com/stalemate-io/stalemate/internal/pipeline/hunt"
-	"github.com/stalemate-io/stalemate/internal/pipeline/hunt/servers"
+	"github.com/stalemate-io/stalemate/internal/hunt"
+	"github.com/stalemate-io/stalemate/internal/hunt/servers"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/places/kubernetes"
 	"github.com/stalemate-io/stalemate/systems"

@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/cmd/internal/formatstest"
-	"github.com/stalemate-io/stalemate/internal/pipeline/formats"
+	"github.com/stalemate-io/stalemate/internal/reading/formats"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/stalemate-io/stalemate/internal/pipeline/judge"
+	"github.com/stalemate-io/stalemate/internal/judging/judge"
 )
 
 // reportTarget is a report to write.

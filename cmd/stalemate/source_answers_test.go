@@ -14,8 +14,8 @@ func TestOneFileOfTheCheckerConcludes(t *testing.T) {
 }
 
 func TestCommandsLeaveThePolicyToTheJudge(t *testing.T) {
-	forbid(t, "get the final answer from internal/pipeline/judge", func(n ast.Node) bool {
+	forbid(t, "get the final answer from internal/judging/judge", func(n ast.Node) bool {
 		s, ok := n.(*ast.SelectorExpr)
 		return ok && (s.Sel.Name == "JudgeWith" || s.Sel.Name == "JudgeLogs")
-	}, "internal/pipeline/judge/", "policy/")
+	}, "internal/judging/judge/", "policy/")
 }

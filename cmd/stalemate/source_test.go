@@ -65,14 +65,14 @@ func assigns(pattern string) func(ast.Node) bool {
 func TestEveryWarningHasACode(t *testing.T) {
 	forbid(t, "add a warning with Warn, which also records its code", assigns(`\.Warnings$`),
 		"checker/notes.go", "runs/info.go", // which define Warn
-		"histories/", "internal/pipeline/formats/", // which derive Warnings from Notes
+		"histories/", "internal/reading/formats/", // which derive Warnings from Notes
 		"checker/forensics/", "reports/html/") // whose Warnings are not those of a verdict
 }
 
 func TestOnlyTheCheckerChangesAnAnswer(t *testing.T) {
 	forbid(t, "only package checker decides; use Verdict.Doubt", assigns(`\.(Kept|Levels(\[.*\])?|Doubts)$`),
 		"checker/", "policy/deprecated.go", // Ruling.Applied makes a copy
-		"internal/pipeline/judge/subject.go") // whose Doubts are not those of a verdict
+		"internal/judging/judge/subject.go") // whose Doubts are not those of a verdict
 }
 
 func TestNoCodeActsOnTheWordingOfAMessage(t *testing.T) {

@@ -19,10 +19,10 @@ import (
 
 	"github.com/stalemate-io/stalemate"
 	"github.com/stalemate-io/stalemate/experiment/internal/bubble"
+	"github.com/stalemate-io/stalemate/internal/hunt"
+	"github.com/stalemate-io/stalemate/internal/hunt/lab"
 	"github.com/stalemate-io/stalemate/internal/inert"
-	"github.com/stalemate-io/stalemate/internal/pipeline/hunt"
-	"github.com/stalemate-io/stalemate/internal/pipeline/hunt/lab"
-	"github.com/stalemate-io/stalemate/internal/pipeline/judge"
+	"github.com/stalemate-io/stalemate/internal/judging/judge"
 	"github.com/stalemate-io/stalemate/internal/runfolder"
 	"github.com/stalemate-io/stalemate/internal/testreports"
 	"github.com/stalemate-io/stalemate/reports"

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/experiment/internal/bubble"
-	"github.com/stalemate-io/stalemate/internal/pipeline/hunt"
-	"github.com/stalemate-io/stalemate/internal/pipeline/hunt/lab"
+	"github.com/stalemate-io/stalemate/internal/hunt"
+	"github.com/stalemate-io/stalemate/internal/hunt/lab"
 	"github.com/stalemate-io/stalemate/internal/shell"
 	"github.com/stalemate-io/stalemate/internal/testreports"
 	"github.com/stalemate-io/stalemate/internal/textlines"

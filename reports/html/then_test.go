@@ -9,7 +9,7 @@ import (
 
 	"github.com/chromedp/chromedp"
 
-	"github.com/stalemate-io/stalemate/internal/pipeline/serverlog"
+	"github.com/stalemate-io/stalemate/internal/reading/serverlog"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/reports/internal/browsertest"
 	"github.com/stalemate-io/stalemate/runs"

@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/stalemate-io/stalemate/internal/pipeline/release"
+	"github.com/stalemate-io/stalemate/internal/driving/release"
 	"github.com/stalemate-io/stalemate/systems"
 )
 

@@ -17,8 +17,8 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/driving/keyops"
 	"github.com/stalemate-io/stalemate/internal/functions"
-	"github.com/stalemate-io/stalemate/internal/pipeline/keyops"
 	"github.com/stalemate-io/stalemate/internal/suggest"
 )
 

@@ -11,7 +11,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/pipeline/preflight"
+	"github.com/stalemate-io/stalemate/internal/driving/preflight"
 )
 
 // served returns the keys of a file whose nodes are handlers. Its client begins in line 2.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/stalemate-io/stalemate/internal/pipeline/preflight"
+	"github.com/stalemate-io/stalemate/internal/driving/preflight"
 	"github.com/stalemate-io/stalemate/systems"
 )
 

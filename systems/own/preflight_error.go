@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/pipeline/keyops"
-	"github.com/stalemate-io/stalemate/internal/pipeline/preflight"
+	"github.com/stalemate-io/stalemate/internal/driving/keyops"
+	"github.com/stalemate-io/stalemate/internal/driving/preflight"
 )
 
 // PreflightError reports an operation that does not work before any fault. The likely cause is a

@@ -13,7 +13,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/internal/pipeline/preflight"
+	"github.com/stalemate-io/stalemate/internal/driving/preflight"
 	"github.com/stalemate-io/stalemate/internal/testing/owntest"
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/systems"

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/crash"
-	"github.com/stalemate-io/stalemate/internal/pipeline/serverlog"
+	"github.com/stalemate-io/stalemate/internal/reading/serverlog"
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/places/links"
 	"github.com/stalemate-io/stalemate/places/local"

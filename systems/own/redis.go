@@ -10,7 +10,7 @@ import (
 	redigo "github.com/gomodule/redigo/redis"
 
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/pipeline/keyops"
+	"github.com/stalemate-io/stalemate/internal/driving/keyops"
 )
 
 // redisClient is the client setting for a built-in client that speaks the Redis

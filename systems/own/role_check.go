@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/internal/pipeline/preflight"
+	"github.com/stalemate-io/stalemate/internal/driving/preflight"
 )
 
 // tryRouting checks the setting role before the first client needs it to find the leader of a key.

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stalemate-io/stalemate/internal/pipeline/preflight"
+	"github.com/stalemate-io/stalemate/internal/driving/preflight"
 )
 
 func (l *led) tellRoles(t *testing.T, roles ...string) {

@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/pipeline/keyops"
+	"github.com/stalemate-io/stalemate/internal/driving/keyops"
 )
 
 // shortestSecret is the length below which a value would be found in texts by chance.

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/pipeline/keyops"
+	"github.com/stalemate-io/stalemate/internal/driving/keyops"
 )
 
 func TestAnswersToTransactions(t *testing.T) {

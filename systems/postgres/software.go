@@ -3,7 +3,7 @@ package postgres
 import (
 	"context"
 
-	"github.com/stalemate-io/stalemate/internal/pipeline/release"
+	"github.com/stalemate-io/stalemate/internal/driving/release"
 	"github.com/stalemate-io/stalemate/systems"
 )
 

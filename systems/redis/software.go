@@ -1,7 +1,7 @@
 package redis
 
 import (
-	"github.com/stalemate-io/stalemate/internal/pipeline/release"
+	"github.com/stalemate-io/stalemate/internal/driving/release"
 	"github.com/stalemate-io/stalemate/systems"
 )
 

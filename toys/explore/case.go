@@ -11,7 +11,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/pipeline/repeat"
+	"github.com/stalemate-io/stalemate/internal/stored/repeat"
 	"github.com/stalemate-io/stalemate/toys"
 	"github.com/stalemate-io/stalemate/toys/sim"
 	"github.com/stalemate-io/stalemate/workloads/leadership"

@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual"
-	"github.com/stalemate-io/stalemate/internal/pipeline/hunt/lab"
+	"github.com/stalemate-io/stalemate/internal/hunt/lab"
 )
 
 // calls has the results of the calls that have ended in each test that is running.

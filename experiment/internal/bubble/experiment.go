@@ -10,7 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual"
 	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual/memnet"
 	"github.com/stalemate-io/stalemate/experiment/internal/plan"
-	"github.com/stalemate-io/stalemate/internal/pipeline/hunt/lab"
+	"github.com/stalemate-io/stalemate/internal/hunt/lab"
 	"github.com/stalemate-io/stalemate/internal/suggest"
 	"github.com/stalemate-io/stalemate/internal/version"
 	"github.com/stalemate-io/stalemate/nemesis"

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual"
-	"github.com/stalemate-io/stalemate/internal/pipeline/hunt/lab"
+	"github.com/stalemate-io/stalemate/internal/hunt/lab"
 )
 
 // The test sends requests to a worker's standard input, as lines of JSON. The worker's notes share one pipe

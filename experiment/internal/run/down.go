@@ -9,7 +9,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/experiment/internal/folder"
-	"github.com/stalemate-io/stalemate/internal/pipeline/roles"
+	"github.com/stalemate-io/stalemate/internal/driving/roles"
 )
 
 // A node is down if a sign of life is missing so many times. Each is waited for for at most signLimit.

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/jsonl"
-	"github.com/stalemate-io/stalemate/internal/pipeline/hunt"
+	"github.com/stalemate-io/stalemate/internal/hunt"
 )
 
 // A try is the result of one hunt.

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/planted"
-	"github.com/stalemate-io/stalemate/internal/pipeline/hunt"
+	"github.com/stalemate-io/stalemate/internal/hunt"
 )
 
 // runner hunts as a user would.

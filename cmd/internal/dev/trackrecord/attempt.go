@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/stalemate-io/stalemate/internal/pipeline/hunt"
+	"github.com/stalemate-io/stalemate/internal/hunt"
 )
 
 // runner runs the program as a user would.

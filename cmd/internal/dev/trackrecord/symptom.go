@@ -12,7 +12,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	_ "github.com/stalemate-io/stalemate/experiment" // registers the systems, whose known symptoms do not count
-	"github.com/stalemate-io/stalemate/internal/pipeline/hunt"
+	"github.com/stalemate-io/stalemate/internal/hunt"
 	"github.com/stalemate-io/stalemate/policy"
 	"github.com/stalemate-io/stalemate/runs"
 )

@@ -9,8 +9,8 @@ import (
 
 	"github.com/stalemate-io/stalemate/experiment/internal/load"
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/pipeline/keyops"
-	"github.com/stalemate-io/stalemate/internal/pipeline/preflight"
+	"github.com/stalemate-io/stalemate/internal/driving/keyops"
+	"github.com/stalemate-io/stalemate/internal/driving/preflight"
 	"github.com/stalemate-io/stalemate/systems"
 )
 

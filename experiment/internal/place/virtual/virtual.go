@@ -20,7 +20,7 @@ import (
 	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual/memdisk"
 	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual/memnet"
 	"github.com/stalemate-io/stalemate/experiment/internal/plan"
-	"github.com/stalemate-io/stalemate/internal/pipeline/keyops"
+	"github.com/stalemate-io/stalemate/internal/driving/keyops"
 	"github.com/stalemate-io/stalemate/systems"
 )
 

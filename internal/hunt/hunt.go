@@ -1,0 +1,140 @@
+// Package hunt searches a system for broken promises with short random trials, and shrinks and
+// repeats those that find one.
+package hunt
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/stalemate-io/stalemate/internal/hunt/lab"
+	"github.com/stalemate-io/stalemate/internal/judging/judge"
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// Hunt is a search and its limits.
+type Hunt struct {
+	Subject
+	Lab           lab.Lab
+	Required      judge.Options // the policy, and the conditions of flags
+	Dir           string
+	Seed          int64 // 0 for that of the folder, or any
+	Shard, Shards int
+	// For limits the search, and ShrinkFor the shrinking of each finding, which is then played
+	// Repeat times, but for no longer than RepeatFor unless that is 0.
+	For, ShrinkFor, RepeatFor time.Duration
+	Repeat                    int
+	CheckTimeout              time.Duration // of each trial
+	// Parallel is how many trials run side by side; 0 for as many as the machine has room for.
+	Parallel int
+	// StopOnViolation ends the search at the first finding that is new.
+	StopOnViolation bool
+	Say             func(format string, a ...any)
+	// Given, if not nil, is played Plays times in place of random trials.
+	Given *Trial
+	Plays int
+	// Replay, if not nil, says how a finding is played, in place of the command run.
+	Replay Replay
+
+	state        *State
+	findDisks    sync.Once
+	disks        bool                                       // can have faults on this machine
+	containers   *systems.Shape                             // of the user, once they were seen
+	stores       atomic.Int64                               // folders of trials so far
+	virtual      bool                                       // trials run in virtual time, so that they are cheap and many
+	compare      func(first, second string) (string, error) // nil unless the lab is seeded
+	pace         pace
+	stalls       stalls
+	tried, moves counts // see drawer
+	// useful and spoilt count the trials with each flag that had a result, and that had none.
+	useful, spoilt counts
+	blamed         counts // see blame
+	// Tests replace these.
+	play func(ctx context.Context, t Trial, patient bool) (outcome, error)
+	now  func() time.Time
+}
+
+// mostFailures is how many trials in a row may fail to run.
+const mostFailures = 3
+
+// RefusedError reports a hunt that cannot be done as it is described.
+type RefusedError struct{ Err error }
+
+func (e *RefusedError) Error() string { return e.Err.Error() }
+func (e *RefusedError) Unwrap() error { return e.Err }
+
+func refuse(format string, a ...any) error { return &RefusedError{fmt.Errorf(format, a...)} }
+
+// Run begins or resumes the hunt, and saves it after each trial. If it has begun, its state is
+// returned even with an error.
+func (h *Hunt) Run(ctx context.Context) (*State, error) {
+	if h.play == nil {
+		h.play = h.run
+		h.now = time.Now
+	}
+	h.tried = counts{}
+	h.moves = counts{}
+	h.useful = counts{}
+	h.spoilt = counts{}
+	x, err := h.experiment(nil)
+	h.virtual = err == nil && x.Place == systems.InProcess
+	h.compare = x.Compare
+	if _, err := h.draw(ctx, h.Seed, 0, size{}, false); err != nil {
+		return nil, refuse("%w", err)
+	}
+	lock, err := claim(h.Dir)
+	if err != nil {
+		return nil, err
+	}
+	defer lock.Close()
+	if err := h.open(); err != nil {
+		return nil, err
+	}
+	s := h.state
+	if err = h.clearScratch(); err == nil {
+		err = h.search(ctx)
+	}
+	for _, f := range s.Findings {
+		for _, step := range []func(context.Context, *Finding) error{h.playTwice, h.shrink, h.playTwice, h.repeat} {
+			if err == nil && !f.Known {
+				err = step(ctx, f)
+			}
+		}
+	}
+	s.Finished = err == nil && ctx.Err() == nil
+	if ctx.Err() != nil && errors.Is(err, context.Canceled) {
+		err = nil
+	}
+	return s, errors.Join(err, s.save(), h.clearScratch())
+}
+
+func (h *Hunt) open() error {
+	s, err := Read(h.Dir)
+	switch {
+	case errors.Is(err, errNoHunt):
+		s = &State{Format: format, Subject: h.Subject, Seed: h.Seed, Shards: []int{h.Shard}, Of: h.Shards, dir: h.Dir}
+		if s.Seed == 0 {
+			s.Seed = 1 + int64(rand.Uint32())
+		}
+		h.Say("hunt %s, seed %d", h.Dir, s.Seed)
+	case err != nil:
+		return err
+	case s.Subject.String() != h.Subject.String() || (h.Seed != 0 && h.Seed != s.Seed) || s.Of != h.Shards || !slices.Equal(s.Shards, []int{h.Shard}):
+		return refuse("%s holds another hunt (%v, seed %d, shards %v of %d): use the same flags, or another --out", h.Dir, s.Subject, s.Seed, s.Shards, s.Of)
+	default:
+		h.Say("resuming %s after %s and %s", h.Dir, count(s.Covered.Trials.sum(), "trial"), count(len(s.Findings), "finding"))
+	}
+	if s.Finished {
+		s.Finished = false
+		s.Spent = 0
+	}
+	s.whyOfSample = map[string]string{}
+	s.replay = h.Replay
+	h.state = s
+	return s.save()
+}

@@ -1,0 +1,61 @@
+package hunt
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/hunt/lab"
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+const (
+	mostClients     = 24
+	shortestTimeout = 30 * time.Millisecond
+	// mostSpoilt is after how many trials without a result a flag is given up, if none with it had one.
+	mostSpoilt = 2
+)
+
+// writeOnce is a load that overwrites little in the usual length of a trial. More keys would take
+// longer to create and to read at the end than the faults take.
+var writeOnce = []Flag{{Name: "write-once", Value: "true"}, {Name: "keys", Value: "300"}, {Name: "rate", Value: "80"}}
+
+// chooseLoad draws the load for whatever the system's own choices, the user and an experiment file
+// leave open. Few keys make clients meet, and many keep a loss from being overwritten. Many clients
+// or a short timeout leave a deposed leader with a long tail of writes that were never committed.
+// A low rate leaves room for more trials side by side.
+func (h *Hunt) chooseLoad(rng *rand.Rand, x lab.Experiment, chosen []systems.Choice) (flags []Flag) {
+	open := func(f Flag) bool {
+		return x.Open(f.Name) && !h.given(f) && (h.useful[f.String()] > 0 || h.spoilt[f.String()] < mostSpoilt) &&
+			!slices.ContainsFunc(chosen, func(c systems.Choice) bool { return c.Setting == f.Name }) &&
+			!slices.ContainsFunc(flags, func(g Flag) bool { return g.Name == f.Name })
+	}
+	if x.Choices == nil && rng.IntN(5) == 0 && overwrites(x) && !slices.ContainsFunc(writeOnce, func(f Flag) bool { return !open(f) }) {
+		flags = slices.Clone(writeOnce)
+	}
+	failover := h.pace.failover(x.System.Describe().Usual)
+	clients := func(times int) string { return fmt.Sprint(max(x.Clients, min(times*x.Clients, mostClients))) }
+	choices := []systems.Choice{
+		systems.OneOf("keys", "", "30", "100", "100"),
+		systems.OneOf("clients", "", clients(3), clients(8)),
+		systems.OneOf("rate", "", fmt.Sprint(x.Rate/4)),
+		systems.OneOf("op-timeout", "", max(shortestTimeout, (failover/8).Round(step)).String(), failover.String()),
+	}
+	if x.Choices != nil {
+		choices = x.Choices(failover, overwrites(x))
+	}
+	for _, c := range choices {
+		if f := (Flag{Name: c.Setting, Value: pick(rng, c.Values)}); f.Value != "" && open(f) {
+			flags = append(flags, f)
+		}
+	}
+	return flags
+}
+
+// overwrites reports whether the workload of an experiment writes to registers.
+func overwrites(x lab.Experiment) bool {
+	m, _ := checker.ParseModel(workloadOf(x).Model)
+	return m.IsRegister()
+}

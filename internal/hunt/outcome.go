@@ -1,0 +1,174 @@
+package hunt
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/crash"
+	"github.com/stalemate-io/stalemate/internal/hunt/lab"
+	"github.com/stalemate-io/stalemate/internal/judging/judge"
+	"github.com/stalemate-io/stalemate/internal/reading/serverlog"
+	"github.com/stalemate-io/stalemate/nemesis"
+	"github.com/stalemate-io/stalemate/places/local"
+	"github.com/stalemate-io/stalemate/runs"
+)
+
+// outcome is the result of a trial.
+type outcome struct {
+	store     string // a folder of its own
+	dir       string // of the run in it, if there is one
+	result    string // passed, partly, undecided, misread, failed or found
+	why       string
+	symptoms  []Symptom
+	played    []Fault
+	mistaken  bool   // the description of the system has a mistake
+	stalled   bool   // it ended because no write succeeded after the last move that it played
+	stuck     bool   // if it did not recover, neither a busy machine nor impatient clients are to blame
+	unchecked bool   // a node crashed, and left no history that could be checked
+	length    []Flag // the flag that sets the length of the run, if it needs one, and those that the lab chose
+	covered   Coverage
+	required  *runs.Required
+	evidence  func(Symptom) (markdown string, moment time.Duration, suspects []Fault)
+	// See measure.
+	failovers []float64
+	faulty    time.Duration
+	// leaderChanges counts those of the run. If there were none, vainFailovers counts how often it awaited one.
+	leaderChanges, vainFailovers int
+}
+
+// name returns the name under which the run is kept. Runs side by side may begin at the same time.
+func (o outcome) name() string { return filepath.Base(o.dir) + "-" + filepath.Base(o.store) }
+
+// The results of trials.
+const (
+	passed    = "passed"
+	partly    = "passed with faults left out"
+	undecided = "undecided"
+	misread   = "with answers that look like errors"
+	failed    = "failed to run"
+	found     = "with a finding"
+)
+
+// ofEachTrial returns the options with which a trial is judged.
+func (h *Hunt) ofEachTrial() judge.Options {
+	o := h.Required
+	o.Check = checker.Options{Timeout: h.CheckTimeout}
+	o.OneOfMany = true
+	return o
+}
+
+// assess judges the run of a trial, and completes its outcome.
+func (h *Hunt) assess(ctx context.Context, o *outcome, x lab.Experiment, r lab.Ended) {
+	v := r.Verdict
+	required := h.ofEachTrial()
+	o.required = r.Run.Info.Required
+	if r.Failure != nil {
+		o.mistaken = r.Mistaken && r.Run.Info.Crashes == nil
+		o.result, o.why = failed, cmp.Or(r.Run.Info.Error, r.Failure.Error()) // the latter names the folder, which is about to move
+		v = judge.Judge(ctx, judge.OfRun(r.Run), judge.Options{Check: required.Check}).Verdict
+		if v == nil {
+			if r.Started { // until then, a wrong command is more likely than a bug
+				o.addUnchecked(r)
+			}
+			return
+		}
+	}
+	ruling := judge.Rule(ctx, judge.OfRun(r.Run), v, required).Ruling
+	_, died := errors.AsType[*local.DiedError](r.Failure)
+	o.symptoms = Symptoms(h.Target, v, ruling, died && !errors.Is(r.Failure, local.ErrPortTaken))
+	o.symptoms = append(symptomsOfInvariant(r), o.symptoms...)
+	if o.stalled && o.symptoms == nil {
+		o.symptoms = []Symptom{{What: noRecovery}}
+	}
+	o.stuck = o.stalled
+	if o.stalled && x.Timeout < x.UsualTimeout {
+		history, err := r.Run.History()
+		o.stuck = err == nil && !timedOut(history, x.Timeout)
+	}
+	if h.virtual && v.Tested.Writes.OK > 0 { // no machine is busy, and the clients' timeout has been enough
+		o.stuck = true
+	}
+	o.classify(v, ruling.Answer, r.LeftOut)
+	o.cover(v, x, r.LeftOut)
+	played := o.played
+	o.evidence = func(s Symptom) (string, time.Duration, []Fault) {
+		at := moment(s, ruling)
+		logs := logsBetween(serverlog.In(os.DirFS(r.Run.Dir), r.Run.Dir), origin(at, v), healed(at, v.Tested.Faults))
+		return proof(r.Run, v, ruling) + logs, at, suspects(played, v.Tested.Faults, at, settingsOf(x))
+	}
+}
+
+// classify sets the result of a trial whose symptoms are known.
+func (o *outcome) classify(v *checker.Verdict, answer checker.Answer, leftOut counts) {
+	switch {
+	case v.Warns(checker.CodeDoubtfulAnswers) && !slices.ContainsFunc(o.symptoms, Symptom.Crash):
+		o.symptoms = nil
+		o.result = misread
+		o.why = v.Reason
+	case o.symptoms != nil:
+		o.result = found
+	case o.result == failed:
+	case answer == checker.Holds:
+		o.result = passed
+	case len(v.Doubts) > 0 && v.Doubts[0].Code == checker.CodeScheduleUnplayed:
+		o.result, o.why = partly, leftOut.String()
+	default:
+		o.result = undecided
+		o.why = v.Reason
+	}
+}
+
+// cover notes what a trial has tested, and how long its failovers took.
+func (o *outcome) cover(v *checker.Verdict, x lab.Experiment, leftOut counts) {
+	o.covered = Coverage{Operations: v.Operations, Events: v.Tested.Activity, Faults: counts{}, LeftOut: leftOut, Untested: gapsOf(v)}
+	if v.NamesLeaders() && v.WhyUntested() == "" {
+		o.covered.StaleLeaderTrials = 1
+	}
+	o.leaderChanges = len(v.Tested.LeaderChanges)
+	o.vainFailovers = awaitedInVain(o.played, v.Tested)
+	o.failovers, o.faulty = measure(v.Tested.Faults, v.Leaders, x.System.Describe().Usual)
+	catalog := nemesis.Catalog(settingsOf(x))
+	for _, f := range v.Tested.Faults {
+		name := f.Name
+		k := Kind{Idle: 1, Why: f.Why}
+		if i := slices.IndexFunc(catalog, func(g nemesis.Fault) bool { return g.Name() == f.Name }); i >= 0 {
+			name = kindOf(catalog[i])
+		}
+		if f.TookEffect {
+			k = Kind{Effective: 1}
+			o.covered.Faults[f.Name]++
+		}
+		o.covered.addKind(name, k)
+	}
+}
+
+func symptomsOfInvariant(r lab.Ended) []Symptom {
+	if r.Invariant == "" {
+		return nil
+	}
+	return []Symptom{{What: brokenInvariant, Line: r.Invariant, Gist: crash.Gist(r.Invariant, nil)}}
+}
+
+// addUnchecked makes findings of the crashes and the broken invariant of a run that has no verdict.
+func (o *outcome) addUnchecked(r lab.Ended) {
+	run := r.Run
+	var crashed []checker.Crash
+	for _, c := range run.Info.Crashes {
+		crashed = append(crashed, checker.Crash(c))
+	}
+	o.symptoms = append(symptomsOfInvariant(r), symptomsOfCrashes(crashed, nil)...)
+	if o.symptoms == nil {
+		return
+	}
+	o.result = found
+	o.unchecked = true
+	text := circumstances(run) + section("The run left nothing to check", o.why)
+	faults := slices.DeleteFunc(slices.Clone(o.played), Fault.awaits)
+	o.evidence = func(Symptom) (string, time.Duration, []Fault) { return text, 0, faults }
+}

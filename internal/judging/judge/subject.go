@@ -1,0 +1,106 @@
+package judge
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/judging/runcheck"
+	"github.com/stalemate-io/stalemate/internal/reading/folders"
+	"github.com/stalemate-io/stalemate/runs"
+)
+
+// Subject is a history, with all that is known about it from outside.
+type Subject struct {
+	// Name is how the user knows it.
+	Name string
+	// History is the history as it was read. For a run it may be nil, and is then read when needed.
+	History *histories.History
+	// Log is the system's own log, or nil. That of a run is read when needed.
+	Log *histories.Log
+	// Run is the run to which the history belongs, or nil.
+	Run *runs.Run
+	// Simulated names the system of a simulation without a run, and Events stand in for its History.
+	Simulated string
+	Events    []histories.Event
+	// Test is what Jepsen or Maelstrom recorded about the history.
+	Test folders.Test
+	// Accounts say what was taken from folders, and Input what was detected while reading.
+	Accounts, Input []string
+	// Doubts are reasons not to pass that no check of the history can find, such as an unread file
+	// beside it.
+	Doubts []checker.Note
+
+	// readOnly is set for a run whose folder must not change. See ReadRun.
+	readOnly fs.FS
+	// isDated is set if the times in its files count from 1970.
+	isDated bool
+}
+
+// OfRun returns a run as a subject.
+func OfRun(run *runs.Run) Subject { return Subject{Name: run.Dir, Run: run} }
+
+// System returns the system that was tested, or "" if that is not known.
+func (s *Subject) System() string {
+	if s.Run == nil {
+		return s.Simulated
+	}
+	return s.Run.Info.System
+}
+
+// ReadHistory returns the history, which for a run or a simulation may have to be read first.
+func (s *Subject) ReadHistory() (*histories.History, error) {
+	switch {
+	case s.History != nil:
+		return s.History, nil
+	case s.Run != nil:
+		return s.Run.History()
+	}
+	return histories.FromEvents(s.Events)
+}
+
+// load reads the history and the log of a run, unless that has been done.
+func (s *Subject) load() (err error) {
+	if s.History, err = s.ReadHistory(); err != nil {
+		return err
+	}
+	if s.Run == nil || s.Log != nil || s.readOnly != nil {
+		return nil
+	}
+	s.Log, err = s.Run.Log()
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	return err
+}
+
+// checkRun checks a run.
+func (s *Subject) checkRun(ctx context.Context, o checker.Options) (*checker.Verdict, error) {
+	switch {
+	case s.readOnly != nil:
+		return runcheck.JudgeHistory(ctx, &s.Run.Info, s.History, s.Log, o)
+	case s.History != nil:
+		return runcheck.JudgeRead(ctx, s.Run, s.History, o)
+	}
+	return runcheck.Judge(ctx, s.Run, o)
+}
+
+// AddDoubt adds a doubt to this copy of a subject.
+func (s *Subject) AddDoubt(doubt checker.Note) { s.Doubts = append(slices.Clip(s.Doubts), doubt) }
+
+// doubt adds the doubts of the subject to a verdict. Those that it already has stay as they are.
+func (s *Subject) doubt(v *checker.Verdict) {
+	for _, doubt := range s.Doubts {
+		v.Doubt(doubt.Code, doubt.Text)
+	}
+}
+
+// hasReads reports whether any operation shows the value of a register.
+func hasReads(h *histories.History) bool {
+	return slices.ContainsFunc(h.Operations, func(op histories.Operation) bool {
+		return op.F == histories.Read || op.F == histories.CAS
+	})
+}

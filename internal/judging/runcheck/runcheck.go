@@ -1,0 +1,228 @@
+// Package runcheck checks a run as its folder describes it. It adds to the verdict on the history what
+// only the run knows: its crashes, what it left untested, and the lines of the servers' logs.
+//
+// It imports no system, so a program that only checks histories compiles none. See Register.
+package runcheck
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/stored/former"
+	"github.com/stalemate-io/stalemate/policy"
+	"github.com/stalemate-io/stalemate/runs"
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// connectAbout explains what a run on somebody else's brokers can show.
+const connectAbout = "what the system committed is not known, so a leader counts from when a client first saw it: " +
+	"real lags may be longer, and changes that no client saw are not checked"
+
+// Judge checks a run as its folder describes it. The options take precedence; a promise that they name
+// applies to every read path.
+//
+// The history of a run that was killed is completed first.
+func Judge(ctx context.Context, run *runs.Run, o checker.Options) (*checker.Verdict, error) {
+	finished, err := builtIn.CompleteHistory(ctx, run)
+	if err != nil {
+		return nil, err
+	}
+	h, err := run.History()
+	if err != nil {
+		return nil, err
+	}
+	return explained(ctx, run, h, o, finished)
+}
+
+// JudgeRead is like Judge for a run whose history the caller has already read.
+func JudgeRead(ctx context.Context, run *runs.Run, h *histories.History, o checker.Options) (*checker.Verdict, error) {
+	return explained(ctx, run, h, o, false)
+}
+
+// explained returns the verdict of a run, with what the other files of its folder explain. finished is set if
+// the history has just been completed.
+func explained(ctx context.Context, run *runs.Run, h *histories.History, o checker.Options, finished bool) (*checker.Verdict, error) {
+	log, err := run.Log()
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	v, err := JudgeHistory(ctx, &run.Info, h, log, o)
+	if err != nil {
+		return nil, err
+	}
+	addCauses(ctx, run, v)
+	ExplainIncident(&run.Info, os.DirFS(run.Dir), v)
+	v.Advice = advice(&run.Info, v)
+	if v.Warns(checker.CodeNeverResumed) && builtIn.HasFixedWriters(run) {
+		v.Advice = append(v.Advice, "if another node can take over, let writers follow it with writes: leader")
+	}
+	if finished || wasRecovered(run) {
+		v.Warn(checker.CodeRecovered, "the run ended before its history was complete; the rest was recovered from the disks of the nodes")
+	}
+	return v, nil
+}
+
+// JudgeHistory checks the history of a run as its run.json describes it, with the
+// system's own log unless that is nil. If the run did not go as it should, what holds
+// is undecided.
+func JudgeHistory(ctx context.Context, info *runs.Info, h *histories.History, log *histories.Log, o checker.Options) (*checker.Verdict, error) {
+	o, err := Options(info, o)
+	if err != nil {
+		return nil, err
+	}
+	h, dropped := withoutVersions(h, o.Model)
+	wipe := firstWipe(info, h)
+	v, err := checker.CheckWithLog(ctx, h, log, o)
+	if err != nil && wipe != "" {
+		return nil, fmt.Errorf("%w\n%s; %s", err, wipe, tmpfsRemedy)
+	}
+	if err != nil {
+		return nil, afterCrashes(info, err)
+	}
+	if dropped {
+		v.Warn(checker.CodeVersionsUnused, "the client returned versions, which the model "+v.Model+" does not check")
+	}
+	if info.Deployment == string(systems.Connected) && info.Model == "leadership" {
+		v.Warn(checker.CodeLeadersAsSeen, connectAbout)
+	}
+	v.Tested, v.Unfinished = o.Model.Tested(h), unfinished(info, h)
+	addHarmless(&v.Tested.Writes, info)
+	recorded := former.Notes(info.Warnings, info.Notes)
+	for _, n := range slices.Concat(unguarded(info), recorded, undeposed(info, v.Tested), unrecovered(info, v.Tested), nodesDown(info, h)) {
+		v.Warn(n.Code, n.Text)
+	}
+	if !isBuiltIn(info.System) && v.Warns(checker.CodeSystemRemark) && v.Warns(checker.CodeTryLoad) {
+		v.Unwarn(checker.CodeTryLoad) // a file's remark, such as one on slow programs, has its own remedy
+	}
+	for _, n := range slices.Concat(addServers(v.Tested, info), doubts(info, h), untested(info, recorded, v.Tested)) {
+		v.Doubt(n.Code, n.Text)
+	}
+	for _, n := range diskWarnings(v.Tested, v.Answer() == checker.Holds) {
+		v.Warn(n.Code, n.Text)
+	}
+	if wipe != "" {
+		v = afterWipe(v, wipe)
+	}
+	for _, n := range recorded {
+		if n.Code == checker.CodeDoubtfulAnswers { // others may have been misread unnoticed
+			v = v.Withdrawn(n.Code, n.Text)
+		}
+	}
+	v.OverlapBound = overlapBound(info, v)
+	var byPromises *policy.Policy
+	v.Final = new(byPromises.Judge(v, info.System, time.Time{}).Final(v))
+	return v, nil
+}
+
+// withoutVersions removes the versions that a model would refuse, and reports whether there
+// were any. One client may serve all workloads, and return versions in each.
+func withoutVersions(h *histories.History, m checker.Model) (*histories.History, bool) {
+	if m == (checker.Model{}) || m.IsRegister() || !slices.ContainsFunc(h.Operations, func(op histories.Operation) bool { return op.Version != histories.UnknownVersion }) {
+		return h, false
+	}
+	plain := *h
+	plain.Operations = slices.Clone(h.Operations)
+	for i := range plain.Operations {
+		plain.Operations[i].Version = histories.UnknownVersion
+	}
+	return &plain, true
+}
+
+// Options completes the options from run.json: model, promises and initial
+// values.
+func Options(info *runs.Info, o checker.Options) (checker.Options, error) {
+	if o.Model == (checker.Model{}) {
+		var err error
+		if o.Model, err = checker.ParseModel(info.Model); err != nil {
+			return o, err
+		}
+	}
+	if o.Promise == "" {
+		o.Promises = make(map[string]checker.Level, len(info.Promises))
+		for path, level := range info.Promises {
+			o.Promises[path] = checker.Level(level)
+		}
+	}
+	o.MaxStaleness = cmp.Or(o.MaxStaleness, info.MaxStaleness)
+	o.Initial = make(map[histories.Value]histories.Value, len(info.Initial))
+	for _, i := range info.Initial {
+		o.Initial[i.Key] = i.Value
+	}
+	return o, nil
+}
+
+// Keep writes a run's verdict into its folder.
+func Keep(run *runs.Run, v *checker.Verdict) error {
+	text, err := VerdictJSON(v)
+	if err == nil {
+		err = saveFormer(run, v)
+	}
+	if err == nil {
+		err = run.WriteFile(runs.VerdictFile, text)
+	}
+	if err != nil {
+		return fmt.Errorf("the verdict could not be written: %w", err)
+	}
+	return nil
+}
+
+// VerdictJSON is the content of verdict.json.
+func VerdictJSON(v *checker.Verdict) ([]byte, error) {
+	text, err := json.MarshalIndent(v, "", "  ")
+	return append(text, '\n'), err
+}
+
+// advice returns what to do about the promises that a run broke, if its system knows. The most
+// serious comes first: lost writes, then divergent paths, then the others.
+func advice(info *runs.Info, v *checker.Verdict) (advice []string) {
+	s := Named(info.System)
+	if s == nil {
+		return nil
+	}
+	var lost, divergent, others []string
+	for _, w := range s.Describe().Workloads {
+		if w.Model != info.Model {
+			continue
+		}
+		if v.Lost != nil && v.Lost.Writes > 0 {
+			lost = append(lost, w.Lost)
+		}
+		for _, path := range append(w.Paths, systems.Path{Name: checker.Together, Advice: w.Together}) {
+			switch p := v.Paths[path.Name]; {
+			case p == nil || p.Answer() != checker.Violated:
+			case p.Verdict == checker.ClassDivergent:
+				divergent = append(divergent, path.Advice)
+			default:
+				others = append(others, path.Advice)
+			}
+		}
+	}
+	for _, text := range slices.Concat(lost, divergent, others) {
+		if text != "" && !slices.Contains(advice, text) {
+			advice = append(advice, text)
+		}
+	}
+	return advice
+}
+
+// addHarmless adds the harmless failures that a run has counted to its writes,
+// unless its history has fewer failures.
+func addHarmless(writes *checker.Outcomes, info *runs.Info) {
+	h := info.Harmless
+	if min(h.Accepted, h.Declined, h.Conflicts) < 0 || h.Accepted+h.Declined+h.Conflicts > writes.Failed {
+		return
+	}
+	writes.Failed -= h.Accepted
+	writes.Accepted = h.Accepted
+	writes.Declined = h.Declined
+	writes.Conflicts = h.Conflicts
+}

@@ -1,0 +1,134 @@
+package runcheck
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/stored/former"
+	"github.com/stalemate-io/stalemate/runs"
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// Writes have not resumed if at least stalledAttempts failed in a row at the end, and no fault
+// was in force for recoveryMS of that time, or for shortRecoveryMS if they failed for most of the
+// run. Less than that may be an ordinary recovery that the end of the run cut short.
+const (
+	stalledAttempts = 3
+	recoveryMS      = 5000
+	shortRecoveryMS = 2000
+)
+
+func neverResumed(s *checker.Stall) bool {
+	return s.Attempts >= stalledAttempts && (s.HealthyMS >= recoveryMS || (s.HealthyMS >= shortRecoveryMS && s.FromMS < s.ToMS/2))
+}
+
+// unrecovered returns a warning if writes were failing at the end, but not for long enough to say
+// that they never resumed.
+func unrecovered(info *runs.Info, t *checker.Tested) []checker.Note {
+	s := t.Stalled
+	if s == nil || s.Attempts < stalledAttempts || s.HealthyMS < shortRecoveryMS || neverResumed(s) {
+		return nil
+	}
+	text := fmt.Sprintf("none of the last %d writes succeeded, from %.1f s to %.1f s, so the run does not show that the system recovers", s.Attempts, s.FromMS/1000, s.ToMS/1000)
+	if advice := longer(info, "--time or --fault-rest", "use a longer --time"); advice != "" {
+		text += "; " + advice
+	}
+	return []checker.Note{note(checker.CodeNoRecoverySeen, text)}
+}
+
+// longer returns the advice to raise some flags, or scheduled if a schedule excludes them. It is empty for a
+// run that did not use the time that it had.
+func longer(info *runs.Info, flags, scheduled string) string {
+	switch {
+	case info.Outcome != runs.Finished || hasNote(info, checker.CodeStoppedEarly):
+		return ""
+	case info.Settings["schedule"] != "":
+		return scheduled
+	}
+	return "use a longer " + flags
+}
+
+// hasNote reports whether run.json has a warning with this code.
+func hasNote(info *runs.Info, code checker.Code) bool {
+	return slices.ContainsFunc(former.Notes(info.Warnings, info.Notes), func(n checker.Note) bool { return n.Code == code })
+}
+
+// untested returns the reasons why a run could not have shown what it was asked to test, each with
+// its remedy. recorded has the warnings of run.json.
+func untested(info *runs.Info, recorded []checker.Note, t *checker.Tested) (why []checker.Note) {
+	if s := t.Stalled; s != nil && neverResumed(s) {
+		why = append(why, note(checker.CodeNeverResumed, fmt.Sprintf("writes never resumed: none of %d succeeded from %.1f s to %.1f s, although no fault was in force for %.1f s of that time; "+
+			"look in the nodes' logs for why they did not recover", s.Attempts, s.FromMS/1000, s.ToMS/1000, s.HealthyMS/1000)))
+	}
+	for _, n := range recorded {
+		if n.Code == checker.CodeScheduleUnplayed {
+			why = append(why, n)
+		}
+	}
+	if i := slices.IndexFunc(t.Faults, func(f checker.TestedFault) bool { return f.Leaked }); i >= 0 {
+		text := t.Faults[i].Name + " did not separate the nodes: " + t.Faults[i].Why
+		if info.Deployment == string(systems.Processes) && !isBuiltIn(info.System) { // containers name their own remedies
+			text += "; give each node its own address with ${ip} (docs/own-system.md)"
+		}
+		return append(why, note(checker.CodeFaultLeaked, text))
+	}
+	setting := "faults"
+	if info.Settings["schedule"] != "" {
+		setting = "schedule"
+	}
+	if info.Deployment == string(systems.Simulator) && info.Settings["faults"] == "" {
+		setting = "trouble"
+	}
+	switch asked := info.Settings[setting]; {
+	case asked == "" || asked == "none" || slices.ContainsFunc(t.Faults, func(f checker.TestedFault) bool { return f.TookEffect }):
+	case len(t.Faults) > 0:
+		why = append(why, note(checker.CodeNoFault, "no fault took effect: "+t.Faults[0].Why+"; choose other faults, or make the nodes use only the addresses and folders that stalemate gives them"))
+	case hasNote(info, checker.CodeStoppedEarly):
+		why = append(why, note(checker.CodeNoFault, "the run was stopped before its first fault"))
+	case info.Outcome == runs.Finished:
+		why = append(why, note(checker.CodeNoFault, fmt.Sprintf("no fault was injected, although --%s %s was requested; use a longer --time", setting, asked)))
+	case info.Outcome != runs.Broken:
+		why = append(why, note(checker.CodeNoFault, "the run was stopped before its first fault; let it run for longer"))
+	}
+	return why
+}
+
+// undeposed returns a warning if faults were aimed at the leader and none of them deposed it.
+func undeposed(info *runs.Info, t *checker.Tested) []checker.Note {
+	var aimed []string
+	what := "the leader never changed under "
+	for _, f := range t.Faults {
+		if !f.AimedAtLeader || !f.TookEffect || f.LeaderChanged == nil {
+			continue
+		}
+		if *f.LeaderChanged && !replacedLate(f, t.LeaderChanges) {
+			return nil
+		}
+		if *f.LeaderChanged {
+			what = "the leader changed only after the end of "
+		}
+		if !slices.Contains(aimed, f.Name) {
+			aimed = append(aimed, f.Name)
+		}
+	}
+	if len(aimed) == 0 {
+		return nil
+	}
+	text := what + strings.Join(aimed, " and ") + ", so no deposed leader was tested"
+	if advice := longer(info, "--fault-for or --time", "make these faults longer in the schedule"); advice != "" {
+		text += "; if the system elects leaders, " + advice
+	}
+	return []checker.Note{note(checker.CodeLeaderUnchanged, text)}
+}
+
+// replacedLate reports whether a leader got its successor only after a fault had healed. Leaders are
+// noticed late, so the writes must agree: none succeeded for most of the fault.
+func replacedLate(f checker.TestedFault, changes []checker.LeaderChange) bool {
+	if f.FromMS == nil || f.ToMS == nil || f.WritesUnavailableMS < 0.9*(*f.ToMS-*f.FromMS) {
+		return false
+	}
+	during := func(at *float64) bool { return at != nil && *f.FromMS <= *at && *at <= *f.ToMS }
+	return !slices.ContainsFunc(changes, func(c checker.LeaderChange) bool { return c.AtMS == nil || during(c.AtMS) || during(c.FirstWriteMS) })
+}

@@ -1,0 +1,249 @@
+package folders
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"io"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/histories/kafkalogs"
+	"github.com/stalemate-io/stalemate/internal/reading/formats"
+)
+
+// This file recognizes single files by their content.
+
+// headBytes is how much of a file decides what it is.
+const headBytes = 1 << 16
+
+// begin returns how the text in a file begins, or why there is none.
+func begin(path string) (head []byte, why reason) {
+	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
+		if info.Mode()&os.ModeNamedPipe != 0 { // opening it would wait
+			return nil, pipe
+		}
+		return nil, special
+	}
+	file, err := os.Open(path)
+	if err != nil {
+		return nil, unreadable
+	}
+	defer file.Close()
+	text, err := histories.Decompress(file)
+	if err != nil {
+		return nil, unreadable
+	}
+	defer text.Close()
+	head, err = io.ReadAll(io.LimitReader(text, headBytes))
+	if err != nil || (text.Cut() && len(head) == 0) {
+		return nil, unreadable
+	}
+	if len(head) < headBytes && len(bytes.TrimSpace(head)) == 0 {
+		return nil, empty
+	}
+	if why := opaque(path, head); why != "" {
+		return nil, why
+	}
+	return head, ""
+}
+
+// withText calls read with the text in a file. Reading fails once the search is to end.
+func (s *search) withText(path string, read func(*histories.Plaintext) error) error {
+	file, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	defer context.AfterFunc(s.ctx, func() { file.Close() })()
+	text, err := histories.Decompress(file)
+	if err != nil {
+		return err
+	}
+	defer text.Close()
+	return read(text)
+}
+
+// find reports whether a line of a file matches. If none does, the whole file must have been read.
+func (s *search) find(path string, matches func(line []byte) bool) (found bool, err error) {
+	err = s.withText(path, func(text *histories.Plaintext) error {
+		found, err = findLine(text, matches)
+		if !found && text.Cut() {
+			return io.ErrUnexpectedEOF
+		}
+		return err
+	})
+	return found, err
+}
+
+// take takes a file as a history of its own.
+func (s *search) take(path string, test Test) {
+	h := History{Name: path, Files: []string{path}, Test: test}
+	if test.Promises() {
+		h.Folder = filepath.Dir(path)
+	}
+	s.Histories = append(s.Histories, h)
+	s.settled[path] = true
+}
+
+// report matches the beginning of a page, a picture, JUnit's XML, SARIF or verdict.json.
+var report = regexp.MustCompile(`(?i)^\s*((<\?xml[^>]*>\s*)?<(!doctype (html|svg)|html|svg|testsuite)|\{\s*("format":\s*\d+,\s*"verdict"|"\$schema":\s*"[^"]*sarif))`)
+
+// isReport reports whether a text is a report on a history. It quotes operations, but only those of a
+// history that is elsewhere.
+func isReport(path string, head []byte) bool {
+	return slices.Contains(compressedToo(resultsFile), filepath.Base(path)) || report.Match(head)
+}
+
+// invokes matches the beginning of records that have an invoke, even if they are damaged.
+var invokes = regexp.MustCompile(`(?s)^\s*[\[{(].*(:type :invoke|"type": ?"invoke")`)
+
+func (s *search) isHistory(path string, head []byte) bool {
+	return head != nil && !isReport(path, head) && (formats.IsHistoryWith(s.Read, head) || invokes.Match(head))
+}
+
+// file takes or leaves a file, or keeps it for a second look.
+func (s *search) file(path string) {
+	switch head, why := begin(path); {
+	case why != "":
+		s.leave(path, why)
+	case kafkalogs.Detect(head) && !s.isHistory(path, head[:min(len(head), headBytes/16)]): // there may be thousands
+		s.Logs = append(s.Logs, path)
+	case s.isHistory(path, head):
+		s.take(path, Test{})
+	default:
+		s.texts = append(s.texts, path)
+	}
+}
+
+var word = regexp.MustCompile(`[A-Za-z_]{2,}`)
+
+var (
+	fieldName = regexp.MustCompile(`"(\w+)"\s*:|:([\w-]+) `)
+	whoField  = regexp.MustCompile(`(?i)\b(client|process|thread|worker)[ _-]?(id)?\b`)
+	callField = regexp.MustCompile(`(?i)\b(call|invoke)|\b(input|kind|op|operation|f)\b`)
+)
+
+// namesOperations reports whether a text begins with the fields or columns of a client's operation.
+func namesOperations(head []byte) bool {
+	head = bytes.TrimSpace(head[:min(len(head), 1024)])
+	names, _, _ := bytes.Cut(head, []byte{'\n'})
+	if len(head) > 0 && bytes.ContainsAny(head[:1], "[{(") {
+		names = bytes.Join(fieldName.FindAll(head, -1), nil)
+	} else if !header.Match(names) {
+		return false
+	}
+	return whoField.Match(names) && callField.Match(names)
+}
+
+var header = regexp.MustCompile(`^("?[A-Za-z][\w ]*"?[,;|\t] ?){3,}"?[A-Za-z][\w ]*"?\s*$`)
+
+// adoptTexts takes the texts that begin with the fields of operations, or with most of the first words
+// of a history. They are probably damaged or need a flag, and their reader will say which.
+func (s *search) adoptTexts() {
+	const samples, firstWords, leastWords = 20, 12, 4
+	var vocabularies [][][]byte
+	for _, h := range s.Histories[:min(samples, len(s.Histories))] {
+		if len(h.Files) == 1 && !isLog(h.Name) {
+			head, _ := begin(h.Files[0])
+			words := word.FindAll(head, firstWords)
+			slices.SortFunc(words, bytes.Compare)
+			vocabularies = append(vocabularies, slices.CompactFunc(words, bytes.Equal))
+		}
+	}
+	for _, path := range s.texts {
+		head, _ := begin(path)
+		if isReport(path, head) {
+			continue
+		}
+		own := word.FindAll(head, 3*firstWords)
+		if namesOperations(head) || slices.ContainsFunc(vocabularies, func(words [][]byte) bool {
+			shared := 0
+			for _, w := range words {
+				if slices.ContainsFunc(own, func(o []byte) bool { return bytes.Equal(o, w) }) {
+					shared++
+				}
+			}
+			return shared >= leastWords && 3*shared >= 2*len(words)
+		}) {
+			s.take(path, Test{})
+		}
+	}
+}
+
+// searchToEnd reads a text that does not begin like a history, since one may follow a preamble of any
+// length. It takes or leaves the file if it finds operations, or cannot tell.
+func (s *search) searchToEnd(path string) {
+	if head, _ := begin(path); isReport(path, head) {
+		s.leave(path, aReport)
+		return
+	}
+	found, err := s.find(path, new(operationFinder).see)
+	if err != nil {
+		s.leave(path, partlyRead)
+	}
+	if !found {
+		return
+	}
+	events := 0
+	if err := s.readEvents(path, func(*histories.Event) { events++ }); err != nil || events == 0 {
+		s.leave(path, notRead)
+		return
+	}
+	s.take(path, Test{})
+}
+
+// scanTexts reads the texts to their ends, and takes those in which Kafka tells of leadership. A
+// rotated log may begin in a stack trace, and a console's output with other programs.
+func (s *search) scanTexts() {
+	for _, path := range s.texts {
+		if why := s.scan(path); why == "" {
+			s.Logs = append(s.Logs, path)
+		} else {
+			s.leave(path, why)
+		}
+	}
+	slices.Sort(s.Logs)
+}
+
+// scan returns why a text is not one of Kafka's logs, or "".
+func (s *search) scan(path string) (why reason) {
+	err := s.withText(path, func(text *histories.Plaintext) error {
+		why = scanLog(text, path)
+		return nil
+	})
+	if err != nil {
+		return unreadable
+	}
+	return why
+}
+
+func scanLog(text io.Reader, path string) reason {
+	rest := bufio.NewReaderSize(text, headBytes)
+	head, _ := rest.Peek(headBytes)
+	for len(head) > 0 && head[0] == 0 { // a log that was truncated while open begins with zeros
+		_, _ = rest.Discard(len(head) - len(bytes.TrimLeft(head, "\x00")))
+		head, _ = rest.Peek(headBytes)
+	}
+	if len(head) == headBytes && bytes.IndexByte(head, '\n') < 0 {
+		return unknown
+	}
+	found := false
+	r, err := kafkalogs.Read(rest, path, func(*kafkalogs.Fact) { found = true })
+	switch {
+	case found:
+		return ""
+	case err != nil:
+		return partlyRead
+	case r.Unread > 0:
+		return notUnderstood
+	case r.ZooKeeper:
+		return zooKeeperLog
+	case r.Client != nil:
+		return clientLog
+	}
+	return unknown
+}
