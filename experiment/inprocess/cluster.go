@@ -38,6 +38,9 @@ type Cluster[S any] struct {
 	// the one node that accepts writes. So it is needed if followers pass writes on. Two nodes that lead
 	// in the same term are a finding, unless that is 0.
 	Leads func(s S) (term uint64, leads bool)
+	// Label names a message in reports and logs. It gets one packet, or what one call has written to a connection.
+	// Without it, or if it returns "", text is shown as text.
+	Label func(data []byte) string
 
 	// Nodes are the names of the nodes that serve clients. The default is n1, n2 and n3.
 	Nodes []string
@@ -112,7 +115,7 @@ var validName = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9_-]*$`)
 
 // virtualStore returns the cluster as its place takes it.
 func (c Cluster[S]) virtualStore() (virtual.Store, error) {
-	store := virtual.Store{Nodes: c.Nodes, Controllers: c.Controllers, Claims: c.Leads != nil}
+	store := virtual.Store{Nodes: c.Nodes, Controllers: c.Controllers, Claims: c.Leads != nil, Label: c.Label}
 	if len(store.Nodes) == 0 {
 		store.Nodes = []string{"n1", "n2", "n3"}
 	}

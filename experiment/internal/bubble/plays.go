@@ -3,31 +3,15 @@ package bubble
 import (
 	"errors"
 	"fmt"
-	"hash/crc32"
-	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
-	"time"
 
-	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual/memnet"
-	"github.com/stalemate-io/stalemate/experiment/internal/seeded"
 	"github.com/stalemate-io/stalemate/runs"
 )
 
 // This file tells whether two plays of a trial were the same run.
-
-// messagesFile has a line for each message that a node has sent. Trials of a search do not write it.
-const messagesFile = "messages.txt"
-
-// messageLister returns an observer of the network that writes the lines of messagesFile.
-func messageLister(w io.Writer) func(from, to memnet.Addr, data []byte) {
-	began := time.Now()
-	return func(from, to memnet.Addr, data []byte) {
-		fmt.Fprintf(w, "%v after the start, %s sent %s %d bytes with the checksum %08x\n", seeded.Now().Sub(began), from, to, len(data), crc32.ChecksumIEEE(data))
-	}
-}
 
 // ComparePlays returns the first line that differs in the messages, the logs and the histories of two runs. It
 // returns "" if they are the same.

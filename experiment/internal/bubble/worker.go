@@ -1,7 +1,6 @@
 package bubble
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -256,9 +255,7 @@ func (a announcingPlace) Start(ctx context.Context, needs place.Needs) (*place.C
 	dir := filepath.Dir(needs.Dir)
 	sendNote(note{Dir: dir})
 	if a.listsMessages {
-		list := new(bytes.Buffer)
-		a.Observer = messageLister(list)
-		a.worker.saveMessages = func() error { return os.WriteFile(filepath.Join(dir, messagesFile), list.Bytes(), 0o666) }
+		a.Observer, a.worker.saveMessages = recordMessages(dir, a.Store, needs)
 	}
 	return a.Place.Start(ctx, needs)
 }

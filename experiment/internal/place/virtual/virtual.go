@@ -33,7 +33,9 @@ type Store struct {
 	StartNode func(context.Context, Machine) (Server, error)
 	// Claims is set if servers have Leads.
 	Claims bool
-	Facts  Facts
+	// Label names a message, or is nil.
+	Label func(data []byte) string
+	Facts Facts
 }
 
 // Machine is what one start of a node may use.
@@ -165,7 +167,7 @@ type Place struct {
 	// Dir is where the directories of the nodes are created.
 	Dir string
 	// Observer is that of memnet.Network.Observe, or nil.
-	Observer func(from, to memnet.Addr, data []byte)
+	Observer memnet.Observer
 }
 
 var _ place.Place = Place{}

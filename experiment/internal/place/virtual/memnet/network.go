@@ -23,6 +23,8 @@ type Conditions struct {
 	// share Loss of all packets is lost. A connection loses nothing, and keeps its order.
 	Late, Loss float64
 	LateBy     time.Duration
+	// Duplicates is the share of packets that arrive twice meanwhile.
+	Duplicates float64
 	// CalmAfter, unless it is 0, is for how long after the start or a trouble the times of UpTo last. Then they
 	// are brief until the next trouble. So a store that cannot work with them is not blamed for failing to recover.
 	CalmAfter time.Duration
@@ -46,8 +48,11 @@ type Network struct {
 	// blocked are the pipes that hold something back.
 	blocked []*pipe
 	// observer may be nil.
-	observer func(from, to Addr, data []byte)
+	observer Observer
 }
+
+// Observer is told of each message that is sent.
+type Observer func(from, to Addr, data []byte)
 
 // link carries what one host sends to another, or to itself.
 type link struct {
@@ -89,7 +94,7 @@ func (h *Host) linkTo(other *Host) *link {
 }
 
 // Observe has a function called with each message that is sent. It must be called before any host is up.
-func (n *Network) Observe(observer func(from, to Addr, data []byte)) { n.observer = observer }
+func (n *Network) Observe(observer Observer) { n.observer = observer }
 
 func (n *Network) noteSent(l *link, data []byte) {
 	if n.observer != nil {
