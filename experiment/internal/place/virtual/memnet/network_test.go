@@ -192,33 +192,35 @@ func disturb(p pair, rng *rand.Rand) (breaks bool) {
 	return false
 }
 
+// exchangePackets sends 200 from a to b, and returns the numbers of those that arrive.
+func (p pair) exchangePackets(t *testing.T) (got []byte) {
+	for i := range 200 {
+		_, err := p.a.PacketConn().WriteTo([]byte{byte(i)}, Addr("b"))
+		must(t, err)
+	}
+	must(t, p.b.PacketConn().SetReadDeadline(time.Now().Add(time.Second)))
+	for b := make([]byte, 1); ; got = append(got, b[0]) {
+		if _, from, err := p.b.PacketConn().ReadFrom(b); err != nil || from != Addr("a") {
+			return got
+		}
+	}
+}
+
 func TestPacketsAreLostOnlyInTroubleOrAtACut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPair(Conditions{Latency: time.Millisecond, Loss: 0.5}, 1)
-		exchange := func() (got []byte) {
-			for i := range 200 {
-				_, err := p.a.PacketConn().WriteTo([]byte{byte(i)}, Addr("b"))
-				must(t, err)
-			}
-			must(t, p.b.PacketConn().SetReadDeadline(time.Now().Add(time.Second)))
-			for b := make([]byte, 1); ; got = append(got, b[0]) {
-				if _, from, err := p.b.PacketConn().ReadFrom(b); err != nil || from != Addr("a") {
-					return got
-				}
-			}
-		}
-		if got := exchange(); len(got) != 200 || slices.IsSorted(got) {
+		if got := p.exchangePackets(t); len(got) != 200 || slices.IsSorted(got) {
 			t.Errorf("on an intact link, %v arrived", got)
 		}
 		p.SetTroubled(true)
-		if got := len(exchange()); got < 60 || got > 140 {
+		if got := len(p.exchangePackets(t)); got < 60 || got > 140 {
 			t.Errorf("%d of 200 arrived, of which half are lost", got)
 		}
 		must(t, p.Cut("a", "b"))
-		during := exchange()
+		during := p.exchangePackets(t)
 		must(t, p.Heal("a", "b"))
 		p.SetTroubled(false)
-		if after := exchange(); len(during) != 0 || len(after) != 200 {
+		if after := p.exchangePackets(t); len(during) != 0 || len(after) != 200 {
 			t.Errorf("%d arrived during a cut, and %d after it", len(during), len(after))
 		}
 	})
@@ -307,6 +309,22 @@ func TestConnectionsCanHavePortsAndBeHalfClosed(t *testing.T) {
 			if back, _ := next(near); back != "back" || !errors.Is(err, syscall.EPIPE) {
 				t.Errorf("read %q, and a write gave %v", back, err)
 			}
+		}
+	})
+}
+
+func TestPacketsArriveTwiceOnlyInTrouble(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newPair(Conditions{Latency: time.Millisecond, Duplicates: 0.5}, 1)
+		if got := p.exchangePackets(t); len(got) != 200 {
+			t.Errorf("%d of 200 arrived on an intact link", len(got))
+		}
+		p.SetTroubled(true)
+		got := p.exchangePackets(t)
+		apart := len(slices.Compact(slices.Clone(got)))
+		distinct := len(slices.Compact(slices.Sorted(slices.Values(got))))
+		if len(got) > 340 || apart < 260 || distinct != 200 {
+			t.Errorf("%d arrived, %d not right after their copy, and %d differ", len(got), apart, distinct)
 		}
 	})
 }

@@ -53,10 +53,22 @@ func (n *Network) CarriedPackets() bool {
 
 func (n *Network) transmit(l *link, p packet) {
 	l.countMessage()
+	troubled := n.troubled && l.from != l.to
+	lost := troubled && n.rng.Float64() < n.conditions.Loss
+	if l.cut || lost {
+		return
+	}
+	n.enqueue(l, p)
+	if share := n.conditions.Duplicates; troubled && share > 0 && n.rng.Float64() < share {
+		n.enqueue(l, p)
+	}
+}
+
+// enqueue puts a packet into the inbox of its receiver, with a time of its own.
+func (n *Network) enqueue(l *link, p packet) {
 	to := l.to
 	inbox := to.inboxes[p.to]
-	lost := n.troubled && l.from != to && n.rng.Float64() < n.conditions.Loss
-	if l.cut || lost || len(inbox) >= mostQueued {
+	if len(inbox) >= mostQueued {
 		return
 	}
 	p.due = n.drawArrival(l)
@@ -123,7 +135,7 @@ func (c *PacketConn) ReadFrom(b []byte) (int, net.Addr, error) {
 	return copy(b, p.data), p.from, nil
 }
 
-// Receive is like ReadFrom, with the addresses of UDP.
+// Receive is like ReadFrom, with the addresses of UDP. The caller must not change the data.
 func (c *PacketConn) Receive() (data []byte, from netip.AddrPort, err error) {
 	p, err := c.receive()
 	return p.data, p.source, err
