@@ -9,6 +9,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"flag"
 	"fmt"
@@ -18,6 +19,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/generated"
+	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/measure"
 )
 
 // tables are what is written, each between two comments of a file.
@@ -39,18 +41,15 @@ func main() {
 	flag.IntVar(&r.count, "runs", 5, "runs for each cell")
 	flag.StringVar(&r.store, "store", "store/atlas", "folder in which runs are kept")
 	flag.IntVar(&r.atOnce, "at-once", 1, "runs at the same time; Kafka's keep two cores busy, the others' mostly wait")
-	flag.DurationVar(&r.limit, "for", 0, "how long to go on with new runs (default: until all are done)")
+	flag.DurationVar(&r.limit, "for", 0, "how long to go on (default: until all are done)")
 	only := flag.String("only", "", "do only runs whose command contains this")
 	anew := flag.Bool("anew", false, "forget the results so far")
 	flag.Parse()
-	if err := update(r, *only, *anew); err != nil {
-		fmt.Fprintln(os.Stderr, "atlas:", err)
-		os.Exit(1)
-	}
+	measure.Main("atlas", func(ctx context.Context) error { return update(ctx, r, *only, *anew) })
 }
 
 // update does the missing runs and writes the tables.
-func update(r runner, only string, anew bool) error {
+func update(ctx context.Context, r runner, only string, anew bool) error {
 	var missing []trial
 	for _, t := range tables {
 		missing = append(missing, t.trials...)
@@ -65,10 +64,8 @@ func update(r runner, only string, anew bool) error {
 			delete(done, t.command())
 		}
 	}
-	if err := r.fill(done, missing, func() error { return done.write(results) }); err != nil {
-		return err
-	}
-	return write(done)
+	failed := r.fill(ctx, done, missing)
+	return errors.Join(failed, write(done))
 }
 
 // write writes the tables into the documents.

@@ -1,21 +1,22 @@
 package main
 
 import (
+	"cmp"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/measure"
 	"github.com/stalemate-io/stalemate/runs"
 )
 
@@ -47,49 +48,34 @@ type runner struct {
 	limit  time.Duration
 }
 
-// fill adds the missing runs to the tallies, several at once, until the time is up. It calls save
-// after each.
-func (r runner) fill(all tallies, trials []trial, save func() error) error {
-	end := time.Now().Add(r.limit)
-	var group errgroup.Group
-	group.SetLimit(r.atOnce)
-	var mu sync.Mutex
+// fill adds the missing runs to the tallies and to their file, several at once, until the time is up.
+func (r runner) fill(ctx context.Context, all tallies, trials []trial) error {
+	var jobs []measure.Job[tally]
 	for seed := 1; seed <= r.count; seed++ {
 		for _, t := range trials {
-			mu.Lock()
-			done := slices.Contains(all.of(t).Seeds, seed)
-			mu.Unlock()
-			if done {
-				continue
+			if !slices.Contains(all.of(t).Seeds, seed) {
+				do := func(ctx context.Context) (tally, error) { return r.do(ctx, t, seed) }
+				jobs = append(jobs, measure.Job[tally]{Name: fmt.Sprint(t.command(), " --seed ", seed), Do: do})
 			}
-			group.Go(func() error {
-				if r.limit > 0 && time.Now().After(end) {
-					return nil
-				}
-				one, err := r.do(t, seed)
-				if err != nil {
-					fmt.Fprintf(os.Stderr, "%v: this run is tried again next time\n", err)
-					return nil
-				}
-				mu.Lock()
-				defer mu.Unlock()
-				sum := all.of(t).plus(one)
-				sum.Trial = t.command()
-				all[sum.Trial] = sum
-				return save()
-			})
 		}
 	}
-	return group.Wait()
+	ctx, stop := context.WithTimeout(ctx, cmp.Or(r.limit, math.MaxInt64))
+	defer stop()
+	err := measure.All(ctx, jobs, r.atOnce, func(_ string, one tally) error {
+		all[one.Trial] = one.plus(all[one.Trial])
+		return all.write(results)
+	})
+	if errors.Is(err, context.DeadlineExceeded) {
+		return nil
+	}
+	return err
 }
 
 // do does one run.
-func (r runner) do(t trial, seed int) (tally, error) {
-	fmt.Fprintln(os.Stderr, time.Now().Format(time.TimeOnly), t.command(), "--seed", seed)
+func (r runner) do(ctx context.Context, t trial, seed int) (tally, error) {
 	args := append(strings.Fields(t.command())[1:], "--seed", strconv.Itoa(seed), "--store", r.store, "--name", t.name(seed))
-	out, err := exec.Command("bin/stalemate", args...).CombinedOutput()
-	if exit := new(exec.ExitError); err != nil && (!errors.As(err, &exit) || exit.ExitCode() > 2) {
-		return tally{}, fmt.Errorf("%s%w", out, err)
+	if err := measure.Run(ctx, exec.Command("bin/stalemate", args...)); err != nil {
+		return tally{}, err
 	}
 	dir := filepath.Join(r.store, t.name(seed), "latest")
 	// What the nodes left is large, and tells nothing more.
@@ -113,5 +99,7 @@ func read(dir string, t trial, seed int) (tally, error) {
 		}
 	}
 	version, _, _ := strings.Cut(info.Versions[t.software], " ") // without what a distribution adds
-	return tallyOf(seed, version, verdict), nil
+	one := tallyOf(seed, version, verdict)
+	one.Trial = t.command()
+	return one, nil
 }

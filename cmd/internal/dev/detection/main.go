@@ -5,22 +5,20 @@
 package main
 
 import (
+	"bytes"
 	"context"
-	"errors"
 	"flag"
 	"fmt"
 	"os"
 	"os/exec"
-	"os/signal"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
-	"syscall"
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/generated"
+	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/measure"
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/planted"
 )
 
@@ -74,13 +72,7 @@ func main() {
 	only := flag.String("only", "", "measure only the rows whose system matches this `regexp`; the others stay")
 	sample := flag.Int("sample", 0, "do at most so many `runs` of each system, and leave the page as it is")
 	flag.Parse()
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	err := update(ctx, *only, *sample)
-	stop()
-	if err != nil {
-		fmt.Fprintln(os.Stderr, "detection:", err)
-		os.Exit(1)
-	}
+	measure.Main("detection", func(ctx context.Context) error { return update(ctx, *only, *sample) })
 }
 
 func update(ctx context.Context, only string, sample int) error {
@@ -119,7 +111,7 @@ func update(ctx context.Context, only string, sample int) error {
 		}
 		verdicts, err := s.measure(ctx)
 		if err != nil {
-			return fmt.Errorf("%s: %w", s.name, err)
+			return err
 		}
 		for _, path := range s.paths {
 			row := s.row(path, verdicts)
@@ -148,33 +140,30 @@ func build(ctx context.Context, source, dir string) error {
 	return c.Run()
 }
 
-func (s subject) measure(ctx context.Context) ([]*checker.Verdict, error) {
-	verdicts := make([]*checker.Verdict, s.runs)
-	errs := make([]error, s.runs)
-	var wait sync.WaitGroup
-	for first := range s.atOnce {
-		wait.Go(func() {
-			for i := first; i < s.runs; i += s.atOnce {
-				verdicts[i], errs[i] = s.run(ctx, i+1)
-			}
-		})
+func (s subject) measure(ctx context.Context) (verdicts []*checker.Verdict, err error) {
+	var jobs []measure.Job[*checker.Verdict]
+	for seed := 1; seed <= s.runs; seed++ {
+		do := func(ctx context.Context) (*checker.Verdict, error) { return s.run(ctx, seed) }
+		jobs = append(jobs, measure.Job[*checker.Verdict]{Name: fmt.Sprint(s.name, ", seed ", seed), Do: do})
 	}
-	wait.Wait()
-	return verdicts, errors.Join(errs...)
+	err = measure.All(ctx, jobs, s.atOnce, func(_ string, v *checker.Verdict) error {
+		verdicts = append(verdicts, v)
+		return nil
+	})
+	return verdicts, err
 }
 
 func (s subject) run(ctx context.Context, seed int) (*checker.Verdict, error) {
-	c := exec.CommandContext(ctx, "bin/stalemate", slices.Concat([]string{"run"}, s.args, []string{
+	c := exec.Command("bin/stalemate", slices.Concat([]string{"run"}, s.args, []string{
 		"--seed", fmt.Sprint(seed), "--json", "--store", filepath.Join("store", "detection", string(s.bug)),
 	})...)
-	var said strings.Builder
+	var out bytes.Buffer
 	c.Env = append(os.Environ(), s.bug.Env())
-	c.Stderr = &said
-	out, err := c.Output()
-	if len(out) == 0 { // an exit code alone only repeats the verdict
-		return nil, fmt.Errorf("seed %d: %w\n%s", seed, err, said.String())
+	c.Stdout = &out
+	if err := measure.Run(ctx, c); err != nil {
+		return nil, err
 	}
-	return checker.ParseVerdict(out, s.name)
+	return checker.ParseVerdict(out.Bytes(), s.name)
 }
 
 // row counts the runs. One fails only if an episode names the node that was stale, and on a path that

@@ -15,14 +15,13 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"os/signal"
 	"path/filepath"
 	"regexp"
 	"slices"
-	"syscall"
 	"time"
 
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/generated"
+	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/measure"
 )
 
 const (
@@ -58,13 +57,7 @@ func main() {
 		o.store = cmp.Or(o.store, filepath.Join(o.results, "hunts"))
 	}
 	o.store = cmp.Or(o.store, filepath.Join("store", target))
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	err := update(ctx, o)
-	stop()
-	if err != nil {
-		fmt.Fprintln(os.Stderr, "huntbench:", err)
-		os.Exit(1)
-	}
+	measure.Main("huntbench", func(ctx context.Context) error { return update(ctx, o) })
 }
 
 // update makes the missing tries, and prints the tables of the chosen subjects.
@@ -81,14 +74,14 @@ func update(ctx context.Context, o options) error {
 	if err != nil {
 		return err
 	}
-	failed := measure(ctx, o, chosen, done)
+	failed := tryMissing(ctx, o, chosen, done)
 	fmt.Print(tables(chosen, done))
 	return failed
 }
 
-// measure adds the missing tries to done and to the files, one at a time. Every subject gets its
+// tryMissing adds the missing tries to done and to the files, one at a time. Every subject gets its
 // first seed before any gets its second. A hunt that fails to run does not stop the others.
-func measure(ctx context.Context, o options, chosen []subject, done results) (failed error) {
+func tryMissing(ctx context.Context, o options, chosen []subject, done results) error {
 	if o.seeds == 0 {
 		return nil
 	}
@@ -101,32 +94,25 @@ func measure(ctx context.Context, o options, chosen []subject, done results) (fa
 	if err != nil {
 		return err
 	}
+	var jobs []measure.Job[try]
 	for seed := 1; seed <= o.seeds; seed++ {
 		for _, s := range chosen {
 			if old, ok := done[s.id()][seed]; s.obstacle != "" || (s.group == virtualPlays && seed > 1) || (ok && old.answers(o.limit(s)) && !o.anew) {
 				continue
 			}
-			fmt.Printf("%s %s, seed %d: ", time.Now().Format(time.TimeOnly), s.id(), seed)
-			t, err := r.try(ctx, s, seed, o.limit(s))
-			if err = cmp.Or(ctx.Err(), err); err != nil {
-				fmt.Println("no result:", err)
-				failed = errors.Join(failed, fmt.Errorf("%s, seed %d: %w", s.id(), seed, err))
-				if ctx.Err() != nil {
-					return failed
-				}
-				continue
-			}
-			fmt.Printf("%s, %.0f faults a minute %s\n", outcome(s, t), perMinute(t.Faults, t.Searched), t.Symptom)
-			done.add(t)
-			if err := appendTry(filepath.Join(o.results, resultsFile), t); err != nil {
-				return errors.Join(failed, err)
-			}
-			if _, err := writePage(o.results); err != nil {
-				return errors.Join(failed, err)
-			}
+			do := func(ctx context.Context) (try, error) { return r.try(ctx, s, seed, o.limit(s)) }
+			jobs = append(jobs, measure.Job[try]{Name: fmt.Sprint(s.id(), ", seed ", seed), Do: do})
 		}
 	}
-	return failed
+	return measure.All(ctx, jobs, 1, func(name string, t try) error {
+		fmt.Printf("%s: %s after %s, %.0f faults a minute\n", name, cmp.Or(t.Symptom, "nothing"), seconds(cmp.Or(t.After, t.Searched)), perMinute(t.Faults, t.Searched))
+		done.add(t)
+		if err := appendTry(filepath.Join(o.results, resultsFile), t); err != nil {
+			return err
+		}
+		_, err := writePage(o.results)
+		return err
+	})
 }
 
 // writePage brings the page in a folder up to date with the results there, and returns these. A new

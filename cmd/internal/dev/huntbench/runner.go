@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/measure"
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/planted"
 	"github.com/stalemate-io/stalemate/internal/hunt"
 )
@@ -87,28 +88,13 @@ func (r *runner) hunt(ctx context.Context, s subject, dir string, args []string)
 		return nil, 0, err
 	}
 	defer output.Close()
-	out := filepath.Join(dir, "hunt")
-	ctx, stop := context.WithCancel(ctx)
-	defer stop()
-	go func() {
-		for ; ctx.Err() == nil; time.Sleep(time.Second) {
-			if state, err := hunt.Read(out); err == nil && (try{}).with(state, s).Symptom != "" {
-				stop()
-			}
-		}
-	}()
-	c := exec.CommandContext(ctx, r.program, append(args, "--out", out)...)
-	c.Cancel = func() error { return c.Process.Signal(os.Interrupt) }  // so that it cleans up
+	c := exec.Command(r.program, args...)
 	c.Env = append(os.Environ(), s.bug.Env(), "ISR_TRACE="+os.DevNull) // the log is to give no hints
 	c.Stdout = output
 	c.Stderr = output
-	err = c.Run()
-	if code := c.ProcessState.ExitCode(); ctx.Err() == nil && (code < 0 || code > 2) { // 0 to 2 are verdicts
+	state, err := measure.Hunt(ctx, c, filepath.Join(dir, "hunt"), func(state *hunt.State) bool { return try{}.with(state, s).Symptom != "" })
+	if err != nil {
 		return nil, 0, fmt.Errorf("%w: see %s", err, output.Name())
 	}
-	if c.ProcessState == nil {
-		return nil, 0, err
-	}
-	state, err := hunt.Read(out)
-	return state, cpuTime(c), err
+	return state, cpuTime(c), nil
 }

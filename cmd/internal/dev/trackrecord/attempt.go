@@ -1,10 +1,9 @@
 package main
 
 import (
-	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -13,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/measure"
 	"github.com/stalemate-io/stalemate/internal/hunt"
 )
 
@@ -24,18 +24,14 @@ type runner struct {
 	shrinkFor          time.Duration
 }
 
-// attempt is one measurement.
-type attempt struct {
-	name string
-	make func(context.Context) (result, error)
-}
+type attempt = measure.Job[result]
 
 // attempts lists all measurements, the short ones first.
 func (r runner) attempts() []attempt {
 	var schedules, hunts []attempt
 	for _, b := range bugs {
 		if b.schedule != "" || b.flags != "" {
-			schedules = append(schedules, attempt{b.scheduleName(), func(ctx context.Context) (got result, err error) {
+			schedules = append(schedules, attempt{Name: b.scheduleName(), Do: func(ctx context.Context) (got result, err error) {
 				flags, err := scheduleFlags(".", b)
 				if err != nil {
 					return got, err
@@ -44,10 +40,10 @@ func (r runner) attempts() []attempt {
 				return got, err
 			}})
 		}
-		hunts = append(hunts, attempt{b.huntName(), func(ctx context.Context) (result, error) { return r.huntBug(ctx, b) }})
+		hunts = append(hunts, attempt{Name: b.huntName(), Do: func(ctx context.Context) (result, error) { return r.huntBug(ctx, b) }})
 	}
 	for _, s := range surveys {
-		hunts = append(hunts, attempt{s.name(), func(ctx context.Context) (result, error) {
+		hunts = append(hunts, attempt{Name: s.name(), Do: func(ctx context.Context) (result, error) {
 			state, err := r.search(ctx, s, r.surveyFor, func(*hunt.State) bool { return false })
 			if err != nil {
 				return result{}, err
@@ -78,13 +74,6 @@ func scheduleFlags(root string, b bug) ([]string, error) {
 	return strings.Fields(command), nil
 }
 
-// command returns the program with arguments. It is interrupted when ctx is done, and cleans up.
-func (r runner) command(ctx context.Context, args ...string) *exec.Cmd {
-	c := exec.CommandContext(ctx, r.program, args...)
-	c.Cancel = func() error { return c.Process.Signal(os.Interrupt) }
-	return c
-}
-
 // compare plays a schedule on the version that has a bug and, if that shows it, on the fixed one.
 func (r runner) compare(ctx context.Context, b bug, flags []string, into *result) (err error) {
 	if into.Affected, err = r.play(ctx, b, b.affected, flags); err == nil && into.Affected.Shown > 0 {
@@ -98,13 +87,13 @@ func (r runner) play(ctx context.Context, b bug, version string, flags []string)
 	store := filepath.Join(r.store, b.id)
 	for failures := 0; t.Runs < r.runs; {
 		args := slices.Concat([]string{"run", b.system}, flags, []string{"--server-version", version, "--policy", "none", "--store", store})
-		c := r.command(ctx, args...)
-		out, err := c.CombinedOutput()
+		c := exec.Command(r.program, args...)
+		err := cmp.Or(measure.Run(ctx, c), ctx.Err())
 		code := c.ProcessState.ExitCode()
 		dir := filepath.Join(store, "latest")
-		if code < 0 || code > 2 || ctx.Err() != nil {
+		if err != nil {
 			if failures++; failures > r.runs || ctx.Err() != nil {
-				return t, fmt.Errorf("%s: %w\n%s", c, err, out)
+				return t, fmt.Errorf("%s: %w", c, err)
 			}
 			continue
 		}
@@ -190,29 +179,13 @@ func (r runner) shrink(ctx context.Context, s server, state *hunt.State, i int) 
 
 // hunt begins or resumes a hunt, and interrupts it once enough reports true.
 func (r runner) hunt(ctx context.Context, s server, limit, shrinkFor time.Duration, enough func(*hunt.State) bool) (*hunt.State, error) {
-	dir := r.huntDir(s)
-	args := []string{"hunt", s.system, "--time", limit.String(), "--shrink-for", shrinkFor.String(), "--repeat", "0", "--policy", "none", "--out", dir}
+	args := []string{"hunt", s.system, "--time", limit.String(), "--shrink-for", shrinkFor.String(), "--repeat", "0", "--policy", "none"}
 	if s.version != "" {
 		args = append(args, "--server-version", s.version)
 	}
-	ctx, stop := context.WithCancel(ctx)
-	defer stop()
-	go func() {
-		for ; ctx.Err() == nil; time.Sleep(time.Second) {
-			if state, err := hunt.Read(dir); err == nil && enough(state) {
-				stop()
-			}
-		}
-	}()
-	var out bytes.Buffer
-	c := r.command(ctx, args...)
-	c.Stdout = &out
+	c := exec.Command(r.program, args...)
 	c.Stderr = os.Stderr
-	failure := c.Run()
-	if code := c.ProcessState.ExitCode(); ctx.Err() == nil && (code < 0 || code > 2) {
-		return nil, errors.Join(failure, errors.New(out.String()))
-	}
-	return hunt.Read(dir)
+	return measure.Hunt(ctx, c, r.huntDir(s), enough)
 }
 
 // searched sums up a hunt.

@@ -13,10 +13,11 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"os/signal"
 	"regexp"
-	"syscall"
+	"slices"
 	"time"
+
+	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/measure"
 )
 
 const (
@@ -35,17 +36,11 @@ func main() {
 	only := flag.String("only", "", "make only the attempts whose name matches this `pattern`, such as 'ZOOKEEPER-4925 hunt'")
 	anew := flag.Bool("anew", false, "repeat attempts that have a result")
 	flag.Parse()
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	err := update(ctx, r, *only, *anew)
-	stop()
-	if err != nil {
-		fmt.Fprintln(os.Stderr, "trackrecord:", err)
-		os.Exit(1)
-	}
+	measure.Main("trackrecord", func(ctx context.Context) error { return update(ctx, r, *only, *anew) })
 }
 
 // update makes the missing attempts. One that fails to run does not stop the others.
-func update(ctx context.Context, r runner, only string, anew bool) (failed error) {
+func update(ctx context.Context, r runner, only string, anew bool) error {
 	wanted, err := regexp.Compile(only)
 	if err != nil {
 		return fmt.Errorf("-only: %w", err)
@@ -54,23 +49,14 @@ func update(ctx context.Context, r runner, only string, anew bool) (failed error
 	if err != nil {
 		return err
 	}
-	for _, a := range r.attempts() {
-		if _, known := done[a.name]; (known && !anew) || !wanted.MatchString(a.name) {
-			continue
-		}
-		fmt.Println(time.Now().Format(time.TimeOnly), a.name)
-		got, err := a.make(ctx)
-		if ctx.Err() != nil {
-			return errors.Join(failed, ctx.Err())
-		} else if err != nil {
-			failed = errors.Join(failed, fmt.Errorf("%s: %w", a.name, err))
-			continue
-		}
-		got.Attempt = a.name
-		if err := save(got); err != nil {
-			return err
-		}
-	}
+	missing := slices.DeleteFunc(r.attempts(), func(a attempt) bool {
+		_, known := done[a.Name]
+		return (known && !anew) || !wanted.MatchString(a.Name)
+	})
+	failed := measure.All(ctx, missing, 1, func(name string, got result) error {
+		got.Attempt = name
+		return save(got)
+	})
 	return errors.Join(failed, save())
 }
 

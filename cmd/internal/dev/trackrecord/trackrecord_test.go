@@ -25,7 +25,7 @@ func TestThePageShowsTheResults(t *testing.T) {
 		t.Errorf("%s is out of date (%v): run make track-record", pageFile, err)
 	}
 	for _, a := range (runner{}).attempts() {
-		delete(all, a.name)
+		delete(all, a.Name)
 	}
 	for name := range all {
 		t.Errorf("no attempt is named %q", name)
