@@ -31,7 +31,17 @@ func (p Program) Command(seed int64, day time.Time) *exec.Cmd {
 
 // Build returns the running test with the seeded runtime. dir is the directory of the test's
 // package. It calls announce if the program is not in the cache. The error says why there can be none.
-func Build(ctx context.Context, dir string, announce func()) (program Program, err error) {
+func Build(ctx context.Context, dir string, announce func()) (Program, error) {
+	return build(ctx, dir, "", announce)
+}
+
+// BuildForDebugger is like Build, but the packages of the test's own module are not optimized.
+func BuildForDebugger(ctx context.Context, dir string) (Program, error) {
+	return build(ctx, dir, "-debug", func() {}, "-gcflags="+mainModule+"/...=-N -l")
+}
+
+// build adds some flags to those of the test. variant tells such programs apart in the cache.
+func build(ctx context.Context, dir, variant string, announce func(), flags ...string) (program Program, err error) {
 	if err := checkSupported(); err != nil {
 		return "", err
 	}
@@ -43,7 +53,7 @@ func Build(ctx context.Context, dir string, announce func()) (program Program, e
 	if err != nil {
 		return "", err
 	}
-	program = Program(filepath.Join(cache, self+programSuffix))
+	program = Program(filepath.Join(cache, self+variant+programSuffix))
 	if markUsed(program) {
 		return program, nil
 	}
@@ -69,7 +79,7 @@ func Build(ctx context.Context, dir string, announce func()) (program Program, e
 	built := filepath.Join(scratch, "seeded")
 	checked := make(chan error)
 	go func() { checked <- tool.checkSource(ctx, self, filepath.Join(scratch, "plain")) }()
-	err = tool.buildSeeded(ctx, cache, built)
+	err = tool.buildSeeded(ctx, cache, built, flags)
 	if err := cmp.Or(err, <-checked); err != nil {
 		return "", err
 	}

@@ -128,7 +128,7 @@ func (g *goCommand) checkSource(ctx context.Context, sum, file string) error {
 }
 
 // buildSeeded writes the test with the seeded runtime to a file, and the overlay beside it.
-func (g *goCommand) buildSeeded(ctx context.Context, cache, file string) error {
+func (g *goCommand) buildSeeded(ctx context.Context, cache, file string, flags []string) error {
 	if strings.Contains(g.settings.GOFLAGS, "-overlay=") {
 		return errors.New("GOFLAGS has an overlay already")
 	}
@@ -146,6 +146,6 @@ func (g *goCommand) buildSeeded(ctx context.Context, cache, file string) error {
 	if err != nil {
 		return err
 	}
-	_, err = g.run(ctx, env, append([]string{"test", "-c", "-overlay", overlay, "-o", file}, g.arguments...)...)
+	_, err = g.run(ctx, env, slices.Concat([]string{"test", "-c", "-overlay", overlay, "-o", file}, g.arguments, flags)...)
 	return err
 }

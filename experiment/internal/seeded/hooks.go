@@ -14,6 +14,16 @@ var SeededHooks struct {
 	setProcess  func(Process)
 	setState    func(Process, processState)
 	setInKernel func(bool) (before bool)
+	clock       func() Clock
+	setClock    func(Process, Clock)
+	noteLocks   func(more int)
+	counters    func() []uint32
+
+	// The runtime reads these.
+	preemption Preemption
+	// historyBegan is in nanoseconds since 1970, or 0.
+	historyBegan int64
+	salt         uint64
 
 	// Run sets these. Most are the methods of a Kernel. They are no interface, since the linker would not see
 	// that the runtime's calls are of those methods, and would drop them.
@@ -22,7 +32,44 @@ var SeededHooks struct {
 	Lookup     func(name string) (ip [4]byte, found bool)
 	Exit       func(status int)
 	panicked   func(value any)
-	isLogger   func(pc uintptr) bool
+	kindOf     func(pc uintptr) callerKind
+}
+
+// callerKind says whose code a return address is in.
+type callerKind uint8
+
+const (
+	programCaller callerKind = iota
+	loggerCaller
+	// libraryCaller is the rest of the standard library, and stalemate's network and disks.
+	libraryCaller
+)
+
+// Clock says how the clocks of a process differ from the true time of the run. The zero value is exact.
+type Clock struct {
+	// At the true time since, the monotonic clock was ahead by gained. It gains drift in each further nanosecond.
+	since, gained int64
+	drift         float64
+	// offset is how far the wall clock is ahead of the monotonic one.
+	offset int64
+}
+
+func (c Clock) gainedAt(now int64) int64 { return c.gained + int64(float64(now-c.since)*c.drift) }
+
+// trueLength returns how long the clock takes to advance by some nanoseconds.
+func (c Clock) trueLength(length int64) int64 {
+	const longest = 1 << 61
+	if c.drift == 0 || length <= 0 {
+		return length
+	}
+	return int64(min(float64(length)/(1+c.drift), longest)) + 1
+}
+
+// Preemption holds up goroutines where they lock, send or select. It does so in a Share of those steps, for up to
+// Longest nanoseconds.
+type Preemption struct {
+	Share   float64
+	Longest int64
 }
 
 // Process is a group of goroutines that are paused and killed together. A goroutine or a timer belongs to the

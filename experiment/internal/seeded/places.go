@@ -25,9 +25,9 @@ type change struct {
 var changes = []change{
 	{"Goroutines and timers inherit a process and a source of random numbers.", []place{
 		{file: "runtime/runtime2.go", in: "g", code: "seeded seededGoroutine"},
-		{file: "runtime/time.go", in: "timer", code: "seeded seededOrigin"},
+		{file: "runtime/time.go", in: "timer", code: "seeded seededTimer"},
 		{file: "runtime/proc.go", in: "newproc1", after: "newg.bubble", code: "newg.seeded = seededGoroutine{seededOrigin: callergp.seeded.heir()}"},
-		{file: "runtime/time.go", in: "timer.modify", code: "when = seededSetTimer(t, when)"},
+		{file: "runtime/time.go", in: "timer.modify", code: "when, period = seededSetTimer(t, when, period)"},
 		{file: "runtime/time.go", in: "timer.unlockAndRun", code: "seededExpire(t)"},
 	}},
 	{"One goroutine has the turn, until it waits or ends.", []place{
@@ -44,6 +44,26 @@ var changes = []change{
 	{"The clock is the same in each play, and two readings differ. A mutex reads it to be fair.", []place{
 		{file: "runtime/time.go", in: "time_runtimeNow", code: "if getg().bubble == nil || seededOwns(getg()) { return seededNow(seededCallerOfCaller(getfp())) }"},
 		{file: "runtime/sema.go", in: "internal_sync_nanotime", code: "if seededOwns(getg()) { return seededRun.bubble.now }"},
+	}},
+	{"Each node has a monotonic clock of its own. Its readings are not compared with real ones from before the run.", []place{
+		{file: "runtime/time.go", in: "timer.unlockAndRun", before: "f(arg, seq, delay)", code: "if seededOwnClock() != nil { delay = 0 }"},
+		{file: "time/time.go", in: "Now", after: "startNano", code: "if runtimeIsBubbled() { mono += startNano }"},
+		{file: "time/time.go", in: "Time.After", code: "t.seededAlign(&u)"},
+		{file: "time/time.go", in: "Time.Before", code: "t.seededAlign(&u)"},
+		{file: "time/time.go", in: "Time.Compare", code: "t.seededAlign(&u)"},
+		{file: "time/time.go", in: "Time.Equal", code: "t.seededAlign(&u)"},
+		{file: "time/time.go", in: "Time.Sub", code: "t.seededAlign(&u)"},
+	}},
+	{"A goroutine that holds no lock may be held up before it locks, sends or selects.", []place{
+		{file: "sync/mutex.go", in: "Mutex.Lock", code: "seeded.SeededLock()"},
+		{file: "sync/mutex.go", in: "Mutex.TryLock", code: "return m.mu.TryLock() && seeded.SeededNoteLocks(1)"},
+		{file: "sync/mutex.go", in: "Mutex.Unlock", code: "seeded.SeededNoteLocks(-1)"},
+		{file: "sync/rwmutex.go", in: "RWMutex.Lock", code: "seeded.SeededLock(); seeded.SeededNoteLocks(-1)"},
+		{file: "sync/rwmutex.go", in: "RWMutex.RLock", code: "seeded.SeededLock()"},
+		{file: "sync/rwmutex.go", in: "RWMutex.TryRLock", before: "return true", code: "seeded.SeededNoteLocks(1)"},
+		{file: "sync/rwmutex.go", in: "RWMutex.RUnlock", code: "seeded.SeededNoteLocks(-1)"},
+		{file: "runtime/chan.go", in: "chansend1", code: "seededMayPreempt(sys.GetCallerPC())"},
+		{file: "runtime/select.go", in: "selectgo", code: "seededMayPreempt(sys.GetCallerPC())"},
 	}},
 	{"All random numbers follow from the seed, also those that init functions draw.", []place{
 		{file: "runtime/rand.go", in: "randinit", before: "state.Init", code: "clear(seed[:])"},

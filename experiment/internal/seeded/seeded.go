@@ -8,13 +8,14 @@
 //     collection and slow system calls do not change the order.
 //   - The clock jumps to the next timer when no goroutine wants the turn.
 //   - Each goroutine has random numbers of its own, so one that draws more changes nothing for the others.
-//   - Goroutines belong to a [Process], and their system calls go to a [Kernel].
+//   - Goroutines belong to a [Process], which has a [Clock], and their system calls go to a [Kernel].
 //
 // In an ordinary program, the methods of Process do nothing.
 package seeded
 
 import (
 	"runtime"
+	"testing/synctest"
 	"time"
 	"unsafe"
 )
@@ -43,7 +44,7 @@ func Run(k Kernel, f func()) {
 	SeededHooks.Lookup = k.Lookup
 	SeededHooks.Exit = k.Exit
 	SeededHooks.panicked = k.Panic
-	SeededHooks.isLogger = isLogger
+	SeededHooks.kindOf = kindOfCaller
 	_, _ = time.Now().Zone() // loading the zone reads the clock, which the first line of a log must not
 	runtime.Gosched()        // goroutines from before reach their first wait
 	SeededHooks.run(f)
@@ -83,11 +84,34 @@ func AsKernel(f func()) {
 	f()
 }
 
-// Now is like time.Now, but does not move the clock.
-func Now() (now time.Time) {
-	AsKernel(func() { now = time.Now() })
-	return now
+// SetPreemption replaces that of all processes. At first there is none. Only the goroutine with the turn
+// can call it, which the race detector does not know.
+//
+//go:norace
+func SetPreemption(p Preemption) {
+	if Active() {
+		SeededHooks.preemption = p
+	}
 }
+
+// ForbidPreemption exempts the calling goroutine, as if it held a lock.
+func ForbidPreemption() {
+	if Active() {
+		SeededHooks.noteLocks(1)
+	}
+}
+
+// AwaitQuiet returns when all other goroutines of the run wait. No time passes meanwhile.
+func AwaitQuiet() {
+	if Active() {
+		runtime.Gosched()
+	} else {
+		synctest.Wait()
+	}
+}
+
+func Reseed(salt uint64) { SeededHooks.salt = salt }
+func Counters() []uint32 { return SeededHooks.counters() }
 
 // Pointer returns an argument that is an address. It may point into a stack, so it must not be stored in the heap.
 func (c *SystemCall) Pointer(i int) unsafe.Pointer {

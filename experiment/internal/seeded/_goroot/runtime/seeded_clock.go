@@ -1,7 +1,5 @@
 package runtime
 
-import "unsafe"
-
 // Timers expire at whole microseconds. Between two of them, each reading of the clock by a node moves it by
 // a nanosecond. So two readings differ, but one more reading does not change when a timer expires.
 const seededStep = 1000
@@ -9,12 +7,10 @@ const seededStep = 1000
 var seededClock struct {
 	// last is the latest reading.
 	last int64
-	// callers is a cache for SeededHooks.isLogger.
-	callers [1021]struct {
-		pc       uintptr
-		isLogger bool
-	}
 }
+
+// historySeconds is the time of the run's history. Only debuggers read it.
+var historySeconds float64
 
 // seededInNode reports whether the caller runs the code of a node.
 func seededInNode() bool {
@@ -28,67 +24,71 @@ func seededLatest() int64 { return max(seededClock.last, seededRun.bubble.now) }
 // wall clock moves only when it is read, and the monotonic clock is real.
 func seededNow(caller uintptr) (sec int64, nsec int32, mono int64) {
 	var now int64
+	moves := false
 	switch {
 	case seededRun.bubble == nil:
-		seededClock.last++
-		now = seededClock.last
+		now = seededClock.last + 1
+		moves = true
 	case !seededInNode():
 		now = seededLatest() / seededStep * seededStep
 	default:
 		now = seededLatest() + 1
-		if !seededIsLogger(caller) {
-			seededClock.last = now
-		}
+		moves = seededKindOf(caller) != loggerCaller
 	}
+	if moves {
+		seededClock.last = now
+	}
+	wall := now
+	if own := seededOwnClock(); own != nil {
+		now = own.read(now, moves)
+		wall = now + own.offset
+	}
+	mono = now - seededRun.began
 	if getg().bubble == nil {
 		mono = nanotime()
 	}
-	return now / 1e9, int32(now % 1e9), mono
+	return wall / 1e9, int32(wall % 1e9), mono
 }
 
-// seededCallerOfCaller returns the address to which the caller of a frame's function returns.
-//
-//go:nosplit
-func seededCallerOfCaller(frame uintptr) uintptr {
-	type link struct {
-		caller *link
-		pc     uintptr
-	}
-	return (*link)(unsafe.Pointer(frame)).caller.pc
+// seededTimer is a part of each timer.
+type seededTimer struct {
+	seededOrigin
+	// ofNode is set if it goes by the clock of its process. period is by that clock.
+	ofNode bool
+	period int64
+	// These place it in seededTimers.
+	listed bool
+	next   *timer
 }
 
-func seededIsLogger(pc uintptr) bool {
-	known := &seededClock.callers[pc%uintptr(len(seededClock.callers))]
-	if known.pc != pc {
-		known.pc = pc
-		known.isLogger = SeededHooks.isLogger(pc)
-	}
-	return known.isLogger
-}
-
-// seededSetTimer makes a timer the caller's, and returns when it expires. when counts from the last jump of
-// the clock. No node may see it expire early, although its readings are some nanoseconds ahead of that.
-func seededSetTimer(t *timer, when int64) int64 {
+// seededSetTimer makes a timer the caller's, and returns its times by the true clock. when counts from the last
+// jump of that. No node may see it expire early, although its readings are some nanoseconds ahead.
+func seededSetTimer(t *timer, when, period int64) (trueWhen, truePeriod int64) {
 	self := getg()
 	if !t.isFake || !seededOwns(self) {
-		return when
+		return when, period
 	}
-	t.seeded = self.seeded.heir()
+	t.seeded.seededOrigin = self.seeded.heir()
+	t.seeded.ofNode = seededInNode()
+	t.seeded.period = period
 	delay := when - self.bubble.now
 	if delay <= 0 || when > maxWhen/2 {
-		return when
+		return when, period
 	}
-	if !seededInNode() {
-		return (seededLatest()/seededStep + (delay+seededStep-1)/seededStep) * seededStep
+	if !t.seeded.ofNode {
+		return seededLatest()/seededStep*seededStep + seededRoundUp(delay), period
 	}
-	return seededRound(seededLatest()) + seededRound(delay) + seededStep
+	seededListTimer(t)
+	c := seededOwnSkew()
+	return seededRound(seededLatest()) + seededRoundUp(c.trueLength(seededRound(delay)+seededStep)), c.trueLength(period)
 }
 
-func seededRound(t int64) int64 { return (t + seededStep/2) / seededStep * seededStep }
+func seededRound(t int64) int64   { return (t + seededStep/2) / seededStep * seededStep }
+func seededRoundUp(t int64) int64 { return (t + seededStep - 1) / seededStep * seededStep }
 
 // seededExpire is told of a timer whose function is about to run on the system stack.
 func seededExpire(t *timer) {
-	getg().seeded = seededGoroutine{seededOrigin: t.seeded, inKernel: true}
+	getg().seeded = seededGoroutine{seededOrigin: t.seeded.seededOrigin, inKernel: true, inNodeTimer: t.seeded.ofNode}
 	if t.seeded.state() == processKilled {
 		t.period = 0
 	}
@@ -102,5 +102,8 @@ func seededAdvanceClock() {
 		fatal("all goroutines in virtual time wait for each other")
 	}
 	b.now = max(b.now, next)
+	if began := SeededHooks.historyBegan; began != 0 {
+		historySeconds = float64(b.now-began) / 1e9
+	}
 	b.timers.check(b.now, b)
 }

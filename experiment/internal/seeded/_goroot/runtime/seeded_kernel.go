@@ -54,6 +54,7 @@ func SeededPoll(op PollOp, fd uintptr, mode int, timeout int64) int {
 	if !seededOwns(getg()) {
 		return int(PollClosed)
 	}
+	timeout = seededOwnSkew().trueLength(timeout)
 	before := seededSetInKernel(true)
 	result := SeededHooks.poll(op, fd, mode, timeout)
 	seededSetInKernel(before)

@@ -25,10 +25,14 @@ type seededGoroutine struct {
 	draws [seededStreams]uint64
 	// yields counts its calls of Gosched since it last waited.
 	yields int
+	// locks counts the mutexes that it holds.
+	locks int
 
 	// needsTurn is set from when it gives up the turn until it has it again.
 	needsTurn bool
 	inKernel  bool
+	// inNodeTimer is set while it runs the function of a timer that a node has set.
+	inNodeTimer bool
 	// adopted is set if it was started before the run.
 	adopted bool
 	token   seededToken
@@ -57,6 +61,12 @@ func init() {
 	SeededHooks.setProcess = func(p Process) { getg().seeded.process = p }
 	SeededHooks.setState = seededSetState
 	SeededHooks.setInKernel = seededSetInKernel
+	SeededHooks.clock = seededOwnSkew
+	SeededHooks.setClock = seededSetClock
+	SeededHooks.noteLocks = func(more int) { SeededNoteLocks(more) }
+	SeededHooks.counters = func() []uint32 {
+		return unsafe.Slice((*uint32)(unsafe.Pointer(firstmoduledata.covctrs)), (firstmoduledata.ecovctrs-firstmoduledata.covctrs)/4)
+	}
 }
 
 func seededNumber(variable string) (n uint64) {
