@@ -91,7 +91,7 @@ func Summary(faults []Fault) string {
 // these two need the whole name. "partition" is another name of the action "isolate".
 //
 // If keys have leaders of their own, "kill-leader" means kill-key-leader too. That name may be followed
-// by a space and a key.
+// by a space and a key. Other faults may be followed by their amount, as in "clock-fast 1.05x".
 func Parse(list string, s Settings) ([]Fault, error) {
 	if list = strings.TrimSpace(list); list == "" || list == noFaults {
 		return nil, nil
@@ -104,6 +104,14 @@ func Parse(list string, s Settings) ([]Fault, error) {
 		if len(some) == 0 {
 			return nil, s.unknown(name, Meant(name, s))
 		}
+		if key != "" && some[0].target != AtKeyLeader && some[0].action.checkAmount != nil {
+			some = s.withKeyLeaders(some)
+			if err := setAmounts(some, key); err != nil {
+				return nil, err
+			}
+			faults = append(faults, some...)
+			continue
+		}
 		if key != "" && (some[0].target != AtKeyLeader || len(strings.Fields(key)) > 1) {
 			return nil, fmt.Errorf("%.40q after %s: expected a comma between faults; only the target %s is followed by a key", key, name, AtKeyLeader)
 		}
@@ -111,4 +119,18 @@ func Parse(list string, s Settings) ([]Fault, error) {
 		faults = append(faults, s.withKeyLeaders(some)...)
 	}
 	return faults, nil
+}
+
+// setAmounts replaces the default amounts of some faults.
+func setAmounts(faults []Fault, amount string) error {
+	for i, f := range faults {
+		if f.action.checkAmount == nil {
+			return fmt.Errorf("%.40q after %s: expected a comma between faults", amount, f.name)
+		}
+		if err := f.action.checkAmount(amount); err != nil {
+			return fmt.Errorf("after %s: %w", f.name, err)
+		}
+		faults[i].action.amount = amount
+	}
+	return nil
 }

@@ -27,7 +27,7 @@ func memberActions() []action {
 
 func membersNeeded(s systems.Shape) error {
 	if !s.Reconfigurable {
-		return errors.New("members can be changed only in etcd, and in ZooKeeper with --set reconfigEnabled=true")
+		return errors.New("members can be changed only in etcd, and in ZooKeeper with --set reconfigEnabled=true; a Go test needs Cluster.AddMember and RemoveMember")
 	}
 	return nodesNeeded(3)(s)
 }

@@ -100,7 +100,7 @@ func newHuntOf(x experiment.Experiment, target string) *cobra.Command {
 	f.DurationVar(&h.ShrinkFor, "shrink-for", 5*time.Minute, "how long to shrink each failure")
 	limitChecks(c, &h.CheckTimeout)
 	f.IntVar(&h.Repeat, "repeat", 10, "how often to repeat each shrunk failure")
-	f.StringVar(&h.Faults, "faults", "", `faults to choose from, separated by commas; see "stalemate help faults" (default: all that the servers should survive)`)
+	f.StringVar(&h.Faults, "faults", "", `faults to choose from, separated by commas; -pause leaves one out, and +clock adds one; see "stalemate help faults" (default: all that the servers should survive)`)
 	f.IntVar(&h.Parallel, "parallel", 0, "how many trials run side by side (default: as many as the machine has room for)")
 	f.BoolVar(&h.StopOnViolation, "stop-on-violation", false, "stop searching at the first new finding")
 	f.Int64Var(&h.Seed, "seed", 0, "seed for the trials (default: random)")
@@ -148,7 +148,7 @@ func newHuntOf(x experiment.Experiment, target string) *cobra.Command {
 		}
 		h.Faults = nemesis.Canonical(h.Faults, faultSettings(x.System))
 		drawn := x
-		drawn.Faults = cmp.Or(h.Faults, "kill")
+		drawn.Faults = hunt.FaultsAskedFor(h.Faults)
 		drawn.Schedule = ""
 		if err := allowKills(c, drawn); err != nil {
 			return err

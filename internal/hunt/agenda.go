@@ -2,11 +2,9 @@ package hunt
 
 import (
 	"cmp"
-	"fmt"
 	"math"
 	"math/rand/v2"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
@@ -33,10 +31,11 @@ type drawer struct {
 	syncs    bool // can be awaited
 	virtual  bool // is the time of the trial
 	possible []nemesis.Fault
-	pool     []nemesis.Fault // of this trial
-	tried    counts          // faults that were covered, and kinds in pools
-	moves    counts          // that were tried
-	unsynced []string        // see sparePower
+	amounts  map[string]string // that the user gave, by the names of faults
+	pool     []nemesis.Fault   // of this trial
+	tried    counts            // faults that were covered, and kinds in pools
+	moves    counts            // that were tried
+	unsynced []string          // see sparePower
 	spared   []nemesis.Fault
 
 	// failover is how long the system takes to replace its leader, and longest the most that it should.
@@ -50,7 +49,7 @@ func kindOf(f nemesis.Fault) string { return cmp.Or(f.Action(), f.Name()) }
 
 // findFaults finds the faults that are possible, among those in the list if there is one. It leaves
 // out useless kinds, unless there are no others.
-func (d *drawer) findFaults(x lab.Experiment, shape systems.Shape, list string, useless func(kind string) bool) (err error) {
+func (d *drawer) findFaults(x lab.Experiment, shape systems.Shape, list string, useless func(kind string) bool) error {
 	d.settings = settingsOf(x)
 	d.settings.Shape = &shape
 	d.settings.LateLogs = !x.Place.LogsAtOnce()
@@ -67,29 +66,13 @@ func (d *drawer) findFaults(x lab.Experiment, shape systems.Shape, list string, 
 		return f.OnRequest() || (!d.disks && f.Hardware() != 0)
 	})
 	if list != "" {
-		if d.possible, err = nemesis.Parse(list, d.settings); err != nil {
-			return fmt.Errorf("--faults: %w", err)
-		}
-		if err := d.checkAsked(list); err != nil && d.virtual { // elsewhere, a trial may draw a cluster that can have it
+		if err := d.applyList(list); err != nil {
 			return err
 		}
 	}
 	d.possible = slices.DeleteFunc(d.possible, func(f nemesis.Fault) bool { return f.Available(shape) != nil })
 	if rest := wanted(d.possible, func(f nemesis.Fault) bool { return !useless(kindOf(f)) }); len(rest) > 0 {
 		d.possible = rest
-	}
-	return nil
-}
-
-// checkAsked returns why one of the faults in a list is impossible, with each of its targets.
-func (d *drawer) checkAsked(list string) error {
-	for word := range strings.SplitSeq(list, ",") {
-		meant, _ := nemesis.Parse(word, d.settings) // the whole list has been parsed
-		possible := func(f nemesis.Fault) bool { return f.Available(*d.settings.Shape) == nil }
-		if len(meant) > 0 && !slices.ContainsFunc(meant, possible) {
-			last := meant[len(meant)-1] // which needs no leader
-			return fmt.Errorf("the fault %s: %w", last.Name(), last.Available(*d.settings.Shape))
-		}
 	}
 	return nil
 }
@@ -122,7 +105,7 @@ func (d *drawer) schedule(limit size) (lines []Fault) {
 		if n > 0 {
 			lines = append(lines, d.await(at, nemesis.Recovered))
 		}
-		lines = append(lines, shifted(move, at)...)
+		lines = append(lines, shifted(d.withAmounts(move), at)...)
 	}
 	return append(lines, d.await(end(lines)+step, nemesis.Recovered))
 }

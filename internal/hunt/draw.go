@@ -69,7 +69,7 @@ func (h *Hunt) draw(ctx context.Context, seed int64, n int, limit size, anyLoad 
 		if err := d.findFaults(x, shape, h.Faults, h.useless); err != nil {
 			return t, err
 		}
-		if h.Faults == "" {
+		if KeepsUsualFaults(h.Faults) {
 			d.sparePower(workloadOf(x).Unsynced)
 		}
 		if len(h.blamed) > 0 && rng.IntN(2) == 0 {

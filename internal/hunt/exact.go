@@ -6,6 +6,7 @@ import (
 	"errors"
 	"slices"
 	"strconv"
+	"time"
 )
 
 // In a seeded lab, a trial is the same run each time, unless the system has a source of chance that the lab does not
@@ -18,6 +19,7 @@ func (h *Hunt) playTwice(ctx context.Context, f *Finding) (err error) {
 	}
 	t := f.Trial
 	t.Flags = slices.Concat(t.Flags, f.Length)
+	defer func(began time.Time) { h.twoPlays = h.now().Sub(began) }(h.now())
 	var plays [2]outcome
 	defer func() { err = errors.Join(err, h.clearStore(plays[0].store), h.clearStore(plays[1].store)) }()
 	for i := range plays {

@@ -29,7 +29,10 @@ type Hunt struct {
 	// Repeat times, but for no longer than RepeatFor unless that is 0.
 	For, ShrinkFor, RepeatFor time.Duration
 	Repeat                    int
-	CheckTimeout              time.Duration // of each trial
+	// Until, unless it is zero, is when shrinking and repeating end at the latest.
+	Until        time.Time
+	Ignore       lab.Ignored
+	CheckTimeout time.Duration // of each trial
 	// Parallel is how many trials run side by side; 0 for as many as the machine has room for.
 	Parallel int
 	// StopOnViolation ends the search at the first finding that is new.
@@ -50,7 +53,8 @@ type Hunt struct {
 	compare      func(first, second string) (string, error) // nil unless the lab is seeded
 	pace         pace
 	stalls       stalls
-	tried, moves counts // see drawer
+	twoPlays     time.Duration // how long playTwice last took
+	tried, moves counts        // see drawer
 	// useful and spoilt count the trials with each flag that had a result, and that had none.
 	useful, spoilt counts
 	blamed         counts // see blame

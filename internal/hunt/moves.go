@@ -44,6 +44,9 @@ func (d *drawer) kindsOfMoves() []func() []Fault {
 		}
 		kinds = append(kinds, slices.Repeat([]func() []Fault{d.chain}, chains)...)
 	}
+	if d.failsOver() && slices.ContainsFunc(d.possible, onClock) && slices.ContainsFunc(d.deposers(), d.overlaps) {
+		kinds = append(kinds, slices.Repeat([]func() []Fault{d.skewedFailover}, len(kinds)/2)...)
+	}
 	if d.virtual {
 		return d.withCheapMoves(kinds)
 	}

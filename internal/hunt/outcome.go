@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
@@ -23,9 +24,10 @@ import (
 type outcome struct {
 	store     string // a folder of its own
 	dir       string // of the run in it, if there is one
-	result    string // passed, partly, undecided, misread, failed or found
+	result    string // passed, partly, undecided, misread, failed, ignored or found
 	why       string
 	symptoms  []Symptom
+	ignored   []Symptom
 	played    []Fault
 	mistaken  bool   // the description of the system has a mistake
 	stalled   bool   // it ended because no write succeeded after the last move that it played
@@ -52,6 +54,7 @@ const (
 	undecided = "undecided"
 	misread   = "with answers that look like errors"
 	failed    = "failed to run"
+	ignored   = "with an ignored symptom"
 	found     = "with a finding"
 )
 
@@ -82,7 +85,9 @@ func (h *Hunt) assess(ctx context.Context, o *outcome, x lab.Experiment, r lab.E
 	ruling := judge.Rule(ctx, judge.OfRun(r.Run), v, required).Ruling
 	_, died := errors.AsType[*local.DiedError](r.Failure)
 	o.symptoms = Symptoms(h.Target, v, ruling, died && !errors.Is(r.Failure, local.ErrPortTaken))
-	o.symptoms = append(symptomsOfInvariant(r), o.symptoms...)
+	if r.Invariant != "" { // it has ended the run, and explains the rest
+		o.symptoms = symptomsOfInvariant(r.Invariant)
+	}
 	if o.stalled && o.symptoms == nil {
 		o.symptoms = []Symptom{{What: noRecovery}}
 	}
@@ -148,11 +153,29 @@ func (o *outcome) cover(v *checker.Verdict, x lab.Experiment, leftOut counts) {
 	}
 }
 
-func symptomsOfInvariant(r lab.Ended) []Symptom {
-	if r.Invariant == "" {
+func symptomsOfInvariant(text string) []Symptom {
+	if text == "" {
 		return nil
 	}
-	return []Symptom{{What: brokenInvariant, Line: r.Invariant, Gist: crash.Gist(r.Invariant, nil)}}
+	line, _, _ := strings.Cut(text, "\n")
+	return []Symptom{{What: brokenInvariant, Line: line, Gist: crash.Gist(line, nil)}}
+}
+
+// setAside takes the symptoms that the user knows of out of the outcome.
+func (o *outcome) setAside(known lab.Ignored, r lab.Ended) {
+	o.ignored = symptomsOfInvariant(r.IgnoredInvariant)
+	var others []Symptom
+	for _, s := range o.symptoms {
+		if known.Has(s.String()) {
+			o.ignored = append(o.ignored, s)
+		} else {
+			others = append(others, s)
+		}
+	}
+	o.symptoms = others
+	if o.result == found && others == nil {
+		o.result = ignored
+	}
 }
 
 // addUnchecked makes findings of the crashes and the broken invariant of a run that has no verdict.
@@ -162,7 +185,7 @@ func (o *outcome) addUnchecked(r lab.Ended) {
 	for _, c := range run.Info.Crashes {
 		crashed = append(crashed, checker.Crash(c))
 	}
-	o.symptoms = append(symptomsOfInvariant(r), symptomsOfCrashes(crashed, nil)...)
+	o.symptoms = append(symptomsOfInvariant(r.Invariant), symptomsOfCrashes(crashed, nil)...)
 	if o.symptoms == nil {
 		return
 	}

@@ -33,7 +33,7 @@ func (h *Hunt) run(ctx context.Context, t Trial, patient bool) (o outcome, err e
 	stall, done := h.stalls.follow(x.Settle, patient)
 	defer done()
 	job := lab.Job{
-		Store: o.store, Load: margin(usual), Settle: x.Settle, Timeout: x.Timeout, CheckTimeout: h.CheckTimeout,
+		Store: o.store, Load: margin(usual), Settle: x.Settle, Timeout: x.Timeout, CheckTimeout: h.CheckTimeout, Ignore: h.Ignore,
 		Fault: stall.faultsChanged, Overdue: stall.overdue, Enough: t.enough, Required: new(h.ofEachTrial()).Required(),
 	}
 	if patient {
@@ -64,6 +64,7 @@ func (h *Hunt) run(ctx context.Context, t Trial, patient bool) (o outcome, err e
 	o.played = t.playedFaults(schedule, settingsOf(x))
 	x.Timeout = job.Timeout
 	h.assess(context.WithoutCancel(ctx), &o, x, r)
+	o.setAside(h.Ignore, r)
 	return o, nil
 }
 

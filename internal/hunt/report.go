@@ -98,7 +98,9 @@ func (f *Finding) Standing() string {
 	if f.Trial.Rounds > 1 {
 		text += fmt.Sprintf(", played %d times in a row", f.Trial.Rounds)
 	}
-	if !f.Minimal {
+	if !f.Minimal && f.Shrinking == 0 {
+		text += " (it was not shrunk)"
+	} else if !f.Minimal {
 		text += " (shrinking did not finish)"
 	}
 	switch {
@@ -159,6 +161,26 @@ func (c *Coverage) NotTested() (lines []string) {
 	}
 	for _, name := range idle {
 		lines = append(lines, fmt.Sprintf("%s, in %s: %s.", name, count(c.Kinds[name].Idle, "attempt"), c.Kinds[name].Why))
+	}
+	return lines
+}
+
+// Results says in sentences how the trials have ended.
+func (s *State) Results() []string {
+	c := s.Covered
+	parts := []string{fmt.Sprint(c.Passed(), " passed")}
+	for _, result := range []string{found, ignored, undecided, misread, failed} {
+		if n := c.Trials[result]; n > 0 {
+			parts = append(parts, fmt.Sprint(n, " ", result))
+		}
+	}
+	lines := []string{fmt.Sprintf("%s: %s.", count(c.Trials.sum(), "trial"), strings.Join(parts, ", "))}
+	if len(c.LeftOut) > 0 && s.Findings == nil {
+		commonest := slices.MaxFunc(slices.Sorted(maps.Keys(c.LeftOut)), func(a, b string) int { return c.LeftOut[a] - c.LeftOut[b] })
+		lines = append(lines, fmt.Sprintf("Schedules are drawn in advance, so %d of their steps did not fit the moment and were left out. The commonest reason: %s.", c.LeftOut.sum(), commonest))
+	}
+	for _, v := range s.ignored {
+		lines = append(lines, fmt.Sprintf("Ignored in %s: %v", count(v.Seen, "trial"), v.Symptom))
 	}
 	return lines
 }

@@ -202,6 +202,7 @@ func (r *searcher) end(ctx context.Context, j *job) error {
 		}
 	}
 	s.Covered.add(j.covered)
+	r.noteIgnored(j)
 	if err := r.note(j); err != nil {
 		return err
 	}
@@ -226,6 +227,23 @@ func (r *searcher) end(ctx context.Context, j *job) error {
 	return nil
 }
 
+// noteIgnored counts the known symptoms of a trial. Like a finding that repeats, they make later trials avoid their faults.
+func (r *searcher) noteIgnored(j *job) {
+	s := r.state
+	for _, symptom := range j.ignored {
+		i := slices.IndexFunc(s.ignored, func(v Variant) bool { return v.like(symptom) })
+		if i < 0 {
+			i = len(s.ignored)
+			s.ignored = append(s.ignored, Variant{Symptom: symptom})
+		}
+		s.ignored[i].Seen++
+	}
+	if j.result == ignored {
+		_, _, suspects := j.evidence(j.ignored[len(j.ignored)-1])
+		r.blame(&Finding{Trial: j.Trial, Suspects: suspects})
+	}
+}
+
 // saveEvery is how often a search in virtual time saves its state while trials pass. It keeps none of their runs.
 const saveEvery = time.Second
 
@@ -238,7 +256,7 @@ func (r *searcher) note(j *job) error {
 			why = why[:end] // the end of a log may follow
 		}
 		r.Say("  trial %d %s", j.number, strings.TrimSuffix(j.result+": "+why, ": "))
-		if !r.virtual || (j.result != passed && j.result != partly) {
+		if !r.virtual || (j.result != passed && j.result != partly && j.result != ignored) {
 			s.sample(j.result, j.name())
 			s.whyOfSample[j.result] = why
 		} else if r.now().Sub(r.saved) < saveEvery {

@@ -38,14 +38,18 @@ type shrinker struct {
 	*Finding
 	ctx      context.Context
 	settings nemesis.Settings
-	misses   counts // by trial
-	attempts int    // that each trial gets
-	exact    bool   // the finding was, at the beginning
+	misses   counts        // by trial
+	attempts int           // that each trial gets
+	exact    bool          // the finding was, at the beginning
+	limit    time.Duration // of Finding.Shrinking
 	err      error
 }
 
 func (h *Hunt) shrink(ctx context.Context, f *Finding) error {
-	s := &shrinker{Hunt: h, Finding: f, ctx: ctx, misses: counts{}, attempts: 1, exact: f.Exact}
+	s := &shrinker{Hunt: h, Finding: f, ctx: ctx, misses: counts{}, attempts: 1, exact: f.Exact, limit: h.ShrinkFor}
+	if !h.Until.IsZero() {
+		s.limit = min(s.limit, h.timeToShrink(f))
+	}
 	if f.Minimal || !s.more() {
 		return nil
 	}
@@ -88,6 +92,15 @@ func (h *Hunt) shrink(ctx context.Context, f *Finding) error {
 	return s.err
 }
 
+// timeToShrink returns how much of the time that is left is not needed to play a finding afterwards.
+func (h *Hunt) timeToShrink(f *Finding) time.Duration {
+	left := h.Until.Sub(h.now())
+	if f.Exact {
+		return left - h.twoPlays
+	}
+	return left * 2 / 3
+}
+
 // likeliest returns the last few suspects, and the others of the move in which these begin.
 func likeliest(lines, suspects []Fault) []Fault {
 	first := suspects[max(0, len(suspects)-lastFaults)].At
@@ -101,10 +114,10 @@ func likeliest(lines, suspects []Fault) []Fault {
 }
 
 func (s *shrinker) more() bool {
-	return s.err == nil && s.ctx.Err() == nil && s.Shrinking < s.ShrinkFor
+	return s.err == nil && s.ctx.Err() == nil && s.Shrinking < s.limit
 }
 
-func (s *shrinker) left() time.Duration { return max(0, s.ShrinkFor-s.Shrinking).Round(time.Second) }
+func (s *shrinker) left() time.Duration { return max(0, s.limit-s.Shrinking).Round(time.Second) }
 
 // with tries some of the faults of a schedule, and reports whether they show the finding.
 func (s *shrinker) with(lines, faults []Fault) bool {
@@ -142,7 +155,7 @@ func (s *shrinker) try(t Trial) bool {
 	key := words(t.Flags) + t.schedule()
 	for s.more() && s.misses[key] < s.attempts {
 		start := s.now()
-		limited, cancel := context.WithTimeout(s.ctx, s.ShrinkFor-s.Shrinking)
+		limited, cancel := context.WithTimeout(s.ctx, s.limit-s.Shrinking)
 		o, err := s.play(limited, t, s.What == noRecovery && !s.exact)
 		cutShort := limited.Err() != nil
 		cancel()
@@ -151,7 +164,7 @@ func (s *shrinker) try(t Trial) bool {
 		}
 		s.Shrinking += s.now().Sub(start)
 		if cutShort {
-			s.Shrinking = max(s.Shrinking, s.ShrinkFor)
+			s.Shrinking = max(s.Shrinking, s.limit)
 			s.err = s.clearStore(o.store)
 			return false
 		}
@@ -207,7 +220,9 @@ func only(lines, kept []Fault) (rest []Fault) {
 // repeat measures how often a finding's schedule fails. The run that selected it does not count.
 func (h *Hunt) repeat(ctx context.Context, f *Finding) error {
 	began := h.now()
-	hasTime := func() bool { return h.RepeatFor == 0 || h.now().Sub(began) < h.RepeatFor }
+	hasTime := func() bool {
+		return (h.RepeatFor == 0 || h.now().Sub(began) < h.RepeatFor) && (h.Until.IsZero() || h.now().Before(h.Until))
+	}
 	for !f.Exact && f.Repeats < h.Repeat && hasTime() && ctx.Err() == nil {
 		o, err := h.play(ctx, f.Trial, f.What == noRecovery)
 		if err != nil || ctx.Err() != nil {

@@ -46,6 +46,7 @@ type State struct {
 
 	// whyOfSample has the reasons for the results of those that this process has kept.
 	whyOfSample map[string]string
+	ignored     []Variant
 	dir         string
 	replay      Replay
 }

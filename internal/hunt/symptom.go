@@ -8,6 +8,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/crash"
+	"github.com/stalemate-io/stalemate/internal/hunt/lab"
 	"github.com/stalemate-io/stalemate/internal/judging/runcheck"
 	"github.com/stalemate-io/stalemate/policy"
 	"github.com/stalemate-io/stalemate/reports"
@@ -34,7 +35,7 @@ const (
 	divergence      = "divergence"
 	notRestarted    = "a node does not restart"
 	exited          = "a node exits"
-	brokenInvariant = "an invariant is broken"
+	brokenInvariant = lab.BrokenInvariant
 	noRecovery      = "no recovery"
 )
 

@@ -95,6 +95,7 @@ type Job struct {
 	CheckTimeout             time.Duration
 	// Required goes into run.json. It may be nil.
 	Required *runs.Required
+	Ignore   Ignored
 
 	// These are as in experiment.Watch. A lab in virtual time calls only Enough, since its cluster is never
 	// overloaded.
@@ -112,6 +113,8 @@ type Ended struct {
 	Mistaken bool
 	// Invariant is set if the failure is that the nodes did something which must never happen, and says what.
 	Invariant string
+	// IgnoredInvariant is one of Job.Ignore, after which the run went on.
+	IgnoredInvariant string
 	// Chosen are the settings that the lab has chosen, and that the same run needs.
 	Chosen []Flag
 	Progress
