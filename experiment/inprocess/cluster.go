@@ -22,6 +22,7 @@ import (
 	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual/memnet"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/driving/keyops"
+	"github.com/stalemate-io/stalemate/internal/hunt"
 	"github.com/stalemate-io/stalemate/internal/hunt/lab"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -38,6 +39,15 @@ type Cluster[S any] struct {
 	// the one node that accepts writes. So it is needed if followers pass writes on. Two nodes that lead
 	// in the same term are a finding, unless that is 0.
 	Leads func(s S) (term uint64, leads bool)
+	// Invariant returns a function that checks the nodes, and whose error is a finding. Each trial gets a new
+	// one, which can keep state in its closure. That is called every 10 ms of virtual time, when all goroutines
+	// wait. It gets the running nodes by their names, except those that are paused or wait for their disks.
+	// It may lock one node at a time.
+	Invariant func() func(nodes map[string]S) error
+	// RemoveMember and AddMember ask s to change the members of the cluster. With both, a hunt has the faults remove
+	// and replace. They are tried at one node after another until one returns nil, which it must also do if the
+	// change has been made before. After AddMember, the node starts with an empty disk: see [Node.Joined].
+	RemoveMember, AddMember func(ctx context.Context, s S, node string) error
 	// Label names a message in reports and logs. It gets one packet, or what one call has written to a connection.
 	// Without it, or if it returns "", text is shown as text.
 	Label func(data []byte) string
@@ -52,8 +62,11 @@ type Cluster[S any] struct {
 	// linearizable, named get.
 	Reads map[string]stalemate.Level
 	// Faults are those that a hunt chooses from, separated by commas. The default is all that a
-	// cluster should survive.
+	// cluster should survive. With signs, the list changes that default: "-pause,+clock-slow 1.05x".
 	Faults string
+	// Ignore has known symptoms, so that a hunt goes on past them. Each is the text after "found:", or some
+	// words of it. Numbers do not count.
+	Ignore []string
 	// Settings has further settings, such as "keys" or "latency". A hunt does not vary these.
 	Settings map[string]string
 }
@@ -67,7 +80,7 @@ type Node struct {
 	// Listener accepts the connections to the node. Dial connects to a node by its name, with any port or none.
 	Listener net.Listener
 	Dial     func(ctx context.Context, network, address string) (net.Conn, error)
-	// Packets sends messages of any size to an [Addr]. They may be lost, and overtake each other.
+	// Packets sends messages of any size to an [Addr]. They may be lost, arrive twice, and overtake each other.
 	Packets net.PacketConn
 	// Files are the node's disk, which outlasts a crash. A power loss drops what was not synced.
 	Files afero.Fs
@@ -76,6 +89,8 @@ type Node struct {
 	Dir string
 	// Log writes to the node's log, which reports show beside the history.
 	Log *log.Logger
+	// Joined is set at each start after [Cluster.AddMember] has added the node. It must not found a new cluster then.
+	Joined bool
 }
 
 // Addr is the address of the node with a name, for [Node.Packets].
@@ -122,6 +137,13 @@ func (c Cluster[S]) virtualStore() (virtual.Store, error) {
 	if c.Start == nil || c.Do == nil {
 		return store, errors.New("expected the functions Start and Do")
 	}
+	if (c.AddMember == nil) != (c.RemoveMember == nil) {
+		return store, errors.New("expected both of the functions AddMember and RemoveMember, or neither")
+	}
+	store.Reconfigurable = c.AddMember != nil
+	if c.Invariant != nil {
+		store.NewInvariant = c.newInvariant
+	}
 	all := slices.Concat(store.Nodes, store.Controllers)
 	for i, name := range all {
 		if !validName.MatchString(name) || slices.Contains(all[:i], name) {
@@ -137,17 +159,40 @@ func (c Cluster[S]) virtualStore() (virtual.Store, error) {
 		s, err := c.Start(ctx, &Node{
 			Name: m.Name, Peers: slices.DeleteFunc(slices.Clone(all), func(name string) bool { return name == m.Name }),
 			Listener: m.Sockets.Listener(), Dial: m.Sockets.Dial, Packets: m.Sockets.PacketConn(),
-			Files: m.Files, Dir: m.Dir, Log: log.New(m.Output, "", 0),
+			Files: m.Files, Dir: m.Dir, Log: log.New(m.Output, "", 0), Joined: m.Joined,
 		})
 		return virtual.Server{
 			Do: func(ctx context.Context, op systems.Op) systems.Outcome {
 				answer, err := c.Do(ctx, s, Op{F: op.F, Key: op.Key, Value: valueText(op.Value), Expected: valueText(op.Expected), Path: op.Path})
 				return outcomeOf(words, op, answer, err)
 			},
-			Leads: func() (uint64, bool) { return c.Leads(s) },
+			Leads:        func() (uint64, bool) { return c.Leads(s) },
+			AddMember:    func(ctx context.Context, node string) error { return c.AddMember(ctx, s, node) },
+			RemoveMember: func(ctx context.Context, node string) error { return c.RemoveMember(ctx, s, node) },
+			Value:        s,
 		}, err
 	}
 	return store, nil
+}
+
+func (c Cluster[S]) newInvariant() virtual.Invariant {
+	check := c.Invariant()
+	return func(servers map[string]*virtual.Server) error {
+		nodes := make(map[string]S, len(servers))
+		for name, server := range servers {
+			nodes[name], _ = server.Value.(S) // which fails only for a nil interface
+		}
+		return check(nodes)
+	}
+}
+
+// huntedFaults returns the list from which a hunt chooses.
+func (c Cluster[S]) huntedFaults() string {
+	list := cmp.Or(c.Settings["faults"], c.Faults)
+	if c.AddMember != nil && hunt.KeepsUsualFaults(list) {
+		return strings.TrimSuffix("+remove,+replace,"+list, ",")
+	}
+	return list
 }
 
 // workloadModel returns that of the workload, or "" for a workload that the plan of a run will refuse.

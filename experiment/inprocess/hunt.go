@@ -23,18 +23,17 @@ import (
 	"github.com/stalemate-io/stalemate/internal/hunt/lab"
 	"github.com/stalemate-io/stalemate/internal/inert"
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
-	"github.com/stalemate-io/stalemate/internal/runfolder"
 	"github.com/stalemate-io/stalemate/internal/testreports"
-	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/runs"
 )
 
 // The flags of go test.
 var (
-	timeFlag     = flag.Duration("stalemate.time", 0, "how long each hunt searches, in place of its budget")
+	timeFlag     = flag.Duration("stalemate.time", 0, "how long each hunt takes, in place of its budget")
 	seedFlag     = flag.Int64("stalemate.seed", 0, "seed for the faults and settings of each hunt (default: random)")
 	shrinkFlag   = flag.Bool("stalemate.shrink", true, "shrink and repeat what a hunt finds")
 	scheduleFlag = flag.String("stalemate.schedule", "", "play the schedule in this `file`, in place of each hunt")
+	debugFlag    = flag.String("stalemate.debug", "", "with -stalemate.schedule, write a script to this `file` that plays the finding under Delve")
 )
 
 // Outcome is what a hunt has found and covered.
@@ -48,7 +47,7 @@ type Outcome struct {
 	Summary string
 }
 
-// Finding is a broken promise, a node that crashed by itself, or a cluster that did not recover.
+// Finding is a broken promise or invariant, a node that crashed by itself, or a cluster that did not recover.
 type Finding struct {
 	// Symptom names it in a few words, such as "lost writes".
 	Symptom string
@@ -67,10 +66,10 @@ type Finding struct {
 }
 
 // Hunt searches for a bug, and fails the test if it finds one. It does random trials on all processors, for
-// a budget of real time.
+// a budget of real time. That does not include the build of the test.
 //
-// It stops at the first finding. It then takes up to half of the budget to remove the faults that are not
-// needed, and plays the rest twice. If the plays differ, it takes up to a quarter to count how often they fail.
+// It stops at the first finding. In the time that is left, it removes the faults that are not needed. It
+// plays the rest twice, and if the plays differ, it counts how often they fail.
 // It keeps a report and the schedule, where [stalemate.Require] would. Of trials that pass, it keeps nothing.
 func (c Cluster[S]) Hunt(t *testing.T, budget time.Duration) {
 	t.Helper()
@@ -149,6 +148,12 @@ func (c Cluster[S]) huntOrPlay(t *testing.T, budget time.Duration, schedule stri
 			return "", err
 		}
 		found, err := runHunt(t, l, h, schedule)
+		if err == nil && found.Findings == nil {
+			err = l.BrokenInSurvey(c.Ignore)
+		}
+		if err == nil && *debugFlag != "" {
+			err = prepareDebugger(t, l, found)
+		}
 		text, _ := json.Marshal(found) // its types can be encoded
 		return string(text), err
 	})
@@ -171,21 +176,27 @@ func (c Cluster[S]) newHunt(t *testing.T, l *bubble.Lab, budget time.Duration, s
 	if deadline, ok := t.Deadline(); ok && time.Until(deadline) < budget {
 		return nil, fmt.Errorf("go test ends in %v, before a hunt of %v would; raise its flag -timeout", time.Until(deadline).Round(time.Second), budget)
 	}
+	if *debugFlag != "" && (schedule == "" || !l.IsSeeded()) {
+		return nil, errors.New("-stalemate.debug needs -stalemate.schedule, and the seeded runtime")
+	}
+	if err := lab.Ignored(c.Ignore).Check(); err != nil {
+		return nil, err
+	}
 	required, err := judge.WithPolicy(policyOf(schedule))
 	if err != nil {
 		return nil, err
 	}
 	required.Now = time.Now()
 	h := &hunt.Hunt{
-		Subject: hunt.Subject{Target: t.Name(), Flags: c.givenSettings(), Faults: cmp.Or(c.Settings["faults"], c.Faults)},
-		Lab:     l, Required: required, Replay: replay{t.Name()},
-		Seed: cmp.Or(*seedFlag, 1+int64(rand.Uint32())), Shards: 1, For: budget, CheckTimeout: checkTime,
+		Subject: hunt.Subject{Target: t.Name(), Flags: c.givenSettings(), Faults: c.huntedFaults()},
+		Lab:     l, Required: required, Replay: replay{t.Name()}, Ignore: c.Ignore, Until: l.Ready.Add(budget),
+		Seed: cmp.Or(*seedFlag, 1+int64(rand.Uint32())), Shards: 1, For: searchTime(budget, time.Since(l.Ready)), CheckTimeout: checkTime,
 		Parallel: runtime.GOMAXPROCS(0), StopOnViolation: true, Say: func(string, ...any) {},
 	}
 	if l.IsSeeded() {
 		h.Parallel *= 2 // the hunt waits for its oldest trial, and the lab runs one on each processor meanwhile
 	}
-	if *shrinkFlag && (schedule == "" || l.IsSeeded()) {
+	if *debugFlag != "" || (*shrinkFlag && (schedule == "" || l.IsSeeded())) {
 		h.Repeat = repeats
 		h.RepeatFor = budget / 4
 	}
@@ -199,6 +210,24 @@ func (c Cluster[S]) newHunt(t *testing.T, l *bubble.Lab, budget time.Duration, s
 		h.ShrinkFor = min(budget/2, time.Minute)
 	}
 	return h, err
+}
+
+// searchTime returns how much of a budget is for the search, given how long the survey took. Each processor then
+// has two trials to end, which takes about as long as two surveys.
+func searchTime(budget, survey time.Duration) time.Duration {
+	return max(budget-3*survey, budget/2, 1)
+}
+
+// prepareDebugger writes the script of -stalemate.debug. It then skips the test, so that a command after && is run.
+func prepareDebugger(t *testing.T, l *bubble.Lab, o Outcome) error {
+	if o.Findings == nil {
+		return errors.New("the schedule passes, so there is nothing to debug")
+	}
+	if err := l.WriteDebugScript(t.Context(), *debugFlag); err != nil {
+		return err
+	}
+	t.Skip("stalemate: wrote " + *debugFlag)
+	return nil
 }
 
 // policyOf returns the policy that a hunt has kept beside a schedule, or "" for the usual one.
@@ -234,7 +263,7 @@ func runHunt(t *testing.T, l *bubble.Lab, h *hunt.Hunt, schedule string) (o Outc
 	o.Summary = huntSummary(o, s, l.Remarks())
 	pageDir := dir // of the first finding
 	for _, f := range s.Findings {
-		o.Findings = append(o.Findings, describeFinding(t.Context(), s, f, h.Replay, cmp.Or(schedule, s.Schedule(f)), pageDir))
+		o.Findings = append(o.Findings, describeFinding(t.Context(), s, f, replay{t.Name()}, cmp.Or(schedule, s.Schedule(f)), pageDir))
 		pageDir = ""
 	}
 	mistake, isMistake := errors.AsType[*bubble.Mistake](err)
@@ -251,7 +280,7 @@ func runHunt(t *testing.T, l *bubble.Lab, h *hunt.Hunt, schedule string) (o Outc
 	case err != nil:
 		return o, err
 	case s.Covered.Passed() == 0:
-		return o, fmt.Errorf("no trial has passed, so the hunt is undecided\n%s", s.Summary(reports.TextOptions{Width: 100}))
+		return o, fmt.Errorf("no trial has passed, so the hunt is undecided\n%s\n%s", o.Summary, strings.Join(s.Troubled(), "\n"))
 	case s.Troubled() != nil:
 		o.Summary += "\n" + strings.Join(s.Troubled(), "\n")
 		return o, nil
@@ -277,56 +306,6 @@ func beforeTimeout(t *testing.T, budget time.Duration) (context.Context, func())
 	}
 }
 
-func huntSummary(o Outcome, s *hunt.State, remarks []string) string {
-	first := fmt.Sprintf("%d failovers, %d faults and %d operations in %v, with seed %d. Trials: %v.",
-		o.Failovers, o.Faults, o.Operations, o.Time.Round(time.Second/10), s.Seed, s.Covered.Trials)
-	return strings.Join(slices.Concat([]string{first}, s.Covered.NotTested(), remarks), "\n")
-}
-
-// describeFinding describes what a hunt has found. It writes the report to a folder, or with "" to that of the run.
-func describeFinding(ctx context.Context, s *hunt.State, f *hunt.Finding, replay hunt.Replay, schedule, pageDir string) Finding {
-	_, dir := s.Replay(f)
-	found := Finding{Symptom: f.Symptom.String(), After: f.After, Dir: dir, Schedule: schedule, Exact: f.Exact}
-	pageDir = cmp.Or(pageDir, dir)
-	page := filepath.Join(pageDir, testreports.PageFile)
-	story, err := checkAndReport(ctx, dir, pageDir)
-	if err != nil {
-		page = "none: " + strings.Join(strings.Fields(err.Error()), " ")
-	}
-	found.Text = fmt.Sprintf("found: %s\n\n%s\n%s\n%s\nreport    %s\nrun       %s\nschedule  %s\nplay      %s",
-		found.Symptom, story, f.Standing(), f.ShortSchedule(), page, dir, found.Schedule, replay.Command(found.Schedule))
-	return found
-}
-
-// checkAndReport checks a run, writes its verdict and its report, and says what happened.
-func checkAndReport(ctx context.Context, dir, pageDir string) (story string, err error) {
-	run, err := runs.Open(dir)
-	if err != nil {
-		return "", err
-	}
-	if run.Info.Error != "" {
-		story = run.Info.Error + "\n"
-	}
-	result, err := stalemate.Run(ctx, finishedExperiment{run}, stalemate.Options{Timeout: checkTime})
-	if err != nil && run.Info.Outcome == runs.Broken { // its history may still show what led there
-		result, err = stalemate.CheckFile(ctx, dir, stalemate.Options{Timeout: checkTime})
-	}
-	if err != nil {
-		return story, err
-	}
-	return result.String() + story, runfolder.WriteWith(pageDir, testreports.PageFile, result.WriteReport)
-}
-
-// finishedExperiment is an experiment that has been done.
-type finishedExperiment struct{ run *runs.Run }
-
-func (r finishedExperiment) Record(context.Context) (*runs.Run, error) {
-	if r.run.Info.Outcome == runs.Broken {
-		return r.run, errors.New(r.run.Info.Error)
-	}
-	return r.run, nil
-}
-
 // Run does one run with some faults, such as "isolate-leader,kill-node", and returns the answer. The faults come
 // one after another for a minute of virtual time. [stalemate.Require] fails a test with the result:
 //
@@ -341,7 +320,10 @@ func (c Cluster[S]) Run(t *testing.T, faults string) *stalemate.Result {
 		if ended.Run == nil {
 			return "", ended.Failure
 		}
-		return ended.Run.Dir, nil
+		if ended.Invariant != "" { // its run says more
+			return ended.Run.Dir, nil
+		}
+		return ended.Run.Dir, l.BrokenInSurvey(nil)
 	})
 	run, err := runs.Open(dir)
 	if err != nil {

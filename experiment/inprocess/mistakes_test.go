@@ -92,8 +92,8 @@ var mistakes = map[string]mistake{
 	"a start that fails": {want: []string{"node n1 ended by itself", "no licence"}, change: func(_ *testing.T, c *inprocess.Cluster[*primary]) {
 		c.Start = func(context.Context, *inprocess.Node) (*primary, error) { return nil, errors.New("no licence") }
 	}},
-	"a node that fails the test": {want: []string{"a node has failed the test", "an invariant is broken"}, change: func(t *testing.T, c *inprocess.Cluster[*primary]) {
-		atStart(func(context.Context, *inprocess.Node) { t.Error("an invariant is broken") })(t, c)
+	"a node that fails the test": {want: []string{"found: an invariant is broken: mistakes_test.go", "no licence", "schedule.txt"}, change: func(t *testing.T, c *inprocess.Cluster[*primary]) {
+		atStart(func(context.Context, *inprocess.Node) { t.Error("no licence") })(t, c)
 	}},
 	"a read that returns nothing": {want: []string{"preflight: after the write of 7, no read by get returns 7", "skip-preflight", "started with 0 bytes"}, change: func(_ *testing.T, c *inprocess.Cluster[*primary]) {
 		c.Do = func(context.Context, *primary, inprocess.Op) (string, error) { return "", nil }
@@ -106,11 +106,19 @@ var mistakes = map[string]mistake{
 			return p.do("register", op)
 		}
 	}},
+	"an invariant that hangs": {want: []string{"Invariant has not returned"}, change: func(_ *testing.T, c *inprocess.Cluster[*primary]) {
+		c.Invariant = func() func(map[string]*primary) error { return func(map[string]*primary) error { select {} } }
+	}},
+	"an invariant that panics": {want: []string{"its function has panicked", "mistakes_test.go"}, change: func(_ *testing.T, c *inprocess.Cluster[*primary]) {
+		c.Invariant = func() func(map[string]*primary) error { return func(map[string]*primary) error { panic("boom") } }
+	}},
+	"an ignored number":  {want: []string{"expected some of its words"}, change: func(_ *testing.T, c *inprocess.Cluster[*primary]) { c.Ignore = []string{"7"} }},
+	"a fault of members": {want: []string{"Cluster.AddMember"}, change: func(_ *testing.T, c *inprocess.Cluster[*primary]) { c.Faults = "+remove" }},
 	"two leaders in one term": {want: []string{"found: an invariant is broken: n1 and n2 both lead in term 4"}, change: func(_ *testing.T, c *inprocess.Cluster[*primary]) {
 		c.Leads = func(p *primary) (uint64, bool) { return 4, p.node.Name != "n3" }
 	}},
-	"a fault of the clock": {want: []string{"all nodes share one clock"}, change: func(t *testing.T, c *inprocess.Cluster[*primary]) { c.Run(t, "clock-ahead-node") }},
-	"a hunt of the clock":  {want: []string{"all nodes share one clock"}, change: func(_ *testing.T, c *inprocess.Cluster[*primary]) { c.Faults = "kill,clock-ahead" }},
+	"a fault of the clock": {unseeded: true, want: []string{"all nodes share one clock"}, change: func(t *testing.T, c *inprocess.Cluster[*primary]) { c.Run(t, "clock-ahead-node") }},
+	"a hunt of the clock":  {unseeded: true, want: []string{"all nodes share one clock"}, change: func(_ *testing.T, c *inprocess.Cluster[*primary]) { c.Faults = "kill,clock-ahead" }},
 	"an unknown setting": {want: []string{`no setting "key"`, "keys"}, change: func(_ *testing.T, c *inprocess.Cluster[*primary]) {
 		c.Settings = map[string]string{"key": "3"}
 	}},

@@ -35,6 +35,12 @@ func (r replay) Command(schedule string) string {
 	return fmt.Sprintf("go test -C %s -run %s -stalemate.schedule=%s", shell.Word(testreports.PackageDir), shell.Word(bubble.Pattern(r.test)), shell.Word(schedule))
 }
 
+// debugCommand returns the command that plays a schedule under Delve.
+func (r replay) debugCommand(schedule, dir string) string {
+	script := shell.Word(filepath.Join(dir, "debug.sh"))
+	return fmt.Sprintf("%s -stalemate.debug=%s && sh %[2]s", r.Command(schedule), script)
+}
+
 func (replay) Header(flags []lab.Flag) string {
 	var header strings.Builder
 	for _, f := range flags {

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual"
 	"github.com/stalemate-io/stalemate/internal/hunt/lab"
@@ -36,6 +37,8 @@ func Enter(t *testing.T, store virtual.Store, flags []lab.Flag, do func(*Lab) st
 			store: store, flags: flags, assignment: assignmentOf(t), dir: t.TempDir(),
 			program: seededProgram(t), processors: make(chan struct{}, runtime.GOMAXPROCS(0)),
 		}
+		l.store.Seeded = l.IsSeeded()
+		l.Ready = time.Now()
 		defer l.close()
 		result = do(l)
 		rememberResult(t, result)

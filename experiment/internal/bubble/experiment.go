@@ -27,7 +27,8 @@ type experiment struct {
 	// date is the day on which the clock of the seeded runtime starts.
 	date string
 	// moves is after how many recoveries a schedule ends, or 0.
-	moves int
+	moves          int
+	invariantEvery time.Duration
 }
 
 // newExperiment returns the default experiment on a copy of a store, changed by flags.
@@ -35,7 +36,7 @@ func newExperiment(store virtual.Store, flags []lab.Flag) (*experiment, error) {
 	d := store.Describe()
 	usual := d.Usual
 	x := &experiment{
-		store: &store, date: usualDate.Value,
+		store: &store, date: usualDate.Value, invariantEvery: 10 * time.Millisecond,
 		Settings: plan.Settings{
 			Options: load.Options{
 				Workload: d.Workloads[0].Name, Clients: usual.Clients, SpareClients: 2, Read: "all", Rate: usual.Rate,
@@ -43,7 +44,10 @@ func newExperiment(store virtual.Store, flags []lab.Flag) (*experiment, error) {
 			},
 			Load: usual.Load, Faults: usual.Faults, FaultsAtOnce: 1, Delay: nemesis.DefaultDelay,
 		},
-		conditions: virtual.Conditions{Conditions: memnet.Conditions{Latency: 5 * time.Millisecond, LateBy: time.Second}, SyncTime: time.Millisecond},
+		conditions: virtual.Conditions{
+			Conditions: memnet.Conditions{Latency: 5 * time.Millisecond, LateBy: time.Second},
+			SyncTime:   time.Millisecond, PreemptFor: 100 * time.Millisecond,
+		},
 	}
 	settings := x.settings()
 	for _, f := range flags {
@@ -90,6 +94,7 @@ func (x *experiment) settings() []systems.Setting {
 		{Name: "op-timeout", To: &x.Timeout},
 		{Name: "write-once", To: &x.WriteOnce},
 		{Name: "skip-preflight", To: &x.skipPreflight},
+		{Name: "invariant-every", To: &x.invariantEvery},
 
 		{Name: "faults", To: &x.Faults},
 		{Name: "schedule", To: &x.Schedule},
@@ -106,6 +111,9 @@ func (x *experiment) settings() []systems.Setting {
 		{Name: "late", To: &c.Late},
 		{Name: "late-by", To: &c.LateBy},
 		{Name: "loss", To: &c.Loss},
+		{Name: "duplicates", To: &c.Duplicates},
+		{Name: "preempt", To: &c.Preempt},
+		{Name: "preempt-for", To: &c.PreemptFor},
 		{Name: "sync-time", To: &c.SyncTime},
 		{Name: "calm-after", To: &c.CalmAfter},
 		{Name: "ports", To: &c.Ports},
@@ -137,6 +145,9 @@ func huntChoices(failover time.Duration, overwrites bool) []systems.Choice {
 		systems.OneOf("late", "0", "0.03", "0.2", "0.5"),
 		times("late-by", 0.3, 1, 4),
 		systems.OneOf("loss", "0", "0.03", "0.2"),
+		systems.OneOf("duplicates", "0", "0.03", "0.3"),
+		systems.OneOf("preempt", "0", "0", "0.003", "0.03", "0.2"),
+		times("preempt-for", 0.05, 0.3, 2),
 		systems.OneOf("calm-after", "5s"),
 	}
 	if overwrites {
@@ -156,7 +167,7 @@ func roundToOneDigit(d time.Duration) time.Duration {
 
 // checkedPlan checks the experiment. supervisor may be nil unless it is going to run.
 func (x *experiment) checkedPlan(supervisor virtual.Supervisor) (*plan.Plan, virtual.Place, error) {
-	in := virtual.Place{Store: x.store, Conditions: x.conditions, Seed: x.Seed, Supervisor: supervisor}
+	in := virtual.Place{Store: x.store, Conditions: x.conditions, Seed: x.Seed, Supervisor: supervisor, InvariantEvery: x.invariantEvery}
 	settings := x.Settings
 	if x.Load == x.store.Describe().Usual.Load {
 		settings = plan.Fit(settings, in)

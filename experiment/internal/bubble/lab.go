@@ -29,12 +29,17 @@ type Lab struct {
 	assignment assignment
 	dir        string // for temporary files
 	// program is that of seeded workers, or "". processors has a value for each of them that runs.
-	program    seeded.Program
-	processors chan struct{}
+	program        seeded.Program
+	processors     chan struct{}
+	brokenInSurvey string
+	// Ready is when the program of its workers had been built.
+	Ready time.Time
 
 	mu    sync.Mutex
 	idle  []*process
 	known knowledge
+	// lastPlay is the latest run with the seeded runtime that was no trial of a search.
+	lastPlay play
 	// failover is the shortest that a hunt has measured. The settings that follow from it slow a cluster
 	// down, so the latest measurement would grow without end.
 	failover time.Duration
@@ -66,10 +71,20 @@ func (l *Lab) Survey(ctx context.Context) error {
 	if left := l.currentKnowledge().left; left != "" && ended.Failure == nil {
 		return errors.New(left + "\nMake them end with that context, for example by context.AfterFunc(ctx, server.Close).")
 	}
-	if ended.Invariant != "" { // the trials make a finding of that
+	if ended.Invariant != "" && l.currentKnowledge().Surveyed { // the trials should make a finding of that
+		l.brokenInSurvey = ended.Invariant
 		return nil
 	}
 	return ended.Failure
+}
+
+// BrokenInSurvey returns an error if the survey has broken an invariant that is not known. Trials
+// may not do that again, since they have no preflight.
+func (l *Lab) BrokenInSurvey(known lab.Ignored) error {
+	if l.brokenInSurvey == "" || known.Has(lab.BrokenInvariant+": "+l.brokenInSurvey) {
+		return nil
+	}
+	return fmt.Errorf("%s in the preflight, which has no faults: %s", lab.BrokenInvariant, l.brokenInSurvey)
 }
 
 // Remarks says what the runs have shown that is no finding.
@@ -147,7 +162,7 @@ func (l *Lab) runTrial(ctx context.Context, flags []lab.Flag, job lab.Job) lab.E
 	if job.Schedule != "" {
 		length = l.store.Describe().Usual.Load // which is fitted to the schedule
 	}
-	r := request{Store: job.Store, Searching: job.Enough != nil, Flags: slices.Concat(flags, []lab.Flag{
+	r := request{Store: job.Store, Ignore: job.Ignore, Searching: job.Enough != nil, Flags: slices.Concat(flags, []lab.Flag{
 		{Name: "schedule", Value: job.Schedule}, {Name: "time", Value: length.String()},
 		{Name: "settle", Value: job.Settle.String()}, {Name: "op-timeout", Value: job.Timeout.String()},
 	})}
@@ -190,6 +205,7 @@ func (l *Lab) recordWithRetries(ctx context.Context, r request, schedule string,
 	for tries := 1; ; {
 		r.knowledge = l.currentKnowledge()
 		r.Now = time.Now()
+		l.rememberPlay(r, schedule)
 		a, err := l.attemptOnWorker(ctx, r, enough)
 		if err != nil {
 			return lab.Ended{Failure: err}
@@ -232,8 +248,8 @@ func endedByMistake(text string) lab.Ended { return lab.Ended{Failure: &Mistake{
 
 // finishedRun returns a run that its worker has ended in order.
 func (l *Lab) finishedRun(a *attempt) lab.Ended {
-	if a.done.TestFailed && (a.done.Invariant == "" || !l.currentKnowledge().Surveyed) {
-		return endedByMistake("a node has failed the test:\n" + cmp.Or(a.done.Invariant, a.outputTail()) + l.endsOfLogs(a))
+	if a.done.TestFailed && a.done.Invariant == "" && a.done.IgnoredInvariant == "" {
+		return endedByMistake("a node has failed the test:\n" + a.outputTail() + l.endsOfLogs(a))
 	}
 	if a.done.Mistake != "" {
 		return endedByMistake(a.done.Mistake + l.endsOfLogs(a))
@@ -244,7 +260,7 @@ func (l *Lab) finishedRun(a *attempt) lab.Ended {
 		k.WritesMapped = k.WritesMapped || a.done.Facts.WritesMapped
 		k.left = cmp.Or(k.left, a.done.Left)
 	})
-	ended := lab.Ended{Progress: a.done.Progress, Invariant: a.done.Invariant, Chosen: a.chosenSettings()}
+	ended := lab.Ended{Progress: a.done.Progress, Invariant: a.done.Invariant, IgnoredInvariant: a.done.IgnoredInvariant, Chosen: a.chosenSettings()}
 	if a.done.Failure != "" {
 		ended.Failure = errors.New(a.done.Failure)
 	}

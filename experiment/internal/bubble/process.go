@@ -29,12 +29,9 @@ type process struct {
 	pipe   *os.File // from which output reads
 }
 
-// startProcess starts a worker whose temporary files go to a folder.
-func startProcess(cmd *exec.Cmd, a assignment, dir string) (*process, error) {
-	assigned, err := json.Marshal(a)
-	if err != nil {
-		return nil, err
-	}
+// assign makes a worker of a command that starts the test. Its temporary files go to a folder.
+func assign(cmd *exec.Cmd, a assignment, dir string) {
+	assigned, _ := json.Marshal(a) // strings can be encoded
 	cmd.Args = append(cmd.Args, "-test.run="+Pattern(a.Test), "-test.v=true")
 	cmd.Args = append(cmd.Args, workerArguments(flag.CommandLine, testArguments)...)
 	cmd.Dir = testreports.PackageDir
@@ -43,7 +40,6 @@ func startProcess(cmd *exec.Cmd, a assignment, dir string) (*process, error) {
 		"GODEBUG="+strings.TrimPrefix(os.Getenv("GODEBUG")+",tracebacklabels=1", ","),
 		"GORACE="+os.Getenv("GORACE")+" halt_on_error=1 atexit_sleep_ms=0",
 		testreports.Variable+"="+dir, "GOTMPDIR="+dir)
-	return startWorker(cmd)
 }
 
 func startWorker(cmd *exec.Cmd) (*process, error) {

@@ -30,6 +30,8 @@ type request struct {
 	// Searching is set for a trial of a hunt's search, which may be told that it is enough. Few of those are
 	// kept, so they write their histories in batches.
 	Searching bool
+	// Ignore has the known symptoms. A broken invariant among them does not end the run.
+	Ignore lab.Ignored
 	// Now is the real time.
 	Now time.Time
 	knowledge
@@ -86,6 +88,6 @@ type done struct {
 	Left string
 	// TestFailed is set if a node has called a method such as Error of the test.
 	TestFailed bool
-	// Invariant is the first that the nodes have broken, if any.
-	Invariant string
+	// Invariant is the first that the nodes have broken, if any. IgnoredInvariant is the first of those that are known.
+	Invariant, IgnoredInvariant string
 }

@@ -1,7 +1,6 @@
 package bubble
 
 import (
-	"cmp"
 	"fmt"
 	"io"
 	"iter"
@@ -28,15 +27,10 @@ func (w *worker) Crashed(s virtual.Start) {
 }
 
 func (w *worker) Exited(e virtual.Exit) {
+	stopDebugger(e.Node + " ends: " + e.Line)
 	_ = w.saveMessages() // the exit matters more
 	sendNote(note{Exiting: &e})
 	os.Exit(e.Status)
-}
-
-func (w *worker) Violated(invariant string) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.invariant = cmp.Or(w.invariant, invariant)
 }
 
 func (*worker) StackOfStart(s virtual.Start) string {
@@ -50,25 +44,6 @@ func (*worker) StackOfStart(s virtual.Start) string {
 		}
 	}
 	return ""
-}
-
-func (w *worker) StandardOutput(log io.Writer) io.Writer { return testOutput{w, log} }
-
-// testOutput is the standard output of a node. It notices a line with which the node fails the test.
-type testOutput struct {
-	worker *worker
-	log    io.Writer
-}
-
-var failsTheTest = []string{"testing.(*common).Error", "testing.(*common).Errorf", "testing.(*common).Fatal", "testing.(*common).Fatalf"}
-
-func (o testOutput) Write(b []byte) (int, error) {
-	for frame := range callerFrames(32) {
-		if slices.Contains(failsTheTest, frame.Function) {
-			o.worker.Violated(strings.TrimSpace(string(b)))
-		}
-	}
-	return o.log.Write(b)
 }
 
 func (w *worker) Began(s virtual.Start, log io.Writer) io.Writer {

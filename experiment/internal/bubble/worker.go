@@ -12,7 +12,6 @@ import (
 	"path/filepath"
 	"runtime"
 	"runtime/debug"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -45,10 +44,11 @@ type worker struct {
 	// saveMessages writes the messagesFile of the run, if it has one.
 	saveMessages func() error
 
-	mu         sync.Mutex
-	invariant  string
-	outputs    map[virtual.Start]io.Writer
-	fatalCalls []string
+	mu           sync.Mutex
+	violations   violations
+	outputs      map[virtual.Start]io.Writer
+	fatalCalls   []string
+	historyBegan time.Time
 }
 
 // serveRequests returns when the test's own process has no more requests.
@@ -58,10 +58,15 @@ func serveRequests(t *testing.T, store virtual.Store) {
 		debug.SetGCPercent(400)
 	}
 	runfolder.SkipSyncs()
+	store.Seeded = seeded.Active()
 	w := &worker{t: t, store: store}
 	requests := make(chan request)
-	go w.forwardRequests(requests)
-	go w.watchForStoppedClock()
+	if isDebugged {
+		go forwardRequestOfDebugger(requests)
+	} else {
+		go w.forwardRequests(requests)
+		go w.watchForStoppedClock()
+	}
 	sendNote(note{Ready: true})
 	if seeded.Active() {
 		w.serveSeeded(requests)
@@ -123,23 +128,32 @@ func (w *worker) forwardRequests(requests chan<- request) {
 var notes = os.Stdout
 
 func sendNote(n note) {
+	if isDebugged {
+		return
+	}
 	text, _ := json.Marshal(n)                               // its types can be encoded
 	_, _ = notes.WriteString(noteMark + string(text) + "\n") // if the reader is gone, so is the input
 }
 
 // recordAndAwaitNodes records a run, and waits until its nodes have stopped.
 func (w *worker) recordAndAwaitNodes(r request) (result done) {
+	ctx, endRun := context.WithCancel(context.Background())
+	defer endRun()
 	w.mu.Lock()
 	w.outputs = map[virtual.Start]io.Writer{}
 	w.fatalCalls = r.FatalCalls
-	w.invariant = ""
+	w.violations = violations{ignore: r.Ignore}
+	if r.Surveyed { // the trials need all that a survey finds
+		w.violations.endRun = endRun
+	}
+	w.historyBegan = time.Time{}
 	w.mu.Unlock()
 	w.saveMessages = func() error { return nil }
 	failedBefore := w.t.Failed()
 	stopTicking := w.signalClockAdvances()
 	defer stopTicking()
 	goroutines := runtime.NumGoroutine()
-	err := w.recordRun(r, &result)
+	err := w.recordRun(ctx, r, &result)
 	if err != nil {
 		result.Failure = cmp.Or(result.Failure, err.Error())
 	}
@@ -153,7 +167,7 @@ func (w *worker) recordAndAwaitNodes(r request) (result done) {
 	return result
 }
 
-func (w *worker) recordRun(r request, result *done) error {
+func (w *worker) recordRun(ctx context.Context, r request, result *done) error {
 	if err := checkDumps(); err != nil {
 		return &plan.RefusedError{Err: err}
 	}
@@ -172,6 +186,7 @@ func (w *worker) recordRun(r request, result *done) error {
 	in.Dir = nodesDir
 	job := run.Job{
 		Plan: p, Place: announcingPlace{in, w, seeded.Active() && !r.Searching}, Store: r.Store, WritesInBatches: r.Searching, Watch: w.watchOf(r, x, &result.Progress),
+		HistoryBegins: w.beginHistory,
 		Info: func(p *plan.Plan) runs.Info {
 			info := x.runInfo(testreports.Name(w.t), p)
 			info.Started = r.Now
@@ -184,7 +199,7 @@ func (w *worker) recordRun(r request, result *done) error {
 		}
 	}
 	ahead := time.Since(r.Now)
-	recorded, err := run.Record(context.Background(), job)
+	recorded, err := run.Record(ctx, job)
 	err = errors.Join(err, w.saveMessages())
 	result.Facts = x.store.Facts
 	if recorded.Run == nil {
@@ -192,11 +207,13 @@ func (w *worker) recordRun(r request, result *done) error {
 	}
 	info := recorded.Run.Info
 	w.mu.Lock()
-	result.Invariant = w.invariant
+	broken := w.violations
 	w.mu.Unlock()
-	if result.Invariant != "" {
+	result.Invariant = broken.first
+	result.IgnoredInvariant = broken.firstIgnored
+	if broken.first != "" { // other errors follow from the early end
 		info.Outcome = runs.Broken
-		info.Error = strings.TrimSpace("an invariant is broken: " + result.Invariant + "\n" + info.Error)
+		info.Error = broken.String()
 	}
 	result.Failure = info.Error         // err also names the folder, which is about to go
 	info.Ended = info.Ended.Add(-ahead) // as if the run had begun at the real time
@@ -204,6 +221,13 @@ func (w *worker) recordRun(r request, result *done) error {
 		info.HistoryBegan = info.HistoryBegan.Add(-ahead)
 	}
 	return errors.Join(err, recorded.Run.SetInfo(info))
+}
+
+func (w *worker) beginHistory() {
+	seeded.BeginHistory()
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.historyBegan = time.Now()
 }
 
 // watchOf returns what follows the progress of a run. In virtual time no machine is overloaded, so a recovery
@@ -236,7 +260,7 @@ func (w *worker) enoughAfter(most int) func() bool {
 	}
 }
 
-// nodesDir has the directories of a worker's nodes. startProcess has set the variable.
+// nodesDir has the directories of a worker's nodes. assign has set the variable.
 var nodesDir = func() string {
 	if seeded.Active() {
 		return filepath.Join(ownDir, "nodes")

@@ -56,7 +56,7 @@ func buildInTime(t *testing.T) (seeded.Program, error) {
 // attemptOnWorker has a worker do a request.
 func (l *Lab) attemptOnWorker(ctx context.Context, r request, enough func() bool) (*attempt, error) {
 	if l.IsSeeded() {
-		return l.attemptSeeded(ctx, r, enough)
+		return l.attemptSeeded(ctx, l.program, r, enough)
 	}
 	p, isNew, err := l.idleOrNewWorker()
 	if err != nil {
@@ -78,12 +78,24 @@ func (l *Lab) attemptOnWorker(ctx context.Context, r request, enough func() bool
 // it are the same in each play, even for workers side by side.
 const ownDir = "/proc/self/fd/3"
 
-func (l *Lab) attemptSeeded(ctx context.Context, r request, enough func() bool) (*attempt, error) {
+// seededWorker returns the command of the worker for a request. It still needs its ownDir.
+func (l *Lab) seededWorker(program seeded.Program, r request) (*exec.Cmd, error) {
 	x, err := newExperiment(l.store, r.Flags)
 	if err != nil {
 		return nil, err
 	}
 	day, err := x.day()
+	if err != nil {
+		return nil, err
+	}
+	cmd := program.Command(x.Seed, day)
+	cmd.Env = append(cmd.Env, "TMPDIR="+ownDir)
+	assign(cmd, l.assignment, ownDir)
+	return cmd, nil
+}
+
+func (l *Lab) attemptSeeded(ctx context.Context, program seeded.Program, r request, enough func() bool) (*attempt, error) {
+	cmd, err := l.seededWorker(program, r)
 	if err != nil {
 		return nil, err
 	}
@@ -103,10 +115,8 @@ func (l *Lab) attemptSeeded(ctx context.Context, r request, enough func() bool) 
 		return nil, err
 	}
 	defer dir.Close()
-	cmd := l.program.Command(x.Seed, day)
 	cmd.ExtraFiles = []*os.File{dir}
-	cmd.Env = append(cmd.Env, "TMPDIR="+ownDir)
-	p, err := startProcess(cmd, l.assignment, ownDir)
+	p, err := startWorker(cmd)
 	if err != nil {
 		return nil, err
 	}
@@ -129,7 +139,9 @@ func (l *Lab) idleOrNewWorker() (p *process, isNew bool, err error) {
 	if err != nil {
 		return nil, true, err
 	}
-	p, err = startProcess(exec.Command(self), l.assignment, l.dir)
+	cmd := exec.Command(self)
+	assign(cmd, l.assignment, l.dir)
+	p, err = startWorker(cmd)
 	return p, true, err
 }
 

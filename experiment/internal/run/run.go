@@ -49,6 +49,8 @@ type Job struct {
 	// WritesInBatches makes the history reach its file only when the faults change, and at the end. That
 	// saves a tenth of a run in virtual time. If the process dies, the operations since then are lost.
 	WritesInBatches bool
+	// HistoryBegins, if not nil, is called at 0 s of the history.
+	HistoryBegins func()
 	// Judge checks the history so far, for Settings.StopOnViolation.
 	Judge func(context.Context, *runs.Info, *histories.History, *histories.Log, checker.Options) (*checker.Verdict, error)
 }
@@ -232,6 +234,9 @@ func (r *recording) startClock() error {
 	start := clock.ThisMoment()
 	r.start.Store(&start)
 	r.logs.Begin(start.Mono)
+	if r.job.HistoryBegins != nil {
+		r.job.HistoryBegins()
+	}
 	if err := r.clients.StartClock(start); err != nil {
 		return err
 	}

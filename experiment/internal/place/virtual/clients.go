@@ -71,29 +71,42 @@ func (k *keys) askNode(ctx context.Context, name string, op systems.Op) systems.
 }
 
 func (k *keys) deliverToNode(ctx context.Context, n *node, op systems.Op) systems.Outcome {
+	var o systems.Outcome
+	err := n.call(ctx, func(ctx context.Context, s *Server) { o = s.Do(ctx, op) })
+	switch {
+	case errors.Is(err, errDown):
+		return systems.Outcome{Type: histories.Fail, Err: err}
+	case err != nil:
+		return systems.Outcome{Type: histories.Info, Err: err}
+	}
+	return o
+}
+
+// call runs a function within the node, as a client's request would. After an error, that may still be running.
+func (n *node) call(ctx context.Context, f func(context.Context, *Server)) error {
 	p := n.servingProcess()
 	if p == nil {
-		return systems.Outcome{Type: histories.Fail, Err: errDown}
+		return errDown
 	}
-	answer := make(chan systems.Outcome, 1)
+	answered := make(chan struct{})
 	p.runUserCode(func() {
 		n.gate.awaitOpen(p.ctx)
 		if p.crashed.Load() {
 			return
 		}
-		o := p.server.Do(ctx, op)
+		f(onOwnClock(ctx), p.server)
 		n.gate.awaitOpen(p.ctx)
 		if !p.crashed.Load() {
-			answer <- o
+			close(answered)
 		}
 	})
 	select {
-	case o := <-answer:
-		return o
+	case <-answered:
+		return nil
 	case <-p.ctx.Done():
-		return systems.Outcome{Type: histories.Info, Err: errCrashed}
+		return errCrashed
 	case <-ctx.Done():
-		return systems.Outcome{Type: histories.Info, Err: ctx.Err()}
+		return ctx.Err()
 	}
 }
 

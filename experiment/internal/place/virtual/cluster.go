@@ -10,6 +10,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/experiment/internal/place"
 	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual/memnet"
+	"github.com/stalemate-io/stalemate/experiment/internal/seeded"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/workloads"
@@ -17,10 +18,11 @@ import (
 
 // cluster implements systems.Running.
 type cluster struct {
-	place   Place
-	network *memnet.Network
-	nodes   map[string]*node
-	writer  writeFollower
+	place     Place
+	network   *memnet.Network
+	nodes     map[string]*node
+	writer    writeFollower
+	inspector *inspector // nil until the nodes have started
 	// wroteMapped is set if a process had that habit.
 	wroteMapped atomic.Bool
 }
@@ -48,7 +50,7 @@ func (c *cluster) abilities() systems.ClusterAbilities {
 		Registers:  func(_, model string) systems.Registers { return newKeys(c, model) },
 		Lists:      func(string) systems.Keys { return newKeys(c, "list-append") },
 		Machine:    func(node string) systems.Machine { return hardware{c.nodes[node].disk, c.nodes[node]} },
-		NoteFaults: c.network.SetTroubled,
+		NoteFaults: c.setTroubled,
 		LeaderOnly: c.leaderOnly,
 	}
 	if store.Claims {
@@ -56,12 +58,26 @@ func (c *cluster) abilities() systems.ClusterAbilities {
 	} else {
 		can.LongestReign = c.writer.longestReign
 	}
+	if store.Reconfigurable {
+		can.RemoveMember = c.removeMember
+		can.AddMember = c.addMember
+	}
 	if len(store.Controllers) > 0 {
 		roles := map[systems.NodeRole][]string{systems.Broker: store.Nodes, systems.Controller: store.Controllers}
 		can.NodesOf = func(role systems.NodeRole) []string { return slices.Clone(roles[role]) }
 		can.BrokerLeads = func() bool { return true }
 	}
 	return can
+}
+
+// setTroubled switches on or off what happens only while a fault is in force.
+func (c *cluster) setTroubled(troubled bool) {
+	c.network.SetTroubled(troubled)
+	var p seeded.Preemption
+	if troubled {
+		p = seeded.Preemption{Share: c.place.Conditions.Preempt, Longest: int64(c.place.Conditions.PreemptFor)}
+	}
+	seeded.SetPreemption(p)
 }
 
 // leaderOnly returns what the survey has found. A path that one node serves says nothing about the leader
@@ -89,6 +105,12 @@ func (c *cluster) warnings() (all []string) {
 	if conditions.Loss > 0 && c.network.CarriedPackets() {
 		all = append(all, fmt.Sprintf("while any fault was in force, %.3g %% of all packets were lost", 100*conditions.Loss))
 	}
+	if conditions.Duplicates > 0 && c.network.CarriedPackets() {
+		all = append(all, fmt.Sprintf("while any fault was in force, %.3g %% of all packets arrived twice", 100*conditions.Duplicates))
+	}
+	if conditions.Preempt > 0 && seeded.Active() {
+		all = append(all, fmt.Sprintf("while any fault was in force, goroutines were preempted for up to %v before %.3g %% of their locks, sends and selects", conditions.PreemptFor, 100*conditions.Preempt))
+	}
 	if c.wroteMapped.Load() {
 		all = append(all, SparedFiles)
 	}
@@ -102,8 +124,11 @@ func (c *cluster) Nodes() []string           { return c.place.Store.members() }
 func (c *cluster) Links() systems.Links      { return c.network }
 func (*cluster) Versions() map[string]string { return nil }
 
-func (c *cluster) Close() error {
-	err := systems.Each(c.nodes, (*node).close)
+func (c *cluster) Close() (err error) {
+	if c.inspector != nil {
+		err = c.inspector.close()
+	}
+	err = errors.Join(err, systems.Each(c.nodes, (*node).close))
 	c.place.Store.Facts.WritesMapped = c.wroteMapped.Load()
 	return err
 }

@@ -5,7 +5,7 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// hardware is a node as the faults of disks and power see it.
+// hardware is a node as the faults of disks, power and clocks see it.
 type hardware struct {
 	*memdisk.Disk
 	node *node

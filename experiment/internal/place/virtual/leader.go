@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/stalemate-io/stalemate/experiment/internal/seeded"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -48,6 +49,7 @@ func (c *cluster) claimOf(name string) (claim, error) {
 	}
 	answer := make(chan claim, 1)
 	p.runUserCode(func() {
+		seeded.ForbidPreemption() // it may read the term and the role in two steps
 		term, leads := p.server.Leads()
 		answer <- claim{term, leads}
 	})

@@ -28,12 +28,15 @@ type node struct {
 	gate    gate
 	// powerLosses counts those that are just beginning.
 	powerLosses atomic.Int64
+	joined      atomic.Bool
 
 	mu      sync.Mutex
 	current *process // nil while it is down
 	died    error    // why its last start failed
 	dir     directory
 	unpause func() // nil unless it is paused
+	clock   seeded.Clock
+	skews   []*skew
 }
 
 func newNode(c *cluster, name string, needs place.Needs) (*node, error) {
@@ -66,7 +69,7 @@ func (n *node) start(ctx context.Context) error {
 	output := n.cluster.place.Supervisor.Began(p.Start, p.newOutput())
 	started := make(chan error, 1)
 	p.runUserCode(func() {
-		server, err := n.cluster.place.Store.StartNode(p.ctx, Machine{Name: n.name, Sockets: p.Sockets, Files: p.Files, Dir: dir, Output: output})
+		server, err := n.cluster.place.Store.StartNode(p.ctx, Machine{Name: n.name, Sockets: p.Sockets, Files: p.Files, Dir: dir, Output: output, Joined: n.joined.Load()})
 		if err == nil {
 			p.Files.NoteServing()
 			n.mu.Lock()
@@ -114,7 +117,7 @@ func (n *node) afterStart(p *process, err error) error {
 	line := strings.Join(strings.Fields(err.Error()), " ")
 	n.log.print("Start failed: " + line)
 	n.crash(p)
-	if p.erred.Load() { // the fault of the disk starts it again
+	if p.mayEnd.Load() { // the fault of the disk starts it again
 		return nil
 	}
 	n.mu.Lock()
@@ -181,7 +184,7 @@ func (n *node) crash(p *process) {
 	}
 	n.current = nil
 	n.mu.Unlock()
-	n.cluster.writer.noteRefused(n.name, time.Now())
+	n.cluster.writer.noteRefused(n.name, seeded.Now())
 	p.endContext()
 }
 
@@ -192,7 +195,7 @@ func (n *node) mayFail() bool {
 		return false
 	}
 	if n.cluster.place.Supervisor.MayFail(p.Start) {
-		p.erred.Store(true)
+		p.mayEnd.Store(true)
 		return true
 	}
 	n.log.print("stalemate: the node ends here, as it did before when its disk returned an error to this call")

@@ -29,8 +29,8 @@ type process struct {
 	ctx     context.Context
 	cancel  context.CancelFunc
 	crashed atomic.Bool
-	// erred is set once it has got an injected error, after which it may give up.
-	erred  atomic.Bool
+	// mayEnd is set once it has got an injected error, or is being removed from the cluster.
+	mayEnd atomic.Bool
 	server *Server // nil until it has started; the node's lock guards it
 }
 
@@ -47,6 +47,7 @@ func newProcess(n *node) *process {
 	labels := pprof.Labels(NodeLabel, n.name, NumberLabel, strconv.FormatInt(p.Number, 10))
 	p.ctx, p.cancel = context.WithCancel(pprof.WithLabels(context.Background(), labels))
 	place.Kernel.Add(p.goroutines(), &p.Process)
+	p.goroutines().SetClock(n.clock)
 	return p
 }
 
@@ -125,9 +126,9 @@ func stackOfPanic() string {
 	return stack.String()
 }
 
-// endByItself ends the run, unless the node had a reason: the fault that gave it an error starts it again.
+// endByItself ends the run, unless the node had a reason: the fault that gave it one starts it again.
 func (p *process) endByItself(e Exit) {
-	if p.erred.Load() || p.crashed.Load() {
+	if p.mayEnd.Load() || p.crashed.Load() {
 		p.node.crash(p)
 		return
 	}

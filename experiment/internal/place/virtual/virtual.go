@@ -7,6 +7,7 @@ package virtual
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"slices"
 	"sync/atomic"
@@ -17,7 +18,6 @@ import (
 	"github.com/stalemate-io/stalemate/experiment/internal/load"
 	"github.com/stalemate-io/stalemate/experiment/internal/place"
 	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual/kernel"
-	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual/memdisk"
 	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual/memnet"
 	"github.com/stalemate-io/stalemate/experiment/internal/plan"
 	"github.com/stalemate-io/stalemate/internal/driving/keyops"
@@ -33,6 +33,12 @@ type Store struct {
 	StartNode func(context.Context, Machine) (Server, error)
 	// Claims is set if servers have Leads.
 	Claims bool
+	// Reconfigurable is set if they have AddMember and RemoveMember.
+	Reconfigurable bool
+	// NewInvariant returns one with no state yet, or is nil.
+	NewInvariant func() Invariant
+	// Seeded is set if the nodes run under the seeded runtime.
+	Seeded bool
 	// Label names a message, or is nil.
 	Label func(data []byte) string
 	Facts Facts
@@ -45,12 +51,17 @@ type Machine struct {
 	Files   afero.Fs
 	Dir     string
 	Output  io.Writer
+	// Joined is set once the node has been removed and added again.
+	Joined bool
 }
 
 // Server is a node that runs.
 type Server struct {
-	Do    func(context.Context, systems.Op) systems.Outcome
-	Leads func() (term uint64, leads bool)
+	Do                      func(context.Context, systems.Op) systems.Outcome
+	Leads                   func() (term uint64, leads bool)
+	AddMember, RemoveMember func(ctx context.Context, node string) error
+	// Value is what the user's function has returned.
+	Value any
 }
 
 // Facts are what earlier runs have shown of a store.
@@ -96,15 +107,15 @@ func (*Store) Start(context.Context, systems.Place, string) (systems.Running, er
 }
 
 // Lacks implements systems.Equipped.
-func (*Store) Lacks(_ systems.Place, h systems.Hardware) error {
-	if h&systems.Clocks != 0 {
-		return memdisk.ErrOneClock
+func (s *Store) Lacks(_ systems.Place, h systems.Hardware) error {
+	if h&systems.Clocks != 0 && !s.Seeded {
+		return errors.New("without the seeded runtime, all nodes share one clock")
 	}
 	return nil
 }
 
 func (s *Store) Shape(systems.Place) systems.Shape {
-	shape := systems.Shape{Nodes: len(s.members()), Links: systems.CutAndSlowed}
+	shape := systems.Shape{Nodes: len(s.members()), Links: systems.CutAndSlowed, Reconfigurable: s.Reconfigurable}
 	shape.Leaderless = !s.Claims && s.Facts.Surveyed && !slices.Contains(s.Facts.LeaderOnly, "")
 	if len(s.Controllers) > 0 {
 		shape.Roles = systems.RoleSizes{Controllers: len(s.Controllers), Brokers: len(s.Nodes)}
@@ -121,6 +132,9 @@ type Conditions struct {
 	memnet.Conditions
 	// SyncTime is the longest time that a sync takes.
 	SyncTime time.Duration
+	// Preempt and PreemptFor are those of seeded.Preemption, while some fault is in force.
+	Preempt    float64
+	PreemptFor time.Duration
 }
 
 // Start names one start of a node. Its goroutines carry it as the labels NodeLabel and NumberLabel of
@@ -159,11 +173,12 @@ type Supervisor interface {
 
 // Place implements place.Place. It must be started in a bubble.
 type Place struct {
-	Store      *Store
-	Conditions Conditions
-	Seed       int64
-	Supervisor Supervisor
-	Kernel     *kernel.Kernel
+	Store          *Store
+	Conditions     Conditions
+	Seed           int64
+	Supervisor     Supervisor
+	Kernel         *kernel.Kernel
+	InvariantEvery time.Duration
 	// Dir is where the directories of the nodes are created.
 	Dir string
 	// Observer is that of memnet.Network.Observe, or nil.
@@ -181,11 +196,16 @@ func (p Place) Describe() plan.Site {
 
 func (p Place) Check() error {
 	c := p.Conditions
-	if min(c.Latency, c.LateBy, c.SyncTime, c.CalmAfter) < 0 {
-		return errors.New("latency, late-by, sync-time and calm-after: expected 0 or more")
+	if min(c.Latency, c.LateBy, c.SyncTime, c.CalmAfter, c.PreemptFor) < 0 {
+		return errors.New("latency, late-by, sync-time, calm-after and preempt-for: expected 0 or more")
 	}
-	if !(c.Late >= 0 && c.Late <= 1 && c.Loss >= 0 && c.Loss <= 1) {
-		return errors.New("late and loss: expected a share from 0 to 1")
+	for _, share := range []float64{c.Late, c.Loss, c.Duplicates, c.Preempt} {
+		if !(share >= 0 && share <= 1) {
+			return errors.New("late, loss, duplicates and preempt: expected a share from 0 to 1")
+		}
+	}
+	if p.InvariantEvery < leastTravel {
+		return fmt.Errorf("invariant-every: expected at least %v", leastTravel)
 	}
 	return nil
 }
@@ -201,5 +221,6 @@ func (p Place) Start(ctx context.Context, needs place.Needs) (*place.Cluster, er
 	if err != nil {
 		return nil, errors.Join(err, c.Close())
 	}
+	c.inspector = startInspector(c)
 	return &place.Cluster{ClusterWithAbilities: systems.ClusterWithAbilities{Running: c, Can: c.abilities()}, Warnings: c.warnings}, nil
 }

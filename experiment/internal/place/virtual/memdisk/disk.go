@@ -36,7 +36,7 @@ type Options struct {
 	MayFail func() bool
 }
 
-// Disk outlasts the starts of its node. It implements systems.Machine. One lock guards it, its volumes and their files.
+// Disk outlasts the starts of its node. One lock guards it, its volumes and their files.
 type Disk struct {
 	options Options
 
@@ -134,11 +134,6 @@ func (d *Disk) Wipe() error {
 	d.empty()
 	return d.emptyDir()
 }
-
-// ErrOneClock is why no node's clock can be changed.
-var ErrOneClock = errors.New("in virtual time, all nodes share one clock")
-
-func (d *Disk) SkewClock(time.Duration, float64) (func() error, error) { return nil, ErrOneClock }
 
 func (d *Disk) DropUnsynced(ctx context.Context) error {
 	_, err := d.LosePower(ctx, systems.PowerCut{})

@@ -9,6 +9,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/stalemate-io/stalemate/experiment/internal/seeded"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -114,7 +115,8 @@ func (v *Volume) waitWhile(test func(*fault) bool) {
 
 func (v *Volume) sleep(length time.Duration) {
 	if length > 0 {
-		timer := time.NewTimer(length)
+		var timer *time.Timer
+		seeded.AsKernel(func() { timer = time.NewTimer(length) }) // not by the clock of the node
 		defer timer.Stop()
 		v.awaitEither(nil, timer.C)
 	}
@@ -125,6 +127,8 @@ func (v *Volume) awaitEither(healed <-chan struct{}, timeout <-chan time.Time) {
 	d := v.disk
 	d.options.Waiting.Add(1)
 	defer d.options.Waiting.Add(-1)
+	v.waiting.Add(1)
+	defer v.waiting.Add(-1)
 	d.mu.Unlock()
 	defer d.mu.Lock()
 	select {

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -21,9 +22,14 @@ type Volume struct {
 	names    tree
 	detached chan struct{}
 	serving  bool
+	// waiting counts the calls that wait.
+	waiting atomic.Int64
 }
 
 var _ afero.Fs = (*Volume)(nil)
+
+// IsBusy reports whether a call waits for the disk.
+func (v *Volume) IsBusy() bool { return v.waiting.Load() > 0 }
 
 func (*Volume) Name() string { return "memdisk" }
 

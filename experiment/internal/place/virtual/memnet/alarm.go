@@ -4,6 +4,8 @@ import (
 	"math"
 	"sync"
 	"time"
+
+	"github.com/stalemate-io/stalemate/experiment/internal/seeded"
 )
 
 // never is a time that does not come.
@@ -41,7 +43,7 @@ func (a *alarm) ringAt(now, at time.Duration) {
 		a.ring()
 	} else if a.sleepers > 0 && at < a.at {
 		a.at = at
-		a.timer.Reset(at - now)
+		seeded.AsKernel(func() { a.timer.Reset(at - now) }) // not by the clock of the node
 	}
 }
 
@@ -61,5 +63,5 @@ func (n *Network) toNetworkClock(t time.Time) time.Duration {
 	if t.IsZero() {
 		return never
 	}
-	return t.Sub(n.began)
+	return seeded.ToTrueClock(t).Sub(n.began)
 }

@@ -1,0 +1,73 @@
+package inprocess
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/stalemate-io/stalemate"
+	"github.com/stalemate-io/stalemate/internal/hunt"
+	"github.com/stalemate-io/stalemate/internal/runfolder"
+	"github.com/stalemate-io/stalemate/internal/testreports"
+	"github.com/stalemate-io/stalemate/runs"
+)
+
+// This file tells what a hunt has found and covered.
+
+func huntSummary(o Outcome, s *hunt.State, remarks []string) string {
+	first := fmt.Sprintf("%d failovers, %d faults and %d operations in %v, with seed %d.",
+		o.Failovers, o.Faults, o.Operations, o.Time.Round(time.Second/10), s.Seed)
+	return strings.Join(slices.Concat([]string{first}, s.Results(), s.Covered.NotTested(), remarks), "\n")
+}
+
+// describeFinding describes what a hunt has found. It writes the report to a folder, or with "" to that of the run.
+func describeFinding(ctx context.Context, s *hunt.State, f *hunt.Finding, replay replay, schedule, pageDir string) Finding {
+	_, dir := s.Replay(f)
+	found := Finding{Symptom: f.Symptom.String(), After: f.After, Dir: dir, Schedule: schedule, Exact: f.Exact}
+	pageDir = cmp.Or(pageDir, dir)
+	page := filepath.Join(pageDir, testreports.PageFile)
+	story, err := checkAndReport(ctx, dir, pageDir)
+	if err != nil {
+		page = "none: " + strings.Join(strings.Fields(err.Error()), " ")
+	}
+	found.Text = fmt.Sprintf("found: %s\n\n%s\n%s\n%s\nreport    %s\nrun       %s\nschedule  %s\nplay      %s",
+		found.Symptom, story, f.Standing(), f.ShortSchedule(), page, dir, found.Schedule, replay.Command(found.Schedule))
+	if f.Exact {
+		found.Text += "\ndebug     " + replay.debugCommand(found.Schedule, pageDir)
+	}
+	return found
+}
+
+// checkAndReport checks a run, writes its verdict and its report, and says what happened.
+func checkAndReport(ctx context.Context, dir, pageDir string) (story string, err error) {
+	run, err := runs.Open(dir)
+	if err != nil {
+		return "", err
+	}
+	if run.Info.Error != "" {
+		story = run.Info.Error + "\n"
+	}
+	result, err := stalemate.Run(ctx, finishedExperiment{run}, stalemate.Options{Timeout: checkTime})
+	if err != nil && run.Info.Outcome == runs.Broken { // its history may still show what led there
+		result, err = stalemate.CheckFile(ctx, dir, stalemate.Options{Timeout: checkTime})
+	}
+	if err != nil {
+		return story, err
+	}
+	return result.String() + story, runfolder.WriteWith(pageDir, testreports.PageFile, result.WriteReport)
+}
+
+// finishedExperiment is an experiment that has been done.
+type finishedExperiment struct{ run *runs.Run }
+
+func (r finishedExperiment) Record(context.Context) (*runs.Run, error) {
+	if r.run.Info.Outcome == runs.Broken {
+		return r.run, errors.New(r.run.Info.Error)
+	}
+	return r.run, nil
+}

@@ -1,0 +1,144 @@
+package bubble
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/experiment/internal/seeded"
+	"github.com/stalemate-io/stalemate/internal/hunt/lab"
+	"github.com/stalemate-io/stalemate/internal/inert"
+	"github.com/stalemate-io/stalemate/internal/shell"
+	"github.com/stalemate-io/stalemate/internal/testreports"
+	"github.com/stalemate-io/stalemate/runs"
+)
+
+// Nodes run in a worker, so a debugger must start that, and not the test. go test gives a test no terminal
+// either. So the test writes a script, which starts the worker of one play under Delve.
+
+// playVariable is in the environment of such a worker, and holds its play as JSON.
+const playVariable = "STALEMATE_DEBUGGED_PLAY"
+
+var isDebugged = os.Getenv(playVariable) != ""
+
+// play is a request with the content of its schedule, so that it can be done again elsewhere.
+type play struct {
+	Request  request
+	Schedule string
+}
+
+func (l *Lab) rememberPlay(r request, schedule string) {
+	if r.Searching {
+		return
+	}
+	text, _ := os.ReadFile(schedule) // a run without faults has none
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.lastPlay = play{r, string(text)}
+}
+
+// requestIn returns the request, with its files in a directory.
+func (p play) requestIn(dir string) (request, error) {
+	r := p.Request
+	r.Store = dir
+	if p.Schedule == "" {
+		return r, nil
+	}
+	file := filepath.Join(dir, runs.ScheduleFile)
+	r.Flags = append(slices.Clip(r.Flags), lab.Flag{Name: "schedule", Value: file})
+	return r, os.WriteFile(file, []byte(p.Schedule), 0o666)
+}
+
+// forwardRequestOfDebugger first empties the worker's directory, since a debugger can restart its program.
+func forwardRequestOfDebugger(requests chan<- request) {
+	var p play
+	err := errors.Join(json.Unmarshal([]byte(os.Getenv(playVariable)), &p), os.RemoveAll(nodesDir))
+	r, unwritten := p.requestIn(ownDir)
+	if err := errors.Join(err, unwritten); err != nil {
+		log.Fatal("stalemate: ", err)
+	}
+	requests <- r
+}
+
+// stopDebugger stops the program at a failure, if it is debugged.
+func stopDebugger(why string) {
+	if isDebugged {
+		seeded.AsKernel(func() { fmt.Fprintln(notes, "stalemate:", inert.Lines(why)) })
+		runtime.Breakpoint() // the command stack shows what has led here
+	}
+}
+
+const debugScript = `#!/bin/sh
+# Plays a finding of stalemate under Delve. Arguments go to dlv exec.
+command -v dlv >/dev/null || { echo "get dlv first: go install github.com/go-delve/delve/cmd/dlv@latest" >&2; exit 2; }
+scratch=$(mktemp -d) || exit
+trap 'rm -rf "$scratch"' EXIT
+trap : INT TERM HUP
+echo %s
+env %s \
+	dlv exec %s --wd %s "$@" -- %s 3<"$scratch"
+`
+
+const debugAdvice = `Set a breakpoint, and continue. It can wait for a time of the report:
+  break store.go:42 if runtime.historySeconds > 6.2`
+
+// WriteDebugScript writes a script that does the last play again under Delve.
+func (l *Lab) WriteDebugScript(ctx context.Context, file string) error {
+	advice := debugAdvice
+	program, err := l.programWithoutOptimizations(ctx)
+	if err != nil {
+		program = l.program
+		advice += "\nThe program is optimized, so some variables are missing. Without optimizations, " + inert.Lines(err.Error())
+	}
+	cmd, err := l.seededWorker(program, l.lastPlay.Request)
+	if err != nil {
+		return err
+	}
+	text, _ := json.Marshal(l.lastPlay) // its types can be encoded
+	added := slices.DeleteFunc(cmd.Environ(), func(variable string) bool { return slices.Contains(os.Environ(), variable) })
+	added = append(added, "GOMAXPROCS=1", playVariable+"="+string(text))
+	script := fmt.Sprintf(debugScript, shell.Word(advice), shellWords(added), shell.Word(string(program)), shell.Word(cmd.Dir), shellWords(cmd.Args[1:]))
+	return errors.Join(os.MkdirAll(filepath.Dir(file), 0o777), os.WriteFile(file, []byte(script), 0o777))
+}
+
+func shellWords(words []string) string {
+	var quoted []string
+	for _, word := range words {
+		quoted = append(quoted, shell.Word(word))
+	}
+	return strings.Join(quoted, " ")
+}
+
+// programWithoutOptimizations returns an error unless that program does the same in the last play.
+func (l *Lab) programWithoutOptimizations(ctx context.Context) (seeded.Program, error) {
+	unoptimized, err := seeded.BuildForDebugger(ctx, testreports.PackageDir)
+	if err != nil {
+		return "", err
+	}
+	r, err := l.lastPlay.requestIn(l.dir)
+	if err != nil {
+		return "", err
+	}
+	var dirs []string
+	for _, program := range []seeded.Program{l.program, unoptimized} {
+		if r.Store, err = os.MkdirTemp(l.dir, "play"); err != nil {
+			return "", err
+		}
+		a, err := l.attemptSeeded(ctx, program, r, nil)
+		if err != nil {
+			return "", err
+		}
+		dirs = append(dirs, a.dir)
+	}
+	if differs, err := ComparePlays(dirs[0], dirs[1]); err != nil || differs != "" {
+		return "", errors.Join(errors.New("the run would be another"), err)
+	}
+	return unoptimized, nil
+}
