@@ -10,13 +10,21 @@ import (
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/planted"
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/planted/host"
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/planted/isrstore"
+	"github.com/stalemate-io/stalemate/cmd/internal/dev/planted/paxos"
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/planted/raft"
 	"github.com/stalemate-io/stalemate/experiment/inprocess"
 )
 
 // Raft returns the Raft store with a bug. Like zoo.yaml, it does not say who leads.
 func Raft(bug planted.Bug) inprocess.Cluster[host.Store] {
-	return inprocess.Cluster[host.Store]{Workload: "cas", Do: do, Start: starter(bug, raft.Start)}
+	return inprocess.Cluster[host.Store]{Workload: "cas", Do: do, Start: starter(bug, raft.Start), Invariant: raft.Invariant}
+}
+
+// Paxos returns the Multi-Paxos store with a bug.
+func Paxos(bug planted.Bug) inprocess.Cluster[*paxos.Store] {
+	c := paxos.Cluster(bug)
+	c.Invariant = paxos.Invariant
+	return c
 }
 
 // ISR returns the store of Kafka's design with a bug.

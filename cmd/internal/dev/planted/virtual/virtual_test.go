@@ -47,11 +47,15 @@ func TestOneTry(t *testing.T) {
 	if file == "" {
 		t.Skip("make hunt-bench runs it")
 	}
-	cluster := Raft(planted.Bug(os.Getenv("BUG")))
-	if os.Getenv("STORE") == "isr" {
-		cluster = ISR(planted.Bug(os.Getenv("BUG")))
+	var outcome inprocess.Outcome
+	switch bug := planted.Bug(os.Getenv("BUG")); os.Getenv("STORE") {
+	case "isr":
+		outcome = searchAsAsked(t, ISR(bug))
+	case "paxos":
+		outcome = searchAsAsked(t, Paxos(bug))
+	default:
+		outcome = searchAsAsked(t, Raft(bug))
 	}
-	outcome := cluster.Search(t, time.Minute)
 	t.Log(outcome.Summary)
 	for _, f := range outcome.Findings {
 		t.Log(f.Text)
@@ -63,4 +67,13 @@ func TestOneTry(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+}
+
+// searchAsAsked takes the faults from the variable FAULTS. NO_INVARIANT leaves only what clients see.
+func searchAsAsked[S any](t *testing.T, c inprocess.Cluster[S]) inprocess.Outcome {
+	c.Faults = os.Getenv("FAULTS")
+	if os.Getenv("NO_INVARIANT") != "" {
+		c.Invariant = nil
+	}
+	return c.Search(t, time.Minute)
 }
