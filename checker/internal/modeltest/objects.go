@@ -13,17 +13,10 @@ import (
 // at some instant while they are under way, or with an unknown outcome at any later one
 // or never.
 type player struct {
-	model               *model.Model
+	toy
 	clients, operations int
 	sees, unknown       float64                // shares: of dequeues or reads, and of the unknown among the others
 	value               func() histories.Value // what is added next
-
-	// What the object holds, at first and then.
-	elements []histories.Value
-	sum      int64
-
-	member  map[histories.Value]bool
-	history *histories.History
 }
 
 func (p *player) play(r *rand.Rand) (*histories.History, []int32, model.Spec) {
@@ -31,8 +24,6 @@ func (p *player) play(r *rand.Rand) (*histories.History, []int32, model.Spec) {
 		Functions:  []string{"read", "write", "cas", "acquire", "release", "add", "enqueue", "dequeue", "txn"},
 		Operations: make([]histories.Operation, 0, p.operations),
 	}
-	p.history = h
-	p.member = map[histories.Value]bool{}
 	s := model.Spec{Model: p.model, NilReads: model.NilAbsent}
 	if p.model == model.Counter && p.sum != 0 {
 		s.Fallback = h.Data.Pack(histories.Int(p.sum))
@@ -54,7 +45,7 @@ func (p *player) play(r *rand.Rand) (*histories.History, []int32, model.Spec) {
 	for position, busy := int32(0), 0; len(h.Operations) < p.operations || busy > 0; {
 		if n := len(late); n > 0 && r.IntN(3) == 0 {
 			k := r.IntN(n)
-			p.perform(late[k])
+			p.apply(h, &h.Operations[late[k]])
 			late[k] = late[n-1]
 			late = late[:n-1]
 		}
@@ -78,7 +69,7 @@ func (p *player) play(r *rand.Rand) (*histories.History, []int32, model.Spec) {
 			}
 			busy--
 		case c.state == begun:
-			p.perform(c.op)
+			p.apply(h, &h.Operations[c.op])
 			c.state = done
 		case c.state == done:
 			h.Operations[c.op].Outcome = histories.Happened
@@ -88,41 +79,7 @@ func (p *player) play(r *rand.Rand) (*histories.History, []int32, model.Spec) {
 			busy--
 		}
 	}
-	ops := make([]int32, len(h.Operations))
-	for i := range ops {
-		ops[i] = int32(i)
-		if h.Operations[i].Outcome == histories.Unknown {
-			h.Operations[i].Result = model.NilDatum
-		}
-	}
-	return h, ops, s
-}
-
-// perform lets an operation take effect.
-func (p *player) perform(i int) {
-	data := &p.history.Data
-	switch op := &p.history.Operations[i]; op.F {
-	case histories.Read:
-		if p.model == model.Counter {
-			op.Result = data.Pack(histories.Int(p.sum))
-		} else {
-			op.Result = data.Pack(histories.List(p.elements...))
-		}
-	case histories.Dequeue:
-		op.Result = model.NilDatum
-		if len(p.elements) > 0 {
-			at := dequeued(p.model, p.elements, int(op.Invoked))
-			op.Result, p.elements = data.Pack(p.elements[at]), slices.Delete(p.elements, at, at+1)
-		}
-	default:
-		v := data.Unpack(op.Argument)
-		n, _ := v.AsInt()
-		p.sum += n
-		if IsQueue(p.model) || !p.member[v] {
-			p.elements = append(p.elements, v)
-			p.member[v] = true
-		}
-	}
+	return h, hideUnknownResults(h), s
 }
 
 // different is an element of its own for each number. Those of priority queues are in no
@@ -146,7 +103,7 @@ func dequeued(m *model.Model, elements []histories.Value, choice int) int {
 // about sees are reads. So many of a hundred have an unknown outcome.
 func BusyObject(m *model.Model, clients, operations, sees, unknown int) (*histories.History, []int32, model.Spec) {
 	n := int64(0)
-	p := player{model: m, clients: clients, operations: operations, sees: float64(sees) / float64(operations), unknown: float64(unknown) / 100}
+	p := player{toy: newToy(m), clients: clients, operations: operations, sees: float64(sees) / float64(operations), unknown: float64(unknown) / 100}
 	p.value = func() histories.Value {
 		n++
 		return different(m, int(n))
@@ -164,7 +121,7 @@ func BusyObject(m *model.Model, clients, operations, sees, unknown int) (*histor
 // object holds at the beginning. In most of them a few results are changed. What is
 // added is different each time where values is 0, else drawn from so many.
 func ObjectHistory(r *rand.Rand, m *model.Model, clients, operations, values int) (*histories.History, []int32, model.Spec) {
-	p := player{model: m, clients: clients, operations: operations, sees: 0.5, unknown: 0.12}
+	p := player{toy: newToy(m), clients: clients, operations: operations, sees: 0.5, unknown: 0.12}
 	fresh := 0
 	p.value = func() histories.Value {
 		fresh++

@@ -70,7 +70,18 @@ func RandomHistory(r *rand.Rand, m *model.Model, clients, operations, values int
 		}
 		position++
 	}
-	for i := range h.Operations {
+	ops := hideUnknownResults(h)
+	if r.IntN(2) == 0 {
+		corrupt(r, h)
+	}
+	return h, ops
+}
+
+// hideUnknownResults removes the results of operations that never completed. It returns the numbers of all operations.
+func hideUnknownResults(h *histories.History) []int32 {
+	ops := make([]int32, len(h.Operations))
+	for i := range ops {
+		ops[i] = int32(i)
 		if op := &h.Operations[i]; op.Completed == histories.Open {
 			op.Outcome = histories.Unknown
 			op.Version = histories.UnknownVersion
@@ -79,14 +90,7 @@ func RandomHistory(r *rand.Rand, m *model.Model, clients, operations, values int
 			}
 		}
 	}
-	if r.IntN(2) == 0 {
-		corrupt(r, h)
-	}
-	ops := make([]int32, len(h.Operations))
-	for i := range ops {
-		ops[i] = int32(i)
-	}
-	return h, ops
+	return ops
 }
 
 // corrupt gives one known operation the result of another of its kind, or
@@ -123,14 +127,16 @@ func corrupt(r *rand.Rand, h *histories.History) {
 
 // toy is an implementation of a model, written apart from the machines.
 type toy struct {
-	model   *model.Model
-	value   histories.Datum
-	version int64
-	held    bool
-	list    []histories.Value
+	model    *model.Model
+	register histories.Datum
+	version  int64
+	held     bool
+	sum      int64
+	elements []histories.Value
+	member   map[histories.Value]bool // the elements of a set
 }
 
-func newToy(m *model.Model) *toy { return &toy{model: m} }
+func newToy(m *model.Model) toy { return toy{model: m, member: map[histories.Value]bool{}} }
 
 func (t *toy) invent(r *rand.Rand, value func() histories.Datum) histories.Operation {
 	switch t.model {
@@ -151,7 +157,7 @@ func (t *toy) invent(r *rand.Rand, value func() histories.Datum) histories.Opera
 	case n < 3:
 		return histories.Operation{F: histories.Read}
 	case n == 3 && t.model != model.Register:
-		return histories.Operation{F: histories.CAS, Argument: t.value, Result: value()}
+		return histories.Operation{F: histories.CAS, Argument: t.register, Result: value()}
 	}
 	return histories.Operation{F: histories.Write, Argument: value()}
 }
@@ -166,11 +172,11 @@ func (t *toy) apply(h *histories.History, op *histories.Operation) {
 	}
 	switch op.F {
 	case histories.Write:
-		t.value = op.Argument
+		t.register = op.Argument
 		t.bump(op)
 	case histories.CAS:
-		if !refuse(t.value != op.Argument) {
-			t.value = op.Result
+		if !refuse(t.register != op.Argument) {
+			t.register = op.Result
 			t.bump(op)
 		}
 	case histories.Acquire:
@@ -185,27 +191,28 @@ func (t *toy) apply(h *histories.History, op *histories.Operation) {
 		v := h.Data.Unpack(op.Argument)
 		if t.model == model.Counter {
 			n, _ := v.AsInt()
-			t.version += n
-		} else if !slices.Contains(t.list, v) {
-			t.list = append(t.list, v)
+			t.sum += n
+		} else if !t.member[v] {
+			t.member[v] = true
+			t.elements = append(t.elements, v)
 		}
 	case histories.Enqueue:
-		t.list = append(t.list, h.Data.Unpack(op.Argument))
+		t.elements = append(t.elements, h.Data.Unpack(op.Argument))
 	case histories.Dequeue:
 		op.Result = model.NilDatum
-		if len(t.list) > 0 {
-			at := dequeued(t.model, t.list, int(op.Invoked))
-			op.Result = h.Data.Pack(t.list[at])
-			t.list = slices.Delete(t.list, at, at+1)
+		if len(t.elements) > 0 {
+			at := dequeued(t.model, t.elements, int(op.Invoked))
+			op.Result = h.Data.Pack(t.elements[at])
+			t.elements = slices.Delete(t.elements, at, at+1)
 		}
 	case histories.Read:
 		switch t.model {
 		case model.Counter:
-			op.Result = h.Data.Pack(histories.Int(t.version))
+			op.Result = h.Data.Pack(histories.Int(t.sum))
 		case model.Set:
-			op.Result = h.Data.Pack(histories.List(t.list...))
+			op.Result = h.Data.Pack(histories.List(t.elements...))
 		default:
-			op.Result = t.value
+			op.Result = t.register
 			if t.model == model.VersionedRegister {
 				op.Version = t.version
 			}
