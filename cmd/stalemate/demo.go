@@ -16,7 +16,6 @@ import (
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
 	"github.com/stalemate-io/stalemate/internal/suggest"
 	"github.com/stalemate-io/stalemate/reports"
-	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/zookeeper"
 )
@@ -135,44 +134,47 @@ func (d *demo) run(ctx context.Context, names []string) error {
 	return nil
 }
 
-// play plays a scene, and repeats it if it did not show what it should: leaders and
-// times differ with each seed.
+// play plays a scene.
 func (d *demo) play(ctx context.Context, number int, s scene) error {
-	for round := 1; ; round++ {
-		run, v, err := d.record(ctx, s, round)
+	return d.untilShown(s.title, s.rounds, func(round int) (string, error) {
+		x := s.experiment()
+		x.Place = d.place
+		r, err := d.record(ctx, x, round)
 		if err != nil {
-			return err
+			return "", err
 		}
-		if ctx.Err() != nil {
-			return errors.New("interrupted")
+		d.print("\nScene %d, %s", number, s.title)
+		if round > 0 {
+			d.print(", round %d", round+1)
 		}
-		if round == 1 {
-			d.print("\nScene %d, %s\n", number, s.title)
-		} else {
-			d.print("\nScene %d, %s, round %d\n", number, s.title, round)
-		}
-		d.print("%s\n%s\n%s\n  run: %s\n", reports.Wrap(s.text, reports.TextOptions{}), table(v), s.told(v), run.Dir)
-		missing := s.missing(v)
-		if len(missing) == 0 {
-			return nil
-		}
-		if round == s.rounds {
-			for _, m := range missing {
-				d.missing = append(d.missing, s.title+": "+m)
-			}
-			return nil
-		}
-		d.print("  %s: trying again with another seed\n", strings.Join(missing, "; "))
-	}
+		d.print("\n%s\n%s\n%s\n  run: %s\n", reports.Wrap(s.text, reports.TextOptions{}), table(r.Verdict), s.told(r.Verdict), r.Run.Dir)
+		return strings.Join(s.missing(r.Verdict), "; "), nil
+	})
 }
 
-// record runs one round of a scene and judges it.
-func (d *demo) record(ctx context.Context, s scene, round int) (*runs.Run, *checker.Verdict, error) {
-	x := s.experiment()
-	x.Place, x.Store, x.Seed = d.place, d.store, d.seed+int64(round)-1
+// untilShown plays rounds until one lacks nothing of what it should show: leaders and times differ
+// with each seed.
+func (d *demo) untilShown(title string, rounds int, play func(round int) (lacks string, err error)) (err error) {
+	var lacks string
+	for round := range rounds {
+		if lacks, err = play(round); err != nil || lacks == "" {
+			return err
+		}
+		d.report.say("in this run, %s", lacks)
+	}
+	d.missing = append(d.missing, title+": "+lacks)
+	return nil
+}
+
+// record runs an experiment with the seed of a round, and judges it.
+func (d *demo) record(ctx context.Context, x experiment.Experiment, round int) (experiment.Result, error) {
+	x.Store, x.Seed = d.store, d.seed+int64(round)
 	r, err := conduct(ctx, d.report, x)
 	d.leavePage(ctx, r)
-	return r.Run, r.Verdict, err
+	if err == nil && ctx.Err() != nil {
+		err = errors.New("interrupted")
+	}
+	return r, err
 }
 
 // leavePage writes report.html to the folder of a run that has a verdict. The demo has no policy.

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -114,35 +113,26 @@ func (d *demo) playKraft(ctx context.Context) error {
 // perform runs an act until it has shown what it should. A stale read on the fresh path is
 // never tried away.
 func (d *demo) perform(ctx context.Context, a *act) error {
-	after, lacks := a.Healthy, ""
-	for round := range actRounds {
-		a.Store, a.Seed = d.store, d.seed+int64(round)
+	rounds := actRounds
+	if a.certain {
+		rounds = 1
+	}
+	return d.untilShown(a.title, rounds, func(round int) (string, error) {
 		// In a period without slack, the fault begins after exactly Healthy. Each round tries an
 		// earlier moment.
-		a.Healthy = after - after*time.Duration(round)/actRounds
-		a.FaultEvery = a.FaultFor + 2*a.Healthy
-		r, err := conduct(ctx, d.report, a.Experiment)
-		d.leavePage(ctx, r)
+		x := a.Experiment
+		x.Healthy -= x.Healthy * time.Duration(round) / actRounds
+		x.FaultEvery = x.FaultFor + 2*x.Healthy
+		r, err := d.record(ctx, x, round)
 		if err != nil {
-			return err
-		}
-		if ctx.Err() != nil {
-			return errors.New("interrupted")
+			return "", err
 		}
 		a.verdict = r.Verdict
 		if p := a.verdict.Paths[a.fresh]; a.fresh != "" && (p == nil || p.Verdict != checker.ClassLinearizable) {
 			d.missing = append(d.missing, fmt.Sprintf("%s: path %s was not shown to be linearizable; see %s", a.title, a.fresh, r.Run.Dir))
 		}
-		if lacks = a.lacks(); lacks == "" {
-			return nil
-		}
-		d.report.say("in this run, %s", lacks)
-		if a.certain {
-			break
-		}
-	}
-	d.missing = append(d.missing, a.title+": "+lacks)
-	return nil
+		return a.lacks(), nil
+	})
 }
 
 // lacks returns what the act's run should have shown and did not, or "".
