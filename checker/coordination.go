@@ -13,6 +13,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/english"
 )
 
 // Package coordination checks nodes, sessions, watches and elections. This file turns its findings
@@ -87,7 +88,7 @@ func (c *check) checkCoordination(_ context.Context, promise Level) (*Verdict, e
 			return messageSentence(v, open, 0)
 		}
 		return cmp.Or(open, fmt.Sprintf("one order explains %s, %s among clients, the ends of %s and %s that fired",
-			plural(found.Changes, "change"), plural(found.Elections, "election"), plural(found.Ended, "session"), pluralWatches(found.Watches)))
+			plural(found.Changes, "change"), plural(found.Elections, "election"), plural(found.Ended, "session"), english.Count(found.Watches, "watch")))
 	}
 	if recorded.FinalReads(c.h) == histories.Open {
 		v.Warn(CodeNoFinalReads, "without final reads, an ephemeral node that never goes is found only if other answers show that its session has ended")
@@ -110,13 +111,6 @@ func (c *check) hasStaleNodeWithoutFinalRead(stale []order.StaleRead) bool {
 		op := &c.h.Operations[s.Op]
 		return last[op.Node] == s.Op && op.Invoked < final
 	})
-}
-
-func pluralWatches(n int) string {
-	if n == 1 {
-		return "1 watch"
-	}
-	return fmt.Sprint(n, " watches")
 }
 
 func (x *explainer) coordinationAnomaly(found coordination.Anomaly) Anomaly {

@@ -1,13 +1,16 @@
 package checker
 
-import "github.com/stalemate-io/stalemate/checker/internal/words"
+import (
+	"github.com/stalemate-io/stalemate/checker/internal/words"
+	"github.com/stalemate-io/stalemate/internal/english"
+)
 
 // The texts of this package use these all the time.
 var (
 	ms           = words.MS
 	milliseconds = words.Milliseconds
 	seconds      = words.Seconds
-	plural       = words.Plural
+	plural       = english.Count
 	prefixed     = words.Prefixed
 	short        = words.Short
 	cutShort     = words.CutShort

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/forensics"
 	"github.com/stalemate-io/stalemate/histories/kafkalogs"
+	"github.com/stalemate-io/stalemate/internal/english"
 )
 
 // Forensics writes what Kafka's logs show as text: the verdict in one sentence, each
@@ -132,13 +133,7 @@ func (p *printer) files(files []forensics.File) {
 // mostIgnored is the maximum number of kinds of ignored lines that are shown.
 const mostIgnored = 3
 
-// counted returns a number with the name of the things counted.
-func counted(n int, thing string) string {
-	if n == 1 {
-		return "1 " + thing
-	}
-	return fmt.Sprintf("%d %ss", n, thing)
-}
+var counted = english.Count
 
 // input writes what was detected about the input.
 func (p *printer) input(notes []string) {

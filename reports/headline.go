@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/english"
 	"github.com/stalemate-io/stalemate/internal/stored/former"
 	"github.com/stalemate-io/stalemate/policy"
 )
@@ -294,11 +295,10 @@ func (h *headline) brokenPromises() (what, how string) {
 
 // pathList returns "path a", or "paths a, b and c".
 func pathList(names []string) string {
-	last := len(names) - 1
-	if last == 0 {
+	if len(names) == 1 {
 		return "path " + names[0]
 	}
-	return "paths " + strings.Join(names[:last], ", ") + " and " + names[last]
+	return "paths " + english.List(names)
 }
 
 // statement says what a history is, what became of its promises, and why.

@@ -5,11 +5,12 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/english"
 	"github.com/stalemate-io/stalemate/reports/internal/capital"
 )
 
 // asSentence turns a text that does not begin with a name into a sentence of its own.
-func asSentence(s string) string { return sentenceEnd(capital.Always(s)) }
+func asSentence(s string) string { return sentenceEnd(english.Capitalized(s)) }
 
 // reasonSentence turns a reason in a verdict into a sentence of its own.
 func reasonSentence(reason string, v *checker.Verdict) string {

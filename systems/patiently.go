@@ -5,6 +5,8 @@ import (
 	"errors"
 	"syscall"
 	"time"
+
+	"github.com/stalemate-io/stalemate/internal/sleep"
 )
 
 const (
@@ -23,9 +25,7 @@ func Patiently(ctx context.Context, step func() error) error {
 			errors.Is(err, errors.ErrUnsupported) || errors.Is(err, syscall.ECONNREFUSED) {
 			return err
 		}
-		select {
-		case <-time.After(electionPause):
-		case <-ctx.Done():
+		if !sleep.For(ctx, electionPause) {
 			return err
 		}
 	}

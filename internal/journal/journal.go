@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/filelock"
+	"github.com/stalemate-io/stalemate/internal/sleep"
 )
 
 // ErrInUse is returned by Take for the journal of a run that is still in progress.
@@ -152,10 +153,8 @@ func AwaitTurn(ctx context.Context, dir string) (done func(), err error) {
 		if free, err := filelock.Lock(f); free || err != nil { // not every file system locks folders
 			return func() { f.Close() }, nil
 		}
-		select {
-		case <-ctx.Done():
+		if !sleep.For(ctx, tryEvery) {
 			return nil, errors.Join(context.Cause(ctx), f.Close())
-		case <-time.After(tryEvery):
 		}
 	}
 }

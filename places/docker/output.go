@@ -11,6 +11,7 @@ import (
 	"github.com/moby/moby/api/pkg/stdcopy"
 	"github.com/moby/moby/client"
 
+	"github.com/stalemate-io/stalemate/internal/sleep"
 	"github.com/stalemate-io/stalemate/places/internal/stamped"
 )
 
@@ -54,10 +55,7 @@ func (o *output) follow(ctx context.Context) {
 			_ = o.copy(ctx, true) // Close fetches what is missing, and reports the error
 			continue
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(restartPoll):
-		}
+		sleep.For(ctx, restartPoll)
 	}
 }
 

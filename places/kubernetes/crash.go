@@ -7,13 +7,14 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/crash"
+	"github.com/stalemate-io/stalemate/internal/sleep"
 	"github.com/stalemate-io/stalemate/places/local"
 )
 
 // CatchUp returns once Died knows the crashes until now. The kubelet looks at its containers once a second.
 func (a *Adopted) CatchUp(ctx context.Context) error {
 	ctx = context.WithoutCancel(ctx)
-	sleep(ctx, 3*time.Second/2)
+	sleep.For(ctx, 3*time.Second/2)
 	if _, err := a.pods.refresh(ctx); err != nil {
 		return fmt.Errorf("it is not known whether a server has crashed: %w", err)
 	}

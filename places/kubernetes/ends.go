@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/sleep"
 )
 
 // ends is what a node knows about the ends of its server. Only a crash is held against the system.
@@ -48,7 +49,7 @@ func (e *ends) news(now pod, server container) (deleted bool, ended []*terminati
 
 // followEnds finds the cause of each end of the server, until ctx is over.
 func (n *node) followEnds(ctx context.Context) {
-	for ; ctx.Err() == nil; sleep(ctx, lookEvery) {
+	for ; ctx.Err() == nil; sleep.For(ctx, lookEvery) {
 		n.explainEnds(ctx)
 	}
 }
@@ -96,7 +97,7 @@ func (n *node) explainEnds(ctx context.Context) {
 
 // followRestarts notices when a server serves again, after which it has no reason to exit.
 func (n *node) followRestarts(ctx context.Context) {
-	for ; ctx.Err() == nil; sleep(ctx, 4*lookEvery) {
+	for ; ctx.Err() == nil; sleep.For(ctx, 4*lookEvery) {
 		id := n.running()
 		restarting := func() bool {
 			return n.ends.refusalsLeft > 0 && id != "" && !n.ends.explained[id] && !n.ends.explained[n.pod().Metadata.UID]

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/sleep"
 	"github.com/stalemate-io/stalemate/places/internal/fleet"
 	"github.com/stalemate-io/stalemate/places/internal/helper"
 )
@@ -87,7 +88,7 @@ func (n *node) listens(ctx context.Context, h attendant, own bool) bool {
 // attend replaces the helpers that the node loses, until ctx is over. It waits longer after each failure,
 // since each try may leave a record in the pod.
 func (n *node) attend(ctx context.Context) {
-	for pause := lookEvery; ctx.Err() == nil; sleep(ctx, pause) {
+	for pause := lookEvery; ctx.Err() == nil; sleep.For(ctx, pause) {
 		err := errors.Join(n.attendNetwork(ctx), n.attendProcess(ctx))
 		n.mu.Lock()
 		n.trouble = err

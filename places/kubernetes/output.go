@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/sleep"
 	"github.com/stalemate-io/stalemate/places/internal/stamped"
 )
 
@@ -30,7 +31,7 @@ func (n *node) newOutput() (*output, error) {
 
 // follow asks again whenever an answer ends, which it does with the container.
 func (o *output) follow(ctx context.Context) {
-	for ; ctx.Err() == nil; sleep(ctx, lookEvery) {
+	for ; ctx.Err() == nil; sleep.For(ctx, lookEvery) {
 		if id := o.pod().statusOf(o.server.Name).ContainerID; id == "" || (id == o.container && o.running() == "") {
 			continue
 		}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/journal"
+	"github.com/stalemate-io/stalemate/internal/sleep"
 )
 
 // undo is the journal of a run: the containers that it has added to pods.
@@ -84,7 +85,7 @@ func (p *Pods) endHelpers() error {
 		for _, c := range p.helpers {
 			wait.Go(func() {
 				_, _ = p.kubectl.output(ctx, nil, c.exec(endScript)...) // the next round shows the effect
-				sleep(ctx, time.Second)
+				sleep.For(ctx, time.Second)
 			})
 		}
 		wait.Wait()

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/shell"
+	"github.com/stalemate-io/stalemate/internal/sleep"
 	"github.com/stalemate-io/stalemate/places/internal/program"
 )
 
@@ -127,7 +128,7 @@ func (k kubectl) upload(ctx context.Context, c ephemeral) (command string, err e
 func (k kubectl) keepBusy(ctx context.Context, c ephemeral) (stop func()) {
 	ctx, stop = context.WithCancel(ctx)
 	go func() {
-		for sleep(ctx, askTime); ctx.Err() == nil; sleep(ctx, askTime) {
+		for sleep.For(ctx, askTime); ctx.Err() == nil; sleep.For(ctx, askTime) {
 			_, _ = k.output(ctx, nil, c.exec(busy+"sleep 3")...) // the upload shows if it has ended
 		}
 	}()

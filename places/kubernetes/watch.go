@@ -9,6 +9,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/stalemate-io/stalemate/internal/sleep"
 )
 
 // latest returns the pod of a node as it was seen last.
@@ -83,7 +85,7 @@ func (p *Pods) watch(ctx context.Context) (stop func(), err error) {
 	running.Go(func() {
 		for ctx.Err() == nil {
 			if version == "" || p.watchFrom(ctx, version) != nil {
-				sleep(ctx, retryAfter)
+				sleep.For(ctx, retryAfter)
 			}
 			version, _ = p.refresh(ctx) // whoever waits for a change has a time limit
 		}
@@ -128,13 +130,6 @@ const (
 	retryAfter = time.Second
 )
 
-func sleep(ctx context.Context, d time.Duration) {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
-}
-
 // await reports whether done became true within a time, and before ctx was over.
 func await(ctx context.Context, within time.Duration, done func() bool) bool {
 	ctx, cancel := context.WithTimeout(ctx, within)
@@ -143,7 +138,7 @@ func await(ctx context.Context, within time.Duration, done func() bool) bool {
 		if ctx.Err() != nil {
 			return false
 		}
-		sleep(ctx, lookEvery)
+		sleep.For(ctx, lookEvery)
 	}
 	return true
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/sleep"
 )
 
 // scout finds out which nodes serve something that only a leader serves: writes, or the reads
@@ -106,10 +107,7 @@ func (s *scout) watch(ctx context.Context, c *client) {
 		if slices.Equal(s.servers(), []string{c.node}) || c.of.foreign || err != nil {
 			pause = leisurelyPause
 		}
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
-		}
+		sleep.For(ctx, pause)
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/english"
 )
 
 // A leader that is being replaced may take writes that its successor never gets. This file calls them
@@ -214,5 +215,5 @@ func strandedAcknowledgements(h *histories.History, faults []recorded.Fault, epi
 // strandedText tells the part of a rolled-back episode that follows the takeover.
 func (p *Period) strandedText() string {
 	return fmt.Sprintf("%s %s showed writes%s that appear to have been rolled back: the other nodes never returned them. That left %s at %s.",
-		words.Capitalized(p.When()), words.Node(p.Node), words.Prefixed(" to ", p.Key), words.Plural(p.StaleReads, "stale read")+words.Prefixed(" on path ", p.Path), words.Nodes(p.lacking))
+		english.Capitalized(p.When()), words.Node(p.Node), words.Prefixed(" to ", p.Key), english.Count(p.StaleReads, "stale read")+words.Prefixed(" on path ", p.Path), words.Nodes(p.lacking))
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/english"
 )
 
 // Story is what is told about a period.
@@ -51,7 +52,7 @@ func (c *Cluster) Tell(p *Period) Story {
 		story = append(story, "It had just been elected.")
 	}
 	if len(candidates) > 1 {
-		story = append(story, words.Capitalized(anyOfFaults(candidates))+".")
+		story = append(story, english.Capitalized(anyOfFaults(candidates))+".")
 	}
 	if text := c.replayText(p); text != "" {
 		story = append(story, text)
@@ -77,7 +78,7 @@ func (p *Period) deedText() string {
 	case FormerLeader:
 		did = "named former leaders"
 	}
-	return fmt.Sprintf("%s %s %s: %s.", words.Capitalized(p.When()), words.Node(p.Node), did, p.countsText())
+	return fmt.Sprintf("%s %s %s: %s.", english.Capitalized(p.When()), words.Node(p.Node), did, p.countsText())
 }
 
 // takeoverText says when a term began. It gives both bounds unless they are close.
@@ -100,10 +101,10 @@ func boundsText(earliest, latest int64, moment string) string {
 func (p *Period) countsText() string {
 	var counts []string
 	if p.ContradictoryReads > 0 {
-		counts = append(counts, words.Plural(p.ContradictoryReads, "contradictory read"))
+		counts = append(counts, english.Count(p.ContradictoryReads, "contradictory read"))
 	}
 	if p.StaleReads > 0 {
-		counts = append(counts, words.Plural(p.StaleReads, "stale read"))
+		counts = append(counts, english.Count(p.StaleReads, "stale read"))
 	}
 	text := strings.Join(counts, " and ")
 	if p.Path != "" {
@@ -151,7 +152,7 @@ func (e *Episode) When() string {
 // nodeAsSubject names a node at the beginning of a sentence. A name keeps its spelling.
 func nodeAsSubject(node string) string {
 	if name := words.Node(node); name != node {
-		return words.Capitalized(name)
+		return english.Capitalized(name)
 	}
 	return node
 }

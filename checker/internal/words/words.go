@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/english"
 )
 
 // MS converts nanoseconds to milliseconds, with microsecond precision.
@@ -59,12 +60,7 @@ func Moment(ns int64, position int32) string {
 }
 
 // Plural returns a number with the name of what is counted.
-func Plural(n int, what string) string {
-	if n == 1 {
-		return "1 " + what
-	}
-	return fmt.Sprintf("%d %ss", n, what)
-}
+func Plural(n int, what string) string { return english.Count(n, what) }
 
 // Prefixed returns a text after a prefix, or "" if the text is empty.
 func Prefixed(prefix, s string) string {
@@ -90,9 +86,6 @@ func CutShort(s string) string {
 	return strings.ToValidUTF8(s[:maxShown], "") + "…"
 }
 
-// Capitalized returns a text with its first letter in upper case.
-func Capitalized(s string) string { return strings.ToUpper(s[:1]) + s[1:] }
-
 // Node returns how a sentence names a node. A bare number would read as a count.
 func Node(node string) string {
 	switch {
@@ -105,16 +98,10 @@ func Node(node string) string {
 }
 
 // Nodes returns "a", or "a, b and c".
-func Nodes(nodes []string) (text string) {
-	for i, node := range slices.Sorted(slices.Values(nodes)) {
-		switch {
-		case i == 0:
-		case i == len(nodes)-1:
-			text += " and "
-		default:
-			text += ", "
-		}
-		text += Node(node)
+func Nodes(nodes []string) string {
+	names := slices.Sorted(slices.Values(nodes))
+	for i := range names {
+		names[i] = Node(names[i])
 	}
-	return text
+	return english.List(names)
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/english"
 	"github.com/stalemate-io/stalemate/runs"
 )
 
@@ -52,6 +53,5 @@ func unguarded(info *runs.Info) []checker.Note {
 	case 1:
 		return []checker.Note{note(checker.CodeGuardsOff, "the guard "+off[0]+" was switched off")}
 	}
-	last := len(off) - 1
-	return []checker.Note{note(checker.CodeGuardsOff, "the guards "+strings.Join(off[:last], ", ")+" and "+off[last]+" were switched off")}
+	return []checker.Note{note(checker.CodeGuardsOff, "the guards "+english.List(off)+" were switched off")}
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/inert"
+	"github.com/stalemate-io/stalemate/internal/sleep"
 	"github.com/stalemate-io/stalemate/places/internal/sockets"
 )
 
@@ -44,10 +45,7 @@ const dyingTime = 2 * time.Second
 func (m *Monitor) program(conn net.Conn) (string, error) {
 	name, err := m.owners.Program(m.ctx, conn)
 	for end := time.Now().Add(dyingTime); name == "" && err == nil && time.Now().Before(end); {
-		select {
-		case <-m.ctx.Done():
-		case <-time.After(dyingTime / 20):
-		}
+		sleep.For(m.ctx, dyingTime/20)
 		err = m.owners.Open(m.ctx, conn)
 	}
 	return name, err

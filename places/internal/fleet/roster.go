@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/sleep"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -85,10 +86,8 @@ var rosterEvery = 5 * time.Second
 func (l *Links) WatchRoster(ctx context.Context, of systems.Adoption, nodes []string) {
 	outside := slices.DeleteFunc(l.fleet.names(), func(name string) bool { return !l.fleet.get(name).outside })
 	for of.Roster != nil && !of.FixedRoster && len(outside) > 0 {
-		select {
-		case <-ctx.Done():
+		if !sleep.For(ctx, rosterEvery) {
 			return
-		case <-time.After(rosterEvery):
 		}
 		roster, _ := l.fleet.rosterOf(ctx, of, nodes) // a fault may be in force
 		if i := slices.IndexFunc(roster, func(m member) bool { return slices.Contains(outside, m.Container) }); i >= 0 {

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/sleep"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -101,10 +102,7 @@ func (f *Fleet) Find(ctx context.Context, how Search) (Cluster, error) {
 		if s.complete(awaited) || (!s.starting(awaited) && !s.owesPatience(awaited)) {
 			return s.conclude(ctx)
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(lookEvery):
-		}
+		sleep.For(ctx, lookEvery)
 	}
 }
 

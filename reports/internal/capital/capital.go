@@ -6,15 +6,11 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/english"
 )
 
 // Always capitalizes a text that is known not to begin with a name.
-func Always(text string) string {
-	if text == "" || text[0] < 'a' || text[0] > 'z' {
-		return text
-	}
-	return strings.ToUpper(text[:1]) + text[1:]
-}
+func Always(text string) string { return english.Capitalized(text) }
 
 // UnlessName capitalizes a text about a verdict. It leaves alone the names of its nodes, faults, keys
 // and levels, whose case matters, and anything else that is not a plain word, such as n1.

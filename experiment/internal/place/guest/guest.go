@@ -13,6 +13,7 @@ import (
 	"github.com/stalemate-io/stalemate/experiment/internal/load"
 	"github.com/stalemate-io/stalemate/experiment/internal/place"
 	"github.com/stalemate-io/stalemate/experiment/internal/plan"
+	"github.com/stalemate-io/stalemate/internal/sleep"
 	"github.com/stalemate-io/stalemate/places/local"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -137,9 +138,7 @@ func Restart(ctx context.Context, adoption systems.Adoption, hosts systems.Hosts
 		if died, ok := errors.AsType[*local.DiedError](err); !ok || died.Node != node {
 			return err
 		}
-		select {
-		case <-time.After(time.Second):
-		case <-ctx.Done():
+		if !sleep.For(ctx, time.Second) {
 			return err
 		}
 	}
