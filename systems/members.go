@@ -89,8 +89,9 @@ func Each[K ~string, M any](m map[K]M, do func(M) error) error {
 const awaitEvery = 50 * time.Millisecond
 
 // Await checks cond until it returns no error, or a DeniedError. If ctx is over first, or a node
-// has died, the error says so, together with the last error of cond.
+// has died, the error says so, together with the last error of cond that ctx did not cut short.
 func Await(ctx context.Context, c interface{ Died() error }, what string, cond func() error) error {
+	var cause error
 	for {
 		err := cond()
 		if denied := (*DeniedError)(nil); err == nil || errors.As(err, &denied) {
@@ -99,9 +100,12 @@ func Await(ctx context.Context, c interface{ Died() error }, what string, cond f
 		if died := c.Died(); died != nil {
 			return died
 		}
+		if cause == nil || ctx.Err() == nil {
+			cause = err
+		}
 		select {
 		case <-ctx.Done():
-			return fmt.Errorf("timed out waiting for %s: %w (%w)", what, context.Cause(ctx), err)
+			return fmt.Errorf("timed out waiting for %s: %w (%w)", what, context.Cause(ctx), cause)
 		case <-time.After(awaitEvery):
 		}
 	}

@@ -54,14 +54,7 @@ func (c coordinator) find(ctx context.Context, request requesting) error {
 
 // await waits until a broker is such a coordinator.
 func (c coordinator) await(ctx context.Context, cluster interface{ Died() error }, request requesting) error {
-	var cause error
-	return systems.Await(ctx, cluster, "a coordinator of "+c.of, func() error {
-		// An attempt that was cut short would hide the cause.
-		if err := c.find(ctx, request); err == nil || cause == nil || ctx.Err() == nil {
-			cause = err
-		}
-		return cause
-	})
+	return systems.Await(ctx, cluster, "a coordinator of "+c.of, func() error { return c.find(ctx, request) })
 }
 
 // tooFewBrokers says why a cluster cannot have a coordinator.
