@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -117,7 +118,7 @@ func repeatedValues(f *pflag.Flag) []string {
 // flagWords returns how a flag with its present value is typed.
 func flagWords(f *pflag.Flag) (words []string) {
 	for _, value := range repeatedValues(f) {
-		words = append(words, "--"+f.Name, shell.Word(value))
+		words = append(words, "--"+f.Name, wordWithoutSecret(value))
 	}
 	value := typedValue(f)
 	switch {
@@ -129,4 +130,19 @@ func flagWords(f *pflag.Flag) (words []string) {
 		return []string{"--" + f.Name}
 	}
 	return []string{"--" + f.Name + "=" + shell.Word(value)}
+}
+
+var (
+	// secretSetting matches a key=value whose key names a secret, or whose value is a URL with a password.
+	secretSetting = regexp.MustCompile(`(?i)^[^=]*(pass(word|wd|phrase)?|secret|masterauth|(jaas|oauthbearer)\.config|user\.info)\s*=|=.*://[^/]*:[^/]*@`)
+	notInVariable = regexp.MustCompile(`\W`)
+)
+
+// wordWithoutSecret quotes a value for a shell. A secret gives way to a variable, which the shell insists on.
+func wordWithoutSecret(value string) string {
+	if !secretSetting.MatchString(value) {
+		return shell.Word(value)
+	}
+	key, _, _ := strings.Cut(value, "=")
+	return shell.Word(key) + `="${` + notInVariable.ReplaceAllString(strings.ToUpper(key), "_") + `:?}"`
 }

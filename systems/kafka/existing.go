@@ -137,7 +137,7 @@ func (k *Existing) Check(systems.Place) error {
 		return err
 	}
 	for _, p := range k.properties {
-		if name, _, _ := strings.Cut(p, "="); secret.MatchString(name) {
+		if name, _, _ := strings.Cut(p, "="); secret.MatchString(strings.TrimSpace(name)) {
 			return fmt.Errorf("-X %s: put this setting into the file of --command-config, because other users can see flags, and run.json contains them", shown(name))
 		}
 	}
