@@ -141,9 +141,7 @@ func newHuntOf(x experiment.Experiment, target string) *cobra.Command {
 		}
 		for _, s := range settings {
 			if f.Changed(s.AsFlag().Name) || (s.Name == "on" && x.Place != d.Places[0] && !x.Adopts()) {
-				for value := range strings.SplitSeq(s.String(), "\n") { // --set has a line for each
-					h.Flags = append(h.Flags, hunt.Flag{Name: s.Name, Value: value})
-				}
+				h.Flags = append(h.Flags, flagsOfTrials(s)...)
 			}
 		}
 		h.Faults = nemesis.Canonical(h.Faults, faultSettings(x.System))
@@ -178,6 +176,17 @@ func newHuntOf(x experiment.Experiment, target string) *cobra.Command {
 		return announceHunt(c, s, err, s != nil && s.Finished, *asJSON)
 	}
 	return c
+}
+
+// flagsOfTrials returns the flags that give a trial the value of a setting.
+func flagsOfTrials(s systems.Setting) (flags []hunt.Flag) {
+	for _, value := range repeatedValues(s) {
+		flags = append(flags, hunt.Flag{Name: s.Name, Value: value})
+	}
+	if flags == nil {
+		return []hunt.Flag{{Name: s.Name, Value: s.String()}}
+	}
+	return flags
 }
 
 // limitChecks adds --timeout. With the default of run, one hard history could take a whole hunt.

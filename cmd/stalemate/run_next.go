@@ -103,9 +103,8 @@ func typedValue(f *pflag.Flag) string {
 	return text
 }
 
-// repeatedValues returns the values of a setting that is given once for each, or nil for another flag.
-func repeatedValues(f *pflag.Flag) []string {
-	setting, _ := f.Value.(systems.Setting)
+// repeatedValues returns the values of a setting that is given once for each, or nil for another one.
+func repeatedValues(setting systems.Setting) []string {
 	switch to := setting.To.(type) {
 	case *systems.Repeated:
 		return *to
@@ -117,7 +116,8 @@ func repeatedValues(f *pflag.Flag) []string {
 
 // flagWords returns how a flag with its present value is typed.
 func flagWords(f *pflag.Flag) (words []string) {
-	for _, value := range repeatedValues(f) {
+	setting, _ := f.Value.(systems.Setting)
+	for _, value := range repeatedValues(setting) {
 		words = append(words, "--"+f.Name, wordWithoutSecret(value))
 	}
 	value := typedValue(f)
