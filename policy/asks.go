@@ -35,7 +35,7 @@ func (a ask) text() string {
 	case checker.AboutOverlap:
 		return "overlap at most " + a.limit.String()
 	}
-	return conditionTexts[a.about]
+	return conditions[a.about].text
 }
 
 // asks returns all that a policy requires, in the order of the file. p may be nil.

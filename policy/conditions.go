@@ -32,20 +32,15 @@ func ParseCondition(name string) (checker.About, error) {
 	return "", fmt.Errorf("unknown condition %q; %s", name, suggest.Among(name, Conditions()))
 }
 
-// conditionTexts has what each condition requires.
-var conditionTexts = map[checker.About]string{
-	checker.AboutStaleLeader: "no stale-leader reads",
-	checker.AboutDivergence:  "no divergence",
-	checker.AboutLostWrites:  "no lost writes",
-	checker.AboutUntested:    "a test of stale-leader reads",
-}
-
-// conditions has the check of each. It answers Holds only if the verdict would have shown the opposite.
-var conditions = map[checker.About]func(*checker.Verdict) (_ checker.Answer, why string){
-	checker.AboutStaleLeader: noStaleLeader,
-	checker.AboutDivergence:  noDivergence,
-	checker.AboutLostWrites:  noLostWrites,
-	checker.AboutUntested:    staleLeadersTested,
+// conditions has what each requires, and its check. That answers Holds only if the verdict would have shown the opposite.
+var conditions = map[checker.About]struct {
+	text  string
+	check func(*checker.Verdict) (_ checker.Answer, why string)
+}{
+	checker.AboutStaleLeader: {"no stale-leader reads", noStaleLeader},
+	checker.AboutDivergence:  {"no divergence", noDivergence},
+	checker.AboutLostWrites:  {"no lost writes", noLostWrites},
+	checker.AboutUntested:    {"a test of stale-leader reads", staleLeadersTested},
 }
 
 // pathVerdicts returns the verdicts of the paths, or the whole verdict if it has none.

@@ -63,7 +63,7 @@ func (a ask) measure(path string, v *checker.Verdict) Finding {
 		f.conclude(overlaps(v, a.limit))
 		f.heedDoubts()
 	default:
-		f.conclude(conditions[a.about](v))
+		f.conclude(conditions[a.about].check(v))
 		f.heedDoubts()
 	}
 	return f

@@ -68,7 +68,7 @@ func (f *Finding) Name() string {
 
 // Added reports whether the requirement adds to the promises. One that is not met breaks none of them.
 func (f *Finding) Added() bool {
-	return f.Outage != nil || f.About == checker.AboutOverlap || f.About == checker.AboutEntry || conditions[f.About] != nil
+	return f.Outage != nil || f.About == checker.AboutOverlap || f.About == checker.AboutEntry || conditions[f.About].check != nil
 }
 
 // Counts is the answer with excuses taken into account.
