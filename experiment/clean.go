@@ -2,7 +2,6 @@ package experiment
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -15,9 +14,6 @@ import (
 	"github.com/stalemate-io/stalemate/experiment/internal/load"
 	"github.com/stalemate-io/stalemate/experiment/internal/place"
 	"github.com/stalemate-io/stalemate/experiment/internal/place/connected"
-	"github.com/stalemate-io/stalemate/experiment/internal/place/containers"
-	"github.com/stalemate-io/stalemate/experiment/internal/place/guest"
-	"github.com/stalemate-io/stalemate/experiment/internal/place/pods"
 	"github.com/stalemate-io/stalemate/internal/journal"
 	"github.com/stalemate-io/stalemate/places/docker"
 	"github.com/stalemate-io/stalemate/places/kubernetes"
@@ -123,23 +119,6 @@ func RemoveData(ctx context.Context, s systems.System, name string, w io.Writer)
 
 // dataName matches the names that runs and watches give their data. They contain a time.
 var dataName = regexp.MustCompile(`^/?(?:stalemate[-_])?((?:` + canaryKey + `)?[0-9a-z]{12,13})[/:]?$`)
-
-// placeOf returns the place in which a run has left data.
-func placeOf(ctx context.Context, s systems.System, hosts load.Hosts) (place.Place, error) {
-	g, isGuest := guest.BuiltIn(s, 0)
-	switch {
-	case isGuest && hosts.Pods != nil:
-		var choice kubernetes.Choice
-		if err := json.Unmarshal(hosts.Pods, &choice); err != nil {
-			return nil, err
-		}
-		found, err := kubernetes.Find(ctx, choice)
-		return pods.Place{Guest: g, Pods: found}, err
-	case isGuest && hosts.Containers != nil:
-		return containers.Place{Guest: g, Chosen: docker.Choice{Containers: hosts.Containers}}, nil
-	}
-	return connected.Place{System: s}, nil
-}
 
 func removeLeftover(ctx context.Context, in place.Place, l load.Leftover, w io.Writer) error {
 	name := dataName.FindStringSubmatch(l.Name)

@@ -5,11 +5,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/experiment/internal/load"
 	"github.com/stalemate-io/stalemate/experiment/internal/place"
-	"github.com/stalemate-io/stalemate/experiment/internal/place/connected"
-	"github.com/stalemate-io/stalemate/experiment/internal/place/simulator"
-	"github.com/stalemate-io/stalemate/experiment/internal/place/started"
 	"github.com/stalemate-io/stalemate/experiment/internal/plan"
-	"github.com/stalemate-io/stalemate/systems"
 )
 
 // RefusedError reports an experiment that cannot be done as it is described.
@@ -37,23 +33,6 @@ func (x Experiment) plan() (*plan.Plan, place.Place, error) {
 		return nil, nil, &RefusedError{errors.Unwrap(err)}
 	}
 	return p, in, nil
-}
-
-// chosenPlace returns the place that the settings choose. No other code knows all places.
-func (x Experiment) chosenPlace() (place.Place, error) {
-	if x.Pods != "" {
-		return x.podsPlace()
-	}
-	if in, contained, err := x.containersPlace(); contained {
-		return in, err
-	}
-	switch x.Place {
-	case systems.Simulator:
-		return simulator.Place{System: x.System}, nil
-	case systems.Connected:
-		return connected.Place{System: x.System}, nil
-	}
-	return started.Place{System: x.System, Kind: x.Place}, nil
 }
 
 // planSettings returns the settings that mean the same in every place.

@@ -8,6 +8,7 @@ import (
 	"os"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/experiment/internal/load"
 	"github.com/stalemate-io/stalemate/experiment/internal/place"
 	"github.com/stalemate-io/stalemate/experiment/internal/place/guest"
 	"github.com/stalemate-io/stalemate/experiment/internal/plan"
@@ -25,6 +26,11 @@ type Place struct {
 }
 
 var _ place.Place = Place{}
+
+// Recorded returns the containers that Start has recorded for an earlier run.
+func Recorded(g guest.Guest, recorded load.Hosts) Place {
+	return Place{Guest: g, Chosen: docker.Choice{Containers: recorded.Containers}}
+}
 
 // Choice returns the containers, and how the nodes are found among them.
 func (p Place) Choice() docker.Choice { return p.choiceFor(p.AdoptionIn("")) }

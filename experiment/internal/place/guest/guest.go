@@ -69,7 +69,8 @@ func (g Guest) Site(where string, hosts systems.Shape) plan.Site {
 	return site
 }
 
-// Check checks the system's settings. A built-in one gets an address that stands for those of the hosts.
+// Check checks the system's settings. A built-in one gets an address that stands for those of the hosts:
+// systems.System has only one Check, which demands an address of an existing cluster.
 func (g Guest) Check() error {
 	if g.Described {
 		return g.System.Check(g.Kind)

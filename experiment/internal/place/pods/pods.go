@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 
+	"github.com/stalemate-io/stalemate/experiment/internal/load"
 	"github.com/stalemate-io/stalemate/experiment/internal/place"
 	"github.com/stalemate-io/stalemate/experiment/internal/place/guest"
 	"github.com/stalemate-io/stalemate/experiment/internal/plan"
@@ -23,6 +24,16 @@ type Place struct {
 }
 
 var _ place.Place = Place{}
+
+// Recorded finds the pods that Start has recorded for an earlier run.
+func Recorded(ctx context.Context, g guest.Guest, recorded load.Hosts) (Place, error) {
+	var choice kubernetes.Choice
+	if err := json.Unmarshal(recorded.Pods, &choice); err != nil {
+		return Place{}, err
+	}
+	found, err := kubernetes.Find(ctx, choice)
+	return Place{Guest: g, Pods: found}, err
+}
 
 func (p Place) Describe() plan.Site {
 	shape := systems.Shape{Nodes: guest.EnoughNodes, Pods: true}

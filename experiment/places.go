@@ -1,0 +1,44 @@
+package experiment
+
+import (
+	"context"
+
+	"github.com/stalemate-io/stalemate/experiment/internal/load"
+	"github.com/stalemate-io/stalemate/experiment/internal/place"
+	"github.com/stalemate-io/stalemate/experiment/internal/place/connected"
+	"github.com/stalemate-io/stalemate/experiment/internal/place/containers"
+	"github.com/stalemate-io/stalemate/experiment/internal/place/guest"
+	"github.com/stalemate-io/stalemate/experiment/internal/place/pods"
+	"github.com/stalemate-io/stalemate/experiment/internal/place/simulator"
+	"github.com/stalemate-io/stalemate/experiment/internal/place/started"
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// chosenPlace returns the place that the settings choose. No other file knows all places.
+func (x Experiment) chosenPlace() (place.Place, error) {
+	if x.Pods != "" {
+		return x.podsPlace()
+	}
+	if in, contained, err := x.containersPlace(); contained {
+		return in, err
+	}
+	switch x.Place {
+	case systems.Simulator:
+		return simulator.Place{System: x.System}, nil
+	case systems.Connected:
+		return connected.Place{System: x.System}, nil
+	}
+	return started.Place{System: x.System, Kind: x.Place}, nil
+}
+
+// placeOf returns the place in which a run has left data.
+func placeOf(ctx context.Context, s systems.System, hosts load.Hosts) (place.Place, error) {
+	g, isGuest := guest.BuiltIn(s, 0)
+	switch {
+	case isGuest && hosts.Pods != nil:
+		return pods.Recorded(ctx, g, hosts)
+	case isGuest && hosts.Containers != nil:
+		return containers.Recorded(g, hosts), nil
+	}
+	return connected.Place{System: s}, nil
+}
