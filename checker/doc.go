@@ -3,6 +3,8 @@
 // them all), divergent (no single order explains what was observed) or undecided (with
 // the reason).
 //
+// Most programs need only its types, such as [Verdict]. Start with [github.com/stalemate-io/stalemate.Check].
+//
 // It is a library of pure functions: a History in, a Verdict out. It reads the clock only
 // to keep its time budget, writes nothing and logs nothing.
 //

@@ -1,6 +1,9 @@
 // Package experiment runs experiments: it starts a system, has clients work on it while
 // it breaks things, and judges what the clients saw.
 //
+// You need it only to test real servers from Go. Make an experiment with [New] or [ReadFile], and give it to
+// [github.com/stalemate-io/stalemate.Run].
+//
 // An Experiment is a plain value. Run does all of it, and leaves a run's folder:
 //
 //	x := experiment.New(experiment.Named("kraft"))

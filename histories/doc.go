@@ -1,6 +1,8 @@
 // Package histories represents what the clients of a system saw: the events of a run in
 // the order in which they happened, and the operations built from them.
 //
+// Most programs need only its [Recorder] and its types. Start with [github.com/stalemate-io/stalemate.Check].
+//
 // The format is Jepsen's. A client's operation is two events: an invoke when the client
 // sends it, and a completion when it learns the outcome: ok (it happened), fail (it
 // certainly did not happen) or info (the outcome is unknown; it may still take effect at

@@ -4,6 +4,8 @@
 // system and read path, limits on staleness and outages, and the known anomalies that are
 // allowed for a while, each with a reason and an end date.
 //
+// Most programs do not need it: [github.com/stalemate-io/stalemate.Options] takes the requirements.
+//
 // A policy does not change verdicts. [Policy.Rule] turns a verdict into a Ruling: what was
 // required, whether each requirement was met, and what an allowance excuses. Without a
 // policy file the ruling is based on the verdict's own promises, so every report is made

@@ -5,6 +5,8 @@
 // both. Each system has a folder of its own; protocol is what clients ask systems with
 // brokers.
 //
+// You need it only to add a system in Go. Otherwise start with [github.com/stalemate-io/stalemate.Run].
+//
 // A System describes its settings, the places where it runs, its client operations, the promise
 // of each read path, what to do if a promise is broken, and the faults that are possible in
 // each place. It also starts the system. The running system has the methods that its workload

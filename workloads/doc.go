@@ -1,6 +1,8 @@
 // Package workloads drives a system with concurrent clients and records what
 // each of them saw.
 //
+// Most programs do not need it. Start with [github.com/stalemate-io/stalemate.Run].
+//
 // The load is open-loop: the times at which each client's operations are due are drawn in
 // advance from a Poisson process, whether or not earlier ones have returned. Clients that
 // waited for a slow system before their next request would hide how slow it was

@@ -1,4 +1,6 @@
 // Package cycle finds short cycles in directed graphs.
+//
+// Most programs do not need it. Start with [github.com/stalemate-io/stalemate.Check].
 package cycle
 
 import "github.com/stalemate-io/stalemate/internal/cycle"

@@ -1,6 +1,8 @@
 // Package isolation determines which isolation levels a history of transactions
 // satisfies.
 //
+// Most programs do not need it. Start with [github.com/stalemate-io/stalemate.Check].
+//
 // Transactions append to lists and read them. A list that was read shows the order in
 // which its elements were appended, so almost everything is known: who wrote what a
 // transaction read, and who wrote next. Each of these facts puts one transaction before

@@ -1,6 +1,8 @@
 // Package logs determines what became of the messages in logs, such as Kafka's
 // partitions: which were lost, delivered twice, skipped or delivered in the wrong order.
 //
+// Most programs do not need it. Start with [github.com/stalemate-io/stalemate.Check].
+//
 // Clients send messages to logs and poll them. A log gives each message an offset, and no
 // message is sent to it twice. So every polled message reveals who sent it and its
 // position. Check first finds out which messages were committed, and sorts all messages

@@ -1,6 +1,8 @@
 // Package docker runs the nodes of a system as containers on a Docker engine, on a
 // separate network for each run, and breaks the links between them.
 //
+// Most programs do not need it. Start with [github.com/stalemate-io/stalemate.Run].
+//
 // Each node is two containers. The first, its host, runs this program as a helper. It
 // holds the node's network namespace, with the node's address and its published port, and
 // shapes what the node sends to its peers; it alone has NET_ADMIN. The second is the node

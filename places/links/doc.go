@@ -1,6 +1,8 @@
 // Package links is a network of breakable links between processes on one machine, in
 // user space: no root, no kernel module, the same on every system.
 //
+// Most programs do not need it. Start with [github.com/stalemate-io/stalemate.Run].
+//
 // Every address at which one node reaches another is a proxy that belongs to that
 // ordered pair, so the proxy knows which node dialled, which the loopback device does
 // not show. What flows from one node to the other is a directed link, whichever of

@@ -1,5 +1,7 @@
 // Package clock is the clock of all processes of this machine, and what the clock on the
 // wall showed beside it: servers write times of the wall into their logs.
+//
+// Most programs do not need it. Start with [github.com/stalemate-io/stalemate.Run].
 package clock
 
 import (

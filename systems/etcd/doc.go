@@ -1,6 +1,8 @@
 // Package etcd runs real etcd members, or connects to existing ones, as a system under
 // test.
 //
+// Most programs need it only to choose the system of an experiment. Start with [github.com/stalemate-io/stalemate.Run].
+//
 // Requests go to the HTTP gateway of each member, so that it is known which member
 // answers, and no request is sent twice.
 //

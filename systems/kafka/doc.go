@@ -2,6 +2,8 @@
 // whose controller keeps the metadata in ZooKeeper and pushes it to them, and brokers
 // that read it from a log replicated by a quorum of controllers (KIP-500).
 //
+// Most programs need it only to choose the system of an experiment. Start with [github.com/stalemate-io/stalemate.Run].
+//
 // Every node is a separate process. Between nodes there are proxies, one in front of
 // each node. They use the kernel's tables to find out which process has dialled, so
 // that each directed link can be broken without root. (That needs Linux; elsewhere

@@ -1,6 +1,8 @@
 // Package own is for the user's own system, described by a YAML file: the commands that
 // its nodes run, and a client program in any language.
 //
+// Most programs do not need it: [github.com/stalemate-io/stalemate/experiment.ReadFile] reads such a file:
+//
 //	name: redis
 //	processes:
 //	  r1: redis-server --port ${port} --dir ${dir}

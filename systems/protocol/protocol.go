@@ -2,6 +2,8 @@
 // whichever system it is: who leads a partition, move its leadership, append to
 // it, read from it, create and delete topics. The messages carry the fields of Kafka's requests of the
 // same names that matter here.
+//
+// Most programs do not need it. Start with [github.com/stalemate-io/stalemate.Run].
 package protocol
 
 import (

@@ -1,5 +1,7 @@
 // Package zookeeper runs real ZooKeeper servers and talks to them.
 //
+// Most programs need it only to choose the system of an experiment. Start with [github.com/stalemate-io/stalemate.Run].
+//
 // An Ensemble is one, three or five servers as processes on this machine. Each
 // server's configuration names one of our proxies wherever it names a peer, so every
 // directed link between two servers can be cut or delayed without root (see package

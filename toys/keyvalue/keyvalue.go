@@ -1,7 +1,7 @@
 // Package keyvalue is a small replicated key-value store that speaks HTTP, for trying out
-// experiment files and clients:
+// experiment files and clients.
 //
-// This package serves the stalemate command, and is not meant to be imported.
+// This package serves the stalemate command, and is not meant to be imported. Its requests are:
 //
 //	GET /KEY    returns the value of a key, or 404
 //	PUT /KEY    sets it to the body

@@ -1,5 +1,7 @@
 // Package dockertest is for tests that run containers, which need a Docker engine and
 // the program that make build builds.
+//
+// This package serves stalemate's own tests, and is not meant to be imported.
 package dockertest
 
 import (

@@ -1,5 +1,7 @@
 // Package codec has what is left of Kafka's protocol beside its requests and responses,
 // which package kmsg has: record batches, and the names of errors.
+//
+// Most programs do not need it. Start with [github.com/stalemate-io/stalemate.Run].
 package codec
 
 import (
