@@ -26,7 +26,7 @@ import (
 type logsFlags struct {
 	from, to, grep string
 	nodes          []string
-	all            bool
+	all, messages  bool
 }
 
 func newLogs() *cobra.Command {
@@ -40,9 +40,15 @@ reports use: 0 is when the load began, so the nodes start at negative times.
 
 Two kinds of repeats are folded: the lines that stalemate's own polling and
 reconnecting cause, and the frames of a stack trace that the node has printed
-before. --all prints them too, and --grep searches them.`,
+before. --all prints them too, and --grep searches them.
+
+--messages adds what the nodes sent each other, which a play in go test records.
+Each message is printed when it was sent, with what became of it. One that was
+held or took over 0.1 s is printed again when it was delivered. --node chooses
+the messages from and to a node.`,
 		Example: `  stalemate logs store/latest --from 9.5s --to 10s
-  stalemate logs store/latest --node zk2 --grep 'WARN|ERROR'`,
+  stalemate logs store/latest --node zk2 --grep 'WARN|ERROR'
+  stalemate logs store/latest --messages --grep 'held|dropped'`,
 		Args: arguments(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
 			if err := f.print(c, args[0]); err != nil {
@@ -56,6 +62,7 @@ before. --all prints them too, and --grep searches them.`,
 	c.Flags().StringSliceVar(&f.nodes, "node", nil, "print only the lines of these `nodes`, separated by commas")
 	c.Flags().StringVar(&f.grep, "grep", "", "print only the lines that match this regular `expression`")
 	c.Flags().BoolVar(&f.all, "all", false, "also print repeated probes and stack traces")
+	c.Flags().BoolVar(&f.messages, "messages", false, "also print the messages between nodes")
 	return c
 }
 
@@ -92,18 +99,31 @@ func (f *logsFlags) print(c *cobra.Command, dir string) error {
 	if err != nil {
 		return err
 	}
+	var messages []messageEvent
+	var damage error
+	if f.messages {
+		messages, damage = readMessageEvents(run, dir)
+	}
+	if errors.Is(damage, fs.ErrNotExist) {
+		return fmt.Errorf("%s has no messages: only plays of package inprocess with the seeded runtime record them, and the trials of a hunt do not", dir)
+	}
+	if f.messages && damage == nil && len(messages) == 0 {
+		fmt.Fprintln(c.ErrOrStderr(), "the nodes sent each other no messages")
+	}
 	out := bufio.NewWriter(c.OutOrStdout())
 	nodes := map[string]bool{}
 	folds := !f.all && f.grep == ""
 	var printed, folded int
 	var first, last time.Duration
-	err = serverlog.In(os.DirFS(run.Dir), dir).EachWithFold(func(l serverlog.Line, fold serverlog.Fold) bool {
+	// peer is the other end of a message, or else the node of the line.
+	show := func(l serverlog.Line, peer string, fold serverlog.Fold) bool {
 		if len(nodes) == 0 {
 			first = l.At
 		}
 		last = l.At
 		nodes[l.Node] = true
-		chosen := len(f.nodes) == 0 || slices.Contains(f.nodes, l.Node)
+		nodes[peer] = true
+		chosen := len(f.nodes) == 0 || slices.Contains(f.nodes, l.Node) || slices.Contains(f.nodes, peer)
 		if !chosen || l.At < from || l.At > to || !pattern.MatchString(l.Text) {
 			return true
 		}
@@ -114,11 +134,25 @@ func (f *logsFlags) print(c *cobra.Command, dir string) error {
 		printed++
 		_, failed := fmt.Fprintf(out, "%8.3f %s  %s\n", l.At.Seconds(), inert.Text(l.Node), inert.Text(strings.ReplaceAll(l.Text, "\t", "    ")))
 		return failed == nil
+	}
+	showMessagesBefore := func(at time.Duration) {
+		for ; len(messages) > 0 && messages[0].precedesLine(at); messages = messages[1:] {
+			line, peer := messages[0].line()
+			show(line, peer, serverlog.Unfolded) // out keeps its error
+		}
+	}
+	err = serverlog.In(os.DirFS(run.Dir), dir).EachWithFold(func(l serverlog.Line, fold serverlog.Fold) bool {
+		showMessagesBefore(l.At)
+		return show(l, l.Node, fold)
 	})
 	if errors.Is(err, fs.ErrNotExist) {
-		return withoutMergedLog(run, dir)
+		if !f.messages {
+			return withoutMergedLog(run, dir)
+		}
+		err = nil
 	}
-	if err := errors.Join(err, out.Flush()); err != nil {
+	showMessagesBefore(math.MaxInt64)
+	if err := errors.Join(err, damage, out.Flush()); err != nil {
 		return err
 	}
 	for _, node := range f.nodes {

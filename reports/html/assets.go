@@ -21,8 +21,10 @@ var (
 	eventsScript string
 	//go:embed assets/then.js
 	thenScript string
+	//go:embed assets/messages.js
+	messagesScript string
 	//go:embed assets/main.js
 	mainScript string
 )
 
-var script = "'use strict';\n(() => {\n" + dataScript + lanesScript + storyScript + drawScript + viewScript + eventsScript + thenScript + mainScript + "})();\n"
+var script = "'use strict';\n(() => {\n" + dataScript + lanesScript + storyScript + drawScript + viewScript + eventsScript + thenScript + messagesScript + mainScript + "})();\n"

@@ -28,6 +28,7 @@ type pageView struct {
 	Figure          template.HTML
 	FigureFile      template.URL
 	Outline         []outlineRow
+	Messages        *messagesView
 	Outages         []outage
 	LogNote         string // what the page lacks of the servers' logs
 	Promise         string
@@ -144,6 +145,7 @@ func newPage(in Input, line *checker.Timeline, limit int) (*pageView, error) {
 		p.FigureFile = template.URL("data:image/svg+xml;base64," + base64.StdEncoding.EncodeToString([]byte(figure)))
 		p.Outline = outlines[0]
 	}
+	p.Messages = newMessagesView(p, picture)
 	packed, err := new(columns).pack(map[string]any{"entries": logs.Entries, "leftOut": logs.LeftOut, "outlines": outlines})
 	if err != nil {
 		return nil, err

@@ -29,7 +29,7 @@ type Input struct {
 	Options checker.Options
 	// Info is run.json; nil for a history that does not belong to a run.
 	Info *runs.Info
-	// Files is the folder of the run, from which the page gets the servers' logs. It may be nil.
+	// Files is the folder of the run, from which the page gets the servers' logs and messages. It may be nil.
 	Files fs.FS
 	// Version of the stalemate that writes the report.
 	Version string

@@ -1,33 +1,174 @@
 package bubble
 
 import (
-	"bytes"
+	"bufio"
+	"cmp"
+	"errors"
 	"fmt"
-	"hash/crc32"
-	"io"
 	"os"
 	"path/filepath"
+	"slices"
+	"sync"
 	"time"
 
 	"github.com/stalemate-io/stalemate/experiment/internal/place"
 	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual"
 	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual/memnet"
 	"github.com/stalemate-io/stalemate/experiment/internal/seeded"
+	"github.com/stalemate-io/stalemate/internal/reading/messagelog"
+	"github.com/stalemate-io/stalemate/runs"
 )
 
-// messagesFile has a line for each message that a node has sent. Trials of a search do not write it.
-const messagesFile = "messages.txt"
+// messageRecorder writes the messages of a play. A fatal error ends the worker without warning, so each change
+// goes to the file at once. The user's function for labels might disturb the nodes, so it is called only at the end.
+//
+// A play must be the same run as its trial. So the recorder starts no goroutine and no timer, and never waits.
+type messageRecorder struct {
+	dir   string
+	label func([]byte) string // may be nil
+	// began is when the network did.
+	began time.Time
 
-// messageLister returns an observer of the network that writes the lines of messagesFile.
-func messageLister(w io.Writer) func(from, to memnet.Addr, data []byte) {
-	began := time.Now()
-	return func(from, to memnet.Addr, data []byte) {
-		fmt.Fprintf(w, "%v after the start, %s sent %s %d bytes with the checksum %08x\n", seeded.Now().Sub(began), from, to, len(data), crc32.ChecksumIEEE(data))
+	mu       sync.Mutex
+	messages []*recordedMessage
+	// Those from firstWithData on have their data, which is dataSize bytes in all.
+	firstWithData, dataSize int
+	// zero is when the history began, on the network's clock. It is 0 until that is known.
+	zero time.Duration
+	// infoSize is that of run.json when it was last read.
+	infoSize int64
+	file     *os.File // nil after the end
+	line     []byte
+	err      error
+}
+
+type recordedMessage struct {
+	messagelog.Message
+	data []byte
+}
+
+// mostLabelled is how many bytes of the latest messages are kept for their labels.
+const mostLabelled = 256 << 20
+
+// recordMessages returns what records the messages of the run in a folder. save is called when the run ends.
+func recordMessages(dir string, store *virtual.Store, _ place.Needs) (observer memnet.Observer, save func() error) {
+	r := &messageRecorder{dir: dir, label: store.Label, began: seeded.Now()}
+	r.outsideOfNodes(r.rewrite)
+	observer = func(m messagelog.Message, data []byte) {
+		r.outsideOfNodes(func() error { return r.record(m, data) })
+	}
+	return observer, func() error {
+		r.outsideOfNodes(r.finish)
+		return r.err
 	}
 }
 
-// recordMessages returns what records the messages of the run in a folder. save is called when the run ends.
-func recordMessages(dir string, _ *virtual.Store, _ place.Needs) (observer memnet.Observer, save func() error) {
-	list := new(bytes.Buffer)
-	return messageLister(list), func() error { return os.WriteFile(filepath.Join(dir, messagesFile), list.Bytes(), 0o666) }
+// outsideOfNodes calls f so that no fault reaches its files, and it does not move the clock. It keeps the first error.
+func (r *messageRecorder) outsideOfNodes(f func() error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	seeded.AsKernel(func() { r.err = cmp.Or(r.err, f()) })
+}
+
+func (r *messageRecorder) record(m messagelog.Message, data []byte) error {
+	if r.file == nil {
+		return nil
+	}
+	if m.Number > len(r.messages) {
+		r.add(data)
+	}
+	kept := r.messages[m.Number-1]
+	m.Text = kept.Text
+	kept.Message = m
+	if r.learnZero() {
+		return r.rewrite()
+	}
+	r.line = m.Append(r.line[:0], r.zero)
+	_, err := r.file.Write(r.line)
+	return err
+}
+
+func (r *messageRecorder) add(data []byte) {
+	m := &recordedMessage{Message: messagelog.Message{Text: messagelog.TextOf(data)}}
+	r.messages = append(r.messages, m)
+	if r.label == nil {
+		return
+	}
+	m.data = data
+	for r.dataSize += len(data); r.dataSize > mostLabelled; r.firstWithData++ {
+		oldest := r.messages[r.firstWithData]
+		r.dataSize -= len(oldest.data)
+		oldest.data = nil
+	}
+}
+
+// learnZero reports whether the history has begun since the last call, as run.json tells.
+func (r *messageRecorder) learnZero() bool {
+	if r.zero != 0 {
+		return false
+	}
+	info, err := os.Stat(filepath.Join(r.dir, runs.InfoFile))
+	if err != nil || info.Size() == r.infoSize {
+		return false
+	}
+	r.infoSize = info.Size()
+	run, err := runs.Open(r.dir)
+	if err != nil || run.Info.HistoryBegan.IsZero() {
+		return false
+	}
+	r.zero = run.Info.HistoryBegan.Sub(r.began)
+	return true
+}
+
+// rewrite replaces the file by one with a line for each message, and leaves it open.
+func (r *messageRecorder) rewrite() error {
+	name := filepath.Join(r.dir, messagelog.File)
+	file, err := os.Create(name + ".new")
+	if err != nil {
+		return err
+	}
+	if r.file != nil {
+		_ = r.file.Close() // it is replaced
+	}
+	r.file = file
+	out := bufio.NewWriterSize(file, 64<<10)
+	_, _ = out.WriteString(messagelog.Header) // it keeps its error
+	for _, m := range r.messages {
+		_, _ = out.Write(m.Append(out.AvailableBuffer(), r.zero))
+	}
+	if err := out.Flush(); err != nil {
+		return err
+	}
+	return os.Rename(file.Name(), name)
+}
+
+func (r *messageRecorder) finish() error {
+	if r.file == nil {
+		return nil
+	}
+	r.learnZero()
+	end := seeded.Now().Sub(r.began)
+	for _, m := range r.messages {
+		byCrash := m.DroppedBy == messagelog.SenderCrash || m.DroppedBy == messagelog.ReceiverCrash
+		if byCrash && m.Ended >= end { // the nodes were stopped because the run is over
+			m.Fate = messagelog.Undelivered
+			m.DroppedBy = ""
+		}
+		if m.data != nil {
+			m.Text = cmp.Or(messagelog.OneLine(r.labelOf(m)), m.Text)
+		}
+	}
+	err := r.rewrite()
+	err = errors.Join(err, r.file.Close())
+	r.file = nil
+	return err
+}
+
+func (r *messageRecorder) labelOf(m *recordedMessage) (label string) {
+	defer func() {
+		if value := recover(); value != nil {
+			label = fmt.Sprintf("(Label panicked: %v) %s", value, m.Content())
+		}
+	}()
+	return r.label(slices.Clip(slices.Clone(m.data))) // a duplicate has the same data
 }

@@ -1,6 +1,7 @@
 package bubble
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -8,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/stalemate-io/stalemate/internal/reading/messagelog"
 	"github.com/stalemate-io/stalemate/runs"
 )
 
@@ -17,7 +19,10 @@ import (
 // returns "" if they are the same.
 func ComparePlays(firstDir, secondDir string) (string, error) {
 	var differences []string
-	for _, name := range []string{messagesFile, runs.ServersFile, runs.HistoryFile} {
+	if difference := compareMessages(firstDir, secondDir); difference != "" {
+		differences = append(differences, difference)
+	}
+	for _, name := range []string{runs.ServersFile, runs.HistoryFile} {
 		first, err := readIfPresent(filepath.Join(firstDir, name))
 		second, other := readIfPresent(filepath.Join(secondDir, name))
 		if err = errors.Join(err, other); err != nil {
@@ -28,6 +33,35 @@ func ComparePlays(firstDir, secondDir string) (string, error) {
 		}
 	}
 	return strings.Join(differences, "\n"), nil
+}
+
+// compareMessages returns the first message that differs, or "". Labels do not count, since they are no part of a run.
+func compareMessages(firstDir, secondDir string) string {
+	first, err := messagelog.Read(os.DirFS(firstDir), "")
+	second, other := messagelog.Read(os.DirFS(secondDir), "")
+	if err = cmp.Or(err, other); err != nil {
+		return "The messages of the plays cannot be compared: " + err.Error()
+	}
+	same := 0
+	for same < min(len(first), len(second)) && withoutText(first[same]) == withoutText(second[same]) {
+		same++
+	}
+	if same == max(len(first), len(second)) {
+		return ""
+	}
+	describe := func(all []messagelog.Message) string {
+		if same == len(all) {
+			return "(the end)"
+		}
+		m := all[same]
+		return fmt.Sprintf("at %.6f s, %s sent %s %s (%s, checksum %x, %s)", m.Sent.Seconds(), m.From, m.To, m.Content(), m.Service(), m.Checksum, m.Journey())
+	}
+	return fmt.Sprintf("%s, message %d\n  first   %s\n  second  %s", messagelog.File, same+1, describe(first), describe(second))
+}
+
+func withoutText(m messagelog.Message) messagelog.Message {
+	m.Text = ""
+	return m
 }
 
 func readIfPresent(name string) (string, error) {

@@ -29,8 +29,8 @@ type Conn struct {
 // newConnection returns the ends of a connection on two links.
 func newConnection(there, back *link, from, to netip.AddrPort) (near, far *Conn) {
 	n := there.from.network
-	out := &pipe{network: n, link: there, resetAt: never}
-	in := &pipe{network: n, link: back, resetAt: never, back: out}
+	out := &pipe{network: n, link: there, port: to.Port(), resetAt: never}
+	in := &pipe{network: n, link: back, port: to.Port(), resetAt: never, back: out}
 	out.back = in
 	near = &Conn{network: n, in: in, out: out, local: from, remote: to, readDeadline: never, writeDeadline: never}
 	far = &Conn{network: n, in: out, out: in, local: to, remote: from, readDeadline: never, writeDeadline: never}
@@ -149,9 +149,7 @@ func (c *Conn) tryWrite(b []byte) (full bool, err error) {
 		c.in.resetIn(n.drawArrival(c.in.link))
 	}
 	c.trap = nil
-	data := slices.Clone(b)
-	n.noteSent(c.out.link, data)
-	c.out.write(data)
+	c.out.write(slices.Clone(b))
 	return false, nil
 }
 
@@ -184,6 +182,9 @@ func (c *Conn) close() {
 	c.closed = true
 	c.sockets.conns = slices.DeleteFunc(c.sockets.conns, func(other *Conn) bool { return other == c })
 	c.in.unread = true
+	for _, s := range c.in.sent {
+		s.trace.unwanted(c.network.now())
+	}
 	c.in.sent = nil
 	c.in.size = 0
 	c.in.alarm.ring()

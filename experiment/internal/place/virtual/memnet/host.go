@@ -4,14 +4,17 @@ import (
 	"net/netip"
 	"slices"
 	"time"
+
+	"github.com/stalemate-io/stalemate/internal/reading/messagelog"
 )
 
 // Host is the machine of a node. It outlasts the starts of that node.
 type Host struct {
-	network *Network
-	addr    Addr
-	ip      netip.Addr
-	sockets *Sockets // nil while it is down
+	network  *Network
+	addr     Addr
+	ip       netip.Addr
+	sockets  *Sockets // nil while it is down
+	bootedAt time.Duration
 	// frozen counts the reasons for which it neither sends nor receives.
 	frozen int
 	// instantMessages is how many to itself may take no time at wokeAt.
@@ -52,6 +55,7 @@ func (h *Host) Boot() *Sockets {
 	s.listener = s.newListener(binding{protocol: tcp})
 	s.packets = s.newPacketConn(binding{protocol: udp})
 	h.sockets = s
+	h.bootedAt = n.now()
 	h.endBlackout()
 	return s
 }
@@ -72,13 +76,16 @@ func (s *Sockets) Crash() {
 func (s *Sockets) loseSomeOutput() {
 	for _, c := range s.conns {
 		if s.host.frozen > 0 || s.host.network.rng.IntN(2) == 0 {
-			c.out.dropUnarrived()
+			c.out.dropUnarrived(messagelog.SenderCrash)
 		}
 	}
 }
 
 func (s *Sockets) closeAll() {
 	s.host.sockets = nil
+	for _, p := range s.host.outbox {
+		p.trace.dropped(messagelog.SenderCrash)
+	}
 	s.host.outbox = nil
 	for _, l := range s.listeners {
 		l.close()

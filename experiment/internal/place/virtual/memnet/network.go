@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/experiment/internal/seeded"
+	"github.com/stalemate-io/stalemate/internal/reading/messagelog"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -47,12 +48,10 @@ type Network struct {
 	links      map[systems.Link]*link
 	// blocked are the pipes that hold something back.
 	blocked []*pipe
-	// observer may be nil.
+	// observer may be nil. traced counts the messages of which it was told.
 	observer Observer
+	traced   int
 }
-
-// Observer is told of each message that is sent.
-type Observer func(from, to Addr, data []byte)
 
 // link carries what one host sends to another, or to itself.
 type link struct {
@@ -91,15 +90,6 @@ func (n *Network) Host(name string) *Host { return n.hosts[name] }
 
 func (h *Host) linkTo(other *Host) *link {
 	return h.network.links[systems.Link{From: string(h.addr), To: string(other.addr)}]
-}
-
-// Observe has a function called with each message that is sent. It must be called before any host is up.
-func (n *Network) Observe(observer Observer) { n.observer = observer }
-
-func (n *Network) noteSent(l *link, data []byte) {
-	if n.observer != nil {
-		n.observer(l.from.addr, l.to.addr, data)
-	}
 }
 
 // SetTroubled switches late messages and lost packets on or off.
@@ -207,6 +197,7 @@ func (n *Network) Reset(a, b string) (count int, err error) {
 
 // hold keeps messages back until it is released.
 type hold struct {
+	cause    messagelog.Cause
 	released bool
 	caught   int
 	packets  []packet
@@ -218,7 +209,7 @@ const mostHeldPackets = 3
 // Hold implements systems.Connections. It catches the next message on each open connection, and the next
 // few packets.
 func (n *Network) Hold(from, to string) (held func() int, release func(), err error) {
-	h := new(hold)
+	h := &hold{cause: messagelog.Hold}
 	err = n.changeLink(from, to, func(l *link) {
 		l.hold = h
 		for _, c := range l.from.connsTo(l.to) {

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"sort"
 	"time"
+
+	"github.com/stalemate-io/stalemate/internal/reading/messagelog"
 )
 
 // packet is a message that may be lost, and may overtake others.
@@ -17,6 +19,7 @@ type packet struct {
 	to     binding
 	data   []byte
 	due    time.Duration
+	trace  *trace
 }
 
 // frozenPacket is a packet of a frozen host.
@@ -32,11 +35,13 @@ const mostQueued = 4096
 func (n *Network) send(l *link, p packet) {
 	n.hadPackets = true
 	switch h := l.hold; {
+	case l.from.frozen > 0 && len(l.from.outbox) >= mostQueued:
+		p.trace.dropped(messagelog.FullQueue)
 	case l.from.frozen > 0:
-		if len(l.from.outbox) < mostQueued {
-			l.from.outbox = append(l.from.outbox, frozenPacket{l, p})
-		}
+		p.trace.held(messagelog.SenderPause)
+		l.from.outbox = append(l.from.outbox, frozenPacket{l, p})
 	case h != nil && !h.released && len(h.packets) < mostHeldPackets:
+		p.trace.held(h.cause)
 		h.caught++
 		h.packets = append(h.packets, p)
 	default:
@@ -55,11 +60,17 @@ func (n *Network) transmit(l *link, p packet) {
 	l.countMessage()
 	troubled := n.troubled && l.from != l.to
 	lost := troubled && n.rng.Float64() < n.conditions.Loss
-	if l.cut || lost {
+	if l.cut {
+		p.trace.dropped(messagelog.Partition)
+		return
+	}
+	if lost {
+		p.trace.dropped(messagelog.Loss)
 		return
 	}
 	n.enqueue(l, p)
 	if share := n.conditions.Duplicates; troubled && share > 0 && n.rng.Float64() < share {
+		p.trace = p.trace.duplicated()
 		n.enqueue(l, p)
 	}
 }
@@ -69,9 +80,11 @@ func (n *Network) enqueue(l *link, p packet) {
 	to := l.to
 	inbox := to.inboxes[p.to]
 	if len(inbox) >= mostQueued {
+		p.trace.dropped(messagelog.FullQueue)
 		return
 	}
 	p.due = n.drawArrival(l)
+	p.trace.underWay(p.due)
 	place := sort.Search(len(inbox), func(i int) bool { return inbox[i].due > p.due })
 	to.inboxes[p.to] = slices.Insert(inbox, place, p)
 	if to.sockets != nil && to.sockets.packetConns[p.to] != nil {
@@ -107,7 +120,11 @@ func (s *Sockets) ListenPacket(address netip.AddrPort) (*PacketConn, error) {
 func (s *Sockets) newPacketConn(b binding) *PacketConn {
 	h := s.host
 	now := h.network.now()
-	h.inboxes[b] = slices.DeleteFunc(h.inboxes[b], func(p packet) bool { return p.due <= now })
+	for len(h.inboxes[b]) > 0 && h.inboxes[b][0].due <= now {
+		p := h.inboxes[b][0]
+		p.trace.unwanted(p.due)
+		h.inboxes[b] = h.inboxes[b][1:]
+	}
 	s.packetConns[b] = &PacketConn{sockets: s, host: h, binding: b, readDeadline: never}
 	return s.packetConns[b]
 }
@@ -150,6 +167,7 @@ func (c *PacketConn) receive() (packet, error) {
 	}
 	p := h.inboxes[c.binding][0]
 	h.inboxes[c.binding] = slices.Delete(h.inboxes[c.binding], 0, 1)
+	p.trace.delivered()
 	return p, nil
 }
 
@@ -209,7 +227,7 @@ func (c *PacketConn) Send(b []byte, to netip.AddrPort) error {
 	}
 	p := packet{from: c.host.addr, source: c.Source(to), data: slices.Clone(b)}
 	p.to, _ = l.to.bindingFor(udp, to)
-	n.noteSent(l, p.data)
+	p.trace = n.traceSent(l, "udp", to.Port(), p.data)
 	n.send(l, p)
 	return nil
 }

@@ -2,14 +2,18 @@ package memnet
 
 import (
 	"slices"
+	"sort"
 	"time"
+
+	"github.com/stalemate-io/stalemate/internal/reading/messagelog"
 )
 
 // pipe is one direction of a connection.
 type pipe struct {
 	network *Network
 	link    *link
-	back    *pipe // the other direction
+	back    *pipe  // the other direction
+	port    uint16 // that was dialled
 
 	// sent are under way or have arrived, and waiting are held back by the sender's side.
 	sent, waiting []segment
@@ -29,15 +33,24 @@ type pipe struct {
 
 // segment is what one call has written. Without data, it is the end of the stream.
 type segment struct {
-	data []byte
-	due  time.Duration
+	data  []byte
+	due   time.Duration
+	trace *trace
 }
 
-func (p *pipe) isBlocked() bool {
-	if p.unaccepted != nil && p.back.link.cut { // a handshake needs both directions
-		return true
+func (p *pipe) isBlocked() bool { return p.blockedBy() != "" }
+
+// blockedBy returns what keeps the pipe from sending, or "".
+func (p *pipe) blockedBy() messagelog.Cause {
+	switch {
+	case p.link.cut, p.unaccepted != nil && p.back.link.cut: // a handshake needs both directions
+		return messagelog.Partition
+	case p.link.from.frozen > 0:
+		return messagelog.SenderPause
+	case p.holdInForce() != nil:
+		return p.hold.cause
 	}
-	return p.link.cut || p.link.from.frozen > 0 || p.holdInForce() != nil
+	return ""
 }
 
 // holdInForce returns the pipe's hold unless that has been released, or nil.
@@ -60,8 +73,10 @@ func (p *pipe) waitForHeal() {
 func (p *pipe) write(data []byte) {
 	p.link.countMessage()
 	p.size += len(data)
-	p.waiting = append(p.waiting, segment{data: data})
-	if p.isBlocked() {
+	s := segment{data: data, trace: p.network.traceSent(p.link, "tcp", p.port, data)}
+	p.waiting = append(p.waiting, s)
+	if cause := p.blockedBy(); cause != "" {
+		s.trace.held(cause)
 		p.waitForHeal()
 	} else if !p.isListed {
 		p.sendWaiting()
@@ -82,11 +97,13 @@ func (p *pipe) sendWaiting() {
 		if p.unread {
 			p.size -= len(s.data)
 			p.back.resetIn(s.due)
+			s.trace.unwanted(s.due)
 			continue
 		}
 		if last := len(p.sent) - 1; last >= 0 {
 			s.due = max(s.due, p.sent[last].due)
 		}
+		s.trace.underWay(s.due)
 		p.sent = append(p.sent, s)
 		p.alarm.ringAt(n.now(), s.due)
 	}
@@ -107,18 +124,22 @@ func (p *pipe) resetIn(at time.Duration) {
 
 // reset breaks the pipe now.
 func (p *pipe) reset() {
-	p.dropUnarrived()
+	p.dropUnarrived(messagelog.Reset)
 	p.resetAt = min(p.resetAt, p.network.now())
 	p.alarm.ring()
 }
 
 // dropUnarrived loses all that has not arrived yet, unless a hold has it.
-func (p *pipe) dropUnarrived() {
+func (p *pipe) dropUnarrived(cause messagelog.Cause) {
 	if p.hold != nil {
 		return
 	}
+	arrived := sort.Search(len(p.sent), func(i int) bool { return p.sent[i].due > p.network.now() })
+	for _, s := range slices.Concat(p.sent[arrived:], p.waiting) {
+		s.trace.dropped(cause)
+	}
 	p.waiting = nil
-	p.sent = slices.DeleteFunc(p.sent, func(s segment) bool { return s.due > p.network.now() })
+	p.sent = p.sent[:arrived]
 	p.size = 0
 	for _, s := range p.sent {
 		p.size += len(s.data)
@@ -132,6 +153,7 @@ func (p *pipe) read(b []byte, now time.Duration) (n int, ended bool) {
 		if head.data == nil {
 			return n, n == 0
 		}
+		head.trace.delivered()
 		copied := copy(b[n:], head.data)
 		n += copied
 		p.size -= copied

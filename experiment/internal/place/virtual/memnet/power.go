@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"time"
+
+	"github.com/stalemate-io/stalemate/internal/reading/messagelog"
 )
 
 // A machine without power sends nothing, so its peers keep their ends of its connections. They learn of the
@@ -26,7 +28,7 @@ func (s *Sockets) LosePower() {
 	if s.host.sockets != s {
 		return
 	}
-	b := new(blackout)
+	b := &blackout{untilBoot: hold{cause: messagelog.PowerLoss}, untilProbe: hold{cause: messagelog.PowerLoss}}
 	s.host.blackout = b
 	s.loseSomeOutput()
 	for _, c := range s.conns {

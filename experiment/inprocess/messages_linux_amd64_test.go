@@ -1,0 +1,106 @@
+package inprocess_test
+
+import (
+	"context"
+	"fmt"
+	"log"
+	"math/rand"
+	"net"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/stalemate-io/stalemate/experiment/inprocess"
+	"github.com/stalemate-io/stalemate/experiment/internal/bubble"
+	"github.com/stalemate-io/stalemate/internal/reading/messagelog"
+	"github.com/stalemate-io/stalemate/internal/testreports"
+)
+
+// pinging returns a store whose node n2 sends n1 a numbered ping each second. n1 logs it, and then calls a function.
+func pinging(t *testing.T, received func(ping string)) inprocess.Cluster[*primary] {
+	return withHabit(t, func(_ context.Context, n *inprocess.Node) {
+		go func() {
+			for i := 0; n.Name == "n2"; i++ {
+				time.Sleep(time.Second)
+				fmt.Fprint(must(net.Dial("udp", "n1:9")), "ping ", i)
+			}
+			socket := must(net.ListenPacket("udp", ":9"))
+			for b := make([]byte, 100); ; {
+				size, _, err := socket.ReadFrom(b)
+				check(err == nil, err)
+				fmt.Println(string(b[:size]), rand.Int(), time.Now().UnixNano())
+				received(string(b[:size]))
+			}
+		}()
+	})
+}
+
+// expectDeliveredWhenLogged checks that the ping with a label is on the clock of the logs.
+func expectDeliveredWhenLogged(t *testing.T, dir, label, ping string) {
+	t.Helper()
+	all := must(messagelog.Read(os.DirFS(dir), dir))
+	i := slices.IndexFunc(all, func(m messagelog.Message) bool { return m.Text == label })
+	if i < 0 {
+		t.Fatalf("none of %d messages is %q", len(all), label)
+	}
+	m := all[i]
+	line := fmt.Sprintf("\n%.3f\tn1\t\t%s ", m.Ended.Seconds(), ping)
+	if logged := fileOfRun(dir, "servers.tsv"); m.From != "n2" || m.Service() != "udp/9" || !strings.Contains(logged, line) {
+		t.Errorf("%+v does not fit\n%s", m, logged)
+	}
+}
+
+func TestLabelsDoNotChangeARun(t *testing.T) {
+	c := pinging(t, func(string) {})
+	plain := c.Run(t, "pause-node").Dir
+	c.Label = func(data []byte) string {
+		defer clear(data)
+		log.Print(rand.Int(), time.Now())
+		check(strings.HasPrefix(string(data), "ping"), "no ping")
+		return "a\n" + string(data)
+	}
+	labelled := c.Run(t, "pause-node")
+	if difference := must(bubble.ComparePlays(plain, labelled.Dir)); difference != "" {
+		t.Error(difference)
+	}
+	expectDeliveredWhenLogged(t, plain, "ping 9", "ping 9")
+	expectDeliveredWhenLogged(t, labelled.Dir, "a ping 9", "ping 9")
+	var page strings.Builder
+	if err := labelled.WriteReport(&page); err != nil || !strings.Contains(page.String(), "(Label panicked: unexpected: no ping)") {
+		t.Errorf("the report lacks the panic of Label: %v", err)
+	}
+	if must(bubble.ComparePlays(t.TempDir(), t.TempDir())) == "" {
+		t.Error("two plays without messages count as the same")
+	}
+}
+
+func TestAFindingHasTheMessageThatEndedANode(t *testing.T) {
+	for name, end := range map[string]struct {
+		do    func()
+		label string
+	}{
+		"panic":       {func() { panic("bad ping") }, "PING 9"},
+		"fatal error": {new(sync.Mutex).Unlock, "ping 9"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Setenv(testreports.Variable, t.TempDir())
+			c := pinging(t, func(ping string) {
+				if ping == "ping 9" {
+					end.do()
+				}
+			})
+			c.Settings = map[string]string{"rate": "5", "keys": "1", "loss": "0"}
+			c.Faults = "pause-node"
+			c.Label = func(data []byte) string { return strings.ToUpper(string(data)) }
+			o := c.Search(t, time.Minute)
+			if len(o.Findings) == 0 {
+				t.Fatal(o.Summary)
+			}
+			t.Log(o.Findings[0].Text)
+			expectDeliveredWhenLogged(t, o.Findings[0].Dir, end.label, "ping 9")
+		})
+	}
+}

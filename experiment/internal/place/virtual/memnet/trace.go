@@ -1,0 +1,113 @@
+package memnet
+
+import (
+	"hash/crc32"
+	"time"
+
+	"github.com/stalemate-io/stalemate/internal/reading/messagelog"
+)
+
+// Observer is told of each message between two hosts when it is sent, and again whenever something happens to it.
+// Times count from New, and the message has no Text. The observer may keep the data, but must not change it. It is
+// called with the network's lock held.
+type Observer func(m messagelog.Message, data []byte)
+
+// Observe sets the observer. It must be called before any host is up.
+func (n *Network) Observe(observer Observer) { n.observer = observer }
+
+// trace follows a message for the observer. It is nil if nobody is told, and its methods then do nothing.
+type trace struct {
+	messagelog.Message
+	data     []byte
+	receiver *Host
+	// due is when it reaches the receiver's host.
+	due time.Duration
+}
+
+func (n *Network) traceSent(l *link, protocol string, port uint16, data []byte) *trace {
+	if n.observer == nil || l.from == l.to || data == nil {
+		return nil
+	}
+	return n.beginTrace(trace{data: data, receiver: l.to, due: never, Message: messagelog.Message{
+		From: string(l.from.addr), To: string(l.to.addr), Protocol: protocol, Port: port,
+		Size: len(data), Checksum: crc32.ChecksumIEEE(data), Sent: n.now(),
+	}})
+}
+
+func (n *Network) beginTrace(t trace) *trace {
+	n.traced++
+	t.Number = n.traced
+	t.Fate = messagelog.Undelivered
+	t.report()
+	return &t
+}
+
+func (t *trace) report() { t.receiver.network.observer(t.Message, t.data) }
+
+// duplicated returns the trace of a copy.
+func (t *trace) duplicated() *trace {
+	if t == nil {
+		return nil
+	}
+	second := *t
+	second.CopyOf = t.Number
+	second.DroppedBy = ""
+	return t.receiver.network.beginTrace(second)
+}
+
+func (t *trace) held(by messagelog.Cause) {
+	if t != nil && t.HeldBy == "" {
+		t.HeldBy = by
+		t.report()
+	}
+}
+
+// underWay notes when the message is due. If its receiver is frozen, it counts as held until end knows better.
+func (t *trace) underWay(due time.Duration) {
+	if t == nil {
+		return
+	}
+	t.due = due
+	if t.receiver.frozen > 0 {
+		t.held(messagelog.ReceiverPause)
+	}
+}
+
+func (t *trace) delivered() {
+	if t != nil {
+		t.end(messagelog.Delivered, "", t.receiver.network.now())
+	}
+}
+
+func (t *trace) dropped(by messagelog.Cause) {
+	if t != nil {
+		t.end(messagelog.Dropped, by, t.receiver.network.now())
+	}
+}
+
+// unwanted drops a message, at a time, because no socket is there to take it.
+func (t *trace) unwanted(at time.Duration) {
+	switch {
+	case t == nil:
+	case t.receiver.sockets == nil, at < t.receiver.bootedAt:
+		t.end(messagelog.Dropped, messagelog.ReceiverCrash, at)
+	default:
+		t.end(messagelog.Dropped, messagelog.ClosedSocket, at)
+	}
+}
+
+func (t *trace) end(fate messagelog.Fate, by messagelog.Cause, at time.Duration) {
+	if t.Fate != messagelog.Undelivered {
+		return
+	}
+	if t.HeldBy == messagelog.ReceiverPause {
+		t.HeldBy = ""
+	}
+	if h := t.receiver; t.HeldBy == "" && t.due < at && (h.frozen > 0 || t.due < h.wokeAt) {
+		t.HeldBy = messagelog.ReceiverPause
+	}
+	t.Fate = fate
+	t.DroppedBy = by
+	t.Ended = at
+	t.report()
+}

@@ -1,0 +1,250 @@
+package html
+
+import (
+	"fmt"
+	"image"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/internal/inert"
+	"github.com/stalemate-io/stalemate/internal/reading/messagelog"
+)
+
+// messagesFigure draws messages as arrows between the lanes of nodes, on the axis of the incident's picture. The
+// incident may be nil.
+type messagesFigure struct {
+	incidentFigure
+	// lanes has the height of each node's line.
+	lanes map[string]float64
+	// captions has the places that texts have taken.
+	captions []image.Rectangle
+}
+
+// The measures of the picture, in pixels.
+const (
+	messageLanesApart = 124
+	// stubLength is how far a message gets that is held or dropped.
+	stubLength = 22
+	// repeatsApart is the least distance between two arrows of a series.
+	repeatsApart = 14
+	mostArrows   = 1200
+)
+
+// messageLook tells fates apart by line and end, and by colour too.
+type messageLook struct{ class, name, color, dashes string }
+
+var (
+	deliveredLook   = messageLook{"delivered", "delivered", leaderColor, "none"}
+	heldLook        = messageLook{"held", "held", lagTextColor, "5 3"}
+	droppedLook     = messageLook{"dropped", "dropped", divergenceColor, "1.5 2.5"}
+	undeliveredLook = messageLook{"undelivered", "never delivered", softColor, "none"}
+)
+
+func lookOf(m *messagelog.Message) messageLook {
+	switch {
+	case m.HeldBy != "":
+		return heldLook
+	case m.Fate == messagelog.Dropped:
+		return droppedLook
+	case m.Fate == messagelog.Undelivered:
+		return undeliveredLook
+	}
+	return deliveredLook
+}
+
+func (f *messagesFigure) draw(series []messageSeries, title string) string {
+	top := 12.0
+	firstLane := top + 20
+	var nodes []string
+	for _, s := range series {
+		nodes = append(nodes, s[0].From, s[0].To)
+	}
+	slices.Sort(nodes)
+	if f.incident != nil {
+		top = 44
+		firstLane = top + captionHeight + 16
+		f.collectReads()
+		nodes = slices.Concat(f.nodes, nodes) // in the order of the incident's picture
+	}
+	f.lanes = map[string]float64{}
+	f.nodes = nil
+	bottom := firstLane
+	for _, node := range nodes {
+		if node != "" && !slices.Contains(f.nodes, node) {
+			f.lanes[node] = firstLane + float64(len(f.nodes))*messageLanesApart
+			f.nodes = append(f.nodes, node)
+			bottom = f.lanes[node] + 20
+		}
+	}
+	f.drawAxis(top, bottom)
+	for _, node := range f.nodes {
+		f.drawNodeLine(node)
+	}
+	if f.incident != nil {
+		f.drawMoments(20, bottom)
+	}
+	for i, s := range series {
+		f.inSeries(i+1, func() { f.drawSeries(s, mostArrows/len(series)) })
+	}
+	for i, s := range series {
+		f.inSeries(i+1, func() { f.drawCaption(s, i+1) })
+	}
+	f.drawLooks(bottom + 40)
+	return f.document(figureWidth, bottom+56, title)
+}
+
+// inSeries groups what is drawn, so that the script can relate it to a row of the list.
+func (f *messagesFigure) inSeries(number int, draw func()) {
+	fmt.Fprintf(f, `<g data-series="%d">`, number)
+	draw()
+	f.WriteString("</g>\n")
+}
+
+// drawNodeLine draws the line of a node with its faults, and above that of the incident's node its wrong reads.
+func (f *messagesFigure) drawNodeLine(node string) {
+	y := f.lanes[node]
+	for i := range f.line.Faults {
+		fault := &f.line.Faults[i]
+		if from, to := f.window(fault); slices.Contains(fault.Targets, node) && to >= f.ViewFrom && from <= f.ViewTo {
+			f.rect(f.x(from), y-16, max(f.x(to)-f.x(from), 1.5), 32, faultColor)
+		}
+	}
+	if f.incident != nil && node == f.incident.Node {
+		f.drawWrongSpan(y-captionHeight-14, y)
+		f.drawReads(slices.DeleteFunc(f.reads[node], func(i int32) bool { return f.markOf(i) < staleMark }), y-8)
+	}
+	f.rect(figureLeft, y-0.75, figureRight-figureLeft, 1.5, inkColor)
+	f.svg.text(figureMargin, y+4, nameStyle, nameStyle.cutToWidth(node, figureLeft-figureMargin))
+}
+
+// drawSeries draws the first message boldly, and faintly those of the others for which there is room.
+func (f *messagesFigure) drawSeries(s messageSeries, most int) {
+	span := f.x(inMicroseconds(s.last().Sent)) - f.x(inMicroseconds(s[0].Sent))
+	free := 0.0
+	for i, m := range s {
+		if x := f.x(inMicroseconds(m.Sent)); x >= free {
+			f.drawMessage(m, i == 0)
+			free = x + max(repeatsApart, span/float64(most))
+		}
+	}
+}
+
+type figurePoint struct{ x, y float64 }
+
+func (f *messagesFigure) drawMessage(m *messagelog.Message, isFirst bool) {
+	look := lookOf(m)
+	from := figurePoint{f.x(inMicroseconds(m.Sent)), f.lanes[m.From]}
+	to := figurePoint{f.x(inMicroseconds(m.Ended)), f.lanes[m.To]}
+	// Stubs towards farther lanes are longer, so that they do not hide the others.
+	stop := figurePoint{from.x, from.y + math.Copysign(stubLength-8, to.y-from.y) + 8*(to.y-from.y)/messageLanesApart}
+	weight := `stroke-width="1.7"`
+	if !isFirst && look == deliveredLook {
+		weight = `opacity=".25"`
+	} else if !isFirst {
+		weight = `opacity=".75"`
+	}
+	fmt.Fprintf(f, `<g class="%s" stroke="%s" fill="none" %s><title>%s</title>`, look.class, look.color, weight, inert.XML(describeMessage(m)))
+	defer f.WriteString("</g>\n")
+	ends := m.Fate != messagelog.Undelivered && f.shows(inMicroseconds(m.Ended))
+	if look == deliveredLook && !ends { // it leaves the picture on its way
+		to.y = from.y + (to.y-from.y)*(f.ViewTo-inMicroseconds(m.Sent))/inMicroseconds(m.Ended-m.Sent)
+		f.drawPath(look, from, to)
+		return
+	}
+	if look == deliveredLook {
+		stop = to
+	}
+	f.drawPath(look, from, stop)
+	f.drawEnd(look, from, stop)
+	if look != heldLook || !isFirst {
+		return
+	}
+	released := figurePoint{to.x, stop.y}
+	switch {
+	case !ends:
+		f.drawPath(look, stop, figurePoint{figureRight, stop.y})
+	case m.Fate == messagelog.Dropped:
+		f.drawPath(look, stop, released)
+		f.drawEnd(droppedLook, stop, released)
+	default:
+		f.drawPath(look, stop, released, to)
+		f.drawEnd(deliveredLook, released, to)
+	}
+}
+
+func (f *messagesFigure) drawPath(look messageLook, points ...figurePoint) {
+	var path []string
+	for _, p := range points {
+		path = append(path, fmt.Sprintf("%.1f %.1f", p.x, p.y))
+	}
+	fmt.Fprintf(f, `<path d="M%s" stroke-dasharray="%s"/>`, strings.Join(path, "L"), look.dashes)
+}
+
+// messageEnds are for a line that goes to the right: a head, a bar, a cross and a ring.
+var messageEnds = map[messageLook]string{
+	deliveredLook: "M-8 -3.5L0 0L-8 3.5", heldLook: "M0 -4.5v9m1 0v-9", droppedLook: "M-4 -4l8 8m0 -8l-8 8",
+	undeliveredLook: "M0 0a3 3 0 0 0 6 0a3 3 0 0 0 -6 0",
+}
+
+func (f *messagesFigure) drawEnd(look messageLook, from, to figurePoint) {
+	degrees := math.Atan2(to.y-from.y, to.x-from.x) * 180 / math.Pi
+	fmt.Fprintf(f, `<path d="%s" transform="translate(%.1f %.1f) rotate(%.0f)"/>`, messageEnds[look], to.x, to.y, degrees)
+}
+
+// drawCaption names a series beside its first arrow, if there is room.
+func (f *messagesFigure) drawCaption(s messageSeries, number int) {
+	const lineHeight, widest = 15, 170
+	m := s[0]
+	look := lookOf(m)
+	style := textStyle{size: 11, color: look.color}
+	text := fmt.Sprintf("%d. %s→%s %s", number, m.From, m.To, style.cutToWidth(withoutJSONMarks.Replace(inert.Text(m.Content())), widest))
+	if len(s) > 1 {
+		text += fmt.Sprint(" ×", len(s))
+	}
+	if look != deliveredLook {
+		text += ", " + look.name
+	}
+	width := 0.86 * style.estimatedWidth(text) // the estimate is generous
+	x := f.x(inMicroseconds(m.Sent))
+	way := f.lanes[m.To] - f.lanes[m.From]
+	for _, left := range []float64{x + 6, x - 6 - width} {
+		for step := stubLength + 18.0; step < math.Abs(way)-lineHeight; step++ {
+			y := f.lanes[m.From] + math.Copysign(step, way)
+			box := image.Rect(int(left), int(y)-lineHeight/2, int(left+width), int(y)+lineHeight/2+1)
+			onLane := math.Abs(math.Remainder(step, messageLanesApart)) < lineHeight
+			if onLane || left < 0 || left+width > figureWidth || slices.ContainsFunc(f.captions, box.Overlaps) {
+				continue
+			}
+			f.captions = append(f.captions, box)
+			if left < x {
+				style.anchor = "end"
+				left += width
+			}
+			fmt.Fprintf(f, `<g class="caption" stroke="%s" stroke-width="5" stroke-linejoin="round" paint-order="stroke"><title>%s</title>`, paperColor, inert.XML(describeMessage(m)))
+			f.svg.text(left, y+4, style, text)
+			f.WriteString("</g>")
+			return
+		}
+	}
+}
+
+// withoutJSONMarks leaves more of a caption's room to its words.
+var withoutJSONMarks = strings.NewReplacer(`{"`, "", `":"`, ":", `":`, ":", `","`, " ", `,"`, " ")
+
+func (f *messagesFigure) drawLooks(y float64) {
+	x := float64(figureLeft)
+	for _, look := range []messageLook{deliveredLook, heldLook, droppedLook, undeliveredLook} {
+		from := figurePoint{x, y}
+		to := figurePoint{x + 26, y}
+		fmt.Fprintf(f, `<g stroke="%s" fill="none" stroke-width="1.7">`, look.color)
+		f.drawPath(look, from, to)
+		f.drawEnd(look, from, to)
+		f.WriteString("</g>")
+		f.svg.text(x+38, y+4, smallStyle, look.name)
+		x += smallStyle.estimatedWidth(look.name) + 52
+	}
+	f.rect(x, y-6, 18, 12, faultColor)
+	f.svg.text(x+24, y+4, smallStyle, "fault on the node")
+	f.svg.text(x+130, y+4, smallStyle, "faint: some of the similar messages that followed")
+}

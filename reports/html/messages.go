@@ -1,0 +1,178 @@
+package html
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"html/template"
+	"io/fs"
+	"slices"
+	"time"
+
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/inert"
+	"github.com/stalemate-io/stalemate/internal/reading/messagelog"
+	"github.com/stalemate-io/stalemate/runs"
+)
+
+// messagesView is the section about what the nodes sent each other.
+type messagesView struct {
+	Title  string
+	Figure template.HTML
+	Rows   []messageRow
+	// Notes say what is left out.
+	Notes []string
+}
+
+// messageRow is a series, told by its first message. Without a Number, it is another event, such as a fault.
+type messageRow struct {
+	outlineRow
+	Number           int
+	Journey, Repeats string
+	// Listed has a line for each message, as far as there is room.
+	Listed []string
+}
+
+const (
+	mostMessageSeries  = 100
+	mostListedMessages = 1200
+	// messagesBeforeEnd is for how many microseconds messages are shown if there is no incident.
+	messagesBeforeEnd = 3e6
+)
+
+func inMicroseconds(d time.Duration) float64 { return float64(d.Microseconds()) }
+
+// newMessagesView returns nil if the run has recorded no messages. The page must have its incident and its outline.
+func newMessagesView(page *pageView, p *picture) *messagesView {
+	if p.in.Files == nil || !p.timed {
+		return nil
+	}
+	all, err := messagelog.Read(p.in.Files, "")
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	v := &messagesView{Title: "Messages"}
+	if err != nil {
+		v.Notes = append(v.Notes, fmt.Sprintf("Some messages are missing: %v.", err))
+	} else if len(all) == 0 {
+		v.Notes = append(v.Notes, "The nodes sent each other no messages.")
+	}
+	if len(all) == 0 {
+		return v
+	}
+	f := &messagesFigure{incidentFigure: incidentFigure{clock: p.clock, line: p.line}}
+	v.Title = f.chooseView(page, p.in.Info, all)
+	inView := f.messagesInView(all)
+	series := foldMessages(inView, time.Duration(f.ViewTo-f.ViewFrom)*time.Microsecond/4)
+	if more := len(series) - mostMessageSeries; more > 0 {
+		series = nearestSeries(series, f.From)
+		v.Notes = append(v.Notes, fmt.Sprintf("Left out: %d series, the farthest from %s.", more, p.text(f.From)))
+	}
+	v.Figure = template.HTML(f.draw(series, v.Title)) // it escapes its texts
+	for _, e := range f.otherEvents(page.Outline) {
+		v.Rows = append(v.Rows, messageRow{outlineRow: e})
+	}
+	for i, s := range series {
+		v.Rows = append(v.Rows, p.seriesRow(s, i+1, mostListedMessages/len(series)))
+	}
+	slices.SortStableFunc(v.Rows, func(a, b messageRow) int { return cmp.Compare(a.At, b.At) })
+	v.Notes = append(v.Notes, fmt.Sprintf(`This is the time from %s to %s, with %d of the run's %d messages. "stalemate logs --messages" prints all.`,
+		p.text(f.ViewFrom), p.text(f.ViewTo), len(inView), len(all)))
+	return v
+}
+
+// chooseView sets the time that is shown, and From to the moment that matters most. It returns a title.
+func (f *messagesFigure) chooseView(page *pageView, info *runs.Info, all []messagelog.Message) string {
+	const margin = messagesBeforeEnd / 10
+	if page.Incident != nil {
+		f.incident = page.Incident
+		f.episodeMark = f.clock.episodeMark(page.Incident.Episode)
+		return "Messages around the incident"
+	}
+	failed := info != nil && info.Outcome == runs.Broken
+	if len(page.Anomalies) > 0 && !failed {
+		a := page.Anomalies[0]
+		f.episodeMark = episodeMark{From: a.from, ViewFrom: min(a.from-margin, a.to-messagesBeforeEnd), ViewTo: a.to + margin}
+		return "Messages around the first anomaly"
+	}
+	last := all[len(all)-1].Sent
+	for i := range all {
+		if all[i].Fate == messagelog.Delivered {
+			last = max(last, all[i].Ended)
+		}
+	}
+	f.From = inMicroseconds(last)
+	f.ViewFrom = max(f.From-messagesBeforeEnd, inMicroseconds(all[0].Sent)-margin)
+	f.ViewTo = f.From + margin
+	return "The last messages of the run"
+}
+
+func (f *messagesFigure) shows(us float64) bool { return f.ViewFrom <= us && us <= f.ViewTo }
+
+// messagesInView returns those that were sent or delivered in the time shown.
+func (f *messagesFigure) messagesInView(all []messagelog.Message) (inView []*messagelog.Message) {
+	for i := range all {
+		m := &all[i]
+		if f.shows(inMicroseconds(m.Sent)) || (m.Fate == messagelog.Delivered && f.shows(inMicroseconds(m.Ended))) {
+			inView = append(inView, m)
+		}
+	}
+	return inView
+}
+
+// nearestSeries returns as many as a page shows, in their order.
+func nearestSeries(all []messageSeries, us float64) []messageSeries {
+	distance := func(s messageSeries) float64 {
+		return max(0, inMicroseconds(s[0].Sent)-us, us-inMicroseconds(max(s.last().Sent, s.last().Ended)))
+	}
+	slices.SortStableFunc(all, func(a, b messageSeries) int { return cmp.Compare(distance(a), distance(b)) })
+	all = all[:mostMessageSeries]
+	slices.SortStableFunc(all, func(a, b messageSeries) int { return cmp.Compare(a[0].Sent, b[0].Sent) })
+	return all
+}
+
+// otherEvents returns the faults in view, and the takeover and the wrong reads of an outline.
+func (f *messagesFigure) otherEvents(outline []outlineRow) (rows []outlineRow) {
+	for i := range f.line.Faults {
+		fault := &f.line.Faults[i]
+		from, to := f.window(fault)
+		if to < f.ViewFrom || from > f.ViewTo || len(rows) >= maxListed {
+			continue
+		}
+		rows = append(rows, outlineRow{At: from, Time: f.clock.text(from), Text: "fault begins: " + fault.Text, Class: "fault"})
+		if fault.To != histories.OpenTime && to > from && f.shows(to) {
+			rows = append(rows, outlineRow{At: to, Time: f.clock.text(to), Text: "fault ends: " + fault.Text, Class: "fault"})
+		}
+	}
+	for _, row := range outline {
+		if row.Class == "leader" || row.Class == "stale" || row.Class == "broken" {
+			rows = append(rows, row)
+		}
+	}
+	return rows
+}
+
+// seriesRow returns the row of a series. If that has too many messages, it lists the first and the last ones.
+func (c *clock) seriesRow(s messageSeries, number, mostListed int) messageRow {
+	first := s[0]
+	at := inMicroseconds(first.Sent)
+	row := messageRow{Number: number, Journey: first.Journey(), outlineRow: outlineRow{
+		At: at, Time: c.text(at), Node: inert.Text(first.From + " → " + first.To), Text: inert.Text(first.Content()), Class: lookOf(first).class,
+	}}
+	if len(s) > 1 {
+		row.Repeats = fmt.Sprintf("×%d until %s", len(s), c.text(inMicroseconds(s.last().Sent)))
+	}
+	half := mostListed / 2
+	for i, m := range s {
+		if i < half || i >= len(s)-half {
+			row.Listed = append(row.Listed, describeMessage(m))
+		} else if i == half {
+			row.Listed = append(row.Listed, fmt.Sprintf("… %d left out …", len(s)-2*half))
+		}
+	}
+	return row
+}
+
+func describeMessage(m *messagelog.Message) string {
+	return inert.Text(fmt.Sprintf("%.6f s  %s → %s %s (%s): %s", m.Sent.Seconds(), m.From, m.To, m.Service(), m.Journey(), m.Content()))
+}
