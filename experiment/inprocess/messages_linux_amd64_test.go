@@ -42,7 +42,7 @@ func pinging(t *testing.T, received func(ping string)) inprocess.Cluster[*primar
 func expectDeliveredWhenLogged(t *testing.T, dir, label, ping string) {
 	t.Helper()
 	all := must(messagelog.Read(os.DirFS(dir), dir))
-	i := slices.IndexFunc(all, func(m messagelog.Message) bool { return m.Text == label })
+	i := slices.IndexFunc(all, func(m messagelog.Message) bool { return m.Text == label && m.Fate == messagelog.Delivered })
 	if i < 0 {
 		t.Fatalf("none of %d messages is %q", len(all), label)
 	}
@@ -96,10 +96,9 @@ func TestAFindingHasTheMessageThatEndedANode(t *testing.T) {
 			c.Faults = "pause-node"
 			c.Label = func(data []byte) string { return strings.ToUpper(string(data)) }
 			o := c.Search(t, time.Minute)
-			if len(o.Findings) == 0 {
-				t.Fatal(o.Summary)
+			if len(o.Findings) == 0 || !o.Findings[0].Exact {
+				t.Fatalf("%+v", o)
 			}
-			t.Log(o.Findings[0].Text)
 			expectDeliveredWhenLogged(t, o.Findings[0].Dir, end.label, "ping 9")
 		})
 	}

@@ -15,6 +15,8 @@ import (
 // incident may be nil.
 type messagesFigure struct {
 	incidentFigure
+	// showsEnd is set if the time shown is the end of the run.
+	showsEnd bool
 	// lanes has the height of each node's line.
 	lanes map[string]float64
 	// captions has the places that texts have taken.
@@ -23,7 +25,7 @@ type messagesFigure struct {
 
 // The measures of the picture, in pixels.
 const (
-	messageLanesApart = 124
+	messageLanesApart = 140
 	// stubLength is how far a message gets that is held or dropped.
 	stubLength = 22
 	// repeatsApart is the least distance between two arrows of a series.
@@ -87,8 +89,12 @@ func (f *messagesFigure) draw(series []messageSeries, title string) string {
 	for i, s := range series {
 		f.inSeries(i+1, func() { f.drawSeries(s, mostArrows/len(series)) })
 	}
-	for i, s := range series {
-		f.inSeries(i+1, func() { f.drawCaption(s, i+1) })
+	for _, delivered := range []bool{false, true} { // the others have short arrows, and need the nearest places
+		for i, s := range series {
+			if (lookOf(s[0]) == deliveredLook) == delivered {
+				f.inSeries(i+1, func() { f.drawCaption(s, i+1) })
+			}
+		}
 	}
 	f.drawLooks(bottom + 40)
 	return f.document(figureWidth, bottom+56, title)
@@ -195,6 +201,7 @@ func (f *messagesFigure) drawEnd(look messageLook, from, to figurePoint) {
 // drawCaption names a series beside its first arrow, if there is room.
 func (f *messagesFigure) drawCaption(s messageSeries, number int) {
 	const lineHeight, widest = 15, 170
+	const fromLanes = stubLength + 18
 	m := s[0]
 	look := lookOf(m)
 	style := textStyle{size: 11, color: look.color}
@@ -205,14 +212,18 @@ func (f *messagesFigure) drawCaption(s messageSeries, number int) {
 	if look != deliveredLook {
 		text += ", " + look.name
 	}
-	width := 0.86 * style.estimatedWidth(text) // the estimate is generous
+	width := style.estimatedWidth(text) * 0.94 // the estimate is generous
 	x := f.x(inMicroseconds(m.Sent))
 	way := f.lanes[m.To] - f.lanes[m.From]
-	for _, left := range []float64{x + 6, x - 6 - width} {
-		for step := stubLength + 18.0; step < math.Abs(way)-lineHeight; step++ {
+	sides := []float64{x + 8, x - 8 - width}
+	if x < figureLeft+width/2 { // the margin is empty
+		slices.Reverse(sides)
+	}
+	for _, left := range sides {
+		for step := float64(fromLanes); step < math.Abs(way); step++ {
 			y := f.lanes[m.From] + math.Copysign(step, way)
 			box := image.Rect(int(left), int(y)-lineHeight/2, int(left+width), int(y)+lineHeight/2+1)
-			onLane := math.Abs(math.Remainder(step, messageLanesApart)) < lineHeight
+			onLane := math.Abs(math.Remainder(step, messageLanesApart)) < fromLanes
 			if onLane || left < 0 || left+width > figureWidth || slices.ContainsFunc(f.captions, box.Overlaps) {
 				continue
 			}

@@ -24,7 +24,7 @@ type messageRoute struct {
 }
 
 // comparedWords has how many words from their beginnings similar messages share, from fine to coarse.
-var comparedWords = []int{24, 16, 12, 10, 8, 7, 6, 5, 4, 3, 2, 1}
+var comparedWords = []int{12, 10, 8, 7, 6, 5, 4, 3, 2, 1}
 
 // foldMessages returns the finest series of which there are few enough to read. A series ends at a longer gap.
 func foldMessages(messages []*messagelog.Message, gap time.Duration) (all []messageSeries) {

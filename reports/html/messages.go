@@ -7,6 +7,7 @@ import (
 	"html/template"
 	"io/fs"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
@@ -63,7 +64,7 @@ func newMessagesView(page *pageView, p *picture) *messagesView {
 	f := &messagesFigure{incidentFigure: incidentFigure{clock: p.clock, line: p.line}}
 	v.Title = f.chooseView(page, p.in.Info, all)
 	inView := f.messagesInView(all)
-	series := foldMessages(inView, time.Duration(f.ViewTo-f.ViewFrom)*time.Microsecond/4)
+	series := f.seriesOf(inView)
 	if more := len(series) - mostMessageSeries; more > 0 {
 		series = nearestSeries(series, f.From)
 		v.Notes = append(v.Notes, fmt.Sprintf("Left out: %d series, the farthest from %s.", more, p.text(f.From)))
@@ -101,6 +102,7 @@ func (f *messagesFigure) chooseView(page *pageView, info *runs.Info, all []messa
 			last = max(last, all[i].Ended)
 		}
 	}
+	f.showsEnd = true
 	f.From = inMicroseconds(last)
 	f.ViewFrom = max(f.From-messagesBeforeEnd, inMicroseconds(all[0].Sent)-margin)
 	f.ViewTo = f.From + margin
@@ -118,6 +120,20 @@ func (f *messagesFigure) messagesInView(all []messagelog.Message) (inView []*mes
 		}
 	}
 	return inView
+}
+
+// seriesOf folds messages, apart from the very last of a run. One of those may have ended it.
+func (f *messagesFigure) seriesOf(messages []*messagelog.Message) []messageSeries {
+	const lastUnfolded = 6
+	folded := len(messages)
+	if f.showsEnd {
+		folded = max(0, folded-lastUnfolded)
+	}
+	series := foldMessages(messages[:folded], time.Duration(f.ViewTo-f.ViewFrom)*time.Microsecond/4)
+	for _, m := range messages[folded:] {
+		series = append(series, messageSeries{m})
+	}
+	return series
 }
 
 // nearestSeries returns as many as a page shows, in their order.
@@ -139,9 +155,10 @@ func (f *messagesFigure) otherEvents(outline []outlineRow) (rows []outlineRow) {
 		if to < f.ViewFrom || from > f.ViewTo || len(rows) >= maxListed {
 			continue
 		}
-		rows = append(rows, outlineRow{At: from, Time: f.clock.text(from), Text: "fault begins: " + fault.Text, Class: "fault"})
+		name := fault.Name + " " + strings.Join(fault.Targets, ", ")
+		rows = append(rows, outlineRow{At: from, Time: f.clock.text(from), Text: "fault begins: " + name, Class: "fault"})
 		if fault.To != histories.OpenTime && to > from && f.shows(to) {
-			rows = append(rows, outlineRow{At: to, Time: f.clock.text(to), Text: "fault ends: " + fault.Text, Class: "fault"})
+			rows = append(rows, outlineRow{At: to, Time: f.clock.text(to), Text: "fault ends: " + name, Class: "fault"})
 		}
 	}
 	for _, row := range outline {

@@ -79,6 +79,7 @@ func TestBrowserShowsTheMessagesOfADeposedLeader(t *testing.T) {
 func TestWithoutAnIncidentAPageHasTheLastMessagesAndSaysWhatItLacks(t *testing.T) {
 	r := record(t)
 	r.op(1, 2, wrote(0, "k", "a", 1))
+	r.op(3, 4, read(1, "n1", "k", "a", 1))
 	in := testInput(t, "crashed", r.history())
 	without := render(t, in, MaxDrawn)
 	if strings.Contains(without, `id="messages"`) {

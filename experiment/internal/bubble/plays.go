@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 
 	"github.com/stalemate-io/stalemate/internal/reading/messagelog"
@@ -27,6 +28,10 @@ func ComparePlays(firstDir, secondDir string) (string, error) {
 		second, other := readIfPresent(filepath.Join(secondDir, name))
 		if err = errors.Join(err, other); err != nil {
 			return "", err
+		}
+		if name == runs.ServersFile && first != second {
+			first = withoutAddresses(first)
+			second = withoutAddresses(second)
 		}
 		if first != second {
 			differences = append(differences, name+firstDifference(first, second))
@@ -62,6 +67,16 @@ func compareMessages(firstDir, secondDir string) string {
 func withoutText(m messagelog.Message) messagelog.Message {
 	m.Text = ""
 	return m
+}
+
+// The stack of a fatal error is indented in the merged log. It has numbers that no seed controls.
+var (
+	indentedText       = regexp.MustCompile(`\t  .*`)
+	addressOrGoroutine = regexp.MustCompile(`0x[0-9a-f]+|goroutine \d+`)
+)
+
+func withoutAddresses(log string) string {
+	return indentedText.ReplaceAllStringFunc(log, func(text string) string { return addressOrGoroutine.ReplaceAllString(text, "…") })
 }
 
 func readIfPresent(name string) (string, error) {
