@@ -24,10 +24,10 @@ func TestLogsMergeMessages(t *testing.T) {
 	const (
 		first   = "1\t1.0004\tn1\tn2\ttcp\t7000\t4\tab\t0\tpartition\tdelivered\t3\t\tvote\x1b[2J\n"
 		second  = "2\t2.5\tn1\tn3\tudp\t0\t17\tcd\t0\t\tdropped\t2.5\tloss\t\n"
-		held    = "   1.000 n1  → n2 tcp/7000 (held by a partition, delivered at 3.000 s): vote\\x1b[2J\n"
+		held    = "   1.000 n1  → n2 tcp/7000 (held by a partition, delivered at 3.000 s): vote?[2J\n"
 		logged  = "   3.000 n2  voted\n"
 		dropped = "   2.500 n1  → n3 udp (dropped by packet loss): 17 bytes\n"
-		arrived = "   3.000 n2  ← n1 tcp/7000 (sent at 1.000 s): vote\\x1b[2J\n"
+		arrived = "   3.000 n2  ← n1 tcp/7000 (sent at 1.000 s): vote?[2J\n"
 	)
 	expect("", "has no messages")
 	write(t, run.Dir, messagelog.File, messagelog.Header+first+second)

@@ -21,16 +21,24 @@ type messagesFigure struct {
 	lanes map[string]float64
 	// captions has the places that texts have taken.
 	captions []image.Rectangle
+	// taken has those of arrows.
+	taken map[arrowPlace]bool
+}
+
+// arrowPlace has room for one arrow, besides those that begin a series.
+type arrowPlace struct {
+	from, to string
+	look     messageLook
+	column   int
 }
 
 // The measures of the picture, in pixels.
 const (
 	messageLanesApart = 140
 	// stubLength is how far a message gets that is held or dropped.
-	stubLength = 22
-	// repeatsApart is the least distance between two arrows of a series.
-	repeatsApart = 14
-	mostArrows   = 1200
+	stubLength       = 22
+	arrowColumnWidth = 24
+	mostArrows       = 1200
 )
 
 // messageLook tells fates apart by line and end, and by colour too.
@@ -70,6 +78,7 @@ func (f *messagesFigure) draw(series []messageSeries, title string) string {
 		nodes = slices.Concat(f.nodes, nodes) // in the order of the incident's picture
 	}
 	f.lanes = map[string]float64{}
+	f.taken = map[arrowPlace]bool{}
 	f.nodes = nil
 	bottom := firstLane
 	for _, node := range nodes {
@@ -129,9 +138,12 @@ func (f *messagesFigure) drawSeries(s messageSeries, most int) {
 	span := f.x(inMicroseconds(s.last().Sent)) - f.x(inMicroseconds(s[0].Sent))
 	free := 0.0
 	for i, m := range s {
-		if x := f.x(inMicroseconds(m.Sent)); x >= free {
+		x := f.x(inMicroseconds(m.Sent))
+		place := arrowPlace{m.From, m.To, lookOf(m), int(x / arrowColumnWidth)}
+		if i == 0 || (x >= free && !f.taken[place]) {
+			f.taken[place] = true
 			f.drawMessage(m, i == 0)
-			free = x + max(repeatsApart, span/float64(most))
+			free = x + span/float64(most)
 		}
 	}
 }

@@ -79,6 +79,10 @@ func (n *Network) transmit(l *link, p packet) {
 func (n *Network) enqueue(l *link, p packet) {
 	to := l.to
 	inbox := to.inboxes[p.to]
+	if len(inbox) >= mostQueued && to.sockets == nil {
+		p.trace.dropped(messagelog.ReceiverCrash)
+		return
+	}
 	if len(inbox) >= mostQueued {
 		p.trace.dropped(messagelog.FullQueue)
 		return
