@@ -63,11 +63,14 @@ func recordMessages(dir string, store *virtual.Store, _ place.Needs) (observer m
 	}
 }
 
-// outsideOfNodes calls f so that no fault reaches its files, and it does not move the clock. It keeps the first error.
+// outsideOfNodes calls f so that no fault reaches its files, it is not preempted, and it does not move the clock.
+// It keeps the first error.
 func (r *messageRecorder) outsideOfNodes(f func() error) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	seeded.AsKernel(func() { r.err = cmp.Or(r.err, f()) })
+	seeded.AsKernel(func() {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		r.err = cmp.Or(r.err, f())
+	})
 }
 
 func (r *messageRecorder) record(m messagelog.Message, data []byte) error {
