@@ -13,13 +13,15 @@ import (
 func (d *drawer) withCheapMoves(kinds []func() []Fault) []func() []Fault {
 	tumults := []func() []Fault{d.tumult}
 	longShots := d.longShots()
-	switch d.rng.IntN(4) {
+	switch d.rng.IntN(5) {
 	case 0:
 		return kinds
 	case 1:
 		return slices.Concat(kinds, slices.Repeat(tumults, len(kinds)), longShots)
 	case 2:
 		return slices.Concat(kinds, slices.Repeat(tumults, 4*len(kinds)))
+	case 4:
+		return slices.Concat(kinds, slices.Repeat([]func() []Fault{d.scenes}, 4*len(kinds)))
 	}
 	return slices.Concat(kinds, slices.Repeat(longShots, 2*len(kinds)))
 }

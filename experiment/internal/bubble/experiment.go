@@ -144,7 +144,7 @@ func huntChoices(failover time.Duration, overwrites bool) []systems.Choice {
 		times("sync-time", 0.002, 0.01, 0.05),
 		systems.OneOf("late", "0", "0.03", "0.2", "0.5"),
 		times("late-by", 0.3, 1, 4),
-		systems.OneOf("loss", "0", "0.03", "0.2"),
+		systems.OneOf("loss", "0", "0.03", "0.2", "0.4"),
 		systems.OneOf("duplicates", "0", "0.03", "0.3"),
 		systems.OneOf("preempt", "0", "0", "0.003", "0.03", "0.2"),
 		times("preempt-for", 0.05, 0.3, 2),
