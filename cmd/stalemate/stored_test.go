@@ -3,6 +3,7 @@ package main
 import (
 	"encoding/json"
 	"fmt"
+	"io/fs"
 	"maps"
 	"os"
 	"path/filepath"
@@ -317,6 +318,22 @@ func TestStoredHistoriesAreReadWithoutTheirRuns(t *testing.T) {
 		}
 		if got.Verdict != want.Verdict || got.StaleReads != want.StaleReads || !maps.Equal(got.AnomalyCounts, want.AnomalyCounts) {
 			t.Errorf("%s was %s with %v, and is %s with %v", name, want.Verdict, want.AnomalyCounts, got.Verdict, got.AnomalyCounts)
+		}
+	}
+}
+
+func TestAMergedHuntInVirtualTimeIsPlayedByGoTest(t *testing.T) {
+	for _, old := range storedInCorpus("virtual/hunt") {
+		to := t.TempDir()
+		out, _ := stalemate(t, "", "hunt", "merge", copyOfRun(t, old), "--out", to)
+		if want := "go test -run '^TestHunt$' -stalemate.schedule=" + to; !strings.Contains(out, want) {
+			t.Errorf("%s: %q is not in\n%s", old, want, out)
+		}
+		schedules, _ := fs.Glob(os.DirFS(old), "findings/*/schedule.txt")
+		for _, name := range schedules {
+			if got, want := fileIn(t, to, name), fileIn(t, old, name); got != want {
+				t.Errorf("%s: got\n%s\nwant\n%s", name, got, want)
+			}
 		}
 	}
 }

@@ -189,7 +189,7 @@ func (c Cluster[S]) newHunt(t *testing.T, l *bubble.Lab, budget time.Duration, s
 	required.Now = time.Now()
 	h := &hunt.Hunt{
 		Subject: hunt.Subject{Target: t.Name(), Flags: c.givenSettings(), Faults: c.huntedFaults()},
-		Lab:     l, Required: required, Replay: replay{t.Name()}, Ignore: c.Ignore, Until: l.Ready.Add(budget),
+		Lab:     l, Required: required, Replay: replayOf(t.Name()), Ignore: c.Ignore, Until: l.Ready.Add(budget),
 		Seed: cmp.Or(*seedFlag, 1+int64(rand.Uint32())), Shards: 1, For: searchTime(budget, time.Since(l.Ready)), CheckTimeout: checkTime,
 		Parallel: runtime.GOMAXPROCS(0), StopOnViolation: true, Say: func(string, ...any) {},
 	}
@@ -263,7 +263,7 @@ func runHunt(t *testing.T, l *bubble.Lab, h *hunt.Hunt, schedule string) (o Outc
 	o.Summary = huntSummary(o, s, l.Remarks())
 	pageDir := dir // of the first finding
 	for _, f := range s.Findings {
-		o.Findings = append(o.Findings, describeFinding(t.Context(), s, f, replay{t.Name()}, cmp.Or(schedule, s.Schedule(f)), pageDir))
+		o.Findings = append(o.Findings, describeFinding(t.Context(), s, f, replayOf(t.Name()), cmp.Or(schedule, s.Schedule(f)), pageDir))
 		pageDir = ""
 	}
 	mistake, isMistake := errors.AsType[*bubble.Mistake](err)

@@ -17,36 +17,20 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// A schedule that a hunt writes begins with the settings of its trial, in comments that other readers ignore:
-//
-//	# set keys=5
-//	at 0s for 1s isolate-leader
-const settingPrefix = "# set "
-
+// settingLine matches a line of [hunt.GoTest.Header].
 var settingLine = regexp.MustCompile(`^#\s*set\s+([\w-]+)\s*=\s*(.*)$`)
 
-// replay implements hunt.Replay for the test with a name.
-type replay struct{ test string }
+// replay plays the findings of the test that runs.
+type replay struct{ hunt.GoTest }
 
-func (r replay) Command(schedule string) string {
-	if short, err := filepath.Rel(testreports.PackageDir, schedule); err == nil && filepath.IsLocal(short) {
-		schedule = short
-	}
-	return fmt.Sprintf("go test -C %s -run %s -stalemate.schedule=%s", shell.Word(testreports.PackageDir), shell.Word(bubble.Pattern(r.test)), shell.Word(schedule))
+func replayOf(test string) replay {
+	return replay{hunt.GoTest{Name: test, Dir: testreports.PackageDir}}
 }
 
 // debugCommand returns the command that plays a schedule under Delve.
 func (r replay) debugCommand(schedule, dir string) string {
 	script := shell.Word(filepath.Join(dir, "debug.sh"))
 	return fmt.Sprintf("%s -stalemate.debug=%s && sh %[2]s", r.Command(schedule), script)
-}
-
-func (replay) Header(flags []lab.Flag) string {
-	var header strings.Builder
-	for _, f := range flags {
-		header.WriteString(settingPrefix + f.Name + "=" + f.Value + "\n")
-	}
-	return header.String()
 }
 
 // readSchedule returns the trial in a file.

@@ -178,7 +178,7 @@ func Merge(out string, dirs []string) (*State, error) {
 			return nil, fmt.Errorf("copying %s: %w", sources[name], err)
 		}
 	}
-	return all, all.save()
+	return all, errors.Join(all.restoreReplay(), all.save())
 }
 
 // merge adds a shard, whose runs get new names. Of two examples it prefers one that failed again,

@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"strings"
 	"sync"
 	"testing"
 
@@ -35,6 +36,15 @@ var (
 
 // Name returns the name of a test as that of a folder.
 func Name(t testing.TB) string { return notInName.ReplaceAllString(t.Name(), "-") }
+
+// Pattern returns the value of go test's flag -run that chooses only the test with a name.
+func Pattern(test string) string {
+	parts := strings.Split(test, "/")
+	for i, part := range parts {
+		parts[i] = "^" + regexp.QuoteMeta(part) + "$"
+	}
+	return strings.Join(parts, "/")
+}
 
 // NewDir returns an empty folder for a test. It replaces that of an earlier go test.
 func NewDir(t testing.TB) (string, error) { return emptied(untaken(t, Name(t))) }

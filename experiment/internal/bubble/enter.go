@@ -4,10 +4,8 @@ import (
 	"encoding/json"
 	"os"
 	"path"
-	"regexp"
 	"runtime"
 	"slices"
-	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -89,13 +87,4 @@ func assignmentOf(t *testing.T) assignment {
 		a.Earlier[name] = slices.Clone(calls[name])
 	}
 	return a
-}
-
-// Pattern returns the value of go test's flag -run that chooses only the test with a name.
-func Pattern(test string) string {
-	parts := strings.Split(test, "/")
-	for i, part := range parts {
-		parts[i] = "^" + regexp.QuoteMeta(part) + "$"
-	}
-	return strings.Join(parts, "/")
 }

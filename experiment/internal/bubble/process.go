@@ -32,7 +32,7 @@ type process struct {
 // assign makes a worker of a command that starts the test. Its temporary files go to a folder.
 func assign(cmd *exec.Cmd, a assignment, dir string) {
 	assigned, _ := json.Marshal(a) // strings can be encoded
-	cmd.Args = append(cmd.Args, "-test.run="+Pattern(a.Test), "-test.v=true")
+	cmd.Args = append(cmd.Args, "-test.run="+testreports.Pattern(a.Test), "-test.v=true")
 	cmd.Args = append(cmd.Args, workerArguments(flag.CommandLine, testArguments)...)
 	cmd.Dir = testreports.PackageDir
 	cmd.Env = append(cmd.Environ(),

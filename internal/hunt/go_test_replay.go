@@ -1,0 +1,54 @@
+package hunt
+
+import (
+	"fmt"
+	"path/filepath"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/internal/shell"
+	"github.com/stalemate-io/stalemate/internal/testreports"
+	"github.com/stalemate-io/stalemate/runs"
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// GoTest is the Replay of a hunt in virtual time.
+type GoTest struct {
+	Name string
+	// Dir is that of the test's package. It is empty for a hunt that may come from another machine.
+	Dir string
+}
+
+func (t GoTest) Command(schedule string) string {
+	command := "go test"
+	remark := ""
+	if t.Dir == "" {
+		remark = " # in the folder of the test"
+	} else {
+		command += " -C " + shell.Word(t.Dir)
+	}
+	if short, err := filepath.Rel(t.Dir, schedule); err == nil && filepath.IsLocal(short) {
+		schedule = short
+	}
+	return fmt.Sprintf("%s -run %s -stalemate.schedule=%s%s", command, shell.Word(testreports.Pattern(t.Name)), shell.Word(schedule), remark)
+}
+
+// Header returns the settings of a trial, in comments that other readers of schedules ignore.
+func (GoTest) Header(flags []Flag) string {
+	var header strings.Builder
+	for _, f := range flags {
+		header.WriteString("# set " + f.Name + "=" + f.Value + "\n")
+	}
+	return header.String()
+}
+
+// restoreReplay has go test play the findings of a stored hunt, if its runs were in virtual time.
+func (s *State) restoreReplay() (err error) {
+	for _, name := range s.runs() {
+		if run, unread := runs.Open(s.runDir(name)); unread == nil && run.Info.Deployment == string(systems.InProcess) {
+			s.replay = GoTest{Name: s.Subject.Target}
+			s.dir, err = filepath.Abs(s.dir) // go test runs in another folder
+			return err
+		}
+	}
+	return nil
+}
