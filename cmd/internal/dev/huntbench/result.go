@@ -50,7 +50,7 @@ func (t try) with(s *hunt.State, of subject) try {
 	for _, f := range s.Findings {
 		switch {
 		case f.Known, of.excused != nil && of.excused(f.Symptom):
-		case f.NoRecovery() && !of.isr:
+		case f.NoRecovery() && of.store != isrStore:
 			t.NoRecovery = true
 		case t.Symptom == "" || f.After < t.After:
 			t.Symptom = f.Symptom.String()

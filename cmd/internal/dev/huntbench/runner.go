@@ -19,8 +19,9 @@ import (
 // runner hunts as a user would.
 type runner struct {
 	program, sum string
-	zoo, isr     string // the experiment files of the planted stores
-	scratch      string // has the tests in virtual time
+	zoo, isr     string                   // the experiment files of the planted stores
+	scratch      string                   // has the tests in virtual time
+	starts       map[string]time.Duration // see buildVirtual
 	store        string
 }
 
@@ -32,7 +33,7 @@ func newRunner(ctx context.Context, program, store, scratch string) (*runner, er
 		return nil, fmt.Errorf("-program: %w", err)
 	}
 	sum := sha256.Sum256(content)
-	r := &runner{program: filepath.Join(scratch, filepath.Base(program)), sum: fmt.Sprintf("%x", sum[:4]), store: store, scratch: scratch}
+	r := &runner{program: filepath.Join(scratch, filepath.Base(program)), sum: fmt.Sprintf("%x", sum[:4]), store: store, scratch: scratch, starts: map[string]time.Duration{}}
 	if err := os.WriteFile(r.program, content, 0o755); err != nil {
 		return nil, err
 	}
@@ -64,7 +65,7 @@ func (r *runner) try(ctx context.Context, s subject, seed int, limit time.Durati
 		}
 	}
 	target := s.system
-	if s.isr {
+	if s.store == isrStore {
 		target = []string{r.isr}
 	} else if target == nil {
 		target = []string{r.zoo}

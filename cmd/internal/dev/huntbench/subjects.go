@@ -7,6 +7,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/planted"
+	"github.com/stalemate-io/stalemate/cmd/internal/dev/planted/paxos"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/hunt"
 	"github.com/stalemate-io/stalemate/nemesis"
@@ -32,10 +33,22 @@ var (
 
 	virtualRaft    = group{name: "virtual-raft", title: "The Raft store in virtual time", virtual: true}
 	virtualInSync  = group{name: "virtual-isr", title: "The store of Kafka's design in virtual time", virtual: true}
+	virtualPaxos   = group{name: "virtual-paxos", title: "The Multi-Paxos store: bugs for tuning", virtual: true}
+	virtualHeldOut = group{name: "virtual-held-out", title: "The Multi-Paxos store: held-out bugs", virtual: true}
+	virtualClocks  = group{name: "virtual-clocks", title: "Leases on wrong clocks", virtual: true}
 	virtualCorrect = group{name: "virtual-correct", title: "False alarms in virtual time", virtual: true, correct: true}
 	virtualPlays   = group{name: "virtual-plays", virtual: true} // see samePlays
 
-	groups = []group{given, known, heldOut, inSync, guards, correct, virtualRaft, virtualInSync, virtualCorrect}
+	groups = []group{given, known, heldOut, inSync, guards, correct, virtualRaft, virtualInSync, virtualPaxos, virtualHeldOut, virtualClocks, virtualCorrect}
+)
+
+// A store is one of the planted ones. The zero value is that on Raft.
+type store string
+
+const (
+	// isrStore has Kafka's design. Some of its bugs only stop it, so no recovery counts.
+	isrStore   store = "isr"
+	paxosStore store = "paxos"
 )
 
 // A subject is something to hunt.
@@ -45,8 +58,9 @@ type subject struct {
 	// system is a built-in system and its flags. Without it, the planted store is hunted with bug.
 	system []string
 	bug    planted.Bug
-	// isr chooses the planted store of Kafka's design. Some of its bugs only stop it, so no recovery counts.
-	isr    bool
+	store  store
+	// faults are those of a planted store in virtual time, if not the usual ones.
+	faults string
 	policy string // the text of a policy file, if the system's own promises are not enough
 	// excused reports whether a symptom is that of a real bug other than the one that is hunted.
 	// It is neither a find nor a false alarm.
@@ -85,6 +99,10 @@ func lateRetry(s hunt.Symptom) bool {
 	return s.Diverged() && (s.Cause == "" || s.Cause == toys.CauseOutOfOrder)
 }
 
+const jumps = "+clock-ahead,+clock-behind"
+
+func drifts(factor float64) string { return fmt.Sprintf("+clock-fast %gx,+clock-slow %[1]gx", factor) }
+
 func subjects() []subject {
 	var all []subject
 	for _, b := range planted.Given {
@@ -97,21 +115,30 @@ func subjects() []subject {
 		all = append(all, subject{group: heldOut, name: string(b), bug: b})
 	}
 	for _, b := range planted.ISR {
-		all = append(all, subject{group: inSync, name: string(b), bug: b, isr: true})
+		all = append(all, subject{group: inSync, name: string(b), bug: b, store: isrStore})
 	}
 	for _, b := range planted.OfRaft() {
 		all = append(all, subject{group: virtualRaft, name: string(b), bug: b})
 	}
 	for _, b := range planted.ISR {
-		all = append(all, subject{group: virtualInSync, name: string(b), bug: b, isr: true})
+		all = append(all, subject{group: virtualInSync, name: string(b), bug: b, store: isrStore})
+	}
+	for _, b := range paxos.Tuning {
+		all = append(all, subject{group: virtualPaxos, name: string(b), bug: b, store: paxosStore})
+	}
+	for _, b := range paxos.HeldOut {
+		all = append(all, subject{group: virtualHeldOut, name: string(b), bug: b, store: paxosStore})
 	}
 	for _, g := range toys.VisibleGuards() {
 		all = append(all, toy(g))
 	}
 	return append(all,
+		subject{group: virtualClocks, name: "drift-1.5x", store: paxosStore, faults: drifts(1.5)},
+		subject{group: virtualClocks, name: string(paxos.WallClockLease), bug: paxos.WallClockLease, store: paxosStore, faults: jumps},
+		subject{group: virtualCorrect, name: "paxos", store: paxosStore, faults: jumps + "," + drifts(1+paxos.MaxDrift)},
 		subject{group: virtualCorrect, name: "planted"},
 		subject{group: virtualCorrect, name: "planted-unseeded", unseeded: true},
-		subject{group: virtualCorrect, name: "isr", isr: true},
+		subject{group: virtualCorrect, name: "isr", store: isrStore},
 		subject{group: virtualCorrect, name: "kvserver", example: "kvserver"},
 		subject{group: virtualCorrect, name: "etcd", example: "etcd"},
 		subject{group: virtualCorrect, name: "nats", example: "nats"},
@@ -119,7 +146,7 @@ func subjects() []subject {
 		subject{group: virtualPlays, name: "etcd", example: "etcd"},
 		subject{group: virtualPlays, name: "nats", example: "nats"},
 		subject{group: correct, name: "planted"},
-		subject{group: correct, name: "isr", isr: true},
+		subject{group: correct, name: "isr", store: isrStore},
 		// Distributions have versions with published bugs, which a hunt finds.
 		subject{group: correct, name: "etcd", system: []string{"etcd", "--server-version", "3.7.4"}},
 		subject{group: correct, name: "zookeeper", system: []string{"zookeeper", "--server-version", "3.9.5", "--faults", withoutPowerLoss()}, excused: zookeeper2354},

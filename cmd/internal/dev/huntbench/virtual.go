@@ -27,6 +27,9 @@ func (s subject) packageDir() string {
 // buildVirtual builds that test, and has it build its seeded runtime. It also returns how long a later start takes.
 func (r *runner) buildVirtual(ctx context.Context, s subject) (program string, start time.Duration, err error) {
 	program = filepath.Join(r.scratch, filepath.Base(s.packageDir())+".test")
+	if start, built := r.starts[program+s.seededFlag()]; built {
+		return program, start, nil
+	}
 	briefly := []string{program, "-test.run=^TestOneTry$", "-stalemate.time=1ns", "-stalemate.seed=1", s.seededFlag()}
 	for _, words := range [][]string{{"go", "test", "-c", "-vet=off", "-o", program}, briefly, briefly} {
 		c := exec.CommandContext(ctx, words[0], words[1:]...)
@@ -38,6 +41,7 @@ func (r *runner) buildVirtual(ctx context.Context, s subject) (program string, s
 		}
 		start = time.Since(began)
 	}
+	r.starts[program+s.seededFlag()] = start
 	return program, start, nil
 }
 
@@ -72,15 +76,11 @@ func (r *runner) tryVirtual(ctx context.Context, s subject, t try, dir string) (
 		return t, err
 	}
 	t.Start = start
-	store := "raft"
-	if s.isr {
-		store = "isr"
-	}
 	file := filepath.Join(dir, "outcome.json")
 	c := exec.CommandContext(ctx, program, s.seededFlag(), "-test.v", "-test.run=^TestOneTry$", "-stalemate.shrink=false",
 		"-stalemate.seed="+strconv.Itoa(t.Seed), "-stalemate.time="+t.Limit.String())
 	c.Dir = s.packageDir()
-	c.Env = append(os.Environ(), s.bug.Env(), "STORE="+store, "OUTCOME="+file, testreports.Variable+"="+dir)
+	c.Env = append(os.Environ(), s.bug.Env(), "STORE="+string(s.store), "FAULTS="+s.faults, "OUTCOME="+file, testreports.Variable+"="+dir)
 	if s.group == virtualPlays {
 		c.Env = append(c.Env, fmt.Sprint("PLAYS=", seedsToPlay))
 		defer keepACoreBusy()()

@@ -3,14 +3,18 @@ package virtual
 import (
 	"encoding/json"
 	"flag"
+	"fmt"
 	"log"
 	"os"
+	"path/filepath"
+	"runtime"
 	"testing"
 	"time"
 
 	"github.com/stalemate-io/stalemate"
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/planted"
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/planted/host"
+	"github.com/stalemate-io/stalemate/cmd/internal/dev/planted/paxos"
 	"github.com/stalemate-io/stalemate/experiment/inprocess"
 	"github.com/stalemate-io/stalemate/internal/testreports"
 )
@@ -31,6 +35,34 @@ func TestTheCorrectStoresPass(t *testing.T) {
 	t.Setenv(testreports.Variable, t.TempDir())
 	Raft(planted.None).Hunt(t, 2*time.Second)
 	ISR(planted.None).Hunt(t, 2*time.Second)
+}
+
+func TestALeaseIsSafeOnlyWithinItsDrift(t *testing.T) {
+	if flag.Lookup("stalemate.seeded").Value.String() == "false" || runtime.GOOS != "linux" || runtime.GOARCH != "amd64" {
+		t.Skip("it needs the seeded runtime")
+	}
+	for _, test := range []struct {
+		bug   planted.Bug
+		fault string
+		want  stalemate.Answer
+	}{
+		{planted.None, "at 0s for 4s clock-slow-leader 1.05x", stalemate.Holds},
+		{planted.None, "at 0s for 4s clock-slow-leader 3x", stalemate.Violated},
+		{planted.None, "at 1100ms for 3s clock-behind-leader", stalemate.Holds},
+		{paxos.WallClockLease, "at 1100ms for 3s clock-behind-leader", stalemate.Violated},
+	} {
+		t.Run(fmt.Sprint(test.bug, " ", test.fault), func(t *testing.T) {
+			file := filepath.Join(t.TempDir(), "schedule.txt")
+			if err := os.WriteFile(file, []byte(test.fault+"\nat 1s for 3s isolate-leader\n"), 0o666); err != nil {
+				t.Fatal(err)
+			}
+			c := Paxos(test.bug)
+			c.Settings = map[string]string{"schedule": file, "seed": "1"}
+			if r := c.Run(t, ""); r.Answer != test.want {
+				t.Error(r)
+			}
+		})
+	}
 }
 
 // TestMain leaves shrinking to the tests of package inprocess.
