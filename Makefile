@@ -230,6 +230,13 @@ test-unchanged:
 	$(GO) test -C examples/in-process/etcd -timeout 30m -v .
 	$(GO) test -C examples/in-process/nats -timeout 30m -v .
 
+# The command that plays a finding under Delve, with a breakpoint in a node.
+.PHONY: test-debugger
+test-debugger: export CGO_ENABLED = 0
+test-debugger:
+	GOBIN=$(CURDIR)/bin $(GO) install github.com/go-delve/delve/cmd/dlv@v1.28.0
+	PATH="$(CURDIR)/bin:$$PATH" STALEMATE_DELVE=1 $(GO) test -count 1 -v -run ABreakpoint ./experiment/inprocess
+
 # Virtual time depends on Go's source and on the form of its stacks, which change. The go command gets this version.
 NEXT_GO ?= go1.27.3
 .PHONY: test-next-go

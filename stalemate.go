@@ -141,7 +141,7 @@ func Run(ctx context.Context, x Experiment, o Options) (*Result, error) {
 		return nil, err
 	}
 	run, failure := x.Record(ctx)
-	if failure != nil && (run == nil || run.Info.Crashes == nil) {
+	if failure != nil && (run == nil || (run.Info.Crashes == nil && run.Info.BrokenInvariant == "")) {
 		return nil, failure
 	}
 	if err := judge.Require(run, required); err != nil {

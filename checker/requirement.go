@@ -66,6 +66,8 @@ const (
 	AboutLog About = "log"
 	// AboutRun requires a complete run, and a history without doubts.
 	AboutRun About = "run"
+	// AboutInvariant requires that the nodes of a test in virtual time keep its invariants.
+	AboutInvariant About = "invariant"
 	// AboutReads requires that reads succeeded on a path.
 	AboutReads About = "reads"
 	// AboutEntry is an entry of a policy that may be meant for a history, and does not match its names.

@@ -24,6 +24,8 @@ type Tested struct {
 	Activity     map[string]int `json:"activity,omitempty"`
 	NotRestarted []NotRestarted `json:"not_restarted,omitempty"`
 	Crashes      []Crash        `json:"crashes,omitempty"`
+	// BrokenInvariant says when and how nodes in virtual time broke one, which ended the run.
+	BrokenInvariant string `json:"broken_invariant,omitempty"`
 }
 
 // Crash is a server that ended by itself.

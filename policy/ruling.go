@@ -68,7 +68,8 @@ func (f *Finding) Name() string {
 
 // Added reports whether the requirement adds to the promises. One that is not met breaks none of them.
 func (f *Finding) Added() bool {
-	return f.Outage != nil || f.About == checker.AboutOverlap || f.About == checker.AboutEntry || conditions[f.About].check != nil
+	return f.Outage != nil || f.About == checker.AboutOverlap || f.About == checker.AboutEntry || f.About == checker.AboutInvariant ||
+		conditions[f.About].check != nil
 }
 
 // Counts is the answer with excuses taken into account.
@@ -131,6 +132,9 @@ type Request struct {
 // promises is in the ruling.
 func (p *Policy) Rule(v *checker.Verdict, r Request) *Ruling {
 	j := newJudge(p, r)
+	if v.Tested != nil && v.Tested.BrokenInvariant != "" {
+		j.add(Finding{Asked: "intact invariants", About: checker.AboutInvariant, From: Promise, Answer: checker.Violated, Why: v.Tested.BrokenInvariant, Verdict: v})
+	}
 	j.parts(v)
 	if v.WithLog != nil {
 		j.log(v)

@@ -53,3 +53,11 @@ func (p *printer) fatalLines(v *checker.Verdict) {
 		}
 	}
 }
+
+// brokenInvariant returns the clause about that of a run, or "".
+func brokenInvariant(v *checker.Verdict) string {
+	if v.Tested == nil {
+		return ""
+	}
+	return v.Tested.BrokenInvariant
+}

@@ -175,6 +175,8 @@ func (h *headline) forAddedRequirement(f *policy.Finding) {
 		h.said.lead = "breaks " + requirementWords(f) + ": " + h.incidentClause()
 	}
 	switch rest := h.withoutAdded(); {
+	case f.About == checker.AboutInvariant && rest.answer() != checker.Violated:
+		h.addSentence("No broken promise was found in what clients saw until then")
 	case rest.answer() != checker.Holds || rest.Excused() || f.Outage != nil:
 		h.addSentence("Apart from that, it " + rest.statement().String())
 	case !rest.NothingPromised():
@@ -219,7 +221,7 @@ func (h *headline) failOrDoubt() {
 	if limit := h.Ruling.OutageLimit(); limit != nil && limit.Kept != checker.Holds {
 		outage = "it " + h.limitClause()
 	}
-	also := append([]string{crashClause(v), outage}, misleadingConditions(v)...)
+	also := append([]string{crashClause(v), brokenInvariant(v), outage}, misleadingConditions(v)...)
 	if h.endedEarlyIsReason() {
 		h.addSentence(nothingUntilThen)
 	} else if v.Unfinished != nil {

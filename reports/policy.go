@@ -101,6 +101,8 @@ func (j *Judged) addedClause(f *policy.Finding) string {
 	switch {
 	case f.Outage != nil:
 		return j.limitClause()
+	case f.About == checker.AboutInvariant:
+		return "ended because " + f.Why
 	case f.Answer == checker.Violated:
 		verb = "breaks"
 	}

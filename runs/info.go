@@ -63,6 +63,8 @@ type Info struct {
 	Activity     map[string]int `json:"activity,omitempty"`
 	NotRestarted []NotRestarted `json:"not_restarted,omitempty"`
 	Crashes      []Crash        `json:"crashes,omitempty"`
+	// BrokenInvariant says when and how nodes in virtual time broke one. It is the first line of Error.
+	BrokenInvariant string `json:"broken_invariant,omitempty"`
 	// Tmpfs has the folders of each container that a kill empties, and that may hold its data.
 	Tmpfs map[string][]string `json:"tmpfs,omitempty"`
 	// GuardsOff are the protections of a toy that were switched off, by a setting or by the trouble.

@@ -26,7 +26,7 @@ func huntSummary(o Outcome, s *hunt.State, remarks []string) string {
 }
 
 // describeFinding describes what a hunt has found. It writes the report to a folder, or with "" to that of the run.
-func describeFinding(ctx context.Context, s *hunt.State, f *hunt.Finding, replay replay, schedule, pageDir string) Finding {
+func describeFinding(ctx context.Context, s *hunt.State, f *hunt.Finding, replay hunt.GoTest, schedule, pageDir string) Finding {
 	_, dir := s.Replay(f)
 	found := Finding{Symptom: f.Symptom.String(), After: f.After, Dir: dir, Schedule: schedule, Exact: f.Exact}
 	pageDir = cmp.Or(pageDir, dir)
@@ -38,7 +38,7 @@ func describeFinding(ctx context.Context, s *hunt.State, f *hunt.Finding, replay
 	found.Text = fmt.Sprintf("found: %s\n\n%s\n%s\n%s\nreport    %s\nrun       %s\nschedule  %s\nplay      %s",
 		found.Symptom, story, f.Standing(), f.ShortSchedule(), page, dir, found.Schedule, replay.Command(found.Schedule))
 	if f.Exact {
-		found.Text += "\ndebug     " + replay.debugCommand(found.Schedule, pageDir)
+		found.Text += "\ndebug     " + debugCommand(replay.Command(found.Schedule), pageDir)
 	}
 	return found
 }
@@ -58,6 +58,9 @@ func checkAndReport(ctx context.Context, dir, pageDir string) (story string, err
 	}
 	if err != nil {
 		return story, err
+	}
+	if run.Info.Error == run.Info.BrokenInvariant { // the result has it all
+		story = ""
 	}
 	return result.String() + story, runfolder.WriteWith(pageDir, testreports.PageFile, result.WriteReport)
 }

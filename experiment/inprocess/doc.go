@@ -1,4 +1,4 @@
-// Package inprocess tests a whole cluster inside go test, in virtual time.
+// Package inprocess tests a whole cluster inside go test, in virtual time. Start here if your store is written in Go.
 //
 // You give it two functions: one starts a node, and one does an operation at a node. It then runs clients,
 // cuts the network, crashes nodes and breaks their disks, and checks what the clients saw:

@@ -317,7 +317,7 @@ func (c Cluster[S]) Run(t *testing.T, faults string) *stalemate.Result {
 	dir, _ := c.withLab(t, func(l *bubble.Lab) (string, error) {
 		chosen := []lab.Flag{{Name: "seed", Value: fmt.Sprint(cmp.Or(*seedFlag, int64(rand.Uint32())))}, {Name: "faults", Value: cmp.Or(faults, "none")}}
 		ended := l.Record(t.Context(), t.TempDir(), slices.Concat(chosen, c.givenSettings()))
-		if ended.Run == nil {
+		if ended.Run == nil || ended.FailedTest {
 			return "", ended.Failure
 		}
 		if ended.Invariant != "" { // its run says more

@@ -46,10 +46,9 @@ func TestABrokenInvariantIsAFinding(t *testing.T) {
 	}
 	f := o.Findings[0]
 	schedule, _ := os.ReadFile(f.Schedule)
-	if !strings.HasSuffix(f.Symptom, "has restarted") || f.Result.Answer == stalemate.Holds || strings.Contains(string(schedule), "pause") {
+	if !strings.HasSuffix(f.Symptom, "has restarted") || f.Result.Answer != stalemate.Violated || strings.Contains(string(schedule), "pause") {
 		t.Errorf("%s\n%s", f.Text, schedule)
 	}
-	t.Log(f.Text, o.Summary)
 }
 
 func TestAHuntGoesOnPastWhatIsKnown(t *testing.T) {
@@ -98,5 +97,12 @@ func TestAMemberIsRemovedAndComesBackEmpty(t *testing.T) {
 		if _, rest, found = strings.Cut(rest, want); !found {
 			t.Fatalf("expected %q in its turn:\n%s", want, logged)
 		}
+	}
+}
+
+func TestTheExampleFindsItsBug(t *testing.T) {
+	keepReportsAside(t)
+	if o := fileCluster.Search(t, time.Minute); len(o.Findings) == 0 || o.Findings[0].Result.Answer != stalemate.Violated {
+		t.Errorf("%+v", o)
 	}
 }

@@ -20,17 +20,11 @@ import (
 // settingLine matches a line of [hunt.GoTest.Header].
 var settingLine = regexp.MustCompile(`^#\s*set\s+([\w-]+)\s*=\s*(.*)$`)
 
-// replay plays the findings of the test that runs.
-type replay struct{ hunt.GoTest }
+func replayOf(test string) hunt.GoTest { return hunt.GoTest{Name: test, Dir: testreports.PackageDir} }
 
-func replayOf(test string) replay {
-	return replay{hunt.GoTest{Name: test, Dir: testreports.PackageDir}}
-}
-
-// debugCommand returns the command that plays a schedule under Delve.
-func (r replay) debugCommand(schedule, dir string) string {
-	script := shell.Word(filepath.Join(dir, "debug.sh"))
-	return fmt.Sprintf("%s -stalemate.debug=%s && sh %[2]s", r.Command(schedule), script)
+// debugCommand turns the command of a play into one that does it under Delve. Its script goes to a directory.
+func debugCommand(play, dir string) string {
+	return fmt.Sprintf("%s -stalemate.debug=%s && sh %[2]s", play, shell.Word(filepath.Join(dir, "debug.sh")))
 }
 
 // readSchedule returns the trial in a file.

@@ -260,7 +260,7 @@ func (l *Lab) finishedRun(a *attempt) lab.Ended {
 		k.WritesMapped = k.WritesMapped || a.done.Facts.WritesMapped
 		k.left = cmp.Or(k.left, a.done.Left)
 	})
-	ended := lab.Ended{Progress: a.done.Progress, Invariant: a.done.Invariant, IgnoredInvariant: a.done.IgnoredInvariant, Chosen: a.chosenSettings()}
+	ended := lab.Ended{Progress: a.done.Progress, Invariant: a.done.Invariant, IgnoredInvariant: a.done.IgnoredInvariant, FailedTest: a.done.TestFailed, Chosen: a.chosenSettings()}
 	if a.done.Failure != "" {
 		ended.Failure = errors.New(a.done.Failure)
 	}

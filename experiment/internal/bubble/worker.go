@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"runtime/debug"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -214,6 +215,7 @@ func (w *worker) recordRun(ctx context.Context, r request, result *done) error {
 	if broken.first != "" { // other errors follow from the early end
 		info.Outcome = runs.Broken
 		info.Error = broken.String()
+		info.BrokenInvariant, _, _ = strings.Cut(info.Error, "\n")
 	}
 	result.Failure = info.Error         // err also names the folder, which is about to go
 	info.Ended = info.Ended.Add(-ahead) // as if the run had begun at the real time

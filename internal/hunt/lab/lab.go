@@ -115,6 +115,8 @@ type Ended struct {
 	Invariant string
 	// IgnoredInvariant is one of Job.Ignore, after which the run went on.
 	IgnoredInvariant string
+	// FailedTest is set if a node has called a method such as Error of its Go test.
+	FailedTest bool
 	// Chosen are the settings that the lab has chosen, and that the same run needs.
 	Chosen []Flag
 	Progress

@@ -22,6 +22,9 @@ func doubts(info *runs.Info, h *histories.History) []checker.Note {
 	if info.Outcome != runs.Broken {
 		return nil
 	}
+	if info.BrokenInvariant != "" {
+		return []checker.Note{note(checker.CodeRunFailed, "the run ended at the broken invariant")}
+	}
 	reason := info.Error // the end of a log may follow it
 	if end := strings.IndexAny(reason, ";\n"); end > 0 {
 		reason = reason[:end]
