@@ -49,7 +49,7 @@ type Cluster[S any] struct {
 	// change has been made before. After AddMember, the node starts with an empty disk: see [Node.Joined].
 	RemoveMember, AddMember func(ctx context.Context, s S, node string) error
 	// Label names a message in reports and logs. It gets one packet, or what one call has written to a connection.
-	// Without it, or if it returns "", text is shown as text.
+	// Without it, or if it returns "", text is shown as text. It is called after the run, and must not wait.
 	Label func(data []byte) string
 
 	// Nodes are the names of the nodes that serve clients. The default is n1, n2 and n3.

@@ -129,8 +129,8 @@ func (l *Lab) Prepare(flags []lab.Flag) (lab.Experiment, error) {
 		compare = ComparePlays
 	}
 	return lab.Experiment{
-		Compare: compare,
-		System:  x.store, Place: systems.InProcess, Workload: x.Workload, Clients: x.Clients, Rate: x.Rate,
+		Compare: compare, Dispensable: []string{"preempt", "duplicates", "loss", "late"},
+		System: x.store, Place: systems.InProcess, Workload: x.Workload, Clients: x.Clients, Rate: x.Rate,
 		Load: x.Load, Settle: x.Settle, Timeout: x.Timeout, UsualTimeout: store.Describe().Usual.Timeout, Settings: x.settings(),
 		Open: func(string) bool { return true },
 		Choices: func(failover time.Duration, overwrites bool) []systems.Choice {

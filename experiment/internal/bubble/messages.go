@@ -9,14 +9,11 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
-	"github.com/stalemate-io/stalemate/experiment/internal/place"
-	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual"
-	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual/memnet"
 	"github.com/stalemate-io/stalemate/experiment/internal/seeded"
 	"github.com/stalemate-io/stalemate/internal/reading/messagelog"
-	"github.com/stalemate-io/stalemate/runs"
 )
 
 // messageRecorder writes the messages of a play. A fatal error ends the worker without warning, so each change
@@ -26,6 +23,8 @@ import (
 type messageRecorder struct {
 	dir   string
 	label func([]byte) string // may be nil
+	// ticks shows the watchdog that labels are being made, while the clock stands.
+	ticks *atomic.Int64
 	// began is when the network did.
 	began time.Time
 
@@ -35,11 +34,9 @@ type messageRecorder struct {
 	firstWithData, dataSize int
 	// zero is when the history began, on the network's clock. It is 0 until that is known.
 	zero time.Duration
-	// infoSize is that of run.json when it was last read.
-	infoSize int64
-	file     *os.File // nil after the end
-	line     []byte
-	err      error
+	file *os.File // nil after the end
+	line []byte
+	err  error
 }
 
 type recordedMessage struct {
@@ -50,17 +47,36 @@ type recordedMessage struct {
 // mostLabelled is how many bytes of the latest messages are kept for their labels.
 const mostLabelled = 256 << 20
 
-// recordMessages returns what records the messages of the run in a folder. save is called when the run ends.
-func recordMessages(dir string, store *virtual.Store, _ place.Needs) (observer memnet.Observer, save func() error) {
-	r := &messageRecorder{dir: dir, label: store.Label, began: seeded.Now()}
+// recordMessages begins the file of the run in a folder.
+func recordMessages(dir string, label func([]byte) string, ticks *atomic.Int64) *messageRecorder {
+	r := &messageRecorder{dir: dir, label: label, ticks: ticks, began: seeded.Now()}
 	r.outsideOfNodes(r.rewrite)
-	observer = func(m messagelog.Message, data []byte) {
-		r.outsideOfNodes(func() error { return r.record(m, data) })
+	return r
+}
+
+// observe is a memnet.Observer.
+func (r *messageRecorder) observe(m messagelog.Message, data []byte) {
+	r.outsideOfNodes(func() error { return r.record(m, data) })
+}
+
+// beginHistory makes all times count from now. Like save, it does nothing if r is nil.
+func (r *messageRecorder) beginHistory() {
+	if r == nil {
+		return
 	}
-	return observer, func() error {
-		r.outsideOfNodes(r.finish)
-		return r.err
+	r.outsideOfNodes(func() error {
+		r.zero = seeded.Now().Sub(r.began)
+		return r.rewrite()
+	})
+}
+
+// save is called when the run ends.
+func (r *messageRecorder) save() error {
+	if r == nil {
+		return nil
 	}
+	r.outsideOfNodes(r.finish)
+	return r.err
 }
 
 // outsideOfNodes calls f so that no fault reaches its files, it is not preempted, and it does not move the clock.
@@ -83,9 +99,6 @@ func (r *messageRecorder) record(m messagelog.Message, data []byte) error {
 	kept := r.messages[m.Number-1]
 	m.Text = kept.Text
 	kept.Message = m
-	if r.learnZero() {
-		return r.rewrite()
-	}
 	r.line = m.Append(r.line[:0], r.zero)
 	_, err := r.file.Write(r.line)
 	return err
@@ -103,24 +116,6 @@ func (r *messageRecorder) add(data []byte) {
 		r.dataSize -= len(oldest.data)
 		oldest.data = nil
 	}
-}
-
-// learnZero reports whether the history has begun since the last call, as run.json tells.
-func (r *messageRecorder) learnZero() bool {
-	if r.zero != 0 {
-		return false
-	}
-	info, err := os.Stat(filepath.Join(r.dir, runs.InfoFile))
-	if err != nil || info.Size() == r.infoSize {
-		return false
-	}
-	r.infoSize = info.Size()
-	run, err := runs.Open(r.dir)
-	if err != nil || run.Info.HistoryBegan.IsZero() {
-		return false
-	}
-	r.zero = run.Info.HistoryBegan.Sub(r.began)
-	return true
 }
 
 // rewrite replaces the file by one with a line for each message, and leaves it open.
@@ -149,7 +144,6 @@ func (r *messageRecorder) finish() error {
 	if r.file == nil {
 		return nil
 	}
-	r.learnZero()
 	end := seeded.Now().Sub(r.began)
 	for _, m := range r.messages {
 		byCrash := m.DroppedBy == messagelog.SenderCrash || m.DroppedBy == messagelog.ReceiverCrash
@@ -168,6 +162,7 @@ func (r *messageRecorder) finish() error {
 }
 
 func (r *messageRecorder) labelOf(m *recordedMessage) (label string) {
+	r.ticks.Add(1)
 	defer func() {
 		if value := recover(); value != nil {
 			label = fmt.Sprintf("(Label panicked: %v) %s", value, m.Content())

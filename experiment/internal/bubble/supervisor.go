@@ -28,7 +28,7 @@ func (w *worker) Crashed(s virtual.Start) {
 
 func (w *worker) Exited(e virtual.Exit) {
 	stopDebugger(e.Node + " ends: " + e.Line)
-	_ = w.saveMessages() // the exit matters more
+	_ = w.messages.save() // the exit matters more
 	sendNote(note{Exiting: &e})
 	os.Exit(e.Status)
 }

@@ -42,8 +42,8 @@ type worker struct {
 	ticks, diskWaits atomic.Int64
 
 	kernel *kernel.Kernel
-	// saveMessages writes the messagesFile of the run, if it has one.
-	saveMessages func() error
+	// messages is nil in a trial of a search.
+	messages *messageRecorder
 
 	mu           sync.Mutex
 	violations   violations
@@ -149,7 +149,7 @@ func (w *worker) recordAndAwaitNodes(r request) (result done) {
 	}
 	w.historyBegan = time.Time{}
 	w.mu.Unlock()
-	w.saveMessages = func() error { return nil }
+	w.messages = nil
 	failedBefore := w.t.Failed()
 	stopTicking := w.signalClockAdvances()
 	defer stopTicking()
@@ -186,7 +186,7 @@ func (w *worker) recordRun(ctx context.Context, r request, result *done) error {
 	in.Kernel = w.kernel
 	in.Dir = nodesDir
 	job := run.Job{
-		Plan: p, Place: announcingPlace{in, w, seeded.Active() && !r.Searching}, Store: r.Store, WritesInBatches: r.Searching, Watch: w.watchOf(r, x, &result.Progress),
+		Plan: p, Place: announcingPlace{in, w, r.Surveyed && !r.Searching}, Store: r.Store, WritesInBatches: r.Searching, Watch: w.watchOf(r, x, &result.Progress),
 		HistoryBegins: w.beginHistory,
 		Info: func(p *plan.Plan) runs.Info {
 			info := x.runInfo(testreports.Name(w.t), p)
@@ -201,7 +201,7 @@ func (w *worker) recordRun(ctx context.Context, r request, result *done) error {
 	}
 	ahead := time.Since(r.Now)
 	recorded, err := run.Record(ctx, job)
-	err = errors.Join(err, w.saveMessages())
+	err = errors.Join(err, w.messages.save())
 	result.Facts = x.store.Facts
 	if recorded.Run == nil {
 		return err
@@ -227,6 +227,7 @@ func (w *worker) recordRun(ctx context.Context, r request, result *done) error {
 
 func (w *worker) beginHistory() {
 	seeded.BeginHistory()
+	w.messages.beginHistory()
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.historyBegan = time.Now()
@@ -281,7 +282,8 @@ func (a announcingPlace) Start(ctx context.Context, needs place.Needs) (*place.C
 	dir := filepath.Dir(needs.Dir)
 	sendNote(note{Dir: dir})
 	if a.listsMessages {
-		a.Observer, a.worker.saveMessages = recordMessages(dir, a.Store, needs)
+		a.worker.messages = recordMessages(dir, a.Store.Label, &a.worker.ticks)
+		a.Observer = a.worker.messages.observe
 	}
 	return a.Place.Start(ctx, needs)
 }

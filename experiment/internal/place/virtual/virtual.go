@@ -204,7 +204,7 @@ func (p Place) Check() error {
 			return errors.New("late, loss, duplicates and preempt: expected a share from 0 to 1")
 		}
 	}
-	if p.InvariantEvery < leastTravel {
+	if p.Store.NewInvariant != nil && p.InvariantEvery < leastTravel {
 		return fmt.Errorf("invariant-every: expected at least %v", leastTravel)
 	}
 	return nil
