@@ -1,7 +1,6 @@
 package hunt
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
@@ -119,7 +118,7 @@ func (c *chain) leaveBehind() {
 		return
 	}
 	delay := c.time(1.5, 2)
-	c.lines = append(c.lines, Fault{c.at, delay, fmt.Sprint(slowLink, " ", delay, " ", c.followers()[0])})
+	c.lines = append(c.lines, Fault{c.at, delay, c.withDelay(slowLink, delay) + " " + c.followers()[0]})
 	c.at += c.time(0.1, 0.4)
 }
 

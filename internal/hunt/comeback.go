@@ -1,7 +1,6 @@
 package hunt
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -62,7 +61,7 @@ func (d *drawer) slowReturn(follower string, back time.Duration) []Fault {
 	if d.rng.IntN(2) == 0 || !d.slowsLinks() {
 		return nil
 	}
-	return []Fault{{step, back + d.time(1.5, 3), fmt.Sprint(slowLink, " ", d.time(0.04, 0.15), " ", follower)}}
+	return []Fault{{step, back + d.time(1.5, 3), d.withDelay(slowLink, d.time(0.04, 0.15)) + " " + follower}}
 }
 
 const slowLink = "slow-link"

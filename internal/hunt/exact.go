@@ -12,7 +12,7 @@ import (
 // In a seeded lab, a trial is the same run each time, unless the system has a source of chance that the lab does not
 // control. So a hunt does not assume that. It plays each finding twice, and calls it exact if the plays are the same.
 
-// playTwice finds out whether a finding is exact, and then keeps the run of a play.
+// playTwice finds out whether a finding is exact, and keeps the run of a play that shows it. That has the messages.
 func (h *Hunt) playTwice(ctx context.Context, f *Finding) (err error) {
 	if h.compare == nil || h.Repeat == 0 || f.Exact || f.Differs != "" {
 		return nil
@@ -32,11 +32,9 @@ func (h *Hunt) playTwice(ctx context.Context, f *Finding) (err error) {
 	}
 	if !slices.ContainsFunc(plays[0].symptoms, f.shownBy) {
 		f.Differs = cmp.Or(f.Differs, "A play did not show what the trial had shown.")
-	}
-	if f.Differs != "" {
 		return h.state.save()
 	}
-	f.Exact = true
+	f.Exact = f.Differs == ""
 	f.Run = plays[0].name()
 	return h.state.keep(plays[0])
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/stalemate-io/stalemate/nemesis"
 )
@@ -86,6 +87,14 @@ func (d *drawer) add(meant []nemesis.Fault, amount string) error {
 		d.amounts[f.Name()] = amount
 	}
 	return nil
+}
+
+// withDelay returns the name of a fault with the amount that a move wants, unless the user has given one.
+func (d *drawer) withDelay(name string, delay time.Duration) string {
+	if d.amounts[name] != "" {
+		return name
+	}
+	return fmt.Sprint(name, " ", delay)
 }
 
 // withAmounts writes the user's amounts into the lines of a move.

@@ -54,7 +54,7 @@ func (d *drawer) interregnum() []Fault {
 func (d *drawer) slowDisks(length time.Duration) []Fault {
 	for _, f := range d.possible {
 		if f.Action() == slowDisk && f.Target() == nemesis.AtAll && d.rng.IntN(3) > 0 {
-			return []Fault{{0, length, fmt.Sprint(f.Name(), " ", d.time(0.03, 0.12))}}
+			return []Fault{{0, length, d.withDelay(f.Name(), d.time(0.03, 0.12))}}
 		}
 	}
 	return nil

@@ -82,3 +82,7 @@ func TestChainsCombineRolesMomentsAndSpans(t *testing.T) {
 		`-leader\n(.*\n)?.*-node on follower fsync`,
 		`lose-brokers-leader\n`, `lose-controllers-leader\n`)
 }
+
+func TestScenesFollowEachOtherWithARestart(t *testing.T) {
+	drawsAll(t, "kill,isolate,bridge", false, (*drawer).scenes, `at 0s .* isolate-node\nat 0s for 10ms kill-node\n.*isolate-leader\n`, `bridge\n.*isolate`)
+}

@@ -76,7 +76,7 @@ func (h *Hunt) assess(ctx context.Context, o *outcome, x lab.Experiment, r lab.E
 		o.result, o.why = failed, cmp.Or(r.Run.Info.Error, r.Failure.Error()) // the latter names the folder, which is about to move
 		v = judge.Judge(ctx, judge.OfRun(r.Run), judge.Options{Check: required.Check}).Verdict
 		if v == nil {
-			if r.Started { // until then, a wrong command is more likely than a bug
+			if r.Started || r.Invariant != "" { // until then, a wrong command is more likely than a bug
 				o.addUnchecked(r)
 			}
 			return

@@ -99,9 +99,13 @@ func (p *pace) sizeOfTrial(left time.Duration) size {
 func (p *pace) failover(usual systems.Usual) time.Duration {
 	share := 0.25
 	if p.failovers != nil {
-		share = min(median(p.failovers), 1)
+		share = median(p.failovers)
 	}
-	return max(10*step, time.Duration(share*float64(usual.FaultFor)).Round(step))
+	return timeOfShare(share, usual)
+}
+
+func timeOfShare(share float64, usual systems.Usual) time.Duration {
+	return max(10*step, time.Duration(min(share, 1)*float64(usual.FaultFor)).Round(step))
 }
 
 // writeLimit returns how long a system with these defaults may take until it accepts writes again.
@@ -117,6 +121,11 @@ func (p *pace) setTimes(d *drawer, usual systems.Usual) {
 	d.writeLimit = writeLimit(usual)
 	if p.failovers != nil {
 		d.electionLimit = 5 * d.failover
+	}
+	// In virtual time, late messages and slow clients stretch most failovers. Faults that go by those would
+	// rarely fall within one election, so half of the trials go by the shortest.
+	if p.failovers != nil && d.virtual && d.rng.IntN(2) == 0 {
+		d.failover = timeOfShare(slices.Min(p.failovers), usual)
 	}
 }
 

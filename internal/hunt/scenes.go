@@ -7,12 +7,14 @@ import (
 	"github.com/stalemate-io/stalemate/nemesis"
 )
 
+const cutOneWay = "cut-one-way"
+
 // scenes is a row of partitions with no gap between them. When one gives way to the next, a node often restarts too.
 // In a tumult, things rarely change at the same moment. Here a node that was away meets the others just as they lose
 // touch or their memory, while it still holds old messages and its timers have run out.
 func (d *drawer) scenes() []Fault {
 	partitions := wanted(d.possible, func(f nemesis.Fault) bool {
-		return onNetwork(f) && f.Traits().Any(histories.Cuts) && d.overlaps(f) && !wide(f)
+		return onNetwork(f) && (f.Traits().Any(histories.Cuts) || f.Name() == bridge || f.Name() == cutOneWay) && d.overlaps(f) && !wide(f)
 	})
 	if len(partitions) == 0 {
 		return d.tumult()
@@ -24,7 +26,7 @@ func (d *drawer) scenes() []Fault {
 	var at time.Duration
 	for range 3 + d.rng.IntN(6) {
 		length := d.time(0.3, longest)
-		move = append(move, Fault{at, length, d.weighted(partitions).Name()})
+		move = append(move, Fault{at, length, pick(d.rng, partitions).Name()})
 		if len(crashes) > 0 && d.rng.Float64() < restarts {
 			move = append(move, Fault{at, step, d.weighted(crashes).Name()})
 		}

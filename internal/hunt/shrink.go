@@ -77,7 +77,7 @@ func (h *Hunt) shrink(ctx context.Context, f *Finding) error {
 		lines = f.Trial.Faults
 		ddmin.Reduce(slices.DeleteFunc(slices.Clone(lines), Fault.awaits), with)
 		for i, flag := range slices.Backward(f.Trial.Flags) {
-			if flag.Name == "set" {
+			if flag.Name == "set" || (slices.Contains(x.Dispensable, flag.Name) && flag.Value != "0") {
 				t := f.Trial
 				t.Flags = slices.Delete(slices.Clone(t.Flags), i, i+1)
 				s.try(t)

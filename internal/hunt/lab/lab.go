@@ -73,6 +73,8 @@ type Experiment struct {
 	// Choices, if not nil, returns the settings to vary besides those of the system, given how long a failover
 	// takes and whether the workload overwrites values. They replace the usual ones of the load.
 	Choices func(failover time.Duration, overwrites bool) []systems.Choice
+	// Dispensable names those of them that disturb the cluster unless they are 0. Shrinking tries to do without each.
+	Dispensable []string
 
 	Check func() error
 	Shape func(context.Context) (systems.Shape, error)
