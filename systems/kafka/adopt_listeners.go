@@ -125,7 +125,7 @@ func (k *Existing) usable(ctx context.Context, site systems.Site, container, add
 		_, err = greet(ctx, access.within(site), own[0])
 	} else if access.tls != access.anyName {
 		host, _, _ := net.SplitHostPort(own[0])
-		err = explainCertificate(g.certificate.VerifyHostname(host))
+		err = explainCertificate(verifyName(*g.certificate, host))
 	}
 	if err != nil {
 		return fmt.Errorf("at %s, which it advertises: %w", own[0], err)

@@ -3,6 +3,7 @@ package kafka
 import (
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"math"
 	"net"
 	"sync"
@@ -55,6 +56,24 @@ func (a *Access) shakeHands(ctx context.Context, conn net.Conn, address string) 
 	}
 	config := a.tls.Clone()
 	config.ServerName, _, _ = net.SplitHostPort(address) // it was dialled
+	if !config.InsecureSkipVerify {
+		config.InsecureSkipVerify = true // the chain and the name are checked here instead
+		config.VerifyConnection = func(of tls.ConnectionState) error {
+			if err := a.anyName.VerifyConnection(of); err != nil {
+				return err
+			}
+			return verifyName(*of.PeerCertificates[0], config.ServerName)
+		}
+	}
 	secure := tls.Client(conn, config)
 	return secure, secure.HandshakeContext(ctx)
+}
+
+// verifyName checks a certificate's name as Kafka's own clients do. Unlike Go, they take the common name if
+// there is no alternative DNS name. It never stands for an IP address.
+func verifyName(certificate x509.Certificate, host string) error {
+	if len(certificate.DNSNames) == 0 {
+		certificate.DNSNames = []string{certificate.Subject.CommonName}
+	}
+	return certificate.VerifyHostname(host)
 }

@@ -2,6 +2,8 @@ package kafka
 
 import (
 	"crypto/tls"
+	"crypto/x509"
+	"crypto/x509/pkix"
 	"errors"
 	"fmt"
 	"os"
@@ -102,4 +104,19 @@ func TestTheFilesOfTheClientAreCheckedFirstAndReadOnce(t *testing.T) {
 	must(t, k.Adoption().CheckFiles())
 	must(t, os.Remove(k.commandConfig))
 	must(t, k.Adoption().CheckFiles())
+}
+
+func TestTheCommonNameCountsOnlyWithoutAnAlternative(t *testing.T) {
+	for _, test := range []struct {
+		common, alternative, host string
+		fits                      bool
+	}{
+		{"k1", "", "k1", true}, {"*.example.com", "", "k1.example.com", true}, {"other", "k1", "k1", true},
+		{"k2", "", "k1", false}, {"k1", "k2", "k1", false}, {"127.0.0.1", "", "127.0.0.1", false}, {"", "", "", false},
+	} {
+		certificate := x509.Certificate{Subject: pkix.Name{CommonName: test.common}, DNSNames: strings.Fields(test.alternative)}
+		if err := verifyName(certificate, test.host); (err == nil) != test.fits {
+			t.Errorf("%+v: %v", test, err)
+		}
+	}
 }

@@ -66,11 +66,11 @@ func (s clientSettings) wrongPassword(setting string) error {
 func (s clientSettings) fromJKS(store string, content []byte) ([]byte, error) {
 	password := s[store+".password"]
 	jks := keystore.New(keystore.WithOrderedAliases(), keystore.WithCaseExactAliases())
-	err := jks.Load(bytes.NewReader(content), []byte(password))
+	err := withJKSPassword(password, func(encoded []byte) error { return jks.Load(bytes.NewReader(content), encoded) })
 	// Only the checksum at the end needs the password. Java skips it if a trust store has none.
 	unchecked := store == trustStore && password == "" && len(jks.Aliases()) > 0
 	if err != nil && !unchecked {
-		return nil, s.wrongPassword(store + ".password")
+		return nil, s.wrongJKSPassword(store + ".password")
 	}
 	if store == trustStore {
 		return trustedIn(jks), nil
@@ -79,9 +79,13 @@ func (s clientSettings) fromJKS(store string, content []byte) ([]byte, error) {
 		if !jks.IsPrivateKeyEntry(alias) {
 			continue
 		}
-		entry, err := jks.GetPrivateKeyEntry(alias, []byte(cmp.Or(s["ssl.key.password"], password)))
+		var entry keystore.PrivateKeyEntry
+		err := withJKSPassword(cmp.Or(s["ssl.key.password"], password), func(encoded []byte) (err error) {
+			entry, err = jks.GetPrivateKeyEntry(alias, encoded)
+			return err
+		})
 		if err != nil {
-			return nil, s.wrongPassword("ssl.key.password")
+			return nil, s.wrongJKSPassword("ssl.key.password")
 		}
 		text := keyAsPEM(entry.PrivateKey)
 		for _, certificate := range entry.CertificateChain {
@@ -110,9 +114,10 @@ func trustedIn(jks keystore.KeyStore) []byte {
 
 func (s clientSettings) fromPKCS12(store string, content []byte) ([]byte, error) {
 	password := s[store+".password"]
+	content = withChecksum(content, password)
 	trusted, err := pkcs12.DecodeTrustStore(content, password)
 	switch {
-	case errors.Is(err, pkcs12.ErrIncorrectPassword):
+	case errors.Is(err, pkcs12.ErrIncorrectPassword), errors.Is(err, pkcs12.ErrDecryption):
 		return nil, s.wrongPassword(store + ".password")
 	case err == nil && store == keyStore:
 		return nil, errNoKey

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"crypto/tls"
 	"crypto/x509"
+	"encoding/asn1"
 	"fmt"
 	"os"
 	"strings"
@@ -43,6 +44,17 @@ func writeStores(t *testing.T, authority *x509.Certificate, own tls.Certificate)
 	write("trust.p12", content, err)
 	content, err = pkcs12.Modern2023.Encode(own.PrivateKey, authority, []*x509.Certificate{own.Leaf}, "store") // its own is not the first
 	write("key.p12", content, err)
+	var unchecked struct {
+		Version int
+		Safe    asn1.RawValue
+	}
+	_, err = asn1.Unmarshal(content, &unchecked)
+	must(t, err)
+	content, err = asn1.Marshal(unchecked)
+	write("no-checksum.p12", content, err)
+	var umlaut bytes.Buffer
+	err = jks.Store(&umlaut, []byte("gr\xfcn")) // the characters as Java has them
+	write("umlaut.jks", umlaut.Bytes(), err)
 	write("text", []byte("nothing"), nil)
 }
 
@@ -66,6 +78,9 @@ func TestStoresOfJava(t *testing.T) {
 		{keyStore, "key.jks", "store", "hunter2", "the password in ssl.key.password is wrong"},
 		{keyStore, "trust.jks", "store", "", "no private key"},
 		{keyStore, "trust.p12", "store", "", "no private key"},
+		{keyStore, "no-checksum.p12", "store", "", ""},
+		{keyStore, "umlaut.jks", "grün", "key", ""},
+		{keyStore, "umlaut.jks", "€", "key", "only Latin-1"},
 		{keyStore, "text", "", "", "PEM, JKS or PKCS#12"},
 		{trustStore, "missing", "", "", "ssl.truststore.location: open missing"},
 	} {
