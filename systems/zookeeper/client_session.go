@@ -7,6 +7,7 @@ import (
 	"net"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/go-zookeeper/zk"
@@ -33,6 +34,8 @@ type Session struct {
 	done   <-chan zk.Event // closed once the library's loop has ended
 	// answerLimit is the size of the largest answer; 0 for any.
 	answerLimit int
+	// saslRefused is set once a server has refused the SASL that another one offered.
+	saslRefused atomic.Bool
 	// wrapper, if it is set, stands between the library and each socket.
 	wrapper interface{ wrap(net.Conn) net.Conn }
 
@@ -118,6 +121,9 @@ func (s *Session) dial(network, address string, timeout time.Duration) (net.Conn
 	s.socket = socket
 	if s.access.sasl {
 		socket = &saslSocket{Conn: socket, access: s.access.Credentials, refuse: s.fail}
+	}
+	if s.access.saslOffered && !s.saslRefused.Load() {
+		socket = &saslSocket{Conn: socket, access: s.access.Credentials, refuse: func(error) { s.saslRefused.Store(true) }}
 	}
 	if s.wrapper != nil {
 		return s.wrapper.wrap(socket), nil

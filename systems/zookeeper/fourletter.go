@@ -26,6 +26,13 @@ const askTimeout = 500 * time.Millisecond
 // answerLimit limits how much is read of an answer; srvr needs a few hundred bytes.
 const answerLimit = 64 << 10
 
+// The answer to mntr grows by some hundred bytes with each znode at the top. If we hang up before its end, the
+// server logs a stack for each piece that it cannot send.
+const (
+	mntrLimit   = 256 << 20
+	mntrTimeout = 10 * time.Second
+)
+
 // ErrNotServing is the answer of a server that runs and has no leader.
 var ErrNotServing = errors.New("the server runs but is not serving: it has no leader")
 
@@ -71,6 +78,9 @@ func ask(ctx context.Context, access *systems.Credentials, addr string) (Status,
 // fourLetterWord sends a command word and reads the answer until the server closes
 // the connection.
 func fourLetterWord(ctx context.Context, access *systems.Credentials, addr, word string) (string, error) {
+	if word == "mntr" {
+		return sendWord(ctx, access, addr, word, mntrTimeout)
+	}
 	timeout := askTimeout
 	if access != nil && access.TLS != nil {
 		timeout *= 4 // a server's first handshake is slow
@@ -95,7 +105,11 @@ func sendWord(ctx context.Context, access *systems.Credentials, addr, word strin
 	if _, err := io.WriteString(conn, word); err != nil {
 		return "", fmt.Errorf("%s to %s: %w", word, addr, err)
 	}
-	answer, err := io.ReadAll(io.LimitReader(conn, answerLimit))
+	longest := int64(answerLimit)
+	if word == "mntr" {
+		longest = mntrLimit
+	}
+	answer, err := io.ReadAll(io.LimitReader(conn, longest))
 	switch {
 	case ctx.Err() != nil:
 		return "", fmt.Errorf("%s to %s: no answer in time: %w", word, addr, ctx.Err())

@@ -145,3 +145,22 @@ func TestTheLeaderIsTheOneOfTheNewerEpoch(t *testing.T) {
 		})
 	}
 }
+
+func TestALongAnswerToMntrIsReadWhole(t *testing.T) {
+	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	want := strings.Repeat("zk_cnt_app_write_per_namespace\t1\n", 100_000)
+	go func() {
+		if conn, err := l.Accept(); err == nil {
+			defer conn.Close()
+			_, _ = io.CopyN(io.Discard, conn, 4)
+			_, _ = io.WriteString(conn, want)
+		}
+	}()
+	if got, err := new(Inspector).Send(t.Context(), l.Addr().String(), "mntr"); got != want {
+		t.Errorf("got %d of %d bytes: %v", len(got), len(want), err)
+	}
+}

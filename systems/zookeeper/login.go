@@ -30,7 +30,7 @@ const (
 var (
 	errLoginRequired = errors.New("the server requires a login")
 	errWrongPassword = errors.New("the server does not accept this user or password for SASL")
-	errNoDigestMD5   = errors.New("the server requires a login, but takes no password: it lacks a JAAS file, or uses Kerberos, which is not supported")
+	errNoDigestMD5   = errors.New("the server requires a login, but takes no password: it lacks a JAAS file or zookeeper.fips-mode=false, or uses Kerberos, which is not supported")
 )
 
 // login says how clients log in. The zero value is for servers that require nothing.
@@ -38,14 +38,17 @@ type login struct {
 	*systems.Credentials
 	// sasl is set if they use SASL with DIGEST-MD5, and not the scheme digest.
 	sasl bool
+	// saslOffered is set if they use both, since a server knows their user for SASL without requiring a login.
+	// An ACL may then name either.
+	saslOffered bool
 }
 
-// chooseLogin returns how a server lets clients in, or a DeniedError. SASL is used only where a login is
-// required, since a server closes the connection of a user that it knows only for the scheme digest.
+// chooseLogin returns how a server lets clients in, or a DeniedError. SASL is tried in a session of its
+// own, since a server closes the connection of a user that it knows only for the scheme digest.
 func chooseLogin(ctx context.Context, access *systems.Credentials, address string) (login, error) {
 	err := trySession(ctx, access, address, func(wire) error { return nil })
 	if !errors.Is(err, errLoginRequired) {
-		return login{Credentials: access}, err
+		return login{Credentials: access, saslOffered: err == nil && acceptsSASL(ctx, access, address)}, err
 	}
 	if access.User == "" {
 		return login{}, &systems.DeniedError{Err: err, Advice: "set --user NAME, and ZOOKEEPER_PASSWORD or --password-file; for SASL, the server's JAAS file has them as user_NAME"}
@@ -62,6 +65,16 @@ func chooseLogin(ctx context.Context, access *systems.Credentials, address strin
 		return login{}, &systems.DeniedError{Err: errNoDigestMD5}
 	}
 	return login{Credentials: access}, err
+}
+
+// acceptsSASL reports whether a server that requires no login knows the user for SASL.
+func acceptsSASL(ctx context.Context, access *systems.Credentials, address string) bool {
+	if access == nil || access.User == "" {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(ctx, connectTimeout/3)
+	defer cancel()
+	return trySession(ctx, access, address, func(w wire) error { return w.logInWithSASL(access) }) == nil
 }
 
 // awaitLogin is like chooseLogin for the first of some servers that answers. They may be in an election.

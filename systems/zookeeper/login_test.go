@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/go-zookeeper/zk"
+
 	"github.com/stalemate-io/stalemate/internal/testing/accesstest"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -51,7 +53,7 @@ func TestAServerThatRequiresSASL(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s, err := openSession(alice.Addresses, login{access, true}, nil, DefaultSession, nil)
+	s, err := openSession(alice.Addresses, login{Credentials: access, sasl: true}, nil, DefaultSession, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -77,5 +79,33 @@ func TestAServerThatRequiresAnotherLogin(t *testing.T) {
 	as = requiring(t, requireSASL...) // which has no passwords
 	if _, err := as("alice", "secret").Start(t.Context(), systems.Connected, ""); !errors.Is(err, errNoDigestMD5) {
 		t.Errorf("got %v", err)
+	}
+}
+
+func TestAServerThatOffersSASL(t *testing.T) {
+	jaas := accesstest.File(t, `Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_alice="secret"; };`)
+	as := requiring(t, requireSASL[0], "-Djava.security.auth.login.config="+jaas)
+	if err := accesstest.Use(t, as("bob", "only for digest"), PathGet); err != nil {
+		t.Fatal(err)
+	}
+	servers, err := as("alice", "secret").Inspect(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	s, err := servers.Open(t.Context(), servers.Servers()[0])
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.Close()
+	for path, acl := range map[string][]zk.ACL{
+		"/sasl":   {{Perms: zk.PermAll, Scheme: "sasl", ID: "alice"}},
+		"/digest": zk.DigestACL(zk.PermAll, "alice", "secret"),
+	} {
+		if _, err := s.Create(path, nil, 0, acl); err != nil {
+			t.Fatal(err)
+		}
+		if _, _, err := s.Get(path); err != nil {
+			t.Errorf("%s: %v", path, err)
+		}
 	}
 }
