@@ -74,8 +74,10 @@ func TestAClientsLogGetsTheCommandForItsTopic(t *testing.T) {
 			"[Consumer clientId=c, groupId=g] Seeking to offset 0 for partition quiet-0\n" +
 			"[Consumer clientId=c, groupId=g] Error in fetch for partition a-b-1: FENCED_LEADER_EPOCH\n" +
 			"[Consumer clientId=c, groupId=g] Error in fetch for partition c-0: NOT_LEADER_OR_FOLLOWER": "--addr b1:9093 --topics '^(a-b|c)$'",
-		"%3|1741089600.1|FAIL|rdkafka#producer-1| [thrd:b1]: orders [2]: Broker: Not leader for partition": "--topics '^orders$'",
-		"[Producer clientId=p] Closing the Kafka producer":                                                 "--addr BROKER:9092",
+		"%3|1741089600.1|FAIL|rdkafka#producer-1| [thrd:b1]: orders [2]: Broker: Not leader for partition":                                                "--topics '^orders$'",
+		"[sarama] consumer/broker/1 abandoned subscription to orders/2 because kafka server: Tried to send a message to a replica that is not the leader": "--topics '^orders$'",
+		"%4|1741089600.1|FETCH|rdkafka#consumer-1| [thrd:b1]: orders [2]: Broker: Leader epoch is older than broker epoch":                                "--topics '^orders$'",
+		"[Producer clientId=p] Closing the Kafka producer":                                                                                                "--addr BROKER:9092",
 	} {
 		r, err := kafkalogs.Read(strings.NewReader(text), "f", func(f *kafkalogs.Fact) { t.Errorf("a fact: %+v", f) })
 		if err != nil {

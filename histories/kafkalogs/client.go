@@ -25,10 +25,12 @@ var (
 	clientLine = pattern(`\[(Producer|Consumer) (instanceId=\S+ )?clientId=|(Producer|Consumer)Config values:|#(producer|consumer)-\d+\||\[[sS]arama\] `)
 	brokerLine = pattern(`[ (]kafka\.(server|controller|log|cluster|zk|network|coordinator)\.|KafkaConfig values:`)
 
-	// partitionNamed matches "topic-partition orders-2", "orders [2]" and Sarama's "producer/leader/orders/2".
-	partitionNamed = pattern(`[pP]artition(?:\(s\))?:? \[?([\w.-]+)-\d+\b|record\(s\) for ([\w.-]+)-\d+:|([\w.-]+) \[\d+\]|(?:producer/leader|consumer)/([\w.-]+)/\d+\b`)
-	clientError    = pattern(`NOT_LEADER|LEADER_EPOCH|LEADER_NOT_AVAILABLE|NotLeader|[nN]ot (the )?leader|Expiring \d+ record`)
-	bootstrap      = pattern(`bootstrap\.servers = \[(?:\w+://)?([\w.-]+:\d+)`)
+	// partitionNamed matches "topic-partition orders-2", "orders [2]" and Sarama's "producer/leader/orders/2" and
+	// "consumer/broker/1 abandoned subscription to orders/2".
+	partitionNamed = pattern(`[pP]artition(?:\(s\))?:? \[?([\w.-]+)-\d+\b|record\(s\) for ([\w.-]+)-\d+:|([\w.-]+) \[\d+\]|` +
+		`(?:producer/leader/|consumer/| to | on |consuming )([\w.-]+)/\d+\b`)
+	clientError = pattern(`NOT_LEADER|LEADER_EPOCH|LEADER_NOT_AVAILABLE|NotLeader|[nN]ot (the )?leader|[lL]eader epoch (in the request )?is (older|newer)|Leader not available|leadership election|Expiring \d+ record`)
+	bootstrap   = pattern(`bootstrap\.servers = \[(?:\w+://)?([\w.-]+:\d+)`)
 )
 
 // OfClient reports whether a text begins like the log of a producer or consumer of Kafka. Such a log shows
@@ -51,7 +53,7 @@ func (c *Client) line(text string) {
 	if len(c.Topics) == mostTopics || (!isError && !wantsAnyTopic) {
 		return
 	}
-	m := partitionNamed().FindStringSubmatch(text)
+	m := partitionNamed().FindStringSubmatch(strings.ReplaceAll(text, "consumer/broker/", "")) // which is no topic
 	if m == nil {
 		return
 	}
