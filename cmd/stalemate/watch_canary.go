@@ -46,7 +46,7 @@ func newWatchOf(x *experiment.Experiment) *cobra.Command {
 	if ensemble, ok := x.System.(*zookeeper.System); ok {
 		compare = &dataComparison{system: ensemble}
 		moreHelp = dataComparisonHelp
-		violated += ", or the servers hold different data"
+		violated += ", two servers lead, or the servers hold different data"
 	}
 	c := &cobra.Command{
 		Use:   d.Name + " --addr HOST:PORT,…",
@@ -148,8 +148,8 @@ func (f *watching) watchStore(c *cobra.Command, x experiment.Experiment, maxStal
 	var all watchVerdict
 	for _, p := range probes {
 		wrong, open := p.Verdict()
-		all.wrong = append(all.wrong, wrong...)
-		all.open = append(all.open, open...)
+		all.wrong = append(wrong, all.wrong...) // ZooKeeper's roles come first, since they explain what clients saw
+		all.open = append(open, all.open...)
 		all.notChecked = append(all.notChecked, p.NotChecked()...)
 		if text := p.Headline(); text != "" {
 			all.holds = append(all.holds, text)

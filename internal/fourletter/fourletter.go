@@ -3,8 +3,10 @@
 package fourletter
 
 import (
+	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,6 +14,9 @@ import (
 
 // Unknown marks a number that an answer does not contain.
 const Unknown = -1
+
+// ErrNoNumber marks an answer with a number that cannot be parsed.
+var ErrNoNumber = errors.New("expected a number")
 
 // Status is what a server says about itself.
 type Status struct {
@@ -63,6 +68,9 @@ func Split(line string) (Field, string) {
 			return key.field, strings.TrimSpace(value)
 		}
 	}
+	if strings.HasPrefix(line, "This ") && strings.Contains(line, " is not currently serving requests") {
+		return Mode, NotServing
+	}
 	return None, ""
 }
 
@@ -77,11 +85,11 @@ func (s *Status) Set(field Field, value string) (err error) {
 	case Zxid:
 		s.Zxid, err = number("Zxid", value) // old versions of Keeper write it in decimal
 	case Znodes:
-		s.Znodes, err = number("the number of znodes", value)
+		s.Znodes, err = count("the number of znodes", value)
 	case Outstanding:
-		s.Outstanding, err = number("the number of requests", value)
+		s.Outstanding, err = count("the number of requests", value)
 	case DigestMismatches:
-		s.DigestMismatches, err = number("the number of mismatches", value)
+		s.DigestMismatches, err = count("the number of mismatches", value)
 	}
 	return err
 }
@@ -89,9 +97,18 @@ func (s *Status) Set(field Field, value string) (err error) {
 func number(name, value string) (int64, error) {
 	n, err := strconv.ParseUint(value, 0, 64)
 	if err != nil {
-		return Unknown, fmt.Errorf("%s is %q: expected a number", name, value)
+		return Unknown, fmt.Errorf("%s is %q: %w", name, value, ErrNoNumber)
 	}
 	return int64(n), nil
+}
+
+// count is like number. ZooKeeper's provider for Prometheus writes counts as floats, such as 6.0 or 1.6308337E7.
+func count(name, value string) (int64, error) {
+	x, err := strconv.ParseFloat(value, 64)
+	if err != nil || x < 0 || x != math.Trunc(x) || x > 1<<53 {
+		return Unknown, fmt.Errorf("%s is %q: %w", name, value, ErrNoNumber)
+	}
+	return int64(x), nil
 }
 
 // Parse parses a whole answer.

@@ -4,7 +4,7 @@
 // zxids, or on znodes that did not change while each caught up with the others. A server that is merely behind
 // never differs.
 //
-// A Watch compares summaries all the time: the digests and the numbers of znodes that the servers report. On
+// A Watch compares roles and summaries all the time: the digests and the numbers of znodes that the servers report. On
 // request it also walks through a subtree, which names the znodes that differ.
 package zkcompare
 

@@ -2,6 +2,7 @@ package zkcompare
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -39,7 +40,7 @@ func (e Ensemble) steadyStatuses(ctx context.Context) map[string]fourletter.Stat
 			return first, false
 		}
 		second, err := e.status(ctx, server)
-		return first, err == nil && first.Zxid == second.Zxid && first.Znodes == second.Znodes && first.Mode != "standalone"
+		return first, err == nil && first.Zxid == second.Zxid && first.Znodes == second.Znodes && first.Mode != fourletter.Standalone
 	})
 }
 
@@ -61,18 +62,25 @@ func (e Ensemble) digests(ctx context.Context) map[string]map[int64]string {
 }
 
 // mismatches is a server's count of mismatched digests, which was read between two zxids.
-type mismatches struct{ count, zxidBefore, zxidAfter int64 }
+type mismatches struct {
+	count, zxidBefore, zxidAfter int64
+	// unparsed is set instead if an answer was damaged.
+	unparsed error
+}
 
 func (e Ensemble) mismatches(ctx context.Context) map[string]mismatches {
 	return askEach(e.Servers, func(server string) (mismatches, bool) {
 		before, err := e.status(ctx, server)
 		if err != nil {
-			return mismatches{}, false
+			return mismatches{unparsed: err}, errors.Is(err, fourletter.ErrNoNumber)
 		}
 		answer, _ := e.Send(ctx, server, "mntr")
-		monitored, _ := fourletter.Parse(answer)
+		monitored, err := fourletter.Parse(answer)
+		if err != nil {
+			return mismatches{unparsed: err}, true
+		}
 		after, err := e.status(ctx, server)
-		return mismatches{monitored.DigestMismatches, before.Zxid, after.Zxid}, err == nil && monitored.DigestMismatches != fourletter.Unknown
+		return mismatches{monitored.DigestMismatches, before.Zxid, after.Zxid, nil}, err == nil && monitored.DigestMismatches != fourletter.Unknown
 	})
 }
 
@@ -103,13 +111,15 @@ type summaries struct {
 	// unexplained if it was above 0 at first, and no transaction has shown since whether they still do.
 	lastMismatches       map[string]mismatches
 	growing, unexplained map[string]bool
+	// unparsed holds the servers whose last answers were damaged.
+	unparsed map[string]error
 	// byCount and byDigest hold the servers that were compared with another one.
 	byCount, byDigest map[string]bool
 }
 
 func newSummaries() *summaries {
 	return &summaries{
-		countsDiffered: map[pair]int{}, digestsText: map[pair]string{}, lastMismatches: map[string]mismatches{},
+		countsDiffered: map[pair]int{}, digestsText: map[pair]string{}, lastMismatches: map[string]mismatches{}, unparsed: map[string]error{},
 		growing: map[string]bool{}, unexplained: map[string]bool{}, byCount: map[string]bool{}, byDigest: map[string]bool{},
 	}
 }
@@ -177,6 +187,11 @@ func (s *summaries) compareDigests(digests map[string]map[int64]string) {
 // of its data with the one that the leader computed.
 func (s *summaries) compareMismatches(counts map[string]mismatches) {
 	for server, now := range counts {
+		if now.unparsed != nil {
+			s.unparsed[server] = now.unparsed
+			continue
+		}
+		delete(s.unparsed, server)
 		last, known := s.lastMismatches[server]
 		switch {
 		case !known:
@@ -222,6 +237,9 @@ func (s *summaries) unconfirmed() (all []pair) {
 func (s *summaries) doubts() (all []string) {
 	for _, p := range s.unconfirmed() {
 		all = append(all, fmt.Sprintf("%s and %s had different numbers of znodes at one zxid, but too briefly to be sure", p[0], p[1]))
+	}
+	for server, err := range s.unparsed {
+		all = append(all, fmt.Sprintf("an answer of %s was not understood: %v", server, err))
 	}
 	slices.Sort(all)
 	if servers := marked(s.unexplained); servers != "" {

@@ -14,8 +14,8 @@ import (
 )
 
 const (
-	// Servers log each four letter word. So after the first rounds they are asked only in every few, unless
-	// a difference is to be confirmed.
+	// Servers log each four letter word. So after the first rounds they are asked for more than their role only
+	// in every few, unless a difference is to be confirmed.
 	round       = time.Second
 	firstRounds = 3
 	askEvery    = 5
@@ -34,15 +34,18 @@ type Watch struct {
 	mu        sync.Mutex
 	summaries *summaries
 	rounds    int
-	last      *walked // nil until a walk has ended
+	roles     roleFindings
+	everSplit []string // the first split of roles, which stays for the verdict
+	last      *walked  // nil until a walk has ended
 	// ofZnodes is what the last walk that came to a result found. The other two stay for the verdict
 	// after the servers agree again.
 	ofZnodes                      []string
 	everOfSummaries, everOfZnodes []string
-	// What Changes has announced: alarms by their key, that a walk failed, and that one has ended.
-	shown        map[string]bool
-	shownFailure bool
-	shownWalk    bool
+	// What Changes has announced: alarms by their key, that a walk failed, that one has ended, and trouble with roles.
+	shown          map[string]bool
+	shownFailure   bool
+	shownWalk      bool
+	shownOpenRoles string
 }
 
 // NewWatch returns a watch of an ensemble. Unless subtree is empty, it also compares the znodes at and below
@@ -91,6 +94,7 @@ func (w *Watch) update(change func()) {
 // compareSummaries does one round. Only its goroutine changes the summaries, so it may read them without the lock.
 func (w *Watch) compareSummaries(ctx context.Context) {
 	defer w.update(func() { w.rounds++ })
+	w.compareRoles(ctx)
 	due := w.rounds < firstRounds || w.rounds%askEvery == 0
 	if due || w.summaries.unconfirmed() != nil {
 		w.compareCounts(ctx)
@@ -154,18 +158,20 @@ func (w *Watch) hint() string {
 func (w *Watch) Changes() (changes []canary.Change) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	alarm := func(key string, found []string, hint, over string) {
+	alarm := func(key, beginning string, found []string, hint, over string) {
 		switch {
 		case len(found) > 0 && !w.shown[key]:
-			text := divergent + strings.Join(found, "; ") + hint
+			text := beginning + strings.Join(found, "; ") + hint
 			changes = append(changes, canary.Change{Key: key, What: text, Text: "ALARM: " + text, Alarm: true})
 		case len(found) == 0 && w.shown[key]:
 			changes = append(changes, canary.Change{Key: key, What: over, Text: over, Alarm: true, Over: true})
 		}
 		w.shown[key] = len(found) > 0
 	}
-	alarm("data", w.summaries.differences(), w.hint(), "the servers agree again at equal zxids")
-	alarm("znodes", w.ofZnodes, "", "the znodes below "+w.subtree+" are the same again")
+	alarm("roles", "", w.roles.split, "", "no two servers say that they lead any more")
+	changes = append(changes, w.changeOfOpenRoles()...)
+	alarm("data", divergent, w.summaries.differences(), w.hint(), "the servers agree again at equal zxids")
+	alarm("znodes", divergent, w.ofZnodes, "", "the znodes below "+w.subtree+" are the same again")
 	if w.last == nil {
 		return changes
 	}
@@ -188,6 +194,7 @@ func (w *Watch) Changes() (changes []canary.Change) {
 func (w *Watch) Verdict() (wrong, open []string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	wrong = slices.Clone(w.everSplit)
 	if w.everOfSummaries != nil {
 		wrong = append(wrong, divergent+strings.Join(w.everOfSummaries, "; ")+w.hint())
 	}
@@ -197,7 +204,7 @@ func (w *Watch) Verdict() (wrong, open []string) {
 		}
 		wrong = append(wrong, text)
 	}
-	open = w.summaries.doubts()
+	open = slices.Concat(w.roles.open, w.summaries.doubts())
 	switch {
 	case w.subtree == "":
 	case w.last == nil:
@@ -234,6 +241,9 @@ func (w *Watch) NotChecked() (all []string) {
 	if len(w.ensemble.Servers) < 2 {
 		return []string{"whether the servers hold the same data; name all of them in --addr"}
 	}
+	if servers := marked(w.roles.untold); servers != "" {
+		all = append(all, "the role of "+servers+"; allow srvr in 4lw.commands.whitelist")
+	}
 	apart := map[string]bool{}
 	for _, server := range w.ensemble.Servers {
 		apart[server] = !w.summaries.byCount[server] && !w.summaries.byDigest[server]
@@ -260,6 +270,10 @@ func (w *Watch) NotChecked() (all []string) {
 func (w *Watch) Screen() string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	return strings.Join(slices.Concat(w.roles.split, w.roles.open, []string{w.screenOfData()}), "\n")
+}
+
+func (w *Watch) screenOfData() string {
 	if found := slices.Concat(w.summaries.differences(), w.ofZnodes); len(found) > 0 {
 		return divergent + "\n  " + strings.Join(found, "\n  ")
 	}
@@ -276,5 +290,6 @@ func (w *Watch) WriteMetrics(to io.Writer, system string) error {
 	m := prometheus.NewWriter(to, "stalemate_zookeeper_", "system", system)
 	differ := len(w.summaries.differences()) + len(w.ofZnodes)
 	m.Begin("data_differ", "gauge", "Whether the servers hold different data.").Put(float64(min(differ, 1)))
+	m.Begin("leaders_split", "gauge", "Whether a server leads or is standalone beside the leader of the ensemble.").Put(float64(min(len(w.roles.split), 1)))
 	return m.Flush()
 }

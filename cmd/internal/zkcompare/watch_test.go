@@ -42,6 +42,7 @@ type fakeServer struct {
 	zxid        int64
 	digests     string
 	stuck, down bool
+	answers     map[string]string // by word, in place of the true ones
 	reads       []time.Time
 }
 
@@ -125,6 +126,8 @@ func (e *fakeEnsemble) send(_ context.Context, server, word string) (string, err
 	switch {
 	case s.down:
 		return "", errors.New("refused")
+	case s.answers[word] != "":
+		return s.answers[word], nil
 	case word == "hash" && e.digests:
 		return s.digests, nil
 	case word != "srvr":
@@ -132,7 +135,11 @@ func (e *fakeEnsemble) send(_ context.Context, server, word string) (string, err
 	}
 	zxid := s.zxid
 	s.step() // a real server counts later too
-	return fmt.Sprintf("Zxid: %#x\nMode: follower\nNode count: %d\n", zxid, len(s.tree)), nil
+	mode := "follower"
+	if server == "a" {
+		mode = "leader"
+	}
+	return fmt.Sprintf("Zxid: %#x\nMode: %s\nNode count: %d\n", zxid, mode, len(s.tree)), nil
 }
 
 // watch watches for some virtual time, and returns all that is said.
@@ -189,7 +196,7 @@ func TestWhatAWatchFinds(t *testing.T) {
 		{"healthy, with digests", "", busy(func(*fakeEnsemble) {}), "wrong: []&same digest&!what the znodes contain"},
 		{"missing", "", missing, "the number of znodes is 2 on c, but 4 on a and b&--compare /"},
 		{"other data", "", busy(other), "the digest is&on a, but"},
-		{"a server is down", "", func(e *fakeEnsemble) { e.servers["b"].down = true }, "wrong: [], open: []&the data of b"},
+		{"a server is down", "", func(e *fakeEnsemble) { e.servers["b"].down = true }, `wrong: [], open: ["b did not answer"]&the data of b`},
 		{"the same subtree", "/x", func(*fakeEnsemble) {}, "wrong: [], open: []&compared: 3&outside /x"},
 		{"a missing znode", "/", busy(missing), "/x/y is missing on c, but present on a and b&!/x/y/z"},
 		{"another content", "/", other, "/x/y/z has version 0 (11 bytes&!secret"},
@@ -198,7 +205,7 @@ func TestWhatAWatchFinds(t *testing.T) {
 			e.servers["a"].tree["/x/y"] = fakeZnode{hidden: true}
 		}, "wrong: []&an ACL hides: 1"},
 		{"no such subtree", "/nothing", func(*fakeEnsemble) {}, "does not exist"},
-		{"without one server", "/", func(e *fakeEnsemble) { e.servers["b"].down = true }, `open: ["the znodes of b were not compared`},
+		{"without one server", "/", func(e *fakeEnsemble) { e.servers["b"].down = true }, `open: ["b did not answer" "the znodes of b were not compared`},
 		{"a server stays behind", "/", func(e *fakeEnsemble) {
 			e.log = append(e.log, func(_ int64, tree map[string]fakeZnode) { delete(tree, "/x/y/z") })
 			e.servers["b"].stuck = true
@@ -251,16 +258,39 @@ func TestMismatchesCountOnlyWhileTheyGrow(t *testing.T) {
 		mismatches
 		differences, doubts int
 	}{
-		{mismatches{4, 10, 10}, 0, 1},
-		{mismatches{4, 10, 11}, 0, 1},
-		{mismatches{4, 12, 12}, 0, 0},
-		{mismatches{5, 13, 13}, 1, 0},
-		{mismatches{5, 13, 13}, 1, 0},
-		{mismatches{0, 13, 13}, 0, 0},
+		{mismatches{4, 10, 10, nil}, 0, 1},
+		{mismatches{4, 10, 11, nil}, 0, 1},
+		{mismatches{4, 12, 12, nil}, 0, 0},
+		{mismatches{5, 13, 13, nil}, 1, 0},
+		{mismatches{5, 13, 13, nil}, 1, 0},
+		{mismatches{0, 13, 13, nil}, 0, 0},
 	} {
 		s.compareMismatches(map[string]mismatches{"a": step.mismatches})
 		if len(s.differences()) != step.differences || len(s.doubts()) != step.doubts {
 			t.Errorf("step %d: %q, doubts %q", i, s.differences(), s.doubts())
+		}
+	}
+}
+
+func TestRolesAndDamagedAnswers(t *testing.T) {
+	const leads = "Zxid: 0x400000000\nMode: leader\nNode count: 1\n"
+	for _, test := range []struct{ word, a, c, want string }{
+		{"srvr", leads, "", `wrong: [], open: []`},
+		{"srvr", leads, "Zxid: 0x300000007\nMode: leader\n", `wrong: ["two leaders: c is a stale leader of epoch 3, while a leads epoch 4"]`},
+		{"srvr", leads, leads, `wrong: [], open: ["more than one leader: a and c`},
+		{"srvr", "", "Mode: leader\n", `wrong: ["more than one leader: a and c`},
+		{"srvr", "", "Mode: standalone\n", `wrong: ["c is standalone`},
+		{"srvr", "This ZooKeeper instance is not currently serving requests\n", "", `wrong: [], open: ["no leader answered" "a does not serve`},
+		{"srvr", "srvr is not executed because it is not in the whitelist.\n", "", `open: [], not checked: ["the role of a`},
+		{"srvr", "", "Zxid: 0xg\n", `open: ["an answer of c was not understood`},
+		{"mntr", "", "zk_znode_count\t1.6308337E7\nzk_digest_mismatches_count\t25.0\n", `open: ["digests did not match on c`},
+		{"mntr", "", "zk_digest_mismatches_count\tNaN\n", `open: ["an answer of c was not understood`},
+	} {
+		e := newFake(1)
+		e.servers["a"].answers = map[string]string{test.word: test.a}
+		e.servers["c"].answers = map[string]string{test.word: test.c}
+		if said := e.watch(t, "", 10*time.Second); !strings.Contains(said, test.want) {
+			t.Errorf("%+v: %s", test, said)
 		}
 	}
 }

@@ -1,0 +1,83 @@
+package zkcompare
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/internal/fourletter"
+	"github.com/stalemate-io/stalemate/workloads/canary"
+)
+
+// roles asks each server what it takes itself for. The mode is empty if its answer does not say.
+func (e Ensemble) roles(ctx context.Context) []fourletter.Role {
+	answers := askEach(e.Servers, func(server string) (fourletter.Role, bool) {
+		answer, err := e.Send(ctx, server, "srvr")
+		status, _ := fourletter.Parse(answer) // compareMismatches doubts an answer that cannot be parsed
+		if err != nil {
+			status.Mode = fourletter.Silent
+		}
+		return fourletter.RoleOf(server, status), true
+	})
+	return slices.SortedFunc(maps.Values(answers), func(a, b fourletter.Role) int { return strings.Compare(a.Server, b.Server) })
+}
+
+// roleFindings is what one round shows of the roles.
+type roleFindings struct {
+	// split says how more than one server takes itself for the one that orders writes. open has all other trouble.
+	split, open []string
+	// untold holds the servers that answered without a role.
+	untold map[string]bool
+}
+
+// judgeRoles reports only trouble that is still there when the servers are asked again. They do not answer at the
+// same instant, so one set of answers may have a leader from before an election and one from after it.
+func (e Ensemble) judgeRoles(ctx context.Context) roleFindings {
+	roles := e.roles(ctx)
+	found := roleFindings{untold: map[string]bool{}}
+	for _, r := range roles {
+		found.untold[r.Server] = r.Mode == ""
+	}
+	first := fourletter.Troubles(roles)
+	if first == nil {
+		return found
+	}
+	for _, t := range fourletter.Troubles(e.roles(ctx)) {
+		splits := t.Kind == fourletter.StaleLeader || t.Kind == fourletter.TwoLeaders || t.Kind == fourletter.Apart
+		confirmed := slices.ContainsFunc(first, func(earlier fourletter.Trouble) bool {
+			return earlier.Kind == t.Kind && slices.Equal(fourletter.Servers(earlier.Roles), fourletter.Servers(t.Roles))
+		})
+		if splits && confirmed {
+			found.split = append(found.split, t.Text)
+		} else {
+			found.open = append(found.open, t.Text)
+		}
+	}
+	return found
+}
+
+func (w *Watch) compareRoles(ctx context.Context) {
+	found := w.ensemble.judgeRoles(ctx)
+	if ctx.Err() != nil {
+		return // the servers are not to blame for their silence
+	}
+	w.update(func() {
+		w.roles = found
+		if w.everSplit == nil {
+			w.everSplit = found.split
+		}
+	})
+}
+
+// changeOfOpenRoles announces the trouble that raises no alarm, if that has changed. The lock is held.
+func (w *Watch) changeOfOpenRoles() []canary.Change {
+	text := strings.Join(w.roles.open, "; ")
+	if text == w.shownOpenRoles {
+		return nil
+	}
+	w.shownOpenRoles = text
+	text = cmp.Or(text, "all servers serve again")
+	return []canary.Change{{What: text, Text: text}}
+}

@@ -1,0 +1,140 @@
+package fourletter
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// The modes of a server. NotServing and Silent stand for a refusal, and for the lack of an answer.
+const (
+	Leader     = "leader"
+	Follower   = "follower"
+	Observer   = "observer"
+	Standalone = "standalone"
+	ReadOnly   = "read-only"
+	NotServing = "not serving"
+	Silent     = "silent"
+)
+
+// IsMode reports whether a text is one of the modes.
+func IsMode(text string) bool {
+	return slices.Contains([]string{Leader, Follower, Observer, Standalone, ReadOnly, NotServing, Silent}, text)
+}
+
+// Role is what a server takes itself for. Mode may be empty, and Zxid Unknown.
+type Role struct {
+	Server, Mode string
+	Zxid         int64
+}
+
+// Epoch returns the number of the leader's term, or 0 if the answer does not show it.
+func (r Role) Epoch() int64 { return max(r.Zxid, 0) >> 32 }
+
+// RoleOf returns the role in a status. Keeper's zxids contain no epoch, so they are left out. Its versions
+// begin with "v".
+func RoleOf(server string, s Status) Role {
+	if strings.HasPrefix(s.Version, "v") {
+		s.Zxid = Unknown
+	}
+	return Role{server, s.Mode, s.Zxid}
+}
+
+// TroubleKind is a way in which servers are not one ensemble with one leader.
+type TroubleKind int
+
+// The kinds of trouble, the worst first.
+const (
+	// StaleLeader is a leader whose epoch is older than another server's.
+	StaleLeader TroubleKind = iota
+	// TwoLeaders are leaders whose epochs are unknown. LeadersOfOneEpoch may be one server under two names.
+	TwoLeaders
+	LeadersOfOneEpoch
+	// Apart is a standalone server beside others.
+	Apart
+	NoLeader
+	// Absent is a server that does not serve, or did not answer.
+	Absent
+)
+
+// Trouble is something wrong with the roles.
+type Trouble struct {
+	Kind TroubleKind
+	Text string
+	// Roles show it. For a stale leader, they are its own and one of the newest epoch.
+	Roles []Role
+}
+
+// Troubles returns what is wrong with the roles of an ensemble, the worst first. A server may have several, if it
+// was asked more than once.
+func Troubles(roles []Role) []Trouble {
+	in := map[string][]Role{}
+	for _, r := range roles {
+		in[r.Mode] = append(in[r.Mode], r)
+	}
+	all := troublesOfLeaders(in[Leader], slices.Concat(in[Leader], in[Follower], in[Observer]))
+	add := func(kind TroubleKind, of []Role, ofOne, ofSeveral string) {
+		switch names := Servers(of); {
+		case len(names) == 1:
+			all = append(all, Trouble{kind, fmt.Sprintf(ofOne, names[0]), of})
+		case len(names) > 1:
+			all = append(all, Trouble{kind, fmt.Sprintf(ofSeveral, strings.Join(names, " and ")), of})
+		}
+	}
+	if len(Servers(roles)) > 1 {
+		add(Apart, in[Standalone], "%s is standalone: it is in no ensemble with the others", "%s are standalone: they are in no ensemble")
+		if in[Leader] == nil && in[Standalone] == nil && in[""] == nil {
+			all = append(all, Trouble{NoLeader, "no leader answered", roles})
+		}
+	}
+	add(Absent, in[NotServing], "%s does not serve requests, as it is in no quorum", "%s do not serve requests, as they are in no quorum")
+	add(Absent, in[ReadOnly], "%s is read-only, as it is in no quorum", "%s are read-only, as they are in no quorum")
+	add(Absent, in[Silent], "%s did not answer", "%s did not answer")
+	return all
+}
+
+// troublesOfLeaders compares the leaders with all members of the ensemble, of which they are the first.
+func troublesOfLeaders(leaders, members []Role) (all []Trouble) {
+	if leaders == nil {
+		return nil
+	}
+	byEpoch := func(a, b Role) int { return cmp.Compare(a.Epoch(), b.Epoch()) }
+	newest := slices.MaxFunc(members, byEpoch)
+	var current []Role
+	for _, name := range Servers(leaders) {
+		last := slices.MaxFunc(slices.DeleteFunc(slices.Clone(members), func(r Role) bool { return r.Server != name }), byEpoch)
+		switch {
+		case last.Mode != Leader: // it has stepped down
+		case last.Epoch() == 0 || last.Epoch() == newest.Epoch():
+			current = append(current, last)
+		default:
+			all = append(all, staleLeader(last, newest))
+		}
+	}
+	if len(current) < 2 {
+		return all
+	}
+	text := "more than one leader: " + strings.Join(Servers(current), " and ") + " each say that they lead"
+	if epoch := slices.MinFunc(current, byEpoch).Epoch(); epoch > 0 {
+		return append(all, Trouble{LeadersOfOneEpoch, fmt.Sprintf("%s epoch %d", text, epoch), current})
+	}
+	return append(all, Trouble{TwoLeaders, text, current})
+}
+
+func staleLeader(old, newest Role) Trouble {
+	format := "%s is a stale leader: it still leads epoch %d, while %s follows epoch %d"
+	if newest.Mode == Leader {
+		format = "two leaders: %s is a stale leader of epoch %d, while %s leads epoch %d"
+	}
+	return Trouble{StaleLeader, fmt.Sprintf(format, old.Server, old.Epoch(), newest.Server, newest.Epoch()), []Role{old, newest}}
+}
+
+// Servers returns the sorted names of the servers with some roles.
+func Servers(roles []Role) (names []string) {
+	for _, r := range roles {
+		names = append(names, r.Server)
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
