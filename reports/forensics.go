@@ -39,6 +39,11 @@ func Forensics(w io.Writer, r *forensics.Report, o TextOptions) error {
 	}
 	p.WriteByte('\n')
 	p.files(r.Files)
+	for _, text := range r.Doubts {
+		if text != r.Because && !slices.Contains(r.Warnings, text) {
+			p.wrap("doubt: ", 7, text)
+		}
+	}
 	for _, text := range r.Warnings {
 		p.wrap("warning: ", 9, text)
 	}

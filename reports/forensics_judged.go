@@ -1,6 +1,7 @@
 package reports
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -30,16 +31,20 @@ const logsTitle = "Kafka's logs"
 // logKindWords describes what happened for each kind of finding in Kafka's logs; see
 // docs/production.md for more.
 var logKindWords = map[forensics.Kind]string{
-	forensics.Conflict: "Two leaders have the same leader epoch, two ISRs the same partition epoch, two controllers the same controller epoch, two records the same offset in the metadata log, or two states of ZooKeeper the same zxid.",
-	forensics.Zombie:   "A node obeyed a controller with an older epoch after one with a newer epoch.",
-	forensics.Regress:  "A node went back to an older leader epoch.",
-	forensics.Fork:     "Nodes saw changes of several partitions in opposite orders.",
-	forensics.Deposed:  "A broker went on leading a partition after its successor began, and then truncated records.",
-	forensics.Differ:   "Nodes gave different answers, and it is unknown which one is newer.",
-	forensics.Lost:     "A broker never received a state that was sent to it, but received later ones.",
-	forensics.Behind:   "A node had an older state than another for more than a moment, or when its log ends.",
-	forensics.Fenced:   "A node refused a request from a replaced controller, or from a leader with a replaced state.",
-	forensics.Refused:  "A node refused a state that is older than its own.",
+	forensics.Conflict:       "Two leaders have the same leader epoch, two ISRs the same partition epoch, two controllers the same controller epoch, two records the same offset in the metadata log, or two states of ZooKeeper the same zxid.",
+	forensics.Zombie:         "A node obeyed a controller with an older epoch after one with a newer epoch.",
+	forensics.Regress:        "A node went back to an older leader epoch.",
+	forensics.Fork:           "Nodes saw changes of several partitions in opposite orders.",
+	forensics.LostRecords:    "A leader lacks records that had been committed.",
+	forensics.StaleLeader:    "A server of ZooKeeper says that it leads, and another is in a newer epoch.",
+	forensics.Roles:          "ZooKeeper's servers are not one ensemble with one leader.",
+	forensics.DroppedRecords: "A broker truncated records that are not known to have been committed.",
+	forensics.Deposed:        "A broker went on leading a partition after its successor began, and then truncated records.",
+	forensics.Differ:         "Nodes gave different answers, and it is unknown which one is newer.",
+	forensics.Lost:           "A broker never received a state that was sent to it, but received later ones.",
+	forensics.Behind:         "A node had an older state than another for more than a moment, or when its log ends.",
+	forensics.Fenced:         "A node refused a request from a replaced controller, or from a leader with a replaced state.",
+	forensics.Refused:        "A node refused a state that is older than its own.",
 }
 
 // judged returns the ruling's finding on a kind; nil if the kind was not requested,
@@ -55,6 +60,9 @@ func (j *JudgedLogs) judged(k forensics.Kind) *policy.Finding {
 // askedOfLogs reports whether a ruling contains a kind: the others are no faults.
 func askedOfLogs(k forensics.Kind) bool { return k.Divergence() || k == forensics.Differ }
 
+// ofRoles reports whether a kind is about the roles of ZooKeeper's servers. Such a finding leaves the verdict undecided.
+func ofRoles(k forensics.Kind) bool { return k == forensics.StaleLeader || k == forensics.Roles }
+
 // blindSpots returns a clause for each thing that the files cannot show.
 func (j *JudgedLogs) blindSpots() (clauses []string) {
 	for _, text := range j.Report.NotChecked {
@@ -67,6 +75,8 @@ func (j *JudgedLogs) blindSpots() (clauses []string) {
 func (j *JudgedLogs) word(k forensics.Kind) string {
 	f := j.judged(k)
 	switch {
+	case ofRoles(k) && j.Report.Counts[k] > 0:
+		return answerWord(checker.Undecided)
 	case !askedOfLogs(k):
 		return "no fault"
 	case f == nil:
@@ -93,7 +103,7 @@ func (j *JudgedLogs) left(k forensics.Kind) int { return j.Report.Counts[k] - le
 
 // mostFindings returns how many findings of a kind are shown if not all are.
 func mostFindings(k forensics.Kind) int {
-	if k.Divergence() || k == forensics.Deposed {
+	if k.Divergence() || k == forensics.Deposed || ofRoles(k) {
 		return 3
 	}
 	return 1
@@ -123,18 +133,14 @@ func sentence(s string) string { return strings.ToUpper(s[:1]) + s[1:] }
 
 // logsVerdict returns the verdict in words, and what it means.
 func logsVerdict(r *forensics.Report) (word, why string) {
+	why = cmp.Or(r.Reason, r.Because, "see the findings") // reports of earlier releases have no reason
 	switch r.Verdict {
 	case forensics.Divergent:
-		return string(checker.ClassDivergent), "no single order of changes explains what these nodes wrote"
+		return string(checker.ClassDivergent), why
 	case forensics.OrderedLag:
-		if len(r.Findings) > 0 && r.Findings[0].DeposedLeader != nil {
-			d := r.Findings[0].DeposedLeader
-			return ClassWord(checker.ClassOrderedLag), fmt.Sprintf("broker %d was a deposed leader of %s, and truncated %s",
-				d.Broker, r.Findings[0].Partition, counted(int(d.DroppedRecords), "record"))
-		}
-		return ClassWord(checker.ClassOrderedLag), "one order of changes explains what these nodes wrote, and some were behind"
+		return ClassWord(checker.ClassOrderedLag), why
 	case forensics.OneOrder:
-		return "one order", "it explains what these nodes wrote; they may still have been behind in ways that these files do not show"
+		return "one order", why
 	}
-	return "undecided", r.Because
+	return "undecided", why
 }

@@ -45,6 +45,8 @@ func (j *JudgedLogs) junitCase(k forensics.Kind) junit.Case {
 	switch f := j.judged(k); {
 	case f != nil:
 		return j.judgedCase(f, k)
+	case ofRoles(k):
+		return j.skipped(string(k), "part of "+policy.OneOrder+": "+j.found(k))
 	case askedOfLogs(k):
 		return j.skipped(policy.AskedOfLogs(k), "not checked: nothing could be compared")
 	}

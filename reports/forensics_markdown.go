@@ -53,7 +53,7 @@ func ForensicsMarkdown(w io.Writer, j *JudgedLogs) error {
 // comparisons returns how much a check could compare; empty for kinds that the lines
 // of a single node show.
 func comparisons(r *forensics.Report, k forensics.Kind) string {
-	if k == forensics.Fenced || k == forensics.Refused || k == forensics.Deposed {
+	if k == forensics.Fenced || k == forensics.Refused || k == forensics.Deposed || k == forensics.LostRecords || k == forensics.DroppedRecords || ofRoles(k) {
 		return ""
 	}
 	return fmt.Sprint(r.Compared[k])

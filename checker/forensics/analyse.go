@@ -8,29 +8,32 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/histories/kafkalogs"
+	"github.com/stalemate-io/stalemate/internal/logfact"
 )
 
 // Judge judges the facts of some files. The facts of one file must be in its order; files
 // may be in any order. If nothing can be judged, the error is ErrNothing.
 func Judge(facts []kafkalogs.Fact, files []kafkalogs.Reading) (*Report, error) {
 	a := newAnalysis(files)
-	if !slices.ContainsFunc(facts, evidence) {
+	servers := factsOfServers(facts)
+	facts = inOrder(distinct(facts))
+	hasKafka := slices.ContainsFunc(facts, evidence)
+	if !hasKafka && servers == nil {
 		return &a.report, a.nothingToJudge(files)
 	}
-	facts = inOrder(distinct(facts))
-	var servers []kafkalogs.Fact
-	for i := range facts {
-		if facts[i].Server != nil {
-			servers = append(servers, facts[i])
-		}
+	if !hasKafka || slices.ContainsFunc(servers, answered) { // otherwise it may be a broker that could not be reached
+		a.ensemble(servers, files)
 	}
-	facts = slices.DeleteFunc(facts, func(f kafkalogs.Fact) bool { return f.Server != nil })
-	a.ensemble(servers)
-	a.timelines = timelinesOf(facts)
+	if !hasKafka {
+		return a.finish(), nil
+	}
+	a.comparedOfEnsemble = a.report.compared()
+	a.timelines = timelinesOf(facts, a.lastTimes)
+	a.listBlindSpots(facts)
 	a.laggingBrokers()
-	a.deposedLeaders(facts)
+	a.truncations(facts)
 	a.warnOfUnregistered()
-	a.listBlindSpots(facts, servers)
+	a.tellOfLostContact()
 	for _, t := range a.timelines {
 		t.facts = nil // they are about to move
 	}
@@ -44,8 +47,8 @@ func Judge(facts []kafkalogs.Fact, files []kafkalogs.Reading) (*Report, error) {
 	a.note("times fall in %s, so each node's lines were sorted by its own clock", some(moved))
 	if r := a.judge(sorted); r.Verdict == Divergent {
 		if other := unsorted.judge(facts); other.Verdict != Divergent {
-			other.Verdict, other.Because = Undecided, fmt.Sprintf("times fall in %s, and only the order of the times shows a divergence (%s); unless a clock was set back, sort the lines",
-				some(moved), r.Findings[0].Text)
+			other.withDoubt(fmt.Sprintf("times fall in %s, and only the order of the times shows a divergence (%s); unless a clock was set back, sort the lines",
+				some(moved), r.Findings[0].Text))
 			return other, nil
 		}
 	}
@@ -63,13 +66,19 @@ func (a *analysis) nothingToJudge(files []kafkalogs.Reading) error {
 	if a.left != nil {
 		return fmt.Errorf("%w\n%s", ErrNothing, strings.Join(a.left, "\n"))
 	}
+	if slices.ContainsFunc(files, func(f kafkalogs.Reading) bool { return f.LastTime != "" }) {
+		return linesMissing{}
+	}
 	return ErrNothing
 }
 
 // clone returns an analysis that goes on independently. No cluster may have been judged yet.
 func (a *analysis) clone() *analysis {
 	c := *a
+	c.news = slices.Clone(a.news)
 	c.findings = slices.Clone(a.findings)
+	c.report.Doubts = slices.Clone(a.report.Doubts)
+	c.report.NotChecked = slices.Clone(a.report.NotChecked)
 	c.report.Counts = map[Kind]int{}
 	c.report.Compared = maps.Clone(a.report.Compared)
 	c.report.Input = slices.Clone(a.report.Input)
@@ -81,7 +90,8 @@ func (a *analysis) clone() *analysis {
 func evidence(f kafkalogs.Fact) bool {
 	switch f.Kind {
 	case kafkalogs.Joined, kafkalogs.Following, kafkalogs.Resigned, kafkalogs.Opened, kafkalogs.Accepted,
-		kafkalogs.Leading, kafkalogs.LogCreated, kafkalogs.Truncated, kafkalogs.FetcherRemoved, kafkalogs.Disconnected, kafkalogs.Registered:
+		kafkalogs.Leading, kafkalogs.LogCreated, kafkalogs.FetcherRemoved, kafkalogs.Disconnected, kafkalogs.Registered,
+		logfact.Started, logfact.Stopped, logfact.ReplicasStopped:
 		return false
 	}
 	return true
@@ -133,6 +143,9 @@ func (a *analysis) judge(facts []kafkalogs.Fact) *Report {
 			a.cluster(part)
 		}
 	}
+	if a.report.compared() == a.comparedOfEnsemble && a.unread == nil {
+		a.doubt("%s", clauses(cmp.Or(a.unmatched, "no two lines of Kafka tell of the same thing, so nothing could be compared"), a.wanted))
+	}
 	return a.finish()
 }
 
@@ -140,7 +153,9 @@ func (a *analysis) judge(facts []kafkalogs.Fact) *Report {
 func (a *analysis) cluster(facts []kafkalogs.Fact) {
 	a.seen, a.observers, a.names, a.anew = map[string]map[int32]*kafkalogs.Fact{}, map[string]*observer{}, nil, map[string]bool{}
 	a.ends = map[string][]*kafkalogs.Fact{}
+	a.plainNames = map[string]string{}
 	a.versions = map[version]*kafkalogs.Fact{}
+	a.reassigned = reassignmentsIn(facts)
 	a.staleLeaders(facts)
 	a.byTopicID(facts)
 	a.recreated(facts)
@@ -165,6 +180,8 @@ type analysis struct {
 	// timelines has what each broker logged about itself, and lastTimes when each file ends.
 	timelines map[int32]*brokerTimeline
 	lastTimes map[string]string
+	// servers names the server of each answer of ZooKeeper.
+	servers map[*kafkalogs.Server]string
 	// seen holds every leader epoch that is known of each partition, with one fact that
 	// names its leader.
 	seen map[string]map[int32]*kafkalogs.Fact
@@ -175,15 +192,21 @@ type analysis struct {
 	// anew holds the partitions that were deleted and created again, so that their epochs
 	// do not show what is newer.
 	anew map[string]bool
+	// reassigned is the result of reassignmentsIn.
+	reassigned map[replica][]int32
+	// plainNames has the former name of each partition that byTopicID renamed.
+	plainNames map[string]string
 	// ends holds the facts that show this.
 	ends map[string][]*kafkalogs.Fact
-	// hidden is the first sign of a divergence that has an innocent explanation too.
-	hidden string
-	// unmatched says what to add if nothing could be compared.
-	unmatched string
-	findings  []Finding
-	unread    []string // places of lines that were not understood
-	left      []string // why files may have had no facts
+	// comparedOfEnsemble is how many of the comparisons are about ZooKeeper's servers, and so say nothing of Kafka.
+	comparedOfEnsemble int
+	// unmatched says what is known if nothing could be compared, and wanted what to add then.
+	unmatched, wanted string
+	// news are the clauses with which the report begins, the worst first.
+	news     []string
+	findings []Finding
+	unread   []string // places of lines that were not understood
+	left     []string // why files may have had no facts
 }
 
 // version names one state of a partition. Each change of the ISR makes a new one.
@@ -213,7 +236,7 @@ type change struct {
 }
 
 // distinct drops the lines that were read before: from the same file, or from a copy of it.
-// They would look like a node that repeats its past.
+// They would look like a node that repeats its past. It also drops the facts about ZooKeeper's servers.
 func distinct(facts []kafkalogs.Fact) []kafkalogs.Fact {
 	type line struct {
 		node, leader, epoch   int32
@@ -223,7 +246,7 @@ func distinct(facts []kafkalogs.Fact) []kafkalogs.Fact {
 	had := map[line]bool{}
 	return slices.DeleteFunc(slices.Clone(facts), func(f kafkalogs.Fact) bool {
 		place := []int{f.Line, f.Part}
-		if slices.Compare(place, last[f.File]) <= 0 {
+		if f.Server != nil || slices.Compare(place, last[f.File]) <= 0 {
 			return true
 		}
 		last[f.File] = place
@@ -502,24 +525,6 @@ func (a *analysis) lost(facts []kafkalogs.Fact) {
 	a.findings = append(a.findings, found...)
 }
 
-// behind compares the final state of observers with the newest epoch that is known.
-func (a *analysis) behind() {
-	for _, name := range a.names {
-		o := a.observers[name]
-		for _, p := range slices.Sorted(maps.Keys(o.state)) {
-			if a.anew[p] {
-				continue
-			}
-			a.compared(Behind)
-			newest := slices.Max(slices.Collect(maps.Keys(a.seen[p])))
-			if has := o.state[p]; has.State.LeaderEpoch < newest {
-				a.find(Behind, p, fmt.Sprintf("%s ends with leader epoch %d of %s (%s), and %d is known (%s)",
-					o.name, has.State.LeaderEpoch, p, leader(has), newest, leader(a.seen[p][newest])), has, a.seen[p][newest])
-			}
-		}
-	}
-}
-
 func (a *analysis) find(k Kind, partition, text string, facts ...*kafkalogs.Fact) {
 	a.findings = append(a.findings, newFinding(k, partition, text, facts...))
 }
@@ -537,7 +542,9 @@ func (a *analysis) compared(k Kind) { a.report.Compared[k]++ }
 
 // doubt makes the verdict undecided, unless a divergence is certain.
 func (a *analysis) doubt(format string, args ...any) {
-	a.hidden = cmp.Or(a.hidden, fmt.Sprintf(format, args...))
+	if text := fmt.Sprintf(format, args...); len(a.report.Doubts) < MaxFindings && !slices.Contains(a.report.Doubts, text) {
+		a.report.Doubts = append(a.report.Doubts, text)
+	}
 }
 
 func (a *analysis) warn(format string, args ...any) {
@@ -582,20 +589,23 @@ func (a *analysis) finish() *Report {
 			}
 		}
 	}
+	if len(a.unread) > 0 {
+		a.doubt("lines about leadership are damaged or in an unknown layout, and may hide a divergence; correct or remove them: %s", some(a.unread))
+	}
+	if r.Counts[Differ] > 0 && r.Doubts == nil {
+		a.doubt("nodes answered differently, and without leader epochs nothing tells whether one of them was only late")
+	}
 	switch {
 	case r.Divergences() > 0:
 		r.Verdict = Divergent
-	case len(a.unread) > 0:
-		r.Verdict, r.Because = Undecided, "lines about leadership are damaged or in an unknown layout, and may hide a divergence; correct or remove them: "+some(a.unread)
-	case a.hidden != "":
-		r.Verdict, r.Because = Undecided, a.hidden
-	case r.compared() == 0:
-		r.Verdict, r.Because = Undecided, cmp.Or(a.unmatched, "no two lines tell of the same thing, so nothing could be compared")
-	case r.Counts[Differ] > 0:
-		r.Verdict, r.Because = Undecided, "nodes answered differently, and without leader epochs nothing tells whether one of them was only late"
+	case r.Doubts != nil:
+		r.Verdict = Undecided
+		r.Because = r.Doubts[0]
 	case r.Counts[Deposed]+r.Counts[Lost]+r.Counts[Behind] > 0:
 		r.Verdict = OrderedLag
 	}
+	r.Reason = a.reason()
+	r.Incident = incidentOf(r.Findings)
 	return r
 }
 

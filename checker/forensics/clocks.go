@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories/kafkalogs"
+	"github.com/stalemate-io/stalemate/internal/logfact"
 )
 
 // epochOf names one change of a partition's leadership.
@@ -28,13 +29,16 @@ func (t *brokerTimeline) timelyRoles() map[epochOf]*kafkalogs.Fact {
 	restarted := false
 	for _, f := range t.facts {
 		switch role := last[f.Partition]; {
-		case f.Kind == kafkalogs.Joined:
+		case startsBroker(f):
 			clear(last)
+			restarted = true
+		case f.Kind == logfact.Started:
+			delete(last, f.Partition)
 			restarted = true
 		case f.Kind == kafkalogs.Truncated && role != nil && f.LogOffset < role.LogOffset:
 			late[second(role)] = true
 		case namesRole(f):
-			if restarted && role == nil && f.State.LeaderEpoch > 0 {
+			if (startsReplica(f) || (restarted && role == nil)) && f.State.LeaderEpoch > 0 {
 				late[second(f)] = true
 			}
 			k := epochOf{f.Partition, f.State.LeaderEpoch}

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/histories/kafkalogs"
 )
 
@@ -39,6 +38,10 @@ type term struct {
 	since int
 	// ended made it a follower, and truncated is the last truncation that followed from that.
 	ended, truncated *kafkalogs.Fact
+	// lastAlive is set if the broker restarted before ended. It still ran at that line.
+	lastAlive *kafkalogs.Fact
+	// missedFollowers is set if its last attempt to shrink the ISR is not known to have succeeded.
+	missedFollowers bool
 }
 
 // leaderLines has the facts that name the leader of an epoch, for each partition.
@@ -81,43 +84,61 @@ type replicaState struct {
 	role    *kafkalogs.Fact // its last Role or Fetching
 	index   int             // of role
 	created bool            // since the broker started
+	loaded  bool            // from the disk, when the broker started
 	leading *kafkalogs.Fact // shows that it led since then
+	acted   *kafkalogs.Fact // its last attempt as leader to shrink the ISR, unless that succeeded
 	term    *term           // that has just ended, while its log may still be truncated for it
+	// interrupted is the term that the broker's restart ended, if it had lost contact before.
+	interrupted *term
 }
 
-// termsEndedByTruncation returns the terms of a broker after which it truncated its log. A restart ends a term without a
-// finding: a leader that crashed also has records that nobody copied, but it was not running meanwhile.
+// restart forgets the role. outOfTouch is the broker's last line that shows it running without the controller, or nil.
+func (r *replicaState) restart(t *brokerTimeline, outOfTouch *kafkalogs.Fact) {
+	if r.leading != nil && outOfTouch != nil {
+		r.interrupted = &term{of: t, began: r.leading, since: r.index, lastAlive: outOfTouch}
+	}
+	*r = replicaState{loaded: true, interrupted: r.interrupted}
+}
+
+// termsEndedByTruncation returns the terms of a broker after which it truncated its log. A leader that crashed also has
+// records that nobody copied, but it was not running meanwhile. So a restart ends a term, at the last line before it.
 func (t *brokerTimeline) termsEndedByTruncation(all leaderLines) (found []*term) {
 	replicas := map[string]*replicaState{}
 	restarted := false
+	var outOfTouch *kafkalogs.Fact
 	for i, f := range t.facts {
-		switch f.Kind {
-		case kafkalogs.Joined:
-			clear(replicas)
-			restarted = true
-			continue
-		case kafkalogs.Opened:
-			delete(replicas, f.Partition)
-			continue
-		case kafkalogs.LogCreated:
-			replicas[f.Partition] = &replicaState{index: i, created: true}
-			continue
-		}
 		r := replicas[f.Partition]
 		if r == nil {
 			r = new(replicaState)
 			replicas[f.Partition] = r
 		}
+		if startsReplica(f) {
+			r.restart(t, r.acted) // lines about anything else may be from after the start
+		}
 		switch {
+		case startsBroker(f):
+			for _, r := range replicas {
+				r.restart(t, outOfTouch)
+			}
+			restarted = true
+		case f.Kind == kafkalogs.LogCreated:
+			*r = replicaState{index: i, created: true}
+		case f.Kind == kafkalogs.Disconnected:
+			outOfTouch = f
 		case namesRole(f) && f.State.Leader == t.broker:
 			*r = replicaState{role: f, index: i, leading: f}
 		case namesRole(f):
-			if r.leading == nil && f.Kind == kafkalogs.Fetching && (r.role != nil || r.created || !restarted) {
+			if r.leading == nil && f.Kind == kafkalogs.Fetching && (r.role != nil || r.created || (!restarted && !r.loaded)) {
 				r.leading = r.namedLeader(all, f)
 			}
 			r.becomeFollower(t, i)
-		case f.Kind == kafkalogs.Leading, f.Kind == kafkalogs.Accepted, f.Kind == kafkalogs.Stale && f.To[0] == t.broker:
+		case f.Kind == kafkalogs.Accepted:
 			r.leading = cmp.Or(r.leading, f)
+			r.acted = nil
+		case f.Kind == kafkalogs.Leading, f.Kind == kafkalogs.Stale && f.To[0] == t.broker:
+			r.leading = cmp.Or(r.leading, f)
+			r.acted = f
+			outOfTouch = f
 		case f.Kind == kafkalogs.Truncated && r.term != nil && f.LogOffset < r.term.ended.LogOffset:
 			if r.term.truncated == nil {
 				found = append(found, r.term)
@@ -152,7 +173,10 @@ func (r *replicaState) becomeFollower(t *brokerTimeline, index int) {
 	f := t.facts[index]
 	switch {
 	case r.leading != nil && r.leading.State.LeaderEpoch < f.State.LeaderEpoch:
-		r.term = &term{of: t, began: r.leading, since: r.index, ended: f}
+		r.term = &term{of: t, began: r.leading, since: r.index, ended: f, missedFollowers: r.acted != nil}
+	case r.interrupted != nil:
+		r.term = r.interrupted
+		r.term.ended = f
 	case r.term == nil, f.State.LeaderEpoch == r.term.ended.State.LeaderEpoch:
 	case r.term.truncated != nil, f.LogOffset != r.term.ended.LogOffset:
 		r.term = nil // its log has changed, so a later truncation has another reason
@@ -160,6 +184,8 @@ func (r *replicaState) becomeFollower(t *brokerTimeline, index int) {
 	r.role = f
 	r.index = index
 	r.leading = nil
+	r.acted = nil
+	r.interrupted = nil
 }
 
 // successorLine returns the line that best shows when the next leader began, or nil. That is the leader's own
@@ -195,30 +221,27 @@ func (m *term) successorLine(all leaderLines) (best *kafkalogs.Fact) {
 
 // overlapWith returns for how long the broker went on leading after the line of its successor.
 func (m *term) overlapWith(successor *kafkalogs.Fact, witness *brokerTimeline) (d time.Duration, known bool) {
-	if d, known = timeBetween(successor, m.ended); !known {
+	if d, known = timeBetween(successor, cmp.Or(m.lastAlive, m.ended)); !known {
 		return 0, false
 	}
 	d -= m.of.clockAhead(witness, m.since)
 	return d, d > -skew
 }
 
-// deposedLeaders reports the deposed leaders, those that lasted longest first.
-func (a *analysis) deposedLeaders(facts []kafkalogs.Fact) {
-	if !slices.ContainsFunc(facts, func(f kafkalogs.Fact) bool { return f.Kind == kafkalogs.Truncated }) {
-		return
-	}
-	all := leadersOf(facts)
+// deposedLeaders reports the deposed leaders, those that lasted longest first. For each truncation after a term, it returns
+// the innocent explanation, or "" if it has reported that term.
+func (a *analysis) deposedLeaders(all leaderLines) map[*kafkalogs.Fact]string {
+	explanations := map[*kafkalogs.Fact]string{}
 	var found []Finding
-	var inFlight []string
 	for _, t := range a.sortedTimelines() {
 		for _, m := range t.termsEndedByTruncation(all) {
 			successor := m.successorLine(all)
 			if successor != nil && successor.Node == successor.State.Leader && successor.LogOffset >= m.ended.LogOffset {
 				continue // the successor had all its records
 			}
-			if f, ordinary := a.describeDeposed(m, successor); ordinary {
-				inFlight = append(inFlight, fmt.Sprintf("%d of %s (%s:%d)", f.DeposedLeader.DroppedRecords, f.Partition, m.truncated.File, m.truncated.Line))
-			} else {
+			f, innocent := a.describeDeposed(m, successor)
+			explanations[m.truncated] = innocent
+			if innocent == "" {
 				found = append(found, f)
 			}
 		}
@@ -230,16 +253,15 @@ func (a *analysis) deposedLeaders(facts []kafkalogs.Fact) {
 	})
 	a.findings = append(a.findings, found...)
 	if found != nil {
-		a.unmatched = "a deposed leader truncated records; to see whether brokers also disagreed, add the logs of the other brokers"
+		first := found[0]
+		a.news = append(a.news, fmt.Sprintf("%s was a deposed leader of %s, and truncated %s", first.node, first.Partition, records(first.DeposedLeader.DroppedRecords)))
 	}
-	if inFlight != nil {
-		a.warn("ordinary changes of leader dropped records that were in flight, which producers with acks=1 take for written: %s", some(inFlight))
-	}
+	return explanations
 }
 
-// describeDeposed returns the finding about a term, and whether it ended with an ordinary change of leader.
+// describeDeposed returns the finding about a term, and another explanation of its truncation, or "" if there is none.
 // successor may be nil.
-func (a *analysis) describeDeposed(m *term, successor *kafkalogs.Fact) (f Finding, ordinary bool) {
+func (a *analysis) describeDeposed(m *term, successor *kafkalogs.Fact) (f Finding, innocent string) {
 	d := &DeposedLeader{Broker: m.of.broker, DroppedRecords: m.ended.LogOffset - m.truncated.LogOffset}
 	lines := []*kafkalogs.Fact{m.began}
 	next := "its successor took over"
@@ -255,7 +277,7 @@ func (a *analysis) describeDeposed(m *term, successor *kafkalogs.Fact) (f Findin
 		lines = append(lines, successor)
 		overlap, known = m.overlapWith(successor, a.timelines[successor.Node])
 	}
-	ended, _ := timeOf(m.ended)
+	ended, _ := timeOf(cmp.Or(m.lastAlive, m.ended))
 	why := m.of.causeOf(ended.Add(-max(overlap, 0)), ended)
 	epoch := ""
 	if e := m.began.State.LeaderEpoch; e != kafkalogs.Unknown {
@@ -268,8 +290,48 @@ func (a *analysis) describeDeposed(m *term, successor *kafkalogs.Fact) (f Findin
 	} else {
 		text += "It stayed leader for a time that these logs do not show"
 	}
-	text += fmt.Sprintf(", and then truncated %s%s", words.Plural(int(d.DroppedRecords), "record"), why)
+	if m.lastAlive != nil {
+		text += " or longer, was restarted"
+		if !slices.ContainsFunc(why, func(f *kafkalogs.Fact) bool { return quote(f) == quote(m.lastAlive) }) {
+			lines = append(lines, m.lastAlive)
+		}
+	}
+	text += fmt.Sprintf(", and then truncated %s%s", records(d.DroppedRecords), why)
 	f = newFinding(Deposed, m.ended.Partition, text, slices.Concat(lines, why, []*kafkalogs.Fact{m.ended, m.truncated})...)
 	f.DeposedLeader = d
-	return f, known && (overlap < shortestOverlap || (overlap < ordinaryOverlap && why == nil))
+	f.node = nodeName(d.Broker)
+	if d.Successor != nil {
+		f.successor = nodeName(*d.Successor)
+	}
+	switch {
+	case m.lastAlive != nil && (!known || overlap < ordinaryOverlap):
+		return f, afterRestart
+	case known && (overlap < shortestOverlap || (overlap < ordinaryOverlap && why == nil)):
+		return f, "They were in flight during an ordinary change of leader"
+	case why == nil && !known && !m.missedFollowers:
+		return f, `It had led the partition, and only its successor's line "starts at leader epoch" shows whether that was an ordinary change`
+	case why == nil && m.mayHideRestart():
+		return f, "It had led the partition, and only the other lines of its server.log show whether it restarted or went on leading"
+	}
+	return f, ""
+}
+
+// mayHideRestart reports whether the lines would be the same if the broker had been down. They would not if the one that
+// ends the term names an earlier epoch, or if they have more than roles and fetchers from before that one.
+func (m *term) mayHideRestart() bool {
+	if m.ended.Kind == kafkalogs.Role && m.ended.PreviousEpoch != m.ended.State.LeaderEpoch {
+		return false
+	}
+	i := slices.IndexFunc(m.of.facts, func(f *kafkalogs.Fact) bool {
+		switch f.Kind {
+		case kafkalogs.Opened, kafkalogs.Stale, kafkalogs.Leading, kafkalogs.LogCreated, kafkalogs.Registered:
+			return true
+		}
+		return ofLife(f.Kind) || (f.Kind == kafkalogs.Accepted && f.State.LeaderEpoch == kafkalogs.Unknown)
+	})
+	if i < 0 {
+		return true
+	}
+	before, timed := timeBetween(m.of.facts[i], m.ended)
+	return timed && before < jitter
 }

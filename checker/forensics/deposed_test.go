@@ -53,31 +53,39 @@ func TestDeposedLeaders(t *testing.T) {
 		return with(append(before, at+"|"+followerFrom(1, 2, 4, 190), at+"|"+truncates(1, 120))...)
 	}
 	const found = "ordered-lag deposed-leader:1"
+	const dropped = "one-order dropped-records:1"
 	play(t, []scene{
 		{"both logs", stepsDown("20m"), found, "broker 1 led t-0 in epoch 3 up to offset 190, although broker 2 began epoch 4 at offset 120&about 10m0s&70 records&!cause"},
-		{"its own log", stepsDown("20m")[:1], found, "broker 2 began epoch 4&do not show&70 records&missing: broker 2"},
+		{"its own log, without a cause", stepsDown("20m")[:1], dropped, "its successor's line"},
+		{"it was cut off, and then restarted", stepsDown("20m", "15m|"+noHeartbeats, "19m|"+restarts), found, "about 5m0s after that or longer, was restarted"},
+		{"it was cut off, and crashed in time", stepsDown("20m", "9m|"+noHeartbeats, "19m|"+restarts), dropped, "had restarted"},
+		{"a leader with an emptied disk", one(strings.Replace(leaderFrom(1, 3, 100), "watermark 0", "watermark 90", 1), leaderFrom(1, 5, 0)), "divergent lost-records:1", "lost 90 committed"},
+		{"a refusal of Kafka 0.10", one("[ReplicaFetcherThread-0-1], Halting because log truncation is not allowed for topic t, Current leader 1's latest offset 0 is less than replica 2's latest offset 15"),
+			"divergent lost-records:1", "leader 1 of t lacks 15 records that broker 2 has"},
+		{"a truncation without a broker", one("[UnifiedLog partition=t-0, dir=/d] Truncating to offset 120"), "undecided dropped-records:1", "a broker truncated t-0"},
+		{"its own log", stepsDown("20m", "19m58s|"+noHeartbeats)[:1], found, "broker 2 began epoch 4&do not show&70 records&the roles of broker 2"},
 		{"in a topic's second life", []*log{
 			timeline("b1", leaderFrom(1, 3, 100), "10m|"+followerFrom(1, 2, 4, 120), "5h|"+leaderFrom(1, 3, 100), "5h10m30s|"+followerFrom(1, 2, 4, 190), "5h10m30s|"+truncates(1, 120)),
 			timeline("b2", followerFrom(2, 1, 3, 100), "10m|"+leaderFrom(2, 4, 120), "5h10m|"+leaderFrom(2, 4, 120)),
 		}, "divergent regress:1 deposed-leader:1", "about 30s"},
-		{"an ordinary change", stepsDown("10m0.4s"), OneOrder, "in flight&70 of t-0"},
+		{"an ordinary change", stepsDown("10m0.4s"), dropped, "in flight&70 records of t-0"},
 		{"brief, but cut off", stepsDown("10m0.4s", "9m58s|"+noHeartbeats), found, "about 400ms&heartbeats did not reach"},
-		{"very brief, after a lost heartbeat", stepsDown("10m0.05s", "9m58s|"+noHeartbeats), OneOrder, "in flight"},
+		{"very brief, after a lost heartbeat", stepsDown("10m0.05s", "9m58s|"+noHeartbeats), dropped, "in flight"},
 		{"a heartbeat long before", stepsDown("20m", "1m|"+noHeartbeats), found, "!cause"},
 		{"not registered", stepsDown("20m", "9m|"+expired, "9m|"+notCreated, "19m|"+registers), found, "expired, and it could not register&!end of its log"},
 		{"registered again in time", stepsDown("20m", "1m|"+expired, "1m|"+notCreated, "2m|"+registers), found, "!cause"},
 		{"the authorizer's session", stepsDown("20m", "15m|[ZooKeeperClient ACL authorizer] Session expired."), found, "!cause"},
-		{"it crashed", stepsDown("20m", "19m|"+restarts), OneOrder, "!in flight"},
+		{"it crashed", stepsDown("20m", "19m|"+restarts), dropped, "had restarted"},
 		{"no truncation", with("20m|" + followerFrom(1, 2, 4, 120)), OneOrder, "left no truncation"},
 		{"a truncation without effect", with("20m|"+followerFrom(1, 2, 4, 120), "20m|"+truncates(1, 120)), OneOrder, ""},
 		{"in two steps", with("20m|"+followerFrom(1, 2, 4, 190), "20m|"+truncates(1, 150), "20m|"+truncates(1, 120)), found, "70 records"},
-		{"truncated for a later leader", with("20m|"+followerFrom(1, 2, 4, 120), "21m|"+followerFrom(1, 3, 5, 300), "21m|"+truncates(1, 110)), "ordered-lag behind:1", ""},
-		{"the successor had it all", with("20m|"+followerFrom(1, 2, 4, 120), "21m|"+followerFrom(1, 3, 5, 120), "21m|"+truncates(1, 110)), "ordered-lag behind:1", ""},
+		{"truncated for a later leader", with("20m|"+followerFrom(1, 2, 4, 120), "21m|"+followerFrom(1, 3, 5, 300), "21m|"+truncates(1, 110)), dropped, ""},
+		{"the successor had it all", with("20m|"+followerFrom(1, 2, 4, 120), "21m|"+followerFrom(1, 3, 5, 120), "21m|"+truncates(1, 110)), dropped, ""},
 		{"up to Kafka 3.0", with("20m|"+followerFrom(1, 2, 4, 190), "20m|[Log partition=t-0, dir=/d] Truncating to offset 120"), found, "70 records"},
-		{"a follower that was ahead", one(followerFrom(1, 3, 3, 100), followerFrom(1, 2, 4, 190), truncates(1, 120)), OneOrder, ""},
+		{"a follower that was ahead", one(followerFrom(1, 3, 3, 100), followerFrom(1, 2, 4, 190), truncates(1, 120)), dropped, ""},
 		{"server.log, after a shrinking ISR", one(fetcherAdded(1, 2, 2, 50), "[Partition t-0 broker=1] Shrinking ISR from 1,2 to 1.", fetcherAdded(1, 2, 4, 190), truncates(1, 120)),
 			"undecided deposed-leader:1", "broker 1 led t-0 up to offset 190"},
-		{"server.log of a follower", one(fetcherAdded(1, 3, 3, 50), fetcherAdded(1, 2, 4, 190), truncates(1, 120)), Undecided, ""},
+		{"server.log of a follower", one(fetcherAdded(1, 3, 3, 50), fetcherAdded(1, 2, 4, 190), truncates(1, 120)), "undecided dropped-records:1", ""},
 	})
 }
 
@@ -130,6 +138,9 @@ func randomStory(r *rand.Rand, roles bool) *story {
 		}
 		say(broker, at, fetcherAdded(broker, leader, epoch, offset))
 	}
+	for broker := 1; broker <= 3; broker++ {
+		say(broker, -time.Minute, "Created log for partition t-0 in /d")
+	}
 	leader, offset := 0, 0
 	for epoch := range 9 {
 		now := time.Duration(epoch) * 10 * time.Minute
@@ -171,7 +182,11 @@ func TestDeposedLeadersInRandomStories(t *testing.T) {
 		s := randomStory(rand.New(rand.NewPCG(seed, 0)), roles)
 		r := judge(t, timeline("b1", s.lines[1]...), timeline("b2", s.lines[2]...), timeline("b3", s.lines[3]...))
 		var got []string
+		open := 0
 		for _, f := range r.Findings {
+			if !roles && strings.Contains(f.Text, "its successor's line") {
+				open++
+			}
 			// Without roles, two brokers may share no change by which to align their clocks.
 			if d := f.DeposedLeader; d != nil && d.OverlapMS != nil && (roles || *d.OverlapMS < 400_000) {
 				got = append(got, fmt.Sprintf("%d %d %d %v", d.Broker, *d.Successor, d.DroppedRecords, (time.Duration(*d.OverlapMS)*time.Millisecond).Round(time.Second)))
@@ -180,7 +195,7 @@ func TestDeposedLeadersInRandomStories(t *testing.T) {
 		slices.Sort(got)
 		slices.Sort(s.deposed)
 		wrong := slices.ContainsFunc(got, func(text string) bool { return !slices.Contains(s.deposed, text) })
-		if wrong || r.Counts[Deposed] < len(s.deposed) || (roles && r.Counts[Deposed] != len(got)) {
+		if wrong || r.Counts[Deposed]+open < len(s.deposed) || (roles && r.Counts[Deposed] != len(got)) {
 			t.Fatalf("seed %d: found %q of %d, want %q\n%s", seed, got, r.Counts[Deposed], s.deposed, strings.Join(slices.Concat(s.lines[:]...), "\n"))
 		}
 		found += len(got)

@@ -13,11 +13,16 @@
 //   - a fork: no single order of changes explains what the brokers had when. One
 //     had a change of one partition and not yet that of another, and another
 //     broker the other way round. It is found as a cycle, and the shortest one is
-//     reported.
+//     reported;
+//   - lost records: a log was truncated below its high watermark, or a leader began below it.
 //
 // Any of these is a divergence. Anything that one order explains is lag: nodes that were
 // behind the newest known state when their log ends, and changes that were sent to a
 // broker whose log never shows their receipt.
+//
+// A broker is judged only while it holds a role. A stop, a restart or a reassignment ends that, and
+// life.go infers these from any line that shows one. ZooKeeper's servers are judged apart from Kafka,
+// their roles before their data, and the worse answer counts.
 //
 // A deposed leader is shown by offsets: its log ended past the offset at which its successor began,
 // and it then truncated that log. Clocks only say how long that lasted, after they are aligned by

@@ -187,7 +187,7 @@ func TestStaleLeaders(t *testing.T) {
 	}
 	old, version := rejects("leader"), rejects("partition")
 	play(t, []scene{
-		{"a loop", one(cached(4), cached(4), cached(4)), "undecided behind:1", "3 times in 2m0s; no line&add state-change.log"},
+		{"a loop", one(cached(4), cached(4), cached(4)), "undecided behind:1", "3 times in 2m0s; no line&from state-change.log"},
 		{"without times", texts(cached(4) + "\n" + cached(4)), "undecided behind:1", "2 times; no line"},
 		{"beside other lines", one(leads(1, 4, ""), follows(2, 1, 4), cached(4)), "ordered-lag behind:1", "!times"},
 		{"it becomes a follower", one(leads(1, 4, ""), cached(4), cached(4), follows(1, 2, 5)), "one-order fenced:1", "then it got a newer state"},

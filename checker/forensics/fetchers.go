@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories/kafkalogs"
+	"github.com/stalemate-io/stalemate/internal/logfact"
 )
 
 // briefRefusal is how long a leader may refuse a follower's fetches during an ordinary change of leader.
@@ -38,13 +39,22 @@ func (t *brokerTimeline) refusedFetches() (all []*refusals) {
 		case kafkalogs.Role, kafkalogs.Fetching, kafkalogs.Truncated, kafkalogs.FetcherRemoved:
 			if r != nil {
 				r.end = f
+				if startsReplica(f) || f.Kind == kafkalogs.Truncated { // the line that ended them is missing
+					r.end = r.lines[len(r.lines)-1]
+				}
 				delete(open, f.Partition)
 			}
-		case kafkalogs.Joined:
-			for _, r := range open {
-				r.end = r.lines[len(r.lines)-1] // the broker may have been down for long
+		case kafkalogs.Joined, logfact.Started, logfact.Stopped:
+			for partition, r := range open {
+				if f.Partition != "" && f.Partition != partition {
+					continue
+				}
+				r.end = f
+				if f.Kind != logfact.Stopped {
+					r.end = r.lines[len(r.lines)-1] // the broker may have been down for long
+				}
+				delete(open, partition)
 			}
-			clear(open)
 		}
 	}
 	return all
@@ -82,18 +92,27 @@ func (a *analysis) laggingBrokers() {
 		lasted time.Duration
 	}
 	var found []lag
+	var sparse []string
 	for _, t := range a.sortedTimelines() {
 		for _, r := range t.refusedFetches() {
 			if f, lasted := a.describeRefusals(t, r); lasted >= briefRefusal {
 				found = append(found, lag{f, lasted})
+			} else if lasted, _ := timeBetween(r.lines[0], r.lines[len(r.lines)-1]); lasted >= briefRefusal {
+				first := r.lines[0]
+				sparse = append(sparse, fmt.Sprintf("%s refused fetches of %s by %s at moments %v apart (%s:%d)",
+					nodeName(first.State.Leader), first.Partition, nodeName(t.broker), roundedDuration(lasted), first.File, first.Line))
 			}
 		}
+	}
+	if sparse != nil {
+		a.unmatched = some(sparse) + "; one of them was behind if that went on in between, which the lines with LEADER_EPOCH show"
+		a.notChecked("whether refusals went on between the lines that were given: %s", some(sparse))
 	}
 	slices.SortStableFunc(found, func(x, y lag) int { return int((y.lasted - x.lasted).Milliseconds()) })
 	for _, f := range found {
 		a.findings = append(a.findings, f.Finding)
 		a.compared(Behind)
-		a.unmatched = "a broker lacked the current leader epoch; to see who led meanwhile, add server.log and state-change.log of each broker"
+		a.unmatched = "a broker lacked the current leader epoch, and these lines do not show who led meanwhile"
 	}
 }
 

@@ -117,7 +117,15 @@ func (a *analysis) graph() *orders {
 	for _, o := range a.ordered() {
 		back := map[string]bool{} // partitions that went back: a separate finding
 		now := g.add(moment{observer: o})
+		first := now
+		var began []string // when each later moment did
+		// lastWith returns the last moment so far at which the observer had a state. A restart ends that too.
+		lastWith := func(f *kafkalogs.Fact) int32 {
+			n, _ := slices.BinarySearch(began, a.surelyHeldUntil(f))
+			return first + int32(n)
+		}
 		for i := 0; i < len(o.changes); {
+			at := o.changes[i].after.Time
 			then := g.add(moment{observer: o})
 			g.edge(now, then, nil)
 			for batch := o.changes[i].batch; i < len(o.changes) && o.changes[i].batch == batch; i++ {
@@ -131,16 +139,17 @@ func (a *analysis) graph() *orders {
 				}
 				if c.before != nil {
 					if missing, ok := lacks(c.before); ok {
-						g.edge(now, missing, c.before)
+						g.edge(lastWith(c.before), missing, c.before)
 					}
 				}
 				g.edge(change[key{p, c.after.State.LeaderEpoch}], then, c.after)
 			}
 			now = then
+			began = append(began, at)
 		}
 		for _, p := range slices.Sorted(maps.Keys(o.state)) {
 			if missing, ok := lacks(o.state[p]); ok && !back[p] && !a.anew[p] {
-				g.edge(now, missing, o.state[p])
+				g.edge(lastWith(o.state[p]), missing, o.state[p])
 			}
 		}
 	}

@@ -136,7 +136,7 @@ func TestVerdicts(t *testing.T) {
 			Undecided, nil, ""},
 		{"a controller that goes back to an older epoch is none",
 			[]*log{file("c1").decided("o-0", 1, 4).decided("o-0", 2, 3)},
-			Divergent, map[Kind]int{Regress: 1, Behind: 1}, "controller 1 went back from leader epoch 4 of o-0 (leader 1) to 3 (leader 2)"},
+			Divergent, map[Kind]int{Regress: 1}, "controller 1 went back from leader epoch 4 of o-0 (leader 1) to 3 (leader 2)"},
 	} {
 		t.Run(c.rule, func(t *testing.T) {
 			r := judge(t, c.logs...)

@@ -247,7 +247,9 @@ func (a *analysis) byTopicID(facts []kafkalogs.Fact) {
 		case f.TopicID == "":
 			a.anew[f.Partition] = true
 		default:
-			f.Partition += " (topic id " + f.TopicID + ")"
+			name := f.Partition + " (topic id " + f.TopicID + ")"
+			a.plainNames[name] = f.Partition
+			f.Partition = name
 		}
 	}
 	if len(names) > 0 {
@@ -279,6 +281,7 @@ func (a *analysis) firstLives(facts []kafkalogs.Fact) {
 		return
 	}
 	first := newAnalysis(nil)
+	first.timelines = a.timelines
 	first.cluster(early)
 	if r := first.finish(); r.Verdict == Divergent {
 		a.doubt("%s, unless the partition had been created anew by then; if it had not, judge the lines before its deletion alone", r.Findings[0].Text)

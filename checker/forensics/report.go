@@ -4,6 +4,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories/kafkalogs"
 )
 
@@ -28,6 +29,14 @@ type Report struct {
 	Verdict string `json:"verdict"`
 	// Because explains an undecided verdict.
 	Because string `json:"because,omitempty"`
+	// Reason explains any verdict in one sentence.
+	Reason string `json:"reason,omitempty"`
+	// Doubts are the reasons not to pass, even if a policy allows every divergence.
+	Doubts []string `json:"doubts,omitempty"`
+	// Final is the answer that counts, as in the verdict on a history. The command sets it.
+	Final *checker.Final `json:"final,omitempty"`
+	// Incident is the most serious finding, in the form that it has in the verdict on a history.
+	Incident *checker.Incident `json:"incident,omitempty"`
 	// Findings are the divergences and other noteworthy results, most serious first.
 	Findings []Finding `json:"findings,omitempty"`
 	// Counts is how many findings there are of each kind; Findings holds no
@@ -56,12 +65,21 @@ const MaxFindings = 20
 // Kind is the kind of a finding.
 type Kind string
 
-// The kinds of findings. The first four are divergences.
+// The kinds of findings. The first five are divergences.
 const (
 	Conflict Kind = "conflict"
 	Regress  Kind = "regress"
 	Zombie   Kind = "zombie"
 	Fork     Kind = "fork"
+	// LostRecords: a leader lacks records that had been committed.
+	LostRecords Kind = "lost-records"
+	// StaleLeader: a server of ZooKeeper says that it leads, and another is in a newer epoch.
+	StaleLeader Kind = "stale-leader"
+	// Roles: in any other way, ZooKeeper's servers are not one ensemble with one leader.
+	Roles Kind = "roles"
+	// DroppedRecords: a broker truncated records that are not known to have been committed, and it is not known to
+	// have been a deposed leader.
+	DroppedRecords Kind = "dropped-records"
 	// Deposed: a broker went on leading a partition after its successor began, and then truncated records.
 	// Runs report the same incident as checker.EpisodeDeposedLeader.
 	Deposed Kind = "deposed-leader"
@@ -79,11 +97,11 @@ const (
 )
 
 // kinds lists them in the order used in a report.
-var kinds = []Kind{Conflict, Zombie, Regress, Fork, Deposed, Differ, Lost, Behind, Fenced, Refused}
+var kinds = []Kind{Conflict, Zombie, Regress, Fork, LostRecords, StaleLeader, Roles, Deposed, DroppedRecords, Differ, Lost, Behind, Fenced, Refused}
 
 // Divergence reports whether findings of this kind are a divergence.
 func (k Kind) Divergence() bool {
-	return k == Conflict || k == Regress || k == Zombie || k == Fork
+	return k == Conflict || k == Regress || k == Zombie || k == Fork || k == LostRecords
 }
 
 // Kinds lists all kinds, the most serious first.
@@ -120,6 +138,10 @@ type Finding struct {
 	Lines     []Quote `json:"lines"`
 	// DeposedLeader is set if the kind is Deposed.
 	DeposedLeader *DeposedLeader `json:"deposed_leader,omitempty"`
+	// Records is how many were lost or dropped, if the kind is one of these two and the logs show it.
+	Records int64 `json:"records,omitempty"`
+
+	node, successor string // for the incident, if the finding is about one node
 }
 
 // Quote is a line of a file.
@@ -151,7 +173,16 @@ type File struct {
 // Doubt adds a warning that the logs may be incomplete. Unless they prove a divergence, the verdict
 // becomes undecided.
 func (r *Report) Doubt(text string) {
-	if r.Warnings = append(r.Warnings, text); r.Verdict != Divergent && r.Verdict != Undecided {
-		r.Verdict, r.Because = Undecided, text
+	r.Warnings = append(r.Warnings, text)
+	r.withDoubt(text)
+}
+
+// withDoubt is like Doubt without the warning.
+func (r *Report) withDoubt(text string) {
+	r.Doubts = append(r.Doubts, text)
+	if r.Verdict != Divergent && r.Verdict != Undecided {
+		r.Verdict = Undecided
+		r.Because = text
+		r.Reason = text
 	}
 }

@@ -93,9 +93,9 @@ func TestWhatAForkNeeds(t *testing.T) {
 		{"no partition that went back", []*log{start(2).cached(2, "o-0", 1, 5, 7, 2).cached(2, "o-0", 1, 4, 7, 3).cached(2, "o-0", 1, 5, 7, 4)}, "divergent regress:1", ""},
 		{"requests in between", []*log{
 			start(2).cached(2, "o-0", 1, 5, 7, 2).cached(2, "o-2", 1, 1, 7, 3).cached(2, "o-1", 1, 6, 7, 4), start(3).cached(3, "o-1", 1, 6, 7, 2), file("c").decided("o-1", 1, 5),
-		}, "divergent fork:1 behind:2", "changes: broker 2's metadata cache had leader epoch 5 of o-0 while o-1 was still at 4; broker 3"},
+		}, "divergent fork:1 behind:1", "changes: broker 2's metadata cache had leader epoch 5 of o-0 while o-1 was still at 4; broker 3"},
 		{"epochs that were skipped count", []*log{
 			start(2).cached(2, "o-0", 1, 6, 7, 2), start(3).cached(3, "o-1", 1, 5, 7, 2), file("c").decided("o-0", 1, 5),
-		}, "divergent fork:1 behind:3", "had leader epoch 6 of o-0 while o-1 was still at 4"},
+		}, "divergent fork:1 behind:2", "had leader epoch 6 of o-0 while o-1 was still at 4"},
 	})
 }

@@ -78,7 +78,7 @@ func (a *analysis) staleLeaders(facts []kafkalogs.Fact) {
 			why = a.timelines[broker].causeOf(from, to)
 		}
 		a.find(kind, l.first.Partition, text+why.String(), append(lines, why...)...)
-		a.unmatched = "a leader acted on a state that had been replaced; to see who led meanwhile, add state-change.log of each broker and the controllers' logs"
+		a.unmatched = "a leader acted on a state that had been replaced, and these lines do not show who led meanwhile"
 	}
 }
 

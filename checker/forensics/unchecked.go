@@ -3,40 +3,99 @@ package forensics
 import (
 	"fmt"
 	"maps"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/stalemate-io/stalemate/histories/kafkalogs"
+	"github.com/stalemate-io/stalemate/internal/logfact"
 )
 
 func (a *analysis) notChecked(format string, args ...any) {
 	a.report.NotChecked = append(a.report.NotChecked, fmt.Sprintf(format, args...))
 }
 
-// listBlindSpots says what the facts about Kafka and about ZooKeeper's servers cannot show.
-func (a *analysis) listBlindSpots(kafka, servers []kafkalogs.Fact) {
-	if len(kafka) > 0 {
-		a.notChecked("what clients read, and deposed leaders that left no truncation in a server.log; `stalemate watch kafka` asks the brokers themselves")
-	}
-	missing := map[int32]bool{}
-	for i := range kafka {
-		if f := &kafka[i]; f.Node != kafkalogs.Unknown && f.Kind != kafkalogs.Shown && f.State.Leader >= 0 {
-			missing[f.State.Leader] = true
+// ofServerLog reports whether Kafka writes facts of a kind to server.log by default.
+func ofServerLog(k kafkalogs.Kind) bool {
+	return k == kafkalogs.Joined || (ofReplication(k) && k != logfact.ReplicasStopped)
+}
+
+// coverage says which brokers and which files have lines of one sort.
+type coverage struct {
+	brokers map[int32]bool
+	files   map[string]bool
+}
+
+func (a *analysis) coverageOf(sort func(kafkalogs.Kind) bool) coverage {
+	c := coverage{map[int32]bool{}, map[string]bool{}}
+	for broker, t := range a.timelines {
+		for _, f := range t.facts {
+			if sort(f.Kind) {
+				c.brokers[broker] = true
+				c.files[f.File] = true
+			}
 		}
 	}
-	for i := range kafka {
-		delete(missing, kafka[i].Node)
+	return c
+}
+
+// lacking names those of some brokers that have no such lines, or returns "". given are the files with the usual name of
+// these lines that have none either, if there are enough to be those of these brokers.
+func (c coverage) lacking(brokers []int32, usualName string, files []File) (names string, given []string) {
+	var all []string
+	for _, broker := range brokers {
+		if !c.brokers[broker] {
+			all = append(all, nodeName(broker))
+		}
 	}
-	var names []string
-	for _, broker := range slices.Sorted(maps.Keys(missing)) {
-		names = append(names, nodeName(broker))
+	for _, f := range files {
+		if !c.files[f.Name] && strings.Contains(filepath.Base(f.Name), usualName) {
+			given = append(given, f.Name)
+		}
 	}
-	if names != nil {
-		a.notChecked("the leaders whose own logs are missing: %s", some(names))
+	if len(given) < len(all) {
+		given = nil
 	}
-	if len(servers) > 0 {
-		a.notChecked("which znodes each server has, and their data; `stalemate watch zookeeper --addr HOST:PORT,… --compare / --once` compares them")
+	return some(all), given
+}
+
+// brokersIn returns the brokers that the lines of logs name as holders of a partition.
+func brokersIn(facts []kafkalogs.Fact) []int32 {
+	named := map[int32]bool{}
+	for i := range facts {
+		f := &facts[i]
+		if f.Node == kafkalogs.Unknown || f.Kind == kafkalogs.Shown {
+			continue
+		}
+		named[f.State.Leader] = true
+		for _, broker := range f.State.ISR {
+			named[broker] = true
+		}
+		if f.Kind == kafkalogs.Stale {
+			named[f.To[0]] = true
+		} else if ofOwnState(f.Kind) && f.Kind != kafkalogs.Joined { // which a mere controller logs too
+			named[f.Node] = true
+		}
+	}
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(named)), func(broker int32) bool { return broker < 0 })
+}
+
+// listBlindSpots says what the facts about Kafka cannot show, and which lines are missing.
+func (a *analysis) listBlindSpots(facts []kafkalogs.Fact) {
+	a.notChecked("what clients read, what came before and after these lines, and deposed leaders that left no truncation in a server.log; `stalemate watch kafka` asks the brokers themselves")
+	brokers := brokersIn(facts)
+	roles := a.coverageOf(func(k kafkalogs.Kind) bool { return k == kafkalogs.Role })
+	if names, given := roles.lacking(brokers, "state-change", a.report.Files); names != "" {
+		where := "state-change.log"
+		if given != nil {
+			where = "before what is in " + some(given)
+		}
+		a.wanted = fmt.Sprintf(`add the lines "starts at leader epoch" of %s, from %s`, names, where)
+		a.notChecked(`the roles of %s; add the lines "starts at leader epoch" from %s`, names, where)
+	}
+	if names, given := a.coverageOf(ofServerLog).lacking(brokers, "server", a.report.Files); names != "" && given == nil {
+		a.notChecked("truncations and restarts of %s, which are in server.log", names)
 	}
 }
 
@@ -74,4 +133,14 @@ func insteadOfClients(files []kafkalogs.Reading) string {
 		command += " --topics '^(" + strings.Join(topics, "|") + ")$'"
 	}
 	return "A client's log does not show what each broker believed. Bring server.log and state-change.log of each broker, or ask the brokers now: " + command
+}
+
+// linesMissing is ErrNothing for files that are logs, so that it would not help to ask for these.
+type linesMissing struct{}
+
+func (linesMissing) Unwrap() error { return ErrNothing }
+
+func (linesMissing) Error() string {
+	return `no line tells of leadership: expected the lines "starts at leader epoch" of each broker's state-change.log, ` +
+		"and those of its server.log that name the partition, also at the level INFO"
 }

@@ -8,20 +8,47 @@ import (
 
 	"github.com/stalemate-io/stalemate/histories/kafkalogs"
 	"github.com/stalemate-io/stalemate/internal/fourletter"
+	"github.com/stalemate-io/stalemate/internal/logfact"
 )
 
-// ensemble judges the facts about ZooKeeper's servers.
-func (a *analysis) ensemble(facts []kafkalogs.Fact) {
-	byKind := map[kafkalogs.Kind][]*kafkalogs.Fact{}
+// factsOfServers returns the facts about ZooKeeper's servers in the order of files and lines. A file that was read
+// twice counts once.
+func factsOfServers(facts []kafkalogs.Fact) (found []*kafkalogs.Fact) {
 	for i := range facts {
-		byKind[facts[i].Kind] = append(byKind[facts[i].Kind], &facts[i])
+		if facts[i].Server != nil {
+			found = append(found, &facts[i])
+		}
 	}
-	if len(facts) > 0 {
-		a.unmatched = "no two servers of an ensemble could be compared; add the output of srvr from each"
+	byPlace := func(x, y *kafkalogs.Fact) int {
+		return cmp.Or(cmp.Compare(x.File, y.File), x.Line-y.Line, cmp.Compare(x.Kind, y.Kind))
 	}
-	a.digestMismatches(byKind[kafkalogs.Mismatched])
-	a.znodeCounts(byKind[kafkalogs.Counted])
-	a.refusedClients(byKind[kafkalogs.ClientAhead], byKind[kafkalogs.Counted])
+	slices.SortFunc(found, byPlace)
+	return slices.CompactFunc(found, func(x, y *kafkalogs.Fact) bool { return byPlace(x, y) == 0 })
+}
+
+func answered(f *kafkalogs.Fact) bool { return f.Server.Mode != fourletter.Silent }
+
+// ensemble judges the facts about ZooKeeper's servers. It comes before Kafka, so nothing else has been compared.
+func (a *analysis) ensemble(facts []*kafkalogs.Fact, files []kafkalogs.Reading) {
+	of := func(k kafkalogs.Kind) []*kafkalogs.Fact {
+		return slices.DeleteFunc(slices.Clone(facts), func(f *kafkalogs.Fact) bool { return f.Kind != k })
+	}
+	answers := of(logfact.Asked)
+	answers = append(answers, emptyAnswers(answers, files)...)
+	a.servers = nameServers(slices.Concat(answers, of(kafkalogs.Counted)))
+	a.unmatched = "no two servers of an ensemble could be compared; add the output of srvr from each other server"
+	if len(of(kafkalogs.Counted)) < len(answers) {
+		a.unmatched = `the servers' data could not be compared; that takes the lines "Zxid" and "Node count" of srvr from each`
+	}
+	a.roles(answers)
+	a.digestMismatches(of(kafkalogs.Mismatched))
+	a.znodeCounts(of(kafkalogs.Counted))
+	a.refusedClients(of(kafkalogs.ClientAhead), answers)
+	if a.report.compared() == 0 && a.report.Doubts == nil {
+		a.doubt("%s", a.unmatched)
+	}
+	a.unmatched = ""
+	a.notChecked("which znodes each server has, and their data; `stalemate watch zookeeper --addr HOST:PORT,… --compare / --once` compares them")
 }
 
 // serverName names a server by the prefix of its line, or else by its file.
@@ -52,19 +79,23 @@ func (a *analysis) digestMismatches(facts []*kafkalogs.Fact) {
 }
 
 // znodeCounts compares the servers that are at the same zxid. The answers to mntr have none, so they are
-// compared only with each other, and only if there are no better ones.
+// compared only with each other, and only if fewer servers gave better ones.
 func (a *analysis) znodeCounts(facts []*kafkalogs.Fact) {
 	byZxid := map[int64][]*kafkalogs.Fact{}
 	for _, f := range facts {
-		if f.Server.Mode == "standalone" {
+		if f.Server.Mode == fourletter.Standalone {
 			a.note("not compared, as the server is in no ensemble: %s:%d", f.File, f.Line)
 			continue
 		}
 		byZxid[f.Server.Zxid] = append(byZxid[f.Server.Zxid], f)
 	}
-	if len(byZxid) > 1 {
-		a.leaveUncompared("their answers have no zxid", byZxid[fourletter.Unknown], facts)
-		delete(byZxid, fourletter.Unknown)
+	withoutZxid := byZxid[fourletter.Unknown]
+	delete(byZxid, fourletter.Unknown)
+	withZxid := slices.Concat(slices.Collect(maps.Values(byZxid))...)
+	if len(a.lastOfEachServer(withoutZxid)) > len(a.lastOfEachServer(withZxid)) {
+		a.sameZxid(fourletter.Unknown, withoutZxid)
+	} else {
+		a.leaveUncompared("their answers have no zxid", withoutZxid, facts)
 	}
 	zxids := slices.Sorted(maps.Keys(byZxid))
 	// A new leader reports the beginning of its epoch, such as 0x500000000. Until the first write, its followers
@@ -75,8 +106,8 @@ func (a *analysis) znodeCounts(facts []*kafkalogs.Fact) {
 	}
 	var alone []*kafkalogs.Fact
 	for _, zxid := range zxids {
-		if len(byZxid[zxid]) == 1 {
-			alone = append(alone, byZxid[zxid]...)
+		if last := a.lastOfEachServer(byZxid[zxid]); len(last) == 1 {
+			alone = append(alone, last...)
 		}
 		a.sameZxid(zxid, byZxid[zxid])
 	}
@@ -87,7 +118,7 @@ func (a *analysis) znodeCounts(facts []*kafkalogs.Fact) {
 	oldest, newest := byZxid[zxids[0]][0], byZxid[zxids[len(zxids)-1]][0]
 	a.compared(Behind)
 	a.find(Behind, "", fmt.Sprintf("%s was at zxid %#x, and %s at %#x; that is lag, or they were asked at different times",
-		distinctServerName(oldest, facts), oldest.Server.Zxid, distinctServerName(newest, facts), newest.Server.Zxid), oldest, newest)
+		a.servers[oldest.Server], oldest.Server.Zxid, a.servers[newest.Server], newest.Server.Zxid), oldest, newest)
 	a.unmatched = "the servers were at different zxids, which is lag at most; only at equal zxids can their data be compared, which `stalemate watch zookeeper` does"
 }
 
@@ -96,30 +127,23 @@ func (a *analysis) leaveUncompared(why string, facts, all []*kafkalogs.Fact) {
 	var names []string
 	for _, f := range facts {
 		if !slices.ContainsFunc(all, func(g *kafkalogs.Fact) bool { return serverName(g) == serverName(f) && g.Server.Zxid != f.Server.Zxid }) {
-			names = append(names, distinctServerName(f, facts))
+			names = append(names, a.servers[f.Server])
 		}
 	}
 	if names != nil {
-		a.notChecked("the data of %s, as %s", some(names), why)
+		a.notChecked("the data of %s, as %s", some(slices.Compact(slices.Sorted(slices.Values(names)))), why)
 	}
-}
-
-// distinctServerName names the server of a fact so that it differs from those of the others.
-func distinctServerName(f *kafkalogs.Fact, others []*kafkalogs.Fact) string {
-	if slices.ContainsFunc(others, func(g *kafkalogs.Fact) bool { return g != f && serverName(g) == serverName(f) }) {
-		return fmt.Sprintf("%s:%d", f.File, f.Line)
-	}
-	return serverName(f)
 }
 
 // sameZxid compares the numbers of znodes in the answers with one zxid, which may be unknown.
 func (a *analysis) sameZxid(zxid int64, facts []*kafkalogs.Fact) {
-	if len(facts) < 2 {
+	last := a.lastOfEachServer(facts)
+	if len(last) < 2 {
 		return
 	}
 	counts := map[string]string{}
-	for _, f := range facts {
-		counts[distinctServerName(f, facts)] = fmt.Sprint(f.Server.Znodes)
+	for _, f := range last {
+		counts[a.servers[f.Server]] = fmt.Sprint(f.Server.Znodes)
 	}
 	kind := Differ
 	var text string
@@ -132,33 +156,51 @@ func (a *analysis) sameZxid(zxid int64, facts []*kafkalogs.Fact) {
 		return
 	case zxid == fourletter.Unknown:
 		text = "the number of znodes is " + contrast + "; mntr has no zxid, so that may be lag: add the output of srvr"
-	case provesDivergence(zxid, facts):
+	case a.provesDivergence(zxid, facts):
 		kind = Conflict
 		text = fmt.Sprintf("the servers hold different data: at zxid %#x, the number of znodes is %s", zxid, contrast)
 	default:
-		text = fmt.Sprintf("at zxid %#x, the number of znodes is %s; an election, a write in progress or a different version may explain that, so ask again after the next write", zxid, contrast)
+		text = fmt.Sprintf("at zxid %#x, the number of znodes is %s; an election, a write in progress or a different version may explain that, "+
+			"so ask each server again in a few seconds, or after the next write, and append its answer to its own file", zxid, contrast)
 	}
 	a.compared(kind)
-	a.find(kind, "", text, facts...)
+	a.find(kind, "", text, last...)
 	if kind == Differ {
 		a.doubt("%s", text)
 	}
 }
 
-// provesDivergence reports whether two answers with one zxid differ, and nothing else explains it. A server
-// counts its znodes a moment after it reads its zxid, and each version has its own system znodes.
-func provesDivergence(zxid int64, facts []*kafkalogs.Fact) bool {
-	idle := map[string]int64{} // the number of znodes, by version
+// provesDivergence reports whether two servers differ at one zxid, and nothing else explains it. Each version has its
+// own system znodes. While a server applies a transaction, its count changes before its zxid does, and no field of
+// the answer shows that. So each server must have given its count twice, and no other.
+func (a *analysis) provesDivergence(zxid int64, facts []*kafkalogs.Fact) bool {
+	answers := map[string][]*kafkalogs.Server{}
 	for _, f := range facts {
-		if f.Server.Outstanding > 0 || f.Server.Zxid != zxid {
+		if f.Server.Zxid == zxid {
+			answers[a.servers[f.Server]] = append(answers[a.servers[f.Server]], f.Server)
+		}
+	}
+	steady := map[string]int64{} // the number of znodes, by version
+	for _, own := range answers {
+		first := own[0]
+		if len(own) < 2 || slices.ContainsFunc(own, func(s *kafkalogs.Server) bool { return s.Outstanding > 0 || s.Znodes != first.Znodes }) {
 			continue
 		}
-		if n, ok := idle[f.Server.Version]; ok && n != f.Server.Znodes {
+		if n, ok := steady[first.Version]; ok && n != first.Znodes {
 			return true
 		}
-		idle[f.Server.Version] = f.Server.Znodes
+		steady[first.Version] = first.Znodes
 	}
 	return false
+}
+
+// lastOfEachServer returns the last of each server's answers.
+func (a *analysis) lastOfEachServer(facts []*kafkalogs.Fact) (found []*kafkalogs.Fact) {
+	last := map[string]*kafkalogs.Fact{}
+	for _, f := range facts {
+		last[a.servers[f.Server]] = f
+	}
+	return slices.DeleteFunc(slices.Clone(facts), func(f *kafkalogs.Fact) bool { return last[a.servers[f.Server]] != f })
 }
 
 // refusedClients reports the servers that were behind a client. That is lag if some server has what the
@@ -178,7 +220,7 @@ func (a *analysis) refusedClients(facts, statuses []*kafkalogs.Fact) {
 		case slices.ContainsFunc(statuses, func(f *kafkalogs.Fact) bool { return f.Server.Zxid != fourletter.Unknown }):
 			a.doubt("a client had seen zxid %#x, which no server's status has; unless those are older, the ensemble lost data or was created again", worst.Server.ClientZxid)
 		default:
-			a.unmatched = fmt.Sprintf("a client had seen zxid %#x: that is lag if another server has it, and otherwise the ensemble lost data or was created again; "+
+			a.doubt("a client had seen zxid %#x: that is lag if another server has it, and otherwise the ensemble lost data or was created again; "+
 				"add the output of srvr from each server", worst.Server.ClientZxid)
 		}
 		a.compared(Behind)

@@ -16,6 +16,16 @@ func mntr(znodes, mismatches int) string {
 	return fmt.Sprintf("zk_version\t3.8.4\nzk_server_state\tfollower\nzk_znode_count\t%d\nzk_digest_mismatches_count\t%d\n", znodes, mismatches)
 }
 
+func leading(answer string) string { return strings.ReplaceAll(answer, "follower", "leader") }
+
+// twice returns files of which each has its answer two times.
+func twice(answers ...string) []*log {
+	for i := range answers {
+		answers[i] += answers[i]
+	}
+	return texts(answers...)
+}
+
 // interleaved returns the lines of some answers in turns, each after the name of its server.
 func interleaved(answers ...string) string {
 	var b strings.Builder
@@ -40,30 +50,38 @@ func TestZooKeepersServers(t *testing.T) {
 			"as it has seen zxid 0x300000021 our last zxid is 0x300000005 client must try another server"
 	)
 	play(t, []scene{
-		{"equal", texts(srvr(zxid, 41), srvr(zxid, 41)), OneOrder, "which znodes each server has&!watch kafka"},
-		{"different", texts(srvr(zxid, 41), srvr(zxid, 40), srvr(zxid, 41)), divergent, "at zxid 0x300000021, the number of znodes is 40 on t1, but 41 on t0 and t2"},
-		{"in one file", texts(srvr(zxid, 41) + srvr(zxid, 40)), divergent, "40 on t0:10, but 41 on t0:5"},
-		{"from pdsh", texts(interleaved(srvr(zxid, 41), srvr(zxid, 40))), divergent, "40 on zk2, but 41 on zk1"},
-		{"Keeper", texts(keeper(7), keeper(8)), divergent, "at zxid 0x21"},
-		{"lag", texts(srvr(zxid, 41), srvr("0x300000020", 40)), "undecided behind:1", "lag at most"},
-		{"one lags", texts(srvr(zxid, 41), srvr(zxid, 41), srvr("0x300000020", 40)), "ordered-lag behind:1", "the data of t2"},
-		{"a new leader", texts(srvr(zxid, 41), srvr(zxid, 41), srvr("0x400000000", 41)), OneOrder, "!the data of"},
-		{"a new leader differs", texts(srvr(zxid, 41), srvr(zxid, 41), srvr("0x400000000", 40)), unsure, "after the next write"},
-		{"a write in progress", texts(srvr(zxid, 41), changed("Outstanding: 0", "Outstanding: 2")), unsure, ""},
-		{"another version", texts(srvr(zxid, 41), changed("3.8.4", "3.4.14")), unsure, ""},
-		{"standalone", texts(srvr(zxid, 41), changed("follower", "standalone")), Undecided, "in no ensemble"},
-		{"damaged", texts(srvr(zxid, 41), srvr(zxid, 41), changed("count: 40", "count: 4O")), Undecided, "t2:5"},
-		{"alone", texts(srvr(zxid, 41)), Undecided, "from each"},
-		{"mntr", texts(mntr(41, 0), mntr(41, 0)), OneOrder, ""},
-		{"mntr differs", texts(mntr(41, 0), mntr(40, 0)), unsure, "has no zxid"},
-		{"mntr after srvr", texts(srvr(zxid, 41)+mntr(45, 0), srvr(zxid, 41)+mntr(47, 0)), OneOrder, "!the data of"},
-		{"mntr counts mismatches", texts(mntr(41, 0), mntr(41, 3)), divergent, "server of t1"},
+		{"equal", texts(leading(srvr(zxid, 41)), srvr(zxid, 41)), OneOrder, "which znodes each server has&!watch kafka"},
+		{"different", twice(leading(srvr(zxid, 41)), srvr(zxid, 40), srvr(zxid, 41)), divergent, "at zxid 0x300000021, the number of znodes is 40 on t1, but 41 on t0 and t2"},
+		{"in one file", texts(leading(srvr(zxid, 41)) + srvr(zxid, 40)), unsure, "40 on t0:10, but 41 on t0:5"},
+		{"from pdsh", twice(interleaved(leading(srvr(zxid, 41)), srvr(zxid, 40))), divergent, "40 on zk2, but 41 on zk1"},
+		{"Keeper", twice(leading(keeper(7)), keeper(8)), divergent, "at zxid 0x21"},
+		{"lag", texts(leading(srvr(zxid, 41)), srvr("0x300000020", 40)), "undecided behind:1", "lag at most"},
+		{"one lags", texts(leading(srvr(zxid, 41)), srvr(zxid, 41), srvr("0x300000020", 40)), "ordered-lag behind:1", "the data of t2"},
+		{"a new leader", texts(srvr(zxid, 41), srvr(zxid, 41), leading(srvr("0x400000000", 41))), OneOrder, "!the data of"},
+		{"a new leader differs", texts(srvr(zxid, 41), srvr(zxid, 41), leading(srvr("0x400000000", 40))), unsure, "after the next write"},
+		{"a write in progress", twice(leading(srvr(zxid, 41)), changed("Outstanding: 0", "Outstanding: 2")), unsure, ""},
+		{"another version", twice(leading(srvr(zxid, 41)), changed("3.8.4", "3.4.14")), unsure, ""},
+		{"standalone", texts(leading(srvr(zxid, 41)), changed("follower", "standalone")), "undecided roles:1", "in no ensemble"},
+		{"damaged", texts(leading(srvr(zxid, 41)), srvr(zxid, 41), changed("count: 40", "count: 4O")), Undecided, "t2:5"},
+		{"alone", texts(leading(srvr(zxid, 41))), Undecided, "from each"},
+		{"mntr", texts(leading(mntr(41, 0)), mntr(41, 0)), OneOrder, ""},
+		{"mntr differs", texts(leading(mntr(41, 0)), mntr(40, 0)), unsure, "has no zxid"},
+		{"mntr after srvr", texts(leading(srvr(zxid, 41)+mntr(45, 0)), srvr(zxid, 41)+mntr(47, 0)), OneOrder, "!the data of"},
+		{"mntr counts mismatches", texts(leading(mntr(41, 0)), mntr(41, 3)), divergent, "server of t1"},
 		{"a logged mismatch", texts("09:00:00.000 WARN [CommitProcessor:3:DataTree] Message:Digests are not matching. Value is Zxid. Value:4294967297"), divergent, "at zxid 0x100000001"},
 		{"Keeper's mismatch", texts("2025.03.04 09:00:00.1 [ 7 ] {} <Fatal> KeeperStateMachine: Digest for nodes is not matching after committing request of type 'Set'."), divergent, ""},
 		{"a client is ahead", texts(refuses), "undecided behind:1", "lag if another server has it"},
-		{"of one server", texts(refuses, srvr(zxid, 41), srvr(zxid, 41)), "ordered-lag behind:1", "has reached that zxid"},
-		{"of all servers", texts(refuses, srvr("0x100000002", 5), srvr("0x100000002", 5)), "undecided behind:1", "lost data"},
-		{"beside Kafka's logs", append(one(leaderFrom(1, 3, 0), leaderFrom(1, 4, 0)), texts(refuses)...), "ordered-lag behind:1", ""},
+		{"of one server", texts(refuses, leading(srvr(zxid, 41)), srvr(zxid, 41)), "ordered-lag behind:1", "has reached that zxid"},
+		{"of all servers", texts(refuses, leading(srvr("0x100000002", 5)), srvr("0x100000002", 5)), "undecided behind:1", "lost data"},
+		{"beside Kafka's logs", append(one(leaderFrom(1, 3, 0), leaderFrom(1, 4, 0)), texts(refuses)...), "undecided behind:1", "lost data"},
+		{"mismatches as floats", texts(leading(mntr(41, 0)), "zk_znode_count\t1.6308337E7\nzk_digest_mismatches_count\t25.0"), "divergent conflict:1 differ:1", "16308337"},
+		{"no leader", texts(srvr(zxid, 41), srvr(zxid, 41)), "undecided roles:1", "no leader"},
+		{"a follower of a newer leader", texts(leading(srvr(zxid, 41)), srvr("0x400000001", 41)), "undecided stale-leader:1 behind:1", "t0 is a stale leader"},
+		{"two rounds in one file", texts(strings.Repeat(leading(srvr(zxid, 41))+srvr(zxid, 41)+srvr(zxid, 41), 2)), OneOrder, "asked more than once"},
+		{"grep for the mode", texts("a.txt:Mode: leader\nb.txt:Mode: follower\nc.txt:Mode: leader"), "undecided roles:1", "a.txt and c.txt each say"},
+		{"a heading without an answer", texts("== zk1 ==\n" + leading(srvr(zxid, 41)) + "== zk2 ==\n== zk3 ==\n" + srvr(zxid, 41)), "undecided roles:1", "zk2 did not answer"},
+		{"an error of nc", texts(leading(srvr(zxid, 41)), srvr(zxid, 41), "$ echo srvr | nc zk3 2181\nNcat: Connection refused."), "undecided roles:1", "zk3:2181 did not answer"},
+		{"srvr is not allowed", texts(leading(srvr(zxid, 41)), srvr(zxid, 41), "srvr is not executed because it is not in the whitelist."), Undecided, "t2 was refused"},
 	})
 }
 

@@ -56,7 +56,7 @@ check also reads logs and dumps from Apache Kafka's brokers and controllers:
 state-change.log, controller.log, server.log, partition states from ZooKeeper,
 and the output of kafka-dump-log --cluster-metadata-decoder and kafka-topics
 --describe. Pass the files of all nodes together. The result lists deposed
-leaders, the partitions and epochs on which nodes disagreed, and updates that
+leaders, dropped records, the epochs on which nodes disagreed, and updates that
 never arrived. Likewise it compares what ZooKeeper's servers answered to srvr.
 See docs/production.md.
 

@@ -85,7 +85,7 @@ func (f *checkFlags) logs(in *inputs, args []string) bool {
 
 // judgeFoundLogs judges the logs that the arguments stand for. The doubts say what was not read.
 func (f *checkFlags) judgeFoundLogs(in *inputs, args []string) (report *forensics.Report, doubts []checker.Note, err error) {
-	var files, accounts []string
+	var files, empty, accounts []string
 	for _, name := range args {
 		found := f.found[name]
 		if found == nil {
@@ -93,10 +93,11 @@ func (f *checkFlags) judgeFoundLogs(in *inputs, args []string) (report *forensic
 			continue
 		}
 		files = append(files, found.Logs...)
+		empty = append(empty, found.Empty()...)
 		accounts = append(accounts, found.Account(f.json || f.verbose))
 		doubts = append(doubts, doubtsOf(found)...)
 	}
-	report, err = judgeLogs(in, files)
+	report, err = judgeLogs(in, files, empty)
 	if exit, ok := errors.AsType[*exitError](err); ok && len(accounts) > 0 {
 		return nil, nil, &exitError{exit.code, fmt.Errorf("%w\n%s", exit.err, strings.Join(accounts, "\n"))}
 	} else if err != nil {

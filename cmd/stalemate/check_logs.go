@@ -91,17 +91,15 @@ func (f *checkFlags) fitForLogs(c *cobra.Command) error {
 		return fmt.Errorf("--report %s=%s: Kafka logs do not support this format; expected json, junit, markdown or sarif", t.format, t.file)
 	}
 	var err error
-	if c.Flags().Changed(failOnFlag) || c.Flags().Changed(maxOverlapFlag) {
-		err = errors.New("--fail-on and --max-overlap apply only to histories; Kafka logs fail on a divergence without them")
-	}
 	f.eachAsked(func(flag *pflag.Flag) {
 		err = fmt.Errorf("--%s applies only to histories, not to Kafka logs", flag.Name)
 	})
 	return err
 }
 
-// judgeLogs reads and judges files. The error has the exit code.
-func judgeLogs(in *inputs, names []string) (*forensics.Report, error) {
+// judgeLogs reads and judges files. The empty files of folders count too: one may be a server's lack of an answer.
+// The error has the exit code.
+func judgeLogs(in *inputs, names, empty []string) (*forensics.Report, error) {
 	var facts []kafkalogs.Fact
 	var files []kafkalogs.Reading
 	for _, name := range names {
@@ -113,6 +111,9 @@ func judgeLogs(in *inputs, names []string) (*forensics.Report, error) {
 			return nil, err
 		}
 		files = append(files, *r)
+	}
+	for _, name := range empty {
+		files = append(files, kafkalogs.Reading{File: name})
 	}
 	report, err := forensics.Judge(facts, files)
 	if err != nil {
@@ -142,13 +143,14 @@ func readLog(in *inputs, name string, keep func(*kafkalogs.Fact)) (*kafkalogs.Re
 func (f *checkFlags) printLogs(c *cobra.Command, j *reports.JudgedLogs) error {
 	style := textStyle(c.OutOrStdout())
 	style.Verbose = f.verbose
+	hasRequirements := j.Ruling.Policy != "" || c.Flags().Changed(failOnFlag) || c.Flags().Changed(maxOverlapFlag)
 	if f.json {
-		if err := printJSON(c.OutOrStdout(), j.Report); err != nil || j.Ruling.Policy == "" {
+		if err := printJSON(c.OutOrStdout(), j.Report); err != nil || !hasRequirements {
 			return err
 		}
 		return reports.Policy(c.ErrOrStderr(), j.Ruling, reports.TextOptions{})
 	}
-	if err := reports.Forensics(c.OutOrStdout(), j.Report, style); err != nil || j.Ruling.Policy == "" {
+	if err := reports.Forensics(c.OutOrStdout(), j.Report, style); err != nil || !hasRequirements {
 		return err
 	}
 	return reports.Policy(c.OutOrStdout(), j.Ruling, style)

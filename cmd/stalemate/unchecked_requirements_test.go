@@ -22,8 +22,8 @@ func TestARequirementThatWasNotCheckedIsNotMet(t *testing.T) {
 		{"deposed.jsonl", lag + `, mystore: {"*": linearizable}}`, exitUndecided, ownSystem},
 		{"deposed.jsonl", lag + `, mystore: {together: {max-staleness: 1s}}}`, exitUndecided, ownSystem},
 		{"deposed.jsonl", lag + "}\nfail-on: {mystore: lost-writes, etcd: stale-leader}", exitHolds, "other system"},
-		{"logs-deposed", "fail-on: [stale-leader, lost-writes]", exitUndecided, "logs contain no operations"},
-		{"logs-deposed", "max-overlap: 1s", exitUndecided, "logs contain no operations"},
+		{"logs-deposed", "fail-on: [stale-leader, lost-writes]", exitViolated, "deposed leader"},
+		{"logs-deposed", "max-overlap: 1h", exitUndecided, "no longer overlap"},
 		{"logs-deposed", `require: {kafka-logs: {"*": linearizable}}`, exitUndecided, "only divergence and allow"},
 		{"logs-deposed", lag + "}\nfail-on: {kafka: stale-leader, kafka-logs: divergence}", exitHolds, "other system"},
 	} {

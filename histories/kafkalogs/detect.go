@@ -10,7 +10,7 @@ import (
 // leadership, or is a log of one of Kafka's classes.
 func Detect(head []byte) bool {
 	found := false
-	reader := newReader("", func(*Fact) { found = true })
+	reader := newReader("", func(f *Fact) { found = found || f.Kind != Disconnected || f.Node != Unknown }) // any client of ZooKeeper may lose contact
 	in := bufio.NewReader(bytes.NewReader(head))
 	if bytes.Contains(head, []byte(`"invoke"`)) || bytes.Contains(head, []byte(":invoke")) {
 		return false // a history, which may quote Kafka
@@ -32,7 +32,7 @@ func Detect(head []byte) bool {
 			break
 		}
 	}
-	return found
+	return found || reader.statuses.finish(reader.lines) != nil
 }
 
 func ofKafka(logger string) bool {

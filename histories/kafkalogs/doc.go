@@ -12,7 +12,8 @@
 //   - the same files: the records that KRaft's controllers replayed, leaders
 //     that could not change the ISR because their state was old, and the id of
 //     the cluster;
-//   - server.log: what followers fetch and truncate, and whether a broker is registered;
+//   - server.log: what followers fetch and truncate, when a broker starts and stops, and whether
+//     it is registered;
 //   - what kafka-dump-log prints with --cluster-metadata-decoder (KIP-631);
 //   - what kafka-topics --describe and kcat -L print, the latter also with -J;
 //   - the JSON of /brokers/topics/T/partitions/N/state, as ZooKeeper's shell

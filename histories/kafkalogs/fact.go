@@ -3,6 +3,8 @@ package kafkalogs
 import (
 	"fmt"
 	"math"
+
+	"github.com/stalemate-io/stalemate/internal/logfact"
 )
 
 // Kind is the kind of a Fact.
@@ -97,6 +99,7 @@ var kindNames = [...]string{
 	Stale: "stale", Accepted: "accepted", Joined: "joined", Fetching: "fetching", Leading: "leading", LogCreated: "log created", Truncated: "truncated",
 	LeaderBehind: "leader behind", FollowerBehind: "follower behind", FetcherRemoved: "fetcher removed", Disconnected: "disconnected",
 	Unregistered: "unregistered", Registered: "registered", Counted: "counted", Mismatched: "mismatched", ClientAhead: "client ahead",
+	logfact.Started: "started", logfact.Stopped: "stopped", logfact.ReplicasStopped: "replicas stopped", logfact.TruncationRefused: "truncation refused", logfact.Asked: "asked",
 }
 
 // String returns the kind in a word or two.
@@ -153,6 +156,11 @@ type Fact struct {
 	// LogOffset is an offset in the partition's own log: its end when a broker took a Role or began
 	// Fetching, or after it was Truncated. It is -1 if the line has none.
 	LogOffset int64
+	// HighWatermark is the offset below which the broker knew the partition's records to be committed, or -1.
+	HighWatermark int64
+	// PreviousEpoch is the leader epoch that a broker names as the one before a Role, or Unknown. It is -1 after a
+	// restart. Followers of some versions repeat the new epoch instead.
+	PreviousEpoch int32
 	// Partition is topic-number, empty if the fact is not about one.
 	Partition string
 	State     State
@@ -161,7 +169,8 @@ type Fact struct {
 	// New is set if a decision is the first for a new partition, or a role is in leader epoch
 	// 0 and the broker knows of none before, or a replayed record is the first of a new topic.
 	New bool
-	// To are the brokers that something is sent to.
+	// To are the brokers that something is sent to. In a leader's Role or Accepted, they are those that a
+	// reassignment is removing.
 	To []int32
 	// Why is the reason for a rejection or a failure.
 	Why string

@@ -13,14 +13,13 @@ const (
 	managerRole = "ReplicaFetcherManager"
 )
 
-// offset reads the number with which a text begins, or returns -1.
-func offset(s string) int64 { return parseInt64(leadingDigits(s), 10) }
-
-func truncated(name, target string, f *Fact) bool {
-	f.Kind = Truncated
-	f.Partition = partition(name)
-	f.LogOffset = offset(target)
-	return f.Partition != "" && f.LogOffset >= 0
+// offset reads the number with which a text begins, or returns -1. No letter may follow it.
+func offset(s string) int64 {
+	digits := leadingDigits(s)
+	if len(digits) < len(s) && isLetter(s[len(digits)]) {
+		return -1
+	}
+	return parseInt64(digits, 10)
 }
 
 // fetchRefused builds a fact of the kind LeaderBehind or FollowerBehind.

@@ -31,6 +31,7 @@ var (
 var speakers = []string{
 	"[Broker id=", "[Controller ", "[Partition ", "[RaftManager ", "[QuorumController ", "[BrokerLifecycleManager ", "[SharedServer ",
 	"[ReplicaFetcher ", "[ReplicaFetcherManager ", "[Log partition=", "[ZooKeeperClient",
+	"[UnifiedLog partition=", "[LogLoader partition=", "[KafkaServer id=", "[BrokerServer id=", "[ReplicaFetcherThread-",
 	"Partition [", "Cluster ID = ", "Error while creating ephemeral ", "Registered broker ",
 }
 
@@ -161,7 +162,7 @@ func unixTime(fields map[string]json.RawMessage) string {
 func telling(s string) (n int) {
 	// Each group is searched only if the line has what its words share.
 	if strings.Contains(s, "poch") {
-		for _, words := range []string{"starts at leader epoch", "starts at Leader Epoch", "as the controller. Epoch", "the active controller at epoch"} {
+		for _, words := range []string{"starts at leader epoch", "starts at Leader Epoch", "as the controller. Epoch", "the active controller at epoch", "Partition with state LeaderAndIsr("} {
 			n += strings.Count(s, words)
 		}
 		if strings.Contains(s, "leaderEpoch: ") {
@@ -170,6 +171,15 @@ func telling(s string) (n int) {
 	}
 	if strings.Contains(s, "hed ") {
 		n += strings.Count(s, "ached leader info") + strings.Count(s, "ached zkVersion ")
+	}
+	if strings.Contains(s, "runcati") {
+		n += strings.Count(s, "log truncation is not allowed")
+		if strings.Contains(s, "[ReplicaFetcher ") {
+			n += strings.Count(s, "] Truncating partition ")
+		}
+	}
+	if strings.Contains(s, "zxid") {
+		n += strings.Count(s, "as it has seen zxid")
 	}
 	if strings.Contains(s, "Record for ") {
 		n += strings.Count(s, "eplayed PartitionRecord for ")

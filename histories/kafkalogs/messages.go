@@ -1,6 +1,10 @@
 package kafkalogs
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/stalemate-io/stalemate/internal/logfact"
+)
 
 // rule is one of Kafka's messages that concern leadership.
 type rule struct {
@@ -85,6 +89,7 @@ var rules = []rule{
 	}},
 	{"leader * starts at leader epoch * from offset *", func(s speaker, v []string, f *Fact) bool {
 		ok := became(s.id, v[0], v[1], v[2], f)
+		f.To = removingReplicas(v[2])
 		if more, told := match(v[2], "* with partition epoch *, high watermark *, ISR [*]*"); told { // from 3.3
 			f.State.PartitionEpoch, f.State.ISR = number(more[1]), numbers(more[3])
 		}
@@ -152,6 +157,7 @@ var rules = []rule{
 	{"skipped the become-leader state change for * with topic id * since it is already the leader *", func(_ speaker, v []string, f *Fact) bool {
 		f.Kind, f.Partition = Accepted, partition(v[0])
 		f.State, _ = state(v[1])
+		f.To = removingReplicas(v[1])
 		return f.Partition != ""
 	}},
 	{"iSR updated to *ersion updated to *", func(s speaker, v []string, f *Fact) bool {
@@ -160,10 +166,12 @@ var rules = []rule{
 	}},
 
 	// What followers and their fetchers do. Up to 3.0 only the log itself tells that it is truncated.
-	{"truncating partition * with TruncationState(offset=*", func(s speaker, v []string, f *Fact) bool {
-		return s.role == fetcherRole && truncated(v[0], v[1], f)
-	}},
-	{"truncating to offset *", func(s speaker, v []string, f *Fact) bool { return s.role == "Log" && truncated(s.partition, v[0], f) }},
+	{"truncating partition * with TruncationState(offset=*,*", fetcherTruncated},
+	{"truncating to offset *", logTruncated},
+	{"truncating * to offset * below high watermark *", truncatedBelowWatermark},
+	{"exiting because log truncation is not allowed for *", truncationRefused},
+	{"halting because log truncation is not allowed for *", truncationRefused},
+	{", * because log truncation is not allowed for *", truncationRefused}, // up to 0.10, a comma follows the speaker
 	{"retrying leaderEpoch request for partition * as the leader reported an error: UNKNOWN_LEADER_EPOCH*", func(s speaker, v []string, f *Fact) bool {
 		return fetchRefused(LeaderBehind, s, v[0], f)
 	}},
@@ -187,6 +195,7 @@ var rules = []rule{
 
 	// Whether a broker is registered, with ZooKeeper and with KRaft.
 	{"session expired.*", sessionExpired},
+	{"client session timed out, have not heard from server *", zooKeeperSilent},
 	{"error while creating ephemeral at /brokers/ids/*", func(_ speaker, v []string, f *Fact) bool {
 		return unregistered(v[0], "it could not register in ZooKeeper", f)
 	}},
@@ -196,6 +205,21 @@ var rules = []rule{
 		return unregistered(v[0], "it could not register with the controller, which answered "+v[1], f)
 	}},
 	{"successfully registered broker * with broker epoch *", registered},
+
+	// When a broker starts and stops, and when one of its replicas does.
+	{"transition from SHUTDOWN to STARTING*", ofServer(logfact.Started)},
+	{"shutting down*", ofServer(logfact.Stopped)},
+	{"starting controlled shutdown*", ofServer(logfact.Stopped)},
+	{"shut down completed*", ofServer(logfact.Stopped)},
+	{"log loaded for partition * with *", func(_ speaker, v []string, f *Fact) bool {
+		f.HighWatermark = highWatermark(v[1])
+		return partitionLoaded(v[0], f)
+	}},
+	{"recovering unflushed segment *", func(s speaker, _ []string, f *Fact) bool { return partitionLoaded(s.partition, f) }},
+	{"completed load of Log(*topic=*, partition=*,*", func(_ speaker, v []string, f *Fact) bool { return partitionLoaded(v[1]+"-"+v[2], f) }},
+	{"log for partition * is renamed to *", partitionRemoved},
+	{"handling StopReplica request *", replicasStopped},
+	{"deleting * partition(s)*", replicasStopped},
 
 	// Which cluster a broker belongs to, with ZooKeeper and with KRaft.
 	{"cluster ID = *", func(_ speaker, v []string, f *Fact) bool { return joined(v[0], f) }},
@@ -286,6 +310,8 @@ func sent(k Kind, s speaker, rendering, to, name string, f *Fact) bool {
 
 func became(leader int32, name, epoch, from string, f *Fact) bool {
 	f.LogOffset = offset(from)
+	f.HighWatermark = highWatermark(from)
+	f.PreviousEpoch = previousEpoch(from)
 	name, _, _ = strings.Cut(name, " with topic id ")
 	f.Kind, f.Partition, f.State = Role, partition(name), unknownState()
 	f.State.Leader, f.State.LeaderEpoch = leader, number(epoch)
@@ -352,7 +378,7 @@ func said(s speaker, rest string, f *Fact) bool {
 		if r.fact(s, v, f) {
 			if f.Kind == Role {
 				f.TopicID = topicID(rest)
-				f.New = f.State.LeaderEpoch == 0 && (strings.Contains(rest, "poch was -1") || strings.Contains(rest, "poch was: -1"))
+				f.New = f.State.LeaderEpoch == 0 && f.PreviousEpoch == -1
 			}
 			return true
 		}

@@ -10,6 +10,8 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/fourletter"
+	"github.com/stalemate-io/stalemate/internal/logfact"
 )
 
 // Reading summarizes the result of reading a file.
@@ -54,7 +56,7 @@ const (
 )
 
 // Read calls each for every fact in a text, which may be compressed, in order; name
-// becomes the File of the facts.
+// becomes the File of the facts. Those about the roles of ZooKeeper's servers come last.
 func Read(r io.Reader, name string, each func(*Fact)) (*Reading, error) {
 	text, err := histories.Decompress(r)
 	if err != nil {
@@ -86,6 +88,12 @@ func Read(r io.Reader, name string, each func(*Fact)) (*Reading, error) {
 	}
 	if reader.answer.first > 0 {
 		reader.answered()
+	}
+	for _, f := range reader.statuses.finish(reader.lines) {
+		if f.Server.Znodes == fourletter.Unknown { // otherwise the answer has been counted
+			reader.facts++
+		}
+		each(&f)
 	}
 	out := reader.reading(text.Cut())
 	out.ZooKeeper = out.Facts == 0 && OfZooKeeper(head)
@@ -149,7 +157,8 @@ type reader struct {
 func newReader(name string, each func(*Fact)) *reader {
 	return &reader{
 		name: name, each: each, others: map[string]*Other{}, kcat: kcatText{broker: Unknown},
-		fetchers: fetchers{hasRoles: map[int32]bool{}, refused: map[replica]bool{}}, statuses: statuses{},
+		fetchers: fetchers{hasRoles: map[int32]bool{}, refused: map[replica]bool{}},
+		statuses: statuses{open: map[string]*openAnswer{}},
 	}
 }
 
@@ -157,7 +166,7 @@ func newReader(name string, each func(*Fact)) *reader {
 func (r *reader) blank() Fact {
 	return Fact{
 		File: r.name, Line: r.lines, Node: Unknown, Controller: Unknown, ControllerEpoch: Unknown, Correlation: Unknown,
-		Offset: -1, LogOffset: -1, State: unknownState(),
+		Offset: -1, LogOffset: -1, HighWatermark: -1, PreviousEpoch: Unknown, State: unknownState(),
 	}
 }
 
@@ -199,10 +208,18 @@ func (r *reader) line(text string) {
 			if r.unread == 0 && layout != "" && telling(l.message) > 1 {
 				r.unread = r.lines
 			}
+			if f.Kind == Role && lacksNumber(message, &f) {
+				r.unread = cmp.Or(r.unread, r.lines)
+			}
 			if earlier, ok := before(l.message, f); ok {
 				earlier.Text, f.Part = shortened(text), 1
 				r.each(&earlier)
 			}
+			r.tell(f, text)
+			return
+		}
+		if l.logger == "kafka.server.KafkaServer" && message == "starting" {
+			f.Kind = logfact.Started
 			r.tell(f, text)
 			return
 		}

@@ -27,3 +27,9 @@ func heartbeatFailed(s speaker, _ []string, f *Fact) bool {
 	f.Why = "its heartbeats did not reach the controller"
 	return s.id != Unknown
 }
+
+func zooKeeperSilent(_ speaker, _ []string, f *Fact) bool {
+	f.Kind = Disconnected
+	f.Why = "it did not hear from ZooKeeper"
+	return true
+}

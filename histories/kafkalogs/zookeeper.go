@@ -9,7 +9,8 @@ import (
 // Server is what a line says about a server of ZooKeeper or ClickHouse Keeper. A number that it does not
 // have is -1.
 type Server struct {
-	// Name is the word before the line, as pdsh and Compose put it there. It is empty if there is none.
+	// Name is the word before the line, as pdsh and Compose put it there, or the host in a line above
+	// the answer. It is empty if there is none.
 	Name string
 	// Version is such as "3.8.0", and Mode such as "follower".
 	Version, Mode string
@@ -24,43 +25,6 @@ func serverOf(name string, s fourletter.Status) *Server {
 	return &Server{Name: name, Version: s.Version, Mode: s.Mode, Zxid: s.Zxid, ClientZxid: fourletter.Unknown, Znodes: s.Znodes, Outstanding: s.Outstanding}
 }
 
-// statuses reads the saved output of srvr, stat and mntr. It holds the incomplete answer of each server.
-type statuses map[string]fourletter.Status
-
-// line reads a line of an answer. The number of znodes completes a fact, since all else comes before it.
-func (all statuses) line(text string, f *Fact) (told, damaged bool) {
-	name := ""
-	field, value := fourletter.Split(text)
-	if field == fourletter.None {
-		var rest string
-		name, rest, _ = strings.Cut(text, " ")
-		field, value = fourletter.Split(strings.TrimLeft(rest, " |"))
-	}
-	if field == fourletter.None {
-		return false, false
-	}
-	name = strings.Trim(name, "[]:|")
-	s, begun := all[name]
-	if !begun || field == fourletter.Version {
-		s = fourletter.NewStatus()
-	}
-	err := s.Set(field, value)
-	all[name] = s
-	switch {
-	case err != nil:
-		return false, field != fourletter.Outstanding // other programs use that word too
-	case field == fourletter.Znodes:
-		delete(all, name)
-		f.Kind = Counted
-	case field == fourletter.DigestMismatches && s.DigestMismatches > 0:
-		f.Kind = Mismatched
-	default:
-		return false, false
-	}
-	f.Server = serverOf(name, s)
-	return true, false
-}
-
 // ofStatus reports whether a line is part of an answer.
 func ofStatus(text string) bool {
 	field, _ := fourletter.Split(text)
@@ -71,7 +35,7 @@ func ofStatus(text string) bool {
 var (
 	digestMismatch = pattern(`Digests are not matching\. Value is Zxid\.(?: (?:Value|Last value):(\d+))?|` +
 		`First digest mismatch on txn: (?:-?\d+,-?\d+,(\d+),)?|Digest for nodes is not matching after `)
-	clientAhead = pattern(`Refusing session .*as it has seen zxid 0x([0-9a-f]+) our last zxid is 0x([0-9a-f]+)`)
+	clientAhead = pattern(`Refusing session\b.*as it has seen zxid 0x([0-9a-f]{1,15}) our last zxid is 0x([0-9a-f]{1,15})\b`)
 )
 
 // zooKeeperSaid reads a line of a server's log, in any layout. The server is nil if the line has no fact.

@@ -78,6 +78,16 @@ func (f *Found) taken() []string {
 	return paths
 }
 
+// Empty returns the files that were left for being empty.
+func (f *Found) Empty() (paths []string) {
+	for _, e := range f.left {
+		if e.why == empty {
+			paths = append(paths, e.path)
+		}
+	}
+	return paths
+}
+
 // Account says what was taken and what was left, and why. Unless all is set, long lists are cut short.
 func (f *Found) Account(all bool) string {
 	text := "took nothing from " + f.Folder

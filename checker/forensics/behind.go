@@ -1,0 +1,96 @@
+package forensics
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/histories/kafkalogs"
+)
+
+// behind compares the final state of observers with the newest epoch that is known.
+func (a *analysis) behind() {
+	silent := map[int32]bool{}
+	var moved []string
+	isrs := a.newestISRs()
+	for _, name := range a.names {
+		o := a.observers[name]
+		for _, p := range slices.Sorted(maps.Keys(o.state)) {
+			if a.anew[p] {
+				continue
+			}
+			a.compared(Behind)
+			has, newest := o.state[p], a.seen[p][slices.Max(slices.Collect(maps.Keys(a.seen[p])))]
+			switch {
+			case has.State.LeaderEpoch >= newest.State.LeaderEpoch, a.heldUntil(has) != endOfTime:
+			case has.Kind == kafkalogs.Decided && has.Controller != kafkalogs.Unknown:
+				// The newer epoch is the controller's own, or it is no longer the controller.
+			case a.fellSilent(has):
+				silent[has.Node] = true
+			case a.mayHaveLostReplica(o, has, isrs[p]):
+				moved = append(moved, p+" from "+nodeName(has.Node))
+			default:
+				a.reportBehind(o, has, newest)
+			}
+		}
+	}
+	if moved != nil {
+		a.notChecked(`whether a broker missed a change, or a reassignment took %s; server.log then has "is scheduled for deletion"`, some(moved))
+	}
+	for _, broker := range slices.Sorted(maps.Keys(silent)) {
+		a.news = append(a.news, "the lines of "+nodeName(broker)+" end before a change of its partitions")
+		a.notChecked("%s after %s: it may have stopped, or have been cut off and gone on leading; later lines of its server.log tell which",
+			nodeName(broker), a.timelines[broker].lastTime)
+	}
+}
+
+func (a *analysis) reportBehind(o *observer, has, newest *kafkalogs.Fact) {
+	f := newFinding(Behind, has.Partition, fmt.Sprintf("%s ends with leader epoch %d of %s (%s), and %d is known (%s)",
+		o.name, has.State.LeaderEpoch, has.Partition, leader(has), newest.State.LeaderEpoch, leader(newest)), has, newest)
+	if has.Node != kafkalogs.Unknown {
+		f.node = nodeName(has.Node)
+	}
+	a.findings = append(a.findings, f)
+	stillLeads := has.Kind == kafkalogs.Role && has.State.Leader == has.Node && newest.State.Leader >= 0 && newest.State.Leader != has.Node
+	if text := "by its last lines, " + f.node + " still leads partitions that have another leader"; stillLeads && !slices.Contains(a.news, text) {
+		a.news = append(a.news, text)
+	}
+}
+
+// fellSilent reports whether a broker's lines end before every newer epoch of a role that it has. A crash leaves no line, so
+// nothing shows that it still had that role.
+func (a *analysis) fellSilent(has *kafkalogs.Fact) bool {
+	t := a.timelines[has.Node]
+	return t != nil && t.lastTime != "" && has.Kind == kafkalogs.Role && !a.replacedBy(has, t.lastTime)
+}
+
+// newestISRs returns the line with the newest ISR of each partition.
+func (a *analysis) newestISRs() map[string]*kafkalogs.Fact {
+	newest := map[string]*kafkalogs.Fact{}
+	for v, f := range a.versions {
+		if g := newest[v.partition]; g == nil || cmp.Or(v.leaderEpoch-g.State.LeaderEpoch, v.partitionEpoch-g.State.PartitionEpoch, v.leader-g.State.Leader) > 0 {
+			newest[v.partition] = f
+		}
+	}
+	return newest
+}
+
+// mayHaveLostReplica reports whether a broker left the ISR, and took other roles after the change that it lacks.
+// Unless its requests are among the lines, the one that took the partition from it may be missing. isr may be nil.
+func (a *analysis) mayHaveLostReplica(o *observer, has, isr *kafkalogs.Fact) bool {
+	if has.Kind != kafkalogs.Role || o.ordered || isr == nil || slices.Contains(isr.State.ISR, has.Node) {
+		return false
+	}
+	return a.replacedBy(has, o.changes[len(o.changes)-1].after.Time)
+}
+
+// replacedBy reports whether a line up to a time has a newer epoch than has.
+func (a *analysis) replacedBy(has *kafkalogs.Fact, at string) bool {
+	for epoch, f := range a.seen[has.Partition] {
+		if epoch > has.State.LeaderEpoch && f.Time <= at {
+			return true
+		}
+	}
+	return false
+}

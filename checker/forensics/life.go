@@ -1,0 +1,123 @@
+package forensics
+
+import (
+	"cmp"
+	"slices"
+	"sort"
+
+	"github.com/stalemate-io/stalemate/histories/kafkalogs"
+	"github.com/stalemate-io/stalemate/internal/logfact"
+)
+
+// life says when a broker gave up what it knew. A role counts against it only until then. All lists have times of
+// its own clock, in order.
+type life struct {
+	// stops are its starts and stops.
+	stops []string
+	// replicaEnds has when it loaded or gave up each partition. Lines that do not say which are under "".
+	replicaEnds map[string][]string
+	// connections has when a controller began to talk to it. In state-change.log, a crash may leave no other trace.
+	connections []string
+}
+
+func ofLife(k kafkalogs.Kind) bool {
+	return k == kafkalogs.Joined || k == logfact.Started || k == logfact.Stopped
+}
+
+// startsBroker reports whether a line shows the start of a whole broker.
+func startsBroker(f *kafkalogs.Fact) bool {
+	return f.Kind == kafkalogs.Joined || (f.Kind == logfact.Started && f.Partition == "")
+}
+
+// startsReplica reports whether a line shows that its broker had no role in its partition just before.
+func startsReplica(f *kafkalogs.Fact) bool {
+	return f.Kind == kafkalogs.Opened || (f.Kind == logfact.Started && f.Partition != "") || (f.Kind == kafkalogs.Role && f.PreviousEpoch == -1)
+}
+
+// beginsConnection reports whether a line is about a controller's first request of a kind to a broker.
+func beginsConnection(f *kafkalogs.Fact) bool {
+	return (f.Kind == kafkalogs.Commanded && f.Correlation == 0) || (f.Kind == kafkalogs.Handling && f.Correlation == 1)
+}
+
+// dropLoadsOfNewLogs removes the line with which a broker loads a log that it has just created. That is no restart.
+func (t *brokerTimeline) dropLoadsOfNewLogs() {
+	created := map[string]*kafkalogs.Fact{}
+	t.facts = slices.DeleteFunc(t.facts, func(f *kafkalogs.Fact) bool {
+		if f.Kind == kafkalogs.LogCreated {
+			created[f.Partition] = f
+		}
+		if f.Kind != logfact.Started || created[f.Partition] == nil {
+			return false
+		}
+		since, _ := timeBetween(created[f.Partition], f)
+		delete(created, f.Partition)
+		return since < shortlyBefore
+	})
+}
+
+func lifeOf(timeline []*kafkalogs.Fact) life {
+	l := life{replicaEnds: map[string][]string{}}
+	for _, f := range timeline {
+		switch {
+		case f.Time == "":
+		case ofLife(f.Kind) && f.Partition == "":
+			l.stops = append(l.stops, f.Time)
+		case startsReplica(f), f.Kind == logfact.Stopped, f.Kind == logfact.ReplicasStopped:
+			l.replicaEnds[f.Partition] = append(l.replicaEnds[f.Partition], f.Time)
+		case beginsConnection(f):
+			l.connections = append(l.connections, f.Time)
+		}
+	}
+	return l
+}
+
+// endOfTime sorts after the time of every line.
+const endOfTime = "~"
+
+// firstAfter returns the first of some times that is later than a line, or endOfTime.
+func firstAfter(times []string, f *kafkalogs.Fact) string {
+	i := sort.Search(len(times), func(i int) bool { return times[i] > f.Time })
+	if i == len(times) || f.Time == "" {
+		return endOfTime
+	}
+	return times[i]
+}
+
+// reassignmentsIn returns the leader epochs in which each replica was about to be removed.
+func reassignmentsIn(facts []kafkalogs.Fact) map[replica][]int32 {
+	epochs := map[replica][]int32{}
+	for i := range facts {
+		if f := &facts[i]; f.Kind == kafkalogs.Role || f.Kind == kafkalogs.Accepted {
+			for _, broker := range f.To {
+				r := replica{broker, f.Partition}
+				epochs[r] = append(epochs[r], f.State.LeaderEpoch)
+			}
+		}
+	}
+	return epochs
+}
+
+// heldUntil returns when a broker gave up the state in a line of its own, or endOfTime.
+func (a *analysis) heldUntil(f *kafkalogs.Fact) string {
+	t := a.timelines[f.Node]
+	if t == nil {
+		return endOfTime
+	}
+	until := firstAfter(t.life.stops, f)
+	if f.Kind != kafkalogs.Role {
+		return until
+	}
+	partition := cmp.Or(a.plainNames[f.Partition], f.Partition)
+	if epochs := a.reassigned[replica{f.Node, partition}]; slices.Contains(epochs, f.State.LeaderEpoch) || slices.Contains(epochs, f.State.LeaderEpoch-1) {
+		return f.Time + endOfTime // at any moment after this line; a change of leader may come first
+	}
+	return min(until, firstAfter(t.life.replicaEnds[partition], f), firstAfter(t.life.replicaEnds[""], f))
+}
+
+// surelyHeldUntil is like heldUntil, but also counts what only may be a restart.
+func (a *analysis) surelyHeldUntil(f *kafkalogs.Fact) string {
+	if t := a.timelines[f.Node]; t != nil && f.Kind == kafkalogs.Role {
+		return min(a.heldUntil(f), firstAfter(t.life.connections, f))
+	}
+	return a.heldUntil(f)
+}

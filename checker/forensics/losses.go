@@ -1,0 +1,76 @@
+package forensics
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker/internal/words"
+	"github.com/stalemate-io/stalemate/histories/kafkalogs"
+	"github.com/stalemate-io/stalemate/internal/logfact"
+)
+
+// loss describes committed records that are gone. One line has a broker's high watermark, and the other the lower
+// offset at which the log then ended. They may be the same line.
+func loss(broker int32, committed, end *kafkalogs.Fact, how string) recordsGone {
+	n := committed.HighWatermark - end.LogOffset
+	brief := fmt.Sprintf("%s lost %s", end.Partition, words.Plural(int(n), "committed record"))
+	text := brief + ": " + how + ". An unclean election can do that, and so can a leader that lost data on its disk"
+	f := newFinding(LostRecords, end.Partition, text, slices.Compact([]*kafkalogs.Fact{committed, end})...)
+	f.Records = n
+	f.node = nodeName(broker)
+	return recordsGone{f, brief, end.LogOffset}
+}
+
+// lossesWithoutTruncation returns the losses that other lines than truncations show, apart from those that are told.
+func lossesWithoutTruncation(facts []kafkalogs.Fact, leaders leaderLines, told []recordsGone) []recordsGone {
+	var found []recordsGone
+	for i := range facts {
+		if f := &facts[i]; f.Kind == logfact.TruncationRefused {
+			found = append(found, refusedTruncation(f))
+		}
+	}
+	for _, partition := range slices.Sorted(maps.Keys(leaders)) {
+		found = append(found, leadersBelowWatermark(leaders[partition])...)
+	}
+	seen := map[recordPlace]bool{}
+	for _, g := range told {
+		seen[recordPlace{g.Partition, g.from}] = true
+	}
+	return slices.DeleteFunc(found, func(g recordsGone) bool {
+		place := recordPlace{g.Partition, g.from}
+		again := seen[place]
+		seen[place] = true
+		return again
+	})
+}
+
+// recordPlace is an offset in a partition.
+type recordPlace struct {
+	partition string
+	offset    int64
+}
+
+func refusedTruncation(f *kafkalogs.Fact) recordsGone {
+	g := loss(f.Node, f, f, "")
+	g.brief = fmt.Sprintf("leader %s of %s lacks %s that %s has", id(f.State.Leader), f.Partition, records(g.Records), nodeName(f.Node))
+	g.Text = fmt.Sprintf("%s, from offset %d. That broker exited rather than truncate them, so save its log before you allow that", g.brief, f.LogOffset)
+	return g
+}
+
+// leadersBelowWatermark finds the leaders of a partition that began with less than an earlier one had committed. The
+// lines are in the order of their epochs. Only a topic id rules out that the topic was created again.
+func leadersBelowWatermark(lines []*kafkalogs.Fact) (found []recordsGone) {
+	last := map[string]*kafkalogs.Fact{} // by topic id
+	for _, f := range lines {
+		if f.Kind != kafkalogs.Role || f.Node != f.State.Leader || f.TopicID == "" || f.LogOffset < 0 {
+			continue
+		}
+		if was := last[f.TopicID]; was != nil && was.State.LeaderEpoch < f.State.LeaderEpoch && was.HighWatermark > f.LogOffset {
+			how := fmt.Sprintf("%s began epoch %d at offset %d, although the high watermark had reached %d or more", nodeName(f.Node), f.State.LeaderEpoch, f.LogOffset, was.HighWatermark)
+			found = append(found, loss(was.Node, was, f, how))
+		}
+		last[f.TopicID] = f
+	}
+	return found
+}

@@ -1,0 +1,66 @@
+package kafkalogs
+
+import (
+	"cmp"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/internal/logfact"
+)
+
+// metadataPartition is KRaft's own log. It holds no records of producers.
+const metadataPartition = "__cluster_metadata-0"
+
+func truncated(name, target string, f *Fact) bool {
+	f.Kind = Truncated
+	f.Partition = partition(name)
+	f.LogOffset = offset(target)
+	return f.Partition != "" && f.Partition != metadataPartition && f.LogOffset >= 0
+}
+
+// fetcherTruncated reads a partition, the offset, and the rest of the message.
+func fetcherTruncated(s speaker, v []string, f *Fact) bool {
+	f.State.Leader = s.leader
+	f.HighWatermark = highWatermark(v[2])
+	return s.role == fetcherRole && truncated(v[0], v[1], f)
+}
+
+func logTruncated(s speaker, v []string, f *Fact) bool {
+	return (s.role == "Log" || s.role == "UnifiedLog") && truncated(s.partition, v[0], f)
+}
+
+// truncatedBelowWatermark reads a partition, the offset and the high watermark.
+func truncatedBelowWatermark(s speaker, v []string, f *Fact) bool {
+	f.State.Leader = s.leader
+	f.HighWatermark = offset(v[2])
+	return truncated(v[0], v[1], f)
+}
+
+// truncationRefused reads the rest of the fatal message. Old versions name both brokers in it, and the oldest only the topic.
+func truncationRefused(s speaker, rest []string, f *Fact) bool {
+	v, ok := match(rest[len(rest)-1], "* *, *urrent leader*'s latest offset * is less than replica*'s latest offset *")
+	if !ok {
+		return false
+	}
+	f.Kind = logfact.TruncationRefused
+	f.Partition = cmp.Or(partition(v[1]), v[1])
+	f.State.Leader = max(s.leader, number(v[3]))
+	f.Node = max(s.id, number(v[5]))
+	f.LogOffset = offset(v[4])
+	f.HighWatermark = offset(v[6])
+	return f.LogOffset >= 0 && f.HighWatermark > f.LogOffset
+}
+
+// highWatermark returns the one that a message names, or -1.
+func highWatermark(message string) int64 {
+	_, after, named := strings.Cut(message, "high watermark ")
+	if !named {
+		return -1
+	}
+	return offset(after)
+}
+
+// lacksNumber reports whether the message of a role has a number that could not be read.
+func lacksNumber(message string, role *Fact) bool {
+	return role.LogOffset < 0 || (role.HighWatermark < 0 && strings.Contains(message, "high watermark ")) ||
+		(role.State.Leader == Unknown && strings.Contains(message, "Current leader is "))
+}

@@ -1,0 +1,18 @@
+// Package logfact has the values of kafkalogs.Kind that only package forensics needs.
+package logfact
+
+// The kinds. They leave room for those that kafkalogs exports.
+const (
+	// Started: a broker starts, or loads a Partition, so it had no role just before.
+	Started = iota + 64
+	// Stopped: a broker shuts down, or gives up its copy of a Partition.
+	Stopped
+	// ReplicasStopped: a broker gives up some partitions, which the line does not name.
+	ReplicasStopped
+	// TruncationRefused: a follower exits, since its leader's log ends at LogOffset, before its own. That ends at
+	// HighWatermark.
+	TruncationRefused
+	// Asked: a Server of ZooKeeper was asked for its status. The line is that of its mode. If the answer is Counted too,
+	// both facts point to the same Server.
+	Asked
+)
