@@ -46,7 +46,7 @@ func TestJUnitOfHostileLogs(t *testing.T) {
 	}
 	// Conflict, zombie and regress fail, answers that differ are an error; the fork
 	// is allowed and the other five kinds are no faults.
-	if s := all.Suites[0]; len(s.Cases) != 10 || all.Tests != 10 || all.Failures != 3 || all.Errors != 1 || s.Skipped != 6 {
+	if s := all.Suites[0]; len(s.Cases) != 14 || all.Tests != 14 || all.Failures != 4 || all.Errors != 1 || s.Skipped != 9 {
 		t.Errorf("%d cases, %d failures, %d errors, %d skipped:\n%s", len(s.Cases), all.Failures, all.Errors, s.Skipped, out.String())
 	}
 	for _, c := range all.Suites[0].Cases {
@@ -65,7 +65,7 @@ func TestMarkdownOfHostileLogs(t *testing.T) {
 		t.Fatal(err)
 	}
 	text := out.String()
-	if !strings.HasPrefix(text, "## FAIL: ") || !strings.Contains(text, "190 more findings") {
+	if !strings.HasPrefix(text, "## FAIL: ") || !strings.Contains(text, "264 more findings") {
 		t.Errorf("the answer or what is left out is not told:\n%s", text)
 	}
 	outside := fence.ReplaceAllString(text, "")
@@ -94,7 +94,7 @@ func TestSARIFOfHostileLogs(t *testing.T) {
 		t.Fatal(err)
 	}
 	run := log.Runs[0]
-	if i := run.Invocations[0]; !i.Successful || len(i.Notifications) != 11 {
+	if i := run.Invocations[0]; !i.Successful || len(i.Notifications) != 15 {
 		t.Errorf("expected to be told of each kind of which there are more, and of what was not checked, found %+v", i)
 	}
 	seen := map[string]bool{}
@@ -116,7 +116,7 @@ func TestSARIFOfHostileLogs(t *testing.T) {
 			seen[id] = true
 		}
 	}
-	if got := fmt.Sprint(levels); got != "map[behind:note conflict:error deposed-leader:note differ:none fenced:note fork:note never-received:note refused:note regress:error zombie:error]" {
+	if got := fmt.Sprint(levels); got != "map[behind:note conflict:error deposed-leader:note differ:none dropped-records:note fenced:note fork:note lost-records:error never-received:note refused:note regress:error roles:note stale-leader:note zombie:error]" {
 		t.Errorf("levels %s", got)
 	}
 }

@@ -131,16 +131,15 @@ func (j *JudgedLogs) text(f *policy.Finding, k forensics.Kind) string {
 // sentence capitalizes the first letter of a text.
 func sentence(s string) string { return strings.ToUpper(s[:1]) + s[1:] }
 
-// logsVerdict returns the verdict in words, and what it means.
+// logsVerdict returns the verdict in words, and what it means. Reports of earlier releases have no Reason.
 func logsVerdict(r *forensics.Report) (word, why string) {
-	why = cmp.Or(r.Reason, r.Because, "see the findings") // reports of earlier releases have no reason
 	switch r.Verdict {
 	case forensics.Divergent:
-		return string(checker.ClassDivergent), why
+		return string(checker.ClassDivergent), cmp.Or(r.Reason, "no single order of changes explains what these nodes wrote")
 	case forensics.OrderedLag:
-		return ClassWord(checker.ClassOrderedLag), why
+		return ClassWord(checker.ClassOrderedLag), cmp.Or(r.Reason, "one order of changes explains what these nodes wrote, and some were behind")
 	case forensics.OneOrder:
-		return "one order", why
+		return "one order", cmp.Or(r.Reason, "it explains what these nodes wrote")
 	}
-	return "undecided", why
+	return "undecided", cmp.Or(r.Reason, r.Because)
 }

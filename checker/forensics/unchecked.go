@@ -86,6 +86,12 @@ func (a *analysis) listBlindSpots(facts []kafkalogs.Fact) {
 	a.notChecked("what clients read, what came before and after these lines, and deposed leaders that left no truncation in a server.log; `stalemate watch kafka` asks the brokers themselves")
 	brokers := brokersIn(facts)
 	roles := a.coverageOf(func(k kafkalogs.Kind) bool { return k == kafkalogs.Role })
+	for i := range facts {
+		if facts[i].Kind == kafkalogs.Cached { // which is what state-change.log has instead, up to Kafka 2.5
+			roles.brokers[facts[i].Node] = true
+			roles.files[facts[i].File] = true
+		}
+	}
 	if names, given := roles.lacking(brokers, "state-change", a.report.Files); names != "" {
 		where := "state-change.log"
 		if given != nil {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/stalemate-io/stalemate/histories/kafkalogs"
 	"github.com/stalemate-io/stalemate/internal/fourletter"
@@ -54,11 +55,15 @@ func (a *analysis) ensemble(facts []*kafkalogs.Fact, files []kafkalogs.Reading) 
 // serverName names a server by the prefix of its line, or else by its file.
 func serverName(f *kafkalogs.Fact) string { return cmp.Or(f.Server.Name, f.File) }
 
+// withoutCommands makes one name of zk1.srvr and zk1.mntr.
+var withoutCommands = strings.NewReplacer("srvr", "", "mntr", "", "stat", "")
+
 // byServer groups facts by the name of their server, in the order of the names.
 func byServer(facts []*kafkalogs.Fact) (groups [][]*kafkalogs.Fact) {
 	of := map[string][]*kafkalogs.Fact{}
 	for _, f := range facts {
-		of[serverName(f)] = append(of[serverName(f)], f)
+		name := withoutCommands.Replace(serverName(f))
+		of[name] = append(of[name], f)
 	}
 	for _, name := range slices.Sorted(maps.Keys(of)) {
 		groups = append(groups, of[name])
@@ -126,7 +131,9 @@ func (a *analysis) znodeCounts(facts []*kafkalogs.Fact) {
 func (a *analysis) leaveUncompared(why string, facts, all []*kafkalogs.Fact) {
 	var names []string
 	for _, f := range facts {
-		if !slices.ContainsFunc(all, func(g *kafkalogs.Fact) bool { return serverName(g) == serverName(f) && g.Server.Zxid != f.Server.Zxid }) {
+		if !slices.ContainsFunc(all, func(g *kafkalogs.Fact) bool {
+			return a.servers[g.Server] == a.servers[f.Server] && g.Server.Zxid != f.Server.Zxid
+		}) {
 			names = append(names, a.servers[f.Server])
 		}
 	}

@@ -1,6 +1,7 @@
 package forensics
 
 import (
+	"cmp"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -38,11 +39,15 @@ func nameServers(answers []*kafkalogs.Fact) map[*kafkalogs.Server]string {
 	names := map[*kafkalogs.Server]string{}
 	groups := byServer(answers)
 	for _, own := range groups {
-		oneMode := !slices.ContainsFunc(own, func(f *kafkalogs.Fact) bool { return f.Server.Mode != own[0].Server.Mode })
+		mode := ""
+		for _, f := range own {
+			mode = cmp.Or(mode, f.Server.Mode)
+		}
+		oneMode := !slices.ContainsFunc(own, func(f *kafkalogs.Fact) bool { return f.Server.Mode != "" && f.Server.Mode != mode })
 		oneAnswer := !slices.ContainsFunc(own, func(f *kafkalogs.Fact) bool { return f.Server != own[0].Server })
 		oneServer := oneAnswer || (len(groups) > 1 && (oneMode || own[0].Server.Name != ""))
 		for _, f := range own {
-			names[f.Server] = serverName(f)
+			names[f.Server] = serverName(own[0])
 			if !oneServer {
 				names[f.Server] = fmt.Sprintf("%s:%d", f.File, f.Line)
 			}
@@ -85,6 +90,9 @@ func (a *analysis) roles(answers []*kafkalogs.Fact) {
 	if texts != nil {
 		a.news = append(a.news, clauses(texts...))
 		a.doubt("%s", clauses(texts...))
+	}
+	if texts == nil && len(fourletter.Servers(roles)) == 2 {
+		a.news = append(a.news, "only two servers answered, and most ensembles have three or more")
 	}
 	a.doubtUntoldRoles(untold, roles)
 	if roles != nil {

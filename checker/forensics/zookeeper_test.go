@@ -80,6 +80,10 @@ func TestZooKeepersServers(t *testing.T) {
 		{"two rounds in one file", texts(strings.Repeat(leading(srvr(zxid, 41))+srvr(zxid, 41)+srvr(zxid, 41), 2)), OneOrder, "asked more than once"},
 		{"grep for the mode", texts("a.txt:Mode: leader\nb.txt:Mode: follower\nc.txt:Mode: leader"), "undecided roles:1", "a.txt and c.txt each say"},
 		{"a heading without an answer", texts("== zk1 ==\n" + leading(srvr(zxid, 41)) + "== zk2 ==\n== zk3 ==\n" + srvr(zxid, 41)), "undecided roles:1", "zk2 did not answer"},
+		{"after echo -n", texts("zk1: " + leading(srvr(zxid, 41)) + "zk2: zk3: " + srvr(zxid, 41)), "undecided roles:1", "zk2 did not answer&but zk1, zk2, zk3;"},
+		{"one line each", texts("zk1 Zxid: 0x300000007 Mode: leader\nzk2\nzk3 Zxid: 0x400000000 Mode: leader"), "undecided stale-leader:1 roles:1", "zk1 is a stale&zk2 did not"},
+		{"grep -n", texts("a:7:Zxid: 0x300000007\na:8:Mode: leader\nb:7:Zxid: 0x400000000\nb:8:Mode: leader"), "undecided stale-leader:1", "a is a stale"},
+		{"a file for each command", []*log{{"a.srvr", []string{leading(srvr(zxid, 41))}}, {"a.mntr", []string{leading(mntr(41, 0))}}, {"b.srvr", []string{srvr(zxid, 41)}}}, OneOrder, "only two"},
 		{"an error of nc", texts(leading(srvr(zxid, 41)), srvr(zxid, 41), "$ echo srvr | nc zk3 2181\nNcat: Connection refused."), "undecided roles:1", "zk3:2181 did not answer"},
 		{"srvr is not allowed", texts(leading(srvr(zxid, 41)), srvr(zxid, 41), "srvr is not executed because it is not in the whitelist."), Undecided, "t2 was refused"},
 	})

@@ -32,7 +32,8 @@ func Detect(head []byte) bool {
 			break
 		}
 	}
-	return found || reader.statuses.finish(reader.lines) != nil
+	// A longer text with a mere mode in it may be the log of a test, whose history follows.
+	return found || (len(head) < 1<<16 && reader.statuses.finish(reader.lines) != nil)
 }
 
 func ofKafka(logger string) bool {

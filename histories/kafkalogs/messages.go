@@ -264,6 +264,18 @@ var beginnings = func() (all []string) {
 	return all
 }()
 
+// rulesByInitial has the indexes of the rules that may match a message, by its first byte.
+var rulesByInitial = func() (all [256][]int) {
+	for initial := range all {
+		for i, text := range beginnings {
+			if text == "" || text[0] == byte(initial) {
+				all[initial] = append(all[initial], i)
+			}
+		}
+	}
+	return all
+}()
+
 // changeMessage has the state of a partition before and after a change.
 const changeMessage = "partition change for * with topic ID *: *"
 
@@ -366,7 +378,11 @@ func before(message string, f Fact) (Fact, bool) {
 // leadership.
 func said(s speaker, rest string, f *Fact) bool {
 	f.Node = s.id
-	for i, r := range rules {
+	if rest == "" {
+		return false
+	}
+	for _, i := range rulesByInitial[rest[0]] {
+		r := rules[i]
 		if !strings.HasPrefix(rest, beginnings[i]) {
 			continue // most rules fail here, which is much faster than to match them
 		}

@@ -149,6 +149,7 @@ type reader struct {
 	answer kcatJSON
 	time   string // of the last line that had one
 
+	settings map[string]string // the kind of each line with a setting, which need not be read twice
 	fetchers fetchers
 	statuses statuses
 	client   *Client // nil unless the file begins like a client's log
@@ -158,7 +159,7 @@ func newReader(name string, each func(*Fact)) *reader {
 	return &reader{
 		name: name, each: each, others: map[string]*Other{}, kcat: kcatText{broker: Unknown},
 		fetchers: fetchers{hasRoles: map[int32]bool{}, refused: map[replica]bool{}},
-		statuses: statuses{open: map[string]*openAnswer{}},
+		statuses: statuses{open: map[string]*openAnswer{}}, settings: map[string]string{},
 	}
 }
 
@@ -224,6 +225,9 @@ func (r *reader) line(text string) {
 			return
 		}
 		kind = general(message)
+	} else if known, seen := r.settings[text]; seen {
+		r.other(known)
+		return
 	} else {
 		trimmed := strings.TrimSpace(text)
 		known, told := r.log.entry(text, &f)
@@ -266,7 +270,19 @@ func (r *reader) line(text string) {
 	if r.unread == 0 && telling(text) > 0 {
 		r.unread = r.lines
 	}
+	if isSetting(text) && len(r.settings) < mostSettings {
+		r.settings[text] = kind
+	}
 	r.other(kind)
+}
+
+// mostSettings limits reader.settings.
+const mostSettings = 2000
+
+// isSetting reports whether a line is such as "log.dirs = /data". A broker logs hundreds of them, again and again.
+func isSetting(text string) bool {
+	name, rest, _ := strings.Cut(text, " ")
+	return strings.HasPrefix(rest, "=") && strings.Contains(name, ".") && len(text) < shownText
 }
 
 func (r *reader) tell(f Fact, text string) {

@@ -12,14 +12,14 @@ import (
 // statuses reads the saved output of srvr, stat and mntr, which may have been filtered with grep.
 type statuses struct {
 	// open has the last answer of each server, by the prefix of its lines.
-	open map[string]*openAnswer
+	open       map[string]*openAnswer
+	lastPrefix string
 	// ended has a fact for each earlier answer.
 	ended []Fact
 	// heading is the last line that may name the server of the next answer, or nil.
 	heading *Fact
-	// unanswered are the headings without an answer, and answeredStems has the stems of the others.
-	unanswered    []Fact
-	answeredStems []string
+	// unanswered are the headings without an answer.
+	unanswered []Fact
 	// failures are the errors of programs that could not reach a server, and refusals of the command.
 	failures []Fact
 }
@@ -35,8 +35,10 @@ type openAnswer struct {
 }
 
 var (
-	// heading matches "== zk1 ==", "zk1:2181" and "$ echo srvr | nc zk1 2181".
-	heading = pattern(`^[-=#*>\[ ]*([\w./-]+(?::\d+)?)[-=#*<\]: ]*$|\| *(?:nc|ncat|netcat)(?: -[wq] ?\d+| -\w+)* ([\w.-]+ \d+)`)
+	// heading matches "== zk1 ==", "Server zk1:2181" and "$ echo srvr | nc zk1 2181".
+	heading = pattern(`^[-=#*>\[ ]*(?:(?i:server|host|node|pod|checking):? )?([\w./-]+(?::\d+)?)[-=#*<\]: ]*$|\| *(?:nc|ncat|netcat)(?: -[wq] ?\d+| -\w+)* ([\w.-]+ \d+)`)
+	// lineNumber matches what grep -n adds to a prefix. Ports have more digits.
+	lineNumber = pattern(`:\d{1,3}$`)
 	// host matches a name with a number or a domain, and an address.
 	host = pattern(`^[A-Za-z].*(\d|\.\w)|^\d+\.\d+\.\d+\.\d+`)
 	// unreachable matches the errors of nc, telnet, bash and zkServer.sh.
@@ -55,7 +57,7 @@ func splitAnswer(text string) (prefix string, field fourletter.Field, value stri
 		}
 		field, value = fourletter.Split(strings.TrimLeft(text[i+1:], " \t|:"))
 		if field != fourletter.None || c != ':' {
-			return strings.Trim(text[:i], "[]:|"), field, value
+			return text[:i], field, value
 		}
 	}
 	return "", fourletter.None, ""
@@ -65,9 +67,21 @@ func splitAnswer(text string) (prefix string, field fourletter.Field, value stri
 func (all *statuses) line(text string, f *Fact) (told, damaged bool) {
 	prefix, field, value := splitAnswer(text)
 	if field == fourletter.None {
-		all.lineBetweenAnswers(text, f)
-		return false, false
+		return all.lineWithoutField(text, f)
 	}
+	prefix = lineNumber().ReplaceAllString(strings.Trim(prefix, "[]:|"), "")
+	for _, next := range []string{" Mode: ", " Node count: "} { // echo joins the lines that grep has left
+		if first, rest, joined := strings.Cut(value, next); joined {
+			_, damagedFirst := all.set(prefix, field, first, text, f)
+			told, damaged = all.line(strings.TrimSpace(prefix+next+rest), f)
+			return told, damaged || damagedFirst
+		}
+	}
+	return all.set(prefix, field, value, text, f)
+}
+
+// set adds the field of a line to its answer.
+func (all *statuses) set(prefix string, field fourletter.Field, value, text string, f *Fact) (told, damaged bool) {
 	if field == fourletter.Mode && !fourletter.IsMode(value) {
 		return false, all.open[prefix] != nil // other programs use that word too
 	}
@@ -95,9 +109,18 @@ func (all *statuses) line(text string, f *Fact) (told, damaged bool) {
 
 // answerFor returns the answer to which a field belongs. It may end the one before, and begin another.
 func (all *statuses) answerFor(prefix string, field fourletter.Field, value string) *openAnswer {
+	if begun := all.open[all.lastPrefix]; prefix == "" && all.lastPrefix != "" && len(begun.fields) == 1 && !begun.endsBefore(field) {
+		all.end("") // echo -n puts the host only before the first line
+		all.open[""] = begun
+		delete(all.open, all.lastPrefix)
+	}
+	all.lastPrefix = prefix
 	a := all.open[prefix]
 	if a == nil || all.heading != nil || a.endsBefore(field) || value == fourletter.NotServing {
 		all.end(prefix)
+		if all.heading != nil && all.heading.Server.Name != prefix && stem(all.heading.Server.Name) == stem(prefix) {
+			all.leaveHeadingUnanswered()
+		}
 		a = &openAnswer{server: cmp.Or(prefix, all.takeHeading()), status: fourletter.NewStatus()}
 		all.open[prefix] = a
 	}
@@ -129,7 +152,6 @@ func (all *statuses) takeHeading() string {
 	}
 	name := all.heading.Server.Name
 	all.heading = nil
-	all.answeredStems = append(all.answeredStems, stem(name))
 	return name
 }
 
@@ -145,11 +167,23 @@ const (
 	longestHeading     = 200
 )
 
+// lineWithoutField is like line for one that begins with no field.
+func (all *statuses) lineWithoutField(text string, f *Fact) (told, damaged bool) {
+	if len(text) > longestHeading || (len(all.open) == 0 && f.Line > linesBeforeAnswers) || strings.HasPrefix(text, "zk_") {
+		return false, false
+	}
+	// After echo -n, a host without an answer shares its line with the next one.
+	if words := strings.Fields(text); len(words) > 1 && host().MatchString(words[0]) && stem(words[0]) == stem(words[1]) {
+		all.lineBetweenAnswers(words[0], f)
+		all.leaveHeadingUnanswered()
+		return all.line(strings.Join(words[1:], " "), f)
+	}
+	all.lineBetweenAnswers(text, f)
+	return false, false
+}
+
 // lineBetweenAnswers looks for a heading or a failure.
 func (all *statuses) lineBetweenAnswers(text string, blank *Fact) {
-	if len(text) > longestHeading || (len(all.open) == 0 && blank.Line > linesBeforeAnswers) || strings.HasPrefix(text, "zk_") {
-		return
-	}
 	silence := func(server string) Fact {
 		f := *blank
 		f.Kind = logfact.Asked
@@ -183,6 +217,7 @@ func (all *statuses) lineBetweenAnswers(text string, blank *Fact) {
 func (all *statuses) leaveHeadingUnanswered() {
 	if all.heading != nil {
 		all.unanswered = append(all.unanswered, *all.heading)
+		all.heading = nil
 	}
 }
 
@@ -195,7 +230,8 @@ func (all *statuses) finish(lines int) []Fact {
 	all.leaveHeadingUnanswered()
 	facts := all.ended
 	for _, f := range all.unanswered {
-		if all.ended != nil && slices.Contains(all.answeredStems, stem(f.Server.Name)) {
+		namedAlike := func(g Fact) bool { return stem(g.Server.Name) == stem(f.Server.Name) }
+		if slices.ContainsFunc(all.ended, namedAlike) {
 			facts = append(facts, f)
 		}
 	}

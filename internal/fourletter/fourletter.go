@@ -63,6 +63,9 @@ var keys = []struct {
 
 // Split returns the field that a line is about, and its value.
 func Split(line string) (Field, string) {
+	if line == "" || strings.IndexByte("CMNOTZz", line[0]) < 0 { // most lines of a log begin like no key
+		return None, ""
+	}
 	for _, key := range keys {
 		if value, ok := strings.CutPrefix(line, key.text); ok && (value == "" || value[0] == ' ' || value[0] == '\t') {
 			return key.field, strings.TrimSpace(value)

@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/fourletter"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -70,3 +72,17 @@ func (r *Remote) Await(ctx context.Context, want string, cond func(Roles) bool) 
 
 // Leader names the server that leads, if it is among the addresses.
 func (r *Remote) Leader(ctx context.Context) (string, error) { return leader(ctx, r.Roles) }
+
+// refusalOfReadOnly returns an error if there is no leader and a server is read-only. It hangs up on clients that may write.
+func (r *Remote) refusalOfReadOnly(ctx context.Context) error {
+	roles := r.Roles(ctx)
+	if _, led := roles.Leader(); led {
+		return nil
+	}
+	for _, address := range r.Foreign {
+		if roles[address].Mode == fourletter.ReadOnly {
+			return fmt.Errorf("no leader answered; %s is read-only, as it is in no quorum", address)
+		}
+	}
+	return nil
+}

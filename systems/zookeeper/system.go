@@ -1,6 +1,7 @@
 package zookeeper
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -232,7 +233,7 @@ func (s *System) connect(ctx context.Context) (*running, error) {
 	}
 	chosen, err := awaitLogin(ctx, access, addresses)
 	if err != nil {
-		return nil, err
+		return nil, cmp.Or(r.refusalOfReadOnly(ctx), err)
 	}
 	return &running{ensemble: r, access: chosen, path: path}, nil
 }
