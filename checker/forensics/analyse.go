@@ -21,7 +21,7 @@ func Judge(facts []kafkalogs.Fact, files []kafkalogs.Reading) (*Report, error) {
 	if !hasKafka && servers == nil {
 		return &a.report, a.nothingToJudge(files)
 	}
-	if !hasKafka || slices.ContainsFunc(servers, answered) { // otherwise it may be a broker that could not be reached
+	if servers != nil {
 		a.ensemble(servers, files)
 	}
 	if !hasKafka {

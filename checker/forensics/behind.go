@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/stalemate-io/stalemate/histories/kafkalogs"
 )
@@ -26,7 +27,7 @@ func (a *analysis) behind() {
 			case has.State.LeaderEpoch >= newest.State.LeaderEpoch, a.heldUntil(has) != endOfTime:
 			case has.Kind == kafkalogs.Decided && has.Controller != kafkalogs.Unknown:
 				// The newer epoch is the controller's own, or it is no longer the controller.
-			case a.fellSilent(has):
+			case a.fellSilent(o, has):
 				silent[has.Node] = true
 			case a.mayHaveLostReplica(o, has, isrs[p]):
 				moved = append(moved, p+" from "+nodeName(has.Node))
@@ -39,7 +40,7 @@ func (a *analysis) behind() {
 		a.notChecked(`whether a broker missed a change, or a reassignment took %s; server.log then has "is scheduled for deletion"`, some(moved))
 	}
 	for _, broker := range slices.Sorted(maps.Keys(silent)) {
-		a.news = append(a.news, "the lines of "+nodeName(broker)+" end before a change of its partitions")
+		a.news = append(a.news, "the lines of "+nodeName(broker)+" end before it learns of a change")
 		a.notChecked("%s after %s: it may have stopped, or have been cut off and gone on leading; later lines of its server.log tell which",
 			nodeName(broker), a.timelines[broker].lastTime)
 	}
@@ -58,11 +59,18 @@ func (a *analysis) reportBehind(o *observer, has, newest *kafkalogs.Fact) {
 	}
 }
 
-// fellSilent reports whether a broker's lines end before every newer epoch of a role that it has. A crash leaves no line, so
-// nothing shows that it still had that role.
-func (a *analysis) fellSilent(has *kafkalogs.Fact) bool {
+// fellSilent reports whether a broker's lines end before a role of it was replaced, or so soon after that it may have been
+// shutting down. A crash leaves no line, so nothing shows that it still had that role.
+func (a *analysis) fellSilent(o *observer, has *kafkalogs.Fact) bool {
 	t := a.timelines[has.Node]
-	return t != nil && t.lastTime != "" && has.Kind == kafkalogs.Role && !a.replacedBy(has, t.lastTime)
+	if t == nil || has.Kind != kafkalogs.Role || a.tookLaterRole(o, has) {
+		return false
+	}
+	grace := briefRefusal
+	if has.State.Leader == has.Node { // a leader hands over before it shuts down
+		grace = ordinaryOverlap
+	}
+	return !a.replacedBefore(has, &kafkalogs.Fact{Time: t.lastTime}, grace)
 }
 
 // newestISRs returns the line with the newest ISR of each partition.
@@ -82,13 +90,21 @@ func (a *analysis) mayHaveLostReplica(o *observer, has, isr *kafkalogs.Fact) boo
 	if has.Kind != kafkalogs.Role || o.ordered || isr == nil || slices.Contains(isr.State.ISR, has.Node) {
 		return false
 	}
-	return a.replacedBy(has, o.changes[len(o.changes)-1].after.Time)
+	return a.tookLaterRole(o, has)
 }
 
-// replacedBy reports whether a line up to a time has a newer epoch than has.
-func (a *analysis) replacedBy(has *kafkalogs.Fact, at string) bool {
+// tookLaterRole reports whether a broker took any role after the one in has had been replaced.
+func (a *analysis) tookLaterRole(o *observer, has *kafkalogs.Fact) bool {
+	return a.replacedBefore(has, o.changes[len(o.changes)-1].after, ordinaryOverlap)
+}
+
+// replacedBefore reports whether a newer epoch than that of has was logged some time before a line, or at an unknown time.
+func (a *analysis) replacedBefore(has, line *kafkalogs.Fact, atLeast time.Duration) bool {
 	for epoch, f := range a.seen[has.Partition] {
-		if epoch > has.State.LeaderEpoch && f.Time <= at {
+		if epoch <= has.State.LeaderEpoch {
+			continue
+		}
+		if before, timed := timeBetween(f, line); !timed || before >= atLeast {
 			return true
 		}
 	}

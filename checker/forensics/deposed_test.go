@@ -204,3 +204,16 @@ func TestDeposedLeadersInRandomStories(t *testing.T) {
 		t.Errorf("only %d deposed leaders, want %d", found, want)
 	}
 }
+
+func TestABrokerIsBehindOnlyWhileItRuns(t *testing.T) {
+	after := func(messages ...string) []*log {
+		return []*log{timeline("b1", leaderFrom(1, 3, 0), "10m|"+leaderFrom(1, 4, 0)), timeline("b2", append([]string{followerFrom(2, 1, 3, 0)}, messages...)...)}
+	}
+	play(t, []scene{
+		{"it runs on", after("11m|other"), "ordered-lag behind:1", ""},
+		{"it may have crashed", after(), OneOrder, "the lines of broker 2 end"},
+		{"it may be shutting down", after("10m4s|other"), OneOrder, "the lines of broker 2 end"},
+		{"it stopped", after("9m|[KafkaServer id=2] shutting down", "11m|other"), OneOrder, "!the lines of broker 2 end"},
+		{"a thread stopped", after("9m|[ReplicaFetcherThread-0-1]: Shutting down", "11m|other"), "ordered-lag behind:1", ""},
+	})
+}

@@ -139,7 +139,7 @@ func TestTwoSystemsGetTheWorseAnswer(t *testing.T) {
 	rank := func(logs []*log) int {
 		return slices.Index([]string{OneOrder, OrderedLag, Undecided, Divergent}, judge(t, logs...).Verdict)
 	}
-	ensembles := [][]*log{texts(srvr("0x1", 5)), texts(mntr(5, 1))}
+	ensembles := [][]*log{texts(srvr("0x1", 5)), texts(mntr(5, 1)), texts("Ncat: Connection refused.")}
 	for state := range reasonsOfEnsembles {
 		ensembles = append(ensembles, recorded(t, "zookeeper", "3.9.5/"+state+"/srvr"))
 	}

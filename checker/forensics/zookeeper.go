@@ -27,8 +27,6 @@ func factsOfServers(facts []kafkalogs.Fact) (found []*kafkalogs.Fact) {
 	return slices.CompactFunc(found, func(x, y *kafkalogs.Fact) bool { return byPlace(x, y) == 0 })
 }
 
-func answered(f *kafkalogs.Fact) bool { return f.Server.Mode != fourletter.Silent }
-
 // ensemble judges the facts about ZooKeeper's servers. It comes before Kafka, so nothing else has been compared.
 func (a *analysis) ensemble(facts []*kafkalogs.Fact, files []kafkalogs.Reading) {
 	of := func(k kafkalogs.Kind) []*kafkalogs.Fact {
