@@ -98,13 +98,14 @@ func (a *analysis) tookLaterRole(o *observer, has *kafkalogs.Fact) bool {
 	return a.replacedBefore(has, o.changes[len(o.changes)-1].after, ordinaryOverlap)
 }
 
-// replacedBefore reports whether a newer epoch than that of has was logged some time before a line, or at an unknown time.
+// replacedBefore reports whether a newer epoch than that of has was logged some time before a line, at an unknown time, or as
+// a role of the same broker.
 func (a *analysis) replacedBefore(has, line *kafkalogs.Fact, atLeast time.Duration) bool {
 	for epoch, f := range a.seen[has.Partition] {
 		if epoch <= has.State.LeaderEpoch {
 			continue
 		}
-		if before, timed := timeBetween(f, line); !timed || before >= atLeast {
+		if before, timed := timeBetween(f, line); !timed || before >= atLeast || (f.Node == has.Node && f.Kind == has.Kind) {
 			return true
 		}
 	}

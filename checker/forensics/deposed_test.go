@@ -214,6 +214,8 @@ func TestABrokerIsBehindOnlyWhileItRuns(t *testing.T) {
 		{"it may have crashed", after(), OneOrder, "the lines of broker 2 end"},
 		{"it may be shutting down", after("10m4s|other"), OneOrder, "the lines of broker 2 end"},
 		{"it stopped", after("9m|[KafkaServer id=2] shutting down", "11m|other"), OneOrder, "!the lines of broker 2 end"},
+		{"its controller starts", after("11m|" + strings.Replace(registered(2, 0, "A", 1, 0), "pay-", "t-", 1)), OneOrder, ""},
+		{"it loads the log", after("11m|[LogLoader partition=t-0, dir=/d] Loading producer state till offset 0"), OneOrder, ""},
 		{"a thread stopped", after("9m|[ReplicaFetcherThread-0-1]: Shutting down", "11m|other"), "ordered-lag behind:1", ""},
 	})
 }

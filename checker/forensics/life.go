@@ -55,14 +55,28 @@ func (t *brokerTimeline) dropLoadsOfNewLogs() {
 	})
 }
 
+// replaysAgain reports whether a node's controller replays a record that its broker has long acted on, as it does after a restart.
+// role may be nil.
+func replaysAgain(f, role *kafkalogs.Fact) bool {
+	if f.Kind != kafkalogs.Replayed || role == nil {
+		return false
+	}
+	since, _ := timeBetween(role, f)
+	return since > shortlyBefore && (f.State.LeaderEpoch < role.State.LeaderEpoch || f.State.PartitionEpoch == 0)
+}
+
 func lifeOf(timeline []*kafkalogs.Fact) life {
 	l := life{replicaEnds: map[string][]string{}}
+	roles := map[string]*kafkalogs.Fact{}
 	for _, f := range timeline {
+		if f.Kind == kafkalogs.Role {
+			roles[f.Partition] = f
+		}
 		switch {
 		case f.Time == "":
 		case ofLife(f.Kind) && f.Partition == "":
 			l.stops = append(l.stops, f.Time)
-		case startsReplica(f), f.Kind == logfact.Stopped, f.Kind == logfact.ReplicasStopped:
+		case startsReplica(f), replaysAgain(f, roles[f.Partition]), f.Kind == logfact.Stopped, f.Kind == logfact.ReplicasStopped:
 			l.replicaEnds[f.Partition] = append(l.replicaEnds[f.Partition], f.Time)
 		case beginsConnection(f):
 			l.connections = append(l.connections, f.Time)

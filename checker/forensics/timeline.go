@@ -84,7 +84,7 @@ func timelinesOf(facts []kafkalogs.Fact, lastTimes map[string]string) map[int32]
 				all[broker] = t
 			}
 			t.lastTime = max(t.lastTime, f.Time)
-			if ofOwnState(f.Kind) || beginsConnection(f) {
+			if ofOwnState(f.Kind) || beginsConnection(f) || f.Kind == kafkalogs.Replayed {
 				t.facts = append(t.facts, f)
 			}
 		}

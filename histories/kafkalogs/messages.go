@@ -216,6 +216,9 @@ var rules = []rule{
 		return partitionLoaded(v[0], f)
 	}},
 	{"recovering unflushed segment *", func(s speaker, _ []string, f *Fact) bool { return partitionLoaded(s.partition, f) }},
+	{"loading producer state till offset *", func(s speaker, _ []string, f *Fact) bool {
+		return s.role == "LogLoader" && partitionLoaded(s.partition, f)
+	}},
 	{"completed load of Log(*topic=*, partition=*,*", func(_ speaker, v []string, f *Fact) bool { return partitionLoaded(v[1]+"-"+v[2], f) }},
 	{"log for partition * is renamed to *", partitionRemoved},
 	{"handling StopReplica request *", replicasStopped},
