@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"slices"
 	"unicode/utf8"
 
 	"github.com/spf13/cobra"
@@ -103,7 +104,12 @@ func judgeLogs(in *inputs, names, empty []string) (*forensics.Report, error) {
 	var facts []kafkalogs.Fact
 	var files []kafkalogs.Reading
 	for _, name := range names {
-		r, err := readLog(in, name, func(fact *kafkalogs.Fact) { facts = append(facts, *fact) })
+		r, err := readLog(in, name, func(fact *kafkalogs.Fact) {
+			if len(facts) == cap(facts) {
+				facts = slices.Grow(facts, len(facts)) // facts are large, and append would copy them far more often
+			}
+			facts = append(facts, *fact)
+		})
 		if errors.Is(err, fs.ErrNotExist) {
 			err = fmt.Errorf("%s: no such file", name)
 		}

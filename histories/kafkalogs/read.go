@@ -150,6 +150,7 @@ type reader struct {
 	time   string // of the last line that had one
 
 	settings map[string]string // the kind of each line with a setting, which need not be read twice
+	current  Fact              // of the line that is being read; most lines have none, so it is reused
 	fetchers fetchers
 	statuses statuses
 	client   *Client // nil unless the file begins like a client's log
@@ -184,44 +185,45 @@ func (r *reader) answered() bool {
 
 // line processes one line.
 func (r *reader) line(text string) {
-	f := r.blank()
+	f := &r.current
+	*f = r.blank()
 	kind := ""
 	text = plain(text)
 	if r.answer.add(text, r.lines) && r.answered() {
 		r.facts++
 		return
 	}
-	if stayed(text, &f) {
+	if stayed(text, f) {
 		f.Time = cmp.Or(lastTime(text), r.time) // it may be in a stack trace
-		r.tell(f, text)
+		r.tell(*f, text)
 		return
 	}
 	if l, layout, ok := anyLayout(text); ok {
 		f.Time, r.time = l.time, cmp.Or(l.time, r.time)
 		s, message := splitSpeaker(l.message)
-		if s.role == managerRole && r.tellAll(r.fetchers.facts(s, message, f), text) {
+		if s.role == managerRole && r.tellAll(r.fetchers.facts(s, message, *f), text) {
 			r.layout = cmp.Or(r.layout, layout)
 			return
 		}
-		if said(s, message, &f) {
-			r.fetchers.note(&f)
+		if said(s, message, f) {
+			r.fetchers.note(f)
 			r.layout = cmp.Or(r.layout, layout)
 			if r.unread == 0 && layout != "" && telling(l.message) > 1 {
 				r.unread = r.lines
 			}
-			if f.Kind == Role && lacksNumber(message, &f) {
+			if f.Kind == Role && lacksNumber(message, f) {
 				r.unread = cmp.Or(r.unread, r.lines)
 			}
-			if earlier, ok := before(l.message, f); ok {
+			if earlier, ok := before(l.message, *f); ok {
 				earlier.Text, f.Part = shortened(text), 1
 				r.each(&earlier)
 			}
-			r.tell(f, text)
+			r.tell(*f, text)
 			return
 		}
 		if l.logger == "kafka.server.KafkaServer" && message == "starting" {
 			f.Kind = logfact.Started
-			r.tell(f, text)
+			r.tell(*f, text)
 			return
 		}
 		kind = general(message)
@@ -230,15 +232,15 @@ func (r *reader) line(text string) {
 		return
 	} else {
 		trimmed := strings.TrimSpace(text)
-		known, told := r.log.entry(text, &f)
-		listed, damaged := r.kcat.line(text, &f)
-		counted, garbled := r.statuses.line(text, &f)
+		known, told := r.log.entry(text, f)
+		listed, damaged := r.kcat.line(text, f)
+		counted, garbled := r.statuses.line(text, f)
 		if damaged || garbled {
 			r.unread = cmp.Or(r.unread, r.lines)
 		}
 		switch {
-		case told || listed || counted || r.topics.shown(text, &f) || r.znodes.state(trimmed, &f):
-			r.tell(f, text)
+		case told || listed || counted || r.topics.shown(text, f) || r.znodes.state(trimmed, f):
+			r.tell(*f, text)
 			return
 		case known:
 			kind = logRecords
@@ -257,11 +259,11 @@ func (r *reader) line(text string) {
 		}
 	}
 	if k, server := zooKeeperSaid(text); server != nil {
-		f = r.blank()
+		*f = r.blank()
 		f.Kind = k
 		f.Server = server
 		f.Time = lastTime(text)
-		r.tell(f, text)
+		r.tell(*f, text)
 		return
 	}
 	if r.client != nil {
