@@ -28,6 +28,13 @@ var cluster = inprocess.Cluster[member]{
 		c.AdvertisePeerUrls = at(n.Name + ":2380")
 		c.ListenClientUrls = at("0.0.0.0:2379")
 		c.AdvertiseClientUrls = at(n.Name + ":2379")
+		c.SnapshotCount = 50
+		c.SnapshotCatchUpEntries = 20
+		c.AutoCompactionMode = embed.CompactorModePeriodic
+		c.AutoCompactionRetention = "5s"
+		if n.Joined {
+			c.ClusterState = embed.ClusterStateFlagExisting
+		}
 		if m.Etcd, err = embed.StartEtcd(c); err == nil {
 			m.client, err = clientv3.NewFromURL(n.Name + ":2379")
 		}
@@ -38,14 +45,16 @@ var cluster = inprocess.Cluster[member]{
 			_, err := m.client.Put(ctx, op.Key, op.Value)
 			return "", err
 		}
-		found, err := m.client.Get(ctx, op.Key)
+		found, err := m.client.Get(ctx, op.Key) // linearizable by default
 		if err != nil || len(found.Kvs) == 0 {
 			return "", err
 		}
 		return string(found.Kvs[0].Value), nil
 	},
 	// Server.Term is that of the last applied entry, which may be a former leader's.
-	Leads: func(m member) (uint64, bool) { return 0, m.Server.Leader() == m.Server.MemberID() },
+	Leads:        func(m member) (uint64, bool) { return 0, m.Server.Leader() == m.Server.MemberID() },
+	AddMember:    addMember,
+	RemoveMember: removeMember,
 }
 
 func TestEtcd(t *testing.T) { cluster.Hunt(t, 30*time.Second) }

@@ -24,7 +24,7 @@ const (
 	timeout  = 2 * time.Second
 )
 
-// Serve runs the member on a host, until it fails.
+// Serve runs the member on a host, until it fails. members found the cluster. Without any, it waits to be added to one.
 func Serve(host string, members []string, dir string) error {
 	s := &server{values: map[string]string{}}
 	if err := s.join(host, members, dir); err != nil {
@@ -33,6 +33,8 @@ func Serve(host string, members []string, dir string) error {
 	routes := http.NewServeMux()
 	routes.HandleFunc("GET /{key}", s.atLeader(s.get))
 	routes.HandleFunc("PUT /{key}", s.atLeader(s.put))
+	routes.HandleFunc("PUT /members/{host}", s.atLeader(s.addMember))
+	routes.HandleFunc("DELETE /members/{host}", s.atLeader(s.removeMember))
 	return http.ListenAndServe(httpPort, routes)
 }
 
@@ -63,12 +65,14 @@ func (s *server) join(host string, members []string, dir string) error {
 	config := raft.DefaultConfig()
 	config.LocalID = raft.ServerID(host)
 	config.LogLevel = "info"
-	var all raft.Configuration
-	for _, m := range members {
-		all.Servers = append(all.Servers, raft.Server{ID: raft.ServerID(m), Address: raft.ServerAddress(m + raftPort)})
-	}
-	if err := raft.BootstrapCluster(config, db, db, snapshots, transport, all); err != nil && !errors.Is(err, raft.ErrCantBootstrap) {
-		return err
+	config.SnapshotInterval = 2 * time.Second
+	config.SnapshotThreshold = 50
+	config.TrailingLogs = 20
+	if len(members) > 0 {
+		err := raft.BootstrapCluster(config, db, db, snapshots, transport, configurationOf(members))
+		if err != nil && !errors.Is(err, raft.ErrCantBootstrap) {
+			return err
+		}
 	}
 	s.raft, err = raft.NewRaft(config, s, db, db, snapshots, transport)
 	return err

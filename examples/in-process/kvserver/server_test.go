@@ -18,26 +18,32 @@ import (
 
 var cluster = inprocess.Cluster[string]{
 	Start: func(_ context.Context, n *inprocess.Node) (string, error) {
-		go func() { log.Fatal(Serve(n.Name, []string{"n1", "n2", "n3"}, n.Dir)) }()
+		go func() { log.Fatal(Serve(n.Name, founders(n), n.Dir)) }()
 		return "http://" + n.Name + ":8000/", nil
 	},
 	Do: func(ctx context.Context, url string, op inprocess.Op) (string, error) {
 		method := map[string]string{"read": "GET", "write": "PUT"}[op.F]
-		request, _ := http.NewRequestWithContext(ctx, method, url+op.Key+"?read="+op.Path, strings.NewReader(op.Value))
-		response, err := http.DefaultClient.Do(request)
-		if err != nil {
-			return "", err
-		}
-		defer response.Body.Close()
-		body, err := io.ReadAll(response.Body)
-		switch response.StatusCode {
-		case http.StatusOK:
-			return string(body), err
-		case http.StatusMisdirectedRequest:
-			return "", inprocess.ErrRefused
-		}
-		return "", errors.New(string(body))
+		return ask(ctx, method, url+op.Key+"?read="+op.Path, op.Value)
 	},
+	AddMember:    addMember,
+	RemoveMember: removeMember,
+}
+
+func ask(ctx context.Context, method, url, value string) (string, error) {
+	request, _ := http.NewRequestWithContext(ctx, method, url, strings.NewReader(value))
+	response, err := http.DefaultClient.Do(request)
+	if err != nil {
+		return "", err
+	}
+	defer response.Body.Close()
+	body, err := io.ReadAll(response.Body)
+	switch response.StatusCode {
+	case http.StatusOK:
+		return string(body), err
+	case http.StatusMisdirectedRequest:
+		return "", inprocess.ErrRefused
+	}
+	return "", errors.New(string(body))
 }
 
 func TestReadsThroughTheLog(t *testing.T) { cluster.Hunt(t, 3*time.Second) }
