@@ -19,6 +19,7 @@ type member struct {
 
 var cluster = inprocess.Cluster[member]{
 	Workload: "cas",
+	Settings: map[string]string{"preempt": "0"}, // a start fills a channel with 4,096 sends, which would take minutes
 	Start: func(_ context.Context, n *inprocess.Node) (m member, err error) {
 		m.Server, err = server.NewServer(&server.Options{
 			ServerName: n.Name, JetStream: true, StoreDir: n.Dir, SyncAlways: true, NoSigs: true,
@@ -97,3 +98,5 @@ func try(ctx context.Context, m member, op inprocess.Op) (string, error) {
 }
 
 func TestJetStream(t *testing.T) { cluster.Hunt(t, 30*time.Second) }
+
+func TestBugsOfEarlierVersions(t *testing.T) { cluster.Replay(t, "testdata/*.txt") }
