@@ -253,7 +253,7 @@ next-go:
 # The libraries of docs/results/track-record.md, for TIME each. ONLY=etcd-3.1.0 does one.
 .PHONY: hunt-libraries
 hunt-libraries:
-	scripts/hunt-libraries $(TIME) $(or $(ONLY),kvserver etcd-cluster-3.7.5 etcd-cluster-3.5.2 etcd-single-3.7.5 etcd-single-3.5.2 \
+	scripts/hunt-libraries $(TIME) $(or $(ONLY),kvserver etcd-cluster-3.7.5 etcd-cluster-3.5.2 etcd-single-3.7.5 etcd-single-3.5.5 etcd-single-3.5.2 \
 	  nats-2.15.3 nats-2.10.23 nats-2.10.22 hashicorp hashicorp-monotonic hashicorp-with-gaps etcd-3.7.0 etcd-3.6.0 etcd-3.1.11 etcd-3.1.0)
 
 # One failover of real Kafka: about half a minute.

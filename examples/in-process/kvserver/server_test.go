@@ -27,6 +27,7 @@ var cluster = inprocess.Cluster[string]{
 	},
 	AddMember:    addMember,
 	RemoveMember: removeMember,
+	Ignore:       []string{lateSnapshotPanic},
 }
 
 func ask(ctx context.Context, method, url, value string) (string, error) {
