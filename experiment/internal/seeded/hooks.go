@@ -17,13 +17,11 @@ var SeededHooks struct {
 	clock       func() Clock
 	setClock    func(Process, Clock)
 	noteLocks   func(more int)
-	counters    func() []uint32
 
 	// The runtime reads these.
 	preemption Preemption
 	// historyBegan is in nanoseconds since 1970, or 0.
 	historyBegan int64
-	salt         uint64
 
 	// Run sets these. Most are the methods of a Kernel. They are no interface, since the linker would not see
 	// that the runtime's calls are of those methods, and would drop them.

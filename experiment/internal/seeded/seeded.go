@@ -110,9 +110,6 @@ func AwaitQuiet() {
 	}
 }
 
-func Reseed(salt uint64) { SeededHooks.salt = salt }
-func Counters() []uint32 { return SeededHooks.counters() }
-
 // Pointer returns an argument that is an address. It may point into a stack, so it must not be stored in the heap.
 func (c *SystemCall) Pointer(i int) unsafe.Pointer {
 	if c.onStack[i] != nil {

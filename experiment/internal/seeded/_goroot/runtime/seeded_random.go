@@ -27,7 +27,7 @@ func seededMix(x uint64) uint64 {
 
 //go:nosplit
 func (s *seededGoroutine) nth(stream seededStream, n uint64) uint64 {
-	return seededMix(seededMix(s.key+SeededHooks.salt+s.turns*uint64(seededStreams)+uint64(stream)) + n*0x9e3779b97f4a7c15)
+	return seededMix(seededMix(s.key+s.turns*uint64(seededStreams)+uint64(stream)) + n*0x9e3779b97f4a7c15)
 }
 
 //go:nosplit

@@ -64,9 +64,6 @@ func init() {
 	SeededHooks.clock = seededOwnSkew
 	SeededHooks.setClock = seededSetClock
 	SeededHooks.noteLocks = func(more int) { SeededNoteLocks(more) }
-	SeededHooks.counters = func() []uint32 {
-		return unsafe.Slice((*uint32)(unsafe.Pointer(firstmoduledata.covctrs)), (firstmoduledata.ecovctrs-firstmoduledata.covctrs)/4)
-	}
 }
 
 func seededNumber(variable string) (n uint64) {
