@@ -58,7 +58,7 @@ func (p *Policy) JudgeLogs(r *forensics.Report, now time.Time) *Ruling {
 func beyondLogs(a ask) Finding {
 	remedy := "name the systems for which it is meant, or use --policy none"
 	if a.system == Logs {
-		remedy = "only divergence and allow apply to them"
+		remedy = "remove it from the entry of " + Logs
 	}
 	why := "it was not checked, because logs contain no operations of clients; " + remedy
 	return Finding{Path: a.path, Asked: a.text(), About: a.about, Limit: a.limit, From: a.from, Answer: checker.Undecided, Why: why}

@@ -24,7 +24,7 @@ func TestARequirementThatWasNotCheckedIsNotMet(t *testing.T) {
 		{"deposed.jsonl", lag + "}\nfail-on: {mystore: lost-writes, etcd: stale-leader}", exitHolds, "other system"},
 		{"logs-deposed", "fail-on: [stale-leader, lost-writes]", exitViolated, "deposed leader"},
 		{"logs-deposed", "max-overlap: 1h", exitUndecided, "no longer overlap"},
-		{"logs-deposed", `require: {kafka-logs: {"*": linearizable}}`, exitUndecided, "only divergence and allow"},
+		{"logs-deposed", `require: {kafka-logs: {"*": linearizable}}`, exitUndecided, "remove it from the entry"},
 		{"logs-deposed", lag + "}\nfail-on: {kafka: stale-leader, kafka-logs: divergence}", exitHolds, "other system"},
 	} {
 		dir := t.TempDir()
