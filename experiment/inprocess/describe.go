@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate"
+	"github.com/stalemate-io/stalemate/internal/english"
 	"github.com/stalemate-io/stalemate/internal/hunt"
 	"github.com/stalemate-io/stalemate/internal/runfolder"
 	"github.com/stalemate-io/stalemate/internal/testreports"
@@ -20,8 +21,9 @@ import (
 // This file tells what a hunt has found and covered.
 
 func huntSummary(o Outcome, s *hunt.State, remarks []string) string {
-	first := fmt.Sprintf("%d failovers, %d faults and %d operations in %v, with seed %d.",
-		o.Failovers, o.Faults, o.Operations, o.Time.Round(time.Second/10), s.Seed)
+	first := fmt.Sprintf("%s, %s and %s in %v, with seed %d.",
+		english.Count(o.Failovers, "failover"), english.Count(o.Faults, "fault"), english.Count(o.Operations, "operation"),
+		o.Time.Round(time.Second/10), s.Seed)
 	return strings.Join(slices.Concat([]string{first}, s.Results(), s.Covered.NotTested(), remarks), "\n")
 }
 

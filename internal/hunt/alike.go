@@ -5,6 +5,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/checker/logs"
+	"github.com/stalemate-io/stalemate/internal/english"
 )
 
 // One bug shows in several ways. If a new leader lacks a write, clients may see that the write is lost,
@@ -144,7 +145,7 @@ func (f *Finding) addVariants(more ...Variant) {
 }
 
 func (v Variant) String() string {
-	text := "Also seen in " + count(v.Seen, "trial") + " as: " + v.Symptom.String()
+	text := "Also seen in " + english.Count(v.Seen, "trial") + " as: " + v.Symptom.String()
 	if v.Culprit != "" {
 		text += ", at " + string(v.Culprit)
 	}

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stalemate-io/stalemate/internal/english"
 	"github.com/stalemate-io/stalemate/internal/runfolder"
 	"github.com/stalemate-io/stalemate/places/local"
 	"github.com/stalemate-io/stalemate/runs"
@@ -150,7 +151,7 @@ func Merge(out string, dirs []string) (*State, error) {
 			all = &State{Format: format, Subject: s.Subject, Seed: s.Seed, Of: s.Of, Finished: true, dir: out}
 		}
 		if s.Subject.String() != all.Subject.String() || s.Of != all.Of {
-			return nil, refuse("%s: expected a hunt of %v in %s, found one of %v in %d", dir, all.Subject, count(all.Of, "shard"), s.Subject, s.Of)
+			return nil, refuse("%s: expected a hunt of %v in %s, found one of %v in %d", dir, all.Subject, english.Count(all.Of, "shard"), s.Subject, s.Of)
 		}
 		for _, n := range s.Shards {
 			if slices.Contains(all.Shards, n) {

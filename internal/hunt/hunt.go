@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/english"
 	"github.com/stalemate-io/stalemate/internal/hunt/lab"
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
 	"github.com/stalemate-io/stalemate/systems"
@@ -131,7 +132,7 @@ func (h *Hunt) open() error {
 	case s.Subject.String() != h.Subject.String() || (h.Seed != 0 && h.Seed != s.Seed) || s.Of != h.Shards || !slices.Equal(s.Shards, []int{h.Shard}):
 		return refuse("%s holds another hunt (%v, seed %d, shards %v of %d): use the same flags, or another --out", h.Dir, s.Subject, s.Seed, s.Shards, s.Of)
 	default:
-		h.Say("resuming %s after %s and %s", h.Dir, count(s.Covered.Trials.sum(), "trial"), count(len(s.Findings), "finding"))
+		h.Say("resuming %s after %s and %s", h.Dir, english.Count(s.Covered.Trials.sum(), "trial"), english.Count(len(s.Findings), "finding"))
 	}
 	if s.Finished {
 		s.Finished = false

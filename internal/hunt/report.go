@@ -9,17 +9,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/english"
 	"github.com/stalemate-io/stalemate/internal/inert"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/runs"
 )
-
-func count(n int, thing string) string {
-	if n != 1 {
-		thing += "s"
-	}
-	return fmt.Sprint(n, " ", thing)
-}
 
 func (c counts) String() string {
 	var all []string
@@ -90,11 +84,11 @@ func (s *State) command(f *Finding, dir string) string {
 
 // Standing says how far a finding was shrunk, and how often it repeats.
 func (f *Finding) Standing() string {
-	text := fmt.Sprintf("Seen in %s, first after %v. ", count(f.Seen, "trial"), f.After.Round(time.Second))
+	text := fmt.Sprintf("Seen in %s, first after %v. ", english.Count(f.Seen, "trial"), f.After.Round(time.Second))
 	if f.Known {
 		return text + "This is known behaviour, so it was not shrunk."
 	}
-	text += fmt.Sprintf("The schedule keeps %d of %s", f.Trial.faults(), count(f.Drawn, "fault"))
+	text += fmt.Sprintf("The schedule keeps %d of %s", f.Trial.faults(), english.Count(f.Drawn, "fault"))
 	if f.Trial.Rounds > 1 {
 		text += fmt.Sprintf(", played %d times in a row", f.Trial.Rounds)
 	}
@@ -109,7 +103,7 @@ func (f *Finding) Standing() string {
 	case f.Repeats == 0:
 		text += ", and was not repeated."
 	default:
-		text += fmt.Sprintf(", and failed in %d of %s.", f.Failures, count(f.Repeats, "repeat"))
+		text += fmt.Sprintf(", and failed in %d of %s.", f.Failures, english.Count(f.Repeats, "repeat"))
 	}
 	if f.Differs != "" {
 		text += "\nIts seed does not repeat the run:\n" + f.Differs
@@ -145,7 +139,7 @@ func (f *Finding) ShortSchedule() string {
 		b.WriteString("    " + line)
 	}
 	if more := len(f.Trial.Faults) - len(shown); more > 0 {
-		fmt.Fprintf(&b, "    and %s\n", count(more, "more line"))
+		fmt.Fprintf(&b, "    and %s\n", english.Count(more, "more line"))
 	}
 	return b.String()
 }
@@ -160,7 +154,7 @@ func (c *Coverage) NotTested() (lines []string) {
 		lines = append(lines, "These faults never took effect, so they were not tested:")
 	}
 	for _, name := range idle {
-		lines = append(lines, fmt.Sprintf("%s, in %s: %s.", name, count(c.Kinds[name].Idle, "attempt"), c.Kinds[name].Why))
+		lines = append(lines, fmt.Sprintf("%s, in %s: %s.", name, english.Count(c.Kinds[name].Idle, "attempt"), c.Kinds[name].Why))
 	}
 	return lines
 }
@@ -174,13 +168,13 @@ func (s *State) Results() []string {
 			parts = append(parts, fmt.Sprint(n, " ", result))
 		}
 	}
-	lines := []string{fmt.Sprintf("%s: %s.", count(c.Trials.sum(), "trial"), strings.Join(parts, ", "))}
+	lines := []string{fmt.Sprintf("%s: %s.", english.Count(c.Trials.sum(), "trial"), strings.Join(parts, ", "))}
 	if len(c.LeftOut) > 0 && s.Findings == nil {
 		commonest := slices.MaxFunc(slices.Sorted(maps.Keys(c.LeftOut)), func(a, b string) int { return c.LeftOut[a] - c.LeftOut[b] })
 		lines = append(lines, fmt.Sprintf("Schedules are drawn in advance, so %d of their steps did not fit the moment and were left out. The commonest reason: %s.", c.LeftOut.sum(), commonest))
 	}
 	for _, v := range s.ignored {
-		lines = append(lines, fmt.Sprintf("Ignored in %s: %v", count(v.Seen, "trial"), v.Symptom))
+		lines = append(lines, fmt.Sprintf("Ignored in %s: %v", english.Count(v.Seen, "trial"), v.Symptom))
 	}
 	return lines
 }
@@ -205,7 +199,7 @@ func (s *State) Summary(style reports.TextOptions) string {
 		fmt.Fprintln(&b, strings.TrimRight(reports.Wrap(fmt.Sprintf(format, a...), style), "\n"))
 	}
 	c := s.Covered
-	fmt.Fprintf(&b, "%s in %s of %s, in %v", count(len(s.Findings), "finding"), count(c.Trials.sum(), "trial"), s.Subject.Target, c.Time.Round(time.Second))
+	fmt.Fprintf(&b, "%s in %s of %s, in %v", english.Count(len(s.Findings), "finding"), english.Count(c.Trials.sum(), "trial"), s.Subject.Target, c.Time.Round(time.Second))
 	untested := c.NotTested()
 	if len(s.Findings) == 0 && len(untested) > 0 {
 		b.WriteString(", but not all was tested")
@@ -228,7 +222,7 @@ func (s *State) Summary(style reports.TextOptions) string {
 		}
 	}
 	b.WriteString("\n")
-	say("Trials: %v; %s checked.", c.Trials, count(c.Operations, "operation"))
+	say("Trials: %v; %s checked.", c.Trials, english.Count(c.Operations, "operation"))
 	say("Faults that took effect, %.0f a minute: %v.", float64(c.Faults.sum())/max(c.Time, time.Second).Minutes(), c.Faults)
 	if len(c.LeftOut) > 0 {
 		say("Faults were left out because %v.", c.LeftOut)

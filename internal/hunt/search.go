@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/english"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -123,7 +124,7 @@ func (r *searcher) begin(ctx context.Context) error {
 			deadline := r.now().Add(r.For - s.Spent)
 			j.enough = func() bool { return !r.now().Before(deadline) }
 		}
-		r.Say("%v of %v, trial %d: %s%s", s.Spent.Round(time.Second), r.For, j.number, count(j.faults(), "fault"), spelt(r.Target, j.Flags[1:]))
+		r.Say("%v of %v, trial %d: %s%s", s.Spent.Round(time.Second), r.For, j.number, english.Count(j.faults(), "fault"), spelt(r.Target, j.Flags[1:]))
 		r.start(ctx, j)
 	}
 	return nil

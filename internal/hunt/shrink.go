@@ -8,6 +8,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/ddmin"
+	"github.com/stalemate-io/stalemate/internal/english"
 	"github.com/stalemate-io/stalemate/nemesis"
 )
 
@@ -58,7 +59,7 @@ func (h *Hunt) shrink(ctx context.Context, f *Finding) error {
 		return err
 	}
 	s.settings = settingsOf(x)
-	h.Say("shrinking %v: %s, for up to %v", f.Symptom, count(f.Trial.faults(), "fault"), s.left())
+	h.Say("shrinking %v: %s, for up to %v", f.Symptom, english.Count(f.Trial.faults(), "fault"), s.left())
 	played := f.played
 	if played == nil {
 		played = f.Trial.Faults
@@ -181,7 +182,7 @@ func (s *shrinker) try(t Trial) bool {
 			s.misses[key]++
 			result = "not seen"
 		}
-		s.Say("  %s: %s; %d of %d kept, %v left", count(t.faults(), "fault"), result, s.Trial.faults(), s.Drawn, s.left())
+		s.Say("  %s: %s; %d of %d kept, %v left", english.Count(t.faults(), "fault"), result, s.Trial.faults(), s.Drawn, s.left())
 		s.err = cmp.Or(s.state.keep(o), s.clearStore(o.store))
 		if shown {
 			return true

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/english"
 	"github.com/stalemate-io/stalemate/reports"
 )
 
@@ -67,7 +68,7 @@ func (c *Coverage) Gaps() (lines []string) {
 		if code == staleLeaders && gap.Trials < c.checked() { // one trial that deposes a leader tests them
 			continue
 		}
-		lines = append(lines, fmt.Sprintf("In %d of %s: %s", gap.Trials, count(c.Trials.sum(), "trial"), gap.Text))
+		lines = append(lines, fmt.Sprintf("In %d of %s: %s", gap.Trials, english.Count(c.Trials.sum(), "trial"), gap.Text))
 	}
 	return lines
 }
