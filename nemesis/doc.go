@@ -1,5 +1,7 @@
 // Package nemesis breaks a cluster on a schedule and heals it again.
 //
+// Most programs do not need it. Start with [github.com/stalemate-io/stalemate.Run].
+//
 // A Fault is a kind of failure, usually an action at a target: it can check whether it is
 // possible in a cluster, and plan one Disruption of it. A Nemesis carries out windows one after
 // another, or a Script, whose faults may overlap and wait for events. It leaves the cluster

@@ -1,6 +1,8 @@
 // Package forensics judges what Kafka's nodes logged about an incident: the facts of
 // package kafkalogs, from several files of several brokers.
 //
+// Most programs do not need it. Start with the command stalemate check.
+//
 // A divergence is shown without comparing the clocks of different machines, only by the order
 // of lines within one node's files, and the epochs in them:
 //

@@ -3,6 +3,8 @@
 // metadata log and ZooKeeper, and the output of the tools. All of it becomes Facts: who
 // reported, in which line, what about which partition.
 //
+// Most programs do not need it. Start with the command stalemate check.
+//
 // It understands
 //
 //   - state-change.log of 0.8 to 3.9: what controllers decided and sent, what

@@ -6,6 +6,8 @@
 // from the operations that the page contains in packed columns. The script also
 // merges them with the servers' logs, to show what happened at a chosen moment.
 //
+// Most programs do not need it. Start with [github.com/stalemate-io/stalemate.Result.WriteReport].
+//
 // The page agrees with the verdict because both use the same rules
 // (checker.NewTimeline). Values, keys and names are data: html/template escapes them
 // in the page, the script only uses them as text, and a Content-Security-Policy

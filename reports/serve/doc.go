@@ -1,6 +1,8 @@
 // Package serve shows the runs of a store in a browser: a list of them, newest first,
 // a page for each, two side by side, and a run in progress as its history grows.
 //
+// Most programs do not need it. Start with the command stalemate serve.
+//
 // A history may come from anywhere, and so may a store; neither is trusted.
 // Everything is read through an os.Root, so that no path and no symbolic link leads
 // out of the store, and nothing is ever written. The content of histories is text

@@ -1,5 +1,7 @@
 // Package watch judges whether the brokers of a live Kafka cluster agree on who leads.
 //
+// Most programs do not need it. Start with the command stalemate watch.
+//
 // A broker may answer late, and there is no shared clock. So an answer only counts as wrong if
 // the request was sent after something newer had arrived here. The brokers are asked in rounds:
 // the requests of a round are sent when all answers of the previous round have arrived. So the
