@@ -99,3 +99,25 @@ func TestOnlyAGoroutineWithoutALockIsPreempted(t *testing.T) {
 	c.Settings["preempt"] = "1"
 	expectLogged(t, c, "isolate-node", "preempted: true", "preempted: false")
 }
+
+func TestPreemptionStopsNoStartAndNoBusyServer(t *testing.T) {
+	timeOfManySends := func() time.Duration {
+		began := time.Now()
+		for range 1000 {
+			make(chan bool, 1) <- true
+		}
+		return time.Since(began)
+	}
+	c := withHabit(t, func(context.Context, *inprocess.Node) {
+		check(timeOfManySends() < time.Millisecond, "a slow start")
+		go func() {
+			for range time.Tick(time.Second) {
+				took := timeOfManySends()
+				check(took < 200*time.Millisecond, took)
+				log.Print("preempted: ", took > time.Millisecond)
+			}
+		}()
+	})
+	c.Settings["preempt"] = "1"
+	expectLogged(t, c, "kill-node", "preempted: true")
+}

@@ -23,6 +23,8 @@ type cluster struct {
 	nodes     map[string]*node
 	writer    writeFollower
 	inspector *inspector // nil until the nodes have started
+	troubled  atomic.Bool
+	starting  atomic.Int64
 	// wroteMapped is set if a process had that habit.
 	wroteMapped atomic.Bool
 }
@@ -73,8 +75,20 @@ func (c *cluster) abilities() systems.ClusterAbilities {
 // setTroubled switches on or off what happens only while a fault is in force.
 func (c *cluster) setTroubled(troubled bool) {
 	c.network.SetTroubled(troubled)
+	c.troubled.Store(troubled)
+	c.updatePreemption()
+}
+
+// noteStarting changes the number of nodes that start. Nothing is preempted meanwhile, since a server that gives
+// up after a timeout of its own would be blamed.
+func (c *cluster) noteStarting(more int64) {
+	c.starting.Add(more)
+	c.updatePreemption()
+}
+
+func (c *cluster) updatePreemption() {
 	var p seeded.Preemption
-	if troubled {
+	if c.troubled.Load() && c.starting.Load() == 0 {
 		p = seeded.Preemption{Share: c.place.Conditions.Preempt, Longest: int64(c.place.Conditions.PreemptFor)}
 	}
 	seeded.SetPreemption(p)
@@ -109,7 +123,7 @@ func (c *cluster) warnings() (all []string) {
 		all = append(all, fmt.Sprintf("while any fault was in force, %.3g %% of all packets arrived twice", 100*conditions.Duplicates))
 	}
 	if conditions.Preempt > 0 && seeded.Active() {
-		all = append(all, fmt.Sprintf("while any fault was in force, goroutines were preempted for up to %v before %.3g %% of their locks, sends and selects", conditions.PreemptFor, 100*conditions.Preempt))
+		all = append(all, fmt.Sprintf("while any fault was in force, goroutines were preempted for up to %v before some locks, sends and selects", conditions.PreemptFor))
 	}
 	if c.wroteMapped.Load() {
 		all = append(all, SparedFiles)

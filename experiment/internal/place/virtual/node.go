@@ -66,6 +66,8 @@ func (n *node) start(ctx context.Context) error {
 	if p == nil { // another fault has started it, or will
 		return nil
 	}
+	n.cluster.noteStarting(1)
+	defer n.cluster.noteStarting(-1)
 	output := n.cluster.place.Supervisor.Began(p.Start, p.newOutput())
 	started := make(chan error, 1)
 	p.runUserCode(func() {

@@ -4,6 +4,11 @@ package runtime
 // a goroutine to sleep there. It spares one that holds a lock: that may be a package variable, and a kill
 // would leave it locked for all nodes.
 
+// seededSparedUntil has the time before which a process is not preempted again. So only one of its goroutines
+// sleeps at a time, and it runs freely for as long afterwards. A server that takes thousands of locks for each
+// request would otherwise stand still.
+var seededSparedUntil [256]int64
+
 // SeededLock is called at the beginning of each method that waits for a lock.
 //
 //go:noinline
@@ -31,12 +36,15 @@ func seededMayPreempt(caller uintptr) {
 	if p.Share == 0 || s.locks > 0 || s.shared || !seededInNode() || seededKindOf(caller) != programCaller {
 		return
 	}
-	if s.fraction() >= p.Share {
+	spared := &seededSparedUntil[int(s.process)%len(seededSparedUntil)]
+	if seededRun.bubble.now < *spared || s.fraction() >= p.Share {
 		return
 	}
 	part := s.fraction()
+	length := int64(part * part * part * float64(p.Longest)) // most are short
+	*spared = seededRun.bubble.now + 2*length
 	s.inKernel = true
-	timeSleep(int64(part * part * part * float64(p.Longest))) // most are short
+	timeSleep(length)
 	s.inKernel = false
 }
 
