@@ -31,7 +31,11 @@ func (p *printer) brief(j *Judged) {
 	if v.Tested != nil && len(v.Tested.NotRestarted) > 0 {
 		first := v.Tested.NotRestarted[0] // the warnings name the others
 		lines := slices.Collect(strings.Lines(first.Log))
-		first.Log = strings.Join(lines[max(0, len(lines)-shownLog):], "")
+		from := max(0, len(lines)-shownLog)
+		for from > 0 && strings.HasPrefix(lines[from], "  ") { // a stack of Go says most at its beginning
+			from--
+		}
+		first.Log = strings.Join(lines[from:], "")
 		p.notRestarted(first)
 	}
 	p.warn(j.warningsAfterOpening())

@@ -1,10 +1,14 @@
 package inprocess
 
 import (
+	"bytes"
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -37,12 +41,31 @@ func describeFinding(ctx context.Context, s *hunt.State, f *hunt.Finding, replay
 	if err != nil {
 		page = "none: " + strings.Join(strings.Fields(err.Error()), " ")
 	}
+	if f.NoRecovery() {
+		story += lastErrors(dir)
+	}
 	found.Text = fmt.Sprintf("found: %s\n\n%s\n%s\n%s\nreport    %s\nrun       %s\nschedule  %s\nplay      %s",
 		found.Symptom, story, f.Standing(), f.ShortSchedule(), page, dir, found.Schedule, replay.Command(found.Schedule))
 	if f.Exact {
 		found.Text += "\ndebug     " + debugCommand(replay.Command(found.Schedule), pageDir)
 	}
 	return found
+}
+
+// lastErrors returns the last error that a client got from each node of a run. It often says why nothing succeeds.
+func lastErrors(dir string) (text string) {
+	history, _ := os.ReadFile(filepath.Join(dir, runs.HistoryFile)) // checkAndReport tells if it is missing
+	last := map[string]string{}
+	for line := range bytes.Lines(history) {
+		var event struct{ Node, Error string }
+		if json.Unmarshal(line, &event) == nil && event.Node != "" && event.Error != "" {
+			last[event.Node] = event.Error
+		}
+	}
+	for _, node := range slices.Sorted(maps.Keys(last)) {
+		text += fmt.Sprintf("last error at %s: %.200s\n", node, last[node])
+	}
+	return text
 }
 
 // checkAndReport checks a run, writes its verdict and its report, and says what happened.

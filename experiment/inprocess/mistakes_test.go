@@ -75,7 +75,7 @@ var mistakes = map[string]mistake{
 			}
 		}()
 	})},
-	"an outage in one play of many": {want: []string{"no recovery"}, change: func(t *testing.T, c *inprocess.Cluster[*primary]) {
+	"an outage in one play of many": {want: []string{"no recovery", "last error at n2: the node is down", "Start has not returned"}, change: func(t *testing.T, c *inprocess.Cluster[*primary]) {
 		once := filepath.Join(os.Getenv("MISTAKE_DIR"), "once")
 		atStart(func(_ context.Context, n *inprocess.Node) {
 			if _, err := n.Files.Stat("log"); err == nil && os.Mkdir(once, 0o700) == nil {

@@ -19,7 +19,6 @@ type member struct {
 
 var cluster = inprocess.Cluster[member]{
 	Workload: "cas",
-	Settings: map[string]string{"preempt": "0"}, // a start fills a channel with 4,096 sends, which would take minutes
 	Start: func(_ context.Context, n *inprocess.Node) (m member, err error) {
 		m.Server, err = server.NewServer(&server.Options{
 			ServerName: n.Name, JetStream: true, StoreDir: n.Dir, SyncAlways: true, NoSigs: true,

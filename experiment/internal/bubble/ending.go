@@ -70,7 +70,7 @@ func (a *attempt) completeRunFolder(d death, schedule string) (*runs.Run, error)
 		return nil, err
 	}
 	exit := cmp.Or(a.exit, errors.New("exit status 0"))
-	died := &local.DiedError{Node: cmp.Or(d.start.Node, unknownNode), Exit: exit, Line: d.line, Log: "its output", Tail: d.text}
+	died := &local.DiedError{Node: cmp.Or(d.start.Node, "(unknown)"), Exit: exit, Line: d.line, Log: "its output", Tail: d.text}
 	if d.start.Node != "" && a.exiting == nil { // which has logged its line
 		err = appendLog(run, d)
 	}
@@ -79,7 +79,7 @@ func (a *attempt) completeRunFolder(d death, schedule string) (*runs.Run, error)
 		err = errors.Join(err, unread, run.WriteFile(runs.ScheduleFile, text))
 	}
 	run.Info.HistoryBegan = time.Time{} // it is in virtual time
-	run.Info.Crashes = []runs.Crash{{Node: died.Node, Exit: exit.Error(), Line: d.line}}
+	run.Info.Crashes = []runs.Crash{{Node: cmp.Or(d.start.Node, unknownNode), Exit: exit.Error(), Line: d.line}}
 	return run, errors.Join(died, err, run.End(runs.Broken, died))
 }
 

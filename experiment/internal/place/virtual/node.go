@@ -124,7 +124,7 @@ func (n *node) afterStart(p *process, err error) error {
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.died = &local.DiedError{Node: n.name, Exit: errors.New("its start failed"), Line: line, Log: n.log.path, Tail: local.Tail(n.log.path, tailLines)}
+	n.died = &local.DiedError{Node: n.name, Exit: errors.New("its start failed"), Line: line, Log: "its log", Tail: local.Tail(n.log.path, tailLines)}
 	return n.died
 }
 
