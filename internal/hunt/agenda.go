@@ -29,7 +29,7 @@ type drawer struct {
 	settings nemesis.Settings
 	disks    bool // can have faults
 	syncs    bool // can be awaited
-	virtual  bool // is the time of the trial
+	traits   lab.Traits
 	possible []nemesis.Fault
 	amounts  map[string]string // that the user gave, by the names of faults
 	pool     []nemesis.Fault   // of this trial

@@ -64,7 +64,7 @@ func (h *Hunt) draw(ctx context.Context, seed int64, n int, limit size, anyLoad 
 		}
 		h.findDisks.Do(func() { h.disks = x.HasDisks(ctx) })
 		shape.FixedLeader = shape.FixedLeader || h.pace.fixedLeader()
-		d := drawer{disks: h.disks, syncs: h.disks && !h.useless(slowDisk), virtual: h.virtual, rng: rng, tried: h.tried, moves: h.moves}
+		d := drawer{disks: h.disks, syncs: h.disks && !h.useless(slowDisk), traits: h.traits, rng: rng, tried: h.tried, moves: h.moves}
 		h.pace.setTimes(&d, x.System.Describe().Usual)
 		if err := d.findFaults(x, shape, h.Faults, h.useless); err != nil {
 			return t, err

@@ -75,7 +75,7 @@ func (d *drawer) leaveOut(meant []nemesis.Fault) {
 func (d *drawer) add(meant []nemesis.Fault, amount string) error {
 	shape := *d.settings.Shape
 	isPossible := slices.ContainsFunc(meant, func(f nemesis.Fault) bool { return f.Available(shape) == nil })
-	if !isPossible && d.virtual { // elsewhere, a trial may draw a cluster that can have it
+	if !isPossible && d.traits.OneShape { // otherwise, a trial may draw a cluster that can have it
 		last := meant[len(meant)-1] // which needs no leader
 		return fmt.Errorf("the fault %s: %w", last.Name(), last.Available(shape))
 	}

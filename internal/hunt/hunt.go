@@ -47,10 +47,10 @@ type Hunt struct {
 
 	state        *State
 	findDisks    sync.Once
-	disks        bool                                       // can have faults on this machine
-	containers   *systems.Shape                             // of the user, once they were seen
-	stores       atomic.Int64                               // folders of trials so far
-	virtual      bool                                       // trials run in virtual time, so that they are cheap and many
+	disks        bool           // can have faults on this machine
+	containers   *systems.Shape // of the user, once they were seen
+	stores       atomic.Int64   // folders of trials so far
+	traits       lab.Traits
 	compare      func(first, second string) (string, error) // nil unless the lab is seeded
 	pace         pace
 	stalls       stalls
@@ -87,7 +87,10 @@ func (h *Hunt) Run(ctx context.Context) (*State, error) {
 	h.useful = counts{}
 	h.spoilt = counts{}
 	x, err := h.experiment(nil)
-	h.virtual = err == nil && x.Place == systems.InProcess
+	if err != nil {
+		return nil, refuse("%w", err)
+	}
+	h.traits = x.Traits
 	h.compare = x.Compare
 	if _, err := h.draw(ctx, h.Seed, 0, size{}, false); err != nil {
 		return nil, refuse("%w", err)

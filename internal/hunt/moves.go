@@ -47,7 +47,7 @@ func (d *drawer) kindsOfMoves() []func() []Fault {
 	if d.failsOver() && slices.ContainsFunc(d.possible, onClock) && slices.ContainsFunc(d.deposers(), d.overlaps) {
 		kinds = append(kinds, slices.Repeat([]func() []Fault{d.skewedFailover}, len(kinds)/2)...)
 	}
-	if d.virtual {
+	if d.traits.Cheap {
 		return d.withCheapMoves(kinds)
 	}
 	return kinds

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/hunt/lab"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/workloads"
 )
@@ -15,7 +16,7 @@ func TestOneNodeHasNoFollower(t *testing.T) {
 	shape := systems.ShapeIn(x.System, systems.Processes)
 	shape.Nodes = 1
 	for seed := range uint64(30) {
-		d := drawer{rng: workloads.Rand(seed, ""), failover: time.Second, writeLimit: time.Second, disks: true, syncs: true, virtual: true, tried: counts{}, moves: counts{}}
+		d := drawer{rng: workloads.Rand(seed, ""), failover: time.Second, writeLimit: time.Second, disks: true, syncs: true, traits: lab.Traits{Cheap: true, OneShape: true}, tried: counts{}, moves: counts{}}
 		must(t, d.findFaults(prepared(t, x), shape, []string{"", "kill", "power-loss,pause"}[seed%3], func(string) bool { return false }))
 		for _, line := range d.schedule(size{moves: 40}) {
 			if strings.Contains(line.What, "follower") {

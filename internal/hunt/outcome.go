@@ -96,7 +96,7 @@ func (h *Hunt) assess(ctx context.Context, o *outcome, x lab.Experiment, r lab.E
 		history, err := r.Run.History()
 		o.stuck = err == nil && !timedOut(history, x.Timeout)
 	}
-	if h.virtual && v.Tested.Writes.OK > 0 { // no machine is busy, and the clients' timeout has been enough
+	if h.traits.Undisturbed && v.Tested.Writes.OK > 0 { // the clients' timeout has been enough
 		o.stuck = true
 	}
 	o.classify(v, ruling.Answer, r.LeftOut)

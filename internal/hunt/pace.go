@@ -14,7 +14,7 @@ const (
 	worthStarting                 = 4
 	shortestFaults, longestFaults = 10 * time.Second, time.Minute
 	firstMoves                    = 6  // of a trial before anything is measured
-	virtualMoves                  = 12 // of a later trial in virtual time, where a new cluster costs little
+	movesOfCheapTrial             = 12 // after the first ones
 	fewestMoves, mostMoves        = 3, 32
 	remembered                    = 15 // measurements of each kind
 )
@@ -124,7 +124,7 @@ func (p *pace) setTimes(d *drawer, usual systems.Usual) {
 	}
 	// In virtual time, late messages and slow clients stretch most failovers. Faults that go by those would
 	// rarely fall within one election, so half of the trials go by the shortest.
-	if p.failovers != nil && d.virtual && d.rng.IntN(2) == 0 {
+	if p.failovers != nil && d.traits.Cheap && d.rng.IntN(2) == 0 {
 		d.failover = timeOfShare(slices.Min(p.failovers), usual)
 	}
 }

@@ -133,16 +133,16 @@ func (r *searcher) begin(ctx context.Context) error {
 // wantsMore reports whether another trial is to begin. None does that would only have the time to start and end.
 func (r *searcher) wantsMore() bool {
 	left := r.For - r.state.Spent
-	if !r.virtual && r.pace.overheads != nil {
+	if !r.traits.Cheap && r.pace.overheads != nil {
 		left -= time.Duration(median(r.pace.overheads) * float64(time.Second))
 	}
 	return left > 0 && (r.Given == nil || r.state.Begun < r.Plays)
 }
 
-// sizeOfTrial returns the size of the next trial. In virtual time, that does not depend on the time that is left.
+// sizeOfTrial returns the size of the next trial. That of a cheap one does not depend on the time that is left.
 func (r *searcher) sizeOfTrial() size {
-	if r.virtual && r.pace.stretches != nil {
-		return size{moves: virtualMoves}
+	if r.traits.Cheap && r.pace.stretches != nil {
+		return size{moves: movesOfCheapTrial}
 	}
 	return r.pace.sizeOfTrial(r.For - r.state.Spent)
 }
@@ -217,7 +217,7 @@ func (r *searcher) end(ctx context.Context, j *job) error {
 		r.failures = 0
 	case j.mistaken && s.Covered.Trials.sum() == s.Covered.Trials[failed]:
 		return errors.New(j.why)
-	case j.crowded && !r.virtual: // they may have been in each other's way
+	case j.crowded && !r.traits.Undisturbed: // they may have been in each other's way
 		r.throttle.most = max(1, min(r.throttle.most, len(r.running)))
 		r.throttle.limit = max(1, min(r.throttle.limit, len(r.running)))
 	default:
@@ -245,7 +245,7 @@ func (r *searcher) noteIgnored(j *job) {
 	}
 }
 
-// saveEvery is how often a search in virtual time saves its state while trials pass. It keeps none of their runs.
+// saveEvery is how often a search saves its state while cheap trials pass. It keeps none of their runs.
 const saveEvery = time.Second
 
 // note saves the outcome of a trial.
@@ -257,7 +257,7 @@ func (r *searcher) note(j *job) error {
 			why = why[:end] // the end of a log may follow
 		}
 		r.Say("  trial %d %s", j.number, strings.TrimSuffix(j.result+": "+why, ": "))
-		if !r.virtual || (j.result != passed && j.result != partly && j.result != ignored) {
+		if !r.traits.Cheap || (j.result != passed && j.result != partly && j.result != ignored) {
 			s.sample(j.result, j.name())
 			s.whyOfSample[j.result] = why
 		} else if r.now().Sub(r.saved) < saveEvery {

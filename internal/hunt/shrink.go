@@ -27,7 +27,7 @@ func (s *shrinker) mostAttempts() int {
 	switch {
 	case s.exact:
 		return 1
-	case s.virtual:
+	case s.traits.Cheap:
 		return 12
 	}
 	return 3

@@ -129,6 +129,7 @@ func (l *Lab) Prepare(flags []lab.Flag) (lab.Experiment, error) {
 		compare = ComparePlays
 	}
 	return lab.Experiment{
+		Traits:  lab.Traits{Cheap: true, Undisturbed: true, OneShape: true},
 		Compare: compare, Dispensable: []string{"preempt", "duplicates", "loss", "late"},
 		System: x.store, Place: systems.InProcess, Workload: x.Workload, Clients: x.Clients, Rate: x.Rate,
 		Load: x.Load, Settle: x.Settle, Timeout: x.Timeout, UsualTimeout: store.Describe().Usual.Timeout, Settings: x.settings(),

@@ -67,6 +67,8 @@ type Experiment struct {
 	// UsualTimeout is the default of Timeout.
 	UsualTimeout time.Duration
 
+	Traits Traits
+
 	Settings []systems.Setting
 	// Open reports whether a hunt may vary a setting of the load. It may not if an experiment file gives it.
 	Open func(setting string) bool
@@ -84,6 +86,16 @@ type Experiment struct {
 	// Compare is nil unless the lab is seeded: the same job should then give the same run. It says where the runs
 	// in two folders first differ, or returns "".
 	Compare func(first, second string) (string, error)
+}
+
+// Traits are what a hunt may rely on in a lab. Real servers have none of them.
+type Traits struct {
+	// Cheap is true if a new cluster costs almost nothing, so that a hunt has thousands of trials.
+	Cheap bool
+	// Undisturbed is true if neither other trials nor a busy machine can make a trial fail or time out.
+	Undisturbed bool
+	// OneShape is true if no setting that a hunt varies changes which faults are possible.
+	OneShape bool
 }
 
 // Job is one run of an experiment.
