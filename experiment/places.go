@@ -31,6 +31,12 @@ func (x Experiment) chosenPlace() (place.Place, error) {
 	return started.Place{System: x.System, Kind: x.Place}, nil
 }
 
+// locate looks up what the settings of the place only name, so that a plan is made for the real nodes.
+func (x *Experiment) locate(ctx context.Context) error {
+	_, err := x.FindPods(ctx)
+	return err
+}
+
 // placeOf returns the place in which a run has left data.
 func placeOf(ctx context.Context, s systems.System, hosts load.Hosts) (place.Place, error) {
 	g, isGuest := guest.BuiltIn(s, 0)

@@ -83,7 +83,7 @@ func (x Experiment) Record(ctx context.Context) (*runs.Run, error) {
 }
 
 func (x Experiment) recordRun(ctx context.Context, w Watch) (Result, error) {
-	if _, err := x.FindPods(ctx); err != nil {
+	if err := x.locate(ctx); err != nil {
 		return Result{}, err
 	}
 	p, in, err := x.plan()
