@@ -5,7 +5,6 @@ import (
 	"errors"
 	"io"
 	"os"
-	"runtime"
 	"slices"
 	"time"
 
@@ -16,7 +15,6 @@ import (
 	"github.com/stalemate-io/stalemate/internal/judging/runcheck"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/runs"
-	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/workloads"
 )
 
@@ -103,13 +101,9 @@ func (x Experiment) recordRun(ctx context.Context, w Watch) (Result, error) {
 // runInfo returns what run.json says about a plan of the experiment.
 func (x Experiment) runInfo(p *plan.Plan) runs.Info {
 	x = x.planned(p)
-	return runs.Info{
-		Name: x.name(), System: x.System.Describe().Name, Deployment: string(x.Place),
-		Settings: x.effective(), Seed: x.Seed, Model: p.Work.CheckedAs(), Promises: systems.Promises(p.Work.Offer.Paths, x.Keys),
-		Versions: map[string]string{"stalemate": Version(), "go": runtime.Version()},
-		Command:  slices.Clone(os.Args),
-		Required: x.Required,
-
-		GuardsOff: simulator.GuardsOff(p),
-	}
+	info := p.RunInfo(x.name(), x.effective())
+	info.Command = slices.Clone(os.Args)
+	info.Required = x.Required
+	info.GuardsOff = simulator.GuardsOff(p)
+	return info
 }

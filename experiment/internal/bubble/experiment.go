@@ -2,8 +2,6 @@ package bubble
 
 import (
 	"fmt"
-	"runtime"
-	"sync"
 	"time"
 
 	"github.com/stalemate-io/stalemate/experiment/internal/load"
@@ -12,7 +10,6 @@ import (
 	"github.com/stalemate-io/stalemate/experiment/internal/plan"
 	"github.com/stalemate-io/stalemate/internal/hunt/lab"
 	"github.com/stalemate-io/stalemate/internal/suggest"
-	"github.com/stalemate-io/stalemate/internal/version"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/systems"
@@ -185,11 +182,5 @@ func (x experiment) runInfo(name string, p *plan.Plan) runs.Info {
 			values[s.Name] = s.String()
 		}
 	}
-	return runs.Info{
-		Name: name, System: virtual.Name, Deployment: string(systems.InProcess), Settings: values, Seed: x.Seed,
-		Model: p.Work.CheckedAs(), Promises: systems.Promises(p.Work.Offer.Paths, x.Keys),
-		Versions: map[string]string{"stalemate": ourVersion(), "go": runtime.Version()},
-	}
+	return p.RunInfo(name, values)
 }
-
-var ourVersion = sync.OnceValue(version.String)
