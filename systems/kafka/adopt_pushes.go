@@ -42,14 +42,6 @@ func securityOf(listener string, config map[string]string) string {
 // errEncrypted is why no push of such a controller can be held back.
 var errEncrypted = errors.New("late-push is not possible: the brokers use TLS between them, which hides the controller's pushes")
 
-// Remarks adds that to what users should know in advance.
-func (a *adopted) Remarks() []string {
-	if a.encrypted && a.topic == nil {
-		return append(a.existing.Remarks(), errEncrypted.Error())
-	}
-	return a.existing.Remarks()
-}
-
 // Pushed lists the brokers, if their links can hold back a message.
 func (a *adopted) Pushed() []string {
 	if systems.LinkAbilitiesOf(a.Links()).HoldMessage == nil || len(a.controllers) == 0 || a.encrypted {
