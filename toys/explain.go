@@ -11,6 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/systems/protocol"
 	"github.com/stalemate-io/stalemate/toys/node"
+	"github.com/stalemate-io/stalemate/toys/push"
 	"github.com/stalemate-io/stalemate/toys/sim"
 	"github.com/stalemate-io/stalemate/workloads/leadership"
 )
@@ -115,7 +116,7 @@ func explainRead(system string, at node.ID, key string, missed protocol.Change, 
 		return CauseNeverSent + ": the push waits in the queue of " + string(sender) + " for " + string(at)
 	case len(pushes) == 0:
 		return CauseNeverSent + ": the change was committed, and no controller pushed it to " + string(at)
-	case strings.Contains(refused, "answered NONE"):
+	case refused == "UpdateMetadata: "+push.WhyLeaderNotAlive:
 		return CauseIgnored
 	case refused != "":
 		return CauseRejected + ": " + refused

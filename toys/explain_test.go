@@ -8,6 +8,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/systems/protocol"
 	"github.com/stalemate-io/stalemate/toys/node"
+	"github.com/stalemate-io/stalemate/toys/push"
 	"github.com/stalemate-io/stalemate/toys/sim"
 )
 
@@ -57,7 +58,7 @@ func TestExplain(t *testing.T) {
 		{"a push that was applied after the read does not count", "push", []sim.Entry{elected(1, "c1"), wrote, queued, sent, applied(60, 2, 2)}, CauseLag},
 		{"a push was rejected by a fence", "push", []sim.Entry{elected(1, "c1"), wrote, queued, sent, refused("stale controller epoch")}, CauseRejected},
 		{"a push was refused, but answered with NONE", "push", []sim.Entry{elected(1, "c1"), wrote, queued, sent,
-			refused("leader not alive, answered NONE")}, CauseIgnored},
+			refused(push.WhyLeaderNotAlive)}, CauseIgnored},
 		{"with a log, there is only lag", "kraft", nil, CauseLag},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
