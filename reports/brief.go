@@ -38,7 +38,19 @@ func (p *printer) brief(j *Judged) {
 		first.Log = strings.Join(lines[from:], "")
 		p.notRestarted(first)
 	}
-	p.warn(j.warningsAfterOpening())
+	p.warn(foldUnplayed(j.warningsAfterOpening()))
+}
+
+// foldUnplayed returns the texts of some warnings. Of many lines of a schedule that were not carried out, it names the first.
+func foldUnplayed(all []checker.Note) []string {
+	isUnplayed := func(n checker.Note) bool { return n.Code == checker.CodeScheduleUnplayed }
+	others := slices.DeleteFunc(slices.Clone(all), isUnplayed)
+	unplayed := len(all) - len(others)
+	if unplayed <= shownIdle {
+		return histories.Texts(all)
+	}
+	first := all[slices.IndexFunc(all, isUnplayed)]
+	return append(histories.Texts(others), fmt.Sprintf("%s; and %d more of its lines, which the report lists", first.Text, unplayed-1))
 }
 
 // labelled writes a text after its label, unless it is empty.
@@ -49,14 +61,14 @@ func (p *printer) labelled(label, text string) {
 }
 
 // warningsAfterOpening returns the warnings that the opening does not have.
-func (j *Judged) warningsAfterOpening() []string {
+func (j *Judged) warningsAfterOpening() []checker.Note {
 	v := j.Verdict
 	reason := j.firstDoubt()
 	inOpening := func(n checker.Note) bool {
 		isReason := reason != nil && n == *reason && j.result() != Crashed
 		return isReason || isCondition(n) || (n.Code == checker.CodeUnfinished && v.Unfinished != nil)
 	}
-	return histories.Texts(slices.DeleteFunc(warningNotes(v), inOpening))
+	return slices.DeleteFunc(warningNotes(v), inOpening)
 }
 
 // operations says how many writes and reads there were.

@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/inert"
 	"github.com/stalemate-io/stalemate/policy"
 )
@@ -160,7 +161,7 @@ func (m *markdown) judged(j *Judged) {
 	m.anomalies(j)
 	said := warnings(j.Verdict)
 	if j.System != "" {
-		said = j.warningsAfterOpening()
+		said = histories.Texts(j.warningsAfterOpening())
 	}
 	for _, warning := range said {
 		m.part("> warning: " + inline(warning) + "\n\n")

@@ -10,7 +10,11 @@ import (
 )
 
 // ListsRequirements reports whether more was required than the promises, which the table of paths shows.
-func ListsRequirements(r *policy.Ruling) bool { return r.Policy != "" || r.WithoutAdded() != r }
+func ListsRequirements(r *policy.Ruling) bool {
+	// A limit on staleness that was not kept is in the headline.
+	isListed := func(f policy.Finding) bool { return f.Added() || (f.Limit > 0 && f.Answer == checker.Holds) }
+	return r.Policy != "" || slices.ContainsFunc(r.Findings, isListed)
+}
 
 // RequirementTable returns a row for each requirement, with its source, its status and the reason.
 func RequirementTable(r *policy.Ruling) *Table {
