@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate"
+	"github.com/stalemate-io/stalemate/experiment/internal/bubble"
 	"github.com/stalemate-io/stalemate/internal/english"
 	"github.com/stalemate-io/stalemate/internal/hunt"
 	"github.com/stalemate-io/stalemate/internal/runfolder"
@@ -42,7 +43,7 @@ func describeFinding(ctx context.Context, s *hunt.State, f *hunt.Finding, replay
 		page = "none: " + strings.Join(strings.Fields(err.Error()), " ")
 	}
 	if f.NoRecovery() {
-		story += lastErrors(dir)
+		story += lastErrors(dir) + bubble.Waits(dir)
 	}
 	found.Text = fmt.Sprintf("found: %s\n\n%s\n%s\n%s\nreport    %s\nrun       %s\nschedule  %s\nplay      %s",
 		found.Symptom, story, f.Standing(), f.ShortSchedule(), page, dir, found.Schedule, replay.Command(found.Schedule))

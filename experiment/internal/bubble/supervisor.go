@@ -21,6 +21,9 @@ import (
 func (w *worker) DiskWaits() *atomic.Int64 { return &w.diskWaits }
 
 func (w *worker) Crashed(s virtual.Start) {
+	w.mu.Lock()
+	delete(w.running, s)
+	w.mu.Unlock()
 	if !seeded.Active() { // there it cannot end the worker any more
 		sendNote(note{Crashed: &s})
 	}
@@ -47,11 +50,12 @@ func (*worker) StackOfStart(s virtual.Start) string {
 }
 
 func (w *worker) Began(s virtual.Start, log io.Writer) io.Writer {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.running[s] = true
 	if seeded.Active() { // which notices an exit by itself
 		return log
 	}
-	w.mu.Lock()
-	defer w.mu.Unlock()
 	w.outputs[s] = nodeOutput{s, log}
 	return w.outputs[s]
 }

@@ -29,6 +29,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/hunt/lab"
 	"github.com/stalemate-io/stalemate/internal/runfolder"
 	"github.com/stalemate-io/stalemate/internal/testreports"
+	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/runs"
 )
 
@@ -48,6 +49,7 @@ type worker struct {
 	mu           sync.Mutex
 	violations   violations
 	outputs      map[virtual.Start]io.Writer
+	running      map[virtual.Start]bool
 	fatalCalls   []string
 	historyBegan time.Time
 }
@@ -142,6 +144,7 @@ func (w *worker) recordAndAwaitNodes(r request) (result done) {
 	defer endRun()
 	w.mu.Lock()
 	w.outputs = map[virtual.Start]io.Writer{}
+	w.running = map[virtual.Start]bool{}
 	w.fatalCalls = r.FatalCalls
 	w.violations = violations{ignore: r.Ignore}
 	if r.Surveyed { // the trials need all that a survey finds
@@ -194,6 +197,13 @@ func (w *worker) recordRun(ctx context.Context, r request, result *done) error {
 			return info
 		},
 	}
+	var waits string
+	job.Watch.Skipped = func(step nemesis.Step, why error) {
+		result.Progress.Skipped(step, why)
+		if result.Progress.Stalled {
+			waits = w.describeWaits()
+		}
+	}
 	if !r.Surveyed {
 		job.Preflight = func(ctx context.Context, data load.Data) error {
 			return virtual.Survey(ctx, data, p.Work, x.skipPreflight)
@@ -205,6 +215,9 @@ func (w *worker) recordRun(ctx context.Context, r request, result *done) error {
 	result.Facts = x.store.Facts
 	if recorded.Run == nil {
 		return err
+	}
+	if waits != "" {
+		err = errors.Join(err, recorded.Run.WriteFile(waitsFile, []byte(waits)))
 	}
 	info := recorded.Run.Info
 	w.mu.Lock()
@@ -239,7 +252,7 @@ func (w *worker) watchOf(r request, x *experiment, progress *lab.Progress) run.W
 	var changed atomic.Int64 // when the faults last did
 	changed.Store(time.Now().UnixNano())
 	watch := run.Watch{
-		Load: progress.Loaded, Skipped: progress.Skipped,
+		Load:    progress.Loaded,
 		Started: func(io.Closer) { progress.Started = true },
 		Fault:   func(string) { changed.Store(time.Now().UnixNano()) },
 		Overdue: func() bool { return time.Since(time.Unix(0, changed.Load())) < x.Settle },

@@ -1,0 +1,50 @@
+package inprocess_test
+
+import (
+	"context"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/stalemate-io/stalemate/experiment/inprocess"
+	"github.com/stalemate-io/stalemate/internal/testreports"
+)
+
+func lockForEver() {
+	var mu sync.Mutex
+	for {
+		mu.Lock()
+	}
+}
+
+func deadlockBeforeTheKill() { lockForEver() }
+func deadlockAfterTheKill()  { lockForEver() }
+
+func TestNoRecoveryShowsTheDeadlocksOfRunningNodes(t *testing.T) {
+	t.Setenv(testreports.Variable, t.TempDir())
+	c := primaries("register", true)
+	c.Faults = "kill-all"
+	start := c.Start
+	c.Start = func(ctx context.Context, n *inprocess.Node) (*primary, error) {
+		p, err := start(ctx, n)
+		switch {
+		case err != nil || n.Name != "n1":
+		case len(p.data) == 0:
+			go deadlockBeforeTheKill()
+		default:
+			p.lock <- struct{}{}
+			go deadlockAfterTheKill()
+		}
+		return p, err
+	}
+	found := c.Search(t, time.Minute)
+	if len(found.Findings) != 1 {
+		t.Fatalf("expected one finding, found %+v", found)
+	}
+	f := found.Findings[0]
+	if !f.Exact || !strings.Contains(f.Text, "deadlockAfterTheKill") || strings.Contains(f.Text, "deadlockBeforeTheKill") {
+		t.Errorf("expected an exact finding with only the stack of the node that runs")
+	}
+	t.Log(f.Text)
+}
