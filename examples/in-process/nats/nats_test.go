@@ -55,7 +55,7 @@ func do(ctx context.Context, m member, op inprocess.Op) (string, error) {
 	}
 	for {
 		value, err := try(ctx, m, op)
-		if !isWrongSequence(err) {
+		if !isWrongSequence(err) || op.F != "read" { // a write may have happened: see false_refusal_test.go
 			return value, err
 		}
 		time.Sleep(20 * time.Millisecond)
