@@ -126,11 +126,11 @@ func TestOnlyAnOrdinaryElectionIsNotToldAsAnOutage(t *testing.T) {
 func TestABriefTextCountsTheUnplayedLinesOfALongSchedule(t *testing.T) {
 	v := judgedSteps(t, staleAtOldLeader)
 	for line := range 30 {
-		v.Warn(checker.CodeScheduleUnplayed, fmt.Sprint("skipped line ", line))
+		v.Warn(checker.CodeScheduleUnplayed, fmt.Sprint("skipped line ", 10+line))
 	}
 	v.Warn(checker.CodeSystemRemark, "the topic stays")
 	text := briefText(t, v)
-	if strings.Count(text, "skipped line") != 1 || !strings.Contains(text, "skipped line 0; and 29 more") || !strings.Contains(text, "the topic stays") {
+	if strings.Count(text, "skipped line") != 1 || !strings.Contains(text, "skipped line 10; and 29 more") || !strings.Contains(text, "the topic stays") {
 		t.Error(text)
 	}
 }

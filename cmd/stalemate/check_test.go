@@ -145,6 +145,13 @@ func TestARunIsHeldToItsOwnPromises(t *testing.T) {
 	}
 }
 
+func TestALimitOnStalenessThatIsKeptIsListed(t *testing.T) {
+	run := recorded(t, map[string]string{"get": "ordered-lag", "sync": "linearizable"})
+	if out, _ := stalemate(t, "", "check", run.Dir, "--max-staleness", "5ms"); !strings.Contains(out, "--max-staleness  held") {
+		t.Error(out)
+	}
+}
+
 func TestARunCheckedAgainGivesTheSameBytes(t *testing.T) {
 	run := recorded(t, map[string]string{"get": "ordered-lag", "sync": "linearizable"})
 	var first []byte

@@ -46,5 +46,8 @@ func TestNoRecoveryShowsTheDeadlocksOfRunningNodes(t *testing.T) {
 	if !f.Exact || !strings.Contains(f.Text, "deadlockAfterTheKill") || strings.Contains(f.Text, "deadlockBeforeTheKill") {
 		t.Errorf("expected an exact finding with only the stack of the node that runs")
 	}
+	if !strings.Contains(f.Text, "last error at n1: context deadline exceeded") {
+		t.Errorf("expected the last error from before the end of the run")
+	}
 	t.Log(f.Text)
 }

@@ -54,13 +54,24 @@ func describeFinding(ctx context.Context, s *hunt.State, f *hunt.Finding, replay
 }
 
 // lastErrors returns the last error that a client got from each node of a run. It often says why nothing succeeds.
+// The end of the run cancels all open operations, so their errors do not count.
 func lastErrors(dir string) (text string) {
+	type failure struct {
+		Node, Error string
+		Time        time.Duration
+	}
+	var failures []failure
 	history, _ := os.ReadFile(filepath.Join(dir, runs.HistoryFile)) // checkAndReport tells if it is missing
-	last := map[string]string{}
 	for line := range bytes.Lines(history) {
-		var event struct{ Node, Error string }
-		if json.Unmarshal(line, &event) == nil && event.Node != "" && event.Error != "" {
-			last[event.Node] = event.Error
+		var f failure
+		if json.Unmarshal(line, &f) == nil && f.Node != "" && f.Error != "" {
+			failures = append(failures, f)
+		}
+	}
+	last := map[string]string{}
+	for _, f := range failures {
+		if f.Time < failures[len(failures)-1].Time-time.Millisecond {
+			last[f.Node] = f.Error
 		}
 	}
 	for _, node := range slices.Sorted(maps.Keys(last)) {
