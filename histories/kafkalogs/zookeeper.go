@@ -1,6 +1,8 @@
 package kafkalogs
 
 import (
+	"bytes"
+	"slices"
 	"strings"
 
 	"github.com/stalemate-io/stalemate/internal/fourletter"
@@ -62,6 +64,14 @@ func zooKeeperSaid(text string) (Kind, *Server) {
 var zooKeeperLine = pattern(`\[myid:\d*\] - |(\(|INFO +|WARN +)org\.apache\.zookeeper\.server\.|:o\.a\.z\.s\.[\w.$]+@\d+\]|` +
 	`:(QuorumPeer\w*|ZooKeeperServer\w*|FastLeaderElection|NIOServerCnxn\w*|PrepRequestProcessor)(@\d+)?\]`)
 
+// zooKeeperWords has a part of each match of zooKeeperLine. They are much faster to look for.
+var zooKeeperWords = []string{
+	"[myid:", "org.apache.zookeeper", ":o.a.z.s.", "QuorumPeer", "ZooKeeperServer", "FastLeaderElection", "NIOServerCnxn", "PrepRequestProcessor",
+}
+
 // OfZooKeeper reports whether a text begins like the log of a ZooKeeper server. Such a log
 // does not say what ZooKeeper stores, so most have no facts.
-func OfZooKeeper(head []byte) bool { return zooKeeperLine().Match(head) }
+func OfZooKeeper(head []byte) bool {
+	has := func(word string) bool { return bytes.Contains(head, []byte(word)) }
+	return slices.ContainsFunc(zooKeeperWords, has) && zooKeeperLine().Match(head)
+}

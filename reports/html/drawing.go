@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"encoding/base64"
-	"regexp"
 	"unicode/utf8"
 )
 
@@ -58,16 +57,19 @@ func common(a, b []byte, take func([]byte, int) byte) int {
 	return n
 }
 
-var inlineScript = regexp.MustCompile(`(?s)<script>(.*?)</script>`)
-
 // scriptHashes returns the hashes of the scripts in a page, in the form of a
 // Content-Security-Policy.
 func scriptHashes(page []byte) []string {
 	var out []string
-	for _, m := range inlineScript.FindAllSubmatch(page, -1) {
-		out = append(out, scriptHash(m[1]))
+	for {
+		_, opened, _ := bytes.Cut(page, []byte("<script>"))
+		script, rest, closed := bytes.Cut(opened, []byte("</script>"))
+		if !closed {
+			return out
+		}
+		out = append(out, scriptHash(script))
+		page = rest
 	}
-	return out
 }
 
 func scriptHash(script []byte) string {
