@@ -14,10 +14,13 @@ GET := $(BIN) doctor --get
 # Packages whose tests simulate, and others whose tests mostly compute. All other tests mostly
 # wait for real servers.
 SIMULATED := ./toys ./toys/explore ./toys/kraft/... ./toys/push ./toys/sim
-COMPUTED := . ./experiment/inprocess ./cmd/stalemate ./cmd/internal/... ./experiment/internal/... ./checker ./checker/internal/... ./checker/isolation ./internal/... ./reports/html ./toys/scenarios ./workloads/leadership
-# The slowest of these start first, so that no processor is idle while they end.
+COMPUTED := . ./cmd/stalemate ./cmd/internal/diff ./cmd/internal/notify ./cmd/internal/zkcompare ./experiment/internal/... ./checker ./checker/internal/... ./checker/isolation ./internal/... ./reports/html ./toys/scenarios ./workloads/leadership
+# These have targets of their own. They build the seeded runtime, which compiles the standard library again.
+IN_PROCESS := ./experiment/inprocess
+TOOLS := ./cmd/internal/dev/...
+# The slowest of those that wait start first, so that no processor is idle while they end.
 SLOWEST := ./systems/zookeeper ./experiment ./systems/etcd
-LIVE = $(SLOWEST) $(filter-out $(shell $(GO) list $(SIMULATED) $(COMPUTED) $(SLOWEST)),$(shell $(GO) list ./...))
+LIVE = $(SLOWEST) $(filter-out $(shell $(GO) list $(SIMULATED) $(COMPUTED) $(IN_PROCESS) $(TOOLS) $(SLOWEST)),$(shell $(GO) list ./...))
 
 # Platforms on which the program and its tests must compile: those of a release.
 PLATFORMS := linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64 windows/arm64
@@ -56,13 +59,13 @@ compare: build
 # Random tests try a tenth of their cases, the slowest tests and go vet are left to make test-long, and
 # tests that wait run beside tests that compute. Tests of Redis and NATS are skipped on distributions
 # without them.
-test: export STALEMATE_SCALE ?= 10
-test: servers seeded
+test test-in-process test-tools: export STALEMATE_SCALE ?= 10
+test: servers
 	$(GO) build -o bin/gotest ./cmd/internal/dev/gotest
 	@rm -f $(SKIPS)
 	@$(MAKE) --no-print-directory -j 3 computed live simulated GOTEST="bin/gotest $(SKIPS) $(GO) test -vet=off -skip ^TestBrowser"; \
 	status=$$?; bin/gotest $(SKIPS) >$(SKIPPED); \
-	echo "Skipped $$(grep -c . $(SKIPS)) tests, those in a browser, most random cases, go vet, the examples and other platforms: make test-long runs them, except what needs more (see $(SKIPPED))."; \
+	echo "Skipped $$(grep -c . $(SKIPS)) tests, those in a browser, of package inprocess and of the tools, most random cases, go vet, the examples and other platforms: make test-long runs them, except what needs more (see $(SKIPPED))."; \
 	exit $$status
 
 # All that make test leaves out for its time.
@@ -74,18 +77,18 @@ test-long: servers
 
 # Without cgo, tests reuse the packages compiled for the program. Less garbage collection saves a
 # fifth of the time.
-test test-long test-browser examples platforms: export CGO_ENABLED = 0
-test test-long examples platforms: export GOGC = 400
+test test-long test-browser test-tools examples platforms: export CGO_ENABLED = 0
+test test-long test-in-process test-tools examples platforms: export GOGC = 400
 
 .PHONY: servers
 servers: build
 	$(GET) java,zookeeper,etcd,postgres
 	-$(GET) redis,nats,libfaketime
 
-# Builds the seeded runtime, which would take minutes beside the other tests.
-.PHONY: seeded
-seeded:
-	$(GO) test -vet=off -timeout 40m -run TestANodeMayEnd ./experiment/inprocess
+# The programs for development, and the stores with planted bugs.
+.PHONY: test-tools
+test-tools:
+	$(GO) test -vet=off -timeout 40m $(TOOLS)
 
 .PHONY: live
 live:
@@ -108,7 +111,7 @@ examples: build
 .PHONY: race
 race: build
 	$(GO) test -race -timeout 20m $(LIVE)
-	STALEMATE_SCALE=5 $(GO) test -race -short -timeout 30m $(COMPUTED) $(SIMULATED)
+	STALEMATE_SCALE=5 $(GO) test -race -short -timeout 30m $(COMPUTED) $(IN_PROCESS) $(TOOLS) $(SIMULATED)
 
 # Checks that the program and all tests compile on all other platforms.
 .PHONY: platforms
@@ -216,10 +219,11 @@ hunt-bench: build
 	$(GET) java,zookeeper,etcd
 	$(GO) run ./cmd/internal/dev/huntbench $(HUNT)
 
-# The example of tests in virtual time, which is a module of its own.
+# Tests in virtual time, and their example, which is a module of its own.
 .PHONY: test-in-process
 test-in-process: export CGO_ENABLED = 0
 test-in-process:
+	$(GO) test -vet=off -timeout 40m $(IN_PROCESS)
 	$(GO) test -C examples/in-process -count 1 -p 1 -v ./etcdraft ./hashicorp
 	$(GO) test -C examples/in-process -count 1 -v ./kvserver -stalemate.seed=1
 
@@ -245,10 +249,11 @@ test-next-go: export STALEMATE_SCALE ?= 10
 test-next-go:
 	GOTOOLCHAIN=$(NEXT_GO) $(GO) test -vet=off -timeout 40m -skip 'IsShrunk|APlayLeaves|AProgramThat' ./experiment/inprocess
 
+# Builds its seeded runtime in advance.
 .PHONY: next-go
 next-go: export CGO_ENABLED = 0
 next-go:
-	GOTOOLCHAIN=$(NEXT_GO) GOGC=400 $(MAKE) --no-print-directory seeded
+	GOTOOLCHAIN=$(NEXT_GO) GOGC=400 $(GO) test -vet=off -timeout 40m -run TestANodeMayEnd $(IN_PROCESS)
 
 # The libraries of docs/results/track-record.md, for TIME each. ONLY=etcd-3.1.0 does one.
 .PHONY: hunt-libraries
@@ -396,4 +401,4 @@ clean:
 
 help:
 	@sed -n '1,3s/^# //p' Makefile
-	@echo "make build, atlas, compare, test-long, race, examples, test-examples, platforms, scenarios, scenarios-docker, unit, test-browser, images, kafka-images, test-containers, test-compose, test-kubernetes, test-docker, kafka, test-kafka, test-kafka-short, test-answers, test-versions, track-record, detection, hunt-bench, hunt-libraries, test-in-process, cycles, cycles-docker, endurance, endurance-watch, bench, lint, compat, fuzz, mutants, guards, picture, release, release-check, clean"
+	@echo "make build, atlas, compare, test-long, race, examples, test-examples, platforms, scenarios, scenarios-docker, unit, test-browser, images, kafka-images, test-containers, test-compose, test-kubernetes, test-docker, kafka, test-kafka, test-kafka-short, test-answers, test-versions, track-record, detection, hunt-bench, hunt-libraries, test-in-process, test-tools, cycles, cycles-docker, endurance, endurance-watch, bench, lint, compat, fuzz, mutants, guards, picture, release, release-check, clean"

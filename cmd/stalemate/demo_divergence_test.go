@@ -17,6 +17,7 @@ import (
 )
 
 func TestEachCommandOfTheDivergenceDemoRepeatsItsCell(t *testing.T) {
+	scale.Long(t)
 	t.Parallel()
 	store := runtest.Store(t)
 	out, code := stalemate(t, "", "demo", divergenceScene, "--store", store)
@@ -40,9 +41,6 @@ func TestEachCommandOfTheDivergenceDemoRepeatsItsCell(t *testing.T) {
 		for column, c := range m.cells() {
 			if _, err := os.Stat(filepath.Join(store, c.Name, "latest", "report.html")); err != nil {
 				t.Error(err)
-			}
-			if column != row%len(divergenceColumns) && !scale.Full(t) {
-				continue // one cell of each row
 			}
 			args := commands[row*len(divergenceColumns)+column]
 			again := filepath.Join(t.TempDir(), "latest")

@@ -24,6 +24,7 @@ import (
 
 	"github.com/stalemate-io/stalemate"
 	"github.com/stalemate-io/stalemate/experiment/inprocess"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
 // must and check end a node with a panic, and so fail its run.
@@ -350,6 +351,7 @@ func TestThePlayCommandRepeatsTheRunOfItsFinding(t *testing.T) {
 }
 
 func TestAProgramThatItsSourceDoesNotGiveIsNotReplaced(t *testing.T) {
+	scale.Long(t)
 	t.Parallel()
 	other := filepath.Join(t.TempDir(), "other.test")
 	cmd := exec.CommandContext(t.Context(), "sh", "-c", `cp "$0" "$1" && echo >>"$1" && "$1" -test.v -test.run=^TestANodeMayEnd`, os.Args[0], other)

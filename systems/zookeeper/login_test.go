@@ -8,6 +8,7 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/stalemate-io/stalemate/internal/testing/accesstest"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -72,6 +73,7 @@ func TestAServerThatRequiresSASL(t *testing.T) {
 }
 
 func TestAServerThatRequiresAnotherLogin(t *testing.T) {
+	scale.Long(t)
 	as := requiring(t, "-Dzookeeper.enforce.auth.enabled=true", "-Dzookeeper.enforce.auth.schemes=digest")
 	if err := accesstest.Use(t, as("alice", "secret"), PathGet); err != nil {
 		t.Error(err)
@@ -83,6 +85,7 @@ func TestAServerThatRequiresAnotherLogin(t *testing.T) {
 }
 
 func TestAServerThatOffersSASL(t *testing.T) {
+	scale.Long(t)
 	jaas := accesstest.File(t, `Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_alice="secret"; };`)
 	as := requiring(t, requireSASL[0], "-Djava.security.auth.login.config="+jaas)
 	if err := accesstest.Use(t, as("bob", "only for digest"), PathGet); err != nil {

@@ -5,6 +5,8 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
 // wideTable returns 300 linearizable operations with further columns, as rows or as events.
@@ -30,6 +32,7 @@ func wideTable(columns int, asEvents bool) string {
 }
 
 func TestMemoryIsLinearInColumns(t *testing.T) {
+	scale.Long(t)
 	allocated := func(text string) uint64 {
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
