@@ -2,6 +2,7 @@ package inprocess_test
 
 import (
 	"context"
+	"flag"
 	"strings"
 	"sync"
 	"testing"
@@ -50,4 +51,28 @@ func TestNoRecoveryShowsTheDeadlocksOfRunningNodes(t *testing.T) {
 		t.Errorf("expected the last error from before the end of the run")
 	}
 	t.Log(f.Text)
+}
+
+var sharedRegistry sync.Mutex
+
+// register waits for another goroutine while it holds a mutex of the package, as the registry of Prometheus does.
+func register(_ context.Context, n *inprocess.Node) {
+	sharedRegistry.Lock()
+	defer sharedRegistry.Unlock()
+	n.Log.Print("registering")
+	for range 1000 {
+		described := make(chan struct{})
+		go close(described)
+		<-described
+	}
+}
+
+func TestAKillAtTheMomentOfAStartLeavesNoSharedMutexLocked(t *testing.T) {
+	t.Setenv(testreports.Variable, t.TempDir())
+	budget := flag.Lookup("stalemate.time").Value
+	defer budget.Set(budget.String())
+	_ = budget.Set("1s") // which is a time
+	c := primaries("register", true)
+	atStart(register)(t, &c)
+	c.Replay(t, "testdata/kill-in-start.txt")
 }

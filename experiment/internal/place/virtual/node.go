@@ -153,7 +153,12 @@ func (n *node) servingProcess() *process {
 	return n.current
 }
 
+// kill lets a node that is starting finish what takes no time. A start often holds a mutex that all nodes
+// share, such as that of Prometheus' registry, which would stay locked.
 func (n *node) kill() error {
+	if seeded.Active() && n.runningProcess() != nil && n.servingProcess() == nil {
+		seeded.AwaitQuiet()
+	}
 	if p := n.runningProcess(); p != nil {
 		n.crash(p)
 	}
