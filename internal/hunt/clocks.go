@@ -1,8 +1,17 @@
 package hunt
 
-import "github.com/stalemate-io/stalemate/nemesis"
+import (
+	"slices"
+
+	"github.com/stalemate-io/stalemate/nemesis"
+)
 
 func onClock(f nemesis.Fault) bool { return f.Family() == nemesis.Clocks }
+
+// survivedDeposers returns the faults after which an old leader may still believe in its lease.
+func (d *drawer) survivedDeposers() []nemesis.Fault {
+	return d.deposersFor(interruption{restarts: false})
+}
 
 // skewedFailover deposes the leader while some clocks are wrong, which tests its lease. A drift matters if it
 // lasts through the lease, and a jump if it comes after the last renewal. So a fault of a clock may begin before
@@ -12,8 +21,8 @@ func (d *drawer) skewedFailover() []Fault {
 	awaited := cut + d.time(0.1, 0.4)
 	healed := awaited + d.time(0.1, 1)
 	move := []Fault{d.opening()}
-	for range 1 + d.rng.IntN(4) {
-		line := Fault{For: healed, What: d.weighted(wanted(d.possible, onClock)).Name()}
+	for _, skew := range d.skews() {
+		line := Fault{For: healed, What: skew.Name()}
 		switch d.rng.IntN(4) {
 		case 0:
 			line.At = awaited
@@ -23,6 +32,25 @@ func (d *drawer) skewedFailover() []Fault {
 		}
 		move = append(move, line)
 	}
-	deposer := d.weighted(wanted(d.deposers(), d.overlaps))
+	deposer := d.weighted(d.survivedDeposers())
 	return inOrder(append(move, Fault{cut, healed - cut, deposer.Name()}, d.await(awaited, nemesis.FailedOver)))
+}
+
+// skews draws some faults of clocks. Half of the time, the leader's clock is wrong in one way and those of all
+// followers in another. That is the worst case for a lease: it lasts longer for its holder, and less for all others.
+func (d *drawer) skews() (chosen []nemesis.Fault) {
+	all := wanted(d.possible, onClock)
+	atLeader := wanted(all, func(f nemesis.Fault) bool { return f.Target() == nemesis.AtLeader })
+	if len(atLeader) == 0 || d.rng.IntN(2) == 0 {
+		for range 1 + d.rng.IntN(4) {
+			chosen = append(chosen, d.weighted(all))
+		}
+		return chosen
+	}
+	first := pick(d.rng, atLeader)
+	others := wanted(all, func(f nemesis.Fault) bool { return f.Target() == nemesis.AtFollower && kindOf(f) != kindOf(first) })
+	if len(others) > 0 {
+		chosen = slices.Repeat([]nemesis.Fault{pick(d.rng, others)}, d.settings.Shape.Nodes-1)
+	}
+	return append(chosen, first)
 }

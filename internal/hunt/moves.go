@@ -44,11 +44,11 @@ func (d *drawer) kindsOfMoves() []func() []Fault {
 		}
 		kinds = append(kinds, slices.Repeat([]func() []Fault{d.chain}, chains)...)
 	}
-	if d.failsOver() && slices.ContainsFunc(d.possible, onClock) && slices.ContainsFunc(d.deposers(), d.overlaps) {
-		kinds = append(kinds, slices.Repeat([]func() []Fault{d.skewedFailover}, len(kinds)/2)...)
-	}
 	if d.traits.Cheap {
-		return d.withCheapMoves(kinds)
+		kinds = d.withCheapMoves(kinds)
+	}
+	if d.failsOver() && slices.ContainsFunc(d.possible, onClock) && len(d.survivedDeposers()) > 0 { // the user has asked for clocks
+		kinds = append(kinds, slices.Repeat([]func() []Fault{d.skewedFailover}, len(kinds))...)
 	}
 	return kinds
 }
