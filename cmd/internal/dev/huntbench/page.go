@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -47,7 +48,7 @@ func tables(subjects []subject, all results) string {
 		} else if tried < count {
 			sum += fmt.Sprintf(" Not run: %d of %d.", count-tried, count)
 		}
-		fmt.Fprintf(&text, "\n## %s\n\n%s\n\n| subject | result | %s | by seed | symptom | no recovery | faults a minute |\n|---|---|--:|---|---|--:|--:|\n%s",
+		fmt.Fprintf(&text, "\n## %s\n\n%s\n\n| subject | result | %s | by seed | first symptom | no recovery | faults a minute |\n|---|---|--:|---|---|--:|--:|\n%s",
 			g.title, sum, measure, rows.String())
 	}
 	return text.String() + costs(subjects, all) + samePlays(subjects, all)
@@ -109,9 +110,8 @@ func row(s subject, tries []try) string {
 		result = fmt.Sprintf("**found** with %d of %d seeds", found, len(tries))
 		measure = seconds(after)
 	}
-	slices.Sort(symptoms)
 	return fmt.Sprintf("| `%s` | %s | %s | %s | %s | %d | %.0f |\n", s.name, result, measure, strings.Join(seeds, "; "),
-		strings.Join(slices.Compact(symptoms), "; "), noRecovery, perMinute(faults, searched))
+		cmp.Or(symptoms...), noRecovery, perMinute(faults, searched))
 }
 
 // outcome says when a try found something, or how long it searched in vain.
