@@ -30,8 +30,9 @@ func kill(c systems.Cluster, h hit) Disruption {
 	return d.supervised(c, func(back systems.Comeback) bool { return back.KillWipes })
 }
 
-// killGrace is how long a kill goes on after its context has ended.
-const killGrace = 5 * time.Second
+// killGrace is how long a kill goes on after its context has ended. A kill searches all processes for the
+// descendants of its node, which can take many seconds on a busy machine.
+const killGrace = healTime
 
 // killToTheEnd kills a node, even if the run ends meanwhile. A node that is still dying could not be
 // restarted, and the run would fail.
