@@ -18,7 +18,7 @@ import (
 //
 //	var _ systems.Claiming = (*cluster)(nil)
 //
-// The tests in adapters_test.go fail if such a line is missing, or if a description promises
+// The tests in internal/conformance fail if such a line is missing, or if a description promises
 // something for which the system has no ability.
 //
 // Four more interfaces need types from packages that import this one, and are declared there:

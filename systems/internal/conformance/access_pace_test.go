@@ -1,4 +1,4 @@
-package systems_test
+package conformance
 
 import (
 	"testing"

@@ -1,4 +1,4 @@
-package systems_test
+package conformance
 
 import (
 	"fmt"
@@ -123,15 +123,16 @@ func (s *source) addType(pkg string, spec *ast.TypeSpec, isAbility bool) {
 }
 
 func readSource(t *testing.T) *source {
+	const root = "../../../"
 	s := &source{abilities: map[string][]method{}, asserted: map[string][]string{}, embeds: map[string][]string{}, sought: map[string]string{}}
 	for _, dir := range []string{"systems", "places", "toys", "nemesis", "experiment", "workloads", "cmd/stalemate", "internal/hunt", "internal/tree"} {
-		err := filepath.WalkDir("../"+dir, func(file string, _ fs.DirEntry, err error) error {
+		err := filepath.WalkDir(root+dir, func(file string, _ fs.DirEntry, err error) error {
 			if err != nil || !strings.HasSuffix(file, ".go") || strings.HasSuffix(file, "_test.go") {
 				return err
 			}
 			f, err := parser.ParseFile(token.NewFileSet(), file, nil, parser.SkipObjectResolution)
 			if err == nil {
-				s.add(filepath.ToSlash(file)[len("../"):], f)
+				s.add(filepath.ToSlash(file)[len(root):], f)
 			}
 			return err
 		})
