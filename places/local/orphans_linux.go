@@ -22,11 +22,11 @@ func (p *Process) tendOrphans() {
 	p.markDescendants()
 	ticker := time.NewTicker(orphansEvery)
 	defer ticker.Stop()
-	var owned map[int]bool
+	var children map[int]childState
 	for {
 		select {
 		case <-ticker.C:
-			owned = p.reapOrphans(owned)
+			children = p.reapOrphans(children)
 		case <-p.done:
 			return
 		}
@@ -46,29 +46,34 @@ func (p *Process) markDescendants() {
 	}
 }
 
-// reapOrphans reaps the node's orphans that have ended. For each other child of this program, it
-// returns whether it is an orphan of the node. before is the result of the last call.
-func (p *Process) reapOrphans(before map[int]bool) (owned map[int]bool) {
+// childState is what was last seen of a child of this program.
+type childState struct{ isOrphanOfNode, hasEnded bool }
+
+// reapOrphans reaps the node's orphans that have ended, and returns the other children of this program.
+// before is the result of the last call. Whose a child is, is read from /proc when it appears and again
+// when it ends.
+func (p *Process) reapOrphans(before map[int]childState) (others map[int]childState) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.exited {
 		return nil
 	}
-	owned = map[int]bool{}
+	others = map[int]childState{}
 	for _, pid := range possibleOrphans() {
+		child, seen := before[pid]
 		ended := hasEnded(pid)
-		ours, seen := before[pid]
-		if !ours && (!seen || ended) {
-			ours = isOrphanOf(pid, p.Pid(), p.mark)
+		if !child.isOrphanOfNode && (!seen || ended != child.hasEnded) {
+			child.isOrphanOfNode = isOrphanOf(pid, p.Pid(), p.mark)
 		}
-		if !ours || !ended {
-			owned[pid] = ours
+		child.hasEnded = ended
+		if !child.isOrphanOfNode || !ended {
+			others[pid] = child
 			continue
 		}
 		bury(pid)
 		p.outside = slices.DeleteFunc(p.outside, func(other int) bool { return other == pid })
 	}
-	return owned
+	return others
 }
 
 // hasEnded reports whether a child waits to be reaped.
