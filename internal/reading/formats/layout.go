@@ -58,11 +58,19 @@ func (m Mapping) findAll(role string, names []string) (all []string) {
 		return all
 	}
 	timed := role == "time" || role == "call" || role == "return"
+	folded := make([]string, len(names))
+	for i, name := range names {
+		folded[i] = fold(lastPart(name))
+	}
 	for _, usual := range roles[role] {
-		found := only(names, func(name string) bool {
-			rest, ok := strings.CutPrefix(fold(lastPart(name)), usual)
-			return ok && (rest == "" || (timed && lexicon.Units[rest] != 0)) && !m.assigned(name) && !relates(m.Ignore, name, same|within)
-		})
+		var found []string
+		for i, name := range names {
+			rest, ok := strings.CutPrefix(folded[i], usual)
+			fits := ok && (rest == "" || (timed && lexicon.Units[rest] != 0))
+			if fits && !m.assigned(name) && !relates(m.Ignore, name, same|within) {
+				found = append(found, name)
+			}
+		}
 		if i := slices.Index(found, role); i > 0 {
 			found[0], found[i] = found[i], found[0]
 		}
