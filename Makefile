@@ -4,23 +4,19 @@
 
 GO ?= go
 BIN := bin/stalemate
-GOTEST = $(GO) test
-# The tests that make test skipped: one a line, and grouped by what they need.
-SKIPS := bin/skipped.tsv
+GOTESTSUM := bin/gotestsum
+# What go test reported to make test, and the tests that it skipped, each with its reason.
+TEST_EVENTS := bin/test.json
 SKIPPED := bin/skipped.txt
 # Gets the missing software of real servers.
 GET := $(BIN) doctor --get
 
-# Packages whose tests simulate, and others whose tests mostly compute. All other tests mostly
-# wait for real servers.
-SIMULATED := ./toys ./toys/explore ./toys/kraft/... ./toys/push ./toys/sim
-COMPUTED := . ./cmd/stalemate ./cmd/internal/diff ./cmd/internal/notify ./cmd/internal/zkcompare ./experiment/internal/... ./checker ./checker/internal/... ./checker/isolation ./internal/... ./reports/html ./toys/scenarios ./workloads/leadership
 # These have targets of their own. They build the seeded runtime, which compiles the standard library again.
 IN_PROCESS := ./experiment/inprocess
 TOOLS := ./cmd/internal/dev/...
-# The slowest of those that wait start first, so that no processor is idle while they end.
-SLOWEST := ./systems/zookeeper ./experiment ./systems/etcd
-LIVE = $(SLOWEST) $(filter-out $(shell $(GO) list $(SIMULATED) $(COMPUTED) $(IN_PROCESS) $(TOOLS) $(SLOWEST)),$(shell $(GO) list ./...))
+# Tests start in the order of their packages. The slowest come first, so that no processor is idle while they end.
+SLOWEST := ./systems/zookeeper ./cmd/stalemate ./experiment ./systems/etcd ./systems/own
+TESTED = $(SLOWEST) $(filter-out $(shell $(GO) list $(IN_PROCESS) $(TOOLS) $(SLOWEST)),$(shell $(GO) list ./...))
 
 # Platforms on which the program and its tests must compile: those of a release.
 PLATFORMS := linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64 windows/arm64
@@ -56,17 +52,20 @@ compare: build
 	$(GET) java,zookeeper
 	$(BIN) compare --on local
 
-# Random tests try a tenth of their cases, the slowest tests and go vet are left to make test-long, and
-# tests that wait run beside tests that compute. Tests of Redis and NATS are skipped on distributions
-# without them.
+# Random tests try a tenth of their cases, and the slowest tests and go vet are left to make test-long. Many
+# tests wait for servers, so more of them run at once than there are processors. Tests of Redis and NATS are
+# skipped on distributions without them.
 test test-in-process test-tools: export STALEMATE_SCALE ?= 10
-test: servers
-	$(GO) build -o bin/gotest ./cmd/internal/dev/gotest
-	@rm -f $(SKIPS)
-	@$(MAKE) --no-print-directory -j 3 computed live simulated GOTEST="bin/gotest $(SKIPS) $(GO) test -vet=off -skip ^TestBrowser"; \
-	status=$$?; bin/gotest $(SKIPS) >$(SKIPPED); \
-	echo "Skipped $$(grep -c . $(SKIPS)) tests, those in a browser, of package inprocess and of the tools, most random cases, go vet, the examples and other platforms: make test-long runs them, except what needs more (see $(SKIPPED))."; \
+test: servers $(GOTESTSUM)
+	@$(GOTESTSUM) --format standard-quiet --hide-summary skipped --jsonfile $(TEST_EVENTS) --raw-command -- \
+	  $(GO) test -json -vet=off -skip ^TestBrowser -p 6 -parallel 8 -timeout 20m $(TESTED); \
+	status=$$?; \
+	$(GOTESTSUM) --format none --hide-summary failed,errors --raw-command -- cat $(TEST_EVENTS) >$(SKIPPED); \
+	echo "$(SKIPPED) says why each test was skipped. make test-long runs most of them, and the tests in a browser, of package inprocess and of the tools, all random cases, go vet, the examples and other platforms."; \
 	exit $$status
+
+$(GOTESTSUM):
+	GOBIN=$(CURDIR)/bin CGO_ENABLED=0 $(GO) install gotest.tools/gotestsum@v1.13.0
 
 # All that make test leaves out for its time.
 .PHONY: test-long
@@ -90,28 +89,20 @@ servers: build
 test-tools:
 	$(GO) test -vet=off -timeout 40m $(TOOLS)
 
-.PHONY: live
-live:
-	$(GOTEST) -p 3 -timeout 20m $(LIVE)
-
-.PHONY: computed
-computed:
-	$(GOTEST) -p 3 -parallel 8 -timeout 20m $(COMPUTED)
-
-.PHONY: simulated
-simulated:
-	$(GOTEST) -short -timeout 20m $(SIMULATED)
-
 # The examples whose tools are installed. They mostly wait.
 .PHONY: examples
 examples: build
 	scripts/test-examples
 
-# All tests with the race detector, which needs a C compiler. Tests that compute are shortened.
+# All tests with the race detector, which needs a C compiler. The tests of these packages mostly compute, and
+# are shortened. All others mostly wait for real servers.
+COMPUTED := . ./cmd/stalemate ./cmd/internal/diff ./cmd/internal/notify ./cmd/internal/zkcompare ./experiment/internal/... \
+  ./checker ./checker/internal/... ./checker/isolation ./internal/... ./reports/html ./workloads/leadership \
+  ./toys ./toys/explore ./toys/kraft/... ./toys/push ./toys/scenarios ./toys/sim $(IN_PROCESS) $(TOOLS)
 .PHONY: race
 race: build
-	$(GO) test -race -timeout 20m $(LIVE)
-	STALEMATE_SCALE=5 $(GO) test -race -short -timeout 30m $(COMPUTED) $(IN_PROCESS) $(TOOLS) $(SIMULATED)
+	$(GO) test -race -timeout 20m $(filter-out $(shell $(GO) list $(COMPUTED)),$(shell $(GO) list ./...))
+	STALEMATE_SCALE=5 $(GO) test -race -short -timeout 30m $(COMPUTED)
 
 # Checks that the program and all tests compile on all other platforms.
 .PHONY: platforms
@@ -151,9 +142,8 @@ test-docker: build
 # its own, for which it needs root or sudo, and installs Docker and Compose if they are missing.
 .PHONY: test-containers
 test-containers: export CGO_ENABLED = 0
-test-containers: build
+test-containers: build $(GOTESTSUM)
 	$(GET) java,zookeeper,etcd
-	$(GO) build -o bin/gotest ./cmd/internal/dev/gotest
 	GO=$(GO) scripts/test-containers
 
 # The Compose files of ../shared/corpus/compose and containers-6, on imitations of their images and an

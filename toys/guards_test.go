@@ -3,13 +3,15 @@ package toys
 import (
 	"context"
 	"testing"
+
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
 // TestClientsSeeTheEffectOfGuards tries only a few seeds. "stalemate lab guards" tries
 // more.
 func TestClientsSeeTheEffectOfGuards(t *testing.T) {
 	guarded := 5
-	if testing.Short() {
+	if !scale.Full(t) {
 		guarded = 1
 	}
 	for _, e := range VisibleGuards() {

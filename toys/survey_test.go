@@ -9,6 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/toys/processes"
 )
@@ -26,7 +27,7 @@ func survey(seeds, workers int) Survey {
 func TestPromises(t *testing.T) {
 	seeds := 4 // which simulate an hour
 	families := []string{"storm", "write-then-crash", "lost-push", "reordered-push", "zombie-controller"}
-	if testing.Short() {
+	if !scale.Full(t) {
 		seeds, families = 1, []string{"reordered-push"} // divergent with every seed
 	}
 	r, err := survey(seeds, 0).Run(context.Background())

@@ -12,6 +12,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/toys"
 )
 
@@ -19,7 +20,7 @@ import (
 // byte for byte.
 func TestPlansRepeatRandomRuns(t *testing.T) {
 	seeds := uint64(6)
-	if testing.Short() {
+	if !scale.Full(t) {
 		seeds = 2
 	}
 	for _, s := range []*Search{

@@ -22,7 +22,7 @@ func seeds(t testing.TB, few int) int {
 		}
 		return n
 	}
-	if testing.Short() {
+	if !scale.Full(t) {
 		return max(1, few/4)
 	}
 	return few

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/systems/protocol"
 	"github.com/stalemate-io/stalemate/toys/kraft"
 	"github.com/stalemate-io/stalemate/toys/node"
@@ -105,7 +106,7 @@ func defaultCluster(t testing.TB, system string, config sim.Config) *sim.World {
 // and compares the files with their histories.
 func TestSystemsAreDeterministic(t *testing.T) {
 	seeds := uint64(200)
-	if testing.Short() {
+	if !scale.Full(t) {
 		seeds = 10
 	}
 	for _, system := range []string{"push", "kraft"} {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/toys/node"
 )
 
@@ -104,7 +105,7 @@ func TestSameSeedSameHistory(t *testing.T) {
 		return text(w.History())
 	}
 	seeds := uint64(200)
-	if testing.Short() {
+	if !scale.Full(t) {
 		seeds = 20
 	}
 	for seed := range seeds {
