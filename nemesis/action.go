@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"math/rand/v2"
-	"strings"
 	"sync"
 
 	"github.com/stalemate-io/stalemate/histories"
@@ -103,15 +102,6 @@ func (a action) at(targets []target) (faults []Fault) {
 		faults = append(faults, f)
 	}
 	return faults
-}
-
-// listed returns "a, b and c".
-func listed(nodes []string) string {
-	last := len(nodes) - 1
-	if last == 0 {
-		return nodes[0]
-	}
-	return strings.Join(nodes[:last], ", ") + " and " + nodes[last]
 }
 
 // each calls do for all nodes at once.

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stalemate-io/stalemate/internal/english"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -58,7 +59,7 @@ func (a aim) keyLeader(ctx context.Context) (node, who string, err error) {
 		return "", "", errNoTarget
 	}
 	node = chosen[0]
-	led := listed(keysOf[node])
+	led := english.List(keysOf[node])
 	if n := len(keysOf[node]); n > shownKeys {
 		led = fmt.Sprint(n, " keys")
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/english"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -93,7 +94,7 @@ func rollingUpgrade() Fault {
 		done := 0
 		return Disruption{
 			Targets: nodes,
-			What:    hit{nodes: nodes, who: listed(nodes)}.is("restarted in turn, in the other version"),
+			What:    hit{nodes: nodes, who: english.List(nodes)}.is("restarted in turn, in the other version"),
 			Begin: func(ctx context.Context) error {
 				for ; done < len(nodes) && (done == 0 || sleepUntil(ctx, time.Now().Add(mixedTime))); done++ {
 					if err := upgradeAtOnce(ctx, c, nodes[done]); err != nil {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/english"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -193,7 +194,7 @@ func (p *player) end(ctx context.Context, f *injected) (heal func()) {
 		p.Played(f.step)
 	}
 	if f.restarts != nil && len(f.restarts()) > 0 {
-		f.What = hit{nodes: f.restarts(), who: listed(f.restarts())}.is("being restarted")
+		f.What = hit{nodes: f.restarts(), who: english.List(f.restarts())}.is("being restarted")
 		p.watch()
 	}
 	return func() {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/english"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -70,7 +71,7 @@ type RestartError struct {
 }
 
 func (e *RestartError) Error() string {
-	return listed(e.Nodes) + " did not restart: " + e.Err.Error()
+	return english.List(e.Nodes) + " did not restart: " + e.Err.Error()
 }
 
 func (e *RestartError) Unwrap() []error { return []error{e.Err, ErrLeftBroken} }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/english"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -153,7 +154,7 @@ func (t target) nodes(ctx context.Context, c systems.Cluster, a aim) (nodes []st
 	if nodes = without(t.choose(a, all, leads), a.spared...); len(nodes) == 0 {
 		return nil, "", errNoTarget
 	}
-	return nodes, t.title + listed(nodes), nil
+	return nodes, t.title + english.List(nodes), nil
 }
 
 // needs adds the target's requirements to those of an action.

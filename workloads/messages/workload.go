@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/sleep"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/workloads"
 )
@@ -128,7 +129,7 @@ func (w *Workload) Settle(ctx context.Context) error {
 			if err == nil {
 				break
 			}
-			if pause(ctx) != nil {
+			if !sleep.For(ctx, systems.PollFor) {
 				return fmt.Errorf("log %d still took no message after %v: %w", log, w.options.Settle, err)
 			}
 		}
@@ -169,16 +170,6 @@ func (w *Workload) sendLast(ctx context.Context, log int) error {
 	return nil
 }
 
-// pause waits before a retry, and fails when ctx is done.
-func pause(ctx context.Context) error {
-	select {
-	case <-time.After(systems.PollFor):
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-}
-
 // patience is the longest that a reader waits for a last message before another one is
 // sent.
 const patience = 3 * time.Second
@@ -200,7 +191,7 @@ func (w *Workload) readUp(ctx context.Context, sender *workloads.Sender, reader 
 		}
 		if !reader.told {
 			if sender.Send(ctx, reader.first(), workloads.Final).Type != histories.OK {
-				_ = pause(ctx)
+				sleep.For(ctx, systems.PollFor)
 			}
 			continue
 		}

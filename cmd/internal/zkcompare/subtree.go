@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/stalemate-io/stalemate/internal/fourletter"
+	"github.com/stalemate-io/stalemate/internal/sleep"
 )
 
 const (
@@ -284,7 +285,7 @@ func (w *walker) catchUp(ctx context.Context) error {
 func retry(ctx context.Context, try func() error) error {
 	err := try()
 	for pause := 5 * time.Millisecond; err != nil; pause = min(2*pause, 500*time.Millisecond) {
-		if !sleep(ctx, pause) {
+		if !sleep.For(ctx, pause) {
 			return err
 		}
 		if next := try(); next == nil || ctx.Err() == nil {
@@ -292,18 +293,6 @@ func retry(ctx context.Context, try func() error) error {
 		}
 	}
 	return nil
-}
-
-// sleep reports whether ctx lasted for a duration.
-func sleep(ctx context.Context, d time.Duration) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-ctx.Done():
-		return false
-	case <-timer.C:
-		return true
-	}
 }
 
 // readAll reads some paths on all servers, within the rate.
@@ -316,7 +305,7 @@ func (w *walker) readAll(ctx context.Context, paths []string) ([]reading, error)
 		if earliest := time.Now().Add(-10 * time.Millisecond); w.next.Before(earliest) {
 			w.next = earliest
 		}
-		if !sleep(failed, time.Until(w.next)) || failed.Err() != nil {
+		if !sleep.For(failed, time.Until(w.next)) || failed.Err() != nil {
 			break
 		}
 		w.next = w.next.Add(w.pause)

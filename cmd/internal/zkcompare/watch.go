@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/prometheus"
+	"github.com/stalemate-io/stalemate/internal/sleep"
 	"github.com/stalemate-io/stalemate/workloads/canary"
 )
 
@@ -59,13 +60,13 @@ func (w *Watch) Run(ctx context.Context, stop <-chan struct{}) {
 	ctx, cancel := context.WithCancel(ctx)
 	var wg sync.WaitGroup
 	wg.Go(func() {
-		for w.compareSummaries(ctx); sleep(ctx, round); {
+		for w.compareSummaries(ctx); sleep.For(ctx, round); {
 			w.compareSummaries(ctx)
 		}
 	})
 	if w.subtree != "" {
 		wg.Go(func() {
-			for w.compareSubtree(ctx); sleep(ctx, betweenWalks); {
+			for w.compareSubtree(ctx); sleep.For(ctx, betweenWalks); {
 				w.compareSubtree(ctx)
 			}
 		})

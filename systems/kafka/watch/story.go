@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/stalemate-io/stalemate/internal/english"
 )
 
 // Story follows a watch from state to state: it reports what changed, and how the watch ended.
@@ -57,7 +59,7 @@ func (s *Story) Next(now *State) (lines []string) {
 		}
 	}
 	if n := now.Restored - before.Restored; n > 0 {
-		lines = append(lines, fmt.Sprintf("all brokers went back to old leaders at once, on %s: was the metadata restored from a backup? They are judged anew from here on", count(n, "partition")))
+		lines = append(lines, fmt.Sprintf("all brokers went back to old leaders at once, on %s: was the metadata restored from a backup? They are judged anew from here on", english.Count(n, "partition")))
 	}
 	if h := now.Headline(); len(now.Findings) == 0 && h != before.Headline() || before.Brokers == nil {
 		lines = append(lines, h)

@@ -3,8 +3,9 @@ package watch
 import (
 	"encoding/json"
 	"fmt"
-	"strings"
 	"time"
+
+	"github.com/stalemate-io/stalemate/internal/english"
 )
 
 // Headline says in one line whether the brokers agree.
@@ -35,12 +36,12 @@ func (s *State) silent() string {
 	case 1:
 		return "broker " + ids[0] + " does not answer"
 	}
-	return "brokers " + strings.Join(ids[:len(ids)-1], ", ") + " and " + ids[len(ids)-1] + " do not answer"
+	return "brokers " + english.List(ids) + " do not answer"
 }
 
 // String says in a sentence what is wrong, and for how long.
 func (f Finding) String() string {
-	on, lasts := count(f.Count, "partition"), seconds(f.For)
+	on, lasts := english.Count(f.Count, "partition"), seconds(f.For)
 	switch f.Kind {
 	case TwoLeaders:
 		return fmt.Sprintf("brokers have named two leaders for one epoch for %s on %s", lasts, on)
@@ -53,9 +54,9 @@ func (f Finding) String() string {
 	case BehindInLog:
 		return fmt.Sprintf("broker %d has been behind in the metadata log for %s", f.Broker, lasts)
 	case GhostTopic:
-		return fmt.Sprintf("broker %d has listed %s for %s that others do not have, or have differently", f.Broker, count(f.Count, "topic"), lasts)
+		return fmt.Sprintf("broker %d has listed %s for %s that others do not have, or have differently", f.Broker, english.Count(f.Count, "topic"), lasts)
 	case MissingTopic:
-		return fmt.Sprintf("broker %d has lacked %s for %s that others have", f.Broker, count(f.Count, "topic"), lasts)
+		return fmt.Sprintf("broker %d has lacked %s for %s that others have", f.Broker, english.Count(f.Count, "topic"), lasts)
 	}
 	return fmt.Sprintf("brokers have named different leaders for %s on %s", lasts, on)
 }
@@ -87,7 +88,7 @@ func (f Finding) Proof() string {
 	case BehindInLog:
 		return ""
 	case GhostTopic:
-		return fmt.Sprintf("%s, with %s", f.Topic, count(int(f.Partition), "partition"))
+		return fmt.Sprintf("%s, with %s", f.Topic, english.Count(int(f.Partition), "partition"))
 	case MissingTopic:
 		return f.Topic
 	case TwoLeaders, Differ:
@@ -97,7 +98,7 @@ func (f Finding) Proof() string {
 	}
 	text := where + fmt.Sprintf("it names %s; the leader is %s", f.Said, f.Known)
 	if f.Astray > 0 {
-		return text + fmt.Sprintf("; clients are sent to the wrong broker for %s", count(f.Astray, "partition"))
+		return text + fmt.Sprintf("; clients are sent to the wrong broker for %s", english.Count(f.Astray, "partition"))
 	}
 	return text + "; clients still find the right brokers"
 }
@@ -129,13 +130,6 @@ func (p Partition) String() string {
 		return fmt.Sprintf("nobody (epoch %d)", p.Epoch)
 	}
 	return fmt.Sprintf("broker %d (epoch %d)", p.Leader, p.Epoch)
-}
-
-func count(n int, what string) string {
-	if n != 1 {
-		what += "s"
-	}
-	return fmt.Sprint(n, " ", what)
 }
 
 func seconds(d time.Duration) string { return d.Round(time.Second).String() }
