@@ -22,6 +22,9 @@ const Version = 2
 // committed. The history is then made from both.
 const ClientsFile = "clients.jsonl"
 
+// ServerLog has what a node printed. It is in the node's own folder.
+const ServerLog = "server.log"
+
 // ParseInfo parses run.json into info. version points to its field for the version.
 func ParseInfo[Info any](text []byte, info *Info, version *int) error {
 	if err := json.Unmarshal(text, info); err != nil {

@@ -15,6 +15,7 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/stalemate-io/stalemate/internal/crash"
+	"github.com/stalemate-io/stalemate/internal/runfolder"
 	"github.com/stalemate-io/stalemate/places/internal/fleet"
 	"github.com/stalemate-io/stalemate/places/local"
 	"github.com/stalemate-io/stalemate/systems"
@@ -280,7 +281,7 @@ func (a *Adopted) isFinishedJob(name string, now container.InspectResponse) bool
 }
 
 // Log returns the file that has what a container prints during the run.
-func (a *Adopted) Log(node string) string { return filepath.Join(a.dir, node, "server.log") }
+func (a *Adopted) Log(node string) string { return filepath.Join(a.dir, node, runfolder.ServerLog) }
 
 // followOutputs begins to copy what the members have printed since Adopt was called. The engine's
 // clock may be another than ours, as in a virtual machine.

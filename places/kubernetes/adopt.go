@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/runfolder"
 	"github.com/stalemate-io/stalemate/places/internal/fleet"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -250,7 +251,7 @@ func (a *Adopted) Links() systems.Links {
 }
 
 // Log returns the file that has what a server prints during the run.
-func (a *Adopted) Log(node string) string { return filepath.Join(a.dir, node, "server.log") }
+func (a *Adopted) Log(node string) string { return filepath.Join(a.dir, node, runfolder.ServerLog) }
 
 // Warnings implements systems.Warner.
 func (a *Adopted) Warnings() []string {

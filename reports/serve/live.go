@@ -11,13 +11,9 @@ import (
 	"path"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/runfolder"
 	"github.com/stalemate-io/stalemate/runs"
 )
-
-// clientsFile is what the clients of a run with real nodes have seen so far; when the
-// run is over, its history.jsonl is created from this and from what the nodes
-// committed.
-const clientsFile = "clients.jsonl"
 
 // heartbeat is how often a live view gets an update if the history does not grow.
 const heartbeat = time.Second
@@ -154,7 +150,7 @@ func (f *follower) lines(text []byte) {
 // choose opens the history or, until there is one, what the clients have seen. A file
 // that replaces the other is counted from its start.
 func (f *follower) choose() error {
-	for _, name := range []string{runs.HistoryFile, clientsFile} {
+	for _, name := range []string{runs.HistoryFile, runfolder.ClientsFile} {
 		if name == f.name {
 			return nil
 		}

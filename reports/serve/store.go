@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/runfolder"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/runs"
 )
@@ -159,7 +160,7 @@ const quietAfter = 30 * time.Second
 
 // busy reports whether anything in a run's folder was written a moment ago.
 func (s *store) busy(id string) bool {
-	for _, file := range []string{runs.HistoryFile, clientsFile, runs.InfoFile} {
+	for _, file := range []string{runs.HistoryFile, runfolder.ClientsFile, runs.InfoFile} {
 		if info, err := s.root.Stat(path.Join(id, file)); err == nil && time.Since(info.ModTime()) < quietAfter {
 			return true
 		}

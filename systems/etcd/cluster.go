@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/runfolder"
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/internal/launch"
@@ -44,7 +45,7 @@ func connect(ctx context.Context, addresses []string, access *systems.Credential
 }
 
 func (s *System) launch(ctx context.Context, p systems.Place, dir string) (c *cluster, err error) {
-	layout := places.Layout{Dir: dir, Names: launch.Names("e", s.members), Ports: []int{2379, 2380}, Log: "server.log", OneAddress: true}
+	layout := places.Layout{Dir: dir, Names: launch.Names("e", s.members), Ports: []int{2379, 2380}, Log: runfolder.ServerLog, OneAddress: true}
 	var peers map[string]string
 	err = places.Launch(ctx, p, s.program, layout, func(g *places.Group, command places.Command) (err error) {
 		if peers, err = g.Addresses(peerPort); err != nil {

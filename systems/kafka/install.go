@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/runfolder"
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/places/links"
 	"github.com/stalemate-io/stalemate/systems/protocol"
@@ -39,7 +40,7 @@ func (c *Cluster) launchStore(ctx context.Context) (err error) {
 // install gives every node its addresses and its folder.
 func (c *Cluster) install(ctx context.Context) (err error) {
 	layout := places.Layout{
-		Dir: c.options.Dir, Ports: []int{9092, 9093}, Log: "server.log", Others: c.Dependencies(), OneAddress: true,
+		Dir: c.options.Dir, Ports: []int{9092, 9093}, Log: runfolder.ServerLog, Others: c.Dependencies(), OneAddress: true,
 	}
 	for _, id := range c.ids {
 		layout.Names = append(layout.Names, string(id))

@@ -17,6 +17,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/inert"
+	"github.com/stalemate-io/stalemate/internal/runfolder"
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/internal/launch"
@@ -43,7 +44,7 @@ const (
 )
 
 func (s *System) launch(ctx context.Context, p systems.Place, dir string) (c *cluster, err error) {
-	layout := places.Layout{Dir: dir, Names: launch.Names("n", s.servers), Ports: []int{4222, 6222}, Log: "server.log", OneAddress: true}
+	layout := places.Layout{Dir: dir, Names: launch.Names("n", s.servers), Ports: []int{4222, 6222}, Log: runfolder.ServerLog, OneAddress: true}
 	err = places.Launch(ctx, p, s.program, layout, func(g *places.Group, command places.Command) error {
 		return s.install(ctx, g, command)
 	}, func(servers *places.Servers) error {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/internal/crash"
 	"github.com/stalemate-io/stalemate/internal/reading/serverlog"
+	"github.com/stalemate-io/stalemate/internal/runfolder"
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/places/links"
 	"github.com/stalemate-io/stalemate/places/local"
@@ -44,7 +45,7 @@ func (c *cluster) startProcesses(ctx context.Context) error {
 // layOut gives the nodes their addresses.
 func (c *cluster) layOut(ctx context.Context) (err error) {
 	l := places.Layout{
-		Dir: c.dir, Names: c.names(), Ports: c.portNumbers(), PortNames: c.ports, Log: "server.log", OneAddress: local.TellsDiallers, WatchDials: true,
+		Dir: c.dir, Names: c.names(), Ports: c.portNumbers(), PortNames: c.ports, Log: runfolder.ServerLog, OneAddress: local.TellsDiallers, WatchDials: true,
 	}
 	if !c.ownAddresses() {
 		c.Group, err = places.Here().Group(ctx, l)

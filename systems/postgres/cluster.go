@@ -13,6 +13,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/runfolder"
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/places/links"
 	"github.com/stalemate-io/stalemate/places/local"
@@ -133,7 +134,7 @@ func (c *Cluster) launch(ctx context.Context) (err error) {
 	for i := range 1 + c.options.Standbys {
 		names = append(names, "p"+strconv.Itoa(i+1))
 	}
-	if c.Group, err = c.place.Group(ctx, places.Layout{Dir: c.options.Dir, Names: names, Ports: []int{5432}, Log: "server.log"}); err != nil {
+	if c.Group, err = c.place.Group(ctx, places.Layout{Dir: c.options.Dir, Names: names, Ports: []int{5432}, Log: runfolder.ServerLog}); err != nil {
 		return err
 	}
 	if err := c.install(ctx, names); err != nil {

@@ -11,6 +11,7 @@ import (
 	"github.com/gomodule/redigo/redis"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/runfolder"
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/internal/launch"
@@ -29,7 +30,7 @@ type cluster struct {
 
 func (s *System) launch(ctx context.Context, p systems.Place, dir string) (c *cluster, err error) {
 	servers, watchers := launch.Names("r", 1+s.replicas), launch.Names("s", sentinels)
-	layout := places.Layout{Dir: dir, Names: slices.Concat(servers, watchers), Ports: []int{6379}, Log: "server.log", OneAddress: true}
+	layout := places.Layout{Dir: dir, Names: slices.Concat(servers, watchers), Ports: []int{6379}, Log: runfolder.ServerLog, OneAddress: true}
 	err = places.Launch(ctx, p, s.program, layout, func(g *places.Group, command places.Command) error {
 		c = &cluster{watchers: watchers, directory: &directory{names: servers, address: g.ClientAddr, wait: s.wait, announced: map[string]string{}}}
 		return s.install(ctx, g, c, command)

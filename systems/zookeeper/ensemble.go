@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/runfolder"
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/places/links"
 	"github.com/stalemate-io/stalemate/places/local"
@@ -107,7 +108,7 @@ func (e *Ensemble) launch(ctx context.Context) (err error) {
 	for id := 1; id <= e.options.Servers; id++ {
 		names = append(names, "zk"+strconv.Itoa(id))
 	}
-	e.Group, err = e.place.Group(ctx, places.Layout{Dir: e.options.Dir, Names: names, Ports: []int{2181, 2888, 3888}, Log: "server.log"})
+	e.Group, err = e.place.Group(ctx, places.Layout{Dir: e.options.Dir, Names: names, Ports: []int{2181, 2888, 3888}, Log: runfolder.ServerLog})
 	if err != nil {
 		return err
 	}

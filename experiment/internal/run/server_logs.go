@@ -8,6 +8,7 @@ import (
 	"regexp"
 
 	"github.com/stalemate-io/stalemate/experiment/internal/folder"
+	"github.com/stalemate-io/stalemate/internal/runfolder"
 	"github.com/stalemate-io/stalemate/places/local"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -21,7 +22,7 @@ func (r *recording) logOf(node string) string {
 	if r.cluster.Can.LogFile != nil {
 		return r.cluster.Can.LogFile(node)
 	}
-	return filepath.Join(r.run.Path(folder.NodesDir), node, "server.log")
+	return filepath.Join(r.run.Path(folder.NodesDir), node, runfolder.ServerLog)
 }
 
 // readServerLogs adds to run.json what the nodes did, also the crashes that the run's error tells

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/runfolder"
 	"github.com/stalemate-io/stalemate/systems/clock"
 )
 
@@ -132,7 +133,7 @@ func (f *Follower) Close() error {
 }
 
 // outputs are the files in a node's folder that have what it prints, and what the user's clients of it print.
-var outputs = []struct{ file, suffix string }{{"server.log", ""}, {"node.log", ""}, {"clients.log", "/clients"}}
+var outputs = []struct{ file, suffix string }{{runfolder.ServerLog, ""}, {"node.log", ""}, {"clients.log", "/clients"}}
 
 // DataSuffix ends the name of a folder beside that of a node, in which the node keeps its data.
 const DataSuffix = ".data"

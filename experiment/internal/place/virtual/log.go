@@ -11,6 +11,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/experiment/internal/place"
 	"github.com/stalemate-io/stalemate/experiment/internal/seeded"
+	"github.com/stalemate-io/stalemate/internal/runfolder"
 )
 
 // logFile takes what a node prints, over all its starts.
@@ -34,7 +35,7 @@ func createLog(node string, needs place.Needs) (*logFile, error) {
 }
 
 // LogPath returns the file of a node's log, in the folder of all nodes.
-func LogPath(dir, node string) string { return filepath.Join(dir, node, "server.log") }
+func LogPath(dir, node string) string { return filepath.Join(dir, node, runfolder.ServerLog) }
 
 // print writes at once, since a panic may end the process at any time.
 func (l *logFile) print(line string) {
