@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/lexicon"
 )
 
 // tick is how often a Watch looks for what changes with time alone.
@@ -121,14 +122,11 @@ func (w *Watch) noteFaultEvent(e histories.Event, now time.Time) {
 			inForce[f.Name] = true
 		}
 	}
-	for _, f := range spans { // or a long row of overlapping faults would be read again and again
-		if !inForce[f.Name] {
-			w.faults = slices.DeleteFunc(w.faults, func(e histories.Event) bool { return e.F == "start-"+f.Name || e.F == "stop-"+f.Name })
-		}
-	}
-	if len(inForce) == 0 {
-		w.faults = nil
-	}
+	// Only the events of these faults are kept, or a long row of overlapping faults would be read again and again.
+	w.faults = slices.DeleteFunc(w.faults, func(e histories.Event) bool {
+		name, _ := lexicon.FaultMoment(e.F)
+		return !inForce[name]
+	})
 	w.alert = now.Add(w.timeout)
 	for _, s := range w.scopes {
 		s.faultsChanged(before, now)
