@@ -1,10 +1,8 @@
 package inprocess
 
 import (
-	"bytes"
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -16,6 +14,7 @@ import (
 
 	"github.com/stalemate-io/stalemate"
 	"github.com/stalemate-io/stalemate/experiment/internal/bubble"
+	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/english"
 	"github.com/stalemate-io/stalemate/internal/hunt"
 	"github.com/stalemate-io/stalemate/internal/runfolder"
@@ -56,21 +55,21 @@ func describeFinding(ctx context.Context, s *hunt.State, f *hunt.Finding, replay
 // lastErrors returns the last error that a client got from each node of a run. It often says why nothing succeeds.
 // The end of the run cancels all open operations, so their errors do not count.
 func lastErrors(dir string) (text string) {
-	type failure struct {
-		Node, Error string
-		Time        time.Duration
+	history, err := os.Open(filepath.Join(dir, runs.HistoryFile))
+	if err != nil {
+		return "" // checkAndReport tells what is wrong with the history
 	}
-	var failures []failure
-	history, _ := os.ReadFile(filepath.Join(dir, runs.HistoryFile)) // checkAndReport tells if it is missing
-	for line := range bytes.Lines(history) {
-		var f failure
-		if json.Unmarshal(line, &f) == nil && f.Node != "" && f.Error != "" {
-			failures = append(failures, f)
+	defer history.Close()
+	var failures []histories.Event
+	_, _ = histories.ReadEvents(history, histories.ReadOptions{}, func(e *histories.Event) error {
+		if e.Node != "" && e.Error != "" {
+			failures = append(failures, *e)
 		}
-	}
+		return nil
+	})
 	last := map[string]string{}
 	for _, f := range failures {
-		if f.Time < failures[len(failures)-1].Time-time.Millisecond {
+		if f.Time < failures[len(failures)-1].Time-int64(time.Millisecond) {
 			last[f.Node] = f.Error
 		}
 	}
