@@ -98,60 +98,75 @@ It only reads, and needs permission to describe topics. It supports Kafka 2.1 to
 // onceAtLeast is the number of rounds that --once needs for an answer.
 const onceAtLeast = 3
 
-func (f *watchFlags) watch(c *cobra.Command) error {
-	var evidence *experiment.KafkaEvidence
+// kafkaWatcher takes a step after each round of requests to the brokers.
+type kafkaWatcher struct {
+	flags    *watchFlags
+	brokers  *kafka.Watcher
+	evidence *experiment.KafkaEvidence
+	story    watch.Story
+	alarms   watch.Alarms
+	rounds   int
+	last     *watch.State
+}
+
+func (f *watchFlags) watch(c *cobra.Command) (err error) {
+	w := &kafkaWatcher{flags: f, alarms: watch.Alarms{PageAfter: f.options.PageAfter}}
 	if f.store != "" {
-		f.options.Heard = func(r watch.Round) { evidence.Heard(r) }
+		f.options.Heard = func(r watch.Round) { w.evidence.Heard(r) }
 	}
-	w, err := f.open(c)
-	if err != nil {
+	if w.brokers, err = f.open(c); err != nil {
 		return err
 	}
-	evidence = experiment.NewKafkaEvidence(f.store, w, f.options.PageAfter)
-	defer func() { _ = w.Close() }()
-	var last *watch.State
-	story, alarms, rounds := watch.Story{}, watch.Alarms{PageAfter: f.options.PageAfter}, 0
-	err = f.follow(c, func(ctx context.Context, next func(step) bool) {
-		w.Run(ctx, func(s *watch.State) bool {
-			last = s
-			rounds++
-			now := step{
-				lines: story.Next(s), ready: rounds >= onceAtLeast && !s.Pending,
-				screen:  func(lasted time.Duration) string { return screen(w, s, lasted) },
-				metrics: func(to io.Writer) error { return s.WriteMetrics(to, w.Cluster, w.Began.Add(s.At)) },
-			}
-			changed := alarms.Next(s)
-			var folders map[string]string
-			if f.store != "" {
-				var err error
-				if folders, err = evidence.Next(ctx, s, changed); err != nil {
-					now.lines = append(now.lines, "--store failed: "+err.Error())
-				}
-			}
-			for _, a := range changed {
-				now.tell(noticeOf(w.Cluster, a), folders)
-			}
-			return next(now)
-		})
-	})
-	if failed := evidence.Close(context.WithoutCancel(c.Context())); failed != nil {
+	w.evidence = experiment.NewKafkaEvidence(f.store, w.brokers, f.options.PageAfter)
+	return f.watchWith(c, w)
+}
+
+func (w *kafkaWatcher) run(ctx context.Context, next func(step) bool) {
+	w.brokers.Run(ctx, func(s *watch.State) bool { return next(w.step(ctx, s)) })
+}
+
+func (w *kafkaWatcher) step(ctx context.Context, s *watch.State) step {
+	w.last = s
+	w.rounds++
+	now := step{
+		lines: w.story.Next(s), ready: w.rounds >= onceAtLeast && !s.Pending,
+		screen:  func(lasted time.Duration) string { return screen(w.brokers, s, lasted) },
+		metrics: func(to io.Writer) error { return s.WriteMetrics(to, w.brokers.Cluster, w.brokers.Began.Add(s.At)) },
+	}
+	changed := w.alarms.Next(s)
+	var folders map[string]string
+	if w.flags.store != "" {
+		var err error
+		if folders, err = w.evidence.Next(ctx, s, changed); err != nil {
+			now.lines = append(now.lines, "--store failed: "+err.Error())
+		}
+	}
+	for _, a := range changed {
+		now.tell(noticeOf(w.brokers.Cluster, a), folders)
+	}
+	return now
+}
+
+func (w *kafkaWatcher) close(c *cobra.Command) {
+	if failed := w.evidence.Close(context.WithoutCancel(c.Context())); failed != nil {
 		fmt.Fprintln(c.ErrOrStderr(), "--store failed:", failed)
 	}
-	if err != nil || !f.ends() {
-		return err
-	}
+	_ = w.brokers.Close()
+}
+
+func (w *kafkaWatcher) verdict() watchVerdict {
 	v := watchVerdict{
-		holds:      []string{fmt.Sprintf("%d brokers agree on who leads; partitions: %d", len(last.Brokers), last.Partitions)},
+		holds:      []string{fmt.Sprintf("%d brokers agree on who leads; partitions: %d", len(w.last.Brokers), w.last.Partitions)},
 		notChecked: []string{"the records in the partitions, and topics that this user may not describe"},
 	}
-	if f.topics != "" {
-		v.notChecked = append(v.notChecked, "topics that do not match "+f.topics)
+	if w.flags.topics != "" {
+		v.notChecked = append(v.notChecked, "topics that do not match "+w.flags.topics)
 	}
-	v.wrong, v.open = story.Verdict()
-	if f.once {
-		v.wrong, v.open = last.Verdict()
+	v.wrong, v.open = w.story.Verdict()
+	if w.flags.once {
+		v.wrong, v.open = w.last.Verdict()
 	}
-	return v.conclude(c)
+	return v
 }
 
 // noticeOf returns what a user's command is told about an alarm.

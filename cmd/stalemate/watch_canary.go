@@ -112,10 +112,18 @@ func (keyProbe) NotChecked() []string {
 	return []string{"stale reads of keys other than the watch's own"}
 }
 
+// storeWatcher runs probes, and takes a step once a second.
+type storeWatcher struct {
+	system string
+	probes []probe
+	// key is that of the keyProbe, or nil.
+	key          *experiment.Canary
+	comparesData bool
+}
+
 // watchStore watches a system with registers. compare is nil unless that is ZooKeeper.
 func (f *watching) watchStore(c *cobra.Command, x experiment.Experiment, maxStaleness time.Duration, compare *dataComparison) error {
-	var probes []probe
-	var key *experiment.Canary
+	w := &storeWatcher{system: x.System.Describe().Name, comparesData: compare != nil}
 	if compare != nil {
 		if err := compare.check(c); err != nil {
 			return &exitError{exitUsage, err}
@@ -124,29 +132,25 @@ func (f *watching) watchStore(c *cobra.Command, x experiment.Experiment, maxStal
 	}
 	if compare == nil || compare.subtree == "" {
 		var err error
-		key, err = x.Canary(c.Context(), experiment.CanaryOptions{MaxStaleness: maxStaleness, Store: f.store}, func(text string) { fmt.Fprintln(c.OutOrStdout(), text) })
+		w.key, err = x.Canary(c.Context(), experiment.CanaryOptions{MaxStaleness: maxStaleness, Store: f.store}, func(text string) { fmt.Fprintln(c.OutOrStdout(), text) })
 		if err != nil {
 			return &exitError{failureCode(err), err}
 		}
-		probes = append(probes, keyProbe{key})
+		w.probes = append(w.probes, keyProbe{w.key})
 	}
 	if compare != nil {
 		data, err := compare.open(c.Context())
 		if err != nil {
-			closeCanary(c, key)
+			w.close(c)
 			return &exitError{failureCode(err), err}
 		}
-		probes = append(probes, data)
+		w.probes = append(w.probes, data)
 	}
-	err := f.follow(c, func(ctx context.Context, next func(step) bool) {
-		runProbes(ctx, x.System.Describe().Name, probes, next)
-	})
-	closeCanary(c, key)
-	if err != nil || !f.ends() {
-		return err
-	}
-	var all watchVerdict
-	for _, p := range probes {
+	return f.watchWith(c, w)
+}
+
+func (w *storeWatcher) verdict() (all watchVerdict) {
+	for _, p := range w.probes {
 		wrong, open := p.Verdict()
 		all.wrong = append(wrong, all.wrong...) // ZooKeeper's roles come first, since they explain what clients saw
 		all.open = append(open, all.open...)
@@ -155,31 +159,30 @@ func (f *watching) watchStore(c *cobra.Command, x experiment.Experiment, maxStal
 			all.holds = append(all.holds, text)
 		}
 	}
-	if compare == nil {
+	if !w.comparesData {
 		all.notChecked = append(all.notChecked, "whether the nodes hold the same data in other keys")
 	}
-	return all.conclude(c)
+	return all
 }
 
-// closeCanary ends its records and removes its key. It may be nil.
-func closeCanary(c *cobra.Command, key *experiment.Canary) {
-	if key == nil {
+// close also removes the key.
+func (w *storeWatcher) close(c *cobra.Command) {
+	if w.key == nil {
 		return
 	}
-	if failed := key.EndRecords(context.WithoutCancel(c.Context())); failed != nil {
+	if failed := w.key.EndRecords(context.WithoutCancel(c.Context())); failed != nil {
 		fmt.Fprintln(c.ErrOrStderr(), "--store failed:", failed)
 	}
-	if left := key.Close(); left != nil {
+	if left := w.key.Close(); left != nil {
 		fmt.Fprintln(c.ErrOrStderr(), left)
 	}
 }
 
-// runProbes runs the probes, and calls next once a second until that returns true or ctx is over.
-func runProbes(ctx context.Context, system string, probes []probe, next func(step) bool) {
+func (w *storeWatcher) run(ctx context.Context, next func(step) bool) {
 	stop := make(chan struct{})
 	var running sync.WaitGroup
 	defer running.Wait()
-	for _, p := range probes {
+	for _, p := range w.probes {
 		running.Go(func() { p.Run(ctx, stop) })
 	}
 	ticker := time.NewTicker(time.Second)
@@ -189,7 +192,7 @@ func runProbes(ctx context.Context, system string, probes []probe, next func(ste
 		case <-ctx.Done():
 			return
 		case <-ticker.C:
-			if next(stepOf(ctx, system, probes)) {
+			if next(stepOf(ctx, w.system, w.probes)) {
 				close(stop)
 				return
 			}

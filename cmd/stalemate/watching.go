@@ -83,10 +83,29 @@ func (f *watching) bind(c *cobra.Command) {
 // ends reports whether the watch ends by itself, with a verdict.
 func (f *watching) ends() bool { return f.once || f.length > 0 }
 
-// follow shows each step of a watch until a flag or the user ends it. run calls next after
-// each round, and returns once next returns true or ctx is over. If the watch was interrupted
+// A watcher asks the nodes of one cluster again and again.
+type watcher interface {
+	// run calls next after each round. It returns once next returns true or ctx is over.
+	run(ctx context.Context, next func(step) bool)
+	// close ends the records and the connections. It prints what it could not end.
+	close(*cobra.Command)
+	// verdict may be called once there was a step.
+	verdict() watchVerdict
+}
+
+// watchWith runs and closes a watcher, and prints its verdict if the flags ask for one.
+func (f *watching) watchWith(c *cobra.Command, w watcher) error {
+	err := f.follow(c, w)
+	w.close(c)
+	if err != nil || !f.ends() {
+		return err
+	}
+	return w.verdict().conclude(c)
+}
+
+// follow shows each step of a watcher until a flag or the user ends it. If it was interrupted
 // before its first step although there should be a verdict, that is an error.
-func (f *watching) follow(c *cobra.Command, run func(ctx context.Context, next func(step) bool)) error {
+func (f *watching) follow(c *cobra.Command, w watcher) error {
 	ctx, cancel := context.WithCancel(c.Context())
 	defer cancel()
 	var latest atomic.Pointer[step]
@@ -103,7 +122,7 @@ func (f *watching) follow(c *cobra.Command, run func(ctx context.Context, next f
 	if err != nil {
 		return &exitError{exitUsage, err}
 	}
-	run(ctx, func(s step) bool {
+	w.run(ctx, func(s step) bool {
 		s.at = time.Now()
 		latest.Store(&s)
 		lasted := time.Since(began)
