@@ -175,12 +175,18 @@ func (p *printer) causeAndProof(a *checker.Anomaly) {
 	p.WriteString(proof(a, p.TextOptions, "    "))
 }
 
+// titleInSentence returns the title of a kind, beginning in lower case.
+func titleInSentence(kind checker.Kind) string {
+	title := kind.Title()
+	return strings.ToLower(title[:1]) + title[1:]
+}
+
 // heading names the path and the kind of an anomaly, in words and, if that differs, as in
 // verdict.json.
 func heading(path PathVerdict, a *checker.Anomaly) string {
 	head := a.Kind.Title()
 	if path.Name != "" {
-		head = path.Name + ": " + strings.ToLower(head[:1]) + head[1:]
+		head = path.Name + ": " + titleInSentence(a.Kind)
 	}
 	var more []string
 	if !strings.Contains(strings.ToLower(head), strings.ReplaceAll(string(a.Kind), "-", " ")) {

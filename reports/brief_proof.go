@@ -49,11 +49,54 @@ func (j *Judged) proofsOfHeadline() []told {
 		return ofLog
 	}
 	if f := j.Ruling.Deciding(v); f != nil && f.Verdict != nil && len(proofOf(f)) > 0 {
-		return proofsOf(f)
+		return gravestFirst(proofsOf(f))
 	}
 	incident := j.Incident()
 	if incident == nil || breaksStrongerLevel(v) || (j.Final().Class == checker.ClassDivergent && incident.ContradictoryReads == 0) {
 		return all
 	}
 	return j.withIncidentFirst(all, "")
+}
+
+// gravestFirst sorts anomalies by how many levels up to serializable they break. For example, a read of an aborted
+// write comes before write skew, and both come before a fork.
+func gravestFirst(all []told) []told {
+	broken := func(t told) (levels int) {
+		for _, level := range checker.Levels() {
+			if checker.Serializable.Implies(level) && t.anomaly.Kind.Breaks(level) {
+				levels++
+			}
+		}
+		return levels
+	}
+	slices.SortStableFunc(all, func(a, b told) int { return broken(b) - broken(a) })
+	return all
+}
+
+// proofClause says what the proof of the headline shows. It is empty unless that is an anomaly with a name of
+// its own, which explains both why a level is broken and the class.
+func (j *Judged) proofClause(broken checker.Level) string {
+	all := j.proofsOfHeadline()
+	if len(all) == 0 {
+		return ""
+	}
+	kind := all[0].anomaly.Kind
+	isTooMild := kind == checker.KindStale && j.Final().Class != checker.ClassOrderedLag
+	if kind == checker.KindNotLinearizable || isTooMild || !kind.Breaks(broken) {
+		return ""
+	}
+	if j.Ruling.Basis(j.Verdict) != j.Verdict {
+		return titleInSentence(kind) + ", according to the system's own log"
+	}
+	return titleInSentence(kind)
+}
+
+// isMereLagBesideProof reports whether the incident only shows a node that was behind, while the headline and its
+// proof are about a broken level of transactions or messages.
+func (j *Judged) isMereLagBesideProof() bool {
+	incident := j.Incident()
+	if incident == nil || j.answer() != checker.Violated || !breaksStrongerLevel(j.Verdict) || HadDeposedLeader(j.Verdict) {
+		return false
+	}
+	return incident.Kind == checker.EpisodeLag && incident.ContradictoryReads == 0 && incident.Open == nil && j.breaksItsOnlyLevel()
 }

@@ -115,7 +115,10 @@ func TestOnlyAnOrdinaryElectionIsNotToldAsAnOutage(t *testing.T) {
 			Of: checker.Writes, FromMS: new(1000.0), ToMS: &test.toMS, LengthMS: test.toMS - 1000, Faults: []checker.OutageFault{fault}, Text: "its story",
 		}}
 		text := strings.Join(strings.Fields(briefText(t, v)), " ")
-		for words, want := range map[string]bool{"also, no write": test.isOutage, "outage its story": test.isOutage, "for a new leader": !test.isOutage} {
+		if more := ByPromises("run", v).Opening().More; strings.Contains(more, "No write succeeded") != test.isOutage {
+			t.Errorf("%s: the opening of a report says %q", name, more)
+		}
+		for words, want := range map[string]bool{"write succeeded": false, "outage its story": test.isOutage, "for a new leader": !test.isOutage} {
 			if strings.Contains(text, words) != want {
 				t.Errorf("%s: %q is expected: %v, in %s", name, words, want, text)
 			}
@@ -132,5 +135,32 @@ func TestABriefTextCountsTheUnplayedLinesOfALongSchedule(t *testing.T) {
 	text := briefText(t, v)
 	if strings.Count(text, "skipped line") != 1 || !strings.Contains(text, "skipped line 10; and 29 more") || !strings.Contains(text, "the topic stays") {
 		t.Error(text)
+	}
+}
+
+func TestABriefTextShowsAnOutageWithoutExcuseBeforeLongerOnes(t *testing.T) {
+	v := judgedSteps(t, staleAtOldLeader)
+	noMajority := []checker.OutageFault{{Fault: checker.Fault{Name: "kill-all"}, Majority: checker.MajorityNo}}
+	for range briefOutages {
+		v.Outages = append(v.Outages, checker.Outage{Of: checker.Writes, LengthMS: 60_000, Faults: noMajority, Text: "all were down"})
+	}
+	v.Outages = append(v.Outages, checker.Outage{Of: checker.Writes, LengthMS: 20_000, Text: "nothing was broken"})
+	if text := briefText(t, v); !strings.Contains(text, "outage  nothing was broken") {
+		t.Error(text)
+	}
+}
+
+func TestASecondStoryDoesNotRepeatTheBeginningOfTheFirst(t *testing.T) {
+	const first = "a was cut off at 2.0 s. b took over at 4.0 s. a lost writes."
+	for second, want := range map[string]string{
+		"a was cut off at 2.0 s. b took over at 4.0 s. a still answered.": "a still answered.",
+		"a was cut off at 2.0 s. c took over at 9.0 s. a still answered.": "c took over at 9.0 s. a still answered.",
+		"c was cut off at 7.0 s. b took over at 4.0 s. c still answered.": "c was cut off at 7.0 s. b took over at 4.0 s. c still answered.",
+		first: "a lost writes.",
+		"":    "",
+	} {
+		if got := withoutCommonBeginning(second, first); got != want {
+			t.Errorf("%q became %q, want %q", second, got, want)
+		}
 	}
 }

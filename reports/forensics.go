@@ -13,16 +13,20 @@ import (
 
 // Forensics writes what Kafka's logs show as text: the verdict in one sentence, each
 // finding with the lines that show it, the nodes that appear in the files, how the
-// files were understood, and what they cannot show.
+// files were understood, and what they cannot show. A brief text has only the lines of the
+// first finding, and does not list the kinds of lines that were skipped.
 func Forensics(w io.Writer, r *forensics.Report, o TextOptions) error {
 	p := newPrinter(o)
 	p.forensicsHead(r)
 	p.input(r.Input)
 	shown, left := map[forensics.Kind]int{}, 0
-	for _, f := range r.Findings {
+	for i, f := range r.Findings {
 		if shown[f.Kind]++; shown[f.Kind] > p.each(f.Kind) {
 			left++
 			continue
+		}
+		if p.Brief && i > 0 { // one proof is enough
+			f.Lines = nil
 		}
 		p.finding(r, f)
 	}
@@ -33,6 +37,8 @@ func Forensics(w io.Writer, r *forensics.Report, o TextOptions) error {
 		fmt.Fprintf(p, "\nand %s of these kinds\n", counted(left, "more finding"))
 	} else if left > 0 {
 		fmt.Fprintf(p, "\nto see %s, add --verbose or --json\n", counted(left, "more finding"))
+	} else if p.Brief && len(r.Findings) > 1 {
+		p.WriteString("\nto see the lines of each finding, add --verbose or --json\n")
 	}
 	if t := heard(r); t.Len() > 0 {
 		p.WriteString("\n" + t.String())
@@ -125,6 +131,9 @@ func (p *printer) files(files []forensics.File) {
 	}
 	for _, f := range files {
 		p.wrap("", 2, fmt.Sprintf("%s: %s, %d of them about leadership.", f.Name, counted(f.Lines, "line"), f.Facts))
+		if p.Brief {
+			continue
+		}
 		for i, o := range f.Ignored {
 			if i == mostIgnored && !p.Verbose {
 				fmt.Fprintf(p, "  and lines of %s more; --json lists them\n", counted(len(f.Ignored)-mostIgnored, "kind"))

@@ -74,7 +74,7 @@ func (h *headline) opening() Opening {
 	} else if deposed == 0 && contradiction > 0 {
 		o.Besides = episodes[contradiction].Text
 	}
-	o.Besides = strings.Join(withoutEmpty(o.Besides, deposedLeadersSentence(h.Verdict)), " ")
+	o.Besides = strings.Join(withoutEmpty(withoutCommonBeginning(o.Besides, o.Incident.Text), deposedLeadersSentence(h.Verdict)), " ")
 	return o
 }
 
@@ -100,6 +100,9 @@ func (p *printer) opening(j *Judged) {
 	o := h.opening()
 	if p.Brief && len(j.Verdict.Advice) > 0 { // which says more
 		o.Why = ""
+	}
+	if p.Brief && j.isMereLagBesideProof() { // the table has it
+		o.Incident = nil
 	}
 	said := h.said
 	said.lead = o.Result + ": " + clean(j.Name) + " " + said.lead
@@ -206,9 +209,11 @@ func (h *headline) addSentence(sentence string) {
 func (h *headline) failOrDoubt() {
 	v := h.Verdict
 	h.said = h.statement()
-	if h.incidentIsReason() {
+	isViolated := h.final.Answer == checker.Violated
+	switch {
+	case h.incidentIsReason():
 		h.forIncident()
-	} else if h.final.Answer == checker.Violated && (v.Tested != nil || h.breaksOneOfSeveralPaths()) {
+	case isViolated && (v.Tested != nil || h.breaksOneOfSeveralPaths()):
 		what, how := h.brokenPromises()
 		if lost := v.LostText(); lost != "" {
 			h.addSentence(asSentence(what))
@@ -216,12 +221,13 @@ func (h *headline) failOrDoubt() {
 		}
 		h.said = h.finalStatement(" and breaks a promise" + prefixed(": ", what))
 		h.addSentence(reasonSentence(how, v))
+	case isViolated && h.breaksItsOnlyLevel():
+		h.forProof()
 	}
-	outage := outageClause(v)
-	if limit := h.Ruling.OutageLimit(); limit != nil && limit.Kept != checker.Holds {
-		outage = "it " + h.limitClause()
+	if limit := h.Ruling.OutageLimit(); !h.brief || (limit != nil && limit.Kept != checker.Holds) { // a brief text has a line on outages
+		h.addSentence(h.outageSentence())
 	}
-	also := append([]string{crashClause(v), brokenInvariant(v), outage}, misleadingConditions(v)...)
+	also := append([]string{crashClause(v), brokenInvariant(v)}, misleadingConditions(v)...)
 	if h.endedEarlyIsReason() {
 		h.addSentence(nothingUntilThen)
 	} else if v.Unfinished != nil {
@@ -242,6 +248,27 @@ func (h *headline) forIncident() {
 	if !h.brief {
 		h.addSentence(reasonSentence(how, h.Verdict))
 	}
+}
+
+// forProof makes the headline of a history without paths, if no incident shows why it breaks its promise.
+func (h *headline) forProof() {
+	v := h.Verdict
+	required := h.Paths()[0].Required
+	found := cmp.Or(v.LostText(), h.proofClause(required))
+	h.said = h.finalStatement(fmt.Sprintf(" and breaks its promise (%s)%s", required, prefixed(": ", found)))
+	switch {
+	case h.brief && found != "": // the proof tells the rest
+	case v.LostText() != "":
+		h.addSentence(reasonSentence(v.ReasonBesidesLoss, v))
+	default:
+		h.addSentence(reasonSentence(h.final.Reason, v))
+	}
+}
+
+// breaksItsOnlyLevel reports whether a history has no paths, and its answer follows from the level that it breaks.
+func (j *Judged) breaksItsOnlyLevel() bool {
+	f := j.Ruling.Deciding(j.Verdict)
+	return f != nil && f.Level != "" && len(j.Paths()) == 1 && j.Paths()[0].breaksLevel()
 }
 
 func (j *Judged) breaksOneOfSeveralPaths() bool {

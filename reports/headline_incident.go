@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
 )
@@ -42,8 +41,7 @@ func (j *Judged) incidentClause() string {
 	case contradictionFails && e.DeposedLeader:
 		e.StaleReads = 0 // so that the summary names the others
 	case contradictionFails:
-		title := e.Proof.Kind.Title()
-		return strings.ToLower(title[:1]) + title[1:]
+		return titleInSentence(e.Proof.Kind)
 	case e.Kind == checker.EpisodeFormerLeader:
 		return e.Summary() + " of partitions"
 	}

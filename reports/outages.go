@@ -29,11 +29,15 @@ func outageClause(v *checker.Verdict) string {
 		return clause
 	}
 	for _, o := range longestFirst(v) {
-		if unexcusedMS(&o) >= longOutageMS && !isElection(v, &o) {
+		if isLongWithoutExcuse(v, &o) {
 			return fmt.Sprintf("%s, beginning at %s s%s", o.Summary(), Seconds(o.FromMS), onlyAskedClause(&o))
 		}
 	}
 	return ""
+}
+
+func isLongWithoutExcuse(v *checker.Verdict, o *checker.Outage) bool {
+	return unexcusedMS(o) >= longOutageMS && !isElection(v, o)
 }
 
 // onlyAskedClause says that clients tried only the nodes that a fault hit, if they did.
@@ -178,7 +182,8 @@ func (p *printer) outages(v *checker.Verdict) {
 	p.WriteString("\n" + outageCaption + "\n" + t.String())
 }
 
-// briefOutages writes how long clients waited for elections, and the longest other outages.
+// briefOutages writes how long clients waited for elections, and the longest other outages. Those without
+// an excuse come first.
 func (p *printer) briefOutages(v *checker.Verdict) {
 	all := longestFirst(v)
 	elects := func(o checker.Outage) bool { return isElection(v, &o) }
@@ -186,6 +191,16 @@ func (p *printer) briefOutages(v *checker.Verdict) {
 		p.labelled("", "clients waited up to "+spanText(all[i].LengthMS)+" for a new leader")
 	}
 	all = slices.DeleteFunc(all, elects)
+	rank := func(o checker.Outage) int { // as in outageClause
+		switch {
+		case o.Unexplained() != nil:
+			return 0
+		case isLongWithoutExcuse(v, &o):
+			return 1
+		}
+		return 2
+	}
+	slices.SortStableFunc(all, func(a, b checker.Outage) int { return rank(a) - rank(b) })
 	label := "outage"
 	for i, o := range all {
 		if i == briefOutages {

@@ -44,6 +44,20 @@ func sentenceEnd(s string) string {
 	return strings.TrimSuffix(s, ".") + "."
 }
 
+// withoutCommonBeginning leaves out the first sentences of a text, as far as an earlier text begins with them too.
+// The last sentence always stays.
+func withoutCommonBeginning(text, earlier string) string {
+	for {
+		first, rest, hasMore := strings.Cut(text, ". ")
+		earlierRest, isCommon := strings.CutPrefix(earlier, first+". ")
+		if !hasMore || !isCommon {
+			return text
+		}
+		text = rest
+		earlier = earlierRest
+	}
+}
+
 // distinct leaves out each warning that is repeated by another, or within another.
 func distinct(all []checker.Note) (kept []checker.Note) {
 	for i, n := range all {

@@ -149,6 +149,7 @@ func readLog(in *inputs, name string, keep func(*kafkalogs.Fact)) (*kafkalogs.Re
 func (f *checkFlags) printLogs(c *cobra.Command, j *reports.JudgedLogs) error {
 	style := textStyle(c.OutOrStdout())
 	style.Verbose = f.verbose
+	style.Brief = !f.verbose
 	hasRequirements := j.Ruling.Policy != "" || c.Flags().Changed(failOnFlag) || c.Flags().Changed(maxOverlapFlag)
 	if f.json {
 		if err := printJSON(c.OutOrStdout(), j.Report); err != nil || !hasRequirements {

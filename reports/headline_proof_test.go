@@ -1,0 +1,60 @@
+package reports
+
+import (
+	"math/rand/v2"
+	"strings"
+	"testing"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/testing/reference"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
+)
+
+func TestTheHeadlineOfTransactionsIsOneSentenceAboutItsProof(t *testing.T) {
+	named := 0
+	for seed := range uint64(scale.Count(t, 3000)) {
+		transactions := reference.RandomTransactions(rand.New(rand.NewPCG(seed, 91)))
+		h, err := reference.Build(transactions.Events())
+		if err != nil {
+			t.Fatal(err)
+		}
+		o := checker.Options{Model: checker.RWRegister}
+		if transactions.OnLists {
+			o.Model = checker.ListAppend
+		}
+		v, err := checker.Check(h, o)
+		if err != nil || v.Answer() != checker.Violated { // some histories have no read to check
+			continue
+		}
+		text := briefText(t, v)
+		headline, rest, _ := strings.Cut(text, "\n\n")
+		headline = strings.Join(strings.Fields(headline), " ")
+		_, found, _ := strings.Cut(strings.TrimSuffix(headline, "."), "breaks its promise (linearizable): ")
+		if strings.Count(headline, ": ") > 2 || strings.Contains(headline, ";") {
+			t.Fatalf("seed %d: the headline is no plain sentence:\n%s", seed, text)
+		}
+		if !breaksStrongerLevel(v) {
+			continue
+		}
+		named++
+		if found == "" || !strings.Contains("\n"+rest, "\n"+asTitle(found)) || !strings.Contains(rest, "levels  weakest broken: "+string(v.WeakestBroken[0])) {
+			t.Fatalf("seed %d: want a proof of what the headline names, and the broken levels:\n%s", seed, text)
+		}
+	}
+	if named < scale.Floor(t, 300) {
+		t.Errorf("only %d histories break an isolation level", named)
+	}
+}
+
+func asTitle(clause string) string { return strings.TrimSuffix(asSentence(clause), ".") }
+
+func TestTheProofOfTransactionsIsTheGravestAnomaly(t *testing.T) {
+	var all []told
+	for _, kind := range []checker.Kind{checker.KindFork, "write-skew", "G1a"} {
+		all = append(all, told{anomaly: &checker.Anomaly{Kind: kind}})
+	}
+	all = gravestFirst(all)
+	if all[0].anomaly.Kind != "G1a" || all[1].anomaly.Kind != "write-skew" {
+		t.Errorf("%s and %s come first", all[0].anomaly.Kind, all[1].anomaly.Kind)
+	}
+}
