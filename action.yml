@@ -53,7 +53,7 @@ runs:
         key=stalemate-$RUNNER_OS-$RUNNER_ARCH-$("$SOURCE/scripts/source-hash")
         echo "key=$key" >>"$GITHUB_OUTPUT"
         if [ -z "$VERSION" ] && [ "$(cat "$BIN/key" 2>/dev/null)" != "$key" ]; then echo "missing=yes" >>"$GITHUB_OUTPUT"; fi
-    - uses: actions/cache/restore@v4
+    - uses: actions/cache/restore@v5
       if: ${{ steps.program.outputs.missing == 'yes' }}
       with:
         path: ${{ runner.temp }}/stalemate-bin
@@ -89,7 +89,7 @@ runs:
         CGO_ENABLED=0 GOWORK=off go build -C "$SOURCE" -o "$BIN/" ./cmd/stalemate
         echo "$KEY" >"$BIN/key"
     # It is saved at once, because actions/cache saves nothing in a job that fails.
-    - uses: actions/cache/save@v4
+    - uses: actions/cache/save@v5
       if: ${{ steps.job.outputs.build == 'yes' }}
       with:
         path: ${{ runner.temp }}/stalemate-bin
@@ -145,7 +145,7 @@ runs:
       id: first
       if: ${{ always() && inputs.artifact != '' }}
       continue-on-error: true
-      uses: actions/upload-artifact@v4
+      uses: actions/upload-artifact@v6
       with:
         name: ${{ steps.names.outputs.first }}
         path: |
@@ -156,7 +156,7 @@ runs:
     - name: Keep them under another name
       id: second
       if: ${{ always() && steps.first.outcome == 'failure' }}
-      uses: actions/upload-artifact@v4
+      uses: actions/upload-artifact@v6
       with:
         name: ${{ steps.names.outputs.second }}
         path: |

@@ -47,15 +47,15 @@ func (r *runner) use(action, id string, with map[string]string) bool {
 	folder := r.fill(with["path"])
 	cache := filepath.Join(r.caches, r.fill(with["key"]))
 	switch action {
-	case "actions/cache/restore@v4":
+	case "actions/cache/restore@v5":
 		if _, err := os.Stat(cache); err == nil {
 			return os.CopyFS(folder, os.DirFS(cache)) == nil
 		}
-	case "actions/cache/save@v4":
+	case "actions/cache/save@v5":
 		return os.CopyFS(cache, os.DirFS(folder)) == nil
 	case "actions/setup-go@v5":
 		r.path = slices.Insert(r.path, 0, filepath.Join(r.context["runner.temp"], "another-go"))
-	case "actions/upload-artifact@v4":
+	case "actions/upload-artifact@v6":
 		if r.artifacts[name] {
 			return false
 		}

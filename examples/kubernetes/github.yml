@@ -9,10 +9,10 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 20
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
         with:
           submodules: true
-      - uses: actions/setup-go@v5
+      - uses: actions/setup-go@v6
         with:
           go-version-file: tools/stalemate/go.mod
           cache-dependency-path: tools/stalemate/go.sum
@@ -26,7 +26,7 @@ jobs:
         run: >
           stalemate run zookeeper --pods statefulset/zk --context kind-kind --yes
           --faults isolate-leader --read get,write --time 1m --report markdown="$GITHUB_STEP_SUMMARY"
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v6
         if: always()
         with:
           name: store
