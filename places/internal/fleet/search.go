@@ -94,12 +94,14 @@ func (f *Fleet) Find(ctx context.Context, how Search) (Cluster, error) {
 	for {
 		s.each(func(c *candidate) { s.look(ctx, c) })
 		s.each(func(c *candidate) { s.probe(ctx, c) })
+		listed := len(s.roster)
 		s.readRoster(ctx)
+		hasNewMembers := len(s.roster) > listed // they may not have been asked yet, however long this round took
 		if err := errors.Join(context.Cause(ctx), s.hopeless()); err != nil {
 			return Cluster{}, err
 		}
 		awaited := s.awaited()
-		if s.complete(awaited) || (!s.starting(awaited) && !s.owesPatience(awaited)) {
+		if s.complete(awaited) || (!s.starting(awaited) && !s.owesPatience(awaited) && !hasNewMembers) {
 			return s.conclude(ctx)
 		}
 		sleep.For(ctx, lookEvery)

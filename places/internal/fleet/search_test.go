@@ -135,6 +135,17 @@ func TestTheClusterIsFoundAmongTheHosts(t *testing.T) {
 	}
 }
 
+func TestAMemberIsAskedEvenIfFindingItTookAllTheTime(t *testing.T) {
+	defer func(usual time.Duration) { graceTime = usual }(graceTime)
+	graceTime = 0
+	p := newProject(t)
+	p.start(Host{Name: "a", Software: "db"}, map[int]string{usualPort: "node a b"})
+	p.start(Host{Name: "b", Software: "other"}, map[int]string{7: "node a b"})
+	if got := summary(p.find(Search{Adoption: adoption(false)})); !strings.HasPrefix(got, "nodes [a b]") {
+		t.Error(got)
+	}
+}
+
 func TestOtherServicesAndThePortsOfPeersAreNotAsked(t *testing.T) {
 	p := newProject(t)
 	a := p.start(Host{Name: "a", Software: "db"}, map[int]string{usualPort: "starting", 101: "peers"})
