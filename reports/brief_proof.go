@@ -49,7 +49,10 @@ func (j *Judged) proofsOfHeadline() []told {
 		return ofLog
 	}
 	if f := j.Ruling.Deciding(v); f != nil && f.Verdict != nil && len(proofOf(f)) > 0 {
-		return gravestFirst(proofsOf(f))
+		if f.Level.Implies(checker.Serializable) && subjectOf(v) == checker.OfTransactions {
+			return isolationFirst(proofsOf(f))
+		}
+		return proofsOf(f)
 	}
 	incident := j.Incident()
 	if incident == nil || breaksStrongerLevel(v) || (j.Final().Class == checker.ClassDivergent && incident.ContradictoryReads == 0) {
@@ -58,19 +61,18 @@ func (j *Judged) proofsOfHeadline() []told {
 	return j.withIncidentFirst(all, "")
 }
 
-// gravestFirst sorts anomalies by how many levels up to serializable they break. For example, a read of an aborted
-// write comes before write skew, and both come before a fork.
-func gravestFirst(all []told) []told {
-	broken := func(t told) (levels int) {
-		for _, level := range checker.Levels() {
-			if checker.Serializable.Implies(level) && t.anomaly.Kind.Breaks(level) {
-				levels++
-			}
+// isolationFirst puts the anomalies that break serializable before the others. For example, a read of an aborted
+// write tells more about transactions than the fork that follows from it.
+func isolationFirst(all []told) []told {
+	var first, rest []told
+	for _, t := range all {
+		if t.anomaly.Kind.Breaks(checker.Serializable) {
+			first = append(first, t)
+		} else {
+			rest = append(rest, t)
 		}
-		return levels
 	}
-	slices.SortStableFunc(all, func(a, b told) int { return broken(b) - broken(a) })
-	return all
+	return append(first, rest...)
 }
 
 // proofClause says what the proof of the headline shows. It is empty unless that is an anomaly with a name of

@@ -48,12 +48,12 @@ func TestTheHeadlineOfTransactionsIsOneSentenceAboutItsProof(t *testing.T) {
 
 func asTitle(clause string) string { return strings.TrimSuffix(asSentence(clause), ".") }
 
-func TestTheProofOfTransactionsIsTheGravestAnomaly(t *testing.T) {
+func TestTheProofOfTransactionsIsAnAnomalyOfIsolation(t *testing.T) {
 	var all []told
-	for _, kind := range []checker.Kind{checker.KindFork, "write-skew", "G1a"} {
+	for _, kind := range []checker.Kind{checker.KindFork, "G1a", "write-skew"} {
 		all = append(all, told{anomaly: &checker.Anomaly{Kind: kind}})
 	}
-	all = gravestFirst(all)
+	all = isolationFirst(all)
 	if all[0].anomaly.Kind != "G1a" || all[1].anomaly.Kind != "write-skew" {
 		t.Errorf("%s and %s come first", all[0].anomaly.Kind, all[1].anomaly.Kind)
 	}

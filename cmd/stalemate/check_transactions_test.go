@@ -62,7 +62,7 @@ func TestCheckJudgesTransactions(t *testing.T) {
 		code    int
 		want    []string
 	}{
-		{writeSkew, nil, exitViolated, []string{"ordered lag and breaks its promise (linearizable): serializable is broken: write skew", "T1 read key x before T2 appended 1"}},
+		{writeSkew, nil, exitViolated, []string{"ordered lag and breaks its promise (linearizable): write skew.", "weakest broken: repeatable-read", "T1 read key x before T2 appended 1"}},
 		{writeSkew, []string{"--require", "snapshot-isolation"}, exitHolds, []string{"keeps its promise"}},
 		{writeSkew, []string{"--require", "serializable", "--model", "list-append"}, exitViolated, []string{"breaks its promise (serializable)"}},
 		{longFork, []string{"--require", "read-committed"}, exitHolds, []string{"The promise (read-committed) allows this. To fail on it, use --fail-on divergence.", "prefix-consistent is broken: transactions saw writes in opposite orders"}},
@@ -70,11 +70,11 @@ func TestCheckJudgesTransactions(t *testing.T) {
 		{longFork, []string{"--require", "monotonic-reads"}, exitUsage, []string{"monotonic-reads is about single objects"}},
 		{longFork, []string{"--initial", "0"}, exitUsage, []string{"every key begins empty"}},
 		{longFork, []string{"--engine", "porcupine"}, exitUsage, []string{"does not know transactions"}},
-		{strings.NewReplacer("append", "w", "[1]", "1", "[]", "null").Replace(longFork), nil, exitViolated, []string{"model rw-register", "prefix-consistent is broken: transactions saw writes in opposite orders", "T1 wrote 1 to key x, which T3 read"}},
-		{strings.NewReplacer("append", "w", "[1]", "1", "[]", "null").Replace(writeSkew), []string{"--require", "serializable"}, exitViolated, []string{"serializable is broken: write skew"}},
+		{strings.NewReplacer("append", "w", "[1]", "1", "[]", "null").Replace(longFork), nil, exitViolated, []string{"model rw-register", "(linearizable): transactions saw writes in opposite orders.", "weakest broken: repeatable-read, prefix-consistent", "T1 wrote 1 to key x, which T3 read"}},
+		{strings.NewReplacer("append", "w", "[1]", "1", "[]", "null").Replace(writeSkew), []string{"--require", "serializable"}, exitViolated, []string{"(serializable): write skew."}},
 		{strings.NewReplacer("append", "w", "[1,1]", "1").Replace(twice), nil, exitHolds, []string{"model registers"}},
 		{strings.NewReplacer("append", "w", "[1,1]", "1").Replace(twice), []string{"--model", "rw-register"}, exitUsage, []string{"found 1 written to x by the transactions"}},
-		{misordered, []string{"--require", "serializable"}, exitViolated, []string{"divergent", "read-uncommitted is broken", "misordered-appends"}},
+		{misordered, []string{"--require", "serializable"}, exitViolated, []string{"divergent", "weakest broken: read-uncommitted", "misordered-appends"}},
 		{onlyReads, nil, exitViolated, []string{"divergent", "model rw-register"}},
 		{onlyReads, []string{"--initial", `{"x" 1}`}, exitHolds, []string{"model registers"}},
 		{twice, nil, exitUsage, []string{"found 1 appended to x by the transactions at event 0 and at event 2"}},
