@@ -52,10 +52,11 @@ compare: build
 	$(GET) java,zookeeper
 	$(BIN) compare --on local
 
-# Random tests try a tenth of their cases, and the slowest tests and go vet are left to make test-long. Many
-# tests wait for servers, so more of them run at once than there are processors. Tests of Redis and NATS are
-# skipped on distributions without them.
-test test-in-process test-tools: export STALEMATE_SCALE ?= 10
+# Random tests try 2 % of their cases, and .ci/run raises that to 10 %. The slowest tests and go vet are left to
+# make test-long. Many tests wait for servers, so more of them run at once than there are processors. Tests of
+# Redis and NATS are skipped on distributions without them.
+test: export STALEMATE_SCALE ?= 2
+test-in-process test-tools: export STALEMATE_SCALE ?= 10
 test: servers $(GOTESTSUM)
 	@$(GOTESTSUM) --format standard-quiet --hide-summary skipped --jsonfile $(TEST_EVENTS) --raw-command -- \
 	  $(GO) test -json -vet=off -skip ^TestBrowser -p 6 -parallel 8 -timeout 20m $(TESTED); \
@@ -214,8 +215,8 @@ hunt-bench: build
 test-in-process: export CGO_ENABLED = 0
 test-in-process:
 	$(GO) test -vet=off -timeout 40m $(IN_PROCESS)
-	$(GO) test -C examples/in-process -count 1 -p 1 -v ./etcdraft ./hashicorp
-	$(GO) test -C examples/in-process -count 1 -v ./kvserver -stalemate.seed=1
+	$(GO) test -C examples/in-process -vet=off -count 1 -p 1 -v ./etcdraft ./hashicorp
+	$(GO) test -C examples/in-process -vet=off -count 1 -v ./kvserver -stalemate.seed=1
 
 # Unchanged etcd and nats-server in virtual time. Compiling them takes some minutes.
 .PHONY: test-unchanged
@@ -329,7 +330,7 @@ compat: export CGO_ENABLED = 0
 compat: export GOGC = 200
 compat:
 	$(GO) run ./cmd/internal/dev/compat api
-	$(GO) test -run ReleasedCommandsAndFlags ./cmd/stalemate
+	$(GO) test -vet=off -run ReleasedCommandsAndFlags ./cmd/stalemate
 	$(GO) run ./cmd/internal/dev/compat style
 	$(GO) run ./cmd/internal/dev/compat layers
 	$(GO) run ./cmd/internal/dev/compat lint $(GO) run $(STATICCHECK)

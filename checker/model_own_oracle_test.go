@@ -202,7 +202,7 @@ func TestRepeatedAcksAgreeWithEveryOrder(t *testing.T) {
 			return "dequeue", histories.Nil, message
 		})
 	}
-	agreesOn(t, checker.AckQueue, scale.Count(t, 3000), scale.Count(t, 20), random, objects[0].explained)
+	agreesOn(t, checker.AckQueue, scale.Count(t, 3000), max(2, scale.Count(t, 20)), random, objects[0].explained)
 
 	// A second ack needs a dequeue of unknown outcome, and so does an empty dequeue in some orders.
 	h, text := random(rand.New(rand.NewPCG(9316, 53)))

@@ -457,7 +457,7 @@ func TestAnomaliesAreThoseOfTheirDefinitions(t *testing.T) {
 			t.Fatalf("%d sent, %d polled, %d without offset; want %d, %d, %d in\n%s", found.Sent, found.Polled, found.Unplaced, sent, polled, unplaced, show(deeds))
 		}
 	}
-	if len(total) != 17 {
+	if len(total) != 17 && scale.HasFloors(t) {
 		t.Errorf("some kinds never came: %v", total)
 	}
 	t.Log(total)

@@ -129,7 +129,7 @@ func TestACountRefutesAQueue(t *testing.T) {
 				t.Fatalf("%s, seed %d: %+v, want %d and %d in %v, and no order of\n%s", m, seed, c, in, out, shown, modeltest.Show(h))
 			}
 		}
-		if len(kinds) < 2 {
+		if len(kinds) < 2 && scale.HasFloors(t) {
 			t.Errorf("%s: counts %v, want both kinds", m, kinds)
 		}
 	}

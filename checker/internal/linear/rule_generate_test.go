@@ -48,7 +48,7 @@ func TestWitnessesOfLongObjects(t *testing.T) {
 			if open > 10 || (open > 0 && m != model.Stack && m != model.PriorityQueue) {
 				t.Errorf("%d histories stayed undecided", open)
 			}
-			if violated < scale.Floor(t, 40) || len(kinds) < 3 {
+			if violated < scale.Floor(t, 40) || (len(kinds) < 3 && scale.HasFloors(t)) {
 				t.Errorf("%d violations of %d kinds say little", violated, len(kinds))
 			}
 			if longest > 2*model.MaxLoose+3 {

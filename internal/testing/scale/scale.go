@@ -1,6 +1,6 @@
 // Package scale says how much of their work the random tests do. STALEMATE_SCALE is a percentage:
-// 100 by default, less in make test, and more in make fuzz. Seeds are fixed, so a test gives the
-// same result each time at one scale.
+// 100 by default, less in make test and .ci/run, and more in make fuzz. Seeds are fixed, so a test
+// gives the same result each time at one scale.
 package scale
 
 import (
@@ -41,10 +41,16 @@ func Count(t testing.TB, inFull int) int {
 // must in full. It is at least one, except at scales so small that no kind is sure to arise.
 func Floor(t testing.TB, inFull int) int {
 	t.Helper()
-	if percent(t) < leastForFloors {
+	if !HasFloors(t) {
 		return 0
 	}
 	return min(inFull, Count(t, inFull))
+}
+
+// HasFloors reports whether tests try so many cases that every kind must arise.
+func HasFloors(t testing.TB) bool {
+	t.Helper()
+	return percent(t) >= leastForFloors
 }
 
 // Full reports whether tests do all of their work.
