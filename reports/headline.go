@@ -265,7 +265,7 @@ func (h *headline) forProof() {
 	}
 }
 
-// breaksItsOnlyLevel reports whether a history has no paths, and its answer follows from the level that it breaks.
+// breaksItsOnlyLevel reports whether a history has at most one path, and its answer follows from the level that it breaks.
 func (j *Judged) breaksItsOnlyLevel() bool {
 	f := j.Ruling.Deciding(j.Verdict)
 	return f != nil && f.Level != "" && len(j.Paths()) == 1 && j.Paths()[0].breaksLevel()

@@ -50,7 +50,7 @@ func (p *Process) markDescendants() {
 type childState struct{ isOrphanOfNode, hasEnded bool }
 
 // reapOrphans reaps the node's orphans that have ended, and returns the other children of this program.
-// before is the result of the last call. Whose a child is, is read from /proc when it appears and again
+// before is the result of the last call. It asks /proc about a child only when that appears, and again
 // when it ends.
 func (p *Process) reapOrphans(before map[int]childState) (others map[int]childState) {
 	p.mu.Lock()
