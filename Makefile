@@ -210,13 +210,14 @@ hunt-bench: build
 	$(GET) java,zookeeper,etcd
 	$(GO) run ./cmd/internal/dev/huntbench $(HUNT)
 
-# Tests in virtual time, and their example, which is a module of its own.
+# Tests in virtual time, and their example, which is a module of its own. Hunts that must find nothing have a fixed
+# seed. Those for a deposed leader try one seed after another.
 .PHONY: test-in-process
 test-in-process: export CGO_ENABLED = 0
 test-in-process:
 	$(GO) test -vet=off -timeout 40m $(IN_PROCESS)
-	$(GO) test -C examples/in-process -vet=off -count 1 -p 1 -v ./etcdraft ./hashicorp
-	$(GO) test -C examples/in-process -vet=off -count 1 -v ./kvserver -stalemate.seed=1
+	$(GO) test -C examples/in-process -vet=off -count 1 -p 1 -v -skip ADeposedLeaderServes ./etcdraft ./hashicorp ./kvserver -stalemate.seed=1
+	$(GO) test -C examples/in-process -vet=off -count 1 -p 1 -v -run ADeposedLeaderServes ./etcdraft ./hashicorp
 
 # Unchanged etcd and nats-server in virtual time. Compiling them takes some minutes.
 .PHONY: test-unchanged

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"log"
+	"maps"
 	"math/rand/v2"
 	"net"
 	"slices"
@@ -32,7 +33,8 @@ type Config struct {
 const (
 	tickEvery     = 100 * time.Millisecond
 	electionTicks = 10
-	snapshotEvery = 50 // entries
+	snapshotEvery = 50  // entries
+	commandLife   = 100 // entries
 )
 
 // Store is one node. The goroutine of run owns all but the last two fields.
@@ -44,7 +46,7 @@ type Store struct {
 	storage *raft.MemoryStorage
 	journal *journal.Journal[record]
 
-	data                       map[string]string
+	data                       state
 	applied, appliedTerm, term uint64
 	snapshotted                uint64
 	leads                      bool
@@ -53,6 +55,13 @@ type Store struct {
 	calls chan func()
 	// leading is the term in which it leads, or 0.
 	leading atomic.Uint64
+}
+
+// state is what the entries have built, and what a snapshot holds.
+type state struct {
+	Values map[string]string
+	// Done has the Expires of each applied command that has not expired, by its ID.
+	Done map[string]uint64
 }
 
 // record is what one Ready has to make durable.
@@ -77,7 +86,13 @@ type answer struct {
 	err   error
 }
 
-type command struct{ ID, Key, Value string }
+// command is a write. A follower sends it to its leader in a packet, and a packet may arrive twice. The log then has
+// the command twice, and the second would undo later writes. So the nodes remember each command until it expires.
+type command struct {
+	ID, Key, Value string
+	// Expires is the last index at which the command is applied.
+	Expires uint64
+}
 
 // ErrNotServed says that an operation has not happened.
 var ErrNotServed = errors.New("the node cannot serve this now")
@@ -110,7 +125,7 @@ func Open(ctx context.Context, c Config) (s *Store, err error) {
 // load puts a record that is durable into memory.
 func (s *Store) load(r record) (err error) {
 	if r.Snapshot != nil {
-		s.data = map[string]string{}
+		s.data = state{Values: map[string]string{}, Done: map[string]uint64{}}
 		s.applied = indexOf(*r.Snapshot)
 		s.snapshotted = s.applied
 		err = errors.Join(s.storage.ApplySnapshot(*r.Snapshot), json.Unmarshal((*r.Snapshot).Data, &s.data))
@@ -228,13 +243,18 @@ func (s *Store) apply(e entry) {
 	}
 	var c command
 	must(json.Unmarshal(e.Data, &c))
-	s.data[c.Key] = c.Value
+	if _, isRepeated := s.data.Done[c.ID]; isRepeated || c.Expires < s.applied {
+		return
+	}
+	maps.DeleteFunc(s.data.Done, func(_ string, expires uint64) bool { return expires < s.applied })
+	s.data.Done[c.ID] = c.Expires
+	s.data.Values[c.Key] = c.Value
 	s.answer(c.ID)
 }
 
 func (s *Store) answer(id string) {
 	if r := s.waiting[id]; r != nil {
-		r.done <- answer{value: s.data[r.key]}
+		r.done <- answer{value: s.data.Values[r.key]}
 		delete(s.waiting, id)
 	}
 }
@@ -290,7 +310,7 @@ func (s *Store) Leads() (term uint64, leads bool) {
 // Put writes a value. A follower passes that on to its leader.
 func (s *Store) Put(ctx context.Context, key, value string) error {
 	_, err := s.do(&request{ctx: ctx, key: key}, func(id string) error {
-		text, err := json.Marshal(command{id, key, value})
+		text, err := json.Marshal(command{ID: id, Key: key, Value: value, Expires: s.applied + commandLife})
 		must(err)
 		return s.node.Propose(text)
 	})

@@ -39,6 +39,11 @@ func TestReadIndexIsLinearizable(t *testing.T) {
 	cluster("read-index", (*Store).Get).Hunt(t, 5*time.Second)
 }
 
+// In this schedule, a write that a follower passes on reaches the leader twice.
+func TestARepeatedProposalIsAppliedOnce(t *testing.T) {
+	cluster("read-index", (*Store).Get).Replay(t, "testdata/repeated-proposal.txt")
+}
+
 // With Hunt in place of Search, this test would fail with the same text.
 func TestADeposedLeaderServesStaleReads(t *testing.T) {
 	c := cluster("if-leader", (*Store).GetIfLeader)
