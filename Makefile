@@ -15,8 +15,12 @@ GET := $(BIN) doctor --get
 IN_PROCESS := ./experiment/inprocess
 TOOLS := ./cmd/internal/dev/...
 # Tests start in the order of their packages. The slowest come first, so that no processor is idle while they end.
-SLOWEST := ./systems/zookeeper ./cmd/stalemate ./experiment ./systems/etcd ./systems/own
-TESTED = $(SLOWEST) $(filter-out $(shell $(GO) list $(IN_PROCESS) $(TOOLS) $(SLOWEST)),$(shell $(GO) list ./...))
+SLOWEST := ./cmd/stalemate ./systems/zookeeper ./experiment
+# Only make test SLOW=1 tests these: other stores than ZooKeeper and Kafka, containers, disks and searches for bugs.
+FURTHER := ./systems/etcd ./systems/own/... ./systems/postgres ./systems/redis ./systems/nats ./places/docker ./places/kubernetes \
+  ./places/internal/disk ./places/internal/fleet ./internal/hunt ./toys/explore ./workloads/canary
+TESTED = $(SLOWEST) $(if $(SLOW),$(FURTHER)) \
+  $(filter-out $(shell $(GO) list $(IN_PROCESS) $(TOOLS) $(SLOWEST) $(FURTHER)),$(shell $(GO) list ./...))
 
 # Platforms on which the program and its tests must compile: those of a release.
 PLATFORMS := linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64 windows/arm64
@@ -52,17 +56,17 @@ compare: build
 	$(GET) java,zookeeper
 	$(BIN) compare --on local
 
-# Random tests try 2 % of their cases, and .ci/run raises that to 10 %. The slowest tests and go vet are left to
-# make test-long. Many tests wait for servers, so more of them run at once than there are processors. Tests of
-# Redis and NATS are skipped on distributions without them.
-test: export STALEMATE_SCALE ?= 2
+# Random tests try 2 % of their cases. With SLOW=1, as in .ci/run, they try 10 %, and the slow tests and the packages of
+# FURTHER run too. The longest tests and go vet are left to make test-long. Many tests wait for servers, so more of
+# them run at once than there are processors. Tests of Redis and NATS are skipped on distributions without them.
+test: export STALEMATE_SCALE ?= $(if $(SLOW),10,2)
 test-in-process test-tools: export STALEMATE_SCALE ?= 10
 test: servers $(GOTESTSUM)
 	@$(GOTESTSUM) --format standard-quiet --hide-summary skipped --jsonfile $(TEST_EVENTS) --raw-command -- \
 	  $(GO) test -json -vet=off -skip ^TestBrowser -p 6 -parallel 8 -timeout 20m $(TESTED); \
 	status=$$?; \
 	$(GOTESTSUM) --format none --hide-summary failed,errors --raw-command -- cat $(TEST_EVENTS) >$(SKIPPED); \
-	echo "$(SKIPPED) says why each test was skipped. make test-long runs most of them, and the tests in a browser, of package inprocess and of the tools, all random cases, go vet, the examples and other platforms."; \
+	echo "$(SKIPPED) says why each test was skipped.$(if $(SLOW),, make test SLOW=1 adds the slow tests and the other stores.) make test-long runs the rest."; \
 	exit $$status
 
 $(GOTESTSUM):

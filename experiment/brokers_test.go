@@ -13,6 +13,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/clock"
@@ -216,6 +217,7 @@ func TestARunNamesTheDeposedLeaderOfAPartition(t *testing.T) {
 }
 
 func TestANewControllerAloneTestsNoStaleLeader(t *testing.T) {
+	scale.Slow(t)
 	t.Parallel()
 	_, v := runSharded(t, "data", "at 0s await write\nat 500ms for 100ms isolate-leader\nat 510ms await failover")
 	if got := reports.Untested(v); !strings.Contains(got, "not tested: the cluster's leader changed, but that of no partition") {

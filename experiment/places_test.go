@@ -53,6 +53,7 @@ func TestPlaceOfProcesses(t *testing.T) {
 func TestPlaceOfARunningCluster(t *testing.T) { passesTheSuite(t, New(&reachable{})) }
 
 func TestPlaceOfTheSimulator(t *testing.T) {
+	scale.Slow(t)
 	x := New(Named("kraft"))
 	x.Place = systems.Simulator
 	x.Trouble = "none"

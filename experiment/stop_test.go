@@ -7,6 +7,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/toys"
 )
@@ -29,6 +30,7 @@ func TestARunStopsSoonAfterAViolation(t *testing.T) {
 // What the nodes committed is only read at the end, but what clients saw is enough to stop. The
 // leader of this cluster goes on when it is cut off, and does not ask the others before it answers.
 func TestARunOnLeadersStopsToo(t *testing.T) {
+	scale.Slow(t)
 	if testing.Short() {
 		t.Skip("starts nodes; left out with -short")
 	}

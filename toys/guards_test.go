@@ -10,6 +10,7 @@ import (
 // TestClientsSeeTheEffectOfGuards tries only a few seeds. "stalemate lab guards" tries
 // more.
 func TestClientsSeeTheEffectOfGuards(t *testing.T) {
+	scale.Slow(t)
 	guarded := 5
 	if !scale.Full(t) {
 		guarded = 1

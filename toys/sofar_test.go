@@ -12,6 +12,7 @@ import (
 // run, as --stop-on-violation does. What it finds must also be in the verdict of the whole
 // run.
 func TestViolationsSoFarStayViolations(t *testing.T) {
+	scale.Slow(t)
 	seeds := uint64(scale.Count(t, 4))
 	found, violated := 0, 0
 	for _, system := range []string{"push", "kraft"} {

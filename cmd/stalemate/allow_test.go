@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
 // plantings has, for each model, small histories that show one kind of anomaly each. A line is
@@ -90,6 +91,7 @@ func plant(r *rand.Rand, all []string) string {
 }
 
 func TestAnAllowanceHidesNoOtherAnomaly(t *testing.T) {
+	scale.Slow(t)
 	t.Parallel()
 	for _, p := range plantings {
 		t.Run(p.model, func(t *testing.T) {

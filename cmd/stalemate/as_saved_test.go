@@ -8,9 +8,12 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
 func TestFilesAsPeopleSaveThem(t *testing.T) {
+	scale.Slow(t)
 	const folder = "testdata/as-saved"
 	cases, err := os.ReadFile(filepath.Join(folder, "cases.tsv"))
 	if err != nil {

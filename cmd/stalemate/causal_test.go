@@ -93,6 +93,7 @@ func TestAPolicyCanRequireACausalLevel(t *testing.T) {
 }
 
 func TestTheProgramAgreesWithTheDefinitionsOfCausalLevels(t *testing.T) {
+	scale.Slow(t)
 	t.Parallel()
 	const batch = 100
 	for first := 0; first < scale.Count(t, 1000); first += batch {

@@ -6,9 +6,12 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
 func TestTheWatchdogHealsTheFaultOfAFile(t *testing.T) {
+	scale.Slow(t)
 	t.Parallel()
 	dir := elsewhere(t, "time: 5s", "time: 60s", "fault-for: 1s", "fault-for: 50s", "fault-every: 5s", "fault-every: 60s")
 	run := in(t, dir, "run", "staging.yaml", "--yes")

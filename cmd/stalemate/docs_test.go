@@ -350,14 +350,14 @@ func TestTargetsOfMakeSelectTestsThatExist(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	commands := regexp.MustCompile(`-run '?([\w|]+).*?((?: \./\S+)+)\n`).FindAllStringSubmatch(string(text), -1)
+	commands := regexp.MustCompile(`(?:-C (\S+).*?)?-run '?([\w|]+).*?((?: \./\S+)+)\n`).FindAllStringSubmatch(string(text), -1)
 	if len(commands) == 0 {
 		t.Fatal("found no go test with -run")
 	}
 	for _, command := range commands {
-		for dir := range strings.FieldsSeq(command[2]) {
-			files, _ := filepath.Glob(filepath.Join("../..", dir, "*_test.go"))
-			for name := range strings.SplitSeq(command[1], "|") {
+		for dir := range strings.FieldsSeq(command[3]) {
+			files, _ := filepath.Glob(filepath.Join("../..", command[1], dir, "*_test.go"))
+			for name := range strings.SplitSeq(command[2], "|") {
 				test := regexp.MustCompile(`func \w*` + name + `\w*\(t \*testing\.T\)`)
 				if !slices.ContainsFunc(files, func(file string) bool {
 					source, err := os.ReadFile(file)

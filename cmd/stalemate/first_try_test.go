@@ -12,6 +12,7 @@ import (
 
 // A correct store is never accused because of how it was described.
 func TestTheFirstTry(t *testing.T) {
+	scale.Slow(t)
 	if _, err := exec.LookPath("python3"); err != nil {
 		t.Skip(err)
 	}

@@ -35,6 +35,7 @@ func TestAHarmlessColumnIsAnAssumption(t *testing.T) {
 }
 
 func TestEveryChoiceInASavedMappingSettlesItsQuestion(t *testing.T) {
+	scale.Slow(t)
 	t.Parallel()
 	commentedChoice := regexp.MustCompile(`(\n#[a-z].*)+`)
 	followed := 0

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/runs"
 )
 
@@ -92,6 +93,7 @@ func TestTheFinalAnswerOfAnEarlierReleaseStands(t *testing.T) {
 }
 
 func TestAProgramWithOnlyTheRootPackageGivesTheAnswersOfTheCommand(t *testing.T) {
+	scale.Slow(t)
 	t.Parallel()
 	dir := t.TempDir()
 	library := filepath.Join(dir, "library.exe")

@@ -14,9 +14,11 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
 func TestAttemptsOnContainersNameTheCommandThatWorks(t *testing.T) {
+	scale.Slow(t)
 	const file = "compose: compose.yml\nclient: etcd\n"
 	for _, test := range []struct{ args, file, want string }{
 		{"run zookeeper --on connect --addr a:1 --faults isolate-leader", "", "--compose or --containers"},

@@ -10,6 +10,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
 // elsewhere is an experiment on a store that runs already, in a folder where a fault leaves
@@ -61,6 +63,7 @@ func exists(dir, name string) bool {
 }
 
 func TestCommandsBreakAndHealNodesThatRunElsewhere(t *testing.T) {
+	scale.Slow(t)
 	t.Parallel()
 	dir := elsewhere(t)
 	if _, said, code := outcome(t, in(t, dir, "run", "staging.yaml")); code != exitUsage || !strings.Contains(said, "--yes") {
@@ -83,6 +86,7 @@ func TestCommandsBreakAndHealNodesThatRunElsewhere(t *testing.T) {
 }
 
 func TestWhatBreaksInPartIsHealed(t *testing.T) {
+	scale.Slow(t)
 	t.Parallel()
 	dir := elsewhere(t, "> broken\n", "> broken; sleep 100\n", "on: db", "timeout: 300ms")
 	if _, said, code := outcome(t, in(t, dir, "run", "staging.yaml", "--yes")); code != exitFailed || exists(dir, "broken") || !exists(dir, "healed") {
@@ -91,6 +95,7 @@ func TestWhatBreaksInPartIsHealed(t *testing.T) {
 }
 
 func TestWhatCannotBeHealedIsToldWithItsCommand(t *testing.T) {
+	scale.Slow(t)
 	t.Parallel()
 	dir := elsewhere(t, "rm -f broken &&", "echo no luck >&2; false &&")
 	_, said, code := outcome(t, in(t, dir, "run", "staging.yaml", "--yes"))
@@ -100,6 +105,7 @@ func TestWhatCannotBeHealedIsToldWithItsCommand(t *testing.T) {
 }
 
 func TestCleanHealsWhatAKilledRunLeftBroken(t *testing.T) {
+	scale.Slow(t)
 	t.Parallel()
 	dir := elsewhere(t, "time: 5s", "time: 60s", "fault-for: 1s", "fault-for: 50s", "fault-every: 5s", "fault-every: 60s")
 	run := in(t, dir, "run", "staging.yaml", "--yes")

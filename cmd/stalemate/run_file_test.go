@@ -29,6 +29,7 @@ time: 12s
 `
 
 func TestAFileIsRunAndJudged(t *testing.T) {
+	scale.Slow(t)
 	t.Parallel()
 	for i, test := range []struct {
 		rule         string
@@ -92,6 +93,7 @@ time: 3s
 
 // Every workload is judged, with each bug that only it can find and without.
 func TestEveryWorkloadFindsItsBug(t *testing.T) {
+	scale.Slow(t)
 	t.Parallel()
 	for _, workload := range []string{"register", "cas", "set", "counter", "queue", "list-append", "log"} {
 		bugs, promise := map[string]string{"": "", workload: ""}, "linearizable"
@@ -122,6 +124,7 @@ func TestEveryWorkloadFindsItsBug(t *testing.T) {
 }
 
 func TestARunChecksTheLevelThatIsRequired(t *testing.T) {
+	scale.Slow(t)
 	t.Parallel()
 	for _, test := range []struct {
 		workload, bug, level string
@@ -155,6 +158,7 @@ func write(t *testing.T, dir, name, text string) {
 // TestNothingOutlivesAKilledRunOfAFile has nodes and clients below shells, which outlive
 // them unless somebody sees to it.
 func TestNothingOutlivesAKilledRunOfAFile(t *testing.T) {
+	scale.Slow(t)
 	t.Parallel()
 	c := program(t, "run", "store.yaml", "--time=60s", "--fault-for=50s", "--faults=pause-node")
 	write(t, c.Dir, "store.yaml", strings.ReplaceAll(storeFile, owntest.Program, "true; "+owntest.Program))

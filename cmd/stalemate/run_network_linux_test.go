@@ -38,6 +38,7 @@ func needNamespaces(t *testing.T) {
 }
 
 func TestFaultsReachNodesWithTheirOwnAddresses(t *testing.T) {
+	scale.Slow(t)
 	t.Parallel()
 	for i, fault := range []string{"isolate-node n2", "slow-link 1s n2", "reset-connections-node 50ms n2", "hold-connections-leader"} {
 		t.Run(fault, func(t *testing.T) {
@@ -65,6 +66,7 @@ func TestFaultsReachNodesWithTheirOwnAddresses(t *testing.T) {
 }
 
 func TestNothingOfANetworkOutlivesAKill(t *testing.T) {
+	scale.Slow(t)
 	needNamespaces(t)
 	c := program(t, "run", "store.yaml", "--faults", "isolate-node")
 	write(t, c.Dir, "store.yaml", addressesFile)

@@ -15,6 +15,7 @@ import (
 )
 
 func TestAScheduleForNodesElsewhereNeedsConsent(t *testing.T) {
+	scale.Slow(t)
 	t.Parallel()
 	dir := elsewhere(t, "time: 5s", "time: 5s\nschedule: s.txt")
 	write(t, dir, "s.txt", "at 0s for 100ms flood\n")
@@ -44,6 +45,7 @@ schedule: s.txt
 }
 
 func TestANodeThatDoesNotRestartIsAFinding(t *testing.T) {
+	scale.Slow(t)
 	t.Parallel()
 	// Without a read before the kill, the history would hold nothing to check.
 	dir := withSchedule(t, "at 0s for 10ms kill-all on db log was-read\n")
@@ -81,6 +83,7 @@ exec %q lab store --port $1
 }
 
 func TestANodeThatCrashesUnderLoadIsNamedInEveryReport(t *testing.T) {
+	scale.Slow(t)
 	t.Parallel()
 	dir := withSchedule(t, "")
 	write(t, dir, "node.sh", fmt.Sprintf(`%q lab store --port $1 &

@@ -92,6 +92,7 @@ func setsOfNames() [][]string {
 }
 
 func TestASlipInAnyNameGetsOneSuggestion(t *testing.T) {
+	scale.Slow(t)
 	t.Parallel()
 	rng := rand.New(rand.NewPCG(1, 2))
 	tries := scale.Count(t, 10)

@@ -22,6 +22,7 @@ func statesAssumption(out string) bool {
 
 // With STALEMATE_SCALE=4000 there are 100,000 files.
 func TestRandomNamesGiveNoWrongAnswerIfStrictAndNoSilentPass(t *testing.T) {
+	scale.Slow(t)
 	t.Parallel()
 	const shards = 2
 	cases := scale.Count(t, 1250)

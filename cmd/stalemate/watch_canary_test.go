@@ -38,6 +38,7 @@ func launch(t *testing.T, name string) (systems.Running, []string) {
 }
 
 func TestWatchingAClusterByAKeyOfItsOwn(t *testing.T) {
+	scale.Slow(t)
 	t.Parallel()
 	cluster, addresses := launch(t, "etcd")
 	all := strings.Join(addresses, ",")
@@ -98,6 +99,7 @@ func TestWatchingAClusterByAKeyOfItsOwn(t *testing.T) {
 
 // A node that is down when the watch starts is watched once it is up.
 func TestWatchingBeforeAllNodesAreUp(t *testing.T) {
+	scale.Slow(t)
 	t.Parallel()
 	for _, name := range []string{"zookeeper", "etcd", "postgres", "nats"} {
 		t.Run(name, func(t *testing.T) {
@@ -124,6 +126,7 @@ func TestWatchingBeforeAllNodesAreUp(t *testing.T) {
 // A replica is down when the watch starts. Later the master is cut off, and goes on to accept
 // writes that are lost when it is demoted.
 func TestTheEvidenceOfLostWrites(t *testing.T) {
+	scale.Slow(t)
 	t.Parallel()
 	cluster, addresses := launch(t, "redis")
 	if cluster.Links() == nil {

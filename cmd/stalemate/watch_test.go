@@ -9,10 +9,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/toys/processes"
 )
 
 func TestWatchingBrokersThatSpeakKafkasProtocol(t *testing.T) {
+	scale.Slow(t)
 	t.Parallel()
 	cluster := launchKraft(t)
 	t.Run("prometheus", func(t *testing.T) { prometheusReads(t, cluster.ClientAddr("b1")) })

@@ -290,6 +290,7 @@ func killedLeader(t *testing.T, e *Ensemble) {
 }
 
 func TestOneServerStandsAlone(t *testing.T) {
+	scale.Slow(t)
 	e := launchTest(t, Options{Servers: 1})
 	if leader, err := e.Leader(t.Context()); leader != "zk1" {
 		t.Errorf("leader %q, %v: want zk1", leader, err)

@@ -41,6 +41,7 @@ var requireSASL = []string{
 }
 
 func TestAServerThatRequiresSASL(t *testing.T) {
+	scale.Slow(t)
 	jaas := accesstest.File(t, `Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_alice="sécret"; };`)
 	as := requiring(t, append(requireSASL, "-Djava.security.auth.login.config="+jaas)...)
 	if err := accesstest.Use(t, as("alice", "sécret"), PathGet, PathWrite, PathWatch); err != nil {

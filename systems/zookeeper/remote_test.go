@@ -14,6 +14,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/accesstest"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/places/local"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -63,6 +64,7 @@ func startAlone(t *testing.T, at, settings string, javaOptions ...string) {
 
 // TestAForeignEnsembleWithTLSAndUsers does what a run does, and everything that can be wrong.
 func TestAForeignEnsembleWithTLSAndUsers(t *testing.T) {
+	scale.Slow(t)
 	certificates, others := accesstest.NewCertificates(t, "alice"), accesstest.NewCertificates(t, "bob")
 	at := guarded(t, certificates)
 	as := func(user, path string) *System {
