@@ -30,6 +30,9 @@ func staleLeaderCommand(c *cobra.Command, x experiment.Experiment, v *checker.Ve
 	if reports.Untested(v) == "" || v.Warns(checker.CodeStoppedEarly) {
 		return ""
 	}
+	if f := c.Flags().Lookup("faults"); f == nil || ineffective(c.Flags(), f) != "" {
+		return ""
+	}
 	d := x.System.Describe()
 	leftOut := append([]string{"name", "report", "faults", "time"}, flagsOfFaults...)
 	fault := d.Failover.Fault

@@ -15,6 +15,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/runs"
+	"github.com/stalemate-io/stalemate/systems"
 )
 
 func TestNextNamesTheTimeoutThatLetsPushesOvertake(t *testing.T) {
@@ -100,6 +101,47 @@ func TestNextDoesNotGoBackToAShorterRun(t *testing.T) {
 	x.Load = 2 * time.Minute
 	untested := &checker.Verdict{Tested: &checker.Tested{LeaderChanges: []checker.LeaderChange{}}}
 	if got := staleLeaderCommand(c, x, untested); got != "stalemate run kraft --faults isolate-leader --time 4m0s" {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestNextHasOnlyFlagsThatThePlaceAccepts(t *testing.T) {
+	untested := &checker.Verdict{Tested: &checker.Tested{LeaderChanges: []checker.LeaderChange{}}}
+	for _, s := range experiment.Systems() {
+		for _, place := range s.Describe().Places {
+			args := []string{"--on", string(place)}
+			if place == systems.Connected {
+				args = append(args, "--addr", "127.0.0.1:1")
+			}
+			x := experiment.New(s)
+			c := newRunOf(&x)
+			if err := c.ParseFlags(args); err != nil {
+				t.Fatal(err)
+			}
+			next := staleLeaderCommand(c, x, untested)
+			if place == systems.Connected {
+				if next != "" {
+					t.Errorf("no fault reaches such a cluster, but got %q", next)
+				}
+				continue
+			}
+			again := experiment.New(s)
+			c = newRunOf(&again)
+			if err := errors.Join(c.ParseFlags(strings.Fields(next)), effective(c.Flags())); err != nil || next == "" {
+				t.Errorf("%s %s: got %q, %v", c.Name(), args, next, err)
+			}
+		}
+	}
+}
+
+func TestNextNamesAFaultForTheUsersContainers(t *testing.T) {
+	x := experiment.New(experiment.Named("etcd"))
+	c := newRunOf(&x)
+	if err := errors.Join(c.ParseFlags(strings.Fields("--containers a,b,c --faults none")), effective(c.Flags())); err != nil {
+		t.Fatal(err)
+	}
+	untested := &checker.Verdict{Tested: &checker.Tested{LeaderChanges: []checker.LeaderChange{}}}
+	if got := staleLeaderCommand(c, x, untested); !strings.HasPrefix(got, "stalemate run etcd --containers a,b,c --faults ") {
 		t.Errorf("got %q", got)
 	}
 }
