@@ -55,7 +55,11 @@ var rules = []rule{
 		return refused(s, []string{v[0], v[1], "", v[2], v[3], v[4]}, f)
 	}},
 	{"received invalid LeaderAndIsr request with correlation id * from controller * epoch * with an older leader epoch * for partition * current leader epoch is *", func(s speaker, v []string, f *Fact) bool {
-		return refused(s, []string{v[1], v[0], v[2], v[4], v[3] + " is older than the", v[5]}, f)
+		how := " is older than the"
+		if number(v[3]) == number(v[5]) { // Kafka calls that older too
+			how = " is the same as the"
+		}
+		return refused(s, []string{v[1], v[0], v[2], v[4], v[3] + how, v[5]}, f)
 	}},
 	{"received update metadata request with correlation id * from an old controller * with epoch *. Latest known controller epoch is *", func(s speaker, v []string, f *Fact) bool {
 		return fenced(v[1], v[2], v[0], "its controller epoch is old; the latest known is "+v[3], f)

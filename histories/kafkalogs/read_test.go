@@ -100,7 +100,7 @@ func TestLines(t *testing.T) {
 			Fact{Kind: Refused, Node: 3, Controller: 1, ControllerEpoch: 7, Correlation: 12, Partition: "o-0", State: st(u, 4, u, u), Why: "leader epoch 4 is smaller than the current 5"}},
 		{"0.8 in its own words",
 			`[2014-02-02 02:00:00,101] WARN Broker 4 received invalid LeaderAndIsr request with correlation id 8 from controller 5 epoch 12 with an older leader epoch 4 for partition [o,0] current leader epoch is 4 (state.change.logger)`,
-			Fact{Kind: Refused, Node: 4, Controller: 5, ControllerEpoch: 12, Correlation: 8, Partition: "o-0", State: st(u, 4, u, u), Why: "leader epoch 4 is older than the current 4"}},
+			Fact{Kind: Refused, Node: 4, Controller: 5, ControllerEpoch: 12, Correlation: 8, Partition: "o-0", State: st(u, 4, u, u), Why: "leader epoch 4 is the same as the current 4"}},
 		{"a request meant for a broker's life before",
 			`[2022-06-01 10:00:00,113] INFO [KafkaApi-3] Received UpdateMetadata request with broker epoch 10 smaller than the current broker epoch 22 from controller 1 with epoch 7. (kafka.server.KafkaApis)`,
 			Fact{Kind: Fenced, Node: u, Controller: 1, ControllerEpoch: 7, Correlation: u, State: unknownState(), Why: "it is meant for the broker's life before: broker epoch 10, now 22"}},
