@@ -54,6 +54,10 @@ func (j *Judged) proofsOfHeadline() []told {
 		}
 		return proofsOf(f)
 	}
+	if j.PassesDivergent() && subjectOf(v) == checker.OfTransactions {
+		all, _ = j.chosenAnomalies(true)
+		return isolationFirst(all)
+	}
 	incident := j.Incident()
 	if incident == nil || breaksStrongerLevel(v) || (j.Final().Class == checker.ClassDivergent && incident.ContradictoryReads == 0) {
 		return all

@@ -164,3 +164,29 @@ func TestASecondStoryDoesNotRepeatTheBeginningOfTheFirst(t *testing.T) {
 		}
 	}
 }
+
+func TestAMedianThatEqualsTheWorstIsNotRepeated(t *testing.T) {
+	for want, overlaps := range map[string][]float64{
+		"overlap 900 ms":                              {900},
+		"worst overlap 900 ms":                        {300, 900},
+		"worst overlap 900 ms, median overlap 500 ms": {300, 900, 500},
+	} {
+		v := &checker.Verdict{}
+		for _, ms := range overlaps {
+			v.Failovers = append(v.Failovers, checker.Failover{OverlapMS: &ms})
+		}
+		if got := overlapsByPath(v)[0].text; got != want {
+			t.Errorf("%v: got %q, want %q", overlaps, got, want)
+		}
+	}
+}
+
+func TestAUnitOfTimeStaysOnTheLineOfItsNumber(t *testing.T) {
+	for _, unit := range []string{"s", "ms", "ms,"} {
+		words := strings.Repeat("word ", 15)
+		got := Wrap(words+"9012 "+unit, TextOptions{Width: 80})
+		if want := strings.TrimSpace(words) + "\n9012 " + unit + "\n"; got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

@@ -120,8 +120,11 @@ func overlapsByPath(v *checker.Verdict) (overlaps []pathOverlap) {
 	for _, path := range paths {
 		all := byPath[path]
 		text := overlapText(all[0])
-		if len(all) > 1 {
-			text = fmt.Sprintf("worst %s, median %s", text, overlapText(all[(len(all)-1)/2]))
+		switch median := overlapText(all[(len(all)-1)/2]); {
+		case median != text:
+			text = fmt.Sprintf("worst %s, median %s", text, median)
+		case len(all) > 1:
+			text = "worst " + text
 		}
 		if path != "" {
 			text = "path " + path + ": " + text

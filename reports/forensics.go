@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 
 	"github.com/stalemate-io/stalemate/checker/forensics"
 	"github.com/stalemate-io/stalemate/histories/kafkalogs"
@@ -33,11 +34,15 @@ func Forensics(w io.Writer, r *forensics.Report, o TextOptions) error {
 	for _, n := range r.Counts {
 		left += max(0, n-forensics.MaxFindings)
 	}
-	if left > 0 && p.Verbose {
+	lacksLines := p.Brief && len(r.Findings) > 1
+	switch {
+	case left > 0 && p.Verbose:
 		fmt.Fprintf(p, "\nand %s of these kinds\n", counted(left, "more finding"))
-	} else if left > 0 {
+	case left > 0 && lacksLines:
+		fmt.Fprintf(p, "\nto see %s and the lines of each, add --verbose or --json\n", counted(left, "more finding"))
+	case left > 0:
 		fmt.Fprintf(p, "\nto see %s, add --verbose or --json\n", counted(left, "more finding"))
-	} else if p.Brief && len(r.Findings) > 1 {
+	case lacksLines:
 		p.WriteString("\nto see the lines of each finding, add --verbose or --json\n")
 	}
 	if t := heard(r); t.Len() > 0 {
@@ -79,6 +84,7 @@ func (p *printer) each(k forensics.Kind) int {
 	return mostFindings(k)
 }
 
+// forensicsHead writes the verdict with the first clause of its reason, and the other clauses as a list.
 func (p *printer) forensicsHead(r *forensics.Report) {
 	word, why := logsVerdict(r)
 	color := wordColor(word)
@@ -87,7 +93,13 @@ func (p *printer) forensicsHead(r *forensics.Report) {
 	}
 	// Colours are added after the lines were broken, since they take no space.
 	line := newPrinter(p.TextOptions)
-	line.wrap("", 0, word+": "+why)
+	headline, rest, _ := strings.Cut(why, "; ")
+	line.wrap("", 0, word+": "+headline)
+	for clause := range strings.SplitSeq(rest, "; ") {
+		if clause != "" {
+			line.wrap("  - ", 4, clause)
+		}
+	}
 	p.paint(color, word)
 	p.WriteString(line.String()[len(word):])
 }

@@ -43,6 +43,8 @@ func (h *headline) findingClause() string {
 		return " on path " + incident.Path + ": " + incident.Summary()
 	case divergent && incident != nil && incident.DeposedLeader && h.divergentPath() != nil:
 		return " on path " + h.divergentPath().Name + ", and " + incident.Summary()
+	case divergent && breaksStrongerLevel(v) && h.proofClause(checker.Linearizable) != "":
+		return ": " + h.proofClause(checker.Linearizable)
 	case divergent && (incident == nil || incident.ContradictoryReads == 0 || breaksStrongerLevel(v)):
 		return ": " + h.final.Reason
 	case incident != nil && (divergent || incident.DeposedLeader || !breaksStrongerLevel(v)):

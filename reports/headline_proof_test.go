@@ -2,6 +2,7 @@ package reports
 
 import (
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 
@@ -13,16 +14,7 @@ import (
 func TestTheHeadlineOfTransactionsIsOneSentenceAboutItsProof(t *testing.T) {
 	named := 0
 	for seed := range uint64(scale.Count(t, 3000)) {
-		transactions := reference.RandomTransactions(rand.New(rand.NewPCG(seed, 91)))
-		h, err := reference.Build(transactions.Events())
-		if err != nil {
-			t.Fatal(err)
-		}
-		o := checker.Options{Model: checker.RWRegister}
-		if transactions.OnLists {
-			o.Model = checker.ListAppend
-		}
-		v, err := checker.Check(h, o)
+		v, err := checkRandomTransactions(t, seed, checker.Linearizable)
 		if err != nil || v.Answer() != checker.Violated { // some histories have no read to check
 			continue
 		}
@@ -44,6 +36,43 @@ func TestTheHeadlineOfTransactionsIsOneSentenceAboutItsProof(t *testing.T) {
 	if named < scale.Floor(t, 300) {
 		t.Errorf("only %d histories break an isolation level", named)
 	}
+}
+
+func TestTheHeadlineOfADivergentPassIsOneSentenceAboutItsProof(t *testing.T) {
+	passes := 0
+	for seed := range uint64(scale.Count(t, 3000)) {
+		v, err := checkRandomTransactions(t, seed, checker.ReadUncommitted)
+		if err != nil || v.Answer() != checker.Holds || v.Verdict != checker.ClassDivergent {
+			continue
+		}
+		passes++
+		text := briefText(t, v)
+		headline, rest, _ := strings.Cut(text, "\n\n")
+		_, found, _ := strings.Cut(strings.Join(strings.Fields(headline), " "), " is divergent: ")
+		if found == "" || strings.Contains(found, ":") || !strings.Contains(rest, "\n"+asTitle(found)) || !strings.Contains(rest, "levels  weakest broken: ") {
+			t.Fatalf("seed %d: want one sentence, a proof of what it names, and the broken levels:\n%s", seed, text)
+		}
+		isOfIsolation := func(a checker.Anomaly) bool { return a.Kind.Breaks(checker.Serializable) }
+		if found == titleInSentence(checker.KindFork)+"." && slices.ContainsFunc(v.Anomalies, isOfIsolation) {
+			t.Fatalf("seed %d: want an anomaly of isolation as the proof:\n%s", seed, text)
+		}
+	}
+	if passes < scale.Floor(t, 50) {
+		t.Errorf("only %d histories pass and are divergent", passes)
+	}
+}
+
+func checkRandomTransactions(t *testing.T, seed uint64, promise checker.Level) (*checker.Verdict, error) {
+	transactions := reference.RandomTransactions(rand.New(rand.NewPCG(seed, 91)))
+	h, err := reference.Build(transactions.Events())
+	if err != nil {
+		t.Fatal(err)
+	}
+	o := checker.Options{Model: checker.RWRegister, Promise: promise}
+	if transactions.OnLists {
+		o.Model = checker.ListAppend
+	}
+	return checker.Check(h, o)
 }
 
 func asTitle(clause string) string { return strings.TrimSuffix(asSentence(clause), ".") }

@@ -21,23 +21,42 @@ func longestFirst(v *checker.Verdict) []checker.Outage {
 	return slices.SortedStableFunc(slices.Values(v.Outages), func(a, b checker.Outage) int { return cmp.Compare(b.LengthMS, a.LengthMS) })
 }
 
-// outageClause returns the longest outage in which a connected majority took no write for a whole
-// fault, as a part of a sentence. Otherwise it returns the longest one that is long without a known
-// excuse, such as an election, or "".
-func outageClause(v *checker.Verdict) string {
-	if clause := wholeFaultClause(v); clause != "" {
-		return clause
+// An outageGravity says how little an outage is excused.
+type outageGravity int
+
+const (
+	ordinaryOutage outageGravity = iota
+	// longOutage has no known excuse, such as an election.
+	longOutage
+	// wholeFaultOutage lasted for a whole fault, although a majority was connected.
+	wholeFaultOutage
+)
+
+func gravityOfOutage(v *checker.Verdict, o *checker.Outage) outageGravity {
+	switch {
+	case o.Unexplained() != nil:
+		return wholeFaultOutage
+	case unexcusedMS(o) >= longOutageMS && !isElection(v, o):
+		return longOutage
 	}
-	for _, o := range longestFirst(v) {
-		if isLongWithoutExcuse(v, &o) {
-			return fmt.Sprintf("%s, beginning at %s s%s", o.Summary(), Seconds(o.FromMS), onlyAskedClause(&o))
-		}
-	}
-	return ""
+	return ordinaryOutage
 }
 
-func isLongWithoutExcuse(v *checker.Verdict, o *checker.Outage) bool {
-	return unexcusedMS(o) >= longOutageMS && !isElection(v, o)
+// gravestFirst returns the outages of a verdict by their gravity, and then by their length.
+func gravestFirst(v *checker.Verdict) []checker.Outage {
+	all := longestFirst(v)
+	slices.SortStableFunc(all, func(a, b checker.Outage) int { return cmp.Compare(gravityOfOutage(v, &b), gravityOfOutage(v, &a)) })
+	return all
+}
+
+// outageClause returns the gravest outage as a part of a sentence, or "" if all are ordinary.
+func outageClause(v *checker.Verdict) string {
+	all := gravestFirst(v)
+	if len(all) == 0 || gravityOfOutage(v, &all[0]) != longOutage {
+		return wholeFaultClause(v)
+	}
+	o := &all[0]
+	return fmt.Sprintf("%s, beginning at %s s%s", o.Summary(), Seconds(o.FromMS), onlyAskedClause(o))
 }
 
 // onlyAskedClause says that clients tried only the nodes that a fault hit, if they did.
@@ -92,7 +111,7 @@ func unexcusedMS(o *checker.Outage) float64 {
 	return length
 }
 
-// wholeFaultClause is the first case of outageClause.
+// wholeFaultClause returns the longest wholeFaultOutage as a part of a sentence, or "".
 func wholeFaultClause(v *checker.Verdict) string {
 	for _, o := range longestFirst(v) {
 		if f := o.Unexplained(); f != nil {
@@ -182,25 +201,14 @@ func (p *printer) outages(v *checker.Verdict) {
 	p.WriteString("\n" + outageCaption + "\n" + t.String())
 }
 
-// briefOutages writes how long clients waited for elections, and the longest other outages. Those without
-// an excuse come first.
+// briefOutages writes how long clients waited for elections, and the gravest other outages.
 func (p *printer) briefOutages(v *checker.Verdict) {
-	all := longestFirst(v)
+	all := gravestFirst(v)
 	elects := func(o checker.Outage) bool { return isElection(v, &o) }
 	if i := slices.IndexFunc(all, elects); i >= 0 {
 		p.labelled("", "clients waited up to "+spanText(all[i].LengthMS)+" for a new leader")
 	}
 	all = slices.DeleteFunc(all, elects)
-	rank := func(o checker.Outage) int { // as in outageClause
-		switch {
-		case o.Unexplained() != nil:
-			return 0
-		case isLongWithoutExcuse(v, &o):
-			return 1
-		}
-		return 2
-	}
-	slices.SortStableFunc(all, func(a, b checker.Outage) int { return rank(a) - rank(b) })
 	label := "outage"
 	for i, o := range all {
 		if i == briefOutages {

@@ -84,7 +84,7 @@ func (p *printer) wrapAfter(prefix, further, text string) {
 	for n, word := range words {
 		word = clean(word) // which may make it longer
 		size, unit := utf8.RuneCountInString(word), 0
-		if n+1 < len(words) && strings.TrimRight(words[n+1], ".,;:") == "s" { // it stays with its number
+		if n+1 < len(words) && isUnitOfTime(words[n+1]) { // it stays with its number
 			unit = 1 + len(words[n+1])
 		}
 		if n > 0 && column+1+size+unit > p.Width {
@@ -98,6 +98,12 @@ func (p *printer) wrapAfter(prefix, further, text string) {
 		column += size
 	}
 	p.WriteByte('\n')
+}
+
+// isUnitOfTime reports whether a word is "s" or "ms", perhaps with punctuation after it.
+func isUnitOfTime(word string) bool {
+	word = strings.TrimRight(word, ".,;:")
+	return word == "s" || word == "ms"
 }
 
 // title writes an empty line, and then a line in a colour.
