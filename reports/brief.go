@@ -19,7 +19,7 @@ func (p *printer) brief(j *Judged) {
 	if f := j.Ruling.Deciding(v); f != nil && f.Level == checker.Linearizable {
 		p.labelled("proof", Confirmed(v))
 	}
-	if v.Tested == nil && breaksStrongerLevel(v) && (j.breaksItsOnlyLevel() || j.PassesDivergent()) {
+	if breaksStrongerLevel(v) && (j.PassesDivergent() || (v.Tested == nil && j.breaksItsOnlyLevel())) {
 		p.labelled("levels", "weakest broken: "+levelNames(v.WeakestBroken))
 	}
 	if v.Tested != nil {
