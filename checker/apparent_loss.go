@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/stalemate-io/stalemate/checker/internal/incident"
+	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/histories"
 )
@@ -44,5 +45,6 @@ func findApparentLoss(h *histories.History, v *Verdict) incident.ApparentLoss {
 	if wentBack := v.Levels[Linearizable] != Holds && (v.Levels[OrderedLag] != Holds || v.Levels[MonotonicReads] != Holds); wentBack {
 		brokePromise = func(path string) bool { return cmp.Or(v.Paths[path], v).Kept == Violated }
 	}
-	return incident.FindApparentLoss(h, v.episodesWithoutStory(), brokePromise)
+	account := func() *leaders.Account { return Model{}.accountOf(h, &Options{}) }
+	return incident.FindApparentLoss(h, account, v.episodesWithoutStory(), brokePromise)
 }

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/stalemate-io/stalemate/checker/internal/incident"
+	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
@@ -79,8 +79,8 @@ func checkOnce(ctx context.Context, h *histories.History, o Options) (*Verdict, 
 	}
 	c := &check{h: h, model: d, spec: s, options: &o, faults: recorded.Faults(h), versions: recorded.HasVersions(h)}
 	c.clients = recorded.ClientOrderOf(h)
-	c.scopes = sync.OnceValue(func() *incident.Scopes { return incident.ScopesOf(h, d.leaders) })
-	c.account = sync.OnceValue(func() *incident.Account { return o.account.of(given, Model{d}) })
+	c.scopes = sync.OnceValue(func() *leaders.Scopes { return leaders.ScopesOf(h, d.leaders) })
+	c.account = sync.OnceValue(func() *leaders.Account { return o.accountOf(given, Model{d}) })
 	if err := cmp.Or(c.askable(), twinKeys(h, o.Default)); err != nil {
 		return nil, err
 	}
@@ -200,8 +200,8 @@ type check struct {
 	spec    model.Spec
 	options *Options
 	faults  []recorded.Fault
-	scopes  func() *incident.Scopes
-	account func() *incident.Account
+	scopes  func() *leaders.Scopes
+	account func() *leaders.Account
 	// clients is about the whole history. Its indexes do not fit a part.
 	clients recorded.ClientOrder
 	// versions reports whether the system returned any.
@@ -236,7 +236,7 @@ func (c *check) path(ctx context.Context, path int16, promise Level) (*Verdict, 
 // judge runs all checks on one read path.
 func (c *check) judge(ctx context.Context, path int16) (*judgement, error) {
 	v := order.NewView(c.h, path)
-	j := &judgement{check: c, view: &v, answers: map[Level]Answer{None: Holds}}
+	j := &judgement{check: c, view: &v, readPath: path, answers: map[Level]Answer{None: Holds}}
 	var found sync.WaitGroup
 	if c.spec.Model.Register && c.versions {
 		// The order of versions is needed whatever the search finds, so both run at once.
@@ -278,10 +278,11 @@ func (c *check) searched() model.Spec {
 // judgement collects the results of all checks on one path.
 type judgement struct {
 	*check
-	view    *order.View
-	linear  linear.Result
-	answers map[Level]Answer
-	reason  string // why something is undecided
+	view     *order.View
+	readPath int16
+	linear   linear.Result
+	answers  map[Level]Answer
+	reason   string // why something is undecided
 	// lacksClientOrder is set if the search has taken some operations of one client for concurrent.
 	lacksClientOrder bool
 	// valuesFitTurns is set if searchInTurns has succeeded.

@@ -150,7 +150,12 @@ func newSpec(h *histories.History, o *Options) (*descriptor, model.Spec, error) 
 	if o.MaxStaleness > 0 && !m.IsRegister() {
 		return nil, model.Spec{}, fmt.Errorf("a bound on staleness is about registers, and a %s is none", m)
 	}
-	s := model.Spec{Model: m.d.object, Fallback: h.Data.Pack(o.Default), NilReads: model.NilAbsent}
+	return m.d, specOf(h, m.d.object, o), nil
+}
+
+// specOf adds the initial values to an object. It may add them to the data of h.
+func specOf(h *histories.History, object *model.Model, o *Options) model.Spec {
+	s := model.Spec{Model: object, Fallback: h.Data.Pack(o.Default), NilReads: model.NilAbsent}
 	if deletes := s.Model.Erases != "" && slices.Contains(h.Functions, s.Model.Erases); !o.Default.IsNil() && !deletes {
 		s.NilReads = model.NilUnconstrained
 	}
@@ -160,7 +165,7 @@ func newSpec(h *histories.History, o *Options) (*descriptor, model.Spec, error) 
 			s.Initial[int32(k)] = h.Data.Pack(v)
 		}
 	}
-	return m.d, s, nil
+	return s
 }
 
 // modelOf returns the model of a verdict that was made with these options.

@@ -43,7 +43,7 @@ func (j *judgement) findings(ctx context.Context, promise Level) findings {
 		v.Elements = &j.set.Elements
 	}
 	x := &explainer{h: j.h, faults: j.faults, order: j.order, gone: j.options.lost}
-	x.wrong = sync.OnceValue(func() []incident.WrongRead { return j.cluster().WrongReads(j.stale.Stale, j.contradictoryReads()) })
+	x.wrong = sync.OnceValue(func() []incident.WrongRead { return j.cluster().WrongReads(j.staleReads(), j.contradictoryReads()) })
 	x.contradiction = func(read int32) *Anomaly { return j.contradictionOf(x, read) }
 	if failed := safely(func() { j.explain(v, x) }); failed != "" {
 		v.Warn(CodeInternalError, "some anomalies are not shown: "+failed)
@@ -58,6 +58,14 @@ func (j *judgement) findings(ctx context.Context, promise Level) findings {
 	j.warn(v)
 	describe := func(v *Verdict) string { return cmp.Or(reason, j.sentence(v)) }
 	return findings{evidence: v, describe: describe, bound: j.bound(), limited: limited, hasNoClients: !j.clients.IsShown}
+}
+
+// staleReads returns those that episodes tell of.
+func (j *judgement) staleReads() []order.StaleRead {
+	if j.stale.Measured || j.answers[Linearizable] == Holds {
+		return j.stale.Stale
+	}
+	return j.withStaleAtOldLeaders(j.stale.Stale, j.readPath)
 }
 
 // safely runs a step that a verdict does not depend on: a bug in an explanation or a
@@ -239,7 +247,10 @@ func (j *judgement) sentence(v *Verdict) string {
 	reason := cmp.Or(j.reason, "what was observed does not decide it")
 	if j.unclassified() {
 		told := cmp.Or(staleClause(v), noOrderInRealTime)
-		if v.Kept == Undecided { // the promise depends on it
+		if v.Kept == Undecided { // the promise depends on it, and not on the node that lagged most
+			if len(v.Episodes) > 1 && v.Episodes[0].Kind == EpisodeLag {
+				told = were(v.StaleReads, "read") + " stale"
+			}
 			return told + openClass + ": " + reason
 		}
 		v.Warn(CodeOpenClass, reason)

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker/internal/incident"
+	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
@@ -25,7 +25,7 @@ func (v *Verdict) review(ctx context.Context, h *histories.History, log *histori
 		v.Warn(CodeMaybeLost, text)
 	}
 	v.measureOutages(h, Model{d}, findCutOffWrites(h, log, o, v))
-	if failed := safely(func() { v.setFailovers(o.account.of(h, Model{d})) }); failed != "" {
+	if failed := safely(func() { v.setFailovers(h, o.accountOf(h, Model{d})) }); failed != "" {
 		v.Warn(CodeInternalError, "the failovers are not shown: "+failed)
 	}
 	v.KeysHaveLeaders = len(h.Terms()) > len(v.Leaders)
@@ -52,7 +52,7 @@ func (v *Verdict) review(ctx context.Context, h *histories.History, log *histori
 // it, over a path on which others did. Reads without an answer are not in a history. Only its leader
 // answers for a key with data or on a path of controllers, and that may be another node by then.
 func nodesWithoutFinalAnswer(h *histories.History, final int32) (why []string) {
-	scopes := incident.ScopesOf(h, true)
+	scopes := leaders.ScopesOf(h, true)
 	type asked struct{ path, node int16 }
 	before := map[asked]bool{}
 	after := map[asked]bool{}

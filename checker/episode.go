@@ -71,6 +71,8 @@ type Episode struct {
 	Proof *Anomaly `json:"proof,omitempty"`
 	// Text tells the episode in a few sentences.
 	Text string `json:"text"`
+	// Assumes is what it takes to say that the node was a deposed leader, or that it was none.
+	Assumes Assumptions `json:"assumes,omitempty"`
 }
 
 // Faults returns the faults that may have caused the episode, in the order in which they began.
@@ -101,9 +103,14 @@ func (c *check) setEpisodes(v *Verdict, x *explainer) {
 		cluster := c.cluster()
 		periods := cluster.Periods(x.wrong())
 		v.MoreEpisodes = max(0, len(periods)-maxEpisodes)
+		for _, p := range periods {
+			if p.Kind != incident.DeposedLeader {
+				v.noteCleared(p.Assumes)
+			}
+		}
 		proven := map[string]bool{} // by path
 		for _, p := range periods[:len(periods)-v.MoreEpisodes] {
-			p.LowerBounds = v.LowerBounds && p.StaleReads > 0
+			p.LowerBounds = (v.LowerBounds || !v.Measured) && p.StaleReads > 0
 			e := episodeOf(p, cluster.Tell(p))
 			if !proven[p.Path] {
 				e.Proof = x.proofOf(p, v)
@@ -122,7 +129,7 @@ func episodeOf(p *incident.Period, story incident.Story) Episode {
 		Node: p.Node, Path: p.Path, Kind: EpisodeKind(p.Kind), DeposedLeader: p.Kind == incident.DeposedLeader, Key: p.Key,
 		StaleReads: p.StaleReads, ContradictoryReads: p.ContradictoryReads, VersionsBehind: p.VersionsBehind,
 		FromMS: p.FromMS, ToMS: p.ToMS, StalenessMS: p.StalenessMS, AnsweredAfterMS: p.AnsweredAfterMS, LowerBounds: p.LowerBounds,
-		FirstEvent: p.FirstEvent, LastEvent: p.LastEvent, Text: story.Text, Evidence: Evidence(p.Evidence), Open: (*OpenRead)(p.Open),
+		FirstEvent: p.FirstEvent, LastEvent: p.LastEvent, Text: story.Text, Evidence: Evidence(p.Evidence), Open: p.Open, Assumes: p.Assumes,
 	}
 	if story.Successor != nil {
 		e.Successor = new(newTerm(story.Successor))
@@ -144,7 +151,7 @@ func (e *Episode) withoutStory() *incident.Episode {
 	return &incident.Episode{
 		Node: e.Node, Path: e.Path, Kind: incident.Kind(e.Kind), Key: e.Key, StaleReads: e.StaleReads, ContradictoryReads: e.ContradictoryReads,
 		FromMS: e.FromMS, ToMS: e.ToMS, StalenessMS: e.StalenessMS, LowerBounds: e.LowerBounds, FirstEvent: e.FirstEvent, LastEvent: e.LastEvent,
-		Open: (*incident.OpenRead)(e.Open),
+		Open: e.Open,
 	}
 }
 
@@ -206,6 +213,8 @@ func gatherEpisodes(h *histories.History, v *Verdict) {
 			v.Episodes = append(v.Episodes, p.Episodes...)
 			v.MoreEpisodes += p.MoreEpisodes
 		}
+		v.noteCleared(p.leaderBasis().Cleared)
+		p.LeaderBasis = nil
 		p.Episodes = nil
 		p.MoreEpisodes = 0
 	}

@@ -4,64 +4,44 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker/internal/incident"
+	"github.com/stalemate-io/stalemate/checker/internal/leaders"
+	"github.com/stalemate-io/stalemate/histories"
 )
 
-// Failover is one change of leader as one read path shows it. Its times are milliseconds since the
-// start of the run.
-type Failover struct {
-	Old string `json:"old"`
-	New string `json:"new"`
-	// Key is the key or log whose leader changed. It is empty for the leader of the cluster.
-	Key string `json:"key,omitempty"`
-	// Path is empty if reads have no paths, or if none was sent to Old.
-	Path string `json:"path,omitempty"`
-	// FirstWriteMS is when the first write under New was acknowledged. It is absent if there was none.
-	FirstWriteMS *float64 `json:"first_write_ms,omitempty"`
-	// LastAnswerMS is when Old last answered a read as leader, or before that write.
-	LastAnswerMS *float64 `json:"last_answer_ms,omitempty"`
-	// OverlapMS is the time from the first write to the last answer. If it is negative, Old stopped in
-	// time, with that margin. It is absent if Old was not seen to stop: clients may have left it, or it
-	// may have gone on as a follower. There is no margin either if a read is Open.
-	OverlapMS *float64 `json:"overlap_ms,omitempty"`
-	// UntilHealed is set if Old still answered when its fault was healed. A longer fault may give a longer overlap.
-	UntilHealed bool `json:"until_healed,omitempty"`
-	// Reads and Answered are as in LeaderChange, for this path.
-	Reads    int `json:"reads"`
-	Answered int `json:"answered"`
-	// StaleReads are those of the episodes in which Old is the deposed leader. They may include reads
-	// that were sent before the first write, and missed an earlier one.
-	StaleReads int `json:"stale_reads"`
-	// Open is set if the overlap may have been longer than OverlapMS.
-	Open *OpenRead `json:"open,omitempty"`
-}
+// Failover is one change of leader as one read path shows it, or as writes do. docs/verdict.md lists its fields.
+type Failover = leaders.Failover
 
 // setFailovers adds the failovers of a history with times, in order. v has its episodes.
-func (v *Verdict) setFailovers(account *incident.Account) {
-	isMeasured := func(path string) bool {
-		p := cmp.Or(v.Paths[pathName(path)], v)
-		return p.Measured || p.Levels[Linearizable] == Holds
+func (v *Verdict) setFailovers(h *histories.History, account *leaders.Account) {
+	if !account.NamesLeaders() {
+		return
 	}
+	reads := leaders.Reads{Wrong: map[int32]leaders.WrongReads{}}
+	for _, path := range h.Paths {
+		reads.Measured = append(reads.Measured, cmp.Or(v.Paths[pathName(path)], v).hasAllStaleReads())
+	}
+	for _, e := range v.Episodes {
+		if e.DeposedLeader {
+			reads.Wrong[int32(e.LastEvent)] = leaders.WrongReads{StaleAsLeader: e.StaleReads, Key: e.Key}
+		} else if e.Open != nil {
+			reads.Wrong[int32(e.LastEvent)] = leaders.WrongReads{}
+		}
+	}
+	overlaps := account.MeasureOverlaps(reads)
+	unmeasured, cleared := account.Unmeasured(reads)
 	v.MissingLeader = account.MissingLeader()
-	v.LateAnswer = (*OpenRead)(account.LateAnswer())
-	v.Failovers = nil
-	for _, f := range account.Failovers(v.episodesWithoutStory(), isMeasured) {
-		v.Failovers = append(v.Failovers, Failover{
-			Old: f.Old, New: f.New, Key: f.Key, Path: f.Path, FirstWriteMS: f.FirstWriteMS, LastAnswerMS: f.LastAnswerMS, OverlapMS: f.OverlapMS,
-			UntilHealed: f.UntilHealed, Reads: f.Reads, Answered: f.Answered, StaleReads: f.StaleReads, Open: (*OpenRead)(f.Open),
-		})
+	v.LateAnswer = overlaps.LateAnswer
+	v.Failovers = overlaps.Failovers
+	v.LeaderBasis = &LeaderBasis{
+		Cleared: v.leaderBasis().Cleared | cleared, Reached: overlaps.Reached, Excluded: overlaps.Excluded,
+		Unmeasured: unmeasured, UnknownNodes: account.HasUnknownNodes(),
 	}
 }
 
+func (v *Verdict) hasAllStaleReads() bool { return v.Measured || v.Levels[Linearizable] == Holds }
+
 // WorstFailover returns the failover with the longest overlap, or nil if none was measured.
-func (v *Verdict) WorstFailover() (worst *Failover) {
-	for i := range v.Failovers {
-		if f := &v.Failovers[i]; f.OverlapMS != nil && (worst == nil || *f.OverlapMS > *worst.OverlapMS) {
-			worst = f
-		}
-	}
-	return worst
-}
+func (v *Verdict) WorstFailover() *Failover { return leaders.Worst(v.Failovers) }
 
 // NamesLeaders reports whether the history says who led the cluster, or any key.
 func (v *Verdict) NamesLeaders() bool {

@@ -18,6 +18,8 @@ type Final struct {
 	Policy string `json:"policy,omitempty"`
 	// Requirements are all that the flags, the policy and the promises ask.
 	Requirements []Requirement `json:"requirements"`
+	// Assumptions are those about leaders on which the requirements rest, or the incident of a deposed leader.
+	Assumptions []Assumption `json:"assumptions,omitempty"`
 }
 
 // ExitCode returns the exit code of the command stalemate for an answer.

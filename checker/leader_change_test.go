@@ -27,7 +27,7 @@ func TestReadsAtAnOldLeaderCountWhileTheQuestionIsOpen(t *testing.T) {
 		{"killed later", begun + "3 start-isolate a; 4 leads b; 5 write b y; 6 read a x; 7 start-kill a; 8 stop-kill a; 9 read a x", "a>b 1/1"},
 		{"back as leader", begun + "3 start-kill a; 4 leads b; 5 write b y; 7 stop-kill a; 8 read a x; 9 resigns a", "a>b 1/1"},
 		{"elected again", begun + "3 start-isolate a; 4 leads b; 5 write b y; 6 read a x; 7 leads a; 8 write a z; 9 read a z", "a>b 1/1, b>a 0/0"},
-		{"the write of a later leader", begun + "3 start-isolate a; 4 leads b; 5 leads c; 6 write c y; 6 read a x", "a>b 0/0, b>c 0/0"},
+		{"the write of a later leader", begun + "3 start-isolate a; 4 leads b; 5 leads c; 6 write c y; 6 read a x", "a>b 1/1, b>c 0/0"},
 	} {
 		changes := NewTested(storyOf(t, test.steps)).LeaderChanges
 		var got []string

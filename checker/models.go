@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/functions"
 )
@@ -20,18 +21,18 @@ var (
 	VersionedRegister = Model{objects(model.VersionedRegister, register)}
 	Leadership        = Model{objects(model.Register, descriptor{name: "leadership", leaders: true, causal: true, end: endOfRegister})}
 	Mutex             = Model{objects(model.Mutex, descriptor{ambiguous: fallingTokens})}
-	Counter           = Model{objects(model.Counter, descriptor{growth: counterGrowth{}, end: endOfCounter, withSums: objects(model.CounterWithSums, descriptor{end: endOfCounter})})}
-	Set               = Model{objects(model.Set, descriptor{growth: setGrowth{}, collects: true, end: endOfSet, invariant: (*judgement).followSetElements, leaveOut: (*check).forgetLostElements})}
+	Counter           = Model{objects(model.Counter, descriptor{values: written.Counter, growth: counterGrowth{}, end: endOfCounter, withSums: objects(model.CounterWithSums, descriptor{values: written.Counter, end: endOfCounter})})}
+	Set               = Model{objects(model.Set, descriptor{values: written.Set, growth: setGrowth{}, collects: true, end: endOfSet, invariant: (*judgement).followSetElements, leaveOut: (*check).forgetLostElements})}
 	Queue             = Model{objects(model.Queue, descriptor{unordered: objects(model.UnorderedQueue, descriptor{})})}
 	UnorderedQueue    = Model{objects(model.UnorderedQueue, descriptor{})}
 	PriorityQueue     = Model{objects(model.PriorityQueue, descriptor{})}
 	Stack             = Model{objects(model.Stack, descriptor{})}
 	// KeyValue is the value of a key that can be read, written, deleted and appended to:
 	// strings to strings, and elements to lists. A cas works as on a register.
-	KeyValue = Model{objects(model.KeyValue, descriptor{mayBeZero: true})}
+	KeyValue = Model{objects(model.KeyValue, descriptor{values: written.Register, mayBeZero: true})}
 	// Registers is all keys of a store together. An operation is a txn: a list of reads
 	// [:r key value] and writes [:w key value] that take effect at one moment.
-	Registers = Model{objects(model.Registers, descriptor{firstState: firstOfSteps, causal: true})}
+	Registers = Model{objects(model.Registers, descriptor{values: written.Register, firstState: firstOfSteps, causal: true})}
 	// FencedLock is a lock that its holder can lose, as when a lease expires. Each acquire
 	// returns a token, an integer greater than all before, so that a store can reject
 	// earlier holders of the lock. To check whether two clients ever held it at once, use
@@ -50,8 +51,8 @@ var (
 	// RWRegister is registers that transactions write; no value is written to a key twice.
 	RWRegister = Model{withVersions(checkedAsWhole("rw-register", OfTransactions, (*check).judgeRegisters, Registers.d, functions.Txn))}
 	// Log is logs that clients send messages to and poll them from.
-	Log = Model{checkedAsWhole("log", OfMessages, (*check).judgeLogs, nil,
-		functions.Send, functions.Batch, functions.Poll, functions.Txn, functions.Assign, functions.Subscribe, functions.Crash, functions.DebugTopicPartitions)}
+	Log = Model{withOffsets(checkedAsWhole("log", OfMessages, (*check).judgeLogs, nil,
+		functions.Send, functions.Batch, functions.Poll, functions.Txn, functions.Assign, functions.Subscribe, functions.Crash, functions.DebugTopicPartitions))}
 	// MessageQueue is queues that deliver each message to one consumer, in any order.
 	MessageQueue = Model{checkedAsWhole("message-queue", OfMessages, (*check).judgeQueues, nil,
 		functions.Enqueue, functions.Dequeue, functions.Drain, functions.Ack)}
@@ -84,6 +85,8 @@ type descriptor struct {
 	judge  func(*check, context.Context) (*Verdict, error)
 	// collects is set if each change adds an element, and a read returns them all.
 	collects bool
+	// values says what reads return, unless they are those of registers or transactions.
+	values written.Kind
 
 	// The next fields are for objects, and all are optional.
 
@@ -123,6 +126,12 @@ type descriptor struct {
 
 func collecting(d *descriptor) *descriptor {
 	d.collects = true
+	return d
+}
+
+// withOffsets marks a model whose polls return single messages of a log.
+func withOffsets(d *descriptor) *descriptor {
+	d.values = written.Register
 	return d
 }
 

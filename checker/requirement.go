@@ -20,6 +20,8 @@ type Requirement struct {
 	Answer Answer `json:"answer,omitempty"`
 	// Why explains the status.
 	Why string `json:"why"`
+	// Assumes is what the answer takes for granted about leaders. Final explains each assumption.
+	Assumes Assumptions `json:"assumes,omitempty"`
 }
 
 // Name returns the requirement with its system and path: "sync: linearizable".

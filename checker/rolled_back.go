@@ -249,6 +249,7 @@ func (r *rollbackFinder) markLost(read, before int32, survived func(*valueLifeti
 // will ever apply. So the write of 2 is lost. Without the read of y, b might only lag.
 func (r *rollbackFinder) findLostAtNextLeader() {
 	terms := slices.DeleteFunc(r.h.Terms(), func(t histories.Term) bool { return !t.Key.IsNil() })
+	cached := r.pathsBehindTheirNodes()
 	now := 0
 	proofs := newestReads{} // reads of the leader's own latest write
 	type register struct {
@@ -266,7 +267,7 @@ func (r *rollbackFinder) findLostAtNextLeader() {
 		for ; now+1 < len(terms) && terms[now+1].Began.Position < op.Invoked; now++ {
 			clear(proofs)
 		}
-		if now == 0 || r.h.Nodes[op.Node] != terms[now].Node || terms[now-1].Node == terms[now].Node {
+		if now == 0 || cached[op.Path] || r.h.Nodes[op.Node] != terms[now].Node || terms[now-1].Node == terms[now].Node {
 			continue
 		}
 		readsOwnWrite := f.write != nil && f.write.Node == op.Node

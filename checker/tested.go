@@ -134,7 +134,7 @@ func (m Model) Tested(h *histories.History) *Tested {
 	slices.Sort(writes.successes)
 	slices.Sort(reads.successes)
 	faults := recorded.Faults(h)
-	leaders := m.accountOf(h)
+	leaders := m.accountOf(h, &Options{})
 	changes := leaders.Changes()
 	t := &Tested{Writes: writes.Outcomes, Reads: reads.Outcomes, Faults: []TestedFault{}, Stalled: writes.timeAfterLastSuccess(faults)}
 	if changes != nil {

@@ -96,6 +96,8 @@ type Verdict struct {
 	Failovers []Failover `json:"failovers,omitempty"`
 	// LateAnswer is an open read that had to wait, and may be part of an overlap that Failovers lacks.
 	LateAnswer *OpenRead `json:"late_answer,omitempty"`
+	// LeaderBasis is what JudgeLeaders needs besides episodes and failovers.
+	LeaderBasis *LeaderBasis `json:"leader_basis,omitempty"`
 	// OverlapBound names the setting that bounds the overlap of a failover, for known systems. The checks
 	// add nothing.
 	OverlapBound string `json:"overlap_bound,omitempty"`

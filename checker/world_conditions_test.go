@@ -19,12 +19,7 @@ func TestForgettingNeverGivesAWrongAnswerAboutLeaders(t *testing.T) {
 		w := checker.NewForgetfulWorld(t, seed)
 		complete := verdictOfWorld(t, seed, w.Complete)
 		partial := verdictOfWorld(t, seed, w.Partial)
-		limit := time.Duration(1+seed%4*250) * time.Millisecond
-		for r, isBroken := range map[checker.Requirement]bool{
-			{About: checker.AboutStaleLeader}:           w.HadStaleLeader,
-			{About: checker.AboutOverlap, Limit: limit}: w.Overlap > limit,
-		} {
-			truth := map[bool]checker.Answer{false: checker.Holds, true: checker.Violated}[isBroken]
+		for r, truth := range truthsOf(w, seed) {
 			if got := policy.Measure(r, complete); got != truth {
 				t.Errorf("seed %d: complete %s: got %s, want %s; %s", seed, r.About, got, truth, w.About)
 			}
@@ -39,6 +34,25 @@ func TestForgettingNeverGivesAWrongAnswerAboutLeaders(t *testing.T) {
 	if least := scale.Floor(t, 1000); min(answers[checker.Holds], answers[checker.Violated], answers[checker.Undecided]) < least {
 		t.Errorf("too few answers of some kind: %v", answers)
 	}
+}
+
+// truthsOf returns the true answers to both conditions.
+func truthsOf(w checker.ForgetfulWorld, seed uint64) map[checker.Requirement]checker.Answer {
+	limit := time.Duration(1+seed%4*250) * time.Millisecond
+	violatedIf := map[bool]checker.Answer{false: checker.Holds, true: checker.Violated}
+	return map[checker.Requirement]checker.Answer{
+		{About: checker.AboutStaleLeader}:           violatedIf[w.HadStaleLeader],
+		{About: checker.AboutOverlap, Limit: limit}: violatedIf[w.Overlap > limit],
+	}
+}
+
+func verdictOfEvents(t *testing.T, seed uint64, events []histories.Event) *checker.Verdict {
+	t.Helper()
+	h, err := histories.FromEvents(events)
+	if err != nil {
+		t.Fatalf("seed %d: %v", seed, err)
+	}
+	return verdictOfWorld(t, seed, h)
 }
 
 func verdictOfWorld(t *testing.T, seed uint64, h *histories.History) *checker.Verdict {

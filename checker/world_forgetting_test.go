@@ -21,6 +21,9 @@ type ForgetfulWorld struct {
 	// CompleteEvents are those of Complete.
 	CompleteEvents []histories.Event
 
+	// OfRegisters is set if the operations are plain reads and writes, of which none is lost.
+	OfRegisters bool
+
 	HadStaleLeader bool
 	Overlap        time.Duration
 }
@@ -41,6 +44,8 @@ func NewForgetfulWorld(t *testing.T, seed uint64) (f ForgetfulWorld) {
 	}
 	if !w.losesWrites && either() {
 		w.useLists()
+	} else {
+		f.OfRegisters = !w.losesWrites
 	}
 	w.declareLeaderOnly()
 	w.repeatLastLeaders()

@@ -1,5 +1,7 @@
 package histories
 
+import "time"
+
 // History is a whole run as its clients saw it: the operations in order of invocation,
 // and the faults injected meanwhile.
 type History struct {
@@ -26,6 +28,8 @@ type History struct {
 	// ClientsOverlap is true if operations of one client may overlap, because the events were ordered by clocks that
 	// are coarse or may differ. The client still made them one after another, in the order of Invoked.
 	ClientsOverlap bool
+	// ClockError is how far those clocks may differ. Each Return includes it, and the times of Faults do not.
+	ClockError time.Duration
 	// Warnings describe what was odd but not wrong: time running backwards, a process
 	// used again after an unknown outcome, a truncated last line.
 	Warnings []string

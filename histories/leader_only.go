@@ -30,15 +30,21 @@ func (h *History) LeaderOnly() (l LeaderOnly) {
 			continue
 		}
 		l.Writes = l.Writes || e.extraField(fieldWrites) == Bool(true)
-		paths, isList := e.Value.Elements()
-		if !isList {
-			paths = []Value{e.Value}
-		}
-		for _, path := range paths {
-			if name, ok := path.Name(); ok {
-				l.Paths = append(l.Paths, name)
-			}
-		}
+		l.Paths = append(l.Paths, namesIn(e.Value)...)
 	}
 	return l
+}
+
+// namesIn returns the names in a list, or a single name.
+func namesIn(v Value) (names []string) {
+	elements, isList := v.Elements()
+	if !isList {
+		elements = []Value{v}
+	}
+	for _, element := range elements {
+		if name, ok := element.Name(); ok {
+			names = append(names, name)
+		}
+	}
+	return names
 }

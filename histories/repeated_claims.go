@@ -3,6 +3,7 @@ package histories
 import (
 	"cmp"
 	"slices"
+	"sort"
 	"sync"
 )
 
@@ -37,6 +38,9 @@ type claimants struct {
 	unresigned map[string]*claimant
 	newest     *RoleReport // election
 	highest    Version
+	// begun counts the faults that faultsInForce has passed, and inForce is its last result.
+	begun   int
+	inForce []*FaultSpan
 }
 
 // claimant is a node that was elected, and has not resigned.
@@ -48,6 +52,7 @@ type claimant struct {
 func (c *claimants) follow(r *RoleReport, later []*RoleReport) {
 	if r.Kind == ElectionReport && c.isRepeated(r, later) {
 		r.Kind = ClaimReport
+		r.Repeated = true
 		r.At.Earliest = r.At.Latest // it was a bound on the election
 	}
 	switch known := c.unresigned[r.Node]; {
@@ -107,20 +112,29 @@ func (c *claimants) isTakenBack(r *RoleReport, later []*RoleReport) bool {
 // absenceAtTakeover returns the fault that had cut off or paused a node when the newest leader was noticed. It
 // returns nil if there is none, or if its end is not recorded.
 func (c *claimants) absenceAtTakeover(node string) *FaultSpan {
-	faults := c.faults()
 	at := c.newest.At.Position
-	for i := range faults {
-		f := &faults[i]
-		wasInForce := f.Start < at && at < f.Stop && f.From+f.Beginning <= c.newest.At.Latest
-		if wasInForce && f.Stop != Open && f.NoEffect == "" && f.Traits.Any(Cuts|Pauses) && slices.Contains(f.Targets, node) {
+	for _, f := range c.faultsInForce(at) {
+		wasInForce := f.From+f.Beginning <= c.newest.At.Latest
+		if wasInForce && f.NoEffect == "" && f.Traits.Any(Cuts|Pauses) && slices.Contains(f.Targets, node) {
 			return f
 		}
 	}
 	return nil
 }
 
+// faultsInForce returns those at a position whose end is recorded. The position must not be before that of the last call.
+func (c *claimants) faultsInForce(at int32) []*FaultSpan {
+	for faults := c.faults(); c.begun < len(faults) && faults[c.begun].Start < at; c.begun++ {
+		c.inForce = append(c.inForce, &faults[c.begun])
+	}
+	c.inForce = slices.DeleteFunc(c.inForce, func(f *FaultSpan) bool { return f.Stop <= at || f.Stop == Open })
+	return c.inForce
+}
+
 func (c *claimants) faultBeganBetween(first, second *RoleReport) bool {
-	return slices.ContainsFunc(c.faults(), func(f FaultSpan) bool { return first.At.Position < f.Start && f.Start < second.At.Position })
+	faults := c.faults()
+	i := sort.Search(len(faults), func(i int) bool { return faults[i].Start > first.At.Position })
+	return i < len(faults) && faults[i].Start < second.At.Position
 }
 
 // pollInterval returns the usual time after which the only claimant is recorded again. It is 0 if only changes

@@ -10,6 +10,8 @@ type RoleReport struct {
 	At    Moment
 	// Dated is set if the event has the field "earliest". Otherwise both bounds of At are its time.
 	Dated bool
+	// Repeated is set for an event "leads" that counts as a claim.
+	Repeated bool
 }
 
 // RoleReportKind is what a node did.

@@ -33,14 +33,15 @@ func ParseCondition(name string) (checker.About, error) {
 }
 
 // conditions has what each requires, and its check. That answers Holds only if the verdict would have shown the opposite.
+// Verdict.JudgeLeaders checks those about leaders.
 var conditions = map[checker.About]struct {
 	text  string
 	check func(*checker.Verdict) (_ checker.Answer, why string)
 }{
-	checker.AboutStaleLeader: {"no stale-leader reads", noStaleLeader},
+	checker.AboutStaleLeader: {"no stale-leader reads", nil},
 	checker.AboutDivergence:  {"no divergence", noDivergence},
 	checker.AboutLostWrites:  {"no lost writes", noLostWrites},
-	checker.AboutUntested:    {"a test of stale-leader reads", staleLeadersTested},
+	checker.AboutUntested:    {"a test of stale-leader reads", nil},
 }
 
 // pathVerdicts returns the verdicts of the paths, or the whole verdict if it has none.

@@ -23,7 +23,19 @@ func (r *Ruling) Final(v *checker.Verdict) checker.Final {
 	if v.Verdict == checker.ClassDivergent || v.LostText() != "" { // a loss is not lag
 		final.Class = checker.ClassDivergent
 	}
+	final.Assumptions = v.Explain(r.assumptions(v))
 	return final
+}
+
+// assumptions returns those of all findings, and of the incident if it accuses a deposed leader.
+func (r *Ruling) assumptions(v *checker.Verdict) (all checker.Assumptions) {
+	for i := range r.Findings {
+		all |= r.Findings[i].Assumes
+	}
+	if incident := v.IncidentBy(r.IncidentRank); incident != nil && incident.DeposedLeader {
+		all |= incident.Assumes
+	}
+	return all
 }
 
 // Requirements lists the findings, and then what was not applied.
@@ -34,7 +46,7 @@ func (r *Ruling) Requirements() []checker.Requirement {
 		f := &r.Findings[i]
 		all = append(all, checker.Requirement{
 			Path: f.Path, Asked: f.Asked, About: f.About, Limit: f.Limit, From: f.From,
-			Status: cmp.Or(statuses[f.Answer], checker.StatusNotChecked), Answer: f.Counts(), Why: cmp.Or(f.Excused, f.Why),
+			Status: cmp.Or(statuses[f.Answer], checker.StatusNotChecked), Answer: f.Counts(), Why: cmp.Or(f.Excused, f.Why), Assumes: f.Assumes,
 		})
 	}
 	return append(all, r.Unapplied...)

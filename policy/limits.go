@@ -59,8 +59,8 @@ func (a ask) measure(path string, v *checker.Verdict) Finding {
 	case checker.AboutOutages:
 		f.Outage = v.LimitOutages(a.limit)
 		f.conclude(f.Outage.Kept, f.Outage.Reason)
-	case checker.AboutOverlap:
-		f.conclude(overlaps(v, a.limit))
+	case checker.AboutStaleLeader, checker.AboutUntested, checker.AboutOverlap:
+		f.Answer, f.Why, f.Assumes = v.JudgeLeaders(a.about, a.limit)
 		f.heedDoubts()
 	default:
 		f.conclude(conditions[a.about].check(v))
@@ -72,6 +72,7 @@ func (a ask) measure(path string, v *checker.Verdict) Finding {
 func (f *Finding) conclude(answer checker.Answer, why string) {
 	f.Answer = answer
 	f.Why = why
+	f.Assumes = 0
 }
 
 // heedDoubts takes back a finding that rests on not having seen something, if the history shows less than it

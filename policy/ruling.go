@@ -45,6 +45,8 @@ type Finding struct {
 	Answer checker.Answer `json:"answer"`
 	// Why explains the answer in one sentence.
 	Why string `json:"why"`
+	// Assumes is what the answer takes for granted about leaders.
+	Assumes checker.Assumptions `json:"assumes,omitempty"`
 	// Kinds are the kinds of anomalies that caused a violation.
 	Kinds []checker.Kind `json:"kinds,omitempty"`
 	// Excused explains why a violation counts as held; empty if it does not.
@@ -69,7 +71,7 @@ func (f *Finding) Name() string {
 // Added reports whether the requirement adds to the promises. One that is not met breaks none of them.
 func (f *Finding) Added() bool {
 	return f.Outage != nil || f.About == checker.AboutOverlap || f.About == checker.AboutEntry || f.About == checker.AboutInvariant ||
-		conditions[f.About].check != nil
+		slices.Contains(Conditions(), f.About)
 }
 
 // Counts is the answer with excuses taken into account.

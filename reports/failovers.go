@@ -26,13 +26,30 @@ func FailoverTable(v *checker.Verdict, limit int) *Table {
 			t.Row(fmt.Sprintf("and %d more", len(v.Failovers)-i))
 			break
 		}
-		t.Row(f.Old+prefixed(" of ", f.Key), f.New, f.Path, secondsToHundredths(f.FirstWriteMS), secondsToHundredths(f.LastAnswerMS), overlapCell(f),
-			strconv.Itoa(f.Reads), strconv.Itoa(f.Answered), strconv.Itoa(f.StaleReads))
+		t.Row(f.Old+prefixed(" of ", f.Key), f.New, pathCell(f), secondsToHundredths(f.FirstWriteMS), secondsToHundredths(f.LastAnswerMS), overlapCell(f),
+			readsCell(f, f.Reads), strconv.Itoa(f.Answered+f.Writes), readsCell(f, f.StaleReads))
 	}
-	if !slices.ContainsFunc(v.Failovers, func(f checker.Failover) bool { return f.Path != "" }) {
+	if !slices.ContainsFunc(v.Failovers, func(f checker.Failover) bool { return pathCell(f) != "" }) {
 		t.fit(0, "path")
 	}
 	return t
+}
+
+// writesCell stands in the place of a path for the writes that an old leader acknowledged.
+const writesCell = "(writes)"
+
+func pathCell(f checker.Failover) string {
+	if f.OfWrites {
+		return writesCell
+	}
+	return f.Path
+}
+
+func readsCell(f checker.Failover, count int) string {
+	if f.OfWrites {
+		return "-"
+	}
+	return strconv.Itoa(count)
 }
 
 func secondsToHundredths(ms *float64) string {
@@ -103,13 +120,13 @@ func overlapsByPath(v *checker.Verdict) (overlaps []pathOverlap) {
 	worstFirst := func(a, b checker.Failover) int { return cmp.Compare(*b.OverlapMS, *a.OverlapMS) }
 	for _, f := range v.Failovers {
 		if f.OverlapMS != nil {
-			byPath[f.Path] = append(byPath[f.Path], f)
+			byPath[pathCell(f)] = append(byPath[pathCell(f)], f)
 		}
 	}
 	for _, f := range v.Failovers {
-		hasOverlap := slices.ContainsFunc(byPath[f.Path], func(known checker.Failover) bool { return *known.OverlapMS > 0 })
+		hasOverlap := slices.ContainsFunc(byPath[pathCell(f)], func(known checker.Failover) bool { return *known.OverlapMS > 0 })
 		if f.Open != nil && !hasOverlap { // no margin is the worst, then
-			delete(byPath, f.Path)
+			delete(byPath, pathCell(f))
 		}
 	}
 	for _, all := range byPath {
@@ -126,7 +143,9 @@ func overlapsByPath(v *checker.Verdict) (overlaps []pathOverlap) {
 		case len(all) > 1:
 			text = "worst " + text
 		}
-		if path != "" {
+		if all[0].OfWrites {
+			text = "writes: " + text
+		} else if path != "" {
 			text = "path " + path + ": " + text
 		}
 		overlaps = append(overlaps, pathOverlap{path, text})

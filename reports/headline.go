@@ -28,6 +28,8 @@ type Opening struct {
 	Allowed string
 	// Untested says that stale-leader reads were not tested, unless Sentence does.
 	Untested string
+	// Assumed names the assumptions about leaders that the result rests on, and what would replace them.
+	Assumed string
 }
 
 // Opening returns what the reports begin with. There has to be a verdict.
@@ -57,7 +59,7 @@ type headline struct {
 func (h *headline) opening() Opening {
 	o := Opening{
 		Result: h.result(), Sentence: "It " + sentenceEnd(h.said.String()), More: strings.Join(h.more, " "),
-		Incident: h.Incident(), Allowed: h.allowed, Untested: h.untested,
+		Incident: h.Incident(), Allowed: h.allowed, Untested: h.untested, Assumed: assumedText(h.final.Assumptions),
 	}
 	if o.Incident == nil {
 		return o
@@ -81,9 +83,9 @@ func (h *headline) opening() Opening {
 // paragraphs returns what follows the sentences of the headline.
 func (o Opening) paragraphs() []string {
 	if o.Incident == nil {
-		return withoutEmpty(o.Closing())
+		return withoutEmpty(o.Assumed, o.Closing())
 	}
-	return withoutEmpty(o.Incident.Text, o.Why, o.Besides, o.Closing())
+	return withoutEmpty(o.Incident.Text, o.Why, o.Besides, o.Assumed, o.Closing())
 }
 
 // Closing returns Allowed and Untested as one paragraph.

@@ -214,6 +214,9 @@ func (s *sarifMaker) add(j *Judged) {
 			s.notify("warning", j.Name+": "+asSentence(n.Text))
 		}
 	}
+	if text := assumedText(j.Final().Assumptions); text != "" {
+		s.notify("warning", j.Name+": "+text)
+	}
 	for i := range j.Ruling.Findings {
 		s.finding(j, &j.Ruling.Findings[i])
 	}

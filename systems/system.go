@@ -79,6 +79,8 @@ type Description struct {
 	// Failover is about the leader of the cluster, and KeyFailover about the leader of a key or partition.
 	// Each is empty if clients never read at such a leader.
 	Failover, KeyFailover Failover
+	// Guarantees names the assumptions about leaders that the design of the system makes true. See histories.Guarantees.
+	Guarantees []string
 }
 
 // Failover says what a leader does once it is deposed. Each field may be empty.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/lexicon"
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/places/docker"
 	"github.com/stalemate-io/stalemate/systems"
@@ -96,6 +97,7 @@ injected. What the cluster committed is known only from its answers to clients.`
 		Choices:     choices,
 		Failover:    deposedControllers[t.Cluster.System],
 		KeyFailover: deposedBroker,
+		Guarantees:  append(lexicon.OfReplication(), lexicon.ReturnsFollowing), // a node that starts waits for its roles
 		Usual: systems.Usual{
 			Clients: 20, Load: 20 * time.Second, Settle: 12 * time.Second,
 			Faults: "kill,pause,cut", FaultFor: 2 * time.Second, Healthy: time.Second, Takeover: 2 * t.Cluster.WithDefaults().SessionTimeout,

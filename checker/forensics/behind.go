@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 	"github.com/stalemate-io/stalemate/histories/kafkalogs"
 )
 
@@ -68,7 +69,7 @@ func (a *analysis) fellSilent(o *observer, has *kafkalogs.Fact) bool {
 	}
 	grace := briefRefusal
 	if has.State.Leader == has.Node { // a leader hands over before it shuts down
-		grace = ordinaryOverlap
+		grace = leaders.OrdinaryOverlap
 	}
 	return !a.replacedBefore(has, &kafkalogs.Fact{Time: t.lastTime}, grace)
 }
@@ -95,7 +96,7 @@ func (a *analysis) mayHaveLostReplica(o *observer, has, isr *kafkalogs.Fact) boo
 
 // tookLaterRole reports whether a broker took any role after the one in has had been replaced.
 func (a *analysis) tookLaterRole(o *observer, has *kafkalogs.Fact) bool {
-	return a.replacedBefore(has, o.changes[len(o.changes)-1].after, ordinaryOverlap)
+	return a.replacedBefore(has, o.changes[len(o.changes)-1].after, leaders.OrdinaryOverlap)
 }
 
 // replacedBefore reports whether a newer epoch than that of has was logged some time before a line, at an unknown time, or as

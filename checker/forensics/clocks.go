@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 	"github.com/stalemate-io/stalemate/histories/kafkalogs"
 	"github.com/stalemate-io/stalemate/internal/logfact"
 )
@@ -65,7 +66,7 @@ func (t *brokerTimeline) clockAhead(other *brokerTimeline, upTo int) (ahead time
 			continue
 		}
 		d, timed := timeBetween(theirs, f)
-		if !timed || d.Abs() < shortestOverlap {
+		if !timed || d.Abs() < leaders.ShortestOverlap {
 			return 0
 		}
 		differences = append(differences, d)
@@ -76,8 +77,8 @@ func (t *brokerTimeline) clockAhead(other *brokerTimeline, upTo int) (ahead time
 	slices.Sort(differences)
 	most := 0
 	for _, d := range differences {
-		from, _ := slices.BinarySearch(differences, d-shortestOverlap)
-		to, _ := slices.BinarySearch(differences, d+shortestOverlap)
+		from, _ := slices.BinarySearch(differences, d-leaders.ShortestOverlap)
+		to, _ := slices.BinarySearch(differences, d+leaders.ShortestOverlap)
 		if to-from > most || (to-from == most && d.Abs() < ahead.Abs()) {
 			most = to - from
 			ahead = d

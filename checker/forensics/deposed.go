@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 	"github.com/stalemate-io/stalemate/histories/kafkalogs"
 )
 
@@ -20,14 +21,6 @@ type DeposedLeader struct {
 	// DroppedRecords counts offsets, so it includes the markers of transactions.
 	DroppedRecords int64 `json:"dropped_records"`
 }
-
-// In an ordinary change, two brokers take themselves for the leader too, since the news reaches one before the
-// other. The records that are in flight then are dropped. Such an overlap is shorter than ordinaryOverlap. If the
-// old leader had just lost contact, only shortestOverlap is taken for ordinary.
-const (
-	ordinaryOverlap = time.Second
-	shortestOverlap = 200 * time.Millisecond
-)
 
 // term is a broker's time as leader of a partition, and what it did right afterwards.
 type term struct {
@@ -303,17 +296,18 @@ func (a *analysis) describeDeposed(m *term, successor *kafkalogs.Fact) (f Findin
 	if d.Successor != nil {
 		f.successor = nodeName(*d.Successor)
 	}
-	switch {
-	case m.lastAlive != nil && (!known || overlap < ordinaryOverlap):
-		return f, afterRestart
-	case known && (overlap < shortestOverlap || (overlap < ordinaryOverlap && why == nil)):
-		return f, "They were in flight during an ordinary change of leader"
-	case why == nil && !known && !m.missedFollowers:
-		return f, `It had led the partition, and only its successor's line "starts at leader epoch" shows whether that was an ordinary change`
-	case why == nil && m.mayHideRestart():
-		return f, "It had led the partition, and only the other lines of its server.log show whether it restarted or went on leading"
+	logged := leaders.LoggedTerm{
+		Overlap: overlap, HasOverlap: known, Restarted: m.lastAlive != nil, MayHaveRestarted: why == nil && m.mayHideRestart(),
+		LostContact: why != nil, LostFollowers: m.missedFollowers,
 	}
-	return f, ""
+	return f, innocentEndings[logged.Ending()]
+}
+
+var innocentEndings = map[leaders.Ending]string{
+	leaders.Died:            afterRestart,
+	leaders.HandedOver:      "They were in flight during an ordinary change of leader",
+	leaders.TakeoverUnknown: `It had led the partition, and only its successor's line "starts at leader epoch" shows whether that was an ordinary change`,
+	leaders.DeathUnknown:    "It had led the partition, and only the other lines of its server.log show whether it restarted or went on leading",
 }
 
 // mayHideRestart reports whether the lines would be the same if the broker had been down. They would not if the one that

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/lexicon"
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/places/packages"
 	"github.com/stalemate-io/stalemate/systems"
@@ -96,7 +97,8 @@ By default, three members run as processes on this machine.
 			systems.OneOf("op-timeout", "2s"),
 			systems.OneOf("set", "", "snapshot-count=20", "snapshot-count=200"),
 		},
-		Failover: deposedLeader,
+		Failover:   deposedLeader,
+		Guarantees: lexicon.OfConsensus(),
 		Usual: systems.Usual{
 			Clients: 1, Load: 30 * time.Second, Settle: 30 * time.Second, Faults: "none", AnySeed: true,
 			FaultFor: 2*s.election + time.Second, Healthy: s.election + 500*time.Millisecond, Takeover: s.takeover,

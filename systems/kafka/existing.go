@@ -17,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
 
+	"github.com/stalemate-io/stalemate/internal/lexicon"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/clock"
 	"github.com/stalemate-io/stalemate/systems/protocol"
@@ -99,6 +100,7 @@ leads your existing topics, use "stalemate watch kafka".`,
 		Workloads:   []systems.Workload{inForce.messaging(), leaders, data, mixed},
 		Failover:    controller,
 		KeyFailover: partition,
+		Guarantees:  append(lexicon.OfReplication(), lexicon.ReturnsFollowing), // a node that starts waits for its roles
 		Usual: systems.Usual{
 			Clients: 15, Think: 50 * time.Millisecond, Load: 30 * time.Second, Settle: 35 * time.Second, Faults: "none", AnySeed: true,
 			FaultFor: 12 * time.Second, Healthy: 3 * time.Second, // by default, a broker's session lasts 9 s

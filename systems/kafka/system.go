@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/lexicon"
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/places/docker"
 	"github.com/stalemate-io/stalemate/systems"
@@ -118,6 +119,7 @@ To test an existing cluster, use "stalemate run kafka".`,
 		Choices:     choices,
 		Failover:    controller,
 		KeyFailover: partition,
+		Guarantees:  append(lexicon.OfReplication(), lexicon.ReturnsFollowing), // a node that starts waits for its roles
 		Usual: systems.Usual{
 			Clients: 15, Think: 50 * time.Millisecond, Load: 30 * time.Second,
 			Settle: 35 * time.Second, // Kafka waits 30s for a push to be answered

@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/lexicon"
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/places/packages"
 	"github.com/stalemate-io/stalemate/systems"
@@ -101,7 +102,8 @@ longer than in other systems.`,
 			systems.OneOf("servers", "3", "5"),
 			systems.OneOf("keys", "3", "20", "100"),
 		},
-		Failover: deposedLeader,
+		Failover:   deposedLeader,
+		Guarantees: lexicon.OfConsensus(),
 		Usual: systems.Usual{
 			Clients: 1, Timeout: 2 * time.Second, Load: 45 * time.Second, Settle: time.Minute, Faults: "none", AnySeed: true,
 			FaultFor: 14 * time.Second, Healthy: 10 * time.Second,

@@ -11,6 +11,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/lexicon"
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/places/docker"
 	"github.com/stalemate-io/stalemate/systems"
@@ -116,8 +117,9 @@ failover faults promote a standby while clients can still reach the old primary.
 			"failover-kill":  "kills the primary, promotes a standby, and restarts the old primary",
 			"failover-pause": "pauses the primary, promotes a standby, and resumes the old primary",
 		},
-		Choices:  []systems.Choice{systems.OneOf("keys", "3", "20")},
-		Failover: deposedLeader,
+		Choices:    []systems.Choice{systems.OneOf("keys", "3", "20")},
+		Failover:   deposedLeader,
+		Guarantees: lexicon.OfReplication(),
 		// More operations than it can handle, since the fork only shows if commits overlap.
 		Usual: systems.Usual{
 			Clients: 4, Timeout: time.Second, Keys: 8, Rate: 4000, Load: 20 * time.Second, Settle: 30 * time.Second, Faults: "none", AnySeed: true,

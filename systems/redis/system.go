@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/lexicon"
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/places/packages"
 	"github.com/stalemate-io/stalemate/systems"
@@ -105,10 +106,11 @@ still reach the old master keep using it until it is demoted.`,
 
   # The same with TLS and a user.
   stalemate run redis --on connect --addr redis1:6379 --tls-ca ca.pem --user alice`,
-		Places:    []systems.Place{systems.Processes, systems.Containers, systems.Connected},
-		Workloads: []systems.Workload{{Name: "register", Model: "versioned-register", Paths: paths, Lost: adviceForLost, LeaderOnly: histories.LeaderOnly{Writes: true}}},
-		Choices:   []systems.Choice{systems.OneOf("keys", "3", "20", "100")},
-		Failover:  deposedLeader,
+		Places:     []systems.Place{systems.Processes, systems.Containers, systems.Connected},
+		Workloads:  []systems.Workload{{Name: "register", Model: "versioned-register", Paths: paths, Lost: adviceForLost, LeaderOnly: histories.LeaderOnly{Writes: true}}},
+		Choices:    []systems.Choice{systems.OneOf("keys", "3", "20", "100")},
+		Failover:   deposedLeader,
+		Guarantees: lexicon.OfReplication(),
 		Usual: systems.Usual{
 			Clients: 1, Timeout: time.Second, Load: 30 * time.Second, Settle: 30 * time.Second, Faults: "none", AnySeed: true,
 			FaultFor: 5 * s.silence, Healthy: 5 * s.silence,

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/lexicon"
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/places/docker"
 	"github.com/stalemate-io/stalemate/systems"
@@ -92,7 +93,8 @@ By default, three servers run as processes on this machine.
 			systems.OneOf("set", "", "snapCount=100"),
 			systems.OneOf("set", "", "", "", "commitLogCount=20", "forceSnapshotSync=true"),
 		},
-		Failover: deposedLeader,
+		Failover:   deposedLeader,
+		Guarantees: append(lexicon.OfConsensus(), lexicon.HeldRequest), // a leader closes its connections when it gives up
 		Usual: systems.Usual{
 			Clients: 1, Load: 30 * time.Second, Settle: 30 * time.Second, Faults: "none", AnySeed: true,
 			FaultFor: time.Duration(s.SyncLimit)*s.TickTime + time.Second, Healthy: s.TickTime + 500*time.Millisecond,

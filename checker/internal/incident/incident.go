@@ -1,16 +1,16 @@
-// Package incident describes what happened around the wrong reads of a history: which node gave them when, whether it
-// was a deposed leader, which faults may be the cause, and how changes of leader went. A mistake here never changes
-// whether a promise was kept. But the conditions on stale leaders and overlaps rest on its [Account] of who led.
+// Package incident describes what happened around the wrong reads of a history: which node gave them when, and which
+// faults may be the cause. A mistake here never changes whether a promise was kept.
 //
 // It works in steps. [Cluster.WrongReads] finds the origin of each wrong read (origins.go). [Cluster.Periods] groups
-// the reads, and blames deposed leaders (deposed.go) or writes that a successor never got (stranded.go). [Cluster.Tell]
-// adds the causes (cause.go) and the text.
+// the reads. It asks package leaders whether a deposed leader served them, and looks for writes that a successor never
+// got (stranded.go). [Cluster.Tell] adds the causes (cause.go) and the text.
 package incident
 
 import (
 	"cmp"
 	"time"
 
+	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
@@ -20,8 +20,8 @@ type Cluster struct {
 	History *histories.History
 	Faults  []recorded.Fault
 	Roles   *recorded.Roles
-	// Account returns that of the whole history, also if History has only some of its paths.
-	Account func() *Account
+	// Account returns the account of the whole history, also if History has only some of its paths.
+	Account func() *leaders.Account
 	// ValuesAreLeaders is set for the model Leadership, and OfRegisters if each read returns the value of one key.
 	ValuesAreLeaders, OfRegisters bool
 	// HasVersions is set if the system returned any.
@@ -49,7 +49,7 @@ type Episode struct {
 	StaleReads, ContradictoryReads int
 	FromMS, ToMS, StalenessMS      *float64
 	LowerBounds                    bool
-	Open                           *OpenRead
+	Open                           *leaders.OpenRead
 	FirstEvent, LastEvent          int
 }
 
@@ -64,7 +64,7 @@ const noOp = int32(-1)
 func WorseFirst(a, b *Episode) int {
 	var none float64
 	return cmp.Or(
-		TrueFirst(a.ContradictoryReads > 0, b.ContradictoryReads > 0), TrueFirst(a.Kind == DeposedLeader, b.Kind == DeposedLeader),
-		TrueFirst(a.Kind == RolledBack, b.Kind == RolledBack), TrueFirst(a.Open != nil, b.Open != nil),
+		recorded.TrueFirst(a.ContradictoryReads > 0, b.ContradictoryReads > 0), recorded.TrueFirst(a.Kind == DeposedLeader, b.Kind == DeposedLeader),
+		recorded.TrueFirst(a.Kind == RolledBack, b.Kind == RolledBack), recorded.TrueFirst(a.Open != nil, b.Open != nil),
 		cmp.Compare(*cmp.Or(b.StalenessMS, &none), *cmp.Or(a.StalenessMS, &none)), cmp.Compare(b.StaleReads, a.StaleReads))
 }

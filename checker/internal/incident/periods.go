@@ -2,7 +2,9 @@ package incident
 
 import (
 	"slices"
+	"strings"
 
+	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
@@ -17,16 +19,18 @@ type Period struct {
 	VersionsBehind  int
 	AnsweredAfterMS *float64 // as in checker.Episode
 	// Evidence is what shows that a deposed leader still acted as leader at its last read.
-	Evidence Evidence
+	Evidence leaders.Evidence
+	// Assumes is what it takes to call the node a deposed leader for one of the reads, or to clear it for all of them.
+	Assumes leaders.Assumptions
 	// Stalest is its stalest read, and Contradictory has its first contradictory ones.
 	Stalest       order.StaleRead
 	Contradictory []int32
 
 	from, to      int64
 	answeredAfter int64                // AnsweredAfterMS in nanoseconds
-	lostTerm      *leaderTerm          // that it had lost
+	lostTerm      *leaders.Term        // that it had lost
 	takeover      histories.Moment     // that ended the term
-	doubt         doubt                // about its reads, if they are open
+	doubt         leaders.Doubt        // about its reads, if they are open
 	lastOpen      *histories.Operation // the last of them
 	origin        *origin              // of its first read
 	setbacks      []*origin            // of the reads with which the node went back
@@ -40,8 +44,8 @@ type periodSource struct {
 	node, path    int16
 	deposed, calm bool
 	led           histories.Value // by a deposed leader
-	doubt         doubt
-	stranded      *leaderTerm // whose stranded writes the reads lack
+	doubt         leaders.Doubt
+	stranded      *leaders.Term // whose stranded writes the reads lack
 	// Answers that contradict earlier ones are apart from lag, and from those with other candidates.
 	contradicts bool
 	first, last *recorded.Fault
@@ -50,7 +54,7 @@ type periodSource struct {
 // grouping puts the wrong reads of a history into periods.
 type grouping struct {
 	*Cluster
-	account  *Account
+	account  *leaders.Account
 	stranded *strandedFinder // nil unless the history is one of registers
 	open     map[periodSource]*Period
 	periods  []*Period
@@ -64,17 +68,17 @@ func (c *Cluster) Periods(reads []WrongRead) []*Period {
 	c.stories = storiesOnDemand(c.History)
 	a := c.Account()
 	g := &grouping{Cluster: c, account: a, open: map[periodSource]*Period{}}
-	if c.OfRegisters && len(a.terms) > 1 && !c.ValuesAreLeaders {
-		g.stranded = newStrandedFinder(a, c.stories, c.HasVersions)
+	if c.OfRegisters && a.NamesLeaders() && !c.ValuesAreLeaders {
+		g.stranded = newStrandedFinder(c.History, a, c.stories, c.HasVersions)
 	}
 	for _, r := range reads {
-		b := a.blameFor(&c.History.Operations[r.Op], &c.History.Operations[r.Missed])
+		b := a.Blame(&c.History.Operations[r.Op], &c.History.Operations[r.Missed])
 		// Stranded writes explain why another node knew more than the leader.
-		if mayBeDeposed := b != (blame{}) && b.doubt.missing != MissingTakeover; mayBeDeposed || !g.addStranded(r) {
+		if mayBeDeposed := !b.IsCleared() && b.Doubt.Missing != leaders.MissingTakeover; mayBeDeposed || !g.addStranded(r, b) {
 			g.addRead(r, b)
 		}
 	}
-	takeovers := map[*leaderTerm]histories.Moment{} // the earliest bound that any period has found
+	takeovers := map[*leaders.Term]histories.Moment{} // the earliest bound that any period has found
 	for _, p := range g.periods {
 		if known, some := takeovers[p.lostTerm]; !some || p.takeover.Position < known.Position {
 			takeovers[p.lostTerm] = p.takeover
@@ -84,7 +88,7 @@ func (c *Cluster) Periods(reads []WrongRead) []*Period {
 		p.takeover = takeovers[p.lostTerm]
 		p.classify()
 		if p.lastOpen != nil {
-			p.Open = p.doubt.about(c.History, p.lastOpen)
+			p.Open = a.Describe(p.lastOpen, p.doubt)
 		}
 	}
 	slices.SortStableFunc(g.periods, func(a, b *Period) int { return WorseFirst(&a.Episode, &b.Episode) })
@@ -104,7 +108,7 @@ func (g *grouping) beginPeriod(from periodSource, node string, first *histories.
 
 // addStranded adds a read to the period of an old leader, if it lacks only that one's stranded writes.
 // The read may be contradictory too, since the successor goes on to show newer writes to other keys.
-func (g *grouping) addStranded(r WrongRead) (added bool) {
+func (g *grouping) addStranded(r WrongRead, b leaders.Blame) (added bool) {
 	if g.stranded == nil || !r.stale {
 		return false
 	}
@@ -118,9 +122,10 @@ func (g *grouping) addStranded(r WrongRead) (added bool) {
 	if p == nil {
 		p = g.beginPeriod(from, s.term.Node, s.first, r)
 		p.lostTerm = s.term
-		p.takeover = s.term.successor.Began
+		p.takeover = s.term.ReplacedBy.Began
 	}
 	p.countRead(r, g.History)
+	p.Assumes |= b.AssumesIfExplained()
 	p.extendTo(s.first)
 	p.extendTo(s.last)
 	if node := g.History.Nodes[read.Node]; !slices.Contains(p.lacking, node) {
@@ -130,17 +135,17 @@ func (g *grouping) addStranded(r WrongRead) (added bool) {
 }
 
 // addRead adds a read to a period of its own node.
-func (g *grouping) addRead(r WrongRead, b blame) {
+func (g *grouping) addRead(r WrongRead, b leaders.Blame) {
 	h := g.History
 	read := &h.Operations[r.Op]
 	missed := &h.Operations[r.Missed]
 	node := h.Nodes[read.Node]
-	scopes := g.account.scopes
-	lost := b.lost
+	scopes := g.account.Scopes
+	lost := b.Deposed
 	since := min(missed.Return, read.Call)
 	outdated := min(missed.Completed, read.Invoked)
 	candidates := r.origin.candidates
-	from := periodSource{node: read.Node, path: read.Path, deposed: lost != nil, doubt: b.doubt, calm: lost == nil && len(candidates) == 0}
+	from := periodSource{node: read.Node, path: read.Path, deposed: lost != nil, doubt: b.Doubt, calm: lost == nil && len(candidates) == 0}
 	switch {
 	case lost != nil:
 		from.led = lost.Key
@@ -159,23 +164,29 @@ func (g *grouping) addRead(r WrongRead, b blame) {
 	if p == nil || !p.continuedBy(since, outdated, lost, candidates) {
 		p = g.beginPeriod(from, node, read, r)
 		p.lostTerm = lost
+		p.Assumes = b.Assumes
 		if lost != nil {
-			p.takeover = lost.successor.Began
-		} else if !scopes.asBroker(read) {
-			p.elected = g.account.held.tookOverAt(nodeAndKey{node, scopes.ledKeyOf(read)}, read.Return)
+			p.takeover = lost.ReplacedBy.Began
+		} else if !scopes.AsBroker(read) {
+			p.elected = g.account.TookOverAt(node, scopes.LedKeyOf(read), read.Return)
 		}
 	}
 	if lost != nil {
 		// A takeover is noticed late. It came before the stale read, and before the successor's write.
 		p.tookOverBefore(read)
-		if h.Nodes[missed.Node] == lost.successor.Node && g.Roles.Writes(missed) && g.account.endedBefore(lost, missed) {
+		if h.Nodes[missed.Node] == lost.ReplacedBy.Node && g.Roles.Writes(missed) && g.account.WasReplaced(lost, missed) {
 			p.tookOverBefore(missed)
 		}
 	}
-	p.Evidence = b.evidence
-	if b.doubt.missing != "" && int(read.Completed) > p.LastEvent {
+	p.Evidence = b.Evidence
+	if lost == nil {
+		p.Assumes |= b.Assumes
+	} else if leaders.Fewer(b.Assumes, p.Assumes) {
+		p.Assumes = b.Assumes
+	}
+	if b.Doubt.Missing != "" && int(read.Completed) > p.LastEvent {
 		p.lastOpen = read
-		p.doubt = b.doubt
+		p.doubt = b.Doubt
 	}
 	if r.origin.from != nil && r.origin.first == read {
 		p.setbacks = append(p.setbacks, r.origin)
@@ -190,7 +201,7 @@ func (g *grouping) addRead(r WrongRead, b blame) {
 
 // continuedBy reports whether a read belongs to the period. The read's answer has been outdated
 // since a time and position. lost is as in a period, and candidates are those of the read.
-func (p *Period) continuedBy(since int64, outdated int32, lost *leaderTerm, candidates []*recorded.Fault) bool {
+func (p *Period) continuedBy(since int64, outdated int32, lost *leaders.Term, candidates []*recorded.Fault) bool {
 	hits := func(f *recorded.Fault) bool { return f.Hits(p.Node) }
 	shared := func(f *recorded.Fault) bool { return slices.Contains(p.origin.candidates, f) }
 	switch {
@@ -253,7 +264,7 @@ func (p *Period) classify() {
 		p.AnsweredAfterMS = words.KnownMS(p.answeredAfter)
 	}
 	if p.lostTerm != nil {
-		p.Key = p.lostTerm.keyName()
+		p.Key = p.lostTerm.KeyName()
 	}
 	switch {
 	case p.lacking != nil:
@@ -267,4 +278,11 @@ func (p *Period) classify() {
 	default:
 		p.Kind = Lag
 	}
+}
+
+// namedLeader returns the leader in a value of the model Leadership: b2 for "b2/5".
+func namedLeader(h *histories.History, op *histories.Operation) string {
+	value, _ := h.Data.Unpack(order.WroteOrSaw(op)).AsString()
+	leader, _, _ := strings.Cut(value, "/")
+	return leader
 }

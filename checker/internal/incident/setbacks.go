@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sort"
 
+	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
@@ -43,13 +44,13 @@ type ApparentLoss struct {
 
 // FindApparentLoss looks for such writes. episodes are those of the verdict. brokePromise says that of a read path; it
 // is nil if no node or client went back.
-func FindApparentLoss(h *histories.History, episodes []Episode, brokePromise func(path string) bool) ApparentLoss {
+func FindApparentLoss(h *histories.History, account func() *leaders.Account, episodes []Episode, brokePromise func(path string) bool) ApparentLoss {
 	loss := ApparentLoss{Writes: map[*histories.Operation]bool{}}
 	faults := recorded.Faults(h)
 	if len(faults) == 0 {
 		return loss
 	}
-	for _, write := range strandedAcknowledgements(h, faults, episodes) {
+	for _, write := range strandedAcknowledgements(h, account, episodes) {
 		loss.FirstStranded = cmp.Or(loss.FirstStranded, write)
 		loss.Writes[write] = true
 	}

@@ -5,9 +5,11 @@ import (
 	"slices"
 	"sort"
 
+	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
+	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/english"
 )
@@ -34,7 +36,7 @@ import (
 
 // strandedWrites are the stranded writes of one term to one register.
 type strandedWrites struct {
-	term  *leaderTerm
+	term  *leaders.Term
 	story *keyStory
 	// side are the nodes that were cut off together with the leader, and the leader itself.
 	side   []string
@@ -45,19 +47,20 @@ type strandedWrites struct {
 
 // strandedFinder finds the stranded writes of a history of registers.
 type strandedFinder struct {
-	*Account
+	*leaders.Account
+	h        *histories.History
 	stories  func(key int32) *keyStory
 	versions bool
 	found    map[termAndKey]*strandedWrites
 }
 
 type termAndKey struct {
-	term *leaderTerm
+	term *leaders.Term
 	key  int32
 }
 
-func newStrandedFinder(a *Account, stories func(key int32) *keyStory, versions bool) *strandedFinder {
-	return &strandedFinder{Account: a, stories: stories, versions: versions, found: map[termAndKey]*strandedWrites{}}
+func newStrandedFinder(h *histories.History, a *leaders.Account, stories func(key int32) *keyStory, versions bool) *strandedFinder {
+	return &strandedFinder{Account: a, h: h, stories: stories, versions: versions, found: map[termAndKey]*strandedWrites{}}
 }
 
 // missedBy returns the stranded writes that made a read stale. It returns nil if the read missed any
@@ -66,8 +69,8 @@ func (f *strandedFinder) missedBy(read, missed *histories.Operation) *strandedWr
 	if missed.Node == read.Node || missed.Node == 0 || read.Node == 0 {
 		return nil
 	}
-	r := f.held.lastBegun(nodeAndKey{f.h.Nodes[missed.Node], f.scopes.ledKeyOf(read)}, missed.Completed)
-	if r == nil || !r.lostToFault() || (missed.Invoked > r.fault.Stop && missed.Call > r.fault.To+episodeGap && !f.wasAtLeader(r.of, missed)) {
+	r := f.LastTerm(f.h.Nodes[missed.Node], f.Scopes.LedKeyOf(read), missed.Completed)
+	if r == nil || !r.LostToFault() || (missed.Invoked > r.Fault.Stop && missed.Call > r.Fault.To+leaders.LongestElection && !f.WasServedIn(r, missed)) {
 		return nil
 	}
 	s := f.strandedIn(r, read.Key)
@@ -83,37 +86,34 @@ func (f *strandedFinder) missedBy(read, missed *histories.Operation) *strandedWr
 	return s
 }
 
-// lostToFault reports whether the term ended after a fault had hit its node.
-func (r *leaderTerm) lostToFault() bool { return r.fault != nil && r.fault.Hits(r.Node) }
-
 // onOldLeadersSide reports whether an operation was at a node on the old leader's side.
 func (s *strandedWrites) onOldLeadersSide(h *histories.History, op *histories.Operation) bool {
 	return slices.Contains(s.side, h.Nodes[op.Node])
 }
 
 // strandedIn returns the stranded writes of a term that was lost to a fault. There may be none.
-func (f *strandedFinder) strandedIn(r *leaderTerm, key int32) *strandedWrites {
+func (f *strandedFinder) strandedIn(r *leaders.Term, key int32) *strandedWrites {
 	if s := f.found[termAndKey{r, key}]; s != nil {
 		return s
 	}
 	s := &strandedWrites{term: r, story: f.stories(key), side: []string{r.Node}, values: map[*storyValue]bool{}}
 	f.found[termAndKey{r, key}] = s
-	if r.cutOffUntilReplaced() {
-		s.side = r.fault.Targets
+	if r.CutOffUntilReplaced() {
+		s.side = r.Fault.Targets
 	}
 	if s.story.repeated {
 		return s
 	}
 	end := histories.Open
-	if next := r.successor; next.successor != nil {
-		end = next.successor.Began.Position
+	if next := r.ReplacedBy; next.ReplacedBy != nil {
+		end = next.ReplacedBy.Began.Position
 	}
 	reads := s.story.reads[invokedBefore(s.story.reads, r.Began.Position):invokedBefore(s.story.reads, end)]
-	atSuccessor := slices.DeleteFunc(slices.Clone(reads), func(read storyStep) bool { return f.h.Nodes[read.Node] != r.successor.Node })
-	shown := s.shownOnlyOnItsSide(f.Account, reads, end)
-	takeover := r.successor.Began
+	atSuccessor := slices.DeleteFunc(slices.Clone(reads), func(read storyStep) bool { return f.h.Nodes[read.Node] != r.ReplacedBy.Node })
+	shown := s.shownOnlyOnItsSide(f, reads, end)
+	takeover := r.ReplacedBy.Began
 	first := slices.IndexFunc(shown, func(step storyStep) bool {
-		return r.showedWhileCutOff(step) || (!f.versions && lackedAfter(max(step.Return, takeover.Latest)+recorded.Reaction, step, atSuccessor))
+		return showedWhileCutOff(r, step) || (!f.versions && lackedAfter(max(step.Return, takeover.Latest)+recorded.Reaction, step, atSuccessor))
 	})
 	if first < 0 {
 		return s
@@ -132,24 +132,18 @@ func (f *strandedFinder) strandedIn(r *leaderTerm, key int32) *strandedWrites {
 	return s
 }
 
-// cutOffUntilReplaced reports whether a partition kept the node from its successor until that took over.
-func (r *leaderTerm) cutOffUntilReplaced() bool {
-	f := r.fault
-	return r.lostToFault() && f.Traits.Any(histories.Cuts) && !f.Leaked && !f.Hits(r.successor.Node) && r.successor.Began.Position < f.Stop
-}
-
 // shownOnlyOnItsSide returns the acknowledgements and reads of the old leader's writes that no other
 // side is known to have received, in order of completion. reads are those up to the position end.
-func (s *strandedWrites) shownOnlyOnItsSide(a *Account, reads []storyStep, end int32) []storyStep {
-	h := a.h
+func (s *strandedWrites) shownOnlyOnItsSide(f *strandedFinder, reads []storyStep, end int32) []storyStep {
+	h := f.h
 	r := s.term
 	isOwn := func(v *storyValue) bool {
 		w := v.write
 		if w == nil || (w.Node != 0 && !s.onOldLeadersSide(h, w)) || w.Invoked < r.Began.Position {
 			return false
 		}
-		inFault := w.Invoked < r.fault.Stop || (w.Call != histories.UnknownTime && w.Call-recorded.Reaction < r.fault.To)
-		return inFault || (w.Invoked < r.next.recordedAt() && a.wasAtLeader(r.of, w))
+		inFault := w.Invoked < r.Fault.Stop || (w.Call != histories.UnknownTime && w.Call-recorded.Reaction < r.Fault.To)
+		return inFault || f.WasServedIn(r, w)
 	}
 	arrived := map[*storyValue]bool{}
 	arrivedUpTo := int32(-1) // a node that has a write also has the leader's earlier ones
@@ -158,7 +152,7 @@ func (s *strandedWrites) shownOnlyOnItsSide(a *Account, reads []storyStep, end i
 			continue
 		}
 		arrived[read.value] = true
-		if read.value.begun < r.successor.Began.Position {
+		if read.value.begun < r.ReplacedBy.Began.Position {
 			arrivedUpTo = max(arrivedUpTo, read.value.begun)
 		}
 	}
@@ -172,10 +166,10 @@ func (s *strandedWrites) shownOnlyOnItsSide(a *Account, reads []storyStep, end i
 }
 
 // showedWhileCutOff reports whether a value was both written and shown inside the partition.
-func (r *leaderTerm) showedWhileCutOff(shown storyStep) bool {
-	f := r.fault
+func showedWhileCutOff(r *leaders.Term, shown storyStep) bool {
+	f := r.Fault
 	write := shown.value.write
-	return r.cutOffUntilReplaced() && write.Invoked > f.Start && write.Call >= f.From+f.Beginning && shown.Completed < f.Stop
+	return r.CutOffUntilReplaced() && write.Invoked > f.Start && write.Call >= f.From+f.Beginning && shown.Completed < f.Stop
 }
 
 // lackedAfter reports whether the first of some reads after a time returned an older value than one that
@@ -187,18 +181,18 @@ func lackedAfter(at int64, shown storyStep, reads []storyStep) bool {
 
 // strandedAcknowledgements returns the stranded writes that were acknowledged, of the terms that some
 // episodes blame. The first is the earliest.
-func strandedAcknowledgements(h *histories.History, faults []recorded.Fault, episodes []Episode) (writes []*histories.Operation) {
+func strandedAcknowledgements(h *histories.History, account func() *leaders.Account, episodes []Episode) (writes []*histories.Operation) {
 	var f *strandedFinder
 	for _, e := range episodes {
 		if e.Kind != RolledBack {
 			continue
 		}
 		if f == nil {
-			f = newStrandedFinder(NewAccount(h, faults, recorded.RolesIn(h, nil, nil), false), storiesOnDemand(h), recorded.HasVersions(h))
+			f = newStrandedFinder(h, account(), storiesOnDemand(h), recorded.HasVersions(h))
 		}
 		for key := range f.h.Keys {
-			r := f.held.lastBegun(nodeAndKey{e.Node, f.scopes.ledKeyFor(keyID(key))}, int32(e.FirstEvent))
-			if r == nil || !r.lostToFault() || r.keyName() != e.Key {
+			r := f.LastTerm(e.Node, f.Scopes.LedKeyFor(written.Key(key)), int32(e.FirstEvent))
+			if r == nil || !r.LostToFault() || r.KeyName() != e.Key {
 				continue
 			}
 			for value := range f.strandedIn(r, int32(key)).values {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/histories"
@@ -27,13 +28,13 @@ func (c *Cluster) Tell(p *Period) Story {
 	var story []string
 	candidates := p.origin.candidates
 	if p.lostTerm != nil {
-		candidates = p.lostTerm.possibleCauses(c.History, c.Faults, p.takeover)
+		candidates = possibleCauses(p.lostTerm, c.History, c.Faults, p.takeover)
 	}
 	if len(candidates) == 1 {
 		story = append(story, faultSentence(candidates[0], p.Node))
 	}
 	if p.lostTerm != nil {
-		next := *p.lostTerm.successor.Term
+		next := *p.lostTerm.ReplacedBy.Term
 		next.Began = p.takeover
 		if len(candidates) > 0 { // it came after its cause
 			next.Began.Earliest = max(next.Began.Earliest, candidates[0].From)
@@ -68,7 +69,7 @@ func (p *Period) deedText() string {
 		return p.strandedText()
 	case DeposedLeader:
 		switch {
-		case p.Evidence != CutOff:
+		case p.Evidence != leaders.CutOff:
 			did = "still answered as leader" + words.Prefixed(" of ", p.Key)
 		default:
 			did = "still answered" + words.Prefixed(" for ", p.Key)

@@ -30,7 +30,7 @@ func (c *Cluster) WrongReads(stale []order.StaleRead, contradictory []int32) []W
 		all = append(all, WrongRead{StaleRead: order.StaleRead{Op: op, Missed: op, Lag: -1}, contradictory: true})
 	}
 	slices.SortFunc(all, func(a, b WrongRead) int {
-		return cmp.Or(cmp.Compare(a.Op, b.Op), TrueFirst(a.stale, b.stale), cmp.Compare(b.Lag, a.Lag))
+		return cmp.Or(cmp.Compare(a.Op, b.Op), recorded.TrueFirst(a.stale, b.stale), cmp.Compare(b.Lag, a.Lag))
 	})
 	merged := all[:0]
 	for _, r := range all {

@@ -134,10 +134,31 @@ func (res *Result) describeUncertainStep(cycle []int32) string {
 		if reg.before == nil && (!reg.chosen || from >= to || reg.relation.certainlyBefore(from, to)) {
 			continue
 		}
-		return fmt.Sprintf("the order of writes is not decided: %s, and whether %s was overwritten by %s or the other way round%s nothing shows",
-			res.resolver.whyRelated(a.Key), h.Data.Unpack(reg.states[from].Value), h.Data.Unpack(reg.states[to].Value), OnKey(h, a.Key))
+		return fmt.Sprintf("the order of writes is not decided: %s, and whether %s was overwritten by %s or the other way round%s nothing shows%s",
+			res.resolver.whyRelated(a.Key), h.Data.Unpack(reg.states[from].Value), h.Data.Unpack(reg.states[to].Value), OnKey(h, a.Key),
+			cmp.Or(res.whoShowedUnacknowledged(reg, to), res.whoShowedUnacknowledged(reg, from)))
 	}
 	return ""
+}
+
+// whoShowedUnacknowledged names, in a clause, the only node that returned a state whose write has an unknown outcome. That node may
+// have had a write which was then rolled back. It returns "" if there is no such node.
+func (res *Result) whoShowedUnacknowledged(reg *keyOrder, state int32) string {
+	r := res.resolver
+	h := r.v.History
+	if write := reg.states[state].Op; write == noOp || h.Operations[write].Outcome == histories.Happened {
+		return ""
+	}
+	var nodes []int16
+	for _, i := range r.v.Keys[reg.key] {
+		if node := h.Operations[i].Node; r.isRead(i) && r.seen[i] == state && !slices.Contains(nodes, node) {
+			nodes = append(nodes, node)
+		}
+	}
+	if len(nodes) != 1 || nodes[0] == 0 {
+		return ""
+	}
+	return fmt.Sprintf("; only %s returned %s, which was never acknowledged", h.Nodes[nodes[0]], h.Data.Unpack(reg.states[state].Value))
 }
 
 // isRead reports whether an operation, by index, is a read.

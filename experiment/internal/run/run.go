@@ -274,7 +274,9 @@ func (r *recording) runPhases(ctx context.Context, w load.Work) error {
 		r.rec.Observe(r.failovers.Observe)
 	}
 	r.noteMembers()
-	r.noteLeaderOnly(r.Work.Offer.LeaderOnly)
+	for _, e := range r.Declarations() {
+		r.rec.Note(e)
+	}
 	if found := r.cluster.Can.LeaderOnly; found != nil {
 		defer func() { r.noteLeaderOnly(found()) }()
 	}

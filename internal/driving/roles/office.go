@@ -31,6 +31,8 @@ type member struct {
 	// holds is set if the history says that it has the role, and heard if it has said so itself since its election.
 	holds, heard bool
 	silent       bool // it did not answer the last question
+	// unelected is set if it has claimed the role since it last followed, and no term of its own has begun.
+	unelected bool
 	// answered, claimed and followed are when the last question was sent that it answered at all, with
 	// yes, and with no.
 	answered, claimed, followed int64
@@ -92,6 +94,10 @@ func (o *office) learnEpoch(m *member, epoch histories.Version) {
 }
 
 func (o *office) elect(m *member, epoch histories.Version, earliest int64) {
+	if m.unelected { // its first claim may have been about this term
+		earliest = m.followed
+	}
+	m.unelected = false
 	m.pending = nil
 	if m.claimed <= earliest { // a later claim may belong to the new term
 		o.recordLastClaim(m)
@@ -114,8 +120,8 @@ func (o *office) takeLeader(l systems.Leader, asked, earliest int64) {
 	o.learnEpoch(m, l.Epoch)
 	// A name alone may be older than what the nodes have said with epochs.
 	if o.isNewest(l.Epoch) || (m != o.leader && !isKnown(l.Epoch) && !o.numbered) {
-		claimedFirst := m.pending != nil
-		justFollowed := m.followedIn == o.term && !m.silent && !m.holds
+		claimedFirst := m.pending != nil || m.unelected
+		justFollowed := m.followedIn == o.term && !m.holds && (!m.silent || earliest == o.confirmed)
 		if claimedFirst || justFollowed { // the node knows better than those who name it
 			earliest = 0
 		}
@@ -192,12 +198,14 @@ func (o *office) takeDenial(m *member, asked int64) {
 	uninformed := m == o.leader && !m.heard // others may learn of an election before its winner
 	if m.holds && !uninformed {
 		m.holds = false
+		m.unelected = false
 		m.unrecorded = false
 		o.record(histories.Resigns(m.name, m.claimed))
 	}
 }
 
 func (o *office) recordClaim(m *member, asked int64) {
+	m.unelected = m.unelected || !m.holds
 	m.holds = true
 	m.announced = m != o.leader
 	m.unrecorded = m.announced && asked < m.claimed

@@ -45,6 +45,7 @@ func rulingIn(v *checker.Verdict) *policy.Ruling {
 func findingOf(r checker.Requirement, v *checker.Verdict) policy.Finding {
 	f := policy.Finding{
 		Path: r.Path, Asked: r.Asked, About: r.About, Limit: r.Limit, From: r.From, Answer: r.Answer, Why: r.Why, Verdict: cmp.Or(v.Paths[r.Path], v),
+		Assumes: r.Assumes,
 	}
 	switch r.About {
 	case checker.AboutLevel:

@@ -25,6 +25,16 @@ var BuiltInPaths = map[string][]string{
 
 func isBuiltIn(system string) bool { return BuiltInPaths[system] != nil }
 
+func recorderOf(info *runs.Info) checker.Recorder {
+	switch {
+	case info.Deployment == string(systems.InProcess):
+		return checker.RecorderOfGoTest
+	case isBuiltIn(info.System):
+		return checker.RecorderOfBuiltInSystem
+	}
+	return checker.RecorderOfExperimentFile
+}
+
 // BuiltIn is what only the code of those systems can do: give advice and causes, and read the disks of nodes.
 type BuiltIn struct {
 	Systems func() []systems.System

@@ -118,6 +118,7 @@ func JudgeHistory(ctx context.Context, info *runs.Info, h *histories.History, lo
 		}
 	}
 	v.OverlapBound = overlapBound(info, v)
+	v.SetRecorder(recorderOf(info))
 	var byPromises *policy.Policy
 	v.Final = new(byPromises.Judge(v, info.System, time.Time{}).Final(v))
 	return v, nil

@@ -32,18 +32,20 @@ var (
 	roleFields  = eventFields{epochField: integerForm, earliestField: integerForm, shardField: freeForm}
 
 	namedEvents = map[string]eventFields{
-		"leads":       roleFields,
-		"claims":      roleFields,
-		"resigns":     roleFields,
-		membersEvent:  {"role": textForm},
-		"leader-only": {"writes": flagForm},
-		finalReads:    {"settled": flagForm, "expired": flagForm, finalMark.Name: flagForm},
+		"leads":         roleFields,
+		"claims":        roleFields,
+		"resigns":       roleFields,
+		membersEvent:    {"role": textForm},
+		"leader-only":   {"writes": flagForm},
+		guaranteesEvent: {},
+		finalReads:      {"settled": flagForm, "expired": flagForm, finalMark.Name: flagForm},
 	}
 )
 
 const (
-	membersEvent = "members"
-	epochField   = "epoch"
+	membersEvent    = "members"
+	guaranteesEvent = "guarantees"
+	epochField      = "epoch"
 )
 
 // otherNames has what people call events and their fields instead, folded.

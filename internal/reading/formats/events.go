@@ -156,7 +156,7 @@ func (f *file) event(skip string) (n int, err error) {
 		}
 	}
 	if !it.Process.IsClient() {
-		f.convertEarliest(it)
+		f.convertEarliest(it, timeRole)
 	}
 	if !it.Process.IsClient() && strings.EqualFold(it.Process.Name, histories.Nemesis.Name) {
 		it.Process = histories.Nemesis

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/lexicon"
 	"github.com/stalemate-io/stalemate/internal/suggest"
 )
 
@@ -83,6 +84,8 @@ func idlePartsOf(e *histories.Event) (parts []idlePart) {
 		return []idlePart{{expected: "the field node"}}
 	case e.F == membersEvent && histories.Groups([]histories.Event{*e}) == nil:
 		return []idlePart{{expected: "the process cluster, and a list of nodes in value"}}
+	case e.F == guaranteesEvent && !namesAssumptions(e):
+		return []idlePart{{expected: "a value that lists only some of " + strings.Join(lexicon.Assumptions(), ", ")}}
 	}
 	if _, hasVersion := e.Version.Get(); hasVersion && reportsRole(e.F) {
 		parts = append(parts, idlePart{field: "version"})

@@ -1,9 +1,12 @@
 package formats
 
 import (
+	"cmp"
 	"slices"
+	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/lexicon"
 )
 
 // This file has the additional fields that relate operations to leaders.
@@ -30,12 +33,12 @@ func (r *reading) acceptShards(h *histories.History) {
 
 // convertEarliest converts the field earliest of an event as its time was converted. A value that does not fit
 // the file's clock stays as it is, and counts nanoseconds since the start.
-func (f *file) convertEarliest(it *item) {
+func (f *file) convertEarliest(it *item, clock role) {
 	i := slices.IndexFunc(it.Extra, func(x histories.Field) bool { return x.Name == earliestField })
 	if i < 0 || it.Time == histories.UnknownTime {
 		return
 	}
-	s, err := parseStamp(it.Extra[i].Value, f.layout.units[timeRole])
+	s, err := parseStamp(it.Extra[i].Value, f.layout.units[clock])
 	if err != nil || !s.known {
 		return
 	}
@@ -43,4 +46,40 @@ func (f *file) convertEarliest(it *item) {
 	if sinceOrigin := n - f.clock.origin; err == nil && sinceOrigin <= it.Time && (f.clock.origin <= 0 || n > f.clock.origin/2) {
 		it.Extra[i].Value = histories.Int(max(0, sinceOrigin))
 	}
+}
+
+// shortestTerm tells a row "leads" that spans a term from one that only spans the question to a node.
+const shortestTerm = int64(time.Second)
+
+// eventInRow converts a record such as "leads" in a file whose other records are whole operations. It is one event, and not a call and a
+// return. Only if it spans a term does the node also claim the lead at its end.
+func (f *file) eventInRow(from, to stamp) (n int, err error) {
+	first := &f.now[0]
+	last := &f.now[1]
+	first.Type = histories.Info
+	first.Extra = nil
+	*last = *first
+	if err := cmp.Or(f.setTime(first, from), f.setTime(last, to)); err != nil {
+		return 0, err
+	}
+	for _, col := range f.cols.inTurn[:f.cols.filled] {
+		if _, isRead := namedEvents[first.F][col.name]; isRead && !col.value.IsNil() {
+			first.Extra = append(first.Extra, histories.Field{Name: col.name, Value: col.value})
+		} else if col.idle && !col.value.IsNil() {
+			f.idleField(col.name)
+		}
+	}
+	f.convertEarliest(first, callRole)
+	if first.F != "leads" || last.Time-first.Time < shortestTerm {
+		return 1, nil
+	}
+	last.Extra = first.Extra
+	return 2, nil
+}
+
+// namesAssumptions reports whether an event "guarantees" names some assumptions, and nothing else.
+func namesAssumptions(e *histories.Event) bool {
+	names := (&histories.History{Faults: []histories.Event{*e}}).Guarantees()
+	isUnknown := func(name string) bool { return !slices.Contains(lexicon.Assumptions(), name) }
+	return len(names) > 0 && !slices.ContainsFunc(names, isUnknown)
 }

@@ -31,6 +31,9 @@ func (f *file) operation() (n int, err error) {
 	if err != nil {
 		return 0, err
 	}
+	if !call.Process.IsClient() && namedEvents[call.F] != nil {
+		return f.eventInRow(from, to)
+	}
 	if returns {
 		err = f.answer(call, done, returned)
 	} else {

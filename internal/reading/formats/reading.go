@@ -197,6 +197,7 @@ func (r *reading) build(read func() error) (*histories.History, error) {
 		return nil, err
 	}
 	r.rejoinClients(h)
+	h.ClockError = r.ClockError
 	r.clock.rebase(h)
 	h.Whole = !r.partial
 	h.Notes = append(r.warnings, h.Notes...)

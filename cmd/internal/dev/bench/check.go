@@ -38,6 +38,7 @@ func fileRows() (rows []fileRow) {
 	}
 	rows = append(rows, violationRows("cas, 30 clients, unique values", 0)...)
 	rows = append(rows, violationRows("cas, 30 clients, 5 values", 5)...)
+	rows = append(rows, failoverRows()...)
 	return append(rows, []fileRow{
 		{"transactions, one long fork", "read-committed", 1e6, txnStore{fork: 1e4}.write},
 		{"transactions, write skew everywhere", "read-committed", 1e6, txnStore{skew: true}.write},

@@ -98,7 +98,7 @@ func simulate(ctx context.Context, p *plan.Plan, run *runs.Run, say func(string)
 	if err != nil {
 		return nil, err
 	}
-	if err := errors.Join(histories.WriteEvents(file, withLeaderOnly(p, o.Events)), file.Close()); err != nil {
+	if err := errors.Join(histories.WriteEvents(file, withDeclarations(p, o.Events)), file.Close()); err != nil {
 		return nil, err
 	}
 	var faults strings.Builder
@@ -108,16 +108,17 @@ func simulate(ctx context.Context, p *plan.Plan, run *runs.Run, say func(string)
 	return leadership.OffsetsBehind(o.Events, o.Truth), run.WriteFile("faults.txt", []byte(faults.String()))
 }
 
-// withLeaderOnly adds what only leaders serve. It comes last, so that all events keep their positions.
-func withLeaderOnly(p *plan.Plan, events []histories.Event) []histories.Event {
-	l := p.Work.Offer.LeaderOnly
-	if len(events) == 0 || (!l.Writes && len(l.Paths) == 0) {
+// withDeclarations adds those of a plan. They come last, so that all events keep their positions.
+func withDeclarations(p *plan.Plan, events []histories.Event) []histories.Event {
+	if len(events) == 0 {
 		return events
 	}
-	e := l.Event()
-	e.Index = len(events)
-	e.Time = events[len(events)-1].Time
-	return append(events, e)
+	for _, e := range p.Declarations() {
+		e.Index = len(events)
+		e.Time = events[len(events)-1].Time
+		events = append(events, e)
+	}
+	return events
 }
 
 // GuardsOff returns the guards that the settings or the trouble switch off in a toy, in any place.

@@ -1,4 +1,4 @@
-package incident
+package leaders
 
 import (
 	"slices"
@@ -17,18 +17,8 @@ type LeaderChange struct {
 	Reads, Answered int
 }
 
-// replacedTerms returns the terms that have a successor, in the order of the takeovers.
-func (a *Account) replacedTerms() (replaced []*leaderTerm) {
-	for _, r := range a.terms {
-		if r.succeeds {
-			replaced = append(replaced, r.before)
-		}
-	}
-	return replaced
-}
-
 // LedKeys counts the keys and shards that have leaders of their own.
-func (a *Account) LedKeys() int { return len(a.scopes.led) }
+func (a *Account) LedKeys() int { return len(a.Scopes.led) }
 
 // ChangedBetween reports whether some leader was replaced between two positions. It returns nil if the history
 // names no leader.
@@ -36,7 +26,8 @@ func (a *Account) ChangedBetween(from, to int32) *bool {
 	if len(a.terms) == 0 {
 		return nil
 	}
-	return new(slices.ContainsFunc(a.terms, func(r *leaderTerm) bool { return r.succeeds && from < r.Began.Position && r.Began.Position < to }))
+	terms := recordedBy(a.terms, to)
+	return new(slices.ContainsFunc(terms[len(recordedBy(terms, from)):], (*Term).replacesAnother))
 }
 
 // Changes returns the changes of leader in order, or nil if the history names no leader.
@@ -45,15 +36,16 @@ func (a *Account) Changes() []LeaderChange {
 		return nil
 	}
 	changes := []LeaderChange{}
-	for _, r := range a.replacedTerms() {
-		takeover := r.successor.Began
-		c := LeaderChange{Old: r.Node, New: r.successor.Node, Key: r.keyName(), AtMS: words.KnownMS(takeover.Latest)}
-		if write := r.firstWrite; write != nil {
+	for _, t := range a.replacedTerms() {
+		takeover := t.ReplacedBy.Began
+		c := LeaderChange{Old: t.Node, New: t.ReplacedBy.Node, Key: t.KeyName(), AtMS: words.KnownMS(takeover.Latest)}
+		write := firstWrite(a.firstWrites(t))
+		if write != nil {
 			c.FirstWriteEvent = new(int(write.Completed))
 			c.FirstWriteMS = words.KnownMS(write.Return)
 			c.AtMS = words.KnownMS(min(takeover.Latest, write.Return))
 		}
-		for _, counts := range a.testsOf(r) {
+		for _, counts := range a.testsOf(t, write) {
 			c.Reads += counts.reads
 			c.Answered += counts.answered
 		}
@@ -64,14 +56,14 @@ func (a *Account) Changes() []LeaderChange {
 
 type readCounts struct{ reads, answered int }
 
-// testsOf counts the reads that tested an old leader after its successor's first write, by path.
-func (a *Account) testsOf(r *leaderTerm) map[int16]readCounts {
-	if r.firstWrite == nil {
+// testsOf counts, by path, the reads that tested an old leader after the first write under a later one. That write may be nil.
+func (a *Account) testsOf(t *Term, firstWrite *histories.Operation) map[int16]readCounts {
+	if firstWrite == nil {
 		return nil
 	}
 	asked := map[int16]readCounts{}
-	for _, op := range r.operationsAfter(r.firstWrite.Completed) {
-		if !a.roles.Reads(op) || !a.tests(r, op) {
+	for _, op := range t.operationsAfter(firstWrite.Completed) {
+		if !a.roles.Reads(op) || !a.tests(t, op) {
 			continue
 		}
 		counts := asked[op.Path]
@@ -84,26 +76,28 @@ func (a *Account) testsOf(r *leaderTerm) map[int16]readCounts {
 	return asked
 }
 
-// tests reports whether a read could have caught an old leader. It could if the node still acted as leader, or had
+// tests reports whether a read could have caught an old leader. It could if the node still had the role, or had
 // had no time to hear of its successor. A refusal then is the right answer, unless the node was dead.
-func (a *Account) tests(r *leaderTerm, read *histories.Operation) bool {
+func (a *Account) tests(term *Term, read *histories.Operation) bool {
 	within := func(position int32, at int64) bool {
 		return read.Invoked < position || (at != histories.UnknownTime && read.Call-recorded.Reaction < at)
 	}
-	n := r.record()
-	switch role, _ := a.roleFor(n, read); {
-	case read.Outcome == histories.Happened && r.next.seemsBegun(read):
+	t := term.node.tenureAt(read.Invoked)
+	isAnswered := read.Outcome == histories.Happened
+	hadRole, _ := a.notYet(&t.gaveUp, a.sent(read))
+	switch {
+	case !isAnswered && a.killAt(term.node, read.Invoked) != nil:
 		return false
-	case read.Outcome != histories.Happened && n.wasDead(read):
-		return false
-	case role == leading:
+	case a.accepts(hadRole):
 		return true
-	case role == following && n.wasKilledSince(r, read):
+	case isAnswered && a.inSameTenure(t, read)&unproven != 0 && t.next.notBegun(a.returned(read)) == unproven:
 		return false
-	case r.fault != nil && within(r.fault.Stop, r.fault.To):
+	case t.killed != nil && t.killed.Start < read.Invoked && a.accepts(a.done(&t.gaveUp, a.sent(read))):
+		return false
+	case term.Fault != nil && within(term.Fault.Stop, term.Fault.To):
 		return true
-	case r.Resigned != nil:
-		return read.Invoked < r.Resigned.Position
+	case term.Resigned != nil:
+		return read.Invoked < term.Resigned.Position
 	}
-	return within(r.successor.Began.Position, r.successor.Began.Latest)
+	return within(term.ReplacedBy.Began.Position, term.ReplacedBy.Began.Latest)
 }

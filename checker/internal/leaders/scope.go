@@ -1,9 +1,10 @@
-package incident
+package leaders
 
 import (
 	"cmp"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -32,14 +33,14 @@ type Scopes struct {
 
 // ScopesOf returns the scopes of a history. ofLeaders is set for the model Leadership.
 func ScopesOf(h *histories.History, ofLeaders bool) *Scopes {
-	return newScopes(h, findTerms(h, nil), ofLeaders)
+	return newScopes(h, h.Terms(), ofLeaders)
 }
 
-func newScopes(h *histories.History, all []*leaderTerm, ofLeaders bool) *Scopes {
+func newScopes(h *histories.History, all []histories.Term, ofLeaders bool) *Scopes {
 	s := &Scopes{h: h, led: map[histories.Value]bool{}, ofLeaders: ofLeaders}
-	for _, r := range all {
-		if !r.Key.IsNil() {
-			s.led[r.Key] = true
+	for _, t := range all {
+		if !t.Key.IsNil() {
+			s.led[t.Key] = true
 			s.ledAreShards = !ofLeaders
 		}
 	}
@@ -60,13 +61,13 @@ func newScopes(h *histories.History, all []*leaderTerm, ofLeaders bool) *Scopes 
 
 // placeInShard notes the shard of an operation's keys, for the operations that name none.
 func (s *Scopes) placeInShard(op *histories.Operation) {
-	for a := range accessesOf(s.h, op) {
-		led := s.entryOf(a.key)
+	for a := range written.Accesses(s.h, op) {
+		led := s.entryOf(a.Key)
 		*led = cmp.Or(*led, s.h.ShardOf(op))
 	}
 }
 
-func (s *Scopes) entryOf(key keyID) *histories.Value {
+func (s *Scopes) entryOf(key written.Key) *histories.Value {
 	if key < 0 {
 		return &s.ofStepKey[^key]
 	}
@@ -82,38 +83,38 @@ func (s *Scopes) placeKey(key histories.Value) histories.Value {
 	return key
 }
 
-// asBroker reports whether an operation asks a broker who leads. A controller that is also a broker
+// AsBroker reports whether an operation asks a broker who leads. A controller that is also a broker
 // answers that as any other broker does.
-func (s *Scopes) asBroker(op *histories.Operation) bool {
-	path := s.h.Paths[op.Path]
-	return s.ofLeaders && (path == "broker" || path == "role")
+func (s *Scopes) AsBroker(op *histories.Operation) bool {
+	return s.ofLeaders && (s.h.Paths[op.Path] == "broker" || s.h.Paths[op.Path] == "role")
 }
 
-// ledKeyOf returns what the node that answers a read of one key has to lead: that key, its shard, or with Nil the cluster.
-func (s *Scopes) ledKeyOf(read *histories.Operation) histories.Value {
+// LedKeyOf returns what the node that answers a read of one key has to lead: that key, its shard, or with Nil the cluster.
+func (s *Scopes) LedKeyOf(read *histories.Operation) histories.Value {
 	if shard := s.h.ShardOf(read); !shard.IsNil() {
 		return shard
 	}
-	return s.ledKeyFor(keyID(read.Key))
+	return s.LedKeyFor(written.Key(read.Key))
 }
 
-func (s *Scopes) ledKeyFor(key keyID) histories.Value {
+// LedKeyFor is like LedKeyOf for a key.
+func (s *Scopes) LedKeyFor(key written.Key) histories.Value {
 	if len(s.led) == 0 {
 		return histories.Nil
 	}
 	return *s.entryOf(key)
 }
 
-// appendLedKeys is like ledKeyOf for any operation. The steps of one may have several leaders.
+// appendLedKeys is like LedKeyOf for any operation. The steps of one may have several leaders.
 func (s *Scopes) appendLedKeys(led []histories.Value, op *histories.Operation) []histories.Value {
 	switch {
-	case s.asBroker(op):
+	case s.AsBroker(op):
 		return led
 	case len(s.led) == 0 || !op.F.HasSteps() || !s.h.ShardOf(op).IsNil():
-		return append(led, s.ledKeyOf(op))
+		return append(led, s.LedKeyOf(op))
 	}
-	for a := range accessesOf(s.h, op) {
-		if key := s.ledKeyFor(a.key); !slices.Contains(led, key) {
+	for a := range written.Accesses(s.h, op) {
+		if key := s.LedKeyFor(a.Key); !slices.Contains(led, key) {
 			led = append(led, key)
 		}
 	}
@@ -122,8 +123,8 @@ func (s *Scopes) appendLedKeys(led []histories.Value, op *histories.Operation) [
 
 // changes reports whether a write changes something under one of its leaders. A transaction may only read there.
 func (s *Scopes) changes(write *histories.Operation, led histories.Value) bool {
-	for a := range accessesOf(s.h, write) {
-		if a.Changes() && s.ledKeyFor(a.key) == led {
+	for a := range written.Accesses(s.h, write) {
+		if a.Changes() && s.LedKeyFor(a.Key) == led {
 			return true
 		}
 	}
@@ -133,5 +134,10 @@ func (s *Scopes) changes(write *histories.Operation, led histories.Value) bool {
 // NamesLeaders reports whether the values of an operation's key are leaders. The model Leadership also
 // allows keys with data, which then have leaders of their own.
 func (s *Scopes) NamesLeaders(op *histories.Operation) bool {
-	return s.ofLeaders && s.ledKeyOf(op).IsNil()
+	return s.ofLeaders && s.LedKeyOf(op).IsNil()
+}
+
+// isUnder reports whether a key of one of a leadership's operations is the business of that leadership.
+func (s *Scopes) isUnder(led histories.Value, key written.Key) bool {
+	return s.h.HasShards() || s.LedKeyFor(key) == led
 }

@@ -1,4 +1,4 @@
-package incident
+package leaders
 
 import (
 	"cmp"
@@ -33,7 +33,7 @@ func (s stretch) shareOf(f *recorded.Fault) float64 {
 // mostFeltFault returns the fault, among those that fit, that a node felt most in a stretch; nil if none
 // fits. That is one that takes a node out of the cluster, if it was in force at the end or for most of
 // the stretch, and otherwise the one that was in force for longest. It says for how long a deposed
-// leader may have been away, and is never named as a cause: see cause.go.
+// leader may have been away, and is never named as a cause.
 func mostFeltFault(faults []recorded.Fault, node string, s stretch, fits func(*recorded.Fault) bool) (found *recorded.Fault) {
 	takesOut := func(f *recorded.Fault) bool { return f.Kills() || f.Verb() != "" }
 	toTheEnd := func(f *recorded.Fault) bool { return takesOut(f) && f.Overlaps(s.to, s.to) }
@@ -44,27 +44,16 @@ func mostFeltFault(faults []recorded.Fault, node string, s stretch, fits func(*r
 			continue
 		}
 		if found == nil || cmp.Or(
-			TrueFirst(f.MayHit(node), found.MayHit(node)),
-			TrueFirst(f.Lasts(), found.Lasts()),
-			TrueFirst(toTheEnd(f), toTheEnd(found)),
-			TrueFirst(mostly(f), mostly(found)),
+			recorded.TrueFirst(f.MayHit(node), found.MayHit(node)),
+			recorded.TrueFirst(f.Lasts(), found.Lasts()),
+			recorded.TrueFirst(toTheEnd(f), toTheEnd(found)),
+			recorded.TrueFirst(mostly(f), mostly(found)),
 			cmp.Compare(s.shareOf(found), s.shareOf(f)),
-			TrueFirst(found.Stop < f.Start, false), // one that had healed gives way
-			TrueFirst(f.Hits(node), found.Hits(node)),
+			recorded.TrueFirst(found.Stop < f.Start, false), // one that had healed gives way
+			recorded.TrueFirst(f.Hits(node), found.Hits(node)),
 		) < 0 {
 			found = f
 		}
 	}
 	return found
-}
-
-// TrueFirst orders true before false.
-func TrueFirst(a, b bool) int {
-	switch {
-	case a == b:
-		return 0
-	case a:
-		return -1
-	}
-	return 1
 }

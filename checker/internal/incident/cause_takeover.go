@@ -1,0 +1,55 @@
+package incident
+
+import (
+	"slices"
+	"sort"
+
+	"github.com/stalemate-io/stalemate/checker/internal/leaders"
+	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// possibleCauses returns the faults that may have cost a node the lead. The takeover is the first bad
+// observation. An election takes time, so the last good one is a second before the node was last seen
+// to lead, or its last write since then. But a node may acknowledge writes while it is being replaced,
+// so that write counts only if it leaves a candidate.
+func possibleCauses(term *leaders.Term, h *histories.History, faults []recorded.Fault, takeover histories.Moment) []*recorded.Fault {
+	since := func(good int32) []*recorded.Fault {
+		o := Between(good, takeover.Position, term.Node)
+		found := o.Candidates(faults)
+		return slices.DeleteFunc(slices.Clone(found), func(f *recorded.Fault) bool {
+			return f.To < term.ReplacedBy.Began.Earliest-leaders.LongestElection || slices.ContainsFunc(found, func(later *recorded.Fault) bool { return wasTooShort(term, f, later) })
+		})
+	}
+	if found := since(lastWrite(term, h, takeover.Position)); len(found) > 0 {
+		return found
+	}
+	return since(term.Began.Position)
+}
+
+// wasTooShort reports whether a fault was too short to cost the node the lead: it was still seen to lead
+// after a later fault had kept it away for longer. A kill is never too short.
+func wasTooShort(term *leaders.Term, f, later *recorded.Fault) bool {
+	away := min(later.To, term.ReplacedBy.Began.Earliest) - later.From
+	return f.Lasts() && !f.Kills() && f.Stop < later.Start && later.Verb() != "" && later.Hits(term.Node) && away > f.To-f.From
+}
+
+// lastWrite returns where the last write before a position began that the node must have committed: it
+// acknowledged it, or was still seen to lead afterwards. Without a recent one, it returns the beginning
+// of the term.
+func lastWrite(term *leaders.Term, h *histories.History, before int32) int32 {
+	ops := h.Operations
+	led := term.ReplacedBy.Began.Earliest
+	for i := sort.Search(len(ops), func(i int) bool { return ops[i].Invoked > before }) - 1; i >= 0; i-- {
+		op := &ops[i]
+		if op.Invoked < term.Began.Position || op.Call < led-leaders.LongestElection {
+			break
+		}
+		if order.Writes(op) && op.Outcome == histories.Happened && op.Completed < before &&
+			(op.Return < led || h.Nodes[op.Node] == term.Node) && (term.Key.IsNil() || term.Key == h.Keys[op.Key]) {
+			return op.Invoked
+		}
+	}
+	return term.Began.Position
+}

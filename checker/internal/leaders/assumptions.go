@@ -1,0 +1,127 @@
+package leaders
+
+import (
+	"encoding/json"
+	"math/bits"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/internal/lexicon"
+)
+
+// Assumptions is a set of assumptions about leaders. In JSON it is a list of their names.
+//
+// Within this package it is also the proof of a statement: the assumptions under which the statement is true. So p|q proves
+// that two statements are both true, and Account.either chooses between two proofs of one statement.
+type Assumptions uint16
+
+const (
+	allTakeovers Assumptions = 1 << iota
+	timelyResignation
+	returnsFollowing
+	upToDateFollows
+	leaderOnly
+	heldRequest
+	isolation
+	rightfulWrites
+
+	// unproven is an assumption that every history contradicts.
+	unproven
+	// fact is the proof that needs no assumption.
+	fact Assumptions = 0
+)
+
+// Assumption is something that an answer about leaders takes for granted, since the history does not show it.
+type Assumption struct {
+	Name string `json:"name"`
+	// Text states the assumption in a clause.
+	Text string `json:"text"`
+	// Event is the event that would replace it, and Remedy says how to get that. Remedy is empty if the user can do nothing.
+	Event  string `json:"event"`
+	Remedy string `json:"remedy,omitempty"`
+}
+
+// described has the assumptions in the order of their bits.
+var described = []struct {
+	name, text, event string
+	missing           Missing
+}{
+	{lexicon.AllTakeovers, "no node took over without a trace in the history", "leads", MissingLeader},
+	{lexicon.TimelyResignation, "each resignation was recorded when it happened", "resigns", MissingRole},
+	{lexicon.ReturnsFollowing, "a leader that was down comes back as a follower", "resigns", MissingRole},
+	{lexicon.UpToDateFollows, "an old leader whose answers are up to date has given up the lead", "resigns", MissingRole},
+	{lexicon.LeaderOnly, "only leaders serve what no follower is seen to serve", "resigns", MissingRole},
+	{lexicon.HeldRequest, "a leader answers the requests that wait for it before it gives up the lead", "leader-only", missingLeaderOnly},
+	{lexicon.Isolation, "a node that is cut off, paused or dead commits no write of the others and wins no election", "leads", MissingTakeover},
+	{lexicon.RightfulWrites, "a write went to the rightful leader if the role of its node is unknown", "resigns", missingWriter},
+}
+
+func assumptionsNamed(names []string) (set Assumptions) {
+	for bit, d := range described {
+		if slices.Contains(names, d.name) {
+			set |= 1 << bit
+		}
+	}
+	return set
+}
+
+// Explain lists the assumptions, with remedies that suit whoever recorded the history.
+func (set Assumptions) Explain(recorder Recorder) (list []Assumption) {
+	for bit, d := range described {
+		if set&(1<<bit) == 0 {
+			continue
+		}
+		one := Assumption{Name: d.name, Text: d.text, Event: d.event}
+		if recorder != BuiltInSystem {
+			one.Remedy = Remedy(d.missing, recorder)
+		}
+		list = append(list, one)
+	}
+	return list
+}
+
+// MarshalJSON implements json.Marshaler.
+func (set Assumptions) MarshalJSON() ([]byte, error) {
+	names := []string{}
+	for _, one := range set.Explain(UsersRecorder) {
+		names = append(names, one.Name)
+	}
+	return json.Marshal(names)
+}
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (set *Assumptions) UnmarshalJSON(text []byte) error {
+	var names []string
+	err := json.Unmarshal(text, &names)
+	*set = assumptionsNamed(names)
+	return err
+}
+
+// Fewer reports whether p has fewer assumptions than q.
+func Fewer(p, q Assumptions) bool { return bits.OnesCount16(uint16(p)) < bits.OnesCount16(uint16(q)) }
+
+// accepts reports whether a proof needs nothing that the history contradicts.
+func (a *Account) accepts(proof Assumptions) bool { return proof&a.contradicted == 0 }
+
+// toName returns the part of a proof that an answer has to name.
+func (a *Account) toName(proof Assumptions) Assumptions { return proof &^ a.guaranteed }
+
+// isBetter reports whether p is accepted, and names less than q.
+func (a *Account) isBetter(p, q Assumptions) bool {
+	return a.accepts(p) && (!a.accepts(q) || Fewer(a.toName(p), a.toName(q)))
+}
+
+// either returns the better of two proofs of one statement. This is where a fact wins.
+func (a *Account) either(p, q Assumptions) Assumptions {
+	if q == fact || a.isBetter(q, p) {
+		return q
+	}
+	return p
+}
+
+// provenIf returns a proof that applies only under a condition.
+func provenIf(applies bool, proof Assumptions) Assumptions {
+	if applies {
+		return proof
+	}
+	return unproven
+}

@@ -1,0 +1,314 @@
+package leaders
+
+import (
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker/internal/written"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// Blame says whether an operation is a deposed leader's: yes if Deposed is set, open if there is a Doubt, and otherwise no.
+type Blame struct {
+	// Deposed is the term that the node still acted on, and Evidence what shows that.
+	Deposed  *Term
+	Evidence Evidence
+	// Assumes is what a yes or a no rests on, or what rules out the terms before that of the doubt.
+	Assumes Assumptions
+	Doubt   Doubt
+}
+
+// IsCleared reports whether the answer is no.
+func (b Blame) IsCleared() bool { return b.Deposed == nil && b.Doubt.Missing == "" }
+
+// AssumesIfExplained returns what clears a read whose staleness has another explanation than a takeover, such as lost writes.
+func (b Blame) AssumesIfExplained() Assumptions {
+	if b.Doubt.Missing == MissingTakeover {
+		return allTakeovers
+	}
+	return b.Assumes
+}
+
+func openFor(missing Missing, t *Term) Blame { return Blame{Doubt: Doubt{missing, t}} }
+
+// blameNode applies the definition to an operation that a node answered.
+func (a *Account) blameNode(n *node, op *histories.Operation) Blame {
+	if n.name == "" {
+		return a.blameAnyNode(n.of, func(n *node) Blame { return a.blameNode(n, op) })
+	}
+	t := n.tenureAt(op.Invoked)
+	if replaced := a.wasReplaced(t, op); a.accepts(replaced) {
+		if role, evidence := a.servedInRole(t, op); a.accepts(role) {
+			return Blame{Deposed: t.term, Evidence: evidence, Assumes: a.toName(replaced | role)}
+		}
+	}
+	return a.clear(n, t, op)
+}
+
+// blameAnyNode is for an operation that names no node. It is cleared only if it would be at every node, also an unknown one.
+func (a *Account) blameAnyNode(l *leadership, blame func(*node) Blame) Blame {
+	all := blame(&node{name: "another", of: l})
+	isCleared := all.IsCleared()
+	for _, n := range l.nodes {
+		if n.name != "" && isCleared {
+			b := blame(n)
+			isCleared = b.IsCleared()
+			all.Assumes |= b.Assumes
+		}
+	}
+	if !isCleared {
+		return openFor(MissingNode, nil)
+	}
+	return all
+}
+
+// wasReplaced proves that the term of a tenure, which may be nil, was over when an operation was answered.
+func (a *Account) wasReplaced(t *tenure, op *histories.Operation) Assumptions {
+	if !t.isReplaced() || t.term.ReplacedBy.mayBeOldClaim {
+		return unproven
+	}
+	proof := a.done(&t.term.replaced, a.returned(op))
+	if !a.accepts(proof) || (t.isResumed && a.mayBeElected(t)) {
+		return unproven
+	}
+	if f := a.interruption(t.node, op); f != nil {
+		return a.done(&t.term.replaced, a.instant(f.From, f.Start))
+	}
+	return proof
+}
+
+// mayBeElected reports whether a resumed tenure may in truth be a term that is missing, or one whose bounds are wrong.
+func (a *Account) mayBeElected(t *tenure) bool {
+	present := lastOf(recordedBy(t.node.of.terms, t.begun))
+	becomesTerm := t.resigned() == endOfTime && present.nextOfKey != nil && present.nextOfKey.node == t.node
+	isClaimed := len(t.words) > 0 && t.words[0].Kind == histories.ClaimReport
+	return becomesTerm || (!isClaimed && t.node.noMissingTerm(t.resumedAfter.position, t.resumedBy) != fact)
+}
+
+// servedInRole proves that a node served an operation within a tenure: the tenure outlasted the operation, or only leaders serve it.
+func (a *Account) servedInRole(t *tenure, op *histories.Operation) (Assumptions, Evidence) {
+	proof, evidence := a.notYet(&t.gaveUp, a.returned(op))
+	if proof == fact || t.resigned().before(a.sent(op)) {
+		return proof, evidence
+	}
+	if only, kind := a.onlyLeaderServes(t, op); only == fact || (a.accepts(only) && a.returned(op).before(t.resigned())) {
+		if only |= a.inSameTenure(t, op); a.isBetter(only, proof) {
+			return only, kind
+		}
+	}
+	return proof, evidence
+}
+
+// inSameTenure proves that a replaced leader had not got the role anew when it answered an operation.
+func (a *Account) inSameTenure(t *tenure, op *histories.Operation) Assumptions {
+	at := a.returned(op)
+	proof := t.next.notBegun(at)
+	if op.Completed < t.vouchedUntil {
+		return proof
+	}
+	noneMissing := t.node.noMissingTerm(max(t.vouchedUntil, t.term.ReplacedBy.Began.Position), at)
+	f := t.term.Fault
+	wasAway := t.term.wasTakenOut() && !f.Kills() && op.Invoked < f.Stop && max(f.Stop, op.Completed) <= t.term.nextOfNode.recordedAt()
+	return a.either(proof|noneMissing, provenIf(wasAway && noneMissing != unproven, isolation))
+}
+
+// clear tries to show that an operation is no deposed leader's. t is the node's tenure when it was sent, or nil. The node may have served
+// it in that tenure, in a later one, or in a term that is missing. Each of these must be ruled out, or be rightful.
+func (a *Account) clear(n *node, t *tenure, op *histories.Operation) Blame {
+	proof := fact
+	if t != nil {
+		proof = a.wasRightful(t, op)
+	}
+	if proof != fact {
+		proof = a.either(proof, a.hadGivenUp(t, op))
+	}
+	if !a.accepts(proof) {
+		return a.doubtAbout(t, op)
+	}
+	proof |= a.noRoleFromMissingTerm(n, t, op)
+	if !a.accepts(proof) {
+		return openFor(MissingLeader, nil)
+	}
+	for next := n.tenureAfter(t); next.notBegun(a.returned(op)) != fact; next = next.next {
+		ruledOut := a.either(a.wasRightful(next, op), next.notBegun(a.returned(op)))
+		if !a.accepts(ruledOut) {
+			return Blame{Assumes: a.toName(proof), Doubt: a.doubtAbout(next, op).Doubt}
+		}
+		proof |= ruledOut
+	}
+	return Blame{Assumes: a.toName(proof)}
+}
+
+// hadGivenUp proves that a tenure was over when the node served an operation.
+func (a *Account) hadGivenUp(t *tenure, op *histories.Operation) Assumptions {
+	proof := a.done(&t.gaveUp, a.sent(op))
+	switch {
+	case proof != fact && a.seemsToLead(t, op):
+		return unproven
+	case !a.accepts(proof) && a.accepts(upToDateFollows) && a.laterTermShown(t.node, op) != nil:
+		return upToDateFollows
+	}
+	return proof
+}
+
+// seemsToLead reports whether something shows that a node served an operation in a tenure, which may be nil. That need not be enough to
+// accuse the node. But no assumption may then take it for a follower.
+func (a *Account) seemsToLead(t *tenure, op *histories.Operation) bool {
+	if t == nil || t.resigned().before(a.sent(op)) {
+		return false
+	}
+	hadRole, _ := a.notYet(&t.gaveUp, a.returned(op))
+	return a.accepts(hadRole) || (a.isDeclared(op) && t.next.notBegun(a.returned(op)) != unproven)
+}
+
+// wasRightful proves that the term of a tenure was not over when an operation returned.
+func (a *Account) wasRightful(t *tenure, op *histories.Operation) Assumptions {
+	if t.term == nil || t.term.mayBeOldClaim || a.WasReplaced(t.term, op) {
+		return unproven
+	}
+	proof, _ := a.notYet(&t.term.replaced, a.returned(op))
+	return proof
+}
+
+// noRoleFromMissingTerm proves that a node had no unrecorded takeover since its tenure began, or since it last followed.
+func (a *Account) noRoleFromMissingTerm(n *node, t *tenure, op *histories.Operation) Assumptions {
+	since := int32(-1)
+	if t != nil {
+		since = t.begun
+	}
+	proof := n.noMissingTerm(since, a.returned(op))
+	for _, followed := range [...]Assumptions{fact, returnsFollowing, upToDateFollows} {
+		if !a.isBetter(followed, proof) {
+			continue
+		}
+		positions := n.followed[followed]
+		past, _ := slices.BinarySearch(positions, op.Invoked)
+		if own, isOwn := slices.BinarySearch(positions, op.Completed); isOwn {
+			past = own + 1
+		}
+		if past > 0 && positions[past-1] > since {
+			proof = a.either(proof, followed|n.noMissingTerm(positions[past-1], a.returned(op)))
+		}
+	}
+	return proof
+}
+
+// doubtAbout says what is missing to decide whether an operation was served in a tenure after its term was over.
+func (a *Account) doubtAbout(t *tenure, op *histories.Operation) Blame {
+	switch term := t.term; {
+	case term == nil:
+		return openFor(MissingLeader, nil)
+	case !a.WasReplaced(term, op) && term.mayBeOldClaim:
+		return openFor(MissingEpoch, nil)
+	case !a.WasReplaced(term, op):
+		return openFor(MissingTakeover, term)
+	case term.ReplacedBy.mayBeOldClaim:
+		return openFor(MissingEpoch, term)
+	case t.node.hasGap(term.ReplacedBy.Began.Position, op.Completed) || (t.isResumed && a.mayBeElected(t)):
+		return openFor(MissingLeader, term)
+	}
+	return openFor(MissingRole, t.term)
+}
+
+// Blame returns whether a wrong read is a deposed leader's. missed is the operation that outdated its answer.
+func (a *Account) Blame(read, missed *histories.Operation) (worst Blame) {
+	if len(a.terms) == 0 {
+		return Blame{}
+	}
+	var room [4]histories.Value
+	keys := a.Scopes.appendLedKeys(room[:0], read)
+	for _, key := range keys {
+		b := a.blameUnder(key, read, missed)
+		if len(keys) > 1 && !b.IsCleared() {
+			b = a.narrowToKey(b, key, read, missed)
+		}
+		if b.Deposed != nil {
+			return b
+		}
+		if worst.IsCleared() {
+			b.Assumes |= worst.Assumes
+			worst = b
+		}
+	}
+	return worst
+}
+
+// narrowToKey corrects the blame for a transaction with several leaders, which may have been stale only under another.
+func (a *Account) narrowToKey(b Blame, key histories.Value, txn, missed *histories.Operation) Blame {
+	for read := range written.Accesses(a.h, txn) {
+		if newer := a.values.Missed(txn, read); newer != nil && newer.Precedes(txn) && a.Scopes.LedKeyFor(read.Key) == key {
+			return b
+		}
+	}
+	if !slices.Contains(a.Scopes.appendLedKeys(nil, missed), key) {
+		return Blame{}
+	}
+	if b.Deposed != nil {
+		return openFor(MissingShard, b.Deposed)
+	}
+	return b
+}
+
+// blameUnder is Blame for one leadership: a key, a shard, or with Nil the cluster.
+func (a *Account) blameUnder(key histories.Value, read, missed *histories.Operation) Blame {
+	l := a.leaderships[key]
+	switch {
+	case key.IsNil() && a.Scopes.ledAreShards:
+		return openFor(MissingShard, nil)
+	case l == nil && a.Scopes.ofLeaders:
+		return Blame{}
+	case l == nil:
+		return openFor(MissingLeader, nil)
+	case read.Node == 0:
+		return a.blameAnyNode(l, func(n *node) Blame { return a.blameOutdated(n, read, missed) })
+	}
+	return a.blameOutdated(l.nodes[a.nodeOf(read)], read, missed)
+}
+
+// blameOutdated is blameNode for a read that missed an operation. That is evidence in itself.
+func (a *Account) blameOutdated(n *node, read, missed *histories.Operation) Blame {
+	b := a.blameNode(n, read)
+	t := n.tenureAt(read.Invoked)
+	switch {
+	case t == nil || t.term == nil || a.accepts(a.done(&t.gaveUp, a.sent(read))):
+	case b.IsCleared() && a.isTraceOfTakeover(t, read, missed):
+		return openFor(MissingTakeover, nil)
+	case b.Doubt == Doubt{MissingRole, t.term}:
+		role, evidence := a.heldInRole(t, read)
+		if proof := role | a.wasReplaced(t, read); a.accepts(proof) {
+			return Blame{Deposed: t.term, Evidence: evidence, Assumes: a.toName(proof)}
+		}
+	}
+	return b
+}
+
+// isTraceOfTakeover reports whether a leader that is only assumed to be rightful lacked what another node learned during its term.
+func (a *Account) isTraceOfTakeover(t *tenure, read, missed *histories.Operation) bool {
+	term := t.term
+	if a.wasRightful(t, read) != allTakeovers || a.nodeOf(missed) == term.Node || missed.Completed < term.Began.Position {
+		return false
+	}
+	other := a.LastTerm(a.nodeOf(missed), term.Key, missed.Invoked)
+	return (other == nil || !a.WasServedIn(other, missed)) && (!term.seemsComplete() || a.mayHaveBegun(term.ReplacedBy, read))
+}
+
+// heldInRole proves that a node served a request in the role which it had when the request arrived, or when it was paused.
+func (a *Account) heldInRole(t *tenure, read *histories.Operation) (Assumptions, Evidence) {
+	if t.resigned().before(a.returned(read)) || a.laterTermShown(t.node, read) != nil {
+		return unproven, ""
+	}
+	same := a.inSameTenure(t, read)
+	if proof, evidence := a.notYet(&t.gaveUp, a.sent(read)); a.accepts(proof) {
+		return proof | same | heldRequest, evidence
+	}
+	return provenIf(a.sleptThrough(t.term, read), same|heldRequest), Paused
+}
+
+// WasServedIn reports whether the node of a replaced term served an operation while it still had the role.
+func (a *Account) WasServedIn(term *Term, op *histories.Operation) bool {
+	t := term.node.tenureAt(op.Invoked)
+	if !t.isReplaced() || t.term != term || a.nodeOf(op) != term.Node {
+		return false
+	}
+	proof, _ := a.servedInRole(t, op)
+	return a.accepts(proof)
+}

@@ -1,0 +1,255 @@
+package leaders
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/stalemate-io/stalemate/checker/internal/words"
+)
+
+// A condition is violated only by an operation that is known to be a deposed leader's, and holds only if no open one could
+// violate it. The conditions read a verdict and not the account, since a stored verdict may have lost its history.
+
+// Basis is what a verdict keeps for the conditions, besides its episodes and failovers.
+type Basis struct {
+	Recorder Recorder `json:"recorder,omitempty"`
+	// Cleared is what it takes to say that the remaining stale reads were no deposed leader's.
+	Cleared Assumptions `json:"cleared,omitempty"`
+	// Reached has the longest overlap that each set of assumptions proves, and Excluded the longest that each rules out.
+	Reached  []OverlapBound `json:"reached,omitempty"`
+	Excluded []OverlapBound `json:"excluded,omitempty"`
+	// Unmeasured is a read that may be both stale and a deposed leader's, although no episode has it.
+	Unmeasured *OpenRead `json:"unmeasured,omitempty"`
+	// UnknownNodes is set if no operation names a node that the events name.
+	UnknownNodes bool `json:"unknown_nodes,omitempty"`
+}
+
+// Findings is the part of a verdict that the conditions read.
+type Findings struct {
+	Basis
+	// Deposed has a violation for each episode of a deposed leader, and Open a read of each episode that is open.
+	Deposed []Answer
+	Open    []*OpenRead
+
+	Failovers  []Failover
+	LateAnswer *OpenRead
+
+	NamesLeaders, HasTimes, NothingStale bool
+	// MissingLeader and Untested are as in the verdict. Incomplete says why its episodes may lack some stale reads, and IsDamaged
+	// is set if its failovers may be incomplete too.
+	MissingLeader, Untested, Incomplete string
+	IsDamaged                           bool
+}
+
+// Answer is the answer to a condition.
+type Answer struct {
+	// Result is a checker.Answer.
+	Result  string
+	Why     string
+	Assumes Assumptions
+}
+
+// Violated returns the answer to a condition that is broken.
+func Violated(why string, assumes Assumptions) Answer { return Answer{"violated", why, assumes} }
+
+func holds(why string, assumes Assumptions) Answer { return Answer{"holds", why, assumes} }
+
+func undecided(why, remedy string) Answer {
+	return Answer{Result: "undecided", Why: why + "; to decide it, " + remedy}
+}
+
+func (f *Findings) lacks(missing Missing, why string) Answer {
+	return undecided(why, Remedy(missing, f.Recorder))
+}
+
+const (
+	noLeaders    = "the history names no leader"
+	neverChanged = "the leader never changed"
+	unknownNodes = "no operation names a node that led"
+	reportBug    = "see the warnings"
+)
+
+func (f *Findings) lacksLeaders(why string) Answer {
+	switch f.Recorder {
+	case UsersRecorder:
+		return undecided(why, recordLeaders+"; also "+recordResignations)
+	case BuiltInSystem:
+		return undecided(why, "run it where the nodes can be asked for their roles")
+	}
+	return f.lacks(MissingLeader, why)
+}
+
+// NoStaleLeader checks that no deposed leader served a stale read.
+func (f *Findings) NoStaleLeader() Answer {
+	switch {
+	case len(f.Deposed) > 0:
+		return surest(f.Deposed)
+	case len(f.Open) > 0:
+		return openAnswer(f.Open[0], "")
+	case f.NothingStale:
+		return holds("no read was stale", fact)
+	case !f.NamesLeaders:
+		return f.lacksLeaders(noLeaders + ", so stale reads may be a deposed leader's")
+	case f.IsDamaged:
+		return undecided("not every stale read could be related to the leaders", reportBug)
+	case f.Unmeasured != nil:
+		return openAnswer(f.Unmeasured, ", and stale")
+	case len(f.Failovers) == 0 && f.HasTimes && f.MissingLeader == "":
+		return holds(neverChanged, f.Cleared)
+	case f.UnknownNodes:
+		return f.lacks(missingNames, unknownNodes)
+	case f.Incomplete != "":
+		return undecided(f.Incomplete, "check the history again, or a shorter one")
+	}
+	return holds("no deposed leader served a stale read", f.Cleared)
+}
+
+// surest returns the first of the answers that assume least.
+func surest(answers []Answer) Answer {
+	best := answers[0]
+	for _, answer := range answers {
+		if Fewer(answer.Assumes, best.Assumes) {
+			best = answer
+		}
+	}
+	return best
+}
+
+// openAnswer says which operation is open. effect is a clause about what it would mean, or "".
+func openAnswer(open *OpenRead, effect string) Answer {
+	what := "read"
+	if open.IsWrite {
+		what = "write"
+	}
+	when := fmt.Sprintf("event %d", open.Event)
+	if open.AtMS != nil {
+		when = fmt.Sprintf("%.3f s (%s)", *open.AtMS/1000, when)
+	}
+	where := words.Prefixed(" at ", open.Node) + words.Prefixed(" on path ", open.Path)
+	return undecided(fmt.Sprintf("the %s%s that returned at %s may have been a deposed leader's%s", what, where, when, effect), open.Remedy)
+}
+
+// Tested checks that the history could have shown a stale-leader read.
+func (f *Findings) Tested() Answer {
+	switch {
+	case !f.NamesLeaders:
+		return Violated(noLeaders, fact)
+	case f.Untested == "":
+		return holds("reads reached an old leader after its successor's first write", fact)
+	case !f.HasTimes:
+		return f.lacks(missingTimes, "failovers were not measured, which needs a time for every operation")
+	case f.UnknownNodes && len(f.Failovers) > 0:
+		return f.lacks(missingNames, unknownNodes)
+	case len(f.Open) > 0:
+		return undecided(f.Untested, f.Open[0].Remedy)
+	case f.MissingLeader != "":
+		return f.lacks(MissingLeader, f.Untested)
+	}
+	return Violated(f.Untested, fact)
+}
+
+// Worst returns the failover with the longest overlap, or nil if none was measured.
+func Worst(failovers []Failover) (worst *Failover) {
+	for i := range failovers {
+		if f := &failovers[i]; f.OverlapMS != nil && (worst == nil || *f.OverlapMS > *worst.OverlapMS) {
+			worst = f
+		}
+	}
+	return worst
+}
+
+// OverlapWithin checks that every old leader stopped acting as leader within a time after the first write under a later one.
+func (f *Findings) OverlapWithin(limit time.Duration) Answer {
+	limitMS := words.MS(int64(limit))
+	worst := Worst(f.Failovers)
+	open := f.openBeyond(limitMS)
+	switch {
+	case !f.HasTimes:
+		return f.lacks(missingTimes, "overlaps were not measured, which needs a time for every operation")
+	case !f.NamesLeaders:
+		return f.lacksLeaders(noLeaders)
+	case worst != nil && *worst.OverlapMS > limitMS:
+		return Violated(overlapText(worst), f.neededToExceed(limitMS))
+	case f.UnknownNodes && len(f.Failovers) > 0:
+		return f.lacks(missingNames, unknownNodes)
+	case open != nil:
+		return openAnswer(open, fmt.Sprintf(", with an overlap of up to %.0f ms", math.Ceil(*open.OverlapMS)))
+	case f.MissingLeader != "" && worst == nil:
+		return f.lacks(MissingLeader, f.MissingLeader)
+	case f.IsDamaged:
+		return undecided("not every read could be related to the leaders", reportBug)
+	case len(f.Deposed) > 0 && !slices.ContainsFunc(f.Failovers, func(c Failover) bool { return c.LastAnswerMS != nil }):
+		return f.lacks(MissingWrite, f.Deposed[0].Why+", but its overlap was not measured")
+	}
+	return holds(f.whyWithin(worst), f.neededToKeep(limitMS))
+}
+
+func (f *Findings) whyWithin(worst *Failover) string {
+	switch {
+	case len(f.Failovers) == 0:
+		return neverChanged
+	case slices.ContainsFunc(f.Failovers, func(c Failover) bool { return c.UntilHealed }):
+		return overlapText(worst) + "; a longer fault may give a longer overlap"
+	case worst != nil && *worst.OverlapMS > 0:
+		return overlapText(worst)
+	case f.openBeyond(0) != nil:
+		return "an old leader may have answered after its successor's first write, but within the limit"
+	case worst == nil && f.Untested != "":
+		return f.Untested
+	}
+	return "no old leader answered as leader after its successor's first write"
+}
+
+func overlapText(f *Failover) string {
+	did := "still answered" + words.Prefixed(" on path ", f.Path)
+	if f.OfWrites {
+		did = "still acknowledged a write as leader"
+	}
+	return fmt.Sprintf("%s %s %.0f ms after the first write under %s", f.Old, did, math.Ceil(*f.OverlapMS), cmp.Or(f.FirstWriteUnder, f.New))
+}
+
+// AllOpen returns the open operations of all failovers and episodes, and the others.
+func (f *Findings) AllOpen() (all []*OpenRead) {
+	for _, c := range f.Failovers {
+		all = append(all, c.Open)
+	}
+	all = slices.Concat(all, f.Open, []*OpenRead{f.LateAnswer, f.Unmeasured})
+	return slices.DeleteFunc(all, func(open *OpenRead) bool { return open == nil })
+}
+
+// openBeyond returns an open operation that may break a limit on overlaps, or nil.
+func (f *Findings) openBeyond(limitMS float64) *OpenRead {
+	for _, open := range f.AllOpen() {
+		if open.OverlapMS != nil && *open.OverlapMS > limitMS {
+			return open
+		}
+	}
+	return nil
+}
+
+// neededToExceed returns the fewest assumptions under which some overlap exceeds a limit.
+func (f *Findings) neededToExceed(limitMS float64) Assumptions {
+	var proofs []Answer
+	for _, b := range f.Reached {
+		if b.OverlapMS > limitMS {
+			proofs = append(proofs, Answer{Assumes: b.Assumes})
+		}
+	}
+	if len(proofs) == 0 { // the verdict is from an earlier release
+		return fact
+	}
+	return surest(proofs).Assumes
+}
+
+// neededToKeep returns all assumptions without which some overlap might exceed a limit.
+func (f *Findings) neededToKeep(limitMS float64) (needed Assumptions) {
+	for _, b := range f.Excluded {
+		if b.OverlapMS > limitMS {
+			needed |= b.Assumes
+		}
+	}
+	return needed
+}

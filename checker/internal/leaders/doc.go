@@ -1,0 +1,52 @@
+// Package leaders decides who acted as leader when, and so answers the conditions on stale leaders and overlaps.
+//
+// # The question
+//
+// A leadership is the lead of the cluster, of a key or of a shard. A takeover begins a term, and replaces the leader of the
+// term before. A node has the role while it takes itself for the leader. It gets the role at its takeover, and may give the
+// role up at any time. A node that has been replaced and still has the role is deposed.
+//
+// A node serves an operation at some moment between request and answer. The operation is a deposed leader's if the node had
+// the role then, and had been replaced when the answer arrived. If a pause held the answer, the start of the pause counts instead.
+//
+//   - A stale-leader read is a stale read that is a deposed leader's.
+//   - The overlap of a term runs from the first write under any later leader to the last read or write that is the deposed
+//     leader's. It ends when the node resigns. A later answer counts, up to that moment, only if only leaders give it.
+//
+// The answer is yes or no if all courses of events that fit the facts agree. Otherwise the assumptions may decide it, and the
+// answer names those that it needs. If they do not decide it either, the operation is open.
+//
+// # Facts
+//
+// Each example follows "a leads; write 1 at a; b leads; write 2 at b", and is about the read of 1.
+//
+//	a's own word        read 1 at a; a claims                yes: a cannot have lost the role and got it back
+//	                    a resigns; read 1 at a               no
+//	a leader's answer   read 1 at a, on a leader-only path   yes, whatever a returned before
+//	a refusal           a refuses that path; read 1 at a     open, even if a resigns just afterwards without earliest
+//	a's death           a is killed                          no overlap; a restart may bring the role back
+//
+// The event "leads" bounds a takeover: it came after earliest, or else after the previous "leads" and the node's last word. The events "claims" and
+// "resigns" speak of the node's last recorded term. No term is missing between consecutive epochs, or if the history lists its
+// members and gives each "leads" its earliest. If a node is seen with the role after it resigned, it has resumed the role.
+//
+// # Assumptions
+//
+//	all-takeovers       read 1 at c                                        no: nothing suggests that c ever led
+//	timely-resignation  read 1 at a; a resigns, without earliest           yes
+//	returns-following   a is killed and restarts; read 1 at a              no
+//	up-to-date-follows  read 2 at a; read 1 at a                           no
+//	leader-only         c refuses the path, or a is cut off; read 1 at a   yes, unless a follower serves the path
+//	held-request        a is paused; the read waits, and returns 1         yes
+//	isolation           a is cut off; b's write comes before "b leads"     b had taken over by then
+//	rightful-writes     the write of 2 names no node                       it went to b
+//
+// A fact always wins. An assumption that the history contradicts anywhere is used nowhere in it (contradictions.go). An
+// assumption that the history guarantees for its system is used like any other, but not named.
+//
+// # Where things are
+//
+// account.go lists the passes that collect the evidence. blame.go applies the definition to one operation, overlap.go to all, and
+// conditions.go gives the answers. logs.go decides the same from servers' logs, which have no operations. Tests compare the
+// answers with internal/testing/reference, which tries every course of events.
+package leaders

@@ -1,0 +1,121 @@
+package leaders_test
+
+import (
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/reference"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
+)
+
+// comparison compares both conditions with the reference. They must never give the opposite answer, and must name an assumption
+// if they decide what the facts leave open.
+type comparison struct {
+	*testing.T
+	counts map[string]int
+}
+
+func (c comparison) compare(s reference.LeaderStory, limit int) {
+	h, err := histories.FromEvents(s.Events())
+	if err != nil {
+		c.Fatal(err)
+	}
+	if slices.ContainsFunc(h.RoleReports(), func(r histories.RoleReport) bool { return r.Repeated }) {
+		return // the format reads it as another story, which has the event claims
+	}
+	v := check(c.T, h)
+	staleLeader, overlap := s.Conditions(limit)
+	for about, want := range map[checker.About]reference.Possible{checker.AboutStaleLeader: staleLeader, checker.AboutOverlap: overlap} {
+		got, why, assumes := v.JudgeLeaders(about, time.Duration(limit)*reference.LeaderStep+reference.LeaderStep/2)
+		kind := fmt.Sprint(about, ": ", want, ", ", got)
+		c.counts[kind]++
+		isOpposite := (want == reference.Yes && got == checker.Holds) || (want == reference.No && got == checker.Violated)
+		isSilentGuess := want == reference.Either && got != checker.Undecided && assumes == 0
+		if isOpposite || isSilentGuess {
+			c.counts["wrong: "+kind]++
+			if c.counts["wrong: "+kind] <= 3 {
+				c.Errorf("%s (limit %d, %s, assumptions %b)\n%s", kind, limit, why, assumes, s)
+			}
+		}
+	}
+}
+
+// conclude checks that the conditions do not get by with undecided. They may leave some violations open, since they accuse only
+// nodes whose terms are recorded, and judge one operation at a time.
+func (c comparison) conclude() {
+	for _, kind := range slices.Sorted(maps.Keys(c.counts)) {
+		c.Logf("%8d %s", c.counts[kind], kind)
+	}
+	for _, about := range []string{"stale-leader", "max-overlap"} {
+		c.expectDecided(about+": yes, ", checker.Violated, 60)
+		c.expectDecided(about+": no, ", checker.Holds, 95)
+	}
+}
+
+func (c comparison) expectDecided(kind string, right checker.Answer, percent int) {
+	decided := c.counts[kind+string(right)]
+	all := decided + c.counts[kind+string(checker.Undecided)]
+	if decided == 0 || 100*decided < percent*all {
+		c.Errorf("%sbut only %d of %d are decided", kind, decided, all)
+	}
+}
+
+func compareAll(t *testing.T, moves int, recordings []reference.Recording) {
+	t.Parallel()
+	c := comparison{t, map[string]int{}}
+	for _, r := range recordings {
+		for s := range reference.AllLeaderStories(r, moves) {
+			c.compare(s, 0)
+		}
+	}
+	c.conclude()
+}
+
+func TestAllStoriesOfOneMoveAgreeWithTheEnumeration(t *testing.T) {
+	compareAll(t, 1, reference.Recordings())
+}
+
+func TestAllStoriesOfTwoMovesAgreeWithTheEnumeration(t *testing.T) {
+	scale.Long(t)
+	compareAll(t, 2, reference.Recordings())
+}
+
+// If no term can be missing, there are few courses of events, so the stories can be longer.
+func TestAllStoriesOfRunsAgreeWithTheEnumeration(t *testing.T) {
+	moves := 2
+	if scale.Count(t, 100) >= 100 {
+		moves = 3
+	}
+	compareAll(t, moves, []reference.Recording{
+		{Members: true, Dated: true, Epochs: true},
+		{Members: true, Dated: true, Epochs: true, LeaderOnlyReads: true, LeaderOnlyWrites: true},
+	})
+}
+
+func TestDrawnStoriesAgreeWithTheEnumeration(t *testing.T) {
+	t.Parallel()
+	c := comparison{t, map[string]int{}}
+	for seed := range uint64(scale.Count(t, 20_000)) {
+		random := rand.New(rand.NewPCG(seed, 98))
+		c.compare(reference.RandomLeaderStory(random, 14), random.IntN(5))
+	}
+	c.conclude()
+}
+
+func check(t *testing.T, h *histories.History) *checker.Verdict {
+	t.Helper()
+	v, err := checker.Check(h, checker.Options{Promise: checker.None})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if v.Warns(checker.CodeInternalError) {
+		t.Fatal(v.Warnings)
+	}
+	return v
+}

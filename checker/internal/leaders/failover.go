@@ -1,0 +1,239 @@
+package leaders
+
+import (
+	"cmp"
+	"maps"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/checker/internal/words"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// Failover is one change of leader as one read path shows it, or as writes do. Its times are milliseconds since the
+// start of the run.
+type Failover struct {
+	Old string `json:"old"`
+	New string `json:"new"`
+	// Key is the key or log whose leader changed. It is empty for the leader of the cluster.
+	Key string `json:"key,omitempty"`
+	// Path is empty if reads have no paths, or if none was sent to Old.
+	Path string `json:"path,omitempty"`
+	// FirstWriteMS is when the first write under New or a later leader was acknowledged. It is absent if there was none.
+	FirstWriteMS *float64 `json:"first_write_ms,omitempty"`
+	// LastAnswerMS is when Old last answered as leader, or before that write.
+	LastAnswerMS *float64 `json:"last_answer_ms,omitempty"`
+	// OverlapMS is the time from the first write to the last answer. If it is negative, Old stopped in
+	// time, with that margin. It is absent if Old was not seen to stop: clients may have left it, or it
+	// may have gone on as a follower. There is no margin either if a read is Open.
+	OverlapMS *float64 `json:"overlap_ms,omitempty"`
+	// UntilHealed is set if Old still answered when its fault was healed. A longer fault may give a longer overlap.
+	UntilHealed bool `json:"until_healed,omitempty"`
+	// Reads and Answered are as in LeaderChange, for this path.
+	Reads    int `json:"reads"`
+	Answered int `json:"answered"`
+	// StaleReads are those of the episodes in which Old is the deposed leader. They may include reads
+	// that were sent before the first write, and missed an earlier one.
+	StaleReads int `json:"stale_reads"`
+	// Open is set if the overlap may have been longer than OverlapMS.
+	Open *OpenRead `json:"open,omitempty"`
+	// OfWrites is set if the answers are those to writes. There is such an entry only if Old may have acknowledged a write as
+	// leader after the first write. Writes counts those that it surely did.
+	OfWrites bool `json:"of_writes,omitempty"`
+	Writes   int  `json:"writes,omitempty"`
+	// FirstWriteUnder is the leader under which the first write was acknowledged, unless that is New.
+	FirstWriteUnder string `json:"first_write_under,omitempty"`
+}
+
+const (
+	// marginFrom is how long before its trouble the reads at a leader begin to count for a margin. Clients that left it earlier
+	// say nothing about when it stopped.
+	marginFrom = int64(2 * time.Second)
+	// nextRequest is how soon a busy client sends another request.
+	nextRequest = 2 * recorded.Reaction
+)
+
+// failover collects the answers of a term's node after it may have been replaced.
+type failover struct {
+	term *Term
+	// The overlap begins between possibleWrite and the last of firstWrites. Each may be missing.
+	possibleWrite *histories.Operation
+	likelyWrite   provenWrite
+	firstWrites   []provenWrite
+	// Reads count from readsFrom on. No answer before quietUntil can be part of an overlap.
+	readsFrom, quietUntil int64
+
+	paths  map[int16]*answers
+	writes answers
+}
+
+// answers is what became of the reads over one path, or of the writes.
+type answers struct {
+	// last is the last operation that the node answered as leader, or before the first write, and lastAt the time that counts.
+	// open is the last one that it may have answered as leader. Either may be nil.
+	last, open *histories.Operation
+	lastAt     int64
+	doubt      Doubt
+	// stopped is set if the node did not answer a later read as leader, which was sent right after last or before the first write.
+	stopped                 bool
+	staleReads, overlapping int
+}
+
+func (a *Account) newFailover(t *Term) *failover {
+	f := &failover{
+		term: t, possibleWrite: a.possibleWrite(t), likelyWrite: a.likelyWrite(t), firstWrites: a.firstWrites(t),
+		readsFrom: math.MaxInt64, paths: map[int16]*answers{},
+	}
+	first := firstWrite(f.firstWrites)
+	if f.likelyWrite.Operation == nil || (first != nil && first.Completed < f.likelyWrite.Completed) {
+		f.likelyWrite.Operation = first // its outcome was unknown
+	}
+	f.possibleWrite = cmp.Or(f.possibleWrite, first)
+	if write := cmp.Or(first, f.likelyWrite.Operation); write != nil && t.ReplacedBy != nil {
+		f.readsFrom = min(t.ReplacedBy.Began.Earliest, write.Return)
+		if t.Fault != nil {
+			f.readsFrom = min(f.readsFrom, t.Fault.From)
+		}
+		f.readsFrom -= marginFrom
+	}
+	f.quietUntil = lastBound(&t.replaced).time
+	if f.possibleWrite != nil {
+		f.quietUntil = min(f.quietUntil, f.possibleWrite.Return)
+	}
+	return f
+}
+
+func (m *measurement) answersLike(f *failover, op *histories.Operation) *answers {
+	if m.roles.Writes(op) {
+		return &f.writes
+	}
+	if f.paths[op.Path] == nil {
+		f.paths[op.Path] = &answers{}
+	}
+	return f.paths[op.Path]
+}
+
+func (list *answers) noteLast(op *histories.Operation, at int64) {
+	if lastToReturn(list.last, op) == op {
+		list.last = op
+		list.lastAt = at
+		list.stopped = false
+	}
+}
+
+// noteDeposed notes an operation that the deposed leader answered at a time.
+func (f *failover) noteDeposed(m *measurement, op *histories.Operation, at int64, assumes Assumptions) {
+	list := m.answersLike(f, op)
+	list.noteLast(op, at)
+	if wrong := m.reads.Wrong[op.Completed]; wrong.StaleAsLeader > 0 && wrong.Key == f.term.KeyName() {
+		list.staleReads += wrong.StaleAsLeader
+	}
+	if first := firstWrite(f.firstWrites); first != nil && first.Completed < op.Completed {
+		list.overlapping++
+	}
+	for _, write := range f.firstWrites {
+		m.Reached = widen(m.Reached, assumes|m.toName(write.proof), at-write.Return)
+	}
+}
+
+func (f *failover) noteOpen(m *measurement, op *histories.Operation, d Doubt) {
+	if f.likelyWrite.Operation == nil || op.Completed < f.likelyWrite.Completed {
+		return
+	}
+	if list := m.answersLike(f, op); lastToReturn(list.open, op) == op {
+		list.open = op
+		list.doubt = d
+	}
+}
+
+// followRead looks for the margin by which a leader stopped in time. It decides no condition.
+func (m *measurement) followRead(f *failover, t *tenure, read *histories.Operation) {
+	write := cmp.Or(firstWrite(f.firstWrites), f.likelyWrite.Operation)
+	isEarly := read.Invoked < write.Completed
+	if !isEarly && f.paths[read.Path] == nil && !m.tests(f.term, read) {
+		return
+	}
+	list := m.answersLike(f, read)
+	isAnswered := read.Outcome == histories.Happened
+	switch {
+	case isAnswered && read.Completed < write.Completed && !m.accepts(m.done(&t.gaveUp, m.returned(read))):
+		list.noteLast(read, read.Return)
+	case isEarly || (list.last != nil && read.Call < list.lastAt+nextRequest):
+		list.stopped = list.stopped || !isAnswered || read.Return-read.Call > recorded.Reaction || t.resigned().before(m.returned(read))
+	}
+}
+
+func (m *measurement) rowsOf(f *failover) (rows []Failover) {
+	t := f.term
+	first := firstWrite(f.firstWrites)
+	common := Failover{Old: t.Node, New: t.ReplacedBy.Node, Key: t.KeyName()}
+	if first != nil {
+		common.FirstWriteMS = words.KnownMS(first.Return)
+		if under := m.termAt(t.node.of, m.returned(first)); under.isAfter(t) && under.Node != common.New && m.nodeOf(first) != common.New {
+			common.FirstWriteUnder = under.Node
+		}
+	}
+	names := m.h.Paths
+	asked := m.testsOf(t, first)
+	for _, path := range slices.SortedFunc(maps.Keys(f.paths), func(a, b int16) int { return cmp.Compare(names[a], names[b]) }) {
+		row := m.withOverlap(common, f, f.paths[path])
+		row.Path = names[path]
+		row.Reads = asked[path].reads
+		row.Answered = asked[path].answered
+		rows = append(rows, row)
+	}
+	if row := m.withOverlap(common, f, &f.writes); row.OverlapMS != nil || row.Open != nil {
+		row.OfWrites = true
+		row.Writes = f.writes.overlapping
+		rows = append(rows, row)
+	}
+	if len(rows) == 0 {
+		return []Failover{common}
+	}
+	return rows
+}
+
+// withOverlap completes a row. There is no margin if there may have been an overlap.
+func (m *measurement) withOverlap(row Failover, f *failover, list *answers) Failover {
+	t := f.term
+	row.StaleReads = list.staleReads
+	row.Open = m.openOverlap(f, list)
+	if list.last != nil {
+		row.LastAnswerMS = words.KnownMS(list.lastAt)
+	}
+	if row.LastAnswerMS == nil || row.FirstWriteMS == nil {
+		return row
+	}
+	overlap := words.MS(list.lastAt - firstWrite(f.firstWrites).Return)
+	if overlap <= 0 && (!list.stopped || row.Open != nil) {
+		return row
+	}
+	row.OverlapMS = &overlap
+	if overlap > 0 && t.CutOffUntilReplaced() && t.Fault.To != histories.OpenTime {
+		healed := healingFrom(t.Fault)
+		row.UntilHealed = list.lastAt >= healed-nextRequest && (t.Resigned == nil || t.Resigned.Latest >= healed)
+	}
+	return row
+}
+
+// openOverlap returns the operation that may make the overlap longer than it is known to be, or nil.
+func (m *measurement) openOverlap(f *failover, list *answers) *OpenRead {
+	op := lastToReturn(list.last, list.open)
+	likely := f.likelyWrite.Operation
+	first := firstWrite(f.firstWrites)
+	switch {
+	case op == nil || !m.timed:
+		return nil
+	case first == nil && list.staleReads > 0: // it was a stale leader, but there is nothing to measure from
+		return m.describe(op, Doubt{MissingWrite, f.term}, new(words.MS(op.Return-min(f.term.ReplacedBy.Began.Earliest, f.quietUntil))))
+	case likely == nil || op.Completed < likely.Completed:
+		return nil
+	case op == list.open:
+		return m.describe(op, list.doubt, new(words.MS(op.Return-likely.Return)))
+	case likely != first:
+		return m.describe(op, Doubt{MissingTakeover, f.term}, new(words.MS(list.lastAt-likely.Return)))
+	}
+	return nil
+}

@@ -1,0 +1,52 @@
+package leaders
+
+import "time"
+
+// Servers' logs have no operations, but they have the same facts: a leader's own word that it leads or follows, its successor's word, and
+// its restart. The records that it later drops are the writes that it accepted after it had been replaced.
+
+// In an ordinary change, two nodes have the role too, since the news reaches one before the other. The records that are in
+// flight then are dropped. Such an overlap is shorter than OrdinaryOverlap. If the old leader had just lost contact, only
+// ShortestOverlap is taken for ordinary.
+const (
+	OrdinaryOverlap = time.Second
+	ShortestOverlap = 200 * time.Millisecond
+)
+
+// LoggedTerm is what logs show of a term after which its leader dropped records.
+type LoggedTerm struct {
+	// Overlap is for how long the leader kept the role after the takeover, if HasOverlap is set.
+	Overlap    time.Duration
+	HasOverlap bool
+	// Restarted is set if a restart ended the term. MayHaveRestarted is set if the logs would not show one.
+	Restarted, MayHaveRestarted bool
+	// LostContact is set if the leader logged that it could not reach the controller, and LostFollowers if it missed its followers.
+	LostContact, LostFollowers bool
+}
+
+// Ending is why a leader had records that its successor lacked.
+type Ending uint8
+
+// The endings. With the last two, the leader may have been deposed.
+const (
+	WasDeposed Ending = iota
+	Died
+	HandedOver
+	TakeoverUnknown
+	DeathUnknown
+)
+
+// Ending returns the explanation that fits a term.
+func (t LoggedTerm) Ending() Ending {
+	switch {
+	case t.Restarted && (!t.HasOverlap || t.Overlap < OrdinaryOverlap):
+		return Died
+	case t.HasOverlap && (t.Overlap < ShortestOverlap || (t.Overlap < OrdinaryOverlap && !t.LostContact)):
+		return HandedOver
+	case !t.LostContact && !t.HasOverlap && !t.LostFollowers:
+		return TakeoverUnknown
+	case !t.LostContact && t.MayHaveRestarted:
+		return DeathUnknown
+	}
+	return WasDeposed
+}

@@ -1,0 +1,103 @@
+package leaders
+
+import (
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// service is what is known about who serves the reads of one path, or writes.
+type service struct {
+	// declared is set if the history says that only leaders do.
+	declared bool
+	// These say what nodes did that events show to be followers.
+	followerServed, followerRefused bool
+	// These say what old leaders did that are only assumed to be followers.
+	refusedAfterRestart, servedAfterRestart, servedWhenUpToDate bool
+}
+
+// seemsLeaderOnly reports whether followers were asked, and always refused.
+func (s *service) seemsLeaderOnly() bool {
+	return !s.followerServed && (s.followerRefused || (s.refusedAfterRestart && !s.servedAfterRestart && !s.servedWhenUpToDate))
+}
+
+// forwardsWrites reports whether followers are seen to pass writes on to the leader.
+func (a *Account) forwardsWrites() bool { return a.writes.followerServed }
+
+// serviceOf returns the service of an operation. It returns nil for one that neither reads nor writes.
+func (a *Account) serviceOf(op *histories.Operation) *service {
+	switch {
+	case a.roles.Writes(op):
+		return &a.writes
+	case a.roles.Reads(op):
+		return &a.paths[op.Path]
+	}
+	return nil
+}
+
+// isDeclared reports whether the history says that only leaders serve an operation.
+func (a *Account) isDeclared(op *histories.Operation) bool {
+	s := a.serviceOf(op)
+	return s != nil && s.declared
+}
+
+func (a *Account) readDeclarations() {
+	only := a.h.LeaderOnly()
+	a.writes.declared = only.Writes
+	for _, name := range a.h.Paths {
+		a.paths = append(a.paths, service{declared: slices.Contains(only.Paths, name)})
+	}
+}
+
+// surveyServices notes what a node served and refused while events show it to be a follower.
+func (a *Account) surveyServices(n *node) {
+	for t, op := range n.operationsByTenure {
+		if t == nil || t.resigned().position < op.Invoked {
+			a.surveyFollower(n, op, n.tenureAfter(t))
+		}
+	}
+}
+
+func (a *Account) surveyFollower(n *node, op *histories.Operation, next *tenure) {
+	switch s := a.serviceOf(op); {
+	case s == nil || s.followerServed || s.declared:
+	case op.Outcome != histories.Happened:
+		s.followerRefused = s.followerRefused || a.isRefusal(n, op)
+	case next == nil || next.isResumed:
+		s.followerServed = next.notBegun(a.returned(op)) == fact
+	default:
+		from, isBounded := a.electionBegan(next.term)
+		// If nothing bounds the node's next takeover, a write is more often a sign of it than a read is.
+		s.followerServed = a.returned(op).before(from) || (!isBounded && s != &a.writes && op.Completed < next.begun)
+	}
+}
+
+// isRefusal reports whether an operation failed although no fault or conflict with another client explains that.
+func (a *Account) isRefusal(n *node, op *histories.Operation) bool {
+	isUnconditional := op.F == histories.Write || op.F == histories.Add || op.F == histories.Send || a.roles.Reads(op)
+	return op.Outcome == histories.Failed && isUnconditional && a.firstFault(n, op.Invoked, op.Completed, (*recorded.Fault).Acted) == nil
+}
+
+// onlyLeaderServes proves that a node needed the role to serve an operation, which was sent during or after a tenure.
+func (a *Account) onlyLeaderServes(t *tenure, op *histories.Operation) (Assumptions, Evidence) {
+	s := a.serviceOf(op)
+	switch {
+	case s == nil:
+		return unproven, ""
+	case s.declared:
+		return fact, LeaderOnly
+	case s.followerServed || s.servedWhenUpToDate:
+		return unproven, ""
+	}
+	isCutOff := t.term.wasCutOffAt(op)
+	failed, hasFailed := t.firstFailure[s]
+	switch {
+	case isCutOff && hasFailed && failed < op.Invoked: // it may have given up by itself, and come back as a follower
+		return unproven, ""
+	case s.seemsLeaderOnly():
+		return leaderOnly, LeaderOnly
+	}
+	// No follower was asked. But a node that is cut off cannot have heard of its successor, and this one never stopped serving.
+	return provenIf(isCutOff && !s.servedAfterRestart, leaderOnly), CutOff
+}

@@ -1,0 +1,58 @@
+package leaders
+
+import "github.com/stalemate-io/stalemate/histories"
+
+// Unmeasured looks at the paths on which the checks may have overlooked stale reads. That matters only for the reads that
+// may be a deposed leader's. It returns the last of them whose value does not show that it was fresh, or nil. cleared is what
+// rules out the others.
+func (a *Account) Unmeasured(reads Reads) (open *OpenRead, cleared Assumptions) {
+	var last *histories.Operation
+	var doubt Doubt
+	for i := 0; a.NamesLeaders() && i < len(a.h.Operations); i++ {
+		op := &a.h.Operations[i]
+		if reads.Measured[op.Path] || op.Outcome != histories.Happened || !a.roles.Observes(op) {
+			continue
+		}
+		b := a.Blame(op, op)
+		if (b.IsCleared() && b.Assumes&^cleared == fact) || !a.mayBeStale(op) {
+			continue
+		}
+		if b.IsCleared() {
+			cleared |= b.Assumes
+			continue
+		}
+		last = op
+		doubt = b.Doubt
+	}
+	if last == nil {
+		return nil, cleared
+	}
+	if doubt.Missing == "" {
+		return a.describe(last, Doubt{Missing: MissingStaleness}, nil), cleared
+	}
+	return a.Describe(last, doubt), cleared
+}
+
+func (a *Account) mayBeStale(op *histories.Operation) bool {
+	missed := a.values.FirstMissed(op)
+	return (missed != nil && missed.Precedes(op)) || a.values.MayHideMiss(op)
+}
+
+// HasUnknownNodes reports whether no operation names a node that any event names. The two may spell the nodes differently.
+func (a *Account) HasUnknownNodes() bool {
+	named := map[string]bool{}
+	for _, t := range a.terms {
+		named[t.Node] = true
+	}
+	for _, g := range a.h.Groups() {
+		for _, name := range g.Nodes {
+			named[name] = true
+		}
+	}
+	for _, name := range a.h.Nodes {
+		if named[name] {
+			return false
+		}
+	}
+	return a.NamesLeaders() && !a.Scopes.ofLeaders
+}

@@ -1,0 +1,103 @@
+package written
+
+import (
+	"cmp"
+	"slices"
+	"sort"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// counter is a key to which numbers are added. Its value is at least the increments that are known to have taken effect, less
+// all decrements that have begun. A read below that bound has missed an increment. The same holds the other way round.
+type counter struct {
+	h        *histories.History
+	start    int64
+	adds     []entry
+	up, down movement
+}
+
+// movement is how far a counter has moved in one direction. The totals in both lists only grow.
+type movement struct {
+	// begun has the additions in order of invocation. known has, in order of completion, the operations that showed more.
+	begun, known []total
+}
+
+type total struct {
+	*histories.Operation
+	sum int64
+}
+
+func newCounter(h *histories.History, start histories.Datum, adds, reads []entry) *counter {
+	c := &counter{h: h, adds: adds}
+	c.start = c.number(start)
+	finished := slices.DeleteFunc(slices.Concat(adds, reads), func(e entry) bool { return e.Outcome != histories.Happened })
+	slices.SortFunc(finished, func(a, b entry) int { return cmp.Compare(a.Completed, b.Completed) })
+	c.up = c.follow(+1, finished)
+	c.down = c.follow(-1, finished)
+	return c
+}
+
+func (c *counter) number(x histories.Datum) int64 {
+	n, _ := c.h.Data.Unpack(x).AsInt()
+	return n
+}
+
+func (c *counter) follow(sign int64, finished []entry) (m movement) {
+	for _, add := range c.adds {
+		if amount := sign * c.number(add.value); amount > 0 {
+			m.begun = append(m.begun, total{add.Operation, lastSum(m.begun) + amount})
+		}
+	}
+	var acknowledged int64
+	for _, e := range finished {
+		shown := sign * (c.number(e.value) - c.start)
+		if e.F != histories.Read {
+			acknowledged += max(0, sign*c.number(e.value))
+			shown = acknowledged
+		}
+		if shown > lastSum(m.known) {
+			m.known = append(m.known, total{e.Operation, shown})
+		}
+	}
+	return m
+}
+
+func lastSum(totals []total) int64 {
+	if len(totals) == 0 {
+		return 0
+	}
+	return totals[len(totals)-1].sum
+}
+
+func firstAbove(totals []total, sum int64) *histories.Operation {
+	if n := sort.Search(len(totals), func(i int) bool { return totals[i].sum > sum }); n < len(totals) {
+		return totals[n].Operation
+	}
+	return nil
+}
+
+func (m movement) begunBefore(position int32) int64 {
+	return lastSum(m.begun[:sort.Search(len(m.begun), func(i int) bool { return m.begun[i].Invoked >= position })])
+}
+
+// source returns the increment without which the earlier ones do not add up to the value.
+func (c *counter) source(read entry) *histories.Operation {
+	if moved := c.number(read.value) - c.start; moved > 0 {
+		return firstAbove(c.up.begun, moved-1)
+	}
+	return nil
+}
+
+func (c *counter) missed(read entry) *histories.Operation {
+	moved := c.number(read.value) - c.start
+	return firstToComplete(
+		firstAbove(c.up.known, c.down.begunBefore(read.Completed)+moved),
+		firstAbove(c.down.known, c.up.begunBefore(read.Completed)-moved))
+}
+
+func (*counter) mayHideMiss(entry) bool { return false }
+
+func (c *counter) shownBy(n int) *histories.Operation {
+	return firstAbove(c.up.known, c.up.begunBefore(c.adds[n].Invoked))
+}

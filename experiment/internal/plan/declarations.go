@@ -1,0 +1,24 @@
+package plan
+
+import (
+	"slices"
+
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/lexicon"
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// Declarations returns the events that say what is known in advance about the leaders of the system.
+func (p *Plan) Declarations() (events []histories.Event) {
+	if only := p.Work.Offer.LeaderOnly; only.Writes || len(only.Paths) > 0 {
+		events = append(events, only.Event())
+	}
+	names := p.Site.System.Describe().Guarantees
+	if p.Site.Kind == systems.Simulator { // it sees every election
+		names = append(slices.Clip(names), lexicon.AllTakeovers)
+	}
+	if len(names) > 0 {
+		events = append(events, histories.Guarantees(names...))
+	}
+	return events
+}

@@ -1,0 +1,23 @@
+package reports
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/checker"
+)
+
+// assumedText names the assumptions about leaders that an answer rests on, and says how to replace them by facts.
+func assumedText(assumptions []checker.Assumption) string {
+	if len(assumptions) == 0 {
+		return ""
+	}
+	var clauses, remedies []string
+	for _, a := range assumptions {
+		clauses = append(clauses, "that "+a.Text+" ("+a.Name+")")
+		if a.Remedy != "" && !slices.Contains(remedies, a.Remedy) {
+			remedies = append(remedies, a.Remedy)
+		}
+	}
+	return "This assumes " + strings.Join(clauses, ", and ") + prefixed(". To be sure, ", strings.Join(remedies, "; also ")) + "."
+}
