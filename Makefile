@@ -180,13 +180,13 @@ atlas: build kafka
 	GOBIN=$(CURDIR)/bin/servers CGO_ENABLED=0 $(GO) install $(NATS)
 	PATH=$(CURDIR)/bin/servers:$$PATH $(GO) run ./cmd/internal/dev/atlas $(ATLAS)
 
-# Compares the answers with those of releases, which it builds from their commits: the last one on the
-# corpus and 10,000 generated files, and the one before on the corpus. About eight minutes.
+# Compares the answers with those of releases, which it builds from their commits: the last two on the
+# corpus and 10,000 generated files, and the two before on the corpus. About eight minutes.
 .PHONY: test-answers
 test-answers: export CGO_ENABLED = 0
 test-answers:
-	$(GO) run ./cmd/internal/dev/answers f523b8e7 6310ccad
-	$(GO) run ./cmd/internal/dev/answers -files 0 986379e9
+	$(GO) run ./cmd/internal/dev/answers d1c24cfc f523b8e7
+	$(GO) run ./cmd/internal/dev/answers -files 0 6310ccad 986379e9
 
 # The oldest and newest version of each server. It needs micromamba and Maven. ONLY=etcd does a part.
 .PHONY: test-versions

@@ -3,6 +3,7 @@ package checker
 import (
 	"context"
 	"slices"
+	"sort"
 
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
@@ -68,13 +69,16 @@ func (e *ending) hasSteps() bool {
 
 func (e *ending) addOperations() {
 	reads := make([]int, len(e.h.Keys))
+	others := make([]int, len(e.h.Keys))
 	for i := range e.h.Operations {
 		if op := &e.h.Operations[i]; op.F == histories.Read {
 			reads[op.Key]++
+		} else {
+			others[op.Key]++
 		}
 	}
 	for key, name := range e.h.Keys {
-		e.keys = append(e.keys, keyAccesses{index: int32(key), name: name, reads: make([]keyAccess, 0, reads[key])})
+		e.keys = append(e.keys, keyAccesses{index: int32(key), name: name, reads: make([]keyAccess, 0, reads[key]), changes: make([]keyAccess, 0, others[key])})
 	}
 	acts := e.spec.Actions(e.h)
 	for i := range e.h.Operations {
@@ -171,8 +175,9 @@ func (e *ending) firstNewer(k *keyAccesses, read keyAccess) int32 {
 			written = max(written, e.operation(change).Completed)
 		}
 	}
-	for _, change := range k.changes {
-		if e.operation(change).Invoked > written && e.wasDue(change, read) {
+	newer := sort.Search(len(k.changes), func(i int) bool { return e.operation(k.changes[i]).Invoked > written })
+	for _, change := range k.changes[newer:] {
+		if e.wasDue(change, read) {
 			return change.op
 		}
 	}

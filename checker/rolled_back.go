@@ -253,13 +253,13 @@ func (r *rollbackFinder) findLostAtNextLeader() {
 	now := 0
 	proofs := newestReads{} // reads of the leader's own latest write
 	type register struct {
-		recorded.NodeAndPath
-		key int32
+		node int16
+		key  int32
 	}
-	shown := map[register]int32{} // when the newest write began that was returned
+	shown := map[register]int32{} // when the newest write began that was returned, on any path
 	for _, i := range r.reads {
 		op, f := &r.h.Operations[i], r.lifetimeOf(i)
-		at := register{recorded.NodeAndPath{Node: op.Node, Path: op.Path}, op.Key}
+		at := register{op.Node, op.Key}
 		newest := shown[at]
 		if f.began > newest {
 			shown[at] = f.began

@@ -8,14 +8,17 @@ import (
 )
 
 // assumedText names the assumptions about leaders that an answer rests on, and says how to replace them by facts.
-func assumedText(assumptions []checker.Assumption) string {
+// That advice is left out if only the incident rests on them, and no requirement does.
+func assumedText(final checker.Final) string {
+	assumptions := final.Assumptions
+	matters := slices.ContainsFunc(final.Requirements, func(r checker.Requirement) bool { return r.Assumes != 0 })
 	if len(assumptions) == 0 {
 		return ""
 	}
 	var clauses, remedies []string
 	for _, a := range assumptions {
 		clauses = append(clauses, "that "+a.Text+" ("+a.Name+")")
-		if a.Remedy != "" && !slices.Contains(remedies, a.Remedy) {
+		if matters && a.Remedy != "" && !slices.Contains(remedies, a.Remedy) {
 			remedies = append(remedies, a.Remedy)
 		}
 	}

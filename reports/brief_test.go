@@ -31,7 +31,7 @@ func TestABriefTextFitsAScreenAndKeepsWhatBearsOnTheVerdict(t *testing.T) {
 	v.Tested.Faults = append(v.Tested.Faults, checker.TestedFault{Fault: checker.Fault{Name: "halves"}, Leaked: true, Why: "a reached b"})
 	v.Warnings, v.Advice = append(v.Warnings, "some data was spared"), []string{"use sync", strings.Repeat("or wait ", 99), "or give up"}
 	text := briefText(t, v)
-	if lines := strings.Count(text, "\n"); lines > 34 {
+	if lines := strings.Count(text, "\n"); lines > 35 {
 		t.Errorf("%d lines:\n%s", lines, text)
 	}
 	for _, want := range []string{

@@ -59,7 +59,7 @@ type headline struct {
 func (h *headline) opening() Opening {
 	o := Opening{
 		Result: h.result(), Sentence: "It " + sentenceEnd(h.said.String()), More: strings.Join(h.more, " "),
-		Incident: h.Incident(), Allowed: h.allowed, Untested: h.untested, Assumed: assumedText(h.final.Assumptions),
+		Incident: h.Incident(), Allowed: h.allowed, Untested: h.untested, Assumed: assumedText(h.final),
 	}
 	if o.Incident == nil {
 		return o

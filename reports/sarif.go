@@ -214,7 +214,7 @@ func (s *sarifMaker) add(j *Judged) {
 			s.notify("warning", j.Name+": "+asSentence(n.Text))
 		}
 	}
-	if text := assumedText(j.Final().Assumptions); text != "" {
+	if text := assumedText(j.Final()); text != "" {
 		s.notify("warning", j.Name+": "+text)
 	}
 	for i := range j.Ruling.Findings {

@@ -109,7 +109,7 @@ func keptItsController(v *checker.Verdict) bool {
 // servers crashed, an outage that a headline names, that the run did not reach its end, unless that is
 // the reason, and what it did not test.
 func (j *Judged) Caveats() string {
-	return strings.Join(withoutEmpty(append(assumptionSentences(j.Verdict), assumedText(j.Final().Assumptions), crashText(j.Verdict), j.outageSentence(), j.limits())...), " ")
+	return strings.Join(withoutEmpty(append(assumptionSentences(j.Verdict), assumedText(j.Final()), crashText(j.Verdict), j.outageSentence(), j.limits())...), " ")
 }
 
 // limits is Caveats without the crashes and the outage.

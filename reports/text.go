@@ -92,7 +92,7 @@ func (j *Judged) listedWord() string {
 // listedReason returns the reason that follows listedWord, and what was not tested.
 func (j *Judged) listedReason() string {
 	if f := j.decidingAdded(); f != nil {
-		return "it " + j.addedClause(f) + prefixed(". ", strings.Join(withoutEmpty(assumedText(j.Final().Assumptions), crashText(j.Verdict), j.limits()), " "))
+		return "it " + j.addedClause(f) + prefixed(". ", strings.Join(withoutEmpty(assumedText(j.Final()), crashText(j.Verdict), j.limits()), " "))
 	}
 	return j.Final().Reason + prefixed(". ", j.Caveats())
 }

@@ -62,13 +62,14 @@ func editedLeaders(t *testing.T, file string, replacements ...string) string {
 func TestTheRemedyDecidesAnOpenRead(t *testing.T) {
 	const gate = "- --fail-on stale-leader"
 	for _, leader := range []string{`"key":"shard-0"`, `"shard":"shard-0"`} {
-		inShard := editedLeaders(t, "leader-of-shard.jsonl", `"key":"a"`, `"key":"a","shard":"shard-0"`, `"key":"shard-0"`, leader)
+		inShard := editedLeaders(t, "leader-of-shard.jsonl", `"key":"a"`, `"key":"a","shard":"shard-0"`, `"key":"shard-0"`, leader,
+			`"f":"stop-isolate","value":["n1"]`, `"f":"resigns","node":"n1",`+leader)
 		for _, flags := range []string{"", " --strict-input", " --order time"} {
 			checkLeaders(t, inShard, gate+flags, exitViolated, "the deposed leader n1 served stale reads of shard-0")
 		}
 	}
 	declared := `{"time":0,"process":"cluster","type":"info","f":"leader-only","value":[""]}` + "\n"
-	checkLeaders(t, declared+editedLeaders(t, "only-leads-overlap.jsonl"), "- --max-overlap 1s", exitViolated, "n1 still answered 2900 ms after")
+	checkLeaders(t, declared+editedLeaders(t, "only-leads-overlap.jsonl"), "- --max-overlap 1s", exitViolated, "n1 still answered 5900 ms after")
 	const takeover = `"node":"n2","epoch":2}`
 	resigned := takeover + "\n" + `{"time":4000000000,"process":"cluster","type":"info","f":"resigns","node":"n1"}`
 	checkLeaders(t, editedLeaders(t, "planned-handover.jsonl", takeover, resigned), gate, exitHolds, "PASS")

@@ -165,7 +165,7 @@ func TestWhatEachConditionFailsOn(t *testing.T) {
 	}{
 		"a deposed leader answers":    {failover(t, elected+"6 read 1 at n1"), []int{1, 0, 0, 0, 1, 0}},
 		"only a follower lags":        {failover(t, elected+"5 refused 0 at n1; 6 read 1 at n3"), []int{0, 0, 0, 0, 0, 0}},
-		"nobody asks the old leader":  {failover(t, elected+"6 read 1 at n3"), []int{0, 0, 0, 1, 2, 2}},
+		"nobody asks the old leader":  {failover(t, elected+"6 read 1 at n3"), []int{0, 0, 0, 1, 0, 0}},
 		"the leader stays":            {failover(t, "3 write 2 at n1; 4 read 1 at n3; 5 read 2 at n3"), []int{0, 0, 0, 1, 0, 0}},
 		"only a cut-off node has it":  {failover(t, "3 write 2 at n1; 4 read 1 at n3"), []int{0, 2, 2, 1, 0, 0}},
 		"a node goes back":            {failover(t, elected+"5 read 2 at n3; 6 read 1 at n3; 7 read 2 at n3; 8 refused 0 at n1"), []int{0, 1, 2, 0, 0, 0}},

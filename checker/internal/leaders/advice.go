@@ -22,10 +22,8 @@ const (
 	MissingWrite     Missing = "write"
 	MissingStaleness Missing = "staleness"
 
-	missingLeaderOnly Missing = "leader-only"
-	missingWriter     Missing = "writer"
-	missingTimes      Missing = "times"
-	missingNames      Missing = "names"
+	missingTimes Missing = "times"
+	missingNames Missing = "names"
 )
 
 // Recorder says who recorded a history, and so what the user can do to get a better one.
@@ -48,18 +46,16 @@ const (
 )
 
 var remediesForRecorders = map[Missing]string{
-	MissingRole:       recordResignations,
-	MissingTakeover:   recordLeaders,
-	MissingLeader:     recordLeaders,
-	MissingEpoch:      "record the epoch of each leader",
-	MissingShard:      "give each operation the field shard",
-	MissingNode:       "give each operation the field node",
-	MissingWrite:      "let clients write after each takeover",
-	MissingStaleness:  "test registers, and write each value only once",
-	missingLeaderOnly: declareLeaderOnly,
-	missingWriter:     "give each write the field node, and " + recordResignations,
-	missingTimes:      "give each event the field time",
-	missingNames:      "give each operation the field node, spelt as in the event leads; also " + recordResignations,
+	MissingRole:      recordResignations,
+	MissingTakeover:  recordLeaders,
+	MissingLeader:    recordLeaders,
+	MissingEpoch:     "record the epoch of each leader",
+	MissingShard:     "give each operation the field shard",
+	MissingNode:      "give each operation the field node",
+	MissingWrite:     "let clients write after each takeover",
+	MissingStaleness: "test registers, and write each value only once",
+	missingTimes:     "give each event the field time",
+	missingNames:     "give each operation the field node, spelt as in the event leads; also " + recordResignations,
 }
 
 // Remedy says how to get what is missing.

@@ -40,19 +40,22 @@ type Assumption struct {
 	Remedy string `json:"remedy,omitempty"`
 }
 
+// What a recorder of the user's adds to replace an assumption.
+const (
+	byLeads   = "record the event members, and each event leads with earliest"
+	byResigns = "record the event resigns with earliest"
+)
+
 // described has the assumptions in the order of their bits.
-var described = []struct {
-	name, text, event string
-	missing           Missing
-}{
-	{lexicon.AllTakeovers, "no node took over without a trace in the history", "leads", MissingLeader},
-	{lexicon.TimelyResignation, "each resignation was recorded when it happened", "resigns", MissingRole},
-	{lexicon.ReturnsFollowing, "a leader that was down comes back as a follower", "resigns", MissingRole},
-	{lexicon.UpToDateFollows, "an old leader whose answers are up to date has given up the lead", "resigns", MissingRole},
-	{lexicon.LeaderOnly, "only leaders serve what no follower is seen to serve", "resigns", MissingRole},
-	{lexicon.HeldRequest, "a leader answers the requests that wait for it before it gives up the lead", "leader-only", missingLeaderOnly},
-	{lexicon.Isolation, "a node that is cut off, paused or dead commits no write of the others and wins no election", "leads", MissingTakeover},
-	{lexicon.RightfulWrites, "a write went to the rightful leader if the role of its node is unknown", "resigns", missingWriter},
+var described = []struct{ name, text, event, remedy string }{
+	{lexicon.AllTakeovers, "no node took over without a trace", "leads", byLeads},
+	{lexicon.TimelyResignation, "resignations were recorded without delay", "resigns", byResigns},
+	{lexicon.ReturnsFollowing, "a leader that was down comes back as a follower", "resigns", byResigns},
+	{lexicon.UpToDateFollows, "an old leader whose answers are up to date has given up the lead", "resigns", byResigns},
+	{lexicon.LeaderOnly, "only leaders serve what no follower is seen to serve", "resigns", byResigns},
+	{lexicon.HeldRequest, "a leader answers waiting requests before it gives up the lead", "leader-only", declareLeaderOnly},
+	{lexicon.Isolation, "a node that is cut off, paused or dead commits nothing for others and wins no election", "leads", byLeads},
+	{lexicon.RightfulWrites, "a write at a node of unknown role went to the rightful leader", "resigns", "give each write the field node, and " + byResigns},
 }
 
 func assumptionsNamed(names []string) (set Assumptions) {
@@ -71,8 +74,11 @@ func (set Assumptions) Explain(recorder Recorder) (list []Assumption) {
 			continue
 		}
 		one := Assumption{Name: d.name, Text: d.text, Event: d.event}
-		if recorder != BuiltInSystem {
-			one.Remedy = Remedy(d.missing, recorder)
+		switch recorder {
+		case UsersRecorder:
+			one.Remedy = d.remedy
+		case ExperimentFile, GoTest:
+			one.Remedy = Remedy(MissingRole, recorder)
 		}
 		list = append(list, one)
 	}

@@ -297,7 +297,8 @@ func (a *Account) heldInRole(t *tenure, read *histories.Operation) (Assumptions,
 		return unproven, ""
 	}
 	same := a.inSameTenure(t, read)
-	if proof, evidence := a.notYet(&t.gaveUp, a.sent(read)); a.accepts(proof) {
+	arrived := a.instant(read.Call+int64(a.h.ClockError), read.Invoked)
+	if proof, evidence := a.notYet(&t.gaveUp, arrived); a.accepts(proof) {
 		return proof | same | heldRequest, evidence
 	}
 	return provenIf(a.sleptThrough(t.term, read), same|heldRequest), Paused

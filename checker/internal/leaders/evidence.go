@@ -141,7 +141,7 @@ func (a *Account) termOfWrite(l *leadership, write *histories.Operation) *Term {
 	}
 	n := l.nodes[a.nodeOf(write)]
 	switch {
-	case t == nil || n == t.node || (write.Node == 0 && a.Scopes.NamesLeaders(write)): // the system itself decided the latter
+	case t == nil || n == t.node || a.isSystemsOwn(write):
 		return t
 	case write.Node == 0 || n == nil || !a.forwardsWrites():
 		return nil

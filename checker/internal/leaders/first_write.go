@@ -50,10 +50,14 @@ func (a *Account) firstWrites(t *Term) (found []provenWrite) {
 	if len(found) > 0 {
 		until = found[0].Completed
 	}
-	for _, write := range sentBetween(l.unacknowledged, t.ReplacedBy.Began.Position, until) {
-		if read := a.values.ShownBy(write); read != nil && read.Completed < until && a.termOfWrite(l, write).isAfter(t) {
+	for _, write := range sentBetween(l.unacknowledged, t.Began.Position, until) {
+		isAtSuccessor := a.nodeOf(write) == t.ReplacedBy.Node && !a.sent(write).before(t.ReplacedBy.likelyEarliest)
+		if !isAtSuccessor && !a.termOfWrite(l, write).isAfter(t) {
+			continue
+		}
+		if read := a.values.ShownBy(write); read != nil && read.Completed < until && a.WasReplaced(t, read) {
 			until = read.Completed
-			found = slices.Insert(found, 0, provenWrite{read, fact})
+			found = slices.Insert(found, 0, provenWrite{read, a.done(&t.replaced, a.returned(read))})
 		}
 	}
 	return found
@@ -74,7 +78,7 @@ func (a *Account) isUnderLaterLeader(t *Term, write *histories.Operation) Assump
 	switch {
 	case n == t.node || !a.accepts(replaced):
 		return unproven
-	case write.Node == 0 && a.Scopes.NamesLeaders(write): // the system itself decided it
+	case a.isSystemsOwn(write):
 		return replaced
 	case write.Node == 0:
 		return provenIf(!a.showsNext(t, write) || a.showsNext(t.ReplacedBy, write), replaced|rightfulWrites)

@@ -267,7 +267,7 @@ func (a *Account) findMovedWrites(t *Term) {
 		if name != "" && (runStart == nil || runStart.Node != write.Node) {
 			runStart = write
 		}
-		if name == "" || !a.isUnexplained(t, write) || a.isAtUninformedLeader(t.previousOfKey, write) {
+		if name == "" || !a.isUnexplained(t, write) || a.isAtOldLeader(t.previousOfKey, write, i < withoutLeader) {
 			continue
 		}
 		if _, seen := firstAt[name]; !seen {
@@ -279,11 +279,13 @@ func (a *Account) findMovedWrites(t *Term) {
 	}
 }
 
-// isAtUninformedLeader reports whether a write was at the leader of an old term, which may be nil, before that node had had time to
-// win another election.
-func (a *Account) isAtUninformedLeader(old *Term, write *histories.Operation) bool {
-	return old != nil && old.Node == a.nodeOf(write) && !a.hadResigned(old.node, write) &&
-		old.LostToFault() && old.Fault.Stop != histories.Open && write.Call-LongestElection < old.Fault.To
+// isAtOldLeader reports whether a write was at the leader of an old term, which may be nil, and is no sign of its next election. Either
+// its successor goes on writing afterwards, or it has had no time for an election.
+func (a *Account) isAtOldLeader(old *Term, write *histories.Operation, successorGoesOn bool) bool {
+	if old == nil || old.Node != a.nodeOf(write) || a.hadResigned(old.node, write) {
+		return false
+	}
+	return successorGoesOn || (old.LostToFault() && old.Fault.Stop != histories.Open && write.Call-LongestElection < old.Fault.To)
 }
 
 // MissingLeader says in a clause which leader is missing from the history. It is empty if none is known to be.

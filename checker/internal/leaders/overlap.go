@@ -82,7 +82,7 @@ func (m *measurement) measureNode(n *node) {
 			f = m.failovers[t.term]
 		}
 		var b Blame
-		if op.Outcome == histories.Happened && m.timed && op.Return >= f.quietUntil && m.serviceOf(op) != nil {
+		if op.Outcome == histories.Happened && m.timed && op.Return >= f.quietUntil && m.serviceOf(op) != nil && !m.isSystemsOwn(op) {
 			b = m.blameAnswer(n, t, op)
 			m.noteAnswer(n, t, op, b, f.possibleWrite)
 		}

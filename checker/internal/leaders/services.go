@@ -42,6 +42,11 @@ func (a *Account) isDeclared(op *histories.Operation) bool {
 	return s != nil && s.declared
 }
 
+// isSystemsOwn reports whether an operation is a change of a partition's leader that the system has committed. No node acknowledged it.
+func (a *Account) isSystemsOwn(op *histories.Operation) bool {
+	return op.Node == 0 && a.Scopes.NamesLeaders(op) && a.roles.Writes(op)
+}
+
 func (a *Account) readDeclarations() {
 	only := a.h.LeaderOnly()
 	a.writes.declared = only.Writes
@@ -87,7 +92,7 @@ func (a *Account) onlyLeaderServes(t *tenure, op *histories.Operation) (Assumpti
 		return unproven, ""
 	case s.declared:
 		return fact, LeaderOnly
-	case s.followerServed || s.servedWhenUpToDate:
+	case s.followerServed:
 		return unproven, ""
 	}
 	isCutOff := t.term.wasCutOffAt(op)
@@ -95,9 +100,11 @@ func (a *Account) onlyLeaderServes(t *tenure, op *histories.Operation) (Assumpti
 	switch {
 	case isCutOff && hasFailed && failed < op.Invoked: // it may have given up by itself, and come back as a follower
 		return unproven, ""
-	case s.seemsLeaderOnly():
+	case s.seemsLeaderOnly() && !s.servedWhenUpToDate:
 		return leaderOnly, LeaderOnly
 	}
-	// No follower was asked. But a node that is cut off cannot have heard of its successor, and this one never stopped serving.
-	return provenIf(isCutOff && !s.servedAfterRestart, leaderOnly), CutOff
+	// No follower was asked. But a node that is cut off cannot have heard of its successor. If it serves this as a follower later, it
+	// may have done so all along, as etcd does. That is not so if it stopped while it was cut off, as ZooKeeper does.
+	mayNeedNoRole := s.servedWhenUpToDate && !(isCutOff && hasFailed && failed < t.term.Fault.Stop)
+	return provenIf(isCutOff && !s.servedAfterRestart && !mayNeedNoRole, leaderOnly), CutOff
 }

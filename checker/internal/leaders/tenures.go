@@ -145,6 +145,7 @@ func (a *Account) resume(n *node, from, to instant) {
 		kills := func(f *recorded.Fault) bool { return f.Kills() && f.Hits(n.name) && f.Start > last.resigned().position }
 		if kill := a.firstFault(n, last.resigned().position, t.begun, kills); kill != nil {
 			t.resumedAfter = a.instant(kill.From, kill.Start)
+			a.contradicted |= returnsFollowing
 		}
 	}
 	n.addTenure(t)

@@ -52,8 +52,7 @@ func (r *resolver) checkRealTime(reg *keyOrder) {
 func (r *resolver) checkForward(reg *keyOrder) {
 	h := r.v.History
 	observers := make(map[Observer]*observerOfKey)
-	for _, i := range r.v.Keys[reg.key] {
-		op := &h.Operations[i]
+	for i, op := range r.v.onKey(reg.key) {
 		if op.F != histories.Read || r.seen[i] == noState {
 			continue
 		}

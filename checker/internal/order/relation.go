@@ -77,8 +77,7 @@ func (r *resolver) statesByValue(reg *keyOrder) (expected map[int32]int32, ok bo
 	// Writes of a value that was written twice have a separate state each, and a read of
 	// it must return its version.
 	told := r.toldTwice(reg)
-	for _, i := range r.v.Keys[reg.key] {
-		op := &ops[i]
+	for i, op := range r.v.onKey(reg.key) {
 		switch {
 		case Writes(op) && op.Outcome == histories.Happened:
 			if n := values.number(Written(op)); values.isRepeated(n) {
@@ -262,7 +261,6 @@ func (r *resolver) relateCAS(reg *keyOrder, rel *relation, expected map[int32]in
 // relateRealTime: what was acknowledged or seen before a write was invoked is
 // older than what it wrote.
 func (r *resolver) relateRealTime(reg *keyOrder, rel *relation) {
-	ops := r.v.History.Operations
 	later, invoked := r.byInvocation(reg)
 	moment := func(j int) int32 { return int32(rel.states + j) }
 	rel.nodes += len(later)
@@ -272,11 +270,11 @@ func (r *resolver) relateRealTime(reg *keyOrder, rel *relation) {
 			rel.edges = append(rel.edges, edge{moment(j - 1), moment(j), [2]int32{noOp, noOp}})
 		}
 	}
-	for _, i := range r.v.Keys[reg.key] {
-		if r.seen[i] == noState || ops[i].Outcome != histories.Happened {
+	for i, op := range r.v.onKey(reg.key) {
+		if r.seen[i] == noState || op.Outcome != histories.Happened {
 			continue
 		}
-		j, _ := slices.BinarySearch(invoked, ops[i].Completed)
+		j, _ := slices.BinarySearch(invoked, op.Completed)
 		if j < len(later) {
 			rel.edges = append(rel.edges, edge{r.seen[i], moment(j), [2]int32{i, noOp}})
 		}
@@ -302,8 +300,7 @@ func (r *resolver) byInvocation(reg *keyOrder) (states, invoked []int32) {
 func (r *resolver) relateReads(reg *keyOrder, rel *relation) {
 	h := r.v.History
 	recent := make(map[Observer][]int32)
-	for _, i := range r.v.Keys[reg.key] {
-		op := &h.Operations[i]
+	for i, op := range r.v.onKey(reg.key) {
 		if op.F != histories.Read || r.seen[i] == noState {
 			continue
 		}

@@ -74,10 +74,8 @@ func (r *resolver) sessionsOnKey(reg *keyOrder) keySessions {
 		return keySessions{open: sessionLevels}
 	}
 	var out keySessions
-	h := r.v.History
 	clients := make(map[int32]*client)
-	for _, i := range r.v.Keys[reg.key] {
-		op := &h.Operations[i]
+	for i, op := range r.v.onKey(reg.key) {
 		if r.seen[i] == noState || op.Outcome != histories.Happened {
 			continue
 		}

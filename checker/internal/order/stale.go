@@ -94,8 +94,7 @@ func (r *resolver) staleReads(reg *keyOrder) []StaleRead {
 func (r *resolver) staleOnKey(reg *keyOrder) []StaleRead {
 	h := r.v.History
 	var stale []StaleRead
-	for _, i := range r.v.Keys[reg.key] {
-		op := &h.Operations[i]
+	for i, op := range r.v.onKey(reg.key) {
 		s := r.seen[i]
 		if op.F != histories.Read || s == noState || !reg.knownBefore(h, s+1, op.Invoked) {
 			continue

@@ -1,6 +1,7 @@
 package order
 
 import (
+	"iter"
 	"runtime"
 	"sync"
 	"sync/atomic"
@@ -26,6 +27,28 @@ func (v *View) Operations(yield func(i int32, op *histories.Operation) bool) {
 	for i := range all {
 		if onPath(&all[i], v.path) && !yield(int32(i), &all[i]) {
 			return
+		}
+	}
+}
+
+// onKey yields the operations of a key in order of invocation. Each is a copy that is valid only until the next.
+//
+// The operations of one key lie far apart, so each is a cache miss. Copying a batch in a tight loop lets the
+// processor wait for many of them at once.
+func (v *View) onKey(key int32) iter.Seq2[int32, *histories.Operation] {
+	return func(yield func(int32, *histories.Operation) bool) {
+		copies := make([]histories.Operation, min(len(v.Keys[key]), 128))
+		for rest := v.Keys[key]; len(rest) > 0; {
+			batch := rest[:min(len(rest), len(copies))]
+			rest = rest[len(batch):]
+			for n, i := range batch {
+				copies[n] = v.History.Operations[i]
+			}
+			for n, i := range batch {
+				if !yield(i, &copies[n]) {
+					return
+				}
+			}
 		}
 	}
 }

@@ -10,15 +10,14 @@ import (
 // them changes no answer, class or exit code. Each has the names of its functions that do decide
 // something, and are mutated like any other. So is every file that is not listed.
 var describing = map[string][]string{
-	"checker/episode.go":       nil, // turns the results of package incident into episodes
-	"checker/incident.go":      nil, // chooses the episode that reports begin with
-	"checker/leaders.go":       nil, // says who led when
-	"checker/failover.go":      nil, // says whether stale leaders were tested
-	"checker/explain.go":       nil, // words anomalies that have been found and counted
-	"checker/explain_brief.go": nil, // words long proofs
-	"checker/explain_cause.go": nil, // adds their causes
-	"checker/timeline.go":      nil, // arranges operations for a picture
-	"checker/visualize.go":     nil, // draws a history
+	"checker/episode.go":       {"setEpisodes", "gatherEpisodes"}, // turns the results of package incident into episodes
+	"checker/incident.go":      nil,                               // chooses the episode that reports begin with
+	"checker/leaders.go":       nil,                               // says who led when
+	"checker/explain.go":       nil,                               // words anomalies that have been found and counted
+	"checker/explain_brief.go": nil,                               // words long proofs
+	"checker/explain_cause.go": nil,                               // adds their causes
+	"checker/timeline.go":      nil,                               // arranges operations for a picture
+	"checker/visualize.go":     nil,                               // draws a history
 	// Describes faults.
 	"checker/internal/recorded/faults.go": {"FinalReads"},
 	// Suggests other options in warnings. The command can take the first values as initial ones.
@@ -28,9 +27,9 @@ var describing = map[string][]string{
 }
 
 // describingPackages are like describing, with all their files but those that are named. Policies count the writes
-// that appear lost, and scopes say which keys have leaders as values.
+// that appear lost, and the periods of deposed leaders.
 var describingPackages = map[string][]string{
-	"checker/internal/incident": {"setbacks.go", "key_story.go", "scope.go"},
+	"checker/internal/incident": {"setbacks.go", "key_story.go", "periods.go"},
 	"checker/internal/words":    nil,
 }
 
