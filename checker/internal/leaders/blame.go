@@ -156,8 +156,7 @@ func (a *Account) seemsToLead(t *tenure, op *histories.Operation) bool {
 	if t == nil || t.resigned().before(a.sent(op)) {
 		return false
 	}
-	hadRole, _ := a.notYet(&t.gaveUp, a.returned(op))
-	return a.accepts(hadRole) || (a.isDeclared(op) && t.next.notBegun(a.returned(op)) != unproven)
+	return !lastBound(&t.gaveUp).before(a.returned(op)) || (a.isDeclared(op) && t.next.notBegun(a.returned(op)) != unproven)
 }
 
 // wasRightful proves that the term of a tenure was not over when an operation returned.

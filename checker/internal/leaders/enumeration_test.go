@@ -26,8 +26,8 @@ func (c comparison) compare(s reference.LeaderStory, limit int) {
 	if err != nil {
 		c.Fatal(err)
 	}
-	if slices.ContainsFunc(h.RoleReports(), func(r histories.RoleReport) bool { return r.Repeated }) {
-		return // the format reads it as another story, which has the event claims
+	if repeatsLeads(h) {
+		return
 	}
 	v := check(c.T, h)
 	staleLeader, overlap := s.Conditions(limit)
@@ -39,7 +39,7 @@ func (c comparison) compare(s reference.LeaderStory, limit int) {
 		isSilentGuess := want == reference.Either && got != checker.Undecided && assumes == 0
 		if isOpposite || isSilentGuess {
 			c.counts["wrong: "+kind]++
-			if c.counts["wrong: "+kind] <= 3 {
+			if c.counts["wrong: "+kind] <= 6 {
 				c.Errorf("%s (limit %d, %s, assumptions %b)\n%s", kind, limit, why, assumes, s)
 			}
 		}
@@ -108,6 +108,40 @@ func TestDrawnStoriesAgreeWithTheEnumeration(t *testing.T) {
 	c.conclude()
 }
 
+// With less in its history, a story may become undecided or need an assumption. It never gets a wrong answer without one.
+func TestDrawnStoriesWithoutSomeTimesOrNodesAgreeWithTheEnumeration(t *testing.T) {
+	t.Parallel()
+	for seed := range uint64(scale.Count(t, 5000)) {
+		random := rand.New(rand.NewPCG(seed, 99))
+		s := reference.RandomLeaderStory(random, 14)
+		events := s.Events()
+		for i := range events {
+			switch e := &events[i]; {
+			case seed%3 == 0, seed%3 == 1 && e.F == "write":
+				e.Time = histories.UnknownTime
+			case seed%3 == 2 && e.Process.IsClient() && e.Process.Client%3 == 0:
+				e.Node = ""
+			}
+		}
+		h, err := histories.FromEvents(events)
+		if err != nil {
+			t.Fatal(err)
+		}
+		got, _, assumes := check(t, h).JudgeLeaders(checker.AboutStaleLeader, 0)
+		if got == checker.Undecided || assumes != 0 || repeatsLeads(h) {
+			continue
+		}
+		if want, _ := s.Conditions(0); want == reference.Either || (want != reference.Impossible && (want == reference.Yes) != (got == checker.Violated)) {
+			t.Errorf("seed %d: got %s, want %s\n%s", seed, got, want, s)
+		}
+	}
+}
+
+// repeatsLeads reports whether the format reads a story as another one, in which some "leads" is a claim.
+func repeatsLeads(h *histories.History) bool {
+	return slices.ContainsFunc(h.RoleReports(), func(r histories.RoleReport) bool { return r.Repeated })
+}
+
 func check(t *testing.T, h *histories.History) *checker.Verdict {
 	t.Helper()
 	v, err := checker.Check(h, checker.Options{Promise: checker.None})
@@ -117,5 +151,6 @@ func check(t *testing.T, h *histories.History) *checker.Verdict {
 	if v.Warns(checker.CodeInternalError) {
 		t.Fatal(v.Warnings)
 	}
+	v.Tested = checker.NewTested(h)
 	return v
 }

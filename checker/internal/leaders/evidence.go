@@ -19,7 +19,7 @@ func (a *Account) noteWords(n *node) {
 			if proof == fact {
 				t.vouchedUntil = word.At.Position
 			}
-			if word.Kind == histories.ClaimReport || word.Dated {
+			if word.Kind == histories.ClaimReport || (word.Dated && word.At.Latest != histories.UnknownTime) {
 				t.gaveUp.noteNotYet(bound{a.earliest(word.At), proof, Claimed})
 			} else if proof == fact && len(t.words) == 1 { // after a claim, the recorder is known to poll
 				t.undatedResignation = &word.At

@@ -85,11 +85,12 @@ func (a *Account) isUnderLaterLeader(t *Term, write *histories.Operation) Assump
 	case lastOf(recordedBy(n.terms, write.Invoked)).isAfter(t):
 		return replaced
 	}
+	own := n.tenureAt(write.Invoked)
 	b := a.blameNode(n, write)
 	if b.IsCleared() {
 		return replaced | b.Assumes
 	}
-	return provenIf(b.Deposed == nil, replaced|rightfulWrites)
+	return provenIf(b.Deposed == nil && (!own.isReplaced() || !a.seemsToLead(own, write)), replaced|rightfulWrites)
 }
 
 // showsNext reports whether the node of a term returned a write when it next read that key, without having resigned.

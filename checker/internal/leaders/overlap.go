@@ -95,39 +95,43 @@ func (m *measurement) measureNode(n *node) {
 // blameAnswer is like blameNode, and says whether the answer of an operation counts as overlap.
 func (m *measurement) blameAnswer(n *node, t *tenure, op *histories.Operation) Blame {
 	b := m.blameNode(n, op)
-	isHeld := !b.IsCleared() && m.interruption(n, op) != nil
 	switch {
-	case isHeld && b.Deposed != nil:
-		b = openFor(MissingRole, b.Deposed)
-	case b.Doubt.Missing == "":
-		if _, isWrong := m.reads.Wrong[op.Completed]; b.Deposed != nil || isWrong || b.Assumes&allTakeovers == 0 {
-			return b
-		}
-		if missed := m.missedWhileWaiting(n, op); missed != nil && n.name != "" {
+	case b.Doubt.Missing != "":
+		return m.reconsiderOpen(n, t, op, b)
+	case b.Deposed != nil && m.interruption(n, op) != nil:
+		return m.reconsiderOpen(n, t, op, openFor(MissingRole, b.Deposed))
+	case b.IsCleared() && b.Assumes&allTakeovers != 0 && n.name != "" && op.Return-op.Call > recorded.Reaction:
+		if missed := m.outdatedBy(n, op); missed != nil { // which may be the only trace of a takeover
 			return m.blameOutdated(n, op, missed)
 		}
-		return b
 	}
-	if t != nil && b.Doubt.term == t.term && t.resigned().before(m.returned(op)) && !m.isDeclared(op) {
+	return b
+}
+
+// reconsiderOpen looks at what an open operation returned, and when. Most answers are open only because they came between two
+// questions to their node, and are just what a follower would have said.
+func (m *measurement) reconsiderOpen(n *node, t *tenure, op *histories.Operation, open Blame) Blame {
+	if t != nil && open.Doubt.term == t.term && t.resigned().before(m.returned(op)) && !m.isDeclared(op) {
 		// The node may have had the role when it served the operation, but not when it answered.
-		late := *op
-		late.Call = op.Return
-		late.Invoked = op.Completed
-		return m.clear(n, t, &late)
+		answer := *op
+		answer.Call = op.Return
+		answer.Invoked = op.Completed
+		return m.clear(n, t, &answer)
 	}
-	if m.roles.Writes(op) {
-		return m.excuse(b, provenIf(isHeld || m.mayBeHarmless(t, op, b.Doubt), rightfulWrites))
+	// A leader that was paused before it was replaced may have served the operation in time.
+	isHeld := t != nil && t.term != nil && m.interruption(n, op) != nil && !m.accepts(m.wasReplaced(t, op))
+	_, isWrong := m.reads.Wrong[op.Completed]
+	switch {
+	case isWrong && (m.interruption(n, op) != nil || n.name == ""):
+		return open
+	case isWrong:
+		return m.blameOutdated(n, op, op)
+	case !isHeld && (!m.mayBeHarmless(n, t, op, open.Doubt) || m.outdatedBy(n, op) != nil):
+		return open
+	case m.roles.Writes(op):
+		return m.excuse(open, rightfulWrites)
 	}
-	missed := m.missedWhileWaiting(n, op)
-	if _, isWrong := m.reads.Wrong[op.Completed]; isWrong {
-		missed = op
-	} else if isHeld || missed == nil {
-		return m.excuse(b, provenIf(isHeld || m.mayBeHarmless(t, op, b.Doubt), upToDateFollows))
-	}
-	if isHeld || n.name == "" {
-		return b
-	}
-	return m.blameOutdated(n, op, missed)
+	return m.excuse(open, upToDateFollows)
 }
 
 // excuse clears an open operation, if a proof is accepted.
@@ -140,12 +144,15 @@ func (a *Account) excuse(open Blame, proof Assumptions) Blame {
 
 // mayBeHarmless reports whether an open operation has an innocent explanation: its node followed, or led in a term of which no end is
 // recorded. A node that is cut off follows nobody, and one that acknowledges a write follows only if followers pass writes on.
-func (a *Account) mayBeHarmless(t *tenure, op *histories.Operation, d Doubt) bool {
+func (a *Account) mayBeHarmless(n *node, t *tenure, op *histories.Operation, d Doubt) bool {
+	last := n.tenureAt(op.Completed)
 	switch {
-	case a.isDeclared(op) && d.term != nil && d.term.Began.Position > op.Invoked:
+	case a.isDeclared(op) && last != t && !a.accepts(a.wasRightful(last, op)): // it waited through a whole term
 		return false
-	case t == nil || d.term != t.term || (t.term != nil && !t.isReplaced()):
+	case t == nil || d.term != t.term:
 		return true
+	case t.term != nil && !t.isReplaced():
+		return t.term.firstTrace == nil || !a.writes.declared || !a.seemsToLead(t, op)
 	case t.term == nil && op.Return < t.node.of.terms[0].Began.Earliest: // the recorder has only left out the first leader
 		return true
 	case a.seemsToLead(t, op):
@@ -156,10 +163,10 @@ func (a *Account) mayBeHarmless(t *tenure, op *histories.Operation, d Doubt) boo
 	return !t.term.wasCutOffAt(op) && !a.WasServedIn(t.term, op) && (a.roles.Reads(op) || a.forwardsWrites())
 }
 
-// missedWhileWaiting returns the operation at another node that outdated a read well before its answer arrived, or nil. Such a read is not
-// stale if it was sent early enough, so no episode has it. A node that has heard of the present leader is only slow.
-func (m *measurement) missedWhileWaiting(n *node, read *histories.Operation) *histories.Operation {
-	if !m.roles.Reads(read) || (read.Return-read.Call <= recorded.Reaction && m.reads.Measured[read.Path]) {
+// outdatedBy returns the operation at another node that outdated a read well before its answer arrived, or nil. The read need not be
+// stale, since it may have waited. A node that has heard of the present leader is only slow.
+func (m *measurement) outdatedBy(n *node, read *histories.Operation) *histories.Operation {
+	if !m.roles.Reads(read) {
 		return nil
 	}
 	missed := m.values.FirstMissed(read)
@@ -210,7 +217,7 @@ func (m *measurement) noteLateAnswer(n *node, op, since *histories.Operation, d 
 	if since == nil {
 		return
 	}
-	if missed := m.missedWhileWaiting(n, op); missed != nil && !missed.Precedes(op) {
+	if missed := m.outdatedBy(n, op); missed != nil && !missed.Precedes(op) {
 		m.Excluded = widen(m.Excluded, allTakeovers, op.Return-since.Return)
 		since = missed
 	}

@@ -81,6 +81,8 @@ func TestWhereAnOverlapBeginsAndEnds(t *testing.T) {
 		{"a write that may have been forwarded", watched + forwards + "5 b write 2; 6.5 b leads #2 @3; 6.6 b write 3; " + answers, "yes", "open"},
 		{"an answer after the resignation", failedOver + paused + "3 a read 1 >7.2; 7.1 a resigns @1.9", "no", "no"},
 		{"a stale one", failedOver + paused + "6 a read 1 >7.2; 7.1 a resigns @1.9", "open", "no"},
+		{"stale answers before it", failedOver + "7 a read 1; 7.05 a read 1 >7.2; 7.1 a resigns @2", "open", "open"},
+		{"an old answer that waited, but is not stale", failedOver + paused + "3 a read 1 >7.05; 7.1 a resigns @1.9", "no", "open"},
 		{"a write", failedOver + paused + "6 a write 3 >7.2; 7.1 a resigns @1.9", "no", "no"},
 		{"a leader's answer counts until the resignation", declared + failedOver + "5.2 a read 1 /primary >9; 5.5 a resigns @5.1", "yes", "no"},
 		{"an answer that the pause held", failedOver + paused + "1.999 a read 1 >7.01; 7.1 a resigns @7.05", "no", "no up-to-date-follows"},

@@ -29,7 +29,7 @@ func (a *Account) electionBegan(t *Term) (from instant, isBounded bool) {
 	case old == nil || (t.dated && a.timed):
 		return t.earliest, true
 	case old.wasTakenOut():
-		return later(t.earliest, a.instant(old.Fault.From, old.Fault.Start)), true
+		return later(t.earliest, earlier(t.seenInRole, a.instant(old.Fault.From, old.Fault.Start))), true
 	}
 	return t.earliest, false
 }
@@ -48,7 +48,7 @@ func (a *Account) likelyEarliest(t *Term) instant {
 	if isBounded {
 		return from
 	}
-	likely := a.instant(t.Began.Latest-longestNotice, t.Began.Position)
+	likely := earlier(t.seenInRole, a.instant(t.Began.Latest-longestNotice, t.Began.Position))
 	if write := t.previousOfKey.likelyFirstWrite; write != nil {
 		likely = earlier(likely, a.sent(write))
 	}
@@ -61,7 +61,7 @@ func (a *Account) boundFromBelow(t *Term) {
 	if next := t.ReplacedBy; next != nil {
 		t.rightfulUntil = next.earliest
 		t.likelyFirstWrite = a.firstUnnoticedWrite(t)
-		likely = a.instant(next.Began.Latest, next.Began.Position)
+		likely = earlier(next.seenInRole, a.instant(next.Began.Latest, next.Began.Position))
 	} else if next := t.nextOfKey; next != nil {
 		t.rightfulUntil = next.rightfulUntil
 		likely = lastBound(&next.replaced)
@@ -82,15 +82,6 @@ func (a *Account) boundFromBelow(t *Term) {
 	t.replaced.noteNotYet(bound{at: likely, proof: allTakeovers})
 }
 
-// lastBound returns the last instant at which a change had not happened, under any assumptions.
-func lastBound(c *change) instant {
-	last := startOfTime
-	for _, b := range c.notYet {
-		last = later(last, b.at)
-	}
-	return last
-}
-
 // firstUnnoticedWrite returns the first write that may have been the successor's before the successor was recorded, or nil. If
 // nothing bounds the takeover, it goes back to where the old leader was last the one to get the writes.
 func (a *Account) firstUnnoticedWrite(t *Term) (first *histories.Operation) {
@@ -98,13 +89,15 @@ func (a *Account) firstUnnoticedWrite(t *Term) (first *histories.Operation) {
 	from, isBounded := a.electionBegan(next)
 	since := next.Began.Latest
 	for _, write := range slices.Backward(t.acks()) {
+		mayBeEarlier := a.returned(write).before(next.seenInRole)
+		wasInFlight := a.timed && t.wasTakenOut() && write.Return <= t.Fault.From+recorded.Reaction
 		switch {
-		case a.returned(write).before(from) || (a.timed && t.wasTakenOut() && write.Return <= t.Fault.From+recorded.Reaction):
+		case a.returned(write).before(from) || (mayBeEarlier && wasInFlight):
 			return first
 		case a.nodeOf(write) != t.Node:
 			first = write
 			since = write.Return
-		case !isBounded && write.Return < since-longestLull:
+		case mayBeEarlier && !isBounded && write.Return < since-longestLull:
 			return first
 		}
 	}

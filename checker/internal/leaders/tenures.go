@@ -129,6 +129,7 @@ func (a *Account) resume(n *node, from, to instant) {
 	if past := len(recordedBy(n.terms, from.position)); past < len(n.terms) {
 		next := n.terms[past]
 		if next.earliest.before(to) {
+			next.seenInRole = earlier(next.seenInRole, from)
 			return
 		}
 		if a.timed && a.knowsMembers && next.dated && next.earliest.time-to.time < LongestElection && next.previousOfKey.earliest.before(from) {

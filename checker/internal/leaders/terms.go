@@ -23,6 +23,8 @@ type Term struct {
 	// if takeovers leave traces.
 	dated                    bool
 	earliest, likelyEarliest instant
+	// seenInRole is when the node was first seen with the role, if that was before the event, or else endOfTime.
+	seenInRole instant
 	// mayBeOldClaim is set if the node may only have repeated its claim to an earlier term.
 	mayBeOldClaim bool
 	// claims are those that the node repeated before its next term.
@@ -67,6 +69,7 @@ func (a *Account) fileTerms(terms []histories.Term, reports []histories.RoleRepo
 func (a *Account) addTerm(t *Term) {
 	n := t.node
 	t.previousOfKey = lastOf(n.of.terms)
+	t.seenInRole = endOfTime
 	t.earliest = a.earliestTakeover(t)
 	if old := t.previousOfKey; old != nil {
 		old.nextOfKey = t
@@ -89,11 +92,13 @@ func (a *Account) earliestTakeover(t *Term) instant {
 	if previous == nil {
 		return startOfTime
 	}
-	if t.dated && a.timed {
-		return later(previous.earliest, a.earliest(t.Began))
-	}
+	isDated := t.dated && a.timed
 	earliest := a.instant(previous.Began.Latest, previous.Began.Position)
-	if own := t.node.reports; len(own) > 0 {
+	if isDated {
+		earliest = later(previous.earliest, a.earliest(t.Began))
+	}
+	// A claim after earliest may already be about this term.
+	if own := t.node.reports; len(own) > 0 && (!isDated || own[len(own)-1].Kind == histories.ResignationReport) {
 		last := own[len(own)-1].At
 		earliest = later(earliest, a.instant(last.Latest, last.Position))
 	}
