@@ -112,7 +112,7 @@ func (s *source) offset(p token.Pos) int { return s.set.Position(p).Offset }
 // mutated is the source with every mutant in it, each behind a call of package choice.
 func (s *source) mutated() string {
 	clause := s.offset(s.tree.Name.End())
-	const imports = `; import mutantChoice "github.com/stalemate-io/stalemate/cmd/internal/dev/mutants/choice"`
+	const imports = `; import mutantChoice "github.com/stalemate-io/stalemate/` + choiceDirectory + `"`
 	return s.text[:clause] + imports + s.below(s.tree, clause, len(s.text))
 }
 
