@@ -142,12 +142,16 @@ func (a *Account) clear(n *node, t *tenure, op *histories.Operation) Blame {
 func (a *Account) hadGivenUp(t *tenure, op *histories.Operation) Assumptions {
 	proof := a.done(&t.gaveUp, a.sent(op))
 	switch {
-	case proof != fact && a.seemsToLead(t, op):
+	case proof == fact:
+		return fact
+	case a.seemsToLead(t, op):
 		return unproven
-	case !a.accepts(proof) && a.accepts(upToDateFollows) && a.laterTermShown(t.node, op) != nil:
-		return upToDateFollows
+	case t.term == nil && (!a.accepts(proof) || t.resigned() != endOfTime): // its term may have begun at any time before it resigned
+		return provenIf(a.hasHeardOfLeader(t.node, op), upToDateFollows)
+	case a.accepts(proof):
+		return proof
 	}
-	return proof
+	return provenIf(a.laterTermShown(t.node, op) != nil, upToDateFollows)
 }
 
 // seemsToLead reports whether something shows that a node served an operation in a tenure, which may be nil. That need not be enough to

@@ -79,7 +79,11 @@ func (a *Account) noteLaterWrites(n *node) {
 		mayBeNews := op.Outcome == histories.Happened && (next == nil || op.Completed < next.begun) && a.termAt(n.of, a.returned(op)) != newest
 		if mayBeNews && a.laterTermShown(n, op).isAfter(newest) {
 			newest = a.laterTermShown(n, op)
-			n.noteFollowing(a.returned(op), upToDateFollows)
+			if newest == a.termAt(n.of, a.returned(op)) {
+				n.noteFollowing(a.returned(op), upToDateFollows)
+			} else if t.isReplaced() { // an older write says nothing about a term that is missing since
+				t.gaveUp.noteDone(a.returned(op), upToDateFollows)
+			}
 		}
 		a.surveyOldLeader(t, op)
 	}

@@ -63,8 +63,8 @@ func (f *file) eventInRow(from, to stamp) (n int, err error) {
 		return 0, err
 	}
 	for _, col := range f.cols.inTurn[:f.cols.filled] {
-		if _, isRead := namedEvents[first.F][col.name]; isRead && !col.value.IsNil() {
-			first.Extra = append(first.Extra, histories.Field{Name: col.name, Value: col.value})
+		if _, isRead := namedEvents[first.F][fold(col.name)]; isRead && !col.value.IsNil() {
+			first.Extra = append(first.Extra, histories.Field{Name: fold(col.name), Value: col.value})
 		} else if col.idle && !col.value.IsNil() {
 			f.idleField(col.name)
 		}
