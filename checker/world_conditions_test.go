@@ -15,7 +15,11 @@ import (
 // A complete history gives the true answer about stale leaders and overlaps. Any part of it gives that or undecided.
 func TestForgettingNeverGivesAWrongAnswerAboutLeaders(t *testing.T) {
 	answers := map[checker.Answer]int{}
+	seeds := []uint64{643, 9565, 14318, 30590, 30978, 36283, 36894, 41410, 47352} // rare kinds of worlds
 	for seed := range uint64(scale.Count(t, 5000)) {
+		seeds = append(seeds, seed)
+	}
+	for _, seed := range seeds {
 		w := checker.NewForgetfulWorld(t, seed)
 		complete := verdictOfWorld(t, seed, w.Complete)
 		partial := verdictOfWorld(t, seed, w.Partial)

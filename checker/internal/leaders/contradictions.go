@@ -93,8 +93,13 @@ func (a *Account) mayBeOldClaim(t *Term) bool {
 	last := t.node.tenureAt(t.Began.Position - 1)
 	old := t.previousOfKey
 	hasEpochs := t.Epoch != histories.Version{} && old.Epoch != histories.Version{}
+	if !last.isReplaced() || hasEpochs {
+		return false
+	}
+	gaveUp := a.done(&last.gaveUp, a.latest(t.Began))
+	onlyRefused := gaveUp == returnsFollowing && last.killed == nil
 	switch {
-	case !last.isReplaced() || hasEpochs || a.accepts(a.done(&last.gaveUp, a.latest(t.Began))):
+	case a.accepts(gaveUp) && !onlyRefused:
 		return false
 	case old.mayBeOldClaim:
 		return true

@@ -195,15 +195,27 @@ func (w *answerWatch) sawAnswer(op *histories.Operation, s *service) {
 	if proof == unproven {
 		return
 	}
-	if present := w.termAt(t.node.of, w.returned(op)); t.refusal != nil && !present.seemsComplete() && op.Invoked > t.vouchedUntil &&
-		t.next.notBegun(w.returned(op)) != unproven {
-		t.node.gaps.add(gap{op.Invoked, present.nextOfKey.recordedAt()}) // it may have been elected again
+	at := w.returned(op)
+	notYetNext := t.next.notBegun(at)
+	if t.refusal != nil && op.Invoked > t.vouchedUntil && notYetNext != unproven {
+		// Serving again after a refusal is a trace of another election, unless there can have been none.
+		if present := w.termAt(t.node.of, at); !present.seemsComplete() || notYetNext != fact {
+			t.node.gaps.add(gap{op.Invoked, present.nextOfKey.recordedAt()})
+		}
 	}
 	if proof |= w.inSameTenure(t, op); proof&unproven == 0 {
 		t.gaveUp.noteNotYet(bound{w.sent(op), proof, evidence})
 		t.refusal = nil // it was only a timeout
+	}
+	if proof&unproven == 0 || w.isLongBeforeNextTerm(op) {
 		w.shutdown = nil
 	}
+}
+
+// isLongBeforeNextTerm reports whether the node's next term explains an answer only if that term was noticed very late.
+func (w *answerWatch) isLongBeforeNextTerm(op *histories.Operation) bool {
+	next := w.tenure.term.nextOfNode
+	return next != nil && op.Return < next.Began.Earliest-longestNotice
 }
 
 func (w *answerWatch) sawFailure(op *histories.Operation, s *service) {
@@ -229,7 +241,8 @@ func (w *answerWatch) sawFailure(op *histories.Operation, s *service) {
 	resigned := t.term.Resigned
 	fellSilent := resigned != nil && op.Call-longestLull > max(t.lastServed.time, resigned.Earliest)
 	stillClaims, _ := w.notYet(&t.gaveUp, w.returned(op))
-	if w.shutdown == nil && stillClaims == unproven && ((isLeaderOnly && len(w.serving) == 0) || fellSilent) {
+	isIdle := stillClaims == unproven && t.lastServed.before(w.sent(op))
+	if w.shutdown == nil && isIdle && ((isLeaderOnly && len(w.serving) == 0) || fellSilent) {
 		w.shutdown = op
 	}
 }

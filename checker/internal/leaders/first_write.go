@@ -51,16 +51,31 @@ func (a *Account) firstWrites(t *Term) (found []provenWrite) {
 		until = found[0].Completed
 	}
 	for _, write := range sentBetween(l.unacknowledged, t.Began.Position, until) {
-		isAtSuccessor := a.nodeOf(write) == t.ReplacedBy.Node && !a.sent(write).before(t.ReplacedBy.likelyEarliest)
-		if !isAtSuccessor && !a.termOfWrite(l, write).isAfter(t) {
+		proof := a.wasSentToLaterLeader(t, write)
+		if !a.accepts(proof) {
 			continue
 		}
 		if read := a.values.ShownBy(write); read != nil && read.Completed < until && a.WasReplaced(t, read) {
 			until = read.Completed
-			found = slices.Insert(found, 0, provenWrite{read, a.done(&t.replaced, a.returned(read))})
+			found = slices.Insert(found, 0, provenWrite{read, proof | a.done(&t.replaced, a.returned(read))})
 		}
 	}
 	return found
+}
+
+// wasSentToLaterLeader proves that a write of unknown outcome went to a leader after a term, or to a follower of such a leader.
+func (a *Account) wasSentToLaterLeader(t *Term, write *histories.Operation) Assumptions {
+	n := t.node.of.nodes[a.nodeOf(write)]
+	own := n.tenureAt(write.Invoked)
+	switch {
+	case n == t.ReplacedBy.node && !a.sent(write).before(t.ReplacedBy.likelyEarliest):
+		return fact
+	case n == t.node || !a.termOfWrite(n.of, write).isAfter(t):
+		return unproven
+	case own == nil || own.term.isAfter(t):
+		return fact
+	}
+	return a.done(&own.gaveUp, a.sent(write))
 }
 
 // firstWrite returns the first of the firstWrites, or nil.

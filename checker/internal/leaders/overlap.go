@@ -100,9 +100,9 @@ func (m *measurement) blameAnswer(n *node, t *tenure, op *histories.Operation) B
 		return m.reconsiderOpen(n, t, op, b)
 	case b.Deposed != nil && m.interruption(n, op) != nil:
 		return m.reconsiderOpen(n, t, op, openFor(MissingRole, b.Deposed))
-	case b.IsCleared() && b.Assumes&allTakeovers != 0 && n.name != "" && op.Return-op.Call > recorded.Reaction:
+	case b.IsCleared() && b.Assumes&allTakeovers != 0 && op.Return-op.Call > recorded.Reaction:
 		if missed := m.outdatedBy(n, op); missed != nil { // which may be the only trace of a takeover
-			return m.blameOutdated(n, op, missed)
+			return m.blameUnder(n.of.key, op, missed)
 		}
 	}
 	return b

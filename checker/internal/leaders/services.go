@@ -95,7 +95,8 @@ func (a *Account) onlyLeaderServes(t *tenure, op *histories.Operation) (Assumpti
 	case s.followerServed:
 		return unproven, ""
 	}
-	isCutOff := t.term.wasCutOffAt(op)
+	// If the end of a partition is not recorded, a write is more likely a sign that it is over.
+	isCutOff := t.term.wasCutOffAt(op) && (s != &a.writes || t.term.Fault.Stop != histories.Open)
 	failed, hasFailed := t.firstFailure[s]
 	switch {
 	case isCutOff && hasFailed && failed < op.Invoked: // it may have given up by itself, and come back as a follower
