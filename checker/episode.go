@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/incident"
+	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/histories"
 )
@@ -129,7 +130,7 @@ func episodeOf(p *incident.Period, story incident.Story) Episode {
 		Node: p.Node, Path: p.Path, Kind: EpisodeKind(p.Kind), DeposedLeader: p.Kind == incident.DeposedLeader, Key: p.Key,
 		StaleReads: p.StaleReads, ContradictoryReads: p.ContradictoryReads, VersionsBehind: p.VersionsBehind,
 		FromMS: p.FromMS, ToMS: p.ToMS, StalenessMS: p.StalenessMS, AnsweredAfterMS: p.AnsweredAfterMS, LowerBounds: p.LowerBounds,
-		FirstEvent: p.FirstEvent, LastEvent: p.LastEvent, Text: story.Text, Evidence: Evidence(p.Evidence), Open: p.Open, Assumes: p.Assumes,
+		FirstEvent: p.FirstEvent, LastEvent: p.LastEvent, Text: story.Text, Evidence: Evidence(p.Evidence), Open: (*OpenRead)(p.Open), Assumes: p.Assumes,
 	}
 	if story.Successor != nil {
 		e.Successor = new(newTerm(story.Successor))
@@ -151,7 +152,7 @@ func (e *Episode) withoutStory() *incident.Episode {
 	return &incident.Episode{
 		Node: e.Node, Path: e.Path, Kind: incident.Kind(e.Kind), Key: e.Key, StaleReads: e.StaleReads, ContradictoryReads: e.ContradictoryReads,
 		FromMS: e.FromMS, ToMS: e.ToMS, StalenessMS: e.StalenessMS, LowerBounds: e.LowerBounds, FirstEvent: e.FirstEvent, LastEvent: e.LastEvent,
-		Open: e.Open,
+		Open: (*leaders.OpenRead)(e.Open),
 	}
 }
 

@@ -8,8 +8,58 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// Failover is one change of leader as one read path shows it, or as writes do. docs/verdict.md lists its fields.
-type Failover = leaders.Failover
+// Failover is one change of leader as one read path shows it, or as writes do. Its times are milliseconds since the
+// start of the run.
+type Failover struct {
+	Old string `json:"old"`
+	New string `json:"new"`
+	// Key is the key or log whose leader changed. It is empty for the leader of the cluster.
+	Key string `json:"key,omitempty"`
+	// Path is empty if reads have no paths, or if none was sent to Old.
+	Path string `json:"path,omitempty"`
+	// FirstWriteMS is when the first write under New or a later leader was acknowledged. It is absent if there was
+	// none.
+	FirstWriteMS *float64 `json:"first_write_ms,omitempty"`
+	// LastAnswerMS is when Old last answered as leader, or before that write.
+	LastAnswerMS *float64 `json:"last_answer_ms,omitempty"`
+	// OverlapMS is the time from the first write to the last answer. If it is negative, Old stopped in
+	// time, with that margin. It is absent if Old was not seen to stop: clients may have left it, or it
+	// may have gone on as a follower. There is no margin either if a read is Open.
+	OverlapMS *float64 `json:"overlap_ms,omitempty"`
+	// UntilHealed is set if Old still answered when its fault was healed. A longer fault may give a longer overlap.
+	UntilHealed bool `json:"until_healed,omitempty"`
+	// Reads and Answered are as in LeaderChange, for this path.
+	Reads    int `json:"reads"`
+	Answered int `json:"answered"`
+	// StaleReads are those of the episodes in which Old is the deposed leader. They may include reads
+	// that were sent before the first write, and missed an earlier one.
+	StaleReads int `json:"stale_reads"`
+	// Open is set if the overlap may have been longer than OverlapMS.
+	Open *OpenRead `json:"open,omitempty"`
+	// OfWrites is set if the answers are those to writes. There is such an entry only if Old may have acknowledged a
+	// write as leader after the first write. Writes counts those that it surely did.
+	OfWrites bool `json:"of_writes,omitempty"`
+	Writes   int  `json:"writes,omitempty"`
+	// FirstWriteUnder is the leader under which the first write was acknowledged, unless that is New.
+	FirstWriteUnder string `json:"first_write_under,omitempty"`
+}
+
+func failoverOf(f leaders.Failover) Failover {
+	return Failover{
+		Old: f.Old, New: f.New, Key: f.Key, Path: f.Path, FirstWriteUnder: f.FirstWriteUnder,
+		FirstWriteMS: f.FirstWriteMS, LastAnswerMS: f.LastAnswerMS, OverlapMS: f.OverlapMS,
+		UntilHealed: f.UntilHealed, OfWrites: f.OfWrites, Open: (*OpenRead)(f.Open),
+		Reads: f.Reads, Answered: f.Answered, StaleReads: f.StaleReads, Writes: f.Writes,
+	}
+}
+
+// forConditions returns the part of a failover that the conditions read.
+func (f *Failover) forConditions() leaders.Failover {
+	return leaders.Failover{
+		Old: f.Old, New: f.New, Path: f.Path, FirstWriteUnder: f.FirstWriteUnder, LastAnswerMS: f.LastAnswerMS,
+		OverlapMS: f.OverlapMS, UntilHealed: f.UntilHealed, OfWrites: f.OfWrites, Open: (*leaders.OpenRead)(f.Open),
+	}
+}
 
 // setFailovers adds the failovers of a history with times, in order. v has its episodes.
 func (v *Verdict) setFailovers(h *histories.History, account *leaders.Account) {
@@ -30,8 +80,11 @@ func (v *Verdict) setFailovers(h *histories.History, account *leaders.Account) {
 	overlaps := account.MeasureOverlaps(reads)
 	unmeasured, cleared := account.Unmeasured(reads)
 	v.MissingLeader = account.MissingLeader()
-	v.LateAnswer = overlaps.LateAnswer
-	v.Failovers = overlaps.Failovers
+	v.LateAnswer = (*OpenRead)(overlaps.LateAnswer)
+	v.Failovers = nil
+	for _, f := range overlaps.Failovers {
+		v.Failovers = append(v.Failovers, failoverOf(f))
+	}
 	v.LeaderBasis = &LeaderBasis{
 		Cleared: v.leaderBasis().Cleared | cleared, Reached: overlaps.Reached, Excluded: overlaps.Excluded,
 		Unmeasured: unmeasured, UnknownNodes: account.HasUnknownNodes(),
@@ -41,7 +94,14 @@ func (v *Verdict) setFailovers(h *histories.History, account *leaders.Account) {
 func (v *Verdict) hasAllStaleReads() bool { return v.Measured || v.Levels[Linearizable] == Holds }
 
 // WorstFailover returns the failover with the longest overlap, or nil if none was measured.
-func (v *Verdict) WorstFailover() *Failover { return leaders.Worst(v.Failovers) }
+func (v *Verdict) WorstFailover() (worst *Failover) {
+	for i := range v.Failovers {
+		if f := &v.Failovers[i]; f.OverlapMS != nil && (worst == nil || *f.OverlapMS > *worst.OverlapMS) {
+			worst = f
+		}
+	}
+	return worst
+}
 
 // NamesLeaders reports whether the history says who led the cluster, or any key.
 func (v *Verdict) NamesLeaders() bool {

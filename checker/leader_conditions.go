@@ -44,9 +44,16 @@ func (v *Verdict) JudgeLeaders(about About, limit time.Duration) (_ Answer, why 
 
 func (v *Verdict) leaderFindings() *leaders.Findings {
 	f := &leaders.Findings{
-		Basis: v.leaderBasis(), Failovers: v.Failovers, LateAnswer: v.LateAnswer, NamesLeaders: v.NamesLeaders(),
+		Basis: v.leaderBasis(), LateAnswer: (*leaders.OpenRead)(v.LateAnswer), NamesLeaders: v.NamesLeaders(),
 		HasTimes:     v.LongestOutage != nil && !slices.ContainsFunc(v.Leaders, func(t Term) bool { return t.FromMS == nil }),
-		NothingStale: v.Levels[Linearizable] == Holds, MissingLeader: v.MissingLeader, Untested: v.WhyUntested(), IsDamaged: v.Warns(CodeInternalError),
+		NothingStale: v.Levels[Linearizable] == Holds, MissingLeader: v.MissingLeader,
+		Untested: v.WhyUntested(), IsDamaged: v.Warns(CodeInternalError),
+	}
+	for i := range v.Failovers {
+		f.Failovers = append(f.Failovers, v.Failovers[i].forConditions())
+	}
+	if worst := v.WorstFailover(); worst != nil {
+		f.Worst = new(worst.forConditions())
 	}
 	// The system's own log may show more, since it proves writes of unknown outcome.
 	logged := v.CompletedByLog()
@@ -55,7 +62,7 @@ func (v *Verdict) leaderFindings() *leaders.Findings {
 		if e.DeposedLeader {
 			f.Deposed = append(f.Deposed, leaders.Violated(e.Summary()+prefixed(" on path ", e.Path), e.Assumes))
 		} else if e.Open != nil {
-			f.Open = append(f.Open, e.Open)
+			f.Open = append(f.Open, (*leaders.OpenRead)(e.Open))
 		}
 	}
 	for _, p := range v.Paths {
@@ -85,7 +92,8 @@ func (v *Verdict) noteCleared(assumes Assumptions) {
 // Explain lists some assumptions, with remedies that suit the recorder of the history.
 func (v *Verdict) Explain(set Assumptions) []Assumption { return set.Explain(v.leaderBasis().Recorder) }
 
-// SetRecorder says that a run recorded the history. It replaces all advice on what to record by what the user of such a run can do.
+// SetRecorder says that a run recorded the history. It replaces all advice on what to record by what the user of
+// such a run can do.
 func (v *Verdict) SetRecorder(recorder Recorder) {
 	v.LeaderBasis = new(v.leaderBasis())
 	v.LeaderBasis.Recorder = recorder

@@ -1,7 +1,7 @@
 package checker
 
-// pathsBehindTheirNodes says for each path whether a node has returned an older value on it than on another path, with no
-// disruption in between. Such a path is a cache, so what it lacks need not be lost:
+// pathsBehindTheirNodes says for each path whether a node has returned an older value on it than on another path,
+// with no disruption in between. Such a path is a cache, so what it lacks need not be lost:
 //
 //	read x 2 at b, from its database
 //	read x 1 at b, from its cache

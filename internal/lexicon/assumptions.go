@@ -1,7 +1,7 @@
 package lexicon
 
-// The names of the assumptions about leaders. Verdicts list those that an answer rests on, and the event "guarantees" lists
-// those that are true of a system. Package checker/internal/leaders defines them.
+// The names of the assumptions about leaders. Verdicts list those that an answer rests on, and the event
+// "guarantees" lists those that are true of a system. Package checker/internal/leaders defines them.
 const (
 	AllTakeovers      = "all-takeovers"
 	TimelyResignation = "timely-resignation"
@@ -18,12 +18,12 @@ func Assumptions() []string {
 	return []string{AllTakeovers, TimelyResignation, ReturnsFollowing, UpToDateFollows, LeaderOnly, HeldRequest, Isolation, RightfulWrites}
 }
 
-// OfConsensus lists the assumptions that are true of a log with consensus, such as Raft. A node starts as a follower, takes
-// entries only from a leader whom it accepts, and needs a majority both to commit and to be elected.
+// OfConsensus lists the assumptions that are true of a log with consensus, such as Raft. A node starts as a
+// follower, takes entries only from a leader whom it accepts, and needs a majority both to commit and to be elected.
 func OfConsensus() []string {
 	return []string{ReturnsFollowing, UpToDateFollows, Isolation, RightfulWrites}
 }
 
-// OfReplication lists those that are true of a primary with replicas. A primary copies nothing from other nodes. But it may
-// restart as a primary, and accept writes on its own.
+// OfReplication lists those that are true of a primary with replicas. A primary copies nothing from other nodes. But
+// it may restart as a primary, and accept writes on its own.
 func OfReplication() []string { return []string{UpToDateFollows, Isolation} }

@@ -10,8 +10,8 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// Account is all that a history shows about who acted as leader. Episodes, failovers and the counts of what was tested all
-// ask the account, so they cannot disagree. It does not change once it is made.
+// Account is all that a history shows about who acted as leader. Episodes, failovers and the counts of what was
+// tested all ask the account, so they cannot disagree. It does not change once it is made.
 type Account struct {
 	Scopes *Scopes
 
@@ -39,7 +39,8 @@ type leadership struct {
 	key   histories.Value
 	terms []*Term
 	nodes map[string]*node
-	// acks are its acknowledged writes, in order of completion. unacknowledged are those of unknown outcome, in order of invocation.
+	// acks are its acknowledged writes, in order of completion. unacknowledged are those of unknown outcome, in
+	// order of invocation.
 	acks, unacknowledged []*histories.Operation
 	// gaps are those in which any node may have led.
 	gaps gaps
@@ -78,7 +79,8 @@ func NewAccount(h *histories.History, roles *recorded.Roles, values *written.Ind
 	a.knowsMembers = len(h.Groups()) > 0 || ofLeaders
 	a.hasResignations = slices.ContainsFunc(terms, func(t histories.Term) bool { return t.Resigned != nil })
 
-	// Each pass needs those that its comment names. Until the last one, the bounds of a change may contradict each other.
+	// The comment on each pass says what it needs. Until the last one, the bounds of a change may contradict each
+	// other.
 	a.fileTerms(terms, reports)
 	a.fileOperations()              // terms
 	a.readDeclarations()            // nothing
@@ -164,7 +166,8 @@ func (l *leadership) acksBetween(from, to int32) []*histories.Operation {
 	return acks[:sort.Search(len(acks), func(i int) bool { return acks[i].Completed >= to })]
 }
 
-// sentBetween returns those of some operations, which are in order of invocation, that were sent from one position on and before another.
+// sentBetween returns those of some operations, which are in order of invocation, that were sent from one position
+// on and before another.
 func sentBetween(ops []*histories.Operation, from, to int32) []*histories.Operation {
 	ops = ops[sort.Search(len(ops), func(i int) bool { return ops[i].Invoked >= from }):]
 	return ops[:sort.Search(len(ops), func(i int) bool { return ops[i].Invoked >= to })]

@@ -11,7 +11,7 @@ import (
 // Missing is what a history lacks to decide whether an operation was a deposed leader's.
 type Missing = string
 
-// OpenRead explains the exported values. The others only select a remedy.
+// checker.OpenRead explains the exported values. The others only select a remedy.
 const (
 	MissingRole      Missing = "role"
 	MissingTakeover  Missing = "takeover"
@@ -77,23 +77,17 @@ func Remedy(missing Missing, recorder Recorder) string {
 	return "run again with a fault that cuts the leader off, so that it can be asked for its role while it is replaced"
 }
 
-// OpenRead is an operation that may have been a deposed leader's. The history neither shows that nor rules it out.
+// OpenRead converts to checker.OpenRead, which explains its fields.
 type OpenRead struct {
-	Node string `json:"node,omitempty"`
-	Path string `json:"path,omitempty"`
-	// Event is the position at which it returned, and AtMS the time.
-	Event int      `json:"event"`
-	AtMS  *float64 `json:"at_ms,omitempty"`
-	// OverlapMS is the longest overlap that it would make. Both are absent without times.
+	Node      string   `json:"node,omitempty"`
+	Path      string   `json:"path,omitempty"`
+	Event     int      `json:"event"`
+	AtMS      *float64 `json:"at_ms,omitempty"`
 	OverlapMS *float64 `json:"overlap_ms,omitempty"`
-	// Missing is what the history lacks: the node's "role", the time of the "takeover", an "epoch", a whole term of a
-	// "leader", a "write" under a later leader, or the read's "shard", "node" or "staleness".
-	Missing string `json:"missing"`
-	// Why says the same in a clause, and Remedy says what to do.
-	Why    string `json:"why"`
-	Remedy string `json:"remedy"`
-	// IsWrite is set if it is no read. A write counts only for overlaps.
-	IsWrite bool `json:"is_write,omitempty"`
+	Missing   string   `json:"missing"`
+	Why       string   `json:"why"`
+	Remedy    string   `json:"remedy"`
+	IsWrite   bool     `json:"is_write,omitempty"`
 }
 
 // Doubt is why an operation is open.

@@ -10,8 +10,8 @@ import (
 
 // Assumptions is a set of assumptions about leaders. In JSON it is a list of their names.
 //
-// Within this package it is also the proof of a statement: the assumptions under which the statement is true. So p|q proves
-// that two statements are both true, and Account.either chooses between two proofs of one statement.
+// Within this package it is also the proof of a statement: the assumptions under which the statement is true. So p|q
+// proves that two statements are both true, and Account.either chooses between two proofs of one statement.
 type Assumptions uint16
 
 const (
@@ -35,7 +35,8 @@ type Assumption struct {
 	Name string `json:"name"`
 	// Text states the assumption in a clause.
 	Text string `json:"text"`
-	// Event is the event that would replace it, and Remedy says how to get that. Remedy is empty if the user can do nothing.
+	// Event is the event that would replace it, and Remedy says how to get that. Remedy is empty if the user can do
+	// nothing.
 	Event  string `json:"event"`
 	Remedy string `json:"remedy,omitempty"`
 }

@@ -3,11 +3,11 @@ package leaders
 import (
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// Blame says whether an operation is a deposed leader's: yes if Deposed is set, open if there is a Doubt, and otherwise no.
+// Blame says whether an operation is a deposed leader's: yes if Deposed is set, open if there is a Doubt, and
+// otherwise no.
 type Blame struct {
 	// Deposed is the term that the node still acted on, and Evidence what shows that.
 	Deposed  *Term
@@ -20,7 +20,8 @@ type Blame struct {
 // IsCleared reports whether the answer is no.
 func (b Blame) IsCleared() bool { return b.Deposed == nil && b.Doubt.Missing == "" }
 
-// AssumesIfExplained returns what clears a read whose staleness has another explanation than a takeover, such as lost writes.
+// AssumesIfExplained returns what clears a read whose staleness has another explanation than a takeover, such as
+// lost writes.
 func (b Blame) AssumesIfExplained() Assumptions {
 	if b.Doubt.Missing == MissingTakeover {
 		return allTakeovers
@@ -44,7 +45,8 @@ func (a *Account) blameNode(n *node, op *histories.Operation) Blame {
 	return a.clear(n, t, op)
 }
 
-// blameAnyNode is for an operation that names no node. It is cleared only if it would be at every node, also an unknown one.
+// blameAnyNode is for an operation that names no node. It is cleared only if it would be at every node, also an
+// unknown one.
 func (a *Account) blameAnyNode(l *leadership, blame func(*node) Blame) Blame {
 	all := blame(&node{name: "another", of: l})
 	isCleared := all.IsCleared()
@@ -84,7 +86,8 @@ func (a *Account) mayBeElected(t *tenure) bool {
 	return becomesTerm || (!isClaimed && t.node.noMissingTerm(t.resumedAfter.position, t.resumedBy) != fact)
 }
 
-// servedInRole proves that a node served an operation within a tenure: the tenure outlasted the operation, or only leaders serve it.
+// servedInRole proves that a node served an operation within a tenure: the tenure outlasted the operation, or only
+// leaders serve it.
 func (a *Account) servedInRole(t *tenure, op *histories.Operation) (Assumptions, Evidence) {
 	proof, evidence := a.notYet(&t.gaveUp, a.returned(op))
 	if proof == fact || t.resigned().before(a.sent(op)) {
@@ -107,12 +110,14 @@ func (a *Account) inSameTenure(t *tenure, op *histories.Operation) Assumptions {
 	}
 	noneMissing := t.node.noMissingTerm(max(t.vouchedUntil, t.term.ReplacedBy.Began.Position), at)
 	f := t.term.Fault
-	wasAway := t.term.wasTakenOut() && !f.Kills() && op.Invoked < f.Stop && max(f.Stop, op.Completed) <= t.term.nextOfNode.recordedAt()
+	wasAway := t.term.wasTakenOut() && !f.Kills() && op.Invoked < f.Stop &&
+		max(f.Stop, op.Completed) <= t.term.nextOfNode.recordedAt()
 	return a.either(proof|noneMissing, provenIf(wasAway && noneMissing != unproven, isolation))
 }
 
-// clear tries to show that an operation is no deposed leader's. t is the node's tenure when it was sent, or nil. The node may have served
-// it in that tenure, in a later one, or in a term that is missing. Each of these must be ruled out, or be rightful.
+// clear tries to show that an operation is no deposed leader's. t is the node's tenure when it was sent, or nil. The
+// node may have served it in that tenure, in a later one, or in a term that is missing. Each of these must be ruled
+// out, or be rightful.
 func (a *Account) clear(n *node, t *tenure, op *histories.Operation) Blame {
 	proof := fact
 	if t != nil {
@@ -154,8 +159,8 @@ func (a *Account) hadGivenUp(t *tenure, op *histories.Operation) Assumptions {
 	return provenIf(a.laterTermShown(t.node, op) != nil, upToDateFollows)
 }
 
-// seemsToLead reports whether something shows that a node served an operation in a tenure, which may be nil. That need not be enough to
-// accuse the node. But no assumption may then take it for a follower.
+// seemsToLead reports whether something shows that a node served an operation in a tenure, which may be nil. That
+// need not be enough to accuse the node. But no assumption may then take it for a follower.
 func (a *Account) seemsToLead(t *tenure, op *histories.Operation) bool {
 	if t == nil || t.resigned().before(a.sent(op)) {
 		return false
@@ -172,7 +177,8 @@ func (a *Account) wasRightful(t *tenure, op *histories.Operation) Assumptions {
 	return proof
 }
 
-// noRoleFromMissingTerm proves that a node had no unrecorded takeover since its tenure began, or since it last followed.
+// noRoleFromMissingTerm proves that a node had no unrecorded takeover since its tenure began, or since it last
+// followed.
 func (a *Account) noRoleFromMissingTerm(n *node, t *tenure, op *histories.Operation) Assumptions {
 	since := int32(-1)
 	if t != nil {
@@ -210,101 +216,6 @@ func (a *Account) doubtAbout(t *tenure, op *histories.Operation) Blame {
 		return openFor(MissingLeader, term)
 	}
 	return openFor(MissingRole, t.term)
-}
-
-// Blame returns whether a wrong read is a deposed leader's. missed is the operation that outdated its answer.
-func (a *Account) Blame(read, missed *histories.Operation) (worst Blame) {
-	if len(a.terms) == 0 {
-		return Blame{}
-	}
-	var room [4]histories.Value
-	keys := a.Scopes.appendLedKeys(room[:0], read)
-	for _, key := range keys {
-		b := a.blameUnder(key, read, missed)
-		if len(keys) > 1 && !b.IsCleared() {
-			b = a.narrowToKey(b, key, read, missed)
-		}
-		if b.Deposed != nil {
-			return b
-		}
-		if worst.IsCleared() {
-			b.Assumes |= worst.Assumes
-			worst = b
-		}
-	}
-	return worst
-}
-
-// narrowToKey corrects the blame for a transaction with several leaders, which may have been stale only under another.
-func (a *Account) narrowToKey(b Blame, key histories.Value, txn, missed *histories.Operation) Blame {
-	for read := range written.Accesses(a.h, txn) {
-		if newer := a.values.Missed(txn, read); newer != nil && newer.Precedes(txn) && a.Scopes.LedKeyFor(read.Key) == key {
-			return b
-		}
-	}
-	if !slices.Contains(a.Scopes.appendLedKeys(nil, missed), key) {
-		return Blame{}
-	}
-	if b.Deposed != nil {
-		return openFor(MissingShard, b.Deposed)
-	}
-	return b
-}
-
-// blameUnder is Blame for one leadership: a key, a shard, or with Nil the cluster.
-func (a *Account) blameUnder(key histories.Value, read, missed *histories.Operation) Blame {
-	l := a.leaderships[key]
-	switch {
-	case key.IsNil() && a.Scopes.ledAreShards:
-		return openFor(MissingShard, nil)
-	case l == nil && a.Scopes.ofLeaders:
-		return Blame{}
-	case l == nil:
-		return openFor(MissingLeader, nil)
-	case read.Node == 0:
-		return a.blameAnyNode(l, func(n *node) Blame { return a.blameOutdated(n, read, missed) })
-	}
-	return a.blameOutdated(l.nodes[a.nodeOf(read)], read, missed)
-}
-
-// blameOutdated is blameNode for a read that missed an operation. That is evidence in itself.
-func (a *Account) blameOutdated(n *node, read, missed *histories.Operation) Blame {
-	b := a.blameNode(n, read)
-	t := n.tenureAt(read.Invoked)
-	switch {
-	case t == nil || t.term == nil || a.accepts(a.done(&t.gaveUp, a.sent(read))):
-	case b.IsCleared() && a.isTraceOfTakeover(t, read, missed):
-		return openFor(MissingTakeover, nil)
-	case b.Doubt == Doubt{MissingRole, t.term}:
-		role, evidence := a.heldInRole(t, read)
-		if proof := role | a.wasReplaced(t, read); a.accepts(proof) {
-			return Blame{Deposed: t.term, Evidence: evidence, Assumes: a.toName(proof)}
-		}
-	}
-	return b
-}
-
-// isTraceOfTakeover reports whether a leader that is only assumed to be rightful lacked what another node learned during its term.
-func (a *Account) isTraceOfTakeover(t *tenure, read, missed *histories.Operation) bool {
-	term := t.term
-	if a.wasRightful(t, read) != allTakeovers || a.nodeOf(missed) == term.Node || missed.Completed < term.Began.Position {
-		return false
-	}
-	other := a.LastTerm(a.nodeOf(missed), term.Key, missed.Invoked)
-	return (other == nil || !a.WasServedIn(other, missed)) && (!term.seemsComplete() || a.mayHaveBegun(term.ReplacedBy, read))
-}
-
-// heldInRole proves that a node served a request in the role which it had when the request arrived, or when it was paused.
-func (a *Account) heldInRole(t *tenure, read *histories.Operation) (Assumptions, Evidence) {
-	if t.resigned().before(a.returned(read)) || a.laterTermShown(t.node, read) != nil {
-		return unproven, ""
-	}
-	same := a.inSameTenure(t, read)
-	arrived := a.instant(read.Call+int64(a.h.ClockError), read.Invoked)
-	if proof, evidence := a.notYet(&t.gaveUp, arrived); a.accepts(proof) {
-		return proof | same | heldRequest, evidence
-	}
-	return provenIf(a.sleptThrough(t.term, read), same|heldRequest), Paused
 }
 
 // WasServedIn reports whether the node of a replaced term served an operation while it still had the role.

@@ -48,7 +48,8 @@ func (a *Account) returned(op *histories.Operation) instant {
 	return a.instant(op.Return, op.Completed)
 }
 
-// earliest returns the lower bound of a moment. Unless all operations have times, the field earliest cannot be related to them.
+// earliest returns the lower bound of a moment. Unless all operations have times, the field earliest cannot be
+// related to them.
 func (a *Account) earliest(m histories.Moment) instant {
 	if !a.timed && m.Earliest < m.Latest {
 		return startOfTime
@@ -72,9 +73,9 @@ const (
 	Paused     Evidence = "paused"
 )
 
-// A change happens at most once, at a moment that is not known exactly: a node gives up its role, or a leader is replaced.
-// So all evidence comes down to bounds on that moment. A change keeps the tightest bounds for each set of assumptions, since it
-// is not known in advance which assumptions the history will contradict:
+// A change happens at most once, at a moment that is not known exactly: a node gives up its role, or a leader is
+// replaced. So all evidence comes down to bounds on that moment. A change keeps the tightest bounds for each set of
+// assumptions, since it is not known in advance which assumptions the history will contradict:
 //
 //	a claims      not yet, as a fact
 //	a is killed   done, if a node comes back as a follower

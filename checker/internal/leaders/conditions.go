@@ -10,15 +10,17 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 )
 
-// A condition is violated only by an operation that is known to be a deposed leader's, and holds only if no open one could
-// violate it. The conditions read a verdict and not the account, since a stored verdict may have lost its history.
+// A condition is violated only by an operation that is known to be a deposed leader's, and holds only if no open one
+// could violate it. The conditions read a verdict and not the account, since a stored verdict may have lost its
+// history.
 
 // Basis is what a verdict keeps for the conditions, besides its episodes and failovers.
 type Basis struct {
 	Recorder Recorder `json:"recorder,omitempty"`
 	// Cleared is what it takes to say that the remaining stale reads were no deposed leader's.
 	Cleared Assumptions `json:"cleared,omitempty"`
-	// Reached has the longest overlap that each set of assumptions proves, and Excluded the longest that each rules out.
+	// Reached has the longest overlap that each set of assumptions proves, and Excluded the longest that each rules
+	// out.
 	Reached  []OverlapBound `json:"reached,omitempty"`
 	Excluded []OverlapBound `json:"excluded,omitempty"`
 	// Unmeasured is a read that may be both stale and a deposed leader's, although no episode has it.
@@ -34,12 +36,14 @@ type Findings struct {
 	Deposed []Answer
 	Open    []*OpenRead
 
+	// Worst is the failover with the longest overlap, or nil if none was measured.
+	Worst      *Failover
 	Failovers  []Failover
 	LateAnswer *OpenRead
 
 	NamesLeaders, HasTimes, NothingStale bool
-	// MissingLeader and Untested are as in the verdict. Incomplete says why its episodes may lack some stale reads, and IsDamaged
-	// is set if its failovers may be incomplete too.
+	// MissingLeader and Untested are as in the verdict. Incomplete says why its episodes may lack some stale reads,
+	// and IsDamaged is set if its failovers may be incomplete too.
 	MissingLeader, Untested, Incomplete string
 	IsDamaged                           bool
 }
@@ -129,7 +133,8 @@ func openAnswer(open *OpenRead, effect string) Answer {
 		when = fmt.Sprintf("%.3f s (%s)", *open.AtMS/1000, when)
 	}
 	where := words.Prefixed(" at ", open.Node) + words.Prefixed(" on path ", open.Path)
-	return undecided(fmt.Sprintf("the %s%s that returned at %s may have been a deposed leader's%s", what, where, when, effect), open.Remedy)
+	why := fmt.Sprintf("the %s%s that returned at %s may have been a deposed leader's%s", what, where, when, effect)
+	return undecided(why, open.Remedy)
 }
 
 // Tested checks that the history could have shown a stale-leader read.
@@ -151,20 +156,11 @@ func (f *Findings) Tested() Answer {
 	return Violated(f.Untested, fact)
 }
 
-// Worst returns the failover with the longest overlap, or nil if none was measured.
-func Worst(failovers []Failover) (worst *Failover) {
-	for i := range failovers {
-		if f := &failovers[i]; f.OverlapMS != nil && (worst == nil || *f.OverlapMS > *worst.OverlapMS) {
-			worst = f
-		}
-	}
-	return worst
-}
-
-// OverlapWithin checks that every old leader stopped acting as leader within a time after the first write under a later one.
+// OverlapWithin checks that every old leader stopped acting as leader within a time after the first write under a
+// later one.
 func (f *Findings) OverlapWithin(limit time.Duration) Answer {
 	limitMS := words.MS(int64(limit))
-	worst := Worst(f.Failovers)
+	worst := f.Worst
 	open := f.openBeyond(limitMS)
 	switch {
 	case !f.HasTimes:
@@ -208,7 +204,8 @@ func overlapText(f *Failover) string {
 	if f.OfWrites {
 		did = "still acknowledged a write as leader"
 	}
-	return fmt.Sprintf("%s %s %.0f ms after the first write under %s", f.Old, did, math.Ceil(*f.OverlapMS), cmp.Or(f.FirstWriteUnder, f.New))
+	under := cmp.Or(f.FirstWriteUnder, f.New)
+	return fmt.Sprintf("%s %s %.0f ms after the first write under %s", f.Old, did, math.Ceil(*f.OverlapMS), under)
 }
 
 // AllOpen returns the open operations of all failovers and episodes, and the others.

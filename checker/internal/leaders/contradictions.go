@@ -12,8 +12,8 @@ import (
 //	a is killed, restarts, and claims the lead
 //	b is killed, restarts, and serves a stale read    open: here leaders do not come back as followers
 
-// promptNotice is how late even a prompt recorder may notice a resignation. An up-to-date answer just before the event is no sign
-// of a node that shares its storage.
+// promptNotice is how late even a prompt recorder may notice a resignation. An up-to-date answer just before the
+// event is no sign of a node that shares its storage.
 const promptNotice = int64(250 * time.Millisecond)
 
 func (a *Account) dropContradicted() {
@@ -44,9 +44,9 @@ func (a *Account) contradictIf(isContradicted bool, assumed Assumptions) {
 	}
 }
 
-// weighUndatedResignations decides what the event "resigns" without earliest is worth. It says that the node had the role until
-// then, but many recorders poll. If some node seems to have followed earlier, all such events count as late by longestNotice. If even that
-// does not explain it, they say nothing about the time before them.
+// weighUndatedResignations decides what the event "resigns" without earliest is worth. It says that the node had the
+// role until then, but many recorders poll. If some node seems to have followed earlier, all such events count as
+// late by longestNotice. If even that does not explain it, they say nothing about the time before them.
 func (a *Account) weighUndatedResignations(tenures []*tenure) {
 	tenures = slices.DeleteFunc(slices.Clone(tenures), func(t *tenure) bool { return t.undatedResignation == nil })
 	upToDate := func(t *tenure) instant {
@@ -87,8 +87,9 @@ func (a *Account) acceptedWriteWhileDeposed(t *tenure) bool {
 	})
 }
 
-// mayBeOldClaim reports whether the event that begins a term may be the claim of a deposed leader. It has no epoch, and nothing
-// shows that its node had given up its last term, or that the leader in between had lost its own. It needs the answer for that leader.
+// mayBeOldClaim reports whether the event that begins a term may be the claim of a deposed leader. It has no epoch,
+// and nothing shows that its node had given up its last term, or that the leader in between had lost its own. It
+// needs the answer for that leader.
 func (a *Account) mayBeOldClaim(t *Term) bool {
 	last := t.node.tenureAt(t.Began.Position - 1)
 	old := t.previousOfKey

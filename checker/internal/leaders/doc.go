@@ -2,19 +2,20 @@
 //
 // # The question
 //
-// A leadership is the lead of the cluster, of a key or of a shard. A takeover begins a term, and replaces the leader of the
-// term before. A node has the role while it takes itself for the leader. It gets the role at its takeover, and may give the
-// role up at any time. A node that has been replaced and still has the role is deposed.
+// A leadership is the lead of the cluster, of a key or of a shard. A takeover begins a term, and replaces the leader
+// of the term before. A node has the role while it takes itself for the leader. It gets the role at its takeover,
+// and may give the role up at any time. A node that has been replaced and still has the role is deposed.
 //
-// A node serves an operation at some moment between request and answer. The operation is a deposed leader's if the node had
-// the role then, and had been replaced when the answer arrived. If a pause held the answer, the start of the pause counts instead.
+// A node serves an operation at some moment between request and answer. The operation is a deposed leader's if the
+// node had the role then, and had been replaced when the answer arrived. If a pause held the answer, the start of
+// the pause counts instead.
 //
 //   - A stale-leader read is a stale read that is a deposed leader's.
 //   - The overlap of a term runs from the first write under any later leader to the last read or write that is the deposed
 //     leader's. It ends when the node resigns. A later answer counts, up to that moment, only if only leaders give it.
 //
-// The answer is yes or no if all courses of events that fit the facts agree. Otherwise the assumptions may decide it, and the
-// answer names those that it needs. If they do not decide it either, the operation is open.
+// The answer is yes or no if all courses of events that fit the facts agree. Otherwise the assumptions may decide
+// it, and the answer names those that it needs. If they do not decide it either, the operation is open.
 //
 // # Facts
 //
@@ -26,9 +27,10 @@
 //	a refusal           a refuses that path; read 1 at a     open, even if a resigns just afterwards without earliest
 //	a's death           a is killed                          no overlap; a restart may bring the role back
 //
-// The event "leads" bounds a takeover: it came after earliest, or else after the previous "leads" and the node's last word. The events "claims" and
-// "resigns" speak of the node's last recorded term. No term is missing between consecutive epochs, or if the history lists its
-// members and gives each "leads" its earliest. If a node is seen with the role after it resigned, it has resumed the role.
+// The event "leads" bounds a takeover: it came after earliest, or else after the previous "leads" and the node's
+// last word. The events "claims" and "resigns" speak of the node's last recorded term. No term is missing between
+// consecutive epochs, or if the history lists its members and gives each "leads" its earliest. If a node is seen
+// with the role after it resigned, it has resumed the role.
 //
 // # Assumptions
 //
@@ -46,7 +48,7 @@
 //
 // # Where things are
 //
-// account.go lists the passes that collect the evidence. blame.go applies the definition to one operation, overlap.go to all, and
-// conditions.go gives the answers. logs.go decides the same from servers' logs, which have no operations. Tests compare the
-// answers with internal/testing/reference, which tries every course of events.
+// account.go lists the passes that collect the evidence. blame.go applies the definition to one operation,
+// overlap.go to all, and conditions.go gives the answers. logs.go decides the same from servers' logs, which have no
+// operations. Tests compare the answers with internal/testing/reference, which tries every course of events.
 package leaders

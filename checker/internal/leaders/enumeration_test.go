@@ -14,8 +14,8 @@ import (
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
-// comparison compares both conditions with the reference. They must never give the opposite answer, and must name an assumption
-// if they decide what the facts leave open.
+// comparison compares both conditions with the reference. They must never give the opposite answer, and must name an
+// assumption if they decide what the facts leave open.
 type comparison struct {
 	*testing.T
 	counts map[string]int
@@ -46,8 +46,8 @@ func (c comparison) compare(s reference.LeaderStory, limit int) {
 	}
 }
 
-// conclude checks that the conditions do not get by with undecided. They may leave some violations open, since they accuse only
-// nodes whose terms are recorded, and judge one operation at a time.
+// conclude checks that the conditions do not get by with undecided. They may leave some violations open, since they
+// accuse only nodes whose terms are recorded, and judge one operation at a time.
 func (c comparison) conclude() {
 	for _, kind := range slices.Sorted(maps.Keys(c.counts)) {
 		c.Logf("%8d %s", c.counts[kind], kind)
@@ -108,7 +108,8 @@ func TestDrawnStoriesAgreeWithTheEnumeration(t *testing.T) {
 	c.conclude()
 }
 
-// With less in its history, a story may become undecided or need an assumption. It never gets a wrong answer without one.
+// With less in its history, a story may become undecided or need an assumption. It never gets a wrong answer without
+// one.
 func TestDrawnStoriesWithoutSomeTimesOrNodesAgreeWithTheEnumeration(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(scale.Count(t, 5000)) {

@@ -12,44 +12,18 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// Failover is one change of leader as one read path shows it, or as writes do. Its times are milliseconds since the
-// start of the run.
+// Failover has the fields of checker.Failover, which explains them.
 type Failover struct {
-	Old string `json:"old"`
-	New string `json:"new"`
-	// Key is the key or log whose leader changed. It is empty for the leader of the cluster.
-	Key string `json:"key,omitempty"`
-	// Path is empty if reads have no paths, or if none was sent to Old.
-	Path string `json:"path,omitempty"`
-	// FirstWriteMS is when the first write under New or a later leader was acknowledged. It is absent if there was none.
-	FirstWriteMS *float64 `json:"first_write_ms,omitempty"`
-	// LastAnswerMS is when Old last answered as leader, or before that write.
-	LastAnswerMS *float64 `json:"last_answer_ms,omitempty"`
-	// OverlapMS is the time from the first write to the last answer. If it is negative, Old stopped in
-	// time, with that margin. It is absent if Old was not seen to stop: clients may have left it, or it
-	// may have gone on as a follower. There is no margin either if a read is Open.
-	OverlapMS *float64 `json:"overlap_ms,omitempty"`
-	// UntilHealed is set if Old still answered when its fault was healed. A longer fault may give a longer overlap.
-	UntilHealed bool `json:"until_healed,omitempty"`
-	// Reads and Answered are as in LeaderChange, for this path.
-	Reads    int `json:"reads"`
-	Answered int `json:"answered"`
-	// StaleReads are those of the episodes in which Old is the deposed leader. They may include reads
-	// that were sent before the first write, and missed an earlier one.
-	StaleReads int `json:"stale_reads"`
-	// Open is set if the overlap may have been longer than OverlapMS.
-	Open *OpenRead `json:"open,omitempty"`
-	// OfWrites is set if the answers are those to writes. There is such an entry only if Old may have acknowledged a write as
-	// leader after the first write. Writes counts those that it surely did.
-	OfWrites bool `json:"of_writes,omitempty"`
-	Writes   int  `json:"writes,omitempty"`
-	// FirstWriteUnder is the leader under which the first write was acknowledged, unless that is New.
-	FirstWriteUnder string `json:"first_write_under,omitempty"`
+	Old, New, Key, Path, FirstWriteUnder  string
+	FirstWriteMS, LastAnswerMS, OverlapMS *float64
+	UntilHealed, OfWrites                 bool
+	Reads, Answered, StaleReads, Writes   int
+	Open                                  *OpenRead
 }
 
 const (
-	// marginFrom is how long before its trouble the reads at a leader begin to count for a margin. Clients that left it earlier
-	// say nothing about when it stopped.
+	// marginFrom is how long before its trouble the reads at a leader begin to count for a margin. Clients that left
+	// it earlier say nothing about when it stopped.
 	marginFrom = int64(2 * time.Second)
 	// nextRequest is how soon a busy client sends another request.
 	nextRequest = 2 * recorded.Reaction
@@ -71,12 +45,13 @@ type failover struct {
 
 // answers is what became of the reads over one path, or of the writes.
 type answers struct {
-	// last is the last operation that the node answered as leader, or before the first write, and lastAt the time that counts.
-	// open is the last one that it may have answered as leader. Either may be nil.
+	// last is the last operation that the node answered as leader, or before the first write, and lastAt the time
+	// that counts. open is the last one that it may have answered as leader. Either may be nil.
 	last, open *histories.Operation
 	lastAt     int64
 	doubt      Doubt
-	// stopped is set if the node did not answer a later read as leader, which was sent right after last or before the first write.
+	// stopped is set if the node did not answer a later read as leader, which was sent right after last or before
+	// the first write.
 	stopped                 bool
 	staleReads, overlapping int
 }
@@ -161,7 +136,8 @@ func (m *measurement) followRead(f *failover, t *tenure, read *histories.Operati
 	case isAnswered && read.Completed < write.Completed && !m.accepts(m.done(&t.gaveUp, m.returned(read))):
 		list.noteLast(read, read.Return)
 	case isEarly || (list.last != nil && read.Call < list.lastAt+nextRequest):
-		list.stopped = list.stopped || !isAnswered || read.Return-read.Call > recorded.Reaction || t.resigned().before(m.returned(read))
+		hadToWait := read.Return-read.Call > recorded.Reaction
+		list.stopped = list.stopped || !isAnswered || hadToWait || t.resigned().before(m.returned(read))
 	}
 }
 
@@ -171,7 +147,8 @@ func (m *measurement) rowsOf(f *failover) (rows []Failover) {
 	common := Failover{Old: t.Node, New: t.ReplacedBy.Node, Key: t.KeyName()}
 	if first != nil {
 		common.FirstWriteMS = words.KnownMS(first.Return)
-		if under := m.termAt(t.node.of, m.returned(first)); under.isAfter(t) && under.Node != common.New && m.nodeOf(first) != common.New {
+		under := m.termAt(t.node.of, m.returned(first))
+		if under.isAfter(t) && under.Node != common.New && m.nodeOf(first) != common.New {
 			common.FirstWriteUnder = under.Node
 		}
 	}
@@ -227,7 +204,8 @@ func (m *measurement) openOverlap(f *failover, list *answers) *OpenRead {
 	case op == nil || !m.timed:
 		return nil
 	case first == nil && list.staleReads > 0: // it was a stale leader, but there is nothing to measure from
-		return m.describe(op, Doubt{MissingWrite, f.term}, new(words.MS(op.Return-min(f.term.ReplacedBy.Began.Earliest, f.quietUntil))))
+		takeover := min(f.term.ReplacedBy.Began.Earliest, f.quietUntil)
+		return m.describe(op, Doubt{MissingWrite, f.term}, new(words.MS(op.Return-takeover)))
 	case likely == nil || op.Completed < likely.Completed:
 		return nil
 	case op == list.open:

@@ -8,7 +8,8 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// LongestElection is how long an election may take. A fault that was healed this long before a takeover may still have caused it.
+// LongestElection is how long an election may take. A fault that was healed this long before a takeover may still
+// have caused it.
 const LongestElection = int64(time.Second)
 
 // faultsAround returns a part of the faults that has all that were in force between two positions.
@@ -17,7 +18,8 @@ func (a *Account) faultsAround(from, to int32) []recorded.Fault {
 	return faults[:sort.Search(len(faults), func(i int) bool { return faults[i].Start >= to })]
 }
 
-// firstFault returns the first fault that fits, among those that may have acted on a node between two positions. It may return nil.
+// firstFault returns the first fault that fits, among those that may have acted on a node between two positions. It
+// may return nil.
 func (a *Account) firstFault(n *node, from, to int32, fits func(*recorded.Fault) bool) *recorded.Fault {
 	faults := a.faultsAround(from, to)
 	for i := range faults {
@@ -82,8 +84,8 @@ func (a *Account) killAt(n *node, position int32) *recorded.Fault {
 	return a.firstFault(n, position, position, func(f *recorded.Fault) bool { return f.Kills() && f.Hits(n.name) })
 }
 
-// interruption returns the pause or kill that began while an operation was under way at a node, or nil. The node may have
-// served the operation long before its answer arrived.
+// interruption returns the pause or kill that began while an operation was under way at a node, or nil. The node may
+// have served the operation long before its answer arrived.
 func (a *Account) interruption(n *node, op *histories.Operation) *recorded.Fault {
 	return a.firstFault(n, op.Invoked, op.Completed, func(f *recorded.Fault) bool {
 		wasSentBefore := op.Invoked < f.Start || op.Call < f.From+f.Beginning
@@ -91,8 +93,8 @@ func (a *Account) interruption(n *node, op *histories.Operation) *recorded.Fault
 	})
 }
 
-// sleptThrough reports whether an operation waited out the pause that ended a term. A paused node cannot give up its role,
-// unless another fault has made it do so before.
+// sleptThrough reports whether an operation waited out the pause that ended a term. A paused node cannot give up its
+// role, unless another fault has made it do so before.
 func (a *Account) sleptThrough(t *Term, op *histories.Operation) bool {
 	f := t.Fault
 	if !t.LostToFault() || !f.Traits.Any(histories.Pauses) || f.Stop == histories.Open || op.Invoked > f.Stop {

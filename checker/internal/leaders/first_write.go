@@ -9,8 +9,8 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// An overlap begins with the first write under any later leader. That is the first write which another node acknowledges after the
-// takeover, unless that node acts on an even older term:
+// An overlap begins with the first write under any later leader. That is the first write which another node
+// acknowledges after the takeover, unless that node acts on an even older term:
 //
 //	a leads
 //	b leads
@@ -26,7 +26,8 @@ type provenWrite struct {
 	proof Assumptions
 }
 
-// firstWrites returns the first write that is known to be under a later leader, and then each later one that needs fewer assumptions.
+// firstWrites returns the first write that is known to be under a later leader, and then each later one that needs
+// fewer assumptions.
 func (a *Account) firstWrites(t *Term) (found []provenWrite) {
 	if t.ReplacedBy == nil {
 		return nil
@@ -63,7 +64,8 @@ func (a *Account) firstWrites(t *Term) (found []provenWrite) {
 	return found
 }
 
-// wasSentToLaterLeader proves that a write of unknown outcome went to a leader after a term, or to a follower of such a leader.
+// wasSentToLaterLeader proves that a write of unknown outcome went to a leader after a term, or to a follower of
+// such a leader.
 func (a *Account) wasSentToLaterLeader(t *Term, write *histories.Operation) Assumptions {
 	n := t.node.of.nodes[a.nodeOf(write)]
 	own := n.tenureAt(write.Invoked)
@@ -140,8 +142,8 @@ func (a *Account) likelyWrite(t *Term) provenWrite {
 	return provenWrite{possible, fact}
 }
 
-// firstWriteElsewhere returns the first write that another node than n may have acknowledged after an instant, unless that node
-// surely acted on an older term than t. t may be nil.
+// firstWriteElsewhere returns the first write that another node than n may have acknowledged after an instant,
+// unless that node surely acted on an older term than t. t may be nil.
 func (a *Account) firstWriteElsewhere(n *node, t *Term, after instant) *histories.Operation {
 	l := n.of
 	for _, write := range l.acks[sort.Search(len(l.acks), func(i int) bool { return after.before(a.returned(l.acks[i])) }):] {

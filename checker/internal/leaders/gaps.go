@@ -20,8 +20,9 @@ import (
 //	write 2 at b
 //	read 1 at a
 //
-// The assumption all-takeovers says that such a term leaves a trace: the writes go on without the recorded leader. A gap runs
-// from a trace to the next recorded term, as positions. Gaps only leave operations open, so a needless one gives no wrong answer.
+// The assumption all-takeovers says that such a term leaves a trace: the writes go on without the recorded leader. A
+// gap runs from a trace to the next recorded term, as positions. Gaps only leave operations open, so a needless one
+// gives no wrong answer.
 type gap struct{ from, to int32 }
 
 // gaps are in order, and there is at most one for each term.
@@ -114,7 +115,8 @@ func (t *Term) epochsUntilNext() int64 {
 	return max(0, next-own)
 }
 
-// seemsComplete is like isComplete, and also true if somebody kept asking the nodes. Other traces then count for nothing.
+// seemsComplete is like isComplete, and also true if somebody kept asking the nodes. Other traces then count for
+// nothing.
 func (t *Term) seemsComplete() bool {
 	wasPolled := len(t.claims) >= fewestPolls
 	switch {
@@ -140,8 +142,8 @@ func (a *Account) provesForwarding(t *Term) bool {
 	})
 }
 
-// isUnexplained reports whether a write in the time of a term was at none of the recorded leaders: the present one, the next,
-// or a deposed one that speaks of its role afterwards.
+// isUnexplained reports whether a write in the time of a term was at none of the recorded leaders: the present one,
+// the next, or a deposed one that speaks of its role afterwards.
 func (a *Account) isUnexplained(t *Term, write *histories.Operation) bool {
 	name := a.nodeOf(write)
 	if name == t.Node || (a.mayHaveBegun(t.nextOfKey, write) && (name == t.nextOfKey.Node || t.nextOfKey.dated)) {
@@ -187,7 +189,8 @@ func (t *Term) addTrace(to *gaps, write *histories.Operation) {
 	}
 }
 
-// findWritesWithoutLeader looks for writes that went on although the leader of a term was in trouble, or an epoch is missing.
+// findWritesWithoutLeader looks for writes that went on although the leader of a term was in trouble, or an epoch is
+// missing.
 func (a *Account) findWritesWithoutLeader(t *Term) {
 	l := t.node.of
 	mayMissTerms := !t.seemsComplete()
@@ -216,7 +219,8 @@ func (a *Account) findWritesWithoutLeader(t *Term) {
 	}
 }
 
-// needsOtherLeader reports whether no recorded leader can have committed a write that another node acknowledged in the time of a term.
+// needsOtherLeader reports whether no recorded leader can have committed a write that another node acknowledged in
+// the time of a term.
 func (a *Account) needsOtherLeader(t *Term, write *histories.Operation) bool {
 	if write.Invoked < t.Began.Position || a.mayHaveBegun(t.nextOfKey, write) {
 		return false
@@ -230,8 +234,8 @@ func (a *Account) needsOtherLeader(t *Term, write *histories.Operation) bool {
 	return (isAtStranger || wasOut) && a.isUnexplained(t, write)
 }
 
-// firstTrouble returns the position from which the leader of a term may have been out: it had resigned, a fault had hit it, or
-// it served nothing for a while. It may return histories.Open.
+// firstTrouble returns the position from which the leader of a term may have been out: it had resigned, a fault had
+// hit it, or it served nothing for a while. It may return histories.Open.
 func (a *Account) firstTrouble(t *Term) int32 {
 	first := t.node.tenureAt(t.Began.Position).resigned().position
 	hits := func(f *recorded.Fault) bool { return f.Start > t.Began.Position && takesOut(f) }
@@ -252,8 +256,8 @@ func (a *Account) firstTrouble(t *Term) int32 {
 	return first
 }
 
-// findMovedWrites looks for other nodes that took the writes of a term: at all if only leaders do, alone for a while, or from
-// the leader's last write until the next term.
+// findMovedWrites looks for other nodes that took the writes of a term: at all if only leaders do, alone for a
+// while, or from the leader's last write until the next term.
 func (a *Account) findMovedWrites(t *Term) {
 	acks := t.acks()
 	withoutLeader := len(acks) // the index from which no write is at the leader
@@ -279,8 +283,8 @@ func (a *Account) findMovedWrites(t *Term) {
 	}
 }
 
-// isAtOldLeader reports whether a write was at the leader of an old term, which may be nil, and is no sign of its next election. Either
-// its successor goes on writing afterwards, or it has had no time for an election.
+// isAtOldLeader reports whether a write was at the leader of an old term, which may be nil, and is no sign of its
+// next election. Either its successor goes on writing afterwards, or it has had no time for an election.
 func (a *Account) isAtOldLeader(old *Term, write *histories.Operation, successorGoesOn bool) bool {
 	if old == nil || old.Node != a.nodeOf(write) || a.hadResigned(old.node, write) {
 		return false

@@ -2,12 +2,13 @@ package leaders
 
 import "time"
 
-// Servers' logs have no operations, but they have the same facts: a leader's own word that it leads or follows, its successor's word, and
-// its restart. The records that it later drops are the writes that it accepted after it had been replaced.
+// Servers' logs have no operations, but they have the same facts: a leader's own word that it leads or follows, its
+// successor's word, and its restart. The records that it later drops are the writes that it accepted after it had
+// been replaced.
 
-// In an ordinary change, two nodes have the role too, since the news reaches one before the other. The records that are in
-// flight then are dropped. Such an overlap is shorter than OrdinaryOverlap. If the old leader had just lost contact, only
-// ShortestOverlap is taken for ordinary.
+// In an ordinary change, two nodes have the role too, since the news reaches one before the other. The records that
+// are in flight then are dropped. Such an overlap is shorter than OrdinaryOverlap. If the old leader had just lost
+// contact, only ShortestOverlap is taken for ordinary.
 const (
 	OrdinaryOverlap = time.Second
 	ShortestOverlap = 200 * time.Millisecond
@@ -20,7 +21,8 @@ type LoggedTerm struct {
 	HasOverlap bool
 	// Restarted is set if a restart ended the term. MayHaveRestarted is set if the logs would not show one.
 	Restarted, MayHaveRestarted bool
-	// LostContact is set if the leader logged that it could not reach the controller, and LostFollowers if it missed its followers.
+	// LostContact is set if the leader logged that it could not reach the controller, and LostFollowers if it missed
+	// its followers.
 	LostContact, LostFollowers bool
 }
 

@@ -9,8 +9,8 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// historyOfValues builds a history from steps such as `a|txn|[[:w 0 1]]` and `b|leads|0`, which is about the key 0. A function that
-// ends with "?" has an unknown outcome.
+// historyOfValues builds a history from steps such as `a|txn|[[:w 0 1]]` and `b|leads|0`, which is about the key 0.
+// A function that ends with "?" has an unknown outcome.
 func historyOfValues(t *testing.T, steps string) *histories.History {
 	t.Helper()
 	events := []histories.Event{histories.Group{Nodes: []string{"a", "b", "c"}}.Event()}

@@ -11,7 +11,8 @@ import (
 
 // Reads is what the checks have found out about the reads of a history.
 type Reads struct {
-	// Wrong has the positions at which some stale or contradictory reads returned, including the last one of each episode.
+	// Wrong has the positions at which some stale or contradictory reads returned, including the last one of each
+	// episode.
 	Wrong map[int32]WrongReads
 	// Measured says for each path whether all its stale reads were found.
 	Measured []bool
@@ -108,8 +109,8 @@ func (m *measurement) blameAnswer(n *node, t *tenure, op *histories.Operation) B
 	return b
 }
 
-// reconsiderOpen looks at what an open operation returned, and when. Most answers are open only because they came between two
-// questions to their node, and are just what a follower would have said.
+// reconsiderOpen looks at what an open operation returned, and when. Most answers are open only because they came
+// between two questions to their node, and are just what a follower would have said.
 func (m *measurement) reconsiderOpen(n *node, t *tenure, op *histories.Operation, open Blame) Blame {
 	if t != nil && open.Doubt.term == t.term && t.resigned().before(m.returned(op)) && !m.isDeclared(op) {
 		// The node may have had the role when it served the operation, but not when it answered.
@@ -142,8 +143,9 @@ func (a *Account) excuse(open Blame, proof Assumptions) Blame {
 	return open
 }
 
-// mayBeHarmless reports whether an open operation has an innocent explanation: its node followed, or led in a term of which no end is
-// recorded. A node that is cut off follows nobody, and one that acknowledges a write follows only if followers pass writes on.
+// mayBeHarmless reports whether an open operation has an innocent explanation: its node followed, or led in a term
+// of which no end is recorded. A node that is cut off follows nobody, and one that acknowledges a write follows only
+// if followers pass writes on.
 func (a *Account) mayBeHarmless(n *node, t *tenure, op *histories.Operation, d Doubt) bool {
 	last := n.tenureAt(op.Completed)
 	switch {
@@ -163,8 +165,8 @@ func (a *Account) mayBeHarmless(n *node, t *tenure, op *histories.Operation, d D
 	return !t.term.wasCutOffAt(op) && !a.WasServedIn(t.term, op) && (a.roles.Reads(op) || a.forwardsWrites())
 }
 
-// outdatedBy returns the operation at another node that outdated a read well before its answer arrived, or nil. The read need not be
-// stale, since it may have waited. A node that has heard of the present leader is only slow.
+// outdatedBy returns the operation at another node that outdated a read well before its answer arrived, or nil. The
+// read need not be stale, since it may have waited. A node that has heard of the present leader is only slow.
 func (m *measurement) outdatedBy(n *node, read *histories.Operation) *histories.Operation {
 	if !m.roles.Reads(read) {
 		return nil
@@ -181,14 +183,8 @@ func (m *measurement) outdatedBy(n *node, read *histories.Operation) *histories.
 	return nil
 }
 
-// hasHeardOfLeader reports whether a read returned a write from the present term, and another node had led before.
-func (a *Account) hasHeardOfLeader(n *node, read *histories.Operation) bool {
-	shown := a.laterTermShown(n, read)
-	return shown != nil && shown == a.termAt(n.of, a.returned(read)) && shown.replacesAnother() && shown.firstTrace == nil
-}
-
-// noteAnswer adds what the blame of an operation says about the overlaps. since is the first write from which the facts would
-// let it count, or nil.
+// noteAnswer adds what the blame of an operation says about the overlaps. since is the first write from which the
+// facts would let it count, or nil.
 func (m *measurement) noteAnswer(n *node, t *tenure, op *histories.Operation, b Blame, since *histories.Operation) {
 	switch {
 	case b.Deposed != nil:

@@ -94,7 +94,8 @@ func operationOf(call histories.Event, words []string) []histories.Event {
 	return []histories.Event{call, answer}
 }
 
-// answerTo returns "yes", "no" or "open" for whether a condition is broken, and then the assumptions. The limit on overlaps is a second.
+// answerTo returns "yes", "no" or "open" for whether a condition is broken, and then the assumptions. The limit on
+// overlaps is a second.
 func answerTo(v *checker.Verdict, about checker.About) string {
 	answer, _, assumes := v.JudgeLeaders(about, time.Second)
 	text := map[checker.Answer]string{checker.Violated: "yes", checker.Holds: "no", checker.Undecided: "open"}[answer]

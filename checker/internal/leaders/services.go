@@ -42,7 +42,8 @@ func (a *Account) isDeclared(op *histories.Operation) bool {
 	return s != nil && s.declared
 }
 
-// isSystemsOwn reports whether an operation is a change of a partition's leader that the system has committed. No node acknowledged it.
+// isSystemsOwn reports whether an operation is a change of a partition's leader that the system has committed. No
+// node acknowledged it.
 func (a *Account) isSystemsOwn(op *histories.Operation) bool {
 	return op.Node == 0 && a.Scopes.NamesLeaders(op) && a.roles.Writes(op)
 }
@@ -81,7 +82,8 @@ func (a *Account) surveyFollower(n *node, op *histories.Operation, next *tenure)
 // isRefusal reports whether an operation failed although no fault or conflict with another client explains that.
 func (a *Account) isRefusal(n *node, op *histories.Operation) bool {
 	isUnconditional := op.F == histories.Write || op.F == histories.Add || op.F == histories.Send || a.roles.Reads(op)
-	return op.Outcome == histories.Failed && isUnconditional && a.firstFault(n, op.Invoked, op.Completed, (*recorded.Fault).Acted) == nil
+	return op.Outcome == histories.Failed && isUnconditional &&
+		a.firstFault(n, op.Invoked, op.Completed, (*recorded.Fault).Acted) == nil
 }
 
 // onlyLeaderServes proves that a node needed the role to serve an operation, which was sent during or after a tenure.
@@ -104,8 +106,9 @@ func (a *Account) onlyLeaderServes(t *tenure, op *histories.Operation) (Assumpti
 	case s.seemsLeaderOnly() && !s.servedWhenUpToDate:
 		return leaderOnly, LeaderOnly
 	}
-	// No follower was asked. But a node that is cut off cannot have heard of its successor. If it serves this as a follower later, it
-	// may have done so all along, as etcd does. That is not so if it stopped while it was cut off, as ZooKeeper does.
+	// No follower was asked. But a node that is cut off cannot have heard of its successor. If it serves this as a
+	// follower later, it may have done so all along, as etcd does. That is not so if it stopped while it was cut
+	// off, as ZooKeeper does.
 	mayNeedNoRole := s.servedWhenUpToDate && !(isCutOff && hasFailed && failed < t.term.Fault.Stop)
 	return provenIf(isCutOff && !s.servedAfterRestart && !mayNeedNoRole, leaderOnly), CutOff
 }

@@ -7,8 +7,8 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// A takeover is noticed late, so the successor may have acknowledged writes before its event. But any node may also have
-// forwarded those writes to the old leader. This file bounds the takeover from both sides.
+// A takeover is noticed late, so the successor may have acknowledged writes before its event. But any node may also
+// have forwarded those writes to the old leader. This file bounds the takeover from both sides.
 
 func (a *Account) boundTakeovers() {
 	for _, t := range slices.Backward(a.terms) { // a leader that is elected again has the bounds of its next term
@@ -22,8 +22,8 @@ func (a *Account) boundTakeovers() {
 	}
 }
 
-// electionBegan returns the instant from which a takeover is plausible: its earliest, or else the start of the fault that took
-// out the old leader. isBounded is false if there is neither.
+// electionBegan returns the instant from which a takeover is plausible: its earliest, or else the start of the fault
+// that took out the old leader. isBounded is false if there is neither.
 func (a *Account) electionBegan(t *Term) (from instant, isBounded bool) {
 	switch old := t.previousOfKey; {
 	case old == nil || (t.dated && a.timed):
@@ -82,8 +82,8 @@ func (a *Account) boundFromBelow(t *Term) {
 	t.replaced.noteNotYet(bound{at: likely, proof: allTakeovers})
 }
 
-// firstUnnoticedWrite returns the first write that may have been the successor's before the successor was recorded, or nil. If
-// nothing bounds the takeover, it goes back to where the old leader was last the one to get the writes.
+// firstUnnoticedWrite returns the first write that may have been the successor's before the successor was recorded,
+// or nil. If nothing bounds the takeover, it goes back to where the old leader was last the one to get the writes.
 func (a *Account) firstUnnoticedWrite(t *Term) (first *histories.Operation) {
 	next := t.ReplacedBy
 	from, isBounded := a.electionBegan(next)
@@ -117,14 +117,16 @@ func (a *Account) boundFromAbove(t *Term) {
 	}
 }
 
-// showsTakeover proves that a term was over when another node acknowledged a write, although the successor was not yet recorded.
+// showsTakeover proves that a term was over when another node acknowledged a write, although the successor was not
+// yet recorded.
 func (a *Account) showsTakeover(t *Term, write *histories.Operation) Assumptions {
 	next := t.ReplacedBy
 	isAtSuccessor := a.nodeOf(write) == next.Node
 	proof := unproven
 	switch {
 	case !next.dated:
-		proof = provenIf(t.wasTakenOut() && t.Fault.Stop != histories.Open && write.Node != 0 && a.bypassed(t.Fault, write), isolation)
+		isFaultKnown := t.wasTakenOut() && t.Fault.Stop != histories.Open
+		proof = provenIf(isFaultKnown && write.Node != 0 && a.bypassed(t.Fault, write), isolation)
 	case t.Fault != nil: // the write may have waited for the election
 		proof = provenIf(write.Return > feltAt(t.Fault) && (isAtSuccessor || takesOut(t.Fault)), isolation)
 	case isAtSuccessor && !a.forwardsWrites():

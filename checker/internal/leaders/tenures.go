@@ -7,8 +7,8 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// A tenure is the time for which a node has the role without a break. Each term begins one. So does any fact that shows a node
-// with the role although it has no term, or has resigned:
+// A tenure is the time for which a node has the role without a break. Each term begins one. So does any fact that
+// shows a node with the role although it has no term, or has resigned:
 //
 //	a leads       the first tenure begins
 //	b leads       a is deposed
@@ -28,12 +28,14 @@ type tenure struct {
 
 	// gaveUp is the end of the tenure.
 	gaveUp change
-	// words are the claims and the resignation. vouchedUntil is the position of the last one that surely speaks of this tenure.
+	// words are the claims and the resignation. vouchedUntil is the position of the last one that surely speaks of
+	// this tenure.
 	words        []histories.RoleReport
 	vouchedUntil int32
 	// undatedResignation is the resignation, if it has no earliest and may be timely.
 	undatedResignation *histories.Moment
-	// killed is the first kill that may have ended the tenure, or nil. lastServed is when the node last answered before it resigned.
+	// killed is the first kill that may have ended the tenure, or nil. lastServed is when the node last answered
+	// before it resigned.
 	killed     *recorded.Fault
 	lastServed instant
 	// firstFailure has, for each service, the position at which it first failed after the trouble began.
@@ -81,7 +83,8 @@ func (n *node) addTenure(t *tenure) {
 }
 
 func (n *node) addWord(r histories.RoleReport) {
-	if t := lastOf(n.tenures); !n.hasResigned() {
+	if !n.hasResigned() {
+		t := lastOf(n.tenures)
 		t.words = append(t.words, r)
 	}
 }
@@ -122,9 +125,9 @@ func (a *Account) findResumption(n *node, from, to int32) {
 	}
 }
 
-// resume explains why a node had the role at some moment between two instants. The simplest explanation is that its next
-// term had begun. If no term can be missing, that also holds just before the term's earliest: a node may know of its election before
-// those who name it.
+// resume explains why a node had the role at some moment between two instants. The simplest explanation is that its
+// next term had begun. If no term can be missing, that also holds just before the term's earliest: a node may know
+// of its election before those who name it.
 func (a *Account) resume(n *node, from, to instant) {
 	if past := len(recordedBy(n.terms, from.position)); past < len(n.terms) {
 		next := n.terms[past]
@@ -132,7 +135,8 @@ func (a *Account) resume(n *node, from, to instant) {
 			next.seenInRole = earlier(next.seenInRole, from)
 			return
 		}
-		if a.timed && a.knowsMembers && next.dated && next.earliest.time-to.time < LongestElection && next.previousOfKey.earliest.before(from) {
+		isWatched := a.timed && a.knowsMembers && next.dated
+		if isWatched && next.earliest.time-to.time < LongestElection && next.previousOfKey.earliest.before(from) {
 			next.earliest = from
 			return
 		}

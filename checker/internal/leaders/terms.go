@@ -19,8 +19,8 @@ type Term struct {
 	node                                 *node
 	previousOfKey, nextOfKey, nextOfNode *Term
 
-	// dated is set if the event has the field earliest. The takeover came after earliest as a fact, and after likelyEarliest
-	// if takeovers leave traces.
+	// dated is set if the event has the field earliest. The takeover came after earliest as a fact, and after
+	// likelyEarliest if takeovers leave traces.
 	dated                    bool
 	earliest, likelyEarliest instant
 	// seenInRole is when the node was first seen with the role, if that was before the event, or else endOfTime.
@@ -40,7 +40,8 @@ type Term struct {
 	// replaced is the first takeover of another node. It came after rightfulUntil as a fact.
 	replaced      change
 	rightfulUntil instant
-	// likelyFirstWrite is the first that may have been acknowledged after that takeover, if takeovers leave traces. It may be nil.
+	// likelyFirstWrite is the first that may have been acknowledged after that takeover, if takeovers leave traces.
+	// It may be nil.
 	likelyFirstWrite *histories.Operation
 }
 

@@ -2,9 +2,9 @@ package leaders
 
 import "github.com/stalemate-io/stalemate/histories"
 
-// Unmeasured looks at the paths on which the checks may have overlooked stale reads. That matters only for the reads that
-// may be a deposed leader's. It returns the last of them whose value does not show that it was fresh, or nil. cleared is what
-// rules out the others.
+// Unmeasured looks at the paths on which the checks may have overlooked stale reads. That matters only for the reads
+// that may be a deposed leader's. It returns the last of them whose value does not show that it was fresh, or nil.
+// cleared is what rules out the others.
 func (a *Account) Unmeasured(reads Reads) (open *OpenRead, cleared Assumptions) {
 	var last *histories.Operation
 	var doubt Doubt
@@ -38,7 +38,8 @@ func (a *Account) mayBeStale(op *histories.Operation) bool {
 	return (missed != nil && missed.Precedes(op)) || a.values.MayHideMiss(op)
 }
 
-// HasUnknownNodes reports whether no operation names a node that any event names. The two may spell the nodes differently.
+// HasUnknownNodes reports whether no operation names a node that any event names. The two may spell the nodes
+// differently.
 func (a *Account) HasUnknownNodes() bool {
 	named := map[string]bool{}
 	for _, t := range a.terms {

@@ -8,8 +8,9 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// counter is a key to which numbers are added. Its value is at least the increments that are known to have taken effect, less
-// all decrements that have begun. A read below that bound has missed an increment. The same holds the other way round.
+// counter is a key to which numbers are added. Its value is at least the increments that are known to have taken
+// effect, less all decrements that have begun. A read below that bound has missed an increment. The same holds the
+// other way round.
 type counter struct {
 	h        *histories.History
 	start    int64
@@ -19,7 +20,8 @@ type counter struct {
 
 // movement is how far a counter has moved in one direction. The totals in both lists only grow.
 type movement struct {
-	// begun has the additions in order of invocation. known has, in order of completion, the operations that showed more.
+	// begun has the additions in order of invocation. known has, in order of completion, the operations that showed
+	// more.
 	begun, known []total
 }
 

@@ -71,8 +71,8 @@ func (x *Index) Source(op *histories.Operation, read Access) *histories.Operatio
 	return nil
 }
 
-// Missed returns the first operation to show a state of a key that is newer than the one that a read returned, or nil. The
-// read is stale if that operation precedes it.
+// Missed returns the first operation to show a state of a key that is newer than the one that a read returned, or
+// nil. The read is stale if that operation precedes it.
 func (x *Index) Missed(op *histories.Operation, read Access) *histories.Operation {
 	// A consumer of messages is always behind.
 	if e, ok := x.entryOfRead(op, read); ok && read.Kind != histories.StepPoll {
@@ -139,7 +139,8 @@ func (x *Index) newObject(key Key) object {
 	return opaque{}
 }
 
-// hasAppends reports whether some writes add to a value outside of transactions. A read then returns no single write's value.
+// hasAppends reports whether some writes add to a value outside of transactions. A read then returns no single
+// write's value.
 func (x *Index) hasAppends(writes []entry) bool {
 	for _, write := range writes {
 		if x.h.Functions[write.F] == functions.Append.Name() {

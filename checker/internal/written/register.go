@@ -10,8 +10,8 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// register is a key whose writes replace each other. A delete writes nil. A read misses a write that began after every write
-// of the read's value had taken effect:
+// register is a key whose writes replace each other. A delete writes nil. A read misses a write that began after
+// every write of the read's value had taken effect:
 //
 //	write 1  |---|
 //	write 1    |---|
@@ -27,10 +27,11 @@ type register struct {
 
 // effect says when a write is known to have taken effect.
 type effect struct {
-	// shown is the first operation to show that, and laterShown the first to show this write or any later one. Either may be nil.
+	// shown is the first operation to show that, and laterShown the first to show this write or any later one.
+	// Either may be nil.
 	shown, laterShown *histories.Operation
-	// settled is the position by which this write and the earlier writes of its value had been shown. mayComeLate is set if
-	// one of them never was, and so may take effect at any time.
+	// settled is the position by which this write and the earlier writes of its value had been shown. mayComeLate is
+	// set if one of them never was, and so may take effect at any time.
 	settled     int32
 	mayComeLate bool
 }

@@ -113,7 +113,8 @@ func (s LeaderStory) isRunning(node int) bool {
 	return s.faultOn(node) == "" || s.faultOn(node) == Isolate
 }
 
-// waiting returns the request of the second client, if it has had no answer yet. The first client is always answered at once.
+// waiting returns the request of the second client, if it has had no answer yet. The first client is always answered
+// at once.
 func (s LeaderStory) waiting() (_ Act, ok bool) {
 	last := s.last(func(a Act) bool { return a.Client == 1 })
 	return last, last.Kind == Request
@@ -142,7 +143,8 @@ func (s LeaderStory) answersTo(request Act) []Act {
 	return slices.Compact([]Act{failure, old, answer})
 }
 
-// movesAt returns all ways in which a story can go on at a node. A move is an event, a whole operation, or half of one that waits.
+// movesAt returns all ways in which a story can go on at a node. A move is an event, a whole operation, or half of
+// one that waits.
 func (s LeaderStory) movesAt(node int) (moves [][]Act) {
 	now := len(s.Acts)
 	if s.isRunning(node) {
@@ -201,8 +203,9 @@ func openingStory(r Recording) LeaderStory {
 	return LeaderStory{Recording: r}.withTerm(0).with(Act{Kind: Request}, Act{Kind: Answer, Value: 1})
 }
 
-// AllLeaderStories returns every story of two nodes that has an opening and up to some moves, in which every request gets an answer.
-// Each comes also with a failover at any one place among its moves: the second node takes over and writes.
+// AllLeaderStories returns every story of two nodes that has an opening and up to some moves, in which every request
+// gets an answer. Each comes also with a failover at any one place among its moves: the second node takes over and
+// writes.
 func AllLeaderStories(r Recording, moves int) iter.Seq[LeaderStory] {
 	return func(yield func(LeaderStory) bool) { openingStory(r).eachSequel(moves, true, yield) }
 }

@@ -5,11 +5,13 @@ import (
 	"slices"
 )
 
-// This file answers the conditions on leaders by trying every course of events that the facts of a small history allow. It has no
-// assumptions, and knows no system: a node that is cut off may win an election, and a deposed leader may return the newest value.
+// This file answers the conditions on leaders by trying every course of events that the facts of a small history
+// allow. It has no assumptions, and knows no system: a node that is cut off may win an election, and a deposed
+// leader may return the newest value.
 //
-// Between two steps of a history, anything unseen may happen, any number of times: a node takes over, gives up the role, serves a
-// request or answers a recorder. Courses that reach the same state are merged, and those that contradict a step are dropped.
+// Between two steps of a history, anything unseen may happen, any number of times: a node takes over, gives up the
+// role, serves a request or answers a recorder. Courses that reach the same state are merged, and those that
+// contradict a step are dropped.
 
 // Possible is the answer to whether a condition was broken.
 type Possible uint8
@@ -69,7 +71,8 @@ type enumeration struct {
 	stopped [LeaderNodes]bool   // by a pause or a kill
 }
 
-// Conditions returns whether a deposed leader served a stale read, and whether an overlap lasted for more than some steps.
+// Conditions returns whether a deposed leader served a stale read, and whether an overlap lasted for more than some
+// steps.
 func (s LeaderStory) Conditions(limit int) (staleLeader, overlap Possible) {
 	e := &enumeration{LeaderStory: s, limit: limit}
 	for i, act := range s.Acts {

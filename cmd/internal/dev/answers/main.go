@@ -72,12 +72,17 @@ func run(ctx context.Context, files int, corpus string, releases []string) error
 	return nil
 }
 
+// undecided is the exit code after those of a pass and a failure.
+const undecided = 2
+
 // compare prints the right answers of a release that are lost, and returns their number.
 func compare(release string, cases []testCase, theirs, ours []int) (lost int) {
 	kept := 0
 	gained := 0
 	for i, c := range cases {
 		switch {
+		case theirs[i] == undecided && ours[i] < undecided && c.right != nil && c.isRight(ours[i]):
+			gained++ // undecided was acceptable, and the true answer is better
 		case c.isRight(theirs[i]) && ours[i] != theirs[i]:
 			lost++
 			fmt.Printf("%s: exit code %d, but %s has %d\n", c.name, ours[i], release, theirs[i])

@@ -14,7 +14,8 @@ type failoverStore struct {
 	every, overlap int
 	// unrecorded leaves out all events about leaders.
 	unrecorded bool
-	// polled records the partitions, and after every second operation each node that says that it leads, without epochs.
+	// polled records the partitions, and after every second operation each node that says that it leads, without
+	// epochs.
 	polled bool
 }
 
