@@ -42,6 +42,8 @@ const (
 	recordResignations = "record when nodes resign (the event resigns, with the field earliest for when the node last said that it leads)"
 	recordLeaders      = "record every leader, also the first (the event leads, with the field earliest for when it may have taken over), " +
 		"and list the nodes in the event members"
+	// A resignation that is recorded while its node is dead does not count.
+	afterRestart      = ", once the restarted node says that it follows"
 	declareLeaderOnly = "read on a path that only leaders serve, and list it in the event leader-only"
 )
 
@@ -154,6 +156,9 @@ func (a *Account) explainRole(open *OpenRead, term *Term, op *histories.Operatio
 	t := term.node.tenureAt(op.Invoked)
 	if t == nil || t.resigned() == endOfTime || len(t.words) == 0 || t.resigned().before(a.sent(op)) {
 		open.Why += ", and nothing shows when " + name + " gave up the lead"
+		if t != nil && t.killed != nil {
+			open.Remedy += afterRestart
+		}
 		return
 	}
 	resignation := t.words[len(t.words)-1]

@@ -51,7 +51,7 @@ const (
 var described = []struct{ name, text, event, remedy string }{
 	{lexicon.AllTakeovers, "no node took over without a trace", "leads", byLeads},
 	{lexicon.TimelyResignation, "resignations were recorded without delay", "resigns", byResigns},
-	{lexicon.ReturnsFollowing, "a leader that was down comes back as a follower", "resigns", byResigns},
+	{lexicon.ReturnsFollowing, "a leader that was down comes back as a follower", "resigns", byResigns + afterRestart},
 	{lexicon.UpToDateFollows, "an old leader whose answers are up to date has given up the lead", "resigns", byResigns},
 	{lexicon.LeaderOnly, "only leaders serve what no follower is seen to serve", "resigns", byResigns},
 	{lexicon.HeldRequest, "a leader answers waiting requests before it gives up the lead", "leader-only", declareLeaderOnly},

@@ -34,6 +34,8 @@
 //
 // # Assumptions
 //
+// assumptions.go states each in a sentence.
+//
 //	all-takeovers       read 1 at c                                        no: nothing suggests that c ever led
 //	timely-resignation  read 1 at a; a resigns, without earliest           yes
 //	returns-following   a is killed and restarts; read 1 at a              no

@@ -90,6 +90,7 @@ func TestEachAnswerSaysWhy(t *testing.T) {
 		{stale, failedOver + "7 c read 1", "holds: no deposed leader served"},
 		{stale, failedOver + "7 a read 1; 8 a resigns @2", "undecided: the read at a that returned at 7.010 s (event 10) may have been a deposed leader's; to decide it, ask each node"},
 		{stale, watched + forwards + "5 b write 2; 6 a read 1; 7 b leads #2 @3", "is closer to its time"},
+		{stale, failedOver + killed + "3 a resigns @1.9; 7 a read 1; 8 a write 3", "once the restarted node says that it follows"},
 		{stale, failedOver + "7 - read 1", "the field node; also record when nodes resign"},
 		{stale, bareFailedOver + "7 - read 1; 8 a resigns", "the field node; also record every leader"},
 		{overlap, watched + "2 a write 2", "holds: the leader never changed"},
