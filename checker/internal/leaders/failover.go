@@ -9,6 +9,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
+	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -62,10 +63,9 @@ func (a *Account) newFailover(t *Term) *failover {
 		readsFrom: math.MaxInt64, paths: map[int16]*answers{},
 	}
 	first := firstWrite(f.firstWrites)
-	if f.likelyWrite.Operation == nil || (first != nil && first.Completed < f.likelyWrite.Completed) {
-		f.likelyWrite.Operation = first // its outcome was unknown
-	}
-	f.possibleWrite = cmp.Or(f.possibleWrite, first)
+	// If the outcome of the first write was unknown, a read may have shown it before any acknowledgement.
+	f.likelyWrite.Operation = written.FirstToComplete(f.likelyWrite.Operation, first)
+	f.possibleWrite = written.FirstToComplete(f.possibleWrite, first)
 	if write := cmp.Or(first, f.likelyWrite.Operation); write != nil && t.ReplacedBy != nil {
 		f.readsFrom = min(t.ReplacedBy.Began.Earliest, write.Return)
 		if t.Fault != nil {

@@ -74,6 +74,8 @@ func TestWhereAnOverlapBeginsAndEnds(t *testing.T) {
 		{"a silent successor", watched + "3 b leads #2 @3; 4 c leads #3 @4; 5 c write 2; " + answers, "yes", "yes"},
 		{"a write of unknown outcome that is read", watched + "3 b leads #2 @3; 4 b write 2 info; 5 b read 2; " + answers, "yes", "yes"},
 		{"one that is sent before the takeover is noticed", watched + "4 b write 2 info; 4.5 b leads #2 @3; 5 b read 2; " + answers, "yes", "yes"},
+		{"one that is read long before the first acknowledgement", watched + killed + "3 b leads #2 @3; 4 b write 2 info; 5 b read 2; 7 a read 1; 9 b write 3",
+			"no returns-following", "no returns-following"},
 		{"one that nobody reads", watched + "3 b leads #2 @3; 4 b write 2 info; " + answers, "no", "no"},
 		{"a stale leader, and no write to measure from", watched + "2 a write 2; 3 b leads #2 @3; " + answers, "yes", "open"},
 		{"a write of an older leader", declared + watched + "2 b leads #2 @2; 3 c leads #3 @3; 4 a write 2; 7 b read 2 /primary", "no", "no"},

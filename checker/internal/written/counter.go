@@ -93,7 +93,7 @@ func (c *counter) source(read entry) *histories.Operation {
 
 func (c *counter) missed(read entry) *histories.Operation {
 	moved := c.number(read.value) - c.start
-	return firstToComplete(
+	return FirstToComplete(
 		firstAbove(c.up.known, c.down.begunBefore(read.Completed)+moved),
 		firstAbove(c.down.known, c.up.begunBefore(read.Completed)-moved))
 }

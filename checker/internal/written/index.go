@@ -84,7 +84,7 @@ func (x *Index) Missed(op *histories.Operation, read Access) *histories.Operatio
 // FirstMissed is like Missed for all keys that an operation read.
 func (x *Index) FirstMissed(op *histories.Operation) (first *histories.Operation) {
 	for read := range Accesses(x.h, op) {
-		first = firstToComplete(first, x.Missed(op, read))
+		first = FirstToComplete(first, x.Missed(op, read))
 	}
 	return first
 }
@@ -104,7 +104,7 @@ func (x *Index) ShownBy(write *histories.Operation) (first *histories.Operation)
 	for a := range Accesses(x.h, write) {
 		if a.Changes() {
 			n := invokedBefore(x.writes()[x.slotOf(a.Key)], write.Invoked)
-			first = firstToComplete(first, x.objectOf(a.Key).shownBy(n))
+			first = FirstToComplete(first, x.objectOf(a.Key).shownBy(n))
 		}
 	}
 	return first
@@ -231,8 +231,8 @@ func (e entry) acknowledgement() *histories.Operation {
 	return e.Operation
 }
 
-// firstToComplete returns one of two operations, either of which may be nil.
-func firstToComplete(a, b *histories.Operation) *histories.Operation {
+// FirstToComplete returns one of two operations, either of which may be nil.
+func FirstToComplete(a, b *histories.Operation) *histories.Operation {
 	if a == nil || (b != nil && b.Completed < a.Completed) {
 		return b
 	}

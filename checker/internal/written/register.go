@@ -66,12 +66,12 @@ func (r *register) findEffects() []effect {
 	all := make([]effect, len(r.writes)+1)
 	for _, read := range r.reads() {
 		if n, ok := r.onlyCandidate(read); ok {
-			all[n].shown = firstToComplete(all[n].shown, read.Operation)
+			all[n].shown = FirstToComplete(all[n].shown, read.Operation)
 		}
 	}
 	for n, write := range slices.Backward(r.writes) {
-		all[n].shown = firstToComplete(all[n].shown, write.acknowledgement())
-		all[n].laterShown = firstToComplete(all[n].shown, all[n+1].laterShown)
+		all[n].shown = FirstToComplete(all[n].shown, write.acknowledgement())
+		all[n].laterShown = FirstToComplete(all[n].shown, all[n+1].laterShown)
 	}
 	for i, n := range r.byValue {
 		e := &all[n]

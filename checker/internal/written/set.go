@@ -26,11 +26,11 @@ func newSet(h *histories.History, adds, reads []entry) *set {
 	for _, add := range adds {
 		value := h.Data.Unpack(add.value)
 		e := cmp.Or(s.elements[value], &element{add: add.Operation})
-		e.shownBy = firstToComplete(e.shownBy, add.acknowledgement())
+		e.shownBy = FirstToComplete(e.shownBy, add.acknowledgement())
 		s.elements[value] = e
 	}
 	for _, read := range reads {
-		s.eachElement(read, func(e *element) { e.shownBy = firstToComplete(e.shownBy, read.Operation) })
+		s.eachElement(read, func(e *element) { e.shownBy = FirstToComplete(e.shownBy, read.Operation) })
 	}
 	for _, e := range s.elements {
 		if e.shownBy != nil {
