@@ -16,9 +16,10 @@ import (
 // accountOf returns who acted as leader when in a history of the model. o gives the initial values.
 func (m Model) accountOf(h *histories.History, o *Options) *leaders.Account {
 	d := m.described()
+	roles := m.rolesIn(h)
 	fork := h.Fork()
-	values := written.NewIndex(fork, m.rolesIn(h), d.valueKind(), specOf(fork, cmp.Or(d.object, model.Register), o))
-	return leaders.NewAccount(h, m.rolesIn(h), values, d.leaders)
+	values := written.NewIndex(fork, roles, d.valueKind(), specOf(fork, cmp.Or(d.object, model.Register), o))
+	return leaders.NewAccount(h, roles, values, d.leaders)
 }
 
 // valueKind returns what the reads of a model return. The zero Model is taken for registers.

@@ -66,19 +66,20 @@ func (v *Verdict) setFailovers(h *histories.History, account *leaders.Account) {
 	if !account.NamesLeaders() {
 		return
 	}
-	reads := leaders.Reads{Wrong: map[int32]leaders.WrongReads{}}
+	var measured []bool
 	for _, path := range h.Paths {
-		reads.Measured = append(reads.Measured, cmp.Or(v.Paths[pathName(path)], v).hasAllStaleReads())
+		measured = append(measured, cmp.Or(v.Paths[pathName(path)], v).hasAllStaleReads())
 	}
+	wrong := map[int32]leaders.WrongReads{}
 	for _, e := range v.Episodes {
 		if e.DeposedLeader {
-			reads.Wrong[int32(e.LastEvent)] = leaders.WrongReads{StaleAsLeader: e.StaleReads, Key: e.Key}
+			wrong[int32(e.LastEvent)] = leaders.WrongReads{StaleAsLeader: e.StaleReads, Key: e.Key}
 		} else if e.Open != nil {
-			reads.Wrong[int32(e.LastEvent)] = leaders.WrongReads{}
+			wrong[int32(e.LastEvent)] = leaders.WrongReads{}
 		}
 	}
-	overlaps := account.MeasureOverlaps(reads)
-	unmeasured, cleared := account.Unmeasured(reads)
+	overlaps := account.MeasureOverlaps(wrong)
+	unmeasured, cleared := account.Unmeasured(measured)
 	v.MissingLeader = account.MissingLeader()
 	v.LateAnswer = (*OpenRead)(overlaps.LateAnswer)
 	v.Failovers = nil

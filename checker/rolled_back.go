@@ -251,15 +251,11 @@ func (r *rollbackFinder) findLostAtNextLeader() {
 	terms := slices.DeleteFunc(r.h.Terms(), func(t histories.Term) bool { return !t.Key.IsNil() })
 	cached := r.pathsBehindTheirNodes()
 	now := 0
-	proofs := newestReads{} // reads of the leader's own latest write
-	type register struct {
-		node int16
-		key  int32
-	}
-	shown := map[register]int32{} // when the newest write began that was returned, on any path
+	proofs := newestReads{}         // reads of the leader's own latest write
+	shown := map[nodeAndKey]int32{} // when the newest write began that was returned, on any path
 	for _, i := range r.reads {
 		op, f := &r.h.Operations[i], r.lifetimeOf(i)
-		at := register{op.Node, op.Key}
+		at := nodeAndKey{op.Node, op.Key}
 		newest := shown[at]
 		if f.began > newest {
 			shown[at] = f.began

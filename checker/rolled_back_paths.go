@@ -1,23 +1,25 @@
 package checker
 
+// nodeAndKey is a register as one node shows it, on any path.
+type nodeAndKey struct {
+	node int16
+	key  int32
+}
+
 // pathsBehindTheirNodes says for each path whether a node has returned an older value on it than on another path,
 // with no disruption in between. Such a path is a cache, so what it lacks need not be lost:
 //
 //	read x 2 at b, from its database
 //	read x 1 at b, from its cache
 func (r *rollbackFinder) pathsBehindTheirNodes() []bool {
-	type register struct {
-		node int16
-		key  int32
-	}
 	behind := make([]bool, len(r.h.Paths))
 	if len(readPaths(r.h)) < 2 {
 		return behind
 	}
-	newest := map[register]int32{} // the first read of the newest value
+	newest := map[nodeAndKey]int32{} // the first read of the newest value
 	for _, i := range r.reads {
 		op := &r.h.Operations[i]
-		at := register{op.Node, op.Key}
+		at := nodeAndKey{op.Node, op.Key}
 		earlier, known := newest[at]
 		if !known || !r.keptStateBetween(earlier, op) || r.lifetimeOf(i).began > r.lifetimeOf(earlier).began {
 			newest[at] = i

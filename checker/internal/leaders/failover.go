@@ -102,7 +102,7 @@ func (list *answers) noteLast(op *histories.Operation, at int64) {
 func (f *failover) noteDeposed(m *measurement, op *histories.Operation, at int64, assumes Assumptions) {
 	list := m.answersLike(f, op)
 	list.noteLast(op, at)
-	if wrong := m.reads.Wrong[op.Completed]; wrong.StaleAsLeader > 0 && wrong.Key == f.term.KeyName() {
+	if wrong := m.wrong[op.Completed]; wrong.StaleAsLeader > 0 && wrong.Key == f.term.KeyName() {
 		list.staleReads += wrong.StaleAsLeader
 	}
 	if first := firstWrite(f.firstWrites); first != nil && first.Completed < op.Completed {

@@ -9,15 +9,6 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// Reads is what the checks have found out about the reads of a history.
-type Reads struct {
-	// Wrong has the positions at which some stale or contradictory reads returned, including the last one of each
-	// episode.
-	Wrong map[int32]WrongReads
-	// Measured says for each path whether all its stale reads were found.
-	Measured []bool
-}
-
 // WrongReads describes the episode that a read ends.
 type WrongReads struct {
 	// StaleAsLeader counts its stale reads if it is a deposed leader's, and Key is what that leader had led.
@@ -55,13 +46,14 @@ func widen(bounds []OverlapBound, assumes Assumptions, overlap int64) []OverlapB
 type measurement struct {
 	*Account
 	Overlaps
-	reads     Reads
+	wrong     map[int32]WrongReads
 	failovers map[*Term]*failover
 }
 
-// MeasureOverlaps returns the failovers in order. Unless the history has times, they have no overlaps.
-func (a *Account) MeasureOverlaps(reads Reads) Overlaps {
-	m := &measurement{Account: a, reads: reads, failovers: map[*Term]*failover{}}
+// MeasureOverlaps returns the failovers in order. Unless the history has times, they have no overlaps. wrong has
+// the episodes that are open or a deposed leader's, by the position at which their last read returned.
+func (a *Account) MeasureOverlaps(wrong map[int32]WrongReads) Overlaps {
+	m := &measurement{Account: a, wrong: wrong, failovers: map[*Term]*failover{}}
 	for _, t := range a.terms {
 		m.failovers[t] = a.newFailover(t)
 	}
@@ -119,11 +111,12 @@ func (m *measurement) reconsiderOpen(n *node, t *tenure, op *histories.Operation
 		answer.Invoked = op.Completed
 		return m.clear(n, t, &answer)
 	}
+	isInterrupted := m.interruption(n, op) != nil
 	// A leader that was paused before it was replaced may have served the operation in time.
-	isHeld := t != nil && t.term != nil && m.interruption(n, op) != nil && !m.accepts(m.wasReplaced(t, op))
-	_, isWrong := m.reads.Wrong[op.Completed]
+	isHeld := isInterrupted && t != nil && t.term != nil && !m.accepts(m.wasReplaced(t, op))
+	_, isWrong := m.wrong[op.Completed]
 	switch {
-	case isWrong && (m.interruption(n, op) != nil || n.name == ""):
+	case isWrong && (isInterrupted || n.name == ""):
 		return open
 	case isWrong:
 		return m.blameOutdated(n, op, op)

@@ -4,13 +4,13 @@ import "github.com/stalemate-io/stalemate/histories"
 
 // Unmeasured looks at the paths on which the checks may have overlooked stale reads. That matters only for the reads
 // that may be a deposed leader's. It returns the last of them whose value does not show that it was fresh, or nil.
-// cleared is what rules out the others.
-func (a *Account) Unmeasured(reads Reads) (open *OpenRead, cleared Assumptions) {
+// cleared is what rules out the others. measured says for each path whether all its stale reads were found.
+func (a *Account) Unmeasured(measured []bool) (open *OpenRead, cleared Assumptions) {
 	var last *histories.Operation
 	var doubt Doubt
-	for i := 0; a.NamesLeaders() && i < len(a.h.Operations); i++ {
+	for i := range a.h.Operations {
 		op := &a.h.Operations[i]
-		if reads.Measured[op.Path] || op.Outcome != histories.Happened || !a.roles.Observes(op) {
+		if measured[op.Path] || op.Outcome != histories.Happened || !a.roles.Observes(op) {
 			continue
 		}
 		b := a.Blame(op, op)
