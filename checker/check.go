@@ -36,6 +36,9 @@ func Check(h *histories.History, o Options) (*Verdict, error) {
 // CheckContext is like Check, but stops searching when ctx is done; what is not decided by
 // then is Undecided.
 func CheckContext(ctx context.Context, h *histories.History, o Options) (*Verdict, error) {
+	if h.Instances() != nil {
+		return checkElection(h, o)
+	}
 	ctx, cancel := o.limited(ctx)
 	defer cancel()
 	o.account = &sharedAccount{h: h}

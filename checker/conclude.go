@@ -60,6 +60,26 @@ func conclude(f findings) *Verdict {
 	return v
 }
 
+// concludeElection takes the place of conclude for an election.
+func (v *Verdict) concludeElection() {
+	v.StrongestHeld, v.WeakestBroken = edges(v.Levels)
+	v.Kept, v.Reason, _ = v.JudgeLeaders(AboutOneLeader, 0)
+	if moved, why, _ := v.JudgeLeaders(AboutUntested, 0); moved != Holds && v.Kept == Holds {
+		v.Kept = Undecided
+		v.Reason = why
+	}
+	switch {
+	case len(v.Episodes) > 0:
+		v.Verdict = ClassTwoLeaders
+	case v.Kept == Holds:
+		v.Verdict = ClassOneLeader
+	default:
+		v.Verdict = ClassUndecided
+	}
+	v.doubtBy(CodeNotDecided)
+	v.setHolds()
+}
+
 // concludeWithoutClients gives the reason for a promise that withholdClientLevels has left undecided.
 func (v *Verdict) concludeWithoutClients() {
 	if v.Promise.needsClients() && v.Levels[v.Promise] == Undecided && v.Kept != Violated {
@@ -250,12 +270,17 @@ func (v *Verdict) LimitOutages(limit time.Duration) *OutageLimit {
 	case longest.MS > allowed:
 		l.Kept = Violated
 		l.Reason = "no write, or no read, succeeded for " + outageLength(longest.MS)
+		if v.Election != nil {
+			l.Reason = (&Outage{Of: Leading, LengthMS: longest.MS}).Summary()
+		}
 		for i := range v.Outages {
 			if o := &v.Outages[i]; o.LengthMS == longest.MS {
 				l.Reason = fmt.Sprintf("%s, from %.1f s on", o.Summary(), *o.FromMS/1000)
 				break
 			}
 		}
+	case longest.MostMS > allowed && v.Election != nil:
+		l.Reason = "one may have lasted " + outageLength(longest.MostMS) + ", since the instances did not show their roles all the time"
 	case longest.MostMS > allowed:
 		l.Reason = "one may have lasted " + outageLength(longest.MostMS) + ", but clients tried too seldom, or only what a healthy system may refuse too"
 		if longest.IfWritesLost {
@@ -321,7 +346,7 @@ func (v *Verdict) markUnsettled(why Note) {
 		if v.Lost != nil {
 			v.concludeLoss(*v.Lost)
 		}
-		if v.Verdict != ClassDivergent { // a divergence stays proven
+		if v.Verdict != ClassDivergent && v.Verdict != ClassTwoLeaders { // these stay proven
 			v.Verdict = ClassUndecided
 		}
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/incident"
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/histories"
 )
@@ -27,6 +28,8 @@ const (
 	EpisodeFormerLeader = EpisodeKind(incident.FormerLeader)
 	// EpisodeLag is any other node that is behind.
 	EpisodeLag = EpisodeKind(incident.Lag)
+	// EpisodeTwoLeaders is an instance of an election that acts as leader beside a later one. It has no reads.
+	EpisodeTwoLeaders EpisodeKind = "two-leaders"
 )
 
 // Episode is a period in which one node served stale or contradictory reads over one path.
@@ -36,7 +39,7 @@ type Episode struct {
 	Node string      `json:"node"`
 	Path string      `json:"path"`
 	Kind EpisodeKind `json:"kind"`
-	// DeposedLeader is true if Kind is EpisodeDeposedLeader.
+	// DeposedLeader is true if Kind is EpisodeDeposedLeader or EpisodeTwoLeaders.
 	DeposedLeader bool `json:"deposed_leader"`
 	// Evidence is set for a deposed leader.
 	Evidence Evidence `json:"evidence,omitempty"`
@@ -68,6 +71,8 @@ type Episode struct {
 	Candidates *[]Fault `json:"candidates,omitempty"`
 	// Successor is who had taken over from a deposed leader.
 	Successor *Term `json:"successor,omitempty"`
+	// Takeover is set for EpisodeTwoLeaders.
+	Takeover *Takeover `json:"takeover,omitempty"`
 	// Proof is an anomaly that is made of its reads. Only the worst episode of each path has one.
 	Proof *Anomaly `json:"proof,omitempty"`
 	// Text tells the episode in a few sentences.
@@ -135,8 +140,13 @@ func episodeOf(p *incident.Period, story incident.Story) Episode {
 	if story.Successor != nil {
 		e.Successor = new(newTerm(story.Successor))
 	}
+	e.setCause(story.Candidates)
+	return e
+}
+
+func (e *Episode) setCause(candidates []*recorded.Fault) {
 	var faults []Fault
-	for _, f := range story.Candidates {
+	for _, f := range candidates {
 		faults = append(faults, faultOf(&f.FaultSpan))
 	}
 	if len(faults) == 1 {
@@ -144,7 +154,6 @@ func episodeOf(p *incident.Period, story incident.Story) Episode {
 	} else if len(faults) > 1 {
 		e.Candidates = &faults
 	}
-	return e
 }
 
 // withoutStory returns an episode without its story and proof.

@@ -112,6 +112,9 @@ func (v *Verdict) NamesLeaders() bool {
 // WhyUntested says why a history with leaders could not have shown a stale-leader read. It is empty if it
 // could.
 func (v *Verdict) WhyUntested() string {
+	if v.Election != nil && v.Election.Changes > 0 {
+		return ""
+	}
 	changes := len(v.Failovers)
 	asked := slices.ContainsFunc(v.Failovers, func(f Failover) bool { return f.Reads > 0 })
 	onlyCluster := false

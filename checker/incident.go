@@ -75,6 +75,9 @@ func (v *Verdict) IncidentBy(answerOf func(path string) Answer) *Incident {
 
 // Summary says in a clause what the node did: the deposed leader b2 served stale reads of t-4.
 func (e *Episode) Summary() string {
+	if e.Takeover != nil {
+		return e.Takeover.Summary()
+	}
 	node := words.Node(e.Node)
 	switch e.Kind {
 	case EpisodeDeposedLeader:

@@ -28,15 +28,17 @@ const (
 )
 
 // JudgeLeaders answers AboutStaleLeader, AboutUntested, or AboutOverlap with a limit. Package policy does that for
-// the requirements of a pipeline, and also heeds the doubts of a run.
+// the requirements of a pipeline, and also heeds the doubts of a run. For an election it answers AboutOneLeader too.
 func (v *Verdict) JudgeLeaders(about About, limit time.Duration) (_ Answer, why string, assumes Assumptions) {
 	var answer leaders.Answer
-	switch found := v.leaderFindings(); about {
-	case AboutStaleLeader:
+	switch found := v.leaderFindings(); {
+	case v.Election != nil:
+		answer = v.judgeElection(about, limit)
+	case about == AboutStaleLeader:
 		answer = found.NoStaleLeader()
-	case AboutUntested:
+	case about == AboutUntested:
 		answer = found.Tested()
-	case AboutOverlap:
+	case about == AboutOverlap:
 		answer = found.OverlapWithin(limit)
 	}
 	return Answer(answer.Result), answer.Why, answer.Assumes

@@ -72,6 +72,7 @@ const (
 	CodeLeaderUnchanged Code = "leader-unchanged"
 	CodeNoRecoverySeen  Code = "no-recovery-seen"
 	CodeSettledLate     Code = "settled-late"
+	CodeNotBack         Code = "not-back"
 	CodeNodesDown       Code = "nodes-down"
 	CodePowerLossMild   Code = "power-loss-mild"
 	CodePowerLossHarsh  Code = "power-loss-harsh"

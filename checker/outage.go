@@ -65,6 +65,8 @@ type Service string
 const (
 	Writes = Service(outage.Writes)
 	Reads  = Service(outage.Reads)
+	// Leading is the only service of an election. It is out while no instance acts as leader.
+	Leading Service = "leader"
 )
 
 // Majority says whether more than half of the nodes were running, and reached each other.
@@ -136,6 +138,9 @@ func (o *Outage) Unexplained() *OutageFault {
 
 // Summary says what did not succeed for how long: no write succeeded for 5.1 s.
 func (o *Outage) Summary() string {
+	if o.Of == Leading {
+		return "no instance led for " + outageLength(o.LengthMS)
+	}
 	what := "write"
 	if o.Of == Reads {
 		what = "read"
@@ -169,6 +174,10 @@ func (o *Outage) sentences() string {
 	if len(faults) > 0 {
 		under = "under " + strings.Join(faults, " and ")
 	}
+	what := fmt.Sprintf("From %.1f s to %.1f s %s, %s.", *o.FromMS/1000, *o.ToMS/1000, o.Summary(), under)
+	if o.Of == Leading {
+		return what
+	}
 	majority := "Whether a majority was connected is unknown."
 	switch o.Majority {
 	case MajorityYes:
@@ -179,7 +188,7 @@ func (o *Outage) sentences() string {
 	case MajorityNo:
 		majority = "For some or all of that time, no majority was connected."
 	}
-	return fmt.Sprintf("From %.1f s to %.1f s %s, %s. %s", *o.FromMS/1000, *o.ToMS/1000, o.Summary(), under, majority)
+	return what + " " + majority
 }
 
 // doubtMajorities takes back that a majority was connected, if a doubt shows that more was broken

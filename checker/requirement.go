@@ -64,6 +64,8 @@ const (
 	AboutLostWrites  About = "lost-writes"
 	AboutUntested    About = "untested"
 
+	// AboutOneLeader requires that no two instances of an election act as leader at once, unless the old one is Fenced.
+	AboutOneLeader About = "one-leader"
 	// AboutLog requires that the system's own log agrees with the clients.
 	AboutLog About = "log"
 	// AboutRun requires a complete run, and a history without doubts.

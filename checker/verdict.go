@@ -28,6 +28,12 @@ const (
 	ClassUndecided    Class = "undecided"
 )
 
+// The classes of an election. Two leaders may be harmless: see Fencing.
+const (
+	ClassOneLeader  Class = "one-leader"
+	ClassTwoLeaders Class = "two-leaders"
+)
+
 // Format is the version of the format of verdict.json.
 const Format = 1
 
@@ -94,6 +100,9 @@ type Verdict struct {
 	MissingLeader string `json:"missing_leader,omitempty"`
 	// Failovers has each change of leader once for each read path, if the history has times.
 	Failovers []Failover `json:"failovers,omitempty"`
+	// Election is set if the history is that of an application's election. It then has no model, no levels and no
+	// failovers. Kept says whether the lead moved, and there was one leader at a time.
+	Election *Election `json:"election,omitempty"`
 	// LateAnswer is an open read that had to wait, and may be part of an overlap that Failovers lacks.
 	LateAnswer *OpenRead `json:"late_answer,omitempty"`
 	// LeaderBasis is what JudgeLeaders needs besides episodes and failovers.

@@ -29,7 +29,7 @@ func (x Experiment) Preflight() own.Preflight {
 }
 
 func (x *Experiment) preflightSettings() []systems.Setting {
-	if x.file() == nil {
+	if x.file() == nil || x.file().IsElection() {
 		return nil
 	}
 	return []systems.Setting{{

@@ -10,6 +10,8 @@ func (x *Experiment) workloadSettings(name string) []systems.Setting {
 	switch load.Named(name).Subject {
 	case load.Keys:
 		return keySettings(x)
+	case load.Roles:
+		return nil
 	case load.Logs:
 		return logSettings(x)
 	}

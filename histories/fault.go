@@ -28,6 +28,8 @@ type Fault struct {
 	Leaked bool
 	// Disks says what a power loss did to each target.
 	Disks []DiskLoss
+	// CutFrom names the store from which it cuts its targets off, such as ZooKeeper. It may be empty.
+	CutFrom string
 }
 
 // The additional fields of a fault's events.
@@ -37,6 +39,7 @@ const (
 	fieldDeposes  = "deposes"
 	fieldNoEffect = "no-effect"
 	fieldLeaked   = "leaked"
+	fieldCutFrom  = "cut-from"
 	fieldDisks    = "disks"
 )
 
@@ -77,6 +80,9 @@ func (f Fault) Event(function string, err error) Event {
 	if f.NoEffect != "" {
 		e.Extra = append(e.Extra, Field{fieldNoEffect, String(f.NoEffect)})
 	}
+	if f.CutFrom != "" {
+		e.Extra = append(e.Extra, Field{fieldCutFrom, String(f.CutFrom)})
+	}
 	if f.Leaked {
 		e.Extra = append(e.Extra, Field{fieldLeaked, Bool(true)})
 	}
@@ -103,6 +109,7 @@ func faultOf(name string, e *Event) Fault {
 	f := Fault{Name: name, Deposes: e.extraField(fieldDeposes) == Bool(true), Leaked: e.extraField(fieldLeaked) == Bool(true)}
 	f.What, _ = e.extraField(fieldWhat).AsString()
 	f.NoEffect, _ = e.extraField(fieldNoEffect).AsString()
+	f.CutFrom, _ = e.extraField(fieldCutFrom).AsString()
 	f.Disks = lossesOf(e.extraField(fieldDisks))
 	if f.Traits, f.Declared = traitsOf(e.extraField(fieldTraits)); !f.Declared {
 		f.Traits = guessTraits(name)

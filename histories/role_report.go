@@ -41,15 +41,27 @@ func roleReportOf(e *Event) (r RoleReport, ok bool) {
 	if !ok || e.Node == "" {
 		return r, false
 	}
-	r = RoleReport{Kind: kind, Node: e.Node, Key: e.Key, At: Moment{e.Time, e.Time, int32(e.Index)}}
-	if earliest, ok := e.extraField(fieldEarliest).AsInt(); ok {
-		r.At.Earliest = min(max(earliest, 0), e.Time)
-		r.Dated = true
-	}
-	if epoch, ok := e.extraField(fieldEpoch).AsInt(); ok {
-		r.Epoch = At(epoch)
-	}
+	r = RoleReport{Kind: kind, Node: e.Node, Key: e.Key, Epoch: e.numberField(fieldEpoch)}
+	r.At, r.Dated = e.moment()
 	return r, true
+}
+
+// moment returns when the thing happened that an event reports, and whether the event has the field "earliest".
+func (e *Event) moment() (_ Moment, dated bool) {
+	at := Moment{e.Time, e.Time, int32(e.Index)}
+	earliest, dated := e.extraField(fieldEarliest).AsInt()
+	if dated {
+		at.Earliest = min(max(earliest, 0), e.Time)
+	}
+	return at, dated
+}
+
+// numberField returns an additional field that is an integer, if the event has it.
+func (e *Event) numberField(name string) Version {
+	if n, ok := e.extraField(name).AsInt(); ok {
+		return At(n)
+	}
+	return Version{}
 }
 
 // termsOf returns the terms that some reports begin.

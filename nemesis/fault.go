@@ -142,6 +142,7 @@ type Disruption struct {
 	losses   func() []histories.DiskLoss // if it is a power loss; called after Begin
 	restarts func() []string             // the nodes that End starts again, if it may start any
 	wipes    bool                        // its targets lose their data, although the fault does not ask for that
+	cutFrom  string                      // as in histories.Fault
 	amount   string                      // if it was chosen at random
 	replaced func(context.Context) bool  // takes the place of Succession.Replaced for the store's leader
 }

@@ -30,6 +30,9 @@ type Nemesis struct {
 	Watch func(what string)
 	// Succession, if not nil, prolongs the windows that are aimed at the leader.
 	Succession *Succession
+	// AwaitVictims, if not nil, is called when the fault of a window has healed. It returns when the targets are back,
+	// and reports whether more faults may follow.
+	AwaitVictims func(context.Context, histories.Fault) (goOn bool)
 	// KeyLeaders, if not nil, returns the leader of each key that has one of its own.
 	KeyLeaders func() map[string]string
 
@@ -107,6 +110,9 @@ func (p *player) playWindows(ctx context.Context) {
 				sleepUntil(ctx, end)
 			}
 			p.end(ctx, f)()
+			if p.AwaitVictims != nil && !p.AwaitVictims(ctx, f.record) {
+				return
+			}
 		}
 		if pace == nil {
 			free = time.Now().Add(p.Healthy)
@@ -120,7 +126,7 @@ func (d Disruption) recorded(f Fault) histories.Fault {
 	if d.wipes {
 		traits |= histories.Wipes
 	}
-	return histories.Fault{Name: f.name, Targets: d.Targets, What: d.What, Deposes: d.Deposes, Traits: traits, Declared: true}
+	return histories.Fault{Name: f.name, Targets: d.Targets, What: d.What, Deposes: d.Deposes, Traits: traits, Declared: true, CutFrom: d.cutFrom}
 }
 
 // Event returns the event that records one moment of a disruption in a history. It declares no

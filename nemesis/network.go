@@ -63,14 +63,25 @@ func checkLateness(word string) error {
 // in both directions. Clients can still reach it, and a leader continues to answer them
 // until it notices.
 func isolate(c systems.Cluster, h hit) Disruption {
-	return cutOff(c, h, slices.Concat(c.Nodes(), dependencies(c)), "cut off from all other nodes, but not from clients")
+	d := cutOff(c, h, slices.Concat(c.Nodes(), dependencies(c)), "cut off from all other nodes, but not from clients")
+	return d.withStoreName(c, h, " and from the other instances")
 }
 
 // loseStore and losePeers disconnect one node from one half of what isolate disconnects
 // it from. With loseStore a leader loses its role, but can still reach everyone; with
 // losePeers it keeps its role, but no other node hears from it.
 func loseStore(c systems.Cluster, h hit) Disruption {
-	return cutOff(c, h, dependencies(c), "cut off from the servers that the nodes depend on, not from other nodes")
+	d := cutOff(c, h, dependencies(c), "cut off from the servers that the nodes depend on, not from other nodes")
+	return d.withStoreName(c, h, "")
+}
+
+// withStoreName names the store from which instances are cut off, if it has a name. rest follows that name.
+func (d Disruption) withStoreName(c systems.Cluster, h hit, rest string) Disruption {
+	if name := systems.AbilitiesOf(c).StoreName; name != nil && name() != "" && len(without(h.nodes, c.Nodes()...)) == 0 {
+		d.cutFrom = name()
+		d.What = h.is("cut off from " + d.cutFrom + rest)
+	}
+	return d
 }
 
 func losePeers(c systems.Cluster, h hit) Disruption {

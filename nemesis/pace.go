@@ -17,6 +17,8 @@ type Pace struct {
 	For, Rest time.Duration
 	// FixedRest makes every pause as long as Rest.
 	FixedRest bool
+	// Once ends the faults when each has been used.
+	Once bool
 	// Steady returns for how long the same leader has acknowledged writes without a break.
 	Steady func() time.Duration
 	// AwaitWrite returns when the next write has taken a part of the usual time, or with 1 when it is
@@ -83,7 +85,7 @@ func (p *player) paced(ctx context.Context) iter.Seq[Window] {
 					return
 				}
 				first = false
-				some = true
+				some = !s.Pace.Once
 				start = time.Since(p.start)
 			}
 		}

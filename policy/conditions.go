@@ -41,6 +41,7 @@ var conditions = map[checker.About]struct {
 	checker.AboutStaleLeader: {"no stale-leader reads", nil},
 	checker.AboutDivergence:  {"no divergence", noDivergence},
 	checker.AboutLostWrites:  {"no lost writes", noLostWrites},
+	checker.AboutOneLeader:   {"one leader at a time", nil},
 	checker.AboutUntested:    {"a test of stale-leader reads", nil},
 }
 

@@ -15,6 +15,9 @@ func (r *Ruling) Final(v *checker.Verdict) checker.Final {
 	if basis != v {
 		final.Reason = byLogPrefix + basis.Reason
 	}
+	if limit := slices.IndexFunc(r.Findings, func(f Finding) bool { return f.About == checker.AboutOverlap }); limit >= 0 && v.Election != nil {
+		final.Reason = r.Findings[limit].Why
+	}
 	if f := r.Deciding(v); f != nil {
 		final.Requirement = f.Name()
 		final.Class = f.classOf(final.Class)
@@ -171,6 +174,9 @@ func (f *Finding) blames(path string) bool {
 
 // Concerns reports whether an episode is of the kind that a finding is about.
 func (f *Finding) Concerns(e *checker.Episode) bool {
+	if e.Takeover != nil && f.About == checker.AboutOverlap && f.Answer == checker.Violated {
+		return e.Takeover.OverlapMS > float64(f.Limit)/1e6
+	}
 	switch f.About {
 	case checker.AboutOutages, checker.AboutUntested, checker.AboutEntry:
 		return false

@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -59,7 +60,10 @@ func (a ask) measure(path string, v *checker.Verdict) Finding {
 	case checker.AboutOutages:
 		f.Outage = v.LimitOutages(a.limit)
 		f.conclude(f.Outage.Kept, f.Outage.Reason)
-	case checker.AboutStaleLeader, checker.AboutUntested, checker.AboutOverlap:
+	case checker.AboutStaleLeader, checker.AboutUntested, checker.AboutOverlap, checker.AboutOneLeader:
+		if v.Election != nil {
+			f.Asked = cmp.Or(electionTexts[a.about], f.Asked)
+		}
 		f.Answer, f.Why, f.Assumes = v.JudgeLeaders(a.about, a.limit)
 		f.heedDoubts()
 	default:

@@ -71,7 +71,7 @@ func (f *Finding) Name() string {
 // Added reports whether the requirement adds to the promises. One that is not met breaks none of them.
 func (f *Finding) Added() bool {
 	return f.Outage != nil || f.About == checker.AboutOverlap || f.About == checker.AboutEntry || f.About == checker.AboutInvariant ||
-		slices.Contains(Conditions(), f.About)
+		f.About == checker.AboutOneLeader || slices.Contains(Conditions(), f.About)
 }
 
 // Counts is the answer with excuses taken into account.
@@ -137,22 +137,30 @@ func (p *Policy) Rule(v *checker.Verdict, r Request) *Ruling {
 	if v.Tested != nil && v.Tested.BrokenInvariant != "" {
 		j.add(Finding{Asked: "intact invariants", About: checker.AboutInvariant, From: Promise, Answer: checker.Violated, Why: v.Tested.BrokenInvariant, Verdict: v})
 	}
-	j.parts(v)
+	ofWhole := slices.Concat(r.Flags.asks(v), p.asksOfWhole(r.System))
+	if v.Election != nil {
+		j.electionPromises(v, ofWhole)
+	} else {
+		j.parts(v)
+	}
 	if v.WithLog != nil {
 		j.log(v)
 	}
 	if v.Unfinished != nil {
 		j.add(Finding{Asked: "a complete run", About: checker.AboutRun, From: Promise, Answer: checker.Undecided, Why: v.Unfinished.String(), Verdict: v})
 	}
-	for _, a := range slices.Concat(r.Flags.asks(v), p.asksOfWhole(r.System)) {
-		if a.about == checker.AboutUntested && r.OneOfMany {
+	for _, a := range ofWhole {
+		switch {
+		case v.Election != nil && a.isAboutData():
+			j.skip(a, checker.StatusNotChecked, noReads)
+		case a.about == checker.AboutUntested && r.OneOfMany:
 			j.skip(a, checker.StatusNotChecked, "it applies to all runs together")
-		} else {
+		default:
 			j.add(a.measure("", v))
 		}
 	}
 	j.account(v)
-	if p == nil {
+	if p == nil && v.Election == nil {
 		j.ruling.promised = v.PromiseAnswer()
 	}
 	j.ruling.settle()

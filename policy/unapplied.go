@@ -33,6 +33,8 @@ func (j *judge) account(v *checker.Verdict) {
 		switch {
 		case a.system != j.System && a.system != Every:
 			j.ofOtherSystem(a, v)
+		case v.Election != nil && a.path != "":
+			j.skip(a, checker.StatusNotChecked, noReads)
 		case a.about == checker.AboutLevel && j.Flags.Level != "":
 			j.skip(a, checker.StatusNotChecked, "--require replaces it")
 		case slices.Contains(applied, a):

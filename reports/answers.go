@@ -93,6 +93,9 @@ func (j *Judged) hasPaths() bool { return j.Paths()[0].Name != "" }
 
 // ClassWord returns the final class in words.
 func (j *Judged) ClassWord() string {
+	if j.Verdict.Election != nil {
+		return ClassWord(j.Final().Class)
+	}
 	return classWord(j.Final().Class, j.Ruling.WithoutAdded().Answer, j.Ruling.Basis(j.Verdict))
 }
 

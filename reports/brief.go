@@ -84,6 +84,16 @@ func (p *printer) printTested(j *Judged) {
 	t := j.Verdict.Tested
 	p.labelled("tested", operations(t))
 	p.labelled("", harmlessFailuresText(t.Writes))
+	p.printFaults(t)
+	if overlap := j.leadingOverlap(); overlap != "" {
+		p.labelled("leader", counted(len(t.LeaderChanges), "change")+"; "+overlap)
+	} else if len(t.LeaderChanges) > 0 {
+		p.labelled("leader", oldLeaders(t))
+	}
+}
+
+// printFaults names the faults, and says why some had no effect.
+func (p *printer) printFaults(t *checker.Tested) {
 	p.labelled("faults", effectiveFaults(t))
 	var leaks, idle []string
 	for _, f := range t.Faults {
@@ -102,11 +112,6 @@ func (p *printer) printTested(j *Judged) {
 	}
 	for _, text := range idle {
 		p.labelled("", text)
-	}
-	if overlap := j.leadingOverlap(); overlap != "" {
-		p.labelled("leader", counted(len(t.LeaderChanges), "change")+"; "+overlap)
-	} else if len(t.LeaderChanges) > 0 {
-		p.labelled("leader", oldLeaders(t))
 	}
 }
 

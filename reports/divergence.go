@@ -54,7 +54,9 @@ func (j *Judged) lead() []string {
 		p.anomaly(t.path, t.anomaly)
 	}
 	parts = append(parts, p.String(), clean(Confirmed(v)))
-	if v.Tested != nil {
+	if v.Election != nil {
+		parts = append(parts, ElectionTested(v.Election))
+	} else if v.Tested != nil {
 		parts = append(parts, Tested(v.Tested))
 	}
 	return withoutEmpty(parts...)

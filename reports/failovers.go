@@ -17,6 +17,9 @@ const FailoverCaption = "failovers, with the overlap of each old leader and its 
 // FailoverTable returns a table of the first failovers of a verdict. For a run of an earlier release it
 // has the changes of leader, without paths and overlaps.
 func FailoverTable(v *checker.Verdict, limit int) *Table {
+	if v.Election != nil {
+		return takeoverTable(v.Election, limit)
+	}
 	if v.Failovers == nil && v.Tested != nil {
 		return LeaderTable(v.Tested, limit)
 	}
@@ -77,6 +80,9 @@ func overlapCell(f checker.Failover) string {
 // FailoverNotes returns the sentences below a FailoverTable: how to read it, the worst and the median
 // of each path, and what bounds the overlap.
 func FailoverNotes(v *checker.Verdict) []string {
+	if v.Election != nil {
+		return takeoverNotes(v.Election)
+	}
 	if len(v.Failovers) == 0 {
 		return nil
 	}

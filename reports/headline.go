@@ -141,6 +141,8 @@ func newHeadline(j *Judged, brief bool) *headline {
 		h.addSentence("No broken promise was found")
 		h.addSentence(asSentence(outageClause(v)))
 		h.addSentence(j.limits())
+	case v.Election != nil:
+		h.forElection()
 	case j.decidingAdded() != nil:
 		h.forAddedRequirement(j.decidingAdded())
 	case h.final.Answer == checker.Holds:

@@ -69,5 +69,8 @@ func deposedLeadersSentence(v *checker.Verdict) string {
 	if v.MoreEpisodes > 0 {
 		bound = "at least "
 	}
+	if v.Election != nil {
+		return fmt.Sprintf("In all, there were %s%d overlaps.", bound, len(seen))
+	}
 	return fmt.Sprintf("In all, a deposed leader gave wrong answers in %s%d failovers.", bound, len(seen))
 }

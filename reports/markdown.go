@@ -151,7 +151,9 @@ func (m *markdown) judged(j *Judged) {
 		m.part(inline(text) + "\n\n")
 	}
 	m.input(j.Verdict.Input)
-	m.paths(j)
+	if j.Verdict.Election == nil {
+		m.paths(j)
+	}
 	m.requirements(j.Ruling)
 	m.quotes(j)
 	m.events(j)
@@ -191,7 +193,7 @@ func (m *markdown) events(j *Judged) {
 			m.part(label + inline(text) + ".\n\n")
 		}
 	}
-	if len(v.Episodes) > 1 { // the first sentence has the worst
+	if len(v.Episodes) > 1 && v.Election == nil { // the first sentence has the worst
 		caption, episodes := j.episodeTable(shownEpisodes)
 		line("The ", caption)
 		m.table(episodes)
@@ -208,11 +210,15 @@ func (m *markdown) events(j *Judged) {
 	}
 	line("Linearizability: ", Confirmed(v))
 	if len(v.Outages) > 0 {
-		line("The ", outageCaption)
+		line("The ", outageCaption(v))
 		m.table(OutageTable(v, shownOutages))
 	}
-	if v.Tested != nil {
+	if v.Election != nil {
+		line("Tested ", ElectionTested(v.Election))
+	} else if v.Tested != nil {
 		line("Tested ", operations(v.Tested))
+	}
+	if v.Tested != nil {
 		m.table(FaultTable(v.Tested, maxFaults))
 		for _, n := range v.Tested.NotRestarted {
 			m.fold(n.String(), logCaption(n), n.Log+"\n")

@@ -34,6 +34,7 @@ const (
 
 func gravityOfOutage(v *checker.Verdict, o *checker.Outage) outageGravity {
 	switch {
+	case o.Of == checker.Leading: // its length is the lease that the application has chosen
 	case o.Unexplained() != nil:
 		return wholeFaultOutage
 	case unexcusedMS(o) >= longOutageMS && !isElection(v, o):
@@ -143,8 +144,13 @@ func (j *Judged) outageSentence() string {
 	return asSentence(outageClause(j.Verdict))
 }
 
-// outageCaption is the sentence above an OutageTable.
-const outageCaption = "outages, in which clients tried and nothing succeeded"
+// outageCaption returns the sentence above an OutageTable.
+func outageCaption(v *checker.Verdict) string {
+	if v.Election != nil {
+		return "outages, in which no instance led"
+	}
+	return "outages, in which clients tried and nothing succeeded"
+}
 
 // OutageTable returns a table of the longest outages of a verdict, in the order of time.
 func OutageTable(v *checker.Verdict, limit int) *Table {
@@ -159,6 +165,9 @@ func OutageTable(v *checker.Verdict, limit int) *Table {
 	}
 	if more := len(all) - len(shown); more > 0 {
 		t.Row(fmt.Sprintf("%d shorter", more))
+	}
+	if v.Election != nil {
+		t.fit(0, "majority")
 	}
 	return t
 }
@@ -198,7 +207,7 @@ func (p *printer) outages(v *checker.Verdict) {
 	}
 	t := OutageTable(v, limit)
 	t.fit(p.Width, "to s")
-	p.WriteString("\n" + outageCaption + "\n" + t.String())
+	p.WriteString("\n" + outageCaption(v) + "\n" + t.String())
 }
 
 // briefOutages writes how long clients waited for elections, and the gravest other outages.

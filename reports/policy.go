@@ -12,7 +12,10 @@ import (
 // ListsRequirements reports whether more was required than the promises, which the table of paths shows.
 func ListsRequirements(r *policy.Ruling) bool {
 	// A limit on staleness that was not kept is in the headline.
-	isListed := func(f policy.Finding) bool { return f.Added() || (f.Limit > 0 && f.Answer == checker.Holds) }
+	isListed := func(f policy.Finding) bool {
+		ofEveryElection := f.From == policy.Promise && (f.About == checker.AboutOneLeader || f.About == checker.AboutUntested)
+		return (f.Added() && !ofEveryElection) || (f.Limit > 0 && f.Answer == checker.Holds)
+	}
 	return r.Policy != "" || slices.ContainsFunc(r.Findings, isListed)
 }
 

@@ -85,7 +85,7 @@ func Untested(v *checker.Verdict) string { return asSentence(untestedClause(v)) 
 
 // untestedClause is Untested as a part of a sentence.
 func untestedClause(v *checker.Verdict) string {
-	if v.Tested == nil || v.Tested.LeaderChanges == nil {
+	if v.Tested == nil || v.Tested.LeaderChanges == nil || v.Election != nil { // whose headline says so
 		return ""
 	}
 	why := v.WhyUntested()
@@ -193,6 +193,9 @@ func FaultTable(tested *checker.Tested, limit int) *Table {
 		}
 		t.Row(columns(Seconds(f.ToMS), f.Name+prefixed(" ", strings.Join(f.Targets, " ")), Seconds(f.FromMS), Seconds(to), effect, leader,
 			Seconds(&f.WritesUnavailableMS), Seconds(&f.ReadsUnavailableMS))...)
+	}
+	if tested.Writes == (checker.Outcomes{}) && tested.Reads == (checker.Outcomes{}) {
+		t.fit(0, "no write s", "no read s")
 	}
 	return t
 }

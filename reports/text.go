@@ -11,6 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/stored/former"
+	"github.com/stalemate-io/stalemate/policy"
 )
 
 // Text writes the result as text: first in one sentence, then the incident, then the numbers of
@@ -18,9 +19,12 @@ import (
 func (j *Judged) Text(w io.Writer, o TextOptions) error {
 	p := newPrinter(o)
 	p.opening(j)
-	if o.Brief {
+	switch {
+	case j.Verdict.Election != nil:
+		p.election(j)
+	case o.Brief:
 		p.brief(j)
-	} else {
+	default:
 		p.details(j)
 	}
 	p.advice(j.Verdict.Advice)
@@ -81,6 +85,8 @@ func (j *Judged) listedWord() string {
 	switch {
 	case j.decidedBy(checker.AboutOutages):
 		return "outage"
+	case j.Verdict.Election != nil:
+		return j.ClassWord()
 	case j.decidingAdded() != nil:
 		return string(j.decidingAdded().About)
 	case j.PassesDivergent():
@@ -91,7 +97,7 @@ func (j *Judged) listedWord() string {
 
 // listedReason returns the reason that follows listedWord, and what was not tested.
 func (j *Judged) listedReason() string {
-	if f := j.decidingAdded(); f != nil {
+	if f := j.decidingAdded(); f != nil && (j.Verdict.Election == nil || f.From != policy.Promise) {
 		return "it " + j.addedClause(f) + prefixed(". ", strings.Join(withoutEmpty(assumedText(j.Final()), crashText(j.Verdict), j.limits()), " "))
 	}
 	return j.Final().Reason + prefixed(". ", j.Caveats())
@@ -120,10 +126,7 @@ func answerWord(a checker.Answer) string {
 
 // ClassWord returns the name of a class in a readable form.
 func ClassWord(c checker.Class) string {
-	if c == checker.ClassOrderedLag {
-		return "ordered lag"
-	}
-	return string(c)
+	return strings.ReplaceAll(string(c), "-", " ")
 }
 
 // subjectOf returns what the model of a verdict is about.
@@ -190,6 +193,9 @@ func (j *Judged) Ending(o TextOptions) string {
 
 func (j *Judged) endingReason() string {
 	v := j.Verdict
+	if v.Election != nil {
+		return "it " + j.electionClause()
+	}
 	reason := "every promise was kept"
 	if j.Excused() {
 		reason += ", apart from what the policy allows"

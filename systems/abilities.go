@@ -54,6 +54,7 @@ type ClusterAbilities struct {
 	// Who leads, and when.
 
 	Leadership   func() Leadership                                                           // Governed
+	RoleSigns    func(ctx context.Context, node string) []RoleSign                           // Contending
 	LeaderOnly   func() histories.LeaderOnly                                                 // Restricted
 	Claim        func(ctx context.Context, node string) (epoch int64, leads bool, err error) // Claiming
 	Reign        func(context.Context) (leader string, epoch int64, err error)               // Reigning
@@ -69,6 +70,8 @@ type ClusterAbilities struct {
 	// What can be broken.
 
 	Dependencies func() []string                              // Dependent
+	StoreName    func() string                                // StoreNaming
+	IsReady      func(ctx context.Context, node string) bool  // Recovering
 	Pushed       func() []string                              // Pushing
 	HoldPush     func(to string, d time.Duration) error       // Pushing
 	PushHeld     func(to string) bool                         // PushCounting

@@ -137,6 +137,13 @@ type Remarking interface {
 // 2. Leaders: who leads when, which a test of stale-leader reads has to know. A run uses the first of
 // Governed, Claiming, Reigning and Cluster.Leader that the cluster has.
 
+// Contending is a Cluster with the ElectionWorkload.
+type Contending interface {
+	// RoleSigns returns what an instance has shown since the last call, in order. The last sign is its present role,
+	// if that is known. It is called again and again, but only once at a time for each instance.
+	RoleSigns(ctx context.Context, node string) []RoleSign
+}
+
 // Governed is a Cluster that can both name its leader and ask each node for its own role, or in which
 // the settings decide what can be asked.
 type Governed interface {
@@ -232,6 +239,17 @@ type Aliased interface {
 
 // 3. Faults: what can be broken besides what every Cluster offers. The abilities of Links and of a Machine
 // come with the place, so a system does not implement them.
+
+// StoreNaming is a Dependent cluster whose servers have one name in reports, such as ZooKeeper.
+type StoreNaming interface {
+	// StoreName returns that name, or "".
+	StoreName() string
+}
+
+// Recovering is a Cluster that can tell whether a node has rejoined after a fault. The next fault waits for that.
+type Recovering interface {
+	IsReady(ctx context.Context, node string) bool
+}
 
 // Dependent is a Cluster whose nodes depend on servers that are not among its nodes,
 // such as those of a coordination service.
@@ -536,6 +554,9 @@ func (can *ClusterAbilities) addWorkloads(c Cluster) {
 }
 
 func (can *ClusterAbilities) addLeaders(c Cluster) {
+	if has, ok := c.(Contending); ok {
+		can.RoleSigns = has.RoleSigns
+	}
 	if has, ok := c.(Governed); ok {
 		can.Leadership = has.Leadership
 	}
@@ -571,6 +592,12 @@ func (can *ClusterAbilities) addLeaders(c Cluster) {
 }
 
 func (can *ClusterAbilities) addFaults(c Cluster) {
+	if has, ok := c.(StoreNaming); ok {
+		can.StoreName = has.StoreName
+	}
+	if has, ok := c.(Recovering); ok {
+		can.IsReady = has.IsReady
+	}
 	if has, ok := c.(Dependent); ok {
 		can.Dependencies = has.Dependencies
 	}

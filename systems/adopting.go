@@ -33,6 +33,8 @@ type Adoption struct {
 	FixedRoster bool
 	// Workload and Faults, if set, are the defaults in containers, where faults are possible.
 	Workload, Faults string
+	// Instances is zero unless the nodes belong to an application.
+	Instances Instances
 }
 
 // ErrOtherRole is returned by Adoption.Serves for a server that belongs to the system, but is no node.

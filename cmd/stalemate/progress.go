@@ -16,9 +16,10 @@ import (
 // progress shows how a run is going: on a terminal in one line that is overwritten
 // each second, elsewhere in a plain line every few seconds.
 type progress struct {
-	w        io.Writer
-	terminal bool
-	width    func() int // of the terminal
+	w              io.Writer
+	terminal       bool
+	width          func() int // of the terminal
+	withoutClients bool
 
 	mu      sync.Mutex
 	current string // the fault in force
@@ -86,7 +87,11 @@ func (p *progress) load(elapsed, length time.Duration, c workloads.Counts) {
 	rate := float64(c.OK-p.completed) / (elapsed - p.last).Seconds()
 	p.last, p.completed = elapsed, c.OK
 	var b strings.Builder
-	fmt.Fprintf(&b, "%3.0fs of %.0fs  %4.0f ops/s", elapsed.Seconds(), length.Seconds(), rate)
+	if p.withoutClients {
+		fmt.Fprintf(&b, "%3.0fs of at most %.0fs", elapsed.Seconds(), length.Seconds())
+	} else {
+		fmt.Fprintf(&b, "%3.0fs of %.0fs  %4.0f ops/s", elapsed.Seconds(), length.Seconds(), rate)
+	}
 	if n := c.Failed + c.Unknown; n > 0 {
 		fmt.Fprintf(&b, "  %d unsuccessful", n)
 	}

@@ -239,6 +239,7 @@ func readPaths(paths []systems.Path, keys int) string {
 // conduct runs an experiment, prints its progress and ends everything on a second
 // interrupt.
 func conduct(ctx context.Context, report *progress, x experiment.Experiment) (experiment.Result, error) {
+	report.withoutClients = x.Workload == systems.ElectionWorkload
 	guard := newGuard(report)
 	defer guard.release()
 	return experiment.Run(ctx, x, experiment.Watch{

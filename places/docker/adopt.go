@@ -239,7 +239,9 @@ func (a *Adopted) Resume(ctx context.Context, node string) error {
 // Died reports the containers that ended by themselves, also if the engine has started them again.
 func (a *Adopted) Died() (err error) {
 	for _, name := range a.cluster.Members() {
-		err = errors.Join(err, a.died(a.all[name]))
+		if !slices.Contains(a.choice.Instances.Names, name) {
+			err = errors.Join(err, a.died(a.all[name]))
+		}
 	}
 	return err
 }
@@ -294,13 +296,26 @@ func (a *Adopted) followOutputs(ctx context.Context) error {
 	}
 	for _, name := range a.cluster.Members() {
 		c := a.all[name]
-		followed, err := a.engine.followOutput(c.id, a.state(c).Config.Tty, since, a.Log(name))
+		after := since
+		var ended func()
+		if instances := a.choice.Instances; slices.Contains(instances.Names, name) {
+			after = a.endOfEarlierProcess(c)
+			ended = func() { instances.Ended(name) }
+		}
+		followed, err := a.engine.followOutput(c.id, a.state(c).Config.Tty, after, a.Log(name), ended)
 		if err != nil {
 			return err
 		}
 		a.outputs = append(a.outputs, followed)
 	}
 	return nil
+}
+
+// endOfEarlierProcess returns a time after which all lines of a container are of its present process. Its start
+// will not do, since some engines note that after the first lines.
+func (a *Adopted) endOfEarlierProcess(c *adoptee) time.Time {
+	finished, _ := time.Parse(time.RFC3339Nano, a.state(c).State.FinishedAt) // zero if there was none
+	return finished
 }
 
 // Close heals all faults, and ends a Compose project that was started for the run. It is safe to

@@ -105,7 +105,9 @@ func (a *Adopted) findCluster(ctx context.Context) (err error) {
 		return logins.Explain(err, a.settings())
 	}
 	a.fleet.Keep(a.cluster.Members())
-	a.cluster.Introduce(a.say, func(node string) string { return cmp.Or(a.Published(node), fmt.Sprint("port ", a.fleet.Port(node))) })
+	if a.choice.Instances.Names == nil { // which need no port
+		a.cluster.Introduce(a.say, func(node string) string { return cmp.Or(a.Published(node), fmt.Sprint("port ", a.fleet.Port(node))) })
+	}
 	for _, text := range slices.Concat(a.cluster.Limits, a.cluster.Strangers) {
 		a.warn("%s", text)
 	}

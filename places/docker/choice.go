@@ -21,6 +21,8 @@ type Choice struct {
 	Profiles, EnvFiles []string
 	// Marks tell which services have to be started, if Services does not.
 	Marks systems.Marks
+	// Instances is that of systems.Adoption.
+	Instances systems.Instances
 	// Containers are names or ids of containers, instead of Compose.
 	Containers []string
 
@@ -49,6 +51,7 @@ func (c Choice) Of(a systems.Adoption) Choice {
 	c.Roster = a.Roster
 	c.FixedRoster = a.FixedRoster
 	c.ReadsFiles = a.ReadsFiles
+	c.Instances = a.Instances
 	return c
 }
 

@@ -21,6 +21,8 @@ type output struct {
 	id     string
 	tty    bool
 	file   *os.File
+	// ended, if not nil, is called when the file has all lines of a process.
+	ended func()
 	// stdout and stderr are when the engine received the last line of each stream that the file has.
 	stdout, stderr time.Time
 
@@ -32,7 +34,7 @@ type output struct {
 const restartPoll = 50 * time.Millisecond
 
 // followOutput copies what a container prints after a time of the engine's clock, until Close.
-func (e *Engine) followOutput(id string, tty bool, after time.Time, path string) (*output, error) {
+func (e *Engine) followOutput(id string, tty bool, after time.Time, path string, ended func()) (*output, error) {
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		return nil, err
 	}
@@ -41,7 +43,7 @@ func (e *Engine) followOutput(id string, tty bool, after time.Time, path string)
 		return nil, err
 	}
 	ctx, stop := context.WithCancel(context.Background())
-	o := &output{engine: e, id: id, tty: tty, file: file, stdout: after, stderr: after, stop: stop}
+	o := &output{engine: e, id: id, tty: tty, file: file, stdout: after, stderr: after, stop: stop, ended: ended}
 	o.running.Go(func() { o.follow(ctx) })
 	return o, nil
 }
@@ -52,7 +54,10 @@ func (o *output) follow(ctx context.Context) {
 	for ctx.Err() == nil {
 		if now, err := o.engine.inspect(ctx, o.id); err == nil && now.State.StartedAt != followed {
 			followed = now.State.StartedAt
-			_ = o.copy(ctx, true) // Close fetches what is missing, and reports the error
+			err := o.copy(ctx, true) // Close fetches what is missing, and reports the error
+			if err == nil && ctx.Err() == nil && o.ended != nil {
+				o.ended()
+			}
 			continue
 		}
 		sleep.For(ctx, restartPoll)

@@ -145,7 +145,9 @@ func (a *Adopted) findCluster(ctx context.Context) (err error) {
 	}
 	a.fleet.Keep(a.cluster.Members())
 	maps.DeleteFunc(a.all, func(name string, _ *node) bool { return !slices.Contains(a.cluster.Members(), name) })
-	a.cluster.Introduce(a.say, func(node string) string { return fmt.Sprint("port ", a.fleet.Port(node)) })
+	if a.adoption.Instances.Names == nil { // which need no port
+		a.cluster.Introduce(a.say, func(node string) string { return fmt.Sprint("port ", a.fleet.Port(node)) })
+	}
 	if len(a.cluster.Strangers) == 0 && a.run.Needs.Breaks {
 		var outside []string
 		if a.cluster.Strangers, outside = a.pods.unnamedPartners(a.cluster, a.routes); outside != nil {
@@ -180,9 +182,18 @@ func (a *Adopted) followMembers(ctx context.Context) error {
 	return nil
 }
 
-func (a *Adopted) openLinks(context.Context) error {
+func (a *Adopted) openLinks(ctx context.Context) error {
 	if !a.run.Needs.Breaks {
 		return nil
+	}
+	if name := a.adoption.Instances.APIServer; name != "" {
+		addresses, err := a.pods.apiServerAddresses(ctx)
+		if err == nil {
+			err = a.fleet.Set(fleet.Host{Name: name, Addresses: addresses, Untouched: true}, nil)
+		}
+		if err != nil {
+			return fmt.Errorf("the address of the API server: %w", err)
+		}
 	}
 	a.links = a.fleet.OpenLinks(a.cluster.Strangers)
 	a.untilClose(func(ctx context.Context) { a.links.WatchRoster(ctx, a.adoption, a.cluster.Nodes) })

@@ -87,6 +87,9 @@ func (n *node) explainEnds(ctx context.Context) {
 		case staleName:
 			n.warn(n.name + " ended in its new pod, probably since DNS did not have its address yet, and was started once more; to avoid that, give the servers the full names of their pods")
 		case crashed:
+			if n.isInstance() {
+				continue
+			}
 			died := n.describeCrash(ctx, t)
 			n.mu.Lock()
 			n.ends.died = cmp.Or(n.ends.died, died)

@@ -19,6 +19,8 @@ type Pods struct {
 	kubectl kubectl
 	choice  Choice
 	names   []string
+	// byWord has the names that each word of the choice stood for.
+	byWord map[string][]string
 	// partial has the controllers that also have pods that were not chosen. Nothing shows which of its pods a
 	// new one with another name replaces.
 	partial map[owner]bool
@@ -62,6 +64,7 @@ func Find(ctx context.Context, c Choice) (*Pods, error) {
 		for _, one := range found {
 			err = cmp.Or(err, one.usable())
 			p.nodes[one.Metadata.Name] = one
+			p.byWord[word] = append(p.byWord[word], one.Metadata.Name)
 			p.kubectl.namespace = one.Metadata.Namespace // inside a pod, only kubectl knows the default
 		}
 		if err != nil {
@@ -78,7 +81,7 @@ func Find(ctx context.Context, c Choice) (*Pods, error) {
 
 func newPods(c Choice) *Pods {
 	return &Pods{
-		kubectl: kubectl{context: c.Context, namespace: c.Namespace}, choice: c,
+		kubectl: kubectl{context: c.Context, namespace: c.Namespace}, choice: c, byWord: map[string][]string{},
 		nodes: map[string]pod{}, earlier: map[string]bool{}, bases: map[string]base{}, partial: map[owner]bool{},
 	}
 }
@@ -133,6 +136,15 @@ func (p pod) usable() error {
 
 // Names lists the nodes in alphabetical order.
 func (p *Pods) Names() []string { return slices.Clone(p.names) }
+
+// NamesOf is like Names for some words of the choice.
+func (p *Pods) NamesOf(words []string) (names []string) {
+	for _, word := range (Choice{Pods: words}).words() {
+		names = append(names, p.byWord[word]...)
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
 
 // Where names the context and the namespace.
 func (p *Pods) Where() string {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/sleep"
@@ -18,6 +19,8 @@ type output struct {
 	// The file has the lines of this pod and container up to the time last.
 	uid, container string
 	last           time.Time
+	// reported is the last container whose end an instance has been told of.
+	reported string
 }
 
 func (n *node) newOutput() (*output, error) {
@@ -33,10 +36,21 @@ func (n *node) newOutput() (*output, error) {
 func (o *output) follow(ctx context.Context) {
 	for ; ctx.Err() == nil; sleep.For(ctx, lookEvery) {
 		if id := o.pod().statusOf(o.server.Name).ContainerID; id == "" || (id == o.container && o.running() == "") {
+			o.reportEnd()
 			continue
 		}
 		o.catchUp(ctx, "--follow")
 		await(ctx, retryAfter, func() bool { return o.running() != o.container })
+	}
+}
+
+func (n *node) isInstance() bool { return slices.Contains(n.adoption.Instances.Names, n.name) }
+
+// reportEnd says once that the container has ended whose lines were copied last.
+func (o *output) reportEnd() {
+	if o.isInstance() && o.reported != o.container {
+		o.reported = o.container
+		o.adoption.Instances.Ended(o.name)
 	}
 }
 
@@ -48,8 +62,11 @@ func (o *output) catchUp(ctx context.Context, flags ...string) {
 		o.uid = now.Metadata.UID
 		o.last = time.Time{}
 	}
-	if s.ContainerID != o.container && s.LastState.Terminated != nil {
-		o.copy(ctx, now, "--previous")
+	if s.ContainerID != o.container {
+		if s.LastState.Terminated != nil && (o.container != "" || !o.isInstance()) {
+			o.copy(ctx, now, "--previous")
+		}
+		o.reportEnd()
 	}
 	o.container = s.ContainerID
 	o.copy(ctx, now, flags...)
@@ -58,6 +75,9 @@ func (o *output) catchUp(ctx context.Context, flags ...string) {
 // copy ignores errors, since the log of a container may be gone, and the next call asks for the same lines.
 func (o *output) copy(ctx context.Context, of pod, flags ...string) {
 	since := fmt.Sprint("--since=", time.Since(o.began).Round(time.Second)+time.Second)
+	if o.isInstance() { // it may have been elected long ago
+		since = "--tail=-1"
+	}
 	if !o.last.IsZero() {
 		since = "--since-time=" + o.last.Format(time.RFC3339)
 	}

@@ -31,6 +31,14 @@ func (p *Pods) routes(ctx context.Context) (all []route, err error) {
 	return all, err
 }
 
+// apiServerAddresses returns those at which pods reach the API server.
+func (p *Pods) apiServerAddresses(ctx context.Context) ([]netip.Addr, error) {
+	inDefault := p.kubectl
+	inDefault.namespace = "default"
+	s, err := get[service](ctx, inDefault, "services/kubernetes")
+	return s.addresses(), err
+}
+
 func (p *Pods) routeOf(s service) route {
 	r := route{service: s, addresses: s.addresses(), chosen: true}
 	pods := p.all()

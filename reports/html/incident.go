@@ -15,10 +15,10 @@ import (
 )
 
 // WriteSVG writes the picture of the incident that the page begins with, as a file of its own. Without
-// an incident, the picture says so.
+// an incident, the picture says so, or shows the whole of an election.
 func WriteSVG(w io.Writer, in Input) error {
 	incident := in.judged().Incident()
-	if incident == nil {
+	if incident == nil && in.Verdict.Election == nil {
 		const text = "No node is known to have served a stale or contradictory read."
 		var empty svg
 		empty.text(figureMargin, 28, titleStyle, text)
@@ -29,7 +29,7 @@ func WriteSVG(w io.Writer, in Input) error {
 	if err != nil {
 		return err
 	}
-	_, err = io.WriteString(w, drawIncident(incident, line, newClock(in.History)))
+	_, err = io.WriteString(w, drawFigure(in.Verdict, incident, line, newClock(in.History)))
 	return err
 }
 
@@ -63,6 +63,14 @@ type incidentFigure struct {
 	// reads has the reads in view by node. They are of the incident's path, and of its key if it has one.
 	reads map[string][]int32
 	nodes []string
+}
+
+// drawFigure draws an incident, which only an election may lack.
+func drawFigure(v *checker.Verdict, incident *checker.Incident, line *checker.Timeline, c *clock) string {
+	if v.Election != nil {
+		return drawElection(v.Election, incident, line, c)
+	}
+	return drawIncident(incident, line, c)
 }
 
 func drawIncident(incident *checker.Incident, line *checker.Timeline, c *clock) string {
@@ -217,12 +225,7 @@ func (f *incidentFigure) drawLane(node string, y float64) (next float64) {
 		y += captionHeight
 	}
 	bottom := y + laneHeight - 6
-	for i := range f.line.Faults {
-		fault := &f.line.Faults[i]
-		if from, to := f.window(fault); slices.Contains(fault.Targets, node) && to >= f.ViewFrom && from <= f.ViewTo {
-			f.rect(f.x(from), top, max(f.x(to)-f.x(from), 1.5), bottom-top, faultColor)
-		}
-	}
+	f.drawFaults(node, top, bottom-top)
 	if node == f.incident.Node {
 		f.drawWrongSpan(top, bottom)
 	}
@@ -233,6 +236,15 @@ func (f *incidentFigure) drawLane(node string, y float64) (next float64) {
 	f.drawValues(f.reads[node], y+19)
 	f.drawReads(f.reads[node], y+9)
 	return y + laneHeight
+}
+
+func (f *incidentFigure) drawFaults(node string, top, height float64) {
+	for i := range f.line.Faults {
+		fault := &f.line.Faults[i]
+		if from, to := f.window(fault); slices.Contains(fault.Targets, node) && to >= f.ViewFrom && from <= f.ViewTo {
+			f.rect(f.x(from), top, max(f.x(to)-f.x(from), 1.5), height, faultColor)
+		}
+	}
 }
 
 // drawWrongSpan marks the time from the incident's first wrong read to its last.

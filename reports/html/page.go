@@ -62,6 +62,7 @@ type pageView struct {
 	Faults          int
 	Drawn, Total    int
 	Timed           bool
+	IsElection      bool
 	Pictureless     bool // if the history has no order per object
 
 	Policy template.HTMLAttr
@@ -128,6 +129,9 @@ func newPage(in Input, line *checker.Timeline, limit int) (*pageView, error) {
 		}
 	}
 	p.settings(in)
+	if v.Election != nil {
+		p.forElection(v)
+	}
 	picture := newPicture(in, line, c, p.Anomalies, limit)
 	data, err := picture.pack(p.Anomalies)
 	if err != nil {
@@ -139,10 +143,12 @@ func newPage(in Input, line *checker.Timeline, limit int) (*pageView, error) {
 	for i, e := range episodes {
 		outlines = append(outlines, picture.outline(e, logs.Quotes[i]))
 	}
-	if p.Incident != nil {
-		figure := drawIncident(p.Incident, line, c)
+	if p.Incident != nil || p.IsElection {
+		figure := drawFigure(v, p.Incident, line, c)
 		p.Figure = template.HTML(figure) // it escapes its texts
 		p.FigureFile = template.URL("data:image/svg+xml;base64," + base64.StdEncoding.EncodeToString([]byte(figure)))
+	}
+	if p.Incident != nil {
 		p.Outline = outlines[0]
 	}
 	p.Messages = newMessagesView(p, picture)

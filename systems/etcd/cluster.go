@@ -203,3 +203,6 @@ func (c *cluster) RemoveData(ctx context.Context, run string) (bool, error) {
 
 // Log returns what the members reported at the end of the run.
 func (c *cluster) Log(string) (*histories.Log, error) { return c.log, c.logErr }
+
+// ServerGroup returns the members that Start has started, so that the nodes of another system can depend on them.
+func (c *cluster) ServerGroup() *places.Group { return c.servers.Group }

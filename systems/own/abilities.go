@@ -9,8 +9,12 @@ import (
 var (
 	_ systems.Equipped  = (*System)(nil)
 	_ systems.Exclusive = (*System)(nil)
+	_ systems.Phrasing  = (*System)(nil)
 	_ nemesis.Faulting  = (*System)(nil)
 
+	_ systems.Contending  = (*cluster)(nil)
+	_ systems.Recovering  = (*cluster)(nil)
+	_ systems.StoreNaming = (*cluster)(nil)
 	_ systems.Dating      = (*cluster)(nil)
 	_ systems.Dependent   = (*cluster)(nil)
 	_ systems.Electing    = (*cluster)(nil)

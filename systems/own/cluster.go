@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -18,7 +19,7 @@ import (
 // shell runs the commands of a file.
 const shell = "/bin/sh"
 
-// startTime is how long a node may take until it listens.
+// startTime is how long a node may take by default until it listens.
 var startTime = time.Minute
 
 // cluster is the running nodes of a file.
@@ -35,6 +36,12 @@ type cluster struct {
 	created bool            // they were, for this run
 	proxy   string          // see systems.HostAbilities
 	network *places.Network // nil unless they are processes with their own addresses
+
+	// storeCluster is nil unless the store can be asked for its leader, and startedStore unless the run has started it.
+	storeCluster   systems.Running
+	startedStore   startedStore
+	contenders     contenders
+	stopSupervisor func()
 
 	peerPorts    map[string]string         // the placeholders of the first process, for setup
 	writeScout   atomic.Pointer[scout]     // nil unless only the leader accepts writes
@@ -56,7 +63,7 @@ func (s *System) Start(ctx context.Context, _ systems.Place, dir string) (system
 	if s.contained() && !s.foreign {
 		return s.findHostsAndConnect(ctx, dir)
 	}
-	c := &cluster{file: &s.file, Group: new(places.Group), breaksLinks: places.HardwareOf(ctx)&systems.Dials != 0}
+	c := &cluster{file: &s.file, Group: new(places.Group), breaksLinks: places.HardwareOf(ctx)&systems.Dials != 0, contenders: s.newContenders(dir)}
 	return c.begin(ctx, dir, func() error {
 		if s.foreign {
 			return nil
@@ -106,6 +113,12 @@ func (c *cluster) hosts() systems.Hosts {
 
 // address returns the address at which clients reach a node.
 func (c *cluster) address(node string) string {
+	if c.isStartedServer(node) {
+		return c.startedStore.ServerGroup().ClientAddr(node)
+	}
+	if c.store.address != "" && node == c.store.outside {
+		return c.store.address
+	}
 	for _, n := range c.nodes {
 		if n.name == node && c.foreign {
 			return n.address
@@ -124,15 +137,38 @@ func (c *cluster) Links() systems.Links {
 
 // Close heals what a command broke, and ends the nodes that were started.
 func (c *cluster) Close() error {
-	return errors.Join(c.healNow(), c.roleAsker().Close(), c.hosts().Close())
+	if c.stopSupervisor != nil {
+		c.stopSupervisor()
+	}
+	err := errors.Join(c.healNow(), c.roleAsker().Close(), c.hosts().Close(), c.contenders.close())
+	if c.storeCluster != nil {
+		err = errors.Join(err, c.storeCluster.Close())
+	}
+	return err
 }
 
 // Died reports the nodes that have ended by themselves.
-func (c *cluster) Died() error { return c.hosts().Died() }
+func (c *cluster) Died() error {
+	if c.adopted != nil {
+		return c.adopted.Died()
+	}
+	return c.processesDied()
+}
 
 func (c *cluster) Kill(ctx context.Context, node string) error {
 	c.killed.set(node, time.Time{})
-	return c.hosts().Kill(ctx, node)
+	in := c.contenders[node]
+	if in == nil {
+		return c.hosts().Kill(ctx, node)
+	}
+	return c.whileRunning(ctx, in, func() error {
+		in.isKilled.Store(true)
+		err := c.hosts().Kill(ctx, node)
+		if err != nil {
+			in.isKilled.Store(false)
+		}
+		return err
+	})
 }
 
 // wasAway reports whether a node was paused or killed at some time after a moment.
@@ -142,19 +178,33 @@ func (c *cluster) wasAway(node string, moment time.Time) bool {
 
 func (c *cluster) Pause(ctx context.Context, node string) error {
 	c.sleepers.set(node, time.Time{})
-	return c.hosts().Pause(ctx, node)
+	in := c.contenders[node]
+	if in == nil {
+		return c.hosts().Pause(ctx, node)
+	}
+	in.notePause()
+	return c.whileRunning(ctx, in, func() error { return c.hosts().Pause(ctx, node) })
 }
 
 func (c *cluster) Resume(ctx context.Context, node string) error {
 	defer func() { c.sleepers.set(node, time.Now()) }()
+	if in := c.contenders[node]; in != nil {
+		defer in.noteWaking()
+	}
 	return c.hosts().Resume(ctx, node)
 }
 
 // Start restarts a node and returns once it listens and is ready.
 func (c *cluster) Start(ctx context.Context, node string) error {
 	defer func() { c.killed.set(node, time.Now()) }()
-	if err := c.hosts().Start(ctx, node); err != nil {
+	if c.isStartedServer(node) {
+		return c.startedStore.Start(ctx, node)
+	}
+	if err := c.startHost(ctx, node); err != nil {
 		return err
+	}
+	if c.asksStore() && c.has(node, systems.Store) {
+		return c.awaitStoreServer(ctx, node)
 	}
 	if c.adopted != nil { // a published port accepts connections before its server does
 		return c.awaitReady(ctx, node)
@@ -173,7 +223,7 @@ func (c *cluster) Warnings() (all []string) {
 	if c.breaksLinks && c.Proxied() && c.network == nil && !c.SeesDials() {
 		all = append(all, "on this machine, nodes may have gone around the proxies without being noticed; check in their logs that they were separated")
 	}
-	return append(all, c.refusal()...)
+	return slices.Concat(all, c.refusal(), c.electionWarnings())
 }
 
 // refusal returns the first caller that a proxy refused, with the remedy, if there was one.
@@ -193,8 +243,13 @@ func (c *cluster) explain(err error) error {
 	return err
 }
 
-// Versions returns nil: the versions are unknown.
-func (c *cluster) Versions() map[string]string { return nil }
+// Versions returns those of a built-in store. The others are unknown.
+func (c *cluster) Versions() map[string]string {
+	if c.storeCluster == nil {
+		return nil
+	}
+	return c.storeCluster.Versions()
+}
 
 // Log returns nil: the logs of the nodes cannot be read.
 func (c *cluster) Log(string) (*histories.Log, error) { return nil, nil }

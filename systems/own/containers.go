@@ -65,7 +65,7 @@ func (s *System) Delegate(to systems.Description) (workload string, reads []syst
 	if !s.contained() {
 		return "", nil, s.fail(s.line["client"], "the client %s needs compose, containers or pods. For other nodes, use stalemate run %[1]s, with --addr if they run already", to.Name)
 	}
-	for _, key := range []string{"processes", "addresses", "setup", "ready", "start", "leader", "writes", "roles", "serves", "key-leader", "role", "leader-only"} {
+	for _, key := range append([]string{"processes", "addresses", "setup", "ready", "start", "leader", "writes", "roles", "serves", "key-leader", "role", "leader-only"}, applicationKeys...) {
 		if s.line[key] > 0 {
 			return "", nil, s.fail(s.line[key], "%s has no effect with the client %s, which finds the nodes and their leader by itself", key, to.Name)
 		}

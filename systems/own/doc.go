@@ -28,6 +28,10 @@
 // leader from the answers. Without these, succession.go tells elections from writes, and takeover.go dates them.
 // key_leader.go asks who leads a key, and router.go sends operations there.
 //
+// application.go reads the instances of an application, and store.go the store through which they elect their
+// leader. Without a client, election.go looks at their roles, instance.go finds these in their output, and
+// supervisor.go starts again those that exit.
+//
 // For the Redis client, an error means fail if Redis returns it before it changes anything, such as
 // READONLY. Other errors mean info. In the workload list-append, at least four clients write
 // concurrently, and append in every transaction. In the workload log, each client that polls reads

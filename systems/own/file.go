@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"go.yaml.in/yaml/v3"
 
@@ -49,6 +50,8 @@ type file struct {
 	inOrder      bool     // start: in-order
 	faults       []fault
 	given        []Given
+	startWithin  time.Duration // 0 for the default
+	application
 
 	foundPods *kubernetes.Pods // see System.UsePods
 }
@@ -153,6 +156,12 @@ var keys = map[string]func(*file, *yaml.Node) error{
 	"key-leader": func(f *file, n *yaml.Node) error {
 		return f.scalar(n, "a command that prints the leader of ${key}", &f.keyLeader)
 	},
+	"instances":   (*file).readInstances,
+	"command":     func(f *file, n *yaml.Node) error { return f.scalar(n, "the command of an instance", &f.command) },
+	"store":       (*file).readStore,
+	"leads":       func(f *file, n *yaml.Node) error { return f.readPattern(n, &f.patterns.leads) },
+	"resigns":     func(f *file, n *yaml.Node) error { return f.readPattern(n, &f.patterns.resigns) },
+	"works":       (*file).readWorks,
 	"role":        (*file).readRole,
 	"leader-only": func(f *file, n *yaml.Node) error { return f.words(n, "a read path", &f.leaderOnly) },
 	"roles":       (*file).readRoles,
@@ -223,7 +232,7 @@ func parse(path string, text []byte) (*file, error) {
 		return err
 	})
 	if err == nil {
-		err = cmp.Or(f.checkProject(), f.checkPods())
+		err = cmp.Or(f.checkProject(), f.checkPods(), f.completeApplication())
 	}
 	if slices.Equal(f.writes, []string{"leader"}) && !slices.Contains(f.names(), "leader") {
 		f.writes, f.leaderWrites = nil, true

@@ -1,8 +1,11 @@
 package own
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"maps"
+	"slices"
 
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/places/docker"
@@ -18,21 +21,23 @@ type adopted interface {
 // AdoptionIn says how the containers or pods that the file names are used. The cluster keeps its files in
 // dir. Since the file names its nodes, nothing has to be asked to find them.
 func (s *System) AdoptionIn(dir string) systems.Adoption {
+	contenders := s.newContenders(dir)
 	connect := func(ctx context.Context, hosts systems.Adopted) (systems.Running, error) {
 		site, ok := hosts.(adopted)
 		if !ok {
 			return nil, errors.New("the hosts are no systems.Site")
 		}
 		can := systems.HostAbilitiesOf(site)
-		c := &cluster{file: &s.file, Group: new(places.Group), adopted: site, created: can.Created}
+		c := &cluster{file: &s.file, Group: new(places.Group), adopted: site, created: can.Created, contenders: contenders}
 		return c.begin(ctx, dir, func() (err error) {
 			if can.Proxy != nil {
 				c.proxy, err = can.Proxy()
 			}
-			return err
+			return cmp.Or(err, c.connectStore(ctx))
 		})
 	}
-	return systems.Adoption{Port: portNumber(s.ports[0]), Connect: connect}
+	instances := systems.Instances{Names: slices.Sorted(maps.Keys(contenders)), Ended: contenders.containerEnded, APIServer: s.store.outside}
+	return systems.Adoption{Port: portNumber(s.ports[0]), Connect: connect, Instances: instances}
 }
 
 // findHostsAndConnect lets Start work outside an experiment, where no place brings the hosts.
@@ -49,6 +54,7 @@ func (s *System) findHostsAndConnect(ctx context.Context, dir string) (systems.R
 		return adoption.Connect(ctx, pods)
 	}
 	choice, _ := s.Choice()
+	choice.Instances = adoption.Instances
 	choice.Breaks = places.HardwareOf(ctx)&systems.Dials != 0
 	containers, err := docker.Adopt(ctx, choice, dir)
 	if err != nil {

@@ -43,6 +43,8 @@ func (c *cluster) Leader(ctx context.Context) (string, error) {
 func (c *cluster) findLeader(ctx context.Context) (systems.Leader, error) {
 	s := c.writeScout.Load()
 	switch {
+	case c.isElection():
+		return c.leadership.roles.newest()
 	case slices.Contains(c.Nodes(), c.leader):
 		return systems.Leader{Node: c.leader}, nil
 	case c.leader == "" && c.asksClusterRoles():

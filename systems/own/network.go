@@ -58,7 +58,7 @@ func (f *file) portNumbers() []int {
 
 // checkPorts returns an error if it is not known at which port clients reach the nodes.
 func (f *file) checkPorts() error {
-	if first := f.ports[0]; f.ownAddresses() && portNumber(first) == 0 && !f.nodesUse(first) && !f.nodesUse("self."+first) && !f.nodesUse(clientPortName) {
+	if first := f.ports[0]; f.ownAddresses() && f.needsPort() && portNumber(first) == 0 && !f.nodesUse(first) && !f.nodesUse("self."+first) && !f.nodesUse(clientPortName) {
 		return f.fail(max(f.line["ports"], f.line["processes"]), "expected the port at which the nodes listen for clients: give its number, as in ports: 6379, or use ${%s} in their commands", first)
 	}
 	return nil

@@ -59,6 +59,9 @@ func (f *file) addressValues(address func(node string) string) map[string]string
 	for _, n := range f.names() {
 		parts(values, n+".", address(n))
 	}
+	if !f.contained() {
+		maps.Copy(values, f.store.values(address))
+	}
 	return values
 }
 
@@ -76,6 +79,9 @@ func (f *file) nodeValues(name, dir string, address func(node string) string, po
 		for _, other := range f.names() {
 			values[other+"."+p] = fmt.Sprint(port(other, i))
 		}
+	}
+	if !f.ownAddresses() {
+		maps.Copy(values, f.store.values(func(server string) string { return fmt.Sprint("127.0.0.1:", port(server, 0)) }))
 	}
 	return f.withLists(values)
 }

@@ -14,6 +14,10 @@ func (s *System) Pods() []string { return slices.Clone(s.pods) }
 
 // UsePods makes the pods that were found the nodes of such a file.
 func (s *System) UsePods(found *kubernetes.Pods) {
+	if s.foundPods == nil {
+		s.instances = found.NamesOf(s.instances)
+		s.store.nodes = found.NamesOf(s.store.nodes)
+	}
 	s.foundPods = found
 	s.nodes = nil
 	for _, name := range found.Names() {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"slices"
 	"strconv"
 	"time"
 
@@ -20,26 +21,55 @@ import (
 
 // startProcesses starts the nodes as processes, and returns once they listen.
 func (c *cluster) startProcesses(ctx context.Context) error {
-	if err := c.layOut(ctx); err != nil {
-		return err
+	for _, step := range []func(context.Context) error{c.startStore, c.layOut, c.install} {
+		if err := step(ctx); err != nil {
+			return err
+		}
 	}
-	if err := c.install(ctx); err != nil {
-		return err
+	helpers := c.helpers()
+	if c.isApplication() && len(helpers) == 0 {
+		if err := c.prepareHelpers(ctx); err != nil {
+			return err
+		}
 	}
-	if c.inOrder {
-		return c.StartInOrder(func(node string) error {
-			return crash.Interrupt(ctx, c.Died, func(ctx context.Context) error {
-				if err := awaitFirstStart(ctx, node, c.listens); err != nil {
+	err := c.StartInOrder(func(node string) error {
+		return crash.Interrupt(ctx, c.Died, func(ctx context.Context) error {
+			if c.inOrder {
+				if err := c.awaitFirstStart(ctx, node, c.listens); err != nil {
 					return err
 				}
-				return awaitFirstStart(ctx, node, c.awaitReady)
-			})
+				if err := c.awaitFirstStart(ctx, node, c.awaitReady); err != nil {
+					return err
+				}
+			}
+			if len(helpers) > 0 && node == helpers[len(helpers)-1] {
+				return c.prepareHelpers(ctx)
+			}
+			return nil
 		})
-	}
-	if err := c.StartAll(); err != nil {
+	})
+	if err != nil {
 		return err
 	}
-	return systems.Each(c.Members, func(n *places.Node) error { return awaitFirstStart(ctx, n.Name, c.listens) })
+	return systems.Each(c.Members, func(n *places.Node) error { return c.awaitFirstStart(ctx, n.Name, c.listens) })
+}
+
+// helpers lists the nodes of an application that are no instances. They start first.
+func (f *file) helpers() []string {
+	return f.where(func(node string) bool { return f.isApplication() && !slices.Contains(f.members(), node) })
+}
+
+// prepareHelpers makes the store and the services of an application ready for its instances.
+func (c *cluster) prepareHelpers(ctx context.Context) error {
+	for _, node := range c.helpers() {
+		if err := c.awaitFirstStart(ctx, node, c.listens); err != nil {
+			return err
+		}
+	}
+	if err := c.connectStore(ctx); err != nil {
+		return err
+	}
+	return c.runSetup(ctx)
 }
 
 // layOut gives the nodes their addresses.
@@ -47,10 +77,17 @@ func (c *cluster) layOut(ctx context.Context) (err error) {
 	l := places.Layout{
 		Dir: c.dir, Names: c.names(), Ports: c.portNumbers(), PortNames: c.ports, Log: runfolder.ServerLog, OneAddress: local.TellsDiallers, WatchDials: true,
 	}
+	if c.isApplication() {
+		l.Names = append(c.helpers(), c.members()...)
+		l.Others = c.store.otherServers()
+	}
 	if !c.ownAddresses() {
 		c.Group, err = places.Here().Group(ctx, l)
 	} else if c.network, err = places.OpenNetwork(l); err == nil {
 		c.Group = c.network.Group
+	}
+	if err == nil && c.startedStore != nil {
+		c.DependOn(c.startedStore.ServerGroup())
 	}
 	return err
 }
@@ -75,7 +112,11 @@ func (c *cluster) install(ctx context.Context) error {
 				key += " " + n.name
 			}
 			if shared[key] == 0 {
-				address, err := c.Reach(links.Route{From: n.name, To: to, Target: c.Members[to].Inside(i)})
+				target := c.address(to)
+				if c.Members[to] != nil {
+					target = c.Members[to].Inside(i)
+				}
+				address, err := c.Reach(links.Route{From: n.name, To: to, Target: target})
 				failed = errors.Join(failed, err)
 				shared[key] = portOf(address)
 			}
@@ -94,7 +135,11 @@ func (c *cluster) install(ctx context.Context) error {
 		if err := errors.Join(failed, err); err != nil {
 			return err
 		}
-		if err := c.Members[n.name].Install(ctx, nil, places.Command{Path: shell, Args: []string{"-c", command}, Dir: in, Data: data}); err != nil {
+		process := places.Command{Path: shell, Args: []string{"-c", command}, Dir: in, Data: data}
+		if c.contenders[n.name] != nil { // Python would keep its lines back, since they go to a file
+			process.Env = append(os.Environ(), "PYTHONUNBUFFERED=1")
+		}
+		if err := c.Members[n.name].Install(ctx, nil, process); err != nil {
 			return err
 		}
 	}
@@ -107,11 +152,12 @@ func portOf(address string) int {
 	return n
 }
 
-// awaitFirstStart gives a step of a node's first start its time limit. That of a restart is the caller's.
-func awaitFirstStart(ctx context.Context, node string, await func(ctx context.Context, node string) error) error {
-	ctx, cancel := context.WithTimeout(ctx, startTime)
-	defer cancel()
-	return await(ctx, node)
+// hasToListen reports whether a node gets clients, or is a helper whose command names its first port.
+func (f *file) hasToListen(name string) bool {
+	if !slices.Contains(f.helpers(), name) {
+		return !f.isElection()
+	}
+	return slices.ContainsFunc(f.nodes, func(n node) bool { return n.name == name && uses(n.command, f.ports[0]) })
 }
 
 // awaitNode waits until a node that was restarted listens and is ready.
@@ -122,8 +168,11 @@ func (c *cluster) awaitNode(ctx context.Context, node string) error {
 	return c.awaitReady(ctx, node)
 }
 
-// listens waits until a node listens at its first port.
+// listens waits until a node listens at its first port, if it has to.
 func (c *cluster) listens(ctx context.Context, node string) error {
+	if !c.hasToListen(node) {
+		return nil
+	}
 	n := c.Members[node]
 	return systems.Await(ctx, c, n.Name+" to listen", func() error {
 		ctx, cancel := context.WithTimeout(ctx, time.Second)
@@ -133,7 +182,7 @@ func (c *cluster) listens(ctx context.Context, node string) error {
 		case err == nil:
 			return conn.Close()
 		case c.network != nil:
-			return fmt.Errorf("%s does not listen on %s; it has to use the first of ports, on ${ip} or 0.0.0.0 and not on 127.0.0.1", n.Name, n.Client())
+			return fmt.Errorf("%s does not listen on %s; either it is slow to start, or it does not use the first of ports, on ${ip} or 0.0.0.0 and not on 127.0.0.1", n.Name, n.Client())
 		}
 		return fmt.Errorf("%s does not listen on port %d, which is its ${%s}", n.Name, portOf(n.Client()), c.ports[0])
 	})

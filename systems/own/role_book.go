@@ -57,6 +57,13 @@ func (b *roleBook) isCurrent(node string) bool {
 	return e != nil && !e.ended.IsZero() && (e.open > 0 || time.Since(e.ended) < askAgainAfter)
 }
 
+// leads reports whether a node last said so.
+func (b *roleBook) leads(node string) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.entries[node] != nil && b.entries[node].role.Leads
+}
+
 // newest returns the claimant with the highest term, or else the one that began to claim last.
 func (b *roleBook) newest() (leader systems.Leader, err error) {
 	b.mu.Lock()

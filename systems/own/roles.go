@@ -1,8 +1,6 @@
 package own
 
 import (
-	"context"
-	"errors"
 	"slices"
 
 	"go.yaml.in/yaml/v3"
@@ -99,7 +97,7 @@ func (f *file) checkServes() error {
 }
 
 func (f *file) has(node string, role systems.NodeRole) bool {
-	return slices.Contains(f.roles[role].nodes, node)
+	return slices.Contains(f.roles[role].nodes, node) || (role == systems.Store && slices.Contains(f.store.nodes, node))
 }
 
 // where lists the nodes that pass a test, in the order of the file.
@@ -109,11 +107,17 @@ func (f *file) where(test func(node string) bool) []string {
 
 // NodesOf lists the nodes that have a role, in the order of the file.
 func (f *file) NodesOf(role systems.NodeRole) []string {
+	if role == systems.Store && f.line[storeName] > 0 && f.store.outside == "" {
+		return f.store.servers()
+	}
 	return f.where(func(node string) bool { return f.has(node, role) })
 }
 
-// members lists the nodes that do not belong to the store.
+// members lists the instances, or else the nodes that do not belong to the store.
 func (f *file) members() []string {
+	if f.instances != nil {
+		return slices.Clone(f.instances)
+	}
 	return f.where(func(node string) bool { return !f.has(node, systems.Store) })
 }
 
@@ -144,11 +148,13 @@ func (f *file) brokerLeads() bool {
 func (c *cluster) BrokerLeads() bool { return c.brokerLeads() }
 
 // Dependencies implements systems.Dependent.
-func (c *cluster) Dependencies() []string { return c.NodesOf(systems.Store) }
+func (c *cluster) Dependencies() []string { return c.dependencies() }
 
-// StoreLeader implements systems.Specialized. A file cannot say who leads its store.
-func (c *cluster) StoreLeader(context.Context) (string, error) {
-	return "", errors.New("the store's leader is not known")
+func (f *file) dependencies() []string {
+	if f.store.outside != "" {
+		return f.store.servers()
+	}
+	return f.NodesOf(systems.Store)
 }
 
 // addRoles adds the roles to the shape of a cluster.
@@ -158,7 +164,7 @@ func (f *file) addRoles(s *systems.Shape) {
 		Brokers:     len(f.NodesOf(systems.Broker)),
 		Stores:      len(f.NodesOf(systems.Store)),
 	}
-	s.Servers = s.Roles.Stores
-	s.StoreLeaderless = s.Roles.Stores > 0
+	s.Servers = len(f.dependencies())
+	s.StoreLeaderless = s.Roles.Stores > 0 && !f.asksStore()
 	s.BrokerLeads = f.brokerLeads()
 }

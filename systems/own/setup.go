@@ -1,11 +1,15 @@
 package own
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/crash"
+	"github.com/stalemate-io/stalemate/internal/runfolder"
 	"github.com/stalemate-io/stalemate/places/local"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -21,28 +25,77 @@ const (
 func (c *cluster) setUp(ctx context.Context) error { return crash.Interrupt(ctx, c.Died, c.form) }
 
 func (c *cluster) form(ctx context.Context) error {
-	if started := !c.foreign && (c.adopted == nil || c.created); started && c.setup != "" {
-		if _, err := c.execute(ctx, c.setup, c.setupValues(c.address, c.peerPorts), setupTime); err != nil {
-			return fmt.Errorf("%s:%d: setup: %w", c.path, c.line["setup"], err)
-		}
-	}
-	for _, node := range c.names() {
-		if err := awaitFirstStart(ctx, node, c.awaitReady); err != nil {
+	if started := !c.foreign && c.adopted == nil; c.created || (started && !c.isApplication()) { // see prepareHelpers
+		if err := c.runSetup(ctx); err != nil {
 			return err
 		}
+	}
+	c.stopSupervisor = c.supervise()
+	for _, node := range c.names() {
+		if err := c.awaitFirstStart(ctx, node, c.awaitReady); err != nil {
+			return err
+		}
+	}
+	if c.isElection() {
+		return c.awaitElection(ctx)
 	}
 	return nil
 }
 
-// awaitReady repeats the file's command ready for a node until it succeeds.
-func (c *cluster) awaitReady(ctx context.Context, node string) error {
-	if c.ready == "" {
+func (c *cluster) runSetup(ctx context.Context) error {
+	if c.setup == "" {
 		return nil
 	}
+	if _, err := c.execute(ctx, c.setup, c.setupValues(c.address, c.peerPorts), setupTime); err != nil {
+		return fmt.Errorf("%s:%d: setup: %w", c.path, c.line["setup"], err)
+	}
+	return nil
+}
+
+func (f *file) startLimit() time.Duration { return cmp.Or(f.startWithin, startTime) }
+
+// awaitFirstStart gives a step of a node's first start its time limit. That of a restart is the caller's.
+func (c *cluster) awaitFirstStart(ctx context.Context, node string, await func(ctx context.Context, node string) error) error {
+	limited, cancel := context.WithTimeout(ctx, c.startLimit())
+	defer cancel()
+	err := await(limited, node)
+	if err != nil && limited.Err() != nil && ctx.Err() == nil {
+		return c.startedTooSlowly(node, err)
+	}
+	return err
+}
+
+func (c *cluster) startedTooSlowly(node string, err error) error {
+	return fmt.Errorf("%w\nIf %s needs more than %v to start, raise start-within.%s", err, node, c.startLimit(), c.lastLines(node))
+}
+
+// lastLines returns the end of what a node has printed, for the end of an error.
+func (c *cluster) lastLines(node string) string {
+	switch tail := local.Tail(filepath.Join(c.dir, node, runfolder.ServerLog), crash.TailLines); {
+	case c.foreign:
+		return ""
+	case tail == "":
+		return "\n" + node + " has printed nothing."
+	default:
+		return "\nThe last lines of " + node + ":\n" + tail
+	}
+}
+
+// tryReady runs the file's command ready once. Of an application, it concerns only the instances.
+func (c *cluster) tryReady(ctx context.Context, node string) error {
+	if c.ready == "" || (c.isApplication() && !slices.Contains(c.members(), node)) {
+		return nil
+	}
+	_, err := c.execute(ctx, c.ready, c.clientValues(node, "", c.address, c.proxy), readyTime)
+	return err
+}
+
+// awaitReady repeats that command for a node until it succeeds.
+func (c *cluster) awaitReady(ctx context.Context, node string) error {
 	what := fmt.Sprintf("%s to be ready (%s:%d)", node, c.path, c.line["ready"])
 	var last error
 	return systems.Await(ctx, c, what, func() error {
-		_, err := c.execute(ctx, c.ready, c.clientValues(node, "", c.address, c.proxy), readyTime)
+		err := c.tryReady(ctx, node)
 		if err == nil || last == nil || ctx.Err() == nil { // a try that was cut short explains nothing
 			last = err
 		}

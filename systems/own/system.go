@@ -89,7 +89,7 @@ func (s *System) Describe() systems.Description {
 		})
 	}
 	leader, keyLeader := s.failovers(place)
-	return systems.Description{
+	d := systems.Description{
 		Name:  s.name,
 		About: "Run the experiment that " + s.path + " describes",
 		Long: `Flags override the settings in the file. Like a Makefile, the file contains
@@ -103,10 +103,19 @@ commands that are executed, so only run files that you trust.`,
 			FaultFor: 4 * time.Second, Healthy: 2 * time.Second,
 		},
 	}
+	if s.isElection() {
+		s.describeElection(&d)
+	}
+	return d
 }
 
-// Settings lists nothing: what can be set about the system is in the file.
-func (s *System) Settings() []systems.Setting { return nil }
+// Settings lists the limit of a start, and the settings of a store that the run starts. All else is in the file.
+func (s *System) Settings() []systems.Setting {
+	return append(s.store.settings(), systems.Setting{
+		Name: "start-within", Group: systems.GroupCluster, To: &s.startWithin, Unsaid: true,
+		Usage: "how long a node may take at first to listen, and then to be ready or elected (default: " + startTime.String() + ")",
+	})
+}
 
 // Bear does nothing: how long the nodes tolerate silence is up to their commands.
 func (s *System) Bear(time.Duration) {}
@@ -116,12 +125,15 @@ func (s *System) Check(systems.Place) error {
 	switch {
 	case len(s.nodes) == 0 && s.pods == nil:
 		return s.fail(s.line["processes"], "expected processes, the nodes with their commands, such as\n  processes:\n    n1: ./server --port ${port}")
+	case s.startWithin < 0:
+		return fmt.Errorf("--start-within %v: expected a positive duration", s.startWithin)
+	case s.isElection():
 	case s.client == "" && s.http == nil:
 		return s.fail(s.line["client"], "expected client, the command of a client, such as\n  client: python3 client.py ${address}")
 	case len(s.reads) == 0:
 		return s.fail(s.line["reads"], "expected reads, the ways to read and what each promises, such as\n  reads: {get: linearizable}")
 	}
-	if err := cmp.Or(s.checkPlace(), s.checkPorts()); err != nil {
+	if err := cmp.Or(s.checkApplication(), s.checkPlace(), s.checkPorts()); err != nil {
 		return err
 	}
 	if s.pods != nil && s.foundPods == nil { // the rest needs their names
@@ -173,13 +185,16 @@ func (s *System) checkPlace() error {
 			last = key
 		}
 	}
-	if s.inOrder && s.line["processes"] == 0 && !s.foreign {
+	if s.inOrder && s.firstKey("processes", "command") == "" && !s.foreign {
 		return s.fail(s.line["start"], "start is for processes; services start in the order of their depends_on")
+	}
+	if last == "" && s.compose.files != nil && s.instances != nil {
+		last = "services"
 	}
 	if (last == "services") != (s.compose.files != nil) {
 		return s.fail(max(s.line["services"], s.line["compose"]), "expected compose, the Compose file, and services, those of it that are nodes; found one of the two")
 	}
-	if s.contained() && portNumber(s.ports[0]) == 0 {
+	if s.contained() && s.needsPort() && portNumber(s.ports[0]) == 0 {
 		return s.fail(max(s.line["compose"], s.line["containers"], s.line["pods"]), "expected ports, the number of the port at which the services listen for clients")
 	}
 	return nil
@@ -188,6 +203,9 @@ func (s *System) checkPlace() error {
 // Find looks for a Docker engine if the nodes are containers, and tries a network
 // namespace if they have their own addresses. Whether a command exists only shows when it runs.
 func (s *System) Find(ctx context.Context, _ systems.Place) error {
+	if s.store.isStarted() {
+		return s.store.system.Find(ctx, systems.Processes)
+	}
 	if s.ownAddresses() {
 		return s.findNetwork()
 	}
@@ -213,7 +231,7 @@ func (s *System) Shape(systems.Place) systems.Shape {
 		shape.Links = systems.CutAndSlowed
 	case s.namesPeer(s.setup) && !local.TellsDiallers:
 		shape.WhyUnbreakable = "setup gives each node one address for all its peers, and only Linux shows which of them connects; put the addresses into the commands of the nodes, or use compose"
-	case s.namesPeer(s.setup) || slices.ContainsFunc(s.nodes, func(n node) bool { return s.namesPeer(n.command) }):
+	case s.namesPeer(s.setup) || s.nodesNamePeers() || s.namesStore():
 		shape.Links = systems.CutAndSlowed
 	case len(s.nodes) > 1:
 		shape.WhyUnbreakable = fmt.Sprintf("the nodes in %s share 127.0.0.1. Give each its own address: in their commands, write ${ip} for the address to listen on, and ${%s.ip} for that of %[2]s. "+
@@ -232,6 +250,10 @@ func (s *System) SharesMachine() bool {
 	return !s.foreign && !s.contained() && (s.ownAddresses() || s.nodesUse(s.ports[0])) && !slices.ContainsFunc(s.nodes, fixed)
 }
 
+func (f *file) nodesNamePeers() bool {
+	return slices.ContainsFunc(f.nodes, func(n node) bool { return f.namesPeer(n.command) })
+}
+
 // namesPeer reports whether a command has the port of a proxy, such as ${n2.port}.
 func (f *file) namesPeer(command string) bool {
 	return slices.ContainsFunc(append(f.names(), "self"), func(node string) bool {
@@ -241,7 +263,7 @@ func (f *file) namesPeer(command string) bool {
 
 // leaderless reports whether the file gives no way to find the leader of the cluster.
 func (f *file) leaderless() bool {
-	return f.leader == "" && !f.asksClusterRoles() && (!f.leaderWrites || f.sharded())
+	return !f.isElection() && f.leader == "" && !f.asksClusterRoles() && (!f.leaderWrites || f.sharded())
 }
 
 // names lists the names of the nodes.

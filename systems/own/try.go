@@ -42,6 +42,10 @@ func (s *System) TryWith(ctx context.Context, place systems.Place, workload stri
 		return err
 	}
 	defer func() { err = errors.Join(err, running.Close()) }()
+	if s.isElection() {
+		running.(*cluster).showElection(w)
+		return nil
+	}
 	model := ""
 	for _, offer := range s.Describe().Workloads {
 		if offer.Name == workload {

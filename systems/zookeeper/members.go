@@ -129,3 +129,6 @@ func (s *System) changeable(ctx context.Context, e *Ensemble, from map[string]st
 	}
 	return r, nil
 }
+
+// ServerGroup returns the servers that Start has started, so that the nodes of another system can depend on them.
+func (r *running) ServerGroup() *places.Group { return r.ours.Group }

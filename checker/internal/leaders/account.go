@@ -70,7 +70,7 @@ func NewAccount(h *histories.History, roles *recorded.Roles, values *written.Ind
 		Scopes: newScopes(h, terms, ofLeaders), h: h, roles: roles, values: values, leaderships: map[histories.Value]*leadership{},
 		contradicted: unproven, guaranteed: assumptionsNamed(h.Guarantees()),
 	}
-	if len(terms) == 0 {
+	if len(terms) == 0 && len(h.Operations) > 0 {
 		return a
 	}
 	reports := h.RoleReports()

@@ -48,6 +48,13 @@
 // A fact always wins. An assumption that the history contradicts anywhere is used nowhere in it (contradictions.go). An
 // assumption that the history guarantees for its system is used like any other, but not named.
 //
+// # Elections
+//
+// The history of an application's election has no operations, so the role itself counts. An instance acts as leader
+// while it has the role and is not paused, and whenever it records work. A kill ends the role. Two instances overlap
+// for as long as both act as leader. Work after a resignation makes an overlap last until then, as a late answer
+// does in a store. The files election*.go give each overlap a lower and an upper bound.
+//
 // # Where things are
 //
 // account.go lists the passes that collect the evidence. blame.go applies the definition to one operation,

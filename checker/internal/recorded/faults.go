@@ -85,6 +85,14 @@ func (f *Fault) Verb() string {
 	return ""
 }
 
+// Effect is like Verb, and names the store from which a target was cut off.
+func (f *Fault) Effect() string {
+	if f.CutFrom != "" {
+		return "was cut off from " + f.CutFrom
+	}
+	return f.Verb()
+}
+
 // Overlaps reports whether the fault was in force at some time between two positions.
 func (f *Fault) Overlaps(from, to int32) bool { return f.Start < to && f.Stop > from }
 

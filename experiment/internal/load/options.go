@@ -98,3 +98,6 @@ func (s *Spec) CheckedAs() string {
 // HasRate reports whether the system's clients share a rate, rather than pause between operations. A
 // system has the settings of its first workload.
 func (s *Spec) HasRate() bool { return Named(s.System.Describe().Workloads[0].Name).Subject == Keys }
+
+// IsElection reports whether there are no clients, and the nodes only show their roles.
+func (o Options) IsElection() bool { return o.Workload == systems.ElectionWorkload }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/experiment/internal/folder"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/driving/roles"
 	"github.com/stalemate-io/stalemate/internal/journal"
 	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/systems"
@@ -47,6 +48,7 @@ const (
 	Keys Subject = iota
 	Logs
 	Partitions
+	Roles // which needs no clients
 )
 
 // Kind is a kind of Work.
@@ -78,6 +80,7 @@ func kinds() []Kind {
 		{"leadership", "move leaders, ask who leads", Partitions, checkBrokers, folder.CreateClients, beginLeadership},
 		{"data", "produce, fetch", Partitions, checkBrokers, history, beginData},
 		{"mixed", "leadership and data, each on half of the partitions", Partitions, checkBrokers, folder.CreateClients, beginMixed},
+		{systems.ElectionWorkload, "see which instances lead", Roles, checkElection, history, beginElection},
 	}
 }
 
@@ -115,6 +118,8 @@ type Env struct {
 
 	// Spares is filled by the work.
 	Spares Spares
+	// Election is set by the work of an election. The run sets its Note, and has it follow the instances.
+	Election *roles.Election
 
 	leftover *journal.File[Leftover] // see announce
 	began    clock.Moment

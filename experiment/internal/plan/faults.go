@@ -54,6 +54,9 @@ func (p *Plan) DrawFaults() error {
 	if err != nil {
 		return err
 	}
+	if p.UntilPlayed {
+		p.Windows = p.Windows[:min(len(p.Windows), len(faults))]
+	}
 	p.keepPace(given, faults)
 	return p.addOverlappingFaults(faults)
 }
@@ -121,7 +124,7 @@ func (p *Plan) keepPace(given Settings, faults []nemesis.Fault) {
 		!slices.ContainsFunc(faults, nemesis.Fault.Deposes) {
 		return
 	}
-	p.Pace = &nemesis.Pace{Faults: faults, For: p.FaultFor, Rest: p.FaultEvery - p.FaultFor}
+	p.Pace = &nemesis.Pace{Faults: faults, For: p.FaultFor, Rest: p.FaultEvery - p.FaultFor, Once: p.UntilPlayed}
 	if given.Healthy != 0 {
 		p.Pace.Rest = given.Healthy
 		p.Pace.FixedRest = true

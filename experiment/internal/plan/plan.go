@@ -3,6 +3,7 @@
 package plan
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -31,7 +32,8 @@ type Settings struct {
 
 	// Fitted says that Load is what the faults need. It grows if the cluster turns out to be slower.
 	Fitted bool
-	// UntilPlayed says that Load is only a limit: clients stop soon after the schedule has ended.
+	// UntilPlayed says that Load is only a limit: clients stop soon after the schedule has ended. Without a
+	// schedule, each fault is injected once.
 	UntilPlayed bool
 	// OptionalFaults says that nobody has asked for Faults, so that a cluster that cannot have them runs without.
 	OptionalFaults bool
@@ -173,6 +175,9 @@ func (p *Plan) checkWork() error {
 		return err
 	}
 	promises := func(path systems.Path) bool { return path.Promise != string(checker.None) }
+	if p.StopOnViolation && p.IsElection() {
+		return errors.New("--stop-on-violation cannot be used with an election, where only the end of an overlap shows its length")
+	}
 	if p.StopOnViolation && !slices.ContainsFunc(p.Work.Paths, promises) {
 		return fmt.Errorf("--stop-on-violation needs a promise, and %s makes none for the workload %s", p.Site.System.Describe().Name, p.Workload)
 	}

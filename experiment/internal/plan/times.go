@@ -21,6 +21,9 @@ func fitAt(s Settings, in Place, site Site) Settings {
 	if s.Schedule != "" {
 		return fitSchedule(s, in, site)
 	}
+	if s.IsElection() {
+		return fitElection(s, in, site)
+	}
 	s.Fitted = true
 	usual := s.Usual(site.System)
 	if s.FaultFor == 0 && usual.Session > 0 {
@@ -39,6 +42,21 @@ func fitAt(s Settings, in Place, site Site) Settings {
 		}
 	}
 	s.Load = max(s.Load, need)
+	return s
+}
+
+// fitElection makes a run of the default length last until each fault has been injected once. Nothing tells in
+// advance how long a lease is.
+func fitElection(s Settings, in Place, site Site) Settings {
+	long := s
+	long.Load = 10 * max(s.Load, s.FaultFor, s.FaultEvery, s.Healthy)
+	p, err := makeAt(long, in, site)
+	if err != nil || !p.HasFaults() || s.Load != site.System.Describe().Usual.Load {
+		return s
+	}
+	faults, _ := p.AskedFaults() // the plan has checked them
+	s.Load = time.Duration(len(faults))*(p.DeposeWithin+p.FaultEvery) + scheduleSlack
+	s.UntilPlayed = true
 	return s
 }
 

@@ -28,7 +28,7 @@ type signOfLife struct {
 
 // signsOfLife returns those that the nodes give now: they accept connections, and tell their roles.
 func (r *recording) signsOfLife(ctx context.Context) []signOfLife {
-	if r.Site.Remote {
+	if r.Site.Remote || r.IsElection() { // an instance may listen only while it leads
 		return nil
 	}
 	var all []signOfLife

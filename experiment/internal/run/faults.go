@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -26,11 +27,12 @@ func (r *recording) loadUnderFaults(ctx context.Context, w load.Work) (missed []
 	defer heal()
 	seen := newObserved(w.Counts)
 	schedule := &playedSchedule{r: r}
+	hit := &victims{recording: r}
 	n := &nemesis.Nemesis{
 		Cluster: r.cluster.ClusterWithAbilities, Windows: r.Windows, Healthy: r.Healthy, Rand: workloads.Rand(uint64(r.Seed), "fault targets"),
 		Succession: r.awaitSuccession(ctx), Script: r.Script, Elections: &r.elections, Log: r.logOf, Played: schedule.add,
-		Writes: r.failovers, KeyLeaders: r.failovers.KeyLeaders, Overdue: r.watch.Overdue, Enough: r.watch.Enough,
-		RestartWithin: r.restartLimit(),
+		Writes: r.service(), KeyLeaders: r.failovers.KeyLeaders, Overdue: r.watch.Overdue, Enough: r.watch.Enough,
+		RestartWithin: r.restartLimit(), AwaitVictims: hit.await,
 		Skipped: func(step nemesis.Step, why error) {
 			if errors.Is(why, nemesis.ErrNotRecovered) {
 				r.stalled = true
@@ -72,7 +74,9 @@ func (r *recording) loadUnderFaults(ctx context.Context, w load.Work) (missed []
 			broken, r.died = nil, died
 			cancel(nil)
 		} else if r.UntilPlayed {
-			awaitService(breaking, w.Counts, r.Healthy)
+			if !r.IsElection() { // which is waited for as it settles
+				awaitService(breaking, w.Counts, r.Healthy)
+			}
 			cancel(nil)
 		}
 	})
@@ -89,7 +93,7 @@ func (r *recording) loadUnderFaults(ctx context.Context, w load.Work) (missed []
 	if broken != nil {
 		err = errors.Join(err, fmt.Errorf("injecting faults: %w", broken))
 	}
-	missed = append(missed, seen.missed(r.Plan)...)
+	missed = slices.Concat(missed, hit.warnings, seen.missed(r.Plan))
 	if errors.Is(context.Cause(ctx), errStopped) {
 		missed = folder.Notes(checker.CodeStoppedEarly, r.stopped(time.Since(start)))
 	}

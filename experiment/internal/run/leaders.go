@@ -2,6 +2,7 @@ package run
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
@@ -17,22 +18,30 @@ const (
 
 // followLeaders records who leads the cluster, until end is called.
 func (r *recording) followLeaders() (end func()) {
+	note := func(e histories.Event) {
+		r.rec.Note(e)
+		r.elections.Observe(e)
+	}
+	if election := r.clients.Election; election != nil {
+		election.Note = note
+		r.whyAwayByRole = election.WhyAway
+		return election.Follow()
+	}
 	if r.Site.Shape.Leaderless {
+		r.whyAwayByRole = func(string, time.Time) string { return "" }
 		return func() {}
 	}
 	o := roles.Options{
 		Leadership: roles.OfCluster(r.cluster.ClusterWithAbilities), Keys: []histories.Value{histories.Nil},
-		Now: r.historyTime, LeadersEvery: reignEvery, Electing: r.failovers.Electing,
-		Note: func(e histories.Event) {
-			r.rec.Note(e)
-			r.elections.Observe(e)
-		},
+		Now: r.historyTime, LeadersEvery: reignEvery, Electing: r.failovers.Electing, Note: note,
 	}
 	if r.Site.Remote {
 		o.LeadersEvery = foreignEvery
 		o.RolesEvery = foreignEvery
 	}
-	return roles.Follow(o)
+	follower := roles.NewFollower(o)
+	r.whyAwayByRole = follower.WhyAway
+	return follower.Follow()
 }
 
 // noteLeaderOnly records what only leaders serve, if there is any such thing.
@@ -45,17 +54,20 @@ func (r *recording) noteLeaderOnly(l histories.LeaderOnly) {
 // noteMembers records the nodes of each role, so that the checks can tell what a majority is. Of a
 // cluster that somebody else runs, only some may be known.
 func (r *recording) noteMembers() {
-	if r.Site.Remote {
+	if r.Site.Remote && !r.IsElection() {
 		return
 	}
 	var groups []histories.Group
+	if r.IsElection() {
+		groups = []histories.Group{{Role: histories.InstanceRole, Nodes: r.cluster.Nodes()}}
+	}
 	for _, role := range systems.NodeRoles() {
 		if nodes := systems.NodesOf(r.cluster.ClusterWithAbilities, role); len(nodes) > 0 {
 			groups = append(groups, histories.Group{Role: string(role), Nodes: nodes})
 		}
 	}
-	if groups == nil {
-		groups = []histories.Group{{Nodes: r.cluster.Nodes()}}
+	if !slices.ContainsFunc(groups, func(g histories.Group) bool { return g.Role != string(systems.Store) }) {
+		groups = append(groups, histories.Group{Nodes: r.cluster.Nodes()})
 	}
 	for _, g := range groups {
 		r.rec.Note(g.Event())

@@ -78,11 +78,13 @@ type recording struct {
 	logs      *serverlog.Follower
 	start     atomic.Pointer[clock.Moment] // of the load; nil until then
 
-	failovers    *failover.Watch
-	elections    nemesis.Elections
-	notRestarted []runs.NotRestarted
-	died         error // how those ended
-	stalled      bool  // the schedule ended with nemesis.ErrNotRecovered
+	failovers *failover.Watch
+	// whyAwayByRole is roles.Follower.WhyAway.
+	whyAwayByRole func(node string, healed time.Time) string
+	elections     nemesis.Elections
+	notRestarted  []runs.NotRestarted
+	died          error // how those ended
+	stalled       bool  // the schedule ended with nemesis.ErrNotRecovered
 }
 
 // Record does an experiment, and leaves a run's folder that is ready to be judged. If ctx is over before
@@ -292,7 +294,7 @@ func (r *recording) runPhases(ctx context.Context, w load.Work) error {
 	if err := errors.Join(r.cluster.Died(), err); err != nil {
 		return err
 	}
-	if w.Counts().OK == before {
+	if w.Counts().OK == before && !r.IsElection() {
 		return errNothingSucceeded
 	}
 	if ctx.Err() != nil {

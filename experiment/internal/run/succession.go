@@ -2,6 +2,7 @@ package run
 
 import (
 	"context"
+	"time"
 
 	"github.com/stalemate-io/stalemate/nemesis"
 )
@@ -14,12 +15,25 @@ func (r *recording) awaitSuccession(ctx context.Context) *nemesis.Succession {
 		return nil
 	}
 	if r.Pace != nil {
-		r.Pace.Steady = r.failovers.Steady
-		r.Pace.AwaitWrite = r.failovers.AwaitWrite
+		r.Pace.Steady = r.service().Steady
+		r.Pace.AwaitWrite = r.service().AwaitWrite
 		if can.Tick != nil {
 			tick := can.Tick(ctx)
 			r.Pace.AwaitTick = func(ctx context.Context) { r.failovers.AwaitTick(ctx, tick) }
 		}
 	}
-	return &nemesis.Succession{Replaced: r.failovers.Replaced, Limit: r.DeposeWithin, End: r.Load - r.Healthy, Pace: r.Pace}
+	return &nemesis.Succession{Replaced: r.service().Replaced, Limit: r.DeposeWithin, End: r.Load - r.Healthy, Pace: r.Pace}
+}
+
+// service tells the nemesis when a leader is replaced, and when the cluster works.
+type service interface {
+	nemesis.Writes
+	Steady() time.Duration
+}
+
+func (r *recording) service() service {
+	if r.clients.Election != nil {
+		return r.clients.Election
+	}
+	return r.failovers
 }

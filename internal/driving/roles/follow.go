@@ -38,7 +38,8 @@ type Options struct {
 	Electing func() (bool, <-chan struct{})
 }
 
-type follower struct {
+// Follower asks the questions, and records the answers.
+type Follower struct {
 	Options
 	questions []*question
 
@@ -63,10 +64,12 @@ func FollowKeys(rec *histories.Recorder, keys []histories.Value, l systems.Leade
 }
 
 // Follow records roles until end is called.
-func Follow(o Options) (end func()) {
+func Follow(o Options) (end func()) { return NewFollower(o).Follow() }
+
+// Follow is like the function of that name.
+func (f *Follower) Follow() (end func()) {
 	ctx, cancel := context.WithCancel(context.Background())
-	f := newFollower(o)
-	if o.AskFirst && o.Leaders != nil {
+	if f.AskFirst && f.Leaders != nil {
 		askOnce(ctx, f.askLeaders)
 	}
 	var wait sync.WaitGroup
@@ -80,8 +83,9 @@ func Follow(o Options) (end func()) {
 	}
 }
 
-func newFollower(o Options) *follower {
-	f := &follower{Options: o}
+// NewFollower returns a follower that has not begun.
+func NewFollower(o Options) *Follower {
+	f := &Follower{Options: o}
 	for _, key := range o.Keys {
 		f.offices = append(f.offices, &office{key: key, note: o.Note, named: o.Leaders != nil})
 	}
@@ -98,11 +102,11 @@ func newFollower(o Options) *follower {
 	return f
 }
 
-func (f *follower) addQuestion(ask func(context.Context) error, every time.Duration, urgent func(*office) bool) {
+func (f *Follower) addQuestion(ask func(context.Context) error, every time.Duration, urgent func(*office) bool) {
 	f.questions = append(f.questions, &question{ask: ask, every: max(every, usualEvery), urgent: urgent, wake: make(chan struct{}, 1)})
 }
 
-func (f *follower) poll(ctx context.Context, q *question) {
+func (f *Follower) poll(ctx context.Context, q *question) {
 	for ctx.Err() == nil {
 		asked := time.Now()
 		if !askOnce(ctx, q.ask) {
@@ -125,7 +129,7 @@ func isFinal(err error) bool {
 }
 
 // awaitTurn waits until a question that has just been answered is due again.
-func (f *follower) awaitTurn(ctx context.Context, q *question, asked time.Time) {
+func (f *Follower) awaitTurn(ctx context.Context, q *question, asked time.Time) {
 	// A question may be a command that keeps a processor busy.
 	short := min(q.every, max(hurriedEvery, 2*time.Since(asked)))
 	for {
@@ -145,7 +149,7 @@ func (f *follower) awaitTurn(ctx context.Context, q *question, asked time.Time) 
 	}
 }
 
-func (f *follower) isHurried(q *question) (hurried bool, changed <-chan struct{}) {
+func (f *Follower) isHurried(q *question) (hurried bool, changed <-chan struct{}) {
 	if f.Electing != nil {
 		hurried, changed = f.Electing()
 	}
@@ -155,7 +159,7 @@ func (f *follower) isHurried(q *question) (hurried bool, changed <-chan struct{}
 }
 
 // updatePace must be called with the lock held.
-func (f *follower) updatePace() {
+func (f *Follower) updatePace() {
 	for _, q := range f.questions {
 		urgent := slices.ContainsFunc(f.offices, q.urgent)
 		if urgent && !q.hurried && len(q.wake) == 0 {
@@ -165,7 +169,7 @@ func (f *follower) updatePace() {
 	}
 }
 
-func (f *follower) askLeaders(ctx context.Context) error {
+func (f *Follower) askLeaders(ctx context.Context) error {
 	asked := f.Now()
 	leaders, err := f.Leaders(ctx)
 	f.mu.Lock()
@@ -183,14 +187,14 @@ func (f *follower) askLeaders(ctx context.Context) error {
 }
 
 // earliestTakeover returns a time before which a node that has just been named did not lead, if it is new.
-func (f *follower) earliestTakeover(o *office, node string) int64 {
+func (f *Follower) earliestTakeover(o *office, node string) int64 {
 	if f.LongestReign == nil {
 		return o.confirmed
 	}
 	return max(0, f.Now()-int64(f.LongestReign(o.key, node)))
 }
 
-func (f *follower) askNode(ctx context.Context, node string) error {
+func (f *Follower) askNode(ctx context.Context, node string) error {
 	asked := f.Now()
 	roles, err := f.Roles(ctx, node)
 	now := f.Now()
@@ -207,10 +211,30 @@ func (f *follower) askNode(ctx context.Context, node string) error {
 	return err
 }
 
-func (f *follower) recordLastClaims() {
+func (f *Follower) recordLastClaims() {
 	for _, o := range f.offices {
 		for _, m := range o.members {
 			o.recordLastClaim(m)
 		}
 	}
+}
+
+const toldNoRole = "it did not tell its role"
+
+// WhyAway says why a node is not back after a fault that ended at some time, as far as its role can tell. It is
+// empty for a node that has never told its role.
+func (f *Follower) WhyAway(node string, healed time.Time) string {
+	since := f.Now() - int64(time.Since(healed))
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for _, o := range f.offices {
+		switch m := o.member(node); {
+		case m.answered == 0:
+		case m.answered < since || m.silent:
+			return toldNoRole
+		case o.lingers(node):
+			return "it still took itself for the leader"
+		}
+	}
+	return ""
 }

@@ -35,7 +35,7 @@ func play(t *testing.T, script string, l systems.Leadership) string {
 	l.Roles = func(context.Context, string) ([]systems.OwnRole, error) {
 		return []systems.OwnRole{{Known: answer[1] != '?', Leads: answer[1] != '-', Unelected: answer[1] == '*', Epoch: epoch()}}, nil
 	}
-	f := newFollower(Options{Leadership: l, Keys: []histories.Value{histories.Nil}, Now: func() int64 { return now * 1e9 }, Note: func(e histories.Event) {
+	f := NewFollower(Options{Leadership: l, Keys: []histories.Value{histories.Nil}, Now: func() int64 { return now * 1e9 }, Note: func(e histories.Event) {
 		earliest, _ := e.Extra[0].Value.AsInt()
 		events = append(events, fmt.Sprintf("%s %s %v-%d", e.Node, e.F, earliest/1e9, now))
 	}})

@@ -43,6 +43,8 @@ func unfinished(info *runs.Info, h *histories.History) *checker.Unfinished {
 	if n := len(h.Operations); n > 0 {
 		began := cmp.Or(info.LoadBegan, time.Duration(h.Operations[0].Call))
 		ran = max(0, min(planned, time.Duration(h.Operations[n-1].Call)-began))
+	} else if h.Instances() != nil {
+		ran = min(planned, time.Duration(h.Faults[len(h.Faults)-1].Time))
 	}
 	return &checker.Unfinished{Killed: info.Outcome == runs.Running, RanMS: float64(ran.Milliseconds()), PlannedMS: float64(planned.Milliseconds())}
 }

@@ -28,13 +28,17 @@ var (
 	listForm    = valueForm{"a list", func(v histories.Value) bool { _, ok := v.Elements(); return ok }}
 	freeForm    = valueForm{"a value", func(histories.Value) bool { return true }}
 
-	faultFields = eventFields{"what": textForm, "traits": listForm, "deposes": flagForm, "no-effect": textForm, "leaked": flagForm, "disks": freeForm}
-	roleFields  = eventFields{epochField: integerForm, earliestField: integerForm, shardField: freeForm}
+	faultFields = eventFields{
+		"what": textForm, "traits": listForm, "deposes": flagForm, "no-effect": textForm, "leaked": flagForm, "disks": freeForm,
+		"cut-from": textForm,
+	}
+	roleFields = eventFields{epochField: integerForm, earliestField: integerForm, shardField: freeForm}
 
 	namedEvents = map[string]eventFields{
 		"leads":         roleFields,
 		"claims":        roleFields,
 		"resigns":       roleFields,
+		"works":         {"token": integerForm, earliestField: integerForm},
 		membersEvent:    {"role": textForm},
 		"leader-only":   {"writes": flagForm},
 		guaranteesEvent: {},
@@ -64,10 +68,10 @@ func fieldsOfEvent(function string) eventFields {
 	return namedEvents[function]
 }
 
-// reportsRole reports whether an event says who leads.
+// reportsRole reports whether an event says who acts as leader.
 func reportsRole(function string) bool {
-	_, hasEpoch := namedEvents[function][epochField]
-	return hasEpoch
+	_, isDated := namedEvents[function][earliestField]
+	return isDated
 }
 
 // likelyEvent returns the event that an unknown function may stand for, or "".

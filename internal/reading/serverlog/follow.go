@@ -200,10 +200,15 @@ func (f *Follower) poll(now time.Duration) {
 // colours matches what a server prints to colour its lines.
 var colours = regexp.MustCompile("\x1b\\[[0-9;]*m")
 
-func (f *Follower) write(node string, at time.Duration, text string) {
-	if strings.Contains(text, "\x1b") {
-		text = colours.ReplaceAllString(text, "")
+func withoutColours(text string) string {
+	if !strings.Contains(text, "\x1b") {
+		return text
 	}
+	return colours.ReplaceAllString(text, "")
+}
+
+func (f *Follower) write(node string, at time.Duration, text string) {
+	text = withoutColours(text)
 	if f.options.Mask != nil {
 		text = f.options.Mask(text)
 	}

@@ -32,6 +32,9 @@ func (l *Links) WatchBypass(cut []systems.Link) (stop func() string) {
 		}
 		seen := l.lookAtAll()
 		for _, link := range cut {
+			if l.fleet.get(link.From).Untouched {
+				continue
+			}
 			if now := l.fleet.get(link.From).helper; l.fleet.Unattended && (now == nil || now != before[link.From]) {
 				return fmt.Sprintf("%s may have reached %s, since it had no helper for a part of that time", link.From, link.To)
 			}

@@ -37,6 +37,8 @@ type Host struct {
 	// Software is the same for containers that run the same programs.
 	Software string
 	Started  time.Time
+	// Untouched is set for a server that never has a helper. A cut stops only what is sent to it.
+	Untouched bool
 }
 
 // Helper is the program beside a host: see helper.Client.

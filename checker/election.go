@@ -1,0 +1,110 @@
+package checker
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/stalemate-io/stalemate/checker/internal/leaders"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// These describe the election of an application: see histories.History.Instances. docs/verdict.md lists their fields.
+type (
+	// Election says when the instances acted as leader.
+	Election = leaders.Election
+	// Tenure is a time in which an instance took itself for the leader.
+	Tenure = leaders.Tenure
+	// Takeover compares the tenure of a new leader with that of an earlier one.
+	Takeover = leaders.Takeover
+	// Fencing says whether a resource could have refused an old leader's work.
+	Fencing = leaders.Fencing
+)
+
+// The values of Fencing.
+const (
+	// Fenced means that all the old leader's work in the overlap had a lower token than any of the new leader.
+	Fenced = leaders.Fenced
+	// Unfenced means that some of it had no token, or none that was lower.
+	Unfenced = leaders.Unfenced
+	// MaybeFenced means that the new leader showed no token.
+	MaybeFenced = leaders.MaybeFenced
+)
+
+// shortestVacancy is the shortest time without a leader that a verdict lists.
+const shortestVacancy = int64(100 * time.Millisecond)
+
+// checkElection judges a history in which instances elect a leader, and no client does anything.
+func checkElection(h *histories.History, o Options) (*Verdict, error) {
+	if err := checkableElection(h, o); err != nil {
+		return nil, err
+	}
+	measured := Model{}.accountOf(h, &o).MeasureElection()
+	v := &Verdict{
+		Format: Format, Election: &measured.Election, Leaders: clusterTerms(h), Promise: None, Levels: map[Level]Answer{None: Holds},
+		Anomalies: []Anomaly{}, Warnings: []string{}, Episodes: []Episode{}, Outages: []Outage{},
+		MoreEpisodes:  max(0, len(measured.Overlaps)-maxEpisodes),
+		LongestOutage: &LongestOutage{MS: ms(measured.LongestVacancy), MostMS: ms(measured.LongestPossibleVacancy)},
+	}
+	for _, overlap := range measured.Overlaps[:len(measured.Overlaps)-v.MoreEpisodes] {
+		v.Episodes = append(v.Episodes, episodeOfOverlap(overlap, measured.Assumes))
+	}
+	for _, vacancy := range measured.Vacancies {
+		if vacancy.To-vacancy.From >= shortestVacancy {
+			v.Outages = append(v.Outages, outageOfVacancy(vacancy))
+		}
+	}
+	v.concludeElection()
+	v.Incident = v.IncidentBy(nil)
+	v.warnOfHistory(h)
+	if !settled(h) {
+		v.Doubt(CodeUnsettled, "no instance led at the end, although all faults were healed; look in their logs for why")
+	}
+	return v, nil
+}
+
+func checkableElection(h *histories.History, o Options) error {
+	if o.Model != (Model{}) || (o.Promise != "" && o.Promise != None) || o.MaxStaleness > 0 || len(o.Paths) > 0 {
+		return fmt.Errorf("%w: it is an election, which has no reads, so no model, level or staleness applies", ErrNothingChecked)
+	}
+	if i := slices.IndexFunc(h.Faults, func(e histories.Event) bool { return e.Time == histories.UnknownTime }); i >= 0 {
+		return fmt.Errorf("event %d has no time, which each event of an election needs", h.Faults[i].Index)
+	}
+	if slices.ContainsFunc(h.RoleReports(), func(r histories.RoleReport) bool { return !r.Key.IsNil() }) {
+		return errors.New("the leaders of an election have no key or shard; record each election in a history of its own")
+	}
+	return nil
+}
+
+func episodeOfOverlap(o leaders.Overlap, assumes Assumptions) Episode {
+	e := Episode{
+		Node: o.Old, Kind: EpisodeTwoLeaders, DeposedLeader: true, Evidence: Evidence(leaders.Claimed),
+		FromMS: new(ms(o.From)), ToMS: new(ms(o.To)), FirstEvent: int(o.FirstEvent), LastEvent: int(o.LastEvent),
+		Successor: &Term{Node: o.New, FromMS: &o.AtMS}, Takeover: &o.Takeover, Text: o.Text, Assumes: assumes,
+	}
+	e.setCause(o.Faults)
+	return e
+}
+
+func outageOfVacancy(vacancy leaders.Vacancy) Outage {
+	o := Outage{Of: Leading, FromMS: new(ms(vacancy.From)), ToMS: new(ms(vacancy.To)), LengthMS: ms(vacancy.To - vacancy.From), Majority: MajorityUnknown}
+	for _, f := range vacancy.Faults {
+		o.Faults = append(o.Faults, OutageFault{Fault: faultOf(&f.FaultSpan), Majority: MajorityUnknown})
+	}
+	o.Text = o.sentences()
+	return o
+}
+
+func (v *Verdict) judgeElection(about About, limit time.Duration) leaders.Answer {
+	found := leaders.ElectionFindings{Election: v.Election, Recorder: v.leaderBasis().Recorder}
+	switch about {
+	case AboutStaleLeader:
+		return found.NoOverlap()
+	case AboutUntested:
+		return found.Tested()
+	case AboutOverlap:
+		return found.OverlapWithin(limit)
+	}
+	return found.OneLeader()
+}

@@ -1,0 +1,72 @@
+package leaders
+
+import (
+	"cmp"
+	"slices"
+	"sort"
+)
+
+// span is the time between two moments.
+type span struct{ from, to int64 }
+
+// spans are in order, and neither empty nor touching each other.
+type spans []span
+
+// union returns the time that any of a list covers.
+func union(list []span) (all spans) {
+	slices.SortFunc(list, func(a, b span) int { return cmp.Compare(a.from, b.from) })
+	for _, s := range list {
+		switch last := len(all) - 1; {
+		case s.from >= s.to:
+		case last >= 0 && s.from <= all[last].to:
+			all[last].to = max(all[last].to, s.to)
+		default:
+			all = append(all, s)
+		}
+	}
+	return all
+}
+
+// between returns the time from one moment to another. It is empty unless the second is later.
+func between(from, to int64) spans { return union([]span{{from, to}}) }
+
+// endingAfter returns the spans that end after a moment.
+func (all spans) endingAfter(at int64) spans {
+	return all[sort.Search(len(all), func(i int) bool { return all[i].to > at }):]
+}
+
+func (all spans) without(holes spans) (rest spans) {
+	for _, s := range all {
+		for _, hole := range holes.endingAfter(s.from) {
+			if hole.from >= s.to {
+				break
+			}
+			rest = append(rest, between(s.from, hole.from)...)
+			s.from = hole.to
+		}
+		rest = append(rest, between(s.from, s.to)...)
+	}
+	return rest
+}
+
+// around returns the span that begins before another and ends after it.
+func (all spans) around(inner span) (_ span, found bool) {
+	if later := all.endingAfter(inner.to); len(later) > 0 && later[0].from < inner.from {
+		return later[0], true
+	}
+	return span{}, false
+}
+
+func (all spans) length() (sum int64) {
+	for _, s := range all {
+		sum += s.to - s.from
+	}
+	return sum
+}
+
+func (all spans) longest() (length int64) {
+	for _, s := range all {
+		length = max(length, s.to-s.from)
+	}
+	return length
+}

@@ -1,0 +1,65 @@
+package load
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/stalemate-io/stalemate/internal/driving/roles"
+	"github.com/stalemate-io/stalemate/internal/sleep"
+	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/workloads"
+)
+
+// election is the workload without clients. The run has Env.Election follow the instances, so all that is left to
+// do here is to wait.
+type election struct{ *Env }
+
+// steadyTime is for how long the last leader must have led at the end. An old one that has just woken shows itself
+// in that time.
+const steadyTime = time.Second
+
+func checkElection(*Spec) error { return nil }
+
+func beginElection(_ context.Context, e *Env) (Work, error) {
+	if e.Cluster.Can.RoleSigns == nil {
+		return nil, errors.New("the nodes show no roles")
+	}
+	e.Election = &roles.Election{Instances: e.Cluster.Nodes(), Look: e.Cluster.Can.RoleSigns, Now: e.Recorder.Now}
+	return election{e}, nil
+}
+
+func (e election) Setup(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, e.System.Describe().Usual.Settle)
+	defer cancel()
+	return systems.Await(ctx, e.Cluster, "an instance to lead", func() error {
+		_, err := e.Cluster.Leader(ctx)
+		return err
+	})
+}
+
+func (election) Load(ctx context.Context, length time.Duration) error {
+	sleep.For(ctx, length)
+	return nil
+}
+
+func (e election) Settle(ctx context.Context) error {
+	sleep.For(ctx, steadyTime)
+	ctx, cancel := context.WithTimeout(ctx, e.Options.Settle)
+	defer cancel()
+	for (e.Election.Steady() < steadyTime || !e.Election.HasLeader()) && sleep.For(ctx, steadyTime/20) {
+	}
+	if !e.Election.HasLeader() {
+		return errors.New("no instance leads")
+	}
+	return nil
+}
+
+func (e election) Final(_ context.Context, settled bool) error {
+	e.Recorder.Note(workloads.FinalReads(settled))
+	return nil
+}
+
+func (election) Counts() workloads.Counts                            { return workloads.Counts{} }
+func (election) Close() error                                        { return nil }
+func (election) Committed(context.Context) (map[string]int64, error) { return nil, nil }

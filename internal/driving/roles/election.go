@@ -1,0 +1,178 @@
+package roles
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/sleep"
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+const (
+	// lookEvery is the shortest time between two looks at an instance.
+	lookEvery = 5 * time.Millisecond
+	// claimEvery is how often the history says that a leader goes on, so that a run which is killed loses little.
+	claimEvery = int64(time.Second)
+	// longestLinger is for how long a run waits for a replaced leader to give up.
+	longestLinger = 10 * time.Second
+)
+
+// Election records when the instances of an application act as leader. An office has to find out which claimant is
+// the rightful one. An election takes each at its word, since the question is whether two say so at once.
+type Election struct {
+	Instances []string
+	// Look is systems.Contending.RoleSigns.
+	Look func(ctx context.Context, instance string) []systems.RoleSign
+	Note func(histories.Event)
+	Now  func() int64 // the history's time
+
+	mu         sync.Mutex
+	contenders map[string]*contender
+	// leaders are the instances that have the role, the newest last. changed is when that list last changed.
+	leaders []string
+	changed time.Time
+}
+
+// contender is what an instance has shown.
+type contender struct {
+	// led and followed are the last times at which it did so. recorded is the first of these as the history has it.
+	led, followed, recorded int64
+	// heard is when it last showed its role.
+	heard time.Time
+}
+
+// Follow records roles until end is called.
+func (e *Election) Follow() (end func()) {
+	e.contenders = map[string]*contender{}
+	for _, name := range e.Instances {
+		e.contenders[name] = new(contender)
+	}
+	ctx, cancel := context.WithCancel(context.Background())
+	var wait sync.WaitGroup
+	for _, name := range e.Instances {
+		wait.Go(func() { e.poll(ctx, name) })
+	}
+	return func() {
+		cancel()
+		wait.Wait()
+		for _, name := range e.leaders {
+			e.recordClaim(name)
+		}
+	}
+}
+
+func (e *Election) poll(ctx context.Context, name string) {
+	for ctx.Err() == nil {
+		asked := time.Now()
+		limited, cancel := context.WithTimeout(ctx, askLimit)
+		e.take(name, e.Look(limited, name))
+		cancel()
+		// A look may be a command that keeps a processor busy.
+		sleep.For(ctx, min(usualEvery, max(lookEvery, 3*time.Since(asked))))
+	}
+}
+
+func (e *Election) take(name string, signs []systems.RoleSign) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	c := e.contenders[name]
+	for _, s := range signs {
+		since := max(0, e.Now()-int64(time.Since(s.Since)))
+		switch s.Kind {
+		case systems.Working:
+			e.Note(histories.Works(name, s.Token, since))
+		case systems.Leading:
+			e.takeLeading(name, since)
+		case systems.Following:
+			e.takeFollowing(name, since)
+		}
+		c.heard = time.Now()
+	}
+	if slices.Contains(e.leaders, name) && (len(signs) == 0 || c.led-c.recorded >= claimEvery) {
+		e.recordClaim(name)
+	}
+}
+
+func (e *Election) takeLeading(name string, since int64) {
+	c := e.contenders[name]
+	c.led = max(c.led, since)
+	if !slices.Contains(e.leaders, name) {
+		e.leaders = append(e.leaders, name)
+		e.changed = time.Now()
+		c.recorded = c.led
+		e.Note(histories.Leads(name, histories.Version{}, c.followed))
+	}
+}
+
+func (e *Election) takeFollowing(name string, since int64) {
+	c := e.contenders[name]
+	c.followed = max(c.followed, since)
+	if i := slices.Index(e.leaders, name); i >= 0 {
+		e.leaders = slices.Delete(e.leaders, i, i+1)
+		e.changed = time.Now()
+		e.Note(histories.Resigns(name, c.led))
+	}
+}
+
+func (e *Election) recordClaim(name string) {
+	if c := e.contenders[name]; c.led > c.recorded {
+		c.recorded = c.led
+		e.Note(histories.Claims(name, c.led))
+	}
+}
+
+// isSilent reports whether an instance no longer shows its role, as a paused one does not.
+func (e *Election) isSilent(name string) bool { return time.Since(e.contenders[name].heard) > askLimit }
+
+// HasLeader reports whether some instance shows that it leads.
+func (e *Election) HasLeader() bool {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return slices.ContainsFunc(e.leaders, func(name string) bool { return !e.isSilent(name) })
+}
+
+// Replaced reports whether another instance leads, and the old leader has had its time to give up. A partition that
+// is healed earlier would cut the overlap short.
+func (e *Election) Replaced(old string) bool {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if len(e.leaders) == 0 || e.leaders[len(e.leaders)-1] == old {
+		return false
+	}
+	return !slices.Contains(e.leaders, old) || e.isSilent(old) || time.Since(e.changed) > longestLinger
+}
+
+// Steady returns for how long the same instances have led. It is 0 while there is none, and while one of several
+// still has time to give up.
+func (e *Election) Steady() time.Duration {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	steady := time.Since(e.changed)
+	if len(e.leaders) == 0 || (len(e.leaders) > 1 && steady < longestLinger) {
+		return 0
+	}
+	return steady
+}
+
+// AwaitWrite implements nemesis.Writes. A store has recovered when it acknowledges a write, and an application when
+// it has a leader.
+func (e *Election) AwaitWrite(ctx context.Context, _ float64) {
+	for !e.HasLeader() && sleep.For(ctx, lookEvery) {
+	}
+}
+
+// WhyAway is like Follower.WhyAway. Nothing is back, not even a server of the store, until the election has settled.
+func (e *Election) WhyAway(node string, _ time.Time) string {
+	if e.Steady() == 0 {
+		return "the instances had not agreed on a leader"
+	}
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.contenders[node] != nil && e.isSilent(node) {
+		return toldNoRole
+	}
+	return ""
+}

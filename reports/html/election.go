@@ -1,0 +1,122 @@
+package html
+
+import (
+	"slices"
+	"strconv"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/reports"
+)
+
+// electionFigure draws when each instance of an election acted as leader.
+type electionFigure struct {
+	incidentFigure
+	election *checker.Election
+}
+
+const (
+	instanceHeight = 34
+	mostInstances  = 12
+)
+
+// drawElection draws the time around an incident, or the whole run if that is nil.
+func drawElection(e *checker.Election, incident *checker.Incident, line *checker.Timeline, c *clock) string {
+	f := &electionFigure{incidentFigure{clock: c, incident: incident, line: line, episodeMark: episodeMark{ViewTo: c.end}}, e}
+	title := "Who led when"
+	story := title
+	const momentsY = 58.0
+	top := 46.0
+	if incident != nil {
+		f.episodeMark = c.episodeMark(incident.Episode)
+		f.nodes = []string{incident.Node, incident.Successor.Node}
+		title = incident.Summary()
+		story = incident.Text
+		top = momentsY + 24 + leaderHeight
+	}
+	for _, node := range e.Instances {
+		if len(f.nodes) < mostInstances && !slices.Contains(f.nodes, node) {
+			f.nodes = append(f.nodes, node)
+		}
+	}
+	bottom := top + float64(len(f.nodes))*instanceHeight
+	f.svg.text(figureMargin, 28, titleStyle, titleStyle.cutToWidth(title, figureWidth))
+	f.drawAxis(top, bottom)
+	for i, node := range f.nodes {
+		f.drawInstance(node, top+float64(i)*instanceHeight)
+	}
+	if incident != nil {
+		f.labelAt(f.x(f.From)+5, f.x(f.To), top-6, textStyle{size: 12.5, color: lagTextColor, bold: true}, "two leaders")
+		f.drawMoments(momentsY, bottom)
+	}
+	f.drawKey(bottom + 44)
+	return f.document(figureWidth, bottom+60, story)
+}
+
+// band draws a box over the part of some time that is in view.
+func (f *electionFigure) band(from, to, y, height float64, color string) {
+	if to >= f.ViewFrom && from <= f.ViewTo {
+		f.rect(f.x(from), y, max(f.x(to)-f.x(from), 2), height, color)
+	}
+}
+
+func (f *electionFigure) drawInstance(node string, y float64) {
+	const barHeight = 14
+	barY := y + 7
+	f.svg.text(figureMargin, y+19, nameStyle, nameStyle.cutToWidth(node, figureLeft-figureMargin))
+	f.drawFaults(node, y, instanceHeight-4)
+	for _, t := range f.election.Tenures {
+		if t.Node == node {
+			f.band(t.FromMS*1000, t.ToMS*1000, barY, barHeight, leaderColor)
+		}
+	}
+	if f.incident != nil && slices.Contains(f.nodes[:2], node) {
+		f.band(f.From, f.To, barY, barHeight, lagColor)
+	}
+	drawn := 0.0
+	for _, w := range f.h.Work() {
+		at := f.noticedAt(w.At)
+		if w.Node == node && at >= f.ViewFrom && at <= f.ViewTo && f.x(at) > drawn+5 {
+			drawn = f.x(at)
+			f.mark(freshMark, drawn, barY+barHeight+4)
+		}
+	}
+}
+
+func (f *electionFigure) drawKey(y float64) {
+	x := float64(figureLeft)
+	entry := func(color, name string) {
+		f.rect(x, y-10, 18, 12, color)
+		f.svg.text(x+24, y, smallStyle, name)
+		x += smallStyle.estimatedWidth(name) + 34
+	}
+	entry(leaderColor, "acts as leader")
+	if f.incident != nil {
+		entry(lagColor, "two leaders")
+	}
+	if len(f.line.Faults) > 0 {
+		entry(faultColor, "fault on the instance")
+	}
+	if f.election.Work > 0 {
+		f.mark(freshMark, x+5, y-4)
+		f.svg.text(x+16, y, smallStyle, "work as leader")
+	}
+}
+
+// forElection replaces what a page says about reads.
+func (p *pageView) forElection(v *checker.Verdict) {
+	e := v.Election
+	overlaps := len(v.Episodes) + v.MoreEpisodes
+	p.IsElection = true
+	p.Pictureless = true
+	p.Promise = ""
+	p.Paths = nil
+	p.Plots = nil
+	p.Tested = reports.ElectionTested(e)
+	p.Facts = []fact{
+		{strconv.Itoa(len(e.Instances)), plural(len(e.Instances), "instance")},
+		{strconv.Itoa(e.Changes), plural(e.Changes, "change") + " of leader"},
+		{strconv.Itoa(overlaps), plural(overlaps, "overlap")},
+		{reports.Seconds(&v.LongestOutage.MS) + " s", "longest time without a leader"},
+		{strconv.Itoa(p.Faults), plural(p.Faults, "fault")},
+	}
+}

@@ -1,0 +1,41 @@
+package systems
+
+import (
+	"time"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// ElectionWorkload names the workload of an application that elects its leader. It has no clients. The run only
+// looks at the nodes, which are the application's instances: see Contending.
+const ElectionWorkload = "election"
+
+// RoleSign shows that an instance did something at some moment from Since until now.
+type RoleSign struct {
+	Kind  RoleSignKind
+	Since time.Time
+	// Token is the fencing token of work, if it has one.
+	Token histories.Version
+}
+
+// RoleSignKind is what an instance did.
+type RoleSignKind int
+
+// The kinds of signs.
+const (
+	Following RoleSignKind = iota // it did not take itself for the leader, or did not run
+	Leading
+	Working // as leader
+)
+
+// Instances tells a place that some of the user's containers or pods are the instances of an application.
+type Instances struct {
+	// Names are the instances. It is no crash if they exit, as many do when they lose the lead. Their logs also have
+	// what they printed before the run.
+	Names []string
+	// Ended is called when the process of an instance has ended. Its log then has all lines of that process, and none
+	// of the next.
+	Ended func(name string)
+	// APIServer, if not empty, is a name under which the API server of Kubernetes gets links from the pods.
+	APIServer string
+}

@@ -1,0 +1,191 @@
+package own
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/stalemate-io/stalemate/internal/english"
+	"github.com/stalemate-io/stalemate/internal/reading/serverlog"
+	"github.com/stalemate-io/stalemate/internal/runfolder"
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// contenders are the instances of an election, by name. A file with clients has none.
+type contenders map[string]*contender
+
+// newContenders returns those of a cluster that keeps its files in dir.
+func (f *file) newContenders(dir string) contenders {
+	if !f.isElection() {
+		return nil
+	}
+	var late delays
+	if f.pods != nil {
+		late = podDelays
+	} else if f.contained() {
+		late = containerDelays
+	}
+	all := contenders{}
+	for _, name := range f.members() {
+		all[name] = &contender{name: name, instance: instance{
+			patterns: f.patterns.of(name), delays: late, readAt: time.Now(), matched: map[systems.RoleSignKind]bool{},
+			output: serverlog.Reader{Path: filepath.Join(dir, name, runfolder.ServerLog)},
+		}}
+	}
+	return all
+}
+
+// RoleSigns implements systems.Contending.
+func (c *cluster) RoleSigns(ctx context.Context, node string) []systems.RoleSign {
+	in := c.contenders[node]
+	asked := time.Now()
+	isDown := c.isDown(node)
+	if isDown && !c.noteDown(in) {
+		return nil
+	}
+	signs := in.signs(asked)
+	for _, sign := range signs {
+		if sign.Kind != systems.Working {
+			c.leadership.roles.begin(node)(systems.OwnRole{Known: true, Leads: sign.Kind == systems.Leading})
+		}
+	}
+	if c.role == nil || isDown {
+		return signs
+	}
+	switch role := c.roleAsker().noteRole(ctx, node, "", &c.leadership.roles); {
+	case role.Leads:
+		return append(signs, systems.RoleSign{Kind: systems.Leading, Since: asked})
+	case role.Known:
+		return append(signs, systems.RoleSign{Kind: systems.Following, Since: asked})
+	}
+	return signs
+}
+
+const (
+	// calmTime is for how long an election must look right before the run begins. It is longer than restartPause, so
+	// that an instance which keeps exiting is noticed.
+	calmTime = 1500 * time.Millisecond
+	// mostEarlyExits is how often a process may exit until then, for example because its database is not up yet.
+	mostEarlyExits = 2
+)
+
+// awaitElection waits until each instance shows a role, and one leads.
+func (c *cluster) awaitElection(ctx context.Context) error {
+	limited, cancel := context.WithTimeout(ctx, c.startLimit())
+	defer cancel()
+	troubled := time.Now()
+	culprit := c.members()[0]
+	var trouble error
+	err := systems.Await(limited, c, "the first election", func() error {
+		if node, err := c.lookAtElection(limited); err != nil && limited.Err() == nil {
+			troubled = time.Now()
+			culprit = node
+			trouble = err
+		}
+		if c.misreadRole.Load() != nil || (c.adopted == nil && c.contenders[culprit].exits.Load() > mostEarlyExits) {
+			cancel()
+		}
+		if time.Since(troubled) < calmTime {
+			return errors.New("the instances have only just begun")
+		}
+		return nil
+	})
+	switch {
+	case err == nil || trouble == nil || ctx.Err() != nil || limited.Err() == nil:
+		return err
+	case errors.Is(limited.Err(), context.DeadlineExceeded):
+		return c.startedTooSlowly(culprit, trouble)
+	}
+	return fmt.Errorf("%w%s", trouble, c.lastLines(culprit))
+}
+
+// lookAtElection returns what keeps the run from beginning, and the instance whose output may tell why.
+func (c *cluster) lookAtElection(ctx context.Context) (node string, _ error) {
+	for _, node := range c.members() {
+		if c.contenders[node].hasExited.Load() {
+			return node, fmt.Errorf("%s keeps exiting", node)
+		}
+		limited, cancel := context.WithTimeout(ctx, scoutTime)
+		var err error
+		tellsRole := func(s systems.RoleSign) bool { return s.Kind != systems.Working }
+		if !slices.ContainsFunc(c.RoleSigns(limited, node), tellsRole) && c.role != nil {
+			a := c.roleAsker().askRole(limited, node, "")
+			err = c.fail(c.line["role"], "role: %s does not tell its role: %v", node, cmp.Or(a.failed, a.misread, errors.New("it is unknown")))
+		}
+		cancel()
+		if err != nil {
+			return node, err
+		}
+	}
+	_, err := c.leadership.roles.newest()
+	switch {
+	case err == nil:
+		return "", nil
+	case c.role != nil:
+		return c.members()[0], c.fail(c.line["role"], "role: %v", err)
+	}
+	return c.members()[0], c.fail(c.line["leads"], "no instance leads: expected a line that matches leads and not resigns. "+
+		"Check the patterns, and that the program flushes each line to standard output or error")
+}
+
+// showElection prints what each instance takes itself for.
+func (c *cluster) showElection(w io.Writer) {
+	for _, node := range c.members() {
+		role := "follows"
+		if c.leadership.roles.leads(node) {
+			role = "leads"
+		}
+		if c.contenders[node].hasMatched(systems.Working) {
+			role += ", and has worked"
+		}
+		fmt.Fprintln(w, node, role)
+	}
+	for _, warning := range c.workWarnings() {
+		fmt.Fprintln(w, "warning:", warning)
+	}
+}
+
+func (all contenders) some(test func(*contender) bool) bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(all)), test)
+}
+
+func (all contenders) haveMatched(kind systems.RoleSignKind) bool {
+	return all.some(func(in *contender) bool { return in.hasMatched(kind) })
+}
+
+// electionWarnings names the patterns that may be wrong, and the instances that have exited.
+func (c *cluster) electionWarnings() (all []string) {
+	var exits []string
+	for _, node := range slices.Sorted(maps.Keys(c.contenders)) {
+		if c.contenders[node].exits.Load() > 0 {
+			exits = append(exits, node)
+		}
+	}
+	if exits != nil {
+		all = append(all, english.List(exits)+" exited and had to be started again. An exit counts as giving up the lead")
+	}
+	stillLeads := c.where(c.leadership.roles.leads)
+	if c.patterns.resigns != "" && !c.contenders.haveMatched(systems.Following) && (exits == nil || len(stillLeads) > 1) {
+		all = append(all, c.fail(c.line["resigns"], "no line matched resigns. Either no instance ever gave up the lead, or the pattern is wrong").Error())
+	}
+	return append(all, c.workWarnings()...)
+}
+
+func (c *cluster) workWarnings() []string {
+	var text string
+	switch {
+	case c.patterns.works != "" && !c.contenders.haveMatched(systems.Working):
+		text = "no line matched works"
+	case c.contenders.some((*contender).hasLackedToken):
+		text = "the group in works did not always match a number, so some work has no token"
+	default:
+		return nil
+	}
+	return []string{c.fail(c.line["works"], "%s", text).Error()}
+}

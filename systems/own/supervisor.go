@@ -1,0 +1,159 @@
+package own
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/stalemate-io/stalemate/internal/sleep"
+	"github.com/stalemate-io/stalemate/places"
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// Many applications exit when they lose the lead, and rely on a supervisor to start them again. This file is that
+// supervisor.
+
+const (
+	restartPause = time.Second
+	exitPoll     = 20 * time.Millisecond
+)
+
+// contender is an instance of an election, and its process.
+type contender struct {
+	instance
+	name string
+
+	// changing is held while the process is started, killed or paused.
+	changing sync.Mutex
+	// hasExited is set from when the process has ended by itself until it runs again.
+	hasExited atomic.Bool
+	exits     atomic.Int64
+	// isKilled is set until the place has shown the end of a container that a fault kills.
+	isKilled atomic.Bool
+}
+
+// containerEnded is systems.Instances.Ended.
+func (all contenders) containerEnded(name string) {
+	in := all[name]
+	in.noteEnd()
+	if !in.isKilled.Swap(false) {
+		in.noteExit()
+	}
+}
+
+func (in *contender) noteExit() {
+	if !in.hasExited.Swap(true) {
+		in.exits.Add(1)
+	}
+}
+
+// supervise restarts the instances that exit, until stop is called.
+func (c *cluster) supervise() (stop func()) {
+	ctx, cancel := context.WithCancel(context.Background())
+	var wait sync.WaitGroup
+	for _, in := range c.contenders {
+		wait.Go(func() {
+			for sleep.For(ctx, exitPoll) {
+				if c.isExited(in) && sleep.For(ctx, restartPause) {
+					_ = c.whileRunning(ctx, in, func() error { return nil }) // it is tried again
+				}
+			}
+		})
+	}
+	return func() {
+		cancel()
+		wait.Wait()
+	}
+}
+
+// isDown reports whether a node is a process that does not run.
+func (c *cluster) isDown(node string) bool {
+	return c.Members[node] != nil && errors.Is(c.Members[node].Asleep(), places.ErrStopped)
+}
+
+// noteDown ends the role of a process that is down. It reports false if the next one may be starting, whose first
+// lines would be taken for the last of this one.
+func (c *cluster) noteDown(in *contender) bool {
+	if !in.changing.TryLock() {
+		return false
+	}
+	defer in.changing.Unlock()
+	if !c.isDown(in.name) {
+		return false
+	}
+	in.noteEnd()
+	return true
+}
+
+// startHost starts a node again after a fault.
+func (c *cluster) startHost(ctx context.Context, node string) error {
+	if in := c.contenders[node]; in != nil {
+		in.changing.Lock()
+		defer in.changing.Unlock()
+		if c.isDown(node) { // no look may have met it meanwhile
+			in.noteEnd()
+		}
+	}
+	return c.hosts().Start(ctx, node)
+}
+
+func (c *cluster) isExited(in *contender) bool {
+	in.changing.Lock()
+	defer in.changing.Unlock()
+	return c.lookForExit(in)
+}
+
+// lookForExit must be called with in.changing held.
+func (c *cluster) lookForExit(in *contender) bool {
+	if process := c.Members[in.name]; process != nil && process.Died() != nil {
+		in.noteEnd()
+		in.noteExit()
+	}
+	return in.hasExited.Load()
+}
+
+// whileRunning does something to an instance that has to run. One that has exited is started first, also if it
+// exits at that very moment.
+func (c *cluster) whileRunning(ctx context.Context, in *contender, do func() error) error {
+	in.changing.Lock()
+	defer in.changing.Unlock()
+	for {
+		if c.lookForExit(in) {
+			if err := c.hosts().Start(ctx, in.name); err != nil {
+				return err
+			}
+			in.hasExited.Store(false)
+		}
+		err := do()
+		if err == nil || !sleep.For(ctx, in.delays.exit) || !c.lookForExit(in) {
+			return err
+		}
+	}
+}
+
+// processesDied is Died for processes, among which instances may exit.
+func (c *cluster) processesDied() (err error) {
+	for _, name := range slices.Sorted(maps.Keys(c.Members)) {
+		if c.contenders[name] == nil {
+			err = errors.Join(err, c.Members[name].Died())
+		}
+	}
+	if c.startedStore != nil {
+		err = errors.Join(err, c.startedStore.Died())
+	}
+	return err
+}
+
+// IsReady implements systems.Recovering.
+func (c *cluster) IsReady(ctx context.Context, node string) bool {
+	if in := c.contenders[node]; in != nil && in.hasExited.Load() {
+		return false
+	}
+	return c.tryReady(ctx, node) == nil
+}
+
+func (all contenders) close() error { return systems.Each(all, (*contender).close) }
