@@ -161,14 +161,7 @@ func (c *cluster) Kill(ctx context.Context, node string) error {
 	if in == nil {
 		return c.hosts().Kill(ctx, node)
 	}
-	return c.whileRunning(ctx, in, func() error {
-		in.isKilled.Store(true)
-		err := c.hosts().Kill(ctx, node)
-		if err != nil {
-			in.isKilled.Store(false)
-		}
-		return err
-	})
+	return c.whileRunning(ctx, in, func() error { return c.killInstance(ctx, in) })
 }
 
 // wasAway reports whether a node was paused or killed at some time after a moment.

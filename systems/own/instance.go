@@ -104,6 +104,14 @@ func (in *instance) noteEnd() {
 	in.pending = append(in.pending, systems.RoleSign{Kind: systems.Following, Since: in.readAt.Add(-in.delays.exit)})
 }
 
+// noteKill notes that it had its role until now. Otherwise the last seconds of a pod would stay unproven.
+func (in *instance) noteKill() {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	in.read(false)
+	in.noteUnchanged(in.readAt.Add(-in.delays.line))
+}
+
 func (in *instance) notePause() {
 	in.mu.Lock()
 	defer in.mu.Unlock()

@@ -135,6 +135,16 @@ func (c *cluster) whileRunning(ctx context.Context, in *contender, do func() err
 	}
 }
 
+func (c *cluster) killInstance(ctx context.Context, in *contender) error {
+	in.noteKill()
+	in.isKilled.Store(true)
+	err := c.hosts().Kill(ctx, in.name)
+	if err != nil {
+		in.isKilled.Store(false)
+	}
+	return err
+}
+
 // processesDied is Died for processes, among which instances may exit.
 func (c *cluster) processesDied() (err error) {
 	for _, name := range slices.Sorted(maps.Keys(c.Members)) {

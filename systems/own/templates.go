@@ -11,6 +11,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/internal/suggest"
 	"github.com/stalemate-io/stalemate/places"
+	"github.com/stalemate-io/stalemate/systems"
 )
 
 // templates are an experiment that runs at once, and its client in several languages.
@@ -40,8 +41,12 @@ func Languages() (names []string) {
 const ExperimentFile = "experiment.yaml"
 
 // Init writes an experiment and a client in a language to a folder, and returns the
-// names of the files. It never overwrites a file.
+// names of the files. It never overwrites a file. For the word election, it writes the experiment of a sample
+// application, and that application.
 func Init(dir, language string) ([]string, error) {
+	if language == systems.ElectionWorkload {
+		return initElection(dir)
+	}
 	for _, c := range clients {
 		if c.language != language {
 			continue
@@ -63,14 +68,32 @@ func Init(dir, language string) ([]string, error) {
 			return nil, err
 		}
 		experiment = []byte(strings.NewReplacer("processes: NODES\n", string(nodes), "client: CLIENT", "client: "+c.command).Replace(string(experiment)))
-		for _, name := range []string{ExperimentFile, c.file} {
-			if _, err := os.Lstat(filepath.Join(dir, name)); !errors.Is(err, fs.ErrNotExist) {
-				return nil, errors.Join(fmt.Errorf("%s already exists: choose an empty folder", filepath.Join(dir, name)), err)
-			}
-		}
-		err = errors.Join(os.MkdirAll(dir, 0o777), os.WriteFile(filepath.Join(dir, ExperimentFile), experiment, 0o666),
-			os.WriteFile(filepath.Join(dir, c.file), client, 0o666))
-		return []string{ExperimentFile, c.file}, err
+		return writeNew(dir, experiment, c.file, client)
 	}
-	return nil, fmt.Errorf("no language %q; %s", language, suggest.Among(language, Languages()))
+	return nil, fmt.Errorf("no language %q; %s", language, suggest.Among(language, append(Languages(), systems.ElectionWorkload)))
+}
+
+func initElection(dir string) ([]string, error) {
+	const name = "scheduler.py"
+	experiment, err := fs.ReadFile(templates, "templates/election.yaml")
+	if err != nil {
+		return nil, err
+	}
+	program, err := fs.ReadFile(templates, "templates/"+name)
+	if err != nil {
+		return nil, err
+	}
+	return writeNew(dir, experiment, name, program)
+}
+
+// writeNew writes an experiment and its program, unless either exists.
+func writeNew(dir string, experiment []byte, programName string, program []byte) ([]string, error) {
+	names := []string{ExperimentFile, programName}
+	for _, name := range names {
+		if _, err := os.Lstat(filepath.Join(dir, name)); !errors.Is(err, fs.ErrNotExist) {
+			return nil, errors.Join(fmt.Errorf("%s already exists: choose an empty folder", filepath.Join(dir, name)), err)
+		}
+	}
+	return names, errors.Join(os.MkdirAll(dir, 0o777), os.WriteFile(filepath.Join(dir, ExperimentFile), experiment, 0o666),
+		os.WriteFile(filepath.Join(dir, programName), program, 0o666))
 }

@@ -32,7 +32,7 @@ func main() {
 	}
 	election := leaderelection.LeaderElectionConfig{
 		Lock: &resourcelock.LeaseLock{
-			LeaseMeta:  metav1.ObjectMeta{Namespace: "default", Name: "scheduler"},
+			LeaseMeta:  metav1.ObjectMeta{Namespace: "default", Name: "stalemate-scheduler"},
 			Client:     coordination.NewForConfigOrDie(config),
 			LockConfig: resourcelock.ResourceLockConfig{Identity: rand.Text()},
 		},

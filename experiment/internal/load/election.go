@@ -44,10 +44,10 @@ func (election) Load(ctx context.Context, length time.Duration) error {
 }
 
 func (e election) Settle(ctx context.Context) error {
-	sleep.For(ctx, steadyTime)
+	until := e.Recorder.Now() + int64(steadyTime)
 	ctx, cancel := context.WithTimeout(ctx, e.Options.Settle)
 	defer cancel()
-	for (e.Election.Steady() < steadyTime || !e.Election.HasLeader()) && sleep.For(ctx, steadyTime/20) {
+	for (e.Election.Steady() < steadyTime || !e.Election.HasLeaderAt(until)) && sleep.For(ctx, steadyTime/20) {
 	}
 	if !e.Election.HasLeader() {
 		return errors.New("no instance leads")

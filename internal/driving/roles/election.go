@@ -17,7 +17,7 @@ const (
 	// claimEvery is how often the history says that a leader goes on, so that a run which is killed loses little.
 	claimEvery = int64(time.Second)
 	// longestLinger is for how long a run waits for a replaced leader to give up.
-	longestLinger = 10 * time.Second
+	longestLinger = 15 * time.Second
 )
 
 // Election records when the instances of an application act as leader. An office has to find out which claimant is
@@ -128,10 +128,13 @@ func (e *Election) recordClaim(name string) {
 func (e *Election) isSilent(name string) bool { return time.Since(e.contenders[name].heard) > askLimit }
 
 // HasLeader reports whether some instance shows that it leads.
-func (e *Election) HasLeader() bool {
+func (e *Election) HasLeader() bool { return e.HasLeaderAt(0) }
+
+// HasLeaderAt is like HasLeader, and also requires proof that the instance still led at some time of the history.
+func (e *Election) HasLeaderAt(at int64) bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	return slices.ContainsFunc(e.leaders, func(name string) bool { return !e.isSilent(name) })
+	return slices.ContainsFunc(e.leaders, func(name string) bool { return !e.isSilent(name) && e.contenders[name].led >= at })
 }
 
 // Replaced reports whether another instance leads, and the old leader has had its time to give up. A partition that
