@@ -302,7 +302,9 @@ func (v *Verdict) Doubt(code Code, text string) {
 	}
 	v.Final = nil
 	v.markUnsettled(Note{Code: code, Text: text})
-	v.doubtMajorities(code)
+	if code == CodeRunFailed || code == CodeNotRestarted {
+		v.DoubtMajorities()
+	}
 	v.setHolds()
 }
 
@@ -314,6 +316,9 @@ func (v *Verdict) Withdrawn(code Code, text string) *Verdict {
 		Operations: v.Operations, Reads: v.Reads, Unknown: v.Unknown, Leaders: v.Leaders, Tested: v.Tested, Unfinished: v.Unfinished,
 		Verdict: ClassUndecided, Kept: Undecided, Reason: text, Doubts: []Note{{Code: code, Text: text}},
 		Levels: map[Level]Answer{v.Promise: Undecided}, Anomalies: []Anomaly{},
+	}
+	if e := v.Election; e != nil {
+		w.Election = &Election{Instances: e.Instances, Changes: e.Changes, Work: e.Work, Tenures: e.Tenures, Takeovers: []Takeover{}}
 	}
 	for level := range v.Levels {
 		w.Levels[level] = Undecided

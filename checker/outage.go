@@ -191,12 +191,9 @@ func (o *Outage) sentences() string {
 	return what + " " + majority
 }
 
-// doubtMajorities takes back that a majority was connected, if a doubt shows that more was broken
+// DoubtMajorities takes back that a majority was connected. It is for a run that knows that more was broken
 // than the faults of the history say.
-func (v *Verdict) doubtMajorities(code Code) {
-	if code != CodeRunFailed && code != CodeNotRestarted {
-		return
-	}
+func (v *Verdict) DoubtMajorities() {
 	v.Outages = slices.Clone(v.Outages)
 	for i := range v.Outages {
 		o := &v.Outages[i]

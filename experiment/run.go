@@ -5,7 +5,6 @@ import (
 	"errors"
 	"io"
 	"os"
-	"slices"
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
@@ -13,6 +12,7 @@ import (
 	"github.com/stalemate-io/stalemate/experiment/internal/plan"
 	"github.com/stalemate-io/stalemate/experiment/internal/run"
 	"github.com/stalemate-io/stalemate/internal/judging/runcheck"
+	"github.com/stalemate-io/stalemate/internal/secrets"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/workloads"
@@ -102,7 +102,7 @@ func (x Experiment) recordRun(ctx context.Context, w Watch) (Result, error) {
 func (x Experiment) runInfo(p *plan.Plan) runs.Info {
 	x = x.planned(p)
 	info := p.RunInfo(x.name(), x.effective())
-	info.Command = slices.Clone(os.Args)
+	info.Command = secrets.ConcealArguments(os.Args)
 	info.Required = x.Required
 	info.GuardsOff = simulator.GuardsOff(p)
 	return info

@@ -33,6 +33,8 @@ type SystemAbilities struct {
 	Phrases func() Phrases // Phrasing
 	// HasCommandFaults reports whether commands of the user break things that do not heal when this program ends.
 	HasCommandFaults func() bool
+	// Source returns the text of the file that describes the system, in which a run looks for secrets.
+	Source func() string
 	// Masker returns a function that hides the secrets which nodes may print.
 	Masker func() func(text string) string
 	Left   func(ctx context.Context, dir string, began clock.Moment) ([]protocol.Change, error) // Leaving

@@ -499,6 +499,9 @@ func SystemAbilitiesOf(s System) (can SystemAbilities) {
 	if has, ok := s.(interface{ Masker() func(string) string }); ok {
 		can.Masker = has.Masker
 	}
+	if has, ok := s.(interface{ Source() string }); ok {
+		can.Source = has.Source
+	}
 	if has, ok := s.(interface{ HasCommandFaults() bool }); ok {
 		can.HasCommandFaults = has.HasCommandFaults
 	}

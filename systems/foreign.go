@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"net"
 	"slices"
+
+	"github.com/stalemate-io/stalemate/internal/secrets"
 )
 
 // Foreign is the common part of every Cluster that somebody else runs: it can be queried
@@ -22,7 +24,7 @@ func (f Foreign) Check() error {
 	}
 	for i, addr := range f {
 		if host, port, err := net.SplitHostPort(addr); err != nil || host == "" || port == "" {
-			return fmt.Errorf("--addr %q: expected host:port", addr)
+			return fmt.Errorf("--addr %q: expected host:port", secrets.OfLiterals(addr).Hide(addr))
 		}
 		if slices.Contains(f[:i], addr) {
 			return fmt.Errorf("--addr %s is given twice: expected each node once", addr)

@@ -7,6 +7,8 @@ import (
 	"path"
 	"regexp"
 	"strings"
+
+	"github.com/stalemate-io/stalemate/internal/secrets"
 )
 
 // Overrides are settings in a server's own words, as lines of key=value. They take precedence
@@ -15,7 +17,7 @@ type Overrides string
 
 // Setting returns the setting that adds to the overrides. what says which keys there are.
 func (o *Overrides) Setting(what string) Setting {
-	return Setting{Name: "set", To: o, Group: GroupCluster, Places: []Place{Processes, Containers}, Usage: "`key=value` for every server: " + what + "; repeatable"}
+	return Setting{Name: "set", To: o, Group: GroupCluster, Places: []Place{Processes, Containers}, Usage: "`key=value` for every server: " + what + "; repeatable; ${NAME} is an environment variable"}
 }
 
 var override = regexp.MustCompile(`^\w[\w.-]*=[^\r\x00]*$`)
@@ -25,16 +27,20 @@ func (o *Overrides) add(text string) error {
 		if !override.MatchString(line) {
 			return errors.New("expected key=value, with a key that begins with a letter or digit")
 		}
+		if err := secrets.CheckSet(line); err != nil {
+			return err
+		}
 	}
 	*o = Overrides(strings.TrimPrefix(string(*o)+"\n"+text, "\n"))
 	return nil
 }
 
-// All returns the keys and values in the order in which they were given.
+// All returns the keys and values in the order in which they were given. ${NAME} in a value stands for that
+// environment variable.
 func (o Overrides) All() iter.Seq2[string, string] {
 	return func(yield func(string, string) bool) {
 		for line := range strings.SplitSeq(string(o), "\n") {
-			if key, value, ok := strings.Cut(line, "="); ok && !yield(key, value) {
+			if key, value, ok := strings.Cut(line, "="); ok && !yield(key, secrets.Expand(value)) {
 				return
 			}
 		}

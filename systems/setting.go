@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/secrets"
 	"github.com/stalemate-io/stalemate/internal/suggest"
 )
 
@@ -79,6 +80,9 @@ type total struct {
 // Repeated is the value of a setting that may be given several times: all texts, unchanged.
 type Repeated []string
 
+// Concealed returns the texts as they may be stored: a secret in a key=value gives way to a ${NAME}.
+func (r Repeated) Concealed() []string { return secrets.ConcealArguments(r) }
+
 // Type names the type of the text.
 func (s Setting) Type() string {
 	switch s.To.(type) {
@@ -96,6 +100,7 @@ func (s Setting) Type() string {
 	return "string"
 }
 
+// String returns the value as Set takes it, without its secrets.
 func (s Setting) String() string {
 	switch to := s.To.(type) {
 	case *bool:
@@ -113,9 +118,9 @@ func (s Setting) String() string {
 	case *[]string:
 		return strings.Join(*to, ",")
 	case *Repeated:
-		return strings.Join(*to, " ")
+		return strings.Join(to.Concealed(), " ")
 	case *Overrides:
-		return string(*to)
+		return secrets.Conceal(string(*to))
 	case Lines:
 		return *to.Text
 	case *string:
@@ -155,6 +160,7 @@ func (s Setting) Set(text string) (err error) {
 		}
 	case *Repeated:
 		*to = append(*to, text)
+		err = secrets.CheckSet(text)
 	case *Overrides:
 		err = to.add(text)
 	case Lines:

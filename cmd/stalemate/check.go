@@ -107,7 +107,7 @@ func (f *checkFlags) bind(command *pflag.FlagSet) {
 	flags.BoolVar(&f.strict, "strict-input", false, "guess nothing: refuse fields, words and files that have no standard name and are not in the mapping")
 	flags.StringVar(&f.require, "require", "", "consistency level to require, such as ordered-lag or serializable; see docs/verdict.md (default: linearizable, or the promises of the run)")
 	flags.DurationVar(&f.maxStaleness, "max-staleness", 0, "maximum staleness of a read, such as 500ms")
-	flags.DurationVar(&f.maxOutage, "max-outage", 0, "longest time in which no write, or no read, may succeed, such as 10s")
+	flags.DurationVar(&f.maxOutage, "max-outage", 0, maxOutageUsage)
 	flags.StringVar(&f.engine, "engine", "auto", "search engine for linearizability: auto, fast, windowed or porcupine")
 	flags.DurationVar(&f.timeout, "timeout", 0, "time limit for reading and checking a history (default: 5m for the check, none for reading)")
 	flags.IntVar(&f.memory, "memory", 0, "memory limit of the search, in MB (default: 2048)")

@@ -18,13 +18,14 @@ import (
 // The flags that add to the promises or the policy, in every command that judges.
 const (
 	failOnFlag     = "fail-on"
+	maxOutageFlag  = "max-outage"
 	maxOverlapFlag = "max-overlap"
 )
 
 // offerConditions adds --fail-on and --max-overlap to some flags of a command.
 func offerConditions(c *cobra.Command, f *pflag.FlagSet) {
 	f.Var(&conditionsValue{}, failOnFlag, "also fail on any of these, separated by commas: "+suggest.Either(policy.Conditions()))
-	f.Var(new(overlapValue), maxOverlapFlag, "longest time for which an old leader may answer after its successor's first write, such as 2s")
+	f.Var(new(limitValue), maxOverlapFlag, "longest time for which an old leader may answer after its successor's first write, or two instances may lead, such as 2s")
 	inGroup(f, groupCheck, failOnFlag, maxOverlapFlag)
 	var names []string
 	for _, about := range policy.Conditions() {
@@ -33,12 +34,20 @@ func offerConditions(c *cobra.Command, f *pflag.FlagSet) {
 	_ = c.RegisterFlagCompletionFunc(failOnFlag, cobra.FixedCompletions(names, cobra.ShellCompDirectiveNoFileComp))
 }
 
+const maxOutageUsage = "longest time in which no write, or no read, may succeed, or no instance may lead, such as 10s"
+
+// offerOutageLimit adds --max-outage to a command that does runs.
+func offerOutageLimit(f *pflag.FlagSet) {
+	f.Var(new(limitValue), maxOutageFlag, maxOutageUsage)
+	inGroup(f, groupCheck, maxOutageFlag)
+}
+
 // conditionsOf returns the values of the two flags, or zeros if the command does not have them.
 func conditionsOf(c *cobra.Command) (failOn []checker.About, maxOverlap time.Duration) {
 	if c.Flags().Lookup(failOnFlag) == nil {
 		return nil, 0
 	}
-	return *c.Flag(failOnFlag).Value.(*conditionsValue), time.Duration(*c.Flag(maxOverlapFlag).Value.(*overlapValue))
+	return *c.Flag(failOnFlag).Value.(*conditionsValue), time.Duration(*c.Flag(maxOverlapFlag).Value.(*limitValue))
 }
 
 // conditionWords returns the two flags and --policy as they follow a command, as far as they are set.
@@ -74,23 +83,23 @@ func (v *conditionsValue) Set(list string) (err error) {
 	return err
 }
 
-// overlapValue is the flag --max-overlap. It refuses 0, which a user may mean as a limit and not as none.
-type overlapValue time.Duration
+// limitValue is the flag --max-overlap or --max-outage. It refuses 0, which a user may mean as a limit and not as none.
+type limitValue time.Duration
 
-func (v *overlapValue) Type() string { return "duration" }
+func (v *limitValue) Type() string { return "duration" }
 
-func (v *overlapValue) String() string {
+func (v *limitValue) String() string {
 	if *v == 0 {
 		return ""
 	}
 	return time.Duration(*v).String()
 }
 
-func (v *overlapValue) Set(text string) error {
+func (v *limitValue) Set(text string) error {
 	limit, err := time.ParseDuration(text)
 	if err != nil || limit <= 0 {
 		return errors.New("expected a duration above zero, such as 1ms or 2s")
 	}
-	*v = overlapValue(limit)
+	*v = limitValue(limit)
 	return nil
 }

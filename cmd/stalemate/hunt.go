@@ -96,6 +96,7 @@ func newHuntOf(x experiment.Experiment, target string) *cobra.Command {
 	f.Lookup("on").Usage = "where to run: local (processes on this machine) or docker (containers)"
 	_ = c.RegisterFlagCompletionFunc("on", cobra.FixedCompletions([]string{"local", "docker"}, cobra.ShellCompDirectiveNoFileComp))
 	f.DurationVar(&h.For, "time", 10*time.Minute, "how long to search; shrinking and repeating take extra time")
+	offerOutageLimit(f)
 	formerly(f, "time", "for", f.Lookup("time").Value)
 	f.DurationVar(&h.ShrinkFor, "shrink-for", 5*time.Minute, "how long to shrink each failure")
 	limitChecks(c, &h.CheckTimeout)

@@ -7,6 +7,9 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/nemesis"
 )
 
 // tolerated lists, by command, the flags that a release accepted where they have no effect.
@@ -22,8 +25,8 @@ var tolerated = map[string]string{
 }
 
 // tolerate warns of the tolerated flags that have no effect, and keeps effective from
-// refusing them.
-func tolerate(c *cobra.Command) {
+// refusing them. A word that names no fault is an error even there.
+func tolerate(c *cobra.Command) error {
 	set := c.Flags()
 	names := strings.Fields(tolerated[strings.TrimPrefix(c.CommandPath(), c.Root().Name()+" ")])
 	var ignored []*pflag.Flag
@@ -39,7 +42,18 @@ func tolerate(c *cobra.Command) {
 	})
 	for _, f := range ignored { // only now, or a warning could suggest one of them
 		delete(meant(f).Annotations, besideOthers)
+		if f.Name != "faults" {
+			continue
+		}
+		var ofAny nemesis.Settings
+		for _, s := range experiment.Systems() {
+			ofAny.Own = append(ofAny.Own, nemesis.OwnFaultsOf(s)...)
+		}
+		if _, err := nemesis.Parse(f.Value.String(), ofAny); err != nil {
+			return fmt.Errorf("--faults: %w", err)
+		}
 	}
+	return nil
 }
 
 // warnIgnored says that a flag has no effect.

@@ -2,8 +2,11 @@ package main
 
 import (
 	"encoding/json"
+	"errors"
 	"io"
 	"os"
+	"os/signal"
+	"syscall"
 
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
@@ -23,7 +26,7 @@ func escapeOutput(root *cobra.Command, stdout, stderr io.Writer) {
 
 // screenOf returns the file descriptor of an output, if it is a terminal.
 func screenOf(w io.Writer) (fd int, ok bool) {
-	f, ok := inert.Unwrap(w).(*os.File)
+	f, ok := inert.Unwrap(w).(interface{ Fd() uintptr })
 	if !ok {
 		return 0, false
 	}
@@ -37,4 +40,25 @@ func printJSON(w io.Writer, v any) error {
 		_, err = inert.Raw(w).Write(append(inert.JSON(text), '\n'))
 	}
 	return err
+}
+
+// outlivePipes keeps a command from ending when the reader of its output goes away, as head does. What it prints
+// after that is dropped. It is for commands that have faults to heal or files to write.
+func outlivePipes() {
+	// Processes would inherit an ignored signal, but not a handler.
+	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
+}
+
+// standardStream is an output whose reader may go away. Without outlivePipes, the first write after that ends the
+// program.
+type standardStream struct{ file *os.File }
+
+func (s standardStream) Fd() uintptr { return s.file.Fd() }
+
+func (s standardStream) Write(text []byte) (int, error) {
+	n, err := s.file.Write(text)
+	if errors.Is(err, syscall.EPIPE) {
+		return len(text), nil
+	}
+	return n, err
 }

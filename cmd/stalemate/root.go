@@ -50,7 +50,12 @@ Its promise is the consistency level that it is expected to keep.
 			if err := dropRealDefaults(c.Flags()); err != nil {
 				return err
 			}
-			tolerate(c)
+			if c.Flags().Lookup("report") != nil {
+				outlivePipes()
+			}
+			if err := tolerate(c); err != nil {
+				return err
+			}
 			return effective(c.Flags())
 		},
 	}

@@ -112,7 +112,7 @@ func newRunOfFile(x experiment.Experiment) *cobra.Command {
 	}
 	var try bool
 	f := c.Flags()
-	f.BoolVar(&try, "try", false, "only start the nodes, check each operation, and print one write and one read on each read path")
+	f.BoolVar(&try, "try", false, "only start the nodes, check each operation, and print one write and one read on each read path; of an election, show who leads")
 	if x.Pods == "" { // for which newRunOf has added it
 		f.Bool("dry-run", false, "print the planned faults and their commands without running them")
 	}
@@ -202,6 +202,7 @@ func newRunOf(x *experiment.Experiment) *cobra.Command {
 	offerVersions(c, x.System)
 	offerYes(f, x.System)
 	offerDryRun(f)
+	offerOutageLimit(f)
 	offerVerbose(c)
 	inGroup(f, groupOutput, "verbose")
 	if f.Lookup("schedule") != nil {

@@ -2,7 +2,6 @@ package main
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -110,7 +109,7 @@ func typedValue(f *pflag.Flag) string {
 func repeatedValues(setting systems.Setting) []string {
 	switch to := setting.To.(type) {
 	case *systems.Repeated:
-		return *to
+		return to.Concealed()
 	case *systems.Overrides, systems.Lines:
 		return strings.Split(setting.String(), "\n")
 	}
@@ -121,7 +120,7 @@ func repeatedValues(setting systems.Setting) []string {
 func flagWords(f *pflag.Flag) (words []string) {
 	setting, _ := f.Value.(systems.Setting)
 	for _, value := range repeatedValues(setting) {
-		words = append(words, "--"+f.Name, wordWithoutSecret(value))
+		words = append(words, "--"+f.Name, shell.Word(value))
 	}
 	value := typedValue(f)
 	switch {
@@ -133,19 +132,4 @@ func flagWords(f *pflag.Flag) (words []string) {
 		return []string{"--" + f.Name}
 	}
 	return []string{"--" + f.Name + "=" + shell.Word(value)}
-}
-
-var (
-	// secretSetting matches a key=value whose key names a secret, or whose value is a URL with a password.
-	secretSetting = regexp.MustCompile(`(?i)^[^=]*(pass(word|wd|phrase)?|secret|masterauth|(jaas|oauthbearer)\.config|user\.info)\s*=|=.*://[^/]*:[^/]*@`)
-	notInVariable = regexp.MustCompile(`\W`)
-)
-
-// wordWithoutSecret quotes a value for a shell. A secret gives way to a variable, which the shell insists on.
-func wordWithoutSecret(value string) string {
-	if !secretSetting.MatchString(value) {
-		return shell.Word(value)
-	}
-	key, _, _ := strings.Cut(value, "=")
-	return shell.Word(key) + `="${` + notInVariable.ReplaceAllString(strings.ToUpper(key), "_") + `:?}"`
 }

@@ -28,6 +28,10 @@ import (
 )
 
 // Cluster describes the system under test. S is whatever a running node is to you. Only Start and Do are required.
+//
+// With Leads in place of Do, the nodes are the instances of an application, and the controllers are its store. Two
+// instances that lead at once are then a finding, unless the old one has the lower term. So Leads has to return the
+// fencing token that the application's resources check, or 0.
 type Cluster[S any] struct {
 	// Start starts a node, and returns without waiting for the others. It is called again after each crash.
 	// ctx is over when the node has crashed. Without the seeded runtime, all its goroutines must then end.
@@ -130,12 +134,12 @@ var validName = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9_-]*$`)
 
 // virtualStore returns the cluster as its place takes it.
 func (c Cluster[S]) virtualStore() (virtual.Store, error) {
-	store := virtual.Store{Nodes: c.Nodes, Controllers: c.Controllers, Claims: c.Leads != nil, Label: c.Label}
+	store := virtual.Store{Nodes: c.Nodes, Controllers: c.Controllers, Claims: c.Leads != nil, IsElection: c.Do == nil, Label: c.Label}
 	if len(store.Nodes) == 0 {
 		store.Nodes = []string{"n1", "n2", "n3"}
 	}
-	if c.Start == nil || c.Do == nil {
-		return store, errors.New("expected the functions Start and Do")
+	if c.Start == nil || (c.Do == nil && c.Leads == nil) {
+		return store, errors.New("expected the functions Start and Do, or for an election Start and Leads")
 	}
 	if (c.AddMember == nil) != (c.RemoveMember == nil) {
 		return store, errors.New("expected both of the functions AddMember and RemoveMember, or neither")

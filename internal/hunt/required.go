@@ -45,6 +45,9 @@ func (f *Finding) requiringFlags(dir string) (flags []Flag) {
 	if r.MaxOverlap > 0 {
 		flags = append(flags, Flag{Name: "max-overlap", Value: r.MaxOverlap.String()})
 	}
+	if r.MaxOutage > 0 {
+		flags = append(flags, Flag{Name: "max-outage", Value: r.MaxOutage.String()})
+	}
 	if r.PolicyText != "" {
 		flags = append(flags, Flag{Name: "policy", Value: PolicyBeside(filepath.Join(dir, runs.ScheduleFile))})
 	} else if r.Policy != "" { // it was declined

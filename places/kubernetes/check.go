@@ -24,6 +24,8 @@ type Needs struct {
 	Port int
 	// Breaks says that it has faults of links.
 	Breaks, Pauses, Kills, Deletes, ReadsFiles bool
+	// OnlyInstances is set if all pods are instances of an application, which has no data of its own to lose.
+	OnlyInstances bool
 }
 
 // HasFaults reports whether anything is broken.

@@ -51,7 +51,8 @@ func (p *Pods) Risks(n Needs) (all []string) {
 		server := one.server(n.Port)
 		back := one.comeback(server)
 		probed := server.LivenessProbe != nil && n.HasFaults() // any fault may then restart it
-		if ((n.Kills || probed) && back.KillWipes) || (n.Deletes && back.DeleteWipes) {
+		wipes := ((n.Kills || probed) && back.KillWipes) || (n.Deletes && back.DeleteWipes)
+		if wipes && !n.OnlyInstances {
 			wiped = append(wiped, name)
 		}
 		if (n.Deletes || probed) && server.Lifecycle.PreStop != nil {

@@ -8,6 +8,7 @@ import (
 	"os"
 	"slices"
 	"syscall"
+	"time"
 )
 
 type signal = syscall.Signal
@@ -32,12 +33,33 @@ func signalGroup(leader int, m mark, s signal) (outside []int, err error) {
 	}
 	err = syscall.Kill(-leader, s)
 	outside = append(outside, family(leader, m)...)
-	for _, pid := range outside {
+	err = errors.Join(err, signalEach(outside, s))
+	if len(outside) == 0 || (s != signalStop && s != signalKill) {
+		return outside, err
+	}
+	// A process outside the group has run until now, and may have started others, as PostgreSQL does for each client.
+	for deadline := time.Now().Add(stopTimeout); err == nil && time.Now().Before(deadline); time.Sleep(time.Millisecond) {
+		mayFork := slices.ContainsFunc(outside, isRunning)
+		born := slices.DeleteFunc(family(leader, m), func(pid int) bool { return slices.Contains(outside, pid) })
+		if len(born) == 0 && !mayFork {
+			break
+		}
+		outside = append(outside, born...)
+		err = signalEach(born, s)
+	}
+	return outside, err
+}
+
+// stopTimeout limits how long processes are waited for that somebody else keeps continuing.
+const stopTimeout = 5 * time.Second
+
+func signalEach(pids []int, s signal) (err error) {
+	for _, pid := range pids {
 		if one := syscall.Kill(pid, s); one != nil && !errors.Is(one, syscall.ESRCH) {
 			err = errors.Join(err, fmt.Errorf("its process %d: %w", pid, one))
 		}
 	}
-	return outside, err
+	return err
 }
 
 // family lists the descendants of a process that are in other groups.

@@ -16,15 +16,16 @@ func parents() map[int]int {
 		if err != nil {
 			continue // not a process
 		}
-		// pid (name) state parent …, where a name may contain anything
-		text, err := os.ReadFile(filepath.Join("/proc", p.Name(), "stat"))
-		if err != nil {
-			continue // it has just ended
-		}
-		fields := strings.Fields(string(text[strings.LastIndexByte(string(text), ')')+1:]))
-		if len(fields) > 1 {
+		if fields := statFields(filepath.Join("/proc", p.Name())); len(fields) > 1 {
 			all[pid], _ = strconv.Atoi(fields[1])
 		}
 	}
 	return all
+}
+
+// statFields returns the state, the parent and so on of a process or a thread. It has none if it has just ended.
+func statFields(dir string) []string {
+	// pid (name) state parent …, where a name may contain anything
+	text, _ := os.ReadFile(filepath.Join(dir, "stat"))
+	return strings.Fields(string(text[strings.LastIndexByte(string(text), ')')+1:]))
 }

@@ -20,3 +20,6 @@ func parents() map[int]int {
 	}
 	return all
 }
+
+// isRunning reports false, since only Linux shows the states of threads.
+func isRunning(int) bool { return false }

@@ -116,7 +116,9 @@ func (p *pageView) forElection(v *checker.Verdict) {
 		{strconv.Itoa(len(e.Instances)), plural(len(e.Instances), "instance")},
 		{strconv.Itoa(e.Changes), plural(e.Changes, "change") + " of leader"},
 		{strconv.Itoa(overlaps), plural(overlaps, "overlap")},
-		{reports.Seconds(&v.LongestOutage.MS) + " s", "longest time without a leader"},
 		{strconv.Itoa(p.Faults), plural(p.Faults, "fault")},
+	}
+	if v.LongestOutage != nil {
+		p.Facts = append(p.Facts, fact{reports.Seconds(&v.LongestOutage.MS) + " s", "longest time without a leader"})
 	}
 }

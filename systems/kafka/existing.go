@@ -18,6 +18,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kversion"
 
 	"github.com/stalemate-io/stalemate/internal/lexicon"
+	"github.com/stalemate-io/stalemate/internal/secrets"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/clock"
 	"github.com/stalemate-io/stalemate/systems/protocol"
@@ -120,7 +121,7 @@ func (k *Existing) Settings() []systems.Setting {
 	return append([]systems.Setting{
 		{Name: "addr", Group: systems.GroupConnection, Usual: true, To: &k.bootstrap, Usage: "host:port of one or more brokers, separated by commas"},
 		{Name: "command-config", Group: systems.GroupConnection, To: &k.commandConfig, Usage: "`file` with the client's settings, as for Kafka's own tools"},
-		{Name: "property", Group: systems.GroupConnection, Short: "X", To: &k.properties, Usage: "client setting as `key=value`, as for kcat; repeatable; put secrets in --command-config instead"},
+		{Name: "property", Group: systems.GroupConnection, Short: "X", To: &k.properties, Usage: "client setting as `key=value`, as for kcat; repeatable; give a secret as ${NAME} of the environment"},
 	}, messages...)
 }
 
@@ -139,8 +140,8 @@ func (k *Existing) Check(systems.Place) error {
 		return err
 	}
 	for _, p := range k.properties {
-		if name, _, _ := strings.Cut(p, "="); secret.MatchString(strings.TrimSpace(name)) {
-			return fmt.Errorf("-X %s: put this setting into the file of --command-config, because other users can see flags, and run.json contains them", shown(name))
+		if name, value, _ := strings.Cut(p, "="); secret.MatchString(strings.TrimSpace(name)) && !secrets.HasReference(value) {
+			return fmt.Errorf("-X %s: put this setting into the file of --command-config, because other users can see flags; or write its value as '${NAME}', for that environment variable", shown(name))
 		}
 	}
 	return k.Options.Check()
@@ -159,7 +160,11 @@ func (k *Existing) access() (*Access, error) {
 	if slices.Equal(from, k.readFrom) {
 		return k.read, nil
 	}
-	access, err := ReadAccess(k.commandConfig, k.properties)
+	var properties []string
+	for _, p := range k.properties {
+		properties = append(properties, secrets.Expand(p))
+	}
+	access, err := ReadAccess(k.commandConfig, properties)
 	if err != nil {
 		return nil, &systems.DeniedError{Err: err}
 	}

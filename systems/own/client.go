@@ -53,7 +53,7 @@ var _ systems.Client = (*client)(nil)
 func (r *registers) conn(node, path string) (conn, error) {
 	switch {
 	case r.http != nil:
-		return secretsOf(string(r.text)).guard(r.http.open(r.address(node), r.dial)), nil
+		return r.masks().guard(r.http.open(r.address(node), r.dial)), nil
 	case r.client == redisClient:
 		return r.newRedis(node, r.Model), nil
 	}
@@ -62,7 +62,7 @@ func (r *registers) conn(node, path string) (conn, error) {
 		return nil, err
 	}
 	in, err := r.folder()
-	hidden := secretsOf(string(r.text))
+	hidden := r.masks()
 	return hidden.guard(&program{among: &r.programs, secrets: hidden, command: local.Command{
 		Path: shell, Args: []string{"-c", command}, Dir: in, Log: filepath.Join(r.dir, node, "clients.log"),
 		Env:     append(os.Environ(), "PYTHONUNBUFFERED=1"), // otherwise Python buffers answers

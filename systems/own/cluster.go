@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/secrets"
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -92,9 +93,10 @@ func (c *cluster) begin(ctx context.Context, dir string, start func() error) (_ 
 }
 
 // keepFile copies the file to the files of the nodes, with its placeholders, so that the
-// copy contains no secrets from the environment.
+// copy contains no secrets.
 func (c *cluster) keepFile() error {
-	return errors.Join(os.MkdirAll(c.dir, 0o755), os.WriteFile(filepath.Join(c.dir, filepath.Base(c.path)), c.text, 0o644))
+	text := secrets.OfLiterals(string(c.text)).Hide(string(c.text))
+	return errors.Join(os.MkdirAll(c.dir, 0o755), os.WriteFile(filepath.Join(c.dir, filepath.Base(c.path)), []byte(text), 0o644))
 }
 
 // Nodes lists the nodes in the order of the file, without those of the store.

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"go.yaml.in/yaml/v3"
@@ -24,9 +25,10 @@ import (
 
 // file is the content of an experiment file.
 type file struct {
-	path string
-	text []byte
-	line map[string]int // of each key
+	path  string
+	text  []byte
+	masks func() masks
+	line  map[string]int // of each key
 
 	name         string
 	nodes        []node
@@ -204,6 +206,7 @@ const maxFile = 1 << 20
 // the experiment.
 func parse(path string, text []byte) (*file, error) {
 	f := &file{path: path, text: text, line: map[string]int{}, ports: []string{"port"}}
+	f.masks = sync.OnceValue(func() masks { return secretsOf(string(f.text)) })
 	f.name = strings.TrimSuffix(filepath.Base(path), filepath.Ext(path))
 	if len(text) > maxFile {
 		return nil, f.fail(0, "expected at most %d bytes, found %d", maxFile, len(text))

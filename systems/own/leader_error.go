@@ -38,7 +38,7 @@ func leaderErrorOf(e exchange) *leaderError {
 
 // noLeaderNamed shows what the command under a key of the file did, and says what to change.
 func (c *cluster) noLeaderNamed(key string, e *leaderError) *PreflightError {
-	hide := secretsOf(string(c.text)).hide
+	hide := c.masks().hide
 	text := fmt.Sprintf("the command %s names no node\n  ran       %s\n  printed   %s", key, excerpt(e.command), cmp.Or(excerpt(hide(e.out)), "nothing"))
 	if exit, ok := errors.AsType[*exec.ExitError](e.failed); ok {
 		text += "\n  ended by  " + exit.Error()

@@ -80,7 +80,7 @@ var lateTime = 15 * time.Second
 type program struct {
 	command local.Command
 	among   *programs
-	secrets secrets
+	secrets masks
 
 	process *local.Process // nil while there is none
 	in, out *os.File

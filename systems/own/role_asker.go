@@ -42,7 +42,7 @@ func (r *registers) askRole(ctx context.Context, node, key string) roleAnswer {
 		return a
 	}
 	if a.OwnRole, a.misread = parseRole(text); a.misread != nil {
-		_, a.misread = parseRole(secretsOf(string(r.text)).hide(text))
+		_, a.misread = parseRole(r.masks().hide(text))
 	}
 	if !a.Leads && r.sleepers.after(asked)(node) { // the question may have taken its silence for a no
 		a.OwnRole = systems.OwnRole{}
@@ -53,7 +53,7 @@ func (r *registers) askRole(ctx context.Context, node, key string) roleAnswer {
 
 func (r *registers) askRoleByCommand(ctx context.Context, node, key string) (string, said, error) {
 	t, err := r.execute(ctx, r.role.command, r.roleValues(node, key, r.address, r.proxy), commandTime)
-	return t.out, said{t.command, secretsOf(string(r.text)).hide(t.out)}, err
+	return t.out, said{t.command, r.masks().hide(t.out)}, err
 }
 
 func (r *registers) askRoleByClient(ctx context.Context, node, key string) (text string, words said, err error) {
@@ -99,7 +99,7 @@ func (r *registers) roleConn(node string) (conn, error) {
 	if r.http != nil {
 		own.headers = r.http.headers
 	}
-	return secretsOf(string(r.text)).guard(own.open(r.address(node), r.dial)), nil
+	return r.masks().guard(own.open(r.address(node), r.dial)), nil
 }
 
 // askAllRoles asks the candidates at once, and returns the answers in their order.

@@ -2,82 +2,41 @@ package own
 
 import (
 	"context"
-	"html"
-	"maps"
-	"net/url"
-	"os"
-	"slices"
-	"strconv"
-	"strings"
 
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/driving/keyops"
+	"github.com/stalemate-io/stalemate/internal/secrets"
 )
 
-// shortestSecret is the length below which a value would be found in texts by chance.
-const shortestSecret = 4
-
-// secrets replaces values from the environment with their placeholders. The zero value has none.
-type secrets struct{ replacer *strings.Replacer }
-
-// secretsOf returns the environment variables that a text names, in each form in which a server
-// may repeat them.
-func secretsOf(text string) secrets {
-	holes := map[string]string{}
-	for _, h := range hole.FindAllString(text, -1) {
-		value := strings.TrimSpace(os.Getenv(strings.Trim(h, "${}")))
-		inQuery, _ := url.QueryUnescape(value)
-		inPath, _ := url.PathUnescape(value)
-		_, token, _ := strings.Cut(value, "Bearer ")
-		lines := strings.FieldsFunc(value, func(r rune) bool { return r == '\n' || r == '\r' }) // logs are masked line by line
-		for _, v := range append(lines, value, inQuery, inPath, token) {
-			if len(v) < shortestSecret {
-				continue
-			}
-			quoted := strconv.Quote(v)
-			quoted = quoted[1 : len(quoted)-1]
-			for _, form := range []string{
-				v, url.QueryEscape(v), url.PathEscape(v), (&url.URL{Path: v}).EscapedPath(), html.EscapeString(v),
-				quoted, strings.ReplaceAll(quoted, "/", `\/`), htmlInJSON.Replace(quoted),
-			} {
-				holes[form] = h
-			}
-		}
-	}
-	if len(holes) == 0 {
-		return secrets{}
-	}
-	var pairs []string
-	for _, form := range slices.Backward(slices.Sorted(maps.Keys(holes))) { // a value before its prefixes
-		pairs = append(pairs, form, holes[form])
-	}
-	return secrets{strings.NewReplacer(pairs...)}
+// masks hide the secrets of a text.
+type masks struct {
+	all secrets.Mask
+	// ofValues hides only those from the environment. A password in the file may be a word such as master, which a
+	// value or a role can be too.
+	ofValues secrets.Mask
 }
 
-var htmlInJSON = strings.NewReplacer("&", `\u0026`, "<", `\u003c`, ">", `\u003e`)
+func secretsOf(text string) masks { return masks{secrets.Of(text), secrets.OfVariables(text)} }
 
-func (s secrets) hide(text string) string {
-	if s.replacer == nil {
-		return text
-	}
-	return s.replacer.Replace(text)
-}
+func (s masks) hide(text string) string { return s.all.Hide(text) }
 
-// Masker returns a function that replaces the values of the environment variables that the file names
-// with their placeholders.
-func (s *System) Masker() func(string) string { return secretsOf(string(s.text)).hide }
+// Masker returns a function that replaces the secrets of the file with placeholders.
+func (s *System) Masker() func(string) string { return s.masks().hide }
+
+// Source returns the text of the file.
+func (s *System) Source() string { return string(s.text) }
 
 // hideIn hides secrets in a value. Numbers stay, also those in quotes: they are what clients wrote.
-func (s secrets) hideIn(v histories.Value) histories.Value {
+func hideIn(mask secrets.Mask, v histories.Value) histories.Value {
 	if v.Kind() == histories.ListKind {
 		elements, _ := v.Elements()
 		for i := range elements {
-			elements[i] = s.hideIn(elements[i])
+			elements[i] = hideIn(mask, elements[i])
 		}
 		return histories.List(elements...)
 	}
 	text := v.String()
-	if hidden := s.hide(text); hidden != text && !v.IsNil() && keyops.Number(text).Kind() != histories.IntKind {
+	if hidden := mask.Hide(text); hidden != text && !v.IsNil() && keyops.Number(text).Kind() != histories.IntKind {
 		return histories.String(hidden)
 	}
 	return v
@@ -95,11 +54,11 @@ func (e hiddenError) Unwrap() error { return e.error }
 // discreet is a conn that reports no secrets.
 type discreet struct {
 	conn
-	secrets
+	masks
 }
 
-func (s secrets) guard(c conn) conn {
-	if s.replacer == nil {
+func (s masks) guard(c conn) conn {
+	if s.all.IsZero() {
 		return c
 	}
 	return discreet{c, s}
@@ -107,10 +66,10 @@ func (s secrets) guard(c conn) conn {
 
 func (d discreet) ask(ctx context.Context, op operation) (answer, error) {
 	a, err := d.conn.ask(ctx, op)
-	a.Error = d.hideIn(a.Error)
+	a.Error = hideIn(d.all, a.Error)
 	// The steps of a transaction have to match those of its request, and a cas may answer false.
 	if op.F != "cas" && (op.F != "txn" || a.Value.Kind() != histories.ListKind) {
-		a.Value = d.hideIn(a.Value)
+		a.Value = hideIn(d.ofValues, a.Value)
 	}
 	if err != nil {
 		err = hiddenError{err, d.hide(err.Error())}
@@ -120,5 +79,5 @@ func (d discreet) ask(ctx context.Context, op operation) (answer, error) {
 
 func (d discreet) last() (asked, answered string) {
 	asked, answered = d.conn.last()
-	return asked, d.hide(answered) // requests are shown with their placeholders
+	return d.hide(asked), d.hide(answered)
 }

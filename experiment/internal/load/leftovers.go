@@ -53,7 +53,7 @@ func (e *Env) announce() (name string, err error) {
 	l := Leftover{System: e.System.Describe().Name, Settings: map[string][]string{}, Name: name, Data: dataOf(name)}
 	for _, s := range e.System.Settings() {
 		if repeated, ok := s.To.(*systems.Repeated); ok {
-			l.Settings[s.Name] = *repeated
+			l.Settings[s.Name] = repeated.Concealed()
 		} else if s.String() != "" && (s.Places == nil || slices.Contains(s.Places, systems.Connected)) {
 			l.Settings[s.Name] = []string{s.String()}
 		}

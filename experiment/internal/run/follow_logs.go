@@ -12,14 +12,6 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// secretMasker returns the function that hides the system's secrets in a text.
-func (r *recording) secretMasker() func(string) string {
-	if masker := systems.SystemAbilitiesOf(r.Site.System).Masker; masker != nil {
-		return masker()
-	}
-	return func(text string) string { return text }
-}
-
 // followLogs writes the run's merged log until end is called. A run whose nodes print nothing here, as
 // those of somebody else's cluster do, is left without the file.
 func (r *recording) followLogs() (end func() error, err error) {
@@ -60,12 +52,3 @@ func (r *recording) followLogs() (end func() error, err error) {
 		return nil
 	}, nil
 }
-
-// maskedError is an error that may quote the log of a node.
-type maskedError struct {
-	error
-	mask func(string) string
-}
-
-func (m maskedError) Error() string { return m.mask(m.error.Error()) }
-func (m maskedError) Unwrap() error { return m.error }

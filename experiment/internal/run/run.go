@@ -28,6 +28,7 @@ import (
 	"github.com/stalemate-io/stalemate/experiment/internal/plan"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/serverlog"
+	"github.com/stalemate-io/stalemate/internal/secrets"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/systems"
@@ -65,10 +66,11 @@ type Result struct {
 // recording is a run in progress.
 type recording struct {
 	*plan.Plan
-	job    Job
-	watch  Watch
-	run    *runs.Run
-	result Result
+	job     Job
+	watch   Watch
+	run     *runs.Run
+	result  Result
+	secrets secrets.Mask
 
 	cluster   *place.Cluster
 	startTook time.Duration
@@ -99,7 +101,7 @@ func Record(ctx context.Context, job Job) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	r := &recording{Plan: job.Plan, job: job, watch: job.Watch, run: created, result: Result{Run: created}}
+	r := &recording{Plan: job.Plan, job: job, watch: job.Watch, run: created, result: Result{Run: created}, secrets: secretsOf(job.Plan.Site.System)}
 	r.watch.say("run %s, seed %d", created.Dir, r.Seed)
 	needs.Dir = created.Path(folder.NodesDir)
 	needs.Say = job.Watch.Say
@@ -107,6 +109,7 @@ func Record(ctx context.Context, job Job) (Result, error) {
 	if err != nil {
 		err = maskedError{oneLog{err}, r.secretMasker()}
 	}
+	err = errors.Join(err, r.hideSecretsInNodes())
 	if err = errors.Join(err, created.End(outcome, err)); err != nil {
 		return r.result, fmt.Errorf("%w\n(partial results are in %s)", err, created.Dir)
 	}

@@ -90,6 +90,7 @@ func (r *Result) checkHistory(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	runcheck.WarnOfPausedAnswers(s.History, v)
 	v.Input = slices.Concat(testNotes, s.Input, finalNotes)
 	r.Verdict = v
 	r.checked = &o

@@ -19,8 +19,10 @@ func firstWipe(info *runs.Info, h *histories.History) string {
 	if len(info.Tmpfs) == 0 && !inPods {
 		return ""
 	}
+	instances := h.Instances() // whose election is kept in the store
 	for _, f := range h.FaultSpans() {
-		if inPods && f.Traits.Any(histories.Wipes) && !f.Failed {
+		f.Targets = slices.DeleteFunc(f.Targets, func(node string) bool { return slices.Contains(instances, node) })
+		if inPods && len(f.Targets) > 0 && f.Traits.Any(histories.Wipes) && !f.Failed {
 			return fmt.Sprintf("%s erased the data of %s", f.Name, strings.Join(f.Targets, " and "))
 		}
 		i := slices.IndexFunc(f.Targets, func(node string) bool { return info.Tmpfs[node] != nil })

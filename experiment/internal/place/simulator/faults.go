@@ -13,6 +13,7 @@ import (
 	"github.com/stalemate-io/stalemate/experiment/internal/simfaults"
 	"github.com/stalemate-io/stalemate/internal/suggest"
 	"github.com/stalemate-io/stalemate/nemesis"
+	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/toys"
 	"github.com/stalemate-io/stalemate/toys/sim"
 	"github.com/stalemate-io/stalemate/workloads"
@@ -56,13 +57,19 @@ func (Place) Schedule(p *plan.Plan) error {
 	return fmt.Errorf("no trouble %q; %s", p.Trouble, suggest.Among(p.Trouble, append([]string{noTrouble}, Troubles()...)))
 }
 
-// drawPlayable leaves in the plan only the faults that the simulator can play. The others are not refused,
-// because releases accepted any.
+// drawPlayable leaves in the plan only the faults that the simulator can play. Other faults are not refused,
+// because releases accepted them. A word that names no fault is.
 func drawPlayable(p *plan.Plan) error {
 	var names, unplayed []string
+	settings := p.NemesisSettings()
+	settings.Own = nemesis.OwnFaultsOf(p.Site.System)
 	for word := range strings.SplitSeq(p.Faults, ",") {
 		word = strings.TrimSpace(word)
-		some, err := playableFaults(p, word)
+		faults, err := nemesis.Parse(word, settings)
+		if err != nil {
+			return fmt.Errorf("--faults: %w", err)
+		}
+		some, err := playableFaults(faults, p.Site.Shape)
 		if err != nil {
 			unplayed = append(unplayed, notTested(word, err))
 		}
@@ -94,20 +101,11 @@ func drawPlayable(p *plan.Plan) error {
 	return nil
 }
 
-// playableFaults returns the names of the faults that a word stands for and that the simulator can play.
+// playableFaults returns the names of those faults that the simulator can play.
 // If there are none, the error says why.
-func playableFaults(p *plan.Plan, word string) (names []string, err error) {
-	settings := p.NemesisSettings()
-	faults, err := nemesis.Parse(word, settings)
-	if err != nil {
-		hint := suggest.See("stalemate help faults " + p.Site.System.Describe().Name)
-		if meant := nemesis.Meant(word, settings); meant != "" {
-			hint = suggest.Question(meant)
-		}
-		return nil, errors.New("there is no such fault; " + hint)
-	}
+func playableFaults(faults []nemesis.Fault, shape systems.Shape) (names []string, err error) {
 	for _, f := range faults {
-		why := f.Available(*settings.Shape)
+		why := f.Available(shape)
 		if !simfaults.Playable(f) {
 			why = errors.New("the simulator cannot play it")
 		}

@@ -64,7 +64,9 @@ func (c *cluster) abilities() systems.ClusterAbilities {
 		can.RemoveMember = c.removeMember
 		can.AddMember = c.addMember
 	}
-	if len(store.Controllers) > 0 {
+	if store.IsElection {
+		c.forElection(&can)
+	} else if len(store.Controllers) > 0 {
 		roles := map[systems.NodeRole][]string{systems.Broker: store.Nodes, systems.Controller: store.Controllers}
 		can.NodesOf = func(role systems.NodeRole) []string { return slices.Clone(roles[role]) }
 		can.BrokerLeads = func() bool { return true }
@@ -134,7 +136,13 @@ func (c *cluster) warnings() (all []string) {
 // SparedFiles is the warning for Facts.WritesMapped.
 const SparedFiles = "power losses drop nothing from the files that nodes have mapped into memory for writing"
 
-func (c *cluster) Nodes() []string           { return c.place.Store.members() }
+func (c *cluster) Nodes() []string {
+	if c.place.Store.IsElection {
+		return slices.Clone(c.place.Store.Nodes)
+	}
+	return c.place.Store.members()
+}
+
 func (c *cluster) Links() systems.Links      { return c.network }
 func (*cluster) Versions() map[string]string { return nil }
 
@@ -148,7 +156,7 @@ func (c *cluster) Close() (err error) {
 }
 
 func (c *cluster) Died() (err error) {
-	for _, name := range c.Nodes() {
+	for _, name := range c.place.Store.members() {
 		err = errors.Join(err, c.nodes[name].failure())
 	}
 	return err

@@ -64,7 +64,7 @@ func tick(ctx context.Context, ticker *time.Ticker) bool {
 
 // restingProcesses leaves out those that are paused or wait for their disks. They may be in the middle of a change.
 func (c *cluster) restingProcesses() (all []*process) {
-	for _, name := range c.Nodes() {
+	for _, name := range c.place.Store.members() {
 		n := c.nodes[name]
 		if p := n.servingProcess(); p != nil && n.gate.whenOpened() == nil && !p.Files.IsBusy() {
 			all = append(all, p)

@@ -20,6 +20,9 @@ import (
 
 // node is a machine, on which the user's code is started again and again.
 type node struct {
+	// token is the one that roleSigns has last shown.
+	token uint64
+
 	cluster *cluster
 	name    string
 	host    *memnet.Host

@@ -33,6 +33,8 @@ type Store struct {
 	StartNode func(context.Context, Machine) (Server, error)
 	// Claims is set if servers have Leads.
 	Claims bool
+	// IsElection is set if they have no Do. Nodes are then the instances of an application, and Controllers its store.
+	IsElection bool
 	// Reconfigurable is set if they have AddMember and RemoveMember.
 	Reconfigurable bool
 	// NewInvariant returns one with no state yet, or is nil.
@@ -89,6 +91,10 @@ func (s *Store) Describe() systems.Description {
 		},
 		Failover: systems.Failover{Fault: "isolate-leader"},
 	}
+	if s.IsElection {
+		d.Workloads = []systems.Workload{{Name: systems.ElectionWorkload}}
+		return d
+	}
 	for _, w := range keyops.Workloads() {
 		if load.Named(w.Name).Subject == load.Keys {
 			d.Workloads = append(d.Workloads, systems.Workload{Name: w.Name, Model: w.Model, Paths: s.Paths})
@@ -117,7 +123,12 @@ func (s *Store) Lacks(_ systems.Place, h systems.Hardware) error {
 func (s *Store) Shape(systems.Place) systems.Shape {
 	shape := systems.Shape{Nodes: len(s.members()), Links: systems.CutAndSlowed, Reconfigurable: s.Reconfigurable}
 	shape.Leaderless = !s.Claims && s.Facts.Surveyed && !slices.Contains(s.Facts.LeaderOnly, "")
-	if len(s.Controllers) > 0 {
+	if s.IsElection {
+		shape.Nodes = len(s.Nodes)
+		shape.Servers = len(s.Controllers)
+		shape.Roles.Stores = len(s.Controllers)
+		shape.StoreLeaderless = true
+	} else if len(s.Controllers) > 0 {
 		shape.Roles = systems.RoleSizes{Controllers: len(s.Controllers), Brokers: len(s.Nodes)}
 		shape.BrokerLeads = true
 	}

@@ -1,0 +1,130 @@
+package runcheck
+
+import (
+	"fmt"
+	"slices"
+	"sort"
+	"sync"
+	"time"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/english"
+	"github.com/stalemate-io/stalemate/nemesis"
+	"github.com/stalemate-io/stalemate/runs"
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// This file finds answers from nodes that were paused or dead. Either the fault missed some of the node's processes,
+// or the history names the wrong node.
+
+// stopTime is how long a node may take to stop after its fault is in force, and a line of its output to arrive.
+const stopTime = int64(250 * time.Millisecond)
+
+// stoppedNodeAnswers returns a doubt if some such node answered in a run, and marks the faults in t.
+func stoppedNodeAnswers(info *runs.Info, h *histories.History, t *checker.Tested) (doubts []checker.Note) {
+	switch {
+	case info.Deployment == string(systems.Simulator), info.Deployment == string(systems.InProcess):
+		return nil
+	case isBuiltIn(info.System) && (info.Model == checker.Leadership.String() || info.Model == "log"): // whose clients choose among the nodes
+		return nil
+	}
+	// A read with a weaker promise may have come from a cache in the client.
+	needsNode := func(op *histories.Operation) bool {
+		return h.Paths[op.Path] == "" || info.Promises[h.Paths[op.Path]] == string(checker.Linearizable)
+	}
+	traits := histories.Pauses
+	if info.Deployment != string(systems.Connected) || isInContainers(info) { // Kubernetes restarts a pod when it sees fit
+		traits |= histories.Kills
+	}
+	for i, why := range leaks(h, traits, needsNode) {
+		if why == "" {
+			continue
+		}
+		t.Faults[i].TookEffect = false
+		t.Faults[i].Why = why
+		doubts = append(doubts, leakNote(t.Faults[i].Name, why))
+	}
+	return doubts[:min(1, len(doubts))]
+}
+
+func isInContainers(info *runs.Info) bool {
+	return info.Settings["compose"]+info.Settings["containers"] != ""
+}
+
+// WarnOfPausedAnswers adds a warning if a paused node acknowledged writes in a history that is checked without its run.
+func WarnOfPausedAnswers(h *histories.History, v *checker.Verdict) {
+	if v.Model == checker.Leadership.String() { // whose writes are no answers
+		return
+	}
+	found := leaks(h, histories.Pauses, func(op *histories.Operation) bool { return op.F == histories.Write })
+	if i := slices.IndexFunc(found, func(why string) bool { return why != "" }); i >= 0 {
+		v.Warn(checker.CodeFaultLeaked, leakNote(h.FaultSpans()[i].Name, found[i]).Text)
+	}
+}
+
+func leakNote(fault, why string) checker.Note {
+	return note(checker.CodeFaultLeaked, fault+" did not stop its node: "+why+
+		". Its server may run outside the node's own processes. If a client went to another node, it has to name that in the field node")
+}
+
+// leaks says for each fault of a history how one of its targets answered, or has "". Only our own faults with one of
+// some traits count, since nothing shows what a user's command did.
+func leaks(h *histories.History, traits histories.Traits, counts func(*histories.Operation) bool) []string {
+	faults := h.FaultSpans()
+	work := h.Work()
+	found := make([]string, len(faults))
+	for i, f := range faults {
+		if !f.Declared || !f.Traits.Any(traits) || f.Traits.Any(histories.Removes) || f.Failed || f.From == histories.UnknownTime || !ourFaults()[f.Name] {
+			continue
+		}
+		state := "dead"
+		if f.Traits.Any(histories.Pauses) {
+			state = "paused"
+		}
+		for _, node := range f.Targets {
+			from, to := f.From+f.Beginning+stopTime, f.To-f.Healing
+			deeds := answersBetween(h, node, from, to, counts) + workBetween(work, node, from, to)
+			if deeds > 0 && !mayHaveRevived(faults, i, node) {
+				found[i] = fmt.Sprintf("%s was %s from %.1f s on, but completed %s in that time", node, state, time.Duration(f.From+f.Beginning).Seconds(), english.Count(deeds, "operation"))
+			}
+		}
+	}
+	return found
+}
+
+var ourFaults = sync.OnceValue(func() map[string]bool {
+	names := map[string]bool{}
+	for _, f := range nemesis.Catalog(nemesis.Settings{}) {
+		names[f.Name()] = true
+	}
+	return names
+})
+
+// mayHaveRevived reports whether another fault may have started or resumed a node during one, as a liveness probe does.
+func mayHaveRevived(faults []histories.FaultSpan, during int, node string) bool {
+	f := faults[during]
+	return slices.ContainsFunc(faults, func(other histories.FaultSpan) bool {
+		overlaps := other.Start != f.Start && other.Start < f.Stop && other.Stop > f.Start
+		return overlaps && slices.Contains(other.Targets, node) && other.Traits.Any(histories.Restarts|histories.Kills|histories.Pauses)
+	})
+}
+
+func answersBetween(h *histories.History, node string, from, to int64, counts func(*histories.Operation) bool) (answers int) {
+	ops := h.Operations
+	for i := sort.Search(len(ops), func(i int) bool { return ops[i].Call > from }); i < len(ops) && ops[i].Call < to; i++ {
+		if op := &ops[i]; op.Outcome == histories.Happened && op.Return < to && h.Nodes[op.Node] == node && counts(op) {
+			answers++
+		}
+	}
+	return answers
+}
+
+func workBetween(work []histories.Work, node string, from, to int64) (pieces int) {
+	for i := sort.Search(len(work), func(i int) bool { return work[i].At.Latest > from }); i < len(work) && work[i].At.Latest < to; i++ {
+		if work[i].Node == node && work[i].At.Earliest > from {
+			pieces++
+		}
+	}
+	return pieces
+}

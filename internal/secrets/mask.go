@@ -1,0 +1,118 @@
+package secrets
+
+import (
+	"cmp"
+	"html"
+	"maps"
+	"net/url"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// shortest is the length below which a value would be found in texts by chance.
+const shortest = 4
+
+// Mask replaces secrets with their references. The zero value has none.
+type Mask struct{ replacer *strings.Replacer }
+
+// IsZero reports whether the mask hides nothing.
+func (m Mask) IsZero() bool { return m.replacer == nil }
+
+// Hide returns a text without the secrets.
+func (m Mask) Hide(text string) string {
+	if m.IsZero() {
+		return text
+	}
+	return m.replacer.Replace(text)
+}
+
+// Of returns the mask for all secrets of a text, such as an experiment file.
+func Of(text string) Mask { return maskOf(append(written(text), variables(text)...)) }
+
+// OfVariables returns the mask for those that a text names, and OfLiterals for those that are written in it.
+func OfVariables(text string) Mask { return maskOf(variables(text)) }
+func OfLiterals(text string) Mask  { return maskOf(written(text)) }
+
+type secret struct{ reference, value string }
+
+func variables(text string) (all []secret) {
+	for _, ref := range reference.FindAllStringSubmatch(strings.ReplaceAll(text, "$$", ""), -1) {
+		value, _ := lookUp(ref[1])
+		all = append(all, secret{ref[0], strings.TrimSpace(value)})
+		for _, part := range literalsIn(value) { // a server may repeat only the password of a URL
+			all = append(all, secret{ref[0], part.value})
+		}
+	}
+	return all
+}
+
+func written(text string) (all []secret) {
+	for _, l := range literalsIn(comments.ReplaceAllString(text, "")) {
+		all = append(all, secret{referenceTo(l.key, l.value), l.value})
+	}
+	return all
+}
+
+// literalValue is a value with or without quotes. It is no variable, flag, path or regular expression.
+const literalValue = `(?:"([^"$\n(\\][^"\n]*)"|'([^'$\n(\\][^'\n]*)'|([\w!@%+~][^\s"',;&)}\]]*))`
+
+var (
+	comments = regexp.MustCompile(`(?m)(?:^|\s)# .*`)
+	// literalForms have a key, which may be empty, and then the value in one of the other groups.
+	literalForms = []*regexp.Regexp{
+		regexp.MustCompile(`(?i)([\w.-]*` + secretWords + `)["']?(?:=|[ \t]+=[ \t]*|:[ \t]*)` + literalValue),
+		regexp.MustCompile(`(?i)--([\w.-]*` + secretWords + `)[ \t]+` + literalValue),
+		regexp.MustCompile(`(Bearer) ` + literalValue),
+		regexp.MustCompile(`()(?:://|^)[^\s/:@=]*:([^\s/$][^\s/]*)@`),
+		regexp.MustCompile(`()\bon (?:\S+ )*?>([^\s$/&]\S*)`), // a user of Redis
+		regexp.MustCompile(`()\buser[= ](?:\S+ )+?>([^\s$/&]\S*)`),
+	}
+)
+
+type literal struct{ key, value string }
+
+// literalsIn finds the secrets that are written out in a text.
+func literalsIn(text string) (all []literal) {
+	for _, form := range literalForms {
+		for _, found := range form.FindAllStringSubmatch(text, -1) {
+			all = append(all, literal{cmp.Or(found[1], "password"), cmp.Or(found[2:]...)})
+		}
+	}
+	return all
+}
+
+// maskOf hides secrets in each form in which a server may repeat them.
+func maskOf(all []secret) Mask {
+	references := map[string]string{}
+	for _, s := range all {
+		inQuery, _ := url.QueryUnescape(s.value)
+		inPath, _ := url.PathUnescape(s.value)
+		_, token, _ := strings.Cut(s.value, "Bearer ")
+		lines := strings.FieldsFunc(s.value, func(r rune) bool { return r == '\n' || r == '\r' }) // logs are masked line by line
+		for _, v := range append(lines, s.value, inQuery, inPath, token) {
+			if len(v) < shortest {
+				continue
+			}
+			quoted := strconv.Quote(v)
+			quoted = quoted[1 : len(quoted)-1]
+			for _, form := range []string{
+				v, url.QueryEscape(v), url.PathEscape(v), (&url.URL{Path: v}).EscapedPath(), html.EscapeString(v),
+				quoted, strings.ReplaceAll(quoted, "/", `\/`), htmlInJSON.Replace(quoted),
+			} {
+				references[form] = s.reference
+			}
+		}
+	}
+	if len(references) == 0 {
+		return Mask{}
+	}
+	var pairs []string
+	for _, form := range slices.Backward(slices.Sorted(maps.Keys(references))) { // a value before its prefixes
+		pairs = append(pairs, form, references[form])
+	}
+	return Mask{strings.NewReplacer(pairs...)}
+}
+
+var htmlInJSON = strings.NewReplacer("&", `\u0026`, "<", `\u003c`, ">", `\u003e`)

@@ -1,0 +1,107 @@
+// Package secrets has the one rule for what must be neither stored nor printed. A secret is
+//
+//   - the value of an environment variable that a setting or an experiment file names as ${NAME}, or
+//   - a value that looks like a password or a token by its key, or by where it stands.
+//
+// Wherever a secret would appear, a reference such as ${REQUIREPASS} takes its place. So a stored command works
+// again once the environment has that variable.
+package secrets
+
+import (
+	"fmt"
+	"os"
+	"regexp"
+	"strings"
+	"sync"
+)
+
+// secretWords end the keys of secrets.
+const secretWords = `(?:pass(?:word|wd|phrase)?|_pwd|secret|token|masterauth|superdigest|(?:api|access|secret|private|master|keystore)[._-]?key)`
+
+var (
+	reference = regexp.MustCompile(`\$\{([A-Za-z_]\w*)\}`)
+	secretKey = regexp.MustCompile(`(?i)(?:` + secretWords + `|(?:jaas|oauthbearer)\.config|user\.info|\.key\.pem)\s*$`)
+	notInName = regexp.MustCompile(`\W`)
+)
+
+// concealed has the secrets that this process has given names, by those names. A hunt passes its settings to its
+// trials in their stored form, and needs the values back.
+var concealed sync.Map
+
+func lookUp(name string) (string, bool) {
+	if value, ok := concealed.Load(name); ok {
+		return value.(string), true
+	}
+	return os.LookupEnv(name)
+}
+
+// referenceTo returns a reference that stands for a value, and is named after its key.
+func referenceTo(key, value string) string {
+	stem := strings.TrimLeft(notInName.ReplaceAllString(strings.ToUpper(strings.TrimSpace(key)), "_"), "_0123456789")
+	if !secretKey.MatchString(key) { // or Redis's key user would become ${USER}
+		stem += "_SECRET"
+	}
+	for n := 1; ; n++ {
+		name := stem
+		if n > 1 {
+			name = fmt.Sprint(stem, "_", n)
+		}
+		if given, isSet := os.LookupEnv(name); isSet && given != value {
+			continue
+		}
+		if known, _ := concealed.LoadOrStore(name, value); known == value {
+			return "${" + name + "}"
+		}
+	}
+}
+
+// Conceal returns lines of key=value as they may be stored.
+func Conceal(settings string) string {
+	lines := strings.Split(settings, "\n")
+	for i, line := range lines {
+		key, value, _ := strings.Cut(line, "=")
+		if len(literalsIn(line)) > 0 || (secretKey.MatchString(key) && value != "" && !HasReference(value)) {
+			lines[i] = key + "=" + referenceTo(key, Expand(value))
+		}
+	}
+	return strings.Join(lines, "\n")
+}
+
+// flagPrefix matches what may precede a key=value in one argument, as in --set=key=value and -Xkey=value.
+var flagPrefix = regexp.MustCompile(`^(?:--[\w-]+=|-\w=?)?`)
+
+// ConcealArguments is like Conceal for a command line.
+func ConcealArguments(args []string) (all []string) {
+	for _, arg := range args {
+		prefix := flagPrefix.FindString(arg)
+		if setting := arg[len(prefix):]; strings.Contains(setting, "=") {
+			arg = prefix + Conceal(setting)
+		}
+		all = append(all, arg)
+	}
+	return all
+}
+
+// HasReference reports whether a text has some ${NAME}.
+func HasReference(text string) bool { return reference.MatchString(text) }
+
+// Expand replaces each ${NAME} with its value. One without a value stays, since it may be meant for the server.
+func Expand(text string) string {
+	return reference.ReplaceAllStringFunc(text, func(ref string) string {
+		if value, ok := lookUp(strings.Trim(ref, "${}")); ok {
+			return value
+		}
+		return ref
+	})
+}
+
+// CheckSet returns an error if a key=value refers to a secret that the environment lacks.
+func CheckSet(setting string) error {
+	key, value, _ := strings.Cut(setting, "=")
+	for _, ref := range reference.FindAllStringSubmatch(value, -1) {
+		if _, ok := lookUp(ref[1]); !ok && (secretKey.MatchString(key) || ref[0] == value || len(literalsIn(strings.ReplaceAll(setting, ref[0], "x"))) > 0) {
+			return fmt.Errorf("the environment has no variable %s", ref[1])
+		}
+	}
+	return nil
+}
