@@ -269,6 +269,14 @@ test-kafka: kafka
 
 # Runs the examples of experiment files, and installs what they need. make examples runs those
 # whose tools are installed.
+# The table of docs/results/elections.md, in about 45 minutes.
+.PHONY: elections
+elections: build
+	$(GET) java,zookeeper,etcd
+	$(GO) mod download -C examples/elections/client-go
+	scripts/measure-elections store/elections curator etcd
+	scripts/with-kubernetes scripts/measure-elections store/elections client-go
+
 .PHONY: test-examples
 test-examples: build
 	scripts/test-examples --install
@@ -397,4 +405,4 @@ clean:
 
 help:
 	@sed -n '1,3s/^# //p' Makefile
-	@echo "make build, atlas, compare, test-long, race, examples, test-examples, platforms, scenarios, scenarios-docker, unit, test-browser, images, kafka-images, test-containers, test-compose, test-kubernetes, test-docker, kafka, test-kafka, test-kafka-short, test-answers, test-versions, track-record, detection, hunt-bench, hunt-libraries, test-in-process, test-tools, cycles, cycles-docker, endurance, endurance-watch, bench, lint, compat, fuzz, mutants, guards, picture, release, release-check, clean"
+	@echo "make build, atlas, compare, test-long, race, examples, test-examples, platforms, scenarios, scenarios-docker, unit, test-browser, images, kafka-images, test-containers, test-compose, test-kubernetes, test-docker, kafka, test-kafka, test-kafka-short, test-answers, test-versions, track-record, detection, elections, hunt-bench, hunt-libraries, test-in-process, test-tools, cycles, cycles-docker, endurance, endurance-watch, bench, lint, compat, fuzz, mutants, guards, picture, release, release-check, clean"

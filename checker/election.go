@@ -28,7 +28,7 @@ const (
 	Fenced = leaders.Fenced
 	// Unfenced means that some of it had no token, or none that was lower.
 	Unfenced = leaders.Unfenced
-	// MaybeFenced means that the new leader showed no token.
+	// MaybeFenced means that the new leader showed no token, or that it is open which of the two was the new one.
 	MaybeFenced = leaders.MaybeFenced
 )
 

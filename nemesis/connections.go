@@ -26,7 +26,7 @@ func eachPeer(c systems.Cluster, nodes []string, do func(conns systems.LinkAbili
 	}
 	var errs []error
 	for _, node := range nodes {
-		for _, peer := range slices.Concat(others(c, node), dependencies(c)) {
+		for _, peer := range without(slices.Concat(c.Nodes(), dependencies(c)), node) {
 			errs = append(errs, do(conns, node, peer))
 		}
 	}

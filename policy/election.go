@@ -16,7 +16,7 @@ func (j *judge) electionPromises(v *checker.Verdict, given []ask) {
 	if !has(given, checker.AboutOverlap) {
 		j.add(ask{about: checker.AboutOneLeader, from: Promise}.measure("", v))
 	}
-	if has(given, checker.AboutUntested) || j.OneOfMany {
+	if has(given, checker.AboutUntested) {
 		return
 	}
 	moved := ask{about: checker.AboutUntested, from: Promise}.measure("", v)

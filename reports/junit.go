@@ -105,7 +105,10 @@ func (j *Judged) request(f *policy.Finding) junit.Case {
 		r.Text = findingText(j, f)
 	}
 	if episode := j.episodeOf(f); episode != "" && f.Answer == checker.Violated {
-		r.Message = episode + " " + asSentence(f.Why)
+		r.Message = episode
+		if j.Verdict.Election == nil { // whose episode says it all
+			r.Message += " " + asSentence(f.Why)
+		}
 	}
 	kind := policy.Names(f.Kinds, ",")
 	if f.Outage != nil {

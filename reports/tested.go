@@ -210,7 +210,11 @@ func (p *printer) faults(v *checker.Verdict) {
 	}
 	t := FaultTable(v.Tested, limit)
 	t.fit(p.Width, "healed s", "to s")
-	p.WriteString("\nwhat each fault did, and for how long no write or read succeeded\n" + t.String())
+	caption := "what each fault did"
+	if v.Election == nil {
+		caption += ", and for how long no write or read succeeded"
+	}
+	p.WriteString("\n" + caption + "\n" + t.String())
 	for _, n := range v.Tested.NotRestarted {
 		p.notRestarted(n)
 	}

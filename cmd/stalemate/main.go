@@ -47,7 +47,7 @@ func main() {
 	debug.SetTraceback("crash")
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	root := newRootFor(os.Args[1:])
-	escapeOutput(root, standardStream{os.Stdout}, standardStream{os.Stderr})
+	escapeOutput(root, os.Stdout, os.Stderr)
 	log.SetOutput(root.ErrOrStderr()) // for libraries
 	err := root.ExecuteContext(ctx)
 	stop()

@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"slices"
 	"syscall"
 
 	"github.com/spf13/cobra"
@@ -20,8 +21,8 @@ import (
 
 // escapeOutput gives a command and all below it their outputs.
 func escapeOutput(root *cobra.Command, stdout, stderr io.Writer) {
-	root.SetOut(inert.NewWriter(stdout))
-	root.SetErr(inert.NewWriter(stderr))
+	root.SetOut(inert.NewWriter(asStandardStream(stdout)))
+	root.SetErr(inert.NewWriter(asStandardStream(stderr)))
 }
 
 // screenOf returns the file descriptor of an output, if it is a terminal.
@@ -53,6 +54,13 @@ func outlivePipes() {
 // program.
 type standardStream struct{ file *os.File }
 
+func asStandardStream(w io.Writer) io.Writer {
+	if file, ok := w.(*os.File); ok {
+		return standardStream{file}
+	}
+	return w
+}
+
 func (s standardStream) Fd() uintptr { return s.file.Fd() }
 
 func (s standardStream) Write(text []byte) (int, error) {
@@ -61,4 +69,12 @@ func (s standardStream) Write(text []byte) (int, error) {
 		return len(text), nil
 	}
 	return n, err
+}
+
+// leavesFiles reports whether a command writes runs or reports, and then ends by itself.
+func leavesFiles(c *cobra.Command) bool {
+	for c.HasParent() && c.Parent().HasParent() {
+		c = c.Parent()
+	}
+	return slices.Contains([]string{"run", "hunt", "check", "compare", "demo", "diff", "report"}, c.Name())
 }

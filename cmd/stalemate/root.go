@@ -50,7 +50,7 @@ Its promise is the consistency level that it is expected to keep.
 			if err := dropRealDefaults(c.Flags()); err != nil {
 				return err
 			}
-			if c.Flags().Lookup("report") != nil {
+			if leavesFiles(c) {
 				outlivePipes()
 			}
 			if err := tolerate(c); err != nil {

@@ -36,10 +36,10 @@ func TestNextRepeatsAFlagThatWasRepeated(t *testing.T) {
 		"run etcd --compose a.yml --compose b.yml": "stalemate run etcd --compose a.yml --compose b.yml",
 		"run kafka -X a=1 -X b=2":                  "stalemate run kafka --property a=1 --property b=2",
 
-		"run kafka -X SASL.Password=x":             `stalemate run kafka --property SASL.Password="${SASL_PASSWORD:?}"`,
-		"run kafka -X url=https://me:x@localhost/": `stalemate run kafka --property url="${URL:?}"`,
+		"run kafka -X SASL.Password=x":             `stalemate run kafka --property 'SASL.Password=${SASL_PASSWORD}'`,
+		"run kafka -X url=https://me:x@localhost/": `stalemate run kafka --property 'url=${URL_SECRET}'`,
 		"run kafka -X ssl.ca.location=/secrets/ca": "stalemate run kafka --property ssl.ca.location=/secrets/ca",
-		"run redis --set requirepass=x":            `stalemate run redis --set requirepass="${REQUIREPASS:?}"`,
+		"run redis --set requirepass=x":            `stalemate run redis --set 'requirepass=${REQUIREPASS}'`,
 	} {
 		args := strings.Fields(line)
 		c, flags, err := newRootFor(args).Find(args)

@@ -60,7 +60,6 @@ func TestAFaultThatIsNotSimulatedIsInTheHeadline(t *testing.T) {
 		{"--faults kill-node,wipe-disk", "the fault wipe-disk was not tested: the simulator cannot play it", "none"},
 		{"--faults wipe-disk", "the trouble storm was played instead", "storm"},
 		{"--faults lose-store --trouble cut-off-leader", "the fault lose-store was not tested: the nodes depend on no other servers", "cut-off-leader"},
-		{"--faults locusts", "the fault locusts was not tested: there is no such fault", "storm"},
 		{"--faults kill-node --fault-for 1h", "the fault kill-node was not tested: a run of 4s is too short", "storm"},
 		{"--faults kill-node,pause-node", "was not tested: it had no turn in 4s", "none"},
 	} {

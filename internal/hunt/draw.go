@@ -62,7 +62,8 @@ func (h *Hunt) draw(ctx context.Context, seed int64, n int, limit size, anyLoad 
 		if err != nil {
 			return t, err
 		}
-		h.findDisks.Do(func() { h.disks = x.HasDisks(ctx) })
+		// The instances of an election keep it in their store, so faults of their disks would waste trials.
+		h.findDisks.Do(func() { h.disks = x.Workload != systems.ElectionWorkload && x.HasDisks(ctx) })
 		shape.FixedLeader = shape.FixedLeader || h.pace.fixedLeader()
 		d := drawer{disks: h.disks, syncs: h.disks && !h.useless(slowDisk), traits: h.traits, rng: rng, tried: h.tried, moves: h.moves}
 		h.pace.setTimes(&d, x.System.Describe().Usual)

@@ -222,7 +222,11 @@ func (s *State) Summary(style reports.TextOptions) string {
 		}
 	}
 	b.WriteString("\n")
-	say("Trials: %v; %s checked.", c.Trials, english.Count(c.Operations, "operation"))
+	if c.Operations == 0 { // as in an election
+		say("Trials: %v.", c.Trials)
+	} else {
+		say("Trials: %v; %s checked.", c.Trials, english.Count(c.Operations, "operation"))
+	}
 	say("Faults that took effect, %.0f a minute: %v.", float64(c.Faults.sum())/max(c.Time, time.Second).Minutes(), c.Faults)
 	if len(c.LeftOut) > 0 {
 		say("Faults were left out because %v.", c.LeftOut)

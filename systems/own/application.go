@@ -138,14 +138,14 @@ func (f *file) needsPort() bool {
 	return !f.isElection() || hasAddress(f.ready) || (f.role != nil && (f.role.request != "" || hasAddress(f.role.command)))
 }
 
-// longestLease is the default session of Curator and of etcd's package concurrency.
-const longestLease = time.Minute
+// longestTakeover leaves room for a session of a minute, the default of Curator and of etcd's package concurrency.
+const longestTakeover = 80 * time.Second
 
 // describeElection replaces what a description says about clients.
 func (s *System) describeElection(d *systems.Description) {
 	d.Workloads = []systems.Workload{{Name: systems.ElectionWorkload}}
-	d.Usual.Takeover = longestLease
-	d.Usual.Settle = longestLease * 3 / 2
+	d.Usual.Takeover = longestTakeover
+	d.Usual.Settle = longestTakeover
 	if s.foreign {
 		return
 	}

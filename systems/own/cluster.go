@@ -43,6 +43,7 @@ type cluster struct {
 	startedStore   startedStore
 	contenders     contenders
 	stopSupervisor func()
+	hadTwoLeaders  atomic.Bool
 
 	peerPorts    map[string]string         // the placeholders of the first process, for setup
 	writeScout   atomic.Pointer[scout]     // nil unless only the leader accepts writes

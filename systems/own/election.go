@@ -55,6 +55,9 @@ func (c *cluster) RoleSigns(ctx context.Context, node string) []systems.RoleSign
 			c.leadership.roles.begin(node)(systems.OwnRole{Known: true, Leads: sign.Kind == systems.Leading})
 		}
 	}
+	if c.leadership.roles.leads(node) && len(c.where(c.leadership.roles.leads)) > 1 {
+		c.hadTwoLeaders.Store(true)
+	}
 	if c.role == nil || isDown {
 		return signs
 	}
@@ -170,8 +173,7 @@ func (c *cluster) electionWarnings() (all []string) {
 	if exits != nil {
 		all = append(all, english.List(exits)+" exited and had to be started again. An exit counts as giving up the lead")
 	}
-	stillLeads := c.where(c.leadership.roles.leads)
-	if c.patterns.resigns != "" && !c.contenders.haveMatched(systems.Following) && (exits == nil || len(stillLeads) > 1) {
+	if c.patterns.resigns != "" && !c.contenders.haveMatched(systems.Following) && c.hadTwoLeaders.Load() {
 		all = append(all, c.fail(c.line["resigns"], "no line matched resigns. Either no instance ever gave up the lead, or the pattern is wrong").Error())
 	}
 	return append(all, c.workWarnings()...)

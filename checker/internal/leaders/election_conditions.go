@@ -33,7 +33,7 @@ func (f ElectionFindings) OneLeader() Answer {
 		return Violated(t.Summary(), f.Assumes)
 	}
 	if t := f.longest(func(t Takeover) bool { return t.Overlapped && t.Fencing == MaybeFenced }); t != nil {
-		return undecided(t.Summary()+", and "+words.Node(t.New)+" showed no token", "let a leader work as soon as it is elected")
+		return undecided(t.Summary()+", and their tokens do not show that the old one could be refused", "let a leader work as soon as it is elected, and run again")
 	}
 	if t := f.longest(func(t Takeover) bool { return t.MostOverlapMS > blurMS && t.Fencing != Fenced }); t != nil {
 		return f.open(t)

@@ -65,7 +65,7 @@ func (p tenurePair) compare(hasTokens bool) Overlap {
 			o.Work++
 		}
 	}
-	o.CutShort = old.isOpen || p.healedAtEnd(o.To) != nil
+	o.CutShort = (old.isOpen && next.isOpen) || p.healedAtEnd(o.To) != nil
 	o.Text = p.tell(&o)
 	return o
 }
@@ -110,6 +110,10 @@ func (p tenurePair) compareTokens(t *Takeover) {
 		t.NewToken = new(slices.Min(tokens))
 	}
 	switch {
+	case p.hasLowerTokensLater() && p.next.reach() < p.old.heldUntil:
+		t.Fencing = Fenced
+	case p.hasLowerTokensLater() && p.old.wasKilled:
+		t.Fencing = MaybeFenced
 	case lacksToken, t.OldToken != nil && t.NewToken != nil && *t.OldToken >= *t.NewToken:
 		t.Fencing = Unfenced
 	case t.NewToken == nil && len(beside) > 0:
@@ -117,6 +121,14 @@ func (p tenurePair) compareTokens(t *Takeover) {
 	default:
 		t.Fencing = Fenced
 	}
+}
+
+// hasLowerTokensLater reports whether all work of the later tenure has lower tokens than any of the earlier one.
+// Either the tokens do not grow, or an instance learned of its election only when it had been replaced. In the second
+// case it is the one that gives up.
+func (p tenurePair) hasLowerTokensLater() bool {
+	late, early := tokensOf(p.next.work), tokensOf(p.old.work)
+	return len(late) > 0 && len(late) == len(p.next.work) && len(early) > 0 && slices.Max(late) < slices.Min(early)
 }
 
 func tokensOf(work []sign) (tokens []int64) {

@@ -37,6 +37,7 @@ type instanceTenure struct {
 	work []sign
 	// isOpen is set until it ends. isUnelected is set if it consists of work alone.
 	isOpen, isUnelected bool
+	wasKilled           bool
 	// isPolled is set if the recorder says how long it has lasted, so that silence shows nothing.
 	isPolled     bool
 	lastPosition int32
@@ -92,6 +93,7 @@ func (in *instance) tenures(end int64, notesResignations bool) (all []*instanceT
 		if t != nil && t.isOpen {
 			t.endedBy = death.to
 			t.isOpen = death.from >= end
+			t.wasKilled = !t.isOpen
 			if notesResignations && !t.isPolled {
 				t.heldUntil = max(t.heldUntil, death.from)
 			}
@@ -124,6 +126,7 @@ func (in *instance) tenures(end int64, notesResignations bool) (all []*instanceT
 		t.add(s)
 		if s.resigns && len(deaths) > 0 && t.began.Latest <= deaths[0].from {
 			t.endedBy = min(t.endedBy, deaths[0].to)
+			t.wasKilled = deaths[0].from <= s.at.Latest
 		}
 	}
 	dieBefore(histories.OpenTime)

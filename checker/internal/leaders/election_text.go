@@ -45,7 +45,7 @@ func (p tenurePair) oldLeaderClause(o *Overlap) string {
 		return "worked as leader at " + timeText(o.To) + ", without having said that it leads"
 	case old.endedBy < o.To:
 		return fmt.Sprintf("had given up at %s, but still worked as leader at %s", timeText(old.endedBy), timeText(o.To))
-	case old.isOpen:
+	case old.isOpen && p.next.isOpen:
 		return woke + "never gave up the lead"
 	case old.heldUntil > o.To+recorded.Reaction:
 		return woke + "went on as leader beside it until " + timeText(o.To)
@@ -70,9 +70,11 @@ func (t *Takeover) workSentence() string {
 	}
 	hasBoth := t.OldToken != nil && t.NewToken != nil
 	switch {
+	case t.Fencing == Fenced && hasBoth && *t.NewToken < *t.OldToken:
+		return fmt.Sprintf("%s had token %d, and %s had %d. So %[1]s was the old leader, and a resource could refuse it.", next, *t.NewToken, old, *t.OldToken)
 	case t.Fencing == Fenced && hasBoth:
 		return fmt.Sprintf("%s with token %d, and %s had %d, so a resource could refuse the old leader.", did, *t.OldToken, next, *t.NewToken)
-	case hasBoth && *t.OldToken >= *t.NewToken:
+	case t.Fencing == Unfenced && hasBoth && *t.OldToken >= *t.NewToken:
 		return fmt.Sprintf("%s with token %d, and %s had %d, so no resource could refuse the old leader.", did, *t.OldToken, next, *t.NewToken)
 	case t.Fencing == Unfenced:
 		return "Some of the old leader's work had no token."

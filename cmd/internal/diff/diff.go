@@ -172,7 +172,7 @@ func (d *pair) path(name string, olds, news map[string]*checker.Verdict) {
 		d.add(name, "read path", "read", "not read", Open)
 	}
 	d.levels(name, "", old, new)
-	if !d.LevelsOnly && subjectOf(new) != checker.OfMessages { // where staleness means nothing
+	if !d.LevelsOnly && subjectOf(new) != checker.OfMessages && new.Election == nil { // where staleness means nothing
 		d.staleness(name, old, new)
 	}
 	d.kinds(name, old.AnomalyCounts, new.AnomalyCounts, sides{old, new})

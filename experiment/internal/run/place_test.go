@@ -121,6 +121,8 @@ var settings = plan.Settings{
 	Load:    300 * time.Millisecond, Faults: "none",
 }
 
+func (store) Settings() []systems.Setting { return nil }
+
 func TestANewPlaceRunsAWholeExperiment(t *testing.T) {
 	asked := settings
 	asked.Faults = "kill-follower"

@@ -38,10 +38,14 @@ func (c *cluster) roleSigns(_ context.Context, name string) []systems.RoleSign {
 		n.token = 0
 		return []systems.RoleSign{{Kind: systems.Following, Since: asked}}
 	}
-	signs := []systems.RoleSign{{Kind: systems.Leading, Since: asked}}
-	if said.term != n.token && said.term != 0 {
-		n.token = said.term
-		signs = append(signs, systems.RoleSign{Kind: systems.Working, Since: asked, Token: histories.At(int64(min(said.term, math.MaxInt64)))})
+	leading := systems.RoleSign{Kind: systems.Leading, Since: asked}
+	if said.term == n.token || said.term == 0 {
+		return []systems.RoleSign{leading}
 	}
-	return signs
+	var signs []systems.RoleSign
+	if n.token != 0 { // it was elected again before it had noticed its loss
+		signs = []systems.RoleSign{leading, {Kind: systems.Following, Since: asked}}
+	}
+	n.token = said.term
+	return append(signs, leading, systems.RoleSign{Kind: systems.Working, Since: asked, Token: histories.At(int64(min(said.term, math.MaxInt64)))})
 }
