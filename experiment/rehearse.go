@@ -46,6 +46,10 @@ func (x Experiment) Rehearse(ctx context.Context, nodes []string, w io.Writer) e
 	if p.Pace != nil {
 		fmt.Fprintln(w, "These times are estimates: if the cluster replaces its leader quickly, faults are shorter and more frequent.")
 	}
+	succeeded := "acknowledged writes"
+	if p.IsElection() {
+		succeeded = "taken over"
+	}
 	for _, window := range p.Windows {
 		d, err := window.Fault.Plan(ctx, cluster, rng)
 		if window.Fault.Target() == nemesis.AtKeyLeader { // who is not known before the cluster runs
@@ -55,7 +59,7 @@ func (x Experiment) Rehearse(ctx context.Context, nodes []string, w io.Writer) e
 		}
 		fmt.Fprintf(w, "%v to %v: %s\n", window.Start.Round(1e6), window.End.Round(1e6), d.What)
 		if d.Deposes && p.DeposeWithin > 0 {
-			fmt.Fprintf(w, "  and until a successor has acknowledged writes, for at most %v\n", p.DeposeWithin)
+			fmt.Fprintf(w, "  and until a successor has %s, for at most %v\n", succeeded, p.DeposeWithin)
 		}
 		for _, command := range d.Commands {
 			fmt.Fprintf(w, "  %s\n", command)

@@ -123,7 +123,7 @@ func newRunOfFile(x experiment.Experiment) *cobra.Command {
 		if f.Changed("faults") {
 			x.Schedule = "" // of the file
 		}
-		if x.Schedule != "" && !f.Changed("time") {
+		if (x.Schedule != "" || of.IsElection()) && !f.Changed("time") {
 			x.FitLoad()
 		}
 		if _, err := x.FindPods(c.Context()); err != nil {

@@ -119,7 +119,7 @@ func (c *cluster) lookAtElection(ctx context.Context) (node string, _ error) {
 		tellsRole := func(s systems.RoleSign) bool { return s.Kind != systems.Working }
 		if !slices.ContainsFunc(c.RoleSigns(limited, node), tellsRole) && c.role != nil {
 			a := c.roleAsker().askRole(limited, node, "")
-			err = c.fail(c.line["role"], "role: %s does not tell its role: %v", node, cmp.Or(a.failed, a.misread, errors.New("it is unknown")))
+			err = c.fail(c.line["role"], "role: %s does not tell its role: %v", node, cmp.Or(a.failed, a.misread, fmt.Errorf("%s gave %q", a.asked, a.answered)))
 		}
 		cancel()
 		if err != nil {

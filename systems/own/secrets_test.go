@@ -53,7 +53,7 @@ func TestSecretsAreNeitherShownNorRecorded(t *testing.T) {
 func TestNumbersThatWereReadAreNoSecrets(t *testing.T) {
 	t.Setenv("PORT", "8080")
 	read := histories.List(histories.Int(8080), histories.String("18080"))
-	if got := secretsOf("${PORT}").hideIn(read); got != read {
+	if got := hideIn(secretsOf("${PORT}").ofValues, read); got != read {
 		t.Errorf("%v became %v", read, got)
 	}
 }

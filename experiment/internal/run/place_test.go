@@ -49,6 +49,8 @@ func (memory) Start(context.Context, place.Needs) (*place.Cluster, error) {
 // store only describes the system, since the place starts it.
 type store struct{ systems.System }
 
+func (store) Settings() []systems.Setting { return nil }
+
 func (store) Describe() systems.Description {
 	return systems.Description{
 		Name: "store", Places: []systems.Place{inMemory},
@@ -120,8 +122,6 @@ var settings = plan.Settings{
 	Options: load.Options{Workload: load.Registers, Clients: 1, Read: "all", Rate: 200, Keys: 2, Timeout: time.Second, Settle: time.Minute},
 	Load:    300 * time.Millisecond, Faults: "none",
 }
-
-func (store) Settings() []systems.Setting { return nil }
 
 func TestANewPlaceRunsAWholeExperiment(t *testing.T) {
 	asked := settings

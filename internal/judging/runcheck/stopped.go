@@ -21,12 +21,15 @@ import (
 // stopTime is how long a node may take to stop after its fault is in force, and a line of its output to arrive.
 const stopTime = int64(250 * time.Millisecond)
 
+// roamingModels are those whose built-in clients may move to another node, or end a session by themselves.
+var roamingModels = []string{"leadership", "log", "coordination"}
+
 // stoppedNodeAnswers returns a doubt if some such node answered in a run, and marks the faults in t.
 func stoppedNodeAnswers(info *runs.Info, h *histories.History, t *checker.Tested) (doubts []checker.Note) {
 	switch {
 	case info.Deployment == string(systems.Simulator), info.Deployment == string(systems.InProcess):
 		return nil
-	case isBuiltIn(info.System) && (info.Model == checker.Leadership.String() || info.Model == "log"): // whose clients choose among the nodes
+	case isBuiltIn(info.System) && slices.Contains(roamingModels, info.Model):
 		return nil
 	}
 	// A read with a weaker promise may have come from a cache in the client.
@@ -54,7 +57,7 @@ func isInContainers(info *runs.Info) bool {
 
 // WarnOfPausedAnswers adds a warning if a paused node acknowledged writes in a history that is checked without its run.
 func WarnOfPausedAnswers(h *histories.History, v *checker.Verdict) {
-	if v.Model == checker.Leadership.String() { // whose writes are no answers
+	if slices.Contains(roamingModels, v.Model) {
 		return
 	}
 	found := leaks(h, histories.Pauses, func(op *histories.Operation) bool { return op.F == histories.Write })
