@@ -93,7 +93,12 @@ func TestTheSchemaHasEverySetting(t *testing.T) {
 		}
 	}
 	for name := range schema.Properties {
-		if _, err := readText(t, ownFile+name+": 0\n"); err != nil && strings.Contains(err.Error(), "no setting") {
+		unknownIn := func(file string) bool {
+			_, err := readText(t, file+name+": 0\n")
+			return err != nil && strings.Contains(err.Error(), "no setting")
+		}
+		const election = "instances: 2\ncommand: x ${store}\nleads: a\nresigns: b\nstore: "
+		if unknownIn(ownFile) && unknownIn(election+"etcd\n") && unknownIn(election+"zookeeper\n") {
 			t.Errorf("the schema has %s, which is no setting", name)
 		}
 	}

@@ -58,7 +58,7 @@ func (e *Event) moment() (_ Moment, dated bool) {
 
 // numberField returns an additional field that is an integer, if the event has it.
 func (e *Event) numberField(name string) Version {
-	if n, ok := e.extraField(name).AsInt(); ok {
+	if n, ok := integer(e.extraField(name)); ok {
 		return At(n)
 	}
 	return Version{}

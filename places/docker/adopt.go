@@ -85,6 +85,7 @@ func Adopt(ctx context.Context, c Choice, dir string) (_ *Adopted, err error) {
 	}
 	a.fleet.Remote = a.engine.isRemote()
 	a.fleet.Revive = a.revive
+	a.fleet.MayExit = c.Instances.Names
 	if a.undo, err = newUndoFile(dir, a.engine.Host()); err != nil {
 		return nil, errors.Join(err, a.engine.Close())
 	}

@@ -35,6 +35,7 @@ func (a *Adopted) openLinks(ctx context.Context) error {
 	watching, stop := context.WithCancel(context.WithoutCancel(ctx))
 	a.unwatch = stop
 	a.watching.Go(func() { a.links.WatchRoster(watching, a.choice.adoption(), a.cluster.Nodes) })
+	a.watching.Go(func() { a.links.KeepCounts(watching) })
 	return nil
 }
 

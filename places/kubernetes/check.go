@@ -16,6 +16,7 @@ import (
 	"github.com/distribution/reference"
 
 	"github.com/stalemate-io/stalemate/places/internal/program"
+	"github.com/stalemate-io/stalemate/systems"
 )
 
 // Needs says what a run may do to pods.
@@ -24,8 +25,8 @@ type Needs struct {
 	Port int
 	// Breaks says that it has faults of links.
 	Breaks, Pauses, Kills, Deletes, ReadsFiles bool
-	// OnlyInstances is set if all pods are instances of an application, which has no data of its own to lose.
-	OnlyInstances bool
+	// Instances, if not nil, names the pods of an application, which have no data of their own to lose.
+	Instances *systems.Instances
 }
 
 // HasFaults reports whether anything is broken.

@@ -52,7 +52,8 @@ func (p *Pods) Risks(n Needs) (all []string) {
 		back := one.comeback(server)
 		probed := server.LivenessProbe != nil && n.HasFaults() // any fault may then restart it
 		wipes := ((n.Kills || probed) && back.KillWipes) || (n.Deletes && back.DeleteWipes)
-		if wipes && !n.OnlyInstances {
+		isInstance := n.Instances != nil && slices.Contains(n.Instances.Names, name)
+		if wipes && !isInstance {
 			wiped = append(wiped, name)
 		}
 		if (n.Deletes || probed) && server.Lifecycle.PreStop != nil {

@@ -55,7 +55,7 @@ type survey struct {
 	errs  map[string]error
 }
 
-// lookAtAll asks all members at once. One that a fault has killed has no connections.
+// lookAtAll asks all members at once. One that was killed or has exited has no connections.
 func (l *Links) lookAtAll() survey {
 	s := survey{l.fleet, map[string]helper.View{}, map[string]error{}}
 	unprepared := l.Prepare()
@@ -69,6 +69,9 @@ func (l *Links) lookAtAll() survey {
 		if h := l.fleet.get(name).helper; h != nil {
 			wait.Go(func() {
 				view, err := h.Look(ctx, false)
+				if l.fleet.hasExited(name, h) {
+					return
+				}
 				mu.Lock()
 				defer mu.Unlock()
 				s.views[name], s.errs[name] = view, cmp.Or(unprepared, err)

@@ -67,6 +67,9 @@ type Fleet struct {
 	// Revive, if not nil, is called when a helper does not answer. It should call Set for the hosts
 	// that somebody else has restarted.
 	Revive func(context.Context) error
+	// MayExit names the hosts that may end by themselves, together with their helpers. Whoever starts
+	// one again must call Set.
+	MayExit []string
 
 	shaping sync.Mutex // held while helpers are replaced, or told about links
 
@@ -129,6 +132,11 @@ func (f *Fleet) Stop(name string, kill func() error) error {
 
 // Drop is like Stop for a host that has ended already.
 func (f *Fleet) Drop(name string) { _ = f.Stop(name, func() error { return nil }) }
+
+// hasExited reports whether a helper has ended with a host that may exit.
+func (f *Fleet) hasExited(name string, with Helper) bool {
+	return slices.Contains(f.MayExit, name) && with.Ended()
+}
 
 // dismiss ends the helper of a host, if it has one. shaping must be locked.
 func (f *Fleet) dismiss(name string) {

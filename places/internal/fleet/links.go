@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/sleep"
 	"github.com/stalemate-io/stalemate/places/internal/helper"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -150,7 +151,7 @@ func (l *Links) tell() error {
 		if !changed && !h.helper.Ended() {
 			return nil
 		}
-		if err := h.helper.Shape(ctx, peers); err != nil {
+		if err := h.helper.Shape(ctx, peers); err != nil && !l.fleet.hasExited(h.Name, h.helper) {
 			return fmt.Errorf("the links of %s: %w", h.Name, err)
 		}
 		l.mu.Lock()
@@ -254,3 +255,19 @@ func (l *Links) counts(from, to string) helper.Counts {
 
 // Held implements systems.Counting.
 func (l *Links) Held(from, to string) int64 { return l.counts(from, to).Held }
+
+// countInterval is how often KeepCounts asks a helper.
+const countInterval = 200 * time.Millisecond
+
+// KeepCounts fetches the counts of hosts that may end by themselves, until ctx is over. Many applications exit when
+// a partition has cost them the lead. Their helpers end with them, and the partition would seem to have met no traffic.
+func (l *Links) KeepCounts(ctx context.Context) {
+	for len(l.fleet.MayExit) > 0 && ctx.Err() == nil {
+		l.fleet.shaping.Lock()
+		for _, name := range l.fleet.MayExit {
+			l.count(name)
+		}
+		l.fleet.shaping.Unlock()
+		sleep.For(ctx, countInterval)
+	}
+}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stalemate-io/stalemate/places/internal/helper"
@@ -179,4 +180,27 @@ func TestACutDoesNotCountIfItsHostRanWithoutAHelper(t *testing.T) {
 	if got := stop(); !strings.Contains(got, "had no helper") {
 		t.Errorf("got %q", got)
 	}
+}
+
+func TestACutCountsThoughItsHostHasExited(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p, l := twoHosts(t)
+		p.fakes["a"].counts = map[string]helper.Counts{"b": {Held: 3}}
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		p.MayExit = []string{"a"}
+		bypass := l.WatchBypass([]systems.Link{{From: "a", To: "b"}})
+		l.KeepCounts(ctx)
+		p.fakes["a"].Close()
+		if err := l.Cut("a", "b"); err != nil {
+			t.Error(err)
+		}
+		p.start(Host{Name: "b"}, nil)
+		if how := bypass(); how != "" {
+			t.Error(how)
+		}
+		if held := l.Held("a", "b"); held != 3 {
+			t.Errorf("held %d packets, want 3", held)
+		}
+	})
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"slices"
 
 	"github.com/stalemate-io/stalemate/experiment/internal/load"
 	"github.com/stalemate-io/stalemate/experiment/internal/place"
@@ -48,7 +47,9 @@ func (p Place) Describe() plan.Site {
 func (p Place) NeedsOf(faults []nemesis.Fault) kubernetes.Needs {
 	adoption := p.AdoptionIn("")
 	n := kubernetes.Needs{Port: adoption.Port, ReadsFiles: adoption.ReadsFiles}
-	n.OnlyInstances = p.Pods != nil && slices.Equal(adoption.Instances.Names, p.Pods.Names())
+	if len(adoption.Instances.Names) > 0 {
+		n.Instances = &adoption.Instances
+	}
 	for _, f := range faults {
 		switch f.Family() {
 		case nemesis.Network:
