@@ -230,9 +230,6 @@ func (f *checkFlags) checkOptions(several bool) (checker.Options, formats.Option
 	if f.maxOutage < 0 {
 		return o, read, errors.New("--max-outage must not be negative")
 	}
-	if f.maxOutage == 0 && f.asked.Changed("max-outage") {
-		return o, read, errors.New("--max-outage 0s: no history can meet that, since operations take time; for no limit, leave the flag out")
-	}
 	if f.maxStaleness == 0 && f.asked.Changed("max-staleness") {
 		o.MaxStaleness = time.Nanosecond // in the options, 0 stands for no limit
 	}

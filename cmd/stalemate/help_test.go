@@ -64,6 +64,9 @@ func TestHelpListsGroupsAndUsualFlagsFirst(t *testing.T) {
 		"run kafka":   {"Connection:", "  --addr ", "Load:", "Messages (with --workload log):", "Check:"},
 		"hunt etcd":   {"hunt searches etcd", "Search:", "  --time ", "Cluster:", "  --size "},
 		"watch kafka": {"Connection:", "  --addr ", "Watch:", "  --time "},
+		"run":         {"Usage:"},
+		"hunt":        {"Usage:"},
+		"watch":       {"Usage:"},
 		"diff":        {"Flags:", "  --tolerance ", "  --json "},
 	} {
 		out, _ := stalemate(t, "", append(strings.Fields(command), "--help-all")...)

@@ -28,6 +28,9 @@ var tolerated = map[string]string{
 // refusing them. A word that names no fault is an error even there.
 func tolerate(c *cobra.Command) error {
 	set := c.Flags()
+	if limit, err := set.GetDuration(maxOutageFlag); err == nil && limit == 0 && set.Changed(maxOutageFlag) {
+		warnIgnored(c, maxOutageFlag, "0s means no limit")
+	}
 	names := strings.Fields(tolerated[strings.TrimPrefix(c.CommandPath(), c.Root().Name()+" ")])
 	var ignored []*pflag.Flag
 	set.Visit(func(f *pflag.Flag) {

@@ -22,10 +22,10 @@ func newRootFor(args []string) *cobra.Command {
 	}
 	root := &cobra.Command{
 		Use:   "stalemate",
-		Short: "Test whether the nodes of a cluster agree",
-		Long: `stalemate tests whether the nodes of a cluster agree. It runs clients against a
-system while it injects faults. Then it checks what the clients saw, and reports
-one of three results:
+		Short: "Show when stale-leader reads occur",
+		Long: `stalemate shows when stale-leader reads occur: a leader has been replaced, and
+still answers with old values. It runs clients against a system while it injects
+faults. Then it checks what the clients saw, and reports one of three results:
 
   linearizable   every read returned the newest acknowledged write
   ordered lag    some reads were stale, but all nodes showed the writes in
@@ -36,8 +36,9 @@ A read path is one way to read, such as from the leader or from any replica.
 Its promise is the consistency level that it is expected to keep.
 
 ` + runCodes,
-		Example: `  stalemate doctor --get etcd
-  stalemate run etcd --faults isolate-leader`,
+		Example: `  stalemate doctor --get java,zookeeper
+  stalemate demo
+  stalemate run zookeeper --faults isolate-leader`,
 		Version:       fullVersion(),
 		SilenceUsage:  true,
 		SilenceErrors: true,

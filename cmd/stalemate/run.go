@@ -72,7 +72,7 @@ func withFile(newOf func(experiment.Experiment) *cobra.Command) func(*cobra.Comm
 		switch {
 		case len(args) == 0:
 			return missingCommand(c, "a system or an experiment file")
-		case slices.Contains(args[:1], "--help") || slices.Contains(args[:1], "-h"):
+		case slices.Contains([]string{"-h", "--help", "--" + helpAll}, args[0]):
 			return c.Help()
 		case !isExperiment(args[0]):
 			for _, like := range []string{args[0] + ".yaml", filepath.Join(args[0], own.ExperimentFile)} {
