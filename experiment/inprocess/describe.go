@@ -32,7 +32,7 @@ func huntSummary(o Outcome, s *hunt.State, remarks []string) string {
 }
 
 // describeFinding describes what a hunt has found. It writes the report to a folder, or with "" to that of the run.
-func describeFinding(ctx context.Context, s *hunt.State, f *hunt.Finding, replay hunt.GoTest, schedule, pageDir string) Finding {
+func describeFinding(ctx context.Context, s *hunt.State, f *hunt.Finding, replay hunt.GoTest, schedule, pageDir string, caveats []string) Finding {
 	_, dir := s.Replay(f)
 	found := Finding{Symptom: f.Symptom.String(), After: f.After, Dir: dir, Schedule: schedule, Exact: f.Exact}
 	pageDir = cmp.Or(pageDir, dir)
@@ -44,8 +44,14 @@ func describeFinding(ctx context.Context, s *hunt.State, f *hunt.Finding, replay
 	if f.NoRecovery() {
 		story += lastErrors(dir) + bubble.Waits(dir)
 	}
+	for _, line := range caveats {
+		story += line + "\n"
+	}
 	found.Text = fmt.Sprintf("found: %s\n\n%s\n%s\n%s\nreport    %s\nrun       %s\nschedule  %s\nplay      %s",
 		found.Symptom, story, f.Standing(), f.ShortSchedule(), page, dir, found.Schedule, replay.Command(found.Schedule))
+	if !f.Minimal && f.Drawn > 1 {
+		found.Text += "\nshrink    " + replay.Command(found.Schedule) + " -stalemate.shrink-for=10m -timeout=0"
+	}
 	if f.Exact {
 		found.Text += "\ndebug     " + debugCommand(replay.Command(found.Schedule), pageDir)
 	}

@@ -29,11 +29,12 @@ import (
 
 // The flags of go test.
 var (
-	timeFlag     = flag.Duration("stalemate.time", 0, "how long each hunt takes, in place of its budget")
-	seedFlag     = flag.Int64("stalemate.seed", 0, "seed for the faults and settings of each hunt (default: random)")
-	shrinkFlag   = flag.Bool("stalemate.shrink", true, "shrink and repeat what a hunt finds")
-	scheduleFlag = flag.String("stalemate.schedule", "", "play the schedule in this `file`, in place of each hunt")
-	debugFlag    = flag.String("stalemate.debug", "", "with -stalemate.schedule, write a script to this `file` that plays the finding under Delve")
+	timeFlag      = flag.Duration("stalemate.time", 0, "how long each hunt takes, in place of its budget")
+	seedFlag      = flag.Int64("stalemate.seed", 0, "seed for the faults and settings of each hunt (default: random)")
+	shrinkFlag    = flag.Bool("stalemate.shrink", true, "shrink and repeat what a hunt finds")
+	shrinkForFlag = flag.Duration("stalemate.shrink-for", 0, "shrink a finding for up to this long, beyond the budget; also that of -stalemate.schedule")
+	scheduleFlag  = flag.String("stalemate.schedule", "", "play the schedule in this `file`, in place of each hunt")
+	debugFlag     = flag.String("stalemate.debug", "", "with -stalemate.schedule, write a script to this `file` that plays the finding under Delve")
 )
 
 // Outcome is what a hunt has found and covered.
@@ -70,7 +71,8 @@ type Finding struct {
 //
 // It stops at the first finding. In the time that is left, it removes the faults that are not needed. It
 // plays the rest twice, and if the plays differ, it counts how often they fail.
-// It keeps a report and the schedule, where [stalemate.Require] would. Of trials that pass, it keeps nothing.
+// It keeps a report and the schedule, where [stalemate.Require] would. A later hunt leaves those alone. Of trials
+// that pass, it keeps nothing.
 func (c Cluster[S]) Hunt(t *testing.T, budget time.Duration) {
 	t.Helper()
 	o, again := c.huntOrPlay(t, budget, *scheduleFlag)
@@ -128,15 +130,24 @@ func (c Cluster[S]) withLab(t *testing.T, do func(*bubble.Lab) (string, error)) 
 		failWithError(t, err)
 	}
 	result, again = bubble.Enter(t, store, c.givenSettings(), func(l *bubble.Lab) (result string) {
-		if err = l.Survey(t.Context()); err == nil {
-			result, err = do(l)
+		if err = l.Survey(t.Context()); err != nil {
+			logCaveats(t, l) // they may be why a node cannot start
+			return ""
 		}
+		result, err = do(l)
 		return result
 	})
 	if err != nil {
 		failWithError(t, err)
 	}
 	return result, again
+}
+
+func logCaveats(t *testing.T, l *bubble.Lab) {
+	t.Helper()
+	for _, line := range l.Caveats() {
+		t.Log(inert.Lines(line))
+	}
 }
 
 // huntOrPlay hunts, or plays a schedule unless that is "".
@@ -149,7 +160,7 @@ func (c Cluster[S]) huntOrPlay(t *testing.T, budget time.Duration, schedule stri
 		}
 		found, err := runHunt(t, l, h, schedule)
 		if err == nil && found.Findings == nil {
-			err = l.BrokenInSurvey(c.Ignore)
+			err = cmp.Or(l.BrokenInSurvey(c.Ignore), l.CheckPass())
 		}
 		if err == nil && *debugFlag != "" {
 			err = prepareDebugger(t, l, found)
@@ -209,6 +220,10 @@ func (c Cluster[S]) newHunt(t *testing.T, l *bubble.Lab, budget time.Duration, s
 	} else if *shrinkFlag {
 		h.ShrinkFor = min(budget/2, time.Minute)
 	}
+	if *shrinkForFlag > 0 {
+		h.ShrinkFor = *shrinkForFlag
+		h.Until = time.Time{}
+	}
 	return h, err
 }
 
@@ -242,6 +257,9 @@ func policyOf(schedule string) string {
 // runHunt does a hunt in the folder for the test's reports. It removes that folder unless there is something to see.
 // schedule is the file that it plays, or "".
 func runHunt(t *testing.T, l *bubble.Lab, h *hunt.Hunt, schedule string) (o Outcome, err error) {
+	if *shrinkForFlag > 0 { // the result is a new finding, with a schedule of its own
+		schedule = ""
+	}
 	var dir string
 	if schedule == "" {
 		dir, err = testreports.NewDir(t)
@@ -251,7 +269,7 @@ func runHunt(t *testing.T, l *bubble.Lab, h *hunt.Hunt, schedule string) (o Outc
 	if err != nil {
 		return o, err
 	}
-	h.Dir = filepath.Join(dir, "hunt")
+	h.Dir = filepath.Join(dir, testreports.HuntDir)
 	ctx, cancel := beforeTimeout(t, h.For)
 	defer cancel()
 	s, err := h.Run(ctx)
@@ -263,7 +281,7 @@ func runHunt(t *testing.T, l *bubble.Lab, h *hunt.Hunt, schedule string) (o Outc
 	o.Summary = huntSummary(o, s, l.Remarks())
 	pageDir := dir // of the first finding
 	for _, f := range s.Findings {
-		o.Findings = append(o.Findings, describeFinding(t.Context(), s, f, replayOf(t.Name()), cmp.Or(schedule, s.Schedule(f)), pageDir))
+		o.Findings = append(o.Findings, describeFinding(t.Context(), s, f, replayOf(t.Name()), cmp.Or(schedule, s.Schedule(f)), pageDir, l.Caveats()))
 		pageDir = ""
 	}
 	mistake, isMistake := errors.AsType[*bubble.Mistake](err)
@@ -281,6 +299,8 @@ func runHunt(t *testing.T, l *bubble.Lab, h *hunt.Hunt, schedule string) (o Outc
 		return o, err
 	case s.Covered.Passed() == 0:
 		return o, fmt.Errorf("no trial has passed, so the hunt is undecided\n%s\n%s", o.Summary, strings.Join(s.Troubled(), "\n"))
+	case o.Faults == 0 && h.Given == nil && h.Faults != "none":
+		return o, fmt.Errorf("no fault took effect, so the hunt is undecided\n%s", o.Summary)
 	case s.Troubled() != nil:
 		o.Summary += "\n" + strings.Join(s.Troubled(), "\n")
 		return o, nil
@@ -317,6 +337,7 @@ func (c Cluster[S]) Run(t *testing.T, faults string) *stalemate.Result {
 	dir, _ := c.withLab(t, func(l *bubble.Lab) (string, error) {
 		chosen := []lab.Flag{{Name: "seed", Value: fmt.Sprint(cmp.Or(*seedFlag, int64(rand.Uint32())))}, {Name: "faults", Value: cmp.Or(faults, "none")}}
 		ended := l.Record(t.Context(), t.TempDir(), slices.Concat(chosen, c.givenSettings()))
+		logCaveats(t, l)
 		if ended.Run == nil || ended.FailedTest {
 			return "", ended.Failure
 		}

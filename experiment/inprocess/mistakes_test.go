@@ -17,6 +17,7 @@ import (
 
 	"github.com/stalemate-io/stalemate"
 	"github.com/stalemate-io/stalemate/experiment/inprocess"
+	"github.com/stalemate-io/stalemate/experiment/internal/seeded"
 	"github.com/stalemate-io/stalemate/internal/testreports"
 )
 
@@ -63,9 +64,9 @@ var mistakes = map[string]mistake{
 	"a channel from outside": {unseeded: true, want: []string{"made outside of Start"}, change: atStart(func(context.Context, *inprocess.Node) {
 		go func() { <-madeOutside }()
 	})},
-	"a loop that never waits": {slow: true, want: []string{"has not waited"}, change: atStart(func(ctx context.Context, _ *inprocess.Node) {
+	"a loop that never waits": {slow: true, want: []string{"has not waited"}, change: atStart(func(context.Context, *inprocess.Node) {
 		go func() {
-			for ctx.Err() == nil {
+			for i := 0; i >= 0; i++ {
 			}
 		}()
 	})},
@@ -181,11 +182,16 @@ func TestMistakesGetAMessage(t *testing.T) {
 	}
 }
 
-func TestReleasedTestsPassWithoutAGoCommand(t *testing.T) {
+func TestWithoutAGoCommandATestPassesOnlyIfItAsksForNoSeededRuntime(t *testing.T) {
 	t.Parallel()
-	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.v", "-test.run=^(TestEveryWorkload|TestANodeMayEnd|TestAPanic)")
-	cmd.Env = append(cmd.Environ(), "PATH=", "XDG_CACHE_HOME="+t.TempDir())
-	if out, err := cmd.CombinedOutput(); err != nil || !strings.Contains(string(out), "without the seeded runtime") {
-		t.Errorf("%v: %s", err, out)
+	for wanted, want := range map[bool]string{true: "use -stalemate.seeded=false", false: "without the seeded runtime"} {
+		if wanted && !seeded.IsForThisPlatform {
+			continue
+		}
+		cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.v", "-test.run=^(TestEveryWorkload|TestANodeMayEnd|TestAPanicIs)", fmt.Sprint("-stalemate.seeded=", wanted))
+		cmd.Env = append(cmd.Environ(), "PATH=", "XDG_CACHE_HOME="+t.TempDir())
+		if out, err := cmd.CombinedOutput(); (err != nil) != wanted || !strings.Contains(string(out), want) {
+			t.Errorf("%v: %s", err, out)
+		}
 	}
 }

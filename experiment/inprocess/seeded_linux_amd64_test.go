@@ -355,7 +355,7 @@ func TestAProgramThatItsSourceDoesNotGiveIsNotReplaced(t *testing.T) {
 	t.Parallel()
 	other := filepath.Join(t.TempDir(), "other.test")
 	cmd := exec.CommandContext(t.Context(), "sh", "-c", `cp "$0" "$1" && echo >>"$1" && "$1" -test.v -test.run=^TestANodeMayEnd`, os.Args[0], other)
-	if out, err := cmd.CombinedOutput(); err != nil || !strings.Contains(string(out), "gives another program") {
+	if out, err := cmd.CombinedOutput(); err == nil || !strings.Contains(string(out), "gives another program") {
 		t.Errorf("%v: %s", err, out)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/nemesis"
 )
 
@@ -60,13 +61,16 @@ func (d *drawer) applyList(list string) error {
 	return nil
 }
 
+const plainPowerLoss = "power-loss"
+
 // leaveOut takes away the faults that one word stands for. A word without a target, such as kill, stands
-// for its kind at every target.
+// for its kind at every target. The plain power loss also stands for the other kinds, which do all that it does.
 func (d *drawer) leaveOut(meant []nemesis.Fault) {
 	hasNoTarget := len(wanted(meant, func(f nemesis.Fault) bool { return f.Target() != nemesis.AtKeyLeader })) > 1
 	d.possible = slices.DeleteFunc(d.possible, func(f nemesis.Fault) bool {
 		return slices.ContainsFunc(meant, func(m nemesis.Fault) bool {
-			return m.Name() == f.Name() || (hasNoTarget && kindOf(m) == kindOf(f))
+			isPowerLoss := m.Action() == plainPowerLoss && f.Traits().Any(histories.CutsPower)
+			return m.Name() == f.Name() || (isPowerLoss && m.Target() == f.Target()) || (hasNoTarget && (isPowerLoss || kindOf(m) == kindOf(f)))
 		})
 	})
 }

@@ -24,6 +24,9 @@ const Variable = "STALEMATE_REPORTS"
 // PageFile is the name of a report.
 const PageFile = "report.html"
 
+// HuntDir is the name of a hunt's folder, within that of its test.
+const HuntDir = "hunt"
+
 // PackageDir is the working directory before any test has changed it. go test makes it that of the package.
 var PackageDir, _ = os.Getwd()
 
@@ -46,8 +49,16 @@ func Pattern(test string) string {
 	return strings.Join(parts, "/")
 }
 
-// NewDir returns an empty folder for a test. It replaces that of an earlier go test.
-func NewDir(t testing.TB) (string, error) { return emptied(untaken(t, Name(t))) }
+// NewDir returns an empty folder for a test. It replaces that of an earlier go test, unless a hunt has kept a
+// finding there. The next hunt might not find it again.
+func NewDir(t testing.TB) (string, error) {
+	for {
+		dir := untaken(t, Name(t))
+		if findings, _ := os.ReadDir(filepath.Join(dir, HuntDir, "findings")); len(findings) == 0 {
+			return emptied(dir)
+		}
+	}
+}
 
 // NewPlayDir is like NewDir for a test that plays a schedule. It leaves the folder of a hunt alone, and any
 // other that has the schedule.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"html/template"
 	"io/fs"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -21,6 +22,9 @@ type messagesView struct {
 	Title  string
 	Figure template.HTML
 	Rows   []messageRow
+	// Received has the last messages that the node had read which went wrong.
+	ReceivedTitle string
+	Received      []messageRow
 	// Notes say what is left out.
 	Notes []string
 }
@@ -63,6 +67,10 @@ func newMessagesView(page *pageView, p *picture) *messagesView {
 	}
 	f := &messagesFigure{incidentFigure: incidentFigure{clock: p.clock, line: p.line}}
 	v.Title = f.chooseView(page, p.in.Info, all)
+	if wrong := firstWrongStep(page, p.in.Info); wrong.Node != "" {
+		v.ReceivedTitle = inert.Text(fmt.Sprintf("What %s last received before its %s", wrong.Node, wrong.Label))
+		v.Received = p.lastReceived(all, wrong)
+	}
 	inView := f.messagesInView(all)
 	series := f.seriesOf(inView)
 	if more := len(series) - mostMessageSeries; more > 0 {
@@ -80,6 +88,38 @@ func newMessagesView(page *pageView, p *picture) *messagesView {
 	v.Notes = append(v.Notes, fmt.Sprintf(`This is the time from %s to %s, with %d of the run's %d messages. "stalemate logs --messages" prints all.`,
 		p.text(f.ViewFrom), p.text(f.ViewTo), len(inView), len(all)))
 	return v
+}
+
+// firstWrongStep returns the first wrong read of the outline, or else a crash. Without either, its Node is "".
+func firstWrongStep(page *pageView, info *runs.Info) outlineRow {
+	for _, row := range page.Outline {
+		if row.Class == "stale" || row.Class == "broken" {
+			return row
+		}
+	}
+	if info != nil && len(info.Crashes) > 0 {
+		return outlineRow{At: math.Inf(1), Node: info.Crashes[0].Node, Label: "crash"}
+	}
+	return outlineRow{}
+}
+
+// lastReceived goes by the time of delivery, so an old message that a heal has let through is among the last.
+func (c *clock) lastReceived(all []messagelog.Message, before outlineRow) (rows []messageRow) {
+	const most = 8
+	var received []*messagelog.Message
+	for i := range all {
+		if m := &all[i]; m.To == before.Node && m.Fate == messagelog.Delivered && inMicroseconds(m.Ended) <= before.At {
+			received = append(received, m)
+		}
+	}
+	slices.SortStableFunc(received, func(a, b *messagelog.Message) int { return cmp.Compare(a.Ended, b.Ended) })
+	for _, m := range received[max(0, len(received)-most):] {
+		row := c.seriesRow(messageSeries{m}, 0, 0)
+		row.Journey = "sent at " + row.Time + ", " + row.Journey
+		row.Time = c.text(inMicroseconds(m.Ended))
+		rows = append(rows, row)
+	}
+	return rows
 }
 
 // chooseView sets the time that is shown, and From to the moment that matters most. It returns a title.

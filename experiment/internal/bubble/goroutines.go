@@ -22,6 +22,7 @@ import (
 //
 // Go 1.27 has the labels behind the brackets, and quotes them only where it must.
 type goroutine struct {
+	id       uint64
 	state    string
 	inBubble bool
 	start    virtual.Start // zero if it belongs to no node
@@ -42,6 +43,7 @@ func parseGoroutine(text string) (g goroutine) {
 	if header == nil {
 		return g
 	}
+	_, _ = fmt.Sscanf(text[header[0]:header[1]], "goroutine %d", &g.id) // which has matched
 	g.state = text[header[2]:header[3]]
 	details := text[header[4]:header[5]]
 	g.inBubble = strings.Contains(details, "synctest bubble")

@@ -95,13 +95,10 @@ func (l *Lab) Remarks() (all []string) {
 	if l.currentKnowledge().LocksDisk {
 		all = append(all, "The nodes hold a mutex while they use their disks, so no call of a disk can take virtual time. A slow disk holds back its node's messages instead.")
 	}
-	if l.currentKnowledge().WritesMapped {
-		all = append(all, "Not tested: "+virtual.SparedFiles+".")
-	}
 	if left := l.currentKnowledge().left; left != "" {
 		all = append(all, "In some trials, "+left)
 	}
-	return all
+	return append(all, l.Caveats()...)
 }
 
 func (l *Lab) currentKnowledge() knowledge {
@@ -211,6 +208,9 @@ func (l *Lab) recordWithRetries(ctx context.Context, r request, schedule string,
 		if err != nil {
 			return lab.Ended{Failure: err}
 		}
+		for _, remark := range a.remarks {
+			l.updateKnowledge(func(k *knowledge) { k.remarks = withRemark(k.remarks, remark) })
+		}
 		if a.done != nil {
 			return l.finishedRun(a)
 		}
@@ -233,6 +233,7 @@ func (l *Lab) recordWithRetries(ctx context.Context, r request, schedule string,
 			l.updateKnowledge(func(k *knowledge) { k.FatalCalls = append(slices.Clip(k.FatalCalls), call) })
 		case !a.crashed[d.start]:
 			run, failure := a.completeRunFolder(d, schedule)
+			failure = errors.Join(failure, a.addRemarksTo(run))
 			return lab.Ended{Run: run, Failure: failure, Chosen: a.chosenSettings(), Progress: lab.Progress{Started: true}}
 		case tries == mostTriesToStop:
 			return endedByMistake(d.start.Node + " ended the process after it was told to stop. Once the context of Start is over, its sockets are closed, and their errors are no reason to exit:\n" + d.text)
@@ -258,7 +259,6 @@ func (l *Lab) finishedRun(a *attempt) lab.Ended {
 	l.updateKnowledge(func(k *knowledge) {
 		k.Surveyed = a.done.Facts.Surveyed
 		k.LeaderOnly = a.done.Facts.LeaderOnly
-		k.WritesMapped = k.WritesMapped || a.done.Facts.WritesMapped
 		k.left = cmp.Or(k.left, a.done.Left)
 	})
 	ended := lab.Ended{Progress: a.done.Progress, Invariant: a.done.Invariant, IgnoredInvariant: a.done.IgnoredInvariant, FailedTest: a.done.TestFailed, Chosen: a.chosenSettings()}
@@ -268,7 +268,7 @@ func (l *Lab) finishedRun(a *attempt) lab.Ended {
 	if a.dir != "" {
 		var err error
 		ended.Run, err = runs.Open(a.dir)
-		ended.Failure = cmp.Or(ended.Failure, err)
+		ended.Failure = cmp.Or(ended.Failure, err, a.addRemarksTo(ended.Run))
 	}
 	return ended
 }

@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual/memnet"
 	"github.com/stalemate-io/stalemate/experiment/internal/seeded"
 	"github.com/stalemate-io/stalemate/internal/reading/messagelog"
 )
@@ -30,6 +31,7 @@ type messageRecorder struct {
 
 	mu       sync.Mutex
 	messages []*recordedMessage
+	namers   map[int]*callNamer // by connection
 	// Those from firstWithData on have their data, which is dataSize bytes in all.
 	firstWithData, dataSize int
 	// zero is when the history began, on the network's clock. It is 0 until that is known.
@@ -49,14 +51,14 @@ const mostLabelled = 256 << 20
 
 // recordMessages begins the file of the run in a folder.
 func recordMessages(dir string, label func([]byte) string, ticks *atomic.Int64) *messageRecorder {
-	r := &messageRecorder{dir: dir, label: label, ticks: ticks, began: seeded.Now()}
+	r := &messageRecorder{dir: dir, label: label, ticks: ticks, began: seeded.Now(), namers: map[int]*callNamer{}}
 	r.outsideOfNodes(r.rewrite)
 	return r
 }
 
 // observe is a memnet.Observer.
-func (r *messageRecorder) observe(m messagelog.Message, data []byte) {
-	r.outsideOfNodes(func() error { return r.record(m, data) })
+func (r *messageRecorder) observe(m messagelog.Message, flow memnet.Flow, data []byte) {
+	r.outsideOfNodes(func() error { return r.record(m, flow, data) })
 }
 
 // beginHistory makes all times count from now. Like save, it does nothing if r is nil.
@@ -89,12 +91,12 @@ func (r *messageRecorder) outsideOfNodes(f func() error) {
 	})
 }
 
-func (r *messageRecorder) record(m messagelog.Message, data []byte) error {
+func (r *messageRecorder) record(m messagelog.Message, flow memnet.Flow, data []byte) error {
 	if r.file == nil {
 		return nil
 	}
 	if m.Number > len(r.messages) {
-		r.add(data)
+		r.add(data, r.textOf(flow, data))
 	}
 	kept := r.messages[m.Number-1]
 	m.Text = kept.Text
@@ -104,8 +106,18 @@ func (r *messageRecorder) record(m messagelog.Message, data []byte) error {
 	return err
 }
 
-func (r *messageRecorder) add(data []byte) {
-	m := &recordedMessage{Message: messagelog.Message{Text: messagelog.TextOf(data)}}
+func (r *messageRecorder) textOf(flow memnet.Flow, data []byte) string {
+	if flow.Connection == 0 {
+		return messagelog.TextOf(data)
+	}
+	if r.namers[flow.Connection] == nil {
+		r.namers[flow.Connection] = new(callNamer)
+	}
+	return messagelog.OneLine(r.namers[flow.Connection].textOf(data, flow.FromDialer))
+}
+
+func (r *messageRecorder) add(data []byte, text string) {
+	m := &recordedMessage{Message: messagelog.Message{Text: text}}
 	r.messages = append(r.messages, m)
 	if r.label == nil {
 		return

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual"
+	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual/kernel"
 	"github.com/stalemate-io/stalemate/internal/testreports"
 )
 
@@ -72,6 +73,7 @@ type attempt struct {
 	stalled  *stalled
 	done     *done
 	cutAfter int
+	remarks  []kernel.Remark
 	// printed is the end of all else that the worker printed.
 	printed []byte
 	// exit is how the worker ended, if the run is not done.
@@ -143,6 +145,9 @@ func (a *attempt) takeLine(line []byte) {
 	}
 	if n.Crashed != nil {
 		a.crashed[*n.Crashed] = true
+	}
+	if n.Remark != nil {
+		a.remarks = withRemark(a.remarks, *n.Remark)
 	}
 	if n.Erred != nil {
 		a.erred = append(a.erred, *n.Erred)

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual"
+	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual/kernel"
 	"github.com/stalemate-io/stalemate/internal/hunt/lab"
 )
 
@@ -44,8 +45,9 @@ type knowledge struct {
 	FatalCalls []string
 	// Ports replaces the setting of that name if it is true.
 	Ports bool
-	// left is the first done.Left, which no worker needs.
-	left string
+	// No worker needs these. left is the first done.Left.
+	left    string
+	remarks []kernel.Remark
 }
 
 // note has one of its fields set.
@@ -59,6 +61,7 @@ type note struct {
 	Crashed *virtual.Start `json:",omitempty"`
 	Erred   *erredCall     `json:",omitempty"`
 	Exiting *virtual.Exit  `json:",omitempty"`
+	Remark  *kernel.Remark `json:",omitempty"`
 	Stalled *stalled       `json:",omitempty"`
 	Done    *done          `json:",omitempty"`
 }

@@ -43,6 +43,8 @@ type worker struct {
 	ticks, diskWaits atomic.Int64
 
 	kernel *kernel.Kernel
+	// earlySockets counts the real ones from before the first run.
+	earlySockets int
 	// messages is nil in a trial of a search.
 	messages *messageRecorder
 
@@ -82,20 +84,21 @@ func (w *worker) serveSeeded(requests <-chan request) {
 	_ = os.Setenv("NO_PROXY", "*") // no proxy is on the nodes' network
 	log.SetOutput(os.Stderr)
 	if r, ok := <-requests; ok {
-		w.kernel = new(kernel.Kernel)
+		w.kernel = kernel.New(sendRemark)
 		seeded.Run(w.kernel, func() { w.serve(r) })
 	}
 }
 
 func (w *worker) serveInSynctest(requests <-chan request) {
 	log.SetOutput(standardLog{w})
+	w.earlySockets = countRealSockets()
 	go holdStack(startingStacks)
 	now := time.Now()
 	defer func() { _ = recover() }() // synctest panics if goroutines are left, which the runs have looked at
 	synctest.Test(w.t, func(*testing.T) {
 		time.Sleep(time.Until(now)) // from the year 2000, so that certificates are valid
 		for r := range requests {
-			w.kernel = new(kernel.Kernel)
+			w.kernel = kernel.New(sendRemark)
 			w.serve(r)
 		}
 	})
@@ -241,6 +244,9 @@ func (w *worker) recordRun(ctx context.Context, r request, result *done) error {
 func (w *worker) beginHistory() {
 	seeded.BeginHistory()
 	w.messages.beginHistory()
+	if !seeded.Active() {
+		w.remarkOnRealResources()
+	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.historyBegan = time.Now()

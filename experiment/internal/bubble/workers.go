@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/experiment/internal/seeded"
+	"github.com/stalemate-io/stalemate/internal/inert"
 	"github.com/stalemate-io/stalemate/internal/testreports"
 )
 
@@ -26,7 +27,8 @@ var seededBuild struct {
 	err     error
 }
 
-// seededProgram returns the test with the seeded runtime, or says why there is none and returns "".
+// seededProgram returns the test with the seeded runtime, or "" if this platform has none or the user wants none.
+// Any other reason fails the test, which might otherwise pass only because no fault reaches its nodes.
 func seededProgram(t *testing.T) seeded.Program {
 	t.Helper()
 	err := errors.New("-stalemate.seeded is false")
@@ -37,6 +39,9 @@ func seededProgram(t *testing.T) seeded.Program {
 	if err == nil {
 		return seededBuild.program
 	}
+	if *seededFlag && seeded.IsForThisPlatform {
+		t.Fatalf("stalemate: the test cannot have the seeded runtime: %s\nTo go on without it, use -stalemate.seeded=false. Faults then reach neither package net nor Node.Dir.", inert.Lines(err.Error()))
+	}
 	t.Logf("stalemate: without the seeded runtime (%v), a seed does not repeat a run, nodes must stop by themselves, and faults reach neither package net nor Node.Dir", err)
 	return ""
 }
@@ -45,7 +50,7 @@ func buildInTime(t *testing.T) (seeded.Program, error) {
 	ctx := t.Context()
 	if deadline, ok := t.Deadline(); ok {
 		var cancel func()
-		ctx, cancel = context.WithTimeoutCause(ctx, time.Until(deadline)/2, errors.New("its build took half of the -timeout of go test, and goes on next time"))
+		ctx, cancel = context.WithTimeoutCause(ctx, time.Until(deadline)/10*9, errors.New("its build needs more than the -timeout of go test; raise that, or run the test again to go on with the build"))
 		defer cancel()
 	}
 	return seeded.Build(ctx, testreports.PackageDir, func() {

@@ -1,6 +1,7 @@
 package seeded
 
 import (
+	"fmt"
 	"path"
 	"reflect"
 	"runtime"
@@ -29,14 +30,22 @@ var mainModule = func() string {
 }()
 
 func kindOfCaller(pc uintptr) callerKind {
-	pkg := strings.TrimSuffix(PackageOf(runtime.FuncForPC(pc-1).Name()), "_test")
+	f := runtime.FuncForPC(pc - 1)
+	if PackageOf(f.Name()) == "sync/atomic" { // which is inlined in the function that matters
+		f = runtime.FuncForPC(f.Entry())
+	}
+	return kindOfFunction(f.Name())
+}
+
+func kindOfFunction(name string) callerKind {
+	pkg := strings.TrimSuffix(PackageOf(name), "_test")
 	host, _, _ := strings.Cut(pkg, "/")
 	switch {
 	case slices.Contains(loggers, pkg):
 		return loggerCaller
 	case strings.HasPrefix(pkg, ourPackages):
-		return libraryCaller
-	case strings.Contains(host, "."), strings.HasPrefix(pkg+"/", mainModule+"/"):
+		return machineCaller
+	case strings.Contains(host, "."), strings.HasPrefix(pkg+"/", mainModule+"/"), pkg == packageOfFiles:
 		return programCaller
 	}
 	return libraryCaller
@@ -49,4 +58,31 @@ func PackageOf(function string) string {
 	dir, name := path.Split(function)
 	name, _, _ = strings.Cut(name, ".")
 	return dir + name
+}
+
+// ProgramCaller returns the innermost function of the calling goroutine that belongs to the tested program, with its
+// line. During a panic it begins at the place of the panic. It returns "" if there is no such function.
+func ProgramCaller() (caller string) {
+	var addresses [64]uintptr
+	frames := runtime.CallersFrames(addresses[:runtime.Callers(2, addresses[:])])
+	for frame, more := frames.Next(); more; frame, more = frames.Next() { // the last is the runtime's
+		isWrapper := PackageOf(frame.Function) == "golang.org/x/sys/unix" || path.Base(frame.File) == "_cgo_gotypes.go"
+		if frame.Function == "runtime.gopanic" {
+			caller = ""
+		} else if caller == "" && !isWrapper && kindOfFunction(frame.Function) == programCaller {
+			caller = fmt.Sprintf("%s (%s:%d)", frame.Function, path.Base(frame.File), frame.Line)
+		}
+	}
+	return caller
+}
+
+// Locks returns those of all nodes, the oldest first. A goroutine that waits for a mutex does so in its last one.
+func Locks() []Lock {
+	if !Active() {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(SeededHooks.locks()), func(l Lock) bool { // an RWMutex locks a Mutex at its own address
+		name := runtime.FuncForPC(l.Caller - 1).Name()
+		return name == "sync.(*RWMutex).Lock" || name == "sync.(*RWMutex).TryLock"
+	})
 }

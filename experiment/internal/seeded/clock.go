@@ -51,3 +51,14 @@ func FromTrueClock(deadline time.Time) time.Time {
 //
 //go:norace
 func BeginHistory() { SeededHooks.historyBegan = Now().UnixNano() }
+
+// Monotonic reads the caller's monotonic clock. It needs the seeded runtime.
+func Monotonic() time.Duration { return time.Duration(SeededHooks.monotonic()) }
+
+// Monotonic returns what a process with this clock would read now, or 0 without the seeded runtime.
+func (c Clock) Monotonic() (now time.Duration) {
+	if Active() {
+		AsKernel(func() { now = Monotonic() + time.Duration(c.gainedAt(time.Now().UnixNano())) })
+	}
+	return now
+}

@@ -1,6 +1,7 @@
 package seeded
 
 import (
+	"bytes"
 	"context"
 	"crypto/sha256"
 	"encoding/json"
@@ -19,9 +20,12 @@ import (
 	"time"
 )
 
+// IsForThisPlatform reports whether the seeded runtime exists for this system and processor.
+const IsForThisPlatform = runtime.GOOS+"/"+runtime.GOARCH == testedPlatform
+
 func checkSupported() error {
-	if platform := runtime.GOOS + "/" + runtime.GOARCH; platform != testedPlatform {
-		return fmt.Errorf("it is for %s, not %s", testedPlatform, platform)
+	if !IsForThisPlatform {
+		return fmt.Errorf("it is for %s, not %s/%s", testedPlatform, runtime.GOOS, runtime.GOARCH)
 	}
 	release, _, _ := strings.Cut(runtime.Version(), " ") // experiments may follow
 	if !slices.Contains(testedVersions, version.Lang(release)) {
@@ -42,10 +46,11 @@ type goCommand struct {
 // firstEnvironment is that of the test before it has changed any variable.
 var firstEnvironment = os.Environ()
 
-// The program itself knows recordedFlags. The others are only on the command line of go test.
+// The program itself knows recordedFlags. The others are only on the command line of go test. So is -ldflags
+// under -trimpath.
 var (
 	recordedFlags     = []string{"-asan", "-asmflags", "-gcflags", "-ldflags", "-msan", "-race", "-tags", "-trimpath"}
-	unrecordedFlags   = []string{"-coverpkg", "-mod", "-modfile"}
+	unrecordedFlags   = []string{"-coverpkg", "-ldflags", "-mod", "-modfile"}
 	recordedVariables = []string{"CGO_ENABLED", "GOAMD64", "GOEXPERIMENT"}
 )
 
@@ -66,8 +71,7 @@ func findGo(ctx context.Context, dir string) (*goCommand, error) {
 	if mode := testing.CoverMode(); mode != "" {
 		g.arguments = append(g.arguments, "-covermode="+mode)
 	}
-	g.addFlagsOfParent()
-	g.arguments = append(g.arguments, strings.TrimSuffix(info.Path, ".test"))
+	g.addArgumentsOfParent(strings.TrimSuffix(info.Path, ".test"))
 	text, err := g.run(ctx, nil, "env", "-json", "GOROOT", "GOMODCACHE", "GOFLAGS")
 	if err != nil {
 		return nil, err
@@ -77,9 +81,13 @@ func findGo(ctx context.Context, dir string) (*goCommand, error) {
 	return g, err
 }
 
-// addFlagsOfParent adds the unrecordedFlags of the go command that runs the test, with the directory to which
-// they are relative. If it gets them wrong, checkSource fails.
-func (g *goCommand) addFlagsOfParent() {
+// packageOfFiles is the path of a package that the go command was given as a list of files.
+const packageOfFiles = "command-line-arguments"
+
+// addArgumentsOfParent adds the unrecordedFlags of the go command that runs the test, with the directory to which
+// they are relative. It then adds the package, or its files. If it gets them wrong, checkSource fails.
+func (g *goCommand) addArgumentsOfParent(pkg string) {
+	var files []string
 	parent := fmt.Sprint("/proc/", os.Getppid())
 	line, _ := os.ReadFile(parent + "/cmdline")
 	words := strings.Split(string(line), "\x00")
@@ -92,7 +100,15 @@ func (g *goCommand) addFlagsOfParent() {
 			g.arguments = append(g.arguments, name+"="+value)
 			g.dir, _ = os.Readlink(parent + "/cwd")
 		}
+		if pkg == packageOfFiles && !joined && filepath.Ext(word) == ".go" {
+			files = append(files, word)
+			g.dir, _ = os.Readlink(parent + "/cwd")
+		}
 	}
+	if files == nil {
+		files = []string{pkg}
+	}
+	g.arguments = append(g.arguments, files...)
 }
 
 func (g *goCommand) run(ctx context.Context, env []string, arguments ...string) ([]byte, error) {
@@ -106,7 +122,7 @@ func (g *goCommand) run(ctx context.Context, env []string, arguments ...string) 
 		return nil, context.Cause(ctx)
 	}
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
-		return nil, fmt.Errorf("go %s failed: %.300s", arguments[0], strings.Join(strings.Fields(string(exit.Stderr)), " "))
+		return nil, fmt.Errorf("go %s failed:\n%s", arguments[0], bytes.TrimSpace(exit.Stderr))
 	}
 	return out, err
 }

@@ -17,6 +17,12 @@ var SeededHooks struct {
 	clock       func() Clock
 	setClock    func(Process, Clock)
 	noteLocks   func(more int)
+	locks       func() []Lock
+	monotonic   func() int64
+
+	// Packages os/signal and net/http set these, if the program has them.
+	Signal           func(p Process, number int) (handled bool)
+	NewHeaderDecoder func(emit func(name, value string)) (decode func(block []byte) error)
 
 	// The runtime reads these.
 	preemption Preemption
@@ -30,6 +36,9 @@ var SeededHooks struct {
 	Lookup     func(name string) (ip [4]byte, found bool)
 	Exit       func(status int)
 	panicked   func(value any)
+	recovered  func(value any)
+	notice     func(Occurrence)
+	NameOf     func(ip string) string
 	kindOf     func(pc uintptr) callerKind
 }
 
@@ -39,9 +48,30 @@ type callerKind uint8
 const (
 	programCaller callerKind = iota
 	loggerCaller
-	// libraryCaller is the rest of the standard library, and stalemate's network and disks.
+	// libraryCaller is the rest of the standard library.
 	libraryCaller
+	// machineCaller is stalemate's network and disks.
+	machineCaller
 )
+
+// An Occurrence is something that a node does without a system call, and that the user should know of.
+type Occurrence uint8
+
+// The occurrences.
+const (
+	CalledC Occurrence = iota
+	StartedChild
+	// LookedUpRecords is a query of DNS for something other than addresses and their names.
+	LookedUpRecords
+	// Spun is a goroutine that has been slowed by a second.
+	Spun
+)
+
+// A Lock is a call that has locked a mutex or waits to do so.
+type Lock struct {
+	Mutex, Caller uintptr
+	Goroutine     uint64
+}
 
 // Clock says how the clocks of a process differ from the true time of the run. The zero value is exact.
 type Clock struct {

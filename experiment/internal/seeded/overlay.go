@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"embed"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"go/ast"
 	"go/parser"
@@ -48,19 +49,16 @@ func writeOverlay(goroot, dir string) (string, error) {
 // overlayFiles returns the changed and the added files, by their paths in Go's source.
 func overlayFiles(source fs.FS) (map[string][]byte, error) {
 	files := map[string][]byte{"runtime/seeded_hooks.go": bytes.Replace(hooksSource, []byte("package seeded"), []byte("package runtime"), 1)}
+	var failures error
 	for _, c := range changes {
 		for _, p := range c.places {
-			var err error
-			if files[p.file] == nil {
-				files[p.file], err = readWithImport(source, p.file)
-			}
-			if err == nil {
-				files[p.file], err = p.insertInto(files[p.file])
-			}
-			if err != nil {
-				return nil, fmt.Errorf("%s: %w (%s)", p.file, err, c.reason)
+			if err := p.apply(source, files); err != nil {
+				failures = errors.Join(failures, fmt.Errorf("%s: %w (%s)", p.file, err, c.reason))
 			}
 		}
+	}
+	if failures != nil {
+		return nil, failures
 	}
 	added, _ := fs.Sub(addedFiles, "_goroot") // the name is valid
 	return files, fs.WalkDir(added, ".", func(name string, entry fs.DirEntry, err error) error {
@@ -71,13 +69,26 @@ func overlayFiles(source fs.FS) (map[string][]byte, error) {
 	})
 }
 
+func (p place) apply(source fs.FS, files map[string][]byte) (err error) {
+	if files[p.file] == nil {
+		if files[p.file], err = readWithImport(source, p.file); err != nil {
+			return err
+		}
+	}
+	changed, err := p.insertInto(files[p.file])
+	if err == nil {
+		files[p.file] = changed
+	}
+	return err
+}
+
 // runtimePackages cannot import the runtime, since they are a part of it.
 var runtimePackages = []string{"runtime", "internal/runtime/maps"}
 
 // readWithImport returns a file that knows the runtime by the name seeded.
 func readWithImport(source fs.FS, name string) ([]byte, error) {
 	text, err := fs.ReadFile(source, name)
-	if err != nil || slices.Contains(runtimePackages, path.Dir(name)) {
+	if err != nil || path.Ext(name) != ".go" || slices.Contains(runtimePackages, path.Dir(name)) {
 		return text, err
 	}
 	file, err := parser.ParseFile(token.NewFileSet(), name, text, parser.PackageClauseOnly)
@@ -93,16 +104,34 @@ func insertAt(text []byte, at token.Pos, code string) []byte {
 }
 
 func (p place) insertInto(text []byte) ([]byte, error) {
+	if p.in == "" {
+		if count := bytes.Count(text, []byte(p.after)); count != 1 {
+			return nil, fmt.Errorf("expected %q once, found it %d times", p.after, count)
+		}
+		return bytes.Replace(text, []byte(p.after), []byte(p.after+p.code), 1), nil
+	}
+	declaration, err := p.declarationIn(text)
+	if err != nil {
+		return nil, err
+	}
+	if f, ok := declaration.(*ast.FuncDecl); ok {
+		return p.insertIntoBody(text, f.Body)
+	}
+	return insertAt(text, declaration.End()-1, p.code), nil
+}
+
+// declarationIn returns the function or the type that the place is in.
+func (p place) declarationIn(text []byte) (ast.Node, error) {
 	file, err := parser.ParseFile(token.NewFileSet(), p.file, text, parser.SkipObjectResolution)
 	if err != nil {
 		return nil, err
 	}
 	for node := range ast.Preorder(file) {
 		if t, ok := node.(*ast.TypeSpec); ok && t.Name.Name == p.in {
-			return insertAt(text, t.End()-1, p.code), nil
+			return t, nil
 		}
 		if f, ok := node.(*ast.FuncDecl); ok && f.Body != nil && nameOfFunction(text, f) == p.in {
-			return p.insertIntoBody(text, f.Body)
+			return f, nil
 		}
 	}
 	return nil, fmt.Errorf("expected a declaration of %s", p.in)
@@ -122,20 +151,20 @@ func (p place) insertIntoBody(text []byte, body *ast.BlockStmt) ([]byte, error) 
 	if wanted == "" {
 		return insertAt(text, body.Lbrace+1, p.code+";"), nil
 	}
-	var last ast.Node
+	var found []ast.Node
 	for node := range ast.Preorder(body) {
 		switch node.(type) {
 		case *ast.AssignStmt, *ast.ExprStmt, *ast.ReturnStmt:
 			if strings.Contains(sourceOf(text, node), wanted) {
-				last = node
+				found = append(found, node)
 			}
 		}
 	}
 	switch {
-	case last == nil:
-		return nil, fmt.Errorf("expected a statement with %q in %s", wanted, p.in)
+	case len(found) != 1:
+		return nil, fmt.Errorf("expected one statement with %q in %s, found %d", wanted, p.in, len(found))
 	case p.before != "":
-		return insertAt(text, last.Pos(), p.code+";"), nil
+		return insertAt(text, found[0].Pos(), p.code+";"), nil
 	}
-	return insertAt(text, last.End(), ";"+p.code), nil
+	return insertAt(text, found[0].End(), ";"+p.code), nil
 }

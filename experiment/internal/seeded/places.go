@@ -7,10 +7,11 @@ const testedPlatform = "linux/amd64"
 
 // A place is where the overlay inserts code into Go's source.
 type place struct {
-	// in names a function, a method such as timer.modify, or a struct.
+	// in names a function, a method such as timer.modify, or a struct. If it is empty, the code goes right
+	// after the only occurrence of the text after, as in assembly or in a directive.
 	file, in string
 	// The code goes to the end of a struct, or to the beginning of a function. If one of these is set, it goes
-	// before or after the last simple statement that has this text.
+	// before or after the only simple statement that has this text.
 	before, after string
 	code          string
 }
@@ -54,14 +55,35 @@ var changes = []change{
 		{file: "time/time.go", in: "Time.Equal", code: "t.seededAlign(&u)"},
 		{file: "time/time.go", in: "Time.Sub", code: "t.seededAlign(&u)"},
 	}},
-	{"A goroutine that holds no lock may be held up before it locks, sends or selects.", []place{
-		{file: "sync/mutex.go", in: "Mutex.Lock", code: "seeded.SeededLock()"},
-		{file: "sync/mutex.go", in: "Mutex.TryLock", code: "return m.mu.TryLock() && seeded.SeededNoteLocks(1)"},
-		{file: "sync/mutex.go", in: "Mutex.Unlock", code: "seeded.SeededNoteLocks(-1)"},
-		{file: "sync/rwmutex.go", in: "RWMutex.Lock", code: "seeded.SeededLock(); seeded.SeededNoteLocks(-1)"},
-		{file: "sync/rwmutex.go", in: "RWMutex.RLock", code: "seeded.SeededLock()"},
-		{file: "sync/rwmutex.go", in: "RWMutex.TryRLock", before: "return true", code: "seeded.SeededNoteLocks(1)"},
-		{file: "sync/rwmutex.go", in: "RWMutex.RUnlock", code: "seeded.SeededNoteLocks(-1)"},
+	{"Libraries that reach a clock with go:linkname or in assembly get the node's clock.", []place{
+		{file: "runtime/time_nofake.go", after: "//go:linkname nanotime", code: " runtime.realNanotime"},
+		{file: "runtime/timeasm.go", after: "//go:linkname time_now time.now", code: "Real"},
+		{file: "runtime/time_linux_amd64.s", after: "TEXT time·now", code: "Real"},
+		{file: "syscall/asm_linux_amd64.s", after: "TEXT ·gettimeofday", code: "(SB),NOSPLIT,$0-16; JMP ·seededGettimeofday(SB); TEXT ·unusedGettimeofday"},
+	}},
+	{"A goroutine that polls lets time pass.", []place{
+		{file: "sync/atomic/type.go", in: "Bool.Load", code: "seeded.SeededLoad()"},
+		{file: "sync/atomic/type.go", in: "Int32.Load", code: "seeded.SeededLoad()"},
+		{file: "sync/atomic/type.go", in: "Int64.Load", code: "seeded.SeededLoad()"},
+		{file: "sync/atomic/type.go", in: "Uint32.Load", code: "seeded.SeededLoad()"},
+		{file: "sync/atomic/type.go", in: "Uint64.Load", code: "seeded.SeededLoad()"},
+		{file: "sync/atomic/value.go", in: "Value.Load", code: "seeded.SeededPolls()"},
+		{file: "context/context.go", in: "cancelCtx.Err", code: "seeded.SeededPolls()"},
+		{file: "runtime/chan.go", in: "chanrecv1", code: "seededPollsAt(sys.GetCallerPC())"},
+		{file: "runtime/chan.go", in: "chanrecv2", code: "seededPollsAt(sys.GetCallerPC())"},
+		{file: "runtime/chan.go", in: "selectnbrecv", code: "seededPollsAt(sys.GetCallerPC())"},
+		{file: "runtime/chan.go", in: "selectnbsend", code: "seededPollsAt(sys.GetCallerPC())"},
+	}},
+	{"The holder of each lock is known. A goroutine that holds none may be held up before it locks, sends or selects.", []place{
+		{file: "sync/mutex.go", in: "Mutex.Lock", code: "seeded.SeededLock(seeded.SeededAddressOf(m))"},
+		{file: "sync/mutex.go", in: "Mutex.TryLock", code: "seeded.SeededPolls(); return m.mu.TryLock() && seeded.SeededGotLock(seeded.SeededAddressOf(m))"},
+		{file: "sync/mutex.go", in: "Mutex.Unlock", code: "seeded.SeededUnlock(seeded.SeededAddressOf(m))"},
+		{file: "sync/rwmutex.go", in: "RWMutex.Lock", code: "seeded.SeededLock(seeded.SeededAddressOf(rw))"},
+		{file: "sync/rwmutex.go", in: "RWMutex.RLock", code: "seeded.SeededLock(seeded.SeededAddressOf(rw))"},
+		{file: "sync/rwmutex.go", in: "RWMutex.TryLock", before: "return true", code: "seeded.SeededGotLock(seeded.SeededAddressOf(rw))"},
+		{file: "sync/rwmutex.go", in: "RWMutex.TryRLock", before: "return true", code: "seeded.SeededGotLock(seeded.SeededAddressOf(rw))"},
+		{file: "sync/rwmutex.go", in: "RWMutex.Unlock", code: "seeded.SeededUnlock(seeded.SeededAddressOf(rw))"},
+		{file: "sync/rwmutex.go", in: "RWMutex.RUnlock", code: "seeded.SeededUnlock(seeded.SeededAddressOf(rw))"},
 		{file: "runtime/chan.go", in: "chansend1", code: "seededMayPreempt(sys.GetCallerPC())"},
 		{file: "runtime/select.go", in: "selectgo", code: "seededMayPreempt(sys.GetCallerPC())"},
 	}},
@@ -77,6 +99,7 @@ var changes = []change{
 		{file: "crypto/internal/sysrand/rand.go", in: "Read", code: "for i := range b { b[i] = byte(seeded.SeededRandom()) }; return"},
 	}},
 	{"Addresses differ between plays, so they neither order a map nor are printed.", []place{
+		{file: "runtime/mprof.go", in: "Stack", code: "if !all && seededInNode() { return seededStack(buf) }"},
 		{file: "fmt/print.go", in: "pp.fmtPointer", after: "UnsafePointer()", code: "u = seeded.SeededAddress(value.UnsafePointer())"},
 		{file: "internal/runtime/maps/runtime.go", in: "runtime_mapassign", code: "seededPut(typ, key)"},
 		{file: "internal/runtime/maps/runtime_fast64.go", in: "runtime_mapassign_fast64ptr", code: "seededPut(typ, unsafe.Pointer(&key))"},
@@ -95,13 +118,18 @@ var changes = []change{
 	{"All machines look alike, and one processor is used.", []place{
 		{file: "runtime/debug.go", in: "GOMAXPROCS", code: "n = 0"},
 		{file: "runtime/debug.go", in: "NumCPU", code: "return 4"},
+		{file: "net/sock_linux.go", in: "maxListenerBacklog", code: "return 4096"},
 		{file: "os/exec.go", in: "Getpid", code: "return seeded.SeededPid()"},
 	}},
 	{"A killed node takes nothing with it that others need: a value from a channel, a semaphore, a library's one goroutine, or a pooled connection.", []place{
 		{file: "runtime/chan.go", in: "waitq.dequeue", before: "return sgp", code: "if sgp.g.seeded.state() == processKilled { continue }"},
 		{file: "runtime/chan.go", in: "chansend1", after: "chansend(", code: "seededNoteToken(c, true)"},
 		{file: "runtime/chan.go", in: "chanrecv1", after: "chanrecv(", code: "seededNoteToken(c, false)"},
-		{file: "sync/once.go", in: "Once.doSlow", code: "defer seeded.SeededShare(o)()"},
+		{file: "sync/once.go", in: "Once.doSlow", code: "defer seeded.SeededShare(o, o.servesAll)()"},
+		{file: "sync/once.go", in: "Once", code: "servesAll bool"},
+		{file: "sync/oncefunc.go", in: "OnceFunc", before: "return func", code: "d.once.servesAll = seeded.SeededServesAll()"},
+		{file: "sync/oncefunc.go", in: "OnceValue", before: "return func", code: "d.once.servesAll = seeded.SeededServesAll()"},
+		{file: "sync/oncefunc.go", in: "OnceValues", before: "return func", code: "d.once.servesAll = seeded.SeededServesAll()"},
 		{file: "net/http/transport.go", in: "connectMethod.key", before: "return", code: "proxyStr += fmt.Sprint(seeded.SeededProcess())"},
 	}},
 	{"Closing a socket does not wait for its reader, whose node may be killed. A shared pool closes those of all nodes.", []place{
@@ -111,11 +139,18 @@ var changes = []change{
 		{file: "os/proc.go", in: "Exit", code: "if seeded.SeededProcess() != 0 { seeded.SeededHooks.Exit(code) }"},
 		{file: "runtime/panic.go", in: "gopanic", before: "preprintpanics(", code: "if seededInNode() { SeededHooks.panicked(e) }"},
 	}},
-	{"A node gets no signals. Waiting for real ones would stop the clock.", []place{
-		{file: "os/signal/signal.go", in: "Notify", code: "if seeded.SeededProcess() != 0 { return }"},
-		{file: "os/signal/signal.go", in: "cancel", code: "if seeded.SeededProcess() != 0 { return }"},
+	{"A node gets only the signals that it sends itself. Waiting for real ones would stop the clock.", []place{
+		{file: "os/signal/signal.go", in: "Notify", code: "if seeded.SeededProcess() != 0 { seededNotify(c, sig); return }"},
+		{file: "os/signal/signal.go", in: "Ignore", code: "if seeded.SeededProcess() != 0 { seededCancel(nil, sig); seededNotify(nil, sig); return }"},
+		{file: "os/signal/signal.go", in: "Reset", code: "if seeded.SeededProcess() != 0 { seededCancel(nil, sig); return }"},
+		{file: "os/signal/signal.go", in: "Stop", code: "if seeded.SeededProcess() != 0 { seededCancel(c, nil); return }"},
+	}},
+	{"The user learns of code that our kernel does not see.", []place{
+		{file: "runtime/cgocall.go", in: "cgocall", code: "if SeededHasKernel() { seededNoticeC(sys.GetCallerPC()) }"},
+		{file: "syscall/exec_unix.go", in: "forkExec", code: "seeded.SeededNotice(seeded.StartedChild)"},
 	}},
 	{"System calls go to our kernel. Those of golang.org/x/sys come here too.", []place{
+		{file: "runtime/proc.go", in: "entersyscall", code: "if SeededHasKernel() { seededDirectCall(getcallerfp()) }"},
 		{file: "syscall/syscall_linux.go", in: "Syscall", code: "if seeded.SeededHasKernel() { return seededCall(trap, a1, a2, a3, 0, 0, 0) }"},
 		{file: "syscall/syscall_linux.go", in: "Syscall6", code: "if seeded.SeededHasKernel() { return seededCall(trap, a1, a2, a3, a4, a5, a6) }"},
 		{file: "syscall/syscall_linux.go", in: "RawSyscall6", code: "if seeded.SeededHasKernel() { return seededCall(trap, a1, a2, a3, a4, a5, a6) }"},
@@ -131,6 +166,9 @@ var changes = []change{
 	{"Names and interfaces are those of our network. The resolver of the C library would reach the real one.", []place{
 		{file: "net/lookup.go", in: "Resolver.lookupIPAddr", code: "if seededIsName(host) { return seededLookup(host) }"},
 		{file: "net/lookup.go", in: "Resolver.LookupHost", code: "if seededIsName(host) { return seededLookupHost(host) }"},
+		{file: "net/lookup_unix.go", in: "Resolver.lookupAddr", code: "if r.seededHasNoServer() { return seededLookupAddr(addr) }"},
+		{file: "net/lookup_unix.go", in: "Resolver.lookupCNAME", code: "if r.seededHasNoServer() { return seededLookupCNAME(name) }"},
+		{file: "net/dnsclient_unix.go", in: "Resolver.lookup", code: `if r.seededHasNoServer() { return dnsmessage.Parser{}, "", seededNoRecords(name) }`},
 		{file: "net/conf.go", in: "conf.mustUseGoResolver", code: "if seeded.SeededHasKernel() { return true }"},
 		{file: "net/interface_linux.go", in: "interfaceTable", code: "if seeded.SeededHasKernel() { return seededInterfaces(), nil }"},
 		{file: "net/interface_linux.go", in: "interfaceAddrTable", code: "if seeded.SeededHasKernel() { return seededAddresses(ifi), nil }"},

@@ -31,6 +31,11 @@ type Kernel interface {
 	Poll(op PollOp, fd uintptr, mode int, timeout int64) PollResult
 	// Lookup returns the address of a host. The name "" stands for that of the caller.
 	Lookup(name string) (ip [4]byte, found bool)
+	// NameOf returns the name of the host with an address, or "".
+	NameOf(ip string) string
+	Notice(Occurrence)
+	// Recovered is told of a panic whose stack the node is about to log.
+	Recovered(value any)
 	// Exit and Panic end the caller's process, and do not return.
 	Exit(status int)
 	Panic(value any)
@@ -42,6 +47,9 @@ func Run(k Kernel, f func()) {
 	SeededHooks.systemCall = k.SystemCall
 	SeededHooks.poll = k.Poll
 	SeededHooks.Lookup = k.Lookup
+	SeededHooks.NameOf = k.NameOf
+	SeededHooks.notice = k.Notice
+	SeededHooks.recovered = k.Recovered
 	SeededHooks.Exit = k.Exit
 	SeededHooks.panicked = k.Panic
 	SeededHooks.kindOf = kindOfCaller
@@ -69,6 +77,12 @@ func (p Process) Resume() { p.set(processRuns) }
 // Kill holds them for ever. If the caller is one of them, it goes on until it waits.
 func (p Process) Kill() { p.set(processKilled) }
 
+// Signal hands a signal to the channels that the process has given to signal.Notify. It reports whether the process
+// catches or ignores the signal.
+func (p Process) Signal(number int) bool {
+	return SeededHooks.Signal != nil && SeededHooks.Signal(p, number)
+}
+
 func (p Process) set(state processState) {
 	if Active() {
 		SeededHooks.setState(p, state)
@@ -82,6 +96,23 @@ func AsKernel(f func()) {
 		defer SeededHooks.setInKernel(SeededHooks.setInKernel(true))
 	}
 	f()
+}
+
+// AsNode is the inverse of AsKernel, for a kernel that has to read its caller's clock or sleep by it.
+func AsNode(f func()) {
+	if Active() {
+		defer SeededHooks.setInKernel(SeededHooks.setInKernel(false))
+	}
+	f()
+}
+
+// OutsideOfNodes is like AsKernel, and the timers that f sets belong to no process.
+func OutsideOfNodes(f func()) {
+	if Active() {
+		defer SeededHooks.setProcess(Current())
+		SeededHooks.setProcess(0)
+	}
+	AsKernel(f)
 }
 
 // SetPreemption replaces that of all processes. At first there is none. Only the goroutine with the turn
@@ -117,3 +148,6 @@ func (c *SystemCall) Pointer(i int) unsafe.Pointer {
 	}
 	return *(*unsafe.Pointer)(unsafe.Pointer(&c.Args[i]))
 }
+
+// SetPointer replaces an argument that is an address.
+func (c *SystemCall) SetPointer(i int, p unsafe.Pointer) { c.onStack[i] = p }

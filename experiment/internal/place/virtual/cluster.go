@@ -25,21 +25,21 @@ type cluster struct {
 	inspector *inspector // nil until the nodes have started
 	troubled  atomic.Bool
 	starting  atomic.Int64
-	// wroteMapped is set if a process had that habit.
-	wroteMapped atomic.Bool
 }
 
 // newCluster returns a cluster whose nodes are down. It has to be closed even if there is an error.
 func newCluster(p Place, needs place.Needs) (*cluster, error) {
 	members := p.Store.members()
 	c := &cluster{place: p, nodes: map[string]*node{}, writer: writeFollower{refused: map[string]time.Time{}}}
+	p.Conditions.NoWaiting = !seeded.Active()
 	c.network = memnet.New(members, p.Conditions.Conditions, workloads.Rand(uint64(p.Seed), "network"))
 	c.network.Observe(p.Observer)
-	for _, name := range members {
+	for i, name := range members {
 		n, err := newNode(c, name, needs)
 		if err != nil {
 			return c, err
 		}
+		n.bootedAt = -time.Duration(1+i) * time.Hour // so that the monotonic clocks of two nodes cannot be compared
 		c.nodes[name] = n
 		c.writer.noteRefused(name, time.Now())
 	}
@@ -127,14 +127,8 @@ func (c *cluster) warnings() (all []string) {
 	if conditions.Preempt > 0 && seeded.Active() {
 		all = append(all, fmt.Sprintf("while any fault was in force, goroutines were preempted for up to %v before some locks, sends and selects", conditions.PreemptFor))
 	}
-	if c.wroteMapped.Load() {
-		all = append(all, SparedFiles)
-	}
 	return all
 }
-
-// SparedFiles is the warning for Facts.WritesMapped.
-const SparedFiles = "power losses drop nothing from the files that nodes have mapped into memory for writing"
 
 func (c *cluster) Nodes() []string {
 	if c.place.Store.IsElection {
@@ -150,9 +144,7 @@ func (c *cluster) Close() (err error) {
 	if c.inspector != nil {
 		err = c.inspector.close()
 	}
-	err = errors.Join(err, systems.Each(c.nodes, (*node).close))
-	c.place.Store.Facts.WritesMapped = c.wroteMapped.Load()
-	return err
+	return errors.Join(err, systems.Each(c.nodes, (*node).close))
 }
 
 func (c *cluster) Died() (err error) {

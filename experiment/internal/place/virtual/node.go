@@ -40,6 +40,8 @@ type node struct {
 	unpause func() // nil unless it is paused
 	clock   seeded.Clock
 	skews   []*skew
+	// bootedAt is that of kernel.Process.
+	bootedAt time.Duration
 }
 
 func newNode(c *cluster, name string, needs place.Needs) (*node, error) {
@@ -180,6 +182,7 @@ func (n *node) crash(p *process) {
 	n.cluster.place.Supervisor.Crashed(p.Start)
 	if n.powerLosses.Load() > 0 {
 		p.Sockets.LosePower()
+		n.bootedAt = n.clock.Monotonic()
 	} else {
 		p.Sockets.Crash()
 	}
@@ -188,9 +191,6 @@ func (n *node) crash(p *process) {
 	habits := n.cluster.place.Kernel.End(&p.Process)
 	if habits.LockedRecords {
 		n.died = errors.Join(n.died, n.dir.addPath(p.Number))
-	}
-	if habits.WroteMapped {
-		n.cluster.wroteMapped.Store(true)
 	}
 	n.current = nil
 	n.mu.Unlock()

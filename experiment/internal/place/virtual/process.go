@@ -41,7 +41,7 @@ func newProcess(n *node) *process {
 	p := &process{node: n, Start: Start{Node: n.name, Number: starts.Add(1)}, earlierLines: n.log.countLines()}
 	p.printed = p.newOutput()
 	p.Process = kernel.Process{
-		Hostname: n.name, Sockets: n.host.Boot(), Files: n.disk.Mount(), Dir: n.dir.real,
+		Hostname: n.name, Sockets: n.host.Boot(), Files: n.disk.Mount(), Dir: n.dir.real, BootedAt: n.bootedAt,
 		Stdout: place.Supervisor.StandardOutput(p.printed), Stderr: p.printed, Exit: p.exit, Panic: p.panicked,
 	}
 	labels := pprof.Labels(NodeLabel, n.name, NumberLabel, strconv.FormatInt(p.Number, 10))

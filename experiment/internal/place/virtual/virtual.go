@@ -74,8 +74,6 @@ type Facts struct {
 	LeaderOnly []string
 	// LocksDisk is set if a node holds a mutex while it uses its disk: see memdisk.Options.Freeze.
 	LocksDisk bool
-	// WritesMapped is set if a node has mapped a file of its directory for writing.
-	WritesMapped bool
 }
 
 // Name is that of every store, in run.json and in policies.

@@ -1,53 +1,84 @@
 package kernel
 
 import (
+	"cmp"
 	"errors"
+	"fmt"
 	"net"
-	"os"
 	"syscall"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
 
-	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual/memnet"
 	"github.com/stalemate-io/stalemate/experiment/internal/seeded"
 )
-
-// descriptors are those of all processes, since a package variable may pass one from node to node.
-type descriptors struct {
-	// sockets has that of the descriptor seeded.FirstSocket first. No number is used twice, and closed ones are nil.
-	sockets  []*socket
-	files    map[int]*openFile
-	mappings []mapping
-}
 
 // call is a system call in progress, which holds the kernel's lock. Its arguments may point into a stack, so
 // neither a call nor what it returns may be stored in the heap.
 type call struct {
 	*seeded.SystemCall
-	kernel *Kernel
-	// process is nil for stalemate itself.
+	kernel  *Kernel
 	process *Process
 }
 
+// A handler answers a system call.
+type handler func(call) (int, error)
+
+// entry is a row of the table of system calls. Without a handler, the call is unsupported.
+type entry struct {
+	name    string
+	handler handler
+}
+
+func simulated(name string, h handler) entry { return entry{name, h} }
+func harmless(name string) entry             { return entry{name, call.passOn} }
+func unsupported(name string) entry          { return entry{name: name} }
+
 func (k *Kernel) SystemCall(raw *seeded.SystemCall) (result, errno uintptr) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	n, err := call{raw, k, k.processes[seeded.Current()]}.answer()
+	n, err := k.answer(seeded.Current(), raw)
 	if err != nil {
 		return ^uintptr(0), uintptr(errnoOf(err))
 	}
 	return uintptr(n), 0
 }
 
+func (k *Kernel) answer(caller seeded.Process, raw *seeded.SystemCall) (int, error) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	c := call{raw, k, cmp.Or(k.processes[caller], &k.harness)}
+	var e entry
+	if c.Number < uintptr(len(systemCalls)) {
+		e = systemCalls[c.Number]
+	}
+	if e.handler == nil {
+		return 0, c.refuse("the system call "+cmp.Or(e.name, fmt.Sprint(c.Number)), syscall.ENOSYS)
+	}
+	return e.handler(c)
+}
+
 func errnoOf(err error) syscall.Errno {
-	switch errno, isErrno := errors.AsType[syscall.Errno](err); {
-	case isErrno:
+	if errno, ok := errors.AsType[syscall.Errno](err); ok {
 		return errno
-	case errors.Is(err, memnet.ErrNoInput), errors.Is(err, os.ErrDeadlineExceeded), errors.Is(err, net.ErrClosed):
+	}
+	if errors.Is(err, net.ErrClosed) {
 		return syscall.EAGAIN // package net then asks Poll
 	}
 	return syscall.EIO
+}
+
+func (c call) passOn() (int, error) { return c.PassOn() }
+func (c call) isOfNode() bool       { return c.process != &c.kernel.harness }
+
+func (c call) remark(text, example string) {
+	if c.isOfNode() && !c.process.ended {
+		c.kernel.remark(text, example)
+	}
+}
+
+// refuse tells the user of something unsupported, and returns the error of a kernel that lacks it.
+func (c call) refuse(what string, errno syscall.Errno) error {
+	c.kernel.remark(what+" is not simulated, and has failed with "+unix.ErrnoName(errno), "")
+	return errno
 }
 
 // unlocked calls a function that may wait.
@@ -57,86 +88,58 @@ func (k *Kernel) unlocked(f func()) {
 	f()
 }
 
-func (c call) answer() (int, error) {
-	switch {
-	case c.Number == unix.SYS_SENDFILE, c.Number == unix.SYS_SPLICE, c.Number == unix.SYS_COPY_FILE_RANGE:
-		return 0, syscall.EINVAL // Go then reads and writes
-	case c.Number == unix.SYS_SOCKET:
-		return c.newSocket()
-	case seeded.IsSocket(c.Args[0]):
-		return c.onSocket()
-	case c.process == nil:
-		return c.onFile()
-	}
-	switch c.Number {
-	case unix.SYS_OPENAT:
-		return c.open()
-	case unix.SYS_MKDIRAT, unix.SYS_UNLINKAT, unix.SYS_SYMLINKAT, unix.SYS_TRUNCATE, unix.SYS_UTIMENSAT:
-		return c.changeName()
-	case unix.SYS_RENAMEAT, unix.SYS_RENAMEAT2, unix.SYS_LINKAT:
-		return c.renameOrLink()
-	case unix.SYS_NEWFSTATAT:
-		return c.statName()
-	case unix.SYS_GETDENTS64:
-		return c.readDirectory()
-	case unix.SYS_MMAP:
-		return c.mapMemory()
-	case unix.SYS_MUNMAP:
-		return c.unmapMemory()
-	case unix.SYS_SYNC, unix.SYS_SYNCFS:
-		return c.syncAll()
-	case unix.SYS_MSYNC, unix.SYS_SYNC_FILE_RANGE: // the first is for spared files, and the second makes nothing durable
-		return 0, nil
-	case unix.SYS_UNAME, unix.SYS_SYSINFO, unix.SYS_STATFS, unix.SYS_FSTATFS, unix.SYS_GETRUSAGE:
-		return c.describeMachine()
-	}
-	return c.onFile()
-}
-
 // number returns an argument that C declares as int.
 func (c call) number(i int) int { return int(int32(c.Args[i])) }
 
 // bytes returns an argument whose length is the next one.
-func (c call) bytes(i int) []byte { return unsafe.Slice((*byte)(c.Pointer(i)), c.Args[i+1]) }
+func (c call) bytes(i int) []byte { return sliceAt[byte](c, i) }
+
+func sliceAt[T any](c call, i int) []T {
+	if c.Pointer(i) == nil {
+		return nil
+	}
+	return unsafe.Slice((*T)(c.Pointer(i)), uint32(c.Args[i+1]))
+}
+
+// store writes a result to an argument, unless that is nil.
+func store[T any](c call, i int, value T) {
+	if p := (*T)(c.Pointer(i)); p != nil {
+		*p = value
+	}
+}
 
 // text returns an argument that ends with a zero.
 func (c call) text(i int) string { return unix.BytePtrToString((*byte)(c.Pointer(i))) }
 
-// written returns a copy of the data of write, writev or a call like them.
-func (c call) written() []byte {
-	if c.Number == unix.SYS_WRITEV || c.Number == unix.SYS_PWRITEV {
-		return gather((*unix.Iovec)(c.Pointer(1)), c.number(2))
-	}
-	return append([]byte(nil), c.bytes(1)...)
+// buffers is the caller's memory for a read or a write. It has a single buffer or a vector.
+type buffers struct {
+	single []byte
+	vector []unix.Iovec
 }
 
-func gather(first *unix.Iovec, count int) (all []byte) {
-	for _, part := range unsafe.Slice(first, count) {
+// buffers returns those of read, write or a call like them.
+func (c call) buffers() buffers {
+	switch c.Number {
+	case unix.SYS_READV, unix.SYS_PREADV, unix.SYS_PREADV2, unix.SYS_WRITEV, unix.SYS_PWRITEV, unix.SYS_PWRITEV2:
+		return buffers{vector: sliceAt[unix.Iovec](c, 1)}
+	}
+	return buffers{single: c.bytes(1)}
+}
+
+// joined returns the single buffer itself, or a copy of the vector's.
+func (b buffers) joined() []byte {
+	all := b.single
+	for _, part := range b.vector {
 		all = append(all, unsafe.Slice(part.Base, part.Len)...)
 	}
 	return all
 }
 
-// describeMachine gives answers that are the same in each play.
-func (c call) describeMachine() (int, error) {
-	const memory, block, blocks = 16 << 30, 4096, 1 << 26
-	if _, err := c.PassOn(); err != nil {
-		return 0, err
+// fill returns how many bytes have fitted.
+func (b buffers) fill(data []byte) int {
+	n := copy(b.single, data)
+	for _, part := range b.vector {
+		n += copy(unsafe.Slice(part.Base, part.Len), data[n:])
 	}
-	switch c.Number {
-	case unix.SYS_UNAME:
-		name := (*unix.Utsname)(c.Pointer(0)).Nodename[:]
-		clear(name)
-		copy(name[:len(name)-1], c.process.Hostname)
-	case unix.SYS_SYSINFO:
-		*(*unix.Sysinfo_t)(c.Pointer(0)) = unix.Sysinfo_t{Totalram: memory, Freeram: memory / 2, Unit: 1}
-	case unix.SYS_GETRUSAGE:
-		*(*unix.Rusage)(c.Pointer(1)) = unix.Rusage{}
-	default:
-		*(*unix.Statfs_t)(c.Pointer(1)) = unix.Statfs_t{
-			Type: unix.EXT4_SUPER_MAGIC, Bsize: block, Frsize: block, Namelen: unix.NAME_MAX,
-			Blocks: blocks, Bfree: blocks / 2, Bavail: blocks / 2, Files: blocks, Ffree: blocks / 2,
-		}
-	}
-	return 0, nil
+	return n
 }

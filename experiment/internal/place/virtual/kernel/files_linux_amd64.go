@@ -1,235 +1,241 @@
 package kernel
 
 import (
-	"crypto/rand"
+	"bytes"
+	"encoding/binary"
+	"fmt"
 	"io"
-	"io/fs"
-	"os"
 	"slices"
 	"syscall"
+	"unsafe"
 
-	"github.com/spf13/afero"
 	"golang.org/x/sys/unix"
+
+	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual/memdisk"
 )
 
-// openFile is a real descriptor that a process has opened.
-type openFile struct {
-	owner *Process
-	flags int
-	// mirror is nil unless the file is in the owner's directory.
-	mirror afero.File
-	// random is set for /dev/urandom.
-	random bool
-}
+// This file has the calls on the content of an open file. A change begins with the mirror, which may wait or take
+// only a part. Nothing waits between that and the real file, so no kill comes between them.
 
-func (d *descriptors) addFile(fd int, f *openFile) {
-	if d.files == nil {
-		d.files = map[int]*openFile{}
-	}
-	d.files[fd] = f
-}
+// atPosition is the offset that stands for the file's own position.
+const atPosition = -1
 
-// onFile answers a call whose first argument may be the descriptor of a file.
-func (c call) onFile() (int, error) {
-	fd := c.number(0)
-	f := c.kernel.files[fd]
-	writes := c.Number == unix.SYS_WRITE || c.Number == unix.SYS_WRITEV
-	switch {
-	case c.process != nil && writes && fd == unix.Stdout:
-		return c.print(c.process.Stdout)
-	case c.process != nil && writes && fd == unix.Stderr:
-		return c.print(c.process.Stderr)
-	case f == nil:
-		return c.PassOn()
-	}
-	switch c.Number {
-	case unix.SYS_CLOSE:
-		delete(c.kernel.files, fd)
-	case unix.SYS_READ:
-		if f.random {
-			data := make([]byte, c.Args[2])
-			_, err := rand.Read(data)
-			return copy(c.bytes(1), data), err
-		}
-	case unix.SYS_FSYNC, unix.SYS_FDATASYNC:
-		return 0, c.sync(f)
-	case unix.SYS_DUP, unix.SYS_FCNTL:
-		return c.control(f)
-	}
-	if f.mirror == nil {
-		return c.PassOn()
-	}
-	return c.onMirroredFile(f)
-}
-
-func (c call) onMirroredFile(f *openFile) (int, error) {
-	switch c.Number {
-	case unix.SYS_WRITE, unix.SYS_WRITEV, unix.SYS_PWRITE64, unix.SYS_PWRITEV:
-		return c.write(f)
-	case unix.SYS_FTRUNCATE:
-		return 0, c.truncate(f, int64(c.Args[1]))
-	case unix.SYS_FALLOCATE:
-		return 0, c.allocate(f)
-	case unix.SYS_FSTAT:
-		info, _ := f.mirror.Stat() // it is never closed
-		return c.stat(1, info)
-	}
-	return c.PassOn()
-}
-
-func (c call) print(output io.Writer) (n int, err error) {
-	c.kernel.unlocked(func() { n, err = output.Write(c.written()) })
-	return n, err
-}
-
-func (c call) control(f *openFile) (int, error) {
-	result, err := c.PassOn()
-	switch command := c.number(1); {
-	case err != nil:
-	case c.Number == unix.SYS_DUP, command == unix.F_DUPFD, command == unix.F_DUPFD_CLOEXEC:
-		c.kernel.addFile(result, new(*f))
-	case command == unix.F_SETLK, command == unix.F_SETLKW:
-		f.owner.LockedRecords = true
-	}
-	return result, err
-}
-
-// write begins with the mirror, which may wait or take only a part. Nothing waits between the two writes, so no
-// kill comes between them.
-func (c call) write(f *openFile) (n int, err error) {
-	fd := c.number(0)
-	data := c.written()
-	atOffset := c.Number == unix.SYS_PWRITE64 || c.Number == unix.SYS_PWRITEV
+// offset returns that of read, write or a call like them.
+func (c call) offset() (int64, error) {
 	offset := int64(c.Args[3])
-	if !atOffset {
-		if offset, err = unix.Seek(fd, 0, io.SeekCurrent); err != nil {
+	switch c.Number {
+	case unix.SYS_READ, unix.SYS_READV, unix.SYS_WRITE, unix.SYS_WRITEV:
+		return atPosition, nil
+	case unix.SYS_PREADV2, unix.SYS_PWRITEV2:
+		if offset == atPosition {
+			return offset, nil
+		}
+	}
+	if offset < 0 {
+		return 0, syscall.EINVAL
+	}
+	return offset, nil
+}
+
+func absoluteOffset(fd int, offset int64) (int64, error) {
+	if offset == atPosition {
+		return unix.Seek(fd, 0, io.SeekCurrent)
+	}
+	return offset, nil
+}
+
+// checkedOffset also refuses O_DIRECT unless it is for whole sectors.
+func (c call) checkedOffset(f *openFile) (int64, error) {
+	const sector = 512
+	offset, err := c.offset()
+	if err != nil || f.mirror == nil || f.flags&unix.O_DIRECT == 0 {
+		return offset, err
+	}
+	start, err := absoluteOffset(c.number(0), offset)
+	if start%sector != 0 || len(c.buffers().joined())%sector != 0 {
+		return 0, syscall.EINVAL
+	}
+	return offset, err
+}
+
+func (c call) readFile(f *openFile) (int, error) {
+	if f.input != nil {
+		return fillFrom(f.input, c.buffers()), nil
+	}
+	if _, err := c.checkedOffset(f); err != nil {
+		return 0, err
+	}
+	return c.useRealFile(f)
+}
+
+func fillFrom(input io.Reader, b buffers) int {
+	data := make([]byte, len(b.joined()))
+	n, _ := input.Read(data) // 0 is the end
+	return b.fill(data[:n])
+}
+
+func (c call) writeFile(f *openFile) (int, error) {
+	offset, err := c.checkedOffset(f)
+	if err != nil {
+		return 0, err
+	}
+	flags := f.flags
+	if c.Number == unix.SYS_PWRITEV2 {
+		if c.Args[5]&^(unix.RWF_APPEND|unix.RWF_DSYNC|unix.RWF_SYNC|unix.RWF_HIPRI) != 0 {
+			return 0, c.refuse(fmt.Sprintf("pwritev2 with the flags %#x", c.Args[5]), syscall.EOPNOTSUPP)
+		}
+		for ofCall, ofFile := range map[uintptr]int{unix.RWF_APPEND: unix.O_APPEND, unix.RWF_DSYNC: unix.O_DSYNC, unix.RWF_SYNC: unix.O_SYNC} {
+			if c.Args[5]&ofCall != 0 {
+				flags |= ofFile
+			}
+		}
+	}
+	return c.write(f, c.buffers().joined(), offset, flags)
+}
+
+func (f *openFile) isWritable() bool { return f.flags&unix.O_ACCMODE != unix.O_RDONLY }
+
+// write writes to the call's descriptor, as if that had some flags.
+func (c call) write(f *openFile, data []byte, offset int64, flags int) (n int, err error) {
+	if f.output != nil {
+		c.kernel.unlocked(func() { n, err = f.output.Write(slices.Clone(data)) })
+		return n, err
+	}
+	if err := c.checkEarlyFile(f); err != nil {
+		return 0, err
+	}
+	if f.mirror != nil && f.isWritable() {
+		if n, err = c.writeMirror(f.mirror, data, offset, flags); n == 0 {
 			return 0, err
 		}
+		data = data[:n]
 	}
-	mirror := f.mirror
-	c.kernel.unlocked(func() {
-		if f.flags&unix.O_APPEND != 0 {
-			n, err = mirror.Write(data)
-		} else {
-			n, err = mirror.WriteAt(data, offset)
-		}
-	})
-	switch {
-	case n == 0:
-		return 0, err
-	case atOffset:
-		n, err = unix.Pwrite(fd, data[:n], offset)
+	c.wakePollers()
+	switch fd := c.number(0); {
+	case flags&^f.flags&unix.O_APPEND != 0:
+		n, err = unix.Pwritev2(fd, [][]byte{slices.Clone(data)}, offset, unix.RWF_APPEND)
+	case offset == atPosition:
+		n, err = unix.Write(fd, data)
 	default:
-		n, err = unix.Write(fd, data[:n])
+		n, err = unix.Pwrite(fd, data, offset)
 	}
-	if err == nil && f.flags&unix.O_DSYNC != 0 { // which O_SYNC includes
-		err = c.sync(f)
+	switch {
+	case err != nil, flags&unix.O_DSYNC == 0: // which O_SYNC includes
+		return n, err
+	case flags&unix.O_SYNC == unix.O_SYNC:
+		return n, c.syncMirror(f, (*memdisk.File).Sync)
+	}
+	return n, c.syncMirror(f, (*memdisk.File).SyncData)
+}
+
+func (c call) writeMirror(mirror *memdisk.File, data []byte, offset int64, flags int) (n int, err error) {
+	if flags&unix.O_APPEND != 0 {
+		c.kernel.unlocked(func() { n, err = mirror.Append(data) })
+	} else if offset, err = absoluteOffset(c.number(0), offset); err == nil {
+		c.kernel.unlocked(func() { n, err = mirror.WriteAt(data, offset) })
 	}
 	return n, err
 }
 
-// sync leaves the real file alone, which only has to outlast the run.
-func (c call) sync(f *openFile) (err error) {
+// syncFile answers fsync and fdatasync. It leaves the real file alone, which only has to outlast the run.
+func (c call) syncFile(f *openFile) (int, error) {
+	switch {
+	case f.opener == nil, f.output != nil, f.flags&unix.O_PATH != 0:
+		return c.useRealFile(f)
+	case c.Number == unix.SYS_FDATASYNC:
+		return 0, c.syncMirror(f, (*memdisk.File).SyncData)
+	}
+	return 0, c.syncMirror(f, (*memdisk.File).Sync)
+}
+
+func (c call) syncMirror(f *openFile, sync func(*memdisk.File) error) (err error) {
 	if mirror := f.mirror; mirror != nil {
-		c.kernel.unlocked(func() { err = mirror.Sync() })
+		c.kernel.unlocked(func() { err = sync(mirror) })
 	}
 	return err
 }
 
-func (c call) syncAll() (int, error) {
-	if !c.process.ended {
-		c.process.Files.SyncAll()
-	}
-	return 0, nil
+// startWriteback answers sync_file_range, which makes nothing durable.
+func (c call) startWriteback(*openFile) (int, error) {
+	c.Args[3] = 0 // so the real kernel only checks the arguments
+	return c.PassOn()
 }
 
-func (c call) truncate(f *openFile, size int64) error {
-	if err := unix.Ftruncate(c.number(0), size); err != nil {
+// syncAll answers sync and syncfs. Only the second can fail.
+func (c call) syncAll() (_ int, err error) {
+	if c.isOfNode() {
+		c.kernel.unlocked(func() { err = c.process.Files.SyncAll() })
+	}
+	if c.Number == unix.SYS_SYNC {
+		return 0, nil
+	}
+	return 0, err
+}
+
+func (c call) truncateFile(f *openFile) (int, error) { return 0, c.setSize(f, int64(c.Args[1])) }
+
+func (c call) setSize(f *openFile, size int64) error {
+	if err := unix.Ftruncate(c.number(0), size); err != nil || f.mirror == nil {
 		return err
 	}
 	return f.mirror.Truncate(size)
 }
 
-// allocate reserves no space, and only makes the file longer.
-func (c call) allocate(f *openFile) error {
-	info, _ := f.mirror.Stat() // it is never closed
-	end := int64(c.Args[2] + c.Args[3])
-	switch mode := c.number(1); {
+// allocate answers fallocate. It takes no space on the real disk.
+func (c call) allocate(f *openFile) (int, error) {
+	mode := c.number(1)
+	offset := int(c.Args[2])
+	length := int(c.Args[3])
+	switch {
+	case f.mirror == nil, !f.isWritable(), offset < 0, length <= 0:
+		return c.PassOn()
 	case mode&^unix.FALLOC_FL_KEEP_SIZE != 0:
-		return syscall.EOPNOTSUPP
-	case mode == 0 && end > info.Size():
-		return c.truncate(f, end)
+		return 0, c.refuse(fmt.Sprintf("fallocate with the mode %#x", mode), syscall.EOPNOTSUPP)
 	}
-	return nil
+	if err := f.mirror.Reserve(offset, length); err != nil {
+		return 0, err
+	}
+	info, _ := f.mirror.Stat() // it is never closed
+	if end := int64(offset + length); mode == 0 && end > info.Size() {
+		return 0, c.setSize(f, end)
+	}
+	return 0, nil
 }
 
-// stat passes the call on, and gives the result in an argument the virtual times of a file. info may be nil.
-func (c call) stat(argument int, info fs.FileInfo) (int, error) {
-	_, err := c.PassOn()
-	if err == nil && info != nil {
-		s := (*unix.Stat_t)(c.Pointer(argument))
-		s.Mtim = unix.NsecToTimespec(info.ModTime().UnixNano())
-		s.Atim = s.Mtim
-		s.Ctim = s.Mtim
+func (c call) statFile(f *openFile) (int, error) { return c.stat(1, f.mirror) }
+
+// stat passes the call on, and gives the result in an argument the virtual times of a file. mirror may be nil.
+func (c call) stat(argument int, mirror *memdisk.File) (int, error) {
+	if _, err := c.PassOn(); err != nil || mirror == nil {
+		return 0, err
 	}
-	return 0, err
+	info, _ := mirror.Stat() // it is never closed
+	at := unix.NsecToTimespec(info.ModTime().UnixNano())
+	if c.Number == unix.SYS_STATX {
+		s := (*unix.Statx_t)(c.Pointer(argument))
+		s.Mtime = unix.StatxTimestamp{Sec: at.Sec, Nsec: uint32(at.Nsec)}
+		s.Atime = s.Mtime
+		s.Ctime = s.Mtime
+		s.Btime = s.Mtime
+		return 0, nil
+	}
+	s := (*unix.Stat_t)(c.Pointer(argument))
+	s.Mtim = at
+	s.Atim = at
+	s.Ctim = at
+	return 0, nil
 }
 
-// mapping is memory that shows a file in the directory of its owner.
-type mapping struct {
-	owner                      *Process
-	address, size, permissions uintptr
-}
-
-func (c call) mapMemory() (int, error) {
-	address, err := c.PassOn()
-	f := c.kernel.files[c.number(4)]
-	if err != nil || f == nil || f.mirror == nil {
-		return address, err
+// readDirectory sorts the entries, whose order differs between file systems.
+func (c call) readDirectory(*openFile) (int, error) {
+	const lengthAt, nameAt = unsafe.Offsetof(unix.Dirent{}.Reclen), unsafe.Offsetof(unix.Dirent{}.Name)
+	n, err := c.PassOn()
+	var entries [][]byte
+	for rest := append([]byte(nil), c.bytes(1)[:n]...); len(rest) > 0; {
+		length := binary.NativeEndian.Uint16(rest[lengthAt:])
+		entries = append(entries, rest[:length])
+		rest = rest[length:]
 	}
-	c.kernel.mappings = append(c.kernel.mappings, mapping{f.owner, uintptr(address), c.Args[1], c.Args[2]})
-	if c.Args[2]&unix.PROT_WRITE != 0 && c.Args[3]&unix.MAP_SHARED != 0 {
-		f.owner.WroteMapped = true
-		_ = f.owner.Files.Spare(f.owner.inMirror(pathOf(c.number(4)))) // it may have been removed
-	}
-	return address, nil
-}
-
-func (c call) unmapMemory() (int, error) {
-	c.kernel.mappings = slices.DeleteFunc(c.kernel.mappings, func(m mapping) bool { return m.address == c.Args[0] })
-	return c.PassOn()
-}
-
-// release frees what a process holds. Code that runs when its context ends may still use its descriptors and
-// addresses, so those stay taken, and lead to nothing. Files outside its directory stay open, since a package
-// variable may share them.
-func (d *descriptors) release(p *Process) {
-	for fd, f := range d.files {
-		if f.owner != p {
-			continue
-		}
-		_ = unix.Flock(fd, unix.LOCK_UN) // not all files can have locks
-		_ = unix.FcntlFlock(uintptr(fd), unix.F_OFD_SETLK, &unix.Flock_t{Type: unix.F_UNLCK})
-		if f.mirror != nil {
-			f.mirror = nil
-			replaceWithNull(fd)
-		}
-	}
-	d.mappings = slices.DeleteFunc(d.mappings, func(m mapping) bool {
-		if m.owner == p {
-			const zeros = unix.MAP_FIXED | unix.MAP_PRIVATE | unix.MAP_ANONYMOUS | unix.MAP_NORESERVE
-			_, _, _ = unix.Syscall6(unix.SYS_MMAP, m.address, m.size, m.permissions, zeros, ^uintptr(0), 0) // at worst it stays
-		}
-		return m.owner == p
-	})
-}
-
-func replaceWithNull(fd int) {
-	null, err := unix.Open(os.DevNull, unix.O_RDWR|unix.O_CLOEXEC, 0)
-	if err != nil {
-		_ = unix.Close(fd) // then its number may be used again
-		return
-	}
-	_ = unix.Dup3(null, fd, unix.O_CLOEXEC) // both are open
-	_ = unix.Close(null)
+	slices.SortFunc(entries, func(a, b []byte) int { return bytes.Compare(a[nameAt:], b[nameAt:]) })
+	return copy(c.bytes(1), bytes.Join(entries, nil)), err
 }

@@ -1,6 +1,6 @@
 // Package kernel answers the system calls of nodes under the seeded runtime. Their sockets are those of package
 // memnet. Their files are real, and each change of one is also made on a disk of package memdisk, which has the
-// faults. Calls that it does not know go to the real kernel.
+// faults. table_linux_amd64.go says what becomes of each call. What is not simulated is reported as a [Remark].
 //
 // Only one goroutine runs at a time, and it is not interrupted unless it waits. The locks are for the race detector.
 package kernel
@@ -8,18 +8,40 @@ package kernel
 import (
 	"cmp"
 	"io"
+	"net/netip"
+	"slices"
+	"strings"
 	"sync"
+	"syscall"
+	"time"
 
 	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual/memdisk"
 	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual/memnet"
 	"github.com/stalemate-io/stalemate/experiment/internal/seeded"
 )
 
-// Kernel implements seeded.Kernel. Its zero value has no process.
+// Kernel implements seeded.Kernel.
 type Kernel struct {
 	mu        sync.Mutex
 	processes map[seeded.Process]*Process
+	// running has the processes that have not ended.
+	running []*Process
+	// harness stands for the goroutines that belong to no node. It has no sockets and no directory.
+	harness Process
+	// source is the real working directory, which is that of the test's package.
+	source   string
+	report   func(Remark)
+	reported map[Remark]bool
 	descriptors
+}
+
+// New returns a kernel without a process. report is called with the kernel's lock held.
+func New(report func(Remark)) *Kernel {
+	source, _ := syscall.Getwd() // without one, no relative path leads to a file of the test
+	return &Kernel{
+		processes: map[seeded.Process]*Process{}, source: strings.TrimSuffix(source, "/"),
+		report: report, reported: map[Remark]bool{},
+	}
 }
 
 // Process is one start of a node.
@@ -34,9 +56,12 @@ type Process struct {
 	// Exit and Panic are called by the goroutine that does that, which then never runs again.
 	Exit  func(status int)
 	Panic func(value any)
+	// BootedAt is the reading of seeded.Monotonic at which its machine was switched on.
+	BootedAt time.Duration
 
 	// The kernel's lock guards the rest.
 	ended bool
+	processState
 	Habits
 }
 
@@ -44,16 +69,14 @@ type Process struct {
 type Habits struct {
 	// LockedRecords is set if it has taken a lock with F_SETLK, which belongs to the whole real process.
 	LockedRecords bool
-	// WroteMapped is set if it has mapped a file for writing.
-	WroteMapped bool
 }
 
 // Add makes the system calls of some goroutines those of a process.
 func (k *Kernel) Add(id seeded.Process, p *Process) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if k.processes == nil {
-		k.processes = map[seeded.Process]*Process{}
+	if !p.ended {
+		k.running = append(k.running, p)
 	}
 	k.processes[id] = p
 }
@@ -63,6 +86,7 @@ func (k *Kernel) End(p *Process) Habits {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	p.ended = true
+	k.running = slices.DeleteFunc(k.running, func(other *Process) bool { return other == p })
 	seeded.AsKernel(func() { k.release(p) })
 	return p.Habits
 }
@@ -81,6 +105,15 @@ func (k *Kernel) Lookup(name string) (ip [4]byte, found bool) {
 	}
 	address, found := p.Sockets.Lookup(cmp.Or(name, p.Hostname))
 	return address.As4(), found
+}
+
+func (k *Kernel) NameOf(ip string) string {
+	p := k.caller()
+	address, err := netip.ParseAddr(ip)
+	if p == nil || err != nil {
+		return ""
+	}
+	return p.Sockets.NameOf(address.Unmap())
 }
 
 func (k *Kernel) Exit(status int) {

@@ -1,19 +1,13 @@
 package kernel
 
 import (
-	"bytes"
 	"cmp"
-	"encoding/binary"
+	"errors"
+	"fmt"
 	"io/fs"
 	"os"
-	"path"
-	"path/filepath"
-	"slices"
-	"strconv"
-	"strings"
 	"syscall"
 	"time"
-	"unsafe"
 
 	"golang.org/x/sys/unix"
 
@@ -23,163 +17,197 @@ import (
 // The calls in this file go to the real kernel first, and to the mirror if they have succeeded. The mirror fails
 // only for a file that has come to the directory in another way, as from C code. Faults do not reach such a file.
 
-// pathOf returns the absolute path of an open file, without symbolic links.
-func pathOf(fd int) string {
-	name, _ := os.Readlink("/proc/self/fd/" + strconv.Itoa(fd)) // without one it is in no directory
-	return name
-}
-
-func isWithin(dir, name string) bool { return name == dir || strings.HasPrefix(name, dir+"/") }
-
-// inMirror returns the name that a path has in the mirror, or "" if it is outside the process's directory.
-func (p *Process) inMirror(name string) string {
-	if !isWithin(p.Dir, name) {
-		return ""
-	}
-	return memdisk.MirrorRoot + name[len(p.Dir):]
-}
-
-// mirrorAt is like inMirror for a name that is relative to an open directory, and need not exist.
-func (p *Process) mirrorAt(dir int, name string) string {
-	parent, base := path.Split(strings.TrimRight(name, "/"))
-	fd, err := unix.Openat(dir, cmp.Or(parent, "."), unix.O_PATH|unix.O_CLOEXEC, 0)
-	if err != nil {
-		return ""
-	}
-	defer unix.Close(fd)
-	return p.inMirror(path.Join(pathOf(fd), base))
-}
-
-// named returns the name in the mirror for a directory and a name among the arguments.
-func (c call) named(i int) string { return c.process.mirrorAt(c.number(i), c.text(i+1)) }
-
-func (c call) open() (int, error) {
-	p := c.process
-	if p.ended && c.named(0) != "" {
-		return 0, syscall.EROFS
-	}
-	f := &openFile{owner: p, flags: c.number(2)}
-	c.Args[2] &^= unix.O_SYNC | unix.O_DIRECT
-	fd, err := c.PassOn()
-	if err != nil {
-		return 0, err
-	}
-	name := pathOf(fd)
-	if isWithin("/proc", name) || isWithin("/sys", name) { // they differ from play to play
-		return 0, cmp.Or[error](unix.Close(fd), syscall.ENOENT)
-	}
-	f.random = name == "/dev/urandom" || name == "/dev/random"
-	if mirrored := p.inMirror(name); mirrored != "" && !p.ended {
-		flags := f.flags & (unix.O_ACCMODE | unix.O_APPEND | unix.O_TRUNC)
-		if f.flags&unix.O_CREAT != 0 && isEmpty(fd) {
-			flags |= unix.O_CREAT
-		}
-		f.mirror, _ = p.Files.OpenFile(mirrored, flags, fs.FileMode(c.Args[3]))
-	}
-	c.kernel.addFile(fd, f)
-	return fd, nil
-}
-
-func isEmpty(fd int) bool {
-	var s unix.Stat_t
-	return unix.Fstat(fd, &s) == nil && s.Size == 0
-}
-
-// changeName answers the calls that change what one name stands for.
-func (c call) changeName() (int, error) {
-	var name string
-	switch c.Number {
-	case unix.SYS_SYMLINKAT:
-		name = c.named(1)
-	case unix.SYS_TRUNCATE:
-		target, _ := filepath.EvalSymlinks(c.text(0)) // the call reports that
-		name = c.process.mirrorAt(unix.AT_FDCWD, target)
-	default:
-		name = c.named(0)
-	}
-	if name != "" && c.process.ended {
-		return 0, syscall.EROFS
-	}
-	_, err := c.PassOn()
-	if err == nil && name != "" {
-		_ = c.changeMirror(name)
-	}
-	return 0, err
-}
-
-func (c call) changeMirror(name string) error {
-	files := c.process.Files
-	switch c.Number {
-	case unix.SYS_MKDIRAT:
-		return files.Mkdir(name, fs.FileMode(c.Args[2]))
-	case unix.SYS_UNLINKAT:
-		return files.RemoveAll(name)
-	case unix.SYS_SYMLINKAT:
-		return files.Spare(name)
-	case unix.SYS_UTIMENSAT:
-		times := (*[2]unix.Timespec)(c.Pointer(2))
-		if times == nil || times[1].Nsec >= int64(time.Second) { // which stands for no time
-			return nil
-		}
-		return files.Chtimes(name, time.Time{}, time.Unix(times[1].Unix()))
-	}
-	f, err := files.OpenFile(name, os.O_WRONLY, 0)
-	if err != nil {
-		return err
-	}
-	return f.Truncate(int64(c.Args[1]))
-}
-
-func (c call) renameOrLink() (int, error) {
-	from := c.named(0)
-	to := c.named(2)
-	switch {
-	case from == "" && to == "":
+// looksAt returns the handler of a call that only reads what is at a path.
+func looksAt(a pathArgument) handler {
+	return func(c call) (int, error) {
+		c.locate(a, toRead)
 		return c.PassOn()
-	case c.process.ended:
-		return 0, syscall.EROFS
-	case c.Number == unix.SYS_RENAMEAT2 && c.number(4)&^unix.RENAME_NOREPLACE != 0:
-		return 0, syscall.EINVAL // as on a file system that cannot exchange names
 	}
-	if _, err := c.PassOn(); err != nil {
+}
+
+// stats returns the handler of stat or a call like it, which has its result in an argument.
+func stats(a pathArgument, result int) handler {
+	return func(c call) (int, error) {
+		return c.stat(result, c.kernel.mirrorOf(c.locate(a, toRead).realPath(false)).open())
+	}
+}
+
+// target is a path that a call is about to change.
+type target struct {
+	location location
+	mirrored
+}
+
+// target keeps a process that has ended from its directory. A change of a file follows a symbolic link.
+func (c call) target(a pathArgument, use access) (target, error) {
+	l := c.locate(a, use)
+	name := l.realPath(use == toChange)
+	if c.process.ended && isWithin(c.process.Dir, name) {
+		return target{}, syscall.EROFS
+	}
+	return target{l, c.kernel.mirrorOf(name)}, nil
+}
+
+// changes returns the handler of a call that changes one path. inMirror may be nil.
+func changes(a pathArgument, use access, inMirror func(call, mirrored) error) handler {
+	return func(c call) (int, error) {
+		t, err := c.target(a, use)
+		if err == nil {
+			_, err = c.PassOn()
+		}
+		switch {
+		case err != nil, inMirror == nil:
+		case t.owner == nil:
+			c.remarkOnWriteOutside(t.location)
+		default:
+			_ = inMirror(c, t.mirrored)
+		}
 		return 0, err
 	}
-	files := c.process.Files
-	repeat := files.Rename
-	if c.Number == unix.SYS_LINKAT {
-		repeat = files.Link
+}
+
+// setsAttribute is for modes, owners and the like, which are durable at once.
+func setsAttribute(a pathArgument) handler { return changes(a, toChange, nil) }
+
+func removes(a pathArgument) handler {
+	return changes(a, toReplace, func(_ call, m mirrored) error { return m.owner.Files.RemoveAll(m.name) })
+}
+
+func makesSymlink(a pathArgument) handler {
+	return changes(a, toReplace, func(_ call, m mirrored) error { return m.owner.Files.Spare(m.name) })
+}
+
+func makesNode(a pathArgument) handler {
+	return changes(a, toReplace, func(c call, m mirrored) error {
+		mode := c.Args[a.name+1]
+		if mode&unix.S_IFMT&^unix.S_IFREG != 0 {
+			return m.owner.Files.Spare(m.name)
+		}
+		return m.owner.Files.Import(m.name, nil, fs.FileMode(mode).Perm())
+	})
+}
+
+func (c call) truncateMirror(m mirrored) error {
+	if f := m.open(); f != nil {
+		return f.Truncate(int64(c.Args[1]))
 	}
-	if from != "" && to != "" && repeat(from, to) == nil {
+	return nil
+}
+
+// setsTimes returns the handler of utimensat or one of its predecessors.
+func setsTimes(a pathArgument) handler {
+	return changes(a, toChange, func(c call, m mirrored) error {
+		given := c.Pointer(a.name + 1)
+		if c.Number == unix.SYS_UTIMENSAT && given != nil {
+			switch (*[2]unix.Timespec)(given)[1].Nsec {
+			case unix.UTIME_OMIT:
+				return nil
+			case unix.UTIME_NOW:
+				given = nil
+			}
+		}
+		if given == nil {
+			return m.owner.Files.Chtimes(m.name, time.Time{}, time.Now())
+		}
+		info, err := os.Stat(m.owner.Dir + m.name[len(memdisk.MirrorRoot):])
+		if err != nil {
+			return err
+		}
+		return m.owner.Files.Chtimes(m.name, time.Time{}, info.ModTime())
+	})
+}
+
+// makesDirectory asks the mirror first, whose disk may be full.
+func makesDirectory(a pathArgument) handler {
+	return func(c call) (int, error) {
+		t, err := c.target(a, toReplace)
+		if err != nil {
+			return 0, err
+		}
+		if t.owner == nil {
+			return c.PassOn()
+		}
+		refusal := t.owner.Files.Mkdir(t.name, fs.FileMode(c.Args[a.name+1]))
+		if errors.Is(refusal, syscall.ENOSPC) {
+			return 0, refusal
+		}
+		if _, err = c.PassOn(); err != nil && refusal == nil {
+			_ = t.owner.Files.Remove(t.name)
+		}
+		return 0, err
+	}
+}
+
+func renames(a, b pathArgument) handler {
+	return func(c call) (int, error) {
+		flags := 0
+		if c.Number == unix.SYS_RENAMEAT2 {
+			flags = c.number(4)
+		}
+		if flags&^(unix.RENAME_NOREPLACE|unix.RENAME_EXCHANGE) != 0 {
+			return 0, c.refuse(fmt.Sprintf("renameat2 with the flags %#x", flags), syscall.EINVAL)
+		}
+		from, err := c.target(a, toReplace)
+		to, other := c.target(b, toReplace)
+		if err = cmp.Or(err, other); err != nil {
+			return 0, err
+		}
+		if _, err := c.PassOn(); err != nil {
+			return 0, err
+		}
+		repeat := (*memdisk.Volume).Rename
+		if flags&unix.RENAME_EXCHANGE != 0 {
+			repeat = (*memdisk.Volume).Exchange
+		}
+		if to.owner == nil || from.owner != to.owner || repeat(to.owner.Files, from.name, to.name) != nil {
+			c.loseTrack(from)
+			c.loseTrack(to)
+		}
 		return 0, nil
 	}
-	if c.Number != unix.SYS_LINKAT {
-		_ = files.RemoveAll(from)
-	}
-	if to != "" { // it has come from elsewhere
-		_ = files.RemoveAll(to)
-		_ = files.Spare(to)
-	}
-	return 0, nil
 }
 
-func (c call) statName() (int, error) {
-	var info fs.FileInfo
-	if name := c.named(0); name != "" {
-		info, _ = c.process.Files.Stat(name)
+// loseTrack is for a name whose file has come from outside the mirror, or has gone there.
+func (c call) loseTrack(t target) {
+	if t.owner == nil {
+		c.remarkOnWriteOutside(t.location)
+		return
 	}
-	return c.stat(2, info)
+	_ = t.owner.Files.RemoveAll(t.name)
+	if exists(t.location.realPath(false)) {
+		_ = t.owner.Files.Spare(t.name)
+	}
 }
 
-// readDirectory sorts the entries, whose order differs between file systems.
-func (c call) readDirectory() (int, error) {
-	const lengthAt, nameAt = unsafe.Offsetof(unix.Dirent{}.Reclen), unsafe.Offsetof(unix.Dirent{}.Name)
-	n, err := c.PassOn()
-	var entries [][]byte
-	for rest := append([]byte(nil), c.bytes(1)[:n]...); len(rest) > 0; {
-		length := binary.NativeEndian.Uint16(rest[lengthAt:])
-		entries = append(entries, rest[:length])
-		rest = rest[length:]
+func links(a, b pathArgument) handler {
+	return func(c call) (int, error) {
+		from := c.locate(a, toChange)
+		to, err := c.target(b, toReplace)
+		if err == nil {
+			_, err = c.PassOn()
+		}
+		if err != nil {
+			return 0, err
+		}
+		name := from.realPath(c.Number == unix.SYS_LINKAT && c.Args[4]&unix.AT_SYMLINK_FOLLOW != 0)
+		source := c.kernel.mirrorOf(name)
+		f := source.open()
+		if f == nil {
+			f = c.kernel.unnamedMirror(name)
+		}
+		if f == nil || source.owner != to.owner || f.LinkAs(to.name) != nil {
+			c.loseTrack(to)
+		}
+		return 0, nil
 	}
-	slices.SortFunc(entries, func(a, b []byte) int { return bytes.Compare(a[nameAt:], b[nameAt:]) })
-	return copy(c.bytes(1), bytes.Join(entries, nil)), err
+}
+
+// unnamedMirror returns that of an open file which was removed or never had a name, or nil.
+func (d *descriptors) unnamedMirror(realPath string) *memdisk.File {
+	for fd, f := range d.files {
+		if f.mirror != nil && pathOf(fd) == realPath {
+			return f.mirror
+		}
+	}
+	return nil
 }

@@ -6,7 +6,10 @@ import "github.com/stalemate-io/stalemate/experiment/internal/seeded"
 
 // No program has the seeded runtime here, so no system call arrives.
 
-type descriptors struct{}
+type (
+	descriptors  struct{}
+	processState struct{}
+)
 
 func (*descriptors) release(*Process) {}
 

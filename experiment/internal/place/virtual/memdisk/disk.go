@@ -41,10 +41,10 @@ type Disk struct {
 	options Options
 
 	mu sync.Mutex
-	// names is what the node sees, and syncedNames what it saw at its last sync. On ext4, any sync makes all
-	// earlier changes of names durable.
+	// names is what the node sees, and syncedNames what it saw at the last of some commits: see journal.go.
 	names, syncedNames tree
-	renamed            bool // since that sync
+	commits            int
+	renamedAt          time.Time // of the first change of a name since then, or zero
 	// keepsNames is set if a spared file is among those changes. They then stay, since it could not be put back.
 	keepsNames bool
 	used       bool
@@ -66,7 +66,7 @@ func New(o Options) *Disk {
 func (d *Disk) empty() {
 	d.names = newTree()
 	d.syncedNames = maps.Clone(d.names)
-	d.renamed = false
+	d.renamedAt = time.Time{}
 }
 
 // Mount returns the files for a start of the node.
@@ -109,18 +109,14 @@ func (d *Disk) DiskUsed() bool {
 func (d *Disk) Flush() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	d.flush()
+}
+
+func (d *Disk) flush() {
 	for _, n := range d.names {
 		n.sync(n.changes)
 	}
-	d.syncNames()
-}
-
-func (d *Disk) syncNames() {
-	d.keepsNames = false
-	if d.renamed {
-		d.syncedNames = maps.Clone(d.names)
-		d.renamed = false
-	}
+	d.commit()
 }
 
 var errMounted = errors.New("the node is running")
@@ -153,7 +149,7 @@ func (d *Disk) LosePower(_ context.Context, cut systems.PowerCut) (histories.Dis
 	if cut.Names && !d.keepsNames {
 		d.revertNames(&loss.Reverted)
 	}
-	d.syncNames()
+	d.commit()
 	for _, name := range slices.Sorted(maps.Keys(d.names)) {
 		if n := d.names[name]; !n.spared && (len(n.unsynced) > 0 || n.forgotten > 0) {
 			changed[n] = true
@@ -180,11 +176,13 @@ func (n *inode) losePower(name string, cut systems.PowerCut, loss *histories.Dis
 		dropped += len(c.data)
 	}
 	countFile(&loss.Dropped, name, dropped)
-	switch last := n.lastTearable(); {
-	case cut.Tear && last >= 0:
-		n.unsynced[last] = n.unsynced[last].tornPart(cut.Seed)
-		countFile(&loss.Torn, name, len(n.unsynced[last].data))
-		n.sync(n.changes - len(n.unsynced) + last + 1)
+	torn := 0
+	if cut.Tear {
+		torn = n.tear(name, cut.Seed)
+	}
+	switch {
+	case torn > 0:
+		countFile(&loss.Torn, name, torn)
 	case n.replaces:
 		countFile(&loss.Ext4Keeps, name, dropped)
 	case n.synced.size == 0 && !cut.Names:

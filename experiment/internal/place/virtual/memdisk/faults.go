@@ -58,15 +58,6 @@ func (v *Volume) firstMatchingFault(test func(*fault) bool) *fault {
 
 // The methods below are called with the lock held, and release it while they wait.
 
-// beforeWrite returns the error of a write.
-func (v *Volume) beforeWrite() error {
-	v.waitWhile(func(f *fault) bool { return f.Off })
-	if v.firstMatchingFault(func(f *fault) bool { return f.Full }) != nil {
-		return v.injectedError(syscall.ENOSPC)
-	}
-	return nil
-}
-
 // beforeSync lets a sync take its time, and returns its error.
 func (v *Volume) beforeSync(name string, n *inode) error {
 	v.showSync(name, n)
@@ -160,7 +151,7 @@ func (d *Disk) AwaitSync(ctx context.Context, pattern string, nth int) (release 
 
 // AwaitTear implements systems.Powered.
 func (d *Disk) AwaitTear(ctx context.Context) (release func(), err error) {
-	return d.awaitSync(ctx, func(_ string, n *inode) bool { return n.lastTearable() >= 0 })
+	return d.awaitSync(ctx, func(_ string, n *inode) bool { return n.canTear() })
 }
 
 func (d *Disk) awaitSync(ctx context.Context, matches func(string, *inode) bool) (release func(), err error) {

@@ -10,8 +10,8 @@ import (
 	"syscall"
 )
 
-// file is an open file or directory. It implements afero.File.
-type file struct {
+// File is an open file or directory. It implements afero.File.
+type File struct {
 	volume    *Volume
 	inode     *inode
 	name, key string
@@ -22,11 +22,11 @@ type file struct {
 	closed bool
 }
 
-func (f *file) Name() string     { return f.name }
-func (f *file) isWritable() bool { return f.flag&(os.O_WRONLY|os.O_RDWR) != 0 }
+func (f *File) Name() string     { return f.name }
+func (f *File) isWritable() bool { return f.flag&(os.O_WRONLY|os.O_RDWR) != 0 }
 
 // withLock calls step with the lock held.
-func (f *file) withLock(op string, step func() error) error {
+func (f *File) withLock(op string, step func() error) error {
 	f.volume.disk.mu.Lock()
 	defer f.volume.disk.mu.Unlock()
 	err := fs.ErrClosed
@@ -39,14 +39,14 @@ func (f *file) withLock(op string, step func() error) error {
 	return &fs.PathError{Op: op, Path: f.name, Err: err}
 }
 
-func (f *file) Close() error {
+func (f *File) Close() error {
 	return f.withLock("close", func() error {
 		f.closed = true
 		return nil
 	})
 }
 
-func (f *file) Stat() (info fs.FileInfo, err error) {
+func (f *File) Stat() (info fs.FileInfo, err error) {
 	err = f.withLock("stat", func() error {
 		info = f.inode.info(f.key)
 		return nil
@@ -54,7 +54,7 @@ func (f *file) Stat() (info fs.FileInfo, err error) {
 	return info, err
 }
 
-func (f *file) Read(b []byte) (n int, err error) {
+func (f *File) Read(b []byte) (n int, err error) {
 	err = f.withLock("read", func() (err error) {
 		n, err = f.readAt(b, f.offset)
 		f.offset += n
@@ -66,7 +66,7 @@ func (f *file) Read(b []byte) (n int, err error) {
 	return n, err
 }
 
-func (f *file) ReadAt(b []byte, offset int64) (n int, err error) {
+func (f *File) ReadAt(b []byte, offset int64) (n int, err error) {
 	err = f.withLock("read", func() (err error) {
 		n, err = f.readAt(b, int(offset))
 		return err
@@ -74,7 +74,7 @@ func (f *file) ReadAt(b []byte, offset int64) (n int, err error) {
 	return n, err
 }
 
-func (f *file) readAt(b []byte, offset int) (int, error) {
+func (f *File) readAt(b []byte, offset int) (int, error) {
 	switch {
 	case f.inode.mode.IsDir():
 		return 0, syscall.EISDIR
@@ -90,21 +90,24 @@ func (f *file) readAt(b []byte, offset int) (int, error) {
 	return n, nil
 }
 
-func (f *file) WriteString(s string) (int, error) { return f.Write([]byte(s)) }
+func (f *File) WriteString(s string) (int, error) { return f.Write([]byte(s)) }
 
-func (f *file) Write(b []byte) (int, error) {
-	return f.write(b, &f.offset)
+func (f *File) Write(b []byte) (int, error) {
+	return f.write(b, &f.offset, f.flag&os.O_APPEND != 0)
 }
 
-func (f *file) WriteAt(b []byte, offset int64) (int, error) {
+// Append writes at the end, whatever the flags of the file are.
+func (f *File) Append(b []byte) (int, error) { return f.write(b, new(0), true) }
+
+func (f *File) WriteAt(b []byte, offset int64) (int, error) {
 	if offset < 0 || f.flag&os.O_APPEND != 0 {
 		return 0, &fs.PathError{Op: "write", Path: f.name, Err: syscall.EINVAL}
 	}
-	return f.write(b, new(int(offset)))
+	return f.write(b, new(int(offset)), false)
 }
 
 // write advances an offset. It reads that once the disk is ready, since other writes may come first.
-func (f *file) write(b []byte, offset *int) (n int, err error) {
+func (f *File) write(b []byte, offset *int, appends bool) (n int, err error) {
 	err = f.withLock("write", func() error {
 		if !f.isWritable() {
 			return syscall.EBADF
@@ -112,43 +115,47 @@ func (f *file) write(b []byte, offset *int) (n int, err error) {
 		if len(b) == 0 {
 			return nil
 		}
-		full := f.volume.beforeWrite()
-		if f.flag&os.O_APPEND != 0 {
+		f.volume.waitWhile(func(f *fault) bool { return f.Off })
+		if appends {
 			*offset = f.inode.data.size
 		}
-		c := change{offset: *offset, data: slices.Clone(b)}
-		if full != nil && (!c.canTear() || c.offset < f.inode.data.size) {
+		c, full := f.partThatFits(change{offset: *offset, data: slices.Clone(b)})
+		if len(c.data) == 0 {
 			return full
 		}
-		if full != nil { // an append still fills the file's last sector
-			c = c.tornPart(0)
-		}
+		end := c.offset + len(c.data)
+		tookSpace := f.inode.markPages(c.offset, end, written)
+		f.volume.disk.noteChange(f.inode, tookSpace || end > f.inode.data.size)
 		f.volume.disk.used = f.volume.disk.used || f.volume.serving
 		f.inode.applyChange(c)
 		n = len(c.data)
 		*offset += n
 		if full == nil && f.flag&syncFlags != 0 {
-			return f.sync()
+			return f.sync(f.flag&os.O_SYNC != os.O_SYNC)
 		}
 		return full
 	})
 	return n, err
 }
 
-func (f *file) Truncate(size int64) error {
+func (f *File) Truncate(size int64) error {
 	return f.withLock("truncate", func() error {
 		if !f.isWritable() || size < 0 {
 			return syscall.EINVAL
 		}
 		f.inode.truncate(int(size))
+		f.volume.disk.noteChange(f.inode, true)
 		return nil
 	})
 }
 
-func (f *file) Sync() error { return f.withLock("sync", f.sync) }
+func (f *File) Sync() error { return f.withLock("sync", func() error { return f.sync(false) }) }
+
+// SyncData is fdatasync(2).
+func (f *File) SyncData() error { return f.withLock("sync", func() error { return f.sync(true) }) }
 
 // sync makes durable what was written before it began. What others write while it waits is not.
-func (f *file) sync() error {
+func (f *File) sync(dataOnly bool) error {
 	changes := f.inode.changes
 	failed := f.inode.failed
 	if err := f.volume.beforeSync(f.key, f.inode); err != nil {
@@ -158,12 +165,12 @@ func (f *file) sync() error {
 	f.inode.forget(failed)
 	f.inode.sync(changes)
 	if d := f.volume.disk; d.mounted == f.volume {
-		d.syncNames()
+		d.commitFor(f.inode, dataOnly)
 	}
 	return nil
 }
 
-func (f *file) Seek(offset int64, whence int) (int64, error) {
+func (f *File) Seek(offset int64, whence int) (int64, error) {
 	err := f.withLock("seek", func() error {
 		switch whence {
 		case io.SeekCurrent:
@@ -184,7 +191,7 @@ func (f *file) Seek(offset int64, whence int) (int64, error) {
 	return offset, nil
 }
 
-func (f *file) Readdir(count int) (entries []fs.FileInfo, err error) {
+func (f *File) Readdir(count int) (entries []fs.FileInfo, err error) {
 	err = f.withLock("readdir", func() error {
 		if !f.inode.mode.IsDir() {
 			return syscall.ENOTDIR
@@ -205,7 +212,7 @@ func (f *file) Readdir(count int) (entries []fs.FileInfo, err error) {
 	return entries, err
 }
 
-func (f *file) Readdirnames(count int) (names []string, err error) {
+func (f *File) Readdirnames(count int) (names []string, err error) {
 	entries, err := f.Readdir(count)
 	for _, e := range entries {
 		names = append(names, e.Name())

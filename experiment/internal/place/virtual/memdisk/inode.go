@@ -22,26 +22,15 @@ type inode struct {
 	replaces bool
 	// spared is set by Volume.Spare.
 	spared bool
+	pages  []pageState
+	// These are the commits that an fsync and an fdatasync wait for.
+	commitForSync, commitForData int
 }
 
 // change writes data at an offset. Without data, it sets the size of the file to the offset.
 type change struct {
 	offset int
 	data   []byte
-}
-
-// sector is how many bytes a disk writes atomically.
-const sector = 512
-
-// canTear reports whether a power loss may keep only a part of the change.
-func (c change) canTear() bool { return c.offset%sector+len(c.data) > sector }
-
-// tornPart returns the part of a change up to one of the ends of sectors within it.
-func (c change) tornPart(seed uint64) change {
-	first := sector - c.offset%sector
-	ends := (len(c.data) - first + sector - 1) / sector
-	c.data = c.data[:first+int(seed%uint64(ends))*sector]
-	return c
 }
 
 func (n *inode) applyChange(c change) {
@@ -53,6 +42,9 @@ func (n *inode) applyChange(c change) {
 
 // truncate sets the size. What it cuts off is gone at once, also from the changes that are not synced.
 func (n *inode) truncate(size int) {
+	if size <= n.data.size {
+		n.pages = n.pages[:min(len(n.pages), pagesFor(size))]
+	}
 	n.synced.setSize(min(size, n.synced.size))
 	for i := range n.unsynced {
 		c := &n.unsynced[i]
@@ -85,16 +77,6 @@ func (n *inode) sync(changes int) {
 	n.replaces = n.replaces && len(n.unsynced) > 0
 }
 
-// lastTearable returns the index of the last unsynced change that can tear, or -1.
-func (n *inode) lastTearable() int {
-	for i, c := range slices.Backward(n.unsynced) {
-		if c.canTear() {
-			return i
-		}
-	}
-	return -1
-}
-
 // tree has the files and directories of a disk by their clean, absolute paths.
 type tree map[string]*inode
 
@@ -125,6 +107,7 @@ func (t tree) copyWith(copies map[*inode]*inode) tree {
 			} else {
 				twin.data = n.data.clone()
 				twin.synced = n.synced.clone()
+				twin.pages = slices.Clone(n.pages)
 				twin.unsynced = slices.Clone(n.unsynced)
 			}
 			copies[n] = &twin

@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
+	"time"
 )
 
 // A disk also has a mirror of a real directory, Options.Dir. Whoever changes that directory does the same to
@@ -20,20 +20,74 @@ const MirrorRoot = "\x00"
 
 func isInMirror(key string) bool { return strings.HasPrefix(key, MirrorRoot) }
 
-// Link gives a file a further name.
-func (v *Volume) Link(oldName, newName string) error {
-	return v.doOn("link", oldName, func(_ string, n *inode) error {
-		key := absoluteKey(newName)
-		if v.names[key] != nil {
-			return syscall.EEXIST
+// OpenMirror opens a file for all uses, or a directory. It returns nil if the mirror lacks it. flag may have
+// os.O_CREATE and os.O_TRUNC.
+func (v *Volume) OpenMirror(name string, flag int, perm fs.FileMode) *File {
+	opened, err := v.OpenFile(name, flag|os.O_RDWR, perm)
+	if err != nil {
+		opened, _ = v.Open(name) // as a directory
+	}
+	f, _ := opened.(*File)
+	return f
+}
+
+// CreateUnnamed returns a file as O_TMPFILE makes it.
+func (v *Volume) CreateUnnamed(perm fs.FileMode) *File {
+	return &File{volume: v, flag: os.O_RDWR, inode: &inode{mode: perm.Perm(), modified: time.Now()}}
+}
+
+// Import adds a file whose content is durable already.
+func (v *Volume) Import(name string, data []byte, perm fs.FileMode) error {
+	return v.withLockAndKey("import", name, func(key string) error {
+		if err := v.create(key, perm); err != nil {
+			return err
 		}
-		v.link(key, n)
+		n := v.names[key]
+		n.data = content{data, len(data)}
+		n.synced = n.data.clone()
+		n.markPages(0, len(data), written)
 		return nil
 	})
 }
 
-// SyncAll makes all files durable at once.
-func (v *Volume) SyncAll() { v.disk.Flush() }
+// LinkAs gives the file a further name.
+func (f *File) LinkAs(name string) error {
+	return f.withLock("link", func() error {
+		err := f.volume.checkParent(name)
+		if err == nil {
+			f.volume.link(name, f.inode)
+		}
+		return err
+	})
+}
+
+// Exchange swaps two names.
+func (v *Volume) Exchange(a, b string) error {
+	if a == b {
+		return nil
+	}
+	const aside = MirrorRoot + "/\x00" // no real file has this name
+	return errors.Join(v.Rename(a, aside), v.Rename(b, a), v.Rename(aside, b))
+}
+
+// SyncAll makes all files durable. It meets the faults of one sync.
+func (v *Volume) SyncAll() error {
+	return v.doOn("sync", root, func(key string, n *inode) error {
+		err := v.beforeSync(key, n)
+		if err == nil && v.disk.mounted == v {
+			v.disk.flush()
+		}
+		return err
+	})
+}
+
+// Spare is like that of Volume.
+func (f *File) Spare() {
+	f.volume.disk.mu.Lock()
+	defer f.volume.disk.mu.Unlock()
+	f.inode.spared = true
+	f.volume.disk.keepsNames = true
+}
 
 // Spare keeps power losses from a file whose content the mirror does not know, such as one that is written
 // through memory. The mirror need not have it yet.
@@ -90,8 +144,12 @@ func (n *inode) writeTo(name string) error {
 		return os.MkdirAll(name, n.mode.Perm())
 	}
 	const writable fs.FileMode = 0o200
-	_ = os.Chmod(name, n.mode|writable) // it need not exist
-	return errors.Join(os.WriteFile(name, n.data.head, n.mode|writable), os.Truncate(name, int64(n.data.size)))
+	mode := n.mode
+	if info, err := os.Stat(name); err == nil { // which has met the umask, and any chmod
+		mode = info.Mode()
+	}
+	_ = os.Chmod(name, mode|writable) // it need not exist
+	return errors.Join(os.WriteFile(name, n.data.head, mode|writable), os.Truncate(name, int64(n.data.size)), os.Chmod(name, mode))
 }
 
 // emptyDir removes all from the real directory, if there is one.

@@ -62,9 +62,10 @@ func (v *Volume) link(key string, n *inode) {
 		delete(v.names, key)
 	} else {
 		v.names[key] = n
+		v.disk.noteChange(n, n.commitForData == 0) // which holds for a new file
 	}
 	if v.disk.mounted == v {
-		v.disk.renamed = true
+		v.disk.noteRename()
 	}
 }
 
@@ -89,6 +90,11 @@ func (v *Volume) create(key string, mode fs.FileMode) error {
 	if err := v.checkParent(key); err != nil {
 		return err
 	}
+	if mode.IsDir() { // it takes a page, unlike an empty file
+		if err := v.askForSpace(); err != nil {
+			return err
+		}
+	}
 	v.link(key, &inode{mode: mode, modified: time.Now()})
 	return nil
 }
@@ -106,7 +112,7 @@ func (v *Volume) Create(name string) (afero.File, error) {
 func (v *Volume) Open(name string) (afero.File, error) { return v.OpenFile(name, os.O_RDONLY, 0) }
 
 func (v *Volume) OpenFile(name string, flag int, perm fs.FileMode) (afero.File, error) {
-	f := &file{volume: v, name: name, flag: flag}
+	f := &File{volume: v, name: name, flag: flag}
 	err := v.withLockAndKey("open", name, func(key string) error {
 		if flag&os.O_CREATE != 0 && (v.names[key] == nil || flag&os.O_EXCL != 0) {
 			if err := v.create(key, perm.Perm()); err != nil {
@@ -123,6 +129,7 @@ func (v *Volume) OpenFile(name string, flag int, perm fs.FileMode) (afero.File, 
 		case flag&os.O_TRUNC != 0 && f.isWritable() && f.inode.data.size > 0:
 			f.inode.truncate(0)
 			f.inode.replaces = true
+			v.disk.noteChange(f.inode, true)
 		}
 		return nil
 	})
@@ -180,15 +187,15 @@ func (v *Volume) RemoveAll(name string) error {
 func (v *Volume) Rename(oldName, newName string) error {
 	to := absoluteKey(filepath.ToSlash(newName))
 	return v.doOn("rename", oldName, func(from string, n *inode) error {
-		if err := v.checkParent(to); err != nil || from == to {
+		if err := v.checkParent(to); err != nil || v.names[to] == n {
 			return err
 		}
 		switch old := v.names[to]; {
 		case from == root || strings.HasPrefix(to, from+"/"):
 			return syscall.EINVAL
-		case old != nil && old.mode.IsDir():
+		case old != nil && old.mode.IsDir() && !isInMirror(to):
 			return syscall.EEXIST // as os.Rename has it
-		case old != nil && n.mode.IsDir():
+		case old != nil && n.mode.IsDir() && !old.mode.IsDir():
 			return syscall.ENOTDIR
 		case old != nil:
 			n.replaces = len(n.unsynced) > 0

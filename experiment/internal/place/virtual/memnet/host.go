@@ -1,8 +1,9 @@
 package memnet
 
 import (
+	"container/list"
 	"net/netip"
-	"slices"
+	"sync"
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/reading/messagelog"
@@ -10,37 +11,32 @@ import (
 
 // Host is the machine of a node. It outlasts the starts of that node.
 type Host struct {
-	network  *Network
-	addr     Addr
-	ip       netip.Addr
-	sockets  *Sockets // nil while it is down
-	bootedAt time.Duration
-	// frozen counts the reasons for which it neither sends nor receives.
+	network *Network
+	addr    Addr
+	ip      netip.Addr
+	sockets *Sockets // nil while the node is down
+	// powerless is set while the host answers nothing. After a mere crash it still refuses and resets connections.
+	powerless bool
+	// frozen counts the reasons for which the node neither sends nor receives. outbox has the packets that it sent meanwhile.
 	frozen int
+	outbox []packet
 	// instantMessages is how many to itself may take no time at wokeAt.
 	instantMessages int
 	wokeAt          time.Duration
-	// inboxes have the packets that are under way to it, by their time. outbox has those that it sent while frozen.
-	inboxes map[binding][]packet
-	outbox  []frozenPacket
-	// blackout is not nil while it has no power.
-	blackout *blackout
-	// everBound has the bindings of all its starts. acceptsAnyPort is set once one has used Sockets.Listener.
-	everBound      map[binding]bool
-	acceptsAnyPort bool
+	// everBound has the addresses at which any of its starts has received.
+	everBound map[binding]bool
+	// usedCatchAll has the protocols for which any of its starts has read from the catch-all.
+	usedCatchAll [protocols]bool
 }
 
 // Sockets are those of one start of a node.
 type Sockets struct {
 	host  *Host
-	conns []*Conn // that are open
-
-	listener *Listener
-	packets  *PacketConn
-	// These have all that are open, the two above too.
-	listeners   map[binding]*Listener
-	packetConns map[binding]*PacketConn
-
+	open  list.List // of *endpoint
+	ports map[port][]*endpoint
+	// A catch-all gets what comes for the ports that the host has never bound. See Listener and PacketConn.
+	catchAll [protocols]*Socket
+	changed  sync.Cond
 	// refusals counts the dials that were refused since the time refusedAt.
 	refusals  int
 	refusedAt time.Duration
@@ -49,64 +45,79 @@ type Sockets struct {
 // Boot brings a host up, with new sockets.
 func (h *Host) Boot() *Sockets {
 	n := h.network
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	s := &Sockets{host: h, listeners: map[binding]*Listener{}, packetConns: map[binding]*PacketConn{}}
-	s.listener = s.newListener(binding{protocol: tcp})
-	s.packets = s.newPacketConn(binding{protocol: udp})
+	n.Lock()
+	defer n.Unlock()
+	s := &Sockets{host: h, ports: map[port][]*endpoint{}}
+	s.changed.L = n
 	h.sockets = s
-	h.bootedAt = n.now()
-	h.endBlackout()
+	h.powerless = false
+	s.openCatchAlls()
+	n.resumeConnections()
 	return s
 }
 
 // Crash closes all sockets, and no new ones can be opened.
-func (s *Sockets) Crash() {
-	n := s.host.network
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if s.host.sockets != s {
+func (s *Sockets) Crash() { s.stop(false) }
+
+// LosePower is like Crash, but the peers are not told. They learn of it from a timeout, or when the host is back
+// and answers something that they send with a reset.
+func (s *Sockets) LosePower() { s.stop(true) }
+
+func (s *Sockets) stop(powerless bool) {
+	h := s.host
+	h.network.Lock()
+	defer h.network.Unlock()
+	if h.sockets != s {
 		return
 	}
-	s.loseSomeOutput()
-	s.closeAll()
-}
-
-// loseSomeOutput drops what is still under way on half of the connections, as if the node had ended before it sent that.
-func (s *Sockets) loseSomeOutput() {
-	for _, c := range s.conns {
-		if s.host.frozen > 0 || s.host.network.rng.IntN(2) == 0 {
-			c.out.dropUnarrived(messagelog.SenderCrash)
-		}
-	}
-}
-
-func (s *Sockets) closeAll() {
-	s.host.sockets = nil
-	for _, p := range s.host.outbox {
+	h.sockets = nil
+	h.powerless = powerless
+	for _, p := range h.outbox {
 		p.trace.dropped(messagelog.SenderCrash)
 	}
-	s.host.outbox = nil
-	for _, l := range s.listeners {
-		l.close()
+	h.outbox = nil
+	for _, c := range elementsOf[*connection](&h.network.connections) {
+		if c.link.from == h && !c.isHeld() {
+			c.loseNode()
+		}
 	}
-	for _, c := range s.packetConns {
-		c.close()
-	}
-	for _, c := range slices.Clone(s.conns) {
-		c.close()
+	for s.open.Len() > 0 {
+		s.open.Front().Value.(*endpoint).close()
 	}
 }
 
-// Freeze keeps a host from sending and receiving, until thaw is called once. Nothing is lost meanwhile.
+// loseNode drops what is still under way on half of the connections. Linux does so if a process dies with unread data.
+func (c *connection) loseNode() {
+	h := c.link.from
+	hasOutput := len(c.unsent)+len(c.inFlight) > 0
+	if hasOutput && !c.isOrphan() && (h.frozen > 0 || c.network.rng.IntN(2) == 0) {
+		c.dropOutput(messagelog.SenderCrash)
+		c.abort(nil)
+	}
+	if h.powerless {
+		c.end(nil)
+	}
+}
+
+// elementsOf returns a copy of a list, so that a loop may change the list.
+func elementsOf[T any](l *list.List) []T {
+	all := make([]T, 0, l.Len())
+	for e := l.Front(); e != nil; e = e.Next() {
+		all = append(all, e.Value.(T))
+	}
+	return all
+}
+
+// Freeze keeps a node from sending and receiving, until thaw is called once. Its host still accepts connections,
+// and takes data until the buffers are full.
 func (h *Host) Freeze() (thaw func()) {
 	n := h.network
-	n.mu.Lock()
-	defer n.mu.Unlock()
+	n.Lock()
+	defer n.Unlock()
 	h.frozen++
 	return func() {
-		n.mu.Lock()
-		defer n.mu.Unlock()
+		n.Lock()
+		defer n.Unlock()
 		h.frozen--
 		if h.frozen == 0 {
 			h.wake()
@@ -120,33 +131,14 @@ func (h *Host) wake() {
 	n := h.network
 	h.wokeAt = n.now()
 	h.instantMessages = 100
-	for _, u := range h.outbox {
-		n.send(u.link, u.packet)
+	for _, p := range h.outbox {
+		n.send(p)
 	}
 	h.outbox = nil
-	n.releaseOpenPipes()
-	if s := h.sockets; s != nil {
-		for _, l := range s.listeners {
-			l.alarm.ring()
-		}
-		for _, c := range s.packetConns {
-			c.alarm.ring()
-		}
-		for _, c := range s.conns {
-			c.in.alarm.ring()
+	n.resumeConnections()
+	if h.sockets != nil {
+		for _, e := range elementsOf[*endpoint](&h.sockets.open) {
+			e.wake(Readable | Writable)
 		}
 	}
-}
-
-// connsTo returns the ends that a host has of its intact connections with another.
-func (h *Host) connsTo(other *Host) (conns []*Conn) {
-	if h.sockets == nil {
-		return nil
-	}
-	for _, c := range h.sockets.conns {
-		if c.out.link.to == other && c.in.resetAt == never {
-			conns = append(conns, c)
-		}
-	}
-	return conns
 }

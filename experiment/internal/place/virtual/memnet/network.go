@@ -1,17 +1,18 @@
 // Package memnet is a network in memory, for nodes in a bubble of testing/synctest. It has connections and
 // packets, and its links can be cut, slowed and held.
 //
-// Only reading and accepting wait. Dialling and writing return at once, so a node may hold a mutex meanwhile.
-// No goroutine carries the data: each message has a time at which it is due, and its reader sleeps until then.
+// A [Socket] answers as one of Linux does, and the tests of package kernel compare the two. The model is simpler
+// than TCP in two ways, which keep it fast: acknowledgements take no time, and what a cut has stopped is sent again
+// at the heal, not after a backoff. docs/results/linux.md lists all known differences.
 package memnet
 
 import (
+	"container/list"
 	"fmt"
 	"math/rand/v2"
-	"sync"
+	"slices"
 	"time"
 
-	"github.com/stalemate-io/stalemate/experiment/internal/seeded"
 	"github.com/stalemate-io/stalemate/internal/reading/messagelog"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -31,12 +32,14 @@ type Conditions struct {
 	CalmAfter time.Duration
 	// Ports makes the addresses of Sockets.Listener and of connections those of TCP, in place of names.
 	Ports bool
+	// NoWaiting makes Sockets.Dial return before the handshake, and gives its connections very large buffers. Without
+	// the seeded runtime, a node that waited there with a mutex held would stop the clock.
+	NoWaiting bool
 }
 
 // Network connects some hosts. It implements systems.Links. One lock guards it and all that belongs to it.
 type Network struct {
-	mu         sync.Mutex
-	began      time.Time
+	*scheduler
 	rng        *rand.Rand
 	conditions Conditions
 	troubled   bool
@@ -46,8 +49,9 @@ type Network struct {
 	inOrder    []*Host
 	portsGiven int
 	links      map[systems.Link]*link
-	// blocked are the pipes that hold something back.
-	blocked []*pipe
+	// connections has each *connection that has not ended, and dials counts all that were begun.
+	connections list.List
+	dials       int
 	// observer may be nil. traced counts the messages of which it was told.
 	observer Observer
 	traced   int
@@ -56,6 +60,7 @@ type Network struct {
 // link carries what one host sends to another, or to itself.
 type link struct {
 	from, to *Host
+	back     *link
 	cut      bool
 	delay    time.Duration
 	// hindered counts the messages that a cut or a delay has hit.
@@ -66,15 +71,18 @@ type link struct {
 
 // New returns a network of hosts that are all down.
 func New(names []string, c Conditions, rng *rand.Rand) *Network {
-	n := &Network{began: time.Now(), rng: rng, conditions: c, hosts: map[string]*Host{}, links: map[systems.Link]*link{}}
+	n := &Network{scheduler: newScheduler(), rng: rng, conditions: c, hosts: map[string]*Host{}, links: map[systems.Link]*link{}}
 	for i, name := range names {
-		n.hosts[name] = &Host{network: n, addr: Addr(name), ip: addressOfHost(i), everBound: map[binding]bool{}, inboxes: map[binding][]packet{}}
+		n.hosts[name] = &Host{network: n, addr: Addr(name), ip: addressOfHost(i), everBound: map[binding]bool{}}
 		n.inOrder = append(n.inOrder, n.hosts[name])
 	}
 	for _, from := range names {
 		for _, to := range names {
 			n.links[systems.Link{From: from, To: to}] = &link{from: n.hosts[from], to: n.hosts[to]}
 		}
+	}
+	for _, l := range n.links {
+		l.back = l.to.linkTo(l.from)
 	}
 	return n
 }
@@ -94,8 +102,8 @@ func (h *Host) linkTo(other *Host) *link {
 
 // SetTroubled switches late messages and lost packets on or off.
 func (n *Network) SetTroubled(troubled bool) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
+	n.Lock()
+	defer n.Unlock()
 	n.troubled = troubled
 	n.switched = n.now()
 }
@@ -105,8 +113,8 @@ const calmLatency = time.Millisecond
 
 // UpTo draws how long a message or a sync takes: between a tenth of the longest time and all of it.
 func (n *Network) UpTo(longest time.Duration) time.Duration {
-	n.mu.Lock()
-	defer n.mu.Unlock()
+	n.Lock()
+	defer n.Unlock()
 	return n.upTo(longest)
 }
 
@@ -116,9 +124,6 @@ func (n *Network) upTo(longest time.Duration) time.Duration {
 	}
 	return time.Duration((0.1 + 0.9*n.rng.Float64()) * float64(longest))
 }
-
-// now is the clock by which messages are due.
-func (n *Network) now() time.Duration { return seeded.Now().Sub(n.began) }
 
 // loopbackLatency is how long a message takes from a host to itself.
 const loopbackLatency = 20 * time.Microsecond
@@ -150,14 +155,14 @@ func (l *link) countMessage() {
 
 // changeLink applies a change to a link, and lets through what no longer has to wait.
 func (n *Network) changeLink(from, to string, apply func(*link)) error {
-	n.mu.Lock()
-	defer n.mu.Unlock()
+	n.Lock()
+	defer n.Unlock()
 	l := n.links[systems.Link{From: from, To: to}]
 	if l == nil || from == to {
 		return fmt.Errorf("there is no link from %s to %s", from, to)
 	}
 	apply(l)
-	n.releaseOpenPipes()
+	n.resumeConnections()
 	return nil
 }
 
@@ -186,9 +191,13 @@ func (n *Network) Held(from, to string) (hindered int64) {
 // Reset implements systems.Connections.
 func (n *Network) Reset(a, b string) (count int, err error) {
 	err = n.changeLink(a, b, func(l *link) {
-		for _, c := range l.from.connsTo(l.to) {
-			c.in.reset()
-			c.out.reset()
+		for _, c := range n.openConnectionsOn(l) {
+			for _, end := range []*connection{c, c.peer} {
+				if !end.isHeld() {
+					end.dropOutput(messagelog.Reset)
+					end.receiveReset()
+				}
+			}
 			count++
 		}
 	})
@@ -197,7 +206,6 @@ func (n *Network) Reset(a, b string) (count int, err error) {
 
 // hold keeps messages back until it is released.
 type hold struct {
-	cause    messagelog.Cause
 	released bool
 	caught   int
 	packets  []packet
@@ -209,23 +217,23 @@ const mostHeldPackets = 3
 // Hold implements systems.Connections. It catches the next message on each open connection, and the next
 // few packets.
 func (n *Network) Hold(from, to string) (held func() int, release func(), err error) {
-	h := &hold{cause: messagelog.Hold}
+	h := new(hold)
 	err = n.changeLink(from, to, func(l *link) {
 		l.hold = h
-		for _, c := range l.from.connsTo(l.to) {
+		for _, c := range n.openConnectionsOn(l) {
 			c.trap = h
 		}
 	})
 	held = func() int {
-		n.mu.Lock()
-		defer n.mu.Unlock()
+		n.Lock()
+		defer n.Unlock()
 		return h.caught
 	}
 	release = func() {
-		_ = n.changeLink(from, to, func(l *link) { // the link exists
+		_ = n.changeLink(from, to, func(*link) { // the link exists
 			h.released = true
 			for _, p := range h.packets {
-				n.transmit(l, p)
+				n.transmit(p)
 			}
 			h.packets = nil
 		})
@@ -233,15 +241,14 @@ func (n *Network) Hold(from, to string) (held func() int, release func(), err er
 	return held, release, err
 }
 
-// releaseOpenPipes sends what was held back on pipes that are open again.
-func (n *Network) releaseOpenPipes() {
-	pipes := n.blocked
-	n.blocked = nil
-	for _, p := range pipes {
-		if p.isBlocked() {
-			n.blocked = append(n.blocked, p)
-		} else {
-			p.sendWaiting()
-		}
+func (n *Network) openConnectionsOn(l *link) []*connection {
+	return slices.DeleteFunc(elementsOf[*connection](&n.connections), func(c *connection) bool {
+		return c.link != l || c.peer == nil || c.isOrphan()
+	})
+}
+
+func (n *Network) resumeConnections() {
+	for _, c := range elementsOf[*connection](&n.connections) {
+		c.resume()
 	}
 }

@@ -80,7 +80,7 @@ func TestACutHoldsOneDirectionUntilItHeals(t *testing.T) {
 
 func TestADialOverACutReachesTheHostThatIsUpAtTheHeal(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p := newPair(Conditions{}, 1)
+		p := newPair(Conditions{NoWaiting: true}, 1)
 		p.b.Crash()
 		if _, err := p.a.Dial(t.Context(), "tcp", "b"); !errors.Is(err, syscall.ECONNREFUSED) {
 			t.Errorf("dialling a host that is down: %v", err)
@@ -101,7 +101,7 @@ func TestADialOverACutReachesTheHostThatIsUpAtTheHeal(t *testing.T) {
 
 func TestDiallingInALoopLetsTimePass(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p := newPair(Conditions{}, 1)
+		p := newPair(Conditions{NoWaiting: true}, 1)
 		p.b.Crash()
 		began := time.Now()
 		for range 2 * mostRefusals {
@@ -269,8 +269,8 @@ func TestItIsCalmOnlyAWhileAfterTheLastTrouble(t *testing.T) {
 }
 
 func TestPeersLearnOfAPowerLossOnlyWhenTheHostIsBack(t *testing.T) {
-	const away = time.Minute
-	for sent, want := range map[string]time.Duration{"": away + keepAlive, "before": away, "meanwhile": away} {
+	const away = 50 * time.Second
+	for sent, want := range map[string]time.Duration{"": 4 * keepAlive, "before": away, "meanwhile": away} {
 		synctest.Test(t, func(t *testing.T) {
 			p := newPair(Conditions{Latency: time.Millisecond}, 1)
 			near, _, err := p.connect()
@@ -301,7 +301,7 @@ func TestConnectionsCanHavePortsAndBeHalfClosed(t *testing.T) {
 			if far.RemoteAddr().String() != want || near.LocalAddr().String() != want || near.RemoteAddr().String() != "10.77.0.2:80" {
 				t.Errorf("%v is connected to %v", far.RemoteAddr(), near.RemoteAddr())
 			}
-			must(t, near.(*Conn).CloseWrite())
+			must(t, near.(*conn).CloseWrite())
 			_, err = next(far)
 			must(t, err)
 			_, _ = far.Write([]byte("back"))

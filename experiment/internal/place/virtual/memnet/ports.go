@@ -1,151 +1,178 @@
 package memnet
 
 import (
-	"cmp"
-	"net"
 	"net/netip"
-	"strconv"
-	"strings"
+	"slices"
 	"syscall"
 )
 
-// This file finds out where an address leads. Each host has a name and an IP address. It may also bind any other
-// address, such as 127.0.0.1:7001, which then leads to it from all hosts that have not bound the same.
+// This file gives the sockets of one host their ports, and finds the socket for what arrives.
 
-type protocol bool
+// Protocol is TCP or UDP.
+type Protocol uint8
 
+// The protocols.
 const (
-	tcp protocol = false
-	udp protocol = true
+	TCP Protocol = iota
+	UDP
+	protocols
 )
 
-// binding is an address on which a host receives. Without an address, it stands for Sockets.Listener or
-// Sockets.PacketConn, which get what comes for all ports that the host has never bound.
-type binding struct {
-	protocol protocol
-	address  netip.AddrPort
+func (p Protocol) String() string { return [...]string{TCP: "tcp", UDP: "udp"}[p] }
+
+type port struct {
+	protocol Protocol
+	number   uint16
 }
 
-var loopback = netip.AddrFrom4([4]byte{127, 0, 0, 1})
-
-// addressOfHost returns the IP address of the host with an index.
-func addressOfHost(i int) netip.Addr {
-	return netip.AddrFrom4([4]byte{10, 77, byte(i / 250), byte(1 + i%250)})
-}
-
-// asIPv4 returns an address with the special ones of IPv6 replaced by those of IPv4.
-func asIPv4(a netip.AddrPort) netip.AddrPort {
-	ip := a.Addr().Unmap()
-	if !ip.IsValid() || ip.IsUnspecified() {
-		ip = netip.IPv4Unspecified()
-	} else if ip == netip.IPv6Loopback() {
-		ip = loopback
-	}
-	return netip.AddrPortFrom(ip, a.Port())
-}
-
-// Lookup returns the address of a host with a name, as DNS would.
-func (s *Sockets) Lookup(name string) (netip.Addr, bool) {
-	n := s.host.network
-	if h := n.hosts[name]; h != nil {
-		return h.ip, true
-	}
-	name = strings.TrimSuffix(name, ".")
-	for _, h := range n.inOrder {
-		if strings.EqualFold(string(h.addr), name) {
-			return h.ip, true
+// Bind gives the socket an address. The port 0 stands for any.
+func (s *Socket) Bind(address netip.AddrPort) error {
+	return s.ifOpen(func() error {
+		ofAnother := func(h *Host) bool { return h != s.owner.host && h.ip == address.Addr() }
+		switch {
+		case s.options.IPv6Only && address.Addr().Is4():
+			return syscall.EINVAL
+		case slices.ContainsFunc(s.network.inOrder, ofAnother):
+			return syscall.EADDRNOTAVAIL
+		case s.local.Port() != 0:
+			return syscall.EINVAL
+		case s.isTaken(address):
+			return syscall.EADDRINUSE
 		}
-	}
-	return loopback, strings.EqualFold(name, "localhost")
+		s.requested = address
+		s.takePort(address)
+		return nil
+	})
 }
 
-// resolve reads an address, which need not have a port.
-func (s *Sockets) resolve(address string) (netip.AddrPort, error) {
-	if h := s.host.network.hosts[address]; h != nil {
-		return netip.AddrPortFrom(h.ip, 0), nil
-	}
-	name, service, _ := net.SplitHostPort(address) // an address without a port has no name here
-	port, _ := strconv.ParseUint(service, 10, 16)  // any other counts as none
-	if ip, found := s.Lookup(name); found {
-		return netip.AddrPortFrom(ip, uint16(port)), nil
-	}
-	if parsed, err := netip.ParseAddrPort(address); err == nil {
-		return parsed, nil
-	}
-	return netip.AddrPort{}, &net.DNSError{Err: "no such node", Name: address, IsNotFound: true}
+// isTaken reports whether another socket has an address that it does not share with this one.
+func (e *endpoint) isTaken(address netip.AddrPort) bool {
+	return slices.ContainsFunc(e.owner.ports[port{e.protocol, address.Port()}], func(other *endpoint) bool {
+		overlaps := other.covers(other.local.Addr(), address.Addr()) || e.covers(address.Addr(), other.local.Addr())
+		sharesAddress := e.options.ReuseAddress && other.options.ReuseAddress && !other.listening
+		sharesPort := e.options.ReusePort && other.options.ReusePort
+		return other != e && overlaps && !sharesAddress && !sharesPort
+	})
 }
 
-// bindingFor returns the binding that has taken what comes for an address, in any start of the host.
-func (h *Host) bindingFor(p protocol, to netip.AddrPort) (b binding, found bool) {
-	if exact := (binding{p, to}); h.everBound[exact] {
-		return exact, true
-	}
-	wildcard := binding{p, netip.AddrPortFrom(netip.IPv4Unspecified(), to.Port())}
-	if h.everBound[wildcard] && (to.Addr() == h.ip || to.Addr().IsLoopback()) {
-		return wildcard, true
-	}
-	return binding{protocol: p}, false
-}
-
-// asDestination is like asIPv4, for an address that is dialled. Without a host, as in ":7001", that is local.
-func asDestination(to netip.AddrPort) netip.AddrPort {
-	if to = asIPv4(to); to.Addr().IsUnspecified() {
-		return netip.AddrPortFrom(loopback, to.Port())
-	}
-	return to
-}
-
-// routeTo returns the link that leads to a destination.
-func (h *Host) routeTo(p protocol, to netip.AddrPort) (*link, error) {
-	var owners []*Host
-	for _, other := range h.network.inOrder {
-		_, bound := other.bindingFor(p, to)
-		if other.ip == to.Addr() || (bound && other == h) {
-			return h.linkTo(other), nil
-		}
-		if bound {
-			owners = append(owners, other)
-		}
-	}
-	if len(owners) != 1 {
-		return nil, syscall.ECONNREFUSED
-	}
-	return h.linkTo(owners[0]), nil
-}
-
-// sourceFor completes the address from which the host sends to a destination.
-func (h *Host) sourceFor(from, to netip.AddrPort) netip.AddrPort {
+// covers reports whether the socket receives for an IP address, if it is bound to another.
+func (e *endpoint) covers(bound, ip netip.Addr) bool {
 	switch {
-	case !asIPv4(from).Addr().IsUnspecified():
-		return from
-	case to.Addr().IsLoopback():
-		return netip.AddrPortFrom(loopback, from.Port())
+	case !bound.IsUnspecified():
+		return bound == ip
+	case bound.Is4():
+		return ip.Is4()
 	}
-	return netip.AddrPortFrom(h.ip, from.Port())
+	return ip.Is6() || !e.options.IPv6Only
 }
 
-// withPort returns an address that has a port. A new one differs from those of all hosts.
-func (n *Network) withPort(a netip.AddrPort) netip.AddrPort {
+func (e *endpoint) ensurePort() {
+	if e.local.Port() == 0 && !e.isCatchAll() {
+		e.takePort(e.local)
+	}
+}
+
+func (e *endpoint) takePort(address netip.AddrPort) {
+	p := port{e.protocol, address.Port()}
+	if p.number == 0 {
+		p = e.owner.freePort(e.protocol)
+	}
+	e.local = netip.AddrPortFrom(address.Addr(), p.number)
+	e.owner.ports[p] = append(e.owner.ports[p], e)
+	if e.protocol == UDP {
+		e.announce()
+	}
+}
+
+// freePort counts for all hosts together, so that a loopback address with that port leads to only one. If all
+// ports are in use, it returns one of them.
+func (s *Sockets) freePort(protocol Protocol) (p port) {
 	const firstDynamic, dynamicPorts = 49152, 16384
-	dynamic := uint16(firstDynamic + n.portsGiven%dynamicPorts)
-	n.portsGiven++
-	return netip.AddrPortFrom(asIPv4(a).Addr(), cmp.Or(a.Port(), dynamic))
-}
-
-// bind returns a binding that no open socket has. It is called with the lock held.
-func (s *Sockets) bind(p protocol, address netip.AddrPort) (binding, error) {
-	b := binding{p, s.host.network.withPort(address)}
-	if s.host.sockets != s {
-		return b, net.ErrClosed
-	}
-	if s.listeners[b] != nil || s.packetConns[b] != nil {
-		return b, syscall.EADDRINUSE
-	}
-	for _, other := range s.host.network.inOrder {
-		if other != s.host && other.ip == b.address.Addr() {
-			return b, syscall.EADDRNOTAVAIL
+	n := s.host.network
+	for range dynamicPorts {
+		p = port{protocol, uint16(firstDynamic + n.portsGiven%dynamicPorts)}
+		n.portsGiven++
+		if s.ports[p] == nil {
+			break
 		}
 	}
-	s.host.everBound[b] = true
-	return b, nil
+	return p
+}
+
+func (e *endpoint) releasePort() {
+	p := port{e.protocol, e.local.Port()}
+	if rest := slices.DeleteFunc(e.owner.ports[p], func(other *endpoint) bool { return other == e }); len(rest) > 0 {
+		e.owner.ports[p] = rest
+	} else {
+		delete(e.owner.ports, p)
+	}
+}
+
+func (e *endpoint) setPeer(to netip.AddrPort) {
+	e.ensurePort()
+	e.local = e.owner.host.sourceFor(e.local, to)
+	e.remote = to
+}
+
+// receiverOf returns the socket that gets a packet or a new connection, or nil.
+func (h *Host) receiverOf(p Protocol, from, to netip.AddrPort) *endpoint {
+	if h.sockets == nil {
+		return nil
+	}
+	if !h.hasBound(p, to) {
+		if all := h.sockets.catchAll[p]; to.Addr() == h.ip && !all.closed {
+			return all.endpoint
+		}
+		return nil
+	}
+	var best []*endpoint
+	bestRank := 0
+	for _, e := range h.sockets.ports[port{p, to.Port()}] {
+		rank := e.rankFor(from, to)
+		if rank > bestRank {
+			bestRank = rank
+			best = best[:0]
+		}
+		if rank == bestRank {
+			best = append(best, e)
+		}
+	}
+	switch {
+	case bestRank == 0:
+		return nil
+	case best[0].options.ReusePort:
+		return best[int(from.Port())%len(best)]
+	}
+	return best[len(best)-1]
+}
+
+// rankFor returns 0 if the socket cannot receive something. Otherwise the most specific socket has the highest rank.
+func (e *endpoint) rankFor(from, to netip.AddrPort) int {
+	ip := e.local.Addr()
+	connected := e.protocol == UDP && e.remote.IsValid()
+	fromCatchAll := from == netip.AddrPortFrom(e.remote.Addr(), 0) // which answers for all ports
+	switch {
+	case !e.covers(ip, to.Addr()), e.protocol == TCP && !e.listening, connected && e.remote != from && !fromCatchAll:
+		return 0
+	case connected:
+		return 4
+	case !ip.IsUnspecified():
+		return 3
+	case ip.Is4():
+		return 2
+	}
+	return 1
+}
+
+func (e *endpoint) isCatchAll() bool { return e == e.owner.catchAll[e.protocol].endpoint }
+
+// isUnusedCatchAll tells a node that ignores its catch-all, whose unbound ports must look closed.
+func (e *endpoint) isUnusedCatchAll() bool {
+	return e.isCatchAll() && !e.owner.host.usedCatchAll[e.protocol]
+}
+
+func (e *endpoint) noteUse() {
+	if e.isCatchAll() {
+		e.owner.host.usedCatchAll[e.protocol] = true
+	}
 }

@@ -10,7 +10,13 @@ import (
 // Observer is told of each message between two hosts when it is sent, and again whenever something happens to it.
 // Times count from New, and the message has no Text. The observer may keep the data, but must not change it. It is
 // called with the network's lock held.
-type Observer func(m messagelog.Message, data []byte)
+type Observer func(m messagelog.Message, flow Flow, data []byte)
+
+// Flow is one direction of a connection. It is zero for a packet.
+type Flow struct {
+	Connection int
+	FromDialer bool
+}
 
 // Observe sets the observer. It must be called before any host is up.
 func (n *Network) Observe(observer Observer) { n.observer = observer }
@@ -18,18 +24,19 @@ func (n *Network) Observe(observer Observer) { n.observer = observer }
 // trace follows a message for the observer. It is nil if nobody is told, and its methods then do nothing.
 type trace struct {
 	messagelog.Message
+	flow     Flow
 	data     []byte
 	receiver *Host
 	// due is when it reaches the receiver's host.
 	due time.Duration
 }
 
-func (n *Network) traceSent(l *link, protocol string, port uint16, data []byte) *trace {
-	if n.observer == nil || l.from == l.to || data == nil {
+func (n *Network) traceSent(l *link, protocol Protocol, port uint16, flow Flow, data []byte) *trace {
+	if n.observer == nil || l.from == l.to {
 		return nil
 	}
-	return n.beginTrace(trace{data: data, receiver: l.to, due: never, Message: messagelog.Message{
-		From: string(l.from.addr), To: string(l.to.addr), Protocol: protocol, Port: port,
+	return n.beginTrace(trace{flow: flow, data: data, receiver: l.to, due: never, Message: messagelog.Message{
+		From: string(l.from.addr), To: string(l.to.addr), Protocol: protocol.String(), Port: port,
 		Size: len(data), Checksum: crc32.ChecksumIEEE(data), Sent: n.now(),
 	}})
 }
@@ -42,7 +49,7 @@ func (n *Network) beginTrace(t trace) *trace {
 	return &t
 }
 
-func (t *trace) report() { t.receiver.network.observer(t.Message, t.data) }
+func (t *trace) report() { t.receiver.network.observer(t.Message, t.flow, t.data) }
 
 // duplicated returns the trace of a copy.
 func (t *trace) duplicated() *trace {
@@ -56,7 +63,7 @@ func (t *trace) duplicated() *trace {
 }
 
 func (t *trace) held(by messagelog.Cause) {
-	if t != nil && t.HeldBy == "" {
+	if t != nil && t.HeldBy == "" && by != "" {
 		t.HeldBy = by
 		t.report()
 	}
@@ -75,28 +82,29 @@ func (t *trace) underWay(due time.Duration) {
 
 func (t *trace) delivered() {
 	if t != nil {
-		t.end(messagelog.Delivered, "", t.receiver.network.now())
+		t.end(messagelog.Delivered, "")
 	}
 }
 
 func (t *trace) dropped(by messagelog.Cause) {
 	if t != nil {
-		t.end(messagelog.Dropped, by, t.receiver.network.now())
+		t.end(messagelog.Dropped, by)
 	}
 }
 
-// unwanted drops a message, at a time, because no socket is there to take it.
-func (t *trace) unwanted(at time.Duration) {
+// unwanted drops a message because no socket is there to take it.
+func (t *trace) unwanted() {
 	switch {
 	case t == nil:
-	case t.receiver.sockets == nil, at < t.receiver.bootedAt:
-		t.end(messagelog.Dropped, messagelog.ReceiverCrash, at)
+	case t.receiver.sockets == nil:
+		t.end(messagelog.Dropped, messagelog.ReceiverCrash)
 	default:
-		t.end(messagelog.Dropped, messagelog.ClosedSocket, at)
+		t.end(messagelog.Dropped, messagelog.ClosedSocket)
 	}
 }
 
-func (t *trace) end(fate messagelog.Fate, by messagelog.Cause, at time.Duration) {
+func (t *trace) end(fate messagelog.Fate, by messagelog.Cause) {
+	at := t.receiver.network.now()
 	if t.Fate != messagelog.Undelivered {
 		return
 	}

@@ -60,7 +60,7 @@ func TestTheObserverLearnsWhatBecameOfAMessage(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			p := newPair(c.conditions, 1)
 			var journeys []string
-			p.Observe(func(m messagelog.Message, _ []byte) {
+			p.Observe(func(m messagelog.Message, _ Flow, _ []byte) {
 				if m.Number > len(journeys) {
 					journeys = append(journeys, "")
 				}
@@ -73,7 +73,7 @@ func TestTheObserverLearnsWhatBecameOfAMessage(t *testing.T) {
 			go func() { _, _ = io.ReadAll(far) }()
 			go func() {
 				for err := error(nil); err == nil; {
-					_, _, err = p.b.packets.Receive()
+					_, _, err = p.b.PacketConn().ReadFrom(nil)
 				}
 			}()
 			if c.before != nil {

@@ -16,15 +16,43 @@ func seededLookup(host string) ([]IPAddr, error) {
 	if !found {
 		return nil, newDNSError(errNoSuchHost, host, "")
 	}
-	return []IPAddr{{IP: IP(ip[:]).To16()}}, nil
+	all := []IPAddr{{IP: IP(ip[:]).To16()}}
+	if all[0].IP.IsLoopback() {
+		all = append(all, IPAddr{IP: ParseIP("::1")})
+	}
+	return all, nil
 }
 
-func seededLookupHost(host string) ([]string, error) {
+func seededLookupHost(host string) (all []string, err error) {
 	found, err := seededLookup(host)
-	if err != nil {
-		return nil, err
+	for _, address := range found {
+		all = append(all, address.String())
 	}
-	return []string{found[0].String()}, nil
+	return all, err
+}
+
+func seededLookupAddr(address string) ([]string, error) {
+	if name := runtime.SeededHooks.NameOf(address); name != "" {
+		return []string{name}, nil
+	}
+	return nil, newDNSError(errNoSuchHost, address, "")
+}
+
+func seededLookupCNAME(host string) (string, error) {
+	if _, err := seededLookup(host); err != nil {
+		return "", err
+	}
+	return ensureRooted(host), nil
+}
+
+// seededHasNoServer reports whether a resolver would ask the name servers of the real machine.
+func (r *Resolver) seededHasNoServer() bool {
+	return runtime.SeededHasKernel() && (r == nil || r.Dial == nil)
+}
+
+func seededNoRecords(name string) error {
+	runtime.SeededNotice(runtime.LookedUpRecords)
+	return newDNSError(errNoSuchHost, name, "")
 }
 
 func seededInterfaces() []Interface {

@@ -1,5 +1,10 @@
 package runtime
 
+import (
+	"internal/runtime/sys"
+	_ "unsafe" // for go:linkname
+)
+
 // Timers expire at whole microseconds. Between two of them, each reading of the clock by a node moves it by
 // a nanosecond. So two readings differ, but one more reading does not change when a timer expires.
 const seededStep = 1000
@@ -32,8 +37,12 @@ func seededNow(caller uintptr) (sec int64, nsec int32, mono int64) {
 	case !seededInNode():
 		now = seededLatest() / seededStep * seededStep
 	default:
+		kind := seededKindOf(caller)
+		moves = kind != loggerCaller
+		if moves && kind != machineCaller {
+			seededSpend(seededStepCost)
+		}
 		now = seededLatest() + 1
-		moves = seededKindOf(caller) != loggerCaller
 	}
 	if moves {
 		seededClock.last = now
@@ -48,6 +57,24 @@ func seededNow(caller uintptr) (sec int64, nsec int32, mono int64) {
 		mono = nanotime()
 	}
 	return wall / 1e9, int32(wall % 1e9), mono
+}
+
+// seededLinkedNow and seededNanotime have the names by which libraries reach the runtime's clocks with go:linkname.
+// The runtime's own functions have been given other names.
+//
+//go:linkname seededLinkedNow time.now
+func seededLinkedNow() (sec int64, nsec int32, mono int64) {
+	sec, nsec, mono = seededNow(sys.GetCallerPC())
+	if getg().bubble == nil {
+		mono = seededClock.last - seededRun.began
+	}
+	return sec, nsec, mono
+}
+
+//go:linkname seededNanotime runtime.nanotime
+func seededNanotime() int64 {
+	_, _, mono := seededLinkedNow()
+	return mono
 }
 
 // seededTimer is a part of each timer.

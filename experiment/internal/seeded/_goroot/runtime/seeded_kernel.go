@@ -43,6 +43,10 @@ func SeededSystemCall(number, a1, a2, a3, a4, a5, a6 uintptr) (result, errno uin
 			call.onStack[i] = unsafe.Pointer(call.Args[i])
 		}
 	}
+	const write = 1 // which may be the line of a log
+	if self.seeded.process != 0 && number != write {
+		seededSpend(seededCallCost)
+	}
 	self.seeded.inKernel = true
 	result, errno = SeededHooks.systemCall((*SystemCall)(noescape(unsafe.Pointer(&call))))
 	self.seeded.inKernel = false
@@ -59,4 +63,48 @@ func SeededPoll(op PollOp, fd uintptr, mode int, timeout int64) int {
 	result := SeededHooks.poll(op, fd, mode, timeout)
 	seededSetInKernel(before)
 	return int(result)
+}
+
+// SeededNotice tells the kernel of something that the caller's node does.
+func SeededNotice(what Occurrence) {
+	if seededInNode() {
+		SeededHooks.notice(what)
+	}
+}
+
+// seededCalledC is set once the kernel knows of that.
+var seededCalledC bool
+
+//go:yeswritebarrierrec
+func seededNoticeC(caller uintptr) {
+	if !seededCalledC && seededInNode() && seededKindOf(caller) == programCaller {
+		seededCalledC = true
+		SeededNotice(CalledC)
+	}
+}
+
+// seededDirectCall catches unix.Sync and unix.Exit of golang.org/x/sys. Their function in assembly makes the call
+// itself, after entersyscall. So this makes the call in our kernel, and replaces its number by a harmless one.
+// wrapper is the frame between that function and entersyscall.
+//
+//go:nosplit
+func seededDirectCall(wrapper uintptr) {
+	const sync, exitGroup, getpid = 162, 231, 39
+	type frame struct {
+		caller               *frame
+		pc, number, argument uintptr
+	}
+	w := (*frame)(unsafe.Pointer(wrapper))
+	if f := w.caller; f != nil && (f.number == sync || f.number == exitGroup) && seededAnswerDirectCall(w.pc, f.number, f.argument) {
+		f.number = getpid
+	}
+}
+
+//go:yeswritebarrierrec
+func seededAnswerDirectCall(pc, number, argument uintptr) bool {
+	if funcname(findfunc(pc)) != "golang.org/x/sys/unix.SyscallNoError" {
+		return false
+	}
+	SeededSystemCall(number, argument, 0, 0, 0, 0, 0)
+	return true
 }

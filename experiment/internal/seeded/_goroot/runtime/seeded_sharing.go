@@ -4,12 +4,17 @@ import "unsafe"
 
 // Nodes share the variables of packages. This file keeps a kill from breaking two common uses of those.
 
-// SeededShare makes what the caller starts serve all processes, if an address is that of a package variable.
-func SeededShare[T any](address *T) (end func()) { return seededShare(unsafe.Pointer(address)) }
+// SeededServesAll reports whether what the caller creates belongs to no single node.
+func SeededServesAll() bool { return !seededInNode() || getg().seeded.shared }
 
-func seededShare(address unsafe.Pointer) (end func()) {
+// SeededShare makes what the caller starts serve all processes, if a sync.Once is a package variable or servesAll.
+func SeededShare[T any](once *T, servesAll bool) (end func()) {
+	return seededShare(unsafe.Pointer(once), servesAll)
+}
+
+func seededShare(once unsafe.Pointer, servesAll bool) (end func()) {
 	s := &getg().seeded
-	if s.shared || !isGoPointerWithoutSpan(address) {
+	if s.shared || !(servesAll || isGoPointerWithoutSpan(once)) {
 		return func() {}
 	}
 	s.shared = true

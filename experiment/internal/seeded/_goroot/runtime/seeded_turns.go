@@ -26,7 +26,8 @@ type seededGoroutine struct {
 	// yields counts its calls of Gosched since it last waited.
 	yields int
 	// locks counts the mutexes that it holds.
-	locks int
+	locks  int
+	effort seededEffort
 
 	// needsTurn is set from when it gives up the turn until it has it again.
 	needsTurn bool
@@ -63,7 +64,9 @@ func init() {
 	SeededHooks.setInKernel = seededSetInKernel
 	SeededHooks.clock = seededOwnSkew
 	SeededHooks.setClock = seededSetClock
-	SeededHooks.noteLocks = func(more int) { SeededNoteLocks(more) }
+	SeededHooks.noteLocks = func(more int) { getg().seeded.locks += more }
+	SeededHooks.locks = func() []Lock { return seededLocks }
+	SeededHooks.monotonic = seededNanotime
 }
 
 func seededNumber(variable string) (n uint64) {
@@ -244,11 +247,11 @@ func (s *seededGoroutine) heir() seededOrigin {
 //
 //go:yeswritebarrierrec
 func seededYield() {
-	const mostYields, nap = 4000, 1e6
+	const mostYields = 4000
 	s := &getg().seeded
 	yields := s.yields + 1
 	if yields > mostYields {
-		timeSleep(nap)
+		timeSleep(seededNap)
 	} else {
 		gopark(seededQueueLast, nil, waitReasonSynctestWait, traceBlockSynctest, 0)
 	}

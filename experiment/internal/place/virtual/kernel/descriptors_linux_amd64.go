@@ -1,0 +1,276 @@
+package kernel
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"syscall"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual/memdisk"
+	"github.com/stalemate-io/stalemate/experiment/internal/seeded"
+)
+
+// descriptors are those of all processes, since a package variable may pass one from node to node.
+type descriptors struct {
+	// sockets has that of the descriptor seeded.FirstSocket first. No number is used twice, and closed ones are nil.
+	sockets  []*socket
+	files    map[int]*openFile
+	mappings []mapping
+}
+
+// processState is what a real process would have for itself.
+type processState struct {
+	// workingDir is zero until the process has changed it.
+	workingDir nodePath
+	// redirected has the real descriptors that stand for its 0, 1 and 2, where it has replaced those.
+	redirected [3]int
+}
+
+// openFile is behind a real descriptor and its duplicates.
+type openFile struct {
+	// opener is nil if the file was opened before the run.
+	opener *Process
+	path   nodePath
+	flags  int
+	// mirror is nil unless the file is in the directory of a process, which is its owner.
+	mirror *memdisk.File
+	owner  *Process
+	// input and output, unless they are nil, take the place of the real file.
+	input  io.Reader
+	output io.Writer
+	// interests are the sockets that an instance of epoll watches.
+	interests []*interest
+}
+
+type (
+	fileHandler   func(call, *openFile) (int, error)
+	socketHandler func(call, *socket) (int, error)
+)
+
+// byDescriptor returns the handler of a call whose first argument is a descriptor.
+func byDescriptor(onFile fileHandler, onSocket socketHandler) handler {
+	return func(c call) (int, error) {
+		if !seeded.IsSocket(c.Args[0]) {
+			return onFile(c, c.file(0))
+		}
+		if s := c.kernel.socketOf(c.Args[0]); s != nil {
+			return onSocket(c, s)
+		}
+		return 0, syscall.EBADF
+	}
+}
+
+// onFiles is like byDescriptor for a call that fails on sockets.
+func onFiles(h fileHandler, onSocket syscall.Errno) handler {
+	return byDescriptor(h, func(call, *socket) (int, error) { return 0, onSocket })
+}
+
+// onSockets is like byDescriptor for a call that the real kernel answers for files, and for the ends of a socketpair.
+func onSockets(h socketHandler) handler { return byDescriptor(call.useRealFile, h) }
+
+func (c call) passOnFile(*openFile) (int, error) { return c.PassOn() }
+
+// isStandard reports whether a descriptor is the standard input, output or error of a node. The real ones
+// connect this process with the test.
+func (c call) isStandard(fd int) bool { return c.isOfNode() && fd >= unix.Stdin && fd <= unix.Stderr }
+
+// file returns the file of an argument, and changes the argument if the process has redirected it.
+func (c call) file(i int) *openFile {
+	if fd := c.number(i); c.isStandard(fd) {
+		if c.process.redirected[fd] == 0 {
+			return c.process.standardFile(fd)
+		}
+		c.Args[i] = uintptr(c.process.redirected[fd])
+	}
+	if f := c.kernel.files[c.number(i)]; f != nil {
+		return f
+	}
+	return new(openFile)
+}
+
+func (p *Process) standardFile(fd int) *openFile {
+	return &openFile{opener: p, input: strings.NewReader(""), output: [...]io.Writer{io.Discard, p.Stdout, p.Stderr}[fd]}
+}
+
+func (d *descriptors) addFile(fd int, f *openFile) {
+	if d.files == nil {
+		d.files = map[int]*openFile{}
+	}
+	d.files[fd] = f
+}
+
+// newDescriptor passes on a call that returns one.
+func (c call) newDescriptor() (int, error) {
+	fd, err := c.PassOn()
+	if err == nil {
+		c.kernel.addFile(fd, &openFile{opener: c.process})
+	}
+	return fd, err
+}
+
+// newPair returns the handler of a call that writes two descriptors to an argument.
+func newPair(argument int) handler {
+	return func(c call) (int, error) {
+		if _, err := c.PassOn(); err != nil {
+			return 0, err
+		}
+		for _, fd := range (*[2]int32)(c.Pointer(argument)) {
+			c.kernel.addFile(int(fd), &openFile{opener: c.process})
+		}
+		return 0, nil
+	}
+}
+
+// checkEarlyFile is called before data passes through the call's descriptor.
+func (c call) checkEarlyFile(f *openFile) error {
+	fd := c.number(0)
+	if f.opener != nil || fd <= unix.Stderr {
+		return nil
+	}
+	switch _, err := unix.GetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_TYPE); {
+	case err == nil:
+		c.kernel.remark(usedEarlySocket, "")
+		return syscall.ENETDOWN
+	case errors.Is(err, syscall.ENOTSOCK) && c.isOfNode():
+		c.remark(usedEarlyFile, pathOf(fd))
+	}
+	return nil
+}
+
+// useRealFile passes on a call that may move data.
+func (c call) useRealFile(f *openFile) (int, error) {
+	if err := c.checkEarlyFile(f); err != nil {
+		return 0, err
+	}
+	c.wakePollers()
+	return c.PassOn()
+}
+
+func (c call) close() (int, error) {
+	fd := c.number(0)
+	if s := c.kernel.socketOf(c.Args[0]); s != nil {
+		c.kernel.sockets[fd-seeded.FirstSocket] = nil
+		_ = s.Close() // Poll or a crash may have closed it
+		return 0, nil
+	}
+	if c.isStandard(fd) {
+		return 0, nil
+	}
+	delete(c.kernel.files, fd)
+	c.wakePollers()
+	return c.PassOn()
+}
+
+func (c call) duplicateFile(f *openFile) (int, error) {
+	fd, err := c.PassOn()
+	if err == nil {
+		c.kernel.addFile(fd, f)
+	}
+	return fd, err
+}
+
+// duplicateFileTo answers dup2 and dup3.
+func (c call) duplicateFileTo(f *openFile) (int, error) {
+	to := c.number(1)
+	if !c.isStandard(to) {
+		return c.duplicateFile(f)
+	}
+	fd, err := unix.FcntlInt(c.Args[0], unix.F_DUPFD_CLOEXEC, 0)
+	if err != nil {
+		return 0, err
+	}
+	c.kernel.addFile(fd, f)
+	c.process.redirected[to] = fd
+	return to, nil
+}
+
+// controlFile answers fcntl.
+func (c call) controlFile(f *openFile) (int, error) {
+	switch c.number(1) {
+	case unix.F_DUPFD, unix.F_DUPFD_CLOEXEC:
+		return c.duplicateFile(f)
+	case unix.F_GETFL:
+		flags, err := c.PassOn()
+		return flags | f.flags&simulatedFlags, err
+	case unix.F_SETFL:
+		return c.setFlags(f)
+	case unix.F_SETLK, unix.F_SETLKW: // which never waits, since all nodes are one real process
+		c.process.LockedRecords = true
+		return c.PassOn()
+	case unix.F_OFD_SETLKW:
+		c.Args[1] = unix.F_OFD_SETLK
+		return c.retry(noTimeout, c.passOn)
+	case unix.F_GETFD, unix.F_SETFD, unix.F_GETLK, unix.F_OFD_GETLK, unix.F_OFD_SETLK,
+		unix.F_GETPIPE_SZ, unix.F_SETPIPE_SZ, unix.F_ADD_SEALS, unix.F_GET_SEALS:
+		c.wakePollers()
+		return c.PassOn()
+	}
+	return 0, c.refuse(fmt.Sprint("the command ", c.number(1), " of fcntl"), syscall.EINVAL)
+}
+
+func (c call) setFlags(f *openFile) (int, error) {
+	const changeable = unix.O_APPEND | unix.O_DIRECT
+	flags := c.number(2)
+	if flags&unix.O_ASYNC != 0 {
+		return 0, c.refuse("the flag O_ASYNC", syscall.EINVAL)
+	}
+	if f.output != nil {
+		return 0, nil
+	}
+	c.Args[2] &^= simulatedFlags
+	if _, err := c.PassOn(); err != nil {
+		return 0, err
+	}
+	f.flags = f.flags&^changeable | flags&changeable
+	return 0, nil
+}
+
+// lockFile answers flock, and waits in virtual time.
+func (c call) lockFile(*openFile) (int, error) {
+	c.wakePollers()
+	if c.Args[1]&unix.LOCK_NB != 0 {
+		return c.PassOn()
+	}
+	c.Args[1] |= unix.LOCK_NB
+	return c.retry(noTimeout, c.passOn)
+}
+
+// controlDevice answers ioctl. Loggers ask whether they write to a terminal.
+func (c call) controlDevice(*openFile) (int, error) {
+	switch c.Args[1] {
+	case unix.TCGETS, unix.TCGETS2, unix.TIOCGWINSZ, unix.TIOCINQ:
+		return c.PassOn()
+	}
+	return 0, c.refuse(fmt.Sprintf("the request %#x of ioctl", c.Args[1]), syscall.ENOTTY)
+}
+
+// release frees what a process holds. Code that runs when its context ends may still use its descriptors and
+// addresses, so those stay taken, and lead to nothing. Files outside its directory stay open, since a package
+// variable may share them.
+func (d *descriptors) release(p *Process) {
+	for fd, f := range d.files {
+		if f.opener == p {
+			_ = unix.Flock(fd, unix.LOCK_UN) // not all files can have locks
+			_ = unix.FcntlFlock(uintptr(fd), unix.F_OFD_SETLK, &unix.Flock_t{Type: unix.F_UNLCK})
+		}
+		if f.owner == p {
+			f.mirror = nil
+			replaceWithNull(fd)
+		}
+	}
+	d.releaseMappings(p)
+}
+
+func replaceWithNull(fd int) {
+	null, err := unix.Open(os.DevNull, unix.O_RDWR|unix.O_CLOEXEC, 0)
+	if err != nil {
+		_ = unix.Close(fd) // then its number may be used again
+		return
+	}
+	_ = unix.Dup3(null, fd, unix.O_CLOEXEC) // both are open
+	_ = unix.Close(null)
+}

@@ -1,0 +1,86 @@
+package kernel
+
+import (
+	"path"
+	"slices"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual/memdisk"
+)
+
+// mapping is memory that shows a file with a mirror.
+type mapping struct {
+	file                       *openFile
+	address, size, permissions uintptr
+	shared                     bool
+}
+
+func (c call) mapMemory() (int, error) {
+	f := c.file(4)
+	address, err := c.PassOn()
+	if err == nil && f.mirror != nil && c.Args[3]&unix.MAP_ANONYMOUS == 0 {
+		m := mapping{f, uintptr(address), c.Args[1], c.Args[2], c.Args[3]&unix.MAP_SHARED != 0}
+		c.kernel.mappings = append(c.kernel.mappings, m)
+		c.spareIfWritable(m)
+	}
+	return address, err
+}
+
+// spareIfWritable keeps power losses from a file whose changes the mirror would miss.
+func (c call) spareIfWritable(m mapping) {
+	if m.shared && m.permissions&unix.PROT_WRITE != 0 {
+		m.file.mirror.Spare()
+		c.remark(wroteMapped, path.Base(m.file.path.name))
+	}
+}
+
+// mapping returns the one that has the call's address, or nil.
+func (c call) mapping() *mapping {
+	for i, m := range c.kernel.mappings {
+		if m.address <= c.Args[0] && c.Args[0] < m.address+m.size {
+			return &c.kernel.mappings[i]
+		}
+	}
+	return nil
+}
+
+func (c call) protectMemory() (int, error) {
+	_, err := c.PassOn()
+	if m := c.mapping(); err == nil && m != nil {
+		m.permissions |= c.Args[2]
+		c.spareIfWritable(*m)
+	}
+	return 0, err
+}
+
+func (c call) remapMemory() (int, error) {
+	address, err := c.PassOn()
+	if m := c.mapping(); err == nil && m != nil {
+		m.address = uintptr(address)
+		m.size = c.Args[2]
+	}
+	return address, err
+}
+
+func (c call) syncMemory() (int, error) {
+	if m := c.mapping(); m != nil && m.shared && c.Args[2]&unix.MS_SYNC != 0 {
+		return 0, c.syncMirror(m.file, (*memdisk.File).SyncData)
+	}
+	return 0, nil
+}
+
+func (c call) unmapMemory() (int, error) {
+	c.kernel.mappings = slices.DeleteFunc(c.kernel.mappings, func(m mapping) bool { return m.address == c.Args[0] })
+	return c.PassOn()
+}
+
+func (d *descriptors) releaseMappings(p *Process) {
+	d.mappings = slices.DeleteFunc(d.mappings, func(m mapping) bool {
+		if m.file.owner == p {
+			const zeros = unix.MAP_FIXED | unix.MAP_PRIVATE | unix.MAP_ANONYMOUS | unix.MAP_NORESERVE
+			_, _, _ = unix.Syscall6(unix.SYS_MMAP, m.address, m.size, m.permissions, zeros, ^uintptr(0), 0) // at worst it stays
+		}
+		return m.file.owner == p
+	})
+}

@@ -1,0 +1,247 @@
+package kernel
+
+import (
+	"cmp"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"unsafe"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual/memdisk"
+)
+
+// This file finds the real file for a path.
+//
+// A node's working directory is that of the test, with the node's Dir laid over it. So a server that keeps its data
+// in ./data writes to Dir/data, and a test still reads testdata/cert.pem, which Dir lacks.
+
+// nodePath is a path as a node knows it.
+type nodePath struct {
+	name string
+	// overlaid is set if it begins with the test's directory, so that the node's Dir comes first.
+	overlaid bool
+}
+
+// pathArgument says which arguments of a call are a path, and the open directory to which that is relative.
+type pathArgument struct{ dir, name int }
+
+const noDir = -1
+
+func pathIn(i int) pathArgument       { return pathArgument{noDir, i} }
+func dirAndPathIn(i int) pathArgument { return pathArgument{i, i + 1} }
+
+// access is what a call is going to do at a path.
+type access uint8
+
+const (
+	toRead access = iota
+	// toReplace creates, replaces or removes the name, and toChange keeps some of the file.
+	toReplace
+	toChange
+)
+
+// location is a path as the real kernel gets it.
+type location struct {
+	dir   int
+	name  string
+	known nodePath
+	// inSource is set if it leads to the test's own file.
+	inSource bool
+}
+
+func isWithin(dir, name string) bool {
+	rest, found := strings.CutPrefix(name, dir)
+	return found && (rest == "" || rest[0] == '/')
+}
+
+func (c call) workingDir() nodePath {
+	return cmp.Or(c.process.workingDir, nodePath{c.kernel.source, true})
+}
+
+// locate returns where an argument leads, and changes the argument to match.
+func (c call) locate(a pathArgument, use access) location {
+	l := location{dir: unix.AT_FDCWD, name: c.text(a.name)}
+	if a.dir != noDir {
+		l.dir = c.number(a.dir)
+	}
+	source := c.kernel.source
+	switch {
+	case l.name == "", !c.isOfNode():
+		return l
+	case path.IsAbs(l.name): // a test that runs in / or /tmp keeps its absolute paths
+		l.known = nodePath{l.name, isWithin(source, l.name) && !isWithin(source, c.process.Dir)}
+	case l.dir == unix.AT_FDCWD:
+		l.known = c.workingDir()
+		l.known.name += "/" + l.name
+		l.name = l.known.name
+	default:
+		l.known = c.file(a.dir).path
+		l.known.name += "/" + l.name
+		l.known.overlaid = l.known.overlaid && c.file(a.dir).owner == nil
+	}
+	if l.known.overlaid {
+		l.name = c.chooseLayer(l.known.name, use)
+		l.inSource = l.name == l.known.name
+	}
+	c.SetPointer(a.name, unsafe.Pointer(unsafe.StringData(l.name+"\x00")))
+	return l
+}
+
+// parentInDir stands for .. in a node's Dir, so that ../data is the node's own too.
+const parentInDir = "_parent"
+
+func (c call) twinInDir(inSource string) string {
+	below := "." + inSource[len(c.kernel.source):]
+	if filepath.IsLocal(below) {
+		return c.process.Dir + below[1:]
+	}
+	parts := strings.Split(path.Clean(below), "/")
+	for i := 0; i < len(parts) && parts[i] == ".."; i++ {
+		parts[i] = parentInDir
+	}
+	return c.process.Dir + "/" + path.Join(parts...)
+}
+
+func exists(name string) bool { return unix.Lstat(name, new(unix.Stat_t)) == nil }
+
+// chooseLayer returns a path of the test's directory, or its twin in the node's Dir.
+func (c call) chooseLayer(inSource string, use access) string {
+	own := c.twinInDir(inSource)
+	switch {
+	case exists(own):
+	case use == toRead && exists(inSource):
+		return inSource
+	case use != toRead && !c.process.ended:
+		if use == toChange && exists(inSource) {
+			c.copyUp(inSource)
+		} else {
+			c.copyUp(parentOf(inSource))
+		}
+	}
+	return own
+}
+
+// parentOf is like path.Dir, but keeps each .. in the path.
+func parentOf(name string) string {
+	parent, _ := path.Split(strings.TrimRight(name, "/"))
+	return strings.TrimSuffix(parent, "/")
+}
+
+// copyUp gives the node its own copy of a file of the test, or an empty twin of a directory. If that fails, so does
+// the call that needs it.
+func (c call) copyUp(inSource string) {
+	info, err := os.Stat(inSource)
+	if err != nil || len(inSource) <= len(c.kernel.source) {
+		return
+	}
+	own := path.Clean(c.twinInDir(inSource))
+	if exists(own) {
+		return
+	}
+	c.copyUp(parentOf(inSource))
+	twin := c.kernel.mirrorOf(own)
+	if info.IsDir() && twin.owner.Files.Mkdir(twin.name, 0o700) == nil {
+		_ = os.Mkdir(own, 0o700)
+	}
+	if !info.Mode().IsRegular() {
+		return
+	}
+	c.remarkOnSource(inSource)
+	if data, err := os.ReadFile(inSource); err == nil && os.WriteFile(own, data, 0o600) == nil {
+		_ = twin.owner.Files.Import(twin.name, data, 0o600)
+	}
+}
+
+// remarkOnSource names a file that may be left from a real run of the server, and not be meant for the test.
+func (c call) remarkOnSource(name string) {
+	below := path.Clean("." + name[len(c.kernel.source):])
+	if !slices.Contains(strings.Split(below, "/"), "testdata") {
+		c.remark(readSource, below)
+	}
+}
+
+func (c call) changeDir() (int, error) {
+	l := c.locate(pathIn(0), toRead)
+	if l.name == "" {
+		return 0, syscall.ENOENT
+	}
+	return 0, c.enter(unix.AT_FDCWD, l.name+"/.", l.known)
+}
+
+func (c call) changeDirTo(f *openFile) (int, error) {
+	return 0, c.enter(c.number(0), ".", cmp.Or(f.path, nodePath{name: pathOf(c.number(0))}))
+}
+
+func (c call) enter(dir int, name string, known nodePath) error {
+	if !c.isOfNode() {
+		return c.refuse("a change of the directory outside of nodes", syscall.ENOSYS)
+	}
+	err := unix.Faccessat(dir, name, unix.X_OK, 0)
+	if err == nil {
+		c.process.workingDir = known
+	}
+	return err
+}
+
+func (c call) getWorkingDir() (int, error) {
+	name := path.Clean("/"+c.workingDir().name) + "\x00"
+	if len(name) > len(c.bytes(0)) {
+		return 0, syscall.ERANGE
+	}
+	return copy(c.bytes(0), name), nil
+}
+
+// pathOf returns the absolute path of an open file, without symbolic links.
+func pathOf(fd int) string {
+	name, _ := os.Readlink("/proc/self/fd/" + strconv.Itoa(fd)) // without one it is in no directory
+	return name
+}
+
+// realPath resolves the symbolic links that lead to the location, and with follow also one that it names.
+// The file need not exist, unless follow is set. Otherwise realPath returns "".
+func (l location) realPath(follow bool) string {
+	if l.name == "" {
+		return pathOf(l.dir)
+	}
+	opened, rest := path.Split(strings.TrimRight(l.name, "/"))
+	if follow {
+		opened = l.name
+		rest = ""
+	}
+	fd, err := unix.Openat(l.dir, cmp.Or(opened, "."), unix.O_PATH|unix.O_CLOEXEC, 0)
+	if err != nil {
+		return ""
+	}
+	defer unix.Close(fd)
+	return path.Join(pathOf(fd), rest)
+}
+
+// mirrored is a name in the mirror of a process's directory. It is zero for a path outside of those.
+type mirrored struct {
+	owner *Process
+	name  string
+}
+
+// mirrorOf goes by the path and not by the caller, since a library's goroutine may write for all nodes.
+func (k *Kernel) mirrorOf(realPath string) mirrored {
+	for _, p := range k.running {
+		if isWithin(p.Dir, realPath) {
+			return mirrored{p, memdisk.MirrorRoot + realPath[len(p.Dir):]}
+		}
+	}
+	return mirrored{}
+}
+
+// open returns nil if the mirror has no such file.
+func (m mirrored) open() *memdisk.File {
+	if m.owner == nil {
+		return nil
+	}
+	return m.owner.Files.OpenMirror(m.name, 0, 0)
+}

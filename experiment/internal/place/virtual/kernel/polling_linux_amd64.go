@@ -1,0 +1,241 @@
+package kernel
+
+import (
+	"cmp"
+	"errors"
+	"net"
+	"os"
+	"slices"
+	"syscall"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual/memnet"
+	"github.com/stalemate-io/stalemate/experiment/internal/seeded"
+)
+
+// This file lets calls wait in virtual time. The real kernel is only asked what is ready now.
+
+// noTimeout is the timeout of a wait without an end. So is any other negative one.
+const noTimeout time.Duration = -1
+
+// recheckEvery is how soon a wait notices what another node or a child process has done to a real descriptor.
+const recheckEvery = 100 * time.Millisecond
+
+// retry repeats a call while it returns EAGAIN, for a time by the caller's clock.
+func (c call) retry(timeout time.Duration, try func() (int, error)) (int, error) {
+	var end time.Time
+	for {
+		n, err := try()
+		if !errors.Is(err, syscall.EAGAIN) || timeout == 0 {
+			return n, err
+		}
+		if timeout > 0 && end.IsZero() {
+			c.asNode(func() { end = seeded.ToTrueClock(time.Now().Add(timeout)) })
+		}
+		pause := recheckEvery
+		if timeout > 0 {
+			pause = min(pause, time.Until(end))
+		}
+		switch {
+		case pause <= 0:
+			return n, err
+		case c.isOfNode():
+			c.kernel.unlocked(func() { c.process.Sockets.AwaitChange(time.Now().Add(pause)) })
+		default:
+			c.kernel.unlocked(func() { time.Sleep(pause) })
+		}
+	}
+}
+
+// wakePollers is called for a change of a real descriptor, such as a write to an eventfd.
+func (c call) wakePollers() {
+	if c.isOfNode() {
+		c.process.Sockets.NoteChange()
+	}
+}
+
+// awaitAny is like retry for a call that counts ready descriptors, and that has its timeout in an argument.
+func (c call) awaitAny(argument int, count func() (int, error)) (int, error) {
+	n, err := c.retry(c.timeout(argument), func() (int, error) {
+		n, err := count()
+		if (n == 0 && err == nil) || errors.Is(err, syscall.EINTR) {
+			return 0, syscall.EAGAIN
+		}
+		return n, err
+	})
+	if errors.Is(err, syscall.EAGAIN) {
+		return 0, nil
+	}
+	return n, err
+}
+
+func (c call) timeout(argument int) time.Duration {
+	switch {
+	case c.Number == unix.SYS_POLL, c.Number == unix.SYS_EPOLL_WAIT, c.Number == unix.SYS_EPOLL_PWAIT:
+		return time.Duration(c.number(argument)) * time.Millisecond
+	case c.Pointer(argument) == nil:
+		return noTimeout
+	case c.Number == unix.SYS_SELECT:
+		return time.Duration((*unix.Timeval)(c.Pointer(argument)).Nano())
+	}
+	return time.Duration((*unix.Timespec)(c.Pointer(argument)).Nano())
+}
+
+// eventsOf returns those of some events that a socket has. poll and epoll use the same bits.
+func eventsOf(r memnet.Readiness, wanted uint32) uint32 {
+	events := uint32(r)
+	if r&memnet.Readable != 0 {
+		events |= unix.EPOLLRDNORM
+	}
+	if r&memnet.Writable != 0 {
+		events |= unix.EPOLLWRNORM
+	}
+	return events & (wanted | unix.EPOLLERR | unix.EPOLLHUP)
+}
+
+func (c call) poll() (int, error) {
+	all := sliceAt[unix.PollFd](c, 0)
+	return c.awaitAny(2, func() (ready int, err error) {
+		_, err = unix.Poll(all, 0) // which takes our sockets for closed descriptors
+		for i := range all {
+			if s := c.kernel.socketOf(uintptr(all[i].Fd)); s != nil {
+				all[i].Revents = int16(eventsOf(s.Status().Readiness, uint32(all[i].Events)))
+			}
+			if all[i].Revents != 0 {
+				ready++
+			}
+		}
+		return ready, err
+	})
+}
+
+// selectFiles answers select, whose sets cannot hold the large numbers of our sockets.
+func (c call) selectFiles() (int, error) {
+	var sets [3]*unix.FdSet
+	var wanted [3]unix.FdSet
+	for i := range sets {
+		sets[i] = cmp.Or((*unix.FdSet)(c.Pointer(1+i)), &wanted[i])
+		wanted[i] = *sets[i]
+	}
+	return c.awaitAny(4, func() (int, error) {
+		for i := range sets {
+			*sets[i] = wanted[i]
+		}
+		return unix.Select(c.number(0), sets[0], sets[1], sets[2], new(unix.Timeval))
+	})
+}
+
+// interest is a socket that an instance of epoll watches. The real instance watches the real descriptors.
+type interest struct {
+	socket *socket
+	event  unix.EpollEvent
+	// reported is set once the socket has been returned, when it had so many wakeups.
+	reported bool
+	wakeups  int
+}
+
+func (c call) controlEpoll(f *openFile) (int, error) {
+	c.wakePollers()
+	s := c.kernel.socketOf(c.Args[2])
+	if s == nil {
+		return c.PassOn()
+	}
+	i := slices.IndexFunc(f.interests, func(in *interest) bool { return in.socket == s })
+	event := (*unix.EpollEvent)(c.Pointer(3))
+	switch op := c.number(1); {
+	case op != unix.EPOLL_CTL_DEL && event == nil:
+		return 0, syscall.EFAULT
+	case op == unix.EPOLL_CTL_ADD && i >= 0:
+		return 0, syscall.EEXIST
+	case op == unix.EPOLL_CTL_ADD:
+		f.interests = append(f.interests, &interest{socket: s, event: *event})
+	case i < 0:
+		return 0, syscall.ENOENT
+	case op == unix.EPOLL_CTL_MOD:
+		f.interests[i] = &interest{socket: s, event: *event}
+	default:
+		f.interests = slices.Delete(f.interests, i, i+1)
+	}
+	return 0, nil
+}
+
+func (c call) awaitEpoll(f *openFile) (int, error) {
+	events := sliceAt[unix.EpollEvent](c, 1)
+	return c.awaitAny(3, func() (int, error) {
+		n, err := unix.EpollWait(c.number(0), events, 0)
+		for left := len(f.interests); err == nil && left > 0 && n < len(events); left-- {
+			next := f.interests[0]
+			f.interests = f.interests[1:]
+			status := next.socket.Status()
+			if status.Closed {
+				continue
+			}
+			f.interests = append(f.interests, next) // so that all get their turn
+			if next.report(status, &events[n]) {
+				n++
+			}
+		}
+		return n, err
+	})
+}
+
+// report writes the socket's event, and returns whether there is one.
+func (in *interest) report(status memnet.Status, to *unix.EpollEvent) bool {
+	wanted := in.event.Events
+	isSpent := wanted&unix.EPOLLONESHOT != 0 || (wanted&unix.EPOLLET != 0 && status.Wakeups == in.wakeups)
+	events := eventsOf(status.Readiness, wanted)
+	if events == 0 || (in.reported && isSpent) {
+		return false
+	}
+	in.reported = true
+	in.wakeups = status.Wakeups
+	*to = in.event
+	to.Events = events
+	return true
+}
+
+func (k *Kernel) Poll(op seeded.PollOp, fd uintptr, mode int, timeout int64) seeded.PollResult {
+	k.mu.Lock()
+	s := k.socketOf(fd)
+	k.mu.Unlock()
+	if s == nil {
+		return seeded.PollClosed
+	}
+	var what memnet.Readiness
+	if mode != 'w' {
+		what |= memnet.Readable
+	}
+	if mode != 'r' {
+		what |= memnet.Writable
+	}
+	var err error
+	switch op {
+	case seeded.PollCheck:
+		err = s.CheckDeadline(what)
+	case seeded.PollWait:
+		err = s.Await(what)
+	case seeded.PollSetDeadline:
+		err = s.SetDeadlineFor(what, deadlineAfter(time.Duration(timeout)))
+	case seeded.PollUnblock:
+		err = s.Close()
+	}
+	switch err {
+	case net.ErrClosed:
+		return seeded.PollClosed
+	case os.ErrDeadlineExceeded:
+		return seeded.PollTimedOut
+	}
+	return seeded.PollReady
+}
+
+func deadlineAfter(timeout time.Duration) (deadline time.Time) {
+	if timeout != 0 {
+		deadline = time.Now().Add(timeout.Round(time.Microsecond))
+	}
+	if timeout > 0 { // the node's readings of the clock are some nanoseconds ahead of ours
+		deadline = deadline.Add(time.Microsecond)
+	}
+	return deadline
+}
