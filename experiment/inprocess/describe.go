@@ -40,12 +40,12 @@ func describeFinding(ctx context.Context, s *hunt.State, f *hunt.Finding, replay
 	story, err := checkAndReport(ctx, dir, pageDir)
 	if err != nil {
 		page = "none: " + strings.Join(strings.Fields(err.Error()), " ")
+		for _, line := range caveats { // a verdict would have them among its warnings
+			story += line + "\n"
+		}
 	}
 	if f.NoRecovery() {
 		story += lastErrors(dir) + bubble.Waits(dir)
-	}
-	for _, line := range caveats {
-		story += line + "\n"
 	}
 	found.Text = fmt.Sprintf("found: %s\n\n%s\n%s\n%s\nreport    %s\nrun       %s\nschedule  %s\nplay      %s",
 		found.Symptom, story, f.Standing(), f.ShortSchedule(), page, dir, found.Schedule, replay.Command(found.Schedule))

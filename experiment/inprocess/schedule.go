@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/stalemate-io/stalemate/experiment/internal/bubble"
@@ -52,6 +53,9 @@ func readSchedule(file string, l *bubble.Lab) (*hunt.Trial, error) {
 		} else {
 			trial.Flags = append(trial.Flags, f)
 		}
+	}
+	if len(trial.Flags) > 1 && !slices.ContainsFunc(trial.Flags, func(f lab.Flag) bool { return f.Name == bubble.FormerHandshakes.Name }) {
+		trial.Flags = append(trial.Flags, bubble.FormerHandshakes)
 	}
 	x, err := l.Prepare(trial.Flags)
 	if err != nil {

@@ -66,6 +66,11 @@ func newExperiment(store virtual.Store, flags []lab.Flag) (*experiment, error) {
 // usualDate is tomorrow. A certificate that was made today is valid then.
 var usualDate = lab.Flag{Name: "date", Value: time.Now().UTC().AddDate(0, 0, 1).Format(time.DateOnly)}
 
+// FormerHandshakes holds for the schedules of d1c24cfc and earlier releases, which have other settings but not this one.
+var FormerHandshakes = lab.Flag{Name: "quick-handshakes", Value: "true"}
+
+var usualHandshakes = lab.Flag{Name: FormerHandshakes.Name, Value: "false"}
+
 func (x *experiment) day() (time.Time, error) {
 	day, err := time.Parse(time.DateOnly, x.date)
 	if err != nil || day.Year() < 2000 || day.Year() > 2099 {
@@ -113,6 +118,7 @@ func (x *experiment) settings() []systems.Setting {
 		{Name: "preempt-for", To: &c.PreemptFor},
 		{Name: "sync-time", To: &c.SyncTime},
 		{Name: "calm-after", To: &c.CalmAfter},
+		{Name: usualHandshakes.Name, To: &c.QuickHandshakes},
 		{Name: "ports", To: &c.Ports},
 	}
 }
@@ -145,6 +151,7 @@ func huntChoices(failover time.Duration, overwrites bool) []systems.Choice {
 		systems.OneOf("duplicates", "0", "0.03", "0.3"),
 		systems.OneOf("preempt", "0", "0", "0.003", "0.03", "0.2"),
 		times("preempt-for", 0.05, 0.3, 2),
+		systems.OneOf(usualHandshakes.Name, "false", "true"),
 		systems.OneOf("calm-after", "5s"),
 	}
 	if overwrites {

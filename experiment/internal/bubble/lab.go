@@ -168,8 +168,10 @@ func (l *Lab) runTrial(ctx context.Context, flags []lab.Flag, job lab.Job) lab.E
 		r.Flags = append(r.Flags, lab.Flag{Name: "fault-rest", Value: job.Healthy.String()})
 	}
 	ended := l.recordWithRetries(ctx, r, job.Schedule, job.Enough)
-	if l.IsSeeded() && !slices.ContainsFunc(flags, func(f lab.Flag) bool { return f.Name == usualDate.Name }) {
-		ended.Chosen = append(ended.Chosen, usualDate)
+	for _, usual := range []lab.Flag{usualDate, usualHandshakes} { // a play would not have them by default
+		if l.IsSeeded() && !slices.ContainsFunc(flags, func(f lab.Flag) bool { return f.Name == usual.Name }) {
+			ended.Chosen = append(ended.Chosen, usual)
+		}
 	}
 	if m, ok := errors.AsType[*Mistake](ended.Failure); ok {
 		text, _ := os.ReadFile(job.Schedule) // a trial without faults has none

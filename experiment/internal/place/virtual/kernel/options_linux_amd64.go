@@ -41,6 +41,7 @@ var simulatedOptions = map[optionName]option{
 	{unix.SOL_SOCKET, unix.SO_RCVTIMEO}:       timeoutOption(func(s *socket) *time.Duration { return &s.receiveTimeout }),
 	{unix.SOL_SOCKET, unix.SO_SNDTIMEO}:       timeoutOption(func(s *socket) *time.Duration { return &s.sendTimeout }),
 	{unix.SOL_SOCKET, unix.SO_LINGER}:         {get: func(s *socket) []byte { return bytesOf(&s.linger) }, set: (*socket).setLinger},
+	{unix.IPPROTO_TCP, unix.TCP_INFO}:         {get: (*socket).info},
 	{unix.SOL_SOCKET, unix.SO_ERROR}:          readOnlyOption((*socket).takeErrno),
 	{unix.SOL_SOCKET, unix.SO_TYPE}:           readOnlyOption(func(s *socket) int { return s.kind }),
 	{unix.SOL_SOCKET, unix.SO_DOMAIN}:         readOnlyOption(func(s *socket) int { return s.family }),
@@ -89,7 +90,6 @@ var unsupportedOptions = map[optionName]string{
 	{unix.SOL_SOCKET, unix.SO_ZEROCOPY}:           "SO_ZEROCOPY",
 	{unix.IPPROTO_TCP, unix.TCP_CONGESTION}:       "TCP_CONGESTION",
 	{unix.IPPROTO_TCP, unix.TCP_FASTOPEN_CONNECT}: "TCP_FASTOPEN_CONNECT",
-	{unix.IPPROTO_TCP, unix.TCP_INFO}:             "TCP_INFO",
 	{unix.IPPROTO_TCP, unix.TCP_MD5SIG}:           "TCP_MD5SIG",
 	{unix.IPPROTO_TCP, unix.TCP_NOTSENT_LOWAT}:    "TCP_NOTSENT_LOWAT",
 	{unix.IPPROTO_TCP, unix.TCP_REPAIR}:           "TCP_REPAIR",
@@ -230,4 +230,21 @@ func (s *socket) takeErrno() int {
 		return int(errnoOf(err))
 	}
 	return 0
+}
+
+// info has a rough state, and no statistics. gRPC asks for them on each connection.
+func (s *socket) info() []byte {
+	info := &unix.TCPInfo{State: unix.BPF_TCP_ESTABLISHED}
+	_, peer := s.Addresses()
+	switch status := s.Status(); {
+	case status.Listening:
+		info.State = unix.BPF_TCP_LISTEN
+	case status.Readiness&memnet.HungUp != 0:
+		info.State = unix.BPF_TCP_CLOSE
+	case status.Readiness&memnet.ReadHungUp != 0:
+		info.State = unix.BPF_TCP_CLOSE_WAIT
+	case !peer.IsValid():
+		info.State = unix.BPF_TCP_SYN_SENT
+	}
+	return bytesOf(info)
 }

@@ -87,10 +87,13 @@ func (c *connection) sendSYN() {
 
 // afterTrip calls f when a segment of the handshake has crossed a link.
 func (c *connection) afterTrip(l *link, f func()) {
-	if c.network.conditions.NoWaiting {
+	switch n := c.network; {
+	case n.conditions.NoWaiting:
 		f()
-	} else {
-		c.network.runAt(c.network.drawArrival(l), f)
+	case n.conditions.QuickHandshakes:
+		n.runAt(n.now()+loopbackLatency, f)
+	default:
+		n.runAt(n.drawArrival(l), f)
 	}
 }
 

@@ -32,6 +32,9 @@ type Conditions struct {
 	CalmAfter time.Duration
 	// Ports makes the addresses of Sockets.Listener and of connections those of TCP, in place of names.
 	Ports bool
+	// QuickHandshakes spares handshakes from latency and delays, but not from cuts. A node can then open a
+	// connection on a slow link, whose data a later connection overtakes.
+	QuickHandshakes bool
 	// NoWaiting makes Sockets.Dial return before the handshake, and gives its connections very large buffers. Without
 	// the seeded runtime, a node that waited there with a mutex held would stop the clock.
 	NoWaiting bool
