@@ -2,7 +2,6 @@ package inprocess_test
 
 import (
 	"context"
-	"flag"
 	"strings"
 	"sync"
 	"testing"
@@ -22,6 +21,21 @@ func lockForEver() {
 func deadlockBeforeTheKill() { lockForEver() }
 func deadlockAfterTheKill()  { lockForEver() }
 
+func sendWithLock(mu *sync.RWMutex) {
+	mu.RLock()
+	make(chan int) <- 1
+}
+
+// blockWriters leaves one mutex with a goroutine that waits, and one with a goroutine that has returned.
+func blockWriters() {
+	var held, forgotten sync.RWMutex
+	go sendWithLock(&held)
+	go func() { forgotten.Lock() }()
+	time.Sleep(time.Millisecond)
+	go func() { held.Lock() }()
+	go func() { forgotten.RLock() }()
+}
+
 func TestNoRecoveryShowsTheDeadlocksOfRunningNodes(t *testing.T) {
 	t.Setenv(testreports.Variable, t.TempDir())
 	c := primaries("register", true)
@@ -36,6 +50,7 @@ func TestNoRecoveryShowsTheDeadlocksOfRunningNodes(t *testing.T) {
 		default:
 			p.lock <- struct{}{}
 			go deadlockAfterTheKill()
+			blockWriters()
 		}
 		return p, err
 	}
@@ -49,6 +64,9 @@ func TestNoRecoveryShowsTheDeadlocksOfRunningNodes(t *testing.T) {
 	}
 	if !strings.Contains(f.Text, "last error at n1: context deadline exceeded") {
 		t.Errorf("expected the last error from before the end of the run")
+	}
+	if strings.Count(f.Text, "The holder has") != 3 || !strings.Contains(f.Text, "sendWithLock") || !strings.Contains(f.Text, "returned without unlocking") {
+		t.Errorf("expected the three holders")
 	}
 	t.Log(f.Text)
 }
@@ -69,9 +87,7 @@ func register(_ context.Context, n *inprocess.Node) {
 
 func TestAKillAtTheMomentOfAStartLeavesNoSharedMutexLocked(t *testing.T) {
 	t.Setenv(testreports.Variable, t.TempDir())
-	budget := flag.Lookup("stalemate.time").Value
-	defer budget.Set(budget.String())
-	_ = budget.Set("1s") // which is a time
+	setFlag(t, "stalemate.time", "1s")
 	c := primaries("register", true)
 	atStart(register)(t, &c)
 	c.Replay(t, "testdata/kill-in-start.txt")

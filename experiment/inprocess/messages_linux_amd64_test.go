@@ -1,11 +1,13 @@
 package inprocess_test
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"log"
 	"math/rand"
 	"net"
+	"net/http"
 	"os"
 	"slices"
 	"strings"
@@ -101,5 +103,28 @@ func TestAFindingHasTheMessageThatEndedANode(t *testing.T) {
 			}
 			expectDeliveredWhenLogged(t, o.Findings[0].Dir, end.label, "ping 9")
 		})
+	}
+}
+
+func TestMessagesHaveTheNamesOfTheirCalls(t *testing.T) {
+	var both, second http.Protocols
+	both.SetHTTP1(true)
+	both.SetUnencryptedHTTP2(true)
+	second.SetUnencryptedHTTP2(true)
+	c := withHabit(t, func(_ context.Context, n *inprocess.Node) {
+		server := &http.Server{Addr: ":81", Protocols: &both, Handler: http.NotFoundHandler()}
+		go func() { panic(server.ListenAndServe()) }()
+		for _, protocols := range []*http.Protocols{nil, &second} {
+			client := &http.Client{Transport: &http.Transport{Protocols: protocols}}
+			for i := 0; i < 4 && n.Name == "n2"; i++ {
+				must(0, must(client.Post(fmt.Sprint("http://n1:81/kv/", i%2), "", bytes.NewReader(make([]byte, 10)))).Body.Close())
+			}
+		}
+	})
+	messages := fileOfRun(c.Run(t, "").Dir, messagelog.File)
+	for _, want := range []string{"\tPOST /kv/1", "answer to POST /kv/1: HTTP/1.1 404", "call of /kv/1", "answer to /kv/1, status 404"} {
+		if strings.Count(messages, want) < 2 {
+			t.Errorf("expected %q twice in\n%.4000s", want, messages)
+		}
 	}
 }

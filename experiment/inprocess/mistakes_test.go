@@ -113,6 +113,11 @@ var mistakes = map[string]mistake{
 	"an invariant that panics": {want: []string{"its function has panicked", "mistakes_test.go"}, change: func(_ *testing.T, c *inprocess.Cluster[*primary]) {
 		c.Invariant = func() func(map[string]*primary) error { return func(map[string]*primary) error { panic("boom") } }
 	}},
+	"faults without an effect": {want: []string{"the hunt is undecided"}, change: func(t *testing.T, c *inprocess.Cluster[*primary]) {
+		c.Faults = "fill-disk-follower"
+		c.Leads = func(p *primary) (uint64, bool) { return 1, p.node.Name == "n1" }
+		c.Hunt(t, time.Second)
+	}},
 	"an ignored number":  {want: []string{"expected some of its words"}, change: func(_ *testing.T, c *inprocess.Cluster[*primary]) { c.Ignore = []string{"7"} }},
 	"a fault of members": {want: []string{"Cluster.AddMember"}, change: func(_ *testing.T, c *inprocess.Cluster[*primary]) { c.Faults = "+remove" }},
 	"two leaders in one term": {want: []string{"found: an invariant is broken: n1 and n2 both lead in term 4"}, change: func(_ *testing.T, c *inprocess.Cluster[*primary]) {

@@ -14,6 +14,7 @@ import (
 	"os/exec"
 	"os/signal"
 	"path/filepath"
+	"regexp"
 	"runtime"
 	"strings"
 	"sync"
@@ -357,5 +358,56 @@ func TestAProgramThatItsSourceDoesNotGiveIsNotReplaced(t *testing.T) {
 	cmd := exec.CommandContext(t.Context(), "sh", "-c", `cp "$0" "$1" && echo >>"$1" && "$1" -test.v -test.run=^TestANodeMayEnd`, os.Args[0], other)
 	if out, err := cmd.CombinedOutput(); err == nil || !strings.Contains(string(out), "gives another program") {
 		t.Errorf("%v: %s", err, out)
+	}
+}
+
+var sharedCounter = sync.OnceValue(func() chan int {
+	numbers := make(chan int)
+	go func() {
+		for i := 1; ; i++ {
+			numbers <- i
+		}
+	}()
+	return numbers
+})
+
+func TestOnlyAOnceValueFromBeforeTheRunServesAllNodes(t *testing.T) {
+	var outlived atomic.Bool
+	c := withHabit(t, func(ctx context.Context, _ *inprocess.Node) {
+		sync.OnceFunc(func() {
+			go func() {
+				<-ctx.Done()
+				outlived.Store(true)
+			}()
+		})()
+		log.Print("number ", <-sharedCounter(), " ", outlived.Load())
+	})
+	expectLogged(t, c, "kill-all", "number 6 false")
+}
+
+func setFlag(t *testing.T, name, value string) {
+	before := flag.Lookup(name).Value.String()
+	t.Cleanup(func() { must(0, flag.Set(name, before)) })
+	must(0, flag.Set(name, value))
+}
+
+func TestASavedFindingStaysAndCanBeShrunkLater(t *testing.T) {
+	t.Parallel()
+	reports := t.TempDir()
+	test := func(store string, flags ...string) string {
+		cmd := exec.CommandContext(t.Context(), os.Args[0], append(flags, "-test.run=^TestOfAUser$")...)
+		cmd.Env = append(cmd.Environ(), "STORE="+store, "STALEMATE_REPORTS="+reports)
+		out, _ := cmd.CombinedOutput()
+		return string(out)
+	}
+	first := test("broken", "-stalemate.shrink=false")
+	flags := regexp.MustCompile(`shrink    go test .* (-stalemate.schedule=\S+) (-stalemate.shrink-for=\S+)`).FindStringSubmatch(first)
+	if flags == nil {
+		t.Fatal(first)
+	}
+	test("mended", "-stalemate.time=100ms")
+	shrunk := test("broken", flags[1:]...)
+	if kept := must(filepath.Glob(reports + "/*/hunt/findings/*/schedule.txt")); len(kept) != 2 || !strings.Contains(shrunk, "keeps 1 of") || !strings.Contains(shrunk, kept[1]) {
+		t.Errorf("%v: %s", kept, shrunk)
 	}
 }

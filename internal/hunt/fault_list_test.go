@@ -17,11 +17,14 @@ func TestSignsChangeTheUsualFaults(t *testing.T) {
 		{list: " -kill-leader, -partition", has: "kill-all kill-node", lacks: "kill-leader isolate-node"},
 		{list: "+remove,-bridge", has: "remove-leader kill-all", lacks: "bridge replace-node"},
 		{list: "kill,-kill-node", has: "kill-leader", lacks: "kill-node pause-node"},
+		{list: "-power-loss", has: "kill-all fill-disk-node", lacks: "power-loss-all torn-power-loss-node"},
+		{list: "-power-loss-all", has: "power-loss-node torn-power-loss-node", lacks: "power-loss-all torn-power-loss-all"},
+		{list: "-torn-power-loss", has: "power-loss-node", lacks: "torn-power-loss-node"},
 		{list: "-kil", problem: `no fault "kil"`},
 		{list: "kill,-", problem: "expected a fault"},
 		{list: "+clock 2x", problem: "after clock-ahead-leader: expected a duration"},
 	} {
-		var d drawer
+		d := drawer{disks: true}
 		err := d.findFaults(prepared(t, x), systems.ShapeIn(x.System, x.Place), test.list, func(string) bool { return false })
 		if (err == nil) != (test.problem == "") || (err != nil && !strings.Contains(err.Error(), test.problem)) {
 			t.Errorf("%q: %v", test.list, err)

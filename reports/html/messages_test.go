@@ -101,3 +101,19 @@ func TestWithoutAnIncidentAPageHasTheLastMessagesAndSaysWhatItLacks(t *testing.T
 		t.Errorf("the messages take %d bytes", grown)
 	}
 }
+
+func TestAPageShowsWhatTheWrongNodeLastReceived(t *testing.T) {
+	var s sentMessages
+	s.add(1000, messagelog.Message{From: "b1", To: "b2", Text: "old answer", HeldBy: messagelog.Partition, Ended: 9 * time.Second})
+	for at := 2000; at < 2020; at++ {
+		s.add(at, messagelog.Message{From: "b1", To: "b2", Text: "heartbeat"})
+	}
+	s.add(9500, messagelog.Message{From: "b1", To: "b3", Text: "unrelated"})
+	s.add(9600, messagelog.Message{From: "b1", To: "b2", Text: "unrelated", Fate: messagelog.Dropped, DroppedBy: messagelog.Loss})
+	s.add(9700, messagelog.Message{From: "b1", To: "b2", Text: "unrelated", Ended: time.Minute})
+	_, section, _ := strings.Cut(s.page(t, deposedBroker(t)), "What b2 last received before its first stale read")
+	section, _, _ = strings.Cut(section, "</section>")
+	if strings.Index(section, "old answer") <= strings.LastIndex(section, "heartbeat") || strings.Contains(section, "unrelated") {
+		t.Errorf("found %s", section)
+	}
+}

@@ -3,7 +3,6 @@ package bubble
 import (
 	"fmt"
 	"io"
-	"iter"
 	"os"
 	"reflect"
 	"runtime"
@@ -74,28 +73,13 @@ func (w *worker) MayFail(s virtual.Start) bool {
 	return true
 }
 
-// callerFrames yields the frames of the calling goroutine, the innermost first.
-func callerFrames(most int) iter.Seq[runtime.Frame] {
-	addresses := make([]uintptr, most)
-	frames := runtime.CallersFrames(addresses[:runtime.Callers(3, addresses)])
-	return func(yield func(runtime.Frame) bool) {
-		for more := true; more; {
-			var frame runtime.Frame
-			frame, more = frames.Next()
-			if !yield(frame) {
-				return
-			}
-		}
-	}
-}
-
 // callerOfDisk returns the lines that lead to a call of the disk. The innermost may be in a library, such as
 // bufio, whose other callers treat an error differently.
 func callerOfDisk() string {
 	const mostLines = 3
 	diskPackage := reflect.TypeFor[memdisk.Disk]().PkgPath()
 	var lines []string
-	for frame := range callerFrames(20) {
+	for frame := range seeded.CallerFrames(20) {
 		if seeded.PackageOf(frame.Function) == diskPackage {
 			lines = nil
 		} else {
@@ -116,7 +100,7 @@ var exitsAfterLogging = []string{
 }
 
 func (o nodeOutput) Write(b []byte) (int, error) {
-	for frame := range callerFrames(5) {
+	for frame := range seeded.CallerFrames(5) {
 		if slices.Contains(exitsAfterLogging, frame.Function) {
 			line := strings.TrimSpace(string(b))
 			sendNote(note{Exiting: &virtual.Exit{Start: o.start, Line: line, Text: line}})

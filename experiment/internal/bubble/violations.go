@@ -63,7 +63,7 @@ type testOutput struct {
 var failsTheTest = []string{"testing.(*common).Error", "testing.(*common).Errorf", "testing.(*common).Fatal", "testing.(*common).Fatalf"}
 
 func (o testOutput) Write(b []byte) (int, error) {
-	for frame := range callerFrames(32) {
+	for frame := range seeded.CallerFrames(32) {
 		if slices.Contains(failsTheTest, frame.Function) {
 			o.worker.Violated(string(b))
 		}

@@ -122,7 +122,7 @@ func whyStalled(all []goroutine) (string, virtual.Start) {
 	awake = slices.DeleteFunc(awake, func(g goroutine) bool { return waitOf(g) != blamed })
 	why := stallTexts[blamed]
 	if blamed == onSocket && seeded.Active() {
-		why = "waits for a real pipe, or for a real socket that was opened outside of Start."
+		why = "waits for a child process, or for a real pipe that was opened outside of Start."
 	}
 	text := fmt.Sprintf("virtual time stands still: %s %s\n%s", cmp.Or(awake[0].start.Node, "a goroutine"), why, distinctGoroutines(awake))
 	if holders := possibleHolders(all, awake[0]); blamed == onMutex && len(holders) > 0 {

@@ -2,6 +2,7 @@ package seeded
 
 import (
 	"fmt"
+	"iter"
 	"path"
 	"reflect"
 	"runtime"
@@ -60,12 +61,35 @@ func PackageOf(function string) string {
 	return dir + name
 }
 
+// CallerFrames yields the frames of the calling goroutine, the innermost first.
+func CallerFrames(most int) iter.Seq[runtime.Frame] {
+	addresses := make([]uintptr, most)
+	frames := runtime.CallersFrames(addresses[:runtime.Callers(3, addresses)])
+	return func(yield func(runtime.Frame) bool) {
+		for more := true; more; {
+			var frame runtime.Frame
+			frame, more = frames.Next()
+			if !yield(frame) {
+				return
+			}
+		}
+	}
+}
+
+// PreparesChild reports whether the calling goroutine is about to start a child process.
+func PreparesChild() bool {
+	for frame := range CallerFrames(24) {
+		if frame.Function == "syscall.forkExec" || PackageOf(frame.Function) == "os/exec" {
+			return true
+		}
+	}
+	return false
+}
+
 // ProgramCaller returns the innermost function of the calling goroutine that belongs to the tested program, with its
 // line. During a panic it begins at the place of the panic. It returns "" if there is no such function.
 func ProgramCaller() (caller string) {
-	var addresses [64]uintptr
-	frames := runtime.CallersFrames(addresses[:runtime.Callers(2, addresses[:])])
-	for frame, more := frames.Next(); more; frame, more = frames.Next() { // the last is the runtime's
+	for frame := range CallerFrames(64) {
 		isWrapper := PackageOf(frame.Function) == "golang.org/x/sys/unix" || path.Base(frame.File) == "_cgo_gotypes.go"
 		if frame.Function == "runtime.gopanic" {
 			caller = ""

@@ -129,7 +129,7 @@ const (
 // IsSocket reports whether a descriptor is one of a Kernel.
 func IsSocket(fd uintptr) bool { return fd >= FirstSocket && fd <= lastSocket }
 
-// PollOp is what package internal/poll wants of a socket.
+// PollOp is what package internal/poll wants of a socket or a pipe.
 type PollOp int
 
 const (
@@ -140,6 +140,8 @@ const (
 	PollSetDeadline
 	// PollUnblock ends all waits, before the socket is closed.
 	PollUnblock
+	// PollOpen asks whether the kernel, and not the real poller, watches a new descriptor.
+	PollOpen
 )
 
 // PollResult has the values that package internal/poll expects.

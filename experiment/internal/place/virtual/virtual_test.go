@@ -46,7 +46,7 @@ func TestThePlacePassesTheSuite(t *testing.T) {
 			return virtual.Server{Do: do, Leads: func() (uint64, bool) { return 1, m.Name == "n1" }}, nil
 		},
 	}
-	placetest.Run(t, virtual.Place{Store: store, Supervisor: new(unsupervised), Kernel: new(kernel.Kernel), Dir: t.TempDir()}, plan.Settings{
+	placetest.Run(t, virtual.Place{Store: store, Supervisor: new(unsupervised), Kernel: kernel.New(nil), Dir: t.TempDir()}, plan.Settings{
 		Options: load.Options{Workload: load.Registers, Clients: 1, Read: "all", Rate: 200, Keys: 2, Timeout: time.Second, Settle: time.Minute},
 		Load:    300 * time.Millisecond, Faults: "none", Healthy: 50 * time.Millisecond,
 	})

@@ -44,6 +44,8 @@ type openFile struct {
 	output io.Writer
 	// interests are the sockets that an instance of epoll watches.
 	interests []*interest
+	// pipes is nil unless the file is a pipe. It has an entry for each descriptor that an os.File uses.
+	pipes map[uintptr]*pipe
 }
 
 type (
@@ -103,27 +105,8 @@ func (d *descriptors) addFile(fd int, f *openFile) {
 	d.files[fd] = f
 }
 
-// newDescriptor passes on a call that returns one.
-func (c call) newDescriptor() (int, error) {
-	fd, err := c.PassOn()
-	if err == nil {
-		c.kernel.addFile(fd, &openFile{opener: c.process})
-	}
-	return fd, err
-}
-
-// newPair returns the handler of a call that writes two descriptors to an argument.
-func newPair(argument int) handler {
-	return func(c call) (int, error) {
-		if _, err := c.PassOn(); err != nil {
-			return 0, err
-		}
-		for _, fd := range (*[2]int32)(c.Pointer(argument)) {
-			c.kernel.addFile(int(fd), &openFile{opener: c.process})
-		}
-		return 0, nil
-	}
-}
+// newFile passes on a call that returns the descriptor of a file without a name.
+func (c call) newFile() (int, error) { return c.addDescriptor(&openFile{opener: c.process}) }
 
 // checkEarlyFile is called before data passes through the call's descriptor.
 func (c call) checkEarlyFile(f *openFile) error {
@@ -165,7 +148,8 @@ func (c call) close() (int, error) {
 	return c.PassOn()
 }
 
-func (c call) duplicateFile(f *openFile) (int, error) {
+// addDescriptor passes on a call that returns a new descriptor of a file.
+func (c call) addDescriptor(f *openFile) (int, error) {
 	fd, err := c.PassOn()
 	if err == nil {
 		c.kernel.addFile(fd, f)
@@ -177,7 +161,7 @@ func (c call) duplicateFile(f *openFile) (int, error) {
 func (c call) duplicateFileTo(f *openFile) (int, error) {
 	to := c.number(1)
 	if !c.isStandard(to) {
-		return c.duplicateFile(f)
+		return c.addDescriptor(f)
 	}
 	fd, err := unix.FcntlInt(c.Args[0], unix.F_DUPFD_CLOEXEC, 0)
 	if err != nil {
@@ -192,7 +176,7 @@ func (c call) duplicateFileTo(f *openFile) (int, error) {
 func (c call) controlFile(f *openFile) (int, error) {
 	switch c.number(1) {
 	case unix.F_DUPFD, unix.F_DUPFD_CLOEXEC:
-		return c.duplicateFile(f)
+		return c.addDescriptor(f)
 	case unix.F_GETFL:
 		flags, err := c.PassOn()
 		return flags | f.flags&simulatedFlags, err

@@ -65,6 +65,9 @@ func (c call) readFile(f *openFile) (int, error) {
 	if _, err := c.checkedOffset(f); err != nil {
 		return 0, err
 	}
+	if f.pipes != nil {
+		c.awaitBlockingPipe()
+	}
 	return c.useRealFile(f)
 }
 

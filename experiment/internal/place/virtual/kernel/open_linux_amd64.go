@@ -61,7 +61,7 @@ func (c call) open(a pathArgument, how unix.OpenHow) (int, error) {
 	given := c.text(a.name)
 	if fd := slices.Index([]string{"/dev/stdin", "/dev/stdout", "/dev/stderr"}, given); c.isStandard(fd) {
 		*c.SystemCall = seeded.SystemCall{Number: unix.SYS_FCNTL, Args: [6]uintptr{uintptr(fd), unix.F_DUPFD_CLOEXEC}}
-		return c.duplicateFile(c.file(0))
+		return c.addDescriptor(c.file(0))
 	}
 	l := c.locate(a, accessOf(f.flags))
 	f.path = l.known
@@ -107,6 +107,8 @@ func (c call) classify(fd int, f *openFile, l location) error {
 	case m.owner != nil && (kind == unix.S_IFREG || kind == unix.S_IFDIR):
 		f.owner = m.owner
 		f.mirror = m.openAs(f.flags, &info)
+	case kind == unix.S_IFIFO:
+		f.pipes = c.newPipeFile().pipes
 	case kind != unix.S_IFCHR && accessOf(f.flags) != toRead:
 		c.remarkOnWriteOutside(l)
 	case kind == unix.S_IFREG && l.inSource:

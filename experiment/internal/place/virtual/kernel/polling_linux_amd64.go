@@ -3,8 +3,6 @@ package kernel
 import (
 	"cmp"
 	"errors"
-	"net"
-	"os"
 	"slices"
 	"syscall"
 	"time"
@@ -34,18 +32,24 @@ func (c call) retry(timeout time.Duration, try func() (int, error)) (int, error)
 		if timeout > 0 && end.IsZero() {
 			c.asNode(func() { end = seeded.ToTrueClock(time.Now().Add(timeout)) })
 		}
-		pause := recheckEvery
-		if timeout > 0 {
-			pause = min(pause, time.Until(end))
-		}
-		switch {
-		case pause <= 0:
+		if hasPassed(end) {
 			return n, err
-		case c.isOfNode():
-			c.kernel.unlocked(func() { c.process.Sockets.AwaitChange(time.Now().Add(pause)) })
-		default:
-			c.kernel.unlocked(func() { time.Sleep(pause) })
 		}
+		c.awaitChange(end)
+	}
+}
+
+func hasPassed(deadline time.Time) bool { return !deadline.IsZero() && !time.Now().Before(deadline) }
+
+// awaitChange returns when a descriptor may have changed, and at the latest at a deadline unless that is zero.
+func (c call) awaitChange(deadline time.Time) {
+	if soon := time.Now().Add(recheckEvery); deadline.IsZero() || soon.Before(deadline) {
+		deadline = soon
+	}
+	if c.isOfNode() {
+		c.kernel.unlocked(func() { c.process.Sockets.AwaitChange(deadline) })
+	} else {
+		c.kernel.unlocked(func() { time.Sleep(time.Until(deadline)) })
 	}
 }
 
@@ -194,48 +198,4 @@ func (in *interest) report(status memnet.Status, to *unix.EpollEvent) bool {
 	*to = in.event
 	to.Events = events
 	return true
-}
-
-func (k *Kernel) Poll(op seeded.PollOp, fd uintptr, mode int, timeout int64) seeded.PollResult {
-	k.mu.Lock()
-	s := k.socketOf(fd)
-	k.mu.Unlock()
-	if s == nil {
-		return seeded.PollClosed
-	}
-	var what memnet.Readiness
-	if mode != 'w' {
-		what |= memnet.Readable
-	}
-	if mode != 'r' {
-		what |= memnet.Writable
-	}
-	var err error
-	switch op {
-	case seeded.PollCheck:
-		err = s.CheckDeadline(what)
-	case seeded.PollWait:
-		err = s.Await(what)
-	case seeded.PollSetDeadline:
-		err = s.SetDeadlineFor(what, deadlineAfter(time.Duration(timeout)))
-	case seeded.PollUnblock:
-		err = s.Close()
-	}
-	switch err {
-	case net.ErrClosed:
-		return seeded.PollClosed
-	case os.ErrDeadlineExceeded:
-		return seeded.PollTimedOut
-	}
-	return seeded.PollReady
-}
-
-func deadlineAfter(timeout time.Duration) (deadline time.Time) {
-	if timeout != 0 {
-		deadline = time.Now().Add(timeout.Round(time.Microsecond))
-	}
-	if timeout > 0 { // the node's readings of the clock are some nanoseconds ahead of ours
-		deadline = deadline.Add(time.Microsecond)
-	}
-	return deadline
 }

@@ -32,7 +32,7 @@ func (c call) openProcess() (int, error) {
 	if c.namesItself() || !isChild(c.number(0)) {
 		return 0, syscall.ENOSYS
 	}
-	return c.newDescriptor()
+	return c.newFile()
 }
 
 func isChild(pid int) bool {

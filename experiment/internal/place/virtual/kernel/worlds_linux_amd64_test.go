@@ -34,7 +34,6 @@ type simulation struct {
 	network  *memnet.Network
 	disk     *memdisk.Disk
 	healDisk func()
-	remarks  []Remark
 }
 
 func inSimulation(t *testing.T, f func(world)) {
@@ -42,7 +41,7 @@ func inSimulation(t *testing.T, f func(world)) {
 		dir, err := filepath.EvalSymlinks(t.TempDir())
 		check(err)
 		s := &simulation{network: memnet.New(hostNames, memnet.Conditions{}, rand.New(rand.NewPCG(1, 1))), healDisk: func() {}}
-		s.Kernel = New(func(r Remark) { s.remarks = append(s.remarks, r) })
+		s.Kernel = New(func(r Remark) { t.Error(r) })
 		s.disk = memdisk.New(memdisk.Options{
 			Dir: dir, Waiting: new(atomic.Int64), SyncTime: func() time.Duration { return 0 }, MayFail: func() bool { return true },
 		})
@@ -83,10 +82,6 @@ func (s *simulation) restart() {
 		}
 		return err
 	}))
-	s.losePower()
-}
-
-func (s *simulation) losePower() {
 	s.processes[1].Files.Detach()
 	s.End(s.processes[1])
 	_, err := s.disk.LosePower(context.Background(), systems.PowerCut{Names: true})

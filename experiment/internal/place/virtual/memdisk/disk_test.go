@@ -10,6 +10,8 @@ import (
 	"math/rand/v2"
 	"os"
 	"runtime"
+	"slices"
+	"strings"
 	"sync/atomic"
 	"syscall"
 	"testing"
@@ -294,5 +296,61 @@ func TestTemporaryFilesCanBeRemovedWhileTheyAreListed(t *testing.T) {
 	}
 	if removed != 10 {
 		t.Errorf("%d of 10 were listed", removed)
+	}
+}
+
+func TestATornPowerLossKeepsAnySubsetOfPagesButNoGapInAnAppend(t *testing.T) {
+	for synced, want := range map[int][]string{3: {"...", "..x", ".x.", ".xx", "x..", "x.x", "xx.", "xxx"}, 0: {"", "x", "xx", "xxx"}} {
+		seen := map[string]bool{}
+		for seed := range uint64(300) {
+			v := newDisk(Options{}).Mount()
+			write(t, v, "log", strings.Repeat(".", synced*page), true)
+			f := v.OpenMirror("log", 0, 0)
+			for i := range int64(3) {
+				_, err := f.WriteAt([]byte("x"), i*page)
+				must(t, err)
+			}
+			v.Detach()
+			_, err := v.disk.LosePower(t.Context(), systems.PowerCut{Tear: true, Seed: ^seed})
+			must(t, err)
+			pages := ""
+			for data := range slices.Chunk([]byte(contents(t, v.disk.Mount())["log"]), page) {
+				pages += string(data[:1])
+			}
+			seen[pages] = true
+		}
+		if got := slices.Sorted(maps.Keys(seen)); !slices.Equal(got, want) {
+			t.Errorf("with %d synced pages: %q", synced, got)
+		}
+	}
+}
+
+func TestASyncSavesOtherNamesOnlyIfItNeedsTheJournal(t *testing.T) {
+	for name, c := range map[string]struct {
+		written string
+		sync    func(*File) error
+		after   time.Duration
+		saves   bool
+	}{
+		"fsync of nothing":          {"", (*File).Sync, 0, false},
+		"fsync of an overwrite":     {"b", (*File).Sync, 0, true},
+		"fdatasync of an overwrite": {"b", (*File).SyncData, 0, false},
+		"fdatasync of an append":    {"bb", (*File).SyncData, 0, true},
+		"a late fdatasync":          {"b", (*File).SyncData, commitInterval, true},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			v := newDisk(Options{}).Mount()
+			write(t, v, "log", "a", true)
+			must(t, v.Mkdir("other", 0o700))
+			time.Sleep(c.after)
+			f := v.OpenMirror("log", 0, 0)
+			_, err := f.WriteString(c.written)
+			must(t, errors.Join(err, c.sync(f)))
+			v.Detach()
+			loss, err := v.disk.LosePower(t.Context(), systems.PowerCut{Names: true})
+			if err != nil || (loss.Reverted.Files == 0) != c.saves {
+				t.Errorf("%s: %+v, %v", name, loss, err)
+			}
+		})
 	}
 }

@@ -24,8 +24,11 @@ func (n *inode) hasOverwrites() bool {
 // tear makes a part of the unsynced writes durable. It returns how many bytes it has kept of those that it tore.
 func (n *inode) tear(name string, seed uint64) int {
 	last := n.lastTearable()
-	if last < 0 || (seed > math.MaxUint64/4 && n.hasOverwrites()) {
+	if seed > math.MaxUint64/4 && (last < 0 || n.hasOverwrites()) {
 		return n.keepSomePages(rand.New(rand.NewPCG(seed, uint64(crc32.ChecksumIEEE([]byte(name))))))
+	}
+	if last < 0 {
+		return 0
 	}
 	part := n.unsynced[last].tornPart(seed)
 	n.unsynced[last] = part
@@ -39,8 +42,8 @@ func (n *inode) keepSomePages(rng *rand.Rand) (kept int) {
 	all := len(n.unsynced)
 	firstAppended := n.synced.size / page
 	moments := map[int]int{}
-	if all > 0 && rng.IntN(2) == 0 { // the last write overtakes an earlier one, as a pointer may overtake its record
-		moments[min(n.unsynced[rng.IntN(max(1, all-1))].offset/page, firstAppended)] = 0
+	if all > 1 && rng.IntN(2) == 0 { // the last write overtakes an earlier one, as a pointer may overtake its record
+		moments[min(n.unsynced[rng.IntN(all-1)].offset/page, firstAppended)] = 0
 		last := n.unsynced[all-1]
 		moments[min((last.offset+len(last.data)-1)/page, firstAppended)] = all
 	}

@@ -5,10 +5,14 @@ import (
 	"runtime"
 )
 
-// seededIsName reports whether the kernel resolves a host, which may also be an address.
-func seededIsName(host string) bool {
-	_, err := netip.ParseAddr(host)
-	return runtime.SeededHasKernel() && host != "" && err != nil
+// seededAsksKernel reports whether the kernel resolves a host, which may also be an address. A resolver with a
+// server of its own asks that for the names that are no node's.
+func (r *Resolver) seededAsksKernel(host string) bool {
+	if _, err := netip.ParseAddr(host); err == nil || host == "" || !runtime.SeededHasKernel() {
+		return false
+	}
+	_, found := runtime.SeededHooks.Lookup(host)
+	return found || r.seededHasNoServer()
 }
 
 func seededLookup(host string) ([]IPAddr, error) {
@@ -69,6 +73,9 @@ func seededAddresses(of *Interface) (all []Addr) {
 		if of == nil || of.Index == i+1 {
 			all = append(all, &IPNet{IP: ip, Mask: ip.DefaultMask()})
 		}
+	}
+	if of == nil || of.Flags&FlagLoopback != 0 {
+		all = append(all, &IPNet{IP: ParseIP("::1"), Mask: CIDRMask(128, 128)})
 	}
 	return all
 }

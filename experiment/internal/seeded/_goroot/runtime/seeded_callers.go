@@ -2,19 +2,24 @@ package runtime
 
 import "unsafe"
 
-// seededCallers is a cache for SeededHooks.kindOf.
-var seededCallers [8191]struct {
-	pc   uintptr
-	kind callerKind
-}
+// seededCallers is a cache for SeededHooks.kindOf, which each lock asks. An entry has the low bits of an address,
+// and then its kind. Neighbours in the code are neighbours here, which saves misses of the processor's cache.
+var seededCallers [8192][2]uint32
 
 func seededKindOf(pc uintptr) callerKind {
-	known := &seededCallers[pc%uintptr(len(seededCallers))]
-	if known.pc != pc {
-		known.pc = pc
-		known.kind = SeededHooks.kindOf(pc)
+	const kinds = 4
+	key := uint32(pc) * kinds
+	pair := &seededCallers[pc/16%uintptr(len(seededCallers))]
+	for _, entry := range pair {
+		if entry-key < kinds {
+			return callerKind(entry - key)
+		}
 	}
-	return known.kind
+	before := seededSetInKernel(true) // so that its own steps do not come here
+	kind := SeededHooks.kindOf(pc)
+	seededSetInKernel(before)
+	*pair = [2]uint32{key + uint32(kind), pair[0]}
+	return kind
 }
 
 // seededCallerOfCaller returns the address to which the caller of a frame's function returns.

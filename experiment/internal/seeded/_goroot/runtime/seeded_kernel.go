@@ -53,14 +53,30 @@ func SeededSystemCall(number, a1, a2, a3, a4, a5, a6 uintptr) (result, errno uin
 	return result, errno
 }
 
+// seededPolled is added to a descriptor that our kernel watches. Package internal/poll keeps the sum in place
+// of an address, which never has that bit.
+const seededPolled = 1 << 62
+
+// SeededIsPolled reports whether a value is such a sum.
+func SeededIsPolled(context uintptr) bool { return context&seededPolled != 0 }
+
+// SeededPollOpen returns that sum, or 0 for a descriptor of the real poller.
+func SeededPollOpen(fd int) uintptr {
+	context := uintptr(fd) | seededPolled
+	if !SeededHasKernel() || SeededPoll(PollOpen, context, 0, 0) != int(PollReady) {
+		return 0
+	}
+	return context
+}
+
 // SeededPoll passes a request of package internal/poll to the kernel.
-func SeededPoll(op PollOp, fd uintptr, mode int, timeout int64) int {
+func SeededPoll(op PollOp, context uintptr, mode int, timeout int64) int {
 	if !seededOwns(getg()) {
 		return int(PollClosed)
 	}
 	timeout = seededOwnSkew().trueLength(timeout)
 	before := seededSetInKernel(true)
-	result := SeededHooks.poll(op, fd, mode, timeout)
+	result := SeededHooks.poll(op, context&^seededPolled, mode, timeout)
 	seededSetInKernel(before)
 	return int(result)
 }
@@ -85,17 +101,13 @@ func seededNoticeC(caller uintptr) {
 
 // seededDirectCall catches unix.Sync and unix.Exit of golang.org/x/sys. Their function in assembly makes the call
 // itself, after entersyscall. So this makes the call in our kernel, and replaces its number by a harmless one.
-// wrapper is the frame between that function and entersyscall.
+// pc and frame are those of the caller of entersyscall.
 //
 //go:nosplit
-func seededDirectCall(wrapper uintptr) {
+func seededDirectCall(pc, frame uintptr) {
 	const sync, exitGroup, getpid = 162, 231, 39
-	type frame struct {
-		caller               *frame
-		pc, number, argument uintptr
-	}
-	w := (*frame)(unsafe.Pointer(wrapper))
-	if f := w.caller; f != nil && (f.number == sync || f.number == exitGroup) && seededAnswerDirectCall(w.pc, f.number, f.argument) {
+	f := (*struct{ link, returnAddress, number, argument uintptr })(unsafe.Pointer(frame))
+	if (f.number == sync || f.number == exitGroup) && seededAnswerDirectCall(pc, f.number, f.argument) {
 		f.number = getpid
 	}
 }

@@ -16,3 +16,6 @@ func seededGettimeofday(tv *Timeval) Errno {
 	_, _, err := RawSyscall(SYS_GETTIMEOFDAY, uintptr(unsafe.Pointer(tv)), 0, 0)
 	return err
 }
+
+// SeededFcntl is for packages os and net, whose own fcntl goes through the runtime.
+func SeededFcntl(fd, cmd, arg int) (int, error) { return fcntl(fd, cmd, arg) }

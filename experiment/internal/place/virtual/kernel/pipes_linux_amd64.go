@@ -1,0 +1,103 @@
+package kernel
+
+import (
+	"net"
+	"os"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual/memnet"
+	"github.com/stalemate-io/stalemate/experiment/internal/seeded"
+)
+
+// A pipe is a real descriptor between the goroutines of a node, who wait for it in virtual time. It may also be
+// an eventfd or an end of a socketpair.
+type pipe struct {
+	// caller has no arguments.
+	caller    call
+	fd        int
+	closed    bool
+	deadlines map[memnet.Readiness]time.Time
+}
+
+// newPipeFile leaves a pipe to a child process to the real kernel. The clock then stands while the child works, so
+// its speed does not change the run.
+func (c call) newPipeFile() *openFile {
+	f := &openFile{opener: c.process}
+	if c.isOfNode() && !seeded.PreparesChild() {
+		f.pipes = map[uintptr]*pipe{}
+	}
+	return f
+}
+
+func (c call) newEventFile() (int, error) { return c.addDescriptor(c.newPipeFile()) }
+
+// newPair returns the handler of a call that writes two descriptors to an argument.
+func newPair(argument int) handler {
+	return func(c call) (int, error) {
+		if _, err := c.PassOn(); err != nil {
+			return 0, err
+		}
+		for _, fd := range (*[2]int32)(c.Pointer(argument)) {
+			c.kernel.addFile(int(fd), c.newPipeFile())
+		}
+		return 0, nil
+	}
+}
+
+func isReady(fd int, what memnet.Readiness) bool {
+	n, _ := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: int16(what)}}, 0) // the caller asks again
+	return n > 0
+}
+
+// awaitBlockingPipe returns when a read of the call's descriptor would not block.
+func (c call) awaitBlockingPipe() {
+	flags, _ := unix.FcntlInt(c.Args[0], unix.F_GETFL, 0) // the read reports that
+	for flags&unix.O_NONBLOCK == 0 && !isReady(c.number(0), memnet.Readable) {
+		c.awaitChange(time.Time{})
+	}
+}
+
+func (p *pipe) CheckDeadline(what memnet.Readiness) error {
+	p.caller.kernel.mu.Lock()
+	defer p.caller.kernel.mu.Unlock()
+	return p.checkDeadline(what)
+}
+
+func (p *pipe) checkDeadline(what memnet.Readiness) error {
+	switch {
+	case p.closed:
+		return net.ErrClosed
+	case hasPassed(p.deadlines[what]):
+		return os.ErrDeadlineExceeded
+	}
+	return nil
+}
+
+func (p *pipe) Await(what memnet.Readiness) error {
+	p.caller.kernel.mu.Lock()
+	defer p.caller.kernel.mu.Unlock()
+	for p.checkDeadline(what) == nil && !isReady(p.fd, what) {
+		p.caller.awaitChange(p.deadlines[what])
+	}
+	return p.checkDeadline(what)
+}
+
+func (p *pipe) SetDeadlineFor(what memnet.Readiness, t time.Time) error {
+	p.caller.kernel.mu.Lock()
+	defer p.caller.kernel.mu.Unlock()
+	p.deadlines[what&memnet.Readable] = t
+	p.deadlines[what&memnet.Writable] = t
+	p.caller.wakePollers()
+	return nil
+}
+
+// Close only ends the waits.
+func (p *pipe) Close() error {
+	p.caller.kernel.mu.Lock()
+	defer p.caller.kernel.mu.Unlock()
+	p.closed = true
+	p.caller.wakePollers()
+	return nil
+}
