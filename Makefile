@@ -223,6 +223,12 @@ test-in-process:
 	$(GO) test -C examples/in-process -vet=off -count 1 -p 1 -v -skip ADeposedLeaderServes ./etcdraft ./hashicorp ./kvserver -stalemate.seed=1
 	$(GO) test -C examples/in-process -vet=off -count 1 -p 1 -v -run ADeposedLeaderServes ./etcdraft ./hashicorp
 
+# Compares the simulated machine with the real kernel: 10,000 drawn programs, and Go's own tests of net and os.
+.PHONY: test-linux
+test-linux:
+	$(GO) test -count 1 -timeout 30m -v -run AsOnLinux ./experiment/internal/place/virtual/kernel -programs 5000 -first $(or $(FIRST),1)
+	scripts/go-tests-in-a-node
+
 # Unchanged etcd and nats-server in virtual time. Compiling them takes some minutes.
 .PHONY: test-unchanged
 test-unchanged: export CGO_ENABLED = 0

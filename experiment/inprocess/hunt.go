@@ -299,7 +299,7 @@ func runHunt(t *testing.T, l *bubble.Lab, h *hunt.Hunt, schedule string) (o Outc
 		return o, err
 	case s.Covered.Passed() == 0:
 		return o, fmt.Errorf("no trial has passed, so the hunt is undecided\n%s\n%s", o.Summary, strings.Join(s.Troubled(), "\n"))
-	case o.Faults == 0 && h.Given == nil && h.Faults != "none":
+	case o.Faults == 0 && h.Given == nil:
 		return o, fmt.Errorf("no fault took effect, so the hunt is undecided\n%s", o.Summary)
 	case s.Troubled() != nil:
 		o.Summary += "\n" + strings.Join(s.Troubled(), "\n")

@@ -125,7 +125,10 @@ func makesDirectory(a pathArgument) handler {
 			return 0, err
 		}
 		if t.owner == nil {
-			return c.PassOn()
+			if _, err = c.PassOn(); err == nil {
+				c.remarkOnWriteOutside(t.location)
+			}
+			return 0, err
 		}
 		refusal := t.owner.Files.Mkdir(t.name, fs.FileMode(c.Args[a.name+1]))
 		if errors.Is(refusal, syscall.ENOSPC) {

@@ -156,6 +156,9 @@ func compareWithLinux(t *testing.T, run func(*program), onLinux func(func(world)
 		}
 		check(running.Wait())
 		open = slices.DeleteFunc(open, func(c *comparison) bool { return slices.Equal(c.ours, c.linux) })
+		if len(open) == 0 {
+			return
+		}
 		t.Logf("%d differ", len(open))
 	}
 	for _, c := range open {

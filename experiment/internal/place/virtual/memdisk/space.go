@@ -77,18 +77,16 @@ func (f *File) Reserve(offset, length int) error {
 	})
 }
 
-// IsFull reports whether the disk has no space left.
+// IsFull reports whether the disk has no space left. A node may end after that answer, as after ENOSPC.
 func (v *Volume) IsFull() bool {
 	v.disk.mu.Lock()
 	defer v.disk.mu.Unlock()
-	return v.firstMatchingFault(isFull) != nil
+	return v.askForSpace() != nil
 }
-
-func isFull(f *fault) bool { return f.Full }
 
 // askForSpace is called with the lock held.
 func (v *Volume) askForSpace() error {
-	if v.firstMatchingFault(isFull) != nil {
+	if v.firstMatchingFault(func(f *fault) bool { return f.Full }) != nil {
 		return v.injectedError(syscall.ENOSPC)
 	}
 	return nil

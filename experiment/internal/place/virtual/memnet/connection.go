@@ -4,6 +4,7 @@ import (
 	"container/list"
 	"slices"
 	"syscall"
+	"time"
 
 	"github.com/stalemate-io/stalemate/internal/reading/messagelog"
 )
@@ -162,11 +163,15 @@ func (c *connection) transmit() {
 	}
 }
 
+// bytesPerMicrosecond is the bandwidth of a connection. Without a limit, an endless stream would all but stop the clock.
+const bytesPerMicrosecond = 1000
+
 func (c *connection) launch(m Message) {
 	m.due = c.network.drawArrival(c.link)
 	if last := len(c.inFlight) - 1; last >= 0 {
 		m.due = max(m.due, c.inFlight[last].due)
 	}
+	m.due += time.Duration(len(m.Data)/bytesPerMicrosecond) * time.Microsecond
 	m.trace.underWay(m.due)
 	c.flying += len(m.Data)
 	c.inFlight = append(c.inFlight, m)
