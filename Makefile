@@ -251,13 +251,13 @@ test-next-go: export STALEMATE_SCALE ?= 10
 test-next-go:
 	GOTOOLCHAIN=$(NEXT_GO) $(GO) test -vet=off -timeout 40m -skip 'IsShrunk|APlayLeaves|AProgramThat' ./experiment/inprocess
 
-# Lists what a port of the seeded runtime to NEXT_GO has to mend or read again, and keeps the overlay in bin/port.
+# Lists what a port of the seeded runtime to NEXT_GO has to mend or read again, and keeps the overlay in bin/_port.
 # RECORD=1 notes that you have read it.
 .PHONY: port-go
 port-go: export CGO_ENABLED = 0
 port-go:
-	mkdir -p bin/port
-	GOTOOLCHAIN=$(NEXT_GO) $(GO) test -vet=off -count 1 ./experiment/internal/seeded -run TestPort -port $(CURDIR)/bin/port $(if $(RECORD),-record)
+	mkdir -p bin/_port
+	GOTOOLCHAIN=$(NEXT_GO) $(GO) test -vet=off -count 1 ./experiment/internal/seeded -run TestPort -port $(CURDIR)/bin/_port $(if $(RECORD),-record)
 
 # Builds its seeded runtime in advance.
 .PHONY: next-go

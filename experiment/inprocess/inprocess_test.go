@@ -6,8 +6,10 @@ import (
 	"log"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -144,4 +146,37 @@ func TestAPanicIsAFindingWithItsNodeAndStack(t *testing.T) {
 func explode() {
 	time.Sleep(time.Millisecond)
 	panic("boom")
+}
+
+func TestFinalReadsFindALeaderThatCameAfterTheLastWrite(t *testing.T) {
+	var mu sync.Mutex
+	var writes, readsSinceWrite int
+	values := map[string]string{}
+	c := inprocess.Cluster[string]{
+		Settings: map[string]string{"time": "10s", "keys": "30"},
+		Start:    func(_ context.Context, n *inprocess.Node) (string, error) { return n.Name, nil },
+		Do: func(_ context.Context, name string, op inprocess.Op) (string, error) {
+			mu.Lock()
+			defer mu.Unlock()
+			leader := "n1"
+			if writes > 150 && readsSinceWrite > 50 { // the load is over
+				leader = "n3"
+			}
+			if name != leader {
+				return "", inprocess.ErrRefused
+			}
+			readsSinceWrite++
+			if op.F == "write" {
+				writes++
+				readsSinceWrite = 0
+				values[op.Key] = op.Value
+			}
+			return values[op.Key], nil
+		},
+	}
+	r := c.Run(t, "")
+	stalemate.Require(t, r, nil)
+	if history, _ := os.ReadFile(filepath.Join(r.Dir, "history.jsonl")); !regexp.MustCompile(`"ok".*"n3".*"final"`).Match(history) {
+		t.Error("n3 has answered no final read")
+	}
 }

@@ -191,7 +191,7 @@ func (c *client) chooseNode(refused bool) {
 		c.left = time.Now()
 	}
 	next := c.node
-	switch leader := c.keys.cluster.writer.currentNode(); {
+	switch leader := c.keys.cluster.writer.nodeFor(c.path); {
 	case c.path == "" && time.Since(c.left) > homesick:
 		next = c.home
 	case leader != "" && leader != c.node && slices.Contains(c.keys.cluster.place.Store.Facts.LeaderOnly, ""):
@@ -223,6 +223,9 @@ func (c *client) Invoke(ctx context.Context, op systems.Op) systems.Outcome {
 	o := c.keys.askNode(ctx, c.node, op)
 	if o.Type == histories.OK && c.keys.Model == "cas-register" {
 		c.keys.noteOutcome(op, o)
+	}
+	if c.follows && c.path != "" && ctx.Err() == nil {
+		c.keys.cluster.writer.noteRead(c.node, o.Type == histories.OK)
 	}
 	c.chooseNode(o.Type != histories.OK && !o.Conflict && ctx.Err() == nil)
 	return o

@@ -88,6 +88,9 @@ func (c *cluster) Leader(ctx context.Context) (leader string, err error) {
 type writeFollower struct {
 	mu   sync.Mutex
 	name string
+	// forReaders is where readers go whose own node refuses. It follows name, and also a change of the leader that
+	// only reads show, as after the last write of a run.
+	forReaders string
 	// sent is when the newest write was sent that it has accepted, and term the highest that any node has claimed.
 	sent time.Time
 	term uint64
@@ -103,12 +106,35 @@ func (w *writeFollower) currentNode() string {
 	return w.name
 }
 
+// nodeFor returns where a client of a path should look for the leader, or "".
+func (w *writeFollower) nodeFor(path string) string {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if path == "" {
+		return w.name
+	}
+	return w.forReaders
+}
+
+// noteRead is told of each read on a path that only the leader serves.
+func (w *writeFollower) noteRead(node string, served bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	switch {
+	case served && w.forReaders == "":
+		w.forReaders = node
+	case !served && w.forReaders == node:
+		w.forReaders = ""
+	}
+}
+
 // noteAccepted ignores a late answer of an earlier leader.
 func (w *writeFollower) noteAccepted(node string, sent time.Time) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if sent.After(w.sent) && !sent.Before(w.refused[node]) {
 		w.name = node
+		w.forReaders = node
 		w.sent = sent
 	}
 }
@@ -121,6 +147,7 @@ func (w *writeFollower) noteRefused(node string, sent time.Time) {
 	}
 	if w.name == node && !sent.Before(w.sent) {
 		w.name = ""
+		w.forReaders = ""
 	}
 }
 
@@ -131,6 +158,7 @@ func (w *writeFollower) noteClaim(node string, term uint64) (first string) {
 	defer w.mu.Unlock()
 	if term > w.term {
 		w.name = node
+		w.forReaders = node
 		w.sent = time.Now()
 		w.term = term
 		w.claimant = node
