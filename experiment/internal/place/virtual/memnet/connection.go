@@ -235,7 +235,8 @@ func (c *connection) acknowledge() {
 	c.waitingSince = c.heardAt
 	c.probes = 0
 	c.unacknowledged -= c.arrived
-	if buffer := &c.socket.options.SendBuffer; c.filledBuffer {
+	buffer := &c.socket.options.SendBuffer
+	if c.filledBuffer {
 		buffer.growTo(min(buffer.Size+c.arrived, largestSendBuffer))
 		c.filledBuffer = !c.hasRoom()
 		c.socket.wake(Writable)

@@ -78,7 +78,8 @@ func (e *endpoint) consume(count int) {
 		return
 	}
 	sender := e.connection.peer
-	if buffer := &e.options.ReceiveBuffer; e.unread == 0 && sender.filledWindow { // the reader keeps up
+	buffer := &e.options.ReceiveBuffer
+	if e.unread == 0 && sender.filledWindow { // the reader keeps up
 		sender.filledWindow = false
 		buffer.growTo(min(2*buffer.Size, largestReceiveBuffer))
 	}
