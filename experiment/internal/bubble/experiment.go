@@ -151,7 +151,7 @@ func huntChoices(failover time.Duration, overwrites bool) []systems.Choice {
 		systems.OneOf("duplicates", "0", "0.03", "0.3"),
 		systems.OneOf("preempt", "0", "0", "0.003", "0.03", "0.2"),
 		times("preempt-for", 0.05, 0.3, 2),
-		systems.OneOf(usualHandshakes.Name, "false", "true"),
+		systems.OneOf(usualHandshakes.Name, "false", "true", "true"),
 		systems.OneOf("calm-after", "5s"),
 	}
 	if overwrites {

@@ -18,6 +18,7 @@ type mapping struct {
 
 func (c call) mapMemory() (int, error) {
 	f := c.file(4)
+	c.Args[3] &^= unix.MAP_POPULATE // which only reads ahead, and is slow for the large maps of bbolt
 	address, err := c.PassOn()
 	if err == nil && f.mirror != nil && c.Args[3]&unix.MAP_ANONYMOUS == 0 {
 		m := mapping{f, uintptr(address), c.Args[1], c.Args[2], c.Args[3]&unix.MAP_SHARED != 0}
