@@ -22,7 +22,7 @@ type messagesView struct {
 	Title  string
 	Figure template.HTML
 	Rows   []messageRow
-	// Received has the last messages that the node had read which went wrong.
+	// Received has the last messages that a node read before its wrong answer or its crash.
 	ReceivedTitle string
 	Received      []messageRow
 	// Notes say what is left out.

@@ -40,12 +40,12 @@ func sendRemark(r kernel.Remark) { sendNote(note{Remark: &r}) }
 
 // addRemarksTo adds them to the warnings of a run, which may be nil.
 func (a *attempt) addRemarksTo(run *runs.Run) error {
+	if run == nil {
+		return nil
+	}
 	var texts []string
 	for _, r := range a.remarks {
 		texts = append(texts, r.String())
-	}
-	if run == nil {
-		return nil
 	}
 	return folder.Warn(run, folder.Notes(checker.CodeSystemRemark, texts...))
 }

@@ -31,7 +31,7 @@ type entry struct {
 }
 
 func simulated(name string, h handler) entry { return entry{name, h} }
-func harmless(name string) entry             { return entry{name, call.passOn} }
+func harmless(name string) entry             { return entry{name, call.PassOn} }
 func unsupported(name string) entry          { return entry{name: name} }
 
 func (k *Kernel) SystemCall(raw *seeded.SystemCall) (result, errno uintptr) {
@@ -66,8 +66,7 @@ func errnoOf(err error) syscall.Errno {
 	return syscall.EIO
 }
 
-func (c call) passOn() (int, error) { return c.PassOn() }
-func (c call) isOfNode() bool       { return c.process != &c.kernel.harness }
+func (c call) isOfNode() bool { return c.process != &c.kernel.harness }
 
 func (c call) remark(text, example string) {
 	if c.isOfNode() && !c.process.ended {
@@ -87,6 +86,9 @@ func (k *Kernel) unlocked(f func()) {
 	defer k.mu.Lock()
 	f()
 }
+
+// asNode calls a function as a part of the caller's node, which gives it that node's clock and identifier. It may wait.
+func (c call) asNode(f func()) { c.kernel.unlocked(func() { seeded.AsNode(f) }) }
 
 // number returns an argument that C declares as int.
 func (c call) number(i int) int { return int(int32(c.Args[i])) }

@@ -187,7 +187,7 @@ func (c call) controlFile(f *openFile) (int, error) {
 		return c.PassOn()
 	case unix.F_OFD_SETLKW:
 		c.Args[1] = unix.F_OFD_SETLK
-		return c.retry(noTimeout, c.passOn)
+		return c.retry(noTimeout, c.PassOn)
 	case unix.F_GETFD, unix.F_SETFD, unix.F_GETLK, unix.F_OFD_GETLK, unix.F_OFD_SETLK,
 		unix.F_GETPIPE_SZ, unix.F_SETPIPE_SZ, unix.F_ADD_SEALS, unix.F_GET_SEALS:
 		c.wakePollers()
@@ -220,7 +220,7 @@ func (c call) lockFile(*openFile) (int, error) {
 		return c.PassOn()
 	}
 	c.Args[1] |= unix.LOCK_NB
-	return c.retry(noTimeout, c.passOn)
+	return c.retry(noTimeout, c.PassOn)
 }
 
 // controlDevice answers ioctl. Loggers ask whether they write to a terminal.

@@ -204,7 +204,7 @@ func pathOf(fd int) string {
 }
 
 // realPath resolves the symbolic links that lead to the location, and with follow also one that it names.
-// The file need not exist, unless follow is set. Otherwise realPath returns "".
+// It returns "" if the directory is missing, or with follow if the file is.
 func (l location) realPath(follow bool) string {
 	if l.name == "" {
 		return pathOf(l.dir)

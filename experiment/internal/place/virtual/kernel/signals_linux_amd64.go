@@ -11,9 +11,6 @@ import (
 	"github.com/stalemate-io/stalemate/experiment/internal/seeded"
 )
 
-// asNode calls a function as a part of the caller's node, which gives it that node's clock and identifier. It may wait.
-func (c call) asNode(f func()) { c.kernel.unlocked(func() { seeded.AsNode(f) }) }
-
 func (c call) getPid() (pid int, _ error) {
 	c.asNode(func() { pid = os.Getpid() })
 	return pid, nil
@@ -29,7 +26,7 @@ func (c call) namesItself() bool {
 
 // openProcess answers pidfd_open. Without such a descriptor, package os uses kill.
 func (c call) openProcess() (int, error) {
-	if c.namesItself() || !isChild(c.number(0)) {
+	if !isChild(c.number(0)) {
 		return 0, syscall.ENOSYS
 	}
 	return c.newFile()

@@ -85,8 +85,12 @@ func (v *Volume) SyncAll() error {
 func (f *File) Spare() {
 	f.volume.disk.mu.Lock()
 	defer f.volume.disk.mu.Unlock()
-	f.inode.spared = true
-	f.volume.disk.keepsNames = true
+	f.volume.disk.spare(f.inode)
+}
+
+func (d *Disk) spare(n *inode) {
+	n.spared = true
+	d.keepsNames = true
 }
 
 // Spare keeps power losses from a file whose content the mirror does not know, such as one that is written
@@ -98,8 +102,7 @@ func (v *Volume) Spare(name string) error {
 				return err
 			}
 		}
-		v.names[key].spared = true
-		v.disk.keepsNames = true
+		v.disk.spare(v.names[key])
 		return nil
 	})
 }

@@ -37,7 +37,7 @@ func (s *Sockets) newStreamByName() *Socket {
 func (s *Sockets) openCatchAlls() {
 	s.catchAll[TCP] = s.newStreamByName()
 	s.catchAll[TCP].listening = true
-	s.catchAll[TCP].backlog = LargestBacklog
+	s.catchAll[TCP].backlog = largestBacklog
 	s.catchAll[UDP] = s.newEndpoint(UDP, netip.IPv4Unspecified()).newSocket()
 	s.catchAll[UDP].options.ReceiveBuffer.Size = math.MaxInt
 }

@@ -6,8 +6,8 @@ import (
 	"syscall"
 )
 
-// LargestBacklog is Linux's default for net.core.somaxconn.
-const LargestBacklog = 4096
+// largestBacklog is Linux's default for net.core.somaxconn.
+const largestBacklog = 4096
 
 // Listen lets the socket take connections, of which one more than backlog may wait for Accept.
 func (s *Socket) Listen(backlog int) error {
@@ -22,7 +22,7 @@ func (s *Socket) Listen(backlog int) error {
 		}
 		s.ensurePort()
 		s.listening = true
-		s.backlog = int(min(uint(backlog), LargestBacklog))
+		s.backlog = int(min(uint(backlog), largestBacklog))
 		s.announce()
 		return nil
 	})

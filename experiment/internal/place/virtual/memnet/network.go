@@ -186,9 +186,13 @@ func (n *Network) Heal(from, to string) error {
 }
 
 // Held implements systems.Counting.
-func (n *Network) Held(from, to string) (hindered int64) {
-	_ = n.changeLink(from, to, func(l *link) { hindered = l.hindered }) // a link that does not exist has held nothing
-	return hindered
+func (n *Network) Held(from, to string) int64 {
+	n.Lock()
+	defer n.Unlock()
+	if l := n.links[systems.Link{From: from, To: to}]; l != nil {
+		return l.hindered
+	}
+	return 0
 }
 
 // Reset implements systems.Connections.

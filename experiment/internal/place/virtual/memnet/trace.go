@@ -104,13 +104,13 @@ func (t *trace) unwanted() {
 }
 
 func (t *trace) end(fate messagelog.Fate, by messagelog.Cause) {
-	at := t.receiver.network.now()
 	if t.Fate != messagelog.Undelivered {
 		return
 	}
 	if t.HeldBy == messagelog.ReceiverPause {
 		t.HeldBy = ""
 	}
+	at := t.receiver.network.now()
 	if h := t.receiver; t.HeldBy == "" && t.due < at && (h.frozen > 0 || t.due < h.wokeAt) {
 		t.HeldBy = messagelog.ReceiverPause
 	}
