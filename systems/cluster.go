@@ -85,6 +85,8 @@ type Shape struct {
 	OneFault bool
 	// Reconfigurable and Upgradable say that Reconfiguring and Upgrading can be used.
 	Reconfigurable, Upgradable bool
+	// Terminable says that ClusterAbilities.Terminate can be used.
+	Terminable bool
 	// Roles is zero unless the cluster is Specialized.
 	Roles RoleSizes
 	// KeyLeaders says that clients work on keys with leaders of their own: see Workload.KeyLeaders.

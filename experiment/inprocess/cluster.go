@@ -27,7 +27,8 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// Cluster describes the system under test. S is whatever a running node is to you. Only Start and Do are required.
+// Cluster describes the system under test. S is whatever a running node is to you, such as a client. It needs Do,
+// and Programs or Start.
 //
 // With Leads in place of Do, the nodes are the instances of an application, and the controllers are its store. Two
 // instances that lead at once are then a finding, unless the old one has the lower term. So Leads has to return the
@@ -35,6 +36,9 @@ import (
 type Cluster[S any] struct {
 	// Start starts a node, and returns without waiting for the others. It is called again after each crash.
 	// ctx is over when the node has crashed. Without the seeded runtime, all its goroutines must then end.
+	//
+	// At a node that runs one of the Programs, Start only makes a client. It is called after each start of the
+	// program, and again until it succeeds. Without it, S must be string, and is the node's name.
 	Start func(ctx context.Context, node *Node) (S, error)
 	// Do does one operation at a node, and returns what was read. It must not repeat a write. Any error
 	// means that the outcome is unknown, unless it wraps [ErrRefused] or [ErrConflict].
@@ -73,6 +77,10 @@ type Cluster[S any] struct {
 	Ignore []string
 	// Settings has further settings, such as "keys" or "latency". A hunt does not vary these.
 	Settings map[string]string
+
+	// Programs are what the nodes run, each node in a process of its own. The other functions are then clients on
+	// the node's machine. A node without a program runs only Start, and shares a process with the others of its kind.
+	Programs []Program
 }
 
 // Node is what a node has in place of a machine. All of it stops working when the node crashes. Under the
@@ -138,8 +146,8 @@ func (c Cluster[S]) virtualStore() (virtual.Store, error) {
 	if len(store.Nodes) == 0 {
 		store.Nodes = []string{"n1", "n2", "n3"}
 	}
-	if c.Start == nil || (c.Do == nil && c.Leads == nil) {
-		return store, errors.New("expected the functions Start and Do, or for an election Start and Leads")
+	if (c.Start == nil && len(c.Programs) == 0) || (c.Do == nil && c.Leads == nil) {
+		return store, errors.New("expected the functions Start and Do, or for an election Start and Leads; Programs can take the place of Start")
 	}
 	if (c.AddMember == nil) != (c.RemoveMember == nil) {
 		return store, errors.New("expected both of the functions AddMember and RemoveMember, or neither")
@@ -158,13 +166,31 @@ func (c Cluster[S]) virtualStore() (virtual.Store, error) {
 	if store.Paths, err = readPaths(c.Reads); err != nil {
 		return store, err
 	}
+	if store.Programs, err = virtualPrograms(c.Programs, all); err != nil {
+		return store, err
+	}
+	if c.Start == nil {
+		if c.Start, err = startByName[S](&store); err != nil {
+			return store, err
+		}
+	}
+	store.StartNode = c.nodeStarter(all)
+	return store, nil
+}
+
+func newNode(m virtual.Machine, all []string) *Node {
+	return &Node{
+		Name: m.Name, Peers: slices.DeleteFunc(slices.Clone(all), func(name string) bool { return name == m.Name }),
+		Listener: m.Sockets.Listener(), Dial: m.Sockets.Dial, Packets: m.Sockets.PacketConn(),
+		Files: m.Files, Dir: m.Dir, Log: log.New(m.Output, "", 0), Joined: m.Joined,
+	}
+}
+
+// nodeStarter returns a virtual.Store.StartNode.
+func (c Cluster[S]) nodeStarter(all []string) func(context.Context, virtual.Machine) (virtual.Server, error) {
 	words := keyops.Of(c.workloadModel())
-	store.StartNode = func(ctx context.Context, m virtual.Machine) (virtual.Server, error) {
-		s, err := c.Start(ctx, &Node{
-			Name: m.Name, Peers: slices.DeleteFunc(slices.Clone(all), func(name string) bool { return name == m.Name }),
-			Listener: m.Sockets.Listener(), Dial: m.Sockets.Dial, Packets: m.Sockets.PacketConn(),
-			Files: m.Files, Dir: m.Dir, Log: log.New(m.Output, "", 0), Joined: m.Joined,
-		})
+	return func(ctx context.Context, m virtual.Machine) (virtual.Server, error) {
+		s, err := c.Start(ctx, newNode(m, all))
 		return virtual.Server{
 			Do: func(ctx context.Context, op systems.Op) systems.Outcome {
 				answer, err := c.Do(ctx, s, Op{F: op.F, Key: op.Key, Value: valueText(op.Value), Expected: valueText(op.Expected), Path: op.Path})
@@ -176,7 +202,6 @@ func (c Cluster[S]) virtualStore() (virtual.Store, error) {
 			Value:        s,
 		}, err
 	}
-	return store, nil
 }
 
 func (c Cluster[S]) newInvariant() virtual.Invariant {

@@ -238,7 +238,11 @@ func prepareDebugger(t *testing.T, l *bubble.Lab, o Outcome) error {
 	if o.Findings == nil {
 		return errors.New("the schedule passes, so there is nothing to debug")
 	}
-	if err := l.WriteDebugScript(t.Context(), *debugFlag); err != nil {
+	crashed := ""
+	if run, err := runs.Open(o.Findings[0].Dir); err == nil && len(run.Info.Crashes) > 0 {
+		crashed = run.Info.Crashes[0].Node
+	}
+	if err := l.WriteDebugScript(t.Context(), *debugFlag, crashed); err != nil {
 		return err
 	}
 	t.Skip("stalemate: wrote " + *debugFlag)

@@ -1,6 +1,7 @@
 package bubble
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -12,6 +13,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual"
 	"github.com/stalemate-io/stalemate/experiment/internal/seeded"
 	"github.com/stalemate-io/stalemate/internal/hunt/lab"
 	"github.com/stalemate-io/stalemate/internal/inert"
@@ -25,6 +27,9 @@ import (
 
 // playVariable is in the environment of such a worker, and holds its play as JSON.
 const playVariable = "STALEMATE_DEBUGGED_PLAY"
+
+// nodeVariable names the node whose program Delve follows.
+const nodeVariable = "STALEMATE_DEBUGGED_NODE"
 
 var isDebugged = os.Getenv(playVariable) != ""
 
@@ -81,22 +86,50 @@ command -v dlv >/dev/null || { echo "get dlv first: go install github.com/go-del
 scratch=$(mktemp -d) || exit
 trap 'rm -rf "$scratch"' EXIT
 trap : INT TERM HUP
-echo %s
+%secho %s
 env %s \
 	dlv exec %s --wd %s "$@" -- %s 3<"$scratch"
 `
 
+// followNode is the part of that script for a cluster with programs. Each start of the node is a new process.
+const followNode = `node=%[1]s
+case ${1:--} in
+%[2]s) node=$1; shift ;;
+-*) ;;
+*) echo "$1: expected one of the nodes %[2]s" >&2; exit 2 ;;
+esac
+export ` + nodeVariable + `="$node"
+printf 'target follow-exec -on ^%%s\ncontinue\n' "%[3]s/$node%[4]s/" >"$scratch/commands"
+set -- --init "$scratch/commands" "$@"
+echo "Delve follows the program of $node. To choose another node, give its name as the first argument."
+`
+
+// nodeChoice returns followNode, or "".
+func (l *Lab) nodeChoice(crashed string) string {
+	var nodes []string
+	for _, p := range l.store.Programs {
+		nodes = append(nodes, p.Nodes...)
+	}
+	if nodes == nil {
+		return ""
+	}
+	usual := nodes[max(0, slices.Index(nodes, crashed))]
+	return fmt.Sprintf(followNode, usual, strings.Join(nodes, "|"), seededNodesDir, virtual.ProgramDirSuffix)
+}
+
 const debugAdvice = `Set a breakpoint, and continue. It can wait for a time of the report:
   break store.go:42 if runtime.historySeconds > 6.2`
 
-// WriteDebugScript writes a script that does the last play again under Delve.
-func (l *Lab) WriteDebugScript(ctx context.Context, file string) error {
+// WriteDebugScript writes a script that does the last play again under Delve. crashed is the node that has, or "".
+func (l *Lab) WriteDebugScript(ctx context.Context, file, crashed string) error {
 	advice := debugAdvice
-	program, err := l.programWithoutOptimizations(ctx)
+	program, mains, err := l.withoutOptimizations(ctx)
 	if err != nil {
 		program = l.program
+		mains = l.mains
 		advice += "\nThe program is optimized, so some variables are missing. Without optimizations, " + inert.Lines(err.Error())
 	}
+	l.lastPlay.Request.Mains = mains
 	cmd, err := l.seededWorker(program, l.lastPlay.Request)
 	if err != nil {
 		return err
@@ -104,7 +137,7 @@ func (l *Lab) WriteDebugScript(ctx context.Context, file string) error {
 	text, _ := json.Marshal(l.lastPlay) // its types can be encoded
 	added := slices.DeleteFunc(cmd.Environ(), func(variable string) bool { return slices.Contains(os.Environ(), variable) })
 	added = append(added, "GOMAXPROCS=1", playVariable+"="+string(text))
-	script := fmt.Sprintf(debugScript, shell.Word(advice), shellWords(added), shell.Word(string(program)), shell.Word(cmd.Dir), shellWords(cmd.Args[1:]))
+	script := fmt.Sprintf(debugScript, l.nodeChoice(crashed), shell.Word(advice), shellWords(added), shell.Word(string(program)), shell.Word(cmd.Dir), shellWords(cmd.Args[1:]))
 	return errors.Join(os.MkdirAll(filepath.Dir(file), 0o777), os.WriteFile(file, []byte(script), 0o777))
 }
 
@@ -116,29 +149,38 @@ func shellWords(words []string) string {
 	return strings.Join(quoted, " ")
 }
 
-// programWithoutOptimizations returns an error unless that program does the same in the last play.
-func (l *Lab) programWithoutOptimizations(ctx context.Context) (seeded.Program, error) {
-	unoptimized, err := seeded.BuildForDebugger(ctx, testreports.PackageDir)
-	if err != nil {
-		return "", err
+// withoutOptimizations builds the test and its programs for a debugger. It returns an error unless they do the same
+// in the last play.
+func (l *Lab) withoutOptimizations(ctx context.Context) (seeded.Program, []seeded.Main, error) {
+	test, err := seeded.BuildForDebugger(ctx, testreports.PackageDir)
+	mains, other := buildMains(ctx, l.store.Programs, true)
+	if err = cmp.Or(err, other); err != nil {
+		return "", nil, err
 	}
+	first, err := l.playAgain(ctx, l.program, l.mains)
+	second, other := l.playAgain(ctx, test, mains)
+	if err = cmp.Or(err, other); err != nil {
+		return "", nil, err
+	}
+	if differs, err := ComparePlays(first, second); err != nil || differs != "" {
+		return "", nil, errors.Join(errors.New("the run would be another"), err)
+	}
+	return test, mains, nil
+}
+
+// playAgain does the last play with other builds, and returns the folder of the run.
+func (l *Lab) playAgain(ctx context.Context, test seeded.Program, mains []seeded.Main) (string, error) {
 	r, err := l.lastPlay.requestIn(l.dir)
 	if err != nil {
 		return "", err
 	}
-	var dirs []string
-	for _, program := range []seeded.Program{l.program, unoptimized} {
-		if r.Store, err = os.MkdirTemp(l.dir, "play"); err != nil {
-			return "", err
-		}
-		a, err := l.attemptSeeded(ctx, program, r, nil)
-		if err != nil {
-			return "", err
-		}
-		dirs = append(dirs, a.dir)
+	r.Mains = mains
+	if r.Store, err = os.MkdirTemp(l.dir, "play"); err != nil {
+		return "", err
 	}
-	if differs, err := ComparePlays(dirs[0], dirs[1]); err != nil || differs != "" {
-		return "", errors.Join(errors.New("the run would be another"), err)
+	a, err := l.attemptSeeded(ctx, test, r, nil)
+	if err != nil {
+		return "", err
 	}
-	return unoptimized, nil
+	return a.dir, nil
 }

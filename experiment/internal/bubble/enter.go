@@ -33,7 +33,7 @@ func Enter(t *testing.T, store virtual.Store, flags []lab.Flag, do func(*Lab) st
 		preventCaching()
 		l := &Lab{
 			store: store, flags: flags, assignment: assignmentOf(t), dir: t.TempDir(),
-			program: seededProgram(t), processors: make(chan struct{}, runtime.GOMAXPROCS(0)),
+			mains: builtMains(t, store.Programs), program: seededProgram(t), processors: make(chan struct{}, runtime.GOMAXPROCS(0)),
 		}
 		l.store.Seeded = l.IsSeeded()
 		l.Ready = time.Now()

@@ -1,8 +1,10 @@
 package bubble
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"reflect"
 	"regexp"
 	"runtime"
 	"runtime/pprof"
@@ -11,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual"
+	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual/kernel"
 	"github.com/stalemate-io/stalemate/experiment/internal/seeded"
 )
 
@@ -34,7 +37,7 @@ var (
 	goroutineHeader = regexp.MustCompile(`(?m)^goroutine \d+ .*?\[([^,\]]+)(.*)[\]}]:$`)
 	nodeLabel       = regexp.MustCompile(regexp.QuoteMeta(virtual.NodeLabel) + `"?: "?([^",}]+)`)
 	numberLabel     = regexp.MustCompile(regexp.QuoteMeta(virtual.NumberLabel) + `"?: "?(\d+)`)
-	frameText       = regexp.MustCompile(`(?m)^(\S.*?)(?:\([^()]*\)| in goroutine \d+)?\n\t(.*?)(?: \+0x[0-9a-f]+)?$`)
+	frameText       = regexp.MustCompile(`(?m)^(\S.*?)(?:\([^()]*\)| in goroutine \d+)?\n\t(.*?)(?: \+0x[0-9a-f]+)?(?: fp=.*)?$`)
 )
 
 // parseGoroutine reads the first goroutine in a text.
@@ -74,23 +77,23 @@ func checkDumps() error {
 }
 
 // allGoroutines returns those of the bubble.
-func allGoroutines() (all []goroutine) {
-	dump := make([]byte, 1<<20)
-	for {
-		size := runtime.Stack(dump, true)
-		if size < len(dump) {
-			dump = dump[:size]
-			break
-		}
-		dump = make([]byte, 4*len(dump))
-	}
-	for text := range strings.SplitSeq(string(dump), "\n\n") {
-		if g := parseGoroutine(text); g.inBubble {
+func allGoroutines() []goroutine { return parseDump(seeded.AllStacks(), virtual.Start{}) }
+
+// parseDump returns the goroutines of a bubble. In the dump of a program they have no labels, and get its start.
+func parseDump(dump string, program virtual.Start) (all []goroutine) {
+	for text := range strings.SplitSeq(dump, "\n\n") {
+		if g := parseGoroutine(text); g.inBubble && !slices.Contains(couriers, seeded.PackageOf(g.creator())) {
+			g.start = cmp.Or(program, g.start)
 			all = append(all, g)
 		}
 	}
 	return all
 }
+
+// guestPackage is ours within a program. couriers start the goroutines that connect a program with the kernel.
+const guestPackage = "internal/seeded"
+
+var couriers = []string{guestPackage, reflect.TypeFor[kernel.Kernel]().PkgPath()}
 
 // letsTimePass reports whether the goroutine waits for something within the bubble.
 func (g goroutine) letsTimePass() bool {
@@ -109,7 +112,7 @@ func (g goroutine) creator() string {
 }
 
 // plumbing are the packages through which every wait goes.
-var plumbing = []string{"runtime", "internal/sync", "internal/poll", "sync", "time"}
+var plumbing = []string{"runtime", "internal/sync", "internal/poll", "sync", "time", guestPackage}
 
 // ownFrames returns the frames from the first one that is not plumbing.
 func (g goroutine) ownFrames() []string {

@@ -31,6 +31,7 @@ type Lab struct {
 	// program is that of seeded workers, or "". processors has a value for each of them that runs.
 	program        seeded.Program
 	processors     chan struct{}
+	mains          []seeded.Main
 	brokenInSurvey string
 	// Ready is when the program of its workers had been built.
 	Ready time.Time
@@ -202,6 +203,7 @@ const mostTriesToStop = 3
 // recordWithRetries sends a request, and again if the worker's end has only taught something about the store.
 func (l *Lab) recordWithRetries(ctx context.Context, r request, schedule string, enough func() bool) lab.Ended {
 	r.Flags = slices.Concat([]lab.Flag{usualDate}, r.Flags) // the clock of a worker is not real
+	r.Mains = l.mains
 	for tries := 1; ; {
 		r.knowledge = l.currentKnowledge()
 		r.Now = time.Now()

@@ -5,6 +5,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual"
 	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual/kernel"
+	"github.com/stalemate-io/stalemate/experiment/internal/seeded"
 	"github.com/stalemate-io/stalemate/internal/hunt/lab"
 )
 
@@ -33,6 +34,8 @@ type request struct {
 	Searching bool
 	// Ignore has the known symptoms. A broken invariant among them does not end the run.
 	Ignore lab.Ignored
+	// Mains has the built program for each of virtual.Store.Programs.
+	Mains []seeded.Main
 	// Now is the real time.
 	Now time.Time
 	knowledge

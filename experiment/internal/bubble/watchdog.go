@@ -66,15 +66,35 @@ func (w *worker) watchForStoppedClock() {
 		if seeded.Active() && looks < seededLooks {
 			continue
 		}
+		if looks == busyLooks && w.quitRunningProgram() {
+			continue
+		}
 		all := allGoroutines()
 		waits := !slices.ContainsFunc(all, func(g goroutine) bool { return !g.letsTimePass() && waitOf(g) == noWait })
 		stuck := waits && slices.ContainsFunc(all, func(g goroutine) bool { return !g.letsTimePass() })
 		onDisk := stuck && !seeded.Active() && w.diskWaits.Load() > 0
 		if onDisk || (stuck && looks >= stuckLooks) || looks >= busyLooks {
-			why, blamed := whyStalled(all)
-			sendNote(note{Stalled: &stalled{Why: why, Start: blamed, OnDisk: onDisk}})
-			os.Exit(1)
+			exitAsStalled(all, onDisk)
 		}
+	}
+}
+
+func exitAsStalled(all []goroutine, onDisk bool) {
+	why, blamed := whyStalled(all)
+	sendNote(note{Stalled: &stalled{Why: why, Start: blamed, OnDisk: onDisk}})
+	os.Exit(1)
+}
+
+// quitRunningProgram reports whether a program has the turn. Its stacks then come to ProgramEnded.
+func (w *worker) quitRunningProgram() bool {
+	w.quitProgram.Store(true)
+	return seeded.QuitRunningGuest()
+}
+
+func (w *worker) ProgramEnded(s virtual.Start, lastWords string) {
+	if w.quitProgram.Load() {
+		w.kernel.KillPrograms()
+		exitAsStalled(parseDump(lastWords, s), false)
 	}
 }
 

@@ -39,6 +39,8 @@ type worker struct {
 	store virtual.Store
 	// busy is set during a run, and enough once that is to end early.
 	busy, enough atomic.Bool
+	// quitProgram is set once the watchdog has ended a program that stopped the clock.
+	quitProgram atomic.Bool
 	// ticks advances with the virtual clock.
 	ticks, diskWaits atomic.Int64
 
@@ -180,6 +182,9 @@ func (w *worker) recordRun(ctx context.Context, r request, result *done) error {
 	}
 	store := w.store
 	store.Facts = r.Facts
+	for i := range store.Programs {
+		store.Programs[i].Built = r.Mains[i]
+	}
 	x, err := newExperiment(store, r.Flags)
 	if err != nil {
 		return &plan.RefusedError{Err: err}
@@ -191,6 +196,7 @@ func (w *worker) recordRun(ctx context.Context, r request, result *done) error {
 	}
 	in.Kernel = w.kernel
 	in.Dir = nodesDir
+	in.DebuggedNode = os.Getenv(nodeVariable)
 	job := run.Job{
 		Plan: p, Place: announcingPlace{in, w, r.Surveyed && !r.Searching}, Store: r.Store, WritesInBatches: r.Searching, Watch: w.watchOf(r, x, &result.Progress),
 		HistoryBegins: w.beginHistory,
@@ -282,10 +288,12 @@ func (w *worker) enoughAfter(most int) func() bool {
 	}
 }
 
+const seededNodesDir = ownDir + "/nodes"
+
 // nodesDir has the directories of a worker's nodes. assign has set the variable.
 var nodesDir = func() string {
 	if seeded.Active() {
-		return filepath.Join(ownDir, "nodes")
+		return seededNodesDir
 	}
 	return filepath.Join(os.Getenv("GOTMPDIR"), fmt.Sprint("nodes-", os.Getpid()))
 }()

@@ -2,61 +2,14 @@ package bubble
 
 import (
 	"context"
-	"errors"
-	"flag"
 	"os"
 	"os/exec"
-	"sync"
-	"testing"
-	"time"
 
 	"github.com/stalemate-io/stalemate/experiment/internal/seeded"
-	"github.com/stalemate-io/stalemate/internal/inert"
-	"github.com/stalemate-io/stalemate/internal/testreports"
 )
 
 // This file provides a lab with workers. Those with the seeded runtime do one run each, so that nothing is left
 // of an earlier one, not even in a package variable. The others do many.
-
-var seededFlag = flag.Bool("stalemate.seeded", true, "run trials with the seeded runtime; false needs no further build")
-
-// seededBuild is done once for all tests.
-var seededBuild struct {
-	sync.Once
-	program seeded.Program
-	err     error
-}
-
-// seededProgram returns the test with the seeded runtime, or "" if this platform has none or the user wants none.
-// Any other reason fails the test, which might otherwise pass only because no fault reaches its nodes.
-func seededProgram(t *testing.T) seeded.Program {
-	t.Helper()
-	err := errors.New("-stalemate.seeded is false")
-	if *seededFlag {
-		seededBuild.Do(func() { seededBuild.program, seededBuild.err = buildInTime(t) })
-		err = seededBuild.err
-	}
-	if err == nil {
-		return seededBuild.program
-	}
-	if *seededFlag && seeded.IsForThisPlatform {
-		t.Fatalf("stalemate: the test cannot have the seeded runtime: %s\nTo go on without it, use -stalemate.seeded=false. Faults then reach neither package net nor Node.Dir.", inert.Lines(err.Error()))
-	}
-	t.Logf("stalemate: without the seeded runtime (%v), a seed does not repeat a run, nodes must stop by themselves, and faults reach neither package net nor Node.Dir", err)
-	return ""
-}
-
-func buildInTime(t *testing.T) (seeded.Program, error) {
-	ctx := t.Context()
-	if deadline, ok := t.Deadline(); ok {
-		var cancel func()
-		ctx, cancel = context.WithTimeoutCause(ctx, time.Until(deadline)/10*9, errors.New("its build needs more than the -timeout of go test; raise that, or run the test again to go on with the build"))
-		defer cancel()
-	}
-	return seeded.Build(ctx, testreports.PackageDir, func() {
-		t.Log("stalemate: building the test with the seeded runtime; the first time, that compiles all packages again")
-	})
-}
 
 // attemptOnWorker has a worker do a request.
 func (l *Lab) attemptOnWorker(ctx context.Context, r request, enough func() bool) (*attempt, error) {
@@ -92,6 +45,9 @@ func (l *Lab) seededWorker(program seeded.Program, r request) (*exec.Cmd, error)
 	day, err := x.day()
 	if err != nil {
 		return nil, err
+	}
+	for _, m := range r.Mains {
+		m.Keep()
 	}
 	cmd := program.Command(x.Seed, day)
 	cmd.Env = append(cmd.Env, "TMPDIR="+ownDir)

@@ -16,7 +16,7 @@ import (
 	"github.com/stalemate-io/stalemate/places/local"
 )
 
-// Program is the file of a test with the seeded runtime.
+// Program is the file of a test or of a main package, with the seeded runtime.
 type Program string
 
 // Command returns one that starts the program with a seed, on a day. Some programs seed themselves from the
@@ -37,12 +37,12 @@ func Build(ctx context.Context, dir string, announce func()) (Program, error) {
 
 // BuildForDebugger is like Build, but the packages of the test's own module are not optimized.
 func BuildForDebugger(ctx context.Context, dir string) (Program, error) {
-	return build(ctx, dir, "-debug", func() {}, "-gcflags="+mainModule+"/...=-N -l")
+	return build(ctx, dir, "-debug", func() {}, withoutOptimizations(mainModule))
 }
 
 // build adds some flags to those of the test. variant tells such programs apart in the cache.
 func build(ctx context.Context, dir, variant string, announce func(), flags ...string) (program Program, err error) {
-	if err := checkSupported(); err != nil {
+	if err := checkSupported(runtime.Version()); err != nil {
 		return "", err
 	}
 	self, err := sumOfFile("/proc/self/exe")
@@ -62,28 +62,37 @@ func build(ctx context.Context, dir, variant string, announce func(), flags ...s
 		return "", err
 	}
 	announce()
-	lock, err := awaitLock(ctx, filepath.Join(cache, "lock")) // so that two tests do not both compile the standard library
+	err = inScratch(ctx, cache, func(scratch string) error {
+		if markUsed(program) {
+			return nil
+		}
+		built := filepath.Join(scratch, "seeded")
+		checked := make(chan error)
+		go func() { checked <- tool.checkSource(ctx, self, filepath.Join(scratch, "plain")) }()
+		err := tool.buildSeeded(ctx, cache, built, flags)
+		if err := cmp.Or(err, <-checked); err != nil {
+			return err
+		}
+		return os.Rename(built, string(program))
+	})
+	return program, err
+}
+
+// inScratch gives a build an empty directory in the cache. Builds take turns, so that two do not both compile the
+// standard library.
+func inScratch(ctx context.Context, cache string, build func(scratch string) error) error {
+	lock, err := awaitLock(ctx, filepath.Join(cache, "lock"))
 	if err != nil {
-		return "", err
+		return err
 	}
 	defer lock.Close()
-	if markUsed(program) {
-		return program, nil
-	}
 	removeUnused(cache)
 	scratch := filepath.Join(cache, "scratch")
-	if err := os.MkdirAll(scratch, 0o777); err != nil {
-		return "", err
+	if err := errors.Join(os.RemoveAll(scratch), os.Mkdir(scratch, 0o777)); err != nil {
+		return err
 	}
 	defer os.RemoveAll(scratch)
-	built := filepath.Join(scratch, "seeded")
-	checked := make(chan error)
-	go func() { checked <- tool.checkSource(ctx, self, filepath.Join(scratch, "plain")) }()
-	err = tool.buildSeeded(ctx, cache, built, flags)
-	if err := cmp.Or(err, <-checked); err != nil {
-		return "", err
-	}
-	return program, os.Rename(built, string(program))
+	return build(scratch)
 }
 
 const programSuffix = ".test"

@@ -4,12 +4,7 @@ import "syscall"
 
 // PassOn makes the call for real.
 func (c *SystemCall) PassOn() (int, error) {
-	args := c.Args
-	for i := range args { // no function is called from here on, so the stack stays where it is
-		if c.onStack[i] != nil {
-			args[i] = uintptr(c.onStack[i])
-		}
-	}
+	args := c.currentArgs()
 	result, _, errno := syscall.Syscall6(c.Number, args[0], args[1], args[2], args[3], args[4], args[5])
 	if errno != 0 {
 		return 0, errno

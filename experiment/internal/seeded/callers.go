@@ -1,13 +1,11 @@
 package seeded
 
 import (
-	"fmt"
 	"iter"
 	"path"
-	"reflect"
 	"runtime"
-	"runtime/debug"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -19,16 +17,8 @@ var loggers = []string{
 	"github.com/sirupsen/logrus", "go.uber.org/zap", "go.uber.org/zap/zapcore", "k8s.io/klog/v2",
 }
 
-// ourPackages begins the paths of those that provide nodes with a network and disks.
-var ourPackages = path.Dir(reflect.TypeFor[Process]().PkgPath()) + "/"
-
-// mainModule is the path of the test's module. Like those of the standard library, it may have no dot.
-var mainModule = func() string {
-	if info, ok := debug.ReadBuildInfo(); ok {
-		return info.Main.Path
-	}
-	return ""
-}()
+// packageOfFiles is the path of a package that the go command was given as a list of files.
+const packageOfFiles = "command-line-arguments"
 
 func kindOfCaller(pc uintptr) callerKind {
 	f := runtime.FuncForPC(pc - 1)
@@ -46,7 +36,7 @@ func kindOfFunction(name string) callerKind {
 		return loggerCaller
 	case strings.HasPrefix(pkg, ourPackages):
 		return machineCaller
-	case strings.Contains(host, "."), strings.HasPrefix(pkg+"/", mainModule+"/"), pkg == packageOfFiles:
+	case strings.Contains(host, "."), strings.HasPrefix(pkg+"/", mainModule+"/"), pkg == packageOfFiles, pkg == "main":
 		return programCaller
 	}
 	return libraryCaller
@@ -61,10 +51,25 @@ func PackageOf(function string) string {
 	return dir + name
 }
 
-// CallerFrames yields the frames of the calling goroutine, the innermost first.
-func CallerFrames(most int) iter.Seq[runtime.Frame] {
-	addresses := make([]uintptr, most)
-	frames := runtime.CallersFrames(addresses[:runtime.Callers(3, addresses)])
+// A Stack has the return addresses of a goroutine, the innermost first.
+type Stack []uintptr
+
+// deepestStack is how many frames are enough to find the code of the tested program.
+const deepestStack = 64
+
+// OwnStack returns that of the calling goroutine.
+func OwnStack() Stack { return ownStack(deepestStack) }
+
+// CallerFrames yields the frames of the calling goroutine, from the caller's caller on.
+func CallerFrames(most int) iter.Seq[runtime.Frame] { return ownStack(most).frames() }
+
+func ownStack(most int) Stack {
+	addresses := make(Stack, most)
+	return addresses[:runtime.Callers(4, addresses)]
+}
+
+func (s Stack) frames() iter.Seq[runtime.Frame] {
+	frames := runtime.CallersFrames(s)
 	return func(yield func(runtime.Frame) bool) {
 		for more := true; more; {
 			var frame runtime.Frame
@@ -76,9 +81,9 @@ func CallerFrames(most int) iter.Seq[runtime.Frame] {
 	}
 }
 
-// PreparesChild reports whether the calling goroutine is about to start a child process.
-func PreparesChild() bool {
-	for frame := range CallerFrames(24) {
+// PreparesChild reports whether the goroutine is about to start a child process.
+func (s Stack) PreparesChild() bool {
+	for frame := range s.frames() {
 		if frame.Function == "syscall.forkExec" || PackageOf(frame.Function) == "os/exec" {
 			return true
 		}
@@ -86,27 +91,43 @@ func PreparesChild() bool {
 	return false
 }
 
-// ProgramCaller returns the innermost function of the calling goroutine that belongs to the tested program, with its
+// ProgramCaller returns the innermost function that belongs to the tested program, with its
 // line. During a panic it begins at the place of the panic. It returns "" if there is no such function.
-func ProgramCaller() (caller string) {
-	for frame := range CallerFrames(64) {
+func (s Stack) ProgramCaller() (caller string) {
+	for frame := range s.frames() {
 		isWrapper := PackageOf(frame.Function) == "golang.org/x/sys/unix" || path.Base(frame.File) == "_cgo_gotypes.go"
 		if frame.Function == "runtime.gopanic" {
 			caller = ""
 		} else if caller == "" && !isWrapper && kindOfFunction(frame.Function) == programCaller {
-			caller = fmt.Sprintf("%s (%s:%d)", frame.Function, path.Base(frame.File), frame.Line)
+			caller = frame.Function + " (" + path.Base(frame.File) + ":" + strconv.Itoa(frame.Line) + ")"
 		}
 	}
 	return caller
 }
 
-// Locks returns those of all nodes, the oldest first. A goroutine that waits for a mutex does so in its last one.
-func Locks() []Lock {
-	if !Active() {
-		return nil
+// AllStacks returns a dump of all goroutines.
+func AllStacks() string {
+	for dump := make([]byte, 1<<20); ; dump = make([]byte, 4*len(dump)) {
+		if size := runtime.Stack(dump, true); size < len(dump) {
+			return string(dump[:size])
+		}
 	}
-	return slices.DeleteFunc(slices.Clone(SeededHooks.locks()), func(l Lock) bool { // an RWMutex locks a Mutex at its own address
-		name := runtime.FuncForPC(l.Caller - 1).Name()
-		return name == "sync.(*RWMutex).Lock" || name == "sync.(*RWMutex).TryLock"
-	})
+}
+
+// Locks returns a line for each [Lock] of a node, the oldest first. A line has the mutex, the goroutine and the quoted
+// place of the call. A goroutine that waits for a mutex does so in its last line.
+func Locks() string {
+	if !Active() {
+		return ""
+	}
+	var lines strings.Builder
+	for _, l := range SeededHooks.locks() {
+		f := runtime.FuncForPC(l.Caller - 1)
+		if f.Name() == "sync.(*RWMutex).Lock" || f.Name() == "sync.(*RWMutex).TryLock" { // which lock a Mutex at their own address
+			continue
+		}
+		file, line := f.FileLine(l.Caller - 1)
+		lines.WriteString(strconv.Itoa(int(l.Mutex)) + " " + strconv.Itoa(int(l.Goroutine)) + " " + strconv.Quote(file+":"+strconv.Itoa(line)) + "\n")
+	}
+	return lines.String()
 }

@@ -23,24 +23,24 @@ import (
 // IsForThisPlatform reports whether the seeded runtime exists for this system and processor.
 const IsForThisPlatform = runtime.GOOS+"/"+runtime.GOARCH == testedPlatform
 
-func checkSupported() error {
+func checkSupported(goVersion string) error {
 	if !IsForThisPlatform {
 		return fmt.Errorf("it is for %s, not %s/%s", testedPlatform, runtime.GOOS, runtime.GOARCH)
 	}
-	release, _, _ := strings.Cut(runtime.Version(), " ") // experiments may follow
+	release, _, _ := strings.Cut(goVersion, " ") // experiments may follow
 	if !slices.Contains(testedVersions, version.Lang(release)) {
 		return fmt.Errorf("it is for %s, not %s", strings.Join(testedVersions, " and "), release)
 	}
 	return nil
 }
 
-// goCommand builds the running test again.
+// goCommand builds the running test again, or a main package.
 type goCommand struct {
 	program, dir string
 	env          []string
-	// arguments are the flags of the build, and the package.
-	arguments []string
-	settings  struct{ GOROOT, GOMODCACHE, GOFLAGS string }
+	// verb is the subcommand that writes a program. arguments are the flags of the build, and then the package.
+	verb, arguments []string
+	settings        struct{ GOROOT, GOMODCACHE, GOFLAGS, GOVERSION string }
 }
 
 // firstEnvironment is that of the test before it has changed any variable.
@@ -59,7 +59,7 @@ func findGo(ctx context.Context, dir string) (*goCommand, error) {
 	if !ok {
 		return nil, errors.New("the test was not built by the go command")
 	}
-	g := &goCommand{program: "go", dir: dir, env: slices.Clone(firstEnvironment), arguments: []string{"-vet=off"}}
+	g := &goCommand{program: "go", dir: dir, env: slices.Clone(firstEnvironment), verb: []string{"test", "-c"}, arguments: []string{"-vet=off"}}
 	for _, s := range info.Settings {
 		if slices.Contains(recordedFlags, s.Key) {
 			g.arguments = append(g.arguments, s.Key+"="+s.Value)
@@ -72,17 +72,18 @@ func findGo(ctx context.Context, dir string) (*goCommand, error) {
 		g.arguments = append(g.arguments, "-covermode="+mode)
 	}
 	g.addArgumentsOfParent(strings.TrimSuffix(info.Path, ".test"))
-	text, err := g.run(ctx, nil, "env", "-json", "GOROOT", "GOMODCACHE", "GOFLAGS")
+	return g, g.readSettings(ctx)
+}
+
+func (g *goCommand) readSettings(ctx context.Context) error {
+	text, err := g.run(ctx, nil, "env", "-json", "GOROOT", "GOMODCACHE", "GOFLAGS", "GOVERSION")
 	if err != nil {
-		return nil, err
+		return err
 	}
 	err = json.Unmarshal(text, &g.settings)
 	g.program = filepath.Join(g.settings.GOROOT, "bin", "go") // the one that GOTOOLCHAIN has chosen
-	return g, err
+	return err
 }
-
-// packageOfFiles is the path of a package that the go command was given as a list of files.
-const packageOfFiles = "command-line-arguments"
 
 // addArgumentsOfParent adds the unrecordedFlags of the go command that runs the test, with the directory to which
 // they are relative. It then adds the package, or its files. If it gets them wrong, checkSource fails.
@@ -143,8 +144,8 @@ func (g *goCommand) checkSource(ctx context.Context, sum, file string) error {
 	return errors.New("building the test again gives another program, so its source has changed or a flag of its build is unknown")
 }
 
-// buildSeeded writes the test with the seeded runtime to a file, and the overlay beside it.
-func (g *goCommand) buildSeeded(ctx context.Context, cache, file string, flags []string) error {
+// buildSeeded writes the program with the seeded runtime to a file, and the overlay beside it. more follows the arguments.
+func (g *goCommand) buildSeeded(ctx context.Context, cache, file string, more []string) error {
 	if strings.Contains(g.settings.GOFLAGS, "-overlay=") {
 		return errors.New("GOFLAGS has an overlay already")
 	}
@@ -162,6 +163,6 @@ func (g *goCommand) buildSeeded(ctx context.Context, cache, file string, flags [
 	if err != nil {
 		return err
 	}
-	_, err = g.run(ctx, env, slices.Concat([]string{"test", "-c", "-overlay", overlay, "-o", file}, g.arguments, flags)...)
+	_, err = g.run(ctx, env, slices.Concat(g.verb, []string{"-overlay", overlay, "-o", file}, g.arguments, more)...)
 	return err
 }

@@ -2,7 +2,7 @@ package seeded
 
 import "unsafe"
 
-// This file is compiled twice: here, and as a part of package runtime. The linker makes one variable of both.
+// This file is also compiled into package runtime, and into the package of guests. The linker makes one variable of all.
 
 // SeededHooks is zero in a program that was built without the overlay.
 //
@@ -19,6 +19,14 @@ var SeededHooks struct {
 	noteLocks   func(more int)
 	locks       func() []Lock
 	monotonic   func() int64
+	instant     func() instant
+	setInstant  func(instant)
+
+	// It sets these only in a guest.
+	enterAsGuest func()
+	awaitOthers  func() (nextTimer int64)
+	goroutine    func() uintptr
+	callers      func(goroutine uintptr, addresses []uintptr) int
 
 	// Packages os/signal and net/http set these, if the program has them.
 	Signal           func(p Process, number int) (handled bool)
@@ -28,6 +36,8 @@ var SeededHooks struct {
 	preemption Preemption
 	// historyBegan is in nanoseconds since 1970, or 0.
 	historyBegan int64
+	// passesTurns is set in a guest, and in a process that has guests.
+	passesTurns bool
 
 	// Run sets these. Most are the methods of a Kernel. They are no interface, since the linker would not see
 	// that the runtime's calls are of those methods, and would drop them.
@@ -41,6 +51,9 @@ var SeededHooks struct {
 	NameOf     func(ip string) string
 	kindOf     func(pc uintptr) callerKind
 }
+
+// instant is the state of the true clock: the time of its last jump, and its latest reading.
+type instant struct{ now, lastReading int64 }
 
 // callerKind says whose code a return address is in.
 type callerKind uint8
@@ -153,8 +166,10 @@ const (
 	PollTimedOut
 )
 
-// The environment of a seeded program has its seed, and the nanoseconds since 1970 at which its clock starts.
+// The environment of a seeded program has its seed, and the nanoseconds since 1970 at which its clock starts. That
+// of a guest ends with its Process.
 const (
+	guestVariable = "STALEMATE_RUNTIME_GUEST"
 	seedVariable  = "STALEMATE_RUNTIME_SEED"
 	clockVariable = "STALEMATE_RUNTIME_CLOCK"
 )

@@ -23,6 +23,10 @@ var (
 	addedFiles embed.FS
 	//go:embed hooks.go
 	hooksSource []byte
+	// sharedWithGuests completes _goroot/internal/seeded. These files must import nothing that needs package syscall.
+	//
+	//go:embed hooks.go call.go callers.go mailbox_linux_amd64.go arguments_linux_amd64.go
+	sharedWithGuests embed.FS
 )
 
 // writeOverlay writes the overlay for an installed Go to a directory, and returns the file for the flag -overlay.
@@ -61,9 +65,13 @@ func overlayFiles(source fs.FS) (map[string][]byte, error) {
 		return nil, failures
 	}
 	added, _ := fs.Sub(addedFiles, "_goroot") // the name is valid
-	return files, fs.WalkDir(added, ".", func(name string, entry fs.DirEntry, err error) error {
+	return files, errors.Join(addFiles(files, ".", added), addFiles(files, "internal/seeded", sharedWithGuests))
+}
+
+func addFiles(files map[string][]byte, dir string, added fs.FS) error {
+	return fs.WalkDir(added, ".", func(name string, entry fs.DirEntry, err error) error {
 		if err == nil && !entry.IsDir() {
-			files[name], err = fs.ReadFile(added, name)
+			files[path.Join(dir, name)], err = fs.ReadFile(added, name)
 		}
 		return err
 	})

@@ -10,18 +10,20 @@
 //   - Each goroutine has random numbers of its own, so one that draws more changes nothing for the others.
 //   - Goroutines belong to a [Process], which has a [Clock], and their system calls go to a [Kernel].
 //
+// [BuildMain] builds any main package with the same overlay. Such a program runs as a guest: a real process that is
+// one Process of a run in another process, its host. mailbox_linux_amd64.go describes how the two take turns.
+//
 // In an ordinary program, the methods of Process do nothing.
 package seeded
 
 import (
+	"path"
+	"reflect"
 	"runtime"
+	"runtime/debug"
 	"testing/synctest"
 	"time"
-	"unsafe"
 )
-
-// Active reports whether this program has the seeded runtime.
-func Active() bool { return SeededHooks.run != nil }
 
 // Kernel stands in for the operating system. Its methods are called on the goroutine that needs them.
 type Kernel interface {
@@ -77,25 +79,10 @@ func (p Process) Resume() { p.set(processRuns) }
 // Kill holds them for ever. If the caller is one of them, it goes on until it waits.
 func (p Process) Kill() { p.set(processKilled) }
 
-// Signal hands a signal to the channels that the process has given to signal.Notify. It reports whether the process
-// catches or ignores the signal.
-func (p Process) Signal(number int) bool {
-	return SeededHooks.Signal != nil && SeededHooks.Signal(p, number)
-}
-
 func (p Process) set(state processState) {
 	if Active() {
 		SeededHooks.setState(p, state)
 	}
-}
-
-// AsKernel calls f as if it were a part of the kernel: its system calls are real, and it reads the clock
-// without moving it.
-func AsKernel(f func()) {
-	if Active() {
-		defer SeededHooks.setInKernel(SeededHooks.setInKernel(true))
-	}
-	f()
 }
 
 // AsNode is the inverse of AsKernel, for a kernel that has to read its caller's clock or sleep by it.
@@ -141,13 +128,13 @@ func AwaitQuiet() {
 	}
 }
 
-// Pointer returns an argument that is an address. It may point into a stack, so it must not be stored in the heap.
-func (c *SystemCall) Pointer(i int) unsafe.Pointer {
-	if c.onStack[i] != nil {
-		return c.onStack[i]
-	}
-	return *(*unsafe.Pointer)(unsafe.Pointer(&c.Args[i]))
-}
+// ourPackages begins the paths of those that provide nodes with a network and disks.
+var ourPackages = path.Dir(reflect.TypeFor[Process]().PkgPath()) + "/"
 
-// SetPointer replaces an argument that is an address.
-func (c *SystemCall) SetPointer(i int, p unsafe.Pointer) { c.onStack[i] = p }
+// mainModule is the path of the test's module. Like those of the standard library, it may have no dot.
+var mainModule = func() string {
+	if info, ok := debug.ReadBuildInfo(); ok {
+		return info.Main.Path
+	}
+	return ""
+}()

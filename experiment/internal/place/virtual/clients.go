@@ -86,7 +86,7 @@ func (k *keys) deliverToNode(ctx context.Context, n *node, op systems.Op) system
 func (n *node) call(ctx context.Context, f func(context.Context, *Server)) error {
 	p := n.servingProcess()
 	if p == nil {
-		return errDown
+		return n.whyDown()
 	}
 	answered := make(chan struct{})
 	p.runUserCode(func() {

@@ -41,6 +41,7 @@ func (n *node) setSkews(skews []*skew) {
 	n.clock = n.clock.Skewed(sum.offset, sum.rate)
 	if n.current != nil {
 		n.current.goroutines().SetClock(n.clock)
+		n.cluster.place.Kernel.NoteClock(&n.current.Process)
 	}
 }
 

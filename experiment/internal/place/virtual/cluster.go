@@ -54,6 +54,7 @@ func (c *cluster) abilities() systems.ClusterAbilities {
 		Machine:    func(node string) systems.Machine { return hardware{c.nodes[node].disk, c.nodes[node]} },
 		NoteFaults: c.setTroubled,
 		LeaderOnly: c.leaderOnly,
+		Terminate:  func(_ context.Context, name string) error { return c.withNode(name, (*node).terminate) },
 	}
 	if store.Claims {
 		can.Claim = c.askClaim

@@ -14,6 +14,7 @@ import (
 	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual/memdisk"
 	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual/memnet"
 	"github.com/stalemate-io/stalemate/experiment/internal/seeded"
+	"github.com/stalemate-io/stalemate/internal/sleep"
 	"github.com/stalemate-io/stalemate/places/local"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -29,6 +30,9 @@ type node struct {
 	disk    *memdisk.Disk
 	log     *logFile
 	gate    gate
+	program *Program // nil unless it runs one
+	// kills counts those that faults have asked for, even while it was down.
+	kills atomic.Int64
 	// powerLosses counts those that are just beginning.
 	powerLosses atomic.Int64
 	joined      atomic.Bool
@@ -49,7 +53,7 @@ func newNode(c *cluster, name string, needs place.Needs) (*node, error) {
 	if err != nil {
 		return nil, err
 	}
-	n := &node{cluster: c, name: name, dir: dir, host: c.network.Host(name)}
+	n := &node{cluster: c, name: name, dir: dir, host: c.network.Host(name), program: c.place.Store.ProgramOf(name)}
 	options := memdisk.Options{
 		Node: name, Dir: dir.real, Waiting: c.place.Supervisor.DiskWaits(), MayFail: n.mayFail,
 		SyncTime: func() time.Duration { return c.network.UpTo(c.place.Conditions.SyncTime) },
@@ -75,15 +79,13 @@ func (n *node) start(ctx context.Context) error {
 	defer n.cluster.noteStarting(-1)
 	output := n.cluster.place.Supervisor.Began(p.Start, p.newOutput())
 	started := make(chan error, 1)
+	m := Machine{Name: n.name, Sockets: p.Sockets, Files: p.Files, Dir: dir, Output: output, Joined: n.joined.Load()}
 	p.runUserCode(func() {
-		server, err := n.cluster.place.Store.StartNode(p.ctx, Machine{Name: n.name, Sockets: p.Sockets, Files: p.Files, Dir: dir, Output: output, Joined: n.joined.Load()})
-		if err == nil {
-			p.Files.NoteServing()
-			n.mu.Lock()
-			p.server = &server
-			n.mu.Unlock()
+		if n.program == nil {
+			started <- p.callStart(m)
+		} else {
+			p.runProgram(m, started)
 		}
-		started <- err
 	})
 	timeout := time.NewTimer(startTime)
 	defer timeout.Stop()
@@ -158,9 +160,20 @@ func (n *node) servingProcess() *process {
 	return n.current
 }
 
+// whyDown returns the error of a client at a node that does not serve.
+func (n *node) whyDown() error {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.current != nil && n.current.startError != nil {
+		return fmt.Errorf("%w: Start has failed: %w", errDown, n.current.startError)
+	}
+	return errDown
+}
+
 // kill lets a node that is starting finish what takes no time. A start often holds a mutex that all nodes
 // share, such as that of Prometheus' registry, which would stay locked.
 func (n *node) kill() error {
+	n.kills.Add(1)
 	if seeded.Active() && n.runningProcess() != nil && n.servingProcess() == nil {
 		seeded.AwaitQuiet()
 	}
@@ -168,6 +181,21 @@ func (n *node) kill() error {
 		n.crash(p)
 	}
 	return nil
+}
+
+// gracePeriod is how long a node has between SIGTERM and the kill, as in Kubernetes.
+const gracePeriod = 30 * time.Second
+
+// terminate returns once the node has ended.
+func (n *node) terminate() error {
+	if p := n.runningProcess(); p != nil {
+		p.terminated.Store(true)
+		p.runUserCode(n.cluster.place.Kernel.Terminate)
+		if sleep.For(p.ctx, gracePeriod) {
+			n.log.print(fmt.Sprintf("stalemate: the node is killed, since it still runs %v after SIGTERM", gracePeriod))
+		}
+	}
+	return n.kill()
 }
 
 // crash fences a process, and then tells it to stop. The order matters. On the detached disk, every sync
@@ -191,6 +219,9 @@ func (n *node) crash(p *process) {
 	habits := n.cluster.place.Kernel.End(&p.Process)
 	if habits.LockedRecords {
 		n.died = errors.Join(n.died, n.dir.addPath(p.Number))
+	}
+	if habits.Bypassed {
+		seeded.AsKernel(func() { n.died = errors.Join(n.died, n.disk.SpareOthersChanges()) })
 	}
 	n.current = nil
 	n.mu.Unlock()

@@ -31,7 +31,11 @@ type process struct {
 	crashed atomic.Bool
 	// mayEnd is set once it has got an injected error, or is being removed from the cluster.
 	mayEnd atomic.Bool
-	server *Server // nil until it has started; the node's lock guards it
+	// terminated is set once it has been sent SIGTERM.
+	terminated atomic.Bool
+	// The node's lock guards these. server is nil until Start has succeeded.
+	server     *Server
+	startError error
 }
 
 var starts atomic.Int64
@@ -65,6 +69,21 @@ func (p *process) runAmong(goroutines seeded.Process, f func()) {
 	})
 }
 
+// callStart calls the user's function.
+func (p *process) callStart(m Machine) error {
+	server, err := p.node.cluster.place.Store.StartNode(p.ctx, m)
+	if err == nil {
+		p.Files.NoteServing()
+	}
+	p.node.mu.Lock()
+	defer p.node.mu.Unlock()
+	p.startError = err
+	if err == nil {
+		p.server = &server
+	}
+	return err
+}
+
 // cleanupTime is for how long the functions of context.AfterFunc may run, under the seeded runtime.
 const cleanupTime = 10 * time.Second
 
@@ -87,6 +106,8 @@ type Exit struct {
 	Line, Text string
 	// WrongType is set for the panic of a type assertion.
 	WrongType bool
+	// isCrash is set for any panic or fatal error.
+	isCrash bool
 }
 
 func (p *process) exit(status int) {
@@ -100,7 +121,7 @@ func (p *process) exit(status int) {
 
 func (p *process) panicked(value any) {
 	const statusOfPanic = 2
-	e := Exit{Start: p.Start, Status: statusOfPanic, Text: fmt.Sprintf("panic: %v\n%s", value, stackOfPanic())}
+	e := Exit{Start: p.Start, Status: statusOfPanic, isCrash: true, Text: fmt.Sprintf("panic: %v\n%s", value, stackOfPanic())}
 	e.Line, _, _ = strings.Cut(e.Text, "\n")
 	if err, ok := value.(error); ok {
 		e.WrongType = errors.As(err, new(*runtime.TypeAssertionError))
@@ -128,9 +149,14 @@ func stackOfPanic() string {
 
 // endByItself ends the run, unless the node had a reason: the fault that gave it one starts it again.
 func (p *process) endByItself(e Exit) {
-	if p.mayEnd.Load() || p.crashed.Load() {
-		p.node.crash(p)
-		return
+	switch n := p.node; {
+	case p.crashed.Load(), p.mayEnd.Load(), p.terminated.Load() && !e.isCrash:
+		n.crash(p)
+	case n.program != nil && n.program.RestartAfter > 0 && !e.isCrash:
+		n.log.print(fmt.Sprintf("stalemate: the program has exited with status %d, and is started again in %v", e.Status, n.program.RestartAfter))
+		n.restartLater()
+		n.crash(p)
+	default:
+		n.cluster.place.Supervisor.Exited(e)
 	}
-	p.node.cluster.place.Supervisor.Exited(e)
 }

@@ -1,4 +1,4 @@
-// Package virtual is the place of nodes that are Go code in this process. They run in a bubble,
+// Package virtual is the place of nodes that are Go code in this process, or programs that it starts. They run in a bubble,
 // whose clock jumps whenever all goroutines wait. Their network is package memnet, and their disks are package
 // memdisk. Under the seeded runtime, package kernel leads their system calls there.
 // Package bubble provides the bubble, and survives what nodes do to it.
@@ -31,6 +31,8 @@ type Store struct {
 	Paths              []systems.Path
 	// StartNode returns once the node runs. ctx is over when the node has to stop.
 	StartNode func(context.Context, Machine) (Server, error)
+	// Programs are started before that, on their nodes. StartNode then only makes a client.
+	Programs []Program
 	// Claims is set if servers have Leads.
 	Claims bool
 	// IsElection is set if they have no Do. Nodes are then the instances of an application, and Controllers its store.
@@ -119,7 +121,7 @@ func (s *Store) Lacks(_ systems.Place, h systems.Hardware) error {
 }
 
 func (s *Store) Shape(systems.Place) systems.Shape {
-	shape := systems.Shape{Nodes: len(s.members()), Links: systems.CutAndSlowed, Reconfigurable: s.Reconfigurable}
+	shape := systems.Shape{Nodes: len(s.members()), Links: systems.CutAndSlowed, Reconfigurable: s.Reconfigurable, Terminable: s.Seeded}
 	shape.Leaderless = !s.Claims && s.Facts.Surveyed && !slices.Contains(s.Facts.LeaderOnly, "")
 	if s.IsElection {
 		shape.Nodes = len(s.Nodes)
@@ -167,6 +169,8 @@ type Supervisor interface {
 	StandardOutput(log io.Writer) io.Writer
 	// Exited ends the process, since a node has ended without a reason.
 	Exited(Exit)
+	// ProgramEnded is told the last words of each program that has ended by itself.
+	ProgramEnded(s Start, lastWords string)
 	// Violated is told what the nodes have done that must never happen.
 	Violated(invariant string)
 	// StackOfStart says where the function waits that starts a node.
@@ -190,6 +194,8 @@ type Place struct {
 	InvariantEvery time.Duration
 	// Dir is where the directories of the nodes are created.
 	Dir string
+	// DebuggedNode is the one whose program a debugger follows, or "".
+	DebuggedNode string
 	// Observer is that of memnet.Network.Observe, or nil.
 	Observer memnet.Observer
 }

@@ -19,6 +19,8 @@ type call struct {
 	*seeded.SystemCall
 	kernel  *Kernel
 	process *Process
+	// request is nil unless the process is a guest.
+	request *seeded.Request
 }
 
 // A handler answers a system call.
@@ -28,14 +30,29 @@ type handler func(call) (int, error)
 type entry struct {
 	name    string
 	handler handler
+	seeded.Signature
 }
 
-func simulated(name string, h handler) entry { return entry{name, h} }
-func harmless(name string) entry             { return entry{name, call.PassOn} }
-func unsupported(name string) entry          { return entry{name: name} }
+func simulated(name string, h handler, parameters ...seeded.Parameter) entry {
+	e := entry{name: name, handler: h}
+	copy(e.Parameters[:], parameters)
+	return e
+}
+
+// harmless needs the parameters only of a call on a descriptor, which a guest cannot make itself.
+func harmless(name string, parameters ...seeded.Parameter) entry {
+	e := simulated(name, call.PassOn, parameters...)
+	e.IsHarmless = parameters == nil
+	return e
+}
+
+func unsupported(name string) entry { return entry{name: name} }
 
 func (k *Kernel) SystemCall(raw *seeded.SystemCall) (result, errno uintptr) {
-	n, err := k.answer(seeded.Current(), raw)
+	return asRegisters(k.answer(seeded.Current(), raw))
+}
+
+func asRegisters(n int, err error) (result, errno uintptr) {
 	if err != nil {
 		return ^uintptr(0), uintptr(errnoOf(err))
 	}
@@ -45,11 +62,10 @@ func (k *Kernel) SystemCall(raw *seeded.SystemCall) (result, errno uintptr) {
 func (k *Kernel) answer(caller seeded.Process, raw *seeded.SystemCall) (int, error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	c := call{raw, k, cmp.Or(k.processes[caller], &k.harness)}
-	var e entry
-	if c.Number < uintptr(len(systemCalls)) {
-		e = systemCalls[c.Number]
-	}
+	return entryOf(raw.Number, false).answer(call{SystemCall: raw, kernel: k, process: cmp.Or(k.processes[caller], &k.harness)})
+}
+
+func (e *entry) answer(c call) (int, error) {
 	if e.handler == nil {
 		return 0, c.refuse("the system call "+cmp.Or(e.name, fmt.Sprint(c.Number)), syscall.ENOSYS)
 	}
@@ -70,13 +86,28 @@ func (c call) isOfNode() bool { return c.process != &c.kernel.harness }
 
 func (c call) remark(text, example string) {
 	if c.isOfNode() && !c.process.ended {
-		c.kernel.remark(text, example)
+		c.remarkAlways(text, example)
 	}
+}
+
+// remarkAlways also does so for a caller that is no running node.
+func (c call) remarkAlways(text, example string) {
+	caller, _ := c.describeCaller()
+	c.kernel.remark(Remark{Text: text, Example: example, Caller: caller})
+}
+
+// describeCaller returns what the methods of seeded.Stack say of the goroutine that has made the call.
+func (c call) describeCaller() (programCaller string, preparesChild bool) {
+	if c.request != nil {
+		return c.process.guest.DescribeCaller(c.request)
+	}
+	stack := seeded.OwnStack()
+	return stack.ProgramCaller(), stack.PreparesChild()
 }
 
 // refuse tells the user of something unsupported, and returns the error of a kernel that lacks it.
 func (c call) refuse(what string, errno syscall.Errno) error {
-	c.kernel.remark(what+" is not simulated, and has failed with "+unix.ErrnoName(errno), "")
+	c.remarkAlways(what+" is not simulated, and has failed with "+unix.ErrnoName(errno), "")
 	return errno
 }
 

@@ -28,6 +28,8 @@ type processState struct {
 	workingDir nodePath
 	// redirected has the real descriptors that stand for its 0, 1 and 2, where it has replaced those.
 	redirected [3]int
+	// guest is set if this is the real process of a program. Its clients are another Process, which has it as its program.
+	guest, program *guest
 }
 
 // openFile is behind a real descriptor and its duplicates.
@@ -98,11 +100,19 @@ func (p *Process) standardFile(fd int) *openFile {
 	return &openFile{opener: p, input: strings.NewReader(""), output: [...]io.Writer{io.Discard, p.Stdout, p.Stderr}[fd]}
 }
 
-func (d *descriptors) addFile(fd int, f *openFile) {
-	if d.files == nil {
-		d.files = map[int]*openFile{}
+// addFile returns the descriptor as the caller gets it.
+func (c call) addFile(fd int, f *openFile) (_ int, err error) {
+	if g := c.process.guest; g != nil {
+		if fd, err = aboveOwnFilesOfGuests(fd); err != nil {
+			return 0, err
+		}
+		g.noteChange(uintptr(fd))
 	}
-	d.files[fd] = f
+	if c.kernel.files == nil {
+		c.kernel.files = map[int]*openFile{}
+	}
+	c.kernel.files[fd] = f
+	return fd, nil
 }
 
 // newFile passes on a call that returns the descriptor of a file without a name.
@@ -116,7 +126,7 @@ func (c call) checkEarlyFile(f *openFile) error {
 	}
 	switch _, err := unix.GetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_TYPE); {
 	case err == nil:
-		c.kernel.remark(usedEarlySocket, "")
+		c.remarkAlways(usedEarlySocket, "")
 		return syscall.ENETDOWN
 	case errors.Is(err, syscall.ENOTSOCK) && c.isOfNode():
 		c.remark(usedEarlyFile, pathOf(fd))
@@ -151,10 +161,10 @@ func (c call) close() (int, error) {
 // addDescriptor passes on a call that returns a new descriptor of a file.
 func (c call) addDescriptor(f *openFile) (int, error) {
 	fd, err := c.PassOn()
-	if err == nil {
-		c.kernel.addFile(fd, f)
+	if err != nil {
+		return 0, err
 	}
-	return fd, err
+	return c.addFile(fd, f)
 }
 
 // duplicateFileTo answers dup2 and dup3.
@@ -164,10 +174,12 @@ func (c call) duplicateFileTo(f *openFile) (int, error) {
 		return c.addDescriptor(f)
 	}
 	fd, err := unix.FcntlInt(c.Args[0], unix.F_DUPFD_CLOEXEC, 0)
+	if err == nil {
+		fd, err = c.addFile(fd, f)
+	}
 	if err != nil {
 		return 0, err
 	}
-	c.kernel.addFile(fd, f)
 	c.process.redirected[to] = fd
 	return to, nil
 }
@@ -236,6 +248,9 @@ func (c call) controlDevice(*openFile) (int, error) {
 // addresses, so those stay taken, and lead to nothing. Files outside its directory stay open, since a package
 // variable may share them.
 func (d *descriptors) release(p *Process) {
+	if p.program != nil {
+		p.program.release()
+	}
 	for fd, f := range d.files {
 		if f.opener == p {
 			_ = unix.Flock(fd, unix.LOCK_UN) // not all files can have locks

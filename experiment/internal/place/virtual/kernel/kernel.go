@@ -61,6 +61,8 @@ type Process struct {
 
 	// The kernel's lock guards the rest.
 	ended bool
+	// tempDir is that of a guest.
+	tempDir string
 	processState
 	Habits
 }
@@ -69,6 +71,20 @@ type Process struct {
 type Habits struct {
 	// LockedRecords is set if it has taken a lock with F_SETLK, which belongs to the whole real process.
 	LockedRecords bool
+	// Bypassed is set if C code or a child of its program may have changed files behind the mirror.
+	Bypassed bool
+}
+
+// Program is what a node runs as a real process.
+type Program struct {
+	seeded.GuestCommand
+	TempDir string
+	// Clock returns that of the node.
+	Clock func() seeded.Clock
+	// Rests is called once, when the program first waits for something other than its disk.
+	Rests func()
+	// Ended is told how the process has ended by itself, and what Go's runtime and C code have printed in its last turn.
+	Ended func(status int, lastWords string)
 }
 
 // Add makes the system calls of some goroutines those of a process.

@@ -14,14 +14,25 @@ type mapping struct {
 	file                       *openFile
 	address, size, permissions uintptr
 	shared                     bool
+	// guest has the memory, unless it is nil.
+	guest *guest
 }
 
 func (c call) mapMemory() (int, error) {
 	f := c.file(4)
+	if g := c.process.guest; g != nil && c.Args[3]&unix.MAP_ANONYMOUS == 0 && f.opener == c.process {
+		own, err := c.lend(c.number(4))
+		if err != nil {
+			return 0, err
+		}
+		defer g.closeOwn(own)
+		c.Args[4] = uintptr(own)
+		g.noteChangeOfFiles()
+	}
 	c.Args[3] &^= unix.MAP_POPULATE // which only reads ahead, and is slow for the large maps of bbolt
-	address, err := c.PassOn()
+	address, err := c.inCaller()
 	if err == nil && f.mirror != nil && c.Args[3]&unix.MAP_ANONYMOUS == 0 {
-		m := mapping{f, uintptr(address), c.Args[1], c.Args[2], c.Args[3]&unix.MAP_SHARED != 0}
+		m := mapping{f, uintptr(address), c.Args[1], c.Args[2], c.Args[3]&unix.MAP_SHARED != 0, c.process.guest}
 		c.kernel.mappings = append(c.kernel.mappings, m)
 		c.spareIfWritable(m)
 	}
@@ -39,7 +50,7 @@ func (c call) spareIfWritable(m mapping) {
 // mapping returns the one that has the call's address, or nil.
 func (c call) mapping() *mapping {
 	for i, m := range c.kernel.mappings {
-		if m.address <= c.Args[0] && c.Args[0] < m.address+m.size {
+		if m.guest == c.process.guest && m.address <= c.Args[0] && c.Args[0] < m.address+m.size {
 			return &c.kernel.mappings[i]
 		}
 	}
@@ -47,7 +58,7 @@ func (c call) mapping() *mapping {
 }
 
 func (c call) protectMemory() (int, error) {
-	_, err := c.PassOn()
+	_, err := c.inCaller()
 	if m := c.mapping(); err == nil && m != nil {
 		m.permissions |= c.Args[2]
 		c.spareIfWritable(*m)
@@ -56,7 +67,7 @@ func (c call) protectMemory() (int, error) {
 }
 
 func (c call) remapMemory() (int, error) {
-	address, err := c.PassOn()
+	address, err := c.inCaller()
 	if m := c.mapping(); err == nil && m != nil {
 		m.address = uintptr(address)
 		m.size = c.Args[2]
@@ -72,13 +83,13 @@ func (c call) syncMemory() (int, error) {
 }
 
 func (c call) unmapMemory() (int, error) {
-	c.kernel.mappings = slices.DeleteFunc(c.kernel.mappings, func(m mapping) bool { return m.address == c.Args[0] })
-	return c.PassOn()
+	c.kernel.mappings = slices.DeleteFunc(c.kernel.mappings, func(m mapping) bool { return m.guest == c.process.guest && m.address == c.Args[0] })
+	return c.inCaller()
 }
 
 func (d *descriptors) releaseMappings(p *Process) {
 	d.mappings = slices.DeleteFunc(d.mappings, func(m mapping) bool {
-		if m.file.owner == p {
+		if m.file.owner == p && m.guest == nil {
 			const zeros = unix.MAP_FIXED | unix.MAP_PRIVATE | unix.MAP_ANONYMOUS | unix.MAP_NORESERVE
 			_, _, _ = unix.Syscall6(unix.SYS_MMAP, m.address, m.size, m.permissions, zeros, ^uintptr(0), 0) // at worst it stays
 		}

@@ -78,8 +78,7 @@ func (c call) open(a pathArgument, how unix.OpenHow) (int, error) {
 	if err := c.classify(fd, f, l); err != nil {
 		return 0, cmp.Or(unix.Close(fd), err)
 	}
-	c.kernel.addFile(fd, f)
-	return fd, nil
+	return c.addFile(fd, f)
 }
 
 func (l location) open(how unix.OpenHow) (int, error) {
@@ -132,7 +131,7 @@ func (m mirrored) openAs(flags int, info *unix.Stat_t) *memdisk.File {
 // remarkOnWriteOutside does not show the temporary directory, whose path is a worker's own.
 func (c call) remarkOnWriteOutside(l location) {
 	name := l.known.name
-	if temporary := os.TempDir(); isWithin(temporary, name) {
+	if temporary := cmp.Or(c.process.tempDir, os.TempDir()); isWithin(temporary, name) {
 		name = "$TMPDIR" + name[len(temporary):]
 	}
 	c.remark(wroteOutside, name)

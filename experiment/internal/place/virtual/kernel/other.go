@@ -15,3 +15,9 @@ func (*descriptors) release(*Process) {}
 
 func (*Kernel) SystemCall(*seeded.SystemCall) (result, errno uintptr)     { panic("unreachable") }
 func (*Kernel) Poll(seeded.PollOp, uintptr, int, int64) seeded.PollResult { panic("unreachable") }
+
+func (*Kernel) Exec(Program) error                                        { panic("unreachable") }
+func (*Kernel) Terminate()                                                { panic("unreachable") }
+func (*Kernel) KillPrograms()                                             {}
+func (*Kernel) NoteClock(*Process)                                        {}
+func (*Kernel) GoroutinesOfProgram(seeded.Process) (stacks, locks string) { return "", "" }

@@ -74,6 +74,8 @@ func (c call) locate(a pathArgument, use access) location {
 	switch {
 	case l.name == "", !c.isOfNode():
 		return l
+	case l.name == "/proc/self/exe" && c.process.guest != nil:
+		l.name = c.process.guest.path
 	case path.IsAbs(l.name): // a test that runs in / or /tmp keeps its absolute paths
 		l.known = nodePath{l.name, isWithin(source, l.name) && !isWithin(source, c.process.Dir)}
 	case l.dir == unix.AT_FDCWD:
@@ -183,6 +185,9 @@ func (c call) enter(dir int, name string, known nodePath) error {
 		return c.refuse("a change of the directory outside of nodes", syscall.ENOSYS)
 	}
 	err := unix.Faccessat(dir, name, unix.X_OK, 0)
+	if g := c.process.guest; err == nil && g != nil { // for its C code and its children
+		_, err = g.MakeCall(unix.SYS_CHDIR, location{dir: dir, name: name}.realPath(true), [6]uintptr{})
+	}
 	if err == nil {
 		c.process.workingDir = known
 	}

@@ -8,7 +8,6 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual/memnet"
-	"github.com/stalemate-io/stalemate/experiment/internal/seeded"
 )
 
 // A pipe is a real descriptor between the goroutines of a node, who wait for it in virtual time. It may also be
@@ -25,7 +24,7 @@ type pipe struct {
 // its speed does not change the run.
 func (c call) newPipeFile() *openFile {
 	f := &openFile{opener: c.process}
-	if c.isOfNode() && !seeded.PreparesChild() {
+	if _, forChild := c.describeCaller(); c.isOfNode() && !forChild {
 		f.pipes = map[uintptr]*pipe{}
 	}
 	return f
@@ -39,8 +38,13 @@ func newPair(argument int) handler {
 		if _, err := c.PassOn(); err != nil {
 			return 0, err
 		}
-		for _, fd := range (*[2]int32)(c.Pointer(argument)) {
-			c.kernel.addFile(int(fd), c.newPipeFile())
+		pair := (*[2]int32)(c.Pointer(argument))
+		for i := range pair {
+			fd, err := c.addFile(int(pair[i]), c.newPipeFile())
+			if err != nil {
+				return 0, err
+			}
+			pair[i] = int32(fd)
 		}
 		return 0, nil
 	}

@@ -29,12 +29,14 @@ func (r Remark) Kind() Remark { return Remark{Text: r.Text, Caller: r.Caller} }
 
 // The texts of remarks.
 const (
-	wroteOutside    = "no fault reaches what a node writes outside its Dir"
-	wroteMapped     = "power losses drop nothing from the files that nodes have mapped into memory for writing"
-	usedEarlyFile   = "no fault reaches a descriptor that was opened before the run"
-	usedEarlySocket = "a node cannot use a real socket that was opened before the run"
-	readSource      = "all nodes get the same file from the folder of the test, since their Dir lacks it"
-	recoveredPanic  = "a node has recovered from a panic, and logged it"
+	wroteOutside     = "no fault reaches what a node writes outside its Dir"
+	wroteMapped      = "power losses drop nothing from the files that nodes have mapped into memory for writing"
+	usedEarlyFile    = "no fault reaches a descriptor that was opened before the run"
+	usedEarlySocket  = "a node cannot use a real socket that was opened before the run"
+	readSource       = "all nodes get the same file from the folder of the test, since their Dir lacks it"
+	guestCalledC     = "C code has the real clock and network, and no fault of a disk reaches the files that it writes"
+	postedCallFailed = "the real disk has refused a write that a node was told had succeeded"
+	recoveredPanic   = "a node has recovered from a panic, and logged it"
 )
 
 var textsOfOccurrences = [...]string{
@@ -45,8 +47,7 @@ var textsOfOccurrences = [...]string{
 }
 
 // remark is called with the lock held.
-func (k *Kernel) remark(text, example string) {
-	r := Remark{Text: text, Example: example, Caller: seeded.ProgramCaller()}
+func (k *Kernel) remark(r Remark) {
 	if !k.reported[r.Kind()] {
 		k.reported[r.Kind()] = true
 		k.report(r)
@@ -61,7 +62,7 @@ func (k *Kernel) remarkFromNode(text, example string) {
 		k.mu.Lock()
 		defer k.mu.Unlock()
 		if p := k.processes[seeded.Current()]; p != nil && !p.ended {
-			k.remark(text, example)
+			k.remark(Remark{Text: text, Example: example, Caller: seeded.OwnStack().ProgramCaller()})
 		}
 	})
 }

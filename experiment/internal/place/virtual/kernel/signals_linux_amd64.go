@@ -1,6 +1,7 @@
 package kernel
 
 import (
+	"cmp"
 	"os"
 	"runtime"
 	"slices"
@@ -21,19 +22,28 @@ func (c call) getPid() (pid int, _ error) {
 func (c call) namesItself() bool {
 	own, _ := c.getPid()
 	pid := max(c.number(0), -c.number(0))
-	return c.isOfNode() && (pid == 0 || pid == own || pid == syscall.Getpid())
+	return c.isOfNode() && (pid == 0 || pid == own || pid == c.realPid())
+}
+
+func (c call) realPid() int {
+	if g := c.process.guest; g != nil {
+		return g.Pid()
+	}
+	return syscall.Getpid()
 }
 
 // openProcess answers pidfd_open. Without such a descriptor, package os uses kill.
 func (c call) openProcess() (int, error) {
-	if !isChild(c.number(0)) {
+	if c.process.guest != nil || !c.isChild(c.number(0)) {
 		return 0, syscall.ENOSYS
 	}
 	return c.newFile()
 }
 
-func isChild(pid int) bool {
-	return unix.Waitid(unix.P_PID, pid, nil, unix.WEXITED|unix.WNOHANG|unix.WNOWAIT, nil) == nil
+func (c call) isChild(pid int) bool {
+	c.SystemCall = &seeded.SystemCall{Number: unix.SYS_WAITID, Args: [6]uintptr{unix.P_PID, uintptr(pid), 0, unix.WEXITED | unix.WNOHANG | unix.WNOWAIT}}
+	_, err := c.inCaller()
+	return err == nil
 }
 
 // fatalSignals end a Go program that does not catch them.
@@ -46,19 +56,42 @@ var fatalSignals = []syscall.Signal{
 // and real children.
 func signals(argument int) handler {
 	return func(c call) (int, error) {
-		const statusOfSignals = 128 // as a shell has it
 		switch signal := syscall.Signal(c.number(argument)); {
-		case isChild(max(c.number(0), -c.number(0))):
+		case c.isChild(max(c.number(0), -c.number(0))):
 			return c.PassOn()
 		case !c.namesItself():
 			return 0, syscall.ESRCH
 		case signal == unix.SIGSTOP:
 			return 0, c.refuse("SIGSTOP", syscall.EINVAL)
-		case signal == 0, signal != unix.SIGKILL && seeded.Current().Signal(int(signal)):
-		case slices.Contains(fatalSignals, signal):
-			c.kernel.unlocked(func() { c.kernel.Exit(statusOfSignals + int(signal)) })
+		case signal != 0:
+			c.kernel.deliver(c.process, signal)
 		}
 		return 0, nil
+	}
+}
+
+// statusOfSignals is added to a signal that ends a process, as a shell does.
+const statusOfSignals = 128
+
+// Terminate sends SIGTERM to the caller's node. It does not return if that ends the node.
+func (k *Kernel) Terminate() {
+	p := k.caller()
+	seeded.AsKernel(func() {
+		k.mu.Lock()
+		defer k.mu.Unlock()
+		k.deliver(p, unix.SIGTERM)
+	})
+}
+
+// deliver is called by a goroutine of the node.
+func (k *Kernel) deliver(p *Process, signal syscall.Signal) {
+	catches := seeded.Current().Signal
+	if g := cmp.Or(p.guest, p.program); g != nil {
+		catches = g.Signal
+		g.wake()
+	}
+	if (signal == unix.SIGKILL || !catches(int(signal))) && slices.Contains(fatalSignals, signal) {
+		k.unlocked(func() { k.Exit(statusOfSignals + int(signal)) })
 	}
 }
 

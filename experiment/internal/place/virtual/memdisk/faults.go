@@ -45,6 +45,13 @@ func (d *Disk) BreakDisk(what systems.DiskFault) (hits func() int, heal func(), 
 	return hits, heal, nil
 }
 
+// IsIntact reports whether no fault is in force. A write then neither waits nor fails.
+func (v *Volume) IsIntact() bool {
+	v.disk.mu.Lock()
+	defer v.disk.mu.Unlock()
+	return len(v.disk.faults) == 0
+}
+
 // firstMatchingFault returns the first fault in force that passes a test, and counts the call that it affects.
 func (v *Volume) firstMatchingFault(test func(*fault) bool) *fault {
 	d := v.disk

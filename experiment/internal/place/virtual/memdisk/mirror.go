@@ -1,6 +1,7 @@
 package memdisk
 
 import (
+	"bytes"
 	"errors"
 	"io/fs"
 	"maps"
@@ -61,6 +62,9 @@ func (f *File) LinkAs(name string) error {
 	})
 }
 
+// IsSame reports whether two open files are one.
+func (f *File) IsSame(other *File) bool { return f.inode == other.inode }
+
 // Exchange swaps two names.
 func (v *Volume) Exchange(a, b string) error {
 	if a == b {
@@ -105,6 +109,43 @@ func (v *Volume) Spare(name string) error {
 		v.disk.spare(v.names[key])
 		return nil
 	})
+}
+
+// SpareOthersChanges keeps power losses from the files that somebody has changed behind the mirror, as C code does.
+// A power loss would otherwise put the mirror's content in their place. The node must be down.
+func (d *Disk) SpareOthersChanges() error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	found := map[string]bool{}
+	differs := false
+	err := filepath.WalkDir(d.options.Dir, func(name string, entry fs.DirEntry, err error) error {
+		if err != nil {
+			return err
+		}
+		key := MirrorRoot + name[len(d.options.Dir):]
+		found[key] = true
+		if n := d.names[key]; n == nil || n.mode.IsDir() != entry.IsDir() {
+			d.names[key] = &inode{mode: entry.Type()&fs.ModeDir | 0o700, spared: !entry.IsDir(), modified: time.Now()}
+			differs = true
+		} else if entry.Type().IsRegular() && (n.spared || !n.data.isThatOf(name)) {
+			n.spared = true
+			differs = true
+		}
+		return nil
+	})
+	count := len(d.names)
+	maps.DeleteFunc(d.names, func(key string, _ *inode) bool { return isInMirror(key) && !found[key] })
+	if differs || len(d.names) < count { // its syncs may have saved any name
+		d.noteRename()
+		d.commit()
+	}
+	return err
+}
+
+func (c *content) isThatOf(file string) bool {
+	data, err := os.ReadFile(file)
+	rest, hasHead := bytes.CutPrefix(data, c.head)
+	return err == nil && len(data) == c.size && hasHead && bytes.Count(rest, []byte{0}) == len(rest)
 }
 
 // restoreDir makes the real directory match the mirror. before has the names that the directory has now, and

@@ -39,6 +39,8 @@ type endpoint struct {
 	unread             int
 	readable, writable sync.Cond
 	wakeups            int
+	// outdated is that of the last call of Outlook, or nil.
+	outdated func()
 
 	streamState
 }

@@ -78,6 +78,9 @@ func (e *endpoint) isFrozen() bool { return e.owner.host.frozen > 0 }
 // wake makes the goroutines that wait to read or to write look again.
 func (e *endpoint) wake(waiters Readiness) {
 	e.wakeups++
+	if e.outdated != nil {
+		e.outdated()
+	}
 	if waiters&Readable != 0 {
 		e.readable.Broadcast()
 	}

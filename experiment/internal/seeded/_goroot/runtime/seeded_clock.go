@@ -128,9 +128,14 @@ func seededAdvanceClock() {
 	if next == 0 {
 		fatal("all goroutines in virtual time wait for each other")
 	}
-	b.now = max(b.now, next)
+	seededJumpTo(next)
+	b.timers.check(b.now, b)
+}
+
+func seededJumpTo(now int64) {
+	b := seededRun.bubble
+	b.now = max(b.now, now)
 	if began := SeededHooks.historyBegan; began != 0 {
 		historySeconds = float64(b.now-began) / 1e9
 	}
-	b.timers.check(b.now, b)
 }

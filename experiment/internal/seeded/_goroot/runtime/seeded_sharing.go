@@ -14,7 +14,7 @@ func SeededShare[T any](once *T, servesAll bool) (end func()) {
 
 func seededShare(once unsafe.Pointer, servesAll bool) (end func()) {
 	s := &getg().seeded
-	if s.shared || !(servesAll || isGoPointerWithoutSpan(once)) {
+	if s.shared || SeededIsGuest() || !(servesAll || isGoPointerWithoutSpan(once)) {
 		return func() {}
 	}
 	s.shared = true

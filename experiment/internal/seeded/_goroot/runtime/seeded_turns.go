@@ -67,6 +67,14 @@ func init() {
 	SeededHooks.noteLocks = func(more int) { getg().seeded.locks += more }
 	SeededHooks.locks = func() []Lock { return seededLocks }
 	SeededHooks.monotonic = seededNanotime
+	SeededHooks.instant = func() instant { return instant{seededRun.bubble.now, seededClock.last} }
+	SeededHooks.setInstant = func(to instant) {
+		seededJumpTo(to.now)
+		seededClock.last = max(seededClock.last, to.lastReading)
+	}
+	if p := seededNumber(guestVariable); p != 0 {
+		seededBecomeGuest(Process(p))
+	}
 }
 
 func seededNumber(variable string) (n uint64) {
@@ -76,7 +84,8 @@ func seededNumber(variable string) (n uint64) {
 	return n
 }
 
-func seededEnter(f func()) {
+// seededBegin makes the caller the first goroutine of the run.
+func seededBegin() {
 	const timeOfTheStart = 1e9
 	debug.adaptivestackstart = 0
 	debug.gcshrinkstackoff = 1
@@ -85,6 +94,11 @@ func seededEnter(f func()) {
 	seededRun.bubble = &synctestBubble{id: bubbleGen.Add(1), running: 1, now: seededRun.began + timeOfTheStart}
 	self.bubble = seededRun.bubble
 	self.timer = nil
+}
+
+func seededEnter(f func()) {
+	seededBegin()
+	self := getg()
 	self.seeded = seededGoroutine{}
 	self.seeded.key = seededMix(^seededRun.seed)
 	f()
@@ -206,7 +220,11 @@ func seededEnded(gp *g) {
 func seededPassTurn() {
 	for {
 		for seededRun.ready == 0 {
-			seededAdvanceClock()
+			if SeededIsGuest() {
+				seededEndGuestTurn()
+			} else {
+				seededAdvanceClock()
+			}
 		}
 		next := seededRun.ready.ptr()
 		s := &next.seeded

@@ -1,6 +1,7 @@
 package syscall
 
 import (
+	guest "internal/seeded"
 	"runtime"
 	"unsafe"
 )
@@ -19,3 +20,21 @@ func seededGettimeofday(tv *Timeval) Errno {
 
 // SeededFcntl is for packages os and net, whose own fcntl goes through the runtime.
 func SeededFcntl(fd, cmd, arg int) (int, error) { return fcntl(fd, cmd, arg) }
+
+// seededForkExec starts the child of a guest. The guest first opens those files itself that the child inherits.
+func seededForkExec(argv0 string, argv []string, attr ProcAttr) (pid int, err error) {
+	attr.Files = append([]uintptr(nil), attr.Files...)
+	for i, fd := range attr.Files {
+		if int(fd) < guest.FirstHostFile {
+			continue
+		}
+		own, errno := guest.Borrow(fd)
+		if errno != 0 {
+			return 0, Errno(errno)
+		}
+		defer guest.AsKernel(func() { Close(int(own)) })
+		attr.Files[i] = own
+	}
+	guest.AsKernel(func() { pid, err = forkExec(argv0, argv, &attr) })
+	return pid, err
+}

@@ -1,0 +1,106 @@
+package inprocess
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual"
+	"github.com/stalemate-io/stalemate/experiment/internal/seeded"
+	"github.com/stalemate-io/stalemate/internal/suggest"
+)
+
+// Program is a main package that nodes run unchanged. A kill ends its process, and a restart runs init and main again.
+// Its working directory is [Node.Dir]. It needs linux/amd64.
+type Program struct {
+	// Main is the package, in one of three forms:
+	//
+	//	../cmd/server                     a directory, which is built with the go.mod above it
+	//	go.etcd.io/etcd/server/v3@v3.7.5  a release, with the versions of modules that its go.mod has
+	//	example.com/store/cmd/server      a package that the test's go.mod provides
+	Main string
+	// BuildFlags are given to go build, such as "-tags=sqlite" or "-race".
+	BuildFlags []string
+	// Args returns the arguments for a start of a node, without the name of the program. It runs within the node, so
+	// it may also write a configuration to Node.Dir.
+	Args func(*Node) []string
+	// Env returns variables such as "PORT=7000". Of the test's own, a program gets only PATH, LD_LIBRARY_PATH, GOGC and GOMEMLIMIT.
+	Env func(*Node) []string
+	// Nodes names the nodes and controllers that run it. The default is all that no other program names.
+	Nodes []string
+	// RestartAfter is for a program that exits on purpose and relies on a supervisor, as when it loses a lease. It is
+	// then started again after that time. Otherwise an exit is a finding. A panic always is.
+	RestartAfter time.Duration
+}
+
+// virtualPrograms gives each program its nodes, and returns them as their place takes them.
+func virtualPrograms(programs []Program, all []string) (converted []virtual.Program, err error) {
+	rest, err := unnamedNodes(programs, all)
+	if err != nil {
+		return nil, err
+	}
+	for i, p := range programs {
+		if len(p.Nodes) == 0 {
+			p.Nodes = rest
+			rest = nil
+		}
+		switch {
+		case p.Main == "":
+			return nil, fmt.Errorf("Programs[%d]: expected a package in Main, such as \"../cmd/server\"", i)
+		case len(p.Nodes) == 0:
+			return nil, fmt.Errorf("the program %q: no node is left for it, so name those of each program in Nodes", p.Main)
+		case p.RestartAfter < 0:
+			return nil, fmt.Errorf("the program %q: expected a RestartAfter of 0 or more", p.Main)
+		}
+		converted = append(converted, virtual.Program{
+			Source: seeded.Source{Package: p.Main, Flags: p.BuildFlags}, Nodes: p.Nodes, RestartAfter: p.RestartAfter,
+			Command: func(m virtual.Machine) (args, env []string) { return p.command(newNode(m, all)) },
+		})
+	}
+	return converted, nil
+}
+
+// unnamedNodes returns those that no program names.
+func unnamedNodes(programs []Program, all []string) ([]string, error) {
+	rest := slices.Clone(all)
+	for _, p := range programs {
+		for _, name := range p.Nodes {
+			i := slices.Index(rest, name)
+			switch {
+			case !slices.Contains(all, name):
+				return nil, fmt.Errorf("the program %q: no node %q; %s", p.Main, name, suggest.Among(name, all))
+			case i < 0:
+				return nil, fmt.Errorf("the program %q: %s already has a program", p.Main, name)
+			}
+			rest = slices.Delete(rest, i, i+1)
+		}
+	}
+	return rest, nil
+}
+
+func (p Program) command(n *Node) (args, env []string) {
+	if p.Args != nil {
+		args = p.Args(n)
+	}
+	if p.Env != nil {
+		env = p.Env(n)
+	}
+	return args, env
+}
+
+// startByName returns the default of [Cluster.Start].
+func startByName[S any](store *virtual.Store) (func(context.Context, *Node) (S, error), error) {
+	for _, name := range slices.Concat(store.Nodes, store.Controllers) {
+		if store.ProgramOf(name) == nil {
+			return nil, fmt.Errorf("the node %s: expected a program, or the function Start", name)
+		}
+	}
+	byName := func(_ context.Context, n *Node) (string, error) { return n.Name, nil }
+	start, isString := any(byName).(func(context.Context, *Node) (S, error))
+	if !isString {
+		return nil, errors.New("expected a function Start that makes a client, or else a Cluster[string], whose functions get the name of a node")
+	}
+	return start, nil
+}

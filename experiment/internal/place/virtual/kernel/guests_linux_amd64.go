@@ -1,0 +1,197 @@
+package kernel
+
+import (
+	"runtime"
+	"syscall"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/stalemate-io/stalemate/experiment/internal/seeded"
+)
+
+// This file gives turns to the real processes of programs. Goroutines of the node stand in for those of the program:
+// one passes the turns, and one makes each call that the program waits for. So a pause or a kill of the node holds them.
+
+type guest struct {
+	*seeded.Guest
+	kernel  *Kernel
+	process *Process
+	// habits are those of the node.
+	habits *Habits
+	path   string
+	// woken has a value if the guest needs a turn.
+	woken chan struct{}
+	forecaster
+}
+
+// Exec starts a program as a part of the caller's node.
+func (k *Kernel) Exec(program Program) (err error) {
+	node := k.caller()
+	g := &guest{kernel: k, habits: &node.Habits, path: program.Path, woken: make(chan struct{}, 1)}
+	g.process = &Process{
+		Hostname: node.Hostname, Sockets: node.Sockets, Files: node.Files, Dir: node.Dir, BootedAt: node.BootedAt,
+		Stdout: node.Stderr, Stderr: node.Stderr, tempDir: program.TempDir,
+		processState: processState{guest: g, workingDir: nodePath{name: program.Dir}},
+	}
+	g.changed = []uintptr{uintptr(unix.Stdout), uintptr(unix.Stderr)}
+	seeded.AsKernel(func() {
+		k.mu.Lock()
+		defer k.mu.Unlock()
+		if g.Guest, err = seeded.StartGuest(program.GuestCommand, allSignatures()); err == nil {
+			node.program = g
+			go seeded.AsKernel(func() { g.passTurns(program) })
+		}
+	})
+	return err
+}
+
+func (g *guest) wake() {
+	select {
+	case g.woken <- struct{}{}:
+	default:
+	}
+}
+
+func (g *guest) passTurns(program Program) {
+	alarm := time.AfterFunc(0, g.wake)
+	var alarmAt time.Time
+	hasRested := false
+	for {
+		<-g.woken
+		runtime.Gosched() // so that one turn gets all that happens at this instant
+		nextTimer, printed := g.takeTurn(program.Clock())
+		if g.HasEnded() {
+			program.Ended(statusOf(g.Kill()), string(printed))
+			return
+		}
+		if len(printed) > 0 {
+			_, _ = g.process.Stderr.Write(printed) // the log keeps its errors
+		}
+		if !nextTimer.IsZero() && !nextTimer.Equal(alarmAt) {
+			alarmAt = nextTimer
+			alarm.Reset(max(1, time.Until(nextTimer)))
+		}
+		if !hasRested && g.isAtRest() {
+			hasRested = true
+			program.Rests()
+		}
+	}
+}
+
+func (g *guest) isAtRest() bool {
+	runtime.Gosched()
+	return len(g.woken) == 0 && !g.process.Files.IsBusy()
+}
+
+func statusOf(s unix.WaitStatus) int {
+	if s.Signaled() {
+		return statusOfSignals + int(s.Signal())
+	}
+	return s.ExitStatus()
+}
+
+// takeTurn makes the posted calls at once, while their forecasts hold. That also takes no turn of a goroutine, so a
+// further line in a log does not change the run.
+func (g *guest) takeTurn(clock seeded.Clock) (nextTimer time.Time, printed []byte) {
+	g.kernel.mu.Lock()
+	defer g.kernel.mu.Unlock()
+	if len(g.woken) > 0 {
+		<-g.woken
+	}
+	g.sendForecasts()
+	nextTimer = g.TakeTurn(clock)
+	for r := g.NextRequest(); r != nil; r = g.NextRequest() {
+		if r.Posted {
+			g.makePostedCall(r)
+		} else if !g.HasEnded() {
+			go seeded.AsKernel(func() { g.answer(r) })
+		}
+	}
+	return nextTimer, g.Output()
+}
+
+func (g *guest) makePostedCall(r *seeded.Request) {
+	n, err := g.makeCall(r)
+	isShort := r.Number != unix.SYS_WRITEV && n < int(r.Args[2])
+	if r.Number != seeded.CallPoll && !seeded.IsSocket(r.Args[0]) && (err != nil || isShort) {
+		g.kernel.remark(Remark{Text: postedCallFailed})
+	}
+}
+
+func (g *guest) answer(r *seeded.Request) {
+	g.kernel.mu.Lock()
+	defer g.kernel.mu.Unlock()
+	r.Result, r.Errno = asRegisters(g.makeCall(r))
+	g.Answer(r)
+	g.wake()
+}
+
+func (g *guest) makeCall(r *seeded.Request) (int, error) {
+	e := entryOf(r.Number, true)
+	g.noteChangesBy(e, r)
+	defer g.noteChangesBy(e, r) // the guest may have had turns meanwhile
+	for i, p := range e.Parameters {
+		if p == aFile && !g.mayUse(int(int32(r.Args[i]))) {
+			return 0, syscall.EBADF
+		}
+	}
+	return e.answer(call{&seeded.SystemCall{Number: r.Number, Args: r.Args}, g.kernel, g.process, r})
+}
+
+// mayUse keeps a guest from the files of others. It may close a descriptor twice, whose number another node has by then.
+func (g *guest) mayUse(fd int) bool {
+	if fd <= unix.Stderr || seeded.IsSocket(uintptr(fd)) {
+		return true
+	}
+	f := g.kernel.files[fd]
+	return f != nil && f.opener == g.process
+}
+
+// release ends the real process, and closes its files.
+func (g *guest) release() {
+	g.Close()
+	for fd, f := range g.kernel.files {
+		if f.opener == g.process {
+			_ = unix.Close(fd) // it is open
+			delete(g.kernel.files, fd)
+		}
+	}
+}
+
+// withPrograms calls f for the program of each running node.
+func (k *Kernel) withPrograms(f func(node *Process, g *guest)) {
+	seeded.AsKernel(func() {
+		k.mu.Lock()
+		defer k.mu.Unlock()
+		for _, p := range k.running {
+			if p.program != nil {
+				f(p, p.program)
+			}
+		}
+	})
+}
+
+// KillPrograms is called before this process exits. Linux would kill them too, but nobody would wait for that.
+func (k *Kernel) KillPrograms() {
+	k.withPrograms(func(_ *Process, g *guest) { g.Kill() })
+}
+
+// NoteClock lets the program of a node move its timers, after the node's clock has changed.
+func (k *Kernel) NoteClock(p *Process) {
+	k.withPrograms(func(node *Process, g *guest) {
+		if node == p {
+			g.wake()
+		}
+	})
+}
+
+// GoroutinesOfProgram is seeded.Guest.Goroutines. It returns nothing for a node without a program.
+func (k *Kernel) GoroutinesOfProgram(id seeded.Process) (stacks, locks string) {
+	k.withPrograms(func(node *Process, g *guest) {
+		if node == k.processes[id] {
+			stacks, locks = g.Goroutines()
+		}
+	})
+	return stacks, locks
+}

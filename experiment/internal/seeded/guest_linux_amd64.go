@@ -1,0 +1,116 @@
+package seeded
+
+import (
+	"errors"
+	"syscall"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+// A Guest is a real process that runs one node, as its host sees it. Its methods have to be called within [AsKernel].
+// Once it has ended, questions get empty answers.
+type Guest struct {
+	realProcess
+	box   *mailbox
+	ended bool
+	// forecasts is how much of the mailbox's data they take.
+	forecasts uintptr
+}
+
+// give has the guest carry out an order.
+func (g *Guest) give(o order) {
+	g.box.order = o
+	_, _ = unix.Write(g.orders, []byte{0}) // the read tells if it has ended
+	g.awaitDone()
+}
+
+func (g *Guest) awaitDone() {
+	runningGuest.Store(int64(g.pid))
+	defer runningGuest.Store(0)
+	for {
+		if n, err := unix.Read(g.done, []byte{0}); !errors.Is(err, syscall.EINTR) {
+			g.ended = n != 1
+			return
+		}
+	}
+}
+
+// HasEnded reports whether the process has ended by itself.
+func (g *Guest) HasEnded() bool { return g.ended }
+
+// TakeTurn lets the guest run with a clock until all its goroutines wait. It returns when its next timer expires, or the zero time.
+func (g *Guest) TakeTurn(c Clock) (nextTimer time.Time) {
+	g.box.instant = SeededHooks.instant()
+	g.box.clock = c
+	g.box.preemption, g.box.historyBegan = settingsOfRuntime()
+	g.box.length = g.forecasts
+	g.forecasts = 0
+	g.give(takeTurn)
+	SeededHooks.setInstant(g.box.instant)
+	if g.box.nextTimer == 0 {
+		return time.Time{}
+	}
+	return time.Unix(0, g.box.nextTimer)
+}
+
+//go:norace
+func settingsOfRuntime() (Preemption, int64) { return SeededHooks.preemption, SeededHooks.historyBegan }
+
+// NextRequest returns those of the last turn one by one, and then nil.
+func (g *Guest) NextRequest() *Request { return g.box.pop(&g.box.requests) }
+
+// Answer hands a request back in the next turn.
+func (g *Guest) Answer(r *Request) { g.box.push(&g.box.answers, r) }
+
+// Foretell adds a forecast for the next turn, which has to follow without a question in between. forecast gets the room
+// for the unread bytes.
+func (g *Guest) Foretell(forecast func(input []byte) Forecast) {
+	const longestInput = 32 << 10
+	f, input := g.box.forecastAt(g.forecasts)
+	if len(input) < len(g.box.data)/2 {
+		input = nil
+	}
+	*f = forecast(input[:min(len(input), longestInput)])
+	g.forecasts += f.size()
+}
+
+func (g *Guest) ask(o order, question Request, text string) (answer string, yes bool) {
+	g.box.question = question
+	g.box.setText(text)
+	g.give(o)
+	return g.box.text(), g.box.question.Result != 0
+}
+
+// Signal is like that of [Process].
+func (g *Guest) Signal(number int) bool {
+	_, handled := g.ask(deliverSignal, Request{Number: uintptr(number)}, "")
+	return handled
+}
+
+// MakeCall has the guest make a system call for real. Unless path is "", it is the first argument.
+func (g *Guest) MakeCall(number uintptr, path string, args [6]uintptr) (int, error) {
+	if path != "" {
+		path += "\x00"
+	}
+	g.ask(makeCall, Request{Number: number, Args: args, Errno: uintptr(syscall.ESRCH)}, path)
+	if errno := g.box.question.Errno; errno != 0 {
+		return 0, syscall.Errno(errno)
+	}
+	return int(g.box.question.Result), nil
+}
+
+// DescribeCaller returns what the methods of [Stack] say of the goroutine that waits for an answer.
+func (g *Guest) DescribeCaller(r *Request) (programCaller string, preparesChild bool) {
+	if r.Posted {
+		return "", false
+	}
+	return g.ask(describeCaller, Request{ID: r.ID}, "")
+}
+
+// Goroutines returns what [AllStacks] and [Locks] return in the guest.
+func (g *Guest) Goroutines() (stacks, locks string) {
+	stacks, _ = g.ask(listStacks, Request{}, "")
+	locks, _ = g.ask(listLocks, Request{}, "")
+	return stacks, locks
+}

@@ -1,0 +1,145 @@
+package seeded
+
+import "unsafe"
+
+// A guest and its host share some memory, and only one of them runs at a time. Each wakes the other by a byte in
+// a pipe, which also tells it when the other has ended.
+//
+// The host gives an order, which is usually to take a turn. The guest then runs until all its goroutines wait. A
+// goroutine that makes a system call writes a [Request], and waits too. The host answers those in a later turn.
+//
+// A turn costs about as much as handling a small message. So the host also sends a [Forecast] for each descriptor that
+// has changed. With those, a guest can read a message and write its answer within one turn.
+
+// The real descriptors of a guest. 3 is the directory that its host has there too.
+const (
+	memoryFile = 4 + iota
+	ordersFile
+	doneFile
+	// lifelineFile is a pipe whose end makes Linux kill the guest and its children.
+	lifelineFile
+)
+
+// FirstHostFile is the least descriptor of a file that the host holds for a guest. Lower ones are the guest's own,
+// such as those of C code. It is below 1024, so that select works.
+const FirstHostFile = 512
+
+// sharedSize is that of the shared memory, of which only the used pages exist.
+const sharedSize = 16 << 30
+
+// offset is a place in the shared memory, which each process has at another address. 0 stands for none.
+type offset uintptr
+
+// mailbox begins the shared memory. The rest holds requests.
+type mailbox struct {
+	order order
+	// instant is set by both. The next three are set by the host, and nextTimer by the guest.
+	instant      instant
+	clock        Clock
+	preemption   Preemption
+	historyBegan int64
+	nextTimer    int64
+
+	requests, answers queue
+	// question has the arguments and the result of an order other than takeTurn.
+	question Request
+	// length is how much of data is used. In a turn that has forecasts, and otherwise a text.
+	length uintptr
+
+	// The host sets these before the start.
+	hostAddress uintptr
+	debugging   Debugging
+	signatures  Signatures
+
+	data [256 << 20]byte
+}
+
+type order uintptr
+
+const (
+	takeTurn order = iota
+	deliverSignal
+	makeCall
+	describeCaller
+	listStacks
+	listLocks
+)
+
+// A Request is a system call of a guest. The data of its arguments follows it, and Args has the host's addresses of that.
+type Request struct {
+	Number        uintptr
+	Args          [6]uintptr
+	Result, Errno uintptr
+	// Posted is set if the guest knew the result from a forecast. It then waits for no answer.
+	Posted bool
+	next   offset
+	// ID is the guest's number for it.
+	ID int
+}
+
+// These numbers follow those of the system calls, and mostly stand for the other methods of a [Kernel].
+const (
+	CallPoll = 512 + iota
+	CallLookup
+	CallNameOf
+	CallNotice
+	CallRecovered
+	// CallBorrow gives the guest a real descriptor for one of the host.
+	CallBorrow
+	callCount
+)
+
+// Signatures has that of each call, by its number.
+type Signatures [callCount]Signature
+
+// queue is a list of requests. It is whole at any time, so what a guest has posted counts even if it then dies.
+type queue struct{ first, last offset }
+
+func (m *mailbox) requestAt(o offset) *Request { return (*Request)(unsafe.Add(unsafe.Pointer(m), o)) }
+
+func (m *mailbox) push(q *queue, r *Request) {
+	o := offset(uintptr(unsafe.Pointer(r)) - uintptr(unsafe.Pointer(m)))
+	r.next = 0
+	if q.first == 0 {
+		q.first = o
+	} else {
+		m.requestAt(q.last).next = o
+	}
+	q.last = o
+}
+
+// pop returns nil if the queue is empty.
+func (m *mailbox) pop(q *queue) *Request {
+	if q.first == 0 {
+		return nil
+	}
+	r := m.requestAt(q.first)
+	q.first = r.next
+	return r
+}
+
+func (m *mailbox) text() string        { return string(m.data[:m.length]) }
+func (m *mailbox) setText(text string) { m.length = uintptr(copy(m.data[:], text)) }
+
+// A Forecast says what the next calls on a descriptor would return. It holds until the guest makes any other call on
+// the descriptor, or until the next forecast. The zero value promises nothing.
+type Forecast struct {
+	Descriptor uintptr
+	// Room is how many bytes can be written without a wait or an error.
+	Room uintptr
+	// Unread is how many bytes can be read. They follow the forecast.
+	Unread uintptr
+	// ThenWaits is set if a further read returns EAGAIN, and NoConnection if accept does.
+	ThenWaits, NoConnection bool
+	// IsStream is set for a TCP socket, and IsFile for a regular file or a directory.
+	IsStream, IsFile bool
+}
+
+// forecastAt returns the forecast at a place in data, and the room for its input.
+func (m *mailbox) forecastAt(at uintptr) (*Forecast, []byte) {
+	return (*Forecast)(unsafe.Pointer(&m.data[at])), m.data[at+unsafe.Sizeof(Forecast{}):]
+}
+
+func (f *Forecast) size() uintptr { return unsafe.Sizeof(*f) + aligned(f.Unread) }
+
+func aligned(size uintptr) uintptr { return (size + 7) &^ 7 }
