@@ -24,8 +24,8 @@ type experiment struct {
 	// date is the day on which the clock of the seeded runtime starts.
 	date string
 	// moves is after how many recoveries a schedule ends, or 0.
-	moves          int
-	invariantEvery time.Duration
+	moves                      int
+	invariantEvery, leadsEvery time.Duration
 }
 
 // newExperiment returns the default experiment on a copy of a store, changed by flags.
@@ -98,6 +98,7 @@ func (x *experiment) settings() []systems.Setting {
 		{Name: "skip-preflight", To: &x.skipPreflight},
 		{Name: "invariant-every", To: &x.invariantEvery},
 
+		{Name: "leads-every", To: &x.leadsEvery},
 		{Name: "faults", To: &x.Faults},
 		{Name: "schedule", To: &x.Schedule},
 		{Name: "moves", To: &x.moves},
@@ -125,7 +126,7 @@ func (x *experiment) settings() []systems.Setting {
 
 // huntChoices returns what a hunt varies, for a store whose failover takes some time. Small loads are the most
 // likely, since a trial costs as much as its operations.
-func huntChoices(failover time.Duration, overwrites bool) []systems.Choice {
+func (x *experiment) huntChoices(failover time.Duration, overwrites bool) []systems.Choice {
 	times := func(setting string, shares ...float64) systems.Choice {
 		c := systems.Choice{Setting: setting}
 		for _, share := range shares {
@@ -154,6 +155,9 @@ func huntChoices(failover time.Duration, overwrites bool) []systems.Choice {
 		systems.OneOf(usualHandshakes.Name, "false", "true", "true"),
 		systems.OneOf("calm-after", "5s"),
 	}
+	if len(x.store.Programs) > 0 && x.store.Claims { // each question then costs as much as an operation
+		all = append(all, times("leads-every", 0.2, 1, 1, 1))
+	}
 	if overwrites {
 		all = append(all, systems.OneOf("write-once", "", "true"))
 	}
@@ -171,7 +175,7 @@ func roundToOneDigit(d time.Duration) time.Duration {
 
 // checkedPlan checks the experiment. supervisor may be nil unless it is going to run.
 func (x *experiment) checkedPlan(supervisor virtual.Supervisor) (*plan.Plan, virtual.Place, error) {
-	in := virtual.Place{Store: x.store, Conditions: x.conditions, Seed: x.Seed, Supervisor: supervisor, InvariantEvery: x.invariantEvery}
+	in := virtual.Place{Store: x.store, Conditions: x.conditions, Seed: x.Seed, Supervisor: supervisor, InvariantEvery: x.invariantEvery, LeadsEvery: x.leadsEvery}
 	settings := x.Settings
 	if x.Load == x.store.Describe().Usual.Load {
 		settings = plan.Fit(settings, in)

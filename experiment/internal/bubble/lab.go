@@ -133,7 +133,7 @@ func (l *Lab) Prepare(flags []lab.Flag) (lab.Experiment, error) {
 		Load: x.Load, Settle: x.Settle, Timeout: x.Timeout, UsualTimeout: store.Describe().Usual.Timeout, Settings: x.settings(),
 		Open: func(string) bool { return true },
 		Choices: func(failover time.Duration, overwrites bool) []systems.Choice {
-			return huntChoices(l.shortest(failover), overwrites)
+			return x.huntChoices(l.shortest(failover), overwrites)
 		},
 		Check: func() error {
 			_, _, err := x.checkedPlan(nil)

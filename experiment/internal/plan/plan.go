@@ -71,6 +71,8 @@ type Site struct {
 	Remote bool
 	// HandsOverLines is true if the nodes give what they print to Needs.Print, so that their files need not be followed.
 	HandsOverLines bool
+	// RolesEvery and HurriedEvery are those of roles.Options.
+	RolesEvery, HurriedEvery time.Duration
 }
 
 // SiteOf describes a system in one of the places that it names itself.

@@ -34,6 +34,7 @@ func (r *recording) followLeaders() (end func()) {
 	o := roles.Options{
 		Leadership: roles.OfCluster(r.cluster.ClusterWithAbilities), Keys: []histories.Value{histories.Nil},
 		Now: r.historyTime, LeadersEvery: reignEvery, Electing: r.failovers.Electing, Note: note,
+		RolesEvery: r.Site.RolesEvery, HurriedEvery: r.Site.HurriedEvery,
 	}
 	if r.Site.Remote {
 		o.LeadersEvery = foreignEvery

@@ -32,6 +32,8 @@ type Options struct {
 	Now  func() int64 // the history's time
 	// LeadersEvery and RolesEvery are the usual times between two questions, if longer than 100 ms.
 	LeadersEvery, RolesEvery time.Duration
+	// HurriedEvery is the time between two questions whose answer is about to change, if longer than 15 ms.
+	HurriedEvery time.Duration
 	// AskFirst makes Follow ask for the leaders once before it returns.
 	AskFirst bool
 	// Electing, if not nil, reports whether a new leader is expected. The channel is closed when that may have changed.
@@ -131,7 +133,7 @@ func isFinal(err error) bool {
 // awaitTurn waits until a question that has just been answered is due again.
 func (f *Follower) awaitTurn(ctx context.Context, q *question, asked time.Time) {
 	// A question may be a command that keeps a processor busy.
-	short := min(q.every, max(hurriedEvery, 2*time.Since(asked)))
+	short := min(q.every, max(hurriedEvery, f.HurriedEvery, 2*time.Since(asked)))
 	for {
 		pause := q.every
 		hurried, changed := f.isHurried(q)

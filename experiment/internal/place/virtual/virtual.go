@@ -192,6 +192,8 @@ type Place struct {
 	Supervisor     Supervisor
 	Kernel         *kernel.Kernel
 	InvariantEvery time.Duration
+	// LeadsEvery is the time between two calls of Leads at a node, or 0 for the least.
+	LeadsEvery time.Duration
 	// Dir is where the directories of the nodes are created.
 	Dir string
 	// DebuggedNode is the one whose program a debugger follows, or "".
@@ -206,13 +208,15 @@ func (p Place) Describe() plan.Site {
 	site := plan.SiteOf(p.Store, systems.InProcess)
 	site.Where = "in virtual time"
 	site.HandsOverLines = true
+	site.RolesEvery = p.LeadsEvery
+	site.HurriedEvery = p.LeadsEvery / 4
 	return site
 }
 
 func (p Place) Check() error {
 	c := p.Conditions
-	if min(c.Latency, c.LateBy, c.SyncTime, c.CalmAfter, c.PreemptFor) < 0 {
-		return errors.New("latency, late-by, sync-time, calm-after and preempt-for: expected 0 or more")
+	if min(c.Latency, c.LateBy, c.SyncTime, c.CalmAfter, c.PreemptFor, p.LeadsEvery) < 0 {
+		return errors.New("latency, late-by, sync-time, calm-after, preempt-for and leads-every: expected 0 or more")
 	}
 	for _, share := range []float64{c.Late, c.Loss, c.Duplicates, c.Preempt} {
 		if !(share >= 0 && share <= 1) {
