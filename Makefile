@@ -220,7 +220,7 @@ hunt-bench: build
 test-in-process: export CGO_ENABLED = 0
 test-in-process:
 	$(GO) test -vet=off -timeout 40m $(IN_PROCESS)
-	$(GO) test -C examples/in-process -vet=off -count 1 -p 1 -v -skip ADeposedLeaderServes ./etcdraft ./hashicorp ./kvserver -stalemate.seed=1
+	$(GO) test -C examples/in-process -vet=off -count 1 -p 1 -v -skip ADeposedLeaderServes ./etcdraft ./hashicorp ./kvserver/... -stalemate.seed=1
 	$(GO) test -C examples/in-process -vet=off -count 1 -p 1 -v -run ADeposedLeaderServes ./etcdraft ./hashicorp
 
 # Compares the simulated machine with the real kernel: 10,000 drawn programs, and Go's own tests of net and os.
@@ -233,8 +233,8 @@ test-linux:
 .PHONY: test-unchanged
 test-unchanged: export CGO_ENABLED = 0
 test-unchanged:
-	$(GO) test -C examples/in-process/etcd -timeout 30m -v .
-	$(GO) test -C examples/in-process/nats -timeout 30m -v .
+	$(GO) test -C examples/in-process/etcd -timeout 30m -p 1 -v ./...
+	$(GO) test -C examples/in-process/nats -timeout 30m -p 1 -v ./...
 
 # The command that plays a finding under Delve, with a breakpoint in a node.
 .PHONY: test-debugger

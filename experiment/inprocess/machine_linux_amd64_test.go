@@ -33,7 +33,7 @@ func onNode(t *testing.T, name string, habit func(*inprocess.Node)) inprocess.Cl
 	})
 }
 
-func setSchedule(t *testing.T, c inprocess.Cluster[*primary], length, schedule string) {
+func setSchedule[S any](t *testing.T, c inprocess.Cluster[S], length, schedule string) {
 	c.Settings["time"] = length
 	c.Settings["schedule"] = filepath.Join(t.TempDir(), "schedule.txt")
 	must(0, os.WriteFile(c.Settings["schedule"], []byte(schedule), 0o600))

@@ -13,7 +13,7 @@ import (
 )
 
 // Program is a main package that nodes run unchanged. A kill ends its process, and a restart runs init and main again.
-// Its working directory is [Node.Dir]. It needs linux/amd64.
+// Its working directory is [Node.Dir], in which it also finds the testdata of the test. It needs linux/amd64.
 type Program struct {
 	// Main is the package, in one of three forms:
 	//
@@ -21,8 +21,8 @@ type Program struct {
 	//	go.etcd.io/etcd/server/v3@v3.7.5  a release, with the versions of modules that its go.mod has
 	//	example.com/store/cmd/server      a package that the test's go.mod provides
 	Main string
-	// BuildFlags are given to go build, such as "-tags=sqlite" or "-race".
-	BuildFlags []string
+	// BuildFlags are given to go build, such as "-tags=sqlite" or "-race". So is BuildEnv, such as "CGO_ENABLED=1".
+	BuildFlags, BuildEnv []string
 	// Args returns the arguments for a start of a node, without the name of the program. It runs within the node, so
 	// it may also write a configuration to Node.Dir.
 	Args func(*Node) []string
@@ -55,7 +55,7 @@ func virtualPrograms(programs []Program, all []string) (converted []virtual.Prog
 			return nil, fmt.Errorf("the program %q: expected a RestartAfter of 0 or more", p.Main)
 		}
 		converted = append(converted, virtual.Program{
-			Source: seeded.Source{Package: p.Main, Flags: p.BuildFlags}, Nodes: p.Nodes, RestartAfter: p.RestartAfter,
+			Source: seeded.Source{Package: p.Main, Flags: p.BuildFlags, Env: p.BuildEnv}, Nodes: p.Nodes, RestartAfter: p.RestartAfter,
 			Command: func(m virtual.Machine) (args, env []string) { return p.command(newNode(m, all)) },
 		})
 	}

@@ -54,7 +54,7 @@ func withHabit(t *testing.T, habit func(context.Context, *inprocess.Node)) inpro
 func fileOfRun(dir, name string) string { return string(must(os.ReadFile(filepath.Join(dir, name)))) }
 
 // expectLogged does a run that must pass, and whose nodes must log some texts.
-func expectLogged(t *testing.T, c inprocess.Cluster[*primary], faults string, texts ...string) {
+func expectLogged[S any](t *testing.T, c inprocess.Cluster[S], faults string, texts ...string) {
 	t.Helper()
 	r := c.Run(t, faults)
 	stalemate.Require(t, r, nil)

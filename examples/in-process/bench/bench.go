@@ -49,7 +49,7 @@ func countSamePlays[S any](t *testing.T, c inprocess.Cluster[S], seeds int) (sam
 	for seed := 1; seed <= seeds; seed++ {
 		c.Settings = map[string]string{"seed": strconv.Itoa(seed), "time": "30s", "rate": "10", "fault-for": "3s", "fault-rest": "1s"}
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
-			const faults = "isolate-leader,pause-leader,kill-node,power-loss-node"
+			const faults = "isolate-node,pause-node,kill-node,power-loss-node"
 			first := sumsOfRun(t, c.Run(t, faults).Dir)
 			if second := sumsOfRun(t, c.Run(t, faults).Dir); first == second {
 				same++

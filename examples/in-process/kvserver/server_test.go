@@ -4,7 +4,11 @@ package kvserver
 
 import (
 	"context"
+	"errors"
+	"io"
 	"log"
+	"net/http"
+	"strings"
 	"testing"
 	"time"
 
@@ -24,6 +28,23 @@ var cluster = inprocess.Cluster[string]{
 	AddMember:    addMember,
 	RemoveMember: removeMember,
 	Ignore:       []string{lateSnapshotPanic},
+}
+
+func ask(ctx context.Context, method, url, value string) (string, error) {
+	request, _ := http.NewRequestWithContext(ctx, method, url, strings.NewReader(value))
+	response, err := http.DefaultClient.Do(request)
+	if err != nil {
+		return "", err
+	}
+	defer response.Body.Close()
+	body, err := io.ReadAll(response.Body)
+	switch response.StatusCode {
+	case http.StatusOK:
+		return string(body), err
+	case http.StatusMisdirectedRequest:
+		return "", inprocess.ErrRefused
+	}
+	return "", errors.New(string(body))
 }
 
 func TestReadsThroughTheLog(t *testing.T) { cluster.Hunt(t, 3*time.Second) }

@@ -99,7 +99,20 @@ case ${1:--} in
 *) echo "$1: expected one of the nodes %[2]s" >&2; exit 2 ;;
 esac
 export ` + nodeVariable + `="$node"
-printf 'target follow-exec -on ^%%s\ncontinue\n' "%[3]s/$node%[4]s/" >"$scratch/commands"
+cat >"$scratch/follow.star" <<END
+# Delve's own command sets a breakpoint only in the processes that run now.
+def command_break(args):
+    "Sets a breakpoint in this and all later starts of the node: break LOCATION [if CONDITION]"
+    where, _, condition = args.partition(" if ")
+    for found in find_location(cur_scope(), where or "+0").Locations:
+        made = create_breakpoint({"File": found.File, "Line": found.Line, "Cond": condition}).Breakpoint
+        print("Breakpoint {} set at {}:{}".format(made.ID, found.File, found.Line))
+
+def main():
+    dlv_command("target follow-exec -on ^%[3]s/$node%[4]s/")
+    dlv_command("continue")
+END
+echo "source $scratch/follow.star" >"$scratch/commands"
 set -- --init "$scratch/commands" "$@"
 echo "Delve follows the program of $node. To choose another node, give its name as the first argument."
 `

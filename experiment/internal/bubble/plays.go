@@ -69,10 +69,11 @@ func withoutText(m messagelog.Message) messagelog.Message {
 	return m
 }
 
-// The stack of a fatal error is indented in the merged log. It has numbers that no seed controls.
+// The stack of a fatal error is indented in the merged log. It has numbers that no seed controls, and the names
+// of its closures depend on what the compiler has inlined.
 var (
 	indentedText       = regexp.MustCompile(`\t  .*`)
-	addressOrGoroutine = regexp.MustCompile(`0x[0-9a-f]+|goroutine \d+`)
+	addressOrGoroutine = regexp.MustCompile(`0x[0-9a-f]+|goroutine \d+|\S+\.func[\d.]+`)
 )
 
 func withoutAddresses(log string) string {

@@ -13,13 +13,14 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 )
 
 // Source names a main package, and says how it is built.
 type Source struct {
 	// Package is a directory, or an import path that may end with @ and a version.
-	Package string
-	Flags   []string
+	Package    string
+	Flags, Env []string
 }
 
 // Main is a main package that has been built.
@@ -35,11 +36,15 @@ func (m Main) Keep() { markUsed(m.Program) }
 // BuildMain builds a main package with the seeded runtime. dir is the directory of the test's package. For a
 // debugger, the program's own module is not optimized.
 func BuildMain(ctx context.Context, dir string, s Source, forDebugger bool) (Main, error) {
+	key := fmt.Sprintf("%q %v", s, forDebugger)
+	if m, found := builtReleases.Load(key); found && markUsed(m.(Main).Program) {
+		return m.(Main), nil
+	}
 	cache, err := cacheDir()
 	if err != nil {
 		return Main{}, err
 	}
-	tool := &goCommand{program: "go", dir: dir, env: slices.Clone(firstEnvironment), verb: []string{"build"}}
+	tool := &goCommand{program: "go", dir: dir, env: slices.Concat(firstEnvironment, s.Env), verb: []string{"build"}}
 	tool.arguments = slices.Concat([]string{"-buildvcs=false"}, s.Flags)
 	var m Main
 	err = inScratch(ctx, cache, func(scratch string) error {
@@ -56,8 +61,14 @@ func BuildMain(ctx context.Context, dir string, s Source, forDebugger bool) (Mai
 		m.Program, err = tool.buildMain(ctx, cache, scratch, pkg)
 		return err
 	})
+	if err == nil && filepath.Dir(tool.dir) == cache {
+		builtReleases.Store(key, m)
+	}
 	return m, err
 }
+
+// builtReleases has a Main for each source with a version, which cannot change during a test.
+var builtReleases sync.Map
 
 func withoutOptimizations(module string) string { return "-gcflags=" + module + "/...=-N -l" }
 

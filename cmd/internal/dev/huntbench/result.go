@@ -26,7 +26,7 @@ type try struct {
 	// CPU is the time of the hunt, its checks and its nodes. MemoryMB is their mean in each minute, in virtual time.
 	CPU      time.Duration `json:"cpu_ns,omitempty"`
 	MemoryMB []int         `json:"memory_mb,omitempty"`
-	// LargestMB is the most memory that one process had at a look, and Start how long the shortest hunt takes.
+	// LargestMB is the most memory that one trial had at a look, and Start how long the shortest hunt takes.
 	LargestMB int           `json:"largest_mb,omitempty"`
 	Start     time.Duration `json:"start_ns,omitempty"`
 	// SamePlays is how many of seedsToPlay gave the same run twice.

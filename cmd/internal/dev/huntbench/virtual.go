@@ -26,7 +26,7 @@ func (s subject) packageDir() string {
 
 // buildVirtual builds that test, and has it build its seeded runtime. It also returns how long a later start takes.
 func (r *runner) buildVirtual(ctx context.Context, s subject) (program string, start time.Duration, err error) {
-	program = filepath.Join(r.scratch, filepath.Base(s.packageDir())+".test")
+	program = filepath.Join(r.scratch, s.packageDir()+".test")
 	if start, built := r.starts[program+s.seededFlag()]; built {
 		return program, start, nil
 	}
@@ -131,10 +131,9 @@ func runAndMeasure(c *exec.Cmd, t *try) error {
 			return err
 		case <-ticks.C:
 		}
-		for _, size := range residentBytes(strconv.Itoa(c.Process.Pid)) {
-			sum += size
-			t.LargestMB = max(t.LargestMB, size>>20)
-		}
+		all, largest := residentBytes(strconv.Itoa(c.Process.Pid))
+		sum += all
+		t.LargestMB = max(t.LargestMB, largest>>20)
 		if looks%looksInAMinute == 0 {
 			t.MemoryMB = append(t.MemoryMB, sum/looksInAMinute>>20)
 			sum = 0
@@ -142,20 +141,23 @@ func runAndMeasure(c *exec.Cmd, t *try) error {
 	}
 }
 
-// residentBytes returns the memory of a process and of each below it. It is 0 without the /proc of Linux.
-func residentBytes(pid string) []int {
+// residentBytes returns the memory of a process with all below it, and the most that one child has with all below
+// that child. Shared pages count for each process. Both are 0 without the /proc of Linux.
+func residentBytes(pid string) (all, largestChild int) {
 	var size, pages int
 	status, _ := os.ReadFile("/proc/" + pid + "/statm") // the process may have ended
 	_, _ = fmt.Sscan(string(status), &size, &pages)
-	sizes := []int{pages * os.Getpagesize()}
+	all = pages * os.Getpagesize()
 	lists, _ := filepath.Glob("/proc/" + pid + "/task/*/children")
 	for _, list := range lists {
 		children, _ := os.ReadFile(list)
 		for child := range strings.FieldsSeq(string(children)) {
-			sizes = append(sizes, residentBytes(child)...)
+			below, _ := residentBytes(child)
+			all += below
+			largestChild = max(largestChild, below)
 		}
 	}
-	return sizes
+	return all, largestChild
 }
 
 // costs returns a table of what the hunts of the correct stores in Go cost.
@@ -181,7 +183,7 @@ func costs(subjects []subject, all results) string {
 	if rows.Len() == 0 {
 		return ""
 	}
-	return "\n## Cost\n\n| subject | faults | CPU time | faults a CPU-minute | shortest hunt | MB of the largest process | MB in each minute |\n|---|--:|--:|--:|--:|--:|---|\n" + rows.String()
+	return "\n## Cost\n\n| subject | faults | CPU time | faults a CPU-minute | shortest hunt | MB of the largest trial | MB in each minute |\n|---|--:|--:|--:|--:|--:|---|\n" + rows.String()
 }
 
 // samePlays returns a table of how often two plays of a seed were the same run.

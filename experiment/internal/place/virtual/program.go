@@ -133,7 +133,7 @@ var (
 	crashStart = regexp.MustCompile(`(?m)^(panic: |fatal error: |WARNING: DATA RACE|SIG[A-Z]+: )`)
 	// firstStack skips that of a thread, which is called goroutine 0.
 	firstStack      = regexp.MustCompile(`(?ms)^goroutine [1-9].*?\n\n`)
-	varyingInStacks = regexp.MustCompile(`(?m)\((0x|\{|_)[^()\n]*\)$| \+0x[0-9a-f]+| in goroutine \d+$| (gp|mp|m|fp|sp|pc)=\w+`)
+	varyingInStacks = regexp.MustCompile(`(?m)\(((0x|\{|_|\.\.\.)[^()\n]*)?\)$| \+0x[0-9a-f]+| in goroutine \d+$| (gp|mp|m|fp|sp|pc)=\w+`)
 	goroutineNumber = regexp.MustCompile(`([Gg]oroutine) \d+`)
 	address         = regexp.MustCompile(`0x[0-9a-f]{6,}`)
 )

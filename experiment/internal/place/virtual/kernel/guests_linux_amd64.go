@@ -18,8 +18,8 @@ type guest struct {
 	kernel  *Kernel
 	process *Process
 	// habits are those of the node.
-	habits *Habits
-	path   string
+	habits  *Habits
+	command seeded.GuestCommand
 	// woken has a value if the guest needs a turn.
 	woken chan struct{}
 	forecaster
@@ -28,7 +28,7 @@ type guest struct {
 // Exec starts a program as a part of the caller's node.
 func (k *Kernel) Exec(program Program) (err error) {
 	node := k.caller()
-	g := &guest{kernel: k, habits: &node.Habits, path: program.Path, woken: make(chan struct{}, 1)}
+	g := &guest{kernel: k, habits: &node.Habits, command: program.GuestCommand, woken: make(chan struct{}, 1)}
 	g.process = &Process{
 		Hostname: node.Hostname, Sockets: node.Sockets, Files: node.Files, Dir: node.Dir, BootedAt: node.BootedAt,
 		Stdout: node.Stderr, Stderr: node.Stderr, tempDir: program.TempDir,

@@ -140,7 +140,7 @@ func compareWithLinux(t *testing.T, run func(*program), onLinux func(func(world)
 	results := 0
 	for seed := *firstSeed; seed < *firstSeed+*programs; seed++ {
 		c := &comparison{seed: seed, run: run}
-		inSimulation(t, func(w world) { c.ours = c.linesIn(w) })
+		inSimulation(t, seed%2 == 0, func(w world) { c.ours = c.linesIn(w) })
 		open = append(open, c)
 		results += len(c.ours)
 	}

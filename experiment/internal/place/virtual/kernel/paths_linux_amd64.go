@@ -19,7 +19,8 @@ import (
 // This file finds the real file for a path.
 //
 // A node's working directory is that of the test, with the node's Dir laid over it. So a server that keeps its data
-// in ./data writes to Dir/data, and a test still reads testdata/cert.pem, which Dir lacks.
+// in ./data writes to Dir/data, and a test still reads testdata/cert.pem, which Dir lacks. A program works in Dir
+// itself, since its C code has to find the same paths. It gets only testdata from the test.
 
 // nodePath is a path as a node knows it.
 type nodePath struct {
@@ -75,7 +76,7 @@ func (c call) locate(a pathArgument, use access) location {
 	case l.name == "", !c.isOfNode():
 		return l
 	case l.name == "/proc/self/exe" && c.process.guest != nil:
-		l.name = c.process.guest.path
+		l.name = c.process.guest.command.Path
 	case path.IsAbs(l.name): // a test that runs in / or /tmp keeps its absolute paths
 		l.known = nodePath{l.name, isWithin(source, l.name) && !isWithin(source, c.process.Dir)}
 	case l.dir == unix.AT_FDCWD:
@@ -86,6 +87,9 @@ func (c call) locate(a pathArgument, use access) location {
 		l.known = c.file(a.dir).path
 		l.known.name += "/" + l.name
 		l.known.overlaid = l.known.overlaid && c.file(a.dir).owner == nil
+	}
+	if g := c.process.guest; g != nil && isWithin(g.command.Dir+"/testdata", path.Clean(l.known.name)) {
+		l.known = nodePath{source + path.Clean(l.known.name)[len(g.command.Dir):], true}
 	}
 	if l.known.overlaid {
 		l.name = c.chooseLayer(l.known.name, use)

@@ -34,13 +34,18 @@ type simulation struct {
 	network  *memnet.Network
 	disk     *memdisk.Disk
 	healDisk func()
+	// asGuest makes each call go through copies of its data, and compares it with the outlook of its socket.
+	asGuest  bool
+	outlooks map[*socket]outlook
 }
 
-func inSimulation(t *testing.T, f func(world)) {
+func inSimulation(t *testing.T, asGuest bool, f func(world)) {
 	synctest.Test(t, func(t *testing.T) {
 		dir, err := filepath.EvalSymlinks(t.TempDir())
 		check(err)
 		s := &simulation{network: memnet.New(hostNames, memnet.Conditions{}, rand.New(rand.NewPCG(1, 1))), healDisk: func() {}}
+		s.asGuest = asGuest
+		s.outlooks = map[*socket]outlook{}
 		s.Kernel = New(func(r Remark) { t.Error(r) })
 		s.disk = memdisk.New(memdisk.Options{
 			Dir: dir, Waiting: new(atomic.Int64), SyncTime: func() time.Duration { return 0 }, MayFail: func() bool { return true },
@@ -52,6 +57,9 @@ func inSimulation(t *testing.T, f func(world)) {
 }
 
 func (s *simulation) call(host int, number uintptr, args [6]uintptr) (int, error) {
+	if s.asGuest {
+		return s.callAsGuest(seeded.Process(1+host), &seeded.SystemCall{Number: number, Args: args})
+	}
 	return s.answer(seeded.Process(1+host), &seeded.SystemCall{Number: number, Args: args})
 }
 

@@ -9,6 +9,7 @@ import (
 
 func setHooks() {
 	descriptors = map[uintptr]*descriptor{}
+	addresses = map[string][]byte{}
 	SeededHooks.systemCall = systemCall
 	SeededHooks.poll = poll
 	SeededHooks.Lookup = lookup
@@ -76,8 +77,17 @@ func poll(op PollOp, fd uintptr, mode int, timeout int64) PollResult {
 	return PollReady
 }
 
+// locked calls a function that may ask the host.
+func locked(f func()) {
+	AsKernel(func() {
+		mu.Lock()
+		defer mu.Unlock()
+		f()
+	})
+}
+
 func askWithNumber(call, argument uintptr) (result, errno uintptr) {
-	AsKernel(func() { result, errno = systemCall(&SystemCall{Number: call, Args: [6]uintptr{argument}}) })
+	locked(func() { result, errno = ask(&SystemCall{Number: call, Args: [6]uintptr{argument}}) })
 	return result, errno
 }
 
@@ -87,26 +97,34 @@ func askWithText(call uintptr, text string) []byte {
 	c := SystemCall{Number: call, Args: [6]uintptr{2: uintptr(len(answer))}}
 	c.SetPointer(0, unsafe.Pointer(unsafe.StringData(text+"\x00")))
 	c.SetPointer(1, unsafe.Pointer(&answer[0]))
-	AsKernel(func() {
-		length, _ := systemCall(&c)
-		answer = answer[:length]
-	})
-	return answer
+	length, _ := ask(&c)
+	return answer[:length]
 }
 
+// addresses has the answer for each name, which never changes.
+var addresses map[string][]byte
+
 func lookup(name string) (ip [4]byte, found bool) {
-	found = copy(ip[:], askWithText(CallLookup, name)) > 0
+	locked(func() {
+		if addresses[name] == nil {
+			addresses[name] = askWithText(CallLookup, name)
+		}
+		found = copy(ip[:], addresses[name]) > 0
+	})
 	return ip, found
 }
 
-func nameOf(ip string) string { return string(askWithText(CallNameOf, ip)) }
+func nameOf(ip string) (name string) {
+	locked(func() { name = string(askWithText(CallNameOf, ip)) })
+	return name
+}
 
 func recovered(value any) {
 	text, _ := value.(string)
 	if err, ok := value.(error); ok {
 		text = err.Error()
 	}
-	askWithText(CallRecovered, text)
+	locked(func() { askWithText(CallRecovered, text) })
 }
 
 // Borrow returns a real descriptor for one that the host holds.

@@ -1,4 +1,4 @@
-// Command kvserver runs one member of the store. Its arguments are the hosts that found the cluster.
+// This program runs one member of the store. Its arguments are the hosts that found the cluster.
 package main
 
 import (

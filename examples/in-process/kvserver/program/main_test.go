@@ -1,0 +1,42 @@
+//go:build linux && amd64
+
+package main
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stalemate-io/stalemate/experiment/inprocess"
+)
+
+var cluster = inprocess.Cluster[string]{
+	Programs: []inprocess.Program{{
+		Main: ".",
+		Args: func(n *inprocess.Node) []string { return []string{"-host", n.Name, "n1", "n2", "n3"} },
+	}},
+	Do: func(ctx context.Context, node string, op inprocess.Op) (string, error) {
+		method := map[string]string{"read": "GET", "write": "PUT"}[op.F]
+		request, _ := http.NewRequestWithContext(ctx, method, "http://"+node+":8000/"+op.Key, strings.NewReader(op.Value))
+		response, err := http.DefaultClient.Do(request)
+		if err != nil {
+			return "", err
+		}
+		defer response.Body.Close()
+		body, err := io.ReadAll(response.Body)
+		switch response.StatusCode {
+		case http.StatusOK:
+			return string(body), err
+		case http.StatusMisdirectedRequest:
+			return "", inprocess.ErrRefused
+		}
+		return "", errors.New(string(body))
+	},
+	Ignore: []string{"panic: log not found"}, // a bug of hashicorp/raft: see ../late_snapshot_test.go
+}
+
+func TestServer(t *testing.T) { cluster.Hunt(t, 3*time.Second) }

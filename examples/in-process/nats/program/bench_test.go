@@ -1,0 +1,9 @@
+package program
+
+import (
+	"testing"
+
+	"example.com/in-process/bench"
+)
+
+func TestOneTry(t *testing.T) { bench.OneTry(t, cluster) }

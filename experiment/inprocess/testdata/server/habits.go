@@ -1,0 +1,78 @@
+package main
+
+import (
+	"fmt"
+	"log"
+	"math/rand"
+	"os"
+	"os/exec"
+	"os/signal"
+	"sync"
+	"syscall"
+	"time"
+)
+
+var (
+	drawnByInit = rand.Int63()
+	hostOfInit  = must(os.Hostname())
+	calls       int
+)
+
+var habits = map[string]func(){
+	"introduce": func() {
+		calls++
+		fmt.Println(hostOfInit, "is in", must(os.Getwd()), "after", calls, "call, and drew", drawnByInit)
+		println("the runtime prints", string(must(os.ReadFile("./testdata/server/go.mod"))))
+	},
+	"save at the end": func() {
+		signals := make(chan os.Signal, 1)
+		signal.Notify(signals, syscall.SIGTERM)
+		<-signals
+		mu.Lock()
+		for key, value := range values {
+			saveDurably(key, value)
+		}
+		os.Exit(0)
+	},
+	"ignore signals": func() { signal.Ignore(syscall.SIGTERM) },
+	"tick": func() {
+		for range time.Tick(time.Second) {
+			log.Print("tick")
+		}
+	},
+	"quit": func() {
+		time.Sleep(8 * time.Second)
+		log.Fatal("the lease is lost")
+	},
+	"exit": afterRestart(func() {
+		fmt.Print("last words")
+		os.Exit(7)
+	}),
+	"panic":    afterRestart(func() { log.Print(**new(*int)) }),
+	"fatal":    afterRestart(new(sync.Mutex).Unlock),
+	"deadlock": afterRestart(sendWithLock),
+	"spin":     spin,
+	"spin with a child": func() {
+		check(exec.Command("sh", "-c", `echo $PPID $$ >"$0"; exec sleep 1000`, os.Getenv("PIDS")).Start())
+		spin()
+	},
+	"use the machine": useMachine,
+}
+
+func afterRestart(f func()) func() {
+	return func() {
+		if os.Mkdir("started", 0o700) != nil {
+			f()
+		}
+	}
+}
+
+func sendWithLock() {
+	mu.Lock()
+	make(chan int) <- 1
+}
+
+func spin() {
+	for {
+	}
+}
