@@ -48,7 +48,7 @@ func virtualPrograms(programs []Program, all []string) (converted []virtual.Prog
 		}
 		switch {
 		case p.Main == "":
-			return nil, fmt.Errorf("Programs[%d]: expected a package in Main, such as \"../cmd/server\"", i)
+			return nil, fmt.Errorf("the program at index %d: expected a package in Main, such as \"../cmd/server\"", i)
 		case len(p.Nodes) == 0:
 			return nil, fmt.Errorf("the program %q: no node is left for it, so name those of each program in Nodes", p.Main)
 		case p.RestartAfter < 0:

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"example.com/in-process/etcd/members"
 	"github.com/stalemate-io/stalemate/experiment/inprocess"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/server/v3/embed"
@@ -53,8 +54,8 @@ var cluster = inprocess.Cluster[member]{
 	},
 	// Server.Term is that of the last applied entry, which may be a former leader's.
 	Leads:        func(m member) (uint64, bool) { return 0, m.Server.Leader() == m.Server.MemberID() },
-	AddMember:    addMember,
-	RemoveMember: removeMember,
+	AddMember:    func(ctx context.Context, m member, node string) error { return members.Add(ctx, m.client, node) },
+	RemoveMember: func(ctx context.Context, m member, node string) error { return members.Remove(ctx, m.client, node) },
 }
 
 func TestEtcd(t *testing.T) { cluster.Hunt(t, 30*time.Second) }

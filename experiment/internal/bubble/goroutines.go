@@ -82,7 +82,7 @@ func allGoroutines() []goroutine { return parseDump(seeded.AllStacks(), virtual.
 // parseDump returns the goroutines of a bubble. In the dump of a program they have no labels, and get its start.
 func parseDump(dump string, program virtual.Start) (all []goroutine) {
 	for text := range strings.SplitSeq(dump, "\n\n") {
-		if g := parseGoroutine(text); g.inBubble && !slices.Contains(couriers, seeded.PackageOf(g.creator())) {
+		if g := parseGoroutine(text); g.inBubble && !g.isCourier() {
 			g.start = cmp.Or(program, g.start)
 			all = append(all, g)
 		}
@@ -90,10 +90,19 @@ func parseDump(dump string, program virtual.Start) (all []goroutine) {
 	return all
 }
 
-// guestPackage is ours within a program. couriers start the goroutines that connect a program with the kernel.
+// guestPackage is ours within a program.
 const guestPackage = "internal/seeded"
 
-var couriers = []string{guestPackage, reflect.TypeFor[kernel.Kernel]().PkgPath()}
+// isCourier reports whether the goroutine only connects a program with the kernel. One that is stuck in a real call does more.
+func (g goroutine) isCourier() bool {
+	creator := seeded.PackageOf(g.creator())
+	return creator == guestPackage || (creator == reflect.TypeFor[kernel.Kernel]().PkgPath() && g.letsTimePass())
+}
+
+// isInSystemCall reports whether a goroutine of a program waits for the answer to one.
+func (g goroutine) isInSystemCall() bool {
+	return len(g.frames) > 0 && seeded.PackageOf(g.ownFrames()[0]) == "syscall"
+}
 
 // letsTimePass reports whether the goroutine waits for something within the bubble.
 func (g goroutine) letsTimePass() bool {

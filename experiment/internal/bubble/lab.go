@@ -228,7 +228,7 @@ func (l *Lab) recordWithRetries(ctx context.Context, r request, schedule string,
 		case a.stalled != nil && a.crashed[a.stalled.Start] && tries < mostTriesToStop:
 			tries++
 		case a.stalled != nil:
-			return endedByMistake(a.stalled.Why)
+			return endedByMistake(a.stalled.Why + l.endsOfLogs(a))
 		case a.dir == "":
 			return endedByMistake("a worker ended between two runs:\n" + d.text)
 		case !r.Surveyed && !r.Ports && a.exiting != nil && a.exiting.WrongType: // as in Listener.Addr().(*net.TCPAddr)

@@ -66,8 +66,10 @@ func (w *worker) watchForStoppedClock() {
 		if seeded.Active() && looks < seededLooks {
 			continue
 		}
-		if looks == busyLooks && w.quitRunningProgram() {
-			continue
+		if looks == busyLooks && len(w.store.Programs) > 0 { // if one of them is to blame, its stacks come to ProgramEnded
+			w.quitProgram.Store(true)
+			seeded.QuitBusyGuest()
+			time.Sleep(seededLooks * lookEvery)
 		}
 		all := allGoroutines()
 		waits := !slices.ContainsFunc(all, func(g goroutine) bool { return !g.letsTimePass() && waitOf(g) == noWait })
@@ -85,16 +87,16 @@ func exitAsStalled(all []goroutine, onDisk bool) {
 	os.Exit(1)
 }
 
-// quitRunningProgram reports whether a program has the turn. Its stacks then come to ProgramEnded.
-func (w *worker) quitRunningProgram() bool {
-	w.quitProgram.Store(true)
-	return seeded.QuitRunningGuest()
-}
-
 func (w *worker) ProgramEnded(s virtual.Start, lastWords string) {
 	if w.quitProgram.Load() {
 		w.kernel.KillPrograms()
-		exitAsStalled(parseDump(lastWords, s), false)
+		all := parseDump(lastWords, s)
+		for i, g := range all {
+			if g.isInSystemCall() {
+				all[i].state = "syscall"
+			}
+		}
+		exitAsStalled(all, false)
 	}
 }
 

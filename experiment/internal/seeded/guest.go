@@ -29,13 +29,15 @@ func (c GuestCommand) environment() []string {
 // runningGuest is the real identifier of the one that has the turn, or 0.
 var runningGuest atomic.Int64
 
-// QuitRunningGuest makes the guest that has the turn print its stacks and end. It reports whether there is one. It is
+// quitting is set by QuitBusyGuest.
+var quitting atomic.Bool
+
+// QuitBusyGuest makes the guest that has the turn, or else the next to get one, print its stacks and end. It is
 // called from outside the run.
-func QuitRunningGuest() bool {
-	pid := runningGuest.Load()
-	if pid == 0 {
-		return false
+func QuitBusyGuest() {
+	quitting.Store(true)
+	if pid := runningGuest.Load(); pid != 0 {
+		p, _ := os.FindProcess(int(pid)) // which cannot fail on Linux
+		_ = p.Signal(syscall.SIGQUIT)    // it may have ended
 	}
-	p, err := os.FindProcess(int(pid))
-	return err == nil && p.Signal(syscall.SIGQUIT) == nil
 }

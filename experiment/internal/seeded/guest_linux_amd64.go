@@ -20,8 +20,15 @@ type Guest struct {
 
 // give has the guest carry out an order.
 func (g *Guest) give(o order) {
+	if g.ended {
+		return
+	}
 	g.box.order = o
-	_, _ = unix.Write(g.orders, []byte{0}) // the read tells if it has ended
+	if quitting.Load() {
+		_ = unix.Kill(g.pid, unix.SIGQUIT)
+	} else {
+		_, _ = unix.Write(g.orders, []byte{0}) // the read tells if it has ended
+	}
 	g.awaitDone()
 }
 

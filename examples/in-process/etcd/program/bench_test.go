@@ -5,15 +5,19 @@ import (
 	"testing"
 
 	"example.com/in-process/bench"
+	"example.com/in-process/etcd/members"
 	"github.com/stalemate-io/stalemate/experiment/inprocess"
 )
 
-// TestOneTry has the settings of the etcd in one process, so that their costs can be compared.
+// TestOneTry has the settings and the faults of the etcd in one process, so that their costs can be compared.
 func TestOneTry(t *testing.T) {
 	c := cluster
 	c.Programs = slices.Clone(c.Programs)
 	c.Programs[0].Args = func(n *inprocess.Node) []string {
-		return append(arguments(n), "--snapshot-count=50", "--snapshot-catchup-entries=20", "--auto-compaction-retention=5s")
+		state := map[bool]string{false: "new", true: "existing"}[n.Joined]
+		return append(arguments(n), "--initial-cluster-state="+state, "--snapshot-count=50", "--snapshot-catchup-entries=20", "--auto-compaction-retention=5s")
 	}
+	c.AddMember = members.Add
+	c.RemoveMember = members.Remove
 	bench.OneTry(t, c)
 }

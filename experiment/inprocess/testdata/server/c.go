@@ -18,7 +18,11 @@ static void crash() { *(volatile int *)0 = 1; }
 */
 import "C"
 
-import "os"
+import (
+	"log"
+	"os"
+	"time"
+)
 
 func init() {
 	// Go's part is not synced, so a power loss must not put the file back to what Go has written.
@@ -27,6 +31,9 @@ func init() {
 			check(os.WriteFile(key, value, 0o600))
 		}
 		C.save(C.CString(key), C.CString(string(value)+" "))
+		if age := time.Since(must(os.Stat(key)).ModTime()); age < 0 || age > time.Millisecond {
+			log.Fatal("the file has changed ", age, " ago")
+		}
 	}
 	habits["crash in C"] = afterRestart(func() { C.crash() })
 }

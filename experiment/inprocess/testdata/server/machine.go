@@ -51,6 +51,9 @@ func useFiles() {
 func useChildren() {
 	out, err := exec.Command("sh", "-c", "cat mapped; echo ' and more' >&2; exit 3").CombinedOutput()
 	fmt.Println(strings.TrimSpace(string(out)), err)
+	for i := 0; i < 10; i++ {
+		fmt.Print(string(must(exec.Command("echo", "again").Output())))
+	}
 	sleeper := exec.Command("sleep", "100")
 	fmt.Println(sleeper.Start(), sleeper.Process.Kill(), sleeper.Wait())
 }

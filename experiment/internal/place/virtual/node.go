@@ -46,6 +46,8 @@ type node struct {
 	skews   []*skew
 	// bootedAt is that of kernel.Process.
 	bootedAt time.Duration
+	// bypassed is that of kernel.Habits, for any start so far.
+	bypassed bool
 }
 
 func newNode(c *cluster, name string, needs place.Needs) (*node, error) {
@@ -221,6 +223,7 @@ func (n *node) crash(p *process) {
 		n.died = errors.Join(n.died, n.dir.addPath(p.Number))
 	}
 	if habits.Bypassed {
+		n.bypassed = true
 		seeded.AsKernel(func() { n.died = errors.Join(n.died, n.disk.SpareOthersChanges()) })
 	}
 	n.current = nil

@@ -47,6 +47,7 @@ func newProcess(n *node) *process {
 	p.Process = kernel.Process{
 		Hostname: n.name, Sockets: n.host.Boot(), Files: n.disk.Mount(), Dir: n.dir.real, BootedAt: n.bootedAt,
 		Stdout: place.Supervisor.StandardOutput(p.printed), Stderr: p.printed, Exit: p.exit, Panic: p.panicked,
+		Habits: kernel.Habits{Bypassed: n.bypassed},
 	}
 	labels := pprof.Labels(NodeLabel, n.name, NumberLabel, strconv.FormatInt(p.Number, 10))
 	p.ctx, p.cancel = context.WithCancel(pprof.WithLabels(context.Background(), labels))

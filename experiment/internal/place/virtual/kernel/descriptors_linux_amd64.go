@@ -48,6 +48,8 @@ type openFile struct {
 	interests []*interest
 	// pipes is nil unless the file is a pipe. It has an entry for each descriptor that an os.File uses.
 	pipes map[uintptr]*pipe
+	// isOfChild is set instead for a pipe to a child process.
+	isOfChild bool
 }
 
 type (

@@ -2,11 +2,13 @@ package kernel
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"io"
 	"slices"
 	"syscall"
+	"time"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
@@ -64,6 +66,9 @@ func (c call) readFile(f *openFile) (int, error) {
 	}
 	if _, err := c.checkedOffset(f); err != nil {
 		return 0, err
+	}
+	if f.isOfChild && c.process.guest != nil { // the read stops the guest, which must first close its copy of the child's end
+		c.kernel.unlocked(func() { time.Sleep(time.Microsecond) })
 	}
 	if f.pipes != nil {
 		c.awaitBlockingPipe()
@@ -198,14 +203,20 @@ func (c call) allocate(f *openFile) (int, error) {
 	if err := f.mirror.Reserve(offset, length); err != nil {
 		return 0, err
 	}
-	info, _ := f.mirror.Stat() // it is never closed
-	if end := int64(offset + length); mode == 0 && end > info.Size() {
+	var info unix.Stat_t
+	_ = unix.Fstat(c.number(0), &info) // it is open
+	if end := int64(offset + length); mode == 0 && end > info.Size {
 		return 0, c.setSize(f, end)
 	}
 	return 0, nil
 }
 
-func (c call) statFile(f *openFile) (int, error) { return c.stat(1, f.mirror) }
+func (c call) statFile(f *openFile) (int, error) {
+	if f.owner != nil && f.owner.Bypassed {
+		return c.stat(1, cmp.Or(c.kernel.datedMirror(pathOf(c.number(0))), f.mirror))
+	}
+	return c.stat(1, f.mirror)
+}
 
 // stat passes the call on, and gives the result in an argument the virtual times of a file. mirror may be nil.
 func (c call) stat(argument int, mirror *memdisk.File) (int, error) {

@@ -28,8 +28,32 @@ func looksAt(a pathArgument) handler {
 // stats returns the handler of stat or a call like it, which has its result in an argument.
 func stats(a pathArgument, result int) handler {
 	return func(c call) (int, error) {
-		return c.stat(result, c.kernel.mirrorOf(c.locate(a, toRead).realPath(false)).open())
+		return c.stat(result, c.kernel.datedMirror(c.locate(a, toRead).realPath(false)))
 	}
+}
+
+// datedMirror returns the mirror that has the time of a file's last change, or nil.
+//
+// A write of C code gives the file a real time, which differs between plays. So the first look at it afterwards gives
+// both the file and its mirror the virtual time. rqlite tells by that time whether SQLite has changed its database.
+func (k *Kernel) datedMirror(realPath string) *memdisk.File {
+	m := k.mirrorOf(realPath)
+	if m.owner == nil || !m.owner.Bypassed {
+		return m.open()
+	}
+	file, err := os.Lstat(realPath)
+	if err != nil || !file.Mode().IsRegular() {
+		return m.open()
+	}
+	known, err := m.owner.Files.Stat(m.name)
+	if err != nil {
+		_ = m.owner.Files.Spare(m.name)
+	}
+	if err != nil || !known.ModTime().Equal(file.ModTime()) {
+		_ = os.Chtimes(realPath, time.Time{}, time.Now())
+		_ = m.owner.Files.Chtimes(m.name, time.Time{}, time.Now())
+	}
+	return m.open()
 }
 
 // target is a path that a call is about to change.

@@ -24,7 +24,8 @@ type pipe struct {
 // its speed does not change the run.
 func (c call) newPipeFile() *openFile {
 	f := &openFile{opener: c.process}
-	if _, forChild := c.describeCaller(); c.isOfNode() && !forChild {
+	_, f.isOfChild = c.describeCaller()
+	if c.isOfNode() && !f.isOfChild {
 		f.pipes = map[uintptr]*pipe{}
 	}
 	return f
