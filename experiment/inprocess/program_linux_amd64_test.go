@@ -94,7 +94,7 @@ func TestTheBugsOfAProgramAreFoundAndRepeat(t *testing.T) {
 }
 
 func TestACorrectProgramSurvivesAllFaults(t *testing.T) {
-	c := serverWith("file", "")
+	c := serverWith("file", "stop the only timer")
 	c.Settings["time"] = "2m"
 	expectLogged(t, c, "kill-node,terminate-node,pause-node,torn-power-loss-node,fill-disk-node,fail-disk-node,stall-disk-node",
 		"no space left on device", "input/output error")
@@ -115,6 +115,10 @@ func TestEachStartOfAProgramHasItsOwnVariables(t *testing.T) {
 	if fmt.Sprint(nodes) != "[c1/c1 n1/n1 n1/n1]" || len(numbers) != 3 || strings.Count(logged, "the runtime prints module server") != 3 {
 		t.Error(logged)
 	}
+}
+
+func TestOtherGoroutinesMayOrMayNotOvertakeASystemCall(t *testing.T) {
+	expectLogged(t, serverWith("file", "race"), "", "caller before other", "other before caller")
 }
 
 func TestAGracefulRestartSendsSIGTERM(t *testing.T) {

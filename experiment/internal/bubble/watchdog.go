@@ -92,7 +92,7 @@ func (w *worker) ProgramEnded(s virtual.Start, lastWords string) {
 		w.kernel.KillPrograms()
 		all := parseDump(lastWords, s)
 		for i, g := range all {
-			if g.isInSystemCall() {
+			if g.isInSystemCall() && !slices.ContainsFunc(all, func(g goroutine) bool { return g.state == "running" }) {
 				all[i].state = "syscall"
 			}
 		}

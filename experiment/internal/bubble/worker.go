@@ -61,7 +61,7 @@ type worker struct {
 // serveRequests returns when the test's own process has no more requests.
 func serveRequests(t *testing.T, store virtual.Store) {
 	runtime.GOMAXPROCS(1)
-	if os.Getenv("GOGC") == "" {
+	if os.Getenv("GOGC") == "" && len(store.Programs) == 0 { // clients make little garbage
 		debug.SetGCPercent(400)
 	}
 	runfolder.SkipSyncs()

@@ -43,11 +43,23 @@ func (g *Guest) awaitDone() {
 	}
 }
 
-// HasEnded reports whether the process has ended by itself.
+// HasEnded reports whether the process has ended, or the guest is closed.
 func (g *Guest) HasEnded() bool { return g.ended }
 
-// TakeTurn lets the guest run with a clock until all its goroutines wait. It returns when its next timer expires, or the zero time.
-func (g *Guest) TakeTurn(c Clock) (nextTimer time.Time) {
+// Turn is what has become of one.
+type Turn struct {
+	// IsBusy is set if the guest has ended it early, and needs another at the same instant. Otherwise NextTimer is
+	// when it needs one, unless that is zero.
+	IsBusy    bool
+	NextTimer time.Time
+	// Printed is from C code, children and Go's runtime.
+	Printed []byte
+	// Ended is nil unless the process has.
+	Ended *unix.WaitStatus
+}
+
+// TakeTurn lets the guest run with a clock.
+func (g *Guest) TakeTurn(c Clock) Turn {
 	g.box.instant = SeededHooks.instant()
 	g.box.clock = c
 	g.box.preemption, g.box.historyBegan = settingsOfRuntime()
@@ -55,10 +67,14 @@ func (g *Guest) TakeTurn(c Clock) (nextTimer time.Time) {
 	g.forecasts = 0
 	g.give(takeTurn)
 	SeededHooks.setInstant(g.box.instant)
-	if g.box.nextTimer == 0 {
-		return time.Time{}
+	t := Turn{IsBusy: g.box.isBusy, Printed: g.newOutput()}
+	if g.box.nextTimer != 0 {
+		t.NextTimer = time.Unix(0, g.box.nextTimer)
 	}
-	return time.Unix(0, g.box.nextTimer)
+	if g.ended {
+		t.Ended = new(g.Kill())
+	}
+	return t
 }
 
 //go:norace

@@ -118,9 +118,9 @@ func (p *realProcess) isTraced() bool {
 // Pid returns the real identifier of the process.
 func (p *realProcess) Pid() int { return p.pid }
 
-// Output returns what C code, children and Go's runtime have printed since the last call. While the guest runs, a look
+// newOutput returns what has been printed since the last call. While the guest runs, a look
 // at the next byte saves a system call in each turn.
-func (g *Guest) Output() []byte {
+func (g *Guest) newOutput() []byte {
 	if g.outputView[g.printed] == 0 && !g.ended {
 		return nil
 	}

@@ -39,6 +39,8 @@ type mailbox struct {
 	preemption   Preemption
 	historyBegan int64
 	nextTimer    int64
+	// isBusy is set if the guest has ended its turn early, and needs another at the same instant.
+	isBusy bool
 
 	requests, answers queue
 	// question has the arguments and the result of an order other than takeTurn.

@@ -164,10 +164,12 @@ var changes = []change{
 		{file: pollFile, in: "pollDesc.wait", code: "if seeded.SeededIsPolled(pd.runtimeCtx) { return convertErr(seeded.SeededPoll(seeded.PollWait, pd.runtimeCtx, mode, 0), isFile) }"},
 		{file: pollFile, in: "setDeadlineImpl", before: "runtime_pollSetDeadline", code: "if seeded.SeededIsPolled(fd.pd.runtimeCtx) { seeded.SeededPoll(seeded.PollSetDeadline, fd.pd.runtimeCtx, mode, d); return nil }"},
 	}},
-	{"The descriptors of a guest are in its host. Each call there costs a turn, and so does waking the runtime's monitor.", []place{
+	{"A guest is a node of its own, whose descriptors are in its host.", []place{
 		{file: "syscall/exec_unix.go", in: "forkExec", before: "acquireForkLock()", code: "if seeded.SeededIsGuest() && seeded.SeededHasKernel() { return seededForkExec(argv0, argv, *attr) }"},
 		{file: "syscall/zsyscall_linux_amd64.go", in: "Getpid", code: "if seeded.SeededIsGuest() { return seeded.SeededPid() }"},
 		{file: "os/file_unix.go", in: "newFile", code: "if kind == kindOpenFile && seeded.SeededIsGuest() && seeded.SeededPollOpen(fd) == 0 { kind = kindNoPoll }"},
+	}},
+	{"A wait for the turn is a short system call, after which the runtime's monitor would wake every 20 microseconds.", []place{
 		{file: "runtime/proc.go", in: "sysmon", before: "usleep(delay)", code: "if SeededHooks.passesTurns { delay = 50 * 1000 }"},
 	}},
 	{"Names and interfaces are those of our network. The resolver of the C library would reach the real one.", []place{

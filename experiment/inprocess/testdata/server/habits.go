@@ -34,7 +34,17 @@ var habits = map[string]func(){
 		}
 		os.Exit(0)
 	},
-	"ignore signals": func() { signal.Ignore(syscall.SIGTERM) },
+	"race": func() {
+		for i := 0; i < 100; i++ {
+			order := make(chan string, 2)
+			go func() { order <- "other" }()
+			must(os.Stat("."))
+			order <- "caller"
+			log.Print(<-order, " before ", <-order)
+		}
+	},
+	"stop the only timer": func() { time.AfterFunc(time.Second, spin).Stop() },
+	"ignore signals":      func() { signal.Ignore(syscall.SIGTERM) },
 	"tick": func() {
 		for range time.Tick(time.Second) {
 			log.Print("tick")

@@ -40,10 +40,10 @@ func (f *forecaster) takeChange() (fd uintptr, found bool) {
 	return fd, true
 }
 
-func (f *forecaster) noteChangesBy(e *entry, r *seeded.Request) {
+func (f *forecaster) noteChangesBy(e *entry, args [6]uintptr) {
 	for i, p := range e.Parameters {
 		if p == aFile {
-			f.noteChange(r.Args[i])
+			f.noteChange(args[i])
 		}
 	}
 }

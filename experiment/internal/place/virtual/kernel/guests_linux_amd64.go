@@ -60,17 +60,21 @@ func (g *guest) passTurns(program Program) {
 	for {
 		<-g.woken
 		runtime.Gosched() // so that one turn gets all that happens at this instant
-		nextTimer, printed := g.takeTurn(program.Clock())
-		if g.HasEnded() {
-			program.Ended(statusOf(g.Kill()), string(printed))
+		turn := g.takeTurn(program.Clock())
+		if turn.Ended != nil {
+			program.Ended(statusOf(*turn.Ended), string(turn.Printed))
 			return
 		}
-		if len(printed) > 0 {
-			_, _ = g.process.Stderr.Write(printed) // the log keeps its errors
+		if len(turn.Printed) > 0 {
+			_, _ = g.process.Stderr.Write(turn.Printed) // the log keeps its errors
 		}
-		if !nextTimer.IsZero() && !nextTimer.Equal(alarmAt) {
-			alarmAt = nextTimer
-			alarm.Reset(max(1, time.Until(nextTimer)))
+		if turn.IsBusy {
+			go g.wake() // a goroutine that only ever yields would be taken for one that spins
+			continue
+		}
+		if !turn.NextTimer.IsZero() && !turn.NextTimer.Equal(alarmAt) {
+			alarmAt = turn.NextTimer
+			alarm.Reset(max(1, time.Until(alarmAt)))
 		}
 		if !hasRested && g.isAtRest() {
 			hasRested = true
@@ -93,22 +97,33 @@ func statusOf(s unix.WaitStatus) int {
 
 // takeTurn makes the posted calls at once, while their forecasts hold. That also takes no turn of a goroutine, so a
 // further line in a log does not change the run.
-func (g *guest) takeTurn(clock seeded.Clock) (nextTimer time.Time, printed []byte) {
+func (g *guest) takeTurn(clock seeded.Clock) seeded.Turn {
 	g.kernel.mu.Lock()
 	defer g.kernel.mu.Unlock()
 	if len(g.woken) > 0 {
 		<-g.woken
 	}
 	g.sendForecasts()
-	nextTimer = g.TakeTurn(clock)
+	turn := g.TakeTurn(clock)
 	for r := g.NextRequest(); r != nil; r = g.NextRequest() {
 		if r.Posted {
 			g.makePostedCall(r)
 		} else if !g.HasEnded() {
-			go seeded.AsKernel(func() { g.answer(r) })
+			g.beginCall(r)
 		}
 	}
-	return nextTimer, g.Output()
+	return turn
+}
+
+// beginCall starts the goroutine of a call. A wait for a socket belongs to no node, so that it returns after a kill,
+// and frees its memory.
+func (g *guest) beginCall(r *seeded.Request) {
+	begin := func() { go seeded.AsKernel(func() { g.answer(r) }) }
+	if r.Number == seeded.CallPoll && seeded.IsSocket(r.Args[1]) {
+		seeded.OutsideOfNodes(begin)
+	} else {
+		begin()
+	}
 }
 
 func (g *guest) makePostedCall(r *seeded.Request) {
@@ -122,15 +137,23 @@ func (g *guest) makePostedCall(r *seeded.Request) {
 func (g *guest) answer(r *seeded.Request) {
 	g.kernel.mu.Lock()
 	defer g.kernel.mu.Unlock()
-	r.Result, r.Errno = asRegisters(g.makeCall(r))
+	if g.HasEnded() { // and its requests are gone
+		return
+	}
+	n, err := g.makeCall(r)
+	if g.HasEnded() {
+		g.wake() // in case it has died at a question
+		return
+	}
+	r.Result, r.Errno = asRegisters(n, err)
 	g.Answer(r)
 	g.wake()
 }
 
 func (g *guest) makeCall(r *seeded.Request) (int, error) {
 	e := entryOf(r.Number, true)
-	g.noteChangesBy(e, r)
-	defer g.noteChangesBy(e, r) // the guest may have had turns meanwhile
+	g.noteChangesBy(e, r.Args)
+	defer g.noteChangesBy(e, r.Args) // the guest may have had turns meanwhile
 	for i, p := range e.Parameters {
 		if p == aFile && !g.mayUse(int(int32(r.Args[i]))) {
 			return 0, syscall.EBADF

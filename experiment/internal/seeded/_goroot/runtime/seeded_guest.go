@@ -57,6 +57,7 @@ func seededNextTimer(b *synctestBubble) int64 {
 	ts := &b.timers
 	ts.lock()
 	ts.cleanHead()
+	ts.updateMinWhenHeap() // which cleanHead leaves to its caller, if it has removed the last timer
 	if modified := ts.minWhenModified.Load(); modified != 0 && modified == ts.wakeTime() {
 		ts.adjust(b.now, true)
 	}

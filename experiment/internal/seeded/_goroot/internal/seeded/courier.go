@@ -13,6 +13,7 @@ import (
 const (
 	sysRead, sysWrite, sysClose, sysMmap, sysPwrite, sysWritev = 0, 1, 3, 9, 18, 20
 	sysSetsockopt, sysFcntl, sysExitGroup, sysAccept4          = 54, 72, 231, 288
+	sysFsync, sysFdatasync                                     = 74, 75
 
 	errInterrupted, errAgain = 4, 11
 )
@@ -40,7 +41,9 @@ func init() {
 		mainModule = box.text()
 		awaitTurn()
 	})
+	hurry = make(chan struct{}, 1)
 	go carryTurns()
+	go carryCalls()
 	if box.debugging&StopAtStart != 0 {
 		runtime.Breakpoint() // the node is about to start: set your breakpoints, and continue
 	}
@@ -63,7 +66,23 @@ func carryTurns() {
 	SeededHooks.setInKernel(true)
 	for {
 		box.nextTimer = SeededHooks.awaitOthers()
-		box.instant = SeededHooks.instant()
+		box.isBusy = false
+		awaitTurn()
+	}
+}
+
+// hurry gets a value at the first call of a turn that usually takes no time. isHurried is set from then on.
+var (
+	hurry     chan struct{}
+	isHurried bool
+)
+
+// carryCalls ends a turn early for such a call. Like any goroutine, it runs when the seed says so. Without it, all
+// other goroutines would overtake the caller each time, and a race that the caller has to win would never show.
+func carryCalls() {
+	SeededHooks.setInKernel(true)
+	for range hurry {
+		box.isBusy = true
 		awaitTurn()
 	}
 }
@@ -72,6 +91,7 @@ func carryTurns() {
 func awaitTurn() {
 	mu.Lock()
 	defer mu.Unlock()
+	box.instant = SeededHooks.instant()
 	for {
 		passByte(sysWrite, doneFile)
 		passByte(sysRead, ordersFile)

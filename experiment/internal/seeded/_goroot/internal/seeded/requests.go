@@ -71,6 +71,10 @@ func ask(c *SystemCall) (result, errno uintptr) {
 	s := send(c, false)
 	defer s.free()
 	s.goroutine = SeededHooks.goroutine()
+	if takesTime := c.Number == CallPoll || c.Number == sysFsync || c.Number == sysFdatasync; !takesTime && !isHurried {
+		isHurried = true
+		hurry <- struct{}{}
+	}
 	mu.Unlock()
 	<-s.answered
 	mu.Lock()
@@ -81,6 +85,7 @@ func ask(c *SystemCall) (result, errno uintptr) {
 }
 
 func takeAnswers() {
+	isHurried = false
 	for _, s := range postedSlots {
 		s.free()
 	}
