@@ -1,25 +1,26 @@
 // Package inprocess tests a whole cluster inside go test, in virtual time. Start here if your store is written in Go.
 //
-// You give it two functions: one starts a node, and one does an operation at a node. It then runs clients,
+// You name the server's main package, and give a function that does an operation at a node. It then runs clients,
 // cuts the network, crashes nodes and breaks their disks, and checks what the clients saw:
 //
 //	func TestStore(t *testing.T) {
-//		cluster := inprocess.Cluster[*Store]{
-//			Start: func(ctx context.Context, node *inprocess.Node) (*Store, error) {
-//				return Open(ctx, node.Name, node.Peers, node.Listener, node.Dial, node.Files)
-//			},
-//			Do: func(ctx context.Context, s *Store, op inprocess.Op) (string, error) {
-//				if !s.IsLeader() {
-//					return "", inprocess.ErrRefused
-//				}
+//		cluster := inprocess.Cluster[string]{
+//			Programs: []inprocess.Program{{
+//				Main: "../cmd/server",
+//				Args: func(n *inprocess.Node) []string { return []string{"-id", n.Name} },
+//			}},
+//			Do: func(ctx context.Context, node string, op inprocess.Op) (string, error) {
 //				if op.F == "read" {
-//					return s.Get(ctx, op.Key)
+//					return get(ctx, "http://"+node+":8000/"+op.Key)
 //				}
-//				return "", s.Put(ctx, op.Key, op.Value)
+//				return "", put(ctx, "http://"+node+":8000/"+op.Key, op.Value)
 //			},
 //		}
 //		cluster.Hunt(t, 30*time.Second)
 //	}
+//
+// Each node is then a process of its own. For a library, or to check an invariant, let [Cluster.Start] start the nodes
+// within one process.
 //
 // The clock of the nodes jumps forward whenever all goroutines wait. So an election costs only the work that
 // it takes.

@@ -56,6 +56,7 @@ var cluster = inprocess.Cluster[member]{
 	Leads:        func(m member) (uint64, bool) { return 0, m.Server.Leader() == m.Server.MemberID() },
 	AddMember:    func(ctx context.Context, m member, node string) error { return members.Add(ctx, m.client, node) },
 	RemoveMember: func(ctx context.Context, m member, node string) error { return members.Remove(ctx, m.client, node) },
+	Ignore:       []string{"panic: tocommit"}, // a bug of etcd: see program/bugs_test.go
 }
 
 func TestEtcd(t *testing.T) { cluster.Hunt(t, 30*time.Second) }

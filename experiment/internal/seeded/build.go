@@ -73,9 +73,14 @@ func build(ctx context.Context, dir, variant string, announce func(), flags ...s
 		if err := cmp.Or(err, <-checked); err != nil {
 			return err
 		}
-		return os.Rename(built, string(program))
+		return moveToCache(built, program)
 	})
 	return program, err
+}
+
+func moveToCache(built string, p Program) error {
+	readAsHugePages(built)
+	return os.Rename(built, string(p))
 }
 
 // inScratch gives a build an empty directory in the cache. Builds take turns, so that two do not both compile the

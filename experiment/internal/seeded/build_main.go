@@ -150,7 +150,7 @@ func (g *goCommand) buildMain(ctx context.Context, cache, scratch, pkg string) (
 	}
 	program := Program(filepath.Join(cache, sum+programSuffix))
 	if !markUsed(program) {
-		err = os.Rename(built, string(program))
+		err = moveToCache(built, program)
 	}
 	_ = os.Link(string(program), last) // some file systems have no links
 	return program, err

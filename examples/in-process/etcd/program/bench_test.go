@@ -7,10 +7,11 @@ import (
 	"example.com/in-process/bench"
 	"example.com/in-process/etcd/members"
 	"github.com/stalemate-io/stalemate/experiment/inprocess"
+	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-// TestOneTry has the settings and the faults of the etcd in one process, so that their costs can be compared.
-func TestOneTry(t *testing.T) {
+// withSnapshots has the settings and the faults of the etcd in one process, so that their costs can be compared.
+func withSnapshots() inprocess.Cluster[*clientv3.Client] {
 	c := cluster
 	c.Programs = slices.Clone(c.Programs)
 	c.Programs[0].Args = func(n *inprocess.Node) []string {
@@ -19,5 +20,7 @@ func TestOneTry(t *testing.T) {
 	}
 	c.AddMember = members.Add
 	c.RemoveMember = members.Remove
-	bench.OneTry(t, c)
+	return c
 }
+
+func TestOneTry(t *testing.T) { bench.OneTry(t, withSnapshots()) }

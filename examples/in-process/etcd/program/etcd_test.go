@@ -42,6 +42,7 @@ var cluster = inprocess.Cluster[*clientv3.Client]{
 		s, err := pb.NewMaintenanceClient(c.ActiveConnection()).Status(c.Ctx(), new(pb.StatusRequest))
 		return 0, err == nil && s.Leader == s.Header.MemberId
 	},
+	Ignore: []string{compactionPanic, lostEntriesPanic}, // two bugs of etcd
 }
 
 func TestEtcd(t *testing.T) { cluster.Hunt(t, 30*time.Second) }
