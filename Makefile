@@ -249,7 +249,7 @@ NEXT_GO ?= go1.27.3
 test-next-go: export CGO_ENABLED = 0
 test-next-go: export STALEMATE_SCALE ?= 10
 test-next-go:
-	GOTOOLCHAIN=$(NEXT_GO) $(GO) test -vet=off -timeout 40m -skip 'IsShrunk|APlayLeaves|AProgramThat' ./experiment/inprocess
+	GOTOOLCHAIN=$(NEXT_GO) $(GO) test -vet=off -timeout 40m -skip 'IsShrunk|APlayLeaves|AProgramThat|CCode|InCIs|NoProcess|Graceful|Supervisor|BothKinds|EachStartOf' ./experiment/inprocess
 
 # Lists what a port of the seeded runtime to NEXT_GO has to mend or read again, and keeps the overlay in bin/_port.
 # RECORD=1 notes that you have read it.

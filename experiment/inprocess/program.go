@@ -18,7 +18,7 @@ type Program struct {
 	// Main is the package, in one of three forms:
 	//
 	//	../cmd/server                     a directory, which is built with the go.mod above it
-	//	go.etcd.io/etcd/server/v3@v3.7.5  a release, with the versions of modules that its go.mod has
+	//	go.etcd.io/etcd/server/v3@v3.7.5  a release, with the versions in its go.mod, but without its replace directives
 	//	example.com/store/cmd/server      a package that the test's go.mod provides
 	Main string
 	// BuildFlags are given to go build, such as "-tags=sqlite" or "-race". So is BuildEnv, such as "CGO_ENABLED=1".

@@ -166,10 +166,14 @@ func (n *node) servingProcess() *process {
 func (n *node) whyDown() error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.current != nil && n.current.startError != nil {
-		return fmt.Errorf("%w: Start has failed: %w", errDown, n.current.startError)
+	switch p := n.current; {
+	case p == nil, n.program == nil:
+		return errDown
+	case p.startError == nil:
+		return fmt.Errorf("%w: it has no client yet", errDown)
+	default:
+		return fmt.Errorf("%w: Start has failed: %w", errDown, p.startError)
 	}
-	return errDown
 }
 
 // kill lets a node that is starting finish what takes no time. A start often holds a mutex that all nodes
@@ -224,7 +228,7 @@ func (n *node) crash(p *process) {
 	}
 	if habits.Bypassed {
 		n.bypassed = true
-		seeded.AsKernel(func() { n.died = errors.Join(n.died, n.disk.SpareOthersChanges()) })
+		seeded.AsKernel(n.disk.SpareOthersChanges)
 	}
 	n.current = nil
 	n.mu.Unlock()

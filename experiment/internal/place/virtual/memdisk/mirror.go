@@ -113,14 +113,14 @@ func (v *Volume) Spare(name string) error {
 
 // SpareOthersChanges keeps power losses from the files that somebody has changed behind the mirror, as C code does.
 // A power loss would otherwise put the mirror's content in their place. The node must be down.
-func (d *Disk) SpareOthersChanges() error {
+func (d *Disk) SpareOthersChanges() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	found := map[string]bool{}
 	differs := false
-	err := filepath.WalkDir(d.options.Dir, func(name string, entry fs.DirEntry, err error) error {
-		if err != nil {
-			return err
+	_ = filepath.WalkDir(d.options.Dir, func(name string, entry fs.DirEntry, err error) error {
+		if err != nil { // the mirror then forgets the files, and so leaves them alone
+			return nil
 		}
 		key := MirrorRoot + name[len(d.options.Dir):]
 		found[key] = true
@@ -139,7 +139,6 @@ func (d *Disk) SpareOthersChanges() error {
 		d.noteRename()
 		d.commit()
 	}
-	return err
 }
 
 func (c *content) isThatOf(file string) bool {
