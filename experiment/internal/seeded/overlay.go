@@ -16,6 +16,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 )
 
 var (
@@ -32,7 +33,7 @@ var (
 // writeOverlay writes the overlay for an installed Go to a directory, and returns the file for the flag -overlay.
 func writeOverlay(goroot, dir string) (string, error) {
 	source := filepath.Join(goroot, "src")
-	files, err := overlayFiles(os.DirFS(source))
+	files, err := overlayFilesOnce(source)
 	if err != nil {
 		return "", err
 	}
@@ -48,6 +49,21 @@ func writeOverlay(goroot, dir string) (string, error) {
 	text, _ := json.Marshal(overlay) // strings can be encoded
 	file := filepath.Join(dir, "overlay.json")
 	return file, os.WriteFile(file, text, 0o666)
+}
+
+// overlays has the files for each installed Go. Making them takes half a second, and each hunt builds its programs.
+var (
+	overlays   = map[string]map[string][]byte{}
+	overlaysMu sync.Mutex
+)
+
+func overlayFilesOnce(source string) (_ map[string][]byte, err error) {
+	overlaysMu.Lock()
+	defer overlaysMu.Unlock()
+	if overlays[source] == nil {
+		overlays[source], err = overlayFiles(os.DirFS(source))
+	}
+	return overlays[source], err
 }
 
 // overlayFiles returns the changed and the added files, by their paths in Go's source.
