@@ -56,7 +56,8 @@ func (w *worker) watchForStoppedClock() {
 	for {
 		time.Sleep(lookEvery)
 		looks++
-		if now := w.ticks.Load(); now != ticks || !w.busy.Load() {
+		// On an overloaded machine, each turn of a program waits for a processor, and ticks alone would be too rare.
+		if now := w.ticks.Load() + seeded.LastTurn(); now != ticks || !w.busy.Load() {
 			ticks = now
 			looks = 0
 		}

@@ -29,6 +29,11 @@ func (c GuestCommand) environment() []string {
 // runningGuest is the real identifier of the one that has the turn, or 0.
 var runningGuest atomic.Int64
 
+var lastTurn atomic.Int64
+
+// LastTurn returns the time of the latest turn of a guest, in nanoseconds. It is called from outside the run.
+func LastTurn() int64 { return lastTurn.Load() }
+
 // quitting is set by QuitBusyGuest.
 var quitting atomic.Bool
 

@@ -12,15 +12,14 @@ import (
 // Once it has ended, questions get empty answers.
 type Guest struct {
 	realProcess
-	box   *mailbox
-	ended bool
+	box *mailbox
 	// forecasts is how much of the mailbox's data they take.
 	forecasts uintptr
 }
 
 // give has the guest carry out an order.
 func (g *Guest) give(o order) {
-	if g.ended {
+	if g.ended { // its pid may be 0, and a signal to that would go to the whole group of this process
 		return
 	}
 	g.box.order = o
@@ -61,6 +60,7 @@ type Turn struct {
 // TakeTurn lets the guest run with a clock.
 func (g *Guest) TakeTurn(c Clock) Turn {
 	g.box.instant = SeededHooks.instant()
+	lastTurn.Store(g.box.instant.now)
 	g.box.clock = c
 	g.box.preemption, g.box.historyBegan = settingsOfRuntime()
 	g.box.length = g.forecasts

@@ -15,7 +15,8 @@ import (
 // This file starts and ends the real process of a guest.
 
 type realProcess struct {
-	pid int
+	pid   int
+	ended bool
 	// orders and done are the host's ends of the two pipes.
 	orders, done int
 	// output is a file in memory, which is the real standard output and error. printed is how much of it has been read.
@@ -132,6 +133,7 @@ func (g *Guest) newOutput() []byte {
 
 // Kill ends the process and its children, and returns how the process has ended. It may be called again.
 func (p *realProcess) Kill() (status unix.WaitStatus) {
+	p.ended = true
 	if p.pid == 0 {
 		return 0
 	}
@@ -153,5 +155,5 @@ func (g *Guest) Close() {
 	for _, view := range g.mappings {
 		_ = unix.Munmap(view) // it may be nil
 	}
-	*g = Guest{ended: true}
+	*g = Guest{realProcess: realProcess{ended: true}}
 }
