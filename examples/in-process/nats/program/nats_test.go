@@ -20,8 +20,8 @@ var cluster = inprocess.Cluster[*nats.Conn]{
 	Start: func(_ context.Context, n *inprocess.Node) (*nats.Conn, error) {
 		return nats.Connect(n.Name, nats.IgnoreDiscoveredServers(), nats.ReconnectBufSize(-1))
 	},
-	Do: func(ctx context.Context, conn *nats.Conn, op inprocess.Op) (string, error) {
-		js, err := conn.JetStream(nats.Context(ctx))
+	Do: func(ctx context.Context, conn *nats.Conn, op inprocess.Op) (_ string, err error) {
+		js, _ := conn.JetStream(nats.Context(ctx)) // only a wrong option fails
 		if stream == nil {
 			stream, err = js.AddStream(&nats.StreamConfig{Name: "keys", Subjects: []string{"key.>"}, Replicas: 3, MaxMsgsPerSubject: 5})
 			return "", errors.Join(inprocess.ErrRefused, err)
