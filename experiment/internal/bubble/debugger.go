@@ -133,7 +133,7 @@ func (l *Lab) nodeChoice(crashed string) string {
 const debugAdvice = `Set a breakpoint, and continue. It can wait for a time of the report:
   break store.go:42 if runtime.historySeconds > 6.2`
 
-// WriteDebugScript writes a script that does the last play again under Delve. crashed is the node that has, or "".
+// WriteDebugScript writes a script that does the last play again under Delve. crashed names the node that has crashed, or is "".
 func (l *Lab) WriteDebugScript(ctx context.Context, file, crashed string) error {
 	advice := debugAdvice
 	program, mains, err := l.withoutOptimizations(ctx)

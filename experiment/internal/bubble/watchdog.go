@@ -68,7 +68,6 @@ func (w *worker) watchForStoppedClock() {
 			continue
 		}
 		if looks == busyLooks && len(w.store.Programs) > 0 { // if one of them is to blame, its stacks come to ProgramEnded
-			w.quitProgram.Store(true)
 			seeded.QuitBusyGuest()
 			time.Sleep(seededLooks * lookEvery)
 		}
@@ -89,16 +88,18 @@ func exitAsStalled(all []goroutine, onDisk bool) {
 }
 
 func (w *worker) ProgramEnded(s virtual.Start, lastWords string) {
-	if w.quitProgram.Load() {
-		w.kernel.KillPrograms()
-		all := parseDump(lastWords, s)
-		for i, g := range all {
-			if g.isInSystemCall() && !slices.ContainsFunc(all, func(g goroutine) bool { return g.state == "running" }) {
-				all[i].state = "syscall"
-			}
-		}
-		exitAsStalled(all, false)
+	if !seeded.IsQuittingGuests() {
+		return
 	}
+	w.kernel.KillPrograms()
+	all := parseDump(lastWords, s)
+	anyRuns := slices.ContainsFunc(all, func(g goroutine) bool { return g.state == "running" })
+	for i, g := range all {
+		if !anyRuns && g.isInSystemCall() { // it may be a loop of such calls
+			all[i].state = "syscall"
+		}
+	}
+	exitAsStalled(all, false)
 }
 
 // wait is something that a goroutine may wait for, and that keeps the clock from moving.

@@ -39,8 +39,6 @@ type worker struct {
 	store virtual.Store
 	// busy is set during a run, and enough once that is to end early.
 	busy, enough atomic.Bool
-	// quitProgram is set once the watchdog has ended a program that stopped the clock.
-	quitProgram atomic.Bool
 	// ticks advances with the virtual clock.
 	ticks, diskWaits atomic.Int64
 

@@ -34,8 +34,10 @@ var lastTurn atomic.Int64
 // LastTurn returns the time of the latest turn of a guest, in nanoseconds. It is called from outside the run.
 func LastTurn() int64 { return lastTurn.Load() }
 
-// quitting is set by QuitBusyGuest.
 var quitting atomic.Bool
+
+// IsQuittingGuests reports whether QuitBusyGuest has been called.
+func IsQuittingGuests() bool { return quitting.Load() }
 
 // QuitBusyGuest makes the guest that has the turn, or else the next to get one, print its stacks and end. It is
 // called from outside the run.
