@@ -188,6 +188,12 @@ test-answers:
 	$(GO) run ./cmd/internal/dev/answers d1c24cfc f523b8e7
 	$(GO) run ./cmd/internal/dev/answers -files 0 6310ccad 986379e9
 
+# Compares the reader of Kafka's logs with the log statements in the source of each minor release.
+.PHONY: kafka-wordings
+kafka-wordings:
+	scripts/kafka-sources bin/kafka-sources
+	KAFKA_SOURCES=$(CURDIR)/bin/kafka-sources $(GO) test -count=1 -run Wording ./histories/kafkalogs
+
 # The oldest and newest version of each server. It needs micromamba and Maven. ONLY=etcd does a part.
 .PHONY: test-versions
 test-versions: build
@@ -338,6 +344,7 @@ endurance-watch: kafka
 # The tables of docs/results/performance.md. BENCH="-only 'model bank'" measures some rows.
 bench:
 	CGO_ENABLED=0 $(GO) run ./cmd/internal/dev/bench $(BENCH)
+	$(if $(BENCH),,CGO_ENABLED=0 $(GO) test -run '^$$' -bench Epochs ./checker/forensics)
 
 lint:
 	@unformatted=$$(gofmt -l *.go cmd checker experiment fromfile fromporcupine histories internal nemesis places policy reports runs systems toys workloads); \

@@ -28,6 +28,7 @@ func Detect(head []byte) bool {
 		if l, _, ok := anyLayout(plain(text)); ok && ofKafka(l.logger) || reader.others[logBatches] != nil || reader.others[logRecords] != nil {
 			found = true
 		}
+		found = found || (len(head) < 1<<16 && (reader.advice != "" || (reader.unread > 0 && endsWithLogger(text))))
 		if found || err != nil {
 			break
 		}
@@ -38,4 +39,9 @@ func Detect(head []byte) bool {
 
 func ofKafka(logger string) bool {
 	return logger == "state.change.logger" || strings.HasPrefix(logger, "kafka.") || strings.HasPrefix(logger, "org.apache.kafka.")
+}
+
+// endsWithLogger reports whether a text is the end of one of Kafka's lines, as when a pasted line was broken in two.
+func endsWithLogger(text string) bool {
+	return strings.HasSuffix(text, ")") && ofKafka(text[strings.LastIndexByte(text, '(')+1:len(text)-1])
 }

@@ -100,6 +100,7 @@ var kindNames = [...]string{
 	LeaderBehind: "leader behind", FollowerBehind: "follower behind", FetcherRemoved: "fetcher removed", Disconnected: "disconnected",
 	Unregistered: "unregistered", Registered: "registered", Counted: "counted", Mismatched: "mismatched", ClientAhead: "client ahead",
 	logfact.Started: "started", logfact.Stopped: "stopped", logfact.ReplicasStopped: "replicas stopped", logfact.TruncationRefused: "truncation refused", logfact.Asked: "asked",
+	logfact.NotTruncated: "not truncated", logfact.UncleanElection: "unclean election",
 }
 
 // String returns the kind in a word or two.
@@ -146,6 +147,8 @@ type Fact struct {
 	Time string
 	// Node is the node that logged it, Unknown if the line does not name it.
 	Node int32
+	// Source is what a collector has put before the line, without times, such as the name of a container.
+	Source string
 	// Controller and ControllerEpoch identify the sender of the request, and Correlation
 	// connects the facts of one request; Unknown if the line does not have them.
 	Controller      int32
@@ -154,8 +157,10 @@ type Fact struct {
 	// Offset is the offset in the metadata log, -1 elsewhere.
 	Offset int64
 	// LogOffset is an offset in the partition's own log: its end when a broker took a Role or began
-	// Fetching, or after it was Truncated. It is -1 if the line has none.
+	// Fetching, while it was Leading, or after it was Truncated. It is -1 if the line has none.
 	LogOffset int64
+	// Records is how many were Truncated, or 0 if the line does not say.
+	Records int64
 	// HighWatermark is the offset below which the broker knew the partition's records to be committed, or -1.
 	HighWatermark int64
 	// PreviousEpoch is the leader epoch that a broker names as the one before a Role, or Unknown. It is -1 after a
@@ -169,6 +174,10 @@ type Fact struct {
 	// New is set if a decision is the first for a new partition, or a role is in leader epoch
 	// 0 and the broker knows of none before, or a replayed record is the first of a new topic.
 	New bool
+	// LeadersOnly is set in a Role up to Kafka 2.5, where a broker logs no such line when it becomes a follower.
+	LeadersOnly bool
+	// OfQuorum is set if a node was Elected by KRaft. During a migration, ZooKeeper counts its own epochs beside those.
+	OfQuorum bool
 	// To are the brokers that something is sent to. In a leader's Role or Accepted, they are those that a
 	// reassignment is removing.
 	To []int32

@@ -35,8 +35,9 @@ func fetchRefused(k Kind, s speaker, name string, f *Fact) bool {
 type fetchers struct {
 	// hasRoles holds the brokers whose roles are in the file.
 	hasRoles map[int32]bool
-	// refused holds the replicas whose last fetch was refused.
-	refused map[replica]bool
+	// removed holds the replicas that have not been refused a fetch since their fetcher was removed. The first removal
+	// in a file is always told, since the refusal may be in the file before.
+	removed map[replica]bool
 }
 
 // replica is a partition on one broker.
@@ -49,38 +50,77 @@ type replica struct {
 func (x *fetchers) note(f *Fact) {
 	switch f.Kind {
 	case Role:
-		x.hasRoles[f.Node] = true
+		x.hasRoles[f.Node] = !f.LeadersOnly
 	case LeaderBehind, FollowerBehind:
-		x.refused[replica{f.Node, f.Partition}] = true
+		delete(x.removed, replica{f.Node, f.Partition})
 	}
 }
 
 // facts returns the facts in a message of a broker's fetcher manager. Each begins as a copy of blank.
-func (x *fetchers) facts(s speaker, message string, blank Fact) (all []Fact) {
-	blank.Node = s.id
-	if v, ok := match(message, "added fetcher to broker * for partitions *Map(*"); ok && !x.hasRoles[s.id] {
-		// An entry is such as "t-4 -> InitialFetchState(Some(id),BrokerEndPoint(id=3, host=b3:9092),1,29)".
+func (x *fetchers) facts(s speaker, message string, blank *Fact) (all []Fact) {
+	if s.role != managerRole {
+		return nil
+	}
+	f := *blank
+	f.Node = s.id
+	if names, ok := strings.CutPrefix(message, "removed fetcher for partitions "); ok {
+		return x.removals(names, f)
+	}
+	if x.hasRoles[s.id] {
+		return nil
+	}
+	if v, ok := match(message, "added fetcher to broker * for partitions *Map(*"); ok {
+		f.State.Leader = brokerIn(v[0])
 		for entry := range strings.SplitSeq(v[2], "), ") {
-			if f := blank; parseFetchState(entry, &f) {
-				f.State.Leader = number(v[0])
-				all = append(all, f)
+			if g := f; parseFetchState(entry, &g) || parseOffsetAndEpoch(entry, &g) {
+				all = append(all, g)
 			}
 		}
+		return all
 	}
-	if v, ok := match(message, "removed fetcher for partitions *Set(*)"); ok && len(x.refused) > 0 {
-		for name := range strings.SplitSeq(v[1], ", ") {
-			if k := (replica{s.id, name}); x.refused[k] {
-				delete(x.refused, k)
-				f := blank
-				f.Kind = FetcherRemoved
-				f.Partition = name
-				all = append(all, f)
-			}
+	for _, m := range initOffset().FindAllStringSubmatch(message, -1) {
+		f.Kind = Fetching
+		f.Partition = partition(m[1])
+		f.HighWatermark = offset(m[2])
+		f.State.Leader = number(m[3])
+		all = append(all, f)
+	}
+	return all
+}
+
+// initOffset matches an entry up to Kafka 2.0, which has no epoch.
+var initOffset = pattern(`([\w.-]+-\d+|\[[\w.-]+,\d+\]), initOffset (\d+) to broker \D*(\d+)`)
+
+// brokerIn returns the id in a text such as "3" or "BrokerEndPoint(id=3, host=b3:9092)".
+func brokerIn(text string) int32 { return append(numbers(text), Unknown)[0] }
+
+// removals returns a copy of f for each partition in a list such as "Set(t-0, t-1)", unless its removal has been told.
+func (x *fetchers) removals(names string, f Fact) (all []Fact) {
+	for name := range strings.SplitSeq(strings.TrimSuffix(names[strings.IndexByte(names, '(')+1:], ")"), ",") {
+		f.Kind = FetcherRemoved
+		f.Partition = partition(name)
+		if k := (replica{f.Node, f.Partition}); f.Partition != "" && !x.removed[k] {
+			x.removed[k] = true
+			all = append(all, f)
 		}
 	}
 	return all
 }
 
+// parseOffsetAndEpoch reads an entry of Kafka 2.1 to 2.7, where a follower begins at its high watermark.
+func parseOffsetAndEpoch(entry string, f *Fact) bool {
+	v, ok := match(entry, "* -> (offset=*, leaderEpoch=*")
+	if !ok {
+		return false
+	}
+	f.Kind = Fetching
+	f.Partition = partition(v[0])
+	f.HighWatermark = offset(v[1])
+	f.State.LeaderEpoch = number(leadingDigits(v[2]))
+	return f.Partition != "" && f.State.LeaderEpoch != Unknown
+}
+
+// parseFetchState reads an entry such as "t-4 -> InitialFetchState(Some(id),BrokerEndPoint(id=3, host=b3:9092),1,29)".
 func parseFetchState(entry string, f *Fact) bool {
 	name, state, ok := strings.Cut(entry, " -> InitialFetchState(")
 	fields := strings.Split(state, ",")

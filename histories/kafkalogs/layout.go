@@ -32,7 +32,7 @@ var speakers = []string{
 	"[Broker id=", "[Controller ", "[Partition ", "[RaftManager ", "[QuorumController ", "[BrokerLifecycleManager ", "[SharedServer ",
 	"[ReplicaFetcher ", "[ReplicaFetcherManager ", "[Log partition=", "[ZooKeeperClient",
 	"[UnifiedLog partition=", "[LogLoader partition=", "[KafkaServer id=", "[BrokerServer id=", "[ReplicaFetcherThread-",
-	"Partition [", "Cluster ID = ", "Error while creating ephemeral ", "Registered broker ",
+	"[Kafka Server ", "[KafkaApi-", "Partition [", "Cluster ID = ", "Error while creating ephemeral ", "Registered broker ",
 }
 
 // beginsSpeaker is true for the first two bytes of each speaker. Most places in a line fail that test.
@@ -95,6 +95,7 @@ func patternLine(s string) (l line, ok bool) {
 		return l, false
 	}
 	l.time = lastTime(s[:min(at, longestPrefix)])
+	l.source = sourceIn(s[:min(at, longestPrefix)])
 	l.message = strings.TrimSpace(s[at:])
 	if i := strings.LastIndex(l.message, " ("); i >= 0 {
 		if logger, rest, closed := strings.Cut(l.message[i+2:], ")"); closed && telling(rest) == 0 && strings.Contains(logger, ".") && !strings.Contains(logger, " ") {
@@ -124,7 +125,8 @@ func lastTime(s string) string {
 func jsonLine(s string) (l line, ok bool) {
 	var fields map[string]json.RawMessage
 	s = strings.TrimSuffix(s, ",")
-	if i := strings.IndexByte(s, '{'); i < 0 || !strings.HasSuffix(s, "}") || json.Unmarshal([]byte(s[i:]), &fields) != nil {
+	start := strings.IndexByte(s, '{')
+	if start < 0 || !strings.HasSuffix(s, "}") || json.Unmarshal([]byte(s[start:]), &fields) != nil {
 		return l, false
 	}
 	text := func(names ...string) (found string) {
@@ -141,6 +143,7 @@ func jsonLine(s string) (l line, ok bool) {
 	}
 	l.logger = cmp.Or(l.logger, text("logger_name", "loggerName", "logger", "log.logger"))
 	l.time = cmp.Or(l.time, lastTime(text("@timestamp", "timestamp", "time", "ts")), unixTime(fields))
+	l.source = cmp.Or(l.source, withoutTimes(s[:start]), sourceInFields(fields))
 	return l, message != ""
 }
 
@@ -173,7 +176,7 @@ func telling(s string) (n int) {
 		n += strings.Count(s, "ached leader info") + strings.Count(s, "ached zkVersion ")
 	}
 	if strings.Contains(s, "runcati") {
-		n += strings.Count(s, "log truncation is not allowed")
+		n += strings.Count(s, "log truncation is not allowed") + strings.Count(s, " below high watermark ")
 		if strings.Contains(s, "[ReplicaFetcher ") {
 			n += strings.Count(s, "] Truncating partition ")
 		}

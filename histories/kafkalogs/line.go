@@ -5,6 +5,7 @@ import "strings"
 // line is a line of a log4j file: [time] LEVEL message (logger).
 type line struct {
 	time, level, message, logger string
+	source                       string // see Fact.Source
 }
 
 // splitLine parses a line of a log; ok is false for anything else, such as the lines of a
@@ -45,9 +46,10 @@ func splitSpeaker(message string) (speaker, string) {
 	s := speaker{id: Unknown, epoch: Unknown, leader: Unknown}
 	rest := message
 	if inner, after, ok := strings.Cut(strings.TrimPrefix(message, "["), "]"); ok && message[0] == '[' {
-		rest = strings.TrimLeft(strings.TrimPrefix(after, ":"), " ")
+		rest = strings.TrimLeft(after, ":, ")
 		s.name = inner
 		i := -1
+		previous := ""
 		for w := range strings.FieldsSeq(inner) {
 			i++
 			switch key, value, ok := strings.Cut(strings.TrimSuffix(w, ","), "="); {
@@ -63,9 +65,10 @@ func splitSpeaker(message string) (speaker, string) {
 				s.epoch = number(value)
 			case i == 1 && s.role == "Partition":
 				s.partition = partition(w)
-			case !ok && s.id == Unknown && (i == 1 || s.role == managerRole):
+			case !ok && s.id == Unknown && (i == 1 || previous == "broker" || previous == "Broker" || previous == "Server"):
 				s.id = number(w)
 			}
+			previous = w
 		}
 	} else if role, after, ok := strings.Cut(message, " "); ok && (role == "Broker" || role == "Controller") {
 		id, after, _ := strings.Cut(after, " ")

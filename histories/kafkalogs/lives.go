@@ -25,13 +25,19 @@ func partitionRemoved(_ speaker, v []string, f *Fact) bool {
 func ofServer(k Kind) func(speaker, []string, *Fact) bool {
 	return func(s speaker, _ []string, f *Fact) bool {
 		f.Kind = k
-		return s.role == "KafkaServer" || s.role == "BrokerServer"
+		return s.role == "KafkaServer" || s.role == "BrokerServer" || strings.HasPrefix(s.name, "Kafka Server ")
 	}
 }
 
 func replicasStopped(s speaker, _ []string, f *Fact) bool {
 	f.Kind = logfact.ReplicasStopped
-	return s.role == "Broker"
+	return s.role == "Broker" || s.role == "ReplicaManager"
+}
+
+// roleGivenUp reads a message whose second part names a partition. The broker has heard of a change, but takes no new role.
+func roleGivenUp(s speaker, v []string, f *Fact) bool {
+	f.Partition = partition(v[1])
+	return replicasStopped(s, v, f) && f.Partition != ""
 }
 
 // previousEpoch returns the one that the message of a role names, or Unknown.

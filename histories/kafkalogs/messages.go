@@ -1,6 +1,7 @@
 package kafkalogs
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/stalemate-io/stalemate/internal/logfact"
@@ -47,8 +48,8 @@ var rules = []rule{
 	}},
 
 	// What brokers refuse: the guards.
-	{"ignoring LeaderAndIsr request from controller * with correlation id * since its controller epoch * is old. Latest known controller epoch is *", func(s speaker, v []string, f *Fact) bool {
-		return fenced(v[0], v[2], v[1], "its controller epoch is old; the latest known is "+v[3], f)
+	{"ignoring * request from controller * with correlation id * since its controller epoch * is old. Latest known controller epoch is *", func(s speaker, v []string, f *Fact) bool {
+		return fenced(v[1], v[3], v[2], "its controller epoch is old; the latest known is "+v[4], f)
 	}},
 	{"ignoring LeaderAndIsr request from controller * with correlation id * epoch * for partition * since its associated leader epoch * current leader epoch *", refused},
 	{"ignoring LeaderAndIsr request from controller * with correlation id * for partition * since its associated leader epoch * current leader epoch *", func(s speaker, v []string, f *Fact) bool {
@@ -66,6 +67,13 @@ var rules = []rule{
 	}},
 	{"received * request with broker epoch * smaller than the current broker epoch * from controller * with epoch *", func(s speaker, v []string, f *Fact) bool {
 		return fenced(v[3], v[4], "", "it is meant for the broker's life before: broker epoch "+v[1]+", now "+v[2], f)
+	}},
+
+	{"received * request with broker epoch * smaller than the current broker epoch *", func(_ speaker, v []string, f *Fact) bool { // up to 3.3
+		return fenced("", "", "", "it is meant for the broker's life before: broker epoch "+v[1]+", now "+v[2], f)
+	}},
+	{"received stop replica request from an old controller epoch *. Latest known controller epoch is *", func(_ speaker, v []string, f *Fact) bool {
+		return fenced("", v[0], "", "its controller epoch is old; the latest known is "+v[1], f)
 	}},
 
 	// What brokers receive and do.
@@ -107,13 +115,8 @@ var rules = []rule{
 		}
 		return became(leader, v[0], v[1], v[2], f)
 	}},
-	{"* starts at Leader Epoch * from offset *", func(s speaker, v []string, f *Fact) bool { // 0.11 to 2.4, server.log
-		return s.role == "Partition" && became(s.id, s.partition, v[1], v[2], f)
-	}},
-	{"* starts at leader epoch * from offset *", func(s speaker, v []string, f *Fact) bool { // 2.5
-		return s.role == "Partition" && became(s.id, s.partition, v[1], v[2], f)
-	}},
-
+	{"* starts at Leader Epoch * from offset *", partitionLeads},
+	{"* starts at leader epoch * from offset *", partitionLeads},
 	{"creating new partition * with topic id *", func(_ speaker, v []string, f *Fact) bool {
 		f.Kind, f.Partition = Opened, partition(v[0])
 		f.TopicID, _, _ = strings.Cut(v[1], ".")
@@ -147,15 +150,15 @@ var rules = []rule{
 		f.State, _ = state(v[0])
 		return stale(f.State.Leader, v[1], "its zkVersion was not the one in ZooKeeper", f)
 	}},
-	{"rejecting Alter* request from node * for * because the current leader epoch is *, not *.*", func(_ speaker, v []string, f *Fact) bool {
+	{"rejecting * request from node * for * because the current leader epoch is *, not *.*", func(_ speaker, v []string, f *Fact) bool {
 		f.State.LeaderEpoch = number(v[4])
 		return number(v[4]) < number(v[3]) && stale(number(v[1]), v[2], "its leader epoch was "+v[4]+", and the controller's "+v[3], f)
 	}},
-	{"rejecting Alter* request from node * for * because the current partition epoch is *, not *.*", func(_ speaker, v []string, f *Fact) bool {
+	{"rejecting * request from node * for * because the current partition epoch is *, not *.*", func(_ speaker, v []string, f *Fact) bool {
 		f.State.PartitionEpoch = number(v[4])
 		return number(v[4]) < number(v[3]) && stale(number(v[1]), v[2], "its partition epoch was "+v[4]+", and the controller's "+v[3], f)
 	}},
-	{"rejecting Alter* request from node * for * because the current leader is *.*", func(_ speaker, v []string, f *Fact) bool {
+	{"rejecting * request from node * for * because the current leader is *.*", func(_ speaker, v []string, f *Fact) bool {
 		return stale(number(v[1]), v[2], "the controller had leader "+v[3], f)
 	}},
 	{"skipped the become-leader state change for * with topic id * since it is already the leader *", func(_ speaker, v []string, f *Fact) bool {
@@ -164,18 +167,32 @@ var rules = []rule{
 		f.To = removingReplicas(v[1])
 		return f.Partition != ""
 	}},
-	{"iSR updated to *ersion updated to *", func(s speaker, v []string, f *Fact) bool {
+	{"iSR updated *ersion updated to *", func(s speaker, v []string, f *Fact) bool {
 		f.Kind, f.Partition, f.State.PartitionEpoch = Accepted, s.partition, number(strings.Trim(v[1], "[]"))
+		f.State.ISR = numbers(v[0])
 		return f.Partition != ""
 	}},
 
 	// What followers and their fetchers do. Up to 3.0 only the log itself tells that it is truncated.
 	{"truncating partition * with TruncationState(offset=*,*", fetcherTruncated},
+	{"truncating partition * to local high watermark *", truncatedToWatermark},
+	{"truncating log * to offset *", truncatedToWatermark},
+	{"truncated log segment * to target offset *", segmentTruncated},
 	{"truncating to offset *", logTruncated},
+	{"truncating to * has no effect *", func(s speaker, v []string, f *Fact) bool { return notTruncated(s.partition, v[0], f) }},
+	{"failed to truncate * at offset *", truncationFailed},
+	{"unexpected error occurred during truncation for * at offset *", truncationFailed},
+	{"current offset * for partition * *out of range* offset to *", func(s speaker, v []string, f *Fact) bool { return offsetReset(s, v[1], v[0], v[4], f) }},
+	{"reset fetch offset for partition * from * to current leader's latest offset *", func(s speaker, v []string, f *Fact) bool {
+		return offsetReset(s, v[0], v[1], v[2], f)
+	}},
+	{"replica * for partition * reset its fetch offset from * to current leader *'s latest offset *", func(_ speaker, v []string, f *Fact) bool {
+		f.Node = number(v[0])
+		return truncated(v[1], v[4], f)
+	}},
 	{"truncating * to offset * below high watermark *", truncatedBelowWatermark},
 	{"exiting because log truncation is not allowed for *", truncationRefused},
 	{"halting because log truncation is not allowed for *", truncationRefused},
-	{", * because log truncation is not allowed for *", truncationRefused}, // up to 0.10, a comma follows the speaker
 	{"retrying leaderEpoch request for partition * as the leader reported an error: UNKNOWN_LEADER_EPOCH*", func(s speaker, v []string, f *Fact) bool {
 		return fetchRefused(LeaderBehind, s, v[0], f)
 	}},
@@ -191,7 +208,10 @@ var rules = []rule{
 		f.Partition = partition(v[0])
 		return f.Partition != ""
 	}},
-	{"shrinking ISR from *", func(s speaker, _ []string, f *Fact) bool {
+	{"shrinking ISR *", func(s speaker, v []string, f *Fact) bool {
+		if own, ok := match(v[0], "*Leader: (highWatermark: *, endOffset: *"); ok { // from 2.2
+			f.LogOffset = offset(own[2])
+		}
 		f.Kind = Leading
 		f.Partition = s.partition
 		return f.Partition != "" && s.id != Unknown
@@ -199,12 +219,14 @@ var rules = []rule{
 
 	// Whether a broker is registered, with ZooKeeper and with KRaft.
 	{"session expired.*", sessionExpired},
+	{"re-registering broker info in ZK for broker *", registersAgain},
 	{"client session timed out, have not heard from server *", zooKeeperSilent},
 	{"error while creating ephemeral at /brokers/ids/*", func(_ speaker, v []string, f *Fact) bool {
 		return unregistered(v[0], "it could not register in ZooKeeper", f)
 	}},
 	{"registered broker * at path /brokers/ids/*", registered},
 	{"unable to send a heartbeat because *", heartbeatFailed},
+	{"unable to send broker heartbeat for *", heartbeatFailed},
 	{"unable to register broker * because the controller returned error *", func(_ speaker, v []string, f *Fact) bool {
 		return unregistered(v[0], "it could not register with the controller, which answered "+v[1], f)
 	}},
@@ -224,7 +246,13 @@ var rules = []rule{
 		return s.role == "LogLoader" && partitionLoaded(s.partition, f)
 	}},
 	{"completed load of Log(*topic=*, partition=*,*", func(_ speaker, v []string, f *Fact) bool { return partitionLoaded(v[1]+"-"+v[2], f) }},
-	{"log for partition * is renamed to *", partitionRemoved},
+	{"completed load of log *with *", func(s speaker, v []string, f *Fact) bool { return partitionLoaded(cmp.Or(s.partition, v[0]), f) }}, // up to 2.5
+	{"log for partition * is *renamed to *", partitionRemoved},
+	{"handling stop replica * for partition *", roleGivenUp},
+	{"received LeaderAndIsrRequest * for partition * *but cannot become follower *", roleGivenUp},
+	{"ignoring LeaderAndIsr request * for partition * as *", roleGivenUp},
+	{"skipped the become-* for partition * *since the replica for the partition is offline *", roleGivenUp},
+	{"stopping serving replicas in dir *", replicasStopped},
 	{"handling StopReplica request *", replicasStopped},
 	{"deleting * partition(s)*", replicasStopped},
 
@@ -240,18 +268,15 @@ var rules = []rule{
 	{"* successfully elected as the controller. Epoch incremented to * and *", func(s speaker, v []string, f *Fact) bool {
 		return elected(number(v[0]), v[1], f)
 	}},
+	{"epoch incremented to *", func(s speaker, v []string, f *Fact) bool { return elected(s.id, v[0], f) }}, // 1.1 and 2.0
 	{"controller * incremented epoch to *", func(s speaker, v []string, f *Fact) bool {
 		return elected(number(v[0]), v[1], f)
 	}},
-	{"becoming the active controller at epoch *, next write offset *", func(s speaker, v []string, f *Fact) bool {
-		return elected(s.id, v[0], f)
-	}},
-	{"becoming the active controller at epoch *", func(s speaker, v []string, f *Fact) bool {
-		return elected(s.id, strings.TrimRight(v[0], "."), f)
-	}},
-	{"completed transition to Leader(*) from *", func(s speaker, v []string, f *Fact) bool {
+	{"becoming the active controller at epoch *", electedByQuorum},
+	{"becoming active at controller epoch *", electedByQuorum}, // 2.8
+	{"completed transition to Leader(*", func(s speaker, v []string, f *Fact) bool {
 		epoch, ok := field(v[0], "epoch")
-		return ok && elected(s.id, epoch, f)
+		return ok && electedByQuorum(s, []string{epoch}, f)
 	}},
 	{"completed transition to FollowerState(*", func(_ speaker, v []string, f *Fact) bool {
 		epoch, _ := field(v[0], "epoch")
@@ -259,7 +284,16 @@ var rules = []rule{
 	}},
 	{"in the new epoch *, the leader is *", func(_ speaker, v []string, f *Fact) bool { return following(v[0], f) }},
 	{"renouncing the leadership *", resigned},
-	{"*. Renouncing leadership and reverting *", resigned},
+	{"* Renouncing leadership and reverting *", resigned},
+	{"* Reverting to last committed offset *", resigned}, // up to 3.2
+
+	// Unclean elections. With ZooKeeper, 1.1 to 3.1 log none, so only the ISRs show them.
+	{"no broker in ISR is alive for *. Elect leader * from *", func(_ speaker, v []string, f *Fact) bool { return uncleanElection(v[0], number(v[1]), f) }},
+	{"setting new leader for topicId *, partition * to * using an unclean election*", func(_ speaker, v []string, f *Fact) bool {
+		f.TopicID = v[0]
+		return uncleanElection(v[0]+"-"+v[1], number(v[2]), f)
+	}},
+	{"the topic partition * was marked as RECOVERING*", func(s speaker, v []string, f *Fact) bool { return uncleanElection(v[0], s.id, f) }},
 }
 
 // beginnings has the text before the first star of each rule.
@@ -282,104 +316,6 @@ var rulesByInitial = func() (all [256][]int) {
 	}
 	return all
 }()
-
-// changeMessage has the state of a partition before and after a change.
-const changeMessage = "partition change for * with topic ID *: *"
-
-func stale(broker int32, name, why string, f *Fact) bool {
-	f.Kind, f.Partition, f.To, f.Why = Stale, partition(name), []int32{broker}, why
-	return f.Partition != "" && broker != Unknown
-}
-
-func oldLeaderEpoch(s speaker, _ []string, f *Fact) bool {
-	return stale(s.id, s.partition, "its leader epoch was old", f)
-}
-
-func oldVersion(s speaker, _ []string, f *Fact) bool {
-	return stale(s.id, s.partition, "its version of the partition's state was old", f)
-}
-
-func joined(cluster string, f *Fact) bool {
-	f.Kind = Joined
-	f.Cluster, _, _ = strings.Cut(cluster, " ")
-	return f.Cluster != ""
-}
-
-// wrongCluster is the error of a broker that found another cluster in ZooKeeper than on its disk.
-var wrongCluster = pattern(`(?:match stored clusterId (?:Some\()?|Invalid cluster\.id in: .*, but read )([\w-]+)`)
-
-// stayed reads the cluster in which such a broker stays, although it has just logged the other's id.
-func stayed(text string, f *Fact) bool {
-	if !strings.Contains(text, "stored clusterId") && !strings.Contains(text, "Invalid cluster.id") {
-		return false
-	}
-	m := wrongCluster().FindStringSubmatch(text)
-	return m != nil && joined(m[1], f)
-}
-
-func decided(s speaker, name, rendering string, f *Fact) bool {
-	f.Kind, f.Controller, f.ControllerEpoch = Decided, s.id, s.epoch
-	return about(rendering, name, f)
-}
-
-func sent(k Kind, s speaker, rendering, to, name string, f *Fact) bool {
-	f.Kind, f.Controller, f.ControllerEpoch, f.To = k, s.id, s.epoch, numbers(to)
-	return about(rendering, name, f)
-}
-
-func became(leader int32, name, epoch, from string, f *Fact) bool {
-	f.LogOffset = offset(from)
-	f.HighWatermark = highWatermark(from)
-	f.PreviousEpoch = previousEpoch(from)
-	name, _, _ = strings.Cut(name, " with topic id ")
-	f.Kind, f.Partition, f.State = Role, partition(name), unknownState()
-	f.State.Leader, f.State.LeaderEpoch = leader, number(epoch)
-	return f.Partition != "" && f.State.LeaderEpoch != Unknown
-}
-
-func fenced(controller, epoch, correlation, why string, f *Fact) bool {
-	f.Kind, f.Controller, f.ControllerEpoch, f.Correlation, f.Why = Fenced, number(controller), number(epoch), number(correlation), why
-	return f.Controller != Unknown
-}
-
-// refused builds a fact from controller, correlation, controller epoch, partition, the
-// refused leader epoch with how it compares, and the current one.
-func refused(_ speaker, v []string, f *Fact) bool {
-	f.Kind, f.Controller, f.Correlation, f.ControllerEpoch, f.Partition = Refused, number(v[0]), number(v[1]), number(v[2]), partition(v[3])
-	epoch, how, _ := strings.Cut(v[4], " ")
-	f.State = unknownState()
-	f.State.LeaderEpoch = number(epoch)
-	f.Why = "leader epoch " + epoch + " " + how + " current " + strings.TrimRight(v[5], ".")
-	return f.Partition != ""
-}
-
-func elected(id int32, epoch string, f *Fact) bool {
-	f.Kind, f.Controller, f.ControllerEpoch = Elected, id, number(epoch)
-	return id != Unknown && f.ControllerEpoch != Unknown
-}
-
-// about reads a partition and its state.
-func about(rendering, name string, f *Fact) bool {
-	st, ok := state(rendering)
-	if f.Partition = partition(name); f.Partition == "" {
-		f.Partition = named(rendering)
-	}
-	f.State = st
-	return ok && f.Partition != "" && st.LeaderEpoch != Unknown
-}
-
-// before returns the earlier state that the message of a fact has too, if it does.
-func before(message string, f Fact) (Fact, bool) {
-	if f.Kind != Replayed {
-		return f, false
-	}
-	v, ok := match(message, "*"+changeMessage[1:])
-	if !ok {
-		return f, false
-	}
-	f.State = changed(v[3], false)
-	return f, f.State.Leader != Unknown
-}
 
 // said builds a fact from a speaker and the rest of its message; ok is false if the message does not concern
 // leadership.

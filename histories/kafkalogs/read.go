@@ -29,6 +29,8 @@ type Reading struct {
 	Layout string
 	// Unread is the first line that seems to be about leadership but was not understood, or 0.
 	Unread int
+	// Advice says what to bring instead, if that line is part of an answer that this package does not read.
+	Advice string
 	// Skipped is the reason why the file was not read at all, if a caller left it out.
 	Skipped string
 	// ZooKeeper is set if the file is the log of a ZooKeeper server.
@@ -37,6 +39,8 @@ type Reading struct {
 	Client *Client
 	// LastTime is the time of the last line that has one, as in Fact.Time.
 	LastTime string
+	// LastTimes has the latest time of each writer.
+	LastTimes map[Writer]string
 }
 
 // Other is a kind of line without information about leadership.
@@ -141,6 +145,7 @@ type reader struct {
 	facts  int
 	layout string
 	unread int
+	advice string
 	others map[string]*Other
 	log    metadataLog
 	znodes znodes
@@ -148,6 +153,9 @@ type reader struct {
 	kcat   kcatText
 	answer kcatJSON
 	time   string // of the last line that had one
+
+	heading   string // the file that the last heading named
+	lastTimes map[Writer]string
 
 	settings map[string]string // the kind of each line with a setting, which need not be read twice
 	current  Fact              // of the line that is being read; most lines have none, so it is reused
@@ -159,7 +167,7 @@ type reader struct {
 func newReader(name string, each func(*Fact)) *reader {
 	return &reader{
 		name: name, each: each, others: map[string]*Other{}, kcat: kcatText{broker: Unknown},
-		fetchers: fetchers{hasRoles: map[int32]bool{}, refused: map[replica]bool{}},
+		fetchers: fetchers{hasRoles: map[int32]bool{}, removed: map[replica]bool{}}, lastTimes: map[Writer]string{},
 		statuses: statuses{open: map[string]*openAnswer{}}, settings: map[string]string{},
 	}
 }
@@ -167,7 +175,7 @@ func newReader(name string, each func(*Fact)) *reader {
 // blank returns a fact of the current line that says nothing yet.
 func (r *reader) blank() Fact {
 	return Fact{
-		File: r.name, Line: r.lines, Node: Unknown, Controller: Unknown, ControllerEpoch: Unknown, Correlation: Unknown,
+		File: r.name, Line: r.lines, Source: r.heading, Node: Unknown, Controller: Unknown, ControllerEpoch: Unknown, Correlation: Unknown,
 		Offset: -1, LogOffset: -1, HighWatermark: -1, PreviousEpoch: Unknown, State: unknownState(),
 	}
 }
@@ -189,6 +197,9 @@ func (r *reader) line(text string) {
 	*f = r.blank()
 	kind := ""
 	text = plain(text)
+	if name, found := fileHeading(text); found {
+		r.heading = name
+	}
 	if r.answer.add(text, r.lines) && r.answered() {
 		r.facts++
 		return
@@ -201,7 +212,9 @@ func (r *reader) line(text string) {
 	if l, layout, ok := anyLayout(text); ok {
 		f.Time, r.time = l.time, cmp.Or(l.time, r.time)
 		s, message := splitSpeaker(l.message)
-		if s.role == managerRole && r.tellAll(r.fetchers.facts(s, message, *f), text) {
+		f.Source = cmp.Or(l.source, f.Source)
+		r.noteWriter(s, f)
+		if r.tellAll(r.fetchers.facts(s, message, f), text) || r.tellAll(wholeRequest(s, message, f), text) {
 			r.layout = cmp.Or(r.layout, layout)
 			return
 		}
@@ -219,6 +232,10 @@ func (r *reader) line(text string) {
 				r.each(&earlier)
 			}
 			r.tell(*f, text)
+			if election, ok := uncleanChange(message, f); ok {
+				election.Text = shortened(text)
+				r.each(&election)
+			}
 			return
 		}
 		if l.logger == "kafka.server.KafkaServer" && message == "starting" {
@@ -227,6 +244,10 @@ func (r *reader) line(text string) {
 			return
 		}
 		kind = general(message)
+		if isAboutAnotherLog(message) {
+			r.other(kind)
+			return
+		}
 	} else if known, seen := r.settings[text]; seen {
 		r.other(known)
 		return
@@ -256,6 +277,7 @@ func (r *reader) line(text string) {
 			kind = "stack traces"
 		default:
 			kind = general(trimmed)
+			r.noteUnsupported(trimmed)
 		}
 	}
 	if k, server := zooKeeperSaid(text); server != nil {
@@ -276,6 +298,16 @@ func (r *reader) line(text string) {
 		r.settings[text] = kind
 	}
 	r.other(kind)
+}
+
+func (r *reader) noteUnsupported(text string) {
+	if r.unread > 0 {
+		return
+	}
+	r.advice = adviceOnUnsupported(text)
+	if r.advice != "" {
+		r.unread = r.lines
+	}
 }
 
 // mostSettings limits reader.settings.
@@ -332,7 +364,7 @@ func (r *reader) other(kind string) {
 }
 
 func (r *reader) reading(cut bool) *Reading {
-	out := &Reading{File: r.name, Lines: r.lines, Facts: r.facts, Cut: cut, Layout: r.layout, Unread: r.unread, LastTime: r.time}
+	out := &Reading{File: r.name, Lines: r.lines, Facts: r.facts, Cut: cut, Layout: r.layout, Unread: r.unread, Advice: r.advice, LastTime: r.time, LastTimes: r.lastTimes}
 	if r.facts == 0 {
 		out.Client = r.client
 	}

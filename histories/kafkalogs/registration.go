@@ -33,3 +33,11 @@ func zooKeeperSilent(_ speaker, _ []string, f *Fact) bool {
 	f.Why = "it did not hear from ZooKeeper"
 	return true
 }
+
+// registersAgain reads the only sign of an expired session that versions before 1.1 log themselves.
+func registersAgain(_ speaker, v []string, f *Fact) bool {
+	f.Kind = Disconnected
+	f.Node = number(v[0])
+	f.Why = "its session with ZooKeeper expired"
+	return f.Node != Unknown
+}

@@ -82,8 +82,9 @@ func (all *statuses) line(text string, f *Fact) (told, damaged bool) {
 
 // set adds the field of a line to its answer.
 func (all *statuses) set(prefix string, field fourletter.Field, value, text string, f *Fact) (told, damaged bool) {
+	value = withoutRemark(value)
 	if field == fourletter.Mode && !fourletter.IsMode(value) {
-		return false, all.open[prefix] != nil // other programs use that word too
+		return false, all.open[prefix] != nil || all.heading != nil // other programs use that word too
 	}
 	a := all.answerFor(prefix, field, value)
 	if err := a.status.Set(field, value); err != nil {
@@ -105,6 +106,16 @@ func (all *statuses) set(prefix string, field fourletter.Field, value, text stri
 		return false, false
 	}
 	return true, false
+}
+
+// withoutRemark removes what somebody has written after a value, as in "leader   <-- this one too". A space
+// within a number is damage.
+func withoutRemark(value string) string {
+	words := strings.Fields(value)
+	if len(words) < 2 || value == fourletter.NotServing || leadingDigits(words[1]) != "" {
+		return value
+	}
+	return words[0]
 }
 
 // answerFor returns the answer to which a field belongs. It may end the one before, and begin another.

@@ -2,6 +2,7 @@ package kafkalogs
 
 import (
 	"cmp"
+	"path"
 	"strings"
 
 	"github.com/stalemate-io/stalemate/internal/logfact"
@@ -32,7 +33,47 @@ func logTruncated(s speaker, v []string, f *Fact) bool {
 func truncatedBelowWatermark(s speaker, v []string, f *Fact) bool {
 	f.State.Leader = s.leader
 	f.HighWatermark = offset(v[2])
-	return truncated(v[0], v[1], f)
+	return !strings.Contains(v[0], " ") && f.HighWatermark >= 0 && truncated(v[0], v[1], f)
+}
+
+// isAboutAnotherLog reports whether a message tells of a truncation that takes no records from a replica. A future log
+// is a copy that is being made on another disk.
+func isAboutAnotherLog(message string) bool {
+	return strings.HasPrefix(message, "truncating future ") || strings.HasPrefix(message, "truncating "+metadataPartition)
+}
+
+// truncatedToWatermark reads a partition and its high watermark. Before Kafka 0.11 every new follower goes back to
+// there, and later each whose log has no epoch.
+func truncatedToWatermark(s speaker, v []string, f *Fact) bool {
+	f.State.Leader = s.leader
+	f.HighWatermark = offset(v[1])
+	return !s.copiesToAnotherDisk() && truncated(v[0], v[1], f)
+}
+
+// segmentTruncated is like truncatedToWatermark for Kafka 0.8.0, which names a file in the partition's directory.
+func segmentTruncated(s speaker, v []string, f *Fact) bool {
+	return truncatedToWatermark(s, []string{path.Base(path.Dir(v[0])), v[1]}, f)
+}
+
+// offsetReset reads that a follower's offset was out of its leader's range. A reset forwards only skips expired records.
+func offsetReset(s speaker, name, from, to string, f *Fact) bool {
+	f.State.Leader = s.leader
+	f.Records = offset(from) - offset(to)
+	return f.Records > 0 && !s.copiesToAnotherDisk() && truncated(name, to, f)
+}
+
+func (s speaker) copiesToAnotherDisk() bool {
+	return strings.HasPrefix(s.role, "ReplicaAlterLogDirsThread")
+}
+
+func notTruncated(name, target string, f *Fact) bool {
+	ok := truncated(name, target, f)
+	f.Kind = logfact.NotTruncated
+	return ok
+}
+
+func truncationFailed(s speaker, v []string, f *Fact) bool {
+	return s.role == fetcherRole && notTruncated(v[0], v[1], f)
 }
 
 // truncationRefused reads the rest of the fatal message. Old versions name both brokers in it, and the oldest only the topic.

@@ -33,10 +33,12 @@ func ofStatus(text string) bool {
 	return field != fourletter.None || strings.HasPrefix(text, "zk_")
 }
 
-// The messages of ZooKeeper's DataTree and ZooKeeperServer, and of Keeper's KeeperStateMachine.
+// The messages of ZooKeeper's DataTree and ZooKeeperServer, and of Keeper's KeeperStateMachine. The page for
+// Prometheus and the AdminServer have the same count of mismatches as mntr.
 var (
 	digestMismatch = pattern(`Digests are not matching\. Value is Zxid\.(?: (?:Value|Last value):(\d+))?|` +
-		`First digest mismatch on txn: (?:-?\d+,-?\d+,(\d+),)?|Digest for nodes is not matching after `)
+		`First digest mismatch on txn: (?:-?\d+,-?\d+,(\d+),)?|Digest for nodes is not matching after |` +
+		`digest_mismatches_count(?:_total)?(?:\{[^}]*\}|" ?:)?\s*[1-9]`)
 	clientAhead = pattern(`Refusing session\b.*as it has seen zxid 0x([0-9a-f]{1,15}) our last zxid is 0x([0-9a-f]{1,15})\b`)
 )
 

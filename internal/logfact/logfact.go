@@ -7,7 +7,7 @@ const (
 	Started = iota + 64
 	// Stopped: a broker shuts down, or gives up its copy of a Partition.
 	Stopped
-	// ReplicasStopped: a broker gives up some partitions, which the line does not name.
+	// ReplicasStopped: a broker gives up its role in a Partition, or in some that the line does not name.
 	ReplicasStopped
 	// TruncationRefused: a follower exits, since its leader's log ends at LogOffset, before its own. That ends at
 	// HighWatermark.
@@ -15,4 +15,9 @@ const (
 	// Asked: a Server of ZooKeeper was asked for its status. The line is that of its mode. If the answer is Counted too,
 	// both facts point to the same Server.
 	Asked
+	// NotTruncated takes back the line before it: the truncation of a Partition to LogOffset dropped nothing.
+	NotTruncated
+	// UncleanElection: the leader in State was not in the ISR when it was elected. To may have that ISR. If the line has only the TopicID,
+	// that stands for the topic's name in Partition.
+	UncleanElection
 )

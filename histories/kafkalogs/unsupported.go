@@ -1,0 +1,40 @@
+package kafkalogs
+
+import "strings"
+
+// unsupportedAnswers look like answers about leaders, but are not read. To skip them in silence could hide two leaders.
+var unsupportedAnswers = []struct {
+	// begins and has are parts of one of its lines.
+	begins, has string
+	advice      string
+}{
+	{"LeaderId:", "", insteadOfQuorum},
+	{"NodeId", "LogEndOffset", insteadOfQuorum},
+	{`"server_state"`, "", insteadOfAdminServer},
+	{"{", `"server_state"`, insteadOfAdminServer},
+	{`"leaderEpoch" :`, "", "the output of kafka-metadata-shell is not read; bring that of kafka-dump-log --cluster-metadata-decoder instead"},
+	{"{", `"leader_epoch"`, "the state of a partition is not read without its path; bring the line `get /brokers/topics/T/partitions/N/state` above it"},
+	{"kafka_controller_", "activecontrollercount", "the metric ActiveControllerCount is not read; bring controller.log of each node instead"},
+}
+
+const (
+	insteadOfQuorum      = "the output of kafka-metadata-quorum is not read; bring server.log and controller.log of each controller instead"
+	insteadOfAdminServer = "the JSON of ZooKeeper's AdminServer is not read; bring the output of srvr from each server instead"
+)
+
+// adviceOnUnsupported says what to bring if a line is part of such an answer, and otherwise returns "". The line may
+// have the prefix of pdsh, Compose or grep.
+func adviceOnUnsupported(text string) string {
+	for _, u := range unsupportedAnswers {
+		prefix, rest, found := strings.Cut(text, u.begins)
+		if found && isHostPrefix(prefix) && strings.Contains(rest, u.has) {
+			return u.advice
+		}
+	}
+	return ""
+}
+
+func isHostPrefix(prefix string) bool {
+	name := strings.TrimRight(prefix, " \t:|")
+	return prefix == "" || (name != prefix && !strings.ContainsAny(name, ` "`))
+}
